@@ -99,6 +99,9 @@ type Join struct {
 	FetchSnapshotWait time.Duration
 	// Largest snapshot that the node accepts.
 	FetchSnapshotSizeMax int64
+	// Transparent statement (SCITT, COSE) about this node's host data. With it, the service's
+	// node join policy can admit host data that members have not listed.
+	StatementFile string
 }
 
 // Recover creates a new service from the ledger of a lost one.
@@ -185,5 +188,6 @@ func readJoin(f *fields, j *Join) {
 	f.integer("fetch_snapshot_max_attempts", &j.FetchSnapshotTries, 1)
 	f.duration("fetch_snapshot_retry_interval", &j.FetchSnapshotWait, optional)
 	f.size("fetch_snapshot_max_size", &j.FetchSnapshotSizeMax)
+	f.str("host_data_transparent_statement_path", &j.StatementFile, nullable)
 	f.close()
 }

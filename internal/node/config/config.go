@@ -24,7 +24,7 @@ type Config struct {
 	OutputFiles      OutputFiles
 	// No effect: describes CCF's host process.
 	TickInterval time.Duration
-	// No effect: describes CCF's host process. At most 23.
+	// No effect: describes CCF's host process.
 	WorkerThreads int64
 	Memory        Memory
 	// Log operations on ledger and snapshot files that take longer than this.
@@ -47,6 +47,10 @@ type Config struct {
 	// Memory for requests in progress and answers being sent. Above it, new requests
 	// get status 503. Not in CCF.
 	ClientMemoryLimit int64
+	// The primary removes a Pending node that has not asked to join for this time. 0s: never.
+	PendingNodeTimeout time.Duration
+	// Findings are the keys of the file that do not work as in CCF. None is Refused.
+	Findings []Finding
 	// Text is the file as it was read; nil for a Config made in code.
 	Text []byte
 }
@@ -115,7 +119,7 @@ type EndorsementsServer struct {
 	// Protocol of the server.
 	Type string
 	// Address of the server, host or host:port. Each part can be a variable, such as
-	// `$Fabric_NodeIPOrFQDN:2377`.
+	// `$Fabric_NodeIPOrFQDN:2377`. Without this key: the usual server of the type, as in CCF.
 	URL string
 	// Attempts after a failure.
 	RetriesMax int64
@@ -127,6 +131,14 @@ const (
 	EndorsementsAMD   = "AMD"
 	EndorsementsTHIM  = "THIM"
 )
+
+// defaultEndorsementsURLs has the usual server of each type (CCF:
+// include/ccf/pal/attestation_sev_snp_endorsements.h).
+var defaultEndorsementsURLs = map[string]string{
+	EndorsementsAzure: "global.acccache.azure.net",
+	EndorsementsAMD:   "kdsintf.amd.com",
+	EndorsementsTHIM:  "169.254.169.254",
+}
 
 func defaultEndorsementsServer() EndorsementsServer {
 	return EndorsementsServer{Type: DefaultEndorsementsType, RetriesMax: DefaultEndorsementsRetries}
@@ -142,6 +154,9 @@ type Ledger struct {
 	ReadOnlyDirectories []string
 	// Size after which a ledger file ends, at the next signature. At most 4 GB.
 	ChunkSize int64
+	// Largest transaction that a request may write, at most 64 MB. Larger ones get status 413.
+	// Hint: proposals count too, so leave room for your application's bundle.
+	TransactionSizeMax int64
 	// If this node begins after a snapshot, fetch the earlier ledger files from other nodes, in the
 	// background. Hint: use false if you move old files to an archive. Danger: with false on all
 	// new nodes, the history ends when the last old node is gone. Not in CCF.
@@ -154,8 +169,28 @@ type Snapshots struct {
 	Directory string
 	// Number of transactions between two snapshots.
 	TxCount int64
+	// Time after which a snapshot is due, even with fewer transactions than tx_count. 0s: never.
+	TimeInterval time.Duration
+	// time_interval only applies if there are more transactions than this since the last
+	// snapshot. Hint: a snapshot itself causes two, so an idle service keeps writing with less.
+	TxCountMin int64
 	// Directory with more snapshots. The node only reads it.
 	ReadOnlyDirectory string
+	BackupFetch       BackupFetch
+}
+
+// BackupFetch is how a backup gets copies of the primary's snapshots.
+type BackupFetch struct {
+	// Fetch each new snapshot from the primary, verify it, and keep it in snapshots.directory.
+	Enabled bool
+	// Attempts for each snapshot.
+	Tries int64
+	// Time between two attempts.
+	Wait time.Duration
+	// Name of the primary's interface to fetch from. Without this key: any that works.
+	Interface string
+	// Largest snapshot that the node fetches.
+	SizeMax int64
 }
 
 // FilesCleanup is which of its own files the node deletes.
@@ -163,6 +198,10 @@ type FilesCleanup struct {
 	// Number of committed snapshots to keep in snapshots.directory. Without this key the
 	// node keeps all. Danger: without this key the disk fills up.
 	SnapshotsMax int64
+	// Number of committed ledger files to keep in ledger.directory. An older file is deleted
+	// only if one of ledger.read_only_directories has an identical copy, and the node's newest
+	// snapshot is after it. Without this key the node keeps all.
+	ChunksMax int64
 	// Time between two cleanups.
 	Interval time.Duration
 }
@@ -207,6 +246,8 @@ type LedgerSignatures struct {
 type JWT struct {
 	// Time between two refreshes, for issuers with auto_refresh.
 	KeyRefreshInterval time.Duration
+	// Largest answer of an issuer: its OpenID metadata, or its keys.
+	ResponseSizeMax int64
 }
 
 // OutputFiles names the files that the node writes at start. Files without a default

@@ -78,7 +78,7 @@ func TestLoadFull(t *testing.T) {
 		t.Fatal(err)
 	}
 	i := c.Network.RPCInterfaces["primary_rpc_interface"]
-	if got, want := i.HTTP, (HTTP{1 << 20, 16 << 10, 256, 50, 128 << 10, 32 << 10}); got != want {
+	if got, want := i.HTTP, (HTTP{1 << 20, 16 << 10, 256, 50, 128 << 10, 32 << 10, 0}); got != want {
 		t.Errorf("http %+v, want %+v", got, want)
 	}
 	if !strings.Contains(string(i.Raw), `"x-tolerated": 1`) {
@@ -87,7 +87,7 @@ func TestLoadFull(t *testing.T) {
 	if c.IdleConnectionTimeout != 0 {
 		t.Error("null idle timeout is not 'never'")
 	}
-	if c.FilesCleanup != (FilesCleanup{SnapshotsMax: 3, Interval: time.Hour}) {
+	if c.FilesCleanup != (FilesCleanup{SnapshotsMax: 3, ChunksMax: KeepAll, Interval: time.Hour}) {
 		t.Errorf("files_cleanup %+v", c.FilesCleanup)
 	}
 	want := []EndorsementsServer{{Type: "AMD", URL: "kdsintf.amd.com", RetriesMax: 4}}
@@ -112,6 +112,9 @@ func TestParseFaults(t *testing.T) {
 	}
 	for name, tc := range map[string]struct{ text, want string }{
 		"no snapshot kept":     {top(`"files_cleanup": {"max_snapshots": 0}`), "$.files_cleanup.max_snapshots is 0, want at least 1"},
+		"no archive":           {top(`"files_cleanup": {"max_committed_ledger_chunks": 0}`), "needs ledger.read_only_directories"},
+		"typo in enclave":      {top(`"enclave": {"platform": "snp", "x": 1}`), `$.enclave.platform is "snp"|$.enclave.x is not a known key`},
+		"huge exponent":        {top(`"worker_threads": 1e999999`), "want a whole number"},
 		"endless cleanup":      {top(`"files_cleanup": {"interval": "0s"}`), "$.files_cleanup.interval is zero"},
 		"empty file":           {"", "$ is not JSON: the text is empty"},
 		"trailing data":        {smallest + "{}", "$ is not JSON: line 7, column 2: invalid character '{' after top-level value"},
@@ -134,16 +137,16 @@ func TestParseFaults(t *testing.T) {
 		"overflow":             {top(`"ledger": {"chunk_size": "9000PB"}`), `$.ledger.chunk_size is "9000PB": too large`},
 		"chunk size zero":      {top(`"ledger": {"chunk_size": "0"}`), `$.ledger.chunk_size is 0 bytes, want 1 to 4294967295`},
 		"null where no null":   {top(`"ledger": null`), `$.ledger is null, want object`},
-		"float":                {top(`"worker_threads": 1.0`), `$.worker_threads is 1.0, want a whole number`},
+		"float":                {top(`"worker_threads": 1.5`), `$.worker_threads is 1.5, want a whole number`},
 		"negative":             {top(`"worker_threads": -1`), `$.worker_threads is -1, want at least 0`},
-		"too many threads":     {top(`"worker_threads": 24`), `$.worker_threads is 24, want at most 23`},
+		"too many threads":     {top(`"worker_threads": 65534`), `$.worker_threads is 65534, want at most 65533`},
 		"string for integer":   {top(`"worker_threads": "1"`), `$.worker_threads is string, want number`},
 		"bad port":             {replace("127.0.0.1:8000", "127.0.0.1:65536"), `$.network.rpc_interfaces.main.bind_address is "127.0.0.1:65536": port "65536" is not a number from 0 to 65535`},
 		"no interfaces":        {replace(`"main": {"bind_address": "127.0.0.1:8000"}`, ``), "$.network.rpc_interfaces is empty: a node needs an interface for clients"},
 		"interface no address": {replace(`{"bind_address": "127.0.0.1:8000"}`, `{}`), "$.network.rpc_interfaces.main.bind_address is required"},
 		"endorsement":          {iface(`"endorsement": {}`), "$.network.rpc_interfaces.main.endorsement.authority is required"},
 		"caps":                 {iface(`"max_open_sessions_soft": 5, "max_open_sessions_hard": 4`), "$.network.rpc_interfaces.main.max_open_sessions_hard is 4, want at least max_open_sessions_soft (5)"},
-		"http on udp":          {iface(`"protocol": "udp"`), `$.network.rpc_interfaces.main.app_protocol is "HTTP1" with protocol udp: QUIC needs udp, and udp supports only QUIC`},
+		"http on udp":          {iface(`"protocol": "udp", "app_protocol": "HTTP2"`), `$.network.rpc_interfaces.main.app_protocol is "HTTP2" with protocol udp: QUIC needs udp, and udp supports only QUIC`},
 		"quic on tcp":          {iface(`"app_protocol": "QUIC"`), `$.network.rpc_interfaces.main.app_protocol is "QUIC" with protocol tcp: QUIC needs udp, and udp supports only QUIC`},
 		"expression":           {iface(`"accepted_endpoints": ["("]`), "$.network.rpc_interfaces.main.accepted_endpoints[0] is not a regular expression: error parsing regexp: missing closing ): `\\A(?:()\\z`"},
 		"static redirection":   {iface(`"redirections": {"to_primary": {"kind": "StaticAddress"}}`), "$.network.rpc_interfaces.main.redirections.to_primary.target is required"},

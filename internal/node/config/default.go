@@ -40,19 +40,23 @@ const (
 	// DefaultEndorsementsCache is a directory below the working one.
 	DefaultEndorsementsCache = "snp_endorsements"
 
-	DefaultLedgerDirectory    = "ledger"
-	DefaultLedgerChunkSize    = 5 << 20
-	DefaultSnapshotsDirectory = "snapshots"
-	DefaultSnapshotsTxCount   = 10000
-	DefaultCleanupInterval    = 30 * time.Second
-	DefaultHostLevel          = "Info"
+	DefaultLedgerDirectory     = "ledger"
+	DefaultLedgerChunkSize     = 5 << 20
+	DefaultSnapshotsDirectory  = "snapshots"
+	DefaultSnapshotsTxCount    = 10000
+	DefaultSnapshotsTxCountMin = 2
+	DefaultBackupFetchSizeMax  = 200 << 20
+	DefaultCleanupInterval     = 30 * time.Second
+	DefaultHostLevel           = "Info"
 
-	DefaultMessageTimeout   = 100 * time.Millisecond
-	DefaultElectionTimeout  = 5 * time.Second
-	DefaultUncommittedTxMax = 10000
-	DefaultSignatureTxCount = 5000
-	DefaultSignatureDelay   = time.Second
-	DefaultJWTKeyRefresh    = 30 * time.Minute
+	DefaultMessageTimeout     = 100 * time.Millisecond
+	DefaultElectionTimeout    = 5 * time.Second
+	DefaultUncommittedTxMax   = 10000
+	DefaultSignatureTxCount   = 5000
+	DefaultSignatureDelay     = time.Second
+	DefaultJWTKeyRefresh      = 30 * time.Minute
+	DefaultJWTResponseSizeMax = 1 << 20
+	DefaultPendingNodeTimeout = time.Hour
 
 	DefaultNodeCertificateFile = "nodecert.pem"
 	// DefaultPIDFile is the name in CCF's code. CCF's schema has node.pid instead.
@@ -73,6 +77,9 @@ const (
 	DefaultClientMemoryLimit = 256 << 20
 )
 
+// KeepAll is the value of FilesCleanup.ChunksMax without a limit.
+const KeepAll = -1
+
 // The limits that Validate checks.
 const (
 	// ChunkSizeMax is the maximum of ledger.chunk_size, because positions in a chunk have
@@ -81,9 +88,12 @@ const (
 	// FrameSizeMin and FrameSizeMax are the limits of max_frame_size (RFC 9113 §4.2).
 	FrameSizeMin = 16 << 10
 	FrameSizeMax = 16 << 20
-	// WorkerThreadsMax is the maximum number of worker threads. With more, CCF's node stops
-	// with TooManyThreads.
-	WorkerThreadsMax = 23
+	// WorkerThreadsMax is the maximum number of worker threads, as in CCF.
+	WorkerThreadsMax = 65533
+	// TransactionSizeMax is the maximum and the default of ledger.max_transaction_size, in bytes.
+	TransactionSizeMax = 64 << 20
+	// TargetSizeMax is the maximum of max_request_target_size, in bytes.
+	TargetSizeMax = 16 << 20
 	// FileSizeMax is the maximum size of the configuration, in bytes. For the files that it
 	// names, the limit is textfile.SizeMax.
 	FileSizeMax = 16 << 20
@@ -122,10 +132,13 @@ func Default() *Config {
 			CurveID:             DefaultCurveID,
 			InitialValidityDays: DefaultInitialValidityDays,
 		},
-		Attestation:      Attestation{EndorsementsCache: DefaultEndorsementsCache},
-		Ledger:           Ledger{Directory: DefaultLedgerDirectory, ChunkSize: DefaultLedgerChunkSize, FetchMissingFiles: true},
-		Snapshots:        Snapshots{Directory: DefaultSnapshotsDirectory, TxCount: DefaultSnapshotsTxCount},
-		FilesCleanup:     FilesCleanup{Interval: DefaultCleanupInterval},
+		Attestation: Attestation{EndorsementsCache: DefaultEndorsementsCache},
+		Ledger:      Ledger{Directory: DefaultLedgerDirectory, ChunkSize: DefaultLedgerChunkSize, TransactionSizeMax: TransactionSizeMax, FetchMissingFiles: true},
+		Snapshots: Snapshots{
+			Directory: DefaultSnapshotsDirectory, TxCount: DefaultSnapshotsTxCount, TxCountMin: DefaultSnapshotsTxCountMin,
+			BackupFetch: BackupFetch{Tries: DefaultFetchSnapshotTries, Wait: DefaultFetchSnapshotWait, SizeMax: DefaultBackupFetchSizeMax},
+		},
+		FilesCleanup:     FilesCleanup{ChunksMax: KeepAll, Interval: DefaultCleanupInterval},
 		Logging:          Logging{Format: LogText, HostLevel: DefaultHostLevel},
 		LedgerSignatures: LedgerSignatures{TxCount: DefaultSignatureTxCount, Delay: DefaultSignatureDelay},
 		Consensus: Consensus{
@@ -133,7 +146,7 @@ func Default() *Config {
 			ElectionTimeout:  DefaultElectionTimeout,
 			UncommittedTxMax: DefaultUncommittedTxMax,
 		},
-		JWT: JWT{KeyRefreshInterval: DefaultJWTKeyRefresh},
+		JWT: JWT{KeyRefreshInterval: DefaultJWTKeyRefresh, ResponseSizeMax: DefaultJWTResponseSizeMax},
 		OutputFiles: OutputFiles{
 			NodeCertificateFile: DefaultNodeCertificateFile,
 			PIDFile:             DefaultPIDFile,
@@ -149,6 +162,7 @@ func Default() *Config {
 		IdleConnectionTimeout:    DefaultIdleConnectionTimeout,
 		NodeToNodeMessageLimit:   DefaultNodeToNodeMessageLimit,
 		HistoricalCacheSoftLimit: DefaultHistoricalCacheSoftLimit,
+		PendingNodeTimeout:       DefaultPendingNodeTimeout,
 		ClientMemoryLimit:        DefaultClientMemoryLimit,
 	}
 }

@@ -10,6 +10,8 @@
 //   - All faults of a file are reported in one *Error, each with its JSON path.
 //   - Unknown keys are refused where CCF's schema refuses them. Duplicate keys,
 //     keys in the wrong case, and data after the JSON value are always refused.
+//   - A key of CCF 3 to 7 that does not work as it does there has one Finding. releases.go
+//     lists these keys.
 //   - Of command.start, command.join and command.recover, only the selected one
 //     is read, as in CCF.
 //   - Where CCF's template writes an empty string for a value that is not set,
@@ -28,5 +30,5 @@
 //  4. Run make tidy, which writes docs/reference/configuration.md.
 //
 // Reading order: config.go, default.go, parse.go, network.go, command.go, reader.go,
-// value.go, unit.go, validate.go, load.go, publish.go, files.go.
+// value.go, unit.go, validate.go, load.go, publish.go, files.go, translate.go, releases.go.
 package config

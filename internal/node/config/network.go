@@ -2,10 +2,11 @@ package config
 
 import (
 	"encoding/json"
+	"strings"
 	"time"
 )
 
-// The application protocols of an interface. An application can register others.
+// The application protocols of an interface.
 const (
 	AppHTTP1 = "HTTP1"
 	AppHTTP2 = "HTTP2"
@@ -19,7 +20,7 @@ type Authority string
 const (
 	AuthorityNode      Authority = "Node"      // self-signed, available from the start
 	AuthorityService   Authority = "Service"   // no sessions until the service has endorsed the node
-	AuthorityACME      Authority = "ACME"      // accepted for old files; such an interface never has a certificate
+	AuthorityACME      Authority = "ACME"      // in old files; read as AuthorityService
 	AuthorityUnsecured Authority = "Unsecured" // plain HTTP
 )
 
@@ -41,7 +42,7 @@ type Interface struct {
 	SessionsHard int64
 	HTTP         HTTP
 	// Signer of the TLS certificate that clients see. Node: self-signed. Service: the
-	// service. Unsecured: no TLS. ACME: accepted for old files, without effect. Danger:
+	// service. Unsecured: no TLS. ACME: taken as Service. Danger:
 	// with Unsecured, anyone on the network path can read and change requests.
 	Authority Authority
 	// Regular expressions of the paths that the interface serves. Each must match the
@@ -54,6 +55,7 @@ type Interface struct {
 	ForwardingTimeout time.Duration
 	Redirections      *Redirections // nil: forward instead of redirecting
 	// Features for operators that need no authentication on this interface:
+	// `SnapshotCreate` creates snapshots on request,
 	// `LedgerChunkRead` serves ledger files, `SnapshotRead` serves snapshots. If no
 	// interface has SnapshotRead, all serve snapshots. Danger: only enable them on
 	// interfaces that only operators can reach.
@@ -77,6 +79,9 @@ type HTTP struct {
 	InitialWindowSize int64
 	// Largest frame, 16 KB to 16 MB. HTTP/2 only.
 	FrameSizeMax int64
+	// Largest path with its query. Larger ones get status 414. Without this key: 64 KB, or
+	// max_header_size if that is more.
+	TargetSizeMax int64
 }
 
 // Redirections redirects requests that another node must serve. Without it, the node
@@ -97,7 +102,8 @@ type Resolver struct {
 	// NodeByRole: the published address of a node. StaticAddress: a fixed address, for
 	// example of a load balancer.
 	Kind string
-	// With NodeByRole: role of the node.
+	// With NodeByRole: role of the node. Without this key: primary in to_primary, backup in
+	// to_backup.
 	Role string
 	// With StaticAddress: host:port.
 	Address string
@@ -122,7 +128,6 @@ func readNetwork(f *fields, c *Config) {
 
 func readInterface(f *fields) Interface {
 	i := DefaultInterface()
-	i.Raw = f.v.raw
 	f.str("bind_address", &i.BindAddress, required)
 	f.str("published_address", &i.PublishedAddress, optional)
 	f.str("protocol", &i.Protocol, optional)
@@ -132,6 +137,7 @@ func readInterface(f *fields) Interface {
 	if h, ok := f.object("http_configuration", optional); ok {
 		h.size("max_body_size", &i.HTTP.BodySizeMax)
 		h.size("max_header_size", &i.HTTP.HeaderSizeMax)
+		h.size("max_request_target_size", &i.HTTP.TargetSizeMax)
 		h.integer("max_headers_count", &i.HTTP.HeadersCountMax, 0)
 		h.integer("max_concurrent_streams_count", &i.HTTP.StreamsMax, 1)
 		h.size("initial_window_size", &i.HTTP.InitialWindowSize)
@@ -151,6 +157,7 @@ func readInterface(f *fields) Interface {
 		r.close()
 	}
 	f.closeTolerant()
+	i.Raw = f.v.appendJSON(nil)
 	return i
 }
 
@@ -163,7 +170,7 @@ func readResolver(parent *fields, name string) *Resolver {
 	f.enum("kind", &r.Kind, required, KindNodeByRole, KindStaticAddress)
 	switch r.Kind {
 	case KindNodeByRole:
-		r.Role = "primary"
+		r.Role = strings.TrimPrefix(name, "to_")
 		if t, ok := f.object("target", optional); ok {
 			t.enum("role", &r.Role, optional, "primary", "backup")
 			t.close()

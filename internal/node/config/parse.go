@@ -9,17 +9,31 @@ func Parse(text []byte) (*Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := Default()
+	c, faults := read(root, faults)
+	for _, f := range c.Findings {
+		if f.Kind == Refused {
+			faults = append(faults, Fault{Path: f.Path, Message: f.Message})
+		}
+	}
+	if len(faults) > 0 {
+		return nil, &Error{Faults: faults}
+	}
 	c.Text, _ = textfile.Decode(text) // decode has read it so
+	return c, nil
+}
+
+// read reads a configuration, and adds its faults to the given ones. Afterwards root has only
+// keys with an effect.
+func read(root *value, faults []Fault) (*Config, []Fault) {
+	c := Default()
 	r := &reader{faults: faults}
 	if f, ok := r.root(root); ok {
+		translate(f)
 		readConfig(f, c)
+		dropKeys(f, idleKeys)
 	}
-	r.faults = append(r.faults, c.check(r.reported())...)
-	if len(r.faults) > 0 {
-		return nil, &Error{Faults: r.faults}
-	}
-	return c, nil
+	c.Findings = r.findings
+	return c, append(r.faults, c.check(r.reported())...)
 }
 
 func readConfig(f *fields, c *Config) {
@@ -83,7 +97,8 @@ func readAttestation(f *fields, a *Attestation) {
 	f.objects("snp_endorsements_servers", optional, func(v *fields) {
 		s := defaultEndorsementsServer()
 		v.enum("type", &s.Type, optional, EndorsementsAzure, EndorsementsAMD, EndorsementsTHIM)
-		v.str("url", &s.URL, required)
+		s.URL = defaultEndorsementsURLs[s.Type]
+		v.str("url", &s.URL, nullable)
 		v.integer("max_retries_count", &s.RetriesMax, 0)
 		v.close()
 		a.EndorsementsServers = append(a.EndorsementsServers, s)
@@ -96,17 +111,30 @@ func readStorage(f *fields, c *Config) {
 		v.str("directory", &c.Ledger.Directory, optional)
 		v.strs("read_only_directories", &c.Ledger.ReadOnlyDirectories, optional)
 		v.size("chunk_size", &c.Ledger.ChunkSize)
+		v.size("max_transaction_size", &c.Ledger.TransactionSizeMax)
 		v.boolean("fetch_missing_files", &c.Ledger.FetchMissingFiles)
 		v.close()
 	}
 	if v, ok := f.object("snapshots", optional); ok {
 		v.str("directory", &c.Snapshots.Directory, optional)
 		v.integer("tx_count", &c.Snapshots.TxCount, 1)
+		v.duration("time_interval", &c.Snapshots.TimeInterval, optional)
+		v.integer("min_tx_count", &c.Snapshots.TxCountMin, 0)
 		v.str("read_only_directory", &c.Snapshots.ReadOnlyDirectory, nullable)
+		if b, ok := v.object("backup_fetch", optional); ok {
+			fetch := &c.Snapshots.BackupFetch
+			b.boolean("enabled", &fetch.Enabled)
+			b.integer("max_attempts", &fetch.Tries, 1)
+			b.duration("retry_interval", &fetch.Wait, optional)
+			b.str("target_rpc_interface", &fetch.Interface, optional)
+			b.size("max_size", &fetch.SizeMax)
+			b.close()
+		}
 		v.close()
 	}
 	if v, ok := f.object("files_cleanup", optional); ok {
 		v.integer("max_snapshots", &c.FilesCleanup.SnapshotsMax, 1)
+		v.integer("max_committed_ledger_chunks", &c.FilesCleanup.ChunksMax, 0)
 		v.duration("interval", &c.FilesCleanup.Interval, optional)
 		v.close()
 	}
@@ -126,8 +154,10 @@ func readTimers(f *fields, c *Config) {
 	}
 	if v, ok := f.object("jwt", optional); ok {
 		v.duration("key_refresh_interval", &c.JWT.KeyRefreshInterval, optional)
+		v.size("key_refresh_max_response_size", &c.JWT.ResponseSizeMax)
 		v.close()
 	}
+	f.duration("pending_node_timeout", &c.PendingNodeTimeout, optional)
 	f.duration("tick_interval", &c.TickInterval, optional)
 	f.duration("slow_io_logging_threshold", &c.SlowIOThreshold, optional)
 	f.duration("client_connection_timeout", &c.ClientConnectionTimeout, optional)

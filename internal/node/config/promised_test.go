@@ -15,7 +15,10 @@ import (
 const toKeep = "Release 130ee5f promised it: keep it working, also if there is a replacement (docs/compatibility.md)"
 
 // asWritten are the parts of a Config that quote the file.
-var asWritten = cmp.Options{cmpopts.IgnoreFields(Config{}, "Text"), cmpopts.IgnoreFields(Interface{}, "Raw")}
+var asWritten = cmp.Options{cmpopts.IgnoreFields(Config{}, "Text", "Findings"), cmpopts.IgnoreFields(Interface{}, "Raw")}
+
+// nowDefault are keys that were required, and whose value in the files is their default today.
+var nowDefault = []string{"attestation.snp_endorsements_servers.0.url", "network.rpc_interfaces.echo.app_protocol"}
 
 // TestPromisedKeys keeps each key of a node's configuration: the files are read,
 // and no key in them can be left out without a difference.
@@ -38,7 +41,7 @@ func TestPromisedKeys(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, err := Parse(without); err == nil && cmp.Equal(whole, got, asWritten) {
+			if got, err := Parse(without); err == nil && cmp.Equal(whole, got, asWritten) && !slices.Contains(nowDefault, key) {
 				t.Errorf("the %s configuration's key %s has no effect any more. %s", name, key, toKeep)
 			}
 		})

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"math"
+	"math/big"
 	"slices"
 	"strconv"
 	"strings"
@@ -53,8 +54,11 @@ const (
 	nullable             // optional, and null is the same as absent
 )
 
-// reader collects faults while the file is walked.
-type reader struct{ faults []Fault }
+// reader collects faults and findings while the file is walked.
+type reader struct {
+	faults   []Fault
+	findings []Finding
+}
 
 func (r *reader) root(v *value) (*fields, bool) {
 	if v.kind != "object" {
@@ -146,7 +150,7 @@ func (f *fields) objects(name string, n need, read func(*fields)) {
 		return
 	}
 	for i, item := range v.items {
-		at := name + "[" + strconv.Itoa(i) + "]"
+		at := element(name, i)
 		if item.kind != "object" {
 			f.fault(at, "is "+item.kind+", want object")
 			continue
@@ -185,7 +189,7 @@ func (f *fields) strs(name string, to *[]string, n need) {
 	}
 	*to = make([]string, 0, len(v.items))
 	for i, item := range v.items {
-		at := name + "[" + strconv.Itoa(i) + "]"
+		at := element(name, i)
 		switch {
 		case item.kind != "string":
 			f.fault(at, "is "+item.kind+", want string")
@@ -203,13 +207,13 @@ func (f *fields) boolean(name string, to *bool) {
 	}
 }
 
-// integer reads a whole number from least to 2^63-1, written without fraction
-// or exponent.
+// integer reads a whole number from least to 2^63-1. null keeps the default.
 func (f *fields) integer(name string, to *int64, least int64) {
-	v, ok := f.get(name, "number", optional)
+	v, ok := f.get(name, "number", nullable)
 	if !ok {
 		return
 	}
+	v.text = withoutFraction(v.text)
 	n, err := strconv.ParseInt(v.text, 10, 64)
 	switch {
 	case err != nil:
@@ -219,6 +223,19 @@ func (f *fields) integer(name string, to *int64, least int64) {
 	default:
 		*to = n
 	}
+}
+
+// withoutFraction rewrites a whole number such as 1.0 or 1e3 with digits only. Other numbers
+// stay as they are.
+func withoutFraction(number string) string {
+	// Long numbers and exponents would take much time, and fit no integer.
+	if _, exponent, _ := strings.Cut(strings.ToLower(number), "e"); len(number) > 64 || len(exponent) > 4 {
+		return number
+	}
+	if r, ok := new(big.Rat).SetString(number); ok && r.IsInt() && r.Num().IsInt64() {
+		return r.RatString()
+	}
+	return number
 }
 
 // milliseconds reads a duration that is written as a whole number.

@@ -30,8 +30,8 @@ this page.
 - A *size* is text with a unit: ` + "`B`, `KB`, `MB`, `GB`, `TB` or `PB`" + `, powers of 1024. Without a unit it is in bytes.
 - An *address* is host:port.
 - Relative file names start at the working directory of the node.
-- Unknown keys are refused, except in ` + "`command` and in the interfaces for clients" + `. Remove ` + "`enclave`" + ` and
-  ` + "`network.acme`" + ` from files of CCF 4 to 6. [Differences from CCF](../differences-from-ccf.md) lists what else is stricter.
+- Unknown keys are refused, except in ` + "`command` and in the interfaces for clients" + `. Files of CCF 3 to 7
+  [work as they are](#keys-of-other-releases-of-ccf). [Differences from CCF](../differences-from-ccf.md) lists what else is stricter.
 
 ## Examples
 
@@ -60,7 +60,28 @@ func TestReferenceConfiguration(t *testing.T) {
 	for _, s := range g.sections {
 		s.write(&g.b)
 	}
+	writeForeignKeys(&g.b)
 	refpage.Keep(t, "configuration.md", g.b.String())
+}
+
+func writeForeignKeys(b *strings.Builder) {
+	b.WriteString("\n## Keys of other releases of CCF\n\nThe node logs one warning for each of these keys, also with `--check`. " +
+		"It refuses a key if it would do less than\nthe key demands.\n\n")
+	refpage.Head(b, "Key", "Result", "Reason")
+	refpage.Row(b, "`enclave.file`, `enclave.type`", "no effect", NoLibrary)
+	refpage.Row(b, "`enclave.platform`", "`Virtual`: no effect. `SNP`: sets `attestation.require_hardware`. `SGX`: refused",
+		"a file that asks for hardware must not start a virtual node. Without this key: `SNP`, unless the type or the file's name says virtual")
+	refpage.Row(b, "`attestation.environment`", "`security_context_directory` sets `attestation.snp_*_file`. Its other keys are refused on hardware", "the node reads files, not variables")
+	for _, k := range slices.Concat(foreignKeys, idleKeys) {
+		result := "no effect"
+		if k.kind == Refused {
+			result = "refused"
+		}
+		if k.usual != "" {
+			result += ", unless it is " + refpage.Code(k.usual)
+		}
+		refpage.Row(b, refpage.Code(strings.TrimPrefix(strings.Replace(k.in, "*", "NAME", 1)+"."+k.name, ".")), result, refpage.Text(k.why))
+	}
 }
 
 // section is an object of the configuration.
@@ -144,7 +165,7 @@ func parseSource(t *testing.T) *generator {
 	}
 	conf := types.Config{Importer: noImports{}, Error: func(error) {}}
 	conf.Check("config", set, files, g.info) //nolint:errcheck // imports are missing on purpose
-	for _, v := range []any{*Default(), DefaultInterface(), defaultEndorsementsServer(), Resolver{Role: "primary"}} {
+	for _, v := range []any{*Default(), DefaultInterface(), defaultEndorsementsServer()} {
 		g.addDefaults(reflect.ValueOf(v))
 	}
 	return g
@@ -296,7 +317,7 @@ func (g *generator) key(method, path, name string, args []ast.Expr) {
 	switch {
 	case required || g.needed[path+"."+name]:
 		shown = "required"
-	case shown == "`0`" && strings.HasSuffix(kind, "at least 1"): // which no file can say
+	case shown == "`0`" && strings.HasSuffix(kind, "at least 1"), shown == "`-1`", shown == "`\"0B\"`": // which no file can say
 		shown = ""
 	}
 	about := refpage.Text(g.docs[field.Obj().Pos()])

@@ -82,6 +82,15 @@ func (c *Config) check(skip map[string]bool) []Fault {
 	if c.FilesCleanup.Interval <= 0 {
 		k.fault("$.files_cleanup.interval", "is zero")
 	}
+	if c.FilesCleanup.ChunksMax != KeepAll && len(c.Ledger.ReadOnlyDirectories) == 0 {
+		k.fault("$.files_cleanup.max_committed_ledger_chunks", "needs ledger.read_only_directories: only files with a copy there are deleted")
+	}
+	if c.Ledger.TransactionSizeMax <= 0 {
+		k.fault("$.ledger.max_transaction_size", "is zero")
+	}
+	if c.JWT.ResponseSizeMax <= 0 {
+		k.fault("$.jwt.key_refresh_max_response_size", "is zero")
+	}
 	if c.ClientMemoryLimit < ClientMemoryMin {
 		k.fault("$.client_memory_limit", "is %d bytes, want at least %d", c.ClientMemoryLimit, int64(ClientMemoryMin))
 	}
@@ -115,6 +124,7 @@ func (k *checker) checkInterface(path string, i Interface) {
 		k.fault(path+".http_configuration.max_frame_size", "is %d bytes, want %d to %d", s, FrameSizeMin, FrameSizeMax)
 	}
 	k.most(path+".http_configuration.initial_window_size", i.HTTP.InitialWindowSize, 1<<31-1)
+	k.most(path+".http_configuration.max_request_target_size", i.HTTP.TargetSizeMax, TargetSizeMax)
 	for n, expr := range i.AcceptedEndpoints {
 		if _, err := CompileEndpoint(expr); err != nil {
 			k.fault(fmt.Sprintf("%s.accepted_endpoints[%d]", path, n), "is not a regular expression: %v", err)

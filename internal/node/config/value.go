@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"synod/internal/crypto/textfile"
@@ -12,11 +13,10 @@ import (
 // depthMax bounds nesting: a configuration has about eight levels.
 const depthMax = 64
 
-// value is one JSON value with its exact text. Which of the other fields is
+// value is one JSON value. Which of the other fields is
 // set depends on kind.
 type value struct {
-	kind   string // object, array, string, number, boolean, null: words for messages
-	raw    json.RawMessage
+	kind   string   // object, array, string, number, boolean, null: words for messages
 	keys   []string // of object, in order of appearance, each once
 	fields map[string]*value
 	items  []*value
@@ -37,7 +37,7 @@ func decode(text []byte) (*value, []Fault, error) {
 	if err != nil {
 		return nil, nil, &Error{Syntax: true, Faults: []Fault{{Path: rootPath, Message: "is not JSON: " + err.Error()}}}
 	}
-	d := &decoder{text: text, dec: json.NewDecoder(bytes.NewReader(text))}
+	d := &decoder{dec: json.NewDecoder(bytes.NewReader(text))}
 	d.dec.UseNumber()
 	v, err := d.value(rootPath, 0)
 	if err != nil {
@@ -47,7 +47,6 @@ func decode(text []byte) (*value, []Fault, error) {
 }
 
 type decoder struct {
-	text   []byte
 	dec    *json.Decoder
 	faults []Fault
 }
@@ -62,7 +61,6 @@ func (d *decoder) value(path string, depth int) (*value, error) {
 	}
 	switch t := tok.(type) {
 	case json.Delim:
-		start := d.dec.InputOffset() - 1
 		v := &value{kind: "array"}
 		if t == '{' {
 			v.kind, v.fields = "object", map[string]*value{}
@@ -75,7 +73,6 @@ func (d *decoder) value(path string, depth int) (*value, error) {
 		if _, err := d.dec.Token(); err != nil {
 			return nil, err
 		}
-		v.raw = json.RawMessage(d.text[start:d.dec.InputOffset()])
 		return v, nil
 	case string:
 		return &value{kind: "string", text: t}, nil
@@ -91,7 +88,7 @@ func (d *decoder) value(path string, depth int) (*value, error) {
 // member reads the i-th element of v, an array or an object.
 func (d *decoder) member(v *value, path string, i, depth int) error {
 	if v.kind == "array" {
-		item, err := d.value(path+"["+strconv.Itoa(i)+"]", depth+1)
+		item, err := d.value(element(path, i), depth+1)
 		v.items = append(v.items, item)
 		return err
 	}
@@ -112,4 +109,60 @@ func (d *decoder) member(v *value, path string, i, depth int) error {
 	v.keys = append(v.keys, key)
 	v.fields[key] = field
 	return nil
+}
+
+// element returns the path of an array's element.
+func element(path string, i int) string { return path + "[" + strconv.Itoa(i) + "]" }
+
+func stringValue(text string) *value { return &value{kind: "string", text: text} }
+
+// set adds or replaces a key of an object.
+func (v *value) set(key string, field *value) {
+	if v.fields[key] == nil {
+		v.keys = append(v.keys, key)
+	}
+	v.fields[key] = field
+}
+
+func (v *value) remove(key string) {
+	v.keys = slices.DeleteFunc(v.keys, func(k string) bool { return k == key })
+	delete(v.fields, key)
+}
+
+// empty reports whether v is null, false, "", [], or an object of such values.
+func (v *value) empty() bool {
+	for _, field := range v.fields {
+		if !field.empty() {
+			return false
+		}
+	}
+	return v.text == "" && !v.truth && len(v.items) == 0
+}
+
+// appendJSON appends v on one line, with its keys in their order.
+func (v *value) appendJSON(b []byte) []byte {
+	switch v.kind {
+	case "object":
+		b = append(b, '{')
+		for _, key := range v.keys {
+			b = append(stringValue(key).appendJSON(b), ": "...)
+			b = append(v.fields[key].appendJSON(b), ", "...)
+		}
+		return append(bytes.TrimSuffix(b, []byte(", ")), '}')
+	case "array":
+		b = append(b, '[')
+		for _, item := range v.items {
+			b = append(item.appendJSON(b), ", "...)
+		}
+		return append(bytes.TrimSuffix(b, []byte(", ")), ']')
+	case "string":
+		quoted, _ := json.Marshal(v.text) // cannot fail for a string
+		return append(b, quoted...)
+	case "number":
+		return append(b, v.text...)
+	case "boolean":
+		return strconv.AppendBool(b, v.truth)
+	default:
+		return append(b, "null"...)
+	}
 }
