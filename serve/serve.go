@@ -52,11 +52,15 @@ func Run(a *app.App, args []string, stdout io.Writer) int {
 	if opts.host != "" {
 		cfg.Publish(opts.host)
 	}
+	if opts.contextVariable != "" {
+		cfg.Attestation.UseContextDirectory(opts.contextVariable)
+	}
 	log := slog.New(logfmt.New(stdout, logfmt.Options{Format: logfmt.Format(cfg.Logging.Format), Level: opts.level}))
 	if a != nil {
 		a.Started(log)
 	}
 	ctx := context.Background()
+	warn(log, cfg, opts)
 	if opts.check {
 		log.LogAttrs(ctx, slog.LevelInfo, "Configuration file successfully verified")
 		return exitOK
@@ -89,6 +93,22 @@ func Run(a *app.App, args []string, stdout io.Writer) int {
 	}
 	log.LogAttrs(ctx, slog.LevelInfo, "node stopped")
 	return exitOK
+}
+
+// warn logs the keys and options that do not work as in CCF. CCF's logs have no level for
+// warnings, and alerts watch the level "fail". So only a lost feature gets that level.
+func warn(log *slog.Logger, cfg *config.Config, opts options) {
+	const prefix = "Configuration warning: "
+	if opts.enclaveFile != "" {
+		log.LogAttrs(context.Background(), slog.LevelInfo, prefix+"--enclave-file has no effect: "+config.NoLibrary)
+	}
+	for _, f := range cfg.Findings {
+		level := slog.LevelInfo
+		if f.Kind == config.Lost {
+			level = slog.LevelWarn
+		}
+		log.LogAttrs(context.Background(), level, prefix+f.String())
+	}
 }
 
 // checkFIPS logs that the process runs in FIPS 140-3 mode. It returns an error if cryptography
@@ -136,6 +156,8 @@ type options struct {
 	level   slog.Level
 	check   bool
 	host    string // of published addresses; "" leaves them as configured
+
+	enclaveFile, contextVariable string // options of CCF 4 to 6
 }
 
 // hostVariable is the environment variable for --published-host. In a container, the address is
@@ -154,6 +176,11 @@ Runs one node of a service.
                              addresses without published_address; default: $SYNOD_PUBLISHED_HOST
   -v, --version              print version and platform, and exit
   -h, --help                 print this help and exit
+
+Options of cchost in CCF 4 to 6:
+      --enclave-log-level LEVEL            the same as --log-level
+      --enclave-file FILE                  no effect
+      --snp-security-context-dir-var NAME  variable with the directory of attestation.snp_*_file
 `
 
 // parseArgs parses the command line, which is CCF's (CCF: src/host/run.cpp). If done is
@@ -169,7 +196,11 @@ func parseArgs(args []string, stdout io.Writer) (o options, code int, done bool)
 	for _, name := range []string{"v", "version"} {
 		fs.BoolVar(&version, name, false, "")
 	}
-	fs.StringVar(&level, "log-level", "info", "")
+	for _, name := range []string{"log-level", "enclave-log-level"} {
+		fs.StringVar(&level, name, "info", "")
+	}
+	fs.StringVar(&o.enclaveFile, "enclave-file", "", "")
+	fs.StringVar(&o.contextVariable, "snp-security-context-dir-var", "", "")
 	fs.StringVar(&timeout, "config-timeout", "0s", "")
 	fs.BoolVar(&o.check, "check", false, "")
 	host, from := os.Getenv(hostVariable), hostVariable
