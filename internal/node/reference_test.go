@@ -65,8 +65,11 @@ func TestReferenceHTTP(t *testing.T) {
 	}
 	(&httpPage{root: object{"paths": hidden}}).table(&b, own)
 	gov := document("/gov/api?api-version=2024-07-01")
-	b.WriteString("\n## Governance\n\nAll routes need the query parameter `api-version=2024-07-01`. Version `2023-06-01-preview` has the same routes,\nexcept for those of the JavaScript application.\n\n")
+	b.WriteString("\n## Governance\n\nPrograms should send the query parameter `api-version=2024-07-01`. Without it, or with `latest`, the newest version\nanswers. Version `2023-06-01-preview` has the same routes, except for those of the JavaScript application.\n\n")
 	gov.table(&b, own)
+	b.WriteString("\n## Classic governance\n\nThe API of CCF 4 to 6 and of Azure Managed CCF, for existing scripts. It works on the same proposals and members,\nand ignores `api-version`. Its bodies are in the OpenAPI document at `/gov/api`.\n\n")
+	document("/gov/api").table(&b, func(path string) bool { return own(path) && !strings.HasPrefix(path, "/gov/kv/") })
+	b.WriteString("\n`GET /gov/kv/members/info` returns the whole [table](tables.md) `public:ccf.gov.members.info`. The other governance tables\nof CCF 4 to 6 have such a route too.\n")
 	b.WriteString("\n## Bodies of governance\n\nMembers without *optional* are always present.\n")
 	gov.schemas(&b)
 	refpage.Keep(t, "http.md", b.String())

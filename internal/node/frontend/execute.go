@@ -128,7 +128,7 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 func (x *execution) waitForSlot(ctx context.Context, e *app.Endpoint) (waited bool, err error) {
 	g := x.server.gate
 	if x.mount.governs || x.mount.node {
-		if !slices.Contains(x.mount.Lists, e.Path) {
+		if e.Method != "GET" || !slices.Contains(x.mount.Lists, e.Path) {
 			return false, nil
 		}
 		g = x.server.lists

@@ -1,6 +1,8 @@
 package gov
 
 import (
+	"cmp"
+
 	"synod"
 	"synod/app"
 	"synod/internal/store/tables"
@@ -31,31 +33,42 @@ func (g *gov) updateStateDigest(c *app.Context) error {
 	if err != nil {
 		return err
 	}
-	ack, _, err := getAck(c.Tx(), id)
+	digest, err := renewDigest(c.Tx(), id)
 	if err != nil {
 		return err
 	}
-	signature, ok, err := tables.GetJSON[tables.SignatureRecord](c.Tx(), tables.Signatures, tables.UnitKey())
-	if err != nil {
-		return errTable(err)
-	}
-	if !ok {
-		return internal("Service has no signatures to ack yet - try again soon.")
-	}
-	ack.StateDigest = signature.Root
-	if err := tables.PutJSON(c.Tx(), tables.MemberAcks, []byte(id), ack); err != nil {
-		return err
-	}
-	return c.JSON(digestJSON{id, ack.StateDigest})
+	return c.JSON(digestJSON{id, digest})
 }
 
-// ack makes a member active that has signed its state digest. If the member takes part in
-// recovery, it can also get a recovery share.
-func (g *gov) ack(c *app.Context) error {
-	id, err := ownPath(c)
+// renewDigest stores the root of the latest signature as a member's state digest, and
+// returns it. The member may have no row yet: constitutions since CCF 7.0.17 write none.
+func renewDigest(tx app.Tx, id synod.MemberID) (string, error) {
+	ack, _, err := getAck(tx, id)
 	if err != nil {
+		return "", err
+	}
+	signature, ok, err := tables.GetJSON[tables.SignatureRecord](tx, tables.Signatures, tables.UnitKey())
+	if err != nil {
+		return "", errTable(err)
+	}
+	if !ok {
+		return "", internal("Service has no signatures to ack yet - try again soon.")
+	}
+	ack.StateDigest = signature.Root
+	return ack.StateDigest, tables.PutJSON(tx, tables.MemberAcks, []byte(id), ack)
+}
+
+func (g *gov) ack(c *app.Context) error {
+	if _, err := ownPath(c); err != nil {
 		return err
 	}
+	return g.acknowledge(c)
+}
+
+// acknowledge makes a member active that has signed its state digest. If the member takes
+// part in recovery, it can also get a recovery share.
+func (g *gov) acknowledge(c *app.Context) error {
+	id := synod.MemberID(c.Caller.ID)
 	ack, ok, err := getAck(c.Tx(), id)
 	if err != nil {
 		return err
@@ -63,18 +76,21 @@ func (g *gov) ack(c *app.Context) error {
 	if !ok {
 		return synod.Errorf(403, synod.CodeAuthorizationFailed, "No ACK record exists for member %s.", id)
 	}
+	// The ledger does not record which API took the message. So both read it as an auditor does.
 	var signed struct {
-		StateDigest *string `json:"stateDigest"`
+		Dated   *string `json:"stateDigest"`
+		Classic *string `json:"state_digest"`
 	}
 	if err := signedJSON(c, &signed); err != nil {
 		return err
 	}
-	if signed.StateDigest == nil {
-		return synod.Errorf(400, synod.CodeInvalidInput, "The signed payload has no stateDigest")
+	digest := cmp.Or(signed.Dated, signed.Classic)
+	if digest == nil {
+		return synod.Errorf(400, synod.CodeInvalidInput, "The signed payload has no stateDigest or state_digest")
 	}
-	if *signed.StateDigest != ack.StateDigest {
+	if *digest != ack.StateDigest {
 		return synod.Errorf(400, synod.CodeStateDigestMismatch,
-			"Submitted state digest is not valid.\nExpected\n %s\nReceived\n %s", ack.StateDigest, *signed.StateDigest)
+			"Submitted state digest is not valid.\nExpected\n %s\nReceived\n %s", ack.StateDigest, *digest)
 	}
 	ack.SignedReq, ack.COSESign1Req = nil, c.Caller.COSE.Envelope
 	if err := tables.PutJSON(c.Tx(), tables.MemberAcks, []byte(id), ack); err != nil {

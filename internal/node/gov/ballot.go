@@ -8,8 +8,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-// submitBallot records a member's ballot for an open proposal, and then resolves the
-// proposal. Submitting the same ballot again changes nothing.
+// submitBallot takes a member's ballot. Submitting the same ballot again changes nothing.
 func (g *gov) submitBallot(c *app.Context) error {
 	id, err := signedProposal(c)
 	if err != nil {
@@ -23,6 +22,14 @@ func (g *gov) submitBallot(c *app.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := g.addBallot(c, p, member); err != nil {
+		return err
+	}
+	return c.JSON(p.response())
+}
+
+// addBallot records the signed ballot for an open proposal, and then resolves the proposal.
+func (g *gov) addBallot(c *app.Context, p *proposal, member synod.MemberID) error {
 	if err := g.checkText(c, synod.CodeInvalidInput, "The signed ballot"); err != nil {
 		return err
 	}
@@ -36,10 +43,10 @@ func (g *gov) submitBallot(c *app.Context) error {
 	}
 	if earlier, ok := p.info.Ballots[member]; ok {
 		if earlier == ballot {
-			return c.JSON(p.response())
+			return nil
 		}
 		return synod.Errorf(400, synod.CodeVoteAlreadyExists,
-			"Different ballot already submitted by %s for %s.", member, id)
+			"Different ballot already submitted by %s for %s.", member, p.id)
 	}
 	if p.info.Ballots == nil {
 		p.info.Ballots = map[synod.MemberID]string{}
@@ -48,10 +55,7 @@ func (g *gov) submitBallot(c *app.Context) error {
 	if err := recordHistory(c); err != nil {
 		return err
 	}
-	if err := g.resolve(c, p, constitution, member); err != nil {
-		return err
-	}
-	return c.JSON(p.response())
+	return g.resolve(c, p, constitution, member)
 }
 
 // openProposal returns a proposal that still accepts ballots, with its body.
@@ -107,17 +111,23 @@ func (g *gov) getBallot(c *app.Context) error {
 	if err != nil {
 		return err
 	}
-	p, err := loadProposal(c.Tx(), id)
+	ballot, err := ballotOf(c.Tx(), id, member)
 	if err != nil {
 		return err
 	}
-	if p == nil {
-		return synod.Errorf(404, synod.CodeProposalNotFound, "Proposal %s does not exist.", id)
+	c.Bytes(contentTypeJavaScript, []byte(ballot))
+	return nil
+}
+
+// ballotOf returns the text of a member's ballot.
+func ballotOf(tx app.Tx, id string, member synod.MemberID) (string, error) {
+	p, err := existingProposal(tx, id, 404)
+	if err != nil {
+		return "", err
 	}
 	ballot, ok := p.info.Ballots[member]
 	if !ok {
-		return synod.Errorf(404, synod.CodeVoteNotFound, "Member %s has not voted for proposal %s.", member, id)
+		return "", synod.Errorf(404, synod.CodeVoteNotFound, "Member %s has not voted for proposal %s.", member, id)
 	}
-	c.Bytes(contentTypeJavaScript, []byte(ballot))
-	return nil
+	return ballot, nil
 }

@@ -10,10 +10,12 @@ import (
 	"synod/internal/store/tables"
 )
 
-// createProposal records a proposal that the constitution accepts as valid. It then
+func (g *gov) createProposal(c *app.Context) error { return g.create(c, (*proposal).response) }
+
+// create records a proposal that the constitution accepts as valid. It then
 // resolves the proposal, because some need no ballots (CCF:
 // src/node/gov/handlers/proposals.h).
-func (g *gov) createProposal(c *app.Context) error {
+func (g *gov) create(c *app.Context, answer func(*proposal) any) error {
 	tx, caller := c.Tx(), c.Caller
 	digest := sha256.Sum256(caller.COSE.Signature)
 	id, err := g.proposalID(tx, digest)
@@ -51,7 +53,7 @@ func (g *gov) createProposal(c *app.Context) error {
 	if err := g.resolve(c, p, constitution, ""); err != nil {
 		return err
 	}
-	return c.JSON(p.response())
+	return c.JSON(answer(p))
 }
 
 // Open proposals stay in the memory of every node. So their number and their total size are

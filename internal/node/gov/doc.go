@@ -15,7 +15,9 @@
 //   - Each evaluation of the constitution or of a ballot is one fresh run of
 //     its module, limited by the service's runtime options or by the defaults
 //     if these allow more.
-//   - Every error answer is logged once, in app.handle.
+//   - Every error answer is logged once, in gov.logged.
+//   - The classic API and the dated API write the same rows. They differ only in paths,
+//     in the form of answers, and in some error codes.
 //
 // The package starts no goroutine. The App is read-only once made; handlers
 // run in the goroutines of requests.
@@ -23,5 +25,6 @@
 // Reading order: gov.go, version.go, ident.go, create.go, replay.go,
 // resolve.go, script.go, proposal.go, ballot.go, ack.go, recovery.go; then the
 // read-only endpoints: service.go, module.go, policy.go, jwk.go,
-// entity.go, node.go, transaction.go, openapi.go; and jwtkey.go for apply.
+// entity.go, node.go, transaction.go, openapi.go; and jwtkey.go for apply. The
+// classic API of CCF 4 to 6 begins in classic.go.
 package gov

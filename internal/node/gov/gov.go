@@ -65,16 +65,17 @@ type gov struct {
 }
 
 // Lists has the endpoints whose answers grow with the tables; see frontend.Mount.
-var Lists = []string{
+var Lists = append([]string{
 	"/members/proposals", "/service/javascript-app", "/service/javascript-modules",
-	"/service/members", "/service/users", "/service/nodes",
-}
+	"/service/members", "/service/users", "/service/nodes", "/members", "/proposals", "/jwt_keys/all",
+}, classicTablePaths()...)
 
 // handler answers a request whose api-version has been accepted.
 type handler func(c *app.Context) error
 
-// New returns the /gov application with the endpoints of both API versions
-// (CCF: src/node/gov/handlers). The endpoints are hidden from /api, as in CCF.
+// New returns the /gov application with the endpoints of the dated API (CCF:
+// src/node/gov/handlers) and of the classic API. The dated ones have their own documents, and
+// are hidden from the generated one.
 func New(cfg Config) *app.App {
 	g := &gov{engine: cfg.Engine, node: cfg.Node, log: cfg.Log, now: cfg.Now, app: app.New("gov")}
 	g.app.Describe("CCF Governance API",
@@ -114,6 +115,7 @@ func New(cfg Config) *app.App {
 	g.get("/service/nodes/{nodeId}", preview, g.getNode)
 	g.command("/service/transactions/commit", g.commit)
 	g.command("/service/transactions/{transactionId}", g.transaction)
+	g.addClassic()
 	return g.app
 }
 
@@ -129,15 +131,21 @@ func (g *gov) post(path string, h handler, p app.Policy) {
 	g.app.Post(path, g.handle(preview, h), p).Hide()
 }
 
-// handle checks the api-version, and logs each error once. All governance requests are
-// public, so the log may contain them (CCF: src/node/gov/handlers/helpers.h,
-// set_gov_error).
+// handle returns the handler for an endpoint of the dated API.
 func (g *gov) handle(since version, h handler) app.Handler {
-	return func(c *app.Context) error {
-		err := since.check(c)
-		if err == nil {
-			err = h(c)
+	return g.logged(func(c *app.Context) error {
+		if err := since.check(c); err != nil {
+			return err
 		}
+		return h(c)
+	})
+}
+
+// logged logs each error of h once. All governance requests are public, so the log may
+// contain them (CCF: src/node/gov/handlers/helpers.h, set_gov_error).
+func (g *gov) logged(h handler) app.Handler {
+	return func(c *app.Context) error {
+		err := h(c)
 		var shown *synod.Error
 		if errors.As(err, &shown) {
 			g.log.InfoContext(c.Context(),

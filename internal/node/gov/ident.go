@@ -30,10 +30,18 @@ func pathMember(c *app.Context) (synod.MemberID, error) {
 // same ID.
 func signedProposal(c *app.Context) (string, error) {
 	id, err := pathID(c, "proposalId", "proposal")
-	if err == nil && c.Caller.COSE.ProposalID != id {
-		err = synod.Errorf(400, synod.CodeInvalidResourceName, "Authenticated proposal id does not match URL")
+	if err != nil {
+		return "", err
 	}
-	return id, err
+	return id, checkSignedFor(c, id)
+}
+
+// checkSignedFor refuses a request that was not signed for this proposal.
+func checkSignedFor(c *app.Context, id string) error {
+	if c.Caller.COSE.ProposalID != id {
+		return synod.Errorf(400, synod.CodeInvalidResourceName, "Authenticated proposal id does not match URL")
+	}
+	return nil
 }
 
 // signedMember returns the member ID from the path. This member must have signed the
@@ -58,10 +66,15 @@ func ownPath(c *app.Context) (synod.MemberID, error) {
 	return id, nil
 }
 
-// signedJSON decodes the signed payload into v.
+// signedJSON decodes the signed payload into v. For a member that has shown its TLS
+// certificate instead, the payload is the body.
 func signedJSON(c *app.Context, v any) error {
-	if err := textfile.Unmarshal(c.Caller.COSE.Content, v); err != nil {
-		return synod.Errorf(400, synod.CodeInvalidInput, "The signed payload does not have the JSON form of this endpoint: %s", err)
+	what, payload := "body", c.Request.Body
+	if c.Caller.COSE != nil {
+		what, payload = "signed payload", c.Caller.COSE.Content
+	}
+	if err := textfile.Unmarshal(payload, v); err != nil {
+		return synod.Errorf(400, synod.CodeInvalidInput, "The %s does not have the JSON form of this endpoint: %s", what, err)
 	}
 	return nil
 }

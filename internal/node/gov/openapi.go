@@ -16,7 +16,8 @@ var openAPI []byte
 
 // Documented returns the handler of /gov/api for requests with an api-version: it answers
 // with the OpenAPI document of that version, or with an error if the version is unknown.
-// Without api-version the handler returns false, and the generated document is the answer.
+// Without api-version the handler returns false, and the generated document is the answer:
+// that of the classic API.
 func Documented() (func(c *app.Context) (bool, error), error) {
 	documents := map[string][]byte{}
 	for v, name := range versions {
@@ -24,7 +25,7 @@ func Documented() (func(c *app.Context) (bool, error), error) {
 		if err != nil {
 			return nil, err
 		}
-		documents[name] = doc
+		documents[name], documents[latest] = doc, doc
 	}
 	return func(c *app.Context) (bool, error) {
 		name, ok := c.Query("api-version")

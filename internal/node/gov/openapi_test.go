@@ -63,7 +63,7 @@ func TestDocuments(t *testing.T) {
 			}
 		}
 		for _, e := range s.app.Endpoints() {
-			if version == "2024-07-01" || !strings.Contains(e.Path, "javascript") {
+			if e.Hidden && (version == "2024-07-01" || !strings.Contains(e.Path, "javascript")) {
 				want = append(want, e.Method+" /gov"+e.Path)
 			}
 		}
@@ -82,6 +82,9 @@ func TestDocuments(t *testing.T) {
 				t.Errorf("%s: nothing uses %s", version, name)
 			}
 		}
+	}
+	if text, _, err := api(t, s, "api-version=latest"); err != nil || !strings.Contains(text, `"version": "2024-07-01"`) {
+		t.Errorf("latest: %.100s, %v", text, err)
 	}
 	if _, answered, err := api(t, s, ""); answered || err != nil {
 		t.Errorf("without a version: %v, %v", answered, err)

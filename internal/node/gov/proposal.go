@@ -9,20 +9,21 @@ import (
 // proposalJSON is a proposal in the API's format. After the proposal has been resolved,
 // FinalVotes and VoteFailures are present, even if empty.
 type proposalJSON struct {
-	BallotCount   int                               `json:"ballotCount"`
-	Failure       *tables.Failure                   `json:"failure,omitempty"`
-	FinalVotes    map[synod.MemberID]bool           `json:"finalVotes,omitzero"`
-	ProposalID    string                            `json:"proposalId"`
-	ProposalState tables.ProposalState              `json:"proposalState"`
-	ProposerID    synod.MemberID                    `json:"proposerId"`
-	VoteFailures  map[synod.MemberID]tables.Failure `json:"voteFailures,omitzero"`
+	BallotCount      int                               `json:"ballotCount"`
+	BallotSubmitters []synod.MemberID                  `json:"ballotSubmitters"`
+	Failure          *tables.Failure                   `json:"failure,omitempty"`
+	FinalVotes       map[synod.MemberID]bool           `json:"finalVotes,omitzero"`
+	ProposalID       string                            `json:"proposalId"`
+	ProposalState    tables.ProposalState              `json:"proposalState"`
+	ProposerID       synod.MemberID                    `json:"proposerId"`
+	VoteFailures     map[synod.MemberID]tables.Failure `json:"voteFailures,omitzero"`
 }
 
-func (p *proposal) response() proposalJSON {
+func (p *proposal) response() any {
 	return proposalJSON{
 		BallotCount: len(p.info.Ballots), Failure: p.info.Failure, FinalVotes: p.info.FinalVotes,
 		ProposalID: p.id, ProposalState: p.info.State, ProposerID: p.info.ProposerID,
-		VoteFailures: p.info.VoteFailures,
+		VoteFailures: p.info.VoteFailures, BallotSubmitters: sortedKeys(p.info.Ballots),
 	}
 }
 
@@ -40,6 +41,15 @@ func loadProposal(tx app.Tx, id string) (*proposal, error) {
 		return nil, nil
 	}
 	return &proposal{id: id, info: info}, nil
+}
+
+// existingProposal is loadProposal with an error of this status for an unknown proposal.
+func existingProposal(tx app.Tx, id string, status int) (*proposal, error) {
+	p, err := loadProposal(tx, id)
+	if err == nil && p == nil {
+		err = synod.Errorf(status, synod.CodeProposalNotFound, "Proposal %s does not exist.", id)
+	}
+	return p, err
 }
 
 func proposalNotFound(id string) error {
@@ -62,7 +72,7 @@ func (g *gov) getProposal(c *app.Context) error {
 }
 
 func (g *gov) listProposals(c *app.Context) error {
-	list := []proposalJSON{}
+	list := []any{}
 	err := tables.EachJSON(c.Tx(), tables.ProposalsInfo, func(id string, info tables.ProposalInfo) bool {
 		list = append(list, (&proposal{id: id, info: info}).response())
 		return true
@@ -109,25 +119,29 @@ func (g *gov) withdraw(c *app.Context) error {
 		c.Status(204)
 		return nil
 	}
-	caller := synod.MemberID(c.Caller.ID)
-	if p.info.ProposerID != caller {
-		return synod.Errorf(403, synod.CodeAuthorizationFailed,
-			"Proposal %s can only be withdrawn by proposer %s, not caller %s.", id, p.info.ProposerID, caller)
-	}
-	switch p.info.State {
-	case tables.ProposalOpen:
-		p.info.State = tables.ProposalWithdrawn
-		if err := p.store(c.Tx()); err != nil {
+	repeated := p.info.State == tables.ProposalWithdrawn && string(p.info.ProposerID) == c.Caller.ID
+	if !repeated {
+		if err := p.withdraw(c); err != nil {
 			return err
 		}
-		removeOtherClosed(c.Tx(), id)
-		if err := recordHistory(c); err != nil {
-			return err
-		}
-	case tables.ProposalWithdrawn:
-	case tables.ProposalAccepted, tables.ProposalRejected, tables.ProposalFailed, tables.ProposalDropped:
-		return synod.Errorf(400, synod.CodeProposalNotOpen,
-			"Proposal %s is currently in state %s and cannot be withdrawn.", id, p.info.State)
 	}
 	return c.JSON(p.response())
+}
+
+// withdraw closes an open proposal. The caller must be its proposer.
+func (p *proposal) withdraw(c *app.Context) error {
+	if caller := synod.MemberID(c.Caller.ID); p.info.ProposerID != caller {
+		return synod.Errorf(403, synod.CodeAuthorizationFailed,
+			"Proposal %s can only be withdrawn by proposer %s, not caller %s.", p.id, p.info.ProposerID, caller)
+	}
+	if p.info.State != tables.ProposalOpen {
+		return synod.Errorf(400, synod.CodeProposalNotOpen,
+			"Proposal %s is currently in state %s and cannot be withdrawn.", p.id, p.info.State)
+	}
+	p.info.State = tables.ProposalWithdrawn
+	if err := p.store(c.Tx()); err != nil {
+		return err
+	}
+	removeOtherClosed(c.Tx(), p.id)
+	return recordHistory(c)
 }

@@ -61,7 +61,7 @@ func TestLifecycle(t *testing.T) {
 		t.Fatal(a)
 	}
 	id, _ := a.value(t, "proposalId").(string)
-	open := fmt.Sprintf(`{"ballotCount":0,"proposalId":"%s","proposalState":"Open","proposerId":"%s"}`, id, m[0].id)
+	open := fmt.Sprintf(`{"ballotCount":0,"ballotSubmitters":[],"proposalId":"%s","proposalState":"Open","proposerId":"%s"}`, id, m[0].id)
 	if a.Body != open {
 		t.Errorf("proposal %s", a.Body)
 	}
@@ -100,7 +100,8 @@ func TestLifecycle(t *testing.T) {
 	}
 	s.vote(m[0], id, yes)
 	a = s.vote(m[2], id, yes)
-	want := fmt.Sprintf(`{"ballotCount":3,"finalVotes":{%s},"proposalId":"%s","proposalState":"Accepted","proposerId":"%s","voteFailures":{}}`,
+	want := fmt.Sprintf(`{"ballotCount":3,"ballotSubmitters":["%s"],"finalVotes":{%s},"proposalId":"%s","proposalState":"Accepted","proposerId":"%s","voteFailures":{}}`,
+		strings.Join(slices.Sorted(slices.Values([]string{m[0].id, m[1].id, m[2].id})), `","`),
 		votes(map[*member]bool{m[0]: true, m[1]: false, m[2]: true}), id, m[0].id)
 	if !sameJSON(t, want, a.Body) {
 		t.Errorf("accepted %s\nwant %s", a.Body, want)
@@ -148,7 +149,7 @@ func TestWithdraw(t *testing.T) {
 		t.Errorf("other member %v", a)
 	}
 	a := s.withdraw(m[0], id)
-	want := fmt.Sprintf(`{"ballotCount":0,"proposalId":"%s","proposalState":"Withdrawn","proposerId":"%s"}`, id, m[0].id)
+	want := fmt.Sprintf(`{"ballotCount":0,"ballotSubmitters":[],"proposalId":"%s","proposalState":"Withdrawn","proposerId":"%s"}`, id, m[0].id)
 	if a.Status != 200 || a.Body != want {
 		t.Errorf("withdrawn %v", a)
 	}
@@ -323,7 +324,7 @@ func TestWhoMayVote(t *testing.T) {
 		"unknown proposal":  {s.post(m[0], strings.Replace(path, id, other, 1), ballot(other), payload), 404, "ProposalNotFound", "Could not find proposal " + other + "."},
 		"malformed id":      {s.post(m[0], strings.Replace(path, id, "nope", 1), ballot("nope"), payload), 400, "InvalidResourceName", "'nope' is not a valid hex-encoded proposal ID"},
 		"malformed message": {s.send(signedRequest(path, []byte("junk"))), 500, "InternalError", ""},
-		"no version":        {s.post(m[0], path+"?x=1", ballot(id), payload), 400, "MissingApiVersionParameter", ""},
+		"unknown version":   {s.post(m[0], path+"?api-version=1", ballot(id), payload), 400, "UnsupportedApiVersionValue", ""},
 	} {
 		if tc.a.Status != tc.status || tc.a.code() != tc.code || tc.message != "" && tc.a.message() != tc.message {
 			t.Errorf("%s: %v", name, tc.a)

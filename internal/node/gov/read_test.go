@@ -12,18 +12,19 @@ import (
 
 func TestVersions(t *testing.T) {
 	s := newService(t, plain)
-	const both, newest = "The supported api-versions are: 2023-06-01-preview, 2024-07-01", "The supported api-versions are: 2024-07-01"
+	const both, newest = "The supported api-versions are: 2023-06-01-preview, 2024-07-01, latest", "The supported api-versions are: 2024-07-01, latest"
 	for name, tc := range map[string]struct {
 		path, query, code, message string
 	}{
 		"newest":        {"/service/members", "api-version=2024-07-01", "", ""},
 		"preview":       {"/service/members", "api-version=2023-06-01-preview", "", ""},
-		"missing":       {"/service/members", "x=1", "MissingApiVersionParameter", "The api-version query parameter (?api-version=) is required for all requests. " + both},
+		"missing":       {"/service/members", "x=1", "", ""},
+		"latest":        {"/service/javascript-app", "api-version=latest", "", ""},
 		"unknown":       {"/service/members", "api-version=2024", "UnsupportedApiVersionValue", "Unsupported api-version '2024'. " + both},
 		"empty":         {"/service/members", "api-version", "UnsupportedApiVersionValue", "Unsupported api-version ''. " + both},
 		"too old":       {"/service/javascript-app", "api-version=2023-06-01-preview", "UnsupportedApiVersionValue", "Unsupported api-version '2023-06-01-preview'. " + newest},
-		"new, missing":  {"/service/javascript-modules", "", "MissingApiVersionParameter", "The api-version query parameter (?api-version=) is required for all requests. " + newest},
-		"a transaction": {"/service/transactions/commit", "", "MissingApiVersionParameter", "The api-version query parameter (?api-version=) is required for all requests. " + both},
+		"new, missing":  {"/service/javascript-modules", "", "", ""},
+		"a transaction": {"/service/transactions/commit", "", "", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := s.send(&app.Request{Method: "GET", Path: "/gov" + tc.path, Query: tc.query})
@@ -99,7 +100,7 @@ func TestReads(t *testing.T) {
 		"no module":             {"/service/javascript-modules/a.js", 404, "ResourceNotFound: Module a.js does not exist."},
 		"join policy":           {"/service/join-policy", 200, `{"sgx":{"measurements":["c0de"]},"snp":{"hostData":{"sh":"policy"},"measurements":["sm"],"tcbVersions":{"00a00f11":{"boot_loader":3,"microcode":4,"snp":2,"tee":1}},"uvmEndorsements":{"did":{"feed":{"svn":"1"}}}},"virtual":{"hostData":["vh"],"measurements":["vm"]}}`},
 		"token keys":            {"/service/jwk", 200, `{"caCertBundles":{"b":"bundle PEM"},"issuers":{"i":{"autoRefresh":true,"caCertBundleName":"b"},"j":{"autoRefresh":false}},"keys":{"kid":[{"constraint":"c","issuer":"i","publicKey":"-----BEGIN PUBLIC KEY-----\nAQID\n-----END PUBLIC KEY-----\n"},{"constraint":null,"issuer":"j","publicKey":"-----BEGIN PUBLIC KEY-----\nAQID\n-----END PUBLIC KEY-----\n"}]}}`},
-		"proposal":              {"/members/proposals/" + proposal, 200, `{"ballotCount":1,"proposalId":"` + proposal + `","proposalState":"Dropped","proposerId":"` + member + `"}`},
+		"proposal":              {"/members/proposals/" + proposal, 200, `{"ballotCount":1,"ballotSubmitters":["` + member + `"],"proposalId":"` + proposal + `","proposalState":"Dropped","proposerId":"` + member + `"}`},
 		"no proposal":           {"/members/proposals/" + nobody, 404, "ProposalNotFound: Could not find proposal " + nobody + "."},
 		"no proposal ID":        {"/members/proposals/x", 400, "InvalidResourceName: 'x' is not a valid hex-encoded proposal ID"},
 		"no actions":            {"/members/proposals/" + proposal + "/actions", 404, "ProposalNotFound: Could not find proposal " + proposal + "."},

@@ -24,16 +24,9 @@ func (g *gov) encryptedShare(c *app.Context) error {
 	if err != nil {
 		return err
 	}
-	shares, ok, err := tables.GetJSON[tables.RecoveryShares](c.Tx(), tables.Shares, tables.UnitKey())
+	share, err := shareOf(c.Tx(), id)
 	if err != nil {
-		return errTable(err)
-	}
-	if !ok {
-		return internal("Failed to retrieve current recovery shares info")
-	}
-	share, ok := shares.EncryptedShares[id]
-	if !ok {
-		return synod.Errorf(404, synod.CodeResourceNotFound, "Recovery share not found for member %s.", id)
+		return err
 	}
 	return c.JSON(struct {
 		EncryptedShare tables.Bytes   `json:"encryptedShare"`
@@ -41,9 +34,44 @@ func (g *gov) encryptedShare(c *app.Context) error {
 	}{share, id})
 }
 
-// recover accepts a member's recovery share. When there are enough shares, the recovery of
-// private data begins (CCF: src/node/gov/handlers/recovery.h).
+func shareOf(tx app.Tx, id synod.MemberID) (tables.Bytes, error) {
+	shares, ok, err := tables.GetJSON[tables.RecoveryShares](tx, tables.Shares, tables.UnitKey())
+	if err != nil {
+		return nil, errTable(err)
+	}
+	if !ok {
+		return nil, internal("Failed to retrieve current recovery shares info")
+	}
+	share, ok := shares.EncryptedShares[id]
+	if !ok {
+		return nil, synod.Errorf(404, synod.CodeResourceNotFound, "Recovery share not found for member %s.", id)
+	}
+	return share, nil
+}
+
+// recoveryJSON is the progress of a recovery in the API's format.
+type recoveryJSON struct {
+	FullKeySubmitted  bool   `json:"fullKeySubmitted"`
+	Message           string `json:"message"`
+	RecoveryThreshold uint64 `json:"recoveryThreshold"`
+	SubmittedCount    int    `json:"submittedCount"`
+}
+
 func (g *gov) recover(c *app.Context) error {
+	if err := g.checkWaiting(c); err != nil {
+		return err
+	}
+	if _, err := pathMember(c); err != nil {
+		return err
+	}
+	if _, err := ownPath(c); err != nil {
+		return err
+	}
+	return g.takeShare(c, func(r recoveryJSON) any { return r })
+}
+
+// checkWaiting refuses a share that the service does not expect.
+func (g *gov) checkWaiting(c *app.Context) error {
 	info, _, err := tables.GetJSON[tables.ServiceInfo](c.Tx(), tables.Service, tables.UnitKey())
 	if err != nil {
 		return errTable(err)
@@ -54,13 +82,13 @@ func (g *gov) recover(c *app.Context) error {
 	if g.node.ReadsPrivate() {
 		return synod.Errorf(403, codeAlreadyRecovering, "Node is already recovering private ledger.")
 	}
-	if _, err := pathMember(c); err != nil {
-		return err
-	}
-	id, err := ownPath(c)
-	if err != nil {
-		return err
-	}
+	return nil
+}
+
+// takeShare accepts the caller's recovery share. When there are enough shares, the recovery
+// of private data begins (CCF: src/node/gov/handlers/recovery.h).
+func (g *gov) takeShare(c *app.Context, answer func(recoveryJSON) any) error {
+	id := synod.MemberID(c.Caller.ID)
 	var signed struct {
 		Share tables.Bytes `json:"share"`
 		// EncryptedShare is set if the share is sent through a party that must not read it.
@@ -70,6 +98,7 @@ func (g *gov) recover(c *app.Context) error {
 		return err
 	}
 	if len(signed.EncryptedShare) > 0 {
+		var err error
 		if signed.Share, err = g.node.OpenShare(id, signed.EncryptedShare); err != nil {
 			return synod.Errorf(400, synod.CodeInvalidInput,
 				"Cannot decrypt the encrypted share: it was made for another service or by another member. Encrypt it again with the key from /node/recovery/share_key.")
@@ -78,7 +107,7 @@ func (g *gov) recover(c *app.Context) error {
 	submitted, full, err := g.node.SubmitShare(c.Tx(), id, signed.Share)
 	clear(signed.Share)
 	if errors.Is(err, secrets.ErrShares) {
-		return synod.Errorf(400, synod.CodeInvalidInput, "Not a valid recovery share. Decrypt the value returned by /gov/recovery/encrypted-shares/%s and submit the result.", id)
+		return synod.Errorf(400, synod.CodeInvalidInput, "Not a valid recovery share. Decrypt the value returned by /gov/recovery/encrypted-shares/%s and submit the result.", string(id))
 	}
 	if err != nil {
 		return g.errHidden(c, "Error submitting recovery shares.", err)
@@ -112,12 +141,7 @@ func (g *gov) recover(c *app.Context) error {
 			g.log.WarnContext(c.Context(), "A member has submitted a wrong recovery share", slog.String("tag", "gov"), slog.String("member", string(id)))
 		}
 	}
-	return c.JSON(struct {
-		FullKeySubmitted  bool   `json:"fullKeySubmitted"`
-		Message           string `json:"message"`
-		RecoveryThreshold uint64 `json:"recoveryThreshold"`
-		SubmittedCount    int    `json:"submittedCount"`
-	}{full, message, config.RecoveryThreshold, submitted})
+	return c.JSON(answer(recoveryJSON{full, message, config.RecoveryThreshold, submitted}))
 }
 
 // errHidden returns an error with status 500. As in CCF, its cause is only in the log.

@@ -16,6 +16,9 @@ type proposal struct {
 	id   string
 	body []byte
 	info tables.ProposalInfo
+	// failures are the ballots that failed in this request. info has them only when the
+	// proposal is closed.
+	failures map[synod.MemberID]tables.Failure
 }
 
 // vote is the result of one ballot, as the constitution gets it.
@@ -39,7 +42,7 @@ func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh sy
 	if err != nil {
 		return err
 	}
-	p.info.State = state
+	p.info.State, p.failures = state, failures
 	if state != tables.ProposalOpen {
 		removeOtherClosed(c.Tx(), p.id)
 		p.info.FinalVotes, p.info.VoteFailures = map[synod.MemberID]bool{}, failures

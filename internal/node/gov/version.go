@@ -1,6 +1,7 @@
 package gov
 
 import (
+	"slices"
 	"strings"
 
 	"synod"
@@ -17,19 +18,16 @@ const (
 
 var versions = [...]string{preview: "2023-06-01-preview", v1: "2024-07-01"}
 
-// check requires the query parameter api-version, with a version that is not older than v
-// (CCF: src/node/gov/api_version.h).
+// latest is the api-version that means the newest one. It is also the default.
+const latest = "latest"
+
+// check refuses an api-version that is unknown or older than v (CCF:
+// src/node/gov/api_version.h).
 func (v version) check(c *app.Context) error {
-	supported := "The supported api-versions are: " + strings.Join(versions[v:], ", ")
 	asked, ok := c.Query("api-version")
-	if !ok {
-		return synod.Errorf(400, synod.CodeMissingAPIVersionParameter,
-			"The api-version query parameter (?api-version=) is required for all requests. %s", supported)
+	if !ok || asked == latest || slices.Contains(versions[v:], asked) {
+		return nil
 	}
-	for _, known := range versions[v:] {
-		if asked == known {
-			return nil
-		}
-	}
-	return synod.Errorf(400, synod.CodeUnsupportedAPIVersionValue, "Unsupported api-version '%s'. %s", asked, supported)
+	return synod.Errorf(400, synod.CodeUnsupportedAPIVersionValue,
+		"Unsupported api-version '%s'. The supported api-versions are: %s, %s", asked, strings.Join(versions[v:], ", "), latest)
 }
