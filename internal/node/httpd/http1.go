@@ -317,7 +317,7 @@ func unexpected(err error) error {
 
 // answer sends a response. Head and body are one write, unless the body is large.
 func (s *http1) answer(method string, resp *app.Response) error {
-	head, body := appendHead(s.out[:0], method, resp, s.persistence())
+	head, body := appendHead(s.out[:0], method, resp, s.persistence(resp))
 	first := min(len(body), max(0, bufferMax-len(head)))
 	head = append(head, body[:first]...)
 	err := s.write(head, false)
@@ -331,11 +331,11 @@ func (s *http1) answer(method string, resp *app.Response) error {
 }
 
 // persistence returns the value of the answer's connection header, or "" if it needs none.
-// As in CCF, the header is not sent if the server closes the session without a request for
-// it: CCF's tests expect that the next request finds a closed session.
-func (s *http1) persistence() string {
+// The last answer of a session says so (RFC 9112 §9.6). Otherwise a quick client sends its
+// next request before it sees the end, gets no answer, and cannot know whether it ran.
+func (s *http1) persistence(resp *app.Response) string {
 	switch {
-	case s.head.close:
+	case s.head.close || resp.Close || s.l.draining.Load():
 		return "close"
 	case s.head.major == '1' && s.head.minor == '0' && s.head.keepAlive:
 		return "keep-alive"

@@ -214,7 +214,7 @@ func TestAnswers(t *testing.T) {
 		closed         bool
 	}{
 		{"GET /nil HTTP/1.1\r\n\r\n", "HTTP/1.1 500 Internal Server Error\r\ncontent-length: 0\r\n\r\n", "", false},
-		{"GET /close HTTP/1.1\r\n\r\n", "HTTP/1.1 200 OK\r\ncontent-type: text/plain\r\ncontent-length: 20\r\n\r\n", "GET /close 0 cert=0 ", true},
+		{"GET /close HTTP/1.1\r\n\r\n", "HTTP/1.1 200 OK\r\ncontent-type: text/plain\r\nconnection: close\r\ncontent-length: 20\r\n\r\n", "GET /close 0 cert=0 ", true},
 		{"GET / HTTP/1.0\r\n\r\n", "HTTP/1.1 200 OK\r\ncontent-type: text/plain\r\ncontent-length: 15\r\n\r\n", "GET / 0 cert=0 ", true},
 		{"GET / HTTP/1.1\r\nconnection: close\r\n\r\n", "HTTP/1.1 200 OK\r\ncontent-type: text/plain\r\nconnection: close\r\ncontent-length: 15\r\n\r\n", "GET / 0 cert=0 ", true},
 		{"GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n", "HTTP/1.1 200 OK\r\ncontent-type: text/plain\r\nconnection: keep-alive\r\ncontent-length: 15\r\n\r\n", "GET / 0 cert=0 ", false},
@@ -503,8 +503,8 @@ func TestDrain(t *testing.T) {
 	go func() { stopped <- stop() }()
 	waiting.closed()
 	close(release)
-	if _, body := slow.response(); body != "GET /slow 0 cert=0 " {
-		t.Errorf("got %q", body)
+	if head, body := slow.response(); body != "GET /slow 0 cert=0 " || !strings.Contains(head, "connection: close") {
+		t.Errorf("got %q %q", head, body)
 	}
 	slow.closed()
 	slow.Close()

@@ -35,7 +35,7 @@ func (s *http1) stream(ctx context.Context, method string, resp *app.Response) e
 	switch {
 	case known:
 		head = appendField(head, "content-length", strconv.FormatInt(resp.Length, 10))
-		if p := s.persistence(); p != "" {
+		if p := s.persistence(resp); p != "" {
 			head = appendField(head, "connection", p)
 		}
 	case chunks:
