@@ -10,6 +10,7 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 
 	"synod/internal/script/bundle"
+	"synod/internal/script/thrown"
 	"synod/internal/verify/evidence"
 )
 
@@ -114,7 +115,7 @@ func compareApps(before, after *appVersion) *appDiff {
 	for _, name := range names(before.modules, after.modules) {
 		old, had := before.modules[name]
 		new, has := after.modules[name]
-		if had != has || old != new {
+		if had != has || old != new && old != thrown.WithoutLines(new) { // earlier releases built without lines
 			d.Modules = append(d.Modules, moduleDiff{name, change(had, has), compareText(name, old, new)})
 		}
 	}

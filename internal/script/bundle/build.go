@@ -89,6 +89,7 @@ func Build(dir string) (*Result, error) {
 		return nil, err
 	}
 	res.Bundle = &Bundle{Metadata: metadata, Modules: modules}
+	res.addLines()
 	return res, nil
 }
 

@@ -335,9 +335,9 @@ func (s *scriptApp) failure(c *app.Context, opts tables.JSRuntimeOptions, err er
 	var t *trap
 	switch {
 	case errors.As(err, &load):
-		return synod.Errorf(500, synod.CodeInternalError, "%s", load.message)
+		return faultOf("Module not loaded", load.message, opts.LogExceptionDetails)
 	case errors.As(err, &wrong) && wrong.cause == nil:
-		return synod.Errorf(500, synod.CodeInternalError, "%s", wrong.message)
+		return faultOf("Invalid return value", wrong.message, opts.LogExceptionDetails)
 	case errors.As(err, &x):
 	case errors.As(err, &t):
 		x = t.exception()
@@ -351,13 +351,6 @@ func (s *scriptApp) failure(c *app.Context, opts tables.JSRuntimeOptions, err er
 	case wrong != nil:
 		message = wrong.message
 	}
-	if opts.LogExceptionDetails {
-		trace := x.Trace
-		if trace == "" {
-			trace = "<no trace>"
-		}
-		s.log.LogAttrs(c.Context(), slog.LevelWarn, x.Reason+": "+trace, slog.String("tag", "app"))
-	}
 	reason := "" // its own words may hold what is private
 	switch {
 	case written > writtenMax:
@@ -369,6 +362,7 @@ func (s *scriptApp) failure(c *app.Context, opts tables.JSRuntimeOptions, err er
 	if out == nil {
 		out = synod.Errorf(500, synod.CodeInternalError, "%s", message)
 	}
+	out.Cause = s.reportThrown(c, x, opts.LogExceptionDetails)
 	if opts.ReturnExceptionDetails {
 		out.Details = []synod.ErrorDetail{{Code: synod.CodeJSException, Message: x.Reason, Trace: x.Trace}}
 	}

@@ -10,6 +10,8 @@ import (
 	"maps"
 	"strings"
 	"unicode/utf8"
+
+	"synod/internal/script/thrown"
 )
 
 // Application is a JavaScript application: the properties of its endpoints, as JSON texts, and
@@ -71,7 +73,8 @@ func (a *Application) Digest() (string, error) {
 	}
 	modules := maps.Clone(a.Modules)
 	for name, source := range modules {
-		if !utf8.ValidString(source) { // JSON would have the same character for all invalid bytes
+		modules[name] = thrown.WithoutLines(source) // so the same sources have the digest of earlier releases
+		if !utf8.ValidString(source) {              // JSON would have the same character for all invalid bytes
 			modules[name] = fmt.Sprintf("\x00 SHA-256 %x", sha256.Sum256([]byte(source)))
 		}
 	}

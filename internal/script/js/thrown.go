@@ -1,0 +1,44 @@
+package js
+
+import (
+	"fmt"
+	"log/slog"
+	"strings"
+
+	"synod"
+	"synod/app"
+	"synod/internal/script/thrown"
+)
+
+// reportThrown describes an uncaught exception and logs it. Without details, nothing of it is private.
+func (s *scriptApp) reportThrown(c *app.Context, x *Exception, details bool) *thrown.Exception {
+	e := thrown.Describe(x.Reason, x.Trace, details, func(name string) ([]byte, bool) {
+		if !strings.HasPrefix(s.tables.Modules, "public:") {
+			return nil, false
+		}
+		return c.Tx().Get(s.tables.Modules, []byte(canonical(name)))
+	})
+	switch {
+	case x.Timeout:
+		e.Type = "Time limit"
+	case x.Reason == reasonOutOfMemory:
+		e.Type = "Memory limit"
+	}
+	if !details {
+		s.log.LogAttrs(c.Context(), slog.LevelInfo, fmt.Sprintf("Uncaught exception in %s %s: %s", c.Endpoint.Method, routeOf(c), e), slog.String("tag", "app"))
+		return e
+	}
+	trace := x.Trace
+	if trace == "" {
+		trace = "<no trace>"
+	}
+	s.log.LogAttrs(c.Context(), slog.LevelWarn, x.Reason+": "+trace, slog.String("tag", "app"))
+	return e
+}
+
+// faultOf returns the error for a failure of a script that has no stack trace.
+func faultOf(kind, message string, details bool) error {
+	e := thrown.Describe(message, "", details, nil)
+	e.Type = kind
+	return &synod.Error{Status: 500, Code: synod.CodeInternalError, Message: message, Cause: e}
+}
