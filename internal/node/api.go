@@ -53,6 +53,8 @@ func (n *Node) api() *app.App {
 	local(a.Get("/recovery", n.apiRecovery).ReadOnly().Hide())
 	local(a.Get("/recovery/share_key", n.shares.apiShareKey).ReadOnly().Hide())
 	local(a.Get("/sealing", n.sealer.apiSealing, app.MemberCert, app.NoAuth).ReadOnly().Hide())
+	local(a.Get("/requests", n.apiRequests, app.MemberCert).ReadOnly().Hide())
+	a.Get("/ledger_entries", n.files.apiEntries, app.MemberCert, app.NoAuth).Historical().Hide()
 	n.files.declareSnapshots(a)
 	n.files.declareChunks(a)
 	local(a.Post("/join", n.admission.apiJoin, app.AnyCert).Hide())

@@ -13,6 +13,7 @@ import (
 	"synod/internal/consensus/apply"
 	"synod/internal/node/auth"
 	"synod/internal/node/httpd"
+	"synod/internal/script/thrown"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -35,6 +36,7 @@ type execution struct {
 	linearizable bool   // must read the service's commit, or a later state
 	snapshot     *kv.Tx // the transaction to use, if it is not nil
 	place        *gate  // the gate at which the request has a place
+	course       course
 }
 
 // run answers the request. If it returns kv.ErrConflict, the caller runs it again. Any
@@ -51,6 +53,7 @@ func (x *execution) run(ctx context.Context) (*app.Response, error) {
 		return resp, err
 	}
 	e := match.Endpoint
+	x.course.endpoint = e
 	if resp := x.answerElsewhere(ctx, e, tx); resp != nil {
 		return resp, nil
 	}
@@ -114,7 +117,9 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 	if resp := x.endLostSession(); resp != nil {
 		return resp, nil
 	}
+	x.course.handled = true
 	if err != nil {
+		x.course.exception, _ = errors.AsType[*thrown.Exception](err)
 		return x.handlerFailed(c, tx, err)
 	}
 	x.guardFeed(c)

@@ -100,6 +100,7 @@ func (x *execution) adoptAnswer(ctx context.Context, from synod.NodeID, answer [
 		return x.answerInconsistent(a.ran)
 	}
 	x.sess.noteSeen(a.seen)
+	x.course.adopted = true
 	return a.resp
 }
 

@@ -81,6 +81,7 @@ type Server struct {
 	lists   *gate // for the paths in Mount.Lists
 
 	counters        counters
+	recent          recent
 	forwardedCaches forwardedCaches
 	answers         *httpd.Account // answers to other nodes that are not sent yet
 }
@@ -88,6 +89,7 @@ type Server struct {
 type mount struct {
 	Mount
 	router  *router
+	common  []*app.Endpoint
 	node    bool
 	governs bool
 }
@@ -102,7 +104,8 @@ func New(cfg Config) (*Server, error) {
 	}
 	for _, m := range cfg.Mounts {
 		mm := &mount{Mount: m, node: m.Prefix == "/node", governs: m.Prefix == governancePrefix}
-		r, err := newRouter(slices.Concat(m.App.Endpoints(), s.common(mm)))
+		mm.common = s.common(mm)
+		r, err := newRouter(slices.Concat(m.App.Endpoints(), mm.common))
 		if err != nil {
 			return nil, err
 		}
@@ -124,12 +127,7 @@ func (s *Server) Serve(ctx context.Context, hs *httpd.Session, req *app.Request)
 		sess = &session{cache: &auth.Cache{}}
 		hs.State = sess
 	}
-	start := s.cfg.Now()
-	resp := s.answer(ctx, execution{server: s, session: hs, sess: sess, req: req})
-	if m, _ := s.chooseMount(req.Path); m != nil && !m.node && !m.governs {
-		s.counters.add(resp, s.cfg.Now().Sub(start))
-	}
-	return resp
+	return s.answer(ctx, execution{server: s, session: hs, sess: sess, req: req})
 }
 
 // answer runs an execution whose request and session are set.
@@ -138,13 +136,18 @@ func (s *Server) answer(ctx context.Context, x execution) *app.Response {
 	if x.mount == nil {
 		return failure(synod.Errorf(404, synod.CodeResourceNotFound, "Unknown path: %s.", x.path))
 	}
-	if !x.mount.Audit {
-		resp, _ := s.serve(ctx, x)
-		return resp
-	}
 	start := s.cfg.Now()
-	resp, attempts := s.serve(ctx, x)
-	s.audit(ctx, x.req, resp, attempts, s.cfg.Now().Sub(start))
+	resp, attempts := s.serve(ctx, &x)
+	took := s.cfg.Now().Sub(start)
+	if x.mount.Audit {
+		s.audit(ctx, x.req, resp, attempts, took)
+	}
+	if !x.mount.node && !x.mount.governs {
+		s.recent.add(&x, resp, start, took)
+		if !x.forwarded {
+			s.counters.add(resp, took)
+		}
+	}
 	return resp
 }
 
@@ -161,14 +164,16 @@ func (s *Server) chooseMount(path string) (*mount, string) {
 	return s.mounts["/app"], path
 }
 
-func (s *Server) serve(ctx context.Context, x execution) (*app.Response, int) {
+func (s *Server) serve(ctx context.Context, x *execution) (*app.Response, int) {
 	if resp := x.checkHeaders(); resp != nil {
 		return resp, 0
 	}
 	for attempt := 1; attempt <= attemptsMax; attempt++ {
-		try := x
+		try := *x
 		resp, err := try.runContained(ctx)
+		x.course.endpoint = try.course.endpoint
 		if err == nil {
+			x.course = try.course
 			return resp, attempt
 		}
 		if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Code == synod.CodeTooManyPendingTransactions {
