@@ -6,7 +6,8 @@
 // Invariants:
 //
 //   - The portal never has members' keys. Members sign in the browser, and the portal
-//     forwards the signed messages unchanged. It has no identity of its own at a node.
+//     forwards the signed messages unchanged. It adds no identity of its own to them.
+//   - Calls of applications pass only encrypted, through a tunnel (tunnel.go).
 //   - A session is a bearer token, encrypted in a cookie with the server's key. The ARM
 //     API checks the token at each request. Sessions survive a restart of the server.
 //     The store keeps only the sessions that users have ended, so that copies of their
@@ -24,5 +25,6 @@
 // Goroutines: one per open event stream, the request's own; a LocalServer starts one that serves.
 //
 // Reading order: portal.go, session.go, static.go, views.go, node.go, events.go,
-// ledger.go, files.go, logs.go; local.go and local_server.go for a server elsewhere.
+// ledger.go, files.go, logs.go, tables.go, requests.go;
+// local.go and local_server.go for a server elsewhere.
 package portal

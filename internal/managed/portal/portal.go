@@ -20,6 +20,7 @@ import (
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/browse"
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
@@ -40,6 +41,10 @@ type Config struct {
 	Key [32]byte
 	// Ledger returns the source of a network's ledger files; nil: pages do not show ledgers.
 	Ledger func(ctx context.Context, n model.Network) (backup.Source, error)
+	// AskNode reads a path of a node as a member; nil: pages show no requests, tables and versions.
+	AskNode func(ctx context.Context, n model.Network, address, path string) ([]byte, error)
+	// Tables has the indexes of public tables; nil: pages show no tables and versions.
+	Tables *browse.Store
 	// Logs returns files with the log lines of a network's nodes, by ordinal; nil: pages do not show
 	// logs.
 	Logs func(ctx context.Context, n model.Network) (map[int]string, error)
@@ -75,6 +80,7 @@ type Portal struct {
 	mux   *http.ServeMux
 
 	ledgers  ledgerFiles
+	tunnels  tunnels
 	previews chan struct{} // has one value for each preview that is being calculated
 
 	mu      sync.Mutex
@@ -100,6 +106,7 @@ func New(c Config) (*Portal, error) {
 	}
 	p := &Portal{c: c, seal: seal, files: files(), mux: http.NewServeMux(), codes: map[[32]byte]time.Time{}, spent: map[string]time.Time{}, conns: map[string]*conn{}, streams: map[string]int{}, previews: make(chan struct{}, previewsMax)}
 	p.routes()
+	p.applicationRoutes()
 	return p, nil
 }
 

@@ -54,6 +54,18 @@ func (m *Manager) LedgerNow(ctx context.Context, n model.Network) (backup.Source
 	return backup.Join(src, dirs), nil
 }
 
+// AskNode reads a path of the network's node at an address, with the operator's certificate.
+func (m *Manager) AskNode(ctx context.Context, n model.Network, address, path string) ([]byte, error) {
+	if m.o.Operator.tls == nil {
+		return nil, errByHand
+	}
+	nodes, err := m.nodeFiles(n)
+	if err != nil {
+		return nil, err
+	}
+	return nodes.Ask(ctx, address, path)
+}
+
 // withFiles returns the nodes whose files on this machine have the network's data: those that take
 // part in consensus, or all nodes if none is known to.
 func withFiles(n model.Network, nodes []Node) (ordinals []int) {

@@ -27,6 +27,8 @@ type Networks struct {
 	ListBackups func(ctx context.Context, address string) ([]model.BackupRecord, error)
 	FindBackup  func(ctx context.Context, address, name string) (model.BackupRecord, error)
 	Ledger      func(ctx context.Context, n model.Network) (backup.Source, error)
+	// AskNode reads a path of the node at an address, as a member.
+	AskNode func(ctx context.Context, n model.Network, address, path string) ([]byte, error)
 	// LogFiles returns the newest log file of each node of a network, by ordinal.
 	LogFiles func(ctx context.Context, n model.Network) (map[int]string, error)
 

@@ -22,6 +22,7 @@ import (
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/browse"
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/history"
 	"synod/internal/managed/model"
@@ -58,6 +59,7 @@ type running struct {
 	alerts    *alerts.Alerts
 	notifier  *notify.Notifier
 	decisions *decisions.Store
+	tables    *browse.Store
 	authority *credentials.Authority
 	token     string // "" without a static token
 	url       string
@@ -92,7 +94,7 @@ func (s *Server) Run(ctx context.Context, started func(*armclient.Info) error) (
 		defer func() { err = errors.Join(err, r.store.Close()) }()
 	}
 	if r.decisions != nil {
-		defer func() { err = errors.Join(err, r.decisions.Close()) }()
+		defer func() { err = errors.Join(err, r.decisions.Close(), r.tables.Close()) }()
 	}
 	if err != nil {
 		return err
@@ -121,6 +123,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 	if r.history, err = history.Open(s.path("metrics"), s.log); err != nil {
 		return nil, err
 	}
+	r.tables = browse.New(s.path("tables"))
 	if r.decisions, err = decisions.Open(ctx, s.path("proposals.db"), s.log); err != nil {
 		return nil, err
 	}
@@ -256,7 +259,7 @@ func (s *Server) openProvision(r *running) (*Networks, error) {
 	}
 	return &Networks{
 		Store: r.store, Releases: releases, Stores: stores, ListBackups: manager.ListBackups, FindBackup: manager.FindBackup, Ledger: manager.LedgerNow,
-		LogFiles: func(_ context.Context, n model.Network) (map[int]string, error) { return r.logFiles(n.ID.Name) }, Run: manager.Run,
+		LogFiles: func(_ context.Context, n model.Network) (map[int]string, error) { return r.logFiles(n.ID.Name) }, Run: manager.Run, AskNode: manager.AskNode,
 	}, nil
 }
 
@@ -290,7 +293,7 @@ func (s *Server) openPortal(r *running) error {
 	}
 	r.portal, err = portal.New(portal.Config{
 		Store: r.networks.portalStore(r.store), ARM: r.api, Token: r.token, Key: key, Version: s.Version, Logger: s.log,
-		Ledger: r.networks.Ledger, Logs: r.networks.LogFiles, Measurements: r.measurements,
+		Ledger: r.networks.Ledger, Logs: r.networks.LogFiles, Measurements: r.measurements, AskNode: r.networks.AskNode, Tables: r.tables,
 		BackupStore: func(n model.Network) (backup.Store, error) {
 			st, err := r.networks.Stores.Open(n.Desired.Backup.Target)
 			if err != nil {

@@ -38,6 +38,15 @@ func (f *files) ledger(ctx context.Context, n model.Network) (backup.Source, err
 	return m.LedgerNow(ctx, n)
 }
 
+// askNode reads a path of a node as a member.
+func (f *files) askNode(ctx context.Context, n model.Network, address, path string) ([]byte, error) {
+	m, err := f.reader(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return m.AskNode(ctx, n, address, path)
+}
+
 func (f *files) reader(ctx context.Context) (*provision.Manager, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

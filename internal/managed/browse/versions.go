@@ -1,0 +1,137 @@
+package browse
+
+import (
+	"context"
+	"crypto/sha256"
+	"database/sql"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"synod"
+	"synod/internal/crypto/cose"
+	"synod/internal/store/tables"
+)
+
+// versionsMax is how many versions of an application are listed.
+const versionsMax = 100
+
+// whole is more bytes than a value can have.
+const whole = 1 << 30
+
+// Version is an application that was in force. Versions come from the tables of the application, not from
+// proposals: one that members did not accept has never written there.
+type Version struct {
+	Number    int        `json:"number"` // from 1
+	TxID      synod.TxID `json:"tx"`
+	At        uint64     `json:"at"` // when the deciding message was signed, in seconds since 1970; 0: unknown
+	Proposal  string     `json:"proposalId"`
+	Proposer  string     `json:"proposerId"`
+	Endpoints int        `json:"endpoints"` // 0 if the application was removed
+	Digest    string     `json:"digest"`    // equal for versions with the same content
+}
+
+// Bundle is an application as the action set_js_app takes it.
+type Bundle struct {
+	Metadata struct {
+		Endpoints map[string]map[string]json.RawMessage `json:"endpoints"` // by path and method
+	} `json:"metadata"`
+	Modules []map[string]string `json:"modules"`
+}
+
+// Versions returns the last versions of the application, newest first.
+func (x *Index) Versions(ctx context.Context) ([]Version, error) {
+	changes, err := list(ctx, x, func(r *sql.Rows, at *synod.SeqNo) error { return r.Scan(at) },
+		"SELECT DISTINCT seqno FROM writes WHERE name IN (?, ?) ORDER BY seqno DESC", tables.Modules, tables.Endpoints)
+	if err != nil {
+		return nil, err
+	}
+	all := []Version{}
+	for i, at := range changes[:min(len(changes), versionsMax)] {
+		v, known := x.versions[at]
+		if !known {
+			if v, err = x.version(ctx, at); err != nil {
+				return nil, err
+			}
+			v.Number = len(changes) - i
+			x.versions[at] = v
+		}
+		all = append(all, v)
+	}
+	return all, nil
+}
+
+func (x *Index) version(ctx context.Context, at synod.SeqNo) (Version, error) {
+	v := Version{TxID: x.TxID(at)}
+	b, err := x.Bundle(ctx, at)
+	if err != nil {
+		return v, err
+	}
+	for _, methods := range b.Metadata.Endpoints {
+		v.Endpoints += len(methods)
+	}
+	text, err := json.Marshal(b)
+	if err != nil {
+		return v, err
+	}
+	v.Digest = fmt.Sprintf("%x", sha256.Sum256(text))
+	rows, err := x.rows(ctx, "writes w WHERE name IN (?2, ?3) AND seqno = ?4", whole, tables.ProposalsInfo, tables.COSEHistory, at)
+	for _, row := range rows {
+		var info tables.ProposalInfo
+		var signed tables.Bytes
+		if json.Unmarshal(row.Value, &info) == nil && info.State == tables.ProposalAccepted {
+			v.Proposal, v.Proposer = string(row.Key), string(info.ProposerID)
+		} else if json.Unmarshal(row.Value, &signed) == nil {
+			v.At = signedAt(signed)
+		}
+	}
+	return v, err
+}
+
+func signedAt(message []byte) uint64 {
+	m, err := cose.ParseRecorded(message)
+	if err != nil {
+		return 0
+	}
+	h, _ := m.Gov() // without valid headers the time is unknown
+	return h.CreatedAt
+}
+
+// Bundle returns the application that was in force after a transaction.
+func (x *Index) Bundle(ctx context.Context, at synod.SeqNo) (Bundle, error) {
+	b := Bundle{Modules: []map[string]string{}}
+	b.Metadata.Endpoints = map[string]map[string]json.RawMessage{}
+	modules, err := x.rows(ctx, present+" ORDER BY k.key", whole, tables.Modules, at)
+	if err != nil {
+		return b, err
+	}
+	for _, m := range modules {
+		b.Modules = append(b.Modules, map[string]string{"name": strings.TrimPrefix(string(m.Key), "/"), "module": string(m.Value)})
+	}
+	endpoints, err := x.rows(ctx, present, whole, tables.Endpoints, at)
+	if err != nil {
+		return b, err
+	}
+	for _, e := range endpoints {
+		method, path, _ := strings.Cut(string(e.Key), " ")
+		if b.Metadata.Endpoints[path] == nil {
+			b.Metadata.Endpoints[path] = map[string]json.RawMessage{}
+		}
+		if b.Metadata.Endpoints[path][strings.ToLower(method)], err = asProposed(e.Value); err != nil {
+			return b, fmt.Errorf("endpoint %q: %w", e.Key, err)
+		}
+	}
+	return b, nil
+}
+
+// asProposed removes the slash that the action has put before the name of an endpoint's module.
+func asProposed(endpoint []byte) (json.RawMessage, error) {
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(endpoint, &fields); err != nil {
+		return nil, err
+	}
+	if name, ok := strings.CutPrefix(string(fields["js_module"]), `"/`); ok {
+		fields["js_module"] = json.RawMessage(`"` + name)
+	}
+	return json.Marshal(fields)
+}

@@ -1,0 +1,13 @@
+// Command caller is the HTTPS client of the portal's console, compiled to WebAssembly. A page can neither
+// trust a service's certificate nor choose a client certificate. So this program speaks TLS itself, and the
+// managed service only carries the encrypted bytes.
+//
+// Invariants:
+//
+//   - A request is sent only to a node that the given service has endorsed, and never twice.
+//   - The program never has the user's key. The page signs the handshake.
+//
+// Goroutines: one for each call, which ends with it.
+//
+// Reading order: call.go, main.go.
+package main

@@ -1,0 +1,13 @@
+//go:build !(js && wasm)
+
+package main
+
+import (
+	"fmt"
+	"os"
+)
+
+func main() {
+	fmt.Fprintln(os.Stderr, "this program runs in browsers only: build it with make portal")
+	os.Exit(2)
+}

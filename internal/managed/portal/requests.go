@@ -1,0 +1,68 @@
+package portal
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"synod/internal/managed/model"
+)
+
+// requestsWait is how long the list of requests waits for a node.
+const requestsWait = 5 * time.Second
+
+// nodeRequests is the answer of one node to GET /node/requests, or why there is none.
+type nodeRequests struct {
+	Ordinal int             `json:"ordinal"`
+	Answer  json.RawMessage `json:"answer,omitempty"`
+	Error   string          `json:"error,omitempty"`
+}
+
+// requests answers with the last requests of all nodes, for those who may read logs. The server keeps
+// none of them.
+func (p *Portal) requests(w http.ResponseWriter, r *http.Request) error {
+	n, err := p.named(r.Context(), r.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	if err := p.allowRead(r.Context(), model.NetworkType+"/logs/read", n.ID.ResourceID()); err != nil {
+		return err
+	}
+	if p.c.AskNode == nil {
+		return errNoSuchPage
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), requestsWait)
+	defer cancel()
+	nodes := make([]nodeRequests, len(n.Status.Nodes))
+	var all sync.WaitGroup
+	for i, s := range n.Status.Nodes {
+		all.Go(func() {
+			nodes[i].Ordinal = s.Ordinal
+			body, err := p.askNode(ctx, n, s.Address, "/node/requests")
+			if err == nil {
+				err = json.Unmarshal(body, &nodes[i].Answer)
+			}
+			if err != nil {
+				nodes[i].Error = err.Error()
+			}
+		})
+	}
+	all.Wait()
+	return answer(w, map[string]any{"nodes": nodes})
+}
+
+// askNode reads what a node tells only to members. The path must never come from a request.
+func (p *Portal) askNode(ctx context.Context, n model.Network, address, path string) ([]byte, error) {
+	if address == "" {
+		return nil, errors.New("the node does not run")
+	}
+	body, err := p.c.AskNode(ctx, n, address, path)
+	if err != nil && strings.Contains(err.Error(), "Unknown path") {
+		return nil, errors.New("the node's release is too old for this: upgrade the network")
+	}
+	return body, err
+}
