@@ -54,7 +54,8 @@ var endpointTexts = map[string]endpointText{
 	"GET /ledger_chunk/{chunk_name}":  {"One committed ledger file", "Needs the certificate of a member or of a trusted node, or an interface with LedgerChunkRead.", nil},
 	"GET /requests":                   {"Last requests to the application, without private data", "", nil},
 	"GET /ledger_entries":             {"Committed entries, in the format of an incomplete ledger file", "Needs the certificate of a member or of a trusted node, or an interface with LedgerChunkRead.", map[string]string{"since": "seqno of the first entry; required"}},
-	"GET /ledger_chunks":              {"Committed ledger files of this node", "Needs the certificate of a member or of a trusted node, or an interface with LedgerChunkRead.", nil},
+	"GET /ledger_chunk/committed_prefix/{chunk_name}": {"Committed entries of a ledger file that need not be complete", "Needs the same rights as a ledger file.", nil},
+	"GET /ledger_chunks":                              {"Committed ledger files of this node", "Needs the certificate of a member or of a trusted node, or an interface with LedgerChunkRead.", nil},
 }
 
 // describe adds the texts to the endpoints of an application.

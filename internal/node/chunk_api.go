@@ -33,6 +33,8 @@ func (s *fileServer) declareChunks(a *app.App) {
 			e.Historical().Hide()
 		}
 	}
+	a.Get(prefixPath+"{chunk_name}", s.apiPrefix, app.MemberCert, app.NoAuth).Historical().Hide()
+	a.Head(prefixPath+"{chunk_name}", s.apiPrefix, app.MemberCert, app.NoAuth).Historical().Hide()
 	a.Get("/ledger_chunks", s.apiChunks, app.MemberCert, app.NoAuth).Historical().Hide()
 }
 
@@ -90,6 +92,10 @@ func (s *fileServer) apiFindChunk(c *app.Context) error {
 	if err != nil {
 		return err
 	}
+	prefix, err := wantsPrefix(c)
+	if err != nil {
+		return err
+	}
 	base := "/node/ledger_chunk"
 	if strings.HasPrefix(c.Request.Path, "/node/ledger-chunk") {
 		base = "/node/ledger-chunk"
@@ -102,8 +108,24 @@ func (s *fileServer) apiFindChunk(c *app.Context) error {
 	}
 	// Count the nodes that lack the chunk, so that a client is not redirected forever.
 	path := fmt.Sprintf("%s?since=%d&asked=%d", base, since, asked+1)
-	nodes := s.roster.trusted()
 	before := len(chunks) > 0 && synod.SeqNo(since) < chunks[len(chunks)-1].Start || synod.SeqNo(since) <= s.catchUp.logStart()
+	if !prefix {
+		return s.redirectElsewhere(c, path, since, asked, before)
+	}
+	name, err := s.ledger.PrefixFrom(synod.SeqNo(since), s.replica.Committed().SeqNo)
+	switch {
+	case errors.Is(err, ledger.ErrNotFound):
+		return temporary(c, s.redirectElsewhere(c, path+"&include_committed_prefix=true", since, asked, before))
+	case err != nil:
+		return err
+	}
+	return temporary(c, s.redirectToSelf(c, "/node"+prefixPath+name.String()))
+}
+
+// redirectElsewhere sends a client to a node that may have the entry since. before tells that the
+// entry is older than those of this node, and asked is the number of nodes that lacked it.
+func (s *fileServer) redirectElsewhere(c *app.Context, path string, since, asked uint64, before bool) error {
+	nodes := s.roster.trusted()
 	switch primary, known := s.primary(); {
 	case since == 0 || asked >= uint64(len(nodes)):
 	case before && len(nodes) > 1:
@@ -150,9 +172,7 @@ func (s *fileServer) openChunk(text string) (*sentFile, error) {
 	}}, nil
 }
 
-// apiChunk serves a chunk or a range of it, by the rules of HTTP (RFC 9110 §8.8, §13, §14).
-// The entity tag belongs to the whole file, so that a client can continue an interrupted
-// transfer.
+// apiChunk serves a committed chunk.
 func (s *fileServer) apiChunk(c *app.Context) error {
 	if err := s.mayReadChunks(c); err != nil {
 		return err
@@ -164,6 +184,13 @@ func (s *fileServer) apiChunk(c *app.Context) error {
 	if err != nil {
 		return err
 	}
+	return sendChunk(c, f)
+}
+
+// sendChunk answers with a chunk or a range of it, by the rules of HTTP (RFC 9110 §8.8, §13, §14).
+// The entity tag belongs to the whole file, so that a client can continue an interrupted
+// transfer.
+func sendChunk(c *app.Context, f *sentFile) error {
 	digest, err := f.digests.of(f, defaultDigest)
 	if err != nil {
 		return err

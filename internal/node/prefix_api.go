@@ -1,0 +1,56 @@
+package node
+
+import (
+	"errors"
+
+	"synod"
+	"synod/app"
+	"synod/internal/store/ledger"
+)
+
+// prefixPath is where committed prefixes are, below /node (CCF:
+// src/node/rpc/file_serving_handlers.h).
+const prefixPath = "/ledger_chunk/committed_prefix/"
+
+// wantsPrefix reports whether a client accepts a committed prefix in place of a chunk.
+func wantsPrefix(c *app.Context) (bool, error) {
+	text, ok := c.Query("include_committed_prefix")
+	if ok && text != "true" && text != "false" {
+		return false, synod.Errorf(400, synod.CodeInvalidQueryParameterValue, "Unable to parse value '%s' as bool in parameter 'include_committed_prefix'", text)
+	}
+	return text == "true", nil
+}
+
+// temporary marks the result of a redirect as valid only now, because the next commit changes it.
+func temporary(c *app.Context, redirected error) error {
+	c.SetHeader("cache-control", "no-store")
+	var wire *synod.Error
+	switch {
+	case redirected == nil:
+		c.Status(307)
+	case errors.As(redirected, &wire) && wire.Status == 308:
+		wire.Status = 307
+	}
+	return redirected
+}
+
+// apiPrefix serves committed entries whose chunk need not be complete.
+func (s *fileServer) apiPrefix(c *app.Context) error {
+	if err := s.mayReadChunks(c); err != nil {
+		return err
+	}
+	c.SetHeader("cache-control", "no-store")
+	name, ok := ledger.ParsePrefixName(c.Path("chunk_name"))
+	if !ok {
+		return synod.Errorf(400, synod.CodeInvalidResourceName, "%s is not a valid committed ledger prefix name", c.Path("chunk_name"))
+	}
+	p, err := s.ledger.OpenPrefix(name, s.replica.Committed().SeqNo)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return synod.Errorf(404, synod.CodeResourceNotFound, "This node cannot provide committed ledger prefix %s", name)
+	}
+	if err != nil {
+		return err
+	}
+	c.SetHeader("x-ms-ccf-ledger-chunk-kind", "committed-prefix")
+	return sendChunk(c, &sentFile{name: name.String(), size: p.Size(), digests: &s.chunkDigests, open: func() (file, error) { return p, nil }})
+}
