@@ -24,10 +24,26 @@ func (s *Server) common(m *mount) []*app.Endpoint {
 		Summary("Current status of a transaction", "Possible statuses returned are Unknown, Pending, Committed or Invalid.")
 	app.Document[txQuery, json.RawMessage](local(a.Get("/receipt", s.receipt))).
 		Summary("Receipt for a transaction", "A signed statement from the service over a transaction entry in the ledger")
+	local(a.Get("/receipt/cose", s.coseReceipt)).Document(coseReceiptOperation)
 	app.Document[app.None, json.RawMessage](a.Get("/api", func(c *app.Context) error { return s.api(c, m) }).ReadOnly()).
 		Summary("OpenAPI schema", "")
-	return slices.DeleteFunc(a.Endpoints(), func(e *app.Endpoint) bool { return !m.App.HasCommonEndpoint(e.Path) })
+	// Applications for earlier releases can have their own /receipt/cose.
+	own := slices.ContainsFunc(m.App.Endpoints(), func(e *app.Endpoint) bool { return e.Method == "GET" && e.Path == "/receipt/cose" })
+	return slices.DeleteFunc(a.Endpoints(), func(e *app.Endpoint) bool {
+		return !m.App.HasCommonEndpoint(e.Path) || own && e.Path == "/receipt/cose"
+	})
 }
+
+const coseReceiptOperation = `{
+	"summary": "COSE receipt for a transaction",
+	"description": "The service's signature over the ledger as COSE_Sign1, with the transaction's Merkle proof in the unprotected header",
+	"parameters": [{"name": "transaction_id", "in": "query", "required": true, "schema": {"type": "string", "pattern": "^[0-9]+\\.[0-9]+$"}}],
+	"responses": {
+		"200": {"description": "The receipt", "content": {"application/cose": {"schema": {"type": "string", "format": "binary"}}}},
+		"202": {"description": "The transaction is being read from the ledger: ask again"},
+		"default": {"$ref": "#/components/responses/default"}
+	}
+}`
 
 // The input and output of the common endpoints. The names of the schemas are CCF's.
 type (
@@ -117,6 +133,25 @@ func (s *Server) tx(c *app.Context) error {
 }
 
 func (s *Server) receipt(c *app.Context) error {
+	return s.withProof(c, func(proof *app.Proof) error {
+		c.Bytes("application/json", proof.Receipt)
+		return nil
+	})
+}
+
+// coseReceipt has no answer for a signature transaction, or for a transaction from before CCF 6.
+func (s *Server) coseReceipt(c *app.Context) error {
+	return s.withProof(c, func(proof *app.Proof) error {
+		if proof.COSEReceipt == nil {
+			return synod.Errorf(404, synod.CodeResourceNotFound, "No COSE receipt available for this transaction.")
+		}
+		c.Bytes("application/cose", proof.COSEReceipt)
+		return nil
+	})
+}
+
+// withProof calls answer with the proof of the transaction in the query.
+func (s *Server) withProof(c *app.Context, answer func(*app.Proof) error) error {
 	id, err := queryTxID(c)
 	if err != nil {
 		return synod.Errorf(404, synod.CodeTransactionInvalid, "%s", err)
@@ -125,8 +160,7 @@ func (s *Server) receipt(c *app.Context) error {
 	if err != nil {
 		return notProven(c, err)
 	}
-	c.Bytes("application/json", proof.Receipt)
-	return nil
+	return answer(proof)
 }
 
 // notProven returns the error for a transaction without a proof. If the proof may become
