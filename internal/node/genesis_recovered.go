@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"synod/internal/consensus/apply"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
+	"synod/internal/store/tree"
 )
 
 // createRecovered returns the first transaction of a recovered service. It sets a new
@@ -50,13 +52,12 @@ func (f *founder) succeedService(tx *kv.Tx) error {
 	if !samePEM([]byte(old.Cert), []byte(f.recovery.previous.cert)) {
 		f.log.LogAttrs(context.Background(), slog.LevelWarn, "The certificate in command.recover.previous_service_identity_file does not belong to the last service of the ledger: members cannot open the recovered service. Restart the recovery with the right certificate")
 	}
-	last, ok, err := tables.GetJSON[tables.SignatureRecord](tx, tables.Signatures, tables.UnitKey())
+	root, err := tree.SignedRoot(tx)
 	if err != nil {
 		return err
 	}
-	if !ok {
-		return errors.New("the ledger has no signature")
-	}
+	// These are keys of the previous service. Without them, readers use the certificate.
+	tx.Clear(tables.CCFSigningIdentities)
 	count := uint64(1)
 	if old.RecoveryCount != nil {
 		count += *old.RecoveryCount
@@ -71,7 +72,7 @@ func (f *founder) succeedService(tx *kv.Tx) error {
 		value any
 	}{
 		{tables.PreviousServiceIdentity, old.Cert},
-		{tables.PreviousServiceRoot, last.Root},
+		{tables.PreviousServiceRoot, hex.EncodeToString(root[:])},
 		{tables.Recovery, tables.RecoveryReport{After: at, DroppedTo: max(out.Present, at.SeqNo), ReadableTo: max(out.Read, at.SeqNo), Resumed: f.recovery.previous.resumed != nil}},
 		{tables.Service, tables.ServiceInfo{
 			Cert: f.service.cert(), CurrentServiceCreateTxID: &synod.TxID{View: at.View + 2, SeqNo: at.SeqNo + 1},

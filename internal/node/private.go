@@ -149,7 +149,7 @@ func (r *privateRecovery) begin(target synod.SeqNo) (*privateReader, error) {
 		return &privateReader{p, target}, nil
 	}
 	store := kv.New()
-	loaded, err := snapshot.Load(f, f.Size, r.initial.trust(f), r.initial.secretsOf(f), store)
+	loaded, err := snapshot.Load(f, f.Size, r.initial.trustWithLedger(f), r.initial.secretsOf(f), store)
 	if err != nil {
 		return nil, fmt.Errorf("load %s: %w", f.Path, err)
 	}

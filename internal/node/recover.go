@@ -79,7 +79,7 @@ func (r *publicRecovery) run(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("load %s: %w", f.Path, err)
 		}
-		begin = recovery.Begin{TxID: loaded.TxID, Tree: loaded.Tree.Release(), ViewStarts: loaded.ViewStarts}
+		begin = recovery.Begin{TxID: loaded.TxID, Tree: loaded.Tree.Release(), ViewStarts: loaded.ViewStarts, Evidence: r.initial.evidence}
 	}
 	r.info(ctx, "Starting to read public ledger", slog.Uint64("after", uint64(begin.TxID.SeqNo)))
 	out, err := recovery.Public(ctx, r.ledger, r.store, begin, func(synod.TxID) {})

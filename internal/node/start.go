@@ -140,7 +140,7 @@ func (n *Node) openLedger() error {
 		Dir: dir, ReadOnlyDirs: n.cfg.Ledger.ReadOnlyDirectories, Log: n.log, After: n.initial.seqno,
 		Recover: n.cfg.Command.Type == config.CommandRecover, FS: n.disk(),
 	})
-	if errors.Is(err, ledger.ErrInUse) || errors.Is(err, ledger.ErrCOSEOnly) {
+	if errors.Is(err, ledger.ErrInUse) {
 		return &Error{ExitValidation, err}
 	}
 	return err

@@ -9,6 +9,7 @@ import (
 
 	"synod"
 	"synod/internal/consensus"
+	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 	"synod/internal/store/snapshot"
 	"synod/receipt"
@@ -25,6 +26,7 @@ type startSnapshot struct {
 
 	file     *snapshot.File // nil if there is none, or if it is no longer needed
 	signedBy string         // PEM of the service whose node signed it
+	evidence *ledger.Entry  // set for a snapshot of an earlier identity; see snapshot.Origin
 	seqno    synod.SeqNo    // seqno of the state with which this node began, 0 without a snapshot; safe to read from any goroutine
 }
 
@@ -57,17 +59,18 @@ func (s *startSnapshot) chooseToJoin(ctx context.Context) error {
 }
 
 // chooseToRecover chooses the newest valid snapshot of the service to recover, if there is
-// any. A snapshot of another service is an error: either the configured identity is wrong, or
-// the files are.
+// any. It can be from an earlier identity of this service. A snapshot of another service is an
+// error: either the configured identity is wrong, or the files are.
 func (s *startSnapshot) chooseToRecover(ctx context.Context, previous string) error {
-	s.signedBy = previous
+	dirs := append([]string{s.cfg.Ledger.Directory}, s.cfg.Ledger.ReadOnlyDirectories...)
 	var foreign error
 	f, refused, err := s.snapshots.Newest(func(f *snapshot.File) error {
-		_, err := snapshot.Verify(f, f.Size, s.trust(f))
+		origin, err := snapshot.FindOrigin(f, f.Size, f.Name, previous, dirs)
+		s.signedBy, s.evidence = origin.Service, origin.Evidence
 		if errors.Is(err, receipt.ErrWrongService) && foreign == nil {
 			// The first words are CCF's (CCF: src/node/snapshot_serdes.h).
 			foreign = fmt.Errorf("Previous service identity does not endorse the node identity that signed the snapshot %s: "+ //nolint:staticcheck // shown to operators
-				"give the identity of the service that wrote it in command.recover.previous_service_identity_file, or remove the snapshot to recover from the ledger alone", f.Path)
+				"give the last identity of the service in command.recover.previous_service_identity_file, with all ledger files after the snapshot, or remove the snapshot to recover from the ledger alone", f.Path)
 		}
 		return err
 	})
@@ -138,7 +141,19 @@ func (s *startSnapshot) tryServices(ctx context.Context, try func(service string
 
 // trust returns the service and name that the chosen snapshot must match.
 func (s *startSnapshot) trust(f *snapshot.File) snapshot.Trust {
-	return snapshot.Trust{Service: []byte(s.signedBy), Name: f.Name}
+	return snapshot.Origin{Service: s.signedBy, Evidence: s.evidence}.Trust(f.Name)
+}
+
+// trustWithLedger is trust, with the snapshot's evidence if the recovered ledger has it. A
+// snapshot of CCF 7 needs this if the ledger secret changed before its evidence.
+func (s *startSnapshot) trustWithLedger(f *snapshot.File) snapshot.Trust {
+	trust := s.trust(f)
+	if at := f.Name.Evidence; trust.Evidence == nil && uint64(at) < s.origin.Load() {
+		if raw, err := s.ledger.Read(at, at, 0); err == nil {
+			trust.Evidence = func(synod.SeqNo) ([]byte, error) { return raw[0], nil }
+		}
+	}
+	return trust
 }
 
 // secretsOf returns the ledger secrets for a snapshot. For a snapshot of an earlier service

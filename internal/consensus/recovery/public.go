@@ -24,12 +24,18 @@ var ErrNothing = errors.New("the ledger holds no valid signature")
 // ErrCommitted is returned if a recovery would have to remove committed entries.
 var ErrCommitted = errors.New("committed entries cannot be verified")
 
+// ErrUnproven is returned if the verified part of the ledger lacks Begin.Evidence.
+var ErrUnproven = errors.New("the ledger does not prove the snapshot: remove the snapshot to recover from the ledger alone")
+
 // Begin is the state from which the reading continues: that of a loaded snapshot, or the
 // zero value.
 type Begin struct {
 	TxID       synod.TxID
 	Tree       *merkle.Tree // over all entries up to TxID; nil without a snapshot
 	ViewStarts []synod.SeqNo
+	// Evidence is set if the snapshot is not trusted yet. It is the entry that records the
+	// snapshot. The last valid signature must cover it.
+	Evidence *ledger.Entry
 }
 
 // Outcome describes which part of the ledger is valid.
@@ -46,11 +52,11 @@ type Outcome struct {
 
 // Public reads the public part of the log after begin into the store, up to the last valid
 // signature. begin's transaction must be the store's newest. seen is called with the
-// progress. The error is ErrNothing, ErrCommitted, ledger.ErrCOSEOnly, a *ledger.IOError or
+// progress. The error is ErrNothing, ErrCommitted, ErrUnproven, a *ledger.IOError or
 // ctx's. Any other fault ends the ledger at the first entry that cannot be read or
 // verified.
 func Public(ctx context.Context, log *ledger.Log, store *kv.Store, begin Begin, seen func(synod.TxID)) (*Outcome, error) {
-	p := &public{ctx: ctx, log: log, store: store, seen: seen, out: &Outcome{Last: begin.TxID, ViewStarts: begin.ViewStarts, Read: begin.TxID.SeqNo, Present: log.Last()}}
+	p := &public{ctx: ctx, log: log, store: store, seen: seen, evidence: begin.Evidence, out: &Outcome{Last: begin.TxID, ViewStarts: begin.ViewStarts, Read: begin.TxID.SeqNo, Present: log.Last()}}
 	p.verifier, p.view = check.NewVerifier(), synod.View(len(begin.ViewStarts))
 	if begin.Tree != nil {
 		tx := store.Begin()
@@ -80,6 +86,7 @@ type public struct {
 	store    *kv.Store
 	verifier *check.Verifier
 	seen     func(synod.TxID)
+	evidence *ledger.Entry // see Begin
 	out      *Outcome
 	view     synod.View   // view of the newest entry
 	opened   []synod.TxID // first entry of each view that has entries
@@ -156,11 +163,8 @@ func (p *public) entries() error {
 		return nil
 	})
 	var disk *ledger.IOError
-	switch {
-	case errors.As(err, &disk), p.ctx.Err() != nil:
+	if errors.As(err, &disk) || p.ctx.Err() != nil {
 		return err
-	case errors.Is(err, ledger.ErrCOSEOnly):
-		return fmt.Errorf("%w: %s", err, ledger.HintCOSEOnly)
 	}
 	if err != nil {
 		p.out.Reason = err.Error()
@@ -178,6 +182,9 @@ func decode(b []byte) (*check.Decoded, error) {
 }
 
 func (p *public) entry(e *check.Decoded) error {
+	if want := p.evidence; want != nil && want.TxID.SeqNo == e.TxID().SeqNo && want.Leaf() != e.Leaf() {
+		return ErrUnproven
+	}
 	found, err := p.verifier.AddDecoded(e)
 	if err != nil {
 		return err
@@ -269,6 +276,8 @@ func (p *public) end() error {
 func (p *public) cut() (*Outcome, error) {
 	out := p.out
 	switch {
+	case p.evidence != nil && out.Last.SeqNo <= p.evidence.TxID.SeqNo:
+		return nil, ErrUnproven
 	case out.Last.IsZero() && out.Reason != "":
 		return nil, fmt.Errorf("%w: %s", ErrNothing, out.Reason)
 	case out.Last.IsZero():

@@ -167,43 +167,48 @@ func TestBadSignature(t *testing.T) {
 	}
 }
 
-// TestCOSEOnly recovers from a ledger of CCF 7 in COSE-only mode, whose last chunk is
-// committed or not: it is refused, and the directory stays as it is.
-func TestCOSEOnly(t *testing.T) {
-	for _, name := range []string{"ledger_1-9.committed", "ledger_1", "ledger_1.recovery"} {
-		dir := t.TempDir()
-		b, err := os.ReadFile("../../store/check/testdata/cose-only/ledger_1-9.committed")
-		if err != nil {
-			t.Fatal(err)
-		}
-		b = append(b, "torn"...)
-		if strings.HasSuffix(name, ".committed") {
-			b = b[:len(b)-4]
-		}
-		if err := os.WriteFile(dir+"/"+name, b, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		_, err = ledger.Open(ledger.Config{Dir: dir, Recover: true})
-		if !errors.Is(err, ledger.ErrCOSEOnly) || !strings.Contains(err.Error(), "CCF 7") {
-			t.Errorf("%s: %v", name, err)
-		}
-		left, err := os.ReadFile(dir + "/" + name)
-		files, _ := os.ReadDir(dir)
-		if err != nil || !bytes.Equal(left, b) || len(files) != 1 {
-			t.Errorf("%s was changed: %v, %d files", name, err, len(files))
-		}
+// coseOnly opens a ledger whose last signature, at 9, is only the service's. Its file is not
+// committed, so a recovery could cut it.
+func coseOnly(t *testing.T) *ledger.Log {
+	t.Helper()
+	dir := t.TempDir()
+	b, err := os.ReadFile("../../store/check/testdata/cose-only/ledger_1-9.committed")
+	if err == nil {
+		err = os.WriteFile(dir+"/ledger_1", append(b, "torn"...), 0o600)
 	}
-}
-
-// TestCOSEOnlyElsewhere has the same ledger in a read-only directory, which is looked at
-// only when it is recovered.
-func TestCOSEOnlyElsewhere(t *testing.T) {
-	log, err := ledger.Open(ledger.Config{Dir: t.TempDir(), ReadOnlyDirs: []string{"../../store/check/testdata/cose-only"}, Recover: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer log.Close()
-	if _, err := recovery.Public(t.Context(), log, kv.New(), recovery.Begin{}, func(synod.TxID) {}); !errors.Is(err, ledger.ErrCOSEOnly) {
-		t.Errorf("recovered: %v", err)
+	log, err := ledger.Open(ledger.Config{Dir: dir, Recover: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = log.Close() })
+	return log
+}
+
+func TestCOSEOnly(t *testing.T) {
+	out, err := recovery.Public(t.Context(), coseOnly(t), kv.New(), recovery.Begin{}, func(synod.TxID) {})
+	if err != nil || out.Last.SeqNo != 9 || out.Reason != "" {
+		t.Errorf("%+v, %v", out, err)
+	}
+}
+
+func TestEvidenceMustBeSigned(t *testing.T) {
+	log := coseOnly(t)
+	for _, x := range []struct {
+		at   synod.SeqNo
+		flip byte
+		want error
+	}{{8, 0, nil}, {8, 1, recovery.ErrUnproven}, {9, 0, recovery.ErrUnproven}} {
+		raw, err := log.Read(x.at, x.at, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		raw[0][ledger.TagAt] ^= x.flip
+		e, _ := ledger.ParseEntry(raw[0])
+		if _, err := recovery.Public(t.Context(), log, kv.New(), recovery.Begin{Evidence: e}, func(synod.TxID) {}); !errors.Is(err, x.want) {
+			t.Errorf("%+v: %v", x, err)
+		}
 	}
 }

@@ -493,8 +493,6 @@ func (f *faulty) Put(ctx context.Context, key string, r io.ReaderAt, size int64)
 	return f.Store.Put(ctx, key, bytes.NewReader(b), size)
 }
 
-// TestCOSEOnlyBackup verifies the backup of a ledger that this release cannot read: it
-// is not called damaged.
 func TestCOSEOnlyBackup(t *testing.T) {
 	st, err := OpenDir(t.TempDir())
 	if err != nil {
@@ -504,7 +502,7 @@ func TestCOSEOnlyBackup(t *testing.T) {
 	if _, err := Append(t.Context(), st, "b", src, about, nil); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Verify(t.Context(), st, "b", t.TempDir(), nil); !errors.Is(err, ledger.ErrCOSEOnly) || errors.Is(err, ErrDamaged) {
+	if c, err := Verify(t.Context(), st, "b", t.TempDir(), nil); err != nil || c.Good.SeqNo != 9 {
 		t.Errorf("verified: %v", err)
 	}
 }

@@ -12,7 +12,6 @@ import (
 
 	"synod"
 	"synod/internal/store/check"
-	"synod/internal/store/ledger"
 )
 
 // ErrDamaged is wrapped by errors about a backup whose files do not match its manifest, or whose
@@ -84,9 +83,6 @@ func Fetch(ctx context.Context, st Store, name, dir string, progress Progress) (
 		}
 	}
 	report, err := check.Directory(ctx, filepath.Join(dir, ledgerDir))
-	if errors.Is(err, ledger.ErrCOSEOnly) {
-		return nil, fmt.Errorf("backup %s: %w: %s", name, err, ledger.HintCOSEOnly)
-	}
 	if err != nil {
 		return nil, fmt.Errorf("backup %s: %w: %w", name, ErrDamaged, err)
 	}

@@ -172,7 +172,7 @@ func (w *writer) newProposal(id string, info tables.ProposalInfo) error {
 	if err != nil || body == nil {
 		return err
 	}
-	return w.event(id, Event{What: Proposed, Member: string(info.ProposerID), Message: w.message})
+	return w.event(id, Event{What: Proposed, Member: string(info.ProposerID), Message: cose.AttachProposal(w.message, body)})
 }
 
 // ballot records a new ballot, or the result of an earlier one.

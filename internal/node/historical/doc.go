@@ -24,6 +24,6 @@
 // for concurrent use.
 //
 // Reading order: history.go, request.go, fetch.go, signature.go, secret.go,
-// state.go, proof.go, service.go; scan.go and follow.go for indexes; at.go,
+// state.go, proof.go, later.go, service.go; scan.go and follow.go for indexes; at.go,
 // checkpoint.go, changes.go, public.go.
 package historical

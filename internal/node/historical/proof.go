@@ -22,6 +22,11 @@ func (h *History) prove(s *state) (*app.Proof, error) {
 func (h *History) proofOf(s *state) (*app.Proof, error) {
 	r := s.receipt()
 	var err error
+	if s.signed.coseOnly() {
+		if r, err = h.laterReceipt(s); err != nil {
+			return nil, err
+		}
+	}
 	if r.ServiceEndorsements, err = h.endorsedSince(r.Cert, s.id.SeqNo); err != nil {
 		return nil, err
 	}

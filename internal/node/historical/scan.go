@@ -2,8 +2,6 @@ package historical
 
 import (
 	"context"
-	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -12,7 +10,7 @@ import (
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
-	"synod/internal/store/tables"
+	"synod/internal/store/tree"
 )
 
 // scanner reads the ledger in order, from its first entry. It has its own Merkle tree over
@@ -94,12 +92,11 @@ func (s *scanner) checkSignature(e *ledger.Entry) error {
 	if err != nil {
 		return err
 	}
-	row, _ := sig.Get(tables.Signatures, tables.UnitKey())
-	var record tables.SignatureRecord
-	if err := json.Unmarshal(row, &record); err != nil {
-		return fmt.Errorf("table %s: %w", tables.Signatures, err)
+	root, err := tree.SignedRoot(sig)
+	if err != nil {
+		return err
 	}
-	if root := s.tree.Root(); record.Root != hex.EncodeToString(root[:]) {
+	if root != s.tree.Root() {
 		return errors.New("the signature does not match the entries before it")
 	}
 	return nil

@@ -1,6 +1,7 @@
 package historical
 
 import (
+	"bytes"
 	"crypto/ecdsa"
 	"encoding/hex"
 	"encoding/json"
@@ -9,6 +10,7 @@ import (
 	"sync"
 
 	"synod"
+	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/merkle"
 	"synod/internal/store/tables"
@@ -18,7 +20,7 @@ import (
 // seal has the signed data of a verified signature transaction. It never changes.
 type seal struct {
 	id     synod.TxID
-	record tables.SignatureRecord
+	record tables.SignatureRecord // zero if only the service signed
 	root   [32]byte
 	cose   []byte // nil in ledgers from before COSE signatures
 }
@@ -82,6 +84,9 @@ func readSigned(s *state) (*signed, error) {
 	var tree []byte
 	for _, m := range s.maps {
 		for _, w := range m.Writes {
+			if !bytes.Equal(w.Key, tables.UnitKey()) {
+				continue
+			}
 			var err error
 			switch m.Name {
 			case tables.Signatures:
@@ -103,14 +108,32 @@ func readSigned(s *state) (*signed, error) {
 	sig.min = synod.SeqNo(sig.tree.MinIndex())
 	sig.root = sig.tree.Root()
 	switch {
-	case synod.TxID{View: sig.record.View, SeqNo: sig.record.Seqno} != s.id:
-		return nil, fmt.Errorf("its record has the ID %d.%d", sig.record.View, sig.record.Seqno)
 	case synod.SeqNo(sig.tree.MaxIndex())+1 != s.id.SeqNo:
 		return nil, errors.New("its Merkle tree does not end at the entry before it")
+	case sig.coseOnly():
+		return sig, sig.checkCOSE()
+	case synod.TxID{View: sig.record.View, SeqNo: sig.record.Seqno} != s.id:
+		return nil, fmt.Errorf("its record has the ID %d.%d", sig.record.View, sig.record.Seqno)
 	case sig.record.Root != hex.EncodeToString(sig.root[:]):
 		return nil, errors.New("the signed root does not match its Merkle tree")
 	}
 	return sig, sig.verify()
+}
+
+// coseOnly reports whether no node has signed, as in the COSE-only mode of CCF 7.
+func (s *seal) coseOnly() bool { return s.record.Node == "" }
+
+// checkCOSE checks that the service's signature belongs to this transaction. The tag of the
+// entry has already proved that the service wrote it.
+func (s *seal) checkCOSE() error {
+	sig, _, err := cose.ParseLedgerSignature(s.cose)
+	if err != nil {
+		return fmt.Errorf("its service signature: %w", err)
+	}
+	if sig.TxID != s.id {
+		return fmt.Errorf("its service signature has the ID %s", sig.TxID)
+	}
+	return nil
 }
 
 // verify checks the node's signature with the certificate in the transaction. Early

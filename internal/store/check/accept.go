@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"unicode/utf8"
 
 	"synod"
@@ -75,6 +76,9 @@ func acceptNodes(before tables.Reader, m kv.MapWrites) error {
 		err := json.Unmarshal(w.Value, &info)
 		if err == nil {
 			err = plain(w.Value, map[string]string{"status": string(info.Status)})
+		}
+		if err == nil && !slices.Contains(nodeStatuses, info.Status) {
+			err = fmt.Errorf("status %q", info.Status)
 		}
 		// Ledger secrets are encrypted with this key. A node that cannot decrypt one must
 		// stop.

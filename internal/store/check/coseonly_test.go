@@ -1,26 +1,37 @@
 package check
 
 import (
-	"errors"
+	"bytes"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"synod"
-	"synod/internal/store/ledger"
+	"synod/internal/store/tables"
 )
 
-// TestCOSEOnlyLedgerIsRefused reads a ledger of CCF 7 in COSE-only mode: the reason is
-// said, and nobody is told to recover from before it.
-func TestCOSEOnlyLedgerIsRefused(t *testing.T) {
+func TestCOSEOnly(t *testing.T) {
+	const name = "ledger_1-9.committed"
 	r, err := Directory(t.Context(), "testdata/cose-only")
-	var bad *Error
-	if !errors.Is(err, ledger.ErrCOSEOnly) || !errors.As(err, &bad) {
-		t.Fatalf("error %v", err)
+	if err != nil || r.Good != (synod.TxID{View: 2, SeqNo: 9}) || r.Cut.Dropped != 0 {
+		t.Fatalf("%+v, %v", r, err)
 	}
-	if !strings.Contains(bad.Error(), "COSE-only") || !strings.Contains(bad.Hint(), "no file was changed") || strings.Contains(bad.Hint(), "recover from") {
-		t.Errorf("%v: %s", bad, bad.Hint())
+	file, err := os.ReadFile(filepath.Join("testdata/cose-only", name))
+	if err != nil {
+		t.Fatal(err)
 	}
-	if r.Good != (synod.TxID{View: 2, SeqNo: 7}) || r.Cut != nil {
-		t.Errorf("good up to %s, cut %+v", r.Good, r.Cut)
+	for want, at := range map[string]int{
+		"an entry from 8 to 8 was changed":        bytes.LastIndex(file, []byte(tables.COSESignatures)) - 160,
+		"the service's signature does not verify": bytes.LastIndex(file, []byte(tables.Tree)) - 40,
+	} {
+		changed, dir := bytes.Clone(file), t.TempDir()
+		copy(changed[at:], "AAAA")
+		if err := os.WriteFile(filepath.Join(dir, name), changed, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if r, err := Directory(t.Context(), dir); err == nil || !strings.Contains(err.Error(), want) || r.Good.SeqNo != 7 {
+			t.Errorf("good up to %s: %v, want %q", r.Good, err, want)
+		}
 	}
 }

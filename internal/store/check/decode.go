@@ -52,3 +52,6 @@ func Decode(e *ledger.Entry) *Decoded {
 
 // TxID returns the ID of the entry.
 func (d *Decoded) TxID() synod.TxID { return d.entry.TxID }
+
+// Leaf returns the entry's leaf in the Merkle tree.
+func (d *Decoded) Leaf() merkle.Hash { return d.leaf }

@@ -41,7 +41,7 @@ type Report struct {
 	// Good is the last valid signature that the service's own key confirms (see
 	// Check.Vouched). All entries before it are valid too.
 	Good synod.TxID `json:"good"`
-	Cut  *Cut       `json:"cut"` // nil if nothing was verified, or if a recovery refuses these files
+	Cut  *Cut       `json:"cut"` // nil if nothing was verified
 	Torn *Torn      `json:"torn,omitempty"`
 }
 
@@ -369,9 +369,7 @@ func (d *directory) summarise(err error) {
 	for i := len(d.signed) - 1; i >= 0; i-- {
 		if s := d.signed[i]; s.id.SeqNo <= limit && s.vouched {
 			r.Good = s.id
-			if !errors.Is(err, ledger.ErrCOSEOnly) {
-				r.Cut = &Cut{File: s.file, Offset: s.offset, Dropped: uint64(r.Last.SeqNo - s.id.SeqNo)}
-			}
+			r.Cut = &Cut{File: s.file, Offset: s.offset, Dropped: uint64(r.Last.SeqNo - s.id.SeqNo)}
 			return
 		}
 	}

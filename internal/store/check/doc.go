@@ -11,7 +11,8 @@
 //   - seqnos are 1, 2, 3, … and views never decrease;
 //   - a signature's root equals the root of the tree over all entries before it,
 //     and so does the root of the serialised tree in the same transaction;
-//   - the root is signed with the key of a node that is in the ledger and not pending;
+//   - the root is signed with the key of a node that is in the ledger and not pending,
+//     unless only the service has signed, as in the COSE-only mode of CCF 7;
 //   - the service's COSE signature is made with the key of the service's certificate
 //     at that point, and names this transaction;
 //   - the service's status changes only in the allowed order.

@@ -7,13 +7,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"synod"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/merkle"
 	"synod/internal/store/kv"
-	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
 
@@ -21,6 +21,10 @@ import (
 type signatureWrites struct{ node, cose, tree []byte }
 
 func (s *signatureWrites) take(m kv.MapWrites) error {
+	if m.Name == tables.COSESignatures && len(m.Writes) > 1 {
+		// CCF 7 reserves other keys for other types of identity, and its reader ignores them.
+		m.Writes = slices.DeleteFunc(slices.Clone(m.Writes), func(w kv.Write) bool { return !bytes.Equal(w.Key, tables.UnitKey()) })
+	}
 	if len(m.Removes) != 0 || len(m.Writes) != 1 || !bytes.Equal(m.Writes[0].Key, tables.UnitKey()) {
 		return fmt.Errorf("table %s: want one written value", m.Name)
 	}
@@ -43,40 +47,28 @@ func (v *Verifier) signature(d *Decoded, w *signatureWrites) (*Check, error) {
 	if w.node == nil && w.cose == nil && w.tree == nil {
 		return nil, nil
 	}
-	if e.COSEOnly() {
-		return nil, ledger.ErrCOSEOnly
-	}
-	// As in CCF, a signature transaction writes only these tables (CCF:
-	// src/kv/deserialise.h).
+	// As in CCF, a signature transaction writes only the tree, and the signature of the node,
+	// of the service, or both (CCF: src/kv/deserialise.h).
 	want := 2
-	if w.cose != nil {
+	if w.node != nil && w.cose != nil {
 		want = 3
 	}
-	if w.node == nil || w.tree == nil || len(d.Maps) != want || len(e.Cipher) != 0 {
+	if w.node == nil && w.cose == nil || w.tree == nil || len(d.Maps) != want || len(e.Cipher) != 0 {
 		return nil, errors.New("a signature transaction writes other tables")
 	}
-	var rec tables.SignatureRecord
-	if err := json.Unmarshal(w.node, &rec); err != nil {
-		return nil, fmt.Errorf("signature record: %w", err)
-	}
-	if id := (synod.TxID{View: rec.View, SeqNo: rec.Seqno}); id != e.TxID {
-		return nil, fmt.Errorf("the signature is for transaction %s", id)
-	}
-	root := v.tree.Root()
-	if rec.Root != hex.EncodeToString(root[:]) {
-		return nil, fmt.Errorf("the signed root does not match the entries before it: an entry from %d to %d was changed",
-			v.signed.SeqNo+1, e.TxID.SeqNo-1)
+	check := &Check{TxID: e.TxID, Previous: v.signed, root: v.tree.Root(), serviceKey: v.state.serviceKey}
+	if w.node != nil {
+		if err := v.setNode(check, w.node); err != nil {
+			return nil, err
+		}
 	}
 	switch {
 	case d.tree.fault != nil:
 		return nil, d.tree.fault
-	case d.tree.last != e.TxID.SeqNo-1 || d.tree.root != root:
+	case w.node == nil && d.tree.root != check.root:
+		return nil, check.changed()
+	case d.tree.last != e.TxID.SeqNo-1 || d.tree.root != check.root:
 		return nil, errors.New("the serialised tree does not match the entries before it")
-	}
-	check := &Check{TxID: e.TxID, Previous: v.signed, root: root, nodeSignature: rec.Sig, nodeCert: rec.Cert, serviceKey: v.state.serviceKey}
-	var err error
-	if check.nodeKey, err = v.signingKey(&rec); err != nil {
-		return nil, err
 	}
 	if w.cose != nil {
 		if err := check.setCOSE(w.cose); err != nil {
@@ -84,6 +76,29 @@ func (v *Verifier) signature(d *Decoded, w *signatureWrites) (*Check, error) {
 		}
 	}
 	return check, nil
+}
+
+// setNode adds the node's signature to a check.
+func (v *Verifier) setNode(c *Check, record []byte) (err error) {
+	var rec tables.SignatureRecord
+	if err := json.Unmarshal(record, &rec); err != nil {
+		return fmt.Errorf("signature record: %w", err)
+	}
+	if id := (synod.TxID{View: rec.View, SeqNo: rec.Seqno}); id != c.TxID {
+		return fmt.Errorf("the signature is for transaction %s", id)
+	}
+	if rec.Root != hex.EncodeToString(c.root[:]) {
+		return c.changed()
+	}
+	c.nodeSignature, c.nodeCert = rec.Sig, rec.Cert
+	c.nodeKey, err = v.signingKey(&rec)
+	return err
+}
+
+// changed returns the error for a signature over other entries.
+func (c *Check) changed() error {
+	return fmt.Errorf("the signed root does not match the entries before it: an entry from %d to %d was changed",
+		c.Previous.SeqNo+1, c.TxID.SeqNo-1)
 }
 
 // signingKey returns the key of the node in a signature record.
@@ -119,8 +134,8 @@ type Check struct {
 	Previous synod.TxID // the previous signature; zero if this is the first
 
 	root          merkle.Hash
-	nodeKey       *ecdsa.PublicKey
-	nodeCert      string // PEM; "" if the node had none yet
+	nodeKey       *ecdsa.PublicKey // nil if only the service signed
+	nodeCert      string           // PEM; "" if the node had none yet
 	nodeSignature []byte
 	serviceKey    *ecdsa.PublicKey // nil if the ledger has no service yet
 	cose          *cose.Message    // nil if the service did not sign
@@ -149,7 +164,7 @@ func (c *Check) setCOSE(value []byte) error {
 
 // Run verifies the signatures. The error is an *Error without a file name.
 func (c *Check) Run() error {
-	if !identity.VerifyDigest(c.nodeKey, c.root, c.nodeSignature) {
+	if c.nodeKey != nil && !identity.VerifyDigest(c.nodeKey, c.root, c.nodeSignature) {
 		return &Error{TxID: c.TxID, Since: c.Previous, Reason: "the node's signature does not verify"}
 	}
 	if c.cose == nil {
@@ -162,7 +177,7 @@ func (c *Check) Run() error {
 }
 
 // Vouched reports whether the service's own key confirms a signature whose Run succeeded:
-// the service signed too, or endorsed the node that did. Any other signature proves no more
+// the service signed, or endorsed the node that did. Any other signature proves no more
 // than the entries before it, which list the nodes: an attacker who writes the files could
 // add a node there and sign with its key. Early signatures of a service can lack this,
 // because the node had no certificate yet.

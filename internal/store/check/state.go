@@ -56,6 +56,13 @@ func (s *state) load(id synod.TxID, tx tables.Reader) error {
 	return nil
 }
 
+var (
+	nodeStatuses = []tables.NodeStatus{tables.NodePending, tables.NodeTrusted, tables.NodeRetired}
+	// formerNodeStatuses are from services before 4.0 that changed their nodes in two
+	// transactions.
+	formerNodeStatuses = []tables.NodeStatus{"Learner", "RetirementInitiated", "Retiring"}
+)
+
 // nodes applies writes of node records.
 func (s *state) nodes(m kv.MapWrites) error {
 	for _, w := range m.Writes {
@@ -67,9 +74,7 @@ func (s *state) nodes(m kv.MapWrites) error {
 		if err := json.Unmarshal(w.Value, &info); err != nil {
 			return fmt.Errorf("record of node %s: %w", id, err)
 		}
-		switch info.Status {
-		case tables.NodePending, tables.NodeTrusted, tables.NodeRetired:
-		default:
+		if !slices.Contains(nodeStatuses, info.Status) && !slices.Contains(formerNodeStatuses, info.Status) {
 			return fmt.Errorf("record of node %s: status %q", id, info.Status)
 		}
 		s.nodeStatus[id] = info.Status

@@ -2,7 +2,6 @@ package check
 
 import (
 	"crypto/ecdsa"
-	"errors"
 	"fmt"
 
 	"synod"
@@ -18,11 +17,7 @@ type Error struct {
 	Reason string
 	File   string // set by Directory
 	Offset int64  // position of the entry in File, in bytes
-	cause  error
 }
-
-// Unwrap returns a cause that callers can test for, such as ledger.ErrCOSEOnly, or nil.
-func (e *Error) Unwrap() error { return e.cause }
 
 // Error returns the place and the reason.
 func (e *Error) Error() string {
@@ -35,9 +30,6 @@ func (e *Error) Error() string {
 
 // Hint returns which entries are affected, and what to do.
 func (e *Error) Hint() string {
-	if errors.Is(e.cause, ledger.ErrCOSEOnly) {
-		return ledger.HintCOSEOnly
-	}
 	if e.Since.IsZero() {
 		return fmt.Sprintf("no entry of this ledger is verified: compare entries 1 to %d with another copy", e.TxID.SeqNo)
 	}
@@ -115,7 +107,7 @@ func (v *Verifier) Add(e *ledger.Entry) (*Check, error) { return v.AddDecoded(De
 func (v *Verifier) AddDecoded(d *Decoded) (*Check, error) {
 	check, err := v.add(d)
 	if err != nil {
-		return nil, &Error{TxID: d.entry.TxID, Since: v.signed, Reason: err.Error(), cause: err}
+		return nil, &Error{TxID: d.entry.TxID, Since: v.signed, Reason: err.Error()}
 	}
 	return check, nil
 }

@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
@@ -257,7 +256,6 @@ func (e *Entry) leaf(digest [32]byte) [32]byte {
 const (
 	tableCOSESignatures = "public:ccf.internal.cose_signatures"
 	tableSignatures     = "public:ccf.internal.signatures"
-	tableTree           = "public:ccf.internal.tree"
 )
 
 // IsSignature reports whether the entry is a signature transaction. It checks only the name
@@ -265,46 +263,6 @@ const (
 func (e *Entry) IsSignature() bool {
 	name := e.firstMap()
 	return name == tableCOSESignatures || name == tableSignatures
-}
-
-// COSEOnly reports whether the entry is a signature transaction with only a COSE signature,
-// without the signature of a node. CCF 7 writes such entries in its COSE-only mode.
-// COSEOnly reads all map blocks, because after a crash some sectors of an entry can be
-// missing.
-func (e *Entry) COSEOnly() bool {
-	if e.firstMap() != tableCOSESignatures {
-		return false
-	}
-	rest, ok := e.PublicMaps, true
-	next := func() []byte {
-		n := uint64(0)
-		if len(rest) >= 8 {
-			n, rest = binary.LittleEndian.Uint64(rest), rest[8:]
-		} else {
-			ok = false
-		}
-		if ok = ok && n <= uint64(len(rest)); !ok {
-			return nil
-		}
-		b := rest[:n]
-		rest = rest[n:]
-		return b
-	}
-	// Each block has a name, a version, the number of reads, the number of writes, a key, a
-	// value, and the number of removals.
-	one := binary.LittleEndian.AppendUint64(make([]byte, 16), 1)
-	for _, name := range []string{tableCOSESignatures, tableTree} {
-		if string(next()) != name || !bytes.HasPrefix(rest, one) {
-			return false
-		}
-		rest = rest[len(one):]
-		next()
-		next()
-		if len(next()) != 0 {
-			return false
-		}
-	}
-	return ok && len(rest) == 0
 }
 
 // firstMap returns the name of the first map that the entry writes, or "" if there is none.

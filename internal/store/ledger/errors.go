@@ -24,13 +24,7 @@ var (
 	// ErrInUse is returned by Open for a directory that is already open in another Log,
 	// also in another process.
 	ErrInUse = errors.New("the ledger directory is in use by another node: use a copy of it")
-	// ErrCOSEOnly is returned for the ledger of a CCF 7 service in COSE-only mode. Callers must
-	// not treat its signatures as missing and remove the entries that they cover.
-	ErrCOSEOnly = errors.New("the ledger is from a CCF 7 service in COSE-only mode: this release cannot verify ledgers that have COSE signatures only")
 )
-
-// HintCOSEOnly tells the operator what to do after ErrCOSEOnly.
-const HintCOSEOnly = "no file was changed: keep the directory, and run the service with CCF 7 until a release of Synod reads such ledgers"
 
 // CorruptError is the error for bytes that are not in the format. It wraps ErrMalformed.
 type CorruptError struct {

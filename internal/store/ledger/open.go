@@ -141,9 +141,6 @@ func (l *Log) list() (committed, open []*chunk, err error) {
 			}
 		}
 	}
-	if err := l.refuseCOSEOnly(files[0]); err != nil {
-		return nil, nil, err
-	}
 	if files[0], err = l.finishRecovery(files[0], elsewhere); err != nil {
 		return nil, nil, err
 	}
@@ -170,33 +167,6 @@ func (l *Log) list() (committed, open []*chunk, err error) {
 	slices.SortStableFunc(committed, order)
 	slices.SortStableFunc(open, order)
 	return committed, open, nil
-}
-
-// refuseCOSEOnly checks the newest signatures in the main directory, before anything there
-// is renamed or removed. It reads committed chunks only if the uncommitted ones have no
-// signature.
-func (l *Log) refuseCOSEOnly(files []string) error {
-	var names []Name
-	for _, s := range files {
-		if n, ok := ParseName(s); ok && !n.Ignored {
-			names = append(names, n)
-		}
-	}
-	slices.SortFunc(names, func(a, b Name) int { return cmp.Compare(b.Start, a.Start) })
-	for _, n := range names {
-		signed := false
-		err := l.eachEntry(n, func(e *Entry) error {
-			signed = signed || e.IsSignature()
-			if e.COSEOnly() {
-				return fmt.Errorf("%s: %w: %s", filepath.Join(l.cfg.Dir, n.String()), ErrCOSEOnly, HintCOSEOnly)
-			}
-			return nil
-		})
-		if err != nil || signed {
-			return err
-		}
-	}
-	return nil
 }
 
 // addCommitted adds each chunk once, even if there are several copies. A missing chunk is

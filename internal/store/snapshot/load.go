@@ -9,6 +9,7 @@ import (
 	"io"
 
 	"synod"
+	"synod/internal/crypto/cose"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -56,9 +57,6 @@ func Load(file io.ReaderAt, size int64, trust Trust, chain *secrets.Chain, store
 	}
 	l := &Loaded{Proof: r.proof}
 	l.TxID, l.Tree, err = w.position(r.head)
-	if errors.Is(err, ledger.ErrCOSEOnly) {
-		return nil, err
-	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInconsistent, err)
 	}
@@ -100,9 +98,9 @@ func (r *reader) maps(opened *secrets.Stream, to sink) error {
 // position in the ledger.
 type watcher struct {
 	*kv.Loader
-	mapName         string
-	signature, tree []byte
-	signed, cosed   synod.SeqNo // transactions of the node's and the service's signatures
+	mapName               string
+	signature, cose, tree []byte
+	signed, cosed         synod.SeqNo // transactions of the node's and the service's signatures
 }
 
 func (w *watcher) Map(name string, version synod.SeqNo) error {
@@ -116,7 +114,7 @@ func (w *watcher) Put(key, value []byte, version synod.SeqNo) error {
 		case tables.Signatures:
 			w.signature, w.signed = bytes.Clone(value), version
 		case tables.COSESignatures:
-			w.cosed = version
+			w.cose, w.cosed = bytes.Clone(value), version
 		case tables.Tree:
 			w.tree = bytes.Clone(value)
 		}
@@ -126,19 +124,15 @@ func (w *watcher) Put(key, value []byte, version synod.SeqNo) error {
 
 // position returns the ID of the snapshot's signature, and the tree up to it.
 func (w *watcher) position(head *ledger.SnapshotHead) (synod.TxID, *tree.Tree, error) {
-	if w.cosed > w.signed {
-		return synod.TxID{}, nil, fmt.Errorf("%w: %s", ledger.ErrCOSEOnly, ledger.HintCOSEOnly)
+	id, signedRoot, err := w.lastSignature()
+	if err != nil {
+		return id, nil, fmt.Errorf("signature record: %w", err)
 	}
-	var rec tables.SignatureRecord
-	if err := json.Unmarshal(w.signature, &rec); err != nil {
-		return synod.TxID{}, nil, fmt.Errorf("signature record: %w", err)
+	if id.SeqNo != head.SeqNo {
+		return id, nil, fmt.Errorf("its last signature is at %d, want %d", id.SeqNo, head.SeqNo)
 	}
-	id := synod.TxID{View: rec.View, SeqNo: head.SeqNo}
-	if rec.Seqno != head.SeqNo {
-		return id, nil, fmt.Errorf("its last signature is at %d, want %d", rec.Seqno, head.SeqNo)
-	}
-	if n := len(head.ViewStarts); uint64(rec.View) != uint64(n) {
-		return id, nil, fmt.Errorf("its view history ends in view %d, but its signature is from view %d", n, rec.View)
+	if n := len(head.ViewStarts); uint64(id.View) != uint64(n) {
+		return id, nil, fmt.Errorf("its view history ends in view %d, but its signature is from view %d", n, id.View)
 	}
 	leaves, err := tree.From(w.tree, head.SeqNo, head.Hash)
 	if err != nil {
@@ -148,8 +142,31 @@ func (w *watcher) position(head *ledger.SnapshotHead) (synod.TxID, *tree.Tree, e
 	if err != nil {
 		return id, nil, fmt.Errorf("tree: %w", err)
 	}
-	if rec.Root != hex.EncodeToString(root[:]) {
+	if !w.coseOnly() && signedRoot != hex.EncodeToString(root[:]) {
 		return id, nil, fmt.Errorf("its tree does not match the signature")
 	}
 	return id, leaves, nil
+}
+
+// coseOnly reports whether only the service made the last signature. The table of the nodes'
+// signatures can still have an older one.
+func (w *watcher) coseOnly() bool { return w.cosed > w.signed }
+
+// lastSignature returns the ID of the newest signature and its root in hex. A COSE signature
+// does not contain its root.
+func (w *watcher) lastSignature() (id synod.TxID, root string, err error) {
+	if !w.coseOnly() {
+		var rec tables.SignatureRecord
+		err := json.Unmarshal(w.signature, &rec)
+		return synod.TxID{View: rec.View, SeqNo: rec.Seqno}, rec.Root, err
+	}
+	var envelope tables.Bytes
+	if err := json.Unmarshal(w.cose, &envelope); err != nil {
+		return id, "", err
+	}
+	sig, _, err := cose.ParseLedgerSignature(envelope)
+	if err != nil {
+		return id, "", err
+	}
+	return sig.TxID, "", nil
 }

@@ -92,7 +92,7 @@ func TestReceipts(t *testing.T) {
 		"none":               {nil, trust, ErrNoReceipt},
 		"not JSON":           {[]byte("{"), trust, receipt.ErrMalformed},
 		"too long":           {bytes.Repeat([]byte{' '}, receiptMax+1), trust, ErrMalformed},
-		"COSE":               {[]byte{0xd2, 0x84}, trust, ErrCOSEReceipt},
+		"COSE":               {[]byte{0xd2, 0x84}, trust, receipt.ErrMalformed},
 		"of a signature":     {text(func(r *receipt.Receipt) { root := r.Root(); *r = *receipt.NewForSignature(s.signature(root)) }), trust, ErrSignatureReceipt},
 		"without claims":     {text(func(r *receipt.Receipt) { r.LeafComponents.WithoutClaims = true }), trust, ErrEvidence},
 		"other claims":       {text(func(r *receipt.Receipt) { r.LeafComponents.ClaimsDigest[0]++ }), trust, receipt.ErrBadSignature},
@@ -313,19 +313,6 @@ func TestContradictions(t *testing.T) {
 	file = append(f.b, must1(json.Marshal(rec))(t)...)
 	if _, err := loadBytes(file, trust2(s), s.chain); !errors.Is(err, ErrInconsistent) {
 		t.Errorf("not right after a signature: %v", err)
-	}
-}
-
-// TestCOSEOnly loads the tables of a service that went over to COSE signatures alone:
-// it is said, not taken for a contradiction.
-func TestCOSEOnly(t *testing.T) {
-	w := &watcher{Loader: kv.New().Load()}
-	must(t, w.Map(tables.COSESignatures, 9))
-	must(t, w.Put(tables.UnitKey(), []byte(`"0oQ="`), 9))
-	must(t, w.Map(tables.Signatures, 7))
-	must(t, w.Put(tables.UnitKey(), []byte(`{"seqno":7,"view":2}`), 7))
-	if _, _, err := w.position(&ledger.SnapshotHead{SeqNo: 9}); !errors.Is(err, ledger.ErrCOSEOnly) {
-		t.Errorf("loaded: %v", err)
 	}
 }
 

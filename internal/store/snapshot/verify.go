@@ -20,8 +20,6 @@ var (
 	// ErrNoReceipt is returned for a file without a receipt. The snapshot was never
 	// committed, or CCF 1.x wrote it.
 	ErrNoReceipt = errors.New("the snapshot has no receipt")
-	// ErrCOSEReceipt is returned for a COSE receipt, which Synod cannot read here.
-	ErrCOSEReceipt = errors.New("the snapshot has a COSE receipt, which is not supported: use a snapshot with a JSON receipt")
 	// ErrSignatureReceipt is returned if the receipt belongs to a signature transaction,
 	// which has no claims.
 	ErrSignatureReceipt = errors.New("the snapshot's receipt is for a signature transaction, not for a snapshot")
@@ -47,9 +45,9 @@ type Trust struct {
 	Name ledger.SnapshotName
 	// Evidence, if set, returns the ledger entry of the evidence transaction. The entry
 	// must match the receipt and record this snapshot. If Evidence is nil, Load with ledger
-	// secrets makes the same check without the ledger; see rebuilt. Without both, the
-	// receipt could belong to a transaction of an application that lets users choose
-	// claims.
+	// secrets makes the same check without the ledger; see rebuilt and sameSecret. Without
+	// both, the receipt could belong to a transaction of an application that lets users
+	// choose claims.
 	Evidence func(synod.SeqNo) ([]byte, error)
 }
 
@@ -59,7 +57,7 @@ type Proof struct {
 	Leaf       [32]byte      // see State
 	ViewStarts []synod.SeqNo // see State
 	Evidence   synod.TxID    // transaction that recorded the digest
-	Signer     synod.NodeID  // node that signed the receipt
+	Signer     synod.NodeID  // node that signed the receipt; "" for a COSE receipt
 }
 
 // Verify makes all checks of a snapshot file that need no ledger secrets and no loading.
@@ -87,6 +85,7 @@ type reader struct {
 	digest hash.Hash // over the entry so far
 	public []byte    // the head of the public domain
 	claims receipt.Result
+	cose   *receipt.COSEReceipt // nil for a JSON receipt
 	proof  Proof
 	buf    []byte
 	fault  error // of the file
@@ -134,20 +133,11 @@ func (r *reader) verifyReceipt(size int64) error {
 	if _, err := io.ReadFull(io.NewSectionReader(r.file, r.head.ReceiptAt, n), text); err != nil {
 		return err
 	}
+	verify := r.verifyJSON
 	if text[0] == coseSign1 {
-		return ErrCOSEReceipt
+		verify = r.verifyCOSE
 	}
-	rec, err := receipt.Parse(text)
-	if err != nil {
-		return err
-	}
-	if rec.LeafComponents == nil {
-		return ErrSignatureReceipt
-	}
-	if rec.LeafComponents.WithoutClaims {
-		return fmt.Errorf("%w: its receipt has no claims digest", ErrEvidence)
-	}
-	if r.claims, err = rec.Verify(receipt.Options{ServiceCert: r.trust.Service}); err != nil {
+	if err := verify(text); err != nil {
 		return err
 	}
 	if at := r.claims.TxID.SeqNo; at <= r.head.SeqNo {
@@ -159,6 +149,29 @@ func (r *reader) verifyReceipt(size int64) error {
 			ErrEvidence, name, r.head.SeqNo, r.claims.TxID.SeqNo)
 	}
 	return nil
+}
+
+func (r *reader) verifyJSON(text []byte) error {
+	rec, err := receipt.Parse(text)
+	switch {
+	case err != nil:
+		return err
+	case rec.LeafComponents == nil:
+		return ErrSignatureReceipt
+	case rec.LeafComponents.WithoutClaims:
+		return fmt.Errorf("%w: its receipt has no claims digest", ErrEvidence)
+	}
+	r.claims, err = rec.Verify(receipt.Options{ServiceCert: r.trust.Service})
+	return err
+}
+
+// verifyCOSE verifies the receipt of a snapshot of CCF 7.
+func (r *reader) verifyCOSE(text []byte) (err error) {
+	if r.cose, err = receipt.ParseCOSE(text); err != nil {
+		return err
+	}
+	r.claims, err = r.cose.Verify(receipt.Options{ServiceCert: r.trust.Service})
+	return err
 }
 
 // coseSign1 is the first byte of a COSE_Sign1 with its tag.
@@ -184,6 +197,7 @@ func (r *reader) check(chain *secrets.Chain) error {
 		if err := evident(raw, r.claims, r.head.SeqNo); err != nil {
 			return fmt.Errorf("%w: %w", ErrEvidence, err)
 		}
+	case chain != nil && r.cose != nil && sameSecret(chain, r.head.SeqNo, r.claims.TxID, r.cose.Proofs[0].CommitEvidence):
 	case chain != nil:
 		if err := rebuilt(chain, r.claims, r.proof.Entry); err != nil {
 			return fmt.Errorf("%w: %w", ErrEvidence, err)

@@ -13,6 +13,7 @@ import (
 	"synod"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
+	"synod/internal/crypto/merkle"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -21,6 +22,20 @@ import (
 // transaction may write to such a map.
 func OfSignatures(mapName string) bool {
 	return mapName == tables.Signatures || mapName == tables.COSESignatures || mapName == tables.Tree
+}
+
+// SignedRoot returns the root that the newest signature in a state covers. It reads the
+// serialised tree, which every kind of signature transaction writes.
+func SignedRoot(state tables.Reader) ([32]byte, error) {
+	serialised, ok := state.Get(tables.Tree, tables.UnitKey())
+	if !ok {
+		return [32]byte{}, errors.New("the ledger has no signature")
+	}
+	t, err := merkle.Deserialise(serialised)
+	if err != nil {
+		return [32]byte{}, fmt.Errorf("table %s: %w", tables.Tree, err)
+	}
+	return t.Root(), nil
 }
 
 // Read returns the signature in a signature transaction, or nil for any other transaction.

@@ -24,7 +24,9 @@ func (t *transaction) acks() {
 		return
 	}
 	before, known, err := tables.GetJSON[tables.MemberAck](t.before, tables.MemberAcks, []byte(id))
-	if err != nil || !known {
+	// Since CCF 7.0.17, a member has no row until it asks for a state digest.
+	first := t.member(id).Status != "" && len(after.COSESign1Req) == 0 && after.SignedReq == nil
+	if err != nil || !known && !first {
 		t.found(Violation, tables.MemberAcks, string(id), "an acknowledgement was written for an ID that was not a member's")
 		return
 	}

@@ -47,7 +47,7 @@ var (
 	createTables = []string{
 		tables.Service, tables.Nodes, tables.NodeEndorsedCertificates, tables.NodeCodeIDs, tables.VirtualMeasurements,
 		tables.VirtualHostData, tables.SNPMeasurements, tables.SNPHostData, tables.SNPUVMEndorsements, tables.SNPTCBVersions,
-		tables.Raft,
+		tables.Raft, tables.CCFSigningIdentities,
 	}
 	ownTables = []string{ // part of createTables: here, the first node adds rows about its own code
 		tables.NodeEndorsedCertificates, tables.NodeCodeIDs, tables.VirtualMeasurements, tables.VirtualHostData,
@@ -59,6 +59,8 @@ var (
 		tables.MemberCerts, tables.MemberEncryptionKeys, tables.Members, tables.MemberAcks,
 		tables.ServiceConfiguration, tables.Constitution,
 	}
+	// A recovery may remove rows of these. CCF 7 deletes the old nodes instead of retiring them.
+	clearedTables  = []string{tables.NodeStarts, tables.Nodes, tables.NodeEndorsedCertificates, tables.CCFSigningIdentities}
 	recoveryTables = []string{tables.PreviousServiceIdentity, tables.PreviousServiceRoot, tables.Recovery, tables.NodeStarts}
 )
 
@@ -78,7 +80,7 @@ func (t *transaction) create() {
 		switch {
 		case !slices.Contains(allowed, m.Name):
 			t.found(Violation, m.Name, "", "table %s was written at %s without a signed request: creating a service does not write it", m.Name, t.id)
-		case len(m.Removes) > 0 && m.Name != tables.NodeStarts, len(m.Writes) > 1 && slices.Contains(ownTables, m.Name):
+		case len(m.Removes) > 0 && !slices.Contains(clearedTables, m.Name), len(m.Writes) > 1 && slices.Contains(ownTables, m.Name):
 			t.found(Violation, m.Name, "", "table %s was written at %s without a signed request: a new service adds only the row of its own node", m.Name, t.id)
 		}
 	}
@@ -128,10 +130,9 @@ func (t *transaction) recovery(info tables.ServiceInfo) {
 			t.found(Violation, tables.PreviousServiceIdentity, "", "the recorded previous service identity does not match the earlier one")
 		}
 	}
-	rec, _, err := tables.GetJSON[tables.SignatureRecord](t.before, tables.Signatures, tables.UnitKey())
 	if v, ok := t.unitValue(tables.PreviousServiceRoot); ok {
 		var root string
-		if err != nil || json.Unmarshal(v, &root) != nil || root != rec.Root {
+		if json.Unmarshal(v, &root) != nil || root != t.lastRoot {
 			t.found(Violation, tables.PreviousServiceRoot, "", "the recorded last root does not match the last signature")
 		}
 	}
@@ -162,8 +163,9 @@ func (t *transaction) firstNode() {
 	if trusted != 1 {
 		t.found(Violation, tables.Nodes, "", "the service starts with %d new trusted nodes, want one", trusted)
 	}
+	changed := rowsOf([]kv.MapWrites{*m})
 	err := tables.EachJSON(t.before, tables.Nodes, func(id string, info tables.NodeInfo) bool {
-		written := slices.ContainsFunc(m.Writes, func(w kv.Write) bool { return string(w.Key) == id })
+		_, written := changed[row{tables.Nodes, id}]
 		if info.Status != tables.NodeRetired && !written {
 			t.found(Violation, tables.Nodes, id, "a node of the previous service is not retired")
 		}

@@ -16,7 +16,7 @@ import (
 
 // nodes returns a description of the change that nodes made to their own records. It
 // returns "" if the change is not allowed. Nodes may join, record that a retirement is
-// committed, and delete the record after that.
+// committed, and delete the record after that or while it is pending.
 func (t *transaction) nodes() string {
 	m, certs := t.writes(tables.Nodes), t.writes(tables.NodeEndorsedCertificates)
 	switch {
@@ -60,10 +60,14 @@ func (t *transaction) joined(w kv.Write, certs *kv.MapWrites) string {
 }
 
 func (t *transaction) deleted(m, certs *kv.MapWrites) string {
+	what := "deleted a retired node"
 	for _, key := range m.Removes {
 		info, ok, err := tables.GetJSON[tables.NodeInfo](t.before, tables.Nodes, key)
-		if err != nil || !ok || info.Status != tables.NodeRetired || !info.RetiredCommitted {
+		if err != nil || !ok || info.Status != tables.NodePending && (info.Status != tables.NodeRetired || !info.RetiredCommitted) {
 			return ""
+		}
+		if info.Status == tables.NodePending {
+			what = "deleted a pending node"
 		}
 	}
 	if certs != nil {
@@ -76,7 +80,7 @@ func (t *transaction) deleted(m, certs *kv.MapWrites) string {
 			}
 		}
 	}
-	return "deleted a retired node"
+	return what
 }
 
 func (t *transaction) retirementCommitted(m *kv.MapWrites) string {

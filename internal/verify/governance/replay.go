@@ -2,6 +2,7 @@ package governance
 
 import (
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"log/slog"
@@ -32,6 +33,7 @@ type replay struct {
 	report    *Report
 
 	signed     map[string]bool // roots of signatures, in hex
+	lastRoot   string          // the newest of them
 	secretFrom synod.SeqNo     // first entry of the current ledger secret
 	resumes    bool            // the last created service resumes the previous one
 	window     bool            // the service stores recent proposals, as since 4.0
@@ -86,7 +88,7 @@ func (r *replay) add(e *ledger.Entry, roots roots) error {
 		return err
 	}
 	if e.IsSignature() {
-		r.signature()
+		r.signature(e.TxID, roots)
 	}
 	r.newSecret(e.TxID, maps)
 	return nil
@@ -124,11 +126,10 @@ func governed(maps []kv.MapWrites) []kv.MapWrites {
 }
 
 // signature records the signed root, because members acknowledge such roots.
-func (r *replay) signature() {
-	tx := r.store.Begin()
-	defer tx.Release()
-	if rec, ok, err := tables.GetJSON[tables.SignatureRecord](tx, tables.Signatures, tables.UnitKey()); ok && err == nil {
-		r.signed[rec.Root] = true
+func (r *replay) signature(id synod.TxID, roots roots) {
+	if root, ok := roots(id.SeqNo - 1); ok {
+		r.lastRoot = hex.EncodeToString(root[:])
+		r.signed[r.lastRoot] = true
 	}
 	r.store.Compact(r.store.Tip().SeqNo)
 }

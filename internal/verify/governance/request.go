@@ -19,6 +19,7 @@ import (
 // transaction of nodes.
 func (t *transaction) judge() {
 	t.report.Transactions++
+	t.takeNodeTables()
 	switch {
 	case t.created():
 		t.create()
@@ -97,7 +98,8 @@ func (t *transaction) open(key synod.MemberID, value []byte, active bool) (*sign
 }
 
 func (t *transaction) verify(key synod.MemberID, raw []byte, active bool) (*signed, error) {
-	msg, err := cose.ParseRecorded(raw)
+	_, body := t.newProposal()
+	msg, err := cose.ParseRecorded(cose.AttachProposal(raw, body))
 	if err != nil {
 		return nil, fmt.Errorf("the signed request is not COSE: %w", err)
 	}

@@ -1,0 +1,60 @@
+package snapshot
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"testing"
+
+	"synod"
+	"synod/internal/store/ledger"
+	"synod/internal/store/secrets"
+	"synod/receipt"
+)
+
+func TestFindOrigin(t *testing.T) {
+	const (
+		seven = "../../node/testdata/ccf-releases/7/"
+		six   = "../../node/testdata/ccf-releases/6/"
+		early = "snapshot_8_9.committed"
+	)
+	for what, x := range map[string]struct {
+		snapshots, name, cert, ledger string
+		flip                          int // from the end of the file
+		want                          error
+	}{
+		"COSE, one recovery ago": {seven + "snapshots/", early, seven + "service_cert.pem", seven + "ledger", 0, nil},
+		"JSON, two recoveries ago": {
+			"../ledger/testdata/snapshots/", "snapshot_30_31.committed", "../../node/testdata/ccf-service/service-3_cert.pem", "../check/testdata/ledger", 0, nil,
+		},
+		"no ledger":           {seven + "snapshots/", early, seven + "service_cert.pem", "missing", 0, receipt.ErrWrongService},
+		"another identity":    {seven + "snapshots/", early, six + "service_cert.pem", seven + "ledger", 0, receipt.ErrWrongService},
+		"of another service":  {six + "snapshots/", early, seven + "service_cert.pem", seven + "ledger", 0, receipt.ErrWrongService},
+		"a changed signature": {seven + "snapshots/", early, seven + "service_cert.pem", seven + "ledger", 1, receipt.ErrBadSignature},
+		"a changed table":     {seven + "snapshots/", early, seven + "service_cert.pem", seven + "ledger", 2000, ErrDigest},
+	} {
+		file, err := os.ReadFile(x.snapshots + x.name)
+		must(t, err)
+		cert, err := os.ReadFile(x.cert)
+		must(t, err)
+		if x.flip > 0 {
+			file[len(file)-x.flip] ^= 1
+		}
+		name, _ := ledger.ParseSnapshotName(x.name)
+		o, err := FindOrigin(bytes.NewReader(file), int64(len(file)), name, string(cert), []string{x.ledger})
+		if !errors.Is(err, x.want) || err == nil && o.Evidence.TxID.SeqNo != name.Evidence {
+			t.Errorf("%s: %v, want %v", what, err, x.want)
+		}
+	}
+}
+
+// A secret that was replaced cannot stand for the evidence.
+func TestSameSecret(t *testing.T) {
+	old, now, chain := secrets.SecretFrom([32]byte{1}), secrets.SecretFrom([32]byte{2}), secrets.NewChain()
+	chain.Set(1, old)
+	chain.Set(10, now)
+	id := synod.TxID{View: 2, SeqNo: 20}
+	if evidence := string(now.CommitEvidence(nil, id)); sameSecret(chain, 9, id, evidence) || !sameSecret(chain, 10, id, evidence) {
+		t.Error("want only the snapshot after the rekey")
+	}
+}
