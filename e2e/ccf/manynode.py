@@ -96,6 +96,12 @@ GROUPS = {
         "unsigned": True,
         "run": ["recovery:run_recovery_with_incomplete_ledger"],
     },
+    "http2": {  # the second network of row 70
+        "steps": [("checks:h2spec", {}, None)],
+    },
+    "schema": {  # row 63 by content, not by text
+        "steps": [("checks:documents", {}, None)],
+    },
     "partitions": {  # row 67
         "nodes": 3,
         "partitioner": True,

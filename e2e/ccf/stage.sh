@@ -1,6 +1,7 @@
 # Sourced by run and app: sets up Python and a stage, a folder in which our
-# binaries are where CCF's Python infrastructure looks for CCF's. Wants repo;
-# sets tree, cache, stage, build, venv and the environment.
+# binaries are where CCF's Python infrastructure looks for CCF's. Wants repo, and
+# takes stage, binaries and release (6) if they are set; sets tree, cache, stage,
+# build, venv and the environment.
 : "${CCF_TREE:?set CCF_TREE to a checkout of CCF}"
 tree=$(cd "$CCF_TREE" && pwd)
 [ -f "$tree/tests/config.jinja" ] || { echo "$tree is not a checkout of CCF" >&2; exit 2; }
@@ -9,18 +10,25 @@ cache=$repo/.cache/ccf
 # --- Python -----------------------------------------------------------------
 python=$("$repo/tools/python/find")
 venv=$cache/venv
+mkdir -p "$cache"
+exec 9>"$cache/venv.lock"
+flock 9
 stamp=$(cat "$tree/tests/requirements.txt" "$repo/e2e/ccf/constraints.txt"; "$python" --version)
 if [ "$stamp" != "$(cat "$venv/stamp" 2>/dev/null)" ]; then
   echo "making $venv with $("$python" --version); this takes minutes"
   rm -rf "$venv"
   "$python" -m venv "$venv"
   "$venv/bin/pip" install --quiet --disable-pip-version-check \
-    -r "$tree/tests/requirements.txt" -c "$repo/e2e/ccf/constraints.txt" cryptography setuptools packaging cddl-verifier
+    -r "$tree/tests/requirements.txt" -c "$repo/e2e/ccf/constraints.txt" cryptography setuptools packaging cddl-verifier \
+    pycose string-color
   echo "$stamp" >"$venv/stamp"
 fi
+exec 9>&-
 
 # --- a stage beside which ../tests, ../samples, … resolve ---------------------
-stage=$cache/stage
+[ "${release-}" != 6 ] || tree=$(cd "$CCF6_TREE" && pwd)
+stage=${stage:-$cache/stage}
+binaries=${binaries:-$repo/bin}
 build=$stage/build
 rm -rf "$stage"
 mkdir -p "$build" "$stage/bin" "$cache/logs"
@@ -41,14 +49,27 @@ for tool in ccf_cose_sign1:sign_cli ccf_cose_sign1_prepare:prepare_cli ccf_cose_
 done
 printf '#!/bin/sh\nexec "%s" "%s" "$@"\n' "$venv/bin/python3" "$repo/e2e/ccf/cddl.py" >"$stage/bin/cddl"
 chmod +x "$stage/bin"/*
-# Copies, not links: a node's host data is the hash of the file named as package.
-cp "$repo/bin/synod-node" "$build/js_generic" 2>/dev/null || echo "no bin/synod-node: rows with J cannot run"
-for name in logging:L basic:B nobuiltins:N programmability:P; do
-  mkdir -p "$build/samples/apps/${name%:*}"
-  cp "$repo/bin/${name%:*}" "$build/samples/apps/${name%:*}/" 2>/dev/null || echo "no bin/${name%:*}: rows with ${name#*:} cannot run"
+# schema.py rewrites the documents that differ.
+cp -r "$tree/doc/schemas" "$stage/schemas"
+# No symbolic links: a node's host data is the hash of the file named as package.
+place() { ln "$@" 2>/dev/null || cp "$@"; }
+place "$binaries/synod-node" "$build/js_generic"
+ln "$build/js_generic" "$build/libjs_generic.virtual.so"
+for name in logging basic nobuiltins programmability; do
+  folder=$build/samples/apps/$name
+  mkdir -p "$folder"
+  place "$binaries/$name" "$folder/"
+  ln "$folder/$name" "$folder/lib$name.virtual.so"
 done
+cp "$repo/e2e/ccf/cchost" "$build/"
+if testssl=$(command -v testssl); then
+  mkdir "$build/testssl"
+  ln -s "$testssl" "$build/testssl/testssl.sh"
+fi
 [ -z "${CCF_SUBMIT-}" ] || cp "$CCF_SUBMIT" "$build/submit"
 
 export PATH=$venv/bin:$stage/bin:$PATH
-export PYTHONPATH=$stage/tests:$stage/python/src
-export PYTHONUNBUFFERED=1 PYTHONDONTWRITEBYTECODE=1
+PYTHONPATH=$(realpath "$stage/tests"):$tree/python/src
+export PYTHONPATH PYTHONUNBUFFERED=1 PYTHONPYCACHEPREFIX=$cache/pycache
+export NODNS=none # for testssl
+unset PYTHONDONTWRITEBYTECODE # or each row compiles all packages again

@@ -1,0 +1,126 @@
+"""The rows, their verdicts, and the page docs/conformance.md.
+
+The page is also the store of the results: a run replaces only the lines of its own rows.
+"""
+
+import collections
+import fcntl
+import pathlib
+import re
+import tomllib
+
+HERE = pathlib.Path(__file__).resolve().parent
+PASSED, FAILED, INTENDED, INAPPLICABLE, NOT_RUN = "passed", "FAILED", "failed by design", "cannot run", "not run"
+VERDICTS = (PASSED, INTENDED, FAILED, INAPPLICABLE, NOT_RUN)
+SECTIONS = {"CCF 7": r"\d+", "CCF 6 with the classic governance API": r"c\d+", "Parts of sub-runs": r"[mo]\d+|\d+s"}
+HEAD = """# Conformance
+
+These are the results of CCF's own end-to-end suites on Synod's nodes. `e2e/ccf/run` writes this page. [Its
+manual](../e2e/ccf/README.md) names the versions of the suites, and what the commands below need.
+
+Each line shows the last run of a sub-run, and the commit of the build that it ran on (`+`: with uncommitted
+changes). "Failed by design" means that it failed at the place where it contradicts an [intended
+difference](differences-from-ccf.md). Any other failure is "FAILED".
+"""
+
+Result = collections.namedtuple("Result", "verdict build reason")
+
+
+class Row(collections.namedtuple("Row", "number name needs script part arguments")):
+    """A line of rows.txt."""
+
+    @property
+    def release(self):
+        """The major version of CCF whose suite it is."""
+        return 6 if self.number.startswith("c") else 7
+
+
+def rows():
+    lines = [line for line in (HERE / "rows.txt").read_text().splitlines() if line and line[0] != "#"]
+    return [Row(*("" if word == "-" else word for word in line.split(None, 5))) for line in lines]
+
+
+def remark(row):
+    return tomllib.loads((HERE / "remarks.toml").read_text(encoding="utf-8")).get(row.number, {})
+
+
+def inapplicable(row):
+    """Why no machine can run the row on Synod, or None."""
+    return remark(row)["text"] if remark(row).get("never") else None
+
+
+def difference(subject):
+    """A link to the line of differences-from-ccf.md that has this subject."""
+    anchor = ""
+    for line in (HERE.parents[1] / "docs/differences-from-ccf.md").read_text(encoding="utf-8").splitlines():
+        if line.startswith("## "):
+            anchor = re.sub(r"[^\w -]", "", line[3:].lower()).replace(" ", "-")
+        elif line.startswith((f"| {subject} |", f"**{subject}.**")):
+            return f"[{subject}](differences-from-ccf.md#{anchor})"
+    raise SystemExit(f"remarks.toml names {subject!r}, but no line of differences-from-ccf.md has this subject")
+
+
+def explain(row):
+    links = ", ".join(map(difference, remark(row).get("differences", [])))
+    return remark(row).get("text", "") + (f" See {links}." if links else "")
+
+
+def judge(row, passed, log, build):
+    """The result of a row, from the exit status and the output of its script."""
+    if passed and not log.strip():  # -R has matched nothing
+        return Result(FAILED, build, "the script has no such sub-run")
+    if passed:
+        return Result(PASSED, build, "")
+    if "fails" in remark(row) and re.search(remark(row)["fails"], log):
+        return Result(INTENDED, build, "")
+    error = re.search(r"^[\w.]*(Error|Exception|Refused|NotFound|NotMet|NotCreated|NotAccepted)\w*(:.*|$)", log, re.M)
+    if not error:
+        return Result(FAILED, build, "the script ended with an error")
+    functions = re.findall(r", in ((?:test|run)\w*)$", log[: error.start()], re.M)
+    text = re.sub(r"[|`]|(?<!\w)/\S+/", "", error[0])[:120]  # without folders of this machine
+    return Result(FAILED, build, f"`{text}`" + (f" in `{functions[-1]}`" if functions else ""))
+
+
+def parse(page):
+    lines = ([cell.strip() for cell in line.split("|")[1:-1]] for line in page.splitlines())
+    return {cells[0]: Result(*cells[2:5]) for cells in lines if len(cells) == 6 and cells[2] in VERDICTS}
+
+
+def shown(row, result):
+    """The result with the present text of remarks.toml."""
+    if inapplicable(row):
+        return Result(INAPPLICABLE, "", explain(row))
+    if not result or result.verdict == NOT_RUN:
+        return Result(NOT_RUN, "", f"Needs `{row.needs}`." if row.needs else "")
+    if result.verdict == (INTENDED if "fails" in remark(row) else PASSED):
+        return result._replace(reason=explain(row))
+    return result
+
+
+def table(head, lines):
+    text = ["| " + " | ".join(map(str, cells)) + " |\n" for cells in (head, *lines)]
+    return "".join([text[0], "|---" * len(head) + "|\n", *text[1:]])
+
+
+def render(results):
+    totals, sections = [], []
+    for title, pattern in SECTIONS.items():
+        lines = [
+            (row.number, f"`{row.name}`", *shown(row, results.get(row.number)), f"`e2e/ccf/run {row.number}`")
+            for row in rows()
+            if re.fullmatch(pattern, row.number)
+        ]
+        counts = collections.Counter(line[2] for line in lines)
+        totals.append((title, len(lines), *(counts[verdict] for verdict in VERDICTS)))
+        sections.append(f"## {title}\n\n" + table(("Row", "Sub-run", "Result", "Build", "Reason", "Command"), lines))
+    return "\n".join([HEAD, table(("Suites", "rows", *VERDICTS), totals), *sections])
+
+
+def record(path, results):
+    """Adds results, by the numbers of their rows, to the page. Several runs may do so at once."""
+    with open(path, "a+", encoding="utf-8") as page:
+        fcntl.flock(page, fcntl.LOCK_EX)
+        page.seek(0)
+        text = render(parse(page.read()) | results)
+        page.truncate(0)
+        page.write(text)
