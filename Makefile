@@ -7,6 +7,7 @@ CHAOS_TIME    ?= 5m
 CHAOS_NODES   ?= 3
 CHAOS_SEED    ?= 0
 CHAOS_FLAGS   ?= -election 2s -strict
+SOAK_FLAGS    ?=
 RELEASE       ?= 130ee5f
 # Another version of Go makes a release with other bytes.
 RELEASE_GO    ?= go1.26.8
@@ -18,7 +19,7 @@ STORIES       ?= .
 SHORT_STORIES  = TestNetwork$$
 AZURE_DEPS     = e2e/azure/js/node_modules/.package-lock.json
 
-.PHONY: help build portal portal-story run sandbox test unit race lint fmt fuzz bench bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images ccf-suites upgrade release release-test generate needs setup tidy promises clean
+.PHONY: help build portal portal-story run sandbox test unit race lint fmt fuzz bench bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images ccf-suites schemathesis soak upgrade release release-test generate needs setup tidy promises clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9-]*\):.*## /\1\t/p' Makefile | expand -t 18
@@ -94,6 +95,12 @@ images: build ## container images of the programs in bin/, for tests
 
 ccf-suites: build ## CCF's own suites on our binaries; needs CCF_TREE=<a checkout of CCF>
 	e2e/ccf/run
+
+schemathesis: build $(SAMPLE_DEPS) ## requests generated from the nodes' OpenAPI documents, on three nodes
+	e2e/openapi/run
+
+soak: build ## ten million mixed requests on three nodes: memory, descriptors and goroutines must stay flat
+	$(GO) test -tags e2e -count=1 -timeout 3h -v -run TestSoak ./internal/lab/bench -args $(SOAK_FLAGS)
 
 upgrade: build ## exchange the nodes of release RELEASE with those of bin/ and back, side by side
 	e2e/upgrade/run $(RELEASE)

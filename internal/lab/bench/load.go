@@ -171,6 +171,7 @@ type answer struct {
 	txID   string
 	// outcome is what became of the transaction, if the request waited for it.
 	outcome string
+	last    bool   // the node closes the connection after it
 	body    []byte // valid until the next round trip
 }
 
@@ -221,6 +222,8 @@ func (c *conn) read() (answer, error) {
 			}
 		case bytes.EqualFold(name, []byte("x-ms-ccf-transaction-id")):
 			a.txID = string(bytes.TrimSpace(value))
+		case bytes.EqualFold(name, []byte("connection")):
+			a.last = bytes.Contains(value, []byte("close"))
 		case bytes.EqualFold(name, []byte("x-synod-status")):
 			a.outcome = string(bytes.TrimSpace(value))
 		}

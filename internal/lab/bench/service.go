@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -34,6 +35,8 @@ type Plan struct {
 	// BodyMax is the maximum body size of the nodes. If it is empty, it is enough for a
 	// large bundle.
 	BodyMax string
+	// Config has more top-level keys of the nodes' configuration.
+	Config map[string]any
 }
 
 // Service is a service with three members and a user, for measurements.
@@ -209,6 +212,7 @@ func (s *Service) start(ctx context.Context, command map[string]any) (*Node, err
 	if s.plan.SnapshotEvery != 0 {
 		all["snapshots"] = map[string]any{"tx_count": s.plan.SnapshotEvery}
 	}
+	maps.Copy(all, s.plan.Config)
 	text, err := json.Marshal(all)
 	if err != nil {
 		return nil, err

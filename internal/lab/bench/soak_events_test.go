@@ -1,0 +1,188 @@
+//go:build e2e && linux
+
+package bench
+
+import (
+	"context"
+	"crypto"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"synod/client"
+	"synod/internal/crypto/identity"
+)
+
+type object = map[string]any
+
+// await asks a node until its answer is right.
+func (s *soak) await(node int, request []byte, what string, right func(answer) bool) {
+	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
+	defer cancel()
+	if err := until(ctx, s.Nodes[node].Target, request, right); err != nil {
+		s.must(fmt.Errorf("node %d: wait for %s: %w", node, what, err))
+	}
+}
+
+func (s *soak) decide(name string, args object) {
+	s.must(s.pass(s.t.Context(), client.Action{Name: name, Args: args}))
+}
+
+// bundle returns an application whose text differs in each round.
+func (s *soak) bundle() json.RawMessage {
+	endpoint := func(function, mode, policy string, reuse bool) object {
+		e := object{"js_module": "log.js", "js_function": function, "mode": mode, "forwarding_required": "sometimes", "authn_policies": []string{policy}}
+		if mode == "readwrite" {
+			e["forwarding_required"] = "always"
+		}
+		if reuse {
+			e["interpreter_reuse"] = object{"key": strconv.Itoa(s.round)}
+		}
+		return e
+	}
+	records := func(policy string, reuse bool) object {
+		return object{"post": endpoint("put", "readwrite", policy, reuse), "get": endpoint("get", "readonly", policy, reuse)}
+	}
+	text, err := json.Marshal(object{
+		"metadata": object{"endpoints": object{
+			"/fresh": records("user_cert", false), "/reused": records("user_cert", true), "/token": records("jwt", true),
+			"/round": object{"get": endpoint("round", "readonly", "user_cert", true)},
+		}},
+		"modules": []object{{"name": "log.js", "module": fmt.Sprintf("%s export function round() { return { body: %d }; }", scriptSource, s.round)}},
+	})
+	s.must(err)
+	return text
+}
+
+func (s *soak) redeploy() {
+	s.decide("set_js_app", object{"bundle": s.bundle()})
+	for i := range s.Nodes {
+		s.await(i, Get("/app/round"), "the new application", func(a answer) bool { return string(a.body) == strconv.Itoa(s.round) })
+	}
+}
+
+// changeMembers replaces the fourth member. It has a recovery share, so the ledger gets a new
+// secret too.
+func (s *soak) changeMembers() {
+	m, err := identity.NewMember("guest", identity.Secp384r1, time.Now())
+	s.must(err)
+	signer, err := client.NewKeySigner([]byte(m.CertPEM), []byte(m.KeyPEM))
+	s.must(err)
+	_, public, err := identity.NewEncryptionKey()
+	s.must(err)
+	s.decide("set_member", object{"cert": m.CertPEM, "encryption_pub_key": public})
+	_, err = client.NewMember(s.client, signer).Activate(s.t.Context())
+	s.must(err)
+	if s.guest != "" {
+		s.decide("remove_member", object{"member_id": s.guest})
+	}
+	s.guest = string(identity.MemberIDOf(m.CertDER))
+}
+
+// elect pauses the primary until another node leads. A kill would hide what it has leaked.
+func (s *soak) elect() {
+	old := s.findPrimary(-1)
+	s.must(syscall.Kill(s.Nodes[old].PID, syscall.SIGSTOP))
+	s.findPrimary(old)
+	s.must(syscall.Kill(s.Nodes[old].PID, syscall.SIGCONT))
+	s.await(old, Get("/node/backup"), "its step down", func(a answer) bool { return a.status == 200 })
+}
+
+// findPrimary returns the node that leads, without asking the node except. Members use it
+// from now on.
+func (s *soak) findPrimary(except int) (primary int) {
+	s.must(poll(s.t.Context(), func() error {
+		for primary = range s.clients {
+			if primary == except {
+				continue
+			}
+			if _, err := s.clients[primary].Get(s.t.Context(), "/node/primary", nil); err == nil {
+				return nil
+			}
+		}
+		return errors.New("no node leads")
+	}))
+	s.client.Close()
+	s.client = s.clients[primary]
+	for i, signer := range s.signers {
+		s.members[i] = client.NewMember(s.client, signer)
+	}
+	return primary
+}
+
+// snapshot asks for one, in addition to those after each 10,000 transactions.
+func (s *soak) snapshot() {
+	pattern := filepath.Join(s.plan.Dir, "*", "snapshots", "*.committed")
+	before, err := filepath.Glob(pattern)
+	s.must(err)
+	s.decide("trigger_snapshot", nil)
+	s.must(poll(s.t.Context(), func() error {
+		now, err := filepath.Glob(pattern)
+		if !slices.ContainsFunc(now, func(name string) bool { return !slices.Contains(before, name) }) {
+			return errors.Join(err, errors.New("there is no new snapshot"))
+		}
+		return nil
+	}))
+}
+
+// issuer is an OpenID provider on the loopback interface.
+type issuer struct {
+	url       string
+	key       *rsa.PrivateKey
+	all       []object     // public keys; the ID of each is its position, from 1
+	published atomic.Value // the last two of them
+}
+
+func (s *soak) startIssuer() {
+	s.issuer = &issuer{}
+	s.issuer.rotate(s)
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_ = json.NewEncoder(w).Encode(object{"issuer": "https://" + r.Host, "jwks_uri": "https://" + r.Host + "/keys", "keys": s.issuer.published.Load()})
+	}))
+	s.t.Cleanup(server.Close)
+	s.issuer.url = server.URL
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	s.decide("set_ca_cert_bundle", object{"name": "soak", "cert_bundle": string(ca)})
+	s.decide("set_jwt_issuer", object{"issuer": server.URL, "auto_refresh": true, "ca_cert_bundle_name": "soak"})
+	s.refreshTokens()
+}
+
+// refreshTokens gives the issuer a new key, and waits until the service has fetched it.
+func (s *soak) refreshTokens() {
+	s.issuer.rotate(s)
+	for i := range s.Nodes {
+		s.await(i, getWith("/app/token?id=0", s.issuer.bearer(s, 0)), "the issuer's new key", func(a answer) bool { return a.status == 200 })
+	}
+}
+
+func (i *issuer) rotate(s *soak) {
+	var err error
+	i.key, err = rsa.GenerateKey(rand.Reader, 2048)
+	s.must(err)
+	i.all = append(i.all, object{"kty": "RSA", "kid": strconv.Itoa(len(i.all) + 1), "e": "AQAB", "n": base64.RawURLEncoding.EncodeToString(i.key.N.Bytes())})
+	i.published.Store(i.all[max(0, len(i.all)-2):])
+}
+
+// bearer returns a header line with a new token under the newest key.
+func (i *issuer) bearer(s *soak, subject int) string {
+	encode := base64.RawURLEncoding.EncodeToString
+	text := encode(fmt.Appendf(nil, `{"alg":"RS256","kid":"%d"}`, len(i.all))) + "." +
+		encode(fmt.Appendf(nil, `{"iss":%q,"sub":"%d","nbf":1,"exp":%d}`, i.url, subject, time.Now().Add(24*time.Hour).Unix()))
+	digest := sha256.Sum256([]byte(text))
+	signature, err := rsa.SignPKCS1v15(nil, i.key, crypto.SHA256, digest[:])
+	s.must(err)
+	return "authorization: Bearer " + text + "." + encode(signature)
+}

@@ -1,0 +1,157 @@
+//go:build e2e && linux
+
+package bench
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"synod/client"
+)
+
+var (
+	flagRequests = flag.Int("requests", 10_000_000, "successful requests of the soak")
+	flagRounds   = flag.Int("rounds", 100, "rounds of the soak, at least 20; each has one event")
+	flagNode     = flag.String("node", "../../../bin/synod-node", "program of the nodes")
+)
+
+// soak is a service of three nodes that keep running for the whole test.
+type soak struct {
+	*Service
+	t       *testing.T
+	clients []*client.Client // of each node
+	issuer  *issuer
+	guest   string // ID of the member that the next change of members removes
+	round   int
+
+	mu      sync.Mutex
+	refused map[string]int // temporary errors by status and code; guarded by mu
+}
+
+// TestSoak sends mixed requests in rounds. During each round something happens to the
+// service. The data keep their size, so what the nodes hold must not grow.
+func TestSoak(t *testing.T) {
+	if *flagRounds < 20 {
+		t.Fatalf("-rounds %d: want at least 20, so that each quarter has every event", *flagRounds)
+	}
+	s := startSoak(t)
+	events := []func(){s.redeploy, s.changeMembers, s.refreshTokens, s.elect, s.snapshot}
+	each := (*flagRequests-1)/(*flagRounds*soakConnections) + 1
+	samples := make([][]holdings, len(s.Nodes))
+	start := time.Now()
+	for s.round = range *flagRounds {
+		s.under(each, events[s.round%len(events)])
+		s.findPrimary(-1)
+		line := fmt.Sprintf("%9d requests %5.0f s", (s.round+1)*each*soakConnections, time.Since(start).Seconds())
+		for i := range s.Nodes {
+			h := s.holdings(i)
+			samples[i] = append(samples[i], h)
+			line += fmt.Sprintf(" | %4.0f MB, %3.0f live, %3.0f files, %3.0f goroutines", h[0], h[1], h[2], h[3])
+		}
+		t.Log(line)
+	}
+	t.Logf("requests that were sent again: %v; processor time: %v", s.refused, processorTimes(s.PIDs()))
+	for node, all := range samples {
+		checkFlat(t, node, all)
+	}
+}
+
+func startSoak(t *testing.T) *soak {
+	s := &soak{t: t, refused: map[string]int{}}
+	binary, err := filepath.Abs(*flagNode)
+	s.must(err)
+	s.Service, err = StartService(t.Context(), Plan{
+		Binary: binary, Dir: t.TempDir(), Nodes: 3, Bundle: s.bundle(), ElectionTimeout: "6s",
+		Config: map[string]any{
+			"jwt":                         map[string]any{"key_refresh_interval": "2s"},
+			"files_cleanup":               map[string]any{"max_snapshots": 5},
+			"historical_cache_soft_limit": "4MB", // so that the cache is full early
+		},
+	})
+	s.must(err)
+	t.Cleanup(func() {
+		_ = s.Stop() // the end of the test's context has killed the nodes
+		for _, n := range s.Nodes {
+			if log, _ := os.ReadFile(filepath.Join(n.Dir, "node.log")); t.Failed() {
+				t.Logf("end of the log of %s:\n%s", n.Dir, log[max(0, len(log)-2000):])
+			}
+		}
+	})
+	for _, n := range s.Nodes {
+		c, err := client.Dial("https://"+n.Address, client.WithServiceCertificate(s.cert))
+		s.must(err)
+		t.Cleanup(c.Close)
+		s.clients = append(s.clients, c)
+	}
+	_, err = Load{Targets: []Target{s.Nodes[0].Target}, Connections: 1, Each: keys, Request: func(_, id int) []byte {
+		return Post("/app/reused", soakRecord(id))
+	}}.Run(t.Context())
+	s.must(err)
+	// The time of a script runs on while its node is paused.
+	s.decide("set_js_runtime_options", object{"max_heap_bytes": 100 << 20, "max_stack_bytes": 1 << 20, "max_execution_time_ms": patience.Milliseconds()})
+	s.startIssuer()
+	return s
+}
+
+func (s *soak) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatalf("round %d: %v", s.round, err)
+	}
+}
+
+// holdings is what a node holds between two rounds, in the order of gauges.
+type holdings [len(gauges)]float64
+
+// gauges has the growth that still counts as flat: a factor, and an amount beyond it.
+var gauges = [...]struct {
+	name           string
+	factor, amount float64
+}{{"resident MB", 1.15, 0}, {"live heap MB", 1.1, 2}, {"descriptors", 1, 3}, {"goroutines", 1, 3}}
+
+func (s *soak) holdings(node int) holdings {
+	var m struct {
+		Sessions struct{ Active int }
+		Synod    struct {
+			Process struct {
+				Live       int64 `json:"live_heap_bytes"`
+				Goroutines int
+			}
+		}
+	}
+	s.await(node, Get("/node/metrics"), "the end of the round's sessions", func(a answer) bool {
+		return json.Unmarshal(a.body, &m) == nil && m.Sessions.Active <= 4 // ours and the members'
+	})
+	pid, p := s.Nodes[node].PID, m.Synod.Process
+	files, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid))
+	s.must(err)
+	return holdings{mb(residentBytes(pid)), mb(p.Live), float64(len(files)), float64(p.Goroutines)}
+}
+
+// checkFlat compares the medians of the second and the last quarter of the rounds. In the
+// first quarter, caches fill.
+func checkFlat(t *testing.T, node int, all []holdings) {
+	quarter := len(all) / 4
+	for i, g := range gauges {
+		middle := func(from int) float64 {
+			var values []float64
+			for _, h := range all[from : from+quarter] {
+				values = append(values, h[i])
+			}
+			slices.Sort(values)
+			return values[quarter/2]
+		}
+		early, late := middle(quarter), middle(len(all)-quarter)
+		t.Logf("node %d, %s: %.0f in the second quarter, %.0f in the last", node, g.name, early, late)
+		if limit := early*g.factor + g.amount; late > limit || late == 0 {
+			t.Errorf("node %d, %s: got %.0f, want 1 to %.0f", node, g.name, late, limit)
+		}
+	}
+}
