@@ -105,7 +105,7 @@ files.`,
 		}
 		return err
 	}
-	c.AddCommand(newServerDoctor(env), newServerRoles(env), newServerReleases(env), newServerAlerts(env), newServerAudit(env))
+	c.AddCommand(newServerDoctor(env), newServerRoles(env), newServerTokens(env), newServerReleases(env), newServerAlerts(env), newServerAudit(env))
 	return c
 }
 

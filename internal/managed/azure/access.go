@@ -3,6 +3,7 @@ package azure
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -11,11 +12,16 @@ import (
 )
 
 // rolesOf returns the role assignments of a principal.
-func (s *Server) rolesOf(ctx context.Context, p Principal) ([]model.RoleAssignment, error) {
+func (s *Server) rolesOf(ctx context.Context, p Principal) (roles []model.RoleAssignment, err error) {
 	if p.all {
-		return []model.RoleAssignment{{Principal: p.Name, Role: "owner", Scope: "/"}}, nil
+		roles = []model.RoleAssignment{{Principal: p.Name, Role: "owner", Scope: "/"}}
+	} else {
+		roles, err = s.Store.RoleAssignments(ctx, p.names()...)
 	}
-	return s.Store.RoleAssignments(ctx, p.names()...)
+	if p.token != nil {
+		roles = p.token.Limit(roles)
+	}
+	return roles, err
 }
 
 // Allow returns nil if a principal has a right at a scope. Otherwise it returns an *Error with
@@ -38,10 +44,14 @@ func (s *Server) Refusals(ctx context.Context, p Principal, scope string) (map[m
 	refused := map[model.Right]string{}
 	for _, right := range []model.Right{model.Govern, model.Operate, model.Write, model.Delete, model.Grant} {
 		if !model.Holds(roles, right, scope) {
-			refused[right] = "Needs the role " + strings.Join(rolesWith(right), " or ") + "."
+			refused[right] = needs(right)
 		}
 	}
 	return refused, nil
+}
+
+func needs(right model.Right) string {
+	return "Needs the role " + strings.Join(rolesWith(right), " or ") + "."
 }
 
 func refusal(p Principal, roles []model.RoleAssignment, right model.Right, action, scope string) error {
@@ -57,9 +67,13 @@ func refusal(p Principal, roles []model.RoleAssignment, right model.Right, actio
 		}
 		has = "only " + strings.Join(list, ", ")
 	}
+	help := fmt.Sprintf("An owner can assign it in the portal, under People and access, or with: synod server roles add %s %s --scope %s", p.Name, need[0], scope)
+	if t := p.token; t != nil {
+		help = fmt.Sprintf("The token is limited to %s on %s, and to the roles that its owner has now.", t.Role, t.Scope)
+	}
 	return errorf(http.StatusForbidden, CodeAuthorizationFailed, "",
-		"You are signed in as %s, by %s, with %s. The action %s on %s needs the role %s there or above. An owner can assign it: synod server roles add %s %s --scope %s",
-		p.Name, p.Via, has, action, scope, strings.Join(need, " or "), p.Name, need[0], scope)
+		"You are signed in as %s, by %s, with %s. The action %s on %s needs the role %s there or above. %s",
+		p.Name, p.Via, has, action, scope, strings.Join(need, " or "), help)
 }
 
 // rolesWith returns the roles that have a right, the one with the fewest rights first.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/redact"
+	"synod/internal/managed/model"
 )
 
 // Principal is an authenticated caller.
@@ -26,7 +27,8 @@ type Principal struct {
 	// Via describes the credentials of the caller, for messages.
 	Via string
 
-	all bool // may do everything, because the static token is in the server's own data directory
+	all   bool               // may do everything, because the static token is in the server's own data directory
+	token *model.AccessToken // limits the roles; nil without an access token
 }
 
 func (p Principal) names() []string { return append([]string{p.Name}, p.Others...) }
@@ -76,19 +78,14 @@ func NewAuth(c AuthConfig) (*Auth, error) {
 	return a, nil
 }
 
-// Token returns the holder of a token: the static one, or one of the issuer.
-func (s *Server) Token(ctx context.Context, token string) (Principal, error) {
-	return s.Auth.bearer(ctx, token)
-}
-
 // authenticate returns the sender of a request, or an *Error with status 401, 403 or 503. If a page
 // of another site sent the request, it returns both the error and the owner of the client
 // certificate.
-func (a *Auth) authenticate(r *http.Request) (Principal, error) {
+func (s *Server) authenticate(r *http.Request) (Principal, error) {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	switch {
 	case strings.EqualFold(scheme, "Bearer"):
-		return a.bearer(r.Context(), strings.TrimSpace(token))
+		return s.Token(r.Context(), strings.TrimSpace(token))
 	case scheme != "":
 		return Principal{}, errorf(http.StatusUnauthorized, CodeAuthenticationFailed, "Authorization", "Unsupported authentication scheme. Use: Authorization: Bearer TOKEN.")
 	case r.TLS != nil && len(r.TLS.VerifiedChains) > 0:
@@ -97,7 +94,7 @@ func (a *Auth) authenticate(r *http.Request) (Principal, error) {
 		if name == "" || strings.ContainsAny(name, " \t\r\n") {
 			return Principal{}, errorf(http.StatusUnauthorized, CodeAuthenticationFailed, "", "The client certificate has no common name, or one with spaces. Use a certificate with a common name without spaces: roles are assigned to this name.")
 		}
-		return Principal{Name: "cert:" + name, Kind: "Application", Via: "a client certificate of " + cert.Issuer.String()}, a.checkSite(r)
+		return Principal{Name: "cert:" + name, Kind: "Application", Via: "a client certificate of " + cert.Issuer.String()}, s.Auth.checkSite(r)
 	default:
 		return Principal{}, errorf(http.StatusUnauthorized, CodeAuthenticationFailed, "Authorization",
 			"Authentication failed. The 'Authorization' header is missing.")

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -83,6 +84,15 @@ func (s *Server) withdrawInvitation(c *call) error {
 	n, err := s.network(c)
 	if err != nil {
 		return err
+	}
+	all, err := s.Store.Invitations(c.r.Context(), n.ID.ResourceID())
+	if err != nil {
+		return err
+	}
+	for _, i := range all {
+		if i.ID == c.params["invitation"] && slices.Contains(c.principal.names(), model.KeyPrincipal(i.MemberID)) {
+			return model.ErrOwnRole // the key would lose all its roles on the network
+		}
 	}
 	err = s.Store.WithdrawInvitation(c.r.Context(), n.ID.ResourceID(), c.params["invitation"])
 	if errors.Is(err, model.ErrNotFound) {

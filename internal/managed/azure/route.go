@@ -86,6 +86,14 @@ var routes = parseRoutes([]route{
 	{"DELETE", networkPath + "/invitations/{invitation}", versionOwn, model.Grant, model.NetworkType + "/invitations/delete", (*Server).withdrawInvitation, nil},
 	{"GET", networkPath + "/audit", versionOwn, model.Read, model.NetworkType + "/audit/read", (*Server).listAudit, nil},
 
+	// The handlers of these routes check rights at the scope of the role or the token.
+	{"GET", "providers/microsoft.confidentialledger/roleassignments", versionOwn, model.Anywhere, model.ProviderName + "/roleAssignments/read", (*Server).listRoles, nil},
+	{"POST", "providers/microsoft.confidentialledger/roleassignments", versionOwn, model.Anywhere, model.ProviderName + "/roleAssignments/write", (*Server).addRole, nil},
+	{"DELETE", "providers/microsoft.confidentialledger/roleassignments/{assignment}", versionOwn, model.Anywhere, model.ProviderName + "/roleAssignments/delete", (*Server).removeRole, nil},
+	{"GET", "providers/microsoft.confidentialledger/accesstokens", versionOwn, model.Anywhere, model.ProviderName + "/accessTokens/read", (*Server).listTokens, nil},
+	{"POST", "providers/microsoft.confidentialledger/accesstokens", versionOwn, model.Anywhere, model.ProviderName + "/accessTokens/write", (*Server).createToken, nil},
+	{"DELETE", "providers/microsoft.confidentialledger/accesstokens/{token}", versionOwn, model.Anywhere, model.ProviderName + "/accessTokens/delete", (*Server).revokeToken, nil},
+
 	{"GET", "subscriptions/{subscription}/providers/microsoft.features/features", versionAny, model.Anywhere, "Microsoft.Features/features/read", (*Server).listFeatures, nil},
 	{"GET", "subscriptions/{subscription}/providers/microsoft.features/providers/{namespace}/features", versionAny, model.Anywhere, "Microsoft.Features/features/read", (*Server).listFeatures, nil},
 	{"GET", "subscriptions/{subscription}/providers/microsoft.features/providers/{namespace}/features/{feature}", versionAny, model.Anywhere, "Microsoft.Features/features/read", (*Server).getFeature, nil},

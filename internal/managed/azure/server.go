@@ -163,7 +163,7 @@ func (s *Server) serve(c *call) error {
 		var known bool
 		var err error
 		if c.principal, known = c.r.Context().Value(principalKey{}).(Principal); !known {
-			c.principal, err = s.Auth.authenticate(c.r)
+			c.principal, err = s.authenticate(c.r)
 		}
 		if err != nil {
 			return err
@@ -414,6 +414,12 @@ func (c *call) auditEntry(result string) model.AuditEntry {
 		target = scope(c.params)
 	}
 	return model.AuditEntry{Principal: c.principal.Name, Action: c.route.action, Target: target, Result: result, RequestID: c.requestID}
+}
+
+// describe gives the audit entry of a write the target and the details that its path does not have.
+func (c *call) describe(target, details string) {
+	c.target = target
+	c.audited.Entry = c.auditEntry("accepted: " + details)
 }
 
 // audit writes the audit entry of a request that changed nothing.

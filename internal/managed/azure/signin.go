@@ -184,6 +184,6 @@ func (s *Server) Certificate(r *http.Request) (Principal, time.Time, error) {
 	}
 	plain := r.Clone(r.Context())
 	plain.Header.Del("Authorization")
-	p, err := s.Auth.authenticate(plain)
+	p, err := s.authenticate(plain)
 	return p, r.TLS.VerifiedChains[0][0].NotAfter, err
 }

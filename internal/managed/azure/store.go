@@ -34,7 +34,7 @@ type NetworkStore interface {
 }
 
 // AccountStore keeps what belongs to no single network: subscriptions, resource groups, roles,
-// invitations and the audit log.
+// access tokens, invitations and the audit log.
 type AccountStore interface {
 	AddSubscription(ctx context.Context, id string) error
 	Subscriptions(ctx context.Context) ([]model.Subscription, error)
@@ -46,12 +46,22 @@ type AccountStore interface {
 	Register(ctx context.Context, subscription, name, state string) error
 
 	RoleAssignments(ctx context.Context, principals ...string) ([]model.RoleAssignment, error)
+	AddRole(ctx context.Context, a model.RoleAssignment) error
+	RemoveRole(ctx context.Context, a model.RoleAssignment) error
+	RemoveRoleAs(ctx context.Context, a model.RoleAssignment, names []string) error
 	AppendAudit(ctx context.Context, e model.AuditEntry) error
 	Audit(ctx context.Context, f model.AuditFilter) ([]model.AuditEntry, error)
+
+	AddToken(ctx context.Context, t model.AccessToken, digest [sha256.Size]byte) error
+	Tokens(ctx context.Context, owner string) ([]model.AccessToken, error)
+	TokenWith(ctx context.Context, digest [sha256.Size]byte) (model.AccessToken, error)
+	MarkTokenUsed(ctx context.Context, id string) error
+	RevokeToken(ctx context.Context, id string) error
 
 	AddInvitation(ctx context.Context, i model.Invitation, digest [sha256.Size]byte) error
 	Invitations(ctx context.Context, network string) ([]model.Invitation, error)
 	InvitationWith(ctx context.Context, digest [sha256.Size]byte) (model.Invitation, error)
+	InvitationOf(ctx context.Context, memberID string) (model.Invitation, error)
 	AcceptInvitation(ctx context.Context, digest [sha256.Size]byte, memberID, certificate, encryptionKey string) (model.Invitation, error)
 	WithdrawInvitation(ctx context.Context, network, id string) error
 

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // Right is a permission that roles contain.
@@ -49,18 +51,28 @@ var scopeForm = regexp.MustCompile(`(?i)^(/|/subscriptions/[^/]+(/resourceGroups
 
 var principalForm = regexp.MustCompile(`^(oidc|email|group|cert|key):[^\s]{1,250}$`)
 
+// scopeMax bounds the scope of a role, in bytes.
+const scopeMax = 600
+
 // Check returns an error if the assignment is invalid.
 func (a RoleAssignment) Check() error {
-	switch {
-	case Roles[a.Role] == nil:
-		return fmt.Errorf("unknown role: %q. Use owner, operator, member or reader", a.Role)
-	case !scopeForm.MatchString(a.Scope):
-		return fmt.Errorf("invalid scope: %q. Use / or /subscriptions/ID[/resourceGroups/NAME[/providers/%s/NAME]]", a.Scope, NetworkType)
-	case !principalForm.MatchString(a.Principal):
-		return fmt.Errorf("invalid principal: %q. Use oidc:ISSUER#SUBJECT, email:ADDRESS, group:NAME, cert:NAME or key:MEMBER-ID. An error with status 403 shows the name of its caller", a.Principal)
-	default:
-		return nil
+	if err := checkRole(a.Role, a.Scope); err != nil {
+		return err
 	}
+	if !principalForm.MatchString(a.Principal) {
+		return fmt.Errorf("invalid principal: %.300q. Use oidc:ISSUER#SUBJECT, email:ADDRESS, group:NAME, cert:NAME or key:MEMBER-ID. An error with status 403 shows the name of its caller", a.Principal)
+	}
+	return nil
+}
+
+func checkRole(role, scope string) error {
+	if Roles[role] == nil {
+		return fmt.Errorf("unknown role: %.40q. Use owner, operator, member or reader", role)
+	}
+	if len(scope) > scopeMax || !scopeForm.MatchString(scope) || strings.ContainsFunc(scope, unicode.IsControl) {
+		return fmt.Errorf("invalid scope: %.300q. Use / or /subscriptions/ID[/resourceGroups/NAME[/providers/%s/NAME]]", scope, NetworkType)
+	}
+	return nil
 }
 
 // AddRole stores an assignment. It does not change an existing one.
@@ -77,8 +89,39 @@ func (s *Store) AddRole(ctx context.Context, a RoleAssignment) error {
 
 // RemoveRole removes an assignment, or returns ErrNotFound.
 func (s *Store) RemoveRole(ctx context.Context, a RoleAssignment) error {
+	return s.change(ctx, func(tx *sql.Tx) error { return removeRole(ctx, tx, a) })
+}
+
+func removeRole(ctx context.Context, tx *sql.Tx, a RoleAssignment) error {
+	return requireRow(tx.ExecContext(ctx, `DELETE FROM role_assignments WHERE principal = ? AND role = ? AND scope = ?`, a.Principal, a.Role, a.Scope))
+}
+
+// ErrOwnRole refuses a change after which its caller would no longer be an owner.
+var ErrOwnRole error = errorf(CodeOperationNotAllowed, "", "You would no longer be an owner. Ask another owner to make this change: that way, one who can sign in always remains.")
+
+// RemoveRoleAs is RemoveRole for a caller with these names, who must still be an owner of the scope
+// afterwards: otherwise it returns ErrOwnRole. So not even two owners who remove each other at the
+// same moment leave a scope without one.
+func (s *Store) RemoveRoleAs(ctx context.Context, a RoleAssignment, names []string) error {
 	return s.change(ctx, func(tx *sql.Tx) error {
-		return requireRow(tx.ExecContext(ctx, `DELETE FROM role_assignments WHERE principal = ? AND role = ? AND scope = ?`, a.Principal, a.Role, a.Scope))
+		if err := removeRole(ctx, tx, a); err != nil {
+			return err
+		}
+		rows, err := tx.QueryContext(ctx, `SELECT principal, scope FROM role_assignments WHERE role = 'owner'`)
+		if err != nil {
+			return err
+		}
+		defer rows.Close()
+		for rows.Next() {
+			var principal, scope string
+			if err := rows.Scan(&principal, &scope); err != nil {
+				return err
+			}
+			if slices.Contains(names, principal) && within(a.Scope, scope) {
+				return nil
+			}
+		}
+		return cmp.Or(rows.Err(), ErrOwnRole)
 	})
 }
 

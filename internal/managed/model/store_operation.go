@@ -318,6 +318,7 @@ func (s *Store) Prune(ctx context.Context) error {
 				(SELECT rowid, row_number() OVER (PARTITION BY network ORDER BY rowid DESC) AS n FROM operations WHERE ended_at != '') WHERE n > ?)`, operationsOfNetworkMax},
 			{`DELETE FROM deleted_networks WHERE deleted_at < ?`, formatTime(s.now().Add(-deletedKept))},
 			{`DELETE FROM invitations WHERE accepted_at = '' AND expires_at < ?`, formatTime(s.now().Add(-invitationKept))},
+			{`DELETE FROM access_tokens WHERE expires_at < ?`, formatTime(s.now().Add(-tokenKept))},
 		} {
 			if _, err := tx.ExecContext(ctx, p.query, p.arg); err != nil {
 				return err

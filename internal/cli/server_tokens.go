@@ -1,0 +1,94 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"synod/internal/crypto/redact"
+	"synod/internal/managed/armclient"
+	"synod/internal/managed/model"
+)
+
+func newServerTokens(env *Env) *cobra.Command {
+	return newGroup("tokens", "Personal access tokens, with which programs act for a user", newTokensCreate(env), newTokensList(env), newTokensRevoke(env))
+}
+
+// callTokens sends one request about access tokens. The path of call is relative to their list.
+func (n *control) callTokens(cmd *cobra.Command, call armclient.Call, out any) error {
+	ctx, cl, done, err := n.dial(cmd.Context())
+	if err != nil {
+		return err
+	}
+	defer done()
+	call.Path = "/providers/" + model.ProviderName + "/accessTokens" + call.Path
+	_, err = cl.Do(ctx, call, out)
+	return err
+}
+
+func newTokensCreate(env *Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "create NAME",
+		Short: "Create an access token",
+		Long: `Prints a new token. The server cannot show it again. The token has one role at
+one scope, and never more rights than you have at the time of its use.
+
+Pass it to commands in SYNOD_TOKEN, or with --token-file.`,
+		Example: "  synod server tokens create backups --role operator --days 90",
+		Args:    args(cobra.ExactArgs(1)),
+	}
+	p, n := newPrinter(env, c), newControl(env, c)
+	role := c.Flags().String("role", "reader", "reader, member, operator or owner")
+	scope := c.Flags().String("scope", "/", "scope of the role: /, or the resource ID of a subscription, group or network")
+	days := c.Flags().Int("days", model.TokenDays, fmt.Sprintf("number of days for which the token is valid, up to %d", model.TokenDaysMax))
+	c.RunE = func(cmd *cobra.Command, argv []string) error {
+		var made struct {
+			redact.Struct
+
+			model.AccessToken
+			Token string `json:"token"`
+		}
+		body := map[string]any{"name": argv[0], "role": *role, "scope": *scope, "days": *days}
+		if err := n.callTokens(cmd, armclient.Call{Method: http.MethodPost, In: body}, &made); err != nil {
+			return err
+		}
+		return p.line(made, "%s", made.Token)
+	}
+	return c
+}
+
+func newTokensList(env *Env) *cobra.Command {
+	c := &cobra.Command{
+		Use: "list", Short: "List access tokens", Long: "Lists your access tokens. For an owner of everything, it lists those of all users.",
+		Example: "  synod server tokens list", Args: args(cobra.NoArgs),
+	}
+	p, n := newPrinter(env, c), newControl(env, c)
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		var page struct{ Value []model.AccessToken }
+		if err := n.callTokens(cmd, armclient.Call{Method: http.MethodGet}, &page); err != nil {
+			return err
+		}
+		return printList(p, page.Value, []string{"id", "name", "owner", "role", "scope", "expires"}, func(t model.AccessToken) []string {
+			return []string{t.ID, t.Name, t.Owner, t.Role, t.Scope, t.ExpiresAt.Local().Format(time.DateOnly)}
+		})
+	}
+	return c
+}
+
+func newTokensRevoke(env *Env) *cobra.Command {
+	c := &cobra.Command{
+		Use: "revoke ID", Short: "Revoke an access token", Long: "The token stops working at once. `synod server tokens list` shows its ID.",
+		Example: "  synod server tokens revoke k3vq7m2xw5ab", Args: args(cobra.ExactArgs(1)),
+	}
+	p, n := newPrinter(env, c), newControl(env, c)
+	c.RunE = func(cmd *cobra.Command, argv []string) error {
+		if err := n.callTokens(cmd, armclient.Call{Method: http.MethodDelete, Path: "/" + url.PathEscape(argv[0])}, nil); err != nil {
+			return err
+		}
+		return p.line(map[string]string{"id": argv[0]}, "token %s is revoked", argv[0])
+	}
+	return c
+}

@@ -1,0 +1,110 @@
+package azure
+
+import (
+	"encoding/hex"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+
+	"synod/internal/managed/model"
+)
+
+// roleOutput is a role assignment.
+type roleOutput struct {
+	ID string `json:"id"`
+	model.RoleAssignment
+	Name string `json:"name,omitempty"` // of the organisation that a key was invited as
+	Own  bool   `json:"own,omitempty"`  // the caller has this role
+	// Refusal says why the caller cannot remove it; "" if they can.
+	Refusal string `json:"refusal,omitempty"`
+}
+
+func roleID(a model.RoleAssignment) string {
+	return hex.EncodeToString(digest(a.Principal + " " + a.Role + " " + strings.ToLower(a.Scope))[:16])
+}
+
+// listRoles lists the assignments on what the caller may read, which include the caller's own.
+func (s *Server) listRoles(c *call) error {
+	ctx := c.r.Context()
+	own, err := s.rolesOf(ctx, c.principal)
+	if err != nil {
+		return err
+	}
+	all, err := s.Store.RoleAssignments(ctx)
+	if err != nil {
+		return err
+	}
+	out := []roleOutput{}
+	for _, a := range all {
+		if !model.Holds(own, model.Read, a.Scope) {
+			continue
+		}
+		one := roleOutput{ID: roleID(a), RoleAssignment: a, Own: slices.Contains(c.principal.names(), a.Principal)}
+		if !model.Holds(own, model.Grant, a.Scope) {
+			one.Refusal = needs(model.Grant)
+		} else if one.Own && !model.Holds(slices.DeleteFunc(slices.Clone(own), func(r model.RoleAssignment) bool { return roleID(r) == one.ID }), model.Grant, a.Scope) {
+			one.Refusal = "Only another owner can remove it."
+		}
+		if member, ok := strings.CutPrefix(a.Principal, model.KeyPrincipal("")); ok {
+			i, err := s.Store.InvitationOf(ctx, member)
+			if err != nil && !errors.Is(err, model.ErrNotFound) {
+				return err
+			}
+			one.Name = i.Name
+		}
+		out = append(out, one)
+	}
+	return c.answer(http.StatusOK, map[string]any{"value": out, "effective": own})
+}
+
+func (s *Server) addRole(c *call) error {
+	var in struct {
+		Principal string `json:"principal"`
+		Role      string `json:"role"`
+		Scope     string `json:"scope"`
+	}
+	if err := c.decode(&in); err != nil {
+		return err
+	}
+	a := model.RoleAssignment{Principal: strings.TrimSpace(in.Principal), Role: in.Role, Scope: in.Scope, AddedBy: c.principal.Name}
+	if err := a.Check(); err != nil {
+		return errorf(http.StatusBadRequest, model.CodeInvalidContent, "", "Cannot assign the role: %s.", err)
+	}
+	if err := s.allowGrant(c, a); err != nil {
+		return err
+	}
+	if err := s.Store.AddRole(c.r.Context(), a); err != nil {
+		return err
+	}
+	return c.answer(http.StatusCreated, roleOutput{ID: roleID(a), RoleAssignment: a})
+}
+
+func (s *Server) removeRole(c *call) error {
+	all, err := s.Store.RoleAssignments(c.r.Context())
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(all, func(a model.RoleAssignment) bool { return roleID(a) == c.params["assignment"] })
+	if i < 0 {
+		return errorf(http.StatusNotFound, CodeNotFound, "", "Role assignment not found. It may have been removed already.")
+	}
+	if err := s.allowGrant(c, all[i]); err != nil {
+		return err
+	}
+	if c.principal.all {
+		err = s.Store.RemoveRole(c.r.Context(), all[i])
+	} else {
+		err = s.Store.RemoveRoleAs(c.r.Context(), all[i], c.principal.names())
+	}
+	if err != nil && !errors.Is(err, model.ErrNotFound) {
+		return err
+	}
+	return c.empty(http.StatusNoContent)
+}
+
+// allowGrant checks that the caller may change an assignment, and names it in the audit log.
+func (s *Server) allowGrant(c *call, a model.RoleAssignment) error {
+	c.describe(a.Scope, a.Role+" for "+a.Principal)
+	return s.Allow(c.r.Context(), c.principal, model.Grant, c.route.action, a.Scope)
+}

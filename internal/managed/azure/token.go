@@ -1,0 +1,172 @@
+package azure
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"synod/internal/crypto/redact"
+	"synod/internal/managed/model"
+)
+
+// A personal access token has no roles of its own. Each request gets the roles that its owner has at
+// that moment, cut down to the token's role and scope.
+
+const (
+	// tokenPrefix begins each access token, so that scanners for leaked secrets can find it.
+	tokenPrefix = "synod_pat_"
+	// tokenUseInterval is the time between two records of a token's use.
+	tokenUseInterval = time.Minute
+)
+
+// Token returns the holder of a token: the static one, an access token, or one of the issuer.
+func (s *Server) Token(ctx context.Context, token string) (Principal, error) {
+	if !strings.HasPrefix(token, tokenPrefix) {
+		return s.Auth.bearer(ctx, token)
+	}
+	refuse := func(why string) (Principal, error) {
+		return Principal{}, errorf(http.StatusUnauthorized, CodeInvalidToken, "Authorization", "The access token %s. Create a new one in the portal, under People and access.", why)
+	}
+	t, err := s.Store.TokenWith(ctx, sha256.Sum256([]byte(token)))
+	switch {
+	case errors.Is(err, model.ErrNotFound):
+		return refuse("was revoked, or is incomplete")
+	case err != nil:
+		return Principal{}, err
+	case !s.Now().Before(t.ExpiresAt):
+		return refuse("expired at " + t.ExpiresAt.Format(time.RFC3339))
+	case t.Parent != nil && !bytes.Equal(t.Parent, s.parentOf(t)):
+		return refuse("was created with a static token that the server no longer accepts")
+	}
+	if s.Now().Sub(t.UsedAt) >= tokenUseInterval {
+		if err := s.Store.MarkTokenUsed(ctx, t.ID); err != nil { // a full disk must not stop reads
+			s.Log.DebugContext(ctx, "failed to record the use of an access token", "id", t.ID, "err", err)
+		}
+	}
+	return holderOf(t), nil
+}
+
+// holderOf returns the principal that shows a token. Its name has spaces, so it cannot get roles.
+func holderOf(t model.AccessToken) Principal {
+	return Principal{
+		Name: t.Owner + " (access token " + t.ID + ")", Others: append([]string{t.Owner}, t.Others...),
+		Kind: "Application", Via: fmt.Sprintf("the access token %q", t.Name), all: t.Parent != nil, token: &t,
+	}
+}
+
+// parentOf ties a token to the static token: replacing that one ends all that were made with it.
+func (s *Server) parentOf(t model.AccessToken) []byte {
+	return digest(t.ID + " " + s.Auth.config.Token)
+}
+
+// tokenOutput is an access token. Only the answer to its creation has the secret.
+type tokenOutput struct {
+	redact.Struct
+
+	model.AccessToken
+	Token string `json:"token,omitempty"`
+}
+
+func tokenOf(t model.AccessToken, secret string) tokenOutput {
+	t.Others, t.Parent = nil, nil
+	return tokenOutput{AccessToken: t, Token: secret}
+}
+
+// errTokenOfToken keeps a stolen token from renewing itself, and from revoking others.
+var errTokenOfToken = errorf(http.StatusForbidden, CodeAuthorizationFailed, "", "An access token cannot create, list or revoke access tokens. Sign in as its owner.")
+
+func (s *Server) createToken(c *call) error {
+	if c.principal.token != nil {
+		return errTokenOfToken
+	}
+	in := struct {
+		Name  string `json:"name"`
+		Role  string `json:"role"`
+		Scope string `json:"scope"`
+		Days  int    `json:"days"`
+	}{Role: "reader", Scope: "/", Days: model.TokenDays}
+	if err := c.decode(&in); err != nil {
+		return err
+	}
+	if in.Days < 1 || in.Days > model.TokenDaysMax {
+		return errorf(http.StatusBadRequest, model.CodeInvalidContent, "days", "Invalid validity of the token: %d days. Use 1 to %d.", in.Days, model.TokenDaysMax)
+	}
+	now := s.Now().UTC()
+	t := model.AccessToken{
+		ID: strings.ToLower(rand.Text()[:12]), Name: strings.TrimSpace(in.Name), Owner: c.principal.Name,
+		Role: in.Role, Scope: in.Scope, CreatedAt: now, ExpiresAt: now.AddDate(0, 0, in.Days),
+		// The server would not learn that the owner has left a group.
+		Others: slices.DeleteFunc(slices.Clone(c.principal.Others), func(name string) bool { return strings.HasPrefix(name, "group:") }),
+	}
+	if c.principal.all {
+		t.Parent = s.parentOf(t)
+	}
+	if err := t.Check(); err != nil {
+		return err
+	}
+	c.describe(t.Scope, fmt.Sprintf("token %s, %s until %s", t.ID, t.Role, t.ExpiresAt.Format(time.DateOnly)))
+	roles, err := s.rolesOf(c.r.Context(), holderOf(t))
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(roles, func(r model.RoleAssignment) bool { return r.Role == t.Role }) {
+		return errorf(http.StatusForbidden, CodeAuthorizationFailed, "role",
+			"%s does not have the role %s on %s, so a token cannot have it. Roles of groups do not count for tokens. Choose another role, or ask an owner for this one.", t.Owner, t.Role, t.Scope)
+	}
+	secret := tokenPrefix + rand.Text()
+	if err := s.Store.AddToken(c.r.Context(), t, sha256.Sum256([]byte(secret))); err != nil {
+		return err
+	}
+	c.w.Header().Set("Cache-Control", "no-store")
+	return c.answer(http.StatusCreated, tokenOf(t, secret))
+}
+
+// tokensOf returns the caller's tokens, or all tokens for an owner of everything.
+func (s *Server) tokensOf(c *call) ([]model.AccessToken, error) {
+	if c.principal.token != nil {
+		return nil, errTokenOfToken
+	}
+	roles, err := s.rolesOf(c.r.Context(), c.principal)
+	if err != nil {
+		return nil, err
+	}
+	if model.Holds(roles, model.Grant, "/") {
+		return s.Store.Tokens(c.r.Context(), "")
+	}
+	return s.Store.Tokens(c.r.Context(), c.principal.Name)
+}
+
+func (s *Server) listTokens(c *call) error {
+	all, err := s.tokensOf(c)
+	if err != nil {
+		return err
+	}
+	out := page{Value: []any{}}
+	for _, t := range all {
+		out.Value = append(out.Value, tokenOf(t, ""))
+	}
+	return c.answer(http.StatusOK, out)
+}
+
+func (s *Server) revokeToken(c *call) error {
+	all, err := s.tokensOf(c)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(all, func(t model.AccessToken) bool { return t.ID == c.params["token"] })
+	if i < 0 {
+		return errorf(http.StatusNotFound, CodeNotFound, "", "Access token not found. It may have been revoked already.")
+	}
+	c.describe(all[i].Scope, "token "+all[i].ID+" of "+all[i].Owner)
+	if err := s.Store.RevokeToken(c.r.Context(), all[i].ID); err != nil && !errors.Is(err, model.ErrNotFound) {
+		return err
+	}
+	return c.empty(http.StatusNoContent)
+}
