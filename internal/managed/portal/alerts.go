@@ -23,13 +23,21 @@ func (p *Portal) alertsOf(w http.ResponseWriter, r *http.Request) error {
 	if p.c.Alerts == nil {
 		return &problem{http.StatusNotFound, "NoAlerts", "The managed service does not follow alert rules."}
 	}
+	if err := p.allow(r.Context(), model.Anywhere, actionRead, "/"); err != nil {
+		return err // without any role, "no alerts" would be misleading
+	}
 	readable := map[string]bool{}
 	networks, err := p.c.Store.Networks(r.Context(), model.Filter{})
 	if err != nil {
 		return err
 	}
+	refusals := []map[string]string{}
 	for _, n := range networks {
-		readable[strings.ToLower(n.ID.Name)] = p.allow(r.Context(), model.Read, actionRead, n.ID.ResourceID()) == nil
+		name := strings.ToLower(n.ID.Name)
+		readable[name] = p.allow(r.Context(), model.Read, actionRead, n.ID.ResourceID()) == nil
+		if readable[name] && p.allow(r.Context(), model.Operate, actionAlerts, n.ID.ResourceID()) != nil {
+			refusals = append(refusals, map[string]string{"network": name, "why": "Needs the role operator or owner."})
+		}
 	}
 	all := p.allow(r.Context(), model.Read, actionRead, "/") == nil // then also those of deleted networks
 	out := struct {
@@ -38,9 +46,11 @@ func (p *Portal) alertsOf(w http.ResponseWriter, r *http.Request) error {
 		Mail     notify.MailView      `json:"mail"`
 		// Refusal says why the caller may not change rules for all networks, or channels; "" if they may.
 		Refusal string `json:"refusal,omitempty"`
-	}{View: p.c.Alerts.View(p.c.Now(), func(name string) bool { return all || readable[strings.ToLower(name)] }), Channels: []notify.ChannelView{}}
-	if refused := azure.ErrorOf(p.allow(r.Context(), model.Write, actionAlerts, "/")); refused != nil {
-		out.Refusal = refused.Message
+		// Refusals say the same of single networks.
+		Refusals []map[string]string `json:"refusals"`
+	}{Refusals: refusals, View: p.c.Alerts.View(p.c.Now(), func(name string) bool { return all || readable[strings.ToLower(name)] }), Channels: []notify.ChannelView{}}
+	if p.allow(r.Context(), model.Write, actionAlerts, "/") != nil {
+		out.Refusal = "Needs the role operator or owner for everything."
 	}
 	if all {
 		out.Channels, out.Mail = p.c.Notifier.Channels(), p.c.Notifier.MailServer()

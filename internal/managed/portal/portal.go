@@ -56,6 +56,9 @@ type Config struct {
 	Notifier *notify.Notifier
 	// Decisions has the history of proposals; nil: pages show what the nodes still list.
 	Decisions *decisions.Store
+	// OpenProposals counts the proposals of a network that wait for votes; nil: the list of networks
+	// does not show them.
+	OpenProposals func(model.NetworkID) int
 	// URL is the portal's address, which ends with a slash.
 	URL string
 	// BackupStore opens the store of a network's backups; nil: pages offer no downloads.

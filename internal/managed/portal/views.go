@@ -38,6 +38,8 @@ type networkView struct {
 
 	Status    model.Status   `json:"status"`
 	Operation *operationView `json:"operation"` // that runs, or null
+	// OpenProposals is set in the list of networks only. It can be some seconds old.
+	OpenProposals int `json:"openProposals,omitempty"`
 	// Refused has the rights that the user lacks on the network, each with the reason.
 	Refused map[model.Right]string `json:"refused,omitempty"`
 
@@ -117,6 +119,9 @@ func (p *Portal) summary(w http.ResponseWriter, r *http.Request) error {
 			continue
 		}
 		v := viewOf(n)
+		if p.c.OpenProposals != nil {
+			v.OpenProposals = p.c.OpenProposals(n.ID)
+		}
 		for _, op := range running {
 			if op.Network.Key() == n.ID.Key() {
 				shown := operationOf(op)
@@ -125,7 +130,12 @@ func (p *Portal) summary(w http.ResponseWriter, r *http.Request) error {
 		}
 		views = append(views, v)
 	}
-	return answer(w, map[string]any{"networks": views, "now": p.c.Now().UTC()})
+	// The portal creates networks in the default subscription.
+	refused, err := p.c.ARM.Refusals(r.Context(), sessionIn(r.Context()).who, "/subscriptions/"+model.DefaultSubscription)
+	if err != nil {
+		return err
+	}
+	return answer(w, map[string]any{"networks": views, "refused": refused, "now": p.c.Now().UTC()})
 }
 
 // named finds the network of a request's path, for those who may read it.

@@ -1,15 +1,18 @@
 package server
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"strings"
 
 	"synod/internal/managed/alerts"
+	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
+	"synod/internal/managed/votes"
 )
 
-// openAlerts opens the alert rules and the notification channels.
+// openAlerts opens the alert rules, the list of open votes and the notification channels.
 func (s *Server) openAlerts(r *running) error {
 	c := s.Config.Notifications
 	o := notify.Options{File: s.path("notifications.json"), Guard: notify.Guard{Allowed: c.Allow}, Log: s.log}
@@ -37,6 +40,12 @@ func (s *Server) openAlerts(r *running) error {
 	if on(s.Config.Portal) {
 		options.Portal = r.url + "/portal/"
 	}
+	r.votes = votes.New(votes.Options{
+		File: s.path("votes.json"), Decisions: r.decisions, Notify: r.notifier.Send, Portal: options.Portal, Log: s.log,
+		Networks: func(ctx context.Context, f model.Filter) ([]model.Network, error) {
+			return r.networks.Store.Networks(ctx, f)
+		},
+	})
 	r.alerts, err = alerts.New(options)
 	return err
 }

@@ -32,6 +32,7 @@ import (
 	"synod/internal/managed/provision/process"
 	"synod/internal/managed/server/credentials"
 	"synod/internal/managed/telemetry"
+	"synod/internal/managed/votes"
 	"synod/internal/store/wholefile"
 )
 
@@ -57,6 +58,7 @@ type running struct {
 	store     *model.Store
 	history   *history.Store
 	alerts    *alerts.Alerts
+	votes     *votes.Watcher
 	notifier  *notify.Notifier
 	decisions *decisions.Store
 	tables    *browse.Store
@@ -301,7 +303,7 @@ func (s *Server) openPortal(r *running) error {
 			}
 			return provision.StoreOf(st, n.ID), nil
 		},
-		Releases: r.networks.releasesFor, Alerts: r.alerts, Notifier: r.notifier, Decisions: r.decisions, URL: r.url + "/portal/",
+		Releases: r.networks.releasesFor, Alerts: r.alerts, Notifier: r.notifier, Decisions: r.decisions, OpenProposals: r.votes.Open, URL: r.url + "/portal/",
 		Backups: func(ctx context.Context, n model.Network) ([]model.BackupRecord, error) {
 			return r.networks.ListBackups(ctx, n.Desired.Backup.Target)
 		},
@@ -347,16 +349,18 @@ func (s *Server) serve(ctx context.Context, r *running, listener net.Listener) e
 		ReadHeaderTimeout: headerTimeout, ReadTimeout: readTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerBytesMax,
 		BaseContext: func(net.Listener) context.Context { return ctx },
 	}
-	ends := make(chan error, 6)
-	var parts sync.WaitGroup
-	for _, part := range []func() error{
+	all := []func() error{
 		func() error { return web.Serve(listener) },
 		func() error { return r.networks.Run(ctx) },
 		func() error { return r.api.Run(ctx) },
 		func() error { return r.exportLogs(ctx) },
 		func() error { return r.record(ctx) },
 		func() error { return r.notifier.Run(ctx) },
-	} {
+		func() error { return r.votes.Run(ctx) },
+	}
+	ends := make(chan error, len(all))
+	var parts sync.WaitGroup
+	for _, part := range all {
 		parts.Go(func() { ends <- part() })
 	}
 	var err error

@@ -1,0 +1,12 @@
+// Package votes tells people of proposals that wait for the votes of members. It asks the networks
+// themselves, so it also finds proposals that did not pass through the portal.
+//
+// Invariants:
+//
+//   - People are told when a proposal is found open, and when it has ended, also across restarts.
+//   - A network that does not answer ends no proposal.
+//
+// Goroutines: [Watcher.Run] asks several networks at once, and waits for them in each round.
+//
+// Reading order: votes.go, service.go.
+package votes

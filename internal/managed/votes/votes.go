@@ -1,0 +1,205 @@
+package votes
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"synod/client"
+	"synod/internal/managed/decisions"
+	"synod/internal/managed/model"
+	"synod/internal/managed/notify"
+	"synod/internal/store/wholefile"
+)
+
+const (
+	// interval is the time between two rounds.
+	interval = 10 * time.Second
+	// askTimeout bounds the requests to one network in a round.
+	askTimeout = 10 * time.Second
+	// askingMax is the number of networks that are asked for their proposals at once.
+	askingMax = 16
+	// openMax is the number of open proposals of a network of which people are told.
+	openMax = 100
+)
+
+// Options configure a Watcher.
+type Options struct {
+	File      string // stores the proposals of which people know
+	Networks  func(context.Context, model.Filter) ([]model.Network, error)
+	Decisions *decisions.Store // has the titles
+	// Notify must ignore a notification that it has had before.
+	Notify func(notify.Notification) error
+	Portal string // address for links, which ends with a slash; "" without a portal
+	Log    *slog.Logger
+}
+
+// titles are the titles of open proposals, by ID.
+type titles = map[string]string
+
+// Watcher follows the open proposals of all networks.
+type Watcher struct {
+	o        Options
+	services map[string]*service // by network; only Run uses it
+
+	mu    sync.Mutex
+	open  map[string]titles // guarded by mu: by network
+	dirty bool              // guarded by mu: open differs from the file
+}
+
+// New returns a watcher. If it cannot read its file, it logs that and begins without it.
+func New(o Options) *Watcher {
+	w := &Watcher{o: o, services: map[string]*service{}, open: map[string]titles{}}
+	var stored map[string]titles
+	text, err := os.ReadFile(o.File)
+	if err == nil {
+		err = json.Unmarshal(text, &stored)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		o.Log.Warn("failed to read the list of open proposals; it is made again", "file", o.File, "err", err.Error())
+	}
+	maps.Copy(w.open, stored)
+	return w
+}
+
+// Open returns how many proposals of a network were open in the last round, up to 100. Any goroutine
+// may call it.
+func (w *Watcher) Open(id model.NetworkID) int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return len(w.open[id.Key()])
+}
+
+// Run asks the networks every ten seconds, until ctx ends.
+func (w *Watcher) Run(ctx context.Context) error {
+	defer w.closeExcept(nil)
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(interval):
+		}
+		if err := w.round(ctx); err != nil && ctx.Err() == nil {
+			w.o.Log.WarnContext(ctx, "failed to follow open proposals; retrying", "err", err.Error())
+		}
+	}
+}
+
+func (w *Watcher) round(ctx context.Context) error {
+	networks, err := w.o.Networks(ctx, model.Filter{})
+	if err != nil {
+		return err
+	}
+	var asking sync.WaitGroup
+	slots, exists := make(chan struct{}, askingMax), map[string]bool{}
+	for _, n := range networks {
+		exists[n.ID.Key()] = true
+		c := w.primaryOf(n)
+		if c == nil {
+			continue
+		}
+		slots <- struct{}{}
+		asking.Go(func() {
+			defer func() { <-slots }()
+			if err := w.follow(ctx, n.ID, c); err != nil { // alerts tell of networks that do not answer
+				w.o.Log.DebugContext(ctx, "failed to follow the proposals of a network", "network", n.ID.Name, "err", err.Error())
+			}
+		})
+	}
+	asking.Wait()
+	w.closeExcept(exists)
+	return w.store(exists)
+}
+
+// store forgets the networks that no longer exist, and writes the file if anything has changed.
+func (w *Watcher) store(exists map[string]bool) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	before := len(w.open)
+	maps.DeleteFunc(w.open, func(key string, _ titles) bool { return !exists[key] })
+	if !w.dirty && len(w.open) == before {
+		return nil
+	}
+	text, err := json.Marshal(w.open)
+	if err == nil {
+		err = wholefile.Write(w.o.File, text, 0o600)
+	}
+	w.dirty = err != nil
+	return err
+}
+
+// follow tells of the proposals of a network that have begun or ended since the last round.
+func (w *Watcher) follow(ctx context.Context, network model.NetworkID, c *client.Client) error {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	listed, err := c.Proposals(ctx)
+	if err != nil {
+		return err
+	}
+	w.mu.Lock()
+	before := w.open[network.Key()]
+	w.mu.Unlock()
+	open, outcomes, unknown := titles{}, map[string]string{}, false
+	for _, p := range listed {
+		switch title, known := before[p.ID]; {
+		case p.State != client.ProposalOpen:
+			outcomes[p.ID] = " Outcome: " + strings.ToLower(string(p.State)) + "."
+		case known:
+			open[p.ID] = title
+		default:
+			unknown = true
+		}
+	}
+	for id, title := range before {
+		if _, still := open[id]; !still {
+			err = errors.Join(err, w.tell(network, id, title, notify.Ended, "The proposal needs no more votes."+outcomes[id]))
+		}
+	}
+	if unknown && len(open) < openMax {
+		err = errors.Join(err, w.announce(ctx, network, c, open))
+	}
+	if err == nil && !maps.Equal(before, open) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.open[network.Key()], w.dirty = open, true
+	}
+	return err
+}
+
+// announce tells of the open proposals that are not in open, and adds them.
+func (w *Watcher) announce(ctx context.Context, network model.NetworkID, c *client.Client, open titles) error {
+	live, err := w.o.Decisions.Live(ctx, network.Key(), c)
+	if err != nil {
+		return err
+	}
+	for _, p := range live {
+		if _, known := open[p.ID]; known || p.State != string(client.ProposalOpen) || len(open) >= openMax {
+			continue
+		}
+		text := fmt.Sprintf("Proposed by %s. Members who have voted: %d of %d.", p.Proposer, p.Ballots, p.Voters)
+		if err := w.tell(network, p.ID, p.Title, notify.Began, text); err != nil {
+			return err
+		}
+		open[p.ID] = p.Title
+	}
+	return nil
+}
+
+func (w *Watcher) tell(network model.NetworkID, id, title, state, text string) error {
+	note := notify.Notification{
+		ID: "vote-" + strings.ToLower(network.Name) + "-" + id, State: state, Kind: notify.KindVote,
+		At: time.Now().UTC(), Network: network.Name, Title: "Vote: " + title, Text: text,
+	}
+	if w.o.Portal != "" {
+		note.Link = w.o.Portal + "networks/" + network.Name + "/proposals/" + id
+	}
+	return w.o.Notify(note)
+}

@@ -1,0 +1,85 @@
+package votes
+
+import (
+	"context"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	_ "modernc.org/sqlite" // the driver of the index
+
+	"synod/internal/managed/decisions"
+	"synod/internal/managed/model"
+	"synod/internal/managed/notify"
+)
+
+var proposalID, memberID = strings.Repeat("a", 64), strings.Repeat("b", 64)
+
+// newNetwork returns a network with one proposal in a state. In the state "", its node fails.
+func newNetwork(t *testing.T, state *atomic.Value) model.Network {
+	t.Helper()
+	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch last := path.Base(r.URL.Path); {
+		case state.Load() == "":
+			w.WriteHeader(http.StatusInternalServerError)
+		case last == "proposals":
+			fmt.Fprintf(w, `{"value":[{"proposalId":%q,"proposerId":%q,"proposalState":%q}]}`, proposalID, memberID, state.Load())
+		case last == "members":
+			fmt.Fprintf(w, `{"value":[{"memberId":%q,"status":"Active","memberData":{"identifier":"alice"}}]}`, memberID)
+		default:
+			fmt.Fprint(w, `{"actions":[{"name":"transition_service_to_open","args":{}}]}`)
+		}
+	}))
+	t.Cleanup(node.Close)
+	return model.Network{ID: model.NetworkID{Name: "bank"}, Status: model.Status{
+		ServiceCertificate: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: node.Certificate().Raw})),
+		Nodes:              []model.NodeStatus{{Role: model.RolePrimary, Health: model.HealthOk, Address: node.Listener.Addr().String()}},
+	}}
+}
+
+// TestBeginAndEnd restarts the watcher before each round.
+func TestBeginAndEnd(t *testing.T) {
+	var state atomic.Value
+	n, dir, log := newNetwork(t, &state), t.TempDir(), slog.New(slog.DiscardHandler)
+	index, err := decisions.Open(t.Context(), filepath.Join(dir, "index"), log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = index.Close() })
+	const began = "began: Vote: Open the service. Proposed by alice. Members who have voted: 0 of 1."
+	for i, step := range []struct {
+		state, told string
+		fails       error
+		open        int
+	}{
+		{"Open", began, errors.New("the disk is full"), 0},
+		{"Open", began, nil, 1},
+		{"Open", "", nil, 1},
+		{"", "", nil, 1},
+		{"Accepted", "ended: Vote: Open the service. The proposal needs no more votes. Outcome: accepted.", nil, 0},
+		{"Accepted", "", nil, 0},
+	} {
+		state.Store(step.state)
+		told := ""
+		w := New(Options{
+			File: filepath.Join(dir, "votes.json"), Decisions: index, Log: log,
+			Networks: func(context.Context, model.Filter) ([]model.Network, error) { return []model.Network{n}, nil },
+			Notify: func(note notify.Notification) error {
+				told += note.State + ": " + note.Title + ". " + note.Text
+				return step.fails
+			},
+		})
+		if err := w.round(t.Context()); err != nil || told != step.told || w.Open(n.ID) != step.open {
+			t.Errorf("round %d: told %q, %d open, %v", i, told, w.Open(n.ID), err)
+		}
+		w.closeExcept(nil)
+	}
+}
