@@ -21,6 +21,7 @@ const OperationPage = named(() => import('./screens/operation'), 'OperationPage'
 const NetworkPages = named(() => import('./screens/network'), 'NetworkPages')
 const Alerts = named(() => import('./screens/alerts'), 'Alerts')
 const Activity = named(() => import('./screens/activity'), 'Activity')
+const People = named(() => import('./screens/people'), 'People')
 const Invite = named(() => import('./screens/invite'), 'Invite')
 const Keys = named(() => import('./screens/keys'), 'Keys')
 const Settings = named(() => import('./screens/settings'), 'Settings')
@@ -122,6 +123,9 @@ function App() {
           <Route path="/operations/:id">{p => <OperationPage id={p.id} />}</Route>
           <Route path="/alerts">
             <Alerts />
+          </Route>
+          <Route path="/people">
+            <People />
           </Route>
           <Route path="/activity">
             <Activity />

@@ -1,4 +1,4 @@
-// Who uses the managed service: sessions, invitations, roles and tokens.
+// Who uses the managed service: sessions and invitations.
 import { base64, hex, sha256, utf8 } from '../crypto/bytes'
 import type { Held } from '../crypto/keys'
 import { get, keepSessionKey, request } from './http'
@@ -82,6 +82,8 @@ export const endSession = (id: string) => request('DELETE', `${v1}/sessions/${en
 
 // nameOf writes a principal, such as email:ann@example.com, for people.
 export function nameOf(principal: string): string {
+  const [, owner, token] = /^(.+)( \(access token \w+\))$/.exec(principal) ?? []
+  if (owner) return nameOf(owner) + token
   if (principal === 'token') return 'Administrator’s token'
   const [, kind, rest] = /^(\w+):(.*)$/.exec(principal) ?? []
   if (kind === 'key') return `Key ${rest!.slice(0, 8)}`

@@ -94,8 +94,12 @@ export interface Network {
   createdAt: string
   createdBy: string
   modifiedAt: string
-  refused?: Partial<Record<'govern' | 'operate' | 'write' | 'delete' | 'grant', string>> // what the user may not do, and why
+  refused?: Refused
+  openProposals?: number // in the list of networks only
 }
+
+// Refused is what the user may not do, and why.
+export type Refused = Partial<Record<'govern' | 'operate' | 'write' | 'delete' | 'grant', string>>
 
 export const SUBSCRIPTION = '00000000-0000-0000-0000-000000000001'
 export const API_VERSION = '2026-11-01-synod'
@@ -103,7 +107,7 @@ export const API_VERSION = '2026-11-01-synod'
 const v1 = '/portal/v1'
 const name = encodeURIComponent
 
-export const summary = () => get<{ networks: Network[]; now: string }>(`${v1}/summary`)
+export const summary = () => get<{ networks: Network[]; refused: Refused; now: string }>(`${v1}/summary`)
 export const network = (n: string) => get<Network>(`${v1}/networks/${name(n)}`)
 export const operation = (id: string) => get<Operation>(`${v1}/operations/${name(id)}`)
 export const operations = async (n: string) =>

@@ -112,6 +112,7 @@ export interface Alerts {
   silences: Silence[]
   channels: Channel[]
   mail: Mail
+  refusals: { network: string; why: string }[] // of changes for one network
   refusal?: string
 }
 

@@ -52,6 +52,7 @@ export const groups: { name: string; places: Place[] }[] = [
 export const places: (Place & { open?: boolean })[] = [
   { at: '/networks', name: 'Networks', icon: 'networks', doc: 'managed-service' },
   { at: '/alerts', name: 'Alerts', icon: 'alerts', doc: 'observe' },
+  { at: '/people', name: 'People and access', icon: 'people', doc: 'managed-service#access' },
   { at: '/activity', name: 'Activity', icon: 'activity', doc: 'managed-service' },
   { at: '/verify', name: 'Verify', icon: 'verify', doc: 'audit', open: true },
   { at: '/keys', name: 'Keys', icon: 'keys', doc: 'portal', open: true },

@@ -2,9 +2,11 @@
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { Link, useLocation } from 'wouter'
+import { nameOf } from '../api/people'
 import * as api from '../api/portal'
 import { attention } from '../screens/state'
 import { Icon, Logo } from '../ui/icons'
+import { useOpenVotes } from './open_votes'
 import { addressOf, groups, places, type Place } from './places'
 
 export function Rail({
@@ -77,10 +79,10 @@ export function Rail({
         {session?.who && (
           <p className="who">
             <Icon name="people" />
-            <span className="clip" title={`Signed in as ${session.who}`}>
+            <Link href="/settings" className="clip" title={`Signed in as ${session.who}`}>
               <span className="sr">Signed in as </span>
-              {session.name ?? session.who}
-            </span>
+              {session.name ?? nameOf(session.who)}
+            </Link>
           </p>
         )}
         <nav className="links" aria-label="Elsewhere">
@@ -143,7 +145,8 @@ function Entry({ place, href, here, network }: { place: Place; href: string; her
     enabled: !!network && place.at !== '',
   })
   const at = `/networks/${data?.name}/${place.at}`
-  const n = data && place.at ? attention(data).filter(a => a.tone !== 'stopped' && a.to === at).length : 0
+  const tasks = data && place.at ? attention(data).filter(a => a.tone !== 'stopped' && a.to === at).length : 0
+  const n = Math.max(tasks, useOpenVotes(place.at === 'proposals' ? data : undefined))
   return (
     <li>
       <Link href={href} aria-current={here ? 'page' : undefined} aria-description={n > 0 ? `${n} to do` : undefined}>

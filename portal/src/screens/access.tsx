@@ -86,7 +86,7 @@ export function Access({ n }: PageProps) {
       <Title
         crumb={<Crumb n={n} />}
         actions={
-          <Button kind="primary" onPress={() => setAdding(true)}>
+          <Button why={n.refused?.govern} kind="primary" onPress={() => setAdding(true)}>
             Add user
           </Button>
         }
@@ -131,7 +131,11 @@ export function Access({ n }: PageProps) {
                 name: 'Actions',
                 width: 150,
                 cell: u => (
-                  <Button kind="quiet" onPress={() => setAction({ name: 'remove_user', args: { user_id: u.userId } })}>
+                  <Button
+                    why={n.refused?.govern}
+                    kind="quiet"
+                    onPress={() => setAction({ name: 'remove_user', args: { user_id: u.userId } })}
+                  >
                     Propose removal
                   </Button>
                 ),
@@ -161,7 +165,11 @@ export function Access({ n }: PageProps) {
                       {i.autoRefresh ? ', fetched by the primary' : ', set by proposal'}
                     </div>
                   </div>
-                  <Button kind="quiet" onPress={() => setAction({ name: 'remove_jwt_issuer', args: { issuer: name } })}>
+                  <Button
+                    why={n.refused?.govern}
+                    kind="quiet"
+                    onPress={() => setAction({ name: 'remove_jwt_issuer', args: { issuer: name } })}
+                  >
                     Propose removal
                   </Button>
                 </li>

@@ -5,6 +5,7 @@ import * as api from '../api/portal'
 import { queries, useLostAt } from '../app/live'
 import type { Intent } from '../intents'
 import { Button, Cli, Copyable, Dialog, Field, ProblemView } from '../ui/ui'
+import { useRefused } from './rights'
 
 export function How({ intent }: { intent: Intent }) {
   return (
@@ -59,6 +60,7 @@ export function Act({
   const [error, setError] = useState<unknown>()
   const [, go] = useLocation()
   const lost = useLostAt()
+  const refused = useRefused()[intent.method === 'DELETE' ? 'delete' : 'operate']
   const act = async () => {
     setBusy(true)
     setError(undefined)
@@ -74,7 +76,7 @@ export function Act({
     <>
       <Button
         danger={danger}
-        why={why}
+        why={refused ?? why}
         kind={primary ? 'primary' : undefined}
         onPress={() => {
           setError(undefined)

@@ -1,5 +1,6 @@
 import { useInfiniteQuery } from '@tanstack/react-query'
 import { useLocation, useSearch } from 'wouter'
+import { nameOf } from '../api/people'
 import * as api from '../api/portal'
 import { Button, EmptyState, Loading, ProblemView, Search, Table, Title, download, plain, type Tone } from '../ui/ui'
 
@@ -21,6 +22,16 @@ const words: Record<string, string> = {
   'govern/stateDigests/ack': 'Activate a member',
   'govern/recoveryShares/submit': 'Submit a recovery share',
   'govern/messages/send': 'Send a signed message',
+  'invitations/write': 'Invite an organisation',
+  'invitations/accept': 'Accept an invitation',
+  'invitations/delete': 'Withdraw an invitation',
+  'roleAssignments/write': 'Give a role',
+  'roleAssignments/delete': 'Remove a role',
+  'accessTokens/write': 'Create an access token',
+  'accessTokens/delete': 'Revoke an access token',
+  'sessions/delete': 'End a session',
+  'alerts/channels/write': 'Add a receiver',
+  'alerts/channels/delete': 'Remove a receiver',
   register: 'Register the provider',
   'resourceGroups/write': 'Create or change resource group',
   'resourceGroups/delete': 'Delete resource group',
@@ -39,13 +50,16 @@ function actionWords(action: string): string {
 // targetOf names what an action was on; a subscription has no name.
 function targetOf(e: api.Audit): string {
   const last = plain(e.target.split('/').pop() ?? '')
-  return /^[0-9a-f-]{36}$/.test(last) ? 'the managed service' : last
+  return !last || /^[0-9a-f-]{36}$/.test(last) ? 'the managed service' : last
 }
+
+const detailsOf = (e: api.Audit) => plain(/^accepted: (.*)/.exec(e.result)?.[1]?.replace(/\S+:\S+/, nameOf) ?? '')
 
 // resultOf reads a status such as "403 AuthorizationFailed".
 function resultOf(e: api.Audit): [Tone, string] {
   const text = plain(
     e.result
+      .replace(/^accepted: .*/, 'accepted')
       .replace(/^[45]\d\d /, '')
       .replace(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`),
   )
@@ -113,7 +127,12 @@ export function Activity() {
                 {
                   kind: 'text',
                   name: 'Action',
-                  cell: e => <span title={e.action}>{actionWords(e.action)}</span>,
+                  cell: e => (
+                    <div title={e.action}>
+                      {actionWords(e.action)}
+                      <div className="small muted">{detailsOf(e)}</div>
+                    </div>
+                  ),
                   value: e => actionWords(e.action),
                 },
                 {
@@ -126,7 +145,12 @@ export function Activity() {
                   ),
                   value: targetOf,
                 },
-                { kind: 'text', name: 'User', value: e => e.principal },
+                {
+                  kind: 'text',
+                  name: 'User',
+                  value: e => e.principal,
+                  cell: e => <span title={e.principal}>{plain(nameOf(e.principal))}</span>,
+                },
                 { kind: 'status', name: 'Result', value: resultOf, width: 190 },
                 { kind: 'identifier', name: 'Request', value: e => e.requestId, extra: true },
               ]}

@@ -5,6 +5,7 @@ import * as api from '../api/portal'
 import * as running from '../api/running'
 import type { Alert, Alerts as All, Channel, Rule, Setting } from '../api/running'
 import { queries } from '../app/live'
+import { Select } from '../ui/form'
 import {
   Button,
   Check,
@@ -31,6 +32,8 @@ const toneOf = (a: Alert): [Tone, string] => (a.severity === 'Error' ? ['failed'
 const unitOf = (r: Rule) => ({ errors: '%', latency: 'ms', disk: '%' })[r.measure ?? 'errors']
 const limitOf = (r: Rule, s: Setting) =>
   r.measure ? number(r.measure === 'latency' ? s.above : (s.above ?? 0) * 100, unitOf(r)) : '–'
+const refusalFor = (d: All, network?: string) =>
+  network ? d.refusals.find(r => r.network === network.toLowerCase())?.why : d.refusal
 const refresh = () => queries.invalidateQueries({ queryKey: ['alerts'] })
 
 export function Alerts() {
@@ -62,7 +65,7 @@ export function Alerts() {
                 </Button>
               }
             >
-              Nobody is told of alerts yet. Add an e-mail address or a webhook.
+              Nobody is told of alerts and open votes yet. Add an e-mail address or a webhook.
             </Notice>
           )}
           <Panel flush title="Now">
@@ -119,7 +122,7 @@ export function Alerts() {
               ]}
             />
           </Panel>
-          {edit && <EditRule rule={edit} refusal={why} onClose={() => setEdit(undefined)} />}
+          {edit && <EditRule rule={edit} d={d} onClose={() => setEdit(undefined)} />}
           {adding && <AddReceiver d={d} onClose={() => setAdding(false)} />}
           {mail && <MailServer d={d} onClose={() => setMail(false)} />}
         </>
@@ -192,7 +195,7 @@ function Network({ value, onChange, all }: { value: string; onChange: (v: string
   )
 }
 
-function EditRule({ rule, refusal, onClose }: { rule: Rule; refusal?: string; onClose: () => void }) {
+function EditRule({ rule, d, onClose }: { rule: Rule; d: All; onClose: () => void }) {
   const [network, setNetwork] = useState('')
   const present = rule.settings.find(s => (s.network ?? '').toLowerCase() === network.toLowerCase())
   const start = present ?? rule.settings.find(s => !s.network) ?? rule.default
@@ -223,7 +226,10 @@ function EditRule({ rule, refusal, onClose }: { rule: Rule; refusal?: string; on
       {problem}
       <div className="row end">
         {present && (
-          <Button disabled={busy} onPress={() => void save(() => running.resetRule(present))}>
+          <Button
+            disabled={busy || !!refusalFor(d, network)}
+            onPress={() => void save(() => running.resetRule(present))}
+          >
             Back to the default
           </Button>
         )}
@@ -231,7 +237,7 @@ function EditRule({ rule, refusal, onClose }: { rule: Rule; refusal?: string; on
         <Button
           kind="primary"
           disabled={busy || bad}
-          why={!network && refusal ? refusal : undefined}
+          why={refusalFor(d, network)}
           onPress={() =>
             void save(() =>
               running.setRule({
@@ -278,10 +284,12 @@ function Receivers({ d, add, mail }: { d: All; add: () => void; mail: () => void
       title="Who is told"
       actions={
         <>
-          <Button onPress={mail} why={d.refusal}>
+          <Button onPress={mail} disabled={!!d.refusal}>
             Mail server
           </Button>
-          {!d.refusal && <Button onPress={add}>Add a receiver</Button>}
+          <Button onPress={add} why={d.refusal}>
+            Add a receiver
+          </Button>
         </>
       }
     >
@@ -330,14 +338,13 @@ function Receivers({ d, add, mail }: { d: All; add: () => void; mail: () => void
             kind: 'actions',
             name: 'Actions',
             width: 170,
-            hidden: !!d.refusal,
             cell: c => (
               <span className="row end">
-                <Button disabled={!!busy} onPress={() => void test(c)}>
+                <Button why={d.refusal} disabled={!!busy} onPress={() => void test(c)}>
                   {busy === c.id ? 'Sending…' : 'Test'}
                 </Button>
                 {!c.fixed && (
-                  <Button danger onPress={() => void running.removeChannel(c.id).then(refresh)}>
+                  <Button danger why={d.refusal} onPress={() => void running.removeChannel(c.id).then(refresh)}>
                     Remove
                   </Button>
                 )}
@@ -355,6 +362,7 @@ function AddReceiver({ d, onClose }: { d: All; onClose: () => void }) {
   const [name, setName] = useState('')
   const [to, setTo] = useState('')
   const [network, setNetwork] = useState('')
+  const [gets, setGets] = useState('')
   const [secret, setSecret] = useState('')
   const { busy, problem, save } = useSave(onClose)
   const addresses = to.split(/[\s,;]+/).filter(Boolean)
@@ -400,6 +408,16 @@ function AddReceiver({ d, onClose }: { d: All; onClose: () => void }) {
           hint="Any other machine, such as https://hooks.example.com/synod"
         />
       )}
+      <Select
+        label="Gets"
+        value={gets}
+        onChange={setGets}
+        options={[
+          { value: '', name: 'Alerts and open votes' },
+          { value: 'alert', name: 'Alerts' },
+          { value: 'vote', name: 'Open votes' },
+        ]}
+      />
       <Network value={network} onChange={setNetwork} all="All networks" />
       {problem}
       <div className="row end">
@@ -412,6 +430,7 @@ function AddReceiver({ d, onClose }: { d: All; onClose: () => void }) {
             void save(async () => {
               const made = await running.putChannel({
                 name: name.trim() || (kind === 'email' ? addresses[0]! : 'Webhook'),
+                kinds: gets ? [gets] : undefined,
                 networks: network ? [network] : undefined,
                 ...(kind === 'email' ? { email: addresses } : { url: to.trim() }),
               })
@@ -499,7 +518,11 @@ function Silences({ all }: { all: All }) {
           {
             kind: 'actions',
             name: 'Actions',
-            cell: s => <Button onPress={() => void running.endSilence(s.id).then(refresh)}>End</Button>,
+            cell: s => (
+              <Button why={refusalFor(all, s.network)} onPress={() => void running.endSilence(s.id).then(refresh)}>
+                End
+              </Button>
+            ),
           },
         ]}
       />
@@ -544,7 +567,7 @@ function AddSilence({ d, onClose }: { d: All; onClose: () => void }) {
         <Button
           kind="primary"
           disabled={busy}
-          why={!network && d.refusal ? d.refusal : undefined}
+          why={refusalFor(d, network)}
           onPress={() =>
             void save(() =>
               running.silence({

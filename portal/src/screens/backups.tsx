@@ -109,7 +109,14 @@ export function Backups({ n }: PageProps) {
           }
         />
       </Stats>
-      <Panel title="Schedule" actions={<Button onPress={() => setPlanning(true)}>Change the schedule</Button>}>
+      <Panel
+        title="Schedule"
+        actions={
+          <Button why={n.refused?.operate} onPress={() => setPlanning(true)}>
+            Change the schedule
+          </Button>
+        }
+      >
         <Facts
           rows={[
             [
@@ -161,7 +168,9 @@ export function Backups({ n }: PageProps) {
                 width: 300,
                 cell: b => (
                   <span className="row end">
-                    <Button onPress={() => setRestoring(b)}>Restore</Button>
+                    <Button why={n.refused?.write} onPress={() => setRestoring(b)}>
+                      Restore
+                    </Button>
                     <Act
                       intent={rehearse(n, b.share)}
                       why={busy}

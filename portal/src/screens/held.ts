@@ -9,7 +9,11 @@ import { parsePEMCertificate } from '../crypto/x509'
 
 // useHeld returns the members of a network, and those keys of this browser that are theirs.
 export function useHeld(network: string): { held: Held[]; members: api.Member[]; loading: boolean; error: unknown } {
-  const m = useQuery({ queryKey: ['network', network.toLowerCase(), 'members'], queryFn: () => api.members(network) })
+  const m = useQuery({
+    queryKey: ['network', network.toLowerCase(), 'members'],
+    queryFn: () => api.members(network),
+    refetchInterval: 5000,
+  })
   const k = useKeysHere()
   const held = k.filter(key => m.data?.some(x => x.memberId === key.memberId))
   return { held, members: m.data ?? [], loading: m.isLoading, error: m.error }
@@ -30,7 +34,9 @@ export function memberName(m: api.Member | undefined, id: string): string {
   }
   try {
     if (m?.certificate) return parsePEMCertificate(m.certificate).subject.replace(/^CN=/, '')
-  } catch { /* not one of ours */ }
+  } catch {
+    /* not one of ours */
+  }
   return id.slice(0, 8)
 }
 

@@ -32,7 +32,7 @@ import { toSign } from './sign_message'
 const key = (n: api.Network) => ['network', n.name.toLowerCase(), 'invitations']
 
 export const useInvitations = (n: api.Network) =>
-  useQuery({ queryKey: key(n), queryFn: () => people.invitations(n), refetchInterval: 15e3, retry: false })
+  useQuery({ queryKey: key(n), queryFn: () => people.invitations(n), refetchInterval: 5000, retry: false })
 
 // useProposed returns the members whom open proposals would add, by certificate.
 function useProposed(n: api.Network, enabled: boolean): Record<string, string> {
@@ -155,7 +155,7 @@ export function Invitations({ n, members }: { n: api.Network; members: api.Membe
                 cell: i => (
                   <span className="row">
                     {waiting.includes(i) && !mine.includes(i) && !proposalOf(i) && (
-                      <Button kind="primary" onPress={() => setAdding(i)}>
+                      <Button why={n.refused?.govern} kind="primary" onPress={() => setAdding(i)}>
                         Propose to add
                       </Button>
                     )}
@@ -164,11 +164,9 @@ export function Invitations({ n, members }: { n: api.Network; members: api.Membe
                         Vote
                       </Link>
                     )}
-                    {!n.refused?.grant && (
-                      <Button kind="quiet" onPress={() => setWithdrawing(i)}>
-                        Withdraw
-                      </Button>
-                    )}
+                    <Button why={n.refused?.grant} kind="quiet" onPress={() => setWithdrawing(i)}>
+                      Withdraw
+                    </Button>
                   </span>
                 ),
               },

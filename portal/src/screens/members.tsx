@@ -25,6 +25,7 @@ import { Crumb, type PageProps } from './network'
 import { isOperator, memberName, useHeld } from './held'
 import { SignDialog } from './sign'
 import { curveOf, prepare, signHere, toSign } from './sign_message'
+import { LowThreshold } from './threshold'
 import { ImportKey } from './make_key'
 import { Invitations, InviteDialog } from './invitations'
 
@@ -52,12 +53,12 @@ export function Members({ n }: PageProps) {
         actions={
           <>
             <Button onPress={() => setImporting(true)}>Import a key</Button>
-            <Button onPress={() => setAdding(true)}>Add member</Button>
-            {!n.refused?.grant && (
-              <Button kind="primary" onPress={() => setInviting(true)}>
-                Invite organisation
-              </Button>
-            )}
+            <Button why={n.refused?.govern} onPress={() => setAdding(true)}>
+              Add member
+            </Button>
+            <Button why={n.refused?.grant} kind="primary" onPress={() => setInviting(true)}>
+              Invite organisation
+            </Button>
           </>
         }
         lead={
@@ -88,6 +89,7 @@ export function Members({ n }: PageProps) {
           </p>
         </Notice>
       )}
+      <LowThreshold n={n} holders={recovery.length} />
       {members.length > 0 && <Invitations n={n} members={members} />}
       {members.length > 0 && (
         <Panel flush>
@@ -142,6 +144,7 @@ export function Members({ n }: PageProps) {
                 cell: m =>
                   m.status !== 'Active' ? (
                     <Button
+                      why={n.refused?.govern}
                       kind={held.some(k => k.memberId === m.memberId) ? 'primary' : undefined}
                       onPress={() => setActing(m)}
                     >
@@ -149,7 +152,7 @@ export function Members({ n }: PageProps) {
                     </Button>
                   ) : (
                     !isOperator(m) && (
-                      <Button kind="quiet" onPress={() => setRemoving(m)}>
+                      <Button why={n.refused?.govern} kind="quiet" onPress={() => setRemoving(m)}>
                         Propose removal
                       </Button>
                     )

@@ -1,12 +1,26 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link, useLocation, useSearch } from 'wouter'
+import { Problem } from '../api/http'
 import * as api from '../api/portal'
 import * as commands from '../commands'
 import { addressOf } from '../app/places'
 import { Button, EmptyState, Glyph, Icon, Loading, Panel, ProblemView, Search, Table, Title, count } from '../ui/ui'
-import { attention, certificateDays, ready, stateOf } from './state'
+import { CreateLink } from './rights'
+import { type Attention, attention, certificateDays, ready, stateOf } from './state'
 
 const order = ['failed', 'attention', 'unknown', 'working', 'stopped', 'healthy']
+
+function openVotes(n: api.Network): Attention[] {
+  if (!n.openProposals) return []
+  return [
+    {
+      tone: 'attention',
+      text: `Members vote on ${count(n.openProposals, 'proposal')}`,
+      to: addressOf(n.name, 'proposals'),
+      action: 'Proposals',
+    },
+  ]
+}
 
 export function Networks() {
   const q = useQuery({ queryKey: ['summary'], queryFn: api.summary, refetchInterval: 15e3 })
@@ -16,15 +30,16 @@ export function Networks() {
   const shown = all
     .filter(n => `${n.name} ${n.group} ${stateOf(n)[1]}`.toLowerCase().includes(filter.toLowerCase()))
     .sort((a, b) => order.indexOf(stateOf(a)[0]) - order.indexOf(stateOf(b)[0]) || a.name.localeCompare(b.name))
-  const waits = shown.flatMap(n => attention(n).map(a => ({ n, a })))
+  const waits = shown.flatMap(n => [...attention(n), ...openVotes(n)].map(a => ({ n, a })))
+  const refusal = q.error instanceof Problem && q.error.status === 403 ? 'Needs a role.' : q.data?.refused.write
   return (
     <>
       <Title
         actions={
-          <Link href="/networks/new" className="button primary" data-create>
+          <CreateLink href="/networks/new" why={refusal}>
             <Icon name="add" />
             Create network
-          </Link>
+          </CreateLink>
         }
       >
         Networks
@@ -37,10 +52,10 @@ export function Networks() {
             icon="networks"
             title="No networks"
             action={
-              <Link href="/networks/new" className="button primary">
+              <CreateLink href="/networks/new" why={refusal}>
                 <Icon name="add" />
                 Create a network
-              </Link>
+              </CreateLink>
             }
             cli={commands.createNetwork({ group: 'default', name: 'bank' })}
           >

@@ -119,6 +119,7 @@ export function OperationPage({ id }: { id: string }) {
           !op.ended && (
             <Button
               disabled={op.cancelRequested}
+              why={network.data?.refused?.operate}
               onPress={() =>
                 void api.arm(intent.method, intent.path.replace('LOCAL', 'local')).then(() => q.refetch(), setProblem)
               }

@@ -1,6 +1,6 @@
 import { keepPreviousData, useInfiniteQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import { Link, useLocation, useSearch } from 'wouter'
+import { useLocation, useSearch } from 'wouter'
 import { decisions, exported, type Decision } from '../api/governance'
 import type * as api from '../api/portal'
 import * as commands from '../commands'
@@ -27,6 +27,7 @@ import {
 } from '../ui/ui'
 import { inWords } from '../words'
 import { Crumb, type PageProps } from './network'
+import { CreateLink } from './rights'
 import { SignDialog } from './sign'
 import { toSign } from './sign_message'
 
@@ -76,9 +77,9 @@ export function Proposals({ n }: PageProps) {
         actions={
           <>
             <Export network={n.name} disabled={!first?.total} />
-            <Link data-create className="button primary" href={`/networks/${n.name}/proposals/new`}>
+            <CreateLink why={n.refused?.govern} href={`/networks/${n.name}/proposals/new`}>
               New proposal
-            </Link>
+            </CreateLink>
           </>
         }
       >
@@ -260,7 +261,7 @@ export function NewProposal({ n }: PageProps) {
           </div>
           <Field label="Proposal" rows={16} value={body} onChange={setBody} error={error} />
           <div className="row end">
-            <Button kind="primary" disabled={!!error} onPress={() => setSigning(true)}>
+            <Button why={n.refused?.govern} kind="primary" disabled={!!error} onPress={() => setSigning(true)}>
               Propose
             </Button>
           </div>

@@ -120,7 +120,7 @@ export function Recovery({ n, trust }: PageProps) {
             changed && !lost ? (
               <Changed n={n} trust={trust} />
             ) : next?.act === 'propose' ? (
-              <Button kind="primary" onPress={() => setProposing(true)}>
+              <Button why={n.refused?.govern} kind="primary" onPress={() => setProposing(true)}>
                 Propose to open the service
               </Button>
             ) : next?.act === 'vote' ? (
@@ -128,7 +128,7 @@ export function Recovery({ n, trust }: PageProps) {
                 Review and vote
               </Link>
             ) : next?.act === 'share' && mine ? (
-              <Button kind="primary" onPress={() => setShare(mine)}>
+              <Button why={n.refused?.govern} kind="primary" onPress={() => setShare(mine)}>
                 Submit the share of{' '}
                 {memberName(
                   members.find(m => m.memberId === mine.memberId),

@@ -7,13 +7,28 @@ import type { Reply } from '../api/http'
 import { queries, useLostAt } from '../app/live'
 import type { Bytes } from '../crypto/bytes'
 import { Button, Dialog, ProblemView } from '../ui/ui'
+import { useRefused } from './rights'
 import { SignContent } from './sign_content'
 import { Elsewhere } from './sign_elsewhere'
 import { SignerChoice, useSigner } from './sign_key'
 import { prepare, sendSigned, signHere, type Prepared, type ToSign } from './sign_message'
 
-export function SignDialog({ network, title, make, open, onClose, onDone, children, only, anyStatus }: {
-  network: string; title: string; open: boolean; onClose: () => void; children?: ReactNode
+export function SignDialog({
+  network,
+  title,
+  make,
+  open,
+  onClose,
+  onDone,
+  children,
+  only,
+  anyStatus,
+}: {
+  network: string
+  title: string
+  open: boolean
+  onClose: () => void
+  children?: ReactNode
   make: (memberId: string) => ToSign
   onDone: (r: Reply<unknown>, memberId: string) => void
   only?: string // the one member who can sign it
@@ -26,6 +41,7 @@ export function SignDialog({ network, title, make, open, onClose, onDone, childr
   const [error, setError] = useState<unknown>()
   const [busy, setBusy] = useState('')
   const lost = useLostAt()
+  const refused = useRefused().govern
   const ready = prepared?.memberId === memberId ? prepared : undefined // not the message of the member chosen before
 
   useEffect(() => {
@@ -45,10 +61,15 @@ export function SignDialog({ network, title, make, open, onClose, onDone, childr
     setError(undefined)
     setBusy('Sending…')
     try {
-      const r = key ? await signHere(network, key, p, setPrepared) : await sendSigned(network, p, signature!, certificate)
+      const r = key
+        ? await signHere(network, key, p, setPrepared)
+        : await sendSigned(network, p, signature!, certificate)
       if (r.txid) {
         setBusy('Waiting for commit…')
-        if (await api.waitCommitted(network, r.txid) !== 'Committed') throw new Error(`Transaction ${r.txid} was lost when the primary changed. Nothing was changed. Send the message again.`)
+        if ((await api.waitCommitted(network, r.txid)) !== 'Committed')
+          throw new Error(
+            `Transaction ${r.txid} was lost when the primary changed. Nothing was changed. Send the message again.`,
+          )
       }
       void queries.invalidateQueries({ queryKey: ['network', network.toLowerCase()] })
       onDone(r, memberId)
@@ -67,7 +88,14 @@ export function SignDialog({ network, title, make, open, onClose, onDone, childr
       {error !== undefined && <ProblemView error={error} />}
       <div className="row end">
         <Button onPress={onClose}>Cancel</Button>
-        <Button kind="primary" disabled={!ready || !!busy || (!key && !signature)} why={lost ? 'Not now: the data shown may be outdated.' : undefined} onPress={() => void send(ready!)}>{busy || 'Sign and send'}</Button>
+        <Button
+          kind="primary"
+          disabled={!ready || !!busy || (!key && !signature)}
+          why={refused ?? (lost ? 'Not now: the data shown may be outdated.' : undefined)}
+          onPress={() => void send(ready!)}
+        >
+          {busy || 'Sign and send'}
+        </Button>
       </div>
     </Dialog>
   )

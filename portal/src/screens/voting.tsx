@@ -76,13 +76,17 @@ export function Votes({
         })}
       </ul>
       <div className="row">
-        <Button kind="primary" onPress={() => setVoting('accept')} disabled={!digest}>
+        <Button why={n.refused?.govern} kind="primary" onPress={() => setVoting('accept')} disabled={!digest}>
           Accept
         </Button>
-        <Button onPress={() => setVoting('reject')}>Reject</Button>
-        <Button onPress={() => setVoting('own')}>Write a ballot</Button>
+        <Button disabled={!!n.refused?.govern} onPress={() => setVoting('reject')}>
+          Reject
+        </Button>
+        <Button disabled={!!n.refused?.govern} onPress={() => setVoting('own')}>
+          Write a ballot
+        </Button>
         {held.some(k => k.memberId === p.proposerId) && (
-          <Button kind="quiet" onPress={() => setVoting('withdraw')}>
+          <Button disabled={!!n.refused?.govern} kind="quiet" onPress={() => setVoting('withdraw')}>
             Withdraw
           </Button>
         )}

@@ -113,6 +113,7 @@ export function Wizard() {
         ? 'This name is taken'
         : ''
   const missing =
+    names.data?.refused.write ||
     nameError ||
     (n.name ? '' : 'Enter a name for the network') ||
     founderMissing(founder, n.members.length) ||

@@ -40,8 +40,8 @@ export function Button({
   const classes = [kind ?? '', danger ? 'danger' : ''].join(' ').trim()
   if (why) {
     return (
-      <span className="row">
-        <button type="button" aria-disabled="true" aria-describedby={id} className={classes}>
+      <span className="row refused">
+        <button type="button" title={why} aria-disabled="true" aria-describedby={id} className={classes}>
           {children}
         </button>
         <span id={id} className="small muted">

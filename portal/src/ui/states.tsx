@@ -24,7 +24,7 @@ export function Forbidden({ error, help }: { error: Problem; help?: ReactNode })
     <div className="panel" role="alert">
       <div className="blank">
         <Icon name="forbidden" />
-        <h2>You may not see this</h2>
+        <h2>Not allowed</h2>
         <p>{error.message}</p>
         <p className="small">
           {help ?? 'An owner of the managed service can give you a role that allows it.'}
