@@ -1,6 +1,13 @@
 package portal
 
-import "testing"
+import (
+	"encoding/csv"
+	"strings"
+	"testing"
+
+	"synod/internal/managed/decisions"
+	"synod/internal/managed/model"
+)
 
 func TestCell(t *testing.T) {
 	for text, want := range map[string]string{
@@ -10,6 +17,18 @@ func TestCell(t *testing.T) {
 	} {
 		if got := cell(text); got != want {
 			t.Errorf("cell(%q) = %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestIncompleteExport(t *testing.T) {
+	for _, behind := range []bool{false, true} {
+		var file strings.Builder
+		e := &csvExport{w: csv.NewWriter(&file)}
+		e.begin(model.Network{}, decisions.Page{From: 1}, behind)
+		e.end()
+		if strings.Contains(file.String(), ",incomplete,") != behind {
+			t.Errorf("behind %v: %s", behind, &file)
 		}
 	}
 }

@@ -219,8 +219,14 @@ type exporter interface {
 type csvExport struct{ w *csv.Writer }
 
 // begin writes the names of the columns, after the mark by which spreadsheets recognise UTF-8.
-func (e *csvExport) begin(model.Network, decisions.Page, bool) {
-	_ = e.w.Write([]string{"\ufeffTime (UTC)", "Event", "Proposal", "Member", "Vote", "Outcome", "Votes for", "Votes against", "Transaction", "Proposal ID", "Member ID"})
+func (e *csvExport) begin(_ model.Network, page decisions.Page, behind bool) {
+	columns := []string{"\ufeffTime (UTC)", "Event", "Proposal", "Member", "Vote", "Outcome", "Votes for", "Votes against", "Transaction", "Proposal ID", "Member ID"}
+	_ = e.w.Write(columns)
+	if page.From != 1 || behind { // an auditor must not take a part for the whole
+		row := make([]string, len(columns))
+		row[1], row[2] = "incomplete", fmt.Sprintf("This file covers the ledger only from entry %d to entry %d.", page.From, page.Upto.SeqNo)
+		_ = e.w.Write(row)
+	}
 }
 
 func (e *csvExport) add(p decisions.Proposal, events []decisions.Event) error {

@@ -25,9 +25,13 @@ func TestGovernance(t *testing.T) {
 	}
 	var list struct {
 		decisions.Page
-		Next int
+		Next   int
+		Behind bool
 	}
 	read(base, &list)
+	for i := 0; list.Behind && i < 100; i++ { // on a busy machine, one request reads only a part
+		read(base, &list)
+	}
 	if list.Total != 8 || len(list.Proposals) != 8 || list.Next != 0 || list.From != 1 {
 		t.Fatalf("%+v", list)
 	}
