@@ -131,19 +131,26 @@ func (w writer) entry(ctx context.Context, e *ledger.Entry) error {
 		return nil
 	}
 	maps, err := kv.DecodeDomain(e.PublicMaps, true)
+	if err != nil {
+		return err
+	}
+	return w.maps(ctx, e.TxID.SeqNo, maps)
+}
+
+func (w writer) maps(ctx context.Context, at synod.SeqNo, maps []kv.MapWrites) (err error) {
 	run := func(s *sql.Stmt, args ...any) {
 		if err == nil {
 			_, err = s.ExecContext(ctx, args...)
 		}
 	}
 	for _, m := range maps {
-		run(w.name, m.Name, e.TxID.SeqNo)
+		run(w.name, m.Name, at)
 		for _, key := range m.Removes {
-			run(w.write, m.Name, key, e.TxID.SeqNo, true, nil)
+			run(w.write, m.Name, key, at, true, nil)
 		}
 		for _, row := range m.Writes {
 			run(w.key, m.Name, row.Key)
-			run(w.write, m.Name, row.Key, e.TxID.SeqNo, false, row.Value)
+			run(w.write, m.Name, row.Key, at, false, row.Value)
 		}
 	}
 	return err
