@@ -14,7 +14,7 @@ const root = dirname(here)
 const dist = join(root, 'internal/managed/portal/dist')
 const generated = join(here, 'generated')
 
-const budgets = { first: 200e3, style: 12e3, all: 350e3, verifier: 2.5e6 } // bytes, compressed
+const budgets = { first: 200e3, style: 12e3, all: 350e3, verifier: 2.5e6, caller: 2.5e6 } // bytes, compressed
 
 function* files(dir) {
   for (const e of readdirSync(dir, { withFileTypes: true })) {
@@ -32,7 +32,7 @@ function stamp() {
   const h = createHash('sha256').update(process.version)
   const goVersion = execFileSync('go', ['env', 'GOVERSION']).toString()
   h.update(goVersion)
-  const goDirs = ['internal/managed/portal/verifier', 'internal/verify/report', 'internal/verify/evidence', 'internal/store/check', 'internal/store/ledger', 'internal/store/kv', 'internal/crypto/merkle', 'internal/crypto/cose', 'internal/store/tables', 'internal/crypto/identity', 'internal/crypto/attest', 'internal/store/sharekey', 'internal/crypto/textfile', 'receipt']
+  const goDirs = ['internal/managed/portal/verifier', 'internal/managed/portal/caller', 'internal/script/thrown', 'internal/verify/report', 'internal/verify/evidence', 'internal/store/check', 'internal/store/ledger', 'internal/store/kv', 'internal/crypto/merkle', 'internal/crypto/cose', 'internal/store/tables', 'internal/crypto/identity', 'internal/crypto/attest', 'internal/store/sharekey', 'internal/crypto/textfile', 'receipt']
   const all = [...files(here), ...documents(), join(root, 'README.md'), join(root, 'internal/verify/propdiff/titles.json'), ...goDirs.flatMap(d => [...files(join(root, d))].filter(f => f.endsWith('.go') && !f.endsWith('_test.go')))]
   for (const f of all.sort()) h.update(relative(root, f)).update(readFileSync(f))
   return h.digest('hex')
@@ -45,7 +45,7 @@ if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === want) process.e
 install()
 
 mkdirSync(generated, { recursive: true })
-execFileSync('go', ['build', '-trimpath', '-buildvcs=false', '-ldflags=-s -w', '-o', join(generated, 'verifier.wasm'), './internal/managed/portal/verifier'],
+for (const name of ['verifier', 'caller']) execFileSync('go', ['build', '-trimpath', '-buildvcs=false', '-ldflags=-s -w', '-o', join(generated, `${name}.wasm`), `./internal/managed/portal/${name}`],
   { cwd: root, stdio: 'inherit', env: { ...process.env, GOOS: 'js', GOARCH: 'wasm', CGO_ENABLED: '0' } })
 const goroot = execFileSync('go', ['env', 'GOROOT']).toString().trim()
 cpSync(join(goroot, 'lib/wasm/wasm_exec.js'), join(generated, 'wasm_exec.js')) // of the same release as the module
@@ -126,9 +126,10 @@ const got = {
   first: sum(n => first.has(n)),
   style: sum(n => n.endsWith('.css')),
   all: sum(n => /\.(js|css|html)$/.test(n) && n !== 'verify.html'),
-  verifier: sum(n => n.endsWith('.wasm')),
+  verifier: sum(n => /verifier-.*\.wasm$/.test(n)),
+  caller: sum(n => /caller-.*\.wasm$/.test(n)),
 }
-console.log(`portal: first page ${kb(got.first)}, style ${kb(got.style)}, whole ${kb(got.all)}, verifier ${kb(got.verifier)}, verify.html ${kb(sizes['verify.html'])} (compressed)`)
+console.log(`portal: first page ${kb(got.first)}, style ${kb(got.style)}, whole ${kb(got.all)}, verifier ${kb(got.verifier)}, caller ${kb(got.caller)}, verify.html ${kb(sizes['verify.html'])} (compressed)`)
 for (const [k, limit] of Object.entries(budgets)) {
   if (got[k] > limit) {
     console.error(`portal: ${k} is ${kb(got[k])}, over its budget of ${kb(limit)}`)

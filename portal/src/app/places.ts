@@ -17,6 +17,8 @@ export const groups: { name: string; places: Place[] }[] = [
     name: 'Run',
     places: [
       { at: 'app', name: 'Application', icon: 'app', doc: 'develop' },
+      { at: 'console', name: 'Console', icon: 'console', doc: 'portal-applications' },
+      { at: 'requests', name: 'Requests', icon: 'requests', doc: 'portal-applications#find-an-error' },
       { at: 'metrics', name: 'Metrics', icon: 'metrics', doc: 'observe' },
       { at: 'logs', name: 'Logs', icon: 'logs', doc: 'observe' },
     ],
@@ -32,6 +34,7 @@ export const groups: { name: string; places: Place[] }[] = [
   {
     name: 'Data',
     places: [
+      { at: 'tables', name: 'Tables', icon: 'tables', doc: 'portal-applications#browse-public-tables' },
       { at: 'ledger', name: 'Ledger', icon: 'ledger', doc: 'audit' },
       { at: 'backups', name: 'Backups', icon: 'backups', doc: 'backups' },
     ],

@@ -2,65 +2,16 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useLocation } from 'wouter'
 import * as api from '../api/portal'
-import { get } from '../api/http'
-import { hex, sha256, utf8 } from '../crypto/bytes'
 import { readText } from '../crypto/textfile'
 import * as commands from '../commands'
 import { propose } from '../intents'
-import {
-  Button,
-  Cli,
-  Drop,
-  EmptyState,
-  Hash,
-  Icon,
-  Loading,
-  Mark,
-  Panel,
-  ProblemView,
-  Table,
-  Title,
-  bytes,
-  count,
-  plain,
-} from '../ui/ui'
+import { Button, Cli, Drop, EmptyState, Loading, Mark, Panel, ProblemView, Table, Title, bytes, plain } from '../ui/ui'
 import { DiffView } from '../ui/diffview'
 import { checkBundle, currentBundle, endpointsOf, modulesOf } from './bundle'
 import { Crumb, type PageProps } from './network'
 import { SignDialog } from './sign'
 import { toSign } from './sign_message'
-
-interface Version {
-  tx: string
-  bundle: unknown
-  digest: string
-}
-
-// versions returns the applications in the ledger's proposals, newest first.
-async function versions(n: string): Promise<Version[]> {
-  const out: Version[] = []
-  let before = 0
-  for (let pages = 0; pages < 10 && out.length < 10; pages++) {
-    const page = await api.ledger(n, before)
-    for (const row of page.rows) {
-      if (!row.tables.includes('public:ccf.gov.proposals')) continue
-      const e = await get<{ tables: { name: string; writes: { value: unknown }[] }[] }>(
-        api.ledgerEntryURL(n, Number(row.tx.split('.')[1])),
-      )
-      for (const w of e.tables.find(t => t.name === 'public:ccf.gov.proposals')?.writes ?? []) {
-        const body = (typeof w.value === 'string' ? JSON.parse(w.value) : w.value) as {
-          actions?: { name: string; args?: { bundle?: unknown } }[]
-        }
-        const bundle = body.actions?.find(a => a.name === 'set_js_app')?.args?.bundle
-        if (bundle) out.push({ tx: row.tx, bundle, digest: hex(await sha256(utf8(JSON.stringify(bundle)))) })
-      }
-    }
-    const last = page.rows.at(-1)
-    before = last ? Number(last.tx.split('.')[1]) : 0
-    if (before <= 1) break
-  }
-  return out.filter((v, i) => out.findIndex(o => o.digest === v.digest) === i)
-}
+import { Versions } from './versions'
 
 export function AppPage({ n }: PageProps) {
   const [, go] = useLocation()
@@ -70,7 +21,6 @@ export function AppPage({ n }: PageProps) {
     queryKey: [...key, 'application'],
     queryFn: async () => (await api.node<{ application?: string }>(n.name, 'node/version')).body.application ?? '',
   }).data
-  const past = useQuery({ queryKey: [...key, 'versions'], queryFn: () => versions(n.name) })
   const [bundle, setBundle] = useState<unknown>()
   const [problem, setProblem] = useState('')
   const [signing, setSigning] = useState(false)
@@ -112,6 +62,7 @@ export function AppPage({ n }: PageProps) {
             label="Endpoints"
             rows={now.data.list}
             id={e => `${e.method} ${e.path}`}
+            href={e => `/networks/${n.name}/console?${new URLSearchParams({ endpoint: `${e.method} ${e.path}` })}`}
             empty={
               <EmptyState icon="app" title="No application">
                 Deploy a bundle below. Members vote for it.
@@ -138,6 +89,7 @@ export function AppPage({ n }: PageProps) {
           />
         )}
       </Panel>
+      {application !== 'native' && <Versions n={n} />}
       <div className="cols">
         <Panel title="Deploy">
           <Drop label="Bundle" onFiles={([f]) => void read(f)}>
@@ -180,7 +132,7 @@ export function AppPage({ n }: PageProps) {
             </>
           )}
           <div className="row">
-            <Button kind="primary" disabled={!bundle || bad} onPress={() => setSigning(true)}>
+            <Button kind="primary" disabled={!bundle || bad} why={n.refused?.govern} onPress={() => setSigning(true)}>
               Propose this version
             </Button>
           </div>
@@ -201,7 +153,7 @@ export function AppPage({ n }: PageProps) {
           ))}
           {now.data && now.data.endpoints.length > 0 && (
             <details className="how">
-              <summary>Call an endpoint</summary>
+              <summary>Call an endpoint with curl</summary>
               <div className="stack">
                 <p className="prose">
                   Replace {'{…}'} in a path by a value. If the policy needs a certificate, name the certificate and key
@@ -215,41 +167,6 @@ export function AppPage({ n }: PageProps) {
           )}
         </Panel>
       </div>
-      <Panel title="Versions in the ledger" actions={<Mark kind="reported" />}>
-        {past.isLoading && <Loading what="the ledger" />}
-        {past.error && (
-          <p className="muted">
-            Earlier versions cannot be listed: the ledger is not on the machine of the managed service.
-          </p>
-        )}
-        {past.data && now.data && !past.data.length && (
-          <p className="muted">
-            {now.data.endpoints.length
-              ? 'No proposal has deployed an application. The current one was installed with the network.'
-              : 'No proposal has deployed an application.'}
-          </p>
-        )}
-        <ul className="steps">
-          {past.data?.map(v => (
-            <li key={v.digest}>
-              <Icon name="activity" />
-              <div className="body">
-                Proposed in transaction <b>{v.tx}</b>, {count(endpointsOf(v.bundle).length, 'endpoint')}{' '}
-                <Hash value={v.digest} label="the bundle's digest" />
-              </div>
-              <Button
-                disabled={application === 'native'}
-                onPress={() => {
-                  setBundle(v.bundle)
-                  setSigning(true)
-                }}
-              >
-                Roll back to {v.tx}
-              </Button>
-            </li>
-          ))}
-        </ul>
-      </Panel>
       <SignDialog
         network={n.name}
         title="Propose this version"

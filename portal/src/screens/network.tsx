@@ -16,6 +16,9 @@ const Proposals = page(() => import('./proposals'), 'Proposals')
 const NewProposal = page(() => import('./proposals'), 'NewProposal')
 const ProposalPage = page(() => import('./proposal'), 'ProposalPage')
 const AppPage = page(() => import('./app'), 'AppPage')
+const Console = page(() => import('./console'), 'Console')
+const Requests = page(() => import('./requests'), 'Requests')
+const Tables = page(() => import('./tables'), 'Tables')
 const Access = page(() => import('./access'), 'Access')
 const LedgerPage = page(() => import('./ledger'), 'LedgerPage')
 const Metrics = page(() => import('./metrics'), 'Metrics')
@@ -90,6 +93,15 @@ export function NetworkPages({ name }: { name: string }) {
         <Route path={`${at}/proposals/:id`}>{r => <ProposalPage {...p} id={r.id} />}</Route>
         <Route path={`${at}/app`}>
           <AppPage {...p} />
+        </Route>
+        <Route path={`${at}/console`}>
+          <Console key={n.name} {...p} />
+        </Route>
+        <Route path={`${at}/requests`}>
+          <Requests key={n.name} {...p} />
+        </Route>
+        <Route path={`${at}/tables`}>
+          <Tables key={n.name} {...p} />
         </Route>
         <Route path={`${at}/access`}>
           <Access {...p} />

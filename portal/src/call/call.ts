@@ -1,0 +1,64 @@
+// Calls of an application that only this browser and a node of the pinned service can read.
+import wasmURL from '../../generated/caller.wasm?url'
+import { request, sessionHeader } from '../api/http'
+import type { Network } from '../api/portal'
+import { base64, unbase64, type Bytes } from '../crypto/bytes'
+import * as db from '../crypto/db'
+import type { Held } from '../crypto/keys'
+import { decodeOne } from '../crypto/pem'
+import { ownWorker } from '../verify/served'
+import type { Call } from './openapi'
+import type { Job } from './worker'
+import workerURL from './worker?worker&url'
+
+export interface Answer {
+  status: number
+  headers: Record<string, string> // by name in lower case
+  body: Bytes
+  cut: boolean // the body is incomplete
+}
+
+const BODY_MAX = 4 << 20 // bytes
+
+let worker: Worker | undefined
+
+function run(job: Job): Promise<string> {
+  worker ??= ownWorker(workerURL)
+  const { port1, port2 } = new MessageChannel()
+  worker.postMessage(job, [port2])
+  return new Promise((done, failed) => {
+    port1.onmessage = e => done(e.data)
+    worker!.onerror = () => {
+      worker = undefined
+      failed(new Error('The console has stopped. Reload the page.'))
+    }
+  })
+}
+
+// call sends one request. With a key, the connection has its certificate.
+export async function call(n: Network, c: Call, key?: Held): Promise<Answer> {
+  if (c.body.length > BODY_MAX) throw new Error('The body is too large. The console sends at most 4 MiB.')
+  // The address comes from the managed service, which must not add to the path.
+  const url = `https://${new URL(n.status.appUri || 'https://localhost').host}${c.target}`
+  const service = (await db.pin(n.name))?.certificate
+  const certificate = key && base64(decodeOne(key.certificate, 'CERTIFICATE'))
+  const tunnels = `/portal/v1/networks/${encodeURIComponent(n.name)}/tunnels`
+  const tunnel = `${tunnels}/${encodeURIComponent((await request<{ id: string }>('POST', tunnels)).body.id)}`
+  const json = await run({
+    wasm: wasmURL,
+    tunnel,
+    session: sessionHeader(),
+    key: key?.signer,
+    request: JSON.stringify({ service, certificate, url, method: c.method, headers: c.headers, body: base64(c.body) }),
+  }).finally(() => request('DELETE', tunnel).catch(() => undefined)) // it also ends by itself
+  const got = JSON.parse(json) as {
+    status: number
+    headers: Record<string, string[]>
+    body: string
+    cut: boolean
+    error?: string
+  }
+  if (got.error) throw new Error(`${got.error[0]!.toUpperCase()}${got.error.slice(1).replace(/\.$/, '')}.`)
+  const headers = Object.entries(got.headers).map(([name, values]) => [name.toLowerCase(), values.join(', ')])
+  return { ...got, headers: Object.fromEntries(headers), body: unbase64(got.body) }
+}
