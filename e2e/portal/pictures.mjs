@@ -14,7 +14,7 @@ const state = join(dir, 'session.json')
 const dist = join(import.meta.dirname, '../../portal/dist')
 mkdirSync(out, { recursive: true })
 
-const inside = (process.env.PAGES ?? 'app,metrics,logs,proposals,proposals/new,members,access,ledger,backups,nodes,incidents,upgrades,recovery,settings').split(',')
+const inside = (process.env.PAGES ?? 'app,console,requests,tables,metrics,logs,proposals,proposals/new,members,access,ledger,backups,nodes,incidents,upgrades,recovery,settings').split(',')
 const screens = [
   ['networks', 'networks'], ['wizard', 'networks/new'], ['overview', 'networks/bank'],
   ...inside.map(p => [p.replace('/', '-'), `networks/bank/${p}`]),

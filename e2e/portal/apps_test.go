@@ -1,0 +1,18 @@
+//go:build e2e
+
+package portal
+
+import (
+	"context"
+	"testing"
+)
+
+// TestDeveloper calls an application as each kind of caller, finds and fixes an exception, reads the
+// past of a table, and rolls back.
+func TestDeveloper(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), storyTime)
+	defer cancel()
+	run(ctx, t, "../../tools/browser")
+	address, _ := server(ctx, t)
+	run(ctx, t, "node", "developer.mjs", address, t.TempDir())
+}

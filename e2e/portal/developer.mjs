@@ -1,0 +1,156 @@
+// The story of apps.mjs, and then each kind of caller, the past of a table, messages of exceptions, and
+// versions.
+//
+// usage: node developer.mjs SIGN-IN-ADDRESS DIR
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { createSign, generateKeyPairSync } from 'node:crypto'
+import { join } from 'node:path'
+import { build, develop, hands, look } from './apps.mjs'
+import { launch, open, picture, shots } from './browser.mjs'
+
+const [address, dir] = process.argv.slice(2)
+const { origin } = new URL(address)
+const at = `${origin}/portal/networks/shop`
+const browser = await launch()
+const dev = await open(browser, origin)
+const { page } = dev
+const { button, link, table, dialog, result, go, sign, propose, call } = hands(dev)
+const callAs = label => page.getByLabel('Call as').selectOption({ label })
+
+async function decide(verb, state) {
+  await button(verb).click()
+  await button('Sign and send', dialog).click()
+  await dialog.waitFor({ state: 'detached' })
+  await page.getByText(state, { exact: true }).first().waitFor()
+}
+const accept = () => decide('Accept', 'Accepted')
+
+async function pass(...actions) {
+  await page.goto(`${at}/proposals/new`)
+  await page.locator('textarea').fill(JSON.stringify({ actions }))
+  await page.locator('main button.primary').click()
+  await sign()
+  await accept()
+}
+
+const messages = log_exception_details => ({
+  name: 'set_js_runtime_options',
+  args: { max_heap_bytes: 1e8, max_stack_bytes: 1e6, max_execution_time_ms: 5000, log_exception_details },
+})
+
+async function found() {
+  await page.goto(address)
+  await page.getByRole('heading', { name: 'Networks', exact: true }).waitFor()
+  await page.goto(`${origin}/portal/networks/new`)
+  await page.getByLabel('Name', { exact: true }).fill('shop')
+  await page.getByRole('radiogroup', { name: 'Nodes' }).getByText('1', { exact: true }).click()
+  await page.getByLabel('Your name').fill('alice')
+  for (const label of ['Passphrase of your key file', 'Repeat the passphrase']) await page.getByLabel(label).fill('correct horse')
+  await button('Create network').click()
+  await page.getByText('Succeeded', { exact: true }).waitFor({ timeout: 120000 })
+  await page.goto(`${at}/members`)
+  await button('Activate alice').click()
+  await button('Get the state digest', dialog).click()
+  await button('Sign and send', dialog).click()
+  await page.getByText('alice is active.').waitFor()
+}
+
+async function past() {
+  await go('Console')
+  await call('PUT /orders/{id}', { id: 'order-17', Body: '{"price":150}' }, '200 OK')
+  await call('DELETE /orders/{id}', { id: 'order-17' }, '204 No content')
+  await go('Tables')
+  await page.getByText('The table has no rows').waitFor()
+  await button('Earlier change').click()
+  await link('order-17').click()
+  assert.match(await table('Writes').innerText(), /"total":150.*"total":200/s)
+  await look(dev, 'row')
+  await button('Close', dialog).click()
+}
+
+async function callers() {
+  const issuer = 'https://issuer.example'
+  const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
+  const signed = [{ alg: 'RS256', kid: 'k' }, { iss: issuer, nbf: 1, exp: 4e9 }].map(v => Buffer.from(JSON.stringify(v)).toString('base64url')).join('.')
+  const token = `${signed}.${createSign('sha256').update(signed).sign(privateKey, 'base64url')}`
+  const jwks = { keys: [{ ...publicKey.export({ format: 'jwk' }), kid: 'k', issuer }] }
+  await pass({ name: 'set_jwt_issuer', args: { issuer, jwks } }, messages(true))
+
+  // A key from files that members have not added, then a new one that they add.
+  await go('Console')
+  execFileSync(join(import.meta.dirname, '../../bin/synod'), ['member', 'keygen', '--name', 'stranger', '--dir', dir], { stdio: 'pipe' })
+  await button('Add a user’s key').click()
+  await dialog.getByText('From files').click()
+  await dialog.getByLabel('Name').fill('stranger')
+  await dialog.getByLabel('Certificate and private key').setInputFiles(['cert', 'privk'].map(f => join(dir, `stranger_${f}.pem`)))
+  await button('Import key').click()
+  await page.getByText('Members have not added stranger').waitFor()
+  await call('GET /who', {}, '401 Unauthorized')
+  await look(dev, 'console-refused')
+  await button('Add a user’s key').click()
+  await button('Create key').click()
+  await page.getByText('Members have not added developer').waitFor()
+  await button('Propose this user').click()
+  await sign()
+  await accept()
+
+  await go('Console')
+  assert.match(await call('GET /who', {}, '200 OK'), /user_cert/)
+  assert.match(await call('POST /who', { Body: 'a private word' }, '200 OK'), /user_cose_sign1.*a private word/s)
+  await callAs('No certificate')
+  assert.match(await call('GET /who', { Token: token }, '200 OK'), /"jwt"/)
+  await call('POST /pay/{card}', { card: '4111-1111' }, '500 Failed')
+
+  const carried = dev.requests.filter(r => r.method() === 'POST' && r.url().includes('/tunnels/')).map(r => atob(r.postDataJSON().data))
+  assert.ok(carried.length > 10)
+  const seen = [...carried, ...dev.requests.map(r => r.url() + r.postData())].join()
+  for (const secret of ['a private word', '4111-1111', token]) assert.ok(!seen.includes(secret), `the server got ${secret}`)
+}
+
+async function exceptions() {
+  const shown = async () => {
+    await go('Requests')
+    assert.doesNotMatch(await table('Requests').innerText(), /\/api|\/tx|\/commit|4111/)
+    await link('Declined at src/orders.ts:31').click()
+    const text = await dialog.innerText()
+    await button('Close', dialog).click()
+    return text
+  }
+  assert.match(await shown(), /card 4111-1111/)
+  await look(dev, 'requests')
+  await pass(messages(false))
+  assert.doesNotMatch(await shown(), /4111-1111/)
+}
+
+async function versions() {
+  await propose(build(dir, 'unwanted', text => text.replace('100 - percent', '0')))
+  await decide('Withdraw', 'Withdrawn')
+  await propose(join(dir, 'unwanted.json'))
+  await decide('Reject', 'Rejected')
+  await go('Application')
+  await table('Versions').getByRole('row', { name: /Version 3.*In force/ }).waitFor()
+  assert.deepEqual(await button(/^Roll back/).allInnerTexts(), ['Roll back to version 2', 'Roll back to version 1'])
+  await button('Roll back to version 1').click() // the sample, which no proposal contains
+  await sign()
+  await accept()
+  await go('Application')
+  await table('Versions').getByRole('row', { name: /Version 1.*Same as version 4/ }).waitFor()
+  await look(dev, 'versions')
+  await link('/account/{account}').first().click()
+  await call('PUT /account/{account}', { account: 'savings' }, /^20\d /)
+  await result.getByText('Verified', { exact: true }).waitFor()
+}
+
+try {
+  await found()
+  await develop(dev, { origin, network: 'shop', dir, accept })
+  for (const part of [past, callers, exceptions, versions]) await part()
+  assert.deepEqual(dev.faults(), [])
+} catch (e) {
+  console.error(await page.locator('body').innerText(), dev.faults())
+  if (shots) await picture(dev, 'failure')
+  throw e
+} finally {
+  await browser.close()
+}
