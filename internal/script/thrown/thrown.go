@@ -44,6 +44,7 @@ func (e *Exception) Error() string {
 var (
 	builtIn = []string{"Error", "AggregateError", "EvalError", "InternalError", "RangeError", "ReferenceError", "SyntaxError", "TypeError", "URIError"}
 	frame   = regexp.MustCompile(`(?m)^ +at (.*) \((.+):(\d{1,9})\)$`)
+	derived = regexp.MustCompile(`^(?:export )?(?:class (\w+)|var (\w+) = class(?: \w+)?) extends (\w+)`)
 	class   = regexp.MustCompile(`^[A-Z]\w{0,63}$`)
 )
 
@@ -71,8 +72,8 @@ func Describe(reason, trace string, withMessage bool, module func(name string) (
 		if e.Type == "Error" && declares(source, name) {
 			e.Type = short(name)
 		}
-		if len(e.Stack) == 0 && strings.HasSuffix(function, name) && declares(source, function) {
-			e.Type = short(function) // the constructor of the error, which is not where it was thrown
+		if own := errorClassAt(source, line, e.Type); len(e.Stack) == 0 && own != "" && (function == own || function == "<anonymous>") {
+			e.Type = own // the constructor of the error, which is not where it was thrown
 			continue
 		}
 		if _, known := tables[file]; !known {
@@ -82,6 +83,25 @@ func Describe(reason, trace string, withMessage bool, module func(name string) (
 		e.Stack = append(e.Stack, Place{short(at.File), at.Line})
 	}
 	return e
+}
+
+// errorClassAt returns the name of the class to which a line belongs, if this extends base or a built-in error.
+// The class begins with the last line that is not indented.
+func errorClassAt(source []byte, line int, base string) string {
+	var head []byte
+	for text := range bytes.Lines(source) {
+		if line--; line < 0 {
+			break
+		}
+		if text[0] > ' ' && text[0] != '}' {
+			head = text[:min(len(text), textMax)]
+		}
+	}
+	m := derived.FindStringSubmatch(string(head))
+	if m == nil || m[3] != base && !slices.Contains(builtIn, m[3]) {
+		return ""
+	}
+	return m[1] + m[2]
 }
 
 // declares reports whether a module has a derived class with this name.

@@ -15,6 +15,7 @@ func TestNothingPrivate(t *testing.T) {
 	for _, c := range []struct{ reason, trace, want string }{
 		{"TypeError: Secret", "    at parse (native)\n" + at, "TypeError at m.js:2"},
 		{"Overdrawn: Secret", "    at Overdrawn (/m.js:1)\n" + at, "Overdrawn at m.js:2"},
+		{"Error: Secret", "    at <anonymous> (/m.js:1)\n" + at, "Overdrawn at m.js:2"},
 		{"Secret: Secret", "    at Secret (/m.js:2)\n", "Error at m.js:2"},
 		{"Error", "    at f (/Secret.js:1)\n    at f (/m.js:4111111)\n", "Error"},
 		{"Secret", "", "Thrown value"},
