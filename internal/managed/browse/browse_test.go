@@ -104,6 +104,22 @@ func TestGap(t *testing.T) {
 	}
 }
 
+func TestFullIndex(t *testing.T) {
+	x, files := newIndex(t)
+	grow := func(size int64) error {
+		must(t, os.Truncate(x.file, size))
+		_, err := x.Update(t.Context(), files, recordedTail, time.Time{}) // one file
+		return err
+	}
+	must(t, errors.Join(grow(1<<20), grow(indexBytesMax+4096)))
+	if own, gov := x.End("public:records"), x.End("public:ccf.gov.modules"); own.SeqNo != 11 || gov.SeqNo != 20 {
+		t.Errorf("the application's tables end at %s, those of governance at %s", own, gov)
+	}
+	if err := grow(2 * indexBytesMax); !errors.Is(err, ErrFull) {
+		t.Error(err)
+	}
+}
+
 func TestPages(t *testing.T) {
 	x, _ := newIndex(t)
 	tx, err := x.db.BeginTx(t.Context(), nil)

@@ -4,8 +4,10 @@ import (
 	"context"
 	"database/sql"
 	"sort"
+	"strings"
 
 	"synod"
+	"synod/internal/store/tables"
 )
 
 const (
@@ -41,6 +43,14 @@ func (x *Index) Range() (first, last synod.TxID) {
 		first = x.views[0]
 	}
 	return first, x.last
+}
+
+// End returns the last entry up to which a table is known. If that is before the end of Range, the reason is ErrFull.
+func (x *Index) End(table string) synod.TxID {
+	if x.full.SeqNo != 0 && !strings.HasPrefix(table, tables.GovPrefix) {
+		return x.full
+	}
+	return x.last
 }
 
 // TxID returns the ID of an entry, or zero if the index does not have it.

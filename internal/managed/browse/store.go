@@ -17,8 +17,9 @@ import (
 const (
 	// indexesMax is how many networks have an index. The one that was not used for the longest time gives way.
 	indexesMax = 4
-	// indexBytesMax is the size from which an index takes no further ledger file, in bytes.
-	indexBytesMax = 512 << 20
+	// indexBytesMax is the size from which an index takes only the tables of governance, in bytes. With a
+	// quarter more, it takes nothing.
+	indexBytesMax = 128 << 20
 )
 
 // In writes, the value of a removal is NULL.
@@ -52,6 +53,7 @@ type Index struct {
 	db       *sql.DB      // nil: there is no file
 	views    []synod.TxID // the first entry of each view
 	last     synod.TxID
+	full     synod.TxID // after this entry, there are only the tables of governance; zero: none
 	versions map[synod.SeqNo]Version
 }
 

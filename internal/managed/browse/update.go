@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"synod"
 	"synod/internal/managed/backup"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
+	"synod/internal/store/tables"
 )
 
 // tailBytes is the size below which the entries from a node count as the end of the ledger, in bytes. A busy
@@ -73,10 +75,28 @@ func (x *Index) follow(ctx context.Context, tail Tail, until time.Time) (more bo
 	return false, nil
 }
 
+// ErrFull means that an index lacks later transactions because of its size.
+var ErrFull = fmt.Errorf("the index has reached its limit of %d MiB: download the ledger to read them", indexBytesMax>>20)
+
+// checkSize keeps room for governance, so that much data of an application does not hide its versions.
+func (x *Index) checkSize() error {
+	info, err := os.Stat(x.file)
+	if err != nil {
+		return err
+	}
+	if info.Size() > indexBytesMax+indexBytesMax/4 {
+		return ErrFull
+	}
+	if info.Size() > indexBytesMax && x.full.SeqNo == 0 {
+		x.full = x.last
+	}
+	return nil
+}
+
 // add adds all new entries of a file, or none.
 func (x *Index) add(ctx context.Context, file io.ReaderAt, size int64, start synod.SeqNo) error {
-	if info, err := os.Stat(x.file); err == nil && info.Size() > indexBytesMax {
-		return fmt.Errorf("the index has reached its limit of %d MiB: download the ledger to read later transactions", indexBytesMax>>20)
+	if err := x.checkSize(); err != nil {
+		return err
 	}
 	scanner, err := ledger.NewScanner(file, size, start)
 	if err != nil {
@@ -92,6 +112,7 @@ func (x *Index) add(ctx context.Context, file io.ReaderAt, size int64, start syn
 	if err != nil {
 		return err
 	}
+	w.full = x.full.SeqNo != 0
 	last, views := x.last, x.views
 	for e, err := scanner.Next(); !errors.Is(err, io.EOF); e, err = scanner.Next() {
 		if err != nil {
@@ -116,7 +137,10 @@ func (x *Index) add(ctx context.Context, file io.ReaderAt, size int64, start syn
 }
 
 // writer has the statements of one transaction, which closes them.
-type writer struct{ name, key, write *sql.Stmt }
+type writer struct {
+	name, key, write *sql.Stmt
+	full             bool // only the tables of governance are written
+}
 
 func newWriter(ctx context.Context, tx *sql.Tx) (w writer, err error) {
 	var errs [3]error
@@ -144,6 +168,9 @@ func (w writer) maps(ctx context.Context, at synod.SeqNo, maps []kv.MapWrites) (
 		}
 	}
 	for _, m := range maps {
+		if w.full && !strings.HasPrefix(m.Name, tables.GovPrefix) {
+			continue
+		}
 		run(w.name, m.Name, at)
 		for _, key := range m.Removes {
 			run(w.write, m.Name, key, at, true, nil)

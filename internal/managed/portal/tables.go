@@ -108,6 +108,9 @@ func transactionIn(x *browse.Index, text string, reading bool) (synod.TxID, erro
 // tableRows has the names of all tables, and a page of the rows of one.
 func tableRows(r *http.Request, x *browse.Index, at synod.SeqNo, out map[string]any) (err error) {
 	q := r.URL.Query()
+	if end := x.End(q.Get("table")); end.SeqNo < at {
+		at, out["at"], out["last"], out["stopped"] = end.SeqNo, end, end, browse.ErrFull.Error()
+	}
 	query := browse.Query{Table: q.Get("table"), At: at, Contains: []byte(q.Get("contains"))}
 	query.After, _ = strconv.ParseInt(q.Get("after"), 10, 64) // 0 is the beginning
 	if digits, ok := strings.CutPrefix(q.Get("contains"), "hex:"); ok {

@@ -15,7 +15,9 @@ func TestTunnels(t *testing.T) {
 	status.Store("Opening")
 	s := newService(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, `{"service_status":%q}`, status.Load()) })
 	const tunnels = "/portal/v1/networks/net-1/tunnels"
-	as := func(cookie string) []string { return []string{"Cookie", cookie, "Origin", s.url, "Content-Type", "application/json"} }
+	as := func(cookie string) []string {
+		return []string{"Cookie", cookie, "Origin", s.url, "Content-Type", "application/json"}
+	}
 	cookie := s.signIn()
 	secret, _ := s.invite(cookie, `{"name":"Auditor","role":"reader"}`)
 	in := map[string]any{"invitation": secret, "member": newBrowserKey(t).prove(t, s.url, s.challenge())}

@@ -416,7 +416,7 @@ func (r *running) handler() http.Handler {
 func (s *Server) clear(ctx context.Context, r *running) error {
 	err := r.driver.StopAll(ctx)
 	// Remove only known names, so that a wrong path cannot cause further losses.
-	for _, name := range []string{"networks", "releases", "operator", "backups", "scratch", "metrics"} {
+	for _, name := range []string{"networks", "releases", "operator", "backups", "scratch", "metrics", "tables"} {
 		err = errors.Join(err, os.RemoveAll(s.path(name)))
 	}
 	files, globErr := filepath.Glob(s.path("*"))
