@@ -22,7 +22,7 @@ const BODY_MAX = 4 << 20 // bytes
 
 let worker: Worker | undefined
 
-function run(job: Job): Promise<string> {
+function run(job: Job | Pick<Job, 'wasm'>): Promise<string> {
   worker ??= ownWorker(workerURL)
   const { port1, port2 } = new MessageChannel()
   worker.postMessage(job, [port2])
@@ -40,8 +40,10 @@ export async function call(n: Network, c: Call, key?: Held): Promise<Answer> {
   if (c.body.length > BODY_MAX) throw new Error('The body is too large. The console sends at most 4 MiB.')
   // The address comes from the managed service, which must not add to the path.
   const url = `https://${new URL(n.status.appUri || 'https://localhost').host}${c.target}`
-  const service = (await db.pin(n.name))?.certificate
+  const pin = await db.pin(n.name)
+  const service = pin && base64(decodeOne(pin.certificate, 'CERTIFICATE'))
   const certificate = key && base64(decodeOne(key.certificate, 'CERTIFICATE'))
+  await run({ wasm: wasmURL }) // first, because a node does not wait long for a handshake
   const tunnels = `/portal/v1/networks/${encodeURIComponent(n.name)}/tunnels`
   const tunnel = `${tunnels}/${encodeURIComponent((await request<{ id: string }>('POST', tunnels)).body.id)}`
   const json = await run({
@@ -49,7 +51,15 @@ export async function call(n: Network, c: Call, key?: Held): Promise<Answer> {
     tunnel,
     session: sessionHeader(),
     key: key?.signer,
-    request: JSON.stringify({ service, certificate, url, method: c.method, headers: c.headers, body: base64(c.body) }),
+    request: JSON.stringify({
+      service,
+      pin: pin?.key,
+      certificate,
+      url,
+      method: c.method,
+      headers: c.headers,
+      body: base64(c.body),
+    }),
   }).finally(() => request('DELETE', tunnel).catch(() => undefined)) // it also ends by itself
   const got = JSON.parse(json) as {
     status: number

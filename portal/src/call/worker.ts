@@ -45,6 +45,7 @@ addEventListener('message', async ({ data: job, ports: [port] }: MessageEvent<Jo
   try {
     ready ??= start(job.wasm)
     await ready
+    if (!job.tunnel) return done('') // only loaded
     synodCall(job.request, exchanger(job), async b => derSignature(await signBytes(job.key!, b)), done)
   } catch (e) {
     ready = undefined

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"crypto"
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -19,7 +20,8 @@ const answerMax = 4 << 20
 
 // request is one call of an application.
 type request struct {
-	Service     string      `json:"service"`     // the pinned certificate, PEM
+	Service     []byte      `json:"service"`     // its certificate, DER
+	Pin         string      `json:"pin"`         // SHA-256 of the service's key, in hex
 	Certificate []byte      `json:"certificate"` // the user's, DER; empty for none
 	Method      string      `json:"method"`
 	URL         string      `json:"url"`
@@ -63,10 +65,13 @@ func call(ctx context.Context, r *request, exchange, sign pageFunc) (*response, 
 }
 
 func connect(ctx context.Context, r *request, exchange, sign pageFunc) (*tls.Conn, error) {
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM([]byte(r.Service)) {
+	// The certificate came from the managed service. Only its key is pinned.
+	service, err := x509.ParseCertificate(r.Service)
+	if err != nil || fmt.Sprintf("%x", sha256.Sum256(service.RawSubjectPublicKeyInfo)) != r.Pin {
 		return nil, errors.New("this browser has not pinned the service's identity")
 	}
+	roots := x509.NewCertPool()
+	roots.AddCert(service)
 	config := &tls.Config{
 		MinVersion:         tls.VersionTLS13, // earlier versions send the user's certificate unencrypted
 		InsecureSkipVerify: true,             //nolint:gosec // verified below, except for the name: any node of the service will do

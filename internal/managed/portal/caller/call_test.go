@@ -6,9 +6,9 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"fmt"
 	"log/slog"
 	"net"
@@ -38,14 +38,15 @@ func TestCarrier(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		pinned         []byte
+		service        []byte
+		pinned         crypto.PublicKey
 		changes, signs bool
 		want           string
 	}{
-		{node.Certificate().Raw, false, true, "secret for 1"},
-		{node.Certificate().Raw, true, true, "no answer"},
-		{user, false, false, "nothing was sent: the other side is no valid node"},
-		{nil, false, false, "nothing was sent: this browser has not pinned"},
+		{node.Certificate().Raw, node.Certificate().PublicKey, false, true, "secret for 1"},
+		{node.Certificate().Raw, node.Certificate().PublicKey, true, true, "no answer"},
+		{user, key.Public(), false, false, "nothing was sent: the other side is no valid node"},
+		{node.Certificate().Raw, key.Public(), false, false, "nothing was sent: this browser has not pinned"},
 	} {
 		conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", node.Listener.Addr().String())
 		if err != nil {
@@ -53,8 +54,8 @@ func TestCarrier(t *testing.T) {
 		}
 		var carried []byte
 		signed := false
-		service := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.pinned}))
-		resp, err := call(t.Context(), &request{Service: service, Certificate: user, Method: "POST", URL: "https://node/app/secret", Body: []byte("secret")},
+		spki, _ := x509.MarshalPKIXPublicKey(c.pinned)
+		resp, err := call(t.Context(), &request{Service: c.service, Pin: fmt.Sprintf("%x", sha256.Sum256(spki)), Certificate: user, Method: "POST", URL: "https://node/app/secret", Body: []byte("secret")},
 			func(out []byte) ([]byte, error) {
 				if c.changes && signed && len(out) > 0 {
 					out[len(out)-1] ^= 1
