@@ -98,8 +98,18 @@ func TestPortal(t *testing.T) {
 	if _, err := answer(browser.Do(signIn)); err != nil {
 		t.Fatal(err)
 	}
+	tunnel, err := http.NewRequestWithContext(t.Context(), http.MethodPost, api.url+"/portal/v1/networks/library/tunnels", http.NoBody)
+	if err != nil {
+		t.Fatal(err)
+	}
+	tunnel.Header = signIn.Header
+	s.wait("a tunnel for the console", func() error {
+		_, err := answer(browser.Do(tunnel.Clone(t.Context())))
+		return err
+	})
 	for _, page := range []struct{ path, has string }{
 		{"logs", "Command line: /usr/bin/synod-node"}, {"ledger", `"file":"ledger_1-`}, {"ledger/1", "public:ccf.gov."}, {"metrics", `"available":`},
+		{"requests", `"path":"/account/{account}"`}, {"versions", `"endpoints":4`}, {"tables?table=public:ccf.gov.endpoints", `"rows":[{`},
 	} {
 		s.wait("the portal's page "+page.path, func() error {
 			text, err := answer(browser.Get(api.url + "/portal/v1/networks/library/" + page.path))

@@ -19,18 +19,22 @@ const sampleAction = "install_sample_application"
 
 // sampleBundle returns the bundle of the sample application, in the form of set_js_app.
 func sampleBundle() map[string]any {
-	endpoint := func(function, mode string) map[string]any {
+	endpoint := func(function, mode, summary, body string) map[string]any {
+		openapi := map[string]any{"summary": summary, "parameters": json.RawMessage(`[{"name":"account","in":"path","required":true,"schema":{"type":"string"},"example":"alice"}]`)}
+		if body != "" {
+			openapi["requestBody"] = json.RawMessage(`{"content":{"application/json":{"example":` + body + `}}}`)
+		}
 		return map[string]any{
 			"js_module": "bank.js", "js_function": function, "mode": mode, "forwarding_required": map[string]string{"readwrite": "always", "readonly": "sometimes"}[mode],
-			"authn_policies": []string{"user_cert", "member_cert"}, "openapi": map[string]any{},
+			"authn_policies": []string{"user_cert", "member_cert"}, "openapi": openapi,
 		}
 	}
 	return map[string]any{
 		"modules": []any{map[string]any{"name": "bank.js", "module": sampleModule}},
 		"metadata": map[string]any{"endpoints": map[string]any{
-			"/account/{account}":  map[string]any{"put": endpoint("openAccount", "readwrite"), "get": endpoint("getBalance", "readonly")},
-			"/deposit/{account}":  map[string]any{"post": endpoint("deposit", "readwrite")},
-			"/transfer/{account}": map[string]any{"post": endpoint("transfer", "readwrite")},
+			"/account/{account}":  map[string]any{"put": endpoint("openAccount", "readwrite", "Opens an account.", ""), "get": endpoint("getBalance", "readonly", "Returns the balance.", "")},
+			"/deposit/{account}":  map[string]any{"post": endpoint("deposit", "readwrite", "Pays into an account.", `{"value":100}`)},
+			"/transfer/{account}": map[string]any{"post": endpoint("transfer", "readwrite", "Pays to another account.", `{"to":"bob","value":30}`)},
 		}},
 	}
 }

@@ -7,10 +7,11 @@ import * as api from '../api/portal'
 import { call } from '../call/call'
 import { callOf, operationsOf, type Form, type Operation } from '../call/openapi'
 import { signMessage } from '../call/signed'
+import { callEndpoint } from '../commands'
 import { text, utf8 } from '../crypto/bytes'
 import { Picker, useParameters } from '../ui/picker'
-import { Button, Check, EmptyState, Field, Loading, Panel, ProblemView, Title, plain } from '../ui/ui'
-import { listOf, type Endpoint } from './bundle'
+import { Button, Check, Cli, EmptyState, Field, Loading, Panel, ProblemView, Title, plain } from '../ui/ui'
+import { endpointsOf, listOf, type Endpoint } from './bundle'
 import { AnswerView } from './console_answer'
 import { CallerChoice, NewUser, useCaller, type Caller } from './console_caller'
 import { Crumb, type PageProps } from './network'
@@ -30,7 +31,7 @@ async function describe(n: api.Network) {
     read('/app/api'),
     read(`/gov/service/javascript-app?case=original&api-version=${api.GOV}`).catch(() => undefined),
   ])
-  return { operations: operationsOf(document), endpoints: listOf({ metadata }) }
+  return { operations: operationsOf(document), endpoints: listOf({ metadata }), lines: endpointsOf({ metadata }) }
 }
 
 export function Console({ n, trust }: PageProps) {
@@ -48,11 +49,12 @@ export function Console({ n, trust }: PageProps) {
   const [adding, setAdding] = useState(false)
   const all = q.data?.operations ?? []
   const o = all.find(x => x.id === now.endpoint) ?? all.find(x => !x.common)
+  const line = q.data?.lines.find(l => l.startsWith(`${o?.id} `))
   return (
     <>
       <Title
         crumb={<Crumb n={n} />}
-        lead="Calls are real. They are encrypted from this browser to the node: the managed service only carries them."
+        lead="Real calls of the application, encrypted from this browser to the node."
         actions={o && <Button onPress={() => setAdding(true)}>Add a user’s key</Button>}
       >
         Console
@@ -107,6 +109,12 @@ export function Console({ n, trust }: PageProps) {
             onChange={f => setForms({ ...forms, [o.id]: f })}
           />
         </div>
+      )}
+      {line && (
+        <details className="how">
+          <summary>On the command line</summary>
+          <Cli line={callEndpoint(line, n.status.appUri)} />
+        </details>
       )}
       {adding && <NewUser network={n.name} caller={caller} onClose={() => setAdding(false)} />}
     </>

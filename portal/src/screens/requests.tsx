@@ -166,7 +166,7 @@ export function Requests({ n }: PageProps) {
               }
               columns={[
                 { kind: 'name', name: 'Endpoint', value: endpointOf },
-                { kind: 'status', name: 'Status', value: r => statusOf(r.status), width: 170 },
+                { kind: 'status', name: 'Status', value: r => [statusOf(r.status)[0], String(r.status)], width: 96 },
                 { kind: 'text', name: 'Time', value: r => r.time, cell: timeOf, width: 120 },
                 { kind: 'number', name: 'Duration', value: r => r.microseconds / 1000, unit: 'ms' },
                 { kind: 'number', name: 'Node', value: r => r.node, width: 76, extra: true },
