@@ -3,12 +3,13 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -41,7 +42,12 @@ test failures.
 Prints the output and the exceptions of the application's scripts; exceptions
 have the lines of the sources. With --watch, builds and deploys each saved
 change of the sources. If a build fails, prints the reason and keeps the
-previous application.`,
+previous application.
+
+Takes the options of CCF's sandbox.sh; only the common ones are listed here. With
+any of them its defaults apply too: one member, each proposal is accepted at
+once, and the files are in workspace/sandbox_common and workspace/sandbox_0,
+which each run replaces.`,
 		Example: "  synod sandbox --app examples/logging-ts --watch",
 		Args:    args(cobra.NoArgs),
 	}
@@ -58,7 +64,11 @@ previous application.`,
 	issuers := f.StringArray("jwt-issuer", nil, `token issuer to trust: a JSON file with "issuer" and "jwks", as for CCF's sandbox; may be repeated`)
 	watch := f.Bool("watch", false, "deploy again when the sources of --app change")
 	level := f.String("log-level", "info", "level of the node's log in node.log: trace, debug, info, fail or fatal")
+	script := newScriptFlags(c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		if err := script.rename(env.Stderr); err != nil {
+			return usagef(cmd, "%w", err)
+		}
 		const membersMax = 9
 		if *members < 1 || *members > membersMax {
 			return usagef(cmd, "--members %d: want 1 to %d", *members, membersMax)
@@ -67,7 +77,7 @@ previous application.`,
 			return usagef(cmd, "--nodes %d: want 1 to %d", *nodes, membersMax)
 		}
 		const usersMax = 100
-		if *users < 1 || *users > usersMax {
+		if *users < 0 || *users == 0 && !script.used() || *users > usersMax {
 			return usagef(cmd, "--users %d: want 1 to %d", *users, usersMax)
 		}
 		if _, _, err := net.SplitHostPort(*address); err != nil {
@@ -80,19 +90,40 @@ previous application.`,
 		// before it has cleaned up.
 		signal.Ignore(syscall.SIGPIPE)
 		o := sandbox.Options{
-			App: *app, Dir: *dir, Address: *address, Members: *members, Nodes: *nodes, Users: *users, HTTP2: *http2,
+			App: *app, Dir: *dir, Addresses: []string{*address}, Members: *members, Nodes: *nodes, Users: *users, HTTP2: *http2,
 			LogLevel: *level, Version: serve.Version, Watch: *watch, Messages: env.Stderr,
 		}
-		var err error
-		if o.Constitution, err = sandboxRules(cmd, *rules, *members); err != nil {
+		err := script.apply(&o)
+		if err != nil {
+			return usagef(cmd, "%w", err)
+		}
+		if o.Constitution, err = sandboxRules(cmd, script.rules(*rules), *members); err != nil {
 			return err
 		}
 		if o.Issuers, err = readIssuers(*issuers); err != nil {
 			return err
 		}
-		return sandbox.Run(cmd.Context(), o, func(info *sandbox.Info) error { return printSandbox(p, &o, info) })
+		return runSandbox(cmd.Context(), p, &o, script)
 	}
 	return c
+}
+
+// runSandbox serves until ctx ends, or until the time of --auto-shutdown.
+func runSandbox(ctx context.Context, p *printer, o *sandbox.Options, script scriptFlags) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	return sandbox.Run(ctx, *o, func(info *sandbox.Info) error {
+		if script.on("auto-shutdown") {
+			time.AfterFunc(time.Duration(script.number("auto-shutdown-delay-s"))*time.Second, stop)
+		}
+		if script.used() && p.format != formatJSON { // scripts wait for these lines of sandbox.sh
+			fmt.Fprintf(p.out, "Started CCF network with the following nodes:\n  Node [0] = %s\n", info.URL)
+			for i, other := range info.Others {
+				fmt.Fprintf(p.out, "  Node [%d] = %s\n", i+1, other.URL)
+			}
+		}
+		return printSandbox(p, o, info)
+	})
 }
 
 // printSandbox prints where the service is, and commands to begin with.
@@ -104,8 +135,8 @@ func printSandbox(p *printer, o *sandbox.Options, info *sandbox.Info) error {
 	if o.Nodes > 1 {
 		size = fmt.Sprintf("%d nodes", o.Nodes)
 	}
-	fmt.Fprintf(p.out, "A service of %s and %s is open at %s (in %.2f s).\nKeys, ledger and log: %s\n\n", size, counted(o.Members, "member"), info.URL, info.OpenSeconds, info.Dir)
-	if o.Constitution == constitutions.Sandbox() {
+	fmt.Fprintf(p.out, "A service of %s and %s is open at %s (in %.2f s).\nKeys, ledger and log: %s\n\n", size, counted(len(info.Members), "member"), info.URL, info.OpenSeconds, info.Dir)
+	if o.Constitution == constitutions.Sandbox() && o.Recover == nil {
 		fmt.Fprint(p.out, "Each proposal is accepted at once.\n\n")
 	}
 	for _, o := range info.Others {
@@ -115,16 +146,16 @@ func printSandbox(p *printer, o *sandbox.Options, info *sandbox.Info) error {
 		fmt.Fprintln(p.out, command)
 	}
 	fmt.Fprintf(p.out, "\nexport SYNOD_URL=%s SYNOD_SERVICE_CERT=%s\n", hint.Quote(info.URL), hint.Quote(info.ServiceCert))
-	if info.App == "" {
+	if info.App == "" && o.Recover == nil {
 		as := ""
 		for _, m := range info.Members {
 			as += " --as " + hint.Quote(m)
 		}
 		fmt.Fprintf(p.out, "synod app deploy DIR%s   # no application is deployed yet\n", as)
 	}
-	fmt.Fprintf(p.out, "synod ledger verify %s\n\n", hint.Quote(filepath.Join(info.Dir, "ledger")))
+	fmt.Fprintf(p.out, "synod ledger verify %s\n\n", hint.Quote(info.Ledger))
 	what := "Ctrl-C stops the service; " + info.Dir + " is kept."
-	if o.Dir == "" {
+	if o.Dir == "" && o.Workspace == "" {
 		what = "Ctrl-C stops the service and removes all files."
 	}
 	_, err := fmt.Fprintln(p.out, what)

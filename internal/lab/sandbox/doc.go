@@ -11,5 +11,6 @@
 //
 // Reading order: sandbox.go (one run), service.go (from keys to an open service), nodes.go
 // (more nodes), program.go (native applications), watch.go (changes of the application), scripts.go (output of its scripts),
-// info.go (addresses and first commands).
+// info.go (addresses and first commands). For the options of CCF's sandbox.sh: settings.go,
+// members.go, workspace.go, recover.go.
 package sandbox

@@ -18,6 +18,7 @@ import (
 type Info struct {
 	URL         string   `json:"url"`
 	Dir         string   `json:"dir"`
+	Ledger      string   `json:"ledger"` // directory of the first node's ledger
 	ServiceCert string   `json:"service_cert"`
 	Members     []string `json:"members"` // names for --as
 	User        string   `json:"user"`    // prefix of the files user0_cert.pem and user0_privk.pem
@@ -32,7 +33,7 @@ type Info struct {
 // info describes the open service and writes sandbox.json.
 func (s *sandbox) info(r *service, bundleJSON []byte, took time.Duration) (*Info, error) {
 	info := &Info{
-		URL: r.url, Dir: s.dir, ServiceCert: s.path("service_cert.pem"), User: s.path("user0"),
+		URL: r.url, Dir: s.dir, Ledger: s.storage(0, "ledger"), ServiceCert: s.path("service_cert.pem"), User: s.path("user0"),
 		Others: r.others, App: s.App, OpenSeconds: took.Round(time.Millisecond).Seconds(),
 	}
 	for i := range s.Members {

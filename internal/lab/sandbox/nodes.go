@@ -69,7 +69,7 @@ func (r *service) pause(ctx context.Context) error {
 	for _, o := range r.others {
 		select {
 		case <-o.done:
-			return fmt.Errorf("the node in %s ended: see its node.log", o.Dir)
+			return fmt.Errorf("a node ended: see %s", o.log.Name())
 		default:
 		}
 	}
@@ -83,7 +83,7 @@ func (r *service) pause(ctx context.Context) error {
 
 // startOther starts the i-th node.
 func (r *service) startOther(i int) (*Node, error) {
-	o := &Node{Dir: r.s.path(fmt.Sprintf("node%d", i)), Zone: zones[i%len(zones)], done: make(chan struct{})}
+	o := &Node{Dir: r.s.nodeDir(i), Zone: zones[i%len(zones)], done: make(chan struct{})}
 	if err := os.Mkdir(o.Dir, 0o755); err != nil {
 		return nil, fmt.Errorf("make directory: %w", err)
 	}
@@ -92,18 +92,14 @@ func (r *service) startOther(i int) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	config := r.s.config()
-	type object = map[string]any
+	config := r.s.config(i)
 	config["node_data_json_file"] = data
-	config["network"].(object)["rpc_interfaces"].(object)["main"].(object)["bind_address"] = "127.0.0.1:0"
 	config["command"] = object{
 		"type": "Join", "service_certificate_file": r.s.path("service_cert.pem"),
 		"join": object{"target_rpc_address": r.joins},
 	}
-	config["ledger"] = object{"directory": path("ledger")}
-	config["snapshots"] = object{"directory": path("snapshots")}
 	config["output_files"] = object{"pid_file": path("node.pid"), "rpc_addresses_file": path("rpc_addresses.json")}
-	text, err := json.MarshalIndent(config, "", "  ")
+	text, err := json.MarshalIndent(r.s.complete(config), "", "  ")
 	if err != nil {
 		return nil, fmt.Errorf("encode configuration: %w", err)
 	}
@@ -114,7 +110,7 @@ func (r *service) startOther(i int) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if o.log, err = os.OpenFile(path("node.log"), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644); err != nil {
+	if o.log, err = os.OpenFile(r.s.logFile(i), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644); err != nil {
 		return nil, fmt.Errorf("make log: %w", err)
 	}
 	o.cmd = &exec.Cmd{
@@ -152,7 +148,7 @@ func (r *service) readAddresses(ctx context.Context) error {
 			text, err := os.ReadFile(filepath.Join(o.Dir, "rpc_addresses.json"))
 			var addresses map[string]string
 			if err == nil && json.Unmarshal(text, &addresses) == nil {
-				o.URL = "https://" + addresses["main"]
+				o.URL = urlOf(addresses["main"])
 				break
 			}
 			if err := r.pause(ctx); err != nil {

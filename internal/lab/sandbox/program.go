@@ -60,7 +60,7 @@ func (r *service) startProgram(ctx, running context.Context) error {
 		text, err := os.ReadFile(r.s.path("rpc_addresses.json"))
 		if err == nil && json.Unmarshal(text, &addresses) == nil {
 			if r.certificate, err = os.ReadFile(r.s.path("service_cert.pem")); err == nil && bytes.Contains(r.certificate, []byte("\n-----END")) {
-				r.url, r.joins = "https://"+addresses["main"], addresses[joinInterface]
+				r.url, r.joins = urlOf(addresses["main"]), addresses[joinInterface]
 				return nil
 			}
 		}

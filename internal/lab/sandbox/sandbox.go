@@ -11,17 +11,20 @@ import (
 	"time"
 
 	"synod/internal/crypto/hint"
+	"synod/internal/crypto/identity"
 	"synod/internal/script/sourcemap"
 )
 
 // openWait bounds how long a sandbox may take to open.
 const openWait = 30 * time.Second
 
+// recoverWait bounds how long a sandbox may take to recover.
+const recoverWait = time.Hour
+
 // Options has the settings of a sandbox.
 type Options struct {
 	App      string // folder with app.json, a bundle.json, or the program of a native application; "" for no application
 	Dir      string // for all files, new or empty; "" for a temporary directory, which Run removes at the end
-	Address  string // host:port to listen on; port 0 selects a free port
 	Members  int    // at least 1
 	Nodes    int    // at least 1; all but the first are processes of their own
 	Users    int
@@ -29,6 +32,17 @@ type Options struct {
 	LogLevel string // log level of the nodes; see package logfmt
 	Version  string // version that the first node reports
 	Watch    bool   // deploy each saved change of App, which must be a folder
+	// Addresses has host:port to listen on for the first nodes, at least one. Port 0 selects a free
+	// port. A published address may follow after a comma.
+	Addresses []string
+	// Workspace replaces Dir by the directories of CCF's sandbox: this path with "_common" for the
+	// keys, and with "_0", "_1" and so on for the nodes. Those of an earlier run are removed.
+	Workspace string
+	// Recover is the sandbox to recover, or nil for a new service. It needs Workspace.
+	Recover  *Recovery
+	Roles    Roles
+	Curve    identity.Curve // of members and users; "" for P-384
+	Settings Settings
 	// Constitution is the text of the constitution.
 	Constitution string
 	// Issuers has the arguments for the action set_jwt_issuer, one for each token issuer.
@@ -55,6 +69,9 @@ func Run(ctx context.Context, o Options, opened func(*Info) error) error {
 	if err := s.makePaths(); err != nil {
 		return err
 	}
+	if s.Recover != nil {
+		return s.runRecovered(ctx, opened)
+	}
 	return errors.Join(s.run(ctx, opened), s.remove())
 }
 
@@ -67,6 +84,9 @@ func (s *sandbox) makePaths() error {
 			return fmt.Errorf("find application: %w", err)
 		}
 		s.App, s.native = abs, isProgram(abs)
+	}
+	if s.Workspace != "" {
+		return s.makeWorkspace()
 	}
 	return s.makeDir()
 }
@@ -100,7 +120,7 @@ func (s *sandbox) makeDir() error {
 }
 
 func (s *sandbox) remove() error {
-	if s.Dir != "" {
+	if s.Dir != "" || s.Workspace != "" {
 		return nil
 	}
 	// The node's working directory was in there.
@@ -124,7 +144,11 @@ func (s *sandbox) run(ctx context.Context, opened func(*Info) error) error {
 	if err != nil {
 		return err
 	}
-	opening, cancel := context.WithTimeout(ctx, openWait)
+	wait := openWait
+	if s.Recover != nil {
+		wait = recoverWait
+	}
+	opening, cancel := context.WithTimeout(ctx, wait)
 	err = running.open(opening, bundleJSON)
 	cancel()
 	switch {
@@ -165,7 +189,7 @@ func (s *sandbox) wait(ctx context.Context, r *service, deployed []byte) error {
 // directory is gone in a moment.
 func (s *sandbox) explain(err error) error {
 	const shown = 2048 // bytes
-	b, rerr := os.ReadFile(s.path("node.log"))
+	b, rerr := os.ReadFile(s.logFile(0))
 	if rerr != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -39,24 +40,27 @@ func (s *sandbox) prepare() ([]byte, error) {
 	if s.App != "" && !s.native {
 		tasks.Go(func() { bundleJSON, errs[0] = s.build() })
 	}
-	for i := range s.Members {
-		// Every member holds a recovery share, as in production.
-		tasks.Go(func() { _, errs[1+i] = keyfile.Write(s.dir, memberName(i), identity.Secp384r1, true) })
-	}
-	for i := range s.Users {
-		tasks.Go(func() { _, errs[1+s.Members+i] = keyfile.Write(s.dir, userName(i), identity.Secp384r1, false) })
+	if curve := cmp.Or(s.Curve, identity.Secp384r1); s.Recover == nil {
+		for i := range s.Members {
+			tasks.Go(func() { _, errs[1+i] = keyfile.Write(s.dir, memberName(i), curve, true) })
+		}
+		for i := range s.Users {
+			tasks.Go(func() { _, errs[1+s.Members+i] = keyfile.Write(s.dir, userName(i), curve, false) })
+		}
 	}
 	tasks.Wait()
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(s.path("constitution.js"), []byte(s.Constitution), 0o644); err != nil {
-		return nil, fmt.Errorf("write constitution: %w", err)
+	if s.Recover == nil {
+		if err := errors.Join(os.WriteFile(s.path("constitution.js"), []byte(s.Constitution), 0o644), s.writeMemberData()); err != nil {
+			return nil, fmt.Errorf("write constitution and member data: %w", err)
+		}
 	}
 	if _, err := zoneData(s.path("node_data.json"), zones[0]); err != nil {
 		return nil, err
 	}
-	text, err := json.MarshalIndent(s.config(), "", "  ")
+	text, err := json.MarshalIndent(s.complete(s.config(0)), "", "  ")
 	if err != nil {
 		return nil, fmt.Errorf("encode configuration: %w", err)
 	}
@@ -70,28 +74,19 @@ func (s *sandbox) prepare() ([]byte, error) {
 // listens for clients: they are trusted there without members.
 const joinInterface = "joins"
 
-// config is the node's configuration, as a file of its own would say it. Paths
+// config is the i-th node's configuration before Settings, as a file of its own would say it. Paths
 // are absolute, so that the same file runs the node by hand.
-func (s *sandbox) config() map[string]any {
-	type object = map[string]any
-	members := []object{}
-	for i := range s.Members {
-		members = append(members, object{
-			"certificate_file":           s.path(memberName(i) + "_cert.pem"),
-			"encryption_public_key_file": s.path(memberName(i) + "_enc_pubk.pem"),
-		})
-	}
+func (s *sandbox) config(i int) object {
 	protocol := config.AppHTTP1
 	if s.HTTP2 {
 		protocol = config.AppHTTP2
 	}
-	return object{
+	return s.address(i).applyTo(object{
 		"node_data_json_file": s.path("node_data.json"),
 		"network": object{
 			"node_to_node_interface": object{"bind_address": "127.0.0.1:0"},
 			"rpc_interfaces": object{
 				"main": object{
-					"bind_address":       s.Address,
 					"app_protocol":       protocol,
 					"http_configuration": object{"max_body_size": "64MB"}, // a bundle is one request
 				},
@@ -99,18 +94,9 @@ func (s *sandbox) config() map[string]any {
 			},
 		},
 		"node_certificate": object{"initial_validity_days": certificateDays},
-		"command": object{
-			"type":                     "Start",
-			"service_certificate_file": s.path("service_cert.pem"),
-			"start": object{
-				"constitution_files": []string{s.path("constitution.js")},
-				"members":            members,
-				"initial_service_certificate_validity_days": certificateDays,
-				"service_configuration":                     object{"recovery_threshold": 1},
-			},
-		},
-		"ledger":    object{"directory": s.path("ledger")},
-		"snapshots": object{"directory": s.path("snapshots")},
+		"command":          s.command(),
+		"ledger":           object{"directory": s.storage(i, "ledger")},
+		"snapshots":        object{"directory": s.storage(i, "snapshots")},
 		"output_files": object{
 			"node_certificate_file":     s.path("node_cert.pem"),
 			"pid_file":                  s.path("node.pid"),
@@ -119,7 +105,23 @@ func (s *sandbox) config() map[string]any {
 			// Nothing is there unless members allow it.
 			"sealed_ledger_secret_location": s.path("sealed"),
 		},
+	})
+}
+
+// command is how the first node starts.
+func (s *sandbox) command() object {
+	how := object{"initial_service_certificate_validity_days": certificateDays}
+	if s.Recover != nil {
+		how["previous_service_identity_file"] = s.path(predecessorFile)
+		return object{"type": "Recover", "service_certificate_file": s.path("service_cert.pem"), "recover": how}
 	}
+	members := []object{}
+	for i := range s.Members {
+		members = append(members, s.memberConfig(i))
+	}
+	how["members"], how["constitution_files"] = members, []string{s.path("constitution.js")}
+	how["service_configuration"] = object{"recovery_threshold": s.Roles.threshold()}
+	return object{"type": "Start", "service_certificate_file": s.path("service_cert.pem"), "start": how}
 }
 
 // service is a running sandbox: its first node and the others.
@@ -140,7 +142,7 @@ func (s *sandbox) start(ctx context.Context) (*service, error) {
 	if err := os.Chdir(s.dir); err != nil {
 		return nil, fmt.Errorf("enter directory: %w", err)
 	}
-	file, err := os.OpenFile(s.path("node.log"), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644)
+	file, err := os.OpenFile(s.logFile(0), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644)
 	if err != nil {
 		return nil, fmt.Errorf("make log: %w", err)
 	}
@@ -174,12 +176,12 @@ func (r *service) startNode(running context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	log := slog.New(&scriptLog{Handler: logfmt.New(r.log, logfmt.Options{Level: level}), s: r.s})
+	log := slog.New(&scriptLog{Handler: logfmt.New(r.log, logfmt.Options{Level: level, Format: logfmt.Format(cfg.Logging.Format)}), s: r.s})
 	n, err := node.Start(node.Options{Config: cfg, Logger: log, Version: r.s.Version, Machine: tee.Virtual()})
 	if err != nil {
-		return hint.Add(err, "if another service runs at "+r.s.Address+", pass another --address")
+		return hint.Add(err, "if another service runs at "+r.s.Addresses[0]+", pass another --address")
 	}
-	r.url, r.joins, r.certificate = "https://"+n.Address("main"), n.Address(joinInterface), []byte(n.ServiceCertificate())
+	r.url, r.joins, r.certificate = urlOf(n.Address("main")), n.Address(joinInterface), []byte(n.ServiceCertificate())
 	go func() { r.ended <- n.Run(running) }()
 	return nil
 }
@@ -197,15 +199,32 @@ func (r *service) ending(err error) error {
 	return fmt.Errorf("the node ended unexpectedly: %w", err)
 }
 
-// open takes the service from its first transaction to open: the members
-// acknowledge its state, then one proposal adds the user, deploys the
-// application and opens the service.
+// open takes the service from its first transaction until all nodes serve the application.
 func (r *service) open(ctx context.Context, bundleJSON []byte) error {
 	c, members, err := r.asMembers()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
+	if r.s.Recover != nil {
+		err = r.recover(ctx, c, members)
+	} else {
+		err = r.create(ctx, c, members, bundleJSON)
+	}
+	if err != nil {
+		return err
+	}
+	for _, address := range r.urls() {
+		if err := r.await(ctx, address, "/node/ready/app"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// create opens a new service: the members acknowledge its state, then one proposal adds the
+// users, deploys the application and opens the service.
+func (r *service) create(ctx context.Context, c *client.Client, members []*client.Member, bundleJSON []byte) error {
 	if err := r.activate(ctx, members); err != nil {
 		return err
 	}
@@ -213,14 +232,30 @@ func (r *service) open(ctx context.Context, bundleJSON []byte) error {
 		return err
 	}
 	body, err := r.firstProposal(bundleJSON)
+	if err == nil {
+		_, err = pass(ctx, c, members, body)
+	}
+	return err
+}
+
+// urls returns the addresses of all nodes.
+func (r *service) urls() []string {
+	all := []string{r.url}
+	for _, o := range r.others {
+		all = append(all, o.URL)
+	}
+	return all
+}
+
+// await asks a node for a path until it answers with success.
+func (r *service) await(ctx context.Context, address, path string) error {
+	c, err := client.Dial(address, client.WithServiceCertificate(r.certificate))
 	if err != nil {
 		return err
 	}
-	if _, err := pass(ctx, c, members, body); err != nil {
-		return err
-	}
+	defer c.Close()
 	for {
-		if _, err := c.Get(ctx, "/node/ready/app", nil); err == nil {
+		if _, err := c.Get(ctx, path, nil); err == nil {
 			return nil
 		}
 		if err := r.look(ctx); err != nil {

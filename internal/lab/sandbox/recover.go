@@ -1,0 +1,122 @@
+package sandbox
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+
+	"synod"
+	"synod/client"
+	"synod/internal/crypto/textfile"
+)
+
+// Recovery names the directories of an earlier sandbox, which may be CCF's.
+type Recovery struct {
+	Ledger    string // is copied
+	Snapshots string // is copied; "" for none
+	Common    string // has the members' keys and service_cert.pem; becomes the sandbox's directory
+}
+
+const predecessorFile = "predecessor_service_cert.pem"
+
+// takeOver copies the files to recover into the first node's directory, and finds members and users.
+func (s *sandbox) takeOver(nodeDir string) (err error) {
+	if s.dir, err = filepath.Abs(s.Recover.Common); err != nil {
+		return err
+	}
+	count := func(name func(int) string) (n int) {
+		for ; ; n++ {
+			if _, err := os.Stat(s.path(name(n) + "_privk.pem")); err != nil {
+				return n
+			}
+		}
+	}
+	if s.Members, s.Users = count(memberName), count(userName); s.Members == 0 {
+		return fmt.Errorf("%s has no member0_privk.pem: name the directory with the keys of the earlier sandbox", s.Recover.Common)
+	}
+	if err := checkStopped(s.Recover.Ledger); err != nil {
+		return err
+	}
+	for kind, from := range map[string]string{"ledger": s.Recover.Ledger, "snapshots": s.Recover.Snapshots} {
+		if from == "" {
+			continue
+		}
+		if err := os.CopyFS(filepath.Join(nodeDir, filepath.Base(s.storage(0, kind))), os.DirFS(from)); err != nil {
+			return fmt.Errorf("copy %s: %w", from, err)
+		}
+	}
+	for _, stale := range []string{"node.pid", "rpc_addresses.json", "sandbox.json"} {
+		err = errors.Join(err, os.RemoveAll(s.path(stale)))
+	}
+	return err
+}
+
+// runRecovered is run for a recovery. If the service does not open, the earlier certificate gets
+// its name back, so that the same command can be tried again.
+func (s *sandbox) runRecovered(ctx context.Context, opened func(*Info) error) error {
+	if err := os.Rename(s.path("service_cert.pem"), s.path(predecessorFile)); err != nil {
+		return fmt.Errorf("keep the certificate of the earlier service: %w", err)
+	}
+	open := false
+	err := s.run(ctx, func(info *Info) error {
+		open = true
+		return opened(info)
+	})
+	if !open {
+		err = errors.Join(err, os.Rename(s.path(predecessorFile), s.path("service_cert.pem")))
+	}
+	return err
+}
+
+// recover has the members accept the recovered service, and submit their shares.
+func (r *service) recover(ctx context.Context, c *client.Client, members []*client.Member) error {
+	if err := r.await(ctx, r.url, "/node/ready/gov"); err != nil {
+		return err
+	}
+	if err := r.join(ctx); err != nil {
+		return err
+	}
+	previous, err := textfile.ReadPEM(r.s.path(predecessorFile))
+	if err != nil {
+		return err
+	}
+	body, err := client.ProposalBody(client.Action{Name: "transition_service_to_open", Args: object{
+		"previous_service_identity": string(previous), "next_service_identity": string(r.certificate),
+	}})
+	if err != nil {
+		return err
+	}
+	if _, err := pass(ctx, c, members, body); err != nil {
+		return err
+	}
+	for i, m := range members {
+		if enough, err := submitShare(ctx, c, m, r.s.path(memberName(i)+"_enc_privk.pem")); enough || err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("the members in %s have too few recovery shares", r.s.dir)
+}
+
+// submitShare submits a member's share, if the member has one.
+func submitShare(ctx context.Context, c *client.Client, m *client.Member, keyFile string) (enough bool, err error) {
+	encrypted, err := c.EncryptedShare(ctx, m.ID())
+	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == http.StatusNotFound {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	key, err := textfile.ReadPEM(keyFile)
+	if err != nil {
+		return false, err
+	}
+	share, err := client.DecryptShare(key, encrypted)
+	if err != nil {
+		return false, fmt.Errorf("%s: %w", keyFile, err)
+	}
+	answer, err := m.SubmitShare(ctx, share)
+	return err == nil && (answer.Full || answer.Submitted >= answer.Threshold), err
+}
