@@ -366,6 +366,12 @@ func TestTLS(t *testing.T) {
 			}
 		}
 	}
+	for _, hybrid := range []tls.CurveID{tls.X25519MLKEM768, tls.SecP256r1MLKEM768, tls.SecP384r1MLKEM1024} {
+		c := dial(t, h1, &tls.Config{CurvePreferences: []tls.CurveID{tls.CurveP256, hybrid}})
+		if got := c.Conn.(*tls.Conn).ConnectionState().CurveID; got != hybrid {
+			t.Errorf("got group %v, want %v", got, hybrid)
+		}
+	}
 	for _, cfg := range []*tls.Config{
 		{CurvePreferences: []tls.CurveID{tls.X25519}, InsecureSkipVerify: true},
 		{MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11, InsecureSkipVerify: true},

@@ -24,7 +24,10 @@ func serverTLS(cfg *Interface) *tls.Config {
 			tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,
 			tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384, tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
 		},
-		CurvePreferences:       []tls.CurveID{tls.CurveP521, tls.CurveP384, tls.CurveP256},
+		CurvePreferences: []tls.CurveID{
+			tls.SecP384r1MLKEM1024, tls.SecP256r1MLKEM768, tls.X25519MLKEM768, // hybrid post-quantum; TLS 1.3 only
+			tls.CurveP521, tls.CurveP384, tls.CurveP256,
+		},
 		ClientAuth:             tls.RequestClientCert,
 		SessionTicketsDisabled: true,
 		// Small first records help browsers on slow connections, but need more system
