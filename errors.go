@@ -73,6 +73,8 @@ const (
 	CodeUnsupportedContentType       = "UnsupportedContentType"
 	CodeRequestBodyTooLarge          = "RequestBodyTooLarge"
 	CodeRequestHeaderTooLarge        = "RequestHeaderTooLarge"
+	CodeRequestTargetTooLong         = "RequestTargetTooLong"
+	CodeTransactionTooLarge          = "TransactionTooLarge"
 	CodePreconditionFailed           = "PreconditionFailed"
 	CodeSessionCapExhausted          = "SessionCapExhausted"
 	CodeFrontendNotOpen              = "FrontendNotOpen"

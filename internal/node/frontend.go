@@ -56,6 +56,7 @@ func (n *Node) buildFrontend() error {
 	front, err := frontend.New(frontend.Config{
 		Replica: n.replica, Store: n.store, Cluster: cluster{n}, Interfaces: n.cfg.Network.RPCInterfaces, UncommittedMax: int(n.cfg.Consensus.UncommittedTxMax),
 		Receipt: n.host.Receipt, Node: n.host, Accepted: accepted, Unsecured: unsecured, Logger: n.log, Now: time.Now, Budget: n.listeners.budget,
+		TransactionSizeMax: int(n.cfg.Ledger.TransactionSizeMax),
 		Mounts: []frontend.Mount{
 			{Prefix: "/app", App: application, Open: n.ready.appOpen.Load},
 			{Prefix: "/gov", App: government, Open: n.ready.govOpen.Load, Audit: true, Documented: documented, Lists: gov.Lists},

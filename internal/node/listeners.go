@@ -41,7 +41,8 @@ func (l *listeners) bind() error {
 		listener, err := httpd.Listen(httpd.Interface{
 			Name: name, BindAddress: itf.BindAddress, AppProtocol: itf.AppProtocol,
 			MaxBody: itf.HTTP.BodySizeMax, MaxHeader: itf.HTTP.HeaderSizeMax, MaxHeaders: int(itf.HTTP.HeadersCountMax),
-			SoftCap: int(itf.SessionsSoft), HardCap: int(itf.SessionsHard),
+			MaxTarget: int(itf.HTTP.TargetSizeMax),
+			SoftCap:   int(itf.SessionsSoft), HardCap: int(itf.SessionsHard),
 			Unsecured: itf.Authority == config.AuthorityUnsecured,
 			HTTP2: httpd.HTTP2{
 				MaxStreams: uint32(itf.HTTP.StreamsMax), InitialWindow: int32(itf.HTTP.InitialWindowSize), MaxFrame: uint32(itf.HTTP.FrameSizeMax),
@@ -221,6 +222,8 @@ const (
 	// readSnapshots makes an interface one of those that serve snapshots. If none
 	// has it, all do: nodes that join show no credentials.
 	readSnapshots = "SnapshotRead"
+	// createSnapshots lets anybody who reaches the interface trigger snapshots.
+	createSnapshots = "SnapshotCreate"
 )
 
 // servesSnapshots refuses snapshots where other interfaces are there for them: public

@@ -105,7 +105,7 @@ func (t *tokenKeys) refresh(ctx context.Context, issuer, bundle string) error {
 		t.count(false)
 		return errors.New("the issuer's CA certificate bundle does not exist: members have to set it")
 	}
-	keys, err := oidc.Fetch(ctx, issuer, []byte(bundle))
+	keys, err := oidc.Fetch(ctx, issuer, []byte(bundle), t.cfg.JWT.ResponseSizeMax)
 	if errors.Is(err, oidc.ErrAnswer) {
 		t.count(false)
 	}

@@ -245,6 +245,10 @@ func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app
 		if err := x.mount.mayWrite(prepared.WriteSet()); err != nil {
 			return nil, err
 		}
+		if most := x.server.cfg.TransactionSizeMax; most > 0 && prepared.Size() > most && !x.mount.node {
+			return nil, synod.Errorf(413, synod.CodeTransactionTooLarge,
+				"Nothing was written: the transaction writes %d bytes; the maximum is %d (ledger.max_transaction_size).", prepared.Size(), most)
+		}
 		if x.wait != waitNone && !x.session.Hold(int64(len(resp.Body)), httpd.Vital(x.req.Path)) {
 			return httpd.AnswerNoMemory(), nil
 		}
@@ -301,7 +305,7 @@ func withStatus(c *app.Context) *app.Response {
 // unchanged, so that the transaction runs again.
 func submitError(err error) error {
 	if errors.Is(err, apply.ErrTooLarge) {
-		return synod.Errorf(413, synod.CodeInvalidInput, "Nothing was written: %s.", err)
+		return synod.Errorf(413, synod.CodeTransactionTooLarge, "Nothing was written: %s.", err)
 	}
 	if errors.Is(err, apply.ErrRefused) {
 		return synod.Errorf(400, synod.CodeInvalidInput, "Nothing was written: %s.", err)

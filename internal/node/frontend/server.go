@@ -39,6 +39,9 @@ type Config struct {
 	// application requests are refused. Governance requests are refused from twice this
 	// number, so that a busy application does not lock members out. 0 means no limit.
 	UncommittedMax int
+	// TransactionSizeMax is the largest ledger entry that a request outside /node may write, in
+	// bytes; 0 means apply.EntryMax.
+	TransactionSizeMax int
 	// Receipt makes the JSON receipt of a committed transaction.
 	Receipt func(id synod.TxID, proof *consensus.Proof) ([]byte, error)
 	// Node is the node as handlers see it.

@@ -159,17 +159,17 @@ func TestHostileConstitutions(t *testing.T) {
 func TestTooLargeProposals(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(1)
-	for _, x := range []struct{ body, want string }{
+	for _, x := range []struct{ body, code, want string }{
 		{
 			parts(t, map[string]string{"valid": "const a = []; for (;;) a.push(new Uint8Array(1 << 20))", "text": strings.Repeat("x", 16<<20)}),
-			"The proposal has 16777302 bytes: too many for scripts that may use 104857600 bytes of memory",
+			"InvalidInput", "The proposal has 16777302 bytes: too many for scripts that may use 104857600 bytes of memory",
 		},
 		{
 			parts(t, map[string]string{"resolve": `"Accepted"`, "apply": `ccf.kv["public:ccf.gov.modules"].set(new ArrayBuffer(8), new ArrayBuffer(67108857))`}),
-			"Nothing was written: the script writes 67108865 bytes; the maximum for one transaction is 67108864.",
+			"TransactionTooLarge", "Nothing was written: the script writes 67108865 bytes; the maximum for one transaction is 67108864.",
 		},
 	} {
-		if a := s.propose(m[0], x.body); a.Status != 413 || a.code() != "InvalidInput" || !strings.Contains(a.message(), x.want) {
+		if a := s.propose(m[0], x.body); a.Status != 413 || a.code() != x.code || !strings.Contains(a.message(), x.want) {
 			t.Errorf("%d bytes: %v", len(x.body), a)
 		}
 	}

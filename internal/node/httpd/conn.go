@@ -191,7 +191,7 @@ func (l *Listener) countFault(kind faultKind) {
 	switch kind {
 	case malformed:
 		l.parsing.Add(1)
-	case headerTooLarge:
+	case headerTooLarge, targetTooLong:
 		l.headers.Add(1)
 	case bodyTooLarge:
 		l.bodies.Add(1)
@@ -207,6 +207,8 @@ func answerFault(f *fault) *app.Response {
 		return failure(synod.Errorf(400, synod.CodeInvalidHeaderValue, "%s.", f.reason))
 	case bodyTooLarge:
 		return failure(synod.Errorf(413, synod.CodeRequestBodyTooLarge, "%s.", f.reason))
+	case targetTooLong:
+		return failure(synod.Errorf(414, synod.CodeRequestTargetTooLong, "%s.", f.reason))
 	default:
 		return failure(synod.Errorf(431, synod.CodeRequestHeaderTooLarge, "%s.", f.reason))
 	}

@@ -1,8 +1,11 @@
 package httpd
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
-// targetMax is the maximum size of a request target, in bytes. CCF has no such limit. A
+// targetMax is the maximum size of a request target if the interface sets none, in bytes. A
 // larger header limit raises it.
 const targetMax = 64 << 10
 
@@ -18,6 +21,7 @@ const (
 	malformed faultKind = iota
 	headerTooLarge
 	bodyTooLarge
+	targetTooLong
 	unmet    // an expectation that is not supported
 	unwanted // the Handler refused it before its body arrived
 )
@@ -57,9 +61,10 @@ type field struct{ name, nameEnd, value, valueEnd int }
 // each byte once; the bytes can arrive in any number of parts. It stores positions in the
 // bytes that parse gets, so these must always begin with the same byte.
 type head struct {
-	sizeMax  int // maximum size of a name or a value
-	countMax int
-	totalMax int // maximum size of the whole head
+	sizeMax   int // maximum size of a name or a value
+	countMax  int
+	maxTarget int // the interface's maximum size of the target, or 0
+	totalMax  int // maximum size of the whole head
 
 	state     state
 	pos       int // position of the next byte
@@ -75,7 +80,7 @@ type head struct {
 }
 
 func (h *head) reset() {
-	*h = head{sizeMax: h.sizeMax, countMax: h.countMax, totalMax: h.totalMax, fields: h.fields[:0]}
+	*h = head{sizeMax: h.sizeMax, countMax: h.countMax, maxTarget: h.maxTarget, totalMax: h.totalMax, fields: h.fields[:0]}
 	h.length = lengthAbsent
 }
 
@@ -97,6 +102,9 @@ func (h *head) parse(b []byte) (done bool, f *fault) {
 
 // headTooLargeReason is the error text for a head over the limit.
 const headTooLargeReason = "Header is too large"
+
+// targetTooLongReason is the error text for a target over the limit.
+const targetTooLongReason = "Request target is too long"
 
 // scan does the work of parse, without the limit for the whole head.
 func (h *head) scan(b []byte) (done bool, f *fault) {
@@ -210,8 +218,8 @@ func (h *head) parseTarget(b []byte) *fault {
 	for i < len(b) && class[b[i]]&isTarget != 0 {
 		i++
 	}
-	if most := max(targetMax, h.sizeMax); i-h.target > most {
-		return &fault{headerTooLarge, "Request target is too large", h.target + most}
+	if most := cmp.Or(h.maxTarget, max(targetMax, h.sizeMax)); i-h.target > most {
+		return &fault{targetTooLong, targetTooLongReason, h.target + most}
 	}
 	h.pos = i
 	if i == len(b) {

@@ -34,7 +34,7 @@ func newHTTP1(c *conn) *http1 {
 	cfg := &c.l.cfg
 	return &http1{
 		conn: c, buf: make([]byte, bufferMin),
-		head: head{sizeMax: int(cfg.MaxHeader), countMax: cfg.MaxHeaders, totalMax: cfg.headMax()},
+		head: head{sizeMax: int(cfg.MaxHeader), countMax: cfg.MaxHeaders, maxTarget: cfg.MaxTarget, totalMax: cfg.headMax()},
 	}
 }
 

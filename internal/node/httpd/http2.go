@@ -174,6 +174,9 @@ func escape() {
 func (s *streams) request(w http.ResponseWriter, r *http.Request, session *Session, in *incoming) (*app.Request, *fault, error) {
 	req := &app.Request{Method: r.Method, Interface: s.c.session.Interface, ClientCert: s.c.session.ClientCert, Remote: s.c.session.Remote}
 	req.URL, req.Path, req.Query = splitTarget(r.RequestURI)
+	if most := s.c.l.cfg.MaxTarget; most > 0 && len(r.RequestURI) > most {
+		return nil, &fault{kind: targetTooLong, reason: targetTooLongReason}, nil
+	}
 	count := 3 // :method, :scheme and :path count
 	size := len(r.Method) + len(r.RequestURI) + len(r.Host)
 	for name := range r.Trailer { // the library removes the Trailer header

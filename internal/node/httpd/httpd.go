@@ -42,6 +42,9 @@ type Interface struct {
 	// AppProtocol is HTTP1Protocol (also if empty), HTTP2Protocol or EchoProtocol. The
 	// first two use TCP. EchoProtocol uses UDP, and ignores all fields below except Log.
 	AppProtocol string
+	// MaxTarget is the maximum size of a path with its query, in bytes. 0 means 64 KiB or
+	// MaxHeader for HTTP/1, and the limit of the head for HTTP/2.
+	MaxTarget int
 	// MaxBody is the maximum size of a body. MaxHeader is the maximum size of a header name
 	// and of a header value. MaxHeaders is the maximum number of header lines. A whole head
 	// can have 1 MiB, or twice MaxHeader if that is more.
@@ -189,7 +192,7 @@ func (i Interface) withDefaults() Interface {
 // headMax returns the maximum size of a whole head, in bytes. Twice this value fits into 32
 // bits.
 func (i *Interface) headMax() int {
-	return int(max(headMax, 2*min(i.MaxHeader, math.MaxInt32/4)))
+	return int(max(headMax, 2*min(max(i.MaxHeader, int64(i.MaxTarget)), math.MaxInt32/4)))
 }
 
 func setDefault[T comparable](v *T, value T) {

@@ -304,7 +304,7 @@ func TestLimits(t *testing.T) {
 		{"more headers", get + lines(3) + "h", "1 Too many"},
 		{"more repeated headers", get + strings.Repeat("a: b\r\n", 4), "1 Too many"},
 		{"target", "GET /" + x(targetMax-1) + " HTTP/1.1\r\n\r\n", ""},
-		{"larger target", "GET /" + x(targetMax), "1 Request target"},
+		{"larger target", "GET /" + x(targetMax), "3 Request target"},
 		{"body", get + "Content-Length: 100\r\n\r\n" + x(100), ""},
 		{"larger body", get + "Content-Length: 101\r\n\r\n", "2 "},
 		{"chunks", chunked + "32\r\n" + x(50) + "\r\n32\r\n" + x(50) + "\r\n0\r\n\r\n", ""},

@@ -20,8 +20,6 @@ import (
 const (
 	// Timeout limits the time to fetch the keys of one issuer.
 	Timeout = 10 * time.Second
-	// bodyMax is the maximum size of each of the two answers, in bytes.
-	bodyMax = 1 << 20
 	// headerMax is the maximum size of an answer's header, in bytes. It equals CCF's
 	// default for requests.
 	headerMax = 16 << 10
@@ -42,8 +40,9 @@ type Keys struct {
 // bundle holds certificates in PEM. The server's certificate must be one of them, or be
 // issued by one of them for the host name in the URL. CCF does not check the host name:
 // there, any holder of a certificate from an authority in the bundle can answer for the
-// issuer (CCF: src/node/jwt_key_auto_refresh.h).
-func Fetch(ctx context.Context, issuer string, bundle []byte) (*Keys, error) {
+// issuer (CCF: src/node/jwt_key_auto_refresh.h). bodyMax is the maximum size of each of the
+// two answers, in bytes.
+func Fetch(ctx context.Context, issuer string, bundle []byte, bodyMax int64) (*Keys, error) {
 	trusted, err := parseBundle(bundle)
 	if err != nil {
 		return nil, err
@@ -54,7 +53,7 @@ func Fetch(ctx context.Context, issuer string, bundle []byte) (*Keys, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	body, err := get(ctx, target, trusted)
+	body, err := get(ctx, target, trusted, bodyMax)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +61,7 @@ func Fetch(ctx context.Context, issuer string, bundle []byte) (*Keys, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: OpenID metadata: %s", ErrAnswer, err)
 	}
-	if body, err = get(ctx, next, trusted); err != nil {
+	if body, err = get(ctx, next, trusted, bodyMax); err != nil {
 		return nil, err
 	}
 	if !json.Valid(body) {
@@ -124,7 +123,7 @@ func parseMetadata(body []byte) (keys *url.URL, issuer string, err error) {
 
 // get returns the body of an answer with status 200. It does not follow redirects, because
 // only members and the issuer's metadata may choose the source of keys.
-func get(ctx context.Context, target *url.URL, trusted []*x509.Certificate) ([]byte, error) {
+func get(ctx context.Context, target *url.URL, trusted []*x509.Certificate, bodyMax int64) ([]byte, error) {
 	web := transport.New(clientTLS(target.Hostname(), trusted))
 	web.MaxResponseHeaderBytes, web.DisableKeepAlives = headerMax, true
 	client := &http.Client{
@@ -147,8 +146,8 @@ func get(ctx context.Context, target *url.URL, trusted []*x509.Certificate) ([]b
 	if err != nil {
 		return nil, err
 	}
-	if len(body) > bodyMax {
-		return nil, fmt.Errorf("%w: more than %d bytes from %s", ErrAnswer, bodyMax, target.Host)
+	if int64(len(body)) > bodyMax {
+		return nil, fmt.Errorf("%w: more than %d bytes from %s (jwt.key_refresh_max_response_size)", ErrAnswer, bodyMax, target.Host)
 	}
 	return body, nil
 }

@@ -56,10 +56,12 @@ func asPEM(certs ...*x509.Certificate) (all []byte) {
 	return all
 }
 
+const bodyMax = 4 << 10
+
 func TestFetch(t *testing.T) {
 	p := newProvider(t)
 	for _, issuer := range []string{p.URL + "/tenant", p.URL + "/tenant/"} {
-		k, err := Fetch(t.Context(), issuer, p.bundle())
+		k, err := Fetch(t.Context(), issuer, p.bundle(), bodyMax)
 		if err != nil || string(k.Set) != `{"keys":[]}` || k.Issuer != "https://claim.example" {
 			t.Errorf("%s: %v, %v", issuer, k, err)
 		}
@@ -107,7 +109,7 @@ func TestFetchInVain(t *testing.T) {
 			if x.issuer != "" {
 				issuer = x.issuer
 			}
-			_, err := Fetch(t.Context(), issuer, bundle)
+			_, err := Fetch(t.Context(), issuer, bundle, bodyMax)
 			if err == nil || errors.Is(err, ErrAnswer) != x.answered || !strings.Contains(err.Error(), x.says) || strings.Contains(err.Error(), "secret") {
 				t.Errorf("it says %v", err)
 			}
@@ -127,7 +129,7 @@ func TestFetchEnds(t *testing.T) {
 	defer close(hangs)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if _, err := Fetch(ctx, p.URL+"/tenant", p.bundle()); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := Fetch(ctx, p.URL+"/tenant", p.bundle(), bodyMax); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("it says %v", err)
 	}
 }

@@ -25,7 +25,7 @@ const (
 func TooLarge(reason, what string, size int, limits Limits) *synod.Error {
 	before, _, _ := strings.Cut(wroteTooMuch, "%")
 	if _, text, ok := strings.Cut(reason, before); ok {
-		return synod.Errorf(413, synod.CodeInvalidInput, "Nothing was written: %s%s.", before, text)
+		return synod.Errorf(413, synod.CodeTransactionTooLarge, "Nothing was written: %s%s.", before, text)
 	}
 	if reason != reasonOutOfMemory || size < inputMin || int64(size) < limits.HeapBytes/inputPart {
 		return nil

@@ -140,6 +140,7 @@ type HTTPConfiguration struct {
 	MaxFrameSize              string  `json:"max_frame_size,omitempty"`  // with unit
 	MaxHeaderSize             string  `json:"max_header_size,omitempty"` // with unit
 	MaxHeadersCount           *uint64 `json:"max_headers_count,omitempty"`
+	MaxRequestTargetSize      string  `json:"max_request_target_size,omitempty"` // with unit
 }
 
 // Redirections defines the targets for requests that this node cannot answer.
