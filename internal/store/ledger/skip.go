@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"errors"
+	"io/fs"
 	"path/filepath"
 	"strconv"
 
@@ -64,7 +66,11 @@ func (l *Log) Skip(after, committed synod.SeqNo) error {
 // moveAside moves the file of a chunk to another folder. The oldest chunk is moved first,
 // so that a crash leaves no missing entries in either folder.
 func (l *Log) moveAside(c *chunk, dir string, committed synod.SeqNo) error {
-	if err := l.fs.Rename(c.path(), filepath.Join(dir, c.name.String())); err != nil {
+	err := l.fs.Rename(c.path(), filepath.Join(dir, c.name.String()))
+	if c.name.Committed && errors.Is(err, fs.ErrNotExist) {
+		return nil // it was archived: readers look in the read-only directories
+	}
+	if err != nil {
 		return l.fail("rename", c.path(), err)
 	}
 	l.mu.Lock()
