@@ -148,21 +148,28 @@ func checkUVMSignature(m *cose.Message, u UVM, roots []UVMRoot) error {
 	if !slices.ContainsFunc(roots, func(r UVMRoot) bool { return r.DID == u.DID }) {
 		return errUVMUnknown(u)
 	}
-	did, err := parseDID(u.DID)
+	_, err := VerifyIssued(m, u.DID)
+	return err
+}
+
+// VerifyIssued checks that the holder of a did:x509 has signed a message. It returns the
+// certificates of the message, the signer's first. They may have expired since.
+func VerifyIssued(m *cose.Message, issuer string) ([]*x509.Certificate, error) {
+	did, err := parseDID(issuer)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	certs, err := messageChain(m)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := did.resolve(certs); err != nil {
-		return err
+		return nil, err
 	}
 	if !signedBy(m, certs[0].PublicKey) {
-		return errors.New("Signature verification failed")
+		return nil, errors.New("Signature verification failed")
 	}
-	return nil
+	return certs, nil
 }
 
 // labelChain is x5chain (RFC 9360).
