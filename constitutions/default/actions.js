@@ -756,6 +756,20 @@ const actions = new Map();
       },
     },
 
+    // The policy is a module. Its function apply can admit host data that is not listed.
+    set_node_join_policy: {
+      check: wants({ policy: kind.string }),
+      run(args, proposalId) {
+        gov("nodes.node_join_policy").set(ONLY, ccf.strToBuf(args.policy));
+        dropOtherProposals(proposalId);
+      },
+    },
+
+    remove_node_join_policy: {
+      check: wantsAnything,
+      run: () => row.drop("nodes.node_join_policy"),
+    },
+
     // Synod's nodes do not run in SGX enclaves, so this code cannot be added. Code that an
     // older service has allowed can be removed.
     add_node_code: {

@@ -26,6 +26,7 @@ type admission struct {
 	listeners *listeners
 	recovery  *publicRecovery
 	catchUp   *catchUp
+	pending   *pendingNodes
 
 	madeRoom atomic.Pointer[madeRoom]
 }
@@ -61,6 +62,11 @@ func (a *admission) apiJoin(c *app.Context) error {
 	info, known, err := tables.GetJSON[tables.NodeInfo](c.Tx(), tables.Nodes, []byte(id))
 	if err != nil {
 		return err
+	}
+	if known && info.Status == tables.NodePending {
+		if err := a.checkPending(c, id, cert.PublicKey, info.QuoteInfo); err != nil {
+			return err
+		}
 	}
 	if known {
 		if err := a.recordLogStart(c, id, info, in.StartupSeqno); err != nil {
@@ -205,7 +211,7 @@ func (a *admission) admit(c *app.Context, id synod.NodeID, cert *x509.Certificat
 	if err := checkRaftID(c.Tx(), id); err != nil {
 		return err
 	}
-	claims, err := a.platform.checkEvidence(c.Tx(), cert.PublicKey, in.QuoteInfo)
+	claims, accepted, err := a.checkEvidence(c.Context(), c.Tx(), cert.PublicKey, in.QuoteInfo, in.Statement)
 	if err != nil {
 		return err
 	}
@@ -251,34 +257,43 @@ func (a *admission) admit(c *app.Context, id synod.NodeID, cert *x509.Certificat
 			return err
 		}
 	}
-	if err := tables.PutJSON(c.Tx(), tables.Nodes, []byte(id), info); err != nil {
+	if err := recordNode(c.Tx(), []byte(id), &info, in.StartupSeqno, accepted); err != nil {
 		return err
 	}
-	if err := forgetStarts(c.Tx()); err != nil {
-		return err
-	}
-	if in.StartupSeqno != nil && *in.StartupSeqno > 0 {
-		if err := tables.PutJSON(c.Tx(), tables.NodeStarts, []byte(id), *in.StartupSeqno); err != nil {
-			return err
-		}
-	}
+	a.pending.asks(id)
 	return c.JSON(joinResponse{NodeStatus: tables.NodePending, NodeID: id})
 }
 
-// forgetStarts removes where the logs begin of nodes that members removed: they
-// may not write this table.
-func forgetStarts(tx app.Tx) error {
-	var gone []string
-	err := tables.EachJSON(tx, tables.NodeStarts, func(id string, _ synod.SeqNo) bool {
-		if !tx.Has(tables.Nodes, []byte(id)) {
-			gone = append(gone, id)
+// recordNode writes the rows of a new node. start and accepted may be nil.
+func recordNode(tx app.Tx, id []byte, info *tables.NodeInfo, start *uint64, accepted *tables.NodeStatement) error {
+	forgetRemoved(tx)
+	if start != nil && *start > 0 {
+		if err := tables.PutJSON(tx, tables.NodeStarts, id, *start); err != nil {
+			return err
 		}
-		return true
-	})
-	for _, id := range gone {
-		tx.Delete(tables.NodeStarts, []byte(id))
 	}
-	return err
+	if accepted != nil {
+		if err := tables.PutJSON(tx, tables.NodeStatements, id, accepted); err != nil {
+			return err
+		}
+	}
+	return tables.PutJSON(tx, tables.Nodes, id, *info)
+}
+
+// forgetRemoved deletes the rows about removed nodes from the tables that members may not write.
+func forgetRemoved(tx app.Tx) {
+	for _, table := range []string{tables.NodeStarts, tables.NodeStatements} {
+		var gone [][]byte
+		tx.ForEach(table, func(id, _ []byte) bool {
+			if !tx.Has(tables.Nodes, id) {
+				gone = append(gone, bytes.Clone(id))
+			}
+			return true
+		})
+		for _, id := range gone {
+			tx.Delete(table, id)
+		}
+	}
 }
 
 // checkAddress refuses a node that would be mistaken for another. One that only waits does

@@ -56,6 +56,7 @@ func (n *Node) api() *app.App {
 	local(a.Get("/requests", n.apiRequests, app.MemberCert).ReadOnly().Hide())
 	a.Get("/ledger_entries", n.files.apiEntries, app.MemberCert, app.NoAuth).Historical().Hide()
 	n.files.declareSnapshots(a)
+	local(a.Post("/snapshot:create", n.apiCreateSnapshot).Hide())
 	n.files.declareChunks(a)
 	local(a.Post("/join", n.admission.apiJoin, app.AnyCert).Hide())
 	describe(a)

@@ -15,6 +15,7 @@ import (
 	"synod/internal/node/config"
 	"synod/internal/node/historical"
 	"synod/internal/node/host"
+	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
@@ -43,6 +44,7 @@ type base struct {
 	roster    *roster
 	host      *host.Host // its issuer and subject are final before the replica runs
 	history   *historical.History
+	engine    *js.Engine
 
 	origin atomic.Uint64 // first transaction of the service; noOrigin until it is known
 }

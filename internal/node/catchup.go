@@ -141,10 +141,7 @@ func (c *catchUp) resumeFrom(ctx context.Context, client *http.Client, address s
 	if sizeMax == 0 {
 		sizeMax = config.DefaultFetchSnapshotSizeMax
 	}
-	name, err := c.client.fetch(ctx, client, "https://"+address+"/node/snapshot", sizeMax, func(in *snapshot.Incoming) error {
-		_, err := in.Keep(snapshot.Trust{Service: []byte(service)})
-		return err
-	})
+	name, err := c.client.fetch(ctx, client, "https://"+address+"/node/snapshot", fetchLimit{sizeMax, joinLimitKey}, c.keepOwn)
 	if err != nil {
 		return err
 	}

@@ -223,8 +223,7 @@ func sendChunk(c *app.Context, f *sentFile) error {
 		return err
 	}
 	if start == end {
-		c.SetHeader("content-range", fmt.Sprintf("bytes */%d", f.size))
-		return synod.Errorf(416, synod.CodeInvalidHeaderValue, "The range %s is empty or outside the %d bytes of %s", ranges, f.size, f.name)
+		return f.emptyRange(c)
 	}
 	c.SetHeader("content-range", fmt.Sprintf("bytes %d-%d/%d", start, end-1, f.size))
 	f.sendBytes(c, 206, start, end)

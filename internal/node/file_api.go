@@ -65,6 +65,12 @@ func (f *sentFile) sendBytes(c *app.Context, status int, from, end int64) {
 	}
 }
 
+// emptyRange answers a request whose range has no byte of the file.
+func (f *sentFile) emptyRange(c *app.Context) error {
+	c.SetHeader("content-range", fmt.Sprintf("bytes */%d", f.size))
+	return synod.Errorf(416, synod.CodeInvalidHeaderValue, "The range %s is empty or outside the %d bytes of %s", c.Request.Header.Get("range"), f.size, f.name)
+}
+
 // head answers a HEAD request.
 func (f *sentFile) head(c *app.Context) {
 	c.SetHeader("content-length", strconv.FormatInt(f.size, 10))

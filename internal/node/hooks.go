@@ -26,6 +26,7 @@ func (n *Node) installHooks() {
 		{tables.NodeStarts, n.membership.onNodeStarts},
 		{tables.Raft, n.membership.onConfiguration},
 		{tables.EncryptedLedgerSecrets, n.private.onPastSecrets},
+		{tables.Snapshots, n.copier.onEvidence},
 		{tables.JWTIssuers, n.tokens.onIssuers},
 		{tables.SealedResume, n.sealer.onSealedResume},
 		{tables.Endpoints, func(_ synod.TxID, w kv.MapWrites) { n.appEndpoints.Store(checksum(w)) }},

@@ -28,6 +28,7 @@ type joinClient struct {
 	*base
 	listeners *listeners
 	keyProof  []byte // proves that this node has the service's keys; see proveKey; set before the first request to join
+	statement []byte // transparent statement about this node's host data, or nil; set by Start
 }
 
 const (
@@ -84,6 +85,7 @@ func (j *joinClient) askToJoin(ctx context.Context, client *http.Client, target 
 		NodeInfoNetwork: tables.NodeInfo{NodeToNodeInterface: info.NodeToNodeInterface, RPCInterfaces: info.RPCInterfaces, WillLocallySealLedgerSecrets: info.WillLocallySealLedgerSecrets},
 		QuoteInfo:       info.QuoteInfo, PublicEncryptionKey: info.EncryptionPubKey, StartupSeqno: new(uint64(after)),
 		CertificateSigningRequest: info.CertificateSigningRequest, NodeData: info.NodeData, Synod: &spokenJoins, KeyProof: j.keyProof,
+		Statement: j.statement,
 	})
 	if err != nil {
 		return nil, "", err

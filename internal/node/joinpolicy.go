@@ -60,7 +60,7 @@ func allowSelf(tx *kv.Tx, own *tee.Proof) error {
 
 // readable returns a row. A row that cannot be read counts as missing, or it would prevent a
 // recovery.
-func readable[T any](tx *kv.Tx, table, key string) (row T, ok bool) {
+func readable[T any](tx tables.Reader, table, key string) (row T, ok bool) {
 	row, ok, err := tables.GetJSON[T](tx, table, []byte(key))
 	return row, ok && err == nil
 }
@@ -90,21 +90,19 @@ func refuse(reason error) error {
 	return nil
 }
 
-// checkEvidence verifies a node's evidence against the join policy, and returns what it
-// proves.
-func (p *platform) checkEvidence(tx tables.Reader, key any, q tables.QuoteInfo) (attest.Claims, error) {
-	data, err := attest.ReportDataOf(key)
-	if err != nil {
-		return attest.Claims{}, refuse(err)
-	}
-	return p.checkBound(tx, data, q)
-}
-
-// checkBound is like checkEvidence, with the hash of the node's key.
-func (p *platform) checkBound(tx tables.Reader, data attest.ReportData, q tables.QuoteInfo) (attest.Claims, error) {
+// checkBound verifies evidence that is bound to the hash of a node's key against the join policy.
+// The host data of an accepted statement counts as listed, while the same node join policy is in
+// force. accepted may be nil.
+func (p *platform) checkBound(tx tables.Reader, data attest.ReportData, q tables.QuoteInfo, accepted *tables.NodeStatement) (attest.Claims, error) {
 	policy, err := gov.JoinPolicy(tx)
 	if err != nil { // a row that cannot be read allows nobody to join, and keeps nobody else out
 		p.log.LogAttrs(context.Background(), slog.LevelWarn, "cannot read a row of the join policy", slog.String("err", err.Error()))
+	}
+	if accepted != nil && accepted.Policy == nodeJoinPolicyDigest(tx) {
+		policy.SNP.HostData[accepted.HostData] = ""
+		if p.guest == nil { // statements are public, and virtual evidence can claim any host data
+			policy.Virtual.HostData = append(policy.Virtual.HostData, accepted.HostData)
+		}
 	}
 	claims, err := p.verifier(policy).Verify(attest.Quote{
 		Format: attest.Format(q.Format), Evidence: q.Quote, Endorsements: q.Endorsements,
@@ -116,10 +114,7 @@ func (p *platform) checkBound(tx tables.Reader, data attest.ReportData, q tables
 	if err != nil && q.Format == string(attest.FormatVirtual) && len(policy.SNP.HostData) > 0 && len(policy.Virtual.HostData) == 0 {
 		err = fmt.Errorf("%w: the node is virtual, and the service admits only nodes that prove their code: run it on a machine with AMD SEV-SNP", err)
 	}
-	if err != nil {
-		return claims, refuse(err)
-	}
-	return claims, nil
+	return claims, err
 }
 
 // accepts returns an error for a transaction that must not be ordered: see checkWrites, and
@@ -162,8 +157,9 @@ func (p *platform) mayBeTrusted(store *kv.Store, ws *kv.WriteSet, nodes []kv.Wri
 		if err != nil || len(id) != len(attest.ReportData{}) {
 			return fmt.Errorf("the node's ID is not a SHA-256 in hexadecimal: %.80q", w.Key)
 		}
-		if _, err := p.checkBound(tx, attest.ReportData(id), is.QuoteInfo); err != nil {
-			return fmt.Errorf("the join policy no longer allows node %s, which waits to be trusted: %w: remove the node, or allow its code again first", w.Key, err)
+		accepted, _ := readable[tables.NodeStatement](tx, tables.NodeStatements, string(w.Key))
+		if _, err := p.checkBound(tx, attest.ReportData(id), is.QuoteInfo, &accepted); err != nil {
+			return fmt.Errorf("the join policy no longer allows node %s, which waits to be trusted: %w: remove the node, or allow its code again first", w.Key, refuse(err))
 		}
 	}
 	return nil

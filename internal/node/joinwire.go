@@ -37,6 +37,8 @@ type joinRequest struct {
 	CertificateSigningRequest string           `json:"certificate_signing_request"`
 	NodeData                  json.RawMessage  `json:"node_data,omitempty"`
 	Synod                     *joinVersions    `json:"synod,omitempty"` // versions that the node supports
+	// Statement is a transparent statement about the host data; see checkEvidence.
+	Statement tables.Bytes `json:"code_transparent_statement,omitempty"`
 	// KeyProof proves that the node has the service's keys; see proveKey.
 	KeyProof tables.Bytes `json:"synod_key_proof,omitempty"`
 }

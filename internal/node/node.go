@@ -39,9 +39,8 @@ type Node struct {
 	wrotePID bool
 
 	// What Start makes and nobody changes later.
-	engine *js.Engine
-	front  *frontend.Server
-	usage  usage
+	front *frontend.Server
+	usage usage
 	// appEndpoints and appModules identify the JavaScript application, for metrics.
 	appEndpoints, appModules atomic.Uint32
 
@@ -65,6 +64,8 @@ type Node struct {
 	standing    *standing
 	catchUp     *catchUp
 	backfill    *backfill
+	copier      *snapshotCopier
+	pending     *pendingNodes
 
 	// They serve requests and have no goroutine.
 	admission *admission
@@ -104,12 +105,14 @@ func newNode(opts Options) *Node {
 		base: b, ready: n.ready, initial: n.initial, client: n.client, backfill: n.backfill,
 		wanted: make(chan struct{}, 1), toFetch: make(chan uint64, 1),
 	}
-	n.admission = &admission{base: b, ready: n.ready, listeners: n.listeners, recovery: n.recovery, catchUp: n.catchUp}
+	n.copier = &snapshotCopier{base: b, client: n.client, web: n.backfill.web.Client, due: make(chan struct{}, 1)}
+	n.pending = &pendingNodes{base: b, ready: n.ready, since: map[synod.NodeID]time.Time{}}
+	n.admission = &admission{base: b, ready: n.ready, listeners: n.listeners, recovery: n.recovery, catchUp: n.catchUp, pending: n.pending}
 	n.files = &fileServer{base: b, listeners: n.listeners, catchUp: n.catchUp}
 	n.founder = &founder{base: b, app: opts.App, listeners: n.listeners, membership: n.membership, recovery: n.recovery}
 	n.snapshotter = &snapshotWriter{base: b, due: make(chan snapshotJob, snapshotsWaitingMax)}
 	n.tokens = &tokenKeys{base: b, due: make(chan struct{}, 1)}
-	n.standing = &standing{base: b, due: make(chan struct{}, 1)}
+	n.standing = &standing{base: b, client: n.client, due: make(chan struct{}, 1)}
 	return n
 }
 
@@ -156,6 +159,10 @@ func (n *Node) Run(ctx context.Context) error {
 	group.Go(func() error { return n.standing.watchRevocations(ctx) })
 	group.Go(func() error { return n.catchUp.run(ctx) })
 	group.Go(func() error { return n.backfill.run(ctx) })
+	group.Go(func() error { return n.copier.run(ctx) })
+	group.Go(func() error { return n.pending.run(ctx) })
+	group.Go(func() error { return n.runSnapshotClock(ctx) })
+	group.Go(func() error { return n.cleanChunks(ctx) })
 	group.Go(func() error { return n.history.Run(ctx) })
 	group.Go(func() error { n.stepDown(ctx, served); return nil })
 	err := group.Wait()

@@ -51,7 +51,7 @@ func (r *publicRecovery) checkResume(last synod.TxID) error {
 	}
 	r.previous.latest = latest
 	// No member takes part in a resume, so it adds no code to the join policy.
-	if _, err := r.platform.checkEvidence(tx, &r.id.key.PublicKey, r.platform.evidence.quote); err != nil {
+	if err := r.checkOwnEvidence(tx); err != nil {
 		return fmt.Errorf("sealed resume: the join policy does not allow this node: %w: remove sealed_resume, and recover with members' shares", err)
 	}
 	info, _, err := tables.GetJSON[tables.ServiceInfo](tx, tables.Service, tables.UnitKey())

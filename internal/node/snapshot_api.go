@@ -30,6 +30,13 @@ func (s *fileServer) mayReadSnapshots(c *app.Context) error {
 	return s.listeners.servesSnapshots(c.Request.Interface)
 }
 
+// inclusive reports whether since and the end of a range include their value. They do since
+// CCF 7.0, which serves snapshots only with SnapshotRead. Clients of other interfaces were written
+// for earlier releases, where both are exclusive.
+func (s *fileServer) inclusive(c *app.Context) bool {
+	return s.listeners.enables(c.Request.Interface, readSnapshots)
+}
+
 // apiNewestSnapshot redirects to the newest snapshot after since. On a backup it redirects
 // to the primary, which has the newest one.
 func (s *fileServer) apiNewestSnapshot(c *app.Context) error {
@@ -54,7 +61,7 @@ func (s *fileServer) apiNewestSnapshot(c *app.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(list) == 0 || uint64(list[0].Name.SeqNo) <= since {
+	if len(list) == 0 || uint64(list[0].Name.SeqNo) < since || uint64(list[0].Name.SeqNo) == since && !s.inclusive(c) {
 		return synod.Errorf(404, synod.CodeResourceNotFound, "This node has no committed snapshots since %d", since)
 	}
 	return s.redirectToSelf(c, "/node/snapshot/"+list[0].Name.String())
@@ -70,8 +77,7 @@ func (s *fileServer) redirectToSelf(c *app.Context, path string) error {
 	return nil
 }
 
-// apiSnapshot serves a part of a snapshot file. As in CCF, the end of a range is the first
-// byte after it, in the request and in content-range.
+// apiSnapshot serves a part of a snapshot file.
 func (s *fileServer) apiSnapshot(c *app.Context) error {
 	if err := s.mayReadSnapshots(c); err != nil {
 		return err
@@ -97,11 +103,18 @@ func (s *fileServer) apiSnapshot(c *app.Context) error {
 		f.head(c)
 		return nil
 	}
-	start, end, err := byteRange(c.Request.Header.Get("range"), f.size, false)
+	start, end, err := byteRange(c.Request.Header.Get("range"), f.size, s.inclusive(c))
 	if err != nil {
 		return err
 	}
-	c.SetHeader("content-range", fmt.Sprintf("bytes %d-%d/%d", start, end, f.size))
+	last := end
+	if s.inclusive(c) {
+		if start == end {
+			return f.emptyRange(c)
+		}
+		last--
+	}
+	c.SetHeader("content-range", fmt.Sprintf("bytes %d-%d/%d", start, last, f.size))
 	f.sendBytes(c, 206, start, end)
 	return nil
 }

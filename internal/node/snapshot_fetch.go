@@ -26,17 +26,25 @@ const (
 	fetchTimeout = 30 * time.Second
 )
 
+const joinLimitKey = "command.join.fetch_snapshot_max_size"
+
 // errNoSnapshot means that the service has no newer snapshot for this node.
 var errNoSnapshot = errors.New("the service has no newer snapshot")
 
+// fetchLimit is the largest snapshot to fetch, and the configuration key that sets it.
+type fetchLimit struct {
+	bytes int64
+	key   string
+}
+
 // fetch fetches a snapshot from a target and saves it, if keep accepts it.
-func (j *joinClient) fetch(ctx context.Context, client *http.Client, target string, sizeMax int64, keep func(*snapshot.Incoming) error) (ledger.SnapshotName, error) {
+func (j *joinClient) fetch(ctx context.Context, client *http.Client, target string, limit fetchLimit, keep func(*snapshot.Incoming) error) (ledger.SnapshotName, error) {
 	first, target, err := j.firstPart(ctx, client, target)
 	if err != nil {
 		return ledger.SnapshotName{}, err
 	}
-	if first.total > sizeMax {
-		return first.name, fmt.Errorf("the snapshot has %d bytes, and command.join.fetch_snapshot_max_size allows %d", first.total, sizeMax)
+	if first.total > limit.bytes {
+		return first.name, fmt.Errorf("the snapshot has %d bytes, and %s allows %d", first.total, limit.key, limit.bytes)
 	}
 	in, err := j.snapshots.Receive(first.name, first.total)
 	if err != nil {

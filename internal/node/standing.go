@@ -17,6 +17,7 @@ import (
 // to run.
 type standing struct {
 	*base
+	client  *joinClient
 	due     chan struct{} // buffer of one: the policy has changed
 	refused atomic.Bool
 }
@@ -25,6 +26,7 @@ type standing struct {
 var policyTables = []string{
 	tables.VirtualMeasurements, tables.VirtualHostData,
 	tables.SNPMeasurements, tables.SNPHostData, tables.SNPUVMEndorsements, tables.SNPTCBVersions,
+	tables.NodeJoinPolicy,
 }
 
 func (s *standing) onPolicy(synod.TxID, kv.MapWrites) { s.wake() }
@@ -91,7 +93,7 @@ func (s *standing) compare(ctx context.Context) error {
 	if err != nil || info.Status != tables.NodeTrusted {
 		return err // it has not joined yet, or it leaves
 	}
-	_, err = s.platform.checkEvidence(tx, &s.id.key.PublicKey, info.QuoteInfo)
+	_, _, err = s.checkEvidence(ctx, tx, &s.id.key.PublicKey, info.QuoteInfo, s.client.statement)
 	switch was := s.refused.Load(); {
 	case err != nil && !was:
 		s.log.LogAttrs(ctx, slog.LevelWarn, "The join policy no longer allows the code or the firmware of this node: replace the node, or update its host",

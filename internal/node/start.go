@@ -101,7 +101,7 @@ func (n *Node) checkStart() error {
 	var err error
 	switch n.cfg.Command.Type {
 	case config.CommandJoin:
-		return n.readServiceCertificate()
+		return errors.Join(n.readServiceCertificate(), n.client.readStatement())
 	case config.CommandRecover:
 		if n.recovery.previous, err = readPreviousService(n.cfg); err != nil {
 			return &Error{ExitValidation, err}

@@ -222,7 +222,7 @@ func (s *startSnapshot) fetch(ctx context.Context) error {
 	}
 	var err error
 	for range max(j.FetchSnapshotTries, 1) {
-		_, err = s.client.fetch(ctx, client, "https://"+j.TargetRPCAddress+"/node/snapshot", j.FetchSnapshotSizeMax, keep)
+		_, err = s.client.fetch(ctx, client, "https://"+j.TargetRPCAddress+"/node/snapshot", fetchLimit{j.FetchSnapshotSizeMax, joinLimitKey}, keep)
 		if err == nil || errors.Is(err, errNoSnapshot) || errors.Is(err, errForeign) {
 			return err
 		}

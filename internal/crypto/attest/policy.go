@@ -14,6 +14,8 @@ import (
 type Policy struct {
 	SNP     SNPPolicy  `json:"snp"`
 	Virtual CodePolicy `json:"virtual"`
+	// NodeJoinPolicy is the script that can admit more host data, or "". A Verifier does not run it.
+	NodeJoinPolicy string `json:"nodeJoinPolicy,omitempty"`
 	// TDX and AzureCVM are not in the answer: services have no tables for them, and admit no such
 	// nodes. Only policy files of users have them. SNP has the TCB versions for AzureCVM too.
 	TDX      CodePolicy `json:"tdx,omitzero"`

@@ -199,8 +199,8 @@ type FilesCleanup struct {
 	// node keeps all. Danger: without this key the disk fills up.
 	SnapshotsMax int64
 	// Number of committed ledger files to keep in ledger.directory. An older file is deleted
-	// only if one of ledger.read_only_directories has an identical copy, and the node's newest
-	// snapshot is after it. Without this key the node keeps all.
+	// only if one of ledger.read_only_directories has an identical copy. Files from the node's newest
+	// snapshot on always stay. Without this key the node keeps all.
 	ChunksMax int64
 	// Time between two cleanups.
 	Interval time.Duration

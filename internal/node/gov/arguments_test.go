@@ -140,6 +140,8 @@ func actionCases(t testing.TB) map[string]actionCase {
 		"set_snp_minimum_tcb_version":        {drops: true, good: args{"cpuid": "00a00f11", "tcb_version": tcb("", nil)}, bad: map[string][]any{"cpuid": append([]any{"", "00A00F11", "00a00f1", "00a00f1100", "00a00fzz"}, notText...), "tcb_version": {1, "x", true, args{}, tcb("tee", "2"), tcb("snp", nil), tcb("microcode", true), tcb("boot_loader", args{})}}, omit: []string{"cpuid", "tcb_version"}},
 		"set_snp_minimum_tcb_version_hex":    {drops: true, good: args{"cpuid": "00a00f11", "tcb_version": "d315000000000004"}, bad: map[string][]any{"cpuid": append([]any{"", "00A00F11", "00a00f1"}, notText...), "tcb_version": append([]any{"", "D315000000000004", "d3", "d31500000000000z"}, notText...)}, omit: []string{"cpuid", "tcb_version"}},
 		"remove_snp_minimum_tcb_version":     {before: map[string]string{"nodes.snp.tcb_versions 00a00f11": "{}"}, good: args{"cpuid": "00a00f11"}, bad: map[string][]any{"cpuid": append([]any{"", "00A00F11"}, notText...)}, omit: []string{"cpuid"}},
+		"set_node_join_policy":               {drops: true, good: args{"policy": "p"}, bad: text("policy"), omit: []string{"policy"}},
+		"remove_node_join_policy":            {good: args{}},
 		"add_node_code":                      {good: args{"code_id": id}, refused: "SGX enclaves"},
 		"remove_node_code":                   {before: map[string]string{"nodes.code_ids " + id: `"AllowedToJoin"`}, good: args{"code_id": id}, bad: text("code_id"), omit: []string{"code_id"}},
 	}

@@ -34,7 +34,7 @@ func (h *History) proofOf(s *state) (*app.Proof, error) {
 	if p.Receipt, err = json.Marshal(r); err != nil {
 		return nil, err
 	}
-	if p.COSEEndorsements, err = h.coseEndorsedSince(s.id.SeqNo); err != nil {
+	if p.COSEEndorsements, err = h.COSEEndorsedSince(s.id.SeqNo); err != nil {
 		return nil, err
 	}
 	if s.signature || s.components.CommitEvidence == "" {

@@ -146,11 +146,11 @@ func rowOf[T any](h *History, seqno synod.SeqNo, table string) (T, error) {
 	return row, nil
 }
 
-// coseEndorsedSince returns the COSE endorsements that connect the current identity with
+// COSEEndorsedSince returns the COSE endorsements that connect the current identity with
 // the one that signed an entry, newest first. There are none if both are the same, or if
 // the entry is older than the first endorsement (CCF:
 // src/node/historical_queries_utils.cpp, fetch_endorsements_for).
-func (h *History) coseEndorsedSince(seqno synod.SeqNo) ([][]byte, error) {
+func (h *History) COSEEndorsedSince(seqno synod.SeqNo) ([][]byte, error) {
 	info, ok, err := h.serviceNow()
 	if err != nil || !ok || info.CurrentServiceCreateTxID == nil || info.CurrentServiceCreateTxID.SeqNo <= seqno {
 		return nil, err

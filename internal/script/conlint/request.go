@@ -91,6 +91,8 @@ func (s *service) known() map[string]any {
 		"set_snp_minimum_tcb_version":        args{"cpuid": "00a00f11", "tcb_version": args{"boot_loader": 1, "tee": 2, "snp": 3, "microcode": 4}},
 		"set_snp_minimum_tcb_version_hex":    args{"cpuid": "00a00f11", "tcb_version": "d315000000000004"},
 		"remove_snp_minimum_tcb_version":     args{"cpuid": "00a00f11"},
+		"set_node_join_policy":               args{"policy": "export function apply() { return true }"},
+		"remove_node_join_policy":            args{},
 		"add_node_code":                      args{"code_id": strings.Repeat("ab", 32)},
 		"remove_node_code":                   args{"code_id": strings.Repeat("ab", 32)},
 		"approve_release":                    args{"release": "r", "allow": args{"virtual_host_data": []any{"h"}}, "disallow": args{"virtual_host_data": []any{"g"}}},

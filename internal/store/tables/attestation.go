@@ -24,3 +24,10 @@ type TCBVersion struct {
 	SNP        *uint32 `json:"snp,omitempty"`
 	TEE        *uint32 `json:"tee,omitempty"`
 }
+
+// NodeStatement is one row of NodeStatements.
+type NodeStatement struct {
+	HostData  string `json:"host_data"` // hex; the payload of the statement
+	Policy    string `json:"policy"`    // hex SHA-256 of the node join policy that accepted the statement
+	Statement Bytes  `json:"statement"` // COSE_Sign1, with its receipts
+}

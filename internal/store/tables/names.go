@@ -32,6 +32,7 @@ const (
 	SNPHostData              = "public:ccf.gov.nodes.snp.host_data"         // 64 hex digits raw → security policy text json; SEV-SNP security policies that may join, by digest
 	SNPUVMEndorsements       = "public:ccf.gov.nodes.snp.uvm_endorsements"  // DID raw → UVMEndorsements json; endorsements of utility VMs that nodes may present to join
 	SNPTCBVersions           = "public:ccf.gov.nodes.snp.tcb_versions"      // CPUID, 8 hex digits raw → TCBVersion json; lowest TCB version that may join, by processor model
+	NodeJoinPolicy           = "public:ccf.gov.nodes.node_join_policy"      // unit → script raw; decides which transparent statements admit host data that is not listed
 )
 
 // Governance: the service and its constitution
@@ -93,8 +94,9 @@ const (
 // An entry changes the configuration of the consensus group exactly when it writes
 // the row of Raft.
 const (
-	Raft         = "public:synod.internal.raft"        // unit → RaftConfig json; members of the consensus group
-	NodeStarts   = "public:synod.internal.node_starts" // node ID raw → seqno json; where the log of a node that joined from a snapshot begins; other nodes have no row
-	SealedResume = "public:synod.gov.sealed_resume"    // unit → SealedResumePolicy json; whether nodes may seal the service's keys on their disks; without a row they may not
-	Recovery     = "public:synod.internal.recovery"    // unit → RecoveryReport json; where a recovered service resumed, and which entries were dropped
+	Raft           = "public:synod.internal.raft"            // unit → RaftConfig json; members of the consensus group
+	NodeStarts     = "public:synod.internal.node_starts"     // node ID raw → seqno json; where the log of a node that joined from a snapshot begins; other nodes have no row
+	NodeStatements = "public:synod.internal.node_statements" // node ID raw → NodeStatement json; the transparent statement by which a node joined; other nodes have no row
+	SealedResume   = "public:synod.gov.sealed_resume"        // unit → SealedResumePolicy json; whether nodes may seal the service's keys on their disks; without a row they may not
+	Recovery       = "public:synod.internal.recovery"        // unit → RecoveryReport json; where a recovered service resumed, and which entries were dropped
 )

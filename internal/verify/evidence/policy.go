@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -34,6 +35,8 @@ type Policy struct {
 	AzureCVM *Code `json:"azure_cvm,omitempty"`
 	// Virtual accepts virtual nodes, which prove nothing.
 	Virtual *Code `json:"virtual,omitempty"`
+	// NodeJoinPolicy has the SHA-256 of scripts that may admit more host data.
+	NodeJoinPolicy []Value `json:"node_join_policy,omitempty"`
 	// Constitution has the SHA-256 of texts, Application the digests of JavaScript
 	// applications (see Application.Digest), or "none".
 	Constitution []Value `json:"constitution,omitempty"`
@@ -139,6 +142,7 @@ func (p *Policy) check() error {
 		digits int
 	}
 	lists := []list{{"service_keys", p.Service, sha256Digits}, {"constitution", p.Constitution, sha256Digits}, {"application", p.Application, sha256Digits}}
+	lists = append(lists, list{"node_join_policy", p.NodeJoinPolicy, sha256Digits})
 	for _, c := range []struct {
 		name string
 		code *Code
@@ -227,7 +231,11 @@ func (p *Policy) attest() *attest.Policy {
 
 // admitsVirtual reports whether virtual nodes can join a service.
 func admitsVirtual(join *attest.Policy) bool {
-	return len(join.Virtual.HostData) > 0 && len(join.Virtual.Measurements) > 0
+	return (len(join.Virtual.HostData) > 0 || join.NodeJoinPolicy != "") && len(join.Virtual.Measurements) > 0
+}
+
+func nodeJoinPolicyDigest(join *attest.Policy) string {
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(join.NodeJoinPolicy)))
 }
 
 // errVirtualJoin means that hardware evidence of a service's nodes is worth nothing.
@@ -237,6 +245,10 @@ var errVirtualJoin = errors.New("virtual nodes may join: anyone who can reach a 
 func (p *Policy) covers(join *attest.Policy) error {
 	if admitsVirtual(join) && p.Virtual == nil {
 		return errVirtualJoin
+	}
+	script := nodeJoinPolicyDigest(join)
+	if join.NodeJoinPolicy != "" && !slices.ContainsFunc(p.NodeJoinPolicy, func(v Value) bool { return v.Value == script }) {
+		return fmt.Errorf("the service admits host data by the node join policy with the SHA-256 %s, which the policy does not allow", script)
 	}
 	own := p.attest()
 	missing := func(what string, allowed, admitted []string) error {

@@ -174,7 +174,10 @@ func fromJoinPolicy(join *attest.Policy, comment string) *Policy {
 	if admitsVirtual(join) {
 		p.Virtual = &Code{HostData: list(join.Virtual.HostData), Measurements: list(join.Virtual.Measurements)}
 	}
-	if len(join.SNP.HostData) == 0 {
+	if join.NodeJoinPolicy != "" {
+		p.NodeJoinPolicy = list([]string{nodeJoinPolicyDigest(join)})
+	}
+	if len(join.SNP.HostData) == 0 && (join.NodeJoinPolicy == "" || len(join.SNP.TCBVersions) == 0) {
 		return p // nobody can join
 	}
 	p.SNP = &SNP{Code: Code{HostData: list(slices.Collect(maps.Keys(join.SNP.HostData))), Measurements: list(join.SNP.Measurements)}}

@@ -33,7 +33,7 @@ func (t *transaction) framework() {
 		take("", tables.Snapshots)
 	}
 	take("", tables.Raft)
-	take("", tables.NodeStarts)
+	take("", tables.NodeStarts, tables.NodeStatements)
 	if left[tables.Nodes] || left[tables.NodeEndorsedCertificates] {
 		if what := t.nodes(); what != "" {
 			take(what, tables.Nodes, tables.NodeEndorsedCertificates)

@@ -22,14 +22,24 @@ func (t *transaction) nodes() string {
 	switch {
 	case m == nil:
 		return ""
+	case len(m.Writes) == 0 && certs == nil && t.allPending(m.Removes):
+		return "removed a pending node that no longer asked to join"
 	case len(m.Removes) > 0 && len(m.Writes) == 0:
 		return t.deleted(m, certs)
-	case len(m.Writes) == 1 && len(m.Removes) == 0 && !t.before.Has(tables.Nodes, m.Writes[0].Key):
+	case len(m.Writes) == 1 && t.allPending(m.Removes) && !t.before.Has(tables.Nodes, m.Writes[0].Key): // another can make room
 		return t.joined(m.Writes[0], certs)
 	case certs == nil && len(m.Removes) == 0:
 		return t.retirementCommitted(m)
 	}
 	return ""
+}
+
+// allPending reports whether all these nodes were still waiting for the members' trust.
+func (t *transaction) allPending(ids [][]byte) bool {
+	return !slices.ContainsFunc(ids, func(id []byte) bool {
+		info, _, err := tables.GetJSON[tables.NodeInfo](t.before, tables.Nodes, id)
+		return err != nil || info.Status != tables.NodePending
+	})
 }
 
 func (t *transaction) joined(w kv.Write, certs *kv.MapWrites) string {

@@ -40,6 +40,7 @@ var subjects = map[string]string{
 	tables.SNPHostData:                  "Nodes with host data {key}",
 	tables.SNPUVMEndorsements:           "Machine images endorsed by {key}",
 	tables.SNPTCBVersions:               "Oldest firmware of processor {key}",
+	tables.NodeJoinPolicy:               "Node join policy",
 	tables.Service:                      "Service",
 	tables.ServiceConfiguration:         "Service",
 	tables.Constitution:                 "Constitution",
@@ -70,7 +71,7 @@ func Facts(changes []Change, names map[string]string) []Fact {
 		key := keyName(c, names)
 		what := strings.TrimSuffix(strings.ReplaceAll(subject, "{key}", key), ", ")
 		switch c.Table {
-		case tables.Modules, tables.Constitution:
+		case tables.Modules, tables.Constitution, tables.NodeJoinPolicy:
 			facts = append(facts, Fact{What: what, Old: textOf(c.Old), New: textOf(c.New), Text: true})
 		case tables.MemberCerts, tables.UserCerts:
 			facts = append(facts, Fact{What: what, Old: certificate(c.Old), New: certificate(c.New)})

@@ -1,0 +1,116 @@
+package node
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"synod/internal/node/config"
+	"synod/internal/store/ledger"
+)
+
+// cleanChunks deletes old ledger files that have a copy in a read-only directory
+// (files_cleanup.max_committed_ledger_chunks). The ledger then reads the copies.
+func (n *Node) cleanChunks(ctx context.Context) error {
+	said := ""
+	for n.cfg.FilesCleanup.ChunksMax != config.KeepAll && ctx.Err() == nil {
+		sleep(ctx, n.cfg.FilesCleanup.Interval)
+		if *n.ready.state.Load() != statePartOfNetwork {
+			continue // a recovery reads and renames the files
+		}
+		if err := n.removeCopiedChunks(ctx); err != nil && err.Error() != said {
+			said = err.Error()
+			n.log.LogAttrs(ctx, slog.LevelWarn, "an old ledger file is kept", slog.String("err", said))
+		}
+	}
+	return nil
+}
+
+// removeCopiedChunks returns the reason for the oldest file that it cannot remove.
+func (b *base) removeCopiedChunks(ctx context.Context) error {
+	snapshots, err := b.snapshots.List()
+	if err != nil {
+		return err
+	}
+	chunks := slices.DeleteFunc(b.ledger.CommittedChunks(), func(name ledger.Name) bool {
+		_, err := os.Lstat(filepath.Join(b.cfg.Ledger.Directory, name.String()))
+		return err != nil
+	})
+	var first error
+	for _, name := range chunks[:max(0, int64(len(chunks))-b.cfg.FilesCleanup.ChunksMax)] {
+		// A recovery from the newest snapshot must need no other directory.
+		if ctx.Err() != nil || len(snapshots) > 0 && name.End >= snapshots[0].Name.SeqNo {
+			break
+		}
+		path := filepath.Join(b.cfg.Ledger.Directory, name.String())
+		err := removeIfCopied(path, b.cfg.Ledger.ReadOnlyDirectories)
+		if err == nil {
+			b.info(ctx, "Removed an old ledger file that has a copy", slog.String("file", path))
+		}
+		first = cmp.Or(first, err)
+	}
+	return first
+}
+
+// removeIfCopied removes a file if one of the directories has a copy with the same name.
+func removeIfCopied(path string, dirs []string) error {
+	reason := fmt.Errorf("%s has no copy in ledger.read_only_directories", path)
+	for _, dir := range dirs {
+		err := checkCopy(path, filepath.Join(dir, filepath.Base(path)))
+		if err == nil {
+			_ = ledger.Disk().SyncDir(dir) // see syncedDigest
+			return os.Remove(path)
+		}
+		if !errors.Is(err, os.ErrNotExist) {
+			reason = err
+		}
+	}
+	return reason
+}
+
+// checkCopy returns an error unless other is a separate file with the same content.
+func checkCopy(path, other string) error {
+	copied, copiedDigest, err := syncedDigest(other)
+	if err != nil {
+		return err
+	}
+	own, ownDigest, err := syncedDigest(path)
+	switch {
+	case err != nil:
+		return err
+	case os.SameFile(own, copied):
+		return fmt.Errorf("%s is only another name of %s: make a copy", other, path)
+	case !bytes.Equal(ownDigest, copiedDigest):
+		return fmt.Errorf("%s differs from %s: copy the file again", other, path)
+	}
+	return nil
+}
+
+// syncedDigest returns the SHA-256 of a file. It syncs the file, because a new copy can still be
+// in memory only.
+func syncedDigest(path string) (os.FileInfo, []byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer f.Close()
+	// Some read-only file systems have nothing to sync, and say so.
+	if err := f.Sync(); err != nil && !errors.Is(err, syscall.EINVAL) && !errors.Is(err, syscall.EROFS) {
+		return nil, nil, err
+	}
+	h := sha256.New()
+	if _, err := io.Copy(h, f); err != nil {
+		return nil, nil, err
+	}
+	info, err := f.Stat()
+	return info, h.Sum(nil), err
+}
