@@ -38,10 +38,13 @@ func (m *Manager) Files(ctx context.Context, n model.Network) (backup.Source, er
 }
 
 // LedgerNow returns the same as Files. If the nodes are on this machine, the source also has the
-// ledger file that the primary is still writing.
+// ledger file that the primary is still writing. Otherwise, it has the committed entries of this file.
 func (m *Manager) LedgerNow(ctx context.Context, n model.Network) (backup.Source, error) {
 	src, err := m.Files(ctx, n)
 	driver, local := m.o.Driver.(LocalDriver)
+	if nodes, ok := src.(*backup.Nodes); ok && err == nil && !local {
+		return nodes.WithPrefix(), nil
+	}
 	if err != nil || !local {
 		return src, err
 	}

@@ -190,3 +190,50 @@ func TestOperatorConnects(t *testing.T) {
 		t.Errorf("a wrong signature: %v", err)
 	}
 }
+
+// TestLedgerNowElsewhere has the newest committed entries, also if no node is on this machine.
+func TestLedgerNowElsewhere(t *testing.T) {
+	t.Parallel()
+	const prefix = "/node/ledger_chunk/committed_prefix/ledger_10-12.committed_prefix"
+	for release, want := range map[string]string{"this": "ledger_10", "earlier": "ledger_1-9.committed"} {
+		address, service := nodeThat(t, func(w http.ResponseWriter, r *http.Request) {
+			switch uri := r.URL.RequestURI(); {
+			case uri == "/node/ledger_chunks":
+				_, _ = io.WriteString(w, `{"chunks":[{"name":"ledger_1-9.committed","size":3}]}`)
+			case uri == "/node/ledger_chunk?since=10&include_committed_prefix=true" && release == "this":
+				http.Redirect(w, r, "https://public.example"+prefix, http.StatusTemporaryRedirect)
+			case uri == prefix, uri == "/node/ledger_chunk/ledger_1-9.committed":
+				w.Header().Set("Repr-Digest", "sha-256=:ungWv48Bz+pBQUDeXa4iI7ADYaOWF3qctBD/YfIAFa0=:")
+				_, _ = io.WriteString(w, "abc")
+			default:
+				http.NotFound(w, r)
+			}
+		})
+		n := model.Network{ID: testID, Status: model.Status{ServiceCertificate: service, Nodes: []model.NodeStatus{{Address: address}}}}
+		m := &Manager{o: newManaged(t, nil).manager.o, files: map[string]connected{}}
+		m.o.Store, m.o.Driver, m.o.Scratch = oneNetwork{n: n}, distant{&fakeDriver{nodes: []Node{{Alive: true}}}}, t.TempDir()
+		src, err := m.LedgerNow(t.Context(), n)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files, err := src.Ledger(t.Context(), 1)
+		if err != nil || len(files) == 0 || files[len(files)-1].Name != want {
+			t.Fatalf("%s release: %+v, %v", release, files, err)
+		}
+		f, err := files[len(files)-1].Open(t.Context()) // checks size and digest
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.Close()
+	}
+}
+
+// oneNetwork is a store from which one network can be read.
+type oneNetwork struct {
+	Store
+	n model.Network
+}
+
+func (s oneNetwork) NetworkAndOperation(context.Context, model.NetworkID) (model.Network, *model.Operation, error) {
+	return s.n, nil, nil
+}
