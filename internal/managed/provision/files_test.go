@@ -61,22 +61,15 @@ func TestFiles(t *testing.T) {
 	o := m.manager.o
 	address, service := nodeWithFiles(t, o.Operator)
 	n := model.Network{ID: testID, Location: "local", Desired: wanted(), Status: model.Status{
-		ProvisioningState: model.StateFailed, ServiceCertificate: service, // the worker does nothing
+		ServiceCertificate: service,
 		Nodes: []model.NodeStatus{
 			{Ordinal: 0, Role: model.RolePrimary, Health: model.HealthReplacement, Address: "127.0.0.1:1"},
 			{Ordinal: 1, Role: model.RoleBackup, Health: model.HealthOk},
 			{Ordinal: 2, Role: model.RoleBackup, Health: model.HealthOk, Address: address},
 		},
 	}}
-	stored, err := m.store.PutDesired(t.Context(), n, model.Precondition{}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	n.Status.ObservedRevision = stored.Revision
-	if err := m.store.PutStatus(t.Context(), n.ID, n.Status); err != nil {
-		t.Fatal(err)
-	}
-	if got, err := m.manager.addresses(t.Context(), testID); err != nil || !slices.Equal(got, []string{address, "127.0.0.1:1"}) {
+	o.Store = oneNetwork{n: n} // no worker changes its status
+	if got, err := (&Manager{o: o}).addresses(t.Context(), testID); err != nil || !slices.Equal(got, []string{address, "127.0.0.1:1"}) {
 		t.Errorf("%v, %v", got, err)
 	}
 	byHand := *o.Operator
