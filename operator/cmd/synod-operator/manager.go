@@ -231,7 +231,7 @@ func newDriver(ctx context.Context, m manager.Manager, cluster kubernetes.Interf
 	}
 	logs, warnings := pods.Reports(cluster)
 	d := pods.New(pods.Options{
-		Client: m.GetClient(), Logs: logs, Warnings: warnings, Events: m.GetEventRecorder(lease), Log: log,
+		Client: m.GetClient(), Direct: m.GetAPIReader(), Logs: logs, Warnings: warnings, Events: m.GetEventRecorder(lease), Log: log,
 		SplitAddress: resources.SplitAddress,
 		Presign: func(ctx context.Context, network, address, share string) ([]byte, error) {
 			store, err := stores.Open(address)

@@ -22,6 +22,7 @@
 //   - After a crash at any point, Nodes lists every node that has a disk, and Stop removes it.
 //   - A node counts as running until Kubernetes reports the end of its process, also on a machine
 //     that cannot be reached. Otherwise, two services could continue the same ledger.
+//   - An object without the label of the network is never changed or deleted, whatever its name.
 //   - The Services work while no operator runs: they select pods by labels.
 //   - Everything that the driver writes is public. The nodes' keys never leave their processes.
 //
@@ -37,7 +38,7 @@
 // Goroutines: none of its own. Several may use a Driver, one for each network.
 //
 // Reading order: driver.go, record.go, nodes.go, waiting.go, end.go, start.go, pod.go, config.go,
-// stop.go, disks.go, shared.go, endpoints.go, ask.go, reports.go, releases.go.
+// stop.go, disks.go, shared.go, own.go, endpoints.go, ask.go, reports.go, releases.go.
 //
 // The markers are the permissions that the driver needs in all namespaces with networks.
 //

@@ -44,6 +44,8 @@ type Options struct {
 
 	// Image is the operator's own image. Its program works on disks: see disks.go.
 	Image string
+	// Direct reads from the API server, also the objects that the cache leaves out; nil is Client.
+	Direct client.Reader
 	// Namespace is the operator's own, and Labels select its pods. The networks' nodes accept its
 	// connections.
 	Namespace string
@@ -78,6 +80,9 @@ type network struct {
 
 // New returns a Driver. It also manages the nodes that an earlier Driver has started.
 func New(o Options) *Driver {
+	if o.Direct == nil {
+		o.Direct = o.Client
+	}
 	if o.ClusterDomain == "" {
 		o.ClusterDomain = "cluster.local"
 	}

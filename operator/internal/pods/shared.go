@@ -52,18 +52,21 @@ func (d *Driver) furnish(ctx context.Context, k key, n *v1alpha1.Network, all []
 		case err != nil && !apierrors.IsNotFound(err):
 			return err
 		case exists && !metav1.IsControlledBy(o.now, n):
-			return taken(k, o)
+			return taken(k, o.name, o.now)
 		case o.wanted == nil && exists:
 			err = d.remove(ctx, o.now)
 		case o.wanted == nil || exists && current:
 			continue
 		case exists:
 			err = d.o.Client.Apply(ctx, o.wanted, fieldOwner, client.ForceOwnership)
-		default: // unless somebody else's object has the name
+		default:
+			if err := d.checkFree(ctx, k, o.name, o.now); err != nil {
+				return err
+			}
 			err = d.o.Client.Apply(ctx, o.wanted, fieldOwner)
 		}
 		if apierrors.IsConflict(err) {
-			return taken(k, o)
+			return taken(k, o.name, o.now)
 		}
 		if err != nil {
 			return fmt.Errorf("apply %T %s: %w", o.now, k.object(o.name), err)
@@ -78,11 +81,6 @@ func (d *Driver) furnish(ctx context.Context, k key, n *v1alpha1.Network, all []
 	defer d.mu.Unlock()
 	d.state(k).furnished = version
 	return nil
-}
-
-// taken is the error for an object that belongs to somebody else, or to another network.
-func taken(k key, o shared) error {
-	return fmt.Errorf("%T %s exists already, and is not this network's: delete it, or give the network another name", o.now, k.object(o.name))
 }
 
 // isSmall reports whether a Network wants a larger disk.
@@ -252,6 +250,9 @@ func (d *Driver) publish(ctx context.Context, k key, n *v1alpha1.Network, certif
 	if err := d.o.Client.Get(ctx, k.object(name), now); err == nil && now.Data[certificateFile] == certificate {
 		return nil
 	} else if client.IgnoreNotFound(err) != nil {
+		return err
+	}
+	if err := d.checkFree(ctx, k, name, &corev1.ConfigMap{}); err != nil {
 		return err
 	}
 	return d.o.Client.Apply(ctx, coreapply.ConfigMap(name, k.namespace).WithLabels(k.labels()).WithOwnerReferences(ownerRef(n)).

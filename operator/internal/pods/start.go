@@ -42,6 +42,11 @@ func (d *Driver) Start(ctx context.Context, spec provision.NodeSpec) (provision.
 	if err != nil {
 		return provision.Node{}, err
 	}
+	if len(all) == 0 { // publish needs the name later, when it cannot tell users
+		if err := d.checkFree(ctx, k, k.name+suffixService, &corev1.ConfigMap{}); err != nil {
+			return provision.Node{}, err
+		}
+	}
 	if err := d.furnish(ctx, k, resource, all); err != nil {
 		return provision.Node{}, err
 	}

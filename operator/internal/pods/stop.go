@@ -10,7 +10,6 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/operator/api/v1alpha1"
@@ -95,7 +94,7 @@ func (d *Driver) stop(ctx context.Context, k key, n *disk, keepData bool) error 
 }
 
 func (d *Driver) removeConfig(ctx context.Context, k key, name string) error {
-	return d.remove(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: k.namespace}})
+	return d.removeOwn(ctx, k, name, &corev1.ConfigMap{})
 }
 
 // retains reports whether a network is being deleted, and its disks have to stay.
@@ -188,12 +187,11 @@ func (d *Driver) Remove(ctx context.Context, network string) error {
 	d.mu.Lock()
 	delete(d.networks, k.String())
 	d.mu.Unlock()
-	at := func(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Name: name, Namespace: k.namespace} }
 	return errors.Join(
-		d.remove(ctx, &networkingv1.NetworkPolicy{ObjectMeta: at(k.name)}),
-		d.remove(ctx, &policyv1.PodDisruptionBudget{ObjectMeta: at(k.name)}),
-		d.remove(ctx, &corev1.Service{ObjectMeta: at(k.name)}),
-		d.remove(ctx, &corev1.Service{ObjectMeta: at(k.name + suffixPrimary)}),
-		d.remove(ctx, &corev1.ConfigMap{ObjectMeta: at(k.name + suffixService)}),
+		d.removeOwn(ctx, k, k.name, &networkingv1.NetworkPolicy{}),
+		d.removeOwn(ctx, k, k.name, &policyv1.PodDisruptionBudget{}),
+		d.removeOwn(ctx, k, k.name, &corev1.Service{}),
+		d.removeOwn(ctx, k, k.name+suffixPrimary, &corev1.Service{}),
+		d.removeConfig(ctx, k, k.name+suffixService),
 	)
 }
