@@ -772,3 +772,28 @@ func TestShared(t *testing.T) {
 		t.Errorf("a network took the Service of another program: %v", err)
 	}
 }
+
+// While nodes are replaced or removed, more nodes vote than the spec wants. Drains must leave a majority
+// of these, because a node never returns.
+func TestBudgetKeepsMajority(t *testing.T) {
+	for _, c := range []struct{ wanted, voters, stay int32 }{{3, 3, 2}, {3, 4, 3}, {3, 9, 5}, {1, 3, 2}, {5, 5, 4}, {1, 1, 0}} {
+		b, n := newBench(t), bank()
+		at := client.ObjectKeyFromObject(n)
+		if err := b.Patch(t.Context(), n, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"nodes":%d}}`, c.wanted))); err != nil {
+			t.Fatal(err)
+		}
+		b.start(spec(provision.KindStart))
+		status := `{"status":{"nodes":[{"role":"Primary"},{"role":"Retired"}` + strings.Repeat(`,{"role":"Backup"}`, int(c.voters)-1) + `]}}`
+		if err := b.Patch(t.Context(), n, client.RawPatch(types.MergePatchType, []byte(status))); err != nil {
+			t.Fatal(err)
+		}
+		b.nodes()
+		budget, stay := &policyv1.PodDisruptionBudget{}, int32(0)
+		if b.Get(t.Context(), at, budget) == nil {
+			stay = budget.Spec.MinAvailable.IntVal
+		}
+		if stay != c.stay {
+			t.Errorf("%+v: %d nodes have to stay", c, stay)
+		}
+	}
+}

@@ -18,6 +18,7 @@ import (
 	policyapply "k8s.io/client-go/applyconfigurations/policy/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -38,7 +39,7 @@ func intOrName(name string) intstr.IntOrString { return intstr.FromString(name) 
 
 // furnish creates and updates the objects that all nodes of a network share, and enlarges its disks.
 func (d *Driver) furnish(ctx context.Context, k key, n *v1alpha1.Network, all []disk) error {
-	version := fmt.Sprint(n.UID, n.Generation)
+	version := fmt.Sprint(n.UID, n.Generation, mustStay(n))
 	d.mu.Lock()
 	current := d.state(k).furnished == version
 	d.mu.Unlock()
@@ -192,11 +193,26 @@ func clientsOf(k key, label, value string) *coreapply.ServiceSpecApplyConfigurat
 // budgetOf lets drains take one node at a time. Pods without a ReplicaSet or the like need a number.
 func budgetOf(k key, n *v1alpha1.Network) shared {
 	o := shared{k.name, &policyv1.PodDisruptionBudget{}, nil}
-	if n.Spec.Nodes >= budgetFrom {
+	if stay := mustStay(n); stay > 0 {
 		o.wanted = policyapply.PodDisruptionBudget(k.name, k.namespace).WithLabels(k.labels()).WithOwnerReferences(ownerRef(n)).
-			WithSpec(policyapply.PodDisruptionBudgetSpec().WithMinAvailable(intstr.FromInt32(n.Spec.Nodes - 1)).WithSelector(nodesOf(k)))
+			WithSpec(policyapply.PodDisruptionBudgetSpec().WithMinAvailable(intstr.FromInt32(stay)).WithSelector(nodesOf(k)))
 	}
 	return o
+}
+
+// mustStay returns the number of nodes that drains have to leave, 0 if the network is too small for a
+// budget. While nodes are replaced or removed, more nodes vote than the spec wants.
+func mustStay(n *v1alpha1.Network) int32 {
+	voters := int32(0)
+	for _, node := range n.Status.Nodes {
+		if node.Role == model.RolePrimary || node.Role == model.RoleBackup {
+			voters++
+		}
+	}
+	if max(n.Spec.Nodes, voters) < budgetFrom {
+		return 0
+	}
+	return max(n.Spec.Nodes-1, voters/2+1)
 }
 
 // policyOf lets everybody reach the port for clients, and only the network's own nodes and the operator
