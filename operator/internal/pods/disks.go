@@ -231,10 +231,13 @@ func (d *Driver) Retained(ctx context.Context, network, deleted string) (provisi
 	if err := d.o.Client.List(ctx, &claims, client.InNamespace(k.namespace), client.MatchingFields{indexNetwork: deleted}); err != nil {
 		return provision.RetainedDisk{}, fmt.Errorf("list the disks of the deleted network %s: %w", deleted, err)
 	}
+	// The order gives the readers their names. Those that an ended process has left must fit.
+	slices.SortFunc(claims.Items, func(a, b corev1.PersistentVolumeClaim) int { return strings.Compare(a.Name, b.Name) })
 	var all []disk
 	for i := range claims.Items {
-		if c := &claims.Items[i]; retained(c) && c.DeletionTimestamp == nil {
-			all = append(all, disk{ordinal: i, claim: c})
+		c := &claims.Items[i]
+		if r := recordOf(c); retained(c) && c.DeletionTimestamp == nil && r.Files == nil {
+			all = append(all, disk{ordinal: i, claim: c, record: record{NetworkSince: r.NetworkSince}})
 		}
 	}
 	best, err := d.furthest(ctx, k, resource, all, Service)
@@ -278,7 +281,26 @@ func (d *Driver) furthest(ctx context.Context, k key, resource *v1alpha1.Network
 	if best < 0 {
 		return nil, provision.ErrNoLedger
 	}
-	return &readers[best], nil
+	return &readers[best], checkLatest(&readers[best], readers)
+}
+
+// checkLatest returns an error if a deleted network has the longest ledger, and a later one of its name
+// may have another ledger. Only the user knows which data is wanted.
+func checkLatest(best *reader, all []reader) error {
+	var later []string
+	doubt := false
+	for _, r := range all {
+		if retained(r.disk.claim) && r.disk.NetworkSince.After(best.disk.NetworkSince) {
+			later = append(later, r.disk.claim.Name)
+			doubt = doubt || !r.done || r.reach.Tip.SeqNo > 0 && r.reach.Service != best.reach.Service
+		}
+	}
+	if !doubt {
+		return nil
+	}
+	return &model.Error{Code: model.CodeOperationNotAllowed, Message: fmt.Sprintf(
+		"Several deleted networks had this name. Give the later one another name: kubectl label pvc %s --overwrite %s=NAME. Then create the network again, and name the one that you want.",
+		strings.Join(later, " "), v1alpha1.LabelNetwork)}
 }
 
 // reader reads how far the ledger on a disk goes.

@@ -797,3 +797,30 @@ func TestBudgetKeepsMajority(t *testing.T) {
 		}
 	}
 }
+
+// Two deleted networks had the same name. The length of their ledgers does not say which one the user wants.
+func TestRetainedTwice(t *testing.T) {
+	for _, c := range []struct{ name, later, files, want string }{
+		{"recovered from the earlier one", `{"tip":"5.95","service":"later"}`, "null", "old-1"},
+		{"never started", `{}`, "null", "old-0"},
+		{"half a copy", "", `{"disk":"old-0"}`, "old-0"},
+		{"another service", `{"tip":"2.40","service":"later"}`, "null", "kubectl label pvc old-1 "},
+	} {
+		claim := func(name, record string) client.Object {
+			return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
+				Namespace: "money", Name: name, Annotations: map[string]string{v1alpha1.AnnotationNode: record},
+				Labels: map[string]string{v1alpha1.LabelNetwork: "old", v1alpha1.LabelRetained: "true"},
+			}}
+		}
+		b := newBench(t, claim("old-0", `{"networkSince":"2026-01-01T00:00:00Z"}`), claim("old-1", `{"networkSince":"2026-02-01T00:00:00Z","files":`+c.files+`}`))
+		answers := map[string]string{"bank-0-reach": `{"tip":"3.90","service":"earlier"}`}
+		if c.later != "" {
+			answers["bank-1-reach"] = c.later
+		}
+		b.answer(answers)
+		got, err := b.Retained(t.Context(), "money/bank", "old")
+		if got.Name != c.want && (err == nil || !strings.Contains(err.Error(), c.want)) {
+			t.Errorf("%s: %+v, %v", c.name, got, err)
+		}
+	}
+}

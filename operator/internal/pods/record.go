@@ -26,6 +26,8 @@ type record struct {
 	Zone         string    `json:"zone,omitempty"` // the wanted one, until the pod has a machine
 	Machine      string    `json:"machine,omitempty"`
 	StartedAt    time.Time `json:"startedAt"`
+	// NetworkSince is when the Network was created. It tells deleted networks of one name apart.
+	NetworkSince time.Time `json:"networkSince,omitzero"`
 	// Balancer is the address of the load balancer in the node's certificate.
 	Balancer string `json:"balancer,omitempty"`
 	// Files has to be copied to the disk before the node starts.
@@ -100,18 +102,22 @@ func (d *Driver) disks(ctx context.Context, k key) ([]disk, error) {
 		if err != nil || retained(c) {
 			continue
 		}
-		n := disk{ordinal: ordinal, claim: c, pod: podOf[c.Name], files: podOf[c.Name+taskFiles]}
+		n := disk{ordinal: ordinal, record: recordOf(c), claim: c, pod: podOf[c.Name], files: podOf[c.Name+taskFiles]}
 		if c.DeletionTimestamp != nil && n.pod == nil {
 			continue // only its volume is still being removed
-		}
-		if err := json.Unmarshal([]byte(c.Annotations[v1alpha1.AnnotationNode]), &n.record); err != nil {
-			// A user has changed the annotation. The pod still says whether the node runs.
-			n.record = record{Kind: provision.KindJoin, StartedAt: c.CreationTimestamp.Time}
 		}
 		all = append(all, n)
 	}
 	slices.SortFunc(all, func(a, b disk) int { return a.ordinal - b.ordinal })
 	return all, nil
+}
+
+func recordOf(c *corev1.PersistentVolumeClaim) (r record) {
+	if err := json.Unmarshal([]byte(c.Annotations[v1alpha1.AnnotationNode]), &r); err != nil {
+		// A user has changed the annotation. The pod still says whether the node runs.
+		return record{Kind: provision.KindJoin, StartedAt: c.CreationTimestamp.Time}
+	}
+	return r
 }
 
 // save stores the record of a node.

@@ -65,6 +65,7 @@ func (d *Driver) Start(ctx context.Context, spec provision.NodeSpec) (provision.
 	n := &disk{record: record{
 		Kind: spec.Kind, Release: spec.Release.Name, Image: spec.Release.Image, Args: spec.Release.Args, Zone: spec.Zone, Balancer: balancer,
 		StartedAt: d.o.Now().UTC(), Files: prepare, Architecture: release.Spec.Architecture, Spare: spec.Join.History != nil,
+		NetworkSince: resource.CreationTimestamp.UTC(),
 	}}
 	if h := spec.Join.History; h != nil {
 		if err := d.lend(ctx, all, h.Node); err != nil {
