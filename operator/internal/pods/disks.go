@@ -72,7 +72,7 @@ const (
 	fromDir = "/from"
 
 	// reachPatience is how long Furthest waits for all disks. After that, the disks of a majority are
-	// enough: one of them has every committed transaction.
+	// enough: one of them has every committed transaction. Disks without a ledger do not count.
 	reachPatience = 20 * time.Second
 	// reachMax is how long Furthest waits for enough disks.
 	reachMax = time.Minute
@@ -320,13 +320,16 @@ func (d *Driver) readAll(ctx context.Context, readers []reader) error {
 		}
 	}
 	for began := time.Now(); ; {
-		read, open := 0, []string{}
+		read, ledgers, open := 0, 0, []string{}
 		for i := range readers {
 			r := &readers[i]
 			if !r.done {
 				if err := d.read(ctx, r); err != nil {
 					return err
 				}
+			}
+			if r.reach.Tip.SeqNo > 0 {
+				ledgers++
 			}
 			if r.done {
 				read++
@@ -335,7 +338,7 @@ func (d *Driver) readAll(ctx context.Context, readers []reader) error {
 			}
 		}
 		waited := time.Since(began)
-		if read == len(readers) || waited > reachPatience && (read*2 > len(readers) || len(open) == 0 && read > 0) {
+		if read == len(readers) || waited > reachPatience && (ledgers > len(readers)-read || len(open) == 0 && read > 0) {
 			return nil
 		}
 		if waited > reachMax {

@@ -21,6 +21,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -822,5 +823,23 @@ func TestRetainedTwice(t *testing.T) {
 		if got.Name != c.want && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: %+v, %v", c.name, got, err)
 		}
+	}
+}
+
+// Nodes that never joined have empty disks. They do not make a majority: the last committed transactions
+// may be on the disks that cannot be read.
+func TestFurthestNeedsLedgers(t *testing.T) {
+	for second, want := range map[string]error{`{}`: errDisk, `{"tip":"2.8"}`: nil} {
+		b := newBench(t)
+		for range 5 {
+			b.start(spec(provision.KindJoin))
+		}
+		synctest.Test(t, func(t *testing.T) {
+			b.t = t
+			b.answer(map[string]string{"bank-2-reach": `{"tip":"2.9"}`, "bank-3-reach": second, "bank-4-reach": second})
+			if _, err := b.Furthest(t.Context(), "money/bank"); !errors.Is(err, want) {
+				t.Errorf("two disks with %s: %v, want %v", second, err, want)
+			}
+		})
 	}
 }
