@@ -336,6 +336,9 @@ func TestOperationsOfPeople(t *testing.T) {
 	} {
 		state(people(test.name, test.kind, test.input), test.state, test.message)
 	}
+	if kinds := o.kinds("bank"); !strings.Contains(kinds, "backup Failed") {
+		t.Errorf("the operation with wrong input is not listed: %s", kinds)
+	}
 	if n, err := o.Network(t.Context(), o.id("bank")); err != nil || n.Desired.RestoreFrom == nil || n.Desired.RestoreFrom.Share != "bank-1" {
 		t.Errorf("%+v, %v", n.Desired.RestoreFrom, err)
 	}

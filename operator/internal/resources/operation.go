@@ -76,7 +76,8 @@ func readOperation(o *v1alpha1.Operation, op *model.Operation) error {
 	op.Kind, op.RequestedBy, op.RequestID, op.CancelRequested = o.Spec.Kind, o.Spec.RequestedBy, o.Spec.RequestID, o.Spec.Cancel
 	if in := o.Spec.Input; in != nil {
 		local, err := mapAddresses(op.Kind, in.Raw, func(address string) (string, error) { return localAddress(o.Namespace, address), nil })
-		if err != nil {
+		// Wrong input keeps an operation from starting. Later it is left out, or no list could be read.
+		if err != nil && !hasStarted(o) {
 			return fmt.Errorf("operation %s: %w", o.Name, err)
 		}
 		op.Input = local
