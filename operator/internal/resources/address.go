@@ -86,6 +86,11 @@ func localAddress(namespace, address string) string {
 	return joinAddress(uri, namespace, name)
 }
 
+// localInput applies localAddress to the input of an operation.
+func localInput(namespace, kind string, input json.RawMessage) (json.RawMessage, error) {
+	return mapAddresses(kind, input, func(address string) (string, error) { return localAddress(namespace, address), nil })
+}
+
 // shortAddress returns an address for a resource: its Secret is in the namespace of the resource.
 func shortAddress(address string) string {
 	uri, secret := SplitAddress(address)

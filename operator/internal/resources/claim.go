@@ -31,7 +31,12 @@ type claim struct {
 // the annotation.
 func readClaim(o *v1alpha1.Network) (c claim, ok bool) {
 	text := o.Annotations[v1alpha1.AnnotationOperation]
-	return c, text != "" && json.Unmarshal([]byte(text), &c) == nil && c.ID != ""
+	if text == "" || json.Unmarshal([]byte(text), &c) != nil {
+		return c, false
+	}
+	var err error
+	c.Input, err = localInput(o.Namespace, c.Kind, c.Input) // people can write annotations
+	return c, err == nil && c.ID != ""
 }
 
 func setClaim(o *v1alpha1.Network, op *model.Operation, state string) error {

@@ -513,3 +513,36 @@ func TestLeftBehind(t *testing.T) {
 		return strings.HasPrefix(o.kinds("bank"), "create Canceled, recover Succeeded") && current() == ""
 	})
 }
+
+// TestCopiedNetwork has the annotations of a network in another namespace, as kubectl get prints them. Its
+// operation gets no Secret of that namespace.
+func TestCopiedNetwork(t *testing.T) {
+	m := newManager(t, apiserver.Start(t))
+	s := newStore(t, m, time.Now)
+	run(t, m)
+	n := bank()
+	n.Namespace = apiserver.Namespace(t, s.direct)
+	copied := model.Operation{Kind: model.KindBackup, Input: []byte(`{"uri":"s3://bucket?credentials=other%2Fkeys"}`)}
+	copied.Begin(time.Now())
+	check := func(when string) {
+		t.Helper()
+		if err := setClaim(n, &copied, ""); err != nil {
+			t.Fatal(err)
+		}
+		op, err := s.running(t.Context(), n)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(string(op.Input), n.Namespace+"%2Fkeys") {
+			t.Errorf("%s: %s", when, op.Input)
+		}
+	}
+	check("without a resource")
+	bare := copied
+	bare.Input, bare.Network = nil, identify(&n.ObjectMeta, n.Name)
+	if err := s.makeOperation(t.Context(), n.Namespace, bare); err != nil {
+		t.Fatal(err)
+	}
+	copied.Kind = model.KindRenew
+	check("with a resource of another kind, without input")
+}

@@ -75,12 +75,12 @@ func operationID(o *v1alpha1.Operation) string {
 func readOperation(o *v1alpha1.Operation, op *model.Operation) error {
 	op.Kind, op.RequestedBy, op.RequestID, op.CancelRequested = o.Spec.Kind, o.Spec.RequestedBy, o.Spec.RequestID, o.Spec.Cancel
 	if in := o.Spec.Input; in != nil {
-		local, err := mapAddresses(op.Kind, in.Raw, func(address string) (string, error) { return localAddress(o.Namespace, address), nil })
-		// Wrong input keeps an operation from starting. Later it is left out, or no list could be read.
-		if err != nil && !hasStarted(o) {
-			return fmt.Errorf("operation %s: %w", o.Name, err)
-		}
-		op.Input = local
+		op.Input = in.Raw
+	}
+	// Wrong input keeps an operation from starting. Later it is left out, or no list could be read.
+	var err error
+	if op.Input, err = localInput(o.Namespace, op.Kind, op.Input); err != nil && !hasStarted(o) {
+		return fmt.Errorf("operation %s: %w", o.Name, err)
 	}
 	if r, ok := storedRecord(o); ok {
 		op.ID, op.Status, op.Steps, op.Result, op.Error = r.ID, r.Status, r.Steps, r.Result, r.Error
