@@ -546,3 +546,18 @@ func TestCopiedNetwork(t *testing.T) {
 	copied.Kind = model.KindRenew
 	check("with a resource of another kind, without input")
 }
+
+// TestFailedRestore is tried again after a change of the spec: as a restore, which fetches the backup.
+func TestFailedRestore(t *testing.T) {
+	o := newOperator(t, true, backup.Policy{})
+	close(o.hold)
+	n := bank()
+	n.Name, n.Spec.RestoreFrom = "broken", &v1alpha1.RestoreSource{Share: "bank-1"}
+	o.create(n)
+	o.await("a failure", func() bool { return o.kinds("broken") == "restore Failed" })
+	o.patch(n, `{"spec":{"storage":{"size":"20Gi"}}}`)
+	o.await("another attempt", func() bool { return strings.Count(o.kinds("broken"), "Failed") == 2 })
+	if kinds := o.kinds("broken"); kinds != "restore Failed, restore Failed" {
+		t.Error(kinds)
+	}
+}

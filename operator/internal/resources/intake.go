@@ -302,6 +302,9 @@ func (s *Store) needed(o *v1alpha1.Network, d model.Desired, current *model.Oper
 		return nil, nil
 	case s.creationFailed(o) && o.Generation != o.Status.ObservedGeneration:
 		op.Kind = model.KindCreate
+		if d.RestoreFrom != nil {
+			op.Kind = model.KindRestore
+		}
 	case sameJSON(now, before):
 		return nil, nil
 	case sameJSON(onlyRelease, before):
@@ -312,6 +315,8 @@ func (s *Store) needed(o *v1alpha1.Network, d model.Desired, current *model.Oper
 	switch op.Kind {
 	case model.KindUpdate:
 		op.Input, err = json.Marshal(input)
+	case model.KindRestore:
+		op.Input, err = json.Marshal(model.RestoreInput{RestoreSource: *d.RestoreFrom})
 	case model.KindUpgrade:
 		op.Input, err = json.Marshal(model.UpgradeInput{Release: d.Release})
 	}
