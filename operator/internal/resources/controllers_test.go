@@ -468,8 +468,15 @@ func TestBackups(t *testing.T) {
 	}
 	o.patch(plan, `{"spec":{"schedule":"0 3 1 1 *"}}`)
 	o.await("the removal of old backups", func() bool { return len(made()) == 1 })
-	o.patch(plan, `{"spec":{"schedule":"daily at noon"}}`)
-	o.await("a refusal", func() bool { return o.get(plan, "often") && strings.Contains(plan.Status.Message, "invalid schedule") })
+	for _, wrong := range []string{"daily at noon", "@every 1s", "TZ=UTC"} {
+		o.patch(plan, `{"spec":{"schedule":"`+wrong+`"}}`)
+		o.await("a refusal of "+wrong, func() bool { return o.get(plan, "often") && strings.Contains(plan.Status.Message, "invalid schedule") })
+		o.patch(plan, `{"spec":{"schedule":"@yearly"}}`)
+		o.await("the correction", func() bool { return o.get(plan, "often") && plan.Status.NextTime != nil })
+		if plan.Status.Message != "" {
+			t.Fatalf("after the correction: %s", plan.Status.Message)
+		}
+	}
 	o.patch(plan, `{"spec":{"schedule":"0 3 * * *","suspend":true}}`)
 	o.await("suspended", func() bool {
 		return o.get(plan, "often") && plan.Status.Message == "suspended" && plan.Status.NextTime == nil

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/robfig/cron/v3"
@@ -35,7 +36,7 @@ func (s *schedules) tend(ctx context.Context, key types.NamespacedName) (again t
 		return 0, client.IgnoreNotFound(err)
 	}
 	next := o.Status
-	plan, err := cron.ParseStandard(o.Spec.Schedule)
+	plan, err := parseSchedule(o.Spec.Schedule)
 	switch {
 	case err != nil:
 		next.NextTime, next.Message = nil, fmt.Sprintf("invalid schedule: %v: use minute, hour, day of the month, month and day of the week, such as 0 3 * * *", err)
@@ -57,7 +58,7 @@ func (s *schedules) tend(ctx context.Context, key types.NamespacedName) (again t
 	if err != nil {
 		return 0, err
 	}
-	if next.Message == "suspended" {
+	if next.NextTime == nil { // it was suspended or invalid
 		next.Message = ""
 	}
 	if !due.IsZero() {
@@ -77,6 +78,18 @@ func (s *schedules) tend(ctx context.Context, key types.NamespacedName) (again t
 		s.log.WarnContext(ctx, "failed to remove old backups", "schedule", key.String(), "err", err.Error())
 	}
 	return max(at.Sub(s.now()), time.Millisecond), nil
+}
+
+// parseSchedule reads a cron expression.
+func parseSchedule(text string) (cron.Schedule, error) {
+	if strings.Contains(text, "=") && !strings.Contains(text, " ") { // the library would panic
+		return nil, errors.New("it has a time zone and no times")
+	}
+	plan, err := cron.ParseStandard(text)
+	if _, ok := plan.(cron.ConstantDelaySchedule); ok { // lastDue needs times that do not depend on a start
+		return nil, errors.New("@every is not supported")
+	}
+	return plan, err
 }
 
 // lastDue returns the last time of a schedule after since that is not after now, and the next one. Both
