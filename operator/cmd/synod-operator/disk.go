@@ -145,6 +145,6 @@ func withKeys(address, access, secret string) (string, error) {
 	if err != nil {
 		return "", errors.New("invalid address of the backup store: use s3://BUCKET/PREFIX")
 	}
-	u.User = url.UserPassword(access, secret)
+	u.User = url.UserPassword(strings.TrimSpace(access), strings.TrimSpace(secret))
 	return u.String(), nil
 }

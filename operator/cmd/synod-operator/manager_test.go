@@ -79,3 +79,9 @@ func TestCopyBefore(t *testing.T) {
 		t.Error("nothing to copy is no error")
 	}
 }
+
+func TestKeysWithLineEnds(t *testing.T) {
+	if got, err := withKeys("s3://bucket", "a\n", "b\r\n"); got != "s3://a:b@bucket" || err != nil {
+		t.Errorf("%s, %v", got, err)
+	}
+}

@@ -568,3 +568,12 @@ func TestFailedRestore(t *testing.T) {
 		t.Error(kinds)
 	}
 }
+
+// TestKeysWithLineEnds are what kubectl create secret --from-file stores.
+func TestKeysWithLineEnds(t *testing.T) {
+	o := newOperator(t, false, backup.Policy{})
+	o.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "keys"}, StringData: map[string]string{KeyAccess: "a\n", KeySecret: "b\r\n"}})
+	if access, secret, err := o.Keys(o.namespace + "/keys"); access != "a" || secret != "b" || err != nil {
+		t.Errorf("%q, %q, %v", access, secret, err)
+	}
+}

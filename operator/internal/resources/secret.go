@@ -55,7 +55,8 @@ func (s *Store) Keys(name string) (access, secret string, err error) {
 		}
 		return "", "", explain("read Secret "+name, err)
 	}
-	k := keys{string(found.Data[KeyAccess]), string(found.Data[KeySecret]), s.now()}
+	// Secrets that are made from files have line ends.
+	k := keys{strings.TrimSpace(string(found.Data[KeyAccess])), strings.TrimSpace(string(found.Data[KeySecret])), s.now()}
 	if k.access == "" || k.secret == "" {
 		return "", "", fmt.Errorf("the Secret %s in the namespace %s needs the keys %s and %s", short, namespace, KeyAccess, KeySecret)
 	}
