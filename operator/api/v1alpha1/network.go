@@ -21,9 +21,9 @@ import (
 // +kubebuilder:printcolumn:name=Age,type=date,JSONPath=.metadata.creationTimestamp
 // +kubebuilder:validation:XValidation:rule="size(self.metadata.name) <= 40",message="the name of a network has at most 40 characters, because the names of its nodes begin with it"
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.matches('^[a-z]([a-z0-9-]*[a-z0-9])?$')",message="the name of a network has lower-case letters, digits and hyphens, begins with a letter, and does not end with a hyphen: its Service has the same name"
-// +kubebuilder:validation:XValidation:rule="!self.metadata.name.endsWith('-nodes')",message="the name of a network cannot end with -nodes: the Service for the nodes of another network could have this name"
-// +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || has(self.spec.constitution) == has(oldSelf.spec.constitution) && (!has(self.spec.constitution) || self.spec.constitution == oldSelf.spec.constitution)",message="the constitution cannot be changed here: its members change it with the proposal set_constitution"
-// +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || has(self.spec.members) == has(oldSelf.spec.members) && (!has(self.spec.members) || self.spec.members == oldSelf.spec.members)",message="the members cannot be changed here: members add and remove members with proposals (set_member, remove_member)"
+// +kubebuilder:validation:XValidation:rule="!self.metadata.name.endsWith('-primary')",message="the name of a network cannot end with -primary: the Service for the primary of another network could have this name"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || (has(self.spec.constitution) && has(oldSelf.spec.constitution) ? self.spec.constitution == oldSelf.spec.constitution : (!has(self.spec.constitution) || size(self.spec.constitution) == 0) && (!has(oldSelf.spec.constitution) || size(oldSelf.spec.constitution) == 0))",message="the constitution cannot be changed here: its members change it with the proposal set_constitution"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || (has(self.spec.members) && has(oldSelf.spec.members) ? self.spec.members == oldSelf.spec.members : (!has(self.spec.members) || size(self.spec.members) == 0) && (!has(oldSelf.spec.members) || size(oldSelf.spec.members) == 0))",message="the members cannot be changed here: members add and remove members with proposals (set_member, remove_member)"
 type Network struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -35,7 +35,7 @@ type Network struct {
 // NetworkSpec is the desired state of a network.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.restoreFrom) == has(oldSelf.restoreFrom) && (!has(self.restoreFrom) || self.restoreFrom == oldSelf.restoreFrom)",message="restoreFrom is for new networks: to replace the data of this one, create an Operation of the kind restore"
-// +kubebuilder:validation:XValidation:rule="!has(oldSelf.storage) || !has(oldSelf.storage.size) || has(self.storage) && has(self.storage.size) && quantity(self.storage.size).compareTo(quantity(oldSelf.storage.size)) >= 0",message="disks cannot shrink"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.storage) || !has(oldSelf.storage.size) || has(self.storage) && has(self.storage.size) && quantity(string(self.storage.size)).compareTo(quantity(string(oldSelf.storage.size))) >= 0",message="disks cannot shrink"
 type NetworkSpec struct {
 	// Nodes is the number of nodes. A network of 2f+1 nodes survives the loss of f.
 	// +kubebuilder:validation:XValidation:rule="self in [1, 3, 5, 7, 9]",message="use 1, 3, 5, 7 or 9 nodes: an even number survives no more losses than one node less"

@@ -1402,7 +1402,7 @@ spec:
                 || self.restoreFrom == oldSelf.restoreFrom)
             - message: disks cannot shrink
               rule: '!has(oldSelf.storage) || !has(oldSelf.storage.size) || has(self.storage)
-                && has(self.storage.size) && quantity(self.storage.size).compareTo(quantity(oldSelf.storage.size))
+                && has(self.storage.size) && quantity(string(self.storage.size)).compareTo(quantity(string(oldSelf.storage.size)))
                 >= 0'
           status:
             description: NetworkStatus is the observed state of a network.
@@ -1581,19 +1581,23 @@ spec:
             begins with a letter, and does not end with a hyphen: its Service has
             the same name'
           rule: self.metadata.name.matches('^[a-z]([a-z0-9-]*[a-z0-9])?$')
-        - message: 'the name of a network cannot end with -nodes: the Service for
-            the nodes of another network could have this name'
-          rule: '!self.metadata.name.endsWith(''-nodes'')'
+        - message: 'the name of a network cannot end with -primary: the Service for
+            the primary of another network could have this name'
+          rule: '!self.metadata.name.endsWith(''-primary'')'
         - message: 'the constitution cannot be changed here: its members change it
             with the proposal set_constitution'
           rule: '!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) ||
-            has(self.spec.constitution) == has(oldSelf.spec.constitution) && (!has(self.spec.constitution)
-            || self.spec.constitution == oldSelf.spec.constitution)'
+            (has(self.spec.constitution) && has(oldSelf.spec.constitution) ? self.spec.constitution
+            == oldSelf.spec.constitution : (!has(self.spec.constitution) || size(self.spec.constitution)
+            == 0) && (!has(oldSelf.spec.constitution) || size(oldSelf.spec.constitution)
+            == 0))'
         - message: 'the members cannot be changed here: members add and remove members
             with proposals (set_member, remove_member)'
           rule: '!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) ||
-            has(self.spec.members) == has(oldSelf.spec.members) && (!has(self.spec.members)
-            || self.spec.members == oldSelf.spec.members)'
+            (has(self.spec.members) && has(oldSelf.spec.members) ? self.spec.members
+            == oldSelf.spec.members : (!has(self.spec.members) || size(self.spec.members)
+            == 0) && (!has(oldSelf.spec.members) || size(oldSelf.spec.members) ==
+            0))'
     served: true
     storage: true
     subresources:

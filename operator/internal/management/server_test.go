@@ -303,7 +303,7 @@ func TestSameNetworks(t *testing.T) {
 	}
 
 	// Refusals of Kubernetes are refusals of the API.
-	if _, answer := s.want(400, "PUT", group+provider+"bank-nodes"+ownVersion, network(t, "")); !strings.Contains(answer["error"].(map[string]any)["message"].(string), "cannot end with -nodes") { //nolint:forcetypeassert // an answer of ours
+	if _, answer := s.want(400, "PUT", group+provider+"bank-primary"+ownVersion, network(t, "")); !strings.Contains(answer["error"].(map[string]any)["message"].(string), "cannot end with -primary") { //nolint:forcetypeassert // an answer of ours
 		t.Error(answer)
 	}
 	for address, why := range map[string]string{
