@@ -2,11 +2,17 @@
 of the chart is separate: the operator's key and its lease are there. */ -}}
 {{- define "synod.rules.operator" }}
 - apiGroups: [managed.synod]
-  resources: [networks, backups, scheduledbackups, operations]
-  verbs: [get, list, watch, create, update, patch, delete]
+  resources: [networks]
+  verbs: [get, list, watch, update, patch, delete]
+- apiGroups: [managed.synod]
+  resources: [backups, operations]
+  verbs: [get, list, watch, create, delete]
+- apiGroups: [managed.synod]
+  resources: [scheduledbackups]
+  verbs: [get, list, watch]
 - apiGroups: [managed.synod]
   resources: [networks/status, backups/status, scheduledbackups/status, operations/status, networks/finalizers]
-  verbs: [get, update, patch]
+  verbs: [update]
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims, services, configmaps]
   verbs: [get, list, watch, create, patch, delete]
@@ -126,9 +132,6 @@ rules:
   resources: [secrets]
   verbs: [get, create]
 - apiGroups: [""] # its own image, which prepares the disks of nodes
-  resources: [pods]
-  verbs: [get]
-- apiGroups: [""] # its own: it runs its image where a disk is
   resources: [pods]
   verbs: [get]
 - apiGroups: ["", events.k8s.io]

@@ -134,6 +134,11 @@ func TestPermissions(t *testing.T) {
 		}
 		granted = now
 	}
+	for _, unused := range []string{"create networks", "update backups", "update operations", "create scheduledbackups", "delete scheduledbackups", "patch networks/status"} {
+		if granted[unused+".managed.synod"] {
+			t.Errorf("the operator may %s, and never does", unused)
+		}
+	}
 	files, err := filepath.Glob("../*/*.go")
 	if err != nil {
 		t.Fatal(err)
