@@ -150,6 +150,7 @@ subjects:
 {{- if .Values.api.create }}
 ---
 # The key with which the operator signs: nodes send their ledgers, which the portal shows, to members only.
+# And the keys of named backup stores, whose backups the API lists.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -159,7 +160,13 @@ metadata:
 rules:
 - apiGroups: [""]
   resources: [secrets]
-  resourceNames: [synod-operator-member]
+  resourceNames:
+    - synod-operator-member
+    {{- range mustMergeOverwrite (deepCopy .Values.config) .Values.api.config | dig "backup" "stores" dict }}
+    {{- with replace "%2F" "/" . | regexFind (printf "credentials=%s/[^&]+" $.Release.Namespace) }}
+    - {{ base . | quote }}
+    {{- end }}
+    {{- end }}
   verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

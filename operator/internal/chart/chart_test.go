@@ -174,3 +174,23 @@ func combine(into map[string]bool, groups, resources, verbs []string) {
 		}
 	}
 }
+
+// TestKeysOfNamedStores wants the API to read them, also if it has no other rights in this namespace: it
+// lists backups.
+func TestKeysOfNamedStores(t *testing.T) {
+	stores := map[string]any{"a": "s3://b?credentials=synod/one&region=r", "b": "s3://b?credentials=synod%2Ftwo", "c": "s3://b?credentials=bank/three", "d": "s3://b"}
+	objects, err := read(t).Render("synod", "synod", map[string]any{"namespaces": []any{"bank"}, "config": map[string]any{"backup": map[string]any{"stores": stores}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := ""
+	for _, text := range objects {
+		var role rbacv1.Role
+		if yaml.Unmarshal([]byte(text), &role) == nil && role.Kind == "Role" && role.Name == "synod-api-own" {
+			got = strings.Join(role.Rules[0].ResourceNames, " ")
+		}
+	}
+	if got != "synod-operator-member one two" {
+		t.Errorf("the API may read the Secrets %q", got)
+	}
+}
