@@ -1,7 +1,6 @@
 package resources
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -108,5 +107,5 @@ func describeBackup(to *v1alpha1.BackupStatus, op model.Operation) {
 		return
 	}
 	to.State, to.Message = stateSucceeded, result.Message
-	to.Share, to.Bytes, to.Seqno = result.Backup.Share, result.Backup.SizeBytes, int64(cmp.Or(result.Backup.Seqno, 0)) //nolint:gosec // sequence numbers are positive
+	to.Share, to.Bytes, to.Seqno = result.Backup.Share, result.Backup.SizeBytes, int64(result.Backup.Seqno) //nolint:gosec // sequence numbers are positive
 }

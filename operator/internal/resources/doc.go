@@ -18,7 +18,7 @@
 // The controllers (AddControllers) turn what people change with kubectl into the same operations:
 // new, changed and deleted networks, Operations, Backups and ScheduledBackups.
 //
-// Goroutines: those of controller-runtime, and one for the schedules.
+// Goroutines: those of controller-runtime, and one that removes old operations.
 //
 // Reading order: store.go, id.go, address.go, network.go (Network to model and back), status.go,
 // claim.go, write.go, operation.go, incident.go; then controllers.go, intake.go, backup.go,
