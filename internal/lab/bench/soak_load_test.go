@@ -15,7 +15,14 @@ import (
 	"time"
 )
 
-const soakConnections = 48
+const (
+	soakWriters, soakReaders = 18, 6
+	// readsPerWrite is how many requests a reader sends for each of a writer. It sends them
+	// at once, which saves most of the client's processor time.
+	readsPerWrite = 47
+	// soakStep is the number of requests when each client has had one turn.
+	soakStep = soakWriters + soakReaders*readsPerWrite
+)
 
 func soakMessage(id int) string { return fmt.Sprintf("%032d", id) }
 
@@ -25,25 +32,25 @@ func getWith(path, header string) []byte {
 	return fmt.Appendf(nil, "GET %s HTTP/1.1\r\nhost: bench\r\n%s\r\n\r\n", path, header)
 }
 
-// under runs an event while new connections to all nodes send each requests.
+// under runs an event while new connections to all nodes have each turns.
 func (s *soak) under(each int, event func()) {
 	ctx, cancel := context.WithCancel(s.t.Context())
 	var wg, started sync.WaitGroup
 	defer wg.Wait()
 	defer cancel()
-	errs := make([]error, soakConnections)
-	for i := range soakConnections {
+	errs := make([]error, soakWriters+soakReaders)
+	for i := range errs {
 		u := &user{
-			soak: s, target: s.Nodes[i%len(s.Nodes)].Target, writes: i%4 == 0, bearer: s.issuer.bearer(s, i),
+			soak: s, target: s.Nodes[i%len(s.Nodes)].Target, writes: i < soakWriters, bearer: s.issuer.bearer(s, i),
 			random: rand.New(rand.NewPCG(uint64(s.round), uint64(i))), committed: "2.1",
 		}
 		started.Add(1)
 		wg.Go(func() {
 			defer u.hangUp()
-			errs[i] = u.send(ctx, u.next())
+			errs[i] = u.turn(ctx)
 			started.Done()
 			for n := 1; n < each && errs[i] == nil; n++ {
-				errs[i] = u.send(ctx, u.next())
+				errs[i] = u.turn(ctx)
 			}
 		})
 	}
@@ -53,7 +60,7 @@ func (s *soak) under(each int, event func()) {
 	s.must(errors.Join(errs...))
 }
 
-// user is one client. Most only read, because a backup forwards all requests of a session
+// user is one client. Some only read, because a backup forwards all requests of a session
 // after its first write.
 type user struct {
 	soak      *soak
@@ -82,58 +89,82 @@ func (u *user) next() call {
 		return call{Get("/node/receipt?transaction_id=" + u.committed), 200, "signature"}
 	case u.writes && n < 50:
 		return call{Post("/app/fresh", soakRecord(id)), 200, "true"}
-	case u.writes && n < 600:
+	case u.writes && n < 900:
 		return call{Post("/app/reused", soakRecord(id)), 200, "true"}
-	case n < 5:
+	case n < 1:
 		return call{getWith("/app/reused"+query, "x-synod-consistency: linearizable"), 200, soakMessage(id)}
-	case n < 10:
+	case n < 2:
 		return call{Get("/gov/service/members?api-version=2024-07-01"), 200, "Active"}
-	case n < 11:
+	case n < 3:
 		return call{Get("/app/fresh"), 500, "InternalError"} // the script throws
-	case n < 60:
+	case n < 15:
 		return call{Get("/app/fresh" + query), 200, soakMessage(id)}
-	case n < 650:
-		return call{Get("/app/reused" + query), 200, soakMessage(id)}
-	case n < 800:
+	case n < 65:
 		return call{getWith("/app/token"+query, u.bearer), 200, soakMessage(id)}
-	case n < 820:
+	case n < 85:
 		return call{getWith("/app/token"+query, "authorization: Bearer none"), 401, ""}
-	case n < 840:
+	case n < 135:
 		return call{Get(fmt.Sprintf("/app/unknown/%d", u.random.Uint64())), 404, ""}
+	case n < 500:
+		return call{Get("/node/commit"), 200, "transaction_id"}
+	case n >= 850:
+		return call{Get("/app/reused" + query), 200, soakMessage(id)}
 	default:
 		return call{Get("/node/tx?transaction_id=" + u.committed), 200, u.committed}
 	}
 }
 
-// send repeats a call while the node answers with a temporary error. Any other answer is an
-// error, and so is a connection that ends without notice.
-func (u *user) send(ctx context.Context, c call) (err error) {
+// turn sends the user's next calls, and repeats those that get a temporary error.
+func (u *user) turn(ctx context.Context) (err error) {
+	calls := []call{u.next()}
+	for !u.writes && len(calls) < readsPerWrite {
+		calls = append(calls, u.next())
+	}
 	for end := time.Now().Add(patience); ctx.Err() == nil; {
-		if u.conn == nil {
-			if u.conn, err = dial(ctx, u.target); err != nil {
-				return err
-			}
+		if calls, err = u.send(ctx, calls, end); err != nil || len(calls) == 0 {
+			return err
 		}
-		_ = u.conn.net.SetDeadline(time.Now().Add(patience)) // exchange reports a closed connection
-		a, err := u.conn.exchange(c.request)
-		if err != nil {
-			return fmt.Errorf("%.60q: %w", c.request, err)
+		_ = sleepFor(ctx, 100*time.Millisecond)
+	}
+	return ctx.Err()
+}
+
+// send returns the calls to repeat. A wrong answer is an error, and so are a temporary one
+// after end, and a connection that ends without notice.
+func (u *user) send(ctx context.Context, calls []call, end time.Time) (again []call, err error) {
+	if u.conn == nil {
+		if u.conn, err = dial(ctx, u.target); err != nil {
+			return nil, err
 		}
-		if a.last {
-			u.hangUp()
-		}
-		if a.status == c.status && bytes.Contains(a.body, []byte(c.text)) {
+	}
+	var requests []byte
+	for _, c := range calls {
+		requests = append(requests, c.request...)
+	}
+	_ = u.conn.net.SetDeadline(time.Now().Add(patience)) // Write reports a closed connection
+	if _, err := u.conn.net.Write(requests); err != nil {
+		return nil, err
+	}
+	for i, c := range calls {
+		a, err := u.conn.read()
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("%.60q: %w", c.request, err)
+		case a.status == c.status && bytes.Contains(a.body, []byte(c.text)):
 			if a.outcome == "Committed" {
 				u.committed = a.txID
 			}
-			return nil
+		case u.soak.temporary(a) && time.Now().Before(end):
+			again = append(again, c)
+		default:
+			return nil, fmt.Errorf("%.60q: got %d %s, want %d with %q", c.request, a.status, a.body, c.status, c.text)
 		}
-		if !u.soak.temporary(a) || time.Now().After(end) {
-			return fmt.Errorf("%.60q: got %d %s, want %d with %q", c.request, a.status, a.body, c.status, c.text)
+		if a.last {
+			u.hangUp()
+			return append(again, calls[i+1:]...), nil
 		}
-		_ = sleepFor(ctx, 20*time.Millisecond)
 	}
-	return ctx.Err()
+	return again, nil
 }
 
 // temporary reports whether docs/routing.md or docs/history.md lets a client try again,

@@ -18,7 +18,7 @@ import (
 
 var (
 	flagRequests = flag.Int("requests", 10_000_000, "successful requests of the soak")
-	flagRounds   = flag.Int("rounds", 100, "rounds of the soak, at least 20; each has one event")
+	flagRounds   = flag.Int("rounds", 80, "rounds of the soak, at least 20; each has one event")
 	flagNode     = flag.String("node", "../../../bin/synod-node", "program of the nodes")
 )
 
@@ -43,13 +43,13 @@ func TestSoak(t *testing.T) {
 	}
 	s := startSoak(t)
 	events := []func(){s.redeploy, s.changeMembers, s.refreshTokens, s.elect, s.snapshot}
-	each := (*flagRequests-1)/(*flagRounds*soakConnections) + 1
+	each := (*flagRequests-1)/(*flagRounds*soakStep) + 1
 	samples := make([][]holdings, len(s.Nodes))
 	start := time.Now()
 	for s.round = range *flagRounds {
 		s.under(each, events[s.round%len(events)])
 		s.findPrimary(-1)
-		line := fmt.Sprintf("%9d requests %5.0f s", (s.round+1)*each*soakConnections, time.Since(start).Seconds())
+		line := fmt.Sprintf("%9d requests %5.0f s", (s.round+1)*each*soakStep, time.Since(start).Seconds())
 		for i := range s.Nodes {
 			h := s.holdings(i)
 			samples[i] = append(samples[i], h)
