@@ -12,7 +12,7 @@ import tomllib
 HERE = pathlib.Path(__file__).resolve().parent
 PASSED, FAILED, INTENDED, INAPPLICABLE, NOT_RUN = "passed", "FAILED", "failed by design", "cannot run", "not run"
 VERDICTS = (PASSED, INTENDED, FAILED, INAPPLICABLE, NOT_RUN)
-SECTIONS = {"CCF 7": r"\d+", "CCF 6 with the classic governance API": r"c\d+", "Parts of sub-runs": r"[mo]\d+|\d+s"}
+SECTIONS = {"CCF 7": r"\d+", "CCF 6": r"c\d+", "Parts of sub-runs": r"[mo]\d+|\d+s"}
 HEAD = """# Conformance
 
 These are the results of CCF's own end-to-end suites on Synod's nodes. `e2e/ccf/run` writes this page. [Its
@@ -73,7 +73,9 @@ def judge(row, passed, log, build):
         return Result(PASSED, build, "")
     if "fails" in remark(row) and re.search(remark(row)["fails"], log):
         return Result(INTENDED, build, "")
-    error = re.search(r"^[\w.]*(Error|Exception|Refused|NotFound|NotMet|NotCreated|NotAccepted)\w*(:.*|$)", log, re.M)
+    errors = list(re.finditer(r"^[\w.]*(Error|Exception|Refused|NotFound|NotMet|NotCreated|NotAccepted)\w*(:.*|$)", log, re.M))
+    # Earlier errors can be expected ones. The summary of threads has no details.
+    error = next((e for e in reversed(errors) if not e[0].startswith("RuntimeError: [")), None)
     if not error:
         return Result(FAILED, build, "the script ended with an error")
     functions = re.findall(r", in ((?:test|run)\w*)$", log[: error.start()], re.M)

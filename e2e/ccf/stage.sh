@@ -73,3 +73,4 @@ PYTHONPATH=$(realpath "$stage/tests"):$tree/python/src
 export PYTHONPATH PYTHONUNBUFFERED=1 PYTHONPYCACHEPREFIX=$cache/pycache
 export NODNS=none # for testssl
 unset PYTHONDONTWRITEBYTECODE # or each row compiles all packages again
+export MOCHA_OPTIONS="--timeout 60000" # the default of 2 s is too short for RSA keys on a busy machine
