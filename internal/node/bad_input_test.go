@@ -68,7 +68,7 @@ export function rubbish() { return 7; }
 		status     int
 		code       string
 	}{
-		{"no COSE at all", create, []byte("hello"), 500, "InternalError"},
+		{"no COSE at all", create, []byte("hello"), 400, "InvalidInput"},
 		{"corrupted signature", create, corrupted, 401, "InvalidAuthenticationInfo"},
 		{"another member's key", create, signed(t, s.members[1], member, now, "proposal", noop), 401, "InvalidAuthenticationInfo"},
 		{"not a member", create, signed(t, stranger, stranger, now, "proposal", noop), 401, "InvalidAuthenticationInfo"},

@@ -151,8 +151,8 @@ func TestBadSignedCalls(t *testing.T) {
 	other, nobody := s.members[1], s.user
 	idOf := func(p *identity.Participant) string { return string(identity.MemberIDOf(p.CertDER)) }
 	const (
-		auth = "401 InvalidAuthenticationInfo"
-		bug  = "500 InternalError" // CCF: a message that does not parse is no credential at all
+		auth   = "401 InvalidAuthenticationInfo"
+		unread = "400 InvalidInput" // a message that does not parse is no credential at all
 	)
 	change := func(f func(e *envelope)) func(envelope) []byte {
 		return func(e envelope) []byte { f(&e); return e.bytes() }
@@ -164,19 +164,19 @@ func TestBadSignedCalls(t *testing.T) {
 	}{
 		{"wrong message type", change(func(e *envelope) { e.msgType = "nonsense" }), auth},
 		{"no message type", change(func(e *envelope) { e.msgType = nil }), auth},
-		{"a message type that is no text", change(func(e *envelope) { e.msgType = 1 }), bug},
+		{"a message type that is no text", change(func(e *envelope) { e.msgType = 1 }), unread},
 		{"another member's key", change(func(e *envelope) { e.key = other.Key }), auth},
 		{"unknown signer", change(func(e *envelope) { e.key, e.kid = nobody.Key, []byte(idOf(nobody)) }), auth},
 		{"a signer that is no identifier", change(func(e *envelope) { e.kid = []byte("\x00\xff") }), auth},
-		{"no signer", change(func(e *envelope) { e.kid = nil }), bug},
-		{"a signer that is text", change(func(e *envelope) { e.kid = idOf(nobody) }), bug},
+		{"no signer", change(func(e *envelope) { e.kid = nil }), unread},
+		{"a signer that is text", change(func(e *envelope) { e.kid = idOf(nobody) }), unread},
 		{"a key of another curve", change(func(e *envelope) { e.key = p256 }), auth},
 		{"RSA", change(func(e *envelope) { e.alg = -37 }), auth},
 		{"another curve's algorithm", change(func(e *envelope) { e.alg = -7 }), auth},
-		{"no algorithm", change(func(e *envelope) { e.alg = nil }), bug},
-		{"no time", change(func(e *envelope) { e.created = nil }), bug},
-		{"a time before all", change(func(e *envelope) { e.created = -1 }), bug},
-		{"a time that is text", change(func(e *envelope) { e.created = "now" }), bug},
+		{"no algorithm", change(func(e *envelope) { e.alg = nil }), unread},
+		{"no time", change(func(e *envelope) { e.created = nil }), unread},
+		{"a time before all", change(func(e *envelope) { e.created = -1 }), unread},
+		{"a time that is text", change(func(e *envelope) { e.created = "now" }), unread},
 		{"corrupted signature", func(e envelope) []byte {
 			b := e.bytes()
 			b[len(b)-1] ^= 1
@@ -191,7 +191,7 @@ func TestBadSignedCalls(t *testing.T) {
 			e.created = e.created.(int) + 1
 			return message(e.protected(), item(e.payload), signature)
 		}, auth},
-		{"a header that is no map", func(e envelope) []byte { return message([]byte{0x80}, item(e.payload), make([]byte, 96)) }, bug},
+		{"a header that is no map", func(e envelope) []byte { return message([]byte{0x80}, item(e.payload), make([]byte, 96)) }, unread},
 		{"corrupted payload", func(e envelope) []byte {
 			p := e.protected()
 			return message(p, item(append([]byte(" "), e.payload...)), e.signature(p))
@@ -200,12 +200,12 @@ func TestBadSignedCalls(t *testing.T) {
 			p := e.protected()
 			return message(p, []byte{0xf6}, e.signature(p))
 		}, auth},
-		{"untagged", func(e envelope) []byte { return e.bytes()[1:] }, bug},
-		{"another tag", func(e envelope) []byte { return append([]byte{0xd1}, e.bytes()[1:]...) }, bug},
-		{"bytes after the message", func(e envelope) []byte { return append(e.bytes(), 0) }, bug},
-		{"cut off", func(e envelope) []byte { b := e.bytes(); return b[:len(b)-1] }, bug},
-		{"nothing", func(envelope) []byte { return nil }, bug},
-		{"nested without end", func(envelope) []byte { return []byte(strings.Repeat("\x81", 100_000)) }, bug},
+		{"untagged", func(e envelope) []byte { return e.bytes()[1:] }, unread},
+		{"another tag", func(e envelope) []byte { return append([]byte{0xd1}, e.bytes()[1:]...) }, unread},
+		{"bytes after the message", func(e envelope) []byte { return append(e.bytes(), 0) }, unread},
+		{"cut off", func(e envelope) []byte { b := e.bytes(); return b[:len(b)-1] }, unread},
+		{"nothing", func(envelope) []byte { return nil }, unread},
+		{"nested without end", func(envelope) []byte { return []byte(strings.Repeat("\x81", 100_000)) }, unread},
 		{"more than the limit", change(func(e *envelope) { e.payload = make([]byte, 1<<20) }), "413 RequestBodyTooLarge"},
 	} {
 		t.Run(x.name, func(t *testing.T) {
@@ -319,7 +319,7 @@ func (s *service) badPaths(t *testing.T, proposal string) {
 				}
 			}
 			call.envelope.id = 7
-			if got := s.code(t, call.path, "application/cose", call.envelope.bytes()); got != "500 InternalError" {
+			if got := s.code(t, call.path, "application/cose", call.envelope.bytes()); got != "400 InvalidInput" {
 				t.Errorf("%s, a number: %s", call.name, got)
 			}
 		}
@@ -424,7 +424,7 @@ func (s *service) badTimes(t *testing.T) {
 	}
 	for created, want := range map[any]string{
 		0: "400 ProposalCreatedTooLongAgo", now - 3600: "400 ProposalCreatedTooLongAgo",
-		9_999_999_999: "400 InvalidCreatedAt", 10_000_000_000: "400 InvalidCreatedAt", uint64(1<<63 - 1): "400 InvalidCreatedAt", uint64(1<<64 - 1): "500 InternalError",
+		9_999_999_999: "400 InvalidCreatedAt", 10_000_000_000: "400 InvalidCreatedAt", uint64(1<<63 - 1): "400 InvalidCreatedAt", uint64(1<<64 - 1): "400 InvalidInput",
 	} {
 		create.created = created
 		if got := s.code(t, path, "application/cose", create.bytes()); got != want {

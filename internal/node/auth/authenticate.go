@@ -44,8 +44,8 @@ type attempt struct {
 // Errors are *synod.Error. If every policy refuses, the error is 401
 // InvalidAuthenticationInfo with one detail for each policy, and the last policy sets
 // the www-authenticate header of c. If a policy needs a COSE body and the body is not
-// COSE, the error is 500 InternalError, as in CCF (CCF: src/node/rpc/frontend.h,
-// get_authenticated_identity). cache belongs to the caller's session and must not be
+// COSE, the error is 400 InvalidInput.
+// cache belongs to the caller's session and must not be
 // nil. now is the time for which certificates and tokens must be valid.
 func Authenticate(c *app.Context, policies []app.Policy, now time.Time, cache *Cache) (*app.Caller, error) {
 	if len(policies) == 0 {

@@ -5,9 +5,9 @@ import (
 	"crypto/ecdsa"
 	"crypto/x509"
 	"encoding/pem"
-	"errors"
 	"fmt"
 
+	"synod"
 	"synod/app"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
@@ -49,16 +49,16 @@ func (a *attempt) userCOSE(policy string, headers app.COSEHeaders) (*app.Caller,
 	}
 	switch {
 	case m.Alg == 0:
-		return nil, nil, errors.New("Missing algorithm in protected header") //nolint:staticcheck // shown to clients as CCF words it
+		return nil, nil, malformed("Missing algorithm in protected header")
 	case m.KID == nil:
-		return nil, nil, errors.New("Missing kid in protected header") //nolint:staticcheck // as above
+		return nil, nil, malformed("Missing kid in protected header")
 	}
 	id := &app.COSEIdentity{}
 	if id.MsgType, _, err = m.Text(cmp.Or(headers.MsgType, userMsgType)); err != nil {
-		return nil, nil, err
+		return nil, nil, malformed(err.Error())
 	}
 	if id.CreatedAt, id.HasCreated, err = m.Uint(cmp.Or(headers.CreatedAt, userCreatedAt)); err != nil {
-		return nil, nil, err
+		return nil, nil, malformed(err.Error())
 	}
 	der, no, err := a.verifySigner(m, tables.UserCerts, "Signer is not a known user")
 	if no != nil || err != nil {
@@ -76,10 +76,10 @@ func (a *attempt) memberCOSE(policy, msgType string) (*app.Caller, *refusal, err
 	}
 	h, err := m.Gov()
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, malformed(err.Error())
 	}
 	if !h.HasCreatedAt {
-		return nil, nil, errors.New("Missing created_at in protected header") //nolint:staticcheck // shown to clients as CCF words it
+		return nil, nil, malformed("Missing created_at in protected header")
 	}
 	der, no, err := a.verifySigner(m, tables.MemberCerts, "Signer is not a known member")
 	if no != nil || err != nil {
@@ -167,8 +167,11 @@ func (a *attempt) activeMemberCOSE(policy, msgType string) (*app.Caller, *refusa
 	return caller, nil, nil
 }
 
-// message decodes the body. If the body cannot be decoded, message returns an error, not a
-// refusal. The client then gets status 500, as in CCF.
+// malformed is the error for a message that cannot be read. It is no refusal, so no other
+// policy is tried. CCF has the same texts, with status 500.
+func malformed(text string) error { return synod.Errorf(400, synod.CodeInvalidInput, "%s", text) }
+
+// message decodes the body.
 func (a *attempt) message() (*cose.Message, *refusal, error) {
 	h := a.c.Request.Header
 	if !h.Has("content-type") {
@@ -179,7 +182,7 @@ func (a *attempt) message() (*cose.Message, *refusal, error) {
 	}
 	m, err := cose.Parse(a.c.Request.Body)
 	if err != nil {
-		return nil, nil, fmt.Errorf("Failed to decode COSE_Sign1: %w", err) //nolint:staticcheck // shown to clients as CCF words it
+		return nil, nil, malformed("Failed to decode COSE_Sign1: " + err.Error())
 	}
 	return m, nil, nil
 }

@@ -63,6 +63,7 @@ func TestMemberCOSE(t *testing.T) {
 		req    *app.Request
 		policy app.Policy
 		reason string
+		bad    string // of a 400
 		fault  string // of a 500
 	}{
 		"active":         {req: signed(t, a.active, a.active.ID(), ballot, "x"), policy: app.ActiveMemberCOSE("ballot")},
@@ -75,21 +76,25 @@ func TestMemberCOSE(t *testing.T) {
 		"a user's kid":   {req: signed(t, a.user, a.user.ID(), ballot, "x"), policy: app.MemberCOSE("ballot"), reason: "Signer is not a known member"},
 		"wrong key":      {req: signed(t, stranger, a.active.ID(), ballot, "x"), policy: app.MemberCOSE("ballot"), reason: "Failed to validate COSE Sign1"},
 		"wrong curve":    {req: signed(t, a.accepted, a.active.ID(), ballot, "x"), policy: app.MemberCOSE("ballot"), reason: "Failed to validate COSE Sign1"},
-		"no created_at":  {req: signed(t, a.active, a.active.ID(), cose.GovHeader{MsgType: "ballot"}, "x"), policy: app.MemberCOSE("ballot"), fault: "Missing created_at in protected header"},
+		"no created_at":  {req: signed(t, a.active, a.active.ID(), cose.GovHeader{MsgType: "ballot"}, "x"), policy: app.MemberCOSE("ballot"), bad: "Missing created_at in protected header"},
 		"RSA member":     {req: signed(t, a.active, a.rsa, ballot, "x"), policy: app.MemberCOSE("ballot"), fault: "unsupported public key type"},
 		"broken member":  {req: signed(t, a.active, "broken", ballot, "x"), policy: app.MemberCOSE("ballot"), fault: "not a PEM certificate"},
-		"no CBOR":        {req: withBody([]byte("{}")), policy: app.MemberCOSE("ballot"), fault: "Failed to decode COSE_Sign1: "},
-		"empty":          {req: withBody(nil), policy: app.MemberCOSE("ballot"), fault: "Failed to decode COSE_Sign1: "},
+		"no CBOR":        {req: withBody([]byte("{}")), policy: app.MemberCOSE("ballot"), bad: "Failed to decode COSE_Sign1: "},
+		"empty":          {req: withBody(nil), policy: app.MemberCOSE("ballot"), bad: "Failed to decode COSE_Sign1: "},
 		"other content":  {req: &app.Request{Header: app.Header{{Name: "content-type", Value: "application/json"}}}, policy: app.MemberCOSE("ballot"), reason: "Content type is not set to application/cose"},
 		"no content":     {req: &app.Request{}, policy: app.MemberCOSE("ballot"), reason: "Missing content-type header"},
 		"other alg":      {req: withBody(message(-37, a.active.ID())), policy: app.MemberCOSE("ballot"), reason: "Unsupported algorithm: -37"},
 		"detached":       {req: withBody(detached(t, signed(t, a.active, a.active.ID(), ballot, "x").Body)), policy: app.MemberCOSE("ballot"), reason: "Failed to validate COSE Sign1"},
-		"trailing bytes": {req: withBody(append(signed(t, a.active, a.active.ID(), ballot, "x").Body, 0)), policy: app.MemberCOSE("ballot"), fault: "Failed to decode COSE_Sign1: "},
+		"trailing bytes": {req: withBody(append(signed(t, a.active, a.active.ID(), ballot, "x").Body, 0)), policy: app.MemberCOSE("ballot"), bad: "Failed to decode COSE_Sign1: "},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
 			caller, err, c := try(t, a.tx, tc.req, tc.policy)
 			switch {
+			case tc.bad != "":
+				if err == nil || err.Status != 400 || err.Code != "InvalidInput" || !strings.Contains(err.Message, tc.bad) {
+					t.Errorf("error %v", err)
+				}
 			case tc.fault != "":
 				if err == nil || err.Status != 500 || err.Code != "InternalError" || !strings.Contains(err.Message, tc.fault) {
 					t.Errorf("error %v", err)
@@ -221,7 +226,7 @@ func TestUserCOSE(t *testing.T) {
 		"no headers": {0xd2, 0x84, 0x40, 0xa0, 0x40, 0x40},
 		"no kid":     {0xd2, 0x84, 0x43, 0xa1, 0x01, 0x26, 0xa0, 0x40, 0x40},
 	} {
-		if _, err, _ := try(t, a.tx, withBody(body), app.UserCOSE); err == nil || err.Status != 500 {
+		if _, err, _ := try(t, a.tx, withBody(body), app.UserCOSE); err == nil || err.Status != 400 {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -237,7 +242,7 @@ func FuzzCOSE(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		for _, p := range []app.Policy{app.MemberCOSE("ballot"), app.ActiveMemberCOSE(""), app.UserCOSE} {
 			caller, err, _ := try(t, a.tx, withBody(body), p)
-			if caller == nil && err.Status != 401 && err.Status != 500 {
+			if caller == nil && err.Status != 400 && err.Status != 401 && err.Status != 500 {
 				t.Errorf("%v", err)
 			}
 		}
