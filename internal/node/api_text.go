@@ -61,6 +61,7 @@ var endpointTexts = map[string]endpointText{
 
 // describe adds the texts to the endpoints of an application.
 func describe(a *app.App) {
+	documentAnswers(a)
 	for _, e := range a.Endpoints() {
 		text, ok := endpointTexts[e.Method+" "+e.Path]
 		if !ok {

@@ -52,8 +52,10 @@ func TestReferenceHTTP(t *testing.T) {
 		_, ok := paths["/app"+path[strings.Index(path[1:], "/")+1:]]
 		return !ok
 	}
-	b.WriteString("\n## Nodes and service\n\nWithout another answer, these routes answer with status 200 and a JSON object.\n\n")
-	document("/node/api").table(&b, own)
+	b.WriteString("\n## Nodes and service\n\nWithout another answer, these routes answer with status 200 and a JSON object. `/node/api` has the schemas.\n\n")
+	nodes := document("/node/api")
+	nodes.unlinked = true
+	nodes.table(&b, own)
 	b.WriteString("\n## Files and recovery\n\nThese routes are not in the OpenAPI document.\n\n")
 	hidden := object{}
 	for _, e := range node.HiddenEndpoints() {
@@ -76,7 +78,10 @@ func TestReferenceHTTP(t *testing.T) {
 }
 
 // httpPage writes parts of an OpenAPI document.
-type httpPage struct{ root object }
+type httpPage struct {
+	root     object
+	unlinked bool // the page does not list the schemas of this document
+}
 
 // resolve follows a reference; name is that of the schema it names, or "".
 func (p *httpPage) resolve(v any) (o object, name string) {
@@ -158,7 +163,7 @@ func (p *httpPage) answer(operation object) string {
 		}
 		for _, media := range slices.Sorted(maps.Keys(content)) {
 			of, _ := content[media].(object)
-			if _, name := p.resolve(of["schema"]); name != "" && strings.ToUpper(name[:1]) == name[:1] && !strings.Contains(name, "__") {
+			if _, name := p.resolve(of["schema"]); name != "" && !p.unlinked && strings.ToUpper(name[:1]) == name[:1] && !strings.Contains(name, "__") {
 				status += " " + linkTo(name)
 			} else if media != "application/json" {
 				status += " " + refpage.Code(media)

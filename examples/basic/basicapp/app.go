@@ -10,8 +10,8 @@ var records = app.MapOf[string, []byte]("records")
 // New returns the application with its endpoints.
 func New() *app.App {
 	a := app.New("basic").Describe("CCF Basic App", "Lightweight application for benchmarking purposes", "0.0.1")
-	a.Put("/records/{key}", put, app.UserCert).Forward(app.ForwardNever)
-	a.Get("/records/{key}", get, app.UserCert).ReadOnly().Forward(app.ForwardNever)
+	app.Document[app.None, app.None](a.Put("/records/{key}", put, app.UserCert))
+	a.Get("/records/{key}", get, app.UserCert).ReadOnly()
 	app.Document[map[string]string, app.None](a.Post("/records", putAll, app.UserCert))
 	return a
 }

@@ -52,7 +52,7 @@ func TestInstallAndReplace(t *testing.T) {
 	anybody.Get("/app/hello").Expect(200).ExpectBody("one")
 	anybody.Get("/app/custom_endpoints/modules?module_name=main.js").Expect(200).ExpectBody(`export function f() { return { body: "one" } }`).ExpectHeader("content-type", "text/javascript")
 	anybody.Get("/app/custom_endpoints/modules?module_name=/main.js").Expect(200)
-	anybody.Get("/app/custom_endpoints/modules?module_name=x").ExpectError(500, "InternalError")
+	anybody.Get("/app/custom_endpoints/modules?module_name=x").ExpectError(404, "ResourceNotFound")
 	anybody.Get("/app/custom_endpoints/modules").ExpectError(400, "InvalidQueryParameterValue")
 	if got := anybody.Get("/app/custom_endpoints").Body(); !strings.Contains(got, `"GET":{`) || !strings.Contains(got, `"name":"/main.js"`) {
 		t.Error(got)

@@ -89,7 +89,7 @@ type moduleQuery struct {
 func (i installer) module(c *app.Context, q moduleQuery) (app.None, error) {
 	source, ok := i.Module(c.Tx(), q.Name)
 	if !ok {
-		return app.None{}, synod.Errorf(500, synod.CodeInternalError, "Failed to get module: NotFound")
+		return app.None{}, synod.Errorf(404, synod.CodeResourceNotFound, "Failed to get module: NotFound")
 	}
 	c.Bytes("text/javascript", []byte(source))
 	return app.None{}, nil

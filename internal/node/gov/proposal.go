@@ -88,8 +88,7 @@ func values(list any) any {
 	return map[string]any{"value": list}
 }
 
-// getActions returns the proposal's body as its proposer signed it. As in CCF, the response
-// has no content type.
+// getActions returns the proposal's body as its proposer signed it.
 func (g *gov) getActions(c *app.Context) error {
 	id, err := pathID(c, "proposalId", "proposal")
 	if err != nil {
@@ -99,8 +98,7 @@ func (g *gov) getActions(c *app.Context) error {
 	if !ok {
 		return proposalNotFound(id)
 	}
-	c.Status(200)
-	c.Response().Body = body
+	c.Bytes("application/json", body)
 	return nil
 }
 

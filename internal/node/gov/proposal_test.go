@@ -71,7 +71,7 @@ func TestLifecycle(t *testing.T) {
 	if got := s.get("/members/proposals"); got.Body != `{"value":[`+open+`]}` {
 		t.Errorf("list %s", got.Body)
 	}
-	if got := s.get("/members/proposals/" + id + "/actions"); got.Body != majority || got.Header.Get("content-type") != "" {
+	if got := s.get("/members/proposals/" + id + "/actions"); got.Body != majority || got.Header.Get("content-type") != "application/json" {
 		t.Errorf("actions %v", got)
 	}
 	if got, _ := s.read(tables.COSEHistory, m[0].id); got == "" {
