@@ -210,6 +210,10 @@ func (t *transaction) sameProposal(want, got []byte) bool {
 	if !t.counted && g.FinalVotes == nil && g.VoteFailures == nil {
 		return true
 	}
+	// CCF's classic API stores no votes without ballots, and failures also while a proposal is open.
+	if g.FinalVotes == nil && (len(g.Ballots)+len(g.VoteFailures) == 0 || g.State == tables.ProposalOpen) {
+		return true
+	}
 	return maps.Equal(w.FinalVotes, g.FinalVotes) && (w.FinalVotes == nil) == (g.FinalVotes == nil) &&
 		slices.Equal(slices.Sorted(maps.Keys(w.VoteFailures)), slices.Sorted(maps.Keys(g.VoteFailures)))
 }

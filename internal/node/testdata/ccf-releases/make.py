@@ -123,8 +123,9 @@ ENCRYPTION = rsa.generate_private_key(65537, 2048)
 
 
 class Service:
-    def __init__(self, release):
-        self.release, self.dir = release, HERE / str(release)
+    def __init__(self, name, release):
+        self.release, self.dir = release, HERE / name
+        self.member = {"member_data": {"is_operator": True, "owner": "Microsoft Azure"}} if name == "managed" else {}
         shutil.rmtree(self.dir, ignore_errors=True)
         for name in ("ledger", "snapshots"):
             (self.dir / name).mkdir(parents=True)
@@ -219,7 +220,7 @@ class Service:
         self.view_starts += [len(self.leaves)] * 2
         self.secret, self.identity = os.urandom(32), Identity("CCF Service")
         self.node = Identity("CCF Node", self.identity)
-        self.info = {"cert": self.identity.cert, "current_service_create_txid": self.next(), **info}
+        self.info = {"cert": self.identity.cert, "current_service_create_txid": self.next(), "service_data": {"name": "notes"}, **info}
         quote = {"format": "OE_SGX_v1" if self.release == 4 else "Insecure_Virtual", "quote": "", "endorsements": ""}
         node = {"status": "Trusted", "quote_info": quote, "encryption_pub_key": public(ENCRYPTION, PEM).decode()}
         maps = {GOV + "nodes.info": {self.node.kid: node}, GOV + "nodes.endorsed_certificates": {self.node.kid: self.node.cert.encode()}}
@@ -236,7 +237,7 @@ class Service:
         request = self.request("proposal", body)
         proposal = sha(root(self.leaves) + sha(request[3])).hex()
         info = {"ballots": {}, "proposer_id": MEMBER.fingerprint, "state": "Accepted"}
-        if self.release >= 6:
+        if self.release >= 6 or self.release == 5 and name == "set_rows":  # 5 uses both APIs
             info |= {"final_votes": {}, "vote_failures": {}}
         ended = {key.decode(): None for key in self.state.get(GOV + "proposals", {})}
         return self.write(effects | {
@@ -270,7 +271,7 @@ class Service:
             GOV + "service.config": {UNIT: {"recovery_threshold": 1}},
             GOV + "members.certs": {member: MEMBER.cert.encode()},
             GOV + "members.encryption_public_keys": {member: public(ENCRYPTION, PEM)},
-            GOV + "members.info": {member: {"status": "Accepted"}},
+            GOV + "members.info": {member: {**self.member, "status": "Accepted"}},
         }
         if self.release < 7:
             maps[GOV + "members.acks"] = {member: {"state_digest": ""}}
@@ -279,7 +280,7 @@ class Service:
         ack = {"state_digest": self.root.hex()}
         self.write({GOV + "members.acks": {member: ack}})
         ack["cose_sign1_req"] = b64(sign1(self.request("ack", ack if self.release == 4 else {"stateDigest": self.root.hex()})))
-        self.write({GOV + "members.acks": {member: ack}, GOV + "members.info": {member: {"status": "Active"}}})
+        self.write({GOV + "members.acks": {member: ack}, GOV + "members.info": {member: {**self.member, "status": "Active"}}})
         self.deploy()
         self.opened = self.propose("transition_service_to_open", {"next_service_identity": self.identity.cert}, self.opening({}, self.identity, {}, {}))
 
@@ -343,8 +344,9 @@ def main():
     (HERE / "member0_cert.pem").write_text(MEMBER.cert)
     (HERE / "member0_privk.pem").write_bytes(private(MEMBER.key))
     (HERE / "member0_enc_privk.pem").write_bytes(private(ENCRYPTION))
-    for release in (4, 5, 6, 7):
-        s = Service(release)
+    (HERE / "member0_enc_pubk.pem").write_bytes(public(ENCRYPTION, PEM))
+    for folder, release in (("4", 4), ("5", 5), ("6", 6), ("7", 7), ("managed", 4)):
+        s = Service(folder, release)
         s.start()
         s.note()
         s.snapshot()
