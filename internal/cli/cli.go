@@ -111,7 +111,7 @@ func newRoot(env *Env) *cobra.Command {
 		return &usageError{err: err, command: c.CommandPath()}
 	})
 	root.AddCommand(
-		newMember(env), newUser(env), newProposal(env), newRecovery(env), newJWT(env), newIdentity(env), newAttest(env),
+		newMember(env), newUser(env), newProposal(env), newRecovery(env), newMigrate(env), newJWT(env), newIdentity(env), newAttest(env),
 		newApp(env), newConstitution(env), newReceipt(env), newLedger(env), newNetwork(env), newOperation(env), newBackup(env), newUpgrade(env), newLogs(env), newPortal(env), newVersion(env),
 	)
 	root.AddCommand(newLinuxCommands(env)...)

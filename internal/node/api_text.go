@@ -51,7 +51,7 @@ var endpointTexts = map[string]endpointText{
 	"GET /snapshot":                   {"Redirect to the newest snapshot", "Only on interfaces that serve snapshots, and for trusted nodes.", map[string]string{"since": "only snapshots after this seqno; with SnapshotRead also at it"}},
 	"POST /snapshot:create":           {"Take a snapshot at the next signature", "Only on interfaces with SnapshotCreate. A backup redirects to the primary.", nil},
 	"GET /snapshot/{snapshot_name}":   {"One snapshot file", "", nil},
-	"GET /ledger_chunk":               {"Redirect to the ledger file with an entry", "Needs the certificate of a member or of a trusted node, or an interface with LedgerChunkRead.", map[string]string{"since": "seqno of the entry; required"}},
+	"GET /ledger_chunk":               {"Redirect to the ledger file with an entry", "Needs the certificate of a member or of a trusted node, or an interface with LedgerChunkRead.", map[string]string{"since": "seqno of the entry; required", "include_committed_prefix": "true: accept committed entries of an incomplete file"}},
 	"GET /ledger_chunk/{chunk_name}":  {"One committed ledger file", "Needs the certificate of a member or of a trusted node, or an interface with LedgerChunkRead.", nil},
 	"GET /requests":                   {"Last requests to the application, without private data", "", nil},
 	"GET /ledger_entries":             {"Committed entries, in the format of an incomplete ledger file", "Needs the certificate of a member or of a trusted node, or an interface with LedgerChunkRead.", map[string]string{"since": "seqno of the first entry; required"}},

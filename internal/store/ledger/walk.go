@@ -54,8 +54,9 @@ func List(dir string, opts WalkOptions) ([]ChunkFile, error) {
 			return nil, ioError("read directory", dir, err)
 		}
 		for _, s := range names {
-			if _, ok := ParsePrefixName(s); ok {
-				continue // a download; a chunk has the same entries, or will have them
+			_, prefix := ParsePrefixName(s)
+			if _, snapshot := ParseSnapshotName(s); prefix || snapshot {
+				continue // downloads and backups have them beside the chunks
 			}
 			n, ok := ParseName(s)
 			path := filepath.Join(dir, s)

@@ -28,5 +28,5 @@
 // belongs to one goroutine at a time.
 //
 // Reading order: order.go and write.go (state to entry), verify.go, load.go and source.go
-// (file to state), dir.go, pending.go, incoming.go and collect.go (files).
+// (file to state), origin.go, dir.go, pending.go, incoming.go and collect.go (files).
 package snapshot

@@ -1,0 +1,182 @@
+package migrate
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"synod/internal/crypto/identity"
+	"synod/internal/crypto/textfile"
+	"synod/internal/store/kv"
+	"synod/internal/store/tables"
+)
+
+// trustedCertificate returns the service's certificate as PEM, or "" if only the ledger has it.
+func (p *Plan) trustedCertificate(found *files) (string, error) {
+	paths := found.certificates
+	if p.options.ServiceCert != "" {
+		paths = []string{p.options.ServiceCert}
+	}
+	trusted := ""
+	for _, path := range paths {
+		pem, err := textfile.ReadPEM(path)
+		switch {
+		case err != nil:
+			return "", err
+		case keyOf(string(pem)) == "":
+			return "", fmt.Errorf("%s is not a certificate in PEM", path)
+		case trusted != "" && keyOf(trusted) != keyOf(string(pem)):
+			return "", fmt.Errorf("%s and %s are of different identities: name the service's last one with --service-cert", paths[0], path)
+		}
+		trusted = string(pem)
+	}
+	return trusted, nil
+}
+
+// keyOf returns the public key of a certificate, or "" if it is invalid.
+func keyOf(pem string) string {
+	cert, err := identity.ParseCertPEM([]byte(pem))
+	if err != nil {
+		return ""
+	}
+	return string(cert.RawSubjectPublicKeyInfo)
+}
+
+// coseOnly reports whether no node has signed the last signature.
+func coseOnly(state *kv.Tx) bool {
+	node, _ := state.VersionOfPreviousWrite(tables.Signatures, tables.UnitKey())
+	service, _ := state.VersionOfPreviousWrite(tables.COSESignatures, tables.UnitKey())
+	return service > node
+}
+
+// releaseOf tells the release from the tables, because a ledger does not record it.
+func releaseOf(state *kv.Tx) string {
+	switch {
+	case coseOnly(state), state.Len(tables.CCFSnapshotStatus)+state.Len(tables.CCFSigningIdentities) > 0:
+		return "7"
+	case state.Len(tables.COSESignatures) > 0:
+		return "6 or 7"
+	}
+	return "5 or earlier"
+}
+
+// identity checks that the files belong to the expected service.
+func (p *Plan) identity(service tables.ServiceInfo, trusted string) {
+	cert, err := identity.ParseCertPEM([]byte(service.Cert))
+	if err != nil || trusted != "" && keyOf(trusted) != keyOf(service.Cert) {
+		p.add(Blocks, "identity", "the ledger does not end with the identity in the service's certificate: add the newest ledger files, or name the right certificate with --service-cert")
+		return
+	}
+	// Members must name the certificate as the ledger has it, which can be a renewed one.
+	p.texts[previousFile] = []byte(service.Cert)
+	p.add(Members, "identity", "compare %s with your own copy of the service's certificate. It is from the ledger, and its SHA-256 fingerprint is %x", previousFile, sha256.Sum256(cert.Raw))
+	p.add(Changes, "identity", "the service gets a new key, so clients need its new certificate")
+	p.add(Works, "receipts", "those that CCF has issued stay valid with the certificate of their time")
+}
+
+// recoverable reports what a recovery needs and changes, apart from shares and nodes.
+func (p *Plan) recoverable(service tables.ServiceInfo, state *kv.Tx) {
+	if service.CurrentServiceCreateTxID == nil {
+		p.add(Blocks, "ledger", "it does not record where the service begins (current_service_create_txid): recover the service once with CCF 4 or 5")
+	}
+	p.add(Works, "governance", "members (%d) and users (%d) keep their keys", state.Len(tables.Members), state.Len(tables.UserCerts))
+	if coseOnly(state) {
+		p.add(Changes, "receipts", "COSE-only mode ends: nodes sign too. All transactions get JSON receipts beside their COSE receipts")
+	}
+	if state.Len(tables.COSESignatures) == 0 {
+		p.add(Changes, "receipts", "new transactions also have COSE receipts; earlier ones have JSON receipts only")
+		p.add(Members, "shares", "Synod cannot read shares that were made before CCF 4.0.9. If yours can be so old, upgrade CCF and propose trigger_recovery_shares_refresh there first")
+	}
+	if state.Len(tables.CCFSealedKeys) > 0 {
+		p.add(Changes, "shares", "secrets that CCF's nodes have sealed are not used. Members can allow sealed resume afterwards (docs/sealed-resume.md)")
+	}
+	if state.Len("public:ccf.gov.jwt.public_signing_keys") > 0 && state.Len(tables.JWTSigningCerts)+state.Len(tables.JWTSigningKeys) == 0 {
+		p.add(Members, "tokens", "the signing keys are in the table of CCF 4. Afterwards, propose set_jwt_public_signing_keys for each issuer without auto_refresh")
+	}
+	p.add(Members, "certificates", "afterwards, renew those of the service and the nodes: by default they are valid for one day (docs/operate.md)")
+}
+
+// memberData has the fields that Managed CCF sets.
+type memberData struct {
+	Identifier string `json:"identifier"`
+	Owner      string `json:"owner"`
+	Operator   bool   `json:"is_operator"`
+}
+
+// shares checks that enough members have recovery shares. The operator of Managed CCF does not
+// count, because nobody else has its key.
+func (p *Plan) shares(state *kv.Tx) error {
+	issued, opened, sharesErr := tables.GetJSON[tables.RecoveryShares](state, tables.Shares, tables.UnitKey())
+	config, _, configErr := tables.GetJSON[tables.ServiceConfig](state, tables.ServiceConfiguration, tables.UnitKey())
+	if err := cmp.Or(sharesErr, configErr); err != nil {
+		return err
+	}
+	var participants, owners []string
+	why := ""
+	for _, id := range slices.Sorted(maps.Keys(issued.EncryptedShares)) {
+		member, _, err := tables.GetJSON[tables.MemberInfo](state, tables.Members, []byte(id))
+		if err != nil {
+			return err
+		}
+		var data memberData
+		_ = json.Unmarshal(member.MemberData, &data) // members can have any data
+		name := strings.TrimSpace(fmt.Sprintf("%.12s %s", string(id), data.Identifier))
+		switch {
+		case member.Status != tables.MemberActive:
+		case data.Operator && data.Owner == "Microsoft Azure":
+			why = " The share of Azure's operator does not count."
+			p.add(Members, "governance", "afterwards, remove Azure's operator, which keeps its rights and gets a new share: remove_member %s", string(id))
+		case member.RecoveryRole == tables.RecoveryOwner:
+			owners = append(owners, name)
+		default:
+			participants = append(participants, name)
+		}
+	}
+	enough := len(participants) > 0 && uint64(len(participants)) >= config.RecoveryThreshold
+	switch {
+	case !opened:
+		p.add(Blocks, "shares", "the service was never opened, so there is nothing to recover: use --new-service")
+	case enough:
+		p.add(Members, "shares", "%d of these must submit a share, with their signing and encryption keys: %s", config.RecoveryThreshold, strings.Join(participants, ", "))
+	case len(owners) == 0:
+		p.add(Blocks, "shares", "the threshold is %d, but members have %d shares, so the private data cannot be decrypted.%s "+
+			"If the service still runs, add members with encryption keys, activate them, and copy its files again. Otherwise use --new-service",
+			config.RecoveryThreshold, len(participants), why)
+	}
+	if len(owners) > 0 {
+		p.add(Members, "shares", "the share of one of these recovery owners is enough alone: %s", strings.Join(owners, ", "))
+	}
+	return nil
+}
+
+// nodes reports what happens to the nodes, and returns whether they ran on confidential hardware.
+func (p *Plan) nodes(state *kv.Tx) (hardware bool, err error) {
+	trusted := 0
+	err = tables.EachJSON(state, tables.Nodes, func(_ string, node tables.NodeInfo) bool {
+		if node.Status == tables.NodeTrusted {
+			trusted++
+			hardware = hardware || node.QuoteInfo.Format != "Insecure_Virtual"
+		}
+		return true
+	})
+	p.add(Changes, "nodes", "CCF's nodes (%d) are retired. One node recovers, and new ones join it (docs/operate.md)", trusted)
+	p.add(Members, "nodes", "afterwards, remove CCF's code from the join policy. The recovering node adds its own")
+	return hardware, err
+}
+
+// anew takes the certificates for a new service from the ledger.
+func (p *Plan) anew(state *kv.Tx) {
+	for folder, table := range map[string]string{"members/": tables.MemberCerts, "users/": tables.UserCerts} {
+		state.ForEach(table, func(id, pem []byte) bool {
+			p.texts[folder+url.QueryEscape(string(id))+"_cert.pem"] = []byte(strings.TrimRight(string(pem), "\x00"))
+			return true
+		})
+	}
+	p.add(Changes, "data", "the new service is empty. synod ledger export prints the public data of the old one")
+	p.add(Members, "governance", "add members, users and token issuers again. The certificates are in members/ and users/")
+}
