@@ -176,7 +176,7 @@ func newShareGet(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "get --as MEMBER --out FILE",
 		Short: "Fetch and decrypt a member's recovery share",
-		Long: `Writes the member's share, 44 bytes, to a file that only its owner can read.
+		Long: `Writes the member's share to a file that only its owner can read.
 Keep the file secret: enough shares decrypt the service's private data. To
 recover a service, use synod recovery share submit, which needs no file.`,
 		Example: "  synod recovery share get --as keys/member0 --out share.bin --service-cert service_cert.pem",

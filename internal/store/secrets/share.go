@@ -27,10 +27,16 @@ var ErrShares = errors.New("the recovery shares do not restore a key")
 type Share struct {
 	x uint32
 	y [limbs]uint32
+
+	former formerShare // replaces y, if it is not zero
 }
 
-// Bytes returns the 44-byte form: x and the limbs, little-endian.
+// Bytes returns the 44-byte form: x and the limbs, little-endian. A share of CCF before 4.0.9
+// keeps its own form.
 func (s Share) Bytes() []byte {
+	if s.isFormer() {
+		return s.former[:]
+	}
 	b := binary.LittleEndian.AppendUint32(make([]byte, 0, ShareSize), s.x)
 	for _, y := range s.y {
 		b = binary.LittleEndian.AppendUint32(b, y)
@@ -50,10 +56,15 @@ func (s Share) MarshalText() ([]byte, error) { return []byte(redacted), nil }
 // IsFull reports whether the share is the whole key.
 func (s Share) IsFull() bool { return s.x == 0 }
 
-// ParseShare reads the 44-byte form. The error wraps ErrShares.
+func (s Share) isFormer() bool { return s.former != formerShare{} }
+
+// ParseShare reads the 44-byte form, or the 113 bytes of CCF before 4.0.9. The error wraps ErrShares.
 func ParseShare(b []byte) (Share, error) {
+	if len(b) == formerSize && b[0] != 0 {
+		return Share{x: uint32(b[0]), former: formerShare(b)}, nil
+	}
 	if len(b) != ShareSize {
-		return Share{}, fmt.Errorf("%w: a share has %d bytes, want %d", ErrShares, ShareSize, len(b))
+		return Share{}, fmt.Errorf("%w: a share has %d bytes, want %d", ErrShares, len(b), ShareSize)
 	}
 	s := Share{x: binary.LittleEndian.Uint32(b)}
 	for i := range s.y {
@@ -179,6 +190,9 @@ func Combine(shares []Share, threshold int) (Share, error) {
 // interpolate returns the point at x of the polynomials through shares. The shares must
 // have different values of x.
 func interpolate(shares []Share, x uint32) Share {
+	if shares[0].isFormer() {
+		return Share{x: x, former: formerAt(shares, byte(x))}
+	}
 	out := Share{x: x}
 	at := uint64(x) % prime
 	for i, s := range shares {
@@ -213,6 +227,9 @@ func inverse(a uint64) uint64 {
 // UnwrapWith decrypts a ledger secret that WrappingKey.Wrap encrypted, with the full share.
 // The error wraps ErrShares or ErrAuthentication.
 func UnwrapWith(full Share, wrapped []byte) (*Secret, error) {
+	if full.isFormer() {
+		return full.former.unwrap(wrapped)
+	}
 	key, err := wrappingSecret(full)
 	if err != nil {
 		return nil, err

@@ -90,7 +90,6 @@ func (p *Plan) recoverable(service tables.ServiceInfo, state *kv.Tx) {
 	}
 	if state.Len(tables.COSESignatures) == 0 {
 		p.add(Changes, "receipts", "new transactions also have COSE receipts; earlier ones have JSON receipts only")
-		p.add(Members, "shares", "Synod cannot read shares that were made before CCF 4.0.9. If yours can be so old, upgrade CCF and propose trigger_recovery_shares_refresh there first")
 	}
 	if state.Len(tables.CCFSealedKeys) > 0 {
 		p.add(Changes, "shares", "secrets that CCF's nodes have sealed are not used. Members can allow sealed resume afterwards (docs/sealed-resume.md)")
