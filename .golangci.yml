@@ -59,6 +59,7 @@ linters:
             - $gostd
             - synod$
             - github.com/dchest/siphash
+            - golang.org/x/crypto
             - golang.org/x/sys
             - synod/internal/crypto
             - synod/internal/store
@@ -141,7 +142,7 @@ linters:
             - synod/constitutions
         internal-verify:
           list-mode: strict
-          files: ["**/internal/verify/**", "!$test"]
+          files: ["**/internal/verify/**", "!**/internal/verify/migrate/**", "!$test"]
           allow:
             - $gostd
             - synod$
@@ -152,6 +153,18 @@ linters:
             - synod/internal/store
             - synod/internal/verify
             - synod/receipt
+        internal-verify-migrate:
+          list-mode: strict
+          files: ["**/internal/verify/migrate/**", "!$test"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/internal/consensus/recovery
+            - synod/internal/crypto
+            - synod/internal/node/config
+            - synod/internal/script
+            - synod/internal/store
+            - synod/internal/verify/migrate
         internal-lab:
           list-mode: strict
           files: ["**/internal/lab/**", "!$test"]

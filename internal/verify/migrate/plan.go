@@ -68,7 +68,7 @@ func Inspect(ctx context.Context, dir string, o Options) (*Plan, error) {
 	var steps []Step
 	switch hasData := len(found.ledgers)+len(found.snapshots) > 0; {
 	case hasData && o.NewService:
-		steps, err = anewSteps, p.fromLedger(ctx, found)
+		steps, err = newServiceSteps, p.fromLedger(ctx, found)
 	case hasData:
 		steps, err = recoverSteps, p.fromLedger(ctx, found)
 	case len(found.configs) > 0:
@@ -114,7 +114,7 @@ func (p *Plan) fromLedger(ctx context.Context, found *files) error {
 		return err
 	}
 	if p.options.NewService {
-		p.anew(state)
+		p.keepCertificates(state)
 		return nil
 	}
 	p.keepFiles(found, h)

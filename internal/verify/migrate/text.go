@@ -25,7 +25,7 @@ var (
 		{Do: "Members activate themselves, deploy the application and open the service, as in CCF."},
 		switchClients,
 	}
-	anewSteps = []Step{
+	newServiceSteps = []Step{
 		{Do: "Create a network (docs/managed-service.md) or a service (docs/operate.md)."},
 		{Do: "Members deploy the application from the new folder.", Command: "synod app deploy " + bundleFile + asMember},
 		switchClients,
