@@ -141,7 +141,7 @@ func actionCases(t testing.TB) map[string]actionCase {
 		"set_snp_minimum_tcb_version_hex":    {drops: true, good: args{"cpuid": "00a00f11", "tcb_version": "d315000000000004"}, bad: map[string][]any{"cpuid": append([]any{"", "00A00F11", "00a00f1"}, notText...), "tcb_version": append([]any{"", "D315000000000004", "d3", "d31500000000000z"}, notText...)}, omit: []string{"cpuid", "tcb_version"}},
 		"remove_snp_minimum_tcb_version":     {before: map[string]string{"nodes.snp.tcb_versions 00a00f11": "{}"}, good: args{"cpuid": "00a00f11"}, bad: map[string][]any{"cpuid": append([]any{"", "00A00F11"}, notText...)}, omit: []string{"cpuid"}},
 		"set_node_join_policy":               {drops: true, good: args{"policy": "p"}, bad: text("policy"), omit: []string{"policy"}},
-		"remove_node_join_policy":            {good: args{}},
+		"remove_node_join_policy":            {},
 		"add_node_code":                      {good: args{"code_id": id}, refused: "SGX enclaves"},
 		"remove_node_code":                   {before: map[string]string{"nodes.code_ids " + id: `"AllowedToJoin"`}, good: args{"code_id": id}, bad: text("code_id"), omit: []string{"code_id"}},
 	}
@@ -262,6 +262,9 @@ func TestAgainstCCF(t *testing.T) {
 	}
 	for name, tc := range actionCases(t) {
 		t.Run(name, func(t *testing.T) {
+			if strings.HasSuffix(name, "_node_join_policy") && !strings.Contains(theirs, name) {
+				t.Skip("this checkout of CCF is older than the action")
+			}
 			a, b := newService(t, theirs), newService(t, constitutions.Default())
 			b.now = a.now
 			m := a.addMembers(3)
