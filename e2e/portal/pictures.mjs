@@ -64,12 +64,13 @@ const work = async () => {
       else await page.goto(`${origin}/portal/${path}`)
       await page.locator('h1').waitFor()
       await page.waitForTimeout(name === 'metrics' ? 5000 : 900)
+      await page.waitForFunction(() => !document.querySelector('.skeletons'))
       for (const width of [390, 1280, 1920]) {
         for (const colorScheme of ['light', 'dark']) {
           await page.emulateMedia({ colorScheme })
           await page.setViewportSize({ width, height: width === 390 ? 844 : width === 1280 ? 800 : 1080 })
           await page.waitForTimeout(120)
-          await page.screenshot({ path: join(out, `${name}-${width}-${colorScheme}.png`), fullPage: width === 390 || !!process.env.FULL })
+          await page.screenshot({ path: join(out, `${name}-${width}-${colorScheme}.png`), fullPage: name !== 'requests' && (width === 390 || !!process.env.FULL) }) // thousands of rows
           if (process.env.CHECK !== '0' && (width !== 1920)) await check(s, `${name} at ${width} px, ${colorScheme}`)
         }
       }

@@ -39,7 +39,7 @@ type Fields = Record<string, unknown>
 type Resolve = (v: unknown) => Fields
 
 const METHODS = ['get', 'post', 'put', 'patch', 'delete', 'head', 'options']
-const COMMON = ['/api', '/commit', '/receipt', '/tx']
+const COMMON = ['/api', '/commit', '/receipt', '/receipt/cose', '/tx']
 const EXAMPLE_MAX = 200 // values
 
 const fields = (v: unknown): Fields => (v && typeof v === 'object' ? (v as Fields) : {})

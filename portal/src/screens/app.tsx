@@ -77,7 +77,7 @@ export function AppPage({ n }: PageProps) {
                 value: e => (e.access.includes('anybody') ? ['attention', 'anybody'] : ['healthy', plain(e.access)]),
                 width: 190,
               },
-              { kind: 'text', name: 'Effect', value: e => (e.writes ? 'reads and writes' : 'reads'), width: 140 },
+              { kind: 'text', name: 'Effect', value: e => (e.writes ? 'reads and writes' : 'reads'), width: 160 },
               {
                 kind: 'text',
                 name: 'Function',
@@ -89,7 +89,6 @@ export function AppPage({ n }: PageProps) {
           />
         )}
       </Panel>
-      {application !== 'native' && <Versions n={n} />}
       <div className="cols">
         <Panel title="Deploy">
           <Drop label="Bundle" onFiles={([f]) => void read(f)}>
@@ -167,6 +166,7 @@ export function AppPage({ n }: PageProps) {
           )}
         </Panel>
       </div>
+      {application !== 'native' && <Versions n={n} />}
       <SignDialog
         network={n.name}
         title="Propose this version"

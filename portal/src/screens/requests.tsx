@@ -208,7 +208,7 @@ function Exceptions({ rows, href }: { rows: Row[]; href: (r: Row) => string }) {
           { kind: 'name', name: 'Exception', value: g => errorOf(g.last) },
           { kind: 'text', name: 'Endpoint', value: g => endpointOf(g.last) },
           { kind: 'number', name: 'Times', value: g => g.times },
-          { kind: 'time', name: 'Last', value: g => g.last.time },
+          { kind: 'time', name: 'Last', value: g => g.last.time, bare: true },
         ]}
       />
     </Panel>

@@ -68,7 +68,7 @@ export function Versions({ n }: { n: Network }) {
             columns={[
               { kind: 'name', name: 'Version', value: v => `Version ${v.number}`, width: 120 },
               { kind: 'status', name: 'State', value: stateOf },
-              { kind: 'time', name: 'Deployed', value: v => v.at * 1000, none: 'unknown' },
+              { kind: 'time', name: 'Deployed', value: v => v.at * 1000, none: 'unknown', bare: true },
               {
                 kind: 'text',
                 name: 'Proposed by',
@@ -83,7 +83,7 @@ export function Versions({ n }: { n: Network }) {
               },
               { kind: 'number', name: 'Endpoints', value: v => v.endpoints, extra: true },
               { kind: 'text', name: 'Transaction', value: v => v.tx, extra: true },
-              { kind: 'actions', name: 'Actions', cell: rollBack, width: 210 },
+              { kind: 'actions', name: 'Actions', cell: rollBack, width: 230 },
             ]}
           />
         )}
