@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
 
@@ -33,5 +34,22 @@ func TestCOSEOnly(t *testing.T) {
 		if r, err := Directory(t.Context(), dir); err == nil || !strings.Contains(err.Error(), want) || r.Good.SeqNo != 7 {
 			t.Errorf("good up to %s: %v, want %q", r.Good, err, want)
 		}
+	}
+}
+
+// CCF's reader accepts these rows, so a recovery must not end at them.
+func TestRowsOfOtherReleases(t *testing.T) {
+	var sig signatureWrites
+	both := []kv.Write{{Key: tables.UnitKey(), Value: []byte("ECDSA")}, {Key: []byte{1, 7: 0}, Value: []byte("other")}}
+	if err := sig.take(kv.MapWrites{Name: tables.COSESignatures, Writes: both}); err != nil || string(sig.cose) != "ECDSA" {
+		t.Errorf("signatures of two identities: %q, %v", sig.cose, err)
+	}
+	s := newState()
+	learner := kv.MapWrites{Name: tables.Nodes, Writes: []kv.Write{{Key: []byte("n"), Value: []byte(`{"status":"Learner"}`)}}}
+	if err := s.nodes(learner); err != nil {
+		t.Error(err)
+	}
+	if Accepts(kv.New(), &kv.WriteSet{Maps: []kv.MapWrites{learner}}) == nil {
+		t.Error("a new transaction may write a former status")
 	}
 }
