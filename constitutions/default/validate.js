@@ -1,7 +1,12 @@
 // validate says whether the actions of a proposal are known, and their arguments
-// valid. It throws if the proposal is not JSON.
+// valid.
 export function validate(input) {
-  const proposal = JSON.parse(input);
+  let proposal;
+  try {
+    proposal = JSON.parse(input);
+  } catch (e) {
+    return { valid: false, description: `it is not JSON: ${e}` };
+  }
   if (!Array.isArray(proposal?.actions)) {
     return { valid: false, description: "a proposal must be an object with an array of actions" };
   }

@@ -437,3 +437,15 @@ func TestRuntimeOptions(t *testing.T) {
 		t.Error(a)
 	}
 }
+
+// TestValidateThrowsAtText wants the answer that CCF's test_proposal_validation expects.
+func TestValidateThrowsAtText(t *testing.T) {
+	s := newService(t, `export function validate(input) { JSON.parse(input); return { valid: true }; }
+		export function resolve(proposal, proposer, votes) { return "Open"; }
+		export function apply(proposal, id) {}`)
+	a := s.propose(s.addMembers(1)[0], "{ not valid json")
+	if a.Status != 500 || !strings.HasPrefix(a.message(), "Failed to execute validation: SyntaxError:") ||
+		!strings.Contains(a.message(), "line 1, column 3") {
+		t.Errorf("answer %v", a)
+	}
+}

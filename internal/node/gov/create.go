@@ -27,7 +27,7 @@ func (g *gov) create(c *app.Context, answer func(*proposal) any) error {
 		return err
 	}
 	if err := g.checkText(c, synod.CodeProposalFailedToValidate, "Proposal failed to validate: it"); err != nil {
-		return err
+		return g.refuseText(c, constitution, err)
 	}
 	if err := g.validate(c, constitution, string(caller.COSE.Content)); err != nil {
 		return err

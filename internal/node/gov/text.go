@@ -3,6 +3,7 @@ package gov
 import (
 	"encoding/json"
 	"errors"
+	"strings"
 
 	"synod"
 	"synod/app"
@@ -31,4 +32,15 @@ func (g *gov) checkText(c *app.Context, code, prefix string) error {
 		return synod.Errorf(400, code, "%s is not JSON: %s", prefix, err)
 	}
 	return nil
+}
+
+// refuseText returns the answer to a proposal that checkText has refused. CCF's sample
+// constitution throws a SyntaxError for such a text, and CCF's suites expect the 500 that
+// follows. So that answer stays, with the reason added. Synod's constitutions do not throw.
+func (g *gov) refuseText(c *app.Context, constitution script, reason error) error {
+	thrown, ok := errors.AsType[*synod.Error](g.validate(c, constitution, string(c.Caller.COSE.Content)))
+	if ok && strings.HasPrefix(thrown.Message, "Failed to execute validation: SyntaxError:") {
+		return internal("%s (%s)", strings.TrimSpace(thrown.Message), reason)
+	}
+	return reason
 }
