@@ -79,7 +79,7 @@ def judge(row, passed, log, build):
     if not error:
         return Result(FAILED, build, "the script ended with an error")
     functions = re.findall(r", in ((?:test|run)\w*)$", log[: error.start()], re.M)
-    text = re.sub(r"[|`]|(?<!\w)/\S+/", "", error[0])[:120]  # without folders of this machine
+    text = re.sub("[|`]", "", error[0].replace(f"{HERE.parents[1]}/", ""))[:120]
     return Result(FAILED, build, f"`{text}`" + (f" in `{functions[-1]}`" if functions else ""))
 
 
