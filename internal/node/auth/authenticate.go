@@ -44,7 +44,7 @@ type attempt struct {
 // Errors are *synod.Error. If every policy refuses, the error is 401
 // InvalidAuthenticationInfo with one detail for each policy, and the last policy sets
 // the www-authenticate header of c. If a policy needs a COSE body and the body is not
-// COSE, the error is 400 InvalidInput.
+// COSE, the error is 400 InvalidInput for members, and 500 InternalError for users.
 // cache belongs to the caller's session and must not be
 // nil. now is the time for which certificates and tokens must be valid.
 func Authenticate(c *app.Context, policies []app.Policy, now time.Time, cache *Cache) (*app.Caller, error) {

@@ -5,6 +5,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
 
 	"synod"
@@ -49,16 +50,16 @@ func (a *attempt) userCOSE(policy string, headers app.COSEHeaders) (*app.Caller,
 	}
 	switch {
 	case m.Alg == 0:
-		return nil, nil, malformed("Missing algorithm in protected header")
+		return nil, nil, errors.New("Missing algorithm in protected header") //nolint:staticcheck // shown to clients as CCF words it
 	case m.KID == nil:
-		return nil, nil, malformed("Missing kid in protected header")
+		return nil, nil, errors.New("Missing kid in protected header") //nolint:staticcheck // shown to clients as CCF words it
 	}
 	id := &app.COSEIdentity{}
 	if id.MsgType, _, err = m.Text(cmp.Or(headers.MsgType, userMsgType)); err != nil {
-		return nil, nil, malformed(err.Error())
+		return nil, nil, err
 	}
 	if id.CreatedAt, id.HasCreated, err = m.Uint(cmp.Or(headers.CreatedAt, userCreatedAt)); err != nil {
-		return nil, nil, malformed(err.Error())
+		return nil, nil, err
 	}
 	der, no, err := a.verifySigner(m, tables.UserCerts, "Signer is not a known user")
 	if no != nil || err != nil {
@@ -71,8 +72,11 @@ func (a *attempt) userCOSE(policy string, headers app.COSEHeaders) (*app.Caller,
 // msgType is not "", the message must have this type.
 func (a *attempt) memberCOSE(policy, msgType string) (*app.Caller, *refusal, error) {
 	m, no, err := a.message()
-	if no != nil || err != nil {
-		return nil, no, err
+	if err != nil {
+		return nil, nil, malformed(err.Error())
+	}
+	if no != nil {
+		return nil, no, nil
 	}
 	h, err := m.Gov()
 	if err != nil {
@@ -167,8 +171,9 @@ func (a *attempt) activeMemberCOSE(policy, msgType string) (*app.Caller, *refusa
 	return caller, nil, nil
 }
 
-// malformed is the error for a message that cannot be read. It is no refusal, so no other
-// policy is tried. CCF has the same texts, with status 500.
+// malformed is the error for a member's message that cannot be read. It is no refusal, so no
+// other policy is tried. A user's gets 500, because CCF's test_user_cose_authentication
+// expects that.
 func malformed(text string) error { return synod.Errorf(400, synod.CodeInvalidInput, "%s", text) }
 
 // message decodes the body.
@@ -182,7 +187,7 @@ func (a *attempt) message() (*cose.Message, *refusal, error) {
 	}
 	m, err := cose.Parse(a.c.Request.Body)
 	if err != nil {
-		return nil, nil, malformed("Failed to decode COSE_Sign1: " + err.Error())
+		return nil, nil, fmt.Errorf("Failed to decode COSE_Sign1: %w", err) //nolint:staticcheck // shown to clients as CCF words it
 	}
 	return m, nil, nil
 }

@@ -226,7 +226,7 @@ func TestUserCOSE(t *testing.T) {
 		"no headers": {0xd2, 0x84, 0x40, 0xa0, 0x40, 0x40},
 		"no kid":     {0xd2, 0x84, 0x43, 0xa1, 0x01, 0x26, 0xa0, 0x40, 0x40},
 	} {
-		if _, err, _ := try(t, a.tx, withBody(body), app.UserCOSE); err == nil || err.Status != 400 {
+		if _, err, _ := try(t, a.tx, withBody(body), app.UserCOSE); err == nil || err.Status != 500 {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -323,7 +323,7 @@ func TestWhoMayVote(t *testing.T) {
 		"another type":      {s.post(m[0], path, cose.GovHeader{MsgType: "withdrawal", ProposalID: id}, payload), 401, "InvalidAuthenticationInfo", "Invalid authentication credentials."},
 		"unknown proposal":  {s.post(m[0], strings.Replace(path, id, other, 1), ballot(other), payload), 404, "ProposalNotFound", "Could not find proposal " + other + "."},
 		"malformed id":      {s.post(m[0], strings.Replace(path, id, "nope", 1), ballot("nope"), payload), 400, "InvalidResourceName", "'nope' is not a valid hex-encoded proposal ID"},
-		"malformed message": {s.send(signedRequest(path, []byte("junk"))), 500, "InternalError", ""},
+		"malformed message": {s.send(signedRequest(path, []byte("junk"))), 400, "InvalidInput", ""},
 		"unknown version":   {s.post(m[0], path+"?api-version=1", ballot(id), payload), 400, "UnsupportedApiVersionValue", ""},
 	} {
 		if tc.a.Status != tc.status || tc.a.code() != tc.code || tc.message != "" && tc.a.message() != tc.message {
