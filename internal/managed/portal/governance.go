@@ -103,6 +103,10 @@ func (p *Portal) proposalHistory(w http.ResponseWriter, r *http.Request) error {
 	key, id := n.ID.Key(), r.PathValue("id")
 	proposal, events, err := p.c.Decisions.Get(r.Context(), key, id)
 	if errors.Is(err, model.ErrNotFound) {
+		if r.Header.Get(headerAbsent) != "" { // usual for a new proposal
+			w.WriteHeader(http.StatusNoContent)
+			return nil
+		}
 		return &problem{http.StatusNotFound, "NotInLedger", "The ledger files that the managed service has do not contain this proposal yet."}
 	}
 	if err != nil {

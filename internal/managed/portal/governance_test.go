@@ -40,6 +40,7 @@ func TestGovernance(t *testing.T) {
 		Events   []decisions.Event
 		Changes  []struct{ What, Old, New string }
 	}
+	s.want(http.StatusNoContent, "GET", base+"/unknown", "", "Cookie", cookie, "X-Synod-Absent", "ok")
 	changed := ""
 	for _, p := range list.Proposals {
 		read(base+"/"+p.ID, &one)

@@ -56,9 +56,23 @@ export const decisions = async (n: string, q: { before?: number; state?: string;
     )
   ).body
 
-export const decision = async (n: string, id: string) =>
-  (await request<{ proposal: Decision; events: Step[]; changes: Fact[] }>('GET', `${at(n)}/${encodeURIComponent(id)}`))
-    .body
+// decision returns the history of a proposal. A new one is often not in the ledger files yet, which the
+// browser shall not log as an error.
+export async function decision(n: string, id: string) {
+  const r = await request<{ proposal: Decision; events: Step[]; changes: Fact[] }>(
+    'GET',
+    `${at(n)}/${encodeURIComponent(id)}`,
+    undefined,
+    { 'X-Synod-Absent': 'ok' },
+  )
+  if (r.status === 204)
+    throw new Problem(
+      404,
+      'NotInLedger',
+      'The ledger files that the managed service has do not contain this proposal yet.',
+    )
+  return r.body
+}
 
 // preview returns what an open proposal would change now, and what members could no longer undo.
 export const preview = async (n: string, id: string) =>

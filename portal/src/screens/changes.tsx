@@ -142,9 +142,11 @@ function ConstitutionDiff({ n, text }: { n: api.Network; text: string }) {
 // of the tables.
 export function Consequences({ n, id, compared }: { n: api.Network; id: string; compared: boolean }) {
   const q = useQuery({
-    queryKey: ['network', n.name.toLowerCase(), 'preview', id],
+    // Not under 'network': each vote and each new status would run the constitution again.
+    queryKey: ['preview', n.name.toLowerCase(), id],
     queryFn: () => preview(n.name, id),
-    staleTime: 60e3,
+    staleTime: 10e3,
+    refetchInterval: 60e3,
     retry: false,
   })
   if (q.error)
