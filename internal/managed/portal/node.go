@@ -81,6 +81,9 @@ func (p *Portal) passSigned(w http.ResponseWriter, r *http.Request, n model.Netw
 	return p.pass(w, r, n, out)
 }
 
+// rereadsMax is how often a read is sent again after an election.
+const rereadsMax = 16
+
 // pass sends a request to the node that r names and answers with its answer. The
 // result is the node's status and, of a refusal, its code.
 func (p *Portal) pass(w http.ResponseWriter, r *http.Request, n model.Network, out client.Request) (result string, err error) {
@@ -97,6 +100,11 @@ func (p *Portal) pass(w http.ResponseWriter, r *http.Request, n model.Network, o
 	}
 	resp, err := c.Do(r.Context(), out)
 	var refused *synod.Error
+	// After an election, a node refuses the next request on each old connection, and closes it.
+	for i := 0; i < rereadsMax && out.Method == http.MethodGet && errors.As(err, &refused) && refused.Code == synod.CodeSessionConsistencyLost; i++ {
+		refused = nil
+		resp, err = c.Do(r.Context(), out)
+	}
 	if unanswered := new(client.UnansweredError); out.Method == http.MethodPost && errors.As(err, &unanswered) {
 		return "", &problem{http.StatusGatewayTimeout, "NotAnswered", "The node at " + address + " did not answer. The service may have processed the message. Check the result before you send it again."}
 	}
