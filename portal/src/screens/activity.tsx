@@ -32,6 +32,9 @@ const words: Record<string, string> = {
   'sessions/delete': 'End a session',
   'alerts/channels/write': 'Add a receiver',
   'alerts/channels/delete': 'Remove a receiver',
+  read: 'Read a network',
+  'audit/read': 'Read the activity',
+  'subscriptions/read': 'List subscriptions',
   register: 'Register the provider',
   'resourceGroups/write': 'Create or change resource group',
   'resourceGroups/delete': 'Delete resource group',
@@ -63,6 +66,7 @@ function resultOf(e: api.Audit): [Tone, string] {
       .replace(/^[45]\d\d /, '')
       .replace(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`),
   )
+  if (e.result === '403 AuthorizationFailed') return ['failed', 'Not allowed']
   if (/^2\d\d$/.test(text)) return ['healthy', 'Done']
   return [/^[45]/.test(e.result) ? 'failed' : 'healthy', text.charAt(0).toUpperCase() + text.slice(1)]
 }
@@ -127,6 +131,7 @@ export function Activity() {
                 {
                   kind: 'text',
                   name: 'Action',
+                  width: 220,
                   cell: e => (
                     <div title={e.action}>
                       {actionWords(e.action)}

@@ -82,7 +82,7 @@ export function Invitations({ n, members }: { n: api.Network; members: api.Membe
   const stateOf = (i: people.Invitation): [Tone, string] => {
     if (i.state === 'Open') return ['working', 'Link not used yet']
     if (i.state !== 'Accepted') return ['stopped', i.state === 'Expired' ? 'Link expired' : 'Withdrawn']
-    if (i.role === 'reader') return ['healthy', 'Reader']
+    if (i.role === 'reader') return ['healthy', 'Accepted']
     if (!waiting.includes(i)) return ['healthy', 'Member']
     return proposalOf(i) ? ['working', 'Members vote'] : ['attention', 'Wants to join']
   }
