@@ -42,37 +42,18 @@ func story(t *testing.T, which string) {
 	run(ctx, t, "node", "story.mjs", address, which)
 }
 
-// TestLostMajority kills two nodes of three, and has a person recover the network in the
-// portal. Its members, who each hold a share, are led through what is left.
-func TestLostMajority(t *testing.T) {
+// TestConsortium has a founder invite organisations, who join, vote, deploy, audit, and recover the
+// service from the loss of its majority. With -v it prints the steps of each job.
+func TestConsortium(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), storyTime)
 	defer cancel()
 	run(ctx, t, "../../tools/browser")
-	address, data := server(ctx, t)
-	program, err := filepath.Abs(filepath.Join("..", "..", "bin", "synod"))
-	if err != nil {
+	in, config := newInbox(t), filepath.Join(t.TempDir(), "config.json")
+	if err := os.WriteFile(config, []byte(`{"notifications":{"allow":["`+in.mail+`","`+in.webhook+`"]}}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	synod := func(args ...string) { t.Helper(); run(ctx, t, program, args...) }
-	dir := t.TempDir()
-	create := []string{"network", "create", "bank", "--node-count", "3", "--app-type", "sample", "--data", data}
-	for _, who := range []string{"alice", "bob"} {
-		synod("member", "keygen", "--name", who, "--enc-key", "--dir", dir)
-		name := filepath.Join(dir, who)
-		create = append(create, "--members", "{certificate:"+name+"_cert.pem,encryptionkey:"+name+"_enc_pubk.pem,identifier:"+who+"}")
-	}
-	synod(create...)
-	run(ctx, t, "node", "lost.mjs", address, program, data, dir)
-	synod("network", "wait", "bank", "--healthy", "--data", data)
-}
-
-// TestInvitations has a founder invite two organisations, who join and vote.
-func TestInvitations(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), storyTime)
-	defer cancel()
-	run(ctx, t, "../../tools/browser")
-	address, _ := server(ctx, t)
-	run(ctx, t, "node", "invite.mjs", address)
+	address, _ := server(ctx, t, "--config", config)
+	run(ctx, t, "node", "consortium.mjs", address, t.TempDir(), in.mail, "http://"+in.webhook)
 }
 
 // TestSignIn signs in at an OpenID Connect issuer.
@@ -106,22 +87,23 @@ func TestEvidence(t *testing.T) {
 
 func run(ctx context.Context, t *testing.T, program string, args ...string) {
 	t.Helper()
-	out, err := exec.CommandContext(ctx, program, args...).CombinedOutput()
-	t.Logf("%s", out)
-	if err != nil {
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
+	if err := cmd.Run(); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // server starts synod server with everything in a temporary directory, and
 // returns the address that signs in, and that directory.
-func server(ctx context.Context, t *testing.T) (portal, data string) {
+func server(ctx context.Context, t *testing.T, flags ...string) (portal, data string) {
 	t.Helper()
 	bin, err := filepath.Abs(filepath.Join("..", "..", "bin", "synod"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(ctx, bin, "server", "--temp", "--listen", "127.0.0.1:0", "-o", "json")
+	cmd.Args = append(cmd.Args, flags...)
 	cmd.Dir = t.TempDir()
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) } // ends its nodes
 	cmd.WaitDelay = 20 * time.Second

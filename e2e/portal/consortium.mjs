@@ -1,0 +1,130 @@
+// Five people do their jobs, each in a browser of their own, without a command line: a founder, a member,
+// a developer (who brings built bundles), an auditor and an operator. The story prints the steps of each job.
+//
+// usage: node consortium.mjs SIGN-IN-ADDRESS DIR MAIL WEBHOOK; DIR is an empty directory, MAIL and
+// WEBHOOK are the addresses of inbox_test.go
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { addReceivers, makeOperator, readerIsRefused, tokenFollowsRole } from './access.mjs'
+import { develop } from './apps.mjs'
+import { launch, shots } from './browser.mjs'
+import { comeBack, follow, followSpent, found, invite, propose } from './invite.mjs'
+import { loseOne, loseTwo } from './lost.mjs'
+import { person } from './person.mjs'
+
+const [address, dir, mail, webhook] = process.argv.slice(2)
+const { origin } = new URL(address)
+const browser = await launch()
+const everybody = await Promise.all(['alice', 'Contoso', 'Fabrikam', 'Audit Ltd', 'Night shift'].map(name => person(browser, origin, name)))
+const [founder, member, developer, auditor, operator] = everybody
+
+// job prints the clicks and fields of one person, and the time of all who take part.
+async function job(what, who, work) {
+  const [steps, began] = [who.steps, Date.now()]
+  await work()
+  console.log(`${String(who.steps - steps).padStart(3)} steps ${((Date.now() - began) / 1000).toFixed(0).padStart(4)} s  ${what}`)
+}
+
+// received waits for a notification that matches a pattern.
+const received = async pattern => (await fetch(`${webhook}?${new URLSearchParams({ pattern })}`, { signal: AbortSignal.timeout(90000) })).text()
+
+async function accept(voters = [founder, member]) {
+  for (const who of voters) {
+    await who.review()
+    await who.vote()
+  }
+}
+
+// voteWhenTold: the member learns of a vote in three ways, and follows the link.
+async function voteWhenTold() {
+  const badge = member.entry('Proposals').getByText('1', { exact: true })
+  const { link } = JSON.parse(await received('"state":"began","kind":"vote".*Fabrikam'))
+  await received('Subject: bank: Vote: .*Fabrikam')
+  await member.page.goto(`${origin}/portal/networks`)
+  await member.sees('Members vote on 1 proposal')
+  await member.page.goto(link)
+  await badge.waitFor()
+  await member.seen('open-vote')
+  await member.vote()
+  await badge.waitFor({ state: 'detached' }) // although the proposal is still open
+}
+
+async function audit() {
+  await auditor.go('Proposals')
+  const [file] = await Promise.all([auditor.page.waitForEvent('download'), auditor.button('Export CSV').click()])
+  assert.match(readFileSync(await file.path(), 'utf8'), /Fabrikam.*against/)
+  await auditor.row('2 for, 1 against').getByRole('link').click()
+  for (const [name, did] of [['Fabrikam', 'proposed it'], ['Fabrikam', 'voted against it'], ['Contoso', 'voted for it'], ['alice', 'voted for it']]) {
+    const step = auditor.page.getByRole('listitem').filter({ hasText: `${name} ${did}` })
+    await step.getByRole('img', { name: `Verified in this browser: signed by the key of ${name}` }).waitFor()
+  }
+  await auditor.sees('Accepted and carried out')
+  await auditor.seen('timeline')
+}
+
+try {
+  const links = {}
+  await job('founder: creates a network of three nodes, and activates', founder, () => found(founder, address))
+  await job('founder: invites two organisations', founder, async () => {
+    for (const who of [member, developer]) links[who.name] = await invite(founder, who.name, 'Member')
+  })
+  await addReceivers(founder, mail, webhook)
+  await follow(developer, links.Fabrikam)
+  await job('member: joins, activates, and votes', member, async () => {
+    await follow(member, links.Contoso)
+    await job('founder: adds a member', founder, async () => {
+      await founder.go('Members')
+      await propose(founder, member)
+      await accept([founder])
+    })
+    await member.activate()
+    await founder.go('Members')
+    await propose(founder, developer)
+    await voteWhenTold()
+  })
+  await accept([founder])
+  await developer.activate()
+  await developer.button('Propose to require 2 shares').click()
+  await developer.sign()
+  await developer.vote('Reject')
+  await accept()
+  await job('developer: deploys, calls, sees an error, and fixes it', developer, () => {
+    developer.front()
+    return develop(developer, { origin, network: 'bank', dir, accept: () => accept().then(developer.front) })
+  })
+  await comeBack(developer)
+  await developer.page.close()
+  await received('"state":"ended","kind":"vote".*Fabrikam')
+
+  await followSpent(auditor, links.Contoso)
+  await job('auditor: joins, exports the timeline, and sees who voted for what', auditor, async () => {
+    await follow(auditor, await invite(founder, auditor.name, 'Reader'))
+    await audit()
+  })
+  await readerIsRefused(auditor)
+  await follow(operator, await invite(founder, operator.name, 'Reader'))
+  await makeOperator(founder, operator)
+  await tokenFollowsRole(auditor, founder)
+  await auditor.page.close()
+
+  for (const who of [founder, member, operator]) who.expected.push(/status of 50[234]/) // while no node answers
+  await job('operator: learns why a node died, and that it was replaced', operator, () => loseOne(operator))
+  await job('operator: brings the service back after two of three nodes died', operator, () => loseTwo(operator, [founder, member]))
+
+  for (const who of everybody) {
+    assert.deepEqual(who.faults(), [], who.name)
+    for (const r of who.requests) {
+      assert.ok(!/PRIVATE KEY/.test(r.postData() ?? ''), 'no private key in any request')
+      assert.ok(!/invite.*[A-Z2-7]{26}|synod_pat_/.test(r.url()), 'no secret in any address that is requested')
+    }
+  }
+} catch (e) {
+  for (const who of everybody.filter(p => !p.page.isClosed())) {
+    console.error(`\n${who.name} at ${who.page.url()}\n${who.faults().join('\n')}`)
+    console.error((await who.page.locator('main, [role=dialog]').allInnerTexts()).join(' --- ').replace(/\s+/g, ' ').slice(0, 2000))
+    if (shots) await who.page.screenshot({ path: `${shots}/failed-${who.name}.png` })
+  }
+  throw e
+} finally {
+  await browser.close()
+}

@@ -1,0 +1,82 @@
+// Somebody with a browser of their own, and what every member does there. Steps are counted in the
+// page: each click on a control, and each field that gets a value.
+import { check, look, open, shots } from './browser.mjs'
+
+function countSteps() {
+  let field
+  addEventListener('click', e => e.isTrusted && e.target.closest('a, button, summary') && globalThis.countStep(), true)
+  addEventListener('input', e => {
+    if (e.target !== field) globalThis.countStep()
+    field = e.target
+  }, true)
+}
+
+// One page is in front at a time, as if they were tabs. The others stop polling, and a page that comes
+// to the front reads its data at once: that saves most of the story's time.
+let inFront
+const show = (page, value) => page?.evaluate(value => {
+  Object.defineProperty(document, 'visibilityState', { value, configurable: true })
+  document.dispatchEvent(new Event('visibilitychange', { bubbles: true }))
+}, value).catch(() => {}) // it is closed, or loads anew
+
+function toFront(page) {
+  if (page === inFront) return
+  show(inFront, 'hidden')
+  show(page, 'visible')
+  inFront = page
+}
+
+export async function person(browser, origin, name) {
+  const s = await open(browser, origin, { reducedMotion: 'reduce' })
+  const { page } = s
+  const dialog = page.getByRole('dialog')
+  const main = page.getByRole('main')
+  const front = (at = page) => {
+    toFront(page)
+    return at
+  }
+  const button = (text, at) => front(at).getByRole('button', { name: text, exact: true })
+  const link = (text, at = main) => front(at).getByRole('link', { name: text, exact: true })
+  const entry = text => link(text, page.getByRole('navigation', { name: /^(Sections|Elsewhere)$/ })).first()
+  let voted = '' // the last proposal, which a list may still show as open
+  const me = {
+    ...s, name, origin, dialog, front, button, link, entry, steps: 0,
+    row: text => front(main).getByRole('row').filter({ hasText: text }),
+    sees: text => front().getByText(text).first().waitFor(),
+    seen: screen => (shots ? look : check)(s, screen),
+    // go follows an entry of the side bar, unless that page is shown.
+    async go(text) {
+      if ((await entry(text).getAttribute('href')) !== new URL(page.url()).pathname) await entry(text).click()
+    },
+    async openNetwork() {
+      await me.go('Networks')
+      await link('bank').first().click()
+    },
+    async sign() {
+      await button('Sign and send', dialog).click()
+      await dialog.waitFor({ state: 'detached' })
+    },
+    async activate() {
+      await me.go('Members')
+      await button(`Activate ${name}`).click()
+      await button('Get the state digest', dialog).click()
+      await me.sign()
+      await me.sees(`${name} is active.`)
+    },
+    // vote votes on the proposal that is shown.
+    async vote(how = 'Accept') {
+      await button(how).click()
+      await me.sign()
+      await me.sees(`The vote of ${name} is in the ledger`)
+      voted = new URL(page.url()).pathname
+    },
+    // review goes to the one open proposal.
+    async review() {
+      await me.go('Proposals')
+      await main.getByRole('row').filter({ has: page.getByRole('cell', { name: 'Open', exact: true }) }).locator(`a:not([href="${voted}"])`).click()
+    },
+  }
+  await s.context.exposeFunction('countStep', () => me.steps++)
+  await s.context.addInitScript(countSteps)
+  return me
+}
