@@ -141,7 +141,11 @@ func (s *startSnapshot) tryServices(ctx context.Context, try func(service string
 
 // trust returns the service and name that the chosen snapshot must match.
 func (s *startSnapshot) trust(f *snapshot.File) snapshot.Trust {
-	return snapshot.Origin{Service: s.signedBy, Evidence: s.evidence}.Trust(f.Name)
+	trust := snapshot.Origin{Service: s.signedBy, Evidence: s.evidence}.Trust(f.Name)
+	if running := s.service.current.Load(); running != nil {
+		trust.Running = running.pem
+	}
+	return trust
 }
 
 // trustWithLedger is trust, with the snapshot's evidence if the recovered ledger has it. A

@@ -56,8 +56,8 @@ func rebuilt(chain *secrets.Chain, proved receipt.Result, e Entry) error {
 // sameSecret replaces rebuilt for snapshots of CCF 7. Their evidence also records the time, so
 // its entry cannot be computed again. sameSecret reports whether the ledger secret of the
 // snapshot at seqno was still in use at the receipt's transaction. Then the snapshot's tag proves
-// that a node wrote it: a user who chooses claims cannot make the tag, not even with a secret
-// that was replaced earlier.
+// that its writer knew this secret: a user who chooses claims cannot make the tag, not even with a
+// secret that was replaced earlier. Holders of enough recovery shares can.
 func sameSecret(chain *secrets.Chain, seqno synod.SeqNo, id synod.TxID, commitEvidence string) bool {
 	secret, err := chain.At(seqno)
 	return err == nil && string(secret.CommitEvidence(nil, id)) == commitEvidence

@@ -49,6 +49,10 @@ type Trust struct {
 	// both, the receipt could belong to a transaction of an application that lets users
 	// choose claims.
 	Evidence func(synod.SeqNo) ([]byte, error)
+	// Running is the PEM certificate of the service that loads the snapshot, or "". Only
+	// if it has another key than Service can the snapshot be from CCF 7. Only then the
+	// weaker check of sameSecret is enough.
+	Running string
 }
 
 // Proof has the facts that a verified snapshot proves.
@@ -197,11 +201,17 @@ func (r *reader) check(chain *secrets.Chain) error {
 		if err := evident(raw, r.claims, r.head.SeqNo); err != nil {
 			return fmt.Errorf("%w: %w", ErrEvidence, err)
 		}
-	case chain != nil && r.cose != nil && sameSecret(chain, r.head.SeqNo, r.claims.TxID, r.cose.Proofs[0].CommitEvidence):
+	case chain != nil && r.mayBeOfCCF7() && sameSecret(chain, r.head.SeqNo, r.claims.TxID, r.cose.Proofs[0].CommitEvidence):
 	case chain != nil:
 		if err := rebuilt(chain, r.claims, r.proof.Entry); err != nil {
 			return fmt.Errorf("%w: %w", ErrEvidence, err)
 		}
 	}
 	return nil
+}
+
+// mayBeOfCCF7 reports whether the snapshot has a COSE receipt of an earlier identity. The
+// running service also gives COSE receipts to clients, but never puts one into a snapshot.
+func (r *reader) mayBeOfCCF7() bool {
+	return r.cose != nil && r.trust.Running != "" && !sameKey(r.trust.Running, string(r.trust.Service))
 }

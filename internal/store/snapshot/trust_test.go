@@ -1,0 +1,34 @@
+package snapshot
+
+import (
+	"errors"
+	"testing"
+
+	"synod/internal/crypto/cose"
+	"synod/internal/store/kv"
+)
+
+// A client with the ledger secret writes a file, and an application records its digest as claims.
+func TestCOSEReceiptOfRunningService(t *testing.T) {
+	s, f := newService(t, 2), newMemory()
+	e := must1(write(t.Context(), f, s.state()))(t)
+	leaf := s.commit(&kv.WriteSet{Maps: []kv.MapWrites{{Name: "public:app", Writes: []kv.Write{{Key: []byte("a"), Value: []byte("b")}}}}}, e.Digest)
+	at := s.store.Tip().SeqNo
+	s.sign()
+	f.b = append(f.b, must1(cose.Receipt(s.sig.COSE, cose.InclusionProof{
+		WriteSetDigest: leaf.WriteSetDigest, CommitEvidence: leaf.CommitEvidence, ClaimsDigest: e.Digest,
+		Path: must1(s.tree.Path(at, at))(t),
+	}))(t)...)
+	for name, x := range map[string]struct {
+		running string
+		want    error
+	}{
+		"no service":       {"", ErrEvidence},
+		"the same service": {string(s.cert) + "\n", ErrEvidence},
+		"after a recovery": {string(newService(t, 4).cert), nil},
+	} {
+		if _, err := loadBytes(f.b, Trust{Service: s.cert, Running: x.running}, s.chain); !errors.Is(err, x.want) {
+			t.Errorf("%s: %v, want %v", name, err, x.want)
+		}
+	}
+}
