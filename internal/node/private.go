@@ -15,7 +15,6 @@ import (
 	"synod/internal/crypto/merkle"
 	"synod/internal/store/kv"
 	"synod/internal/store/secrets"
-	"synod/internal/store/snapshot"
 	"synod/internal/store/tables"
 )
 
@@ -149,9 +148,9 @@ func (r *privateRecovery) begin(target synod.SeqNo) (*privateReader, error) {
 		return &privateReader{p, target}, nil
 	}
 	store := kv.New()
-	loaded, err := snapshot.Load(f, f.Size, r.initial.trustWithLedger(f), r.initial.secretsOf(f), store)
+	loaded, err := r.initial.loadInto(store, r.initial.trustWithLedger(f), r.initial.secretsOf(f))
 	if err != nil {
-		return nil, fmt.Errorf("load %s: %w", f.Path, err)
+		return nil, err
 	}
 	if err := f.Close(); err != nil {
 		return nil, err

@@ -17,7 +17,6 @@ import (
 	"synod/internal/node/config"
 	"synod/internal/store/sealing"
 	"synod/internal/store/secrets"
-	"synod/internal/store/snapshot"
 	"synod/internal/store/tables"
 	"synod/internal/store/tree"
 )
@@ -75,9 +74,9 @@ func readPreviousService(cfg *config.Config) (*previousService, error) {
 func (r *publicRecovery) run(ctx context.Context) error {
 	begin := recovery.Begin{}
 	if f := r.initial.file; f != nil {
-		loaded, err := snapshot.Load(f, f.Size, r.initial.trust(f), nil, r.store)
+		loaded, err := r.initial.loadInto(r.store, r.initial.trust(f), nil)
 		if err != nil {
-			return fmt.Errorf("load %s: %w", f.Path, err)
+			return err
 		}
 		begin = recovery.Begin{TxID: loaded.TxID, Tree: loaded.Tree.Release(), ViewStarts: loaded.ViewStarts, Evidence: r.initial.evidence}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"synod"
 	"synod/internal/consensus"
+	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 	"synod/internal/store/snapshot"
@@ -27,6 +28,7 @@ type startSnapshot struct {
 	file     *snapshot.File // nil if there is none, or if it is no longer needed
 	signedBy string         // PEM of the service whose node signed it
 	evidence *ledger.Entry  // set for a snapshot of an earlier identity; see snapshot.Origin
+	digest   [32]byte       // set by the first loadInto
 	seqno    synod.SeqNo    // seqno of the state with which this node began, 0 without a snapshot; safe to read from any goroutine
 }
 
@@ -160,6 +162,18 @@ func (s *startSnapshot) trustWithLedger(f *snapshot.File) snapshot.Trust {
 	return trust
 }
 
+// loadInto loads the chosen snapshot. A recovery loads it twice, and can check its evidence and
+// its tag only the second time. So both times it must have the same content.
+func (s *startSnapshot) loadInto(store *kv.Store, trust snapshot.Trust, chain *secrets.Chain) (*snapshot.Loaded, error) {
+	trust.Digest = s.digest
+	loaded, err := snapshot.Load(s.file, s.file.Size, trust, chain, store)
+	if err != nil {
+		return nil, fmt.Errorf("load %s: %w", s.file.Path, err)
+	}
+	s.digest = loaded.Digest
+	return loaded, nil
+}
+
 // secretsOf returns the ledger secrets for a snapshot. For a snapshot of an earlier service
 // these are only the secrets of that service, because the recovery may have replaced the
 // entries that recorded later ones.
@@ -188,9 +202,9 @@ func (s *startSnapshot) load(start *joinStart) (*consensus.Start, error) {
 	if s.ready.hidden.Load() {
 		chain = nil
 	}
-	loaded, err := snapshot.Load(f, f.Size, s.trust(f), chain, s.store)
+	loaded, err := s.loadInto(s.store, s.trust(f), chain)
 	if err != nil {
-		return nil, fmt.Errorf("load %s: %w", f.Path, err)
+		return nil, err
 	}
 	if chain != nil {
 		if err := f.Close(); err != nil {

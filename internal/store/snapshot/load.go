@@ -29,7 +29,7 @@ type Loaded struct {
 // Apart from the loaded state, the needed memory is constant, except for the largest value.
 //
 // A file can change between two calls, for example when the private part is loaded later.
-// In this case, compare the digests.
+// In this case, set Trust.Digest.
 func Load(file io.ReaderAt, size int64, trust Trust, chain *secrets.Chain, store *kv.Store) (*Loaded, error) {
 	r, err := open(file, size, trust)
 	if err != nil {

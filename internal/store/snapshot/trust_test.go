@@ -32,3 +32,16 @@ func TestCOSEReceiptOfRunningService(t *testing.T) {
 		}
 	}
 }
+
+func TestReplacedBetweenLoads(t *testing.T) {
+	s := newService(t, 2)
+	first, _ := s.snapshot()
+	second, _ := s.snapshot()
+	trust := Trust{Service: s.cert, Digest: digestOf(first)}
+	if _, err := loadBytes(first, trust, s.chain); err != nil {
+		t.Errorf("the same file: %v", err)
+	}
+	if _, err := loadBytes(second, trust, s.chain); !errors.Is(err, ErrReplaced) {
+		t.Errorf("another valid file: %v", err)
+	}
+}

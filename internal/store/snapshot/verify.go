@@ -25,6 +25,8 @@ var (
 	ErrSignatureReceipt = errors.New("the snapshot's receipt is for a signature transaction, not for a snapshot")
 	// ErrDigest is returned if the receipt is for another snapshot.
 	ErrDigest = errors.New("the snapshot's digest does not match its receipt")
+	// ErrReplaced is returned if the snapshot does not have Trust.Digest.
+	ErrReplaced = errors.New("the snapshot was replaced after the node had loaded its public part: start the node again")
 	// ErrEvidence is returned if the receipt's transaction does not record this snapshot.
 	ErrEvidence = errors.New("the snapshot's evidence is invalid")
 	// ErrInconsistent is returned if the tables in the snapshot contradict its head.
@@ -53,6 +55,8 @@ type Trust struct {
 	// if it has another key than Service can the snapshot be from CCF 7. Only then the
 	// weaker check of sameSecret is enough.
 	Running string
+	// Digest is the digest from an earlier Load of this file. Zero is not checked.
+	Digest [32]byte
 }
 
 // Proof has the facts that a verified snapshot proves.
@@ -105,6 +109,9 @@ func open(file io.ReaderAt, size int64, trust Trust) (*reader, error) {
 	r := &reader{file: file, head: head, trust: trust, digest: sha256.New(), buf: make([]byte, readBuffer)}
 	if err := r.verifyReceipt(size); err != nil {
 		return nil, err
+	}
+	if trust.Digest != [32]byte{} && trust.Digest != r.claims.ClaimsDigest {
+		return nil, ErrReplaced
 	}
 	r.proof = Proof{
 		Entry: Entry{SeqNo: head.SeqNo, Size: head.ReceiptAt, Digest: r.claims.ClaimsDigest},
