@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"synod"
 	"synod/internal/crypto/cose"
 	"synod/internal/store/kv"
 )
@@ -43,5 +44,15 @@ func TestReplacedBetweenLoads(t *testing.T) {
 	}
 	if _, err := loadBytes(second, trust, s.chain); !errors.Is(err, ErrReplaced) {
 		t.Errorf("another valid file: %v", err)
+	}
+}
+
+// The ledger of an isolated primary can have another entry in the place of the evidence.
+func TestLedgerWithOtherEnd(t *testing.T) {
+	s := newService(t, 2)
+	file, trust := s.snapshot()
+	trust.Evidence = func(synod.SeqNo) ([]byte, error) { return s.entries[1], nil }
+	if _, err := loadBytes(file, trust, s.chain); err != nil {
+		t.Error(err)
 	}
 }

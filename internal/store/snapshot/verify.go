@@ -46,7 +46,7 @@ type Trust struct {
 	// this name. The zero Name is not checked.
 	Name ledger.SnapshotName
 	// Evidence, if set, returns the ledger entry of the evidence transaction. The entry
-	// must match the receipt and record this snapshot. If Evidence is nil, Load with ledger
+	// must match the receipt and record this snapshot. Failing that, Load with ledger
 	// secrets makes the same check without the ledger; see rebuilt and sameSecret. Without
 	// both, the receipt could belong to a transaction of an application that lets users
 	// choose claims.
@@ -199,20 +199,24 @@ func (r *reader) check(chain *secrets.Chain) error {
 	if [32]byte(r.digest.Sum(nil)) != r.claims.ClaimsDigest {
 		return ErrDigest
 	}
-	switch {
-	case r.trust.Evidence != nil:
+	var fault error
+	if r.trust.Evidence != nil {
 		raw, err := r.trust.Evidence(r.claims.TxID.SeqNo)
 		if err != nil {
 			return fmt.Errorf("evidence of the snapshot: %w", err)
 		}
-		if err := evident(raw, r.claims, r.head.SeqNo); err != nil {
-			return fmt.Errorf("%w: %w", ErrEvidence, err)
+		if fault = evident(raw, r.claims, r.head.SeqNo); fault == nil {
+			return nil
 		}
-	case chain != nil && r.mayBeOfCCF7() && sameSecret(chain, r.head.SeqNo, r.claims.TxID, r.cose.Proofs[0].CommitEvidence):
-	case chain != nil:
-		if err := rebuilt(chain, r.claims, r.proof.Entry); err != nil {
-			return fmt.Errorf("%w: %w", ErrEvidence, err)
-		}
+	}
+	switch {
+	case chain == nil:
+	case fault == nil && r.mayBeOfCCF7() && sameSecret(chain, r.head.SeqNo, r.claims.TxID, r.cose.Proofs[0].CommitEvidence):
+	default: // also if the ledger is that of a primary whose last entries were never committed
+		fault = rebuilt(chain, r.claims, r.proof.Entry)
+	}
+	if fault != nil {
+		return fmt.Errorf("%w: %w", ErrEvidence, fault)
 	}
 	return nil
 }
