@@ -3,6 +3,8 @@ package ledger_test
 import (
 	"bytes"
 	"errors"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"synod"
@@ -56,5 +58,28 @@ func TestSkip(t *testing.T) {
 	again := open(t, ledger.Config{Dir: dir, FS: disk, After: 40})
 	if again.Last() != 41 || again.First() != 41 {
 		t.Errorf("opened again it is from %d to %d", again.First(), again.Last())
+	}
+}
+
+func TestSkipWithArchivedFiles(t *testing.T) {
+	main, archive := t.TempDir(), t.TempDir()
+	l := open(t, ledger.Config{Dir: main, ReadOnlyDirs: []string{archive}, CacheFiles: 1})
+	old := series(2, 1, plain, ending, plain, ending, plain, signature)
+	must(t, l.Append(1, old))
+	must(t, l.Commit(6))
+	const archived = "ledger_1-2.committed"
+	must(t, os.Rename(filepath.Join(main, archived), filepath.Join(archive, archived)))
+	for _, after := range []synod.SeqNo{20, 40} {
+		must(t, l.Skip(after, 6))
+		got, err := l.Read(1, 6, 0)
+		if err != nil || !bytes.Equal(bytes.Join(got, nil), bytes.Join(old, nil)) {
+			t.Errorf("after the skip to %d: %d entries, %v", after, len(got), err)
+		}
+		must(t, l.Append(after+1, series(3, after+1, plain)))
+	}
+	// Only committed files can be in an archive.
+	must(t, os.Remove(filepath.Join(main, "ledger_41")))
+	if err := l.Skip(60, 41); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("without the open file: %v", err)
 	}
 }
