@@ -22,8 +22,6 @@ func (t *transaction) nodes() string {
 	switch {
 	case m == nil:
 		return ""
-	case len(m.Writes) == 0 && certs == nil && t.allPending(m.Removes):
-		return "removed a pending node that no longer asked to join"
 	case len(m.Removes) > 0 && len(m.Writes) == 0:
 		return t.deleted(m, certs)
 	case len(m.Writes) == 1 && t.allPending(m.Removes) && !t.before.Has(tables.Nodes, m.Writes[0].Key): // another can make room
