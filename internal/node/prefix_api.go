@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"errors"
 
 	"synod"
@@ -53,4 +54,33 @@ func (s *fileServer) apiPrefix(c *app.Context) error {
 	}
 	c.SetHeader("x-ms-ccf-ledger-chunk-kind", "committed-prefix")
 	return sendChunk(c, &sentFile{name: name.String(), size: p.Size(), digests: &s.chunkDigests, open: func() (file, error) { return p, nil }})
+}
+
+// entriesBytesMax bounds the entries in one answer, in bytes. A single larger entry is still sent.
+const entriesBytesMax = 4 << 20
+
+// apiEntries serves committed entries, also those whose chunk is not complete yet. The answer has the
+// format of such a chunk. Unlike a prefix, it takes one request and is small enough for a reader's memory.
+func (s *fileServer) apiEntries(c *app.Context) error {
+	if err := s.mayReadChunks(c); err != nil {
+		return err
+	}
+	since, err := queryNumber(c, "since", true)
+	if err != nil {
+		return err
+	}
+	parts := [][]byte{make([]byte, 8)} // the header of a chunk without a table of positions
+	if committed := s.replica.Committed().SeqNo; synod.SeqNo(since) <= committed {
+		entries, err := s.replica.Entries(synod.SeqNo(since), committed, entriesBytesMax)
+		if since == 0 || errors.Is(err, ledger.ErrNotFound) {
+			return synod.Errorf(404, synod.CodeResourceNotFound, "This node does not have entry %d. Ask another node.", since)
+		}
+		if err != nil {
+			return err
+		}
+		parts = append(parts, entries...)
+	}
+	c.SetHeader("content-type", "application/octet-stream")
+	c.Response().Body = bytes.Join(parts, nil)
+	return nil
 }

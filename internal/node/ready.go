@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"sync/atomic"
+	"time"
 
 	"synod"
 )
@@ -78,5 +79,16 @@ func (r *readiness) openApp() {
 	}
 	if !r.appOpen.Swap(true) {
 		close(r.opened)
+	}
+}
+
+// watch calls look several times in each period while the node is part of the service, until ctx
+// ends. With a period of 0 it returns at once.
+func (r *readiness) watch(ctx context.Context, period time.Duration, look func()) {
+	for period > 0 && ctx.Err() == nil {
+		if r.voting.Load() && *r.state.Load() == statePartOfNetwork {
+			look()
+		}
+		sleep(ctx, min(max(period/10, 10*time.Millisecond), 10*time.Second))
 	}
 }

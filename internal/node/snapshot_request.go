@@ -80,14 +80,3 @@ func (n *Node) runSnapshotClock(ctx context.Context) error {
 	})
 	return nil
 }
-
-// watch calls look several times in each period while the node is part of the service, until ctx
-// ends. With a period of 0 it returns at once.
-func (r *readiness) watch(ctx context.Context, period time.Duration, look func()) {
-	for period > 0 && ctx.Err() == nil {
-		if r.voting.Load() && *r.state.Load() == statePartOfNetwork {
-			look()
-		}
-		sleep(ctx, min(max(period/10, 10*time.Millisecond), 10*time.Second))
-	}
-}
