@@ -125,6 +125,21 @@ func TestSilentPendingNodeIsRemoved(t *testing.T) {
 	s.auditPasses(r)
 }
 
+// The primary would remove a node that only ever asks a backup.
+func TestBackupRedirectsPendingNode(t *testing.T) {
+	s := startNodes(t, 2, func(cfg object) { cfg["pending_node_timeout"] = "4s" })
+	waiting := newApplicant(t)
+	for _, want := range []int{200, 308} {
+		s.poll("the backup's answer", func() error {
+			s.apply(s.primary(), waiting)
+			if a := s.apply(s.backups()[0], waiting); a.status != want {
+				return fmt.Errorf("%d %s, want %d", a.status, a.body, want)
+			}
+			return nil
+		})
+	}
+}
+
 func TestConfiguredSizes(t *testing.T) {
 	s := startNodes(t, 1, func(cfg object) {
 		set(cfg, "32KB", "ledger", "max_transaction_size")
