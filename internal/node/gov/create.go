@@ -47,7 +47,7 @@ func (g *gov) create(c *app.Context, answer func(*proposal) any) error {
 	if err := recordHistory(c); err != nil {
 		return err
 	}
-	if err := g.checkReplay(tx, caller.COSE.CreatedAt, digest, id); err != nil {
+	if err := g.checkReplay(tx, caller.COSE.CreatedAt, caller.COSE.Signature, id); err != nil {
 		return err
 	}
 	if err := g.resolve(c, p, constitution, ""); err != nil {

@@ -1,8 +1,11 @@
 package gov
 
 import (
-	"encoding/hex"
+	"bytes"
+	"crypto/elliptic"
+	"crypto/sha256"
 	"fmt"
+	"math/big"
 	"strings"
 	"time"
 
@@ -23,19 +26,13 @@ const aheadMax = time.Hour
 // the window of recent proposals. Otherwise it adds the proposal to the window and removes
 // the oldest one (CCF: src/node/gov/handlers/proposals.h,
 // validate_proposal_submission_time).
-func (g *gov) checkReplay(tx app.Tx, createdAt uint64, signature [32]byte, id string) error {
+func (g *gov) checkReplay(tx app.Tx, createdAt uint64, signature []byte, id string) error {
 	if createdAt > createdAtMax {
 		return synod.Errorf(400, synod.CodeInvalidCreatedAt, "Header parameter created_at value is too large")
 	}
 	created := fmt.Sprintf("%010d", createdAt)
-	key := created + ":" + hex.EncodeToString(signature[:])
-	existing, ok, err := tables.GetJSON[string](tx, tables.COSERecentProposals, []byte(key))
-	if err != nil {
-		return errTable(err)
-	}
-	if ok {
-		return synod.Errorf(400, synod.CodeProposalReplay,
-			"Proposal submission replay, already exists as proposal %s", existing)
+	if err := checkNew(tx, created, signature); err != nil {
+		return err
 	}
 	var window []string // in ascending order, like the table
 	tx.ForEach(tables.COSERecentProposals, func(k, _ []byte) bool {
@@ -55,7 +52,7 @@ func (g *gov) checkReplay(tx app.Tx, createdAt uint64, signature [32]byte, id st
 	if err != nil {
 		return errTable(err)
 	}
-	if err := tables.PutJSON(tx, tables.COSERecentProposals, []byte(key), id); err != nil {
+	if err := tables.PutJSON(tx, tables.COSERecentProposals, windowKey(created, signature), id); err != nil {
 		return errTable(err)
 	}
 	for len(window) > size-1 {
@@ -63,6 +60,38 @@ func (g *gov) checkReplay(tx app.Tx, createdAt uint64, signature [32]byte, id st
 		window = window[1:]
 	}
 	return nil
+}
+
+func windowKey(created string, signature []byte) []byte {
+	return fmt.Appendf(nil, "%s:%x", created, sha256.Sum256(signature))
+}
+
+// checkNew refuses a proposal that is in the window, with either form of its signature.
+func checkNew(tx app.Tx, created string, signature []byte) error {
+	for _, s := range [][]byte{signature, otherForm(signature)} {
+		existing, ok, err := tables.GetJSON[string](tx, tables.COSERecentProposals, windowKey(created, s))
+		if err != nil {
+			return errTable(err)
+		}
+		if ok {
+			return synod.Errorf(400, synod.CodeProposalReplay,
+				"Proposal submission replay, already exists as proposal %s", existing)
+		}
+	}
+	return nil
+}
+
+// otherForm returns (r, n-s) for the verified ECDSA signature (r, s). Both are valid, and
+// anybody who reads a recorded proposal can compute one from the other.
+func otherForm(signature []byte) []byte {
+	other := bytes.Clone(signature)
+	s := other[len(other)/2:]
+	for _, curve := range []elliptic.Curve{elliptic.P256(), elliptic.P384(), elliptic.P521()} {
+		if n := curve.Params().N; len(s) == (n.BitLen()+7)/8 {
+			new(big.Int).Sub(n, new(big.Int).SetBytes(s)).FillBytes(s)
+		}
+	}
+	return other
 }
 
 // checkAhead refuses a proposal with a time in the future, unless the window has a later
