@@ -68,7 +68,7 @@ func describe(a *app.App) {
 			continue
 		}
 		var parameters []any
-		for _, name := range []string{"status", "host", "port", "maps", "since", "nonce"} { // in this order
+		for _, name := range []string{"status", "host", "port", "maps", "since", "include_committed_prefix", "nonce"} { // in this order
 			if about := text.query[name]; about != "" {
 				parameters = append(parameters, map[string]any{
 					"in": "query", "name": name, "required": false, "description": about, "schema": map[string]any{"type": "string"},
