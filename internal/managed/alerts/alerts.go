@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"math"
 	"os"
 	"slices"
@@ -25,6 +26,9 @@ const (
 	clearAfter = time.Minute
 	// pastMax is the number of ended alerts that are kept.
 	pastMax = 200
+	// forgetAfter is how long a network must be missing before its settings are removed. A list can lack a
+	// network that could not be read.
+	forgetAfter = time.Hour
 )
 
 // Options configure Alerts.
@@ -46,6 +50,7 @@ type Alerts struct {
 	state   state                // guarded by mu
 	pending map[string]time.Time // guarded by mu: since when a rule holds, by key
 	holds   map[string]time.Time // guarded by mu: when the rule of an alert held last, by key
+	missing map[string]time.Time // guarded by mu: since when networks with settings are gone, by instance
 }
 
 // state is the content of the file.
@@ -60,6 +65,7 @@ type state struct {
 type Alert struct {
 	Rule     string    `json:"rule"`
 	Network  string    `json:"network"`
+	Instance string    `json:"instance"` // see model.Network.Instance
 	Title    string    `json:"title"`
 	Text     string    `json:"text,omitempty"`
 	Severity string    `json:"severity"`
@@ -69,9 +75,9 @@ type Alert struct {
 	Told bool `json:"told"`
 }
 
-func keyOf(rule, network string) string { return rule + " " + strings.ToLower(network) }
+func keyOf(rule, instance string) string { return rule + " " + instance }
 
-func (a *Alert) key() string { return keyOf(a.Rule, a.Network) }
+func (a *Alert) key() string { return keyOf(a.Rule, a.Instance) }
 
 // New returns the alerts of a file. A file that it cannot read is put aside with a log line: the
 // rules apply then as they were at first.
@@ -115,7 +121,7 @@ type finding struct {
 func (a *Alerts) Check(ctx context.Context, networks []model.Network, now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	changed, seen := false, map[string]bool{}
+	changed, seen := a.forget(networks, now), map[string]bool{}
 	for _, n := range networks {
 		if !n.EverServed() || n.Desired.Deleted {
 			continue
@@ -128,8 +134,8 @@ func (a *Alerts) Check(ctx context.Context, networks []model.Network, now time.T
 			if r.Condition == "" && r.Measure == "" {
 				continue
 			}
-			seen[keyOf(r.Name, n.ID.Name)] = true
-			setting := a.settingOf(r, n.ID.Name)
+			seen[keyOf(r.Name, n.Instance())] = true
+			setting := a.settingOf(r, n.Instance())
 			f := look(r, setting.Above, n, latest)
 			changed = a.follow(r, setting, n, f, now) || changed
 		}
@@ -139,6 +145,9 @@ func (a *Alerts) Check(ctx context.Context, networks []model.Network, now time.T
 			a.end(i, now)
 			i, changed = i-1, true
 		}
+	}
+	for _, times := range []map[string]time.Time{a.pending, a.holds} {
+		maps.DeleteFunc(times, func(key string, _ time.Time) bool { return !seen[key] })
 	}
 	changed = a.tell(ctx, now) || changed
 	if changed {
@@ -193,7 +202,7 @@ func look(r telemetry.Rule, above float64, n model.Network, latest model.Measure
 
 // follow begins or ends the alert of a rule. It reports whether the state has changed.
 func (a *Alerts) follow(r telemetry.Rule, setting Setting, n model.Network, f finding, now time.Time) bool {
-	key := keyOf(r.Name, n.ID.Name)
+	key := keyOf(r.Name, n.Instance())
 	i := slices.IndexFunc(a.state.Active, func(one Alert) bool { return one.key() == key })
 	if setting.Off {
 		f = finding{known: true}
@@ -232,7 +241,7 @@ func (a *Alerts) follow(r telemetry.Rule, setting Setting, n model.Network, f fi
 		return false
 	}
 	a.state.Active = append(a.state.Active, Alert{
-		Rule: r.Name, Network: n.ID.Name, Severity: f.severity, BeganAt: since.UTC(), Text: f.text,
+		Rule: r.Name, Network: n.ID.Name, Instance: n.Instance(), Severity: f.severity, BeganAt: since.UTC(), Text: f.text,
 		Title: strings.ReplaceAll(r.Title, "{network}", n.ID.Name),
 	})
 	return true
@@ -276,7 +285,7 @@ func (a *Alerts) send(one Alert, state string, now time.Time) bool {
 		link = strings.TrimSuffix(a.o.Portal, "/") + "/networks/" + one.Network + pages[one.Rule]
 	}
 	err := a.o.Notify(notify.Notification{
-		ID: fmt.Sprintf("%s-%s-%d", one.Rule, strings.ToLower(one.Network), one.BeganAt.Unix()), State: state, Kind: notify.KindAlert,
+		ID: fmt.Sprintf("%s-%s-%d", one.Rule, one.Instance, one.BeganAt.Unix()), State: state, Kind: notify.KindAlert,
 		At: now.UTC(), Severity: one.Severity, Network: one.Network, Title: one.Title, Text: text, Link: link,
 	})
 	if err != nil {

@@ -25,6 +25,7 @@ type service struct {
 	file    string
 	now     time.Time
 	network model.Network
+	others  []model.Network
 	errors  float64 // share of requests
 	told    []string
 	broken  bool // notifications are not stored
@@ -62,7 +63,7 @@ func (s *service) restart() {
 func (s *service) pass(d time.Duration, want ...string) {
 	s.t.Helper()
 	for end := s.now.Add(d); s.now.Before(end); s.now = s.now.Add(10 * time.Second) {
-		s.a.Check(s.t.Context(), []model.Network{s.network}, s.now)
+		s.a.Check(s.t.Context(), append([]model.Network{s.network}, s.others...), s.now)
 	}
 	if diff := cmp.Diff(want, s.told); diff != "" {
 		s.t.Errorf("after %v: %s", s.now.Sub(began), diff)
@@ -118,17 +119,17 @@ func TestLimit(t *testing.T) {
 	s := start(t)
 	s.errors = 0.04
 	s.pass(time.Hour)
-	if err := s.a.Set(Setting{Rule: "SynodRequestErrors", Network: "bank", Above: 0.03, ForSeconds: 60}); err != nil {
+	if err := s.a.Set(Setting{Rule: "SynodRequestErrors", Network: "bank", Instance: s.network.Instance(), Above: 0.03, ForSeconds: 60}); err != nil {
 		t.Fatal(err)
 	}
 	s.restart()
 	s.pass(2*time.Minute, "began"+failing)
-	if err := s.a.Reset("SynodRequestErrors", "BANK"); err != nil {
+	if err := s.a.Reset("SynodRequestErrors", s.network.Instance()); err != nil {
 		t.Fatal(err)
 	}
 	s.pass(2*time.Minute, "ended"+failing)
 	s.errors = 0.5
-	silence, err := s.a.Silence(Silence{Network: "bank", Until: s.now.Add(30 * time.Minute)}, s.now)
+	silence, err := s.a.Silence(Silence{Network: "bank", Instance: s.network.Instance(), Until: s.now.Add(30 * time.Minute)}, s.now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -160,5 +161,35 @@ func TestBadSettings(t *testing.T) {
 	s.restart()
 	if _, err := os.Stat(s.file + ".broken"); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestOneName has a failing network, and a paused one with its name in another namespace.
+func TestOneName(t *testing.T) {
+	s := start(t)
+	other := s.network
+	other.ID.Group, other.Status.RunningState = "other", model.RunningPaused
+	s.others, s.errors = []model.Network{other}, 0.5
+	if _, err := s.a.Silence(Silence{Network: "bank", Instance: other.Instance(), Until: s.now.Add(time.Hour)}, s.now); err != nil {
+		t.Fatal(err)
+	}
+	s.pass(10*time.Minute, "began"+failing)
+	if v := s.a.View(s.now, func(instance string) bool { return instance == other.Instance() }); len(v.Active) != 0 {
+		t.Errorf("readers of the other network see %+v", v.Active)
+	}
+}
+
+func TestSettingsEndWithTheirNetwork(t *testing.T) {
+	s := start(t)
+	s.errors = 0.5
+	if err := s.a.Set(Setting{Rule: "SynodRequestErrors", Network: "bank", Instance: s.network.Instance(), Above: 0.1, Off: true}); err != nil {
+		t.Fatal(err)
+	}
+	s.a.Check(t.Context(), nil, s.now) // it could not be read once
+	s.pass(2 * forgetAfter)
+	s.network.CreatedAt = s.now
+	s.pass(2*forgetAfter, "began"+failing)
+	if s.restart(); len(s.a.state.Settings) != 0 {
+		t.Errorf("a deleted network left %+v", s.a.state.Settings)
 	}
 }

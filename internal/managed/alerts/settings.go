@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -14,9 +15,10 @@ import (
 
 // Setting changes a rule for one network, or for all.
 type Setting struct {
-	Rule    string `json:"rule"`
-	Network string `json:"network,omitempty"` // "" for all that have no setting of their own
-	Off     bool   `json:"off,omitempty"`
+	Rule     string `json:"rule"`
+	Network  string `json:"network,omitempty"`  // "" for all that have no setting of their own
+	Instance string `json:"instance,omitempty"` // of Network: see model.Network.Instance
+	Off      bool   `json:"off,omitempty"`
 	// Above is the limit of a rule with a measurement, ForSeconds how long the rule must hold.
 	Above      float64 `json:"above,omitempty"`
 	ForSeconds int     `json:"forSeconds"`
@@ -24,11 +26,12 @@ type Setting struct {
 
 // Silence keeps notifications back until a time. Alerts that still hold then are notified.
 type Silence struct {
-	ID      string    `json:"id"`
-	Rule    string    `json:"rule,omitempty"`    // "" for all
-	Network string    `json:"network,omitempty"` // "" for all
-	Until   time.Time `json:"until"`
-	By      string    `json:"by,omitempty"`
+	ID       string    `json:"id"`
+	Rule     string    `json:"rule,omitempty"`     // "" for all
+	Network  string    `json:"network,omitempty"`  // "" for all
+	Instance string    `json:"instance,omitempty"` // of Network: see model.Network.Instance
+	Until    time.Time `json:"until"`
+	By       string    `json:"by,omitempty"`
 }
 
 // RuleView is a rule as pages show it.
@@ -61,13 +64,13 @@ func defaultOf(r telemetry.Rule) Setting {
 }
 
 // settingOf returns the setting that holds for a network. The caller holds mu.
-func (a *Alerts) settingOf(r telemetry.Rule, network string) Setting {
+func (a *Alerts) settingOf(r telemetry.Rule, instance string) Setting {
 	found := defaultOf(r)
 	for _, s := range a.state.Settings {
 		if s.Rule != r.Name {
 			continue
 		}
-		if strings.EqualFold(s.Network, network) {
+		if s.Instance == instance {
 			return s
 		}
 		if s.Network == "" {
@@ -77,15 +80,37 @@ func (a *Alerts) settingOf(r telemetry.Rule, network string) Setting {
 	return found
 }
 
+// forget removes the settings and silences of deleted networks, and reports whether there were any. The
+// caller holds mu.
+func (a *Alerts) forget(networks []model.Network, now time.Time) bool {
+	exists, missing, removed := map[string]bool{}, map[string]time.Time{}, false
+	for _, n := range networks {
+		exists[n.Instance()] = true
+	}
+	gone := func(name, instance string) bool {
+		if name == "" || exists[instance] {
+			return false
+		}
+		missing[instance] = cmp.Or(a.missing[instance], now)
+		over := now.Sub(missing[instance]) >= forgetAfter
+		removed = removed || over
+		return over
+	}
+	a.state.Settings = slices.DeleteFunc(a.state.Settings, func(s Setting) bool { return gone(s.Network, s.Instance) })
+	a.state.Silences = slices.DeleteFunc(a.state.Silences, func(s Silence) bool { return gone(s.Network, s.Instance) })
+	a.missing = missing
+	return removed
+}
+
 // silenced reports whether notifications of an alert are kept back. The caller holds mu.
 func (a *Alerts) silenced(one *Alert, now time.Time) bool {
 	return slices.ContainsFunc(a.state.Silences, func(s Silence) bool {
-		return now.Before(s.Until) && (s.Rule == "" || s.Rule == one.Rule) && (s.Network == "" || strings.EqualFold(s.Network, one.Network))
+		return now.Before(s.Until) && (s.Rule == "" || s.Rule == one.Rule) && (s.Network == "" || s.Instance == one.Instance)
 	})
 }
 
 // View returns the rules and alerts for which allowed returns true.
-func (a *Alerts) View(now time.Time, allowed func(network string) bool) View {
+func (a *Alerts) View(now time.Time, allowed func(instance string) bool) View {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	v := View{Rules: []RuleView{}, Active: []Alert{}, Past: []Alert{}, Silences: []Silence{}}
@@ -95,7 +120,7 @@ func (a *Alerts) View(now time.Time, allowed func(network string) bool) View {
 		}
 		one := RuleView{Name: r.Name, Title: strings.ReplaceAll(r.Title, "{network}", "the network"), Measure: string(r.Measure), Default: defaultOf(r), Settings: []Setting{}}
 		for _, s := range a.state.Settings {
-			if s.Rule == r.Name && (s.Network == "" || allowed(s.Network)) {
+			if s.Rule == r.Name && (s.Network == "" || allowed(s.Instance) && a.missing[s.Instance].IsZero()) {
 				one.Settings = append(one.Settings, s)
 			}
 		}
@@ -103,7 +128,7 @@ func (a *Alerts) View(now time.Time, allowed func(network string) bool) View {
 	}
 	filter := func(all []Alert, into *[]Alert) {
 		for _, one := range all {
-			if allowed(one.Network) {
+			if allowed(one.Instance) {
 				*into = append(*into, one)
 			}
 		}
@@ -111,7 +136,7 @@ func (a *Alerts) View(now time.Time, allowed func(network string) bool) View {
 	filter(a.state.Active, &v.Active)
 	filter(a.state.Past, &v.Past)
 	for _, s := range a.state.Silences {
-		if now.Before(s.Until) && (s.Network == "" || allowed(s.Network)) {
+		if now.Before(s.Until) && (s.Network == "" || allowed(s.Instance) && a.missing[s.Instance].IsZero()) {
 			v.Silences = append(v.Silences, s)
 		}
 	}
@@ -139,7 +164,7 @@ func (a *Alerts) Set(s Setting) error {
 		return invalid("the limit must be above 0")
 	}
 	return a.change(func(st *state) error {
-		st.Settings = slices.DeleteFunc(slices.Clone(st.Settings), func(old Setting) bool { return old.Rule == s.Rule && strings.EqualFold(old.Network, s.Network) })
+		st.Settings = slices.DeleteFunc(slices.Clone(st.Settings), func(old Setting) bool { return old.Rule == s.Rule && old.Instance == s.Instance })
 		if len(st.Settings) >= settingsMax {
 			return invalid("there are already %d", settingsMax)
 		}
@@ -151,10 +176,10 @@ func (a *Alerts) Set(s Setting) error {
 }
 
 // Reset removes the setting of a rule for a network, or for all.
-func (a *Alerts) Reset(rule, network string) error {
+func (a *Alerts) Reset(rule, instance string) error {
 	return a.change(func(st *state) error {
 		before := len(st.Settings)
-		st.Settings = slices.DeleteFunc(slices.Clone(st.Settings), func(old Setting) bool { return old.Rule == rule && strings.EqualFold(old.Network, network) })
+		st.Settings = slices.DeleteFunc(slices.Clone(st.Settings), func(old Setting) bool { return old.Rule == rule && old.Instance == instance })
 		if len(st.Settings) == before {
 			return model.ErrNotFound
 		}
@@ -179,15 +204,15 @@ func (a *Alerts) Silence(s Silence, now time.Time) (Silence, error) {
 }
 
 // SilencedNetwork returns the network of a silence, or "" if it is for all, or does not exist.
-func (a *Alerts) SilencedNetwork(id string) string {
+func (a *Alerts) SilencedNetwork(id string) (name, instance string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, s := range a.state.Silences {
 		if s.ID == id {
-			return s.Network
+			return s.Network, s.Instance
 		}
 	}
-	return ""
+	return "", ""
 }
 
 // EndSilence removes a silence.

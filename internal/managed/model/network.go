@@ -1,6 +1,8 @@
 package model
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"strings"
 	"time"
@@ -47,6 +49,13 @@ type Network struct {
 
 	CreatedAt, ModifiedAt time.Time
 	CreatedBy, ModifiedBy string
+}
+
+// Instance returns a text that only this network has. Its name may also belong to a network in another
+// namespace, and its ID to a deleted one.
+func (n Network) Instance() string {
+	sum := sha256.Sum256([]byte(n.ID.Key() + " " + formatTime(n.CreatedAt)))
+	return strings.ToLower(n.ID.Name) + "-" + hex.EncodeToString(sum[:16])
 }
 
 // Values of Desired.RunningState.

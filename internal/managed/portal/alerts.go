@@ -34,8 +34,8 @@ func (p *Portal) alertsOf(w http.ResponseWriter, r *http.Request) error {
 	refusals := []map[string]string{}
 	for _, n := range networks {
 		name := strings.ToLower(n.ID.Name)
-		readable[name] = p.allow(r.Context(), model.Read, actionRead, n.ID.ResourceID()) == nil
-		if readable[name] && p.allow(r.Context(), model.Operate, actionAlerts, n.ID.ResourceID()) != nil {
+		readable[n.Instance()] = p.allow(r.Context(), model.Read, actionRead, n.ID.ResourceID()) == nil
+		if readable[n.Instance()] && p.allow(r.Context(), model.Operate, actionAlerts, n.ID.ResourceID()) != nil {
 			refusals = append(refusals, map[string]string{"network": name, "why": "Needs the role operator or owner."})
 		}
 	}
@@ -48,7 +48,7 @@ func (p *Portal) alertsOf(w http.ResponseWriter, r *http.Request) error {
 		Refusal string `json:"refusal,omitempty"`
 		// Refusals say the same of single networks.
 		Refusals []map[string]string `json:"refusals"`
-	}{Refusals: refusals, View: p.c.Alerts.View(p.c.Now(), func(name string) bool { return all || readable[strings.ToLower(name)] }), Channels: []notify.ChannelView{}}
+	}{Refusals: refusals, View: p.c.Alerts.View(p.c.Now(), func(instance string) bool { return all || readable[instance] }), Channels: []notify.ChannelView{}}
 	if p.allow(r.Context(), model.Write, actionAlerts, "/") != nil {
 		out.Refusal = "Needs the role operator or owner for everything."
 	}
@@ -58,25 +58,28 @@ func (p *Portal) alertsOf(w http.ResponseWriter, r *http.Request) error {
 	return answer(w, out)
 }
 
-// changeAlerts returns a handler for a change of alerts or channels. do returns the answer and the
-// network that the change is for, or "" for all. It may change nothing before it has called allowed.
-func (p *Portal) changeAlerts(what string, do func(r *http.Request, allowed func(network string) error) (any, error)) func(http.ResponseWriter, *http.Request) error {
+// alertCheck returns an error unless the caller may change the alerts of a network, or of all for "".
+type alertCheck func(network string) (instance string, err error)
+
+// changeAlerts returns a handler for a change of alerts or channels. do returns the answer. It may change
+// nothing before it has called allowed.
+func (p *Portal) changeAlerts(what string, do func(r *http.Request, allowed alertCheck) (any, error)) func(http.ResponseWriter, *http.Request) error {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		if p.c.Alerts == nil {
 			return &problem{http.StatusNotFound, "NoAlerts", "The managed service does not follow alert rules."}
 		}
 		r.Body = http.MaxBytesReader(w, r.Body, bodyMax)
 		scope, who := "/", sessionIn(r.Context())
-		out, err := do(r, func(network string) error {
+		out, err := do(r, func(network string) (string, error) {
 			if network == "" {
-				return p.allow(r.Context(), model.Write, actionAlerts, scope)
+				return "", p.allow(r.Context(), model.Write, actionAlerts, scope)
 			}
 			n, err := p.named(r.Context(), network)
 			if err != nil {
-				return err
+				return "", err
 			}
 			scope = n.ID.ResourceID()
-			return p.allow(r.Context(), model.Operate, actionAlerts, scope)
+			return n.Instance(), p.allow(r.Context(), model.Operate, actionAlerts, scope)
 		})
 		switch {
 		case errors.Is(err, alerts.ErrInvalid), errors.Is(err, notify.ErrInvalid):
@@ -114,30 +117,29 @@ func read[T any](r *http.Request) (v T, err error) {
 
 // alertRoutes are the changes of alerts and channels.
 func (p *Portal) alertRoutes() map[string]func(http.ResponseWriter, *http.Request) error {
-	type check = func(network string) error
 	done := map[string]string{}
 	return map[string]func(http.ResponseWriter, *http.Request) error{
-		"PUT /portal/v1/alerts/rules": p.changeAlerts("rules/write", func(r *http.Request, allowed check) (any, error) {
+		"PUT /portal/v1/alerts/rules": p.changeAlerts("rules/write", func(r *http.Request, allowed alertCheck) (any, error) {
 			s, err := read[alerts.Setting](r)
 			if err == nil {
-				err = allowed(s.Network)
+				s.Instance, err = allowed(s.Network)
 			}
 			if err != nil {
 				return nil, err
 			}
 			return done, p.c.Alerts.Set(s)
 		}),
-		"DELETE /portal/v1/alerts/rules/{rule}": p.changeAlerts("rules/delete", func(r *http.Request, allowed check) (any, error) {
-			network := r.URL.Query().Get("network")
-			if err := allowed(network); err != nil {
+		"DELETE /portal/v1/alerts/rules/{rule}": p.changeAlerts("rules/delete", func(r *http.Request, allowed alertCheck) (any, error) {
+			instance, err := allowed(r.URL.Query().Get("network"))
+			if err != nil {
 				return nil, err
 			}
-			return done, p.c.Alerts.Reset(r.PathValue("rule"), network)
+			return done, p.c.Alerts.Reset(r.PathValue("rule"), instance)
 		}),
-		"POST /portal/v1/alerts/silences": p.changeAlerts("silences/write", func(r *http.Request, allowed check) (any, error) {
+		"POST /portal/v1/alerts/silences": p.changeAlerts("silences/write", func(r *http.Request, allowed alertCheck) (any, error) {
 			s, err := read[alerts.Silence](r)
 			if err == nil {
-				err = allowed(s.Network)
+				s.Instance, err = allowed(s.Network)
 			}
 			if err != nil {
 				return nil, err
@@ -145,14 +147,19 @@ func (p *Portal) alertRoutes() map[string]func(http.ResponseWriter, *http.Reques
 			s.By = sessionIn(r.Context()).who.Name
 			return p.c.Alerts.Silence(s, p.c.Now())
 		}),
-		"DELETE /portal/v1/alerts/silences/{id}": p.changeAlerts("silences/delete", func(r *http.Request, allowed check) (any, error) {
-			if err := allowed(p.c.Alerts.SilencedNetwork(r.PathValue("id"))); err != nil {
+		"DELETE /portal/v1/alerts/silences/{id}": p.changeAlerts("silences/delete", func(r *http.Request, allowed alertCheck) (any, error) {
+			network, silenced := p.c.Alerts.SilencedNetwork(r.PathValue("id"))
+			instance, err := allowed(network)
+			if err == nil && instance != silenced {
+				err = model.ErrNotFound
+			}
+			if err != nil {
 				return nil, err
 			}
 			return done, p.c.Alerts.EndSilence(r.PathValue("id"))
 		}),
-		"PUT /portal/v1/alerts/channels": p.changeAlerts("channels/write", func(r *http.Request, allowed check) (any, error) {
-			if err := allowed(""); err != nil {
+		"PUT /portal/v1/alerts/channels": p.changeAlerts("channels/write", func(r *http.Request, allowed alertCheck) (any, error) {
+			if _, err := allowed(""); err != nil {
 				return nil, err
 			}
 			c, err := read[notify.Channel](r)
@@ -168,14 +175,14 @@ func (p *Portal) alertRoutes() map[string]func(http.ResponseWriter, *http.Reques
 			}
 			return map[string]string{"id": c.ID}, nil
 		}),
-		"DELETE /portal/v1/alerts/channels/{id}": p.changeAlerts("channels/delete", func(r *http.Request, allowed check) (any, error) {
-			if err := allowed(""); err != nil {
+		"DELETE /portal/v1/alerts/channels/{id}": p.changeAlerts("channels/delete", func(r *http.Request, allowed alertCheck) (any, error) {
+			if _, err := allowed(""); err != nil {
 				return nil, err
 			}
 			return done, p.c.Notifier.RemoveChannel(r.PathValue("id"))
 		}),
-		"POST /portal/v1/alerts/channels/{id}/test": p.changeAlerts("channels/test", func(r *http.Request, allowed check) (any, error) {
-			if err := allowed(""); err != nil {
+		"POST /portal/v1/alerts/channels/{id}/test": p.changeAlerts("channels/test", func(r *http.Request, allowed alertCheck) (any, error) {
+			if _, err := allowed(""); err != nil {
 				return nil, err
 			}
 			err := p.c.Notifier.Test(r.Context(), r.PathValue("id"), p.c.URL+"alerts")
@@ -184,8 +191,8 @@ func (p *Portal) alertRoutes() map[string]func(http.ResponseWriter, *http.Reques
 			}
 			return done, err
 		}),
-		"PUT /portal/v1/alerts/mail": p.changeAlerts("mail/write", func(r *http.Request, allowed check) (any, error) {
-			if err := allowed(""); err != nil {
+		"PUT /portal/v1/alerts/mail": p.changeAlerts("mail/write", func(r *http.Request, allowed alertCheck) (any, error) {
+			if _, err := allowed(""); err != nil {
 				return nil, err
 			}
 			m, err := read[notify.Mail](r)
