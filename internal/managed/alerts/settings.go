@@ -156,7 +156,7 @@ func (a *Alerts) Set(s Setting) error {
 	switch {
 	case i < 0:
 		return invalid("unknown rule %.40q", s.Rule)
-	case s.ForSeconds < 0 || time.Duration(s.ForSeconds)*time.Second > forMax:
+	case s.ForSeconds < 0 || s.ForSeconds > int(forMax/time.Second):
 		return invalid("a rule must hold for 0 to %d seconds", int(forMax/time.Second))
 	case telemetry.Rules[i].Measure == "" && s.Above != 0:
 		return invalid("this rule has no limit")
@@ -191,6 +191,9 @@ func (a *Alerts) Reset(rule, instance string) error {
 func (a *Alerts) Silence(s Silence, now time.Time) (Silence, error) {
 	if !s.Until.After(now) || s.Until.Sub(now) > silenceMax {
 		return s, invalid("a silence ends in the future, within 90 days")
+	}
+	if s.Rule != "" && !slices.ContainsFunc(telemetry.Rules, func(r telemetry.Rule) bool { return r.Name == s.Rule }) {
+		return s, invalid("unknown rule %.40q", s.Rule)
 	}
 	s.ID, s.Until = rand.Text(), s.Until.UTC()
 	return s, a.change(func(st *state) error {

@@ -17,6 +17,9 @@ import (
 
 const actionAlerts = model.ProviderName + "/alerts/write"
 
+// alertBodyMax bounds a request that changes alerts or channels, in bytes.
+const alertBodyMax = 64 << 10
+
 // alertsOf answers with the rules, the alerts of the networks that the caller may read, and the
 // notification channels.
 func (p *Portal) alertsOf(w http.ResponseWriter, r *http.Request) error {
@@ -68,8 +71,11 @@ func (p *Portal) changeAlerts(what string, do func(r *http.Request, allowed aler
 		if p.c.Alerts == nil {
 			return &problem{http.StatusNotFound, "NoAlerts", "The managed service does not follow alert rules."}
 		}
-		r.Body = http.MaxBytesReader(w, r.Body, bodyMax)
+		r.Body = http.MaxBytesReader(w, r.Body, alertBodyMax)
 		scope, who := "/", sessionIn(r.Context())
+		if err := p.c.ARM.CountWrite(w, who.who); err != nil { // each attempt adds to the audit log
+			return err
+		}
 		out, err := do(r, func(network string) (string, error) {
 			if network == "" {
 				return "", p.allow(r.Context(), model.Write, actionAlerts, scope)

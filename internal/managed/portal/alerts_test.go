@@ -21,6 +21,12 @@ func TestAlerts(t *testing.T) {
 	do(400, "PUT", "/rules", `{"rule":"SynodRequestErrors","above":-1,"forSeconds":60}`)
 	do(400, "PUT", "/rules", `{"rules":[]}`)
 	until := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
+	do(400, "POST", "/silences", `{"rule":"Mistyped","until":"`+until+`"}`)
+	do(400, "PUT", "/rules", `{"rule":"SynodQuorumAtRisk","forSeconds":10000000000}`)
+	do(400, "PUT", "/channels", `{"name":"long","url":"https://hooks.example.com/`+strings.Repeat("a", 70_000)+`"}`)
+	if resp, _ := s.ask("DELETE", "/portal/v1/alerts/channels/x", "", "Cookie", cookie, "Origin", s.url); resp.Header.Get("X-Ms-Ratelimit-Remaining-Subscription-Writes") == "" {
+		t.Error("the attempt does not count as a write")
+	}
 	var silence struct{ ID, By string }
 	if err := json.Unmarshal([]byte(do(200, "POST", "/silences", `{"network":"net-1","until":"`+until+`"}`)), &silence); err != nil || silence.By == "" {
 		t.Errorf("%+v, %v", silence, err)
