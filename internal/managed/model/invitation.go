@@ -68,6 +68,9 @@ func (i Invitation) Check() error {
 	return nil
 }
 
+// byInvitation begins RoleAssignment.AddedBy of the roles that invitations give.
+const byInvitation = "invitation of "
+
 // KeyPrincipal returns the principal that signs in with the key of a certificate with a member ID.
 func KeyPrincipal(memberID string) string { return "key:" + memberID }
 
@@ -165,8 +168,8 @@ func (s *Store) AcceptInvitation(ctx context.Context, digest [sha256.Size]byte, 
 		if _, err := tx.ExecContext(ctx, `UPDATE invitations SET accepted_at = ?, member = ?, content = ? WHERE id = ?`, formatTime(i.AcceptedAt), memberID, string(content), i.ID); err != nil {
 			return err
 		}
-		_, err = tx.ExecContext(ctx, `INSERT OR IGNORE INTO role_assignments (principal, role, scope, added_at, added_by) VALUES (?,?,?,?,?)`,
-			KeyPrincipal(memberID), i.Role, i.Network, formatTime(i.AcceptedAt), "invitation of "+i.CreatedBy)
+		_, err = tx.ExecContext(ctx, `INSERT OR REPLACE INTO role_assignments (principal, role, scope, added_at, added_by) VALUES (?,?,?,?,?)`,
+			KeyPrincipal(memberID), i.Role, i.Network, formatTime(i.AcceptedAt), byInvitation+i.CreatedBy)
 		return err
 	}, Change{Kind: ChangeSession})
 	if err != nil && !errors.Is(err, ErrNotFound) && !errors.Is(err, ErrInvitationSpent) {
@@ -193,4 +196,30 @@ func (s *Store) WithdrawInvitation(ctx context.Context, network, id string) erro
 		_, err = tx.ExecContext(ctx, `DELETE FROM sessions WHERE principal = ?`, by)
 		return err
 	}, Change{Kind: ChangeSession})
+}
+
+// ForgetInvitations removes the invitations to deleted networks whose ID one of these networks has now,
+// and the roles that they gave. A restored network keeps them: its members must submit their shares.
+func (s *Store) ForgetInvitations(ctx context.Context, networks []Network) error {
+	for _, n := range networks {
+		if !n.EverServed() || n.Desired.RestoreFrom != nil || n.Status.RestoredBy != "" {
+			continue // before it serves, it may not be known yet that it is restored
+		}
+		const earlier = `WHERE network = ? AND created_at < ?`
+		id, created := n.ID.ResourceID(), formatTime(n.CreatedAt)
+		_, err := s.invitation(ctx, s.read, earlier, id, created)
+		if err == nil {
+			err = s.change(ctx, func(tx *sql.Tx) error {
+				if _, err := tx.ExecContext(ctx, `DELETE FROM invitations `+earlier, id, created); err != nil {
+					return err
+				}
+				_, err := tx.ExecContext(ctx, `DELETE FROM role_assignments WHERE scope = ? AND added_at < ? AND added_by LIKE ?`, id, created, byInvitation+"%")
+				return err
+			}, Change{Kind: ChangeSession})
+		}
+		if err != nil && !errors.Is(err, ErrNotFound) {
+			return fmt.Errorf("remove earlier invitations to %s: %w", n.ID.Name, err)
+		}
+	}
+	return nil
 }

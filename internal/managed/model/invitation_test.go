@@ -152,3 +152,41 @@ func TestSessionsEnd(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestInvitationsOfDeletedNetworks(t *testing.T) {
+	c := newClock()
+	s := openTestStore(t, c)
+	join := func(member string) {
+		t.Helper()
+		digest := sha256.Sum256([]byte(NewGUID()))
+		if err := s.AddInvitation(t.Context(), testInvitation(c, member), digest); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := s.AcceptInvitation(t.Context(), digest, member, "certificate", "key"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	n := testNetwork("bank")
+	want := func(roles, invitations int) {
+		t.Helper()
+		err := s.ForgetInvitations(t.Context(), []Network{n})
+		r, err2 := s.RoleAssignments(t.Context())
+		i, err3 := s.Invitations(t.Context(), n.ID.ResourceID())
+		if err := errors.Join(err, err2, err3); err != nil || len(r) != roles || len(i) != invitations {
+			t.Errorf("roles %+v, %d invitations, %v", r, len(i), err)
+		}
+	}
+	n.CreatedAt, n.Status.ServiceCertificate, n.Desired.RestoreFrom = c.now(), "PEM", nil
+	if err := s.AddRole(t.Context(), RoleAssignment{Principal: "cert:ann", Role: "owner", Scope: n.ID.ResourceID()}); err != nil {
+		t.Fatal(err)
+	}
+	join("leaves")
+	join("returns")
+	want(3, 2)
+	c.move(time.Minute)
+	n.CreatedAt, n.Desired.RestoreFrom = c.now(), &RestoreSource{}
+	want(3, 2)
+	n.Desired.RestoreFrom = nil
+	join("returns")
+	want(2, 1)
+}

@@ -39,7 +39,7 @@ func (p *Portal) governance(w http.ResponseWriter, r *http.Request) error {
 	query := decisions.Query{State: q.Get("state"), Text: q.Get("text"), Limit: proposalsMax}
 	before, _ := strconv.ParseUint(q.Get("before"), 10, 63) // 0 is the end
 	query.Before = synod.SeqNo(before)
-	page, err := p.c.Decisions.List(r.Context(), n.ID.Key(), query)
+	page, err := p.c.Decisions.List(r.Context(), n.Instance(), query)
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (p *Portal) indexed(r *http.Request) (n model.Network, behind bool, err err
 	defer cancel()
 	src, err := p.c.Ledger(ctx, n)
 	if err == nil {
-		err = p.c.Decisions.Update(ctx, n.ID.Key(), n.Status.ServiceCertificate, src)
+		err = p.c.Decisions.Update(ctx, n.Instance(), n.Status.ServiceCertificate, src)
 	}
 	if err != nil && r.Context().Err() == nil {
 		// What was read before is still true, such as of a paused network.
@@ -91,7 +91,7 @@ func (p *Portal) liveProposals(ctx context.Context, n model.Network) ([]decision
 	if err != nil {
 		return nil, err
 	}
-	return p.c.Decisions.Live(ctx, n.ID.Key(), c)
+	return p.c.Decisions.Live(ctx, n.Instance(), c)
 }
 
 // proposalHistory answers with the events of one proposal, and with what it changed.
@@ -100,7 +100,7 @@ func (p *Portal) proposalHistory(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	key, id := n.ID.Key(), r.PathValue("id")
+	key, id := n.Instance(), r.PathValue("id")
 	proposal, events, err := p.c.Decisions.Get(r.Context(), key, id)
 	if errors.Is(err, model.ErrNotFound) {
 		if r.Header.Get(headerAbsent) != "" { // usual for a new proposal
@@ -174,7 +174,7 @@ func (p *Portal) exportGovernance(w http.ResponseWriter, r *http.Request) error 
 	if err != nil {
 		return err
 	}
-	key := n.ID.Key()
+	key := n.Instance()
 	page, err := p.c.Decisions.List(r.Context(), key, decisions.Query{Limit: 1})
 	if err != nil {
 		return err

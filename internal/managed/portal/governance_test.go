@@ -91,4 +91,16 @@ func TestGovernance(t *testing.T) {
 	if list.Total != 8 {
 		t.Errorf("%d proposals of a paused network", list.Total)
 	}
+
+	n, err := s.store.NetworkNamed(t.Context(), "net-1")
+	if err != nil || s.store.DeleteNetwork(t.Context(), n.ID) != nil {
+		t.Fatal("not deleted:", err)
+	}
+	if _, err := s.store.PutDesired(t.Context(), n, model.Precondition{}, nil); err != nil {
+		t.Fatal(err)
+	}
+	var later struct{ Total int }
+	if read(base, &later); later.Total != 0 {
+		t.Errorf("a new network has %d proposals of a deleted one", later.Total)
+	}
 }

@@ -121,6 +121,9 @@ const operationsMax = 200
 func (r *running) record(ctx context.Context) error {
 	recorder := &history.Recorder{Store: r.history, Log: r.log, Networks: func(ctx context.Context) ([]model.Network, error) {
 		return r.networks.Store.Networks(ctx, model.Filter{})
-	}, After: func(ctx context.Context, all []model.Network) { r.alerts.Check(ctx, all, time.Now()) }}
+	}, After: func(ctx context.Context, all []model.Network) {
+		r.alerts.Check(ctx, all, time.Now())
+		r.forgetDeleted(ctx, all)
+	}}
 	return recorder.Run(ctx)
 }

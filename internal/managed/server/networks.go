@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"synod/internal/managed/azure"
@@ -112,4 +113,16 @@ func (s portalStore) Watch(ctx context.Context) <-chan model.Change {
 		}
 	}()
 	return all
+}
+
+// forgetDeleted removes what deleted networks have left. It compares with the networks that exist, because
+// on Kubernetes they are also deleted without this server.
+func (r *running) forgetDeleted(ctx context.Context, all []model.Network) {
+	exists := map[string]bool{}
+	for _, n := range all {
+		exists[n.Instance()] = true
+	}
+	if err := errors.Join(r.store.ForgetInvitations(ctx, all), r.decisions.Keep(ctx, exists)); err != nil && ctx.Err() == nil {
+		r.log.WarnContext(ctx, "failed to remove the invitations and proposals of deleted networks; retrying", "err", err.Error())
+	}
 }

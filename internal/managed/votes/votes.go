@@ -109,7 +109,7 @@ func (w *Watcher) round(ctx context.Context) error {
 		slots <- struct{}{}
 		asking.Go(func() {
 			defer func() { <-slots }()
-			if err := w.follow(ctx, n.ID, c); err != nil { // alerts tell of networks that do not answer
+			if err := w.follow(ctx, n, c); err != nil { // alerts tell of networks that do not answer
 				w.o.Log.DebugContext(ctx, "failed to follow the proposals of a network", "network", n.ID.Name, "err", err.Error())
 			}
 		})
@@ -137,7 +137,7 @@ func (w *Watcher) store(exists map[string]bool) error {
 }
 
 // follow tells of the proposals of a network that have begun or ended since the last round.
-func (w *Watcher) follow(ctx context.Context, network model.NetworkID, c *client.Client) error {
+func (w *Watcher) follow(ctx context.Context, n model.Network, c *client.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	listed, err := c.Proposals(ctx)
@@ -145,7 +145,7 @@ func (w *Watcher) follow(ctx context.Context, network model.NetworkID, c *client
 		return err
 	}
 	w.mu.Lock()
-	before := w.open[network.Key()]
+	before := w.open[n.ID.Key()]
 	w.mu.Unlock()
 	open, outcomes, unknown := titles{}, map[string]string{}, false
 	for _, p := range listed {
@@ -160,23 +160,23 @@ func (w *Watcher) follow(ctx context.Context, network model.NetworkID, c *client
 	}
 	for id, title := range before {
 		if _, still := open[id]; !still {
-			err = errors.Join(err, w.tell(network, id, title, notify.Ended, "The proposal needs no more votes."+outcomes[id]))
+			err = errors.Join(err, w.tell(n.ID, id, title, notify.Ended, "The proposal needs no more votes."+outcomes[id]))
 		}
 	}
 	if unknown && len(open) < openMax {
-		err = errors.Join(err, w.announce(ctx, network, c, open))
+		err = errors.Join(err, w.announce(ctx, n, c, open))
 	}
 	if err == nil && !maps.Equal(before, open) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.open[network.Key()], w.dirty = open, true
+		w.open[n.ID.Key()], w.dirty = open, true
 	}
 	return err
 }
 
 // announce tells of the open proposals that are not in open, and adds them.
-func (w *Watcher) announce(ctx context.Context, network model.NetworkID, c *client.Client, open titles) error {
-	live, err := w.o.Decisions.Live(ctx, network.Key(), c)
+func (w *Watcher) announce(ctx context.Context, n model.Network, c *client.Client, open titles) error {
+	live, err := w.o.Decisions.Live(ctx, n.Instance(), c)
 	if err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func (w *Watcher) announce(ctx context.Context, network model.NetworkID, c *clie
 			continue
 		}
 		text := fmt.Sprintf("Proposed by %s. Members who have voted: %d of %d.", p.Proposer, p.Ballots, p.Voters)
-		if err := w.tell(network, p.ID, p.Title, notify.Began, text); err != nil {
+		if err := w.tell(n.ID, p.ID, p.Title, notify.Began, text); err != nil {
 			return err
 		}
 		open[p.ID] = p.Title
