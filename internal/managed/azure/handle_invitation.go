@@ -44,6 +44,11 @@ func (s *Server) invite(c *call) error {
 	if err != nil {
 		return err
 	}
+	if shown, err := s.Store.NetworkNamed(c.r.Context(), n.ID.Name); err != nil {
+		return err
+	} else if shown.ID.Key() != n.ID.Key() {
+		return errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "Nobody could accept the invitation: the portal shows an older network named %s, of another namespace. Add the member with a proposal.", n.ID.Name)
+	}
 	life := model.InvitationLife
 	if in.Days != 0 {
 		life = time.Duration(in.Days) * 24 * time.Hour
