@@ -1,12 +1,14 @@
 package decisions
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	_ "modernc.org/sqlite" // the driver of the index
@@ -232,5 +234,48 @@ func TestManyProposals(t *testing.T) {
 	}
 	if page, err := s.List(t.Context(), "bank", Query{Text: "%", Limit: 5}); err != nil || page.Total != 0 {
 		t.Errorf("search for a percent sign: %d, %v", page.Total, err)
+	}
+}
+
+// countdown is a context that ends after it was asked a number of times.
+type countdown struct {
+	context.Context
+	left atomic.Int64
+}
+
+func (c *countdown) Err() error {
+	if c.left.Add(-1) < 0 {
+		return context.DeadlineExceeded
+	}
+	return nil
+}
+
+// TestSlowFile has too little time for whole files. What was read of them must stay.
+func TestSlowFile(t *testing.T) {
+	s, whole := newStore(t, filepath.Join(t.TempDir(), "index")), newStore(t, filepath.Join(t.TempDir(), "index"))
+	update(t, whole, "", recorded)
+	src := backup.Dirs{Ledgers: []string{recorded}, Unfinished: true}
+	files, err := src.Ledger(t.Context(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	within := false
+	for steps := range int64(1000) {
+		ctx := &countdown{Context: context.WithoutCancel(t.Context())}
+		ctx.left.Store(steps)
+		if s.Update(ctx, "bank", "", src) == nil {
+			break
+		}
+		c, err := s.cursor(t.Context(), "bank")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, f := range files {
+			name, _ := ledger.ParseName(f.Name)
+			within = within || name.Start <= c.id.SeqNo && c.id.SeqNo < name.End
+		}
+	}
+	if same := all(t, s) == all(t, whole); !within || !same {
+		t.Errorf("kept a part of a file: %t; the same index: %t", within, same)
 	}
 }

@@ -2,6 +2,7 @@ package decisions
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"database/sql"
@@ -94,7 +95,7 @@ func (s *Store) follow(ctx context.Context, key, service string, files []backup.
 	if c.network != 0 && first.Start < c.first {
 		return errReplaced // earlier files have been found
 	}
-	r := &reader{store: s, ctx: ctx, key: key, cursor: c, service: service, next: max(c.id.SeqNo, first.Start), found: c.network == 0}
+	r := &reader{store: s, ctx: context.WithoutCancel(ctx), key: key, cursor: c, service: service, next: max(c.id.SeqNo, first.Start), found: c.network == 0}
 	if c.network == 0 {
 		r.cursor.first = first.Start
 	}
@@ -107,11 +108,11 @@ func (s *Store) follow(ctx context.Context, key, service string, files []backup.
 		if name.Start > r.next {
 			break // the file between is missing for now
 		}
-		err := r.file(f, name)
+		err := r.file(ctx, f, name)
 		if err == nil && r.found { // the next call continues here; and opening the next file can take long
 			err = r.commit()
 		}
-		if err != nil {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
 	}
@@ -133,7 +134,7 @@ func (s *Store) cursor(ctx context.Context, key string) (c cursor, err error) {
 // reader reads a ledger into the index.
 type reader struct {
 	store   *Store
-	ctx     context.Context
+	ctx     context.Context // never ends, which would undo what was read
 	key     string
 	service string
 	cursor  cursor
@@ -144,9 +145,10 @@ type reader struct {
 	size    int     // of what tx has, in bytes
 }
 
-// file reads the rest of a ledger file. What is torn or still being written ends it.
-func (r *reader) file(f backup.SourceFile, name ledger.Name) error {
-	file, err := f.Open(r.ctx)
+// file reads the rest of a ledger file. What is torn or still being written ends it, and so does
+// the end of ctx.
+func (r *reader) file(ctx context.Context, f backup.SourceFile, name ledger.Name) error {
+	file, err := f.Open(ctx)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // renamed in between
 	}
@@ -158,7 +160,7 @@ func (r *reader) file(f backup.SourceFile, name ledger.Name) error {
 	if err != nil {
 		return nil //nolint:nilerr // a file that has just begun
 	}
-	for r.ctx.Err() == nil {
+	for ctx.Err() == nil {
 		e, err := scanner.Next()
 		if err != nil {
 			return nil //nolint:nilerr // io.EOF, or the end of what was written
@@ -171,7 +173,7 @@ func (r *reader) file(f backup.SourceFile, name ledger.Name) error {
 			return err
 		}
 	}
-	return r.ctx.Err()
+	return nil
 }
 
 // kept are the prefixes of the tables that the index reads.
