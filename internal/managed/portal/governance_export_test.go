@@ -1,0 +1,30 @@
+package portal_test
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+)
+
+// closing closes something when an answer begins.
+type closing struct {
+	http.ResponseWriter
+	io.Closer
+}
+
+func (c closing) Write(b []byte) (int, error) { return len(b), c.Close() }
+
+// TestFailedExport loses the index during an export: the download must fail.
+func TestFailedExport(t *testing.T) {
+	s := newService(t, nil)
+	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/portal/v1/networks/net-1/governance/export?format=json", nil)
+	r.Header.Set("Cookie", s.signIn())
+	defer func() {
+		if err, _ := recover().(error); !errors.Is(err, http.ErrAbortHandler) {
+			t.Errorf("the answer ended with %v", err)
+		}
+	}()
+	s.portal.ServeHTTP(closing{httptest.NewRecorder(), s.config.Decisions}, r)
+}
