@@ -161,7 +161,13 @@ func TestDamage(t *testing.T) {
 	if r := read(t, s, n, now, made, now.Add(Step), 60); len(r.Nodes) != 1 || r.Nodes[0].Node != 3 {
 		t.Errorf("the new network has %+v", r.Nodes)
 	}
-	s.Retain(nil)
+	s.Retain(nil, time.Now())
+	if _, err := os.Stat(s.fileOf(n)); err != nil {
+		t.Errorf("the network was missing in one list: %v", err)
+	}
+	odd, _ := open(t, t.TempDir()+"/no[pattern")
+	odd.Retain(nil, now)
+	s.Retain(nil, time.Now().Add(2*removeAfter))
 	if left, _ := os.ReadDir(dir); len(left) != 0 {
 		t.Errorf("a deleted network left %v", left)
 	}

@@ -99,7 +99,7 @@ func (r *Recorder) round(ctx context.Context, networks []model.Network, at time.
 	}
 	asking.Wait()
 	r.closeBefore(at.Add(-Step))
-	r.Store.Retain(networks)
+	r.Store.Retain(networks, at)
 	select {
 	case err := <-first:
 		return err

@@ -268,18 +268,23 @@ func records(f io.ReaderAt, column int, t tier, from, to uint32) func(func(uint3
 	}
 }
 
-// Retain removes the histories of all other networks.
-func (s *Store) Retain(networks []model.Network) {
+// removeAfter is how long the history of a missing network stays. A list can lack a network that could
+// not be read.
+const removeAfter = 24 * time.Hour
+
+// Retain removes the histories of all other networks, a day after their last sample.
+func (s *Store) Retain(networks []model.Network, now time.Time) {
 	keep := map[string]bool{}
 	for _, n := range networks {
 		keep[s.fileOf(n)] = true
 	}
-	names, err := filepath.Glob(filepath.Join(s.dir, "*"+suffix+"*"))
-	if err != nil {
-		panic(err) // the pattern is ours
-	}
-	for _, name := range names {
-		if keep[strings.TrimSuffix(name, ".broken")] {
+	files, _ := os.ReadDir(s.dir) // Append reports a directory that does not work
+	for _, f := range files {
+		name := filepath.Join(s.dir, f.Name())
+		if own := strings.TrimSuffix(name, ".broken"); keep[own] || !strings.HasSuffix(own, suffix) {
+			continue
+		}
+		if info, err := f.Info(); err != nil || now.Sub(info.ModTime()) < removeAfter {
 			continue
 		}
 		s.forget(name)
