@@ -25,8 +25,24 @@ type Guard struct {
 
 // public reports whether an address is one of another machine.
 func public(ip netip.Addr) bool {
-	ip = ip.Unmap()
-	return ip.IsValid() && !ip.IsLoopback() && !ip.IsUnspecified() && !ip.IsMulticast() && !ip.IsLinkLocalUnicast()
+	ip = ip.Unmap().WithZone("")
+	return ip.IsValid() && !ip.IsLoopback() && !ip.IsUnspecified() && !ip.IsMulticast() && !ip.IsLinkLocalUnicast() && !own(ip)
+}
+
+// own reports whether an interface of this machine has an address.
+func own(ip netip.Addr) bool {
+	all, err := net.InterfaceAddrs()
+	if err != nil { // our systemd unit hides the interfaces, but only their addresses can be bound
+		conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: ip.AsSlice()})
+		if err == nil {
+			conn.Close()
+		}
+		return err == nil
+	}
+	return slices.ContainsFunc(all, func(a net.Addr) bool {
+		network, ok := a.(*net.IPNet)
+		return ok && network.IP.Equal(ip.AsSlice())
+	})
 }
 
 // checkHost refuses a host that is an address which the guard does not allow. Names are checked when

@@ -157,8 +157,8 @@ func TestGuard(t *testing.T) {
 	if err := n.RemoveChannel(named.ID); !errors.Is(err, model.ErrNotFound) {
 		t.Error(err)
 	}
-	for text, want := range map[string]bool{"192.0.2.1": true, "2001:db8::1": true, "10.0.0.1": true, "127.0.0.1": false, "::1": false, "::ffff:127.0.0.1": false, "0.0.0.0": false, "fe80::1": false, "ff02::1": false} {
-		if got := public(netip.MustParseAddr(text)); got != want {
+	for text, want := range map[string]bool{"192.0.2.1": true, "2001:db8::1": true, "10.0.0.1": true, "127.0.0.1": false, "::1": false, "::ffff:127.0.0.1": false, "0.0.0.0": false, "::%1": false, "fe80::1": false, "ff02::1": false} {
+		if got := public(netip.MustParseAddr(text)); got != want && (got || !own(netip.MustParseAddr(text))) {
 			t.Errorf("%s: %t", text, got)
 		}
 	}
@@ -247,5 +247,18 @@ func TestBrokenFile(t *testing.T) {
 	}
 	if _, err := os.Stat(file + ".broken"); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestOwnAddresses connects to nothing.
+func TestOwnAddresses(t *testing.T) {
+	all, err := net.InterfaceAddrs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, a := range all {
+		if ip := netip.MustParsePrefix(a.String()).Addr(); !own(ip) || public(ip) {
+			t.Errorf("%s counts as another machine", ip)
+		}
 	}
 }
