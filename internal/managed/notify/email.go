@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/mail"
 	"net/smtp"
+	"net/textproto"
 	"strings"
 	"time"
 
@@ -147,11 +148,23 @@ func (m *Mail) deliver(ctx context.Context, g Guard, to []string, text []byte) e
 			return err
 		}
 	}
-	if err := c.Mail(m.From); err != nil {
+	return submit(c, m.From, to, text)
+}
+
+// errSomeRefused means that the other recipients have the e-mail, so it must not be sent again.
+var errSomeRefused = errors.New("delivered, except to the addresses that the server refuses")
+
+// submit sends an e-mail to the recipients that exist: one who has left must not silence all alerts.
+func submit(c *smtp.Client, from string, to []string, text []byte) error {
+	if err := c.Mail(from); err != nil {
 		return err
 	}
+	var refused []string
 	for _, address := range to {
-		if err := c.Rcpt(address); err != nil {
+		err := c.Rcpt(address)
+		if answer, ok := errors.AsType[*textproto.Error](err); ok && answer.Code/100 == 5 && len(refused) < len(to)-1 {
+			refused = append(refused, address)
+		} else if err != nil {
 			return err
 		}
 	}
@@ -165,7 +178,11 @@ func (m *Mail) deliver(ctx context.Context, g Guard, to []string, text []byte) e
 	if err := w.Close(); err != nil {
 		return err
 	}
-	return c.Quit()
+	_ = c.Quit() // the server has taken the e-mail
+	if len(refused) > 0 {
+		return fmt.Errorf("%w: %s", errSomeRefused, strings.Join(refused, ", "))
+	}
+	return nil
 }
 
 // message returns a notification in the format of RFC 5322.
@@ -179,9 +196,10 @@ func message(from string, to []string, note Notification) []byte {
 		subject = note.Network + ": " + subject
 	}
 	header := func(name, value string) { fmt.Fprintf(&b, "%s: %s\r\n", name, value) }
+	// Servers refuse lines of more than 998 bytes.
 	header("From", from)
-	header("To", strings.Join(to, ", "))
-	header("Subject", mime.QEncoding.Encode("utf-8", oneLine(subject)))
+	header("To", strings.Join(to, ",\r\n "))
+	header("Subject", strings.ReplaceAll(mime.QEncoding.Encode("utf-8", fmt.Sprintf("%.250s", oneLine(subject))), "?= =?", "?=\r\n =?"))
 	header("Date", time.Now().Format(time.RFC1123Z))
 	header("Message-ID", "<"+rand.Text()+"@synod>")
 	header("Auto-Submitted", "auto-generated")

@@ -259,8 +259,8 @@ func (n *Notifier) deliver(ctx context.Context, c Channel) {
 		return
 	}
 	n.note(ctx, c, err)
-	if err == nil || time.Since(d.Accepted) > giveUp {
-		if err != nil {
+	if delivered := err == nil || errors.Is(err, errSomeRefused); delivered || time.Since(d.Accepted) > giveUp {
+		if !delivered {
 			n.o.Log.WarnContext(ctx, "notification was not delivered within a day; it is dropped", "channel", c.Name, "title", d.Title)
 		}
 		n.state.Waiting[c.ID] = queue[1:]
@@ -283,7 +283,7 @@ func (n *Notifier) note(ctx context.Context, c Channel, err error) {
 		return
 	}
 	if r.Error != err.Error() { // log each reason once
-		n.o.Log.WarnContext(ctx, "failed to deliver a notification; retrying", "channel", c.Name, "err", err.Error())
+		n.o.Log.WarnContext(ctx, "failed to deliver a notification", "channel", c.Name, "err", err.Error())
 	}
 	r.Error, r.FailedAt = err.Error(), time.Now().UTC()
 	n.state.Results[c.ID] = r

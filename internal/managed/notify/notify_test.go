@@ -207,6 +207,35 @@ func TestEmail(t *testing.T) {
 	}
 }
 
+// TestManyRecipients sends a long title to many people, of whom one has left.
+func TestManyRecipients(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	got := make(chan string, 1)
+	go func() { got <- smtpServer(l) }()
+	to := strings.Fields("gone@example.com" + strings.Repeat(" somebody.else@example.com", recipientsMax-1))
+	n := open(t, Options{
+		File: filepath.Join(t.TempDir(), "n.json"), Channels: []Channel{{Email: to}},
+		Mail: Mail{Server: l.Addr().String(), From: "synod@example.com", Security: securityNone},
+	})
+	if err := n.Send(Notification{ID: "a", State: Began, Title: strings.Repeat("銀行", 100)}); err != nil {
+		t.Fatal(err)
+	}
+	n.deliver(t.Context(), n.o.Channels[0])
+	text := <-got
+	if c := n.Channels()[0]; !strings.Contains(text, "Subject:") || c.Waiting != 0 || !strings.HasSuffix(c.Error, ": gone@example.com") {
+		t.Errorf("%d wait, error %q after:\n%s", c.Waiting, c.Error, text)
+	}
+	for line := range strings.Lines(text) {
+		if len(line) > 998 {
+			t.Errorf("a line of %d bytes: %.20s", len(line), line)
+		}
+	}
+}
+
 // smtpServer takes one e-mail, and returns what the client sent.
 func smtpServer(l net.Listener) string {
 	conn, err := l.Accept()
@@ -222,6 +251,8 @@ func smtpServer(l net.Listener) string {
 		all.WriteString(line + "\n")
 		switch {
 		case data && line != ".":
+		case strings.HasPrefix(line, "RCPT TO:<gone@"):
+			fmt.Fprint(conn, "550 no such user\r\n")
 		case line == "DATA":
 			data = true
 			fmt.Fprint(conn, "354 go on\r\n")
