@@ -3,9 +3,9 @@ package server
 import (
 	"context"
 	"fmt"
-	"os"
 	"strings"
 
+	"synod/internal/crypto/textfile"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
@@ -19,7 +19,7 @@ func (s *Server) openAlerts(r *running) error {
 	if c.Email.Server != "" {
 		o.Mail = notify.Mail{Server: c.Email.Server, From: c.Email.From, User: c.Email.User, Security: c.Email.Security}
 		if name := c.Email.PasswordFile; name != "" {
-			password, err := os.ReadFile(name)
+			password, err := textfile.Read(name)
 			if err != nil {
 				return fmt.Errorf("configuration: notifications.email.passwordFile: %w", err)
 			}

@@ -155,7 +155,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 	}
 	signIn := azure.SignIn{ClientID: s.Config.OIDC.ClientID, Name: s.Config.OIDC.Name, Scopes: s.Config.OIDC.Scopes}
 	if name := s.Config.OIDC.ClientSecretFile; name != "" {
-		secret, err := os.ReadFile(name)
+		secret, err := textfile.Read(name)
 		if err != nil {
 			return nil, fmt.Errorf("configuration: oidc.clientSecretFile: %w", err)
 		}
