@@ -1,9 +1,6 @@
 package portal
 
 import (
-	"crypto/rand"
-	"encoding/base64"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -29,28 +26,16 @@ const (
 // challenge answers with a text that a member's key signs to sign in. The text seals its time, so
 // that only answered ones need memory.
 func (p *Portal) challenge(w http.ResponseWriter, _ *http.Request) {
-	_ = answer(w, map[string]string{"challenge": p.newChallenge()})
-}
-
-func (p *Portal) newChallenge() string {
-	until := binary.BigEndian.AppendUint64(nil, uint64(p.c.Now().Add(challengeLife).Unix())) //nolint:gosec // after 1970
-	nonce := make([]byte, p.seal.NonceSize())
-	_, _ = rand.Read(nonce) // never fails
-	return base64.RawURLEncoding.EncodeToString(p.seal.Seal(nonce, nonce, until, []byte(challengeUse)))
+	_ = answer(w, map[string]string{"challenge": p.sealed(challengeUse, p.c.Now().Add(challengeLife))})
 }
 
 // spend reports whether a challenge is of this server, still valid, and answered for the first time.
 func (p *Portal) spend(challenge string) bool {
-	b, err := base64.RawURLEncoding.Strict().DecodeString(challenge)
-	n := p.seal.NonceSize()
-	if err != nil || len(b) < n {
+	var until time.Time
+	if !p.unseal(challengeUse, challenge, &until) {
 		return false
 	}
-	plain, err := p.seal.Open(nil, b[:n], b[n:], []byte(challengeUse))
-	if err != nil || len(plain) != 8 {
-		return false
-	}
-	until, now := time.Unix(int64(binary.BigEndian.Uint64(plain)), 0), p.c.Now() //nolint:gosec // sealed above
+	now := p.c.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for c, end := range p.spent {

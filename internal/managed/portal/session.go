@@ -2,12 +2,9 @@ package portal
 
 import (
 	"context"
-	"crypto/aes"
-	"crypto/cipher"
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/subtle"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -59,14 +56,6 @@ type session struct {
 }
 
 type sessionKey struct{}
-
-func newSeal(key [32]byte) (cipher.AEAD, error) {
-	block, err := aes.NewCipher(key[:])
-	if err != nil {
-		return nil, err
-	}
-	return cipher.NewGCM(block)
-}
 
 // NewCode makes a one-time code, which signs in as the bearer of Config.Token,
 // once and for ten minutes. It belongs into the fragment of the portal's address.
@@ -157,7 +146,7 @@ func (p *Portal) signIn(w http.ResponseWriter, r *http.Request) {
 		p.failed(w, r, err)
 		return
 	}
-	http.SetCookie(w, p.cookie(p.sealed(s), s.Until))
+	http.SetCookie(w, p.cookie(p.sealed(cookieName, s), s.Until))
 	_ = answer(w, p.sessionView(s))
 }
 
@@ -229,33 +218,14 @@ func (p *Portal) cookie(value string, until time.Time) *http.Cookie {
 	return &http.Cookie{Name: cookieName, Value: value, Path: "/", Expires: until, Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode}
 }
 
-func (p *Portal) sealed(s session) string {
-	plain, err := json.Marshal(s)
-	if err != nil {
-		panic(err) // a text and a time
-	}
-	nonce := make([]byte, p.seal.NonceSize())
-	_, _ = rand.Read(nonce) // never fails
-	return base64.RawURLEncoding.EncodeToString(p.seal.Seal(nonce, nonce, plain, []byte(cookieName)))
-}
-
 // opened is the session that a request's cookie seals, if its time is not over.
 func (p *Portal) opened(r *http.Request) (session, error) {
 	cookie, err := r.Cookie(cookieName)
 	if err != nil {
 		return session{}, errSignIn
 	}
-	b, err := base64.RawURLEncoding.DecodeString(cookie.Value)
-	if err != nil || len(b) < p.seal.NonceSize() {
-		return session{}, errSignIn
-	}
-	n := p.seal.NonceSize()
-	plain, err := p.seal.Open(nil, b[:n], b[n:], []byte(cookieName))
-	if err != nil {
-		return session{}, errSignIn
-	}
 	var s session
-	if json.Unmarshal(plain, &s) != nil || !p.c.Now().Before(s.Until) {
+	if !p.unseal(cookieName, cookie.Value, &s) || !p.c.Now().Before(s.Until) {
 		return session{}, errSignIn
 	}
 	key := r.Header.Get(headerKey)

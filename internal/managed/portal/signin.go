@@ -3,8 +3,6 @@ package portal
 import (
 	"crypto/rand"
 	"crypto/subtle"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"slices"
@@ -69,27 +67,14 @@ func (p *Portal) attempt(w http.ResponseWriter, r *http.Request) {
 		p.failed(w, r, err)
 		return
 	}
-	plain, err := json.Marshal(a)
-	if err != nil {
-		p.failed(w, r, err)
-		return
-	}
-	nonce := make([]byte, p.seal.NonceSize())
-	_, _ = rand.Read(nonce) // never fails
-	_ = answer(w, map[string]string{"address": to, "attempt": base64.RawURLEncoding.EncodeToString(p.seal.Seal(nonce, nonce, plain, []byte(attemptUse)))})
+	_ = answer(w, map[string]string{"address": to, "attempt": p.sealed(attemptUse, a)})
 }
 
 // returned identifies a user whom the issuer has sent back.
 func (p *Portal) returned(r *http.Request, in *returned) (who azure.Principal, name string, err error) {
 	late := &problem{http.StatusUnauthorized, "AttemptExpired", "This sign-in was begun in another tab, or more than 15 minutes ago. Try again."}
-	b, err := base64.RawURLEncoding.DecodeString(in.Attempt)
-	n := p.seal.NonceSize()
-	if err != nil || len(b) < n {
-		return who, "", late
-	}
-	plain, err := p.seal.Open(nil, b[:n], b[n:], []byte(attemptUse))
 	var a attempt
-	if err != nil || json.Unmarshal(plain, &a) != nil || p.c.Now().After(a.Until) || subtle.ConstantTimeCompare([]byte(a.State), []byte(in.State)) != 1 {
+	if !p.unseal(attemptUse, in.Attempt, &a) || p.c.Now().After(a.Until) || subtle.ConstantTimeCompare([]byte(a.State), []byte(in.State)) != 1 {
 		return who, "", late
 	}
 	return p.c.ARM.Returned(r.Context(), a.Attempt, in.Code)

@@ -1,0 +1,39 @@
+package portal
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
+	"encoding/base64"
+	"encoding/json"
+)
+
+func newSeal(key [32]byte) (cipher.AEAD, error) {
+	block, err := aes.NewCipher(key[:])
+	if err != nil {
+		return nil, err
+	}
+	return cipher.NewGCM(block)
+}
+
+// sealed encrypts a value that a browser keeps for the server. Only unseal with the same use opens it.
+func (p *Portal) sealed(use string, v any) string {
+	plain, err := json.Marshal(v)
+	if err != nil {
+		panic(err) // texts and times
+	}
+	nonce := make([]byte, p.seal.NonceSize())
+	_, _ = rand.Read(nonce) // never fails
+	return base64.RawURLEncoding.EncodeToString(p.seal.Seal(nonce, nonce, plain, []byte(use)))
+}
+
+// unseal reads a result of sealed into v, and reports whether it is one.
+func (p *Portal) unseal(use, text string, v any) bool {
+	b, err := base64.RawURLEncoding.Strict().DecodeString(text)
+	n := p.seal.NonceSize()
+	if err != nil || len(b) < n {
+		return false
+	}
+	plain, err := p.seal.Open(nil, b[:n], b[n:], []byte(use))
+	return err == nil && json.Unmarshal(plain, v) == nil
+}
