@@ -28,3 +28,17 @@ test('all of several policies', () => {
   expect(change).toMatchObject({ kind: 'Added', before: '', opened: false })
   expect(change!.after).toContain('users with a certificate and users with a token')
 })
+
+test.each([['any_cert'], [{ all_of: ['no_auth'] }]])('the policy %j lets anybody in', p => {
+  expect(endpointChanges(proposedApp({}), app('app.js', [p]))[0]!.opened).toBe(true)
+})
+
+test.each(['/app.js', '//app.js'])('an unchanged copy named %s hides no change', name => {
+  const after = proposedApp({
+    modules: [
+      { name: 'app.js', module: 'changed' },
+      { name, module: 'x' },
+    ],
+  })
+  expect(fileChanges(app('app.js', []), after).map(f => after.files[f])).toContain('changed')
+})

@@ -1,6 +1,6 @@
 // The difference between two versions of an application, by endpoint and file.
 import * as api from '../api/portal'
-import { currentBundle, modulesOf } from './bundle'
+import { currentBundle } from './bundle'
 
 type Methods = Record<string, Record<string, unknown>>
 
@@ -42,6 +42,12 @@ const policy = (p: unknown): string => {
   return Array.isArray(all) ? all.map(policy).join(' and ') : 'an unknown policy'
 }
 
+// Anybody can make a certificate that any_cert accepts.
+const forAnybody = (p: unknown): boolean => {
+  const all = (p as { all_of?: unknown[] } | null)?.all_of
+  return Array.isArray(all) ? all.every(forAnybody) : p === 'no_auth' || p === 'any_cert'
+}
+
 export function endpointsOf(given: Record<string, Methods> | undefined): Record<string, Endpoint> {
   const out: Record<string, Endpoint> = {}
   for (const [path, methods] of Object.entries(given ?? {})) {
@@ -50,7 +56,7 @@ export function endpointsOf(given: Record<string, Methods> | undefined): Record<
       const mode = String(e.mode ?? 'readwrite').toLowerCase()
       out[`${method.toUpperCase()} ${path}`] = {
         who: policies.map(policy).join(' or ') || 'anybody',
-        open: !policies.length || policies.includes('no_auth'),
+        open: !policies.length || policies.some(forAnybody),
         does: `${modes[mode] ?? mode}, ${String(e.js_function ?? e.jsFunction ?? '')} in ${bare(String(e.js_module ?? e.jsModule ?? ''))}`,
       }
     }
@@ -58,12 +64,22 @@ export function endpointsOf(given: Record<string, Methods> | undefined): Record<
   return out
 }
 
-const filesOf = (modules: Record<string, string>) =>
-  Object.fromEntries(Object.entries(modules).map(([name, text]) => [bare(name), text]))
+// Files that differ only in slashes keep them. Otherwise a copy could hide the file that runs.
+function filesOf(modules: Record<string, string>): Record<string, string> {
+  const count = new Map<string, number>()
+  for (const name of Object.keys(modules).map(bare)) count.set(name, (count.get(name) ?? 0) + 1)
+  return Object.fromEntries(
+    Object.entries(modules).map(([name, text]) => [count.get(bare(name)) === 1 ? bare(name) : name, text]),
+  )
+}
 
 export function proposedApp(bundle: unknown): App {
-  const metadata = (bundle as { metadata?: { endpoints?: Record<string, Methods> } } | undefined)?.metadata
-  return { endpoints: endpointsOf(metadata?.endpoints), files: filesOf(modulesOf(bundle)) }
+  const { metadata, modules } = (bundle ?? {}) as {
+    metadata?: { endpoints?: Record<string, Methods> }
+    modules?: { name: string; module: string }[]
+  }
+  const stored = Object.fromEntries((modules ?? []).map(m => [`/${m.name}`, m.module])) // as constitutions do
+  return { endpoints: endpointsOf(metadata?.endpoints), files: filesOf(stored) }
 }
 
 export async function currentApp(n: string): Promise<App> {
