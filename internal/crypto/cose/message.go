@@ -164,7 +164,7 @@ func (m *Message) Verify(pub *ecdsa.PublicKey, detachedPayload []byte) error {
 	if err != nil {
 		return err
 	}
-	if a.id != m.Alg {
+	if named, err := algorithmByID(m.Alg); err != nil || named.size != a.size {
 		return fmt.Errorf("%w: %d with a key for %d", ErrAlgorithm, m.Alg, a.id)
 	}
 	payload := m.Payload

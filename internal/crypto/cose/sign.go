@@ -20,6 +20,19 @@ const (
 	AlgES512 int64 = -36
 )
 
+// The same algorithms, with identifiers that also name the curve (RFC 9864 §2.1).
+const (
+	algESP256 int64 = -9
+	algESP384 int64 = -51
+	algESP512 int64 = -52
+)
+
+// Supports reports whether Message.Verify knows an algorithm.
+func Supports(alg int64) bool {
+	_, err := algorithmByID(alg)
+	return err == nil
+}
+
 type algorithm struct {
 	id   int64
 	hash crypto.Hash
@@ -28,11 +41,11 @@ type algorithm struct {
 
 func algorithmByID(id int64) (algorithm, error) {
 	switch id {
-	case AlgES256:
+	case AlgES256, algESP256:
 		return algorithm{id, crypto.SHA256, 32}, nil
-	case AlgES384:
+	case AlgES384, algESP384:
 		return algorithm{id, crypto.SHA384, 48}, nil
-	case AlgES512:
+	case AlgES512, algESP512:
 		return algorithm{id, crypto.SHA512, 66}, nil
 	default:
 		return algorithm{}, fmt.Errorf("%w: %d, want ES256, ES384 or ES512", ErrAlgorithm, id)

@@ -17,13 +17,6 @@ import (
 
 const contentTypeCOSE = "application/cose"
 
-// The algorithms of RFC 9053 §2.1 that signers may use.
-const (
-	algES256 = -7
-	algES384 = -35
-	algES512 = -36
-)
-
 // Protected headers of a user's signed message. An application can choose other names (CCF:
 // include/ccf/endpoints/authentication/cose_auth.h).
 const (
@@ -195,7 +188,7 @@ func (a *attempt) message() (*cose.Message, *refusal, error) {
 // verifySigner finds the certificate for kid and verifies the signature with its key. It
 // returns the certificate in DER.
 func (a *attempt) verifySigner(m *cose.Message, table, unknown string) ([]byte, *refusal, error) {
-	if m.Alg != algES256 && m.Alg != algES384 && m.Alg != algES512 {
+	if !cose.Supports(m.Alg) {
 		return nil, refuseCOSE("Unsupported algorithm: %d", m.Alg), nil
 	}
 	text, ok := a.tx.Get(table, m.KID)

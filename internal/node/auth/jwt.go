@@ -93,8 +93,8 @@ func (t *token) readHeader() error {
 		}
 		*f.into = *s
 	}
-	if t.alg != "RS256" && t.alg != "ES256" {
-		return fmt.Errorf("JWT header does not follow schema: alg %q is neither RS256 nor ES256", t.alg)
+	if _, known := tokenAlgorithms[t.alg]; !known {
+		return fmt.Errorf("JWT header does not follow schema: alg %q is not RS256, ES256, ES384 or ES512", t.alg)
 	}
 	return nil
 }

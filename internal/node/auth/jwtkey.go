@@ -6,7 +6,6 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rsa"
-	"crypto/sha256"
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
@@ -141,23 +140,38 @@ func (a *attempt) signingKeys(kid string, row []byte) ([]tables.JWTKey, *refusal
 // too much time.
 const rsaBitsMax = 16384
 
-// verify checks the signature: RS256 is PKCS #1 v1.5, ES256 is r‖s over P-256 (RFC 7518
+// tokenAlgorithms has the algorithms that tokens may name. RSA has no curve.
+var tokenAlgorithms = map[string]struct {
+	hash  crypto.Hash
+	curve elliptic.Curve
+}{
+	"RS256": {crypto.SHA256, nil},
+	"ES256": {crypto.SHA256, elliptic.P256()},
+	"ES384": {crypto.SHA384, elliptic.P384()},
+	"ES512": {crypto.SHA512, elliptic.P521()},
+}
+
+// verify checks the signature: RS256 is PKCS #1 v1.5, the others are r‖s (RFC 7518
 // §3). The algorithm must match the type of the key, so that a token cannot choose it.
 func (t *token) verify(spki []byte) bool {
 	key, err := x509.ParsePKIXPublicKey(spki)
 	if err != nil {
 		return false
 	}
-	digest := sha256.Sum256([]byte(t.signed))
+	alg := tokenAlgorithms[t.alg]
+	h := alg.hash.New()
+	h.Write([]byte(t.signed))
+	digest := h.Sum(nil)
 	switch key := key.(type) {
 	case *rsa.PublicKey:
-		return t.alg == "RS256" && key.N.BitLen() <= rsaBitsMax && rsa.VerifyPKCS1v15(key, crypto.SHA256, digest[:], t.signature) == nil
+		return t.alg == "RS256" && key.N.BitLen() <= rsaBitsMax && rsa.VerifyPKCS1v15(key, crypto.SHA256, digest, t.signature) == nil
 	case *ecdsa.PublicKey:
-		if t.alg != "ES256" || key.Curve != elliptic.P256() || len(t.signature) != 64 {
+		size := (key.Params().BitSize + 7) / 8
+		if key.Curve != alg.curve || len(t.signature) != 2*size {
 			return false
 		}
-		r, s := new(big.Int).SetBytes(t.signature[:32]), new(big.Int).SetBytes(t.signature[32:])
-		return ecdsa.Verify(key, digest[:], r, s)
+		r, s := new(big.Int).SetBytes(t.signature[:size]), new(big.Int).SetBytes(t.signature[size:])
+		return ecdsa.Verify(key, digest, r, s)
 	default:
 		return false
 	}
