@@ -65,25 +65,28 @@ type Request struct {
 
 // DecodedQuery returns the whole query with %XX and + decoded, before it is split into
 // parameters. A malformed escape stays unchanged (CCF: src/http/http_rpc_context.h).
-func (r *Request) DecodedQuery() string {
-	if s, err := url.QueryUnescape(r.Query); err == nil {
-		return s
-	}
-	return unescapeLenient(r.Query)
-}
+func (r *Request) DecodedQuery() string { return unescapeQuery(r.Query) }
 
 // QueryValue returns the first value of a query parameter and whether it is
-// present; "foo" and "foo=" both mean an empty value.
+// present; "foo" and "foo=" both mean an empty value. The query is split before it is
+// decoded, so an escaped & or = is part of its name or value.
 func (r *Request) QueryValue(name string) (string, bool) {
 	if r.Query == "" {
 		return "", false
 	}
-	for part := range strings.SplitSeq(r.DecodedQuery(), "&") {
-		if k, v, _ := strings.Cut(part, "="); k == name {
-			return v, true
+	for part := range strings.SplitSeq(r.Query, "&") {
+		if k, v, _ := strings.Cut(part, "="); unescapeQuery(k) == name {
+			return unescapeQuery(v), true
 		}
 	}
 	return "", false
+}
+
+func unescapeQuery(s string) string {
+	if decoded, err := url.QueryUnescape(s); err == nil {
+		return decoded
+	}
+	return unescapeLenient(s)
 }
 
 func unescapeLenient(s string) string {
