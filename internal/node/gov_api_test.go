@@ -44,3 +44,27 @@ func TestGovernanceDocument(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestGovernanceCalls asks for the counts of the classic API.
+func TestGovernanceCalls(t *testing.T) {
+	s := start(t, nil)
+	s.open()
+	c := s.dial(nil)
+	for path, status := range map[string]int{"/members": 200, "/proposals/1": 404, "/proposals/2": 404, "/unknown": 404} {
+		if r, err := c.Do(t.Context(), client.Request{Path: "/gov" + path}); r == nil || r.Status != status {
+			t.Errorf("%s: %v", path, err)
+		}
+	}
+	r, err := c.Do(t.Context(), client.Request{Path: "/gov/api/metrics"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{
+		`{"calls":1,"errors":0,"failures":0,"method":"GET","path":"members","retries":0}`,
+		`{"calls":2,"errors":2,"failures":0,"method":"GET","path":"proposals/{proposal_id}","retries":0}`,
+	} {
+		if !strings.Contains(string(r.Body), want) {
+			t.Errorf("%s lacks %s", r.Body, want)
+		}
+	}
+}

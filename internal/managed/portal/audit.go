@@ -19,6 +19,13 @@ var signedActions = []struct{ ending, name string }{
 	{":update", "stateDigests/update"},
 	{":ack", "stateDigests/ack"},
 	{":recover", "recoveryShares/submit"},
+	// The classic API.
+	{"gov/proposals", "proposals/create"},
+	{"/withdraw", "proposals/withdraw"},
+	{"/ballots", "ballots/submit"},
+	{"/update_state_digest", "stateDigests/update"},
+	{"/ack", "stateDigests/ack"},
+	{"/recovery_share", "recoveryShares/submit"},
 }
 
 const signedOther = "messages/send"

@@ -27,6 +27,10 @@ func (s *Server) common(m *mount) []*app.Endpoint {
 	local(a.Get("/receipt/cose", s.coseReceipt)).Document(coseReceiptOperation)
 	app.Document[app.None, json.RawMessage](a.Get("/api", func(c *app.Context) error { return s.api(c, m) }).ReadOnly()).
 		Summary("OpenAPI schema", "")
+	if m.Audit {
+		app.Document[app.None, callsAnswer](a.Get("/api/metrics", m.calls.serve).NoTx()).
+			Summary("How often this node has answered each route of governance", "")
+	}
 	// Applications for earlier releases can have their own /receipt/cose.
 	own := slices.ContainsFunc(m.App.Endpoints(), func(e *app.Endpoint) bool { return e.Method == "GET" && e.Path == "/receipt/cose" })
 	return slices.DeleteFunc(a.Endpoints(), func(e *app.Endpoint) bool {

@@ -95,6 +95,7 @@ type mount struct {
 	common  []*app.Endpoint
 	node    bool
 	governs bool
+	calls   calls // counted only with Audit
 }
 
 var _ httpd.Handler = (*Server)(nil)
@@ -144,6 +145,9 @@ func (s *Server) answer(ctx context.Context, x execution) *app.Response {
 	took := s.cfg.Now().Sub(start)
 	if x.mount.Audit {
 		s.audit(ctx, x.req, resp, attempts, took)
+		if match, _ := x.mount.router.match(x.req.Method, x.path); match != nil && match.Endpoint != nil {
+			x.mount.calls.add(match.Endpoint, resp.Status, attempts)
+		}
 	}
 	if !x.mount.node && !x.mount.governs {
 		s.recent.add(&x, resp, start, took)

@@ -77,7 +77,7 @@ func (t *transaction) ack(id synod.MemberID, before, after tables.MemberAck) {
 	}
 	var payload struct {
 		StateDigest *string `json:"stateDigest"`
-		Classic     *string `json:"state_digest"` // until 5.0
+		Classic     *string `json:"state_digest"` // of the classic API
 	}
 	err = json.Unmarshal(s.msg.Payload, &payload)
 	if payload.StateDigest == nil {
@@ -95,6 +95,9 @@ func (t *transaction) ack(id synod.MemberID, before, after tables.MemberAck) {
 	t.expect(func(tx *kv.Tx) error {
 		want := before
 		want.SignedReq, want.COSESign1Req = nil, after.COSESign1Req
+		if payload.Classic != nil && t.signed[after.StateDigest] {
+			want.StateDigest = after.StateDigest // CCF's classic API also renews the digest
+		}
 		if err := tables.PutJSON(tx, tables.MemberAcks, []byte(id), want); err != nil {
 			return err
 		}
