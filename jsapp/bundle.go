@@ -1,6 +1,7 @@
 package jsapp
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -83,6 +84,7 @@ func rowOf(raw json.RawMessage, modules map[string]bool) ([]byte, error) {
 	if err := json.Unmarshal(raw, &p); err != nil {
 		return nil, err
 	}
+	p.ForwardingRequired = cmp.Or(p.ForwardingRequired, "always")
 	for _, e := range []struct {
 		name, value string
 		allowed     []string

@@ -273,6 +273,24 @@ const actions = new Map();
 
   // JSON web keys ----------------------------------------------------------------
 
+  // strongModulus refuses RSA keys that nodes can use, but that are too weak. n is in base64url.
+  // Nodes themselves refuse keys below 1024 bits.
+  function strongModulus(n, name) {
+    const bits = 8 * Math.floor((n.replaceAll("=", "").length * 3) / 4);
+    if (bits >= 1024 && bits < 2048) throw new Error(`${name} must be at least 2048 bits, but has ${bits}`);
+  }
+
+  function encryptionKey(value, name) {
+    kind.publicKey(value, name);
+    let key;
+    try {
+      key = ccf.crypto.pubRsaPemToJwk(value);
+    } catch {
+      return; // nodes refuse a key that they cannot use, and give the reason
+    }
+    strongModulus(key.n, name);
+  }
+
   function webKey(key, name) {
     kind.object(key, name);
     kind.string(key.kty, `${name}.kty`);
@@ -288,6 +306,7 @@ const actions = new Map();
     } else if (key.n && key.e) strings("n", "e");
     else if (key.x && key.y) strings("x", "y", "crv");
     else throw new Error(`${name} must contain either x5c, or n/e for RSA key type, or x/y/crv for EC key type`);
+    if (typeof key.n === "string") strongModulus(key.n, `${name}.n`);
   }
 
   function webKeys(set, name) {
@@ -314,7 +333,7 @@ const actions = new Map();
     js_module: kind.string,
     js_function: kind.string,
     mode: kind.oneOf("readwrite", "readonly", "historical"),
-    forwarding_required: kind.oneOf("sometimes", "always", "never"),
+    forwarding_required: kind.optional(kind.oneOf("sometimes", "always", "never")),
     redirection_strategy(value, name) {
       if (value !== "") kind.absentOr(kind.oneOf("none", "to_primary", "to_backup"))(value, name); // null is refused, as in CCF
     },
@@ -430,6 +449,11 @@ const actions = new Map();
     trigger_recovery_shares_refresh: { check: wantsNothing, run: () => ccf.node.triggerRecoverySharesRefresh() },
     trigger_ledger_chunk: { check: wantsAnything, run: () => ccf.node.triggerLedgerChunk() },
     trigger_snapshot: { check: wantsAnything, run: () => ccf.node.triggerSnapshot() },
+    // For scripts that were written for CCF 4 to 6.
+    trigger_acme_refresh: {
+      check: wantsAnything,
+      run: () => console.warn("trigger_acme_refresh has no effect: nodes do not get certificates by ACME"),
+    },
 
     // Members and users
 
@@ -437,7 +461,7 @@ const actions = new Map();
       check: wants(
         {
           cert: kind.certificate,
-          encryption_pub_key: kind.optional(kind.publicKey),
+          encryption_pub_key: kind.optional(encryptionKey),
           member_data: kind.optional(kind.object),
           recovery_role: kind.optional(kind.oneOf("NonParticipant", "Participant", "Owner")),
         },
@@ -469,7 +493,13 @@ const actions = new Map();
     },
 
     remove_member: {
-      check: wants({ member_id: kind.id }),
+      check(args) {
+        // Managed CCF's manual shows cert here. But resolve decides by member_id, and must see it.
+        if (typeof args?.cert === "string" && args.member_id === undefined) {
+          throw new Error(`member_id is missing: replace cert with "member_id": "${ccf.pemToId(args.cert)}"`);
+        }
+        wants({ member_id: kind.id })(args);
+      },
       run(args) {
         const id = args.member_id;
         const info = row.get("members.info", id);
@@ -529,7 +559,9 @@ const actions = new Map();
         for (const { name, module } of args.bundle.modules) text.put("modules", `/${name}`, module);
         for (const [url, methods] of Object.entries(args.bundle.metadata.endpoints)) {
           for (const [method, info] of Object.entries(methods)) {
-            row.put("endpoints", { ...withoutEmpty(info), js_module: `/${info.js_module}` }, `${method.toUpperCase()} ${url}`);
+            // Nodes of earlier releases have no default for forwarding_required.
+            const own = { js_module: `/${info.js_module}`, forwarding_required: info.forwarding_required || "always" };
+            row.put("endpoints", { ...withoutEmpty(info), ...own }, `${method.toUpperCase()} ${url}`);
           }
         }
         if (args.disable_bytecode_cache) {

@@ -11,6 +11,8 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+
+	"synod/internal/crypto/k256"
 )
 
 // Kind is the type of a key. Callers must know it in advance.
@@ -18,7 +20,7 @@ type Kind int
 
 // The kinds of keys, with their "kty".
 const (
-	EC    Kind = iota // "EC": P-256, P-384, P-521
+	EC    Kind = iota // "EC": P-256, P-384, P-521, secp256k1
 	RSA               // "RSA"
 	EdDSA             // "OKP": Ed25519, X25519
 )
@@ -75,6 +77,9 @@ func publicMembers(kind Kind, key any) (members, error) {
 		if k, ok := key.(*ecdsa.PublicKey); ok {
 			return ecMembers(k)
 		}
+		if k, ok := key.(*k256.PublicKey); ok {
+			return pointMembers(k256.Name, k.Bytes()), nil
+		}
 		return nil, errors.New("invalid EC key")
 	case RSA:
 		if k, ok := key.(*rsa.PublicKey); ok {
@@ -106,11 +111,15 @@ func ecMembers(k *ecdsa.PublicKey) (members, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := members{"kty": "EC", "crv": name}
+	return pointMembers(name, point), nil
+}
+
+func pointMembers(curve string, point []byte) members {
+	m := members{"kty": "EC", "crv": curve}
 	half := len(point) / 2
 	m.set("x", point[1:1+half])
 	m.set("y", point[1+half:])
-	return m, nil
+	return m
 }
 
 func okpMembers(curve string, x []byte) members {
@@ -123,6 +132,8 @@ func privateMembers(kind Kind, key any) (members, error) {
 	var public any
 	switch k := key.(type) {
 	case *ecdsa.PrivateKey:
+		public = k.Public()
+	case *k256.PrivateKey:
 		public = k.Public()
 	case *rsa.PrivateKey:
 		public = k.Public()
@@ -142,6 +153,8 @@ func privateMembers(kind Kind, key any) (members, error) {
 			return nil, err
 		}
 		m.set("d", d)
+	case *k256.PrivateKey:
+		m.set("d", k.Bytes())
 	case *rsa.PrivateKey:
 		if len(k.Primes) != 2 {
 			return nil, errRSA

@@ -15,6 +15,8 @@ import (
 	"math"
 	"math/big"
 	"strings"
+
+	"synod/internal/crypto/k256"
 )
 
 // memberMax bounds one member of a JWK, in characters; a modulus of 8192 bits
@@ -136,6 +138,9 @@ func (j *jsonKey) sized(name string, n int) []byte {
 func (j *jsonKey) public(kind Kind) (crypto.PublicKey, error) {
 	switch kind {
 	case EC:
+		if j.text("crv") == k256.Name {
+			return j.k256Public()
+		}
 		return j.ecPublic()
 	case RSA:
 		return j.rsaPublic()
@@ -147,6 +152,9 @@ func (j *jsonKey) public(kind Kind) (crypto.PublicKey, error) {
 func (j *jsonKey) private(kind Kind) (crypto.PrivateKey, error) {
 	switch kind {
 	case EC:
+		if j.text("crv") == k256.Name {
+			return j.k256Private()
+		}
 		return j.ecPrivate()
 	case RSA:
 		return j.rsaPrivate()
@@ -165,11 +173,10 @@ func (j *jsonKey) ecPublic() (*ecdsa.PublicKey, error) {
 	case "P-521":
 		curve = elliptic.P521()
 	default:
-		j.fail("Unknown JWK curve %.20q, known: P-256, P-384, P-521", crv)
+		j.fail("Unknown JWK curve %.20q, known: P-256, P-384, P-521, secp256k1", crv)
 		return nil, j.err
 	}
-	n := octetsOf(curve)
-	point := append(append([]byte{4}, j.sized("x", n)...), j.sized("y", n)...)
+	point := j.point(octetsOf(curve))
 	if j.err != nil {
 		return nil, j.err
 	}
@@ -178,6 +185,11 @@ func (j *jsonKey) ecPublic() (*ecdsa.PublicKey, error) {
 		return nil, errors.New("the point is not on the curve")
 	}
 	return key, nil
+}
+
+// point is the uncompressed point, with coordinates of n octets.
+func (j *jsonKey) point(n int) []byte {
+	return append(append([]byte{4}, j.sized("x", n)...), j.sized("y", n)...)
 }
 
 // octetsOf is the length of a coordinate and of a private key.

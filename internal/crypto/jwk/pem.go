@@ -7,6 +7,8 @@ import (
 	"encoding/pem"
 	"errors"
 	"strings"
+
+	"synod/internal/crypto/k256"
 )
 
 // RSABitsMax is the maximum size of an RSA modulus, in bits. Computations with larger keys
@@ -23,12 +25,15 @@ var (
 )
 
 // ReadPublic reads the first public key of PEM text; other blocks are skipped.
-// It returns *ecdsa.PublicKey, *rsa.PublicKey, ed25519.PublicKey or
+// It returns *ecdsa.PublicKey, *k256.PublicKey, *rsa.PublicKey, ed25519.PublicKey or
 // *ecdh.PublicKey.
 func ReadPublic(text string) (crypto.PublicKey, error) {
 	return read(text, func(b *pem.Block) (any, error) {
 		switch b.Type {
 		case "PUBLIC KEY":
+			if key, ok := k256.ParsePublic(b.Bytes); ok {
+				return key, nil
+			}
 			return x509.ParsePKIXPublicKey(b.Bytes)
 		case "RSA PUBLIC KEY":
 			return x509.ParsePKCS1PublicKey(b.Bytes)
@@ -40,10 +45,13 @@ func ReadPublic(text string) (crypto.PublicKey, error) {
 
 // ReadPrivate reads the first private key of PEM text, in PKCS #8 or in the
 // older forms of EC and RSA keys; other blocks are skipped, and encrypted keys
-// are refused. It returns *ecdsa.PrivateKey, *rsa.PrivateKey,
+// are refused. It returns *ecdsa.PrivateKey, *k256.PrivateKey, *rsa.PrivateKey,
 // ed25519.PrivateKey or *ecdh.PrivateKey.
 func ReadPrivate(text string) (crypto.PrivateKey, error) {
 	return read(text, func(b *pem.Block) (any, error) {
+		if key, ok := k256.ParsePrivate(b.Bytes); ok && strings.HasSuffix(b.Type, "PRIVATE KEY") {
+			return key, nil
+		}
 		switch b.Type {
 		case "PRIVATE KEY":
 			return x509.ParsePKCS8PrivateKey(b.Bytes)
@@ -122,18 +130,26 @@ func modulusBits(key any) int {
 
 // WritePublic returns a public key in PEM.
 func WritePublic(key crypto.PublicKey) (string, error) {
-	der, err := x509.MarshalPKIXPublicKey(key)
-	if err != nil {
-		return "", err
+	if k, ok := key.(*k256.PublicKey); ok {
+		return encoder("PUBLIC KEY")(k.DER())
 	}
-	return string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der})), nil
+	return encoder("PUBLIC KEY")(x509.MarshalPKIXPublicKey(key))
 }
 
 // WritePrivate returns a private key in PEM, as PKCS #8 without encryption.
 func WritePrivate(key crypto.PrivateKey) (string, error) {
-	der, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		return "", err
+	if k, ok := key.(*k256.PrivateKey); ok {
+		return encoder("PRIVATE KEY")(k.DER())
 	}
-	return string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})), nil
+	return encoder("PRIVATE KEY")(x509.MarshalPKCS8PrivateKey(key))
+}
+
+// encoder returns a function that puts marshalled DER into a PEM block.
+func encoder(label string) func([]byte, error) (string, error) {
+	return func(der []byte, err error) (string, error) {
+		if err != nil {
+			return "", err
+		}
+		return string(pem.EncodeToMemory(&pem.Block{Type: label, Bytes: der})), nil
+	}
 }

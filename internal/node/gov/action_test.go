@@ -81,6 +81,7 @@ func TestActions(t *testing.T) {
 		"set_constitution":                          {name: "set_constitution", args: args{"constitution": plain}, rows: map[string]string{"constitution ": quote(plain)}},
 		"trigger_ledger_rekey":                      {name: "trigger_ledger_rekey", effects: []string{"rekey"}},
 		"trigger_recovery_shares_refresh":           {name: "trigger_recovery_shares_refresh", effects: []string{"refresh shares"}},
+		"trigger_acme_refresh":                      {name: "trigger_acme_refresh"},
 		"trigger_ledger_chunk":                      {name: "trigger_ledger_chunk", effects: []string{"chunk"}},
 		"trigger_snapshot":                          {name: "trigger_snapshot", effects: []string{"snapshot"}},
 		"set_sealed_resume":                         {name: "set_sealed_resume", args: args{"allowed": true}, effects: []string{"seal true"}},

@@ -96,6 +96,7 @@ func actionCases(t testing.TB) map[string]actionCase {
 		"set_service_certificate_validity": {good: args{"valid_from": from, "validity_period_days": 3}, bad: validity, omit: []string{"valid_from"}},
 		"trigger_ledger_rekey":             {none: true},
 		"trigger_recovery_shares_refresh":  {none: true},
+		"trigger_acme_refresh":             {},
 		"trigger_ledger_chunk":             {},
 		"trigger_snapshot":                 {},
 		"set_member":                       {good: args{"cert": someone.CertPEM, "encryption_pub_key": encryptionKey, "member_data": args{"a": 1}, "recovery_role": "Owner"}, bad: map[string][]any{"cert": badCert, "member_data": badData, "recovery_role": {"Boss", 1, true}}, omit: []string{"cert", "encryption_pub_key"}},

@@ -1,6 +1,7 @@
 package gov
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -66,7 +67,7 @@ func operation(value []byte) (any, error) {
 		return nil, err
 	}
 	o := operationJSON{
-		AuthnPolicies: []any{}, ForwardingRequired: p.ForwardingRequired,
+		AuthnPolicies: []any{}, ForwardingRequired: cmp.Or(p.ForwardingRequired, string(app.ForwardAlways)),
 		JSFunction: p.JSFunction, JSModule: p.JSModule, Mode: p.Mode,
 		RedirectionStrategy: p.RedirectionStrategy,
 	}

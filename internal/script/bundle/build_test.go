@@ -74,7 +74,7 @@ func TestTypeScriptIsBundled(t *testing.T) {
 	// named .js and one .ts; a package comes from node_modules.
 	dir := unpack(t, `
 -- app.json --
-{"endpoints":{"/one":{"get":{"js_module":"one.js","js_function":"f","mode":"readonly","forwarding_required":"sometimes","authn_policies":[{"all_of":["user_cert","jwt"]}],"extra":1}},
+{"endpoints":{"/one":{"get":{"js_module":"one.js","js_function":"f","mode":"readonly","authn_policies":[{"all_of":["user_cert","jwt"]}],"extra":1}},
 "/two":{"post":{"js_module":"sub/two.ts","js_function":"g","mode":"readwrite","forwarding_required":"always","authn_policies":[]}}}}
 -- src/one.ts --
 import { Shared } from "./shared";
@@ -182,7 +182,7 @@ func TestFaults(t *testing.T) {
 {"endpoints":{"x":{"fetch":{},"get":{"js_module":"a.js","mode":"rw","authn_policies":["nobody",{"all_of":[]}],"openapi":3},"put":{"openapi":{"x-synod-feed":{"maps":[]}}}}}}
 `, []string{
 			"endpoints.x: the path does not start with /", "endpoints.x.fetch: is not an HTTP method",
-			"js_function: is missing", `mode: "rw" is not known`, "forwarding_required: is missing",
+			"js_function: is missing", `mode: "rw" is not known`,
 			`authn_policies[0]: "nobody"`, "authn_policies[1]", "openapi: is not an object", "openapi.x-synod-feed: names no maps",
 		}, ""},
 		"outside src": {

@@ -104,7 +104,7 @@ func checkProperties(p properties, where string, fault func(where, text, hint st
 	e.module = needText("js_module", p.JSModule)
 	e.function = needText("js_function", p.JSFunction)
 	oneOf("mode", p.Mode, modes, true)
-	oneOf("forwarding_required", p.ForwardingRequired, forwarding, true)
+	oneOf("forwarding_required", p.ForwardingRequired, forwarding, false)
 	oneOf("redirection_strategy", p.RedirectionStrategy, redirections, false)
 	if p.AuthnPolicies == nil {
 		fault(where+".authn_policies", "is missing", `use [] for an endpoint that everyone may call`)

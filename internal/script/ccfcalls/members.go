@@ -28,7 +28,8 @@ const (
 	historical.dropCachedStates historical.getStateRange rpc rpc.setApplyWrites rpc.setClaimsDigest`
 	governance = `
 	network network.generateEndorsedCertificate network.generateNetworkCertificate network.getLatestLedgerSecretSeqno
-	node node.setSealedResume node.shuffleSealedShares node.transitionServiceToOpen node.triggerLedgerChunk
+	node node.setSealedResume node.shuffleSealedShares node.transitionServiceToOpen node.triggerACMERefresh
+	node.triggerLedgerChunk
 	node.triggerLedgerRekey node.triggerRecoverySharesRefresh node.triggerSnapshot refreshAppBytecodeCache
 	removeJwtPublicSigningKeys setJwtPublicSigningKeys`
 )

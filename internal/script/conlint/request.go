@@ -60,6 +60,7 @@ func (s *service) known() map[string]any {
 		"trigger_ledger_rekey":               nil,
 		"trigger_recovery_shares_refresh":    nil,
 		"trigger_ledger_chunk":               nil,
+		"trigger_acme_refresh":               args{},
 		"trigger_snapshot":                   nil,
 		"set_user":                           args{"cert": s.cert, "user_data": args{"a": 1}},
 		"remove_user":                        args{"user_id": idOf("user")},

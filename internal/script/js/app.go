@@ -70,6 +70,7 @@ type scriptEndpoint struct {
 	endpoint *app.Endpoint
 	props    tables.EndpointProperties
 	feed     []string // the maps that it is a feed of; nil for none
+	rawQuery bool     // see rawQueryExtension
 	err      error    // what a request to it is answered
 }
 
@@ -165,7 +166,7 @@ func (s *scriptApp) parseEndpoint(key string, row []byte) *scriptEndpoint {
 	e.endpoint = &app.Endpoint{
 		Method: method, Path: path,
 		Mode:        app.Mode(orDefault(e.props.Mode, string(app.ReadWrite))),
-		Forwarding:  app.Forwarding(e.props.ForwardingRequired),
+		Forwarding:  app.Forwarding(orDefault(e.props.ForwardingRequired, string(app.ForwardAlways))),
 		Redirection: app.Redirection(orDefault(e.props.RedirectionStrategy, string(app.RedirectToPrimary))),
 		OpenAPI:     e.props.OpenAPI,
 		Hidden:      e.props.OpenAPIHidden,
@@ -176,6 +177,7 @@ func (s *scriptApp) parseEndpoint(key string, row []byte) *scriptEndpoint {
 	if e.endpoint.Policies, e.err = policiesOf(e.props.AuthnPolicies); e.err != nil {
 		e.err = synod.Errorf(500, synod.CodeInternalError, "%s", e.err)
 	}
+	e.rawQuery = wantsRawQuery(e.props.OpenAPI)
 	feed, err := feedOf(e.endpoint)
 	if e.feed = feed; err != nil && e.err == nil {
 		e.err = synod.Errorf(500, synod.CodeInternalError, "Endpoint %s: %s", key, err)

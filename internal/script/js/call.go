@@ -36,6 +36,7 @@ type call struct {
 	timedOut  bool
 	recording bool // effects end the evaluation; see program.go
 	quiet     bool // nothing is printed: the run is a trial
+	rawQuery  bool // see rawQueryExtension
 	written   int  // bytes of keys and values that the script has set
 
 	loaded  bool          // the function that is called has been found

@@ -97,6 +97,8 @@ func namesItself(c *x509.Certificate) bool {
 // Comments between them are allowed, as OpenSSL does; blocks of another kind
 // and broken ones are not.
 func splitBundle(b []byte) (ders [][]byte) {
+	// CCF's constitution joins the certificates of a JWK without line ends.
+	b = bytes.ReplaceAll(b, []byte("----------BEGIN"), []byte("-----\n-----BEGIN"))
 	blocks := bytes.Count(b, []byte("-----BEGIN"))
 	for range blocks {
 		block, rest := pem.Decode(b)

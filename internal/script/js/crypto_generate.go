@@ -13,6 +13,7 @@ import (
 	"math/big"
 
 	"synod/internal/crypto/jwk"
+	"synod/internal/crypto/k256"
 )
 
 // generateOps make keys. They use randomness, so a snapshot must not keep
@@ -58,8 +59,14 @@ func generateECDSA(v *vm, _ *call, a args) (value, bool) {
 		curve = elliptic.P384()
 	case "secp521r1":
 		curve = elliptic.P521()
+	case k256.Name:
+		key, err := k256.GenerateKey()
+		if err != nil {
+			return v.throw(internalError, "Failed to generate ECDSA key pair: %s", err)
+		}
+		return v.keyPair("ECDSA", key, key.Public())
 	default:
-		return v.throw(rangeError, "Unsupported curve id, supported: secp256r1, secp384r1, secp521r1")
+		return v.throw(rangeError, "Unsupported curve id, supported: secp256r1, secp384r1, secp521r1, secp256k1")
 	}
 	key, err := ecdsa.GenerateKey(curve, rand.Reader)
 	if err != nil {

@@ -81,14 +81,14 @@ func TestCryptoSignatures(t *testing.T) {
 			throws(() => C.verifySignature(alg, x.publicKey, sig, data), "RangeError: Failed to verify EdDSA signature: not an Ed25519 key");
 			throws(() => C.verifySignature(alg, "x", sig, data), "RangeError: Failed to verify EdDSA signature: PEM constructed with non-PEM data");`,
 		"HMAC": `for (const [hash, s] of Object.entries(V.hmac)) eq(hex(C.sign({name: "HMAC", hash}, "super secret", data)), s);
-			throws(() => C.verifySignature({name: "HMAC", hash: "SHA-256"}, "", S(""), S("")), "RangeError: Unsupported signing algorithm, supported: RSA-PSS, ECDSA, EdDSA");`,
+			throws(() => C.verifySignature({name: "HMAC", hash: "SHA-256"}, "", S(""), S("")), "RangeError: Unsupported signing algorithm, supported: RSA-PSS, RSASSA-PKCS1-v1_5, ECDSA, EdDSA");`,
 		"by certificate": `const c = V.certificates, ec = {name: "ECDSA", hash: "SHA-256"}, pss = {name: "RSA-PSS", hash: "SHA-256", saltLength: 7};
 			eq(C.verifySignature(ec, c.ec, hexed(c.ec_signature), data), true); eq(C.verifySignature(ec, c.ec, flipped(hexed(c.ec_signature)), data), false);
 			for (const s of [V.rsa.pkcs1, ...Object.values(V.rsa.pss)]) { eq(C.verifySignature(pss, c.rsa, hexed(s), data), true); eq(C.verifySignature(pss, c.rsa, flipped(hexed(s)), data), false); }
 			fails(() => C.verifySignature(ec, "-----BEGIN CERTIFICATE-----", S("ab"), data), "InternalError: Failed to verify signature: ");`,
 		"arguments": `throws(() => C.sign(1), "TypeError: Passed 1 arguments, but expected 3"); throws(() => C.sign(), "TypeError: Passed 0 arguments, but expected 3");
 			throws(() => C.verifySignature(1, 2, 3), "TypeError: Passed 3 arguments, but expected 4"); throws(() => C.digest(1), "TypeError: Passed 1 arguments, but expected 2");
-			throws(() => C.sign({name: "X", hash: "SHA-256"}, "", data), "RangeError: Unsupported signing algorithm, supported: RSA-PSS, ECDSA, EdDSA, HMAC");
+			throws(() => C.sign({name: "X", hash: "SHA-256"}, "", data), "RangeError: Unsupported signing algorithm, supported: RSA-PSS, RSASSA-PKCS1-v1_5, ECDSA, EdDSA, HMAC");
 			throws(() => C.sign({name: "ECDSA", hash: "MD5"}, "", data), "RangeError: Unsupported hash algorithm, supported: SHA-256, SHA-384, SHA-512");
 			throws(() => C.sign({name: "ECDSA"}, "", data), "RangeError: Unsupported hash algorithm, supported: SHA-256, SHA-384, SHA-512");
 			throws(() => C.verifySignature({name: "ECDSA", hash: "SHA-384"}, "", data, data), "RangeError: Unsupported hash algorithm, supported: SHA-256");
@@ -227,9 +227,9 @@ func TestCryptoGenerate(t *testing.T) {
 	cryptoScripts(t, vectorsOf(t, nil), map[string]string{
 		"AES": `for (const n of [128, 192, 256]) { eq(C.generateAesKey(n).byteLength, n / 8); eq(hex(C.generateAesKey(n)) === hex(C.generateAesKey(n)), false); }
 			for (const n of [100, 0, -128, 512, "x", undefined]) throws(() => C.generateAesKey(n), "RangeError: invalid key size (not one of 128, 192, 256)"); throws(() => C.generateAesKey(), "TypeError: Passed 0 arguments, but expected 1");`,
-		"ECDSA": `for (const [curve, crv] of [["secp256r1", "P-256"], ["secp384r1", "P-384"], ["secp521r1", "P-521"]]) { const k = C.generateEcdsaKeyPair(curve), alg = {name: "ECDSA", hash: "SHA-256"}; eq(C.pemToJwk(k.privateKey).crv, crv);
+		"ECDSA": `for (const [curve, crv] of [["secp256r1", "P-256"], ["secp384r1", "P-384"], ["secp521r1", "P-521"], ["secp256k1", "secp256k1"]]) { const k = C.generateEcdsaKeyPair(curve), alg = {name: "ECDSA", hash: "SHA-256"}; eq(C.pemToJwk(k.privateKey).crv, crv);
 				eq(C.jwkToPem(C.pemToJwk(k.privateKey)), k.privateKey); eq(C.pubJwkToPem(C.pemToJwk(k.privateKey)), k.publicKey); eq(C.verifySignature(alg, k.publicKey, C.sign(alg, k.privateKey, S("x")), S("x")), true); }
-			throws(() => C.generateEcdsaKeyPair("secp256k1"), "RangeError: Unsupported curve id, supported: secp256r1, secp384r1, secp521r1"); throws(() => C.generateEcdsaKeyPair(), "TypeError: Passed 0 arguments, but expected 1");`,
+			throws(() => C.generateEcdsaKeyPair("secp224r1"), "RangeError: Unsupported curve id, supported: secp256r1, secp384r1, secp521r1, secp256k1"); throws(() => C.generateEcdsaKeyPair(), "TypeError: Passed 0 arguments, but expected 1");`,
 		"EdDSA": `for (const [curve, crv] of [["curve25519", "Ed25519"], ["x25519", "X25519"]]) { const k = C.generateEddsaKeyPair(curve); eq(C.eddsaPemToJwk(k.privateKey).crv, crv);
 				eq(C.eddsaJwkToPem(C.eddsaPemToJwk(k.privateKey)), k.privateKey); eq(C.pubEddsaJwkToPem(C.eddsaPemToJwk(k.privateKey)), k.publicKey); }
 			throws(() => C.generateEddsaKeyPair("ed448"), "RangeError: Unsupported curve id, supported: curve25519, x25519"); throws(() => C.generateEddsaKeyPair(1, 2), "TypeError: Passed 2 arguments, but expected 1");`,

@@ -60,7 +60,7 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 		return s.failure(c, opts, err, 0)
 	}
 	run := &call{
-		ctx: c.Context(), tx: tx, access: access, app: c, host: host, space: s.space, state: past,
+		ctx: c.Context(), tx: tx, access: access, app: c, host: host, space: s.space, state: past, rawQuery: e.rawQuery,
 		limits: Limits{
 			HeapBytes:  clampInt64(opts.MaxHeapBytes),
 			StackBytes: clampInt64(min(opts.MaxStackBytes, stackMax*stackDenominator)),

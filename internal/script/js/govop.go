@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"synod"
 	"synod/app"
@@ -103,6 +104,14 @@ var applyOps = []hostOp{
 	// In CCF a service wraps its ledger secret again for the nodes that sealed a key. Here
 	// each node seals the secrets itself whenever they change, so nothing is left to do.
 	{"node.shuffleSealedShares", 0, func(*vm, *call, args) (value, bool) { return valUndef, true }},
+	// Constitutions of CCF 4 to 6 call this.
+	{"node.triggerACMERefresh", 0, func(v *vm, c *call, _ args) (value, bool) {
+		v.effect()
+		if !c.quiet {
+			v.eng.log.WarnContext(c.context(), "trigger_acme_refresh has no effect: nodes do not get certificates by ACME", slog.String("tag", c.tag()))
+		}
+		return valUndef, true
+	}},
 	{"node.setSealedResume", 1, func(v *vm, c *call, a args) (value, bool) {
 		v.effect()
 		if !a.want(1) {

@@ -152,7 +152,7 @@
     }
     ccf.node = part(
       'node', 'triggerLedgerRekey', 'triggerRecoverySharesRefresh', 'triggerLedgerChunk', 'triggerSnapshot',
-      'transitionServiceToOpen', 'setSealedResume', 'shuffleSealedShares',
+      'transitionServiceToOpen', 'setSealedResume', 'shuffleSealedShares', 'triggerACMERefresh',
     );
     ccf.network = part(
       'network', 'getLatestLedgerSecretSeqno', 'generateEndorsedCertificate', 'generateNetworkCertificate',

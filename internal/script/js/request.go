@@ -21,7 +21,7 @@ var requestOps = []hostOp{
 		if !ok {
 			return valExc, false
 		}
-		return v.requestField(c.app, name)
+		return v.requestField(c, name)
 	}},
 	{"request.content", 1, func(v *vm, c *call, a args) (value, bool) {
 		v.effect()
@@ -53,13 +53,13 @@ func bodyOp(name string, read func(*vm, []byte) value) hostOp {
 	}}
 }
 
-func (v *vm) requestField(c *app.Context, name string) (value, bool) {
-	r := c.Request
+func (v *vm) requestField(run *call, name string) (value, bool) {
+	c, r := run.app, run.app.Request
 	switch name {
 	case "headers":
 		return v.jsonObject(headerMembers(r.Header))
 	case "query":
-		return owned(v.newString(r.DecodedQuery()))
+		return owned(v.newString(run.query()))
 	case "path":
 		return owned(v.newString(r.Path))
 	case "method":
@@ -73,7 +73,7 @@ func (v *vm) requestField(c *app.Context, name string) (value, bool) {
 		return owned(v.newString(routeOf(c)))
 	case "url":
 		url := r.Path
-		if q := r.DecodedQuery(); q != "" {
+		if q := run.query(); q != "" {
 			url += "?" + q
 		}
 		return owned(v.newString(url))

@@ -7,12 +7,14 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/rsa"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"math/big"
 	"strings"
 
 	"synod/internal/crypto/jwk"
+	"synod/internal/crypto/k256"
 )
 
 // signatureArgs are the arguments that the prelude takes out of the
@@ -49,6 +51,9 @@ func (v *vm) signatureArgs(a args, want int) (s signatureArgs, ok bool) {
 	}
 	return s, true
 }
+
+// algPKCS1 is the RSA algorithm of CCF until 5.0.1.
+const algPKCS1 = "RSASSA-PKCS1-v1_5"
 
 var (
 	errNotEC  = errors.New("invalid EC key")
@@ -97,12 +102,15 @@ func signOp(v *vm, _ *call, a args) (value, bool) {
 	case "RSA-PSS":
 		h.Write(data)
 		sig, err = signPSS(key, hash, h.Sum(nil), s.salt)
+	case algPKCS1:
+		h.Write(data)
+		sig, err = signPKCS1(key, hash, h.Sum(nil))
 	case "HMAC":
 		mac := hmac.New(hash.New, []byte(key))
 		mac.Write(data)
 		sig = mac.Sum(nil)
 	default:
-		return v.throw(rangeError, "Unsupported signing algorithm, supported: RSA-PSS, ECDSA, EdDSA, HMAC")
+		return v.throw(rangeError, "Unsupported signing algorithm, supported: RSA-PSS, RSASSA-PKCS1-v1_5, ECDSA, EdDSA, HMAC")
 	}
 	if err != nil {
 		return v.throw(internalError, "Failed to sign: %s", err)
@@ -144,8 +152,8 @@ func verifyOp(v *vm, _ *call, a args) (value, bool) {
 	if s.hash != "SHA-256" {
 		return v.throw(rangeError, "Unsupported hash algorithm, supported: SHA-256")
 	}
-	if s.name != "RSA-PSS" && s.name != "ECDSA" {
-		return v.throw(rangeError, "Unsupported signing algorithm, supported: RSA-PSS, ECDSA, EdDSA")
+	if s.name != "RSA-PSS" && s.name != algPKCS1 && s.name != "ECDSA" {
+		return v.throw(rangeError, "Unsupported signing algorithm, supported: RSA-PSS, RSASSA-PKCS1-v1_5, ECDSA, EdDSA")
 	}
 	h := crypto.SHA256.New()
 	h.Write(data)
@@ -162,6 +170,9 @@ func verifySignature(text string, s signatureArgs, digest, sig []byte) (bool, er
 		return false, err
 	}
 	if s.name == "ECDSA" {
+		if k, ok := key.(*k256.PublicKey); ok {
+			return k.Verify(digest, sig), nil
+		}
 		k, ok := key.(*ecdsa.PublicKey)
 		if !ok {
 			return false, errNotEC
@@ -172,6 +183,8 @@ func verifySignature(text string, s signatureArgs, digest, sig []byte) (bool, er
 	switch {
 	case !ok:
 		return false, errNotRSA
+	case s.name == algPKCS1:
+		return rsa.VerifyPKCS1v15(k, crypto.SHA256, digest, sig) == nil, nil
 	case isCert:
 		return verifyRSACertificate(k, digest, sig), nil
 	case s.salt < 0:
@@ -206,6 +219,11 @@ func readVerifyingKey(text string) (key any, isCert bool, err error) {
 		key, err = jwk.ReadPublic(text)
 		return key, false, err
 	}
+	if block, _ := pem.Decode([]byte(text)); block != nil {
+		if k, ok := k256.ParseCertified(block.Bytes); ok {
+			return k, true, nil
+		}
+	}
 	cert, err := parseCertificate([]byte(text))
 	if err != nil {
 		return nil, true, err
@@ -227,6 +245,14 @@ func hashByName(name string) (crypto.Hash, bool) {
 	}
 }
 
+func signPKCS1(text string, hash crypto.Hash, digest []byte) ([]byte, error) {
+	key, err := jwk.ReadRSAPrivate(text)
+	if err != nil {
+		return nil, err
+	}
+	return rsa.SignPKCS1v15(nil, key, hash, digest)
+}
+
 func signEdDSA(text string, data []byte) ([]byte, error) {
 	key, err := jwk.ReadPrivate(text)
 	if err != nil {
@@ -244,6 +270,9 @@ func signECDSA(text string, digest []byte) ([]byte, error) {
 	key, err := jwk.ReadPrivate(text)
 	if err != nil {
 		return nil, err
+	}
+	if k, ok := key.(*k256.PrivateKey); ok {
+		return k.Sign(digest), nil
 	}
 	k, ok := key.(*ecdsa.PrivateKey)
 	if !ok {

@@ -40,7 +40,7 @@ func (o *JSRuntimeOptions) UnmarshalJSON(b []byte) error {
 // absent, it is readwrite. If RedirectionStrategy is absent, it is to_primary.
 type EndpointProperties struct {
 	AuthnPolicies       []json.RawMessage `json:"authn_policies"`      // names, or `{"all_of":[...]}`
-	ForwardingRequired  string            `json:"forwarding_required"` // always, sometimes or never
+	ForwardingRequired  string            `json:"forwarding_required"` // always (if absent), sometimes or never
 	InterpreterReuse    *InterpreterReuse `json:"interpreter_reuse,omitempty"`
 	JSFunction          string            `json:"js_function,omitempty"`
 	JSModule            string            `json:"js_module,omitempty"`

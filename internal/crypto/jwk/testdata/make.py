@@ -19,6 +19,7 @@ KEYS = {
     "RSA 2047": ("RSA", rsa.generate_private_key(65537, 2047)),
     "Ed25519": ("OKP", ed25519.Ed25519PrivateKey.generate()),
     "X25519": ("OKP", x25519.X25519PrivateKey.generate()),
+    "secp256k1": ("EC", ec.derive_private_key(0x1234567, ec.SECP256K1())),
 }
 
 

@@ -21,6 +21,8 @@ declare const ccf: {
     setSealedResume(allowed: boolean): void;
     /** No effect: nodes seal ledger secrets whenever they change. */
     shuffleSealedShares(): void;
+    /** No effect, except for a warning in the log: nodes do not use ACME. For constitutions of CCF 4 to 6. */
+    triggerACMERefresh(): void;
   };
   readonly network: {
     /** Seqno of the latest ledger secret. */
