@@ -40,6 +40,7 @@ linters:
             - $gostd
             - synod$
             - filippo.io/bigmod
+            - github.com/decred/dcrd/dcrec/secp256k1/v4
             - github.com/google/go-tdx-guest
             - synod/internal/crypto
         receipt:

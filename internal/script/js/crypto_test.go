@@ -172,7 +172,7 @@ func TestCryptoJWK(t *testing.T) {
 		const sorted = (o) => JSON.stringify(Object.fromEntries(Object.entries(o).sort()));
 	`
 	cryptoScripts(t, v, map[string]string{
-		"JWK equality with jwcrypto": `eq(K.length, 9); for (const k of K) { const [pub, key, pubBack, back] = names[k.kty].map((n) => C[n]), kid = k.public_jwk.kid;
+		"JWK equality with jwcrypto": `eq(K.length, 10); for (const k of K) { const [pub, key, pubBack, back] = names[k.kty].map((n) => C[n]), kid = k.public_jwk.kid;
 			eq(JSON.stringify(pub(k.public, kid)), sorted(k.public_jwk)); eq(JSON.stringify(key(k.private, kid)), sorted(k.private_jwk));
 			eq(pubBack(k.public_jwk), k.public); eq(back(k.private_jwk), k.private); eq(pubBack(k.private_jwk), k.public);
 			eq("kid" in pub(k.public), false); eq(pub(k.public, 7).kid, "7"); eq(pub(k.public, undefined).kid, "undefined"); eq(pub(k.public, "é\0\"").kid, "é\0\""); }`,
