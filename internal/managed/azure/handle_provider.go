@@ -133,6 +133,10 @@ func (s *Server) feature(c *call, name string) (featureOutput, error) {
 		ID:   "/subscriptions/" + sub + "/providers/Microsoft.Features/providers/" + model.ProviderName + "/features/" + name,
 		Name: model.ProviderName + "/" + name, Type: "Microsoft.Features/providers/features",
 	}
+	if strings.Contains(c.route.path, "/featureproviders/") { // the form of "az feature registration"
+		out.ID = "/subscriptions/" + sub + "/providers/Microsoft.Features/featureProviders/" + model.ProviderName + "/subscriptionFeatureRegistrations/" + name
+		out.Type = "Microsoft.Features/featureProviders/subscriptionFeatureRegistrations"
+	}
 	state, err := s.Store.Registration(c.r.Context(), sub, model.ProviderName+"/"+name)
 	out.Properties.State = state
 	return out, err

@@ -24,8 +24,13 @@ func TestRegistration(t *testing.T) {
 	if a := s.want(t, 200, "POST", feature+"/register"+v, ""); a.field(t, "properties.state") != "Registered" {
 		t.Error(a.body)
 	}
+	s.want(t, 200, "POST", feature+"/unregister"+v, "")
+	const registration = sub + "/providers/Microsoft.Features/featureProviders/Microsoft.ConfidentialLedger/subscriptionFeatureRegistrations/ManagedCCF"
+	if a := s.want(t, 200, "PUT", registration+v, "{}"); a.field(t, "properties.state") != "Registered" || a.field(t, "id") != registration {
+		t.Error(a.body)
+	}
 	for _, path := range []string{
-		feature, sub + "/providers", "/providers/Microsoft.ConfidentialLedger", sub + "/providers/Microsoft.Features/features",
+		feature, registration, sub + "/providers", "/providers/Microsoft.ConfidentialLedger", sub + "/providers/Microsoft.Features/features",
 		sub + "/providers/Microsoft.Features/providers/Microsoft.ConfidentialLedger/features",
 	} {
 		s.want(t, 200, "GET", path+v, "")

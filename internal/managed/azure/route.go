@@ -97,6 +97,8 @@ var routes = parseRoutes([]route{
 	{"GET", "subscriptions/{subscription}/providers/microsoft.features/features", versionAny, model.Anywhere, "Microsoft.Features/features/read", (*Server).listFeatures, nil},
 	{"GET", "subscriptions/{subscription}/providers/microsoft.features/providers/{namespace}/features", versionAny, model.Anywhere, "Microsoft.Features/features/read", (*Server).listFeatures, nil},
 	{"GET", "subscriptions/{subscription}/providers/microsoft.features/providers/{namespace}/features/{feature}", versionAny, model.Anywhere, "Microsoft.Features/features/read", (*Server).getFeature, nil},
+	{"GET", "subscriptions/{subscription}/providers/microsoft.features/featureproviders/{namespace}/subscriptionfeatureregistrations/{feature}", versionAny, model.Anywhere, "Microsoft.Features/features/read", (*Server).getFeature, nil},
+	{"PUT", "subscriptions/{subscription}/providers/microsoft.features/featureproviders/{namespace}/subscriptionfeatureregistrations/{feature}", versionAny, model.Write, "Microsoft.Features/features/register/action", (*Server).registerFeature, nil},
 	{"POST", "subscriptions/{subscription}/providers/microsoft.features/providers/{namespace}/features/{feature}/register", versionAny, model.Write, "Microsoft.Features/features/register/action", (*Server).registerFeature, nil},
 	{"POST", "subscriptions/{subscription}/providers/microsoft.features/providers/{namespace}/features/{feature}/unregister", versionAny, model.Write, "Microsoft.Features/features/unregister/action", (*Server).registerFeature, nil},
 	{"GET", "subscriptions/{subscription}/providers", versionAny, model.Anywhere, "providers/read", (*Server).listProviders, nil},
