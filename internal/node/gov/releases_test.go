@@ -52,3 +52,16 @@ func TestProposalsForOtherReleases(t *testing.T) {
 		}
 	}
 }
+
+// TestResolveSeesItsProposal: constitutions such as that of Azure Clean Room read the row of
+// the proposal that they resolve.
+func TestResolveSeesItsProposal(t *testing.T) {
+	s := newService(t, plain)
+	m := s.addMembers(1)
+	a := s.accept(m, parts(t, map[string]string{"resolve": `
+		const info = ccf.bufToJsonCompatible(ccf.kv["public:ccf.gov.proposals_info"].get(ccf.strToBuf(proposalId)));
+		info.ballots[proposerId] ? "Accepted" : info.state`}))
+	if a.Status != 200 || a.value(t, "proposalState") != "Accepted" || a.value(t, "ballotCount") != 1.0 {
+		t.Error(a.Body)
+	}
+}

@@ -34,6 +34,10 @@ type vote struct {
 //
 // fresh is the member whose ballot is new, or "" if there is none.
 func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh synod.MemberID) error {
+	// Scripts find the proposal and its newest ballot in the tables, as in CCF.
+	if err := p.store(c.Tx()); err != nil {
+		return err
+	}
 	votes, failures, err := g.runBallots(c, p, fresh)
 	if err != nil {
 		return err
@@ -43,12 +47,13 @@ func (g *gov) resolve(c *app.Context, p *proposal, constitution script, fresh sy
 		return err
 	}
 	p.info.State, p.failures = state, failures
-	if state != tables.ProposalOpen {
-		removeOtherClosed(c.Tx(), p.id)
-		p.info.FinalVotes, p.info.VoteFailures = map[synod.MemberID]bool{}, failures
-		for _, v := range votes {
-			p.info.FinalVotes[v.MemberID] = v.Vote
-		}
+	if state == tables.ProposalOpen {
+		return nil
+	}
+	removeOtherClosed(c.Tx(), p.id)
+	p.info.FinalVotes, p.info.VoteFailures = map[synod.MemberID]bool{}, failures
+	for _, v := range votes {
+		p.info.FinalVotes[v.MemberID] = v.Vote
 	}
 	if err := p.store(c.Tx()); err != nil {
 		return err
