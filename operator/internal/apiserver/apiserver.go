@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -46,8 +47,8 @@ func Main(m *testing.M) {
 
 // Start returns the configuration of a client with all rights. All tests of a package get the same
 // server, so each should use a namespace of its own: see Namespace. Start skips the test where no
-// built Kubernetes is at hand.
-func Start(t testing.TB) *rest.Config {
+// built Kubernetes is at hand. The first call may give the server flags, as "name=value".
+func Start(t testing.TB, flags ...string) *rest.Config {
 	t.Helper()
 	shared.Lock()
 	defer shared.Unlock()
@@ -66,6 +67,10 @@ func Start(t testing.TB) *rest.Config {
 		BinaryAssetsDirectory: bin,
 		CRDDirectoryPaths:     []string{filepath.Join(operator, "chart", "crds")}, ErrorIfCRDPathMissing: true,
 		ControlPlaneStartTimeout: 2 * time.Minute, ControlPlaneStopTimeout: time.Minute,
+	}
+	for _, flag := range flags {
+		name, value, _ := strings.Cut(flag, "=")
+		env.ControlPlane.GetAPIServer().Configure().Set(name, value)
 	}
 	config, err := env.Start()
 	if err != nil {
