@@ -24,36 +24,7 @@ var installed sync.Once
 // operator installs the operator with its plain manifests, and waits until it works.
 func (s story) operator() {
 	s.t.Helper()
-	installed.Do(func() {
-		program, err := os.ReadFile(repo(s.t, "bin/synod-node"))
-		if err != nil {
-			s.t.Fatal(err)
-		}
-		digest := sha256.Sum256(program)
-		c, err := chart.Read(repo(s.t, "operator/chart"))
-		if err != nil {
-			s.t.Fatal(err)
-		}
-		kept, programs, err := c.Release("dev", map[string]string{runtime.GOARCH: hex.EncodeToString(digest[:])}).Manifests()
-		if err != nil {
-			s.t.Fatal(err)
-		}
-		file := s.t.TempDir() + "/resources.yaml"
-		if err := os.WriteFile(file, kept, 0o600); err != nil {
-			s.t.Fatal(err)
-		}
-		for _, args := range [][]string{
-			{"apply", "--server-side", "-f", file}, // it is too large for the annotation of a plain apply
-			{"wait", "--for=condition=Established", "crd", "--all", "--timeout=30s"},
-		} {
-			if out, err := s.Kubectl(s.t.Context(), args...); err != nil {
-				s.t.Fatal(err, out)
-			}
-		}
-		if err := s.Apply(s.t.Context(), string(programs)); err != nil {
-			s.t.Fatal(err)
-		}
-	})
+	installed.Do(func() { s.install("dev") })
 	s.kubectl("wait", "--for=condition=Available", "deployment/synod-operator", "--namespace=synod", "--timeout=60s")
 	s.t.Cleanup(func() {
 		if s.t.Failed() {
@@ -61,6 +32,39 @@ func (s story) operator() {
 			s.t.Logf("operators (%v)\n%s", err, out)
 		}
 	})
+}
+
+// install applies the plain manifests of a version.
+func (s story) install(version string) {
+	s.t.Helper()
+	program, err := os.ReadFile(repo(s.t, "bin/synod-node"))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	digest := sha256.Sum256(program)
+	c, err := chart.Read(repo(s.t, "operator/chart"))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	kept, programs, err := c.Release(version, map[string]string{runtime.GOARCH: hex.EncodeToString(digest[:])}).Manifests()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	file := s.t.TempDir() + "/resources.yaml"
+	if err := os.WriteFile(file, kept, 0o600); err != nil {
+		s.t.Fatal(err)
+	}
+	for _, args := range [][]string{
+		{"apply", "--server-side", "-f", file}, // it is too large for the annotation of a plain apply
+		{"wait", "--for=condition=Established", "crd", "--all", "--timeout=30s"},
+	} {
+		if out, err := s.Kubectl(s.t.Context(), args...); err != nil {
+			s.t.Fatal(err, out)
+		}
+	}
+	if err := s.Apply(s.t.Context(), string(programs)); err != nil {
+		s.t.Fatal(err)
+	}
 }
 
 // network reads a network.

@@ -1,0 +1,47 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"testing"
+)
+
+// The operator and its resources get a new version, which brings a new release. Networks keep their pods
+// and their release.
+func TestOperatorUpgrade(t *testing.T) {
+	s := newStory(t)
+	s.operator()
+	l := s.open("bank", s.newMember(), s.newMember()).load()
+	pods := func() string {
+		return s.kubectl("get", "pods", "-o", "jsonpath={range .items[*]}{.metadata.uid} {.spec.containers[0].image} {.status.containerStatuses[0].state};{end}")
+	}
+	before := pods()
+
+	const version = "99.0.0"
+	dir := repo(t, ".cache/images", version)
+	s.run(repo(t, "tools/release"), "go", "run", "./cmd/images", "-tag", version, dir)
+	if err := s.Load(t.Context(), fmt.Sprintf("%s/synod-operator-%s-image.tar", dir, version)); err != nil {
+		t.Fatal(err)
+	}
+	rollOut := func(version string) {
+		s.install(version)
+		for _, name := range []string{"synod-operator", "synod-api"} {
+			s.kubectl("rollout", "status", "deployment/"+name, "--namespace=synod", "--timeout="+s.patience.String())
+		}
+	}
+	defer func() {
+		s.kubectl("delete", "release.managed.synod", version)
+		rollOut("dev")
+	}()
+	l.event("the operator is upgraded", func() {
+		rollOut(version)
+		// This change ends only when the new operator has nothing left to do for the network.
+		s.kubectl("patch", "network.managed.synod", "bank", "--type=merge", "-p", `{"spec":{"certificateDays":80}}`)
+		s.runs("bank", "dev", 3)
+	})
+	if after := pods(); after != before {
+		t.Errorf("the pods were %s and are %s", before, after)
+	}
+	l.end()
+}
