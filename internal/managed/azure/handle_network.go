@@ -341,12 +341,13 @@ func (s *Server) listNetworks(c *call) error {
 			return err
 		}
 		for _, n := range found {
+			f.After = n.ID.Name
 			if !readable(n.ID.ResourceID()) || !wanted.matches(listedNetwork(n)) {
-				f.After = n.ID.Name
 				continue
 			}
-			if len(out.Value) == size {
-				out.NextLink = c.nextLink(f.After)
+			// The next page begins after a name, which networks in several namespaces can have.
+			if len(out.Value) >= size && !strings.EqualFold(n.ID.Name, after) {
+				out.NextLink = c.nextLink(after)
 				return c.answer(http.StatusOK, out)
 			}
 			one := s.output(n, c.isOwnVersion())
@@ -354,7 +355,7 @@ func (s *Server) listNetworks(c *call) error {
 				return err
 			}
 			out.Value = append(out.Value, one)
-			f.After = n.ID.Name
+			after = n.ID.Name
 		}
 		if len(found) < f.Limit {
 			return c.answer(http.StatusOK, out)

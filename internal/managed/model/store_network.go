@@ -15,9 +15,9 @@ import (
 type Filter struct {
 	Subscription string
 	Group        string // needs Subscription
-	Name         string // names are unique on a server
+	Name         string // names are unique on a server, and on Kubernetes in a namespace
 	After        string // only networks after this Name
-	Limit        int    // maximum number of networks; 0 is no limit
+	Limit        int    // maximum number of networks, plus those with the name of the last one; 0 is no limit
 }
 
 // Precondition is a condition for writing a network, as in HTTP's If-Match and If-None-Match.

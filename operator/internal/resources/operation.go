@@ -126,6 +126,8 @@ func (s *Store) Operation(ctx context.Context, id string) (model.Operation, erro
 	if err != nil {
 		return model.Operation{}, err
 	}
+	// A copy in another namespace has the same ID. It must not take the place of the original.
+	slices.SortFunc(found, func(a, b v1alpha1.Operation) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 	if len(found) == 0 || !hasStarted(&found[0]) {
 		return s.claimed(ctx, id)
 	}

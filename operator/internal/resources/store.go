@@ -319,14 +319,15 @@ func (s *Store) Networks(ctx context.Context, filter model.Filter) ([]model.Netw
 			filter.Subscription != "" && !strings.EqualFold(id.Subscription, filter.Subscription) || filter.Group != "" && !strings.EqualFold(id.Group, filter.Group) {
 			continue
 		}
+		if filter.Limit > 0 && len(all) >= filter.Limit && !strings.EqualFold(o.Name, all[len(all)-1].ID.Name) {
+			break
+		}
 		n, err := s.network(ctx, o.DeepCopy())
 		if err != nil {
 			s.log.ErrorContext(ctx, "failed to read network", "namespace", o.Namespace, "network", o.Name, "err", err.Error())
 			continue // a damaged network must not hide the others
 		}
-		if all = append(all, n); len(all) == filter.Limit {
-			break
-		}
+		all = append(all, n)
 	}
 	return all, nil
 }
