@@ -7,6 +7,7 @@ import (
 	"net/textproto"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -163,6 +164,8 @@ func sortList(body string) string {
 func (s *service) compare(t *testing.T, r *recorded, maps []kv.MapWrites) {
 	req := signedRequest(r.target, r.body)
 	got, ws := s.dry(req)
+	// The recording is older than CCF 7.0.2, which added this member.
+	got.Body = regexp.MustCompile(`"ballotSubmitters":\[.*?\],`).ReplaceAllString(got.Body, "")
 	if got.Status != r.answer.Status || got.Body != r.answer.Body {
 		t.Errorf("answer %d %s\nCCF: %d %s", got.Status, got.Body, r.answer.Status, r.answer.Body)
 	}

@@ -10,7 +10,7 @@ import (
 // FinalVotes and VoteFailures are present, even if empty.
 type proposalJSON struct {
 	BallotCount      int                               `json:"ballotCount"`
-	BallotSubmitters []synod.MemberID                  `json:"ballotSubmitters"`
+	BallotSubmitters []synod.MemberID                  `json:"ballotSubmitters,omitempty"` // CCF's suites before 7.0.2 compare whole proposals without ballots
 	Failure          *tables.Failure                   `json:"failure,omitempty"`
 	FinalVotes       map[synod.MemberID]bool           `json:"finalVotes,omitzero"`
 	ProposalID       string                            `json:"proposalId"`

@@ -61,7 +61,7 @@ func TestLifecycle(t *testing.T) {
 		t.Fatal(a)
 	}
 	id, _ := a.value(t, "proposalId").(string)
-	open := fmt.Sprintf(`{"ballotCount":0,"ballotSubmitters":[],"proposalId":"%s","proposalState":"Open","proposerId":"%s"}`, id, m[0].id)
+	open := fmt.Sprintf(`{"ballotCount":0,"proposalId":"%s","proposalState":"Open","proposerId":"%s"}`, id, m[0].id)
 	if a.Body != open {
 		t.Errorf("proposal %s", a.Body)
 	}
@@ -149,7 +149,7 @@ func TestWithdraw(t *testing.T) {
 		t.Errorf("other member %v", a)
 	}
 	a := s.withdraw(m[0], id)
-	want := fmt.Sprintf(`{"ballotCount":0,"ballotSubmitters":[],"proposalId":"%s","proposalState":"Withdrawn","proposerId":"%s"}`, id, m[0].id)
+	want := fmt.Sprintf(`{"ballotCount":0,"proposalId":"%s","proposalState":"Withdrawn","proposerId":"%s"}`, id, m[0].id)
 	if a.Status != 200 || a.Body != want {
 		t.Errorf("withdrawn %v", a)
 	}
