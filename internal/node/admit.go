@@ -213,7 +213,7 @@ func (a *admission) admit(c *app.Context, id synod.NodeID, cert *x509.Certificat
 	}
 	claims, accepted, err := a.checkEvidence(c.Context(), c.Tx(), cert.PublicKey, in.QuoteInfo, in.Statement)
 	if err != nil {
-		return err
+		return withExactText(err)
 	}
 	if err := checkCSR(cert, in.CertificateSigningRequest); err != nil {
 		return err

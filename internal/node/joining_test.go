@@ -305,10 +305,19 @@ func TestJoinRequests(t *testing.T) {
 			x.change(a)
 			got := s.apply(primary, a)
 			var body struct {
-				Error struct{ Code, Message string }
+				Error struct {
+					Code, Message string
+					Details       []struct{ Message string }
+				}
 			}
 			if err := json.Unmarshal([]byte(got.body), &body); err != nil {
 				t.Fatalf("%s: %v", got.body, err)
+			}
+			if x.code == "InvalidQuote" {
+				if strings.Contains(body.Error.Message, ":") || len(body.Error.Details) != 1 {
+					t.Fatalf("got %s, want CCF's exact message and one detail", got.body)
+				}
+				body.Error.Message = body.Error.Details[0].Message
 			}
 			if got.status != x.status || body.Error.Code != x.code || !strings.Contains(body.Error.Message, x.text) && (x.status != 200 || !strings.Contains(got.body, x.text)) {
 				t.Errorf("got %d %s\nwant %d %s %s", got.status, got.body, x.status, x.code, x.text)

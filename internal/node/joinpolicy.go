@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 
 	"synod"
 	"synod/internal/crypto/attest"
@@ -88,6 +89,19 @@ func refuse(reason error) error {
 		}
 	}
 	return nil
+}
+
+// withExactText moves the reason of a refusal into the details, so that the message of the
+// answer is exactly CCF's.
+func withExactText(refusal error) error {
+	e, ok := errors.AsType[*synod.Error](refusal)
+	if !ok {
+		return refusal
+	}
+	answer := *e
+	answer.Message, _, _ = strings.Cut(e.Message, ": ")
+	answer.Details = []synod.ErrorDetail{{Code: e.Code, Message: e.Message}}
+	return &answer
 }
 
 // checkBound verifies evidence that is bound to the hash of a node's key against the join policy.
