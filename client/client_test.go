@@ -281,8 +281,9 @@ func TestWaitCommitted(t *testing.T) {
 			var i atomic.Int32
 			srv := svc.serve(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path == "/app/tx" {
-					w.WriteHeader(404) // as before the service is open
-					io.WriteString(w, `{"error":{"code":"FrontendNotOpen","message":"Frontend is not open."}}`)
+					w.WriteHeader(404) // as before the service is open, then as an application without /tx
+					code := []string{"FrontendNotOpen", "ResourceNotFound"}[min(i.Load(), 1)]
+					io.WriteString(w, `{"error":{"code":"`+code+`","message":"No."}}`)
 					return
 				}
 				if r.URL.RequestURI() != "/node/tx?transaction_id=2.9" {

@@ -25,8 +25,8 @@ func (c *Client) Status(ctx context.Context, id synod.TxID) (synod.TxStatus, err
 		Status synod.TxStatus `json:"status"`
 	}
 	err := c.getAnew(ctx, "/app/tx?transaction_id="+id.String(), &out)
-	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Code == synod.CodeFrontendNotOpen {
-		// The service is not open yet, but governance transactions are committed.
+	if refused, ok := errors.AsType[*synod.Error](err); ok && (refused.Code == synod.CodeFrontendNotOpen || refused.Code == synod.CodeResourceNotFound) {
+		// The service is not open yet, or its application has no common endpoints.
 		err = c.getAnew(ctx, "/node/tx?transaction_id="+id.String(), &out)
 	}
 	if err != nil {
