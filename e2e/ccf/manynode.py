@@ -40,33 +40,10 @@ GROUPS = {
             test_service_cert_renewal_extended""".split()
         ],
     },
-    "reconfiguration": {  # row 58 without its historical queries
+    "reconfiguration": {  # row 58 on nodes that do not fetch earlier ledger files
         "nodes": 3,
-        "steps": [
-            ("reconfiguration:test_version", {}, None),
-            ("reconfiguration:test_issue_fake_join", {}, None),
-            ("reconfiguration:test_ignore_first_sigterm", {}, None),
-            ("reconfiguration:test_add_as_many_pending_nodes", {}, None),
-            ("reconfiguration:test_add_node_invalid_service_cert", {}, None),
-            ("reconfiguration:test_add_node", {"from_snapshot": False}, None),
-            ("reconfiguration:test_add_node_with_read_only_ledger", {}, None),
-            ("reconfiguration:test_join_straddling_primary_replacement", {}, None),
-            ("reconfiguration:test_node_replacement", {}, None),
-            ("reconfiguration:test_add_node_from_backup", {}, None),
-            ("reconfiguration:test_add_node_endorsements_endpoints", {}, None),
-            ("reconfiguration:test_add_node_on_other_curve", {}, None),
-            ("reconfiguration:test_retire_backup", {}, None),
-            ("reconfiguration:test_add_node", {}, None),
-            ("reconfiguration:test_retire_primary", {}, None),
-            ("reconfiguration:test_node_filter", {}, None),
-            ("reconfiguration:test_retiring_nodes_emit_at_most_one_signature", {}, None),
-            ("reconfiguration:test_node_certificates_validity_period", {}, None),
-            ("reconfiguration:test_add_node_invalid_validity_period", {}, None),
-            ("reconfiguration:test_ledger_invariants", {}, None),
-        ],
-    },
-    "old_snapshot": {  # the second network of row 58
-        "run": ["reconfiguration:run_join_old_snapshot"],
+        "no_fetch": True,
+        "run": ["reconfiguration:run_all"],
     },
     "batched": {  # row 41 without run_to_destruction
         "nodes": 3,
@@ -75,6 +52,7 @@ GROUPS = {
         "run": ["e2e_batched:run"],
     },
     "operations": {  # row 66 without run_ledger_chunk_bytes_check
+        "no_fetch": True,
         "args": {"initial_user_count": 1, "ledger_chunk_bytes": "1B"},
         "run": [
             "e2e_operations:run_" + name
@@ -183,6 +161,14 @@ def leave_unsigned():
     infra.network.Network.stop_all_nodes = stop_and_cut
 
 
+def fetch_no_files():
+    """Switches ledger.fetch_missing_files off in the stage's copy of the configuration template."""
+    with open("config.jinja", "r+", encoding="utf-8") as template:
+        text = re.sub(r'"ledger":\s*\{', r'\g<0> "fetch_missing_files": false,', template.read())
+        template.seek(0)
+        template.write(text)
+
+
 def run_steps(group, args):
     if group.get("partitioner"):
         import iptc
@@ -220,6 +206,8 @@ def main():
     args.nodes = infra.e2e_args.nodes(args, group.get("nodes", 1))
     for function in group.get("skip", []):
         skip(function)
+    if group.get("no_fetch"):
+        fetch_no_files()
     if group.get("unsigned"):
         leave_unsigned()
     for key, value in group.get("args", {}).items():

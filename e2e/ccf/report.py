@@ -67,7 +67,7 @@ def explain(row):
 
 def judge(row, passed, log, build):
     """The result of a row, from the exit status and the output of its script."""
-    if passed and not log.strip():  # -R has matched nothing
+    if passed and not log.strip() and not remark(row).get("silent"):  # -R has matched nothing
         return Result(FAILED, build, "the script has no such sub-run")
     if passed:
         return Result(PASSED, build, "")
