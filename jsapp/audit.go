@@ -1,6 +1,7 @@
 package jsapp
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/crypto/cose"
 	"synod/internal/store/tables"
 )
 
@@ -47,10 +49,15 @@ func (r *Registry) CheckNotReplayed(tx app.Tx, createdAt uint64, body []byte) er
 	table := r.space.Prefix + ".recent_actions"
 	digest := sha256.Sum256(body)
 	key := fmt.Sprintf("%010d:%s", createdAt, hex.EncodeToString(digest[:]))
+	mark, replayed := markOf(body), false
 	var recent []string
-	tx.ForEach(table, func(k, _ []byte) bool { recent = append(recent, string(k)); return true })
+	tx.ForEach(table, func(k, v []byte) bool {
+		recent = append(recent, string(k))
+		replayed = replayed || string(k) == key || bytes.Equal(v, mark) // earlier releases stored no mark
+		return true
+	})
 	slices.Sort(recent)
-	if slices.Contains(recent, key) {
+	if replayed {
 		return synod.Errorf(500, synod.CodeInvalidInput, "Action was already applied")
 	}
 	// Earlier releases accepted any time. Users must still be able to continue after such
@@ -65,9 +72,19 @@ func (r *Registry) CheckNotReplayed(tx app.Tx, createdAt uint64, body []byte) er
 			return synod.Errorf(500, synod.CodeInvalidInput, "Action created_at timestamp is too old")
 		}
 	}
-	tx.Put(table, []byte(key), tables.UnitKey())
+	tx.Put(table, []byte(key), mark)
 	for i := 0; i < len(recent)-(recentActionsMax-1); i++ {
 		tx.Delete(table, []byte(recent[i]))
 	}
 	return nil
+}
+
+// markOf returns a digest that all copies of a signed message have. Anybody can change the
+// unprotected header of a recorded message, and the half s of its signature (r, s).
+func markOf(body []byte) []byte {
+	if m, err := cose.Parse(body); err == nil {
+		body = slices.Concat(m.Protected, m.Signature[:len(m.Signature)/2])
+	}
+	digest := sha256.Sum256(body)
+	return digest[:]
 }

@@ -2,7 +2,9 @@ package programmabilityapp_test
 
 import (
 	"bytes"
+	"crypto/elliptic"
 	"fmt"
+	"math/big"
 	"strings"
 	"testing"
 	"time"
@@ -103,8 +105,13 @@ func TestReplay(t *testing.T) {
 		body = bytes.Clone(v)
 	})
 	raw := s.Anybody().With("content-type", "application/cose")
-	if got := raw.Put("/app/custom_endpoints", body).ExpectError(500, "InvalidInput").Error().Message; got != "Action was already applied" {
-		t.Error(got)
+	mirrored := bytes.Clone(body) // the signature (r, n-s) is as valid as (r, s)
+	half := mirrored[len(mirrored)-32:]
+	new(big.Int).Sub(elliptic.P256().Params().N, new(big.Int).SetBytes(half)).FillBytes(half)
+	for _, again := range [][]byte{body, mirrored} {
+		if got := raw.Put("/app/custom_endpoints", again).ExpectError(500, "InvalidInput").Error().Message; got != "Action was already applied" {
+			t.Error(got)
+		}
 	}
 	s.Anybody().Get("/app/a").Expect(200).ExpectBody("four")
 	s.Read(func(tx app.Tx) {
