@@ -2,6 +2,7 @@
 import { QueryClient } from '@tanstack/react-query'
 import { useSyncExternalStore } from 'react'
 import { Problem, sessionKey } from '../api/http'
+import { keepErrors, reload } from './reads'
 
 export const queries = new QueryClient({
   defaultOptions: {
@@ -12,6 +13,7 @@ export const queries = new QueryClient({
     },
   },
 })
+keepErrors(queries.getQueryCache())
 
 let lostAt = 0 // when the stream was lost; 0 while it is there
 let heardAt = Date.now()
@@ -62,11 +64,11 @@ export function listen() {
   stream.onmessage = e => {
     heardAt = Date.now()
     const { kind, network, operation } = JSON.parse(e.data) as { kind: string; network?: string; operation?: string }
-    if (kind === 'all') return void queries.invalidateQueries()
-    if (kind === 'audit') return void queries.invalidateQueries({ queryKey: ['activity'] })
-    void queries.invalidateQueries({ queryKey: ['summary'] })
-    if (network) void queries.invalidateQueries({ queryKey: ['network', network.toLowerCase()] })
-    if (operation) void queries.invalidateQueries({ queryKey: ['operation', operation] })
+    if (kind === 'all') return reload(queries, [])
+    if (kind === 'audit') return reload(queries, ['activity'])
+    reload(queries, ['summary'])
+    if (network) reload(queries, ['network', network.toLowerCase()])
+    if (operation) reload(queries, ['operation', operation])
   }
   stream.onerror = () => {
     set(lostAt || Date.now())

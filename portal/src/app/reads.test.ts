@@ -1,0 +1,38 @@
+import { QueryClient, QueryObserver } from '@tanstack/react-query'
+import { expect, test, vi } from 'vitest'
+import { keepErrors, reload } from './reads'
+
+test('a failure stays until there is an answer, or the page is left', async () => {
+  const client = new QueryClient()
+  keepErrors(client.getQueryCache())
+  const error = new Error('no node answers')
+  let answer = (): Promise<number> => Promise.reject(error)
+  const page = new QueryObserver(client, { queryKey: ['a'], queryFn: () => answer(), retry: false })
+  const leave = page.subscribe(() => {})
+  await page.refetch()
+  const again = page.refetch()
+  expect(page.getCurrentResult()).toMatchObject({ error, isLoading: false })
+  await again
+
+  leave()
+  page.subscribe(() => {})
+  expect(page.getCurrentResult()).toMatchObject({ error: null, isLoading: true })
+  await page.refetch()
+  answer = async () => 1
+  expect(await page.refetch()).toMatchObject({ error: null, data: 1 })
+})
+
+test('events during a read keep its answer, and cause one more read', async () => {
+  const client = new QueryClient()
+  const reads: ((v: number) => void)[] = []
+  const page = new QueryObserver(client, {
+    queryKey: ['a', 'b'],
+    queryFn: () => new Promise<number>(ok => reads.push(ok)),
+    initialData: 0,
+  })
+  page.subscribe(() => {})
+  for (let i = 0; i < 3; i++) reload(client, ['a'])
+  reads[0]!(1)
+  await vi.waitFor(() => expect(reads).toHaveLength(2))
+  expect(page.getCurrentResult().data).toBe(1)
+})

@@ -1,0 +1,25 @@
+// How pages read again while the server is slow or fails.
+import type { QueryCache, QueryClient, QueryKey } from '@tanstack/react-query'
+
+// keepErrors leaves a failure on the screen until there is an answer. A query without data forgets
+// its error whenever it asks again, so a page that polls would change between "failed" and "loading".
+export function keepErrors(cache: QueryCache) {
+  const shown = new WeakMap<object, Error>()
+  cache.subscribe(event => {
+    const { query } = event
+    if (!query.getObserversCount() || query.state.data !== undefined) shown.delete(query)
+    else if (event.type !== 'updated') return
+    else if (event.action.type === 'error') shown.set(query, event.action.error)
+    else if (event.action.type === 'fetch' && shown.has(query))
+      query.setState({ status: 'error', error: shown.get(query) })
+  })
+}
+
+// reload reads the queries under a key again, each after the read that is running. To cancel that
+// one would show no answer and no error for as long as events come faster than answers.
+export function reload(client: QueryClient, under: QueryKey) {
+  for (const { queryKey, state } of client.getQueryCache().findAll({ queryKey: under })) {
+    const read = () => client.invalidateQueries({ queryKey, exact: true }, { cancelRefetch: false })
+    void read().then(state.fetchStatus === 'fetching' ? read : undefined)
+  }
+}
