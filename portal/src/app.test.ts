@@ -118,13 +118,13 @@ test('a network does not get the shipped constitution for one that was refused',
 
 test('nothing is deployed to nodes that run a native application', () => {
   const bundle = { metadata: { endpoints: {} }, modules: [] }
-  expect(checkBundle(bundle, 'native')).toMatchObject([{ bad: true }])
+  expect(checkBundle(bundle, 'native')).toEqual([expect.stringContaining('native')])
   for (const application of ['javascript', '', undefined])
-    expect(checkBundle(bundle, application).filter(c => c.text.includes('native'))).toEqual([])
+    expect(checkBundle(bundle, application).filter(c => c.includes('native'))).toEqual([])
 })
 
 test('bundles are checked before they are proposed', () => {
-  expect(checkBundle({})[0]!.bad).toBe(true)
+  expect(checkBundle({})[0]).toMatch(/^Not a bundle/)
   const bundle = {
     metadata: {
       endpoints: {
@@ -133,12 +133,12 @@ test('bundles are checked before they are proposed', () => {
     },
     modules: [{ name: 'a.js', module: 'export function f() {}' }],
   }
-  expect(checkBundle(bundle).filter(c => c.bad)).toEqual([])
+  expect(checkBundle(bundle)).toEqual([])
   expect(endpointsOf(bundle)).toEqual(['GET /x → a.js#f, readonly, no_auth'])
   bundle.metadata.endpoints['/x'].get.authn_policies = []
-  expect(checkBundle(bundle)).toEqual([{ text: 'get /x: no authentication policy, everybody can call it', bad: false }])
+  expect(checkBundle(bundle)).toEqual([])
   bundle.modules = []
-  expect(checkBundle(bundle).some(c => c.bad)).toBe(true)
+  expect(checkBundle(bundle)).toHaveLength(1)
 })
 
 test('names of ledger files say what is missing', () => {

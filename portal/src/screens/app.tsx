@@ -6,8 +6,8 @@ import { readText } from '../crypto/textfile'
 import * as commands from '../commands'
 import { propose } from '../intents'
 import { Button, Cli, Drop, EmptyState, Loading, Mark, Panel, ProblemView, Table, Title, bytes, plain } from '../ui/ui'
-import { DiffView } from '../ui/diffview'
 import { checkBundle, currentBundle, endpointsOf, modulesOf } from './bundle'
+import { AppDiff } from './changes'
 import { Crumb, type PageProps } from './network'
 import { SignDialog } from './sign'
 import { toSign } from './sign_message'
@@ -24,8 +24,8 @@ export function AppPage({ n }: PageProps) {
   const [bundle, setBundle] = useState<unknown>()
   const [problem, setProblem] = useState('')
   const [signing, setSigning] = useState(false)
-  const checks = bundle ? checkBundle(bundle, application) : []
-  const bad = checks.some(c => c.bad)
+  const faults = bundle ? checkBundle(bundle, application) : []
+  const bad = faults.length > 0
   const actions = [{ name: 'set_js_app', args: { bundle } }]
   const read = async (f: File | undefined) => {
     setProblem('')
@@ -56,7 +56,7 @@ export function AppPage({ n }: PageProps) {
             <Loading what="the application" />
           </div>
         )}
-        {now.error && <ProblemView error={now.error} />}
+        {now.error && <ProblemView error={now.error} retry={() => void now.refetch()} />}
         {now.data && (
           <Table
             label="Endpoints"
@@ -89,7 +89,7 @@ export function AppPage({ n }: PageProps) {
           />
         )}
       </Panel>
-      <div className="cols">
+      <div className={bundle ? 'stack wide' : 'cols'}>
         <Panel title="Deploy">
           <Drop label="Bundle" onFiles={([f]) => void read(f)}>
             <p className="hint">
@@ -104,28 +104,16 @@ export function AppPage({ n }: PageProps) {
           {bundle !== undefined && (
             <>
               <ul className="tight">
-                {checks.map(c => (
-                  <li key={c.text} className={c.bad ? 'error' : 's-attention'}>
-                    {plain(c.text)}
+                {faults.map(f => (
+                  <li key={f} className="error">
+                    {plain(f)}
                   </li>
                 ))}
               </ul>
-              {now.data && !bad && (
+              {!bad && (
                 <>
                   <h3>Changes</h3>
-                  <DiffView
-                    label="Endpoints"
-                    before={now.data.endpoints.join('\n')}
-                    after={endpointsOf(bundle).join('\n')}
-                  />
-                  {[...new Set([...Object.keys(now.data.modules), ...Object.keys(modulesOf(bundle))])]
-                    .filter(m => now.data!.modules[m] !== modulesOf(bundle)[m])
-                    .map(m => (
-                      <details key={m}>
-                        <summary className="mono">{plain(m)}</summary>
-                        <DiffView label={m} before={now.data!.modules[m] ?? ''} after={modulesOf(bundle)[m] ?? ''} />
-                      </details>
-                    ))}
+                  <AppDiff n={n} bundle={bundle} />
                 </>
               )}
             </>
@@ -141,6 +129,8 @@ export function AppPage({ n }: PageProps) {
           </details>
         </Panel>
         <Panel title="Code">
+          {now.isLoading && <Loading what="the code" />}
+          {now.error && !now.data && <p className="muted">Cannot read the code.</p>}
           {now.data && !Object.keys(now.data.modules).length && <p className="muted">No application is deployed.</p>}
           {Object.entries(now.data?.modules ?? {}).map(([m, text]) => (
             <details key={m}>

@@ -88,44 +88,25 @@ export async function currentBundle(n: string): Promise<Parts> {
   return { modules, endpoints: endpointsOf(bundle), list: listOf(bundle) }
 }
 
-export interface Check {
-  text: string
-  bad: boolean
-}
-
-// HEAP_MIN and STACK_MIN are CCF's lower bounds in practice: less disables an application.
-// application is the kind that the nodes report; earlier releases report none.
-export function checkBundle(b: unknown, application?: string): Check[] {
+// checkBundle returns the reasons why a bundle cannot run. application is the kind that the nodes
+// report; earlier releases report none.
+export function checkBundle(b: unknown, application?: string): string[] {
   if (application === 'native')
-    return [
-      {
-        text: 'The nodes run a native application, so they cannot run a bundle. A proposal would have no effect.',
-        bad: true,
-      },
-    ]
-  const out: Check[] = []
+    return ['The nodes run a native application, so they cannot run a bundle. A proposal would have no effect.']
   const bundle = b as Bundle
-  const modules = modulesOf(b)
   if (!bundle?.metadata?.endpoints || !Array.isArray(bundle.modules))
     return [
-      {
-        text:
-          'Not a bundle: expected {"metadata": {"endpoints": …}, "modules": [{"name", "module"}]}. To make a bundle of the folder app, run: ' +
-          buildApp(),
-        bad: true,
-      },
+      `Not a bundle: expected {"metadata": {"endpoints": …}, "modules": [{"name", "module"}]}. To make a bundle of the folder app, run: ${buildApp()}`,
     ]
+  const out: string[] = []
+  const modules = modulesOf(b)
   for (const [path, methods] of Object.entries(bundle.metadata.endpoints)) {
     for (const [method, e] of Object.entries(methods)) {
       const module = String(e.js_module ?? '')
       const text = modules[module.startsWith('/') ? module : `/${module}`]
-      if (text === undefined) out.push({ text: `${method} ${path}: missing module ${module}`, bad: true })
+      if (text === undefined) out.push(`${method} ${path}: missing module ${module}`)
       else if (!new RegExp(`\\b${String(e.js_function).replace(/[^\w$]/g, '')}\\b`).test(text))
-        out.push({ text: `${method} ${path}: module ${module} has no function ${String(e.js_function)}`, bad: true })
-      if (!(e.authn_policies as unknown[] | undefined)?.length)
-        out.push({ text: `${method} ${path}: no authentication policy, everybody can call it`, bad: false })
-      if ((e.authn_policies as unknown[] | undefined)?.includes('no_auth'))
-        out.push({ text: `${method} ${path}: policy no_auth, everybody can call it`, bad: false })
+        out.push(`${method} ${path}: module ${module} has no function ${String(e.js_function)}`)
     }
   }
   return out

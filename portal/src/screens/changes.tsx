@@ -79,7 +79,8 @@ export function ActionDiff({ n, action, open }: { n: api.Network; action: Action
   return null
 }
 
-function AppDiff({ n, bundle }: { n: api.Network; bundle: unknown }) {
+// AppDiff compares a bundle with the present application: the proposer sees what voters will see.
+export function AppDiff({ n, bundle }: { n: api.Network; bundle: unknown }) {
   const now = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'present-app'],
     queryFn: () => currentApp(n.name),
@@ -107,8 +108,8 @@ function AppDiff({ n, bundle }: { n: api.Network; bundle: unknown }) {
           id={e => e.name}
           columns={[
             { kind: 'name', name: 'Endpoint', value: e => plain(e.name) },
-            { kind: 'status', name: 'Change', value: e => [tones[e.kind]!, e.kind], width: 110 },
-            { kind: 'text', name: 'Before', value: e => plain(e.before) },
+            { kind: 'status', name: 'Change', value: e => [tones[e.kind]!, e.kind], width: 128 },
+            { kind: 'text', name: 'Before', value: e => plain(e.before), hidden: endpoints.every(e => !e.before) },
             { kind: 'text', name: 'After', value: e => plain(e.after) },
           ]}
         />
