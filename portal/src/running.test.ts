@@ -3,7 +3,7 @@ import { Problem } from './api/http'
 import type { Backup, Incident, Network } from './api/portal'
 import { lossOf } from './screens/backups'
 import { story, writes } from './screens/incidents'
-import { type LogLine, matches } from './screens/logs'
+import { type LogLine, matches, merge } from './screens/logs'
 import { fetchAll } from './screens/verify_all'
 
 const at = (s: number) => new Date(Date.UTC(2026, 11, 1, 12, 0, s)).toISOString()
@@ -90,4 +90,12 @@ test('log lines are selected by node, level and text', () => {
     matches(line({ level: '' }), { ...none, level: 'fail' }),
   ]).toEqual([false, true, true])
   expect(matches(line({}), { ...none, node: '1' })).toBe(false)
+})
+
+test('late log lines are put in order, and say from where to search again', () => {
+  const lines = (...seconds: number[]) => seconds.map(s => ({ node: 0, time: at(s), level: 'info', text: '' }))
+  const list = lines(1, 2, 5)
+  expect(merge(list, lines(6))).toBe(3)
+  expect(merge(list, lines(3, 7))).toBe(2)
+  expect(list).toEqual(lines(1, 2, 3, 5, 6, 7))
 })

@@ -10,7 +10,6 @@ import {
   Dialog,
   EmptyState,
   Facts,
-  Panel,
   ProblemView,
   Search,
   Title,
@@ -66,9 +65,21 @@ const timeText = (l: LogLine) =>
     : `${dateTime(l.time, 'time').replace(' UTC', '')}.${String(new Date(l.time).getMilliseconds()).padStart(3, '0')}`
 const lineText = (l: LogLine) => `${l.time} node ${l.node} ${l.level}${l.tag ? ` [${l.tag}]` : ''} ${l.text}`
 
+// merge adds lines to a list in the order of time, and returns the first position that has changed.
+// A node that wrote more is read later, so new lines can belong before the end.
+export function merge(list: LogLine[], more: LogLine[]): number {
+  let from = list.length
+  while (from > 0 && list[from - 1]!.time > more[0]!.time) from--
+  const tail = list.splice(from).concat(more)
+  if (tail.length > more.length) tail.sort((a, b) => (a.time < b.time ? -1 : a.time > b.time ? 1 : 0))
+  for (const l of tail) list.push(l)
+  return from
+}
+
 // useLines reads the last lines, then the new ones, or all from the oldest on.
 function useLines(n: api.Network, all: boolean) {
   const lines = useRef<LogLine[]>([])
+  const moved = useRef(Infinity) // lines from here on have moved since the last search
   const [version, setVersion] = useState(0)
   const [reading, setReading] = useState(true)
   const [error, setError] = useState<unknown>()
@@ -87,9 +98,7 @@ function useLines(n: api.Network, all: boolean) {
         next = got
         if (value.length) {
           const list = lines.current
-          const late = list.length > 0 && value[0]!.time < list.at(-1)!.time
-          for (const l of value) list.push(l)
-          if (late) list.sort((a, b) => (a.time < b.time ? -1 : a.time > b.time ? 1 : 0)) // a node that wrote more was read later
+          moved.current = Math.min(moved.current, merge(list, value))
           if (list.length > LINES_MAX) lines.current = list.slice(-LINES_MAX * 0.9)
           setVersion(v => v + 1)
         }
@@ -111,12 +120,12 @@ function useLines(n: api.Network, all: boolean) {
       clearTimeout(timer)
     }
   }, [path, all])
-  return { lines, version, reading, error }
+  return { lines, moved, version, reading, error }
 }
 
 // useMatches returns the positions of the lines that a filter selects. It searches in slices, so
 // that typing stays fluid.
-function useMatches(lines: { current: LogLine[] }, version: number, filter: Filter) {
+function useMatches(lines: { current: LogLine[] }, moved: { current: number }, version: number, filter: Filter) {
   const key = JSON.stringify(filter)
   const state = useRef({ key: '', list: lines.current, done: 0, found: [] as number[] })
   const [, draw] = useState(0)
@@ -127,6 +136,9 @@ function useMatches(lines: { current: LogLine[] }, version: number, filter: Filt
     let timer: ReturnType<typeof setTimeout>
     const search = () => {
       const s = state.current
+      s.done = Math.min(s.done, moved.current)
+      moved.current = Infinity
+      while ((s.found.at(-1) ?? -1) >= s.done) s.found.pop()
       const end = Math.min(s.done + SLICE, s.list.length)
       for (; s.done < end; s.done++) if (matches(s.list[s.done]!, filter)) s.found.push(s.done)
       draw(v => v + 1)
@@ -144,14 +156,14 @@ export function Logs({ n }: PageProps) {
   const [all, setAll] = useState(false)
   const [follow, setFollow] = useState(true)
   const [open, setOpen] = useState<LogLine>()
-  const { lines, version, reading, error } = useLines(n, all)
+  const { lines, moved, version, reading, error } = useLines(n, all)
   const filter = {
     text: useDeferredValue(params.get('q') ?? '').toLowerCase(),
     level: params.get('level') ?? '',
     node: params.get('node') ?? '',
   }
   if (!levels[filter.level]) filter.level = ''
-  const found = useMatches(lines, version, filter)
+  const found = useMatches(lines, moved, version, filter)
   const set = (k: string, v: string) => {
     const p = new URLSearchParams(params)
     if (v) p.set(k, v)
@@ -198,7 +210,9 @@ export function Logs({ n }: PageProps) {
       </div>
       <Lines lines={lines.current} found={found} follow={follow} unfollow={() => setFollow(false)} open={setOpen}>
         {reading ? (
-          <p className="muted pad">Reading the logs…</p>
+          <EmptyState slim>Reading the logs…</EmptyState>
+        ) : error !== undefined && !lines.current.length ? (
+          <EmptyState slim>Cannot read the logs. The page keeps trying.</EmptyState>
         ) : filtered && lines.current.length ? (
           <EmptyState
             icon="search"
@@ -238,9 +252,10 @@ export function Logs({ n }: PageProps) {
           </div>
         </Dialog>
       )}
-      <Panel>
+      <details className="how">
+        <summary>On the command line</summary>
         <Cli line={commands.followLogs(n)} />
-      </Panel>
+      </details>
     </>
   )
 }
@@ -287,6 +302,8 @@ function Lines({
       tabIndex={0}
       aria-label="Log lines"
       onScroll={e => setAt({ top: e.currentTarget.scrollTop, view: e.currentTarget.clientHeight })}
+      onTouchMove={unfollow}
+      onKeyDown={e => ['ArrowUp', 'PageUp', 'Home'].includes(e.key) && unfollow()}
       onWheel={e => e.deltaY < 0 && unfollow()}
     >
       {!found.length ? (
