@@ -1,14 +1,39 @@
 import { useQuery } from '@tanstack/react-query'
+import { useMemo } from 'react'
 import { Link, useLocation, useSearch } from 'wouter'
 import { Problem } from '../api/http'
 import * as api from '../api/portal'
 import * as commands from '../commands'
 import { addressOf } from '../app/places'
-import { Button, EmptyState, Glyph, Icon, Loading, Panel, ProblemView, Search, Table, Title, count } from '../ui/ui'
+import {
+  Button,
+  EmptyState,
+  Glyph,
+  Icon,
+  Loading,
+  Panel,
+  ProblemView,
+  Search,
+  Table,
+  Title,
+  compareText,
+  count,
+} from '../ui/ui'
 import { CreateLink } from './rights'
 import { type Attention, attention, certificateDays, ready, stateOf } from './state'
 
 const order = ['failed', 'attention', 'unknown', 'working', 'stopped', 'healthy']
+
+const TASKS_SHOWN = 8
+
+// rank puts the networks in the worst state first, each with the words that the filter searches.
+const rank = (networks: api.Network[]) =>
+  networks
+    .map(n => {
+      const [tone, state] = stateOf(n)
+      return { n, place: order.indexOf(tone), words: `${n.name} ${n.group} ${state}`.toLowerCase() }
+    })
+    .sort((a, b) => a.place - b.place || compareText(a.n.name, b.n.name))
 
 function openVotes(n: api.Network): Attention[] {
   if (!n.openProposals) return []
@@ -27,9 +52,8 @@ export function Networks() {
   const [, go] = useLocation()
   const filter = new URLSearchParams(useSearch()).get('q') ?? ''
   const all = q.data?.networks ?? []
-  const shown = all
-    .filter(n => `${n.name} ${n.group} ${stateOf(n)[1]}`.toLowerCase().includes(filter.toLowerCase()))
-    .sort((a, b) => order.indexOf(stateOf(a)[0]) - order.indexOf(stateOf(b)[0]) || a.name.localeCompare(b.name))
+  const ranked = useMemo(() => rank(q.data?.networks ?? []), [q.data])
+  const shown = ranked.filter(r => r.words.includes(filter.toLowerCase())).map(r => r.n)
   const waits = shown.flatMap(n => [...attention(n), ...openVotes(n)].map(a => ({ n, a })))
   const refusal = q.error instanceof Problem && q.error.status === 403 ? 'Needs a role.' : q.data?.refused.write
   return (
@@ -66,7 +90,7 @@ export function Networks() {
       {waits.length > 0 && (
         <Panel title="Action required">
           <ul className="steps">
-            {waits.slice(0, 8).map(({ n, a }, i) => (
+            {waits.slice(0, TASKS_SHOWN).map(({ n, a }, i) => (
               <li key={i}>
                 <Glyph tone={a.tone} />
                 <span className="body">
@@ -76,6 +100,11 @@ export function Networks() {
               </li>
             ))}
           </ul>
+          {waits.length > TASKS_SHOWN && (
+            <p className="muted">
+              And {count(waits.length - TASKS_SHOWN, 'more task')}. Filter the networks to see them.
+            </p>
+          )}
         </Panel>
       )}
       {all.length > 0 && (

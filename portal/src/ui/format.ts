@@ -4,7 +4,33 @@
 export const formats = { utc: false }
 
 const digits = (n: number) => (Math.abs(n) >= 100 || Number.isInteger(n) ? 0 : Math.abs(n) >= 10 ? 1 : 2)
-const plainNumber = (n: number) => n.toLocaleString('en-GB', { maximumFractionDigits: digits(n) })
+// Formats are made once: to make one costs much more than to use it, and tables use hundreds.
+const numberFormats: Intl.NumberFormat[] = []
+const timeFormats: Record<string, Intl.DateTimeFormat> = {}
+
+function plainNumber(n: number): string {
+  const d = digits(n)
+  numberFormats[d] ??= new Intl.NumberFormat('en-GB', { maximumFractionDigits: d })
+  return numberFormats[d].format(n)
+}
+
+const timeParts = {
+  date: { day: 'numeric', month: 'short', year: 'numeric' },
+  minute: { hour: '2-digit', minute: '2-digit' },
+  second: { hour: '2-digit', minute: '2-digit', second: '2-digit' },
+} as const
+
+function timePart(t: Date, part: keyof typeof timeParts): string {
+  const key = `${part} ${formats.utc}`
+  timeFormats[key] ??= new Intl.DateTimeFormat('en-GB', {
+    ...timeParts[part],
+    timeZone: formats.utc ? 'UTC' : undefined,
+  })
+  return timeFormats[key].format(t)
+}
+
+// compareText orders texts as people do: node-2 before node-10.
+export const compareText = new Intl.Collator('en', { numeric: true }).compare
 
 export function bytes(n: number): string {
   if (n < 1000) return `${Math.round(n)} B`
@@ -45,16 +71,10 @@ export const timeOf = (at?: string | number | Date): Date | undefined => (missin
 
 // dateTime writes "18 Dec 2026, 14:05", in UTC if that is chosen in Settings.
 export function dateTime(at: string | number | Date, only?: 'date' | 'time'): string {
-  const zone = formats.utc ? { timeZone: 'UTC' } : {}
   const t = new Date(at)
-  const date = () => t.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', year: 'numeric', ...zone })
-  const time = () =>
-    t.toLocaleTimeString('en-GB', {
-      hour: '2-digit',
-      minute: '2-digit',
-      ...(only ? { second: '2-digit' } : {}),
-      ...zone,
-    }) + (formats.utc ? ' UTC' : '')
+  if (Number.isNaN(t.getTime())) return '–'
+  const date = () => timePart(t, 'date')
+  const time = () => timePart(t, only ? 'second' : 'minute') + (formats.utc ? ' UTC' : '')
   return only === 'date' ? date() : only === 'time' ? time() : `${date()}, ${time()}`
 }
 

@@ -2,7 +2,7 @@
 import { useWindowVirtualizer } from '@tanstack/react-virtual'
 import { memo, useLayoutEffect, useMemo, useRef, useState, type KeyboardEvent, type ReactNode } from 'react'
 import { Link } from 'wouter'
-import { count, number } from './format'
+import { compareText, count, number } from './format'
 import { Icon } from './icons'
 import { Badge, DateTime, Identifier, type Tone } from './values'
 
@@ -21,13 +21,13 @@ const widths: Record<Column<unknown>['kind'], number> = {
   name: 180,
   text: 130,
   identifier: 168,
-  time: 240,
+  time: 264,
   number: 104,
   status: 136,
   actions: 130,
 }
 const leastOf = <R,>(c: Column<R>) =>
-  c.width ?? (c.kind === 'time' ? (c.bare ? (c.only ? 120 : 168) : c.only ? 200 : 240) : widths[c.kind])
+  c.width ?? (c.kind === 'time' ? (c.bare ? (c.only ? 120 : 168) : c.only ? 200 : widths.time) : widths[c.kind])
 
 const VIRTUAL = 80 // rows; above that only those in view are in the page
 
@@ -68,7 +68,7 @@ function keyOf<R>(c: Column<R>, r: R): string | number {
 }
 
 const compare = (a: string | number, b: string | number) =>
-  typeof a === 'number' && typeof b === 'number' ? a - b : String(a).localeCompare(String(b), 'en', { numeric: true })
+  typeof a === 'number' && typeof b === 'number' ? a - b : compareText(String(a), String(b))
 
 interface TableProps<R> {
   label: string
@@ -145,7 +145,11 @@ function Grid<R>({ label, rows, id, columns: given, href }: TableProps<R>) {
   const { all, columns, narrow, shares } = useMemo(() => arrange(given, room), [given, room])
   const sorted = useMemo(() => {
     const by = sort && all.find(c => c.name === sort.name)
-    return by ? [...rows].sort((a, b) => compare(keyOf(by, a), keyOf(by, b)) * (sort.down ? -1 : 1)) : rows
+    if (!by) return rows
+    return rows
+      .map(r => ({ r, key: keyOf(by, r) }))
+      .sort((a, b) => compare(a.key, b.key) * (sort.down ? -1 : 1))
+      .map(x => x.r)
   }, [rows, all, sort])
   const long = sorted.length > VIRTUAL
   const v = useWindowVirtualizer({
