@@ -102,7 +102,7 @@ export function Access({ n }: PageProps) {
         }
       >
         {users.isLoading && <Loading what="the users" />}
-        {users.error && <ProblemView error={users.error} />}
+        {users.error && <ProblemView error={users.error} retry={() => void users.refetch()} />}
         {users.data && (
           <Table
             label="Users"
@@ -129,7 +129,7 @@ export function Access({ n }: PageProps) {
               {
                 kind: 'actions',
                 name: 'Actions',
-                width: 150,
+                width: 180,
                 cell: u => (
                   <Button
                     why={n.refused?.govern}
@@ -146,7 +146,8 @@ export function Access({ n }: PageProps) {
       </Panel>
       <div className="cols">
         <Panel title="Token issuers" actions={<Mark kind="reported" />}>
-          {jwk.error && <ProblemView error={jwk.error} />}
+          {jwk.isLoading && <Loading what="the issuers" />}
+          {jwk.error && <ProblemView error={jwk.error} retry={() => void jwk.refetch()} />}
           {jwk.data && Object.keys(jwk.data.issuers ?? {}).length === 0 && (
             <EmptyState slim>No token issuers. The service accepts no tokens.</EmptyState>
           )}

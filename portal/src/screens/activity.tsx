@@ -102,7 +102,7 @@ export function Activity() {
         Activity
       </Title>
       {q.isLoading && <Loading what="the audit log" />}
-      {q.error && <ProblemView error={q.error} />}
+      {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
       {q.data && (
         <>
           <Search

@@ -82,7 +82,7 @@ export function Backups({ n }: PageProps) {
         Backups
       </Title>
       <Stats label="Backups now">
-        <Stat label="If all nodes were lost now, you would lose" value={loss.text} tone={loss.tone} note={loss.note} />
+        <Stat label="Without the nodes, you would lose" value={loss.text} tone={loss.tone} note={loss.note} />
         <Stat
           label="Last backup"
           value={last ? ago(Date.parse(last.at) - now) : 'never'}
@@ -96,7 +96,7 @@ export function Backups({ n }: PageProps) {
         />
         <Stat
           label="Last rehearsal"
-          value={rehearsal ? ago(Date.parse(rehearsal.startedAt) - now) : 'never'}
+          value={rehearsal ? ago(Date.parse(rehearsal.startedAt) - now) : ops.data ? 'never' : '–'}
           href={rehearsal && `/operations/${rehearsal.id}`}
           note={
             !rehearsal
@@ -134,63 +134,64 @@ export function Backups({ n }: PageProps) {
         )}
       </Panel>
       <Panel flush title="Backups">
+        {list.error && <ProblemView error={list.error} retry={() => void list.refetch()} />}
         {list.isLoading ? (
           <Loading what="the backups" />
-        ) : list.error ? (
-          <div className="pad">
-            <ProblemView error={list.error} retry={() => void list.refetch()} />
-          </div>
         ) : (
-          <Table
-            label="Backups"
-            rows={all}
-            id={b => b.share}
-            empty={
-              <EmptyState icon="backups" title="No backups" cli={backup(n).cli}>
-                The only copies of the ledger are on the disks of the nodes.
-              </EmptyState>
-            }
-            columns={[
-              { kind: 'name', name: 'Name', value: b => b.share },
-              { kind: 'time', name: 'Created', value: b => b.at },
-              { kind: 'number', name: 'Up to entry', value: b => b.seqno, extra: true },
-              { kind: 'number', name: 'Size', value: b => b.sizeBytes, unit: 'bytes' },
-              {
-                kind: 'status',
-                name: 'Verified',
-                value: b =>
-                  b.verifiedAt && !b.verifiedAt.startsWith('0001') ? ['healthy', 'Verified'] : ['unknown', 'Not known'],
-                extra: true,
-              },
-              {
-                kind: 'actions',
-                name: 'Actions',
-                width: 300,
-                cell: b => (
-                  <span className="row end">
-                    <Button why={n.refused?.write} onPress={() => setRestoring(b)}>
-                      Restore
-                    </Button>
-                    <Act
-                      intent={rehearse(n, b.share)}
-                      why={busy}
-                      confirm={
-                        <p>
-                          Restores the backup to a temporary network, checks that it serves, and deletes it. The running
-                          network does not change.
-                        </p>
-                      }
-                    >
-                      Rehearse
-                    </Act>
-                    <a className="button" href={at(b)} download={`${b.share}.tar`}>
-                      Download
-                    </a>
-                  </span>
-                ),
-              },
-            ]}
-          />
+          list.data && (
+            <Table
+              label="Backups"
+              rows={all}
+              id={b => b.share}
+              empty={
+                <EmptyState icon="backups" title="No backups" cli={backup(n).cli}>
+                  The only copies of the ledger are on the disks of the nodes.
+                </EmptyState>
+              }
+              columns={[
+                { kind: 'name', name: 'Name', value: b => b.share, width: 230 },
+                { kind: 'time', name: 'Created', value: b => b.at, bare: true },
+                { kind: 'number', name: 'Size', value: b => b.sizeBytes, unit: 'bytes' },
+                {
+                  kind: 'status',
+                  name: 'Verified',
+                  value: b =>
+                    b.verifiedAt && !b.verifiedAt.startsWith('0001')
+                      ? ['healthy', 'Verified']
+                      : ['unknown', 'Not known'],
+                  extra: true,
+                },
+                { kind: 'number', name: 'Up to entry', value: b => b.seqno, extra: true },
+                {
+                  kind: 'actions',
+                  name: 'Actions',
+                  width: 320,
+                  cell: b => (
+                    <span className="row end">
+                      <Button why={n.refused?.write} onPress={() => setRestoring(b)}>
+                        Restore
+                      </Button>
+                      <Act
+                        intent={rehearse(n, b.share)}
+                        why={busy}
+                        confirm={
+                          <p>
+                            Restores the backup to a temporary network, checks that it serves, and deletes it. The
+                            running network does not change.
+                          </p>
+                        }
+                      >
+                        Rehearse
+                      </Act>
+                      <a className="button" href={at(b)} download={`${b.share}.tar`}>
+                        Download
+                      </a>
+                    </span>
+                  ),
+                },
+              ]}
+            />
+          )
         )}
       </Panel>
       {restoring && <Restore n={n} b={restoring} busy={busy} onClose={() => setRestoring(undefined)} />}

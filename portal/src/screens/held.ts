@@ -8,7 +8,7 @@ import type { Held } from '../crypto/keys'
 import { parsePEMCertificate } from '../crypto/x509'
 
 // useHeld returns the members of a network, and those keys of this browser that are theirs.
-export function useHeld(network: string): { held: Held[]; members: api.Member[]; loading: boolean; error: unknown } {
+export function useHeld(network: string) {
   const m = useQuery({
     queryKey: ['network', network.toLowerCase(), 'members'],
     queryFn: () => api.members(network),
@@ -16,7 +16,7 @@ export function useHeld(network: string): { held: Held[]; members: api.Member[];
   })
   const k = useKeysHere()
   const held = k.filter(key => m.data?.some(x => x.memberId === key.memberId))
-  return { held, members: m.data ?? [], loading: m.isLoading, error: m.error }
+  return { held, members: m.data ?? [], loading: m.isLoading, error: m.error, retry: () => void m.refetch() }
 }
 
 export function useKeysHere(): Held[] {

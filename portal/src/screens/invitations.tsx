@@ -77,7 +77,10 @@ export function Invitations({ n, members }: { n: api.Network; members: api.Membe
   const [withdrawing, setWithdrawing] = useState<people.Invitation>()
   const [done, setDone] = useState('')
   const [error, setError] = useState<unknown>()
-  if (q.error) return q.error instanceof Problem && q.error.status === 404 ? null : <ProblemView error={q.error} />
+  if (q.error)
+    return q.error instanceof Problem && q.error.status === 404 ? null : (
+      <ProblemView error={q.error} retry={() => void q.refetch()} />
+    )
   const proposalOf = (i: people.Invitation) => proposed[i.certificate?.trim() ?? '']
   const stateOf = (i: people.Invitation): [Tone, string] => {
     if (i.state === 'Open') return ['working', 'Link not used yet']

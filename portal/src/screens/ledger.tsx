@@ -5,7 +5,7 @@ import * as api from '../api/portal'
 import { get } from '../api/http'
 import * as commands from '../commands'
 import { utf8 } from '../crypto/bytes'
-import { Button, Cli, Loading, Mark, Panel, ProblemView, Table, Title, download } from '../ui/ui'
+import { Button, Cli, EmptyState, Loading, Mark, Panel, ProblemView, Table, Title, download } from '../ui/ui'
 import { EntryView, Entries } from '../ui/ledger'
 import { Verifier, type Entry, type ReceiptVerdict } from '../verify/verifier'
 import { VerifyAll } from './verify_all'
@@ -65,7 +65,7 @@ export function LedgerPage({ n, trust, txid }: PageProps & { txid?: string }) {
             }
           >
             {unfinished && (
-              <p className="prose muted">
+              <p className="inset muted">
                 {last ? `Entries after ${last.last} are` : 'All entries are'} in a chunk that the nodes are still
                 writing. They appear here when it is complete, for example after a backup.
               </p>
@@ -77,6 +77,7 @@ export function LedgerPage({ n, trust, txid }: PageProps & { txid?: string }) {
             <Table
               label="Chunks"
               rows={chunks}
+              empty={<EmptyState slim>No file is complete yet.</EmptyState>}
               id={c => c.file}
               columns={[
                 {

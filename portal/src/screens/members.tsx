@@ -36,7 +36,7 @@ const recoveryRoles: Record<string, string> = {
 }
 
 export function Members({ n }: PageProps) {
-  const { held, members, loading, error } = useHeld(n.name)
+  const { held, members, loading, error, retry } = useHeld(n.name)
   const [acting, setActing] = useState<api.Member>()
   const [adding, setAdding] = useState(false)
   const [inviting, setInviting] = useState(false)
@@ -74,7 +74,7 @@ export function Members({ n }: PageProps) {
         Members
       </Title>
       {loading && <Loading what="the members" />}
-      {error ? <ProblemView error={error} /> : null}
+      {error ? <ProblemView error={error} retry={retry} /> : null}
       {done && <Notice tone="healthy">{done}</Notice>}
       {keyless.length > 0 && (
         <Notice tone="attention">
@@ -95,7 +95,11 @@ export function Members({ n }: PageProps) {
         <Panel flush>
           <Table
             label="Members"
-            rows={members}
+            rows={[...members].sort(
+              (a, b) =>
+                Number(isOperator(a)) - Number(isOperator(b)) ||
+                memberName(a, a.memberId).localeCompare(memberName(b, b.memberId)),
+            )}
             id={m => m.memberId}
             columns={[
               {
@@ -140,7 +144,7 @@ export function Members({ n }: PageProps) {
               {
                 kind: 'actions',
                 name: 'Actions',
-                width: 150,
+                width: 180,
                 cell: m =>
                   m.status !== 'Active' ? (
                     <Button

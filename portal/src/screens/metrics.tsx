@@ -154,7 +154,7 @@ export function Metrics({ n }: PageProps) {
       )}
       {d && !none && (
         <>
-          <div className="cols">
+          <div className="cols equal">
             {plots.map(w => (
               <Plot
                 key={w.title}

@@ -1,9 +1,23 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'wouter'
 import type { ReactNode } from 'react'
+import { nameOf } from '../api/people'
 import * as api from '../api/portal'
 import { remove, setDeleteProtection, setRunning } from '../intents'
-import { Address, DateTime, EmptyState, Facts, Panel, Table, Time, Title, count, duration } from '../ui/ui'
+import {
+  Address,
+  DateTime,
+  EmptyState,
+  Facts,
+  Loading,
+  Panel,
+  ProblemView,
+  Table,
+  Time,
+  Title,
+  count,
+  duration,
+} from '../ui/ui'
 import { Act } from './act'
 import { Crumb, type PageProps } from './network'
 import { kindWords, operationState } from './state'
@@ -33,7 +47,7 @@ export function NetworkSettings({ n }: PageProps) {
               [
                 'Created',
                 <>
-                  <DateTime at={n.createdAt} /> by {n.createdBy || 'unknown'}
+                  <DateTime at={n.createdAt} /> by {nameOf(n.createdBy) || 'unknown'}
                 </>,
               ],
               ['Changed', <DateTime at={n.modifiedAt} />],
@@ -103,31 +117,35 @@ export function NetworkSettings({ n }: PageProps) {
         </Panel>
       </div>
       <Panel flush title="Operations">
-        <Table
-          label="Operations"
-          rows={ops.data ?? []}
-          id={o => o.id}
-          href={o => `/operations/${o.id}`}
-          empty={ops.data && <EmptyState slim>No operations.</EmptyState>}
-          columns={[
-            {
-              kind: 'name',
-              name: 'Operation',
-              value: o => kindWords(o.kind),
-              cell: o => o.error && <div className="small error">{o.error.message}</div>,
-            },
-            { kind: 'status', name: 'State', value: operationState },
-            { kind: 'time', name: 'Started', value: o => o.startedAt },
-            {
-              kind: 'number',
-              name: 'Took',
-              value: took,
-              cell: o => (took(o) === undefined ? '–' : duration(took(o)!)),
-              extra: true,
-            },
-            { kind: 'text', name: 'By', value: o => o.requestedBy, extra: true },
-          ]}
-        />
+        {ops.isLoading && <Loading what="the operations" />}
+        {ops.error && <ProblemView error={ops.error} retry={() => void ops.refetch()} />}
+        {ops.data && (
+          <Table
+            label="Operations"
+            rows={ops.data}
+            id={o => o.id}
+            href={o => `/operations/${o.id}`}
+            empty={<EmptyState slim>No operations.</EmptyState>}
+            columns={[
+              {
+                kind: 'name',
+                name: 'Operation',
+                value: o => kindWords(o.kind),
+                cell: o => o.error && <div className="small error">{o.error.message}</div>,
+              },
+              { kind: 'status', name: 'State', value: operationState },
+              { kind: 'time', name: 'Started', value: o => o.startedAt },
+              {
+                kind: 'number',
+                name: 'Took',
+                value: took,
+                cell: o => (took(o) === undefined ? '–' : duration(took(o)!)),
+                extra: true,
+              },
+              { kind: 'text', name: 'By', value: o => nameOf(o.requestedBy), extra: true },
+            ]}
+          />
+        )}
       </Panel>
     </>
   )

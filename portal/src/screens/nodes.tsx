@@ -2,7 +2,19 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import * as api from '../api/portal'
 import { replaceNode, scale } from '../intents'
-import { Choices, EmptyState, Facts, Identifier, Panel, Table, Title, count, number, type Tone } from '../ui/ui'
+import {
+  Choices,
+  EmptyState,
+  Facts,
+  Identifier,
+  Panel,
+  ProblemView,
+  Table,
+  Title,
+  count,
+  number,
+  type Tone,
+} from '../ui/ui'
 import { Act } from './act'
 import { Incidents, Lost } from './lost'
 import { Crumb, type PageProps } from './network'
@@ -37,12 +49,13 @@ interface Consensus {
 export function Nodes({ n }: PageProps) {
   const [nodes, setNodes] = useState(String(n.nodeCount))
   const up = ready(n) > 0
-  const consensus = useQuery({
+  const q = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'consensus'],
     enabled: up,
     refetchInterval: 3000,
     queryFn: async () => (await api.node<{ details: Consensus }>(n.name, 'node/consensus', 'primary')).body.details,
-  }).data
+  })
+  const consensus = q.data
   const all = n.status.nodes ?? []
   const shown = all.filter(s => s.role !== 'Retired')
   const retired = all.filter(s => s.role === 'Retired')
@@ -172,7 +185,9 @@ export function Nodes({ n }: PageProps) {
           </div>
         </Panel>
         <Panel title="Consensus">
-          {consensus ? (
+          {q.error ? (
+            <ProblemView error={q.error} retry={() => void q.refetch()} />
+          ) : consensus ? (
             <Facts
               rows={[
                 [

@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Link } from 'wouter'
+import { nameOf } from '../api/people'
 import * as api from '../api/portal'
 import * as commands from '../commands'
 import { cancel } from '../intents'
@@ -131,6 +132,7 @@ export function OperationPage({ id }: { id: string }) {
       >
         {titles[op.kind] ?? op.kind} {op.network.name}
       </Title>
+      {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
       {problem !== undefined && <ProblemView error={problem} />}
       {op.error && (
         <Notice tone="failed">
@@ -163,7 +165,7 @@ export function OperationPage({ id }: { id: string }) {
           rows={[
             ['Started', <DateTime key="at" at={op.startedAt} />],
             ['Took', op.ended && took >= 0 ? duration(took) : '–'],
-            ['Requested by', op.requestedBy],
+            ['Requested by', nameOf(op.requestedBy)],
             ['Operation', <Identifier key="id" value={op.id} label="the operation's ID" />],
           ]}
         />

@@ -1,5 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'wouter'
+import { nameOf } from '../api/people'
 import * as api from '../api/portal'
 import * as commands from '../commands'
 import {
@@ -10,7 +11,10 @@ import {
   EmptyState,
   Facts,
   Glyph,
+  Loading,
+  Notice,
   Panel,
+  ProblemView,
   Stat,
   Stats,
   Time,
@@ -83,7 +87,7 @@ function Numbers({ n }: { n: api.Network }) {
   })
   const m = q.data && served(n, q.data)
   const at = `/networks/${n.name}/metrics`
-  if (q.error) return null // without recorded metrics, the rest of the page still helps
+  if (q.error) return <Notice tone="attention">The numbers of the last hour are missing. {q.error.message}</Notice>
   const failed = m?.failed.map((v, i) => (v === null ? null : v + (m.refused[i] ?? 0)))
   const errors = mean(failed)
   const rejected = mean(m?.rejected)
@@ -96,7 +100,7 @@ function Numbers({ n }: { n: api.Network }) {
         label="Availability"
         value={available === undefined ? null : Math.floor(available * 10000) / 100}
         unit="%"
-        note={available === undefined ? 'not open yet' : 'of the last hour'}
+        note={m && available === undefined ? 'not open yet' : 'of the last hour'}
         points={m?.available ?? []}
         tone={available !== undefined && available < 0.999 ? 'failed' : 'healthy'}
         href={at}
@@ -176,6 +180,7 @@ function Tasks({ n, up }: { n: api.Network; up: boolean }) {
     })),
     ...attention(n),
   ]
+  if (up && proposals.error) all.push({ tone: 'unknown', text: `Open votes are not known. ${proposals.error.message}` })
   return (
     <Panel title="Action required">
       <ul className="steps">
@@ -186,7 +191,7 @@ function Tasks({ n, up }: { n: api.Network; up: boolean }) {
             {a.to && <Link href={a.to}>{a.action}</Link>}
           </li>
         ))}
-        {!all.length && (
+        {!all.length && !proposals.isLoading && (
           <li>
             <Glyph tone="healthy" />
             <span className="body">
@@ -196,6 +201,7 @@ function Tasks({ n, up }: { n: api.Network; up: boolean }) {
           </li>
         )}
       </ul>
+      {!all.length && proposals.isLoading && <Loading what="the open votes" />}
     </Panel>
   )
 }
@@ -239,7 +245,7 @@ function Service({ n, up }: { n: api.Network; up: boolean }) {
             status ? (
               status.replace(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`)
             ) : (
-              <span className="muted">{up ? '…' : 'no node answers'}</span>
+              <span className="muted">{!up ? 'no node answers' : info.error ? 'not available' : '…'}</span>
             ),
           ],
           [
@@ -273,6 +279,8 @@ function Recent({ n }: { n: api.Network }) {
   })
   return (
     <Panel title="Latest operations" actions={<Link href={`/networks/${n.name}/settings`}>All operations</Link>}>
+      {q.isLoading && <Loading what="the operations" />}
+      {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
       {q.data && !q.data.length && <EmptyState slim>No operations.</EmptyState>}
       <ul className="steps">
         {q.data?.slice(0, 5).map(o => (
@@ -280,7 +288,7 @@ function Recent({ n }: { n: api.Network }) {
             <Glyph tone={operationState(o)[0]} />
             <span className="body">
               <Link href={`/operations/${o.id}`}>{kindWords(o.kind)}</Link>{' '}
-              <span className="muted">by {o.requestedBy}</span>
+              <span className="muted">by {nameOf(o.requestedBy)}</span>
             </span>
             <span className="small muted">
               <Time at={o.startedAt} />

@@ -57,7 +57,7 @@ function useProposal(n: api.Network, id: string) {
     queryKey: [...key, 'history'],
     queryFn: () => decision(n.name, id),
     refetchInterval: q => (q.state.data && q.state.data.proposal.state !== 'Open' ? false : 2500),
-    retry: (times, e) => times < 2 && !(e instanceof Problem && e.status === 404),
+    retry: (times, e) => times < 2 && !(e instanceof Problem && e.status >= 400 && e.status < 500),
   })
   const actions = useQuery({
     queryKey: [...key, 'actions'],
@@ -150,6 +150,7 @@ export function ProposalPage({ n, id }: PageProps & { id: string }) {
       >
         {raw ? titleOf(actions, names) : plain(known?.title ?? 'Proposal')}
       </Title>
+      {live.error && <ProblemView error={live.error} retry={() => void live.refetch()} />}
       {done && <Notice tone="healthy">{done}</Notice>}
       {state === 'Accepted' && <Waits n={n} />}
       {check && !check.ok && (

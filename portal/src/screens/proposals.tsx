@@ -138,9 +138,9 @@ export function Proposals({ n }: PageProps) {
             }
             columns={[
               { kind: 'name', name: 'Proposal', value: p => p.title },
-              { kind: 'status', name: 'State', value: p => [tones[p.state] ?? 'unknown', p.state], width: 116 },
+              { kind: 'status', name: 'State', value: p => [tones[p.state] ?? 'unknown', p.state], width: 136 },
               { kind: 'text', name: 'Votes', value: tally, width: 140 },
-              { kind: 'text', name: 'Proposed by', value: p => p.proposer || shorten(p.proposerId), width: 140 },
+              { kind: 'text', name: 'Proposed by', value: p => p.proposer || shorten(p.proposerId), width: 196 },
               {
                 kind: 'time',
                 name: 'Proposed',

@@ -36,7 +36,7 @@ import { Changed } from './trust'
 import { ballotsOf, openAlike } from './votes'
 
 export function Recovery({ n, trust }: PageProps) {
-  const { held, members } = useHeld(n.name)
+  const { held, members, error, retry } = useHeld(n.name)
   const key = ['network', n.name.toLowerCase()]
   const q = useQuery({
     queryKey: [...key, 'recovery'],
@@ -141,16 +141,17 @@ export function Recovery({ n, trust }: PageProps) {
       ) : q.isLoading ? (
         <Loading what="the state of the service" />
       ) : (
-        q.data && <Notice tone="healthy">The service is open. Nothing to do.</Notice>
+        q.data && !q.error && <Notice tone="healthy">The service is open. Nothing to do.</Notice>
       )}
-      {!running && (
+      {!running && error && <ProblemView error={error} retry={retry} />}
+      {!running && members.length > 0 && (
         <Panel flush title="Recovery shares">
           <div className="pad">
             <p className="prose">
               If a majority of the nodes is lost for good, {threshold ?? '…'} of {count(holders.length, 'share')}{' '}
               decrypt the private data. Each share is encrypted to the key of its holder.
             </p>
-            {members.length > 0 && !holders.length && (
+            {!holders.length && (
               <p className="s-attention">
                 No active member holds a share. After a disaster, the private data cannot be recovered.
               </p>
@@ -165,7 +166,7 @@ export function Recovery({ n, trust }: PageProps) {
             label="Holders of recovery shares"
             rows={holders}
             id={m => m.memberId}
-            empty={<EmptyState slim>{members.length ? 'Nobody holds a share.' : 'No node answers.'}</EmptyState>}
+            empty={<EmptyState slim>Nobody holds a share.</EmptyState>}
             columns={[
               { kind: 'name', name: 'Holder', value: m => memberName(m, m.memberId) },
               { kind: 'identifier', name: 'Member', value: m => m.memberId },

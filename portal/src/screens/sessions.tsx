@@ -26,7 +26,7 @@ export function Sessions() {
   return (
     <Panel flush title="Sessions">
       {q.isLoading && <Loading what="the sessions" />}
-      {q.error && <ProblemView error={q.error} />}
+      {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
       {error !== undefined && <ProblemView error={error} />}
       {q.data && (
         <Table

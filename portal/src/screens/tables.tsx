@@ -227,7 +227,7 @@ function RowView({
         <p className="muted">This is the beginning of {bytes(row.size)}. The ledger entry has all of it.</p>
       )}
       {q.isLoading && <Loading what="earlier values" />}
-      {q.error && <ProblemView error={q.error} />}
+      {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
       {q.data && (
         <Panel flush level={3} title="Last writes to this key">
           <Table

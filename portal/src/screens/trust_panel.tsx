@@ -52,6 +52,7 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
     },
   })
   const d = q.data
+  const missing = q.isLoading ? '…' : 'not available'
   const pin = trust.pin
   const weak = pin?.how === 'first seen'
   return (
@@ -69,7 +70,7 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
         </Notice>
       )}
       {!pin ? (
-        <EmptyState slim>The service is not available.</EmptyState>
+        <EmptyState slim>{up ? 'Reading the identity…' : 'The service is not available.'}</EmptyState>
       ) : (
         <ol className="steps">
           <li>
@@ -94,11 +95,7 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
             </span>
             <div className="body">
               <b>Nodes</b>{' '}
-              {d
-                ? `${d.endorsed} of ${d.trusted} trusted nodes have a certificate signed by this identity`
-                : q.error
-                  ? 'not available'
-                  : '…'}
+              {d ? `${d.endorsed} of ${d.trusted} trusted nodes have a certificate signed by this identity` : missing}
             </div>
             <span />
           </li>
@@ -108,7 +105,7 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
               <Mark kind="reported" />
             </span>
             <div className="body">
-              <b>Join policy</b> {d ? <Policy policy={d.policy} /> : '…'}
+              <b>Join policy</b> {d ? <Policy policy={d.policy} /> : missing}
             </div>
             <span />
           </li>

@@ -1,11 +1,11 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
+import { nameOf } from '../api/people'
 import * as api from '../api/portal'
 import { releases, type Release } from '../api/running'
 import { upgrade } from '../intents'
 import {
   Badge,
-  DateTime,
   EmptyState,
   Facts,
   Identifier,
@@ -141,26 +141,30 @@ export function Upgrades({ n }: PageProps) {
         />
       </Panel>
       <Panel flush title="Past upgrades">
-        <Table
-          label="Past upgrades"
-          rows={past}
-          id={o => o.id}
-          href={o => `/operations/${o.id}`}
-          empty={<EmptyState slim>This network has never been upgraded.</EmptyState>}
-          columns={[
-            { kind: 'name', name: 'Upgrade', value: () => 'Upgrade' },
-            {
-              kind: 'status',
-              name: 'State',
-              value: o => [
-                o.status === 'Succeeded' ? 'healthy' : o.ended ? 'failed' : 'working',
-                o.status === 'Canceled' ? 'Cancelled' : o.status,
-              ],
-            },
-            { kind: 'text', name: 'Started', cell: o => <DateTime at={o.startedAt} />, width: 240 },
-            { kind: 'text', name: 'By', value: o => o.requestedBy, extra: true },
-          ]}
-        />
+        {ops.isLoading && <Loading what="the operations" />}
+        {ops.error && <ProblemView error={ops.error} retry={() => void ops.refetch()} />}
+        {ops.data && (
+          <Table
+            label="Past upgrades"
+            rows={past}
+            id={o => o.id}
+            href={o => `/operations/${o.id}`}
+            empty={<EmptyState slim>This network has never been upgraded.</EmptyState>}
+            columns={[
+              { kind: 'name', name: 'Upgrade', value: () => 'Upgrade' },
+              {
+                kind: 'status',
+                name: 'State',
+                value: o => [
+                  o.status === 'Succeeded' ? 'healthy' : o.ended ? 'failed' : 'working',
+                  o.status === 'Canceled' ? 'Cancelled' : o.status,
+                ],
+              },
+              { kind: 'time', name: 'Started', value: o => o.startedAt },
+              { kind: 'text', name: 'By', value: o => nameOf(o.requestedBy), extra: true },
+            ]}
+          />
+        )}
       </Panel>
     </>
   )

@@ -42,7 +42,6 @@ export function Versions({ n }: { n: Network }) {
   return (
     <>
       {q.data && <Missing reach={q.data} />}
-      {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
       {back.error && <ProblemView error={back.error} />}
       <Panel
         flush
@@ -53,6 +52,7 @@ export function Versions({ n }: { n: Network }) {
         }
         actions={<span className="small muted">{n.refused?.govern ?? 'Only what members have accepted'}</span>}
       >
+        {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
         {q.isLoading && (
           <div className="inset">
             <Loading what="the ledger" />

@@ -56,10 +56,12 @@ export function Votes({
     )
   return (
     <Panel title="Votes" actions={<Mark kind="reported" />}>
-      <p>
-        {p.ballotCount} of {count(voters.length, 'member')} voted. By the default constitution, {count(need, 'vote')} in
-        favour accept the proposal.
-      </p>
+      {voters.length > 0 && (
+        <p>
+          {p.ballotCount} of {count(voters.length, 'member')} voted. By the default constitution, the proposal needs{' '}
+          {count(need, 'vote')} in favour.
+        </p>
+      )}
       <ul className="steps">
         {voters.map(m => {
           const b = votes.data?.[m.memberId]

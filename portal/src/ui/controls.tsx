@@ -1,5 +1,5 @@
 // What a person presses, types and chooses with.
-import { useId, useState, type ReactNode } from 'react'
+import { useEffect, useId, useRef, useState, type ReactNode } from 'react'
 import {
   Button as AriaButton,
   Dialog as AriaDialog,
@@ -183,10 +183,16 @@ export function Segments<T extends string>({
 
 // Search filters a list. Its value belongs into the address.
 export function Search({ label, value, onChange }: { label: string; value: string; onChange: (v: string) => void }) {
+  const field = useRef<HTMLInputElement>(null)
+  // The value can lag behind the typing, so the field follows it only without the focus: after "Clear filter".
+  useEffect(() => {
+    if (field.current && field.current !== document.activeElement) field.current.value = value
+  }, [value])
   return (
     <span className="search">
       <Icon name="search" />
       <input
+        ref={field}
         type="search"
         aria-label={label}
         placeholder={label}

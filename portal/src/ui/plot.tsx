@@ -158,7 +158,7 @@ export function Plot({
                   u.ctx.lineTo(x, u.bbox.top + u.bbox.height)
                   u.ctx.stroke()
                   const width = u.ctx.measureText(e.text).width + 8
-                  const left = Math.min(x + 4, u.bbox.left + u.bbox.width - width)
+                  const left = x + width > u.bbox.left + u.bbox.width ? x - width : x + 4
                   if (left > free) {
                     u.ctx.fillText(e.text, left, u.bbox.top + 11 * devicePixelRatio)
                     free = left + width
