@@ -1,89 +1,128 @@
-// Pictures of every screen at 390, 1280 and 1920 px, light and dark, of the service that
-// stage.mjs keeps. Each is checked as in the stories.
+// Pictures of every screen at 390, 1280 and 1920 px, light and dark, of the service that stage.mjs
+// keeps, and one picture of each state of portal/DESIGN.md. The states come from changed answers.
 //
-// usage: node pictures.mjs STAGE-DIR OUT-DIR [SCREEN…]; DIST=1 shows the files of portal/dist
-// instead of the program's, which `npx vite build` in portal makes in seconds
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { extname, join } from 'node:path'
-import { check, launch, open } from './browser.mjs'
+// usage: node pictures.mjs STAGE-DIR OUT-DIR [SCREEN…]
+//   DIST=1      see visit.mjs
+//   ALL=1       each state at all widths, light and dark
+//   ONLY=REGEXP only the pictures whose names match, such as 'failed|390'
+//   AXE=REGEXP  the pictures that axe checks, by default all
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { check, launch } from './browser.mjs'
+import { signIn } from './visit.mjs'
 
 const [dir, out, ...wanted] = process.argv.slice(2)
-const stage = JSON.parse(readFileSync(join(dir, 'stage.json'), 'utf8'))
-const { origin } = new URL(stage.portal)
-const state = join(dir, 'session.json')
-const dist = join(import.meta.dirname, '../../portal/dist')
+const only = new RegExp(process.env.ONLY ?? '')
+const withAxe = new RegExp(process.env.AXE ?? '')
 mkdirSync(out, { recursive: true })
 
-const inside = (process.env.PAGES ?? 'app,console,requests,tables,metrics,logs,proposals,proposals/new,members,access,ledger,backups,nodes,incidents,upgrades,recovery,settings').split(',')
+const inside = 'app console requests tables metrics logs proposals members access ledger backups nodes incidents upgrades recovery settings'.split(' ')
+// A screen is at a path, or behind a link of the page there. A still screen reads no data, so it has no states.
 const screens = [
-  ['networks', 'networks'], ['wizard', 'networks/new'], ['overview', 'networks/bank'],
-  ...inside.map(p => [p.replace('/', '-'), `networks/bank/${p}`]),
-  ['proposal', async page => {
-    await page.goto(`${origin}/portal/networks/bank/proposals`)
-    await page.locator('main [data-row]').first().click()
-  }],
-  ['operation', async page => {
-    await page.goto(`${origin}/portal/networks/bank/settings`)
-    await page.locator('main a[href*="/operations/"]').last().click()
-  }],
-  ['people', 'people'], ['alerts', 'alerts'], ['activity', 'activity'], ['verify', 'verify'], ['verify-ledger', 'verify/ledger'], ['verify-evidence', 'verify/evidence'], ['keys', 'keys'], ['preferences', 'settings'], ['docs', 'docs'], ['docs-page', 'docs/backups'],
-].filter(([name]) => !wanted.length || wanted.includes(name))
+  { name: 'networks', path: 'networks' },
+  { name: 'overview', path: 'networks/bank' },
+  ...inside.map(name => ({ name, path: `networks/bank/${name}` })),
+  { name: 'proposal', path: 'networks/bank/proposals?state=Open', link: '[data-row]' },
+  { name: 'operation', path: 'networks/bank/settings', link: 'a[href*="/operations/"]' },
+  ...['people', 'alerts', 'activity'].map(name => ({ name, path: name })),
+  { name: 'preferences', path: 'settings' },
+  { name: 'wizard', path: 'networks/new', still: true },
+  { name: 'proposals-new', path: 'networks/bank/proposals/new', still: true },
+  ...['verify', 'verify/ledger', 'verify/evidence', 'keys', 'invite', 'docs', 'docs/backups'].map(path => ({ name: path.replace('/', '-'), path, still: true })),
+].filter(s => !wanted.length || wanted.includes(s.name))
+
+const heights = { 1280: 800, 1920: 1080, 390: 844 }
+const looks = [1280, 1920, 390].flatMap(width => [[width, 'light'], [width, 'dark']])
+
+const refuse = (status, code, message) => route => route.fulfill({ status, json: { error: { code, message, requestId: '5f0c2a9e' } } })
+const fail = refuse(503, 'Unavailable', 'No node of the network answers.')
+const emptied = (key, v) => (Array.isArray(v) ? [] : ({ endpoints: {}, paths: {}, total: 0 }[key] ?? v))
+
+// The states, in an order in which one page can go through them. sign is what the page must show.
+const problem = 'main [role=alert]'
+const states = {
+  loading: { look: [1280, 'light'], sign: 'main h1, main .skeletons p:not(:text-matches("the page|managed service|network bank"))', answer: (route, held) => held.push(route) },
+  forbidden: { look: [1280, 'dark'], sign: `${problem}:has-text("dana")`, answer: refuse(403, 'AuthorizationFailed', 'dana has no role that allows this.') },
+  failed: { look: [390, 'light'], sign: `${problem}:has-text("No node")`, answer: fail },
+  empty: {
+    look: [1280, 'light'],
+    async answer(route) {
+      const response = await route.fetch()
+      const body = await response.text()
+      await route.fulfill({ response, body: body.startsWith('{') && !route.request().url().includes('/actions') ? JSON.stringify(JSON.parse(body), emptied) : body })
+    },
+  },
+  full: { answer: async route => route.fulfill({ response: await route.fetch() }) },
+  partial: { look: [1280, 'dark'], sign: problem, answer: fail }, // what the page has read stays
+}
+// The session and the network itself always answer: without them, all screens look the same.
+const data = /\/portal\/v1\/(?!session$|events|networks\/bank$)/
 
 const browser = await launch()
-const headers = {}
-async function session() {
-  const s = await open(browser, origin, existsSync(state) ? { storageState: state } : {})
-  if (process.env.DIST) {
-    await s.context.route(u => u.pathname.startsWith('/portal') && !u.pathname.startsWith('/portal/v1'), async route => {
-      const at = new URL(route.request().url()).pathname.replace(/^\/portal\/?/, '')
-      const file = join(dist, extname(at) ? at : 'index.html')
-      const type = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css', '.wasm': 'application/wasm' }[extname(file)] ?? 'application/octet-stream'
-      await route.fulfill({ body: readFileSync(file), headers: { ...headers, 'content-type': type } })
-    })
-  }
-  return s
+const { origin, visit } = await signIn(browser, dir)
+let pictures = 0
+const fault = text => {
+  console.error(text)
+  process.exitCode = 1
 }
-const first = await open(browser, origin, existsSync(state) ? { storageState: state } : {})
-const answer = await first.page.goto(existsSync(state) ? `${origin}/portal/networks` : stage.portal)
-for (const k of ['content-security-policy', 'cross-origin-opener-policy', 'referrer-policy']) headers[k] = answer.headers()[k] ?? ''
-await first.page.getByRole('heading', { name: 'Networks' }).waitFor()
-writeFileSync(state, JSON.stringify(await first.context.storageState({ indexedDB: true })))
-await first.context.close()
 
-const began = Date.now()
-const faults = []
-const queue = [...screens]
-const work = async () => {
-  const s = await session()
+async function take(s, prefix, [width, colorScheme]) {
+  const name = `${prefix}-${width}-${colorScheme}`
+  await s.page.emulateMedia({ colorScheme })
+  await s.page.setViewportSize({ width, height: heights[width] })
+  await s.page.waitForTimeout(200)
+  await s.page.screenshot({ path: join(out, `${name}.png`), caret: 'initial', fullPage: true, clip: { x: 0, y: 0, width, height: 1600 } })
+  pictures++
+  if (withAxe.test(name)) await check(s, name).catch(e => fault(`${name}: ${e.message}`))
+}
+
+async function show(s, { name, path, link, still }) {
   const { page } = s
-  for (let next = queue.shift(); next; next = queue.shift()) {
-    const [name, path] = next
-    try {
-      await page.setViewportSize({ width: 1280, height: 800 })
-      if (typeof path === 'function') await path(page)
-      else await page.goto(`${origin}/portal/${path}`)
-      await page.locator('h1').waitFor()
-      await page.waitForTimeout(name === 'metrics' ? 5000 : 900)
-      await page.waitForFunction(() => !document.querySelector('.skeletons'))
-      for (const width of [390, 1280, 1920]) {
-        for (const colorScheme of ['light', 'dark']) {
-          await page.emulateMedia({ colorScheme })
-          await page.setViewportSize({ width, height: width === 390 ? 844 : width === 1280 ? 800 : 1080 })
-          await page.waitForTimeout(120)
-          await page.screenshot({ path: join(out, `${name}-${width}-${colorScheme}.png`), fullPage: name !== 'requests' && (width === 390 || !!process.env.FULL) }) // thousands of rows
-          if (process.env.CHECK !== '0' && (width !== 1920)) await check(s, `${name} at ${width} px, ${colorScheme}`)
-        }
-      }
-    } catch (e) {
-      faults.push(`${name}: ${e.message}`)
+  let address = `${origin}/portal/${path}`
+  if (link) {
+    await page.goto(address)
+    address = origin + (await page.locator(`main ${link}`).first().getAttribute('href'))
+  }
+  const held = []
+  const looksOf = kind => (states[kind].look && !process.env.ALL ? [states[kind].look] : looks).filter(look => only.test([name, kind, ...look].join('-')))
+  const kinds = still ? ['full'] : Object.keys(states).filter(kind => kind === 'full' || looksOf(kind).length)
+  let state = states[kinds[0]]
+  const running = new Set()
+  const answer = async route => {
+    running.add(route)
+    await Promise.resolve(state.answer(route, held)).catch(() => {}) // the page has gone on
+    running.delete(route)
+  }
+  await page.route(data, answer)
+  await page.goto(address)
+  for (const kind of kinds) {
+    state = states[kind]
+    held.splice(0).forEach(answer)
+    await page.evaluate(() => document.activeElement?.blur())
+    if (kind !== kinds[0]) await page.keyboard.press('r') // reads all data again
+    const sign = state.sign ?? 'main:has(h1):not(:has(.skeletons))'
+    await page.locator(sign).first().waitFor({ timeout: 30_000 }).catch(() => fault(`${name}, ${kind}: the page has no ${sign}`))
+    do await page.waitForTimeout(1200)
+    while (running.size)
+    for (const look of looksOf(kind)) await take(s, `${name}-${kind}`, look)
+  }
+}
+
+async function work() {
+  const s = await visit()
+  s.expected.push(/status of (403|503)/)
+  await s.page.goto(`${origin}/portal/networks`)
+  await s.page.locator('h1').waitFor()
+  for (let screen = screens.shift(); screen; screen = screens.shift()) {
+    await show(s, screen).catch(e => fault(`${screen.name}: ${e.message}`))
+    await s.page.unroute(data)
+    for (const f of new Set(s.faults())) {
+      fault(`${screen.name}: ${f}`)
+      s.expected.push({ test: other => other === f }) // told once
     }
   }
   await s.context.close()
 }
-await Promise.all([work(), work()])
+await Promise.all([work(), work(), work()])
 await browser.close()
-console.log(`${screens.length * 6} pictures in ${((Date.now() - began) / 1000).toFixed(0)} s`)
-if (faults.length) {
-  console.error(faults.join('\n\n'))
-  process.exitCode = 1
-}
+console.log(`${pictures} pictures in ${out}`)
