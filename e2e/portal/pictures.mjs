@@ -100,7 +100,7 @@ async function show(s, { name, path, link, still }) {
     held.splice(0).forEach(answer)
     await page.evaluate(() => document.activeElement?.blur())
     if (kind !== kinds[0]) await page.keyboard.press('r') // reads all data again
-    const sign = state.sign ?? 'main:has(h1):not(:has(.skeletons))'
+    const sign = state.sign ?? 'main:has(h1):not(:has(.skeletons, [role=alert]))'
     await page.locator(sign).first().waitFor({ timeout: 30_000 }).catch(() => fault(`${name}, ${kind}: the page has no ${sign}`))
     do await page.waitForTimeout(1200)
     while (running.size)

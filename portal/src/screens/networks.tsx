@@ -129,7 +129,7 @@ export function Networks() {
                 { kind: 'name', name: 'Name', value: n => n.name },
                 { kind: 'status', name: 'State', value: stateOf, width: 170 },
                 { kind: 'text', name: 'Nodes', value: n => `${ready(n)} of ${n.nodeCount} ready` },
-                { kind: 'time', name: 'Last backup', value: n => n.status.lastBackup?.at },
+                { kind: 'time', name: 'Last backup', value: n => n.status.lastBackup?.at, bare: true },
                 { kind: 'text', name: 'Certificate', cell: n => <CertificateDays n={n} />, extra: true },
                 {
                   kind: 'text',
