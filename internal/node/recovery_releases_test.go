@@ -178,6 +178,19 @@ func TestRecoverFromCOSESnapshot(t *testing.T) {
 	}
 }
 
+// A service is recovered twice, without a snapshot between. Nodes can join before members open it.
+func TestJoinWithSnapshotOfEarlierIdentity(t *testing.T) {
+	s := moved(t, releases+"/7", releases, "snapshots/snapshot_??_*")
+	s.recoverHere()
+	s.governed()
+	n := s.attach("")
+	n.wantState("PartOfPublicNetwork")
+	s.openMoved()
+	n.wantState("PartOfNetwork")
+	<-n.Opened()
+	n.wantNotes(s.movedNotes())
+}
+
 // One node replays the ledger. The other starts from CCF's snapshot and fetches the files before it.
 func TestJoinCOSEOnlyService(t *testing.T) {
 	s := moved(t, releases+"/7", releases, "snapshots/*")

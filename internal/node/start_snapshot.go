@@ -66,9 +66,10 @@ func (s *startSnapshot) chooseToJoin(ctx context.Context) error {
 func (s *startSnapshot) chooseToRecover(ctx context.Context, previous string) error {
 	dirs := append([]string{s.cfg.Ledger.Directory}, s.cfg.Ledger.ReadOnlyDirectories...)
 	var foreign error
+	var replay bool
 	f, refused, err := s.snapshots.Newest(func(f *snapshot.File) error {
 		origin, err := snapshot.FindOrigin(f, f.Size, f.Name, previous, dirs)
-		s.signedBy, s.evidence = origin.Service, origin.Evidence
+		s.signedBy, s.evidence, replay = origin.Service, origin.Evidence, origin.WholeLedger
 		if errors.Is(err, receipt.ErrWrongService) && foreign == nil {
 			// The first words are CCF's (CCF: src/node/snapshot_serdes.h).
 			foreign = fmt.Errorf("Previous service identity does not endorse the node identity that signed the snapshot %s: "+ //nolint:staticcheck // shown to operators
@@ -87,6 +88,11 @@ func (s *startSnapshot) chooseToRecover(ctx context.Context, previous string) er
 		return nil
 	case err != nil:
 		return err
+	case replay:
+		// Other nodes could not join from this snapshot, and so not at all until the service is open.
+		s.signedBy, s.evidence = "", nil
+		s.info(ctx, "Reading the whole ledger: the newest snapshot is from before an earlier recovery", slog.String("file", f.Path))
+		return f.Close()
 	}
 	s.file, s.seqno = f, f.Name.SeqNo
 	s.info(ctx, "Recovering from snapshot", slog.String("file", f.Path), slog.Uint64("seqno", uint64(f.Name.SeqNo)))

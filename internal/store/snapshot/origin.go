@@ -25,6 +25,8 @@ type Origin struct {
 	// that are not verified yet, and Evidence is the entry that records the snapshot. The
 	// snapshot is trusted when a signature of the trusted identity covers this entry.
 	Evidence *ledger.Entry
+	// WholeLedger is set with Evidence if there are ledger files for all entries before the snapshot.
+	WholeLedger bool
 }
 
 // Trust returns the values that the snapshot with this name must match.
@@ -76,6 +78,13 @@ func (s *search) run(dirs []string) error {
 		return errors.Is(err, os.ErrNotExist)
 	})
 	chunks, _, err := check.List(dirs...)
+	missing := synod.SeqNo(1)
+	for _, c := range chunks {
+		if !c.Recovery && c.First <= missing {
+			missing = max(missing, c.Last+1)
+		}
+	}
+	s.found.WholeLedger = missing >= s.next
 	for _, c := range chunks {
 		if err == nil && !s.reached && !c.Recovery && c.First <= s.next && (c.Last == 0 || c.Last >= s.next) {
 			err = s.chunk(c)
