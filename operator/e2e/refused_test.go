@@ -54,7 +54,7 @@ func TestMistakes(t *testing.T) {
 		{"unclassed", v1alpha1.NetworkSpec{Storage: v1alpha1.StorageSpec{StorageClass: ptr.To("slow")}}, `"slow" not found`, `{"storage":{"storageClass":"standard"}}`},
 		{"roomless", v1alpha1.NetworkSpec{Pod: huge, Storage: standard}, "no machine has room for it", `{"pod":null}`},
 		{"imageless", v1alpha1.NetworkSpec{Release: "no-image", Storage: standard}, "its image cannot be fetched", `{"release":"dev"}`},
-		{"unreleased", v1alpha1.NetworkSpec{Release: "next", Storage: standard}, `the release "next" does not exist: to list releases, run kubectl get releases.managed.synod`, `{"release":"dev"}`},
+		{"unreleased", v1alpha1.NetworkSpec{Release: "missing", Storage: standard}, `the release "missing" does not exist: to list releases, run kubectl get releases.managed.synod`, `{"release":"dev"}`},
 	}
 	for _, one := range mistakes {
 		one.spec.Nodes = 1
