@@ -79,6 +79,7 @@ spec:
             initialDelaySeconds: 10
           readinessProbe:
             httpGet: {path: /readyz, port: health}
+            periodSeconds: 2
           securityContext: {{- include "synod.containerSecurity" . | nindent 12 }}
           resources: {{- toYaml .Values.operator.resources | nindent 12 }}
           volumeMounts:

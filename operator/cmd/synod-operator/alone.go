@@ -57,7 +57,10 @@ func newAlone(cluster kubernetes.Interface, namespace string, namespaces []strin
 	}
 	identity := resourcelock.ResourceLockConfig{Identity: host + "_" + string(uuid.NewUUID())}
 	lock, err := resourcelock.NewWithLabels(resourcelock.LeasesResourceLock, namespace, lease, cluster.CoreV1(), cluster.CoordinationV1(), identity, scope)
-	return &alone{Interface: lock, cluster: cluster, namespace: namespace, namespaces: namespaces, scope: scope, now: time.Now, warn: func(string) {}}, err
+	a := &alone{Interface: lock, cluster: cluster, namespace: namespace, namespaces: namespaces, scope: scope, now: time.Now, warn: func(string) {}}
+	unknown := "this operator has not looked for others yet"
+	a.other.Store(&unknown)
+	return a, err
 }
 
 // Get implements resourcelock.Interface. A process that waits for one of its own deployment is ready.
@@ -153,7 +156,7 @@ func (a *alone) shares(l coordinationv1.Lease) bool {
 	return all || len(a.namespaces) == 0
 }
 
-// ready returns an error while another operator works on the same networks.
+// ready returns an error while another operator may work on the same networks.
 func (a *alone) ready() error {
 	if why := a.other.Load(); why != nil {
 		return errors.New(*why)

@@ -136,3 +136,10 @@ func TestAlone(t *testing.T) {
 		t.Errorf("the one in reserve is not ready: %v, %v", err, reserve.ready())
 	}
 }
+
+// Otherwise, the installation of a second operator would count as a success.
+func TestNotReadyAtFirst(t *testing.T) {
+	if a, err := newAlone(fake.NewClientset(), "synod", nil); err != nil || a.ready() == nil {
+		t.Errorf("it is ready before it has looked for others (%v)", err)
+	}
+}
