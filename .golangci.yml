@@ -270,6 +270,7 @@ linters:
             - $gostd
             - synod$
             - synod/app
+            - synod/internal/crypto/cose
             - synod/internal/script/js
             - synod/internal/store/tables
             - synod/jsapp

@@ -29,10 +29,14 @@ var foreignKeys = []foreignKey{
 	{eachInterface + ".endorsement", "acme_configuration", Lost, "", noACME},
 	{"network", "node_to_node_tls_interface", Ignored, "", "node_to_node_interface always uses TLS"},
 	{"consensus", "type", Refused, "CFT", "Synod's consensus tolerates crashes only (CFT). Remove the key to accept this"},
-	{"command.start.service_configuration", "reconfiguration_type", Refused, "OneTransaction",
-		"one transaction trusts a node, which votes when it has caught up. Remove the key to accept this"},
-	{"command.recover", "constitution_files", Refused, "",
-		"a recovered service keeps its constitution. Remove the key, and let members propose set_constitution"},
+	{
+		"command.start.service_configuration", "reconfiguration_type", Refused, "OneTransaction",
+		"one transaction trusts a node, which votes when it has caught up. Remove the key to accept this",
+	},
+	{
+		"command.recover", "constitution_files", Refused, "",
+		"a recovered service keeps its constitution. Remove the key, and let members propose set_constitution",
+	},
 	{"", "sealing_recovery", Refused, "", "Synod seals secrets only if members allow it. " +
 		"Use output_files.sealed_ledger_secret_location and command.recover.sealed_resume (docs/sealed-resume.md)"},
 	{"", "identity_history_fetch", Ignored, "", "earlier identities are read when a client needs them"},

@@ -61,7 +61,7 @@ func call(ctx context.Context, r *request, exchange, sign pageFunc) (*response, 
 		return nil, fmt.Errorf("no answer, but the application may have run the request: %w", err)
 	}
 	body, err := io.ReadAll(io.LimitReader(in.Body, answerMax+1))
-	return &response{in.StatusCode, in.Header, body[:min(len(body), answerMax)], err != nil || len(body) > answerMax}, nil
+	return &response{in.StatusCode, in.Header, body[:min(len(body), answerMax)], err != nil || len(body) > answerMax}, nil //nolint:nilerr // the page shows what has arrived, as incomplete
 }
 
 func connect(ctx context.Context, r *request, exchange, sign pageFunc) (*tls.Conn, error) {
