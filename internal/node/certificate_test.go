@@ -182,3 +182,25 @@ func TestCertificates(t *testing.T) {
 		s.put(r, i, "written")
 	}
 }
+
+// The snapshot has another certificate of the same service.
+func TestJoinFromSnapshotBeforeRenewal(t *testing.T) {
+	s := startNodes(t, 1, snapshotEvery(1_000_000))
+	name := s.snapshotAfter(s.primary(), func() { s.pass(client.Action{Name: "trigger_snapshot"}) })
+	old := s.ServiceCertificate()
+	s.pass(client.Action{Name: "set_service_certificate_validity", Args: period{time.Now().UTC().Add(-time.Hour), 40}.args(object{})})
+	s.poll("the new certificate", func() error {
+		if s.ServiceCertificate() == old {
+			return errors.New("it is the old one")
+		}
+		return nil
+	})
+	r := s.join(nil)
+	s.trust(r)
+	s.poll("the new certificate on the new node", func() error {
+		if r.ServiceCertificate() != s.ServiceCertificate() || !strings.Contains(r.said.String(), name) {
+			return errors.New(r.said.String())
+		}
+		return nil
+	})
+}

@@ -27,6 +27,7 @@ type startSnapshot struct {
 
 	file     *snapshot.File // nil if there is none, or if it is no longer needed
 	signedBy string         // PEM of the service whose node signed it
+	previous bool           // at a join: signedBy is the previous service. Certificates cannot tell, because they are renewed
 	evidence *ledger.Entry  // set for a snapshot of an earlier identity; see snapshot.Origin
 	digest   [32]byte       // set by the first loadInto
 	seqno    synod.SeqNo    // seqno of the state with which this node began, 0 without a snapshot; safe to read from any goroutine
@@ -134,7 +135,7 @@ func (s *startSnapshot) logRefused(ctx context.Context, refused []snapshot.Refus
 // tryServices calls try with the certificate of the service that this node joins. If the
 // snapshot belongs to another service, it tries the one that this service was recovered from.
 func (s *startSnapshot) tryServices(ctx context.Context, try func(service string) error) error {
-	s.signedBy = s.service.cert()
+	s.signedBy, s.previous = s.service.cert(), false
 	err := try(s.signedBy)
 	if !errors.Is(err, receipt.ErrWrongService) {
 		return err
@@ -143,7 +144,7 @@ func (s *startSnapshot) tryServices(ctx context.Context, try func(service string
 	if !ok {
 		return err
 	}
-	s.signedBy = previous
+	s.signedBy, s.previous = previous, true
 	return try(previous)
 }
 
@@ -221,10 +222,10 @@ func (s *startSnapshot) load(start *joinStart) (*consensus.Start, error) {
 	s.tree.Adopt(loaded.Tree)
 	s.machine.Begin(loaded.TxID.SeqNo)
 	begin := &consensus.Start{After: loaded.TxID, ViewStarts: loaded.ViewStarts, Configuration: start.Configuration, Origin: start.Origin}
-	switch ours := s.signedBy == s.service.cert(); {
-	case !ours && loaded.TxID.SeqNo >= start.Origin:
+	switch {
+	case s.previous && loaded.TxID.SeqNo >= start.Origin:
 		return nil, fmt.Errorf("%w: snapshot %s belongs to the previous service, and this service was recovered from an earlier state: remove the file", errJoinRefused, f.Path)
-	case ours && loaded.TxID.SeqNo >= start.Origin:
+	case loaded.TxID.SeqNo >= start.Origin:
 		if begin.Configuration, err = loadedConfiguration(s.store, loaded.TxID); err != nil {
 			return nil, err
 		}
