@@ -55,7 +55,8 @@ func (p *planner) takeCensus() census {
 func (p *planner) planMembership() bool {
 	c := p.takeCensus()
 	for _, n := range c.bad {
-		if n.Status == "Pending" { // it does not take part in consensus yet
+		// These have no vote, so they need no replacement first. They would pile up if all new nodes fail.
+		if n.Status == "Pending" || !n.Alive && !slices.Contains(p.o.Service.Voters, n.NodeID) {
 			p.add(nodeStep(StepRetire, n, "Ended", n.End()))
 			return true
 		}

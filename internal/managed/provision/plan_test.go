@@ -113,6 +113,8 @@ func TestPlan(t *testing.T) {
 	}{
 		"as wanted": {nodes: three},
 
+		"a new node died before it voted": {nodes: []string{"0 Pvt", "1 vtz", "2 vtm", "3 td"}, want: []string{"RetireNode 3 Ended"}},
+
 		// From nothing.
 		"a new network":                       {change: unknown(true), want: []string{"StartNode Start a first FirstNode"}},
 		"the first node starts":               {nodes: []string{"0"}, change: unknown(true), want: []string{"Wait FirstNode"}},
