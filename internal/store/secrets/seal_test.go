@@ -152,7 +152,7 @@ func TestNothingPrints(t *testing.T) {
 	}
 	w.Full, w.Shares[0] = Share{x: 0, y: [limbs]uint32{424242}}, Share{x: 1, y: [limbs]uint32{424242}}
 	var log bytes.Buffer
-	logger := slog.New(slog.NewJSONHandler(&log, nil))
+	handler := slog.NewJSONHandler(&log, nil)
 	for _, v := range []any{s, w, w.Full, w.Shares, Entry{From: 1, Secret: s}, struct{ S *Secret }{s}, []*Secret{s}} {
 		var text strings.Builder
 		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%d", "%x", "%X", "%q", "%b", "%o", "%t", "%c"} {
@@ -163,7 +163,11 @@ func TestNothingPrints(t *testing.T) {
 			t.Fatal(err)
 		}
 		text.Write(j)
-		logger.Info("x", "v", v)
+		var line slog.Record // without a time, whose digits could look like a secret
+		line.Add("v", v)
+		if err := handler.Handle(t.Context(), line); err != nil {
+			t.Fatal(err)
+		}
 		for _, leak := range []string{"424242", "67932", "abcdef", "ABCDEF", "171 205 239", "171, 205"} {
 			if strings.Contains(text.String(), leak) || strings.Contains(log.String(), leak) {
 				t.Errorf("%T prints itself: %s %s", v, text.String(), log.String())
