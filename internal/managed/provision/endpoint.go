@@ -187,6 +187,12 @@ func (p *passed) settled(now time.Time) bool {
 	return at >= 0 && now.UnixNano()-at >= int64(settledAfter) && !unread(p.from)
 }
 
+// justAnswered reports whether the pause of a connection has only begun. That is the best time to
+// close it: later, the client's next request could cross the close, and get no answer.
+func (p *passed) justAnswered(now time.Time) bool {
+	return now.UnixNano()-p.quiet.Load() < int64(settledAfter+settledAfter/2)
+}
+
 // unread reports whether a connection has received bytes that copyHalf has not read yet.
 func unread(conn net.Conn) (is bool) {
 	tcp, ok := conn.(*net.TCPConn)
@@ -261,13 +267,13 @@ func (p *passed) copyHalf(to, from net.Conn, sign int64) {
 func (e *endpoint) Leave(ctx context.Context, address string) {
 	ctx, cancel := context.WithTimeout(ctx, leaveMax)
 	defer cancel()
-	for {
+	for began := time.Now(); ; {
 		now, left := time.Now(), 0
 		e.mu.Lock()
 		for p := range e.open {
 			switch {
 			case p.address != address:
-			case p.settled(now):
+			case p.settled(now) && (p.justAnswered(now) || now.Sub(began) >= leaveMax/4):
 				p.close()
 			default:
 				left++
