@@ -14,6 +14,6 @@ manifests: ## the Helm chart and plain manifests into OUT, for the images of mak
 helm: ## Helm into ../.cache/helm, for the tests of the chart, once (about 3 minutes of processor time)
 	GOBIN='$(abspath ../.cache/helm)' $(GO) install helm.sh/helm/v4/cmd/helm@v4.3.0
 
-bench: ## what NETWORKS networks with simulated nodes cost the operator (about 10 minutes)
+bench: ## what NETWORKS networks with simulated nodes cost the operator (up to 20 minutes)
 	$(GO) build -trimpath -o ../bin/ ./cmd/synod-operator
 	$(GO) test -tags e2e -count=1 -timeout 60m -v -exec 'unshare --map-root-user --net' ./e2e/many -args -networks $(NETWORKS)
