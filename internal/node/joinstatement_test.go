@@ -157,6 +157,7 @@ func TestStatementFromBeforeRecovery(t *testing.T) {
 	a.evidence(func(e object) { e["host_data"] = fmt.Sprintf("%x", sha256.Sum256([]byte(statedPolicy))) })
 	a.body["code_transparent_statement"] = transparent(s.register("good"))
 	s.pass(fromVersion(7))
+	s.allCommitted()
 	next := s.recover(false)
 	next.reopen()
 	if got := next.apply(next.nodes[0], a); got.status != 200 {

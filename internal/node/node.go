@@ -250,6 +250,8 @@ const (
 	handOffAfter = 200 * time.Millisecond
 	// handOffWait bounds how long a node that stops waits for its successor.
 	handOffWait = time.Second
+	// lastCommitWait bounds how long a node that stops waits for the commit of what it has answered.
+	lastCommitWait = time.Second
 )
 
 // stepDown hands over the lead after ctx ends. served receives a value from each client interface
@@ -266,7 +268,21 @@ func (n *Node) stepDown(ctx context.Context, served <-chan struct{}) {
 		}
 		break
 	}
+	n.commitAnswered(ctx)
 	n.handOff()
+}
+
+// commitAnswered lets a primary sign and commit its last transactions. If the whole service stops,
+// a recovery would drop them without a signature.
+func (n *Node) commitAnswered(ctx context.Context) {
+	role := n.replica.Role()
+	if !role.Leading || n.replica.Uncommitted() == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastCommitWait)
+	defer cancel()
+	// The node stops in any case, and its clients were not promised a commit.
+	_, _, _ = n.replica.WaitCommitted(ctx, synod.TxID{View: role.View, SeqNo: n.replica.Ordered()}, false)
 }
 
 // handOff lets another node lead before this one goes. A node that received the lead less than

@@ -286,6 +286,35 @@ func (s *service) record(id int, text string) synod.TxID {
 	return resp.TxID
 }
 
+// allCommitted waits until the node has committed all that it has ordered.
+func (s *service) allCommitted() {
+	s.t.Helper()
+	s.poll("the commit of all transactions", func() error {
+		if n := s.Replica().Uncommitted(); n > 0 {
+			return fmt.Errorf("%d are not committed", n)
+		}
+		return nil
+	})
+}
+
+// A service that is stopped on purpose keeps the writes that it has answered, also those whose
+// clients did not wait for a commit.
+func TestStopCommits(t *testing.T) {
+	s := start(t, logapp.New())
+	s.open()
+	c := s.dial(s.user)
+	const last = 200
+	for id := 1; id <= last; id++ {
+		body := fmt.Appendf(nil, `{"id":%d,"msg":"answered"}`, id)
+		if resp, err := c.Do(t.Context(), client.Request{Method: "POST", Path: "/app/log/private", Body: body}); err != nil || resp.Status != 200 {
+			t.Fatalf("write record %d: %v %v", id, resp, err)
+		}
+	}
+	next := s.recover(false)
+	next.reopen()
+	next.wantRecord(last, "answered")
+}
+
 func (s *service) wantRecord(id int, text string) {
 	s.t.Helper()
 	var got struct{ Msg string }
