@@ -157,6 +157,7 @@ const spentTitles: Record<string, string> = {
   InvitationAccepted: 'This invitation was accepted',
   InvitationExpired: 'This invitation has expired',
   InvitationWithdrawn: 'This invitation was withdrawn',
+  InvitationEnded: 'This invitation has ended',
 }
 
 // Spent is for links that no longer work. Each leads on: to the key that accepted it, or to a new one.
@@ -191,7 +192,9 @@ function Spent({ code, message, onDone }: { code: string; message: string; onDon
         >
           {accepted
             ? 'If you accepted it, sign in with the key that you created then. If it was somebody else, tell the person who invited you at once: they can withdraw it.'
-            : `${message && !spentTitles[code] ? message : ''} Ask the person who invited you for a new link.`}
+            : code === 'InvitationEnded'
+              ? message
+              : `${message && !spentTitles[code] ? message : ''} Ask the person who invited you for a new link.`}
         </EmptyState>
       </Panel>
       {error !== undefined && <ProblemView error={error} />}
