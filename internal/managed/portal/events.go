@@ -79,7 +79,7 @@ func (p *Portal) events(w http.ResponseWriter, r *http.Request) error {
 // counts says whether the session of a request still counts: it ends with its time,
 // with its token, and when its user signs out, in this page or in another.
 func (p *Portal) counts(r *http.Request) bool {
-	_, err := p.sessionOf(r)
+	_, err := p.current(r.Context(), sessionIn(r.Context()))
 	return err == nil
 }
 

@@ -139,6 +139,7 @@ func (p *Portal) routes() {
 		"GET /portal/v1/networks/{name}/releases":           p.releases,
 		"/portal/v1/networks/{name}/node/{which}/{path...}": p.node,
 		"GET /portal/v1/operations/{id}":                    p.operation,
+		"POST /portal/v1/tickets":                           p.makeTicket,
 		"GET /portal/v1/sessions":                           p.sessions,
 		"DELETE /portal/v1/sessions/{id}":                   p.endSession,
 		"GET /portal/v1/activity":                           p.activity,

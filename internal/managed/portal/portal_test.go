@@ -251,7 +251,7 @@ func TestCookieWithoutItsKey(t *testing.T) {
 	s.want(http.StatusUnauthorized, "GET", "/portal/v1/summary", "", "Cookie", cookie, "X-Synod-Session", key[1:])
 	s.want(http.StatusUnauthorized, "GET", "/portal/v1/events?key=", "", "Cookie", cookie)
 	s.want(http.StatusOK, "GET", "/portal/v1/summary", "", "Cookie", cookie, "X-Synod-Session", key)
-	s.want(http.StatusOK, "GET", "/portal/v1/summary?key="+key, "", "Cookie", cookie)
+	s.want(http.StatusUnauthorized, "GET", "/portal/v1/summary?key="+key, "", "Cookie", cookie)
 	s.want(http.StatusBadRequest, "POST", "/portal/v1/session", `{"token":"`+token+`","key":"short"}`, post...)
 	s.want(http.StatusOK, "GET", "/portal/v1/summary", "", "Cookie", s.signIn())
 	s.want(http.StatusUnauthorized, "GET", "/portal/v1/summary", "", "Cookie", s.signIn(), "X-Synod-Session", key)

@@ -37,8 +37,7 @@ const (
 
 // headerKey has the session's key. Browsers give a cookie to every port of its host,
 // such as to networks' applications, and the key to the portal's pages only: a cookie
-// that somebody got there is worth nothing. Event streams, which have no headers of
-// their own, bring it as the parameter key.
+// that somebody got there is worth nothing. The key is never in an address: see ticket.go.
 const headerKey = "X-Synod-Session"
 
 // session is what a cookie seals. The store has the rest.
@@ -228,13 +227,9 @@ func (p *Portal) opened(r *http.Request) (session, error) {
 	if !p.unseal(cookieName, cookie.Value, &s) || !p.c.Now().Before(s.Until) {
 		return session{}, errSignIn
 	}
-	key := r.Header.Get(headerKey)
-	if key == "" {
-		key = r.URL.Query().Get("key")
-	}
 	// Also a page with a key is no page of a session without one: an application at another
 	// port can give a browser the cookie of a session of its own.
-	if subtle.ConstantTimeCompare([]byte(key), []byte(s.Key)) != 1 {
+	if subtle.ConstantTimeCompare([]byte(r.Header.Get(headerKey)), []byte(s.Key)) != 1 && !p.hasTicket(r, s) {
 		return session{}, errSignIn
 	}
 	return s, nil
@@ -247,7 +242,15 @@ func (p *Portal) sessionOf(r *http.Request) (session, error) {
 	if err != nil {
 		return session{}, err
 	}
-	if s.stored, err = p.c.Store.Session(r.Context(), s.ID); errors.Is(err, model.ErrNotFound) {
+	return p.current(r.Context(), s)
+}
+
+// current returns a session with its user as of now, or errSignIn if it has ended.
+func (p *Portal) current(ctx context.Context, s session) (_ session, err error) {
+	if !p.c.Now().Before(s.Until) {
+		return session{}, errSignIn
+	}
+	if s.stored, err = p.c.Store.Session(ctx, s.ID); errors.Is(err, model.ErrNotFound) {
 		return session{}, errSignIn
 	} else if err != nil {
 		return session{}, err
@@ -256,7 +259,7 @@ func (p *Portal) sessionOf(r *http.Request) (session, error) {
 		s.who = azure.Principal{Name: s.stored.Principal, Others: s.stored.Others, Kind: s.stored.Kind, Via: s.stored.Via}
 		return s, nil
 	}
-	if s.who, err = p.c.ARM.Token(r.Context(), s.Token); err != nil {
+	if s.who, err = p.c.ARM.Token(ctx, s.Token); err != nil {
 		return session{}, errSignIn
 	}
 	return s, nil

@@ -1,7 +1,12 @@
 // Requests to our own server. Three shapes of errors become one.
 
 export class Problem extends Error {
-  constructor(readonly status: number, readonly code: string, message: string, readonly requestId?: string) {
+  constructor(
+    readonly status: number,
+    readonly code: string,
+    message: string,
+    readonly requestId?: string,
+  ) {
     super(message)
   }
 }
@@ -20,12 +25,22 @@ export let offset = 0
 // the host, such as to networks' applications; what is kept here is for this page alone,
 // and the cookie counts only with it.
 const KEY = 'session'
-export const sessionKey = () => localStorage.getItem(KEY) ?? ''
+const sessionKey = () => localStorage.getItem(KEY) ?? ''
 export const keepSessionKey = (key: string) => localStorage.setItem(KEY, key)
 export const sessionHeader = (): Record<string, string> => (sessionKey() ? { 'X-Synod-Session': sessionKey() } : {})
 
-export async function request<T>(method: string, path: string, body?: unknown, headers: Record<string, string> = {}): Promise<Reply<T>> {
-  const init: RequestInit = { method, headers: { ...sessionHeader(), ...headers }, credentials: 'same-origin', redirect: 'error' }
+export async function request<T>(
+  method: string,
+  path: string,
+  body?: unknown,
+  headers: Record<string, string> = {},
+): Promise<Reply<T>> {
+  const init: RequestInit = {
+    method,
+    headers: { ...sessionHeader(), ...headers },
+    credentials: 'same-origin',
+    redirect: 'error',
+  }
   const h = init.headers as Record<string, string>
   if (body instanceof Uint8Array) {
     init.body = body as Uint8Array<ArrayBuffer>
@@ -50,20 +65,42 @@ export async function request<T>(method: string, path: string, body?: unknown, h
   } catch {
     parsed = text
   }
-  return { body: parsed as T, status: r.status, txid: r.headers.get('x-ms-ccf-transaction-id') ?? undefined, headers: r.headers }
+  return {
+    body: parsed as T,
+    status: r.status,
+    txid: r.headers.get('x-ms-ccf-transaction-id') ?? undefined,
+    headers: r.headers,
+  }
 }
 
-interface ErrorBody { error?: { code?: string; message?: string; requestId?: string; details?: { message?: string }[] } }
+interface ErrorBody {
+  error?: { code?: string; message?: string; requestId?: string; details?: { message?: string }[] }
+}
 
 function problemOf(r: Response, text: string): Problem {
   try {
     const { error } = JSON.parse(text) as ErrorBody
     if (error) {
-      const more = (error.details ?? []).map(d => d.message).filter(Boolean).join(' ')
-      return new Problem(r.status, error.code ?? 'Error', [error.message, more].filter(Boolean).join(' '), error.requestId ?? r.headers.get('x-request-id') ?? undefined)
+      const more = (error.details ?? [])
+        .map(d => d.message)
+        .filter(Boolean)
+        .join(' ')
+      return new Problem(
+        r.status,
+        error.code ?? 'Error',
+        [error.message, more].filter(Boolean).join(' '),
+        error.requestId ?? r.headers.get('x-request-id') ?? undefined,
+      )
     }
-  } catch { /* not JSON */ }
+  } catch {
+    /* not JSON */
+  }
   return new Problem(r.status, 'Error', text.slice(0, 200) || r.statusText, r.headers.get('x-request-id') ?? undefined)
 }
 
 export const get = async <T>(path: string) => (await request<T>('GET', path)).body
+
+// ticketFor returns an address for a link or an event stream, which cannot send the session's key.
+// It reads only this path, and only within a minute.
+export const ticketFor = async (path: string) =>
+  (await request<{ address: string }>('POST', '/portal/v1/tickets', { path })).body.address

@@ -1,7 +1,7 @@
 // The event stream of this tab. Each event makes the page reload the data that changed.
 import { QueryClient } from '@tanstack/react-query'
 import { useSyncExternalStore } from 'react'
-import { Problem, sessionKey } from '../api/http'
+import { Problem, ticketFor } from '../api/http'
 import { keepErrors, reload } from './reads'
 
 export const queries = new QueryClient({
@@ -49,10 +49,27 @@ setInterval(() => {
 
 let stream: EventSource | undefined
 let timer: ReturnType<typeof setTimeout> | undefined
+let asking: Promise<string> | undefined // for the stream's address
 
 export function listen() {
   if (stream && stream.readyState !== EventSource.CLOSED) return
-  stream = new EventSource(`/portal/v1/events?key=${sessionKey()}`)
+  const own = (asking = ticketFor('/portal/v1/events'))
+  own.then(
+    address => asking === own && open(address),
+    e => asking === own && listenLater(e instanceof Problem && e.status !== 0),
+  )
+}
+
+// listenLater is for a server that has refused or does not answer.
+function listenLater(refused = true) {
+  set(lostAt || Date.now())
+  if (refused) void queries.invalidateQueries({ queryKey: ['session'] }) // signed out in another tab?
+  clearTimeout(timer)
+  timer = setTimeout(listen, 1500)
+}
+
+function open(address: string) {
+  stream = new EventSource(address)
   stream.addEventListener('resync', () => {
     heardAt = Date.now()
     set(0)
@@ -72,17 +89,13 @@ export function listen() {
   }
   stream.onerror = () => {
     set(lostAt || Date.now())
-    if (stream?.readyState === EventSource.CLOSED) {
-      void queries.invalidateQueries({ queryKey: ['session'] }) // signed out in another tab?
-      clearTimeout(timer)
-      timer = setTimeout(listen, 1500) // the server refused or the session ended: ask again
-    }
+    if (stream?.readyState === EventSource.CLOSED) listenLater()
   }
 }
 
 export function hush() {
   clearTimeout(timer)
   stream?.close()
-  stream = undefined
+  stream = asking = undefined
   set(0)
 }

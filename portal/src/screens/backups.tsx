@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useLocation } from 'wouter'
 import * as api from '../api/portal'
-import { sessionKey } from '../api/http'
+import { ticketFor } from '../api/http'
 import { backup, rehearse, restore, schedule } from '../intents'
 import {
   Button,
@@ -59,8 +59,14 @@ export function Backups({ n }: PageProps) {
   const busy = n.operation ? 'An operation is running.' : undefined
   const last = n.status.lastBackup
   const loss = lossOf(n, now)
-  const at = (b: api.Backup) =>
-    `/portal/v1/networks/${encodeURIComponent(n.name)}/backups/${encodeURIComponent(b.share)}?key=${sessionKey()}`
+  const [unsaved, setUnsaved] = useState<unknown>()
+  const save = async (b: api.Backup) => {
+    setUnsaved(undefined)
+    const a = document.createElement('a')
+    a.href = await ticketFor(`/portal/v1/networks/${encodeURIComponent(n.name)}/backups/${encodeURIComponent(b.share)}`)
+    a.download = `${b.share}.tar`
+    a.click()
+  }
   return (
     <>
       <Title
@@ -135,6 +141,7 @@ export function Backups({ n }: PageProps) {
       </Panel>
       <Panel flush title="Backups">
         {list.error && <ProblemView error={list.error} retry={() => void list.refetch()} />}
+        {unsaved !== undefined && <ProblemView error={unsaved} />}
         {list.isLoading ? (
           <Loading what="the backups" />
         ) : (
@@ -183,9 +190,7 @@ export function Backups({ n }: PageProps) {
                       >
                         Rehearse
                       </Act>
-                      <a className="button" href={at(b)} download={`${b.share}.tar`}>
-                        Download
-                      </a>
+                      <Button onPress={() => void save(b).catch(setUnsaved)}>Download</Button>
                     </span>
                   ),
                 },
