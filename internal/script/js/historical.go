@@ -179,7 +179,8 @@ func (v *vm) showState(run *call) error {
 }
 
 // receiptForScripts is a state's receipt in the form that scripts get
-// (CCF: src/js/extensions/ccf/historical.cpp, ccf_receipt_to_js).
+// (CCF: src/js/extensions/ccf/historical.cpp, ccf_receipt_to_js). CCF leaves out the endorsements.
+// Without them, nobody can verify a receipt from before a recovery with the present certificate.
 func receiptForScripts(s *app.State) ([]byte, error) {
 	proof, err := s.Proof()
 	if err != nil {
@@ -195,18 +196,20 @@ func receiptForScripts(s *app.State) ([]byte, error) {
 			Evidence string `json:"commit_evidence"`
 			Claims   string `json:"claims_digest,omitempty"`
 		} `json:"leaf_components"`
-		Proof json.RawMessage `json:"proof"`
+		Proof        json.RawMessage `json:"proof"`
+		Endorsements []string        `json:"service_endorsements"`
 	}
 	if err := json.Unmarshal(proof.Receipt, &r); err != nil {
 		return nil, fmt.Errorf("receipt of %s: %w", s.ID(), err)
 	}
 	type common struct {
-		Signature   json.RawMessage `json:"signature"`
-		Cert        string          `json:"cert"`
-		NodeID      json.RawMessage `json:"node_id"`
-		IsSignature bool            `json:"is_signature_transaction"`
+		Signature    json.RawMessage `json:"signature"`
+		Cert         string          `json:"cert"`
+		NodeID       json.RawMessage `json:"node_id"`
+		IsSignature  bool            `json:"is_signature_transaction"`
+		Endorsements []string        `json:"service_endorsements,omitempty"`
 	}
-	head := common{r.Signature, r.Cert, r.NodeID, r.Components == nil}
+	head := common{r.Signature, r.Cert, r.NodeID, r.Components == nil, r.Endorsements}
 	if head.IsSignature {
 		return json.Marshal(struct {
 			common
