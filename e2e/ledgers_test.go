@@ -44,7 +44,7 @@ func found(t *testing.T) *cluster {
 }
 
 func small(cfg map[string]any) {
-	cfg["ledger"] = map[string]any{"chunk_size": "12KB"}
+	cfg["ledger"] = map[string]any{"chunk_size": "12KB", "fetch_missing_files": true}
 	cfg["snapshots"] = map[string]any{"tx_count": 20}
 	cfg["consensus"] = map[string]any{"message_timeout": "100ms", "election_timeout": "2000ms"}
 }

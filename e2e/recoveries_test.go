@@ -195,7 +195,7 @@ func (c *lives) recover(r *remains, change func(node string)) {
 	c.t.Helper()
 	dir := prepare(c.t, func(cfg map[string]any) {
 		small(cfg)
-		cfg["ledger"] = map[string]any{"chunk_size": "12KB", "read_only_directories": []any{"old"}}
+		cfg["ledger"] = map[string]any{"chunk_size": "12KB", "read_only_directories": []any{"old"}, "fetch_missing_files": true}
 		cfg["command"] = map[string]any{
 			"type": "Recover", "service_certificate_file": "service_cert.pem",
 			"recover": map[string]any{"previous_service_identity_file": r.identity},

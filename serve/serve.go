@@ -52,6 +52,9 @@ func Run(a *app.App, args []string, stdout io.Writer) int {
 	if opts.host != "" {
 		cfg.Publish(opts.host)
 	}
+	if opts.fetch != "" {
+		cfg.Ledger.FetchMissingFiles = opts.fetch == "true"
+	}
 	if opts.contextVariable != "" {
 		cfg.Attestation.UseContextDirectory(opts.contextVariable)
 	}
@@ -156,6 +159,7 @@ type options struct {
 	level   slog.Level
 	check   bool
 	host    string // of published addresses; "" leaves them as configured
+	fetch   string // value of config.FetchVariable: "true", "false" or ""
 
 	enclaveFile, contextVariable string // options of CCF 4 to 6
 }
@@ -236,6 +240,9 @@ func parseArgs(args []string, stdout io.Writer) (o options, code int, done bool)
 		if o.host, err = config.ParseHost(host); err != nil {
 			err = fmt.Errorf("%s: %w", from, err)
 		}
+	}
+	if o.fetch = os.Getenv(config.FetchVariable); o.fetch != "" && o.fetch != "true" && o.fetch != "false" {
+		err = fmt.Errorf("%s is %q, want true or false", config.FetchVariable, o.fetch)
 	}
 	if err != nil {
 		fmt.Fprintf(stdout, "%s\n"+usage, err, os.Args[0])

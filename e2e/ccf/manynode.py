@@ -40,11 +40,6 @@ GROUPS = {
             test_service_cert_renewal_extended""".split()
         ],
     },
-    "reconfiguration": {  # row 58 on nodes that do not fetch earlier ledger files
-        "nodes": 3,
-        "no_fetch": True,
-        "run": ["reconfiguration:run_all"],
-    },
     "batched": {  # row 41 without run_to_destruction
         "nodes": 3,
         "package": "js_generic",
@@ -52,7 +47,6 @@ GROUPS = {
         "run": ["e2e_batched:run"],
     },
     "operations": {  # row 66 without run_ledger_chunk_bytes_check
-        "no_fetch": True,
         "args": {"initial_user_count": 1, "ledger_chunk_bytes": "1B"},
         "run": [
             "e2e_operations:run_" + name
@@ -161,14 +155,6 @@ def leave_unsigned():
     infra.network.Network.stop_all_nodes = stop_and_cut
 
 
-def fetch_no_files():
-    """Switches ledger.fetch_missing_files off in the stage's copy of the configuration template."""
-    with open("config.jinja", "r+", encoding="utf-8") as template:
-        text = re.sub(r'"ledger":\s*\{', r'\g<0> "fetch_missing_files": false,', template.read())
-        template.seek(0)
-        template.write(text)
-
-
 def run_steps(group, args):
     if group.get("partitioner"):
         import iptc
@@ -206,8 +192,6 @@ def main():
     args.nodes = infra.e2e_args.nodes(args, group.get("nodes", 1))
     for function in group.get("skip", []):
         skip(function)
-    if group.get("no_fetch"):
-        fetch_no_files()
     if group.get("unsigned"):
         leave_unsigned()
     for key, value in group.get("args", {}).items():

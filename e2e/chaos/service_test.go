@@ -164,7 +164,7 @@ func (s *service) start(command string, options map[string]any, snapshot bool) (
 		},
 		"command":      options,
 		"consensus":    object{"election_timeout": fmt.Sprintf("%dms", s.election.Milliseconds())},
-		"ledger":       object{"directory": "ledger", "chunk_size": chunkSize},
+		"ledger":       object{"directory": "ledger", "chunk_size": chunkSize, "fetch_missing_files": true},
 		"snapshots":    object{"directory": "snapshots", "tx_count": snapshotTxCount},
 		"output_files": object{"pid_file": "node.pid", "rpc_addresses_file": "addresses.json", "node_to_node_address_file": "peer_address.json"},
 	}, "", "  ")

@@ -22,6 +22,7 @@ import (
 // backfill fetches the ledger files from before the snapshot with which this node began, so that
 // every node has the whole history, also after all first nodes were replaced. It begins when the
 // node votes, and works in the background. Each file is verified before it gets its final name.
+// The configuration has to ask for it: with one of CCF, a node behaves like CCF's.
 //
 // The newest missing file comes first. The snapshot proves the Merkle root over all entries up to
 // it, and each verified file proves the root before it. So each file is read once, without keys
@@ -89,6 +90,9 @@ func (b *backfill) run(ctx context.Context) error {
 		case at := <-b.begun:
 			if b.cfg.Ledger.FetchMissingFiles {
 				b.complete(ctx, at)
+			} else {
+				b.info(ctx, "This node does not fetch the ledger files from before its snapshot: ledger.fetch_missing_files is false",
+					slog.Uint64("snapshot", uint64(at.seqno)))
 			}
 		}
 	}

@@ -65,7 +65,7 @@ func (s *service) configuration(name string, command object) object {
 			"rpc_interfaces":         object{"main": itf("Service"), "self": itf("Node")},
 		},
 		"command":          command,
-		"ledger":           object{"directory": filepath.Join(dir, "ledger")},
+		"ledger":           object{"directory": filepath.Join(dir, "ledger"), "fetch_missing_files": true},
 		"snapshots":        object{"directory": filepath.Join(dir, "snapshots")},
 		"consensus":        object{"election_timeout": "1000ms", "message_timeout": "50ms"},
 		"node_certificate": object{"initial_validity_days": 90},

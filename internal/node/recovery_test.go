@@ -62,7 +62,7 @@ func (s *service) recoverCommand() object {
 // folders are where a node keeps its files that is not in the working directory.
 func (s *service) folders() object {
 	return object{
-		"ledger": object{"directory": s.path("ledger")}, "snapshots": object{"directory": s.path("snapshots")},
+		"ledger": object{"directory": s.path("ledger"), "fetch_missing_files": true}, "snapshots": object{"directory": s.path("snapshots")},
 		"output_files":     object{"pid_file": s.path("node.pid"), "node_certificate_file": s.path("nodecert.pem"), "sealed_ledger_secret_location": s.path("sealed")},
 		"node_certificate": object{"subject_alt_names": []string{"iPAddress:127.0.0.1"}}, // whatever address is published
 	}

@@ -99,7 +99,8 @@ func (r *service) startOther(i int) (*Node, error) {
 		"join": object{"target_rpc_address": r.joins},
 	}
 	config["output_files"] = object{"pid_file": path("node.pid"), "rpc_addresses_file": path("rpc_addresses.json")}
-	text, err := json.MarshalIndent(r.s.complete(config), "", "  ")
+	config = r.s.complete(config)
+	text, err := json.MarshalIndent(config, "", "  ")
 	if err != nil {
 		return nil, fmt.Errorf("encode configuration: %w", err)
 	}
@@ -118,6 +119,10 @@ func (r *service) startOther(i int) (*Node, error) {
 		Dir: o.Dir, Env: append(os.Environ(), tee.VirtualEnv), Stdout: o.log, Stderr: o.log,
 		// Ctrl-C in a terminal is for this process, which stops the others.
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true},
+	}
+	// After a recovery, it joins from a snapshot. An application of release 130ee5f refuses the key.
+	if ledger, _ := config["ledger"].(object); ledger["fetch_missing_files"] == nil {
+		o.cmd.Env = append(o.cmd.Env, "SYNOD_FETCH_MISSING_FILES=true")
 	}
 	if err := o.cmd.Start(); err != nil {
 		return nil, errors.Join(fmt.Errorf("start a node: %w", err), o.log.Close())

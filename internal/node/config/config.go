@@ -158,10 +158,15 @@ type Ledger struct {
 	// Hint: proposals count too, so leave room for your application's bundle.
 	TransactionSizeMax int64
 	// If this node begins after a snapshot, fetch the earlier ledger files from other nodes, in the
-	// background. Hint: use false if you move old files to an archive. Danger: with false on all
-	// new nodes, the history ends when the last old node is gone. Not in CCF.
+	// background. The variable `SYNOD_FETCH_MISSING_FILES` wins over this key. Hint: use true, unless
+	// you keep old files in an archive. Danger: with false on all new nodes, the history ends when the
+	// last old node is gone. Not in CCF.
 	FetchMissingFiles bool
 }
+
+// FetchVariable is the environment variable that replaces ledger.fetch_missing_files. It is for
+// programs that start nodes of several releases: release 130ee5f refuses the key.
+const FetchVariable = "SYNOD_FETCH_MISSING_FILES"
 
 // Snapshots is where snapshots are stored, and how often the primary creates them.
 type Snapshots struct {

@@ -42,10 +42,11 @@ var variable = regexp.MustCompile(`\$([A-Za-z_][A-Za-z0-9_]*)`)
 // environment returns the environment of nodes. It has nothing but the variables that they need to
 // find files about the machine, and servers. Without attestation, nodes are virtual on all machines.
 func environment(attestation json.RawMessage) []string {
+	// Not ledger.fetch_missing_files: a network may run release 130ee5f, which refuses that key.
+	env := []string{"SYNOD_FETCH_MISSING_FILES=true"}
 	if attestation == nil {
-		return []string{"CCF_PLATFORM_OVERRIDE=Virtual"}
+		return append(env, "CCF_PLATFORM_OVERRIDE=Virtual")
 	}
-	env := []string{}
 	names := map[string]bool{"UVM_SECURITY_CONTEXT_DIR": true} // of Azure's confidential containers
 	for _, match := range variable.FindAllSubmatch(attestation, -1) {
 		names[string(match[1])] = true

@@ -19,12 +19,13 @@ func TestHardware(t *testing.T) {
 	}
 	const server = `"snp_endorsements_servers":[{"type":"THIM","url":"$Fabric_NodeIPOrFQDN:2377"}]`
 	const cache = `"snp_endorsements_cache_directory":"../../endorsements"`
+	const fetch = "SYNOD_FETCH_MISSING_FILES=true"
 	for part, want := range map[string]struct{ config, env string }{
-		"":                 {"", "CCF_PLATFORM_OVERRIDE=Virtual"},
-		" null\n":          {"", "CCF_PLATFORM_OVERRIDE=Virtual"},
-		"{}":               {`{"require_hardware":true,` + cache + `}`, "UVM_SECURITY_CONTEXT_DIR=/context"},
-		"{" + server + "}": {`{"require_hardware":true,` + cache + "," + server + "}", "Fabric_NodeIPOrFQDN=10.0.0.1 UVM_SECURITY_CONTEXT_DIR=/context"},
-		`{"require_hardware":false, "snp_endorsements_cache_directory":"/c"}`: {`{"require_hardware":false,"snp_endorsements_cache_directory":"/c"}`, "UVM_SECURITY_CONTEXT_DIR=/context"},
+		"":                 {"", "CCF_PLATFORM_OVERRIDE=Virtual " + fetch},
+		" null\n":          {"", "CCF_PLATFORM_OVERRIDE=Virtual " + fetch},
+		"{}":               {`{"require_hardware":true,` + cache + `}`, fetch + " UVM_SECURITY_CONTEXT_DIR=/context"},
+		"{" + server + "}": {`{"require_hardware":true,` + cache + "," + server + "}", "Fabric_NodeIPOrFQDN=10.0.0.1 " + fetch + " UVM_SECURITY_CONTEXT_DIR=/context"},
+		`{"require_hardware":false, "snp_endorsements_cache_directory":"/c"}`: {`{"require_hardware":false,"snp_endorsements_cache_directory":"/c"}`, fetch + " UVM_SECURITY_CONTEXT_DIR=/context"},
 	} {
 		d, err := New(Options{Dir: t.TempDir(), Keeper: "/proc/self/exe", Attestation: []byte(part)})
 		if err != nil {
