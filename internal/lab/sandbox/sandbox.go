@@ -55,8 +55,9 @@ type Options struct {
 // sandbox is one run.
 type sandbox struct {
 	Options
-	dir    string // absolute
-	native bool   // App is a program
+	inputs []string // files that the application imports
+	dir    string   // absolute
+	native bool     // App is a program
 	// mapper maps lines of the application that was built last to its sources; nil for a
 	// bundle.json.
 	mapper atomic.Pointer[sourcemap.Mapper]

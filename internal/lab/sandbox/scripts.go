@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -15,9 +16,13 @@ import (
 // how its lines map to the sources.
 func (s *sandbox) build() ([]byte, error) {
 	built, err := bundle.Load(s.App)
+	if faults, ok := errors.AsType[*bundle.Error](err); ok && faults.Inputs != nil {
+		s.inputs = faults.Inputs
+	}
 	if err != nil {
 		return nil, err
 	}
+	s.inputs = built.Inputs
 	for _, w := range built.Warnings {
 		fmt.Fprintf(s.Messages, "warning: %s\n", w)
 	}

@@ -28,6 +28,7 @@ const (
 // watcher redeploys a sandbox's application when its sources change.
 type watcher struct {
 	s       *sandbox
+	root    string // absolute path of the application
 	files   *fsnotify.Watcher
 	client  *client.Client
 	members []*client.Member
@@ -42,10 +43,13 @@ func (s *sandbox) newWatcher(r *service, deployed []byte) (*watcher, error) {
 		return nil, fmt.Errorf("watch sources: %w", err)
 	}
 	w := &watcher{s: s, files: files, bundle: deployed}
-	if err := files.Add(s.App); err != nil {
+	if w.root, err = filepath.Abs(s.App); err == nil {
+		err = files.Add(w.root)
+	}
+	if err != nil {
 		return nil, errors.Join(fmt.Errorf("watch sources: %w", err), files.Close())
 	}
-	if err := w.add(filepath.Join(s.App, "src")); err != nil {
+	if err := w.add(filepath.Join(w.root, "src")); err != nil {
 		return nil, errors.Join(err, files.Close())
 	}
 	if w.client, w.members, err = r.asMembers(); err != nil {
@@ -80,18 +84,51 @@ func (w *watcher) add(dir string) error {
 	return nil
 }
 
+// build builds the sources, and watches the folders of all imported files. These can be
+// outside src. After a new folder it builds again: a file there may have changed unseen.
+func (w *watcher) build() ([]byte, error) {
+	for {
+		text, err := w.s.build()
+		if w.files == nil {
+			return text, err
+		}
+		before := len(w.files.WatchList())
+		for _, file := range w.s.inputs {
+			// A folder that does not exist yet appears in one above it.
+			dir := filepath.Dir(file)
+			for errors.Is(w.files.Add(dir), fs.ErrNotExist) && dir != filepath.Dir(dir) {
+				dir = filepath.Dir(dir)
+			}
+		}
+		if len(w.files.WatchList()) <= before {
+			return text, err
+		}
+	}
+}
+
+// imported reports whether name is an imported file, or a folder above one. An import need
+// not have the file's extension.
+func (w *watcher) imported(name string) bool {
+	return slices.ContainsFunc(w.s.inputs, func(file string) bool {
+		return file == name || file == strings.TrimSuffix(name, filepath.Ext(name)) || strings.HasPrefix(file, name+string(filepath.Separator))
+	})
+}
+
 // concerns says whether an event can change the bundle. New folders are
 // watched from here on.
 func (w *watcher) concerns(e fsnotify.Event) bool {
 	if e.Op == fsnotify.Chmod {
 		return false
 	}
-	if filepath.Dir(e.Name) == filepath.Clean(w.s.App) {
+	if filepath.Dir(e.Name) == w.root {
 		name := filepath.Base(e.Name)
 		if name == "src" && e.Has(fsnotify.Create) {
 			w.warn(w.add(e.Name))
 		}
-		return slices.Contains([]string{"app.json", "package.json", "tsconfig.json", "src"}, name)
+		return slices.Contains([]string{"app.json", "package.json", "tsconfig.json", "src"}, name) || w.imported(e.Name)
+	}
+	if !strings.HasPrefix(e.Name, filepath.Join(w.root, "src")+string(filepath.Separator)) {
+		return w.imported(e.Name)
 	}
 	if info, err := os.Lstat(e.Name); err == nil && info.IsDir() && e.Has(fsnotify.Create) {
 		w.warn(w.add(e.Name))
@@ -143,7 +180,7 @@ func (w *watcher) run(ctx context.Context, r *service) error {
 // redeploy builds the sources and, if that makes another bundle, deploys it
 // as members do: by a proposal and their votes.
 func (w *watcher) redeploy(ctx context.Context, saved time.Time) error {
-	text, err := w.s.build()
+	text, err := w.build()
 	if err != nil {
 		return err
 	}

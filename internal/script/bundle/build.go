@@ -26,6 +26,8 @@ type Result struct {
 	// Packed reports that the sources are in the bundle unchanged.
 	Packed   bool
 	Warnings []string
+	// Inputs has the absolute paths of the imported files, without those of packages.
+	Inputs []string
 }
 
 // Build reads the application in dir: app.json, src/**, and the packages in node_modules
@@ -63,11 +65,12 @@ func Build(dir string) (*Result, error) {
 	}
 	built, meta := b.run()
 	b.checkBuild(built, meta, endpoints, &found)
-	if err := found.err(); err != nil {
+	if err, failed := errors.AsType[*Error](found.err()); failed {
+		err.Inputs = sortedKeys(b.inputs.files)
 		return nil, err
 	}
 
-	res := &Result{SourceMaps: map[string][]byte{}, Packed: !b.transformed(meta)}
+	res := &Result{SourceMaps: map[string][]byte{}, Packed: !b.transformed(meta), Inputs: sortedKeys(b.inputs.files)}
 	for _, w := range built.Warnings {
 		res.Warnings = append(res.Warnings, messageFault(w).String())
 	}
@@ -98,6 +101,7 @@ type builder struct {
 	dir, src string
 	entries  map[string]string // js_module as written → source file under src
 	inexact  bool              // some import needs esbuild's resolution
+	inputs   inputs
 }
 
 // findEntries looks for the source of each js_module: the file of that name,
@@ -174,7 +178,8 @@ func (b *builder) run() (api.BuildResult, metafile) {
 		Metafile:            true,
 		LogLevel:            api.LogLevelSilent,
 		LogLimit:            50,
-		Plugins:             []api.Plugin{{Name: "tables", Setup: b.resolveLikeTables}, asSaved},
+		Plugins:             []api.Plugin{b.inputs.plugin(), browserScripts(b.dir, &b.inputs), {Name: "tables", Setup: b.resolveLikeTables}, asSaved},
+		Loader:              textLoaders,
 	})
 	var meta metafile
 	if result.Metafile != "" {
@@ -212,7 +217,7 @@ func (b *builder) resolveLikeTables(build api.PluginBuild) {
 
 // asSaved has esbuild read sources as editors save them.
 var asSaved = api.Plugin{Name: "text", Setup: func(b api.PluginBuild) {
-	b.OnLoad(api.OnLoadOptions{Filter: `\.(js|mjs|cjs|jsx|ts|mts|cts|tsx|json|txt)$`, Namespace: "file"}, loadAsSaved)
+	b.OnLoad(api.OnLoadOptions{Filter: `\.(js|mjs|cjs|jsx|ts|mts|cts|tsx|json|txt|html|css|svg)$`, Namespace: "file"}, loadAsSaved)
 }}
 
 // loadAsSaved reads a source file as its editor saved it. esbuild takes every file for
@@ -230,6 +235,10 @@ func loadAsSaved(args api.OnLoadArgs) (api.OnLoadResult, error) {
 		return api.OnLoadResult{Errors: []api.Message{{Text: f.Text, Location: &api.Location{File: args.Path, Line: f.Line, Column: f.Column - 1}}}}, nil
 	}
 	text := string(source)
+	if _, isText := textLoaders[filepath.Ext(args.Path)]; isText {
+		// The same bundle on every system, whatever line ends git writes there.
+		text = strings.ReplaceAll(text, "\r\n", "\n")
+	}
 	return api.OnLoadResult{Contents: &text, Loader: api.LoaderDefault, ResolveDir: filepath.Dir(args.Path)}, nil
 }
 

@@ -37,7 +37,11 @@ func (f Fault) String() string {
 }
 
 // Error has all faults of an application, at least one.
-type Error struct{ Faults []Fault }
+type Error struct {
+	Faults []Fault
+	// Inputs has the files that a failed Build read or looked for, as in Result.
+	Inputs []string
+}
 
 // Error returns the faults, one on each line.
 func (e *Error) Error() string {

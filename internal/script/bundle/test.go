@@ -41,6 +41,7 @@ func BuildTest(dir, file, harness string) (*Test, error) {
 		Charset:        api.CharsetUTF8,
 		Sourcemap:      api.SourceMapExternal,
 		SourcesContent: api.SourcesContentExclude,
+		Loader:         textLoaders,
 		LogLevel:       api.LogLevelSilent,
 		Plugins: []api.Plugin{{Name: "harness", Setup: func(b api.PluginBuild) {
 			b.OnResolve(api.OnResolveOptions{Filter: "^" + testAPI + "$"}, func(api.OnResolveArgs) (api.OnResolveResult, error) {
@@ -49,7 +50,7 @@ func BuildTest(dir, file, harness string) (*Test, error) {
 			b.OnLoad(api.OnLoadOptions{Filter: ".", Namespace: "harness"}, func(api.OnLoadArgs) (api.OnLoadResult, error) {
 				return api.OnLoadResult{Contents: &harness}, nil
 			})
-		}}, asSaved},
+		}}, browserScripts(dir, &inputs{}), asSaved},
 	})
 	var found faults
 	for _, m := range built.Errors {
