@@ -16,7 +16,7 @@ import (
 )
 
 func newConstitution(env *Env) *cobra.Command {
-	return newGroup("constitution", "Analyse constitutions: the rules by which members decide", newConstitutionLint(env))
+	return newGroup("constitution", "Analyse constitutions: the rules by which members decide", newConstitutionJoin(env), newConstitutionLint(env))
 }
 
 func newConstitutionLint(env *Env) *cobra.Command {
@@ -39,8 +39,9 @@ The analysis is not a proof: review the code that was never reached. Exit code
 	}
 	p := newPrinter(env, c)
 	may := c.Flags().StringSlice("operator-may", nil, "further actions that an operator may pass alone, besides "+strings.Join(conlint.OperatorActions(), ", "))
+	actions := newActionsFlag(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		files, err := constitutionFiles(cmd, a)
+		files, err := constitutionWith(cmd, a, *actions)
 		if err != nil {
 			return err
 		}

@@ -34,7 +34,7 @@ no hardware attestation.
 With --members 1 each proposal is accepted at once, as in CCF's sandbox; otherwise a
 majority of the members decides. --constitution sets other rules: a folder, a
 name that synod constitution lint accepts, or several files in order, with one
-option for each.
+option for each. --actions adds the actions of an application to these rules.
 
 With --nodes 3 two more nodes join as separate processes. Kill or stop them to
 test failures.
@@ -60,6 +60,7 @@ which each run replaces.`,
 	nodes := f.Int("nodes", 1, "number of nodes, 1 to 9, in zones a, b and c; all but the first are processes of their own")
 	users := f.Int("users", 1, "number of users, 1 to 100")
 	rules := f.StringArray("constitution", nil, "constitution of the service: a folder, a name, or a file; repeat for more files")
+	actions := newActionsFlag(c)
 	http2 := f.Bool("http2", false, "serve HTTP/2 instead of HTTP/1.1")
 	issuers := f.StringArray("jwt-issuer", nil, `token issuer to trust: a JSON file with "issuer" and "jwks", as for CCF's sandbox; may be repeated`)
 	watch := f.Bool("watch", false, "deploy again when the sources of --app change")
@@ -97,7 +98,7 @@ which each run replaces.`,
 		if err != nil {
 			return usagef(cmd, "%w", err)
 		}
-		if o.Constitution, err = sandboxRules(cmd, script.rules(*rules), *members); err != nil {
+		if o.Constitution, err = sandboxRules(cmd, script.rules(*rules), *actions, *members); err != nil {
 			return err
 		}
 		if o.Issuers, err = readIssuers(*issuers); err != nil {

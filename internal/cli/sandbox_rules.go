@@ -5,32 +5,23 @@ package cli
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
-	"synod/constitutions"
 	"synod/internal/crypto/hint"
 	"synod/internal/crypto/textfile"
 )
 
 // sandboxRules is the constitution that the flags ask for. One member alone need not vote.
-func sandboxRules(cmd *cobra.Command, named []string, members int) (string, error) {
+func sandboxRules(cmd *cobra.Command, named, actions []string, members int) (string, error) {
 	switch {
 	case len(named) == 0 && members == 1:
-		return constitutions.Sandbox(), nil
+		named = []string{"sandbox"}
 	case len(named) == 0:
-		return constitutions.Default(), nil
+		named = []string{"default"}
 	}
-	files, err := constitutionFiles(cmd, named)
-	if err != nil {
-		return "", err
-	}
-	texts := make([]string, len(files))
-	for i, f := range files {
-		texts[i] = f.Text
-	}
-	return strings.Join(texts, "\n"), nil
+	files, err := constitutionWith(cmd, named, actions)
+	return joinConstitution(files), err
 }
 
 // readIssuers reads files as CCF's sandbox takes them: the arguments of set_jwt_issuer.
