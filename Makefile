@@ -15,14 +15,15 @@ OUT           ?= dist
 KEY           ?=
 URL           ?=
 SAMPLE_DEPS    = examples/logging-ts/node_modules/.package-lock.json
+EXAMPLE_DEPS   = examples/node_modules/.package-lock.json
 STORIES       ?= .
 SHORT_STORIES  = TestNetwork$$
 AZURE_DEPS     = e2e/azure/js/node_modules/.package-lock.json
 
-.PHONY: help build portal portal-story run sandbox test unit race lint fmt fuzz bench bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images ccf-suites schemathesis soak upgrade release release-test generate needs setup tidy promises clean
+.PHONY: help build portal portal-story example-shared-risk example-four-eyes example-registry run sandbox test unit race lint fmt fuzz bench bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images ccf-suites schemathesis soak upgrade release release-test generate needs setup tidy promises clean
 
 help: ## list the targets
-	@sed -n 's/^\([a-z0-9-]*\):.*## /\1\t/p' Makefile | expand -t 18
+	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## / { n = split($$1, names, " "); for (i = 1; i <= n; i++) printf "%-21s%s\n", names[i], $$2 }' Makefile
 
 build: generate portal ## all binaries into bin/
 	$(GO) build -trimpath -o bin/ ./cmd/... ./examples/...
@@ -67,11 +68,17 @@ bench-managed: build ## the managed service with 100 networks: its API's times, 
 	$(GO) test ./internal/managed/azure -run '^$$' -bench HundredNetworks -benchtime 5000x
 	$(GO) test -tags e2e -count=1 -timeout 30m -v -run TestManyNetworks ./e2e/azure -args -networks 100
 
-e2e: needs build setup $(SAMPLE_DEPS) $(AZURE_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
+e2e: needs build setup $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
 	$(GO) test -tags e2e -count=1 -timeout 30m ./e2e/... ./internal/store/snapshot ./internal/lab/sim
 
 portal-story: needs build ## the whole story of the portal in Chromium (a few minutes); SHOTS=DIR keeps screenshots
 	PORTAL_WHOLE=1 $(GO) test -tags e2e -count=1 -timeout 15m -v -run 'TestPortal$$' ./e2e/portal
+
+example-shared-risk: STORY = TestSharedRisk
+example-four-eyes: STORY = TestFourEyes
+example-registry: STORY = TestRegistry
+example-shared-risk example-four-eyes example-registry: needs build setup $(EXAMPLE_DEPS) ## the story of one example; SHOTS=DIR keeps screenshots
+	$(GO) test -tags e2e -count=1 -timeout 15m -v -run '^$(STORY)' ./e2e/examples
 
 chaos: build setup ## CHAOS_NODES processes under faults for CHAOS_TIME; CHAOS_SEED to repeat
 	$(GO) test -tags e2e -count=1 -timeout 0 -v -run TestChaos ./e2e/chaos -args \
@@ -123,6 +130,9 @@ setup: needs ## .venv with CCF's Python package, for e2e
 
 $(SAMPLE_DEPS): examples/logging-ts/package-lock.json
 	npm --prefix examples/logging-ts ci --no-audit --no-fund
+
+$(EXAMPLE_DEPS): examples/package-lock.json
+	npm --prefix examples ci --no-audit --no-fund
 
 $(AZURE_DEPS): e2e/azure/js/package-lock.json
 	npm --prefix e2e/azure/js ci --no-audit --no-fund

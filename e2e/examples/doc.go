@@ -1,0 +1,3 @@
+// Package examples runs the example applications on a real sandbox, and their pages in a
+// browser; see harness_test.go.
+package examples

@@ -1,0 +1,21 @@
+import { app, expect, test } from 'synod:test'
+import { base64, hex, sha256 } from 'kit/app'
+
+const caller = { user: { id: 'a1' } }
+
+test('base64 and SHA-256 give the values of RFC 4648 and FIPS 180', () => {
+  const letters = (text: string) => Uint8Array.from(text, letter => letter.charCodeAt(0))
+  expect(['', 'f', 'fo', 'foo', 'foob'].map(text => base64(letters(text)))).toEqual(['', 'Zg==', 'Zm8=', 'Zm9v', 'Zm9vYg=='])
+  expect(hex(sha256('abc'))).toBe('ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad')
+})
+
+test('a body loses its byte-order mark, and must be UTF-8', () => {
+  expect(app.post('/notes', { caller, body: '\uFEFFé\uFFFD' }).status).toBe(204)
+  expect(app.post('/mine', { caller }).json().notes).toEqual(['é\uFFFD'])
+  expect(app.post('/notes', { caller, body: Uint8Array.of(0x63, 0xe9) }).json().error.message).toContain('not UTF-8')
+})
+
+test('an HttpError is an answer in the format of the service', () => {
+  const answer = app.post('/notes', { caller, body: 'no' })
+  expect([answer.status, answer.json()]).toEqual([400, { error: { code: 'InvalidInput', message: 'Not this note.' } }])
+})

@@ -1,0 +1,93 @@
+// Wrappers for handlers: they find the caller and the body, and turn an HttpError into an answer.
+import type * as ccfapp from '@microsoft/ccf-app'
+import { ccf } from '@microsoft/ccf-app/global'
+import { badRequest, HttpError, unauthorized } from './errors'
+import { unpack, useOnce } from './signed'
+
+export interface User {
+  id: string
+  /** What the members recorded for the user. */
+  data: Record<string, unknown>
+  cert: string
+}
+
+export interface Call {
+  request: ccfapp.Request
+  params: Record<string, string>
+  /** The first value of each name. */
+  query: Map<string, string>
+  user: User
+  bytes(): ArrayBuffer
+  text(): string
+  json(): unknown
+}
+
+type Handler<C> = (call: C) => ccfapp.Response
+
+/** An endpoint of users with the mode readwrite. A signed request succeeds only once. */
+export const write = (handler: Handler<Call>) => answering(request => handler(userCall(request, true)))
+
+/** An endpoint of users with the mode readonly. A signed request can be repeated for some minutes. */
+export const read = (handler: Handler<Call>) => answering(request => handler(userCall(request, false)))
+
+/** An endpoint for anybody. */
+export const open = (handler: Handler<Omit<Call, 'user'>>) =>
+  answering(request => handler(callOf(request, () => request.body.arrayBuffer())))
+
+function answering(handler: ccfapp.EndpointFn): ccfapp.EndpointFn {
+  return request => {
+    try {
+      return handler(request)
+    } catch (error) {
+      if (!(error instanceof HttpError)) throw error
+      return { statusCode: error.status, body: { error: { code: error.code, message: error.message } } }
+    }
+  }
+}
+
+function userCall(request: ccfapp.Request, once: boolean): Call {
+  const { caller } = request
+  if (caller?.policy !== 'user_cert' && caller?.policy !== 'user_cose_sign1') {
+    throw unauthorized("This endpoint needs a user's certificate or signature.")
+  }
+  const { id, cert, data } = caller as ccfapp.UserCertAuthnIdentity
+  const user = { id, cert, data: typeof data === 'object' && data !== null ? data : {} }
+  if (caller.policy === 'user_cert') return { ...callOf(request, () => request.body.arrayBuffer()), user }
+  const { intent, body } = unpack(request, (caller as ccfapp.UserCOSESign1AuthnIdentity).cose.content)
+  if (once) useOnce(id, intent)
+  return { ...callOf(request, () => body), user }
+}
+
+function callOf(request: ccfapp.Request, bytes: () => ArrayBuffer): Omit<Call, 'user'> {
+  const text = () => textOf(bytes())
+  return { request, params: request.params, query: queryOf(request.query), bytes, text, json: () => jsonOf(text()) }
+}
+
+function queryOf(query: string): Map<string, string> {
+  const values = new Map<string, string>()
+  for (const part of query.split('&')) {
+    const [name, ...value] = part.split('=')
+    if (name !== '' && !values.has(name)) values.set(name, value.join('='))
+  }
+  return values
+}
+
+function textOf(bytes: ArrayBuffer): string {
+  const text = ccf.bufToStr(bytes)
+  // bufToStr replaces what is not UTF-8. Such a text has other bytes when it is encoded again.
+  if (text.includes('\uFFFD')) {
+    const [sent, again] = [new Uint8Array(bytes), new Uint8Array(ccf.strToBuf(text))]
+    if (sent.length !== again.length || sent.some((byte, at) => byte !== again[at])) {
+      throw badRequest('The body is not UTF-8. Save it as UTF-8.')
+    }
+  }
+  return text.replace(/^\uFEFF/, '')
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch (error) {
+    throw badRequest(`The body is not JSON: ${(error as Error).message}.`)
+  }
+}

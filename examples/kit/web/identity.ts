@@ -1,0 +1,71 @@
+// Users' keys. They are kept in IndexedDB, in a form that can sign but cannot be exported.
+import { type Bytes, decodePEM, encodePEM, hex, sha256 } from './bytes'
+import { selfSigned, subjectOf } from './certificate'
+import { curves } from './cose'
+
+export interface Identity {
+  /** The user's ID in the service: SHA-256 of the certificate. */
+  id: string
+  name: string
+  /** PEM. */
+  certificate: string
+  key: CryptoKey
+}
+
+export async function createIdentity(name: string): Promise<Identity> {
+  const pair = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-384' }, false, ['sign', 'verify'])
+  return keep(name, await selfSigned(pair, name), pair.privateKey)
+}
+
+/** Imports a text with a certificate and its private key, as `synod user keygen` writes them. */
+export async function importIdentity(pem: string): Promise<Identity> {
+  const [certificate, pkcs8] = [decodePEM('CERTIFICATE', pem), decodePEM('PRIVATE KEY', pem)]
+  if (!pkcs8 && pem.includes(' PRIVATE KEY-----')) {
+    throw new Error(
+      'The key is not plain PKCS #8. Convert it: openssl pkcs8 -topk8 -nocrypt -in KEY -out new_privk.pem',
+    )
+  }
+  if (!certificate || !pkcs8) {
+    throw new Error(`The ${certificate ? 'key' : 'certificate'} is missing. Select NAME_cert.pem and NAME_privk.pem.`)
+  }
+  const { name, spki } = subjectOf(certificate)
+  for (const [namedCurve, { hash }] of Object.entries(curves)) {
+    const algorithm = { name: 'ECDSA', namedCurve, hash }
+    const publicKey = await crypto.subtle.importKey('spki', spki, algorithm, false, ['verify']).catch(() => undefined)
+    if (!publicKey) continue
+    const key = await crypto.subtle.importKey('pkcs8', pkcs8, algorithm, false, ['sign']).catch(() => undefined)
+    const trial = key && (await crypto.subtle.sign(algorithm, key, spki))
+    if (trial && (await crypto.subtle.verify(algorithm, publicKey, trial, spki))) {
+      return keep(name || 'Imported key', certificate, key)
+    }
+    throw new Error('The key does not match the certificate. Select both files of the same user.')
+  }
+  throw new Error('The certificate is damaged, or its key is not on P-256, P-384 or P-521.')
+}
+
+export const identities = () => stored<Identity[]>('readonly', store => store.getAll())
+
+export const forgetIdentity = (id: string) => stored<void>('readwrite', store => store.delete(id))
+
+async function keep(name: string, certificate: Bytes, key: CryptoKey): Promise<Identity> {
+  const who = { id: hex(await sha256(certificate)), name, certificate: encodePEM('CERTIFICATE', certificate), key }
+  await stored('readwrite', store => store.put(who))
+  void navigator.storage?.persist?.()
+  return who
+}
+
+function stored<T>(mode: IDBTransactionMode, use: (store: IDBObjectStore) => IDBRequest): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const refuse = () => reject(new Error('This browser cannot keep keys. Use a window that is not private.'))
+    const opening = indexedDB.open('kit', 1)
+    opening.onupgradeneeded = () => opening.result.createObjectStore('identities', { keyPath: 'id' })
+    opening.onerror = refuse
+    opening.onsuccess = () => {
+      const transaction = opening.result.transaction('identities', mode)
+      const request = use(transaction.objectStore('identities'))
+      transaction.oncomplete = () => resolve(request.result)
+      transaction.onabort = refuse
+      opening.result.close()
+    }
+  })
+}
