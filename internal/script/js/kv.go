@@ -185,6 +185,9 @@ var tableOps = []tableOp{
 // kvOps are the methods of ccf.kv's tables.
 var kvOps = opsOf("kv.", func(v *vm, c *call, a args, op *tableOp, table string) (value, bool) {
 	p := permissionFor(c.access, table)
+	if c.unit != nil { // a test also arranges what members have voted for
+		p |= permissionFor(GovReadWrite, table)
+	}
 	why := "See " + restrictionsPage + " for more detail."
 	if c.space != nil && p != permitNone {
 		p, why = c.space.restricted(table, p, why)
