@@ -111,6 +111,12 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 	err := e.Handler(c)
 	x.freeSlot() // the rest of the request waits, but does not compute
 	if tx != nil && tx.Touched() {
+		// A handler may compare a key's version with the commit. After a rollback the commit
+		// passes the same numbers with other transactions, and an undone write would look
+		// committed.
+		if tx.Undone() {
+			return nil, kv.ErrConflict
+		}
 		x.sess.noteSeen(tx.ReadVersion())
 	}
 	// This is the last read of the state, and nothing is recorded yet.

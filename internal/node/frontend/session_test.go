@@ -171,3 +171,17 @@ func TestViewChangesDuringRequest(t *testing.T) {
 		t.Error("it was recorded")
 	}
 }
+
+// TestRollbackDuringRead: a node shows its new view before it rolls back. A session that
+// begins in between must not be answered from the undone state.
+func TestRollbackDuringRead(t *testing.T) {
+	s := newService(t, 2, nil)
+	n1 := s.nodes["n1"]
+	s.dial(t, "n1").do("POST /app/put?k=a&v=undone")
+	n1.become(consensus.Role{View: 3})
+	n1.meanwhile = n1.forget
+	resp := s.dial(t, "n1").do("GET /app/get/meanwhile?k=a")
+	if id := resp.Header.Get(txHeader); resp.Status != 200 || id != "2.1" {
+		t.Errorf("got %d %q from the state %s, want the state 2.1", resp.Status, resp.Body, id)
+	}
+}

@@ -116,6 +116,14 @@ func (s *Store) find(seqno synod.SeqNo) (place, error) {
 	return place{}, ErrCompacted
 }
 
+// Undone reports whether a rollback has undone the state on which the transaction began.
+// It is false after Release.
+func (tx *Tx) Undone() bool {
+	tx.store.mu.Lock()
+	defer tx.store.mu.Unlock()
+	return !tx.released.Load() && tx.pin.dead
+}
+
 // Release unpins the transaction's snapshot. It is safe to call several times and from any
 // goroutine. Afterwards the transaction must not be used; only a Check that already runs
 // may finish.
