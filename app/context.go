@@ -163,13 +163,15 @@ func (c *Context) OnOrdered(f func(id synod.TxID) error) { c.ordered = f }
 // Ordered runs the function registered with OnOrdered. It is for front ends.
 func (c *Context) Ordered(id synod.TxID) {
 	const header = "x-ms-ccf-transaction-id"
-	if c.ordered != nil {
-		if err := c.ordered(id); err != nil {
-			c.resp = Response{}
-			c.Fail(synod.Errorf(500, synod.CodeInternalError, "Failed to execute local commit handler func: %s", err))
-		}
+	c.SetHeader(header, id.String()) // the function may name another transaction
+	if c.ordered == nil {
+		return
 	}
-	c.SetHeader(header, id.String())
+	if err := c.ordered(id); err != nil {
+		c.resp = Response{}
+		c.Fail(synod.Errorf(500, synod.CodeInternalError, "Failed to execute local commit handler func: %s", err))
+		c.SetHeader(header, id.String())
+	}
 }
 
 // Response returns the answer. Front ends read it after the handler has returned.

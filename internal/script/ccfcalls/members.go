@@ -25,7 +25,7 @@ const (
 	jsonCompatibleToBuf kv pemToId strToBuf tcbHexToPolicy wrapKey`
 	endpoints = `
 	consensus consensus.getLastCommittedTxId consensus.getStatusForTxId consensus.getViewForSeqno historical
-	historical.dropCachedStates historical.getStateRange rpc rpc.setApplyWrites rpc.setClaimsDigest`
+	historical.dropCachedStates historical.getStateRange rpc rpc.setApplyWrites rpc.setClaimsDigest rpc.setFinalHeader`
 	governance = `
 	network network.generateEndorsedCertificate network.generateNetworkCertificate network.getLatestLedgerSecretSeqno
 	node node.setSealedResume node.shuffleSealedShares node.transitionServiceToOpen node.triggerACMERefresh

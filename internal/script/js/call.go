@@ -39,6 +39,8 @@ type call struct {
 	rawQuery  bool // see rawQueryExtension
 	written   int  // bytes of keys and values that the script has set
 
+	finalHeaders []app.Field // of ccf.rpc.setFinalHeader
+
 	loaded  bool          // the function that is called has been found
 	calling time.Duration // its own time limit, if the module's is another; else 0
 }

@@ -82,6 +82,12 @@ func TestCryptoSignatures(t *testing.T) {
 			throws(() => C.verifySignature(alg, "x", sig, data), "RangeError: Failed to verify EdDSA signature: PEM constructed with non-PEM data");`,
 		"HMAC": `for (const [hash, s] of Object.entries(V.hmac)) eq(hex(C.sign({name: "HMAC", hash}, "super secret", data)), s);
 			throws(() => C.verifySignature({name: "HMAC", hash: "SHA-256"}, "", S(""), S("")), "RangeError: Unsupported signing algorithm, supported: RSA-PSS, RSASSA-PKCS1-v1_5, ECDSA, EdDSA");`,
+		"longer hashes": `const ec = C.generateEcdsaKeyPair("secp384r1"), rsa = C.generateRsaKeyPair(2048);
+			for (const [name, k] of [["ECDSA", ec], ["RSA-PSS", rsa], ["RSASSA-PKCS1-v1_5", rsa]]) for (const hash of ["SHA-384", "SHA-512"]) for (const saltLength of [0, 48]) {
+				const alg = {name, hash, saltLength}, s = C.sign(alg, k.privateKey, data);
+				eq(C.verifySignature(alg, k.publicKey, s, data), true); eq(C.verifySignature(alg, k.publicKey, flipped(s), data), false);
+				eq(C.verifySignature({...alg, hash: "SHA-256"}, k.publicKey, s, data), false);
+			}`,
 		"by certificate": `const c = V.certificates, ec = {name: "ECDSA", hash: "SHA-256"}, pss = {name: "RSA-PSS", hash: "SHA-256", saltLength: 7};
 			eq(C.verifySignature(ec, c.ec, hexed(c.ec_signature), data), true); eq(C.verifySignature(ec, c.ec, flipped(hexed(c.ec_signature)), data), false);
 			for (const s of [V.rsa.pkcs1, ...Object.values(V.rsa.pss)]) { eq(C.verifySignature(pss, c.rsa, hexed(s), data), true); eq(C.verifySignature(pss, c.rsa, flipped(hexed(s)), data), false); }
@@ -91,7 +97,7 @@ func TestCryptoSignatures(t *testing.T) {
 			throws(() => C.sign({name: "X", hash: "SHA-256"}, "", data), "RangeError: Unsupported signing algorithm, supported: RSA-PSS, RSASSA-PKCS1-v1_5, ECDSA, EdDSA, HMAC");
 			throws(() => C.sign({name: "ECDSA", hash: "MD5"}, "", data), "RangeError: Unsupported hash algorithm, supported: SHA-256, SHA-384, SHA-512");
 			throws(() => C.sign({name: "ECDSA"}, "", data), "RangeError: Unsupported hash algorithm, supported: SHA-256, SHA-384, SHA-512");
-			throws(() => C.verifySignature({name: "ECDSA", hash: "SHA-384"}, "", data, data), "RangeError: Unsupported hash algorithm, supported: SHA-256");
+			throws(() => C.verifySignature({name: "ECDSA", hash: "SHA-1"}, "", data, data), "RangeError: Unsupported hash algorithm, supported: SHA-256, SHA-384, SHA-512");
 			throws(() => C.sign({name: "HMAC", hash: "SHA-256"}, "", "text"), "TypeError: ArrayBuffer object expected"); throws(() => C.verifySignature({name: "ECDSA", hash: "SHA-256"}, "", "", data), "TypeError: ArrayBuffer object expected");
 			for (const a of [undefined, null]) { fails(() => C.sign(a, "", data), "TypeError: "); fails(() => C.verifySignature(a, "", data, data), "TypeError: "); }
 			for (const a of [0, "x", [], Symbol()]) throws(() => C.sign(a, "", data), "RangeError: Unsupported hash algorithm, supported: SHA-256, SHA-384, SHA-512");

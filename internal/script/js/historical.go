@@ -66,6 +66,23 @@ var historicalOps = []hostOp{
 		}
 		return owned(v.parseJSON(bytesAsString(text), v.json))
 	}},
+	{"state.coseReceipt", 1, func(v *vm, c *call, a args) (value, bool) {
+		v.effect()
+		s, ok := v.stateAt(c, a.at(0))
+		if !ok {
+			return valExc, false
+		}
+		var proof *app.Proof
+		var err error
+		v.outsideDo(func() { proof, err = s.Proof() })
+		if err != nil {
+			return v.throw(internalError, "Failed to make a receipt: %s", err)
+		}
+		if proof.COSEReceipt == nil {
+			return valUndef, true
+		}
+		return owned(v.newBuffer(proof.COSEReceipt))
+	}},
 }
 
 // expiryMax bounds how long a script may have its states kept, in seconds.

@@ -164,7 +164,7 @@
   if (kind === 'hosted') globalThis.callHost = fn('host.call', 'callHost');
   if (kind !== 'app' && kind !== 'unit' && kind !== 'hosted') return [undefined, undefined, undefined];
 
-  ccf.rpc = part('rpc', 'setApplyWrites', 'setClaimsDigest');
+  ccf.rpc = part('rpc', 'setApplyWrites', 'setClaimsDigest', 'setFinalHeader');
   ccf.consensus = part('consensus', 'getLastCommittedTxId', 'getStatusForTxId', 'getViewForSeqno');
   const put = (o, name, value) =>
     defineProperty(o, name, { __proto__: null, value, writable: true, enumerable: true, configurable: true });
@@ -180,6 +180,7 @@
     return o;
   });
   const receiptOf = h['state.receipt'];
+  const coseReceiptOf = h['state.coseReceipt'];
   const stateOf = (id) => {
     const seqno = +apply(stringSlice, id, [apply(indexOf, id, ['.']) + 1]);
     const state = { transactionId: id };
@@ -194,6 +195,15 @@
         put(this, 'receipt', v);
       },
       enumerable: true,
+      configurable: true,
+    });
+    // Not enumerable: scripts that copy or print a state see the members of CCF's.
+    defineProperty(state, 'coseReceipt', {
+      __proto__: null,
+      get: () => coseReceiptOf(seqno),
+      set(v) {
+        put(this, 'coseReceipt', v);
+      },
       configurable: true,
     });
     state.kv = new Proxy({ __proto__: null, seqno }, pastTables);

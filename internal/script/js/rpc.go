@@ -1,6 +1,11 @@
 package js
 
-import "synod"
+import (
+	"strings"
+
+	"synod"
+	"synod/app"
+)
 
 // rpcOps are ccf.rpc and ccf.consensus
 // (CCF: src/js/extensions/ccf/rpc.cpp, consensus.cpp).
@@ -26,6 +31,26 @@ var rpcOps = []hostOp{
 			return v.throw(typeError, "Argument must be an ArrayBuffer of the right size")
 		}
 		c.app.Claim([32]byte(b))
+		return valUndef, true
+	}},
+	{"rpc.setFinalHeader", 2, func(v *vm, c *call, a args) (value, bool) {
+		v.effect()
+		if !a.want(2) {
+			return valExc, false
+		}
+		name, ok := v.text(a.at(0))
+		if !ok {
+			return valExc, false
+		}
+		text, ok := v.text(a.at(1))
+		if !ok {
+			return valExc, false
+		}
+		if len(c.finalHeaders) == finalHeadersMax || len(name)+len(text) > finalHeaderSizeMax {
+			return v.throw(rangeError, "A call can set %d final headers, each of at most %d bytes", finalHeadersMax, finalHeaderSizeMax)
+		}
+		c.finalHeaders = append(c.finalHeaders, app.Field{Name: name, Value: text})
+		c.app.OnOrdered(headerSetter(c.app, c.finalHeaders))
 		return valUndef, true
 	}},
 	{"consensus.getLastCommittedTxId", 0, func(v *vm, c *call, a args) (value, bool) {
@@ -78,4 +103,22 @@ var rpcOps = []hostOp{
 		}
 		return v.newNumber(float64(view)), true
 	}},
+}
+
+const (
+	// finalHeadersMax bounds the calls of ccf.rpc.setFinalHeader in one request.
+	finalHeadersMax = 16
+	// finalHeaderSizeMax bounds the bytes of such a header, which are outside the script's heap.
+	finalHeaderSizeMax = 8192
+)
+
+// headerSetter returns the function that sets headers when the transaction has its ID. The script
+// has ended by then, so it cannot do this itself.
+func headerSetter(c *app.Context, headers []app.Field) func(synod.TxID) error {
+	return func(id synod.TxID) error {
+		for _, f := range headers {
+			c.SetHeader(f.Name, strings.ReplaceAll(f.Value, "{txid}", id.String()))
+		}
+		return nil
+	}
 }

@@ -149,22 +149,23 @@ func verifyOp(v *vm, _ *call, a args) (value, bool) {
 		}
 		return boolValue(ed25519.Verify(edKey, data, sig)), true
 	}
-	if s.hash != "SHA-256" {
-		return v.throw(rangeError, "Unsupported hash algorithm, supported: SHA-256")
+	hash, ok := hashByName(s.hash)
+	if !ok {
+		return v.throw(rangeError, "Unsupported hash algorithm, supported: SHA-256, SHA-384, SHA-512")
 	}
 	if s.name != "RSA-PSS" && s.name != algPKCS1 && s.name != "ECDSA" {
 		return v.throw(rangeError, "Unsupported signing algorithm, supported: RSA-PSS, RSASSA-PKCS1-v1_5, ECDSA, EdDSA")
 	}
-	h := crypto.SHA256.New()
+	h := hash.New()
 	h.Write(data)
-	valid, err := verifySignature(key, s, h.Sum(nil), sig)
+	valid, err := verifySignature(key, s, hash, h.Sum(nil), sig)
 	if err != nil {
 		return v.throw(internalError, "Failed to verify signature: %s", err)
 	}
 	return boolValue(valid), true
 }
 
-func verifySignature(text string, s signatureArgs, digest, sig []byte) (bool, error) {
+func verifySignature(text string, s signatureArgs, hash crypto.Hash, digest, sig []byte) (bool, error) {
 	key, isCert, err := readVerifyingKey(text)
 	if err != nil {
 		return false, err
@@ -184,15 +185,15 @@ func verifySignature(text string, s signatureArgs, digest, sig []byte) (bool, er
 	case !ok:
 		return false, errNotRSA
 	case s.name == algPKCS1:
-		return rsa.VerifyPKCS1v15(k, crypto.SHA256, digest, sig) == nil, nil
+		return rsa.VerifyPKCS1v15(k, hash, digest, sig) == nil, nil
 	case isCert:
-		return verifyRSACertificate(k, digest, sig), nil
+		return verifyRSACertificate(k, hash, digest, sig), nil
 	case s.salt < 0:
 		return false, fmt.Errorf("salt length %d", s.salt)
 	case s.salt == 0:
-		return verifyPSSNoSalt(k, crypto.SHA256, digest, sig), nil
+		return verifyPSSNoSalt(k, hash, digest, sig), nil
 	default:
-		return rsa.VerifyPSS(k, crypto.SHA256, digest, sig, &rsa.PSSOptions{SaltLength: int(s.salt)}) == nil, nil
+		return rsa.VerifyPSS(k, hash, digest, sig, &rsa.PSSOptions{SaltLength: int(s.salt)}) == nil, nil
 	}
 }
 
@@ -208,9 +209,9 @@ func verifyECDSA(k *ecdsa.PublicKey, digest, sig []byte) bool {
 
 // verifyRSACertificate takes PSS with any salt, as the algorithm's name says,
 // and PKCS #1 v1.5, since CCF checks by that if the key is in a certificate.
-func verifyRSACertificate(k *rsa.PublicKey, digest, sig []byte) bool {
-	return rsa.VerifyPSS(k, crypto.SHA256, digest, sig, &rsa.PSSOptions{SaltLength: rsa.PSSSaltLengthAuto}) == nil ||
-		rsa.VerifyPKCS1v15(k, crypto.SHA256, digest, sig) == nil
+func verifyRSACertificate(k *rsa.PublicKey, hash crypto.Hash, digest, sig []byte) bool {
+	return rsa.VerifyPSS(k, hash, digest, sig, &rsa.PSSOptions{SaltLength: rsa.PSSSaltLengthAuto}) == nil ||
+		rsa.VerifyPKCS1v15(k, hash, digest, sig) == nil
 }
 
 // readVerifyingKey reads the PEM of a public key or of a certificate.
