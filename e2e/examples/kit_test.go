@@ -25,7 +25,9 @@ func TestKit(t *testing.T) {
 	checkSources(t, notes(t))
 	s := start(t, notes(t))
 	s.propose(t, "set_greeting", map[string]string{"text": "Hello"})
-	s.story(t, "kit.mjs", s.URL+"/app/")
+	var page struct{ URL string }
+	background(t, &page, s.env(), "app", "page", notes(t), "--listen", "127.0.0.1:0")
+	s.story(t, "kit.mjs", page.URL)
 }
 
 // A signed request is valid only for its endpoint and service, for a short time, and once.

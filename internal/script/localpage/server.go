@@ -1,0 +1,113 @@
+package localpage
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"time"
+
+	"synod"
+	"synod/internal/crypto/hint"
+	"synod/internal/crypto/transport"
+)
+
+// pagePath is the address of an application's endpoint GET /.
+const pagePath = "/app/"
+
+// headerTimeout limits the time in which a browser sends the headers of a request.
+const headerTimeout = 10 * time.Second
+
+// ErrNotLoopback means that other machines could reach the address.
+var ErrNotLoopback = errors.New("the address is not a loopback address: requests would cross the network without TLS")
+
+// Server serves one page for one service.
+type Server struct {
+	Header      map[string]string // of the page
+	Body        []byte
+	Service     *url.URL
+	ServiceCert []byte // PEM
+}
+
+// Run listens on a loopback address, calls started with the address of the page, and serves
+// until ctx ends.
+func (s *Server) Run(ctx context.Context, listen string, started func(address string) error) error {
+	trust := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
+	if !trust.RootCAs.AppendCertsFromPEM(s.ServiceCert) {
+		return errors.New("the service's certificate is not PEM")
+	}
+	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", listen)
+	if err != nil {
+		return hint.Add(fmt.Errorf("listen: %w", err), "pass another address with --listen")
+	}
+	defer listener.Close()
+	at, ok := listener.Addr().(*net.TCPAddr)
+	if !ok || !at.IP.IsLoopback() {
+		return ErrNotLoopback
+	}
+	if err := started("http://" + at.String() + pagePath); err != nil {
+		return err
+	}
+	web := &http.Server{Handler: s.handler(at, trust), ReadHeaderTimeout: headerTimeout}
+	defer context.AfterFunc(ctx, func() { _ = web.Close() })() // Serve reports what matters
+	if err := web.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+		return fmt.Errorf("serve the page: %w", err)
+	}
+	return nil
+}
+
+func (s *Server) handler(at *net.TCPAddr, trust *tls.Config) http.Handler {
+	proxy := &httputil.ReverseProxy{
+		Transport: transport.New(trust),
+		ErrorLog:  log.New(io.Discard, "", 0),
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(s.Service)
+			r.Out.Header.Del("Cookie") // browsers share cookies between the ports of a host
+			r.Out.Header.Del("Origin")
+		},
+		ModifyResponse: func(resp *http.Response) error {
+			// The answers have the page's origin, so they must never run as code.
+			resp.Header.Set("Content-Security-Policy", "sandbox; default-src 'none'")
+			resp.Header.Set("X-Content-Type-Options", "nosniff")
+			resp.Header.Del("Set-Cookie")
+			return nil
+		},
+		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
+			refuse(w, http.StatusBadGateway, "ServiceUnreachable", "Cannot reach the service at "+s.Service.Host+": "+err.Error()+". Check --url and --service-cert.")
+		},
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		origin := r.Header.Get("Origin")
+		switch {
+		case r.Host != at.String() && r.Host != fmt.Sprintf("localhost:%d", at.Port), origin != "" && origin != "http://"+r.Host:
+			refuse(w, http.StatusForbidden, synod.CodeAuthorizationFailed, "The request is from another site. Open the address that synod app page printed.")
+		case r.URL.Path == pagePath && r.Method == http.MethodGet:
+			for name, value := range s.Header {
+				w.Header().Set(name, value)
+			}
+			_, _ = w.Write(s.Body) // fails only if the browser has left
+		case r.URL.Path == "/" || r.URL.Path+"/" == pagePath:
+			http.Redirect(w, r, pagePath, http.StatusFound)
+		case strings.HasPrefix(r.URL.Path, pagePath), strings.HasPrefix(r.URL.Path, "/node/"):
+			proxy.ServeHTTP(w, r)
+		default:
+			refuse(w, http.StatusNotFound, synod.CodeResourceNotFound, "Only /app and /node are forwarded to the service.")
+		}
+	})
+}
+
+// refuse answers in the service's format, which pages can show.
+func refuse(w http.ResponseWriter, status int, code, message string) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(map[string]any{"error": map[string]string{"code": code, "message": message}}) //nolint:errchkjson // fails only if the browser has left
+}
