@@ -1,0 +1,28 @@
+// What every party sees first: its role, the rounds and the budget.
+import { read } from 'kit/app'
+import type { Overview } from './api'
+import { caller, partyOf } from './parties'
+import { budgetNow, questionsLeft } from './privacy/budget'
+import { all, rounds, submissions, users } from './tables'
+
+export const overview = read(call => {
+  const you = caller(call)
+  const body: Overview = {
+    you: { role: you.role, name: you.name },
+    keys: all(users)
+      .filter(([, user]) => partyOf(user.user_data)?.key === you.key)
+      .map(([id]) => id)
+      .sort(),
+    budget: budgetNow(),
+    rounds: all(rounds)
+      .map(([, round]) => ({
+        ...round,
+        banks: all(submissions(round))
+          .map(([, submission]) => submission.bank)
+          .sort(),
+        questions_left: questionsLeft(round, you),
+      }))
+      .sort((a, b) => b.number - a.number),
+  }
+  return { body }
+})

@@ -1,0 +1,59 @@
+// A bank's own rows: submit a file, and read it back.
+import { badRequest, type Call, conflict, notFound, read, write } from 'kit/app'
+import type { Round, Rows, Submitted } from './api'
+import { centsIn, totalsOf, valuesOf } from './cells'
+import { decimal } from './files/amounts'
+import { rowsCsv, wantsCsv } from './files/export'
+import { readExposures } from './files/exposures'
+import { caller } from './parties'
+import { roundNamed, rows, submissions, totals } from './tables'
+
+/** So many banks' totals can be added within the time limit of a request. */
+const banksMax = 500
+
+/** A file replaces the bank's earlier one. Nothing of a file with a fault is stored. */
+export const submit = write(call => {
+  const bank = caller(call, 'bank')
+  const round = roundNamed(call.params.round)
+  if (round.state !== 'open')
+    throw conflict(`The members have closed the round ${round.round}. Submit in the next one.`)
+  const earlier = submissions(round).get(bank.key)
+  if (!earlier && submissions(round).size >= banksMax) {
+    throw conflict(`The round has ${banksMax} banks, which is the maximum.`)
+  }
+  const mark = call.query.get('decimal')
+  if (mark !== undefined && mark !== 'point' && mark !== 'comma') throw badRequest('decimal must be point or comma.')
+
+  const file = readExposures(round, call.bytes(), mark && (mark === 'point' ? '.' : ','))
+  const version = (earlier?.version ?? 0) + 1
+  submissions(round).set(bank.key, { bank: bank.name, version })
+  rows(round).set(bank.key, file.rows)
+  totals(round).set(bank.key, totalsOf(round, file.rows).buffer as ArrayBuffer)
+
+  const cents = centsIn(file.rows)
+  const body: Submitted = { version, rows: file.rows.length, total: decimal(cents), notes: file.notes }
+  if (cents > round.cap_per_bank * 100) {
+    body.notes.push(`Your total is above the cap. In one answer it counts as ${round.cap_per_bank} ${round.currency}.`)
+  }
+  return { body }
+})
+
+export const ownRows = read(call => showRows(call, roundNamed(call.params.round), caller(call, 'bank').key))
+
+/** Answers with a bank's rows. The caller has checked that the user may see them. */
+export function showRows(call: Call, round: Round, bankKey: string) {
+  const submission = submissions(round).get(bankKey)
+  const stored = rows(round).get(bankKey)
+  if (!submission || !stored) throw notFound(`Your bank has submitted no file in the round ${round.round}.`)
+  const cells: Record<string, string>[] = []
+  const body: Rows = {
+    ...submission,
+    round: round.round,
+    total: decimal(centsIn(stored)),
+    rows: stored.map(([counterparty, cell, cents]) => {
+      cells[cell] ??= valuesOf(round, cell)
+      return { counterparty, ...cells[cell], amount: decimal(cents) }
+    }),
+  }
+  return wantsCsv(call) ? rowsCsv(round, body) : { body }
+}
