@@ -292,7 +292,7 @@ linters:
             - synod/serve
         examples:
           list-mode: strict
-          files: ["**/examples/**", "!$test"]
+          files: ["**/examples/**", "!**/examples/four-eyes/**", "!$test"]
           allow:
             - $gostd
             - synod$
@@ -300,6 +300,14 @@ linters:
             - synod/examples
             - synod/jsapp
             - synod/serve
+        examples-four-eyes:
+          list-mode: strict
+          files: ["**/examples/four-eyes/**", "!$test"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/examples/four-eyes
+            - synod/receipt
         # end
     errorlint:
       errorf-multi: true

@@ -1,0 +1,155 @@
+// Verifies an approval of the four-eyes application, without a network. It needs only Node.js.
+import { createHash, verify as verifySignature, X509Certificate } from 'node:crypto'
+import { closeSync, fsyncSync, openSync } from 'node:fs'
+import { join } from 'node:path'
+
+export const sizeMax = 1 << 20
+
+/** What the organisations have approved. */
+export interface Statement {
+  type: string
+  id: string
+  system: string
+  change: string
+  not_before: string
+  not_after: string
+  organisations: string[]
+}
+
+/** The approval does not allow the change. */
+export class Refusal extends Error {
+  constructor(
+    readonly reason: 'malformed' | 'untrusted' | 'system' | 'change' | 'early' | 'expired' | 'used',
+    message: string,
+  ) {
+    super(`refused (${reason}): ${message}`)
+  }
+}
+
+/** Reads a PEM file with the service's certificate, or with several: each recovery makes a new one. */
+export function trust(file: Uint8Array): X509Certificate[] {
+  const blocks = text(file).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
+  const service = attempt(() => blocks.map(pem => new X509Certificate(pem)))
+  if (!service?.length) throw new Error("the service's certificate is damaged, or not in PEM format")
+  return service
+}
+
+/** Checks that the approval in file allows this change to this system at this time, or throws a Refusal. */
+export function verify(service: X509Certificate[], file: Uint8Array, system: string, change: string, now: Date) {
+  const statement = open(service, file)
+  for (const [name, wanted] of [['system', system] as const, ['change', change] as const]) {
+    if (statement[name] === wanted) continue
+    const [approved, asked] = [statement[name], wanted].map(value => JSON.stringify(value))
+    throw new Refusal(name, `the approval is for the ${name} ${approved}, not ${asked}`)
+  }
+  if (!(now >= new Date(statement.not_before))) {
+    throw new Refusal('early', `the window starts at ${statement.not_before}`)
+  }
+  if (now >= new Date(statement.not_after)) {
+    throw new Refusal('expired', `the window ended at ${statement.not_after}. Ask for a new approval`)
+  }
+  return statement
+}
+
+/** Records the approval in a folder that exists, and refuses one that is already there. */
+export function use(statement: Statement, folder: string): void {
+  try {
+    const record = openSync(join(folder, statement.id), 'wx')
+    fsyncSync(record)
+    closeSync(record)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+    throw new Refusal('used', `the approval ${statement.id} was used before. Ask for a new one`)
+  }
+}
+
+interface Receipt {
+  cert: string
+  leaf_components: { write_set_digest: string; commit_evidence: string; claims_digest: string }
+  node_id: string
+  proof: ({ left: string } | { right: string })[]
+  signature: string
+  service_endorsements?: string[]
+  is_signature_transaction?: boolean
+}
+
+function open(service: X509Certificate[], file: Uint8Array): Statement {
+  if (file.length > sizeMax) throw new Refusal('malformed', `the file has more than ${sizeMax} bytes`)
+  const { statement, receipt } = attempt(() => JSON.parse(text(file))) ?? {}
+  if (typeof statement !== 'string' || typeof receipt !== 'object' || receipt === null || Array.isArray(receipt)) {
+    throw new Refusal('malformed', 'the file is not JSON with a statement and a receipt')
+  }
+  const fault = attempt(() => faultOf(service, statement, receipt)) ?? 'the receipt is damaged'
+  if (fault !== '') {
+    const advice = 'After a recovery, get the new certificate and download the approval again'
+    throw new Refusal('untrusted', `${fault}. ${advice}`)
+  }
+  const s: Statement | undefined = attempt(() => JSON.parse(statement))
+  const isTime = (time: string) => !Number.isNaN(Date.parse(time))
+  if (
+    s?.type !== 'four-eyes/approval/1' ||
+    !/^[0-9a-f]{32}$/.test(s.id) ||
+    ![s.not_before, s.not_after].every(isTime)
+  ) {
+    throw new Refusal('malformed', 'the statement is not of the type four-eyes/approval/1')
+  }
+  return s
+}
+
+/** Why the receipt does not prove the statement, or '' if it does. Throws if the receipt has a wrong form. */
+function faultOf(service: X509Certificate[], statement: string, receipt: Receipt): string {
+  const { cert, leaf_components: leaf, node_id, proof, signature, ...optional } = receipt
+  const { service_endorsements: endorsements = [], is_signature_transaction = false, ...unknown } = optional
+  need(Object.keys(unknown).length === 0 && Object.keys(leaf).length === 3 && is_signature_transaction === false)
+  need(Array.isArray(proof) && Array.isArray(endorsements) && endorsements.length <= 1000)
+  const claims = digest(leaf.claims_digest)
+  if (!claims.equals(sha256(statement))) return 'the receipt is for another statement'
+
+  // The node signs the Merkle root as a digest. Node.js always hashes first, so it gets the root's input.
+  let input = Buffer.concat([digest(leaf.write_set_digest), sha256(leaf.commit_evidence), claims])
+  for (const step of proof) {
+    need(Object.keys(step).length === 1)
+    input = Buffer.concat('left' in step ? [digest(step.left), sha256(input)] : [sha256(input), digest(step.right)])
+  }
+
+  const chain = [cert, ...endorsements].map(certificate)
+  const key = chain[0].publicKey
+  const signed = Buffer.from(signature, 'base64')
+  need(signed.toString('base64') === signature && key.asymmetricKeyType === 'ec')
+  need(digest(node_id).equals(sha256(key.export({ type: 'spki', format: 'der' }))))
+  if (!verifySignature('sha256', input, key, signed)) return 'the signature does not match the receipt'
+  // Only a service is a CA, so a node cannot endorse. Dates do not matter: receipts outlive certificates.
+  const endorsed = chain.every((link, i) =>
+    (i + 1 < chain.length ? [chain[i + 1]] : service).some(by => by.ca && link.verify(by.publicKey)),
+  )
+  return endorsed ? '' : 'the receipt is not signed on behalf of the trusted service'
+}
+
+const sha256 = (data: string | Uint8Array) => createHash('sha256').update(data).digest()
+
+function certificate(pem: string): X509Certificate {
+  const cert = new X509Certificate(pem)
+  need(cert.toString() === pem)
+  return cert
+}
+
+function digest(hex: string): Buffer {
+  need(typeof hex === 'string' && /^[0-9a-f]{64}$/.test(hex))
+  return Buffer.from(hex, 'hex')
+}
+
+function need(condition: boolean): void {
+  if (!condition) throw new Error('wrong form')
+}
+
+function attempt<T>(task: () => T): T | undefined {
+  try {
+    return task()
+  } catch {
+    return undefined
+  }
+}
+
+/** Decodes a text file as editors and PowerShell save it. */
+const text = (file: Uint8Array) =>
+  new TextDecoder(file[0] === 0xff && file[1] === 0xfe ? 'utf-16le' : 'utf-8').decode(file)

@@ -1,0 +1,44 @@
+// The GitHub Action. ../../action/action.yml describes its inputs and outputs.
+import { randomUUID } from 'node:crypto';
+import { appendFileSync, createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
+import { sizeMax, trust, use, verify } from './approval.mjs';
+const input = (name) => (process.env[`INPUT_${name.toUpperCase()}`] ?? '').trim();
+// The runner does not enforce "required", and a variable that is not set arrives as an empty text.
+function required(name) {
+    if (input(name) === '')
+        throw new Error(`the input ${name} is empty`);
+    return input(name);
+}
+// The runner reads each printed line as a possible command. So people's text is printed only as the
+// data of a command, on one line.
+function report(level, message) {
+    console.log(`::${level} title=Four eyes::${message.replace(/[%\r\n]/g, encodeURIComponent)}`);
+}
+function output(name, value) {
+    const file = process.env.GITHUB_OUTPUT;
+    if (!file)
+        throw new Error('GITHUB_OUTPUT is not set: this program runs as a step of a workflow');
+    const end = randomUUID();
+    appendFileSync(file, `${name}<<${end}\n${value}\n${end}\n`);
+}
+async function readApproval() {
+    const [text, file] = [input('approval'), input('approval-file')];
+    if ((text === '') === (file === ''))
+        throw new Error('set exactly one of the inputs approval and approval-file');
+    return file === '' ? Buffer.from(text) : buffer(createReadStream(file, { end: sizeMax }));
+}
+try {
+    const service = trust(Buffer.from(required('service-cert')));
+    const statement = verify(service, await readApproval(), required('system'), required('change'), new Date());
+    if (input('used') !== '')
+        use(statement, input('used'));
+    output('id', statement.id);
+    output('organisations', JSON.stringify(statement.organisations));
+    output('not-after', statement.not_after);
+    report('notice', `approved by ${statement.organisations.join(', ')}: ${statement.change}`);
+}
+catch (error) {
+    report('error', error.message);
+    process.exitCode = 1;
+}
