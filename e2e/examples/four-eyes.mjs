@@ -1,5 +1,6 @@
 // Step 3 of docs/example-four-eyes.md, and then the rest of the page. The test has done steps 1 and 2.
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { check, enrol, govern, launch, look, propose, service, useKey, visit } from './story.mjs'
 
@@ -55,6 +56,7 @@ try {
   await press('Withdraw', card('a typing mistake'))
   await is('a typing mistake', 'withdrawn')
   const tomorrow = new Date(Date.now() + 36 * 3600_000).toISOString().slice(0, 10)
+  await page.getByText('Add a reason or a window').click()
   await ask(markup, { Reason: 'The audit needs it.', From: `${tomorrow}T12:00`, Until: `${tomorrow}T12:30` })
   assert.equal(await card(markup).locator('pre').textContent(), markup)
   const times = await card(markup).locator('time').evaluateAll(all => all.map(time => Date.parse(time.dateTime)))
@@ -76,6 +78,15 @@ try {
   await is(markup, 'outdated')
   await is('deploy version 2', 'approved')
   await check(s, 'four-eyes-outdated')
+
+  // Fifty more requests push the first ones to the second page.
+  const tls = ['--cacert', service.service_cert, '--cert', 'ann_cert.pem', '--key', 'ann_privk.pem']
+  const body = ['-H', 'content-type: application/json', '-d', '{"system":"shop","change":"one of many"}']
+  execFileSync('curl', ['-sSf', ...tls, ...body, ...Array(50).fill(`${service.url}/app/requests`)], { cwd: service.dir })
+  await press('Refresh')
+  await press('Show older requests')
+  await is('deploy version 2', 'approved')
+  assert.equal(await page.getByRole('article').count(), 53)
 } finally {
   await browser.close()
 }

@@ -92,7 +92,8 @@ func startEyesCluster(t *testing.T) *eyesCluster {
 	must(t, ".", repo(t, "operator", "cluster", "programs"), "api")
 	must(t, k.dir, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "api.key", "-out", "api.crt",
 		"-subj", "/CN=admin/O=system:masters", "-addext", "subjectAltName=IP:127.0.0.1")
-	etcd, api := "http://"+eyesFreeAddress(t), eyesFreeAddress(t)
+	api := eyesFreeAddress(t)
+	etcd := "http://" + eyesFreeAddress(t, api)
 	host, port, _ := net.SplitHostPort(api)
 	config := eyesWrite(t, fmt.Sprintf(`
 clusters: [{name: c, cluster: {server: "https://%s", certificate-authority: "%[2]s/api.crt"}}]

@@ -37,9 +37,9 @@ func TestFourEyesPage(t *testing.T) {
 		bin:     repo(t, "bin") + string(filepath.ListSeparator) + repo(t, ".venv", "bin"),
 	}
 	before, after, _ := strings.Cut(eyesRead(t, repo(t, "docs", "example-four-eyes.md")), "<!-- browser -->")
-	script := "trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n" + eyesCommands(before) + "node \"$STORY\"\n" + eyesCommands(after)
+	script := "trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n" + eyesCommands(before) + "node \"$STORY\" http://127.0.0.1:8080/app/\n" + eyesCommands(after)
 	env := append(s.env(), "EXAMPLE="+folder(t, "four-eyes"), "STORY="+repo(t, "e2e", "examples", "four-eyes.mjs"), "STORY_SERVICE="+eyesJSON(t, s))
-	out := mustWith(t, env, dir, "bash", "-euc", strings.ReplaceAll(script, "127.0.0.1:8000", address))
+	out := mustWith(t, env, dir, "bash", "-euc", strings.NewReplacer("127.0.0.1:8000", address, "127.0.0.1:8080", eyesFreeAddress(t, address)).Replace(script))
 
 	const approved = `approved by Beta, Gamma until \S+\n`
 	want := `(?s)(` + approved + `){3}stopped: another change\nstopped: the receipt does not match\n` +
@@ -281,13 +281,17 @@ func eyesAwait(t *testing.T, what string, done func() bool) {
 	}
 }
 
-func eyesFreeAddress(t *testing.T) string {
+// eyesFreeAddress returns an address that nobody listens on, and that is not one of those taken.
+func eyesFreeAddress(t *testing.T, taken ...string) string {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
+	if slices.Contains(taken, l.Addr().String()) {
+		return eyesFreeAddress(t, taken...)
+	}
 	return l.Addr().String()
 }
 

@@ -47,7 +47,7 @@ export function card(request: RequestView, who: Identity, you: Person): HTMLElem
       form(
         data => act('decision', Object.fromEntries(data)),
         el('div', { class: 'row' }, choice('approve', 'Approve'), choice('reject', 'Reject')),
-        el('label', {}, 'Comment ', el('input', { name: 'comment', maxlength: '2000', autocomplete: 'off' })),
+        el('label', {}, 'Comment ', el('input', { name: 'comment', autocomplete: 'off' })),
         el('button', {}, 'Sign the decision'),
       ),
     ]

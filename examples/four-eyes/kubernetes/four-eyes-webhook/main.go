@@ -64,7 +64,7 @@ func serve(g *gate, address string, identity func(*tls.ClientHelloInfo) (*tls.Ce
 	if err != nil {
 		return err
 	}
-	g.log.Info("listening", "address", listener.Addr().String())
+	g.log.InfoContext(ctx, "listening", "address", listener.Addr().String())
 	const patience = 30 * time.Second // the API server never waits longer
 	server := &http.Server{
 		Handler: g.routes(), TLSConfig: &tls.Config{GetCertificate: identity},

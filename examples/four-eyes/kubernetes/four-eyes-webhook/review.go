@@ -68,7 +68,7 @@ func (g *gate) validate(w http.ResponseWriter, r *http.Request) {
 		out.Allowed = true
 	}
 	// The message stays out of the log: it can quote a container's arguments.
-	g.log.Info("reviewed", "kind", req.Kind.Kind, "namespace", req.Namespace, "name", req.Name,
+	g.log.InfoContext(r.Context(), "reviewed", "kind", req.Kind.Kind, "namespace", req.Namespace, "name", req.Name,
 		"user", req.UserInfo.Username, "allowed", out.Allowed, "approvals", out.AuditAnnotations["approvals"])
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(review{APIVersion: reviewVersion, Kind: reviewKind, Response: out}) // nobody is left to tell
