@@ -40,6 +40,10 @@ export function readAmount(value: string | number, signs: string[]): Written | s
     text = text.replace(/^(.*\d[.,])[-–]$/, '$100') // 1200,– and 1200.-
     if (text === '') return 'is empty. Write 0 if there is no exposure'
     if (/^[-−–(].*\d|\d[-−)]$/.test(text)) return 'is negative'
+    // Excel saves 123456789012 as 1.23457E+11. So an exponent is read only if all whole digits are there.
+    text = text.replace(/^(\d)([.,])(\d+)e\+?(\d+)$/, (all, first, mark, digits, power) =>
+      Number(power) > digits.length ? all : `${first}${digits.slice(0, power)}${mark}${digits.slice(power)}0000`,
+    )
     if (/^[\d.,]+e[+-]?\d+$/.test(text))
       return 'has an exponent, and may have lost digits. Format the column as numbers'
   }

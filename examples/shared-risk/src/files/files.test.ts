@@ -68,6 +68,7 @@ test('amounts', () => {
     123450, 123400, 123400, 50, 13, 700,
   ])
   expect(cents(amounts("1'234.50", '12,34,567', '1.005', '0.30000000000000004'))).toEqual([123450, 123456700, 101, 30])
+  expect(cents(amounts('8.25000050E+06', '1.234e3', '1.2345E+01'))).toEqual([825000050, 123400, 1235])
   expect(cents(amounts('1,234'), '.')).toEqual([123400])
   expect(cents(amounts('1,234'), ',')).toEqual([123])
   expect(() => read(amounts('1,5'), '.')).toThrow('Line 2: the amount is not a number with a decimal point')
