@@ -37,7 +37,7 @@ name that synod constitution lint accepts, or several files in order, with one
 option for each. --actions adds the actions of an application to these rules.
 
 With --nodes 3 two more nodes join as separate processes. Kill or stop them to
-test failures.
+test failures. --readers adds nodes that serve reads, but never vote.
 
 Prints the output and the exceptions of the application's scripts; exceptions
 have the lines of the sources. With --watch, builds and deploys each saved
@@ -58,6 +58,7 @@ which each run replaces.`,
 	address := f.String("address", "127.0.0.1:8000", "address to listen on, host:port; port 0: any free port")
 	members := f.Int("members", 3, "number of members, 1 to 9")
 	nodes := f.Int("nodes", 1, "number of nodes, 1 to 9, in zones a, b and c; all but the first are processes of their own")
+	readers := f.Int("readers", 0, "number of additional nodes that serve reads but never vote, 0 to 9")
 	users := f.Int("users", 1, "number of users, 1 to 100")
 	rules := f.StringArray("constitution", nil, "constitution of the service: a folder, a name, or a file; repeat for more files")
 	actions := newActionsFlag(c)
@@ -77,6 +78,9 @@ which each run replaces.`,
 		if *nodes < 1 || *nodes > membersMax {
 			return usagef(cmd, "--nodes %d: want 1 to %d", *nodes, membersMax)
 		}
+		if *readers < 0 || *readers > membersMax {
+			return usagef(cmd, "--readers %d: want 0 to %d", *readers, membersMax)
+		}
 		const usersMax = 100
 		if *users < 0 || *users == 0 && !script.used() || *users > usersMax {
 			return usagef(cmd, "--users %d: want 1 to %d", *users, usersMax)
@@ -91,7 +95,7 @@ which each run replaces.`,
 		// before it has cleaned up.
 		signal.Ignore(syscall.SIGPIPE)
 		o := sandbox.Options{
-			App: *app, Dir: *dir, Addresses: []string{*address}, Members: *members, Nodes: *nodes, Users: *users, HTTP2: *http2,
+			App: *app, Dir: *dir, Addresses: []string{*address}, Members: *members, Nodes: *nodes, Readers: *readers, Users: *users, HTTP2: *http2,
 			LogLevel: *level, Version: serve.Version, Watch: *watch, Messages: env.Stderr,
 		}
 		err := script.apply(&o)
@@ -136,12 +140,19 @@ func printSandbox(p *printer, o *sandbox.Options, info *sandbox.Info) error {
 	if o.Nodes > 1 {
 		size = fmt.Sprintf("%d nodes", o.Nodes)
 	}
+	if o.Readers > 0 {
+		size += ", " + counted(o.Readers, "reader")
+	}
 	fmt.Fprintf(p.out, "A service of %s and %s is open at %s (in %.2f s).\nKeys, ledger and log: %s\n\n", size, counted(len(info.Members), "member"), info.URL, info.OpenSeconds, info.Dir)
 	if o.Constitution == constitutions.Sandbox() && o.Recover == nil {
 		fmt.Fprint(p.out, "Each proposal is accepted at once.\n\n")
 	}
 	for _, o := range info.Others {
-		fmt.Fprintf(p.out, "Zone %s: %s, process %d, %s\n", o.Zone, o.URL, o.PID, o.Dir)
+		place := "Zone"
+		if o.Reader {
+			place = "Reader in zone"
+		}
+		fmt.Fprintf(p.out, "%s %s: %s, process %d, %s\n", place, o.Zone, o.URL, o.PID, o.Dir)
 	}
 	for _, command := range info.Commands {
 		fmt.Fprintln(p.out, command)

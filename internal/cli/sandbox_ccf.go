@@ -287,7 +287,7 @@ func (s scriptFlags) directories(o *sandbox.Options) error {
 func (s scriptFlags) settings(o *sandbox.Options) (err error) {
 	o.Settings = sandbox.Settings{}
 	if file := s.text("config-file"); file != "" {
-		if o.Nodes > 1 {
+		if o.Nodes+o.Readers > 1 {
 			return errors.New("--config-file has the addresses of one node: leave out the other nodes")
 		}
 		if o.Settings, err = sandbox.ReadSettings(file, o.Messages); err != nil {

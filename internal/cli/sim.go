@@ -73,6 +73,7 @@ func (r *simResult) add(o *simResult) {
 type simOptions struct {
 	first, seeds  uint64
 	steps, nodes  int
+	readers       int
 	signed, trace bool
 	life          bool
 	bytes         int
@@ -111,6 +112,7 @@ code 1 means that a seed failed.`,
 	f.Uint64Var(&o.seeds, "seeds", 200, "how many")
 	f.IntVar(&o.steps, "steps", 2000, "steps of each")
 	f.IntVar(&o.nodes, "nodes", 0, "nodes at the start, 1 to 9; 0: 1, 3 and 5 in turn")
+	f.IntVar(&o.readers, "readers", 0, "readers at the start, 0 to 4; with readers, some nodes that join later are readers too")
 	f.BoolVar(&o.signed, "signed", false, "make and verify real signatures")
 	f.BoolVar(&o.life, "life", false, "kill a service of one node at the steps of its disk, and have it come back")
 	f.IntVar(&o.bytes, "bytes", 0, "with --life: change each Nth byte of a small ledger and a small snapshot, too; 1 is all, which takes a minute")
@@ -120,6 +122,10 @@ code 1 means that a seed failed.`,
 		const nodesMax = 9
 		if o.nodes < 0 || o.nodes > nodesMax || o.steps < 0 || o.seeds == 0 || o.workers < 1 {
 			return usagef(cmd, "--nodes is 0 to %d, --steps, --seeds and --workers are positive", nodesMax)
+		}
+		const readersMax = 4
+		if o.readers < 0 || o.readers > readersMax || o.readers > 0 && o.life {
+			return usagef(cmd, "--readers is 0 to %d, and does not go with --life", readersMax)
 		}
 		if o.bytes < 0 || o.bytes > 0 && !o.life {
 			return usagef(cmd, "--bytes is positive, and goes with --life")
@@ -153,7 +159,7 @@ func (o *simOptions) run(ctx context.Context, p *printer, r *simResult) {
 		return
 	}
 	for seed := o.first; seed < o.first+o.seeds && ctx.Err() == nil; seed++ {
-		cfg := sim.Config{Seed: seed, Steps: o.steps, Nodes: o.nodes, Signed: o.signed}
+		cfg := sim.Config{Seed: seed, Steps: o.steps, Nodes: o.nodes, Readers: o.readers, Signed: o.signed}
 		if o.nodes == 0 {
 			cfg.Nodes = simSizes[seed%uint64(len(simSizes))]
 		}
@@ -241,7 +247,8 @@ func (o *simOptions) share(ctx context.Context, r *simResult) error {
 func (o *simOptions) worker(ctx context.Context, executable string) (*simResult, error) {
 	cmd := exec.CommandContext(ctx, executable, "sim", "--output", "json", "--workers", "1",
 		"--seed", strconv.FormatUint(o.first, 10), "--seeds", strconv.FormatUint(o.seeds, 10),
-		"--steps", strconv.Itoa(o.steps), "--nodes", strconv.Itoa(o.nodes), "--signed="+strconv.FormatBool(o.signed), "--life="+strconv.FormatBool(o.life))
+		"--steps", strconv.Itoa(o.steps), "--nodes", strconv.Itoa(o.nodes), "--readers", strconv.Itoa(o.readers),
+		"--signed="+strconv.FormatBool(o.signed), "--life="+strconv.FormatBool(o.life))
 	cmd.Args[0] = "synod"
 	var out, diagnostics bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &diagnostics

@@ -24,7 +24,7 @@ import (
 
 // Membership has the nodes that take part in consensus, by raft name. The value is true for
 // a voter and false for a learner. A learner gets all entries, but does not count for
-// elections and commits.
+// elections and commits. Readers are learners for good; see reader.go.
 type Membership map[uint64]bool
 
 // caughtUp is the maximum number of entries that a learner may lack to become a voter.
@@ -172,7 +172,8 @@ func (r *Replica) isTold(id uint64) bool {
 // happens if a new leader had an unapplied change in its log and has signed everything
 // since. A change without effect then provides the entry.
 func (r *Replica) starves() bool {
-	return len(r.conf.GetLearners()) > 0 && r.feedFrom > r.last && r.last == r.signer.lastSigned && r.applied.SeqNo == r.last
+	return r.feedFrom > r.last && r.last == r.signer.lastSigned && r.applied.SeqNo == r.last &&
+		slices.ContainsFunc(r.conf.GetLearners(), func(id uint64) bool { return !r.isReader(id) })
 }
 
 // reached reports whether a configuration has the requested membership. This is nearly
@@ -418,10 +419,11 @@ func (r *Replica) inherit() {
 }
 
 // feeds reports whether a message of raft may be sent. Learners get entries only when the
-// voters have committed enough; see change.
+// voters have committed enough; see change. Readers need not wait: no node needs their vote,
+// in any configuration.
 func (r *Replica) feeds(m *pb.Message) bool {
 	return !r.leading || m.GetType() != pb.MsgApp || len(m.GetEntries()) == 0 || r.applied.SeqNo >= r.feedFrom ||
-		!slices.Contains(r.conf.GetLearners(), m.GetTo())
+		!slices.Contains(r.conf.GetLearners(), m.GetTo()) || r.isReader(m.GetTo())
 }
 
 // configurationRow returns the row about a configuration change that an entry of the tail

@@ -110,6 +110,11 @@ type Config struct {
 	// Wanted returns the membership that the committed state requests, by raft name. The
 	// leader's replica goroutine calls it.
 	Wanted func() Membership
+	// Reader means that this node is a reader. IsReader reports the same of any node, by raft
+	// name, from the committed state; nil means that there are none. Wanted must never request
+	// a reader as a voter.
+	Reader   bool
+	IsReader func(uint64) bool
 	// Begins returns the entry after which the log of a node begins, by raft name. It is 0
 	// unless the node joined from a snapshot. If Begins is nil, all logs begin at 0.
 	Begins func(uint64) synod.SeqNo
@@ -497,6 +502,7 @@ func (r *Replica) act() time.Duration {
 // tick advances the replica's clock by one Config.Tick.
 func (r *Replica) tick() {
 	r.raft.Tick()
+	r.forgetSilentLeader()
 	r.askIndexAgain()
 	r.publish()
 	r.rescue()

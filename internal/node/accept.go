@@ -26,7 +26,7 @@ func checkWrites(store *kv.Store, ws *kv.WriteSet) error {
 		case tables.MemberEncryptionKeys:
 		case tables.Nodes:
 			found = usableNodeKey
-			if err := ownAddresses(store, ws.Maps[i].Writes); err != nil {
+			if err := errors.Join(ownAddresses(store, ws.Maps[i].Writes), keepsAVoter(store, &ws.Maps[i])); err != nil {
 				return err
 			}
 		default:

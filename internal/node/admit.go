@@ -63,6 +63,9 @@ func (a *admission) apiJoin(c *app.Context) error {
 	if err != nil {
 		return err
 	}
+	if known && in.Reader != c.Tx().Has(tables.NodeReaders, []byte(id)) {
+		return synod.Errorf(400, synod.CodeInvalidNodeState, "A node cannot change between reader and voter: start a new node.")
+	}
 	if known && info.Status == tables.NodePending {
 		if err := a.checkPending(c, id, cert.PublicKey, info.QuoteInfo); err != nil {
 			return err
@@ -257,17 +260,22 @@ func (a *admission) admit(c *app.Context, id synod.NodeID, cert *x509.Certificat
 			return err
 		}
 	}
-	if err := recordNode(c.Tx(), []byte(id), &info, in.StartupSeqno, accepted); err != nil {
+	if err := recordNode(c.Tx(), []byte(id), &info, in, accepted); err != nil {
 		return err
 	}
 	a.pending.asks(id)
 	return c.JSON(joinResponse{NodeStatus: tables.NodePending, NodeID: id})
 }
 
-// recordNode writes the rows of a new node. start and accepted may be nil.
-func recordNode(tx app.Tx, id []byte, info *tables.NodeInfo, start *uint64, accepted *tables.NodeStatement) error {
+// recordNode writes the rows of a new node. accepted may be nil.
+func recordNode(tx app.Tx, id []byte, info *tables.NodeInfo, in *joinRequest, accepted *tables.NodeStatement) error {
 	forgetRemoved(tx)
-	if start != nil && *start > 0 {
+	if in.Reader {
+		if err := tables.PutJSON(tx, tables.NodeReaders, id, true); err != nil {
+			return err
+		}
+	}
+	if start := in.StartupSeqno; start != nil && *start > 0 {
 		if err := tables.PutJSON(tx, tables.NodeStarts, id, *start); err != nil {
 			return err
 		}
@@ -282,7 +290,7 @@ func recordNode(tx app.Tx, id []byte, info *tables.NodeInfo, start *uint64, acce
 
 // forgetRemoved deletes the rows about removed nodes from the tables that members may not write.
 func forgetRemoved(tx app.Tx) {
-	for _, table := range []string{tables.NodeStarts, tables.NodeStatements} {
+	for _, table := range []string{tables.NodeStarts, tables.NodeStatements, tables.NodeReaders} {
 		var gone [][]byte
 		tx.ForEach(table, func(id, _ []byte) bool {
 			if !tx.Has(tables.Nodes, id) {

@@ -195,6 +195,7 @@ func (n *Node) apiMetrics(c *app.Context) error {
 			"ledger_first_seqno":   n.ledger.Oldest(),
 			"fetched_ledger_files": n.backfill.fetched.files.Load(), "fetched_ledger_bytes": n.backfill.fetched.bytes.Load(),
 			"signatures": signatures, "signing_us": cost.Microseconds(),
+			"reader": n.isReader(), "cut_off": n.isCutOff(),
 			"allowed_to_join":          !n.standing.refused.Load(),
 			"missing_revocation_lists": n.platform.missingRevocationLists(),
 			"certificates":             n.validities(), "peers": peers, "refused_peers": n.peers.links.Refused(),
@@ -242,7 +243,7 @@ func (n *Node) apiVersion(c *app.Context) error {
 func (n *Node) apiReady(open func() bool, states ...startupState) app.Handler {
 	return func(c *app.Context) error {
 		c.Status(503)
-		if open() && !n.ready.stopNotice.Load() && slices.Contains(states, *n.ready.state.Load()) {
+		if open() && !n.ready.stopNotice.Load() && !n.isCutOff() && slices.Contains(states, *n.ready.state.Load()) {
 			c.Status(204)
 		}
 		return nil

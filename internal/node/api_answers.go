@@ -87,6 +87,7 @@ func serviceAnswers() answerSchemas {
 		NodeID        string               `json:"node_id"`
 		Status        string               `json:"status"`
 		Primary       bool                 `json:"primary"`
+		Reader        bool                 `json:"reader,omitempty"`
 		RPCInterfaces map[string]Interface `json:"rpc_interfaces"`
 		NodeData      any                  `json:"node_data"`
 		LastWritten   uint64               `json:"last_written"`
@@ -129,13 +130,14 @@ func consensusAnswers() answerSchemas {
 		LastReceivedMS uint64 `json:"last_received_ms"`
 	}
 	type ConsensusDetails struct {
-		CurrentView     uint64          `json:"current_view"`
-		PrimaryID       any             `json:"primary_id"` // null during an election
-		LeadershipState string          `json:"leadership_state,omitempty"`
-		MembershipState string          `json:"membership_state"`
-		Ticking         bool            `json:"ticking"`
-		Configs         []Configuration `json:"configs"`
-		Acks            map[string]Ack  `json:"acks"`
+		CurrentView     uint64           `json:"current_view"`
+		PrimaryID       any              `json:"primary_id"` // null during an election
+		LeadershipState string           `json:"leadership_state,omitempty"`
+		MembershipState string           `json:"membership_state"`
+		Ticking         bool             `json:"ticking"`
+		Configs         []Configuration  `json:"configs"`
+		Readers         map[string]Voter `json:"readers,omitempty"`
+		Acks            map[string]Ack   `json:"acks"`
 	}
 	type Consensus struct {
 		Details ConsensusDetails `json:"details"`

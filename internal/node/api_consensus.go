@@ -37,8 +37,8 @@ func (n *Node) apiConfig(c *app.Context) error {
 }
 
 // apiConsensus describes this node's state in consensus, with CCF's fields (CCF:
-// src/kv/kv_types.h, ConsensusDetails), and disk_full if its disk is full. Only a leader knows
-// acks.
+// src/kv/kv_types.h, ConsensusDetails), the readers, and disk_full if its disk is full. Only a
+// leader knows acks.
 func (n *Node) apiConsensus(c *app.Context) error {
 	role, status := n.replica.Role(), n.replica.Peers()
 	phase := n.retirementPhase(status.Configuration)
@@ -52,9 +52,10 @@ func (n *Node) apiConsensus(c *app.Context) error {
 	}
 	details := map[string]any{
 		"acks":         acks,
+		"readers":      n.readersIn(status),
 		"configs":      []any{map[string]any{"idx": 1, "rid": 1, "nodes": n.configuration(status.Configuration)}},
 		"current_view": role.View, "leadership_state": n.leadership(role, phase), "membership_state": "Active",
-		"primary_id": n.primaryOrNil(), "reconfiguration_type": "OneTransaction", "ticking": n.ready.voting.Load(),
+		"primary_id": n.primaryOrNil(), "reconfiguration_type": "OneTransaction", "ticking": n.ready.hasRole.Load(),
 	}
 	if n.replica.Full() {
 		details["disk_full"] = true

@@ -13,11 +13,19 @@ import (
 // nodeJSON is a node as /node/network/nodes shows it.
 func (n *Node) nodeJSON(tx app.Tx, id string, info tables.NodeInfo) map[string]any {
 	written, _ := tx.VersionOfPreviousWrite(tables.Nodes, []byte(id))
-	return map[string]any{
+	return markReader(tx.Has(tables.NodeReaders, []byte(id)), map[string]any{
 		"node_id": id, "status": info.Status, "rpc_interfaces": info.RPCInterfaces,
 		"node_data": info.NodeData, "last_written": written,
 		"primary": n.isPrimary(synod.NodeID(id)),
+	})
+}
+
+// markReader adds the field "reader" to the description of a reader. Other nodes have only CCF's fields.
+func markReader(reader bool, node map[string]any) map[string]any {
+	if reader {
+		node["reader"] = true
 	}
+	return node
 }
 
 func (n *Node) isPrimary(id synod.NodeID) bool {
@@ -80,10 +88,10 @@ func (n *Node) apiNodeSelf(c *app.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.JSON(map[string]any{
+	return c.JSON(markReader(n.isReader(), map[string]any{
 		"node_id": n.id.node, "status": tables.NodePending, "rpc_interfaces": info.RPCInterfaces,
 		"node_data": info.NodeData, "last_written": 0, "primary": false,
-	})
+	}))
 }
 
 func (n *Node) apiNodePrimary(c *app.Context) error {
@@ -117,6 +125,9 @@ func (n *Node) apiDeleteNode(c *app.Context) error {
 	c.Tx().Delete(tables.Nodes, []byte(id))
 	c.Tx().Delete(tables.NodeEndorsedCertificates, []byte(id))
 	c.Tx().Delete(tables.NodeStarts, []byte(id))
+	if c.Tx().Has(tables.NodeReaders, []byte(id)) {
+		c.Tx().Delete(tables.NodeReaders, []byte(id))
+	}
 	return c.JSON(true)
 }
 

@@ -105,7 +105,7 @@ func (b *backfill) complete(ctx context.Context, at provenRoot) {
 	b.said = map[string]string{}
 	defer b.web.CloseIdleConnections()
 	for len(b.begun) == 0 && ctx.Err() == nil {
-		if !b.ready.voting.Load() {
+		if !b.ready.hasRole.Load() {
 			sleep(ctx, 100*time.Millisecond)
 			continue
 		}

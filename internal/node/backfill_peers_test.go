@@ -132,7 +132,7 @@ func newcomer(t *testing.T, said io.Writer, missing []ledger.ChunkFile, peers ..
 	cfg.Ledger.Directory = dir
 	base := &base{cfg: cfg, log: log, ledger: chunks, roster: newRoster()}
 	b := &backfill{base: base, ready: &readiness{base: base}, begun: make(chan provenRoot, 1), space: ledger.Space}
-	b.ready.voting.Store(true)
+	b.ready.hasRole.Store(true)
 	b.web = b.open(&tls.Config{InsecureSkipVerify: true, VerifyConnection: func(tls.ConnectionState) error { return nil }}) //nolint:gosec // a test's own servers
 	b.nodes = func() (list []peerAddress) {
 		for _, p := range peers {

@@ -30,10 +30,10 @@ func (c cluster) Address(id synod.NodeID, iface string) (string, bool) {
 	return itf.PublishedAddress, ok && itf.PublishedAddress != ""
 }
 
-// Backups returns the other trusted nodes.
+// Backups returns the other trusted nodes, without readers.
 func (c cluster) Backups() []synod.NodeID {
 	var list []synod.NodeID
-	for _, id := range c.n.roster.trusted() {
+	for _, id := range c.n.roster.trustedVoters() {
 		if id != c.n.id.node {
 			list = append(list, id)
 		}

@@ -97,7 +97,7 @@ func (f *founder) retireNodes(tx *kv.Tx) error {
 		if string(row["status"]) == `"`+string(tables.NodeRetired)+`"` && string(row["retired_committed"]) == "true" {
 			return true
 		}
-		if string(row["status"]) == `"`+string(tables.NodeTrusted)+`"` {
+		if string(row["status"]) == `"`+string(tables.NodeTrusted)+`"` && !tx.Has(tables.NodeReaders, []byte(id)) {
 			f.recovery.previous.before++
 		}
 		row["status"] = json.RawMessage(`"` + tables.NodeRetired + `"`)

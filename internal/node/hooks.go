@@ -23,6 +23,7 @@ func (n *Node) installHooks() {
 		{tables.NodeEndorsedCertificates, n.onEndorsedCertificate},
 		{tables.Service, n.onService},
 		{tables.Nodes, n.membership.onNodes},
+		{tables.NodeReaders, func(_ synod.TxID, w kv.MapWrites) { n.roster.applyReaders(w) }},
 		{tables.NodeStarts, n.membership.onNodeStarts},
 		{tables.Raft, n.membership.onConfiguration},
 		{tables.EncryptedLedgerSecrets, n.private.onPastSecrets},
@@ -56,7 +57,7 @@ func checksum(w kv.MapWrites) uint32 {
 }
 
 // onEndorsedCertificate uses this node's new certificate when its row is committed. The
-// first certificate opens governance, when the node is a voter. Later ones are renewals,
+// first certificate opens governance, when the node is in the configuration. Later ones are renewals,
 // and the self-signed certificate is renewed too.
 func (n *Node) onEndorsedCertificate(id synod.TxID, w kv.MapWrites) {
 	for _, row := range w.Writes {

@@ -81,11 +81,15 @@ func (j *joinClient) askToJoin(ctx context.Context, client *http.Client, target 
 	if err != nil {
 		return nil, "", err
 	}
+	versions := &spokenJoins
+	if j.isReader() {
+		versions = &readerJoins
+	}
 	body, err := json.Marshal(joinRequest{
 		NodeInfoNetwork: tables.NodeInfo{NodeToNodeInterface: info.NodeToNodeInterface, RPCInterfaces: info.RPCInterfaces, WillLocallySealLedgerSecrets: info.WillLocallySealLedgerSecrets},
 		QuoteInfo:       info.QuoteInfo, PublicEncryptionKey: info.EncryptionPubKey, StartupSeqno: new(uint64(after)),
-		CertificateSigningRequest: info.CertificateSigningRequest, NodeData: info.NodeData, Synod: &spokenJoins, KeyProof: j.keyProof,
-		Statement: j.statement,
+		CertificateSigningRequest: info.CertificateSigningRequest, NodeData: info.NodeData, Synod: versions, KeyProof: j.keyProof,
+		Statement: j.statement, Reader: j.isReader(),
 	})
 	if err != nil {
 		return nil, "", err
@@ -127,6 +131,8 @@ func (j *joinClient) readAnswer(resp *http.Response, text []byte) (*joinResponse
 			return nil, "", fmt.Errorf("redirected to %q, and command.join.follow_redirect is false: join through that node", resp.Header.Get("location"))
 		}
 		return nil, to.Host, nil
+	case code == http.StatusBadRequest && j.isReader() && bytes.Contains(text, []byte("of the join protocol")):
+		return nil, "", fmt.Errorf("%w: %s runs a release without readers: upgrade the service's nodes first, or remove command.join.reader", errJoinRefused, resp.Request.URL.Host)
 	case code >= 400 && code < 500:
 		// CCF's test suites search for the body in the log (CCF: tests/infra/network.py).
 		return nil, "", fmt.Errorf("%w: %s answered %s: %s", errJoinRefused, resp.Request.URL.Host, resp.Status, text)

@@ -13,7 +13,11 @@ import (
 // spokenJoins has the supported versions of Synod's additions to CCF's join protocol. A
 // release supports its own version and the previous one, so that nodes can be upgraded one
 // by one.
-var spokenJoins = joinVersions{Oldest: 1, Newest: 1}
+var spokenJoins = joinVersions{Oldest: 1, Newest: 2}
+
+// readerJoins has the versions that a reader supports. Version 2 adds joinRequest.Reader. A
+// service of version 1 would ignore this field, and record the node as a voter.
+var readerJoins = joinVersions{Oldest: 2, Newest: spokenJoins.Newest}
 
 // joinVersions is a range of versions.
 type joinVersions struct {
@@ -39,6 +43,8 @@ type joinRequest struct {
 	Synod                     *joinVersions    `json:"synod,omitempty"` // versions that the node supports
 	// Statement is a transparent statement about the host data; see checkEvidence.
 	Statement tables.Bytes `json:"code_transparent_statement,omitempty"`
+	// Reader asks to join as a reader.
+	Reader bool `json:"synod_reader,omitempty"`
 	// KeyProof proves that the node has the service's keys; see proveKey.
 	KeyProof tables.Bytes `json:"synod_key_proof,omitempty"`
 }

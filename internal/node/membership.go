@@ -102,7 +102,7 @@ func (m *membership) onNodeStarts(id synod.TxID, w kv.MapWrites) {
 }
 
 // onConfiguration handles committed changes of raft's configuration. A node opens its
-// client interfaces when it becomes a voter.
+// client interfaces when it becomes a voter, a reader when it becomes a learner.
 func (m *membership) onConfiguration(id synod.TxID, w kv.MapWrites) {
 	for _, row := range w.Writes {
 		var config tables.RaftConfig
@@ -117,8 +117,12 @@ func (m *membership) onConfiguration(id synod.TxID, w kv.MapWrites) {
 		}
 		m.roster.voters.Store(conf)
 		m.roster.setServed(config.Nodes)
-		if name, err := consensus.RaftID(m.id.node); err == nil && slices.Contains(conf.GetVoters(), name) {
-			m.ready.voting.Store(true)
+		peers := conf.GetVoters()
+		if m.isReader() {
+			peers = conf.GetLearners()
+		}
+		if name, err := consensus.RaftID(m.id.node); err == nil && slices.Contains(peers, name) {
+			m.ready.hasRole.Store(true)
 			m.ready.openFrontends()
 		}
 	}
@@ -137,7 +141,7 @@ func (m *membership) wake() {
 // in addition to hooks, because a new leader must continue the work of the previous one.
 const keepEvery = 500 * time.Millisecond
 
-// run keeps this node, once it votes, connected to the others. On the primary it also calls
+// run keeps this node, once it has its role, connected to the voters. On the primary it also calls
 // whileLeading, and completes retirements: when a node has left consensus, and this is
 // committed, the node table records it.
 func (m *membership) run(ctx context.Context) error {
@@ -150,8 +154,8 @@ func (m *membership) run(ctx context.Context) error {
 		case <-ticker.C:
 		case <-m.changed:
 		}
-		if m.ready.voting.Load() {
-			for _, id := range m.roster.trusted() {
+		if m.ready.hasRole.Load() {
+			for _, id := range m.roster.trustedVoters() {
 				m.peers.links.Connect(id)
 			}
 		}

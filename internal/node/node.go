@@ -289,7 +289,7 @@ func (n *Node) commitAnswered(ctx context.Context) {
 // an election timeout ago does not hand it over. All nodes are probably being stopped, and each
 // handover would open a useless view.
 func (n *Node) handOff() {
-	if !n.replica.Role().Leading || len(n.roster.trusted()) < 2 {
+	if !n.replica.Role().Leading || len(n.roster.trustedVoters()) < 2 {
 		return
 	}
 	if handed := n.replica.Peers().HandedTo; !handed.IsZero() && time.Since(handed) < n.cfg.Consensus.ElectionTimeout {

@@ -30,6 +30,7 @@ type peers struct {
 func (n *Node) newLinks() *peer.Links {
 	return peer.New(peer.Config{
 		Self:        n.id.node,
+		Reader:      n.isReader(),
 		Certificate: func() *tls.Certificate { return n.id.peer.Load() },
 		Service:     func() []*x509.Certificate { return []*x509.Certificate{n.service.current.Load().cert} },
 		Peer:        n.roster.address,

@@ -16,7 +16,7 @@ type readiness struct {
 	state       atomic.Pointer[startupState]
 	hidden      atomic.Bool // the store has only public maps, because the service is being recovered
 	unsettled   atomic.Bool // a recovery's ledger files do not have their final names yet
-	voting      atomic.Bool // this node has been a voter
+	hasRole     atomic.Bool // this node has got its role in consensus: voter or reader
 	serviceOpen atomic.Bool // the service is open, as far as this node knows
 	govOpen     atomic.Bool
 	appOpen     atomic.Bool
@@ -57,11 +57,11 @@ func (r *readiness) awaitOpening(after synod.SeqNo) {
 }
 
 // openFrontends opens governance, and the application if possible, with the certificate that
-// the service has endorsed. It waits until this node votes, because earlier the node may lack
-// many committed transactions.
+// the service has endorsed. It waits until this node has its role, because earlier the node may
+// lack many committed transactions.
 func (r *readiness) openFrontends() {
 	granted := r.id.granted.Load()
-	if granted == nil || !r.voting.Load() {
+	if granted == nil || !r.hasRole.Load() {
 		return
 	}
 	r.id.endorsed.Store(granted)
@@ -86,7 +86,7 @@ func (r *readiness) openApp() {
 // ends. With a period of 0 it returns at once.
 func (r *readiness) watch(ctx context.Context, period time.Duration, look func()) {
 	for period > 0 && ctx.Err() == nil {
-		if r.voting.Load() && *r.state.Load() == statePartOfNetwork {
+		if r.hasRole.Load() && *r.state.Load() == statePartOfNetwork {
 			look()
 		}
 		sleep(ctx, min(max(period/10, 10*time.Millisecond), 10*time.Second))

@@ -133,7 +133,7 @@ func (r *publicRecovery) awaitShares(tx *kv.Tx, info tables.ServiceInfo) error {
 	return tables.PutJSON(tx, tables.Service, tables.UnitKey(), info)
 }
 
-// resumeStart is the time at which a service began to resume, and its former number of nodes.
+// resumeStart is the time at which a service began to resume, and its former number of voters.
 type resumeStart struct {
 	at    time.Time
 	nodes int
@@ -147,7 +147,7 @@ func (r *publicRecovery) resumeProgress() (missing, of int, until time.Time, ok 
 	if begun == nil || r.ready.serviceOpen.Load() || !r.ready.hidden.Load() {
 		return 0, 0, time.Time{}, false
 	}
-	return max(begun.nodes-len(r.roster.trusted()), 0), begun.nodes, begun.at.Add(r.cfg.Command.Recover.SealedResumeWait), true
+	return max(begun.nodes-len(r.roster.trustedVoters()), 0), begun.nodes, begun.at.Add(r.cfg.Command.Recover.SealedResumeWait), true
 }
 
 // tryResume continues the resume of a service, which members have allowed in advance. While

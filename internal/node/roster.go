@@ -20,10 +20,11 @@ import (
 // table of nodes. A joining node uses the list in the join response until it has this
 // table. Only the replica's goroutine changes it; any goroutine may read it.
 type roster struct {
-	mu    sync.RWMutex
-	nodes map[synod.NodeID]tables.NodeInfo // guarded by mu
-	names map[uint64]synod.NodeID          // guarded by mu: by raft's name
-	begun map[synod.NodeID]synod.SeqNo     // guarded by mu: the entry after which a node's log begins, if not 0
+	mu      sync.RWMutex
+	nodes   map[synod.NodeID]tables.NodeInfo // guarded by mu
+	names   map[uint64]synod.NodeID          // guarded by mu: by raft's name
+	begun   map[synod.NodeID]synod.SeqNo     // guarded by mu: the entry after which a node's log begins, if not 0
+	readers map[synod.NodeID]bool            // guarded by mu: nodes that never vote
 	// strangers has nodes that joined while this one was away. It is guarded by mu.
 	strangers map[synod.NodeID]stranger
 	served    map[synod.NodeID]uint64 // guarded by mu: all current and former nodes, with raft's names; replaced as a whole
@@ -33,7 +34,10 @@ type roster struct {
 }
 
 func newRoster() *roster {
-	return &roster{nodes: map[synod.NodeID]tables.NodeInfo{}, names: map[uint64]synod.NodeID{}, begun: map[synod.NodeID]synod.SeqNo{}, strangers: map[synod.NodeID]stranger{}}
+	return &roster{
+		nodes: map[synod.NodeID]tables.NodeInfo{}, names: map[uint64]synod.NodeID{}, begun: map[synod.NodeID]synod.SeqNo{},
+		readers: map[synod.NodeID]bool{}, strangers: map[synod.NodeID]stranger{},
+	}
 }
 
 // addPeers adds nodes from a join response.
@@ -102,8 +106,8 @@ func (r *roster) logStart(name uint64) synod.SeqNo {
 	return r.begun[r.names[name]]
 }
 
-// updateWanted updates the requested membership. Trusted nodes vote. Retired nodes get all
-// entries until all nodes know that they are retired. The caller holds mu.
+// updateWanted updates the requested membership. Trusted nodes vote, except readers. Retired
+// nodes get all entries until all nodes know that they are retired. The caller holds mu.
 func (r *roster) updateWanted() {
 	m := consensus.Membership{}
 	for id, info := range r.nodes {
@@ -113,7 +117,7 @@ func (r *roster) updateWanted() {
 		}
 		switch {
 		case info.Status == tables.NodeTrusted:
-			m[name] = true
+			m[name] = !r.readers[id]
 		case info.Status == tables.NodeRetired && !info.RetiredCommitted:
 			m[name] = false
 		}

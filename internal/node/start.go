@@ -192,6 +192,7 @@ func (n *Node) build() error {
 	n.replica, err = consensus.New(consensus.Config{
 		ID: name, Log: n.ledger, Machine: n.machine, Signer: signer{sync.OnceValue(n.newSigner)}, Create: create, Recover: n.recovery.previous != nil,
 		Send: n.peers.send, Verify: n.peers.verifySignature, Wanted: n.roster.membership, Begins: n.roster.logStart, Offer: n.catchUp.offer, Fetch: n.catchUp.noteOffer, RecordChange: n.membership.recordChange, Snapshot: n.snapshotter.pin,
+		Reader: n.isReader(), IsReader: n.roster.namesReader,
 		Tick: raftTick(n.cfg), ElectionTimeout: n.cfg.Consensus.ElectionTimeout, MessageTimeout: n.cfg.Consensus.MessageTimeout,
 		SignatureTxCount: int(n.cfg.LedgerSignatures.TxCount), SignatureDelay: n.cfg.LedgerSignatures.Delay, Hold: consensus.DefaultHold,
 		Logger: n.log,

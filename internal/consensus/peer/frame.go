@@ -13,7 +13,10 @@ import (
 // version.
 const (
 	versionOldest = 1
-	versionNewest = 1
+	versionNewest = 2
+	// versionReaders is the first version whose nodes know readers. Its frames are those of
+	// version 1.
+	versionReaders = 2
 )
 
 // kind is the type of a frame. If the bit skippable is set, a release that does not know

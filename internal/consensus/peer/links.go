@@ -25,6 +25,9 @@ const MessageMax = 65 << 20
 type Config struct {
 	// Self is the ID of this node.
 	Self synod.NodeID
+	// Reader means that this node must never vote. It then has no links with nodes of releases
+	// without readers: as leaders, they would make it a voter as soon as it answers.
+	Reader bool
 	// Certificate returns the node's current certificate, endorsed by the
 	// service, and its key. New connections use the current one.
 	Certificate func() *tls.Certificate
@@ -86,6 +89,9 @@ func New(config Config) *Links {
 		large:  make(chan struct{}, largeFramesMax),
 		oldest: versionOldest, newest: versionNewest, wearMax: wearMax,
 		links: map[synod.NodeID]*link{}, inbound: map[synod.NodeID]*inbound{},
+	}
+	if config.Reader {
+		l.oldest = versionReaders
 	}
 	if l.dial == nil {
 		l.dial = new(net.Dialer).DialContext

@@ -224,7 +224,7 @@ func TestVersions(t *testing.T) {
 	for _, c := range []struct {
 		oldest, newest uint16
 		ok             bool
-	}{{1, 1, true}, {1, 2, true}, {2, 3, false}, {0, 1, true}, {0, 0, false}} {
+	}{{1, 1, true}, {1, 2, true}, {2, 3, true}, {3, 4, false}, {0, 1, true}, {0, 0, false}} {
 		a, b := s.node(), s.node().serve(nil)
 		s.set(a.id, "")
 		a.oldest, a.newest = c.oldest, c.newest
@@ -234,6 +234,23 @@ func TestVersions(t *testing.T) {
 			t.Errorf("%d to %d: %v", c.oldest, c.newest, err)
 		case !c.ok && (err == nil || !strings.Contains(err.Error(), "upgrade one release at a time")):
 			t.Errorf("%d to %d: %v", c.oldest, c.newest, err)
+		}
+	}
+}
+
+// TestReaderAvoidsOldNodes lets a reader meet a node of version 1, whichever dials.
+func TestReaderAvoidsOldNodes(t *testing.T) {
+	s := newService(t)
+	reader, old, present := s.node(func(c *Config) { c.Reader = true }), s.node(), s.node()
+	old.newest = 1
+	for _, n := range []*testNode{reader, old, present} {
+		n.serve(nil)
+	}
+	for other, ok := range map[*testNode]bool{old: false, present: true} {
+		_, out := reader.Links.Call(t.Context(), other.id, nil)
+		_, in := other.Links.Call(t.Context(), reader.id, nil)
+		if (out == nil) != ok || (in == nil) != ok {
+			t.Errorf("with a node of versions up to %d: %v, and back: %v", other.newest, out, in)
 		}
 	}
 }

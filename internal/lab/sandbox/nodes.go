@@ -24,6 +24,8 @@ type Node struct {
 	PID  int    `json:"pid"`
 	Zone string `json:"zone"`
 	Dir  string `json:"dir"`
+	// Reader: the node never votes.
+	Reader bool `json:"reader,omitempty"`
 
 	cmd  *exec.Cmd
 	log  *os.File
@@ -31,9 +33,9 @@ type Node struct {
 }
 
 // join starts the sandbox's other nodes, which join the service while it opens,
-// and waits until all of them vote.
+// and waits until all of them vote or are readers.
 func (r *service) join(ctx context.Context) error {
-	for i := 1; i < r.s.Nodes; i++ {
+	for i := 1; i < r.s.Nodes+r.s.Readers; i++ {
 		o, err := r.startOther(i)
 		if err != nil {
 			return err
@@ -52,14 +54,15 @@ func (r *service) join(ctx context.Context) error {
 		var consensus struct {
 			Details struct {
 				Configs []struct{ Nodes map[string]any }
+				Readers map[string]any
 			}
 		}
 		_, err := c.Get(ctx, "/node/consensus", &consensus)
-		if err == nil && len(consensus.Details.Configs) == 1 && len(consensus.Details.Configs[0].Nodes) == r.s.Nodes {
+		if d := consensus.Details; err == nil && len(d.Configs) == 1 && len(d.Configs[0].Nodes) == r.s.Nodes && len(d.Readers) == r.s.Readers {
 			return r.readAddresses(ctx)
 		}
 		if err := r.pause(ctx); err != nil {
-			return fmt.Errorf("wait for %d nodes: %w", r.s.Nodes, err)
+			return fmt.Errorf("wait for %d nodes: %w", r.s.Nodes+r.s.Readers, err)
 		}
 	}
 }
@@ -83,7 +86,7 @@ func (r *service) pause(ctx context.Context) error {
 
 // startOther starts the i-th node.
 func (r *service) startOther(i int) (*Node, error) {
-	o := &Node{Dir: r.s.nodeDir(i), Zone: zones[i%len(zones)], done: make(chan struct{})}
+	o := &Node{Dir: r.s.nodeDir(i), Zone: zones[i%len(zones)], Reader: i >= r.s.Nodes, done: make(chan struct{})}
 	if err := os.Mkdir(o.Dir, 0o755); err != nil {
 		return nil, fmt.Errorf("make directory: %w", err)
 	}
@@ -94,10 +97,11 @@ func (r *service) startOther(i int) (*Node, error) {
 	}
 	config := r.s.config(i)
 	config["node_data_json_file"] = data
-	config["command"] = object{
-		"type": "Join", "service_certificate_file": r.s.path("service_cert.pem"),
-		"join": object{"target_rpc_address": r.joins},
+	join := object{"target_rpc_address": r.joins}
+	if o.Reader { // programs of earlier releases do not know the key
+		join["reader"] = true
 	}
+	config["command"] = object{"type": "Join", "service_certificate_file": r.s.path("service_cert.pem"), "join": join}
 	config["output_files"] = object{"pid_file": path("node.pid"), "rpc_addresses_file": path("rpc_addresses.json")}
 	config = r.s.complete(config)
 	text, err := json.MarshalIndent(config, "", "  ")

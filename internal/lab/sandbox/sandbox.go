@@ -27,6 +27,7 @@ type Options struct {
 	Dir      string // for all files, new or empty; "" for a temporary directory, which Run removes at the end
 	Members  int    // at least 1
 	Nodes    int    // at least 1; all but the first are processes of their own
+	Readers  int    // additional nodes that never vote
 	Users    int
 	HTTP2    bool   // serve HTTP/2 instead of HTTP/1.1
 	LogLevel string // log level of the nodes; see package logfmt

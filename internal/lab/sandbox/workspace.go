@@ -57,7 +57,7 @@ func (s *sandbox) makeWorkspace() (err error) {
 		s.dir = s.Workspace + "_common"
 		err = emptyDir(s.dir)
 	}
-	for i := 0; i < s.Nodes && err == nil; i++ {
+	for i := 0; i < s.Nodes+s.Readers && err == nil; i++ {
 		err = os.RemoveAll(s.nodeDir(i))
 	}
 	if err != nil {

@@ -49,6 +49,9 @@ func (w *world) check() error {
 		if err := n.Err(); err != nil {
 			return fmt.Errorf("node %d stopped: %w", n.name, err)
 		}
+		if err := w.checkReaders(n); err != nil {
+			return err
+		}
 		if r := n.Role(); r.Leading {
 			if other, ok := w.seen.leaders[r.View]; ok && other != n.name {
 				return fmt.Errorf("nodes %d and %d both lead view %d", other, n.name, r.View)

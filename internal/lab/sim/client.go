@@ -127,6 +127,9 @@ func (w *world) finish(op operation) {
 	switch {
 	case !op.write:
 		w.result.Reads++
+		if w.isReader(op.node.name) {
+			w.result.ReaderReads++
+		}
 	case op.lost:
 		w.result.Lost++
 	default:

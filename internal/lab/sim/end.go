@@ -26,7 +26,7 @@ func (w *world) calm(what string, ok func() bool) error {
 			n.noteConfiguration() // the next may come before the check
 		}
 		for _, n := range w.awake() {
-			if n.Appends() > 0 {
+			if n.Appends() > 0 && !n.stuck {
 				if err := w.store(n, n.Appends()); err != nil {
 					return fmt.Errorf("node %d: %w", n.name, err)
 				}
@@ -73,6 +73,9 @@ func (w *world) end() error {
 	})
 	if err == nil {
 		err = w.calm("the configuration matches the membership table", w.configured)
+	}
+	if err == nil && w.cfg.Readers > 0 {
+		err = w.calm("the readers have the write", func() bool { return w.readersHave(id.SeqNo) })
 	}
 	if err != nil {
 		return err

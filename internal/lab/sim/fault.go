@@ -359,7 +359,7 @@ func (w *world) memberships(n *node) []consensus.Membership {
 			case o.state == gone:
 				delete(now, o.name)
 			default:
-				now[o.name] = o.state == trusted
+				now[o.name] = o.state == trusted && !w.isReader(o.name)
 			}
 		}
 		list = append(list, now)
@@ -414,7 +414,7 @@ func (w *world) idle(o *node) bool {
 	if l == nil {
 		return false
 	}
-	if voter, listed := l.wanted()[o.name]; !listed || voter {
+	if _, listed := l.wanted()[o.name]; !listed || l.trusts(o.name, l.store.Compacted().SeqNo) {
 		return false
 	}
 	for _, n := range w.alive() {

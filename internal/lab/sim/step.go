@@ -180,11 +180,11 @@ func (w *world) wants(name uint64) bool { return w.trusting(name) != nil }
 // trusting is a node whose committed state trusts a name.
 func (w *world) trusting(name uint64) *node {
 	for _, n := range w.awake() {
-		trust := n.wanted()
+		at := n.store.Compacted().SeqNo
 		if w.cfg.Bug == EarlySecrets {
-			trust = n.wantedAt(n.store.Tip().SeqNo)
+			at = n.store.Tip().SeqNo
 		}
-		if trust[name] {
+		if n.trusts(name, at) {
 			return n
 		}
 	}

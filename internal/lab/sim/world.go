@@ -18,6 +18,9 @@ type Config struct {
 	Seed  uint64
 	Steps int
 	Nodes int // number of nodes at the start, 1 to 9
+	// Readers is the number of additional nodes at the start that never vote. If it is not 0, some
+	// of the nodes that join later are readers too.
+	Readers int
 	// Signed uses real signatures. Otherwise signatures are empty and cost no time.
 	Signed bool
 	// Trace receives a line for each event; nil discards them.
@@ -37,6 +40,8 @@ type Result struct {
 	Lost      int // number of answered writes that were lost with the leader
 	Reads     int // number of answered reads
 	Overtaken int // how often a node resumed from a snapshot
+	// ReaderReads is the part of Reads that readers answered.
+	ReaderReads int
 	// Digest is a checksum over all sent messages.
 	Digest uint32
 }
@@ -121,7 +126,7 @@ func (w *world) begin() error {
 	if err := w.add(nil); err != nil {
 		return err
 	}
-	for range w.cfg.Nodes - 1 {
+	for range w.cfg.Nodes + w.cfg.Readers - 1 {
 		asked := false
 		if err := w.calm(fmt.Sprintf("node %d is trusted", w.last+1), func() bool {
 			asked = asked || w.askFor(wish{w.last + 1, trusted})

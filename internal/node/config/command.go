@@ -90,6 +90,9 @@ type Join struct {
 	RetryTimeout time.Duration
 	// Follow redirects to the primary.
 	FollowRedirect bool
+	// Join as a reader: a node that serves reads, but never votes and never becomes primary.
+	// The ledger records this for the node's whole life.
+	Reader bool
 	// Fetch a recent snapshot from the service. Otherwise the node starts from its
 	// own snapshots, or replays the whole ledger.
 	FetchRecentSnapshot bool
@@ -184,6 +187,7 @@ func readJoin(f *fields, j *Join) {
 	f.str("target_rpc_address", &j.TargetRPCAddress, required)
 	f.duration("retry_timeout", &j.RetryTimeout, optional)
 	f.boolean("follow_redirect", &j.FollowRedirect)
+	f.boolean("reader", &j.Reader)
 	f.boolean("fetch_recent_snapshot", &j.FetchRecentSnapshot)
 	f.integer("fetch_snapshot_max_attempts", &j.FetchSnapshotTries, 1)
 	f.duration("fetch_snapshot_retry_interval", &j.FetchSnapshotWait, optional)

@@ -15,6 +15,7 @@ type nodeJSON struct {
 	NodeData         any                      `json:"nodeData"`
 	NodeID           synod.NodeID             `json:"nodeId"`
 	QuoteInfo        map[string]any           `json:"quoteInfo"`
+	Reader           bool                     `json:"reader,omitempty"` // it never votes
 	RetiredCommitted bool                     `json:"retiredCommitted"`
 	RPCInterfaces    map[string]interfaceJSON `json:"rpcInterfaces"`
 	Status           tables.NodeStatus        `json:"status"`
@@ -27,9 +28,10 @@ type interfaceJSON struct {
 
 func describeNode(tx tables.Reader, id synod.NodeID, info tables.NodeInfo) (nodeJSON, error) {
 	cert, _ := tx.Get(tables.NodeEndorsedCertificates, []byte(id))
+	_, reader := tx.Get(tables.NodeReaders, []byte(id))
 	n := nodeJSON{
 		Certificate: string(cert), NodeID: id, RetiredCommitted: info.RetiredCommitted,
-		RPCInterfaces: map[string]interfaceJSON{}, Status: info.Status,
+		RPCInterfaces: map[string]interfaceJSON{}, Status: info.Status, Reader: reader,
 	}
 	for name, i := range info.RPCInterfaces {
 		published := i.PublishedAddress

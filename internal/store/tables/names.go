@@ -97,6 +97,7 @@ const (
 	Raft           = "public:synod.internal.raft"            // unit → RaftConfig json; members of the consensus group
 	NodeStarts     = "public:synod.internal.node_starts"     // node ID raw → seqno json; where the log of a node that joined from a snapshot begins; other nodes have no row
 	NodeStatements = "public:synod.internal.node_statements" // node ID raw → NodeStatement json; the transparent statement by which a node joined; other nodes have no row
+	NodeReaders    = "public:synod.internal.node_readers"    // node ID raw → true json; nodes that joined as readers, and never vote; other nodes have no row
 	SealedResume   = "public:synod.gov.sealed_resume"        // unit → SealedResumePolicy json; whether nodes may seal the service's keys on their disks; without a row they may not
 	Recovery       = "public:synod.internal.recovery"        // unit → RecoveryReport json; where a recovered service resumed, and which entries were dropped
 )

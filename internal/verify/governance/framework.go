@@ -34,6 +34,9 @@ func (t *transaction) framework() {
 	}
 	take("", tables.Raft)
 	take("", tables.NodeStarts, tables.NodeStatements)
+	if left[tables.NodeReaders] && t.readersKeepRoles() {
+		take("", tables.NodeReaders)
+	}
 	if left[tables.Nodes] || left[tables.NodeEndorsedCertificates] {
 		if what := t.nodes(); what != "" {
 			take(what, tables.Nodes, tables.NodeEndorsedCertificates)

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"slices"
 
+	"synod"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -30,6 +31,15 @@ func (t *transaction) nodes() string {
 		return t.retirementCommitted(m)
 	}
 	return ""
+}
+
+// readersKeepRoles reports whether the transaction changes the role of no node. A reader's row is
+// written when the node joins, and removed when the node's record is gone.
+func (t *transaction) readersKeepRoles() bool {
+	m := t.writes(tables.NodeReaders)
+	return !slices.ContainsFunc(m.Writes, func(w kv.Write) bool {
+		return t.before.Has(tables.Nodes, w.Key) || t.nodeAfter(synod.NodeID(w.Key)) == ""
+	}) && !slices.ContainsFunc(m.Removes, func(id []byte) bool { return t.nodeAfter(synod.NodeID(id)) != "" })
 }
 
 // allPending reports whether all these nodes were still waiting for the members' trust.

@@ -46,7 +46,7 @@ func FromLedger(ctx context.Context, dirs ...string) (*State, error) {
 	return s, nil
 }
 
-// Names returns the names of members and users by ID.
+// Names returns the names of members, users and readers by ID.
 func (s *State) Names() map[string]string {
 	tx := s.store.Begin()
 	defer tx.Release()
@@ -67,6 +67,10 @@ func (s *State) Names() map[string]string {
 			return true
 		})
 	}
+	tx.ForEach(tables.NodeReaders, func(id, _ []byte) bool {
+		names[string(id)] = fmt.Sprintf("%.8s, a reader", id)
+		return true
+	})
 	return names
 }
 
@@ -208,6 +212,7 @@ func (c *copier) nodes() error {
 			ID     string          `json:"nodeId"`
 			Status string          `json:"status"`
 			Data   json.RawMessage `json:"nodeData"`
+			Reader bool            `json:"reader"`
 		} `json:"value"`
 	}
 	if err := c.read(c.ctx, "service/nodes", &list); err != nil {
@@ -217,6 +222,9 @@ func (c *copier) nodes() error {
 		row := map[string]any{"status": n.Status}
 		if len(n.Data) > 0 && string(n.Data) != "null" {
 			row["node_data"] = n.Data
+		}
+		if n.Reader {
+			c.raw(tables.NodeReaders, n.ID, []byte("true"))
 		}
 		if err := c.json(tables.Nodes, n.ID, row); err != nil {
 			return err

@@ -1,0 +1,102 @@
+package node
+
+import (
+	"errors"
+	"slices"
+
+	"synod"
+	"synod/internal/consensus"
+	"synod/internal/node/config"
+	"synod/internal/store/kv"
+	"synod/internal/store/tables"
+)
+
+// A reader is a node that follows the ledger and serves clients, but never votes. It says so in
+// its first request to join, and the primary records it in tables.NodeReaders together with the
+// node's row. Nothing changes this record while the node's row exists.
+
+// isReader reports whether this node is a reader.
+func (b *base) isReader() bool {
+	return b.cfg.Command.Type == config.CommandJoin && b.cfg.Command.Join.Reader
+}
+
+// applyReaders handles a committed change of the table of readers.
+func (r *roster) applyReaders(w kv.MapWrites) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, row := range w.Writes {
+		r.readers[synod.NodeID(row.Key)] = true
+	}
+	for _, key := range w.Removes {
+		delete(r.readers, synod.NodeID(key))
+	}
+	r.updateWanted()
+}
+
+// isReader reports whether a node is a reader.
+func (r *roster) isReader(id synod.NodeID) bool {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.readers[id]
+}
+
+// namesReader reports whether a raft name is that of a reader.
+func (r *roster) namesReader(name uint64) bool {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.readers[r.names[name]]
+}
+
+// trustedVoters returns the trusted nodes that are not readers, sorted by ID.
+func (r *roster) trustedVoters() []synod.NodeID { return slices.DeleteFunc(r.trusted(), r.isReader) }
+
+// readersIn returns the readers that get the ledger in a configuration, with their node-to-node
+// addresses.
+func (n *Node) readersIn(status *consensus.Status) map[string]any {
+	nodes := map[string]any{}
+	for _, name := range status.Configuration.GetLearners() {
+		if id, ok := n.roster.byRaftID(name); ok && n.roster.isReader(id) {
+			nodes[string(id)] = map[string]any{"address": n.addressOf(id)}
+		}
+	}
+	return nodes
+}
+
+// isCutOff reports whether this node is a reader that hears from no primary. Its state may then
+// be older by any time.
+func (n *Node) isCutOff() bool { return n.isReader() && n.replica.Role().Leader == 0 }
+
+var errOnlyReaders = errors.New("only readers would remain, and they cannot vote or lead: trust another node that is not a reader first")
+
+// keepsAVoter refuses changes of the table of nodes that remove the last trusted voter while
+// trusted readers remain. Members may take these readers for nodes that can run the service.
+func keepsAVoter(store *kv.Store, changes *kv.MapWrites) error {
+	tx := store.Begin()
+	defer tx.Release()
+	trusted := func(id []byte) bool {
+		info, _ := readable[tables.NodeInfo](tx, tables.Nodes, string(id))
+		return info.Status == tables.NodeTrusted
+	}
+	votes := func(id []byte) bool { return !tx.Has(tables.NodeReaders, id) && trusted(id) }
+	touched := slices.ContainsFunc(changes.Removes, votes) || slices.ContainsFunc(changes.Writes, func(w kv.Write) bool { return votes(w.Key) })
+	if !touched {
+		return nil
+	}
+	for _, key := range changes.Removes {
+		tx.Delete(tables.Nodes, key)
+	}
+	for _, w := range changes.Writes {
+		tx.Put(tables.Nodes, w.Key, w.Value)
+	}
+	anyRow := func(table string, is func([]byte) bool) (found bool) {
+		tx.ForEach(table, func(id, _ []byte) bool {
+			found = is(id)
+			return !found
+		})
+		return found
+	}
+	if anyRow(tables.NodeReaders, trusted) && !anyRow(tables.Nodes, votes) {
+		return errOnlyReaders
+	}
+	return nil
+}
