@@ -160,6 +160,8 @@ type networkProperties struct {
 	ProvisioningState  string              `json:"provisioningState,omitempty"`
 	RunningState       string              `json:"runningState,omitempty"`
 	NodeCount          int                 `json:"nodeCount,omitempty"`
+	Readers            *int                `json:"readers,omitempty"`
+	ReadersURI         string              `json:"readersUri,omitempty"`
 	Members            []memberResource    `json:"memberIdentityCertificates,omitempty"`
 	DeploymentType     *deploymentType     `json:"deploymentType,omitempty"`
 	EnclavePlatform    string              `json:"enclavePlatform,omitempty"`
@@ -216,10 +218,23 @@ func (p *networkProperties) state() string {
 	return p.condition(model.ConditionAvailable).Status
 }
 
-// healthyNodes counts the nodes that are well.
+// healthyReaders counts the readers that are well, and those that the network should have.
+func (p *networkProperties) healthyReaders() (well, wanted int) {
+	for _, node := range p.Nodes {
+		if node.Health == model.HealthOk && node.Role == model.RoleReader {
+			well++
+		}
+	}
+	if p.Readers != nil {
+		wanted = *p.Readers
+	}
+	return well, wanted
+}
+
+// healthyNodes counts the nodes that are well, without readers.
 func (p *networkProperties) healthyNodes() (n int) {
 	for _, node := range p.Nodes {
-		if node.Health == model.HealthOk {
+		if node.Health == model.HealthOk && !node.Reader {
 			n++
 		}
 	}

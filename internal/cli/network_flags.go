@@ -12,6 +12,7 @@ type networkFlags struct {
 	nodeCount, certificateDays                    int
 	tags, deployment, zones                       []string
 	deleteProtection                              bool
+	readers                                       int
 }
 
 func newNetworkFlags(c *cobra.Command) *networkFlags {
@@ -22,6 +23,7 @@ func newNetworkFlags(c *cobra.Command) *networkFlags {
 	f.StringVar(&w.runtime, "language-runtime", "", "JS")
 	f.StringSliceVar(&w.deployment, "deployment-type", nil, "app-source-uri=… and language-runtime=…")
 	f.IntVar(&w.nodeCount, "node-count", 0, "number of nodes: 1 (tolerates no failure), 3, 5, 7 or 9")
+	f.IntVar(&w.readers, "readers", 0, "number of additional nodes that serve reads but never vote, 0 to 16")
 	f.StringSliceVar(&w.zones, "zones", nil, "zones, as labels; nodes are distributed over them")
 	f.StringSliceVar(&w.tags, "tags", nil, "tags, NAME=VALUE; an empty value removes the tag")
 	f.StringVar(&w.release, "release", "", "release of the nodes' program")
@@ -83,6 +85,9 @@ func (w *networkFlags) apply(c *cobra.Command, body *networkResource) error {
 	}
 	if w.nodeCount != 0 {
 		p.NodeCount = w.nodeCount
+	}
+	if c.Flags().Changed("readers") {
+		p.Readers = &w.readers
 	}
 	if w.certificateDays != 0 {
 		p.CertificateDays = w.certificateDays

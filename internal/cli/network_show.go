@@ -71,6 +71,9 @@ func printNetwork(p *printer, net *networkResource) {
 		}
 	}
 	fmt.Fprintf(p.out, "  %-9s %d of %d healthy\n", "nodes", props.healthyNodes(), props.NodeCount)
+	if well, wanted := props.healthyReaders(); well+wanted > 0 {
+		fmt.Fprintf(p.out, "  %-9s %d of %d healthy%s\n", "readers", well, wanted, prefixed(", at ", props.ReadersURI))
+	}
 	printConditions(p, props.Conditions)
 }
 

@@ -31,6 +31,8 @@ const (
 	memberTagsMax = 16 << 10
 	// constitutionMax bounds a constitution's text, in bytes.
 	constitutionMax = 512 << 10
+	// readersMax bounds the readers of a network. The primary sends every entry to each of them.
+	readersMax = 16
 	// zonesMax bounds the number of zones.
 	zonesMax = 9
 	// tagsMax, tagNameMax and tagValueMax bound tags as ARM does.
@@ -80,6 +82,7 @@ type propertiesInput struct {
 
 // ownInput has the properties that only OwnVersion accepts.
 type ownInput struct {
+	Readers          *int         `json:"readers"`
 	Zones            *[]string    `json:"zones"`
 	Constitution     *string      `json:"constitution"`
 	Release          *string      `json:"release"`
@@ -168,6 +171,11 @@ func setEnum(to *string, sent, target string, f *faults, known ...string) {
 }
 
 func (s *Server) applyOwn(d *model.Desired, in ownInput, governed bool, f *faults) {
+	if in.Readers != nil {
+		if d.Readers = *in.Readers; d.Readers < 0 || d.Readers > readersMax {
+			f.add("properties.readers", "Invalid number of readers: %d. Use 0 to %d.", d.Readers, readersMax)
+		}
+	}
 	if in.Zones != nil {
 		d.Zones = *in.Zones
 		if len(d.Zones) > zonesMax || slices.ContainsFunc(d.Zones, func(z string) bool { return !label.MatchString(z) }) {

@@ -124,6 +124,8 @@ func TestBadRequests(t *testing.T) {
 		{"a zone twice", "PUT", base + "/new" + ownQuery, createBody(`,"zones":["a","a"]`), 400, model.CodeInvalidContent, "properties.zones"},
 		{"release", "PUT", base + "/new" + ownQuery, createBody(`,"release":"../../bin/sh"`), 400, model.CodeInvalidContent, "properties.release"},
 		{"strategy", "PUT", base + "/new" + ownQuery, createBody(`,"upgradeStrategy":"Hope"`), 400, model.CodeInvalidContent, "properties.upgradeStrategy"},
+		{"too many readers", "PUT", base + "/new" + ownQuery, createBody(`,"readers":17`), 400, model.CodeInvalidContent, "properties.readers"},
+		{"negative readers", "PATCH", base + "/there" + ownQuery, `{"properties":{"readers":-1}}`, 400, model.CodeInvalidContent, "properties.readers"},
 		{"certificate days", "PUT", base + "/new" + ownQuery, createBody(`,"certificateDays":0`), 400, model.CodeInvalidContent, "properties.certificateDays"},
 		{"backup target", "PUT", base + "/new" + ownQuery, createBody(`,"backupPolicy":{"target":"file:///etc"}`), 400, model.CodeInvalidContent, "properties.backupPolicy.target"},
 		{"backup interval", "PUT", base + "/new" + ownQuery, createBody(`,"backupPolicy":{"every":"1s"}`), 400, model.CodeInvalidContent, "properties.backupPolicy.every"},

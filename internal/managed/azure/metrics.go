@@ -92,7 +92,7 @@ func (s *Server) networkMetrics(ctx context.Context, w io.Writer) error {
 	}
 	fmt.Fprint(w, "# HELP synod_network_nodes_wanted Nodes that the network should have.\n# TYPE synod_network_nodes_wanted gauge\n")
 	for _, n := range all {
-		fmt.Fprintf(w, "synod_network_nodes_wanted{network=%q} %d\n", n.ID.Name, n.Desired.NodeCount)
+		fmt.Fprintf(w, "synod_network_nodes_wanted{network=%q} %d\n", n.ID.Name, n.Desired.NodeCount+n.Desired.Readers)
 	}
 	fmt.Fprint(w, "# HELP synod_network_nodes Nodes by health.\n# TYPE synod_network_nodes gauge\n")
 	for _, n := range all {

@@ -64,6 +64,8 @@ type memberOutput struct {
 
 // ownOutput has the properties that only OwnVersion has.
 type ownOutput struct {
+	Readers            int                 `json:"readers"`
+	ReadersURI         string              `json:"readersUri,omitempty"`
 	Zones              []string            `json:"zones"`
 	Constitution       string              `json:"constitution,omitempty"`
 	ConstitutionDigest string              `json:"constitutionDigest,omitempty"`
@@ -146,6 +148,7 @@ func (o *networkOutput) expand(wanted string) error {
 func ownProperties(n model.Network) *ownOutput {
 	d, status := n.Desired, n.Status
 	o := &ownOutput{
+		Readers: d.Readers, ReadersURI: status.ReadersURI,
 		Zones: d.Zones, Constitution: d.Constitution, ConstitutionDigest: status.ConstitutionDigest,
 		Release: d.Release, RunningRelease: status.Release, UpgradeStrategy: d.UpgradeStrategy,
 		Backup:           backupOutput{Target: model.Redact(d.Backup.Target), Keep: d.Backup.Keep, Continuous: d.Backup.Continuous},

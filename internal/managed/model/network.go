@@ -82,9 +82,10 @@ const (
 
 // Desired is the state of a network that its user wants.
 type Desired struct {
-	NodeCount int      `json:"nodeCount"`       // 1, 3, 5, 7 or 9
-	Zones     []string `json:"zones,omitempty"` // labels; the nodes are distributed over them
-	Members   []Member `json:"members"`         // at the creation; later changes need proposals
+	NodeCount int      `json:"nodeCount"`         // 1, 3, 5, 7 or 9
+	Readers   int      `json:"readers,omitempty"` // further nodes, which never vote
+	Zones     []string `json:"zones,omitempty"`   // labels; the nodes are distributed over them
+	Members   []Member `json:"members"`           // at the creation; later changes need proposals
 
 	LanguageRuntime string `json:"languageRuntime,omitempty"` // JS
 	AppSourceURI    string `json:"appSourceUri,omitempty"`    // AppCustom or AppSample
@@ -161,6 +162,8 @@ type Status struct {
 
 	AppURI             string `json:"appUri,omitempty"`
 	IdentityServiceURI string `json:"identityServiceUri,omitempty"`
+	// ReadersURI is the address that leads to the readers; "" for a network without readers.
+	ReadersURI string `json:"readersUri,omitempty"`
 
 	ServiceCertificate string     `json:"serviceCertificate,omitempty"` // PEM
 	PreviousIdentities []Identity `json:"previousIdentities,omitempty"` // oldest first
@@ -210,6 +213,7 @@ type Leak struct {
 const (
 	RolePrimary = "Primary"
 	RoleBackup  = "Backup"
+	RoleReader  = "Reader"
 	RoleLearner = "Learner"
 	RolePending = "Pending"
 	RoleRetired = "Retired"
@@ -232,6 +236,8 @@ type NodeStatus struct {
 	Release string `json:"release,omitempty"`
 	PID     int    `json:"pid,omitempty"`
 
+	// Reader: the node never votes. Its Role is RoleReader once it gets the ledger.
+	Reader bool   `json:"reader,omitempty"`
 	Role   string `json:"role,omitempty"`
 	Health string `json:"health,omitempty"`
 	Reason string `json:"reason,omitempty"` // why Health is not Ok

@@ -12,6 +12,7 @@ const (
 	CodeNotImplemented             = "NotImplemented"
 	CodeOperationFailed            = "OperationFailed"
 	CodeOperationTimedOut          = "OperationTimedOut"
+	CodeReadersNotSupported        = "ReadersNotSupported"
 	CodeRehearsalFailed            = "RehearsalFailed"
 	CodeReleaseNotApproved         = "ReleaseNotApproved"
 	CodeReleaseUnknown             = "ReleaseUnknown"

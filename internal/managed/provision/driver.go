@@ -118,9 +118,20 @@ type GenesisMember struct {
 type Join struct {
 	Target             string // host:port of a node
 	ServiceCertificate string // PEM
+	// Reader: the node joins as a reader.
+	Reader bool
 	// History names the disk with earlier ledger files that the new node brings; nil for none. Only
 	// drivers whose nodes run on other machines get it.
 	History *History
+}
+
+// Config returns command.join of a node's configuration.
+func (j Join) Config() map[string]any {
+	c := map[string]any{"target_rpc_address": j.Target, "retry_timeout": "200ms"}
+	if j.Reader { // earlier releases refuse the key
+		c["reader"] = true
+	}
+	return c
 }
 
 // History is the earlier part of the ledger on the disk of a stopped node.
@@ -175,6 +186,7 @@ type Node struct {
 	Kind    Kind
 	Zone    string
 	Release string
+	Reader  bool // it never votes
 	// Waiting is the reason why the node's process has not started yet, such as an image that is
 	// still being fetched or a machine without room; "" once it has started.
 	Waiting string

@@ -38,10 +38,21 @@ type Endpoints interface {
 	// network had no endpoint yet; the endpoint keeps it. The endpoint calls lost if a node refuses a
 	// connection. It works until Close is called or ctx ends.
 	Open(ctx context.Context, network, before string, lost func()) (Endpoint, error)
+	// OpenReaders is Open for a second address, which leads to the network's readers. It spreads
+	// connections over all nodes of its routes.
+	OpenReaders(ctx context.Context, network, before string, lost func()) (Router, error)
 }
 
 // Endpoint is the permanent address of a network. It leads to a node, if possible to the primary.
 type Endpoint interface {
+	Router
+	// Serves reports whether the endpoint leads to a node of the service with this certificate. now
+	// is the time for the check of certificates.
+	Serves(ctx context.Context, certificate string, now time.Time) bool
+}
+
+// Router is an address that leads to some nodes of a network.
+type Router interface {
 	// Address returns the host:port for clients. If it changes, the earlier one also works.
 	Address() string
 	// Route sets the nodes for new connections by their addresses, the preferred one first.
@@ -51,9 +62,6 @@ type Endpoint interface {
 	Leave(ctx context.Context, address string)
 	// Drop ends the connections to a node that does not answer, so that clients do not wait for it.
 	Drop(address string)
-	// Serves reports whether the endpoint leads to a node of the service with this certificate. now
-	// is the time for the check of certificates.
-	Serves(ctx context.Context, certificate string, now time.Time) bool
 	// Close closes the endpoint and all connections.
 	Close()
 }
@@ -67,6 +75,15 @@ type proxies struct {
 
 // Open implements Endpoints.
 func (p *proxies) Open(ctx context.Context, _, before string, lost func()) (Endpoint, error) {
+	return p.open(ctx, before, false, lost)
+}
+
+// OpenReaders implements Endpoints.
+func (p *proxies) OpenReaders(ctx context.Context, _, before string, lost func()) (Router, error) {
+	return p.open(ctx, before, true, lost)
+}
+
+func (p *proxies) open(ctx context.Context, before string, spreads bool, lost func()) (Endpoint, error) {
 	_, port, err := net.SplitHostPort(before)
 	if err != nil {
 		free, err := freePort(ctx, p.bind, p.from, p.to, int(p.next.Add(1)))
@@ -79,6 +96,7 @@ func (p *proxies) Open(ctx context.Context, _, before string, lost func()) (Endp
 	if err != nil {
 		return nil, fmt.Errorf("network address in use by another program: %s: %w", before, err)
 	}
+	e.spreads.Store(spreads)
 	return e, nil
 }
 
@@ -93,6 +111,8 @@ type endpoint struct {
 	routes   atomic.Pointer[routes]
 	lost     func() // called when the first node of the routes refuses a connection
 	conns    atomic.Int64
+	spreads  atomic.Bool // each connection begins with the next node of the routes
+	turn     atomic.Uint32
 	cancel   context.CancelFunc
 	done     chan struct{}
 
@@ -309,7 +329,7 @@ func (e *endpoint) dial(ctx context.Context) (conn net.Conn, address string, err
 	defer cancel()
 	dialer := &net.Dialer{Timeout: dialTimeout}
 	for {
-		for i, address := range e.routes.Load().addresses {
+		for i, address := range e.candidates() {
 			conn, err = dialer.DialContext(ctx, "tcp", address)
 			if err == nil {
 				return conn, address, nil
@@ -324,6 +344,16 @@ func (e *endpoint) dial(ctx context.Context) (conn net.Conn, address string, err
 		case <-time.After(routePoll):
 		}
 	}
+}
+
+// candidates returns the addresses to try for a new connection, in order.
+func (e *endpoint) candidates() []string {
+	all := e.routes.Load().addresses
+	if !e.spreads.Load() || len(all) < 2 {
+		return all
+	}
+	first := int(e.turn.Add(1) % uint32(len(all))) //nolint:gosec // few nodes
+	return slices.Concat(all[first:], all[:first])
 }
 
 // Serves implements Endpoint.

@@ -38,6 +38,9 @@ func (w *worker) takeStep(ctx context.Context, s Step) error {
 	case StepForget:
 		return w.forgetNode(ctx, s)
 	case StepEndpoint:
+		if s.Reader {
+			return w.openReaders(ctx)
+		}
 		return w.openEndpoint(ctx)
 	case StepPause:
 		return w.stopNodes(ctx)
@@ -127,7 +130,7 @@ func (w *worker) startNode(ctx context.Context, s Step) error {
 		}
 		spec.Genesis = genesis
 	case KindJoin:
-		spec.Join = Join{Target: w.seen.joinAddress(), ServiceCertificate: w.seen.Service.Certificate, History: s.History}
+		spec.Join = Join{Target: w.seen.joinAddress(), ServiceCertificate: w.seen.Service.Certificate, History: s.History, Reader: s.Reader}
 	case KindRecover:
 		from, err := w.recoverFrom(ctx)
 		if err != nil {
@@ -382,6 +385,10 @@ func (w *worker) moveClientsAway(ctx context.Context, id string) {
 		return
 	}
 	address := w.seen.Nodes[i].Address
+	if w.seen.Nodes[i].Reader {
+		w.leaveReader(ctx, address)
+		return
+	}
 	others := slices.DeleteFunc(slices.Clone(w.routes), func(a string) bool { return a == address })
 	if len(others) == 0 {
 		return

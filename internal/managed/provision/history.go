@@ -67,7 +67,7 @@ func (w *watcher) describeLedger(n *NodeView) {
 	n.Fetching = n.Alive && (!known || l.entry > 1 && time.Since(l.changed) < historyStall)
 }
 
-// readHistory asks the voting nodes which part of the ledger they have.
+// readHistory asks the voters and the readers which part of the ledger they have.
 func (w *watcher) readHistory(ctx context.Context, o *Observed) {
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
@@ -76,7 +76,7 @@ func (w *watcher) readHistory(ctx context.Context, o *Observed) {
 		if l.entry > 1 {
 			wait = 0
 		}
-		if c != nil && n.Alive && !n.Silent && slices.Contains(o.Service.Voters, n.NodeID) && time.Since(l.asked) >= wait {
+		if c != nil && n.Alive && !n.Silent && (n.Serves || slices.Contains(o.Service.Voters, n.NodeID)) && time.Since(l.asked) >= wait {
 			var state struct {
 				First uint64 `json:"ledger_first_seqno"`
 			}
@@ -105,7 +105,7 @@ func (w *watcher) readHistory(ctx context.Context, o *Observed) {
 func (o *Observed) ledgerFrom() (first uint64) {
 	for _, n := range o.Nodes {
 		switch {
-		case !n.Alive || n.Status == "" || n.Removable:
+		case !n.Alive || n.Status == "" || n.Removable || n.Reader && n.LedgerFrom == 0:
 		case n.LedgerFrom == 0:
 			return 0
 		case first == 0 || n.LedgerFrom < first:

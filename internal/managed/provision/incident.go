@@ -104,7 +104,7 @@ func (w *worker) lostNodes(before []model.NodeStatus) []model.LostNode {
 		}
 		counts := n.Status == "Trusted"
 		if !o.Service.Known { // no node answers: use the last known roles
-			counts = role == model.RolePrimary || role == model.RoleBackup || role == model.RoleLearner
+			counts = role == model.RolePrimary || role == model.RoleBackup || role == model.RoleLearner || role == model.RoleReader
 		}
 		silent := n.Alive && (n.Silent || n.Mute >= silentAfter)
 		if !counts || n.Stopped || n.Alive && !silent {

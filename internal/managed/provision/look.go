@@ -74,6 +74,7 @@ func (w *worker) observeEndpoint(ctx context.Context) {
 	if w.serving != o.Service.Certificate && o.Service.Primary != "" && w.endpoint.Serves(ctx, o.Service.Certificate, o.Now) {
 		w.serving = o.Service.Certificate
 	}
+	w.observeReaders(ctx)
 	o.EndpointOpen = true
 	o.EndpointServes = w.serving == o.Service.Certificate
 }

@@ -107,9 +107,11 @@ type consensus struct {
 		Configs []struct {
 			Nodes map[string]json.RawMessage `json:"nodes"`
 		} `json:"configs"`
-		View       uint64 `json:"current_view"`
-		Leadership string `json:"leadership_state"`
-		DiskFull   bool   `json:"disk_full"`
+		Readers    map[string]json.RawMessage `json:"readers"` // nil on nodes of earlier releases
+		Primary    string                     `json:"primary_id"`
+		View       uint64                     `json:"current_view"`
+		Leadership string                     `json:"leadership_state"`
+		DiskFull   bool                       `json:"disk_full"`
 	} `json:"details"`
 }
 
@@ -163,6 +165,7 @@ func (w *watcher) observe(ctx context.Context, nodes []Node, known string, o *Ob
 		o.Service.Primary = ask.NodeID
 	}
 	o.applyAcks(mine, primary)
+	o.applyReaders(mine, primary, answers)
 	w.readTip(ctx, c, o)
 	return c
 }
@@ -260,7 +263,7 @@ func (w *watcher) anyMute() bool {
 }
 
 // choosePrimary returns the primary with the highest view, or else any node that takes part in
-// consensus.
+// consensus, if possible a voter.
 func (w *watcher) choosePrimary(nodes []Node, answers map[int]consensus) (ask *Node, primary bool) {
 	view := uint64(0)
 	for i, n := range nodes {
@@ -269,7 +272,7 @@ func (w *watcher) choosePrimary(nodes []Node, answers map[int]consensus) (ask *N
 			continue
 		}
 		leads := a.Details.Leadership == "Leader"
-		if ask == nil || leads && (!primary || a.Details.View > view) {
+		if ask == nil || ask.Reader && !n.Reader || leads && (!primary || a.Details.View > view) {
 			ask, primary, view = &nodes[i], leads, a.Details.View
 		}
 	}
@@ -279,6 +282,7 @@ func (w *watcher) choosePrimary(nodes []Node, answers map[int]consensus) (ask *N
 type nodeRow struct {
 	ID     string `json:"node_id"`
 	Status string `json:"status"`
+	Reader bool   `json:"reader"`
 	Data   struct {
 		Network string `json:"network"`
 		Ordinal int    `json:"ordinal"`
@@ -354,11 +358,12 @@ func (o *Observed) matchNodes(network string, all, removable []nodeRow) {
 		switch {
 		case i >= 0:
 			o.Nodes[i].Status, o.Nodes[i].Removable = row.Status, gone
+			o.Nodes[i].Reader = o.Nodes[i].Reader || row.Reader
 		case ours && !retired && o.isStarting(row):
 			// It may have joined after the driver was asked. The next observation shows it.
 		case ours && (retired || !o.claimsUsedOrdinal(row)):
 			o.Lost = append(o.Lost, NodeView{
-				Node:   Node{Ordinal: row.Data.Ordinal, NodeID: row.ID, Zone: row.Data.Zone, Release: row.Data.Release, Why: "nothing is left of it"},
+				Node:   Node{Ordinal: row.Data.Ordinal, NodeID: row.ID, Zone: row.Data.Zone, Release: row.Data.Release, Reader: row.Reader, Why: "nothing is left of it"},
 				Status: row.Status, Removable: gone,
 			})
 		case !retired:
@@ -409,7 +414,7 @@ func (w *watcher) readTip(ctx context.Context, c *client.Client, o *Observed) {
 func (w *watcher) readCertificates(ctx context.Context, o *Observed) {
 	now := o.Now
 	missing := slices.ContainsFunc(o.Nodes, func(n NodeView) bool {
-		return n.Alive && n.Status == "Trusted" && w.mute[n.Ordinal] == 0 && slices.Contains(o.Service.Voters, n.NodeID) && n.CertificateNotAfter.IsZero()
+		return n.Alive && n.Status == "Trusted" && w.mute[n.Ordinal] == 0 && (n.Serves || slices.Contains(o.Service.Voters, n.NodeID)) && n.CertificateNotAfter.IsZero()
 	})
 	if since := now.Sub(w.certsSeen); !missing && since >= 0 && since < certificatesEvery {
 		return

@@ -31,6 +31,8 @@ func Plan(d model.Desired, o Observed) []Step {
 		p.planRestore()
 	case !o.Service.Known:
 		p.planFirstNode()
+	case p.onlyReadersRun():
+		p.stopForRecovery()
 	default:
 		p.planRunning()
 	}
@@ -41,6 +43,8 @@ type planner struct {
 	d     model.Desired
 	o     Observed
 	steps []Step
+	// readers: the voters are as wanted, and the plan is now about the readers.
+	readers bool
 }
 
 func (p *planner) add(s Step) { p.steps = append(p.steps, s) }
@@ -51,7 +55,7 @@ func (p *planner) wait(reason, format string, args ...any) {
 }
 
 func nodeStep(kind StepKind, n NodeView, reason, message string) Step {
-	return Step{Kind: kind, Ordinal: n.Ordinal, NodeID: n.NodeID, Zone: n.Zone, Release: n.Release, Reason: reason, Message: message}
+	return Step{Kind: kind, Ordinal: n.Ordinal, NodeID: n.NodeID, Zone: n.Zone, Release: n.Release, Reader: n.Reader, Reason: reason, Message: message}
 }
 
 func (p *planner) planTakeDown() {
@@ -219,6 +223,7 @@ func (p *planner) planRunning() {
 		return
 	}
 	p.planOpening()
+	p.planReaders()
 }
 
 // planCleanUp removes nodes that are no longer needed. While a service recovers, it keeps the

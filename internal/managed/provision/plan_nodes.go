@@ -24,13 +24,14 @@ func (n NodeView) mayStillJoin(now time.Time) bool {
 	return n.Waiting != "" || now.Sub(n.StartedAt) <= joinGrace
 }
 
+// takeCensus groups the nodes that vote, or will vote.
 func (p *planner) takeCensus() census {
 	var c census
 	for _, n := range slices.Concat(p.o.Nodes, p.o.Lost) {
 		lost := !slices.ContainsFunc(p.o.Nodes, func(m NodeView) bool { return m.NodeID == n.NodeID && m.Ordinal == n.Ordinal })
 		votes := slices.Contains(p.o.Service.Voters, n.NodeID)
 		switch {
-		case n.isWaitingSpare():
+		case n.isWaitingSpare(), n.Reader:
 		case n.Status == "Retired":
 			c.going = c.going || !n.Removable
 		case n.Status == "" && n.Alive && n.mayStillJoin(p.o.Now):
@@ -114,12 +115,12 @@ func (p *planner) start(reason string) {
 	release := p.o.Target
 	if !p.mayJoin() {
 		for _, n := range p.o.Nodes {
-			if n.Status == "Trusted" && n.Alive {
+			if n.Status == "Trusted" && n.Alive && !n.Reader {
 				release = n.Release
 			}
 		}
 	}
-	p.add(Step{Kind: StepStart, Ordinal: -1, NodeKind: KindJoin, Zone: p.zone(), Release: release, Reason: reason})
+	p.add(Step{Kind: StepStart, Ordinal: -1, NodeKind: KindJoin, Zone: p.zone(), Release: release, Reader: p.readers, Reason: reason})
 }
 
 // mayJoin reports whether the join policy allows the wanted release. If all nodes already run
@@ -129,19 +130,20 @@ func (p *planner) mayJoin() bool {
 	return p.o.TargetKnown && (len(p.o.Service.Allowed) == 0 || p.o.Service.Allowed.has(p.o.TargetCode))
 }
 
-// zone returns the zone with the fewest nodes, including those that are about to start.
+// zone returns the zone with the fewest nodes, including those that are about to start. Voters and
+// readers are counted apart.
 func (p *planner) zone() string {
 	if len(p.d.Zones) == 0 {
 		return ""
 	}
 	in := map[string]int{}
 	for _, n := range p.o.Nodes {
-		if n.Alive && n.Status != "Retired" && !n.Replace && !n.Silent {
+		if n.Alive && n.Status != "Retired" && !n.Replace && !n.Silent && n.Reader == p.readers {
 			in[n.Zone]++
 		}
 	}
 	for _, s := range p.steps {
-		if s.Kind == StepStart {
+		if s.Kind == StepStart && s.Reader == p.readers {
 			in[s.Zone]++
 		}
 	}
@@ -154,7 +156,7 @@ func (p *planner) zone() string {
 func (p *planner) nodeToRetire(from []NodeView) NodeView {
 	in := map[string]int{}
 	for _, n := range p.o.Nodes {
-		if n.Status == "Trusted" && n.Alive {
+		if n.Status == "Trusted" && n.Alive && n.Reader == p.readers {
 			in[n.Zone]++
 		}
 	}

@@ -18,7 +18,7 @@ var noon = time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 // P primary, v votes, t Trusted, p Pending, r Retired, R removable, d dead,
 // s silent, m marked for replacement, n of the release next, l lost, o old (started
 // long ago), c started to recover, z in zone b, w waits for its machine, h lacks the
-// history before entry 500, f fetches it, u does not report what it has.
+// history before entry 500, f fetches it, u does not report what it has, e reader, E reader that serves.
 func scene(nodes ...string) Observed {
 	o := Observed{
 		Now: noon, Operator: "Active", EndpointOpen: true, EndpointServes: true, Target: "first", TargetCode: Code{VirtualHostData: {"f"}}, TargetKnown: true,
@@ -72,6 +72,10 @@ func scene(nodes ...string) Observed {
 				n.LedgerFrom = 0
 			case 'S':
 				n.Spare = true
+			case 'e':
+				n.Reader = true
+			case 'E':
+				n.Reader, n.Serves, n.CertificateNotAfter = true, true, o.Service.NotAfter
 			case 'L':
 				n.Lent = lendsMax
 			}

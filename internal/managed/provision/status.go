@@ -31,7 +31,7 @@ func conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 				stuck++
 			}
 		}
-		if n.Status == "Trusted" && (!n.Alive || n.Silent) {
+		if n.Status == "Trusted" && (!n.Alive || n.Silent) && !n.Reader {
 			bad = append(bad, fmt.Sprintf("node %d", n.Ordinal))
 		}
 	}
@@ -57,6 +57,9 @@ func conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 			lost += "; " + all[1].Message
 		}
 		all[1].Reason, all[1].Message = "NodesLost", lost
+	}
+	if missing := missingReaders(d, o); missing != "" && all[1].Status == "False" {
+		all[1].Status, all[1].Reason, all[1].Message = "True", "ReadersMissing", missing
 	}
 	for _, step := range steps {
 		switch {
@@ -231,7 +234,7 @@ func (w *watcher) nodeStatus(o *Observed, n NodeView) model.NodeStatus {
 	s := model.NodeStatus{
 		Ordinal: n.Ordinal, NodeID: n.NodeID, Zone: n.Zone, Address: n.Address, Release: n.Release, PID: n.PID,
 		View: n.View, Seqno: n.Seqno, LedgerFrom: w.ledgers[n.NodeID].stored, CertificateNotAfter: n.CertificateNotAfter, Evidence: w.evidence[n.NodeID],
-		Role: model.RoleNone, Health: model.HealthOk,
+		Reader: n.Reader, Role: model.RoleNone, Health: model.HealthOk,
 	}
 	votes := slices.Contains(o.Service.Voters, n.NodeID)
 	switch {
@@ -243,6 +246,8 @@ func (w *watcher) nodeStatus(o *Observed, n NodeView) model.NodeStatus {
 		s.Role = model.RolePrimary
 	case n.Status == "Trusted" && votes:
 		s.Role = model.RoleBackup
+	case n.Status == "Trusted" && n.Reader && (n.Serves || !n.CertificateNotAfter.IsZero()):
+		s.Role = model.RoleReader
 	case n.Status == "Trusted":
 		s.Role = model.RoleLearner
 	}
@@ -257,6 +262,8 @@ func (w *watcher) nodeStatus(o *Observed, n NodeView) model.NodeStatus {
 		s.Health, s.Reason = model.HealthUnknown, "its disk is full"
 	case n.Waiting != "":
 		s.Health, s.Reason = model.HealthUnknown, "waiting to start: "+n.Waiting
+	case o.Service.Known && s.Role == model.RoleReader && !n.Serves:
+		s.Health, s.Reason = model.HealthUnknown, "it does not answer, or hears from no primary"
 	case !o.Service.Known || n.Status == "":
 		s.Health, s.Reason = model.HealthUnknown, "starting"
 	}

@@ -42,6 +42,7 @@ type Step struct {
 	NodeKind Kind   // of StepStart
 	Zone     string
 	Release  string
+	Reader   bool // the node, or the endpoint, is for readers
 	// Reason is a word and Message a sentence; users see both.
 	Reason, Message string
 	// Background marks a step that does not keep the network from its desired state.
@@ -60,6 +61,8 @@ type Service struct {
 	NotAfter    time.Time
 	Primary     string   // node ID, "" while there is none
 	Voters      []string // node IDs
+	// Readers are the IDs of the readers that get the ledger; nil if the release has no readers.
+	Readers []string
 	// Allowed is the code that may join; empty if the join policy was not read.
 	Allowed Code
 	// Holders is the number of members with a recovery key, ActiveHolders the number
@@ -82,6 +85,8 @@ type NodeView struct {
 	Silent bool
 	// Mute is the time for which a running node has not answered this server.
 	Mute time.Duration
+	// Serves: the node is a reader that answers, and hears from a primary.
+	Serves bool
 	// DiskFull: the node writes nothing until its disk has free space.
 	DiskFull bool
 	// CertificateNotAfter is the end of its certificate's validity; zero if unknown.
@@ -116,6 +121,8 @@ type Observed struct {
 	// service certificate.
 	EndpointOpen, EndpointServes bool
 	EndpointError                string // why it could not be opened; users see this
+	// ReadersOpen: the endpoint that leads to the readers is open.
+	ReadersOpen bool
 	// ExportsLogs: the nodes' log lines are exported. LogsError is the reason why the
 	// receiver does not accept them.
 	ExportsLogs bool

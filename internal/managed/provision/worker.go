@@ -45,18 +45,20 @@ type worker struct {
 	opID     string           // of the operation that was running last
 	seen     *Observed
 	endpoint Endpoint
+	readers  Router   // leads to the readers; nil if it is not open
 	routes   []string // the addresses that the endpoint forwards to
 	serving  string   // the certificate that the endpoint was seen to serve
 	// openRefused: by the constitution, only members can open the service.
-	openRefused bool
-	checked     string // the last constitution that passed checkConstitution
-	cannotOpen  string // why the endpoint is not open
-	keepPolicy  bool   // only members can remove the replaced release from the join policy
-	ended       bool   // the network was deleted
-	failures    int    // steps in a row that failed
-	startAfter  time.Time
-	startPause  time.Duration
-	progress    time.Time // when a step was taken last
+	openRefused  bool
+	checked      string // the last constitution that passed checkConstitution
+	cannotOpen   string // why the endpoint is not open
+	keepPolicy   bool   // only members can remove the replaced release from the join policy
+	ended        bool   // the network was deleted
+	failures     int    // steps in a row that failed
+	startAfter   time.Time
+	startPause   time.Duration
+	readerFailed bool      // startAfter is due to a reader, so voters do not wait for it
+	progress     time.Time // when a step was taken last
 
 	incident     *model.Incident // the open one, or nil
 	incidentRead bool            // the open incident was read from the store
@@ -224,7 +226,7 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 			w.failOperation(ctx, &model.Error{Code: s.Reason, Message: s.Message})
 			return pause
 		case StepStart:
-			if now := time.Now(); now.Before(w.startAfter) {
+			if now := time.Now(); now.Before(w.startAfter) && (s.Reader || !w.readerFailed) {
 				return min(w.startAfter.Sub(now), idlePause)
 			}
 		}
@@ -298,7 +300,7 @@ func (w *worker) delayRestarts(s Step) {
 	again := s.Kind == StepStart && s.NodeKind == KindRecover
 	if again || s.Kind == StepDiscard && (s.Reason == "Ended" || s.Reason == "NotJoined") {
 		w.startPause = min(max(2*w.startPause, backoffMin), backoffMax)
-		w.startAfter = time.Now().Add(w.startPause)
+		w.startAfter, w.readerFailed = time.Now().Add(w.startPause), s.Reader
 	}
 }
 
@@ -359,6 +361,7 @@ func (w *worker) creationFailed() bool {
 }
 
 func (w *worker) closeEndpoint() {
+	w.closeReaders()
 	if w.endpoint != nil {
 		w.endpoint.Close()
 		w.endpoint, w.routes, w.serving = nil, nil, ""

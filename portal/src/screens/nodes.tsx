@@ -27,7 +27,7 @@ export function loss(n: api.Network, s: api.NodeStatus): string {
   const majority = Math.floor(voters.length / 2) + 1
   if (majorityLost(n)) return 'Too few nodes are left. Recover the network first.'
   if (n.operation) return 'An operation is running.'
-  if (s.health === 'Ok' && up - 1 < majority && voters.length > 1)
+  if (s.health === 'Ok' && s.role !== 'Reader' && up - 1 < majority && voters.length > 1)
     return `Only ${up} of ${voters.length} nodes answer, and ${majority} are needed. Wait until the others answer.`
   return ''
 }

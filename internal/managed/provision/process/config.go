@@ -62,7 +62,7 @@ func (d *Driver) config(spec provision.NodeSpec) object {
 	command := object{"type": spec.Kind, "service_certificate_file": "service_cert.pem"}
 	switch spec.Kind {
 	case provision.KindJoin:
-		command["join"] = object{"target_rpc_address": spec.Join.Target, "retry_timeout": "200ms"}
+		command["join"] = spec.Join.Config()
 	case provision.KindRecover:
 		recover := object{
 			"previous_service_identity_file":            "previous_cert.pem",

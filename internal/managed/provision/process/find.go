@@ -166,6 +166,7 @@ func (d *Driver) node(network string, ordinal int) (provision.Node, error) {
 	var spec specFile
 	if l.json(filepath.Join(home, "spec.json"), &spec) {
 		n.Kind, n.Zone, n.Release, n.StartedAt = spec.Kind, spec.Zone, spec.Release.Name, spec.StartedAt
+		n.Reader = spec.Reader
 	}
 	p, alive := l.process(home)
 	n.PID, n.Alive = p.PID, alive

@@ -25,6 +25,7 @@ type specFile struct {
 	Release   provision.Release `json:"release"`
 	StartedAt time.Time         `json:"startedAt"`
 	Command   []string          `json:"command,omitempty"`
+	Reader    bool              `json:"reader,omitempty"`
 }
 
 // Start implements provision.Driver.
@@ -57,7 +58,7 @@ func (d *Driver) Start(ctx context.Context, spec provision.NodeSpec) (provision.
 		return provision.Node{}, errors.Join(fmt.Errorf("prepare node %d: %w", ordinal, err), os.RemoveAll(home))
 	}
 	command := append(append([]string{spec.Release.Path}, spec.Release.Args...), "--config", configFile(home), "--log-level", d.o.LogLevel)
-	if err := writeJSON(filepath.Join(home, "spec.json"), specFile{spec.Kind, spec.Zone, spec.Release, time.Now().UTC(), command}); err != nil {
+	if err := writeJSON(filepath.Join(home, "spec.json"), specFile{spec.Kind, spec.Zone, spec.Release, time.Now().UTC(), command, spec.Join.Reader}); err != nil {
 		return provision.Node{}, err
 	}
 	if err := d.launch(home, spec, ordinal); err != nil {
@@ -66,7 +67,7 @@ func (d *Driver) Start(ctx context.Context, spec provision.NodeSpec) (provision.
 	// The node runs now, even if its state cannot be read.
 	n, err := d.node(spec.Network, ordinal)
 	if err != nil {
-		n = provision.Node{Ordinal: ordinal, Kind: spec.Kind, Zone: spec.Zone, Release: spec.Release.Name, Alive: true}
+		n = provision.Node{Ordinal: ordinal, Kind: spec.Kind, Zone: spec.Zone, Release: spec.Release.Name, Reader: spec.Join.Reader, Alive: true}
 	}
 	return n, nil
 }
