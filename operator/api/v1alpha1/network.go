@@ -41,6 +41,12 @@ type NetworkSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self in [1, 3, 5, 7, 9]",message="use 1, 3, 5, 7 or 9 nodes: an even number survives no more losses than one node less"
 	// +kubebuilder:default=3
 	Nodes int32 `json:"nodes"`
+	// Readers is the number of further nodes that serve reads but never vote. The Service
+	// NETWORK-readers leads to them.
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=16
+	// +optional
+	Readers int32 `json:"readers,omitempty"`
 
 	// Release is the name of a Release. A change is an upgrade: it replaces node by node. Empty
 	// means the release that was current when the network was created.
@@ -270,6 +276,12 @@ type NetworkStatus struct {
 	// Endpoint is the host:port for clients.
 	// +optional
 	Endpoint string `json:"endpoint,omitempty"`
+	// ReadyReaders is the number of readers that serve clients.
+	// +optional
+	ReadyReaders int32 `json:"readyReaders,omitempty"`
+	// ReadersEndpoint is the host:port of the readers.
+	// +optional
+	ReadersEndpoint string `json:"readersEndpoint,omitempty"`
 	// Release is the release that all nodes run.
 	// +optional
 	Release string `json:"release,omitempty"`
@@ -317,7 +329,7 @@ type NodeStatus struct {
 	Pod     string `json:"pod"`
 	// +optional
 	NodeID string `json:"nodeID,omitempty"`
-	// Role is Primary, Backup, Learner, Pending, Retired or None.
+	// Role is Primary, Backup, Reader, Learner, Pending, Retired or None.
 	// +optional
 	Role string `json:"role,omitempty"`
 	// Health is Ok, NeedsReplacement or Unknown; Reason says why it is not Ok.

@@ -1255,6 +1255,14 @@ spec:
                       type: object
                     type: array
                 type: object
+              readers:
+                description: |-
+                  Readers is the number of further nodes that serve reads but never vote. The Service
+                  NETWORK-readers leads to them.
+                format: int32
+                maximum: 16
+                minimum: 0
+                type: integer
               release:
                 description: |-
                   Release is the name of a Release. A change is an upgrade: it replaces node by node. Empty
@@ -1531,8 +1539,8 @@ spec:
                     release:
                       type: string
                     role:
-                      description: Role is Primary, Backup, Learner, Pending, Retired
-                        or None.
+                      description: Role is Primary, Backup, Reader, Learner, Pending,
+                        Retired or None.
                       type: string
                     zone:
                       type: string
@@ -1548,9 +1556,16 @@ spec:
               primary:
                 description: Primary is the pod of the primary.
                 type: string
+              readersEndpoint:
+                description: ReadersEndpoint is the host:port of the readers.
+                type: string
               ready:
                 description: Ready is the number of nodes that take part in consensus
                   and answer.
+                format: int32
+                type: integer
+              readyReaders:
+                description: ReadyReaders is the number of readers that serve clients.
                 format: int32
                 type: integer
               record:

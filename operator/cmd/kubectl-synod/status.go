@@ -54,6 +54,9 @@ func printStatus(out io.Writer, n *v1alpha1.Network, now time.Time) error {
 		line("Last backup", "none")
 	}
 	line("Nodes", fmt.Sprintf("%d of %d ready", s.Ready, n.Spec.Nodes))
+	if n.Spec.Readers > 0 {
+		line("Readers", fmt.Sprintf("%d of %d ready at %s", s.ReadyReaders, n.Spec.Readers, cmp.Or(s.ReadersEndpoint, "-")))
+	}
 	if err := w.Flush(); err != nil {
 		return err
 	}

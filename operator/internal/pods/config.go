@@ -27,11 +27,7 @@ var allButJoin = []string{"/(?:app|gov)(?:/.*)?", "/node/(?:[^j]|j[^o]).*"}
 
 // names returns the names and addresses in the certificates of a network's nodes.
 func names(k key, clusterDomain string, resource *v1alpha1.Network, balancer string) []string {
-	all := []string{}
-	for _, service := range []string{k.name, k.name + suffixPrimary} {
-		host := service + "." + k.namespace
-		all = append(all, service, host, host+".svc", host+".svc."+clusterDomain)
-	}
+	all := append(serviceNames(k, "", clusterDomain), serviceNames(k, suffixPrimary, clusterDomain)...)
 	all = append(all, "localhost", "127.0.0.1") // for kubectl port-forward
 	if balancer != "" {
 		all = append(all, balancer)
@@ -39,6 +35,12 @@ func names(k key, clusterDomain string, resource *v1alpha1.Network, balancer str
 	all = append(all, resource.Spec.Service.Names...)
 	slices.Sort(all)
 	return slices.Compact(all)
+}
+
+// serviceNames returns the names of one of a network's Services inside the cluster.
+func serviceNames(k key, suffix, clusterDomain string) []string {
+	host := k.name + suffix + "." + k.namespace
+	return []string{k.name + suffix, host, host + ".svc", host + ".svc." + clusterDomain}
 }
 
 // config returns the files of a node's ConfigMap: its configuration, and what this names.
@@ -99,7 +101,7 @@ func config(k key, resource *v1alpha1.Network, ordinal int, spec provision.NodeS
 		}
 	case provision.KindJoin:
 		command["service_certificate_file"] = put("service_cert.pem", spec.Join.ServiceCertificate)
-		command["join"] = object{"target_rpc_address": spec.Join.Target, "retry_timeout": "200ms"}
+		command["join"] = spec.Join.Config()
 	case provision.KindRecover:
 		recover := object{
 			"previous_service_identity_file":            put("previous_cert.pem", spec.Recover.PreviousCertificate),

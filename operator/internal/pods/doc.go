@@ -9,10 +9,11 @@
 //	Pod bank-0                     the node
 //	Pod bank-0-files               copies a ledger or a backup to the disk, before the node starts
 //	Pod bank-0-reach               reads how far the ledger on the disk goes
-//	Service bank                   all nodes that serve clients
+//	Service bank                   all voters that serve clients
 //	Service bank-primary           the primary
+//	Service bank-readers           the readers, if the network has some
 //	ConfigMap bank-service         the service certificate, for clients
-//	PodDisruptionBudget bank       drains take one node at a time
+//	PodDisruptionBudget bank       drains take one voter at a time
 //	NetworkPolicy bank             clients reach only the port for clients
 //
 // Invariants:

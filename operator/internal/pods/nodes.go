@@ -67,7 +67,7 @@ func (d *Driver) node(ctx context.Context, k key, resource *v1alpha1.Network, n 
 		}
 	}
 	out := provision.Node{
-		Ordinal: n.ordinal, Kind: n.Kind, Release: n.Release, StartedAt: n.StartedAt, Spare: n.Spare, DiskFrom: n.LedgerFrom, Lent: n.Lent,
+		Ordinal: n.ordinal, Kind: n.Kind, Release: n.Release, StartedAt: n.StartedAt, Reader: n.Reader, Spare: n.Spare, DiskFrom: n.LedgerFrom, Lent: n.Lent,
 	}
 	pod := n.pod
 	if n.Files != nil {

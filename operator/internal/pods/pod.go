@@ -58,7 +58,7 @@ func (d *Driver) pod(k key, n *v1alpha1.Network, node *disk) *corev1.Pod {
 	p := d.basicPod(k, n, node)
 	p.Name = k.node(node.ordinal)
 	for label, value := range n.Spec.Pod.Labels {
-		if _, ours := p.Labels[label]; !ours {
+		if _, ours := p.Labels[label]; !ours && label != v1alpha1.LabelReader {
 			p.Labels[label] = value
 		}
 	}
@@ -125,11 +125,15 @@ func runAsRoot(p *corev1.Pod) {
 // a node. All of them can run on the same machines, because the first of them decides where the disk
 // is made.
 func (d *Driver) basicPod(k key, n *v1alpha1.Network, node *disk) *corev1.Pod {
-	of := nodeLabels(k, node.ordinal)
+	of, alike := nodeLabels(k, node.ordinal), metav1.LabelSelectorOpDoesNotExist
+	if node.Reader {
+		of[v1alpha1.LabelReader], alike = "true", metav1.LabelSelectorOpExists
+	}
 	spread := func(topology string) corev1.TopologySpreadConstraint {
 		return corev1.TopologySpreadConstraint{
 			MaxSkew: 1, TopologyKey: topology, WhenUnsatisfiable: corev1.ScheduleAnyway,
-			LabelSelector: &metav1.LabelSelector{MatchLabels: k.labels()},
+			// Readers must not make a zone look full for voters.
+			LabelSelector: &metav1.LabelSelector{MatchLabels: k.labels(), MatchExpressions: []metav1.LabelSelectorRequirement{{Key: v1alpha1.LabelReader, Operator: alike}}},
 			// Do not wait for a zone whose machines are lost or closed.
 			NodeTaintsPolicy: ptr.To(corev1.NodeInclusionPolicyHonor),
 		}

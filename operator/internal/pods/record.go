@@ -32,7 +32,8 @@ type record struct {
 	Balancer string `json:"balancer,omitempty"`
 	// Files has to be copied to the disk before the node starts.
 	Files *files `json:"files,omitempty"`
-	// Spare, LedgerFrom and Lent are those of provision.Node.
+	// Reader, Spare, LedgerFrom and Lent are those of provision.Node.
+	Reader     bool   `json:"reader,omitempty"`
 	Spare      bool   `json:"spare,omitempty"`
 	LedgerFrom uint64 `json:"ledgerFrom,omitempty"`
 	Lent       int    `json:"lent,omitempty"`

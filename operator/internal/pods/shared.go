@@ -24,6 +24,7 @@ import (
 
 const (
 	suffixPrimary = "-primary"
+	suffixReaders = "-readers"
 	suffixService = "-service"
 	// portService is the port of the Services: clients need not name it.
 	portService = 443
@@ -46,6 +47,7 @@ func (d *Driver) furnish(ctx context.Context, k key, n *v1alpha1.Network, all []
 	objects := []shared{policyOf(k, n, d.o.Namespace, d.o.Labels)}
 	if k == k.of() {
 		objects = append(objects, serviceOf(k, n), primaryOf(k, n), budgetOf(k, n))
+		objects = append(objects, d.readersOf(ctx, k, n)...)
 	}
 	for _, o := range objects {
 		err := d.o.Client.Get(ctx, k.object(o.name), o.now)
@@ -190,17 +192,17 @@ func clientsOf(k key, label, value string) *coreapply.ServiceSpecApplyConfigurat
 		WithPorts(coreapply.ServicePort().WithName("https").WithProtocol(corev1.ProtocolTCP).WithPort(portService).WithTargetPort(intOrName("clients")))
 }
 
-// budgetOf lets drains take one node at a time. Pods without a ReplicaSet or the like need a number.
+// budgetOf lets drains take one voter at a time. Pods without a ReplicaSet or the like need a number.
 func budgetOf(k key, n *v1alpha1.Network) shared {
 	o := shared{k.name, &policyv1.PodDisruptionBudget{}, nil}
 	if stay := mustStay(n); stay > 0 {
 		o.wanted = policyapply.PodDisruptionBudget(k.name, k.namespace).WithLabels(k.labels()).WithOwnerReferences(ownerRef(n)).
-			WithSpec(policyapply.PodDisruptionBudgetSpec().WithMinAvailable(intstr.FromInt32(stay)).WithSelector(nodesOf(k)))
+			WithSpec(policyapply.PodDisruptionBudgetSpec().WithMinAvailable(intstr.FromInt32(stay)).WithSelector(votersOf(k)))
 	}
 	return o
 }
 
-// mustStay returns the number of nodes that drains have to leave, 0 if the network is too small for a
+// mustStay returns the number of voters that drains have to leave, 0 if the network is too small for a
 // budget. While nodes are replaced or removed, more nodes vote than the spec wants.
 func mustStay(n *v1alpha1.Network) int32 {
 	voters := int32(0)

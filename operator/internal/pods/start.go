@@ -65,7 +65,7 @@ func (d *Driver) Start(ctx context.Context, spec provision.NodeSpec) (provision.
 	n := &disk{record: record{
 		Kind: spec.Kind, Release: spec.Release.Name, Image: spec.Release.Image, Args: spec.Release.Args, Zone: spec.Zone, Balancer: balancer,
 		StartedAt: d.o.Now().UTC(), Files: prepare, Architecture: release.Spec.Architecture, Spare: spec.Join.History != nil,
-		NetworkSince: resource.CreationTimestamp.UTC(),
+		NetworkSince: resource.CreationTimestamp.UTC(), Reader: spec.Join.Reader,
 	}}
 	if h := spec.Join.History; h != nil {
 		if err := d.lend(ctx, all, h.Node); err != nil {
@@ -75,7 +75,11 @@ func (d *Driver) Start(ctx context.Context, spec provision.NodeSpec) (provision.
 	if err := d.makeDisk(ctx, k, resource, all, n); err != nil {
 		return provision.Node{}, err
 	}
-	files, err := config(k, resource, n.ordinal, spec, service, names(k.of(), d.o.ClusterDomain, resource, balancer))
+	hosts := names(k.of(), d.o.ClusterDomain, resource, balancer)
+	if n.Reader {
+		hosts = append(hosts, serviceNames(k, suffixReaders, d.o.ClusterDomain)...)
+	}
+	files, err := config(k, resource, n.ordinal, spec, service, hosts)
 	if err == nil {
 		err = d.makeConfig(ctx, k, resource, n, files)
 	}
@@ -89,7 +93,7 @@ func (d *Driver) Start(ctx context.Context, spec provision.NodeSpec) (provision.
 	d.o.Events.Eventf(resource, nil, corev1.EventTypeNormal, "NodeStarted", "Start", "started node %s (%s) with release %s", k.node(n.ordinal), spec.Kind, spec.Release.Name)
 	return provision.Node{
 		Ordinal: n.ordinal, Kind: spec.Kind, Zone: spec.Zone, Release: spec.Release.Name, StartedAt: n.StartedAt,
-		Alive: true, Waiting: "its pod was created just now", Spare: n.Spare,
+		Alive: true, Waiting: "its pod was created just now", Spare: n.Spare, Reader: n.Reader,
 	}, nil
 }
 

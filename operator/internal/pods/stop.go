@@ -192,6 +192,7 @@ func (d *Driver) Remove(ctx context.Context, network string) error {
 		d.removeOwn(ctx, k, k.name, &policyv1.PodDisruptionBudget{}),
 		d.removeOwn(ctx, k, k.name, &corev1.Service{}),
 		d.removeOwn(ctx, k, k.name+suffixPrimary, &corev1.Service{}),
+		d.removeOwn(ctx, k, k.name+suffixReaders, &corev1.Service{}),
 		d.removeConfig(ctx, k, k.name+suffixService),
 	)
 }

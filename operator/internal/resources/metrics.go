@@ -68,7 +68,7 @@ func (m metrics) Collect(to chan<- prometheus.Metric) {
 			gauge(d, value, append([]string{key.Namespace, key.Name}, labels...)...)
 		}
 		of(metricInfo, 1, summary(n.Status), n.Status.Release)
-		of(metricWanted, float64(n.Desired.NodeCount))
+		of(metricWanted, float64(n.Desired.NodeCount+n.Desired.Readers))
 		health := map[string]int{model.HealthOk: 0, model.HealthReplacement: 0, model.HealthUnknown: 0}
 		for _, node := range n.Status.Nodes {
 			if node.Role != model.RoleRetired {

@@ -79,7 +79,7 @@ func etag(o *v1alpha1.Network) string {
 func desiredOf(o *v1alpha1.Network) (model.Desired, error) {
 	spec := &o.Spec
 	d := model.Desired{
-		NodeCount: int(spec.Nodes), Zones: spec.Zones, LanguageRuntime: "JS", AppSourceURI: model.AppCustom, RunningState: model.RunningActive,
+		NodeCount: int(spec.Nodes), Readers: int(spec.Readers), Zones: spec.Zones, LanguageRuntime: "JS", AppSourceURI: model.AppCustom, RunningState: model.RunningActive,
 		Constitution: spec.Constitution, Release: spec.Release, UpgradeStrategy: spec.UpgradeStrategy, CertificateDays: int(spec.CertificateDays),
 		DeleteProtection: spec.DeleteProtection, Deleted: isDeleted(o),
 	}
@@ -126,6 +126,7 @@ func setDesired(o *v1alpha1.Network, d model.Desired) error {
 	}
 	spec := &o.Spec
 	set(old.NodeCount, d.NodeCount, func() { spec.Nodes = int32(d.NodeCount) }) //nolint:gosec // the schema has a maximum
+	set(old.Readers, d.Readers, func() { spec.Readers = int32(d.Readers) })     //nolint:gosec // the same
 	set(old.Zones, d.Zones, func() { spec.Zones = d.Zones })
 	set(old.Constitution, d.Constitution, func() { spec.Constitution = d.Constitution })
 	set(old.Release, d.Release, func() { spec.Release = d.Release })

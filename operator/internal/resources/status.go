@@ -230,6 +230,7 @@ func describe(o *v1alpha1.Network, s model.Status, now time.Time) {
 	to.ObservedGeneration, to.State, to.Release = s.ObservedRevision, summary(s), s.Release
 	to.Endpoint = strings.TrimPrefix(s.AppURI, "https://")
 	to.Nodes, to.Ready, to.Primary = nil, 0, ""
+	to.ReadyReaders, to.ReadersEndpoint = 0, strings.TrimPrefix(s.ReadersURI, "https://")
 	to.ServiceFingerprint, to.CertificatesNotAfter = "", nil
 	first := func(at time.Time) {
 		if !at.IsZero() && (to.CertificatesNotAfter == nil || at.Before(to.CertificatesNotAfter.Time)) {
@@ -253,6 +254,9 @@ func describe(o *v1alpha1.Network, s model.Status, now time.Time) {
 		}
 		if n.Health == model.HealthOk && (n.Role == model.RolePrimary || n.Role == model.RoleBackup) {
 			to.Ready++
+		}
+		if n.Health == model.HealthOk && n.Role == model.RoleReader {
+			to.ReadyReaders++
 		}
 		if n.Role != model.RoleRetired {
 			first(n.CertificateNotAfter)

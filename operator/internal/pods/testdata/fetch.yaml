@@ -82,6 +82,9 @@ spec:
     tolerationSeconds: 10
   topologySpreadConstraints:
   - labelSelector:
+      matchExpressions:
+      - key: managed.synod/reader
+        operator: DoesNotExist
       matchLabels:
         managed.synod/network: bank
     maxSkew: 1
@@ -89,6 +92,9 @@ spec:
     topologyKey: topology.kubernetes.io/zone
     whenUnsatisfiable: ScheduleAnyway
   - labelSelector:
+      matchExpressions:
+      - key: managed.synod/reader
+        operator: DoesNotExist
       matchLabels:
         managed.synod/network: bank
     maxSkew: 1

@@ -109,6 +109,9 @@ spec:
     tolerationSeconds: 10
   topologySpreadConstraints:
   - labelSelector:
+      matchExpressions:
+      - key: managed.synod/reader
+        operator: DoesNotExist
       matchLabels:
         managed.synod/network: bank
     maxSkew: 1
@@ -116,6 +119,9 @@ spec:
     topologyKey: topology.kubernetes.io/zone
     whenUnsatisfiable: ScheduleAnyway
   - labelSelector:
+      matchExpressions:
+      - key: managed.synod/reader
+        operator: DoesNotExist
       matchLabels:
         managed.synod/network: bank
     maxSkew: 1
