@@ -292,13 +292,23 @@ linters:
             - synod/serve
         examples:
           list-mode: strict
-          files: ["**/examples/**", "!**/examples/four-eyes/**", "!$test"]
+          files: ["**/examples/**", "!**/examples/bridge/**", "!**/examples/four-eyes/**", "!$test"]
           allow:
             - $gostd
             - synod$
             - synod/app
             - synod/examples
             - synod/jsapp
+            - synod/serve
+        examples-bridge:
+          list-mode: strict
+          files: ["**/examples/bridge/**", "!$test"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/app
+            - synod/examples/bridge
+            - synod/receipt
             - synod/serve
         examples-four-eyes:
           list-mode: strict
