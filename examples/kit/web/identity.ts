@@ -69,3 +69,8 @@ function stored<T>(mode: IDBTransactionMode, use: (store: IDBObjectStore) => IDB
     }
   })
 }
+
+export function publicKeyOf(who: Identity): Promise<CryptoKey> {
+  const { spki } = subjectOf(decodePEM('CERTIFICATE', who.certificate)!)
+  return crypto.subtle.importKey('spki', spki, who.key.algorithm, true, ['verify'])
+}

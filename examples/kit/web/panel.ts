@@ -11,7 +11,7 @@ const chosenKey = 'kit.identity'
 export async function identityPanel(
   parent: Element,
   onChange: (who: Identity | undefined) => unknown,
-  options: { data?: string } = {},
+  options: { data?: string; access?: (who: Identity) => Node } = {},
 ): Promise<void> {
   async function show(id: string | null, focus = true): Promise<void> {
     const all = (await identities()).sort((a, b) => a.name.localeCompare(b.name))
@@ -40,7 +40,9 @@ export async function identityPanel(
           button('Delete key', 'danger', forget),
         ),
         el('p', { class: 'muted' }, 'User ID: ', el('code', { 'data-certificate': who.certificate }, who.id)),
-        enrolment(who, options.data),
+        options.access
+          ? el('details', {}, el('summary', {}, 'How to get access'), options.access(who))
+          : enrolment(who, options.data),
         el('details', {}, el('summary', {}, 'Add another key'), forms),
       )
     } else {
