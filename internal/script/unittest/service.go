@@ -116,22 +116,23 @@ func (s *service) call(text string) (string, app.Tx, error) {
 	}
 	s.tx.Release()
 	tx := s.store.Begin()
-	resp, apply := s.answer(tx, &req)
+	c, apply := s.answer(tx, &req)
 	var err error
 	if apply {
 		err = s.commit(tx)
+		c.Ordered(s.store.Tip())
 	}
 	tx.Release()
 	s.tx = s.store.Begin()
 	if err != nil {
 		return "", nil, err
 	}
-	out, err := json.Marshal(resp)
+	out, err := json.Marshal(responseOf(c.Response()))
 	return string(out), s.tx, err
 }
 
 // answer routes a request as a front end does.
-func (s *service) answer(tx *kv.Tx, in *request) (*response, bool) {
+func (s *service) answer(tx *kv.Tx, in *request) (*app.Context, bool) {
 	target := in.Path
 	if !strings.HasPrefix(target, prefix+"/") {
 		target = prefix + target
@@ -148,9 +149,9 @@ func (s *service) answer(tx *kv.Tx, in *request) (*response, bool) {
 			shown = synod.Errorf(500, synod.CodeInternalError, "%s", err)
 		}
 		c.Fail(shown)
-		return responseOf(c.Response()), false
+		return c, false
 	}
-	return responseOf(c.Response()), c.AppliesWrites()
+	return c, c.AppliesWrites()
 }
 
 // dispatch fills c by the endpoint's handler. c itself is replaced, since a
