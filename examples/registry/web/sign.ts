@@ -1,0 +1,35 @@
+// Statements that a key in the browser signs. The key is the issuer: its identifier is a did:jwk.
+import { base64, cbor, el, type Identity, publicKeyOf, signCose, utf8 } from 'kit/web'
+import { claim, label } from '../src/formats/cose'
+
+async function issuerOf(who: Identity): Promise<string> {
+  const { crv, kty, x, y } = await crypto.subtle.exportKey('jwk', await publicKeyOf(who))
+  const encoded = base64(utf8(JSON.stringify({ crv, kty, x, y })))
+  return `did:jwk:${encoded.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')}`
+}
+
+export async function signText(who: Identity, subject: string, text: string): Promise<Uint8Array> {
+  const { int, map, tstr } = cbor
+  const claims = map(
+    [int(claim.issuer), tstr(await issuerOf(who))],
+    [int(claim.subject), tstr(subject)],
+    [int(claim.issuedAt), int(Math.floor(Date.now() / 1000))],
+  )
+  return signCose(
+    who,
+    [
+      [int(label.contentType), tstr('text/plain')],
+      [int(label.claims), claims],
+    ],
+    utf8(text),
+  )
+}
+
+/** Tells the owner of a key how members admit it. */
+export function admission(who: Identity): HTMLElement {
+  const command = el('pre')
+  void issuerOf(who).then(issuer => {
+    command.textContent = `synod proposal create --action set_registry_issuer --arg issuer=${issuer} --arg name=NAME --as MEMBER`
+  })
+  return el('div', {}, el('p', {}, 'Send this command to a member. The member proposes, and the others vote:'), command)
+}
