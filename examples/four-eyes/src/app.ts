@@ -8,7 +8,7 @@ import { fields, line, requiredLine, timeText, timeWindow } from './input'
 import type { ChangeRequest, Person, Policy } from './model'
 import { caller } from './people'
 import { stateOf, view, withDecision } from './rules'
-import { addRequest, policies, requests, requestsOf } from './store'
+import { addRequest, lists, policies, requests } from './store'
 
 export const home = page({ html, script, css })
 
@@ -45,12 +45,8 @@ export const createRequest = write(call => {
 
 export const listRequests = read(call => {
   const you = caller(call.user)
-  const before = call.query.get('before')
-  if (before !== undefined && !/^\d{1,15}$/.test(before)) {
-    throw badRequest('"before" must be the number "next" of the previous page.')
-  }
-  const { found, next } = requestsOf(you.organisation, before === undefined ? undefined : Number(before))
-  return { body: { you, requests: found.map(view), next } }
+  const { items, next } = lists.page(you.organisation, call.query.get('before'))
+  return { body: { you, requests: items.map(({ item }) => view(requests.get(item)!)), next } }
 })
 
 export const showRequest = read(call => ({ body: view(find(call).request) }))
