@@ -85,6 +85,7 @@ export interface Answer extends Accuracy {
 }
 
 export interface Opening {
+  /** Each party counts its own openings from 1, so the number tells nothing about other parties. */
   opening: number
   round: string
   bank: string

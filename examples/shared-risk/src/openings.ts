@@ -5,7 +5,7 @@ import type { Opening } from './api'
 import { tidy } from './names'
 import { caller, keyOf } from './parties'
 import { showRows } from './rows'
-import { all, needCommitted, openings, roundNamed, submissions } from './tables'
+import { needCommitted, openings, roundNamed, submissions } from './tables'
 
 const purposeMin = 10
 const purposeMax = 500
@@ -24,8 +24,7 @@ export const openRows = write(call => {
   const bankKey = keyOf('bank', bank)
   const submission = submissions(round).get(bankKey)
   if (!submission) throw notFound(`No bank of this name has submitted a file in the round ${round.round}.`)
-  const opening: Opening = {
-    opening: openings.size + 1,
+  const record = {
     round: round.round,
     ...submission,
     regulator: regulator.name,
@@ -33,30 +32,32 @@ export const openRows = write(call => {
     purpose: stated,
     time: new Date().toISOString(),
   }
-  openings.set(String(opening.opening), { ...opening, bank_key: bankKey, regulator_key: regulator.key })
-  return { statusCode: 201, body: opening }
+  openings.add(bankKey, record)
+  const body: Opening = { opening: openings.add(regulator.key, record), ...record }
+  return { statusCode: 201, body }
 })
 
 export const openedRows = read(call => {
   const regulator = caller(call, 'regulator')
-  const id = call.params.opening
-  const opening = openings.get(id)
-  if (opening?.regulator_key !== regulator.key) throw notFound('You have no opening with this number.')
-  needCommitted(openings, id, 'The record of this opening')
-  const round = roundNamed(opening.round)
-  if (submissions(round).get(opening.bank_key)?.version !== opening.version) {
+  const key = openings.key(regulator.key, call.params.opening)
+  const opening = openings.table.get(key)
+  if (!opening) throw notFound('You have no opening with this number.')
+  needCommitted(openings.table, key, 'The record of this opening')
+  const [round, bankKey] = [roundNamed(opening.round), keyOf('bank', opening.bank)]
+  if (submissions(round).get(bankKey)?.version !== opening.version) {
     throw conflict('The bank has replaced the file that you opened. Open the new one, and state your purpose.')
   }
-  return showRows(call, round, opening.bank_key)
+  return showRows(call, round, bankKey)
 })
 
 /** A bank sees the openings of its rows, and a regulator its own. The newest come first. */
 export const ownOpenings = read(call => {
   const { key } = caller(call)
-  const body: Opening[] = all(openings)
-    .flatMap(([, { bank_key, regulator_key, ...opening }]) =>
-      key === bank_key || key === regulator_key ? opening : [],
-    )
-    .sort((a, b) => b.opening - a.opening)
+  // An operator could send the bank to a node that is cut off. With this header, such a node refuses.
+  if (call.request.headers['x-synod-consistency'] !== 'linearizable') {
+    throw badRequest('Send the header x-synod-consistency: linearizable. Without it, new openings could be missing.')
+  }
+  const { items } = openings.page(key, call.query.get('before'))
+  const body: Opening[] = items.map(({ number, item }) => ({ opening: number, ...item }))
   return { body }
 })

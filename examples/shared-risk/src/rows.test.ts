@@ -5,6 +5,8 @@ import { bank, post, regulator, rules, submit, vote } from './testing/consortium
 
 const [alpha, beta, watch] = [bank('Crédit Alpha'), bank('Beta'), regulator('Watch')]
 const opening = { bank: 'Crédit Alpha', purpose: 'Review of large exposures' }
+const openingsOf = (caller: typeof alpha, query = '') =>
+  app.post(`/openings${query}`, { caller, headers: { 'x-synod-consistency': 'linearizable' } }).json()
 
 beforeEach(() => {
   vote('open_round', rules)
@@ -54,13 +56,28 @@ test('a regulator opens rows for a purpose, and only that bank sees it', () => {
   expect(recorded.status).toBe(201)
   expect(recorded.text()).not.toMatch(/Secret|12\.50/)
   expect(post(watch, '/openings/1/rows').json().rows[0].counterparty).toBe('Secret AG')
-  expect(post(alpha, '/openings').json()).toEqual([recorded.json()])
+  expect(openingsOf(alpha)).toEqual([recorded.json()])
   expect(recorded.json().purpose).toBe(opening.purpose)
 
-  expect(post(beta, '/openings').json()).toEqual([])
+  expect(openingsOf(beta)).toEqual([])
   expect(post(beta, '/openings/1/rows').status).toBe(403)
-  expect(post(regulator('Other'), '/openings').json()).toEqual([])
+  expect(openingsOf(regulator('Other'))).toEqual([])
   expect(post(regulator('Other'), '/openings/1/rows').status).toBe(404)
+})
+
+test('each party has its own list of openings, in pages', () => {
+  submit(beta, 'Other AG,Energy,España,1')
+  for (let i = 0; i < 52; i++) post(watch, '/rounds/Q1/openings', { ...opening, bank: 'Beta' })
+  expect(post(watch, '/rounds/Q1/openings', opening).json().opening).toBe(53)
+  expect(post(watch, '/openings/53/rows').json().bank).toBe('Crédit Alpha')
+  const numbers = (list: { opening: number }[]) => list.map(one => one.opening)
+  expect(numbers(openingsOf(alpha))).toEqual([1])
+  expect(numbers(openingsOf(beta))).toEqual(Array.from({ length: 50 }, (_, i) => 52 - i))
+  expect(numbers(openingsOf(beta, '?before=3'))).toEqual([2, 1])
+})
+
+test('the list of openings never comes from a node that may be behind', () => {
+  expect(post(alpha, '/openings').json().error.message).toContain('x-synod-consistency: linearizable')
 })
 
 test('an opening is for one file, not for later ones', () => {

@@ -2,7 +2,7 @@
 // are private: names and contents are encrypted in the ledger.
 import * as ccfapp from '@microsoft/ccf-app'
 import { ccf } from '@microsoft/ccf-app/global'
-import { HttpError, notFound } from 'kit/app'
+import { HttpError, notFound, numberedLists } from 'kit/app'
 import type { Opening, Question, Round } from './api'
 import type { Exposure } from './cells'
 import { listed } from './names'
@@ -37,8 +37,8 @@ export const answers = (round: Round) => bytes(`answers/${round.round}`)
 /** Under the key 'epsilon': the thousandths that all rounds together have spent. */
 export const spent = table<number>('spent')
 
-/** By number. */
-export const openings = table<Opening & { bank_key: string; regulator_key: string }>('openings')
+/** By party. Each opening is in two lists: the bank's and the regulator's. */
+export const openings = numberedLists<Omit<Opening, 'opening'>>('openings')
 
 export function all<T>(map: ccfapp.TypedKvMap<string, T>): [string, T][] {
   const found: [string, T][] = []

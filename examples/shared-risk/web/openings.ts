@@ -8,8 +8,11 @@ export function openingsPart(s: Session): HTMLElement {
   const regulator = s.overview.you.role === 'regulator'
   const [shown, listed] = [el('div'), el('div')]
   const show = (opening: Opening) => showRows(s, shown, `/openings/${opening.opening}/rows`)
-  const list = async () => {
-    const all = (await post(s.who, '/openings')).json<Opening[]>()
+  const list = async (newer: Opening[] = []): Promise<void> => {
+    const path = newer.length > 0 ? `/openings?before=${newer[newer.length - 1].opening}` : '/openings'
+    const answer = await post(s.who, path, undefined, { 'x-synod-consistency': 'linearizable' })
+    const all = [...newer, ...answer.json<Opening[]>()]
+    const older = (all.at(-1)?.opening ?? 1) - 1
     const rows = all.map(one => [
       `${one.time.slice(0, 16).replace('T', ' ')} UTC`,
       regulator ? one.bank : one.regulator,
@@ -19,7 +22,11 @@ export function openingsPart(s: Session): HTMLElement {
     ])
     const headings = regulator ? ['When', 'Bank', 'What', 'Purpose', 'Rows'] : ['When', 'Regulator', 'What', 'Purpose']
     const none = regulator ? 'You have opened no rows.' : 'No regulator has opened your rows.'
-    fill(listed, rows.length > 0 ? table('Openings in all rounds', headings, rows) : el('p', { class: 'muted' }, none))
+    fill(
+      listed,
+      rows.length > 0 ? table('Openings in all rounds', headings, rows) : el('p', { class: 'muted' }, none),
+      older > 0 && button(`Show older openings (${older})`, () => attempt(listed, () => list(all))),
+    )
   }
   attempt(listed, list)
   return el(

@@ -11,10 +11,10 @@ export interface Session {
 }
 
 /** Asks again while the node does not know yet that a payment or an opening is committed. */
-export async function post(who: Identity, path: string, body?: unknown): Promise<Answer> {
+export async function post(who: Identity, path: string, body?: unknown, headers = {}): Promise<Answer> {
   for (let tries = 1; ; tries++) {
     try {
-      return await send(who, 'POST', path, body)
+      return await send(who, 'POST', path, body, headers)
     } catch (error) {
       if (!(error instanceof ServiceError && error.code === 'NotCommitted') || tries === 50) throw error
       await new Promise(resolve => setTimeout(resolve, 200))
