@@ -17,8 +17,19 @@ export interface Entry {
 
 const separatorNames: Record<string, string> = { ',': 'commas', ';': 'semicolons', '\t': 'tabs' }
 
-const scaled =
-  /\b(in|x) (\S+ )?(thousands?|millions?|billions?|tausend|milliers|mio|1[ ,.']?000)\b|\b[kmt](eur|usd|chf|gbp)\b|'000\b/i
+// Texts that give the amounts a unit. "Above 1 million" is a number, not a unit.
+const scaleWord = '(thousands?|millions?|billions?|tausend|millionen|milliarden|milliers|millones|tsd|mio|mrd)'
+const money = '(\\b(eur|usd|chf|gbp)|[€$£])'
+const scaled = new RegExp(
+  [
+    `(?<!\\d )\\b${scaleWord}\\b`,
+    `\\b(in|x) (\\S+ )?(${scaleWord}|1[ ,.']?000)\\b`,
+    '\\b[kmt]((eur|usd|chf|gbp)\\b|€)',
+    `${money} ?(k|m|mn|bn)\\b`,
+    "['’]000\\b",
+  ].join('|'),
+  'i',
+)
 const remark = /^(#|(sources?|notes?|generated|exported|created|printed|quelle|stand)\b)/i
 
 /** Adds to `notes` how the file was read. */
@@ -47,9 +58,12 @@ function* fromCsv(rules: Rules, text: string, encoding: string, notes: string[])
   const { header } = sheet
   const found = header.fields.map(columnOf)
   const at = positions(rules, found, `Line ${header.number}`)
-  if (sheet.title.some(line => scaled.test(line))) {
-    throw invalidFile(`The title speaks of thousands or millions. Write the amounts in full, in ${rules.currency}.`)
+  const refuseScaled = (text: string, place: string) => {
+    if (!scaled.test(text)) return
+    const advice = `Write the amounts in full, in ${rules.currency}, and remove these words.`
+    throw invalidFile(`${place} speaks of thousands or millions. ${advice}`)
   }
+  for (const line of sheet.title) refuseScaled(line, 'The title')
   notes.push(`Read as ${encoding} with ${separatorNames[sheet.separator] ?? `"${sheet.separator}"`}.`)
   if (sheet.title.length > 0) notes.push(`The header is in line ${header.number}. The lines above it are left out.`)
   const others = header.fields.filter((heading, i) => heading.trim() !== '' && !found[i]).length
@@ -67,6 +81,7 @@ function* fromCsv(rules: Rules, text: string, encoding: string, notes: string[])
     // An amount with a comma and no quotes has become two fields.
     const split = fields.length > header.fields.length && /^\d+$/.test(fields[amountAt + 1] ?? '')
     if (remark.test(whole) && fields.filter(field => field.trim() !== '').length === 1) {
+      refuseScaled(whole, `Line ${number}`)
       notes.push(`Line ${number} is a remark, and is left out.`)
     } else if (split || (fields.length > width && fields.slice(width).join('').trim() !== '')) {
       throw invalidFile(`Line ${number} has more fields than the header. Put quotes around a value with the separator.`)

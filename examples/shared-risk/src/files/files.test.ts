@@ -74,6 +74,17 @@ test('amounts', () => {
   expect(() => read(amounts('1,5'), '.')).toThrow('Line 2: the amount is not a number with a decimal point')
 })
 
+test('a unit in a title or a remark refuses the file', () => {
+  const units = ['(EUR millions)', '€ million', 'EUR m', '€bn', 'k€', 'TEUR', 'Tsd. Euro', 'in 1.000 EUR', 'EUR ’000']
+  for (const unit of units) {
+    expect(() => read(`Exposures ${unit}\n${clean}`)).toThrow('The title speaks of thousands or millions')
+    expect(() => read(`${clean}Note: amounts ${unit}\n`)).toThrow('Line 4 speaks of thousands or millions')
+  }
+  for (const title of ['Exposures above EUR 1 million', 'BN Bank, EUR, March', 'Amounts in EUR']) {
+    expect(read(`${title}\n${clean}`).rows).toEqual(rows)
+  }
+})
+
 test('a company named Total is a row, and a header alone is no exposure', () => {
   expect(cents(`${header}A,Energy,España,5\nTotal,Energy,España,5\nTotal,,,10`)).toEqual([500, 500])
   expect(cents(header)).toEqual([])
