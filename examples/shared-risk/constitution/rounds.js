@@ -47,10 +47,13 @@
     need(isObject(all), 'columns must be an object: each name has the list of its values')
     const names = Object.keys(all)
     need(names.length >= 1 && names.length <= 6, 'columns must have 1 to 6 names')
+    // Headings of files are compared without spaces and underscores.
+    const taken = ['counterparty', 'amount', 'currency']
     let combinations = 1
     for (const name of names) {
       need(/^[a-z][a-z0-9]*(_[a-z0-9]+)*$/.test(name), `the column ${name} must have a name such as risk_class`)
-      need(!['counterparty', 'amount', 'currency'].includes(name), `files have the column ${name} already`)
+      need(!taken.includes(name.replaceAll('_', '')), `files have the column ${name} already`)
+      taken.push(name.replaceAll('_', ''))
       const values = all[name]
       need(Array.isArray(values) && values.length >= 2, `the column ${name} must have a list of two or more values`)
       need(

@@ -14,6 +14,8 @@ test('refuses rules that are incomplete, misspelled or out of range', () => {
     [{ round: '../Q1' }, 'round must be'],
     [{ currency: 'euro' }, 'currency must be'],
     [{ columns: { amount: ['a', 'b'] } }, 'have the column amount already'],
+    [{ columns: { counter_party: ['a', 'b'] } }, 'have the column counter_party already'],
+    [{ columns: { riskclass: ['a', 'b'], risk_class: ['a', 'b'] } }, 'have the column risk_class already'],
     [{ columns: { country: ['España', 'espana'] } }, 'must differ'],
     [{ columns: { sector: ['a', ' '] } }, '1 to 60 characters'],
     [{ columns: { a: [...'0123456789x'], b: [...'0123456789'], c: [...'0123456789'] } }, '1100 combinations'],
