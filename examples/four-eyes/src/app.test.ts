@@ -168,6 +168,17 @@ describe('members change something while a request is open', () => {
     })
   }
 
+  test('a rejection never issues an approval', () => {
+    const id = ask()
+    reject('bea', id)
+    approve('bo', id)
+    approve('chloé', id)
+    govern('users.info', 'bea')
+    expect(reject('amir', id).json().state).toBe('open')
+    expect(statements.has(id)).toBe(false)
+    expect(approve('bo', id).json().state).toBe('approved')
+  })
+
   test('one person cannot approve for two organisations', () => {
     const id = ask()
     approve('bo', id)

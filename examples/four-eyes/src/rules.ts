@@ -31,8 +31,10 @@ export function withDecision(request: ChangeRequest, decision: Decision): Change
   const counted = decisions.filter(stillCounts)
   const { approved_by, rejected_by } = tally(request, counted)
   const { organisations, required } = request.policy
+  // The removal of a person who rejected can leave enough approvals. A rejection must not issue them.
+  const approved = decision.verdict === 'approve' && approved_by.length >= required
   // A decided request keeps the decisions that decided it, whatever happens to their people later.
-  if (approved_by.length >= required) return { ...request, decisions: counted, outcome: 'approved' }
+  if (approved) return { ...request, decisions: counted, outcome: 'approved' }
   if (organisations.length - rejected_by.length < required) {
     return { ...request, decisions: counted, outcome: 'rejected' }
   }
