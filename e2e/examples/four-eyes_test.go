@@ -148,9 +148,10 @@ func eyesAction(t *testing.T, s eyes, id, change, file string) {
 		{[]string{"approval=\n::warning::y"}, "refused (malformed)"},
 		{[]string{"approval-file=" + file}, "exactly one"},
 		{[]string{"service-cert="}, "service-cert is empty"},
+		{[]string{"used="}, "used is empty"},
 	} {
 		outputs := eyesWrite(t, "")
-		env := []string{"GITHUB_OUTPUT=" + outputs}
+		env := []string{"GITHUB_OUTPUT=" + outputs, "INPUT_USED=" + regexp.MustCompile(`default: (\S+)`).FindStringSubmatch(metadata)[1]}
 		for _, input := range append([]string{"service-cert=" + eyesRead(t, s.ServiceCert), "system=shop", "change=" + change, "approval=" + eyesRead(t, file)}, c.inputs...) {
 			name, value, _ := strings.Cut(input, "=")
 			if !strings.Contains(metadata, "\n  "+name+":\n") {

@@ -17,6 +17,7 @@ inputs:
     description: The file with the approval.
   used:
     description: A lasting folder that records used approvals, so that each works once. For self-hosted runners.
+    default: none
 
 outputs:
   id:

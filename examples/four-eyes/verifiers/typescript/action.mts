@@ -34,7 +34,8 @@ async function readApproval(): Promise<Uint8Array> {
 try {
   const service = trust(Buffer.from(required('service-cert')))
   const statement = verify(service, await readApproval(), required('system'), required('change'), new Date())
-  if (input('used') !== '') use(statement, input('used'))
+  // Its default is a word: a variable that is not set must not switch the record off.
+  if (required('used') !== 'none') use(statement, input('used'))
   output('id', statement.id)
   output('organisations', JSON.stringify(statement.organisations))
   output('not-after', statement.not_after)

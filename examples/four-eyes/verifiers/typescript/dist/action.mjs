@@ -31,7 +31,8 @@ async function readApproval() {
 try {
     const service = trust(Buffer.from(required('service-cert')));
     const statement = verify(service, await readApproval(), required('system'), required('change'), new Date());
-    if (input('used') !== '')
+    // Its default is a word: a variable that is not set must not switch the record off.
+    if (required('used') !== 'none')
         use(statement, input('used'));
     output('id', statement.id);
     output('organisations', JSON.stringify(statement.organisations));
