@@ -99,6 +99,16 @@ func TestFourEyesService(t *testing.T) {
 		}
 	})
 
+	t.Run("an edited approval is no reason for another certificate", func(t *testing.T) {
+		edited := eyesWrite(t, strings.Replace(eyesRead(t, file), "Beta", "Alpha", 1))
+		for _, v := range eyesVerifiers(t) {
+			args := slices.Concat(v[1:], []string{"--service-cert", s.ServiceCert, "--system", "shop", "--change", change, edited})
+			if out, _ := eyesRun(t, nil, v[0], args...); !strings.Contains(out, "refused (untrusted)") || strings.Contains(out, "recovery") {
+				t.Errorf("%s: %s", v, out)
+			}
+		}
+	})
+
 	t.Run("action", func(t *testing.T) { eyesAction(t, s, id, change, file) })
 
 	t.Run("the ledger and the log have the policy, and not the change", func(t *testing.T) {

@@ -94,8 +94,7 @@ def _open(service: list[x509.Certificate], file: bytes) -> Statement:
     except Exception:  # Whatever is wrong with a receipt, it proves nothing.
         fault = "the receipt is damaged"
     if fault:
-        advice = "After a recovery, get the new certificate and download the approval again"
-        raise Refusal("untrusted", f"{fault}. {advice}")
+        raise Refusal("untrusted", fault)
     try:
         s = json.loads(text)
         _need(s["type"] == "four-eyes/approval/1" and re.fullmatch("[0-9a-f]{32}", s["id"]))
@@ -130,7 +129,8 @@ def _fault(service: list[x509.Certificate], statement: str, receipt: dict[str, A
     if not _signed(chain[0], signature, root, utils.Prehashed(SHA256())):
         return "the signature does not match the receipt"
     if not all(map(_endorsed, chain, chain[1:])) or not any(_endorsed(chain[-1], cert) for cert in service):
-        return "the receipt is not signed on behalf of the trusted service"
+        advice = "After a recovery, get the new certificate from the members and download the approval again"
+        return f"the receipt is not signed on behalf of the trusted service. {advice}"
     return None
 
 

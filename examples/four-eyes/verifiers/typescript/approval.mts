@@ -80,10 +80,7 @@ function open(service: X509Certificate[], file: Uint8Array): Statement {
     throw new Refusal('malformed', 'the file is not JSON with a statement and a receipt')
   }
   const fault = attempt(() => faultOf(service, statement, receipt)) ?? 'the receipt is damaged'
-  if (fault !== '') {
-    const advice = 'After a recovery, get the new certificate and download the approval again'
-    throw new Refusal('untrusted', `${fault}. ${advice}`)
-  }
+  if (fault !== '') throw new Refusal('untrusted', fault)
   const s: Statement | undefined = attempt(() => JSON.parse(statement))
   const isTime = (time: string) => !Number.isNaN(Date.parse(time))
   if (
@@ -122,7 +119,8 @@ function faultOf(service: X509Certificate[], statement: string, receipt: Receipt
   const endorsed = chain.every((link, i) =>
     (i + 1 < chain.length ? [chain[i + 1]] : service).some(by => by.ca && link.verify(by.publicKey)),
   )
-  return endorsed ? '' : 'the receipt is not signed on behalf of the trusted service'
+  const advice = 'After a recovery, get the new certificate from the members and download the approval again'
+  return endorsed ? '' : `the receipt is not signed on behalf of the trusted service. ${advice}`
 }
 
 const sha256 = (data: string | Uint8Array) => createHash('sha256').update(data).digest()

@@ -92,8 +92,11 @@ func (s Service) Open(file []byte) (*Statement, error) {
 	if err != nil || !hasText || !hasProof {
 		return nil, refuse("malformed", "the file is not JSON with a statement and a receipt")
 	}
-	if err := s.prove(text, proof); err != nil {
-		return nil, refuse("untrusted", "%v. After a recovery, get the new certificate and download the approval again", err)
+	switch err := s.prove(text, proof); {
+	case errors.Is(err, receipt.ErrWrongService):
+		return nil, refuse("untrusted", "%v. After a recovery, get the new certificate from the members and download the approval again", err)
+	case err != nil:
+		return nil, refuse("untrusted", "%v", err)
 	}
 	var statement Statement
 	if json.Unmarshal([]byte(text), &statement) != nil || statement.Type != "four-eyes/approval/1" ||

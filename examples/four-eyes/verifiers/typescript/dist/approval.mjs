@@ -57,10 +57,8 @@ function open(service, file) {
         throw new Refusal('malformed', 'the file is not JSON with a statement and a receipt');
     }
     const fault = attempt(() => faultOf(service, statement, receipt)) ?? 'the receipt is damaged';
-    if (fault !== '') {
-        const advice = 'After a recovery, get the new certificate and download the approval again';
-        throw new Refusal('untrusted', `${fault}. ${advice}`);
-    }
+    if (fault !== '')
+        throw new Refusal('untrusted', fault);
     const s = attempt(() => JSON.parse(statement));
     const isTime = (time) => !Number.isNaN(Date.parse(time));
     if (s?.type !== 'four-eyes/approval/1' ||
@@ -94,7 +92,8 @@ function faultOf(service, statement, receipt) {
         return 'the signature does not match the receipt';
     // Only a service is a CA, so a node cannot endorse. Dates do not matter: receipts outlive certificates.
     const endorsed = chain.every((link, i) => (i + 1 < chain.length ? [chain[i + 1]] : service).some(by => by.ca && link.verify(by.publicKey)));
-    return endorsed ? '' : 'the receipt is not signed on behalf of the trusted service';
+    const advice = 'After a recovery, get the new certificate from the members and download the approval again';
+    return endorsed ? '' : `the receipt is not signed on behalf of the trusted service. ${advice}`;
 }
 const sha256 = (data) => createHash('sha256').update(data).digest();
 function certificate(pem) {
