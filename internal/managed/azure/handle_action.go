@@ -132,7 +132,7 @@ func (s *Server) checkBackupAccess(c *call, from model.RestoreSource) error {
 	if !strings.HasPrefix(found.Network, "/subscriptions/") {
 		return nil // not a backup of a managed network
 	}
-	return s.Allow(c.r.Context(), c.principal, model.Read, c.route.action, found.Network)
+	return s.AllowBackup(c.r.Context(), c.principal, c.route.action, found)
 }
 
 // checkStoreAccess lets only operators and owners use addresses other than the server's own stores.
@@ -168,13 +168,12 @@ func (s *Server) listBackups(c *call) error {
 	if err != nil {
 		return err
 	}
-	readable, err := s.readable(c.r.Context(), c.principal)
-	if err != nil {
+	if all, err = s.ReadableBackups(c.r.Context(), c.principal, all); err != nil {
 		return err
 	}
 	name := c.query.Get("network")
 	for _, b := range all {
-		if !readable(b.Network) || name != "" && !strings.EqualFold(path.Base(b.Network), name) {
+		if name != "" && !strings.EqualFold(path.Base(b.Network), name) {
 			continue
 		}
 		b.Target = model.Redact(b.Target)

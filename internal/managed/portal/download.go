@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"synod/internal/managed/backup"
+	"synod/internal/managed/model"
 )
 
 // downloadPatience is how long a download may wait for its reader.
@@ -31,6 +32,10 @@ func (p *Portal) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 		return &problem{http.StatusNotFound, "BackupNotFound", "The network has no such backup."}
 	}
 	if err != nil {
+		return err
+	}
+	record := model.BackupRecord{Share: m.Name, Network: m.Network, At: m.UpdatedAt}
+	if err := p.auditRefusal(r.Context(), actionRead, m.Network, p.c.ARM.AllowBackup(r.Context(), sessionIn(r.Context()).who, actionRead, record)); err != nil {
 		return err
 	}
 	w.Header().Set("Content-Type", "application/x-tar")

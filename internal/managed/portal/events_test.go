@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod/internal/managed/azure"
+	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 )
 
@@ -66,8 +67,8 @@ func TestBackupsOfOneNetwork(t *testing.T) {
 	}
 	p := &Portal{c: Config{Store: store, ARM: api, Backups: func(context.Context, model.Network) ([]model.BackupRecord, error) {
 		return []model.BackupRecord{
-			{Share: "bank-20260501-120000", Network: strings.ToUpper(mine.ResourceID()), Target: "s3://key:secret@bucket"},
-			{Share: "bank-2026-20260501-120000", Network: other.ResourceID()},
+			{Share: "bank-20260501-120000", Network: strings.ToUpper(mine.ResourceID()), Target: "s3://key:secret@bucket", At: time.Now()},
+			{Share: "bank-2026-20260501-120000", Network: other.ResourceID(), At: time.Now()},
 		}, nil
 	}}}
 	made := model.Operation{
@@ -132,5 +133,49 @@ func TestStreamsOfOneUser(t *testing.T) {
 	p.leave("cert:bob")
 	if !p.enter("cert:ann") || len(p.streams) != 1 {
 		t.Errorf("%v", p.streams)
+	}
+}
+
+// The reader of a network gets no backup of an earlier network with its name.
+func TestBackupsOfThePredecessor(t *testing.T) {
+	store, api := newARM(t)
+	n, err := store.PutDesired(t.Context(), model.Network{ID: model.NetworkID{Subscription: "s", Group: "g", Name: "bank"}}, model.Precondition{}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, err := backup.OpenDir(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	records := []model.BackupRecord{
+		{Share: "own", Network: n.ID.ResourceID(), At: n.CreatedAt.Add(time.Minute)},
+		{Share: "earlier", Network: n.ID.ResourceID(), At: n.CreatedAt.Add(-time.Minute)},
+	}
+	for _, b := range records {
+		text, err := json.Marshal(backup.Manifest{Format: 1, Name: b.Share, Network: b.Network, UpdatedAt: b.At})
+		if err != nil || dir.Put(t.Context(), b.Share+"/manifest.json", strings.NewReader(string(text)), int64(len(text))) != nil {
+			t.Fatal("cannot write a manifest", err)
+		}
+	}
+	p := &Portal{c: Config{
+		Store: store, ARM: api, BackupStore: func(model.Network) (backup.Store, error) { return dir, nil },
+		Backups: func(context.Context, model.Network) ([]model.BackupRecord, error) { return records, nil },
+	}}
+	for user, scope := range map[string]string{"cert:reader": n.ID.ResourceID(), "cert:admin": "/subscriptions/s"} {
+		if err := store.AddRole(t.Context(), model.RoleAssignment{Principal: user, Role: "reader", Scope: scope}); err != nil {
+			t.Fatal(err)
+		}
+		for _, b := range records {
+			r := httptest.NewRequestWithContext(context.WithValue(t.Context(), sessionKey{}, session{who: azure.Principal{Name: user}}), "GET", "/", nil)
+			r.SetPathValue("name", "bank")
+			r.SetPathValue("share", b.Share)
+			want, list := user == "cert:admin" || b.Share == "own", httptest.NewRecorder()
+			if err := p.backups(list, r); err != nil || strings.Contains(list.Body.String(), `"`+b.Share+`"`) != want {
+				t.Errorf("%s, %s: %s, %v", user, b.Share, list.Body, err)
+			}
+			if err := p.downloadBackup(httptest.NewRecorder(), r); (err == nil) != want {
+				t.Errorf("%s downloads %s: %v", user, b.Share, err)
+			}
+		}
 	}
 }

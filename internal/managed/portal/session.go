@@ -273,7 +273,11 @@ func (p *Portal) allow(ctx context.Context, right model.Right, action, scope str
 
 // allowRead is allow for what is read. A refusal is in the audit log.
 func (p *Portal) allowRead(ctx context.Context, action, scope string) error {
-	err := p.allow(ctx, model.Read, action, scope)
+	return p.auditRefusal(ctx, action, scope, p.allow(ctx, model.Read, action, scope))
+}
+
+// auditRefusal returns the result of a check, and records it in the audit log if it is a refusal.
+func (p *Portal) auditRefusal(ctx context.Context, action, scope string, err error) error {
 	if refused := azure.ErrorOf(err); refused != nil {
 		s := sessionIn(ctx)
 		p.c.ARM.RecordResult(ctx, refused.Status, model.AuditEntry{

@@ -252,6 +252,9 @@ func (p *Portal) backups(w http.ResponseWriter, r *http.Request) error {
 			return err
 		}
 	}
+	if all, err = p.c.ARM.ReadableBackups(r.Context(), sessionIn(r.Context()).who, all); err != nil {
+		return err
+	}
 	made, err := p.made(r.Context(), n.ID)
 	if err != nil {
 		return err

@@ -74,7 +74,7 @@ func (m *Manager) backup(ctx context.Context, n model.Network, op model.Operatio
 	report("VerifyBackup", model.OperationSucceeded, fmt.Sprintf("%d entries, signed up to %s", check.Entries, check.Good))
 	left := ""
 	if in.Scheduled && n.Desired.Backup.Keep > 0 {
-		if err := prune(ctx, st, n.ID.ResourceID(), n.Desired.Backup.Keep); err != nil {
+		if err := prune(ctx, st, n.ID.ResourceID(), n.CreatedAt, n.Desired.Backup.Keep); err != nil {
 			m.o.Log.WarnContext(ctx, "failed to delete old backups", "network", n.ID.Name, "err", err.Error())
 			left = ". Old backups stay: " + err.Error()
 		}
@@ -186,9 +186,10 @@ func (m *Manager) describeBackup(n model.Network) backup.About {
 }
 
 // prune deletes the oldest scheduled backups of a network and keeps the newest ones; keep is their
-// number. It never deletes backups that a user requested. If the store refuses to delete a backup,
-// for example because of its retention period, prune continues with the others.
-func prune(ctx context.Context, st backup.Store, network string, keep int) error {
+// number. It never deletes backups that a user requested, or those from before created, which are of an
+// earlier network with this name. If the store refuses to delete a backup, for example because of its
+// retention period, prune continues with the others.
+func prune(ctx context.Context, st backup.Store, network string, created time.Time, keep int) error {
 	all, _, err := backup.List(ctx, st)
 	if err != nil {
 		return err
@@ -196,7 +197,7 @@ func prune(ctx context.Context, st backup.Store, network string, keep int) error
 	kept, refused := 0, 0
 	var first error
 	for _, m := range all {
-		if !strings.EqualFold(m.Network, network) || !m.Scheduled {
+		if !strings.EqualFold(m.Network, network) || !m.Scheduled || m.CreatedAt.Before(created) {
 			continue
 		}
 		if kept++; kept <= keep {

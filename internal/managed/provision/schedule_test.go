@@ -71,12 +71,19 @@ func TestPruneLocked(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	err = prune(t.Context(), &lockedStore{dir, "n-2"}, "/n", 1)
+	err = prune(t.Context(), &lockedStore{dir, "n-2"}, "/n", time.Time{}, 1)
 	if err == nil || err.Error() != "1 of 2 could not be deleted: its retention has not ended" {
 		t.Error(err)
 	}
 	left, _, err := backup.List(t.Context(), dir)
 	if err != nil || len(left) != 2 || left[0].Name != "n-3" || left[1].Name != "n-2" {
 		t.Errorf("left %v, %v", left, err)
+	}
+	// A network that was created after n-2 leaves this backup of its predecessor alone.
+	if err := prune(t.Context(), dir, "/n", left[0].CreatedAt, 1); err != nil {
+		t.Error(err)
+	}
+	if _, err := backup.Read(t.Context(), dir, "n-2"); err != nil {
+		t.Error(err)
 	}
 }

@@ -1,0 +1,78 @@
+package azure
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+
+	"synod/internal/managed/model"
+)
+
+// Backups outlive their network, and name it by a resource ID that a later network can have. So a role on
+// the ID alone is not enough. Times decide, and no content of a ledger: whoever restores can forge that.
+
+// AllowBackup returns nil if a principal may list, download and restore a backup. Otherwise it returns an
+// *Error with status 403.
+func (s *Server) AllowBackup(ctx context.Context, p Principal, action string, b model.BackupRecord) error {
+	roles, err := s.rolesOf(ctx, p)
+	if err != nil {
+		return err
+	}
+	if err := refusal(p, roles, model.Read, action, b.Network); err != nil {
+		return err
+	}
+	if ok, err := s.readsBackup(ctx, roles, b); ok || err != nil {
+		return err
+	}
+	return errorf(http.StatusForbidden, CodeAuthorizationFailed, "",
+		"The backup %s belongs to a deleted network. Your role is for a later network with the same name. Ask somebody with a role on the resource group or above.", b.Share)
+}
+
+// ReadableBackups returns the backups that AllowBackup allows.
+func (s *Server) ReadableBackups(ctx context.Context, p Principal, all []model.BackupRecord) ([]model.BackupRecord, error) {
+	roles, err := s.rolesOf(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	readable := []model.BackupRecord{}
+	for _, b := range all {
+		if ok, err := s.readsBackup(ctx, roles, b); err != nil {
+			return nil, err
+		} else if ok {
+			readable = append(readable, b)
+		}
+	}
+	return readable, nil
+}
+
+func (s *Server) readsBackup(ctx context.Context, roles []model.RoleAssignment, b model.BackupRecord) (bool, error) {
+	parts := strings.Split(b.Network, "/") // as in model.NetworkID.ResourceID
+	if allowed := model.Holds(roles, model.Read, b.Network); !allowed || len(parts) != 9 {
+		return allowed, nil
+	}
+	if group := strings.Join(parts[:5], "/"); model.Holds(roles, model.Read, group) {
+		return true, nil
+	}
+	id := model.NetworkID{Subscription: parts[2], Group: parts[4], Name: parts[8]}
+	switch n, err := s.Store.Network(ctx, id); {
+	case errors.Is(err, model.ErrNotFound):
+	case err != nil:
+		return false, err
+	case !b.At.Before(n.CreatedAt):
+		return true, nil
+	case n.Desired.RestoreFrom == nil && n.Status.RestoredBy == "":
+		return false, nil
+	}
+	// The network is deleted, or restored. Those who could read the deleted one keep its backups.
+	deleted, at, err := s.Store.DeletedNetwork(ctx, id)
+	if errors.Is(err, model.ErrNotFound) {
+		return false, nil
+	}
+	if made := deleted.Status.MadeAt; err != nil || made.IsZero() || b.At.Before(made) {
+		return false, err
+	}
+	earlier := slices.DeleteFunc(slices.Clone(roles), func(r model.RoleAssignment) bool { return r.AddedAt.After(at) })
+	return model.Holds(earlier, model.Read, b.Network), nil
+}

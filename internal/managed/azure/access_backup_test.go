@@ -1,0 +1,91 @@
+package azure
+
+import (
+	"context"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/internal/managed/model"
+)
+
+// as sends a request with the client certificate of a user.
+func (s *service) as(t *testing.T, user, method, target, body string) answer {
+	t.Helper()
+	r := httptest.NewRequestWithContext(t.Context(), method, "https://synod.example:8400"+target, strings.NewReader(body))
+	r.Header.Set("Content-Type", "application/json")
+	r.TLS = shown(user)
+	w := httptest.NewRecorder()
+	s.ServeHTTP(w, r)
+	return answer{w.Code, w.Header(), w.Body.String()}
+}
+
+// TestBackupsOfEarlierNetworks follows one name through three networks.
+func TestBackupsOfEarlierNetworks(t *testing.T) {
+	const bank = base + "/bank"
+	var backups []model.BackupRecord
+	s := newService(t, func(c *Config) {
+		c.ListBackups = func(context.Context, string) ([]model.BackupRecord, error) { return backups, nil }
+		c.FindBackup = func(context.Context, string, string) (model.BackupRecord, error) { return backups[0], nil }
+	})
+	s.makeGroup(t)
+	step := func(status int, method, target, body string) {
+		t.Helper()
+		s.clock.move(time.Minute)
+		s.want(t, status, method, target, body)
+		s.finish(t)
+		s.clock.move(time.Minute)
+	}
+	backUp := func(name string) {
+		backups = append(backups, model.BackupRecord{Share: name, Network: bank, At: s.clock.now()})
+	}
+	owner := func(user, scope string) {
+		t.Helper()
+		if err := s.Store.AddRole(t.Context(), model.RoleAssignment{Principal: "cert:" + user, Role: "owner", Scope: scope}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	sees := func(when string, want map[string]string) {
+		t.Helper()
+		for user, names := range want {
+			var got []string
+			for _, b := range s.as(t, user, "GET", sub+"/providers/Microsoft.ConfidentialLedger/backups"+ownQuery, "").field(t, "value").([]any) {
+				got = append(got, b.(map[string]any)["share"].(string))
+			}
+			if strings.Join(got, " ") != names {
+				t.Errorf("%s, %s sees %q, want %q", when, user, got, names)
+			}
+		}
+	}
+	refused := func(user, action, body string) {
+		t.Helper()
+		if a := s.as(t, user, "POST", bank+"/"+action+ownQuery, body); a.status != 403 || !strings.Contains(a.body, "belongs to a deleted network") {
+			t.Errorf("%s, %s: %d %s", user, action, a.status, a.body)
+		}
+	}
+
+	step(201, "PUT", bank+azure, createBody())
+	owner("admin", groupPath)
+	owner("old", bank)
+	backUp("first")
+	sees("at first", map[string]string{"admin": "first", "old": "first"})
+
+	step(202, "DELETE", bank+azure, "")
+	owner("new", bank)
+	sees("after the deletion", map[string]string{"admin": "first", "old": "first", "new": ""})
+	refused("new", "restore", `{"fileShareName":"first"}`)
+
+	step(201, "PUT", bank+azure, createBody())
+	backUp("second")
+	sees("with a new network", map[string]string{"admin": "first second", "old": "second", "new": "second"})
+	refused("new", "restore", `{"fileShareName":"first","inPlace":true}`)
+	refused("new", "rehearse", `{"fileShareName":"first"}`)
+
+	step(202, "DELETE", bank+azure, "")
+	sees("after the second deletion", map[string]string{"admin": "first second", "new": "second"})
+	refused("new", "restore", `{"fileShareName":"first"}`)
+
+	step(202, "POST", bank+"/restore"+ownQuery, `{"fileShareName":"second"}`)
+	sees("after a restore", map[string]string{"admin": "first second", "new": "second"})
+}
