@@ -30,6 +30,7 @@ const (
 	CodeInvitationNotFound    = "InvitationNotFound"
 	CodeInvitationAccepted    = "InvitationAccepted"
 	CodeInvitationExpired     = "InvitationExpired"
+	CodeInvitationEnded       = "InvitationEnded"
 	CodeInvitationWithdrawn   = "InvitationWithdrawn"
 	CodeLocationRequired      = "LocationRequired"
 	CodeMembersAreGoverned    = "MembersAreGoverned"

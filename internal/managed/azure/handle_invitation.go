@@ -29,6 +29,11 @@ type invitationOutput struct {
 	Link string `json:"link,omitempty"`
 }
 
+func invitationOf(i model.Invitation, link string) invitationOutput {
+	i.Inviter = model.Inviter{} // has the inviter's groups
+	return invitationOutput{i, link}
+}
+
 // invitationPath is the path of the portal's page for invitations.
 const invitationPath = "invite#"
 
@@ -61,12 +66,18 @@ func (s *Server) invite(c *call) error {
 		ID: model.NewGUID(), Network: n.ID.ResourceID(), Name: strings.TrimSpace(in.Name), Role: in.Role,
 		Recovery: in.Role == "member" && (in.Recovery == nil || *in.Recovery), CreatedAt: now, CreatedBy: c.principal.Name, ExpiresAt: now.Add(life),
 	}
+	if !c.principal.all {
+		i.Inviter.Names = c.principal.names()
+	}
+	if t := c.principal.token; t != nil {
+		i.Inviter.TokenID = t.ID
+	}
 	secret := rand.Text()
 	if err := s.Store.AddInvitation(c.r.Context(), i, sha256.Sum256([]byte(secret))); err != nil {
 		return err
 	}
 	i.State = model.InvitationOpen
-	return c.answer(http.StatusCreated, invitationOutput{i, s.PortalURL + invitationPath + secret})
+	return c.answer(http.StatusCreated, invitationOf(i, s.PortalURL+invitationPath+secret))
 }
 
 func (s *Server) listInvitations(c *call) error {
@@ -80,7 +91,7 @@ func (s *Server) listInvitations(c *call) error {
 	}
 	out := []invitationOutput{}
 	for _, i := range all {
-		out = append(out, invitationOutput{Invitation: i})
+		out = append(out, invitationOf(i, ""))
 	}
 	return c.answer(http.StatusOK, map[string]any{"value": out})
 }

@@ -142,6 +142,9 @@ func spent(i model.Invitation) error {
 	case model.InvitationExpired:
 		return errorf(http.StatusGone, CodeInvitationExpired, "", "This invitation has expired.")
 	case model.InvitationWithdrawn:
+		if i.Orphaned {
+			return errorf(http.StatusGone, CodeInvitationEnded, "", "The person who invited you can no longer invite to this network. Ask another owner of the network for a new link.")
+		}
 		return errorf(http.StatusGone, CodeInvitationWithdrawn, "", "This invitation was withdrawn.")
 	}
 	return nil

@@ -44,7 +44,10 @@ type Invitation struct {
 	CreatedAt time.Time `json:"createdAt"`
 	CreatedBy string    `json:"createdBy"`
 	ExpiresAt time.Time `json:"expiresAt"`
-	State     string    `json:"state"` // see InvitationOpen; not stored
+	State     string    `json:"state"`            // see InvitationOpen; not stored
+	Inviter   Inviter   `json:"inviter,omitzero"` // not for clients
+	// Orphaned: the invitation was withdrawn because its inviter lost the role or the token.
+	Orphaned bool `json:"orphaned,omitempty"`
 
 	// The following are of accepted invitations.
 	AcceptedAt    time.Time `json:"acceptedAt,omitzero"`
@@ -94,7 +97,10 @@ func (s *Store) AddInvitation(ctx context.Context, i Invitation, digest [sha256.
 		}
 		_, err = tx.ExecContext(ctx, `INSERT INTO invitations (id, secret, network, created_at, expires_at, withdrawn_at, accepted_at, member, content) VALUES (?,?,?,?,?,'','','',?)`,
 			i.ID, digest[:], i.Network, formatTime(i.CreatedAt), formatTime(i.ExpiresAt), string(content))
-		return err
+		if err != nil {
+			return err
+		}
+		return s.endOrphans(ctx, tx) // the role may have ended since it was checked
 	})
 }
 
@@ -193,8 +199,10 @@ func (s *Store) WithdrawInvitation(ctx context.Context, network, id string) erro
 		if _, err := tx.ExecContext(ctx, `DELETE FROM role_assignments WHERE principal = ? AND scope = ?`, by, network); err != nil {
 			return err
 		}
-		_, err = tx.ExecContext(ctx, `DELETE FROM sessions WHERE principal = ?`, by)
-		return err
+		if _, err := tx.ExecContext(ctx, `DELETE FROM sessions WHERE principal = ?`, by); err != nil {
+			return err
+		}
+		return s.endOrphans(ctx, tx)
 	}, Change{Kind: ChangeSession})
 }
 

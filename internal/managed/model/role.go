@@ -89,11 +89,14 @@ func (s *Store) AddRole(ctx context.Context, a RoleAssignment) error {
 
 // RemoveRole removes an assignment, or returns ErrNotFound.
 func (s *Store) RemoveRole(ctx context.Context, a RoleAssignment) error {
-	return s.change(ctx, func(tx *sql.Tx) error { return removeRole(ctx, tx, a) })
+	return s.change(ctx, func(tx *sql.Tx) error { return s.removeRole(ctx, tx, a) })
 }
 
-func removeRole(ctx context.Context, tx *sql.Tx, a RoleAssignment) error {
-	return requireRow(tx.ExecContext(ctx, `DELETE FROM role_assignments WHERE principal = ? AND role = ? AND scope = ?`, a.Principal, a.Role, a.Scope))
+func (s *Store) removeRole(ctx context.Context, tx *sql.Tx, a RoleAssignment) error {
+	if err := requireRow(tx.ExecContext(ctx, `DELETE FROM role_assignments WHERE principal = ? AND role = ? AND scope = ?`, a.Principal, a.Role, a.Scope)); err != nil {
+		return err
+	}
+	return s.endOrphans(ctx, tx)
 }
 
 // ErrOwnRole refuses a change after which its caller would no longer be an owner.
@@ -104,7 +107,7 @@ var ErrOwnRole error = errorf(CodeOperationNotAllowed, "", "You would no longer 
 // same moment leave a scope without one.
 func (s *Store) RemoveRoleAs(ctx context.Context, a RoleAssignment, names []string) error {
 	return s.change(ctx, func(tx *sql.Tx) error {
-		if err := removeRole(ctx, tx, a); err != nil {
+		if err := s.removeRole(ctx, tx, a); err != nil {
 			return err
 		}
 		rows, err := tx.QueryContext(ctx, `SELECT principal, scope FROM role_assignments WHERE role = 'owner'`)
@@ -125,10 +128,12 @@ func (s *Store) RemoveRoleAs(ctx context.Context, a RoleAssignment, names []stri
 	})
 }
 
+const roleColumns = `SELECT principal, role, scope, added_at, added_by FROM role_assignments`
+
 // RoleAssignments returns the assignments of the given principals, or all assignments if none is
 // given.
 func (s *Store) RoleAssignments(ctx context.Context, principals ...string) ([]RoleAssignment, error) {
-	query, args := `SELECT principal, role, scope, added_at, added_by FROM role_assignments`, []any{}
+	query, args := roleColumns, []any{}
 	if len(principals) > 0 {
 		query += ` WHERE principal IN (?` + strings.Repeat(",?", len(principals)-1) + `)`
 		for _, p := range principals {

@@ -199,16 +199,25 @@ type scanner interface{ Scan(into ...any) error }
 // list runs a query and returns the result of scan for each row. what describes the action in
 // errors.
 func list[T any](ctx context.Context, s *Store, what string, scan func(scanner) (T, error), query string, args ...any) ([]T, error) {
-	rows, err := s.read.QueryContext(ctx, query, args...)
+	all, err := rowsOf(ctx, s.read, scan, query, args...)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", what, err)
+	}
+	return all, nil
+}
+
+// rowsOf is list for a query that can be part of a transaction.
+func rowsOf[T any](ctx context.Context, q querier, scan func(scanner) (T, error), query string, args ...any) ([]T, error) {
+	rows, err := q.QueryContext(ctx, query, args...)
+	if err != nil {
+		return nil, err
 	}
 	defer rows.Close()
 	var all []T
 	for rows.Next() {
 		one, err := scan(rows)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", what, err)
+			return nil, err
 		}
 		all = append(all, one)
 	}

@@ -122,7 +122,10 @@ func (s *Store) MarkTokenUsed(ctx context.Context, id string) error {
 // RevokeToken removes a token, or returns ErrNotFound.
 func (s *Store) RevokeToken(ctx context.Context, id string) error {
 	return s.change(ctx, func(tx *sql.Tx) error {
-		return requireRow(tx.ExecContext(ctx, `DELETE FROM access_tokens WHERE id = ?`, id))
+		if err := requireRow(tx.ExecContext(ctx, `DELETE FROM access_tokens WHERE id = ?`, id)); err != nil {
+			return err
+		}
+		return s.endOrphans(ctx, tx)
 	}, Change{Kind: ChangeSession})
 }
 
