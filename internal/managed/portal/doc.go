@@ -26,5 +26,5 @@
 //
 // Reading order: portal.go, session.go, ticket.go, static.go, views.go, node.go, events.go,
 // ledger.go, files.go, logs.go, tables.go, requests.go;
-// local.go and local_server.go for a server elsewhere.
+// local.go, local_server.go and binding.go for a server elsewhere.
 package portal

@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"net/url"
-	"slices"
 	"strconv"
 	"time"
 
@@ -50,26 +48,17 @@ func (p *Portal) spend(challenge string) bool {
 	return true
 }
 
-// ownOrigin reports whether a page of this portal, or of synod portal --connect on the user's own
-// machine, has an origin. Another site cannot pass on what its visitors sign for it.
-func ownOrigin(r *http.Request, origin string) bool {
-	if origin == r.Header.Get("Origin") {
-		return true
-	}
-	u, err := url.Parse(origin)
-	return err == nil && u.Scheme == "http" && slices.Contains([]string{"127.0.0.1", "::1", "localhost"}, u.Hostname())
-}
-
 // keyHolder identifies a user by a member's key, which first accepts an invitation if there is one.
 func (p *Portal) keyHolder(r *http.Request, in *credentials) (who azure.Principal, name string, err error) {
-	if !ownOrigin(r, in.Member.Origin) {
-		return who, "", errOtherOrigin
+	challenge, err := p.ownChallenge(r, in.Member)
+	if err != nil {
+		return who, "", err
 	}
 	key, err := in.Member.Check()
 	if err != nil {
 		return who, "", err
 	}
-	if !p.spend(in.Member.Challenge) {
+	if !p.spend(challenge) {
 		return who, "", &problem{http.StatusUnauthorized, "ChallengeExpired", "The signature is older than five minutes, or was used before. Try again."}
 	}
 	who = key.Principal()

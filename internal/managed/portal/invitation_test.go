@@ -179,9 +179,8 @@ func TestRefusedKeys(t *testing.T) {
 		"a private key": {func() *azure.KeyProof {
 			return &azure.KeyProof{Origin: s.url, Certificate: "-----BEGIN PRIVATE KEY-----"}
 		}, 400},
-		"no signature":                    {func() *azure.KeyProof { p := key.prove(t, s.url, s.challenge()); p.Signature = nil; return p }, 401},
-		"without a role":                  {func() *azure.KeyProof { return key.prove(t, s.url, s.challenge()) }, 403},
-		"on this machine, without a role": {func() *azure.KeyProof { return key.prove(t, "http://127.0.0.1:8480", s.challenge()) }, 403},
+		"no signature":   {func() *azure.KeyProof { p := key.prove(t, s.url, s.challenge()); p.Signature = nil; return p }, 401},
+		"without a role": {func() *azure.KeyProof { return key.prove(t, s.url, s.challenge()) }, 403},
 	} {
 		text := s.want(test.status, "POST", "/portal/v1/session", body(t, map[string]any{"member": test.proof()}), "Origin", s.url, "Content-Type", "application/json")
 		if strings.Contains(name, "without a role") && !strings.Contains(text, "KeyWithoutRole") {

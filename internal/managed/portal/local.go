@@ -34,6 +34,9 @@ func Local(upstream *url.URL, trust *tls.Config, hosts []string, log *slog.Logge
 	own := &Portal{files: files()}
 	web := transport.New(trust)
 	web.ResponseHeaderTimeout, web.DialContext = localAnswer, (&net.Dialer{Timeout: localTimeout}).DialContext
+	single := web.Clone() // an old connection could have the key of an earlier certificate
+	single.DisableKeepAlives = true
+	unreachable := &problem{http.StatusBadGateway, "ControlPlaneUnreachable", "Cannot reach the managed service at " + upstream.Host + ": it does not answer, or its certificate is not from the expected authority. Check --connect and --server-ca."}
 	proxy := &httputil.ReverseProxy{
 		Transport:     web,
 		FlushInterval: -1, // events
@@ -50,6 +53,9 @@ func Local(upstream *url.URL, trust *tls.Config, hosts []string, log *slog.Logge
 			}
 		},
 		ModifyResponse: func(resp *http.Response) error {
+			// No answer of the server may become a page of this origin, which has the members' keys.
+			resp.Header.Set("Content-Security-Policy", "default-src 'none'; form-action 'none'; frame-ancestors 'none'")
+			resp.Header.Set("X-Content-Type-Options", "nosniff")
 			cookies := resp.Cookies()
 			resp.Header.Del("Set-Cookie")
 			for _, c := range cookies {
@@ -61,7 +67,7 @@ func Local(upstream *url.URL, trust *tls.Config, hosts []string, log *slog.Logge
 			return nil
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) {
-			fail(w, &problem{http.StatusBadGateway, "ControlPlaneUnreachable", "Cannot reach the managed service at " + upstream.Host + ": it does not answer, or its certificate is not from the expected authority. Check --connect and --server-ca."})
+			fail(w, unreachable)
 		},
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -74,7 +80,14 @@ func Local(upstream *url.URL, trust *tls.Config, hosts []string, log *slog.Logge
 				fail(w, err)
 				return
 			}
-			proxy.ServeHTTP(w, r)
+			if r.URL.Path != challengePath {
+				proxy.ServeHTTP(w, r)
+			} else if challenge, ok := boundChallenge(r, single, upstream); ok {
+				w.Header().Set("Cache-Control", "no-store")
+				_ = answer(w, map[string]string{"challenge": challenge})
+			} else {
+				fail(w, unreachable)
+			}
 			return
 		}
 		securityHeaders(w.Header())

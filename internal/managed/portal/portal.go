@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/cipher"
 	"crypto/rand"
+	"crypto/x509"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -39,6 +40,8 @@ type Config struct {
 	Token string
 	// Key encrypts sessions; zero: New makes a key, and sessions end with the process.
 	Key [32]byte
+	// Certificate returns the server's TLS certificate; nil: keys cannot sign in through a [Local] portal.
+	Certificate func() *x509.Certificate
 	// Ledger returns the source of a network's ledger files; nil: pages do not show ledgers.
 	Ledger func(ctx context.Context, n model.Network) (backup.Source, error)
 	// AskNode reads a path of a node as a member; nil: pages show no requests, tables and versions.
@@ -121,7 +124,7 @@ func (p *Portal) routes() {
 	p.mux.HandleFunc("POST /portal/v1/session", p.signIn)
 	p.mux.HandleFunc("DELETE /portal/v1/session", p.signOut)
 	p.mux.HandleFunc("POST /portal/v1/codes", p.makeCode)
-	p.mux.HandleFunc("GET /portal/v1/challenge", p.challenge)
+	p.mux.HandleFunc("GET "+challengePath, p.challenge)
 	p.mux.HandleFunc("POST /portal/v1/invitation", p.invitation)
 	p.mux.HandleFunc("GET /portal/v1/ways", p.ways)
 	p.mux.HandleFunc("POST /portal/v1/attempts", p.attempt)
@@ -207,11 +210,7 @@ func sameOrigin(r *http.Request) error {
 		}
 		return nil
 	}
-	scheme := "https"
-	if r.TLS == nil {
-		scheme = "http"
-	}
-	if r.Header.Get("Origin") != scheme+"://"+r.Host {
+	if r.Header.Get("Origin") != originOf(r) {
 		return errOtherOrigin
 	}
 	if kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); r.Method != http.MethodDelete &&
@@ -219,6 +218,14 @@ func sameOrigin(r *http.Request) error {
 		return &problem{http.StatusUnsupportedMediaType, "UnsupportedContentType", "Unsupported content type. Send application/json or application/cose."}
 	}
 	return nil
+}
+
+// originOf returns the origin to which a request was sent.
+func originOf(r *http.Request) string {
+	if r.TLS == nil {
+		return "http://" + r.Host
+	}
+	return "https://" + r.Host
 }
 
 // problem is an error of the portal's own, safe to show.

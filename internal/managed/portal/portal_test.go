@@ -61,7 +61,8 @@ func newService(t *testing.T, node http.HandlerFunc) *service {
 	}
 	s.config = portal.Config{
 		Store: store, ARM: api, Token: token, Key: [32]byte{1}, Logger: slog.New(slog.DiscardHandler),
-		Now: func() time.Time { return time.Now().Add(time.Duration(s.moved.Load())) },
+		Certificate: func() *x509.Certificate { return s.certificate },
+		Now:         func() time.Time { return time.Now().Add(time.Duration(s.moved.Load())) },
 		Ledger: func(context.Context, model.Network) (backup.Source, error) {
 			if s.unread != nil {
 				return nil, s.unread

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -202,7 +203,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return config, s.openPortal(r)
+	return config, s.openPortal(r, config)
 }
 
 // openProvision creates the parts that run nodes.
@@ -285,7 +286,7 @@ func (s *Server) backupPolicy() (backup.Policy, error) {
 	return policy, nil
 }
 
-func (s *Server) openPortal(r *running) error {
+func (s *Server) openPortal(r *running, config *tls.Config) error {
 	if !on(s.Config.Portal) {
 		return nil
 	}
@@ -295,7 +296,8 @@ func (s *Server) openPortal(r *running) error {
 	}
 	r.portal, err = portal.New(portal.Config{
 		Store: r.networks.portalStore(r.store), ARM: r.api, Token: r.token, Key: key, Version: s.Version, Logger: s.log,
-		Ledger: r.networks.Ledger, Logs: r.networks.LogFiles, Measurements: r.measurements, AskNode: r.networks.AskNode, Tables: r.tables,
+		Certificate: func() *x509.Certificate { return credentials.Served(config) },
+		Ledger:      r.networks.Ledger, Logs: r.networks.LogFiles, Measurements: r.measurements, AskNode: r.networks.AskNode, Tables: r.tables,
 		BackupStore: func(n model.Network) (backup.Store, error) {
 			st, err := r.networks.Stores.Open(n.Desired.Backup.Target)
 			if err != nil {

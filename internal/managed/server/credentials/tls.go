@@ -246,8 +246,17 @@ func (s ServerTLS) Config() (*tls.Config, error) {
 // ServesHost reports whether the present certificate of a configuration from ServerTLS is valid for
 // a host name or IP address without a port.
 func ServesHost(config *tls.Config, host string) bool {
+	cert := Served(config)
+	return cert != nil && cert.VerifyHostname(host) == nil
+}
+
+// Served returns the certificate that a configuration from ServerTLS now serves, or nil.
+func Served(config *tls.Config) *x509.Certificate {
 	cert, err := config.GetCertificate(nil)
-	return err == nil && cert.Leaf != nil && cert.Leaf.VerifyHostname(host) == nil
+	if err != nil {
+		return nil
+	}
+	return cert.Leaf
 }
 
 // servedCertificate is the certificate for new connections.

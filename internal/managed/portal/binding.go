@@ -1,0 +1,69 @@
+package portal
+
+import (
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/hex"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"synod/internal/managed/azure"
+)
+
+// A page of synod portal --connect has the same origin for every server. A server could give it another
+// server's challenge, and sign in there with the answer. So the local program adds to each challenge the
+// TLS key of the server that sent it, and servers accept only their own key.
+
+const (
+	challengePath = "/portal/v1/challenge"
+	// bindingMark is between a challenge, which is base64url, and the digest of a server's key.
+	bindingMark = "."
+)
+
+func bindingOf(server *x509.Certificate) string {
+	sum := sha256.Sum256(server.RawSubjectPublicKeyInfo)
+	return hex.EncodeToString(sum[:])
+}
+
+// boundChallenge gets a challenge from a server, and binds it to the key of this connection.
+func boundChallenge(r *http.Request, web http.RoundTripper, server *url.URL) (challenge string, ok bool) {
+	ask, err := http.NewRequestWithContext(r.Context(), http.MethodGet, server.JoinPath(challengePath).String(), http.NoBody)
+	if err != nil {
+		return "", false
+	}
+	resp, err := web.RoundTrip(ask)
+	if err != nil {
+		return "", false
+	}
+	defer resp.Body.Close()
+	var in struct{ Challenge string }
+	if resp.StatusCode != http.StatusOK || resp.TLS == nil || json.NewDecoder(io.LimitReader(resp.Body, signInMax)).Decode(&in) != nil {
+		return "", false
+	}
+	return in.Challenge + bindingMark + bindingOf(resp.TLS.PeerCertificates[0]), true
+}
+
+var errOtherServer = &problem{
+	http.StatusForbidden, "OtherServer",
+	"This sign-in is for a server with another TLS key. If a proxy with its own certificate is in front of the managed service, sign in with a token.",
+}
+
+// ownChallenge returns the challenge of a proof, or an error if the proof was made for another server.
+func (p *Portal) ownChallenge(r *http.Request, proof *azure.KeyProof) (string, error) {
+	challenge, binding, bound := strings.Cut(proof.Challenge, bindingMark)
+	switch {
+	case !bound && proof.Origin != originOf(r):
+		return "", errOtherOrigin
+	case !bound:
+		return challenge, nil
+	case p.c.Certificate == nil:
+		return "", errOtherServer
+	}
+	if own := p.c.Certificate(); own == nil || binding != bindingOf(own) {
+		return "", errOtherServer
+	}
+	return challenge, nil
+}

@@ -1,0 +1,81 @@
+package portal_test
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/internal/crypto/identity"
+	"synod/internal/managed/model"
+	"synod/internal/managed/portal"
+)
+
+// connect returns the local portal for a server.
+func connect(t *testing.T, address string, server *x509.Certificate) *service {
+	t.Helper()
+	upstream, err := url.Parse(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pool := x509.NewCertPool()
+	pool.AddCert(server)
+	local := httptest.NewUnstartedServer(nil)
+	local.Config.Handler = portal.Local(upstream, &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, []string{local.Listener.Addr().String()}, slog.New(slog.DiscardHandler))
+	local.Start()
+	t.Cleanup(local.Close)
+	return &service{T: t, url: local.URL, client: local.Client()}
+}
+
+// TestSignInIsBoundToItsServer: a server that shows another server's challenge gets no sign-in there.
+func TestSignInIsBoundToItsServer(t *testing.T) {
+	s := newService(t, nil)
+	key := newBrowserKey(t)
+	cert, err := identity.ParseCertPEM([]byte(key.certificate))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.store.AddRole(t.Context(), model.RoleAssignment{Principal: model.KeyPrincipal(string(identity.MemberIDOf(cert.Raw))), Role: "reader", Scope: "/"}); err != nil {
+		t.Fatal(err)
+	}
+	signIn := func(status int, at *service, origin, challenge string, headers ...string) string {
+		t.Helper()
+		return at.want(status, "POST", "/portal/v1/session", body(t, map[string]any{"member": key.prove(t, origin, challenge)}),
+			append([]string{"Origin", at.url, "Content-Type", "application/json"}, headers...)...)
+	}
+	honest := connect(t, s.url, s.certificate)
+	signIn(http.StatusOK, honest, honest.url, honest.challenge())
+
+	otherKey, err := identity.NewKey(identity.Secp384r1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	der, err := identity.SelfSigned(otherKey, identity.SelfSignedRequest{Subject: "CN=other", SANs: []string{identity.SANOf("127.0.0.1")}, NotBefore: time.Now().Add(-time.Hour), Days: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, copied := range []string{s.challenge(), honest.challenge()} {
+		other := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = io.WriteString(w, `{"challenge":"`+copied+`"}`)
+		}))
+		other.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: otherKey}}, MinVersion: tls.VersionTLS12}
+		other.StartTLS()
+		t.Cleanup(other.Close)
+		local := connect(t, other.URL, other.Certificate())
+		if text := signIn(http.StatusForbidden, s, local.url, local.challenge()); !strings.Contains(text, "OtherServer") {
+			t.Error(text)
+		}
+		// An answer of the server must not become a page of the local origin, which has the keys.
+		if resp, _ := local.ask("GET", "/portal/v1/page", ""); !strings.HasPrefix(resp.Header.Get("Content-Security-Policy"), "default-src 'none';") {
+			t.Error(resp.Header)
+		}
+	}
+	signIn(http.StatusForbidden, s, honest.url, s.challenge())
+	signIn(http.StatusForbidden, s, honest.url, s.challenge(), "Origin", honest.url, "Authorization", "Bearer x")
+}
