@@ -12,5 +12,5 @@
 // The package starts no goroutine and is safe for concurrent use.
 //
 // Reading order: key.go, id.go, name.go, certificate.go, participant.go, time.go,
-// digest.go.
+// digest.go, poller.go.
 package identity

@@ -6,7 +6,7 @@
 // Invariants:
 //
 //   - The portal never has members' keys. Members sign in the browser, and the portal
-//     forwards the signed messages unchanged. It adds no identity of its own to them.
+//     forwards the signed messages unchanged. It adds no rights of its own to them.
 //   - Calls of applications pass only encrypted, through a tunnel (tunnel.go).
 //   - A session is a bearer token, encrypted in a cookie with the server's key. The ARM
 //     API checks the token at each request. Sessions survive a restart of the server.

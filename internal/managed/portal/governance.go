@@ -82,7 +82,7 @@ func (p *Portal) liveProposals(ctx context.Context, n model.Network) ([]decision
 	if err != nil {
 		return nil, err
 	}
-	c, err := p.dial(n, address)
+	c, err := p.dial(ctx, n, address)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +137,7 @@ func (p *Portal) previewOf(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	c, err := p.dial(n, address)
+	c, err := p.dial(r.Context(), n, address)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package portal
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -44,7 +45,7 @@ var (
 )
 
 // node passes a request to a node of a network: any, the primary, or one by its
-// ID. No cookie, token or identity of ours goes with it.
+// ID. No cookie, token or right of ours goes with it.
 func (p *Portal) node(w http.ResponseWriter, r *http.Request) error {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
@@ -91,7 +92,7 @@ func (p *Portal) pass(w http.ResponseWriter, r *http.Request, n model.Network, o
 	if err != nil {
 		return "", err
 	}
-	c, err := p.dial(n, address)
+	c, err := p.dial(r.Context(), n, address)
 	if err != nil {
 		return "", err
 	}
@@ -164,10 +165,14 @@ func addressOf(n model.Network, which string) (string, error) {
 
 // dial is a client for an address that trusts the network's present service and
 // nobody else.
-func (p *Portal) dial(n model.Network, address string) (*client.Client, error) {
+func (p *Portal) dial(ctx context.Context, n model.Network, address string) (*client.Client, error) {
 	cert := n.Status.ServiceCertificate
 	if cert == "" {
 		return nil, &problem{http.StatusServiceUnavailable, "NoService", "The service of this network is not available yet."}
+	}
+	options := []client.Option{client.WithServiceCertificate([]byte(cert)), client.WithRetries(1)}
+	if p.c.Polling != nil {
+		options = append(options, p.c.Polling(ctx)...)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -175,7 +180,7 @@ func (p *Portal) dial(n model.Network, address string) (*client.Client, error) {
 	if c := p.conns[key]; c != nil && c.cert == cert {
 		return c.client, nil
 	}
-	c, err := client.Dial("https://"+address, client.WithServiceCertificate([]byte(cert)), client.WithRetries(1))
+	c, err := client.Dial("https://"+address, options...)
 	if err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/client"
 	"synod/internal/crypto/redact"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/azure"
@@ -46,6 +47,8 @@ type Config struct {
 	Ledger func(ctx context.Context, n model.Network) (backup.Source, error)
 	// AskNode reads a path of a node as a member; nil: pages show no requests, tables and versions.
 	AskNode func(ctx context.Context, n model.Network, address, path string) ([]byte, error)
+	// Polling returns the options that mark a client's reads as the server's own; nil: there are none.
+	Polling func(context.Context) []client.Option
 	// Tables has the indexes of public tables; nil: pages show no tables and versions.
 	Tables *browse.Store
 	// Logs returns files with the log lines of a network's nodes, by ordinal; nil: pages do not show

@@ -79,7 +79,7 @@ func (p *Portal) openTunnel(w http.ResponseWriter, r *http.Request) error {
 // connect connects to an address at which the network's service answers, if this is open. Before that, nodes
 // trust connections from their own machine more than others.
 func (p *Portal) connect(ctx context.Context, n model.Network, address string) (net.Conn, error) {
-	c, err := p.dial(n, address)
+	c, err := p.dial(ctx, n, address)
 	if err != nil {
 		return nil, err
 	}

@@ -251,7 +251,7 @@ func (m *Manager) rotate(ctx context.Context, n model.Network) error {
 func (m *Manager) dialPrimary(n model.Network) (*client.Client, error) {
 	for _, node := range n.Status.Nodes {
 		if node.Role == model.RolePrimary {
-			return client.Dial("https://"+node.Address, client.WithServiceCertificate([]byte(n.Status.ServiceCertificate)), client.WithExpiredCertificates())
+			return dial(node.Address, n.Status.ServiceCertificate, m.o.Operator.polling)
 		}
 	}
 	return nil, nil

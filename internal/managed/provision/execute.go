@@ -107,7 +107,7 @@ func (w *worker) dialPrimary() (*client.Client, error) {
 	if address == "" {
 		return nil, errors.New("the network has no primary")
 	}
-	return client.Dial("https://"+address, client.WithServiceCertificate([]byte(w.seen.Service.Certificate)), client.WithExpiredCertificates())
+	return dial(address, w.seen.Service.Certificate, w.m.o.Operator.polling)
 }
 
 func (w *worker) startNode(ctx context.Context, s Step) error {

@@ -58,7 +58,7 @@ func (w *worker) removeForeign(ctx context.Context, s Step) error {
 	if address == "" {
 		return errors.New("no node of the network accepts proposals")
 	}
-	c, err := client.Dial("https://"+address, client.WithServiceCertificate([]byte(w.seen.Service.Certificate)), client.WithExpiredCertificates())
+	c, err := dial(address, w.seen.Service.Certificate, w.m.o.Operator.polling)
 	if err != nil {
 		return err
 	}

@@ -105,6 +105,9 @@ func New(o Options) (*Manager, error) {
 		o.Hosts = append([]string{o.EndpointHost}, o.Hosts...)
 		o.Endpoints = &proxies{bind: o.EndpointBind, host: o.EndpointHost, from: o.PortsFrom, to: o.PortsTo}
 	}
+	if err := o.Operator.pollingErr; err != nil {
+		o.Log.Warn("the nodes' logs and metrics will show this server's own reads until its next start", "err", err.Error())
+	}
 	m := &Manager{o: o, workers: map[string]*worker{}, backups: map[string]backupState{}, files: map[string]connected{}}
 	m.o.Handlers = map[string]Handler{model.KindBackup: m.backup, model.KindRehearse: m.rehearse}
 	maps.Copy(m.o.Handlers, o.Handlers)

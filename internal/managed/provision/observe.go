@@ -36,6 +36,7 @@ const (
 // watcher reads the state of one network. Only one goroutine uses it.
 type watcher struct {
 	network   string
+	polling   []client.Option           // see Operator.Polling
 	clients   map[string]*client.Client // by address
 	trusted   string                    // the certificate that they trust
 	notAfter  map[string]time.Time      // of nodes' certificates, by node ID
@@ -64,8 +65,7 @@ func (w *watcher) close() {
 	clear(w.clients)
 }
 
-// client returns a client for a node of the service with this certificate. It accepts expired
-// certificates, because the server must still be able to renew them.
+// client returns a client for a node of the service with this certificate.
 func (w *watcher) client(address, certificate string) (*client.Client, error) {
 	if w.trusted != certificate {
 		w.close()
@@ -74,8 +74,7 @@ func (w *watcher) client(address, certificate string) (*client.Client, error) {
 	if c := w.clients[address]; c != nil {
 		return c, nil
 	}
-	c, err := client.Dial("https://"+address, client.WithServiceCertificate([]byte(certificate)),
-		client.WithExpiredCertificates(), client.WithTimeout(lookTimeout), client.WithRetries(0))
+	c, err := dial(address, certificate, w.polling, client.WithTimeout(lookTimeout), client.WithRetries(0))
 	if err != nil {
 		return nil, err
 	}

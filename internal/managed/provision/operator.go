@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"synod"
@@ -31,6 +32,10 @@ type Operator struct {
 	// tls is the certificate for connections to nodes. It is nil if people sign by hand-off: no node
 	// waits for them.
 	tls *tls.Certificate
+	// polling has the certificate with which nodes know this server's own reads. It is empty without tls,
+	// and with pollingErr.
+	polling    []client.Option
+	pollingErr error
 }
 
 // OperatorOptions select the operator's key.
@@ -90,8 +95,34 @@ func LoadOperator(o OperatorOptions, now func() time.Time) (*Operator, error) {
 		if op.tls, err = tlsCertificate(cert, op.signer); err != nil {
 			return nil, err
 		}
+		op.polling, op.pollingErr = pollingOf(op.signer, cert, now())
 	}
 	return op, nil
+}
+
+// pollingOf makes a poller. Reads with the operator's own certificate would have its rights, also those
+// that the portal passes on.
+func pollingOf(signer client.Signer, certPEM []byte, now time.Time) ([]client.Option, error) {
+	id, public, err := client.MemberOf(certPEM)
+	if err != nil {
+		return nil, err
+	}
+	cert, key, err := identity.NewPoller(id, &tlsKey{public, signer}, now)
+	if err != nil {
+		return nil, err
+	}
+	return []client.Option{client.WithClientCertificate([]byte(cert), []byte(key))}, nil
+}
+
+// Polling returns the options for a client that watches a network. Nodes leave its reads out of their logs
+// and metrics. It has no rights.
+func (op *Operator) Polling() []client.Option { return slices.Clip(op.polling) }
+
+// dial returns a client that watches the service with a certificate. It accepts expired certificates,
+// because the server must still be able to renew them.
+func dial(address, certificate string, polling []client.Option, more ...client.Option) (*client.Client, error) {
+	own := []client.Option{client.WithServiceCertificate([]byte(certificate)), client.WithExpiredCertificates()}
+	return client.Dial("https://"+address, slices.Concat(own, polling, more)...)
 }
 
 // makeOperator creates missing files. It writes the certificate last: without a certificate, the

@@ -65,7 +65,11 @@ type worker struct {
 }
 
 func newWorker(m *Manager, id model.NetworkID) *worker {
-	return &worker{m: m, id: id, name: m.o.Key(id), watcher: newWatcher(id.Name), nudge: make(chan struct{}, 1)}
+	watcher := newWatcher(id.Name)
+	if op := m.o.Operator; op != nil {
+		watcher.polling = op.polling
+	}
+	return &worker{m: m, id: id, name: m.o.Key(id), watcher: watcher, nudge: make(chan struct{}, 1)}
 }
 
 // logError logs an error that is not the error of a step.

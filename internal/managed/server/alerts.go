@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"synod/client"
 	"synod/internal/crypto/textfile"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/model"
@@ -42,6 +43,7 @@ func (s *Server) openAlerts(r *running) error {
 	}
 	r.votes = votes.New(votes.Options{
 		File: s.path("votes.json"), Decisions: r.decisions, Notify: r.notifier.Send, Portal: options.Portal, Log: s.log,
+		Polling: func(ctx context.Context) []client.Option { return r.networks.Polling(ctx) },
 		Networks: func(ctx context.Context, f model.Filter) ([]model.Network, error) {
 			return r.networks.Store.Networks(ctx, f)
 		},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"synod/client"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
@@ -30,6 +31,8 @@ type Networks struct {
 	Ledger      func(ctx context.Context, n model.Network) (backup.Source, error)
 	// AskNode reads a path of the node at an address, as a member.
 	AskNode func(ctx context.Context, n model.Network, address, path string) ([]byte, error)
+	// Polling returns the result of provision.Operator.Polling.
+	Polling func(context.Context) []client.Option
 	// LogFiles returns the newest log file of each node of a network, by ordinal.
 	LogFiles func(ctx context.Context, n model.Network) (map[int]string, error)
 

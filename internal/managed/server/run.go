@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/client"
 	"synod/internal/crypto/hint"
 	"synod/internal/crypto/redact"
 	"synod/internal/crypto/textfile"
@@ -263,6 +264,7 @@ func (s *Server) openProvision(r *running) (*Networks, error) {
 	return &Networks{
 		Store: r.store, Releases: releases, Stores: stores, ListBackups: manager.ListBackups, FindBackup: manager.FindBackup, Ledger: manager.LedgerNow,
 		LogFiles: func(_ context.Context, n model.Network) (map[int]string, error) { return r.logFiles(n.ID.Name) }, Run: manager.Run, AskNode: manager.AskNode,
+		Polling: func(context.Context) []client.Option { return operator.Polling() },
 	}, nil
 }
 
@@ -297,7 +299,7 @@ func (s *Server) openPortal(r *running, config *tls.Config) error {
 	r.portal, err = portal.New(portal.Config{
 		Store: r.networks.portalStore(r.store), ARM: r.api, Token: r.token, Key: key, Version: s.Version, Logger: s.log,
 		Certificate: func() *x509.Certificate { return credentials.Served(config) },
-		Ledger:      r.networks.Ledger, Logs: r.networks.LogFiles, Measurements: r.measurements, AskNode: r.networks.AskNode, Tables: r.tables,
+		Ledger:      r.networks.Ledger, Logs: r.networks.LogFiles, Measurements: r.measurements, AskNode: r.networks.AskNode, Polling: r.networks.Polling, Tables: r.tables,
 		BackupStore: func(n model.Network) (backup.Store, error) {
 			st, err := r.networks.Stores.Open(n.Desired.Backup.Target)
 			if err != nil {

@@ -1,6 +1,7 @@
 package votes
 
 import (
+	"context"
 	"slices"
 
 	"synod/client"
@@ -15,7 +16,7 @@ type service struct {
 
 // primaryOf returns a client for the primary of a network, or nil. Another node may not have a proposal
 // yet, which would look like its end.
-func (w *Watcher) primaryOf(n model.Network) *client.Client {
+func (w *Watcher) primaryOf(ctx context.Context, n model.Network) *client.Client {
 	i := slices.IndexFunc(n.Status.Nodes, func(s model.NodeStatus) bool {
 		return s.Role == model.RolePrimary && s.Health == model.HealthOk && s.Address != ""
 	})
@@ -27,9 +28,13 @@ func (w *Watcher) primaryOf(n model.Network) *client.Client {
 	if old != nil && old.address == address && old.certificate == certificate {
 		return old.client
 	}
-	c, err := client.Dial("https://"+address, client.WithServiceCertificate([]byte(certificate)), client.WithRetries(1))
+	options := []client.Option{client.WithServiceCertificate([]byte(certificate)), client.WithRetries(1)}
+	if w.o.Polling != nil {
+		options = append(options, w.o.Polling(ctx)...)
+	}
+	c, err := client.Dial("https://"+address, options...)
 	if err != nil {
-		w.o.Log.Debug("failed to make a client for a network", "network", n.ID.Name, "err", err.Error())
+		w.o.Log.DebugContext(ctx, "failed to make a client for a network", "network", n.ID.Name, "err", err.Error())
 		return nil
 	}
 	if old != nil {

@@ -40,6 +40,8 @@ type Options struct {
 	Notify func(notify.Notification) error
 	Portal string // address for links, which ends with a slash; "" without a portal
 	Log    *slog.Logger
+	// Polling returns the options that mark a client's reads as the server's own; nil: there are none.
+	Polling func(context.Context) []client.Option
 }
 
 // titles are the titles of open proposals, by ID.
@@ -102,7 +104,7 @@ func (w *Watcher) round(ctx context.Context) error {
 	slots, exists := make(chan struct{}, askingMax), map[string]bool{}
 	for _, n := range networks {
 		exists[n.ID.Key()] = true
-		c := w.primaryOf(n)
+		c := w.primaryOf(ctx, n)
 		if c == nil {
 			continue
 		}

@@ -16,6 +16,6 @@
 // It starts no goroutine: requests run on the goroutine of their connection.
 //
 // Reading order: server.go, router.go, execute.go, wait.go, early.go,
-// common.go, openapi.go; then, for several nodes, cluster.go, route.go, session.go,
+// common.go, openapi.go, poller.go; then, for several nodes, cluster.go, route.go, session.go,
 // forward.go, wire.go, decode.go, linearizable.go, routing.go.
 package frontend

@@ -2,6 +2,7 @@ package frontend
 
 import (
 	"context"
+	"log/slog"
 
 	"synod/app"
 	"synod/internal/node/auth"
@@ -30,7 +31,7 @@ func (s *Server) Refuses(ctx context.Context, hs *httpd.Session, req *app.Reques
 		}
 	}
 	if resp != nil && x.mount.Audit {
-		s.audit(ctx, req, resp, 1, s.cfg.Now().Sub(start))
+		s.audit(ctx, slog.LevelInfo, req, resp, 1, s.cfg.Now().Sub(start))
 	}
 	return resp
 }

@@ -85,6 +85,7 @@ type Server struct {
 
 	counters        counters
 	recent          recent
+	pollers         pollers
 	forwardedCaches forwardedCaches
 	answers         *httpd.Account // answers to other nodes that are not sent yet
 }
@@ -143,13 +144,17 @@ func (s *Server) answer(ctx context.Context, x execution) *app.Response {
 	start := s.cfg.Now()
 	resp, attempts := s.serve(ctx, &x)
 	took := s.cfg.Now().Sub(start)
+	level, own := slog.LevelInfo, !x.mount.node && x.ownPoll()
+	if own {
+		level = slog.LevelDebug
+	}
 	if x.mount.Audit {
-		s.audit(ctx, x.req, resp, attempts, took)
+		s.audit(ctx, level, x.req, resp, attempts, took)
 		if match, _ := x.mount.router.match(x.req.Method, x.path); match != nil && match.Endpoint != nil {
 			x.mount.calls.add(match.Endpoint, resp.Status, attempts)
 		}
 	}
-	if !x.mount.node && !x.mount.governs {
+	if !x.mount.node && !x.mount.governs && !own {
 		s.recent.add(&x, resp, start, took)
 		if !x.forwarded {
 			s.counters.add(resp, took)
@@ -235,8 +240,8 @@ func retryLater(e *synod.Error) *app.Response {
 }
 
 // audit logs a request to an application whose requests are public.
-func (s *Server) audit(ctx context.Context, req *app.Request, resp *app.Response, attempts int, took time.Duration) {
-	s.cfg.Logger.LogAttrs(ctx, slog.LevelInfo,
+func (s *Server) audit(ctx context.Context, level slog.Level, req *app.Request, resp *app.Response, attempts int, took time.Duration) {
+	s.cfg.Logger.LogAttrs(ctx, level,
 		"RequestCompletedEvent: "+req.Method+" "+req.Path,
 		slog.String("tag", "gov"), slog.Int("status", resp.Status),
 		slog.Int64("ms", took.Milliseconds()), slog.Int("attempts", attempts))

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"sync"
 
+	"synod/client"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"
@@ -18,8 +19,9 @@ type files struct {
 	options provision.Options
 	member  func(ctx context.Context) (*provision.Operator, error) // reads the operator's keys
 
-	mu      sync.Mutex
-	ledgers *provision.Manager // guarded by mu: nil until somebody reads a ledger
+	mu       sync.Mutex
+	ledgers  *provision.Manager  // guarded by mu: nil until somebody reads a ledger
+	operator *provision.Operator // guarded by mu: set with ledgers
 }
 
 func newFiles(store *resources.Store, stores backup.Policy, scratch string, log *slog.Logger) provision.Options {
@@ -47,6 +49,18 @@ func (f *files) askNode(ctx context.Context, n model.Network, address, path stri
 	return m.AskNode(ctx, n, address, path)
 }
 
+// polling returns the options for clients that watch a network. Without the operator's keys there are
+// none, and nodes log these reads like all others.
+func (f *files) polling(ctx context.Context) []client.Option {
+	if _, err := f.reader(ctx); err != nil {
+		f.options.Log.DebugContext(ctx, "nodes will log this server's polls", "err", err.Error())
+		return nil
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.operator.Polling()
+}
+
 func (f *files) reader(ctx context.Context) (*provision.Manager, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -59,7 +73,7 @@ func (f *files) reader(ctx context.Context) (*provision.Manager, error) {
 		return nil, fmt.Errorf("read the operator's keys: %w", err)
 	}
 	o := f.options
-	o.Operator = member
+	o.Operator, f.operator = member, member
 	f.ledgers, err = provision.New(o)
 	return f.ledgers, err
 }

@@ -120,7 +120,7 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 				networks.own = own
 				return &groups{AccountStore: own, own: own, networks: store, namespaces: o.Cluster.GetClient(), log: o.Logger}
 			},
-			ListBackups: backups.ListBackups, FindBackup: backups.FindBackup, Ledger: f.ledger, AskNode: f.askNode, LogFiles: l.files, Run: l.tidy,
+			ListBackups: backups.ListBackups, FindBackup: backups.FindBackup, Ledger: f.ledger, AskNode: f.askNode, Polling: f.polling, LogFiles: l.files, Run: l.tidy,
 		},
 	})
 	if err != nil {
