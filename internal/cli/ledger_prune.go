@@ -1,10 +1,8 @@
 package cli
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 
@@ -15,6 +13,7 @@ import (
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
+	"synod/internal/store/wholefile"
 )
 
 func newLedgerPrune(env *Env) *cobra.Command {
@@ -124,31 +123,12 @@ func prunable(dir, copied string, before synod.SeqNo) ([]string, error) {
 			continue
 		}
 		name := filepath.Base(c.File)
-		own, err := digestOf(c.File)
-		if err != nil {
-			return nil, err
-		}
-		other, err := digestOf(filepath.Join(copied, name))
-		if err != nil {
+		if err := wholefile.CheckCopy(c.File, filepath.Join(copied, name)); errors.Is(err, os.ErrNotExist) {
 			return nil, fmt.Errorf("nothing was removed: %s has no copy: %w", name, err)
-		}
-		if own != other {
-			return nil, fmt.Errorf("nothing was removed: the copy of %s differs", name)
+		} else if err != nil {
+			return nil, fmt.Errorf("nothing was removed: %w", err)
 		}
 		names = append(names, name)
 	}
 	return names, nil
-}
-
-func digestOf(name string) (sum [sha256.Size]byte, err error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return sum, err
-	}
-	defer f.Close()
-	h := sha256.New()
-	if _, err := io.Copy(h, f); err != nil {
-		return sum, err
-	}
-	return [sha256.Size]byte(h.Sum(nil)), nil
 }

@@ -1,21 +1,18 @@
 package node
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 
 	"synod/internal/node/config"
 	"synod/internal/store/ledger"
+	"synod/internal/store/wholefile"
 )
 
 // cleanChunks deletes old ledger files that have a copy in a read-only directory
@@ -67,7 +64,7 @@ func removeIfCopied(path string, dirs []string) error {
 	for _, dir := range dirs {
 		err := checkCopy(path, filepath.Join(dir, filepath.Base(path)))
 		if err == nil {
-			_ = ledger.Disk().SyncDir(dir) // see syncedDigest
+			_ = ledger.Disk().SyncDir(dir) // the copy's name may be in memory only; a read-only directory cannot be synced
 			return os.Remove(path)
 		}
 		if !errors.Is(err, os.ErrNotExist) {
@@ -79,38 +76,10 @@ func removeIfCopied(path string, dirs []string) error {
 
 // checkCopy returns an error unless other is a separate file with the same content.
 func checkCopy(path, other string) error {
-	copied, copiedDigest, err := syncedDigest(other)
-	if err != nil {
-		return err
-	}
-	own, ownDigest, err := syncedDigest(path)
-	switch {
-	case err != nil:
-		return err
-	case os.SameFile(own, copied):
+	own, ownErr := os.Stat(path)
+	copied, copiedErr := os.Stat(other)
+	if ownErr == nil && copiedErr == nil && os.SameFile(own, copied) {
 		return fmt.Errorf("%s is only another name of %s: make a copy", other, path)
-	case !bytes.Equal(ownDigest, copiedDigest):
-		return fmt.Errorf("%s differs from %s: copy the file again", other, path)
 	}
-	return nil
-}
-
-// syncedDigest returns the SHA-256 of a file. It syncs the file, because a new copy can still be
-// in memory only.
-func syncedDigest(path string) (os.FileInfo, []byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, nil, err
-	}
-	defer f.Close()
-	// Some read-only file systems have nothing to sync, and say so.
-	if err := f.Sync(); err != nil && !errors.Is(err, syscall.EINVAL) && !errors.Is(err, syscall.EROFS) {
-		return nil, nil, err
-	}
-	h := sha256.New()
-	if _, err := io.Copy(h, f); err != nil {
-		return nil, nil, err
-	}
-	info, err := f.Stat()
-	return info, h.Sum(nil), err
+	return wholefile.CheckCopy(path, other)
 }
