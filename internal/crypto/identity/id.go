@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"bytes"
 	"crypto"
 	"crypto/sha256"
 	"encoding/hex"
@@ -33,4 +34,11 @@ func UserIDOf(der []byte) synod.UserID { return synod.UserID(fingerprint(der)) }
 func fingerprint(b []byte) string {
 	sum := sha256.Sum256(b)
 	return hex.EncodeToString(sum[:])
+}
+
+// SameKey reports whether two PEM certificates are valid and have the same key. A renewal keeps the key.
+func SameKey(a, b string) bool {
+	x, errX := ParseCertPEM([]byte(a))
+	y, errY := ParseCertPEM([]byte(b))
+	return errX == nil && errY == nil && bytes.Equal(x.RawSubjectPublicKeyInfo, y.RawSubjectPublicKeyInfo)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"synod/client"
+	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
 )
 
@@ -80,7 +81,7 @@ func (w *worker) removeForeign(ctx context.Context, s Step) error {
 // after its removal. A recovered service has new keys, which this node does not know.
 func (w *worker) recordLeak(o *Observed) {
 	s := &w.net.Status
-	i := slices.IndexFunc(s.Leaks, func(l model.Leak) bool { return sameKey(l.Certificate, o.Service.Certificate) })
+	i := slices.IndexFunc(s.Leaks, func(l model.Leak) bool { return identity.SameKey(l.Certificate, o.Service.Certificate) })
 	if i < 0 {
 		k := slices.IndexFunc(o.Foreign, func(f foreign) bool { return f.Status == "Trusted" })
 		if k < 0 {

@@ -2,10 +2,7 @@ package provision
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -202,24 +199,3 @@ func (m *Manager) callFault(when string, s Step) {
 }
 
 func trimScheme(uri string) string { return strings.TrimPrefix(uri, "https://") }
-
-// sameKey reports whether two PEM certificates have the same public key.
-func sameKey(a, b string) bool {
-	var keys [2]*ecdsa.PublicKey
-	for i, text := range []string{a, b} {
-		block, _ := pem.Decode([]byte(text))
-		if block == nil {
-			return false
-		}
-		cert, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return false
-		}
-		key, ok := cert.PublicKey.(*ecdsa.PublicKey)
-		if !ok {
-			return false
-		}
-		keys[i] = key
-	}
-	return keys[0].Equal(keys[1])
-}

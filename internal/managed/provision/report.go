@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
 )
 
@@ -75,7 +76,7 @@ func (w *worker) recordIdentity(o *Observed) {
 	if s.ServiceCertificate == o.Service.Certificate {
 		return
 	}
-	if s.ServiceCertificate != "" && (!o.Fresh || s.RestoredBy != "") && !sameKey(s.ServiceCertificate, o.Service.Certificate) {
+	if s.ServiceCertificate != "" && (!o.Fresh || s.RestoredBy != "") && !identity.SameKey(s.ServiceCertificate, o.Service.Certificate) {
 		w.recordPreviousIdentity(o.Now)
 	}
 	s.ServiceCertificate = o.Service.Certificate

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"synod/internal/crypto/identity"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/store/wholefile"
@@ -156,7 +157,7 @@ func (w *worker) adoptBackup(ctx context.Context) error {
 		return err
 	}
 	status := &w.net.Status
-	if status.ServiceCertificate != "" && !sameKey(status.ServiceCertificate, s.Service) {
+	if status.ServiceCertificate != "" && !identity.SameKey(status.ServiceCertificate, s.Service) {
 		w.recordPreviousIdentity(w.m.o.Now())
 	}
 	status.PreviousIdentities = mergeIdentities(status.PreviousIdentities, s.Previous)
@@ -170,7 +171,7 @@ func (w *worker) adoptBackup(ctx context.Context) error {
 func mergeIdentities(known []model.Identity, told []string) []model.Identity {
 	var all []model.Identity
 	for _, cert := range told {
-		if !slices.ContainsFunc(known, func(k model.Identity) bool { return sameKey(k.Certificate, cert) }) {
+		if !slices.ContainsFunc(known, func(k model.Identity) bool { return identity.SameKey(k.Certificate, cert) }) {
 			all = append(all, model.Identity{Certificate: cert})
 		}
 	}

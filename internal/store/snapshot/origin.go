@@ -1,7 +1,6 @@
 package snapshot
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -127,18 +126,11 @@ func (s *search) entry(e *ledger.Entry) error {
 		case m.Name == tables.Service:
 			var info tables.ServiceInfo
 			err = json.Unmarshal(m.Writes[0].Value, &info)
-			s.reached = sameKey(info.Cert, s.trusted)
+			s.reached = identity.SameKey(info.Cert, s.trusted)
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("ledger entry %s: %w", e.TxID, err)
 	}
 	return nil
-}
-
-// sameKey reports whether two PEM certificates are valid and have the same key.
-func sameKey(a, b string) bool {
-	x, errX := identity.ParseCertPEM([]byte(a))
-	y, errY := identity.ParseCertPEM([]byte(b))
-	return errX == nil && errY == nil && bytes.Equal(x.RawSubjectPublicKeyInfo, y.RawSubjectPublicKeyInfo)
 }

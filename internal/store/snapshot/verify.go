@@ -9,6 +9,7 @@ import (
 	"io"
 
 	"synod"
+	"synod/internal/crypto/identity"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 	"synod/receipt"
@@ -224,5 +225,5 @@ func (r *reader) check(chain *secrets.Chain) error {
 // mayBeOfCCF7 reports whether the snapshot has a COSE receipt of an earlier identity. The
 // running service also gives COSE receipts to clients, but never puts one into a snapshot.
 func (r *reader) mayBeOfCCF7() bool {
-	return r.cose != nil && r.trust.Running != "" && !sameKey(r.trust.Running, string(r.trust.Service))
+	return r.cose != nil && r.trust.Running != "" && !identity.SameKey(r.trust.Running, string(r.trust.Service))
 }

@@ -25,26 +25,18 @@ func (p *Plan) trustedCertificate(found *files) (string, error) {
 	trusted := ""
 	for _, path := range paths {
 		pem, err := textfile.ReadPEM(path)
-		switch {
-		case err != nil:
+		if err != nil {
 			return "", err
-		case keyOf(string(pem)) == "":
+		}
+		switch _, err := identity.ParseCertPEM(pem); {
+		case err != nil:
 			return "", fmt.Errorf("%s is not a certificate in PEM", path)
-		case trusted != "" && keyOf(trusted) != keyOf(string(pem)):
+		case trusted != "" && !identity.SameKey(trusted, string(pem)):
 			return "", fmt.Errorf("%s and %s are of different identities: name the service's last one with --service-cert", paths[0], path)
 		}
 		trusted = string(pem)
 	}
 	return trusted, nil
-}
-
-// keyOf returns the public key of a certificate, or "" if it is invalid.
-func keyOf(pem string) string {
-	cert, err := identity.ParseCertPEM([]byte(pem))
-	if err != nil {
-		return ""
-	}
-	return string(cert.RawSubjectPublicKeyInfo)
 }
 
 // coseOnly reports whether no node has signed the last signature.
@@ -68,7 +60,7 @@ func releaseOf(state *kv.Tx) string {
 // identity checks that the files belong to the expected service.
 func (p *Plan) identity(service tables.ServiceInfo, trusted string) {
 	cert, err := identity.ParseCertPEM([]byte(service.Cert))
-	if err != nil || trusted != "" && keyOf(trusted) != keyOf(service.Cert) {
+	if err != nil || trusted != "" && !identity.SameKey(trusted, service.Cert) {
 		p.add(Blocks, "identity", "the ledger does not end with the identity in the service's certificate: add the newest ledger files, or name the right certificate with --service-cert")
 		return
 	}
