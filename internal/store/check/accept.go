@@ -28,6 +28,7 @@ func Accepts(store *kv.Store, ws *kv.WriteSet) error {
 		case tables.NodeEndorsedCertificates:
 			check = func(_ tables.Reader, m kv.MapWrites) error {
 				s := newState()
+				s.strict = true
 				return s.certificates(m)
 			}
 		case tables.Service:
@@ -63,6 +64,7 @@ func acceptRows[T any](_ tables.Reader, m kv.MapWrites) error {
 
 func acceptNodes(before tables.Reader, m kv.MapWrites) error {
 	s := newState()
+	s.strict = true
 	for _, key := range m.Removes {
 		if before.Has(m.Name, key) {
 			s.nodeStatus[synod.NodeID(key)] = tables.NodeRetired

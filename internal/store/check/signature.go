@@ -106,10 +106,14 @@ func (v *Verifier) signingKey(rec *tables.SignatureRecord) (*ecdsa.PublicKey, er
 	status, known := v.state.nodeStatus[rec.Node]
 	key := v.state.nodeKey[rec.Node]
 	switch {
-	case !known || key == nil:
+	case !known:
 		return nil, fmt.Errorf("signed by node %s, which is not in the ledger", rec.Node)
 	case status == tables.NodePending:
 		return nil, fmt.Errorf("signed by node %s, which was not trusted yet", rec.Node)
+	case !slices.Contains(nodeStatuses, status) && !slices.Contains(formerNodeStatuses, status):
+		return nil, fmt.Errorf("signed by node %s, which has the unknown status %q", rec.Node, status)
+	case key == nil:
+		return nil, fmt.Errorf("signed by node %s, which has no certificate of its own key in the ledger", rec.Node)
 	}
 	if rec.Cert == "" {
 		return key, nil

@@ -20,6 +20,9 @@ type state struct {
 	status     tables.ServiceStatus // "" before the first write
 	serviceKey *ecdsa.PublicKey
 	services   []Service
+	// strict is for new transactions. Otherwise a node's unusable certificate is an error only when the
+	// node signs, as in CCF's reader.
+	strict bool
 }
 
 // Service is one identity that the service had.
@@ -74,7 +77,7 @@ func (s *state) nodes(m kv.MapWrites) error {
 		if err := json.Unmarshal(w.Value, &info); err != nil {
 			return fmt.Errorf("record of node %s: %w", id, err)
 		}
-		if !slices.Contains(nodeStatuses, info.Status) && !slices.Contains(formerNodeStatuses, info.Status) {
+		if info.Status == "" {
 			return fmt.Errorf("record of node %s: status %q", id, info.Status)
 		}
 		s.nodeStatus[id] = info.Status
@@ -109,15 +112,20 @@ func (s *state) certificates(m kv.MapWrites) error {
 	return nil
 }
 
+// certificate sets the key of a node. With an unusable certificate, the node has none.
 func (s *state) certificate(id synod.NodeID, pem []byte) error {
 	key, err := certificateKey(pem)
-	if err != nil {
+	if err == nil && identity.NodeIDOf(key) != id {
+		err = fmt.Errorf("its key belongs to node %s", identity.NodeIDOf(key))
+	}
+	if err == nil {
+		s.nodeKey[id] = key
+		return nil
+	}
+	if s.strict {
 		return fmt.Errorf("certificate of node %s: %w", id, err)
 	}
-	if of := identity.NodeIDOf(key); of != id {
-		return fmt.Errorf("certificate of node %s: its key belongs to node %s", id, of)
-	}
-	s.nodeKey[id] = key
+	delete(s.nodeKey, id)
 	return nil
 }
 
