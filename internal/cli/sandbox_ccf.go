@@ -195,7 +195,7 @@ func (s scriptFlags) rename(warnings io.Writer) error {
 		if !filepath.IsAbs(name) {
 			program = filepath.Join(cmp.Or(s.text("library-dir"), s.text("binary-dir")), name)
 		}
-		if _, err := os.Stat(program); err != nil || strings.Contains(filepath.Base(name), ".so") {
+		if _, err := os.Stat(program); err != nil || strings.Contains(filepath.Base(name)+".", ".so.") {
 			return fmt.Errorf("--package %s: want js_generic, or the program of a native application; libraries in C++ cannot be loaded", name)
 		}
 		set("package", "app", program)
@@ -226,6 +226,9 @@ func (s scriptFlags) apply(o *sandbox.Options) (err error) {
 		return fmt.Errorf("--enclave-platform %s: the nodes of a sandbox are virtual, and protect nothing: pass virtual", p)
 	}
 	if s.given("node") {
+		if s.given("address") {
+			return errors.New("--node and --address: use only one")
+		}
 		o.Addresses = nil
 	}
 	for _, node := range s.list("node") {
@@ -233,7 +236,7 @@ func (s scriptFlags) apply(o *sandbox.Options) (err error) {
 		if !ok {
 			return fmt.Errorf("--node %s: want local://HOST:PORT; a sandbox runs on one machine", node)
 		}
-		if bind, _, _ := strings.Cut(address, ","); !strings.Contains(bind, ":") {
+		if bind, _, _ := strings.Cut(address, ","); !strings.Contains(bind, ":") || strings.HasSuffix(bind, "]") {
 			address = bind + ":0" + address[len(bind):]
 		}
 		o.Addresses = append(o.Addresses, address)
@@ -262,6 +265,11 @@ func (s scriptFlags) curve(name string) (identity.Curve, error) {
 }
 
 func (s scriptFlags) directories(o *sandbox.Options) error {
+	for _, name := range []string{"ledger-dir", "snapshots-dir", "common-dir"} {
+		if s.given(name) && !s.on("recover") {
+			return fmt.Errorf("--%s needs --recover: a new sandbox would delete the files of the last one", name)
+		}
+	}
 	if o.Dir != "" {
 		if s.on("recover") || s.given("workspace") {
 			return errors.New("--dir does not work with --recover or --workspace")
