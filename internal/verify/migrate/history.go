@@ -174,15 +174,16 @@ func (p *Plan) keepFiles(found *files, h *history) {
 			}
 		}
 	}
+	newest := false // the uncommitted files of a node that lags are older than committed ones
 	for _, n := range found.ledgers[h.tail] {
 		if n.Start > committed {
-			p.copies["ledger/"+n.String()] = filepath.Join(h.tail, n.String())
+			p.copies["ledger/"+n.String()], newest = filepath.Join(h.tail, n.String()), true
 		}
 	}
 	if h.from != nil {
 		p.copies["snapshots/"+filepath.Base(h.from.path)] = h.from.path
 	}
-	if h.tail == "" {
-		p.add(Operator, "ledger", "there is no file without .committed in its name. Such files have the newest transactions: check that nothing was committed after %s", h.Last)
+	if !newest {
+		p.add(Operator, "ledger", "its last file has .committed in its name. The newest transactions are in files without that: check that nothing was committed after %s", h.Last)
 	}
 }

@@ -84,13 +84,18 @@ func TestFindings(t *testing.T) {
 		"only Azure's share":  {"managed", func(folder) {}, Blocks, "Azure's operator does not count"},
 		"an earlier identity": {"7", func(f folder) { f.remove("snapshots/snapshot_19", "ledger/ledger_1-") }, Works, "snapshot_8_9.committed is verified, with the entries up to 4.23"},
 		"a snapshot alone":    {"7", func(f folder) { f.remove("ledger") }, Operator, "nothing was committed after 4.19"},
-		"no certificate":      {"7", func(f folder) { f.remove("ledger", "service_cert") }, Blocks, "--service-cert"},
-		"a missing file":      {"7", func(f folder) { f.remove("snapshots", "ledger/ledger_13") }, Blocks, "13 to 19"},
-		"an old copy":         {"7", func(f folder) { f.remove("snapshots", "ledger/ledger_13", "ledger/ledger_20") }, Blocks, "does not end with the identity"},
-		"a torn end":          {"6", func(f folder) { f["ledger/ledger_9"] = f["ledger/ledger_9"][:len(f["ledger/ledger_9"])-9] }, Operator, "11 to 11 will be dropped"},
-		"a foreign snapshot":  {"6", func(f folder) { f["snapshots/snapshot_8_9.committed"] = other["snapshots/snapshot_8_9.committed"] }, Operator, "is left out"},
-		"saved on Windows":    {"6", func(f folder) { f["config.json"] = "\ufeff" + strings.ReplaceAll(f["config.json"], "\n", "\r\n") }, Changes, "$.enclave.file"},
-		"not JSON":            {"6", func(f folder) { f["config.json"] += "," }, Blocks, "config.json"},
+		"a node that lags": {"7", func(f folder) {
+			f["a/ledger_13"] = f["ledger/ledger_13-19.committed"]
+			f.remove("ledger/ledger_20", "snapshots")
+		}, Operator, "nothing was committed after 4.19"},
+		"a gap before the snapshot": {"7", func(f folder) { f.remove("ledger/ledger_9-") }, Operator, "the data moves with the snapshot"},
+		"no certificate":            {"7", func(f folder) { f.remove("ledger", "service_cert") }, Blocks, "--service-cert"},
+		"a missing file":            {"7", func(f folder) { f.remove("snapshots", "ledger/ledger_13") }, Blocks, "13 to 19"},
+		"an old copy":               {"7", func(f folder) { f.remove("snapshots", "ledger/ledger_13", "ledger/ledger_20") }, Blocks, "does not end with the identity"},
+		"a torn end":                {"6", func(f folder) { f["ledger/ledger_9"] = f["ledger/ledger_9"][:len(f["ledger/ledger_9"])-9] }, Operator, "11 to 11 will be dropped"},
+		"a foreign snapshot":        {"6", func(f folder) { f["snapshots/snapshot_8_9.committed"] = other["snapshots/snapshot_8_9.committed"] }, Operator, "is left out"},
+		"saved on Windows":          {"6", func(f folder) { f["config.json"] = "\ufeff" + strings.ReplaceAll(f["config.json"], "\n", "\r\n") }, Changes, "$.enclave.file"},
+		"not JSON":                  {"6", func(f folder) { f["config.json"] += "," }, Blocks, "config.json"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := read(t, releases+x.release)
