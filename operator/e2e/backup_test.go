@@ -182,7 +182,7 @@ func (s story) says(network, want string) {
 		if err != nil {
 			return err
 		}
-		if !strings.Contains(status, want) {
+		if !strings.Contains(strings.Join(strings.Fields(status), " "), want) {
 			return fmt.Errorf("%s", status)
 		}
 		if text := s.kubectl("describe", "network.managed.synod", network); !strings.Contains(strings.Join(strings.Fields(text), " "), want) {

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"time"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -16,8 +15,9 @@ import (
 func newBackup(p *program) *cobra.Command {
 	c := &cobra.Command{
 		Use: "backup [NETWORK]", Short: "Back up a network now",
-		Long: `Makes a backup, and prints its name. Without --to, it goes to the store in spec.backup
-of the network.`,
+		Long: `Makes a backup, and prints its name in the store, for spec.restoreFrom.share. Without
+--to, it goes to the store in spec.backup of the network. With --no-wait, prints
+the Backup resource that will have the result.`,
 		Example: "  kubectl synod backup bank\n  kubectl synod backup bank --to 's3://backups/bank?region=eu-central-1' --credentials backup-keys",
 		Args:    args(0, 1),
 	}
@@ -30,7 +30,7 @@ of the network.`,
 			return err
 		}
 		b := &v1alpha1.Backup{
-			ObjectMeta: metav1.ObjectMeta{Namespace: n.Namespace, Name: n.Name + "-" + time.Now().UTC().Format("20060102-150405")},
+			ObjectMeta: metav1.ObjectMeta{Namespace: n.Namespace, GenerateName: n.Name + "-"},
 			Spec:       v1alpha1.BackupSpec{Network: n.Name},
 		}
 		if *to != "" {
@@ -44,18 +44,20 @@ of the network.`,
 		if err := cl.Create(cmd.Context(), b); err != nil {
 			return err
 		}
-		if !*noWait {
-			if err := p.wait(cmd.Context(), cl, b, "sbackup", func() (bool, error) {
-				if b.Status.State == model.OperationFailed {
-					return true, fmt.Errorf("backup %s failed: %s", b.Name, cmp.Or(b.Status.Message, "no reason was recorded"))
-				}
-				return b.Status.State == model.OperationSucceeded, nil
-			}); err != nil {
-				return err
-			}
-			fmt.Fprintf(p.errors, "%.1f MB, up to transaction %d, as %s\n", float64(b.Status.Bytes)/1e6, b.Status.Seqno, b.Status.Share)
+		if *noWait {
+			fmt.Fprintln(p.out, "sbackup/"+b.Name)
+			return nil
 		}
-		fmt.Fprintln(p.out, b.Name)
+		if err := p.wait(cmd.Context(), cl, b, "sbackup", func() (bool, error) {
+			if b.Status.State == model.OperationFailed {
+				return true, fmt.Errorf("backup of %s failed: %s", n.Name, cmp.Or(b.Status.Message, "no reason was recorded"))
+			}
+			return b.Status.State == model.OperationSucceeded, nil
+		}); err != nil {
+			return err
+		}
+		fmt.Fprintf(p.errors, "%.1f MB, up to transaction %d\n", float64(b.Status.Bytes)/1e6, b.Status.Seqno)
+		fmt.Fprintln(p.out, b.Status.Share)
 		return nil
 	}
 	return c

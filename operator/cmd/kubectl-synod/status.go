@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -63,23 +64,45 @@ func printStatus(out io.Writer, n *v1alpha1.Network, now time.Time) error {
 	if len(s.Nodes) > 0 {
 		fmt.Fprintln(w, "\nNODE\tROLE\tHEALTH\tZONE\tRELEASE")
 		for _, node := range s.Nodes {
-			health := node.Health
-			if node.Reason != "" {
-				health += ": " + node.Reason
-			}
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", node.Pod, node.Role, health, cmp.Or(node.Zone, "-"), node.Release)
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", node.Pod, node.Role, node.Health, cmp.Or(node.Zone, "-"), cmp.Or(node.Release, "-"))
 		}
 		if err := w.Flush(); err != nil {
 			return err
 		}
 	}
+	gap := "\n"
+	for _, node := range s.Nodes {
+		if node.Reason != "" {
+			fmt.Fprintln(out, gap+wrap("", node.Pod+": "+node.Reason, ""))
+			gap = ""
+		}
+	}
 	for _, c := range attention(n) {
-		fmt.Fprintf(out, "\n%s is %s: %s\n", c.Type, c.Status, cmp.Or(c.Message, c.Reason))
+		fmt.Fprintln(out, "\n"+wrap("", c.Type+" is "+c.Status+": "+cmp.Or(c.Message, c.Reason), ""))
 		for _, step := range advice(n, c) {
-			fmt.Fprintf(out, "  %s\n", step)
+			fmt.Fprintln(out, wrap("  ", step, ` \`)) // only commands are longer than a line
 		}
 	}
 	return nil
+}
+
+// width is the number of columns of a narrow terminal.
+const width = 80
+
+// wrap breaks a text between words, and indents the later lines further. Each line but the last gets end.
+func wrap(indent, text, end string) string {
+	var lines []string
+	for _, word := range strings.Fields(text) {
+		switch last := len(lines) - 1; {
+		case last < 0:
+			lines = append(lines, indent+word)
+		case len(lines[last])+1+len(word)+len(end) <= width:
+			lines[last] += " " + word
+		default:
+			lines = append(lines, indent+"    "+word)
+		}
+	}
+	return strings.Join(lines, end+"\n")
 }
 
 func in(d time.Duration) string {

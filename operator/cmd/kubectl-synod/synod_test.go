@@ -129,6 +129,11 @@ func TestStatus(t *testing.T) {
 		if err := printStatus(&out, n, now); err != nil {
 			t.Fatal(err)
 		}
+		for line := range strings.SplitSeq(out.String(), "\n") {
+			if len(line) > 80 {
+				t.Errorf("%s: too wide: %s", name, line)
+			}
+		}
 		want := "testdata/" + name + ".txt"
 		if *update {
 			if err := os.WriteFile(want, out.Bytes(), 0o644); err != nil {
@@ -187,15 +192,20 @@ func TestBackup(t *testing.T) {
 		p := newPlugin(t, network("bank"))
 		go p.operate(v1alpha1.BackupStatus{State: model.OperationSucceeded, Share: "bank-1", Bytes: 2_500_000, Seqno: 42})
 		code, out, errs := p.run("backup", "--to", "s3://backups/bank", "--credentials", "keys")
-		if code != 0 || out != "bank-20000101-000000\n" || errs != "2.5 MB, up to transaction 42, as bank-1\n" {
+		if code != 0 || out != "bank-1\n" || errs != "2.5 MB, up to transaction 42\n" {
 			t.Errorf("got %d, %q, %q", code, out, errs)
 		}
-		var b v1alpha1.Backup
-		if err := p.client.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "bank-20000101-000000"}, &b); err != nil {
-			t.Fatal(err)
+		var all v1alpha1.BackupList
+		if err := p.client.List(t.Context(), &all); err != nil || len(all.Items) != 1 {
+			t.Fatal(all.Items, err)
 		}
-		if target, _ := json.Marshal(b.Spec.Target); string(target) != `{"uri":"s3://backups/bank","credentials":{"name":"keys"}}` {
+		if target, _ := json.Marshal(all.Items[0].Spec.Target); string(target) != `{"uri":"s3://backups/bank","credentials":{"name":"keys"}}` {
 			t.Errorf("target %s", target)
+		}
+		for range 2 { // in the same second
+			if code, out, errs := p.run("backup", "--no-wait"); code != 0 || !strings.HasPrefix(out, "sbackup/bank-") {
+				t.Errorf("got %d, %q, %q", code, out, errs)
+			}
 		}
 		time.Sleep(3 * time.Second)
 	})
