@@ -3,8 +3,10 @@
 package examples
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -29,3 +31,45 @@ func TestRegistry(t *testing.T) {
 	t.Log(mustWith(t, s.env(), s.Dir, python, "-B", repo(t, "e2e", "examples", "registry.py"), folder(t, "registry")))
 	s.story(t, "registry.mjs", python, folder(t, "registry"))
 }
+
+// TestRegistryPage types the commands of the manual, and then recovers their service.
+func TestRegistryPage(t *testing.T) {
+	bin := withPyscitt(t)
+	page, err := os.ReadFile(repo(t, "docs", "example-registry.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	pins, err := os.ReadFile("registry-requirements.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	blocks := regexp.MustCompile("(?s)```(sh)?\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	script := "set -e; exec 2>&1; trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n"
+	wanted := []string{"PolicyFailed: Members have not admitted the issuer", "Statement is transparent: 1.0.receipt.cose"}
+	for _, block := range blocks[1:] { // the first is the diagram
+		pin := regexp.MustCompile(`pip install (\S+)`).FindStringSubmatch(block[2])
+		switch {
+		case block[1] == "":
+			wanted = append(wanted, block[2])
+		case pin == nil:
+			script += block[2]
+		case !strings.Contains(string(pins), pin[1]+"\n"):
+			t.Errorf("the page installs %s, but the test has another version", pin[1])
+		}
+	}
+	script = strings.NewReplacer(
+		"synod app init registry --template registry\nnpm --prefix registry ci", "ln -s "+shellWord(folder(t, "registry"))+" registry",
+		"--app registry", "--app "+shellWord(folder(t, "registry")),
+		"https://127.0.0.1:8000", `$(grep -om1 'https://[0-9.]*:[0-9]*' sandbox.log)`,
+		"127.0.0.1:8000", "127.0.0.1:0",
+	).Replace(script) + ". " + shellWord(repo(t, "e2e", "examples", "registry-recovery.sh"))
+	path := strings.Join([]string{bin, repo(t, "bin"), os.Getenv("PATH")}, string(filepath.ListSeparator))
+	out := mustWith(t, append(os.Environ(), "PATH="+path), t.TempDir(), "bash", "-c", script)
+	for _, want := range append(wanted, "The recovered register has passed.") {
+		if !strings.Contains(out, want) {
+			t.Errorf("the output lacks %q:\n%s", want, out)
+		}
+	}
+}
+
+func shellWord(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
