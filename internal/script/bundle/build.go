@@ -38,7 +38,7 @@ type Result struct {
 // it. Imports between the modules are relative paths with extension, the only form that
 // nodes support.
 func Build(dir string) (*Result, error) {
-	dir, err := filepath.Abs(dir)
+	dir, err := realFolder(dir)
 	if err != nil {
 		return nil, fmt.Errorf("find application: %w", err)
 	}
@@ -94,6 +94,19 @@ func Build(dir string) (*Result, error) {
 	res.Bundle = &Bundle{Metadata: metadata, Modules: modules}
 	res.addLines()
 	return res, nil
+}
+
+// realFolder returns the absolute path of dir without links. esbuild follows links, so the
+// paths that it returns are relative only to this one.
+func realFolder(dir string) (string, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return "", err
+	}
+	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
+		return resolved, nil
+	}
+	return dir, nil // reading its files gives the better message
 }
 
 // builder is one run of Build.

@@ -70,3 +70,22 @@ func TestFaultsOfAPageHaveTheirPlace(t *testing.T) {
 		t.Errorf("a missing script: %v", err)
 	}
 }
+
+func TestPageBuildsThroughALink(t *testing.T) {
+	dir := withPage(t, `document.title = "linked";`)
+	link := filepath.Join(t.TempDir(), "a", "link")
+	if err := errors.Join(os.Mkdir(filepath.Dir(link), 0o700), os.Symlink(dir, link)); err != nil {
+		t.Fatal(err)
+	}
+	direct, err := Build(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	linked, err := Build(link)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := linked.Bundle.Texts()["app.js"], direct.Bundle.Texts()["app.js"]; got != want {
+		t.Errorf("through the link:\n%s\nwant:\n%s", got, want)
+	}
+}
