@@ -85,7 +85,7 @@ linters:
             - synod/app
         internal-script:
           list-mode: strict
-          files: ["**/internal/script/**", "!$test"]
+          files: ["**/internal/script/**", "!**/internal/script/scaffold/**", "!$test"]
           allow:
             - $gostd
             - synod$
@@ -98,6 +98,14 @@ linters:
             - synod/internal/crypto
             - synod/internal/script
             - synod/internal/store
+        internal-script-scaffold:
+          list-mode: strict
+          files: ["**/internal/script/scaffold/**", "!$test"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/examples
+            - synod/internal/script/scaffold
         internal-node:
           list-mode: strict
           files: ["**/internal/node/**", "!$test"]

@@ -14,14 +14,23 @@ import (
 )
 
 func newAppInit(env *Env) *cobra.Command {
+	var templates strings.Builder
+	for _, t := range scaffold.Templates() {
+		fmt.Fprintf(&templates, "\n  %-12s %s", t.Name, t.Purpose)
+	}
 	c := &cobra.Command{
 		Use:   "init DIR",
 		Short: "Write the first files of an application",
 		Long: `Writes a small application with a test into an empty or new folder. One in
 TypeScript builds and runs at once, without npm, unless --with-ccf-app asks for
 the npm package. One in Go needs the module synod: pass its git address and version
-with --synod-source, or the folder of a clone.`,
+with --synod-source, or the folder of a clone.
+
+With --template, writes a whole example application with its web page and its
+actions for the constitution. It needs npm. The templates are:
+` + templates.String(),
 		Example: "  synod app init notes && synod sandbox --app notes --watch\n" +
+			"  synod app init risk --template shared-risk\n" +
 			"  synod app init bank --lang go --synod-source git.example.com/group/synod.git@v0.2.0",
 		Args: args(cobra.ExactArgs(1)),
 	}
@@ -30,11 +39,15 @@ with --synod-source, or the folder of a clone.`,
 	f := c.Flags()
 	f.StringVar(&project.Lang, "lang", scaffold.TypeScript, "language: ts or go")
 	f.StringVar(&project.Name, "name", "", "name of the npm package or path of the Go module (default the folder's name)")
+	f.StringVar(&project.Template, "template", "", "TypeScript: start from this example application")
 	f.BoolVar(&project.CCFApp, "with-ccf-app", false, "TypeScript: import from the npm package @microsoft/ccf-app")
 	f.StringVar(&project.Source, "synod-source", "", "Go: where the module synod is: git address@version, or a folder")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		if project.CCFApp && project.Lang != scaffold.TypeScript {
 			return usagef(cmd, "--with-ccf-app is for --lang ts")
+		}
+		if project.Template != "" && project.Lang != scaffold.TypeScript {
+			return usagef(cmd, "--template is for --lang ts")
 		}
 		if project.Source != "" && project.Lang != scaffold.Go {
 			return usagef(cmd, "--synod-source is for --lang go")
@@ -49,8 +62,12 @@ with --synod-source, or the folder of a clone.`,
 		if err != nil {
 			return err
 		}
-		return p.line(map[string]any{"dir": a[0], "name": project.Name, "files": files},
-			"wrote %s: %s\nnext: see %s", a[0], strings.Join(files, ", "), filepath.Join(a[0], "README.md"))
+		result := map[string]any{"dir": a[0], "name": project.Name, "files": files}
+		if project.Template != "" {
+			return p.line(result, "wrote %s: %s\nnext:\n  cd %s\n  npm ci\n  synod app test .\n  synod sandbox --app . --actions constitution\nREADME.md says how to use the application.",
+				a[0], counted(len(files), "file"), hint.Quote(a[0]))
+		}
+		return p.line(result, "wrote %s: %s\nnext: see %s", a[0], strings.Join(files, ", "), filepath.Join(a[0], "README.md"))
 	}
 	return c
 }

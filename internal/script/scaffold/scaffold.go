@@ -1,15 +1,16 @@
 package scaffold
 
 import (
-	"bytes"
 	"embed"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"text/template"
 )
@@ -31,6 +32,8 @@ type Project struct {
 	Lang   string // TypeScript or Go
 	Name   string // name of the npm package, or path of the Go module
 	CCFApp bool   // TypeScript: use the npm package @microsoft/ccf-app
+	// Template is the name of one of Templates, or "" for a small application.
+	Template string
 	// Source is where Go finds the module synod: an absolute path of a folder, or an address and
 	// a version, as in a replace directive. It can be "".
 	Source string
@@ -58,6 +61,8 @@ func (p Project) check() error {
 		return fmt.Errorf("%q is the name of the module that the application needs: use another", p.Name)
 	case filepath.IsAbs(p.Source) && strings.ContainsAny(p.Source, " \t\r\n\"'`"), !filepath.IsAbs(p.Source) && !validSource.MatchString(p.Source):
 		return fmt.Errorf("%q cannot stand in a go.mod file: use a folder without spaces and quotes", p.Source)
+	case p.Template != "":
+		return checkTemplate(p.Template)
 	}
 	return nil
 }
@@ -75,9 +80,27 @@ func Write(dir string, p Project) ([]string, error) {
 	if len(entries) > 0 {
 		return nil, fmt.Errorf("%s: %w", dir, ErrNotEmpty)
 	}
-	root := "templates/" + p.Lang
-	var names []string
-	err = fs.WalkDir(templates, root, func(file string, d fs.DirEntry, err error) error {
+	render := ownFiles
+	if p.Template != "" {
+		render = exampleFiles
+	}
+	files, err := render(p)
+	if err != nil {
+		return nil, err
+	}
+	names := slices.Sorted(maps.Keys(files))
+	for _, name := range names {
+		if err := writeFile(filepath.Join(dir, filepath.FromSlash(name)), files[name]); err != nil {
+			return nil, err
+		}
+	}
+	return names, nil
+}
+
+// ownFiles fills in the files of the project's language, and returns them by name.
+func ownFiles(p Project) (map[string]string, error) {
+	root, files := "templates/"+p.Lang, map[string]string{}
+	err := fs.WalkDir(templates, root, func(file string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
@@ -89,22 +112,22 @@ func Write(dir string, p Project) ([]string, error) {
 		if name == "gitignore" {
 			name = ".gitignore"
 		}
-		names = append(names, name)
-		return writeFile(file, filepath.Join(dir, filepath.FromSlash(name)), p)
+		t, err := template.ParseFS(templates, file)
+		if err != nil {
+			return fmt.Errorf("read template: %w", err)
+		}
+		var text strings.Builder
+		if err := t.Execute(&text, p); err != nil {
+			return fmt.Errorf("fill in template: %w", err)
+		}
+		files[name] = text.String()
+		return nil
 	})
-	return names, err
+	return files, err
 }
 
-// writeFile fills in the template and never replaces a file.
-func writeFile(from, to string, p Project) error {
-	t, err := template.ParseFS(templates, from)
-	if err != nil {
-		return fmt.Errorf("read template: %w", err)
-	}
-	var text bytes.Buffer
-	if err := t.Execute(&text, p); err != nil {
-		return fmt.Errorf("fill in template: %w", err)
-	}
+// writeFile never replaces a file.
+func writeFile(to, text string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return fmt.Errorf("make folder: %w", err)
 	}
@@ -112,7 +135,7 @@ func writeFile(from, to string, p Project) error {
 	if err != nil {
 		return fmt.Errorf("make file: %w", err)
 	}
-	_, err = f.Write(text.Bytes())
+	_, err = f.WriteString(text)
 	if err = errors.Join(err, f.Close()); err != nil {
 		return fmt.Errorf("write file: %w", err)
 	}

@@ -1,0 +1,12 @@
+package examples
+
+import "embed"
+
+// Files has the kit, the npm packages' versions, and a folder for each template. The list names
+// the parts of these folders, so that no installed package or build output is embedded.
+//
+//go:embed kit package.json package-lock.json
+//go:embed shared-risk/README.md shared-risk/app.json shared-risk/tsconfig.json shared-risk/src shared-risk/web shared-risk/constitution shared-risk/samples
+//go:embed four-eyes/README.md four-eyes/app.json four-eyes/tsconfig.json four-eyes/src four-eyes/web four-eyes/constitution
+//go:embed registry/README.md registry/app.json registry/tsconfig.json registry/src registry/web registry/constitution registry/verify.py
+var Files embed.FS

@@ -1,0 +1,74 @@
+package scaffold
+
+import (
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+
+	"synod/examples"
+)
+
+// Template is an example application from which a project can start.
+type Template struct{ Name, Purpose string }
+
+// Templates returns all templates.
+func Templates() []Template {
+	return []Template{
+		{"shared-risk", "banks pool private data, and see only aggregates"},
+		{"four-eyes", "several organisations approve changes to another system"},
+		{"registry", "a public register of signed statements"},
+	}
+}
+
+func checkTemplate(name string) error {
+	var list strings.Builder
+	for _, t := range Templates() {
+		if t.Name == name {
+			return nil
+		}
+		fmt.Fprintf(&list, "\n  %-12s %s", t.Name, t.Purpose)
+	}
+	return fmt.Errorf("unknown template %q; use one of these:%s", name, &list)
+}
+
+const scripts = `"scripts": {
+    "build": "synod app build .",
+    "check": "tsc -p . && tsc -p web",
+    "start": "synod sandbox --app . --actions constitution --watch",
+    "test": "synod app test ."
+  },
+  `
+
+// exampleFiles returns the files of a project that starts from a template, by name. In the
+// repository, the kit and the npm packages are beside the examples. The project has them inside.
+func exampleFiles(p Project) (map[string]string, error) {
+	ignore, err := templates.ReadFile("templates/ts/gitignore.tmpl")
+	if err != nil {
+		return nil, fmt.Errorf("read template: %w", err)
+	}
+	files := map[string]string{".gitignore": string(ignore)}
+	err = fs.WalkDir(examples.Files, ".", func(file string, d fs.DirEntry, err error) error {
+		name, own := strings.CutPrefix(file, p.Template+"/")
+		if err != nil || d.IsDir() || !own && path.Dir(file) != "." && !strings.HasPrefix(file, "kit/") {
+			return err
+		}
+		content, err := examples.Files.ReadFile(file)
+		text := string(content)
+		switch {
+		case own && path.Base(name) == "tsconfig.json":
+			text = strings.NewReplacer(`"../kit/`, `"./kit/`, `../../kit/`, `../kit/`).Replace(text)
+		case name == "package.json":
+			text = strings.Replace(text, `"dependencies"`, scripts+`"dependencies"`, 1)
+			fallthrough
+		case name == "package-lock.json":
+			text = strings.ReplaceAll(text, `"name": "examples"`, `"name": "`+p.Name+`"`)
+		}
+		files[name] = text
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("read template: %w", err)
+	}
+	return files, nil
+}
