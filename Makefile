@@ -20,16 +20,19 @@ STORIES       ?= .
 SHORT_STORIES  = TestNetwork$$
 AZURE_DEPS     = e2e/azure/js/node_modules/.package-lock.json
 
-.PHONY: help build portal portal-story example-shared-risk example-four-eyes example-registry run sandbox test unit race lint fmt fuzz bench bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images ccf-suites schemathesis soak upgrade release release-test generate needs setup tidy promises clean
+.PHONY: help build portal examples portal-story example-shared-risk example-four-eyes example-registry run sandbox test unit race lint fmt fuzz bench bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images ccf-suites schemathesis soak upgrade release release-test generate needs setup tidy promises clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## / { n = split($$1, names, " "); for (i = 1; i <= n; i++) printf "%-21s%s\n", names[i], $$2 }' Makefile
 
-build: generate portal ## all binaries into bin/
+build: generate portal examples ## all binaries into bin/
 	$(GO) build -trimpath -o bin/ ./cmd/... ./examples/...
 
 portal: ## the browser portal into internal/managed/portal/dist (nothing to do if up to date); without Node.js it is left out
 	@if command -v node >/dev/null; then node portal/build.mjs; else echo "no Node.js: the portal is left out" >&2; fi
+
+examples: ## the example applications that the managed service offers; without Node.js they are left out
+	@if command -v npm >/dev/null; then $(MAKE) -s $(EXAMPLE_DEPS) && $(GO) run ./tools/examples; else echo "no Node.js: the example applications are left out" >&2; fi
 
 run: build ## a managed service with its portal, gone again with Ctrl-C
 	bin/synod server --temp
@@ -39,7 +42,7 @@ sandbox: build $(SAMPLE_DEPS) ## an open service with the TypeScript sample on h
 
 test: needs unit e2e kubernetes-short release-test lint ## everything that CI runs
 
-unit: generate portal $(SAMPLE_DEPS) ## unit tests
+unit: generate portal examples $(SAMPLE_DEPS) ## unit tests
 	$(GO) vet ./...
 	$(GO) test -timeout 30m ./...
 	$(GO) -C operator vet ./...

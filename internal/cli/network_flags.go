@@ -1,9 +1,13 @@
 package cli
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"synod/internal/managed/model"
 )
 
 // networkFlags are what create and update have in common.
@@ -19,7 +23,7 @@ func newNetworkFlags(c *cobra.Command) *networkFlags {
 	w := &networkFlags{}
 	f := c.Flags()
 	f.StringVarP(&w.location, "location", "l", "", "location of the network, a label")
-	f.StringVar(&w.appType, "app-type", "", "customImage: members deploy an application; sample: starts with the sample application")
+	f.StringVar(&w.appType, "app-type", "", appTypeHelp)
 	f.StringVar(&w.runtime, "language-runtime", "", "JS")
 	f.StringSliceVar(&w.deployment, "deployment-type", nil, "app-source-uri=… and language-runtime=…")
 	f.IntVar(&w.nodeCount, "node-count", 0, "number of nodes: 1 (tolerates no failure), 3, 5, 7 or 9")
@@ -66,6 +70,11 @@ func (w *networkFlags) apply(c *cobra.Command, body *networkResource) error {
 			return usagef(c, "--deployment-type: want app-source-uri=… or language-runtime=…")
 		}
 	}
+	// The API takes other values for AppCustom, because Azure's samples send invented ones.
+	known := func(name string) bool { return strings.EqualFold(name, w.appType) }
+	if c.Flags().Changed("app-type") && !slices.ContainsFunc(append(model.FirstApps(), model.AppCustom), known) {
+		fmt.Fprintf(c.ErrOrStderr(), "warning: --app-type %q is unknown, so the network gets no application; known: %s\n", w.appType, strings.Join(model.FirstApps(), ", "))
+	}
 	if w.appType != "" || w.runtime != "" {
 		if p.DeploymentType == nil {
 			p.DeploymentType = &deploymentType{}
@@ -102,3 +111,5 @@ func (w *networkFlags) apply(c *cobra.Command, body *networkResource) error {
 	}
 	return nil
 }
+
+var appTypeHelp = "first application: " + strings.Join(model.FirstApps(), ", ") + "; or " + model.AppCustom + ": members deploy one"

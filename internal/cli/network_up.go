@@ -31,7 +31,7 @@ written to the same directory. Run the command again to resume after a failure.`
 	p := newPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	nodes := c.Flags().Int("node-count", 1, "number of nodes: 1, 3, 5, 7 or 9")
-	app := c.Flags().String("app-type", model.AppSample, "sample: starts with the sample application; customImage: no application")
+	app := c.Flags().String("app-type", model.AppSample, appTypeHelp)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		if len(argv) == 0 && name.name == "" {
 			argv = []string{"dev"}

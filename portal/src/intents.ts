@@ -24,7 +24,7 @@ export interface NewNetwork extends NetworkRef {
   location: string
   nodeCount: number
   zones: string[]
-  app: 'sample' | 'customImage'
+  app: 'sample' | 'shared-risk' | 'four-eyes' | 'registry' | 'customImage'
   constitution: string // '' is the default
   ownConstitution?: boolean // the user wants another one, and may still have to give it
   members: { name: string; certificate: string; encryptionKey?: string }[]

@@ -150,7 +150,7 @@ func (s *Server) applyProperties(d *model.Desired, in propertiesInput, own, exis
 }
 
 func appSource(sent string) string {
-	for _, known := range []string{model.AppCustom, model.AppSample} {
+	for _, known := range model.FirstApps() {
 		if strings.EqualFold(sent, known) {
 			return known
 		}

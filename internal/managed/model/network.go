@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 )
@@ -80,6 +81,12 @@ const (
 	AppSample = "sample"
 )
 
+// FirstApps returns the applications with which a network can start: the sample, and the examples.
+func FirstApps() []string { return []string{AppSample, "shared-risk", "four-eyes", "registry"} }
+
+// HasFirstApp reports whether the network starts with an application.
+func (d Desired) HasFirstApp() bool { return slices.Contains(FirstApps(), d.AppSourceURI) }
+
 // Desired is the state of a network that its user wants.
 type Desired struct {
 	NodeCount int      `json:"nodeCount"`         // 1, 3, 5, 7 or 9
@@ -88,7 +95,7 @@ type Desired struct {
 	Members   []Member `json:"members"`           // at the creation; later changes need proposals
 
 	LanguageRuntime string `json:"languageRuntime,omitempty"` // JS
-	AppSourceURI    string `json:"appSourceUri,omitempty"`    // AppCustom or AppSample
+	AppSourceURI    string `json:"appSourceUri,omitempty"`    // AppCustom, or one of FirstApps
 	RunningState    string `json:"runningState"`              // RunningActive or RunningPaused
 
 	// Constitution is the JavaScript text of a constitution. "" stands for constitutions/managed.

@@ -82,7 +82,7 @@ func (w *worker) takeStep(ctx context.Context, s Step) error {
 			client.Action{Name: "set_all_nodes_certificate_validity", Args: validity})
 	case StepOpen:
 		actions := []client.Action{{Name: "transition_service_to_open", Args: map[string]any{"next_service_identity": w.seen.Service.Certificate}}}
-		if w.net.Desired.AppSourceURI == model.AppSample {
+		if w.net.Desired.HasFirstApp() {
 			if err := servesSample(ctx, c); err != nil {
 				return err
 			}
@@ -150,14 +150,18 @@ func genesisOf(d model.Desired, op *Operator) (Genesis, error) {
 	g := Genesis{Constitution: d.Constitution, Threshold: 1}
 	var err error
 	switch {
-	case g.Constitution != "" && d.AppSourceURI == model.AppSample:
+	case g.Constitution != "" && d.HasFirstApp():
 		return g, &model.Error{
 			Code: model.CodeInvalidContent, Target: model.TargetApplication,
-			Message: "The sample application needs the shipped constitution. Remove the constitution from the request, or deploy an application by proposal.",
+			Message: "The " + d.AppSourceURI + " application needs the shipped constitution. Remove the constitution from the request, or deploy an application by proposal.",
 		}
 	case g.Constitution != "":
 	case d.AppSourceURI == model.AppSample:
 		if g.Constitution, err = sampleConstitution(); err != nil {
+			return g, err
+		}
+	case d.HasFirstApp():
+		if g.Constitution, err = exampleConstitution(built, d.AppSourceURI); err != nil {
 			return g, err
 		}
 	default:

@@ -14,7 +14,7 @@ import (
 //go:embed sample/bank.js
 var sampleModule string
 
-// sampleAction is the action that installs the sample application.
+// sampleAction is the action that installs the first application: the sample, or an example.
 const sampleAction = "install_sample_application"
 
 // sampleBundle returns the bundle of the sample application, in the form of set_js_app.
@@ -46,24 +46,29 @@ func servesSample(ctx context.Context, c *client.Client) error {
 	if err == nil && application == client.ApplicationNative {
 		err = &model.Error{
 			Code: CodeNativeApplication, Target: model.TargetApplication,
-			Message: "This server's nodes run a native application, which cannot serve the sample. Create the network with the application " + model.AppCustom + ".",
+			Message: "This server's nodes run a native application, which cannot serve JavaScript. Create the network with the application " + model.AppCustom + ".",
 		}
 	}
 	return err
 }
 
-// sampleConstitution returns the managed constitution with an additional action that installs the
-// sample. The text contains the application. So members can see what the operator may install, and
-// that it may install nothing else.
+// sampleConstitution returns the constitution for a network that starts with the sample.
 func sampleConstitution() (string, error) {
-	bundle, err := json.Marshal(sampleBundle()) // this JSON is also valid JavaScript
+	bundle, err := json.Marshal(sampleBundle())
 	if err != nil {
 		return "", fmt.Errorf("encode the sample application: %w", err)
 	}
-	return constitutions.Managed(fmt.Sprintf(`// The application that this service was created with.
+	return installing(bundle), nil
+}
+
+// installing returns the managed constitution with more actions, and with one that installs a
+// bundle. The text contains the application, because JSON is also JavaScript. So members can see
+// what the operator may install, and that it may install nothing else.
+func installing(bundle []byte, actions ...string) string {
+	return constitutions.Managed(append(actions, fmt.Sprintf(`// The application that this service was created with.
 actions.set(%q, {
   check: wantsNothing,
   run: () => actions.get("set_js_app").run({ bundle: %s }),
 });
-`, sampleAction, bundle)), nil
+`, sampleAction, bundle))...)
 }

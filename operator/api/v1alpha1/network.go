@@ -74,8 +74,8 @@ type NetworkSpec struct {
 	// +kubebuilder:validation:MaxLength=1000000
 	// +optional
 	Constitution string `json:"constitution,omitempty"`
-	// Application is the first application: none, or the sample of Synod. Members deploy others.
-	// +kubebuilder:validation:Enum=none;sample
+	// Application is the first application: none, the sample, or an example. Members deploy others.
+	// +kubebuilder:validation:Enum=none;sample;shared-risk;four-eyes;registry
 	// +kubebuilder:default=none
 	// +optional
 	Application string `json:"application,omitempty"`

@@ -64,11 +64,14 @@ spec:
             properties:
               application:
                 default: none
-                description: 'Application is the first application: none, or the sample
-                  of Synod. Members deploy others.'
+                description: 'Application is the first application: none, the sample,
+                  or an example. Members deploy others.'
                 enum:
                 - none
                 - sample
+                - shared-risk
+                - four-eyes
+                - registry
                 type: string
               backup:
                 description: |-

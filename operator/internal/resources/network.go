@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime"
@@ -83,8 +84,8 @@ func desiredOf(o *v1alpha1.Network) (model.Desired, error) {
 		Constitution: spec.Constitution, Release: spec.Release, UpgradeStrategy: spec.UpgradeStrategy, CertificateDays: int(spec.CertificateDays),
 		DeleteProtection: spec.DeleteProtection, Deleted: isDeleted(o),
 	}
-	if spec.Application == "sample" {
-		d.AppSourceURI = model.AppSample
+	if slices.Contains(model.FirstApps(), spec.Application) {
+		d.AppSourceURI = spec.Application
 	}
 	if !ptr.Deref(spec.Running, true) {
 		d.RunningState = model.RunningPaused
@@ -136,8 +137,8 @@ func setDesired(o *v1alpha1.Network, d model.Desired) error {
 	set(old.RunningState, d.RunningState, func() { spec.Running = ptr.To(d.RunningState != model.RunningPaused) })
 	set(old.AppSourceURI, d.AppSourceURI, func() {
 		spec.Application = "none"
-		if d.AppSourceURI == model.AppSample {
-			spec.Application = "sample"
+		if d.HasFirstApp() {
+			spec.Application = d.AppSourceURI
 		}
 	})
 	set(old.Members, d.Members, func() {

@@ -45,6 +45,14 @@ const fresh: NewNetwork = {
   deleteProtection: false,
 }
 
+const applications: { value: NewNetwork['app']; name: string; text: string }[] = [
+  { value: 'sample', name: 'Sample', text: 'A small application that keeps accounts' },
+  { value: 'shared-risk', name: 'Shared risk', text: 'Banks pool private data, and see only aggregates' },
+  { value: 'four-eyes', name: 'Four eyes', text: 'Several organisations approve changes to another system' },
+  { value: 'registry', name: 'Registry', text: 'A public register of signed statements' },
+  { value: 'customImage', name: 'None yet', text: 'Members deploy a bundle later, by vote' },
+]
+
 const NAME = /^[A-Za-z][A-Za-z0-9-]{1,30}[A-Za-z0-9]$/
 const PASSPHRASE_MIN = 8
 
@@ -117,6 +125,9 @@ export function Wizard() {
     nameError ||
     (n.name ? '' : 'Enter a name for the network') ||
     founderMissing(founder, n.members.length) ||
+    (ownRules(n) && n.app !== 'customImage'
+      ? 'With your own constitution, choose “None yet” as the application'
+      : '') ||
     rulesMissing(n)
   const intent = useMemo(() => createNetwork(n), [n])
 
@@ -245,7 +256,7 @@ export function Wizard() {
           </form>
           <Others n={n} set={set} />
           <details className="panel more">
-            <summary>More options</summary>
+            <summary>More options: application, constitution, backups</summary>
             <Options n={n} set={set} />
           </details>
         </div>
@@ -256,7 +267,7 @@ export function Wizard() {
                 ['Network', n.name || '–'],
                 ['Nodes', `${n.nodeCount}${n.zones.length ? ` over ${n.zones.join(', ')}` : ''}`],
                 ['Members', all.map(m => m.name).join(', ') || '–'],
-                ['Application', n.app === 'sample' ? 'sample' : 'none yet'],
+                ['Application', applications.find(a => a.value === n.app)?.name],
                 ['Constitution', ownRules(n) ? 'your own' : 'default'],
                 [
                   'Backups',
@@ -448,15 +459,16 @@ const Group = ({ title, children }: { title: string; children: ReactNode }) => (
 function Options({ n, set }: Part) {
   return (
     <div className="stack wide">
-      <Choices
-        label="Application"
-        value={n.app}
-        onChange={app => set({ app })}
-        options={[
-          { value: 'sample', name: 'Sample', text: 'A small application that stores messages' },
-          { value: 'customImage', name: 'None yet', text: 'Members deploy a bundle later, by vote' },
-        ]}
-      />
+      <Choices label="Application" value={n.app} onChange={app => set({ app })} options={applications} />
+      {n.app !== 'sample' && n.app !== 'customImage' && (
+        <p className="hint">
+          Users open its page at the network’s address, under /app/. Members first add users and vote for rules:{' '}
+          <a href={`/portal/docs/example-${n.app}`} target="_blank" rel="noreferrer">
+            how to use it
+          </a>
+          .
+        </p>
+      )}
       <ConstitutionStep n={n} set={set} />
       <Choices
         label="Backups"

@@ -15,6 +15,7 @@ var sources = map[string]string{
 	versionFile:               "package serve\n\nconst Version = \"synod-0.2.0\"\n\nvar source = \"" + versionMark + "\"\n",
 	engineDir + "/.gitignore": "/*_gen.go\n/quickjs.wasm\n",
 	portalDir + "/.gitignore": "/*\n!/.gitignore\n!/missing.html\n",
+	appsDir + "/.gitignore":   "/*\n!/.gitignore\n",
 	".gitattributes":          versionFile + " export-subst\nsynod.go export-ignore\n",
 }
 
@@ -23,6 +24,7 @@ var generatedFiles = map[string]string{
 	engineDir + "/quickjs.wasm":         "\x00asm\r\n",
 	portalDir + "/index.html.gz":        "\x1f\x8b",
 	portalDir + "/assets/index-A.js.gz": "\x1f\x8b",
+	appsDir + "/registry.json":          "{}",
 }
 
 func write(t *testing.T, dir string, files map[string]string) {
@@ -100,7 +102,7 @@ func TestMake(t *testing.T) {
 	if got := git(t, dir, "rev-parse", "v0.2.0^"); got != head {
 		t.Errorf("the parent is %s, want %s", got, head)
 	}
-	want := "A\t" + portalDir + "/assets/index-A.js.gz\nA\t" + portalDir + "/index.html.gz\n" +
+	want := "A\t" + portalDir + "/assets/index-A.js.gz\nA\t" + portalDir + "/index.html.gz\n" + "A\t" + appsDir + "/registry.json\n" +
 		"A\t" + engineDir + "/embed_gen.go\nA\t" + engineDir + "/quickjs.wasm\nM\t" + versionFile
 	if got := git(t, dir, "diff", "--name-status", "HEAD", "v0.2.0"); got != want {
 		t.Errorf("the tag changes\n%s\nwant\n%s", got, want)

@@ -92,6 +92,9 @@ func (b *builder) prepare(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := b.run(ctx, nil, "go", "run", "./tools/examples"); err != nil {
+		return err
+	}
 	return b.writeOverlay()
 }
 

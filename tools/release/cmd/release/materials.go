@@ -36,6 +36,7 @@ type bundle struct{ dir, goPackage string }
 
 var bundles = []bundle{
 	{"portal", "synod/internal/managed/portal"},
+	{"examples", "synod/internal/managed/provision"},
 	{"tools/js-engine", "synod/internal/script/js/engine"},
 }
 

@@ -51,6 +51,7 @@ func sources(t *testing.T) (clone, archive string) {
 	command(t, archive, "tar", "xf", archive+".tar")
 	for _, dir := range []string{clone, archive} { // the lock file has their hashes
 		command(t, root, "cp", "-r", "portal/node_modules", filepath.Join(dir, "portal"))
+		command(t, root, "cp", "-r", "examples/node_modules", filepath.Join(dir, "examples"))
 	}
 	return clone, archive
 }

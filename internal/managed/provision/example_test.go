@@ -1,0 +1,29 @@
+package provision
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"synod/internal/managed/model"
+	"synod/internal/script/scaffold"
+)
+
+func TestEachTemplateIsAFirstApp(t *testing.T) {
+	want := []string{model.AppSample}
+	for _, template := range scaffold.Templates() {
+		want = append(want, template.Name)
+	}
+	if got := model.FirstApps(); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestExampleThatWasNotBuilt(t *testing.T) {
+	_, err := exampleConstitution(fstest.MapFS{}, "registry")
+	if refusal, ok := errors.AsType[*model.Error](err); !ok || !strings.Contains(refusal.Message, "built without the application registry") {
+		t.Errorf("got %v, want a refusal that names the cause", err)
+	}
+}
