@@ -449,6 +449,24 @@ func (g *group) leaves() (leader, leaver *member, record synod.TxID, without Mem
 	return leader, leaver, record, without
 }
 
+// TestLeave hands over from a replica that is about to stop. Its log ends with its own view.
+func TestLeave(t *testing.T) {
+	g := newGroup(t, 3)
+	g.committed(g.write("k", "v"), g.all()...)
+	old := g.leader()
+	old.Leave()
+	g.eventually("another leader", func() bool {
+		old.Transfer() // a handover can time out
+		l := g.leaderOrNil()
+		return l != nil && l != old && !old.Role().Leading
+	})
+	id := g.write("k2", "v")
+	g.committed(id, g.members[old.id%3+1], g.members[(old.id+1)%3+1])
+	if last := old.Ordered(); last >= id.SeqNo {
+		t.Errorf("its log ends at %d, so it has the successor's entry %s", last, id)
+	}
+}
+
 func TestTransferAndReadIndex(t *testing.T) {
 	g := newGroup(t, 3)
 	id := g.write("k", "v")

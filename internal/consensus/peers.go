@@ -87,6 +87,9 @@ func (r *Replica) step(m *pb.Message) {
 	if m.GetTo() != r.cfg.ID || m.GetFrom() == r.cfg.ID || m.GetFrom() == 0 {
 		return
 	}
+	if m.GetType() == pb.MsgApp && r.departing.Load() {
+		return
+	}
 	r.heard[m.GetFrom()] = r.cfg.Now()
 	if m.GetType() == pb.MsgSnap {
 		r.offered(m)
@@ -179,6 +182,14 @@ func (r *Replica) Transfer() {
 	case r.transfers <- struct{}{}:
 	default:
 	}
+}
+
+// Leave is Transfer for a replica that is about to stop. It accepts no more entries, so its
+// ledger ends with its own view. Otherwise it would, by chance, end with the successor's first
+// signature. CCF's tests cannot handle a recovery from such a ledger.
+func (r *Replica) Leave() {
+	r.departing.Store(true)
+	r.Transfer()
 }
 
 func (r *Replica) transfer() {

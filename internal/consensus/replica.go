@@ -244,6 +244,7 @@ type Replica struct {
 	// time.
 	lostLeader atomic.Int64
 	preparing  atomic.Int64 // nanoseconds to prepare one signature; set by the signing worker
+	departing  atomic.Bool  // Leave was called
 	interest   atomic.Bool  // a client asked for the status of an uncommitted transaction
 	full       atomic.Bool  // the disk is full; set by the storage goroutine
 	signed     signedIndex

@@ -295,7 +295,7 @@ func (n *Node) handOff() {
 	if handed := n.replica.Peers().HandedTo; !handed.IsZero() && time.Since(handed) < n.cfg.Consensus.ElectionTimeout {
 		return
 	}
-	n.replica.Transfer()
+	n.replica.Leave()
 	deadline := time.After(handOffWait)
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
