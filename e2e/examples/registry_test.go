@@ -58,8 +58,6 @@ func TestRegistryPage(t *testing.T) {
 		}
 	}
 	script = strings.NewReplacer(
-		"synod app init registry --template registry\nnpm --prefix registry ci", "ln -s "+shellWord(folder(t, "registry"))+" registry",
-		"--app registry", "--app "+shellWord(folder(t, "registry")),
 		"https://127.0.0.1:8000", `$(grep -om1 'https://[0-9.]*:[0-9]*' sandbox.log)`,
 		"127.0.0.1:8000", "127.0.0.1:0",
 	).Replace(script) + ". " + shellWord(repo(t, "e2e", "examples", "registry-recovery.sh"))
