@@ -3,7 +3,7 @@
 // nothing if no source is newer than the last build.
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gzipSync } from 'node:zlib'
@@ -14,7 +14,8 @@ const root = dirname(here)
 const dist = join(root, 'internal/managed/portal/dist')
 const generated = join(here, 'generated')
 
-const budgets = { first: 200e3, style: 12e3, all: 350e3, verifier: 2.5e6, caller: 2.5e6 } // bytes, compressed
+// In bytes, compressed. embedded is all that the portal adds to the program.
+const budgets = { first: 200e3, style: 12e3, all: 350e3, verifier: 2.9e6, embedded: 4e6 }
 
 function* files(dir) {
   for (const e of readdirSync(dir, { withFileTypes: true })) {
@@ -45,7 +46,7 @@ if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === want) process.e
 install()
 
 mkdirSync(generated, { recursive: true })
-for (const name of ['verifier', 'caller']) execFileSync('go', ['build', '-trimpath', '-buildvcs=false', '-ldflags=-s -w', '-o', join(generated, `${name}.wasm`), `./internal/managed/portal/${name}`],
+execFileSync('go', ['build', '-trimpath', '-buildvcs=false', '-ldflags=-s -w', '-o', join(generated, 'verifier.wasm'), './internal/managed/portal/verifier'],
   { cwd: root, stdio: 'inherit', env: { ...process.env, GOOS: 'js', GOARCH: 'wasm', CGO_ENABLED: '0' } })
 const goroot = execFileSync('go', ['env', 'GOROOT']).toString().trim()
 cpSync(join(goroot, 'lib/wasm/wasm_exec.js'), join(generated, 'wasm_exec.js')) // of the same release as the module
@@ -102,7 +103,6 @@ writeFileSync(join(dist, 'verify.html.gz'), gzipSync(html, { level: 9 }))
 const whole = html.replace('@WASM@', () => wasm.toString('base64'))
 writeFileSync(join(out, 'verify.html'), whole)
 sizes['verify.html'] = gzipSync(whole, { level: 9 }).length
-writeFileSync(stampFile, want)
 
 function* files2(dir) {
   for (const e of readdirSync(dir, { withFileTypes: true })) {
@@ -127,15 +127,17 @@ const got = {
   style: sum(n => n.endsWith('.css')),
   all: sum(n => /\.(js|css|html)$/.test(n) && n !== 'verify.html'),
   verifier: sum(n => /verifier-.*\.wasm$/.test(n)),
-  caller: sum(n => /caller-.*\.wasm$/.test(n)),
+  embedded: [...files2(dist)].reduce((n, f) => n + statSync(f).size, 0),
 }
-console.log(`portal: first page ${kb(got.first)}, style ${kb(got.style)}, whole ${kb(got.all)}, verifier ${kb(got.verifier)}, caller ${kb(got.caller)}, verify.html ${kb(sizes['verify.html'])} (compressed)`)
+console.log(`portal: first page ${kb(got.first)}, style ${kb(got.style)}, whole ${kb(got.all)}, verifier ${kb(got.verifier)}, embedded ${kb(got.embedded)}, verify.html ${kb(sizes['verify.html'])} (compressed)`)
 for (const [k, limit] of Object.entries(budgets)) {
   if (got[k] > limit) {
     console.error(`portal: ${k} is ${kb(got[k])}, over its budget of ${kb(limit)}`)
     process.exitCode = 1
   }
 }
+if (!process.exitCode) writeFileSync(stampFile, want) // else the next build would pass
+
 function kb(n) {
   return `${(n / 1000).toFixed(0)} kB`
 }

@@ -1,5 +1,5 @@
 // Calls of an application that only this browser and a node of the pinned service can read.
-import wasmURL from '../../generated/caller.wasm?url'
+import wasmURL from '../../generated/verifier.wasm?url'
 import { request, sessionHeader } from '../api/http'
 import type { Network } from '../api/portal'
 import { base64, unbase64, type Bytes } from '../crypto/bytes'

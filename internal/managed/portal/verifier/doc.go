@@ -13,4 +13,8 @@
 //	share(share Uint8Array, options JSON) → JSON of sharekey.Proof and the encrypted share, or {"error"}
 //
 // and never returns.
+//
+// The module also contains package caller, because a second module would repeat Go's runtime and
+// cryptography: 1.8 MB, compressed. The console runs it in a worker of its own, which shares no memory
+// with the verifier's.
 package main

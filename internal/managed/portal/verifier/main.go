@@ -10,6 +10,7 @@ import (
 	"syscall/js"
 
 	"synod"
+	"synod/internal/managed/portal/caller"
 	"synod/internal/store/check"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -26,6 +27,7 @@ func main() {
 		"service":  js.FuncOf(verifyService),
 		"share":    js.FuncOf(encryptShare),
 	})
+	caller.Offer()
 	select {}
 }
 

@@ -1,6 +1,6 @@
 //go:build js && wasm
 
-package main
+package caller
 
 import (
 	"context"
@@ -9,8 +9,8 @@ import (
 	"syscall/js"
 )
 
-// main offers synodCall(request, exchange, sign, done). The request and the argument of done are JSON.
-func main() {
+// Offer sets globalThis.synodCall(request, exchange, sign, done). The request and the argument of done are JSON.
+func Offer() {
 	js.Global().Set("synodCall", js.FuncOf(func(_ js.Value, args []js.Value) any {
 		go func() {
 			text, err := callJSON(args[0].String(), awaited(args[1]), awaited(args[2]))
@@ -21,7 +21,6 @@ func main() {
 		}()
 		return nil
 	}))
-	select {}
 }
 
 func callJSON(text string, exchange, sign pageFunc) ([]byte, error) {
