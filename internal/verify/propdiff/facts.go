@@ -2,6 +2,7 @@ package propdiff
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -175,6 +176,10 @@ func leaves(value []byte) map[string]string {
 		case nil:
 		case map[string]any:
 			for key, field := range v {
+				if name == "" && fieldNames[key] == "data" {
+					ownLeaves(out, "data", field)
+					continue
+				}
 				key = words(key)
 				if slices.Contains(hidden, key) {
 					continue
@@ -212,6 +217,25 @@ func leaves(value []byte) map[string]string {
 	}
 	walk("", v)
 	return out
+}
+
+// ownLeaves adds the data of a member, user or node. Applications compare its names and values, so they are
+// shown as they are written.
+func ownLeaves(out map[string]string, name string, v any) {
+	switch v := v.(type) {
+	case nil:
+	case map[string]any:
+		for key, field := range v {
+			ownLeaves(out, name+", "+Visible(key), field)
+		}
+	case string:
+		out[name] = cmp.Or(Visible(v), "empty")
+	case bool:
+		out[name] = map[bool]string{true: "yes", false: "no"}[v]
+	default:
+		text, _ := json.Marshal(v) // it was JSON before
+		out[name] = Visible(string(text))
+	}
 }
 
 const anybody = "anybody"

@@ -219,7 +219,8 @@ func (c *copier) nodes() error {
 		return err
 	}
 	for _, n := range list.Value {
-		row := map[string]any{"status": n.Status}
+		// The constitution renews only the certificates of nodes that have a request, which /gov does not show.
+		row := map[string]any{"status": n.Status, "certificate_signing_request": ""}
 		if len(n.Data) > 0 && string(n.Data) != "null" {
 			row["node_data"] = n.Data
 		}
