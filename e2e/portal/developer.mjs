@@ -26,18 +26,33 @@ async function decide(verb, state) {
 }
 const accept = () => decide('Accept', 'Accepted')
 
-async function pass(...actions) {
+// pass proposes what some forms say, and accepts it. Each form is its title and a function that fills it.
+async function pass(preview, ...forms) {
   await page.goto(`${at}/proposals/new`)
-  await page.locator('textarea').fill(JSON.stringify({ actions }))
-  await page.locator('main button.primary').click()
+  for (const [i, [title, fill]] of forms.entries()) {
+    if (i) await button('Add an action').click()
+    await page.getByRole('button', { name: title }).click()
+    await fill(page.getByRole('group', { name: title }))
+  }
+  await page.getByText(preview).first().waitFor()
+  if (forms.length > 1) await look(dev, 'new-proposal')
+  await button('Propose').click()
   await sign()
   await accept()
 }
 
-const messages = log_exception_details => ({
-  name: 'set_js_runtime_options',
-  args: { max_heap_bytes: 1e8, max_stack_bytes: 1e6, max_execution_time_ms: 5000, log_exception_details },
-})
+const messages = allowed => ['Set limits and error details', async form => {
+  const box = form.getByLabel('Log the messages of exceptions')
+  assert.equal(await box.isChecked(), !allowed, 'the form begins with the present value')
+  await box.setChecked(allowed)
+}]
+
+// tooMany sees in the preview that the constitution would refuse a draft.
+async function tooMany() {
+  await page.goto(`${at}/proposals/new?action=set_recovery_threshold`)
+  await page.getByLabel('Shares needed').fill('9')
+  await page.getByText('This proposal would probably fail').waitFor()
+}
 
 async function found() {
   await page.goto(address)
@@ -75,7 +90,12 @@ async function callers() {
   const signed = [{ alg: 'RS256', kid: 'k' }, { iss: issuer, nbf: 1, exp: 4e9 }].map(v => Buffer.from(JSON.stringify(v)).toString('base64url')).join('.')
   const token = `${signed}.${createSign('sha256').update(signed).sign(privateKey, 'base64url')}`
   const jwks = { keys: [{ ...publicKey.export({ format: 'jwk' }), kid: 'k', issuer }] }
-  await pass({ name: 'set_jwt_issuer', args: { issuer, jwks } }, messages(true))
+  await pass(`the signing keys of token issuer ${issuer} are replaced`, ['Add a token issuer', async form => {
+    await form.getByLabel('Issuer', { exact: true }).fill(issuer)
+    await form.getByText('From a file').click()
+    const buffer = Buffer.from(`\uFEFF${JSON.stringify(jwks, null, 2).replaceAll('\n', '\r\n')}`, 'utf16le') // as PowerShell saves it
+    await form.getByLabel('Key set file').setInputFiles({ name: 'jwks.json', mimeType: 'application/json', buffer })
+  }], messages(true))
 
   // A key from files that members have not added, then a new one that they add.
   await go('Console')
@@ -119,7 +139,7 @@ async function exceptions() {
   }
   assert.match(await shown(), /card 4111-1111/)
   await look(dev, 'requests')
-  await pass(messages(false))
+  await pass('Before: yes', messages(false))
   assert.doesNotMatch(await shown(), /4111-1111/)
 }
 
@@ -145,7 +165,7 @@ async function versions() {
 try {
   await found()
   await develop(dev, { origin, network: 'shop', dir, accept })
-  for (const part of [past, callers, exceptions, versions]) await part()
+  for (const part of [past, tooMany, callers, exceptions, versions]) await part()
   assert.deepEqual(dev.faults(), [])
 } catch (e) {
   console.error(await page.locator('body').innerText(), dev.faults())

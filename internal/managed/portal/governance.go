@@ -19,9 +19,6 @@ const (
 	proposalsMax = 200
 	// indexWait is how long an answer waits for new ledger entries. The next one continues there.
 	indexWait = 3 * time.Second
-	// previewsMax is how many previews are calculated at the same time, each within previewTimeout.
-	previewsMax    = 2
-	previewTimeout = 20 * time.Second
 )
 
 // governance answers with proposals of a network, newest first.
@@ -116,44 +113,4 @@ func (p *Portal) proposalHistory(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	return answer(w, map[string]any{"proposal": proposal, "events": events, "changes": propdiff.Facts(changes, names)})
-}
-
-// previewOf answers with what an open proposal would change now. It runs the constitution in force on a
-// copy of the governance tables.
-func (p *Portal) previewOf(w http.ResponseWriter, r *http.Request) error {
-	n, err := p.named(r.Context(), r.PathValue("name"))
-	if err != nil {
-		return err
-	}
-	select { // an answer takes much processor time
-	case p.previews <- struct{}{}:
-		defer func() { <-p.previews }()
-	case <-r.Context().Done():
-		return r.Context().Err()
-	}
-	ctx, cancel := context.WithTimeout(r.Context(), previewTimeout)
-	defer cancel()
-	address, err := addressOf(n, "any")
-	if err != nil {
-		return err
-	}
-	c, err := p.dial(r.Context(), n, address)
-	if err != nil {
-		return err
-	}
-	body, err := c.ProposalActions(ctx, r.PathValue("id"))
-	var state *propdiff.State
-	if err == nil {
-		state, err = propdiff.FromService(ctx, c.Governance)
-	}
-	if err != nil {
-		return &problem{http.StatusBadGateway, "NodeUnreachable", "Cannot read the proposal and the tables from a node: " + err.Error() + "."}
-	}
-	preview, err := state.Preview(ctx, body)
-	if err != nil {
-		return &problem{http.StatusUnprocessableEntity, "NoPreview", "Cannot calculate the changes: " + propdiff.Visible(err.Error()) + "."}
-	}
-	return answer(w, map[string]any{
-		"changes": propdiff.Facts(preview.Changes, state.Names()), "effects": append([]string{}, preview.Effects...), "lasting": append([]string{}, preview.Lasting...),
-	})
 }

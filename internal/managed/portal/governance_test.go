@@ -58,6 +58,9 @@ func TestGovernance(t *testing.T) {
 	s.want(http.StatusNotFound, "GET", base+"/"+strings.Repeat("0", 64), "", "Cookie", cookie)
 
 	s.want(http.StatusBadGateway, "GET", base+"/"+list.Proposals[0].ID+"/preview", "", "Cookie", cookie)
+	draft := []string{"Cookie", cookie, "Origin", s.url, "Content-Type", "application/json"}
+	s.want(http.StatusBadGateway, "POST", base+"/preview", `{"actions":[]}`, draft...)
+	s.want(http.StatusRequestEntityTooLarge, "POST", base+"/preview", strings.Repeat(" ", 10<<20+1), draft...)
 
 	resp, text := s.ask("GET", base+"/export?format=csv", "", "Cookie", cookie)
 	rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()

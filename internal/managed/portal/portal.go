@@ -158,6 +158,7 @@ func (p *Portal) routes() {
 	p.mux.HandleFunc("GET /portal/v1/networks/{name}/governance/export", p.signedIn(p.exportGovernance))
 	p.mux.HandleFunc("GET /portal/v1/networks/{name}/governance/{id}", p.signedIn(p.proposalHistory))
 	p.mux.HandleFunc("GET /portal/v1/networks/{name}/governance/{id}/preview", p.signedIn(p.previewOf))
+	p.mux.HandleFunc("POST /portal/v1/networks/{name}/governance/preview", p.signedIn(p.previewDraft))
 	p.mux.HandleFunc("GET /portal/v1/alerts", p.signedIn(p.alertsOf))
 	for pattern, h := range p.alertRoutes() {
 		p.mux.HandleFunc(pattern, p.signedIn(h))

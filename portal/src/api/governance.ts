@@ -74,14 +74,19 @@ export async function decision(n: string, id: string) {
   return r.body
 }
 
-// preview returns what an open proposal would change now, and what members could no longer undo.
-export const preview = async (n: string, id: string) =>
-  (
-    await request<{ changes: Fact[]; effects: string[]; lasting: string[] }>(
-      'GET',
-      `${at(n)}/${encodeURIComponent(id)}/preview`,
-    )
-  ).body
+export interface Preview {
+  changes: Fact[]
+  effects: string[]
+  lasting: string[] // what members could no longer undo
+}
+
+// previewOf returns what an open proposal would change now.
+export const previewOf = async (n: string, id: string) =>
+  (await request<Preview>('GET', `${at(n)}/${encodeURIComponent(id)}/preview`)).body
+
+// previewDraft does the same for actions that nobody has proposed yet.
+export const previewDraft = async (n: string, actions: unknown[]) =>
+  (await request<Preview | { refused: string }>('POST', `${at(n)}/preview`, { actions })).body
 
 // exported returns the file with all proposals, or with one.
 export async function exported(n: string, format: 'csv' | 'json', id = ''): Promise<Blob> {

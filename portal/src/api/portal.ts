@@ -278,6 +278,19 @@ export interface Member {
 }
 export const members = async (n: string) => (await node<{ value: Member[] }>(n, 'gov/service/members')).body.value
 
+export interface User {
+  userId: string
+  certificate: string
+  userData: unknown
+}
+export const users = async (n: string) => (await node<{ value: User[] }>(n, 'gov/service/users')).body.value
+
+// dataOfUser returns the data that members gave a user. A node sends it inside the row of its table.
+export function dataOfUser({ userData: v }: User): Record<string, unknown> {
+  const d = (v && typeof v === 'object' ? v : {}) as Record<string, unknown>
+  return d.user_data && typeof d.user_data === 'object' ? (d.user_data as Record<string, unknown>) : d
+}
+
 export interface Proposal {
   proposalId: string
   proposerId: string

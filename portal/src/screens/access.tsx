@@ -4,14 +4,12 @@ import { useLocation } from 'wouter'
 import * as api from '../api/portal'
 import { text, unbase64 } from '../crypto/bytes'
 import { certificateEnd, parsePEMCertificate } from '../crypto/x509'
-import { readPEM } from '../crypto/textfile'
 import * as commands from '../commands'
 import { propose, type Action } from '../intents'
+import { ActionDialog } from '../propose/dialog'
 import {
   Button,
   Cli,
-  Dialog,
-  Drop,
   EmptyState,
   Field,
   Icon,
@@ -25,16 +23,11 @@ import {
   dateTime,
   plain,
 } from '../ui/ui'
-import { inWords } from '../words'
+import { sentenceOf } from '../titles'
 import { Crumb, type PageProps } from './network'
 import { SignDialog } from './sign'
 import { toSign } from './sign_message'
 
-interface User {
-  userId: string
-  certificate: string
-  userData: unknown
-}
 interface JWK {
   issuers?: Record<string, { autoRefresh: boolean; caCertBundleName?: string }>
   keys?: Record<string, { issuer: string; constraint?: string }[]>
@@ -42,8 +35,8 @@ interface JWK {
 }
 
 // userName returns the name in a user's data or certificate.
-function userName(u: User): string {
-  const d = inner(u.userData)
+function userName(u: api.User): string {
+  const d = api.dataOfUser(u)
   for (const key of ['name', 'identifier']) if (typeof d[key] === 'string') return plain(d[key])
   try {
     return plain(parsePEMCertificate(u.certificate).subject.replace(/^CN=/, ''))
@@ -52,14 +45,9 @@ function userName(u: User): string {
   }
 }
 
-function inner(v: unknown): Record<string, unknown> {
-  const d = (v && typeof v === 'object' ? v : {}) as Record<string, unknown>
-  return d.user_data && typeof d.user_data === 'object' ? (d.user_data as Record<string, unknown>) : d
-}
-
 // dataWords writes an object as "branch: Zürich, isAdmin: yes".
-const dataWords = (v: unknown) =>
-  Object.entries(inner(v))
+const dataWords = (u: api.User) =>
+  Object.entries(api.dataOfUser(u))
     .map(
       ([k, x]) =>
         `${plain(k)}: ${x === true ? 'yes' : x === false ? 'no' : plain(typeof x === 'string' ? x : JSON.stringify(x))}`,
@@ -71,14 +59,13 @@ export function Access({ n }: PageProps) {
   const [, go] = useLocation()
   const users = useQuery({
     queryKey: [...key, 'users'],
-    queryFn: async () => (await api.node<{ value: User[] }>(n.name, 'gov/service/users')).body.value,
+    queryFn: () => api.users(n.name),
   })
   const jwk = useQuery({
     queryKey: [...key, 'jwk'],
     queryFn: async () => (await api.node<JWK>(n.name, 'gov/service/jwk')).body,
   })
   const [adding, setAdding] = useState(false)
-  const [pem, setPem] = useState('')
   const [action, setAction] = useState<Action>()
   const [token, setToken] = useState('')
   return (
@@ -115,7 +102,7 @@ export function Access({ n }: PageProps) {
             }
             columns={[
               { kind: 'name', name: 'User', value: userName },
-              { kind: 'text', name: 'Data', cell: u => dataWords(u.userData) || <span className="muted">none</span> },
+              { kind: 'text', name: 'Data', cell: u => dataWords(u) || <span className="muted">none</span> },
               { kind: 'identifier', name: 'User ID', value: u => u.userId },
               {
                 kind: 'time',
@@ -177,7 +164,18 @@ export function Access({ n }: PageProps) {
               )
             })}
           </ul>
-          <Cli line={commands.addTokenIssuer(n.status.appUri)} />
+          <div className="row">
+            <Button
+              why={n.refused?.govern}
+              onPress={() => go(`/networks/${n.name}/proposals/new?action=set_jwt_issuer`)}
+            >
+              Add token issuer
+            </Button>
+          </div>
+          <details className="how">
+            <summary>On the command line</summary>
+            <Cli line={commands.addTokenIssuer(n.status.appUri)} />
+          </details>
         </Panel>
         <Panel title="Check a token">
           <Field
@@ -190,30 +188,20 @@ export function Access({ n }: PageProps) {
           {token.trim() && <TokenAnswer token={token.trim()} jwk={jwk.data} />}
         </Panel>
       </div>
-      <Dialog title="Add user" open={adding} onClose={() => setAdding(false)}>
-        <Drop
-          label="Certificate file"
-          onFiles={async ([f]) => {
-            setPem('')
-            if (f) setPem(await readPEM(f))
-          }}
-        />
-        <Field label="Certificate" rows={5} value={pem} onChange={setPem} hint="PEM, from the user" />
-        <Cli label="Create a key and a certificate" line={commands.makeUser()} />
-        <div className="row end">
-          <Button onPress={() => setAdding(false)}>Cancel</Button>
-          <Button
-            kind="primary"
-            disabled={!pem.includes('BEGIN CERTIFICATE') || pem.includes('PRIVATE KEY')}
-            onPress={() => {
-              setAdding(false)
-              setAction({ name: 'set_user', args: { cert: pem.trim() + '\n' } })
-            }}
-          >
-            Propose
-          </Button>
-        </div>
-      </Dialog>
+      {adding && (
+        <ActionDialog
+          n={n}
+          name="set_user"
+          title="Add user"
+          onClose={() => setAdding(false)}
+          onDone={id => go(`/networks/${n.name}/proposals/${id}`)}
+        >
+          <details className="how">
+            <summary>Create a key and a certificate</summary>
+            <Cli line={commands.makeUser()} />
+          </details>
+        </ActionDialog>
+      )}
       {action && (
         <SignDialog
           network={n.name}
@@ -223,7 +211,7 @@ export function Access({ n }: PageProps) {
           make={() => toSign('proposal', propose(n.status.appUri, [action]))}
           onDone={r => go(`/networks/${n.name}/proposals/${(r.body as api.Proposal).proposalId}`)}
         >
-          <p>{inWords(action)}.</p>
+          <p>{sentenceOf(action, Object.fromEntries(users.data?.map(u => [u.userId, userName(u)]) ?? []))}.</p>
         </SignDialog>
       )}
     </>

@@ -1,9 +1,10 @@
 // What a proposal changes: the difference to the present state, what members could no longer undo,
 // and what an accepted one has changed.
 import { useQuery } from '@tanstack/react-query'
-import { preview, type Fact } from '../api/governance'
+import { previewOf, type Fact, type Preview } from '../api/governance'
 import * as api from '../api/portal'
 import type { Action } from '../intents'
+import { isKnown, sentenceOf } from '../titles'
 import { diffLines } from '../ui/diff'
 import { DiffView } from '../ui/diffview'
 import { EmptyState, Mark, Notice, Panel, Table, count, plain, type Tone } from '../ui/ui'
@@ -22,16 +23,30 @@ export function Changed({ facts, title, effects }: { facts: Fact[]; title: strin
       }
     >
       {values.length > 0 && (
-        <Table
-          label={title}
-          rows={values}
-          id={f => f.what}
-          columns={[
-            { kind: 'name', name: 'What', value: f => f.what },
-            { kind: 'text', name: 'Before', value: f => plain(f.old) },
-            { kind: 'text', name: 'After', value: f => plain(f.new) },
-          ]}
-        />
+        <dl className="changes">
+          {values.map(f => (
+            <div key={f.what}>
+              <dt>{plain(f.what)}</dt>
+              <dd>
+                {f.old && (
+                  <del>
+                    <span className="sr">Before: </span>
+                    {plain(f.old)}
+                  </del>
+                )}
+                {f.old && <span aria-hidden="true">→</span>}
+                {f.new ? (
+                  <ins>
+                    <span className="sr">After: </span>
+                    {plain(f.new)}
+                  </ins>
+                ) : (
+                  <span>removed</span>
+                )}
+              </dd>
+            </div>
+          ))}
+        </dl>
       )}
       {facts.some(f => f.text) && (
         <div className="inset stack">
@@ -43,9 +58,9 @@ export function Changed({ facts, title, effects }: { facts: Fact[]; title: strin
         </div>
       )}
       {!!effects?.length && (
-        <ul className="inset">
-          {effects.map(e => (
-            <li key={e}>Also: {plain(e)}.</li>
+        <ul className="changes">
+          {effects.map((e, i) => (
+            <li key={i}>{plain(e.charAt(0).toUpperCase() + e.slice(1))}.</li>
           ))}
         </ul>
       )}
@@ -68,6 +83,34 @@ function TextChange({ name, before, after, open }: { name: string; before: strin
 }
 
 const tones: Record<string, Tone> = { Added: 'healthy', Removed: 'failed', Changed: 'attention' }
+
+// ActionList says what each action of a proposal does. While the proposal is open, it also has differences.
+export function ActionList({
+  n,
+  actions,
+  names,
+  open,
+}: {
+  n: api.Network
+  actions: Action[]
+  names: Record<string, string>
+  open: boolean
+}) {
+  return (
+    <ol className="steps">
+      {actions.map((a, i) => (
+        <li key={i}>
+          <span aria-hidden="true">{i + 1}</span>
+          <div className="body stack">
+            <b className={isKnown(a.name) ? '' : 'error'}>{sentenceOf(a, names)}</b>
+            <ActionDiff n={n} action={a} open={open} />
+          </div>
+          <span />
+        </li>
+      ))}
+    </ol>
+  )
+}
 
 // ActionDiff compares an application or a constitution with the present one, in this browser. Other
 // actions have all that they say in their sentence and in Consequences.
@@ -141,39 +184,45 @@ function ConstitutionDiff({ n, text }: { n: api.Network; text: string }) {
 
 // Consequences shows what the managed service calculates: it runs the present constitution on a copy
 // of the tables.
-export function Consequences({ n, id, compared }: { n: api.Network; id: string; compared: boolean }) {
+export function Consequences({ n, id, actions }: { n: api.Network; id: string; actions: Action[] }) {
   const q = useQuery({
     // Not under 'network': each vote and each new status would run the constitution again.
     queryKey: ['preview', n.name.toLowerCase(), id],
-    queryFn: () => preview(n.name, id),
+    queryFn: () => previewOf(n.name, id),
     staleTime: 10e3,
     refetchInterval: 60e3,
     retry: false,
   })
-  if (q.error)
+  return <Outcome actions={actions} preview={q.data} error={q.error} />
+}
+
+// Outcome shows the result of that calculation, also for a draft.
+export function Outcome({ actions, preview, error }: { actions: Action[]; preview?: Preview; error: Error | null }) {
+  const compared = actions.some(a => ['set_js_app', 'set_constitution'].includes(a.name))
+  if (error)
     return (
       <Notice tone="attention">
         <b>The old and new values are not known</b>
-        <p>{q.error.message}</p>
+        <p>{error.message}</p>
       </Notice>
     )
-  if (!q.data) return <p className="muted">Calculating what would change…</p>
+  if (!preview) return <p className="muted">Calculating what would change…</p>
   // Above, the browser has compared the code and the endpoints itself.
-  const facts = q.data.changes.filter(
+  const facts = preview.changes.filter(
     f => !compared || !(f.text || /^(GET|PUT|POST|DELETE|PATCH|HEAD|OPTIONS) \//.test(f.what)),
   )
   return (
     <>
-      {q.data.lasting.length > 0 && (
+      {preview.lasting.length > 0 && (
         <Notice tone="failed">
           <b>Members could not undo this</b>
-          {q.data.lasting.map(text => (
+          {preview.lasting.map(text => (
             <p key={text}>{plain(text)}</p>
           ))}
         </Notice>
       )}
-      {(!compared || facts.length > 0 || q.data.effects.length > 0) && (
-        <Changed title="Values before and after" facts={facts} effects={q.data.effects} />
+      {(!compared || facts.length > 0 || preview.effects.length > 0) && (
+        <Changed title="Values before and after" facts={facts} effects={preview.effects} />
       )}
     </>
   )

@@ -1,26 +1,10 @@
 import { useState } from 'react'
 import { Link } from 'wouter'
 import type * as api from '../api/portal'
-import { certificateEnd, parsePEMCertificate } from '../crypto/x509'
+import { certificateEnd } from '../crypto/x509'
 import { activate, askState, propose } from '../intents'
-import {
-  Button,
-  Dialog,
-  Drop,
-  Facts,
-  Field,
-  Hash,
-  Loading,
-  Mark,
-  Notice,
-  Panel,
-  ProblemView,
-  Table,
-  Title,
-  plain,
-} from '../ui/ui'
-import { readPEM } from '../crypto/textfile'
-import { decodePEM, encodePEM } from '../crypto/pem'
+import { Button, Dialog, Facts, Hash, Loading, Mark, Notice, Panel, ProblemView, Table, Title, plain } from '../ui/ui'
+import { ActionDialog } from '../propose/dialog'
 import { Crumb, type PageProps } from './network'
 import { isOperator, memberName, useHeld } from './held'
 import { SignDialog } from './sign'
@@ -92,7 +76,7 @@ export function Members({ n }: PageProps) {
       <LowThreshold n={n} holders={recovery.length} />
       {members.length > 0 && <Invitations n={n} members={members} />}
       {members.length > 0 && (
-        <Panel flush>
+        <Panel flush title="Members">
           <Table
             label="Members"
             rows={[...members].sort(
@@ -190,7 +174,18 @@ export function Members({ n }: PageProps) {
           }}
         />
       </Dialog>
-      {adding && <AddMember n={n} onClose={() => setAdding(false)} />}
+      {adding && (
+        <ActionDialog
+          n={n}
+          name="set_member"
+          title="Add member"
+          onClose={() => setAdding(false)}
+          onDone={() => {
+            setAdding(false)
+            setDone('Proposal submitted. Members can vote for it under Proposals.')
+          }}
+        />
+      )}
       {inviting && <InviteDialog n={n} onClose={() => setInviting(false)} />}
       {removing && (
         <SignDialog
@@ -313,88 +308,6 @@ function Activation({
         <Button onPress={() => setFirst(true)}>Sign elsewhere</Button>
         <Button kind="primary" disabled={busy} onPress={() => void ask()}>
           {busy ? 'Requesting…' : 'Get the state digest'}
-        </Button>
-      </div>
-    </Dialog>
-  )
-}
-
-function AddMember({ n, onClose }: { n: api.Network; onClose: () => void }) {
-  const [pem, setPem] = useState('')
-  const [enc, setEnc] = useState('')
-  const [name, setName] = useState('')
-  const [error, setError] = useState('')
-  const [signing, setSigning] = useState(false)
-  const actions = [
-    {
-      name: 'set_member',
-      args: {
-        cert: pem.trim() + '\n',
-        ...(enc.trim() ? { encryption_pub_key: enc.trim() + '\n' } : {}),
-        member_data: { identifier: name },
-      },
-    },
-  ]
-  if (signing) {
-    return (
-      <SignDialog
-        network={n.name}
-        title={`Propose to add ${name}`}
-        open
-        onClose={onClose}
-        onDone={onClose}
-        make={() => toSign('proposal', propose(n.status.appUri, actions))}
-      >
-        <p className="prose">The new member can vote after the proposal is accepted and the member is activated.</p>
-      </SignDialog>
-    )
-  }
-  return (
-    <Dialog title="Add member" open onClose={onClose}>
-      <Field label="Member name" value={name} onChange={setName} autoFocus />
-      <Drop
-        label="Certificate file"
-        onFiles={async ([f]) => {
-          setPem('')
-          if (!f) return
-          const blocks = decodePEM(await readPEM(f))
-          const text = (type: string) => blocks.filter(b => b.type === type).map(b => encodePEM(type, b.bytes))[0] ?? ''
-          if (blocks.some(b => /PRIVATE/.test(b.type)))
-            throw new Error('The file has a private key. Choose the file with the public keys.')
-          setPem(text('CERTIFICATE'))
-          setEnc(text('PUBLIC KEY'))
-        }}
-      >
-        <p className="hint">“Public files” under Keys saves a file with both keys</p>
-      </Drop>
-      <Field label="Certificate" rows={4} value={pem} onChange={setPem} error={error} />
-      <Field
-        label="Encryption key (optional)"
-        rows={3}
-        value={enc}
-        onChange={setEnc}
-        hint="PEM of an RSA public key, for a recovery member"
-      />
-      {pem && !enc.trim() && (
-        <Notice tone="attention">Without an encryption key, this member holds no recovery share.</Notice>
-      )}
-      <div className="row end">
-        <Button onPress={onClose}>Cancel</Button>
-        <Button
-          kind="primary"
-          disabled={!pem || !name}
-          onPress={() => {
-            try {
-              if ((pem + enc).includes('PRIVATE KEY'))
-                throw new Error('The input contains a private key. Enter only the certificate and the public key.')
-              parsePEMCertificate(pem)
-              setSigning(true)
-            } catch (e) {
-              setError(e instanceof Error ? e.message : 'Not a certificate. Enter a PEM certificate.')
-            }
-          }}
-        >
-          Propose
         </Button>
       </div>
     </Dialog>

@@ -13,7 +13,7 @@ const page = <K extends string>(load: () => Promise<Record<K, React.ComponentTyp
 const Nodes = page(() => import('./nodes'), 'Nodes')
 const Members = page(() => import('./members'), 'Members')
 const Proposals = page(() => import('./proposals'), 'Proposals')
-const NewProposal = page(() => import('./proposals'), 'NewProposal')
+const NewProposal = page(() => import('./new_proposal'), 'NewProposal')
 const ProposalPage = page(() => import('./proposal'), 'ProposalPage')
 const AppPage = page(() => import('./app'), 'AppPage')
 const Console = page(() => import('./console'), 'Console')

@@ -7,7 +7,7 @@ import * as api from '../api/portal'
 import * as commands from '../commands'
 import { hex, sha256, text as decode, utf8 } from '../crypto/bytes'
 import type { Action } from '../intents'
-import { isKnown, sentenceOf, titleOf } from '../titles'
+import { titleOf } from '../titles'
 import {
   Badge,
   Cli,
@@ -23,7 +23,7 @@ import {
   plain,
   shorten,
 } from '../ui/ui'
-import { ActionDiff, Changed, Consequences } from './changes'
+import { ActionList, Changed, Consequences } from './changes'
 import { memberName, useHeld } from './held'
 import { Crumb, type PageProps } from './network'
 import { Export, tones } from './proposals'
@@ -171,18 +171,7 @@ export function ProposalPage({ n, id }: PageProps & { id: string }) {
             title={state === 'Open' ? 'What would change' : 'Actions'}
             actions={check && <Mark kind={check.ok ? 'verified' : 'reported'} text={check.why} />}
           >
-            <ol className="steps">
-              {actions.map((a, i) => (
-                <li key={i}>
-                  <span aria-hidden="true">{i + 1}</span>
-                  <div className="body stack">
-                    <b className={isKnown(a.name) ? '' : 'error'}>{sentenceOf(a, names)}</b>
-                    <ActionDiff n={n} action={a} open={state === 'Open'} />
-                  </div>
-                  <span />
-                </li>
-              ))}
-            </ol>
+            <ActionList n={n} actions={actions} names={names} open={state === 'Open'} />
             <details>
               <summary>Full text, as it was signed</summary>
               <div className="stack">
@@ -199,13 +188,8 @@ export function ProposalPage({ n, id }: PageProps & { id: string }) {
               </div>
             </details>
           </Panel>
-          {p && state === 'Open' && (
-            <Consequences
-              n={n}
-              id={id}
-              compared={actions.some(a => ['set_js_app', 'set_constitution'].includes(a.name))}
-            />
-          )}
+          {p && state === 'Open' && <Consequences n={n} id={id} actions={actions} />}
+          {!!history.data?.changes.length && <Changed title="What changed" facts={history.data.changes} />}
         </div>
         <div className="stack wide">
           {p && state === 'Open' && (
@@ -235,7 +219,6 @@ export function ProposalPage({ n, id }: PageProps & { id: string }) {
           </Panel>
         </div>
       </div>
-      {!!history.data?.changes.length && <Changed title="What changed" facts={history.data.changes} />}
       <details className="how">
         <summary>On the command line</summary>
         <div className="stack">

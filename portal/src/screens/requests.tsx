@@ -239,8 +239,7 @@ function Details({ network, r, allowed, onClose }: { network: string; r: Row; al
           ) : (
             <p>
               The message is hidden, because it can hold private data. Members can{' '}
-              <Link href={`/networks/${network}/proposals/new?action=set_js_runtime_options`}>allow messages</Link> with{' '}
-              <code>log_exception_details</code>.
+              <Link href={`/networks/${network}/proposals/new?action=set_js_runtime_options`}>allow messages</Link>.
             </p>
           )}
         </Notice>

@@ -1,0 +1,126 @@
+package portal
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"time"
+
+	"synod/client"
+	"synod/internal/managed/browse"
+	"synod/internal/managed/model"
+	"synod/internal/store/tables"
+	"synod/internal/verify/propdiff"
+)
+
+const (
+	// previewsMax is how many previews are calculated at the same time, each within previewTimeout.
+	previewsMax    = 2
+	previewTimeout = 20 * time.Second
+)
+
+// codeNoPreview means that the constitution refuses a proposal, or does not end.
+const codeNoPreview = "NoPreview"
+
+// previewOf answers with what an open proposal would change now.
+func (p *Portal) previewOf(w http.ResponseWriter, r *http.Request) error {
+	n, err := p.named(r.Context(), r.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	return p.preview(w, r, n, func(ctx context.Context, c *client.Client) ([]byte, error) {
+		return c.ProposalActions(ctx, r.PathValue("id"))
+	})
+}
+
+// previewDraft answers with what the proposal in the request would change. A draft can contain a
+// constitution, which then runs here. So only those who may propose get an answer.
+func (p *Portal) previewDraft(w http.ResponseWriter, r *http.Request) error {
+	n, err := p.named(r.Context(), r.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	if err := p.allow(r.Context(), model.Govern, actionGovern, n.ID.ResourceID()); err != nil {
+		return err
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, bodyMax))
+	if err != nil {
+		return &problem{http.StatusRequestEntityTooLarge, "TooLarge", "Proposal too large: the limit is 10 MB."}
+	}
+	err = p.preview(w, r, n, func(context.Context, *client.Client) ([]byte, error) { return body, nil })
+	var own *problem
+	if errors.As(err, &own) && own.code == codeNoPreview { // usual for a draft, so no error of the request
+		return answer(w, map[string]string{"refused": own.message})
+	}
+	return err
+}
+
+// preview runs the constitution in force on a copy of the governance tables.
+func (p *Portal) preview(w http.ResponseWriter, r *http.Request, n model.Network, proposal func(context.Context, *client.Client) ([]byte, error)) error {
+	select { // an answer takes much processor time
+	case p.previews <- struct{}{}:
+		defer func() { <-p.previews }()
+	case <-r.Context().Done():
+		return r.Context().Err()
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), previewTimeout)
+	defer cancel()
+	address, err := addressOf(n, "any")
+	if err != nil {
+		return err
+	}
+	c, err := p.dial(r.Context(), n, address)
+	if err != nil {
+		return err
+	}
+	body, err := proposal(ctx, c)
+	var state *propdiff.State
+	if err == nil {
+		state, err = propdiff.FromService(ctx, c.Governance)
+	}
+	if err != nil {
+		return &problem{http.StatusBadGateway, "NodeUnreachable", "Cannot read the proposal and the tables from a node: " + err.Error() + "."}
+	}
+	preview, err := state.Preview(ctx, body)
+	if err != nil {
+		return &problem{http.StatusUnprocessableEntity, codeNoPreview, "Cannot calculate the changes: " + propdiff.Visible(err.Error()) + "."}
+	}
+	for i, c := range preview.Changes {
+		if c.Table == tables.JSRuntime && c.Old == nil {
+			preview.Changes[i].Old = p.runtimeOptions(ctx, n)
+		}
+	}
+	return answer(w, map[string]any{
+		"changes": propdiff.Facts(preview.Changes, state.Names()), "effects": append([]string{}, preview.Effects...), "lasting": append([]string{}, preview.Lasting...),
+	})
+}
+
+// runtimeOptions returns the options of the application from the ledger, because /gov does not show them.
+// It returns nil if they are not known.
+func (p *Portal) runtimeOptions(ctx context.Context, n model.Network) (row []byte) {
+	if p.c.Tables == nil || p.c.AskNode == nil {
+		return nil
+	}
+	err := p.c.Tables.With(ctx, serviceOf(n), func(x *browse.Index) error {
+		for more := true; more; {
+			var err error
+			if more, err = p.updateIndex(ctx, n, x); err != nil || ctx.Err() != nil {
+				return errors.Join(err, ctx.Err())
+			}
+		}
+		first, last := x.Range()
+		rows, _, err := x.Rows(ctx, browse.Query{Table: tables.JSRuntime, At: last.SeqNo})
+		if len(rows) > 0 {
+			row = rows[0].Value
+		} else if err == nil && first.SeqNo == 1 {
+			row, err = json.Marshal(tables.DefaultJSRuntimeOptions())
+		}
+		return err
+	})
+	if err != nil {
+		p.c.Logger.DebugContext(ctx, "cannot read the options of the application", "network", n.ID.Name, "error", err)
+	}
+	return row
+}

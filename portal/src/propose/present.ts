@@ -1,0 +1,78 @@
+// What a network has now. Forms offer it as choices, and begin with it.
+import { useQuery } from '@tanstack/react-query'
+import { table } from '../api/application'
+import * as api from '../api/portal'
+import { text, unbase64 } from '../crypto/bytes'
+import { nameOf } from '../titles'
+
+export interface Party {
+  id: string
+  name: string
+  data?: unknown
+  holdsShare?: boolean
+}
+
+export interface Present {
+  identity?: string // the certificate of the service
+  members?: Party[]
+  users?: Party[]
+  issuers?: Party[]
+  threshold?: number
+  runtime?: Record<string, number | boolean> // the options that members have set
+  constitution?: string
+}
+
+export type Part = Exclude<keyof Present, 'identity'>
+
+const party = (id: string, certificate: string, data: unknown): Party => ({
+  id,
+  data,
+  name: nameOf(data, certificate) || id.slice(0, 8),
+})
+
+const readers: { [P in Part]: (n: string) => Promise<Present[P]> } = {
+  members: async n =>
+    (await api.members(n)).map(m => ({
+      ...party(m.memberId, m.certificate, m.memberData),
+      holdsShare: m.status === 'Active' && !!m.publicEncryptionKey && m.recoveryRole !== 'Owner',
+    })),
+  users: async n => (await api.users(n)).map(u => party(u.userId, u.certificate, api.dataOfUser(u))),
+  issuers: async n =>
+    Object.keys((await api.node<{ issuers?: object }>(n, 'gov/service/jwk')).body.issuers ?? {}).map(id => ({
+      id,
+      name: id,
+    })),
+  threshold: async n =>
+    (await api.node<{ configuration?: { recoveryThreshold: number } }>(n, 'gov/service/info')).body.configuration
+      ?.recoveryThreshold ?? 0,
+  constitution: async n => String((await api.node<string>(n, 'gov/service/constitution')).body),
+  async runtime(n) {
+    const read = () => table(n, { table: 'public:ccf.gov.js_runtime_options', at: '', contains: '', after: '' })
+    let page = await read()
+    while (page.reading) page = await read() // each request reads more of the ledger
+    if (page.stopped) throw new Error(`Cannot read the present options: ${page.stopped}.`)
+    const value = page.rows[0]?.value
+    return value ? JSON.parse(text(unbase64(value))) : {}
+  },
+}
+
+const usePart = <P extends Part>(n: string, part: P, wanted: Part[]) =>
+  useQuery({
+    queryKey: ['network', n.toLowerCase(), 'present', part],
+    queryFn: () => readers[part](n),
+    enabled: wanted.includes(part),
+  })
+
+// usePresent reads some parts. Each is read on its own, so that one failure does not hide the others.
+export function usePresent(n: api.Network, wanted: Part[]) {
+  const reads = {
+    members: usePart(n.name, 'members', wanted),
+    users: usePart(n.name, 'users', wanted),
+    issuers: usePart(n.name, 'issuers', wanted),
+    threshold: usePart(n.name, 'threshold', wanted),
+    runtime: usePart(n.name, 'runtime', wanted),
+    constitution: usePart(n.name, 'constitution', wanted),
+  }
+  const parts = Object.fromEntries(Object.entries(reads).map(([part, q]) => [part, q.data]))
+  return { reads, present: { ...parts, identity: n.status.serviceCertificate } as Present }
+}
