@@ -27,7 +27,7 @@ test('an incident is told in its order', () => {
     'Noticed by the managed service',
     'Node 2 is the new primary',
     'Writes work again',
-    'Start node (join)',
+    'Start a node that joins',
     'The network is whole again',
   ])
   expect(writes(i)).toBe('failed for 3 s')

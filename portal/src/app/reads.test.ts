@@ -1,6 +1,6 @@
 import { QueryClient, QueryObserver } from '@tanstack/react-query'
 import { expect, test, vi } from 'vitest'
-import { keepErrors, reload } from './reads'
+import { keepErrors, lastAnswer, reload } from './reads'
 
 test('a failure stays until there is an answer, or the page is left', async () => {
   const client = new QueryClient()
@@ -20,6 +20,12 @@ test('a failure stays until there is an answer, or the page is left', async () =
   await page.refetch()
   answer = async () => 1
   expect(await page.refetch()).toMatchObject({ error: null, data: 1 })
+
+  expect(lastAnswer(error)).toBeUndefined()
+  const { dataUpdatedAt } = page.getCurrentResult()
+  answer = () => Promise.reject(error)
+  await page.refetch()
+  expect(lastAnswer(error)).toBe(dataUpdatedAt)
 })
 
 test('events during a read keep its answer, and cause one more read', async () => {

@@ -124,7 +124,7 @@ export function story(i: api.Incident): Moment[] {
   for (const s of i.steps ?? [])
     add(
       s.startedAt,
-      s.status === 'Failed' ? 'failed' : 'switch',
+      s.status === 'Failed' ? 'failed' : 'nodes',
       s.status === 'Failed' ? 'failed' : 'working',
       stepWords(s.name),
       s.message && plain(s.message),
@@ -195,38 +195,40 @@ export function IncidentPage({ n, id }: PageProps & { id: string }) {
         {names(i)}
       </Title>
       {!at(i.endedAt) && <Lost n={n} />}
-      <Panel title="In short">
-        <Facts
-          rows={[
-            [
-              'Began',
-              <>
-                {dateTime(i.beganAt)} · <Time at={i.beganAt} />
-              </>,
-            ],
-            ['Writes', writes(i)],
-            ['Repaired after', at(i.endedAt) ? between(i.beganAt, i.endedAt) : 'not yet'],
-            ['Cause', [...new Set(i.nodes.map(s => s.why))].join('; ')],
-          ]}
-        />
-      </Panel>
-      <Panel title="What happened">
-        <ol className="timeline">
-          {moments.map((m, k) => (
-            <li key={k} className={`s-${m.tone}`}>
-              <Icon name={m.icon} />
-              <div className="body">
-                <b>{m.title}</b>
-                {m.text && <p className="muted">{m.text}</p>}
-              </div>
-              <span className="when muted">
-                <time dateTime={new Date(m.t).toISOString()}>{dateTime(m.t, 'time')}</time>
-                {m.took && <span className="small">{m.took}</span>}
-              </span>
-            </li>
-          ))}
-        </ol>
-      </Panel>
+      <div className="cols wide-right">
+        <Panel title="In short">
+          <Facts
+            rows={[
+              [
+                'Began',
+                <>
+                  {dateTime(i.beganAt)} · <Time at={i.beganAt} />
+                </>,
+              ],
+              ['Writes', writes(i)],
+              ['Repaired after', at(i.endedAt) ? between(i.beganAt, i.endedAt) : 'not yet'],
+              ['Cause', [...new Set(i.nodes.map(s => s.why))].join('; ')],
+            ]}
+          />
+        </Panel>
+        <Panel title="What happened">
+          <ol className="timeline">
+            {moments.map((m, k) => (
+              <li key={k} className={`s-${m.tone}`}>
+                <Icon name={m.icon} />
+                <div className="body">
+                  <b>{m.title}</b>
+                  {m.text && <p className="muted">{m.text}</p>}
+                </div>
+                <span className="when muted">
+                  <time dateTime={new Date(m.t).toISOString()}>{dateTime(m.t, 'time')}</time>
+                  {m.took && <span className="small">{m.took}</span>}
+                </span>
+              </li>
+            ))}
+          </ol>
+        </Panel>
+      </div>
     </>
   )
 }

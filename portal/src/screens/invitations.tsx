@@ -154,7 +154,7 @@ export function Invitations({ n, members }: { n: api.Network; members: api.Membe
               {
                 kind: 'actions',
                 name: 'Actions',
-                width: 260,
+                width: 292,
                 cell: i => (
                   <span className="row">
                     {waiting.includes(i) && !mine.includes(i) && !proposalOf(i) && (

@@ -176,7 +176,7 @@ function Spent({ code, message, onDone }: { code: string; message: string; onDon
   }
   const accepted = code === 'InvitationAccepted'
   return (
-    <>
+    <div className="door">
       <Title>Invitation</Title>
       <Panel>
         <EmptyState
@@ -222,6 +222,6 @@ function Spent({ code, message, onDone }: { code: string; message: string; onDon
           }}
         />
       </Dialog>
-    </>
+    </div>
   )
 }

@@ -115,7 +115,7 @@ export function Keys() {
               kind: 'status',
               name: 'Identity',
               value: p => (p.how === 'first seen' ? ['attention', 'Not compared'] : ['healthy', 'Confirmed']),
-              width: 150,
+              width: 168,
             },
             { kind: 'identifier', name: 'Fingerprint', value: p => p.key },
             { kind: 'text', name: 'Source', value: p => db.origins[p.how], extra: true },

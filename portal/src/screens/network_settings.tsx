@@ -72,7 +72,7 @@ export function NetworkSettings({ n }: PageProps) {
                   <p>
                     {paused
                       ? 'Nodes restart from their ledgers. If members have allowed sealed resume, the service keeps its identity. Otherwise this is a recovery: the service gets a new identity, and members vote to open it and submit their recovery shares, under Recovery.'
-                      : 'All nodes stop. Nobody can read or write until the network is resumed. The ledger is kept, but keys that exist only in the memory of nodes are lost. Unless members have allowed sealed resume (set_sealed_resume), resuming requires a recovery: a new identity, votes and recovery shares.'}
+                      : 'All nodes stop. Nobody can read or write until the network is resumed. The ledger is kept, but keys that exist only in the memory of nodes are lost. Unless members have allowed sealed resume, resuming requires a recovery: a new identity, votes and recovery shares.'}
                   </p>
                 }
               />

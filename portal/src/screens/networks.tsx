@@ -94,7 +94,7 @@ export function Networks() {
               <li key={i}>
                 <Glyph tone={a.tone} />
                 <span className="body">
-                  <b>{n.name}</b> {a.text}
+                  <b>{n.name}:</b> {a.text}
                 </span>
                 {a.to && <Link href={a.to}>{a.action}</Link>}
               </li>

@@ -25,8 +25,23 @@ import {
   type Tone,
 } from '../ui/ui'
 
-// stepWords reads the reconciler's names: StartNode (Join) is Start node (join).
+const stepNames = new Map([
+  ['StartNode (Start)', 'Start the first node'],
+  ['StartNode (Join)', 'Start a node that joins'],
+  ['StartNode (Recover)', 'Start a node from the ledger'],
+  ['Wait: Endpoint', 'Wait for the endpoint'],
+  ['Wait: FirstNode', 'Wait for the first node'],
+  ['Wait: Joining', 'Wait for nodes to join'],
+  ['Wait: NoPrimary', 'Wait for a primary'],
+  ['Wait: QuorumAtRisk', 'Wait until a majority is safe'],
+  ['Wait: Recovery', 'Wait for the recovery'],
+  ['Wait: Resuming', 'Wait for nodes to resume'],
+  ['Wait: Retiring', 'Wait for a node to retire'],
+])
+
+// stepWords reads the reconciler's names. Most need only spaces: TrustNode 3 is Trust node 3.
 export const stepWords = (s: string) =>
+  stepNames.get(s) ??
   s
     .replace(/^Wait: /, 'Wait for: ')
     .replace(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`)
@@ -157,19 +172,21 @@ export function OperationPage({ id }: { id: string }) {
           {op.message || 'Done.'}
         </Notice>
       )}
-      <Panel title="Steps">
-        <OperationSteps op={op} />
-      </Panel>
-      <Panel title="Details">
-        <Facts
-          rows={[
-            ['Started', <DateTime key="at" at={op.startedAt} />],
-            ['Took', op.ended && took >= 0 ? duration(took) : '–'],
-            ['Requested by', nameOf(op.requestedBy)],
-            ['Operation', <Identifier key="id" value={op.id} label="the operation's ID" />],
-          ]}
-        />
-      </Panel>
+      <div className="cols wide-left">
+        <Panel title="Steps">
+          <OperationSteps op={op} />
+        </Panel>
+        <Panel title="Details">
+          <Facts
+            rows={[
+              ['Started', <DateTime key="at" at={op.startedAt} />],
+              ['Took', op.ended && took >= 0 ? duration(took) : '–'],
+              ['Requested by', nameOf(op.requestedBy)],
+              ['Operation', <Identifier key="id" value={op.id} label="the operation's ID" />],
+            ]}
+          />
+        </Panel>
+      </div>
       <details className="how">
         <summary>On the command line</summary>
         <div className="stack">

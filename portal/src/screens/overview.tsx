@@ -92,6 +92,8 @@ function Numbers({ n }: { n: api.Network }) {
   const errors = mean(failed)
   const rejected = mean(m?.rejected)
   const available = mean(m?.available)
+  // The measurements lag behind the state.
+  const down = available !== undefined && n.status.conditions?.some(c => c.type === 'Available' && c.status === 'False')
   const sizes = known(m?.ledgerBytes)
   const grown = sizes.length > 1 ? sizes.at(-1)! - sizes[0]! : 0
   return (
@@ -100,9 +102,15 @@ function Numbers({ n }: { n: api.Network }) {
         label="Availability"
         value={available === undefined ? null : Math.floor(available * 10000) / 100}
         unit="%"
-        note={m && available === undefined ? 'not open yet' : 'of the last hour'}
+        note={
+          m && available === undefined
+            ? 'not open yet'
+            : down
+              ? 'of the last hour; not available now'
+              : 'of the last hour'
+        }
         points={m?.available ?? []}
-        tone={available !== undefined && available < 0.999 ? 'failed' : 'healthy'}
+        tone={down || (available !== undefined && available < 0.999) ? 'failed' : 'healthy'}
         href={at}
       />
       <Stat
@@ -245,7 +253,7 @@ function Service({ n, up }: { n: api.Network; up: boolean }) {
             status ? (
               status.replace(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`)
             ) : (
-              <span className="muted">{!up ? 'no node answers' : info.error ? 'not available' : '…'}</span>
+              <span className="muted">{!up ? 'no node answers' : info.error ? 'not known' : '…'}</span>
             ),
           ],
           [

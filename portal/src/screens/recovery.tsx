@@ -263,10 +263,11 @@ function LostNodes({ n, why }: { n: api.Network; why: string }) {
               value: s => (s.health === 'Ok' ? ['healthy', 'Runs'] : ['failed', 'Lost']),
               width: 110,
             },
-            { kind: 'text', name: 'Why', value: s => s.reason || '–' },
+            { kind: 'text', name: 'Why', cell: s => <Reason text={s.reason} /> },
             {
               kind: 'text',
               name: 'Can it return?',
+              width: 260,
               value: s =>
                 s.health === 'Ok'
                   ? '–'
@@ -350,7 +351,7 @@ function Steps({
             people: names(people, m => now > 2 || !!ballots?.[m.memberId]),
           },
           {
-            who: threshold ? `${threshold} of ${count(holders.length, 'holder')}` : 'Holders of shares',
+            who: threshold ? `Any ${threshold} of the ${count(holders.length, 'holder')}` : 'Holders of shares',
             title: 'Submit the recovery shares',
             text: 'The shares decrypt the private data.',
             people: names(holders, m => now > 3 || !!recovery?.members?.[m.memberId]),
@@ -436,3 +437,18 @@ const RecoverButton = ({ n }: { n: api.Network }) => (
     Abandon the lost nodes and recover
   </Act>
 )
+
+// Reason says why a node is lost. The end of its log is seldom the cause, so it stands back.
+function Reason({ text }: { text?: string }) {
+  const [why, line] = (text || '–').split(/; its log ends with: (.*)/s)
+  return (
+    <>
+      {why}
+      {line && (
+        <span className="clip small muted" title={line}>
+          Last log line: {line}
+        </span>
+      )}
+    </>
+  )
+}

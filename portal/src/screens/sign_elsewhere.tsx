@@ -5,7 +5,12 @@ import { utf8, type Bytes } from '../crypto/bytes'
 import { readSignature } from '../crypto/keys'
 import { Button, Cli, Drop, Field, download } from '../ui/ui'
 
-export function Elsewhere({ tbs, curve, signature, onSignature }: {
+export function Elsewhere({
+  tbs,
+  curve,
+  signature,
+  onSignature,
+}: {
   tbs?: Bytes // the bytes to sign; undefined until the message is prepared
   curve: string
   signature?: Bytes
@@ -14,17 +19,29 @@ export function Elsewhere({ tbs, curve, signature, onSignature }: {
   const [typed, setTyped] = useState('')
   return (
     <>
-      <div className="row"><Button onPress={() => download('request.tbs', tbs!)} disabled={!tbs}>Download request.tbs</Button></div>
+      <div className="row">
+        <Button onPress={() => download('request.tbs', tbs!)} disabled={!tbs}>
+          Download request.tbs
+        </Button>
+      </div>
       <Cli line={commands.sign(curve)} />
-      <Drop label="Signature file, raw or DER, hex or base64" onFiles={async ([f]) => {
-        if (!f) return
-        setTyped('')
-        onSignature(readSignature(new Uint8Array(await f.arrayBuffer()) as Bytes))
-      }} />
-      <Field label="Or the signature itself" value={typed} onChange={v => {
-        setTyped(v)
-        onSignature(v ? readSignature(utf8(v)) : undefined)
-      }} rows={3} hint={signature ? `${signature.length} bytes read` : 'hex or base64, r‖s or ASN.1 DER'} />
+      <Drop
+        label="Signature file, raw or DER, hex or base64"
+        onFiles={async ([f]) => {
+          if (!f) return
+          setTyped('')
+          onSignature(readSignature(new Uint8Array(await f.arrayBuffer()) as Bytes))
+        }}
+      />
+      <Field
+        label="Or the signature itself"
+        value={typed}
+        onChange={v => {
+          setTyped(v)
+          onSignature(v ? readSignature(utf8(v)) : undefined)
+        }}
+        hint={signature ? `${signature.length} bytes read` : 'hex or base64, r‖s or ASN.1 DER'}
+      />
     </>
   )
 }

@@ -93,7 +93,7 @@ export function SignIn({ hash, onDone }: { hash: string; onDone: () => void }) {
     )
   }
   return (
-    <>
+    <div className="door">
       <Title>Sign in</Title>
       {error !== undefined && <ProblemView error={error} />}
       {(ways?.issuer || ways?.certificate) && (
@@ -117,52 +117,48 @@ export function SignIn({ hash, onDone }: { hash: string; onDone: () => void }) {
           </div>
         </Panel>
       )}
-      <div className="cols">
-        <Panel title="With a key in this browser">
-          {keys.length > 0 ? (
-            <KeyList keys={keys} act="Sign in" onChoose={k => void enter(() => people.signInWithKey(k))} />
-          ) : (
-            <p className="prose muted">
-              This browser has no key. If you have joined a network by an invitation, import the key file that you saved
-              then. If the file is lost too, ask for a new invitation.
-            </p>
-          )}
-          <div className="row">
-            <Button onPress={() => setImporting(true)}>Import a key file</Button>
-          </div>
-        </Panel>
-        <div className="stack wide">
-          <Panel title="With a token">
-            <form
-              className="stack"
-              onSubmit={e => {
-                e.preventDefault()
-                void enter(() => api.signIn({ token: token.trim() }))
-              }}
-            >
-              <Field
-                label="Bearer token"
-                kind="password"
-                value={token}
-                onChange={setToken}
-                hint="The administrator's token is in the file token of the server's data directory"
-              />
-              <div className="row">
-                <Button type="submit" kind="primary" disabled={!token || busy}>
-                  {busy ? 'Signing in…' : 'Sign in'}
-                </Button>
-              </div>
-            </form>
-          </Panel>
-          <Panel title="With a sign-in address">
-            <p className="prose">
-              The managed service prints a sign-in address when it starts. The address works once. To get another one,
-              run on the same machine:
-            </p>
-            <Cli line={commands.signIn()} />
-          </Panel>
+      <Panel title="With a key in this browser">
+        {keys.length > 0 ? (
+          <KeyList keys={keys} act="Sign in" onChoose={k => void enter(() => people.signInWithKey(k))} />
+        ) : (
+          <p className="prose muted">
+            This browser has no key. If you have joined a network by an invitation, import the key file that you saved
+            then. If the file is lost too, ask for a new invitation.
+          </p>
+        )}
+        <div className="row">
+          <Button onPress={() => setImporting(true)}>Import a key file</Button>
         </div>
-      </div>
+      </Panel>
+      <Panel title="With a token">
+        <form
+          className="stack"
+          onSubmit={e => {
+            e.preventDefault()
+            void enter(() => api.signIn({ token: token.trim() }))
+          }}
+        >
+          <Field
+            label="Bearer token"
+            kind="password"
+            value={token}
+            onChange={setToken}
+            hint="A personal access token, or the file token in the server’s data directory"
+          />
+          <div className="row">
+            <Button type="submit" kind="primary" disabled={!token || busy}>
+              {busy ? 'Signing in…' : 'Sign in'}
+            </Button>
+          </div>
+        </form>
+      </Panel>
+      <Panel title="With a sign-in address">
+        <p className="prose">
+          The managed service prints a sign-in address when it starts. The address works once. To get another one, run
+          on the same machine:
+        </p>
+        <Cli line={commands.signIn()} />
+      </Panel>
       <p className="prose muted">
         Without signing in, you can <Link href="/verify">verify a receipt</Link>,{' '}
         <Link href="/verify/ledger">verify a ledger</Link>, and manage the{' '}
@@ -177,6 +173,6 @@ export function SignIn({ hash, onDone }: { hash: string; onDone: () => void }) {
           }}
         />
       </Dialog>
-    </>
+    </div>
   )
 }

@@ -1,9 +1,10 @@
 // The choice of a member and of the key that signs.
 import { useMemo, useState } from 'react'
+import { Link } from 'wouter'
 import type { Member } from '../api/portal'
 import type { Held } from '../crypto/keys'
 import { parsePEMCertificate } from '../crypto/x509'
-import { Choices } from '../ui/ui'
+import { Choices, Notice } from '../ui/ui'
 import { isOperator, memberName, useHeld } from './held'
 
 const ELSEWHERE = 'elsewhere'
@@ -31,7 +32,9 @@ export function useSigner(network: string, only?: string, anyStatus?: boolean): 
   const [member, chooseMember] = useState('')
   const able = members.filter(m => (!only || m.memberId === only) && (anyStatus || m.status === 'Active'))
   const keys = held.filter(k => able.some(m => m.memberId === k.memberId))
-  const people = able.filter(m => !isOperator(m))
+  const people = able
+    .filter(m => !isOperator(m))
+    .sort((a, b) => memberName(a, a.memberId).localeCompare(memberName(b, b.memberId)))
   const key = choice ? keys.find(k => k.memberId === choice) : keys[0]
   const memberId = key?.memberId ?? (member || only || people[0]?.memberId || '')
   const certificate = members.find(m => m.memberId === memberId)?.certificate ?? ''
@@ -50,11 +53,49 @@ export function SignerChoice({ by, only }: { by: Signers; only?: boolean }) {
   return (
     <>
       {members.length === 0 && <p className="error">No member of this network can sign this message now.</p>}
-      <Choices label="Sign with" value={signer.key?.memberId ?? ELSEWHERE} onChange={by.choose} options={[
-        ...keys.map(k => ({ value: k.memberId, name: k.label, text: <>key in this browser, <span className="mono">{k.memberId.slice(0, 8)}…</span></> })),
-        { value: ELSEWHERE, name: 'Elsewhere', text: 'with an HSM, a token or openssl: download the request, enter the signature' },
-      ]} />
-      {!signer.key && !only && <Choices label="As" value={signer.memberId} onChange={by.chooseMember} options={members.map(m => ({ value: m.memberId, name: memberName(m, m.memberId), text: m.memberId.slice(0, 8) }))} />}
+      {keys.length === 0 && members.length > 0 && (
+        <Notice tone="info">
+          <p>
+            This browser has no key that can sign this. <Link href="/keys">Import your key file</Link>, or sign
+            elsewhere: download the request, sign it with an HSM or openssl, and enter the signature.
+          </p>
+        </Notice>
+      )}
+      {keys.length > 0 && (
+        <Choices
+          label="Sign with"
+          value={signer.key?.memberId ?? ELSEWHERE}
+          onChange={by.choose}
+          options={[
+            ...keys.map(k => ({
+              value: k.memberId,
+              name: k.label,
+              text: (
+                <>
+                  key in this browser, <span className="mono">{k.memberId.slice(0, 8)}…</span>
+                </>
+              ),
+            })),
+            {
+              value: ELSEWHERE,
+              name: 'Elsewhere',
+              text: 'with an HSM, a token or openssl: download the request, enter the signature',
+            },
+          ]}
+        />
+      )}
+      {!signer.key && !only && (
+        <Choices
+          label="As"
+          value={signer.memberId}
+          onChange={by.chooseMember}
+          options={members.map(m => ({
+            value: m.memberId,
+            name: memberName(m, m.memberId),
+            text: m.memberId.slice(0, 8),
+          }))}
+        />
+      )}
     </>
   )
 }

@@ -52,7 +52,7 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
     },
   })
   const d = q.data
-  const missing = q.isLoading ? '…' : 'not available'
+  const missing = q.isLoading ? '…' : 'not known'
   const pin = trust.pin
   const weak = pin?.how === 'first seen'
   return (

@@ -119,7 +119,7 @@ export function Choices<T extends string>({
   return (
     <fieldset className="stack">
       <legend>{label}</legend>
-      <div className={`choices ${options.length > 4 ? 'many' : ''}`}>
+      <div className={`choices ${options.length > 4 ? 'many' : options.length === 4 ? 'four' : ''}`}>
         {options.map(o => (
           <label key={o.value} className="choice">
             <input type="radio" name={name} checked={o.value === value} onChange={() => onChange(o.value)} />
@@ -238,6 +238,10 @@ export function Dialog({
           <Heading slot="title" level={2}>
             {title}
           </Heading>
+          {/* For pointers: the keyboard has Esc. */}
+          <AriaButton className="icon-only" aria-label="Leave the dialog" excludeFromTabOrder onPress={onClose}>
+            <Icon name="close" />
+          </AriaButton>
           {children}
         </AriaDialog>
       </Modal>

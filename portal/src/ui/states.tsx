@@ -2,10 +2,11 @@
 import { useEffect, useState, type ReactNode } from 'react'
 import { Link } from 'wouter'
 import { Problem } from '../api/http'
+import { lastAnswer } from '../app/reads'
 import type { Command } from '../commands'
 import { Button, Cli } from './controls'
 import { Icon, type IconName } from './icons'
-import { Glyph, type Tone } from './values'
+import { Glyph, Time, type Tone } from './values'
 
 // Notice is one sentence that matters more than the page, with at most one action.
 export function Notice({ tone, children, actions }: { tone: Tone | 'info'; children: ReactNode; actions?: ReactNode }) {
@@ -39,11 +40,17 @@ export function ProblemView({ error, retry }: { error: unknown; retry?: () => vo
   const p =
     error instanceof Problem ? error : new Problem(0, 'Failed', error instanceof Error ? error.message : String(error))
   if (p.status === 403) return <Forbidden error={p} />
+  const since = lastAnswer(error)
   return (
     <Notice tone="failed" actions={retry && <Button onPress={retry}>Try again</Button>}>
       <p>
         <b>{p.message}</b>
       </p>
+      {since !== undefined && (
+        <p>
+          What you see may be outdated. Last answer: <Time at={since} />.
+        </p>
+      )}
       <p className="small muted">
         {[p.code, p.status ? `status ${p.status}` : '', p.requestId ? `request ${p.requestId}` : '']
           .filter(Boolean)
