@@ -54,10 +54,14 @@ export async function check(s, name) {
     const r = await globalThis.axe.run(document, { resultTypes: ['violations'] })
     return r.violations.filter(v => ['serious', 'critical'].includes(v.impact)).map(v => `${v.id}: ${v.nodes.map(n => n.html.slice(0, 160)).slice(0, 3).join(' | ')}`)
   })
-  assert.deepEqual(found, [], `axe on ${name}`)
+  assert.deepEqual(found, [], `axe on ${name}: ${found.join('; ')}`)
+  await fits(s, name)
+  assert.deepEqual(s.faults(), [], `faults on ${name}: ${s.faults().join('; ')}`)
+}
+
+async function fits({ page }, name) {
   const wide = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth)
   assert.ok(wide <= 0, `${name} scrolls sideways by ${wide} px`)
-  assert.deepEqual(s.faults(), [], `faults on ${name}`)
 }
 
 // picture keeps what a window shows, as docs/images has it.
@@ -66,14 +70,47 @@ export async function picture(s, name) {
   await s.page.screenshot({ path: join(shots, `${name}.png`) })
 }
 
-// look is check in both themes and at 360 px, with screenshots if wanted.
+const windows = [[390, 844], [1920, 1080], [1280, 800]]
+
+// photograph keeps a page at three widths, light and dark, without loading it again. axe runs once for each
+// theme. It returns the faults that it found.
+export async function photograph(s, name, dir, only = /(?:)/) {
+  const { page } = s
+  const faults = []
+  const checked = new Set() // themes: light on a phone, dark on a desk
+  const whole = !(await page.getByRole('dialog').count())
+  for (const [width, height] of windows) {
+    for (const colorScheme of width === 390 ? ['light', 'dark'] : ['dark', 'light']) {
+      const file = `${name}-${width}-${colorScheme}`
+      if (!only.test(file)) continue
+      if (page.viewportSize().width !== width) await page.setViewportSize({ width, height })
+      await page.emulateMedia({ colorScheme })
+      await page.evaluate(() => new Promise(drawn => {
+        scrollTo(0, 0) // else the side bar lies in the middle of the picture
+        requestAnimationFrame(() => requestAnimationFrame(drawn))
+      }))
+      await page.screenshot({ path: join(dir, `${file}.png`), caret: 'initial', ...(whole && { fullPage: true, clip: { x: 0, y: 0, width, height: 1800 } }) })
+      const withAxe = !process.env.NO_AXE && !checked.has(colorScheme) && (width > 390 || colorScheme === 'light')
+      if (withAxe) checked.add(colorScheme)
+      await (withAxe ? check : fits)(s, file).catch(e => faults.push(e.message))
+    }
+  }
+  return faults
+}
+
+// kept photographs a moment of a story, if pictures are wanted.
+export async function kept(s, name) {
+  if (shots) assert.deepEqual(await photograph(s, name, shots), [])
+}
+
+// look is check in both themes and at 360 px, with pictures if wanted.
 export async function look(s, name) {
+  if (shots) return kept(s, name)
   const { page } = s
   for (const [width, scheme] of [[1280, 'light'], [1280, 'dark'], [360, 'light']]) {
     await page.setViewportSize({ width, height: 800 })
     await page.emulateMedia({ colorScheme: scheme })
     await page.waitForTimeout(150)
-    if (shots) await page.screenshot({ path: join(shots, `${name}-${width}-${scheme}.png`), fullPage: true })
     await check(s, `${name} at ${width} px, ${scheme}`)
   }
   await page.setViewportSize({ width: 1280, height: 800 })

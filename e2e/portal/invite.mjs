@@ -26,6 +26,7 @@ export async function invite(founder, name, role) {
   await button('Create link', dialog).click()
   const link = await dialog.getByLabel('Link', { exact: true }).innerText()
   assert.match(link, /\/portal\/invite#[A-Z2-7]{26}$/)
+  if (name === 'Contoso') await founder.kept('invite-link')
   await button('Done', dialog).click()
   return link
 }
@@ -38,6 +39,7 @@ export async function follow(who, link) {
   if (who.name === 'Contoso') await who.seen('invite')
   await who.button('Create key').click()
   await who.page.getByLabel('I accept that the key is lost').check()
+  if (who.name === 'Contoso') await who.kept('invite-key')
   await who.button('Accept the invitation').click()
   await who.entry('Proposals').waitFor()
 }
@@ -46,6 +48,7 @@ export async function follow(who, link) {
 export async function propose(founder, who) {
   const { button, dialog } = founder
   const heard = await who.front().locator('.fingerprint').filter({ hasText: /\w{4}/ }).innerText()
+  if (who.name === 'Contoso') await who.kept('invite-waiting')
   await button('Propose to add', founder.row(who.name)).click()
   await dialog.getByText(heard, { exact: true }).waitFor()
   if (who.name === 'Contoso') await founder.seen('invite-compare')
@@ -68,6 +71,9 @@ export async function followSpent(who, link) {
 export async function comeBack(who) {
   await who.page.getByRole('link', { name: `Signed in as ${who.name}` }).click()
   await who.button('Sign out').click()
-  await who.page.getByRole('button', { name: `Sign in as ${who.name}` }).click()
+  const enter = who.page.getByRole('button', { name: `Sign in as ${who.name}` })
+  await enter.waitFor()
+  await who.kept('sign-in-key')
+  await enter.click()
   await who.page.getByRole('heading', { name: 'Networks', exact: true }).waitFor()
 }

@@ -19,9 +19,13 @@ async function kill(who, backups) {
 export async function loseOne(operator) {
   await kill(operator, 0)
   await operator.go('Incidents')
-  await operator.row('Resolved').getByRole('link').first().click({ timeout: 180000 })
+  const incident = operator.row('Resolved').getByRole('link').first()
+  await incident.waitFor({ timeout: 180000 })
+  await operator.kept('incidents')
+  await incident.click()
   await operator.sees('killed by SIGKILL')
   await operator.sees('The network is whole again')
+  await operator.kept('incident')
   await operator.go('Overview')
   await operator.sees('3 of 3')
 }
@@ -37,6 +41,8 @@ export async function loseTwo(operator, [first, second]) {
   const before = await status(operator)
   const way = 'Abandon the lost nodes and recover'
   await kill(operator, 1)
+  await operator.link('Recover the network').waitFor()
+  await operator.kept('majority-lost')
   await operator.link('Recover the network').click()
   await operator.sees('ended: killed by SIGKILL')
   await operator.seen('the-loss')
@@ -44,10 +50,12 @@ export async function loseTwo(operator, [first, second]) {
   await refused(second, way, 'operator')
   await operator.button(way).click()
   await operator.sees('The service gets a new identity')
+  await operator.kept('recover-dialog')
   await operator.button('Recover network', operator.dialog).click()
   const operation = await operator.link('Follow the operation').getAttribute('href')
 
   await operator.sees('The identity of the service has changed')
+  await operator.kept('new-identity')
   const fingerprint = await operator.page.locator('dd.hash').last().textContent()
   await first.go('Recovery')
   for (const who of [operator, first, second]) await pin(who, fingerprint)
@@ -64,12 +72,16 @@ export async function loseTwo(operator, [first, second]) {
   // The share of an invited member counts: its encryption key came with the invitation.
   for (const who of [second, first]) {
     await who.go('Recovery')
-    await who.button(`Submit the share of ${who.name}`).click()
+    const submit = who.button(`Submit the share of ${who.name}`)
+    await submit.waitFor()
+    if (who === first) await who.kept('the-shares')
+    await submit.click()
     await who.sign()
   }
   await operator.front().getByText('The service is open. Nothing to do.').waitFor({ timeout: 180000 })
   await operator.page.goto(new URL(operation, operator.origin).href)
   await operator.page.getByText('Succeeded', { exact: true }).waitFor()
+  await operator.kept('recovered')
   const after = await status(operator)
   assert.ok(after.conditions.some(c => c.type === 'Available' && c.status === 'True'), JSON.stringify(after.conditions))
   assert.notEqual(after.serviceCertificate, before.serviceCertificate)

@@ -1,6 +1,6 @@
 // Somebody with a browser of their own, and what every member does there. Steps are counted in the
 // page: each click on a control, and each field that gets a value.
-import { check, look, open, shots } from './browser.mjs'
+import { check, kept, look, open, shots } from './browser.mjs'
 
 function countSteps() {
   let field
@@ -26,6 +26,8 @@ function toFront(page) {
   inFront = page
 }
 
+const signed = new Set() // kinds of messages whose dialog has its pictures
+
 export async function person(browser, origin, name) {
   const s = await open(browser, origin, { reducedMotion: 'reduce' })
   const { page } = s
@@ -39,11 +41,19 @@ export async function person(browser, origin, name) {
   const link = (text, at = main) => front(at).getByRole('link', { name: text, exact: true })
   const entry = text => link(text, page.getByRole('navigation', { name: /^(Sections|Elsewhere)$/ })).first()
   let voted = '' // the last proposal, which a list may still show as open
+  async function keepDialog() {
+    await dialog.getByText('Digest', { exact: true }).waitFor()
+    const kind = (await dialog.getByRole('heading').first().innerText()).split(/\W/)[0].toLowerCase()
+    if (signed.has(kind)) return
+    signed.add(kind)
+    await kept(s, `sign-${kind}`)
+  }
   const me = {
     ...s, name, origin, dialog, front, button, link, entry, steps: 0,
     row: text => front(main).getByRole('row').filter({ hasText: text }),
     sees: text => front().getByText(text).first().waitFor(),
     seen: screen => (shots ? look : check)(s, screen),
+    kept: screen => kept(s, screen),
     // go follows an entry of the side bar, unless that page is shown.
     async go(text) {
       if ((await entry(text).getAttribute('href')) !== new URL(page.url()).pathname) await entry(text).click()
@@ -53,6 +63,7 @@ export async function person(browser, origin, name) {
       await link('bank').first().click()
     },
     async sign() {
+      if (shots) await keepDialog()
       await button('Sign and send', dialog).click()
       await dialog.waitFor({ state: 'detached' })
     },

@@ -17,8 +17,8 @@ import (
 	"time"
 )
 
-// storyTime bounds one story.
-const storyTime = 10 * time.Minute
+// storyTime bounds one story, also one that keeps pictures on a busy machine.
+const storyTime = 20 * time.Minute
 
 // TestPortalSmoke is sign-in, the wizard with keys made in the browser, three
 // activations, a vote and verified receipts, by keyboard.
