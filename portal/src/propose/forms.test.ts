@@ -107,7 +107,7 @@ test('numbers and days are checked', () => {
     expect(fill('set_recovery_threshold', { shares }).actions).toEqual([])
   expect(fill('set_service_certificate_validity', { from: '2027-02-30' }).errors.from).toContain('Write a day')
   expect(fill('set_service_certificate_validity', { from: '2027-02-03' }).actions[0]!.args).toEqual({
-    valid_from: '20270203000000Z',
+    valid_from: '2027-02-03 00:00:00Z',
     validity_period_days: 365,
   })
 })

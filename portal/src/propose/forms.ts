@@ -108,7 +108,7 @@ const renewal = (title: string, about: string, days: number): Form => ({
 function dayIn(text: string): string {
   const day = text.trim()
   if (new Date(`${day}T00:00:00Z`).toJSON()?.slice(0, 10) !== day) throw new Error('Write a day like 2027-01-31.')
-  return `${day.replaceAll('-', '')}000000Z`
+  return `${day} 00:00:00Z`
 }
 
 function keySetIn(text: string): unknown {

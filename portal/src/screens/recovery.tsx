@@ -164,7 +164,7 @@ export function Recovery({ n, trust }: PageProps) {
           </div>
           <Table
             label="Holders of recovery shares"
-            rows={holders}
+            rows={[...holders].sort((a, b) => memberName(a, a.memberId).localeCompare(memberName(b, b.memberId)))}
             id={m => m.memberId}
             empty={<EmptyState slim>Nobody holds a share.</EmptyState>}
             columns={[

@@ -1,6 +1,5 @@
 // The choice of a member and of the key that signs.
 import { useMemo, useState } from 'react'
-import { Link } from 'wouter'
 import type { Member } from '../api/portal'
 import type { Held } from '../crypto/keys'
 import { parsePEMCertificate } from '../crypto/x509'
@@ -56,8 +55,12 @@ export function SignerChoice({ by, only }: { by: Signers; only?: boolean }) {
       {keys.length === 0 && members.length > 0 && (
         <Notice tone="info">
           <p>
-            This browser has no key that can sign this. <Link href="/keys">Import your key file</Link>, or sign
-            elsewhere: download the request, sign it with an HSM or openssl, and enter the signature.
+            This browser has no key that can sign this.{' '}
+            <a href="/portal/keys" target="_blank" rel="noopener">
+              Import your key file
+            </a>{' '}
+            in a new tab, or sign elsewhere: download the request, sign it with an HSM or openssl, and enter the
+            signature.
           </p>
         </Notice>
       )}

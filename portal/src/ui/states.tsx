@@ -48,7 +48,7 @@ export function ProblemView({ error, retry }: { error: unknown; retry?: () => vo
       </p>
       {since !== undefined && (
         <p>
-          What you see may be outdated. Last answer: <Time at={since} />.
+          Last answer: <Time at={since} />. Later changes are not shown.
         </p>
       )}
       <p className="small muted">
