@@ -70,6 +70,7 @@ export async function followSpent(who, link) {
 // comeBack signs out, and signs in with the key alone.
 export async function comeBack(who) {
   await who.page.getByRole('link', { name: `Signed in as ${who.name}` }).click()
+  who.expected.push(/status of 401/) // a read that is under way can arrive after the session has ended
   await who.button('Sign out').click()
   const enter = who.page.getByRole('button', { name: `Sign in as ${who.name}` })
   await enter.waitFor()

@@ -78,6 +78,7 @@ try {
   await page.goto(`${origin}/portal/settings`)
   await page.getByText('this browser').waitFor()
   await look(s, 'settings')
+  s.expected.push(/status of 401/) // a read that is under way can arrive after the session has ended
   await seen('button', { name: 'Sign out' }).click()
   await seen('heading', { name: 'Sign in', exact: true }).waitFor()
   assert.deepEqual(s.faults(), [])
