@@ -55,7 +55,7 @@ func parsePositive(s string) (uint64, error) {
 }
 
 // String returns "view.seqno".
-func (t TxID) String() string { return string(t.AppendTo(nil)) }
+func (t TxID) String() string { return string(t.AppendTo(make([]byte, 0, 32))) }
 
 // AppendTo appends the text form to b.
 func (t TxID) AppendTo(b []byte) []byte {

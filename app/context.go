@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
-	"io"
 	"net/url"
 
 	"synod"
@@ -78,14 +76,17 @@ func (c *Context) Decode(v any) error {
 	if len(body) == 0 {
 		body = []byte("{}")
 	}
-	dec := json.NewDecoder(bytes.NewReader(body))
-	if err := dec.Decode(v); err != nil {
-		return synod.Errorf(400, synod.CodeInvalidInput, "The request body does not have the JSON form of this endpoint: %s", err)
+	err := json.Unmarshal(body, v)
+	if err == nil {
+		return nil
 	}
-	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return synod.Errorf(400, synod.CodeInvalidInput, "The request body has data after its JSON value.")
+	if !json.Valid(body) {
+		// A decoder stops after the first value, and so tells the two faults apart.
+		if err = json.NewDecoder(bytes.NewReader(body)).Decode(v); err == nil {
+			return synod.Errorf(400, synod.CodeInvalidInput, "The request body has data after its JSON value.")
+		}
 	}
-	return nil
+	return synod.Errorf(400, synod.CodeInvalidInput, "The request body does not have the JSON form of this endpoint: %s", err)
 }
 
 // Status sets the HTTP status; the default is 200, or 204 without a body.
@@ -119,17 +120,6 @@ func (c *Context) JSON(v any) error {
 	}
 	c.Bytes("application/json", b)
 	return nil
-}
-
-// MarshalJSON encodes v as CCF prints JSON: compact, without HTML escapes.
-func MarshalJSON(v any) ([]byte, error) {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(v); err != nil {
-		return nil, err
-	}
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
 // Claim attaches a digest to the transaction. Receipts of the transaction prove it.

@@ -9,5 +9,5 @@
 // the goroutine that runs the handler.
 //
 // Reading order: app.go, endpoint.go, typed_endpoint.go, policy.go, context.go,
-// request.go, node.go, tx.go, typed.go, single.go, schema.go.
+// request.go, node.go, tx.go, typed.go, single.go, schema.go, json.go, members.go.
 package app

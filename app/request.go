@@ -42,6 +42,9 @@ func (h *Header) Set(name, value string) {
 			return
 		}
 	}
+	if *h == nil {
+		*h = make(Header, 0, 2) // most answers have a content type and a transaction ID
+	}
 	*h = append(*h, Field{name, value})
 }
 

@@ -2,7 +2,6 @@ package app
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 
 	"synod"
@@ -49,7 +48,7 @@ func JSONCodec[T any]() Codec[T] {
 		Encode: func(v T) ([]byte, error) { return MarshalJSON(v) },
 		Decode: func(b []byte) (T, error) {
 			var v T
-			err := json.Unmarshal(b, &v)
+			err := unmarshalJSON(b, &v)
 			return v, err
 		},
 	}

@@ -225,12 +225,13 @@ func required(t reflect.Type, text json.RawMessage, levels int) error {
 			}
 		}
 	case reflect.Struct:
-		var object map[string]json.RawMessage
-		if err := json.Unmarshal(text, &object); err != nil {
-			return nil //nolint:nilerr // decoded before
+		fields := fieldsOf(t)
+		values := append(make([][]byte, 0, 8), make([][]byte, len(fields))...)
+		if !lastMembers(text, fields, values) {
+			return nil
 		}
-		for _, f := range fieldsOf(t) {
-			raw, ok := object[f.name]
+		for i, f := range fields {
+			raw, ok := values[i], values[i] != nil
 			switch {
 			case f.source != fromBody:
 			case !ok && !f.optional:

@@ -70,7 +70,7 @@ func (ix *committedRecords) apply(id synod.TxID, writes []app.Write) {
 	}
 	ix.current = id
 	for _, w := range writes {
-		key, msg, err := recordsOf("records").Change(w)
+		key, msg, err := privateRecords.Change(w)
 		switch {
 		case err != nil:
 			ix.failed = err

@@ -54,7 +54,7 @@ type sparseQuery struct {
 }
 
 func declarePast(a *app.App) {
-	p := &past{index: a.IndexKeys(recordsOf("public:records").Name())}
+	p := &past{index: a.IndexKeys(publicRecords.Name())}
 	get := func(path string, h app.Handler) *app.Endpoint { return a.Get(path, h, std...).Historical() }
 	app.Document[recordQuery, message](get("/log/private/historical", app.HistoricalQuery(private.before)))
 	app.Document[handleQuery, json.RawMessage](get("/log/private/historical/handle", byHandle))

@@ -21,17 +21,19 @@ func recordsOf(name string) recordMap {
 	return app.MapWith(name, app.JSONCodec[uint64](), app.JSONCodec[string]())
 }
 
+var privateRecords, publicRecords = recordsOf("records"), recordsOf("public:records")
+
 // records returns the map for this kind. If the query has a scope, the scope has its own
 // map.
 func (k kind) records(c *app.Context) recordMap {
-	name := "records"
+	records := privateRecords
 	if k == public {
-		name = "public:records"
+		records = publicRecords
 	}
 	if scope, ok := c.Query("scope"); ok {
-		name += "-" + scope
+		return recordsOf(records.Name() + "-" + scope)
 	}
-	return recordsOf(name)
+	return records
 }
 
 // record is the body of a POST.

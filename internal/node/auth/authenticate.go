@@ -65,7 +65,7 @@ func Refuses(c *app.Context, policies []app.Policy, now time.Time, cache *Cache)
 }
 
 func authenticate(a *attempt, policies []app.Policy) (*app.Caller, error) {
-	var details []synod.ErrorDetail
+	details := make([]synod.ErrorDetail, 0, 4) // on the stack: most callers pass a later policy
 	var last *refusal
 	for _, p := range policies {
 		caller, no, err := a.try(p)
@@ -85,7 +85,7 @@ func authenticate(a *attempt, policies []app.Policy) (*app.Caller, error) {
 	}
 	return nil, &synod.Error{
 		Status: http.StatusUnauthorized, Code: synod.CodeInvalidAuthenticationInfo,
-		Message: "Invalid authentication credentials.", Details: details,
+		Message: "Invalid authentication credentials.", Details: slices.Clone(details),
 	}
 }
 

@@ -43,7 +43,7 @@ func (a *attempt) tryJWT() (*app.Caller, *refusal, error) {
 	h := a.c.Request.Header
 	text, err := bearer(h.Get("authorization"), h.Has("authorization"))
 	if err != nil {
-		return nil, refuse("%s", err), nil //nolint:nilerr // the client's fault
+		return nil, &refusal{reason: err.Error()}, nil //nolint:nilerr // the client's fault
 	}
 	known := a.cache.token.Load()
 	if known != nil && known.text != text {

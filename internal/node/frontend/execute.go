@@ -89,7 +89,7 @@ func (x *execution) answerNotFound(match *app.Match) (*app.Response, error) {
 	case match.Endpoint == nil:
 		return notAllowed(x.req.Method, match.Allow), nil
 	// For a forwarded request, the other node has already checked its interface.
-	case !x.forwarded && !x.server.Accepts(x.session.Interface, x.mount.Prefix+match.Endpoint.Path):
+	case !x.forwarded && !x.server.accepts(x.session.Interface, x.mount.Prefix, match.Endpoint.Path):
 		return &app.Response{Status: 503}, nil
 	}
 	return nil, nil
@@ -330,11 +330,14 @@ func submitError(err error) error {
 
 // Accepts reports whether an interface serves an endpoint. template is the declared path
 // of the endpoint.
-func (s *Server) Accepts(name, template string) bool {
+func (s *Server) Accepts(name, template string) bool { return s.accepts(name, "", template) }
+
+func (s *Server) accepts(name, prefix, template string) bool {
 	patterns, listed := s.cfg.Accepted[name]
 	if !listed {
 		return !s.cfg.Unsecured[name]
 	}
+	template = prefix + template
 	for _, p := range patterns {
 		if p.MatchString(template) {
 			return true
