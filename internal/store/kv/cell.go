@@ -1,14 +1,32 @@
 package kv
 
-import "bytes"
+import (
+	"bytes"
+	"unsafe"
+)
 
-// A version is one value of one key. Key and value share one allocation: data has the bytes
-// of the key, then those of the value.
+// A pair is a key with a value, in one allocation: the bytes of the key, then those of the value.
+// A slice and a length would take twice the memory, for every key of the store.
+type pair struct {
+	data       *byte
+	size, klen uint32
+}
+
+// newPair copies key and value. Together they have less than 4 GiB, like a ledger entry.
+func newPair(key, value []byte) pair {
+	data := make([]byte, len(key)+len(value))
+	copy(data[copy(data, key):], value)
+	return pair{unsafe.SliceData(data), uint32(len(data)), uint32(len(key))}
+}
+
+func (p *pair) key() []byte   { return unsafe.Slice(p.data, p.klen) }
+func (p *pair) value() []byte { return unsafe.Slice(p.data, p.size)[p.klen:] }
+
+// A version is one value of one key.
 type version struct {
-	data  []byte
+	pair
 	stamp uint64 // time of the write, as a stamp of the store
 	seqno uint64 // transaction that wrote it; 0 for a deletion by a rollback
-	klen  uint32
 	older uint32 // previous version, in the table's pool; 0 if none
 	tomb  bool   // the key is deleted in this version
 	held  bool   // a pin that sees this version lists the cell
@@ -23,17 +41,12 @@ type cell struct {
 
 // newVersion copies key and value.
 func newVersion(key, value []byte, tomb bool, stamp, seqno uint64) version {
-	data := make([]byte, len(key)+len(value))
-	copy(data[copy(data, key):], value)
-	return version{data: data, stamp: stamp, seqno: seqno, klen: uint32(len(key)), tomb: tomb}
+	return version{pair: newPair(key, value), stamp: stamp, seqno: seqno, tomb: tomb}
 }
-
-func (v *version) key() []byte   { return v.data[:v.klen:v.klen] }
-func (v *version) value() []byte { return v.data[v.klen:len(v.data):len(v.data)] }
 
 func (c *cell) used() bool { return c.data != nil }
 
-func (c *cell) is(key []byte) bool { return bytes.Equal(c.data[:c.klen], key) }
+func (c *cell) is(key []byte) bool { return bytes.Equal(c.key(), key) }
 
 // A slab holds values of one type and numbers them from 1. Numbers instead of pointers
 // reduce the garbage collector's work to one pointer per key. The next alloc may move a
@@ -46,7 +59,8 @@ type slab[T any] struct {
 	used   uint32 // numbers used at least once
 }
 
-const slabChunk = 256
+// slabChunk leaves room for the allocator's header, so that a chunk fills one of its size classes.
+const slabChunk = 255
 
 func (s *slab[T]) at(id uint32) *T {
 	id--

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"synod"
@@ -50,9 +51,12 @@ func (l *Loader) Map(name string, version synod.SeqNo) error {
 }
 
 // Put adds a key to the current map. version is the transaction that wrote the key. Both
-// slices are copied. The error means that the key occurred before.
+// slices are copied. The error means that the key occurred before, or is too large.
 func (l *Loader) Put(key, value []byte, version synod.SeqNo) error {
 	t := l.table
+	if uint64(len(key))+uint64(len(value)) > math.MaxUint32 {
+		return errors.New("a key and its value have 4 GiB or more")
+	}
 	if t.find(key) != 0 {
 		return errors.New("a key occurs twice")
 	}

@@ -26,7 +26,7 @@ func (nd *treeNode) search(cells *slab[cell], key []byte) (int, bool) {
 	lo, hi := 0, nd.n
 	for lo < hi {
 		mid := int(uint(lo+hi) >> 1)
-		switch c := cells.at(nd.ids[mid]); bytes.Compare(c.data[:c.klen], key) {
+		switch c := cells.at(nd.ids[mid]); bytes.Compare(c.key(), key) {
 		case 0:
 			return mid, true
 		case -1:

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// An overlay has the writes of a transaction to one map: the last write of each key.
+// An overlay has the writes of a transaction to one map: the last write of each key. A nil
+// overlay has none.
 type overlay struct {
 	items  []own
 	items1 [1]own           // memory for the first write
@@ -22,7 +23,17 @@ type own struct {
 // smallOverlay is the number of writes up to which a search compares them one by one.
 const smallOverlay = 8
 
+func (o *overlay) all() []own {
+	if o == nil {
+		return nil
+	}
+	return o.items
+}
+
 func (o *overlay) position(key []byte) int {
+	if o == nil {
+		return -1
+	}
 	if o.index != nil {
 		if i, ok := o.index[string(key)]; ok {
 			return int(i)
@@ -81,7 +92,7 @@ func (o *overlay) sorted() []int32 {
 
 // within returns a copy of the writes with from <= key < to, by ascending key.
 func (o *overlay) within(from, to []byte) []own {
-	if len(o.items) == 0 {
+	if o == nil {
 		return nil
 	}
 	order := o.sorted()

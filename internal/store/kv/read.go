@@ -5,10 +5,9 @@ import "bytes"
 // A keyRead is one key that a transaction read. It has the cell if the key was present, and
 // otherwise the key. A cell stays valid as long as the snapshot is pinned.
 type keyRead struct {
-	table *table
-	name  string // if table is nil
-	cell  uint32
-	key   []byte
+	of     uint32 // position in Tx.maps
+	cell   uint32
+	absent uint32 // if cell is 0: position in Tx.absent
 }
 
 // A rangeRead is a part of a map that a transaction read; nil bounds are open.
@@ -24,7 +23,7 @@ const manyReads = 8
 func (tx *Tx) recordKey(m *txMap, cell uint32, key []byte) {
 	if len(tx.reads) < manyReads {
 		for i := range tx.reads {
-			if r := &tx.reads[i]; r.table == m.table && r.cell == cell && (cell != 0 || r.name == m.name && bytes.Equal(r.key, key)) {
+			if r := &tx.reads[i]; r.of == m.place && r.cell == cell && (cell != 0 || bytes.Equal(tx.absent[r.absent], key)) {
 				return
 			}
 		}
@@ -32,9 +31,9 @@ func (tx *Tx) recordKey(m *txMap, cell uint32, key []byte) {
 	if tx.reads == nil {
 		tx.reads = tx.reads1[:0]
 	}
-	r := keyRead{table: m.table, name: m.name, cell: cell}
+	r := keyRead{of: m.place, cell: cell}
 	if cell == 0 {
-		r.key = key
+		r.absent, tx.absent = uint32(len(tx.absent)), append(tx.absent, key)
 	}
 	tx.reads = append(tx.reads, r)
 }
@@ -62,8 +61,8 @@ func (s *Store) Check(tx *Tx) error {
 	if stamp == s.tip.stamp {
 		return nil
 	}
-	for i := range tx.reads {
-		if s.keyChanged(&tx.reads[i], stamp) {
+	for _, r := range tx.reads {
+		if s.keyChanged(tx, r) {
 			return ErrConflict
 		}
 	}
@@ -75,20 +74,24 @@ func (s *Store) Check(tx *Tx) error {
 	return nil
 }
 
-func (s *Store) keyChanged(r *keyRead, stamp uint64) bool {
-	t := r.table
+func (s *Store) keyChanged(tx *Tx, r keyRead) bool {
+	m := &tx.maps[r.of]
+	t := m.table
 	if t == nil {
-		if t = s.table(r.name); t == nil {
+		if t = s.table(m.name); t == nil {
 			return false
 		}
+	}
+	if t.lastStamp() <= tx.place.stamp {
+		return false
 	}
 	id := r.cell
 	if id == 0 {
-		if id = t.find(r.key); id == 0 {
+		if id = t.find(tx.absent[r.absent]); id == 0 {
 			return false
 		}
 	}
-	return t.cells.at(id).stamp > stamp
+	return t.cells.at(id).stamp > tx.place.stamp
 }
 
 // walkedWrites is the maximum number of recent writes that are compared with a range. If

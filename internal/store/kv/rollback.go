@@ -62,7 +62,7 @@ func (t *table) restore(id uint32, base uint64, at place) bool {
 	if c.stamp == at.stamp {
 		return false
 	}
-	v := version{data: c.key(), klen: c.klen, tomb: true}
+	v := version{pair: pair{c.data, c.klen, c.klen}, tomb: true}
 	if old := t.at(c, base); old != nil {
 		v = *old
 	}

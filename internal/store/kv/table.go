@@ -198,13 +198,9 @@ func (t *table) drop(id uint32) {
 
 // A row is one key with its value in a snapshot.
 type row struct {
-	data  []byte
-	klen  uint32
+	pair
 	seqno uint64
 }
-
-func (r *row) key() []byte   { return r.data[:r.klen:r.klen] }
-func (r *row) value() []byte { return r.data[r.klen:len(r.data):len(r.data)] }
 
 // batch appends up to limit keys of a snapshot to rows, with from <= key < to (nil bounds
 // are open). It returns the key to continue with, or nil at the end. It checks a limited
@@ -224,7 +220,7 @@ func (t *table) batch(rows []row, stamp uint64, from, to []byte, limit int) ([]r
 		}
 		looked++
 		if v := t.at(c, stamp); v != nil && !v.tomb {
-			rows = append(rows, row{v.data, v.klen, v.seqno})
+			rows = append(rows, row{v.pair, v.seqno})
 		}
 		return true
 	})

@@ -31,19 +31,31 @@ type Tx struct {
 	wrote bool
 
 	maps  []txMap
-	maps1 [2]txMap // memory for the first maps
+	maps1 [4]txMap // memory for the first maps: those of a caller, and of a small handler
 
 	reads  []keyRead
-	reads1 [2]keyRead // memory for the first reads
+	reads1 [manyReads]keyRead // memory for the first reads
+	absent [][]byte           // keys that were read and not found
 	ranges []rangeRead
 }
 
 // A txMap is the transaction's record of one map.
 type txMap struct {
 	name  string
-	table *table // nil if the store did not have this map at the first use
-	own   overlay
-	whole bool // the whole map was read
+	table *table   // nil if the store did not have this map at the first use
+	own   *overlay // nil before the first write
+	place uint32   // position in Tx.maps
+	whole bool     // the whole map was read
+}
+
+// write records a write.
+func (tx *Tx) write(mapName string, w own) {
+	tx.wrote = true
+	m := tx.use(mapName)
+	if m.own == nil {
+		m.own = &overlay{}
+	}
+	m.own.set(w)
 }
 
 // use returns the transaction's record of a map. The pointer is valid until the next call
@@ -57,7 +69,7 @@ func (tx *Tx) use(name string) *txMap {
 	if tx.maps == nil {
 		tx.maps = tx.maps1[:0]
 	}
-	tx.maps = append(tx.maps, txMap{name: name, table: tx.store.table(name)})
+	tx.maps = append(tx.maps, txMap{name: name, table: tx.store.table(name), place: uint32(len(tx.maps))})
 	return &tx.maps[len(tx.maps)-1]
 }
 
@@ -114,17 +126,15 @@ func (tx *Tx) VersionOfPreviousWrite(mapName string, key []byte) (synod.SeqNo, b
 
 // Put sets the value.
 func (tx *Tx) Put(mapName string, key, value []byte) {
-	tx.wrote = true
 	if value == nil {
 		value = []byte{}
 	}
-	tx.use(mapName).own.set(own{key: key, value: value})
+	tx.write(mapName, own{key: key, value: value})
 }
 
 // Delete removes the key; it counts as a write even if the key is absent.
 func (tx *Tx) Delete(mapName string, key []byte) {
-	tx.wrote = true
-	tx.use(mapName).own.set(own{key: key, remove: true})
+	tx.write(mapName, own{key: key, remove: true})
 }
 
 // Clear deletes every key that the transaction can see in the map. It counts
@@ -171,8 +181,7 @@ func (tx *Tx) Len(mapName string) int {
 	if m.table != nil {
 		n = m.table.state(tx.place.stamp).count
 	}
-	for i := range m.own.items {
-		o := &m.own.items[i]
+	for _, o := range m.own.all() {
 		present := false
 		if m.table != nil {
 			cell, _, _ := m.table.get(tx.place.stamp, o.key)
@@ -195,10 +204,15 @@ func (tx *Tx) WriteSet() *WriteSet {
 	if !tx.wrote {
 		return nil
 	}
-	ws := &WriteSet{Maps: make([]MapWrites, 0, len(tx.maps))}
+	// Most transactions write to one map.
+	small := new(struct {
+		WriteSet
+		first [1]MapWrites
+	})
+	ws := &small.WriteSet
+	ws.Maps = small.first[:0]
 	for i := range tx.maps {
-		m := &tx.maps[i]
-		if len(m.own.items) > 0 {
+		if m := &tx.maps[i]; m.own != nil {
 			ws.Maps = append(ws.Maps, m.own.writes(m.name))
 		}
 	}
