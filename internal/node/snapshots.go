@@ -110,6 +110,7 @@ func (s *snapshotWriter) write(ctx context.Context, job snapshotJob) (string, er
 	if err != nil {
 		return "", err
 	}
+	s.machine.SnapshotWritten(p.Size)
 	name, err := s.complete(ctx, p)
 	return name, errors.Join(err, p.Discard())
 }

@@ -1,16 +1,39 @@
 package apply
 
-import "synod"
+import (
+	"sync/atomic"
+
+	"synod"
+)
 
 // schedule decides after which signatures a snapshot is due (CCF: src/node/snapshotter.h).
 // A regular snapshot is due at the first signature that is at least every entries after the
-// last regular one. Another one is due at the next signature after a request.
+// last regular one, and later if the state is large. Another one is due at the next signature after
+// a request.
 type schedule struct {
 	off   bool        // no snapshot is due
 	every synod.SeqNo // 0: only on request
 	last  synod.SeqNo // signature of the last regular snapshot, or the start of the machine
 	asked synod.SeqNo // newest transaction that requests a snapshot and has none yet, or 0
 	due   []due       // after the last commit, oldest first
+
+	grown int64        // bytes that this node has ordered since the last regular snapshot
+	size  atomic.Int64 // bytes of the last snapshot that this node has written
+}
+
+const (
+	// smallSnapshotMax is the size in bytes up to which snapshots follow the number of entries alone.
+	smallSnapshotMax = 8 << 20
+	// ledgerPerSnapshot is how many times its size the ledger must grow after a larger snapshot,
+	// before the next regular one. So a transaction's share of the snapshots, in time and in
+	// bytes, does not grow with the state.
+	ledgerPerSnapshot = 2
+)
+
+// worthwhile reports whether the ledger has grown enough for a regular snapshot.
+func (s *schedule) worthwhile() bool {
+	size := s.size.Load()
+	return size <= smallSnapshotMax || s.grown >= ledgerPerSnapshot*size
 }
 
 type due struct {
@@ -24,14 +47,14 @@ func (s *schedule) signed(seqno synod.SeqNo) bool {
 	if s.off {
 		return false
 	}
-	inTurn := s.every > 0 && seqno >= s.last+s.every
+	inTurn := s.every > 0 && seqno >= s.last+s.every && s.worthwhile()
 	if !inTurn && s.asked == 0 {
 		return false
 	}
 	s.due = append(s.due, due{seqno, s.last, s.asked})
 	s.asked = 0
 	if inTurn {
-		s.last = seqno
+		s.last, s.grown = seqno, 0
 	}
 	return true
 }
@@ -71,6 +94,9 @@ func (m *Machine) SnapshotsDue(seqno synod.SeqNo) []synod.SeqNo {
 // SnapshotEvery sets the number of entries after which a snapshot is due. 0 means only on
 // request. Call it before the machine is used.
 func (m *Machine) SnapshotEvery(entries uint64) { m.snapshots.every = synod.SeqNo(entries) }
+
+// SnapshotWritten records the size of a snapshot, in bytes. Any goroutine may call it.
+func (m *Machine) SnapshotWritten(size int64) { m.snapshots.size.Store(size) }
 
 // Begin sets the starting point of the machine, if a state was loaded into the store and
 // the tree. seqno is the signature after which this state was taken.

@@ -102,6 +102,7 @@ func (m *Machine) install(f *frame, ws *kv.WriteSet, claims [32]byte, id synod.T
 	digest := sha256.Sum256(entry)
 	m.Tree.Append(leaf(digest, evidenceDigest, claims))
 	m.Install(id, ws)
+	m.snapshots.grown += int64(len(entry))
 	m.chunks.added(id.SeqNo, len(entry), header&ledger.FlagForceChunkBefore != 0, header&ledger.FlagForceChunkAfter != 0, forceChunk)
 	return entry, nil
 }

@@ -78,7 +78,8 @@ func (m *Machine) Take(o *Opened) (*Received, error) {
 		}
 	}
 	m.Tree.Append(o.leaf)
-	if rec.Signature != nil {
+	// The primary has decided: a signature with a snapshot ends its chunk.
+	if rec.Signature != nil && e.Flags&ledger.FlagForceChunkAfter != 0 {
 		m.snapshots.signed(rec.ID.SeqNo)
 	}
 	m.chunks.added(rec.ID.SeqNo, len(e.Raw), e.Flags&ledger.FlagForceChunkBefore != 0, e.Flags&ledger.FlagForceChunkAfter != 0, false)

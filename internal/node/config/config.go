@@ -172,7 +172,8 @@ const FetchVariable = "SYNOD_FETCH_MISSING_FILES"
 type Snapshots struct {
 	// Directory for the snapshots that this node writes.
 	Directory string
-	// Number of transactions between two snapshots.
+	// Number of transactions between two snapshots. After a snapshot of more than 8 MiB, the next
+	// one also waits until the ledger has grown by twice that size.
 	TxCount int64
 	// Time after which a snapshot is due, even with fewer transactions than tx_count. 0s: never.
 	TimeInterval time.Duration

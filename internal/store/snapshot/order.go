@@ -22,10 +22,14 @@ const hashes = 1 << 32
 // orderOf returns the hash by which a map's entries are sorted.
 func orderOf(key []byte) uint32 { return uint32(siphash.Hash(hashKey0, hashKey1, key)) }
 
-// rowsMax is the maximum number of keys that are sorted at once, with 64 bytes each. A
-// larger map is read once for each part. If somebody has chosen keys with similar hashes,
-// there are more parts, but not larger ones.
-const rowsMax = 1 << 19
+// rowsMax is the number of keys that are sorted at once, with 64 bytes each. A larger map is read
+// once for each part. If somebody has chosen keys with similar hashes, there are more parts, but
+// not larger ones.
+const rowsMax = 1 << 17
+
+// partsMax is the number of parts from which parts become larger instead of more, so that the
+// time grows no faster than the map.
+const partsMax = 8
 
 // A row is one entry. Its slices belong to the store.
 type row struct {

@@ -165,12 +165,12 @@ func (w *writer) flush() {
 
 // block writes one map.
 func (w *writer) block(b block) {
-	p := &w.part
+	p, most := &w.part, max(w.rowsMax, b.keys/partsMax+1)
 	p.from, p.to = 0, hashes
-	p.rows = slices.Grow(p.rows[:0], min(b.keys, w.rowsMax))
-	p.places = slices.Grow(p.places[:0], min(b.keys, w.rowsMax))
+	p.rows = slices.Grow(p.rows[:0], min(b.keys, most+most/16))
+	p.places = slices.Grow(p.places[:0], min(b.keys, most+most/16))
 	size := uint64(0)
-	if b.keys <= w.rowsMax {
+	if b.keys <= most {
 		p.load(w.tx, b.name, math.MaxInt)
 		for i := range p.rows {
 			size += sizeOf(p.rows[i].key, p.rows[i].value)
@@ -185,14 +185,14 @@ func (w *writer) block(b block) {
 	w.put([]byte(b.name))
 	w.u64(uint64(b.version))
 	w.u64(size)
-	if b.keys <= w.rowsMax {
+	if b.keys <= most {
 		w.rows()
 		return
 	}
-	step := uint64(hashes / (b.keys/w.rowsMax + 1))
+	step := uint64(hashes / (b.keys/most + 1))
 	for p.to = 0; p.to < hashes && w.err == nil; {
 		p.from, p.to = p.to, min(p.to+step, hashes)
-		p.load(w.tx, b.name, 2*w.rowsMax)
+		p.load(w.tx, b.name, 2*most)
 		w.rows()
 	}
 }
