@@ -10,7 +10,6 @@ import (
 	"log/slog"
 	"os"
 	"runtime"
-	"runtime/debug"
 	"strings"
 	"time"
 
@@ -125,14 +124,6 @@ func checkFIPS(log *slog.Logger) error {
 	}
 	log.LogAttrs(context.Background(), slog.LevelInfo, "FIPS 140-3 mode is on", slog.String("module", fips140.Version()))
 	return nil
-}
-
-// tuneMemory allows more garbage between two collections. Most of a node's memory is state,
-// which each collection reads for nothing.
-func tuneMemory() {
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(200)
-	}
 }
 
 func exitCode(err error) int {

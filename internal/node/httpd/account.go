@@ -98,7 +98,6 @@ func (a *Account) Add(n int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.budget.held.Add(a.notFree(n))
-	a.budget.collect()
 	if a.bytes += n; a.vital && a.bytes <= a.free {
 		a.vital = false
 		a.budget.forget(a)

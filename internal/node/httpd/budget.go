@@ -42,8 +42,6 @@ type Budget struct {
 	held    atomic.Int64
 	working atomic.Int64 // the part of held that belongs to requests in progress
 	refused atomic.Int64
-	hurried atomic.Bool // the garbage collector runs more often
-	garbage *collector
 	// turns has two channels with a buffer of one, for ordinary and for vital requests. A
 	// request with a turn may exceed the limit. So even the largest allowed request can
 	// run.
@@ -57,7 +55,7 @@ type Budget struct {
 
 // NewBudget returns a Budget of limit bytes.
 func NewBudget(limit int64) *Budget {
-	return &Budget{limit: limit, garbage: &theCollector, turns: [2]chan struct{}{make(chan struct{}, 1), make(chan struct{}, 1)}, turnMax: turnMax, quick: quickMax, vital: map[*Account]time.Time{}}
+	return &Budget{limit: limit, turns: [2]chan struct{}{make(chan struct{}, 1), make(chan struct{}, 1)}, turnMax: turnMax, quick: quickMax, vital: map[*Account]time.Time{}}
 }
 
 // Read returns the reserved bytes, the limit, and the number of requests that were refused
@@ -72,17 +70,6 @@ func (b *Budget) Read() (held, limit, refused int64) {
 // isShort reports whether memory is short, so that slow clients are disconnected.
 func (b *Budget) isShort() bool { return b != nil && b.held.Load() > b.limit/2 }
 
-// collect makes the garbage collector run more often when more than half of the limit is in
-// use, until it is less than a quarter.
-func (b *Budget) collect() {
-	switch held := b.held.Load(); {
-	case held > b.limit/2 && b.hurried.CompareAndSwap(false, true):
-		b.garbage.hurry(held + 2*b.limit) // including their data on its way to the disk
-	case held < b.limit/4 && b.hurried.CompareAndSwap(true, false):
-		b.garbage.relax()
-	}
-}
-
 // reserve reserves n bytes if there is room. own is the size that the request already has.
 // If no other party holds memory, the request may exceed the limit.
 func (b *Budget) reserve(n, own int64, vital bool) bool {
@@ -93,7 +80,6 @@ func (b *Budget) reserve(n, own int64, vital bool) bool {
 			return false
 		}
 		if b.held.CompareAndSwap(held, held+n) {
-			b.collect()
 			return true
 		}
 	}
@@ -114,7 +100,6 @@ func (b *Budget) reserveSome(n int64, vital bool) int64 {
 		held := b.held.Load()
 		room := min(n, max(b.limitFor(vital)-held, 0))
 		if b.held.CompareAndSwap(held, held+room) {
-			b.collect()
 			return room
 		}
 	}

@@ -67,7 +67,6 @@ func (w Work) End() {
 	}
 	w.budget.working.Add(-w.bytes)
 	w.budget.held.Add(-w.bytes)
-	w.budget.collect()
 	if w.turn != nil {
 		<-w.turn
 	}

@@ -1,0 +1,43 @@
+package serve
+
+import (
+	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"sync"
+)
+
+const (
+	// garbageMin is the memory, in bytes, that a node may always fill between two collections.
+	garbageMin = 24 << 20
+	// garbagePercent is the garbage that a larger node may have, in percent of its live memory. Most
+	// of a node's memory is tables. With Go's usual 100 %, half of a machine would hold no data.
+	garbagePercent = 25
+)
+
+// tuneMemory sets how much garbage the process may have, unless GOGC does.
+var tuneMemory = sync.OnceFunc(func() {
+	if os.Getenv("GOGC") == "" {
+		pace(0)
+	}
+})
+
+// pace adapts the garbage collector to the live memory, now and after each collection. was is the
+// percentage in force.
+func pace(was int) {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(live)
+	// A change stops all goroutines for a moment, so small ones are left out.
+	if percent := percentFor(live[0].Value.Uint64()); max(percent-was, was-percent) > was/10 {
+		debug.SetGCPercent(percent)
+		was = percent
+	}
+	runtime.AddCleanup(new(*byte), pace, was)
+}
+
+// percentFor returns the value of GOGC for a number of live bytes.
+func percentFor(live uint64) int {
+	const heapMin = 4 << 20                                            // Go reckons with at least this
+	return max(garbagePercent, int(100*garbageMin/max(live, heapMin))) //nolint:gosec // at most 600
+}
