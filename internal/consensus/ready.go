@@ -60,6 +60,9 @@ func (r *Replica) append(m *pb.Message) {
 		r.onDisk++
 		r.store.give(m.GetEntries())
 		r.disk <- diskOp{entries: m.GetEntries(), responses: m.GetResponses()}
+		if r.urgent(m.GetEntries()) {
+			r.hurryStorage()
+		}
 	default:
 		r.deliver(m.GetResponses())
 	}

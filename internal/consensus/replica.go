@@ -216,7 +216,9 @@ type Replica struct {
 	onDisk   int // appends that the storage goroutine has not completed
 
 	submissions  chan *Submission
+	batching     batching
 	disk         chan diskOp
+	hurry        chan struct{} // ends the storage goroutine's pause between two syncs
 	stored       chan storedOp
 	toSign       chan signJob
 	prepare      chan struct{} // buffer of one: signatures should be prepared
@@ -298,6 +300,8 @@ func New(cfg Config) (*Replica, error) {
 		store:       &store{log: cfg.Log},
 		submissions: make(chan *Submission, queueMax),
 		disk:        make(chan diskOp, 2*diskMax),
+		batching:    newBatching(),
+		hurry:       make(chan struct{}, 1),
 		stored:      make(chan storedOp, 2*diskMax),
 		toSign:      make(chan signJob, 1),
 		prepare:     make(chan struct{}, 1),
@@ -412,10 +416,12 @@ func (r *Replica) Run(ctx context.Context) error {
 	var workers sync.WaitGroup
 	workers.Go(r.runStorage)
 	workers.Go(r.runSigner)
+	workers.Go(r.batching.run)
 	workers.Go(func() { r.runVerifier(ctx) })
 	defer func() {
 		close(r.ending)
 		close(r.toSign)
+		close(r.batching.pause)
 		close(r.disk)
 		close(r.toVerify)
 		workers.Wait()
@@ -437,6 +443,9 @@ func (r *Replica) Run(ctx context.Context) error {
 			return nil
 		case s := <-r.accepting():
 			r.order(s)
+			r.batching.ordered(len(r.batch))
+		case <-r.batching.resume:
+			r.batching.paused = false
 		case m := <-r.receiving():
 			r.stepAll(m)
 		case op := <-r.stored:
@@ -520,7 +529,7 @@ func (r *Replica) receiving() chan *pb.Message {
 
 // accepting returns the queue of submissions, or nil while they cannot be ordered.
 func (r *Replica) accepting() chan *Submission {
-	if r.signing || r.leading && r.change != nil || r.onDisk >= diskMax {
+	if r.signing || r.batching.paused || r.leading && r.change != nil || r.onDisk >= diskMax {
 		return nil
 	}
 	return r.submissions

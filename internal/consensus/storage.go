@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"syscall"
 	"time"
 
@@ -27,12 +28,41 @@ type storedOp struct {
 	err       error
 }
 
+// syncGap is the shortest time between two syncs of entries that are not urgent. A sync costs more
+// processor time than several transactions, and nothing is committed before the next signature.
+const syncGap = 2 * time.Millisecond
+
+// urgent reports whether something waits for entries that were just passed to the storage
+// goroutine: a signature, a change of the configuration, a node that catches up, or the next entries.
+func (r *Replica) urgent(entries []*pb.Entry) bool {
+	if r.onDisk >= diskMax/2 || len(entries) >= openAheadMin {
+		return true
+	}
+	return slices.ContainsFunc(entries, func(e *pb.Entry) bool {
+		const large = 16 << 10
+		return synod.SeqNo(e.GetIndex()) <= r.signer.lastSigned || e.GetType() != pb.EntryNormal || len(e.GetData()) >= large
+	})
+}
+
+func (r *Replica) hurryStorage() {
+	select {
+	case r.hurry <- struct{}{}:
+	default:
+	}
+}
+
 // runStorage is the storage goroutine. It writes all waiting appends with one
 // fdatasync: here a write becomes durable on this node. While the disk is full, it
 // waits. After any other error it writes nothing more.
 func (r *Replica) runStorage() {
 	var failed error
+	gap := time.NewTimer(0)
+	defer gap.Stop()
 	for op := range r.disk {
+		select {
+		case <-r.hurry:
+		case <-gap.C:
+		}
 		batch := []diskOp{op}
 	drain:
 		for len(batch) < diskMax {
@@ -49,6 +79,7 @@ func (r *Replica) runStorage() {
 		if failed == nil {
 			failed = r.writeWhole(batch)
 		}
+		gap.Reset(syncGap)
 		done := storedOp{err: failed}
 		for _, op := range batch {
 			if op.committed == 0 {

@@ -15,7 +15,7 @@ import (
 
 // tailBytes is the size of committed entries that stay in memory, in bytes, so that slow
 // readers and late receipts rarely read the disk.
-const tailBytes = 8 << 20
+const tailBytes = 2 << 20
 
 // store implements raft's Storage with the ledger's files, and has the newest entries in
 // memory. The storage goroutine appends. Any goroutine may read.

@@ -50,6 +50,9 @@ func addGuard(source []byte) ([]byte, error) {
 	if source, err = replaceOnce(source, memoryMax, memoryCap); err != nil {
 		return nil, err
 	}
+	if source, err = markWrites(source); err != nil {
+		return nil, err
+	}
 	source = addPolls(source)
 	for _, name := range frameless {
 		if source, err = countDepth(source, name); err != nil {

@@ -120,3 +120,44 @@ func BenchmarkRequest(b *testing.B) {
 		}
 	}
 }
+
+// moduleShapes are the ways in which bundlers write large modules. Each returns part i of a module.
+var moduleShapes = map[string]func(i int) string{
+	"members": func(i int) string {
+		return fmt.Sprintf("all.helper%d = { tags: ['a%[1]d', 'b'], run(collection, iteratee, accumulator) %s };\n", i, helperBody)
+	},
+	"functions": func(i int) string {
+		return fmt.Sprintf("function helper%d(collection, iteratee, accumulator) %s\nall.helper%[1]d = helper%[1]d;\n", i, helperBody)
+	},
+	"constants": func(i int) string {
+		return fmt.Sprintf("export const helper%d = (collection, iteratee, accumulator) => %s;\nall.helper%[1]d = () => helper%[1]d(Math.PI);\n", i, helperBody)
+	},
+	"minified": func(i int) string {
+		return fmt.Sprintf("var h%d=function(a,b){return a?h%d(a-1,b):JSON.stringify(b)+'%[1]d'};all.p%[1]d=h%[1]d;", i, i/2)
+	},
+}
+
+const helperBody = "{ let index = -1; const length = collection == null ? 0 : collection.length;" +
+	" while (++index < length) { accumulator = iteratee(accumulator, collection[index], index, collection); } return accumulator; }"
+
+// BenchmarkFirstCall loads a bundle of one large module. The time must grow no faster than the size.
+func BenchmarkFirstCall(b *testing.B) {
+	for _, shape := range sortedNames(moduleShapes) {
+		for _, megabytes := range []int{1, 2, 4} {
+			b.Run(fmt.Sprintf("%s/%dMB", shape, megabytes), func(b *testing.B) {
+				var module strings.Builder
+				module.WriteString("export function noop() { return {} }\nconst all = {};\n")
+				for i := 0; module.Len() < megabytes<<20; i++ {
+					module.WriteString(moduleShapes[shape](i))
+				}
+				for b.Loop() {
+					s := newService(b, Wasm2Go)
+					s.deploy(map[string]string{"main.js": module.String()}, "POST /noop main.js noop")
+					if a := s.do("POST", "/noop", ""); a.Status != 200 {
+						b.Fatal(a)
+					}
+				}
+			})
+		}
+	}
+}
