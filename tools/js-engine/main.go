@@ -51,6 +51,8 @@ var Wasm []byte
 
 const runMakeGenerateFirst = true
 
+const runMakeGenerateAgain = ` + revision + `
+
 // StackPointer returns the engine's stack pointer.
 func (m *Module) StackPointer() int32 { return m.g0 }
 

@@ -484,6 +484,25 @@ func BenchmarkPropose(b *testing.B) {
 	}
 }
 
+// BenchmarkVote measures one vote after 150 ballots, each with a text of its own.
+func BenchmarkVote(b *testing.B) {
+	s := newService(b, constitutions.Default())
+	m := s.addMembers(303)
+	id, _ := s.propose(m[0], action(b, "trigger_snapshot", nil)).value(b, "proposalId").(string)
+	for i, who := range m[:150] {
+		if a := s.vote(who, id, fmt.Sprintf("%s // %d", yes, i)); a.Status != 200 {
+			b.Fatal(a)
+		}
+	}
+	s.keep = false
+	req := s.ballot(m[150], id, yes)
+	for b.Loop() {
+		if a := s.send(req); a.Status != 200 {
+			b.Fatal(a)
+		}
+	}
+}
+
 // TestLoopingBallots has most members vote with ballots that never end: what
 // counting them costs is bounded however many there are, and the ballots of
 // the others still count.

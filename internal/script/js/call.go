@@ -31,6 +31,8 @@ type call struct {
 	state   *app.State                 // ccf.historicalState; nil for none
 	states  map[synod.SeqNo]*app.State // past states that the script has been given
 
+	source string // of the module to call, if the program does not have it
+
 	timer     *timer        // nil between runs
 	spent     time.Duration // how long scripts have run
 	timedOut  bool

@@ -182,6 +182,7 @@ func (p *pair) do(method, path, body string, change ...func(*app.Context)) answe
 	for i, s := range p.both {
 		s.eng.random = randomness{n: len(s.eng.random.buf)}
 		got[i] = s.do(method, path, body, change...)
+		s.wantRestored()
 	}
 	if d := cmp.Diff(got[0], got[1]); d != "" {
 		p.t.Errorf("%s %s: answers differ: %s", method, path, d)

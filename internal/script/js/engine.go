@@ -40,6 +40,8 @@ type base struct {
 	once sync.Once
 	snap *snapshot
 	err  error
+	// blank has instances of the snapshot, for modules that are compiled in each call.
+	blank program
 }
 
 // NewEngine returns an engine. It compiles or links the WebAssembly, but does not run
@@ -81,6 +83,9 @@ func (e *Engine) Version() string { return "quickjs-ng-0.17.0" }
 // Close releases the engine's memory. All calls must have ended.
 func (e *Engine) Close() {
 	e.gov.clear()
+	for i := range e.bases {
+		e.bases[i].blank.drop()
+	}
 	if e.wazero != nil {
 		_ = e.wazero.rt.Close(context.Background())
 	}
@@ -103,9 +108,16 @@ func (e *Engine) base(kind realmKind) (*snapshot, error) {
 			return
 		}
 		b.snap, b.err = v.capture()
+		b.blank.snap = b.snap
 		v.g.Close()
 	})
 	return b.snap, b.err
+}
+
+// blank returns the program of a realm without any module.
+func (e *Engine) blank(kind realmKind) (*program, error) {
+	_, err := e.base(kind)
+	return &e.bases[kind].blank, err
 }
 
 func (e *Engine) observed(v *vm) {

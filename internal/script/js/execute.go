@@ -78,7 +78,7 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 	if err != nil {
 		return s.failure(c, opts, err, run.written)
 	}
-	if metrics {
+	if metrics && s.log.Enabled(c.Context(), slog.LevelInfo) {
 		s.log.LogAttrs(c.Context(), slog.LevelInfo, fmt.Sprintf(
 			"JS execution complete: Method=%s, Path=%s, Status=%d, ExecMilliseconds=%d",
 			e.endpoint.Method, routeOf(c), c.Response().Status, s.eng.now().Sub(start).Milliseconds()),

@@ -10,8 +10,12 @@ import (
 )
 
 // govCacheSize is how many compiled governance modules are kept: the
-// constitution and some ballots.
+// constitution and some large ballots.
 const govCacheSize = 8
+
+// smallModuleMax is the size of a ballot, in bytes, up to which compiling it for each call costs
+// less than a snapshot.
+const smallModuleMax = 4 << 10
 
 // loadingTimes is how many times the limit of a call the top level of a constitution in force
 // may take. If the constitution in force does not load, the rescue constitution decides
@@ -64,8 +68,7 @@ func (g *govCache) clear() {
 
 // CallGov evaluates a module and calls one of its exported functions. It returns the result
 // as JSON, or nil for undefined. If the function or the evaluation of the module throws an
-// exception, the error is an *Exception. The compiled module is cached, but its body runs
-// once in each call. For calls without Within, compiling may take up to a minute.
+// exception, the error is an *Exception. The module's body runs once in each call. For calls without Within, compiling may take up to a minute.
 func (e *Engine) CallGov(ctx context.Context, c GovCall) (json.RawMessage, error) {
 	args, err := encodeArgs(c.Function, c.Args)
 	if err != nil {
@@ -87,7 +90,7 @@ func (e *Engine) CallGov(ctx context.Context, c GovCall) (json.RawMessage, error
 		return nil, err
 	}
 	defer leave()
-	p, err := e.govProgram(c)
+	p, source, err := e.programFor(c)
 	if err != nil {
 		return nil, err
 	}
@@ -104,11 +107,23 @@ func (e *Engine) CallGov(ctx context.Context, c GovCall) (json.RawMessage, error
 	if c.Spent != nil {
 		defer func() { *c.Spent += run.spent }()
 	}
+	run.source = source
 	out, err := e.callOne(p, run, c.Module, c.Function, args)
 	if x, ok := errors.AsType[*Exception](err); ok && !run.loaded {
 		x.NotLoaded = true
 	}
 	return out, err
+}
+
+// programFor returns the program in which a call runs. If that does not have the module, it also
+// returns the source to compile. Hundreds of members can each have a ballot of their own.
+func (e *Engine) programFor(c GovCall) (p *program, source string, err error) {
+	if c.Within > 0 && c.Source != "" && len(c.Source) <= smallModuleMax {
+		p, err = e.blank(kindOf(c.Access))
+		return p, c.Source, err
+	}
+	p, err = e.govProgram(c)
+	return p, "", err
 }
 
 // encodeArgs returns the JSON of each argument of a function.
@@ -135,9 +150,16 @@ func (e *Engine) callOne(p *program, run *call, module, function string, args []
 	defer p.release(e, v)
 	v.call = run
 	var out json.RawMessage
-	err = v.protect(func() error {
+	err = v.protect(func() (err error) {
+		compiled := p.module
+		if run.source != "" {
+			if compiled, err = v.compileAlone(module, run.source, DefaultLimits()); err != nil {
+				return err
+			}
+			v.call = run
+		}
 		return v.limited(run, p.snap.used, func() error {
-			r, err := v.callExport(p.module, module, function, args)
+			r, err := v.callExport(compiled, module, function, args)
 			if err != nil {
 				return err
 			}
@@ -220,14 +242,21 @@ func (e *Engine) compileAlone(kind realmKind, name, source string, limits Limits
 		return nil, err
 	}
 	p := &program{entry: name}
+	err = v.protect(func() (err error) {
+		p.module, err = v.compileAlone(name, source, limits)
+		return err
+	})
+	return p.loaded(v, err)
+}
+
+// compileAlone compiles a module that imports nothing.
+func (v *vm) compileAlone(name, source string, limits Limits) (module value, err error) {
 	c := &call{limits: limits, access: GovReadOnly}
 	v.call, v.modules = c, &loader{}
-	err = v.protect(func() error {
-		return v.limited(c, 0, func() (err error) {
-			p.module, err = v.compileSource(name, source)
-			return err
-		})
+	defer func() { v.call, v.modules = nil, nil }()
+	err = v.limited(c, 0, func() (err error) {
+		module, err = v.compileSource(name, source)
+		return err
 	})
-	v.call, v.modules = nil, nil
-	return p.loaded(v, err)
+	return module, err
 }

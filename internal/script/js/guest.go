@@ -9,17 +9,18 @@ package js
 // through the [hostSide] that the guest was made with.
 type guest interface {
 	// Memory is the linear memory; it moves when it grows, so callers do not
-	// keep it across calls.
+	// keep it across calls. It is for reading.
 	Memory() []byte
+	// Writable returns n bytes of the memory, and counts them as written.
+	Writable(at int32, n int) []byte
+	// Written visits ranges that include every byte below size that was written since the last call.
+	Written(size int, visit func(from, to int))
 	// Resize makes the memory size bytes long, a multiple of 64 KiB; bytes
 	// that it adds are zero. It says whether it could.
 	Resize(size int) bool
 	StackPointer() int32
 	SetStackPointer(sp int32)
 	ResetGuard()
-	// StackUsedFrom is an address below which the stack was not written since
-	// ResetGuard.
-	StackUsedFrom() int32
 	// Kill stops a running call soon, from any goroutine, for good.
 	Kill()
 	Close()

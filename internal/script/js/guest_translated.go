@@ -15,6 +15,17 @@ func newTranslated(h hostSide) guest {
 
 func (t *translated) Memory() []byte { return *t.m.Slice() }
 
+func (t *translated) Writable(at int32, n int) []byte { return writable(t.m, at, n) }
+
+func writable(m *engine.Module, at int32, n int) []byte {
+	m.Mark(uint32(at), uint32(n))
+	return (*m.Slice())[uint32(at):][:n]
+}
+
+func (t *translated) Written(size int, visit func(from, to int)) {
+	t.m.Written(size, len(t.Memory()), visit)
+}
+
 func (t *translated) Resize(size int) bool {
 	mem := t.m.Slice()
 	if n := size - len(*mem); n > 0 {
@@ -27,7 +38,6 @@ func (t *translated) Resize(size int) bool {
 func (t *translated) StackPointer() int32      { return t.m.StackPointer() }
 func (t *translated) SetStackPointer(sp int32) { t.m.SetStackPointer(sp) }
 func (t *translated) ResetGuard()              { t.m.ResetGuard() }
-func (t *translated) StackUsedFrom() int32     { return t.m.StackUsedFrom() }
 func (t *translated) Kill()                    { t.m.Kill() }
 func (t *translated) Close()                   {}
 
@@ -160,7 +170,7 @@ func (x *translatedImports) Xhost_module_normalize(base, name int32) int32 {
 }
 func (x *translatedImports) Xhost_promise_rejection(_, _, _ int32) {}
 func (x *translatedImports) Xclock_time_get(_ int32, _ int64, out int32) int32 {
-	putUint64(*x.m.Slice(), out, uint64(x.h.hostClock()))
+	putUint64(writable(x.m, out, 8), 0, uint64(x.h.hostClock()))
 	return 0
 }
 func (x *translatedImports) Xfd_close(int32) int32                       { return wasiBadFile }

@@ -137,6 +137,11 @@ func (i *interpreted) Memory() []byte {
 	return b
 }
 
+func (i *interpreted) Writable(at int32, n int) []byte { return i.Memory()[uint32(at):][:n] }
+
+// Written knows of no writes, so it visits all memory.
+func (i *interpreted) Written(size int, visit func(from, to int)) { visit(0, size) }
+
 // Resize cannot shrink: an instance whose memory grew is not used again.
 func (i *interpreted) Resize(size int) bool {
 	m := i.mod.Memory()
@@ -151,7 +156,6 @@ func (i *interpreted) Resize(size int) bool {
 func (i *interpreted) StackPointer() int32      { return int32(uint32(i.sp.Get())) }
 func (i *interpreted) SetStackPointer(sp int32) { i.sp.Set(uint64(uint32(sp))) }
 func (i *interpreted) ResetGuard()              {}
-func (i *interpreted) StackUsedFrom() int32     { return 0 }
 func (i *interpreted) Kill()                    {}
 func (i *interpreted) Close()                   { _ = i.mod.Close(i.ctx) }
 

@@ -53,7 +53,7 @@ func (v *vm) hostCall(name, nameLen, this, argc, argv int32) int32 {
 	if box == 0 {
 		panic(errNoMemory)
 	}
-	putUint64(v.g.Memory(), box, uint64(r))
+	putUint64(v.g.Writable(box, 8), 0, uint64(r))
 	return box
 }
 

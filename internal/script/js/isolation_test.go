@@ -41,13 +41,33 @@ export function big() { globalThis.leaked = 4; globalThis.x = new Uint8Array(6 <
 					t.Fatal(path, got)
 				}
 				for _, v := range p.idle {
-					if !bytes.Equal(v.g.Memory(), p.snap.mem) {
+					if !p.snap.equals(v) {
 						t.Fatalf("after %s an idle instance differs from its snapshot", path)
 					}
 				}
 			}
 		}
 	})
+}
+
+// equals compares every byte of an instance with the snapshot.
+func (s *snapshot) equals(v *vm) bool {
+	mem := v.g.Memory()
+	return bytes.Count(mem[:s.sp], []byte{0}) == int(s.sp) && bytes.Equal(mem[s.sp:], s.mem)
+}
+
+// wantRestored checks that the calls so far have left no byte in an instance that waits for the next.
+func (s *service) wantRestored() {
+	s.t.Helper()
+	for module, e := range s.app.Resolver().(*scriptApp).programs.entries {
+		for _, p := range e.versions {
+			for _, v := range p.idle {
+				if !p.snap.equals(v) {
+					s.t.Fatalf("an idle instance of %s differs from its snapshot", module)
+				}
+			}
+		}
+	}
 }
 
 const reuseModule = `

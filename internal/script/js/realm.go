@@ -101,7 +101,7 @@ func (v *vm) setUp(kind realmKind) error {
 	if v.scratch == 0 {
 		return errors.New("no memory")
 	}
-	clear(v.g.Memory()[uint32(v.scratch) : uint32(v.scratch)+scratchSize])
+	clear(v.g.Writable(v.scratch, scratchSize))
 	v.format, v.json, v.body = v.alloc("%s"), v.alloc("<json>"), v.alloc("<body>")
 	for i, name := range atomNames {
 		p := v.alloc(name)

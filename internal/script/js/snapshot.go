@@ -5,9 +5,6 @@ import (
 	"crypto/sha256"
 )
 
-// pageSize is the unit of comparing and copying when a memory is restored.
-const pageSize = 4096
-
 // shrinkMax is how much larger than its snapshot a memory may have grown and
 // still be cut back; past it the instance is dropped, so that one large
 // request does not hold memory for ever.
@@ -20,7 +17,7 @@ const gcSlack = 2 << 20
 // snapshot is a realm with what was loaded into it, ready to run. It is
 // read-only and shared by every instance made from it.
 type snapshot struct {
-	mem     []byte
+	mem     []byte // the memory from sp on; below it is the unused stack, all zeros
 	sp      int32
 	refs    refs
 	used    int64 // bytes of the heap in use
@@ -40,9 +37,9 @@ func (v *vm) capture() (*snapshot, error) {
 		// What lies below the stack pointer means nothing; zeros compare
 		// equal in every instance.
 		sp := v.g.StackPointer()
-		clear(v.g.Memory()[:uint32(sp)])
+		v.g.Written(int(sp), func(from, to int) { clear(v.g.Memory()[from:to]) })
 		v.g.ResetGuard()
-		s.mem = bytes.Clone(v.g.Memory())
+		s.mem = bytes.Clone(v.g.Memory()[sp:])
 		s.sp, s.refs, s.metrics = sp, v.refs, v.metricsLogging
 		return nil
 	})
@@ -70,14 +67,17 @@ func (s *snapshot) instance(e *Engine) (*vm, error) {
 		return nil, err
 	}
 	v.g = g
-	if !g.Resize(len(s.mem)) {
+	if !g.Resize(s.size()) {
 		g.Close()
 		return nil, &trap{cause: errNoMemory}
 	}
-	copy(g.Memory(), s.mem)
+	copy(g.Memory()[s.sp:], s.mem)
 	s.reset(v)
 	return v, nil
 }
+
+// size is that of the whole memory.
+func (s *snapshot) size() int { return int(s.sp) + len(s.mem) }
 
 func (s *snapshot) reset(v *vm) {
 	v.g.ResetGuard()
@@ -87,23 +87,23 @@ func (s *snapshot) reset(v *vm) {
 }
 
 // restore makes v's memory the snapshot's again, byte for byte, and says
-// whether it could. Most pages are equal, and comparing is cheaper than
-// copying; the part of the stack that was not reached is not even compared.
+// whether it could. It only touches what was written.
 func (s *snapshot) restore(v *vm) bool {
-	if v.broken {
+	mem := v.g.Memory()
+	if v.broken || len(mem) > s.size()+shrinkMax {
 		return false
 	}
-	mem := v.g.Memory()
-	if len(mem) != len(s.mem) {
-		if len(mem) > len(s.mem)+shrinkMax || !v.g.Resize(len(s.mem)) {
-			return false
+	sp := int(s.sp)
+	v.g.Written(s.size(), func(from, to int) {
+		if from < sp {
+			clear(mem[from:min(to, sp)])
 		}
-		mem = v.g.Memory()
-	}
-	for at := int(v.g.StackUsedFrom()) &^ (pageSize - 1); at < len(mem); at += pageSize {
-		if now, was := mem[at:at+pageSize], s.mem[at:at+pageSize]; !bytes.Equal(now, was) {
-			copy(now, was)
+		if from = max(from, sp); from < to {
+			copy(mem[from:to], s.mem[from-sp:])
 		}
+	})
+	if !v.g.Resize(s.size()) {
+		return false
 	}
 	s.reset(v)
 	return true

@@ -121,10 +121,14 @@ func (v *vm) alloc(b string) int32 {
 	if p == 0 {
 		panic(errNoMemory)
 	}
-	mem := v.g.Memory()
-	copy(mem[uint32(p):], b)
-	mem[uint32(p)+uint32(len(b))] = 0
+	v.putText(p, b)
 	return p
+}
+
+// putText writes a text and a zero byte.
+func (v *vm) putText(at int32, text string) {
+	mem := v.g.Writable(at, len(text)+1)
+	mem[copy(mem, text)] = 0
 }
 
 // lend makes b readable by the engine, with a zero byte after it, for the
@@ -132,9 +136,7 @@ func (v *vm) alloc(b string) int32 {
 func (v *vm) lend(b string, f func(ptr int32) value) value {
 	if len(b) < scratchSize-scratchBuf {
 		p := v.scratch + scratchBuf
-		mem := v.g.Memory()
-		copy(mem[uint32(p):], b)
-		mem[uint32(p)+uint32(len(b))] = 0
+		v.putText(p, b)
 		return f(p)
 	}
 	p := v.alloc(b)
@@ -216,9 +218,9 @@ func (v *vm) invoke(fn value, args ...value) value {
 	sp := v.g.StackPointer()
 	at := (sp - int32(8*len(args))) &^ 15
 	v.g.SetStackPointer(at)
-	mem := v.g.Memory()
+	mem := v.g.Writable(at, 8*len(args))
 	for i, a := range args {
-		putUint64(mem, at+int32(8*i), uint64(a))
+		putUint64(mem, int32(8*i), uint64(a))
 	}
 	r := v.g.Call(v.ctx, fn, valUndef, int32(len(args)), at)
 	v.g.SetStackPointer(sp)
@@ -302,7 +304,7 @@ func (v *vm) throw(kind errorKind, format string, args ...any) (value, bool) {
 		msg = strings.ToValidUTF8(msg[:255], "")
 	}
 	v.lend(msg, func(p int32) value {
-		putUint32(v.g.Memory(), v.scratch+scratchArg, uint32(p))
+		putUint32(v.g.Writable(v.scratch+scratchArg, 4), 0, uint32(p))
 		f, a := v.format, v.scratch+scratchArg
 		switch kind {
 		case typeError:
@@ -367,7 +369,7 @@ func (v *vm) hostClock() int64 {
 }
 
 func (v *vm) hostRandom(ptr, n int32) {
-	b := v.g.Memory()[uint32(ptr) : uint32(ptr)+uint32(n)]
+	b := v.g.Writable(ptr, int(uint32(n)))
 	if v.baseline {
 		clear(b)
 		return

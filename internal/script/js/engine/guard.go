@@ -19,17 +19,13 @@ const StackTop = 0x100000
 // checks its stack by itself well above; this catches what it does not check.
 const stackFloor = 16 << 10
 
-// redZone is how far below the stack pointer a function that calls no other
-// may write without lowering it (LLVM's WebAssembly back end).
-const redZone = 128
-
 // callDepthMax bounds recursion among functions that keep nothing on the
 // engine's stack; their Go frames are small, and Go's own limit is 1 GB.
 const callDepthMax = 200_000
 
 // guard watches a module's stack pointer. The translated code calls lowered
 // wherever a function lowers it below low, so that one comparison per
-// function finds overflow, says how much of the stack a call has used and is
+// function finds overflow and is
 // a place where another goroutine can stop it; poll in loops is another.
 type guard struct {
 	low    atomic.Int32
@@ -37,17 +33,10 @@ type guard struct {
 	depth  int32 // owned by the goroutine that runs the module
 }
 
-// ResetGuard starts a new measurement of stack use; call it before a script
-// runs.
+// ResetGuard must be called before a script runs.
 func (g *guard) ResetGuard() {
 	g.low.Store(StackTop)
 	g.depth = 0
-}
-
-// StackUsedFrom returns an address below which the stack was not written
-// since ResetGuard.
-func (g *guard) StackUsedFrom() int32 {
-	return max(g.low.Load()-redZone, 0)
 }
 
 // Kill makes a running call panic with ErrKilled in the next loop or at the
