@@ -20,7 +20,7 @@ STORIES       ?= .
 SHORT_STORIES  = TestNetwork$$
 AZURE_DEPS     = e2e/azure/js/node_modules/.package-lock.json
 
-.PHONY: help build portal examples portal-story example-shared-risk example-four-eyes example-registry run sandbox test unit race lint fmt fuzz bench bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images ccf-suites schemathesis soak upgrade release release-test generate needs setup tidy promises clean
+.PHONY: help build portal examples portal-story example-shared-risk example-four-eyes example-registry run sandbox test unit race lint fmt fuzz bench benchmarks bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images ccf-suites schemathesis soak upgrade release release-test generate needs setup tidy promises clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## / { n = split($$1, names, " "); for (i = 1; i <= n; i++) printf "%-21s%s\n", names[i], $$2 }' Makefile
@@ -64,8 +64,11 @@ fmt: ## format the code as lint wants it
 fuzz: generate ## every fuzz target for FUZZTIME
 	tools/fuzz $(FUZZTIME)
 
-bench: build ## figures beside their goals
-	tools/bench
+bench: build ## figures beside their goals; CCF_BIN=DIR compares with a build of CCF, BENCH_FLAGS go to synod bench
+	tools/bench $(if $(CCF_BIN),--ccf-bin '$(CCF_BIN)') $(BENCH_FLAGS)
+
+benchmarks: ## the same, and write the figures and plots into docs/benchmarks.md
+	$(MAKE) bench BENCH_FLAGS='--page docs/benchmarks.md $(BENCH_FLAGS)'
 
 bench-managed: build ## the managed service with 100 networks: its API's times, what it costs at rest
 	$(GO) test ./internal/managed/azure -run '^$$' -bench HundredNetworks -benchtime 5000x

@@ -18,12 +18,12 @@ import (
 
 func newBench(env *Env) *cobra.Command {
 	names, about := bench.Sections()
-	long := `Starts services of one and three nodes from the binaries of make build, loads them over mutual TLS, and prints throughput, latency, processor time for
+	long := `Starts services of one to nine nodes from the binaries of make build, loads them over mutual TLS, and prints throughput, latency, processor time for
 each request and commit latency beside the goals; with -o json, the figures
 alone, the tables going to standard error. Clients and nodes share the machine,
-so compare processor time, not requests per second. If etcd-bench, which
-tools/bench makes, is among the binaries, an etcd server runs beside. Sections
-for --only:
+so compare processor time, not requests per second. If etcd-bench and
+plain-bench, which tools/bench makes, are among the binaries, an etcd server and
+a plain Go service run beside. Sections for --only:
 `
 	for i, name := range names {
 		long += fmt.Sprintf("\n  %-9s %s", name, about[i])
@@ -32,7 +32,7 @@ for --only:
 		Use:     "bench",
 		Short:   "Measure services on this machine",
 		Long:    long,
-		Example: "  synod bench --duration 3s\n  synod bench --only three,durable\n  synod bench --only memory --transactions 10000000",
+		Example: "  synod bench --duration 3s\n  synod bench --only three,durable\n  synod bench --only memory --transactions 10000000\n  synod bench --only ccf --ccf-bin CCF/build\n  synod bench --only open --rate 1000,10000",
 		Args:    args(cobra.NoArgs),
 	}
 	p := newPrinter(env, c)
@@ -41,12 +41,30 @@ for --only:
 	duration := f.Duration("duration", 3*time.Second, "duration of each load, 100ms to 10m")
 	only := f.StringSlice("only", nil, "sections to run, separated by commas (default: all)")
 	transactions := f.Int("transactions", bench.DefaultTransactions, "number of transactions in the section memory, 1000 to 100000000")
+	keys := f.Int("keys", bench.DefaultKeys, "number of keys in the section keys, 1000 to 100000000")
+	rates := f.IntSlice("rate", nil, "requests a second in the section open, 1 to 1000000, separated by commas (default: 10 to 110 % of what the node can do)")
+	ccfBin := f.String("ccf-bin", "", "build directory of CCF 7, with js_generic and samples/apps/logging/logging, for the section ccf")
+	page := f.String("page", "", "Markdown file whose marked parts get the figures and plots, such as docs/benchmarks.md")
 	c.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if *duration < 100*time.Millisecond || *duration > 10*time.Minute {
 			return usagef(cmd, "--duration %s: want 100ms to 10m", *duration)
 		}
 		if *transactions < 1000 || *transactions > 100_000_000 {
 			return usagef(cmd, "--transactions %d: want 1000 to 100000000", *transactions)
+		}
+		if *keys < 1000 || *keys > 100_000_000 {
+			return usagef(cmd, "--keys %d: want 1000 to 100000000", *keys)
+		}
+		for _, rate := range *rates {
+			if rate < 1 || rate > 1_000_000 {
+				return usagef(cmd, "--rate %d: want 1 to 1000000", rate)
+			}
+		}
+		if err := bench.CheckCCF(*ccfBin); err != nil {
+			return usagef(cmd, "--ccf-bin %s: %s", *ccfBin, err)
+		}
+		if _, err := os.Stat(*page); *page != "" && err != nil {
+			return usagef(cmd, "--page: %s", err)
 		}
 		for _, name := range *only {
 			if !slices.Contains(names, name) {
@@ -65,12 +83,17 @@ for --only:
 			return err
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
-		s := &bench.Suite{Out: env.Stdout, Bin: *bin, Duration: *duration, Scratch: scratch, Only: *only, Transactions: *transactions}
-		if p.format == formatTable {
-			return s.Run(cmd.Context())
+		s := &bench.Suite{
+			Out: env.Stdout, Bin: *bin, Duration: *duration, Scratch: scratch, Only: *only,
+			Transactions: *transactions, Keys: *keys, Rates: *rates, CCFBin: *ccfBin,
 		}
-		s.Out = env.Stderr
-		if err := s.Run(cmd.Context()); err != nil {
+		if p.format != formatTable {
+			s.Out = env.Stderr
+		}
+		if err = s.Run(cmd.Context()); err == nil && *page != "" {
+			err = s.WritePage(*page)
+		}
+		if err != nil || p.format == formatTable {
 			return err
 		}
 		return p.json(benchResult{duration.Seconds(), s.Figures})

@@ -11,10 +11,6 @@ import (
 	"text/tabwriter"
 )
 
-// durableRounds is how often each load of measureDurable runs; the median
-// counts.
-const durableRounds = 3
-
 // measureDurable compares writes that are answered once a majority has them on
 // disk, ours signed too, with etcd's puts. The two take turns.
 func (s *Suite) measureDurable(ctx context.Context) error {
@@ -49,7 +45,7 @@ func (s *Suite) besideEtcd(ctx context.Context, service *Service, binary string)
 		}
 		defer func() { err = errors.Join(err, etcd.Stop(), os.RemoveAll(dir)) }()
 	}
-	s.printf("\nwrites answered when committed (signed and on the disks of a majority), nodes: %d, beside etcd's puts, median of %d runs in turn (goal ≥ 3 × the writes/s; ≤ 1.5 × the p50 at 1 connection):\n", len(service.Nodes), durableRounds)
+	s.printf("\nwrites answered when committed (signed and on the disks of a majority), nodes: %d, beside etcd's puts, median of %d runs in turn (goal: 1, 2 and 3 times the writes/s):\n", len(service.Nodes), rounds)
 	t := tabwriter.NewWriter(s.Out, 2, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "connections\twrites/s\tp50\tp99\tCPU µs/write\tsignatures/s\tledger B/tx\tetcd puts/s\tp50\tp99\tCPU µs/put\twrites ÷ puts\tp50 ÷ p50\t")
 	for _, connections := range []int{1, 16, 64} {
@@ -58,7 +54,7 @@ func (s *Suite) besideEtcd(ctx context.Context, service *Service, binary string)
 			return err
 		}
 		var ours, theirs []Result
-		for range durableRounds {
+		for range rounds {
 			load := Load{
 				Targets: []Target{service.Nodes[0].Target}, Watch: service.PIDs(), Connections: connections,
 				Duration: s.Duration, Request: postCommitted, Committed: true,

@@ -44,7 +44,7 @@ type etcdMember struct {
 // StartEtcd starts a cluster. Its files are below dir.
 func StartEtcd(ctx context.Context, binary, dir string, members int) (e *Etcd, err error) {
 	e = &Etcd{binary: binary, dir: dir}
-	if err := e.writeCertificate(); err != nil {
+	if err := writeCertificate(dir); err != nil {
 		return nil, err
 	}
 	urls, err := freeURLs(ctx, 2*members)
@@ -160,7 +160,7 @@ func (e *Etcd) follow(from *json.Decoder, to io.Writer) (Result, error) {
 
 // writeCertificate makes the one key and self-signed certificate that servers,
 // peers and clients use. P-256 is what etcd's users have.
-func (e *Etcd) writeCertificate() error {
+func writeCertificate(dir string) error {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return err
@@ -180,8 +180,8 @@ func (e *Etcd) writeCertificate() error {
 		return err
 	}
 	return errors.Join(
-		os.WriteFile(e.path("cert.pem"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), 0o600),
-		os.WriteFile(e.path("key.pem"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), 0o600))
+		os.WriteFile(filepath.Join(dir, "cert.pem"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), 0o600),
+		os.WriteFile(filepath.Join(dir, "key.pem"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), 0o600))
 }
 
 // freeURLs are addresses that nobody listened at a moment ago: etcd wants to be

@@ -54,7 +54,7 @@ func (s *Suite) measureHistory(ctx context.Context) error {
 			{"receipts, cached", receiptAt(last.View), 200, true},
 			{"receipts, cold", receiptAt(last.View), 200, false},
 		} {
-			load := Load{Status: kind.status, Again: 202, Request: func(c, i int) []byte { return kind.request(spreadOver(c*coldReads/pastConnections+i, last.SeqNo)) }}
+			load := Load{Status: kind.status, Again: []int{202}, Request: func(c, i int) []byte { return kind.request(spreadOver(c*coldReads/pastConnections+i, last.SeqNo)) }}
 			if load.Each = coldReads / pastConnections; kind.status == 200 && !kind.cached {
 				// Others than those that the reads above have left in memory.
 				load.Request = func(c, i int) []byte {

@@ -22,12 +22,15 @@ type Target struct {
 }
 
 // Load is one run. Each connection sends its next request when it has the answer to the
-// last one.
+// last one, and with a Rate not before the request is due.
 type Load struct {
 	Targets     []Target // connections are distributed evenly over them
 	Watch       []int    // IDs of the processes whose processor time is measured
 	Connections int
 	Duration    time.Duration
+	// Rate is the number of requests that are due in each second, over all connections, however
+	// slow the answers are. 0 means as many as are answered.
+	Rate int
 	// Each is the number of different requests that each connection sends. If it is 0,
 	// requests are repeated until the time has passed.
 	Each int
@@ -38,8 +41,8 @@ type Load struct {
 	Distinct int
 	// Status is the required HTTP status of every answer; 0 means 200.
 	Status int
-	// Again is a status after which a request is repeated; 0 means none.
-	Again int
+	// Again has the statuses after which a request is repeated.
+	Again []int
 	// Committed requires that every answer reports a committed transaction.
 	Committed bool
 }
@@ -47,6 +50,7 @@ type Load struct {
 // Result is the result of a load.
 type Result struct {
 	Requests int
+	Answered []int // requests of each target
 	Elapsed  time.Duration
 	P50, P99 time.Duration
 	CPU      []time.Duration // of each watched process, per request
@@ -89,29 +93,22 @@ func (l Load) Run(ctx context.Context) (Result, error) {
 
 	before := processorTimes(l.Watch)
 	start := time.Now()
-	end := start.Add(l.Duration)
 	latencies := make([][]time.Duration, l.Connections)
 	errs := make([]error, l.Connections)
 	var wg sync.WaitGroup
 	for i, c := range conns {
 		wg.Go(func() {
-			for n := 0; ctx.Err() == nil && (l.Each == 0 || n < l.Each); n++ {
-				sent := time.Now()
-				if sent.After(end) {
-					return
-				}
-				if err := l.once(c, requests[i][n%l.Distinct]); err != nil {
-					errs[i] = err
-					return
-				}
-				latencies[i] = append(latencies[i], time.Since(sent))
-			}
+			latencies[i], errs[i] = l.send(ctx, start, i, func(n int) error { return l.once(c, requests[i][n%l.Distinct]) })
 		})
 	}
 	wg.Wait()
 	res := Result{Elapsed: time.Since(start), CPU: processorTimes(l.Watch)}
 	if err := errors.Join(append(errs, ctx.Err())...); err != nil {
 		return Result{}, err
+	}
+	res.Answered = make([]int, len(l.Targets))
+	for i := range latencies {
+		res.Answered[i%len(l.Targets)] += len(latencies[i])
 	}
 	all := slices.Concat(latencies...)
 	slices.Sort(all)
@@ -127,10 +124,36 @@ func (l Load) Run(ctx context.Context) (Result, error) {
 	return res, nil
 }
 
+// send sends the requests of one connection, and returns their times. A request that is due while
+// the one before has no answer yet counts from when it was due. Otherwise a slow answer would
+// leave out just those requests that it delays ("coordinated omission").
+func (l Load) send(ctx context.Context, start time.Time, connection int, request func(n int) error) (latencies []time.Duration, err error) {
+	for n := 0; ctx.Err() == nil && (l.Each == 0 || n < l.Each); n++ {
+		due := time.Now()
+		if l.Rate > 0 {
+			due = start.Add(time.Duration(float64(n*l.Connections+connection) * float64(time.Second) / float64(l.Rate)))
+		}
+		if due.Sub(start) >= l.Duration {
+			break
+		}
+		if early := time.Until(due); l.Rate > 0 && early > 0 {
+			if err := sleepFor(ctx, early); err != nil {
+				return nil, err
+			}
+			due = time.Now() // a late timer is not the node's fault
+		}
+		if err := request(n); err != nil {
+			return nil, err
+		}
+		latencies = append(latencies, time.Since(due))
+	}
+	return latencies, nil
+}
+
 // once sends a request and makes sure that the answer counts.
 func (l Load) once(c *conn, request []byte) error {
 	a, err := c.exchange(request)
-	for err == nil && a.status == l.Again && l.Again != 0 {
+	for err == nil && slices.Contains(l.Again, a.status) {
 		a, err = c.exchange(request)
 	}
 	if err == nil && a.status != l.Status {
@@ -250,4 +273,9 @@ func PostCommitted(path, body string) []byte {
 // Get returns a GET request, as bytes to send.
 func Get(path string) []byte {
 	return fmt.Appendf(nil, "GET %s HTTP/1.1\r\nhost: bench\r\n\r\n", path)
+}
+
+// withHeader adds a header line to a request.
+func withHeader(request []byte, line string) []byte {
+	return bytes.Replace(request, []byte("\r\n"), []byte("\r\n"+line+"\r\n"), 1)
 }

@@ -19,19 +19,19 @@ func (s *Suite) measureOne(ctx context.Context) error {
 		bundle       json.RawMessage
 		goal         goal
 	}{
-		{"native", "logging", nil, goal{"≤ 40 (CCF 55)", "≤ 25 (CCF 32)"}},
-		{"JS fresh", "synod-node", scriptBundle("", ""), goal{"≤ 110 (CCF 333)", "≤ 100 (CCF 331)"}},
-		{"JS reuse", "synod-node", scriptBundle("k", ""), goal{"≤ 90 (CCF 109)", "≤ 65 (CCF 65)"}},
+		{"native", "logging", nil, goal{"≤ 40", "≤ 25"}},
+		{"JS fresh", "synod-node", scriptBundle("", ""), goal{"≤ 110", "≤ 100"}},
+		{"JS reuse", "synod-node", scriptBundle("k", ""), goal{"≤ 90", "≤ 65"}},
 	} {
 		err := s.with(ctx, Plan{Binary: c.binary, Nodes: 1, Bundle: c.bundle}, func(service *Service) error {
 			s.subject = c.name + ", one node"
 			s.figure("start", 0, map[string]float64{"until_open_ms": inMillis(service.Started)})
-			s.printf("\n%s, one node: process start → open, three members, voted: %s (goal ≤ 0.7 s; CCF 6.3–7.5 s); at rest %.0f MB, %.1f %% of a core\n",
+			s.printf("\n%s, one node: process start → open, three members, voted: %s (goal ≤ 0.7 s); at rest %.0f MB, %.1f %% of a core\n",
 				c.name, service.Started.Round(time.Millisecond), mb(residentBytes(service.Nodes[0].PID)), idle(ctx, time.Second, service.PIDs()...)[0])
 			if err := s.loads(ctx, service, c.goal); err != nil {
 				return err
 			}
-			return s.quiet(ctx, service, "≤ 5 ms; CCF 491 ms")
+			return s.quiet(ctx, service, "≤ 5 ms")
 		})
 		if err != nil {
 			return fmt.Errorf("%s: %w", c.name, err)

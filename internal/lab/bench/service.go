@@ -23,10 +23,12 @@ import (
 
 // Plan describes a service to start.
 type Plan struct {
-	Binary string // program of the nodes
-	Dir    string // each node has its own directory below it
-	Nodes  int
-	Bundle json.RawMessage // the JavaScript application to deploy, or nil
+	Binary  string // program of the nodes
+	Dir     string // each node has its own directory below it
+	Nodes   int
+	Readers int             // nodes that do not vote, after the others
+	Delay   time.Duration   // of the links between nodes, in each direction
+	Bundle  json.RawMessage // the JavaScript application to deploy, or nil
 	// ElectionTimeout is the nodes' consensus.election_timeout. If it is empty, CCF's
 	// default applies.
 	ElectionTimeout string
@@ -55,6 +57,7 @@ type Service struct {
 	signers    []*client.KeySigner // of the members
 	encryption []string            // their encryption keys, PEM
 	lives      int                 // how often it was recovered
+	links      []*link             // one before each node, if the plan has a delay
 	ledger     string              // directory of the nodes' ledger, if not in theirs
 }
 
@@ -92,7 +95,7 @@ func StartService(ctx context.Context, plan Plan) (s *Service, err error) {
 	if err := s.reach(ctx, first); err != nil {
 		return s, err
 	}
-	for range plan.Nodes - 1 {
+	for range plan.Nodes + plan.Readers - 1 {
 		if _, err := s.Join(ctx, false); err != nil {
 			return s, err
 		}
@@ -124,6 +127,9 @@ func (s *Service) Stop() error {
 		if n.cmd.ProcessState == nil {
 			errs = append(errs, n.cmd.Wait())
 		}
+	}
+	for _, l := range s.links {
+		l.stop()
 	}
 	return errors.Join(errs...)
 }
@@ -192,16 +198,20 @@ func (s *Service) start(ctx context.Context, command map[string]any) (*Node, err
 	if err := os.Mkdir(n.Dir, 0o755); err != nil {
 		return nil, err
 	}
+	peers, err := s.peerInterface(ctx, n)
+	if err != nil {
+		return nil, err
+	}
 	all := map[string]any{
 		"network": map[string]any{
-			"node_to_node_interface": map[string]any{"bind_address": "127.0.0.1:0"},
+			"node_to_node_interface": peers,
 			"rpc_interfaces": map[string]any{"main": map[string]any{
 				"bind_address":       "127.0.0.1:0",
 				"http_configuration": map[string]any{"max_body_size": cmp.Or(s.plan.BodyMax, "4MB")}, // a large bundle is a large proposal
 			}},
 		},
 		"command":      command,
-		"output_files": map[string]any{"pid_file": "node.pid", "rpc_addresses_file": "addresses.json"},
+		"output_files": map[string]any{"pid_file": "node.pid", "rpc_addresses_file": "addresses.json", "node_to_node_address_file": "peer.json"},
 	}
 	if s.plan.ElectionTimeout != "" {
 		all["consensus"] = map[string]any{"election_timeout": s.plan.ElectionTimeout}
@@ -236,12 +246,30 @@ func (s *Service) start(ctx context.Context, command map[string]any) (*Node, err
 	return n, nil
 }
 
+// peerInterface returns a node's node_to_node_interface. With a delay, the other nodes reach it
+// through a link.
+func (s *Service) peerInterface(ctx context.Context, n *Node) (map[string]any, error) {
+	peers := map[string]any{"bind_address": "127.0.0.1:0"}
+	if s.plan.Delay == 0 {
+		return peers, nil
+	}
+	l, err := startLink(ctx, s.plan.Delay, func() (string, error) { return n.address(ctx, "peer.json") })
+	if err != nil {
+		return nil, err
+	}
+	s.links, peers["published_address"] = append(s.links, l), l.address
+	return peers, nil
+}
+
 // Join starts another node. It joins through the first node, with the newest snapshot or
 // the whole log.
 func (s *Service) Join(ctx context.Context, snapshot bool) (*Node, error) {
+	join := map[string]any{"target_rpc_address": s.Nodes[0].Address, "fetch_recent_snapshot": snapshot}
+	if len(s.Nodes) >= s.plan.Nodes && s.plan.Readers > 0 {
+		join["reader"] = true
+	}
 	n, err := s.start(ctx, map[string]any{
-		"type": "Join", "service_certificate_file": filepath.Join(s.Nodes[0].Dir, "service_cert.pem"),
-		"join": map[string]any{"target_rpc_address": s.Nodes[0].Address, "fetch_recent_snapshot": snapshot},
+		"type": "Join", "service_certificate_file": filepath.Join(s.Nodes[0].Dir, "service_cert.pem"), "join": join,
 	})
 	if err != nil {
 		return nil, err
@@ -271,17 +299,25 @@ func (s *Service) reach(ctx context.Context, n *Node) error {
 }
 
 // readAddress waits until the node says where it listens.
-func (n *Node) readAddress(ctx context.Context) error {
-	var text []byte
-	if err := n.waitFor(ctx, "addresses.json", &text); err != nil {
-		return err
-	}
+func (n *Node) readAddress(ctx context.Context) (err error) {
+	n.Address, err = n.address(ctx, "addresses.json")
+	return err
+}
+
+// address waits for a file in which the node names the address of one interface.
+func (n *Node) address(ctx context.Context, file string) (string, error) {
 	var addresses map[string]string
-	if err := json.Unmarshal(text, &addresses); err != nil {
-		return err
+	err := poll(ctx, func() error {
+		text, err := os.ReadFile(filepath.Join(n.Dir, file))
+		if err != nil {
+			return err
+		}
+		return json.Unmarshal(text, &addresses) // CCF's file may be half written
+	})
+	for _, address := range addresses {
+		return address, nil
 	}
-	n.Address = addresses["main"]
-	return nil
+	return "", errors.Join(err, fmt.Errorf("%s names no address", file))
 }
 
 // serving waits until a node votes and serves the application. Nodes open
@@ -324,8 +360,8 @@ func (s *Service) open(ctx context.Context, signers []*client.KeySigner) error {
 	// A node that joins before the service is open needs no vote.
 	err := poll(ctx, func() error {
 		trusted, err := s.nodes(ctx, "Trusted")
-		if err == nil && len(trusted) < s.plan.Nodes {
-			err = fmt.Errorf("%d of %d nodes have joined", len(trusted), s.plan.Nodes)
+		if err == nil && len(trusted) < len(s.Nodes) {
+			err = fmt.Errorf("%d of %d nodes have joined", len(trusted), len(s.Nodes))
 		}
 		return err
 	})
@@ -370,7 +406,9 @@ func (s *Service) pass(ctx context.Context, actions ...client.Action) error {
 
 func (n *Node) waitFor(ctx context.Context, name string, content *[]byte) error {
 	return poll(ctx, func() (err error) {
-		*content, err = os.ReadFile(filepath.Join(n.Dir, name))
+		if *content, err = os.ReadFile(filepath.Join(n.Dir, name)); err == nil && len(*content) == 0 {
+			err = fmt.Errorf("%s is empty", name)
+		}
 		return err
 	})
 }

@@ -103,7 +103,7 @@ func (s *Suite) slowReaders(ctx context.Context, service *Service) error {
 	// Everybody else is served at once when they have left.
 	start := time.Now()
 	one.Request = func(_, _ int) []byte { return Get("/app/log/private?id=1") }
-	one.Again = 503
+	one.Again = []int{503}
 	if _, err := one.Run(ctx); err != nil {
 		return fmt.Errorf("after the clients have left: %w", err)
 	}

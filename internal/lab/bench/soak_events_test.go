@@ -4,11 +4,6 @@ package bench
 
 import (
 	"context"
-	"crypto"
-	"crypto/rand"
-	"crypto/rsa"
-	"crypto/sha256"
-	"encoding/base64"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
@@ -138,16 +133,14 @@ func (s *soak) snapshot() {
 	}))
 }
 
-// issuer is an OpenID provider on the loopback interface.
-type issuer struct {
-	url       string
-	key       *rsa.PrivateKey
-	all       []object     // public keys; the ID of each is its position, from 1
-	published atomic.Value // the last two of them
+// servedIssuer is an OpenID provider on the loopback interface.
+type servedIssuer struct {
+	issuer
+	published atomic.Value // its last two keys
 }
 
 func (s *soak) startIssuer() {
-	s.issuer = &issuer{}
+	s.issuer = &servedIssuer{}
 	s.issuer.rotate(s)
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_ = json.NewEncoder(w).Encode(object{"issuer": "https://" + r.Host, "jwks_uri": "https://" + r.Host + "/keys", "keys": s.issuer.published.Load()})
@@ -168,21 +161,13 @@ func (s *soak) refreshTokens() {
 	}
 }
 
-func (i *issuer) rotate(s *soak) {
-	var err error
-	i.key, err = rsa.GenerateKey(rand.Reader, 2048)
-	s.must(err)
-	i.all = append(i.all, object{"kty": "RSA", "kid": strconv.Itoa(len(i.all) + 1), "e": "AQAB", "n": base64.RawURLEncoding.EncodeToString(i.key.N.Bytes())})
+func (i *servedIssuer) rotate(s *soak) {
+	s.must(i.issuer.rotate())
 	i.published.Store(i.all[max(0, len(i.all)-2):])
 }
 
-// bearer returns a header line with a new token under the newest key.
-func (i *issuer) bearer(s *soak, subject int) string {
-	encode := base64.RawURLEncoding.EncodeToString
-	text := encode(fmt.Appendf(nil, `{"alg":"RS256","kid":"%d"}`, len(i.all))) + "." +
-		encode(fmt.Appendf(nil, `{"iss":%q,"sub":"%d","nbf":1,"exp":%d}`, i.url, subject, time.Now().Add(24*time.Hour).Unix()))
-	digest := sha256.Sum256([]byte(text))
-	signature, err := rsa.SignPKCS1v15(nil, i.key, crypto.SHA256, digest[:])
+func (i *servedIssuer) bearer(s *soak, subject int) string {
+	line, err := i.issuer.bearer(subject)
 	s.must(err)
-	return "authorization: Bearer " + text + "." + encode(signature)
+	return line
 }

@@ -28,9 +28,7 @@ func soakMessage(id int) string { return fmt.Sprintf("%032d", id) }
 
 func soakRecord(id int) string { return fmt.Sprintf(`{"id":%d,"msg":"%s"}`, id, soakMessage(id)) }
 
-func getWith(path, header string) []byte {
-	return fmt.Appendf(nil, "GET %s HTTP/1.1\r\nhost: bench\r\n%s\r\n\r\n", path, header)
-}
+func getWith(path, header string) []byte { return withHeader(Get(path), header) }
 
 // under runs an event while new connections to all nodes have each turns.
 func (s *soak) under(each int, event func()) {

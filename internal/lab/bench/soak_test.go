@@ -27,7 +27,7 @@ type soak struct {
 	*Service
 	t       *testing.T
 	clients []*client.Client // of each node
-	issuer  *issuer
+	issuer  *servedIssuer
 	guest   string // ID of the member that the next change of members removes
 	round   int
 

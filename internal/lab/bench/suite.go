@@ -23,6 +23,9 @@ type Suite struct {
 	// Transactions is the number of transactions in the section about memory; 0 means
 	// DefaultTransactions.
 	Transactions int
+	Keys         int    // in the section about keys; 0 means DefaultKeys
+	Rates        []int  // requests a second of the open loop; if empty, shares of what the node can do
+	CCFBin       string // build directory of CCF, to compare with; "" for none
 
 	// Figures has the results of Run, in order.
 	Figures []Figure
@@ -49,6 +52,13 @@ var sections = []section{
 	{"durable", "one and three nodes: committed writes, beside etcd", (*Suite).measureDurable},
 	{"failover", "three nodes: from the loss of the primary to the next committed write", (*Suite).measureFailover},
 	{"join", "three nodes: snapshots under load, and a fourth node that catches up", (*Suite).measureJoin},
+	{"ccf", "one and three nodes: the same loads on a build of CCF (--ccf-bin), in turn", (*Suite).measureCCF},
+	{"open", "one node: writes at fixed rates (--rate), and how long they wait", (*Suite).measureOpen},
+	{"mixed", "one node: transfers, tokens, large values, history; beside a plain Go service", (*Suite).measureMixed},
+	{"keys", "one node: cost of a write, memory and snapshots, up to --keys", (*Suite).measureKeys},
+	{"nodes", "one to nine nodes: committed writes", (*Suite).measureNodes},
+	{"links", "three nodes: committed writes over links with a delay of 1, 10 and 50 ms", (*Suite).measureLinks},
+	{"readers", "three voters and 0, 2 and 4 readers: stale and linearizable reads", (*Suite).measureReaders},
 }
 
 // Sections returns the names of the suite's sections, and a description of each.
@@ -95,8 +105,10 @@ func (s *Suite) with(ctx context.Context, plan Plan, measure func(*Service) erro
 	if plan.Dir, err = os.MkdirTemp(s.Scratch, "service"); err != nil {
 		return err
 	}
-	if plan.Binary, err = filepath.Abs(filepath.Join(s.Bin, plan.Binary)); err != nil {
-		return err
+	if !filepath.IsAbs(plan.Binary) {
+		if plan.Binary, err = filepath.Abs(filepath.Join(s.Bin, plan.Binary)); err != nil {
+			return err
+		}
 	}
 	service, err := StartService(ctx, plan)
 	if err != nil {

@@ -17,15 +17,15 @@ func (s *Suite) measureThree(ctx context.Context) error {
 		s.figure("start and rest", 0, map[string]float64{
 			"until_open_ms": inMillis(service.Started), "primary_core_percent": rest[0], "backup_core_percent": max(rest[1], rest[2]),
 		})
-		s.printf("\nnative, three nodes: first process start → open, three members, voted, three voters: %s; at rest primary %.1f %% of a core (goal ≤ 2; CCF 8.5), backups %.1f and %.1f (CCF 4)\n",
+		s.printf("\nnative, three nodes: first process start → open, three members, voted, three voters: %s; at rest primary %.1f %% of a core (goal ≤ 2), backups %.1f and %.1f\n",
 			service.Started.Round(time.Millisecond), rest[0], rest[1], rest[2])
-		if err := s.loads(ctx, service, goal{"≤ 55 (≤ 20) (CCF 73 (23))", "CCF 32"}); err != nil {
+		if err := s.loads(ctx, service, goal{"≤ 55 (≤ 20)", ""}); err != nil {
 			return err
 		}
 		if err := s.everywhere(ctx, service); err != nil {
 			return err
 		}
-		if err := s.quiet(ctx, service, "≤ 8 ms; CCF 556 ms"); err != nil {
+		if err := s.quiet(ctx, service, "≤ 8 ms"); err != nil {
 			return err
 		}
 		return s.busy(ctx, service)
@@ -39,8 +39,7 @@ func (s *Suite) measureThree(ctx context.Context) error {
 		t := newTable(s.Out)
 		for _, connections := range []int{16, 64} {
 			load := Load{Targets: []Target{service.Nodes[0].Target}, Connections: connections, Request: post}
-			want := map[int]string{16: "CCF 146", 64: "CCF 131 (21)"}[connections]
-			if err := s.row(ctx, t, service, load, "write", want); err != nil {
+			if err := s.row(ctx, t, service, load, "write", ""); err != nil {
 				return err
 			}
 		}
@@ -62,7 +61,7 @@ func (s *Suite) everywhere(ctx context.Context, service *Service) error {
 	}
 	subject := s.subject
 	s.subject += ", sent to all"
-	err := s.row(ctx, t, service, load, "write", "CCF 87 (49)")
+	err := s.row(ctx, t, service, load, "write", "")
 	s.subject = subject
 	if err != nil {
 		return err

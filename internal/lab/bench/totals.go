@@ -26,20 +26,26 @@ func ledgerTotals(dir string) (t totals, err error) {
 	return t, err
 }
 
-func readTotals(dir string) (totals, error) {
-	var t totals
-	err := filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
+// bytesBelow returns the size of the files in a directory of a running node.
+func bytesBelow(dir string) (size int64, err error) {
+	err = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
 		info, err := d.Info()
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil // a chunk was renamed meanwhile
+			return nil // a file was renamed meanwhile
 		}
-		t.bytes += info.Size()
+		if err == nil {
+			size += info.Size()
+		}
 		return err
 	})
-	if err != nil {
+	return size, err
+}
+
+func readTotals(dir string) (t totals, err error) {
+	if t.bytes, err = bytesBelow(dir); err != nil {
 		return t, err
 	}
 	err = ledger.Walk(dir, ledger.WalkOptions{Uncommitted: true}, func(_ ledger.Place, e *ledger.Entry) error {

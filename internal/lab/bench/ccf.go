@@ -1,0 +1,133 @@
+package bench
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// rounds is how often a load runs on each of two services that are compared. The median counts.
+const rounds = 3
+
+// The programs of a build of CCF, below its build directory.
+const (
+	ccfNative = "samples/apps/logging/logging"
+	ccfScript = "js_generic"
+)
+
+// CheckCCF returns an error if dir is neither "" nor a build directory of CCF.
+func CheckCCF(dir string) error {
+	for _, name := range []string{ccfScript, ccfNative} {
+		if _, err := os.Stat(filepath.Join(dir, name)); dir != "" && err != nil {
+			return fmt.Errorf("it lacks %s: build CCF's targets js_generic and logging there", name)
+		}
+	}
+	return nil
+}
+
+// measureCCF sends the same loads to our nodes and to those of a build of CCF. Both services run
+// at the same time, and take turns.
+func (s *Suite) measureCCF(ctx context.Context) error {
+	if s.CCFBin == "" {
+		s.printf("\nno CCF to compare with: name a build directory of CCF with --ccf-bin\n")
+		return nil
+	}
+	dir, err := filepath.Abs(s.CCFBin)
+	if err != nil {
+		return err
+	}
+	s.printf("\nBeside CCF, median of %d runs in turn. The ratios are CCF's figure ÷ ours:\n", rounds)
+	defer s.table()()
+	for _, c := range []struct {
+		name         string
+		ours, theirs string
+		nodes        int
+		bundle       json.RawMessage
+	}{
+		{"native, one node", "logging", ccfNative, 1, nil},
+		{"native, three nodes", "logging", ccfNative, 3, nil},
+		{"JavaScript, fresh", "synod-node", ccfScript, 1, scriptBundle("", "")},
+		{"JavaScript, reused", "synod-node", ccfScript, 1, scriptBundle("k", "")},
+	} {
+		s.subject = c.name
+		// CCF's own benchmarks have this tick. Its default of 10 ms would slow its answers down.
+		theirs := Plan{Binary: filepath.Join(dir, c.theirs), Nodes: c.nodes, Bundle: c.bundle, Config: map[string]any{"tick_interval": "1ms"}}
+		err := s.with(ctx, Plan{Binary: c.ours, Nodes: c.nodes, Bundle: c.bundle}, func(ours *Service) error {
+			return s.with(ctx, theirs, func(ccf *Service) error { return s.compare(ctx, ours, ccf) })
+		})
+		if err != nil {
+			return fmt.Errorf("%s: %w", c.name, err)
+		}
+	}
+	return nil
+}
+
+func (s *Suite) compare(ctx context.Context, ours, ccf *Service) error {
+	for _, c := range []struct {
+		name        string
+		request     func(c, i int) []byte
+		connections int
+	}{{"write", post, 64}, {"read", get, 64}, {"write", post, 1}, {"read", get, 1}} {
+		if len(ours.Nodes) > 1 && c.name == "read" || c.connections == 1 && (len(ours.Nodes) > 1 || ours.plan.Bundle != nil) {
+			continue
+		}
+		results, err := s.inTurn(ctx, Load{Connections: c.connections, Request: c.request}, ours, ccf)
+		if err != nil {
+			return err
+		}
+		us, them := results[0], results[1]
+		values := map[string]float64{}
+		for _, name := range []string{"cpu_us_per_request", "p50_ms", "p99_ms", "resident_mb"} {
+			values[name], values["ccf_"+name] = us[name], them[name]
+			values[unitless(name)+"_ratio"] = them[name] / us[name]
+		}
+		s.figure(c.name, c.connections, values)
+	}
+	return nil
+}
+
+// served is what can take a load.
+type served interface {
+	primary() Target
+	PIDs() []int
+}
+
+func (s *Service) primary() Target { return s.Nodes[0].Target }
+
+// run sends a load to the primary of a service, for the suite's duration.
+func (s *Suite) run(ctx context.Context, load Load, to served) (Result, error) {
+	load.Targets, load.Watch, load.Duration = []Target{to.primary()}, to.PIDs(), s.Duration
+	return load.Run(ctx)
+}
+
+// inTurn sends a load to each service, in several rounds, so that a disturbance of the machine
+// meets them alike. It returns the median of each value, for each service.
+func (s *Suite) inTurn(ctx context.Context, load Load, services ...served) ([]map[string]float64, error) {
+	all := make([]map[string][]float64, len(services))
+	for i := range all {
+		all[i] = map[string][]float64{}
+	}
+	for range rounds {
+		for i, service := range services {
+			res, err := s.run(ctx, load, service)
+			if err != nil {
+				return nil, err
+			}
+			for name, value := range loadValues(res) {
+				all[i][name] = append(all[i][name], value)
+			}
+		}
+	}
+	medians := make([]map[string]float64, len(services))
+	for i, values := range all {
+		medians[i] = map[string]float64{}
+		for name, list := range values {
+			slices.Sort(list)
+			medians[i][name] = list[len(list)/2]
+		}
+	}
+	return medians, nil
+}

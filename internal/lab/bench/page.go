@@ -1,0 +1,83 @@
+package bench
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+)
+
+// WritePage puts the figures into a Markdown page. It replaces the text between the lines
+// "<!-- bench NAME -->" and "<!-- /bench -->" for each section NAME that has figures, and writes
+// the plots into the folder "images" beside the page. Other text stays.
+func (s *Suite) WritePage(path string) error {
+	page, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	for _, part := range sections {
+		figures := slices.DeleteFunc(slices.Clone(s.Figures), func(f Figure) bool { return f.Section != part.name })
+		at := regexp.MustCompile(`(?s)<!-- bench ` + part.name + ` -->\r?\n(.*?)<!-- /bench -->`).FindSubmatchIndex(page)
+		if len(figures) == 0 || at == nil {
+			continue
+		}
+		text := markdown(figures)
+		if p, ok := plots[part.name]; ok {
+			name := "images/bench-" + part.name + ".svg"
+			file := filepath.Join(filepath.Dir(path), filepath.FromSlash(name))
+			if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+				return err
+			}
+			if err := os.WriteFile(file, p.svg(figures), 0o644); err != nil { //nolint:gosec // a page for all
+				return err
+			}
+			text += fmt.Sprintf("![%s](%s)\n\n", p.title, name)
+		}
+		text += fmt.Sprintf("Measured on %s, with loads of %s.\n\n", machine(), s.Duration)
+		page = slices.Concat(page[:at[2]], []byte("\n"+text), page[at[3]:])
+	}
+	return os.WriteFile(path, page, 0o644) //nolint:gosec // a page for all
+}
+
+// markdown writes figures as tables. Figures share a table if they have most of their values in common.
+func markdown(figures []Figure) string {
+	var groups [][]Figure
+	for _, f := range figures {
+		i := slices.IndexFunc(groups, func(g []Figure) bool { return alike(g[0], f) })
+		if i < 0 {
+			i, groups = len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], f)
+	}
+	var b strings.Builder
+	for _, group := range groups {
+		for i, row := range cells(group) {
+			fmt.Fprintf(&b, "| %s |\n", strings.Join(row, " | "))
+			if i == 0 {
+				fmt.Fprintf(&b, "|---%s|\n", strings.Repeat("|--:", len(row)-1))
+			}
+		}
+		b.WriteString("\n")
+	}
+	return b.String()
+}
+
+func alike(a, b Figure) bool {
+	all := maps.Clone(a.Values)
+	maps.Copy(all, b.Values)
+	return 2*(len(a.Values)+len(b.Values)-len(all)) > len(all)
+}
+
+// machine describes the hardware.
+func machine() string {
+	name := runtime.GOARCH
+	info, _ := os.ReadFile("/proc/cpuinfo") // the name is only an addition
+	if m := regexp.MustCompile(`model name\s*: (.+)`).FindSubmatch(info); m != nil {
+		name = string(m[1])
+	}
+	return fmt.Sprintf("%d cores (%s)", runtime.NumCPU(), name)
+}
