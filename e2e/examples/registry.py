@@ -132,6 +132,7 @@ start, end = (int(txid.split(".")[1]) for txid in (txids[2], txids[4]))
 assert list(client.enumerate_statements(start=start, end=end)) == txids[2:5]
 refused("ResourceNotFound", client.get_receipt, client.get("/rules").json()["issuers"][0]["vote"])
 refused("ResourceNotFound", client.get_receipt, f"1.{start}")
+refused("ResourceNotFound", client.get_receipt, "0.0")
 
 Path("last.cose").write_bytes(client.get_transparent_statement(txids[-1]))
 with contextlib.redirect_stdout(io.StringIO()) as printed:

@@ -150,6 +150,12 @@ test('there is one checkpoint for each size', () => {
   expect(ccf.kv['public:registry.checkpoints'].size).toBe(2)
 })
 
+test('an empty register says that it has nothing to prove', () => {
+  const answer = app.get('/proofs/inclusion?index=0&size=1')
+  expect(answer.status).toBe(400)
+  expect(answer.text()).toMatch('The register is empty')
+})
+
 test('refuses numbers outside the register', () => {
   post(acme.sign('a'))
   for (const [path, status] of Object.entries({

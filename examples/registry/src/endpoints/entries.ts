@@ -30,7 +30,8 @@ export const postEntry = scitt(call => {
 function locate(txid = ''): { seqno: number; pending: boolean } {
   if (!/^\d{1,15}\.\d{1,15}$/.test(txid)) throw badRequest('An entry has the ID of its transaction, such as 2.15.')
   const [view, seqno] = txid.split('.').map(Number) as [number, number]
-  const status = ccf.consensus.getStatusForTxId(view, seqno)
+  // The node calls 0.0, the state before the first transaction, committed.
+  const status = seqno === 0 ? 'Invalid' : ccf.consensus.getStatusForTxId(view, seqno)
   if (status === 'Unknown') throw notYet(`This node does not know transaction ${txid}. Check the ID, or ask again.`)
   if (status === 'Invalid') throw notFound(`Transaction ${txid} is not in the ledger. Register the statement again.`)
   return { seqno, pending: status === 'Pending' }

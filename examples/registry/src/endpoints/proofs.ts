@@ -1,6 +1,6 @@
 // Checkpoints, and the proofs that connect statements and earlier checkpoints with them.
 import * as ccfapp from '@microsoft/ccf-app'
-import { base64, hex, notFound } from 'kit/app'
+import { badRequest, base64, hex, notFound } from 'kit/app'
 import { buffer, sha256, utf8 } from '../bytes'
 import { type Checkpoint, type ConsistencyProof, checkpointText, type InclusionProof } from '../formats/answers'
 import { receiptOf, transaction } from '../node'
@@ -36,6 +36,7 @@ export const getCheckpoint = json(({ params }) => {
 })
 
 export const getInclusion = json(({ query }) => {
+  if (size() === 0) throw badRequest('The register is empty. Register a statement first.')
   const total = wholeNumber('size', query.get('size'), 1, size())
   const index = wholeNumber('index', query.get('index'), 0, total - 1)
   const body: InclusionProof = { index, size: total, path: inclusionPath(index, total).map(hash => hex(hash)) }
