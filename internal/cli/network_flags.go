@@ -70,10 +70,8 @@ func (w *networkFlags) apply(c *cobra.Command, body *networkResource) error {
 			return usagef(c, "--deployment-type: want app-source-uri=… or language-runtime=…")
 		}
 	}
-	// The API takes other values for AppCustom, because Azure's samples send invented ones.
-	known := func(name string) bool { return strings.EqualFold(name, w.appType) }
-	if c.Flags().Changed("app-type") && !slices.ContainsFunc(append(model.FirstApps(), model.AppCustom), known) {
-		fmt.Fprintf(c.ErrOrStderr(), "warning: --app-type %q is unknown, so the network gets no application; known: %s\n", w.appType, strings.Join(model.FirstApps(), ", "))
+	if c.Flags().Changed("app-type") {
+		warnOfUnknownApp(c, w.appType)
 	}
 	if w.appType != "" || w.runtime != "" {
 		if p.DeploymentType == nil {
@@ -113,3 +111,12 @@ func (w *networkFlags) apply(c *cobra.Command, body *networkResource) error {
 }
 
 var appTypeHelp = "first application: " + strings.Join(model.FirstApps(), ", ") + "; or " + model.AppCustom + ": members deploy one"
+
+// warnOfUnknownApp warns of a misspelt --app-type. The API takes unknown values for AppCustom, because
+// Azure's samples send invented ones.
+func warnOfUnknownApp(c *cobra.Command, app string) {
+	known := append(model.FirstApps(), model.AppCustom)
+	if app != "" && !slices.ContainsFunc(known, func(name string) bool { return strings.EqualFold(name, app) }) {
+		fmt.Fprintf(c.ErrOrStderr(), "warning: --app-type %q is unknown, so no application is installed; known: %s\n", app, strings.Join(known, ", "))
+	}
+}

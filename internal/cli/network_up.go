@@ -43,6 +43,7 @@ written to the same directory. Run the command again to resume after a failure.`
 		if dir := filepath.Base(path); !filepath.IsLocal(dir) {
 			return usagef(cmd, "%q: this system does not allow a directory of that name, which the keys need", dir)
 		}
+		warnOfUnknownApp(cmd, *app)
 		up := &networkUp{control: n, path: path, dir: filepath.Base(path)}
 		return up.run(cmd.Context(), p, *nodes, *app)
 	}
