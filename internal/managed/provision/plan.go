@@ -310,7 +310,8 @@ func (p *planner) planRenewal() {
 	due := func(end time.Time) bool { return !end.IsZero() && end.Sub(p.o.Now) <= life/3 }
 	is := due(p.o.Service.NotAfter)
 	for _, n := range p.o.Nodes {
-		is = is || n.Status == "Trusted" && n.Alive && due(n.CertificateNotAfter)
+		// A reader that is cut off gets no new certificate, so it would cause one renewal after another.
+		is = is || n.Status == "Trusted" && n.Alive && (!n.Reader || n.Serves) && due(n.CertificateNotAfter)
 	}
 	if is {
 		p.add(Step{Kind: StepRenew, Ordinal: -1, NodeID: p.o.Service.Primary, Reason: "TwoThirds"})

@@ -43,6 +43,7 @@ func TestPlanReaders(t *testing.T) {
 		"one without a machine is unwanted": {0, three + ",3 ew", nil, "DiscardNode 3 TooMany*"},
 		"a retired one is forgotten":        {0, three + ",3 reR", nil, "ForgetNode 3 Retired*"},
 		"a certificate is due":              {1, three + ",3 tE", func(o *Observed) { o.Nodes[3].CertificateNotAfter = noon }, "RenewCertificates TwoThirds"},
+		"but it cannot get a new one":       {1, three + ",3 te", func(o *Observed) { o.Nodes[3].CertificateNotAfter = noon }, "Wait Joining"},
 
 		"a reader replaces no voter":           {1, "0 Pvt,1 vt,3 tEz", nil, "StartNode Join b first Missing"},
 		"a joining reader delays no voter":     {1, "0 Pvt,1 vtz,2 vtd,3 ew", nil, "StartNode Join a first Missing"},
