@@ -12,7 +12,7 @@ var (
 	smallWrite = regexp.MustCompile(`^(\t+)(store(?:16|32|64)\(m\.memory, |m\.memory\[)`)
 	bulkWrite  = regexp.MustCompile(`^(\t+)memory_(?:copy|fill|zero)\(m\.memory, `)
 	// These uses of the memory change nothing that a snapshot does not bring back.
-	otherUse = regexp.MustCompile(`load(?:16|32|64)\(m\.memory, |\((m\.memory\[)|len\(m\.memory\)|memory_grow\(&m\.memory, |` +
+	otherUse = regexp.MustCompile(`load(?:16|32|64)\(m\.memory, |\bint(?:8|32|64)\(m\.memory\[|len\(m\.memory\)|memory_grow\(&m\.memory, |` +
 		`^\tmemory_init\(m\.memory, data|^\tm\.memory = make\(|^\treturn &m\.memory$`)
 	structTail = regexp.MustCompile(`(?s)(type Module struct \{\n.*?\n)\}\n`)
 )

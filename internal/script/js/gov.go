@@ -68,7 +68,8 @@ func (g *govCache) clear() {
 
 // CallGov evaluates a module and calls one of its exported functions. It returns the result
 // as JSON, or nil for undefined. If the function or the evaluation of the module throws an
-// exception, the error is an *Exception. The module's body runs once in each call. For calls without Within, compiling may take up to a minute.
+// exception, the error is an *Exception. The module's body runs once in each call. For calls without
+// Within, compiling may take up to a minute.
 func (e *Engine) CallGov(ctx context.Context, c GovCall) (json.RawMessage, error) {
 	args, err := encodeArgs(c.Function, c.Args)
 	if err != nil {
