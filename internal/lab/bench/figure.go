@@ -1,6 +1,8 @@
 package bench
 
 import (
+	"maps"
+	"math"
 	"strings"
 	"time"
 )
@@ -15,8 +17,10 @@ type Figure struct {
 	Values map[string]float64 `json:"values"`
 }
 
-// figure notes a measurement of the section and subject of now.
+// figure notes a measurement of the section and subject of now. It leaves out the results of a
+// division by zero, which JSON cannot write: on some systems, time and memory of a node read as 0.
 func (s *Suite) figure(of string, connections int, values map[string]float64) {
+	maps.DeleteFunc(values, func(_ string, v float64) bool { return math.IsNaN(v) || math.IsInf(v, 0) })
 	if s.subject != "" {
 		of = strings.TrimSuffix(s.subject+", "+of, ", ")
 	}

@@ -27,3 +27,12 @@ func TestFigures(t *testing.T) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
+
+// Without /proc, all processor times are 0. The other figures of a long run must not be lost.
+func TestFigureWithoutProcessorTime(t *testing.T) {
+	s, ours, theirs := &Suite{}, 0.0, 0.0
+	s.figure("read", 1, map[string]float64{"p50_ms": 2, "cpu_ratio": theirs / ours, "with_own_cores_per_s": 1e6 / ours})
+	if got, err := json.Marshal(s.Figures[0].Values); err != nil || string(got) != `{"p50_ms":2}` {
+		t.Errorf("got %s, %v", got, err)
+	}
+}

@@ -95,7 +95,7 @@ func (s *Suite) spreadReads(ctx context.Context, service *Service, consistency s
 		} else if i < service.plan.Nodes {
 			name = "backup_cpu_us_per_request"
 		}
-		own := max(micros(cpu)*float64(res.Requests)/float64(max(res.Answered[i], 1)), 1)
+		own := micros(cpu) * float64(res.Requests) / float64(max(res.Answered[i], 1))
 		values[name] = max(values[name], own)
 		values["with_own_cores_per_s"] += 1e6 / own
 	}
