@@ -8,6 +8,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -220,15 +221,24 @@ func leaves(value []byte) map[string]string {
 }
 
 // ownLeaves adds the data of a member, user or node. Applications compare its names and values, so they are
-// shown as they are written.
+// shown as they are written. Quotes tell apart what would look the same, such as false and the text "no".
 func ownLeaves(out map[string]string, name string, v any) {
 	switch v := v.(type) {
 	case nil:
 	case map[string]any:
+		if len(v) == 0 && name != "data" {
+			out[name] = "{}"
+		}
 		for key, field := range v {
+			if strings.ContainsAny(key, `,"`) {
+				key = strconv.Quote(key)
+			}
 			ownLeaves(out, name+", "+Visible(key), field)
 		}
 	case string:
+		if v == "yes" || v == "no" || v == "empty" || v != strings.TrimSpace(v) || json.Valid([]byte(v)) {
+			v = strconv.Quote(v)
+		}
 		out[name] = cmp.Or(Visible(v), "empty")
 	case bool:
 		out[name] = map[bool]string{true: "yes", false: "no"}[v]

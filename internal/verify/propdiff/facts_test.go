@@ -23,3 +23,24 @@ func TestOwnData(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
+
+// TestOwnDataHidesNoChange: to a script, the text "no" and an empty object are true.
+func TestOwnDataHidesNoChange(t *testing.T) {
+	for _, c := range []struct {
+		before, after string
+		want          Fact
+	}{
+		{`{"admin":false}`, `{"admin":"no"}`, Fact{What: "User u: data, admin", Old: "no", New: `"no"`}},
+		{`{"limit":1}`, `{"limit":"1"}`, Fact{What: "User u: data, limit", Old: "1", New: `"1"`}},
+		{`{"role":""}`, `{"role":"empty"}`, Fact{What: "User u: data, role", Old: "empty", New: `"empty"`}},
+		{`{"role":"a"}`, `{"role":"a "}`, Fact{What: "User u: data, role", Old: "a", New: `"a "`}},
+		{`{}`, `{"admin":{}}`, Fact{What: "User u: data, admin", New: "{}"}},
+		{`{"a":{"b":1}}`, `{"a":{"b":1},"a, b":1}`, Fact{What: `User u: data, "a, b"`, New: "1"}},
+	} {
+		row := func(data string) []byte { return []byte(`{"user_data":` + data + `}`) }
+		got := Facts([]Change{{Table: tables.Users, Key: "u", Old: row(c.before), New: row(c.after)}}, nil)
+		if !slices.Equal(got, []Fact{c.want}) {
+			t.Errorf("%s to %s: got %+v, want %+v", c.before, c.after, got, c.want)
+		}
+	}
+}
