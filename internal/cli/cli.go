@@ -239,6 +239,8 @@ func refusedHint(e *synod.Error) string {
 		return "the constitution rejected the proposal's actions or arguments"
 	case synod.CodeRequestBodyTooLarge:
 		return "the node's operator can raise max_body_size in the interface's http_configuration"
+	case "ServiceNotWaitingForRecoveryShares":
+		return "members submit shares after the proposal of `synod recovery open` is accepted, until there are enough. `synod recovery status` shows the next step"
 	}
 	return ""
 }
