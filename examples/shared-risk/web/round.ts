@@ -20,7 +20,8 @@ export function roundPart({ overview, round }: Session, choose: (name: string) =
         el('meter', { max: total || 1, value: total ? spent : 1, 'aria-label': 'Spent part of the budget' }),
         `${spent} of ${total} spent, in all rounds`,
       ],
-      ['A new question', `costs ${round.epsilon_per_question}. Your party has ${round.questions_left} left`],
+      ['A new question', `costs ${round.epsilon_per_question} of the budget`],
+      ['Questions left', `${round.questions_left} for your party`],
     ]),
     el(
       'details',
