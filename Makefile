@@ -32,7 +32,7 @@ portal: ## the browser portal into internal/managed/portal/dist (nothing to do i
 	@if command -v node >/dev/null; then node portal/build.mjs; else echo "no Node.js: the portal is left out" >&2; fi
 
 examples: ## the example applications that the managed service offers; without Node.js they are left out
-	@if command -v npm >/dev/null; then $(MAKE) -s $(EXAMPLE_DEPS) && $(GO) run ./tools/examples; else echo "no Node.js: the example applications are left out" >&2; fi
+	@if command -v npm >/dev/null; then $(MAKE) -s $(EXAMPLE_DEPS) && $(GO) run ./tools/example-bundles; else echo "no Node.js: the example applications are left out" >&2; fi
 
 run: build ## a managed service with its portal, gone again with Ctrl-C
 	bin/synod server --temp

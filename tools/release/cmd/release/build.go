@@ -92,7 +92,7 @@ func (b *builder) prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := b.run(ctx, nil, "go", "run", "./tools/examples"); err != nil {
+	if err := b.run(ctx, nil, "go", "run", "./tools/example-bundles"); err != nil {
 		return err
 	}
 	return b.writeOverlay()

@@ -1,4 +1,4 @@
-// Command examples builds the example applications with which a managed network can start. Run
+// Command example-bundles builds the example applications with which a managed network can start. Run
 // it in the root of the repository, after npm ci in examples.
 package main
 
