@@ -87,7 +87,7 @@ func TestFourEyesService(t *testing.T) {
 	})
 
 	t.Run("the commands agree, and share a folder of used approvals", func(t *testing.T) {
-		early := s.download(t, s.approve(t, "shop", change, time.Now().Add(24 * time.Hour).Format(time.RFC3339)))
+		early := s.download(t, s.approve(t, "shop", change, time.Now().Add(24*time.Hour).Format(time.RFC3339)))
 		for first, verifier := range eyesVerifiers(t) {
 			used := t.TempDir()
 			verifier.wants(t, 3, "refused (early)", s.ServiceCert, change, "--used", used, early)

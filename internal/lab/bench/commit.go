@@ -44,7 +44,7 @@ func (m Commit) Run(ctx context.Context, t Target) (CommitResult, error) {
 			return CommitResult{}, ctx.Err()
 		case <-ticker.C:
 		}
-		a, err := writes.roundTrip(m.Request(i), 200)
+		a, err := writes.roundTrip(m.Request(i))
 		if err != nil {
 			return CommitResult{}, err
 		}
@@ -52,7 +52,7 @@ func (m Commit) Run(ctx context.Context, t Target) (CommitResult, error) {
 		poll := Get("/app/tx?transaction_id=" + a.txID)
 		for {
 			time.Sleep(pollGap)
-			p, err := polls.roundTrip(poll, 200)
+			p, err := polls.roundTrip(poll)
 			if err != nil {
 				return CommitResult{}, err
 			}

@@ -186,7 +186,7 @@ func waitQuiet(ctx context.Context, t Target) (synod.TxID, error) {
 	defer conn.Close()
 	var last synod.TxID
 	for ctx.Err() == nil {
-		a, err := conn.roundTrip(Get("/app/commit"), 200)
+		a, err := conn.roundTrip(Get("/app/commit"))
 		if err != nil {
 			return last, err
 		}

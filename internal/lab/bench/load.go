@@ -153,7 +153,7 @@ func (l Load) send(ctx context.Context, start time.Time, connection int, request
 // once sends a request and makes sure that the answer counts.
 func (l Load) once(c *conn, request []byte) error {
 	a, err := c.exchange(request)
-	for err == nil && slices.Contains(l.Again, a.status) {
+	for first := time.Now(); err == nil && slices.Contains(l.Again, a.status) && time.Since(first) < patience; {
 		a, err = c.exchange(request)
 	}
 	if err == nil && a.status != l.Status {
@@ -198,11 +198,11 @@ type answer struct {
 	body    []byte // valid until the next round trip
 }
 
-// roundTrip sends a request, whose answer must have a status.
-func (c *conn) roundTrip(request []byte, want int) (answer, error) {
+// roundTrip sends a request, whose answer must have the status 200.
+func (c *conn) roundTrip(request []byte) (answer, error) {
 	a, err := c.exchange(request)
-	if err == nil && a.status != want {
-		err = fmt.Errorf("status %d where %d was expected: %s", a.status, want, a.body)
+	if err == nil && a.status != 200 {
+		err = fmt.Errorf("status %d where 200 was expected: %s", a.status, a.body)
 	}
 	return a, err
 }

@@ -17,10 +17,13 @@ var mixedSource string
 func mixedBundle() (json.RawMessage, error) {
 	endpoints := map[string]any{}
 	for _, e := range []struct{ method, function, mode, policy string }{
-		{"post", "transfer", "readwrite", "user_cert"}, {"get", "whoami", "readonly", "jwt"},
-		{"post", "store", "readwrite", "user_cert"}, {"get", "load", "readonly", "user_cert"},
+		{"post", "transfer", "readwrite", "user_cert"},
+		{"get", "whoami", "readonly", "jwt"},
+		{"post", "store", "readwrite", "user_cert"},
+		{"get", "load", "readonly", "user_cert"},
 		{"get", "past", "historical", "user_cert"},
-		{"post", "fill", "readwrite", "user_cert"}, {"get", "sum", "readonly", "user_cert"},
+		{"post", "fill", "readwrite", "user_cert"},
+		{"get", "sum", "readonly", "user_cert"},
 	} {
 		endpoints["/"+e.function] = map[string]any{e.method: map[string]any{
 			"js_module": "mixed.js", "js_function": e.function, "mode": e.mode, "forwarding_required": "sometimes", "authn_policies": []string{e.policy},
@@ -95,7 +98,7 @@ func workloads(ctx context.Context, service *Service) ([]workload, error) {
 	defer c.Close()
 	var past []string
 	for i := range 100 {
-		a, err := c.roundTrip(withHeader(transferAmong(10)(0, i), "x-synod-wait: committed"), 200)
+		a, err := c.roundTrip(withHeader(transferAmong(10)(0, i), "x-synod-wait: committed"))
 		if err != nil {
 			return nil, err
 		}

@@ -13,8 +13,14 @@ import (
 
 // units has the ends of the values' names, and what a column's title says for each.
 var units = []struct{ suffix, title string }{
-	{"_us_per_request", ", µs"}, {"_mb_per_s", ", MB/s"}, {"_per_s", "/s"}, {"_ms", ", ms"}, {"_us", ", µs"},
-	{"_mb", ", MB"}, {"_bytes", ", bytes"}, {"_percent", ", %"},
+	{"_us_per_request", ", µs"},
+	{"_mb_per_s", ", MB/s"},
+	{"_per_s", "/s"},
+	{"_ms", ", ms"},
+	{"_us", ", µs"},
+	{"_mb", ", MB"},
+	{"_bytes", ", bytes"},
+	{"_percent", ", %"},
 }
 
 // unitless returns the name of a value without its unit.
