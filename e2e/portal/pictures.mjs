@@ -51,8 +51,8 @@ const states = {
   full: { answer: async route => route.fulfill({ response: await route.fetch() }) },
   partial: { sign: problem, answer: fail }, // what the page has read stays
 }
-// The session and the network itself always answer: without them, all screens look the same.
-const data = /\/portal\/v1\/(?!session$|events|networks\/bank$)/
+// The session, its events and the network itself always answer: without them, all screens look the same.
+const data = /\/portal\/v1\/(?!session$|tickets$|events|networks\/bank$)/
 
 const browser = await launch()
 const { origin, visit } = await signIn(browser, dir)

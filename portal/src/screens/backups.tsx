@@ -31,7 +31,8 @@ import {
 import { Act, How, run } from './act'
 import { Crumb, type PageProps } from './network'
 
-const everyOf = (s: number) => (s ? `every ${duration(s)}` : 'never')
+const periods: Record<number, string> = { 3600: 'hour', 86400: 'day' }
+const everyOf = (s: number) => (s ? `every ${periods[s] ?? duration(s)}` : 'never')
 const key = (n: api.Network, what: string) => ['network', n.name.toLowerCase(), what]
 
 // lossOf says what is gone if all nodes are lost now.

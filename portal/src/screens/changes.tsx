@@ -7,7 +7,7 @@ import type { Action } from '../intents'
 import { isKnown, sentenceOf } from '../titles'
 import { diffLines } from '../ui/diff'
 import { DiffView } from '../ui/diffview'
-import { EmptyState, Mark, Notice, Panel, Table, count, plain, type Tone } from '../ui/ui'
+import { EmptyState, Facts, Mark, Notice, Panel, Table, count, plain, type Tone } from '../ui/ui'
 import { currentApp, endpointChanges, fileChanges, proposedApp } from './app_changes'
 
 // Changed lists old and new values. Texts of several lines are shown as differences.
@@ -112,13 +112,26 @@ export function ActionList({
   )
 }
 
-// ActionDiff compares an application or a constitution with the present one, in this browser. Other
-// actions have all that they say in their sentence and in Consequences.
+const argument = (v: unknown) => (v === undefined ? 'not given' : plain(typeof v === 'string' ? v : JSON.stringify(v)))
+
+// ActionDiff compares an application or a constitution with the present one, in this browser, and shows
+// the period of a renewal. Other known actions have all that they say in their sentence and in Consequences.
 export function ActionDiff({ n, action, open }: { n: api.Network; action: Action; open: boolean }) {
   const args = (action.args ?? {}) as Record<string, unknown>
   if (open && action.name === 'set_js_app') return <AppDiff n={n} bundle={args.bundle} />
   if (open && action.name === 'set_constitution')
     return <ConstitutionDiff n={n} text={String(args.constitution ?? '')} />
+  if (!isKnown(action.name))
+    return <p className="muted">The portal does not know this action. The constitution decides what it does.</p>
+  if (action.name.endsWith('_certificate_validity'))
+    return (
+      <Facts
+        rows={[
+          ['Valid from', argument(args.valid_from)],
+          ['Days', argument(args.validity_period_days)],
+        ]}
+      />
+    )
   return null
 }
 

@@ -16,7 +16,14 @@ export function useHeld(network: string) {
   })
   const k = useKeysHere()
   const held = k.filter(key => m.data?.some(x => x.memberId === key.memberId))
-  return { held, members: m.data ?? [], loading: m.isLoading, error: m.error, retry: () => void m.refetch() }
+  return {
+    held,
+    members: m.data ?? [],
+    answered: !!m.data,
+    loading: m.isLoading,
+    error: m.error,
+    retry: () => void m.refetch(),
+  }
 }
 
 export function useKeysHere(): Held[] {

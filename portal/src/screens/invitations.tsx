@@ -67,7 +67,16 @@ export function Fingerprint({ of }: { of: { memberId: string; encryptionKey?: st
   return <span className="fingerprint">{text || '…'}</span>
 }
 
-export function Invitations({ n, members }: { n: api.Network; members: api.Member[] }) {
+// With pageFailed, the page already shows a failure, so Invitations adds no second one.
+export function Invitations({
+  n,
+  members,
+  pageFailed,
+}: {
+  n: api.Network
+  members: api.Member[]
+  pageFailed: boolean
+}) {
   const q = useInvitations(n)
   const here = useKeysHere()
   const accepted = (q.data ?? []).filter(i => i.state === 'Accepted')
@@ -77,7 +86,7 @@ export function Invitations({ n, members }: { n: api.Network; members: api.Membe
   const [withdrawing, setWithdrawing] = useState<people.Invitation>()
   const [done, setDone] = useState('')
   const [error, setError] = useState<unknown>()
-  if (q.error)
+  if (q.error && !pageFailed)
     return q.error instanceof Problem && q.error.status === 404 ? null : (
       <ProblemView error={q.error} retry={() => void q.refetch()} />
     )

@@ -3,7 +3,21 @@ import { Link } from 'wouter'
 import type * as api from '../api/portal'
 import { certificateEnd } from '../crypto/x509'
 import { activate, askState, propose } from '../intents'
-import { Button, Dialog, Facts, Hash, Loading, Mark, Notice, Panel, ProblemView, Table, Title, plain } from '../ui/ui'
+import {
+  Button,
+  Dialog,
+  EmptyState,
+  Facts,
+  Hash,
+  Loading,
+  Mark,
+  Notice,
+  Panel,
+  ProblemView,
+  Table,
+  Title,
+  plain,
+} from '../ui/ui'
 import { ActionDialog } from '../propose/dialog'
 import { Crumb, type PageProps } from './network'
 import { isOperator, memberName, useHeld } from './held'
@@ -20,7 +34,7 @@ const recoveryRoles: Record<string, string> = {
 }
 
 export function Members({ n }: PageProps) {
-  const { held, members, loading, error, retry } = useHeld(n.name)
+  const { held, members, answered, loading, error, retry } = useHeld(n.name)
   const [acting, setActing] = useState<api.Member>()
   const [adding, setAdding] = useState(false)
   const [inviting, setInviting] = useState(false)
@@ -49,8 +63,8 @@ export function Members({ n }: PageProps) {
           members.length > 0 && (
             <>
               {voters.length} of {members.filter(m => !isOperator(m)).length} members are active.
-              {voters.length > 0 && ` A majority is ${Math.floor(voters.length / 2) + 1}.`} Members with a recovery
-              share: {recovery.length}. <Mark kind="reported" />
+              {voters.length > 0 && ` A majority is ${Math.floor(voters.length / 2) + 1}.`} Recovery shares:{' '}
+              {recovery.length}. <Mark kind="reported" />
             </>
           )
         }
@@ -74,8 +88,8 @@ export function Members({ n }: PageProps) {
         </Notice>
       )}
       <LowThreshold n={n} holders={recovery.length} />
-      {members.length > 0 && <Invitations n={n} members={members} />}
-      {members.length > 0 && (
+      {answered && <Invitations n={n} members={members} pageFailed={!!error} />}
+      {answered && (
         <Panel flush title="Members">
           <Table
             label="Members"
@@ -85,6 +99,11 @@ export function Members({ n }: PageProps) {
                 memberName(a, a.memberId).localeCompare(memberName(b, b.memberId)),
             )}
             id={m => m.memberId}
+            empty={
+              <EmptyState icon="people" title="No members">
+                The service reports no members. Without an active member, nobody can propose or vote.
+              </EmptyState>
+            }
             columns={[
               {
                 kind: 'name',

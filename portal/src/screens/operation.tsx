@@ -11,6 +11,7 @@ import {
   Button,
   Cli,
   DateTime,
+  EmptyState,
   Facts,
   Glyph,
   Identifier,
@@ -56,13 +57,14 @@ export function OperationSteps({ op }: { op: api.Operation }) {
       {(op.steps ?? []).map((s, i) => {
         const ended = set(s.endedAt)
         const failed = s.status === 'Failed' || s.status === 'Canceled'
+        const outdated = ended && !failed && s.name.startsWith('Wait: ') // its message says what it waited for
         const took = duration(Math.max(0, (ended ? Date.parse(s.endedAt!) : now) - Date.parse(s.startedAt)) / 1000)
         return (
           <li key={i}>
             <Glyph tone={failed ? 'failed' : ended ? 'healthy' : 'working'} />
             <div className="body">
               <b>{stepWords(s.name)}</b>
-              {s.message && <div className={failed ? 'error' : 'muted'}>{plain(s.message)}</div>}
+              {s.message && !outdated && <div className={failed ? 'error' : 'muted'}>{plain(s.message)}</div>}
             </div>
             <span className="muted small">{ended ? took : `running for ${took}`}</span>
           </li>
@@ -163,9 +165,16 @@ export function OperationPage({ id }: { id: string }) {
           tone="healthy"
           actions={
             op.kind !== 'delete' && (
-              <Link className="button primary" href={`/networks/${op.network.name}`}>
-                Open {op.network.name}
-              </Link>
+              <>
+                {op.kind === 'backup' && (
+                  <Link className="button" href={`/networks/${op.network.name}/backups`}>
+                    All backups
+                  </Link>
+                )}
+                <Link className="button primary" href={`/networks/${op.network.name}`}>
+                  Open {op.network.name}
+                </Link>
+              </>
             )
           }
         >
@@ -174,7 +183,7 @@ export function OperationPage({ id }: { id: string }) {
       )}
       <div className="cols wide-left">
         <Panel title="Steps">
-          <OperationSteps op={op} />
+          {op.ended && !op.steps?.length ? <EmptyState slim>No steps.</EmptyState> : <OperationSteps op={op} />}
         </Panel>
         <Panel title="Details">
           <Facts

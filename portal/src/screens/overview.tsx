@@ -94,6 +94,7 @@ function Numbers({ n }: { n: api.Network }) {
   const available = mean(m?.available)
   // The measurements lag behind the state.
   const down = available !== undefined && n.status.conditions?.some(c => c.type === 'Available' && c.status === 'False')
+  const up = n.status.conditions?.some(c => c.type === 'Available' && c.status === 'True')
   const sizes = known(m?.ledgerBytes)
   const grown = sizes.length > 1 ? sizes.at(-1)! - sizes[0]! : 0
   return (
@@ -104,7 +105,9 @@ function Numbers({ n }: { n: api.Network }) {
         unit="%"
         note={
           m && available === undefined
-            ? 'not open yet'
+            ? up
+              ? 'not measured yet'
+              : 'not open yet'
             : down
               ? 'of the last hour; not available now'
               : 'of the last hour'

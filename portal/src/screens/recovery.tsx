@@ -36,7 +36,7 @@ import { Changed } from './trust'
 import { ballotsOf, openAlike } from './votes'
 
 export function Recovery({ n, trust }: PageProps) {
-  const { held, members, error, retry } = useHeld(n.name)
+  const { held, members, answered, error, retry } = useHeld(n.name)
   const key = ['network', n.name.toLowerCase()]
   const q = useQuery({
     queryKey: [...key, 'recovery'],
@@ -143,14 +143,18 @@ export function Recovery({ n, trust }: PageProps) {
       ) : (
         q.data && !q.error && <Notice tone="healthy">The service is open. Nothing to do.</Notice>
       )}
-      {!running && error && <ProblemView error={error} retry={retry} />}
-      {!running && members.length > 0 && (
+      {!running && (error || q.error) && (
+        <ProblemView error={error ?? q.error} retry={error ? retry : () => void q.refetch()} />
+      )}
+      {!running && answered && (
         <Panel flush title="Recovery shares">
           <div className="pad">
-            <p className="prose">
-              If a majority of the nodes is lost for good, {threshold ?? '…'} of {count(holders.length, 'share')}{' '}
-              decrypt the private data. Each share is encrypted to the key of its holder.
-            </p>
+            {holders.length > 0 && (
+              <p className="prose">
+                If a majority of the nodes is lost for good, {threshold ?? '…'} of {count(holders.length, 'share')}{' '}
+                decrypt the private data. Each share is encrypted to the key of its holder.
+              </p>
+            )}
             {!holders.length && (
               <p className="s-attention">
                 No active member holds a share. After a disaster, the private data cannot be recovered.

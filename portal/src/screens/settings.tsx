@@ -1,5 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { Suspense, lazy, useState } from 'react'
+import { nameOf } from '../api/people'
 import * as api from '../api/portal'
 import { applyAppearance } from '../app/appearance'
 import { hush, queries } from '../app/live'
@@ -94,7 +95,7 @@ export function Settings({ signedIn }: { signedIn?: boolean }) {
             ) : (
               <Facts
                 rows={[
-                  ['Signed in as', plain(session?.name || session?.who || '…')],
+                  ['Signed in as', plain(session?.name || nameOf(session?.who ?? '') || '…')],
                   ...(session?.via ? ([['By', plain(session.via)]] as [string, string][]) : []),
                   ['Ends', <DateTime at={session?.until} none="…" />],
                 ]}

@@ -1,7 +1,7 @@
 // The state of a network in words, and the actions that it needs.
 import { Link } from 'wouter'
 import type { Condition, Network, Operation } from '../api/portal'
-import { Status, type Tone } from '../ui/ui'
+import { Notice, Status, type Tone } from '../ui/ui'
 
 export interface Attention {
   kind?: string
@@ -61,6 +61,9 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
   LogsExported: () => ['Logs are not exported', 'logs', 'Logs'],
 }
 
+// A message can end with the command that helps. Here, a link does.
+const COMMAND = / \(synod [a-z ]+\)$/
+
 // attention lists problems and tasks, the most severe first.
 export function attention(n: Network): Attention[] {
   const out: Attention[] = []
@@ -79,7 +82,7 @@ export function attention(n: Network): Attention[] {
     out.push({
       kind: c.type,
       tone,
-      text: [text, c.message || c.reason].filter(Boolean).join(': '),
+      text: [text, c.message?.replace(COMMAND, '') || c.reason].filter(Boolean).join(': '),
       to: `${at}/${to}`,
       action,
     })
@@ -155,12 +158,16 @@ export function stateOf(n: Network): [Tone, string] {
 export function Waits({ n }: { n: Network }) {
   const a = attention(n).find(x => x.kind === 'WaitingForMembers')
   return a ? (
-    <p role="status">
-      <Status tone={a.tone}>{a.text}</Status>{' '}
-      <Link className="button" href={a.to!}>
-        {a.action}
-      </Link>
-    </p>
+    <Notice
+      tone={a.tone}
+      actions={
+        <Link className="button" href={a.to!}>
+          {a.action}
+        </Link>
+      }
+    >
+      {a.text}
+    </Notice>
   ) : null
 }
 

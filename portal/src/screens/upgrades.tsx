@@ -83,16 +83,16 @@ export function Upgrades({ n }: PageProps) {
         </Notice>
       )}
       <Panel flush title="Releases">
-        {list.isLoading ? (
-          <Loading what="the releases" />
-        ) : list.error ? (
+        {list.isLoading && <Loading what="the releases" />}
+        {list.error && (
           <div className="pad">
             <ProblemView error={list.error} retry={() => void list.refetch()} />
           </div>
-        ) : (
+        )}
+        {list.data && (
           <Table
             label="Releases"
-            rows={list.data ?? []}
+            rows={list.data}
             id={r => r.name}
             empty={
               <EmptyState slim>
@@ -121,7 +121,7 @@ export function Upgrades({ n }: PageProps) {
               { kind: 'status', name: 'State', value: state },
               { kind: 'time', name: 'Added', value: r => r.addedAt, extra: true },
               { kind: 'identifier', name: 'Program', value: r => r.digest },
-              { kind: 'actions', name: 'Actions', cell: r => (own(r) ? <span className="muted">–</span> : start(r)) },
+              { kind: 'actions', name: 'Actions', cell: r => !own(r) && start(r) },
             ]}
           />
         )}

@@ -31,7 +31,9 @@ export function Picker({ label, items }: { label: string; items: Item[] }) {
               ))}
           </div>
         ))}
-        {!found.length && <p className="muted blank slim">Nothing matches.</p>}
+        {!found.length && (
+          <p className="muted blank slim">{filter ? 'Nothing matches.' : `No ${label.toLowerCase()}.`}</p>
+        )}
       </nav>
     </div>
   )
