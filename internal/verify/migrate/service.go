@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/textfile"
@@ -77,6 +78,9 @@ func (p *Plan) recoverable(service tables.ServiceInfo, state *kv.Tx) {
 		p.add(Blocks, "ledger", "it does not record where the service begins (current_service_create_txid): recover the service once with CCF 4 or 5")
 	}
 	p.add(Works, "governance", "members (%d) and users (%d) keep their keys", state.Len(tables.Members), state.Len(tables.UserCerts))
+	if n := expiredUsers(state, time.Now()); n > 0 {
+		p.add(Members, "certificates", "those of some users (%d) have expired, so the service refuses them. Afterwards, add these users with new certificates: set_user", n)
+	}
 	if coseOnly(state) {
 		p.add(Changes, "receipts", "COSE-only mode ends: nodes sign too. All transactions get JSON receipts beside their COSE receipts")
 	}
@@ -90,6 +94,17 @@ func (p *Plan) recoverable(service tables.ServiceInfo, state *kv.Tx) {
 		p.add(Members, "tokens", "the signing keys are in the table of CCF 4. Afterwards, propose set_jwt_public_signing_keys for each issuer without auto_refresh")
 	}
 	p.add(Members, "certificates", "afterwards, renew those of the service and the nodes: by default they are valid for one day (docs/operate.md)")
+}
+
+// expiredUsers counts the users whose certificates are no longer valid.
+func expiredUsers(state *kv.Tx, now time.Time) (n int) {
+	state.ForEach(tables.UserCerts, func(_, pem []byte) bool {
+		if cert, err := identity.ParseCertPEM(pem); err == nil && now.After(cert.NotAfter) {
+			n++
+		}
+		return true
+	})
+	return n
 }
 
 // memberData has the fields that Managed CCF sets.
