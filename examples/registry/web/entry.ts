@@ -1,4 +1,4 @@
-// One entry. What it shows comes from the statement whose proofs it checks, not from the service's summary.
+// One entry. What it shows comes from the statement whose proofs it checks, except where it says otherwise.
 import { byId, download, el } from 'kit/web'
 import type { Entry } from '../src/formats/answers'
 import { asBytes, asList } from '../src/formats/cbor'
@@ -53,6 +53,7 @@ export const showEntry = view(byId('entry'), async (index: number) => {
       'Content type': foreign(statement.contentType || 'none'),
       Registered: el('span', {}, time(entry.registeredAt), `, under the rule of transaction ${entry.vote}`),
     }),
+    el('p', { class: 'muted' }, "No proof covers the issuer's name, the time and the rule: the service reports them."),
     preview(statement.payload),
     el(
       'div',
