@@ -66,6 +66,11 @@ func (s *Suite) measureCCF(ctx context.Context) error {
 }
 
 func (s *Suite) compare(ctx context.Context, ours, ccf *Service) error {
+	for _, service := range []*Service{ours, ccf} { // reads need all keys, however short the writes are
+		if _, err := s.run(ctx, Load{Connections: 64, Each: 100, Request: post}, service); err != nil {
+			return err
+		}
+	}
 	for _, c := range []struct {
 		name        string
 		request     func(c, i int) []byte
