@@ -76,7 +76,7 @@ try {
   await seen('heading', { name: 'No networks' }).waitFor()
   await page.getByText('Ann Smith').first().waitFor()
   await page.goto(`${origin}/portal/settings`)
-  await page.getByText('this browser').waitFor()
+  await page.getByText('this browser', { exact: true }).waitFor()
   await look(s, 'settings')
   s.expected.push(/status of 401/) // a read that is under way can arrive after the session has ended
   await seen('button', { name: 'Sign out' }).click()
