@@ -81,6 +81,7 @@ func TestInstalled(t *testing.T) {
 		{"share/completions/zsh/_synod", "/usr/share/zsh/vendor-completions/_synod", "/usr/share/zsh/site-functions/_synod"},
 		{"share/completions/powershell/synod.ps1", "", ""},
 		{"README.md", "/usr/share/doc/synod/README.md", "/usr/share/doc/synod/README.md"},
+		{"examples/kit/README.md", "/usr/share/doc/synod/examples/kit/README.md", "/usr/share/doc/synod/examples/kit/README.md"},
 		{"docs/install.md", "/usr/share/doc/synod/docs/install.md", "/usr/share/doc/synod/docs/install.md"},
 		{"share/doc/LICENSE", "/usr/share/doc/synod/copyright", "/usr/share/licenses/synod/LICENSE"},
 	} {

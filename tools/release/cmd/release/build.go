@@ -179,13 +179,16 @@ func (b *builder) share(ctx context.Context, s stage.Stage) error {
 // document adds the documentation, which errors and manual pages refer to. It has the same folders
 // as the source, so that its links work.
 func document(s stage.Stage) error {
-	if err := copyTree("docs", filepath.Join(s.Dir, "docs"), func(name string, text []byte) (string, []byte, error) {
-		if !slices.Contains([]string{".md", ".png"}, path.Ext(name)) {
-			return "", nil, nil // git ignores it
+	pages := func(name string, text []byte) (string, []byte, error) {
+		if !slices.Contains([]string{".md", ".png", ".svg"}, path.Ext(name)) {
+			return "", nil, nil // a source, or git ignores it
 		}
 		return name, text, nil
-	}); err != nil {
-		return err
+	}
+	for _, dir := range []string{"docs", "examples/bridge", "examples/four-eyes", "examples/kit", "examples/registry", "examples/shared-risk"} {
+		if err := copyTree(dir, filepath.Join(s.Dir, filepath.FromSlash(dir)), pages); err != nil {
+			return err
+		}
 	}
 	for to, from := range map[string]string{
 		"README.md": "README.md", "ARCHITECTURE.md": "ARCHITECTURE.md", "CHANGELOG.md": "CHANGELOG.md",
