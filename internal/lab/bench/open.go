@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// measureOpen sends writes at fixed rates, up to more than the node can answer. A closed loop hides
+// measureOpen sends writes at fixed rates, up to more than a closed loop reaches. A closed loop hides
 // queues: its clients send less whenever the node is slow.
 func (s *Suite) measureOpen(ctx context.Context) error {
 	return s.with(ctx, Plan{Binary: "logging", Nodes: 1}, func(service *Service) error {
