@@ -56,6 +56,7 @@ type scriptApp struct {
 	log      *slog.Logger
 	programs programCache
 	reuse    reuseCache
+	options  optionsCache
 
 	mu        sync.Mutex
 	endpoints map[string]*scriptEndpoint // guarded by mu; by key of the table

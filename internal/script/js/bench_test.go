@@ -42,10 +42,19 @@ export function put(request) {
   return { statusCode: 200, body: { id: msg.id, ...now, by: request.caller.policy, path: request.path } } }
 export function noop() { return {} }
 export function log(request) { const p = request.query.split("="); ccf.kv["records"].set(ccf.strToBuf(p[1]), ccf.strToBuf(request.body.json().msg)); return {body: true} }
+const rows = ccf.kv["rows"], text = ccf.strToBuf;
+export function write(request) { const { id, msg } = request.body.json(); rows.set(text(id.toString()), text(msg)); return { body: true } }
+export function read(request) {
+  for (const part of request.query.split("&")) { const [name, value] = part.split("=");
+    if (name === "id") return { body: { msg: ccf.bufToStr(rows.get(text(value))) } } } }
+export function sum() { let bytes = 0; for (let i = 0; i < 1000; i++) bytes += rows.get(text(String(i))).byteLength; return { body: { bytes } } }
+export function load(request) { return { body: rows.get(text(request.query)) } }
 `,
 }
 
 const benchBody = `{"id":"account-0042","owner":"alice","amount":17,"note":"a note that makes the body about as long as usual......."}`
+
+const benchRecord = `{"id":42,"msg":"01234567890123456789012345678901"}`
 
 // largeModule is about as long, and leaves about as many objects, as a bundle
 // of large: 52 KB.
@@ -64,6 +73,7 @@ func largeModule() string {
 // bench runs one endpoint of the small application, or with large behind it.
 func bench(b *testing.B, backend Backend, path, body, props string, large bool) {
 	s := newService(b, backend)
+	s.app = NewApp(s.eng, fakeHost{}, nil) // no line in the log for each request
 	modules := map[string]string{}
 	for k, v := range benchModules {
 		modules[k] = v
@@ -73,10 +83,15 @@ func bench(b *testing.B, backend Backend, path, body, props string, large bool) 
 		modules["main.js"] = `import "./large.js";` + modules["main.js"]
 	}
 	var fields []string
-	for _, f := range []string{"put", "noop", "log"} {
+	for _, f := range []string{"put", "noop", "log", "write", "read", "sum", "load"} {
 		fields = append(fields, strings.TrimSpace(fmt.Sprintf("POST /%s main.js %s %s", f, f, props)))
 	}
 	s.deploy(modules, fields...)
+	for i := range 1000 {
+		s.tx.Put("rows", fmt.Append(nil, i), make([]byte, 32))
+	}
+	s.tx.Put("rows", []byte("42"), []byte(strings.Repeat("x", 32)))
+	s.tx.Put("rows", []byte("large"), make([]byte, 1<<20))
 	a := s.do("POST", path, body)
 	if a.Status != 200 {
 		b.Fatal(a)
@@ -112,6 +127,12 @@ func BenchmarkRequest(b *testing.B) {
 			{"fresh/large", "/put", benchBody, "", true},
 			{"fresh/noop", "/noop", "", "", false},
 			{"fresh/log", "/log?id=42", `{"msg":"01234567890123456789012345678901"}`, "", false},
+			{"fresh/write", "/write", benchRecord, "", false},
+			{"fresh/read", "/read?id=42", "", "", false},
+			{"fresh/1000 keys", "/sum", "", "", false},
+			{"fresh/1 MB", "/load?large", "", "", false},
+			{"reuse/write", "/write", benchRecord, reuse("k"), false},
+			{"reuse/read", "/read?id=42", "", reuse("k"), false},
 			{"reuse/small", "/put", benchBody, reuse("k"), false},
 			{"reuse/noop", "/noop", "", reuse("k"), false},
 			{"reuse/log", "/log?id=42", `{"msg":"01234567890123456789012345678901"}`, reuse("k"), false},

@@ -34,12 +34,17 @@ type call struct {
 	source string // of the module to call, if the program does not have it
 
 	timer     *timer        // nil between runs
-	spent     time.Duration // how long scripts have run
+	spent     time.Duration // how long scripts of governance have run
 	timedOut  bool
 	recording bool // effects end the evaluation; see program.go
 	quiet     bool // nothing is printed: the run is a trial
 	rawQuery  bool // see rawQueryExtension
+	reused    bool // the interpreter outlives the call
 	written   int  // bytes of keys and values that the script has set
+
+	table  string     // that the script used last
+	permit permission // what access gives for table
+	stored []byte     // the last large value that the script has read
 
 	finalHeaders []app.Field // of ccf.rpc.setFinalHeader
 
@@ -105,12 +110,13 @@ func (v *vm) timed(c *call, f func() error) error {
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 	}
-	t := v.startTimer(c)
-	began := t.now()
+	t, began := v.startTimer(c)
 	c.timer = t
 	defer func() {
 		t.stop()
-		c.spent += t.now().Sub(began)
+		if c.app == nil {
+			c.spent += t.now().Sub(began)
+		}
 	}()
 	err := f()
 	if !t.stop() {
@@ -225,11 +231,11 @@ func (v *vm) jsonOf(r value) (json.RawMessage, error) {
 	if !isString(s) {
 		return nil, nil
 	}
-	text, ok := v.text(s)
+	text, ok := v.textBytes(s)
 	v.free(s)
 	if !ok {
 		v.unlimit()
 		return nil, v.takeException()
 	}
-	return json.RawMessage(text), nil
+	return text, nil
 }

@@ -91,11 +91,20 @@ var converterOps = []hostOp{
 
 // textToBuffer is an ArrayBuffer of a string's UTF-8.
 func (v *vm) textToBuffer(x value) (value, bool) {
-	s, ok := v.text(x)
+	if b, ok := v.asciiView(x); ok {
+		p := v.bufferRoom(len(b))
+		if p == 0 {
+			return valExc, false
+		}
+		// The memory may have moved.
+		copy(v.g.Writable(p, len(b)), v.g.Memory()[int32(x)+stringBytes:])
+		return owned(v.bufferOf(p, len(b)))
+	}
+	b, ok := v.textBytes(x)
 	if !ok {
 		return valExc, false
 	}
-	return owned(v.newBuffer([]byte(s)))
+	return owned(v.newBuffer(b))
 }
 
 // parseCertificate reads the first certificate of PEM text.

@@ -39,7 +39,7 @@ func (s *scriptApp) run(c *app.Context, e *scriptEndpoint) error {
 func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past *app.State) error {
 	tx := c.Tx()
 	seqno, _ := tx.VersionOfPreviousWrite(s.tables.Flush, tables.UnitKey())
-	opts, err := runtimeOptions(tx, s.tables.Options)
+	opts, err := s.options.read(tx, s.tables.Options)
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,11 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 			Execution:  time.Duration(min(opts.MaxExecutionTimeMS, executionMaxMS)) * time.Millisecond,
 		},
 	}
-	start := s.eng.now()
+	var start time.Time
+	logged := s.log.Enabled(c.Context(), slog.LevelInfo)
+	if logged {
+		start = s.eng.now()
+	}
 	var metrics bool
 	if e.props.InterpreterReuse != nil {
 		marker := flushMarker{view: tx.ReadVersion().View, seqno: seqno}
@@ -78,7 +82,7 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 	if err != nil {
 		return s.failure(c, opts, err, run.written)
 	}
-	if metrics && s.log.Enabled(c.Context(), slog.LevelInfo) {
+	if metrics && logged {
 		s.log.LogAttrs(c.Context(), slog.LevelInfo, fmt.Sprintf(
 			"JS execution complete: Method=%s, Path=%s, Status=%d, ExecMilliseconds=%d",
 			e.endpoint.Method, routeOf(c), c.Response().Status, s.eng.now().Sub(start).Milliseconds()),
@@ -179,7 +183,7 @@ func (v *vm) handle(run *call, used int64, f value) error {
 	request := v.spare
 	v.spare = 0
 	if request == 0 {
-		if request = v.invoke(v.request); isException(request) {
+		if request = v.copyAccessors(v.request); isException(request) {
 			return v.takeException()
 		}
 	}
@@ -192,7 +196,7 @@ func (v *vm) handle(run *call, used int64, f value) error {
 		v.free(r)
 		return err
 	})
-	if !v.broken {
+	if run.reused && !v.broken {
 		v.letGo(run, request)
 	}
 	return err
@@ -202,8 +206,7 @@ func (v *vm) handle(run *call, used int64, f value) error {
 // read first, while the request is still there. What cannot be read would be
 // another request's later, so the instance is of no more use then.
 func (v *vm) letGo(run *call, request value) {
-	const refcountBefore = 4 // the count precedes the object
-	if getUint32(v.g.Memory(), int32(request)-refcountBefore) > 1 {
+	if v.references(int32(request)) > 1 {
 		v.unlimit()
 		err := v.timed(run, func() error {
 			if r := v.invoke(v.settle, request); isException(r) {
@@ -222,10 +225,8 @@ func (v *vm) letGo(run *call, request value) {
 // callReused runs the function in an interpreter that earlier requests of
 // the same key left.
 func (s *scriptApp) callReused(run *call, p *program, e *scriptEndpoint, marker flushMarker, opts tables.JSRuntimeOptions) (bool, error) {
-	key := e.props.InterpreterReuse.Key + " (ro)"
-	if run.access == AppReadWrite {
-		key = e.props.InterpreterReuse.Key + " (rw)"
-	}
+	key := reuseName{e.props.InterpreterReuse.Key, run.access}
+	run.reused = true
 	i := s.reuse.take(key, marker)
 	if i != nil {
 		if m, ok := i.loaded[e.props.JSModule]; ok && m.program != p {
@@ -238,7 +239,7 @@ func (s *scriptApp) callReused(run *call, p *program, e *scriptEndpoint, marker 
 		if err != nil {
 			return false, err
 		}
-		i = &reused{vm: v, key: key, marker: marker, loaded: map[string]loadedModule{}}
+		i = &reused{vm: v, key: key, marker: marker, loaded: map[string]loadedModule{}, atoms: map[string]int32{}}
 		if p.pure {
 			i.loaded[e.props.JSModule] = loadedModule{program: p, namespace: p.namespace}
 		}
@@ -256,7 +257,7 @@ func (s *scriptApp) callReused(run *call, p *program, e *scriptEndpoint, marker 
 		if err != nil {
 			return err
 		}
-		f, err := v.export(m.namespace, e.props.JSFunction, e.props.JSModule)
+		f, err := i.export(m, e.props.JSFunction, e.props.JSModule)
 		if err != nil {
 			return err
 		}
@@ -274,6 +275,18 @@ func (s *scriptApp) callReused(run *call, p *program, e *scriptEndpoint, marker 
 	s.eng.observed(v)
 	s.reuse.put(i, opts.MaxCachedInterpreters, s.eng.idleMax)
 	return metrics, err
+}
+
+// export is vm.export for names that come again. Only the name is kept, because a module may
+// assign another function to it.
+func (i *reused) export(m loadedModule, function, module string) (value, error) {
+	v := i.vm
+	atom, ok := i.atoms[function]
+	if !ok {
+		atom = v.newAtom(function)
+		i.atoms[function] = atom
+	}
+	return v.exportAt(m.namespace, atom, function, module)
 }
 
 // load evaluates a module in a live interpreter unless it is there already.

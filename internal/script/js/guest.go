@@ -31,6 +31,8 @@ type guest interface {
 	ContextPtr() int32
 	Malloc(size int32) int32
 	Free(ptr int32)
+	// Realloc allocates, resizes and frees within the heap limit. It throws if that is reached.
+	Realloc(ctx, ptr, size int32) int32
 	NewHostFunction(name, nameLen, length int32) int32
 	SetInterruptHandler(on int32)
 	SetModuleLoader(on int32)
@@ -43,9 +45,7 @@ type guest interface {
 	ToCStringLen(ctx, outLen int32, v value) int32
 	FreeCString(ctx, ptr int32)
 	NewAtomLen(ctx, ptr, n int32) int32
-	NewArrayBufferCopy(ctx, ptr, n int32) value
-	GetArrayBuffer(ctx, outLen int32, v value) int32
-	IsArrayBuffer(v value) int32
+	NewArrayBuffer(ctx, ptr, n, realloc int32) value
 	TypedArrayType(v value) int32
 	GetTypedArrayBuffer(ctx int32, v value, outOffset, outLen, outSize int32) value
 	ParseJSON(ctx, ptr, n, filename int32) value
@@ -62,6 +62,9 @@ type guest interface {
 	FreePropertyEnum(ctx, tab, n int32)
 	AtomToString(ctx, atom int32) value
 	NewArray(ctx int32) value
+	NewObject(ctx int32) value
+	ValueToAtom(ctx int32, v value) int32
+	DefinePropertyValue(ctx int32, obj value, atom int32, v value, flags int32) int32
 	Call(ctx int32, fn, this value, argc, argv int32) value
 	FreeValue(ctx int32, v value)
 	DupValue(ctx int32, v value) value
@@ -85,7 +88,7 @@ type guest interface {
 
 // hostSide is what the engine's imports call.
 type hostSide interface {
-	hostCall(name, nameLen, this, argc, argv int32) int32
+	hostCall(ctx int32, this value, argc, argv, magic, data int32) value
 	hostInterrupt() int32
 	hostModuleNormalize(base, name int32) int32
 	hostModuleLoad(name, outLen int32) int32

@@ -9,6 +9,7 @@ func newTranslated(h hostSide) guest {
 	imports := &translatedImports{h: h}
 	t := &translated{m: engine.New(imports, imports)}
 	imports.m = t.m
+	(*t.m.X__indirect_function_table())[slotHostCall] = h.hostCall
 	t.m.ResetGuard()
 	return t
 }
@@ -63,14 +64,15 @@ func (t *translated) ToCStringLen(ctx, outLen int32, v value) int32 {
 }
 func (t *translated) FreeCString(ctx, ptr int32)         { t.m.XJS_FreeCString(ctx, ptr) }
 func (t *translated) NewAtomLen(ctx, ptr, n int32) int32 { return t.m.XJS_NewAtomLen(ctx, ptr, n) }
-func (t *translated) NewArrayBufferCopy(ctx, ptr, n int32) value {
-	return t.m.XJS_NewArrayBufferCopy(ctx, ptr, n)
+func (t *translated) NewArrayBuffer(ctx, ptr, n, realloc int32) value {
+	return t.m.XJS_NewArrayBuffer(ctx, ptr, n, 0, realloc, 0, 0)
 }
-
-func (t *translated) GetArrayBuffer(ctx, outLen int32, v value) int32 {
-	return t.m.XJS_GetArrayBuffer(ctx, outLen, v)
+func (t *translated) Realloc(ctx, ptr, size int32) int32   { return t.m.Xjs_realloc(ctx, ptr, size) }
+func (t *translated) NewObject(ctx int32) value            { return t.m.XJS_NewObject(ctx) }
+func (t *translated) ValueToAtom(ctx int32, v value) int32 { return t.m.XJS_ValueToAtom(ctx, v) }
+func (t *translated) DefinePropertyValue(ctx int32, obj value, atom int32, v value, flags int32) int32 {
+	return t.m.XJS_DefinePropertyValue(ctx, obj, atom, v, flags)
 }
-func (t *translated) IsArrayBuffer(v value) int32  { return t.m.XJS_IsArrayBuffer(v) }
 func (t *translated) TypedArrayType(v value) int32 { return t.m.XJS_GetTypedArrayType(v) }
 func (t *translated) GetTypedArrayBuffer(ctx int32, v value, outOffset, outLen, outSize int32) value {
 	return t.m.XJS_GetTypedArrayBuffer(ctx, v, outOffset, outLen, outSize)
@@ -155,9 +157,8 @@ type translatedImports struct {
 	m *engine.Module
 }
 
-func (x *translatedImports) Xhost_call(name, n, this, argc, argv int32) int32 {
-	return x.h.hostCall(name, n, this, argc, argv)
-}
+// Xhost_call has no caller: see vm.hostCall.
+func (x *translatedImports) Xhost_call(_, _, _, _, _ int32) int32       { return 0 }
 func (x *translatedImports) Xhost_get_timezone_offset(_, _ int32) int32 { return 0 }
 func (x *translatedImports) Xhost_interrupt() int32                     { return x.h.hostInterrupt() }
 

@@ -3,10 +3,12 @@ package js
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
+	"github.com/tetratelabs/wazero/experimental"
 
 	"synod/internal/script/js/engine"
 )
@@ -29,9 +31,18 @@ func getUint64(mem []byte, at int32) uint64 { return binary.LittleEndian.Uint64(
 type wazeroRuntime struct {
 	rt       wazero.Runtime
 	compiled wazero.CompiledModule
+	link     wazero.CompiledModule // of linkModule
 }
 
 type hostKey struct{}
+
+// linkModule is a WebAssembly module that puts the function env.call at slotHostCall of an
+// engine's table. wazero has no other way to write to a table.
+const linkModule = "\x00asm\x01\x00\x00\x00" +
+	"\x01\x0b\x01\x60\x06\x7f\x7e\x7f\x7f\x7f\x7f\x01\x7e" + // the type of hostCall
+	"\x02\x31\x02\x03env\x04call\x00\x00" + // import the function
+	"\x06engine\x19__indirect_function_table\x01\x70\x00\x00" + // and the table
+	"\x09\x08\x01\x00\x41\xf0\x00\x0b\x01\x00" // at 112, put function 0
 
 func newWazeroRuntime(ctx context.Context) (*wazeroRuntime, error) {
 	// wazero can stop a call when its context ends, but then every call of a
@@ -40,9 +51,10 @@ func newWazeroRuntime(ctx context.Context) (*wazeroRuntime, error) {
 	rt := wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfig().WithMemoryLimitPages(maxPages))
 	host := func(ctx context.Context) hostSide { return ctx.Value(hostKey{}).(hostSide) }
 	env := rt.NewHostModuleBuilder("env")
-	env.NewFunctionBuilder().WithFunc(func(ctx context.Context, name, n, this, argc, argv int32) int32 {
-		return host(ctx).hostCall(name, n, this, argc, argv)
-	}).Export("host_call")
+	env.NewFunctionBuilder().WithFunc(func(_ context.Context, _, _, _, _, _ int32) int32 { return 0 }).Export("host_call")
+	env.NewFunctionBuilder().WithFunc(func(ctx context.Context, realm int32, this value, argc, argv, magic, data int32) value {
+		return host(ctx).hostCall(realm, this, argc, argv, magic, data)
+	}).Export("call")
 	env.NewFunctionBuilder().WithFunc(func(_ context.Context, _, _ int32) int32 { return 0 }).
 		Export("host_get_timezone_offset")
 	env.NewFunctionBuilder().WithFunc(func(ctx context.Context) int32 { return host(ctx).hostInterrupt() }).
@@ -80,16 +92,20 @@ func newWazeroRuntime(ctx context.Context) (*wazeroRuntime, error) {
 	if err != nil {
 		return nil, fmt.Errorf("javascript engine: %w", err)
 	}
-	return &wazeroRuntime{rt: rt, compiled: compiled}, nil
+	link, err := rt.CompileModule(ctx, []byte(linkModule))
+	if err != nil {
+		return nil, fmt.Errorf("javascript engine: %w", err)
+	}
+	return &wazeroRuntime{rt: rt, compiled: compiled, link: link}, nil
 }
 
 // interpreted is the engine under wazero; despite the name it is compiled
 // where wazero has a compiler.
 type interpreted struct {
-	ctx context.Context // carries the hostSide to the imports
-	mod api.Module
-	sp  api.MutableGlobal
-	fns [fnCount]api.Function
+	ctx       context.Context // carries the hostSide to the imports
+	mod, link api.Module
+	sp        api.MutableGlobal
+	fns       [fnCount]api.Function
 	// busy marks functions that are running: an api.Function must not be
 	// called again while it runs, as happens when a host function calls back.
 	busy [fnCount]bool
@@ -101,7 +117,16 @@ func (w *wazeroRuntime) newGuest(ctx context.Context, h hostSide) (guest, error)
 	if err != nil {
 		return nil, fmt.Errorf("javascript engine: %w", err)
 	}
-	i := &interpreted{ctx: ctx, mod: mod}
+	link, err := w.rt.InstantiateModule(experimental.WithImportResolver(ctx, func(name string) api.Module {
+		if name == "engine" {
+			return mod
+		}
+		return nil
+	}), w.link, wazero.NewModuleConfig().WithName(""))
+	if err != nil {
+		return nil, fmt.Errorf("javascript engine: %w", errors.Join(err, mod.Close(ctx)))
+	}
+	i := &interpreted{ctx: ctx, mod: mod, link: link}
 	for id, name := range exportNames {
 		i.fns[id] = mod.ExportedFunction(name)
 	}
@@ -157,7 +182,7 @@ func (i *interpreted) StackPointer() int32      { return int32(uint32(i.sp.Get()
 func (i *interpreted) SetStackPointer(sp int32) { i.sp.Set(uint64(uint32(sp))) }
 func (i *interpreted) ResetGuard()              {}
 func (i *interpreted) Kill()                    {}
-func (i *interpreted) Close()                   { _ = i.mod.Close(i.ctx) }
+func (i *interpreted) Close()                   { _, _ = i.link.Close(i.ctx), i.mod.Close(i.ctx) }
 
 func (i *interpreted) Initialize()             { i.call(fnInitialize) }
 func (i *interpreted) Init() int32             { return int32(uint32(i.call(fnInit))) }
@@ -188,16 +213,20 @@ func (i *interpreted) NewAtomLen(ctx, ptr, n int32) int32 {
 	return int32(uint32(i.call(fnNewAtomLen, u(ctx), u(ptr), u(n))))
 }
 
-func (i *interpreted) NewArrayBufferCopy(ctx, ptr, n int32) value {
-	return value(i.call(fnNewArrayBufferCopy, u(ctx), u(ptr), u(n)))
+func (i *interpreted) NewArrayBuffer(ctx, ptr, n, realloc int32) value {
+	return value(i.call(fnNewArrayBuffer, u(ctx), u(ptr), u(n), 0, u(realloc), 0, 0))
 }
 
-func (i *interpreted) GetArrayBuffer(ctx, outLen int32, v value) int32 {
-	return int32(uint32(i.call(fnGetArrayBuffer, u(ctx), u(outLen), u(v))))
+func (i *interpreted) Realloc(ctx, ptr, size int32) int32 {
+	return int32(uint32(i.call(fnRealloc, u(ctx), u(ptr), u(size))))
+}
+func (i *interpreted) NewObject(ctx int32) value { return value(i.call(fnNewObject, u(ctx))) }
+func (i *interpreted) ValueToAtom(ctx int32, v value) int32 {
+	return int32(uint32(i.call(fnValueToAtom, u(ctx), u(v))))
 }
 
-func (i *interpreted) IsArrayBuffer(v value) int32 {
-	return int32(uint32(i.call(fnIsArrayBuffer, u(v))))
+func (i *interpreted) DefinePropertyValue(ctx int32, obj value, atom int32, v value, flags int32) int32 {
+	return int32(uint32(i.call(fnDefinePropertyValue, u(ctx), u(obj), u(atom), u(v), u(flags))))
 }
 
 func (i *interpreted) TypedArrayType(v value) int32 {
@@ -326,9 +355,11 @@ const (
 	fnToCStringLen
 	fnFreeCString
 	fnNewAtomLen
-	fnNewArrayBufferCopy
-	fnGetArrayBuffer
-	fnIsArrayBuffer
+	fnNewArrayBuffer
+	fnRealloc
+	fnNewObject
+	fnValueToAtom
+	fnDefinePropertyValue
 	fnTypedArrayType
 	fnGetTypedArrayBuffer
 	fnParseJSON
@@ -383,9 +414,11 @@ var exportNames = [fnCount]string{
 	fnToCStringLen:        "JS_ToCStringLen2",
 	fnFreeCString:         "JS_FreeCString",
 	fnNewAtomLen:          "JS_NewAtomLen",
-	fnNewArrayBufferCopy:  "JS_NewArrayBufferCopy",
-	fnGetArrayBuffer:      "JS_GetArrayBuffer",
-	fnIsArrayBuffer:       "JS_IsArrayBuffer",
+	fnNewArrayBuffer:      "JS_NewArrayBuffer",
+	fnRealloc:             "js_realloc",
+	fnNewObject:           "JS_NewObject",
+	fnValueToAtom:         "JS_ValueToAtom",
+	fnDefinePropertyValue: "JS_DefinePropertyValue",
 	fnTypedArrayType:      "JS_GetTypedArrayType",
 	fnGetTypedArrayBuffer: "JS_GetTypedArrayBuffer",
 	fnParseJSON:           "JS_ParseJSON",

@@ -1,7 +1,6 @@
 package js
 
-// args are the arguments of one host function: pointers to boxed values that
-// the engine owns.
+// args are the arguments of one host function. The engine owns them.
 type args struct {
 	v    *vm
 	this value
@@ -14,8 +13,7 @@ func (a args) at(i int) value {
 	if i >= a.argc {
 		return valUndef
 	}
-	mem := a.v.g.Memory()
-	return value(getUint64(mem, int32(getUint32(mem, a.argv+int32(4*i)))))
+	return value(getUint64(a.v.g.Memory(), a.argv+int32(8*i)))
 }
 
 // hostOp is a function of `ccf` or of the prelude that Go implements. It
@@ -29,32 +27,27 @@ type hostOp struct {
 // opFirst is the character that names the first host function to the engine.
 const opFirst = '!'
 
-// hostCall is the engine's way to a host function: the result is a new box,
-// or 0 when an exception is pending.
-func (v *vm) hostCall(name, nameLen, this, argc, argv int32) int32 {
+// hostCall is the engine's way to a host function. Each back end puts it at slotHostCall, in place
+// of the file's own function, which allocates a box for each argument. data points to the
+// function's name.
+func (v *vm) hostCall(_ int32, this value, argc, argv, _, data int32) value {
 	mem := v.g.Memory()
-	op := int(mem[uint32(name)]) - opFirst
-	a := args{v: v, this: value(getUint64(mem, this)), argc: int(argc), argv: argv}
+	op := int(mem[getUint32(mem, data)+stringBytes]) - opFirst
 	var r value
 	var ok bool
 	switch {
-	case nameLen != 1 || op < 0 || op >= len(v.eng.ops):
+	case op < 0 || op >= len(v.eng.ops):
 		r, ok = v.throw(internalError, "unknown host function")
 	case v.call == nil:
 		// Only the prelude runs without a call, and it calls nothing.
 		r, ok = v.throw(internalError, "no call is running")
 	default:
-		r, ok = v.eng.ops[op].run(v, v.call, a)
+		r, ok = v.eng.ops[op].run(v, v.call, args{v: v, this: this, argc: int(argc), argv: argv})
 	}
 	if !ok {
-		return 0
+		return valExc
 	}
-	box := v.g.Malloc(8)
-	if box == 0 {
-		panic(errNoMemory)
-	}
-	putUint64(v.g.Writable(box, 8), 0, uint64(r))
-	return box
+	return r
 }
 
 // want checks the number of arguments as CCF's native functions do.

@@ -136,6 +136,9 @@ var tableOps = []tableOp{
 		if !ok {
 			return valUndef, true
 		}
+		if len(val) >= sharedMin {
+			c.stored = val
+		}
 		return owned(v.newBuffer(val))
 	}},
 	{"getVersionOfPreviousWrite", 1, permitRead, func(v *vm, c *call, a args, r app.Reader, table string) (value, bool) {
@@ -184,7 +187,7 @@ var tableOps = []tableOp{
 
 // kvOps are the methods of ccf.kv's tables.
 var kvOps = opsOf("kv.", func(v *vm, c *call, a args, op *tableOp, table string) (value, bool) {
-	p := permissionFor(c.access, table)
+	p := c.permit
 	if c.unit != nil { // a test also arranges what members have voted for
 		p |= permissionFor(GovReadWrite, table)
 	}
@@ -213,7 +216,7 @@ func opsOf(prefix string, run func(v *vm, c *call, a args, op *tableOp, table st
 		op := &tableOps[i]
 		ops[i] = hostOp{name: prefix + op.method, length: op.length, run: func(v *vm, c *call, a args) (value, bool) {
 			v.effect()
-			table, ok := v.tableOf(a)
+			table, ok := v.tableOf(c, a)
 			if !ok {
 				return valExc, false
 			}
@@ -223,8 +226,8 @@ func opsOf(prefix string, run func(v *vm, c *call, a args, op *tableOp, table st
 	return ops
 }
 
-// tableOf is the name on a table handle; false means that it threw.
-func (v *vm) tableOf(a args) (string, bool) {
+// tableOf is the name on a table handle, and sets c.permit for it; false means that it threw.
+func (v *vm) tableOf(c *call, a args) (string, bool) {
 	if !isObject(a.this) {
 		v.throw(typeError, "Internal: No map name stored on handle")
 		return "", false
@@ -238,9 +241,14 @@ func (v *vm) tableOf(a args) (string, bool) {
 		v.throw(typeError, "Internal: No map name stored on handle")
 		return "", false
 	}
-	table, ok := v.text(n)
+	// Scripts mostly use one table many times in a row.
+	name, ok := v.asciiView(n)
+	if !ok || len(name) == 0 || string(name) != c.table {
+		c.table, ok = v.text(n)
+		c.permit = permissionFor(c.access, c.table)
+	}
 	v.free(n)
-	return table, ok
+	return c.table, ok
 }
 
 func (v *vm) kvKey(a args) ([]byte, bool) {

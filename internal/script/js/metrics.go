@@ -1,6 +1,9 @@
 package js
 
 import (
+	"bytes"
+	"sync/atomic"
+
 	"synod/app"
 	"synod/internal/store/tables"
 )
@@ -44,4 +47,28 @@ func runtimeOptions(tx app.Tx, table string) (tables.JSRuntimeOptions, error) {
 		return tables.DefaultJSRuntimeOptions(), err
 	}
 	return opts, nil
+}
+
+// optionsCache keeps the row of options that was parsed last: each request needs it.
+type optionsCache struct{ last atomic.Pointer[parsedOptions] }
+
+type parsedOptions struct {
+	row  []byte
+	opts tables.JSRuntimeOptions
+}
+
+// read is runtimeOptions.
+func (c *optionsCache) read(tx app.Tx, table string) (tables.JSRuntimeOptions, error) {
+	row, ok := tx.Get(table, tables.UnitKey())
+	if !ok {
+		return tables.DefaultJSRuntimeOptions(), nil
+	}
+	if last := c.last.Load(); last != nil && bytes.Equal(last.row, row) {
+		return last.opts, nil
+	}
+	opts, err := runtimeOptions(tx, table)
+	if err == nil {
+		c.last.Store(&parsedOptions{row, opts})
+	}
+	return opts, err
 }

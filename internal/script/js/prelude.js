@@ -166,8 +166,9 @@
 
   ccf.rpc = part('rpc', 'setApplyWrites', 'setClaimsDigest', 'setFinalHeader');
   ccf.consensus = part('consensus', 'getLastCommittedTxId', 'getStatusForTxId', 'getViewForSeqno');
-  const put = (o, name, value) =>
-    defineProperty(o, name, { __proto__: null, value, writable: true, enumerable: true, configurable: true });
+  // put defines a plain property. It has a frame of its own in stack traces.
+  const define = fn('object.define', 'defineProperty');
+  const put = (o, name, value) => define(o, name, value);
   const { slice: stringSlice, indexOf } = String.prototype;
 
   // A past state reads its tables as ccf.kv does, and makes its receipt when
@@ -256,7 +257,7 @@
       configurable: true,
     };
   }
-  const request = () => defineProperties({}, descriptors);
+  const request = defineProperties({}, descriptors); // the host copies it for each call
   // A request that outlives its call, in an interpreter that is reused, must
   // not read the next one.
   const settle = (r) => {
@@ -265,5 +266,13 @@
       if (d !== undefined && d.get === descriptors[name].get) put(r, name, read(name));
     }
   };
-  return [request, settle, setState];
+  // The engine frees the shape of an object with its last object, and builds it
+  // again for the next. These keep the shapes that nearly all calls need.
+  const shapes = [{}, new ArrayBuffer(0), [].values(), { __proto__: handle }, ccf.kv.table];
+  for (const list of [
+    [''], ['value', 'done'], ['text', 'json', 'arrayBuffer'], ['body', 'statusCode'], ['statusCode', 'body'], ['statusCode', 'headers', 'body'],
+  ]) {
+    for (let n = 1; n <= list.length; n++) shapes.push(Object.fromEntries(list.slice(0, n).map((name) => [name, 0])));
+  }
+  return [request, settle, setState, shapes];
 });

@@ -173,7 +173,7 @@ func (e *Engine) buildProgram(ctx context.Context, kind realmKind, preamble, ent
 	v.call, v.modules = nil, nil
 	p.deps = l.deps
 	if err == nil && (kind == realmApp || kind == realmHosted) {
-		err = v.protect(func() error { v.spare = v.invoke(v.request); return nil })
+		err = v.protect(func() error { v.spare = v.copyAccessors(v.request); return nil })
 	}
 	return p.loaded(v, err)
 }
@@ -276,14 +276,17 @@ func (v *vm) evaluate(module value, name string) (value, error) {
 
 // export finds a function among a module's exports.
 func (v *vm) export(namespace value, function, module string) (value, error) {
-	name := v.alloc(function)
-	atom := v.g.NewAtomLen(v.ctx, name, int32(len(function)))
-	v.g.Free(name)
+	atom := v.newAtom(function)
 	defer v.g.FreeAtom(v.ctx, atom)
-	if v.g.HasProperty(v.ctx, namespace, atom) == 0 {
+	return v.exportAt(namespace, atom, function, module)
+}
+
+// exportAt is export with the function's name as an atom.
+func (v *vm) exportAt(namespace value, atom int32, function, module string) (value, error) {
+	f := v.g.GetProperty(v.ctx, namespace, atom)
+	if f == valUndef && v.g.HasProperty(v.ctx, namespace, atom) == 0 {
 		return 0, &loadError{fmt.Sprintf("Failed to find export '%s' in module '%s'", function, module)}
 	}
-	f := v.g.GetProperty(v.ctx, namespace, atom)
 	if isException(f) {
 		v.free(v.g.GetException(v.ctx))
 	}

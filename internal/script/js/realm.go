@@ -104,15 +104,13 @@ func (v *vm) setUp(kind realmKind) error {
 	clear(v.g.Writable(v.scratch, scratchSize))
 	v.format, v.json, v.body = v.alloc("%s"), v.alloc("<json>"), v.alloc("<body>")
 	for i, name := range atomNames {
-		p := v.alloc(name)
-		v.atoms[i] = v.g.NewAtomLen(v.ctx, p, int32(len(name)))
-		v.g.Free(p)
+		v.atoms[i] = v.newAtom(name)
 	}
 	return v.runPrelude(kind)
 }
 
 // runPrelude gives the prelude the host functions and keeps what it returns:
-// [request, settle, setState].
+// [request, settle, setState, shapes].
 func (v *vm) runPrelude(kind realmKind) error {
 	src, name := v.alloc(preludeSource), v.alloc(preludeName)
 	main := v.g.Eval(v.ctx, src, int32(len(preludeSource)), name, evalGlobal|evalStrict)
@@ -150,6 +148,7 @@ func (v *vm) runPrelude(kind realmKind) error {
 		v.request = v.element(result, "0")
 		v.settle = v.element(result, "1")
 		v.setState = v.element(result, "2")
+		v.element(result, "3") // never freed
 	}
 	v.free(result)
 	return nil
@@ -157,8 +156,5 @@ func (v *vm) runPrelude(kind realmKind) error {
 
 // element reads a property of an object that belongs to the prelude.
 func (v *vm) element(obj value, name string) value {
-	p := v.alloc(name)
-	atom := v.g.NewAtomLen(v.ctx, p, int32(len(name)))
-	v.g.Free(p)
-	return v.g.GetProperty(v.ctx, obj, atom)
+	return v.g.GetProperty(v.ctx, obj, v.newAtom(name))
 }

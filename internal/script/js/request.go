@@ -17,11 +17,8 @@ import (
 var requestOps = []hostOp{
 	{"request.field", 1, func(v *vm, c *call, a args) (value, bool) {
 		v.effect()
-		name, ok := v.text(a.at(0))
-		if !ok {
-			return valExc, false
-		}
-		return v.requestField(c, name)
+		name, _ := v.asciiView(a.at(0))
+		return v.requestField(c, bytesAsString(name))
 	}},
 	{"request.content", 1, func(v *vm, c *call, a args) (value, bool) {
 		v.effect()
@@ -42,6 +39,19 @@ var requestOps = []hostOp{
 	bodyOp("json", func(v *vm, body []byte) value { return v.parseJSON(bytesAsString(body), v.body) }),
 	bodyOp("arrayBuffer", func(v *vm, body []byte) value { return v.newBuffer(body) }),
 }
+
+// defineOp is Object.defineProperty(object, name, { value, writable, enumerable, configurable })
+// without the descriptor, which costs more than the rest.
+var defineOp = hostOp{"object.define", 3, func(v *vm, _ *call, a args) (value, bool) {
+	const plain, throws = 1<<0 | 1<<1 | 1<<2, 1 << 14 // flags of properties
+	name := v.g.ValueToAtom(v.ctx, a.at(1))
+	if name == 0 {
+		return valExc, false
+	}
+	r := v.g.DefinePropertyValue(v.ctx, a.at(0), name, v.g.DupValue(v.ctx, a.at(2)), plain|throws)
+	v.g.FreeAtom(v.ctx, name)
+	return valUndef, r >= 0
+}}
 
 func bodyOp(name string, read func(*vm, []byte) value) hostOp {
 	return hostOp{"body." + name, 0, func(v *vm, c *call, a args) (value, bool) {

@@ -1,6 +1,9 @@
 package js
 
 import (
+	"bytes"
+	"slices"
+
 	"synod/app"
 )
 
@@ -55,28 +58,28 @@ func (v *vm) respondBody(c *app.Context, r value) error {
 		return err
 	}
 	defer func() { v.free(body) }()
-	if b, ok := v.bytesOf(body); ok {
-		c.Bytes("application/octet-stream", b)
+	if b, ok := v.bytesView(body); ok {
+		c.Bytes("application/octet-stream", v.call.keep(b))
 		return nil
 	}
 	if isString(body) {
-		s, ok := v.text(body)
+		b, ok := v.textBytes(body)
 		if !ok {
 			return v.conversionError("error during string conversion of body")
 		}
-		c.Bytes("text/plain", []byte(s))
+		c.Bytes("text/plain", b)
 		return nil
 	}
 	j := v.stringify(body)
 	if isException(j) {
 		return v.conversionError("error during JSON conversion of body")
 	}
-	s, ok := v.text(j) // "undefined" for what has no JSON
+	b, ok := v.textBytes(j) // "undefined" for what has no JSON
 	v.free(j)
 	if !ok {
 		return v.conversionError("error during string conversion of body")
 	}
-	c.Bytes("application/json", []byte(s))
+	c.Bytes("application/json", b)
 	return nil
 }
 
@@ -87,14 +90,25 @@ func (v *vm) conversionError(what string) error {
 	return e
 }
 
-// bytesOf copies the bytes of an ArrayBuffer or those that a typed array
-// views.
-func (v *vm) bytesOf(x value) ([]byte, bool) {
+// sharedMin is the size from which a response shares the bytes of a stored value.
+const sharedMin = 4 << 10
+
+// keep returns bytes that stay valid. A script that answers with a stored value needs no copy:
+// comparing costs far less than to allocate and collect one.
+func (c *call) keep(view []byte) []byte {
+	if len(view) >= sharedMin && bytes.Equal(view, c.stored) {
+		return slices.Clip(c.stored)
+	}
+	return copyOf(view)
+}
+
+// bytesView is bufferView, also for the bytes that a typed array views.
+func (v *vm) bytesView(x value) ([]byte, bool) {
 	if !isObject(x) {
 		return nil, false
 	}
 	if v.g.TypedArrayType(x) < 0 {
-		return v.buffer(x)
+		return v.bufferView(x)
 	}
 	out := v.scratch + scratchOut
 	ab := v.g.GetTypedArrayBuffer(v.ctx, x, out, out+4, out+8)
@@ -104,8 +118,8 @@ func (v *vm) bytesOf(x value) ([]byte, bool) {
 	}
 	mem := v.g.Memory()
 	offset, n := getUint32(mem, out), getUint32(mem, out+4)
-	all, ok := v.buffer(ab)
-	v.free(ab)
+	all, ok := v.bufferView(ab)
+	v.free(ab) // x still has it
 	if !ok || uint64(offset)+uint64(n) > uint64(len(all)) {
 		return nil, false
 	}

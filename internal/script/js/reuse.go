@@ -15,7 +15,7 @@ type reuseCache struct {
 	mu     sync.Mutex
 	marker flushMarker // guarded by mu, like all below
 	clock  uint64
-	keys   map[string]*reuseKey
+	keys   map[reuseName]*reuseKey
 }
 
 // flushMarker tells one state of the flush row from another. The view comes
@@ -23,6 +23,12 @@ type reuseCache struct {
 type flushMarker struct {
 	view  synod.View
 	seqno synod.SeqNo
+}
+
+// reuseName is an endpoint's key. Endpoints that may write share no interpreter with the others.
+type reuseName struct {
+	key    string
+	access Access
 }
 
 type reuseKey struct {
@@ -34,9 +40,10 @@ type reuseKey struct {
 // that took it.
 type reused struct {
 	vm     *vm
-	key    string
+	key    reuseName
 	marker flushMarker
 	loaded map[string]loadedModule // by js_module
+	atoms  map[string]int32        // by js_function
 	past   bool                    // it has a ccf.historicalState
 }
 
@@ -47,12 +54,12 @@ type loadedModule struct {
 
 // take returns an idle interpreter of a key, or nil. A marker that moved
 // empties the cache first.
-func (r *reuseCache) take(key string, marker flushMarker) *reused {
+func (r *reuseCache) take(key reuseName, marker flushMarker) *reused {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.keys == nil || r.marker != marker {
 		r.closeAll()
-		r.keys, r.marker = map[string]*reuseKey{}, marker
+		r.keys, r.marker = map[reuseName]*reuseKey{}, marker
 	}
 	k := r.keys[key]
 	if k == nil || len(k.idle) == 0 {
@@ -93,7 +100,7 @@ func (r *reuseCache) put(i *reused, keysMax uint64, perKey int) {
 }
 
 func (r *reuseCache) evict() {
-	var oldest string
+	var oldest reuseName
 	least := r.clock + 1
 	for key, k := range r.keys {
 		if k.used < least {

@@ -5,53 +5,79 @@ import (
 	"time"
 )
 
-// timer bounds how long a script runs. For an application the clock counts, since a client
+// timer bounds how long the scripts of one instance run. For an application the clock counts, since a client
 // waits. Everything else has the time that a processor really works on it: a busy machine must
 // not make members' proposals fail.
 type timer struct {
 	now       func() time.Time // the time that counts; any goroutine may ask
 	processor bool             // it is not the clock's
-	kill      func()
 
 	mu       sync.Mutex
-	deadline time.Time   // guarded by mu
-	running  bool        // guarded by mu: neither stopped, killed nor paused
-	killed   bool        // guarded by mu
-	watchdog *time.Timer // kills the instance some time after the deadline
+	deadline time.Time // guarded by mu, like all below
+	running  guest     // nil if stopped, killed or paused: a set watchdog must not hold the memory
+	killed   bool
+	due      time.Time // when the watchdog may kill, by the machine's clock
+	// watchdog kills the instance some time after the deadline. It stays set between calls, because to set
+	// and stop it costs as much as a small script. If it comes too early, it sets itself again.
+	watchdog *time.Timer
+	comes    time.Time // when it comes; zero if it is not set
 }
 
 // countsWork says whether a call has processor time, of the thread that it has to stay on.
 func (e *Engine) countsWork(c *call) bool { return e.ownClock && c.app == nil }
 
-// startTimer gives a call its time limit.
-func (v *vm) startTimer(c *call) *timer {
-	t := &timer{now: v.eng.now, kill: v.g.Kill}
+// startTimer gives a call its time limit, and returns the time at which it begins.
+func (v *vm) startTimer(c *call) (*timer, time.Time) {
+	if v.timer == nil {
+		v.timer = &timer{}
+	}
+	t := v.timer
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.now, t.processor = v.eng.now, false
 	if v.eng.countsWork(c) {
 		if read := threadClock(); read != nil {
 			t.now, t.processor = read, true
 		}
 	}
-	t.running = true
-	t.deadline = t.now().Add(c.limits.Execution)
-	t.watchdog = time.AfterFunc(c.limits.Execution+watchdogGrace, t.bite)
-	return t
+	began := t.now()
+	t.running, t.deadline = v.g, began.Add(c.limits.Execution)
+	t.watch(c.limits.Execution + watchdogGrace)
+	return t, began
 }
 
-// bite kills the instance, unless a processor still owes it time.
+// watch has the watchdog kill after d. The caller holds mu.
+func (t *timer) watch(d time.Duration) {
+	t.due = time.Now().Add(d)
+	if !t.comes.IsZero() && !t.comes.After(t.due) {
+		return
+	}
+	t.comes = t.due
+	if t.watchdog == nil {
+		t.watchdog = time.AfterFunc(d, t.bite)
+		return
+	}
+	t.watchdog.Reset(d)
+}
+
+// bite kills the instance, unless it came for an earlier call or a processor still owes it time.
 func (t *timer) bite() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.running {
+	t.comes = time.Time{}
+	if t.running == nil {
 		return
 	}
+	left := time.Until(t.due)
 	if t.processor {
-		if left := t.deadline.Add(watchdogGrace).Sub(t.now()); left > 0 {
-			t.watchdog.Reset(left)
-			return
-		}
+		left = t.deadline.Add(watchdogGrace).Sub(t.now())
 	}
-	t.running, t.killed = false, true
-	t.kill()
+	if left > 0 {
+		t.watch(left)
+		return
+	}
+	t.running.Kill()
+	t.running, t.killed = nil, true
 }
 
 // over says whether the time is up. A nil timer has no limit.
@@ -68,34 +94,30 @@ func (t *timer) over() bool {
 func (t *timer) stop() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.running = false
-	t.watchdog.Stop()
+	t.running = nil
 	return !t.killed
 }
 
 // restart gives the script another limit from now on.
-func (t *timer) restart(limit time.Duration) { t.resume(t.now().Add(limit)) }
+func (t *timer) restart(limit time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.deadline = t.now().Add(limit)
+	t.watch(limit + watchdogGrace)
+}
 
 // without runs f, which is no work of the script's own, and adds the time that it takes.
 func (t *timer) without(f func() error) error {
-	if !t.stop() {
-		return f() // too late already
-	}
+	t.mu.Lock()
+	paused := t.running // nil if it is too late already
+	t.running = nil
+	t.mu.Unlock()
 	began := t.now()
 	err := f()
 	t.mu.Lock()
-	deadline := t.deadline
-	t.mu.Unlock()
-	t.resume(deadline.Add(t.now().Sub(began)))
-	return err
-}
-
-func (t *timer) resume(deadline time.Time) {
-	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.killed {
-		return
-	}
-	t.running, t.deadline = true, deadline
-	t.watchdog.Reset(deadline.Sub(t.now()) + watchdogGrace)
+	now := t.now()
+	t.running, t.deadline = paused, t.deadline.Add(now.Sub(began))
+	t.watch(t.deadline.Sub(now) + watchdogGrace)
+	return err
 }

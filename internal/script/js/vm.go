@@ -29,7 +29,7 @@ type refs struct {
 	format  int32 // C text "%s"
 	json    int32 // C text "<json>"
 	body    int32 // C text "<body>"
-	request value // function of the prelude: makes a request object
+	request value // the model of request objects; no script sees it
 	settle  value // function of the prelude: reads what is still lazy of one
 	// setState is a function of the prelude: sets ccf.historicalState.
 	setState value
@@ -44,6 +44,8 @@ type vm struct {
 	refs
 	// call is what runs now, for host functions; nil between calls.
 	call *call
+	// timer is that of each call in turn; nil before the first.
+	timer *timer
 	// outside is set while a transaction, an effect or the node runs for a
 	// host function: a panic then is not the engine's, and is not caught.
 	outside bool
@@ -150,9 +152,34 @@ func (v *vm) newString(s string) value {
 	return v.lend(s, func(p int32) value { return v.g.NewStringLen(v.ctx, p, int32(len(s))) })
 }
 
-// newBuffer makes an ArrayBuffer.
+// newAtom makes the name of a property.
+func (v *vm) newAtom(name string) int32 {
+	p := v.alloc(name)
+	atom := v.g.NewAtomLen(v.ctx, p, int32(len(name)))
+	v.g.Free(p)
+	return atom
+}
+
+// newBuffer makes an ArrayBuffer. b does not lie in the engine's memory.
 func (v *vm) newBuffer(b []byte) value {
-	return v.lend(bytesAsString(b), func(p int32) value { return v.g.NewArrayBufferCopy(v.ctx, p, int32(len(b))) })
+	p := v.bufferRoom(len(b))
+	if p == 0 {
+		return valExc
+	}
+	copy(v.g.Writable(p, len(b)), b)
+	return v.bufferOf(p, len(b))
+}
+
+// bufferRoom allocates the bytes of an ArrayBuffer; 0 means that it threw.
+func (v *vm) bufferRoom(n int) int32 { return v.g.Realloc(v.ctx, 0, int32(min(max(n, 1), heapMax))) }
+
+// bufferOf makes an ArrayBuffer that owns what bufferRoom returned.
+func (v *vm) bufferOf(p int32, n int) value {
+	x := v.g.NewArrayBuffer(v.ctx, p, int32(n), slotBufferRealloc)
+	if isException(x) {
+		v.g.Realloc(v.ctx, p, 0)
+	}
+	return x
 }
 
 // newNumber makes a number.
@@ -171,15 +198,30 @@ func (v *vm) parseJSON(s string, filename int32) value {
 // text is String(x) as UTF-8; ok is false if that threw, and the exception
 // is pending.
 func (v *vm) text(x value) (s string, ok bool) {
+	b, ok := v.textBytes(x)
+	return bytesAsString(b), ok
+}
+
+// textBytes is text, as bytes that belong to the caller.
+func (v *vm) textBytes(x value) ([]byte, bool) {
+	if b, ok := v.asciiView(x); ok {
+		return copyOf(b), true
+	}
 	p := v.g.ToCStringLen(v.ctx, v.scratch+scratchOut, x)
 	if p == 0 {
-		return "", false
+		return nil, false
 	}
 	mem := v.g.Memory()
-	n := getUint32(mem, v.scratch+scratchOut)
-	s = string(mem[uint32(p) : uint32(p)+n])
+	b := copyOf(mem[uint32(p):][:getUint32(mem, v.scratch+scratchOut)])
 	v.g.FreeCString(v.ctx, p)
-	return s, true
+	return b, true
+}
+
+// copyOf is never nil, and has no spare room.
+func copyOf(b []byte) []byte {
+	out := make([]byte, len(b))
+	copy(out, b)
+	return out
 }
 
 // stringify is JSON.stringify(x) as a value: a string, undefined or an
@@ -193,23 +235,7 @@ func (v *vm) buffer(x value) (b []byte, ok bool) {
 	if !ok {
 		return nil, false
 	}
-	return append(make([]byte, 0, len(view)), view...), true
-}
-
-// bufferView is buffer without the copy: the bytes are valid until the next
-// call into the engine.
-func (v *vm) bufferView(x value) ([]byte, bool) {
-	if !isObject(x) || v.g.IsArrayBuffer(x) == 0 {
-		return nil, false
-	}
-	p := v.g.GetArrayBuffer(v.ctx, v.scratch+scratchOut, x)
-	mem := v.g.Memory()
-	n := getUint32(mem, v.scratch+scratchOut)
-	if p == 0 { // detached
-		v.free(v.g.GetException(v.ctx))
-		return nil, false
-	}
-	return mem[uint32(p) : uint32(p)+n], true
+	return copyOf(view), true
 }
 
 // invoke calls a function with `this` undefined. The arguments lie on the engine's stack, since
