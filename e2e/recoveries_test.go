@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"synod/internal/store/ledger"
+	"synod/internal/store/tables"
 )
 
 // TestTwoRecoveries rekeys a service again and again over many chunks and
@@ -101,6 +103,50 @@ func TestSealedResumes(t *testing.T) {
 		t.Error(says)
 	}
 	must(t, c.home, repo(t, "bin", "synod"), "ledger", "verify", "--governance", filepath.Join(last.dir, "ledger"), "--service-cert", "service_cert.pem")
+}
+
+// TestCOSEOnlyLives has members choose COSE-only signatures. The service resumes by itself, is recovered,
+// and returns to both signatures. CCF's package verifies its ledger, snapshots and receipts.
+func TestCOSEOnlyLives(t *testing.T) {
+	if old, _ := filepath.Glob(repo(t, ".venv", "lib") + "/*/site-packages/ccf-6.*"); len(old) > 0 {
+		t.Skip("CCF's package reads such ledgers since release 7, which needs Python 3.12")
+	}
+	c := &lives{cluster: found(t)}
+	c.propose("set_ledger_signatures", "cose_only=true")
+	c.propose("set_sealed_resume", "allowed=true")
+	c.until("/node/sealing", `"sealed_at"`)
+	c.live(1)
+	c.proves(0, c.ids[0])
+	c.resume()
+	c.proves(1, c.ids[1])
+	first := c.lose()
+	c.recover(first, func(string) {})
+	c.propose("set_ledger_signatures", "cose_only=false")
+	c.live(1)
+	c.proves(2, c.ids[2])
+	dir := filepath.Join(c.lose().dir, "ledger")
+
+	forms := ""
+	err := ledger.Walk(dir, ledger.WalkOptions{Uncommitted: true}, func(_ ledger.Place, e *ledger.Entry) error {
+		if e.IsSignature() {
+			forms += map[bool]string{true: "b", false: "c"}[bytes.Contains(e.PublicMaps, []byte(tables.Signatures))]
+		}
+		return nil
+	})
+	if err != nil || !regexp.MustCompile(`^b+c{12,}b+$`).MatchString(forms) {
+		t.Errorf("the signatures, b for both and c for COSE only: %s, %v", forms, err)
+	}
+	if says, ok := verify(t, "ledger", dir, "--uncommitted"); !ok {
+		t.Error(says)
+	}
+	must(t, c.home, repo(t, "bin", "synod"), "ledger", "verify", "--governance", dir, "--service-cert", "service_cert.pem")
+	files, err := filepath.Glob(filepath.Join(first.dir, "snapshots", "*.committed"))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("the snapshots: %v, %v", files, err)
+	}
+	if says, ok := verify(t, "snapshot", files[len(files)-1]); !ok {
+		t.Error(says)
+	}
 }
 
 // resume kills the node and has another come back from what it has left.

@@ -421,6 +421,12 @@ const actions = new Map();
       run: (args) => ccf.node.setSealedResume(args.allowed),
     },
 
+    // Synod's own: whether only the service signs the ledger, and not the primary too.
+    set_ledger_signatures: {
+      check: wants({ cose_only: kind.boolean }),
+      run: (args) => row.put("synod.ledger_signatures", { cose_only: args.cose_only }),
+    },
+
     set_service_configuration: {
       check(args) {
         const settings = {

@@ -58,6 +58,9 @@ func (a *admission) apiJoin(c *app.Context) error {
 			"Node requested to join from seqno %d which is older than this node startup seqno %d. A snapshot at least as recent as %d must be used instead.",
 			*in.StartupSeqno, a.catchUp.logStart(), a.catchUp.logStart())
 	}
+	if err := checkReadsLedger(c.Tx(), &in); err != nil {
+		return err
+	}
 	id := identity.NodeIDOf(cert.PublicKey)
 	info, known, err := tables.GetJSON[tables.NodeInfo](c.Tx(), tables.Nodes, []byte(id))
 	if err != nil {

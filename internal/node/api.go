@@ -10,6 +10,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/store/tables"
+	"synod/internal/store/tree"
 )
 
 // api are the endpoints under /node (CCF: src/node/rpc/node_frontend.h).
@@ -64,13 +65,9 @@ func (n *Node) api() *app.App {
 }
 
 func (n *Node) apiState(c *app.Context) error {
-	rec, ok, err := tables.GetJSON[tables.SignatureRecord](c.Tx(), tables.Signatures, tables.UnitKey())
+	signed, _, err := tree.Last(c.Tx())
 	if err != nil {
 		return err
-	}
-	signed := synod.SeqNo(0)
-	if ok {
-		signed = rec.Seqno
 	}
 	out := map[string]any{
 		"node_id": n.id.node, "state": *n.ready.state.Load(), "last_signed_seqno": signed,

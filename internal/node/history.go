@@ -17,7 +17,7 @@ func (n *Node) newHistory() *historical.History {
 		Entries: n.replica.Entries, SignatureAfter: n.replica.SignatureAfter, ViewOf: n.replica.ViewOf,
 		Status: n.replica.Status, Committed: n.replica.Committed, Moved: n.replica.CommitMoved,
 		Store: n.store, Hidden: n.ready.hidden.Load, Secrets: n.secrets,
-		Service: n.serviceIdentity, SoftLimit: n.cfg.HistoricalCacheSoftLimit, Logger: n.log,
+		Service: n.serviceIdentity, SignRoot: n.signRoot, SoftLimit: n.cfg.HistoricalCacheSoftLimit, Logger: n.log,
 	})
 }
 

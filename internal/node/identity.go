@@ -178,11 +178,12 @@ func (b *base) publishedNames() []string {
 
 // newSigner returns a signer with the current keys. A joining node gets the service's key
 // later.
-func (b *base) newSigner() *tree.Signer {
+func (n *Node) newSigner() *tree.Signer {
+	choice := &signatureChoice{base: n.base, peers: n.peers}
 	return &tree.Signer{
-		NodeID: b.id.node, NodeKey: b.id.key, NodeCert: b.signingCert,
-		ServiceKey: b.service.key, ServiceKID: identity.ServiceKID(&b.service.key.PublicKey),
-		Issuer: b.host.Issuer, Subject: b.host.Subject, Now: time.Now,
+		NodeID: n.id.node, NodeKey: n.id.key, NodeCert: n.signingCert,
+		ServiceKey: n.service.key, ServiceKID: identity.ServiceKID(&n.service.key.PublicKey),
+		Issuer: n.host.Issuer, Subject: n.host.Subject, Now: time.Now, COSEOnly: choice.coseOnly,
 	}
 }
 

@@ -19,6 +19,9 @@ var spokenJoins = joinVersions{Oldest: 1, Newest: 2}
 // service of version 1 would ignore this field, and record the node as a voter.
 var readerJoins = joinVersions{Oldest: 2, Newest: spokenJoins.Newest}
 
+// joinCOSEOnly is the first version whose nodes read COSE-only signatures.
+const joinCOSEOnly = 2
+
 // joinVersions is a range of versions.
 type joinVersions struct {
 	Oldest int `json:"oldest"`

@@ -50,6 +50,7 @@ var sections = []section{
 	{"slow", "one and two nodes: memory while clients transfer large amounts of data", (*Suite).measureSlow},
 	{"three", "three nodes: reads, writes, forwarding, commit latency, rest", (*Suite).measureThree},
 	{"durable", "one and three nodes: committed writes, beside etcd", (*Suite).measureDurable},
+	{"signatures", "one node: ledger bytes of a lone write, with both signatures and COSE only", (*Suite).measureSignatures},
 	{"failover", "three nodes: from the loss of the primary to the next committed write", (*Suite).measureFailover},
 	{"join", "three nodes: snapshots under load, and a fourth node that catches up", (*Suite).measureJoin},
 	{"ccf", "one and three nodes: the same loads on a build of CCF (--ccf-bin), in turn", (*Suite).measureCCF},

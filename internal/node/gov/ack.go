@@ -6,6 +6,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/store/tables"
+	"synod/internal/store/tree"
 )
 
 // digestJSON is a state digest in the API's format.
@@ -47,14 +48,14 @@ func renewDigest(tx app.Tx, id synod.MemberID) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	signature, ok, err := tables.GetJSON[tables.SignatureRecord](tx, tables.Signatures, tables.UnitKey())
+	_, root, err := tree.Last(tx)
 	if err != nil {
 		return "", errTable(err)
 	}
-	if !ok {
+	if root == "" {
 		return "", internal("Service has no signatures to ack yet - try again soon.")
 	}
-	ack.StateDigest = signature.Root
+	ack.StateDigest = root
 	return ack.StateDigest, tables.PutJSON(tx, tables.MemberAcks, []byte(id), ack)
 }
 

@@ -17,6 +17,7 @@ import (
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
+	"synod/receipt"
 )
 
 const (
@@ -57,6 +58,8 @@ type Config struct {
 	// Service returns the current identity of the service. key is nil on a node without the
 	// key. Receipts from before a recovery then have no endorsement.
 	Service func() (key *ecdsa.PrivateKey, cert *x509.Certificate)
+	// SignRoot signs a root with the node's key. It may be nil if nodes have signed the whole ledger.
+	SignRoot func(root [32]byte) (receipt.Signature, error)
 
 	SoftLimit int64            // bytes; DefaultSoftLimit if zero
 	Now       func() time.Time // time.Now if nil
@@ -65,13 +68,14 @@ type Config struct {
 
 // History reads past transactions of a service. See New.
 type History struct {
-	cfg        Config
-	older      *olderSecrets
-	signatures *signatureCache
-	services   services
-	queue      chan func(context.Context) // jobs for the workers
-	scan       chan struct{}              // signals that some followers have not caught up
-	feeds      feeds
+	cfg           Config
+	older         *olderSecrets
+	signatures    *signatureCache
+	services      services
+	countersigned countersigned
+	queue         chan func(context.Context) // jobs for the workers
+	scan          chan struct{}              // signals that some followers have not caught up
+	feeds         feeds
 
 	mu        sync.Mutex
 	requests  map[uint64]*request           // guarded by mu; by handle

@@ -9,9 +9,9 @@ import (
 	"synod/receipt"
 )
 
-// laterReceipt returns the JSON receipt of a transaction whose signature has no node's signature,
-// which such a receipt needs. The tree continues over recoveries, so every later signature covers
-// the transaction too. The receipt uses the first one of the present service.
+// laterReceipt returns the JSON receipt of a transaction that only an earlier identity of the service
+// has signed, and no node. The tree continues over recoveries, so every later signature covers the
+// transaction too. The receipt uses the first one of the present service.
 func (h *History) laterReceipt(s *state) (*receipt.Receipt, error) {
 	info, _, err := h.serviceNow()
 	if err != nil {
@@ -22,7 +22,7 @@ func (h *History) laterReceipt(s *state) (*receipt.Receipt, error) {
 		return nil, errors.New("no node has signed it")
 	}
 	sig, err := h.signedAfter(begin.SeqNo)
-	for err == nil && sig.record.Cert == "" {
+	for err == nil && !sig.coseOnly() && sig.record.Cert == "" {
 		sig, err = h.signedAfter(sig.id.SeqNo)
 	}
 	if err != nil {
@@ -35,7 +35,11 @@ func (h *History) laterReceipt(s *state) (*receipt.Receipt, error) {
 	if path.Root(s.leaf) != sig.root {
 		return nil, notBelieved(s.id.SeqNo, errors.New("it does not match the signatures of the present service"))
 	}
-	return receipt.New(sig.parts(), s.components, path), nil
+	byNode, err := h.nodeSignature(sig.seal)
+	if err != nil {
+		return nil, err
+	}
+	return receipt.New(byNode, s.components, path), nil
 }
 
 // edge is the right edge of a tree: its last leaf, and the path of this leaf. All steps are to

@@ -20,12 +20,9 @@ func (h *History) prove(s *state) (*app.Proof, error) {
 }
 
 func (h *History) proofOf(s *state) (*app.Proof, error) {
-	r := s.receipt()
-	var err error
-	if s.signed.coseOnly() {
-		if r, err = h.laterReceipt(s); err != nil {
-			return nil, err
-		}
+	r, err := h.receiptOf(s)
+	if err != nil {
+		return nil, err
 	}
 	if r.ServiceEndorsements, err = h.endorsedSince(r.Cert, s.id.SeqNo); err != nil {
 		return nil, err
@@ -51,17 +48,22 @@ func (h *History) proofOf(s *state) (*app.Proof, error) {
 	return p, err
 }
 
-// receipt returns the JSON receipt without endorsements of older identities (CCF:
+// receiptOf returns the JSON receipt without endorsements of older identities (CCF:
 // src/node/historical_queries_adapter.cpp, describe_receipt_v1).
-func (s *state) receipt() *receipt.Receipt {
-	switch {
-	case s.signature:
-		return receipt.NewForSignature(s.signed.parts())
-	case s.components.CommitEvidence == "": // from a service before 2.0
-		r := receipt.New(s.signed.parts(), s.components, s.path)
-		r.Leaf, r.LeafComponents = &s.components.WriteSetDigest, nil
-		return r
-	default:
-		return receipt.New(s.signed.parts(), s.components, s.path)
+func (h *History) receiptOf(s *state) (*receipt.Receipt, error) {
+	if s.signed.coseOnly() && !h.byPresentService(s.signed) {
+		return h.laterReceipt(s)
 	}
+	sig, err := h.nodeSignature(s.signed)
+	if err != nil {
+		return nil, err
+	}
+	if s.signature {
+		return receipt.NewForSignature(sig), nil
+	}
+	r := receipt.New(sig, s.components, s.path)
+	if s.components.CommitEvidence == "" { // from a service before 2.0
+		r.Leaf, r.LeafComponents = &s.components.WriteSetDigest, nil
+	}
+	return r, nil
 }

@@ -14,7 +14,6 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/merkle"
 	"synod/internal/store/tables"
-	"synod/receipt"
 )
 
 // seal has the signed data of a verified signature transaction. It never changes.
@@ -60,10 +59,6 @@ func (s *signed) leaf(seqno synod.SeqNo) ([32]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.tree.Leaf(uint64(seqno))
-}
-
-func (s *seal) parts() receipt.Signature {
-	return receipt.Signature{Sig: s.record.Sig, Cert: s.record.Cert, NodeID: s.record.Node, Root: s.root}
 }
 
 // signed decodes and verifies a signature transaction, unless this was already done.

@@ -1,7 +1,6 @@
 package host
 
 import (
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 
@@ -38,12 +37,12 @@ func (h *Host) Receipt(id synod.TxID, proof *consensus.Proof) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	record := &proof.Signature.Record
-	sig := receipt.Signature{Sig: record.Sig, Cert: record.Cert, NodeID: record.Node}
-	root, err := hex.DecodeString(record.Root)
-	copy(sig.Root[:], root)
-	if err != nil {
-		return nil, fmt.Errorf("root of the signature at %s: %w", proof.Signature.TxID, err)
+	signed := proof.Signature
+	sig := receipt.Signature{Sig: signed.Record.Sig, Cert: signed.Record.Cert, NodeID: signed.Record.Node, Root: signed.Root}
+	if signed.COSEOnly {
+		if sig, err = h.Past.Countersign(signed.Root, signed.COSE); err != nil {
+			return nil, fmt.Errorf("receipt of %s: %w", id, err)
+		}
 	}
 	return json.Marshal(receipt.New(sig, leaf, proof.Path))
 }

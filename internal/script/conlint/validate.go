@@ -232,6 +232,7 @@ func powerOf(table string) string {
 		{tables.NodeEndorsedCertificates, "nodes"},
 		{"public:ccf.gov.nodes.", "what may join"},
 		{tables.ServiceConfiguration, "service configuration"},
+		{tables.LedgerSignatures, "service configuration"},
 		{tables.Service, "service identity"},
 		{"public:ccf.gov.jwt.", "tokens"},
 		{"public:ccf.gov.tls.", "tokens"},

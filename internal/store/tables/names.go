@@ -76,7 +76,7 @@ const (
 // Internal: never written by scripts
 // (CCF: src/service/tables/signatures.h, secrets.h, shares.h and others).
 const (
-	Signatures             = "public:ccf.internal.signatures"                            // unit → SignatureRecord json; latest signature of the Merkle root by a node
+	Signatures             = "public:ccf.internal.signatures"                            // unit → SignatureRecord json; latest signature of the Merkle root by a node; not written while signatures are COSE-only
 	COSESignatures         = "public:ccf.internal.cose_signatures"                       // unit → Bytes json; latest signature of the Merkle root by the service, a COSE_Sign1 message
 	Tree                   = "public:ccf.internal.tree"                                  // unit → serialised Merkle tree raw; Merkle tree at the latest signature
 	Snapshots              = "public:ccf.internal.snapshot_evidence"                     // unit → SnapshotEvidence json; digest of the latest snapshot
@@ -94,10 +94,11 @@ const (
 // An entry changes the configuration of the consensus group exactly when it writes
 // the row of Raft.
 const (
-	Raft           = "public:synod.internal.raft"            // unit → RaftConfig json; members of the consensus group
-	NodeStarts     = "public:synod.internal.node_starts"     // node ID raw → seqno json; where the log of a node that joined from a snapshot begins; other nodes have no row
-	NodeStatements = "public:synod.internal.node_statements" // node ID raw → NodeStatement json; the transparent statement by which a node joined; other nodes have no row
-	NodeReaders    = "public:synod.internal.node_readers"    // node ID raw → true json; nodes that joined as readers, and never vote; other nodes have no row
-	SealedResume   = "public:synod.gov.sealed_resume"        // unit → SealedResumePolicy json; whether nodes may seal the service's keys on their disks; without a row they may not
-	Recovery       = "public:synod.internal.recovery"        // unit → RecoveryReport json; where a recovered service resumed, and which entries were dropped
+	Raft             = "public:synod.internal.raft"             // unit → RaftConfig json; members of the consensus group
+	NodeStarts       = "public:synod.internal.node_starts"      // node ID raw → seqno json; where the log of a node that joined from a snapshot begins; other nodes have no row
+	NodeStatements   = "public:synod.internal.node_statements"  // node ID raw → NodeStatement json; the transparent statement by which a node joined; other nodes have no row
+	NodeReaders      = "public:synod.internal.node_readers"     // node ID raw → true json; nodes that joined as readers, and never vote; other nodes have no row
+	SealedResume     = "public:synod.gov.sealed_resume"         // unit → SealedResumePolicy json; whether nodes may seal the service's keys on their disks; without a row they may not
+	LedgerSignatures = "public:ccf.gov.synod.ledger_signatures" // unit → SignatureChoice json; which signatures the ledger gets; without a row, the node's and the service's
+	Recovery         = "public:synod.internal.recovery"         // unit → RecoveryReport json; where a recovered service resumed, and which entries were dropped
 )

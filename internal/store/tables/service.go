@@ -110,6 +110,11 @@ type RecoveryReport struct {
 	Resumed    bool        `json:"resumed,omitempty"` // the service kept its key, unsealed by a node without recovery shares
 }
 
+// SignatureChoice is the row of LedgerSignatures.
+type SignatureChoice struct {
+	COSEOnly bool `json:"cose_only"` // only the service signs
+}
+
 // SealedResumePolicy is the row of SealedResume.
 type SealedResumePolicy struct {
 	Allowed bool `json:"allowed"`

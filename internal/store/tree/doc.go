@@ -9,5 +9,5 @@
 // the last service commit are flushed and cannot be removed.
 //
 // Signer.Sign starts a goroutine and waits for it. Reading order: tree.go, sign.go,
-// read.go.
+// read.go, last.go.
 package tree

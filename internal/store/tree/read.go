@@ -45,12 +45,14 @@ func Read(id synod.TxID, ws *kv.WriteSet, root func() [32]byte) (*Signature, err
 	if !slices.ContainsFunc(ws.Maps, func(m kv.MapWrites) bool { return OfSignatures(m.Name) }) {
 		return nil, nil
 	}
-	s := &Signature{TxID: id, WriteSet: ws}
-	found := 0
+	s := &Signature{TxID: id, COSEOnly: true, WriteSet: ws}
+	var serialised []byte
+	found, rows := 0, 2
 	for _, m := range ws.Maps {
 		var into func([]byte) error
 		switch m.Name {
 		case tables.Signatures:
+			s.COSEOnly, rows = false, 3
 			into = func(b []byte) error { return json.Unmarshal(b, &s.Record) }
 		case tables.COSESignatures:
 			into = func(b []byte) error {
@@ -60,7 +62,7 @@ func Read(id synod.TxID, ws *kv.WriteSet, root func() [32]byte) (*Signature, err
 				return err
 			}
 		case tables.Tree:
-			into = func([]byte) error { return nil }
+			into = func(b []byte) error { serialised = b; return nil }
 		default:
 			continue
 		}
@@ -72,22 +74,48 @@ func Read(id synod.TxID, ws *kv.WriteSet, root func() [32]byte) (*Signature, err
 			return nil, fmt.Errorf("table %s: %w", m.Name, err)
 		}
 	}
-	want := root()
+	s.Root = root()
 	switch {
-	case found != 3 || len(ws.Maps) != 3:
+	case found != rows || len(ws.Maps) != rows:
 		return nil, errors.New("a signature transaction writes other tables")
+	case s.COSEOnly:
+		if err := s.checkCOSEOnly(serialised); err != nil {
+			return nil, err
+		}
 	case synod.TxID{View: s.Record.View, SeqNo: s.Record.Seqno} != id:
 		return nil, fmt.Errorf("the signature is for transaction %d.%d", s.Record.View, s.Record.Seqno)
-	case s.Record.Root != hex.EncodeToString(want[:]):
-		return nil, errors.New("the signed root does not match the entries before it")
+	case s.Record.Root != hex.EncodeToString(s.Root[:]):
+		return nil, errOtherRoot
 	}
 	return s, nil
 }
 
+var errOtherRoot = errors.New("the signed root does not match the entries before it")
+
+// checkCOSEOnly makes the checks of Read without a node's record. The service's signature does
+// not contain the root, but the serialised tree does.
+func (s *Signature) checkCOSEOnly(serialised []byte) error {
+	ledger, _, err := cose.ParseLedgerSignature(s.COSE)
+	if err != nil {
+		return fmt.Errorf("service signature: %w", err)
+	}
+	if ledger.TxID != s.TxID {
+		return fmt.Errorf("the signature is for transaction %s", ledger.TxID)
+	}
+	t, err := merkle.Deserialise(serialised)
+	if err != nil {
+		return fmt.Errorf("table %s: %w", tables.Tree, err)
+	}
+	if t.MaxIndex()+1 != uint64(s.TxID.SeqNo) || t.Root() != s.Root {
+		return errOtherRoot
+	}
+	return nil
+}
+
 // Verify checks the signatures of the service and of the node. The service must have
 // endorsed the node's certificate in the record; its dates are not checked. If the record
-// has no certificate, because the node had none yet, only the service's signature is
-// checked.
+// has no certificate, because the node had none yet or did not sign, only the service's
+// signature is checked.
 func (s *Signature) Verify(service *ecdsa.PublicKey) error {
 	return NewVerifier(service).Verify(s)
 }
@@ -110,9 +138,8 @@ func NewVerifier(service *ecdsa.PublicKey) *Verifier {
 
 // Verify checks both signatures.
 func (v *Verifier) Verify(s *Signature) error {
-	root, err := hex.DecodeString(s.Record.Root)
-	if err != nil || len(root) != 32 {
-		return errors.New("the signed root is not 32 bytes in hex")
+	if !s.COSEOnly && s.Record.Root != hex.EncodeToString(s.Root[:]) {
+		return errOtherRoot
 	}
 	ledger, message, err := cose.ParseLedgerSignature(s.COSE)
 	if err != nil {
@@ -124,7 +151,7 @@ func (v *Verifier) Verify(s *Signature) error {
 	case ledger.KID != v.kid:
 		return fmt.Errorf("the service signature was made with key %s, not with the service's key", ledger.KID)
 	}
-	if err := message.Verify(v.service, root); err != nil {
+	if err := message.Verify(v.service, s.Root[:]); err != nil {
 		return fmt.Errorf("service signature: %w", err)
 	}
 	if s.Record.Cert == "" {
@@ -136,7 +163,7 @@ func (v *Verifier) Verify(s *Signature) error {
 	if v.node != s.Record.Node {
 		return errors.New("the certificate in the signature record belongs to another node")
 	}
-	if !identity.VerifyDigest(v.key, [32]byte(root), s.Record.Sig) {
+	if !identity.VerifyDigest(v.key, s.Root, s.Record.Sig) {
 		return fmt.Errorf("the signature of node %s does not verify", s.Record.Node)
 	}
 	return nil

@@ -31,6 +31,9 @@ type Signer struct {
 	Issuer     string
 	Subject    string
 	Now        func() time.Time
+	// COSEOnly reports whether the node leaves its own signature out of the next transaction, as
+	// in the COSE-only mode of CCF 7. nil means never.
+	COSEOnly func() bool
 
 	once          sync.Once
 	node, service *identity.Presigner // signers with the two keys
@@ -65,20 +68,31 @@ func (s *Signer) Prepare() (int, error) {
 // Signature has the content of a signature transaction, before it is encoded.
 type Signature struct {
 	TxID     synod.TxID
+	Root     [32]byte
+	COSEOnly bool // only the service has signed, so Record is zero
 	Record   tables.SignatureRecord
 	COSE     []byte
 	WriteSet *kv.WriteSet
 }
 
 // Sign makes the signature transaction id. root is the root over 0..id.SeqNo-1, and tree
-// the serialised tree. This costs two ECDSA signatures. If they are not prepared, both are
-// made at the same time, the service's on a separate goroutine.
+// the serialised tree. This costs two ECDSA signatures, or one with COSEOnly. If two are not
+// prepared, both are made at the same time, the service's on a separate goroutine.
 func (s *Signer) Sign(id synod.TxID, root [32]byte, tree []byte) (*Signature, error) {
 	claims := cose.LedgerSignature{KID: s.ServiceKID, IssuedAt: s.Now().Unix(), Issuer: s.Issuer, Subject: s.Subject, TxID: id}
 	var envelope []byte
 	seal := func() (err error) {
 		envelope, err = cose.SignLedger(s.service, claims, root)
 		return err
+	}
+	if s.COSEOnly != nil && s.COSEOnly() {
+		s.ready()
+		if err := seal(); err != nil {
+			return nil, fmt.Errorf("sign root at %s with the service key: %w", id, err)
+		}
+		return &Signature{TxID: id, Root: root, COSEOnly: true, COSE: envelope, WriteSet: &kv.WriteSet{Maps: []kv.MapWrites{
+			serviceRow(envelope), unit(tables.Tree, tree),
+		}}}, nil
 	}
 	sealed := make(chan error, 1)
 	if s.Quick() {
@@ -106,13 +120,15 @@ func (s *Signer) Sign(id synod.TxID, root [32]byte, tree []byte) (*Signature, er
 	if err != nil {
 		return nil, fmt.Errorf("encode signature at %s: %w", id, err)
 	}
-	quoted := []byte(`"` + base64.StdEncoding.EncodeToString(envelope) + `"`)
-	unit := func(name string, value []byte) kv.MapWrites {
-		return kv.MapWrites{Name: name, Writes: []kv.Write{{Key: tables.UnitKey(), Value: value}}}
-	}
-	return &Signature{TxID: id, Record: rec, COSE: envelope, WriteSet: &kv.WriteSet{Maps: []kv.MapWrites{
-		unit(tables.COSESignatures, quoted),
-		unit(tables.Signatures, record),
-		unit(tables.Tree, tree),
+	return &Signature{TxID: id, Root: root, Record: rec, COSE: envelope, WriteSet: &kv.WriteSet{Maps: []kv.MapWrites{
+		serviceRow(envelope), unit(tables.Signatures, record), unit(tables.Tree, tree),
 	}}}, nil
+}
+
+func serviceRow(envelope []byte) kv.MapWrites {
+	return unit(tables.COSESignatures, []byte(`"`+base64.StdEncoding.EncodeToString(envelope)+`"`))
+}
+
+func unit(name string, value []byte) kv.MapWrites {
+	return kv.MapWrites{Name: name, Writes: []kv.Write{{Key: tables.UnitKey(), Value: value}}}
 }

@@ -15,6 +15,7 @@ import (
 	"synod/internal/crypto/textfile"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
+	"synod/internal/store/tree"
 )
 
 // trustedCertificate returns the service's certificate as PEM, or "" if only the ledger has it.
@@ -40,17 +41,10 @@ func (p *Plan) trustedCertificate(found *files) (string, error) {
 	return trusted, nil
 }
 
-// coseOnly reports whether no node has signed the last signature.
-func coseOnly(state *kv.Tx) bool {
-	node, _ := state.VersionOfPreviousWrite(tables.Signatures, tables.UnitKey())
-	service, _ := state.VersionOfPreviousWrite(tables.COSESignatures, tables.UnitKey())
-	return service > node
-}
-
 // releaseOf tells the release from the tables, because a ledger does not record it.
 func releaseOf(state *kv.Tx) string {
 	switch {
-	case coseOnly(state), state.Len(tables.CCFSnapshotStatus)+state.Len(tables.CCFSigningIdentities) > 0:
+	case tree.LastIsCOSEOnly(state), state.Len(tables.CCFSnapshotStatus)+state.Len(tables.CCFSigningIdentities) > 0:
 		return "7"
 	case state.Len(tables.COSESignatures) > 0:
 		return "6 or 7"
@@ -81,8 +75,8 @@ func (p *Plan) recoverable(service tables.ServiceInfo, state *kv.Tx) {
 	if n := expiredUsers(state, time.Now()); n > 0 {
 		p.add(Members, "certificates", "those of some users (%d) have expired, so the service refuses them. Afterwards, add these users with new certificates: set_user", n)
 	}
-	if coseOnly(state) {
-		p.add(Changes, "receipts", "COSE-only mode ends: nodes sign too. All transactions get JSON receipts beside their COSE receipts")
+	if tree.LastIsCOSEOnly(state) {
+		p.add(Changes, "receipts", "COSE-only mode ends, until members choose it with set_ledger_signatures. All transactions get JSON receipts beside their COSE receipts")
 	}
 	if state.Len(tables.COSESignatures) == 0 {
 		p.add(Changes, "receipts", "new transactions also have COSE receipts; earlier ones have JSON receipts only")

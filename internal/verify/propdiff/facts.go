@@ -53,6 +53,7 @@ var subjects = map[string]string{
 	tables.JWTIssuers:                   "Tokens from {key}",
 	tables.JWTSigningKeys:               "Key {key} of a token issuer",
 	tables.SealedResume:                 "Resume without recovery shares",
+	tables.LedgerSignatures:             "Ledger signatures",
 	tables.GovPrefix + "synod.releases": "Release {key}",
 
 	tables.ModulesBytecode: "", tables.ModulesVersion: "", tables.InterpreterFlush: "",
@@ -272,6 +273,7 @@ var fieldNames = map[string]string{
 	"authn_policies": "who may call", "js_module": "file", "js_function": "function", "member_data": "data", "user_data": "data", "node_data": "data",
 	"forwarding_required": "forwarding", "max_heap_bytes": "memory limit in bytes", "max_stack_bytes": "stack limit in bytes", "max_execution_time_ms": "time limit in ms",
 	"log_exception_details": "exceptions in the log", "return_exception_details": "exceptions in answers",
+	"cose_only":                              "COSE only (a smaller ledger that does not show which node signed; nodes and tools of earlier releases cannot read it)",
 	"maximum_node_certificate_validity_days": "longest validity of node certificates in days", "maximum_service_certificate_validity_days": "longest validity of the service certificate in days",
 }
 

@@ -2,6 +2,7 @@ package propdiff
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"synod/internal/store/tables"
@@ -42,5 +43,13 @@ func TestOwnDataHidesNoChange(t *testing.T) {
 		if !slices.Equal(got, []Fact{c.want}) {
 			t.Errorf("%s to %s: got %+v, want %+v", c.before, c.after, got, c.want)
 		}
+	}
+}
+
+// Voters see what they give up with COSE-only signatures.
+func TestLedgerSignatures(t *testing.T) {
+	got := Facts([]Change{{Table: tables.LedgerSignatures, Key: string(tables.UnitKey()), New: []byte(`{"cose_only":true}`)}}, nil)
+	if len(got) != 1 || got[0].New != "yes" || !strings.HasPrefix(got[0].What, "Ledger signatures: COSE only") || !strings.Contains(got[0].What, "cannot read it") {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -309,6 +309,14 @@ export const forms = {
     about: 'Users can call the application once the service is open. After a recovery, use the page Recovery instead.',
     args: (_, now) => ({ next_service_identity: now.identity }),
   },
+  set_ledger_signatures: {
+    group: 'Service',
+    title: 'Choose the signatures of the ledger',
+    about:
+      'With COSE-only signatures, the ledger is smaller, and receipts still work. But it does not show which node signed, and nodes and tools of earlier releases cannot read it.',
+    fields: [{ kind: 'check', name: 'cose_only', label: 'Only the service signs the ledger' }],
+    args: r => ({ cose_only: r.checked('cose_only') }),
+  },
   set_constitution: {
     group: 'Service',
     title: 'Replace the constitution',

@@ -1,0 +1,76 @@
+package historical
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+
+	"synod/internal/crypto/cose"
+	"synod/internal/crypto/identity"
+	"synod/receipt"
+)
+
+// countersignedMax is the maximum number of roots whose signature by this node is remembered.
+const countersignedMax = 256
+
+// countersigned has this node's signatures of roots. Transactions that were committed together
+// share one.
+type countersigned struct {
+	mu     sync.Mutex
+	byRoot map[[32]byte]func() (receipt.Signature, error) // guarded by mu
+}
+
+// Countersign returns this node's signature of a committed root, which a JSON receipt needs if the
+// ledger has only the service's. envelope is that signature. It must be of the present service and
+// of this root, because the ledger's files are in the hands of the host.
+func (h *History) Countersign(root [32]byte, envelope []byte) (receipt.Signature, error) {
+	c := &h.countersigned
+	c.mu.Lock()
+	sign, ok := c.byRoot[root]
+	if !ok {
+		if c.byRoot == nil || len(c.byRoot) >= countersignedMax {
+			c.byRoot = map[[32]byte]func() (receipt.Signature, error){}
+		}
+		sign = sync.OnceValues(func() (receipt.Signature, error) { return h.countersign(root, envelope) })
+		c.byRoot[root] = sign
+	}
+	c.mu.Unlock()
+	sig, err := sign()
+	if err != nil {
+		c.mu.Lock()
+		delete(c.byRoot, root)
+		c.mu.Unlock()
+	}
+	return sig, err
+}
+
+func (h *History) countersign(root [32]byte, envelope []byte) (receipt.Signature, error) {
+	key, _ := h.cfg.Service()
+	if key == nil || h.cfg.SignRoot == nil {
+		return receipt.Signature{}, errors.New("no node has signed it, and this one has no keys yet")
+	}
+	_, message, err := cose.ParseLedgerSignature(envelope)
+	if err == nil {
+		err = message.Verify(&key.PublicKey, root[:])
+	}
+	if err != nil {
+		return receipt.Signature{}, fmt.Errorf("its service signature: %w", err)
+	}
+	return h.cfg.SignRoot(root)
+}
+
+// byPresentService reports whether the service's signature names the present key.
+func (h *History) byPresentService(s *seal) bool {
+	key, _ := h.cfg.Service()
+	sig, _, err := cose.ParseLedgerSignature(s.cose)
+	return key != nil && err == nil && sig.KID == identity.ServiceKID(&key.PublicKey)
+}
+
+// nodeSignature returns a node's signature of a seal's root: the one in the ledger, or else this
+// node's.
+func (h *History) nodeSignature(s *seal) (receipt.Signature, error) {
+	if s.coseOnly() {
+		return h.Countersign(s.root, s.cose)
+	}
+	return receipt.Signature{Sig: s.record.Sig, Cert: s.record.Cert, NodeID: s.record.Node, Root: s.root}, nil
+}
