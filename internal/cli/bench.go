@@ -21,12 +21,12 @@ func newBench(env *Env) *cobra.Command {
 	long := `Starts services of one to nine nodes from the binaries of make build, loads them over mutual TLS, and prints throughput, latency, processor time for
 each request and commit latency beside the goals; with -o json, the figures
 alone, the tables going to standard error. Clients and nodes share the machine,
-so compare processor time, not requests per second. If etcd-bench and
-plain-bench, which tools/bench makes, are among the binaries, an etcd server and
+so compare processor time, not requests per second. If etcd-bench, immudb-bench
+and plain-bench, which tools/bench makes, are among the binaries, etcd, immudb and
 a plain Go service run beside. Sections for --only:
 `
 	for i, name := range names {
-		long += fmt.Sprintf("\n  %-9s %s", name, about[i])
+		long += fmt.Sprintf("\n  %-10s %s", name, about[i])
 	}
 	c := &cobra.Command{
 		Use:     "bench",

@@ -70,4 +70,7 @@ require (
 	gopkg.in/natefinch/lumberjack.v2 v2.2.1 // indirect
 	sigs.k8s.io/json v0.0.0-20211020170558-c049b76a60c6 // indirect
 	sigs.k8s.io/yaml v1.4.0 // indirect
+	synod/tools/peer-load v0.0.0
 )
+
+replace synod/tools/peer-load => ../peer-load

@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// rounds is how often a load runs on each of two services that are compared. The median counts.
+// rounds is how often a load runs on each of the services that are compared. The median counts.
 const rounds = 3
 
 // The programs of a build of CCF, below its build directory.
@@ -79,7 +79,7 @@ func (s *Suite) compare(ctx context.Context, ours, ccf *Service) error {
 		if len(ours.Nodes) > 1 && c.name == "read" || c.connections == 1 && (len(ours.Nodes) > 1 || ours.plan.Bundle != nil) {
 			continue
 		}
-		results, err := s.inTurn(ctx, Load{Connections: c.connections, Request: c.request}, ours, ccf)
+		results, err := inTurn(s.turns(ctx, Load{Connections: c.connections, Request: c.request}, ours, ccf))
 		if err != nil {
 			return err
 		}
@@ -108,16 +108,28 @@ func (s *Suite) run(ctx context.Context, load Load, to served) (Result, error) {
 	return load.Run(ctx)
 }
 
-// inTurn sends a load to each service, in several rounds, so that a disturbance of the machine
-// meets them alike. It returns the median of each value, for each service.
-func (s *Suite) inTurn(ctx context.Context, load Load, services ...served) ([]map[string]float64, error) {
-	all := make([]map[string][]float64, len(services))
+// A turn is one run of a load.
+type turn func() (Result, error)
+
+// turns returns a turn of a load for each service.
+func (s *Suite) turns(ctx context.Context, load Load, services ...served) []turn {
+	var all []turn
+	for _, service := range services {
+		all = append(all, func() (Result, error) { return s.run(ctx, load, service) })
+	}
+	return all
+}
+
+// inTurn runs each load in several rounds, so that a disturbance of the machine meets them alike. It
+// returns the median of each value, for each load.
+func inTurn(turns []turn) ([]map[string]float64, error) {
+	all := make([]map[string][]float64, len(turns))
 	for i := range all {
 		all[i] = map[string][]float64{}
 	}
 	for range rounds {
-		for i, service := range services {
-			res, err := s.run(ctx, load, service)
+		for i, run := range turns {
+			res, err := run()
 			if err != nil {
 				return nil, err
 			}
@@ -126,7 +138,7 @@ func (s *Suite) inTurn(ctx context.Context, load Load, services ...served) ([]ma
 			}
 		}
 	}
-	medians := make([]map[string]float64, len(services))
+	medians := make([]map[string]float64, len(turns))
 	for i, values := range all {
 		medians[i] = map[string]float64{}
 		for name, list := range values {

@@ -6,25 +6,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
-	"text/tabwriter"
+	"time"
 )
 
 // measureDurable compares writes that are answered once a majority has them on
-// disk, ours signed too, with etcd's puts. The two take turns.
+// disk, ours signed too, with those of the peers. They take turns.
 func (s *Suite) measureDurable(ctx context.Context) error {
-	binary, err := filepath.Abs(filepath.Join(s.Bin, etcdBinary))
-	if err == nil {
-		_, err = os.Stat(binary)
-	}
-	if err != nil {
-		s.printf("\nno etcd to compare with: %s\n", err)
-		binary = ""
-	}
 	for _, nodes := range []int{1, 3} {
 		err := s.with(ctx, Plan{Binary: "logging", Nodes: nodes}, func(service *Service) error {
-			return s.besideEtcd(ctx, service, binary)
+			return s.besidePeers(ctx, service)
 		})
 		if err != nil {
 			return fmt.Errorf("%d nodes: %w", nodes, err)
@@ -33,74 +23,75 @@ func (s *Suite) measureDurable(ctx context.Context) error {
 	return nil
 }
 
-func (s *Suite) besideEtcd(ctx context.Context, service *Service, binary string) (err error) {
-	var etcd *Etcd
-	if binary != "" {
-		dir, err := os.MkdirTemp(s.Scratch, "etcd")
-		if err != nil {
-			return err
+func (s *Suite) besidePeers(ctx context.Context, service *Service) (err error) {
+	nodes := len(service.Nodes)
+	var clusters []*cluster
+	defer func() {
+		for _, c := range clusters {
+			err = errors.Join(err, c.stop())
 		}
-		if etcd, err = StartEtcd(ctx, binary, dir, len(service.Nodes)); err != nil {
-			return err
-		}
-		defer func() { err = errors.Join(err, etcd.Stop(), os.RemoveAll(dir)) }()
-	}
-	s.printf("\nwrites answered when committed (signed and on the disks of a majority), nodes: %d, beside etcd's puts, median of %d runs in turn (goal: 1, 2 and 3 times the writes/s):\n", len(service.Nodes), rounds)
-	t := tabwriter.NewWriter(s.Out, 2, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(t, "connections\twrites/s\tp50\tp99\tCPU µs/write\tsignatures/s\tledger B/tx\tetcd puts/s\tp50\tp99\tCPU µs/put\twrites ÷ puts\tp50 ÷ p50\t")
-	for _, connections := range []int{1, 16, 64} {
-		before, err := ledgerTotals(service.Nodes[0].Ledger())
-		if err != nil {
-			return err
-		}
-		var ours, theirs []Result
-		for range rounds {
-			load := Load{
-				Targets: []Target{service.Nodes[0].Target}, Watch: service.PIDs(), Connections: connections,
-				Duration: s.Duration, Request: postCommitted, Committed: true,
-			}
-			res, err := load.Run(ctx)
-			if err != nil {
-				return err
-			}
-			ours = append(ours, res)
-			if etcd == nil {
-				continue
-			}
-			if res, err = etcd.Load(ctx, connections, s.Duration); err != nil {
-				return err
-			}
-			theirs = append(theirs, res)
-		}
-		after, err := ledgerTotals(service.Nodes[0].Ledger())
-		if err != nil {
-			return err
-		}
-		requests, seconds := 0, 0.0
-		for _, r := range ours {
-			requests, seconds = requests+r.Requests, seconds+r.Elapsed.Seconds()
-		}
-		us := middle(ours)
-		values := loadValues(us)
-		values["signatures_per_s"] = float64(after.signatures-before.signatures) / seconds
-		s.figure(fmt.Sprintf("committed writes, nodes: %d", len(service.Nodes)), connections, values)
-		fmt.Fprintf(t, "%d\t%.0f\t%s\t%s\t%s\t%.0f\t%d\t", connections, us.PerSecond(), millis(us.P50), millis(us.P99), perNode(us.CPU),
-			float64(after.signatures-before.signatures)/seconds, (after.bytes-before.bytes)/int64(requests))
-		if etcd == nil {
-			fmt.Fprintln(t, strings.Repeat("–\t", 6))
+	}()
+	for _, p := range peers {
+		if nodes > p.nodesMax {
 			continue
 		}
-		them := middle(theirs)
-		s.figure(fmt.Sprintf("etcd's puts, members: %d", len(service.Nodes)), connections, loadValues(them))
-		values["of_etcd_ratio"], values["p50_of_etcd_ratio"] = us.PerSecond()/them.PerSecond(), micros(us.P50)/micros(them.P50)
-		fmt.Fprintf(t, "%.0f\t%s\t%s\t%s\t%.1f\t%.2f\t\n", them.PerSecond(), millis(them.P50), millis(them.P99), perNode(them.CPU),
-			us.PerSecond()/them.PerSecond(), micros(us.P50)/micros(them.P50))
+		binary, err := filepath.Abs(filepath.Join(s.Bin, p.name+"-bench"))
+		if err == nil {
+			_, err = os.Stat(binary)
+		}
+		if err != nil {
+			s.printf("\nno %s to compare with: %s\n", p.name, err)
+			continue
+		}
+		c := &cluster{peer: p, binary: binary}
+		clusters = append(clusters, c)
+		if err := c.start(ctx, s.Scratch, nodes); err != nil {
+			return err
+		}
 	}
-	return t.Flush()
+	s.printf("\nWrites answered when committed (signed and on the disks of a majority), nodes: %d, median of %d runs in turn.\n"+
+		"The ratios are our figure ÷ the peer's (goal: 1, 2 and 3 times etcd's requests/s):\n", nodes, rounds)
+	defer s.table()()
+	for _, connections := range []int{1, 16, 64} {
+		if err := s.compareDurable(ctx, service, clusters, connections); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// middle is the run with the median throughput.
-func middle(runs []Result) Result {
-	slices.SortFunc(runs, func(a, b Result) int { return int(a.PerSecond() - b.PerSecond()) })
-	return runs[len(runs)/2]
+func (s *Suite) compareDurable(ctx context.Context, service *Service, clusters []*cluster, connections int) error {
+	before, err := ledgerTotals(service.Nodes[0].Ledger())
+	if err != nil {
+		return err
+	}
+	requests, elapsed := 0, time.Duration(0)
+	turns := []turn{func() (Result, error) {
+		res, err := s.run(ctx, Load{Connections: connections, Request: postCommitted, Committed: true}, service)
+		requests, elapsed = requests+res.Requests, elapsed+res.Elapsed
+		return res, err
+	}}
+	for _, c := range clusters {
+		turns = append(turns, func() (Result, error) { return c.load(ctx, connections, s.Duration) })
+	}
+	results, err := inTurn(turns)
+	if err != nil {
+		return err
+	}
+	after, err := ledgerTotals(service.Nodes[0].Ledger())
+	if err != nil {
+		return err
+	}
+	us := results[0]
+	us["signatures_per_s"] = float64(after.signatures-before.signatures) / elapsed.Seconds()
+	us["ledger_bytes"] = float64(after.bytes-before.bytes) / float64(requests)
+	for i, c := range clusters {
+		them := results[i+1]
+		us["of_"+c.name+"_ratio"], us["p50_of_"+c.name+"_ratio"] = us["requests_per_s"]/them["requests_per_s"], us["p50_ms"]/them["p50_ms"]
+	}
+	s.figure(fmt.Sprintf("committed writes, nodes: %d", len(service.Nodes)), connections, us)
+	for i, c := range clusters {
+		s.figure(fmt.Sprintf("%s's %s, members: %d", c.name, c.writes, len(service.Nodes)), connections, results[i+1])
+	}
+	return nil
 }

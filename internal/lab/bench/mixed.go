@@ -134,7 +134,7 @@ func (s *Suite) besidePlain(ctx context.Context, service *Service) (err error) {
 	s.printf("Large requests beside a plain Go service, median of %d runs in turn. The ratio is its figure ÷ ours:\n", rounds)
 	defer s.table()()
 	for _, w := range []struct{ name, path string }{{"reads 1,000 keys", "/app/sum"}, {"returns 1 MB", "/app/load?large"}} {
-		results, err := s.inTurn(ctx, Load{Connections: 16, Request: func(_, _ int) []byte { return Get(w.path) }}, service, plain)
+		results, err := inTurn(s.turns(ctx, Load{Connections: 16, Request: func(_, _ int) []byte { return Get(w.path) }}, service, plain))
 		if err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
 		}

@@ -49,8 +49,7 @@ var sections = []section{
 	{"memory", "one node: cost of a transaction and memory, from 10³ to --transactions", (*Suite).measureMemory},
 	{"slow", "one and two nodes: memory while clients transfer large amounts of data", (*Suite).measureSlow},
 	{"three", "three nodes: reads, writes, forwarding, commit latency, rest", (*Suite).measureThree},
-	{"durable", "one and three nodes: committed writes, beside etcd", (*Suite).measureDurable},
-	{"signatures", "one node: ledger bytes of a lone write, with both signatures and COSE only", (*Suite).measureSignatures},
+	{"durable", "one and three nodes: committed writes, beside etcd and immudb", (*Suite).measureDurable},
 	{"failover", "three nodes: from the loss of the primary to the next committed write", (*Suite).measureFailover},
 	{"join", "three nodes: snapshots under load, and a fourth node that catches up", (*Suite).measureJoin},
 	{"ccf", "one and three nodes: the same loads on a build of CCF (--ccf-bin), in turn", (*Suite).measureCCF},
@@ -60,6 +59,7 @@ var sections = []section{
 	{"nodes", "one to nine nodes: committed writes", (*Suite).measureNodes},
 	{"links", "three nodes: committed writes over links with a delay of 1, 10 and 50 ms", (*Suite).measureLinks},
 	{"readers", "three voters and 0, 2 and 4 readers: stale and linearizable reads", (*Suite).measureReaders},
+	{"signatures", "one node: ledger bytes of a lone write, with both signatures and COSE only", (*Suite).measureSignatures},
 }
 
 // Sections returns the names of the suite's sections, and a description of each.

@@ -1,0 +1,3 @@
+module synod/tools/peer-load
+
+go 1.26

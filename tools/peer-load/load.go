@@ -1,0 +1,153 @@
+// Package peerload has the common part of the programs that synod bench compares with, etcd-bench and
+// immudb-bench. It is a module without dependencies, so that each of them keeps its own versions.
+//
+// A load connects one client for each connection to the leader, lets each write once, prints
+// {"Leader":i} with the leader's place among the endpoints, waits for a line, writes in a closed
+// loop, and prints its result. Times are in nanoseconds.
+package peerload
+
+import (
+	"bufio"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// StartMax is the maximum time until a new server answers.
+const StartMax = 30 * time.Second
+
+// Client is one connection to the leader.
+type Client struct {
+	Put   func(key, value string) error // returns when the write is on disk
+	Close func() error
+}
+
+// Peer is a database to compare with.
+type Peer struct {
+	Name  string
+	Serve func(args []string) error
+	// Leader waits until the servers take writes, and returns the place of the one that does.
+	Leader  func(config *tls.Config, endpoints []string) (int, error)
+	Connect func(config *tls.Config, endpoint string) (Client, error)
+}
+
+// Main runs the command serve or load.
+func (p Peer) Main() {
+	err := errors.New("want serve or load")
+	switch {
+	case len(os.Args) > 1 && os.Args[1] == "serve":
+		err = p.Serve(os.Args[2:])
+	case len(os.Args) > 1 && os.Args[1] == "load":
+		err = p.load(os.Args[2:])
+	}
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "%s: %s\n", p.Name, err)
+		os.Exit(1)
+	}
+}
+
+// MutualTLS returns the configuration for servers and clients that all have the same certificate.
+func MutualTLS(certFile, keyFile string) (*tls.Config, error) {
+	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+	if err != nil {
+		return nil, err
+	}
+	roots := x509.NewCertPool()
+	roots.AddCert(pair.Leaf)
+	return &tls.Config{
+		RootCAs: roots, ClientCAs: roots, ClientAuth: tls.RequireAndVerifyClientCert,
+		Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12,
+	}, nil
+}
+
+func (p Peer) load(args []string) error {
+	f := flag.NewFlagSet("load", flag.ExitOnError)
+	endpoints := f.String("endpoints", "", "URLs of all servers, separated by commas")
+	cert := f.String("cert", "", "file of the certificate, of servers and clients")
+	key := f.String("key", "", "file of its key")
+	connections := f.Int("connections", 1, "how many clients")
+	duration := f.Duration("duration", time.Second, "how long")
+	keys := f.Int("keys", 1000, "how many keys")
+	value := f.String("value", "", "what to write")
+	if err := f.Parse(args); err != nil {
+		return err
+	}
+	config, err := MutualTLS(*cert, *key)
+	if err != nil {
+		return err
+	}
+	list := strings.Split(*endpoints, ",")
+	leader, err := p.Leader(config, list)
+	if err != nil {
+		return err
+	}
+	clients := make([]Client, *connections)
+	for i := range clients {
+		if clients[i], err = p.Connect(config, list[leader]); err != nil {
+			return err
+		}
+		defer clients[i].Close()
+		if err := clients[i].Put(name(i, 0, *keys), *value); err != nil {
+			return err
+		}
+	}
+	out := json.NewEncoder(os.Stdout)
+	if err := out.Encode(map[string]int{"Leader": leader}); err != nil {
+		return err
+	}
+	if _, err := bufio.NewReader(os.Stdin).ReadString('\n'); err != nil {
+		return err
+	}
+	res, err := run(clients, *duration, *keys, *value)
+	return errors.Join(err, out.Encode(res))
+}
+
+type result struct {
+	Requests          int
+	Elapsed, P50, P99 time.Duration
+}
+
+func run(clients []Client, duration time.Duration, keys int, value string) (result, error) {
+	latencies := make([][]time.Duration, len(clients))
+	errs := make([]error, len(clients))
+	start := time.Now()
+	end := start.Add(duration)
+	var wg sync.WaitGroup
+	for i, c := range clients {
+		wg.Go(func() {
+			for n := 0; ; n++ {
+				sent := time.Now()
+				if sent.After(end) {
+					return
+				}
+				if err := c.Put(name(i, n%100, keys), value); err != nil {
+					errs[i] = err
+					return
+				}
+				latencies[i] = append(latencies[i], time.Since(sent))
+			}
+		})
+	}
+	wg.Wait()
+	res := result{Elapsed: time.Since(start)}
+	if err := errors.Join(errs...); err != nil {
+		return res, err
+	}
+	all := slices.Concat(latencies...)
+	slices.Sort(all)
+	res.Requests = len(all)
+	res.P50, res.P99 = all[len(all)/2], all[min(len(all)*99/100, len(all)-1)]
+	return res, nil
+}
+
+// name is the n-th key of a connection.
+func name(connection, n, keys int) string { return strconv.Itoa((connection*131 + n) % keys) }
