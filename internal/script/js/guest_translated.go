@@ -38,7 +38,7 @@ func (t *translated) Resize(size int) bool {
 
 func (t *translated) StackPointer() int32      { return t.m.StackPointer() }
 func (t *translated) SetStackPointer(sp int32) { t.m.SetStackPointer(sp) }
-func (t *translated) ResetGuard()              { t.m.ResetGuard() }
+func (t *translated) ResetGuard()              { t.m.ResetGuard(); t.m.ForgetIndexes() }
 func (t *translated) Kill()                    { t.m.Kill() }
 func (t *translated) Close()                   {}
 

@@ -14,11 +14,11 @@
 // with a value of type error or string, which callers recover and after which
 // they drop the module. The package starts no goroutine.
 //
-// Reading order: guard.go, written.go; the generated files are not for reading.
+// Reading order: guard.go, written.go, heap.go, names.go; the generated files are not for reading.
 package engine
 
 // The generated embed_gen.go declares it.
 const _ = runMakeGenerateFirst
 
-// Files from a generator before revision 5 do not record writes.
-const _ uint = runMakeGenerateAgain - 5
+// Files from a generator before revision 6 do not fit heap.go and names.go.
+const _ uint = runMakeGenerateAgain - 6
