@@ -34,6 +34,9 @@ var converterOps = []hostOp{
 		if !a.want(1) {
 			return valExc, false
 		}
+		if b, ok := v.plainJSON(a.at(0)); ok {
+			return owned(v.newBuffer(b))
+		}
 		s := v.stringify(a.at(0))
 		if isException(s) {
 			return s, false

@@ -7,20 +7,39 @@ import "unicode/utf8"
 const (
 	refCount = -4 // of every value that is a pointer
 
-	stringLength = 0  // the top bit says that characters have 16 bits
-	stringKind   = 7  // a byte; see stringKinds
-	stringBytes  = 24 // where a string has its own characters
-	stringKinds  = 0x30
+	stringLength = 0    // the top bit says that characters have 16 bits
+	stringKind   = 7    // a byte; see stringKinds
+	stringBytes  = 24   // where a string has its own characters
+	stringKinds  = 0x30 // set for a string that has its characters elsewhere
+	atomKinds    = 0xc0 // in the same byte
+	atomOfString = 0x40
 
-	objectClass  = 10 // 16 bits
-	objectShape  = 12
-	objectValues = 16 // an array, in the order of the shape
-	objectOpaque = 24
+	runtimeAtoms = 568 // the array of their strings
 
-	shapeCapacity = 20
-	shapeCount    = 24
-	propertySize  = 8 // a value, or the addresses of a getter and a setter
+	objectFlags   = 8    // a byte
+	objectDense   = 0x10 // an array has no holes
+	objectClass   = 10   // 16 bits
+	objectShape   = 12
+	objectValues  = 16 // an array, in the order of the shape
+	objectOpaque  = 24
+	arrayElements = 28
+	arrayCount    = 32
 
+	shapeHashMask  = 16
+	shapeCapacity  = 20
+	shapeCount     = 24
+	shapePrototype = 36
+	shapeHashes    = 40 // after them come the properties
+
+	// In a shape, a property is flags and an atom. In an object, it is a value, or the addresses of a
+	// getter and a setter.
+	propertySize       = 8
+	propertyAtom       = 4
+	propertyEnumerable = 1 << 28
+	propertyKinds      = 3 << 30 // none for a plain value
+
+	classObject      = 1
+	classArray       = 2
 	classArrayBuffer = 20
 	bufferLength     = 0
 	bufferDetached   = 8 // a byte

@@ -50,10 +50,11 @@ const (
 	atomMapName
 	atomLength
 	atomSeqNo
+	atomToJSON
 	atomCount
 )
 
-var atomNames = [atomCount]string{"stack", "body", "headers", "statusCode", "_map_name", "length", "_seqno"}
+var atomNames = [atomCount]string{"stack", "body", "headers", "statusCode", "_map_name", "length", "_seqno", "toJSON"}
 
 // Flags of JS_Eval.
 const (

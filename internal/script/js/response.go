@@ -70,6 +70,10 @@ func (v *vm) respondBody(c *app.Context, r value) error {
 		c.Bytes("text/plain", b)
 		return nil
 	}
+	if b, ok := v.plainJSON(body); ok {
+		c.Bytes("application/json", copyOf(b))
+		return nil
+	}
 	j := v.stringify(body)
 	if isException(j) {
 		return v.conversionError("error during JSON conversion of body")

@@ -46,6 +46,8 @@ type vm struct {
 	call *call
 	// timer is that of each call in turn; nil before the first.
 	timer *timer
+	// jsonRoom is where plainJSON writes.
+	jsonRoom []byte
 	// outside is set while a transaction, an effect or the node runs for a
 	// host function: a panic then is not the engine's, and is not caught.
 	outside bool

@@ -23,7 +23,7 @@ const (
 	arenaFirstFree = 22
 	arenaHeader    = 24
 	blockHeader    = 8
-	blockMax       = 512
+	largestBlock   = 512
 	noArena        = 0xffff  // in place of a block's number
 	classSizes     = 1085936 // address of the table of block sizes
 )
@@ -56,7 +56,7 @@ func (m *Module) Xjs_malloc_rt(rt, size int32) int32 {
 func (m *Module) takeBlock(runtime, size int32) int32 {
 	mem, rt := m.memory, address(runtime)
 	used := load32(mem, rt+runtimeBytes)
-	if uint32(size-1) >= blockMax-blockHeader || used+uint32(size) > load32(mem, rt+runtimeLimit)-1 {
+	if uint32(size-1) >= largestBlock-blockHeader || used+uint32(size) > load32(mem, rt+runtimeLimit)-1 {
 		return 0
 	}
 	var class, block uint64
