@@ -42,6 +42,7 @@ linters:
             - filippo.io/bigmod
             - github.com/decred/dcrd/dcrec/secp256k1/v4
             - github.com/google/go-tdx-guest
+            - golang.org/x/sys
             - synod/internal/crypto
         receipt:
           list-mode: strict

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/crypto/socket"
 )
 
 const (
@@ -71,7 +72,7 @@ func (l *Links) Serve(ctx context.Context, ln net.Listener) error {
 func (l *Links) receive(ctx context.Context, conn net.Conn) {
 	defer conn.Close()
 	l.admit(conn)
-	raw := &paced{Conn: conn}
+	raw := &paced{Conn: socket.Direct(conn)}
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
 	in, err := l.welcome(ctx, raw)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/crypto/socket"
 )
 
 // The waiting time after a failed or broken connection. It starts with backoffMin and
@@ -133,7 +134,7 @@ func (k *link) connect(ctx context.Context, fn func(*wire) error) error {
 	if err != nil {
 		return err
 	}
-	raw := &paced{Conn: conn}
+	raw := &paced{Conn: socket.Direct(conn)}
 	defer raw.Close()
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
 	if deadline, ok := limited.Deadline(); ok {

@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+
+	"synod/internal/crypto/socket"
 )
 
 // admit makes a session from an accepted connection, or closes it and returns nil (CCF:
@@ -29,7 +31,7 @@ func (l *Listener) admit(ctx context.Context, raw *net.TCPConn) *conn {
 		return nil
 	}
 	c := &conn{
-		l: l, raw: raw, rw: raw, counted: true,
+		l: l, raw: raw, rw: socket.Direct(raw), counted: true,
 		session: Session{ID: l.lastID, Interface: l.cfg.Name, Remote: remoteOf(raw)},
 		capped:  l.active >= int64(l.cfg.SoftCap), account: l.cfg.Budget.Account(sessionFree),
 	}
@@ -39,7 +41,7 @@ func (l *Listener) admit(ctx context.Context, raw *net.TCPConn) *conn {
 		l.log.LogAttrs(ctx, slog.LevelInfo, "Refusing session with 503: soft cap reached", attrs...)
 	}
 	if l.tls != nil {
-		c.tls = tls.Server(raw, l.tls)
+		c.tls = tls.Server(c.rw, l.tls)
 		c.rw = c.tls
 	}
 	if l.cfg.AppProtocol != HTTP2Protocol {
