@@ -78,6 +78,7 @@ func answer(c *Context, out any) error {
 type input struct {
 	params []field // fields from path and query
 	body   reflect.Type
+	flat   flatFields // of the body
 }
 
 func inputOf(t reflect.Type) *input {
@@ -96,6 +97,7 @@ func inputOf(t reflect.Type) *input {
 		}
 		in.params = append(in.params, f)
 	}
+	in.flat = flatFieldsOf(t)
 	return in
 }
 
@@ -111,14 +113,7 @@ func settable(t reflect.Type) bool {
 // read sets v, a pointer to the input's type.
 func (in *input) read(c *Context, v any) error {
 	if in.body != nil && c.Request.Method != "GET" && c.Request.Method != "HEAD" {
-		if err := c.Decode(v); err != nil {
-			return err
-		}
-		body := c.Request.Body
-		if len(body) == 0 {
-			body = []byte("{}")
-		}
-		if err := required(in.body, body, nestingMax); err != nil {
+		if err := in.readBody(c, v); err != nil {
 			return err
 		}
 	}
@@ -138,6 +133,21 @@ func (in *input) read(c *Context, v any) error {
 		}
 	}
 	return nil
+}
+
+func (in *input) readBody(c *Context, v any) error {
+	body, value := c.Request.Body, reflect.ValueOf(v).Elem()
+	if in.flat.read(body, value) {
+		return nil
+	}
+	value.SetZero()
+	if err := c.Decode(v); err != nil {
+		return err
+	}
+	if len(body) == 0 {
+		body = []byte("{}")
+	}
+	return required(in.body, body, nestingMax)
 }
 
 // set sets one field from the path or the query. Error texts are CCF's (CCF:

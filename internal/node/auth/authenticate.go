@@ -25,6 +25,9 @@ type refusal struct {
 	challenge string // www-authenticate, "" for none
 }
 
+// noToken is made once, because callers with a certificate often get it before their own policy.
+var noToken = &refusal{reason: "Missing authorization header", challenge: challengeJWT}
+
 func refuse(format string, args ...any) *refusal {
 	return &refusal{reason: fmt.Sprintf(format, args...)}
 }
@@ -163,7 +166,7 @@ func (a *attempt) allOf(p app.Policy, parts []app.Policy) (*app.Caller, *refusal
 			return nil, nil, err
 		}
 		if no != nil {
-			no.reason = part.Name() + ":" + no.reason
+			no = &refusal{reason: part.Name() + ":" + no.reason, challenge: no.challenge}
 			return nil, no, nil
 		}
 		caller.AllOf[part.Name()] = found

@@ -18,7 +18,7 @@ func (a *attempt) userCert() (*app.Caller, *refusal, error) {
 	if !a.tx.Has(tables.UserCerts, cert.key) {
 		return nil, refuse("Could not find matching user certificate"), nil
 	}
-	return a.withData("user_cert", cert.id, cert.der, userData)
+	return a.withData("user_cert", cert.id, cert.key, cert.der, userData)
 }
 
 // memberCert accepts the certificate of a member. Its dates are not checked.
@@ -30,7 +30,7 @@ func (a *attempt) memberCert() (*app.Caller, *refusal, error) {
 	if !a.tx.Has(tables.MemberCerts, cert.key) {
 		return nil, refuse("Could not find matching member certificate"), nil
 	}
-	return a.withData("member_cert", cert.id, cert.der, memberData)
+	return a.withData("member_cert", cert.id, cert.key, cert.der, memberData)
 }
 
 // anyCert accepts any certificate that is within its dates.
@@ -80,10 +80,10 @@ var (
 	memberData = dataSource{tables.Members, "member_data"}
 )
 
-// withData returns a user or member as a caller, with its data from governance.
-func (a *attempt) withData(policy, id string, der []byte, src dataSource) (*app.Caller, *refusal, error) {
+// withData returns a user or member as a caller, with its data from governance. key is id as bytes.
+func (a *attempt) withData(policy, id string, key, der []byte, src dataSource) (*app.Caller, *refusal, error) {
 	caller := &app.Caller{Policy: policy, ID: id, Cert: der}
-	if row, ok := a.tx.Get(src.table, []byte(id)); ok {
+	if row, ok := a.tx.Get(src.table, key); ok {
 		data, err := a.cache.data(src.table, src.field, row)
 		if err != nil {
 			return nil, nil, err

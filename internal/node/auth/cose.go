@@ -215,7 +215,7 @@ func (a *attempt) verifySigner(m *cose.Message, table, unknown string) ([]byte, 
 
 func (a *attempt) signer(policy string, m *cose.Message, id *app.COSEIdentity, der []byte, src dataSource) (*app.Caller, *refusal, error) {
 	id.Content, id.Envelope, id.Signature = m.Payload, a.c.Request.Body, m.Signature
-	caller, no, err := a.withData(policy, string(m.KID), der, src)
+	caller, no, err := a.withData(policy, string(m.KID), m.KID, der, src)
 	if caller != nil {
 		caller.COSE = id
 	}

@@ -27,14 +27,11 @@ type token struct {
 
 // bearer returns the token in an authorization header. As in CCF, the scheme is
 // case-sensitive.
-func bearer(header string, present bool) (string, error) {
-	if !present {
-		return "", errors.New("Missing authorization header") //nolint:staticcheck // shown to clients as CCF words it
-	}
+func bearer(header string) (string, error) {
 	scheme, rest, ok := strings.Cut(header, " ")
 	switch {
 	case !ok:
-		return "", errors.New("Authorization header only contains one field") //nolint:staticcheck // as above
+		return "", errors.New("Authorization header only contains one field") //nolint:staticcheck // shown to clients as CCF words it
 	case scheme != "Bearer":
 		return "", errors.New("Authorization header does not have Bearer scheme") //nolint:staticcheck // as above
 	}

@@ -32,6 +32,9 @@ type verifiedToken struct {
 // all checks. If none does, the client gets the reasons of all; CCF shows only the last one
 // (CCF: src/endpoints/authentication/jwt_auth.cpp).
 func (a *attempt) jwt() (*app.Caller, *refusal, error) {
+	if !a.c.Request.Header.Has("authorization") {
+		return nil, noToken, nil
+	}
 	caller, no, err := a.tryJWT()
 	if no != nil {
 		no.challenge = challengeJWT
@@ -40,8 +43,7 @@ func (a *attempt) jwt() (*app.Caller, *refusal, error) {
 }
 
 func (a *attempt) tryJWT() (*app.Caller, *refusal, error) {
-	h := a.c.Request.Header
-	text, err := bearer(h.Get("authorization"), h.Has("authorization"))
+	text, err := bearer(a.c.Request.Header.Get("authorization"))
 	if err != nil {
 		return nil, &refusal{reason: err.Error()}, nil //nolint:nilerr // the client's fault
 	}

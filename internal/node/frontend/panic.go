@@ -27,9 +27,9 @@ func (x *execution) runContained(ctx context.Context) (resp *app.Response, err e
 	if err != nil || resp.Stream == nil {
 		return resp, err
 	}
-	stream := resp.Stream
+	server, stream := x.server, resp.Stream
 	resp.Stream = func(ctx context.Context, send func([]byte) error) error {
-		return x.server.recoverPanic(ctx, func() error { return stream(ctx, send) })
+		return server.recoverPanic(ctx, func() error { return stream(ctx, send) })
 	}
 	return resp, nil
 }

@@ -13,6 +13,7 @@ import (
 // router finds declared endpoints. Exact paths come before templates.
 type router struct {
 	exact     map[string]map[string]*app.Endpoint // path, method
+	matches   map[[2]string]*app.Match            // the same, as results that requests share
 	templates []*template
 }
 
@@ -25,7 +26,7 @@ type template struct {
 }
 
 func newRouter(endpoints []*app.Endpoint) (*router, error) {
-	r := &router{exact: map[string]map[string]*app.Endpoint{}}
+	r := &router{exact: map[string]map[string]*app.Endpoint{}, matches: map[[2]string]*app.Match{}}
 	byPath := map[string]*template{}
 	for _, e := range endpoints {
 		if !strings.Contains(e.Path, "{") {
@@ -33,6 +34,7 @@ func newRouter(endpoints []*app.Endpoint) (*router, error) {
 				r.exact[e.Path] = map[string]*app.Endpoint{}
 			}
 			r.exact[e.Path][e.Method] = e
+			r.matches[[2]string{e.Path, e.Method}] = &app.Match{Endpoint: e}
 			continue
 		}
 		t := byPath[e.Path]
@@ -86,8 +88,8 @@ func compileTemplate(path string) (*template, error) {
 
 // match returns the result for a path, or nil if the path is unknown.
 func (r *router) match(method, path string) (*app.Match, error) {
-	if e := r.exact[path][method]; e != nil {
-		return &app.Match{Endpoint: e}, nil
+	if m := r.matches[[2]string{path, method}]; m != nil {
+		return m, nil
 	}
 	allow := methodsOf(r.exact[path])
 	var found []*template
