@@ -9,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	pb "go.etcd.io/raft/v3/raftpb"
-
 	"synod"
 	"synod/internal/consensus/apply"
 	"synod/internal/store/kv"
@@ -155,43 +153,6 @@ func TestSignatureGoesAlong(t *testing.T) {
 	}
 	if n := len(d.Entries(1)); n != 1 {
 		t.Errorf("%d entries, but nobody waits", n)
-	}
-}
-
-// TestHold: a message that tells of commit alone goes with the next entries, or
-// after a while.
-func TestHold(t *testing.T) {
-	now := time.Unix(1000, 0)
-	var sent []*pb.Message
-	r := &Replica{held: map[uint64]*pb.Message{}, cfg: Config{
-		Hold: time.Millisecond, Now: func() time.Time { return now }, Send: func(m *pb.Message) { sent = append(sent, m) },
-	}}
-	commit := func(to, index uint64) *pb.Message {
-		return &pb.Message{Type: pb.MsgApp.Enum(), To: new(to), Commit: new(index)}
-	}
-	entries := func(to uint64) *pb.Message {
-		m := commit(to, 9)
-		m.Entries = []*pb.Entry{{}}
-		return m
-	}
-	r.send(commit(2, 7))
-	r.send(commit(3, 7))
-	if len(sent) != 0 || r.release(now) != time.Millisecond {
-		t.Errorf("sent %v, next look in %s", sent, r.release(now))
-	}
-	r.send(entries(2))
-	now = now.Add(time.Millisecond / 2)
-	r.send(commit(3, 8))
-	now = now.Add(time.Millisecond / 2)
-	if wait := r.release(now); wait != never {
-		t.Errorf("next look in %s", wait)
-	}
-	if got := fmt.Sprint(len(sent), sent[0].GetTo(), len(sent[0].GetEntries()), sent[1].GetTo(), sent[1].GetCommit()); got != "2 2 1 3 8" {
-		t.Errorf("sent %v", sent)
-	}
-	r.send(&pb.Message{Type: pb.MsgHeartbeat.Enum(), To: new(uint64(2))})
-	if len(sent) != 3 {
-		t.Error("a heartbeat is held back")
 	}
 }
 

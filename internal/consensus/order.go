@@ -113,6 +113,11 @@ func (r *Replica) enqueue(p *apply.Prepared, waits, wantProof bool) (*Submission
 	s := submissionPool.Get().(*Submission)
 	s.prepared, s.waits, s.waiter.wantProof = p, waits, wantProof
 	select {
+	case r.submissions <- s: // the usual case, without the lock of done
+		return s, nil
+	default:
+	}
+	select {
 	case r.submissions <- s:
 		return s, nil
 	case <-r.done:
@@ -184,7 +189,7 @@ drain:
 	}
 
 	before := r.last
-	entries := make([]*pb.Entry, 0, len(r.batch))
+	entries, room := make([]*pb.Entry, 0, len(r.batch)+1), make([]pb.Entry, len(r.batch))
 	taken := r.batch[:0]
 	for _, s := range r.batch {
 		size := uint64(s.prepared.Size())
@@ -200,7 +205,8 @@ drain:
 		}
 		r.logged(id, s.prepared.WriteSet(), s.prepared.Size())
 		s.id = id
-		entries = append(entries, &pb.Entry{Data: entry})
+		room[len(entries)].Data = entry
+		entries = append(entries, &room[len(entries)])
 		taken = append(taken, s)
 	}
 	if len(taken) == 0 {

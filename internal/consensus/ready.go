@@ -3,11 +3,9 @@ package consensus
 import (
 	"context"
 	"fmt"
-	"maps"
 	"runtime"
 	"slices"
 	"sync"
-	"time"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -60,7 +58,7 @@ func (r *Replica) append(m *pb.Message) {
 		r.onDisk++
 		r.store.give(m.GetEntries())
 		r.disk <- diskOp{entries: m.GetEntries(), responses: m.GetResponses()}
-		if r.urgent(m.GetEntries()) {
+		if r.onDisk >= diskMax/2 || r.urgent(m.GetEntries()) {
 			r.hurryStorage()
 		}
 	default:
@@ -82,53 +80,11 @@ func (r *Replica) deliver(messages []*pb.Message) {
 	}
 }
 
-func (r *Replica) send(m *pb.Message) {
-	if !r.feeds(m) || r.hold(m) {
-		return
-	}
-	r.sendNow(m)
-}
-
 func (r *Replica) sendNow(m *pb.Message) {
 	if r.cfg.Send == nil {
 		panic(fmt.Sprintf("consensus: a message to %d, but this service has one node", m.GetTo()))
 	}
 	r.cfg.Send(m)
-}
-
-// hold delays a message without entries, which only reports that commit has advanced. The
-// next message with entries reports this too. If it follows soon, the other node wakes up
-// and answers once instead of twice. Raft tolerates the delay, because messages can always
-// be slow or lost.
-func (r *Replica) hold(m *pb.Message) bool {
-	if m.GetType() != pb.MsgApp || r.cfg.Hold == 0 {
-		return false
-	}
-	if len(m.GetEntries()) > 0 {
-		delete(r.held, m.GetTo())
-		return false
-	}
-	if len(r.held) == 0 {
-		r.heldUntil = r.cfg.Now().Add(r.cfg.Hold)
-	}
-	r.held[m.GetTo()] = m
-	return true
-}
-
-// release sends the delayed messages when their time has come, and returns the time until
-// the next check.
-func (r *Replica) release(now time.Time) time.Duration {
-	if len(r.held) == 0 {
-		return never
-	}
-	if wait := r.heldUntil.Sub(now); wait > 0 {
-		return wait
-	}
-	for _, to := range slices.Sorted(maps.Keys(r.held)) {
-		r.sendNow(r.held[to])
-	}
-	clear(r.held)
-	return never
 }
 
 // roleChanged records which node leads. After it wins an election, a replica leads only when
@@ -158,7 +114,7 @@ func (r *Replica) roleChanged() {
 	r.role.Store(&now)
 	if s.RaftState != raft.StateLeader && r.leading {
 		r.leading, r.signing = false, false
-		clear(r.held)
+		clear(r.outboxes)
 		r.cfg.Machine.Uninstall(r.applied)
 		r.cfg.Logger.LogAttrs(context.Background(), levelInfo, "Becoming follower", attrView(view))
 	}
@@ -346,7 +302,8 @@ func (r *Replica) apply(entries []*pb.Entry) {
 			r.applyChange(e)
 		}
 	}
-	r.tail = append(r.tail[:0], r.tail[len(entries):]...)
+	r.tail = slices.Delete(r.tail, 0, len(entries))
+	r.store.applied.Store(uint64(r.applied.SeqNo))
 	n := 0
 	for n < len(r.sigs) && r.sigs[n].TxID.SeqNo <= r.applied.SeqNo {
 		n++

@@ -48,8 +48,11 @@ const (
 	DefaultSignatureDelay = time.Second
 	// DefaultQuiet is the time without new transactions after which the replica signs.
 	DefaultQuiet = 2 * time.Millisecond
-	// DefaultHold is how long a commit-only message is held so that it can travel with new
-	// entries.
+	// crowdedQuiet multiplies this time while several clients write. Then a short pause is only a
+	// busy machine, and more transactions follow.
+	crowdedQuiet = 10
+	// DefaultHold is how long an append that nothing waits for is held, so that it can travel with
+	// the next ones.
 	DefaultHold = time.Millisecond
 	// signingShare is the divisor for the part of one core that signing may use: after a
 	// signature that cost d, there is none for (signingShare-1)·d.
@@ -232,11 +235,10 @@ type Replica struct {
 	ending       chan struct{} // closed when the replica's goroutine has left its loop
 	wake         chan struct{}
 	done         chan struct{}
-	held         map[uint64]*pb.Message // delayed commit-only messages, by receiver
-	heldUntil    time.Time
-	waitingReads []*read   // oldest first
-	readKey      uint64    // number of the newest request for a position
-	readAsked    time.Time // time of this request
+	outboxes     map[uint64]*outbox // by receiver
+	waitingReads []*read            // oldest first
+	readKey      uint64             // number of the newest request for a position
+	readAsked    time.Time          // time of this request
 
 	// The replica's goroutine sets these fields; any goroutine may read them.
 	committed atomic.Pointer[synod.TxID]
@@ -315,7 +317,7 @@ func New(cfg Config) (*Replica, error) {
 		ending:      make(chan struct{}),
 		wake:        make(chan struct{}, 1),
 		done:        make(chan struct{}),
-		held:        map[uint64]*pb.Message{},
+		outboxes:    map[uint64]*outbox{},
 		heard:       map[uint64]time.Time{},
 		lost:        map[uint64]time.Time{},
 		learns:      map[uint64]learning{},

@@ -28,14 +28,19 @@ type storedOp struct {
 	err       error
 }
 
-// syncGap is the shortest time between two syncs of entries that are not urgent. A sync costs more
-// processor time than several transactions, and nothing is committed before the next signature.
-const syncGap = 2 * time.Millisecond
+// The shortest time between two syncs of entries that are not urgent. A sync costs more processor time
+// than several transactions, and nothing is committed before the next signature.
+const (
+	// backupSyncGap is short, because backups show a write only when a majority has stored it.
+	backupSyncGap = 2 * time.Millisecond
+	// primarySyncGap delays that only while a backup is missing.
+	primarySyncGap = 20 * time.Millisecond
+)
 
-// urgent reports whether something waits for entries that were just passed to the storage
-// goroutine: a signature, a change of the configuration, a node that catches up, or the next entries.
+// urgent reports whether something waits for entries: a signature, a change of the configuration, a
+// node that catches up, or their memory.
 func (r *Replica) urgent(entries []*pb.Entry) bool {
-	if r.onDisk >= diskMax/2 || len(entries) >= openAheadMin {
+	if len(entries) >= openAheadMin {
 		return true
 	}
 	return slices.ContainsFunc(entries, func(e *pb.Entry) bool {
@@ -79,7 +84,11 @@ func (r *Replica) runStorage() {
 		if failed == nil {
 			failed = r.writeWhole(batch)
 		}
-		gap.Reset(syncGap)
+		if r.Role().Leading {
+			gap.Reset(primarySyncGap)
+		} else {
+			gap.Reset(backupSyncGap)
+		}
 		done := storedOp{err: failed}
 		for _, op := range batch {
 			if op.committed == 0 {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sort"
 	"sync"
+	"sync/atomic"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -25,6 +26,8 @@ type store struct {
 	first  synod.SeqNo // the oldest entry that other nodes can get from here
 	origin synod.SeqNo // the service's first transaction
 	offer  synod.TxID  // the snapshot that is offered to nodes that need older entries; zero: none
+
+	applied atomic.Uint64 // raft reads later entries once more, when it has committed them
 
 	mu    sync.RWMutex
 	conf  *pb.ConfState
@@ -129,9 +132,7 @@ func (s *store) append(entries []*pb.Entry) error {
 	s.landed(entries)
 	s.tail = append(s.tail, entries...)
 	s.last = entries[len(entries)-1].GetIndex()
-	if drop := s.excess(); drop > 0 {
-		s.tail = append([]*pb.Entry(nil), s.tail[drop:]...)
-	}
+	s.trim()
 	return nil
 }
 
@@ -166,18 +167,14 @@ func (s *store) cut(first uint64) {
 	}
 }
 
-// excess returns the number of entries that the tail can drop. It is 0 until the tail has
-// twice its size limit, so that entries are rarely copied.
-func (s *store) excess() int {
-	if s.bytes < 2*tailBytes {
-		return 0
-	}
-	n := 0
-	for s.bytes > tailBytes && n < len(s.tail)-1 {
+// trim drops the oldest entries from the tail, if they are applied. The others are in memory anyway.
+func (s *store) trim() {
+	n, applied := 0, s.applied.Load()
+	for ; s.bytes > tailBytes && n < len(s.tail)-1 && s.tail[n].GetIndex() <= applied; n++ {
 		s.bytes -= len(s.tail[n].GetData())
-		n++
+		s.tail[n] = nil
 	}
-	return n
+	s.tail = s.tail[n:]
 }
 
 // entry returns the bytes of one entry.
@@ -234,13 +231,13 @@ func (s *store) Entries(lo, hi, maxSize uint64) ([]*pb.Entry, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read ledger entries %d to %d for raft: %w", lo, hi-1, err)
 	}
-	entries := make([]*pb.Entry, len(raw))
+	entries, placed := make([]*pb.Entry, len(raw)), make([]placedEntry, len(raw))
 	for i, b := range raw {
 		e, err := ledger.ParseEntry(b)
 		if err != nil {
 			return nil, err
 		}
-		entries[i] = &pb.Entry{Type: s.kindOf(e).Enum(), Term: new(uint64(e.TxID.View)), Index: new(uint64(e.TxID.SeqNo)), Data: b}
+		entries[i] = placed[i].set(s.kindOf(e), uint64(e.TxID.View), uint64(e.TxID.SeqNo), b)
 	}
 	return limit(entries, maxSize), nil
 }

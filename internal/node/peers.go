@@ -89,8 +89,8 @@ func (p *peers) reportUnreachable(to synod.NodeID) {
 // receive passes a message to consensus. It drops messages with a wrong sender, and those
 // that the sender may not send any more.
 func (p *peers) receive(from synod.NodeID, b []byte) {
-	m := &pb.Message{}
-	if err := proto.Unmarshal(b, m); err != nil {
+	m, err := consensus.DecodeMessage(b)
+	if err != nil {
 		return
 	}
 	name, err := consensus.RaftID(from)
