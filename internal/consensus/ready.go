@@ -129,7 +129,7 @@ func (r *Replica) roleChanged() {
 // those that open a view, and those that change the configuration. All other entries of
 // this node were added when it ordered them.
 func (r *Replica) take(entries []*pb.Entry) {
-	opened := r.openAhead(entries)
+	ahead := r.openAhead(entries)
 	for i, e := range entries {
 		id := synod.TxID{View: synod.View(e.GetTerm()), SeqNo: synod.SeqNo(e.GetIndex())}
 		switch {
@@ -139,8 +139,12 @@ func (r *Replica) take(entries []*pb.Entry) {
 			}
 		case len(e.GetData()) == 0:
 			r.open(e, id)
+		case ahead != nil:
+			r.receive(e, id, &ahead[i])
 		default:
-			r.receive(e, id, opened[i])
+			var opened apply.Opened
+			r.cfg.Machine.Open(&opened, e.GetData())
+			r.receive(e, id, &opened)
 		}
 		if r.failed != nil {
 			return
@@ -152,19 +156,18 @@ func (r *Replica) take(entries []*pb.Entry) {
 const openAheadMin = 128
 
 // openAhead opens many entries of another node in parallel, so that this node catches up
-// faster. The result has nil for each entry that was not opened.
-func (r *Replica) openAhead(entries []*pb.Entry) []*apply.Opened {
-	opened := make([]*apply.Opened, len(entries))
-	workers := runtime.GOMAXPROCS(0)
-	if r.leading || len(entries) < openAheadMin || workers == 1 {
-		return opened
+// faster. It returns nil if that is not worth it.
+func (r *Replica) openAhead(entries []*pb.Entry) []apply.Opened {
+	if r.leading || len(entries) < openAheadMin {
+		return nil
 	}
+	opened, workers := make([]apply.Opened, len(entries)), runtime.GOMAXPROCS(0)
 	var wg sync.WaitGroup
 	size := (len(entries) + workers - 1) / workers
 	for from := 0; from < len(entries); from += size {
 		wg.Go(func() {
 			for i := from; i < min(from+size, len(entries)); i++ {
-				opened[i] = r.cfg.Machine.Open(entries[i].GetData())
+				r.cfg.Machine.Open(&opened[i], entries[i].GetData())
 			}
 		})
 	}
@@ -195,9 +198,6 @@ func (r *Replica) receive(e *pb.Entry, id synod.TxID, opened *apply.Opened) {
 func (r *Replica) receiveNext(e *pb.Entry, id synod.TxID, opened *apply.Opened) error {
 	if id.SeqNo != r.last+1 {
 		return fmt.Errorf("received %s, but the last entry is %d", id, r.last)
-	}
-	if opened == nil {
-		opened = r.cfg.Machine.Open(e.GetData())
 	}
 	if err := r.store.checkKind(e, opened.Entry); err != nil {
 		return err

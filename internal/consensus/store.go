@@ -232,9 +232,9 @@ func (s *store) Entries(lo, hi, maxSize uint64) ([]*pb.Entry, error) {
 		return nil, fmt.Errorf("read ledger entries %d to %d for raft: %w", lo, hi-1, err)
 	}
 	entries, placed := make([]*pb.Entry, len(raw)), make([]placedEntry, len(raw))
+	e := &ledger.Entry{}
 	for i, b := range raw {
-		e, err := ledger.ParseEntry(b)
-		if err != nil {
+		if err := e.Parse(b); err != nil {
 			return nil, err
 		}
 		entries[i] = placed[i].set(s.kindOf(e), uint64(e.TxID.View), uint64(e.TxID.SeqNo), b)

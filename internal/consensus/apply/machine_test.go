@@ -183,7 +183,9 @@ func TestTakeOpensAgain(t *testing.T) {
 	leader.secrets.Set(2, next)
 	second := leader.order(t, put("p", "b", "2"))
 
-	opened := []*Opened{follower.Open(first), follower.Open(second)}
+	opened := []*Opened{{}, {}}
+	follower.Open(opened[0], first)
+	follower.Open(opened[1], second)
 	if opened[1].err == nil {
 		t.Fatal("an entry is opened with another secret than its own")
 	}

@@ -30,30 +30,35 @@ type Received struct {
 // secret for its seqno, and checks the tag, the commit evidence and, for a signature, the
 // root. The store does not change until Install, once the entry is committed. After an
 // error nothing has changed.
-func (m *Machine) Receive(raw []byte) (*Received, error) { return m.Take(m.Open(raw)) }
+func (m *Machine) Receive(raw []byte) (*Received, error) {
+	o := &Opened{}
+	m.Open(o, raw)
+	return m.Take(o)
+}
 
 // Opened is an entry that is parsed, decrypted and hashed, but not added yet.
 type Opened struct {
-	Entry  *ledger.Entry   // nil if the bytes are not an entry
+	Entry  *ledger.Entry // nil if the bytes are not an entry
+	parsed ledger.Entry
 	secret *secrets.Secret // the secret that decrypted it; nil if there was none
-	rec    *Received
+	rec    Received
 	leaf   [32]byte
 	err    error
 }
 
 // Open does the part of Receive that does not depend on other entries, which is most of the
-// work. It is safe for concurrent use.
-func (m *Machine) Open(raw []byte) *Opened {
-	o := &Opened{}
-	if o.Entry, o.err = ledger.ParseEntry(raw); o.err != nil {
-		return o
+// work. It overwrites o, and with it what Take has returned for o. It is safe for concurrent use.
+func (m *Machine) Open(o *Opened, raw []byte) {
+	*o = Opened{}
+	if o.err = o.parsed.Parse(raw); o.err != nil {
+		return
 	}
-	if o.rec, o.secret, o.err = m.open(o.Entry); o.err != nil {
+	o.Entry, o.rec = &o.parsed, Received{ID: o.parsed.TxID, Size: len(raw)}
+	if o.secret, o.err = m.open(o.Entry, &o.rec); o.err != nil {
 		o.err = fmt.Errorf("entry %s: %w", o.Entry.TxID, o.err)
-		return o
+		return
 	}
 	o.leaf = o.Entry.Leaf()
-	return o
 }
 
 // Take does the rest of Receive. The entry must be the next one of the log. If the ledger
@@ -61,13 +66,13 @@ func (m *Machine) Open(raw []byte) *Opened {
 func (m *Machine) Take(o *Opened) (*Received, error) {
 	if o.Entry != nil {
 		if secret, err := m.secrets.At(o.Entry.TxID.SeqNo); err == nil && secret != o.secret {
-			o = m.Open(o.Entry.Raw)
+			m.Open(o, o.Entry.Raw)
 		}
 	}
 	if o.err != nil {
 		return nil, o.err
 	}
-	e, rec := o.Entry, o.rec
+	e, rec := o.Entry, &o.rec
 	if e.TxID.SeqNo >= m.origin {
 		var err error
 		if rec.Signature, err = tree.Read(rec.ID, rec.WriteSet, m.Tree.Root); err == nil {
@@ -86,28 +91,25 @@ func (m *Machine) Take(o *Opened) (*Received, error) {
 	return rec, nil
 }
 
-// open decodes the writes of an entry. It decrypts them if the ledger secret for its
-// position is known. Otherwise it returns only the public writes.
-func (m *Machine) open(e *ledger.Entry) (*Received, *secrets.Secret, error) {
+// open decodes the writes of an entry into rec. It decrypts them if the ledger secret for its
+// position is known. Otherwise it decodes only the public writes.
+func (m *Machine) open(e *ledger.Entry, rec *Received) (*secrets.Secret, error) {
 	if e.TxID.SeqNo < m.origin {
-		return m.openPast(e)
+		return m.openPast(e, rec)
 	}
 	if e.Type != ledger.TypeWriteSetWithCommitEvidenceAndClaims {
-		return nil, nil, fmt.Errorf("obsolete entry type %d", e.Type)
+		return nil, fmt.Errorf("obsolete entry type %d", e.Type)
 	}
 	secret, err := m.secrets.At(e.TxID.SeqNo)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	var text [evidenceSize]byte
 	if sha256.Sum256(secret.CommitEvidence(text[:0], e.TxID)) != e.Evidence {
-		return nil, secret, errors.New("the commit evidence does not match this service's ledger secret")
+		return secret, errors.New("the commit evidence does not match this service's ledger secret")
 	}
-	maps, err := Open(e, secret)
-	if err != nil {
-		return nil, secret, err
-	}
-	return &Received{ID: e.TxID, WriteSet: maps, Size: len(e.Raw)}, secret, nil
+	rec.WriteSet, err = Open(e, secret)
+	return secret, err
 }
 
 // evidenceSize is the size of a buffer for any commit evidence, in bytes.
@@ -115,8 +117,7 @@ const evidenceSize = 128
 
 // openPast opens an entry of an earlier service, which can have an older format. Signatures
 // of this service cover it.
-func (m *Machine) openPast(e *ledger.Entry) (*Received, *secrets.Secret, error) {
-	rec := &Received{ID: e.TxID, Size: len(e.Raw)}
+func (m *Machine) openPast(e *ledger.Entry, rec *Received) (*secrets.Secret, error) {
 	secret, err := m.secrets.At(e.TxID.SeqNo)
 	switch {
 	case err == nil:
@@ -130,12 +131,12 @@ func (m *Machine) openPast(e *ledger.Entry) (*Received, *secrets.Secret, error) 
 		rec.WriteSet = &kv.WriteSet{Maps: public}
 	}
 	if err != nil {
-		return nil, secret, err
+		return secret, err
 	}
 	if e.IsSignature() {
 		rec.Signature = &tree.Signature{TxID: e.TxID, WriteSet: rec.WriteSet}
 	}
-	return rec, secret, nil
+	return secret, nil
 }
 
 // Open decrypts an entry with the given ledger secret and decodes its writes, with maps in
@@ -153,7 +154,7 @@ func Open(e *ledger.Entry, secret *secrets.Secret) (*kv.WriteSet, error) {
 	if err != nil {
 		return nil, fmt.Errorf("private domain: %w", err)
 	}
-	maps = append(maps, hidden...)
+	maps = append(hidden, maps...) //nolint:gocritic // no copy for the usual entry, which is private
 	slices.SortFunc(maps, func(a, b kv.MapWrites) int {
 		if a.Name < b.Name {
 			return -1

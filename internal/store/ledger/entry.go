@@ -155,30 +155,39 @@ func parseHead(b []byte) (head, string) {
 // ParseEntry reads exactly one entry of a ledger file. It checks the format up to the
 // header of the public domain, but not the map blocks. The error is a *CorruptError.
 func ParseEntry(b []byte) (*Entry, error) {
+	e := &Entry{}
+	if err := e.Parse(b); err != nil {
+		return nil, err
+	}
+	return e, nil
+}
+
+// Parse is ParseEntry for a caller that has the memory. After an error, e has no meaning.
+func (e *Entry) Parse(b []byte) error {
 	if len(b) < entryMin {
-		return nil, corrupt(0, 0, "%d bytes are too few for an entry", len(b))
+		return corrupt(0, 0, "%d bytes are too few for an entry", len(b))
 	}
 	h, reason := parseHead(b)
 	if reason != "" {
-		return nil, corrupt(0, h.id.SeqNo, "%s", reason)
+		return corrupt(0, h.id.SeqNo, "%s", reason)
 	}
 	if h.size != uint64(len(b)) {
-		return nil, corrupt(2, h.id.SeqNo, "size %d, but %d bytes", h.size, len(b))
+		return corrupt(2, h.id.SeqNo, "size %d, but %d bytes", h.size, len(b))
 	}
-	return parseStart(h, b)
+	return e.parseStart(h, b)
 }
 
 // parseStart reads an entry with this head. b can be only the start of the entry. Then the
-// slices of the result end with b.
-func parseStart(h head, b []byte) (*Entry, error) {
-	e := &Entry{Flags: h.flags, TxID: h.id}
+// slices of e end with b.
+func (e *Entry) parseStart(h head, b []byte) error {
+	*e = Entry{Flags: h.flags, TxID: h.id}
 	if err := e.split(b, h.size); err != nil {
-		return nil, err
+		return err
 	}
 	switch e.Type {
 	case TypeWriteSet, TypeWriteSetWithClaims, TypeWriteSetWithCommitEvidence, TypeWriteSetWithCommitEvidenceAndClaims:
 	default:
-		return nil, corrupt(PublicAt, h.id.SeqNo, "entry type %d", e.Type)
+		return corrupt(PublicAt, h.id.SeqNo, "entry type %d", e.Type)
 	}
 	rest := e.Public[1+8:]
 	need := 8
@@ -189,7 +198,7 @@ func parseStart(h head, b []byte) (*Entry, error) {
 		need += 32
 	}
 	if len(rest) < need {
-		return nil, corrupt(LengthAt, h.id.SeqNo, "public domain of %d bytes is too short for type %d", len(e.Public), e.Type)
+		return corrupt(LengthAt, h.id.SeqNo, "public domain of %d bytes is too short for type %d", len(e.Public), e.Type)
 	}
 	if e.Type.HasClaims() {
 		rest = rest[copy(e.Claims[:], rest):]
@@ -200,9 +209,9 @@ func parseStart(h head, b []byte) (*Entry, error) {
 	e.MaxConflict = binary.LittleEndian.Uint64(rest)
 	e.PublicMaps = rest[8:]
 	if seqno := synod.SeqNo(binary.LittleEndian.Uint64(e.Public[1:])); seqno != h.id.SeqNo {
-		return nil, corrupt(PublicAt+1, h.id.SeqNo, "public domain says seqno %d", seqno)
+		return corrupt(PublicAt+1, h.id.SeqNo, "public domain says seqno %d", seqno)
 	}
-	return e, nil
+	return nil
 }
 
 // split sets the fields that transactions and snapshots have in common. It checks that the

@@ -51,8 +51,8 @@ func Leaves(r io.ReaderAt, size int64, name Name, fn func(leaf [32]byte) error) 
 		if h.id.View < view {
 			return corrupt(at, seqno, "view goes back from %d to %d", view, h.id.View)
 		}
-		e, err := parseStart(h, b[:min(uint64(len(b)), h.size)])
-		if err != nil {
+		e := &Entry{}
+		if err := e.parseStart(h, b[:min(uint64(len(b)), h.size)]); err != nil {
 			return err
 		}
 		digest.Reset()
@@ -95,8 +95,8 @@ func FirstSignature(r io.ReaderAt, size int64, name Name) (*Entry, error) {
 		if err != nil {
 			return nil, err
 		}
-		e, err := parseStart(h, b[:min(uint64(len(b)), h.size)])
-		if err != nil {
+		e := &Entry{}
+		if err := e.parseStart(h, b[:min(uint64(len(b)), h.size)]); err != nil {
 			return nil, err
 		}
 		if !e.IsSignature() {
