@@ -184,6 +184,7 @@ linters:
             - github.com/anishathalye/porcupine
             - github.com/fsnotify/fsnotify
             - go.etcd.io/raft/v3/raftpb
+            - golang.org/x/sys
             - google.golang.org/protobuf
             - synod/client
             - synod/constitutions

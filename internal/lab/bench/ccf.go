@@ -79,19 +79,35 @@ func (s *Suite) compare(ctx context.Context, ours, ccf *Service) error {
 		if len(ours.Nodes) > 1 && c.name == "read" || c.connections == 1 && (len(ours.Nodes) > 1 || ours.plan.Bundle != nil) {
 			continue
 		}
-		results, err := inTurn(s.turns(ctx, Load{Connections: c.connections, Request: c.request}, ours, ccf))
+		load := Load{Connections: c.connections, Request: c.request}
+		results, err := inTurn(s.turns(ctx, load, ours, ccf))
 		if err != nil {
 			return err
 		}
-		us, them := results[0], results[1]
-		values := map[string]float64{}
-		for _, name := range []string{"cpu_us_per_request", "p50_ms", "p99_ms", "resident_mb"} {
-			values[name], values["ccf_"+name] = us[name], them[name]
-			values[unitless(name)+"_ratio"] = them[name] / us[name]
+		s.figure(c.name, c.connections, besideCCF(results, "cpu_us_per_request", "p50_ms", "p99_ms", "resident_mb"))
+		if c.connections == 1 {
+			continue
 		}
-		s.figure(c.name, c.connections, values)
+		// The faster service gets more requests from a closed loop, and so a busier machine.
+		load.Rate = max(int(results[1]["requests_per_s"]/2), 1)
+		if results, err = inTurn(s.turns(ctx, load, ours, ccf)); err != nil {
+			return err
+		}
+		values := besideCCF(results, "p50_ms", "p99_ms")
+		values["offered_per_s"] = float64(load.Rate)
+		s.figure(c.name+", same rate", c.connections, values)
 	}
 	return nil
+}
+
+// besideCCF returns the named values of our result and of CCF's, and their ratios.
+func besideCCF(results []map[string]float64, names ...string) map[string]float64 {
+	us, them, values := results[0], results[1], map[string]float64{}
+	for _, name := range names {
+		values[name], values["ccf_"+name] = us[name], them[name]
+		values[unitless(name)+"_ratio"] = them[name] / us[name]
+	}
+	return values
 }
 
 // served is what can take a load.

@@ -5,42 +5,51 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"synod/client"
 )
 
-// filling is how many records the service of measureJoin gets before it is
+// filling is how many small records the service of measureJoin gets before it is
 // measured: a ledger of about 50 MB.
 const filling = 200_000
 
 // measureJoin measures what snapshots cost the writers, and how long a new node
-// takes to be a voter, with the whole log and with a snapshot.
+// takes to be a voter, with the whole log and with a snapshot. The speed in bytes
+// depends on the size of the entries, so a second service has larger ones.
 func (s *Suite) measureJoin(ctx context.Context) error {
-	return s.with(ctx, Plan{Binary: "logging", Nodes: 3, SnapshotEvery: 1 << 30}, func(service *Service) error {
-		primary := service.Nodes[0]
-		const connections = 64
-		fill := Load{Targets: []Target{primary.Target}, Connections: connections, Each: filling / connections}
-		fill.Request = func(c, i int) []byte {
-			return Post("/app/log/private", fmt.Sprintf(`{"id":%d,"msg":"%s"}`, c*fill.Each+i, message))
-		}
-		if _, err := fill.Run(ctx); err != nil {
-			return err
-		}
-		totals, err := ledgerTotals(primary.Ledger())
-		if err != nil {
-			return err
-		}
-		s.printf("\nnative, three nodes, %d keys, ledger of %.0f MB:\n", filling, mb(totals.bytes))
+	err := s.withRecords(ctx, filling, message, func(service *Service) error {
 		if err := s.whileSnapshots(ctx, service); err != nil {
 			return err
 		}
-		for _, snapshot := range []bool{false, true} {
-			if err := s.catchUp(ctx, service, snapshot); err != nil {
-				return err
-			}
+		if err := s.catchUp(ctx, service, false); err != nil {
+			return err
 		}
-		return nil
+		return s.catchUp(ctx, service, true)
+	})
+	if err != nil {
+		return err
+	}
+	return s.withRecords(ctx, filling/3, strings.Repeat(message, 128), func(service *Service) error {
+		return s.catchUp(ctx, service, false)
+	})
+}
+
+// withRecords has a service of three nodes measured, after n keys have got a value.
+func (s *Suite) withRecords(ctx context.Context, n int, value string, measure func(*Service) error) error {
+	return s.with(ctx, Plan{Binary: "logging", Nodes: 3, SnapshotEvery: 1 << 30}, func(service *Service) error {
+		const connections = 64
+		fill := Load{Connections: connections, Each: n / connections}
+		fill.Request = func(c, i int) []byte {
+			return Post("/app/log/private", fmt.Sprintf(`{"id":%d,"msg":"%s"}`, c*fill.Each+i, value))
+		}
+		if _, err := s.run(ctx, fill, service); err != nil {
+			return err
+		}
+		s.subject = fmt.Sprintf("values of %d bytes", len(value))
+		s.printf("\nnative, three nodes, %d keys, %s:\n", n, s.subject)
+		return measure(service)
 	})
 }
 
@@ -125,7 +134,7 @@ func (s *Suite) catchUp(ctx context.Context, service *Service, snapshot bool) er
 	}
 	s.figure("a new node with "+how, 0, map[string]float64{
 		"until_trusted_ms": inMillis(trusted.Sub(start)), "until_voter_ms": inMillis(took), "ledger_mb": mb(totals.bytes),
-		"ledger_mb_per_s": mb(totals.bytes) / took.Seconds(),
+		"ledger_mb_per_s": mb(totals.bytes) / took.Seconds(), "transactions_per_s": float64(totals.entries) / took.Seconds(),
 	})
 	s.printf("  a new node with %s: process start → trusted %s, → voter %s", how, trusted.Sub(start).Round(time.Millisecond), took.Round(time.Millisecond))
 	if !snapshot {

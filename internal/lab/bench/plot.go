@@ -17,18 +17,22 @@ type plot struct {
 }
 
 var plots = map[string]plot{
-	"ccf":   {"Processor time of a request, beside CCF", []string{"cpu_us_per_request", "ccf_cpu_us_per_request"}, "", 64},
-	"open":  {"Time of an answer, by the rate of writes", []string{"p50_ms", "p99_ms"}, "offered_per_s", 0},
-	"keys":  {"Processor time of a write, by the number of keys", []string{"cpu_us_per_request"}, "keys", 0},
-	"nodes": {"Time until a lone write is committed, by the number of nodes", []string{"p50_ms", "p99_ms"}, "nodes", 1},
-	"links": {"Time until a lone write is committed, by the delay of the links", []string{"p50_ms", "p99_ms"}, "delay_ms", 1},
+	"ccf":    {"Processor time of a request, beside CCF", []string{"cpu_us_per_request", "ccf_cpu_us_per_request"}, "", 64},
+	"open":   {"Time of an answer, by the rate of writes", []string{"p50_ms", "p99_ms"}, "offered_per_s", 0},
+	"keys":   {"Processor time of a write, by the number of keys", []string{"cpu_us_per_request"}, "keys", 0},
+	"memory": {"Processor time of a write, by the number of transactions", []string{"cpu_us_per_request"}, "transactions", 0},
+	"nodes":  {"Time until a lone write is committed, by the number of nodes", []string{"p50_ms", "p99_ms"}, "nodes", 1},
+	"links":  {"Time until a lone write is committed, by the delay of the links", []string{"p50_ms", "p99_ms"}, "delay_ms", 1},
 }
 
 // svg draws the plot. Each bar has its number, so there is no axis.
 func (p plot) svg(figures []Figure) []byte {
 	const width, labels, bars, top, bar, gap = 720, 220, 440, 60, 16, 10
 	colours := []string{"#2563eb", "#9ca3af"}
-	figures = slices.DeleteFunc(slices.Clone(figures), func(f Figure) bool { return p.connections != 0 && f.Connections != p.connections })
+	figures = slices.DeleteFunc(slices.Clone(figures), func(f Figure) bool {
+		_, has := f.Values[p.values[0]]
+		return !has || p.connections != 0 && f.Connections != p.connections
+	})
 	most := math.SmallestNonzeroFloat64
 	for _, f := range figures {
 		for _, name := range p.values {

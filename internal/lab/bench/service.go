@@ -416,22 +416,16 @@ func (n *Node) waitFor(ctx context.Context, name string, content *[]byte) error 
 // patience bounds waiting for a node to do something.
 const patience = 60 * time.Second
 
-// poll tries every 2 ms, for as long as patience lasts, until there is no error.
+// poll tries, for as long as patience lasts, until there is no error. It pauses for 2 ms, or for 2 %
+// of the time so far, because each try takes processor time from the nodes.
 func poll(ctx context.Context, try func() error) error {
-	ticker := time.NewTicker(2 * time.Millisecond)
-	defer ticker.Stop()
-	deadline := time.After(patience)
-	for {
-		err := try()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-deadline:
+	for start := time.Now(); ; {
+		err, waited := try(), time.Since(start)
+		if err == nil || waited > patience {
 			return err
-		case <-ticker.C:
+		}
+		if err := sleepFor(ctx, max(2*time.Millisecond, waited/50)); err != nil {
+			return err
 		}
 	}
 }
