@@ -76,8 +76,9 @@ const (
 	// ordering, so that raft never has to refuse an entry.
 	uncommittedBytesMax = 128 << 20
 	// inflightBytesMax is the maximum size of entries on their way to one node, in bytes.
-	// It is half of the capacity of a link.
-	inflightBytesMax = 32 << 20
+	// The replica reads as much from the ledger at once for a node that catches up, and orders
+	// nothing meanwhile.
+	inflightBytesMax = 8 << 20
 	// inboxMax is the maximum number of queued messages from other nodes.
 	inboxMax = 1024
 	// readsMax is the maximum number of linearizable reads that wait.
