@@ -22,14 +22,14 @@ import (
 // ErrNoPrimary means that no leader is known.
 var ErrNoPrimary = errors.New("no primary is known")
 
-// Receive accepts a message from another node. It never blocks. If the queue is full it
+// Receive accepts a message from another node. It never waits for the replica. If the queue is full it
 // drops the message, and raft sends it again. The replica owns the message from then on.
 func (r *Replica) Receive(m *pb.Message) {
 	if !r.joined.Load() {
 		return
 	}
 	select {
-	case r.inbox <- m:
+	case r.inbox <- r.openAhead(m):
 	default:
 	}
 }
@@ -52,20 +52,24 @@ const (
 // stepAll passes a message and the messages behind it in the queue to raft, so that their
 // entries are stored, sent and answered together. It stops after a message that can change
 // the leader, because its consequences must be handled first.
-func (r *Replica) stepAll(m *pb.Message) {
+func (r *Replica) stepAll(a arrival) {
 	entries := 0
-	for range stepMax {
+	for n := 1; ; n++ {
+		m := a.message
+		if a.opened != nil {
+			r.ahead = append(r.ahead, a)
+		}
 		r.step(m)
 		switch m.GetType() {
 		case pb.MsgApp, pb.MsgAppResp, pb.MsgHeartbeat, pb.MsgHeartbeatResp:
 		default:
 			return
 		}
-		if entries += len(m.GetEntries()); entries > stepEntriesMax {
+		if entries += len(m.GetEntries()); entries > stepEntriesMax || n == stepMax {
 			return
 		}
 		select {
-		case m = <-r.inbox:
+		case a = <-r.inbox:
 		default:
 			return
 		}

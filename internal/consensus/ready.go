@@ -3,21 +3,19 @@ package consensus
 import (
 	"context"
 	"fmt"
-	"runtime"
 	"slices"
-	"sync"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"synod"
-	"synod/internal/consensus/apply"
 )
 
 // ready handles raft's requests until there are none left. The order follows the library's
 // rules for AsyncStorageWrites: entries go to the storage goroutine in order, and the
 // answers that depend on them return only after its fdatasync.
 func (r *Replica) ready() {
+	defer func() { r.ahead = nil }()
 	for r.failed == nil && r.raft.HasReady() {
 		rd := r.raft.Ready()
 		if rd.SoftState != nil || rd.HardState.GetTerm() != 0 {
@@ -129,8 +127,7 @@ func (r *Replica) roleChanged() {
 // those that open a view, and those that change the configuration. All other entries of
 // this node were added when it ordered them.
 func (r *Replica) take(entries []*pb.Entry) {
-	ahead := r.openAhead(entries)
-	for i, e := range entries {
+	for _, e := range entries {
 		id := synod.TxID{View: synod.View(e.GetTerm()), SeqNo: synod.SeqNo(e.GetIndex())}
 		switch {
 		case r.ordersAt(id):
@@ -139,40 +136,13 @@ func (r *Replica) take(entries []*pb.Entry) {
 			}
 		case len(e.GetData()) == 0:
 			r.open(e, id)
-		case ahead != nil:
-			r.receive(e, id, &ahead[i])
 		default:
-			var opened apply.Opened
-			r.cfg.Machine.Open(&opened, e.GetData())
-			r.receive(e, id, &opened)
+			r.receive(e, id)
 		}
 		if r.failed != nil {
 			return
 		}
 	}
-}
-
-// openAheadMin is the smallest number of entries that are opened on several processors.
-const openAheadMin = 128
-
-// openAhead opens many entries of another node in parallel, so that this node catches up
-// faster. It returns nil if that is not worth it.
-func (r *Replica) openAhead(entries []*pb.Entry) []apply.Opened {
-	if r.leading || len(entries) < openAheadMin {
-		return nil
-	}
-	opened, workers := make([]apply.Opened, len(entries)), runtime.GOMAXPROCS(0)
-	var wg sync.WaitGroup
-	size := (len(entries) + workers - 1) / workers
-	for from := 0; from < len(entries); from += size {
-		wg.Go(func() {
-			for i := from; i < min(from+size, len(entries)); i++ {
-				r.cfg.Machine.Open(&opened[i], entries[i].GetData())
-			}
-		})
-	}
-	wg.Wait()
-	return opened
 }
 
 // ordersAt reports whether this replica has ordered the entry.
@@ -186,19 +156,20 @@ func (r *Replica) ordersAt(id synod.TxID) bool {
 
 // receive adds an entry of another node. If this node already has entries at or after that
 // seqno, receive first undoes them. They were never committed.
-func (r *Replica) receive(e *pb.Entry, id synod.TxID, opened *apply.Opened) {
+func (r *Replica) receive(e *pb.Entry, id synod.TxID) {
 	if id.SeqNo <= r.last {
 		r.undo(id.SeqNo - 1)
 	}
-	if err := r.receiveNext(e, id, opened); err != nil {
+	if err := r.receiveNext(e, id); err != nil {
 		r.failed = fmt.Errorf("an entry from another node: %w", err)
 	}
 }
 
-func (r *Replica) receiveNext(e *pb.Entry, id synod.TxID, opened *apply.Opened) error {
+func (r *Replica) receiveNext(e *pb.Entry, id synod.TxID) error {
 	if id.SeqNo != r.last+1 {
 		return fmt.Errorf("received %s, but the last entry is %d", id, r.last)
 	}
+	opened := r.openedEntry(e)
 	if err := r.store.checkKind(e, opened.Entry); err != nil {
 		return err
 	}

@@ -217,7 +217,8 @@ type Replica struct {
 	settled  uint64             // the committed part of pending
 	failed   error              // reason why nothing more is ordered
 	batch    []*Submission
-	onDisk   int // appends that the storage goroutine has not completed
+	ahead    []arrival // messages with opened entries, which raft has just got
+	onDisk   int       // appends that the storage goroutine has not completed
 
 	submissions  chan *Submission
 	batching     batching
@@ -229,7 +230,7 @@ type Replica struct {
 	signatures   chan signResult
 	toVerify     chan *tree.Signature
 	refused      chan error // error of an invalid signature
-	inbox        chan *pb.Message
+	inbox        chan arrival
 	reads        chan *read
 	transfers    chan struct{}
 	calls        chan func()
@@ -311,7 +312,7 @@ func New(cfg Config) (*Replica, error) {
 		signatures:  make(chan signResult, 1),
 		toVerify:    make(chan *tree.Signature, 1),
 		refused:     make(chan error, 1),
-		inbox:       make(chan *pb.Message, inboxMax),
+		inbox:       make(chan arrival, inboxMax),
 		reads:       make(chan *read, readsMax),
 		transfers:   make(chan struct{}, 1),
 		calls:       make(chan func()),
@@ -449,8 +450,8 @@ func (r *Replica) Run(ctx context.Context) error {
 			r.batching.ordered(len(r.batch))
 		case <-r.batching.resume:
 			r.batching.paused = false
-		case m := <-r.receiving():
-			r.stepAll(m)
+		case a := <-r.receiving():
+			r.stepAll(a)
 		case op := <-r.stored:
 			r.finishStore(op)
 		case s := <-r.signatures:
@@ -523,7 +524,7 @@ func (r *Replica) tick() {
 }
 
 // receiving returns the queue of messages, or nil while their entries cannot be stored.
-func (r *Replica) receiving() chan *pb.Message {
+func (r *Replica) receiving() chan arrival {
 	if r.onDisk >= diskMax {
 		return nil
 	}
