@@ -77,9 +77,9 @@ type scriptEndpoint struct {
 
 // Resolve looks for the exact path, then for templates.
 func (s *scriptApp) Resolve(tx app.Tx, method, path string) (*app.Match, error) {
-	key := method + " " + path
-	if row, ok := tx.Get(s.tables.Endpoints, []byte(key)); ok {
-		e := s.endpoint(key, row)
+	key := append(append(append(make([]byte, 0, len(method)+1+len(path)), method...), ' '), path...)
+	if row, ok := tx.Get(s.tables.Endpoints, key); ok {
+		e := s.endpoint(bytesAsString(key), row)
 		if e.err != nil {
 			return nil, e.err
 		}

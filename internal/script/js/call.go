@@ -36,6 +36,7 @@ type call struct {
 	timer     *timer        // nil between runs
 	spent     time.Duration // how long scripts of governance have run
 	timedOut  bool
+	polled    bool // the engine has asked whether to stop
 	recording bool // effects end the evaluation; see program.go
 	quiet     bool // nothing is printed: the run is a trial
 	rawQuery  bool // see rawQueryExtension

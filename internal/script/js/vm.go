@@ -367,7 +367,12 @@ func (v *vm) hostInterrupt() int32 {
 	if c != nil && (c.access == AppReadWrite || c.access == AppReadOnly) {
 		// Go would let it run on for 10 ms, and whoever waits for a processor behind
 		// several of them for many times that: governance, the node's own work.
-		runtime.Gosched()
+		// The count of steps goes on from call to call, so the first poll may come at once. A
+		// short call that gave way there would wait behind all others, with its instance.
+		if c.polled {
+			runtime.Gosched()
+		}
+		c.polled = true
 	}
 	if c == nil || !c.timer.over() {
 		return 0
