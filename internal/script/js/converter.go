@@ -95,13 +95,9 @@ var converterOps = []hostOp{
 // textToBuffer is an ArrayBuffer of a string's UTF-8.
 func (v *vm) textToBuffer(x value) (value, bool) {
 	if b, ok := v.asciiView(x); ok {
-		p := v.bufferRoom(len(b))
-		if p == 0 {
-			return valExc, false
-		}
-		// The memory may have moved.
-		copy(v.g.Writable(p, len(b)), v.g.Memory()[int32(x)+stringBytes:])
-		return owned(v.bufferOf(p, len(b)))
+		buffer, room := v.blankBuffer(len(b))
+		copy(room, v.g.Memory()[int32(x)+stringBytes:]) // the memory may have moved
+		return owned(buffer)
 	}
 	b, ok := v.textBytes(x)
 	if !ok {

@@ -16,14 +16,15 @@ const (
 
 	runtimeAtoms = 568 // the array of their strings
 
-	objectFlags   = 8    // a byte
-	objectDense   = 0x10 // an array has no holes
-	objectClass   = 10   // 16 bits
-	objectShape   = 12
-	objectValues  = 16 // an array, in the order of the shape
-	objectOpaque  = 24
-	arrayElements = 28
-	arrayCount    = 32
+	objectFlags          = 8    // a byte
+	objectDense          = 0x10 // an array has no holes
+	objectClass          = 10   // 16 bits
+	objectShape          = 12
+	objectValues         = 16 // an array, in the order of the shape
+	objectWeakReferences = 20
+	objectOpaque         = 24
+	arrayElements        = 28
+	arrayCount           = 32
 
 	shapeHashMask  = 16
 	shapeCapacity  = 20

@@ -268,7 +268,7 @@
   };
   // The engine frees the shape of an object with its last object, and builds it
   // again for the next. These keep the shapes that nearly all calls need.
-  const shapes = [{}, new ArrayBuffer(0), [].values(), { __proto__: handle }, ccf.kv.table];
+  const shapes = [{}, [].values(), { __proto__: handle }, ccf.kv.table];
   for (const list of [
     [''], ['value', 'done'], ['text', 'json', 'arrayBuffer'], ['body', 'statusCode'], ['statusCode', 'body'], ['statusCode', 'headers', 'body'],
   ]) {

@@ -107,6 +107,7 @@ func (v *vm) setUp(kind realmKind) error {
 	for i, name := range atomNames {
 		v.atoms[i] = v.newAtom(name)
 	}
+	v.prepareBuffers()
 	return v.runPrelude(kind)
 }
 

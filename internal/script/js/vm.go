@@ -22,7 +22,7 @@ const (
 )
 
 // refs are what the host knows of a realm: addresses and values in linear
-// memory. They are the same in every instance of a snapshot.
+// memory. Every instance of a snapshot starts with the same.
 type refs struct {
 	rt, ctx int32
 	scratch int32
@@ -35,6 +35,7 @@ type refs struct {
 	setState value
 	spare    value // a request object made beforehand, or 0
 	atoms    [atomCount]int32
+	buffers  [recycledSizes]recycled
 }
 
 // vm is one engine with its memory. It belongs to one goroutine at a time.
@@ -162,28 +163,6 @@ func (v *vm) newAtom(name string) int32 {
 	return atom
 }
 
-// newBuffer makes an ArrayBuffer. b does not lie in the engine's memory.
-func (v *vm) newBuffer(b []byte) value {
-	p := v.bufferRoom(len(b))
-	if p == 0 {
-		return valExc
-	}
-	copy(v.g.Writable(p, len(b)), b)
-	return v.bufferOf(p, len(b))
-}
-
-// bufferRoom allocates the bytes of an ArrayBuffer; 0 means that it threw.
-func (v *vm) bufferRoom(n int) int32 { return v.g.Realloc(v.ctx, 0, int32(min(max(n, 1), heapMax))) }
-
-// bufferOf makes an ArrayBuffer that owns what bufferRoom returned.
-func (v *vm) bufferOf(p int32, n int) value {
-	x := v.g.NewArrayBuffer(v.ctx, p, int32(n), slotBufferRealloc)
-	if isException(x) {
-		v.g.Realloc(v.ctx, p, 0)
-	}
-	return x
-}
-
 // newNumber makes a number.
 func (v *vm) newNumber(f float64) value {
 	if i := int32(f); float64(i) == f && (i != 0 || !signbit(f)) {
@@ -229,16 +208,6 @@ func copyOf(b []byte) []byte {
 // stringify is JSON.stringify(x) as a value: a string, undefined or an
 // exception.
 func (v *vm) stringify(x value) value { return v.g.JSONStringify(v.ctx, x, valUndef, valUndef) }
-
-// buffer returns a copy of an ArrayBuffer's bytes; ok is false for anything
-// else, and nothing is thrown.
-func (v *vm) buffer(x value) (b []byte, ok bool) {
-	view, ok := v.bufferView(x)
-	if !ok {
-		return nil, false
-	}
-	return copyOf(view), true
-}
 
 // invoke calls a function with `this` undefined. The arguments lie on the engine's stack, since
 // native functions may read them late.

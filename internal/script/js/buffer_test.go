@@ -1,0 +1,39 @@
+package js
+
+import "testing"
+
+// TestBuffersLookNew: whatever a script did with a buffer, the next one of its size shows nothing of it.
+func TestBuffersLookNew(t *testing.T) {
+	onBackends(t, func(t *testing.T, s *service) {
+		for _, use := range []string{
+			``, `kept = b`, `kept = new Uint8Array(b)`, `kept = b.transfer()`, `b.transferToImmutable?.()`, `b.x = 1`, `b.self = b`,
+			`Object.preventExtensions(b)`, `Object.setPrototypeOf(b, null)`, `weak.add(b)`, `new Stamp(b)`, `new Uint8Array(b).fill(1); kept = undefined`,
+		} {
+			s.deploy(map[string]string{"m.js": `const weak = new WeakSet; let kept;
+class Stamp extends (class { constructor(o) { return o } }) { #mark; static on = (o) => #mark in o }
+function first() { const b = ccf.strToBuf("12345678"); ` + use + ` }
+export function f() { first(); const b = ccf.strToBuf("abc");
+  return { body: [Reflect.ownKeys(b).length, Object.isExtensible(b), b instanceof ArrayBuffer, weak.has(b), Stamp.on(b), b.byteLength,
+    ccf.bufToStr(b.transfer(5)), kept ? ccf.bufToStr(kept.buffer ?? kept) : "12345678"] } }`}, "POST /x m.js f "+reuse("k"))
+			for range 2 {
+				if got := s.do("POST", "/x", ""); got.Body != `[0,true,true,false,false,3,"abc\u0000\u0000","12345678"]` {
+					t.Errorf("after %s: %s", use, got.Body)
+				}
+			}
+		}
+	})
+}
+
+func TestDroppedBuffersAreUsedAgain(t *testing.T) {
+	v, err := newTestEngine(t, Wasm2Go).newRealm(realmApp)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer v.g.Close()
+	first := v.newBuffer([]byte("one"))
+	v.free(first)
+	other := v.g.NewObject(v.ctx) // would take the place of a freed object
+	if second := v.newBuffer([]byte("second")); second != first || other == first {
+		t.Errorf("objects at %x, %x and %x", first, other, second)
+	}
+}
