@@ -129,3 +129,28 @@ func (v *vm) copyAccessors(model value) value {
 	}
 	return o
 }
+
+// sameShape says that x is a plain object with the prototype and the properties of the model.
+func (v *vm) sameShape(x, model value) bool {
+	mem := v.g.Memory()
+	return isObject(x) && uint16(getUint32(mem, int32(x)+objectClass)) == classObject &&
+		getUint32(mem, int32(x)+objectShape) == getUint32(mem, int32(model)+objectShape)
+}
+
+// replaceAccessor gives the value x, which it takes, to property i of an object. That has the shape of a
+// model with an accessor there. The model next differs from it only by a value there.
+func (v *vm) replaceAccessor(object, next value, i int32, x value) {
+	word := func(at int32) int32 { return int32(getUint32(v.g.Memory(), at)) }
+	p, shape := int32(object), word(int32(next)+objectShape)
+	v.addReferences(word(p+objectShape), -1)
+	v.addReferences(shape, 1)
+	putUint32(v.g.Writable(p+objectShape, 4), 0, uint32(shape))
+	at := word(p+objectValues) + i*propertySize
+	functions := [...]int32{word(at), word(at + 4)}
+	putUint64(v.g.Writable(at, propertySize), 0, uint64(x))
+	for _, f := range functions {
+		if f != 0 {
+			v.free(objectAt(f))
+		}
+	}
+}

@@ -15,9 +15,10 @@ export function look(r) { return { body: [Object.keys(r).join(), r.method, r.que
 export function spoil(r) { delete r.url; r.method = 1; r.self = r; Object.setPrototypeOf(r, null); Object.freeze(r); return {} }
 export function frozen(r) { try { Object.freeze(r).path } catch (e) { return { body: e.name + "\n" + e.stack } } }
 export function plain(r) { r.path; return { body: Object.getOwnPropertyDescriptor(r, "path") } }
+export function grow(r) { const all = [r.body.text(), r.url, r.query]; for (let i = 0; i < 40; i++) r["p" + i] = i; return { body: [...all, r.p39, r.query] } }
 export function collect() { for (let i = 0; i < 100; i++) { const o = { b: new ArrayBuffer(1 << 16) }; o.o = o } return {} }`},
 			"POST /look m.js look "+reuse("k"), "POST /spoil m.js spoil "+reuse("k"), "POST /collect m.js collect "+reuse("k"),
-			"POST /frozen m.js frozen", "POST /plain m.js plain")
+			"POST /frozen m.js frozen", "POST /plain m.js plain", "POST /grow m.js grow")
 		var used int64
 		s.eng.observe = func(v *vm) { used = v.heapUsed() }
 		look := func(query int) {
@@ -40,6 +41,7 @@ export function collect() { for (let i = 0; i < 100; i++) { const o = { b: new A
 			t.Errorf("the heap grew from %d to %d bytes", before, used)
 		}
 		for path, want := range map[string]string{
+			"/grow?q": `["","/app/grow?q","q",39,"q"]`,
 			"/plain":  `{"value":"/app/plain","writable":true,"enumerable":true,"configurable":true}`,
 			"/frozen": "TypeError\n    at defineProperty (native)\n    at put (native)\n    at get (native)\n    at frozen (/m.js:4)\n",
 		} {
@@ -123,5 +125,27 @@ func TestWatchdogOfAnEarlierCall(t *testing.T) {
 	timer.due = time.Now()
 	if timer.bite(); !g.killed || timer.stop() {
 		t.Error("it does not kill when it is due")
+	}
+}
+
+// TestModelsMayBeShared: the engine changes a shape in place unless it is in its table of shapes, and
+// takes the room for an object's values from the shape.
+func TestModelsMayBeShared(t *testing.T) {
+	const shapeHashed = 8
+	for _, kind := range []realmKind{realmApp, realmUnit, realmHosted} {
+		v, err := newTestEngine(t, Wasm2Go).newRealm(kind)
+		if err != nil {
+			t.Fatal(err)
+		}
+		mem := v.g.Memory()
+		shapeOf := func(x value) int32 { return int32(getUint32(mem, int32(x)+objectShape)) }
+		for i, model := range append(v.opened[:], v.request) {
+			if s := shapeOf(model); mem[s+shapeHashed] == 0 || getUint32(mem, s+shapeCapacity) != getUint32(mem, shapeOf(v.request)+shapeCapacity) {
+				t.Errorf("%s: model %d", kind, i)
+			}
+		}
+		if v.references(shapeOf(v.g.NewObject(v.ctx))) < 2 {
+			t.Errorf("%s: nothing keeps the shape of an empty object", kind)
+		}
 	}
 }

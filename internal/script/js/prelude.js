@@ -228,6 +228,7 @@
   // handlers use few of them. Each then becomes a plain property.
   const field = h['request.field'];
   const content = h['request.content'];
+  // The same order as in request.go.
   const lazy = ['headers', 'query', 'path', 'method', 'hostname', 'route', 'url', 'params', 'body', 'caller'];
   const body = { text: fn('body.text', 'text'), json: fn('body.json', 'json'), arrayBuffer: fn('body.arrayBuffer', 'arrayBuffer') };
   const read = (name) => {
@@ -241,12 +242,17 @@
     }
     return v;
   };
+  const take = h['request.take'];
   const descriptors = create(null);
-  for (const name of lazy) {
+  for (const [index, name] of lazy.entries()) {
+    const madeHere = name === 'body' || name === 'caller';
     descriptors[name] = {
       __proto__: null,
       get() {
-        const v = read(name);
+        let v = madeHere ? read(name) : undefined;
+        const taken = take(this, index, v);
+        if (taken !== undefined) return taken;
+        if (v === undefined) v = read(name);
         put(this, name, v);
         return v;
       },
@@ -258,6 +264,15 @@
     };
   }
   const request = defineProperties({}, descriptors); // the host copies it for each call
+  // For each member, a request of which only that one has been read.
+  const opened = lazy.map((first) => {
+    const r = {};
+    for (const name of lazy) {
+      if (name === first) r[name] = 0;
+      else defineProperty(r, name, descriptors[name]);
+    }
+    return r;
+  });
   // A request that outlives its call, in an interpreter that is reused, must
   // not read the next one.
   const settle = (r) => {
@@ -274,5 +289,5 @@
   ]) {
     for (let n = 1; n <= list.length; n++) shapes.push(Object.fromEntries(list.slice(0, n).map((name) => [name, 0])));
   }
-  return [request, settle, setState, shapes];
+  return [request, settle, setState, shapes, opened];
 });

@@ -4,6 +4,7 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"strconv"
 )
 
 //go:embed prelude.js
@@ -112,7 +113,7 @@ func (v *vm) setUp(kind realmKind) error {
 }
 
 // runPrelude gives the prelude the host functions and keeps what it returns:
-// [request, settle, setState, shapes].
+// [request, settle, setState, shapes, opened].
 func (v *vm) runPrelude(kind realmKind) error {
 	src, name := v.alloc(preludeSource), v.alloc(preludeName)
 	main := v.g.Eval(v.ctx, src, int32(len(preludeSource)), name, evalGlobal|evalStrict)
@@ -151,6 +152,12 @@ func (v *vm) runPrelude(kind realmKind) error {
 		v.settle = v.element(result, "1")
 		v.setState = v.element(result, "2")
 		v.element(result, "3") // never freed
+	}
+	if isObject(v.request) {
+		opened := v.element(result, "4")
+		for i := range v.opened {
+			v.opened[i] = v.element(opened, strconv.Itoa(i))
+		}
 	}
 	v.free(result)
 	return nil

@@ -53,6 +53,30 @@ var defineOp = hostOp{"object.define", 3, func(v *vm, _ *call, a args) (value, b
 	return valUndef, r >= 0
 }}
 
+// requestMembers are in the order of the prelude.
+var requestMembers = [...]string{"headers", "query", "path", "method", "hostname", "route", "url", "params", "body", "caller"}
+
+// takeOp is take(request, index, value): a short way for the first member that a script reads. It makes
+// the member a plain property and returns its value, which it reads itself if none is given. It
+// returns undefined for a request that is no longer as it was made.
+var takeOp = hostOp{"request.take", 3, func(v *vm, c *call, a args) (value, bool) {
+	request, i, x := a.at(0), int32(a.at(1)), a.at(2)
+	if !v.sameShape(request, v.request) {
+		return valUndef, true
+	}
+	if x != valUndef {
+		x = v.g.DupValue(v.ctx, x)
+	} else {
+		v.effect()
+		var ok bool
+		if x, ok = v.requestField(c, requestMembers[i]); !ok {
+			return valExc, false
+		}
+	}
+	v.replaceAccessor(request, v.opened[i], i, v.g.DupValue(v.ctx, x))
+	return x, true
+}}
+
 func bodyOp(name string, read func(*vm, []byte) value) hostOp {
 	return hostOp{"body." + name, 0, func(v *vm, c *call, a args) (value, bool) {
 		v.effect()

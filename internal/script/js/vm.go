@@ -26,11 +26,12 @@ const (
 type refs struct {
 	rt, ctx int32
 	scratch int32
-	format  int32 // C text "%s"
-	json    int32 // C text "<json>"
-	body    int32 // C text "<body>"
-	request value // the model of request objects; no script sees it
-	settle  value // function of the prelude: reads what is still lazy of one
+	format  int32                      // C text "%s"
+	json    int32                      // C text "<json>"
+	body    int32                      // C text "<body>"
+	request value                      // the model of request objects; no script sees it
+	opened  [len(requestMembers)]value // the model after one member has been read
+	settle  value                      // function of the prelude: reads what is still lazy of one
 	// setState is a function of the prelude: sets ccf.historicalState.
 	setState value
 	spare    value // a request object made beforehand, or 0
