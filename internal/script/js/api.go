@@ -13,7 +13,7 @@ import (
 type Backend string
 
 // The back ends. They run the same file and give the same results. Wasm2Go uses code that
-// was translated to Go in advance, and is about 1.5 times as fast.
+// was translated to Go in advance, and is faster.
 const (
 	Wasm2Go Backend = "wasm2go"
 	Wazero  Backend = "wazero"

@@ -67,8 +67,8 @@ func (v *vm) refill(r *recycled, n int) int32 {
 	if getUint32(mem, shape+shapeCount) != 0 || getUint32(mem, shape+shapePrototype) != r.prototype || mem[b+bufferDetached] != 0 {
 		return 0
 	}
-	putUint32(v.g.Writable(o+refCount, 4), 0, 2)
-	putUint32(v.g.Writable(b+bufferLength, 4), 0, uint32(n))
+	v.setWord(o+refCount, 2)
+	v.setWord(b+bufferLength, uint32(n))
 	return int32(getUint32(mem, b+bufferBytes))
 }
 

@@ -67,9 +67,11 @@ func (t *translated) NewAtomLen(ctx, ptr, n int32) int32 { return t.m.XJS_NewAto
 func (t *translated) NewArrayBuffer(ctx, ptr, n, realloc int32) value {
 	return t.m.XJS_NewArrayBuffer(ctx, ptr, n, 0, realloc, 0, 0)
 }
+
 func (t *translated) Realloc(ctx, ptr, size int32) int32   { return t.m.Xjs_realloc(ctx, ptr, size) }
 func (t *translated) NewObject(ctx int32) value            { return t.m.XJS_NewObject(ctx) }
 func (t *translated) ValueToAtom(ctx int32, v value) int32 { return t.m.XJS_ValueToAtom(ctx, v) }
+
 func (t *translated) DefinePropertyValue(ctx int32, obj value, atom int32, v value, flags int32) int32 {
 	return t.m.XJS_DefinePropertyValue(ctx, obj, atom, v, flags)
 }

@@ -19,8 +19,6 @@ const (
 	maxPages    = 16384 // 1 GiB of linear memory, as tools/js-engine sets for the translated engine
 )
 
-func putUint32(mem []byte, at int32, v uint32) { binary.LittleEndian.PutUint32(mem[uint32(at):], v) }
-
 func putUint64(mem []byte, at int32, v uint64) { binary.LittleEndian.PutUint64(mem[uint32(at):], v) }
 
 func getUint32(mem []byte, at int32) uint32 { return binary.LittleEndian.Uint32(mem[uint32(at):]) }

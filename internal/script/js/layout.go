@@ -1,6 +1,9 @@
 package js
 
-import "unicode/utf8"
+import (
+	"encoding/binary"
+	"unicode/utf8"
+)
 
 // This file reads and writes structures of QuickJS directly, where its C API would copy or
 // search. The offsets belong to the pinned WebAssembly file, so they are the same on both back ends.
@@ -94,14 +97,13 @@ func (v *vm) bufferView(x value) ([]byte, bool) {
 	return mem[getUint32(mem, b+bufferBytes):][:getUint32(mem, b+bufferLength)], true
 }
 
+func (v *vm) setWord(at int32, w uint32) { binary.LittleEndian.PutUint32(v.g.Writable(at, 4), w) }
+
 // references is the number of references to what lies at an address.
 func (v *vm) references(p int32) uint32 { return getUint32(v.g.Memory(), p+refCount) }
 
 // addReferences changes that number, which must stay above 0.
-func (v *vm) addReferences(p, n int32) {
-	count := v.g.Writable(p+refCount, 4)
-	putUint32(count, 0, getUint32(count, 0)+uint32(n))
-}
+func (v *vm) addReferences(p, n int32) { v.setWord(p+refCount, v.references(p)+uint32(n)) }
 
 // copyAccessors makes an object like the model, a plain object that has only properties with a
 // getter and a setter. The two share their shape until one of them changes. This takes a
@@ -120,8 +122,8 @@ func (v *vm) copyAccessors(model value) value {
 	}
 	v.addReferences(word(p+objectShape), -1) // the prelude keeps an empty object
 	v.addReferences(shape, 1)
-	putUint32(v.g.Writable(p+objectShape, 4), 0, uint32(shape))
-	putUint32(v.g.Writable(p+objectValues, 4), 0, uint32(values))
+	v.setWord(p+objectShape, uint32(shape))
+	v.setWord(p+objectValues, uint32(values))
 	functions := v.g.Writable(values, int(word(shape+shapeCount)*propertySize))
 	copy(functions, v.g.Memory()[word(int32(model)+objectValues):])
 	for ; len(functions) > 0; functions = functions[4:] {
@@ -144,7 +146,7 @@ func (v *vm) replaceAccessor(object, next value, i int32, x value) {
 	p, shape := int32(object), word(int32(next)+objectShape)
 	v.addReferences(word(p+objectShape), -1)
 	v.addReferences(shape, 1)
-	putUint32(v.g.Writable(p+objectShape, 4), 0, uint32(shape))
+	v.setWord(p+objectShape, uint32(shape))
 	at := word(p+objectValues) + i*propertySize
 	functions := [...]int32{word(at), word(at + 4)}
 	putUint64(v.g.Writable(at, propertySize), 0, uint64(x))

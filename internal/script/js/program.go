@@ -102,7 +102,7 @@ func (v *vm) hostModuleLoad(name, outLen int32) int32 {
 		return 0
 	}
 	p := v.alloc(bytesAsString(source))
-	putUint32(v.g.Writable(outLen, 4), 0, uint32(len(source)))
+	v.setWord(outLen, uint32(len(source)))
 	return p
 }
 

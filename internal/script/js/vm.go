@@ -302,7 +302,7 @@ func (v *vm) throw(kind errorKind, format string, args ...any) (value, bool) {
 		msg = strings.ToValidUTF8(msg[:255], "")
 	}
 	v.lend(msg, func(p int32) value {
-		putUint32(v.g.Writable(v.scratch+scratchArg, 4), 0, uint32(p))
+		v.setWord(v.scratch+scratchArg, uint32(p))
 		f, a := v.format, v.scratch+scratchArg
 		switch kind {
 		case typeError:
