@@ -132,7 +132,7 @@ func (r *Replica) commitTo(at synod.TxID) {
 	r.committed.Store(&at)
 	r.moved.tell()
 	waited := r.waiters.count.Load()
-	if r.waiters.committed(at.SeqNo) > 0 {
-		r.signer.answers(waited)
+	if answered := int64(r.waiters.committed(at.SeqNo)); answered > 0 {
+		r.signer.answers(waited, waited-answered)
 	}
 }

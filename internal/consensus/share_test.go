@@ -79,9 +79,11 @@ func TestGather(t *testing.T) {
 		{"as many as of late wait", 16, 0, 16, 0, time.Time{}},
 		{"the first that waits at all", 1, 0, 0, 0, time.Time{}},
 		{"a lone client again", 1, 0, 1, 0, time.Time{}},
-		{"fewer than of late", 3, 0, 16, 0, t0.Add(round / 4)},
-		{"and they keep coming", 3, 0, 16, round / 2, t0.Add(3 * round / 4)},
-		{"but not for ever", 3, 0, 16, 5 * round, t0.Add(round)},
+		{"fewer than of late", 3, 0, 8, 0, t0.Add(round / 4)},
+		{"and they keep coming", 3, 0, 8, round / 2, t0.Add(3 * round / 4)},
+		{"but not for ever", 3, 0, 8, 5 * round, t0.Add(round)},
+		{"a crowd may pause for longer", 3, 0, 16, 0, t0.Add(round)},
+		{"and take longer", 3, 0, 16, 5 * round, t0.Add(gatherMax)},
 		{"most will be answered soon", 3, 13, 3, 0, t0.Add(round)},
 		{"a third will", 4, 8, 4, 0, time.Time{}},
 	} {
@@ -100,15 +102,33 @@ func TestGather(t *testing.T) {
 func TestGroupDecays(t *testing.T) {
 	s := &signState{}
 	for _, c := range []struct{ waited, want int64 }{{16, 16}, {2, 14}, {2, 12}, {20, 20}, {20, 20}} {
-		if s.answers(c.waited); s.group != c.want {
+		if s.answers(c.waited, 0); s.group != c.want {
 			t.Errorf("after %d: %d, want %d", c.waited, s.group, c.want)
 		}
 	}
 	for range 20 {
-		s.answers(1)
+		s.answers(1, 0)
 	}
 	if s.group != 1 {
 		t.Errorf("a lone client is taken for %d", s.group)
+	}
+}
+
+// TestPatience: requests that arrive at their own pace are rarely delayed for a crowd.
+func TestPatience(t *testing.T) {
+	s, patient := &signState{}, 0
+	for range 10 * crowdCycle {
+		if s.answers(40, 10); s.patient() {
+			patient++
+		}
+	}
+	if patient != 10*crowdTries {
+		t.Errorf("patient after %d commits", patient)
+	}
+	for i := range 2 * crowdCycle {
+		if s.answers(40, 1); !s.patient() {
+			t.Fatalf("not patient after a whole crowd, %d times", i+1)
+		}
 	}
 }
 

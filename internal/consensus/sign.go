@@ -22,6 +22,7 @@ type signState struct {
 	refilled     time.Time
 	notBefore    time.Time     // no signature before this time, after a failure
 	group        int64         // recent number of requests that waited when a commit answered some; decreases slowly
+	missed       int           // commits since a crowd was last gathered whole; see patient
 	began        time.Time     // when the newest signature was started
 	round        time.Duration // average time from the start of a signature to its commit
 	busy         bool          // the worker has a job, maybe for an earlier view
@@ -78,42 +79,6 @@ func (r *Replica) dueIn(now time.Time, waiting int64) time.Duration {
 		wait = r.signer.lastOrdered.Add(r.cfg.Quiet).Sub(now)
 	}
 	return min(max(wait, r.signer.affordable(now, share)), overdue)
-}
-
-// gatherMax is the longest time for which a signature is delayed so that more requests can
-// share it.
-const gatherMax = 10 * time.Millisecond
-
-// gather returns the time until which a signature is delayed, so that more of the waiting
-// requests can share it. Clients that the last commits answered may soon write again. So
-// the signature waits while fewer requests wait than at that time, new transactions still
-// arrive, and less time has passed than a commit takes. It also waits for a commit in
-// progress that answers more than twice as many requests.
-func (r *Replica) gather(waiting int64) time.Time {
-	s := &r.signer
-	until, most := s.lastOrdered.Add(s.round/4), s.firstPending.Add(s.round)
-	switch covered := r.waiters.count.Load() - r.waiters.unsigned.Load(); {
-	case covered > 2*waiting:
-		return most
-	case waiting >= s.group:
-		return time.Time{}
-	}
-	if most.Before(until) {
-		return most
-	}
-	return until
-}
-
-// answers records how many requests waited when a commit answered some.
-func (s *signState) answers(waited int64) { s.group = max(waited, 7*s.group/8) }
-
-// tookRound records the time from the start of a signature to its commit.
-func (s *signState) tookRound(d time.Duration) {
-	d = min(d, gatherMax)
-	if s.round == 0 {
-		s.round = d
-	}
-	s.round = (7*s.round + d) / 8
 }
 
 // affordable returns the time until signing may use the processor time of another
