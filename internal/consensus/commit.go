@@ -27,6 +27,7 @@ func (r *Replica) commit(sig *tree.Signature, all []pendingSignature) {
 	}
 	if chunkEnded := r.cfg.Machine.Commit(sig.TxID.SeqNo); chunkEnded {
 		r.disk <- diskOp{committed: sig.TxID.SeqNo}
+		r.hurryStorage() // tools look for the file as soon as they see the commit
 	}
 	for _, s := range all {
 		r.signed.add(s.TxID.SeqNo)
