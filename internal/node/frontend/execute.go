@@ -98,6 +98,9 @@ func (x *execution) answerNotFound(match *app.Match) (*app.Response, error) {
 // handle authenticates the caller and runs the handler.
 func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*app.Response, error) {
 	e := match.Endpoint
+	if tx != nil && e.Mode != app.ReadWrite {
+		tx.ForgetReads() // finish refuses its writes
+	}
 	c := app.NewContext(ctx, x.req, appTx(tx), e, match.Params)
 	c.Prefix = x.mount.Prefix
 	c.Attach(x.server.cfg.Node)

@@ -51,6 +51,9 @@ func (tx *Tx) recordRange(mapName string, from, to []byte) {
 // snapshot, and nil otherwise. It also refuses a transaction that has read something and
 // was already released. Only the writer calls Check.
 func (s *Store) Check(tx *Tx) error {
+	if tx.blind {
+		return ErrConflict
+	}
 	if len(tx.reads) == 0 && len(tx.ranges) == 0 {
 		return nil
 	}

@@ -29,6 +29,7 @@ type Tx struct {
 	flags Flag
 	read  bool // the transaction has read something
 	wrote bool
+	blind bool // its reads are not recorded
 
 	maps  []txMap
 	maps1 [4]txMap // memory for the first maps: those of a caller, and of a small handler
@@ -82,6 +83,9 @@ func (tx *Tx) Touched() bool { return tx.read || tx.wrote }
 // Written reports whether the transaction has writes.
 func (tx *Tx) Written() bool { return tx.wrote }
 
+// ForgetReads saves the record of the reads of a transaction that will not be ordered. Check refuses it.
+func (tx *Tx) ForgetReads() { tx.blind = true }
+
 // SetFlag adds flags.
 func (tx *Tx) SetFlag(f Flag) { tx.flags |= f }
 
@@ -110,7 +114,7 @@ func (tx *Tx) seen(m *txMap, key []byte) (value []byte, seqno uint64, cell uint3
 	if m.table != nil {
 		cell, value, seqno = m.table.get(tx.place.stamp, key)
 	}
-	if !m.whole {
+	if !m.whole && !tx.blind {
 		tx.recordKey(m, cell, key)
 	}
 	return value, seqno, cell
