@@ -424,7 +424,11 @@ const actions = new Map();
     // Synod's own: whether only the service signs the ledger, and not the primary too.
     set_ledger_signatures: {
       check: wants({ cose_only: kind.boolean }),
-      run: (args) => row.put("synod.ledger_signatures", { cose_only: args.cose_only }),
+      run({ cose_only }) {
+        // Old nodes can join only after the last write, so there is none without a change.
+        const table = "synod.ledger_signatures";
+        if (cose_only !== (row.get(table)?.cose_only ?? false)) row.put(table, { cose_only });
+      },
     },
 
     set_service_configuration: {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 
 	"synod"
 	"synod/internal/crypto/identity"
@@ -16,13 +17,12 @@ import (
 // Members can choose that only the service signs the ledger. Nodes of release 130ee5f stop at such
 // a signature. So the primary begins only when the service has no such node, and none may join.
 
-// signatureChoice decides which signatures this node writes as primary. The signer calls it for one
-// signature at a time.
+// signatureChoice decides which signatures this node writes as primary.
 type signatureChoice struct {
 	*base
 	peers *peers
 
-	reported synod.NodeID // the node in the last warning
+	reported atomic.Value // the synod.NodeID in the last warning
 }
 
 // coseOnly reports whether the next signature transaction has only the service's signature.
@@ -44,8 +44,7 @@ func (s *signatureChoice) coseOnly() bool {
 		if id == s.id.node || s.peers.links.ReadsCOSEOnly(id) {
 			continue
 		}
-		if id != s.reported {
-			s.reported = id
+		if s.reported.Swap(id) != id {
 			s.log.LogAttrs(context.Background(), slog.LevelWarn,
 				"COSE-only signatures cannot begin: a node runs an earlier release, or was never reached. Replace or remove it", slog.String("node", string(id)))
 		}

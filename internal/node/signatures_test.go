@@ -192,6 +192,7 @@ func TestCOSEOnlyRecovery(t *testing.T) {
 func TestCOSEOnlyAndEarlierRelease(t *testing.T) {
 	s := startNodes(t, 1)
 	primary := s.nodes[0]
+	s.pass(chooseSignatures(false)) // changes nothing
 	old := newApplicant(t)
 	silent := newGate(t, func() (string, error) { return "", errRetry })
 	old.body["node_info_network"].(object)["node_to_node_interface"] = object{"published_address": silent.Addr().String()}
