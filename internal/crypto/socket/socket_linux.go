@@ -1,3 +1,6 @@
+// The race detector learns from package net that a write comes before its read.
+//go:build !race
+
 package socket
 
 import (
