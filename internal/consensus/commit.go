@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"sync"
@@ -233,17 +234,18 @@ func (r *Replica) ViewHistory(since synod.View) []synod.TxID {
 func (r *Replica) Entry(seqno synod.SeqNo) ([]byte, error) { return r.store.entry(seqno) }
 
 // Entries returns the bytes of the entries from..to, which must be committed. It returns
-// fewer if their size would exceed maxBytes, but at least one.
+// fewer if their size would exceed maxBytes, but at least one. Entries in memory are copied, because
+// a caller that keeps one would keep the whole message that brought it.
 func (r *Replica) Entries(from, to synod.SeqNo, maxBytes int) ([][]byte, error) {
 	if from == to {
 		b, err := r.store.entry(from)
-		return [][]byte{b}, err
+		return [][]byte{bytes.Clone(b)}, err
 	}
 	entries, err := r.cfg.Log.Read(from, to, maxBytes)
 	if errors.Is(err, ledger.ErrNotFound) {
 		// The leader's disk may not have entries yet that a majority has committed.
 		if data := r.store.inFlight(from); data != nil {
-			return [][]byte{data}, nil
+			return [][]byte{bytes.Clone(data)}, nil
 		}
 	}
 	return entries, err

@@ -31,7 +31,8 @@ func (r *Replica) send(m *pb.Message) {
 // Config.Hold.
 const entriesGap = 3
 
-// hold sends an append, or delays it. A message that only reports a commit waits for Config.Hold.
+// hold sends an append, or delays it. A message that only reports a commit waits for Config.Hold,
+// or leaves with entries that wait.
 // Entries that are not urgent wait if others have just left, or if a request waits for their signature.
 func (r *Replica) hold(m *pb.Message) {
 	o := r.outboxes[m.GetTo()]
@@ -48,7 +49,7 @@ func (r *Replica) hold(m *pb.Message) {
 	case o.held == nil:
 		o.due = now.Add(r.cfg.Hold)
 	case len(o.held.GetEntries()) == 0: // m reports its commit too
-	case continues(o.held, m):
+	case continues(o.held, m) && !bulky(m.GetEntries()): // together they could exceed a link's limit
 		o.held.Entries, o.held.Commit = append(slices.Clip(o.held.Entries), m.GetEntries()...), m.Commit
 		m = o.held
 	default:

@@ -99,8 +99,9 @@ func TestHoldEntries(t *testing.T) {
 	h.appends(2, 10, 1, 4)
 	h.after(time.Millisecond, "to 2 after 9 [10 11] commit 4") // the signature did not come
 
-	h.appends(2, 11, openAheadMin, 4)
-	if len(h.sent) != 1 {
-		t.Errorf("a node that catches up got %d messages", len(h.sent))
+	h.appends(2, 11, 1, 4)
+	h.appends(2, 12, openAheadMin, 4)
+	if len(h.sent) != 2 {
+		t.Errorf("many entries after a held one left in %d messages", len(h.sent))
 	}
 }

@@ -274,7 +274,7 @@ func (r *Replica) apply(entries []*pb.Entry) {
 		}
 	}
 	r.tail = slices.Delete(r.tail, 0, len(entries))
-	r.store.applied.Store(uint64(r.applied.SeqNo))
+	r.store.release(uint64(r.applied.SeqNo))
 	n := 0
 	for n < len(r.sigs) && r.sigs[n].TxID.SeqNo <= r.applied.SeqNo {
 		n++

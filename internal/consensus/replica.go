@@ -48,9 +48,9 @@ const (
 	DefaultSignatureDelay = time.Second
 	// DefaultQuiet is the time without new transactions after which the replica signs.
 	DefaultQuiet = 2 * time.Millisecond
-	// crowdedQuiet multiplies this time while several clients write. Then a short pause is only a
-	// busy machine, and more transactions follow.
-	crowdedQuiet = 10
+	// crowdedGap is the shortest time from a signature to one for quiet, while several clients write.
+	// Then a short pause is often only a busy machine.
+	crowdedGap = 40 * time.Millisecond
 	// DefaultHold is how long an append that nothing waits for is held, so that it can travel with
 	// the next ones.
 	DefaultHold = time.Millisecond

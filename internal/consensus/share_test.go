@@ -64,6 +64,21 @@ func TestVerifierStopsAtOnce(t *testing.T) {
 	})
 }
 
+// TestQuietInACrowd: a pause of several writers gets a signature, but not right after another one.
+func TestQuietInACrowd(t *testing.T) {
+	now := time.Unix(1000, 0)
+	r := &Replica{leading: true, last: 1, cfg: withDefaults(Config{}), signer: signState{firstPending: now, lastOrdered: now}}
+	for _, c := range []struct {
+		crowded      int
+		signed, want time.Duration
+	}{{0, 0, DefaultQuiet}, {1, 0, crowdedGap}, {1, time.Second, DefaultQuiet}} {
+		r.batching.crowded, r.signer.began = c.crowded, now.Add(-c.signed)
+		if got := r.dueIn(now, 0); got != c.want {
+			t.Errorf("%+v: due in %s", c, got)
+		}
+	}
+}
+
 // TestGather holds until when a signature is put off for others to share it.
 func TestGather(t *testing.T) {
 	t0 := time.Unix(1000, 0)

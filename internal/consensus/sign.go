@@ -72,11 +72,11 @@ func (r *Replica) dueIn(now time.Time, waiting int64) time.Duration {
 	switch {
 	case waiting > 0:
 		share, wait = awaitedShare, r.gather(waiting).Sub(now)
-	case r.interest.Load():
-	case r.batching.crowded > 0:
-		wait = r.signer.lastOrdered.Add(crowdedQuiet * r.cfg.Quiet).Sub(now)
-	default:
+	case !r.interest.Load():
 		wait = r.signer.lastOrdered.Add(r.cfg.Quiet).Sub(now)
+		if r.batching.crowded > 0 {
+			wait = max(wait, r.signer.began.Add(crowdedGap).Sub(now))
+		}
 	}
 	return min(max(wait, r.signer.affordable(now, share)), overdue)
 }

@@ -40,13 +40,15 @@ const (
 // urgent reports whether something waits for entries: a signature, a change of the configuration, a
 // node that catches up, or their memory.
 func (r *Replica) urgent(entries []*pb.Entry) bool {
-	if len(entries) >= openAheadMin {
-		return true
-	}
-	return slices.ContainsFunc(entries, func(e *pb.Entry) bool {
-		const large = 16 << 10
-		return synod.SeqNo(e.GetIndex()) <= r.signer.lastSigned || e.GetType() != pb.EntryNormal || len(e.GetData()) >= large
+	return bulky(entries) || slices.ContainsFunc(entries, func(e *pb.Entry) bool {
+		return synod.SeqNo(e.GetIndex()) <= r.signer.lastSigned || e.GetType() != pb.EntryNormal
 	})
+}
+
+// bulky reports whether entries are too many or too large to gain from company.
+func bulky(entries []*pb.Entry) bool {
+	const large = 16 << 10
+	return len(entries) >= openAheadMin || slices.ContainsFunc(entries, func(e *pb.Entry) bool { return len(e.GetData()) >= large })
 }
 
 func (r *Replica) hurryStorage() {

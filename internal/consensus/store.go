@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"sort"
 	"sync"
-	"sync/atomic"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -27,17 +26,16 @@ type store struct {
 	origin synod.SeqNo // the service's first transaction
 	offer  synod.TxID  // the snapshot that is offered to nodes that need older entries; zero: none
 
-	applied atomic.Uint64 // raft reads later entries once more, when it has committed them
-
 	mu    sync.RWMutex
 	conf  *pb.ConfState
 	hard  *pb.HardState // state at the start; never written, because a stopped node does not return
 	views []viewStart   // first entries of the views of all entries on disk, oldest first
 	tail  []*pb.Entry   // the newest entries up to last, without gaps
 	// flight has the entries that the disk has not stored yet, without gaps.
-	flight []*pb.Entry
-	bytes  int // size of tail
-	last   uint64
+	flight  []*pb.Entry
+	bytes   int // size of tail
+	last    uint64
+	applied uint64 // raft reads later entries once more, when it has committed them
 }
 
 // viewStart is the first entry of a view.
@@ -167,10 +165,19 @@ func (s *store) cut(first uint64) {
 	}
 }
 
+// release records that the entries up to an index are applied.
+func (s *store) release(index uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.applied = index
+	s.trim()
+}
+
 // trim drops the oldest entries from the tail, if they are applied. The others are in memory anyway.
+// The caller holds mu.
 func (s *store) trim() {
-	n, applied := 0, s.applied.Load()
-	for ; s.bytes > tailBytes && n < len(s.tail)-1 && s.tail[n].GetIndex() <= applied; n++ {
+	n := 0
+	for ; s.bytes > tailBytes && n < len(s.tail)-1 && s.tail[n].GetIndex() <= s.applied; n++ {
 		s.bytes -= len(s.tail[n].GetData())
 		s.tail[n] = nil
 	}

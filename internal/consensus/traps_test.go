@@ -302,6 +302,14 @@ func TestTailIsBounded(t *testing.T) {
 			t.Fatalf("%d bytes in memory", d.Replica.store.bytes)
 		}
 	}
+	for _, value := range [][]byte{make([]byte, 4*tailBytes), nil} {
+		if _, err := d.Order(write(store, value), false); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if d.Sync(d.Appends()); d.Replica.store.bytes > tailBytes {
+		t.Errorf("%d bytes in memory at rest", d.Replica.store.bytes)
+	}
 	entries, err := d.Replica.store.Entries(1, writes, 4<<20)
 	if err != nil || len(entries) == 0 || entries[0].GetIndex() != 1 {
 		t.Errorf("%d entries from the beginning, %v", len(entries), err)
