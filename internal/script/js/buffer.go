@@ -5,7 +5,8 @@ const recycledSizes = 32
 
 // recycled is the last ArrayBuffer of a size class that the host has made. The host keeps a
 // reference to it. Scripts drop most keys and values at once, and to fill such a buffer again costs far
-// less than to free four blocks and allocate them again.
+// less than to free four blocks and allocate them again. What a script attaches to the buffer lives
+// until the next one of its class is made, or the request ends.
 type recycled struct {
 	object    int32
 	prototype uint32 // as it was made
@@ -60,16 +61,33 @@ func (v *vm) blankBuffer(n int) (x value, room []byte) {
 // unless no script can tell the buffer from a new one: nobody has it, and nobody has changed it.
 func (v *vm) refill(r *recycled, n int) int32 {
 	mem, o := v.g.Memory(), r.object
-	if o == 0 || getUint32(mem, o+refCount) != 1 || getUint32(mem, o+objectFlags) != r.flags || getUint32(mem, o+objectWeakReferences) != 0 {
+	if o == 0 || getUint32(mem, o+refCount) != 1 || r.changed(mem) {
 		return 0
 	}
-	shape, b := int32(getUint32(mem, o+objectShape)), int32(getUint32(mem, o+objectOpaque))
-	if getUint32(mem, shape+shapeCount) != 0 || getUint32(mem, shape+shapePrototype) != r.prototype || mem[b+bufferDetached] != 0 {
-		return 0
-	}
+	b := int32(getUint32(mem, o+objectOpaque))
 	v.setWord(o+refCount, 2)
 	v.setWord(b+bufferLength, uint32(n))
 	return int32(getUint32(mem, b+bufferBytes))
+}
+
+// changed reports whether a script has left a trace on the buffer, other than in its bytes.
+func (r *recycled) changed(mem []byte) bool {
+	o := r.object
+	if getUint32(mem, o+objectFlags) != r.flags || getUint32(mem, o+objectWeakReferences) != 0 {
+		return true
+	}
+	shape, b := int32(getUint32(mem, o+objectShape)), int32(getUint32(mem, o+objectOpaque))
+	return getUint32(mem, shape+shapeCount) != 0 || getUint32(mem, shape+shapePrototype) != r.prototype || mem[b+bufferDetached] != 0
+}
+
+// dropChangedBuffers lets go of buffers that may keep a script's values alive, as properties or in a WeakMap.
+func (v *vm) dropChangedBuffers() {
+	for i := range v.buffers {
+		if r := &v.buffers[i]; r.object != 0 && r.changed(v.g.Memory()) {
+			v.free(objectAt(r.object))
+			*r = recycled{}
+		}
+	}
 }
 
 func objectAt(p int32) value { return tagObject<<32 | value(uint32(p)) }

@@ -24,6 +24,22 @@ export function f() { first(); const b = ccf.strToBuf("abc");
 	})
 }
 
+// What one request has attached to a buffer takes no memory from the next.
+func TestBuffersKeepNothingAlive(t *testing.T) {
+	s := newService(t, Wasm2Go)
+	s.options(`{"max_heap_bytes":8388608,"max_stack_bytes":1048576,"max_execution_time_ms":60000,"max_cached_interpreters":10}`)
+	for _, attach := range []string{`weak.set(ccf.strToBuf("k"), large())`, `ccf.strToBuf("k").x = large()`} {
+		s.deploy(map[string]string{"m.js": `const weak = new WeakMap, large = () => new ArrayBuffer(5 << 20);
+export function f() { ` + attach + `; return {} }
+export function g() { large(); return {} }`}, "POST /f m.js f "+reuse("k"), "POST /g m.js g "+reuse("k"))
+		for _, path := range []string{"/f", "/g"} {
+			if got := s.do("POST", path, ""); got.Status >= 300 {
+				t.Errorf("%s with %s: %d %s", path, attach, got.Status, got.Body)
+			}
+		}
+	}
+}
+
 func TestDroppedBuffersAreUsedAgain(t *testing.T) {
 	v, err := newTestEngine(t, Wasm2Go).newRealm(realmApp)
 	if err != nil {

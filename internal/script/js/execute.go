@@ -265,6 +265,7 @@ func (s *scriptApp) callReused(run *call, p *program, e *scriptEndpoint, marker 
 		if !v.broken {
 			v.unlimit()
 			v.free(f)
+			v.dropChangedBuffers()
 			// A job left over would act on the next request's transaction.
 			v.broken = v.g.IsJobPending(v.rt) != 0
 		}

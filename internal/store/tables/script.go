@@ -7,7 +7,7 @@ import "encoding/json"
 // DefaultJSRuntimeOptions.
 type JSRuntimeOptions struct {
 	LogExceptionDetails    bool   `json:"log_exception_details"`   // write uncaught exceptions to the node's log
-	MaxCachedInterpreters  uint64 `json:"max_cached_interpreters"` // interpreters kept for reuse
+	MaxCachedInterpreters  uint64 `json:"max_cached_interpreters"` // keys whose interpreters are kept for reuse; each key keeps as many as ran at once
 	MaxExecutionTimeMS     uint64 `json:"max_execution_time_ms"`
 	MaxHeapBytes           uint64 `json:"max_heap_bytes"`
 	MaxStackBytes          uint64 `json:"max_stack_bytes"`
