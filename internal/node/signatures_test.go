@@ -113,6 +113,10 @@ func TestCOSEOnly(t *testing.T) {
 		t.Errorf("after %s, the state is %v", early, state)
 	}
 
+	if info := s.answers(first, 200, "/gov/service/info?api-version=2024-07-01"); !strings.Contains(info, `"coseOnlySignatures":{"chosen":true,"inForce":true}`) {
+		t.Errorf("the service shows %s", info)
+	}
+
 	s.snapshotAfter(first, func() { s.pass(client.Action{Name: "trigger_snapshot"}) })
 	third := s.join(nil)
 	s.trust(third)

@@ -4,6 +4,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/store/tables"
+	"synod/internal/store/tree"
 )
 
 const contentTypeJavaScript = "text/javascript"
@@ -63,6 +64,10 @@ func (g *gov) serviceInfo(c *app.Context) error {
 			"recentCoseProposalsWindowSize":         orDefault(config.RecentCOSEProposalsWindowSize, tables.DefaultRecentProposalsWindow),
 			"recoveryThreshold":                     config.RecoveryThreshold,
 		}
+	}
+	// Nodes take a row that they cannot read as false.
+	if choice, ok, err := tables.GetJSON[tables.SignatureChoice](c.Tx(), tables.LedgerSignatures, tables.UnitKey()); ok && err == nil {
+		body["coseOnlySignatures"] = map[string]bool{"chosen": choice.COSEOnly, "inForce": tree.LastIsCOSEOnly(c.Tx())}
 	}
 	return c.JSON(body)
 }

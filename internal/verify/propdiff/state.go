@@ -142,6 +142,9 @@ func (c *copier) service() error {
 			MaximumServiceCertificateValidityDays *uint64 `json:"maximumServiceCertificateValidityDays"`
 			RecentCoseProposalsWindowSize         *uint64 `json:"recentCoseProposalsWindowSize"`
 		} `json:"configuration"`
+		COSEOnly *struct {
+			Chosen bool `json:"chosen"`
+		} `json:"coseOnlySignatures"`
 	}
 	if err := c.read(c.ctx, "service/info", &info); err != nil {
 		return err
@@ -150,6 +153,11 @@ func (c *copier) service() error {
 		Cert: info.Certificate, Status: info.Status, RecoveryCount: info.RecoveryCount, ServiceData: info.ServiceData,
 	}); err != nil {
 		return err
+	}
+	if info.COSEOnly != nil {
+		if err := c.json(tables.LedgerSignatures, unit, tables.SignatureChoice{COSEOnly: info.COSEOnly.Chosen}); err != nil {
+			return err
+		}
 	}
 	conf := info.Configuration
 	return c.json(tables.ServiceConfiguration, unit, tables.ServiceConfig{
