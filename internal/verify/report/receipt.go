@@ -226,6 +226,8 @@ func Hint(err error) string {
 		return "the receipt does not hold the certificate of the node that signed: fetch a newer one"
 	case errors.Is(err, receipt.ErrClaimsMismatch):
 		return "the receipt is valid, but for other claims of the application"
+	case errors.Is(err, receipt.ErrTxIDMismatch):
+		return "the receipt is valid, but does not prove this transaction; that of a signature transaction names none"
 	}
 	return "do not rely on this receipt: it was changed, or is for another transaction"
 }
