@@ -35,13 +35,17 @@ func (u *user) load(account string) *load {
 	return l
 }
 
+// loadPause is the time between two deposits. The endpoint closes a connection to a leaving node 2 to 3 ms
+// after an answer, or later on a busy machine. A request that crosses this close has no certain answer.
+const loadPause = 25 * time.Millisecond
+
 func (l *load) run() {
 	last := time.Now()
 	for {
 		select {
 		case <-l.stop:
 			return
-		case <-time.After(5 * time.Millisecond):
+		case <-time.After(loadPause):
 		}
 		_, err := l.u.do("POST", "/app/deposit/"+l.account, `{"value":1}`)
 		if err != nil && (strings.Contains(err.Error(), "SessionConsistencyLost") || strings.Contains(err.Error(), "status 503")) {
