@@ -76,7 +76,7 @@ var figures = []struct{ name, path, help string }{
 	{"synod_node_peer_dropped_messages_total", "synod.peers.{peer}.dropped", "Messages to another node that were discarded."},
 	{"synod_node_refused_peers_total", "synod.refused_peers", "Refused connections at the port for other nodes."},
 	{"synod_node_app_checksum", "synod.app_checksum", "Checksum of the JavaScript application; 0 without one."},
-	{"synod_node_cpu_seconds_total", "synod.process.cpu_seconds", "Processor time of the node."},
+	{"synod_node_cpu_seconds_total", "synod.process.cpu_seconds", "CPU time of the node."},
 	{"synod_node_memory_bytes", "synod.process.memory_bytes", "Resident memory of the node."},
 	{"synod_node_live_heap_bytes", "synod.process.live_heap_bytes", "Heap in use after the last garbage collection."},
 	{"synod_node_goroutines", "synod.process.goroutines", "Goroutines of the node."},
