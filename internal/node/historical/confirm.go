@@ -5,43 +5,40 @@ import (
 	"fmt"
 
 	"synod"
+	"synod/app"
 )
 
-// outdated reports whether the tag of an entry proves too little, because its secret was replaced.
-// Former nodes and members know that secret, and the host can give the node a past that they wrote.
-func (h *History) outdated(seqno synod.SeqNo) bool {
-	if !h.cfg.OnHardware() {
-		return false
-	}
-	present, _ := h.cfg.Secrets.At(h.newest())
-	then, err := h.cfg.Secrets.At(seqno)
-	return err != nil || present == nil || !then.Equal(present)
-}
-
-// newest returns the last committed signature, also while a catch-up is being installed.
-func (h *History) newest() synod.SeqNo {
-	return max(h.cfg.Committed().SeqNo, synod.SeqNo(h.skipped.Load()))
-}
-
-// confirm checks that the newest signature covers an outdated one, which has this leaf. It reads
-// one signature in between for each level of the Merkle tree, at most.
+// confirm checks, on hardware, that the node's own Merkle tree has this leaf for a signature. A tag proves
+// too little, even one of the present secret: the host can keep a rekey from this node, and give it a past
+// that a former node or member wrote. Indexes and cached states would keep that past after the rekey.
+//
+// For an old signature, confirm reads one later signature for each level of the tree, at most.
 func (h *History) confirm(seqno synod.SeqNo, leaf [32]byte) error {
-	if !h.outdated(seqno) {
+	if !h.cfg.OnHardware() {
 		return nil
 	}
-	newest, err := h.signedAfter(h.newest() - 1)
-	if err != nil {
-		return fmt.Errorf("confirm entry %d with the newest signature: %w", seqno, err)
-	}
-	path, err := longPath(uint64(seqno), uint64(newest.id.SeqNo-1), h.edgeAt)
+	ok, err := h.inOwnTree(seqno, leaf)
 	if err != nil {
 		return fmt.Errorf("confirm entry %d with later signatures: %w", seqno, err)
 	}
-	if path.Root(leaf) != newest.root {
+	if !ok {
 		h.signatures.clear() // one of them is forged, and the operator may replace its file
-		return notBelieved(seqno, errors.New("it does not match the signatures after it"))
+		return notBelieved(seqno, errors.New("it does not match this node's Merkle tree"))
 	}
 	return nil
+}
+
+func (h *History) inOwnTree(seqno synod.SeqNo, leaf [32]byte) (bool, error) {
+	if own, err := h.cfg.Tree.Leaf(seqno); err == nil {
+		return own == leaf, nil
+	}
+	last := h.cfg.Committed().SeqNo - 1 // the newest signature has the right edge of this tree
+	root, err := h.cfg.Tree.RootAt(last)
+	if err != nil || seqno > last {
+		return false, app.ErrNotYet // a large commit is moving the tree
+	}
+	path, err := longPath(uint64(seqno), uint64(last), h.edgeAt)
+	return err == nil && path.Root(leaf) == root, err
 }
 
 // forgetPast drops what was read before a catch-up to the snapshot at upTo. A former node may have

@@ -15,13 +15,30 @@ import (
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
+	"synod/internal/store/tree"
 )
 
 func hardwarePast(t *testing.T) *past {
 	t.Helper()
 	p := ccfPast(t)
 	p.cfg.OnHardware = func() bool { return true }
+	p.commitUpTo(t, p.last.SeqNo)
 	return p
+}
+
+// commitUpTo makes a signature the newest one. The node's tree keeps only its leaf and the one before.
+func (p *past) commitUpTo(t *testing.T, last synod.SeqNo) {
+	t.Helper()
+	own := merkle.New()
+	for seqno := range last {
+		e, err := ledger.ParseEntry(p.entries[seqno+1])
+		if err != nil {
+			t.Fatal(err)
+		}
+		own.Append(e.Leaf())
+	}
+	own.FlushTo(uint64(last - 1))
+	p.last, p.cfg.Tree = synod.TxID{View: p.views[last], SeqNo: last}, tree.Of(own, last)
 }
 
 // rewrite replaces pairs of texts in an entry, and makes its tag again. It returns the new leaf.
@@ -60,16 +77,41 @@ func (p *past) forgeWithFirstSecret(t *testing.T) {
 	}
 	leaf := p.rewrite(t, 23, []byte("private record 0"), []byte("forged, record 0"))
 	leaves, _ := sig.Get(tables.Tree, tables.UnitKey())
-	tree, err := merkle.Deserialise(bytes.ReplaceAll(leaves, was.leaf[:], leaf[:]))
+	forged, err := merkle.Deserialise(bytes.ReplaceAll(leaves, was.leaf[:], leaf[:]))
 	if err != nil {
 		t.Fatal(err)
 	}
-	root := tree.Root()
+	root := forged.Root()
 	p.rewrite(t, 25, was.leaf[:], leaf[:], hex.AppendEncode(nil, sig.signed.root[:]), hex.AppendEncode(nil, root[:]), []byte(`"cert"`), []byte(`"none"`))
 	p.signatures = newSignatureCache()
 }
 
-func TestReplacedSecretForgesNoPast(t *testing.T) {
+func TestReplacedSecretForgesNoPast(t *testing.T) { refusesForgedPast(t, hardwarePast) }
+
+// The host can keep a rekey from a node. What the node reads meanwhile stays in its indexes and states.
+func TestPresentSecretForgesNoPast(t *testing.T) {
+	for name, signaturesLater := range map[string]int{"the newest signature": 0, "an earlier signature": 1} {
+		t.Run(name, func(t *testing.T) {
+			refusesForgedPast(t, func(t *testing.T) *past {
+				p := hardwarePast(t)
+				last := synod.SeqNo(25)
+				first, err := p.secretAt(last)
+				if err == nil && signaturesLater > 0 {
+					last, err = p.findSignature(last + 1)
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+				p.cfg.Secrets = secrets.NewChain()
+				p.cfg.Secrets.Set(1, first)
+				p.commitUpTo(t, last)
+				return p
+			})
+		})
+	}
+}
+
+func refusesForgedPast(t *testing.T, newPast func(*testing.T) *past) {
 	for name, read := range map[string]func(*past) (passed int, err error){
 		"state": func(p *past) (n int, err error) {
 			_, err = p.fetchRun(23, 23, func(*state) error { n++; return nil })
@@ -96,7 +138,7 @@ func TestReplacedSecretForgesNoPast(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := hardwarePast(t)
+			p := newPast(t)
 			genuine := maps.Clone(p.entries)
 			p.forgeWithFirstSecret(t)
 			if n, err := read(p); n != 0 || !errors.Is(err, ErrNotBelieved) {

@@ -10,7 +10,7 @@
 //     evidence are right,
 //   - it is covered by the next signature transaction, whose own bytes, Merkle tree and node
 //     signature are verified too, and
-//   - on hardware, the newest signature covers that one, if its secret has been replaced.
+//   - on hardware, the Merkle tree in the node's memory covers that signature.
 //
 // So a host that changes ledger files can cause errors, but no wrong answers. If the node does
 // not have an old ledger secret, the package finds it in the ledger, where each secret is

@@ -18,6 +18,7 @@ import (
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
+	"synod/internal/store/tree"
 	"synod/receipt"
 )
 
@@ -54,8 +55,10 @@ type Config struct {
 	// Hidden reports whether Store lacks the private maps, because the service is being
 	// recovered. nil means never.
 	Hidden func() bool
-	// OnHardware reports whether the node runs in a TEE, and so distrusts replaced secrets. nil means no.
+	// OnHardware reports whether the node runs in a TEE, and so distrusts the tags on its disk. nil means no.
 	OnHardware func() bool
+	// Tree is the node's own Merkle tree. It is needed only on hardware.
+	Tree *tree.Tree
 	// Secrets are the ledger secrets of the node. Older ones are found in the ledger.
 	Secrets *secrets.Chain
 	// Service returns the current certificate of the service, or nil. Receipts from before a

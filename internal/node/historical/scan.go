@@ -52,8 +52,8 @@ func (s *scanner) advance(ctx context.Context, want func(mapName string) bool, p
 	}
 	signedPart := toSignature(entries)
 	for i, e := range entries {
-		// Of the outdated signatures in a read, only the last is confirmed: it covers the others.
-		proves := e.IsSignature() && (i == len(signedPart)-1 || !s.h.outdated(e.TxID.SeqNo))
+		// On hardware, only the last signature of a read is confirmed: it covers the others.
+		proves := e.IsSignature() && (i == len(signedPart)-1 || !s.h.cfg.OnHardware())
 		if e.IsSignature() {
 			if err := s.checkSignature(e); err != nil {
 				return false, notBelieved(e.TxID.SeqNo, err)
