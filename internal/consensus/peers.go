@@ -94,7 +94,7 @@ func (r *Replica) step(a arrival) {
 	if (m.GetTerm() == 0) != (m.GetType() == pb.MsgReadIndex) {
 		return
 	}
-	if m.GetType() == pb.MsgApp && r.departing.Load() || r.falseAcknowledgement(m) {
+	if m.GetType() == pb.MsgApp && r.departing.Load() || r.farView(m) || r.falseAcknowledgement(m) {
 		return
 	}
 	r.heard[m.GetFrom()] = r.cfg.Now()

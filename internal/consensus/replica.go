@@ -227,6 +227,7 @@ type Replica struct {
 
 	oldLeaves *merkle.Tree // of the signature that reread has used last; nil if none
 	dropped   synod.TxID   // the last invalid entry of another node that was logged
+	saidLimit uint64       // the last limit for views that was logged
 
 	submissions  chan *Submission
 	batching     batching

@@ -46,7 +46,7 @@ func TestTraps(t *testing.T) {
 		}
 	}
 	rows := regexp.MustCompile(`(?m)^\| (\d+) \|.*\|(.*)\|$`).FindAllStringSubmatch(string(text), -1)
-	const traps = 31
+	const traps = 32
 	if len(rows) != traps {
 		t.Fatalf("%d rows", len(rows))
 	}
