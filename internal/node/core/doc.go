@@ -5,5 +5,5 @@
 //
 // It has no private key: package custody holds them. It starts no goroutine.
 //
-// Reading order: base.go, ready.go, identity.go, roster.go, platform.go, joinpolicy.go, accept.go.
+// Reading order: base.go, ready.go, identity.go, roster.go, platform.go, joinpolicy.go, accept.go, proposal.go.
 package core

@@ -141,11 +141,16 @@ func (p *platform) checkBound(tx tables.Reader, data attest.ReportData, q tables
 	return claims, err
 }
 
-// Accepts returns an error for a transaction that must not be ordered: see checkWrites, and
-// mayBeTrusted.
+// Accepts returns an error for a transaction that must not be ordered: see checkWrites,
+// checkProposal and mayBeTrusted.
 func (p *platform) Accepts(store *kv.Store, ws *kv.WriteSet) error {
 	if err := checkWrites(store, ws); err != nil {
 		return err
+	}
+	if p.Guest != nil {
+		if err := checkProposal(store, ws); err != nil {
+			return err
+		}
 	}
 	for i := range ws.Maps {
 		if ws.Maps[i].Name == tables.Nodes {
