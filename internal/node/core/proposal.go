@@ -2,6 +2,7 @@ package core
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -15,36 +16,37 @@ import (
 // row. It is for hardware, where the host has chosen the first constitution. Each transaction in which
 // a constitution can write also records its proposal.
 func checkProposal(store *kv.Store, ws *kv.WriteSet) error {
-	if !slices.ContainsFunc(ws.Maps, func(m kv.MapWrites) bool { return m.Name == tables.ProposalsInfo }) {
+	if writesTo(ws, tables.ProposalsInfo) == nil {
 		return nil
 	}
-	tx := store.Begin()
-	defer tx.Release()
-	for _, m := range ws.Maps {
-		if m.Name != tables.Nodes {
-			continue
-		}
-		for _, w := range m.Writes {
-			// Evidence is public, and does not cover the encryption key. Only a join request shows that both are of one node.
-			if was, _ := tx.Get(tables.Nodes, w.Key); isAttested(w.Value) && !isAttested(was) {
-				return fmt.Errorf("node %.80q can join with SEV-SNP evidence only by its own request: start a new node", w.Key)
-			}
-		}
+	before, after := store.Begin(), store.Begin()
+	defer before.Release()
+	defer after.Release()
+	after.Apply(ws)
+	return errors.Join(addsNoNode(before, ws), leavesNoBallots(before, after), opensNoRecovery(before, after, ws))
+}
+
+// writesTo returns the changes of a table, or nil.
+func writesTo(ws *kv.WriteSet, table string) *kv.MapWrites {
+	if i := slices.IndexFunc(ws.Maps, func(m kv.MapWrites) bool { return m.Name == table }); i >= 0 {
+		return &ws.Maps[i]
 	}
-	was, _, _ := tables.GetJSON[string](tx, tables.Constitution, tables.UnitKey())
-	tx.Apply(ws)
-	if is, _, _ := tables.GetJSON[string](tx, tables.Constitution, tables.UnitKey()); is == was {
+	return nil
+}
+
+// addsNoNode refuses to add or revive an attested node. Evidence is public, and does not cover the
+// encryption key. Only a join request shows that both are of one node.
+func addsNoNode(before *kv.Tx, ws *kv.WriteSet) error {
+	nodes := writesTo(ws, tables.Nodes)
+	if nodes == nil {
 		return nil
 	}
-	var err error
-	tx.ForEach(tables.ProposalsInfo, func(id, row []byte) bool {
-		var info tables.ProposalInfo
-		if json.Unmarshal(row, &info) == nil && info.State == tables.ProposalOpen { // the old constitution can have written its ballots
-			err = fmt.Errorf("the constitution changes, but proposal %.80q is still open: withdraw it, or drop it in the same proposal", id)
+	for _, w := range nodes.Writes {
+		if was, _ := before.Get(tables.Nodes, w.Key); isAttested(w.Value) && !isAttested(was) {
+			return fmt.Errorf("node %.80q can join with SEV-SNP evidence only by its own request: start a new node", w.Key)
 		}
-		return err == nil
-	})
-	return err
+	}
+	return nil
 }
 
 // isAttested reports whether a row is of a node with SEV-SNP evidence that gets secrets, or waits for them.
@@ -52,4 +54,35 @@ func isAttested(row []byte) bool {
 	var node tables.NodeInfo
 	return json.Unmarshal(row, &node) == nil && attest.Format(node.QuoteInfo.Format) == attest.FormatSNP &&
 		(node.Status == tables.NodePending || custody.GetsSecrets(&node))
+}
+
+// leavesNoBallots refuses open proposals for a new constitution. The old one can have written their ballots.
+func leavesNoBallots(before, after *kv.Tx) (err error) {
+	was, _ := Readable[string](before, tables.Constitution, string(tables.UnitKey()))
+	if is, _ := Readable[string](after, tables.Constitution, string(tables.UnitKey())); is == was {
+		return nil
+	}
+	after.ForEach(tables.ProposalsInfo, func(id, row []byte) bool {
+		var info tables.ProposalInfo
+		if json.Unmarshal(row, &info) == nil && info.State == tables.ProposalOpen {
+			err = fmt.Errorf("the constitution changes, but proposal %.80q is still open: withdraw it, or drop it in the same proposal", id)
+		}
+		return err == nil
+	})
+	return err
+}
+
+// opensNoRecovery leaves the opening of a recovered service, and its first shares, to the node. That
+// opening cannot rekey as a new service's does: its entry must link the secret to the lost service's.
+func opensNoRecovery(before, after *kv.Tx, ws *kv.WriteSet) error {
+	was, _ := Readable[tables.ServiceInfo](before, tables.Service, string(tables.UnitKey()))
+	if first := was.CurrentServiceCreateTxID; first == nil || first.SeqNo == 1 {
+		return nil
+	}
+	is, _ := Readable[tables.ServiceInfo](after, tables.Service, string(tables.UnitKey()))
+	open := was.Status == tables.ServiceOpen
+	if open != (is.Status == tables.ServiceOpen) || !open && writesTo(ws, tables.Shares) != nil {
+		return fmt.Errorf("the recovered service is %s: a proposal cannot change whether it is open, or issue shares before that", was.Status)
+	}
+	return nil
 }
