@@ -52,3 +52,17 @@ func TestRecoveryThatWouldLoseTheLastLedgerIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoreInPlaceThatWouldLoseTheLedgerIsRefused(t *testing.T) {
+	for _, c := range []struct {
+		node, volatile string
+		staged         bool
+		want           StepKind
+	}{{"0 vtP", "why", false, StepFail}, {"0 vtP", "why", true, StepFail}, {"0 vtP", "", true, StepSetAside}, {"0 vtd", "why", true, StepSetAside}} {
+		o := scene(c.node)
+		o.Nodes[0].Volatile, o.Restoring, o.Staged = c.volatile, true, c.staged
+		if got := Plan(model.Desired{NodeCount: 1}, o); len(got) == 0 || got[0].Kind != c.want {
+			t.Errorf("%+v: got %q", c, words(got))
+		}
+	}
+}

@@ -70,9 +70,12 @@ func (p *planner) planTakeDown() {
 	p.add(Step{Kind: StepTakeDown, Ordinal: -1, Reason: "Deleted"})
 }
 
+// endLosesLedger reports whether a voter's ledger exists only while the node runs.
+func (n NodeView) endLosesLedger() bool { return n.Alive && !n.Reader && n.Volatile != "" }
+
 func (p *planner) planPause() {
 	for _, n := range p.o.Nodes {
-		if n.Alive && !n.Reader && n.Volatile != "" {
+		if n.endLosesLedger() {
 			p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeOperationNotAllowed, Message: fmt.Sprintf(
 				"a pause would lose the ledger of node %d, so the nodes run on. Resume the network, so that lost nodes are replaced again. The cause: %s", n.Ordinal, n.Volatile)})
 			return
@@ -175,7 +178,7 @@ func (p *planner) discardFailedRecoveries() (message string, given bool) {
 // service recovers on a single node.
 func (p *planner) stopForRecovery() {
 	for _, n := range p.o.Nodes {
-		if n.Alive && !n.Reader && n.Volatile != "" && n.Mute < silentAfter {
+		if n.endLosesLedger() && n.Mute < silentAfter {
 			p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeOperationNotAllowed, Message: fmt.Sprintf(
 				"a recovery would lose the ledger of node %d, so it runs on. Restore a backup under another name. The cause: %s", n.Ordinal, n.Volatile)})
 			return

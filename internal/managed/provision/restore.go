@@ -269,6 +269,13 @@ func (w *worker) fromStage() (Recover, bool) {
 
 // planRestore plans to replace the network's data with a backup.
 func (p *planner) planRestore() {
+	for _, n := range p.o.Nodes {
+		if !p.o.Fresh && n.endLosesLedger() {
+			p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeOperationNotAllowed, Message: fmt.Sprintf(
+				"a restore in place could not keep the ledger of node %d, so nothing was changed. Restore under another name. The cause: %s", n.Ordinal, n.Volatile)})
+			return
+		}
+	}
 	if !p.o.Staged {
 		p.add(Step{Kind: StepFetch, Ordinal: -1, Reason: "Restore", Message: "fetching and verifying the backup"})
 		return
