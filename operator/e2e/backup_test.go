@@ -111,6 +111,41 @@ func TestBackup(t *testing.T) {
 	s.says("bank", "the Secret live-keys in the namespace "+s.namespace+" does not exist: create it")
 }
 
+// The operator holds the only share of a network. It opens a backup in another namespace only after an
+// administrator has allowed it, and the source's events show both.
+func TestBackupOfAnotherTenant(t *testing.T) {
+	s := newStory(t)
+	s.operator()
+	b, other := s.bucket(), s.elsewhere("tenant")
+	for _, in := range []story{s, other} {
+		b.secret(in.namespace, "keys", accessKey, secretKey)
+	}
+	s.restore("bank", nil)
+	s.condition("bank", "Available")
+	out, err := s.plugin("backup", "bank", "--to", b.address("networks/tenant"), "--credentials", "keys")
+	if err != nil {
+		t.Fatal(err, out)
+	}
+	other.restore("copy", &v1alpha1.RestoreSource{
+		Target: &v1alpha1.BackupTarget{URI: b.address("networks/tenant"), Credentials: &corev1.LocalObjectReference{Name: "keys"}},
+		Share:  strings.Fields(out)[len(strings.Fields(out))-1],
+	})
+	event := func(in story, reason string) (words []string) {
+		in.wait("the event "+reason, func() error {
+			if words = strings.Fields(in.kubectl("get", "events", "--field-selector=reason="+reason, "-o", "jsonpath={.items[*].message}")); len(words) == 0 {
+				return fmt.Errorf("none in %s", in.namespace)
+			}
+			return nil
+		})
+		return words
+	}
+	event(s, "CopyRefused")
+	refusal := event(other, "ShareRefused")
+	s.kubectl("create", "configmap", refusal[len(refusal)-1], "--namespace=synod")
+	other.condition("copy", "Available")
+	event(s, "CopyOpened")
+}
+
 // must sends a request that has to succeed, and returns the sequence number of its transaction.
 func (v service) must(method, path, body string) synod.SeqNo {
 	v.t.Helper()

@@ -150,6 +150,12 @@ func (s *Server) restoreFrom(c *call, g model.Group, in restoreBody, from model.
 			return err
 		}
 	}
+	if s.AllowCopy != nil && o.backup.Service != "" {
+		source, _ := networkOf(o.backup.Network)
+		if err := s.AllowCopy(ctx, source, n.ID, o.backup.Service); err != nil {
+			return err
+		}
+	}
 	c.describe(scope(c.params), "backup "+from.Share+" of "+cmp.Or(o.backup.Network, "an unknown network"))
 	stored, op, err := s.putWith(c, n, cond, model.KindRestore, input)
 	if err != nil {

@@ -17,6 +17,7 @@ type restoreBench struct {
 	*service
 	t        *testing.T
 	manifest model.BackupRecord
+	copies   chan string // the calls of AllowCopy
 }
 
 const (
@@ -27,9 +28,13 @@ const (
 
 func newRestoreBench(t *testing.T) *restoreBench {
 	t.Helper()
-	b := &restoreBench{t: t}
+	b := &restoreBench{t: t, copies: make(chan string, 100)}
 	b.service = newService(t, func(c *Config) {
 		c.FindBackup = func(context.Context, string, string) (model.BackupRecord, error) { return b.manifest, nil }
+		c.AllowCopy = func(_ context.Context, from, to model.NetworkID, service string) error {
+			b.copies <- from.Name + " " + to.Name + " " + service
+			return nil
+		}
 	})
 	b.makeGroup(t)
 	b.want(t, 201, "PUT", elsewhere+"?api-version=2021-04-01", `{"location":"local"}`)
@@ -60,6 +65,20 @@ func (b *restoreBench) named(name string) model.Network {
 		b.t.Fatal(err)
 	}
 	return n
+}
+
+func TestReconcilerLearnsOnlyOfAllowedRestores(t *testing.T) {
+	b := newRestoreBench(t)
+	b.grant("eve", "owner", elsewhere)
+	b.restore(403, "eve", twinPath, "")
+	b.grant("eve", "owner", bankPath)
+	b.restore(202, "eve", twinPath, "")
+	if len(b.copies) != 1 {
+		t.Fatalf("got %d calls of AllowCopy, want 1", len(b.copies))
+	}
+	if got, want := <-b.copies, "bank twin "+b.manifest.Service; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }
 
 func TestOnlyTheOwnerOfTheSourceRestores(t *testing.T) {

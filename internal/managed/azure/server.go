@@ -84,6 +84,9 @@ type Config struct {
 	// model.ErrNotFound. They are nil if the server has no backups.
 	ListBackups func(ctx context.Context, address string) ([]model.BackupRecord, error)
 	FindBackup  func(ctx context.Context, address, name string) (model.BackupRecord, error)
+	// AllowCopy is called before an owner of the network from restores its service as the network to. from is
+	// zero if the caller owns all networks. It is nil if the reconciler needs no such record.
+	AllowCopy func(ctx context.Context, from, to model.NetworkID, service string) error
 	// CheckRelease returns an error if the server does not have a release. nil allows any name.
 	CheckRelease func(name string) error
 	// Logs returns the log lines that a query selects, for encoding as JSON. If it is nil, there are none.

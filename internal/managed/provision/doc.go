@@ -35,6 +35,6 @@
 //
 // Reading order: step.go, plan.go, plan_nodes.go (dead nodes), history.go (their disks),
 // spread.go (machines and zones), driver.go, look.go, worker.go, execute.go, report.go, operation.go, cancel.go, incident.go,
-// manager.go; then operator.go, signer.go, release.go, endpoint.go, status.go, sample.go;
+// manager.go; then operator.go, owners.go, signer.go, release.go, endpoint.go, status.go, sample.go;
 // files.go, backup.go, schedule.go (backups).
 package provision

@@ -50,6 +50,7 @@ func (w *worker) observe(ctx context.Context) error {
 	if c != nil && o.Service.Primary != "" {
 		w.watcher.readCertificates(ctx, o)
 		w.watcher.readHistory(ctx, o)
+		w.recordShare(ctx, c)
 		if err := w.watcher.readMembers(ctx, c, w.m.o.Operator, o); err != nil {
 			return err
 		}

@@ -53,6 +53,9 @@ type Options struct {
 	Stores  backup.Policy
 	Scratch string
 
+	// Owners is nil if only the management API writes networks: it checks who may restore a backup.
+	Owners Owners
+
 	// Handlers run the kinds of operations that do not change the desired state of a network, such
 	// as backups. They add to the Manager's own handlers or replace them.
 	Handlers map[string]Handler

@@ -16,7 +16,8 @@ import (
 // submitShare decrypts and submits the operator's recovery share. That of a service on hardware
 // goes only to code that the network's release names.
 func (w *worker) submitShare(ctx context.Context, c *client.Client) error {
-	if _, err := w.recoveredService(ctx, c); err != nil {
+	service, err := w.recoveredService(ctx, c)
+	if err != nil {
 		return err
 	}
 	op := w.m.o.Operator
@@ -25,6 +26,11 @@ func (w *worker) submitShare(ctx context.Context, c *client.Client) error {
 		return err
 	}
 	defer clear(plain)
+	if owners := w.m.o.Owners; owners != nil {
+		if err := owners.Allow(ctx, w.id, keyOf(service), shareDigest(plain)); err != nil {
+			return err
+		}
+	}
 	share, err := secrets.ParseShare(plain)
 	if err != nil {
 		return err

@@ -60,6 +60,7 @@ type worker struct {
 	startPause   time.Duration
 	readerFailed bool      // startAfter is due to a reader, so voters do not wait for it
 	progress     time.Time // when a step was taken last
+	recorded     time.Time // when recordShare read the share last
 
 	explained map[string]string // messages of the last plan's steps that explain has written, by step
 

@@ -30,6 +30,8 @@ type Networks struct {
 	ListBackups func(ctx context.Context, address string) ([]model.BackupRecord, error)
 	FindBackup  func(ctx context.Context, address, name string) (model.BackupRecord, error)
 	Ledger      func(ctx context.Context, n model.Network) (backup.Source, error)
+	// AllowCopy is that of azure.Config.
+	AllowCopy func(ctx context.Context, from, to model.NetworkID, service string) error
 	// AskNode reads a path of the node at an address, as a member.
 	AskNode func(ctx context.Context, n model.Network, address, path string) ([]byte, error)
 	// Polling returns the result of provision.Operator.Polling.

@@ -194,7 +194,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 		},
 		Logs: r.logs, Measurements: r.measurements,
 		MetricLabels: n.MetricLabels, Scraper: telemetry.NewScraper(n.MetricLabels), Exporter: r.exporter,
-		ListBackups: n.ListBackups, FindBackup: n.FindBackup,
+		ListBackups: n.ListBackups, FindBackup: n.FindBackup, AllowCopy: n.AllowCopy,
 		CheckRelease: func(name string) error {
 			if _, ok := n.Releases.Get(name); !ok {
 				return fmt.Errorf("unknown release %q", name)

@@ -138,6 +138,9 @@ rules:
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, create]
+- apiGroups: [""] # which namespace may have its recovery share of a service
+  resources: [configmaps]
+  verbs: [get, create]
 - apiGroups: [""] # its own image, which prepares the disks of nodes
   resources: [pods]
   verbs: [get]
@@ -175,6 +178,9 @@ rules:
     {{- end }}
     {{- end }}
   verbs: [get]
+- apiGroups: [""] # tells the operator of the restores that it has allowed
+  resources: [configmaps]
+  verbs: [get, create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

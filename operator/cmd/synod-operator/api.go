@@ -106,7 +106,7 @@ func runAPI(ctx context.Context, f apiFlags, out io.Writer, log *slog.Logger) er
 	}
 	return management.Run(ctx, management.Options{
 		Cluster: m, Pods: pods, Data: f.data, Config: f.config, Listen: f.listen, Service: f.service, Port: f.port, Version: serve.Version, Log: out, Logger: log,
-		ClusterDomain: f.clusterDomain,
+		ClusterDomain: f.clusterDomain, Namespace: func() (string, error) { return ownNamespace(f.namespace) },
 		Operator: func(ctx context.Context) (*provision.Operator, error) {
 			namespace, err := ownNamespace(f.namespace)
 			if err != nil {

@@ -167,7 +167,7 @@ func runManager(ctx context.Context, f flags, log *slog.Logger) error {
 	}
 	networks, err := provision.New(provision.Options{
 		Store: store, Driver: driver, Endpoints: driver.Endpoints(), Operator: operator, Releases: store.Releases(), Log: log,
-		Key: resources.Key, Stores: stores, Scratch: scratch,
+		Key: resources.Key, Stores: stores, Scratch: scratch, Owners: store.Owners(self.namespace),
 	})
 	if err != nil {
 		return err

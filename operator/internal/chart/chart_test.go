@@ -194,3 +194,25 @@ func TestKeysOfNamedStores(t *testing.T) {
 		t.Errorf("the API may read the Secrets %q", got)
 	}
 }
+
+func TestBothProgramsKeepRecordsOfShares(t *testing.T) {
+	objects, err := read(t).Render("synod", "synod", map[string]any{"namespaces": []any{"bank"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := map[string]string{}
+	for _, text := range objects {
+		var role rbacv1.Role
+		if yaml.Unmarshal([]byte(text), &role) != nil || role.Kind != "Role" || role.Namespace != "synod" {
+			continue
+		}
+		for _, rule := range role.Rules {
+			if rule.Resources[0] == "configmaps" {
+				got[role.Name] = strings.Join(rule.Verbs, " ")
+			}
+		}
+	}
+	if want := "get create"; got["synod-operator-own"] != want || got["synod-api-own"] != want {
+		t.Errorf("got the rights %q to ConfigMaps, want %q for the operator and the API", got, want)
+	}
+}

@@ -33,6 +33,8 @@ type Options struct {
 	Pods kubernetes.Interface
 	// Operator reads the keys with which the operator signs. Nodes send their ledgers to members only.
 	Operator func(ctx context.Context) (*provision.Operator, error)
+	// Namespace returns the namespace of the operator, which has its records.
+	Namespace func() (string, error)
 
 	Data    string // directory for the store, the certificate authority and the token
 	Config  string // file, or ""
@@ -125,6 +127,13 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 			},
 			ListBackups: backups.ListBackups, FindBackup: backups.FindBackup, Ledger: f.ledger, AskNode: f.askNode, Polling: f.polling, LogFiles: l.files, Run: l.tidy,
 			MetricLabels: resources.MetricLabels,
+			AllowCopy: func(ctx context.Context, from, to model.NetworkID, service string) error {
+				namespace, err := o.Namespace()
+				if err != nil {
+					return err
+				}
+				return store.Owners(namespace).Grant(ctx, from, to, service)
+			},
 		},
 	})
 	if err != nil {

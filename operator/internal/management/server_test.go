@@ -129,7 +129,8 @@ func newService(t *testing.T, config *rest.Config, settings string) *service {
 	background(t, func(ctx context.Context) error {
 		err := Run(ctx, Options{
 			Cluster: m, Pods: pods, Data: data, Config: file, Listen: "127.0.0.1:0", Version: "test", Log: t.Output(), Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
-			Operator: func(context.Context) (*provision.Operator, error) { return nil, errors.New("no keys") },
+			Namespace: func() (string, error) { return "default", nil },
+			Operator:  func(context.Context) (*provision.Operator, error) { return nil, errors.New("no keys") },
 		}, func(info *armclient.Info) error { started <- info; return nil })
 		ended <- err
 		return err

@@ -22,5 +22,5 @@
 //
 // Reading order: store.go, id.go, address.go, network.go (Network to model and back), status.go,
 // claim.go, write.go, operation.go, incident.go; then controllers.go, intake.go, backup.go,
-// schedule.go.
+// schedule.go; owners.go.
 package resources

@@ -1,0 +1,57 @@
+package provision
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"net/http"
+	"time"
+
+	"synod"
+	"synod/client"
+	"synod/internal/managed/model"
+)
+
+// recordEvery is the time between two reads of the operator's share in an open service. Each rekey replaces it.
+const recordEvery = time.Minute
+
+// Owners keeps the operator's share of one user's service from other users. The operator has one encryption
+// key for all networks. So a server needs Owners if users can write a network's desired state, disks or nodes
+// without the management API. service is a result of model.ServiceKey, and share the share's SHA-256, in hex.
+type Owners interface {
+	// Record notes that a network runs an open service with this share. An earlier record stays.
+	Record(ctx context.Context, id model.NetworkID, service, share string) error
+	// Allow returns an error unless the nodes of a network may get a share. They say that it is of service.
+	Allow(ctx context.Context, id model.NetworkID, service, share string) error
+}
+
+// shareDigest names a share in records. A share is random, so the digest reveals nothing.
+func shareDigest(plain []byte) string {
+	sum := sha256.Sum256(plain)
+	return hex.EncodeToString(sum[:])
+}
+
+// recordShare tells Owners of the operator's share in the open service, if it has one. A failure must not
+// stop repairs, so it is only logged.
+func (w *worker) recordShare(ctx context.Context, c *client.Client) {
+	o := w.seen
+	if o.Service.Status != "Open" {
+		w.recorded = time.Time{}
+	}
+	if w.m.o.Owners == nil || o.Service.Status != "Open" || o.Now.Sub(w.recorded) < recordEvery {
+		return
+	}
+	w.recorded = o.Now
+	plain, err := w.m.o.Operator.share(ctx, c)
+	defer clear(plain)
+	if none := (*synod.Error)(nil); errors.As(err, &none) && none.Status == http.StatusNotFound {
+		return
+	}
+	if err == nil {
+		err = w.m.o.Owners.Record(ctx, w.id, keyOf(o.Service.Certificate), shareDigest(plain))
+	}
+	if err != nil {
+		w.logError(ctx, "failed to record the owner of the operator's share", err)
+	}
+}

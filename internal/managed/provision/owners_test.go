@@ -1,0 +1,89 @@
+package provision
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"synod/client"
+	"synod/internal/managed/model"
+	"synod/internal/store/secrets"
+)
+
+// notedOwners notes its calls, and answers Allow with refusal.
+type notedOwners struct {
+	calls   []string
+	refusal error
+}
+
+func (o *notedOwners) Record(_ context.Context, _ model.NetworkID, service, share string) error {
+	o.calls = append(o.calls, "record "+service+" "+share)
+	return nil
+}
+
+func (o *notedOwners) Allow(_ context.Context, _ model.NetworkID, service, share string) error {
+	o.calls = append(o.calls, "allow "+service+" "+share)
+	return o.refusal
+}
+
+func TestShareIsRecordedAndSentOnlyToItsOwner(t *testing.T) {
+	w := newManaged(t, nil).alone(wanted(), nil)
+	owners := &notedOwners{refusal: errors.New("another owner")}
+	w.m.o.Owners = owners
+	block, _ := pem.Decode([]byte(w.m.o.Operator.encryptionPub))
+	key, err := x509.ParsePKIXPublicKey(block.Bytes)
+	public, ok := key.(*rsa.PublicKey)
+	if !ok {
+		t.Fatal(err)
+	}
+	plain := make([]byte, secrets.ShareSize)
+	plain[0] = 1
+	encrypted, err := rsa.EncryptOAEP(sha256.New(), rand.Reader, public, plain, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	service := w.net.Status.ServiceCertificate
+	var sent atomic.Int32
+	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, ":recover") {
+			sent.Add(1)
+		}
+		_ = json.NewEncoder(w).Encode(map[string]any{"previous_service_identity": service, "service_certificate": service, "encryptedShare": encrypted})
+	}))
+	defer node.Close()
+	c, err := client.Dial(node.URL, client.WithServiceCertificate(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: node.Certificate().Raw})))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+
+	// A copy that is still recovering has the share of its source, and must not claim it.
+	w.seen = &Observed{Now: time.Now(), Service: Service{Certificate: service}}
+	for _, status := range []string{"Recovering", "WaitingForRecoveryShares", "Open", "Open"} {
+		w.seen.Service.Status = status
+		w.recordShare(t.Context(), c)
+	}
+	if err := w.submitShare(t.Context(), c); !errors.Is(err, owners.refusal) || sent.Load() != 0 {
+		t.Errorf("got %v and %d shares at the node, want the refusal and none", err, sent.Load())
+	}
+	about := model.ServiceKey(service) + " " + shareDigest(plain)
+	if want := []string{"record " + about, "allow " + about}; !slices.Equal(owners.calls, want) {
+		t.Errorf("got the calls %q, want %q", owners.calls, want)
+	}
+	owners.refusal = nil
+	if err := w.submitShare(t.Context(), c); sent.Load() != 1 {
+		t.Errorf("got %v and %d shares at the owner's node, want 1", err, sent.Load())
+	}
+}
