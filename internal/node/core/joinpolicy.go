@@ -26,8 +26,8 @@ import (
 // members set: an old host neither lowers them, nor does a new one keep others out.
 //
 // The endorsements of the utility VM are a file of the host, and no report covers them. Their
-// signer could endorse any program. So a recovery adds only a built-in endorser, and otherwise the
-// measurement. Members of a new service read the whole policy before they open it.
+// signer, also Azure, allows further images, which members have not checked. So a recovery adds the
+// measurement, and no endorser. Members of a new service read the whole policy before they open it.
 func AllowSelf(tx *kv.Tx, own *tee.Proof, recovering bool) error {
 	hostData := []byte(hex.EncodeToString(own.HostData[:]))
 	if own.SNP == nil {
@@ -58,7 +58,7 @@ func AllowSelf(tx *kv.Tx, own *tee.Proof, recovering bool) error {
 	if _, ok := feeds[own.UVM.Feed]; ok {
 		return nil
 	}
-	if recovering && !own.UVM.BuiltIn() {
+	if recovering {
 		return tables.PutJSON(tx, tables.SNPMeasurements, measurement, tables.AllowedToJoin)
 	}
 	feeds = maps.Clone(feeds)

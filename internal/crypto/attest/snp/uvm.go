@@ -42,12 +42,6 @@ var uvmRoots = []UVMRoot{
 	{azureDID + "5", "ConfAKS-AMD-UVM", 1},
 }
 
-// BuiltIn reports whether VerifyUVM trusts this endorser, feed and security version.
-func (u UVM) BuiltIn() bool {
-	svn, err := strconv.ParseUint(u.SVN, 10, 64)
-	return err == nil && u.among(uvmRoots, svn)
-}
-
 func (u UVM) among(roots []UVMRoot, svn uint64) bool {
 	return slices.ContainsFunc(roots, func(r UVMRoot) bool { return r.DID == u.DID && r.Feed == u.Feed && r.SVN <= svn })
 }

@@ -261,16 +261,3 @@ func FuzzUVM(f *testing.F) {
 		}
 	})
 }
-
-func TestBuiltInEndorsers(t *testing.T) {
-	for u, want := range map[UVM]bool{
-		{azureDID + "2", "ContainerPlat-AMD-UVM", "100"}: true,
-		{azureDID + "2", "ContainerPlat-AMD-UVM", "99"}:  false,
-		{azureDID + "2", "ConfAKS-AMD-UVM", "100"}:       false,
-		{"did:x509:0:x", "ContainerPlat-AMD-UVM", "100"}: false,
-	} {
-		if got := u.BuiltIn(); got != want {
-			t.Errorf("%v: got %v, want %v", u, got, want)
-		}
-	}
-}
