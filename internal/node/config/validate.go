@@ -111,6 +111,10 @@ func (k *checker) checkInterface(path string, i Interface) {
 	if i.PublishedAddress != "" {
 		k.address(path+".published_address", i.PublishedAddress)
 	}
+	if r := i.Redirections; r != nil {
+		k.checkResolver(path+".redirections.to_primary", r.ToPrimary)
+		k.checkResolver(path+".redirections.to_backup", r.ToBackup)
+	}
 	if i.Protocol != "tcp" && i.Protocol != "udp" {
 		k.fault(path+".protocol", "is %q, want tcp or udp", i.Protocol)
 	}
@@ -129,6 +133,12 @@ func (k *checker) checkInterface(path string, i Interface) {
 		if _, err := CompileEndpoint(expr); err != nil {
 			k.fault(fmt.Sprintf("%s.accepted_endpoints[%d]", path, n), "is not a regular expression: %v", err)
 		}
+	}
+}
+
+func (k *checker) checkResolver(path string, r *Resolver) {
+	if r != nil && r.Kind == KindStaticAddress {
+		k.address(path+".target.address", r.Address)
 	}
 }
 
@@ -158,6 +168,9 @@ func (k *checker) checkCommand(c *Command) {
 // SplitAddress splits "host:port" at the last colon. The host can be a name, an IPv4
 // address or an IPv6 address, with or without brackets. The port is 0 to 65535. A missing
 // port is 0 (CCF: src/host/cli_helper.h).
+//
+// It refuses the characters that end a host in a URL. Redirects begin with an address, which
+// could otherwise choose the endpoint that gets a client's request.
 func SplitAddress(address string) (host, port string, err error) {
 	i := strings.LastIndexByte(address, ':')
 	host, port = address, "0"
@@ -170,7 +183,7 @@ func SplitAddress(address string) (host, port string, err error) {
 		}
 		host = host[1 : len(host)-1]
 	}
-	if host == "" || strings.ContainsAny(host, " \t\r\n/@[]") {
+	if host == "" || strings.ContainsAny(host, " \t\r\n/\\?#@[]") {
 		return "", "", fmt.Errorf("is %q, want host:port", address)
 	}
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
