@@ -176,11 +176,18 @@ func (r *Replica) receive(e *pb.Entry, id synod.TxID) {
 	}
 }
 
+var errMisplaced = errors.New("it belongs to another place in the log: replace this node")
+
 func (r *Replica) receiveNext(e *pb.Entry, id synod.TxID) error {
 	if id.SeqNo != r.last+1 {
 		return fmt.Errorf("received %s, but the last entry is %d", id, r.last)
 	}
 	opened := r.openedEntry(e)
+	// The entry's own seqno has selected its secret, which may be one that former nodes know. Take would
+	// use a rekey in it, and the host can keep a node serving after its replica has failed.
+	if opened.Entry != nil && opened.Entry.TxID != id {
+		return fmt.Errorf("the message names entry %s, but holds the bytes of %s, so %w", id, opened.Entry.TxID, errMisplaced)
+	}
 	if err := r.store.checkKind(e, opened.Entry); err != nil {
 		return err
 	}
@@ -190,9 +197,6 @@ func (r *Replica) receiveNext(e *pb.Entry, id synod.TxID) error {
 	rec, err := r.cfg.Machine.Take(opened)
 	if err != nil {
 		return err
-	}
-	if rec.ID != id {
-		return fmt.Errorf("the message names entry %s, but holds the bytes of %s", id, rec.ID)
 	}
 	size := rec.Size
 	if rec.Signature != nil {
