@@ -51,7 +51,7 @@ func FetchIdentity(ctx context.Context, rawURL string, timeout time.Duration) (*
 	if err != nil {
 		return nil, fmt.Errorf("service URL: %w", err)
 	}
-	resp, err := (&http.Client{Transport: web, Timeout: timeout}).Do(req)
+	resp, err := (&http.Client{Transport: web, CheckRedirect: transport.KeepTLS, Timeout: timeout}).Do(req)
 	if err != nil {
 		return nil, err
 	}

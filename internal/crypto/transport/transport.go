@@ -2,6 +2,7 @@ package transport
 
 import (
 	"crypto/tls"
+	"errors"
 	"net/http"
 	"time"
 )
@@ -37,4 +38,15 @@ func Direct(config *tls.Config) *http.Transport {
 		TLSHandshakeTimeout: handshakeMax,
 		IdleConnTimeout:     idleMax,
 	}
+}
+
+// KeepTLS is a CheckRedirect for http.Client. Without it, a redirect to http:// leaves the checks of the TLS configuration behind.
+func KeepTLS(req *http.Request, via []*http.Request) error {
+	if req.URL.Scheme != "https" {
+		return errors.New("the server redirects to an address without TLS")
+	}
+	if len(via) >= 10 { // as net/http does
+		return errors.New("the server redirects in a loop")
+	}
+	return nil
 }

@@ -149,7 +149,7 @@ func (j *Client) readAnswer(resp *http.Response, text []byte) (*Response, string
 // PreviousIdentity returns the PEM certificate of the service that this one has recovered.
 // ok is false if there is none.
 func (j *Client) PreviousIdentity(ctx context.Context) (string, bool) {
-	client := &http.Client{Transport: transport.Direct(j.TLSConfig()), Timeout: TryTimeout}
+	client := &http.Client{Transport: transport.Direct(j.TLSConfig()), CheckRedirect: transport.KeepTLS, Timeout: TryTimeout}
 	defer client.CloseIdleConnections()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+j.Config.Command.Join.TargetRPCAddress+"/node/service/previous_identity", nil)
 	if err != nil {
