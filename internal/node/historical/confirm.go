@@ -32,13 +32,30 @@ func (h *History) inOwnTree(seqno synod.SeqNo, leaf [32]byte) (bool, error) {
 	if own, err := h.cfg.Tree.Leaf(seqno); err == nil {
 		return own == leaf, nil
 	}
-	last := h.cfg.Committed().SeqNo - 1 // the newest signature has the right edge of this tree
-	root, err := h.cfg.Tree.RootAt(last)
-	if err != nil || seqno > last {
-		return false, app.ErrNotYet // a large commit is moving the tree
+	last, root, err := h.committedRoot(seqno)
+	if err != nil {
+		return false, err
 	}
 	path, err := longPath(uint64(seqno), uint64(last), h.edgeAt)
 	return err == nil && path.Root(leaf) == root, err
+}
+
+// committedRoot returns the root that the newest committed signature has signed, and its last entry, which
+// is not before seqno. The tree drops old leaves before their commit is visible, and after a large commit this
+// root too. committedRoot then waits for that commit, because an error would end an open feed.
+func (h *History) committedRoot(seqno synod.SeqNo) (last synod.SeqNo, root [32]byte, err error) {
+	for {
+		moved := h.cfg.Moved() // read it first, so that no commit is missed
+		last = h.cfg.Committed().SeqNo - 1
+		if root, err = h.cfg.Tree.RootAt(last); err == nil && seqno <= last {
+			return last, root, nil
+		}
+		select {
+		case <-moved:
+		case <-h.stopped:
+			return 0, root, app.ErrNotYet
+		}
+	}
 }
 
 // forgetPast drops what was read before a catch-up to the snapshot at upTo. A former node may have

@@ -83,6 +83,7 @@ type History struct {
 	countersigned countersigned
 	queue         chan func(context.Context) // jobs for the workers
 	scan          chan struct{}              // signals that some followers have not caught up
+	stopped       chan struct{}              // closed when Run ends
 	feeds         feeds
 	skipped       atomic.Uint64 // seqno of the snapshot of the last catch-up
 
@@ -127,16 +128,17 @@ func New(cfg Config) *History {
 	}
 	return &History{
 		cfg: cfg, older: &olderSecrets{chain: secrets.NewChain()}, signatures: newSignatureCache(),
-		queue: make(chan func(context.Context), queueMax), scan: make(chan struct{}, 1),
+		queue: make(chan func(context.Context), queueMax), scan: make(chan struct{}, 1), stopped: make(chan struct{}),
 		checkpointEvery: checkpointEvery, requests: map[uint64]*request{}, recent: list.New(), states: map[synod.SeqNo]*shared{},
 	}
 }
 
 // Run fetches requested transactions, feeds followers with past writes, and drops expired
-// requests, until ctx ends.
+// requests, until ctx ends. Call it once.
 func (h *History) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	defer group.Wait()
+	defer close(h.stopped)
 	for range workers {
 		group.Go(func() { h.runWorker(ctx) })
 	}
