@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"synod/client"
 	"synod/internal/crypto/identity"
@@ -108,6 +109,37 @@ func TestNoForgedBallotOutlastsItsConstitution(t *testing.T) {
 	s.pass(writeRows([]string{tables.Proposals, id, string(body)},
 		jsonRow(t, tables.ProposalsInfo, id, object{"proposer_id": id, "state": "Open", "ballots": ballots})))
 
-	s.proposalFails("is still open", writeRows(jsonRow(t, tables.Constitution, string(tables.UnitKey()), string(honest))))
-	s.pass(client.Action{Name: "set_constitution", Args: object{"constitution": string(honest)}}) // drops it
+	s.pass(writeRows(jsonRow(t, tables.Constitution, string(tables.UnitKey()), string(honest)))) // drops nothing itself
+	s.allCommitted()
+	var info tables.ProposalInfo
+	succeeds(t, json.Unmarshal(s.PublicRow(tables.ProposalsInfo, []byte(id)), &info))
+	if info.State != tables.ProposalDropped {
+		t.Errorf("the proposal with forged ballots is %s, want %s", info.State, tables.ProposalDropped)
+	}
+	s.auditPasses(s.nodes[0])
+}
+
+// certifies is the end of a constitution that shows the certificate for a node, and leaves no row.
+const certifies = `
+export function validate(input) { return input.includes('"certify"') ? { valid: true } : validateActions(input); }
+export function apply(input, id) {
+  const { actions: [{ name, args }] } = JSON.parse(input);
+  if (name !== "certify") return applyActions(input, id);
+  ccf.kv["public:ccf.gov.nodes.info"].set(ccf.strToBuf(args.id), ccf.jsonCompatibleToBuf(args.row));
+  throw new Error(ccf.network.generateEndorsedCertificate(args.csr, args.from, 1));
+}
+`
+
+// Whoever has a certificate from the service can take the requests of its clients.
+func TestRecordHasCodeThatGotOnlyACertificate(t *testing.T) {
+	t.Parallel()
+	s := openOn(t, allowedGuest(t))
+	s.governWith(certifies)
+	hosts := newApplicant(t)
+	hosts.proving(t, guest(t, build('b'), securityPolicy, presentTCB))
+	s.proposalFails("BEGIN CERTIFICATE", client.Action{Name: "certify", Args: object{
+		"id": identity.NodeIDOf(&hosts.key.PublicKey), "row": object{"quote_info": hosts.body["quote_info"]},
+		"csr": hosts.body["certificate_signing_request"], "from": time.Now().UTC().Format(time.RFC3339),
+	}})
+	wantUnprovenOrigin(t, verdictOn(t, s.outsideAnswers(s.nodes[0]), nil), "a node with measurement 6262")
 }

@@ -28,7 +28,7 @@ func (n *Node) buildFrontend() error {
 	if application == nil {
 		application = js.NewApp(n.Engine, appHost{n}, n.Log)
 	}
-	government := gov.New(gov.Config{Engine: n.Engine, Node: govNode{n}, Log: n.Log, Now: time.Now})
+	government := gov.New(gov.Config{Engine: n.Engine, Node: govNode{n}, Log: n.Log, Now: time.Now, OnHardware: n.Gate.OnHardware()})
 	always := func() bool { return true }
 	accepted := map[string][]*regexp.Regexp{}
 	unsecured := map[string]bool{}

@@ -50,11 +50,13 @@ func (n *Node) installHooks() {
 	}
 }
 
-// onSignature opens the front ends of a node that has waited for the proof of its tables, and ends
-// a node that cannot get it.
+// onSignature opens the front ends of a node that has waited for the proof of its tables or for a
+// rekey, and ends a node that cannot get the proof.
 func (n *Node) onSignature(id synod.TxID, _ kv.MapWrites) {
 	if !n.Ready.GovOpen.Load() {
 		n.Ready.OpenFrontends()
+	} else if !n.Ready.AppOpen.Load() {
+		n.Ready.OpenApp()
 	}
 	if err := n.Gate.Disproven(id.SeqNo); err != nil && len(n.disproven) == 0 {
 		n.disproven <- err

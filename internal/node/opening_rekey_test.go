@@ -15,6 +15,7 @@ func TestSharesFromBeforeTheOpeningOpenNoData(t *testing.T) {
 	refresh := client.Action{Name: "trigger_recovery_shares_refresh"}
 	for name, c := range map[string]struct{ before, with []client.Action }{
 		"shares before the opening":  {before: []client.Action{refresh}},
+		"shares in no ledger":        {}, // of a proposal that failed, or of an entry that was undone
 		"new rules with the opening": {with: allow('b', securityPolicy)},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -42,4 +43,21 @@ func TestSharesFromBeforeTheOpeningOpenNoData(t *testing.T) {
 			next.wantRecord(1, "private")
 		})
 	}
+}
+
+// The host can recover a service of its own, and hand it over before it opens.
+func TestRecoveredServiceWithNewRulesTakesDataUnderNewSecret(t *testing.T) {
+	t.Parallel()
+	s := openOn(t, allowedGuest(t)).recover(false)
+	s.governed()
+	s.pass(allow('b', securityPolicy)[0])
+	known := newestSecret(s.Node)
+	s.reopen()
+	<-s.Opened()
+	if bytes.Equal(newestSecret(s.Node), known) {
+		t.Fatal("the application is open under the secret of the earlier rules, want a new one")
+	}
+	s.record(1, "private")
+	s.allCommitted()
+	s.auditPasses(s.nodes[0])
 }

@@ -23,7 +23,7 @@ func checkProposal(store *kv.Store, ws *kv.WriteSet) error {
 	defer before.Release()
 	defer after.Release()
 	after.Apply(ws)
-	return errors.Join(addsNoNode(before, ws), leavesNoBallots(before, after), opensNoRecovery(before, after, ws))
+	return errors.Join(addsNoNode(before, ws), opensNoRecovery(before, after, ws))
 }
 
 // writesTo returns the changes of a table, or nil.
@@ -54,22 +54,6 @@ func isAttested(row []byte) bool {
 	var node tables.NodeInfo
 	return json.Unmarshal(row, &node) == nil && attest.Format(node.QuoteInfo.Format) == attest.FormatSNP &&
 		(node.Status == tables.NodePending || custody.GetsSecrets(&node))
-}
-
-// leavesNoBallots refuses open proposals for a new constitution. The old one can have written their ballots.
-func leavesNoBallots(before, after *kv.Tx) (err error) {
-	was, _ := Readable[string](before, tables.Constitution, string(tables.UnitKey()))
-	if is, _ := Readable[string](after, tables.Constitution, string(tables.UnitKey())); is == was {
-		return nil
-	}
-	after.ForEach(tables.ProposalsInfo, func(id, row []byte) bool {
-		var info tables.ProposalInfo
-		if json.Unmarshal(row, &info) == nil && info.State == tables.ProposalOpen {
-			err = fmt.Errorf("the constitution changes, but proposal %.80q is still open: withdraw it, or drop it in the same proposal", id)
-		}
-		return err == nil
-	})
-	return err
 }
 
 // opensNoRecovery leaves the opening of a recovered service, and its first shares, to the node. That

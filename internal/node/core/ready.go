@@ -74,9 +74,10 @@ func (r *readiness) OpenFrontends() {
 }
 
 // OpenApp opens the application's front end once the service is open, this node has the private
-// tables, and a recovery is final. Before that, a crash could lose the writes of clients.
+// tables, and a recovery is final. Before that, a crash could lose the writes of clients. It also
+// waits for a rekey that is due after a recovery.
 func (r *readiness) OpenApp() {
-	if !r.ServiceOpen.Load() || r.Hidden.Load() || r.Unsettled.Load() {
+	if !r.ServiceOpen.Load() || r.Hidden.Load() || r.Unsettled.Load() || r.Gate.AwaitsRekey() {
 		return
 	}
 	if !r.AppOpen.Swap(true) {

@@ -24,6 +24,9 @@ func (g *Gate) Certify(tx tables.Reader, request string, from time.Time, days in
 	if err := g.Admits(id, info.QuoteInfo); err != nil {
 		return "", err
 	}
+	if g.OnHardware() { // its holder passes for the service, and a constitution can log it without leaving a row
+		g.note(id, info.QuoteInfo)
+	}
 	return identity.Endorse(request, g.serviceKey, g.service.Certificate(), from, days)
 }
 

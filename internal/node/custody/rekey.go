@@ -50,7 +50,7 @@ func (g *Gate) Amend(id synod.TxID, ws *kv.WriteSet, flags kv.Flag) (*kv.WriteSe
 	defer after.Release()
 	after.Apply(ws)
 	newRules := isOpen(before) && slices.ContainsFunc(ws.Maps, func(m kv.MapWrites) bool { return tables.IsRule(m.Name) && changes(before, m) })
-	newRules = newRules || g.opensWithKnownSecret(before, after, ws)
+	newRules = newRules || g.knownBeforeOpening(before, after, ws)
 	if asked || newRules && canRekey(after) {
 		return g.rekey(id, after)
 	}
@@ -62,17 +62,34 @@ func (g *Gate) Amend(id synod.TxID, ws *kv.WriteSet, flags kv.Flag) (*kv.WriteSe
 	return after.WriteSet(), nil
 }
 
-// opensWithKnownSecret reports whether a transaction opens a new service whose secret others may know.
-// Until then no change of the rules has replaced it, and the host has chosen the first rules. They can
-// issue shares, also in this transaction. A recovered service issues none before it opens.
-func (g *Gate) opensWithKnownSecret(before, after *kv.Tx, ws *kv.WriteSet) bool {
-	if g.origin != 1 || isOpen(before) || !isOpen(after) {
+// knownBeforeOpening reports whether a transaction needs a rekey, although the service is not open before
+// it. Earlier rules may be the host's. They can have issued shares that no ledger shows: in a proposal
+// that failed, or in an entry that was undone. So a new service rekeys when it opens. A recovered one
+// does after that, if it has other rules than those in its founding statement.
+func (g *Gate) knownBeforeOpening(before, after *kv.Tx, ws *kv.WriteSet) bool {
+	if isOpen(before) {
 		return false
 	}
-	return before.Has(tables.Shares, tables.UnitKey()) || before.Has(tables.RekeyDue, tables.UnitKey()) ||
-		slices.ContainsFunc(ws.Maps, func(m kv.MapWrites) bool {
-			return m.Name != tables.Service && tables.IsRule(m.Name) && changes(before, m)
-		})
+	if g.origin == 1 {
+		return isOpen(after)
+	}
+	return slices.ContainsFunc(ws.Maps, func(m kv.MapWrites) bool {
+		return m.Name != tables.Service && tables.IsRule(m.Name) && changes(before, m)
+	})
+}
+
+// AwaitsRekey reports whether a recovered service is about to replace its secret. Its opening cannot do
+// that, and members or nodes that have left during the recovery must not read what follows.
+func (g *Gate) AwaitsRekey() bool {
+	if g.origin == 1 || !g.OnHardware() {
+		return false
+	}
+	tx, err := g.node.Store.BeginAt(g.node.Store.Compacted().SeqNo)
+	if err != nil {
+		return true
+	}
+	defer tx.Release()
+	return tx.Has(tables.RekeyDue, tables.UnitKey()) && canRekey(tx)
 }
 
 func canRekey(tx *kv.Tx) bool {

@@ -41,7 +41,7 @@ func currentConstitution(c *app.Context, use string) (script, error) {
 // keepsRules refuses the result of apply if no further proposal could be made. This is the
 // case if there is no constitution, or if the constitution cannot be loaded, for example
 // because apply has lowered the limits. before and was are the previous constitution and
-// limits.
+// limits. On hardware, a new constitution gets no open proposal.
 func (g *gov) keepsRules(c *app.Context, before script, was js.Limits) error {
 	now, err := limits(c.Tx())
 	if err != nil {
@@ -50,6 +50,11 @@ func (g *gov) keepsRules(c *app.Context, before script, was js.Limits) error {
 	source, ok, err := tables.GetJSON[string](c.Tx(), tables.Constitution, tables.UnitKey())
 	if err != nil || !ok {
 		return internal("Failed to apply(): no constitution can be read after it, so no proposal could ever be made again")
+	}
+	if g.onHardware && source != before.source {
+		if err := DropOpen(c.Tx()); err != nil {
+			return err
+		}
 	}
 	if source == before.source && now == was {
 		return nil

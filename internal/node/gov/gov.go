@@ -45,7 +45,7 @@ type viewer interface {
 	ViewOf(synod.SeqNo) (synod.View, bool)
 }
 
-// Config has the parts of the /gov application. All fields except Now are required.
+// Config has the parts of the /gov application. Engine, Node and Log are required.
 type Config struct {
 	Engine *js.Engine
 	Node   Node
@@ -53,6 +53,8 @@ type Config struct {
 	// Now is the clock. Without it, as when a ledger is replayed, the limits for single
 	// members do not apply: see checkAhead and checkOpen.
 	Now func() time.Time
+	// OnHardware makes a new constitution end all open proposals; see DropOpen.
+	OnHardware bool
 }
 
 // gov has the configuration of the handlers. It has no other state.
@@ -62,6 +64,8 @@ type gov struct {
 	log    *slog.Logger
 	now    func() time.Time
 	app    *app.App
+
+	onHardware bool
 }
 
 // Lists has the endpoints whose answers grow with the tables; see frontend.Mount.
@@ -77,7 +81,7 @@ type handler func(c *app.Context) error
 // src/node/gov/handlers) and of the classic API. The dated ones have their own documents, and
 // are hidden from the generated one.
 func New(cfg Config) *app.App {
-	g := &gov{engine: cfg.Engine, node: cfg.Node, log: cfg.Log, now: cfg.Now, app: app.New("gov")}
+	g := &gov{engine: cfg.Engine, node: cfg.Node, log: cfg.Log, now: cfg.Now, onHardware: cfg.OnHardware, app: app.New("gov")}
 	g.app.Describe("CCF Governance API",
 		"This API is used to submit and query proposals which affect CCF's public governance tables.", "4.9.0")
 

@@ -186,6 +186,26 @@ func removeOtherClosed(tx app.Tx, keep string) {
 	}
 }
 
+// DropOpen ends all open proposals. Stored ballots have no signature, so an earlier constitution or
+// a former primary can have made them up.
+func DropOpen(tx app.Tx) error {
+	open := map[string]tables.ProposalInfo{}
+	tx.ForEach(tables.ProposalsInfo, func(id, row []byte) bool {
+		var info tables.ProposalInfo
+		if json.Unmarshal(row, &info) == nil && info.State == tables.ProposalOpen {
+			info.State = tables.ProposalDropped
+			open[string(id)] = info
+		}
+		return true
+	})
+	for _, id := range sortedKeys(open) {
+		if err := tables.PutJSON(tx, tables.ProposalsInfo, []byte(id), open[id]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // effects returns the node's effects, with this package's functions for JWT signing keys.
 // These only change tables.
 func (g *gov) effects(tx app.Tx) *js.Effects {

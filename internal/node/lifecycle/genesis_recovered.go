@@ -14,6 +14,7 @@ import (
 
 	"synod"
 	"synod/internal/consensus/apply"
+	"synod/internal/node/gov"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -142,15 +143,8 @@ func (f *Founder) dropUnchecked(tx *kv.Tx) error {
 	if !f.Gate.OnHardware() || f.recovery.Previous.resumed {
 		return nil
 	}
-	for _, w := range rowsOf(tx, tables.ProposalsInfo) {
-		var info tables.ProposalInfo
-		if json.Unmarshal(w.Value, &info) != nil || info.State != tables.ProposalOpen {
-			continue
-		}
-		info.State = tables.ProposalDropped
-		if err := tables.PutJSON(tx, tables.ProposalsInfo, w.Key, info); err != nil {
-			return err
-		}
+	if err := gov.DropOpen(tx); err != nil {
+		return err
 	}
 	for _, table := range founding.TokenKeyLists {
 		for _, w := range rowsOf(tx, table) {

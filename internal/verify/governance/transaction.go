@@ -126,7 +126,7 @@ func (t *transaction) compare(want *kv.WriteSet) []difference {
 		}
 	}
 	for r, v := range got {
-		if _, expected := wanted[r]; !expected && !t.unchanged(r, v) && !t.ownRekey(r.table) && r.table != tables.RekeyDue {
+		if _, expected := wanted[r]; !expected && !t.unchanged(r, v) && !t.ownRekey(r.table) && r.table != tables.RekeyDue && !t.ownDrop(r, v) {
 			all = append(all, difference{r, "was changed without a signed request that explains it"})
 		}
 	}
@@ -134,6 +134,22 @@ func (t *transaction) compare(want *kv.WriteSet) []difference {
 		return bytes.Compare([]byte(a.table+"\x00"+a.key), []byte(b.table+"\x00"+b.key))
 	})
 	return all
+}
+
+// ownDrop reports whether a row only drops an open proposal, as a node on hardware does when the
+// constitution changes.
+func (t *transaction) ownDrop(r row, got []byte) bool {
+	source, ok := t.unitValue(tables.Constitution)
+	if r.table != tables.ProposalsInfo || !ok || t.unchanged(row{tables.Constitution, string(tables.UnitKey())}, source) {
+		return false
+	}
+	info, ok, err := tables.GetJSON[tables.ProposalInfo](t.before, r.table, []byte(r.key))
+	if err != nil || !ok || info.State != tables.ProposalOpen {
+		return false
+	}
+	info.State = tables.ProposalDropped
+	want, err := tables.Marshal(info)
+	return err == nil && t.sameProposal(want, got)
 }
 
 // judged reports whether a row of a table must exist if the run wrote it. There are
