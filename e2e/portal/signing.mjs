@@ -124,6 +124,107 @@ async function ballots(harmful) {
   await honest()
 }
 
+// Without a node, nothing shows which proposal has the ID in a ballot.
+async function blockedTunnel() {
+  const id = propose({ name: 'trigger_ledger_rekey' })
+  const verified = page.locator('main [aria-label^=Verified]')
+  alice.expected.push(/status of 502 .*\/tunnels$/)
+  await page.route(/\/tunnels$/, r => r.fulfill({ status: 502, json: { error: { message: 'BLOCKED' } } }))
+  await go(`proposals/${id}`)
+  await page.getByRole('img', { name: /^Verified.*the proposer signed this text/ }).waitFor()
+  await page.getByRole('img', { name: /^Verified.*signed by the key/ }).waitFor()
+  await button('Write a ballot').click()
+  await dialog.getByText(/could count for another proposal.*It can stop that one.*Reported cause: “BLOCKED”/).waitFor()
+  assert.ok(await button('Sign and send', dialog).isEnabled(), 'a vote against needs no node')
+  for (const script of ['return true', 'return 1 > 0']) {
+    await dialog.getByLabel('Ballot').fill(`export function vote() { ${script} }`)
+    await dialog.getByText(script === 'return true' ? 'for the proposal' : 'what your script returns', { exact: true }).waitFor()
+    assert.ok(await button('Sign and send', dialog).isDisabled(), `${script} can be signed without a node`)
+    await dialog.getByText('so it cannot be signed').waitFor()
+  }
+  await check(alice, 'blocked tunnel')
+  await button('Cancel', dialog).click()
+  await dialog.waitFor({ state: 'detached' })
+  await page.getByText('Not verified', { exact: true }).waitFor()
+  assert.equal(await verified.count(), 0, 'marks that call something verified')
+  await honest()
+}
+
+// The pin of a browser, as a later recovery reads it.
+const pinOf = on => on.evaluate(() => new Promise(done => {
+  indexedDB.open('synod').onsuccess = e => {
+    e.target.result.transaction('pins').objectStore('pins').get('bank').onsuccess = got => done(got.target.result)
+    e.target.result.close()
+  }
+}))
+
+async function anchor() {
+  const id = propose({ name: 'trigger_snapshot' })
+  const seqno = a => Number(a?.committed.split('.')[1] ?? 0)
+  await lie(page, /node\/founding$/, t => t.replace(/"committed":\s*"[\d.]+"/, '"committed":"2.999999"'))
+  await go(`proposals/${id}`)
+  const before = seqno((await pinOf(page)).anchor)
+  await button('Accept').click()
+  await button('Sign and send', dialog).click()
+  let kept = before
+  for (const end = Date.now() + 120e3; kept === before && Date.now() < end; ) kept = seqno((await pinOf(page)).anchor)
+  assert.ok(kept > before && kept < 999999, `the anchor went from ${before} to ${kept}, want a later one of the node`)
+  await honest()
+}
+
+// proposing opens the dialog that proposes to remove carol, after something else.
+async function proposing(first) {
+  await go('members')
+  await first?.()
+  await button('Propose removal', page.getByRole('row').filter({ hasText: 'carol' })).click()
+  await dialog.getByText('Digest', { exact: true }).waitFor()
+}
+
+// The list of actions reads the keys of this browser. A transaction that writes there holds it up.
+async function unseenActions() {
+  await proposing(async () => {
+    await page.getByText('key here').first().waitFor()
+    await page.evaluate(() => new Promise(holds => {
+      indexedDB.open('synod').onsuccess = e => {
+        const keys = e.target.result.transaction('keys', 'readwrite').objectStore('keys')
+        const hold = () => {
+          if (!globalThis.released) keys.count().onsuccess = hold
+        }
+        holds(hold())
+      }
+    }))
+  })
+  assert.equal(await dialog.locator('ol.steps').count(), 0, 'the actions were not held up')
+  assert.ok(await button('Sign and send', dialog).isDisabled(), 'a proposal can be signed before its actions are shown')
+  await page.evaluate(() => { globalThis.released = true })
+  await button('Sign and send', dialog).click({ trial: true })
+  assert.equal(await dialog.locator('ol.steps').count(), 1)
+}
+
+// The server's clock is a day ahead, and it refuses each proposal as too old.
+async function time() {
+  const ahead = seconds => Math.floor(Date.now() / 1000) + seconds
+  const label = 'ccf.gov.msg.created_at'
+  const early = [] // by how many seconds each message is dated ahead
+  alice.expected.push(/status of 400 .*proposals:create/)
+  await page.route(/\/v1\/(?!events)/, async route => {
+    const headers = { date: new Date(ahead(86400) * 1000).toUTCString() }
+    const body = route.request().postDataBuffer()
+    if (body && !body.includes(label)) return route.continue()
+    if (!body) return route.fetch().then(response => route.fulfill({ response, headers: { ...response.headers(), ...headers } })).catch(() => {})
+    early.push(body.readUInt32BE(body.indexOf(label) + label.length + 1) - Date.now() / 1000)
+    await route.fulfill({ status: 400, headers, json: { error: { code: 'ProposalCreatedTooLongAgo', message: `after ${ahead(500)}` } } })
+  })
+  await proposing()
+  await dialog.getByText(/The clocks .* differ by/).waitFor()
+  for (let i = 0; i < 2; i++) {
+    await Promise.all([page.waitForResponse(/proposals:create/), button('Sign and send', dialog).click()])
+    await dialog.getByText('the proposal must be dated').waitFor()
+  }
+  assert.ok(early.length >= 2 && early.every(s => s <= 0), `the server got messages that are ${early} s ahead, want none ahead`)
+  await honest()
+}
+
 // invited returns the fingerprints that the guest and alice see, while the server changes its record for both.
 async function invited(guest, change) {
   await honest()
@@ -148,8 +249,12 @@ async function invitation() {
   await guest.locator('.fingerprint').waitFor()
   for (const change of [{ certificate: file('other_cert.pem'), memberId: 'ab'.repeat(32) }, { recovery: true }])
     assert.notEqual(...(await invited(guest, change)), `the fingerprints hide a change of ${Object.keys(change)}`)
+  // The server added a share. Whatever the guest reads out, alice has to want it.
+  await dialog.getByLabel('I want Contoso to hold a recovery share').check()
+  await button('Continue', dialog).click()
+  await dialog.getByText('yes: the proposal has an encryption key').waitFor()
   assert.equal(...(await invited(guest, { certificate: file('guest_cert.pem') + file('other_cert.pem') })))
-  await dialog.getByLabel('The fingerprint is the same').check()
+  await dialog.getByLabel('The fingerprint is the same, and I want Contoso to hold no recovery share').check()
   await button('Continue', dialog).click()
   await dialog.getByText('Recovery share', { exact: true }).waitFor()
   await check(alice, 'new member')
@@ -166,6 +271,10 @@ try {
   await importKey(page, 'alice')
   await activationElsewhere()
   await ballots(await preview())
+  await blockedTunnel()
+  await anchor()
+  await unseenActions()
+  await time()
   await invitation()
   assert.deepEqual(alice.faults(), [])
 } catch (e) {

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { Problem } from './api/http'
 import { inTime } from './screens/intime'
 
@@ -12,10 +12,17 @@ async function sent(refusal: Error, until: number): Promise<number[]> {
   return times
 }
 
-test('a proposal that is refused as too old is signed again, once, with the time that is taken', async () => {
-  const old = (least: string) => new Problem(400, 'ProposalCreatedTooLongAgo', `Proposal created too long ago, created_at must be greater than ${least}`)
-  expect(await sent(old('250'), 250)).toEqual([100, 250])
-  expect(await sent(old('250'), 300)).toEqual([100, 250])
+test('a proposal that is refused as too old is signed again, once, with the present time', async () => {
+  vi.setSystemTime(260_000)
+  const old = (least: string) =>
+    new Problem(
+      400,
+      'ProposalCreatedTooLongAgo',
+      `Proposal created too long ago, created_at must be greater than ${least}`,
+    )
+  expect(await sent(old('250'), 250)).toEqual([100, 260])
+  expect(await sent(old('260'), 300)).toEqual([100, 260])
+  expect(await sent(old('261'), 261)).toEqual([100]) // in the future
   expect(await sent(old('99'), 300)).toEqual([100]) // no later than it was
   expect(await sent(old('soon'), 300)).toEqual([100])
   expect(await sent(old('99999999999999999999'), 300)).toEqual([100])

@@ -11,7 +11,7 @@ import { propose, reopen } from './intents'
 import { Fields } from './propose/fields'
 import { fill } from './propose/forms'
 import { digestOf, readKeys, readProposal, type Known } from './review'
-import { Statement } from './screens/share_check'
+import { Uncompared } from './screens/share_check'
 import { useSigner } from './screens/sign_key'
 import { prepare, toSign } from './screens/sign_message'
 import { checkStep } from './screens/timeline'
@@ -104,7 +104,11 @@ test('a form that begins with the server’s values says so', () => {
   expect(renderToStaticMarkup(form)).toContain('managed service reports')
 })
 
-test('the comparison with an anchor says that the anchor is the server’s word', () => {
-  const props = { checked: { digest: 'a', previous: { last: '2.1' }, tables: {} }, anchor: { tables: {} } }
-  expect(renderToStaticMarkup(createElement(Statement, props as never))).toContain('could have invented')
+test.each([
+  ['first seen', true],
+  ['made here', true],
+  ['by you', false],
+])('a share for an identity that is pinned as %j has a warning: %s', (how, want) => {
+  const shown = renderToStaticMarkup(createElement(Uncompared, { pin: { how, key: 'ab' } as never }))
+  expect(shown.includes('not compared')).toBe(want)
 })

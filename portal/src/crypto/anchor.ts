@@ -22,8 +22,8 @@ export interface Anchor {
 
 const seqno = (a: Anchor) => Number(a.committed.split('.')[1])
 
-// replaces says whether a reported anchor takes the place of the kept one. The managed service passes
-// it on and could invent it, so an anchor only moves forward, and never from hardware to virtual nodes.
+// replaces says whether a node's anchor takes the place of the kept one. The managed service chooses the
+// node, which may lag behind. So an anchor only moves forward, and never from hardware to virtual nodes.
 export const replaces = (reported: Anchor, kept: Anchor | undefined, pinnedKey: string) =>
   reported.service_key === pinnedKey &&
   seqno(reported) > (kept ? seqno(kept) : 0) &&

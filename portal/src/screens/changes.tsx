@@ -121,8 +121,8 @@ export function ActionList({
 }) {
   const { value: read, error } = useDerived(async () => readProposal(text, await knownHere(network)), [network, text])
   useEffect(() => {
-    if (read || error) onShown?.(text)
-  }, [read, error, text, onShown])
+    if (read) onShown?.(text)
+  }, [read, text, onShown])
   if (error) return <ProblemView error={error} />
   if (!read) return null
   return (

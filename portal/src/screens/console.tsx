@@ -2,7 +2,7 @@
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Link } from 'wouter'
-import { offset, Problem } from '../api/http'
+import { Problem } from '../api/http'
 import * as api from '../api/portal'
 import { call } from '../call/call'
 import { callOf, operationsOf, type Form, type Operation } from '../call/openapi'
@@ -14,6 +14,7 @@ import { Button, Check, Cli, EmptyState, Field, Loading, Panel, ProblemView, Tit
 import { endpointsOf, listOf, type Endpoint } from './bundle'
 import { AnswerView } from './console_answer'
 import { CallerChoice, NewUser, useCaller, type Caller } from './console_caller'
+import { clockWarning, now } from './intime'
 import { Crumb, type PageProps } from './network'
 
 // describe reads the endpoints from a node itself. The document does not name policies with certificates, so
@@ -143,8 +144,7 @@ function Exchange({ page, o, endpoint, caller, form, onChange }: ExchangeProps) 
       const token = caller.token.trim().replace(/^Bearer\s+/i, '')
       if (takesToken && token) c.headers.push(['authorization', `Bearer ${token}`])
       if (message.signed && key) {
-        const createdAt = Math.floor((Date.now() + offset) / 1000)
-        c.body = await signMessage(key.signer, key.memberId, { ...message, createdAt, payload: c.body })
+        c.body = await signMessage(key.signer, key.memberId, { ...message, createdAt: now(), payload: c.body })
         c.headers.push(['content-type', 'application/cose'])
       }
       return call(page.n, c, key)
@@ -226,6 +226,7 @@ function Exchange({ page, o, endpoint, caller, form, onChange }: ExchangeProps) 
               )}
             </div>
           </details>
+          {message.signed && clockWarning() && <p className="s-attention">{clockWarning()}</p>}
           <div className="row">
             <Button kind="primary" type="submit">
               {message.signed && key ? 'Send signed request' : 'Send request'}

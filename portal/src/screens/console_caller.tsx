@@ -2,7 +2,6 @@
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useId, useState } from 'react'
 import { useLocation } from 'wouter'
-import { offset } from '../api/http'
 import * as api from '../api/portal'
 import * as db from '../crypto/db'
 import { hold, keyFile, makeMember, openKeyFile, type Held } from '../crypto/keys'
@@ -118,7 +117,7 @@ export function NewUser({ network, caller, onClose }: { network: string; caller:
     onSuccess: onClose,
     mutationFn: async () => {
       const fresh = creates
-        ? await makeMember(name.trim(), false, new Date(Date.now() + offset))
+        ? await makeMember(name.trim(), false, new Date())
         : await openKeyFile((await Promise.all(files.map(readPEM))).join('\n'), passphrase)
       if (creates && passphrase) download(`${name.trim()}.pem`, await keyFile(fresh, passphrase))
       await caller.keep(fresh.memberId, await hold(fresh, network, name.trim(), !creates || !!passphrase))

@@ -1,8 +1,22 @@
-import { Problem } from '../api/http'
+// The time in a signed message is always this machine's. The managed service could ask for a later one,
+// hold the message back, and submit it when the member has changed their mind.
+import { Problem, offset } from '../api/http'
+import { duration } from '../ui/format'
 
-const AHEAD_MAX = 600 // seconds by which inTime goes beyond this machine's clock
+const OFFSET_SHOWN = 30 // seconds
 
-// timeNeeded returns the later time that a refusal asks for, in seconds since 1970.
+// now is in seconds since 1970.
+export const now = () => Math.floor(Date.now() / 1000)
+
+// clockWarning is empty if the clocks agree.
+export function clockWarning(): string {
+  const apart = Math.abs(offset) / 1000
+  return apart > OFFSET_SHOWN
+    ? `The clocks of this machine and of the managed service differ by ${duration(apart)}. The message has this machine’s time: check it before you sign.`
+    : ''
+}
+
+// timeNeeded returns the later time that a refusal asks for.
 export function timeNeeded(e: unknown, createdAt: number): number | undefined {
   const least =
     e instanceof Problem && e.code === 'ProposalCreatedTooLongAgo' ? Number(/ (\d+)$/.exec(e.message)?.[1]) : NaN
@@ -10,14 +24,13 @@ export function timeNeeded(e: unknown, createdAt: number): number | undefined {
 }
 
 // inTime sends a message with its creation time. A service refuses proposals that are older than half
-// of its recent ones. If those are ahead of our clock, inTime sends the message once more with the
-// earliest time that the service accepts. The refusal could be a lie, so it signs no time far ahead.
+// of its recent ones, as after a long reading. Then inTime sends it once more, if the present time will do.
 export async function inTime<T>(createdAt: number, send: (createdAt: number) => Promise<T>): Promise<T> {
   try {
     return await send(createdAt)
   } catch (e) {
     const least = timeNeeded(e, createdAt)
-    if (!least || least > Date.now() / 1000 + AHEAD_MAX) throw e
-    return send(least)
+    if (!least || least > now()) throw e
+    return send(now())
   }
 }

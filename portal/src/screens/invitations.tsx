@@ -286,18 +286,16 @@ function AddInvited({
   return (
     <Dialog title={`Is this the key of ${name}?`} open onClose={onClose}>
       <p className="prose">
-        Call {name}, and let them read the fingerprint that their page shows. If it differs, these are not their keys:
-        withdraw the invitation.
+        Call {name}, and let them read the fingerprint that their page shows. If it differs, or if you chose otherwise
+        about the recovery share, withdraw the invitation.
       </p>
       <Fingerprint of={keys} />
       {error !== undefined && <Notice tone="failed">The keys of {name} are damaged. Withdraw the invitation.</Notice>}
-      {keys?.encryptionKey && <p>{name} would hold a recovery share.</p>}
-      {!i.recovery && <p>{name} would hold no recovery share.</p>}
       {i.recovery && !i.encryptionKey && (
         <Notice tone="attention">{name} has sent no encryption key, and would hold no recovery share.</Notice>
       )}
       <Check value={compared} onChange={setCompared}>
-        The fingerprint is the same
+        The fingerprint is the same, and I want {name} to hold <b>{keys?.encryptionKey ? 'a' : 'no'} recovery share</b>
       </Check>
       <div className="row end">
         <Button onPress={onClose}>Cancel</Button>

@@ -87,7 +87,10 @@ export const ProposalPage = (props: PageProps & { id: string }) => (
 
 function Proposal({ id, ...page }: PageProps & { id: string }) {
   const { n } = page
-  const { live, history, steps, check, raw, read } = useProposal(page, id)
+  const { live, history, steps, check: signed, raw, read } = useProposal(page, id)
+  const [confirmed, setConfirmed] = useState<boolean>()
+  const doubt = confirmed === false ? { ok: false, why: 'no node confirms that this ID has this text' } : undefined
+  const check = doubt ?? signed
   const digest = read?.digest
   const { held, members } = useHeld(n.name)
   const [done, setDone] = useState('')
@@ -184,7 +187,8 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
               members={members}
               held={held}
               digest={digest}
-              check={check}
+              check={signed}
+              onConfirmed={setConfirmed}
               onDone={text => {
                 setDone(text)
                 void live.refetch()
@@ -193,7 +197,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
             />
           )}
           <Panel title="Timeline" actions={<Export network={n.name} id={id} disabled={!known} />}>
-            {steps.length > 0 && <Timeline network={n.name} id={id} steps={steps} digest={digest} />}
+            {steps.length > 0 && <Timeline network={n.name} id={id} steps={steps} digest={digest} doubt={doubt} />}
             {!steps.length && (
               <p className="muted">
                 {history.error instanceof Problem && history.error.status !== 404

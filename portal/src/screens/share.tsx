@@ -10,7 +10,7 @@ import { decryptShare, type Held } from '../crypto/keys'
 import { submitShare } from '../intents'
 import { Verifier, type EncryptedShare, type Expected, type Withheld } from '../verify/verifier'
 import { Button, Check, Cli, Dialog, Facts, Hash, Loading, Mark, ProblemView, plain } from '../ui/ui'
-import { CheckRecovery, Statement } from './share_check'
+import { CheckRecovery, Statement, Uncompared } from './share_check'
 import { SignDialog } from './sign'
 import { toSign } from './sign_message'
 
@@ -206,12 +206,7 @@ export function SubmitShare({
           nodes can make them ask for your share of that network. Go on only if you trust them with it.
         </p>
       )}
-      {pin.how === 'first seen' && (
-        <p className="s-attention">
-          The identity of the service was pinned at first contact and not compared. Compare the fingerprint with other
-          members first: <Hash value={pin.key} label="the fingerprint" whole />
-        </p>
-      )}
+      <Uncompared pin={pin} />
     </SignDialog>
   )
 }

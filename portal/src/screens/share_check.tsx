@@ -97,7 +97,7 @@ export function Statement({ checked, anchor }: { checked: Checked; anchor?: Anch
       />
       {anchor && (
         <p className="muted">
-          What you saw last came through the managed service, which could have invented it. Compare the digests with
+          You saw transaction {anchor.committed} last. The managed service could have hidden later ones: compare with
           other members.
         </p>
       )}
@@ -110,3 +110,12 @@ export function Statement({ checked, anchor }: { checked: Checked; anchor?: Anch
     </>
   )
 }
+
+// Uncompared warns of a pin that is the word of the managed service, also if this browser created the network.
+export const Uncompared = ({ pin }: { pin: Pin }) =>
+  pin.how !== 'by you' && (
+    <p className="s-attention">
+      The identity of the service was pinned at first contact and not compared. Compare the fingerprint with other
+      members first: <Hash value={pin.key} label="the fingerprint" whole />
+    </p>
+  )

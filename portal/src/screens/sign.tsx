@@ -1,7 +1,7 @@
 // The dialog in which a member signs a governance message. It joins the choice of a key
 // (sign_key.tsx), the content (sign_content.tsx), the hand-off to a hardware module
 // (sign_elsewhere.tsx) and the result.
-import { useState, type ReactNode } from 'react'
+import { useEffect, useState, type ReactNode } from 'react'
 import * as api from '../api/portal'
 import type { Reply } from '../api/http'
 import { queries, useLostAt } from '../app/live'
@@ -30,6 +30,7 @@ interface Props {
   anyStatus?: boolean // also members who are not active yet
   names?: Record<string, string> // of users and members by ID, as the server reports them
   subject?: string // for a ballot or withdrawal: the text of the proposal that the member has read
+  onConfirmed?: (yes: boolean) => void // whether a node says that the proposal has that text
 }
 
 export const SignDialog = (props: Props) => (
@@ -38,11 +39,23 @@ export const SignDialog = (props: Props) => (
   </Dialog>
 )
 
-function Signing({ network, make, open, onClose, onDone, children, only, anyStatus, names, subject }: Props) {
+function Signing({
+  network,
+  make,
+  open,
+  onClose,
+  onDone,
+  children,
+  only,
+  anyStatus,
+  names,
+  subject,
+  onConfirmed,
+}: Props) {
   const by = useSigner(network, only, anyStatus)
   const { memberId, certificate, curve, key } = by.signer
   const [made, setMade] = useState<{ signature: Bytes; of: Prepared }>() // elsewhere
-  const [later, setLater] = useState<number>() // the time that the service has asked for
+  const [tries, setTries] = useState(0) // each has a new time
   const [error, setError] = useState<unknown>()
   const [busy, setBusy] = useState('')
   const [shown, setShown] = useState<string>()
@@ -50,12 +63,16 @@ function Signing({ network, make, open, onClose, onDone, children, only, anyStat
   const refused = useRefused().govern
   const what = open && memberId ? make(memberId) : undefined
   const prepared = useDerived(
-    async () => what && prepare(network, memberId, curve, what, later),
-    [network, memberId, curve, what?.kind, what?.path, what?.proposalId, what?.text, later],
+    async () => what && prepare(network, memberId, curve, what),
+    [network, memberId, curve, what?.kind, what?.path, what?.proposalId, what?.text, tries],
   )
   const ready = prepared.value
   const signature = made && made.of === ready ? made.signature : undefined
   const about = useSubject(network, prepared.last?.message, subject)
+  const confirmed = about.value?.confirmed
+  useEffect(() => {
+    if (confirmed !== undefined) onConfirmed?.(confirmed)
+  }, [confirmed, onConfirmed])
   const unseen = ready?.message.kind === 'proposal' && shown !== ready.message.text
   const problem = prepared.error ?? about.error ?? error
 
@@ -76,8 +93,14 @@ function Signing({ network, make, open, onClose, onDone, children, only, anyStat
       onDone(r, memberId)
     } catch (e) {
       const at = timeNeeded(e, p.message.createdAt!)
-      if (at) setLater(at)
-      setError(at ? new Error(`The service asks for the time ${dateTime(at * 1000)}. If you agree, sign again.`) : e)
+      if (at) setTries(tries + 1)
+      setError(
+        at
+          ? new Error(
+              `Refused: the proposal must be dated ${dateTime(at * 1000)} or later. Check this machine’s clock, and sign again from then on, or use the command line.`,
+            )
+          : e,
+      )
     }
     setBusy('')
   }
@@ -99,6 +122,7 @@ function Signing({ network, make, open, onClose, onDone, children, only, anyStat
           network={network}
           prepared={prepared.last}
           subject={about.value}
+          refused={about.refused}
           names={{ ...by.names, ...names }}
           onLeave={onClose}
           onShown={setShown}

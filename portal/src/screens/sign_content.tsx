@@ -3,14 +3,13 @@ import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import { Link } from 'wouter'
 import { readBallot, type Ballot } from '../review'
-import { Cli, Facts, Hash, Mark, dateTime, duration, plain } from '../ui/ui'
+import { Cli, Facts, Hash, Mark, dateTime, plain } from '../ui/ui'
 import { kinds } from '../words'
 import { ActionList, Whole } from './changes'
+import { clockWarning } from './intime'
 import type { Prepared } from './sign_message'
 import type { Subject } from './sign_subject'
 import { openAlike } from './votes'
-
-const OFFSET_SHOWN = 30 // seconds
 
 const voteOf = (b: Ballot) =>
   b.only ? 'for this text, and no other' : b.vote ? `${b.vote} the proposal` : 'what your script returns'
@@ -19,6 +18,7 @@ export function SignContent({
   network,
   prepared,
   subject,
+  refused,
   names,
   onLeave,
   onShown,
@@ -26,6 +26,7 @@ export function SignContent({
   network: string
   prepared: Prepared
   subject?: Subject
+  refused: boolean // the ballot needs a confirmed subject
   names: Record<string, string>
   onLeave: () => void
   onShown: (text: string) => void // the actions of this proposal are on the screen
@@ -37,7 +38,6 @@ export function SignContent({
     queryFn: async () => (await openAlike(network, JSON.parse(m.text))) ?? null,
   })
   const ballot = m.kind === 'ballot' ? readBallot(m.text) : undefined
-  const ahead = Math.abs(m.createdAt! - prepared.at / 1000)
   const rows: [string, ReactNode][] = [
     ['Message', kinds[m.kind]],
     ['Proposal', m.proposalId && (subject?.title ?? '…')],
@@ -68,20 +68,22 @@ export function SignContent({
           <Cli line={prepared.what.cli} />
         </div>
       </details>
-      {subject?.doubt && (
+      {subject?.confirmed === false && (
         <p className="s-attention">
-          This browser cannot verify that this ID belongs to the text that you have read: no node of the pinned service
-          confirms it. {plain(subject.doubt)}
+          No node of the pinned service confirms that this ID belongs to the text that you have read. The message names
+          only the ID, so it could count for another proposal.{' '}
+          {refused ? (
+            <b>This ballot could accept that one, so it cannot be signed. Use Accept, or the command line.</b>
+          ) : (
+            'It can stop that one, but not accept it.'
+          )}{' '}
+          Reported cause: “{plain(subject.cause!)}”
         </p>
       )}
-      {ahead > OFFSET_SHOWN && (
-        <p className="s-attention">
-          The message has the time of the managed service, which differs from this machine’s by {duration(ahead)}.
-        </p>
-      )}
+      {clockWarning() && <p className="s-attention">{clockWarning()}</p>}
       {alike.data && (
         <p className="s-attention">
-          An open proposal has the same actions. Votes count for one proposal only:{' '}
+          An open proposal has the same actions <Mark kind="reported" />. Votes count for one proposal only:{' '}
           <Link href={`/networks/${network}/proposals/${alike.data.proposalId}`} onClick={onLeave}>
             review and vote
           </Link>{' '}

@@ -1,6 +1,6 @@
 // A governance message: prepared, signed with a key of this browser or elsewhere, and sent.
 import * as api from '../api/portal'
-import { offset, type Reply } from '../api/http'
+import type { Reply } from '../api/http'
 import type { Command } from '../commands'
 import { replaces, type Anchor } from '../crypto/anchor'
 import * as cose from '../crypto/cose'
@@ -11,7 +11,8 @@ import { ownPin } from '../crypto/pin'
 import { refusePrivateKeys } from '../crypto/private'
 import type { Intent } from '../intents'
 import { readKeys, readMessage, type Message } from '../review'
-import { inTime } from './intime'
+import { inTime, now } from './intime'
+import { fromNode } from './sign_subject'
 
 export interface ToSign {
   kind: cose.Kind
@@ -34,25 +35,18 @@ export interface Prepared {
   what: ToSign
   unsigned: cose.Unsigned
   message: Message // read back from the bytes to sign: show this, and nothing else
-  at: number // when it was prepared, by this machine's clock
 }
 
 // prepare lays out a message for the service that this browser has pinned for a network: no
 // other service accepts it.
-export async function prepare(
-  network: string,
-  memberId: string,
-  curve: string,
-  what: ToSign,
-  createdAt = Math.floor((Date.now() + offset) / 1000),
-): Promise<Prepared> {
+export async function prepare(network: string, memberId: string, curve: string, what: ToSign): Promise<Prepared> {
   const service = (await ownPin(network))?.key
   if (!service)
     throw new Error(
       'This browser has not pinned the identity of the service, so any service would accept the message. Open the network when it runs, and compare its fingerprint.',
     )
   refusePrivateKeys(what.text)
-  return layOut(service, memberId, curve, what, createdAt)
+  return layOut(service, memberId, curve, what, now())
 }
 
 async function layOut(
@@ -69,7 +63,7 @@ async function layOut(
     payload: utf8(what.text),
     service,
   })
-  return { what, unsigned, message: await readMessage(unsigned), at: Date.now() }
+  return { what, unsigned, message: await readMessage(unsigned) }
 }
 
 async function send(network: string, p: Prepared, message: Bytes): Promise<Reply<unknown>> {
@@ -89,13 +83,15 @@ async function send(network: string, p: Prepared, message: Bytes): Promise<Reply
 
 // keepAnchor keeps what the service has committed by now, for the check of a later recovery.
 export async function keepAnchor(network: string) {
-  const anchor = (await api.nodeOrNone<{ anchor?: Anchor }>(network, 'node/founding'))?.anchor
+  // The server's answer only spares the tunnel where there is no anchor, as before the service is open.
+  if (!(await api.nodeOrNone<{ anchor?: unknown }>(network, 'node/founding'))?.anchor) return
+  const { anchor } = JSON.parse(await fromNode(network, '/node/founding')) as { anchor?: Anchor }
   const pin = await db.pin(network)
   if (anchor && pin && replaces(anchor, pin.anchor, pin.key)) await db.putPin({ ...pin, anchor })
 }
 
-// signHere signs a message with a key of this browser and sends it. If the service needs a slightly
-// later time in a proposal, it signs once more.
+// signHere signs a message with a key of this browser and sends it. If a proposal has become too old
+// meanwhile, it signs once more.
 export async function signHere(network: string, key: Held, first: Prepared): Promise<Reply<unknown>> {
   const curve = curveOf(key)
   const sign = async (createdAt: number) => {

@@ -8,13 +8,13 @@ import { useDerived } from '../ui/derived'
 
 export interface Subject {
   title: string
-  doubt?: string // why it is not certain that the ID is that of the text
+  confirmed?: boolean // by a node: the ID is that of the text; undefined if none was asked
+  cause?: string // of no answer, as the managed service tells it
 }
 
-// fromNode reads the text of a proposal through TLS that ends in this browser.
-async function fromNode(network: string, id: string): Promise<string> {
+// fromNode reads from a node of the pinned service, through TLS that ends in this browser.
+export async function fromNode(network: string, target: string): Promise<string> {
   const { call } = await import('../call/call')
-  const target = `/gov/members/proposals/${encodeURIComponent(id)}/actions?api-version=${GOV}`
   const a = await call({ name: network, status: {} }, { method: 'GET', target, headers: [], body: utf8('') })
   if (a.status !== 200 || a.cut) throw new Error(a.cut ? 'The text is too long.' : `Status ${a.status}.`)
   return decode(a.body)
@@ -28,9 +28,13 @@ export async function checkSubject(text: string, only: string | undefined, ask: 
   const same = only
     ? only === digest
     : await ask().then(
-        own => own === text,
+        own => {
+          subject.confirmed = true
+          return own === text
+        },
         e => {
-          subject.doubt = e instanceof Error ? e.message : String(e)
+          subject.confirmed = false
+          subject.cause = e instanceof Error ? e.message : String(e)
           return true
         },
       )
@@ -43,10 +47,12 @@ export async function checkSubject(text: string, only: string | undefined, ask: 
 
 export function useSubject(network: string, m: Message | undefined, text = '') {
   const id = m?.proposalId
-  const only = m?.kind === 'ballot' ? readBallot(m.text)?.only : undefined
-  const subject = useDerived(
-    async () => (id ? checkSubject(text, only, () => fromNode(network, id)) : undefined),
-    [network, id, only, text],
-  )
-  return { ...subject, settled: !id || !!subject.value }
+  const ballot = m?.kind === 'ballot' ? readBallot(m.text) : undefined
+  const only = ballot?.only
+  const ask = () => fromNode(network, `/gov/members/proposals/${encodeURIComponent(id!)}/actions?api-version=${GOV}`)
+  const subject = useDerived(async () => (id ? checkSubject(text, only, ask) : undefined), [network, id, only, text])
+  // Without a node, as before the service is open, members can still stop a proposal: at worst, they stop
+  // another one. A vote in favour could pass any proposal.
+  const refused = subject.value?.confirmed === false && m?.kind === 'ballot' && ballot?.vote !== 'against'
+  return { ...subject, refused, settled: !id || (!!subject.value && !refused) }
 }

@@ -89,11 +89,13 @@ export function Timeline({
   id,
   steps,
   digest,
+  doubt,
 }: {
   network: string
   id: string
   steps: Step[]
   digest?: string
+  doubt?: Checked // the steps could be those of another proposal
 }) {
   const checks = useDerived(() => Promise.all(steps.map(s => checkStep(s, id, digest))), [steps, id, digest]).value
   return (
@@ -111,7 +113,7 @@ export function Timeline({
               <span>
                 <b>{plain(what)}</b>{' '}
                 {signed ? (
-                  c && <Mark kind={c.ok ? 'verified' : 'reported'} text={c.why} />
+                  c && <Mark kind={c.ok && !doubt ? 'verified' : 'reported'} text={(doubt ?? c).why} />
                 ) : (
                   <Mark kind="reported" text="the service counts the votes by its constitution" />
                 )}{' '}

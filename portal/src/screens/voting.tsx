@@ -29,6 +29,7 @@ export function Votes({
   text,
   digest,
   check,
+  onConfirmed,
   onDone,
 }: {
   n: api.Network
@@ -39,6 +40,7 @@ export function Votes({
   text: string
   digest?: string // of the text
   check?: Checked
+  onConfirmed: (yes: boolean) => void
   onDone: (text: string) => void
 }) {
   const voters = members.filter(m => m.status === 'Active' && !isOperator(m))
@@ -106,6 +108,7 @@ export function Votes({
         onClose={() => setVoting('')}
         only={voting === 'withdraw' ? p.proposerId : undefined}
         subject={text}
+        onConfirmed={onConfirmed}
         title={titles[voting || 'accept']}
         make={member =>
           voting === 'withdraw'
