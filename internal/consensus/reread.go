@@ -117,6 +117,10 @@ func (r *Replica) signedLeaf(signature *ledger.Entry, seqno synod.SeqNo) (merkle
 		if err != nil {
 			return merkle.Hash{}, fmt.Errorf("signature %s: %w", signature.TxID, err)
 		}
+		// A former node can put its tag on an old signature. That must not vouch for entries after the rekey.
+		if last := leaves.MaxIndex(); last+1 != uint64(signature.TxID.SeqNo) {
+			return merkle.Hash{}, fmt.Errorf("signature %s: its tree ends at %d, want the entry before it", signature.TxID, last)
+		}
 		r.oldLeaves = leaves
 		return leaves.Leaf(uint64(seqno))
 	}
