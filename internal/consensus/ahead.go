@@ -21,6 +21,7 @@ const openAheadMin = 128
 type arrival struct {
 	message *pb.Message
 	opened  []apply.Opened // one for each entry, or none
+	genuine func() bool    // see ReceiveIf; may be nil
 }
 
 // openAhead opens the entries of a message. It runs on the goroutine that has received them,
@@ -38,7 +39,7 @@ func (r *Replica) openAhead(m *pb.Message) arrival {
 	}
 	if len(entries) < openAheadMin {
 		open(0, len(entries))
-		return arrival{m, opened}
+		return arrival{message: m, opened: opened}
 	}
 	var wg sync.WaitGroup
 	size := (len(entries) + workers - 1) / workers
@@ -46,7 +47,7 @@ func (r *Replica) openAhead(m *pb.Message) arrival {
 		wg.Go(func() { open(from, min(from+size, len(entries))) })
 	}
 	wg.Wait()
-	return arrival{m, opened}
+	return arrival{message: m, opened: opened}
 }
 
 // stepEntries passes an append to raft, but only up to the first invalid entry, because raft

@@ -24,12 +24,18 @@ var ErrNoPrimary = errors.New("no primary is known")
 
 // Receive accepts a message from another node. It never waits for the replica. If the queue is full it
 // drops the message, and raft sends it again. The replica owns the message from then on.
-func (r *Replica) Receive(m *pb.Message) {
+func (r *Replica) Receive(m *pb.Message) { r.ReceiveIf(m, nil) }
+
+// ReceiveIf is Receive for a message that is dropped unless its sender is genuine. The replica's goroutine
+// asks when the message has its turn, because earlier ones may bring the entries that tell.
+func (r *Replica) ReceiveIf(m *pb.Message, genuine func() bool) {
 	if !r.joined.Load() {
 		return
 	}
+	a := r.openAhead(m)
+	a.genuine = genuine
 	select {
-	case r.inbox <- r.openAhead(m):
+	case r.inbox <- a:
 	default:
 	}
 }
@@ -87,6 +93,9 @@ func (r *Replica) step(a arrival) {
 		return
 	}
 	if m.GetTo() != r.cfg.ID || m.GetFrom() == r.cfg.ID || m.GetFrom() == 0 {
+		return
+	}
+	if a.genuine != nil && !a.genuine() {
 		return
 	}
 	// Raft checks no message without a view. A candidate would follow its sender into view 0, and

@@ -79,7 +79,11 @@ func (p *Peers) Receive(from synod.NodeID, b []byte) {
 	if p.Roster.Retired(from) && !mayTakePart(p.Roster.Voters.Load(), name) && !mayAnswer(m, role.View) {
 		return
 	}
-	p.Replica.Receive(m)
+	// A name has only 64 bits. A stranger, or a node in a join response, may have that of a later voter.
+	p.Replica.ReceiveIf(m, func() bool {
+		owner, _ := p.Roster.ByRaftID(name)
+		return owner == from
+	})
 }
 
 // mayTakePart reports whether a node that members have removed still takes part in

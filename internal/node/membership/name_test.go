@@ -1,0 +1,80 @@
+package membership
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+
+	"synod"
+	"synod/internal/consensus"
+	"synod/internal/consensus/apply"
+	"synod/internal/node/core"
+	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
+	"synod/internal/store/secrets"
+	"synod/internal/store/tree"
+)
+
+// Raft's names have 64 bits, so the host can find a key of its own with the name of an attested node. With
+// the service's key, it can introduce that key to a node that does not know the attested one yet.
+func TestOnlyTheOwnerOfARaftNameSpeaksInIt(t *testing.T) {
+	const self, name = 1, 0x2222222222222222
+	voter, impostor := synod.NodeID(strings.Repeat("2", 64)), synod.NodeID(strings.Repeat("2", 63)+"3")
+	check := func(t *testing.T, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for way, introduce := range map[string]func(*Peers){
+		"stranger":      func(p *Peers) { p.Roster.AddStranger(impostor, "127.0.0.1:1", "") },
+		"join response": func(p *Peers) { p.Roster.AddPeers(map[synod.NodeID]string{impostor: "127.0.0.1:1"}) },
+	} {
+		t.Run(way, func(t *testing.T) {
+			answers := make(chan uint64, 3)
+			replica, err := consensus.New(consensus.Config{
+				ID: self, Machine: apply.New(kv.New(), tree.NewTree(), secrets.NewChain(), 1), Logger: slog.New(slog.DiscardHandler),
+				Log: emptyLedger(t), Tick: time.Hour, Send: func(m *pb.Message) { answers <- m.GetTerm() },
+			})
+			check(t, err)
+			check(t, replica.Join(&consensus.Start{Configuration: consensus.Founding(name)}))
+			p := &Peers{Base: &core.Base{}}
+			p.Roster, p.Replica = core.NewRoster(), replica
+			heartbeat := func(from synod.NodeID, view uint64) {
+				b, err := proto.Marshal(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(uint64(name)), To: new(uint64(self)), Term: new(view)})
+				check(t, err)
+				p.Receive(from, b)
+			}
+			introduce(p)
+			heartbeat(impostor, 3) // it waits in the queue while the node learns of the voter
+			_, err = p.Roster.ApplyNodes(kv.MapWrites{Writes: []kv.Write{{Key: []byte(voter), Value: []byte(`{"status":"Trusted"}`)}}})
+			check(t, err)
+			heartbeat(impostor, 4)
+			heartbeat(voter, 5)
+
+			ctx, cancel := context.WithCancel(t.Context())
+			ended := make(chan error)
+			go func() { ended <- replica.Run(ctx) }()
+			for view := <-answers; view != 5; view = <-answers {
+				t.Errorf("the node answers the impostor in view %d, want only the voter in view 5", view)
+			}
+			cancel()
+			check(t, <-ended)
+		})
+	}
+}
+
+func emptyLedger(t *testing.T) *ledger.Log {
+	t.Helper()
+	log, err := ledger.Open(ledger.Config{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = log.Close() })
+	return log
+}
