@@ -2,10 +2,12 @@ package node_test
 
 import (
 	"bytes"
+	"os"
 	"testing"
 
 	"synod/client"
 	"synod/examples/logging/logapp"
+	"synod/internal/store/tables"
 )
 
 // The host chooses the first members and the first constitution. Whoever replaces these before the
@@ -60,4 +62,36 @@ func TestRecoveredServiceWithNewRulesTakesDataUnderNewSecret(t *testing.T) {
 	s.record(1, "private")
 	s.allCommitted()
 	s.auditPasses(s.nodes[0])
+}
+
+// leaksShares is the end of a constitution that shows the shares that it causes, and writes nothing.
+const leaksShares = `
+export function validate(input) { return input.includes('"leak"') ? { valid: true } : validateActions(input); }
+export function apply(input, id) {
+  if (!input.includes('"leak"')) return applyActions(input, id);
+  ccf.node.triggerRecoverySharesRefresh();
+  throw new Error(ccf.bufToStr(ccf.kv["` + tables.Shares + `"].get(new ArrayBuffer(8))));
+}
+`
+
+func TestSharesOfFailedProposalOpenNoData(t *testing.T) {
+	t.Parallel()
+	s := newService(t)
+	s.on(allowedGuest(t))
+	s.launch(s.startCommand(), s.folders())
+	s.governed()
+	for i := range s.members {
+		_, err := s.member(i).Activate(t.Context())
+		succeeds(t, err)
+	}
+	honest, err := os.ReadFile(s.path("constitution.js"))
+	succeeds(t, err)
+	s.governWith(leaksShares)
+	s.proposalFails("wrapped_latest_ledger_secret", client.Action{Name: "leak"})
+	known := newestSecret(s.Node)
+	s.pass(client.Action{Name: "set_constitution", Args: object{"constitution": string(honest)}})
+	s.pass(client.Action{Name: "transition_service_to_open", Args: object{"next_service_identity": s.ServiceCertificate()}})
+	if bytes.Equal(newestSecret(s.Node), known) {
+		t.Fatal("the open service has the secret of the shares in the error, want a new one")
+	}
 }

@@ -162,7 +162,7 @@ func (n *Node) build() error {
 	n.Machine = apply.New(n.Store, n.Tree, n.Gate.LedgerSecrets(), uint64(n.Config.Ledger.ChunkSize)) //nolint:gosec // the configuration refuses negative values
 	n.Machine.SnapshotEvery(uint64(n.Config.Snapshots.TxCount))                                       //nolint:gosec // the configuration refuses negative values
 	n.Machine.OnReceive, n.Machine.OnSecrets, n.Machine.Amend = n.Gate.OnReceive, n.onRekey, n.Gate.Amend
-	n.Machine.Verifiable = n.Platform.Accepts
+	n.Machine.Verifiable = n.Accepts
 	n.installHooks()
 	name, err := consensus.RaftID(n.ID.Node)
 	if err != nil {

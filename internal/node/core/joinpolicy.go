@@ -143,18 +143,18 @@ func (p *platform) checkBound(tx tables.Reader, data attest.ReportData, q tables
 
 // Accepts returns an error for a transaction that must not be ordered: see checkWrites,
 // checkProposal and mayBeTrusted.
-func (p *platform) Accepts(store *kv.Store, ws *kv.WriteSet) error {
+func (b *Base) Accepts(store *kv.Store, ws *kv.WriteSet) error {
 	if err := checkWrites(store, ws); err != nil {
 		return err
 	}
-	if p.Guest != nil {
-		if err := checkProposal(store, ws); err != nil {
+	if b.Platform.Guest != nil {
+		if err := checkProposal(store, ws, synod.SeqNo(b.Origin.Load())); err != nil {
 			return err
 		}
 	}
 	for i := range ws.Maps {
 		if ws.Maps[i].Name == tables.Nodes {
-			return p.mayBeTrusted(store, ws, ws.Maps[i].Writes)
+			return b.Platform.mayBeTrusted(store, ws, ws.Maps[i].Writes)
 		}
 	}
 	return nil

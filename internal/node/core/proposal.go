@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"synod"
 	"synod/internal/crypto/attest"
 	"synod/internal/node/custody"
 	"synod/internal/store/kv"
@@ -15,7 +16,7 @@ import (
 // checkProposal keeps a constitution from leaving behind what later members cannot tell from a true
 // row. It is for hardware, where the host has chosen the first constitution. Each transaction in which
 // a constitution can write also records its proposal.
-func checkProposal(store *kv.Store, ws *kv.WriteSet) error {
+func checkProposal(store *kv.Store, ws *kv.WriteSet, origin synod.SeqNo) error {
 	if writesTo(ws, tables.ProposalsInfo) == nil {
 		return nil
 	}
@@ -23,7 +24,7 @@ func checkProposal(store *kv.Store, ws *kv.WriteSet) error {
 	defer before.Release()
 	defer after.Release()
 	after.Apply(ws)
-	return errors.Join(addsNoNode(before, ws), opensNoRecovery(before, after, ws))
+	return errors.Join(addsNoNode(before, ws), opensNoRecovery(before, after, ws, origin))
 }
 
 // writesTo returns the changes of a table, or nil.
@@ -58,11 +59,12 @@ func isAttested(row []byte) bool {
 
 // opensNoRecovery leaves the opening of a recovered service, and its first shares, to the node. That
 // opening cannot rekey as a new service's does: its entry must link the secret to the lost service's.
-func opensNoRecovery(before, after *kv.Tx, ws *kv.WriteSet) error {
-	was, _ := Readable[tables.ServiceInfo](before, tables.Service, string(tables.UnitKey()))
-	if first := was.CurrentServiceCreateTxID; first == nil || first.SeqNo == 1 {
+// origin is the service's first seqno as the node knows it: a constitution can write the service's row.
+func opensNoRecovery(before, after *kv.Tx, ws *kv.WriteSet, origin synod.SeqNo) error {
+	if origin == 1 {
 		return nil
 	}
+	was, _ := Readable[tables.ServiceInfo](before, tables.Service, string(tables.UnitKey()))
 	is, _ := Readable[tables.ServiceInfo](after, tables.Service, string(tables.UnitKey()))
 	open := was.Status == tables.ServiceOpen
 	if open != (is.Status == tables.ServiceOpen) || !open && writesTo(ws, tables.Shares) != nil {

@@ -27,7 +27,7 @@ func TestProposalMakesNoRecoveredServiceLookNew(t *testing.T) {
 		writes := func(status tables.ServiceStatus, more ...string) *kv.WriteSet {
 			tx := store.Begin()
 			defer tx.Release()
-			info := tables.ServiceInfo{Status: status, CurrentServiceCreateTxID: &synod.TxID{View: 2, SeqNo: c.origin}}
+			info := tables.ServiceInfo{Status: status, CurrentServiceCreateTxID: &synod.TxID{View: 2, SeqNo: 1}} // a constitution can write it
 			if err := tables.PutJSON(tx, tables.Service, tables.UnitKey(), info); err != nil {
 				t.Fatal(err)
 			}
@@ -43,7 +43,7 @@ func TestProposalMakesNoRecoveredServiceLookNew(t *testing.T) {
 		if c.shares {
 			more = append(more, tables.Shares)
 		}
-		if err := checkProposal(store, writes(c.after, more...)); (err != nil) != c.refused {
+		if err := checkProposal(store, writes(c.after, more...), c.origin); (err != nil) != c.refused {
 			t.Errorf("%s: got %v, want refused: %v", name, err, c.refused)
 		}
 	}
