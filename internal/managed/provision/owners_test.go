@@ -82,6 +82,14 @@ func TestShareIsRecordedAndSentOnlyToItsOwner(t *testing.T) {
 	if want := []string{"record " + about, "allow " + about}; !slices.Equal(owners.calls, want) {
 		t.Errorf("got the calls %q, want %q", owners.calls, want)
 	}
+	// A new network whose creation has failed stays stopped, so its restore waits as long as it takes.
+	for _, fresh := range []bool{false, true} {
+		w.seen.Fresh, w.progress = fresh, time.Now().Add(-2*stuckAfter)
+		_ = w.submitShare(t.Context(), c)
+		if waits := time.Since(w.progress) < 2*stuckAfter; waits != fresh {
+			t.Errorf("new network: %t: got waits=%t after a refusal, want %t", fresh, waits, fresh)
+		}
+	}
 	owners.refusal = nil
 	if err := w.submitShare(t.Context(), c); sent.Load() != 1 {
 		t.Errorf("got %v and %d shares at the owner's node, want 1", err, sent.Load())

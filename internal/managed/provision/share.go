@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	"synod/client"
 	"synod/internal/crypto/attest"
@@ -28,6 +29,9 @@ func (w *worker) submitShare(ctx context.Context, c *client.Client) error {
 	defer clear(plain)
 	if owners := w.m.o.Owners; owners != nil {
 		if err := owners.Allow(ctx, w.id, keyOf(service), shareDigest(plain)); err != nil {
+			if w.seen.Fresh { // a timeout would stop its nodes before an administrator can allow the restore
+				w.progress = time.Now()
+			}
 			return err
 		}
 	}
