@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
-import { Problem } from './api/http'
-import { inTime } from './screens/intime'
+import { Problem, request } from './api/http'
+import { certificateTime, inTime } from './screens/intime'
 
 // sent says with which times a message is made while the service refuses with a problem.
 async function sent(refusal: Error, until: number): Promise<number[]> {
@@ -29,4 +29,16 @@ test('a proposal that is refused as too old is signed again, once, with the pres
   expect(await sent(new Problem(400, 'ProposalReplay', 'again 250'), 300)).toEqual([100])
   expect(await sent(new Error('250'), 300)).toEqual([100])
   expect(await sent(old(''), 100)).toEqual([100])
+})
+
+test.each([
+  [3_600_000, 3_600_000],
+  [10_800_000, 7_200_000],
+])('a new certificate has the earlier clock: the server’s is at %i', async (server, want) => {
+  vi.setSystemTime(7_200_000)
+  vi.stubGlobal('localStorage', { getItem: () => null })
+  vi.stubGlobal('fetch', async () => Response.json({}, { headers: { Date: new Date(server).toUTCString() } }))
+  await request('GET', '/portal/v1/session')
+  vi.unstubAllGlobals()
+  expect(certificateTime().getTime()).toBe(want)
 })

@@ -9,6 +9,7 @@ import { readPEM } from '../crypto/textfile'
 import { propose } from '../intents'
 import { Button, Dialog, Drop, Field, Notice, ProblemView, Segments, download, plain } from '../ui/ui'
 import { useHeld } from './held'
+import { certificateTime } from './intime'
 import { SignDialog } from './sign'
 import { toSign } from './sign_message'
 
@@ -117,7 +118,7 @@ export function NewUser({ network, caller, onClose }: { network: string; caller:
     onSuccess: onClose,
     mutationFn: async () => {
       const fresh = creates
-        ? await makeMember(name.trim(), false, new Date())
+        ? await makeMember(name.trim(), false, certificateTime())
         : await openKeyFile((await Promise.all(files.map(readPEM))).join('\n'), passphrase)
       if (creates && passphrase) download(`${name.trim()}.pem`, await keyFile(fresh, passphrase))
       await caller.keep(fresh.memberId, await hold(fresh, network, name.trim(), !creates || !!passphrase))

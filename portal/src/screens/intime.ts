@@ -8,6 +8,10 @@ const OFFSET_SHOWN = 30 // seconds
 // now is in seconds since 1970.
 export const now = () => Math.floor(Date.now() / 1000)
 
+// certificateTime is the earlier of both clocks, because nodes refuse a certificate that is not valid yet.
+// By a lie, the managed service can only make it end sooner.
+export const certificateTime = () => new Date(Date.now() + Math.min(offset, 0))
+
 // clockWarning is empty if the clocks agree.
 export function clockWarning(): string {
   const apart = Math.abs(offset) / 1000
