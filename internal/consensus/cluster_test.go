@@ -111,9 +111,11 @@ func (g *group) start(id uint64, founder bool) *member {
 		},
 		Logger: slog.New(slog.DiscardHandler),
 	}
-	cfg.Prove = func(to uint64, _, _ synod.SeqNo) []byte { return g.secret.PeerProof(nil, id, to) }
+	cfg.Prove = func(to uint64, _, _ synod.SeqNo) []byte {
+		return g.secret.PeerProof(nil, id, synod.NodeID(fmt.Sprint(to)))
+	}
 	cfg.CheckProof = func(from uint64, _ synod.SeqNo, proof []byte) bool {
-		return !g.checksProofs.Load() || bytes.Equal(proof, g.secret.PeerProof(nil, from, id))
+		return !g.checksProofs.Load() || bytes.Equal(proof, g.secret.PeerProof(nil, from, synod.NodeID(fmt.Sprint(id))))
 	}
 	if founder {
 		cfg.Create = func() (*apply.Prepared, error) {

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"errors"
+	"strconv"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -96,7 +97,8 @@ func TestAcknowledgementCountsForNoLaterEntry(t *testing.T) {
 	fork := proto.CloneOf(empty)
 	fork.From, fork.Commit = new(uint64(99)), new(seqno+1)
 	fork.Entries = []*pb.Entry{{Term: fork.Term, Index: fork.Commit, Data: entryOfOtherLog(t, g.secret, synod.TxID{View: view, SeqNo: backup.Ordered() + 1})}}
-	fork.ProtoReflect().SetUnknown(protowire.AppendBytes(protowire.AppendTag(nil, messageProof, protowire.BytesType), g.secret.PeerProof(nil, 99, backup.id)))
+	proof := g.secret.PeerProof(nil, 99, synod.NodeID(strconv.FormatUint(backup.id, 10)))
+	fork.ProtoReflect().SetUnknown(protowire.AppendBytes(protowire.AppendTag(nil, messageProof, protowire.BytesType), proof))
 	stepAndCheck(t, backup, func() {}, fork, empty)
 	g.eventually("the forked node's acknowledgement", func() bool { return ack.Load() != nil })
 	stepAndCheck(t, leader, func() {

@@ -181,12 +181,13 @@ func (n *Node) build() error {
 		create = n.founder.FirstTransaction
 	}
 	n.peers.Links = n.newLinks()
-	prove := func(to uint64, first, last synod.SeqNo) []byte { return n.Gate.Prove(name, to, first, last) }
+	prove := func(to uint64, first, last synod.SeqNo) []byte {
+		receiver, _ := n.Roster.ByRaftID(to) // as in Peers.Send; no node takes a proof for an empty ID
+		return n.Gate.Prove(name, receiver, first, last)
+	}
 	var checkProof func(uint64, synod.SeqNo, []byte) bool
 	if n.Gate.OnHardware() {
-		checkProof = func(from uint64, seqno synod.SeqNo, proof []byte) bool {
-			return n.Gate.CheckProof(from, name, seqno, proof)
-		}
+		checkProof = n.Gate.CheckProof
 	}
 	n.Base.Replica, err = consensus.New(consensus.Config{
 		ID: name, Log: n.Ledger, Machine: n.Machine, Signer: &membership.Signer{Base: n.Base, Peers: n.peers}, Create: create, Recover: n.recovery.Previous != nil,

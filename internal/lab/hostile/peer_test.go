@@ -69,7 +69,7 @@ func (w *world) lead(p *process, f *forger, clients string, done func() bool, me
 			m.From, m.To = new(must(consensus.RaftID(w.courier.id))), new(must(consensus.RaftID(p.id)))
 			var proof []byte // of all secrets that the host knows; see docs/formats/peer.md
 			for _, secret := range w.host.secrets {
-				proof = secret.PeerProof(proof, m.GetFrom(), m.GetTo())
+				proof = secret.PeerProof(proof, m.GetFrom(), p.id)
 			}
 			links.Send(p.id, protowire.AppendBytes(protowire.AppendTag(must(proto.Marshal(m)), 1000, protowire.BytesType), proof))
 		}

@@ -15,8 +15,8 @@ import (
 )
 
 // Prove shows a peer that this node knows the ledger secrets in use after the entries from first to
-// last. The nodes are named by their raft IDs. Consensus sends this with commits and acknowledgements.
-func (g *Gate) Prove(self, peer uint64, first, last synod.SeqNo) []byte {
+// last. self is this node's raft ID. Consensus sends this with commits and acknowledgements.
+func (g *Gate) Prove(self uint64, peer synod.NodeID, first, last synod.SeqNo) []byte {
 	var proof []byte
 	for secret := range g.chain.Between(first+1, last+1) {
 		proof = secret.PeerProof(proof, self, peer)
@@ -24,8 +24,8 @@ func (g *Gate) Prove(self, peer uint64, first, last synod.SeqNo) []byte {
 	return proof
 }
 
-// CheckProof reports whether a peer knows the secret in use after an entry of this node's log.
-func (g *Gate) CheckProof(peer, self uint64, seqno synod.SeqNo, proof []byte) bool {
+// CheckProof reports whether a peer, by its raft ID, knows the secret in use after an entry of this node's log.
+func (g *Gate) CheckProof(peer uint64, seqno synod.SeqNo, proof []byte) bool {
 	if uint64(seqno) < max(g.anchor.Load(), 1)-1 {
 		return true // the node is unproven there, and only the true ledger leads on to its newest secret
 	}
@@ -36,7 +36,7 @@ func (g *Gate) CheckProof(peer, self uint64, seqno synod.SeqNo, proof []byte) bo
 	if err != nil {
 		return false
 	}
-	want := secret.PeerProof(nil, peer, self)
+	want := secret.PeerProof(nil, peer, g.id)
 	for got := range slices.Chunk(proof, sha256.Size) {
 		if hmac.Equal(got, want) {
 			return true

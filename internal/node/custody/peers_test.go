@@ -11,7 +11,7 @@ import (
 func TestFormerNodeProvesNothingFromTheRekeyOn(t *testing.T) {
 	p, n := openService(t)
 	n.join(p, nil)
-	former := p.Prove(1, 2, 0, p.node.Tree.Last())
+	former := p.Prove(1, n.id, 0, p.node.Tree.Last())
 	p.rekey()
 	rekey := p.node.Tree.Last()
 	p.commit()
@@ -21,23 +21,41 @@ func TestFormerNodeProvesNothingFromTheRekeyOn(t *testing.T) {
 		before, after bool
 	}{
 		"the old secret":   {former, true, false},
-		"the new secret":   {p.Prove(1, 2, rekey, rekey), false, true},
-		"both":             {p.Prove(1, 2, rekey-1, rekey), true, true},
-		"of another node":  {p.Prove(3, 2, 0, rekey), false, false},
-		"for another node": {p.Prove(1, 3, 0, rekey), false, false},
-		"sent back":        {n.Prove(2, 1, 0, rekey), false, false},
+		"the new secret":   {p.Prove(1, n.id, rekey, rekey), false, true},
+		"both":             {p.Prove(1, n.id, rekey-1, rekey), true, true},
+		"of another node":  {p.Prove(3, n.id, 0, rekey), false, false},
+		"for another node": {p.Prove(1, "other", 0, rekey), false, false},
+		"sent back":        {n.Prove(2, p.id, 0, rekey), false, false},
 		"none":             {nil, false, false},
 	} {
-		if before, after := n.CheckProof(1, 2, rekey-1, c.proof), n.CheckProof(1, 2, rekey, c.proof); before != c.before || after != c.after {
+		if before, after := n.CheckProof(1, rekey-1, c.proof), n.CheckProof(1, rekey, c.proof); before != c.before || after != c.after {
 			t.Errorf("%s: got %v before the rekey and %v for it, want %v and %v", name, before, after, c.before, c.after)
 		}
+	}
+}
+
+// The host can find keys with the raft IDs of two nodes that do not know each other yet. Each node then takes
+// one of these keys for the other node. One key asks for a proof, and the other reports a false commit with it.
+func TestProofHoldsOnlyForTheWholeIDOfItsReceiver(t *testing.T) {
+	p, n := openService(t)
+	n.join(p, nil)
+	p.rekey()
+	p.commit()
+	succeeds(t, n.follow(p))
+	last := p.node.Tree.Last()
+	impostor := n.id[:len(n.id)-1] + "x"
+	if n.CheckProof(1, last, p.Prove(1, impostor, last, last)) {
+		t.Error("the node accepts a proof for another key with its raft ID, want it refused")
+	}
+	if !n.CheckProof(1, last, p.Prove(1, n.id, last, last)) {
+		t.Error("the node refuses a proof for itself, want it accepted")
 	}
 }
 
 // The seqno after the highest is 0, which must not count as one from before the node was proven.
 func TestHighestSeqNoNeedsAProof(t *testing.T) {
 	p, _ := openService(t)
-	if p.CheckProof(2, 1, ^synod.SeqNo(0), nil) {
+	if p.CheckProof(2, ^synod.SeqNo(0), nil) {
 		t.Error("the highest seqno is accepted without a proof, want it refused")
 	}
 }
@@ -51,7 +69,7 @@ func TestProofsAreNeededAgainWhenOldNodesHaveLeft(t *testing.T) {
 		p.commit()
 		succeeds(t, n.follow(p))
 		last := p.node.Tree.Last()
-		if got := [3]bool{!p.CheckProof(2, 1, last, nil), !n.CheckProof(1, 2, last, nil), p.keysFor(n).NeedsProofs}; got != [3]bool{needed, needed, needed} {
+		if got := [3]bool{!p.CheckProof(2, last, nil), !n.CheckProof(1, last, nil), p.keysFor(n).NeedsProofs}; got != [3]bool{needed, needed, needed} {
 			t.Errorf("%s: primary, backup and join response need proofs: %v, want %v", when, got, needed)
 		}
 	}
@@ -81,7 +99,7 @@ func TestJoinResponseExcusesProofsOnlyForItsOwnSecret(t *testing.T) {
 	p.rekey()
 	rekey := p.node.Tree.Last()
 	succeeds(t, n.follow(p))
-	if before, after := n.CheckProof(1, 2, rekey-1, nil), n.CheckProof(1, 2, rekey, nil); !before || after {
+	if before, after := n.CheckProof(1, rekey-1, nil), n.CheckProof(1, rekey, nil); !before || after {
 		t.Errorf("without a proof: got %v before the rekey and %v for it, want true and false", before, after)
 	}
 }
@@ -97,7 +115,7 @@ func TestOldNodeIsExcusedBeforeItsTrustIsCommitted(t *testing.T) {
 		_, err := n.machine.Receive(entry)
 		succeeds(t, err)
 	}
-	if !n.CheckProof(1, 2, p.node.Tree.Last(), nil) {
+	if !n.CheckProof(1, p.node.Tree.Last(), nil) {
 		t.Error("got a refusal of a commit without a proof, want it accepted")
 	}
 }
@@ -112,14 +130,14 @@ func TestRetiredNodeBelievesTheCommitOfTheRekeyWithoutIt(t *testing.T) {
 	p.rekey()
 	succeeds(t, n.follow(p))
 	at := p.node.Tree.Last()
-	if n.hasNewestSecretOf(p) || !n.CheckProof(1, 2, at, p.Prove(1, 2, at, at)) {
+	if n.hasNewestSecretOf(p) || !n.CheckProof(1, at, p.Prove(1, n.id, at, at)) {
 		t.Errorf("has the new secret: %v, want a node without it that accepts the primary's proof", n.hasNewestSecretOf(p))
 	}
-	if n.CheckProof(1, 2, at-1, nil) {
+	if n.CheckProof(1, at-1, nil) {
 		t.Error("the entry before the rekey is committed without a proof")
 	}
 	n.OnReceive(synod.TxID{View: 3, SeqNo: at}, &kv.WriteSet{})
-	if n.CheckProof(1, 2, at, nil) {
+	if n.CheckProof(1, at, nil) {
 		t.Error("an entry that has replaced the rekey is committed without a proof")
 	}
 }

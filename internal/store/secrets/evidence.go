@@ -22,8 +22,8 @@ type macKey struct {
 	inner, outer [sha256.BlockSize]byte
 }
 
-// macMax is the maximum size of a message, in bytes. "view.seqno" has at most 41.
-const macMax = 64
+// macMax is the maximum size of a message, in bytes. "view.seqno" has at most 41, and a peer's proof 77.
+const macMax = 80
 
 func newMACKey(key [sha256.Size]byte) macKey {
 	var m macKey
@@ -59,10 +59,11 @@ func (s *Secret) CommitEvidence(dst []byte, id synod.TxID) []byte {
 	return hex.AppendEncode(dst, nonce[:])
 }
 
-// PeerProof appends what shows one node, by its raft ID, that another knows this secret. The link
+// PeerProof appends what shows one node that another, by its raft ID, knows this secret. The link
 // between them must have proven both IDs. Its input differs from that of any commit evidence.
-func (s *Secret) PeerProof(dst []byte, from, to uint64) []byte {
-	text := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte("peer:"), from), to)
+// The receiver's ID is whole: a key of the host can have the same raft ID, and would pass the proof on.
+func (s *Secret) PeerProof(dst []byte, from uint64, to synod.NodeID) []byte {
+	text := append(binary.BigEndian.AppendUint64([]byte("peer:"), from), to...)
 	proof := s.mac.sum(text)
 	return append(dst, proof[:]...)
 }
