@@ -130,16 +130,85 @@ export function apply(input, id) {
 }
 `
 
+func certify(a *applicant) client.Action {
+	return client.Action{Name: "certify", Args: object{
+		"id": identity.NodeIDOf(&a.key.PublicKey), "row": object{"quote_info": a.body["quote_info"]},
+		"csr": a.body["certificate_signing_request"], "from": time.Now().UTC().Format(time.RFC3339),
+	}}
+}
+
+func (s *service) waits(a *applicant) {
+	s.t.Helper()
+	if got := s.apply(s.nodes[0], a); got.status != 200 {
+		s.t.Fatalf("the join request got %d %s, want 200", got.status, got.body)
+	}
+}
+
 // Whoever has a certificate from the service can take the requests of its clients.
 func TestRecordHasCodeThatGotOnlyACertificate(t *testing.T) {
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
 	s.governWith(certifies)
+	s.pass(allow('b', securityPolicy)...)
 	hosts := newApplicant(t)
 	hosts.proving(t, guest(t, build('b'), securityPolicy, presentTCB))
-	s.proposalFails("BEGIN CERTIFICATE", client.Action{Name: "certify", Args: object{
-		"id": identity.NodeIDOf(&hosts.key.PublicKey), "row": object{"quote_info": hosts.body["quote_info"]},
-		"csr": hosts.body["certificate_signing_request"], "from": time.Now().UTC().Format(time.RFC3339),
-	}})
+	s.waits(hosts)
+	s.proposalFails("BEGIN CERTIFICATE", certify(hosts))
+	s.pass(client.Action{Name: "remove_snp_measurement", Args: object{"measurement": strings.Repeat("62", 48)}})
 	wantUnprovenOrigin(t, verdictOn(t, s.outsideAnswers(s.nodes[0]), nil), "a node with measurement 6262")
+}
+
+// A node with allowed code can belong to the host's own service. Its evidence and its certificate request
+// are public there. With a certificate, it would take this service's requests and sign its receipts.
+func TestNodeOfAnotherServiceGetsNoCertificate(t *testing.T) {
+	t.Parallel()
+	s := openOn(t, allowedGuest(t))
+	s.governWith(certifies)
+	other := newApplicant(t)
+	other.proving(t, allowedGuest(t))
+	s.proposalFails("has not asked to join", certify(other))
+}
+
+// A node knows the IDs whose evidence it has verified. A later row with such an ID can have any key.
+func TestKnownIDGetsNoSecretForTheHostsKey(t *testing.T) {
+	t.Parallel()
+	s := openOn(t, allowedGuest(t))
+	s.governWith(writesAll)
+	attested := newApplicant(t)
+	attested.proving(t, allowedGuest(t))
+	id := identity.NodeIDOf(&attested.key.PublicKey)
+	s.waits(attested)
+	remove := client.Action{Name: "remove_node", Args: object{"node_id": id}}
+	s.allCommitted()
+	var row tables.NodeInfo
+	succeeds(t, json.Unmarshal(s.PublicRow(tables.Nodes, []byte(id)), &row))
+	tx := s.Store.Begin()
+	_, err := s.Gate.Certify(tx, row.CertificateSigningRequest, time.Now(), 1) // as in a proposal that fails
+	tx.Release()
+	succeeds(t, err)
+	s.pass(remove)
+
+	_, row.EncryptionPubKey, err = identity.NewNodeEncryptionKey()
+	succeeds(t, err)
+	row.Status, row.QuoteInfo.Format = tables.NodeTrusted, "Insecure_Virtual"
+	s.pass(writeRows(jsonRow(t, tables.Nodes, string(id), row)))
+	s.pass(client.Action{Name: "trigger_ledger_rekey"})
+	s.allCommitted()
+	var sent tables.LedgerSecretsForNodes
+	succeeds(t, json.Unmarshal(s.PublicRow(tables.EncryptedLedgerSecrets, tables.UnitKey()), &sent))
+	if len(sent[id]) > 0 {
+		t.Error("the newest ledger secret is encrypted for the host's key, want no secret for it")
+	}
+}
+
+// The application would go on, with the host's data, in a service that members take for unused.
+func TestProposalUndoesNoOpening(t *testing.T) {
+	t.Parallel()
+	s := openOn(t, allowedGuest(t))
+	s.governWith(writesAll)
+	s.allCommitted()
+	var info tables.ServiceInfo
+	succeeds(t, json.Unmarshal(s.PublicRow(tables.Service, tables.UnitKey()), &info))
+	info.Status = tables.ServiceOpening
+	s.proposalFails("cannot undo", writeRows(jsonRow(t, tables.Service, string(tables.UnitKey()), info)))
 }

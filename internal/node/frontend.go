@@ -159,7 +159,7 @@ func (n *Node) effects(t app.Tx) *js.Effects {
 			if err != nil {
 				return "", err
 			}
-			return n.Gate.Certify(tx, request, from, days)
+			return n.CertifyForProposal(tx, request, from, days)
 		},
 		GenerateNetworkCertificate: func(validFrom string, days int) (string, error) {
 			from, err := identity.ParseTime(validFrom)

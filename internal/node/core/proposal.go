@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"synod"
 	"synod/internal/crypto/attest"
+	"synod/internal/crypto/identity"
 	"synod/internal/node/custody"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -50,6 +52,24 @@ func addsNoNode(before *kv.Tx, ws *kv.WriteSet) error {
 	return nil
 }
 
+// CertifyForProposal issues a certificate for a constitution, which can have written the node's row in tx.
+// On hardware, an attested node must have asked to join: allowed code also runs in the host's own service.
+func (b *Base) CertifyForProposal(tx tables.Reader, request string, from time.Time, days int) (string, error) {
+	csr, err := identity.ParseCSR(request)
+	if err != nil {
+		return "", err
+	}
+	id := identity.NodeIDOf(csr.PublicKey)
+	stored := b.Store.Begin()
+	defer stored.Release()
+	was, _ := stored.Get(tables.Nodes, []byte(id))
+	is, _ := Readable[tables.NodeInfo](tx, tables.Nodes, string(id))
+	if b.Gate.OnHardware() && attest.Format(is.QuoteInfo.Format) == attest.FormatSNP && !isAttested(was) {
+		return "", fmt.Errorf("node %s has not asked to join this service, or has left it: start a new node", id)
+	}
+	return b.Gate.Certify(tx, request, from, days)
+}
+
 // isAttested reports whether a row is of a node with SEV-SNP evidence that gets secrets, or waits for them.
 func isAttested(row []byte) bool {
 	var node tables.NodeInfo
@@ -61,14 +81,14 @@ func isAttested(row []byte) bool {
 // opening cannot rekey as a new service's does: its entry must link the secret to the lost service's.
 // origin is the service's first seqno as the node knows it: a constitution can write the service's row.
 func opensNoRecovery(before, after *kv.Tx, ws *kv.WriteSet, origin synod.SeqNo) error {
-	if origin == 1 {
-		return nil
-	}
 	was, _ := Readable[tables.ServiceInfo](before, tables.Service, string(tables.UnitKey()))
 	is, _ := Readable[tables.ServiceInfo](after, tables.Service, string(tables.UnitKey()))
 	open := was.Status == tables.ServiceOpen
-	if open != (is.Status == tables.ServiceOpen) || !open && writesTo(ws, tables.Shares) != nil {
-		return fmt.Errorf("the recovered service is %s: a proposal cannot change whether it is open, or issue shares before that", was.Status)
+	if open && is.Status != tables.ServiceOpen { // the application would go on, and new rules would get no new secret
+		return errors.New("the service is open: a proposal cannot undo that")
+	}
+	if origin != 1 && !open && (is.Status == tables.ServiceOpen || writesTo(ws, tables.Shares) != nil) {
+		return fmt.Errorf("the recovered service is %s: a proposal cannot open it, or issue shares before that", was.Status)
 	}
 	return nil
 }

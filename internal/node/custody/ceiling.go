@@ -51,7 +51,7 @@ func (g *Gate) hasCeiling(tx tables.Reader) bool {
 
 // checkCeiling returns an error if the ceiling keeps keys, secrets and certificates from a node.
 func (g *Gate) checkCeiling(tx tables.Reader, id synod.NodeID, q tables.QuoteInfo) error {
-	if id == g.id || !g.OnHardware() || g.record.has(id) {
+	if !g.OnHardware() || claimsSNP(q) && (id == g.id || g.record.has(id)) {
 		return nil
 	}
 	if _, err := g.onSNP(id, q); err != nil && g.hasCeiling(tx) {
@@ -61,10 +61,14 @@ func (g *Gate) checkCeiling(tx tables.Reader, id synod.NodeID, q tables.QuoteInf
 	return nil
 }
 
+// claimsSNP reports whether a row has the format of SEV-SNP. Only a join request adds such a row. Any other
+// can be a constitution's, with the ID of a known node and the host's encryption key.
+func claimsSNP(q tables.QuoteInfo) bool { return attest.Format(q.Format) == attest.FormatSNP }
+
 // onSNP returns what a node's SEV-SNP evidence proves. The join policy has judged it when the node
 // joined. Neither the host's clock nor a missing revocation list may cut a running node off later.
 func (g *Gate) onSNP(id synod.NodeID, q tables.QuoteInfo) (attest.Claims, error) {
-	if attest.Format(q.Format) != attest.FormatSNP {
+	if !claimsSNP(q) {
 		return attest.Claims{}, errors.New("it has no report of SEV-SNP")
 	}
 	return verify(attest.Verifier{SNP: snp.Verifier{Roots: g.node.Verifier().SNP.Roots, AllowExpired: true}}, id, q)

@@ -74,7 +74,7 @@ func (g *Gate) noteRow(id, row []byte) {
 
 // note records what the evidence of a node proves.
 func (g *Gate) note(id synod.NodeID, q tables.QuoteInfo) {
-	if g.record.has(id) {
+	if claimsSNP(q) && g.record.has(id) {
 		return
 	}
 	claims, err := g.onSNP(id, q)
