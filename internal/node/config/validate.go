@@ -111,10 +111,6 @@ func (k *checker) checkInterface(path string, i Interface) {
 	if i.PublishedAddress != "" {
 		k.address(path+".published_address", i.PublishedAddress)
 	}
-	if r := i.Redirections; r != nil {
-		k.checkResolver(path+".redirections.to_primary", r.ToPrimary)
-		k.checkResolver(path+".redirections.to_backup", r.ToBackup)
-	}
 	if i.Protocol != "tcp" && i.Protocol != "udp" {
 		k.fault(path+".protocol", "is %q, want tcp or udp", i.Protocol)
 	}
@@ -134,6 +130,22 @@ func (k *checker) checkInterface(path string, i Interface) {
 			k.fault(fmt.Sprintf("%s.accepted_endpoints[%d]", path, n), "is not a regular expression: %v", err)
 		}
 	}
+}
+
+// ValidateOnHardware returns an *Error if a static address for redirects is more than a host and a port.
+// On other nodes it may have a path, such as that of a proxy: their host can read all requests anyway.
+func (c *Config) ValidateOnHardware() error {
+	k := &checker{}
+	for _, name := range slices.Sorted(maps.Keys(c.Network.RPCInterfaces)) {
+		if r := c.Network.RPCInterfaces[name].Redirections; r != nil {
+			k.checkResolver("$.network.rpc_interfaces."+name+".redirections.to_primary", r.ToPrimary)
+			k.checkResolver("$.network.rpc_interfaces."+name+".redirections.to_backup", r.ToBackup)
+		}
+	}
+	if len(k.faults) > 0 {
+		return &Error{Faults: k.faults}
+	}
+	return nil
 }
 
 func (k *checker) checkResolver(path string, r *Resolver) {

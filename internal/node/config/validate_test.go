@@ -25,7 +25,10 @@ func TestAddressCannotChooseThePathOfARedirect(t *testing.T) {
 			"user:password@node:8000":     false,
 		} {
 			const bind = `"bind_address": "127.0.0.1:8000"`
-			_, err := Parse([]byte(strings.Replace(smallest, bind, bind+", "+fmt.Sprintf(format, address), 1)))
+			c, err := Parse([]byte(strings.Replace(smallest, bind, bind+", "+fmt.Sprintf(format, address), 1)))
+			if err == nil {
+				err = c.ValidateOnHardware()
+			}
 			if allowed && err != nil {
 				t.Errorf("%s %q: got %v, want no error", key, address, err)
 			}

@@ -53,6 +53,9 @@ func (p *platform) Find() error {
 		p.Revoked = tee.NewRevocations(p.machine, &p.cfg.Attestation, p.log)
 	}
 	if p.Guest != nil {
+		if err := p.cfg.ValidateOnHardware(); err != nil {
+			return &Error{ExitValidation, err}
+		}
 		p.driver = p.Guest
 		// There is no evidence yet. Every firmware derives the key of version 0; it seals nothing.
 		return p.checkSealing(func(string) (attest.SealingKey, error) { return p.SealingKey(snp.TCB{}.String()) })
