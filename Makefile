@@ -30,7 +30,7 @@ AZURE_DEPS     = e2e/azure/js/node_modules/.package-lock.json
 UNWATCHED      = synod/internal/script/js/engine modernc.org/sqlite/lib crypto/internal/fips140/nistec/fiat crypto/internal/fips140/bigmod
 RACE           = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -short -vet=off -timeout 30m $(UNWATCHED:%='-gcflags=%=-dwarf=false -race=false')
 
-.PHONY: help build portal examples portal-story example-shared-risk example-four-eyes example-registry run sandbox test check types vet unit unit-node lifecycle race lint model engine-check long mutants hostile hostile-mutants portability operator-test operator-rest fmt fuzz bench benchmarks bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images ccf-suites schemathesis soak upgrade release release-test generate sample needs setup tidy promises clean
+.PHONY: help build portal examples portal-story example-shared-risk example-four-eyes example-registry run sandbox test check types vet unit unit-portal unit-node lifecycle race lint model engine-check long mutants hostile hostile-mutants portability operator-test operator-rest fmt fuzz bench benchmarks bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images ccf-suites schemathesis soak upgrade release release-test generate sample needs setup tidy promises clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## / { n = split($$1, names, " "); for (i = 1; i <= n; i++) printf "%-21s%s\n", names[i], $$2 }' Makefile
@@ -62,11 +62,13 @@ vet: build ## go vet, also of the end-to-end tests
 types: portal $(SAMPLE_DEPS) $(EXAMPLE_DEPS) ## type checks of the portal and the examples
 	for project in examples/*/tsconfig.json examples/*/web/tsconfig.json; do examples/node_modules/.bin/tsc --noEmit -p $$project || exit; done
 
-unit: build $(SAMPLE_DEPS) ## unit tests of the portal, and of Go with -short, except those of unit-node
+unit: build $(SAMPLE_DEPS) ## unit tests of Go with -short, except those of unit-node
 	all=$$($(GO) list ./...) && $(GO) test -short -vet=off -timeout 20m $$(echo "$$all" | grep -vx synod/internal/node)
+
+unit-portal: portal ## unit tests of the portal
 	npm --prefix portal test
 
-unit-node: generate ## those of internal/node, which start whole services and mostly wait for them
+unit-node: generate ## the tests of internal/node, which start whole services; make check runs them with the race detector
 	$(GO) test -short -vet=off -timeout 20m -parallel 3 ./internal/node
 
 lifecycle: build $(SAMPLE_DEPS) ## one service on the real binaries: create, vote, write, receipt, kill a node, recover
