@@ -11,6 +11,7 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
 	"synod/internal/node/tee"
+	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
@@ -144,6 +145,32 @@ func TestRecordKeepsCodeOfRemovedNodes(t *testing.T) {
 	if got := verdictOn(t, s.outsideAnswers(s.nodes[0]), policy).Verdict; !strings.HasPrefix(got, "refused: join policy") {
 		t.Errorf("earlier code may join again: got %q, want a refused join policy", got)
 	}
+}
+
+// The host can govern a service with rules of its own, put the usual ones back, and hand it over.
+func TestRecordKeepsReplacedConstitutions(t *testing.T) {
+	t.Parallel()
+	s := newService(t)
+	s.on(allowedGuest(t))
+	s.startNodes(1)
+	first := s.outsideAnswers(s.nodes[0])
+	policy, err := evidence.Record(first, evidence.Options{Roots: snpRoot()})
+	succeeds(t, err)
+	wantVerifiedOrigin(t, verdictOn(t, first, policy), evidence.OK, "")
+
+	s.pass(client.Action{Name: "set_constitution", Args: object{"constitution": *first.Constitution + "// the host's"}})
+	s.pass(client.Action{Name: "set_constitution", Args: object{"constitution": *first.Constitution}})
+	s.replaceNodes(&load{}, allowedGuest(t))
+	answers := s.outsideAnswers(s.nodes[0])
+	wantUnprovenOrigin(t, verdictOn(t, answers, policy), "the constitution "+founding.ConstitutionDigest(*first.Constitution+"// the host's"))
+
+	recorded, err := evidence.Record(answers, evidence.Options{Roots: snpRoot()})
+	succeeds(t, err)
+	text, err := recorded.Encode()
+	succeeds(t, err)
+	policy, err = evidence.ParsePolicy(text)
+	succeeds(t, err)
+	wantVerifiedOrigin(t, verdictOn(t, answers, policy), evidence.OK, "")
 }
 
 func TestNoTableLiftsTheCeiling(t *testing.T) {

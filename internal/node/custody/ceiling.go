@@ -29,6 +29,8 @@ func (g *Gate) SetCeiling(tx *kv.Tx, want bool) (bool, error) {
 		want = g.hasCeiling(tx)
 	}
 	g.record.add(founding.Record{Ceiling: want, Sealing: allowed != 0})
+	constitution, _ := tx.Get(tables.Constitution, tables.UnitKey()) // and this one
+	g.noteConstitution(constitution)
 	return want, nil
 }
 

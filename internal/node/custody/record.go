@@ -56,10 +56,20 @@ func (g *Gate) watchHolders() {
 		})
 	}
 	watch(tables.Nodes, g.noteRow)
+	watch(tables.Constitution, func(_, row []byte) { g.noteConstitution(row) })
 	watch(tables.SealedResume, func(_, value []byte) {
 		var policy tables.SealedResumePolicy
 		g.record.add(founding.Record{Sealing: json.Unmarshal(value, &policy) != nil || policy.Allowed})
 	})
+}
+
+// noteConstitution records the text in the row of the constitution. It can issue shares and certificates
+// without a trace in the ledger, and later members cannot undo all that it has written.
+func (g *Gate) noteConstitution(row []byte) {
+	var text string
+	if json.Unmarshal(row, &text) == nil { // any other row runs no script
+		g.record.add(founding.Record{Constitutions: []string{founding.ConstitutionDigest(text)}})
+	}
 }
 
 // noteRow records the node in a row of the table of nodes, if it gets secrets.

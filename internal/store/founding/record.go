@@ -29,12 +29,14 @@ type Record struct {
 	Sealing bool `json:"sealing"`
 	// Virtual is set if a node without valid SEV-SNP evidence was trusted.
 	Virtual bool `json:"virtual"`
-	// Incomplete is set if a node that keeps no record has had the key, or if Code or Firmware is full.
+	// Incomplete is set if a node that keeps no record has had the key, or if a list but Chips is full.
 	Incomplete bool `json:"incomplete"`
 
 	Code     []Code     `json:"code"`
 	Firmware []Firmware `json:"firmware"`
 	Chips    []string   `json:"chips"` // a full list may lack some
+	// Constitutions has the digests of all that were in force. Like code, they decide who gets a secret.
+	Constitutions []string `json:"constitutions"`
 }
 
 // Code is a program on SEV-SNP, with the endorser of its utility VM if it has one.
@@ -66,7 +68,8 @@ func FirmwareOf(r *snp.Report) Firmware {
 func (r *Record) Add(other Record) {
 	r.Code, r.Firmware, r.Chips = union(r.Code, other.Code), union(r.Firmware, other.Firmware), union(r.Chips, other.Chips)
 	r.Ceiling, r.Sealing, r.Virtual = r.Ceiling || other.Ceiling, r.Sealing || other.Sealing, r.Virtual || other.Virtual
-	r.Incomplete = r.Incomplete || other.Incomplete || len(r.Code) == RecordMax || len(r.Firmware) == RecordMax
+	r.Constitutions = union(r.Constitutions, other.Constitutions)
+	r.Incomplete = r.Incomplete || other.Incomplete || max(len(r.Code), len(r.Firmware), len(r.Constitutions)) == RecordMax
 }
 
 func union[T comparable](list, more []T) []T {

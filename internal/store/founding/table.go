@@ -68,10 +68,15 @@ type State interface {
 	EachMap(visit func(name string, version synod.SeqNo, keys int) bool)
 }
 
+// ConstitutionDigest returns the name of a constitution in statements, records and policy files.
+func ConstitutionDigest(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:])
+}
+
 // DigestsOf returns the digests of a state. joinPolicy names the tables of the join policy.
 func DigestsOf(tx State, joinPolicy []string) (Digests, error) {
 	text, _, err := tables.GetJSON[string](tx, tables.Constitution, tables.UnitKey())
-	constitution := sha256.Sum256([]byte(text)) // as in policy files
 	members := []string{tables.MemberCerts, tables.MemberEncryptionKeys, tables.Members}
 	// A recovery replaces the service's identity. EachMap lacks the configuration that a first transaction writes.
 	others := slices.Concat(members, joinPolicy, []string{
@@ -85,7 +90,7 @@ func DigestsOf(tx State, joinPolicy []string) (Digests, error) {
 		return true
 	})
 	return Digests{
-		Constitution: hex.EncodeToString(constitution[:]),
+		Constitution: ConstitutionDigest(text),
 		Members:      digestOf(tx, members...),
 		JoinPolicy:   digestOf(tx, joinPolicy...),
 		Rules:        digestOf(tx, rules...),

@@ -20,6 +20,7 @@ const (
 	stepOrigin  = "key origin"
 	stepCeiling = "ceiling"
 	stepSealing = "sealing"
+	stepEarlier = "constitutions"
 )
 
 // newKeys is the way out if others may have the service's key.
@@ -60,10 +61,16 @@ func (r *Result) origin(a *Answers, node, service *x509.Certificate, o *Options)
 		s.Result, s.Text, s.Hint = NotCompared, o.noPolicy(), ""
 	} else if err := o.Policy.accepts(&record); err != nil {
 		s.Text, s.Hint = err.Error(), "if you still trust it, add it to snp_earlier in the policy file. Otherwise "+newKeys
+	} else if other := o.Policy.otherConstitutions(&record); len(other) > 0 {
+		s.Text = fmt.Sprintf("the constitution %.64s has been in force under the service's key", other[0])
+		s.Hint = "if you trust it, add it to constitution_earlier in the policy file. Otherwise start a new service, or audit the ledger and " + newKeys
 	} else {
 		s.Result, s.Hint = OK, ""
 	}
 	r.add(s)
+	if len(o.Policy.constitutions()) == 0 && len(record.Constitutions) > 1 {
+		r.add(Step{Name: stepEarlier, Value: strings.Join(record.Constitutions, ", "), Result: NotCompared, Text: "all of these have been in force, and the policy file names no constitution"})
+	}
 	if record.Ceiling {
 		r.add(Step{Name: stepCeiling, Value: "no vote can give the key to a virtual node", Result: OK})
 	} else {
@@ -107,6 +114,20 @@ func (p *Policy) accepts(record *founding.Record) error {
 		return fmt.Errorf("the record names only the first %d chips that have had the service's key", founding.RecordMax)
 	}
 	return nil
+}
+
+// constitutions returns the digests of those that may have been in force; none: all. p may be nil.
+func (p *Policy) constitutions() []string {
+	if p == nil || len(p.Constitution) == 0 {
+		return nil
+	}
+	return values(slices.Concat(p.Constitution, p.ConstitutionEarlier))
+}
+
+// otherConstitutions returns those in a record that the policy does not accept.
+func (p *Policy) otherConstitutions(record *founding.Record) []string {
+	accepted := p.constitutions()
+	return slices.DeleteFunc(slices.Clone(record.Constitutions), func(c string) bool { return accepted == nil || slices.Contains(accepted, c) })
 }
 
 // everAccepted returns what may have had the service's key at some time.

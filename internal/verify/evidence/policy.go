@@ -44,6 +44,8 @@ type Policy struct {
 	// applications (see Application.Digest), or "none".
 	Constitution []Value `json:"constitution,omitempty"`
 	Application  []Value `json:"application,omitempty"`
+	// ConstitutionEarlier is what may have been in force under the service's key, but may no longer be.
+	ConstitutionEarlier []Value `json:"constitution_earlier,omitempty"`
 }
 
 // Value is an accepted value with a comment for reviewers.
@@ -147,7 +149,7 @@ func (p *Policy) check() error {
 		digits int
 	}
 	lists := []list{{"service_keys", p.Service, sha256Digits}, {"constitution", p.Constitution, sha256Digits}, {"application", p.Application, sha256Digits}}
-	lists = append(lists, list{"node_join_policy", p.NodeJoinPolicy, sha256Digits})
+	lists = append(lists, list{"node_join_policy", p.NodeJoinPolicy, sha256Digits}, list{"constitution_earlier", p.ConstitutionEarlier, sha256Digits})
 	for _, c := range []struct {
 		name string
 		code *Code

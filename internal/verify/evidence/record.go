@@ -40,16 +40,19 @@ func Record(a *Answers, o Options) (*Policy, error) {
 			return nil, err
 		}
 	}
+	if a.Constitution != nil {
+		digest := sha256.Sum256([]byte(*a.Constitution))
+		p.Constitution = []Value{{hex.EncodeToString(digest[:]), "SHA-256 of the constitution"}}
+	}
 	if node, err := certificate([]byte(a.NodeCertificate)); err == nil {
 		if record, err := a.holders(node, service); err == nil { // otherwise no policy proves the keys' origin
 			if err := p.allowEarlier(&record); err != nil {
 				return nil, err
 			}
+			for _, digest := range p.otherConstitutions(&record) {
+				p.ConstitutionEarlier = append(p.ConstitutionEarlier, Value{digest, "was in force under the service's key"})
+			}
 		}
-	}
-	if a.Constitution != nil {
-		digest := sha256.Sum256([]byte(*a.Constitution))
-		p.Constitution = []Value{{hex.EncodeToString(digest[:]), "SHA-256 of the constitution"}}
 	}
 	if !a.Native && a.Endpoints != nil {
 		digest, err := a.application()
