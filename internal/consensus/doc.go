@@ -10,9 +10,8 @@
 // service (node).
 //
 // Invariants:
-//   - Nothing leaves the node before raft has accepted it. If raft refuses a batch, the
-//     batch is undone and its bytes never leave memory. So nobody ever sees two contents
-//     for the same pair of view and seqno.
+//   - The replica orders an entry only if raft will accept it, because requests can read it
+//     at once. So nobody ever sees two contents for the same pair of view and seqno.
 //   - An entry counts toward commit when it is on disk.
 //   - There are two commit levels: raft's commit and the service commit. The service
 //     commit is the newest signature that raft has committed. Only the second is shown

@@ -336,6 +336,9 @@ func sortedNames(m Membership) []uint64 {
 // proposeChange adds a change to the log. Raft must be able to read the change when it
 // accepts it. The bytes of the ledger entry replace it before it is written or sent.
 func (r *Replica) proposeChange(cc *pb.ConfChangeV2) {
+	if r.handsOver() {
+		return
+	}
 	if err := r.orderChange(cc); err != nil {
 		r.cfg.Logger.LogAttrs(context.Background(), levelFail, "no change of the configuration", attrErr(err))
 	}
@@ -351,17 +354,14 @@ func (r *Replica) orderChange(cc *pb.ConfChangeV2) error {
 		return err
 	}
 	defer p.Release()
-	before, id := r.last, synod.TxID{View: r.view, SeqNo: r.last + 1}
+	id := synod.TxID{View: r.view, SeqNo: r.last + 1}
 	entry, err := r.cfg.Machine.Order(p, id)
 	if err != nil {
 		return err
 	}
 	r.logged(id, p.WriteSet(), p.Size())
 	r.change = &change{seqno: id.SeqNo, entry: entry}
-	if err := r.propose([]*pb.Entry{{Type: pb.EntryConfChangeV2.Enum(), Data: marshal(cc)}}); err != nil {
-		r.undo(before)
-		return err
-	}
+	r.propose([]*pb.Entry{{Type: pb.EntryConfChangeV2.Enum(), Data: marshal(cc)}})
 	r.ordered.Store(uint64(r.last))
 	r.noteOrdered()
 	r.cfg.Logger.LogAttrs(context.Background(), levelInfo, "Changing the configuration", attrTx(id), slog.String("after", after.String()))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"synod"
@@ -180,6 +181,8 @@ drain:
 		refused = ErrNotPrimary
 	case r.full.Load():
 		refused = ErrFull
+	case r.handsOver():
+		refused = ErrDropped
 	}
 	if refused != nil {
 		for _, s := range r.batch {
@@ -188,7 +191,6 @@ drain:
 		return
 	}
 
-	before := r.last
 	entries, room := make([]*pb.Entry, 0, len(r.batch)), make([]pb.Entry, len(r.batch))
 	taken := r.batch[:0]
 	for _, s := range r.batch {
@@ -213,26 +215,26 @@ drain:
 		return
 	}
 	r.noteOrdered()
-	if err := r.propose(entries); err != nil {
-		r.undo(before)
-		r.cfg.Logger.LogAttrs(context.Background(), levelFail, "raft refused transactions",
-			attrSeqNo(before+1), attrErr(err))
-		for _, s := range taken {
-			s.reply(synod.TxID{}, ErrDropped)
-		}
-		return
-	}
+	r.propose(entries)
 	r.ordered.Store(uint64(r.last))
 	for _, s := range taken {
 		r.answerOrdered(s)
 	}
 }
 
-// propose passes entries to raft as one message. Raft either refuses all of them, or gives
-// them the positions at which they were ordered. checkPlaces verifies this before the
-// entries are written.
-func (r *Replica) propose(entries []*pb.Entry) error {
-	return r.raft.Step(&pb.Message{Type: pb.MsgProp.Enum(), From: new(r.cfg.ID), Entries: entries})
+// handsOver reports whether this leader has asked another node to take over. Raft refuses entries
+// meanwhile, so none may be ordered. Requests would read it under an ID that another entry gets if
+// the hand-over fails.
+func (r *Replica) handsOver() bool {
+	return r.raft.BasicStatus().LeadTransferee != raft.None
+}
+
+// propose passes entries to raft as one message. Raft gives them the positions at which they
+// were ordered. checkPlaces verifies this before the entries are written.
+func (r *Replica) propose(entries []*pb.Entry) {
+	if err := r.raft.Step(&pb.Message{Type: pb.MsgProp.Enum(), From: new(r.cfg.ID), Entries: entries}); err != nil {
+		panic(fmt.Sprintf("consensus: raft refused the entries up to %d: %s", r.last, err))
+	}
 }
 
 // checkPlaces panics unless raft has put every entry at the position in its bytes.
@@ -253,7 +255,7 @@ func (r *Replica) logged(id synod.TxID, ws *kv.WriteSet, size int) {
 	r.tail = append(r.tail, logged{id, ws, uint64(size)})
 }
 
-// undo removes every entry after seqno, because raft has refused or lost them.
+// undo removes every entry after seqno, because another leader has replaced them.
 func (r *Replica) undo(seqno synod.SeqNo) {
 	id := r.applied
 	for n := len(r.tail); n > 0; n = len(r.tail) {

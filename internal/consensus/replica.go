@@ -26,7 +26,7 @@ var (
 	// ErrNotPrimary is returned if this node is not the leader, or lost the leadership
 	// before the transaction was ordered. Nothing was recorded.
 	ErrNotPrimary = errors.New("this node is not the primary")
-	// ErrDropped is returned if raft refused the transaction for now. Nothing was recorded; the
+	// ErrDropped is returned while the leader hands over. Nothing was recorded; the
 	// caller may try again.
 	ErrDropped = errors.New("the transaction was refused by consensus")
 	// ErrTooMuch is returned while too many bytes are uncommitted. Nothing was recorded; the

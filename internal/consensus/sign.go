@@ -182,16 +182,15 @@ func (r *Replica) finishSign(res signResult) {
 
 // orderSignature adds a signature to the log as the next entry, and passes it to raft.
 func (r *Replica) orderSignature(sig *tree.Signature) error {
-	before := r.last
+	if r.handsOver() {
+		return ErrDropped
+	}
 	entry, err := r.cfg.Machine.OrderSignature(sig.WriteSet, sig.TxID)
 	if err != nil {
 		return err
 	}
 	r.logged(sig.TxID, sig.WriteSet, 0)
-	if err := r.propose([]*pb.Entry{{Data: entry}}); err != nil {
-		r.undo(before)
-		return err
-	}
+	r.propose([]*pb.Entry{{Data: entry}})
 	r.ordered.Store(uint64(r.last))
 	r.signedAt(sig)
 	return nil
