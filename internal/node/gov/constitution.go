@@ -19,6 +19,20 @@ var rescue = script{module: "rescue", source: rescueSource}
 // rescueHint is added to the error for all other proposals in this situation.
 const rescueHint = ". The constitution in force has to be replaced first: propose set_constitution and no other action, with the votes of all active members"
 
+// rescueWaits is added to the error while allActive keeps the rescue from deciding.
+const rescueWaits = ". Try again. If the constitution in force never loads, all members must become active before they can replace it"
+
+// allActive reports whether no member still has to become active. On hardware, the rescue waits for
+// that: the host's clock can keep any constitution from loading, and its operator is active first.
+func allActive(tx tables.Reader) bool {
+	all := true
+	err := tables.EachJSON(tx, tables.Members, func(_ string, m tables.MemberInfo) bool {
+		all = m.Status == tables.MemberActive
+		return all
+	})
+	return all && err == nil
+}
+
 // onlyReplaces reports whether a proposal replaces the constitution and does nothing else.
 func onlyReplaces(proposal any) bool {
 	text, _ := proposal.(string)

@@ -64,11 +64,15 @@ func (g *gov) call(c *app.Context, r run) (json.RawMessage, *tables.Failure, err
 		reason = tookTooLong
 	}
 	if thrown.NotLoaded && r.script.rules {
-		if onlyReplaces(r.args[0]) {
+		switch {
+		case !onlyReplaces(r.args[0]):
+			reason += rescueHint
+		case g.onHardware && !allActive(c.Tx()):
+			reason += rescueWaits
+		default:
 			r.script = rescue
 			return g.call(c, r)
 		}
-		reason += rescueHint
 	}
 	return nil, &tables.Failure{Reason: reason, Trace: thrown.Trace}, nil
 }
