@@ -3,6 +3,7 @@ package node_test
 import (
 	"crypto/tls"
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,7 +41,7 @@ func (s *service) outsideAnswers(r *running) *evidence.Answers {
 		NodeCertificate:    identity.CertPEM(conn.(*tls.Conn).ConnectionState().PeerCertificates[0].Raw),
 		ServiceCertificate: s.ServiceCertificate(), Nonce: []byte("12345678"), Native: true,
 		Attestation: get("/node/attestations/self" + nonce), Nodes: get("/node/attestations"), KeyHolders: get("/node/key_holders" + nonce),
-		JoinPolicy: get("/gov/service/join-policy?api-version=2024-07-01"),
+		JoinPolicy: get("/gov/service/join-policy?api-version=2024-07-01"), Constitution: new(string(get("/gov/service/constitution?api-version=2024-07-01"))),
 	}
 }
 
@@ -171,6 +172,51 @@ func TestRecordKeepsReplacedConstitutions(t *testing.T) {
 	policy, err = evidence.ParsePolicy(text)
 	succeeds(t, err)
 	wantVerifiedOrigin(t, verdictOn(t, answers, policy), evidence.OK, "")
+}
+
+// Without a rekey, the old sealed files fit the ledger with all that the host's constitution has written.
+func TestResumeHidesNoConstitution(t *testing.T) {
+	t.Parallel()
+	home := allowedGuest(t)
+	s := newService(t)
+	s.app = logapp.New()
+	s.on(home)
+	s.launch(s.startCommand(), s.folders())
+	s.open()
+	s.allowSealing(true)
+	first := s.outsideAnswers(s.nodes[0])
+	policy, err := evidence.Record(first, evidence.Options{Roots: snpRoot()})
+	succeeds(t, err)
+
+	// Too few members are active for new shares.
+	s.pass(client.Action{Name: "set_member", Args: object{"cert": s.members[2].CertPEM}})
+	s.pass(client.Action{Name: "set_constitution", Args: object{"constitution": *first.Constitution + "// the host's"}})
+	s.pass(client.Action{Name: "set_constitution", Args: object{"constitution": *first.Constitution}})
+	s.allCommitted()
+	next := killed(s, s)[0]
+	next.on(home)
+	next.launch(next.resumeCommand(), next.folders())
+	next.poll("the first transaction of the resume", func() error { // the service cannot open without shares
+		a, err := next.tryRequest(next.nodes[0], "main", "GET", "/node/ready/gov", "")
+		if err == nil && a.status != 204 {
+			return errRetry
+		}
+		return err
+	})
+	wantUnprovenOrigin(t, verdictOn(t, next.outsideAnswers(next.nodes[0]), policy), "")
+}
+
+// The portal gets the constitution's text from the managed service.
+func TestRecordedConstitutionIsListedBesideAnotherText(t *testing.T) {
+	t.Parallel()
+	s := openOn(t, allowedGuest(t))
+	answers := s.outsideAnswers(s.nodes[0])
+	want := founding.ConstitutionDigest(*answers.Constitution)
+	answers.Constitution = new("// what members expect")
+	steps := verdictOn(t, answers, nil).Steps
+	if !slices.ContainsFunc(steps, func(s evidence.Step) bool { return s.Name == "constitutions" && s.Value == want }) {
+		t.Errorf("got the steps %v, want one that lists %s", steps, want)
+	}
 }
 
 func TestNoTableLiftsTheCeiling(t *testing.T) {

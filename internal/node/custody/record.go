@@ -170,6 +170,10 @@ func (g *Gate) inheritSealed(tx *kv.Tx) {
 	}
 	sealer := founding.FirmwareOf(g.node.Claims.SNP)
 	sealer.TCB = g.unsealed.TCB
+	// A rekey needs a newer file. While it waits, other constitutions can have come and gone.
+	if at, _ := tx.VersionOfPreviousWrite(tables.Constitution, tables.UnitKey()); at > g.unsealed.Committed.SeqNo && tx.Has(tables.RekeyDue, tables.UnitKey()) {
+		given.Incomplete = true
+	}
 	g.record.add(given)
 	g.record.add(founding.Record{Sealing: true, Firmware: []founding.Firmware{sealer}})
 	tx.ForEach(tables.Nodes, func(id, row []byte) bool {

@@ -29,7 +29,8 @@ type Record struct {
 	Sealing bool `json:"sealing"`
 	// Virtual is set if a node without valid SEV-SNP evidence was trusted.
 	Virtual bool `json:"virtual"`
-	// Incomplete is set if a node that keeps no record has had the key, or if a list but Chips is full.
+	// Incomplete is set if a node that keeps no record has had the key, if a resume may have
+	// missed a constitution, or if a list but Chips is full.
 	Incomplete bool `json:"incomplete"`
 
 	Code     []Code     `json:"code"`

@@ -50,7 +50,8 @@ func (r *Result) origin(a *Answers, node, service *x509.Certificate, o *Options)
 	case record.Virtual:
 		s.Text = "a node without SEV-SNP evidence has had the service's key"
 	case record.Incomplete:
-		s.Text = "a node that keeps no record has had the service's key: a virtual one, or one of 0.1.0 or 0.2.0"
+		s.Text = "a node that keeps no record has had the service's key: a virtual one, or one of 0.1.0 or 0.2.0. " +
+			"Or the service has resumed from files that were sealed before its constitution was set"
 	}
 	if s.Text != "" {
 		r.add(s)
@@ -68,8 +69,10 @@ func (r *Result) origin(a *Answers, node, service *x509.Certificate, o *Options)
 		s.Result, s.Hint = OK, ""
 	}
 	r.add(s)
-	if len(o.Policy.constitutions()) == 0 && len(record.Constitutions) > 1 {
-		r.add(Step{Name: stepEarlier, Value: strings.Join(record.Constitutions, ", "), Result: NotCompared, Text: "all of these have been in force, and the policy file names no constitution"})
+	// The portal gets the text from the managed service. Only the record is signed.
+	other := func(c string) bool { return a.Constitution == nil || c != founding.ConstitutionDigest(*a.Constitution) }
+	if (!o.Policy.namesCode() || o.Policy.constitutions() == nil) && slices.ContainsFunc(record.Constitutions, other) {
+		r.add(Step{Name: stepEarlier, Value: strings.Join(record.Constitutions, ", "), Result: NotCompared, Text: "these have been in force: to compare them, name code and constitution in a policy file"})
 	}
 	if record.Ceiling {
 		r.add(Step{Name: stepCeiling, Value: "no vote can give the key to a virtual node", Result: OK})
@@ -77,7 +80,7 @@ func (r *Result) origin(a *Answers, node, service *x509.Certificate, o *Options)
 		r.add(Step{Name: stepCeiling, Result: NotCompared, Text: "the first node had attestation.allow_virtual_nodes: members can give the key to a virtual node"})
 	}
 	if record.Sealing {
-		r.add(Step{Name: stepSealing, Result: NotCompared, Text: "members have allowed sealing: the host can resume with an old record, which lacks later nodes"})
+		r.add(Step{Name: stepSealing, Result: NotCompared, Text: "members have allowed sealing: the host can resume with an old record, which lacks later nodes and constitutions"})
 	}
 }
 
