@@ -6,8 +6,8 @@ import (
 )
 
 // After sets the first entry of this service, if it recovers earlier services. Entries
-// before origin are installed unchanged. If the ledger secret of an entry is unknown, its
-// private part is left out. Call After before the machine is used.
+// before origin are installed unchanged. Only after Hide may the secret of their private part
+// be unknown. Call After before the machine is used.
 func (m *Machine) After(origin synod.SeqNo) { m.origin = origin }
 
 // Hide limits the store to public maps until Reveal. A recovery needs this, because the

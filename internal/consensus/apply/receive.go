@@ -64,6 +64,10 @@ func (m *Machine) Open(o *Opened, raw []byte) {
 	o.leaf = o.Entry.Leaf()
 }
 
+// errSecretLeftOut is the error for private writes that the store would never get. Nothing else shows
+// that they are missing: the Merkle root covers only their ciphertext.
+var errSecretLeftOut = errors.New("the response to the join request lacked the ledger secret for its private data: join again, through another node")
+
 // Take does the rest of Receive. The entry must be the next one of the log. If the ledger
 // secret for its position has changed since Open, Take opens the entry again.
 func (m *Machine) Take(o *Opened) (*Received, error) {
@@ -76,6 +80,9 @@ func (m *Machine) Take(o *Opened) (*Received, error) {
 		return nil, o.err
 	}
 	e, rec := o.Entry, &o.rec
+	if o.secret == nil && len(e.Cipher) > 0 && !m.hidden {
+		return nil, fmt.Errorf("entry %s: %w", e.TxID, errSecretLeftOut)
+	}
 	if e.TxID.SeqNo >= m.origin {
 		var err error
 		if rec.Signature, err = tree.Read(rec.ID, rec.WriteSet, m.Tree.Root); err == nil {
