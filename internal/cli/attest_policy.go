@@ -147,6 +147,9 @@ func (s *policySources) add(cmd *cobra.Command, env *Env, p *evidence.Policy) er
 			p.SNP = &evidence.SNP{Code: evidence.Code{Measurements: []evidence.Value{}}, TCB: []evidence.TCB{}} // to be filled in
 		}
 		p.SNP.HostData = nil
+		if p.SNPEarlier != nil {
+			p.SNPEarlier.HostData = []evidence.Value{}
+		}
 	}
 	for _, name := range s.container {
 		digest, err := securityPolicyDigest(name)
@@ -166,6 +169,7 @@ func (s *policySources) add(cmd *cobra.Command, env *Env, p *evidence.Policy) er
 		}
 		digest := sha256.Sum256([]byte(strings.Join(texts, "\n"))) // as nodes join them
 		p.Constitution = []evidence.Value{{Value: hex.EncodeToString(digest[:]), Comment: "SHA-256 of " + strings.Join(names, ", ")}}
+		p.ConstitutionEarlier = nil // the host may have chosen these
 	}
 	if s.app == "" {
 		return nil
