@@ -32,7 +32,7 @@ type StartSnapshot struct {
 	SignedBy string         // PEM of the service whose node signed it
 	previous bool           // at a join: signedBy is the previous service. Certificates cannot tell, because they are renewed
 	Evidence *ledger.Entry  // set for a snapshot of an earlier identity; see snapshot.Origin
-	Digest   [32]byte       // set by the first loadInto
+	Digest   [32]byte       // set by ChooseToJoin, or by the first LoadInto
 	Seqno    synod.SeqNo    // seqno of the state with which this node began, 0 without a snapshot; safe to read from any goroutine
 }
 
@@ -51,9 +51,13 @@ func (s *StartSnapshot) ChooseToJoin(ctx context.Context) error {
 			s.Log.LogAttrs(ctx, slog.LevelWarn, "failed to fetch a snapshot", slog.String("err", err.Error()))
 		}
 	}
+	var digest [32]byte
 	f, refused, err := s.Snapshots.Newest(func(f *snapshot.File) error {
 		return s.tryServices(ctx, func(service string) error {
-			_, err := snapshot.Verify(f, f.Size, snapshot.Trust{Service: []byte(service), Name: f.Name})
+			proof, err := snapshot.Verify(f, f.Size, snapshot.Trust{Service: []byte(service), Name: f.Name})
+			if err == nil { // a snapshot from after the join request could skip what the giver's record lacks
+				digest = proof.Digest
+			}
 			return err
 		})
 	})
@@ -64,7 +68,7 @@ func (s *StartSnapshot) ChooseToJoin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.File, s.Seqno = f, f.Name.SeqNo
+	s.File, s.Seqno, s.Digest = f, f.Name.SeqNo, digest
 	s.Info(ctx, "Joining from snapshot", slog.String("file", f.Path), slog.Uint64("seqno", uint64(f.Name.SeqNo)))
 	return nil
 }
