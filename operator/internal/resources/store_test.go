@@ -2,11 +2,14 @@ package resources
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	clientscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -30,11 +33,13 @@ func TestMain(m *testing.M) { apiserver.Main(m) }
 // newManager returns a manager for the API server of the tests, without other tests' resources.
 func newManager(t *testing.T, config *rest.Config) manager.Manager {
 	t.Helper()
-	m, err := manager.New(config, manager.Options{Metrics: server.Options{BindAddress: "0"}})
-	if err != nil {
+	// Not client-go's global scheme: a list request of the last test's cache may still read it.
+	scheme := runtime.NewScheme()
+	if err := errors.Join(clientscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
-	if err := v1alpha1.AddToScheme(m.GetScheme()); err != nil {
+	m, err := manager.New(config, manager.Options{Scheme: scheme, Metrics: server.Options{BindAddress: "0"}})
+	if err != nil {
 		t.Fatal(err)
 	}
 	direct, err := client.New(apiserver.Start(t), client.Options{Scheme: m.GetScheme()})
