@@ -179,8 +179,8 @@ func (s *StartSnapshot) TrustWithLedger(f *snapshot.File) snapshot.Trust {
 	return trust
 }
 
-// LoadInto loads the chosen snapshot. A recovery loads it twice, and can check its evidence and
-// its tag only the second time. So both times it must have the same content.
+// LoadInto loads the chosen snapshot, which must still have its Digest. A recovery loads it twice, and
+// can check its evidence and its tag only the second time.
 func (s *StartSnapshot) LoadInto(store *kv.Store, trust snapshot.Trust, chain *secrets.Chain) (*snapshot.Loaded, error) {
 	trust.Digest = s.Digest
 	loaded, err := snapshot.Load(s.File, s.File.Size, trust, chain, store)

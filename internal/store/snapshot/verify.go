@@ -27,7 +27,7 @@ var (
 	// ErrDigest is returned if the receipt is for another snapshot.
 	ErrDigest = errors.New("the snapshot's digest does not match its receipt")
 	// ErrReplaced is returned if the snapshot does not have Trust.Digest.
-	ErrReplaced = errors.New("the snapshot was replaced after the node had loaded its public part: start the node again")
+	ErrReplaced = errors.New("the snapshot was replaced after the node had verified it: start the node again")
 	// ErrEvidence is returned if the receipt's transaction does not record this snapshot.
 	ErrEvidence = errors.New("the snapshot's evidence is invalid")
 	// ErrInconsistent is returned if the tables in the snapshot contradict its head.
@@ -56,7 +56,7 @@ type Trust struct {
 	// if it has another key than Service can the snapshot be from CCF 7. Only then the
 	// weaker check of sameSecret is enough.
 	Running string
-	// Digest is the digest from an earlier Load of this file. Zero is not checked.
+	// Digest is the digest from an earlier Verify or Load of this file. Zero is not checked.
 	Digest [32]byte
 }
 
