@@ -54,6 +54,7 @@ type Gate struct {
 	excluded atomic.Uint64            // the last entry of the log, if that is a rekey without a secret for this node; otherwise 0
 	snapshot atomic.Pointer[Snapshot] // from which the tables come; nil if the node has read the whole ledger
 	recovery atomic.Pointer[recovery] // nil unless the node waits for the lost service's secrets
+	misled   atomic.Bool              // it waits for them in an open service, and stays unproven
 }
 
 // Node has the parts of a node that the gate reads.

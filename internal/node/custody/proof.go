@@ -88,6 +88,24 @@ func (g *Gate) watchCommits() {
 			g.noteLastSignature()
 		}
 	})
+	g.node.Store.OnCommit(tables.Service, g.noteOpening)
+}
+
+var errMisled = errors.New("the response to the join request said that the service is being recovered, but it is open: join again, through another node")
+
+// noteOpening finds a join response with a false recovery. A true one gives its nodes the lost secrets
+// before it opens. No label covers this claim of a former node, and a provisional primary would serve
+// the application without the rekeys that are due.
+func (g *Gate) noteOpening(id synod.TxID, w kv.MapWrites) {
+	if !g.joined || id.SeqNo < g.origin || g.recovery.Load() == nil {
+		return
+	}
+	for _, row := range w.Writes {
+		var info tables.ServiceInfo
+		if json.Unmarshal(row.Value, &info) == nil && info.Status == tables.ServiceOpen {
+			g.misled.Store(true)
+		}
+	}
 }
 
 // OnReceive must see each entry of another node that is added to the log. A rekey can follow the
@@ -107,7 +125,7 @@ func (g *Gate) OnReceive(id synod.TxID, ws *kv.WriteSet) {
 // root of each signature that it has committed.
 func (g *Gate) Authenticated() error {
 	anchor := synod.SeqNo(g.anchor.Load())
-	if anchor == 0 || anchor > 1 && g.node.Store.Compacted().SeqNo < anchor || g.snapshot.Load().lacksRecord() {
+	if anchor == 0 || anchor > 1 && g.node.Store.Compacted().SeqNo < anchor || g.snapshot.Load().lacksRecord() || g.misled.Load() {
 		return ErrUnproven
 	}
 	return nil
@@ -123,8 +141,11 @@ func (g *Gate) replaced(tx *kv.Tx) bool {
 }
 
 // Disproven returns an error if the node can never be proven, because the ledger does not record its
-// snapshot. Call it from a commit hook for the signature at seqno.
+// snapshot, or contradicts its join response. Call it from a commit hook for the signature at seqno.
 func (g *Gate) Disproven(seqno synod.SeqNo) error {
+	if g.misled.Load() {
+		return errMisled
+	}
 	if s := g.snapshot.Load(); s.lacksRecord() && seqno > s.Evidence.SeqNo {
 		return s.unrecorded()
 	}
