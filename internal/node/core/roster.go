@@ -14,6 +14,7 @@ import (
 	"synod/internal/consensus"
 	"synod/internal/crypto/identity"
 	"synod/internal/node/config"
+	"synod/internal/node/custody"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -70,7 +71,11 @@ func (r *roster) put(id synod.NodeID, info tables.NodeInfo) {
 	if err != nil {
 		return // the service does not accept such an ID
 	}
-	r.nodes[id], r.names[name] = info, id
+	r.nodes[id] = info
+	// A name has only 64 bits. A node that waits or has left does not take it from one that takes part.
+	if owner := r.nodes[r.names[name]]; custody.GetsSecrets(&info) || !custody.GetsSecrets(&owner) {
+		r.names[name] = id
+	}
 }
 
 // ApplyNodes handles a committed change of the table of nodes. It returns the removed

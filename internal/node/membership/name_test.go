@@ -21,7 +21,8 @@ import (
 )
 
 // Raft's names have 64 bits, so the host can find a key of its own with the name of an attested node. With
-// the service's key, it can introduce that key to a node that does not know the attested one yet.
+// the service's key, it can introduce that key to a node that does not know the attested one yet. While
+// virtual nodes may join, it can also get a row for it, which set_node_data writes again at any time.
 func TestOnlyTheOwnerOfARaftNameSpeaksInIt(t *testing.T) {
 	const self, name = 1, 0x2222222222222222
 	voter, impostor := synod.NodeID(strings.Repeat("2", 64)), synod.NodeID(strings.Repeat("2", 63)+"3")
@@ -31,9 +32,15 @@ func TestOnlyTheOwnerOfARaftNameSpeaksInIt(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for way, introduce := range map[string]func(*Peers){
-		"stranger":      func(p *Peers) { p.Roster.AddStranger(impostor, "127.0.0.1:1", "") },
-		"join response": func(p *Peers) { p.Roster.AddPeers(map[synod.NodeID]string{impostor: "127.0.0.1:1"}) },
+	stranger := func(p *Peers) { p.Roster.AddStranger(impostor, "127.0.0.1:1", "") }
+	for way, tc := range map[string]struct {
+		introduce func(*Peers)
+		row       string // the impostor's, written after the voter's
+	}{
+		"stranger":      {introduce: stranger},
+		"join response": {introduce: func(p *Peers) { p.Roster.AddPeers(map[synod.NodeID]string{impostor: "127.0.0.1:1"}) }},
+		"waiting node":  {stranger, `{"status":"Pending"}`},
+		"former node":   {stranger, `{"status":"Retired","retired_committed":true}`},
 	} {
 		t.Run(way, func(t *testing.T) {
 			answers := make(chan uint64, 3)
@@ -50,10 +57,17 @@ func TestOnlyTheOwnerOfARaftNameSpeaksInIt(t *testing.T) {
 				check(t, err)
 				p.Receive(from, b)
 			}
-			introduce(p)
+			tc.introduce(p)
 			heartbeat(impostor, 3) // it waits in the queue while the node learns of the voter
 			_, err = p.Roster.ApplyNodes(kv.MapWrites{Writes: []kv.Write{{Key: []byte(voter), Value: []byte(`{"status":"Trusted"}`)}}})
 			check(t, err)
+			if tc.row != "" {
+				_, err = p.Roster.ApplyNodes(kv.MapWrites{Writes: []kv.Write{{Key: []byte(impostor), Value: []byte(tc.row)}}})
+				check(t, err)
+			}
+			if owner, _ := p.Roster.ByRaftID(name); owner != voter {
+				t.Fatalf("the name belongs to %s, want the voter %s", string(owner), string(voter))
+			}
 			heartbeat(impostor, 4)
 			heartbeat(voter, 5)
 
