@@ -11,7 +11,7 @@ import { propose, reopen } from './intents'
 import { Fields } from './propose/fields'
 import { fill } from './propose/forms'
 import { digestOf, readKeys, readProposal, type Known } from './review'
-import { Uncompared } from './screens/share_check'
+import { Readers, Uncompared } from './screens/share_check'
 import { useSigner } from './screens/sign_key'
 import { prepare, toSign } from './screens/sign_message'
 import { checkStep } from './screens/timeline'
@@ -111,4 +111,13 @@ test.each([
 ])('a share for an identity that is pinned as %j has a warning: %s', (how, want) => {
   const shown = renderToStaticMarkup(createElement(Uncompared, { pin: { how, key: 'ab' } as never }))
   expect(shown.includes('not compared')).toBe(want)
+})
+
+test.each([
+  [true, true, ['hardware attests']],
+  [true, false, ['hardware attests', 'allow_virtual_nodes']],
+  [false, false, ['nodes are virtual']],
+])('a checked recovery with hardware %s and ceiling %s shows %j', (hardware, ceiling, want) => {
+  const shown = renderToStaticMarkup(createElement(Readers, { share: { hardware, checked: { ceiling } } as never }))
+  expect(['hardware attests', 'allow_virtual_nodes', 'nodes are virtual'].filter(s => shown.includes(s))).toEqual(want)
 })

@@ -9,8 +9,8 @@ import * as db from '../crypto/db'
 import { decryptShare, type Held } from '../crypto/keys'
 import { submitShare } from '../intents'
 import { Verifier, type EncryptedShare, type Expected, type Withheld } from '../verify/verifier'
-import { Button, Check, Cli, Dialog, Facts, Hash, Loading, Mark, ProblemView, plain } from '../ui/ui'
-import { CheckRecovery, Statement, Uncompared } from './share_check'
+import { Button, Check, Cli, Dialog, Facts, Hash, Loading, ProblemView, plain } from '../ui/ui'
+import { CheckRecovery, Readers, Statement, Uncompared } from './share_check'
 import { SignDialog } from './sign'
 import { toSign } from './sign_message'
 
@@ -185,20 +185,7 @@ export function SubmitShare({
       onDone={onDone}
       make={id => toSign('recovery_share', submitShare(n.status.appUri, id, share.sealed))}
     >
-      <p className="prose">
-        This browser decrypts the share, and encrypts it again for the nodes of the service.{' '}
-        {share.checked ? (
-          'The hardware attests that only code that your policy file allows can read it.'
-        ) : share.hardware ? (
-          'The hardware attests which program receives it. But the share is of release 0.2.0 or earlier, or of virtual nodes: the operator of the machines can get the secrets that it protects.'
-        ) : (
-          <>
-            <b>These nodes are virtual: the operator of their machines can read the share.</b> With{' '}
-            {threshold ?? 'enough'} shares <Mark kind="reported" />, the operator can decrypt all private data. Submit
-            the share only if you accept that.
-          </>
-        )}
-      </p>
+      <Readers share={share} threshold={threshold} />
       {share.checked && <Statement checked={share.checked} anchor={pin.anchor} />}
       {!share.hardware && others.length > 0 && (
         <p className="s-attention">

@@ -2,8 +2,8 @@
 import { useState } from 'react'
 import type { Anchor, Digests } from '../crypto/anchor'
 import type { Pin } from '../crypto/db'
-import { Button, Check, Dialog, Drop, Facts, Field, Hash, Notice, ProblemView } from '../ui/ui'
-import type { Checked, Expected, Withheld } from '../verify/verifier'
+import { Button, Check, Dialog, Drop, Facts, Field, Hash, Mark, Notice, ProblemView } from '../ui/ui'
+import type { Checked, EncryptedShare, Expected, Withheld } from '../verify/verifier'
 import { content } from './verify_evidence'
 
 // CheckRecovery asks for what only the member knows. check throws if the recovery is refused.
@@ -61,6 +61,32 @@ export function CheckRecovery({
     </Dialog>
   )
 }
+
+// Readers says who can read a share, and the secrets that it protects. A policy file can allow virtual code.
+export const Readers = ({ share, threshold }: { share: EncryptedShare; threshold?: number }) => (
+  <>
+    <p className="prose">
+      This browser decrypts the share, and encrypts it again for the nodes of the service.{' '}
+      {!share.hardware ? (
+        <>
+          <b>These nodes are virtual: the operator of their machines can read the share.</b> With{' '}
+          {threshold ?? 'enough'} shares <Mark kind="reported" />, the operator can decrypt all private data. Submit the
+          share only if you accept that.
+        </>
+      ) : share.checked ? (
+        'The hardware attests that only code that your policy file allows can read it.'
+      ) : (
+        'The hardware attests which program receives it. But the share is of release 0.2.0 or earlier, or of virtual nodes: the operator of the machines can get the secrets that it protects.'
+      )}
+    </p>
+    {share.hardware && share.checked && !share.checked.ceiling && (
+      <p className="s-attention">
+        The node has attestation.allow_virtual_nodes. If the join policy allows a virtual node and it is trusted, its
+        operator can read all private data.
+      </p>
+    )}
+  </>
+)
 
 const groups: [keyof Digests, string][] = [
   ['constitution', 'Constitution'],

@@ -145,6 +145,7 @@ export interface Checked {
   digest: string
   previous: { last: string; snapshot?: string }
   tables: Digests
+  ceiling: boolean // the keys go to no virtual node
 }
 
 // Withheld says that a share needs a check with a policy, or that the ledger lacks the anchor.
