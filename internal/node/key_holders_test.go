@@ -265,6 +265,54 @@ func TestFounderDeclinesCeilingVisibly(t *testing.T) {
 	wantUnprovenOrigin(t, verdictOn(t, s.outsideAnswers(s.nodes[0]), nil), "a node without SEV-SNP evidence")
 }
 
+// The portal and CCF's tools check nothing at the vote. Without shares, nobody would see that the ceiling is gone.
+func TestSealedFilesLiftNoCeiling(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		hadCeiling bool
+		want       string
+	}{
+		"after a service with a ceiling": {true, string(tables.RecoveryByShares)},
+		"after a service without one":    {false, string(tables.RecoveryLocalUnsealing)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			home := allowedGuest(t)
+			old := newService(t)
+			old.app = logapp.New()
+			old.on(home)
+			cfg := old.folders()
+			cfg["attestation"] = object{"allow_virtual_nodes": !c.hadCeiling}
+			old.launch(old.startCommand(), cfg)
+			old.open()
+			old.allowSealing(true)
+			old.record(1, "private")
+
+			s := killed(old, old)[0]
+			s.on(home)
+			command := s.recoverCommand()
+			set(command, s.path("sealed"), "recover", "previous_sealed_ledger_secret_location")
+			cfg = s.folders()
+			cfg["attestation"] = object{"allow_virtual_nodes": true}
+			s.launch(command, cfg)
+			s.governed()
+			s.pass(client.Action{Name: "transition_service_to_open", Args: object{"previous_service_identity": s.previous(), "next_service_identity": s.ServiceCertificate()}})
+			var got string
+			succeeds(t, json.Unmarshal(s.nodes[0].PublicRow(tables.LastRecoveryType, tables.UnitKey()), &got))
+			if got != c.want {
+				t.Fatalf("got a recovery by %s, want %s", got, c.want)
+			}
+			for i := range s.members {
+				if !c.hadCeiling || s.share(i).Enough() {
+					break
+				}
+			}
+			<-s.Opened()
+			s.wantRecord(1, "private")
+		})
+	}
+}
+
 // The host writes the configuration of the node that resumes.
 func TestResumeKeepsCeilingAndRecord(t *testing.T) {
 	t.Parallel()

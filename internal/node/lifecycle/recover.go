@@ -43,7 +43,7 @@ type previousService struct {
 	outcome     *recovery.Outcome // result for the public part; nil before it is read
 	resumed     bool              // the service keeps its key, and takes its secrets from sealed files
 	addsNoCode  bool              // the join policy allows this node, and stays as it is: sealed files may provide the secrets
-	notAllowed  error             // why the join policy keeps this node from using sealed files
+	notAllowed  error             // why this node must not use sealed files
 	before      int               // number of nodes that the service had
 }
 

@@ -2,12 +2,14 @@ package lifecycle
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"time"
 
 	"synod/internal/consensus/recovery"
 	"synod/internal/node/core"
+	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/sealing"
 	"synod/internal/store/tables"
@@ -31,9 +33,9 @@ func (r *PublicRecovery) previousSealed() *sealing.Dir {
 func (r *PublicRecovery) checkResume(tx *kv.Tx, out *recovery.Outcome) error {
 	if !r.Previous.resumed {
 		// No member checks a node that takes the ledger secret from sealed files. So on hardware,
-		// it either adds no code to the join policy, or it needs shares.
+		// it either allows no more than the lost service did, or it needs shares.
 		if r.Platform.Guest != nil && r.Config.Command.Recover.PreviousSealedSecretLocation != "" {
-			r.Previous.notAllowed = r.CheckOwnEvidence(tx)
+			r.Previous.notAllowed = r.checkUnsealing(tx)
 			r.Previous.addsNoCode = r.Previous.notAllowed == nil
 		}
 		return nil
@@ -61,6 +63,25 @@ func (r *PublicRecovery) checkResume(tx *kv.Tx, out *recovery.Outcome) error {
 	return r.WriteCertificates()
 }
 
+// checkUnsealing returns an error if the recovered service would give its keys to nodes that the lost one refused.
+func (r *PublicRecovery) checkUnsealing(tx *kv.Tx) error {
+	if err := r.CheckOwnEvidence(tx); err != nil {
+		return fmt.Errorf("the join policy of the ledger does not allow this node: %w", err)
+	}
+	if !r.Config.Attestation.AllowVirtualNodes {
+		return nil
+	}
+	row, err := founding.Current(tx)
+	if err != nil || row == nil { // CCF, 0.1.0 and 0.2.0 have no ceiling
+		return err
+	}
+	lost, err := founding.Parse(row.Statement)
+	if err == nil && lost.Ceiling {
+		err = errors.New("the lost service allowed no virtual nodes, but this node has attestation.allow_virtual_nodes")
+	}
+	return err
+}
+
 // useSealed gives the nodes the ledger secrets of the previous service from the sealed files. It
 // returns false without an error if no sealed files are configured.
 func (r *PublicRecovery) useSealed(tx *kv.Tx) (bool, error) {
@@ -68,7 +89,7 @@ func (r *PublicRecovery) useSealed(tx *kv.Tx) (bool, error) {
 		return false, nil
 	}
 	if err := r.Previous.notAllowed; err != nil {
-		return false, fmt.Errorf("the join policy of the ledger does not allow this node: %w", err)
+		return false, err
 	}
 	err := r.Gate.RecoverUnsealed(tx, r.previousSealed())
 	return err == nil, err
