@@ -4,7 +4,10 @@ import (
 	"errors"
 	"testing"
 
+	"synod"
+	"synod/internal/consensus/apply"
 	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 )
@@ -42,6 +45,54 @@ func TestFalseRecoveryHoldsBackNoRekey(t *testing.T) {
 		tx.Release()
 		if (signed == nil) != (c.want == nil) || (rekeyed == nil) != (c.want == nil) {
 			t.Errorf("%s: got %v for a signature and %v for the due rekey, want errors: %v", name, signed, rekeyed, c.want != nil)
+		}
+	}
+}
+
+// A former node can give a joining node the true secret with a false first seqno. In a link, that
+// would keep every later recovery from reading the ledger.
+func TestLinksTakeNoSeqnoFromJoinResponse(t *testing.T) {
+	recovered := func(p *testNode) {
+		p.origin = p.next().SeqNo
+		p.chain.Set(p.origin, secrets.SecretFrom([secrets.Size]byte{1}))
+	}
+	for name, c := range map[string]struct{ newSecret, link func(*testNode) }{
+		"rekey":                    {(*testNode).rekey, (*testNode).rekey},
+		"opening after a recovery": {recovered, func(n *testNode) { n.write(n.IssueShares) }},
+	} {
+		p, n := openService(t)
+		c.newSecret(p)
+		p.commit()
+		keys := p.keysFor(n)
+		again := keys.LedgerSecrets[1]
+		again.From++
+		keys.LedgerSecrets = append(keys.LedgerSecrets, again)
+		succeeds(t, n.Accept(keys, p.origin, false))
+		succeeds(t, n.BeginsFrom(nil))
+		p.write(put("x"))
+		p.commit()
+		succeeds(t, n.follow(p))
+		c.link(n)
+
+		stored := func(at synod.SeqNo) (tables.EncryptedPastSecret, bool, error) {
+			e, err := ledger.ParseEntry(n.log[at-1])
+			succeeds(t, err)
+			return apply.StoredSecret(e.PublicMaps)
+		}
+		last := secrets.Stored{At: n.node.Tree.Last()}
+		var err error
+		last.Row, _, err = stored(last.At)
+		succeeds(t, err)
+		_, newest := n.chain.Latest()
+		restored, err := secrets.Restore(newest, last, stored)
+		if err != nil {
+			t.Errorf("%s: a recovery gets %v, want the secrets", name, err)
+			continue
+		}
+		for _, want := range p.chain.All() {
+			if got, err := restored.At(want.From); err != nil || !got.Equal(want.Secret) {
+				t.Errorf("%s: a recovery gets another secret for entry %d (%v), want the one in use there", name, want.From, err)
+			}
 		}
 	}
 }

@@ -121,7 +121,11 @@ func (g *Gate) rekey(id synod.TxID, tx *kv.Tx) (*kv.WriteSet, error) {
 	if err != nil {
 		return nil, err
 	}
-	from, old := g.chain.Latest()
+	from, err := g.firstSeqno(tx)
+	if err != nil {
+		return nil, err
+	}
+	_, old := g.chain.Latest()
 	wrapped, err := next.Wrap(old)
 	if err != nil {
 		return nil, err

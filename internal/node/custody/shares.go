@@ -3,10 +3,12 @@ package custody
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"synod"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/kv"
+	"synod/internal/store/sealing"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 )
@@ -23,9 +25,16 @@ func (g *Gate) IssueShares(tx *kv.Tx) error {
 	if err := g.putShares(tx, latest.Secret, nil); err != nil {
 		return err
 	}
-	link := tables.EncryptedPastSecret{NextVersion: new(uint64(latest.From))}
-	if len(all) > 1 {
-		before := all[len(all)-2]
+	from, err := g.firstSeqno(tx)
+	if err != nil {
+		return err
+	}
+	link := tables.EncryptedPastSecret{NextVersion: new(uint64(from))}
+	if older := slices.DeleteFunc(all, func(e secrets.Entry) bool { return e.From >= from }); from > 1 && len(older) > 0 {
+		before := older[len(older)-1]
+		if lost, err := sealing.LatestSecret(tx); err == nil && lost < from {
+			before.From = lost
+		}
 		wrapped, err := latest.Secret.Wrap(before.Secret)
 		if err != nil {
 			return err
@@ -33,6 +42,16 @@ func (g *Gate) IssueShares(tx *kv.Tx) error {
 		link.PreviousLedgerSecret = &tables.PreviousSecret{EncryptedData: wrapped, PreviousSecretStoredVersion: newestLink(tx), Version: before.From}
 	}
 	return tables.PutJSON(tx, tables.HistoricalLedgerSecret, tables.UnitKey(), link)
+}
+
+// firstSeqno returns the first entry under the secret that follows the state of tx, for a link. The chain
+// has it from a join response, which a former node can send. A false link would prevent later recoveries.
+func (g *Gate) firstSeqno(tx *kv.Tx) (synod.SeqNo, error) {
+	if !tx.Has(tables.HistoricalLedgerSecret, tables.UnitKey()) {
+		return g.origin, nil
+	}
+	from, err := sealing.LatestSecret(tx)
+	return max(from, g.origin), err // until a recovered service opens, the link is the lost one's
 }
 
 // RefreshShares issues new shares of the same secret, after a change of the members or of the
