@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,10 +33,11 @@ type execution struct {
 	wait    wait
 	// patience is the time limit for waiting during the request; 0 means the usual limits.
 	patience     time.Duration
-	forwarded    bool   // another node sent it
-	linearizable bool   // must read the service's commit, or a later state
-	snapshot     *kv.Tx // the transaction to use, if it is not nil
-	place        *gate  // the gate at which the request has a place
+	forwarded    bool         // another node sent it
+	from         synod.NodeID // this other node
+	linearizable bool         // must read the service's commit, or a later state
+	snapshot     *kv.Tx       // the transaction to use, if it is not nil
+	place        *gate        // the gate at which the request has a place
 	course       course
 }
 
@@ -107,12 +109,15 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 	if len(e.Policies) > 0 {
 		caller, err := auth.Authenticate(c, e.Policies, x.server.cfg.Now(), x.sess.cache)
 		if err != nil {
-			return answerError(c, x.server.publicError(ctx, err)), nil
+			return cmp.Or(x.refuseRetired(tx), answerError(c, x.server.publicError(ctx, err))), nil
 		}
 		c.Caller = caller
 	}
 	err := e.Handler(c)
 	x.freeSlot() // the rest of the request waits, but does not compute
+	if resp := x.refuseRetired(tx); resp != nil {
+		return resp, nil
+	}
 	if tx != nil && tx.Touched() {
 		// A handler may compare a key's version with the commit. After a rollback the commit
 		// passes the same numbers with other transactions, and an undone write would look

@@ -12,6 +12,8 @@ import (
 	"synod/app"
 	"synod/internal/node/config"
 	"synod/internal/node/httpd"
+	"synod/internal/store/kv"
+	"synod/internal/store/tables"
 )
 
 // forward sends the request to the primary and returns its answer (CCF:
@@ -122,7 +124,7 @@ func (s *Server) HandleForwarded(ctx context.Context, from synod.NodeID, request
 		return s.holdAnswer(&forwardedAnswer{resp: httpd.AnswerNoMemory()}, r.req.Method, vital)
 	}
 	x := execution{
-		server: s, req: r.req, forwarded: true,
+		server: s, req: r.req, forwarded: true, from: from,
 		session: &httpd.Session{ID: r.sessionID, Interface: r.iface, ClientCert: r.req.ClientCert, Account: s.answers, Work: work},
 		sess:    &session{cache: s.forwardedCaches.of(from, r, s.cfg.UnknownTokenKey), view: r.view, seen: r.seen},
 		// The way back takes a part of the time.
@@ -140,11 +142,7 @@ func (s *Server) HandleForwarded(ctx context.Context, from synod.NodeID, request
 // admitForwarded reads a request of another node and counts it as being served. If it
 // refuses the request, it returns the answer.
 func (s *Server) admitForwarded(ctx context.Context, from synod.NodeID, request []byte) (*forwardedRequest, *app.Response) {
-	if s.cfg.Cluster == nil || !s.cfg.Cluster.Trusts(from) {
-		s.routing.distrusted.Add(1)
-		resp := retryLater(synod.Errorf(503, synod.CodeInvalidNodeState,
-			"Node %s is not trusted, so the primary refuses its requests. Use another node.", from))
-		resp.Close = true // so that the client connects to another node, which is trusted
+	if resp := s.refuseUntrusted(from); resp != nil {
 		return nil, resp
 	}
 	r, err := parseRequest(request)
@@ -164,6 +162,30 @@ func (s *Server) admitForwarded(ctx context.Context, from synod.NodeID, request 
 	}
 	s.routing.received.Add(1)
 	return r, nil
+}
+
+// refuseUntrusted returns the answer for a node that may not forward requests, or nil.
+func (s *Server) refuseUntrusted(from synod.NodeID) *app.Response {
+	if s.cfg.Cluster != nil && s.cfg.Cluster.Trusts(from) {
+		return nil
+	}
+	s.routing.distrusted.Add(1)
+	resp := retryLater(synod.Errorf(503, synod.CodeInvalidNodeState,
+		"Node %s is not trusted, so the primary refuses its requests. Use another node.", from))
+	resp.Close = true // so that the client connects to another node, which is trusted
+	return resp
+}
+
+// refuseRetired checks the sender of a forwarded request again, after the last read of the state. The host
+// can delay a request until after the rekey that follows its sender's retirement. tx may be nil.
+func (x *execution) refuseRetired(tx *kv.Tx) *app.Response {
+	if !x.forwarded {
+		return nil
+	}
+	if tx != nil && tx.Written() {
+		tx.Has(tables.Nodes, []byte(x.from)) // so the write conflicts with a retirement after this check
+	}
+	return x.server.refuseUntrusted(x.from)
 }
 
 // holdAnswer reserves memory for an answer to another node, until AnswerSent.
