@@ -51,7 +51,7 @@ linters:
             - synod$
             - synod/internal/crypto/cose
             - synod/internal/crypto/merkle
-            - synod/internal/crypto/textfile
+            - synod/internal/base/textfile
             - synod/receipt
         internal-store:
           list-mode: strict

@@ -206,12 +206,12 @@ func TestTidyImports(t *testing.T) {
 // alone as soon as they have a TLS configuration, and some interfaces do not.
 func TestTidyTransport(t *testing.T) {
 	for _, p := range listPackages(t) {
-		if p.ImportPath == "synod/internal/crypto/transport" || strings.HasPrefix(p.ImportPath, "synod/e2e") || strings.HasPrefix(p.ImportPath, "synod/tools") {
+		if p.ImportPath == "synod/internal/net/transport" || strings.HasPrefix(p.ImportPath, "synod/e2e") || strings.HasPrefix(p.ImportPath, "synod/tools") {
 			continue
 		}
 		for _, name := range p.GoFiles {
 			if strings.Contains(readText(t, path.Join(p.Dir, name)), "http.Transport{") {
-				t.Errorf("%s/%s makes an http.Transport: use internal/crypto/transport", p.ImportPath, name)
+				t.Errorf("%s/%s makes an http.Transport: use internal/net/transport", p.ImportPath, name)
 			}
 		}
 	}
@@ -310,7 +310,7 @@ func TestTidySecrets(t *testing.T) {
 	}
 	for name, field := range structs {
 		if !hidden[name] {
-			t.Errorf("%s has the secret %s and can be logged: embed redact.Struct (internal/crypto/redact)", name, field)
+			t.Errorf("%s has the secret %s and can be logged: embed redact.Struct (internal/base/redact)", name, field)
 		}
 	}
 }

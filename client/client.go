@@ -13,10 +13,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"synod/internal/base/redact"
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/anykey"
-	"synod/internal/crypto/redact"
-	"synod/internal/crypto/textfile"
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 )
 
 // Defaults of a Client.

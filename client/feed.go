@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"synod"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 const (

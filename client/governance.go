@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"synod"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // apiVersion is the version of the governance API that this package uses (CCF:

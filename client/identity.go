@@ -12,8 +12,8 @@ import (
 	"net/url"
 	"time"
 
-	"synod/internal/crypto/textfile"
-	"synod/internal/crypto/transport"
+	"synod/internal/base/textfile"
+	"synod/internal/net/transport"
 )
 
 // Identity describes a node and its service.

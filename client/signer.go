@@ -12,12 +12,12 @@ import (
 	"math/big"
 
 	"synod"
+	"synod/internal/base/redact"
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/leak"
-	"synod/internal/crypto/redact"
-	"synod/internal/crypto/textfile"
 )
 
 // Signer signs governance messages for one member. KeySigner has the key in memory; another

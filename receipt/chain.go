@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"synod"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // trusted returns the service's certificate.

@@ -11,7 +11,7 @@ import (
 	"io"
 
 	"synod"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // The limits of Parse.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/textfile"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
 )

@@ -13,7 +13,7 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/script/bundle"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/script/scaffold"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/script/bundle"
 	"synod/internal/script/localpage"
 	"synod/internal/script/unittest"

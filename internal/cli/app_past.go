@@ -9,7 +9,7 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/store/check"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"

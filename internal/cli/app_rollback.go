@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod"
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/script/bundle"
 )
 

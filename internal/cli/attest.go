@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest"
-	"synod/internal/crypto/hint"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/textfile"
 	"synod/internal/verify/evidence"
 )
 

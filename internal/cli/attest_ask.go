@@ -20,9 +20,9 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/crypto/hint"
-	"synod/internal/crypto/textfile"
-	"synod/internal/crypto/transport"
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
+	"synod/internal/net/transport"
 	"synod/internal/verify/evidence"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest"
-	"synod/internal/crypto/textfile"
 	"synod/internal/script/bundle"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/release"

@@ -16,8 +16,8 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/crypto/attest/snp"
-	"synod/internal/crypto/hint"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
 )

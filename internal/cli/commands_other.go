@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 )
 
 const rootLong = `synod has the tools of members, users, operators and auditors. They connect to

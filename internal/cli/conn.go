@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
-	"synod/internal/crypto/hint"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 	"synod/internal/store/keyfile"
 )
 

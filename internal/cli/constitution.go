@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/constitutions"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 	"synod/internal/script/conlint"
 )
 

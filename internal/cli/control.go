@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/crypto/hint"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"

@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/anykey"
-	"synod/internal/crypto/hint"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/textfile"
 )
 
 // readInput reads a file, or standard input for "-", as it is: it may be binary.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/keyfile"
 )

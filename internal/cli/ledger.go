@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod"
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 	"synod/internal/consensus/recovery"
-	"synod/internal/crypto/hint"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/textfile"
 	"synod/internal/store/check"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/report"

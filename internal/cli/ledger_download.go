@@ -18,7 +18,7 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/report"

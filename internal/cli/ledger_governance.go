@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/store/check"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/report"

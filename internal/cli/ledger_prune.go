@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"

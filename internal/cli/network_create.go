@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 	"synod/internal/managed/armclient"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )

@@ -14,7 +14,7 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // prepared is a governance request that waits for a signature made elsewhere,

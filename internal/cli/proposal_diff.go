@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/store/tables"
 	"synod/internal/verify/propdiff"
 )

@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/anykey"
-	"synod/internal/crypto/hint"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/leak"
-	"synod/internal/crypto/textfile"
 	"synod/internal/store/tables"
 )
 

@@ -16,8 +16,8 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/crypto/hint"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 	"synod/internal/verify/report"
 	"synod/receipt"
 )

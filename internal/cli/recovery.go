@@ -14,7 +14,7 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 	"synod/internal/store/keyfile"
 	"synod/internal/store/wholefile"
 )

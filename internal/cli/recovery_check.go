@@ -11,7 +11,7 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/store/founding"
 	"synod/internal/store/secrets"
 	"synod/internal/verify/evidence"

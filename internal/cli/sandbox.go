@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/constitutions"
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/lab/sandbox"
 	"synod/serve"
 )

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/crypto/hint"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 )
 
 // sandboxRules is the constitution that the flags ask for. One member alone need not vote.

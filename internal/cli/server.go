@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/server"
 	"synod/internal/node/systemd"

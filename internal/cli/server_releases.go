@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/leak"
-	"synod/internal/crypto/textfile"
 	"synod/internal/managed/provision"
 	"synod/internal/managed/server"
 	"synod/internal/verify/evidence"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )

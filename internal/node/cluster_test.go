@@ -18,7 +18,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/examples/logging/logapp"
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 	"synod/internal/store/tables"
 )
 

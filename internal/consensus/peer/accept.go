@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"synod"
-	"synod/internal/crypto/socket"
+	"synod/internal/net/socket"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"synod"
-	"synod/internal/crypto/socket"
+	"synod/internal/net/socket"
 )
 
 // The waiting time after a failed or broken connection. It starts with backoffMin and

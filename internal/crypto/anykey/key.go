@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"strings"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // blocksOf returns the PEM blocks of a file. Without any, the error says what the file is instead.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 )
 
 // participantDays is the validity of members' and users' certificates.

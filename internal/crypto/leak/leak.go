@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"synod/internal/crypto/hint"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 )
 
 // ErrPrivateKey is the error for a text with a private key. It continues a sentence.

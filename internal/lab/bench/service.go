@@ -17,7 +17,7 @@ import (
 	"synod/client"
 	"synod/constitutions"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 	"synod/internal/node/tee"
 )
 

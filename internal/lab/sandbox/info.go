@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/store/keyfile"
 	"synod/internal/store/wholefile"
 )

@@ -10,7 +10,7 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // Recovery names the directories of an earlier sandbox, which may be CCF's.

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/crypto/identity"
 	"synod/internal/script/sourcemap"
 )

@@ -15,7 +15,7 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/crypto/identity"
 	"synod/internal/node"
 	"synod/internal/node/config"

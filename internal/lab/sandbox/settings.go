@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 	"synod/internal/node/config"
 )
 

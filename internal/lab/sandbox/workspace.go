@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/store/ledger"
 )
 

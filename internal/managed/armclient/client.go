@@ -16,10 +16,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
+	"synod/internal/base/redact"
 	"synod/internal/crypto/leak"
-	"synod/internal/crypto/redact"
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 )
 
 // answerMax bounds an answer, in bytes.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 	"synod/internal/managed/model"
 )
 

@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 	"synod/internal/managed/model"
 	"synod/internal/managed/telemetry"
 )

@@ -19,7 +19,7 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 )
 
 // SignIn has the settings with which browsers sign in at the issuer, by the authorization code flow

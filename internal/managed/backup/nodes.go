@@ -18,9 +18,9 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/redact"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/redact"
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 	"synod/internal/store/ledger"
 )
 

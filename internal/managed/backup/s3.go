@@ -13,7 +13,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 )
 
 // S3 has the address and credentials of a store with the S3 protocol.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 	"synod/internal/managed/model"
 )
 

@@ -18,7 +18,7 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 )
 
 // mailTimeout bounds the delivery of one e-mail.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 )
 
 // tokenAnswerMax bounds the answer of a token endpoint, in bytes.

@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 )
 
 // connectTimeout bounds the time to connect to a receiver.

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 	"synod/internal/store/wholefile"
 )
 

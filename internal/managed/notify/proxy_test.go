@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 )
 
 func TestGuardHoldsBehindAProxy(t *testing.T) {

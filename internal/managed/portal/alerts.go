@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"

@@ -6,7 +6,7 @@ import (
 	"io"
 	"net/http"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // decode reads a JSON body of at most limit bytes. It refuses a key that appears twice: a gateway may take

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"synod/client"
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 )
 
 // localCookie stands for the control plane's session cookie on a member's own

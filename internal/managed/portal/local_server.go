@@ -13,7 +13,7 @@ import (
 	"net/url"
 	"time"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 )
 
 // ErrNotLoopback means that other machines could reach the address for the portal.

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"synod/client"
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/backup"

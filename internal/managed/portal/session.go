@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
 )

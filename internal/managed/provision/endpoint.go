@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 )
 
 const (

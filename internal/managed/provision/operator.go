@@ -14,9 +14,9 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/redact"
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/redact"
 	"synod/internal/store/wholefile"
 )
 

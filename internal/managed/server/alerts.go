@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"synod/client"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"

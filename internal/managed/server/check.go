@@ -20,10 +20,10 @@ import (
 	"syscall"
 	"time"
 
-	"synod/internal/crypto/transport"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"
 	"synod/internal/managed/server/credentials"
+	"synod/internal/net/transport"
 )
 
 // Limits of the checks.

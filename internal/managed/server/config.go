@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // Config is the configuration file of a managed service, JSON. docs/managed-service.md

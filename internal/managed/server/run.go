@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"synod/client"
-	"synod/internal/crypto/hint"
-	"synod/internal/crypto/redact"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/hint"
+	"synod/internal/base/redact"
+	"synod/internal/base/textfile"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"

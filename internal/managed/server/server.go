@@ -19,7 +19,7 @@ import (
 
 	_ "modernc.org/sqlite" // the store's driver
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"

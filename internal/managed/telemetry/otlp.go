@@ -23,7 +23,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 	"synod/internal/store/keyfile"
 )
 

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"strings"
 
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/leak"
-	"synod/internal/crypto/textfile"
 	"synod/internal/store/hostfile"
 )
 

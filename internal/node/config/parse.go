@@ -1,6 +1,6 @@
 package config
 
-import "synod/internal/crypto/textfile"
+import "synod/internal/base/textfile"
 
 // Parse reads the text of a configuration file. The error is an *Error with all faults of
 // the text.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 const rootPath = "$"

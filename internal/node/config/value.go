@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // depthMax bounds nesting: a configuration has about eight levels.

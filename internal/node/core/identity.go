@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/redact"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/merkle"
-	"synod/internal/crypto/redact"
 	"synod/internal/node/custody"
 	"synod/internal/store/tables"
 	"synod/receipt"

@@ -13,9 +13,9 @@ import (
 	"sync/atomic"
 
 	"synod"
+	"synod/internal/base/redact"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/redact"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/sealing"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"synod"
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 	"synod/internal/store/founding"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"synod"
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 	"synod/internal/node/join"
 	"synod/internal/store/ledger"
 )

@@ -11,7 +11,7 @@ import (
 	"syscall"
 
 	"synod"
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 	"synod/internal/store/hostfile"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"synod"
 	"synod/app"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // pathID returns an ID from the path: 64 hex characters in any case.

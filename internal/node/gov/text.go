@@ -7,7 +7,7 @@ import (
 
 	"synod"
 	"synod/app"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 var errMarked = errors.New("the text begins with a byte-order mark, or is UTF-16: sign it as UTF-8 without a mark")

@@ -7,7 +7,7 @@ import (
 	"net"
 	"net/netip"
 
-	"synod/internal/crypto/socket"
+	"synod/internal/net/socket"
 )
 
 // admit makes a session from an accepted connection, or closes it and returns nil (CCF:

@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/textfile"
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
 	"synod/internal/store/sealing"

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 	"synod/internal/node/core"
 	"synod/internal/node/filesync"
 	"synod/internal/node/join"

@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 )
 
 const (

@@ -16,9 +16,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest/snp"
-	"synod/internal/crypto/textfile"
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 	"synod/internal/node/config"
 	"synod/internal/store/hostfile"
 	"synod/internal/store/ledger"

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest/snp"
-	"synod/internal/crypto/textfile"
 	"synod/internal/node/config"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sort"
 	"strings"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // Bundle is the argument of the set_js_app action (CCF: include/ccf/js/bundle.h).

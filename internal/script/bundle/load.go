@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"os"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // Load builds the application in a folder, or reads a bundle.json. A bundle.json has no

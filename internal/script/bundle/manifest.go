@@ -10,7 +10,7 @@ import (
 	"sort"
 	"strings"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // endpoint is what the packer needs to know of one entry of app.json.

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"synod"
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 )
 
 // pagePath is the address of an application's endpoint GET /.

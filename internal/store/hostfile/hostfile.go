@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // ErrRefused is the error for a link, a FIFO, a device, or a file or directory of the kernel.

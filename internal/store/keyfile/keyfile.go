@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"time"
 
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/textfile"
 	"synod/internal/store/wholefile"
 )
 

@@ -12,9 +12,9 @@ import (
 	"path/filepath"
 
 	"synod"
+	"synod/internal/base/redact"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/redact"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 )

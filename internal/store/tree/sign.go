@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/redact"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/merkle"
-	"synod/internal/crypto/redact"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )

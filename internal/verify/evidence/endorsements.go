@@ -10,8 +10,8 @@ import (
 	"net/url"
 	"slices"
 
-	"synod/internal/crypto/hint"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 )
 
 // endorsementsMax is the maximum number of certificates and of revocation lists.

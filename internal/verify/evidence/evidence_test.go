@@ -12,8 +12,8 @@ import (
 	"time"
 	"unicode/utf16"
 
+	"synod/internal/base/hint"
 	"synod/internal/crypto/attest"
-	"synod/internal/crypto/hint"
 	"synod/internal/verify/evidence"
 )
 

@@ -12,10 +12,10 @@ import (
 	"strconv"
 	"strings"
 
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
-	"synod/internal/crypto/hint"
-	"synod/internal/crypto/textfile"
 )
 
 // policyFormat is the value of Policy.Format.

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
-	"synod/internal/crypto/hint"
-	"synod/internal/crypto/textfile"
 )
 
 // recordedMax is the maximum number of reports in one input: a service's nodes.

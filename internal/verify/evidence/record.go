@@ -10,9 +10,9 @@ import (
 	"maps"
 	"slices"
 
+	"synod/internal/base/hint"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
-	"synod/internal/crypto/hint"
 )
 
 // Record returns a policy that allows what a service runs now: the code of its nodes, what may

@@ -13,10 +13,10 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/textfile"
 )
 
 // Answers are what a node says about itself and its service.

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 	"synod/internal/node/config"
 	"synod/internal/script/bundle"
 )

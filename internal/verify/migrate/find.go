@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 	"synod/internal/store/ledger"
 )
 

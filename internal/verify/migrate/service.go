@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/textfile"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/store/tree"

@@ -18,7 +18,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // sumsMax is the maximum size of the sums and of their signature, in bytes.

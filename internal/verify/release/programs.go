@@ -14,7 +14,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 )
 
 // Program is a program for Linux in a release. Its SHA-256 is the host data of virtual nodes

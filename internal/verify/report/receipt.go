@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/base/textfile"
 	"synod/internal/crypto/merkle"
-	"synod/internal/crypto/textfile"
 	"synod/receipt"
 )
 

@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/operator/api/v1alpha1"
 )
 

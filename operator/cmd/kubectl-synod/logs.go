@@ -16,7 +16,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/podlog"
 )

@@ -17,7 +17,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 )
 
 // Exit codes, as in the command synod.

@@ -39,10 +39,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
-	"synod/internal/crypto/transport"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/provision"
 	managed "synod/internal/managed/server"
+	"synod/internal/net/transport"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/pods"
 	"synod/operator/internal/resources"

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/crypto/identity"
-	"synod/internal/crypto/transport"
 	"synod/internal/managed/provision"
+	"synod/internal/net/transport"
 	"synod/operator/api/v1alpha1"
 )
 

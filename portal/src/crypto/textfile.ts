@@ -1,4 +1,4 @@
-// Text files as people save them: the rule of the Go package internal/crypto/textfile.
+// Text files as people save them: the rule of the Go package internal/base/textfile.
 
 import { decodePEM, encodePEM } from './pem'
 

@@ -14,7 +14,7 @@ import (
 	"net"
 	"net/http"
 
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 )
 
 // answerMax bounds the body of an answer in the console, in bytes.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"syscall/js"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 	"synod/internal/verify/evidence"
 )
 

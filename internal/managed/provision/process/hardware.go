@@ -7,7 +7,7 @@ import (
 	"os"
 	"regexp"
 
-	"synod/internal/crypto/transport"
+	"synod/internal/net/transport"
 )
 
 // endorsementsDir keeps the certificates of the processor for all nodes of a network. It is

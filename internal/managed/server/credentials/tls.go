@@ -21,8 +21,8 @@ import (
 	"sync"
 	"time"
 
-	"synod/internal/crypto/redact"
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/redact"
+	"synod/internal/base/textfile"
 	"synod/internal/store/keyfile"
 	"synod/internal/store/wholefile"
 )

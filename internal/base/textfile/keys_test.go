@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 func TestKeysThatWouldBeLostAreNamed(t *testing.T) {

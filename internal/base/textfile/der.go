@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"synod/internal/crypto/hint"
+	"synod/internal/base/hint"
 )
 
 // FormatError is the error for a key or a certificate in a format that has to be converted.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"synod/internal/crypto/textfile"
+	"synod/internal/base/textfile"
 )
 
 // utf16le is a text as PowerShell's > writes it.

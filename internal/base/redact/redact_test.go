@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"synod/internal/crypto/redact"
+	"synod/internal/base/redact"
 )
 
 type credentials struct {
