@@ -118,8 +118,8 @@ fuzz: generate ## every fuzz target for FUZZTIME
 bench: build ## figures beside their goals; CCF_BIN=DIR compares with a build of CCF, BENCH_FLAGS go to synod bench
 	tools/bench $(if $(CCF_BIN),--ccf-bin '$(CCF_BIN)') $(BENCH_FLAGS)
 
-benchmarks: ## the same, and write the figures and plots into docs/benchmarks.md
-	$(MAKE) bench BENCH_FLAGS='--page docs/benchmarks.md $(BENCH_FLAGS)'
+benchmarks: ## the same, and write the figures and plots into docs/internals/benchmarks.md
+	$(MAKE) bench BENCH_FLAGS='--page docs/internals/benchmarks.md $(BENCH_FLAGS)'
 
 bench-managed: build ## the managed service with 100 networks: its API's times, what it costs at rest
 	$(GO) test ./internal/managed/azure -run '^$$' -bench HundredNetworks -benchtime 5000x
@@ -195,7 +195,7 @@ $(EXAMPLE_DEPS): examples/package-lock.json
 $(AZURE_DEPS): e2e/azure/js/package-lock.json
 	npm --prefix e2e/azure/js ci --no-audit --no-fund
 
-tidy: generate ## rewrite what is made from the code: docs/contributing/limits.md, docs/reference, depguard rules
+tidy: generate ## rewrite what is made from the code: docs/internals/limits.md, docs/reference, depguard rules
 	$(GO) -C tools/release mod tidy
 	$(GO) -C operator mod tidy
 	$(GO) -C examples/bank mod tidy

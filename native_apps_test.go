@@ -75,7 +75,7 @@ func TestQuotedCode(t *testing.T) {
 func TestTidyVersion(t *testing.T) {
 	named := regexp.MustCompile(`(synod(?:-node|\.git)?[-_:@]v?)[0-9]+\.[0-9]+\.[0-9]+`)
 	newest := promises.Releases[len(promises.Releases)-1]
-	for _, page := range []string{"docs/native-apps.md", "docs/install.md"} {
+	for _, page := range []string{"docs/develop/go.md", "docs/start/install.md"} {
 		old := readText(t, page)
 		text := named.ReplaceAllString(old, "${1}"+newest)
 		switch {

@@ -21,7 +21,7 @@ import (
 )
 
 // The project's conventions as a test over its own files. What is made from
-// the code (docs/contributing/limits.md, the depguard rules of .golangci.yml) is rewritten
+// the code (docs/internals/limits.md, the depguard rules of .golangci.yml) is rewritten
 // by -update and reviewed as a diff.
 
 var update = flag.Bool("update", false, "rewrite the files that are made from the code")
@@ -483,7 +483,7 @@ func parsed(t *testing.T, fn func(p pkg, file *ast.File, set *token.FileSet)) {
 
 var limitName = regexp.MustCompile(`^([mM]ax|[dD]efault)[A-Z]|(Max|Limit|Min|Timeout|Interval)$`)
 
-// TestTidyLimits keeps docs/contributing/limits.md the list of the constants that bound or
+// TestTidyLimits keeps docs/internals/limits.md the list of the constants that bound or
 // default something.
 func TestTidyLimits(t *testing.T) {
 	var b strings.Builder
@@ -507,13 +507,13 @@ sizes are in bytes unless the constant's comment says otherwise.
 			}
 		}
 	})
-	if b.String() == readText(t, "docs/contributing/limits.md") {
+	if b.String() == readText(t, "docs/internals/limits.md") {
 		return
 	}
 	if !*update {
-		t.Fatal("docs/contributing/limits.md is not what the constants say: run make tidy")
+		t.Fatal("docs/internals/limits.md is not what the constants say: run make tidy")
 	}
-	writeFile(t, "docs/contributing/limits.md", b.String())
+	writeFile(t, "docs/internals/limits.md", b.String())
 }
 
 func writeLimit(b *strings.Builder, p pkg, decl *ast.GenDecl, spec *ast.ValueSpec, set *token.FileSet) {
@@ -541,9 +541,9 @@ func writeLimit(b *strings.Builder, p pkg, decl *ast.GenDecl, spec *ast.ValueSpe
 }
 
 // TestTidyGoroutines wants each function that starts a goroutine named in
-// docs/contributing/goroutines.md.
+// docs/internals/goroutines.md.
 func TestTidyGoroutines(t *testing.T) {
-	page := readText(t, "docs/contributing/goroutines.md")
+	page := readText(t, "docs/internals/goroutines.md")
 	parsed(t, func(p pkg, file *ast.File, set *token.FileSet) {
 		for _, decl := range file.Decls {
 			fn, ok := decl.(*ast.FuncDecl)
@@ -562,7 +562,7 @@ func TestTidyGoroutines(t *testing.T) {
 				return true
 			})
 			if name := path.Base(p.ImportPath) + "." + functionName(fn); starts && !strings.Contains(page, "`"+name+"`") {
-				t.Errorf("%s: %s starts a goroutine that docs/contributing/goroutines.md does not name", set.Position(fn.Pos()), name)
+				t.Errorf("%s: %s starts a goroutine that docs/internals/goroutines.md does not name", set.Position(fn.Pos()), name)
 			}
 		}
 	})
@@ -625,15 +625,15 @@ func TestTidyWalks(t *testing.T) {
 
 // TestTidyErrorCodes wants every code on the wire documented.
 func TestTidyErrorCodes(t *testing.T) {
-	page := readText(t, "docs/errors.md")
+	page := readText(t, "docs/reference/errors.md")
 	for _, m := range regexp.MustCompile(`(?m)^\tCode\w+\s+= "(\w+)"`).FindAllStringSubmatch(readText(t, "errors.go"), -1) {
 		if !strings.Contains(page, "| `"+m[1]+"` |") {
-			t.Errorf("docs/errors.md does not list %s", m[1])
+			t.Errorf("docs/reference/errors.md does not list %s", m[1])
 		}
 	}
 }
 
-// TestTidyThreats wants every test that docs/threat-model.md names to exist.
+// TestTidyThreats wants every test that docs/security/threat-model.md names to exist.
 func TestTidyThreats(t *testing.T) {
 	exists := map[string]bool{}
 	sources(t, func(name, text string) {
@@ -644,37 +644,37 @@ func TestTidyThreats(t *testing.T) {
 			exists[path.Base(path.Dir(name))+"."+m[1]] = true
 		}
 	})
-	named := regexp.MustCompile("`(\\w+\\.Test\\w+)`").FindAllStringSubmatch(readText(t, "docs/threat-model.md"), -1)
+	named := regexp.MustCompile("`(\\w+\\.Test\\w+)`").FindAllStringSubmatch(readText(t, "docs/security/threat-model.md"), -1)
 	if len(named) == 0 {
-		t.Error("docs/threat-model.md names no test")
+		t.Error("docs/security/threat-model.md names no test")
 	}
 	for _, m := range named {
 		if !exists[m[1]] {
-			t.Errorf("docs/threat-model.md names %s, which does not exist", m[1])
+			t.Errorf("docs/security/threat-model.md names %s, which does not exist", m[1])
 		}
 	}
 }
 
 // TestTidyDependencies wants a line with the reason for every library.
 func TestTidyDependencies(t *testing.T) {
-	page := readText(t, "docs/dependencies.md")
+	page := readText(t, "docs/security/trusted-base.md")
 	for library := range libraryTable(t) {
 		if !strings.Contains(page, "`"+library+"`") {
-			t.Errorf("docs/dependencies.md does not mention %s", library)
+			t.Errorf("docs/security/trusted-base.md does not mention %s", library)
 		}
 	}
 }
 
 // TestTidyDecisions wants the index of decisions complete.
 func TestTidyDecisions(t *testing.T) {
-	page := readText(t, "docs/contributing/decisions/README.md")
-	files, err := os.ReadDir("docs/contributing/decisions")
+	page := readText(t, "docs/internals/decisions/README.md")
+	files, err := os.ReadDir("docs/internals/decisions")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, f := range files {
 		if f.Name() != "README.md" && !strings.Contains(page, "("+f.Name()+")") {
-			t.Errorf("docs/contributing/decisions/README.md does not list %s", f.Name())
+			t.Errorf("docs/internals/decisions/README.md does not list %s", f.Name())
 		}
 	}
 }

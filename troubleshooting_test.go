@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestTroubleshootingPage wants every message that docs/troubleshooting.md explains to
+// TestTroubleshootingPage wants every message that docs/operate/troubleshooting.md explains to
 // stand in the code. A message is a code span in the first column of a table, and … in
 // it is a value.
 func TestTroubleshootingPage(t *testing.T) {
@@ -22,12 +22,12 @@ func TestTroubleshootingPage(t *testing.T) {
 	cell := regexp.MustCompile("(?m)^\\| ([^|]*`[^|]*) \\|")
 	span := regexp.MustCompile("`([^`]*)`")
 	found := 0
-	for _, first := range cell.FindAllStringSubmatch(readText(t, "docs/troubleshooting.md"), -1) {
+	for _, first := range cell.FindAllStringSubmatch(readText(t, "docs/operate/troubleshooting.md"), -1) {
 		for _, message := range span.FindAllStringSubmatch(first[1], -1) {
 			found++
 			for part := range strings.SplitSeq(message[1], "…") {
 				if part = strings.TrimSpace(part); !strings.Contains(text, part) && !slices.Contains(foreign, part) {
-					t.Errorf("docs/troubleshooting.md explains %q, and %q is not in the code: take the message's present words", message[1], part)
+					t.Errorf("docs/operate/troubleshooting.md explains %q, and %q is not in the code: take the message's present words", message[1], part)
 				}
 			}
 		}

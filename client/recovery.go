@@ -89,13 +89,13 @@ func (s *SubmittedShares) Enough() bool { return s.Full || s.Submitted >= s.Thre
 // SubmitShare sends this member's decrypted recovery share. Whoever has the key of the
 // client's service certificate can read it, and in a recovery the operator chooses that
 // certificate. For a service on hardware, check the founding statement
-// (docs/formats/founding.md), and use SubmitEncryptedShare.
+// (docs/reference/formats/founding.md), and use SubmitEncryptedShare.
 func (m *Member) SubmitShare(ctx context.Context, share []byte) (*SubmittedShares, error) {
 	return m.submitShare(ctx, "share", share)
 }
 
 // SubmitEncryptedShare sends this member's recovery share, encrypted for the service's share key
-// as docs/formats/shares.md describes.
+// as docs/reference/formats/shares.md describes.
 func (m *Member) SubmitEncryptedShare(ctx context.Context, encrypted []byte) (*SubmittedShares, error) {
 	return m.submitShare(ctx, "encryptedShare", encrypted)
 }

@@ -4,7 +4,7 @@
 // A constitution is one JavaScript module that exports validate, resolve and apply. Here it
 // is split into files. They are joined by one newline, in the order of CCF's sample:
 // actions, validate, resolve, apply. The default constitution has the actions and rules of
-// CCF's constitution. docs/differences-from-ccf.md lists where it is stricter.
+// CCF's constitution. docs/ccf/differences.md lists where it is stricter.
 //
 // The rule that counts votes is resolve.js. The constitutions sandbox, operator,
 // operator_provisioner and veto differ from the default one only in this file. roles adds

@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// TestAttestedNodesPage types what docs/attested-nodes.md says, in the service of
-// docs/operate.md: it moves from virtual nodes to simulated SEV-SNP machines, and then to new
+// TestAttestedNodesPage types what docs/security/attestation.md says, in the service of
+// docs/operate/nodes.md: it moves from virtual nodes to simulated SEV-SNP machines, and then to new
 // code.
 func TestAttestedNodesPage(t *testing.T) {
 	operate, page := blocks(t, "operate.md", 8), blocks(t, "attested-nodes.md", 4)
@@ -25,7 +25,7 @@ func TestAttestedNodesPage(t *testing.T) {
 		}
 	}
 	if replace == 0 {
-		t.Fatal("docs/operate.md replaces no nodes")
+		t.Fatal("docs/operate/nodes.md replaces no nodes")
 	}
 
 	bin := t.TempDir()

@@ -133,7 +133,7 @@ func TestCompileWithoutNodes(t *testing.T) {
 	}
 }
 
-// TestCompileOutsider runs the commands of docs/native-apps.md in examples/bank, a module that uses
+// TestCompileOutsider runs the commands of docs/develop/go.md in examples/bank, a module that uses
 // only what is public. Its go.mod and go.sum stay as they are.
 func TestCompileOutsider(t *testing.T) {
 	bank, dir := repo(t, "examples", "bank"), t.TempDir()

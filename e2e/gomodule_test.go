@@ -16,7 +16,7 @@ import (
 	"synod/serve"
 )
 
-// TestGoModule follows docs/native-apps.md in an empty folder: an application gets Synod
+// TestGoModule follows docs/develop/go.md in an empty folder: an application gets Synod
 // from a git address, as tools/release/gotag publishes it, is tested and built, and runs.
 func TestGoModule(t *testing.T) {
 	home := t.TempDir()

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// TestMovePage types the paths of docs/move-from-ccf.md. CCF's package verifies the receipts of
+// TestMovePage types the paths of docs/ccf/migrate.md. CCF's package verifies the receipts of
 // the moved service.
 func TestMovePage(t *testing.T) {
 	page := blocks(t, "move-from-ccf.md", 7)

@@ -83,7 +83,7 @@ func typeIn(t *testing.T, blocks []string) (dir, out string) {
 	return dir, out
 }
 
-// TestOperatePage types what docs/operate.md says: three nodes from their
+// TestOperatePage types what docs/operate/nodes.md says: three nodes from their
 // configurations, one more, each of them replaced, one of them dead, certificates
 // renewed.
 func TestOperatePage(t *testing.T) {
@@ -100,7 +100,7 @@ func TestOperatePage(t *testing.T) {
 	}
 }
 
-// TestRehearsal types the rehearsal of docs/recover.md: a sandbox that is killed
+// TestRehearsal types the rehearsal of docs/operate/disaster-recovery.md: a sandbox that is killed
 // comes back with its user.
 func TestRehearsal(t *testing.T) {
 	dir, out := typed(t, "recover.md", 3)

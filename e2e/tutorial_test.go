@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestTutorial types docs/tutorial.md.
+// TestTutorial types docs/start/tutorial.md.
 func TestTutorial(t *testing.T) {
 	// Nodes outlive their server, so a failure must delete the network too.
 	const cleanup = "trap '[ $? = 0 ] || synod network delete notes --yes; kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n"

@@ -123,7 +123,7 @@ func checkFIPS(log *slog.Logger) error {
 		return nil
 	}
 	if fips140.Enforced() {
-		return errors.New("GODEBUG=fips140=only forbids the encryption of the ledger: use GODEBUG=fips140=on (docs/fips.md)")
+		return errors.New("GODEBUG=fips140=only forbids the encryption of the ledger: use GODEBUG=fips140=on (docs/security/fips.md)")
 	}
 	log.LogAttrs(context.Background(), slog.LevelInfo, "FIPS 140-3 mode is on", slog.String("module", fips140.Version()))
 	return nil

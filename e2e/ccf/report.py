@@ -1,4 +1,4 @@
-"""The rows, their verdicts, and the page docs/conformance.md.
+"""The rows, their verdicts, and the page docs/ccf/conformance.md.
 
 The page is also the store of the results: a run replaces only the lines of its own rows.
 """
@@ -55,7 +55,7 @@ def inapplicable(row):
 def difference(subject):
     """A link to the line of differences-from-ccf.md that has this subject."""
     anchor = ""
-    for line in (HERE.parents[1] / "docs/differences-from-ccf.md").read_text(encoding="utf-8").splitlines():
+    for line in (HERE.parents[1] / "docs/ccf/differences.md").read_text(encoding="utf-8").splitlines():
         if line.startswith("## "):
             anchor = re.sub(r"[^\w -]", "", line[3:].lower()).replace(" ", "-")
         elif line.startswith((f"| {subject} |", f"**{subject}.**")):

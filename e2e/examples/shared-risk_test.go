@@ -13,7 +13,7 @@ import (
 
 func TestSharedRiskSources(t *testing.T) { checkSources(t, "shared-risk") }
 
-// TestSharedRiskStory follows docs/example-shared-risk.md, which also starts the service.
+// TestSharedRiskStory follows docs/develop/example-shared-risk.md, which also starts the service.
 func TestSharedRiskStory(t *testing.T) {
 	s := &service{bin: repo(t, "bin")}
 	s.story(t, "shared-risk.mjs", t.TempDir())

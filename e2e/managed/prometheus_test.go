@@ -31,7 +31,7 @@ import (
 	"synod/internal/managed/telemetry"
 )
 
-// TestPrometheus: a real Prometheus scrapes the API and a node as docs/observe.md says, with the rules
+// TestPrometheus: a real Prometheus scrapes the API and a node as docs/operate/monitoring.md says, with the rules
 // that synod prints. Each rule fires for a network with all faults, and none for one without.
 //
 // The nodes of these two networks repeat the answers of a real node, with other figures: no test can
@@ -216,7 +216,7 @@ func (w *world) serveAPI(token string, exporter *telemetry.Exporter) *httptest.S
 	return s
 }
 
-// documentedConfiguration returns the configurations of docs/observe.md as one, with short intervals.
+// documentedConfiguration returns the configurations of docs/operate/monitoring.md as one, with short intervals.
 // The interval is also the time limit of a scrape.
 // addresses are pairs of an address in the page, and the test's own.
 func documentedConfiguration(t *testing.T, addresses ...string) string {

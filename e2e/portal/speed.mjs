@@ -1,4 +1,4 @@
-// Measures the portal in Chromium, for docs/benchmarks.md: the first page as the server of stage.mjs
+// Measures the portal in Chromium, for docs/internals/benchmarks.md: the first page as the server of stage.mjs
 // sends it, and long lists with answers that this script makes up. Beside the time on the clock it
 // prints the processor time of the page's main thread, which other programs change much less.
 //

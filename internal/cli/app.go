@@ -131,7 +131,7 @@ func (n *conn) deploy(cmd *cobra.Command, p *printer, off *offline, as []string,
 	}
 	if native {
 		return hint.Add(errors.New("the nodes run a native application and ignore deployed JavaScript; nothing was proposed"),
-			"to change a native application, replace the nodes' program. If it accepts JavaScript, deploy through its own endpoints (docs/native-apps.md)")
+			"to change a native application, replace the nodes' program. If it accepts JavaScript, deploy through its own endpoints (docs/develop/go.md)")
 	}
 	prop, waits, err := n.decideAs(cmd, as, body, false)
 	if err != nil {

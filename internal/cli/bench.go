@@ -44,7 +44,7 @@ a plain Go service run beside. Sections for --only:
 	keys := f.Int("keys", bench.DefaultKeys, "number of keys in the section keys, 1000 to 100000000")
 	rates := f.IntSlice("rate", nil, "requests a second in the section open, 1 to 1000000, separated by commas (default: 10 to 110 % of what the node can do)")
 	ccfBin := f.String("ccf-bin", "", "build directory of CCF 7, with js_generic and samples/apps/logging/logging, for the section ccf")
-	page := f.String("page", "", "Markdown file whose marked parts get the figures and plots, such as docs/benchmarks.md")
+	page := f.String("page", "", "Markdown file whose marked parts get the figures and plots, such as docs/internals/benchmarks.md")
 	c.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if *duration < 100*time.Millisecond || *duration > 10*time.Minute {
 			return usagef(cmd, "--duration %s: want 100ms to 10m", *duration)

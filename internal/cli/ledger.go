@@ -91,7 +91,7 @@ service's certificate with --service-cert.
 --governance also replays governance: verifies every signed request of a member,
 runs it with the constitution in force at that time, and checks that every write
 to a governance table results from such a request or from a node's own work. See
-docs/audit.md.`,
+docs/govern/audit.md.`,
 		Example: "  synod ledger verify workspace/0.ledger --service-cert service_cert.pem\n  synod ledger verify workspace/0.ledger --governance -o json",
 		Args:    args(cobra.MinimumNArgs(1)),
 	}

@@ -28,7 +28,7 @@ func governanceError(r *governance.Report) error {
 		return nil
 	}
 	first := r.Findings[0]
-	advice := "synod ledger show prints a transaction; docs/audit.md explains the kinds of findings"
+	advice := "synod ledger show prints a transaction; docs/govern/audit.md explains the kinds of findings"
 	if r.Count(governance.Violation) == 0 {
 		return hint.Add(&unverified{fmt.Errorf("governance: cannot check %s; the first is %s: %s",
 			counted(len(r.Findings), "transaction"), first.TxID, first.Text)}, advice)

@@ -45,7 +45,7 @@ was written.`,
 		if err := p.line(plan, "%s\n%s", plan.Text(), result); err != nil || !plan.Blocked() {
 			return err
 		}
-		return hint.Add(errors.New("the service cannot move with these files"), "the report says why, and what to do; see also docs/move-from-ccf.md")
+		return hint.Add(errors.New("the service cannot move with these files"), "the report says why, and what to do; see also docs/ccf/migrate.md")
 	}
 	return c
 }

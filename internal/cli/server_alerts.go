@@ -14,7 +14,7 @@ func newServerAlerts(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "alerts",
 		Short:   "Print alert rules for Prometheus",
-		Long:    "Prints alert rules, YAML, over the metrics of a managed service and its networks: see docs/observe.md.",
+		Long:    "Prints alert rules, YAML, over the metrics of a managed service and its networks: see docs/operate/monitoring.md.",
 		Example: "  synod server alerts",
 		Args:    args(cobra.NoArgs),
 	}

@@ -248,7 +248,7 @@ func (r *Replica) isCaughtUp(id uint64) bool {
 // No node leaves if the remaining nodes would have no available majority. While new nodes
 // are still catching up, no node leaves if the service could then survive fewer failures
 // than now. So an exchange of nodes does not reduce the fault tolerance at any time
-// (docs/contributing/decisions/004-membership.md).
+// (docs/internals/decisions/004-membership.md).
 func nextChange(conf *pb.ConfState, wanted Membership, ready, answers, coming, told func(uint64) bool) *pb.ConfChangeV2 {
 	if len(conf.GetVotersOutgoing()) > 0 {
 		return &pb.ConfChangeV2{}

@@ -2,7 +2,7 @@ package consensus
 
 // A reader is a node that stays a learner for its whole life. It is in no set of voters, so
 // nobody asks for its vote, and it never counts for a commit. The leader never waits for a
-// reader, and never hands over because of one (docs/contributing/decisions/012-readers.md).
+// reader, and never hands over because of one (docs/internals/decisions/012-readers.md).
 
 // isReader reports whether the committed state says that a node is a reader.
 func (r *Replica) isReader(id uint64) bool { return r.cfg.IsReader != nil && r.cfg.IsReader(id) }

@@ -27,7 +27,7 @@ release:
   hostData: # SHA-256 of the program synod-node in the image. The chart of a release has them
     amd64: ""
     arm64: ""
-  allow: {} # what nodes prove on AMD SEV-SNP: see docs/kubernetes.md
+  allow: {} # what nodes prove on AMD SEV-SNP: see docs/operate/kubernetes.md
 
 # The custom resources. They stay when the chart is removed, and your networks with them.
 crds:
@@ -42,7 +42,7 @@ clusterDomain: cluster.local
 # Pods name no user and no group. OpenShift assigns them, and refuses pods that name others.
 openShift: false
 
-# Keys and values that the operator and the management API share: see docs/kubernetes.md.
+# Keys and values that the operator and the management API share: see docs/operate/kubernetes.md.
 config: {}
 
 # A proxy for connections that leave the cluster. New nodes get these variables too.
@@ -70,7 +70,7 @@ operator:
 # The management API of Azure Managed CCF, and the portal.
 api:
   create: true
-  config: {} # keys of its own: see docs/kubernetes.md
+  config: {} # keys of its own: see docs/operate/kubernetes.md
   logLevel: info
   # A resource group that clients create is a namespace. Without this right, create and label the
   # namespaces yourself.

@@ -23,7 +23,7 @@ spec:
     credentials: {name: bank-backup}
     continuous: true
   pod:
-    resources: # a node never needs more memory than it may use: see docs/sizing.md
+    resources: # a node never needs more memory than it may use: see docs/operate/capacity.md
       requests: {cpu: "1", memory: 2Gi}
       limits: {memory: 2Gi}
     nodeSelector: {pool: ledgers}

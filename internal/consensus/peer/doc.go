@@ -11,7 +11,7 @@
 //
 // A node dials one connection to each peer. It sends its messages and calls on this
 // connection, and receives the answers to its calls there. Messages and calls of the peer
-// arrive on the connection that the peer dialled. docs/formats/peer.md describes the
+// arrive on the connection that the peer dialled. docs/reference/formats/peer.md describes the
 // format.
 //
 // Invariants:

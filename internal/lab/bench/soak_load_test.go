@@ -165,7 +165,7 @@ func (u *user) send(ctx context.Context, calls []call, end time.Time) (again []c
 	return again, nil
 }
 
-// temporary reports whether docs/routing.md or docs/history.md lets a client try again,
+// temporary reports whether docs/operate/routing.md or docs/develop/history.md lets a client try again,
 // and counts the answer.
 func (s *soak) temporary(a answer) bool {
 	var body struct{ Error struct{ Code string } }

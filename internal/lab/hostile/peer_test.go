@@ -67,7 +67,7 @@ func (w *world) lead(p *process, f *forger, clients string, done func() bool, me
 		}
 		for _, m := range messages() {
 			m.From, m.To = new(must(consensus.RaftID(w.courier.id))), new(must(consensus.RaftID(p.id)))
-			var proof []byte // of all secrets that the host knows; see docs/formats/peer.md
+			var proof []byte // of all secrets that the host knows; see docs/reference/formats/peer.md
 			for _, secret := range w.host.secrets {
 				proof = secret.PeerProof(proof, m.GetFrom(), p.id)
 			}

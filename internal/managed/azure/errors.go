@@ -10,7 +10,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-// Codes of errors in answers. docs/errors.md describes each. Operations can also end with the
+// Codes of errors in answers. docs/reference/errors.md describes each. Operations can also end with the
 // codes of package provision.
 const (
 	CodeAuthenticationFailed  = "AuthenticationFailed"

@@ -13,7 +13,7 @@ import (
 
 // TestCodesAreDocumented wants each code on the page that users read.
 func TestCodesAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/errors.md")
+	page, err := os.ReadFile("../../../docs/reference/errors.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +24,7 @@ func TestCodesAreDocumented(t *testing.T) {
 	}
 	for _, code := range found {
 		if !strings.Contains(ours, "\n| `"+code+"` |") {
-			t.Errorf("docs/errors.md does not list %s", code)
+			t.Errorf("docs/reference/errors.md does not list %s", code)
 		}
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Codes of errors that clients see. docs/errors.md describes each.
+// Codes of errors that clients see. docs/reference/errors.md describes each.
 const (
 	CodeBackupDamaged       = "BackupDamaged"
 	CodeBackupNotFound      = "BackupNotFound"

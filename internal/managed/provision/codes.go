@@ -1,6 +1,6 @@
 package provision
 
-// Codes of the errors of operations, besides those of package model. docs/errors.md
+// Codes of the errors of operations, besides those of package model. docs/reference/errors.md
 // describes each.
 const (
 	CodeCanceled                   = "OperationCanceled"

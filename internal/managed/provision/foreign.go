@@ -96,7 +96,7 @@ func (w *worker) recordLeak(o *Observed) {
 // foreignNodes returns the condition ForeignNodes: whether the network has foreign nodes, or such a
 // node knows its keys, and what to do. It returns false if there never was one.
 func foreignNodes(old []model.Condition, o Observed) (model.Condition, bool) {
-	const howTo = " (docs/operate.md, Nodes that no member approved)"
+	const howTo = " (docs/operate/nodes.md, Nodes that no member approved)"
 	i := slices.IndexFunc(old, func(c model.Condition) bool { return c.Type == model.ConditionForeignNodes })
 	c := model.Condition{Type: model.ConditionForeignNodes, Status: "True"}
 	switch {

@@ -10,7 +10,7 @@ import (
 	"synod/internal/base/textfile"
 )
 
-// Config is the configuration file of a managed service, JSON. docs/managed-service.md
+// Config is the configuration file of a managed service, JSON. docs/operate/managed-service.md
 // describes the keys.
 type Config struct {
 	Listen string   `json:"listen"` // host:port

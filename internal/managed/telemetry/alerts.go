@@ -152,7 +152,7 @@ var Alerts = alertsYAML()
 func alertsYAML() string {
 	var b strings.Builder
 	b.WriteString(`# Alert rules for Prometheus. They use the metrics of a managed service or of the operator
-# (GET /metrics), or of nodes (GET /node/metrics/prometheus). See docs/observe.md. The server sets the
+# (GET /metrics), or of nodes (GET /node/metrics/prometheus). See docs/operate/monitoring.md. The server sets the
 # severity of a condition: 2 is a warning, 3 an error.
 groups:
   - name: synod

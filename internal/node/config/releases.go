@@ -38,7 +38,7 @@ var foreignKeys = []foreignKey{
 		"a recovered service keeps its constitution. Remove the key, and let members propose set_constitution",
 	},
 	{"", "sealing_recovery", Refused, "", "Synod seals secrets only if members allow it. " +
-		"Use output_files.sealed_ledger_secret_location and command.recover.sealed_resume (docs/sealed-resume.md)"},
+		"Use output_files.sealed_ledger_secret_location and command.recover.sealed_resume (docs/operate/disaster-recovery.md)"},
 	{"", "identity_history_fetch", Ignored, "", "earlier identities are read when a client needs them"},
 	{"ledger", "max_read_size", Ignored, "", noBuffers},
 	{"ledger", "max_pending_append_bytes", Ignored, "", noBuffers},

@@ -15,7 +15,7 @@ import (
 
 // The messages between two nodes for a forwarded request. Integers are big-endian. A byte
 // string has its length in 4 bytes before it. Header fields are a list of names and values,
-// with their number in 4 bytes before it. docs/formats/forwarding.md has the order. Every
+// with their number in 4 bytes before it. docs/reference/formats/forwarding.md has the order. Every
 // message has exactly one encoding.
 const (
 	wireVersion = 1

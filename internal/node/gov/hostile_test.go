@@ -58,7 +58,7 @@ var hostile = map[string]string{
 const patience = 5 * time.Second
 
 // async are the pieces that are awaited or unwrapped, as documented in
-// docs/differences-from-ccf.md: the result is true.
+// docs/ccf/differences.md: the result is true.
 var async = []string{"returns a promise", "returns an object"}
 
 // TestHostileBallots has a member's ballot misbehave: it counts as a failure

@@ -28,7 +28,7 @@ const benchPost = "POST /app/log/private HTTP/1.1\r\nHost: 127.0.0.1:8000\r\nAcc
 
 var benchAnswer = []byte(`{"msg":"hello"}`)
 
-// benchServers are the candidates of docs/contributing/decisions/002-http1.md, each
+// benchServers are the candidates of docs/internals/decisions/002-http1.md, each
 // answering with benchAnswer and two headers.
 var benchServers = []struct {
 	name  string

@@ -3,7 +3,7 @@
 //
 // The node's hardware signs the statement's digest. So a member who accepts the node's code
 // can believe the statement, whoever chose the ledger and the configuration. Virtual
-// evidence proves nothing. docs/formats/founding.md has the format.
+// evidence proves nothing. docs/reference/formats/founding.md has the format.
 //
 // The package also has the record of the nodes that have had the service's key since.
 //

@@ -15,7 +15,7 @@ import (
 	"synod"
 )
 
-// The benchmarks that docs/contributing/decisions/001-kv.md quotes: keys of 16 bytes,
+// The benchmarks that docs/internals/decisions/001-kv.md quotes: keys of 16 bytes,
 // values of 32, map "records".
 
 var benchSizes = []int{1_000, 10_000, 100_000, 1_000_000}

@@ -10,7 +10,7 @@
 // commit and each rollback, and are never used twice. A snapshot is a stamp: its readers
 // see the newest version at or below the stamp. A rollback writes the earlier values again,
 // as versions with a new stamp. So older snapshots stay complete, even snapshots of
-// transactions that were undone. docs/contributing/decisions/001-kv.md compares this with
+// transactions that were undone. docs/internals/decisions/001-kv.md compares this with
 // persistent trees.
 //
 // Invariants:

@@ -15,6 +15,6 @@
 // of a file.
 //
 // The package starts no goroutine. A Dir belongs to one goroutine at a time. Reading order:
-// dir.go, service.go, secret.go, fits.go. docs/formats/sealed.md describes the files byte
+// dir.go, service.go, secret.go, fits.go. docs/reference/formats/sealed.md describes the files byte
 // by byte.
 package sealing

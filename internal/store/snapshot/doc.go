@@ -4,7 +4,7 @@
 //
 // The package does not decide when to take a snapshot. It does not order the evidence
 // transaction, make receipts or send files. Package internal/store/ledger has the layout of
-// the entry's head and the file names. docs/formats/snapshot.md describes the format byte
+// the entry's head and the file names. docs/reference/formats/snapshot.md describes the format byte
 // by byte.
 //
 // How it works. Snapshots are written and loaded as a stream. Memory holds a few MiB and

@@ -19,7 +19,7 @@ import (
 )
 
 // TestHash has the values of /reference/siphash by an independent program (see
-// docs/formats/snapshot.md).
+// docs/reference/formats/snapshot.md).
 func TestHash(t *testing.T) {
 	for key, want := range map[string]uint64{
 		"": 0xc8e72faac5f4ecca, "a": 0x2f70f674197c4575, "b": 0x34adb122d46266e5, "k": 0xf23d4a107ff67728,
@@ -31,7 +31,7 @@ func TestHash(t *testing.T) {
 	}
 }
 
-// TestExample is the example of docs/formats/snapshot.md: the order of two
+// TestExample is the example of docs/reference/formats/snapshot.md: the order of two
 // keys, padding, versions, tag and digest.
 func TestExample(t *testing.T) {
 	const want = `

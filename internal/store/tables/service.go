@@ -112,7 +112,7 @@ type RecoveryReport struct {
 
 // Founding is a row of Foundings.
 type Founding struct {
-	Statement Bytes     `json:"statement"` // JSON; see docs/formats/founding.md
+	Statement Bytes     `json:"statement"` // JSON; see docs/reference/formats/founding.md
 	Evidence  QuoteInfo `json:"evidence"`  // of the first node, over the statement's digest
 }
 

@@ -113,7 +113,7 @@ func (p *Plan) finish(node object, hardware bool) (*config.Config, error) {
 		if p.options.Virtual {
 			p.add(Members, "hardware", "CCF ran on confidential hardware, but the new node need not (--virtual). Its operator can read all private data: continue only if you agree")
 		} else {
-			p.add(Operator, "hardware", "CCF ran on confidential hardware, so the node requires AMD SEV-SNP (docs/attested-nodes.md); Synod does not run in SGX. To run without protection, use --virtual")
+			p.add(Operator, "hardware", "CCF ran on confidential hardware, so the node requires AMD SEV-SNP (docs/security/attestation.md); Synod does not run in SGX. To run without protection, use --virtual")
 		}
 	}
 	for _, key := range []string{"node_data_json_file", "service_data_json_file"} {

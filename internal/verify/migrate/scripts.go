@@ -35,7 +35,7 @@ func (p *Plan) recordedScripts(ctx context.Context, state tables.Reader) error {
 		return err
 	}
 	if len(endpoints) == 0 {
-		p.add(Operator, "application", "the ledger has no JavaScript application. One in C++ does not move, but its tables do: serve them with an application in Go (docs/native-apps.md)")
+		p.add(Operator, "application", "the ledger has no JavaScript application. One in C++ does not move, but its tables do: serve them with an application in Go (docs/develop/go.md)")
 		return nil
 	}
 	b := &bundle.Bundle{}
@@ -61,7 +61,7 @@ func (p *Plan) application(b *bundle.Bundle) (err error) {
 		p.add(Members, "application", "deploy a corrected version: %s", fault)
 	}
 	if slices.ContainsFunc(b.Modules, func(m bundle.Module) bool { return strings.Contains(m.Source, ".query") }) {
-		p.add(Members, "application", "request.query arrives decoded, as up to CCF 7.0.9. If the application was written for a later release, set x-synod-raw-query (docs/develop.md#read-the-query)")
+		p.add(Members, "application", "request.query arrives decoded, as up to CCF 7.0.9. If the application was written for a later release, set x-synod-raw-query (docs/develop/javascript.md#read-the-query)")
 	}
 	if len(faults) == 0 {
 		p.add(Works, "application", "its endpoints are valid, and its modules (%d) call no function of ccf that Synod lacks", len(b.Modules))
@@ -96,7 +96,7 @@ func (p *Plan) constitution(ctx context.Context, text string) error {
 	}
 	p.add(Works, "constitution", "it runs on Synod, and stays in force")
 	if !strings.Contains(text, "nodes.snp.") && !strings.Contains(text, "nodes.virtual.") {
-		p.add(Members, "constitution", "it cannot allow other code on SEV-SNP or the virtual platform. Replace it before the first upgrade (docs/constitutions.md)")
+		p.add(Members, "constitution", "it cannot allow other code on SEV-SNP or the virtual platform. Replace it before the first upgrade (docs/govern/constitutions.md)")
 	}
 	return nil
 }

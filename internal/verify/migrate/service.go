@@ -82,12 +82,12 @@ func (p *Plan) recoverable(service tables.ServiceInfo, state *kv.Tx) {
 		p.add(Changes, "receipts", "new transactions also have COSE receipts; earlier ones have JSON receipts only")
 	}
 	if state.Len(tables.CCFSealedKeys) > 0 {
-		p.add(Changes, "shares", "secrets that CCF's nodes have sealed are not used. Members can allow sealed resume afterwards (docs/sealed-resume.md)")
+		p.add(Changes, "shares", "secrets that CCF's nodes have sealed are not used. Members can allow sealed resume afterwards (docs/operate/disaster-recovery.md)")
 	}
 	if state.Len("public:ccf.gov.jwt.public_signing_keys") > 0 && state.Len(tables.JWTSigningCerts)+state.Len(tables.JWTSigningKeys) == 0 {
 		p.add(Members, "tokens", "the signing keys are in the table of CCF 4. Afterwards, propose set_jwt_public_signing_keys for each issuer without auto_refresh")
 	}
-	p.add(Members, "certificates", "afterwards, renew those of the service and the nodes: by default they are valid for one day (docs/operate.md)")
+	p.add(Members, "certificates", "afterwards, renew those of the service and the nodes: by default they are valid for one day (docs/operate/nodes.md)")
 }
 
 // expiredUsers counts the users whose certificates are no longer valid.
@@ -164,7 +164,7 @@ func (p *Plan) nodes(state *kv.Tx) (hardware bool, err error) {
 		}
 		return true
 	})
-	p.add(Changes, "nodes", "CCF's nodes (%d) are retired. One node recovers, and new ones join it (docs/operate.md)", trusted)
+	p.add(Changes, "nodes", "CCF's nodes (%d) are retired. One node recovers, and new ones join it (docs/operate/nodes.md)", trusted)
 	p.add(Members, "nodes", "afterwards, remove CCF's code from the join policy. The recovering node adds its own")
 	return hardware, err
 }

@@ -26,7 +26,7 @@ var (
 		switchClients,
 	}
 	newServiceSteps = []Step{
-		{Do: "Create a network (docs/managed-service.md) or a service (docs/operate.md)."},
+		{Do: "Create a network (docs/operate/managed-service.md) or a service (docs/operate/nodes.md)."},
 		{Do: "Members deploy the application from the new folder.", Command: "synod app deploy " + bundleFile + asMember},
 		switchClients,
 	}

@@ -102,12 +102,12 @@ func TestExamples(t *testing.T) {
 		}
 		examples[filepath.Base(file)] = string(text)
 	}
-	page, err := os.ReadFile("../../../docs/kubernetes.md")
+	page, err := os.ReadFile("../../../docs/operate/kubernetes.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i, block := range regexp.MustCompile("(?s)```yaml\n(apiVersion.*?)```").FindAllStringSubmatch(string(page), -1) {
-		examples[fmt.Sprint("docs/kubernetes.md, example ", i+1)] = block[1]
+		examples[fmt.Sprint("docs/operate/kubernetes.md, example ", i+1)] = block[1]
 	}
 	for name, text := range examples {
 		for one := range strings.SplitSeq(text, "\n---\n") {

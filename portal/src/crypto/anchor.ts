@@ -9,7 +9,7 @@ export interface Digests {
   shares: string
 }
 
-// Anchor is as in docs/formats/founding.md.
+// Anchor is as in docs/reference/formats/founding.md.
 export interface Anchor {
   version: number
   service_key: string

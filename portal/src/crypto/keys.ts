@@ -123,7 +123,7 @@ export async function hold(f: Fresh, network: string, label: string, exported: b
 }
 
 export async function decryptShare(key: CryptoKey, sealed: Bytes): Promise<Bytes> {
-  const label = new TextEncoder().encode('synod:bound-recovery-share') // see docs/formats/shares.md
+  const label = new TextEncoder().encode('synod:bound-recovery-share') // see docs/reference/formats/shares.md
   const bound = () => crypto.subtle.decrypt({ name: 'RSA-OAEP', label }, key, sealed)
   return new Uint8Array(await crypto.subtle.decrypt({ name: 'RSA-OAEP' }, key, sealed).catch(bound))
 }

@@ -21,7 +21,7 @@ func newStage(t *testing.T) stage.Stage {
 	for _, name := range []string{
 		"bin/synod", "bin/synod-node", "share/constitutions/default/apply.js", "share/man/man1/synod.1.gz",
 		"share/completions/bash/synod", "share/completions/zsh/_synod", "share/completions/fish/synod.fish",
-		"share/completions/powershell/synod.ps1", "share/doc/LICENSE", "README.md", "docs/formats/ledger.md",
+		"share/completions/powershell/synod.ps1", "share/doc/LICENSE", "README.md", "docs/reference/formats/ledger.md",
 	} {
 		path := filepath.Join(dir, filepath.FromSlash(name))
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -82,7 +82,7 @@ func TestInstalled(t *testing.T) {
 		{"share/completions/powershell/synod.ps1", "", ""},
 		{"README.md", "/usr/share/doc/synod/README.md", "/usr/share/doc/synod/README.md"},
 		{"examples/kit/README.md", "/usr/share/doc/synod/examples/kit/README.md", "/usr/share/doc/synod/examples/kit/README.md"},
-		{"docs/install.md", "/usr/share/doc/synod/docs/install.md", "/usr/share/doc/synod/docs/install.md"},
+		{"docs/start/install.md", "/usr/share/doc/synod/docs/start/install.md", "/usr/share/doc/synod/docs/start/install.md"},
 		{"share/doc/LICENSE", "/usr/share/doc/synod/copyright", "/usr/share/licenses/synod/LICENSE"},
 	} {
 		if deb, rpm := installed(c.name, "deb"), installed(c.name, "rpm"); deb != c.deb || rpm != c.rpm {

@@ -123,7 +123,7 @@ func (d *Driver) Files(network string, ordinals []int) backup.Dirs {
 }
 
 // sealedService is the file in a node's sealed directory from which a service can resume
-// (docs/formats/sealed.md).
+// (docs/reference/formats/sealed.md).
 const sealedService = "service.sealed.json"
 
 // Furthest implements provision.Driver.

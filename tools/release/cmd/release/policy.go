@@ -14,7 +14,7 @@ import (
 func writePolicy(dist string, src source, programs []program) error {
 	p := evidence.Policy{
 		Comment: fmt.Sprintf("Programs of Synod %s, commit %s. Virtual nodes prove nothing: use this file for development. "+
-			"In a container on AMD SEV-SNP, the host data is the SHA-256 of the container's security policy, which names the layers of the image: see docs/check-what-runs.md", src.version, src.commit),
+			"In a container on AMD SEV-SNP, the host data is the SHA-256 of the container's security policy, which names the layers of the image: see docs/security/attestation.md", src.version, src.commit),
 		Virtual: &evidence.Code{Measurements: []evidence.Value{{Value: attest.VirtualMeasurement, Comment: "all virtual nodes have this text"}}},
 	}
 	for _, one := range programs {
