@@ -195,15 +195,15 @@ $(EXAMPLE_DEPS): examples/package-lock.json
 $(AZURE_DEPS): e2e/azure/js/package-lock.json
 	npm --prefix e2e/azure/js ci --no-audit --no-fund
 
-tidy: generate ## rewrite what is made from the code: docs/internals/limits.md, docs/reference, depguard rules
+tidy: generate ## rewrite what is made from the code: docs/reference, depguard rules
 	$(GO) -C tools/release mod tidy
 	$(GO) -C operator mod tidy
 	$(GO) -C examples/bank mod tidy
-	$(GO) test -run TestTidy -update .
+	$(GO) test -skip ^TestPromised ./internal/repocheck -args -update
 	$(GO) test -run '^TestReference' ./internal/cli ./internal/node/config ./internal/script/js ./internal/node ./internal/store/tables -args -update
 
 promises: generate ## with each release: add new names to the files of promises
-	$(GO) test -run '^TestPromised' . ./internal/managed/azure ./internal/managed/model ./internal/managed/server ./internal/cli ./internal/script/js ./internal/node -args -record
+	$(GO) test -run '^TestPromised' ./internal/repocheck ./internal/managed/azure ./internal/managed/model ./internal/managed/server ./internal/cli ./internal/script/js ./internal/node -args -record
 	$(GO) -C operator test -run '^TestPromised' ./api/v1alpha1 ./cmd/kubectl-synod ./internal/pods -args -record
 
 clean: ## remove what make has made

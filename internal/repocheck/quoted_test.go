@@ -1,7 +1,8 @@
-package synod_test
+package repocheck
 
 import (
-	"path/filepath"
+	"io/fs"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -40,7 +41,7 @@ func unindented(text string) string {
 func TestQuotedCode(t *testing.T) {
 	var code strings.Builder
 	for _, pattern := range []string{outsider + "/go.mod", outsider + "/*.go", outsider + "/*/*.go", "examples/logging/logapp/*.go"} {
-		names, err := filepath.Glob(pattern)
+		names, err := fs.Glob(os.DirFS(inRepo(".")), pattern)
 		if err != nil || len(names) == 0 {
 			t.Fatalf("%s: %v", pattern, err)
 		}
@@ -48,14 +49,14 @@ func TestQuotedCode(t *testing.T) {
 			code.WriteString(unindented(readText(t, name)) + "\n")
 		}
 	}
-	pages, err := filepath.Glob("docs/*.md")
+	pages, err := fs.Glob(os.DirFS(inRepo(".")), "docs/*/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	found := 0
 	for _, page := range pages {
 		quoted := docBlocks(t, page)["go"]
-		if page == filepath.Join("docs", "native-apps.md") {
+		if page == "docs/develop/go.md" {
 			quoted = append(quoted, docBlocks(t, page)[""]...) // lines of go.mod
 		}
 		found += len(quoted)
@@ -70,9 +71,9 @@ func TestQuotedCode(t *testing.T) {
 	}
 }
 
-// TestTidyVersion has the commands that install Synod name a version that users can have: the newest
+// TestInstallCommandsNameARelease has the commands that install Synod name a version that users can have: the newest
 // release, or the version of this build, which a release writes there.
-func TestTidyVersion(t *testing.T) {
+func TestInstallCommandsNameARelease(t *testing.T) {
 	named := regexp.MustCompile(`(synod(?:-node|\.git)?[-_:@]v?)[0-9]+\.[0-9]+\.[0-9]+`)
 	newest := promises.Releases[len(promises.Releases)-1]
 	for _, page := range []string{"docs/develop/go.md", "docs/start/install.md"} {

@@ -31,7 +31,7 @@
 // What it is not: it serves no API (package azure does), and starts no process itself (a
 // [Driver] does, see the folder process). It sees no private data: TLS ends in the nodes.
 //
-// Goroutines: see docs/internals/goroutines.md. Several goroutines may use a Manager.
+// Several goroutines may use a Manager.
 //
 // Reading order: step.go, plan.go, plan_nodes.go (dead nodes), history.go (their disks),
 // spread.go (machines and zones), driver.go, look.go, worker.go, execute.go, report.go, operation.go, cancel.go, incident.go,

@@ -39,7 +39,7 @@
 // secret of that entry (peers.go).
 //
 // The packages that encrypt and decrypt entries get the ledger secrets from LedgerSecrets.
-// TestTidyCustody keeps the functions that export a key or sign a digest out of the rest of a node.
+// TestKeysStayInCustody keeps the functions that export a key or sign a digest out of the rest of a node.
 // docs/internals/decisions/015-key-custody.md has the reasons, and model/ a Spin model.
 //
 // The package starts no goroutine. A Gate is safe for concurrent use once the replica runs.

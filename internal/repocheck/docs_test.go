@@ -1,0 +1,96 @@
+package repocheck
+
+import (
+	"go/ast"
+	"go/token"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestWalksNameExistingFunctions wants every function that ARCHITECTURE.md's walks name to
+// exist, in the file that stands beside it.
+func TestWalksNameExistingFunctions(t *testing.T) {
+	files := map[string][]string{}
+	parsed(t, func(p pkg, file *ast.File, set *token.FileSet) {
+		for _, decl := range file.Decls {
+			if fn, ok := decl.(*ast.FuncDecl); ok {
+				name := path.Base(p.ImportPath) + "." + functionName(fn)
+				files[name] = append(files[name], path.Base(set.Position(file.Pos()).Filename))
+			}
+		}
+	})
+	named := regexp.MustCompile(`\b([a-z]+)\.(?:\(\*(\w+)\)\.)?(\w+)(?:[ (,]+(\w+\.go)\b)?`)
+	for i, block := range strings.Split(readText(t, "ARCHITECTURE.md"), "<!-- walks -->") {
+		block, _, _ = strings.Cut(block, "<!-- /walks -->")
+		if i == 0 {
+			continue
+		}
+		for _, m := range named.FindAllStringSubmatch(block, -1) {
+			if m[3] == "go" {
+				continue // a file that stands alone
+			}
+			name := m[1] + "." + m[3]
+			if m[2] != "" {
+				name = m[1] + "." + m[2] + "." + m[3]
+			}
+			switch in := files[name]; {
+			case in == nil:
+				t.Errorf("ARCHITECTURE.md walks through %s, which does not exist", name)
+			case m[4] == "":
+				t.Errorf("ARCHITECTURE.md does not say that %s is in %s", name, in[0])
+			case !slices.Contains(in, m[4]):
+				t.Errorf("ARCHITECTURE.md says that %s is in %s: it is in %s", name, m[4], in[0])
+			}
+		}
+	}
+}
+
+// TestErrorCodesAreDocumented wants every code on the wire documented.
+func TestErrorCodesAreDocumented(t *testing.T) {
+	page := readText(t, "docs/reference/errors.md")
+	for _, m := range regexp.MustCompile(`(?m)^\tCode\w+\s+= "(\w+)"`).FindAllStringSubmatch(readText(t, "errors.go"), -1) {
+		if !strings.Contains(page, "| `"+m[1]+"` |") {
+			t.Errorf("docs/reference/errors.md does not list %s", m[1])
+		}
+	}
+}
+
+// TestThreatModelNamesExistingTests wants every test that docs/security/threat-model.md names to exist.
+func TestThreatModelNamesExistingTests(t *testing.T) {
+	exists := map[string]bool{}
+	sources(t, func(name, text string) {
+		if !strings.HasSuffix(name, "_test.go") {
+			return
+		}
+		for _, m := range regexp.MustCompile(`(?m)^func (Test\w+)\(`).FindAllStringSubmatch(text, -1) {
+			exists[path.Base(path.Dir(name))+"."+m[1]] = true
+		}
+	})
+	named := regexp.MustCompile("`(\\w+\\.Test\\w+)`").FindAllStringSubmatch(readText(t, "docs/security/threat-model.md"), -1)
+	if len(named) == 0 {
+		t.Error("docs/security/threat-model.md names no test")
+	}
+	for _, m := range named {
+		if !exists[m[1]] {
+			t.Errorf("docs/security/threat-model.md names %s, which does not exist", m[1])
+		}
+	}
+}
+
+// TestDecisionsAreIndexed wants the index of decisions complete.
+func TestDecisionsAreIndexed(t *testing.T) {
+	page := readText(t, "docs/internals/decisions/README.md")
+	files, err := os.ReadDir(inRepo("docs/internals/decisions"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range files {
+		if f.Name() != "README.md" && !strings.Contains(page, "("+f.Name()+")") {
+			t.Errorf("docs/internals/decisions/README.md does not list %s", f.Name())
+		}
+	}
+}

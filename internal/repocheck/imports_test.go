@@ -1,0 +1,219 @@
+package repocheck
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// base may be imported by every package.
+const base = "synod/internal/base"
+
+// rule is a row of the table of imports.
+type rule struct {
+	path    string   // import path
+	imports []string // import paths below the module
+}
+
+// modulePath turns a name of the tables into an import path.
+func modulePath(name string) string {
+	switch first, _, _ := strings.Cut(name, "/"); first {
+	case "synod":
+		return name
+	case "app", "receipt", "client", "serve", "constitutions", "jsapp", "cmd", "examples", "e2e":
+		return "synod/" + name
+	default:
+		return "synod/internal/" + name
+	}
+}
+
+// table returns the rows of the table between the marks called name, in
+// ARCHITECTURE.md: the first cell, and the list in the second.
+func table(t *testing.T, name string) [][2][]string {
+	t.Helper()
+	_, text, _ := strings.Cut(readText(t, "ARCHITECTURE.md"), "<!-- "+name+" -->")
+	text, _, ok := strings.Cut(text, "<!-- /"+name+" -->")
+	if !ok {
+		t.Fatalf("ARCHITECTURE.md has no table of %s", name)
+	}
+	list := func(cell string) []string {
+		if cell = strings.ReplaceAll(strings.TrimSpace(cell), "`", ""); cell == "–" {
+			return nil
+		}
+		return strings.Split(cell, ", ")
+	}
+	var rows [][2][]string
+	_, text, _ = strings.Cut(text, "|---|") // below the heads
+	for line := range strings.SplitSeq(text, "\n") {
+		if cells := strings.Split(line, "|"); len(cells) == 4 && strings.HasPrefix(line, "| ") {
+			rows = append(rows, [2][]string{list(cells[1]), list(cells[2])})
+		}
+	}
+	return rows
+}
+
+func importTable(t *testing.T) []rule {
+	t.Helper()
+	var rules []rule
+	for _, row := range table(t, "imports") {
+		for _, name := range row[0] {
+			r := rule{path: modulePath(name)}
+			for _, i := range row[1] {
+				r.imports = append(r.imports, modulePath(i))
+			}
+			rules = append(rules, r)
+		}
+	}
+	return rules
+}
+
+// libraryTable returns who may import which third-party library: import paths
+// by the prefix of the library's.
+func libraryTable(t *testing.T) map[string][]string {
+	t.Helper()
+	libraries := map[string][]string{}
+	for _, row := range table(t, "libraries") {
+		for _, library := range row[0] {
+			for _, p := range row[1] {
+				libraries[library] = append(libraries[library], modulePath(p))
+			}
+		}
+	}
+	return libraries
+}
+
+// ruleFor finds the row of the longest path that holds p.
+func ruleFor(rules []rule, p string) *rule {
+	var found *rule
+	for i, r := range rules {
+		if (p == r.path || r.path != "synod" && under(p, r.path)) && (found == nil || len(r.path) > len(found.path)) {
+			found = &rules[i]
+		}
+	}
+	return found
+}
+
+// allows tells whether the row lets its packages import another of the module.
+func (r *rule) allows(imp string) bool {
+	return imp == "synod" || r.path != "synod" && (under(imp, r.path) || under(imp, base)) ||
+		slices.ContainsFunc(r.imports, func(i string) bool { return under(imp, i) })
+}
+
+func TestImportsFollowArchitecture(t *testing.T) {
+	rules, libraries, used := importTable(t), libraryTable(t), map[string]bool{}
+	for _, p := range listPackages(t) {
+		if under(p.ImportPath, "synod/e2e") || under(p.ImportPath, "synod/tools") {
+			continue
+		}
+		r := ruleFor(rules, p.ImportPath)
+		if r == nil {
+			t.Errorf("%s is not in ARCHITECTURE.md's table of imports", p.ImportPath)
+			continue
+		}
+		for _, imp := range p.Imports {
+			if under(imp, "synod") {
+				if !r.allows(imp) {
+					t.Errorf("%s imports %s: the table in ARCHITECTURE.md does not allow it", p.ImportPath, imp)
+				}
+				continue
+			}
+			if first, _, _ := strings.Cut(imp, "/"); !strings.Contains(first, ".") {
+				continue // standard library
+			}
+			allowed := false
+			for library, by := range libraries {
+				if under(imp, library) && slices.Contains(by, p.ImportPath) {
+					allowed, used[library+" "+p.ImportPath] = true, true
+				}
+			}
+			if !allowed {
+				t.Errorf("%s imports %s: the table of libraries in ARCHITECTURE.md does not allow it", p.ImportPath, imp)
+			}
+		}
+	}
+	for library, by := range libraries {
+		for _, p := range by {
+			if !used[library+" "+p] {
+				t.Errorf("ARCHITECTURE.md allows %s to import %s, which it does not", p, library)
+			}
+		}
+	}
+}
+
+// TestDepguardRulesMatchArchitecture keeps the lint's rules equal to the tables.
+func TestDepguardRulesMatchArchitecture(t *testing.T) {
+	const begin, end = "        # begin: made by `make tidy` from the tables in ARCHITECTURE.md\n", "        # end\n"
+	var b strings.Builder
+	rules, libraries := importTable(t), libraryTable(t)
+	for _, r := range rules {
+		dir := strings.TrimPrefix(r.path, "synod/")
+		files := "**/" + dir + "/**"
+		if r.path == "synod" {
+			dir, files = "root", "*.go"
+		}
+		for _, below := range rules { // directories that have a row of their own
+			if r.path != "synod" && strings.HasPrefix(below.path, r.path+"/") {
+				files += `", "!**/` + strings.TrimPrefix(below.path, "synod/") + "/**"
+			}
+		}
+		fmt.Fprintf(&b, "        %s:\n          list-mode: strict\n          files: [\"%s\", \"!$test\"]\n          allow:\n            - $gostd\n            - synod$\n",
+			strings.ReplaceAll(dir, "/", "-"), files)
+		allowed := slices.Clone(r.imports)
+		if r.path != "synod" {
+			allowed = append(allowed, r.path, base)
+		}
+		for library, by := range libraries {
+			if slices.ContainsFunc(by, func(p string) bool { return ruleFor(rules, p).path == r.path }) {
+				allowed = append(allowed, library)
+			}
+		}
+		slices.Sort(allowed)
+		for i, a := range slices.Compact(allowed) {
+			// depguard finds only the nearest entry, so a directory must not be below another.
+			if slices.ContainsFunc(allowed[:i], func(above string) bool { return strings.HasPrefix(a, above+"/") }) {
+				continue
+			}
+			fmt.Fprintf(&b, "            - %s\n", a)
+		}
+	}
+	text := readText(t, ".golangci.yml")
+	before, rest, ok := strings.Cut(text, begin)
+	got, after, ok2 := strings.Cut(rest, end)
+	if !ok || !ok2 {
+		t.Fatal(".golangci.yml lost the marks of its depguard rules")
+	}
+	if got == b.String() {
+		return
+	}
+	if !*update {
+		t.Fatal("the depguard rules in .golangci.yml are not those of ARCHITECTURE.md: run make tidy")
+	}
+	writeFile(t, ".golangci.yml", before+begin+b.String()+end+after)
+}
+
+// TestEachLibraryIsDocumented wants a line with the reason for every library.
+func TestEachLibraryIsDocumented(t *testing.T) {
+	page := readText(t, "docs/security/trusted-base.md")
+	for library := range libraryTable(t) {
+		if !strings.Contains(page, "`"+library+"`") {
+			t.Errorf("docs/security/trusted-base.md does not mention %s", library)
+		}
+	}
+}
+
+// TestClientsShareOneTransport keeps one way to make a client's transport: others speak HTTP/1.1
+// alone as soon as they have a TLS configuration, and some interfaces do not.
+func TestClientsShareOneTransport(t *testing.T) {
+	for _, p := range listPackages(t) {
+		if p.ImportPath == "synod/internal/net/transport" || strings.HasPrefix(p.ImportPath, "synod/e2e") || strings.HasPrefix(p.ImportPath, "synod/tools") {
+			continue
+		}
+		for _, name := range p.GoFiles {
+			if strings.Contains(readText(t, path.Join(p.Dir, name)), "http.Transport{") {
+				t.Errorf("%s/%s makes an http.Transport: use internal/net/transport", p.ImportPath, name)
+			}
+		}
+	}
+}

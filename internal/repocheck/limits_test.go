@@ -1,0 +1,111 @@
+package repocheck
+
+import (
+	"fmt"
+	"go/ast"
+	"go/token"
+	"go/types"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// limitConstants names the constant behind each row of docs/reference/limits.md.
+var limitConstants = map[string]string{
+	"Request body (default)": "node/config.DefaultBodySizeMax",
+	"Name or value of a header (default)": "node/config.DefaultHeaderSizeMax",
+	"Headers in a request (default)": "node/config.DefaultHeadersCountMax",
+	"Request line and headers together": "node/httpd.headMax",
+	"Connections of an interface (default)": "node/config.DefaultSessionsHard",
+	"Concurrent HTTP/2 streams of a connection (default)": "node/config.DefaultStreamsMax",
+	"Memory for all clients (default)": "node/config.DefaultClientMemoryLimit",
+	"Wait for commit, with `x-synod-wait`": "node/frontend.waitMax",
+	"Executions of a request that conflicts with others": "node/frontend.attemptsMax",
+	"Ledger entry of one transaction": "consensus/apply.EntryMax",
+	"Name of a map": "store/kv.NameMax",
+	"Uncommitted transactions (default)": "node/config.DefaultUncommittedTxMax",
+	"Size of all uncommitted entries": "consensus.uncommittedBytesMax",
+	"Change feeds on a node": "node/historical.feedsMax",
+	"Change feeds of one caller": "node/historical.callerFeedsMax",
+	"Maps in one change feed": "node/nodeapi.changedMapsMax",
+	"Indexes on a node": "node/host.indexesMax",
+	"Memory of one key index, approximately": "app.indexBytesMax",
+	"Largest heap that members can allow": "script/js.heapMax",
+	"Largest stack that members can allow": "script/js.stackMax",
+	"Data that one call writes": "script/js.writtenMax",
+	"Headers of a response": "script/js.propertyEnumMax",
+	"Open proposals of one member": "node/gov.openMax",
+	"Size of these proposals together": "node/gov.openBytesMax",
+	"Size of a ballot": "node/gov.ballotMax",
+	"Longest run time of a ballot": "node/gov.ballotLimitMax",
+	"Time by which a proposal may be ahead of the node's clock": "node/gov.aheadMax",
+	"Pending nodes": "node/join.pendingMax",
+	"Join request": "node/join.joinRequestMax",
+	"Snapshot that a joining node fetches (default)": "node/config.DefaultFetchSnapshotSizeMax",
+	"Request body of the management API": "managed/azure.BodyMax",
+	"Elements on a page of a list": "managed/azure.pageSizeMax",
+	"Networks in a subscription (default)": "managed/azure.DefaultNetworksMax",
+	"Burst of writes by one caller (default)": "managed/azure.DefaultWritesMax",
+	"Members of a new network": "managed/azure.membersMax",
+	"Constitution of a new network": "managed/azure.constitutionMax",
+	"Read replicas of a network": "managed/azure.readersMax",
+	"Zones of a network": "managed/azure.zonesMax",
+	"Tags of a resource": "managed/azure.tagsMax",
+	"Shortest interval of scheduled backups": "managed/azure.backupEveryMin",
+	"Finished operations that are kept for a network": "managed/model.operationsOfNetworkMax",
+	"Open invitations of a network": "managed/model.invitationsMax",
+	"Validity of an invitation": "managed/model.InvitationLifeMax",
+	"Access tokens of one user": "managed/model.tokensMax",
+	"Validity of an access token, in days": "managed/model.TokenDaysMax",
+}
+
+var limitUnits = map[string]int64{
+	"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30,
+	"s": int64(time.Second), "min": int64(time.Minute), "h": int64(time.Hour), "days": int64(24 * time.Hour),
+}
+
+func TestDocumentedLimitsEqualTheConstants(t *testing.T) {
+	constants := constantExpressions(t)
+	durations := strings.NewReplacer("time.Second", fmt.Sprint(limitUnits["s"]), "time.Minute", fmt.Sprint(limitUnits["min"]), "time.Hour", fmt.Sprint(limitUnits["h"]))
+	rows := regexp.MustCompile(`(?m)^\| (.+) \| (\d[\d,]*) ?(.*) \|$`).FindAllStringSubmatch(readText(t, "docs/reference/limits.md"), -1)
+	if len(rows) != len(limitConstants) {
+		t.Errorf("docs/reference/limits.md has %d limits, want %d as in limitConstants", len(rows), len(limitConstants))
+	}
+	for _, row := range rows {
+		name := limitConstants[row[1]]
+		want, err := types.Eval(token.NewFileSet(), nil, token.NoPos, durations.Replace(constants[name]))
+		if err != nil {
+			t.Errorf("%s: found no value for the constant %q: correct limitConstants (%v)", row[1], name, err)
+			continue
+		}
+		number, err := strconv.ParseInt(strings.ReplaceAll(row[2], ",", ""), 10, 64)
+		if err != nil || fmt.Sprint(number*limitUnits[row[3]]) != want.Value.ExactString() {
+			t.Errorf("docs/reference/limits.md: %s: got %s %s, want %s = %s", row[1], row[2], row[3], name, constants[name])
+		}
+	}
+}
+
+// constantExpressions returns the source of each constant's value, by names such as "node/gov.ballotMax".
+func constantExpressions(t *testing.T) map[string]string {
+	t.Helper()
+	all := map[string]string{}
+	parsed(t, func(p pkg, file *ast.File, _ *token.FileSet) {
+		dir := strings.TrimPrefix(strings.TrimPrefix(p.ImportPath, "synod/"), "internal/")
+		for _, decl := range file.Decls {
+			consts, ok := decl.(*ast.GenDecl)
+			if !ok || consts.Tok != token.CONST {
+				continue
+			}
+			for _, spec := range consts.Specs {
+				if spec, ok := spec.(*ast.ValueSpec); ok {
+					for i, value := range spec.Values {
+						all[dir+"."+spec.Names[i].Name] = types.ExprString(value)
+					}
+				}
+			}
+		}
+	})
+	return all
+}
