@@ -22,6 +22,7 @@ func watchSignals(ctx context.Context, ignoreFirst bool, n *node.Node, log *slog
 	signals := make(chan os.Signal, 4)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGHUP, os.Interrupt)
 	signal.Ignore(syscall.SIGPIPE)
+	// Goroutine: waits for signals until the context ends, which it cancels itself.
 	go func() {
 		for {
 			select {

@@ -109,6 +109,7 @@ func (s *Service) start(a *app.App, o *setup) error {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
+	// Goroutines: the replica and its history. The test's cleanup ends them, and waits.
 	go func() { done <- s.replica.Run(ctx) }()
 	read := make(chan error, 1)
 	go func() { read <- past.Run(ctx) }()

@@ -218,6 +218,7 @@ func (o *simOptions) share(ctx context.Context, r *simResult) error {
 	var errs []error
 	next := o.first
 	for range o.workers {
+		// Goroutines: one for each worker process, until the seeds or the context end. The caller waits.
 		workers.Go(func() {
 			for {
 				mu.Lock()

@@ -44,6 +44,7 @@ func (r *Replica) openAhead(m *pb.Message) arrival {
 	var wg sync.WaitGroup
 	size := (len(entries) + workers - 1) / workers
 	for from := 0; from < len(entries); from += size {
+		// Goroutines: each opens its part of the entries. The caller waits.
 		wg.Go(func() { open(from, min(from+size, len(entries))) })
 	}
 	wg.Wait()

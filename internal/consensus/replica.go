@@ -426,6 +426,8 @@ func withDefaults(cfg Config) Config {
 func (r *Replica) Run(ctx context.Context) error {
 	defer close(r.done)
 	var workers sync.WaitGroup
+	// Goroutines: the workers end when the loop closes their queues. Storage owns the open chunk, the
+	// signer the keys in use. Raft, the store's tip, the tree and the waiters stay with this goroutine.
 	workers.Go(r.runStorage)
 	workers.Go(r.runSigner)
 	workers.Go(r.batching.run)

@@ -129,6 +129,8 @@ func (n *Node) Run(ctx context.Context) error {
 	defer stopReplica()
 	group, ctx := errgroup.WithContext(ctx)
 	replicaDone := make(chan error, 1)
+	// Goroutines: one for each part, which owns that part's fields. They end with the context, the
+	// replica last. Run waits.
 	group.Go(func() error { return n.runReplica(ctx, replicaCtx, replicaDone) })
 	served := make(chan struct{}, len(n.Listeners.Clients))
 	for name, l := range n.Listeners.Clients {
@@ -211,6 +213,8 @@ func (n *Node) runReplica(ctx, replicaCtx context.Context, done chan<- error) er
 		}
 	}
 	ended := make(chan error, 1)
+	// Goroutines: the replica ends with its own context, the listener for peers with the node's.
+	// The caller waits.
 	go func() {
 		err := n.Base.Replica.Run(replicaCtx)
 		ended <- err

@@ -107,6 +107,7 @@ func (t *tokenKeys) run(ctx context.Context) error {
 		}
 		for _, issuer := range t.schedule.Start(time.Now(), tokenIssuersAtOnce) {
 			inherited := !issuer.Answered && t.setInView.Load() != uint64(role.View)
+			// Goroutines: one fetch for each issuer that is due, with a timeout. The caller waits.
 			fetches.Go(func() error {
 				t.attempt(ctx, issuer, inherited)
 				t.wakeUp()

@@ -63,6 +63,7 @@ func (l *Links) Serve(ctx context.Context, ln net.Listener) error {
 			case <-ctx.Done():
 			}
 		default:
+			// Goroutines: one reads each connection, until the context ends or Close. Serve waits.
 			conns.Go(func() { l.receive(ctx, conn) })
 		}
 	}

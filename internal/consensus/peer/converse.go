@@ -16,6 +16,7 @@ var errWorn = errors.New("the connection reached the limit for its keys; connect
 func (k *link) converse(ctx context.Context, w *wire) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	done := make(chan struct{})
+	// Goroutine: owns the reading side until the connection ends. The writer waits.
 	go func() {
 		defer close(done)
 		cancel(k.read(ctx, w))

@@ -39,6 +39,7 @@ func newInbound(ctx context.Context, l *Links, id synod.NodeID, w *wire) *inboun
 // run serves the peer until the connection breaks.
 func (in *inbound) run() {
 	defer context.AfterFunc(in.ctx, func() { _ = in.w.raw.Close() })()
+	// Goroutine: writes keep-alives until the connection ends. The connection waits.
 	in.tasks.Go(in.keepAlive)
 	in.leave(in.read())
 	in.tasks.Wait()
@@ -121,6 +122,7 @@ func (in *inbound) readRequest(n int) error {
 	if err != nil {
 		return err
 	}
+	// Goroutine: serves one call. A closing connection cancels the call, and waits.
 	in.tasks.Go(func() {
 		defer in.finish(number, n)
 		in.serve(ctx, number, request)

@@ -229,6 +229,7 @@ func (l *Links) open(id synod.NodeID) (*link, error) {
 	k := newLink(l, id, cancel)
 	l.links[id] = k
 	l.running.Add(1)
+	// Goroutine: owns the connection to this peer, until Forget or Close. Close waits.
 	go func() {
 		defer l.running.Done()
 		k.run(ctx)

@@ -32,6 +32,8 @@ func ahead[T any](ctx context.Context, log *ledger.Log, from, to synod.SeqNo, pr
 	workers := runtime.GOMAXPROCS(0)
 	jobs, ordered := make(chan *segment[T], workers), make(chan *segment[T], workers)
 	for range workers {
+		// Goroutines: one reads segments, the others decode them, until the entries or the context end.
+		// The caller waits.
 		all.Go(func() {
 			for s := range jobs {
 				s.prepare(prepare)

@@ -133,6 +133,7 @@ func (c *claim) judge() verdict {
 func (p *public) start() {
 	p.claims = make(chan *claim, claimsMax)
 	for range runtime.GOMAXPROCS(0) {
+		// Goroutines: verify signatures until their queue closes at the end of the ledger. The caller waits.
 		p.workers.Go(func() {
 			for c := range p.claims {
 				c.done <- c.judge()

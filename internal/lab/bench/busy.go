@@ -54,6 +54,7 @@ func (s *Suite) measureBusy(ctx context.Context) error {
 		errs := make([]error, busyClients)
 		var clients sync.WaitGroup
 		for i := range errs {
+			// Goroutines: one for each client. The caller stops them, and waits.
 			clients.Go(func() {
 				_, err := Load{Targets: []Target{service.Nodes[0].Target}, Connections: 1, Duration: time.Hour, Request: work}.Run(loaded)
 				if loaded.Err() == nil { // else it was stopped

@@ -21,6 +21,7 @@ func startLink(ctx context.Context, delay time.Duration, target func() (string, 
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
+	// Goroutine: accepts connections. link.stop ends it, and waits.
 	wg.Go(func() {
 		for {
 			near, err := l.Accept()
@@ -47,6 +48,7 @@ func carry(ctx context.Context, near net.Conn, delay time.Duration, target func(
 	end := func() { _, _ = near.Close(), far.Close() }
 	defer context.AfterFunc(ctx, end)()
 	var wg sync.WaitGroup
+	// Goroutines: one for each direction. link.stop closes the connections, and waits.
 	wg.Go(func() { delayed(far, near, delay, end) })
 	delayed(near, far, delay, end)
 	wg.Wait()
@@ -60,6 +62,7 @@ func delayed(to, from net.Conn, delay time.Duration, end func()) {
 		bytes []byte
 	}
 	parts := make(chan part, 4096)
+	// Goroutine: ends with the connections, which link.stop closes.
 	go func() {
 		defer close(parts)
 		buf := make([]byte, 64<<10)

@@ -109,6 +109,7 @@ func loseThePrimary(ctx context.Context, service *Service) (failover, error) {
 	writing, written := context.WithCancel(ctx)
 	defer written()
 	for _, n := range survivors {
+		// Goroutines: two for each surviving node, until they succeed or time out. The caller waits.
 		wg.Go(func() {
 			if until(watching, n.Target, Get("/node/consensus"), leads) != nil {
 				return

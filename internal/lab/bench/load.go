@@ -97,6 +97,7 @@ func (l Load) Run(ctx context.Context) (Result, error) {
 	errs := make([]error, l.Connections)
 	var wg sync.WaitGroup
 	for i, c := range conns {
+		// Goroutines: one for each connection, for the duration of the load.
 		wg.Go(func() {
 			latencies[i], errs[i] = l.send(ctx, start, i, func(n int) error { return l.once(c, requests[i][n%l.Distinct]) })
 		})

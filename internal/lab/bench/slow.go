@@ -153,6 +153,7 @@ func (s *Suite) beside(ctx context.Context, service *Service, of string, clients
 	errs := make([]error, clients)
 	var wg sync.WaitGroup
 	for i := range errs {
+		// Goroutines: one for each client, for a fixed time. The caller waits.
 		wg.Go(func() {
 			if err := one(loaded); loaded.Err() == nil {
 				errs[i] = err

@@ -101,6 +101,7 @@ func during(ctx context.Context, load Load, beside func() error) (Result, error)
 		err error
 	}
 	done := make(chan outcome, 1)
+	// Goroutine: runs the load for its duration. The caller waits.
 	go func() {
 		res, err := load.Run(ctx)
 		done <- outcome{res, err}

@@ -132,6 +132,7 @@ func (r *service) startOther(i int) (*Node, error) {
 		return nil, errors.Join(fmt.Errorf("start a node: %w", err), o.log.Close())
 	}
 	o.PID = o.cmd.Process.Pid
+	// Goroutine: ends with the process, which stopOthers stops.
 	go func() {
 		_ = o.cmd.Wait()
 		close(o.done)

@@ -48,6 +48,7 @@ func (r *service) startProgram(ctx, running context.Context) error {
 		r.ended <- err
 		return fmt.Errorf("start the application: %w", err)
 	}
+	// Goroutine: ends with the process. service.stop waits.
 	go func() {
 		err := cmd.Wait()
 		if running.Err() != nil {

@@ -38,6 +38,7 @@ func (s *sandbox) prepare() ([]byte, error) {
 	errs := make([]error, 1+s.Members+s.Users)
 	var bundleJSON []byte
 	if s.App != "" && !s.native {
+		// Goroutines: one for the bundle, one for each key pair. The caller waits.
 		tasks.Go(func() { bundleJSON, errs[0] = s.build() })
 	}
 	if curve := cmp.Or(s.Curve, identity.Secp384r1); s.Recover == nil {
@@ -182,6 +183,7 @@ func (r *service) startNode(running context.Context) (err error) {
 		return hint.Add(err, "if another service runs at "+r.s.Addresses[0]+", pass another --address")
 	}
 	r.url, r.joins, r.certificate = urlOf(n.Address("main")), n.Address(joinInterface), []byte(n.ServiceCertificate())
+	// Goroutine: runs the node. service.stop ends it, and waits.
 	go func() { r.ended <- n.Run(running) }()
 	return nil
 }
@@ -329,6 +331,7 @@ func (r *service) activate(ctx context.Context, members []*client.Member) error 
 	var tasks sync.WaitGroup
 	errs := make([]error, len(members))
 	for i := 1; i < len(members); i++ {
+		// Goroutines: one for each member. The caller waits.
 		tasks.Go(func() { _, errs[i] = members[i].Activate(ctx) })
 	}
 	tasks.Wait()

@@ -87,6 +87,7 @@ func (r *Recorder) round(ctx context.Context, networks []model.Network, at time.
 			continue
 		}
 		slots <- struct{}{}
+		// Goroutines: one for each network, which owns its file. Their requests time out; round waits.
 		asking.Go(func() {
 			defer func() { <-slots }()
 			if err := r.Store.Append(n, at, r.measure(ctx, n)); err != nil {
@@ -129,6 +130,7 @@ func (r *Recorder) measure(ctx context.Context, n model.Network) []Sample {
 	measured, counts := make([]Sample, len(nodes)), make([]telemetry.Counts, len(nodes))
 	var asking sync.WaitGroup
 	for i, node := range nodes {
+		// Goroutines: one request to each node, with a timeout. The caller waits.
 		asking.Go(func() { measured[i], counts[i] = r.measureNode(ctx, n, node) })
 	}
 	asking.Wait()

@@ -229,6 +229,7 @@ func (n *Notifier) Run(ctx context.Context) error {
 	defer delivering.Wait()
 	for {
 		for _, c := range n.due() {
+			// Goroutine: one delivery for this channel, with a timeout. Run waits.
 			delivering.Go(func() { n.deliver(ctx, c) })
 		}
 		select {

@@ -59,6 +59,7 @@ func (l *LocalServer) Run(ctx context.Context, started func(address string) erro
 		return err
 	}
 	ended := make(chan error, 1)
+	// Goroutine: serves until the context ends. Run waits.
 	go func() { ended <- web.Serve(listener) }()
 	select {
 	case err = <-ended:

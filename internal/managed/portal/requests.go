@@ -40,6 +40,7 @@ func (p *Portal) requests(w http.ResponseWriter, r *http.Request) error {
 	nodes := make([]nodeRequests, len(n.Status.Nodes))
 	var all sync.WaitGroup
 	for i, s := range n.Status.Nodes {
+		// Goroutines: one request to each node, with a timeout. The caller waits.
 		all.Go(func() {
 			nodes[i].Ordinal = s.Ordinal
 			body, err := p.askNode(ctx, n, s.Address, "/node/requests")

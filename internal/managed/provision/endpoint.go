@@ -136,6 +136,7 @@ func openEndpoint(ctx context.Context, bind, told string, lost func()) (*endpoin
 	ctx, cancel := context.WithCancel(ctx)
 	e := &endpoint{listener: l, address: net.JoinHostPort(told, port), lost: lost, cancel: cancel, done: make(chan struct{}), open: map[*passed]struct{}{}}
 	e.routes.Store(&routes{})
+	// Goroutine: accepts connections until endpoint.close, or until the context ends.
 	go e.serve(ctx)
 	return e, nil
 }
@@ -181,6 +182,7 @@ func (e *endpoint) serve(ctx context.Context) {
 			continue
 		}
 		e.conns.Add(1)
+		// Goroutine: forwards one connection until it or the endpoint closes. serve waits.
 		open.Go(func() {
 			defer e.conns.Add(-1)
 			e.forward(ctx, conn)
@@ -252,6 +254,7 @@ func (e *endpoint) forward(ctx context.Context, from net.Conn) {
 		e.mu.Unlock()
 	}()
 	var both sync.WaitGroup
+	// Goroutine: copies the other direction until the connection ends. forward waits.
 	both.Go(func() { p.copyHalf(to, from, -1) })
 	p.copyHalf(from, to, 1)
 	both.Wait()

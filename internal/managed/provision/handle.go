@@ -100,6 +100,7 @@ func (w *worker) runHandler(ctx context.Context, h Handler) time.Duration {
 func (w *worker) runAlongside(ctx context.Context, next func(context.Context) time.Duration, do func(tell func(func())) error) error {
 	told, ended := make(chan func()), make(chan error, 1)
 	until, stop := context.WithCancelCause(ctx)
+	// Goroutine: does the long work, such as a backup. The caller waits.
 	go func() {
 		err := do(func(f func()) {
 			heard := make(chan struct{})
@@ -164,6 +165,7 @@ var (
 func (m *Manager) whileWanted(ctx context.Context, id string, do func(ctx context.Context, touch func()) error) error {
 	guarded, touch, cancel := withStallTimeout(ctx, stalledAfter)
 	var watching sync.WaitGroup
+	// Goroutine: watches for a cancellation until the work ends. The caller waits.
 	watching.Go(func() { cancel(m.awaitCancel(guarded, id)) })
 	err := do(guarded, touch)
 	cause := context.Cause(guarded)
@@ -190,6 +192,7 @@ func (w *worker) takeStepWhileWanted(ctx context.Context, s Step) error {
 	meant := w.op
 	guarded, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
+	// Goroutine: watches for a cancellation, recovery or deletion until the step ends. The caller waits.
 	watching.Go(func() {
 		for pause(guarded, unwantedEvery) == nil {
 			if w.m.overtaken(guarded, w.id, meant) {

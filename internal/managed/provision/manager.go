@@ -128,6 +128,7 @@ func (m *Manager) Run(ctx context.Context) error {
 	if err := m.tidyScratch(ctx); err != nil {
 		m.o.Log.WarnContext(ctx, "failed to remove copies of backups", "err", err.Error())
 	}
+	// Goroutine: copies ledgers until the context ends. Run waits.
 	owned.Go(func() { m.keepBackups(ctx) })
 	changes := m.o.Store.Watch(ctx)
 	if err := m.tendAll(ctx, &owned); err != nil && ctx.Err() == nil {
@@ -175,6 +176,7 @@ func (m *Manager) tend(ctx context.Context, owned *sync.WaitGroup, id model.Netw
 	}
 	w := newWorker(m, id)
 	m.workers[id.Key()] = w
+	// Goroutine: owns this network's worker, until the network is deleted or the context ends. Run waits.
 	owned.Go(func() {
 		w.run(ctx)
 		m.mu.Lock()

@@ -223,6 +223,7 @@ func (w *watcher) askAll(ctx context.Context, nodes []Node, certificate string) 
 			patience = muteTimeout // it must not delay the others
 		}
 		mu.Unlock()
+		// Goroutines: one request to each node, with a timeout. The caller waits.
 		asking.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, patience)
 			defer cancel()

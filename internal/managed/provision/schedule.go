@@ -48,6 +48,8 @@ func (m *Manager) keepBackups(ctx context.Context) {
 				continue
 			}
 			if n.Desired.Backup.Continuous && m.setCopying(n.ID, true) {
+				// Goroutine: copies this network's new ledger files once. It ends early with the context, or if the
+				// copy stalls. The caller waits.
 				copying.Go(func() {
 					defer m.setCopying(n.ID, false)
 					m.copyLive(ctx, n)

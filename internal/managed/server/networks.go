@@ -101,6 +101,7 @@ type portalStore struct {
 func (s portalStore) Watch(ctx context.Context) <-chan model.Change {
 	all := make(chan model.Change)
 	networks, own := s.NetworkStore.Watch(ctx), s.own.Watch(ctx)
+	// Goroutine: passes on the changes of both stores until the context ends.
 	go func() {
 		defer close(all)
 		for {

@@ -366,6 +366,7 @@ func (s *Server) serve(ctx context.Context, r *running, listener net.Listener) e
 	ends := make(chan error, len(all))
 	var parts sync.WaitGroup
 	for _, part := range all {
+		// Goroutines: one for each part. The first that ends cancels the others. The caller waits.
 		parts.Go(func() { ends <- part() })
 	}
 	var err error

@@ -90,6 +90,7 @@ func (e *Exporter) Run(ctx context.Context) error {
 		} else {
 			said = ""
 			for network, p := range e.selectNetworks(sources) {
+				// Goroutine: sends this network's log lines, until the context ends or a request fails. Run waits.
 				sending.Go(func() { e.exportNetwork(ctx, to, network, sources[network], p) })
 			}
 		}

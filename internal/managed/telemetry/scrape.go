@@ -53,6 +53,7 @@ func (s *Scraper) Collect(ctx context.Context, to chan<- prometheus.Metric, netw
 			case !s.takeSlot(budget):
 				unread++
 			default:
+				// Goroutines: one request to each node, with a timeout. The caller waits.
 				asking.Go(func() {
 					defer func() { <-s.slots }()
 					for _, sample := range ask(ctx, node.Address, n.Status.ServiceCertificate) {

@@ -109,6 +109,7 @@ func (w *Watcher) round(ctx context.Context) error {
 			continue
 		}
 		slots <- struct{}{}
+		// Goroutines: one for each network, with a timeout. round waits.
 		asking.Go(func() {
 			defer func() { <-slots }()
 			if err := w.follow(ctx, n, c); err != nil { // alerts tell of networks that do not answer

@@ -140,6 +140,7 @@ func (h *History) Run(ctx context.Context) error {
 	defer group.Wait()
 	defer close(h.stopped)
 	for range workers {
+		// Goroutines: the workers and the scan for indexes run until the context ends. Run waits.
 		group.Go(func() { h.runWorker(ctx) })
 	}
 	group.Go(func() { h.follow(ctx) })

@@ -180,6 +180,7 @@ func escape() {
 			panic(v)
 		}
 		text := fmt.Sprintf("panic while serving a stream: %v\n\n%s", v, debug.Stack())
+		// Goroutine: ends the process.
 		go func() { panic(text) }()
 		select {}
 	}

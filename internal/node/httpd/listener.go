@@ -142,6 +142,8 @@ func (l *Listener) Serve(ctx context.Context, h Handler) error {
 	defer stopClosing()
 	sweepCtx, stopSweeping := context.WithCancel(context.WithoutCancel(ctx))
 	var wg sync.WaitGroup
+	// Goroutines: the sweeper, and one for each session, which owns its buffers. They end with the
+	// context, sessions after a bounded grace period. Serve waits.
 	wg.Go(func() { l.sweep(sweepCtx) })
 	for {
 		c, ok := l.accept(ctx)

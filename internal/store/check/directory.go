@@ -151,6 +151,7 @@ func (d *directory) start() {
 	n := runtime.GOMAXPROCS(0)
 	d.jobs = make(chan job, 4*n)
 	for range n {
+		// Goroutines: verify signatures until their queue closes after the last chunk. The caller waits.
 		d.workers.Go(func() {
 			for j := range d.jobs {
 				err := j.check.Run()

@@ -149,6 +149,7 @@ const syncsAtOnce = 16
 func (d disk) SyncFiles(paths []string) error {
 	todo, failed := make(chan string), make(chan error)
 	for range syncsAtOnce {
+		// Goroutines: sync files until their queue closes. The caller waits.
 		go func() {
 			var errs error
 			for path := range todo {

@@ -71,6 +71,7 @@ func (s *Signer) Sign(id synod.TxID, root [32]byte, tree []byte) (*Signature, er
 		}}}, nil
 	}
 	sealed := make(chan error, 1)
+	// Goroutine: signs with the service's key while this one signs with the node's. The caller waits.
 	go func() { sealed <- seal() }()
 	nodeSig, err := identity.SignDigest(s.NodeKey, root)
 	if serviceErr := <-sealed; serviceErr != nil {

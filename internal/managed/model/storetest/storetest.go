@@ -422,6 +422,7 @@ func checkManyWriters(t *testing.T, s Store, _ *Clock) {
 	var all sync.WaitGroup
 	started := make([]string, 8)
 	for i := range started {
+		// Goroutines: each starts one operation. The caller waits.
 		all.Go(func() {
 			op := model.Operation{Kind: model.KindBackup, Network: n.ID}
 			err := s.StartOperation(t.Context(), &op)
@@ -458,6 +459,7 @@ func checkRecovery(t *testing.T, s Store, c *Clock) {
 		recoveries := make([]model.Operation, 2)
 		for i := range recoveries {
 			recoveries[i] = model.Operation{Kind: model.KindRecover, Network: n.ID, RequestedBy: fmt.Sprint("operator", i)}
+			// Goroutines: each starts one operation. The caller waits.
 			asking.Go(func() {
 				if err := s.StartOperation(t.Context(), &recoveries[i]); err != nil {
 					t.Error(err)

@@ -299,6 +299,7 @@ func (d *Driver) StopAll(ctx context.Context) error {
 			return err
 		}
 		for _, ordinal := range all {
+			// Goroutines: each stops one node. The caller waits.
 			stopping.Go(func() {
 				err := d.Stop(ctx, network, ordinal, true)
 				mu.Lock()

@@ -128,6 +128,7 @@ func (d *Driver) launch(home string, spec provision.NodeSpec, ordinal int) error
 	if err != nil {
 		return err
 	}
+	// Goroutine: ends with the node's parent process, which may outlive the driver.
 	go func() { _ = cmd.Wait() }() // the keeper itself writes the exit code of the node
 	why, err := io.ReadAll(answer)
 	if len(why) > 0 {
