@@ -16,7 +16,7 @@ import (
 // docs/operate/nodes.md: it moves from virtual nodes to simulated SEV-SNP machines, and then to new
 // code.
 func TestAttestedNodesPage(t *testing.T) {
-	operate, page := blocks(t, "operate.md", 8), blocks(t, "attested-nodes.md", 4)
+	operate, page := blocks(t, "docs/operate/nodes.md", 8), blocks(t, "docs/security/attestation.md", 4)
 	allow, disallow, firmware, virtual := page[0], page[1], page[2], page[3]
 	replace := 0
 	for i, b := range operate {

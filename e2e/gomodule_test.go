@@ -21,7 +21,7 @@ import (
 func TestGoModule(t *testing.T) {
 	home := t.TempDir()
 	clone, bank := filepath.Join(home, "synod"), filepath.Join(home, "bank")
-	page, err := os.ReadFile(repo(t, "docs", "native-apps.md"))
+	page, err := os.ReadFile(repo(t, "docs/develop/go.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -162,9 +162,9 @@ func flipped(t *testing.T, file, service string) {
 	}
 }
 
-// TestReadmeTour types what README.md says.
-func TestReadmeTour(t *testing.T) {
-	text, err := os.ReadFile(repo(t, "README.md"))
+// TestTour types docs/start/tour.md.
+func TestTour(t *testing.T) {
+	text, err := os.ReadFile(repo(t, "docs/start/tour.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,7 +172,7 @@ func TestReadmeTour(t *testing.T) {
 	tour, _, ok := strings.Cut(tour, "<!-- /tour -->")
 	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(tour, -1)
 	if !ok || len(blocks) < 3 {
-		t.Fatal("README.md has no tour")
+		t.Fatal("docs/start/tour.md has no marked blocks of commands")
 	}
 	s := startSandbox(t)
 	script := "set -eu\nexport PATH=" + repo(t, "bin") + ":$PATH SYNOD_URL=" + s.URL + "\n"

@@ -14,7 +14,7 @@ import (
 // TestMovePage types the paths of docs/ccf/migrate.md. CCF's package verifies the receipts of
 // the moved service.
 func TestMovePage(t *testing.T) {
-	page := blocks(t, "move-from-ccf.md", 7)
+	page := blocks(t, "docs/ccf/migrate.md", 7)
 	releases := repo(t, "internal", "node", "testdata", "ccf-releases")
 	const (
 		backup = "mkdir backup; cp ccf/ledger/* ccf/snapshots/* backup\n"

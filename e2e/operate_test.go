@@ -17,7 +17,7 @@ import (
 // blocks returns the blocks of commands of a page.
 func blocks(t *testing.T, page string, least int) []string {
 	t.Helper()
-	text, err := os.ReadFile(repo(t, "docs", page))
+	text, err := os.ReadFile(repo(t, page))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +26,7 @@ func blocks(t *testing.T, page string, least int) []string {
 		all = append(all, b[1])
 	}
 	if len(all) < least {
-		t.Fatalf("docs/%s has %d blocks of commands", page, len(all))
+		t.Fatalf("%s has %d blocks of commands, want at least %d", page, len(all), least)
 	}
 	return all
 }
@@ -87,7 +87,7 @@ func typeIn(t *testing.T, blocks []string) (dir, out string) {
 // configurations, one more, each of them replaced, one of them dead, certificates
 // renewed.
 func TestOperatePage(t *testing.T) {
-	dir, out := typed(t, "operate.md", 10)
+	dir, out := typed(t, "docs/operate/nodes.md", 10)
 	for i := range 8 {
 		if _, err := os.Stat(fmt.Sprintf("%s/node%d/node.log", dir, i)); err != nil {
 			t.Error(err)
@@ -103,7 +103,7 @@ func TestOperatePage(t *testing.T) {
 // TestRehearsal types the rehearsal of docs/operate/disaster-recovery.md: a sandbox that is killed
 // comes back with its user.
 func TestRehearsal(t *testing.T) {
-	dir, out := typed(t, "recover.md", 3)
+	dir, out := typed(t, "docs/operate/disaster-recovery.md", 3)
 	user := must(t, dir, "sh", "-c", "openssl x509 -in user1_cert.pem -outform DER | sha256sum | cut -c1-64")
 	for _, want := range []string{
 		"next: start the other nodes", "the service waits for recovery shares by proposal", "1/1 recovery shares successfully submitted",

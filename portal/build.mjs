@@ -25,8 +25,8 @@ function* files(dir) {
   }
 }
 
-// documents are the files of the documentation that the portal shows.
-const documents = () => [...files(join(root, 'docs'))].filter(f => f.endsWith('.md') && !f.includes('contributing')).sort()
+// documents are the files of the documentation that the portal shows: of internals, only the benchmarks.
+const documents = () => [...files(join(root, 'docs'))].filter(f => f.endsWith('.md') && !/^internals.(?!benchmarks)/.test(relative(join(root, 'docs'), f))).sort()
 
 // stamp is a hash over everything that the build depends on.
 function stamp() {
@@ -34,7 +34,7 @@ function stamp() {
   const goVersion = execFileSync('go', ['env', 'GOVERSION']).toString()
   h.update(goVersion)
   const goDirs = ['internal/managed/portal/verifier', 'internal/managed/portal/caller', 'internal/script/thrown', 'internal/verify/report', 'internal/verify/evidence', 'internal/store/check', 'internal/store/ledger', 'internal/store/kv', 'internal/crypto/merkle', 'internal/crypto/cose', 'internal/store/tables', 'internal/crypto/identity', 'internal/crypto/attest', 'internal/store/sharekey', 'internal/store/founding', 'internal/store/secrets', 'internal/base/textfile', 'receipt']
-  const all = [...files(here), ...documents(), join(root, 'README.md'), join(root, 'internal/verify/propdiff/titles.json'), ...goDirs.flatMap(d => [...files(join(root, d))].filter(f => f.endsWith('.go') && !f.endsWith('_test.go')))]
+  const all = [...files(here), ...documents(), join(root, 'internal/verify/propdiff/titles.json'), ...goDirs.flatMap(d => [...files(join(root, d))].filter(f => f.endsWith('.go') && !f.endsWith('_test.go')))]
   for (const f of all.sort()) h.update(relative(root, f)).update(readFileSync(f))
   return h.digest('hex')
 }
@@ -51,10 +51,9 @@ execFileSync('go', ['build', '-trimpath', '-buildvcs=false', '-gcflags=all=-dwar
 const goroot = execFileSync('go', ['env', 'GOROOT']).toString().trim()
 cpSync(join(goroot, 'lib/wasm/wasm_exec.js'), join(generated, 'wasm_exec.js')) // of the same release as the module
 
-// The documentation, in one file: by path without .md, and the list of all pages from README.md.
-const pages = documents().map(f => [relative(join(root, 'docs'), f).replaceAll('\\', '/').replace(/\.md$/, ''), readFileSync(f, 'utf8')])
-const list = /^## Documentation\n([^]*?)^\| \[Architecture\]/m.exec(readFileSync(join(root, 'README.md'), 'utf8'))[1]
-writeFileSync(join(generated, 'docs.json'), JSON.stringify(Object.fromEntries([['', list], ...pages])))
+// The documentation, in one file: by path without .md. The index has the empty path.
+const pages = documents().map(f => [relative(join(root, 'docs'), f).replaceAll('\\', '/').replace(/(^index)?\.md$/, ''), readFileSync(f, 'utf8')])
+writeFileSync(join(generated, 'docs.json'), JSON.stringify(Object.fromEntries(pages)))
 
 execFileSync(process.execPath, [join(here, 'node_modules/typescript/bin/tsc'), '--noEmit', '-p', here], { stdio: 'inherit' })
 const vite = await import('vite')

@@ -16,11 +16,11 @@ SECTIONS = {"CCF 7": r"\d+", "CCF 6": r"c\d+", "Parts of sub-runs": r"[mo]\d+|\d
 HEAD = """# Conformance
 
 These are the results of CCF's own end-to-end suites on Synod's nodes. `e2e/ccf/run` writes this page. [Its
-manual](../e2e/ccf/README.md) names the versions of the suites, and what the commands below need.
+manual](../../e2e/ccf/README.md) names the versions of the suites, and what the commands below need.
 
 Each line shows the last run of a sub-run, and the commit of the build that it ran on (`+`: with uncommitted
 changes). "Failed by design" means that it failed at the place where it contradicts an [intended
-difference](differences-from-ccf.md). Any other failure is "FAILED".
+difference](differences.md). Any other failure is "FAILED".
 
 **The totals are not the result of one build.** A run replaces only its own lines, so the page mixes builds. A line
 says nothing about a later build, not even about a release. To check a build, run `make ccf-suites` on it.
@@ -53,14 +53,14 @@ def inapplicable(row):
 
 
 def difference(subject):
-    """A link to the line of differences-from-ccf.md that has this subject."""
+    """A link to the line of differences.md that has this subject."""
     anchor = ""
     for line in (HERE.parents[1] / "docs/ccf/differences.md").read_text(encoding="utf-8").splitlines():
         if line.startswith("## "):
             anchor = re.sub(r"[^\w -]", "", line[3:].lower()).replace(" ", "-")
         elif line.startswith((f"| {subject} |", f"**{subject}.**")):
-            return f"[{subject}](differences-from-ccf.md#{anchor})"
-    raise SystemExit(f"remarks.toml names {subject!r}, but no line of differences-from-ccf.md has this subject")
+            return f"[{subject}](differences.md#{anchor})"
+    raise SystemExit(f"remarks.toml names {subject!r}, but no line of differences.md has this subject")
 
 
 def explain(row):

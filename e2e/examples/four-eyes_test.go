@@ -36,7 +36,7 @@ func TestFourEyesPage(t *testing.T) {
 		Members: []string{filepath.Join(dir, "sb", "member0"), filepath.Join(dir, "sb", "member1")},
 		bin:     repo(t, "bin") + string(filepath.ListSeparator) + repo(t, ".venv", "bin"),
 	}
-	before, after, _ := strings.Cut(eyesRead(t, repo(t, "docs", "example-four-eyes.md")), "<!-- browser -->")
+	before, after, _ := strings.Cut(eyesRead(t, repo(t, "docs/develop/example-four-eyes.md")), "<!-- browser -->")
 	script := "trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n" + eyesCommands(before) + "node \"$STORY\" http://127.0.0.1:8080/app/\n" + eyesCommands(after)
 	env := append(s.env(), "EXAMPLE="+folder(t, "four-eyes"), "STORY="+repo(t, "e2e", "examples", "four-eyes.mjs"), "STORY_SERVICE="+eyesJSON(t, s))
 	out := mustWith(t, env, dir, "bash", "-euc", strings.NewReplacer("127.0.0.1:8000", address, "127.0.0.1:8080", eyesFreeAddress(t, address)).Replace(script))

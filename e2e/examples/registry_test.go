@@ -30,7 +30,7 @@ func TestRegistry(t *testing.T) {
 // TestRegistryPage types the commands of the manual, and then recovers their service.
 func TestRegistryPage(t *testing.T) {
 	bin := withPyscitt(t)
-	page, err := os.ReadFile(repo(t, "docs", "example-registry.md"))
+	page, err := os.ReadFile(repo(t, "docs/develop/example-registry.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

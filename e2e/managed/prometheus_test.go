@@ -221,7 +221,7 @@ func (w *world) serveAPI(token string, exporter *telemetry.Exporter) *httptest.S
 // addresses are pairs of an address in the page, and the test's own.
 func documentedConfiguration(t *testing.T, addresses ...string) string {
 	t.Helper()
-	page, err := os.ReadFile(repo("docs", "observe.md"))
+	page, err := os.ReadFile(repo("docs/operate/monitoring.md"))
 	must(t, err)
 	found := regexp.MustCompile("(?s)```yaml\n(global: [^`]*?scrape_configs:\n)(.*?)```").FindAllStringSubmatch(string(page), -1)
 	if len(found) != 2 || found[0][1] != found[1][1] {

@@ -35,7 +35,7 @@ Every command of ` + "`synod`, with its options. Made from the code by `make tid
 not this page. ` + "`synod COMMAND --help`" + ` prints the same.
 
 Commands with the mark *Linux only* run nodes or a managed service on this machine. The programs
-for macOS and Windows do not have them: see [macOS and Windows](../platforms.md).
+for macOS and Windows do not have them: see [macOS and Windows](../start/install.md#macos-and-windows).
 
 `)
 	for _, paragraph := range strings.Split(p.root.Long, "\n\n") {

@@ -20,10 +20,10 @@ The routes that every node serves. Made from the code by ` + "`make tidy`" + `, 
 that a node serves at ` + "`/node/api`, `/gov/api?api-version=2024-07-01` and `/app/api`" + `: change the code, not this page.
 
 - Routes under ` + "`/app`" + ` belong to the application, except for those in the first section.
-- Bodies are JSON. [Error codes](../errors.md) lists the codes of errors.
-- [Which node answers](../routing.md) describes forwarding and redirects, and how to wait for the commit.
+- Bodies are JSON. [Error codes](errors.md) lists the codes of errors.
+- [Which node answers](../operate/routing.md) describes forwarding and redirects, and how to wait for the commit.
 - *Member, signed*: the body is a COSE_Sign1 message (RFC 9052), signed with a member's key, with content type
-  ` + "`application/cose`" + `. [Members](../members.md) shows how to sign.
+  ` + "`application/cose`" + `. [Members](../govern/members.md) shows how to sign.
 `
 
 // TestReferenceHTTP keeps docs/reference/http.md equal to what a node serves.

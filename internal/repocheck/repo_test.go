@@ -101,7 +101,7 @@ func sources(t *testing.T, fn func(name, text string)) {
 			return nil // a link: its target is read under its own name
 		}
 		switch path.Ext(name) {
-		case ".go", ".js", ".ts", ".md", ".py", ".yml", ".sh", ".json", "":
+		case ".go", ".js", ".mjs", ".ts", ".tsx", ".md", ".py", ".yml", ".yaml", ".toml", ".sh", ".json", "":
 			if strings.HasSuffix(name, "_gen.go") || path.Base(name) == "package-lock.json" {
 				return nil
 			}

@@ -32,7 +32,7 @@ this page.
 - Relative file names start at the working directory of the node.
 - Unknown keys are refused, except in ` + "`command` and in the interfaces for clients" + `: there, the node warns.
   Files of CCF 3 to 7
-  [work as they are](#keys-of-other-releases-of-ccf). [Differences from CCF](../differences-from-ccf.md) lists what else is stricter.
+  [work as they are](#keys-of-other-releases-of-ccf). [Differences from CCF](../ccf/differences.md) lists what else is stricter.
 
 ## Examples
 

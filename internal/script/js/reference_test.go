@@ -16,7 +16,7 @@ import (
 const objectIntro = "# The `ccf` object\n\n" +
 	"What a node offers to JavaScript. Made from the code by `make tidy`, from the types that `synod app init` writes:\n" +
 	"change `internal/script/scaffold` and `internal/script/js/testdata/governance.d.ts`, not this page.\n\n" +
-	"Functions throw an exception if an argument is not valid. [Develop](../develop.md) shows how to write and test an\n" +
+	"Functions throw an exception if an argument is not valid. [Develop](../develop/javascript.md) shows how to write and test an\n" +
 	"application.\n"
 
 // TestReferenceObject keeps docs/reference/ccf-object.md equal to the declarations of

@@ -2,8 +2,9 @@
 import { useQuery } from '@tanstack/react-query'
 import { lexer } from 'marked'
 import { useEffect, useMemo, type ReactNode } from 'react'
-import { Link, useLocation, useSearch } from 'wouter'
+import { Link, Redirect, useLocation, useSearch } from 'wouter'
 import docsURL from '../../generated/docs.json?url'
+import { movedTo } from '../app/moved-docs'
 import { Copyable, EmptyState, Loading, ProblemView, Search, Title } from '../ui/ui'
 
 // Node is what marked reads, as far as it is shown.
@@ -20,7 +21,7 @@ interface Node {
   rows?: Node[][]
 }
 
-type Docs = Record<string, string> // Markdown by path without .md; '' is the list of all pages
+type Docs = Record<string, string> // Markdown by path without .md; '' is the index
 
 const load = async (): Promise<Docs> => (await fetch(docsURL)).json()
 
@@ -40,7 +41,7 @@ export function target(href: string, page: string, docs: Docs): string | undefin
   if (/^https?:/.test(href)) return href
   const [file, anchor] = href.split('#') as [string, string | undefined]
   const at = file
-    ? new URL(file, `http://x/docs/${page}`).pathname.replace(/^\/docs\/(docs\/)?/, '').replace(/\.md$|\/$/, '')
+    ? new URL(file, `http://x/docs/${page}`).pathname.replace(/^\/docs\/(docs\/)?/, '').replace(/(^index)?\.md$|\/$/, '')
     : page
   if (!(at in docs) && !Object.keys(docs).some(d => d.startsWith(`${at}/`))) return undefined
   return `/docs/${at}${anchor ? `#${anchor}` : ''}`
@@ -64,7 +65,20 @@ export function DocsPage({ page }: { page: string }) {
     if (tokens.length && location.hash)
       document.getElementById(decodeURIComponent(location.hash.slice(1)))?.scrollIntoView()
   }, [tokens])
-  const crumb = page ? <Link href="/docs">Documentation</Link> : undefined
+  const moved = movedTo(page, location.hash)
+  if (moved) return <Redirect to={moved} replace />
+  const section = sectionOf(page, docs?.[''] ?? '')
+  const crumb = page ? (
+    <>
+      <Link href="/docs">Documentation</Link>
+      {section && (
+        <>
+          {' / '}
+          <Link href={`/docs#${slug(section)}`}>{section}</Link>
+        </>
+      )}
+    </>
+  ) : undefined
   if (q.isLoading) return <Loading what="the documentation" />
   if (!docs) return <ProblemView error={q.error} retry={() => void q.refetch()} />
   const search = (
@@ -125,6 +139,14 @@ export function DocsPage({ page }: { page: string }) {
 }
 
 const headingOf = (text: string) => /^#+ (.+)$/m.exec(text)?.[1] ?? ''
+
+// sectionOf returns the heading below which the index lists a page.
+const sectionOf = (page: string, index: string) =>
+  index
+    .split(/^## /m)
+    .slice(1)
+    .find(part => part.includes(`](${page}.md`))
+    ?.split('\n')[0]
 
 // Results lists the pages that have all words, best first, with the line that has the first one.
 function Results({ docs, words }: { docs: Docs; words: string }) {

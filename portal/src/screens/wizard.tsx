@@ -465,7 +465,7 @@ function Options({ n, set }: Part) {
       {n.app !== 'sample' && n.app !== 'customImage' && (
         <p className="hint">
           Users open its page at the network’s address, under /app/. Members first add users and vote for rules:{' '}
-          <a href={`/portal/docs/example-${n.app}`} target="_blank" rel="noreferrer">
+          <a href={`/portal/docs/develop/example-${n.app}`} target="_blank" rel="noreferrer">
             how to use it
           </a>
           .

@@ -56,7 +56,7 @@ func page(c *cobra.Command, date time.Time) []byte {
 	if c.HasParent() {
 		fmt.Fprintf(&b, ".BR %s (1)\n", escape(pageName(c.Parent())))
 	} else {
-		b.WriteString("The documentation is in the folder docs of a release. Linux packages install it in /usr/share/doc/synod.\n")
+		b.WriteString("The documentation begins at docs/index.md in a release. Linux packages install it in /usr/share/doc/synod.\n")
 	}
 	return b.Bytes()
 }
