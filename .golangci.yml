@@ -33,6 +33,21 @@ linters:
           allow:
             - $gostd
             - synod$
+        internal-base:
+          list-mode: strict
+          files: ["**/internal/base/**", "!$test"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/internal/base
+        internal-repocheck:
+          list-mode: strict
+          files: ["**/internal/repocheck/**", "!$test"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/internal/base
+            - synod/internal/repocheck
         internal-crypto:
           list-mode: strict
           files: ["**/internal/crypto/**", "!$test"]
@@ -41,17 +56,27 @@ linters:
             - synod$
             - github.com/decred/dcrd/dcrec/secp256k1/v4
             - github.com/google/go-tdx-guest
-            - golang.org/x/sys
+            - synod/internal/base
             - synod/internal/crypto
+        internal-net:
+          list-mode: strict
+          files: ["**/internal/net/**", "!$test"]
+          allow:
+            - $gostd
+            - synod$
+            - golang.org/x/sys
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/net
         receipt:
           list-mode: strict
           files: ["**/receipt/**", "!$test"]
           allow:
             - $gostd
             - synod$
+            - synod/internal/base
             - synod/internal/crypto/cose
             - synod/internal/crypto/merkle
-            - synod/internal/base/textfile
             - synod/receipt
         internal-store:
           list-mode: strict
@@ -62,6 +87,7 @@ linters:
             - github.com/dchest/siphash
             - golang.org/x/crypto
             - golang.org/x/sys
+            - synod/internal/base
             - synod/internal/crypto
             - synod/internal/store
             - synod/receipt
@@ -73,8 +99,10 @@ linters:
             - synod$
             - go.etcd.io/raft/v3
             - google.golang.org/protobuf
+            - synod/internal/base
             - synod/internal/consensus
             - synod/internal/crypto
+            - synod/internal/net
             - synod/internal/store
         app:
           list-mode: strict
@@ -83,6 +111,7 @@ linters:
             - $gostd
             - synod$
             - synod/app
+            - synod/internal/base
         internal-script:
           list-mode: strict
           files: ["**/internal/script/**", "!**/internal/script/scaffold/**", "!$test"]
@@ -95,7 +124,9 @@ linters:
             - github.com/tetratelabs/wazero
             - golang.org/x/sys
             - synod/app
+            - synod/internal/base
             - synod/internal/crypto
+            - synod/internal/net
             - synod/internal/script
             - synod/internal/store
         internal-script-scaffold:
@@ -105,6 +136,7 @@ linters:
             - $gostd
             - synod$
             - synod/examples
+            - synod/internal/base
             - synod/internal/script/scaffold
         internal-node:
           list-mode: strict
@@ -118,8 +150,10 @@ linters:
             - golang.org/x/sys
             - google.golang.org/protobuf
             - synod/app
+            - synod/internal/base
             - synod/internal/consensus
             - synod/internal/crypto
+            - synod/internal/net
             - synod/internal/node
             - synod/internal/script
             - synod/internal/store
@@ -131,6 +165,7 @@ linters:
             - $gostd
             - synod$
             - synod/app
+            - synod/internal/base
             - synod/internal/node
             - synod/serve
         client:
@@ -140,7 +175,9 @@ linters:
             - $gostd
             - synod$
             - synod/client
+            - synod/internal/base
             - synod/internal/crypto
+            - synod/internal/net
             - synod/receipt
         constitutions:
           list-mode: strict
@@ -149,6 +186,7 @@ linters:
             - $gostd
             - synod$
             - synod/constitutions
+            - synod/internal/base
         internal-verify:
           list-mode: strict
           files: ["**/internal/verify/**", "!**/internal/verify/migrate/**", "!$test"]
@@ -156,6 +194,7 @@ linters:
             - $gostd
             - synod$
             - synod/app
+            - synod/internal/base
             - synod/internal/crypto
             - synod/internal/node/gov
             - synod/internal/script
@@ -168,6 +207,7 @@ linters:
           allow:
             - $gostd
             - synod$
+            - synod/internal/base
             - synod/internal/consensus/recovery
             - synod/internal/crypto
             - synod/internal/node/config
@@ -187,9 +227,11 @@ linters:
             - google.golang.org/protobuf
             - synod/client
             - synod/constitutions
+            - synod/internal/base
             - synod/internal/consensus
             - synod/internal/crypto
             - synod/internal/lab
+            - synod/internal/net
             - synod/internal/node
             - synod/internal/script
             - synod/internal/store
@@ -200,6 +242,7 @@ linters:
           allow:
             - $gostd
             - synod$
+            - synod/internal/base
             - synod/internal/crypto
             - synod/internal/managed/model
             - synod/internal/store
@@ -211,10 +254,12 @@ linters:
             - synod$
             - synod/client
             - synod/constitutions
+            - synod/internal/base
             - synod/internal/crypto
             - synod/internal/managed/backup
             - synod/internal/managed/model
             - synod/internal/managed/provision
+            - synod/internal/net
             - synod/internal/script
             - synod/internal/store
             - synod/receipt
@@ -232,8 +277,10 @@ linters:
             - modernc.org/sqlite
             - synod/client
             - synod/constitutions
+            - synod/internal/base
             - synod/internal/crypto
             - synod/internal/managed
+            - synod/internal/net
             - synod/internal/node/series
             - synod/internal/script
             - synod/internal/store
@@ -251,11 +298,13 @@ linters:
             - synod/app
             - synod/client
             - synod/constitutions
+            - synod/internal/base
             - synod/internal/cli
             - synod/internal/consensus
             - synod/internal/crypto
             - synod/internal/lab
             - synod/internal/managed
+            - synod/internal/net
             - synod/internal/node
             - synod/internal/script
             - synod/internal/store
@@ -269,6 +318,7 @@ linters:
             - $gostd
             - synod$
             - synod/app
+            - synod/internal/base
             - synod/internal/consensus
             - synod/internal/crypto
             - synod/internal/node
@@ -281,6 +331,7 @@ linters:
             - $gostd
             - synod$
             - synod/app
+            - synod/internal/base
             - synod/internal/crypto/cose
             - synod/internal/script/js
             - synod/internal/store/tables
@@ -292,6 +343,7 @@ linters:
             - $gostd
             - synod$
             - synod/cmd/synod
+            - synod/internal/base
             - synod/internal/cli
         cmd-synod-node:
           list-mode: strict
@@ -300,6 +352,7 @@ linters:
             - $gostd
             - synod$
             - synod/cmd/synod-node
+            - synod/internal/base
             - synod/serve
         examples:
           list-mode: strict
@@ -309,6 +362,7 @@ linters:
             - synod$
             - synod/app
             - synod/examples
+            - synod/internal/base
             - synod/jsapp
             - synod/serve
         examples-bridge:
@@ -319,6 +373,7 @@ linters:
             - synod$
             - synod/app
             - synod/examples/bridge
+            - synod/internal/base
             - synod/receipt
             - synod/serve
         examples-four-eyes:
@@ -328,6 +383,7 @@ linters:
             - $gostd
             - synod$
             - synod/examples/four-eyes
+            - synod/internal/base
             - synod/receipt
         # end
     errorlint:
