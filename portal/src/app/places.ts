@@ -12,7 +12,10 @@ export interface Place {
 
 // groups are a network's pages; at is relative to the network.
 export const groups: { name: string; places: Place[] }[] = [
-  { name: '', places: [{ at: '', name: 'Overview', icon: 'overview', doc: 'operate/managed-service#managed-networks' }] },
+  {
+    name: '',
+    places: [{ at: '', name: 'Overview', icon: 'overview', doc: 'operate/managed-service#managed-networks' }],
+  },
   {
     name: 'Run',
     places: [

@@ -17,7 +17,10 @@ export function decodeText(b: Uint8Array): string {
   }
   while (text.startsWith(mark)) text = text.slice(1)
   const nul = text.indexOf('\0')
-  if (nul >= 0) throw new Error(`${place(text.slice(0, nul))} is a NUL: the file is binary, or UTF-16 without a byte-order mark. Use a text file, saved as UTF-8.`)
+  if (nul >= 0)
+    throw new Error(
+      `${place(text.slice(0, nul))} is a NUL: the file is binary, or UTF-16 without a byte-order mark. Use a text file, saved as UTF-8.`,
+    )
   return text
 }
 
@@ -30,13 +33,17 @@ export async function readText(f: Blob): Promise<string> {
 // openssl -text. A file without PEM blocks is returned unchanged.
 export async function readPEM(f: Blob): Promise<string> {
   const text = await readText(f)
-  return decodePEM(text).map(b => encodePEM(b.type, b.bytes)).join('') || text
+  return (
+    decodePEM(text)
+      .map(b => encodePEM(b.type, b.bytes))
+      .join('') || text
+  )
 }
 
 function notUTF8(b: Uint8Array): string {
   // The longest beginning that is text ends before the byte that is not.
   let good = 0
-  for (let end = b.length; good < end;) {
+  for (let end = b.length; good < end; ) {
     const middle = Math.ceil((good + end) / 2)
     if (isStart(b.subarray(0, middle))) good = middle
     else end = middle - 1

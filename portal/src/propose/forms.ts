@@ -1,7 +1,7 @@
 // The forms of the usual actions: their fields, and the actions that the values mean.
 import { buildApp } from '../commands'
 import { certificatesIn, encryptionKeyIn, readPublicKeys } from '../crypto/public_files'
-import { readText } from '../base/textfile'
+import { readText } from '../crypto/textfile'
 import type { Action } from '../intents'
 import { checkBundle } from '../screens/bundle'
 import type { Part, Present } from './present'

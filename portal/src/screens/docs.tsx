@@ -41,7 +41,9 @@ export function target(href: string, page: string, docs: Docs): string | undefin
   if (/^https?:/.test(href)) return href
   const [file, anchor] = href.split('#') as [string, string | undefined]
   const at = file
-    ? new URL(file, `http://x/docs/${page}`).pathname.replace(/^\/docs\/(docs\/)?/, '').replace(/(^index)?\.md$|\/$/, '')
+    ? new URL(file, `http://x/docs/${page}`).pathname
+        .replace(/^\/docs\/(docs\/)?/, '')
+        .replace(/(^index)?\.md$|\/$/, '')
     : page
   if (!(at in docs) && !Object.keys(docs).some(d => d.startsWith(`${at}/`))) return undefined
   return `/docs/${at}${anchor ? `#${anchor}` : ''}`

@@ -2,7 +2,7 @@
 import { useState } from 'react'
 import * as db from '../crypto/db'
 import { hold, keyFile, makeMember, openKeyFile, type Fresh } from '../crypto/keys'
-import { readText } from '../base/textfile'
+import { readText } from '../crypto/textfile'
 import { Button, Check, Drop, Field, Hash, download } from '../ui/ui'
 
 export interface Made {

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'react'
 import * as db from '../crypto/db'
 import { base64, hex, sha256, unbase64, utf8 } from '../crypto/bytes'
-import { decodeText } from '../base/textfile'
+import { decodeText } from '../crypto/textfile'
 import { parsePEMCertificate, keyFingerprint } from '../crypto/x509'
 import { verifyReceipt as cliLine } from '../commands'
 import { Button, Choices, Cli, Drop, Field, Glyph, Hash, Panel, Title, download, type Tone } from '../ui/ui'

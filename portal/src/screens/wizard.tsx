@@ -5,7 +5,7 @@ import * as api from '../api/portal'
 import { lintConstitution } from '../commands'
 import * as db from '../crypto/db'
 import { hold, keyFile, makeMember, openKeyFile } from '../crypto/keys'
-import { readPEM, readText } from '../base/textfile'
+import { readPEM, readText } from '../crypto/textfile'
 import { memberID, parsePEMCertificate } from '../crypto/x509'
 import { createNetwork, type NewNetwork } from '../intents'
 import {
