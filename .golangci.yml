@@ -193,6 +193,7 @@ linters:
           allow:
             - $gostd
             - synod$
+            - github.com/rogpeppe/go-internal
             - synod/app
             - synod/internal/base
             - synod/internal/crypto

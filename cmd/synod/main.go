@@ -9,13 +9,14 @@ import (
 	"syscall"
 
 	"synod/internal/cli"
+	"synod/internal/cli/command"
 )
 
 func main() { os.Exit(run()) }
 
 func run() int {
 	args := os.Args[1:]
-	env := cli.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}
+	env := command.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}
 	// A node handles its signals itself.
 	if cli.IsNode(args) {
 		return cli.Run(context.Background(), env, args)

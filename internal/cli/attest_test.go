@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"synod/constitutions"
+	"synod/internal/cli/attestcmd"
+	"synod/internal/cli/command"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
@@ -80,12 +82,7 @@ func attestedNode(t *testing.T, root *simulated.Root, changes ...func(*fakesnp.G
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		var a *asker
-		if a, err = newAsker(url); err != nil {
-			t.Fatal(err)
-		}
-		_, err = a.governance(ctx, "constitution")
-		a.http.CloseIdleConnections()
+		_, _, err = attestcmd.Fetch(ctx, &command.Conn{URL: url}, nil)
 		if _, missing := os.Stat("service_cert.pem"); err == nil && missing == nil {
 			return url
 		}
@@ -98,10 +95,10 @@ func attestedNode(t *testing.T, root *simulated.Root, changes ...func(*fakesnp.G
 }
 
 // command runs a command that trusts more roots than a release.
-func command(t *testing.T, roots snp.Roots, args ...string) (stdout, stderr string, code int) {
+func runCommand(t *testing.T, roots snp.Roots, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
 	var out, errs bytes.Buffer
-	env := Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs, Getenv: func(string) string { return "" }, Roots: roots}
+	env := command.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs, Getenv: func(string) string { return "" }, Roots: roots}
 	code = Run(t.Context(), env, args)
 	return out.String(), errs.String(), code
 }
@@ -122,7 +119,7 @@ func TestZeroHostDataIsAcceptedWithAWarning(t *testing.T) {
 		{"identity verify " + url + " --policy policy.json", "\nwarning: the host data is zero"},
 		{"identity verify " + url + " -o json", `"warning": "the host data is zero`},
 	} {
-		if out, errs, code := command(t, root, strings.Fields(x.args)...); code != 0 || !strings.Contains(out+errs, x.want) {
+		if out, errs, code := runCommand(t, root, strings.Fields(x.args)...); code != 0 || !strings.Contains(out+errs, x.want) {
 			t.Errorf("%s: got %d %s%s, want 0 and %s", x.args, code, out, errs, x.want)
 		}
 	}
@@ -136,10 +133,10 @@ func TestVerifyAttestedNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	url := attestedNode(t, root)
-	if out, errs, code := command(t, root, "attest", "policy", url, "--out", "policy.json"); code != 0 || !strings.Contains(errs, "does not prove that it is right") {
+	if out, errs, code := runCommand(t, root, "attest", "policy", url, "--out", "policy.json"); code != 0 || !strings.Contains(errs, "does not prove that it is right") {
 		t.Fatalf("attest policy: %d %s%s", code, out, errs)
 	}
-	out, errs, code := command(t, root, "identity", "verify", url, "--policy", "policy.json", "--service-cert", "service_cert.pem")
+	out, errs, code := runCommand(t, root, "identity", "verify", url, "--policy", "policy.json", "--service-cert", "service_cert.pem")
 	if code != 0 || !strings.Contains(out, "\nverified: the hardware proves code that the policy allows\n") || strings.Contains(out, "warning") {
 		t.Fatalf("identity verify: %d %s%s", code, out, errs)
 	}
@@ -157,17 +154,17 @@ func TestVerifyAttestedNode(t *testing.T) {
 
 	// Without the test root, as in a release.
 	for _, args := range [][]string{{"identity", "verify", url, "--policy", "policy.json"}, {"attest", "policy", url}} {
-		if out, errs, code := command(t, nil, args...); code != ExitUnverified || !strings.Contains(errs, "refused: chain: ") {
+		if out, errs, code := runCommand(t, nil, args...); code != command.ExitUnverified || !strings.Contains(errs, "refused: chain: ") {
 			t.Errorf("%s accepts a simulated chip: %d %s%s", args, code, out, errs)
 		}
 	}
 
-	n := &conn{url: url, timeout: time.Minute}
-	answers, _, err := n.ask(t.Context(), nil)
+	n := &command.Conn{URL: url, Timeout: time.Minute}
+	answers, _, err := attestcmd.Fetch(t.Context(), n, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	earlier, _, err := n.ask(t.Context(), nil)
+	earlier, _, err := attestcmd.Fetch(t.Context(), n, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,11 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
+	"synod/internal/cli/labcmd"
+	"synod/internal/cli/managedcmd"
+	"synod/internal/cli/sandboxcmd"
+	"synod/internal/cli/servercmd"
 	"synod/internal/managed/provision/process"
 	"synod/serve"
 )
@@ -12,19 +17,21 @@ import (
 const rootLong = `synod runs nodes, development services and managed services, and has the tools
 of members, users, operators and auditors.
 
-` + exitCodes + `
+` + command.ExitCodesHelp + `
 
 With options instead of a command, synod runs a node and accepts CCF's command
 line: synod --config node.json --log-level info`
 
 // newLinuxCommands makes the commands of linuxCommands.
-func newLinuxCommands(env *Env) []*cobra.Command {
-	return []*cobra.Command{newBench(env), newNode(), newSandbox(env), newServer(env), newSim(env)}
+func newLinuxCommands(env *command.Env) []*cobra.Command {
+	server := servercmd.New(env)
+	server.AddCommand(managedcmd.NewTokens(env))
+	return []*cobra.Command{labcmd.NewBench(env), newNode(), sandboxcmd.New(env), server, labcmd.NewSim(env)}
 }
 
 // runNode runs a node, or the process that keeps a node for the managed service. It returns
 // false if args ask for neither.
-func runNode(env *Env, args []string) (code int, ran bool) {
+func runNode(env *command.Env, args []string) (code int, ran bool) {
 	switch {
 	case IsNode(args):
 		return serve.Run(nil, nodeArgs(args), env.Stdout), true

@@ -9,15 +9,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
 )
 
 const rootLong = `synod has the tools of members, users, operators and auditors. They connect to
 services and managed services on other machines: nodes run on Linux.
 
-` + exitCodes
+` + command.ExitCodesHelp
 
 // newLinuxCommands makes hidden commands that say where the commands of linuxCommands work.
-func newLinuxCommands(*Env) []*cobra.Command {
+func newLinuxCommands(*command.Env) []*cobra.Command {
 	var commands []*cobra.Command
 	for name, runs := range linuxCommands {
 		err := linuxOnly("synod "+name, runs)
@@ -36,17 +37,17 @@ func linuxOnly(what, runs string) error {
 	if runs == linuxCommands["server"] {
 		advice = "use a Linux machine, a container or WSL, and connect from here with synod … --server https://HOST:PORT --server-ca FILE, or with synod portal --connect"
 	}
-	return hint.Add(&usageError{err: errors.New(what + " runs " + runs + ", which works on Linux only")}, advice)
+	return hint.Add(&command.UsageError{Err: errors.New(what + " runs " + runs + ", which works on Linux only")}, advice)
 }
 
 // runNode answers the command line of a CCF node: with the version, or that nodes run on Linux.
 // It returns false if args have a command.
-func runNode(env *Env, args []string) (code int, ran bool) {
+func runNode(env *command.Env, args []string) (code int, ran bool) {
 	switch {
 	case !IsNode(args) || args[0] == "node":
 		return 0, false
 	case args[0] == "-v" || args[0] == "--version":
 		return Run(context.Background(), *env, []string{"version"}), true
 	}
-	return fail(context.Background(), env, linuxOnly("synod with options instead of a command", linuxCommands["node"])), true
+	return command.Fail(context.Background(), env, linuxOnly("synod with options instead of a command", linuxCommands["node"])), true
 }

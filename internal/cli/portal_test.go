@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"synod/internal/cli/command"
 )
 
 // TestPortalCommands runs every command that a page of the portal shows, beside the files
@@ -30,11 +32,11 @@ func TestPortalCommands(t *testing.T) {
 	t.Chdir(t.TempDir())
 	run := func(ctx context.Context, words ...string) (int, string) {
 		var problem bytes.Buffer
-		code := Run(ctx, Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: &problem, Getenv: func(string) string { return "" }}, words)
+		code := Run(ctx, command.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: &problem, Getenv: func(string) string { return "" }}, words)
 		return code, problem.String()
 	}
 	for _, line := range []string{"member keygen --name member0 --enc-key", "app init app"} {
-		if code, problem := run(t.Context(), strings.Fields(line)...); code != ExitOK {
+		if code, problem := run(t.Context(), strings.Fields(line)...); code != command.ExitOK {
 			t.Fatalf("%s: %s", line, problem)
 		}
 	}
@@ -76,7 +78,7 @@ func TestPortalCommands(t *testing.T) {
 		}
 		ran++
 		code, problem := run(ended, words[1:]...)
-		if code == ExitUsage || strings.Contains(problem, "no such file") {
+		if code == command.ExitUsage || strings.Contains(problem, "no such file") {
 			t.Errorf("%s: %s", line, problem)
 		}
 	}

@@ -3,8 +3,9 @@
 package cli
 
 import (
+	"bytes"
+	"encoding/json"
 	"go/ast"
-	"go/build"
 	"go/constant"
 	"go/importer"
 	"go/parser"
@@ -22,13 +23,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/lab/promises"
 	"synod/internal/verify/report"
 )
 
 // printers are the functions that print an argument as JSON, with its position.
 var printers = map[string]int{
-	"(*printer).json": 0, "(*printer).jsonLine": 0, "(*printer).line": 0, "(*printer).table": 0, "printList": 1, "(*undecided).print": 1,
+	"(*command.Printer).JSON": 0, "(*command.Printer).JSONLine": 0, "(*command.Printer).Line": 0, "(*command.Printer).Table": 0,
+	"command.PrintList": 1, "(*propose.Undecided).Print": 1,
 }
 
 // passedOn are the commands whose JSON is not their own.
@@ -43,9 +46,9 @@ var passedOn = map[string]string{
 // if it cannot tell what a command prints.
 func TestPromisedOutput(t *testing.T) {
 	stacks := map[*cobra.Command][]string{}
-	root := newRoot(&Env{
+	root := newRoot(&command.Env{
 		Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" },
-		printing: func(c *cobra.Command) { stacks[c] = callers() },
+		OnPrinter: func(c *cobra.Command) { stacks[c] = callers() },
 	})
 	s := readSource(t)
 	offered := map[string]string{}
@@ -65,7 +68,7 @@ func TestPromisedOutput(t *testing.T) {
 			}
 		}
 		if len(out.kinds) == 0 {
-			t.Errorf("%s has -o, but its JSON was not found: print it with newPrinter and a function of printers", c.CommandPath())
+			t.Errorf("%s has -o, but its JSON was not found: print it with NewPrinter and a function of printers", c.CommandPath())
 		}
 		for path, kinds := range out.kinds {
 			slices.Sort(kinds)
@@ -77,60 +80,71 @@ func TestPromisedOutput(t *testing.T) {
 	promises.Keep(t, "testdata/promised-output.txt", offered)
 }
 
-// callers returns the functions of this package that are running.
+// subpackages is the prefix of the packages that make and print for commands.
+const subpackages = "synod/internal/cli/"
+
+// callers returns the functions of subpackages that are running.
 func callers() (names []string) {
 	counters := make([]uintptr, 32)
 	frames := runtime.CallersFrames(counters[:runtime.Callers(1, counters)])
 	for more := true; more; {
 		var f runtime.Frame
 		f, more = frames.Next()
-		if name, ok := strings.CutPrefix(f.Function, "synod/internal/cli."); ok {
+		if name, ok := strings.CutPrefix(f.Function, subpackages); ok {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// source is this package without its tests.
+// source is the code of subpackages, without tests.
 type source struct {
 	t         *testing.T
 	files     *token.FileSet
 	info      *types.Info
 	imports   types.Importer
-	own       *types.Package
 	functions map[string]*ast.FuncDecl // by nameOf
 }
 
 func readSource(t *testing.T) *source {
 	t.Helper()
-	p, err := build.ImportDir(".", 0)
+	// The imports were compiled for this test, so that this takes little time.
+	listed, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-json=ImportPath,Export,Dir,GoFiles", "./...").Output()
 	if err != nil {
 		t.Fatal(err)
-	}
-	// Only the imports: they were compiled for this test, so that this takes no time.
-	listed, err := exec.CommandContext(t.Context(), "go", append([]string{"list", "-export", "-f", "{{.ImportPath}} {{.Export}}"}, p.Imports...)...).Output() //nolint:gosec // imports of this package
-	if err != nil {
-		t.Fatal(err)
-	}
-	exports := map[string]string{}
-	for line := range strings.Lines(string(listed)) {
-		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
-		exports[path] = file
 	}
 	s := &source{t: t, files: token.NewFileSet(), functions: map[string]*ast.FuncDecl{}, info: &types.Info{
 		Types: map[ast.Expr]types.TypeAndValue{}, Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{},
 	}}
+	exports := map[string]string{}
 	s.imports = importer.ForCompiler(s.files, "gc", func(path string) (io.ReadCloser, error) { return os.Open(filepath.Clean(exports[path])) })
-	var parsed []*ast.File
-	for _, name := range p.GoFiles {
-		file, err := parser.ParseFile(s.files, name, nil, parser.SkipObjectResolution)
-		if err != nil {
+	for list := json.NewDecoder(bytes.NewReader(listed)); list.More(); { // each package comes after its imports
+		var p struct {
+			ImportPath, Export, Dir string
+			GoFiles                 []string
+		}
+		if err := list.Decode(&p); err != nil {
 			t.Fatal(err)
+		}
+		exports[p.ImportPath] = p.Export
+		if strings.HasPrefix(p.ImportPath, subpackages) {
+			s.addPackage(p.ImportPath, p.Dir, p.GoFiles)
+		}
+	}
+	return s
+}
+
+func (s *source) addPackage(path, dir string, names []string) {
+	var parsed []*ast.File
+	for _, name := range names {
+		file, err := parser.ParseFile(s.files, filepath.Join(dir, name), nil, parser.SkipObjectResolution)
+		if err != nil {
+			s.t.Fatal(err)
 		}
 		parsed = append(parsed, file)
 	}
-	if s.own, err = (&types.Config{Importer: s.imports}).Check("synod/internal/cli", s.files, parsed, s.info); err != nil {
-		t.Fatal(err)
+	if _, err := (&types.Config{Importer: s.imports}).Check(path, s.files, parsed, s.info); err != nil {
+		s.t.Fatal(err)
 	}
 	for _, file := range parsed {
 		for _, declared := range file.Decls {
@@ -139,7 +153,6 @@ func readSource(t *testing.T) *source {
 			}
 		}
 	}
-	return s
 }
 
 func (s *source) imported(t reflect.Type) types.Type {
@@ -150,14 +163,14 @@ func (s *source) imported(t reflect.Type) types.Type {
 	return p.Scope().Lookup(t.Name()).Type()
 }
 
-// nameOf returns the name of a function or method of this package, or "" if e is something else.
+// nameOf returns the name of a function or method of subpackages, or "" if e is something else.
 func (s *source) nameOf(e ast.Expr) string {
 	if selected, ok := e.(*ast.SelectorExpr); ok {
 		e = selected.Sel
 	}
 	if id, ok := e.(*ast.Ident); ok {
-		if f, ok := s.info.ObjectOf(id).(*types.Func); ok && f.Pkg() == s.own {
-			return strings.ReplaceAll(f.Origin().FullName(), s.own.Path()+".", "")
+		if f, ok := s.info.ObjectOf(id).(*types.Func); ok && f.Pkg() != nil && strings.HasPrefix(f.Pkg().Path(), subpackages) {
+			return strings.ReplaceAll(f.Origin().FullName(), subpackages, "")
 		}
 	}
 	return ""

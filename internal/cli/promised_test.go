@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"synod/internal/cli/command"
 	"synod/internal/lab/promises"
 )
 
@@ -18,15 +19,15 @@ import (
 func TestPromisedCommands(t *testing.T) {
 	offered := map[string]string{}
 	for name, code := range map[string]int{
-		"done": ExitOK, "failed": ExitFailed, "wrong usage": ExitUsage, "did not verify": ExitUnverified,
-		"the service refused": ExitRefused, "no answer": ExitUnreachable, "votes are missing": ExitUndecided,
+		"done": command.ExitOK, "failed": command.ExitFailed, "wrong usage": command.ExitUsage, "did not verify": command.ExitUnverified,
+		"the service refused": command.ExitRefused, "no answer": command.ExitUnreachable, "votes are missing": command.ExitUndecided,
 	} {
 		offered["exit code, "+name] = fmt.Sprint(code)
 	}
 	addCommand(offered, testRoot())
 	// The same flags where each variable is set: who has another default then reads it.
 	variables := map[string]string{}
-	addCommand(variables, newRoot(&Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(name string) string { return "$" + name }}))
+	addCommand(variables, newRoot(&command.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(name string) string { return "$" + name }}))
 	for name, meaning := range variables {
 		if _, variable, ok := strings.Cut(meaning, "$"); ok {
 			offered[name+", from the environment"] = variable

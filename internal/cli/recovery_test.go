@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"synod/constitutions"
+	"synod/internal/cli/command"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/lab/fakesnp"
@@ -38,7 +39,7 @@ func (c *consortium) fine(err error) {
 
 func (c *consortium) try(line string) (output string, code int) {
 	var out bytes.Buffer
-	env := Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: func(name string) string { return c.env[name] }, Roots: c.root}
+	env := command.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: func(name string) string { return c.env[name] }, Roots: c.root}
 	code = Run(c.t.Context(), env, strings.Fields(line))
 	return out.String(), code
 }
@@ -130,9 +131,9 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	const unchecked, checked = " --as m --previous-identity lost/cert.pem", " --as m --previous-identity lost/cert.pem --policy policy.json"
 	refused := func(flags, why string) []string {
 		t.Helper()
-		c.run(ExitUnverified, "recovery open"+flags, why)
-		c.run(ExitUnverified, "recovery share get --out share"+flags, why)
-		return c.run(ExitUnverified, "recovery share submit"+flags, why)
+		c.run(command.ExitUnverified, "recovery open"+flags, why)
+		c.run(command.ExitUnverified, "recovery share get --out share"+flags, why)
+		return c.run(command.ExitUnverified, "recovery share submit"+flags, why)
 	}
 	stop = c.recover("virtual", "lost/ledger", tee.Virtual())
 	refused(unchecked, "on hardware, so the recovering node must prove its code")
@@ -149,11 +150,11 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	stop()
 
 	c.recover("whole", "lost/ledger", c.machine('a'))
-	c.run(ExitUnverified, "recovery share submit --as m --policy policy.json --previous-identity other/cert.pem", "not that of your copy")
-	c.run(ExitUnverified, "recovery open --as m --policy policy.json --previous-identity whole/cert.pem", "both certificates have the same key")
-	c.run(ExitFailed, "recovery open --anchor policy.json"+checked, "policy.json is not an anchor")
+	c.run(command.ExitUnverified, "recovery share submit --as m --policy policy.json --previous-identity other/cert.pem", "not that of your copy")
+	c.run(command.ExitUnverified, "recovery open --as m --policy policy.json --previous-identity whole/cert.pem", "both certificates have the same key")
+	c.run(command.ExitFailed, "recovery open --anchor policy.json"+checked, "policy.json is not an anchor")
 	c.fine(os.WriteFile("foreign.json", []byte(`{"version":1,"service_key":"aa","statement":"bb","since":1,"committed":"2.17"}`), 0o600))
-	c.run(ExitUnverified, "recovery open --anchor foreign.json"+checked, "the anchor is for another key")
+	c.run(command.ExitUnverified, "recovery open --anchor foreign.json"+checked, "the anchor is for another key")
 	c.run(0, "recovery open"+checked, `(?s)snapshot +none\n.*users +\w+ \(as you saw it last\)\nshares +\w+ \(as you saw it last\)`)
 	c.run(0, "recovery share get --out share"+checked, "")
 	if text, err := os.ReadFile("share"); err != nil || !bytes.HasPrefix(text, []byte(`{"encryptedShare":`)) {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"synod/internal/cli/command"
 	"synod/internal/lab/refpage"
 )
 
@@ -27,7 +28,7 @@ var sharedFlags = []struct{ title, of, intro string }{
 
 // TestReferenceCommands keeps docs/reference/cli.md equal to the command tree.
 func TestReferenceCommands(t *testing.T) {
-	variables := newRoot(&Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(name string) string { return "$" + name }})
+	variables := newRoot(&command.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(name string) string { return "$" + name }})
 	p := commandPage{root: testRoot(), variables: variables, shared: map[string]string{}}
 	p.b.WriteString(`# Commands
 
@@ -92,7 +93,7 @@ func prose(s string) string {
 }
 
 func (p *commandPage) exitCodes() {
-	_, list, _ := strings.Cut(strings.Join(strings.Fields(exitCodes), " "), ": ")
+	_, list, _ := strings.Cut(strings.Join(strings.Fields(command.ExitCodesHelp), " "), ": ")
 	p.b.WriteString("\n## Exit codes\n\nOf every command except `synod node`, which has [codes of its own](#synod-node).\n\n")
 	refpage.Head(&p.b, "Code", "Meaning")
 	for item := range strings.SplitSeq(strings.TrimSuffix(list, "."), "; ") {
@@ -228,7 +229,7 @@ func defaultOf(f *pflag.Flag) string {
 // node shows the usage of a node, which has CCF's command line.
 func (p *commandPage) node(t *testing.T) {
 	var out bytes.Buffer
-	Run(t.Context(), Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: io.Discard, Getenv: func(string) string { return "" }}, []string{"node"})
+	Run(t.Context(), command.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: io.Discard, Getenv: func(string) string { return "" }}, []string{"node"})
 	_, usage, ok := strings.Cut(out.String(), "Usage: "+os.Args[0])
 	if !ok {
 		t.Fatal("synod node without arguments does not print its usage")

@@ -16,6 +16,7 @@ import (
 
 	"synod/app"
 	"synod/client"
+	"synod/internal/cli/command"
 	"synod/internal/crypto/identity"
 	"synod/internal/lab/sandbox"
 	"synod/serve"
@@ -26,7 +27,7 @@ func TestMain(m *testing.M) {
 	native := func() { os.Exit(serve.Run(app.New("native"), os.Args[1:], os.Stdout)) }
 	testscript.Main(m, map[string]func(){"native": native, "synod": func() {
 		args := os.Args[1:]
-		env := Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}
+		env := command.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}
 		ctx, stop := context.Background(), func() {}
 		if !IsNode(args) {
 			ctx, stop = signal.NotifyContext(ctx, os.Interrupt)

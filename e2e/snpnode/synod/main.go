@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"synod/internal/cli"
+	"synod/internal/cli/command"
 	"synod/internal/crypto/attest/simulated"
 )
 
@@ -19,8 +20,8 @@ func main() {
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "SYNOD_SIMULATED_ROOT must name a file of snpnode --make-root:", err)
-		os.Exit(cli.ExitUsage)
+		os.Exit(command.ExitUsage)
 	}
-	env := cli.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Roots: root}
+	env := command.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Roots: root}
 	os.Exit(cli.Run(context.Background(), env, os.Args[1:]))
 }

@@ -1,6 +1,7 @@
-package cli
+package anchors
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -17,15 +18,18 @@ import (
 	"synod/internal/store/wholefile"
 )
 
+// FoundingPath is where a node serves its founding statement and the anchor.
+const FoundingPath = "/node/founding"
+
 // anchorTimeout bounds the request for an anchor, which follows a member's command.
 const anchorTimeout = 2 * time.Second
 
 // anchorFile returns the file with the anchor of the service that has a key, or "" if the user
 // has no directory for it. Each key has its own file, so no service replaces another's anchor.
-func anchorFile(env *Env, key string) string {
-	state := orDefault(env.Getenv("XDG_STATE_HOME"), env.Getenv("LOCALAPPDATA"))
+func anchorFile(getenv func(string) string, key string) string {
+	state := cmp.Or(getenv("XDG_STATE_HOME"), getenv("LOCALAPPDATA"))
 	if state == "" {
-		home := env.Getenv("HOME")
+		home := getenv("HOME")
 		if _, err := os.Stat(home); err != nil {
 			return ""
 		}
@@ -34,8 +38,8 @@ func anchorFile(env *Env, key string) string {
 	return filepath.Join(state, "synod", "anchors", key+".json")
 }
 
-// serviceKeyIn returns the name of the key in a file with a service's certificate.
-func serviceKeyIn(file string) (string, error) {
+// ServiceKeyIn returns the name of the key in a file with a service's certificate.
+func ServiceKeyIn(file string) (string, error) {
 	text, err := textfile.ReadPEM(file)
 	if err != nil {
 		return "", err
@@ -47,8 +51,8 @@ func serviceKeyIn(file string) (string, error) {
 	return identity.ServiceKID(cert.PublicKey), nil
 }
 
-// readAnchor reads an anchor's file.
-func readAnchor(file string) (*founding.Anchor, error) {
+// Read reads an anchor's file.
+func Read(file string) (*founding.Anchor, error) {
 	text, err := textfile.Read(file)
 	if err != nil {
 		return nil, fmt.Errorf("read the anchor: %w", err)
@@ -66,20 +70,20 @@ func readAnchor(file string) (*founding.Anchor, error) {
 	return a, nil
 }
 
-// savedAnchor returns the anchor of the service that has a key, or nil if there is none.
-func savedAnchor(env *Env, key string) (*founding.Anchor, error) {
-	file := anchorFile(env, key)
+// Load returns the anchor of the service that has a key, or nil if there is none.
+func Load(getenv func(string) string, key string) (*founding.Anchor, error) {
+	file := anchorFile(getenv, key)
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	return readAnchor(file)
+	return Read(file)
 }
 
-// saveAnchor saves an anchor, unless the saved one is newer, or is lost by the service. current
+// Save saves an anchor, unless the saved one is newer, or is lost by the service. current
 // is the statement that the anchor names.
-func saveAnchor(env *Env, a *founding.Anchor, current *founding.Statement) error {
-	file := anchorFile(env, a.ServiceKey)
-	old, err := savedAnchor(env, a.ServiceKey)
+func Save(getenv func(string) string, a *founding.Anchor, current *founding.Statement) error {
+	file := anchorFile(getenv, a.ServiceKey)
+	old, err := Load(getenv, a.ServiceKey)
 	switch {
 	case err != nil || file == "":
 		return err
@@ -105,17 +109,17 @@ func saveAnchor(env *Env, a *founding.Anchor, current *founding.Statement) error
 	return wholefile.Write(file, append(text, '\n'), 0o600)
 }
 
-// keepAnchor saves what the service has committed by now. It never fails a command.
-func (n *conn) keepAnchor(ctx context.Context, cl *client.Client) {
-	key, err := serviceKeyIn(n.serviceCert)
-	if err != nil || anchorFile(n.env, key) == "" {
-		return
+// Refresh saves what the service has committed by now. A service that has no anchor is no error.
+func Refresh(ctx context.Context, getenv func(string) string, cl *client.Client, serviceCert string) error {
+	key, err := ServiceKeyIn(serviceCert)
+	if err != nil || anchorFile(getenv, key) == "" {
+		return nil //nolint:nilerr // there is nowhere to save it
 	}
 	ctx, cancel := context.WithTimeout(ctx, anchorTimeout)
 	defer cancel()
 	var answer founding.Answer
-	if _, err := cl.Get(ctx, foundingPath, &answer); err != nil || answer.Anchor == nil || answer.Anchor.ServiceKey != key {
-		return // CCF, an earlier release, or a service that is not open
+	if _, err := cl.Get(ctx, FoundingPath, &answer); err != nil || answer.Anchor == nil || answer.Anchor.ServiceKey != key {
+		return nil //nolint:nilerr // CCF, an earlier release, or a service that is not open
 	}
 	var current *founding.Statement
 	if answer.Current != nil {
@@ -123,18 +127,16 @@ func (n *conn) keepAnchor(ctx context.Context, cl *client.Client) {
 	}
 	if err == nil {
 		answer.Anchor.Version = founding.AnchorVersion
-		err = saveAnchor(n.env, answer.Anchor, current)
+		err = Save(getenv, answer.Anchor, current)
 	}
-	if err != nil {
-		warnUnsaved(n.env, err)
-	}
+	return err
 }
 
-// warnUnsaved says why an anchor was not saved.
-func warnUnsaved(env *Env, err error) {
+// NotSaved returns the warning for an error of Save or Refresh.
+func NotSaved(err error) string {
 	advice := ""
 	if _, ok := errors.AsType[*fs.PathError](err); ok {
 		advice = ". A recovery needs it to show a cut ledger: set XDG_STATE_HOME to a directory that you can write"
 	}
-	warn(env, "the anchor was not saved: %s%s", err, advice)
+	return fmt.Sprintf("the anchor was not saved: %s%s", err, advice)
 }

@@ -1,4 +1,4 @@
-package cli
+package anchors
 
 import (
 	"os"
@@ -19,7 +19,7 @@ func TestAnchorFileOfVersion1(t *testing.T) {
 	want := founding.Anchor{
 		Version: 1, ServiceKey: "aa", Statement: "bb", Since: 1, Committed: synod.TxID{View: 2, SeqNo: 17}, Hardware: true, Tables: founding.Digests{Users: "cc"},
 	}
-	if got, err := readAnchor(file); err != nil || *got != want {
+	if got, err := Read(file); err != nil || *got != want {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 }
@@ -29,17 +29,16 @@ func TestUnsavedAnchorSaysWhatToDo(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var out strings.Builder
-	env := &Env{Stderr: &out, Getenv: func(string) string { return file }}
-	warnUnsaved(env, saveAnchor(env, &founding.Anchor{Version: founding.AnchorVersion, ServiceKey: "aa"}, nil))
-	if want := "set XDG_STATE_HOME"; !strings.Contains(out.String(), want) {
-		t.Errorf("got %q, want %q", out.String(), want)
+	getenv := func(string) string { return file }
+	got := NotSaved(Save(getenv, &founding.Anchor{Version: founding.AnchorVersion, ServiceKey: "aa"}, nil))
+	if want := "set XDG_STATE_HOME"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
 func TestSavedAnchorNeverGoesBack(t *testing.T) {
 	dir := t.TempDir()
-	env := &Env{Getenv: func(string) string { return dir }}
+	getenv := func(string) string { return dir }
 	resumedAfter := func(seqno synod.SeqNo) *founding.Statement {
 		return &founding.Statement{Previous: &founding.Previous{Last: synod.TxID{View: 2, SeqNo: seqno}, ViewStarts: []synod.SeqNo{1, 1}, Statements: []string{"first"}}}
 	}
@@ -57,8 +56,8 @@ func TestSavedAnchorNeverGoesBack(t *testing.T) {
 		{"a resume of the whole ledger", "second", resumedAfter(20), 30, 30, false},
 	} {
 		a := &founding.Anchor{Version: founding.AnchorVersion, ServiceKey: "aa", Statement: c.statement, Committed: synod.TxID{View: 2, SeqNo: c.seen}}
-		refusal := saveAnchor(env, a, c.current)
-		got, err := savedAnchor(env, "aa")
+		refusal := Save(getenv, a, c.current)
+		got, err := Load(getenv, "aa")
 		if err != nil || got.Committed.SeqNo != c.want || (refusal != nil) != c.refused {
 			t.Fatalf("%s: got %+v, %v and refusal %v, want entry %d", c.name, got, err, refusal, c.want)
 		}

@@ -1,4 +1,4 @@
-package cli
+package appcmd
 
 import (
 	"context"
@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -14,15 +13,18 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/cli/propose"
 	"synod/internal/script/bundle"
 )
 
-func newApp(env *Env) *cobra.Command {
-	return newGroup("app", "Build and deploy a JavaScript or TypeScript application",
+// New makes the command synod app.
+func New(env *command.Env) *cobra.Command {
+	return command.NewGroup("app", "Build and deploy a JavaScript or TypeScript application",
 		newAppInit(env), newAppBuild(env), newAppDeploy(env), newAppDiff(env), newAppPage(env), newAppRollback(env), newAppTest(env), newAppTrace(env))
 }
 
-func newAppBuild(env *Env) *cobra.Command {
+func newAppBuild(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "build DIR",
 		Short: "Make a bundle of the application in a folder",
@@ -31,9 +33,9 @@ and writes bundle.json, the argument of a set_js_app action. Plain JavaScript is
 packed unchanged. Warns about calls of functions that the ccf object does not
 have. Does not check types: use tsc --noEmit.`,
 		Example: "  npm ci && synod app build . --out dist/bundle.json",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	out := c.Flags().String("out", "", "where to write the bundle (default DIR/dist/bundle.json)")
 	maps := c.Flags().String("source-maps", "", "folder for source maps, which are not part of the bundle")
 	c.RunE = func(_ *cobra.Command, a []string) error {
@@ -45,18 +47,18 @@ have. Does not check types: use tsc --noEmit.`,
 		if file == "" {
 			file = filepath.Join(a[0], "dist", "bundle.json")
 		}
-		if err := writeFile(file, text); err != nil {
+		if err := command.WriteFile(file, text); err != nil {
 			return err
 		}
 		if *maps != "" {
 			for name, content := range res.SourceMaps {
-				if err := writeFile(filepath.Join(*maps, filepath.FromSlash(name)), content); err != nil {
+				if err := command.WriteFile(filepath.Join(*maps, filepath.FromSlash(name)), content); err != nil {
 					return err
 				}
 			}
 		}
-		return p.line(map[string]any{"file": file, "modules": len(res.Bundle.Modules), "size_bytes": len(text), "packed": res.Packed},
-			"wrote %s: %s, %d bytes", file, counted(len(res.Bundle.Modules), "module"), len(text))
+		return p.Line(map[string]any{"file": file, "modules": len(res.Bundle.Modules), "size_bytes": len(text), "packed": res.Packed},
+			"wrote %s: %s, %d bytes", file, command.Counted(len(res.Bundle.Modules), "module"), len(text))
 	}
 	return c
 }
@@ -71,17 +73,7 @@ func buildApp(warn io.Writer, dir string) ([]byte, *bundle.Result, error) {
 	return text, res, err
 }
 
-func writeFile(name string, content []byte) error {
-	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
-		return fmt.Errorf("make directory: %w", err)
-	}
-	if err := os.WriteFile(name, content, 0o644); err != nil {
-		return fmt.Errorf("write output: %w", err)
-	}
-	return nil
-}
-
-func newAppDeploy(env *Env) *cobra.Command {
+func newAppDeploy(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "deploy DIR|BUNDLE --as MEMBER",
 		Short: "Build an application, propose it and vote for it",
@@ -95,32 +87,32 @@ Fails if the nodes run a native application: they cannot run a deployed one.
 If the key is kept elsewhere, --cert and --digest-out write a request to be
 signed; see synod proposal submit.`,
 		Example: "  synod app deploy examples/logging-ts --as keys/member0 --as keys/member1",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
-	as := c.Flags().StringArray("as", nil, identityHelp+"; may be repeated to cast several votes")
-	off := newOffline(c)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated to cast several votes")
+	off := propose.NewOffline(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		text, err := bundleFrom(env.Stderr, a[0])
 		if err != nil {
 			return err
 		}
-		return n.deploy(cmd, p, off, *as, text, "deployed")
+		return deploy(cmd, n, p, off, *as, text, "deployed")
 	}
 	return c
 }
 
 // deploy proposes a bundle and has the members vote for it, or writes the
 // proposal for a key that is elsewhere.
-func (n *conn) deploy(cmd *cobra.Command, p *printer, off *offline, as []string, bundleJSON []byte, what string) error {
+func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propose.Offline, as []string, bundleJSON []byte, what string) error {
 	body, err := client.ProposalBody(setApp(bundleJSON))
 	if err != nil {
 		return err
 	}
-	if off.wanted() {
-		return off.write(cmd, p, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})
+	if off.Wanted() {
+		return off.Write(cmd, p, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})
 	}
-	ctx, c, done, err := n.dial(cmd.Context())
+	ctx, c, done, err := n.Dial(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -133,14 +125,14 @@ func (n *conn) deploy(cmd *cobra.Command, p *printer, off *offline, as []string,
 		return hint.Add(errors.New("the nodes run a native application and ignore deployed JavaScript; nothing was proposed"),
 			"to change a native application, replace the nodes' program. If it accepts JavaScript, deploy through its own endpoints (docs/develop/go.md)")
 	}
-	prop, waits, err := n.decideAs(cmd, as, body, false)
+	prop, waits, err := propose.DecideAs(cmd, n, as, body, false)
 	if err != nil {
 		return err
 	}
 	if waits != nil {
-		return waits.print(p, proposalJSON{prop, prop.TxID.String()}, "deployed")
+		return waits.Print(p, propose.ResultOf(prop), "deployed")
 	}
-	return p.line(proposalJSON{prop, prop.TxID.String()}, "%s by proposal %s (transaction %s, %d bytes)", what, prop.ID, prop.TxID, len(bundleJSON))
+	return p.Line(propose.ResultOf(prop), "%s by proposal %s (transaction %s, %d bytes)", what, prop.ID, prop.TxID, len(bundleJSON))
 }
 
 // runsNative says whether the node answers with a native application. Interfaces without

@@ -1,27 +1,22 @@
-package cli
+package appcmd
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"strings"
-	"unicode"
 
 	"github.com/spf13/cobra"
 
-	"synod/client"
+	"synod/internal/cli/command"
 	"synod/internal/script/bundle"
+	"synod/internal/verify/appdiff"
 )
 
 // errDifferent makes the exit code 1.
 var errDifferent = errors.New("the deployed application differs from the local one")
 
-// deployedModulesMax bounds how many modules are fetched from a service.
-const deployedModulesMax = 100_000
-
-func newAppDiff(env *Env) *cobra.Command {
+func newAppDiff(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "diff DIR|BUNDLE",
 		Short: "Compare the deployed application with a local one",
@@ -30,9 +25,9 @@ deployment would change: endpoints, and modules as a unified diff. Lines with !
 change the authentication, the mode or the code of an endpoint. Exit code 0: no
 difference; 1: differences.`,
 		Example: "  synod app diff examples/logging-ts --url https://127.0.0.1:8000 --service-cert service_cert.pem",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		text, err := bundleFrom(env.Stderr, a[0])
 		if err != nil {
@@ -42,11 +37,11 @@ difference; 1: differences.`,
 		if err != nil {
 			return err
 		}
-		after, err := versionOf(local)
+		after, err := appdiff.FromBundle(local)
 		if err != nil {
 			return err
 		}
-		ctx, service, done, err := n.dial(cmd.Context())
+		ctx, service, done, err := n.Dial(cmd.Context())
 		if err != nil {
 			return err
 		}
@@ -56,12 +51,12 @@ difference; 1: differences.`,
 		} else if native {
 			fmt.Fprintln(env.Stderr, "warning: the nodes run a native application and ignore deployed JavaScript")
 		}
-		before, err := deployed(ctx, service)
+		before, err := appdiff.FromService(ctx, service.Governance)
 		if err != nil {
 			return err
 		}
-		d := compareApps(before, after)
-		if err := d.print(p); err != nil {
+		d := appdiff.Compare(before, after)
+		if err := printDiff(p, d, after); err != nil {
 			return err
 		}
 		if !d.Equal {
@@ -72,51 +67,23 @@ difference; 1: differences.`,
 	return c
 }
 
-// deployed fetches the application of a service.
-func deployed(ctx context.Context, c *client.Client) (*appVersion, error) {
-	var metadata manifestJSON
-	if err := c.Governance(ctx, "service/javascript-app?case=original", &metadata); err != nil {
-		return nil, fmt.Errorf("fetch endpoints: %w", err)
-	}
-	var list struct {
-		Value []struct {
-			Name string `json:"moduleName"`
-		} `json:"value"`
-	}
-	if err := c.Governance(ctx, "service/javascript-modules", &list); err != nil {
-		return nil, fmt.Errorf("fetch list of modules: %w", err)
-	}
-	if len(list.Value) > deployedModulesMax {
-		return nil, fmt.Errorf("the service lists %d modules, more than %d", len(list.Value), deployedModulesMax)
-	}
-	v := &appVersion{endpoints: metadata.byMethod(), modules: map[string]string{}}
-	for _, m := range list.Value {
-		var source []byte
-		if err := c.Governance(ctx, "service/javascript-modules/"+url.PathEscape(m.Name), &source); err != nil {
-			return nil, fmt.Errorf("fetch module %s: %w", m.Name, err)
-		}
-		v.modules[strings.TrimPrefix(m.Name, "/")] = string(source)
-	}
-	return v, nil
-}
-
-// print shows the differences in full as JSON, or as lines that start with
+// printDiff shows the differences in full as JSON, or as lines that start with
 // +, -, ~ or, for what a voter must not miss, !.
-func (d *appDiff) print(p *printer) error {
-	if p.format == formatJSON {
-		return p.json(d)
+func printDiff(p *command.Printer, d *appdiff.Diff, local *appdiff.App) error {
+	if p.WantsJSON() {
+		return p.JSON(d)
 	}
 	if d.Equal {
-		_, err := fmt.Fprintf(p.out, "no difference: %s, %s\n", counted(d.endpoints, "endpoint"), counted(d.modules, "module"))
+		_, err := fmt.Fprintf(p.Out, "no difference: %s, %s\n", command.Counted(len(local.Endpoints), "endpoint"), command.Counted(len(local.Modules), "module"))
 		return err
 	}
 	var out strings.Builder
 	for _, e := range d.Endpoints {
-		if e.Change != changed {
+		if e.Change != appdiff.Changed {
 			fmt.Fprintf(&out, "%s %s\n", sign[e.Change], e.Endpoint)
 		}
 		for _, c := range e.Properties {
-			mark := sign[changed]
+			mark := sign[appdiff.Changed]
 			if c.Important {
 				mark = "!"
 			}
@@ -126,20 +93,8 @@ func (d *appDiff) print(p *printer) error {
 	for _, m := range d.Modules {
 		fmt.Fprintf(&out, "%s module %s\n%s", sign[m.Change], m.Module, m.Diff)
 	}
-	_, err := io.WriteString(p.out, visible(out.String()))
+	_, err := io.WriteString(p.Out, command.Visible(out.String()))
 	return err
 }
 
-// visible spells out what could hide a change on a terminal: control
-// characters and those that turn the direction of text.
-func visible(text string) string {
-	var out strings.Builder
-	for _, r := range text {
-		if r == '\n' || r == '\t' || unicode.IsPrint(r) {
-			out.WriteRune(r)
-			continue
-		}
-		fmt.Fprintf(&out, "<%U>", r)
-	}
-	return out.String()
-}
+var sign = map[string]string{appdiff.Added: "+", appdiff.Removed: "-", appdiff.Changed: "~"}

@@ -1,17 +1,20 @@
-package cli
+package appcmd
 
 import (
 	"strings"
 	"testing"
+
+	"synod/internal/cli/command"
+	"synod/internal/verify/appdiff"
 )
 
 // A bundle's author must not hide a line from whoever votes for it.
 func TestDiffHidesNothing(t *testing.T) {
-	before := &appVersion{modules: map[string]string{"a.js": "one\n", "gone.js": "x\n"}}
-	after := &appVersion{modules: map[string]string{"a.js": "one\n\x1b[2Ktwo\u202e\r\n", "long.js": strings.Repeat("x", diffTextMax+1)}}
-	d := compareApps(before, after)
+	before := &appdiff.App{Modules: map[string]string{"a.js": "one\n", "gone.js": "x\n"}}
+	after := &appdiff.App{Modules: map[string]string{"a.js": "one\n\x1b[2Ktwo\u202e\r\n", "long.js": strings.Repeat("x", 1<<20+1)}}
+	d := appdiff.Compare(before, after)
 	var out strings.Builder
-	if err := d.print(&printer{out: &out, format: formatTable}); err != nil {
+	if err := printDiff(&command.Printer{Out: &out}, d, after); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
@@ -21,15 +24,5 @@ func TestDiffHidesNothing(t *testing.T) {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in:\n%s", want, out.String())
 		}
-	}
-}
-
-// What the service spells differently from app.json is no difference.
-func TestDiffEqual(t *testing.T) {
-	local := manifestJSON{Endpoints: endpointsJSON{"/x": {"get": {"mode": []byte(`"readonly"`), "js_module": []byte(`"a.js"`), "openapi": []byte(`{"b": 1, "a": 2}`)}}}}
-	stored := manifestJSON{Endpoints: endpointsJSON{"/x": {"GET": {"mode": []byte(`"readonly"`), "js_module": []byte(`"/a.js"`), "openapi": []byte(`{"a":2,"b":1}`)}}}}
-	d := compareApps(&appVersion{endpoints: stored.byMethod()}, &appVersion{endpoints: local.byMethod()})
-	if !d.Equal {
-		t.Errorf("differences: %+v", d)
 	}
 }

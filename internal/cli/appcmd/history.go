@@ -1,4 +1,4 @@
-package cli
+package appcmd
 
 import (
 	"context"
@@ -10,10 +10,13 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 	"synod/internal/store/check"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
+	"synod/internal/verify/appdiff"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/report"
 )
@@ -23,44 +26,44 @@ type deployment struct {
 	TxID      synod.TxID `json:"transaction_id"` // that deployed it
 	Digest    string     `json:"digest"`         // of endpoints and modules; "" if the application was removed
 	SizeBytes int        `json:"size_bytes"`     // of the modules
-	app       *appVersion
+	app       *appdiff.App
 }
 
 // deployments are those of a service, oldest first, from its ledger's files:
 // as far as these are signed by the service that the caller trusts, which must
 // be where the present application is.
-func (n *conn) deployments(ctx context.Context, dirs []string) ([]*deployment, error) {
-	if n.serviceCert == "" {
+func deployments(ctx context.Context, n *command.Conn, dirs []string) ([]*deployment, error) {
+	if n.ServiceCert == "" {
 		return nil, client.ErrNoServiceCertificate
 	}
-	want, err := serviceCertificate(n.serviceCert)
+	want, err := pemfile.ReadServiceCertificate(n.ServiceCert)
 	if err != nil {
 		return nil, err
 	}
 	past, result, err := pastOf(ctx, dirs)
 	if err != nil {
-		return nil, ledgerError(err)
+		return nil, command.LedgerError(err)
 	}
 	if err := report.SameService(result, want); err != nil {
-		return nil, ledgerError(err)
+		return nil, command.LedgerError(err)
 	}
 	for len(past) > 0 && past[len(past)-1].TxID.SeqNo > result.Good.SeqNo {
 		past = past[:len(past)-1]
 	}
-	ctx, cl, done, err := n.dial(ctx)
+	ctx, cl, done, err := n.Dial(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	now, err := deployed(ctx, cl)
+	now, err := appdiff.FromService(ctx, cl.Governance)
 	if err != nil {
 		return nil, err
 	}
-	present := &appVersion{}
+	present := &appdiff.App{}
 	if len(past) > 0 {
 		present = past[len(past)-1].app
 	}
-	if !compareApps(present, now).Equal {
+	if !appdiff.Compare(present, now).Equal {
 		return nil, hint.Add(fmt.Errorf("the ledger files do not contain the current application; they are signed up to %s", result.Good),
 			"add newer ledger files with --ledger")
 	}
@@ -99,7 +102,7 @@ func pastOf(ctx context.Context, dirs []string) ([]*deployment, *check.Report, e
 		return nil, nil, err
 	}
 	if report.Good.IsZero() {
-		return nil, nil, &unverified{errors.New("ledger has no valid signature")}
+		return nil, nil, command.Unverified(errors.New("ledger has no valid signature"))
 	}
 	return past, report, nil
 }
@@ -116,20 +119,20 @@ func replay(rows map[string]string, m kv.MapWrites) {
 // newDeployment copies the rows, whose texts are shared by all deployments
 // that have them.
 func newDeployment(id synod.TxID, endpoints, modules map[string]string) (*deployment, error) {
-	d := &deployment{TxID: id, app: &appVersion{endpoints: map[string]map[string]string{}, modules: map[string]string{}}}
+	d := &deployment{TxID: id, app: &appdiff.App{Endpoints: map[string]map[string]string{}, Modules: map[string]string{}}}
 	for name, row := range endpoints {
 		var properties map[string]json.RawMessage
 		if err := json.Unmarshal([]byte(row), &properties); err != nil {
 			return nil, fmt.Errorf("endpoint %s of %s: %w", name, id, err)
 		}
-		d.app.endpoints[name] = evidence.Properties(properties)
+		d.app.Endpoints[name] = evidence.Properties(properties)
 	}
 	for name, source := range modules {
-		d.app.modules[strings.TrimPrefix(name, "/")] = source
+		d.app.Modules[strings.TrimPrefix(name, "/")] = source
 		d.SizeBytes += len(source)
 	}
 	var err error
-	if d.Digest, err = d.app.digest(); err != nil {
+	if d.Digest, err = d.app.Digest(); err != nil {
 		return nil, fmt.Errorf("transaction %s: %w", id, err)
 	}
 	return d, nil

@@ -1,4 +1,4 @@
-package cli
+package appcmd
 
 import (
 	"errors"
@@ -10,10 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
 	"synod/internal/script/scaffold"
 )
 
-func newAppInit(env *Env) *cobra.Command {
+func newAppInit(env *command.Env) *cobra.Command {
 	var templates strings.Builder
 	for _, t := range scaffold.Templates() {
 		fmt.Fprintf(&templates, "\n  %-12s %s", t.Name, t.Purpose)
@@ -32,9 +33,9 @@ actions for the constitution. It needs npm. The templates are:
 		Example: "  synod app init notes && synod sandbox --app notes --watch\n" +
 			"  synod app init risk --template shared-risk\n" +
 			"  synod app init bank --lang go --synod-source git.example.com/group/synod.git@v0.2.0",
-		Args: args(cobra.ExactArgs(1)),
+		Args: command.Args(cobra.ExactArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	var project scaffold.Project
 	f := c.Flags()
 	f.StringVar(&project.Lang, "lang", scaffold.TypeScript, "language: ts or go")
@@ -44,13 +45,13 @@ actions for the constitution. It needs npm. The templates are:
 	f.StringVar(&project.Source, "synod-source", "", "Go: where the module synod is: git address@version, or a folder")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		if project.CCFApp && project.Lang != scaffold.TypeScript {
-			return usagef(cmd, "--with-ccf-app is for --lang ts")
+			return command.Usagef(cmd, "--with-ccf-app is for --lang ts")
 		}
 		if project.Template != "" && project.Lang != scaffold.TypeScript {
-			return usagef(cmd, "--template is for --lang ts")
+			return command.Usagef(cmd, "--template is for --lang ts")
 		}
 		if project.Source != "" && project.Lang != scaffold.Go {
-			return usagef(cmd, "--synod-source is for --lang go")
+			return command.Usagef(cmd, "--synod-source is for --lang go")
 		}
 		if err := complete(&project, a[0]); err != nil {
 			return err
@@ -64,10 +65,10 @@ actions for the constitution. It needs npm. The templates are:
 		}
 		result := map[string]any{"dir": a[0], "name": project.Name, "files": files}
 		if project.Template != "" {
-			return p.line(result, "wrote %s: %s\nnext:\n  cd %s\n  npm ci\n  synod app test .\n  synod sandbox --app . --actions constitution\nREADME.md says how to use the application.",
-				a[0], counted(len(files), "file"), hint.Quote(a[0]))
+			return p.Line(result, "wrote %s: %s\nnext:\n  cd %s\n  npm ci\n  synod app test .\n  synod sandbox --app . --actions constitution\nREADME.md says how to use the application.",
+				a[0], command.Counted(len(files), "file"), hint.Quote(a[0]))
 		}
-		return p.line(result, "wrote %s: %s\nnext: see %s", a[0], strings.Join(files, ", "), filepath.Join(a[0], "README.md"))
+		return p.Line(result, "wrote %s: %s\nnext: see %s", a[0], strings.Join(files, ", "), filepath.Join(a[0], "README.md"))
 	}
 	return c
 }

@@ -1,4 +1,4 @@
-package cli
+package appcmd
 
 import (
 	"errors"
@@ -8,12 +8,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
 	"synod/internal/script/bundle"
 	"synod/internal/script/localpage"
 	"synod/internal/script/unittest"
 )
 
-func newAppPage(env *Env) *cobra.Command {
+func newAppPage(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "page DIR|BUNDLE",
 		Short: "Serve an application's web page from this machine",
@@ -24,9 +25,9 @@ read, and the browser needs no exception for the certificate.
 
 A browser keeps keys by address: use the same --listen each time.`,
 		Example: "  synod app page . --url https://127.0.0.1:8000 --service-cert service_cert.pem",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	listen := c.Flags().String("listen", "127.0.0.1:8080", "loopback address to listen on")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		built, err := bundle.Load(a[0])
@@ -37,7 +38,7 @@ A browser keeps keys by address: use the same --listen each time.`,
 		if page.Header, page.Body, err = unittest.Get(cmd.Context(), built.Bundle, "/"); err != nil {
 			return hint.Add(fmt.Errorf("the application has no page: %w", err), "a page is the answer of the endpoint GET / with the policy no_auth")
 		}
-		ctx, cl, done, err := n.dial(cmd.Context())
+		ctx, cl, done, err := n.Dial(cmd.Context())
 		if err != nil {
 			return err
 		}
@@ -50,10 +51,10 @@ A browser keeps keys by address: use the same --listen each time.`,
 		}
 		page.ServiceCert = cl.ServiceCertificate()
 		err = page.Run(cmd.Context(), *listen, func(address string) error {
-			return p.line(map[string]string{"url": address}, "%s", address)
+			return p.Line(map[string]string{"url": address}, "%s", address)
 		})
 		if errors.Is(err, localpage.ErrNotLoopback) {
-			return usagef(cmd, "--listen: %w", err)
+			return command.Usagef(cmd, "--listen: %w", err)
 		}
 		return err
 	}

@@ -1,4 +1,4 @@
-package cli
+package appcmd
 
 import (
 	"cmp"
@@ -12,10 +12,12 @@ import (
 
 	"synod"
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/cli/propose"
 	"synod/internal/script/bundle"
 )
 
-func newAppRollback(env *Env) *cobra.Command {
+func newAppRollback(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "rollback --ledger DIR --as MEMBER",
 		Short: "Propose to redeploy an earlier application, and vote for it",
@@ -30,27 +32,27 @@ elsewhere, --cert and --digest-out write a request to be signed; see synod
 proposal submit.`,
 		Example: `  synod app rollback --ledger ledger --list
   synod app rollback --ledger ledger --to 2.41 --as keys/member0 --as keys/member1`,
-		Args: args(cobra.NoArgs),
+		Args: command.Args(cobra.NoArgs),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	dirs := c.Flags().StringArray("ledger", nil, "directory with ledger files of the service; may be repeated")
 	to := c.Flags().String("to", "", "transaction that deployed the application, <view>.<seqno>")
 	list := c.Flags().Bool("list", false, "list the applications and propose nothing")
 	out := c.Flags().String("out", "", "write the bundle to this file and propose nothing")
-	as := c.Flags().StringArray("as", nil, identityHelp+"; may be repeated to cast several votes")
-	off := newOffline(c)
+	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated to cast several votes")
+	off := propose.NewOffline(c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		var want synod.TxID
 		if *to != "" {
 			var err error
 			if want, err = synod.ParseTxID(*to); err != nil {
-				return usagef(cmd, "--to: %w", err)
+				return command.Usagef(cmd, "--to: %w", err)
 			}
 		}
 		if len(*dirs) == 0 {
-			return usagef(cmd, "name the service's ledger files with --ledger")
+			return command.Usagef(cmd, "name the service's ledger files with --ledger")
 		}
-		past, err := n.deployments(cmd.Context(), *dirs)
+		past, err := deployments(cmd.Context(), n, *dirs)
 		if err != nil {
 			return err
 		}
@@ -66,13 +68,13 @@ proposal submit.`,
 			return err
 		}
 		if *out != "" {
-			if err := writeFile(*out, text); err != nil {
+			if err := command.WriteFile(*out, text); err != nil {
 				return err
 			}
-			return p.line(map[string]any{"file": *out, "deployed_at": chosen.TxID.String(), "size_bytes": len(text)},
+			return p.Line(map[string]any{"file": *out, "deployed_at": chosen.TxID.String(), "size_bytes": len(text)},
 				"wrote %s: the application of %s, %d bytes", *out, chosen.TxID, len(text))
 		}
-		return n.deploy(cmd, p, off, *as, text, "rolled back to the application of "+chosen.TxID.String())
+		return deploy(cmd, n, p, off, *as, text, "rolled back to the application of "+chosen.TxID.String())
 	}
 	return c
 }
@@ -102,22 +104,22 @@ func choose(past []*deployment, want synod.TxID) (*deployment, error) {
 	return nil, hint.Add(fmt.Errorf("transaction %s did not deploy an application", want), advice)
 }
 
-func printDeployments(p *printer, past []*deployment) error {
+func printDeployments(p *command.Printer, past []*deployment) error {
 	rows := make([][]string, len(past))
 	for i, d := range past {
 		rows[i] = []string{
-			d.TxID.String(), cmp.Or(short(d.Digest), "(removed)"), strconv.Itoa(len(d.app.endpoints)), strconv.Itoa(len(d.app.modules)),
+			d.TxID.String(), cmp.Or(command.ShortID(d.Digest), "(removed)"), strconv.Itoa(len(d.app.Endpoints)), strconv.Itoa(len(d.app.Modules)),
 			strconv.Itoa(d.SizeBytes),
 		}
 	}
-	return p.table(past, []string{"transaction", "application", "endpoints", "modules", "bytes"}, rows)
+	return p.Table(past, []string{"transaction", "application", "endpoints", "modules", "bytes"}, rows)
 }
 
 // bundle is the argument of a set_js_app action that deploys the application
 // again.
 func (d *deployment) bundle() ([]byte, error) {
 	endpoints := map[string]map[string]json.RawMessage{}
-	for name, properties := range d.app.endpoints {
+	for name, properties := range d.app.Endpoints {
 		method, path, ok := strings.Cut(name, " ")
 		if !ok {
 			return nil, fmt.Errorf("the ledger has an endpoint %q", name)
@@ -140,7 +142,7 @@ func (d *deployment) bundle() ([]byte, error) {
 		return nil, fmt.Errorf("encode endpoints: %w", err)
 	}
 	b := bundle.Bundle{Metadata: metadata}
-	for name, source := range d.app.modules {
+	for name, source := range d.app.Modules {
 		b.Modules = append(b.Modules, bundle.Module{Name: name, Source: source})
 	}
 	return b.Encode()

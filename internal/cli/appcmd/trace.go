@@ -1,4 +1,4 @@
-package cli
+package appcmd
 
 import (
 	"encoding/json"
@@ -6,10 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/script/sourcemap"
 )
 
-func newAppTrace(env *Env) *cobra.Command {
+func newAppTrace(env *command.Env) *cobra.Command {
 	return &cobra.Command{
 		Use:   "trace DIR [FILE|-]",
 		Short: "Show a script's stack trace in lines of its sources",
@@ -18,7 +19,7 @@ standard input, and replaces the lines of the bundle by lines of the sources in
 DIR. The sources must be those that were deployed: see
 synod app diff.`,
 		Example: "  curl … | synod app trace examples/logging-ts",
-		Args:    args(cobra.RangeArgs(1, 2)),
+		Args:    command.Args(cobra.RangeArgs(1, 2)),
 		RunE: func(_ *cobra.Command, a []string) error {
 			_, res, err := buildApp(env.Stderr, a[0])
 			if err != nil {
@@ -32,7 +33,7 @@ synod app diff.`,
 			if len(a) == 2 {
 				from = a[1]
 			}
-			text, err := readText(env, from)
+			text, err := command.ReadText(env, from)
 			if err != nil {
 				return fmt.Errorf("read trace: %w", err)
 			}

@@ -1,4 +1,4 @@
-package cli
+package appcmd
 
 import (
 	"context"
@@ -10,10 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/script/unittest"
 )
 
-func newAppTest(env *Env) *cobra.Command {
+func newAppTest(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "test [DIR]",
 		Short: "Run an application's unit tests",
@@ -23,9 +24,9 @@ test. They call the application's endpoints with app.get, app.post, … and comp
 results with expect. ccf.kv is the store of the test, which starts empty. Exit
 code 1: a test failed.`,
 		Example: "  synod app test examples/logging-ts --filter record",
-		Args:    args(cobra.MaximumNArgs(1)),
+		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	filter := c.Flags().String("filter", "", "regular expression of the tests to run")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		dir := "."
@@ -36,10 +37,10 @@ code 1: a test failed.`,
 		if *filter != "" {
 			var err error
 			if opts.Filter, err = regexp.Compile(*filter); err != nil {
-				return usagef(cmd, "--filter: %w", err)
+				return command.Usagef(cmd, "--filter: %w", err)
 			}
 		}
-		if p.format == formatTable {
+		if !p.WantsJSON() {
 			opts.Done = func(r unittest.Result) { printTest(p, r) }
 		}
 		began := time.Now()
@@ -52,33 +53,33 @@ code 1: a test failed.`,
 	return c
 }
 
-func printTest(p *printer, r unittest.Result) {
+func printTest(p *command.Printer, r unittest.Result) {
 	word := "ok  "
 	if r.Failure != "" {
 		word = "FAIL"
 	}
-	fmt.Fprintf(p.out, "%s %s: %s (%d ms)\n", word, r.File, r.Name, r.Took.Milliseconds())
+	fmt.Fprintf(p.Out, "%s %s: %s (%d ms)\n", word, r.File, r.Name, r.Took.Milliseconds())
 	if r.Failure != "" {
-		fmt.Fprintf(p.out, "     %s\n%s", r.Failure, r.Trace)
+		fmt.Fprintf(p.Out, "     %s\n%s", r.Failure, r.Trace)
 	}
 }
 
-func summary(p *printer, results []unittest.Result, took time.Duration) error {
+func summary(p *command.Printer, results []unittest.Result, took time.Duration) error {
 	failed := 0
 	for _, r := range results {
 		if r.Failure != "" {
 			failed++
 		}
 	}
-	if p.format == formatJSON {
+	if p.WantsJSON() {
 		if results == nil {
 			results = []unittest.Result{}
 		}
-		if err := p.json(results); err != nil {
+		if err := p.JSON(results); err != nil {
 			return err
 		}
 	} else {
-		fmt.Fprintf(p.out, "%d passed, %d failed (%d ms)\n", len(results)-failed, failed, took.Milliseconds())
+		fmt.Fprintf(p.Out, "%d passed, %d failed (%d ms)\n", len(results)-failed, failed, took.Milliseconds())
 	}
 	if failed > 0 {
 		return fmt.Errorf("%d of %d tests failed", failed, len(results))
@@ -87,7 +88,7 @@ func summary(p *printer, results []unittest.Result, took time.Duration) error {
 }
 
 // scriptPrinter is a log that shows only what scripts print.
-type scriptPrinter struct{ env *Env }
+type scriptPrinter struct{ env *command.Env }
 
 // Enabled takes everything.
 func (*scriptPrinter) Enabled(context.Context, slog.Level) bool { return true }

@@ -1,4 +1,4 @@
-package cli
+package attestcmd
 
 import (
 	"encoding/hex"
@@ -11,24 +11,26 @@ import (
 
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
 	"synod/internal/verify/evidence"
 )
 
-func newAttest(env *Env) *cobra.Command {
-	return newGroup("attest", "Evidence of what nodes run: verify it, and write down what you accept",
+// NewAttest makes the command synod attest.
+func NewAttest(env *command.Env) *cobra.Command {
+	return command.NewGroup("attest", "Evidence of what nodes run: verify it, and write down what you accept",
 		newAttestPolicy(env), newAttestVerify(env))
 }
 
 // evidenceFlags are the flags of all commands that judge evidence.
 type evidenceFlags struct {
-	env           *Env
+	env           *command.Env
 	policy, nonce string
 	virtual       bool
 }
 
-func newEvidenceFlags(env *Env, c *cobra.Command) *evidenceFlags {
+func newEvidenceFlags(env *command.Env, c *cobra.Command) *evidenceFlags {
 	e := &evidenceFlags{env: env}
 	f := c.Flags()
 	f.StringVar(&e.policy, "policy", "", "file with the values that you accept; see synod attest policy")
@@ -42,23 +44,14 @@ func (e *evidenceFlags) options(cmd *cobra.Command) (o evidence.Options, err err
 	if e.nonce != "" {
 		o.Nonce, err = hex.DecodeString(e.nonce)
 		if err != nil || len(o.Nonce) < attest.NonceMin || len(o.Nonce) > attest.NonceMax {
-			return o, usagef(cmd, "--nonce: want %d to %d bytes in hex", attest.NonceMin, attest.NonceMax)
+			return o, command.Usagef(cmd, "--nonce: want %d to %d bytes in hex", attest.NonceMin, attest.NonceMax)
 		}
 	}
-	if e.policy == "" {
-		return o, nil
-	}
-	b, err := readInput(e.env, e.policy)
-	if err != nil {
-		return o, fmt.Errorf("read policy: %w", err)
-	}
-	if o.Policy, err = evidence.ParsePolicy(b); err != nil {
-		return o, fmt.Errorf("%s: %w", inputName(e.policy), err)
-	}
-	return o, nil
+	o.Policy, err = command.ReadPolicy(e.env, e.policy)
+	return o, err
 }
 
-func newAttestVerify(env *Env) *cobra.Command {
+func newAttestVerify(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "verify REPORT [--endorsements FILE]... [--uvm FILE] [--policy FILE]",
 		Short: "Verify recorded evidence offline",
@@ -82,9 +75,9 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 "unproven" (virtual evidence). Exit code 0: accepted; 3: refused.`,
 		Example: `  synod attest verify report.bin --endorsements vcek.der --endorsements cert_chain.pem --policy policy.json
   curl -sS --cacert service_cert.pem $SYNOD_URL/node/attestations | synod attest verify - --policy policy.json`,
-		Args: args(cobra.ExactArgs(1)),
+		Args: command.Args(cobra.ExactArgs(1)),
 	}
-	p, e := newPrinter(env, c), newEvidenceFlags(env, c)
+	p, e := command.NewPrinter(env, c), newEvidenceFlags(env, c)
 	f := c.Flags()
 	endorsements := f.StringArray("endorsements", nil, "file with what the maker says about the machine; may be repeated")
 	uvm := f.String("uvm", "", "endorsements of the utility VM: a COSE message, or its base64")
@@ -107,7 +100,7 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 		}
 		if *at != "" {
 			if o.Time, err = moment(*at); err != nil {
-				return usagef(cmd, "--time: %w", err)
+				return command.Usagef(cmd, "--time: %w", err)
 			}
 		}
 		if *node != "" {
@@ -129,13 +122,13 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 }
 
 // addFile reads an input with read, whose error gets the name of the input.
-func addFile(env *Env, name string, read func([]byte) error) error {
-	b, err := readInput(env, name)
+func addFile(env *command.Env, name string, read func([]byte) error) error {
+	b, err := command.ReadInput(env, name)
 	if err != nil {
 		return err
 	}
 	if err := read(b); err != nil {
-		return hint.Add(fmt.Errorf("%s: %w", inputName(name), err), hint.Of(err))
+		return hint.Add(fmt.Errorf("%s: %w", command.InputName(name), err), hint.Of(err))
 	}
 	return nil
 }
@@ -167,25 +160,25 @@ func nodeOf(file string) (string, error) {
 }
 
 // printRecorded prints the results. The error is that of the first that is refused.
-func printRecorded(p *printer, out *evidence.Results) error {
+func printRecorded(p *command.Printer, out *evidence.Results) error {
 	var refused error
 	for i, r := range out.Evidence {
 		if refused == nil {
 			refused = refusal(r)
 		}
-		if p.format == formatJSON {
+		if p.WantsJSON() {
 			continue
 		}
 		if i > 0 {
-			fmt.Fprintln(p.out)
+			fmt.Fprintln(p.Out)
 		}
 		if len(out.Evidence) > 1 {
-			fmt.Fprintf(p.out, "node %s\n", visible(r.NodeID))
+			fmt.Fprintf(p.Out, "node %s\n", command.Visible(r.NodeID))
 		}
 		printSteps(p, r)
 	}
-	if p.format == formatJSON {
-		return errors.Join(p.json(out), refused)
+	if p.WantsJSON() {
+		return errors.Join(p.JSON(out), refused)
 	}
 	return refused
 }
@@ -195,34 +188,34 @@ func refusal(r *evidence.Result) error {
 	if r.Accepted {
 		return nil
 	}
-	return hint.Add(&unverified{errors.New(r.Verdict)}, r.Hint)
+	return hint.Add(command.Unverified(errors.New(r.Verdict)), r.Hint)
 }
 
 // printSteps prints one line for each step, and the verdict if it is not an error.
-func printSteps(p *printer, r *evidence.Result) {
+func printSteps(p *command.Printer, r *evidence.Result) {
 	if r.Note != "" {
-		fmt.Fprintf(p.out, "note: %s\n", r.Note)
+		fmt.Fprintf(p.Out, "note: %s\n", r.Note)
 	}
 	for _, s := range r.Steps {
 		text := ""
 		if s.Text != "" {
 			text = " (" + s.Text + ")"
 		}
-		line := strings.NewReplacer("\r", `\r`, "\n", `\n`).Replace(s.Name + prefixed(": ", s.Value) + text)
-		fmt.Fprintf(p.out, "%-12s  %s\n", s.Result, visible(line))
+		line := strings.NewReplacer("\r", `\r`, "\n", `\n`).Replace(s.Name + command.Prefixed(": ", s.Value) + text)
+		fmt.Fprintf(p.Out, "%-12s  %s\n", s.Result, command.Visible(line))
 	}
 	if r.Warning != "" {
-		fmt.Fprintf(p.out, "warning: %s\n", r.Warning)
+		fmt.Fprintf(p.Out, "warning: %s\n", r.Warning)
 	}
 	if r.Accepted {
-		fmt.Fprintln(p.out, r.Verdict)
+		fmt.Fprintln(p.Out, r.Verdict)
 		if r.Hint != "" {
-			fmt.Fprintf(p.out, "hint: %s\n", r.Hint)
+			fmt.Fprintf(p.Out, "hint: %s\n", r.Hint)
 		}
 	}
 }
 
-func printEvidence(p *printer, r *evidence.Result) error {
+func printEvidence(p *command.Printer, r *evidence.Result) error {
 	printSteps(p, r)
 	return refusal(r)
 }

@@ -1,7 +1,8 @@
-package cli
+package attestcmd
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -22,9 +23,23 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
 	"synod/internal/net/transport"
+	"synod/internal/verify/appdiff"
 	"synod/internal/verify/evidence"
 )
+
+// Fetch gets all that can be verified from the node at the address of n. A nil nonce is a random one.
+func Fetch(ctx context.Context, n *command.Conn, nonce []byte) (*evidence.Answers, *client.Network, error) {
+	ctx, cancel := command.WithTimeout(ctx, n.Timeout)
+	defer cancel()
+	node, err := newAsker(cmp.Or(n.URL, command.DefaultURL))
+	if err != nil {
+		return nil, nil, err
+	}
+	defer node.http.CloseIdleConnections()
+	return node.answers(ctx, nonce)
+}
 
 // asker asks one node. All its answers come from the owner of one key, which the node's evidence
 // is about. It does not check whose key that is: package evidence does.
@@ -77,7 +92,7 @@ func (a *asker) get(ctx context.Context, path string) ([]byte, error) {
 		}
 		resp, err := a.http.Do(req)
 		if errors.Is(err, errSeveralNodes) {
-			return nil, hint.Add(&unverified{errSeveralNodes}, "use the address of one node")
+			return nil, hint.Add(command.Unverified(errSeveralNodes), "use the address of one node")
 		}
 		if err != nil {
 			return nil, err
@@ -212,8 +227,8 @@ func (a *asker) application(ctx context.Context, out *evidence.Answers) error {
 	if err := json.Unmarshal(body, &list); err != nil {
 		return fmt.Errorf("list of modules: %w", err)
 	}
-	if len(list.Value) > deployedModulesMax {
-		return fmt.Errorf("the service lists %d modules, more than %d", len(list.Value), deployedModulesMax)
+	if len(list.Value) > appdiff.ModulesMax {
+		return fmt.Errorf("the service lists %d modules, more than %d", len(list.Value), appdiff.ModulesMax)
 	}
 	out.Modules = map[string]string{}
 	for _, m := range list.Value {

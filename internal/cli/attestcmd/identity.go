@@ -1,10 +1,9 @@
-package cli
+package attestcmd
 
 import (
-	"context"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/pem"
 	"fmt"
 	"strings"
 	"time"
@@ -12,24 +11,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/verify/evidence"
 )
 
-func newIdentity(env *Env) *cobra.Command {
-	return newGroup("identity", "The identity of a service: its certificate",
-		newIdentityGet(env), newIdentityVerify(env), newIdentityHistory(env))
-}
-
-// fingerprint is the SHA-256 of a certificate in hex, as certificates are
-// compared by eye.
-func fingerprint(certPEM []byte) (string, error) {
-	block, _ := pem.Decode(certPEM)
-	if block == nil || block.Type != "CERTIFICATE" {
-		return "", fmt.Errorf("not a PEM certificate")
-	}
-	sum := sha256.Sum256(block.Bytes)
-	return hex.EncodeToString(sum[:]), nil
+// NewIdentity makes the command synod identity.
+func NewIdentity(env *command.Env) *cobra.Command {
+	return command.NewGroup("identity", "The identity of a service: its certificate",
+		newIdentityGet(env), newIdentityVerify(env))
 }
 
 // keyFingerprint is the SHA-256 of a certificate's key in hex: it outlives the
@@ -43,7 +34,7 @@ func keyFingerprint(certPEM []byte) (string, error) {
 	return hex.EncodeToString(sum[:]), nil
 }
 
-func newIdentityGet(env *Env) *cobra.Command {
+func newIdentityGet(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "get [--out FILE]",
 		Short: "Fetch a service's certificate from one of its nodes",
@@ -53,20 +44,20 @@ answer at the address. Compare the fingerprint with one from another source,
 such as a member, or pass it with --fingerprint. The fingerprint of the key,
 which the portal shows, stays the same when the certificate is renewed.`,
 		Example: "  synod identity get --url https://127.0.0.1:8000 --out service_cert.pem",
-		Args:    args(cobra.NoArgs),
+		Args:    command.Args(cobra.NoArgs),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	f := c.Flags()
-	address := f.String("url", orDefault(env.Getenv("SYNOD_URL"), nodeURL), "address of a node (SYNOD_URL)")
+	address := f.String("url", cmp.Or(env.Getenv("SYNOD_URL"), command.DefaultURL), "address of a node (SYNOD_URL)")
 	timeout := f.Duration("timeout", 30*time.Second, "time limit")
 	out := f.String("out", "", "where to write the certificate (default standard output)")
 	want := f.String("fingerprint", "", "SHA-256 that the certificate, or its key, must have, in hex")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		id, err := client.FetchIdentity(cmd.Context(), orDefault(*address, nodeURL), *timeout)
+		id, err := client.FetchIdentity(cmd.Context(), cmp.Or(*address, command.DefaultURL), *timeout)
 		if err != nil {
 			return err
 		}
-		sum, err := fingerprint(id.ServiceCertificate)
+		sum, err := pemfile.Fingerprint(id.ServiceCertificate)
 		if err != nil {
 			return err
 		}
@@ -75,19 +66,19 @@ which the portal shows, stays the same when the certificate is renewed.`,
 			return err
 		}
 		if named := strings.ToLower(strings.ReplaceAll(*want, ":", "")); named != "" && named != sum && named != key {
-			return &unverified{fmt.Errorf("wrong service at %s: its fingerprint is %s (key: %s), want %s", *address, sum, key, *want)}
+			return command.Unverified(fmt.Errorf("wrong service at %s: its fingerprint is %s (key: %s), want %s", *address, sum, key, *want))
 		}
-		if *out == "" && p.format == formatTable {
+		if *out == "" && !p.WantsJSON() {
 			fmt.Fprintf(env.Stderr, "fingerprint %s\nkey fingerprint %s\n", sum, key)
-			_, err := p.out.Write(id.ServiceCertificate)
+			_, err := p.Out.Write(id.ServiceCertificate)
 			return err
 		}
 		if *out != "" {
-			if err := writeFile(*out, id.ServiceCertificate); err != nil {
+			if err := command.WriteFile(*out, id.ServiceCertificate); err != nil {
 				return err
 			}
 		}
-		return p.line(map[string]any{
+		return p.Line(map[string]any{
 			"fingerprint": sum, "key_fingerprint": key, "file": *out, "certificate": string(id.ServiceCertificate),
 			"service_status": id.ServiceStatus, "recovery_count": id.RecoveryCount,
 		}, "wrote %s: fingerprint %s (%s)\nkey fingerprint %s", *out, sum, id.ServiceStatus, key)
@@ -103,7 +94,7 @@ type identityReport struct {
 	*evidence.Result
 }
 
-func newIdentityVerify(env *Env) *cobra.Command {
+func newIdentityVerify(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "verify [URL] [--service-cert FILE] [--policy FILE]",
 		Short: "Verify that a node belongs to the service, and which code it runs",
@@ -129,34 +120,34 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 		Example: `  synod attest policy https://127.0.0.1:8000 --out policy.json
   synod identity verify https://127.0.0.1:8000 --policy policy.json
   synod identity verify --service-cert service_cert.pem`,
-		Args: args(cobra.MaximumNArgs(1)),
+		Args: command.Args(cobra.MaximumNArgs(1)),
 	}
-	p, n, e := newPrinter(env, c), newConn(env, c), newEvidenceFlags(env, c)
+	p, n, e := command.NewPrinter(env, c), command.NewConn(env, c), newEvidenceFlags(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		o, err := e.options(cmd)
 		if err != nil {
 			return err
 		}
 		if len(a) > 0 {
-			n.url = a[0]
+			n.URL = a[0]
 		} else if o.Policy == nil {
-			if n.serviceCert == "" {
+			if n.ServiceCert == "" {
 				return client.ErrNoServiceCertificate
 			}
 			o.AllowVirtual = true
 		}
-		trusted := evidence.Trusted{AllowExpired: n.expired}
-		if n.serviceCert != "" {
-			if trusted.ServiceCertificate, err = serviceCertificate(n.serviceCert); err != nil {
+		trusted := evidence.Trusted{AllowExpired: n.AllowExpired}
+		if n.ServiceCert != "" {
+			if trusted.ServiceCertificate, err = pemfile.ReadServiceCertificate(n.ServiceCert); err != nil {
 				return err
 			}
 		}
-		answers, network, err := n.ask(cmd.Context(), o.Nonce)
+		answers, network, err := Fetch(cmd.Context(), n, o.Nonce)
 		if err != nil {
 			return err
 		}
 		rep := &identityReport{ServiceStatus: network.ServiceStatus, RecoveryCount: network.RecoveryCount, Result: evidence.Service(answers, trusted, o)}
-		if rep.Fingerprint, err = fingerprint([]byte(network.ServiceCertificate)); err != nil {
+		if rep.Fingerprint, err = pemfile.Fingerprint([]byte(network.ServiceCertificate)); err != nil {
 			return err
 		}
 		return rep.print(p)
@@ -164,28 +155,16 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 	return c
 }
 
-func (rep *identityReport) print(p *printer) error {
-	if p.format == formatJSON {
-		if err := p.json(rep); err != nil {
+func (rep *identityReport) print(p *command.Printer) error {
+	if p.WantsJSON() {
+		if err := p.JSON(rep); err != nil {
 			return err
 		}
 		return refusal(rep.Result)
 	}
 	if first := rep.Steps[0]; first.Result == evidence.OK {
-		fmt.Fprintf(p.out, "node %s belongs to the service %s (%s, %s)\n",
-			short(rep.NodeID), short(rep.Fingerprint), rep.ServiceStatus, counted(rep.RecoveryCount, "recovery"))
+		fmt.Fprintf(p.Out, "node %s belongs to the service %s (%s, %s)\n",
+			command.ShortID(rep.NodeID), command.ShortID(rep.Fingerprint), rep.ServiceStatus, command.Counted(rep.RecoveryCount, "recovery"))
 	}
 	return printEvidence(p, rep.Result)
-}
-
-// ask asks the node at the command's address for all that can be verified.
-func (n *conn) ask(ctx context.Context, nonce []byte) (*evidence.Answers, *client.Network, error) {
-	ctx, cancel := bounded(ctx, n.timeout)
-	defer cancel()
-	node, err := newAsker(orDefault(n.url, nodeURL))
-	if err != nil {
-		return nil, nil, err
-	}
-	defer node.http.CloseIdleConnections()
-	return node.answers(ctx, nonce)
 }

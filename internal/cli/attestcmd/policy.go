@@ -1,4 +1,4 @@
-package cli
+package attestcmd
 
 import (
 	"bytes"
@@ -14,8 +14,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/cli/constitutioncmd"
+	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/attest"
 	"synod/internal/script/bundle"
+	"synod/internal/verify/appdiff"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/release"
 )
@@ -26,7 +30,7 @@ type policySources struct {
 	app                              string
 }
 
-func newAttestPolicy(env *Env) *cobra.Command {
+func newAttestPolicy(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "policy [URL] [--release FILE]... [--out FILE]",
 		Short: "Write a policy file: the values that you accept from nodes",
@@ -51,13 +55,13 @@ or make them yourself from files that you trust:
 With URL and files, values from files replace those of the service.`,
 		Example: `  synod attest policy https://127.0.0.1:8000 --out policy.json
   synod attest policy --security-policy policy.rego --constitution default --app dist/bundle.json`,
-		Args: args(cobra.MaximumNArgs(1)),
+		Args: command.Args(cobra.MaximumNArgs(1)),
 	}
 	f := c.Flags()
 	var s policySources
-	n := &conn{command: c}
-	f.StringVar(&n.serviceCert, "service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, PEM; without it, the file records the key that the node reports (SYNOD_SERVICE_CERT)")
-	f.DurationVar(&n.timeout, "timeout", defaultTimeout, "time limit")
+	n := &command.Conn{}
+	f.StringVar(&n.ServiceCert, "service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, PEM; without it, the file records the key that the node reports (SYNOD_SERVICE_CERT)")
+	f.DurationVar(&n.Timeout, "timeout", command.DefaultTimeout, "time limit")
 	f.StringArrayVar(&s.release, "release", nil, "archive of a release, or a program; may be repeated")
 	f.StringArrayVar(&s.container, "security-policy", nil, "security policy of a container; may be repeated")
 	f.StringArrayVar(&s.constitution, "constitution", nil, "file or name of the constitution; may be repeated")
@@ -67,15 +71,15 @@ With URL and files, values from files replace those of the service.`,
 		p := &evidence.Policy{}
 		switch {
 		case len(a) > 0:
-			n.url = a[0]
+			n.URL = a[0]
 			var err error
-			if p, err = n.record(cmd.Context(), env); err != nil {
+			if p, err = recordPolicy(cmd.Context(), n, env); err != nil {
 				return err
 			}
-			p.Comment = "Recorded from " + n.url + ". Nothing proves that these values are right: compare each one with its publisher's."
+			p.Comment = "Recorded from " + n.URL + ". Nothing proves that these values are right: compare each one with its publisher's."
 			fmt.Fprintln(env.Stderr, "warning: the file records what runs now, and does not prove that it is right: compare each value with its publisher")
 		case len(s.release)+len(s.container)+len(s.constitution) == 0 && s.app == "":
-			return usagef(cmd, "pass the address of a node, or files with --release, --security-policy, --constitution or --app")
+			return command.Usagef(cmd, "pass the address of a node, or files with --release, --security-policy, --constitution or --app")
 		}
 		if err := s.add(cmd, env, p); err != nil {
 			return err
@@ -91,7 +95,7 @@ With URL and files, values from files replace those of the service.`,
 			_, err = env.Stdout.Write(text)
 			return err
 		}
-		if err := writeFile(*out, text); err != nil {
+		if err := command.WriteFile(*out, text); err != nil {
 			return err
 		}
 		_, err = fmt.Fprintf(env.Stdout, "wrote %s\n", *out)
@@ -100,15 +104,15 @@ With URL and files, values from files replace those of the service.`,
 	return c
 }
 
-// record returns what a running service shows.
-func (n *conn) record(ctx context.Context, env *Env) (*evidence.Policy, error) {
-	answers, _, err := n.ask(ctx, nil)
+// recordPolicy returns what a running service shows.
+func recordPolicy(ctx context.Context, n *command.Conn, env *command.Env) (*evidence.Policy, error) {
+	answers, _, err := Fetch(ctx, n, nil)
 	if err != nil {
 		return nil, err
 	}
 	trusted := evidence.Trusted{}
-	if n.serviceCert != "" {
-		if trusted.ServiceCertificate, err = serviceCertificate(n.serviceCert); err != nil {
+	if n.ServiceCert != "" {
+		if trusted.ServiceCertificate, err = pemfile.ReadServiceCertificate(n.ServiceCert); err != nil {
 			return nil, err
 		}
 	}
@@ -118,13 +122,13 @@ func (n *conn) record(ctx context.Context, env *Env) (*evidence.Policy, error) {
 	}
 	p, err := evidence.Record(answers, options)
 	if errors.As(err, new(*evidence.NodeError)) {
-		return nil, &unverified{err}
+		return nil, command.Unverified(err)
 	}
 	return p, err
 }
 
 // add adds the values of files. Those of one kind replace what the policy has.
-func (s *policySources) add(cmd *cobra.Command, env *Env, p *evidence.Policy) error {
+func (s *policySources) add(cmd *cobra.Command, env *command.Env, p *evidence.Policy) error {
 	if len(s.release) > 0 {
 		p.Virtual = &evidence.Code{Measurements: []evidence.Value{{Value: attest.VirtualMeasurement, Comment: "all virtual nodes have this text"}}}
 		fmt.Fprintln(env.Stderr, "warning: the SHA-256 of a program is evidence on virtual nodes only, and they prove nothing")
@@ -159,15 +163,15 @@ func (s *policySources) add(cmd *cobra.Command, env *Env, p *evidence.Policy) er
 		p.SNP.HostData = append(p.SNP.HostData, evidence.Value{Value: digest, Comment: "SHA-256 of the security policy " + filepath.Base(name)})
 	}
 	if len(s.constitution) > 0 {
-		files, err := constitutionFiles(cmd, s.constitution)
+		files, err := constitutioncmd.Read(cmd, s.constitution)
 		if err != nil {
 			return err
 		}
-		var texts, names []string
+		var names []string
 		for _, f := range files {
-			texts, names = append(texts, f.Text), append(names, path.Base(f.Name))
+			names = append(names, path.Base(f.Name))
 		}
-		digest := sha256.Sum256([]byte(strings.Join(texts, "\n"))) // as nodes join them
+		digest := sha256.Sum256([]byte(constitutioncmd.Join(files))) // as nodes join them
 		p.Constitution = []evidence.Value{{Value: hex.EncodeToString(digest[:]), Comment: "SHA-256 of " + strings.Join(names, ", ")}}
 		p.ConstitutionEarlier = nil // the host may have chosen these
 	}
@@ -178,11 +182,11 @@ func (s *policySources) add(cmd *cobra.Command, env *Env, p *evidence.Policy) er
 	if err != nil {
 		return err
 	}
-	version, err := versionOf(built.Bundle)
+	version, err := appdiff.FromBundle(built.Bundle)
 	if err != nil {
 		return err
 	}
-	digest, err := version.digest()
+	digest, err := version.Digest()
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package cli
+package attestcmd
 
 import (
 	"io"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/verify/evidence"
 )
 
@@ -20,7 +21,7 @@ func TestPolicyFromFilesKeepsNoEarlierValueOfTheService(t *testing.T) {
 	hosts := []evidence.Value{{Value: "the host's"}}
 	p := &evidence.Policy{SNPEarlier: &evidence.SNP{Code: evidence.Code{HostData: hosts}}, ConstitutionEarlier: hosts}
 	s := policySources{container: []string{file}, constitution: []string{"default"}}
-	if err := s.add(&cobra.Command{}, &Env{Stderr: io.Discard}, p); err != nil {
+	if err := s.add(&cobra.Command{}, &command.Env{Stderr: io.Discard}, p); err != nil {
 		t.Fatal(err)
 	}
 	if len(p.SNPEarlier.HostData)+len(p.ConstitutionEarlier) > 0 {

@@ -1,53 +1,50 @@
-package cli
+package command
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"os"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"synod/client"
-	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
-	"synod/internal/store/keyfile"
+	"synod/internal/cli/anchors"
 )
 
-// conn is how a command reaches a service.
-type conn struct {
-	url, serviceCert string
-	expired          bool
-	timeout          time.Duration
+// Conn is how a command reaches a service.
+type Conn struct {
+	URL, ServiceCert string
+	AllowExpired     bool
+	Timeout          time.Duration
 	command          *cobra.Command
-	env              *Env // nil: the command saves no anchor
+	env              *Env
 }
 
-// defaultTimeout is the time limit of commands that ask a service.
-const defaultTimeout = 30 * time.Second
+// DefaultTimeout is the time limit of commands that ask a service.
+const DefaultTimeout = 30 * time.Second
 
-// nodeURL is where a node is unless somebody says otherwise.
-const nodeURL = "https://127.0.0.1:8000"
+// DefaultURL is where a node is unless somebody says otherwise.
+const DefaultURL = "https://127.0.0.1:8000"
 
-// newConn adds the flags that name a service.
-func newConn(env *Env, c *cobra.Command) *conn {
-	n := &conn{command: c, env: env}
+// NewConn adds the flags that name a service.
+func NewConn(env *Env, c *cobra.Command) *Conn {
+	n := &Conn{command: c, env: env}
 	f := c.Flags()
-	f.StringVar(&n.url, "url", orDefault(env.Getenv("SYNOD_URL"), nodeURL), "address of a node (SYNOD_URL)")
-	f.StringVar(&n.serviceCert, "service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, PEM (SYNOD_SERVICE_CERT)")
-	f.BoolVar(&n.expired, "allow-expired", false, "accept expired certificates, to renew them")
-	f.DurationVar(&n.timeout, "timeout", defaultTimeout, "time limit; signed governance requests have "+fmt.Sprint(client.GovernanceTimeout))
+	f.StringVar(&n.URL, "url", cmp.Or(env.Getenv("SYNOD_URL"), DefaultURL), "address of a node (SYNOD_URL)")
+	f.StringVar(&n.ServiceCert, "service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, PEM (SYNOD_SERVICE_CERT)")
+	f.BoolVar(&n.AllowExpired, "allow-expired", false, "accept expired certificates, to renew them")
+	f.DurationVar(&n.Timeout, "timeout", DefaultTimeout, "time limit; signed governance requests have "+fmt.Sprint(client.GovernanceTimeout))
 	return n
 }
 
-// newQuery completes a command that asks a service: it adds the flags of the output and
+// NewQuery completes a command that asks a service: it adds the flags of the output and
 // of the connection, and runs ask with a client.
-func newQuery(env *Env, c *cobra.Command, ask func(ctx context.Context, cl *client.Client, p *printer, a []string) error) *cobra.Command {
-	p, n := newPrinter(env, c), newConn(env, c)
+func NewQuery(env *Env, c *cobra.Command, ask func(ctx context.Context, cl *client.Client, p *Printer, a []string) error) *cobra.Command {
+	p, n := NewPrinter(env, c), NewConn(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		ctx, cl, done, err := n.dial(cmd.Context())
+		ctx, cl, done, err := n.Dial(cmd.Context())
 		if err != nil {
 			return err
 		}
@@ -57,41 +54,37 @@ func newQuery(env *Env, c *cobra.Command, ask func(ctx context.Context, cl *clie
 	return c
 }
 
-// endless makes a command wait for ever unless --timeout says otherwise.
-func (n *conn) endless(c *cobra.Command) {
+// NoTimeout makes a command wait for ever unless --timeout says otherwise.
+func (n *Conn) NoTimeout(c *cobra.Command) {
 	flag := c.Flags().Lookup("timeout")
-	flag.Usage, flag.DefValue, n.timeout = "end after this time; 0: never", "0s", 0
+	flag.Usage, flag.DefValue, n.Timeout = "end after this time; 0: never", "0s", 0
 }
 
-func orDefault(s, fallback string) string {
-	if s == "" {
-		return fallback
-	}
-	return s
-}
-
-// dial makes a client; cancel bounds everything done with it.
-func (n *conn) dial(ctx context.Context, opts ...client.Option) (context.Context, *client.Client, func(), error) {
-	if n.serviceCert == "" {
+// Dial returns a client, a context with the time limit, and a function to call at the end. After a
+// member's command, that function saves the anchor.
+func (n *Conn) Dial(ctx context.Context, opts ...client.Option) (context.Context, *client.Client, func(), error) {
+	if n.ServiceCert == "" {
 		return nil, nil, nil, client.ErrNoServiceCertificate
 	}
-	cert, err := textfile.ReadPEM(n.serviceCert)
+	cert, err := textfile.ReadPEM(n.ServiceCert)
 	if err != nil {
 		return nil, nil, nil, fmt.Errorf("read service certificate: %w", err)
 	}
-	n.url = orDefault(n.url, nodeURL)
+	n.URL = cmp.Or(n.URL, DefaultURL)
 	opts = append(opts, client.WithServiceCertificate(cert))
-	if n.expired {
+	if n.AllowExpired {
 		opts = append(opts, client.WithExpiredCertificates())
 	}
-	c, err := client.Dial(n.url, opts...)
+	c, err := client.Dial(n.URL, opts...)
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	ctx, cancel := bounded(ctx, n.patience())
+	ctx, cancel := WithTimeout(ctx, n.timeLimit())
 	return ctx, c, func() {
-		if n.env != nil && n.signs() {
-			n.keepAnchor(ctx, c)
+		if n.signs() {
+			if err := anchors.Refresh(ctx, n.env.Getenv, c, n.ServiceCert); err != nil {
+				Warn(n.env, "%s", anchors.NotSaved(err))
+			}
 		}
 		cancel()
 		c.Close()
@@ -99,107 +92,24 @@ func (n *conn) dial(ctx context.Context, opts ...client.Option) (context.Context
 }
 
 // signs reports whether the command sends what a member signed.
-func (n *conn) signs() bool {
+func (n *Conn) signs() bool {
 	f := n.command.Flags()
 	return f.Lookup("as") != nil || f.Lookup("signature-in") != nil
 }
 
-// patience is how long everything may take. Members' scripts run before a service
+// timeLimit is how long everything may take. Members' scripts run before a service
 // answers, so a command that sends what a member signed has longer.
-func (n *conn) patience() time.Duration {
-	if n.signs() && n.timeout != 0 && !n.command.Flags().Changed("timeout") {
-		return max(n.timeout, client.GovernanceTimeout)
+func (n *Conn) timeLimit() time.Duration {
+	if n.signs() && n.Timeout != 0 && !n.command.Flags().Changed("timeout") {
+		return max(n.Timeout, client.GovernanceTimeout)
 	}
-	return n.timeout
+	return n.Timeout
 }
 
-// bounded ends after limit, 0 for never.
-func bounded(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+// WithTimeout ends after limit, 0 for never.
+func WithTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	if limit == 0 {
 		return context.WithCancel(ctx)
 	}
 	return context.WithTimeout(ctx, limit)
-}
-
-// identityHelp explains --as.
-const identityHelp = "sign as the member whose files are NAME_cert.pem and NAME_privk.pem"
-
-// loadSigner reads a member's certificate and key.
-func loadSigner(name string) (*client.KeySigner, error) {
-	cert, key, err := keyfile.Read(name)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, hint.Add(err, "--as is the part of the file names before _cert.pem and _privk.pem, for instance keys/member0")
-	}
-	if err != nil {
-		return nil, err
-	}
-	s, err := client.NewKeySigner(cert, key)
-	if err != nil {
-		return nil, fmt.Errorf("keys of %s: %w", name, err)
-	}
-	return s, nil
-}
-
-// loadMembers makes a Member for each name, at least one.
-func loadMembers(cmd *cobra.Command, c *client.Client, names []string) ([]*client.Member, error) {
-	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "" })
-	if len(names) == 0 {
-		return nil, usagef(cmd, "pass a member with --as")
-	}
-	members := make([]*client.Member, len(names))
-	for i, name := range names {
-		s, err := loadSigner(name)
-		if err != nil {
-			return nil, err
-		}
-		members[i] = client.NewMember(c, s)
-	}
-	return members, nil
-}
-
-// decide proposes as the first member and has every member vote for the
-// proposal until it is decided, then waits for its commit.
-func decide(ctx context.Context, c *client.Client, members []*client.Member, body []byte) (*client.Proposal, error) {
-	p, err := members[0].Propose(ctx, body)
-	if err != nil {
-		return nil, err
-	}
-	for _, m := range members {
-		if p.State != client.ProposalOpen {
-			break
-		}
-		if p, err = m.Vote(ctx, p.ID, client.BallotFor); err != nil {
-			return nil, err
-		}
-	}
-	return settled(ctx, c, p)
-}
-
-// settled waits for the commit of what became of a proposal. One that was not accepted, and
-// is not open either, is an error.
-func settled(ctx context.Context, c *client.Client, p *client.Proposal) (*client.Proposal, error) {
-	if err := c.WaitCommitted(ctx, p.TxID); err != nil {
-		return nil, err
-	}
-	switch p.State {
-	case client.ProposalAccepted, client.ProposalOpen:
-		return p, nil
-	}
-	return p, fmt.Errorf("proposal %s is %s%s", p.ID, p.State, failureText(p))
-}
-
-func failureText(p *client.Proposal) string {
-	if p.Failure != nil {
-		return ": " + p.Failure.Reason
-	}
-	return ""
-}
-
-// short is the beginning of an identifier, for tables.
-func short(id string) string {
-	const shown = 12
-	if len(id) > shown {
-		return id[:shown]
-	}
-	return id
 }

@@ -1,12 +1,15 @@
-package cli
+package command
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"net"
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"synod"
 	"synod/client"
@@ -47,14 +50,31 @@ func TestHints(t *testing.T) {
 		{sent("GET", "/node/network"), "may be busy", ExitUnreachable},
 		{synod.Errorf(504, "HTTP 504", "Request was forwarded"), "may have been executed", ExitRefused},
 		{fmt.Errorf("wait: %w", context.DeadlineExceeded), "--timeout", ExitFailed},
-		{&unverified{fmt.Errorf("bad")}, "", ExitUnverified},
-		{&usageError{err: fmt.Errorf("bad"), command: "synod x"}, "synod x --help", ExitUsage},
+		{Unverified(fmt.Errorf("bad")), "", ExitUnverified},
+		{&UsageError{Err: fmt.Errorf("bad"), Command: "synod x"}, "synod x --help", ExitUsage},
 	} {
 		if got := hintOf(tc.err); !strings.Contains(got, tc.hint) || tc.hint == "" && got != "" {
 			t.Errorf("%v: hint %q, want %q", tc.err, got, tc.hint)
 		}
 		if got := exitCodeOf(tc.err); got != tc.code {
 			t.Errorf("%v: exit code %d, want %d", tc.err, got, tc.code)
+		}
+	}
+}
+
+func TestTLSErrorsNameTheirCause(t *testing.T) {
+	now := time.Now()
+	for want, dates := range map[string][2]time.Duration{
+		"has expired: it was valid until": {-2 * time.Hour, -time.Hour},
+		"is not valid yet":                {time.Hour, 2 * time.Hour},
+		`another name than "localhost": use one of its names in the address, ["node0" "127.0.0.1"]`: {-time.Hour, time.Hour},
+	} {
+		cert := &x509.Certificate{
+			Raw: []byte{1}, NotBefore: now.Add(dates[0]), NotAfter: now.Add(dates[1]), DNSNames: []string{"node0"}, IPAddresses: []net.IP{{127, 0, 0, 1}},
+		}
+		_, err := cert.Verify(x509.VerifyOptions{DNSName: "localhost", Roots: x509.NewCertPool()})
+		if got := hintOf(&tls.CertificateVerificationError{Err: err}); !strings.Contains(got, want) {
+			t.Errorf("%v: got %q, want %q", err, got, want)
 		}
 	}
 }

@@ -1,9 +1,11 @@
-package cli
+package command
 
 import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"text/tabwriter"
 
@@ -34,37 +36,40 @@ func (f *format) Set(s string) error {
 	return fmt.Errorf("want table or json")
 }
 
-// printer prints a command's result.
-type printer struct {
-	out    io.Writer
+// Printer prints a command's result.
+type Printer struct {
+	Out    io.Writer
 	format format
 }
 
-// newPrinter adds -o to a command.
-func newPrinter(env *Env, c *cobra.Command) *printer {
-	p := &printer{out: env.Stdout, format: formatTable}
+// NewPrinter adds -o to a command.
+func NewPrinter(env *Env, c *cobra.Command) *Printer {
+	p := &Printer{Out: env.Stdout, format: formatTable}
 	c.Flags().VarP(&p.format, "output", "o", "output format")
-	if env.printing != nil {
-		env.printing(c)
+	if env.OnPrinter != nil {
+		env.OnPrinter(c)
 	}
 	return p
 }
 
-// line prints a result of one object: its JSON, or a line of text.
-func (p *printer) line(v any, text string, a ...any) error {
-	if p.format == formatJSON {
-		return p.json(v)
+// WantsJSON reports whether the command has -o json.
+func (p *Printer) WantsJSON() bool { return p.format == formatJSON }
+
+// Line prints a result of one object: its JSON, or a line of text.
+func (p *Printer) Line(v any, text string, a ...any) error {
+	if p.WantsJSON() {
+		return p.JSON(v)
 	}
-	_, err := fmt.Fprintf(p.out, text+"\n", a...)
+	_, err := fmt.Fprintf(p.Out, text+"\n", a...)
 	return err
 }
 
-// table prints a list: the JSON of v, or rows under a header.
-func (p *printer) table(v any, header []string, rows [][]string) error {
-	if p.format == formatJSON {
-		return p.json(v)
+// Table prints a list: the JSON of v, or rows under a header.
+func (p *Printer) Table(v any, header []string, rows [][]string) error {
+	if p.WantsJSON() {
+		return p.JSON(v)
 	}
-	w := tabwriter.NewWriter(p.out, 0, 0, 2, ' ', 0)
+	w := tabwriter.NewWriter(p.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, strings.ToUpper(strings.Join(header, "\t")))
 	for _, row := range rows {
 		fmt.Fprintln(w, strings.Join(row, "\t"))
@@ -72,8 +77,8 @@ func (p *printer) table(v any, header []string, rows [][]string) error {
 	return w.Flush()
 }
 
-// printList prints a list with a row for each element. The JSON of a nil list is [].
-func printList[T any](p *printer, list []T, header []string, row func(T) []string) error {
+// PrintList prints a list with a row for each element. The JSON of a nil list is [].
+func PrintList[T any](p *Printer, list []T, header []string, row func(T) []string) error {
 	if list == nil {
 		list = []T{}
 	}
@@ -81,11 +86,12 @@ func printList[T any](p *printer, list []T, header []string, row func(T) []strin
 	for i, v := range list {
 		rows[i] = row(v)
 	}
-	return p.table(list, header, rows)
+	return p.Table(list, header, rows)
 }
 
-func (p *printer) json(v any) error {
-	enc := json.NewEncoder(p.out)
+// JSON prints v as indented JSON.
+func (p *Printer) JSON(v any) error {
+	enc := json.NewEncoder(p.Out)
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", "  ")
 	if err := enc.Encode(v); err != nil {
@@ -94,12 +100,28 @@ func (p *printer) json(v any) error {
 	return nil
 }
 
-// jsonLine prints one of several results, each on a line of its own.
-func (p *printer) jsonLine(v any) error {
-	enc := json.NewEncoder(p.out)
+// JSONLine prints one of several results, each on a line of its own.
+func (p *Printer) JSONLine(v any) error {
+	enc := json.NewEncoder(p.Out)
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(v); err != nil {
 		return fmt.Errorf("print result: %w", err)
 	}
 	return nil
+}
+
+// WriteFile writes a file that holds no secret, and creates its directory.
+func WriteFile(name string, content []byte) error {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		return fmt.Errorf("make directory: %w", err)
+	}
+	if err := os.WriteFile(name, content, 0o644); err != nil {
+		return fmt.Errorf("write output: %w", err)
+	}
+	return nil
+}
+
+// Warn prints a warning on standard error.
+func Warn(env *Env, format string, a ...any) {
+	_, _ = fmt.Fprintf(env.Stderr, "warning: %s\n", Visible(fmt.Sprintf(format, a...)))
 }

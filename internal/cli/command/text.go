@@ -1,12 +1,13 @@
-package cli
+package command
 
 import (
 	"fmt"
 	"strings"
+	"unicode"
 )
 
-// counted is "1 entry", "2 entries".
-func counted[N ~int | ~int64 | ~uint64](n N, noun string) string {
+// Counted is "1 entry", "2 entries".
+func Counted[N ~int | ~int64 | ~uint64](n N, noun string) string {
 	switch {
 	case n == 1:
 	case strings.HasSuffix(noun, "y"):
@@ -15,4 +16,43 @@ func counted[N ~int | ~int64 | ~uint64](n N, noun string) string {
 		noun += "s"
 	}
 	return fmt.Sprintf("%d %s", n, noun)
+}
+
+// ShortID is the beginning of an identifier, for tables.
+func ShortID(id string) string {
+	const shown = 12
+	if len(id) > shown {
+		return id[:shown]
+	}
+	return id
+}
+
+// Beginning shortens a text for an error message.
+func Beginning(s string) string {
+	if len(s) > 20 {
+		return s[:20] + "…"
+	}
+	return s
+}
+
+// Prefixed returns prefix + s, or "" if s is empty.
+func Prefixed(prefix, s string) string {
+	if s == "" {
+		return ""
+	}
+	return prefix + s
+}
+
+// Visible spells out what could hide a change on a terminal: control
+// characters and those that turn the direction of text.
+func Visible(text string) string {
+	var out strings.Builder
+	for _, r := range text {
+		if r == '\n' || r == '\t' || unicode.IsPrint(r) {
+			out.WriteRune(r)
+			continue
+		}
+		fmt.Fprintf(&out, "<%U>", r)
+	}
+	return out.String()
 }

@@ -1,4 +1,4 @@
-package cli
+package govcmd
 
 import (
 	"context"
@@ -9,19 +9,22 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/cli/command"
+	"synod/internal/cli/propose"
 )
 
-func newJWT(env *Env) *cobra.Command {
-	return newGroup("jwt", "Issuers of bearer tokens that a service trusts",
+// NewJWT makes the command synod jwt.
+func NewJWT(env *command.Env) *cobra.Command {
+	return command.NewGroup("jwt", "Issuers of bearer tokens that a service trusts",
 		newJWTAdd(env), newJWTKeys(env), newJWTList(env), newJWTRemove(env))
 }
 
-func newJWTAdd(env *Env) *cobra.Command {
+func newJWTAdd(env *command.Env) *cobra.Command {
 	var jwks, bundle string
 	var refresh bool
-	c := newAct(env, act{
-		use: "add ISSUER", short: "Propose a token issuer, and vote for it",
-		long: `Proposes set_jwt_issuer: tokens whose keys are in the JWKS of --jwks are accepted
+	c := propose.NewCommand(env, propose.Spec{
+		Use: "add ISSUER", Short: "Propose a token issuer, and vote for it",
+		Long: `Proposes set_jwt_issuer: tokens whose keys are in the JWKS of --jwks are accepted
 where an endpoint's policy is jwt. ISSUER names the issuer in the service.
 
 As in CCF, the iss claim of a token is compared only if the token's key has a
@@ -33,10 +36,10 @@ URL ISSUER, at once and then every jwt.key_refresh_interval of its
 configuration. --ca-bundle names a CA bundle that set_ca_cert_bundle added to
 the service. It must contain the CA certificate of the provider's server, or the
 server's own certificate.`,
-		example: "  synod jwt add https://login.example.com --jwks keys.json --as keys/member0 --as keys/member1\n" +
+		Example: "  synod jwt add https://login.example.com --jwks keys.json --as keys/member0 --as keys/member1\n" +
 			"  synod jwt add https://login.example.com --auto-refresh --ca-bundle login --as keys/member0 --as keys/member1",
-		args: cobra.ExactArgs(1),
-		action: func(c *cobra.Command, a []string) (client.Action, string, error) {
+		Args: cobra.ExactArgs(1),
+		Action: func(c *cobra.Command, a []string) (client.Action, string, error) {
 			act := map[string]any{"issuer": a[0], "auto_refresh": refresh}
 			if bundle != "" {
 				act["ca_cert_bundle_name"] = bundle
@@ -57,13 +60,13 @@ server's own certificate.`,
 	return c
 }
 
-func newJWTKeys(env *Env) *cobra.Command {
-	return newAct(env, act{
-		use: "keys ISSUER JWKS", short: "Propose new keys for a token issuer, and vote for it",
-		long:    "Proposes set_jwt_public_signing_keys: the keys of the JWKS, a file or JSON, replace the issuer's.",
-		example: "  synod jwt keys https://login.example.com keys.json --as keys/member0 --as keys/member1",
-		args:    cobra.ExactArgs(2),
-		action: func(c *cobra.Command, a []string) (client.Action, string, error) {
+func newJWTKeys(env *command.Env) *cobra.Command {
+	return propose.NewCommand(env, propose.Spec{
+		Use: "keys ISSUER JWKS", Short: "Propose new keys for a token issuer, and vote for it",
+		Long:    "Proposes set_jwt_public_signing_keys: the keys of the JWKS, a file or JSON, replace the issuer's.",
+		Example: "  synod jwt keys https://login.example.com keys.json --as keys/member0 --as keys/member1",
+		Args:    cobra.ExactArgs(2),
+		Action: func(c *cobra.Command, a []string) (client.Action, string, error) {
 			keys, err := jsonArgument(c, "JWKS", a[1])
 			return client.Action{Name: "set_jwt_public_signing_keys", Args: map[string]any{"issuer": a[0], "jwks": keys}},
 				"keys of issuer " + a[0] + " set", err
@@ -71,13 +74,13 @@ func newJWTKeys(env *Env) *cobra.Command {
 	})
 }
 
-func newJWTRemove(env *Env) *cobra.Command {
-	return newAct(env, act{
-		use: "remove ISSUER", short: "Propose to remove a token issuer, and vote for it",
-		long:    "Proposes remove_jwt_issuer, which removes the issuer's keys as well.",
-		example: "  synod jwt remove https://login.example.com --as keys/member0 --as keys/member1",
-		args:    cobra.ExactArgs(1),
-		action: func(_ *cobra.Command, a []string) (client.Action, string, error) {
+func newJWTRemove(env *command.Env) *cobra.Command {
+	return propose.NewCommand(env, propose.Spec{
+		Use: "remove ISSUER", Short: "Propose to remove a token issuer, and vote for it",
+		Long:    "Proposes remove_jwt_issuer, which removes the issuer's keys as well.",
+		Example: "  synod jwt remove https://login.example.com --as keys/member0 --as keys/member1",
+		Args:    cobra.ExactArgs(1),
+		Action: func(_ *cobra.Command, a []string) (client.Action, string, error) {
 			return client.Action{Name: "remove_jwt_issuer", Args: map[string]any{"issuer": a[0]}}, "issuer " + a[0] + " removed", nil
 		},
 	})
@@ -94,13 +97,13 @@ type jwtTrust struct {
 	CABundles map[string]string `json:"caCertBundles"`
 }
 
-func newJWTList(env *Env) *cobra.Command {
-	return newQuery(env, &cobra.Command{
+func newJWTList(env *command.Env) *cobra.Command {
+	return command.NewQuery(env, &cobra.Command{
 		Use:     "list",
 		Short:   "List the token issuers that a service trusts, and their keys",
 		Example: "  synod jwt list --service-cert service_cert.pem",
-		Args:    args(cobra.NoArgs),
-	}, func(ctx context.Context, cl *client.Client, p *printer, _ []string) error {
+		Args:    command.Args(cobra.NoArgs),
+	}, func(ctx context.Context, cl *client.Client, p *command.Printer, _ []string) error {
 		var trust jwtTrust
 		if err := cl.Governance(ctx, "service/jwk", &trust); err != nil {
 			return err
@@ -119,6 +122,6 @@ func newJWTList(env *Env) *cobra.Command {
 			rows = append(rows, []string{issuer, strconv.Itoa(count)})
 		}
 		sort.Slice(rows, func(i, j int) bool { return rows[i][0] < rows[j][0] })
-		return p.table(trust, []string{"issuer", "keys"}, rows)
+		return p.Table(trust, []string{"issuer", "keys"}, rows)
 	})
 }

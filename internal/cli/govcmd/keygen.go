@@ -1,4 +1,4 @@
-package cli
+package govcmd
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/keyfile"
 )
@@ -19,7 +20,7 @@ var curves = map[string]identity.Curve{
 	"secp256r1": "Secp256R1",
 }
 
-func newKeygen(env *Env, who string) *cobra.Command {
+func newKeygen(env *command.Env, who string) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "keygen --name NAME",
 		Short: "Make a " + who + "'s key and certificate",
@@ -28,9 +29,9 @@ NAME_enc_privk.pem and its public half NAME_enc_pubk.pem, which makes a member
 a holder of a recovery share. Private keys are readable by their owner only;
 existing files are never overwritten.`,
 		Example: "  synod " + who + " keygen --name " + who + "0",
-		Args:    args(cobra.NoArgs),
+		Args:    command.Args(cobra.NoArgs),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	f := c.Flags()
 	name := f.String("name", "", "name of the "+who+", and beginning of the files' names")
 	dir := f.String("dir", ".", "directory for the files")
@@ -38,14 +39,14 @@ existing files are never overwritten.`,
 	enc := f.Bool("enc-key", false, "also make an encryption key")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *name == "" || filepath.Base(*name) != *name {
-			return usagef(cmd, "--name: want a name without a path")
+			return command.Usagef(cmd, "--name: want a name without a path")
 		}
 		if certificate, _ := keyfile.Names(*name); !filepath.IsLocal(certificate) {
-			return usagef(cmd, "--name %q: this system does not allow it in the name of a file", *name)
+			return command.Usagef(cmd, "--name %q: this system does not allow it in the name of a file", *name)
 		}
 		cv, ok := curves[*curve]
 		if !ok {
-			return usagef(cmd, "--curve %q: want secp384r1 or secp256r1", *curve)
+			return command.Usagef(cmd, "--curve %q: want secp384r1 or secp256r1", *curve)
 		}
 		made, err := keyfile.Write(*dir, *name, cv, *enc)
 		if errors.Is(err, os.ErrExist) {
@@ -54,7 +55,7 @@ existing files are never overwritten.`,
 		if err != nil {
 			return err
 		}
-		return p.line(made, "%s %s: wrote %s", who, made.ID, strings.Join(made.Files, ", "))
+		return p.Line(made, "%s %s: wrote %s", who, made.ID, strings.Join(made.Files, ", "))
 	}
 	return c
 }

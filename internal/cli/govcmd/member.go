@@ -1,4 +1,4 @@
-package cli
+package govcmd
 
 import (
 	"context"
@@ -6,38 +6,32 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
+	"synod/internal/cli/propose"
 )
 
-func newMember(env *Env) *cobra.Command {
-	return newGroup("member", "Members of a service, and their keys",
+// NewMember makes the command synod member.
+func NewMember(env *command.Env) *cobra.Command {
+	return command.NewGroup("member", "Members of a service, and their keys",
 		newKeygen(env, "member"), newMemberActivate(env), newMemberAdd(env), newMemberList(env),
 		newShow(env, "show ID", "Show a member", "  synod member show 5f3c…", entityPath("member")),
 		newRemove(env, "member", `Proposes remove_member. A member with a recovery share can only be removed if
 enough other shareholders remain. The service then creates a new ledger secret.`), newSetData(env, "member"))
 }
 
-// entityPath is where /gov tells of one member or user.
-func entityPath(what string) func(*cobra.Command, []string) (string, error) {
-	return func(c *cobra.Command, a []string) (string, error) {
-		if len(a) != 1 {
-			return "", usagef(c, "pass the ID of one %s", what)
-		}
-		return "service/" + what + "s/" + a[0], checkEntity(c, what, a[0])
-	}
-}
-
-func newMemberAdd(env *Env) *cobra.Command {
+func newMemberAdd(env *command.Env) *cobra.Command {
 	var key, data, role string
-	c := newAct(env, act{
-		use: "add CERTIFICATE", short: "Propose a member, and vote for it",
-		long: `Proposes set_member for the PEM certificate. With --encryption-key the member
+	c := propose.NewCommand(env, propose.Spec{
+		Use: "add CERTIFICATE", Short: "Propose a member, and vote for it",
+		Long: `Proposes set_member for the PEM certificate. With --encryption-key the member
 takes part in recovery: as a participant, who holds a share, unless
 --recovery-role says otherwise. The member is accepted then, and becomes active
 with synod member activate.`,
-		example: "  synod member add member3_cert.pem --encryption-key member3_enc_pubk.pem --as keys/member0 --as keys/member1",
-		args:    cobra.ExactArgs(1),
-		action: func(c *cobra.Command, a []string) (client.Action, string, error) {
-			cert, err := readWith(a[0], memberLeafOf)
+		Example: "  synod member add member3_cert.pem --encryption-key member3_enc_pubk.pem --as keys/member0 --as keys/member1",
+		Args:    cobra.ExactArgs(1),
+		Action: func(c *cobra.Command, a []string) (client.Action, string, error) {
+			cert, err := pemfile.Read(a[0], pemfile.MemberLeaf)
 			if err != nil {
 				return client.Action{}, "", err
 			}
@@ -47,7 +41,7 @@ with synod member activate.`,
 			}
 			act := map[string]any{"cert": cert}
 			if key != "" {
-				if act["encryption_pub_key"], err = readWith(key, encryptionKeyOf); err != nil {
+				if act["encryption_pub_key"], err = pemfile.Read(key, pemfile.EncryptionKey); err != nil {
 					return client.Action{}, "", err
 				}
 			}
@@ -69,7 +63,7 @@ with synod member activate.`,
 	return c
 }
 
-func newMemberActivate(env *Env) *cobra.Command {
+func newMemberActivate(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "activate --as MEMBER",
 		Short: "Activate a member by acknowledging the service's state",
@@ -82,27 +76,27 @@ proposal submit. --cert and --digest-out write the first; its answer contains a
 state digest. With --state-digest they write the second, which acknowledges this
 digest.`,
 		Example: "  synod member activate --as keys/member0 --service-cert service_cert.pem",
-		Args:    args(cobra.NoArgs),
+		Args:    command.Args(cobra.NoArgs),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
-	as := c.Flags().StringArray("as", nil, identityHelp+"; may be repeated")
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated")
 	digest := c.Flags().String("state-digest", "", "with --digest-out: the digest to acknowledge, 64 hex digits")
-	off := newOffline(c)
+	off := propose.NewOffline(c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		switch {
-		case off.wanted() && *digest == "":
-			return off.write(cmd, p, "members/state-digests/{member}:update", client.Message{Kind: client.KindStateDigest})
-		case off.wanted():
-			return off.writeAck(cmd, p, *digest)
+		case off.Wanted() && *digest == "":
+			return off.Write(cmd, p, "members/state-digests/{member}:update", client.Message{Kind: client.KindStateDigest})
+		case off.Wanted():
+			return off.WriteAck(cmd, p, *digest)
 		case *digest != "":
-			return usagef(cmd, "--state-digest requires --digest-out")
+			return command.Usagef(cmd, "--state-digest requires --digest-out")
 		}
-		ctx, cl, done, err := n.dial(cmd.Context())
+		ctx, cl, done, err := n.Dial(cmd.Context())
 		if err != nil {
 			return err
 		}
 		defer done()
-		members, err := loadMembers(cmd, cl, *as)
+		members, err := propose.LoadMembers(cmd, cl, *as)
 		if err != nil {
 			return err
 		}
@@ -114,7 +108,7 @@ digest.`,
 			if err := cl.WaitCommitted(ctx, id); err != nil {
 				return err
 			}
-			err = p.line(map[string]string{"member_id": string(m.ID()), "status": "Active", "transaction_id": id.String()},
+			err = p.Line(map[string]string{"member_id": string(m.ID()), "status": "Active", "transaction_id": id.String()},
 				"member %s is active (transaction %s)", string(m.ID()), id)
 			if err != nil {
 				return err
@@ -125,18 +119,18 @@ digest.`,
 	return c
 }
 
-func newMemberList(env *Env) *cobra.Command {
-	return newQuery(env, &cobra.Command{
+func newMemberList(env *command.Env) *cobra.Command {
+	return command.NewQuery(env, &cobra.Command{
 		Use:     "list",
 		Short:   "List the members of a service",
 		Example: "  synod member list --service-cert service_cert.pem -o json",
-		Args:    args(cobra.NoArgs),
-	}, func(ctx context.Context, cl *client.Client, p *printer, _ []string) error {
+		Args:    command.Args(cobra.NoArgs),
+	}, func(ctx context.Context, cl *client.Client, p *command.Printer, _ []string) error {
 		members, err := cl.Members(ctx)
 		if err != nil {
 			return err
 		}
-		return printList(p, members, []string{"member", "status", "recovery role", "data"}, func(m client.MemberInfo) []string {
+		return command.PrintList(p, members, []string{"member", "status", "recovery role", "data"}, func(m client.MemberInfo) []string {
 			return []string{string(m.ID), m.Status, m.RecoveryRole, string(m.Data)}
 		})
 	})

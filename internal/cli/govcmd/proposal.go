@@ -1,4 +1,4 @@
-package cli
+package govcmd
 
 import (
 	"context"
@@ -10,17 +10,20 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/cli/command"
+	"synod/internal/cli/propose"
 	"synod/internal/store/tables"
 	"synod/internal/verify/propdiff"
 )
 
-func newProposal(env *Env) *cobra.Command {
-	return newGroup("proposal", "Proposals: create, show, vote, withdraw",
+// NewProposal makes the command synod proposal.
+func NewProposal(env *command.Env) *cobra.Command {
+	return command.NewGroup("proposal", "Proposals: create, show, vote, withdraw",
 		newProposalCreate(env), newProposalList(env), newProposalShow(env),
 		newProposalDiff(env), newProposalVote(env), newProposalWithdraw(env), newProposalWatch(env), newProposalSubmit(env))
 }
 
-func newProposalCreate(env *Env) *cobra.Command {
+func newProposalCreate(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create FILE|--action NAME --as MEMBER",
 		Short: "Submit a proposal",
@@ -34,35 +37,35 @@ If the key is kept elsewhere, --cert and --digest-out write a request to be
 signed; see synod proposal submit.`,
 		Example: `  synod proposal create open.json --as keys/member0 --vote
   synod proposal create --action set_recovery_threshold --arg recovery_threshold=2 --as keys/member0`,
-		Args: args(cobra.MaximumNArgs(1)),
+		Args: command.Args(cobra.MaximumNArgs(1)),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	action := c.Flags().String("action", "", "name of the one action to propose")
 	arg := c.Flags().StringArray("arg", nil, "argument of --action, NAME=VALUE or NAME=@FILE; may be repeated")
-	as := c.Flags().StringArray("as", nil, identityHelp+"; the first proposes")
+	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; the first proposes")
 	vote := c.Flags().Bool("vote", false, "also vote for it, as every member of --as")
-	off := newOffline(c)
+	off := propose.NewOffline(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		body, err := proposalFrom(env, cmd, a, *action, *arg)
 		if err != nil {
 			return err
 		}
-		if off.wanted() {
-			return off.write(cmd, p, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})
+		if off.Wanted() {
+			return off.Write(cmd, p, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})
 		}
-		ctx, cl, done, err := n.dial(cmd.Context())
+		ctx, cl, done, err := n.Dial(cmd.Context())
 		if err != nil {
 			return err
 		}
 		defer done()
-		members, err := loadMembers(cmd, cl, *as)
+		members, err := propose.LoadMembers(cmd, cl, *as)
 		if err != nil {
 			return err
 		}
 		warnOfFreezing(ctx, env, cl, body)
 		var prop *client.Proposal
 		if *vote {
-			prop, err = decide(ctx, cl, members, body)
+			prop, err = propose.Decide(ctx, cl, members, body)
 		} else if prop, err = members[0].Propose(ctx, body); err == nil {
 			err = cl.WaitCommitted(ctx, prop.TxID)
 		}
@@ -74,25 +77,19 @@ signed; see synod proposal submit.`,
 	return c
 }
 
-func printProposal(p *printer, prop *client.Proposal) error {
-	return p.line(proposalJSON{prop, prop.TxID.String()}, "proposal %s is %s (%s)%s",
-		prop.ID, prop.State, counted(prop.BallotCount, "ballot"), failureText(prop))
+func printProposal(p *command.Printer, prop *client.Proposal) error {
+	return p.Line(propose.ResultOf(prop), "proposal %s is %s (%s)%s",
+		prop.ID, prop.State, command.Counted(prop.BallotCount, "ballot"), propose.FailureText(prop))
 }
 
-// proposalJSON adds the transaction to what the service said.
-type proposalJSON struct {
-	*client.Proposal
-	TransactionID string `json:"transactionId"`
-}
-
-func newProposalList(env *Env) *cobra.Command {
-	return newQuery(env, &cobra.Command{
+func newProposalList(env *command.Env) *cobra.Command {
+	return command.NewQuery(env, &cobra.Command{
 		Use:     "list",
 		Short:   "List the proposals of a service",
 		Long:    "Lists the proposals that the service still keeps. It removes old closed proposals;\nthey remain in the ledger.",
 		Example: "  synod proposal list --service-cert service_cert.pem",
-		Args:    args(cobra.NoArgs),
-	}, func(ctx context.Context, cl *client.Client, p *printer, _ []string) error {
+		Args:    command.Args(cobra.NoArgs),
+	}, func(ctx context.Context, cl *client.Client, p *command.Printer, _ []string) error {
 		list, err := cl.Proposals(ctx)
 		if err != nil {
 			return err
@@ -105,8 +102,8 @@ func newProposalList(env *Env) *cobra.Command {
 				titled[i].Title = propdiff.Title(body, names)
 			}
 		}
-		return printList(p, titled, []string{"proposal", "state", "ballots", "proposer", "title"}, func(prop titledProposal) []string {
-			return []string{prop.ID, string(prop.State), strconv.Itoa(prop.BallotCount), short(string(prop.Proposer)), prop.Title}
+		return command.PrintList(p, titled, []string{"proposal", "state", "ballots", "proposer", "title"}, func(prop titledProposal) []string {
+			return []string{prop.ID, string(prop.State), strconv.Itoa(prop.BallotCount), command.ShortID(string(prop.Proposer)), prop.Title}
 		})
 	})
 }
@@ -132,18 +129,18 @@ func memberNames(ctx context.Context, cl *client.Client) map[string]string {
 	return names
 }
 
-func newProposalShow(env *Env) *cobra.Command {
+func newProposalShow(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "show PROPOSAL",
 		Short:   "Show a proposal: its state, votes and actions",
 		Long:    "Shortens long texts and lists, such as the modules of an application, unless\n--full is given.",
 		Example: "  synod proposal show 5f3c… -o json",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	full := c.Flags().Bool("full", false, "do not shorten long texts and lists")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		ctx, cl, done, err := n.dial(cmd.Context())
+		ctx, cl, done, err := n.Dial(cmd.Context())
 		if err != nil {
 			return err
 		}
@@ -156,8 +153,8 @@ func newProposalShow(env *Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if p.format == formatJSON {
-			return p.json(struct {
+		if p.WantsJSON() {
+			return p.JSON(struct {
 				*client.Proposal
 				Actions json.RawMessage `json:"actions"`
 			}{prop, actionsOf(actions)})
@@ -165,12 +162,12 @@ func newProposalShow(env *Env) *cobra.Command {
 		if err := printProposal(p, prop); err != nil {
 			return err
 		}
-		fmt.Fprintf(p.out, "proposer %s\n", string(prop.Proposer))
+		fmt.Fprintf(p.Out, "proposer %s\n", string(prop.Proposer))
 		for member, vote := range prop.FinalVotes {
-			fmt.Fprintf(p.out, "vote     %s %v\n", member, vote)
+			fmt.Fprintf(p.Out, "vote     %s %v\n", member, vote)
 		}
 		for member, failure := range prop.VoteFailures {
-			fmt.Fprintf(p.out, "ballot   %s failed: %s\n", member, failure.Reason)
+			fmt.Fprintf(p.Out, "ballot   %s failed: %s\n", member, failure.Reason)
 		}
 		var out []any
 		if json.Unmarshal(actionsOf(actions), &out) != nil {
@@ -185,7 +182,7 @@ func newProposalShow(env *Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		_, err = fmt.Fprintf(p.out, "actions  %s\n", text)
+		_, err = fmt.Fprintf(p.Out, "actions  %s\n", text)
 		return err
 	}
 	return c
@@ -224,7 +221,7 @@ func actionsOf(body json.RawMessage) json.RawMessage {
 	return list
 }
 
-func newProposalVote(env *Env) *cobra.Command {
+func newProposalVote(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "vote PROPOSAL --as MEMBER",
 		Short: "Vote for or against a proposal",
@@ -232,36 +229,36 @@ func newProposalVote(env *Env) *cobra.Command {
 --ballot the JavaScript module in a file, which exports
 vote(proposal, proposerId) and is run when the proposal is decided.`,
 		Example: "  synod proposal vote 5f3c… --as keys/member1\n  synod proposal vote 5f3c… --as keys/member2 --against",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
-	as := c.Flags().StringArray("as", nil, identityHelp+"; may be repeated to cast several votes")
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated to cast several votes")
 	against := c.Flags().Bool("against", false, "vote against it")
 	file := c.Flags().String("ballot", "", "file with the ballot's module")
-	off := newOffline(c)
+	off := propose.NewOffline(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		ballot := client.BallotFor
 		switch {
 		case *against && *file != "":
-			return usagef(cmd, "--against and --ballot exclude each other")
+			return command.Usagef(cmd, "--against and --ballot exclude each other")
 		case *against:
 			ballot = client.BallotAgainst
 		case *file != "":
-			text, err := readText(env, *file)
+			text, err := command.ReadText(env, *file)
 			if err != nil {
 				return fmt.Errorf("read ballot: %w", err)
 			}
 			ballot = string(text)
 		}
-		if off.wanted() {
-			return off.writeBallot(cmd, p, a[0], ballot)
+		if off.Wanted() {
+			return off.WriteBallot(cmd, p, a[0], ballot)
 		}
-		ctx, cl, done, err := n.dial(cmd.Context())
+		ctx, cl, done, err := n.Dial(cmd.Context())
 		if err != nil {
 			return err
 		}
 		defer done()
-		members, err := loadMembers(cmd, cl, *as)
+		members, err := propose.LoadMembers(cmd, cl, *as)
 		if err != nil {
 			return err
 		}
@@ -282,29 +279,29 @@ vote(proposal, proposerId) and is run when the proposal is decided.`,
 	return c
 }
 
-func newProposalWithdraw(env *Env) *cobra.Command {
+func newProposalWithdraw(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "withdraw PROPOSAL --as MEMBER",
 		Short:   "Withdraw your own proposal",
 		Example: "  synod proposal withdraw 5f3c… --as keys/member0",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
-	as := c.Flags().String("as", "", identityHelp)
-	off := newOffline(c)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	as := c.Flags().String("as", "", propose.AsHelp)
+	off := propose.NewOffline(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		if off.wanted() {
-			return off.write(cmd, p, "members/proposals/"+a[0]+":withdraw", client.Message{Kind: client.KindWithdrawal, ProposalID: a[0]})
+		if off.Wanted() {
+			return off.Write(cmd, p, "members/proposals/"+a[0]+":withdraw", client.Message{Kind: client.KindWithdrawal, ProposalID: a[0]})
 		}
-		ctx, cl, done, err := n.dial(cmd.Context())
+		ctx, cl, done, err := n.Dial(cmd.Context())
 		if err != nil {
 			return err
 		}
 		defer done()
 		if *as == "" {
-			return usagef(cmd, "pass a member with --as")
+			return command.Usagef(cmd, "pass a member with --as")
 		}
-		members, err := loadMembers(cmd, cl, []string{*as})
+		members, err := propose.LoadMembers(cmd, cl, []string{*as})
 		if err != nil {
 			return err
 		}

@@ -1,4 +1,4 @@
-package cli
+package govcmd
 
 import (
 	"context"
@@ -15,11 +15,12 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
 	"synod/internal/store/tables"
 	"synod/internal/verify/propdiff"
 )
 
-func newProposalDiff(env *Env) *cobra.Command {
+func newProposalDiff(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "diff PROPOSAL|FILE",
 		Short: "Show which rows of the tables a proposal would change",
@@ -30,12 +31,12 @@ which contain all tables.
 
 The result is only valid for the current state of the tables.`,
 		Example: "  synod proposal diff 5f3c…\n  synod proposal diff proposal.json --ledger ledger",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	dirs := c.Flags().StringArray("ledger", nil, "take the tables from this ledger directory; may be repeated")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		body, state, err := n.proposalAndState(env, cmd, a[0], *dirs)
+		body, state, err := proposalAndState(env, n, cmd, a[0], *dirs)
 		if err != nil {
 			return err
 		}
@@ -52,13 +53,13 @@ The result is only valid for the current state of the tables.`,
 		for _, text := range preview.Lasting[min(len(preview.Lasting), map[bool]int{true: 1}[preview.Freezes]):] { // the first one says the same
 			fmt.Fprintln(env.Stderr, "warning: "+text)
 		}
-		if p.format == formatJSON {
-			return p.json(previewOf(preview, state.Partial))
+		if p.WantsJSON() {
+			return p.JSON(previewOf(preview, state.Partial))
 		}
 		if state.Partial {
 			fmt.Fprintln(env.Stderr, "note: calculated from the tables that the service's API shows; with --ledger, from all tables")
 		}
-		return printPreview(p.out, preview)
+		return printPreview(p.Out, preview)
 	}
 	return c
 }
@@ -71,7 +72,7 @@ var mayFreeze = []string{"set_constitution", "remove_member", "set_member_data"}
 
 // warnOfFreezing warns of a proposal that can never be taken back. Whether it is one
 // cannot always be found out; then the service judges the proposal alone.
-func warnOfFreezing(ctx context.Context, env *Env, cl *client.Client, body []byte) {
+func warnOfFreezing(ctx context.Context, env *command.Env, cl *client.Client, body []byte) {
 	actions, err := tables.ProposedActions(body)
 	if err != nil ||
 		!slices.ContainsFunc(actions, func(a tables.ProposedAction) bool { return slices.Contains(mayFreeze, a.Name) }) {
@@ -87,12 +88,12 @@ func warnOfFreezing(ctx context.Context, env *Env, cl *client.Client, body []byt
 }
 
 // proposalAndState gets the proposal and a copy of the tables.
-func (n *conn) proposalAndState(env *Env, cmd *cobra.Command, arg string, dirs []string) ([]byte, *propdiff.State, error) {
+func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg string, dirs []string) ([]byte, *propdiff.State, error) {
 	isID := len(arg) == 64 && strings.Trim(arg, "0123456789abcdef") == ""
 	var body []byte
 	if !isID {
 		var err error
-		if body, err = readText(env, arg); err != nil {
+		if body, err = command.ReadText(env, arg); err != nil {
 			return nil, nil, fmt.Errorf("read proposal: %w", err)
 		}
 		if err := checkProposal(env.Stderr, arg, body); err != nil {
@@ -103,7 +104,7 @@ func (n *conn) proposalAndState(env *Env, cmd *cobra.Command, arg string, dirs [
 		state, err := propdiff.FromLedger(cmd.Context(), dirs...)
 		return body, state, err
 	}
-	ctx, cl, done, err := n.dial(cmd.Context())
+	ctx, cl, done, err := n.Dial(cmd.Context())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -150,7 +151,7 @@ func printPreview(w io.Writer, preview *propdiff.Preview) error {
 		_, err := fmt.Fprintln(w, "no changes")
 		return err
 	}
-	_, err := fmt.Fprintf(w, "%s would change\n", counted(len(preview.Changes), "row"))
+	_, err := fmt.Fprintf(w, "%s would change\n", command.Counted(len(preview.Changes), "row"))
 	return err
 }
 

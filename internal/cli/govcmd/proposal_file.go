@@ -1,4 +1,4 @@
-package cli
+package govcmd
 
 import (
 	"bytes"
@@ -15,6 +15,8 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/leak"
@@ -22,16 +24,16 @@ import (
 )
 
 // proposalFrom is the proposal of a file, or of one action with arguments.
-func proposalFrom(env *Env, cmd *cobra.Command, a []string, action string, given []string) ([]byte, error) {
+func proposalFrom(env *command.Env, cmd *cobra.Command, a []string, action string, given []string) ([]byte, error) {
 	switch {
 	case action == "" && len(a) == 1 && len(given) == 0:
-		body, err := readText(env, a[0])
+		body, err := command.ReadText(env, a[0])
 		if err != nil {
 			return nil, fmt.Errorf("read proposal: %w", err)
 		}
-		return body, checkProposal(env.Stderr, inputName(a[0]), body)
+		return body, checkProposal(env.Stderr, command.InputName(a[0]), body)
 	case action == "" || len(a) > 0:
-		return nil, usagef(cmd, "pass either a file or --action")
+		return nil, command.Usagef(cmd, "pass either a file or --action")
 	}
 	if len(given) == 0 {
 		return client.ProposalBody(client.Action{Name: action}) // {} is an argument to some
@@ -39,14 +41,14 @@ func proposalFrom(env *Env, cmd *cobra.Command, a []string, action string, given
 	values := map[string]any{}
 	for _, pair := range given {
 		name, value, ok := strings.Cut(pair, "=")
-		if err := leak.Check("--arg "+strings.ToValidUTF8(beginning(name), ""), []byte(pair)); err != nil && ok {
+		if err := leak.Check("--arg "+strings.ToValidUTF8(command.Beginning(name), ""), []byte(pair)); err != nil && ok {
 			return nil, err
 		}
 		if !ok || name == "" {
-			return nil, usagef(cmd, "--arg %q: want NAME=VALUE", beginning(pair))
+			return nil, command.Usagef(cmd, "--arg %q: want NAME=VALUE", command.Beginning(pair))
 		}
 		if _, twice := values[name]; twice {
-			return nil, usagef(cmd, "--arg %s appears twice: remove one", name)
+			return nil, command.Usagef(cmd, "--arg %s appears twice: remove one", name)
 		}
 		var err error
 		if values[name], err = actionArgument(env, value, registers(action, name)); err != nil {
@@ -66,33 +68,33 @@ func registers(action, argument string) bool {
 }
 
 // actionArgument returns the value of an --arg. With leaf, a chain is cut to its leaf.
-func actionArgument(env *Env, value string, leaf bool) (any, error) {
+func actionArgument(env *command.Env, value string, leaf bool) (any, error) {
 	file, isFile := strings.CutPrefix(value, "@")
 	if !isFile {
 		if leaf && isChain(value) {
-			return leafOf([]byte(value))
+			return pemfile.Leaf([]byte(value))
 		}
 		if _, err := textfile.Decode([]byte(value)); err != nil || !json.Valid([]byte(value)) || longDigits(value) {
 			return value, err
 		}
 		return json.RawMessage(value), textfile.Unique([]byte(value))
 	}
-	b, err := readInput(env, file)
+	b, err := command.ReadInput(env, file)
 	if err != nil {
 		return nil, err
 	}
-	if err := leak.Check(inputName(file), b); err != nil {
+	if err := leak.Check(command.InputName(file), b); err != nil {
 		return nil, err
 	}
 	text, err := textfile.Decode(b)
 	switch kind, _ := textfile.BlockType(b); {
 	case leaf:
-		cert, err := leafOf(b)
-		return cert, textfile.Named(inputName(file), err)
+		cert, err := pemfile.Leaf(b)
+		return cert, textfile.Named(command.InputName(file), err)
 	case kind != "" || bytes.HasPrefix(bytes.TrimSpace(text), []byte("-----BEGIN ")):
 		text, err = textfile.PEM(b)
 	}
-	return string(text), textfile.Named(inputName(file), err)
+	return string(text), textfile.Named(command.InputName(file), err)
 }
 
 // isChain reports whether a text has several PEM blocks.
@@ -120,7 +122,7 @@ func checkProposal(warn io.Writer, name string, body []byte) error {
 			Args json.RawMessage `json:"args"`
 		} `json:"actions"`
 	}
-	warnOfUnknownKeys(warn, name, body, &shape) // a constitution may read further ones
+	command.WarnOfUnknownKeys(warn, name, body, &shape) // a constitution may read further ones
 	refuse := func(err error) error {
 		return hint.Add(fmt.Errorf("%s: not a proposal: %w", name, err), `a proposal is {"actions":[{"name":"set_user","args":{…}}]}`)
 	}
@@ -189,4 +191,29 @@ func checkArguments(warn io.Writer, name string, a tables.ProposedAction) error 
 		return fmt.Errorf("cert is a chain that begins with the CA %q, which %s would register: keep only the certificate of %q", first.Subject, a.Name, leaf.Subject)
 	}
 	return nil
+}
+
+// jsonArgument reads a JSON value from an argument, or from the file that it
+// names.
+func jsonArgument(c *cobra.Command, what, text string) (json.RawMessage, error) {
+	if json.Valid([]byte(text)) {
+		if err := command.CheckJSON([]byte(text)); err != nil {
+			return nil, command.Usagef(c, "%s: %w", what, err)
+		}
+		return json.RawMessage(text), nil
+	}
+	if begin := strings.TrimSpace(text); strings.HasPrefix(begin, "{") || strings.HasPrefix(begin, "[") {
+		return nil, command.Usagef(c, "%s: not JSON: %w", what, textfile.Unmarshal([]byte(text), new(json.RawMessage)))
+	}
+	b, err := textfile.Read(text)
+	if err != nil {
+		return nil, command.Usagef(c, "%s: want JSON, or a file with JSON: %w", what, err)
+	}
+	if err := textfile.Unmarshal(b, new(json.RawMessage)); err != nil {
+		return nil, command.Usagef(c, "%s: %s: not JSON: %w", what, text, err)
+	}
+	if err := textfile.Unique(b); err != nil {
+		return nil, command.Usagef(c, "%s: %s: %w", what, text, err)
+	}
+	return json.RawMessage(b), nil
 }

@@ -1,4 +1,4 @@
-package cli
+package govcmd
 
 import (
 	"context"
@@ -13,13 +13,15 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/cli/command"
+	"synod/internal/cli/propose"
 	"synod/internal/store/tables"
 )
 
 // watchEveryMin is the shortest time between two questions to a service.
 const watchEveryMin = 10 * time.Millisecond
 
-func newProposalWatch(env *Env) *cobra.Command {
+func newProposalWatch(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "watch [PROPOSAL...]",
 		Short: "Follow proposals: new ones, ballots and results",
@@ -30,14 +32,14 @@ decided: exit code 0 if all were accepted, otherwise 1. Retries if the service
 does not respond.`,
 		Example: "  synod proposal watch\n  synod proposal watch 5f3c… --timeout 1h && synod app diff examples/logging-ts",
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
-	n.endless(c)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	n.NoTimeout(c)
 	every := c.Flags().Duration("every", time.Second, "polling interval")
 	c.RunE = func(cmd *cobra.Command, ids []string) error {
 		if *every < watchEveryMin {
-			return usagef(cmd, "--every %s: want at least %s", *every, watchEveryMin)
+			return command.Usagef(cmd, "--every %s: want at least %s", *every, watchEveryMin)
 		}
-		ctx, cl, done, err := n.dial(cmd.Context())
+		ctx, cl, done, err := n.Dial(cmd.Context())
 		if err != nil {
 			return err
 		}
@@ -67,7 +69,7 @@ func unique(ids []string) []string {
 
 // proposalWatch tells of the proposals in only, or of all.
 type proposalWatch struct {
-	printer *printer
+	printer *command.Printer
 	client  *client.Client
 	only    []string
 	seen    map[string]*proposalEvent // what is known of each proposal
@@ -92,7 +94,7 @@ func (w *proposalWatch) run(ctx context.Context, every time.Duration) error {
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case err != nil && !unreachable(err):
+		case err != nil && !command.Unreachable(err):
 			return err
 		case err != nil && !lost:
 			w.warn(err.Error())
@@ -168,7 +170,7 @@ func notFound(err error) bool {
 // the names of its actions. What was decided before anybody watched is no news.
 func (w *proposalWatch) note(ctx context.Context, prop *client.Proposal) error {
 	e := w.seen[prop.ID]
-	text := fmt.Sprintf("proposal %s is %s (%s)%s", prop.ID, prop.State, counted(prop.BallotCount, "ballot"), failureText(prop))
+	text := fmt.Sprintf("proposal %s is %s (%s)%s", prop.ID, prop.State, command.Counted(prop.BallotCount, "ballot"), propose.FailureText(prop))
 	if e != nil {
 		same := e.State == prop.State && e.BallotCount == prop.BallotCount
 		e.Proposal = prop
@@ -195,10 +197,10 @@ func (w *proposalWatch) note(ctx context.Context, prop *client.Proposal) error {
 }
 
 func (w *proposalWatch) print(e *proposalEvent, text string) error {
-	if w.printer.format == formatJSON {
-		return w.printer.jsonLine(e)
+	if w.printer.WantsJSON() {
+		return w.printer.JSONLine(e)
 	}
-	_, err := fmt.Fprintln(w.printer.out, visible(text))
+	_, err := fmt.Fprintln(w.printer.Out, command.Visible(text))
 	return err
 }
 

@@ -1,4 +1,4 @@
-package cli
+package govcmd
 
 import (
 	"context"
@@ -7,28 +7,32 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
+	"synod/internal/cli/propose"
 )
 
-func newUser(env *Env) *cobra.Command {
-	return newGroup("user", "Users of a service, and their keys",
+// NewUser makes the command synod user.
+func NewUser(env *command.Env) *cobra.Command {
+	return command.NewGroup("user", "Users of a service, and their keys",
 		newKeygen(env, "user"), newUserAdd(env), newUserList(env),
 		newShow(env, "show ID", "Show a user", "  synod user show 5f3c…", entityPath("user")),
 		newRemove(env, "user", "Proposes remove_user: requests of that user are refused from then on."), newSetData(env, "user"))
 }
 
-func newUserAdd(env *Env) *cobra.Command {
+func newUserAdd(env *command.Env) *cobra.Command {
 	var data string
-	c := newAct(env, act{
-		use: "add CERTIFICATE", short: "Propose a user, and vote for it",
-		long:    "Proposes set_user for the certificate, PEM or DER, with an ECDSA, RSA or Ed25519\nkey. Of a chain in any order, it takes the leaf.",
-		example: "  synod user add user1_cert.pem --as keys/member0 --as keys/member1 --data '{\"isAdmin\":true}'",
-		args:    cobra.ExactArgs(1),
-		action: func(c *cobra.Command, a []string) (client.Action, string, error) {
-			cert, err := readWith(a[0], leafOf)
+	c := propose.NewCommand(env, propose.Spec{
+		Use: "add CERTIFICATE", Short: "Propose a user, and vote for it",
+		Long:    "Proposes set_user for the certificate, PEM or DER, with an ECDSA, RSA or Ed25519\nkey. Of a chain in any order, it takes the leaf.",
+		Example: "  synod user add user1_cert.pem --as keys/member0 --as keys/member1 --data '{\"isAdmin\":true}'",
+		Args:    cobra.ExactArgs(1),
+		Action: func(c *cobra.Command, a []string) (client.Action, string, error) {
+			cert, err := pemfile.Read(a[0], pemfile.Leaf)
 			if err != nil {
 				return client.Action{}, "", err
 			}
-			id, err := fingerprint([]byte(cert))
+			id, err := pemfile.Fingerprint([]byte(cert))
 			if err != nil {
 				return client.Action{}, "", err
 			}
@@ -52,37 +56,21 @@ type userInfo struct {
 	Certificate string          `json:"certificate"`
 }
 
-func newUserList(env *Env) *cobra.Command {
-	return newQuery(env, &cobra.Command{
+func newUserList(env *command.Env) *cobra.Command {
+	return command.NewQuery(env, &cobra.Command{
 		Use:     "list",
 		Short:   "List the users of a service",
 		Example: "  synod user list --service-cert service_cert.pem",
-		Args:    args(cobra.NoArgs),
-	}, func(ctx context.Context, cl *client.Client, p *printer, _ []string) error {
+		Args:    command.Args(cobra.NoArgs),
+	}, func(ctx context.Context, cl *client.Client, p *command.Printer, _ []string) error {
 		var users struct {
 			Value []userInfo `json:"value"`
 		}
 		if err := cl.Governance(ctx, "service/users", &users); err != nil {
 			return err
 		}
-		return printList(p, users.Value, []string{"user", "data"}, func(u userInfo) []string {
+		return command.PrintList(p, users.Value, []string{"user", "data"}, func(u userInfo) []string {
 			return []string{u.ID, string(u.Data)}
 		})
 	})
-}
-
-// asMembers does something about a proposal's text as the members of the given names.
-func (n *conn) asMembers(cmd *cobra.Command, as []string, body []byte,
-	do func(context.Context, *client.Client, []*client.Member, []byte) (*client.Proposal, error),
-) (*client.Proposal, error) {
-	ctx, cl, done, err := n.dial(cmd.Context())
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	members, err := loadMembers(cmd, cl, as)
-	if err != nil {
-		return nil, err
-	}
-	return do(ctx, cl, members, body)
 }

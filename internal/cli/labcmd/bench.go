@@ -1,6 +1,6 @@
 //go:build linux && !nonodes
 
-package cli
+package labcmd
 
 import (
 	"errors"
@@ -13,10 +13,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/lab/bench"
 )
 
-func newBench(env *Env) *cobra.Command {
+// NewBench makes the command synod bench.
+func NewBench(env *command.Env) *cobra.Command {
 	names, about := bench.Sections()
 	long := `Starts services of one to nine nodes from the binaries of make build, loads them over mutual TLS, and prints throughput, latency, processor time for
 each request and commit latency beside the goals; with -o json, the figures
@@ -33,9 +35,9 @@ a plain Go service run beside. Sections for --only:
 		Short:   "Measure services on this machine",
 		Long:    long,
 		Example: "  synod bench --duration 3s\n  synod bench --only three,durable\n  synod bench --only memory --transactions 10000000\n  synod bench --only ccf --ccf-bin CCF/build\n  synod bench --only open --rate 1000,10000",
-		Args:    args(cobra.NoArgs),
+		Args:    command.Args(cobra.NoArgs),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	f := c.Flags()
 	bin := f.String("bin", "", "directory of the binaries logging and synod-node (default: where this binary is)")
 	duration := f.Duration("duration", 3*time.Second, "duration of each load, 100ms to 10m")
@@ -47,28 +49,28 @@ a plain Go service run beside. Sections for --only:
 	page := f.String("page", "", "Markdown file whose marked parts get the figures and plots, such as docs/internals/benchmarks.md")
 	c.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if *duration < 100*time.Millisecond || *duration > 10*time.Minute {
-			return usagef(cmd, "--duration %s: want 100ms to 10m", *duration)
+			return command.Usagef(cmd, "--duration %s: want 100ms to 10m", *duration)
 		}
 		if *transactions < 1000 || *transactions > 100_000_000 {
-			return usagef(cmd, "--transactions %d: want 1000 to 100000000", *transactions)
+			return command.Usagef(cmd, "--transactions %d: want 1000 to 100000000", *transactions)
 		}
 		if *keys < 1000 || *keys > 100_000_000 {
-			return usagef(cmd, "--keys %d: want 1000 to 100000000", *keys)
+			return command.Usagef(cmd, "--keys %d: want 1000 to 100000000", *keys)
 		}
 		for _, rate := range *rates {
 			if rate < 1 || rate > 1_000_000 {
-				return usagef(cmd, "--rate %d: want 1 to 1000000", rate)
+				return command.Usagef(cmd, "--rate %d: want 1 to 1000000", rate)
 			}
 		}
 		if err := bench.CheckCCF(*ccfBin); err != nil {
-			return usagef(cmd, "--ccf-bin %s: %s", *ccfBin, err)
+			return command.Usagef(cmd, "--ccf-bin %s: %s", *ccfBin, err)
 		}
 		if _, err := os.Stat(*page); *page != "" && err != nil {
-			return usagef(cmd, "--page: %s", err)
+			return command.Usagef(cmd, "--page: %s", err)
 		}
 		for _, name := range *only {
 			if !slices.Contains(names, name) {
-				return usagef(cmd, "--only %s: want one or more of %s", name, strings.Join(names, ", "))
+				return command.Usagef(cmd, "--only %s: want one or more of %s", name, strings.Join(names, ", "))
 			}
 		}
 		if *bin == "" {
@@ -87,16 +89,16 @@ a plain Go service run beside. Sections for --only:
 			Out: env.Stdout, Bin: *bin, Duration: *duration, Scratch: scratch, Only: *only,
 			Transactions: *transactions, Keys: *keys, Rates: *rates, CCFBin: *ccfBin,
 		}
-		if p.format != formatTable {
+		if p.WantsJSON() {
 			s.Out = env.Stderr
 		}
 		if err = s.Run(cmd.Context()); err == nil && *page != "" {
 			err = s.WritePage(*page)
 		}
-		if err != nil || p.format == formatTable {
+		if err != nil || !p.WantsJSON() {
 			return err
 		}
-		return p.json(benchResult{duration.Seconds(), s.Figures})
+		return p.JSON(benchResult{duration.Seconds(), s.Figures})
 	}
 	return c
 }

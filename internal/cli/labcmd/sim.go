@@ -1,6 +1,6 @@
 //go:build linux && !nonodes
 
-package cli
+package labcmd
 
 import (
 	"bytes"
@@ -19,6 +19,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/lab/sim"
 	"synod/internal/lab/sim/life"
 )
@@ -86,7 +87,8 @@ var simSizes = []int{1, 3, 5, 3}
 // simShare is how many seeds a worker process runs, at most.
 const simShare = 2000
 
-func newSim(env *Env) *cobra.Command {
+// NewSim makes the command synod sim.
+func NewSim(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "sim",
 		Short: "Simulate services with faults, and check their invariants",
@@ -103,9 +105,9 @@ snapshots, rekeys and recoveries, which is killed at a step of its disk, again
 and again: it comes back to the last committed signature or says why not. Exit
 code 1 means that a seed failed.`,
 		Example: "  synod sim --seeds 1000 --steps 2000\n  synod sim --life --seeds 10000",
-		Args:    args(cobra.NoArgs),
+		Args:    command.Args(cobra.NoArgs),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	var o simOptions
 	f := c.Flags()
 	f.Uint64Var(&o.first, "seed", 0, "the first seed")
@@ -121,14 +123,14 @@ code 1 means that a seed failed.`,
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		const nodesMax = 9
 		if o.nodes < 0 || o.nodes > nodesMax || o.steps < 0 || o.seeds == 0 || o.workers < 1 {
-			return usagef(cmd, "--nodes is 0 to %d, --steps, --seeds and --workers are positive", nodesMax)
+			return command.Usagef(cmd, "--nodes is 0 to %d, --steps, --seeds and --workers are positive", nodesMax)
 		}
 		const readersMax = 4
 		if o.readers < 0 || o.readers > readersMax || o.readers > 0 && o.life {
-			return usagef(cmd, "--readers is 0 to %d, and does not go with --life", readersMax)
+			return command.Usagef(cmd, "--readers is 0 to %d, and does not go with --life", readersMax)
 		}
 		if o.bytes < 0 || o.bytes > 0 && !o.life {
-			return usagef(cmd, "--bytes is positive, and goes with --life")
+			return command.Usagef(cmd, "--bytes is positive, and goes with --life")
 		}
 		if o.trace {
 			o.seeds, o.workers = 1, 1
@@ -146,14 +148,14 @@ code 1 means that a seed failed.`,
 		}
 		slices.SortFunc(r.Failures, func(a, b simFailure) int { return int(int64(a.Seed) - int64(b.Seed)) }) //nolint:gosec // order only
 		r.Seconds = time.Since(began).Seconds()
-		return errors.Join(err, p.simulated(r))
+		return errors.Join(err, printSim(p, r))
 	}
 	return c
 }
 
 // run simulates the seeds one after the other, which is how one process can:
 // all its randomness is the seed's.
-func (o *simOptions) run(ctx context.Context, p *printer, r *simResult) {
+func (o *simOptions) run(ctx context.Context, p *command.Printer, r *simResult) {
 	if o.life {
 		o.live(ctx, p, r)
 		return
@@ -164,7 +166,7 @@ func (o *simOptions) run(ctx context.Context, p *printer, r *simResult) {
 			cfg.Nodes = simSizes[seed%uint64(len(simSizes))]
 		}
 		if o.trace {
-			cfg.Trace = func(format string, a ...any) { fmt.Fprintf(p.out, format+"\n", a...) }
+			cfg.Trace = func(format string, a ...any) { fmt.Fprintf(p.Out, format+"\n", a...) }
 		}
 		one, err := sim.Run(cfg)
 		result := &simResult{
@@ -179,11 +181,11 @@ func (o *simOptions) run(ctx context.Context, p *printer, r *simResult) {
 }
 
 // live is run for lives of one node.
-func (o *simOptions) live(ctx context.Context, p *printer, r *simResult) {
+func (o *simOptions) live(ctx context.Context, p *command.Printer, r *simResult) {
 	for seed := o.first; seed < o.first+o.seeds && ctx.Err() == nil; seed++ {
 		cfg := life.Config{Seed: seed}
 		if o.trace {
-			cfg.Trace = func(format string, a ...any) { fmt.Fprintf(p.out, format+"\n", a...) }
+			cfg.Trace = func(format string, a ...any) { fmt.Fprintf(p.Out, format+"\n", a...) }
 		}
 		one, err := life.Run(cfg)
 		result := &simResult{Seeds: 1, Entries: uint64(one.Entries), Nodes: 1, Lives: &one} //nolint:gosec // positive
@@ -261,29 +263,29 @@ func (o *simOptions) worker(ctx context.Context, executable string) (*simResult,
 	return found, nil
 }
 
-func (p *printer) simulated(r *simResult) error {
-	if p.format == formatJSON {
-		if err := p.json(r); err != nil {
+func printSim(p *command.Printer, r *simResult) error {
+	if p.WantsJSON() {
+		if err := p.JSON(r); err != nil {
 			return err
 		}
 	} else {
 		for _, f := range r.Failures {
-			fmt.Fprintf(p.out, "seed %d, %d nodes: %s\n", f.Seed, f.Nodes, f.Error)
+			fmt.Fprintf(p.Out, "seed %d, %d nodes: %s\n", f.Seed, f.Nodes, f.Error)
 		}
 		if l := r.Lives; l != nil {
-			fmt.Fprintf(p.out, "%d lives in %.1f s, %d failed\n", r.Seeds, r.Seconds, len(r.Failures))
-			fmt.Fprintf(p.out, "killed %d times; came back by shares %d times, from what was sealed %d times, %d times with a snapshot; said why not %d times\n",
+			fmt.Fprintf(p.Out, "%d lives in %.1f s, %d failed\n", r.Seeds, r.Seconds, len(r.Failures))
+			fmt.Fprintf(p.Out, "killed %d times; came back by shares %d times, from what was sealed %d times, %d times with a snapshot; said why not %d times\n",
 				l.Kills, l.Recovered, l.Resumed, l.Snapshots, l.Refused)
 			for _, name := range slices.Sorted(maps.Keys(r.Changed)) {
 				c := r.Changed[name]
-				fmt.Fprintf(p.out, "%s: %d changes, %d detected, %d harmless, %d left a shorter one\n", name, c.Tried, c.Detected, c.Harmless, c.Shorter)
+				fmt.Fprintf(p.Out, "%s: %d changes, %d detected, %d harmless, %d left a shorter one\n", name, c.Tried, c.Detected, c.Harmless, c.Shorter)
 			}
 			return r.failed()
 		}
-		fmt.Fprintf(p.out, "%d seeds of %d steps in %.1f s, %d failed\n", r.Seeds, r.Steps, r.Seconds, len(r.Failures))
-		fmt.Fprintf(p.out, "%d entries committed; %d nodes took part, %d of them from a snapshot; %d writes and %d reads confirmed, %d writes lost before\n",
+		fmt.Fprintf(p.Out, "%d seeds of %d steps in %.1f s, %d failed\n", r.Seeds, r.Steps, r.Seconds, len(r.Failures))
+		fmt.Fprintf(p.Out, "%d entries committed; %d nodes took part, %d of them from a snapshot; %d writes and %d reads confirmed, %d writes lost before\n",
 			r.Entries, r.Nodes, r.Snapshot, r.Writes, r.Reads, r.Lost)
-		fmt.Fprintf(p.out, "%d times a node that was left behind continued after a snapshot\n", r.Overtaken)
+		fmt.Fprintf(p.Out, "%d times a node that was left behind continued after a snapshot\n", r.Overtaken)
 	}
 	return r.failed()
 }

@@ -1,4 +1,4 @@
-package cli
+package ledgercmd
 
 import (
 	"context"
@@ -19,12 +19,14 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/report"
 )
 
-func newLedgerDownload(env *Env) *cobra.Command {
+func newLedgerDownload(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "download DIR",
 		Short: "Fetch a service's committed ledger files, and verify them",
@@ -40,18 +42,18 @@ is not, because signatures can only be checked from the first entry.
 Needs a member's certificate (--as), or an interface with LedgerChunkRead in
 enabled_operator_features.`,
 		Example: "  synod ledger download backup/ledger --as keys/member0 --service-cert service_cert.pem",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
-	n.endless(c)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	n.NoTimeout(c)
 	as := c.Flags().String("as", "", "use the client certificate NAME_cert.pem with NAME_privk.pem")
 	from := c.Flags().Uint64("from", 1, "first entry, if the directory is empty")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		opts, err := certificateOf(*as)
+		opts, err := pemfile.ReadClientCertificate(*as)
 		if err != nil {
 			return err
 		}
-		ctx, cl, done, err := n.dial(cmd.Context(), opts...)
+		ctx, cl, done, err := n.Dial(cmd.Context(), opts...)
 		if err != nil {
 			return err
 		}
@@ -62,13 +64,13 @@ enabled_operator_features.`,
 		}
 		good, err := d.verify(ctx, cl.ServiceCertificate())
 		if err != nil {
-			return ledgerError(err)
+			return command.LedgerError(err)
 		}
 		verdict := "not verified from the first entry"
 		if !good.IsZero() {
 			verdict = "verified up to " + good.String()
 		}
-		return p.line(map[string]any{"fetched": d.fetched, "bytes": d.bytes, "to": d.next - 1, "verified_to": good},
+		return p.Line(map[string]any{"fetched": d.fetched, "bytes": d.bytes, "to": d.next - 1, "verified_to": good},
 			"fetched %d files, %d bytes; the directory ends at entry %d, %s", len(d.fetched), d.bytes, d.next-1, verdict)
 	}
 	return c
@@ -161,7 +163,7 @@ func (d *download) chunk(ctx context.Context) (ledger.Name, error) {
 	if err == nil {
 		err = checkChunk(f, name, size, digest)
 	}
-	unusable := errors.As(err, new(*unverified)) || errors.As(err, new(*unsynced))
+	unusable := errors.As(err, new(*command.UnverifiedError)) || errors.As(err, new(*unsynced))
 	err = errors.Join(err, f.Close())
 	if unusable { // the next download starts again
 		err = errors.Join(err, os.Remove(part))
@@ -220,11 +222,11 @@ func checkChunk(f *os.File, name ledger.Name, size int64, digest string) error {
 		return err
 	}
 	if got := ":" + base64.StdEncoding.EncodeToString(h.Sum(nil)) + ":"; got != digest {
-		return &unverified{fmt.Errorf("%s has digest %s; the node announced %s", name, got, digest)}
+		return command.Unverified(fmt.Errorf("%s has digest %s; the node announced %s", name, got, digest))
 	}
 	s, err := ledger.NewScanner(f, size, name.Start)
 	if err != nil {
-		return &unverified{fmt.Errorf("%s: %w", name, err)}
+		return command.Unverified(fmt.Errorf("%s: %w", name, err))
 	}
 	last := name.Start - 1
 	for {
@@ -233,12 +235,12 @@ func checkChunk(f *os.File, name ledger.Name, size int64, digest string) error {
 			break
 		}
 		if err != nil {
-			return &unverified{fmt.Errorf("%s: %w", name, err)}
+			return command.Unverified(fmt.Errorf("%s: %w", name, err))
 		}
 		last = e.TxID.SeqNo
 	}
 	if last != name.End || !s.Complete() {
-		return &unverified{fmt.Errorf("%s ends at entry %d", name, last)}
+		return command.Unverified(fmt.Errorf("%s ends at entry %d", name, last))
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package cli
+package ledgercmd
 
 import (
 	"bufio"
@@ -11,11 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod"
+	"synod/internal/cli/command"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/report"
 )
 
-func newLedgerExport(env *Env) *cobra.Command {
+func newLedgerExport(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "export DIR...",
 		Short: "Write the entries of a ledger as JSON, one on each line",
@@ -24,7 +25,7 @@ each line: the writes to public tables, the digests, and the size of the
 encrypted private part. Name read-only ledger folders as well. Nothing is verified:
 run synod ledger verify on the same folders.`,
 		Example: "  synod ledger export workspace/0.ledger --table public:records --out records.jsonl",
-		Args:    args(cobra.MinimumNArgs(1)),
+		Args:    command.Args(cobra.MinimumNArgs(1)),
 	}
 	from := c.Flags().Uint64("from", 1, "begin with this entry")
 	to := c.Flags().Uint64("to", 0, "end with this entry; 0 for the last")
@@ -36,13 +37,13 @@ run synod ledger verify on the same folders.`,
 			e.tables = append(e.tables, report.Printable([]byte(name)))
 		}
 		if *out == "" {
-			return ledgerError(e.run(cmd, dirs, env.Stdout))
+			return command.LedgerError(e.run(cmd, dirs, env.Stdout))
 		}
 		f, err := os.OpenFile(*out, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 		if err != nil {
 			return err
 		}
-		return ledgerError(errors.Join(e.run(cmd, dirs, f), f.Close()))
+		return command.LedgerError(errors.Join(e.run(cmd, dirs, f), f.Close()))
 	}
 	return c
 }

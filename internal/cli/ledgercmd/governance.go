@@ -1,4 +1,4 @@
-package cli
+package ledgercmd
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
 	"synod/internal/store/check"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/report"
@@ -30,11 +31,11 @@ func governanceError(r *governance.Report) error {
 	first := r.Findings[0]
 	advice := "synod ledger show prints a transaction; docs/govern/audit.md explains the kinds of findings"
 	if r.Count(governance.Violation) == 0 {
-		return hint.Add(&unverified{fmt.Errorf("governance: cannot check %s; the first is %s: %s",
-			counted(len(r.Findings), "transaction"), first.TxID, first.Text)}, advice)
+		return hint.Add(command.Unverified(fmt.Errorf("governance: cannot check %s; the first is %s: %s",
+			command.Counted(len(r.Findings), "transaction"), first.TxID, first.Text)), advice)
 	}
-	return hint.Add(&unverified{fmt.Errorf("governance: %s, the first finding is at %s: %s",
-		counted(r.Count(governance.Violation), "violation"), first.TxID, first.Text)}, advice)
+	return hint.Add(command.Unverified(fmt.Errorf("governance: %s, the first finding is at %s: %s",
+		command.Counted(r.Count(governance.Violation), "violation"), first.TxID, first.Text)), advice)
 }
 
 // printHistory prints one line for each event, the findings under the one that
@@ -53,10 +54,10 @@ func printHistory(w io.Writer, r *governance.Report) {
 		printFinding(w, f)
 	}
 	fmt.Fprintf(w, "governance %s: %s (%d accepted), %s, %s, %s, %s\n",
-		counted(r.Transactions, "transaction"), counted(r.Proposals, "proposal"), r.Accepted, counted(r.Ballots, "ballot"),
-		counted(r.Withdrawals, "withdrawal"), counted(r.Acks, "acknowledgement"), counted(r.Recoveries, "recovery"))
+		command.Counted(r.Transactions, "transaction"), command.Counted(r.Proposals, "proposal"), r.Accepted, command.Counted(r.Ballots, "ballot"),
+		command.Counted(r.Withdrawals, "withdrawal"), command.Counted(r.Acks, "acknowledgement"), command.Counted(r.Recoveries, "recovery"))
 	fmt.Fprintf(w, "findings   %s, %d that cannot be re-executed, %d of older kinds\n",
-		counted(r.Count(governance.Violation), "violation"), r.Count(governance.NotReexecuted), r.Count(governance.Legacy))
+		command.Counted(r.Count(governance.Violation), "violation"), r.Count(governance.NotReexecuted), r.Count(governance.Legacy))
 }
 
 func printFinding(w io.Writer, f governance.Finding) {
@@ -70,7 +71,7 @@ func eventLine(e governance.Event) string {
 		at = time.Unix(int64(min(e.CreatedAt, 1<<40)), 0).UTC().Format(time.RFC3339) //nolint:gosec // bounded
 	}
 	if e.Member != "" {
-		who = "member " + report.Printable([]byte(short(string(e.Member))))
+		who = "member " + report.Printable([]byte(command.ShortID(string(e.Member))))
 		if len(e.MemberData) > 0 {
 			who += " " + oneLine(report.Printable(e.MemberData))
 		}
@@ -80,7 +81,7 @@ func eventLine(e governance.Event) string {
 		s += " " + e.Vote
 	}
 	if e.Proposal != "" {
-		s += " " + report.Printable([]byte(short(e.Proposal)))
+		s += " " + report.Printable([]byte(command.ShortID(e.Proposal)))
 	}
 	if len(e.Actions) > 0 {
 		s += ": " + oneLine(report.Printable([]byte(strings.Join(e.Actions, ", "))))

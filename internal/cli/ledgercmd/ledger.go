@@ -1,4 +1,4 @@
-package cli
+package ledgercmd
 
 import (
 	"context"
@@ -11,29 +11,30 @@ import (
 
 	"synod"
 	"synod/internal/base/hint"
-	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 	"synod/internal/consensus/recovery"
-	"synod/internal/crypto/identity"
 	"synod/internal/store/check"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/report"
 )
 
-func newLedger(env *Env) *cobra.Command {
-	return newGroup("ledger", "Inspect and verify ledger files",
+// NewLedger makes the command synod ledger.
+func NewLedger(env *command.Env) *cobra.Command {
+	return command.NewGroup("ledger", "Inspect and verify ledger files",
 		newLedgerLs(env), newLedgerShow(env), newLedgerTail(env), newLedgerVerify(env), newLedgerPrune(env),
 		newLedgerDownload(env), newLedgerExport(env))
 }
 
-func newLedgerLs(env *Env) *cobra.Command {
+func newLedgerLs(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "ls DIR...",
 		Short:   "List the files of a ledger",
 		Long:    "Lists ledger files with the range of entries in their names. Verifies nothing.",
 		Example: "  synod ledger ls workspace/0.ledger",
-		Args:    args(cobra.MinimumNArgs(1)),
+		Args:    command.Args(cobra.MinimumNArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	c.RunE = func(_ *cobra.Command, dirs []string) error {
 		chunks, skipped, err := check.List(dirs...)
 		if err != nil {
@@ -50,7 +51,7 @@ func newLedgerLs(env *Env) *cobra.Command {
 			}
 			rows[i] = []string{ch.File, strconv.FormatUint(uint64(ch.First), 10), last, strconv.FormatInt(ch.SizeBytes, 10), chunkState(ch)}
 		}
-		if err := p.table(chunks, []string{"file", "first", "last", "bytes", "state"}, rows); err != nil {
+		if err := p.Table(chunks, []string{"file", "first", "last", "bytes", "state"}, rows); err != nil {
 			return err
 		}
 		for _, s := range skipped {
@@ -72,7 +73,7 @@ func chunkState(ch check.Chunk) string {
 	return state
 }
 
-func newLedgerVerify(env *Env) *cobra.Command {
+func newLedgerVerify(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "verify DIR...",
 		Short: "Verify a ledger: every entry, root and signature",
@@ -93,9 +94,9 @@ runs it with the constitution in force at that time, and checks that every write
 to a governance table results from such a request or from a node's own work. See
 docs/govern/audit.md.`,
 		Example: "  synod ledger verify workspace/0.ledger --service-cert service_cert.pem\n  synod ledger verify workspace/0.ledger --governance -o json",
-		Args:    args(cobra.MinimumNArgs(1)),
+		Args:    command.Args(cobra.MinimumNArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	cert := c.Flags().String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "current certificate of the ledger's service, PEM (SYNOD_SERVICE_CERT)")
 	contains := c.Flags().String("contains", "", "transaction that the ledger must reach, <view>.<seqno>, for instance that of a receipt")
 	governance := c.Flags().Bool("governance", false, "also replay the history of governance")
@@ -104,13 +105,13 @@ docs/govern/audit.md.`,
 		if *contains != "" {
 			var err error
 			if least, err = synod.ParseTxID(*contains); err != nil {
-				return usagef(cmd, "--contains: %w", err)
+				return command.Usagef(cmd, "--contains: %w", err)
 			}
 		}
 		var want []byte
 		if *cert != "" {
 			var err error
-			if want, err = serviceCertificate(*cert); err != nil {
+			if want, err = pemfile.ReadServiceCertificate(*cert); err != nil {
 				return err
 			}
 		}
@@ -130,35 +131,15 @@ docs/govern/audit.md.`,
 		if perr := printReport(cmd.Context(), p, dirs, result, history, err); perr != nil {
 			return perr
 		}
-		if err == nil && *contains != "" && p.format != formatJSON {
-			fmt.Fprintf(p.out, "contains  %s\n", least)
+		if err == nil && *contains != "" && !p.WantsJSON() {
+			fmt.Fprintf(p.Out, "contains  %s\n", least)
 		}
-		return ledgerError(err)
+		return command.LedgerError(err)
 	}
 	return c
 }
 
-// ledgerError gives damage its exit code and its hint.
-func ledgerError(err error) error {
-	if advice, ok := report.LedgerHint(err); ok {
-		return hint.Add(&unverified{err}, advice)
-	}
-	return err
-}
-
-// serviceCertificate reads a certificate that a ledger is compared with.
-func serviceCertificate(file string) ([]byte, error) {
-	b, err := textfile.ReadPEM(file)
-	if err != nil {
-		return nil, fmt.Errorf("read service certificate: %w", err)
-	}
-	if _, err := identity.ParseCertPEM(b); err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
-	}
-	return b, nil
-}
-
-func printReport(ctx context.Context, p *printer, dirs []string, r *check.Report, history *governance.Report, err error) error {
+func printReport(ctx context.Context, p *command.Printer, dirs []string, r *check.Report, history *governance.Report, err error) error {
 	cut, refusal := recovery.Forecast(ctx, dirs...)
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -167,8 +148,8 @@ func printReport(ctx context.Context, p *printer, dirs []string, r *check.Report
 	if refusal != nil {
 		refused = refusal.Error()
 	}
-	if p.format == formatJSON {
-		return p.json(struct {
+	if p.WantsJSON() {
+		return p.JSON(struct {
 			Verified bool `json:"verified"`
 			*check.Report
 			Cut        *recovery.Cut      `json:"cut"` // nil if a recovery refuses the files
@@ -176,18 +157,18 @@ func printReport(ctx context.Context, p *printer, dirs []string, r *check.Report
 			Governance *governance.Report `json:"governance,omitempty"`
 		}{err == nil, r, cut, refused, history})
 	}
-	w := p.out
+	w := p.Out
 	if history != nil {
 		printHistory(w, history)
 	}
 	if err == nil {
 		fmt.Fprintf(w, "verified: %s in %s, %d bytes, %s (%d by the service)\n",
-			counted(r.Entries, "entry"), counted(len(r.Chunks), "file"), r.SizeBytes, counted(r.Signatures, "signature"), r.COSESignatures)
+			command.Counted(r.Entries, "entry"), command.Counted(len(r.Chunks), "file"), r.SizeBytes, command.Counted(r.Signatures, "signature"), r.COSESignatures)
 	} else {
-		fmt.Fprintf(w, "NOT verified: read %s in %s\n", counted(r.Entries, "entry"), counted(len(r.Chunks), "file"))
+		fmt.Fprintf(w, "NOT verified: read %s in %s\n", command.Counted(r.Entries, "entry"), command.Counted(len(r.Chunks), "file"))
 	}
 	for _, s := range r.Services {
-		fmt.Fprintf(w, "service   from %-8s %s, key %s\n", s.Since, s.Status, short(s.KeyID))
+		fmt.Fprintf(w, "service   from %-8s %s, key %s\n", s.Since, s.Status, command.ShortID(s.KeyID))
 	}
 	if r.Good.IsZero() {
 		fmt.Fprintln(w, "good      nothing: no valid signature")
@@ -200,7 +181,7 @@ func printReport(ctx context.Context, p *printer, dirs []string, r *check.Report
 	case cut.Dropped == 0 && !cut.Damaged:
 		fmt.Fprintf(w, "recovery  would continue after %s, without removing entries\n", cut.After)
 	default:
-		fmt.Fprintf(w, "recovery  would cut %s at offset %d, dropping %s after %s\n", cut.File, cut.Offset, counted(cut.Dropped, "entry"), cut.After)
+		fmt.Fprintf(w, "recovery  would cut %s at offset %d, dropping %s after %s\n", cut.File, cut.Offset, command.Counted(cut.Dropped, "entry"), cut.After)
 		for _, file := range cut.Ignored {
 			fmt.Fprintf(w, "recovery  would ignore %s\n", file)
 		}
@@ -211,40 +192,40 @@ func printReport(ctx context.Context, p *printer, dirs []string, r *check.Report
 	return nil
 }
 
-func newLedgerShow(env *Env) *cobra.Command {
+func newLedgerShow(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "show DIR TRANSACTION|SEQNO",
 		Short: "Show one entry: its header and what it wrote to public tables",
 		Long: `Shows one entry of a ledger. Private tables are encrypted; only the size of
 their part is shown. Nothing is verified.`,
 		Example: "  synod ledger show workspace/0.ledger 2.17\n  synod ledger show workspace/0.ledger 17 -o json",
-		Args:    args(cobra.ExactArgs(2)),
+		Args:    command.Args(cobra.ExactArgs(2)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	raw := c.Flags().String("raw", "", "also write the entry's bytes to this file, for synod receipt verify --entry")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		seqno, want, err := seqnoOf(a[1])
 		if err != nil {
-			return usagef(cmd, "%w", err)
+			return command.Usagef(cmd, "%w", err)
 		}
 		e, file, offset, err := report.FindEntry(cmd.Context(), a[0], seqno)
 		if errors.Is(err, report.ErrNoEntry) {
 			return hint.Add(err, "list the files with: synod ledger ls "+a[0])
 		}
 		if err != nil {
-			return ledgerError(err)
+			return command.LedgerError(err)
 		}
 		if !want.IsZero() && e.TxID != want {
 			return fmt.Errorf("entry %d of this ledger is transaction %s, not %s", seqno, e.TxID, want)
 		}
 		if *raw != "" {
-			if err := writeFile(*raw, e.Raw); err != nil {
+			if err := command.WriteFile(*raw, e.Raw); err != nil {
 				return err
 			}
 		}
 		out, err := report.ShowEntry(e, file, offset)
 		if err != nil {
-			return ledgerError(err)
+			return command.LedgerError(err)
 		}
 		return printEntry(p, out)
 	}
@@ -263,11 +244,11 @@ func seqnoOf(s string) (synod.SeqNo, synod.TxID, error) {
 	return synod.SeqNo(n), synod.TxID{}, nil
 }
 
-func printEntry(p *printer, out *report.Entry) error {
-	if p.format == formatJSON {
-		return p.json(out)
+func printEntry(p *command.Printer, out *report.Entry) error {
+	if p.WantsJSON() {
+		return p.JSON(out)
 	}
-	w := p.out
+	w := p.Out
 	fmt.Fprintf(w, "transaction %s at %s offset %d, %d bytes (%d private), flags %d, type %d\n", out.TransactionID, out.File, out.Offset,
 		out.SizeBytes, out.PrivateBytes, out.Flags, out.Type)
 	fmt.Fprintf(w, "leaf        %s\nwrite set   %s\nclaims      %s\n", out.Leaf, out.WriteSet, out.ClaimsDigest)

@@ -1,4 +1,4 @@
-package cli
+package ledgercmd
 
 import (
 	"errors"
@@ -10,13 +10,14 @@ import (
 
 	"synod"
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/store/snapshot"
 	"synod/internal/store/wholefile"
 )
 
-func newLedgerPrune(env *Env) *cobra.Command {
+func newLedgerPrune(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "prune DIR --snapshots DIR --copy DIR",
 		Short: "Remove ledger files that a snapshot and a copy replace",
@@ -28,16 +29,16 @@ ledger.read_only_directories of the node.
 
 Stop the node first, unless it already has the copy as a read-only directory.`,
 		Example: "  synod ledger prune ledger --snapshots snapshots --copy backup --service-cert service_cert.pem --dry-run",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	cert := c.Flags().String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "certificate of the service that made the snapshot, PEM (SYNOD_SERVICE_CERT)")
 	snapshots := c.Flags().String("snapshots", "", "directory of the snapshots")
 	copied := c.Flags().String("copy", "", "directory that holds copies of the files")
 	dry := c.Flags().Bool("dry-run", false, "print what would be removed, and remove nothing")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		if *snapshots == "" || *copied == "" || *cert == "" {
-			return usagef(cmd, "pass --snapshots, --copy and --service-cert")
+			return command.Usagef(cmd, "pass --snapshots, --copy and --service-cert")
 		}
 		service, err := textfile.ReadPEM(*cert)
 		if err != nil {
@@ -65,8 +66,8 @@ Stop the node first, unless it already has the copy as a read-only directory.`,
 		if files == nil {
 			files = []string{}
 		}
-		return p.line(map[string]any{"snapshot": from, "files": files, "removed": !*dry},
-			"%s %s before the snapshot of entry %d", verb, counted(len(files), "file"), from)
+		return p.Line(map[string]any{"snapshot": from, "files": files, "removed": !*dry},
+			"%s %s before the snapshot of entry %d", verb, command.Counted(len(files), "file"), from)
 	}
 	return c
 }

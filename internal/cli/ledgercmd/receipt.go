@@ -1,4 +1,4 @@
-package cli
+package ledgercmd
 
 import (
 	"bytes"
@@ -18,37 +18,40 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 	"synod/internal/verify/report"
 	"synod/receipt"
 )
 
-func newReceipt(env *Env) *cobra.Command {
-	return newGroup("receipt", "Fetch receipts, and verify them offline",
+// NewReceipt makes the command synod receipt.
+func NewReceipt(env *command.Env) *cobra.Command {
+	return command.NewGroup("receipt", "Fetch receipts, and verify them offline",
 		newReceiptGet(env), newReceiptVerify(env))
 }
 
-func newReceiptGet(env *Env) *cobra.Command {
+func newReceiptGet(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "get TRANSACTION",
 		Short: "Fetch the receipt of a transaction",
 		Long: `Waits until the transaction is committed, fetches its receipt, verifies it
 against the service's certificate and prints it as JSON, or writes it to --out.`,
 		Example: "  synod receipt get 2.17 --service-cert service_cert.pem --out receipt.json",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	out := c.Flags().String("out", "", "write the receipt to this file")
 	as := c.Flags().String("as", "", "use the client certificate NAME_cert.pem with NAME_privk.pem")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		id, err := synod.ParseTxID(a[0])
 		if err != nil {
-			return usagef(cmd, "%w", err)
+			return command.Usagef(cmd, "%w", err)
 		}
-		opts, err := certificateOf(*as)
+		opts, err := pemfile.ReadClientCertificate(*as)
 		if err != nil {
 			return err
 		}
-		ctx, cl, done, err := n.dial(cmd.Context(), opts...)
+		ctx, cl, done, err := n.Dial(cmd.Context(), opts...)
 		if err != nil {
 			return err
 		}
@@ -59,20 +62,20 @@ against the service's certificate and prints it as JSON, or writes it to --out.`
 		v, err := cl.Receipt(ctx, id, receipt.Options{})
 		if err != nil {
 			var refused *synod.Error
-			if errors.As(err, &refused) || unreachable(err) {
+			if errors.As(err, &refused) || command.Unreachable(err) {
 				return err
 			}
-			return hint.Add(&unverified{err}, report.Hint(err))
+			return hint.Add(command.Unverified(err), report.Hint(err))
 		}
 		body := append(bytes.TrimSpace(v.JSON), '\n')
 		if *out == "" {
-			_, err := p.out.Write(body)
+			_, err := p.Out.Write(body)
 			return err
 		}
-		if err := writeFile(*out, body); err != nil {
+		if err := command.WriteFile(*out, body); err != nil {
 			return err
 		}
-		return p.line(map[string]string{"transaction_id": id.String(), "file": *out}, "wrote %s: the receipt of %s, verified", *out, id)
+		return p.Line(map[string]string{"transaction_id": id.String(), "file": *out}, "wrote %s: the receipt of %s, verified", *out, id)
 	}
 	return c
 }
@@ -80,7 +83,7 @@ against the service's certificate and prints it as JSON, or writes it to --out.`
 // entryFileMax bounds the file of --entry, in bytes. CCF can be set to write larger entries than Synod.
 const entryFileMax = 256 << 20
 
-func newReceiptVerify(env *Env) *cobra.Command {
+func newReceiptVerify(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "verify RECEIPT --service-cert FILE",
 		Short: "Verify a receipt offline",
@@ -92,9 +95,9 @@ certificate file may contain several certificates, as written by "synod identity
 history"; the receipt must verify with one of them. Exit code 3: verification
 failed.`,
 		Example: "  synod receipt verify receipt.json --service-cert service_cert.pem --claim 'Hello'",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	f := c.Flags()
 	cert := f.String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, or all its certificates before and after recoveries, PEM (SYNOD_SERVICE_CERT)")
 	claim := f.String("claim", "", "text whose SHA-256 the application claimed")
@@ -122,7 +125,7 @@ failed.`,
 		}
 		if *tx != "" {
 			if opts.TxID, err = synod.ParseTxID(*tx); err != nil {
-				return usagef(cmd, "--tx: %w", err)
+				return command.Usagef(cmd, "--tx: %w", err)
 			}
 		}
 		if *endorsements != "" {
@@ -130,7 +133,7 @@ failed.`,
 				return err
 			}
 		}
-		body, err := readInput(env, a[0])
+		body, err := command.ReadInput(env, a[0])
 		if err != nil {
 			return fmt.Errorf("read receipt: %w", err)
 		}
@@ -142,7 +145,7 @@ failed.`,
 			return perr
 		}
 		if err != nil {
-			return hint.Add(&unverified{fmt.Errorf("%s: %w", inputName(a[0]), err)}, v.Hint)
+			return hint.Add(command.Unverified(fmt.Errorf("%s: %w", command.InputName(a[0]), err)), v.Hint)
 		}
 		return nil
 	}
@@ -181,7 +184,7 @@ func claims(cmd *cobra.Command, text, file, digest string) (*[32]byte, error) {
 		}
 	}
 	if given > 1 {
-		return nil, usagef(cmd, "--claim, --claim-file and --claim-digest exclude each other")
+		return nil, command.Usagef(cmd, "--claim, --claim-file and --claim-digest exclude each other")
 	}
 	var d [32]byte
 	switch {
@@ -201,7 +204,7 @@ func claims(cmd *cobra.Command, text, file, digest string) (*[32]byte, error) {
 	case digest != "":
 		b, err := hex.DecodeString(strings.TrimSpace(digest))
 		if err != nil || len(b) != len(d) {
-			return nil, usagef(cmd, "--claim-digest: want 64 hex digits")
+			return nil, command.Usagef(cmd, "--claim-digest: want 64 hex digits")
 		}
 		copy(d[:], b)
 	default:
@@ -229,17 +232,17 @@ func readEndorsements(file string) ([][]byte, error) {
 }
 
 // printVerdict prints what became of a receipt, and each step that led there.
-func printVerdict(p *printer, v *report.Receipt) error {
-	if p.format == formatJSON {
-		return p.json(v)
+func printVerdict(p *command.Printer, v *report.Receipt) error {
+	if p.WantsJSON() {
+		return p.JSON(v)
 	}
 	if v.Verified {
-		fmt.Fprintf(p.out, "verified: %s\n", receiptText(v))
+		fmt.Fprintf(p.Out, "verified: %s\n", receiptText(v))
 	} else {
-		fmt.Fprintln(p.out, "NOT verified")
+		fmt.Fprintln(p.Out, "NOT verified")
 	}
 	for _, s := range v.Steps {
-		if _, err := fmt.Fprintf(p.out, "%-11s  %s%s\n", s.Result, s.Name, prefixed(": ", oneLine(s.Value))); err != nil {
+		if _, err := fmt.Fprintf(p.Out, "%-11s  %s%s\n", s.Result, s.Name, command.Prefixed(": ", oneLine(s.Value))); err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,4 @@
-package cli
+package ledgercmd
 
 import (
 	"encoding/json"
@@ -11,11 +11,12 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/store/keyfile"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 	"synod/internal/verify/report"
 )
 
-func newLedgerTail(env *Env) *cobra.Command {
+func newLedgerTail(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "tail MAP...",
 		Short: "Follow the transactions committed to public maps",
@@ -27,10 +28,10 @@ member's certificate: --as. --path follows a feed that the application serves
 itself.`,
 		Example: `  synod ledger tail public:records --as keys/member0 --service-cert service_cert.pem
   synod ledger tail public:ccf.gov.members.info --since 2.17 -o json`,
-		Args: args(cobra.ArbitraryArgs),
+		Args: command.Args(cobra.ArbitraryArgs),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
-	n.endless(c)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	n.NoTimeout(c)
 	as := c.Flags().String("as", "", "use the client certificate NAME_cert.pem with NAME_privk.pem")
 	since := c.Flags().String("since", "", "start after this transaction, <view>.<seqno>; start: from the first one")
 	count := c.Flags().Int("count", 0, "end after this number of transactions; 0: never")
@@ -39,21 +40,21 @@ itself.`,
 		f := client.Feed{Path: *path}
 		switch {
 		case (len(maps) == 0) == (*path == ""):
-			return usagef(cmd, "pass the names of maps, or a feed with --path")
+			return command.Usagef(cmd, "pass the names of maps, or a feed with --path")
 		case *path == "":
 			f.Path = "/node/changes?maps=" + url.QueryEscape(strings.Join(maps, ","))
 		}
 		var err error
 		if f.FromStart = *since == "start"; *since != "" && !f.FromStart {
 			if f.Since, err = synod.ParseTxID(*since); err != nil {
-				return usagef(cmd, "--since: %w", err)
+				return command.Usagef(cmd, "--since: %w", err)
 			}
 		}
-		opts, err := certificateOf(*as)
+		opts, err := pemfile.ReadClientCertificate(*as)
 		if err != nil {
 			return err
 		}
-		ctx, cl, done, err := n.dial(cmd.Context(), opts...)
+		ctx, cl, done, err := n.Dial(cmd.Context(), opts...)
 		if err != nil {
 			return err
 		}
@@ -77,27 +78,15 @@ itself.`,
 	return c
 }
 
-// certificateOf reads the client certificate of a name, if there is one.
-func certificateOf(name string) ([]client.Option, error) {
-	if name == "" {
-		return nil, nil
-	}
-	cert, key, err := keyfile.Read(name)
-	if err != nil {
-		return nil, err
-	}
-	return []client.Option{client.WithClientCertificate(cert, key)}, nil
-}
-
 // printEvent prints one event: a line for each write, or its JSON on one line.
-func printEvent(p *printer, e client.Event) error {
-	if p.format == formatJSON {
-		_, err := fmt.Fprintf(p.out, "%s\n", e.Data)
+func printEvent(p *command.Printer, e client.Event) error {
+	if p.WantsJSON() {
+		_, err := fmt.Fprintf(p.Out, "%s\n", e.Data)
 		return err
 	}
 	var change client.Change
 	if err := json.Unmarshal(e.Data, &change); err != nil || change.TransactionID != e.ID {
-		_, err := fmt.Fprintf(p.out, "%s  %s\n", e.ID, oneLine(report.Printable(e.Data)))
+		_, err := fmt.Fprintf(p.Out, "%s  %s\n", e.ID, oneLine(report.Printable(e.Data)))
 		return err
 	}
 	for _, w := range change.Writes {
@@ -105,7 +94,7 @@ func printEvent(p *printer, e client.Event) error {
 		if w.Deleted {
 			text = "removed"
 		}
-		if _, err := fmt.Fprintf(p.out, "%s  %s  %s %s\n", e.ID, oneLine(report.Printable([]byte(w.Map))), oneLine(report.Printable(w.Key)), text); err != nil {
+		if _, err := fmt.Fprintf(p.Out, "%s  %s  %s %s\n", e.ID, oneLine(report.Printable([]byte(w.Map))), oneLine(report.Printable(w.Key)), text); err != nil {
 			return err
 		}
 	}

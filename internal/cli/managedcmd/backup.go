@@ -1,6 +1,7 @@
-package cli
+package managedcmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,13 +12,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 )
 
-func newBackup(env *Env) *cobra.Command {
-	return newGroup("backup", "Backups of networks: create, schedule, list, verify, test, restore",
+// NewBackup makes the command synod backup.
+func NewBackup(env *command.Env) *cobra.Command {
+	return command.NewGroup("backup", "Backups of networks: create, schedule, list, verify, test, restore",
 		newBackupCreate(env), newBackupList(env), newBackupSchedule(env), newBackupRestore(env), newBackupTest(env), newBackupVerify(env), newBackupDelete(env))
 }
 
@@ -28,7 +31,7 @@ directory that the server allows, or
 s3://KEY:SECRET@BUCKET/PREFIX?endpoint=HOST. HOST may have a port; with
 endpoint=http://HOST the store is used without TLS.`
 
-func newBackupCreate(env *Env) *cobra.Command {
+func newBackupCreate(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create [NAME]",
 		Short: "Back up a network now",
@@ -37,9 +40,9 @@ store, reads them back and verifies every entry, root and signature.
 
 ` + storeHelp,
 		Example: "  synod backup create bank",
-		Args:    args(cobra.MaximumNArgs(1)),
+		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	to := c.Flags().String("to", "", "address of the store (default: the network's store)")
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
@@ -55,15 +58,15 @@ store, reads them back and verifies every entry, root and signature.
 	return c
 }
 
-func newBackupList(env *Env) *cobra.Command {
+func newBackupList(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "list [NAME]",
 		Short:   "List the backups of a network, or all of a store",
 		Long:    "Lists backups, newest first.\n\n" + storeHelp,
 		Example: "  synod backup list bank\n  synod backup list",
-		Args:    args(cobra.MaximumNArgs(1)),
+		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n := newControl(env, c)
 	in := c.Flags().String("in", "", "address of the store")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
@@ -84,7 +87,7 @@ func newBackupList(env *Env) *cobra.Command {
 		}); err != nil {
 			return err
 		}
-		return printList(p, backups, []string{"backup", "network", "made", "last entry", "bytes", "kind"}, func(b model.BackupRecord) []string {
+		return command.PrintList(p, backups, []string{"backup", "network", "made", "last entry", "bytes", "kind"}, func(b model.BackupRecord) []string {
 			kind := "on demand"
 			if b.Continual {
 				kind = "continuous"
@@ -95,7 +98,7 @@ func newBackupList(env *Env) *cobra.Command {
 	return c
 }
 
-func newBackupSchedule(env *Env) *cobra.Command {
+func newBackupSchedule(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "schedule [NAME]",
 		Short: "Set the backup schedule and the backup store of a network",
@@ -105,9 +108,9 @@ nodes loses at most the open ledger file.
 
 ` + storeHelp,
 		Example: "  synod backup schedule bank --every 24h --keep 7 --continuous",
-		Args:    args(cobra.MaximumNArgs(1)),
+		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	f := c.Flags()
 	every := f.String("every", "", "interval between backups, for instance 24h; 0: no backups")
@@ -136,7 +139,7 @@ nodes loses at most the open ledger file.
 			policy.Target = to
 		}
 		if policy == (backupPolicy{}) {
-			return usagef(cmd, "nothing to change: pass --every, --keep, --continuous or --to")
+			return command.Usagef(cmd, "nothing to change: pass --every, --keep, --continuous or --to")
 		}
 		ctx, cl, done, err := n.dial(cmd.Context())
 		if err != nil {
@@ -148,7 +151,7 @@ nodes loses at most the open ledger file.
 		if err := n.write(ctx, cl, armclient.Call{Method: http.MethodPatch, Path: path, In: patch}, false, &net); err != nil {
 			return err
 		}
-		return p.line(net.Properties.Backup, "%s", describePolicy(net.Properties.Backup))
+		return p.Line(net.Properties.Backup, "%s", describePolicy(net.Properties.Backup))
 	}
 	return c
 }
@@ -170,7 +173,7 @@ func describePolicy(b *backupPolicy) string {
 	return text
 }
 
-func newBackupRestore(env *Env) *cobra.Command {
+func newBackupRestore(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "restore NAME BACKUP",
 		Short: "Restore a network from a backup, under its old name or a new one",
@@ -190,9 +193,9 @@ recovery); "synod network health" shows which members it waits for.
 
 ` + storeHelp,
 		Example: "  synod backup restore bank2 bank-20260501-120000\n  synod backup restore bank bank-20260501-120000 --in-place",
-		Args:    args(cobra.ExactArgs(2)),
+		Args:    command.Args(cobra.ExactArgs(2)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	f := c.Flags()
 	from := f.String("from", "", "address of the store")
@@ -206,7 +209,7 @@ recovery); "synod network health" shows which members it waits for.
 			return err
 		}
 		defer done()
-		if err := n.ensureGroup(ctx, cl, orDefault(*location, defaultLocation)); err != nil {
+		if err := n.ensureGroup(ctx, cl, cmp.Or(*location, defaultLocation)); err != nil {
 			return err
 		}
 		body := map[string]any{"fileShareName": argv[1], "inPlace": *inPlace}
@@ -227,8 +230,8 @@ recovery); "synod network health" shows which members it waits for.
 		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, &net); err != nil {
 			return err
 		}
-		if p.format == formatJSON {
-			return p.json(net)
+		if p.WantsJSON() {
+			return p.JSON(net)
 		}
 		printNetwork(p, &net)
 		return nil
@@ -236,7 +239,7 @@ recovery); "synod network health" shows which members it waits for.
 	return c
 }
 
-func newBackupTest(env *Env) *cobra.Command {
+func newBackupTest(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "test NAME [BACKUP]",
 		Short: "Test a backup: restore it beside the network, check it and delete the copy",
@@ -244,9 +247,9 @@ func newBackupTest(env *Env) *cobra.Command {
 recovers from it, and compares the node's state with the backup. Private data
 stays encrypted: decryption needs members' recovery shares.`,
 		Example: "  synod backup test bank",
-		Args:    args(cobra.RangeArgs(1, 2)),
+		Args:    command.Args(cobra.RangeArgs(1, 2)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	from := c.Flags().String("from", "", "address of the store")
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
@@ -272,7 +275,7 @@ stays encrypted: decryption needs members' recovery shares.`,
 	return c
 }
 
-func newBackupVerify(env *Env) *cobra.Command {
+func newBackupVerify(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "verify ADDRESS BACKUP",
 		Short: "Verify a backup without the managed service",
@@ -281,15 +284,15 @@ file against the manifest and every entry, root and signature of its ledger.
 Exit code 3: the backup is damaged. --to keeps the files: a node can recover
 from them, and CCF's tools can read them.`,
 		Example: "  synod backup verify file:///srv/backups bank-20260501-120000",
-		Args:    args(cobra.ExactArgs(2)),
+		Args:    command.Args(cobra.ExactArgs(2)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	to := c.Flags().String("to", "", "new directory for the files")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		policy := backup.Policy{Roots: []string{"/"}, S3: true}
 		st, err := policy.Open(argv[0])
 		if err != nil {
-			return usagef(cmd, "%w", err)
+			return command.Usagef(cmd, "%w", err)
 		}
 		var check *backup.Check
 		if *to != "" {
@@ -300,26 +303,26 @@ from them, and CCF's tools can read them.`,
 		if err != nil {
 			return backupError(err)
 		}
-		return p.line(check, "verified: %d files, %d bytes, %d entries, signed up to %s", check.Files, check.Bytes, check.Entries, check.Good)
+		return p.Line(check, "verified: %d files, %d bytes, %d entries, signed up to %s", check.Files, check.Bytes, check.Entries, check.Good)
 	}
 	return c
 }
 
-func newBackupDelete(env *Env) *cobra.Command {
+func newBackupDelete(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "delete ADDRESS BACKUP",
 		Short:   "Delete a backup from a store",
 		Long:    "Deletes a backup. This cannot be undone. A bucket with versioning hides the files and\nkeeps them until its own rules remove them.\n\n" + storeHelp,
 		Example: "  synod backup delete file:///srv/backups bank-20260501-120000 --yes",
-		Args:    args(cobra.ExactArgs(2)),
+		Args:    command.Args(cobra.ExactArgs(2)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		policy := backup.Policy{Roots: []string{"/"}, S3: true}
 		st, err := policy.Open(argv[0])
 		if err != nil {
-			return usagef(cmd, "%w", err)
+			return command.Usagef(cmd, "%w", err)
 		}
 		if !*yes {
 			if err := confirm(env, "This deletes the backup. Type its name to continue: ", argv[1], "nothing was deleted"); err != nil {
@@ -329,7 +332,7 @@ func newBackupDelete(env *Env) *cobra.Command {
 		if err := backup.Delete(cmd.Context(), st, argv[1]); err != nil {
 			return err
 		}
-		return p.line(map[string]string{"name": argv[1], "state": "deleted"}, "%s: deleted", argv[1])
+		return p.Line(map[string]string{"name": argv[1], "state": "deleted"}, "%s: deleted", argv[1])
 	}
 	return c
 }
@@ -337,7 +340,7 @@ func newBackupDelete(env *Env) *cobra.Command {
 // backupError gives damage its exit code.
 func backupError(err error) error {
 	if errors.Is(err, backup.ErrDamaged) {
-		return hint.Add(&unverified{err}, "keep the remaining files, and restore from another backup")
+		return hint.Add(command.Unverified(err), "keep the remaining files, and restore from another backup")
 	}
 	return err
 }

@@ -1,6 +1,7 @@
-package cli
+package managedcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
@@ -22,37 +24,34 @@ import (
 
 // control is how a command reaches a managed service.
 type control struct {
-	env                      *Env
+	env                      *command.Env
 	data, url, ca, tokenFile string
 	subscription, group      string
 	timeout                  time.Duration
 }
 
-// serverData is the default data directory of a server.
-const serverData = "synod-server"
-
 // defaultGroup is the resource group of those who do not need several.
 const defaultGroup = "default"
 
 // newControl adds the flags that name a managed service.
-func newControl(env *Env, c *cobra.Command) *control {
+func newControl(env *command.Env, c *cobra.Command) *control {
 	n := &control{env: env}
 	f := c.Flags()
-	f.StringVar(&n.data, "data", orDefault(env.Getenv("SYNOD_SERVER_DATA"), serverData), "the server's data directory, with the CA certificate and token that are used by default (SYNOD_SERVER_DATA)")
+	f.StringVar(&n.data, "data", command.ServerData(env), "the server's data directory, with the CA certificate and token that are used by default (SYNOD_SERVER_DATA)")
 	f.StringVar(&n.url, "server", env.Getenv("SYNOD_SERVER"), "address of the managed service (default: the server of --data) (SYNOD_SERVER)")
 	f.StringVar(&n.ca, "server-ca", env.Getenv("SYNOD_SERVER_CA"), "CA certificate of the server, PEM (SYNOD_SERVER_CA)")
 	f.StringVar(&n.tokenFile, "token-file", "", "file with the token to sign in with, or the token itself in SYNOD_TOKEN")
-	f.StringVar(&n.subscription, "subscription", orDefault(env.Getenv("SYNOD_SUBSCRIPTION"), model.DefaultSubscription), "subscription (SYNOD_SUBSCRIPTION)")
+	f.StringVar(&n.subscription, "subscription", cmp.Or(env.Getenv("SYNOD_SUBSCRIPTION"), model.DefaultSubscription), "subscription (SYNOD_SUBSCRIPTION)")
 	f.DurationVar(&n.timeout, "timeout", 10*time.Minute, "time limit; the operation itself continues")
 	return n
 }
 
 // newNetworkControl adds the flags that name one network, too. Its name is
 // also taken as an argument.
-func newNetworkControl(env *Env, c *cobra.Command) (*control, *networkName) {
+func newNetworkControl(env *command.Env, c *cobra.Command) (*control, *networkName) {
 	n := newControl(env, c)
 	name := &networkName{control: n}
-	c.Flags().StringVarP(&n.group, "resource-group", "g", orDefault(env.Getenv("SYNOD_GROUP"), defaultGroup), "resource group (SYNOD_GROUP)")
+	c.Flags().StringVarP(&n.group, "resource-group", "g", cmp.Or(env.Getenv("SYNOD_GROUP"), defaultGroup), "resource group (SYNOD_GROUP)")
 	c.Flags().StringVarP(&name.name, "name", "n", "", "name of the network; can also be an argument")
 	c.Flags().StringVar(&name.id, "ids", "", "resource ID; replaces name, group and subscription")
 	return n, name
@@ -77,7 +76,7 @@ func (n *control) dial(ctx context.Context) (context.Context, *armclient.Client,
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	ctx, cancel := bounded(ctx, n.timeout)
+	ctx, cancel := command.WithTimeout(ctx, n.timeout)
 	return ctx, c, func() { cancel(); c.Close() }, nil
 }
 
@@ -112,7 +111,7 @@ type networkName struct {
 func (n *networkName) path(c *cobra.Command, args []string) (string, error) {
 	if n.id != "" {
 		if !strings.HasPrefix(n.id, "/subscriptions/") {
-			return "", usagef(c, "--ids: a resource ID begins with /subscriptions/")
+			return "", command.Usagef(c, "--ids: a resource ID begins with /subscriptions/")
 		}
 		return n.id, nil
 	}
@@ -120,7 +119,7 @@ func (n *networkName) path(c *cobra.Command, args []string) (string, error) {
 		n.name = args[0]
 	}
 	if n.name == "" {
-		return "", usagef(c, "pass the name of a network")
+		return "", command.Usagef(c, "pass the name of a network")
 	}
 	return n.groupPath() + "/providers/Microsoft.ConfidentialLedger/managedCCFs/" + url.PathEscape(n.name), nil
 }
@@ -261,7 +260,7 @@ func (n *control) operate(ctx context.Context, c *armclient.Client, call armclie
 }
 
 // message is operate for work whose result is a message, which it prints.
-func (n *control) message(ctx context.Context, c *armclient.Client, call armclient.Call, noWait bool, p *printer) error {
+func (n *control) message(ctx context.Context, c *armclient.Client, call armclient.Call, noWait bool, p *command.Printer) error {
 	op, err := n.operate(ctx, c, call, noWait, nil)
 	if err != nil || op == nil {
 		return err
@@ -270,7 +269,7 @@ func (n *control) message(ctx context.Context, c *armclient.Client, call armclie
 	if err := op.Result(&made); err != nil {
 		return err
 	}
-	return p.line(made, "%s", made.Message)
+	return p.Line(made, "%s", made.Message)
 }
 
 // write is operate for a PUT or PATCH of a resource, which it reads again at
@@ -311,13 +310,13 @@ func operationError(err error, op *armclient.Operation, address string) error {
 
 // stepTeller prints each step of an operation once it begins, with what it
 // took once it ends.
-func stepTeller(env *Env) func(*armclient.Operation) {
+func stepTeller(env *command.Env) func(*armclient.Operation) {
 	begun, ended := map[int]string{}, map[int]bool{}
 	return func(op *armclient.Operation) {
 		for i, s := range op.Steps {
 			if begun[i] != s.Name+s.Message && s.EndedAt.IsZero() {
 				begun[i] = s.Name + s.Message
-				fmt.Fprintf(env.Stderr, "%s%s …\n", s.Name, prefixed(": ", s.Message))
+				fmt.Fprintf(env.Stderr, "%s%s …\n", s.Name, command.Prefixed(": ", s.Message))
 			}
 			if !s.EndedAt.IsZero() && !ended[i] {
 				ended[i] = true
@@ -325,13 +324,6 @@ func stepTeller(env *Env) func(*armclient.Operation) {
 			}
 		}
 	}
-}
-
-func prefixed(prefix, s string) string {
-	if s == "" {
-		return ""
-	}
-	return prefix + s
 }
 
 // queryOf makes the query of a path.

@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"fmt"
@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
@@ -22,7 +24,8 @@ type pastIdentity struct {
 	Certificate string    `json:"certificate"` // PEM
 }
 
-func newIdentityHistory(env *Env) *cobra.Command {
+// NewIdentityHistory makes the command synod identity history.
+func NewIdentityHistory(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "history NETWORK",
 		Short: "List all identities of a managed network, oldest first",
@@ -35,9 +38,9 @@ recovered service (synod recovery open --previous-identity).
 The identity service could return the certificates of another network: compare
 the fingerprints with a trusted source.`,
 		Example: "  synod identity history bank --out identities.pem",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n := newControl(env, c)
 	out := c.Flags().String("out", "", "write all certificates to this file, PEM")
 	previous := c.Flags().String("previous", "", "write the previous certificate to this file, PEM")
@@ -58,7 +61,7 @@ the fingerprints with a trusted source.`,
 		var rows [][]string
 		var pems strings.Builder
 		for _, id := range append(answer.Previous, model.Identity{Certificate: answer.Certificate}) {
-			sum, err := fingerprint([]byte(id.Certificate))
+			sum, err := pemfile.Fingerprint([]byte(id.Certificate))
 			if err != nil {
 				return err
 			}
@@ -75,16 +78,16 @@ the fingerprints with a trusted source.`,
 			if last == 0 {
 				return fmt.Errorf("network %s has no previous identity", argv[0])
 			}
-			if err := writeFile(*previous, []byte(all[last-1].Certificate)); err != nil {
+			if err := command.WriteFile(*previous, []byte(all[last-1].Certificate)); err != nil {
 				return err
 			}
 		}
 		if *out != "" {
-			if err := writeFile(*out, []byte(pems.String())); err != nil {
+			if err := command.WriteFile(*out, []byte(pems.String())); err != nil {
 				return err
 			}
 		}
-		return p.table(all, []string{"fingerprint", "from", "until"}, rows)
+		return p.Table(all, []string{"fingerprint", "from", "until"}, rows)
 	}
 	return c
 }

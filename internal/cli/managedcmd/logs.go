@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 )
 
@@ -49,7 +50,8 @@ func (l logLine) String() string {
 	return l.Time.Local().Format("15:04:05.000") + " " + strconv.Itoa(l.Node) + " " + l.Level + printable
 }
 
-func newLogs(env *Env) *cobra.Command {
+// NewLogs makes the command synod logs.
+func NewLogs(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "logs [NAME]",
 		Short: "Show or follow the logs of a network's nodes",
@@ -57,9 +59,9 @@ func newLogs(env *Env) *cobra.Command {
 tag and text. Logs contain no private data. With -o json, each line is a JSON
 object.`,
 		Example: "  synod logs bank --level fail\n  synod logs bank --follow --node 0",
-		Args:    args(cobra.MaximumNArgs(1)),
+		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	f := c.Flags()
 	timeout := f.Lookup("timeout")
@@ -90,10 +92,10 @@ object.`,
 				return err
 			}
 			for _, l := range page.Value {
-				if p.format == formatJSON {
-					err = p.jsonLine(l)
+				if p.WantsJSON() {
+					err = p.JSONLine(l)
 				} else {
-					_, err = fmt.Fprintln(p.out, l)
+					_, err = fmt.Fprintln(p.Out, l)
 				}
 				if err != nil {
 					return err

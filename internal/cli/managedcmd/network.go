@@ -1,11 +1,14 @@
-package cli
+package managedcmd
 
 import (
 	"github.com/spf13/cobra"
+
+	"synod/internal/cli/command"
 )
 
-func newNetwork(env *Env) *cobra.Command {
-	return newGroup("network", "Networks of a managed service: create, show, change, delete",
+// NewNetwork makes the command synod network.
+func NewNetwork(env *command.Env) *cobra.Command {
+	return command.NewGroup("network", "Networks of a managed service: create, show, change, delete",
 		newNetworkCreate(env), newNetworkUp(env), newNetworkShow(env), newNetworkList(env), newNetworkUpdate(env), newNetworkDelete(env),
 		newNetworkWait(env), newNetworkHealth(env), newNetworkEvents(env), newNetworkMetrics(env), newNetworkNodes(env), newNetworkRecover(env), newNetworkInvite(env), newNetworkCheckName(env))
 }

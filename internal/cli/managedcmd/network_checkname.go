@@ -1,21 +1,22 @@
-package cli
+package managedcmd
 
 import (
 	"net/http"
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 )
 
-func newNetworkCheckName(env *Env) *cobra.Command {
+func newNetworkCheckName(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "check-name NAME",
 		Short:   "Check that a network name is valid and available",
 		Example: "  synod network check-name bank",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n := newControl(env, c)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		ctx, cl, done, err := n.dial(cmd.Context())
@@ -36,9 +37,9 @@ func newNetworkCheckName(env *Env) *cobra.Command {
 			return err
 		}
 		if answer.Available {
-			return p.line(answer, "%s is available", argv[0])
+			return p.Line(answer, "%s is available", argv[0])
 		}
-		return p.line(answer, "%s: %s", argv[0], answer.Message)
+		return p.Line(answer, "%s: %s", argv[0], answer.Message)
 	}
 	return c
 }

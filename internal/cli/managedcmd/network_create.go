@@ -1,6 +1,7 @@
-package cli
+package managedcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -9,10 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 )
 
-func newNetworkCreate(env *Env) *cobra.Command {
+func newNetworkCreate(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create [NAME]",
 		Short: "Create a network",
@@ -29,7 +31,7 @@ API: location, tags, properties. Options override the file.
 ` + azSpellings,
 		Example: "  synod network create bank --members '{certificate:member0_cert.pem,identifier:member0,encryption-key:member0_enc_pubk.pem}' --node-count 3\n  synod network create bank --file network.yaml --no-wait",
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	f := c.Flags()
 	file := f.StringP("file", "f", "", "file with the request, JSON or YAML")
@@ -40,7 +42,7 @@ API: location, tags, properties. Options override the file.
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		rest := w.takeWords(argv, members)
 		if len(rest) > 1 {
-			return usagef(cmd, "more than one name: %s", strings.Join(rest, " "))
+			return command.Usagef(cmd, "more than one name: %s", strings.Join(rest, " "))
 		}
 		path, err := name.path(cmd, rest)
 		if err != nil {
@@ -67,7 +69,7 @@ API: location, tags, properties. Options override the file.
 			}
 			body.Properties.Constitution = string(text)
 		}
-		body.Location = orDefault(body.Location, defaultLocation)
+		body.Location = cmp.Or(body.Location, defaultLocation)
 		ctx, cl, done, err := n.dial(cmd.Context())
 		if err != nil {
 			return err
@@ -80,7 +82,7 @@ API: location, tags, properties. Options override the file.
 		if err := n.write(ctx, cl, armclient.Call{Method: http.MethodPut, Path: path, In: body}, *noWait, &made); err != nil {
 			return err
 		}
-		return p.line(made, "%s: %s%s", made.Name, made.Properties.state(), prefixed(" at ", made.Properties.AppURI))
+		return p.Line(made, "%s: %s%s", made.Name, made.Properties.state(), command.Prefixed(" at ", made.Properties.AppURI))
 	}
 	return c
 }

@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"net/http"
@@ -6,10 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 )
 
-func newNetworkDelete(env *Env) *cobra.Command {
+func newNetworkDelete(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "delete [NAME]",
 		Short: "Delete a network and its nodes' data",
@@ -18,9 +19,9 @@ network's name must be typed on standard input.
 
 ` + azSpellings,
 		Example: "  synod network delete bank --yes",
-		Args:    args(cobra.MaximumNArgs(1)),
+		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
@@ -47,7 +48,7 @@ network's name must be typed on standard input.
 		if *noWait {
 			verb = "is being deleted"
 		}
-		return p.line(map[string]string{"name": short, "state": verb}, "%s: %s", short, verb)
+		return p.Line(map[string]string{"name": short, "state": verb}, "%s: %s", short, verb)
 	}
 	return c
 }

@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
@@ -24,16 +25,16 @@ type event struct {
 
 const kindIncident = "incident"
 
-func newNetworkEvents(env *Env) *cobra.Command {
+func newNetworkEvents(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "events [NAME]",
 		Short: "List the events of a network: operations and lost nodes",
 		Long: `Lists the operations on a network with their callers, and its incidents: lost
 nodes with time and reason, the repair, and when writes worked again.`,
 		Example: "  synod network events bank",
-		Args:    args(cobra.MaximumNArgs(1)),
+		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	_, name := newNetworkControl(env, c)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		ctx, cl, path, done, err := name.dialAt(cmd, argv)
@@ -55,7 +56,7 @@ nodes with time and reason, the repair, and when writes worked again.`,
 			return err
 		}
 		slices.SortStableFunc(events, func(a, b event) int { return a.StartTime.Compare(b.StartTime) })
-		return printList(p, events, []string{"began", "what", "state", "took", "who", "operation"}, func(e event) []string {
+		return command.PrintList(p, events, []string{"began", "what", "state", "took", "who", "operation"}, func(e event) []string {
 			last := e.Name
 			if e.Incident != nil {
 				last = incidentText(*e.Incident)

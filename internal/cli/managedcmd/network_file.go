@@ -1,7 +1,8 @@
-package cli
+package managedcmd
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,18 +15,20 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 )
 
 // yamlValuesMax bounds the values of a YAML file, with those that its aliases repeat.
 const yamlValuesMax = 10_000
 
 // readRequest reads a network from JSON or YAML with the API's names.
-func readRequest(env *Env, file string, out *networkResource) error {
-	text, err := readText(env, file)
+func readRequest(env *command.Env, file string, out *networkResource) error {
+	text, err := command.ReadText(env, file)
 	if err != nil {
 		return err
 	}
-	return textfile.Named(inputName(file), parseRequest(text, out))
+	return textfile.Named(command.InputName(file), parseRequest(text, out))
 }
 
 // reportedKeys are in a network that was saved from the API or by Azure's tools. They set nothing.
@@ -59,11 +62,11 @@ func parseRequest(text []byte, out *networkResource) (err error) {
 			reflect.String: "text in quotes", reflect.Int: "a whole number without quotes or leading zeros",
 			reflect.Bool: "true or false", reflect.Slice: "a list",
 		}[wrong.Type.Kind()]
-		return fmt.Errorf("%s: found %s, want %s", orDefault(wrong.Field, "the request"), wrong.Value, orDefault(want, "keys with values"))
+		return fmt.Errorf("%s: found %s, want %s", cmp.Or(wrong.Field, "the request"), wrong.Value, cmp.Or(want, "keys with values"))
 	}
 	for i := 0; err == nil && i < len(out.Properties.Members); i++ {
 		if m := &out.Properties.Members[i]; strings.Count(m.Certificate, "-----BEGIN ") > 1 {
-			m.Certificate, err = memberLeafOf([]byte(m.Certificate))
+			m.Certificate, err = pemfile.MemberLeaf([]byte(m.Certificate))
 		}
 	}
 	return err

@@ -1,28 +1,19 @@
-package cli
+package managedcmd
 
 import (
-	"crypto/sha256"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"fmt"
-	"io"
-	"net"
-	"os"
-	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
-	"time"
 
-	"synod/internal/store/tables"
+	"synod/internal/cli/pemfile"
 )
 
 // A member's private key is not sent, and not shown, where its certificate should be.
 func TestPrivateKeyInArgument(t *testing.T) {
 	const key = "-----BEGIN PRIVATE KEY-----\nMIG2AgEAMBAGByqGSM49AgEGBSuBBAAiBIGeMIGbAgEBBDBA\n-----END PRIVATE KEY-----\n"
 	for _, text := range []string{key, "Bag Attributes\n" + strings.ReplaceAll(key, "\n", "\r\n"), strings.ReplaceAll(key, "\n", " ")} {
-		if got, err := readPEM(text, memberLeafOf); err == nil || strings.Contains(err.Error(), "MIG") || !strings.Contains(err.Error(), "private key") {
+		if got, err := readPEM(text, pemfile.MemberLeaf); err == nil || strings.Contains(err.Error(), "MIG") || !strings.Contains(err.Error(), "private key") {
 			t.Errorf("%q: got %q, %v; want a refusal without the key", text, got, err)
 		}
 	}
@@ -56,46 +47,6 @@ func TestNetworkFileIsReadAsTyped(t *testing.T) {
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%s:\n got %s\nwant %s", text, got, want)
-		}
-	}
-}
-
-func TestClaimFileIsStreamed(t *testing.T) {
-	content, file := make([]byte, 32<<20), filepath.Join(t.TempDir(), "image")
-	if err := os.WriteFile(file, content, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	got, err := claims(nil, "", file, "")
-	runtime.ReadMemStats(&after)
-	if want := sha256.Sum256(content); err != nil || *got != want {
-		t.Errorf("got %x, %v; want %x", got, err, want)
-	}
-	if used := after.TotalAlloc - before.TotalAlloc; used >= 32<<20 {
-		t.Errorf("got %d bytes of memory, want less than the file's size", used)
-	}
-}
-
-func TestSizeOfAProposalIsCheckedFirst(t *testing.T) {
-	if err := checkProposal(io.Discard, "big.json", make([]byte, tables.ProposalSizeMax+1)); err == nil || !strings.Contains(err.Error(), "big.json is too large") {
-		t.Errorf("got %v, want the message about size", err)
-	}
-}
-
-func TestTLSErrorsNameTheirCause(t *testing.T) {
-	now := time.Now()
-	for want, dates := range map[string][2]time.Duration{
-		"has expired: it was valid until": {-2 * time.Hour, -time.Hour},
-		"is not valid yet":                {time.Hour, 2 * time.Hour},
-		`another name than "localhost": use one of its names in the address, ["node0" "127.0.0.1"]`: {-time.Hour, time.Hour},
-	} {
-		cert := &x509.Certificate{
-			Raw: []byte{1}, NotBefore: now.Add(dates[0]), NotAfter: now.Add(dates[1]), DNSNames: []string{"node0"}, IPAddresses: []net.IP{{127, 0, 0, 1}},
-		}
-		_, err := cert.Verify(x509.VerifyOptions{DNSName: "localhost", Roots: x509.NewCertPool()})
-		if got := hintOf(&tls.CertificateVerificationError{Err: err}); !strings.Contains(got, want) {
-			t.Errorf("%v: got %q, want %q", err, got, want)
 		}
 	}
 }

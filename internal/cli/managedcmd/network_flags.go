@@ -1,12 +1,14 @@
-package cli
+package managedcmd
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/model"
 )
 
@@ -58,7 +60,7 @@ func (w *networkFlags) takeWords(argv []string, members *[]string) (rest []strin
 // apply changes a request to what the flags say.
 func (w *networkFlags) apply(c *cobra.Command, body *networkResource) error {
 	p := &body.Properties
-	body.Location = orDefault(w.location, body.Location)
+	body.Location = cmp.Or(w.location, body.Location)
 	for _, d := range w.deployment {
 		key, value, _ := strings.Cut(d, "=")
 		switch key {
@@ -67,7 +69,7 @@ func (w *networkFlags) apply(c *cobra.Command, body *networkResource) error {
 		case "language-runtime":
 			w.runtime = value
 		default:
-			return usagef(c, "--deployment-type: want app-source-uri=… or language-runtime=…")
+			return command.Usagef(c, "--deployment-type: want app-source-uri=… or language-runtime=…")
 		}
 	}
 	if c.Flags().Changed("app-type") {
@@ -77,13 +79,13 @@ func (w *networkFlags) apply(c *cobra.Command, body *networkResource) error {
 		if p.DeploymentType == nil {
 			p.DeploymentType = &deploymentType{}
 		}
-		p.DeploymentType.AppSourceURI = orDefault(w.appType, p.DeploymentType.AppSourceURI)
-		p.DeploymentType.LanguageRuntime = orDefault(w.runtime, p.DeploymentType.LanguageRuntime)
+		p.DeploymentType.AppSourceURI = cmp.Or(w.appType, p.DeploymentType.AppSourceURI)
+		p.DeploymentType.LanguageRuntime = cmp.Or(w.runtime, p.DeploymentType.LanguageRuntime)
 	}
 	for _, tag := range w.tags {
 		key, value, ok := strings.Cut(tag, "=")
 		if !ok || key == "" {
-			return usagef(c, "--tags: want NAME=VALUE, not %q", tag)
+			return command.Usagef(c, "--tags: want NAME=VALUE, not %q", tag)
 		}
 		if body.Tags == nil {
 			body.Tags = map[string]string{}
@@ -102,8 +104,8 @@ func (w *networkFlags) apply(c *cobra.Command, body *networkResource) error {
 	if len(w.zones) > 0 {
 		p.Zones = w.zones
 	}
-	p.Release = orDefault(w.release, p.Release)
-	p.UpgradeStrategy = orDefault(w.strategy, p.UpgradeStrategy)
+	p.Release = cmp.Or(w.release, p.Release)
+	p.UpgradeStrategy = cmp.Or(w.strategy, p.UpgradeStrategy)
 	if c.Flags().Changed("delete-protection") {
 		p.DeleteProtection = &w.deleteProtection
 	}

@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"net/http"
@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 )
 
@@ -19,7 +20,7 @@ type invitation struct {
 	Link      string    `json:"link"`
 }
 
-func newNetworkInvite(env *Env) *cobra.Command {
+func newNetworkInvite(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "invite NAME ORGANISATION",
 		Short: "Invite an organisation to a network",
@@ -29,19 +30,19 @@ then added by a proposal, which the portal prepares under Members.
 
 Whoever has the link can accept the invitation: send it on a private way.`,
 		Example: "  synod network invite bank Contoso\n  synod network invite bank \"Audit Ltd\" --role reader --days 30",
-		Args:    args(cobra.ExactArgs(2)),
+		Args:    command.Args(cobra.ExactArgs(2)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	_, name := newNetworkControl(env, c)
 	role := c.Flags().String("role", "member", "member (votes) or reader (follows what members do)")
 	days := c.Flags().Int("days", 7, "number of days for which the link is valid, up to 30")
 	noShare := c.Flags().Bool("no-share", false, "the member holds no recovery share")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		if *role != "member" && *role != "reader" {
-			return usagef(cmd, "invalid role %q: use member or reader", *role)
+			return command.Usagef(cmd, "invalid role %q: use member or reader", *role)
 		}
 		if *days < 1 || *days > 30 {
-			return usagef(cmd, "invalid number of days %d: use 1 to 30", *days)
+			return command.Usagef(cmd, "invalid number of days %d: use 1 to 30", *days)
 		}
 		ctx, cl, path, done, err := name.dialAt(cmd, argv[:1])
 		if err != nil {
@@ -53,7 +54,7 @@ Whoever has the link can accept the invitation: send it on a private way.`,
 		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: path + "/invitations", In: body}, &i); err != nil {
 			return err
 		}
-		return p.line(i, "%s\nvalid until %s, for one use", i.Link, i.ExpiresAt.Local().Format("2006-01-02 15:04"))
+		return p.Line(i, "%s\nvalid until %s, for one use", i.Link, i.ExpiresAt.Local().Format("2006-01-02 15:04"))
 	}
 	return c
 }

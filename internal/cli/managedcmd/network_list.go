@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"fmt"
@@ -6,18 +6,19 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 )
 
-func newNetworkList(env *Env) *cobra.Command {
+func newNetworkList(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "list",
 		Short:   "List the networks of a subscription, or of a resource group",
 		Long:    "Lists networks.\n\n" + azSpellings,
 		Example: "  synod network list\n  synod network list -g default -o json",
-		Args:    args(cobra.NoArgs),
+		Args:    command.Args(cobra.NoArgs),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n := newControl(env, c)
 	c.Flags().StringVarP(&n.group, "resource-group", "g", "", "only those of this resource group")
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -38,7 +39,7 @@ func newNetworkList(env *Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return printList(p, nets, []string{"name", "group", "state", "nodes", "address"}, func(net networkResource) []string {
+		return command.PrintList(p, nets, []string{"name", "group", "state", "nodes", "address"}, func(net networkResource) []string {
 			props := &net.Properties
 			return []string{net.Name, groupOf(net.ID), props.state(), fmt.Sprintf("%d/%d", props.healthyNodes(), props.NodeCount), props.AppURI}
 		})

@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"errors"
@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/leak"
 )
 
@@ -17,7 +19,7 @@ func readMembers(c *cobra.Command, values []string) ([]memberResource, error) {
 	for _, text := range values {
 		v, err := parseShorthand(text)
 		if err != nil {
-			return nil, usagef(c, "--members: %w", err)
+			return nil, command.Usagef(c, "--members: %w", err)
 		}
 		list, ok := v.([]any)
 		if !ok {
@@ -26,7 +28,7 @@ func readMembers(c *cobra.Command, values []string) ([]memberResource, error) {
 		for _, one := range list {
 			m, err := readMember(one)
 			if err != nil {
-				return nil, usagef(c, "--members: %w", err)
+				return nil, command.Usagef(c, "--members: %w", err)
 			}
 			members = append(members, m)
 		}
@@ -52,9 +54,9 @@ func readMember(v any) (memberResource, error) {
 		var err error
 		switch key {
 		case "certificate":
-			m.Certificate, err = readPEM(text, memberLeafOf)
+			m.Certificate, err = readPEM(text, pemfile.MemberLeaf)
 		case "encryption-key", "encryptionkey":
-			m.EncryptionKey, err = readPEM(text, encryptionKeyOf)
+			m.EncryptionKey, err = readPEM(text, pemfile.EncryptionKey)
 		case "identifier", "group":
 			tags[key] = text
 		default:
@@ -78,5 +80,5 @@ func readPEM(s string, part func([]byte) (string, error)) (string, error) {
 	if err := leak.Check("the text", []byte(s)); err != nil { // else it would be shown as a file's name
 		return "", err
 	}
-	return readWith(s, part)
+	return pemfile.Read(s, part)
 }

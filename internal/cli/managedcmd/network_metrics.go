@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"fmt"
@@ -11,11 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
 
-func newNetworkMetrics(env *Env) *cobra.Command {
+func newNetworkMetrics(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "metrics [NAME]",
 		Short: "Show the recorded metrics of a network",
@@ -24,9 +25,9 @@ server keeps for 30 days, and events that explain changes. With -o json, the
 answer has the series of the network and of each node: at most 600 values each,
 null where nothing was recorded.`,
 		Example: "  synod network metrics bank --range 24h\n  synod network metrics bank --range 7d -o json",
-		Args:    args(cobra.MaximumNArgs(1)),
+		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	_, name := newNetworkControl(env, c)
 	period := c.Flags().String("range", "1h", "how far back, for example 6h or 30d")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
@@ -44,14 +45,14 @@ null where nothing was recorded.`,
 		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path + "/metrics/history" + query}, &r); err != nil {
 			return err
 		}
-		if p.format == formatJSON {
-			return p.json(r)
+		if p.WantsJSON() {
+			return p.JSON(r)
 		}
-		if err := p.table(r, []string{"", "last", "mean", "highest"}, metricRows(r.Network)); err != nil {
+		if err := p.Table(r, []string{"", "last", "mean", "highest"}, metricRows(r.Network)); err != nil {
 			return err
 		}
 		for _, e := range r.Events {
-			if _, err := fmt.Fprintf(p.out, "%s  %s\n", e.At.Local().Format(time.DateTime), e.Text); err != nil {
+			if _, err := fmt.Fprintf(p.Out, "%s  %s\n", e.At.Local().Format(time.DateTime), e.Text); err != nil {
 				return err
 			}
 		}

@@ -1,6 +1,7 @@
-package cli
+package managedcmd
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -11,44 +12,45 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
 
-func newNetworkNodes(env *Env) *cobra.Command {
+func newNetworkNodes(env *command.Env) *cobra.Command {
 	c := newNodesList(env)
 	c.AddCommand(newNodesReplace(env))
 	return c
 }
 
-func newNodesList(env *Env) *cobra.Command {
+func newNodesList(env *command.Env) *cobra.Command {
 	return newNetworkView(env, &cobra.Command{
 		Use:     "nodes [NAME]",
 		Short:   "List the nodes of a network",
 		Long:    "Lists the nodes with their last known state: their role, health with its reason, last transaction and zone.",
 		Example: "  synod network nodes bank",
-		Args:    args(cobra.MaximumNArgs(1)),
-	}, func(p *printer, net *networkResource) error {
-		return printList(p, net.Properties.Nodes, []string{"node", "id", "role", "health", "last", "zone", "address"}, func(node model.NodeStatus) []string {
+		Args:    command.Args(cobra.MaximumNArgs(1)),
+	}, func(p *command.Printer, net *networkResource) error {
+		return command.PrintList(p, net.Properties.Nodes, []string{"node", "id", "role", "health", "last", "zone", "address"}, func(node model.NodeStatus) []string {
 			why, _, _ := strings.Cut(node.Reason, ";") // synod network health has all of it
 			return []string{
-				strconv.Itoa(node.Ordinal), short(node.NodeID), node.Role, node.Health + prefixed(": ", why),
+				strconv.Itoa(node.Ordinal), command.ShortID(node.NodeID), node.Role, node.Health + command.Prefixed(": ", why),
 				fmt.Sprintf("%d.%d", node.View, node.Seqno), node.Zone, node.Address,
 			}
 		})
 	})
 }
 
-func newNodesReplace(env *Env) *cobra.Command {
+func newNodesReplace(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "replace NAME NODE",
 		Short: "Replace a node with a new one",
 		Long: `Adds a new node, waits until it votes, then retires the old one. NODE is its
 number in the list. Failed nodes are replaced automatically.`,
 		Example: "  synod network nodes replace bank 2",
-		Args:    args(cobra.ExactArgs(2)),
+		Args:    command.Args(cobra.ExactArgs(2)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
@@ -57,7 +59,7 @@ number in the list. Failed nodes are replaced automatically.`,
 			return err
 		}
 		if _, err := strconv.ParseUint(argv[1], 10, 31); err != nil {
-			return usagef(cmd, "invalid node %q: want a number from `synod network nodes`", argv[1])
+			return command.Usagef(cmd, "invalid node %q: want a number from `synod network nodes`", argv[1])
 		}
 		ctx, cl, done, err := n.dial(cmd.Context())
 		if err != nil {
@@ -71,20 +73,20 @@ number in the list. Failed nodes are replaced automatically.`,
 		if *noWait {
 			verb = "is being replaced"
 		}
-		return p.line(map[string]string{"node": argv[1], "state": verb}, "node %s: %s", argv[1], verb)
+		return p.Line(map[string]string{"node": argv[1], "state": verb}, "node %s: %s", argv[1], verb)
 	}
 	return c
 }
 
-func newNetworkHealth(env *Env) *cobra.Command {
+func newNetworkHealth(env *command.Env) *cobra.Command {
 	return newNetworkView(env, &cobra.Command{
 		Use:   "health [NAME]",
 		Short: "Show the health of a network and its nodes",
 		Long: `Prints each condition with its reason, and each node that is not healthy. Exit
 code 1: someone must act.`,
 		Example: "  synod network health bank",
-		Args:    args(cobra.MaximumNArgs(1)),
-	}, func(p *printer, net *networkResource) error {
+		Args:    command.Args(cobra.MaximumNArgs(1)),
+	}, func(p *command.Printer, net *networkResource) error {
 		props := &net.Properties
 		var wrong []string
 		for _, cond := range props.Conditions {
@@ -94,8 +96,8 @@ code 1: someone must act.`,
 			}
 		}
 		var err error
-		if p.format == formatJSON {
-			err = p.json(struct {
+		if p.WantsJSON() {
+			err = p.JSON(struct {
 				Healthy    bool               `json:"healthy"`
 				Conditions []model.Condition  `json:"conditions"`
 				Nodes      []model.NodeStatus `json:"nodes"`
@@ -113,15 +115,15 @@ code 1: someone must act.`,
 	})
 }
 
-func printHealth(p *printer, net *networkResource) error {
+func printHealth(p *command.Printer, net *networkResource) error {
 	rows := [][]string{}
 	for _, cond := range net.Properties.Conditions {
-		rows = append(rows, []string{cond.Type, cond.Status, cond.Since.Local().Format(time.DateTime), orDefault(cond.Message, cond.Reason)})
+		rows = append(rows, []string{cond.Type, cond.Status, cond.Since.Local().Format(time.DateTime), cmp.Or(cond.Message, cond.Reason)})
 	}
 	for _, node := range net.Properties.Nodes {
 		if node.Health != model.HealthOk {
 			rows = append(rows, []string{fmt.Sprintf("node %d", node.Ordinal), node.Health, "", node.Reason})
 		}
 	}
-	return p.table(nil, []string{"what", "state", "since", "why"}, rows)
+	return p.Table(nil, []string{"what", "state", "since", "why"}, rows)
 }

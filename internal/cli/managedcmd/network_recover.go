@@ -1,6 +1,7 @@
-package cli
+package managedcmd
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
@@ -25,7 +27,7 @@ type recovered struct {
 	Address   string             `json:"address,omitempty"`
 }
 
-func newNetworkRecover(env *Env) *cobra.Command {
+func newNetworkRecover(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "recover [NAME]",
 		Short: "Recover a network that lost the majority of its nodes",
@@ -44,9 +46,9 @@ a majority can return, wait for it: the network then keeps its identity.
 
 Without --yes, the network's name must be typed on standard input.`,
 		Example: "  synod network recover bank\n  synod network recover bank --yes --no-wait",
-		Args:    args(cobra.MaximumNArgs(1)),
+		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	_, name := newNetworkControl(env, c)
 	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
 	noWait := c.Flags().Bool("no-wait", false, "do not wait until the service is open")
@@ -63,7 +65,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		r := recovered{Name: net.Name, State: "unchanged", Lost: []model.NodeStatus{}, Address: net.Properties.AppURI}
 		reason := net.Properties.condition(model.ConditionAvailable).Reason
 		if slices.Contains([]string{"Serving", "Endpoint", "ServiceOpening"}, reason) {
-			return p.line(r, "%s has the majority of its nodes: no recovery is needed", net.Name)
+			return p.Line(r, "%s has the majority of its nodes: no recovery is needed", net.Name)
 		}
 		for _, node := range net.Properties.Nodes {
 			if node.Role != model.RoleRetired && node.Health != model.HealthOk {
@@ -91,7 +93,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		}
 		r.State, r.Operation = "recovering", operationName(a.Operation)
 		if *noWait {
-			return p.line(r, "%s: is being recovered, as operation %s", net.Name, r.Operation)
+			return p.Line(r, "%s: is being recovered, as operation %s", net.Name, r.Operation)
 		}
 		op, err := cl.Wait(ctx, a.Operation, tellMembers(env, &net, sameServer(cmd)))
 		if err != nil {
@@ -103,7 +105,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		}
 		if result.Message != "" {
 			r.State = "unchanged"
-			return p.line(r, "%s: %s", net.Name, result.Message)
+			return p.Line(r, "%s: %s", net.Name, result.Message)
 		}
 		r.State = "recovered"
 		before := net.Properties.ServiceCertificate
@@ -111,9 +113,9 @@ Without --yes, the network's name must be typed on standard input.`,
 			return err
 		}
 		if !already && sameService(before, net.Properties.ServiceCertificate) {
-			return p.line(r, "%s: recovered at %s, with its previous identity", net.Name, r.Address)
+			return p.Line(r, "%s: recovered at %s, with its previous identity", net.Name, r.Address)
 		}
-		return p.line(r, "%s: recovered at %s\nClients need its new identity: synod identity get --url %s --out service_cert.pem", net.Name, r.Address, r.Address)
+		return p.Line(r, "%s: recovered at %s\nClients need its new identity: synod identity get --url %s --out service_cert.pem", net.Name, r.Address, r.Address)
 	}
 	return c
 }
@@ -129,9 +131,9 @@ func sameService(a, b string) bool {
 // explainRecovery says what is lost, and what will happen.
 func explainRecovery(w io.Writer, net *networkResource, lost []model.NodeStatus) {
 	cond := net.Properties.condition(model.ConditionAvailable)
-	fmt.Fprintf(w, "%s does not serve: %s.\n", net.Name, orDefault(cond.Message, cond.Reason))
+	fmt.Fprintf(w, "%s does not serve: %s.\n", net.Name, cmp.Or(cond.Message, cond.Reason))
 	for _, node := range lost {
-		fmt.Fprintf(w, "  node %d%s\n", node.Ordinal, prefixed(": ", node.Reason))
+		fmt.Fprintf(w, "  node %d%s\n", node.Ordinal, command.Prefixed(": ", node.Reason))
 	}
 	fmt.Fprintln(w, "A recovery abandons these nodes and stops the others. The service restarts from the longest ledger, with a new identity.")
 	fmt.Fprintln(w, model.RecoveryWarning)
@@ -152,7 +154,7 @@ func holders(net *networkResource) (count int) {
 
 // tellMembers is stepTeller, and says what members are to do once it is their turn.
 // server is how the managed service is named on the command line.
-func tellMembers(env *Env, net *networkResource, server string) func(*armclient.Operation) {
+func tellMembers(env *command.Env, net *networkResource, server string) func(*armclient.Operation) {
 	tell, told := stepTeller(env), false
 	return func(op *armclient.Operation) {
 		tell(op)
@@ -185,7 +187,7 @@ func sameServer(cmd *cobra.Command) (text string) {
 }
 
 // confirm has somebody type a name.
-func confirm(env *Env, question, name, undone string) error {
+func confirm(env *command.Env, question, name, undone string) error {
 	fmt.Fprint(env.Stderr, question)
 	line := make([]byte, 256)
 	n, err := env.Stdin.Read(line)

@@ -1,25 +1,27 @@
-package cli
+package managedcmd
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
 
-func newNetworkShow(env *Env) *cobra.Command {
+func newNetworkShow(env *command.Env) *cobra.Command {
 	return newNetworkView(env, &cobra.Command{
 		Use:     "show [NAME]",
 		Short:   "Show a network",
 		Long:    "Shows a network: state, addresses, nodes, and actions that someone must take.\n\n" + azSpellings,
 		Example: "  synod network show bank\n  synod network show bank -o json",
-		Args:    args(cobra.MaximumNArgs(1)),
-	}, func(p *printer, net *networkResource) error {
-		if p.format == formatJSON {
-			return p.json(net)
+		Args:    command.Args(cobra.MaximumNArgs(1)),
+	}, func(p *command.Printer, net *networkResource) error {
+		if p.WantsJSON() {
+			return p.JSON(net)
 		}
 		printNetwork(p, net)
 		return nil
@@ -28,8 +30,8 @@ func newNetworkShow(env *Env) *cobra.Command {
 
 // newNetworkView completes a command that shows something of one network: it adds the
 // flags of the output and those that name the network, and has show print it.
-func newNetworkView(env *Env, c *cobra.Command, show func(p *printer, net *networkResource) error) *cobra.Command {
-	p := newPrinter(env, c)
+func newNetworkView(env *command.Env, c *cobra.Command, show func(p *command.Printer, net *networkResource) error) *cobra.Command {
+	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		net, err := getNetwork(cmd, n, name, argv)
@@ -57,9 +59,9 @@ func getNetwork(cmd *cobra.Command, n *control, name *networkName, argv []string
 	return net, err
 }
 
-func printNetwork(p *printer, net *networkResource) {
+func printNetwork(p *command.Printer, net *networkResource) {
 	props := &net.Properties
-	fmt.Fprintf(p.out, "%s: %s\n", net.Name, props.state())
+	fmt.Fprintf(p.Out, "%s: %s\n", net.Name, props.state())
 	for _, row := range [][2]string{
 		{"address", props.AppURI},
 		{"identity", props.IdentityURI},
@@ -67,21 +69,21 @@ func printNetwork(p *printer, net *networkResource) {
 		{"location", net.Location},
 	} {
 		if row[1] != "" {
-			fmt.Fprintf(p.out, "  %-9s %s\n", row[0], row[1])
+			fmt.Fprintf(p.Out, "  %-9s %s\n", row[0], row[1])
 		}
 	}
-	fmt.Fprintf(p.out, "  %-9s %d of %d healthy\n", "nodes", props.healthyNodes(), props.NodeCount)
+	fmt.Fprintf(p.Out, "  %-9s %d of %d healthy\n", "nodes", props.healthyNodes(), props.NodeCount)
 	if well, wanted := props.healthyReaders(); well+wanted > 0 {
-		fmt.Fprintf(p.out, "  %-9s %d of %d healthy%s\n", "readers", well, wanted, prefixed(", at ", props.ReadersURI))
+		fmt.Fprintf(p.Out, "  %-9s %d of %d healthy%s\n", "readers", well, wanted, command.Prefixed(", at ", props.ReadersURI))
 	}
 	printConditions(p, props.Conditions)
 }
 
 // printConditions prints what is not as it should be.
-func printConditions(p *printer, conditions []model.Condition) {
+func printConditions(p *command.Printer, conditions []model.Condition) {
 	for _, cond := range conditions {
 		if severityOf(cond) != model.SeverityOk {
-			fmt.Fprintf(p.out, "  %s: %s\n", cond.Type, orDefault(cond.Message, cond.Reason))
+			fmt.Fprintf(p.Out, "  %s: %s\n", cond.Type, cmp.Or(cond.Message, cond.Reason))
 		}
 	}
 }

@@ -1,9 +1,10 @@
-package cli
+package managedcmd
 
 import (
 	"strings"
 	"testing"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/model"
 )
 
@@ -19,7 +20,7 @@ func TestShownConditions(t *testing.T) {
 			var out strings.Builder
 			net := &networkResource{}
 			net.Properties.Conditions = []model.Condition{{Type: kind, Status: status, Reason: "Word", Message: "what is left to do"}}
-			printNetwork(&printer{out: &out, format: formatTable}, net)
+			printNetwork(&command.Printer{Out: &out}, net)
 			if told := strings.Contains(out.String(), kind+": what is left to do"); told != (status == bad) {
 				t.Errorf("%s is %s: %s", kind, status, out.String())
 			}

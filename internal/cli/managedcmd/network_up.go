@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"context"
@@ -12,13 +12,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 	"synod/internal/store/keyfile"
 )
 
-func newNetworkUp(env *Env) *cobra.Command {
+func newNetworkUp(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "up [NAME]",
 		Short: "Create a network for development, with a member of your own, and open it",
@@ -26,9 +28,9 @@ func newNetworkUp(env *Env) *cobra.Command {
 activates it, and waits until the network is open. The service's certificate is
 written to the same directory. Run the command again to resume after a failure.`,
 		Example: "  synod network up dev",
-		Args:    args(cobra.MaximumNArgs(1)),
+		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	nodes := c.Flags().Int("node-count", 1, "number of nodes: 1, 3, 5, 7 or 9")
 	app := c.Flags().String("app-type", model.AppSample, appTypeHelp)
@@ -41,7 +43,7 @@ written to the same directory. Run the command again to resume after a failure.`
 			return err
 		}
 		if dir := filepath.Base(path); !filepath.IsLocal(dir) {
-			return usagef(cmd, "%q: this system does not allow a directory of that name, which the keys need", dir)
+			return command.Usagef(cmd, "%q: this system does not allow a directory of that name, which the keys need", dir)
 		}
 		warnOfUnknownApp(cmd, *app)
 		up := &networkUp{control: n, path: path, dir: filepath.Base(path)}
@@ -59,7 +61,7 @@ type networkUp struct {
 // upWait bounds the wait for a network to open after its member is active.
 const upWait = time.Minute
 
-func (u *networkUp) run(ctx context.Context, p *printer, nodes int, app string) error {
+func (u *networkUp) run(ctx context.Context, p *command.Printer, nodes int, app string) error {
 	member := filepath.Join(u.dir, "member0")
 	if err := u.keys(member); err != nil {
 		return err
@@ -97,7 +99,7 @@ func (u *networkUp) run(ctx context.Context, p *printer, nodes int, app string) 
 		ServiceCert string `json:"service_cert"`
 		Member      string `json:"member"`
 	}{net.Name, net.Properties.AppURI, serviceCert, member}
-	return p.line(result, "%s is open at %s\n  service certificate %s, member %s\n  curl --cacert %s %s/node/network",
+	return p.Line(result, "%s is open at %s\n  service certificate %s, member %s\n  curl --cacert %s %s/node/network",
 		result.Name, result.URL, serviceCert, member, serviceCert, result.URL)
 }
 
@@ -116,7 +118,7 @@ func (u *networkUp) keys(member string) error {
 
 // open activates the member and waits until the service is open.
 func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *networkResource, member string) error {
-	signer, err := loadSigner(member)
+	signer, err := pemfile.ReadSigner(member)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"net/http"
@@ -6,10 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 )
 
-func newNetworkUpdate(env *Env) *cobra.Command {
+func newNetworkUpdate(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "update [NAME]",
 		Short: "Change a network: its size, tags, schedule, or whether it runs",
@@ -19,7 +20,7 @@ are changed by members' votes: see synod proposal.
 ` + azSpellings,
 		Example: "  synod network update bank --node-count 5\n  synod network update bank --running-state Paused",
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	f := c.Flags()
 	noWait := f.Bool("no-wait", false, "do not wait for the end of the operation")
@@ -28,7 +29,7 @@ are changed by members' votes: see synod proposal.
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		rest := w.takeWords(argv, nil)
 		if len(rest) > 1 {
-			return usagef(cmd, "more than one name: %s", strings.Join(rest, " "))
+			return command.Usagef(cmd, "more than one name: %s", strings.Join(rest, " "))
 		}
 		path, err := name.path(cmd, rest)
 		if err != nil {
@@ -48,7 +49,7 @@ are changed by members' votes: see synod proposal.
 		if err := n.write(ctx, cl, armclient.Call{Method: http.MethodPatch, Path: path, In: patchOf(body)}, *noWait, &net); err != nil {
 			return err
 		}
-		return p.line(net, "%s: %s", net.Name, net.Properties.state())
+		return p.Line(net, "%s: %s", net.Name, net.Properties.state())
 	}
 	return c
 }

@@ -1,6 +1,7 @@
-package cli
+package managedcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,11 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
 
-func newNetworkWait(env *Env) *cobra.Command {
+func newNetworkWait(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "wait [NAME]",
 		Short: "Wait until a network is created, updated, deleted or healthy",
@@ -23,9 +25,9 @@ func newNetworkWait(env *Env) *cobra.Command {
 
 ` + azSpellings,
 		Example: "  synod network wait bank --created\n  synod network wait bank --healthy --timeout 2m",
-		Args:    args(cobra.MaximumNArgs(1)),
+		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	f := c.Flags()
 	f.Lookup("timeout").DefValue, n.timeout = "1h0m0s", time.Hour
@@ -42,7 +44,7 @@ func newNetworkWait(env *Env) *cobra.Command {
 			return err
 		}
 		if !*created && !*updated && !*deleted && !*exists && !*healthy {
-			return usagef(cmd, "no condition to wait for: pass --created, --updated, --deleted, --exists or --healthy")
+			return command.Usagef(cmd, "no condition to wait for: pass --created, --updated, --deleted, --exists or --healthy")
 		}
 		ctx, cl, done, err := n.dial(cmd.Context())
 		if err != nil {
@@ -57,7 +59,7 @@ func newNetworkWait(env *Env) *cobra.Command {
 			props := &net.Properties
 			switch {
 			case gone && *deleted:
-				return p.line(map[string]string{"state": "gone"}, "gone")
+				return p.Line(map[string]string{"state": "gone"}, "gone")
 			case err != nil && !gone:
 				return err
 			case !gone && (*created || *updated) && props.ProvisioningState == model.StateFailed:
@@ -65,10 +67,10 @@ func newNetworkWait(env *Env) *cobra.Command {
 			case !gone && (*exists ||
 				(*created || *updated) && (props.ProvisioningState == model.StateSucceeded || props.ProvisioningState == "") ||
 				*healthy && props.condition(model.ConditionAvailable).Status == "True" && props.healthyNodes() >= props.NodeCount):
-				return p.line(net, "%s: %s", net.Name, props.state())
+				return p.Line(net, "%s: %s", net.Name, props.state())
 			}
 			if err := pause(ctx, time.Duration(*interval)*time.Second); err != nil {
-				return fmt.Errorf("still %s: %w", orDefault(props.state(), "missing"), err)
+				return fmt.Errorf("still %s: %w", cmp.Or(props.state(), "missing"), err)
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
@@ -39,8 +40,9 @@ func took(from, to time.Time) string {
 	return to.Sub(from).Round(time.Millisecond).String()
 }
 
-func newOperation(env *Env) *cobra.Command {
-	return newGroup("operation", "Long-running operations of a managed service: show, wait, cancel",
+// NewOperation makes the command synod operation.
+func NewOperation(env *command.Env) *cobra.Command {
+	return command.NewGroup("operation", "Long-running operations of a managed service: show, wait, cancel",
 		newOperationShow(env), newOperationWait(env), newOperationCancel(env))
 }
 
@@ -49,9 +51,9 @@ func operationPath(name string) string {
 }
 
 // newOperationCommand makes a command that asks about one operation.
-func newOperationCommand(env *Env, use, short, example string, run func(context.Context, *armclient.Client, *printer, string) error) *cobra.Command {
-	c := &cobra.Command{Use: use + " OPERATION", Short: short, Example: "  synod operation " + example, Args: args(cobra.ExactArgs(1))}
-	p := newPrinter(env, c)
+func newOperationCommand(env *command.Env, use, short, example string, run func(context.Context, *armclient.Client, *command.Printer, string) error) *cobra.Command {
+	c := &cobra.Command{Use: use + " OPERATION", Short: short, Example: "  synod operation " + example, Args: command.Args(cobra.ExactArgs(1))}
+	p := command.NewPrinter(env, c)
 	n := newControl(env, c)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		ctx, cl, done, err := n.dial(cmd.Context())
@@ -67,45 +69,45 @@ func newOperationCommand(env *Env, use, short, example string, run func(context.
 // exampleOperation stands for the identifier of an operation in examples.
 const exampleOperation = "0f9619ff-8b86-4011-b42d-00cf4fc964ff"
 
-func newOperationShow(env *Env) *cobra.Command {
+func newOperationShow(env *command.Env) *cobra.Command {
 	return newOperationCommand(env, "show", "Show the progress of an operation", "show "+exampleOperation, showOperation)
 }
 
-func showOperation(ctx context.Context, cl *armclient.Client, p *printer, name string) error {
+func showOperation(ctx context.Context, cl *armclient.Client, p *command.Printer, name string) error {
 	var op operationResource
 	if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: operationPath(name)}, &op); err != nil {
 		return err
 	}
-	if p.format == formatJSON {
-		return p.json(op)
+	if p.WantsJSON() {
+		return p.JSON(op)
 	}
-	fmt.Fprintf(p.out, "%s %s: %s, %s\n", op.Kind, op.ResourceID, op.Status, op.took())
+	fmt.Fprintf(p.Out, "%s %s: %s, %s\n", op.Kind, op.ResourceID, op.Status, op.took())
 	for _, s := range op.Steps {
-		fmt.Fprintf(p.out, "  %-10s %8s  %s%s\n", s.Status, took(s.StartedAt, s.EndedAt), s.Name, prefixed(": ", s.Message))
+		fmt.Fprintf(p.Out, "  %-10s %8s  %s%s\n", s.Status, took(s.StartedAt, s.EndedAt), s.Name, command.Prefixed(": ", s.Message))
 	}
 	if op.Error != nil {
-		fmt.Fprintf(p.out, "  %s\n", op.Error.Error())
+		fmt.Fprintf(p.Out, "  %s\n", op.Error.Error())
 	}
 	return nil
 }
 
-func newOperationWait(env *Env) *cobra.Command {
+func newOperationWait(env *command.Env) *cobra.Command {
 	return newOperationCommand(env, "wait", "Wait for the end of an operation", "wait "+exampleOperation+" --timeout 5m",
-		func(ctx context.Context, cl *armclient.Client, p *printer, name string) error {
+		func(ctx context.Context, cl *armclient.Client, p *command.Printer, name string) error {
 			op, err := cl.Wait(ctx, operationPath(name), stepTeller(env))
 			if err != nil {
 				return operationError(err, op, operationPath(name))
 			}
-			return p.line(op, "%s", op.Status)
+			return p.Line(op, "%s", op.Status)
 		})
 }
 
-func newOperationCancel(env *Env) *cobra.Command {
+func newOperationCancel(env *command.Env) *cobra.Command {
 	return newOperationCommand(env, "cancel", "Cancel an operation", "cancel "+exampleOperation,
-		func(ctx context.Context, cl *armclient.Client, p *printer, name string) error {
+		func(ctx context.Context, cl *armclient.Client, p *command.Printer, name string) error {
 			if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: operationPath(name) + "/cancel"}, nil); err != nil {
 				return err
 			}
-			return p.line(map[string]string{"name": name, "state": "asked to stop"}, "%s: cancelling", name)
+			return p.Line(map[string]string{"name": name, "state": "asked to stop"}, "%s: cancelling", name)
 		})
 }

@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"errors"
@@ -10,11 +10,13 @@ import (
 
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/portal"
 )
 
-func newPortal(env *Env) *cobra.Command {
+// NewPortal makes the command synod portal.
+func NewPortal(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "portal",
 		Short: "Sign in to a managed service's portal, or serve it from this machine",
@@ -25,9 +27,9 @@ forwards only API requests to the managed service. Members who do not trust the
 operator of the service can thus sign with their own copy of the pages. Sign in
 with a token.`,
 		Example: "  synod portal --sign-in\n  synod portal --connect https://synod.example:8400 --server-ca ca.pem",
-		Args:    args(cobra.NoArgs),
+		Args:    command.Args(cobra.NoArgs),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n := newControl(env, c)
 	f := c.Flags()
 	f.Bool("sign-in", true, "print an address that signs in, valid once")
@@ -50,16 +52,16 @@ with a token.`,
 			return err
 		}
 		address := n.address() + "/portal/#code=" + made.Code
-		return p.line(map[string]string{"url": address}, "%s", address)
+		return p.Line(map[string]string{"url": address}, "%s", address)
 	}
 	return c
 }
 
 // servePortal serves the portal on a loopback address until interrupted.
-func (n *control) servePortal(cmd *cobra.Command, p *printer, listen string) error {
+func (n *control) servePortal(cmd *cobra.Command, p *command.Printer, listen string) error {
 	upstream, err := url.Parse(n.url)
 	if err != nil || upstream.Scheme != "https" || upstream.Host == "" {
-		return usagef(cmd, "--connect: want https://host:port")
+		return command.Usagef(cmd, "--connect: want https://host:port")
 	}
 	authority, err := n.read(textfile.ReadPEM, n.ca, "ca.pem")
 	if err != nil {
@@ -67,10 +69,10 @@ func (n *control) servePortal(cmd *cobra.Command, p *printer, listen string) err
 	}
 	pages := portal.LocalServer{Listen: listen, Server: upstream, Authority: authority, Log: n.env.Stderr}
 	err = pages.Run(cmd.Context(), func(address string) error {
-		return p.line(map[string]string{"url": address}, "%s", address)
+		return p.Line(map[string]string{"url": address}, "%s", address)
 	})
 	if errors.Is(err, portal.ErrNotLoopback) {
-		return usagef(cmd, "--listen: %w", err)
+		return command.Usagef(cmd, "--listen: %w", err)
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"encoding/json"
@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"synod/internal/cli/command"
 )
 
 // shorthandDepth bounds how deep objects and lists may stand in each other.
@@ -23,24 +25,17 @@ const shorthandDepth = 16
 func parseShorthand(s string) (any, error) {
 	var v any
 	if err := json.Unmarshal([]byte(s), &v); err == nil {
-		return v, checkJSON([]byte(s))
+		return v, command.CheckJSON([]byte(s))
 	}
 	p := &shorthand{rest: s}
 	v, err := p.value(0)
 	if err != nil {
-		return nil, fmt.Errorf("%w, before %q", err, beginning(p.rest))
+		return nil, fmt.Errorf("%w, before %q", err, command.Beginning(p.rest))
 	}
 	if p.space(); p.rest != "" {
-		return nil, fmt.Errorf("unexpected text after the value: %q", beginning(p.rest))
+		return nil, fmt.Errorf("unexpected text after the value: %q", command.Beginning(p.rest))
 	}
 	return v, nil
-}
-
-func beginning(s string) string {
-	if len(s) > 20 {
-		return s[:20] + "…"
-	}
-	return s
 }
 
 // drive begins a path on Windows. Its colon does not end the word.
@@ -97,10 +92,10 @@ func (p *shorthand) object(depth int) (any, error) {
 			return nil, err
 		}
 		if !p.take(":") {
-			return nil, fmt.Errorf("no colon after %q", beginning(key))
+			return nil, fmt.Errorf("no colon after %q", command.Beginning(key))
 		}
 		if _, twice := object[key]; twice {
-			return nil, fmt.Errorf("duplicate name %q", beginning(key))
+			return nil, fmt.Errorf("duplicate name %q", command.Beginning(key))
 		}
 		if object[key], err = p.value(depth + 1); err != nil {
 			return nil, err

@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package cli
+package managedcmd
 
 import (
 	"fmt"
@@ -9,12 +9,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/redact"
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
 
-func newServerTokens(env *Env) *cobra.Command {
-	return newGroup("tokens", "Personal access tokens, with which programs act for a user", newTokensCreate(env), newTokensList(env), newTokensRevoke(env))
+// NewTokens makes the command synod server tokens.
+func NewTokens(env *command.Env) *cobra.Command {
+	return command.NewGroup("tokens", "Personal access tokens, with which programs act for a user", newTokensCreate(env), newTokensList(env), newTokensRevoke(env))
 }
 
 // callTokens sends one request about access tokens. The path of call is relative to their list.
@@ -29,7 +31,7 @@ func (n *control) callTokens(cmd *cobra.Command, call armclient.Call, out any) e
 	return err
 }
 
-func newTokensCreate(env *Env) *cobra.Command {
+func newTokensCreate(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create NAME",
 		Short: "Create an access token",
@@ -38,9 +40,9 @@ one scope, and never more rights than you have at the time of its use.
 
 Pass it to commands in SYNOD_TOKEN, or with --token-file.`,
 		Example: "  synod server tokens create backups --role operator --days 90",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, n := newPrinter(env, c), newControl(env, c)
+	p, n := command.NewPrinter(env, c), newControl(env, c)
 	role := c.Flags().String("role", "reader", "reader, member, operator or owner")
 	scope := c.Flags().String("scope", "/", "scope of the role: /, or the resource ID of a subscription, group or network")
 	days := c.Flags().Int("days", model.TokenDays, fmt.Sprintf("number of days for which the token is valid, up to %d", model.TokenDaysMax))
@@ -55,40 +57,40 @@ Pass it to commands in SYNOD_TOKEN, or with --token-file.`,
 		if err := n.callTokens(cmd, armclient.Call{Method: http.MethodPost, In: body}, &made); err != nil {
 			return err
 		}
-		return p.line(made, "%s", made.Token)
+		return p.Line(made, "%s", made.Token)
 	}
 	return c
 }
 
-func newTokensList(env *Env) *cobra.Command {
+func newTokensList(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List access tokens", Long: "Lists your access tokens. For an owner of everything, it lists those of all users.",
-		Example: "  synod server tokens list", Args: args(cobra.NoArgs),
+		Example: "  synod server tokens list", Args: command.Args(cobra.NoArgs),
 	}
-	p, n := newPrinter(env, c), newControl(env, c)
+	p, n := command.NewPrinter(env, c), newControl(env, c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		var page struct{ Value []model.AccessToken }
 		if err := n.callTokens(cmd, armclient.Call{Method: http.MethodGet}, &page); err != nil {
 			return err
 		}
-		return printList(p, page.Value, []string{"id", "name", "owner", "role", "scope", "expires"}, func(t model.AccessToken) []string {
+		return command.PrintList(p, page.Value, []string{"id", "name", "owner", "role", "scope", "expires"}, func(t model.AccessToken) []string {
 			return []string{t.ID, t.Name, t.Owner, t.Role, t.Scope, t.ExpiresAt.Local().Format(time.DateOnly)}
 		})
 	}
 	return c
 }
 
-func newTokensRevoke(env *Env) *cobra.Command {
+func newTokensRevoke(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "revoke ID", Short: "Revoke an access token", Long: "The token stops working at once. `synod server tokens list` shows its ID.",
-		Example: "  synod server tokens revoke k3vq7m2xw5ab", Args: args(cobra.ExactArgs(1)),
+		Example: "  synod server tokens revoke k3vq7m2xw5ab", Args: command.Args(cobra.ExactArgs(1)),
 	}
-	p, n := newPrinter(env, c), newControl(env, c)
+	p, n := command.NewPrinter(env, c), newControl(env, c)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		if err := n.callTokens(cmd, armclient.Call{Method: http.MethodDelete, Path: "/" + url.PathEscape(argv[0])}, nil); err != nil {
 			return err
 		}
-		return p.line(map[string]string{"id": argv[0]}, "token %s is revoked", argv[0])
+		return p.Line(map[string]string{"id": argv[0]}, "token %s is revoked", argv[0])
 	}
 	return c
 }

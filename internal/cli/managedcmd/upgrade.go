@@ -1,6 +1,7 @@
-package cli
+package managedcmd
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
@@ -8,16 +9,18 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
 
-func newUpgrade(env *Env) *cobra.Command {
-	return newGroup("upgrade", "Upgrade a network to another release of the node program",
+// NewUpgrade makes the command synod upgrade.
+func NewUpgrade(env *command.Env) *cobra.Command {
+	return command.NewGroup("upgrade", "Upgrade a network to another release of the node program",
 		newUpgradeStart(env), newUpgradeStatus(env))
 }
 
-func newUpgradeStart(env *Env) *cobra.Command {
+func newUpgradeStart(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "start NAME RELEASE",
 		Short: "Upgrade a network node by node",
@@ -26,9 +29,9 @@ the network serves. A Supervised network waits until its members have voted for
 the release's measurement; the condition WaitingForMembers shows the required
 action.`,
 		Example: "  synod upgrade start bank 1.1 --no-wait",
-		Args:    args(cobra.ExactArgs(2)),
+		Args:    command.Args(cobra.ExactArgs(2)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
@@ -45,26 +48,26 @@ action.`,
 		if *noWait {
 			state, text = "goes to release "+argv[1], "is being upgraded to release "+argv[1] // scripts may compare the first
 		}
-		return p.line(map[string]string{"name": argv[0], "state": state}, "%s: %s", argv[0], text)
+		return p.Line(map[string]string{"name": argv[0], "state": state}, "%s: %s", argv[0], text)
 	}
 	return c
 }
 
-func newUpgradeStatus(env *Env) *cobra.Command {
+func newUpgradeStatus(env *command.Env) *cobra.Command {
 	return newNetworkView(env, &cobra.Command{
 		Use:     "status [NAME]",
 		Short:   "Show the release of each node, and the conditions of an upgrade",
 		Example: "  synod upgrade status bank",
-		Args:    args(cobra.MaximumNArgs(1)),
-	}, func(p *printer, net *networkResource) error {
+		Args:    command.Args(cobra.MaximumNArgs(1)),
+	}, func(p *command.Printer, net *networkResource) error {
 		props := &net.Properties
 		releases := map[string]int{}
 		for _, node := range props.Nodes {
 			releases[node.Release]++
 		}
 		waiting, available := props.condition(model.ConditionWaitingForMembers), props.condition(model.ConditionUpgradeAvailable)
-		if p.format == formatJSON {
-			return p.json(struct {
+		if p.WantsJSON() {
+			return p.JSON(struct {
 				Release   string          `json:"release"`
 				Nodes     map[string]int  `json:"nodes"`
 				Waiting   model.Condition `json:"waiting"`
@@ -72,7 +75,7 @@ func newUpgradeStatus(env *Env) *cobra.Command {
 			}{props.Release, releases, waiting, available})
 		}
 		for _, release := range slices.Sorted(maps.Keys(releases)) {
-			fmt.Fprintf(p.out, "%s: %s\n", orDefault(release, "the server's own release"), counted(releases[release], "node"))
+			fmt.Fprintf(p.Out, "%s: %s\n", cmp.Or(release, "the server's own release"), command.Counted(releases[release], "node"))
 		}
 		printConditions(p, []model.Condition{waiting, available})
 		return nil

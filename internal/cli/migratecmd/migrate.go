@@ -1,4 +1,4 @@
-package cli
+package migratecmd
 
 import (
 	"errors"
@@ -6,10 +6,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
 	"synod/internal/verify/migrate"
 )
 
-func newMigrate(env *Env) *cobra.Command {
+// New makes the command synod migrate.
+func New(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "migrate DIR",
 		Short: "Prepare the move of a CCF service to Synod",
@@ -20,9 +22,9 @@ a new folder with Synod's configuration and copies of the ledger and a snapshot.
 Changes no original file. Exit code 1: something prevents the move, and nothing
 was written.`,
 		Example: "  synod migrate ccf --dry-run\n  synod migrate ccf --out moved",
-		Args:    args(cobra.ExactArgs(1)),
+		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, f := newPrinter(env, c), c.Flags()
+	p, f := command.NewPrinter(env, c), c.Flags()
 	var o migrate.Options
 	out := f.String("out", "moved", "the new folder")
 	dry := f.Bool("dry-run", false, "only report, and write nothing")
@@ -42,7 +44,7 @@ was written.`,
 			}
 			result = "Wrote the new folder: " + *out
 		}
-		if err := p.line(plan, "%s\n%s", plan.Text(), result); err != nil || !plan.Blocked() {
+		if err := p.Line(plan, "%s\n%s", plan.Text(), result); err != nil || !plan.Blocked() {
 			return err
 		}
 		return hint.Add(errors.New("the service cannot move with these files"), "the report says why, and what to do; see also docs/ccf/migrate.md")

@@ -1,25 +1,114 @@
-package cli
+package propose
 
 import (
 	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
+
+	"github.com/spf13/cobra"
 
 	"synod"
 	"synod/client"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 )
 
-// agree is decide for what every member has to type alike, each on a machine of their own:
-// if an equal proposal is open, members vote for that.
-func agree(ctx context.Context, cl *client.Client, members []*client.Member, body []byte) (*client.Proposal, error) {
+// AsHelp explains --as.
+const AsHelp = "sign as the member whose files are NAME_cert.pem and NAME_privk.pem"
+
+// LoadMembers makes a Member for each name, at least one.
+func LoadMembers(cmd *cobra.Command, c *client.Client, names []string) ([]*client.Member, error) {
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "" })
+	if len(names) == 0 {
+		return nil, command.Usagef(cmd, "pass a member with --as")
+	}
+	members := make([]*client.Member, len(names))
+	for i, name := range names {
+		s, err := pemfile.ReadSigner(name)
+		if err != nil {
+			return nil, err
+		}
+		members[i] = client.NewMember(c, s)
+	}
+	return members, nil
+}
+
+// DecideAs proposes and votes as the members of the given names. With reuseOpen, they vote for an
+// equal open proposal if there is one. A proposal that stays open comes with an *Undecided.
+func DecideAs(cmd *cobra.Command, n *command.Conn, as []string, body []byte, reuseOpen bool) (*client.Proposal, *Undecided, error) {
+	ctx, cl, done, err := n.Dial(cmd.Context())
+	if err != nil {
+		return nil, nil, err
+	}
+	defer done()
+	members, err := LoadMembers(cmd, cl, as)
+	if err != nil {
+		return nil, nil, err
+	}
+	do := Decide
+	if reuseOpen {
+		do = decideReusingOpen
+	}
+	p, err := do(ctx, cl, members, body)
+	if err != nil || p.State != client.ProposalOpen {
+		return p, nil, err
+	}
+	waits := waitsForVotes(ctx, cl, p)
+	waits.reuseOpen = reuseOpen
+	return p, waits, nil
+}
+
+// Decide proposes as the first member and has every member vote for the
+// proposal until it is decided, then waits for its commit.
+func Decide(ctx context.Context, c *client.Client, members []*client.Member, body []byte) (*client.Proposal, error) {
+	p, err := members[0].Propose(ctx, body)
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range members {
+		if p.State != client.ProposalOpen {
+			break
+		}
+		if p, err = m.Vote(ctx, p.ID, client.BallotFor); err != nil {
+			return nil, err
+		}
+	}
+	return settled(ctx, c, p)
+}
+
+// settled waits for the commit of what became of a proposal. One that was not accepted, and
+// is not open either, is an error.
+func settled(ctx context.Context, c *client.Client, p *client.Proposal) (*client.Proposal, error) {
+	if err := c.WaitCommitted(ctx, p.TxID); err != nil {
+		return nil, err
+	}
+	switch p.State {
+	case client.ProposalAccepted, client.ProposalOpen:
+		return p, nil
+	}
+	return p, fmt.Errorf("proposal %s is %s%s", p.ID, p.State, FailureText(p))
+}
+
+// FailureText returns ": " and the reason why a proposal failed, or "".
+func FailureText(p *client.Proposal) string {
+	if p.Failure != nil {
+		return ": " + p.Failure.Reason
+	}
+	return ""
+}
+
+// decideReusingOpen is Decide, except that members vote for an equal proposal if one is open.
+func decideReusingOpen(ctx context.Context, cl *client.Client, members []*client.Member, body []byte) (*client.Proposal, error) {
 	prop, err := openProposal(ctx, cl, body)
 	if err != nil {
 		return nil, err
 	}
 	if prop == nil {
-		return decide(ctx, cl, members, body)
+		return Decide(ctx, cl, members, body)
 	}
 	return voteFor(ctx, cl, members, prop)
 }
@@ -81,3 +170,12 @@ func compactJSON(b []byte) (string, error) {
 	err := json.NewEncoder(&out).Encode(v)
 	return strings.NewReplacer(`\r`, "", `\n`, "").Replace(out.String()), err
 }
+
+// Result is the JSON of a proposal, with the transaction that changed it.
+type Result struct {
+	*client.Proposal
+	TransactionID string `json:"transactionId"`
+}
+
+// ResultOf returns the JSON of a proposal.
+func ResultOf(p *client.Proposal) Result { return Result{p, p.TxID.String()} }

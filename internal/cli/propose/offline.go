@@ -1,7 +1,6 @@
-package cli
+package propose
 
 import (
-	"crypto/elliptic"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -15,11 +14,13 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 )
 
-// prepared is a governance request that waits for a signature made elsewhere,
+// Prepared is a governance request that waits for a signature made elsewhere,
 // for instance by an HSM. The file holds nothing secret.
-type prepared struct {
+type Prepared struct {
 	MemberID   synod.MemberID `json:"member_id"`
 	Curve      string         `json:"curve"` // P-256, P-384 or P-521
 	Path       string         `json:"path"`  // under /gov
@@ -31,8 +32,9 @@ type prepared struct {
 	Digest     string         `json:"digest"` // hex; what to sign
 }
 
-func (r *prepared) unsigned() (*client.Unsigned, error) {
-	curve, ok := curvesByName[r.Curve]
+// Unsigned returns the message that lacks only its signature.
+func (r *Prepared) Unsigned() (*client.Unsigned, error) {
+	curve, ok := pemfile.MemberCurves[r.Curve]
 	if !ok {
 		return nil, fmt.Errorf("curve %q: want P-256, P-384 or P-521", r.Curve)
 	}
@@ -41,48 +43,48 @@ func (r *prepared) unsigned() (*client.Unsigned, error) {
 	})
 }
 
-var curvesByName = map[string]elliptic.Curve{
-	"P-256": elliptic.P256(), "P-384": elliptic.P384(), "P-521": elliptic.P521(),
-}
+// Offline holds the flags that ask for a prepared request.
+type Offline struct{ cert, out *string }
 
-// offline holds the flags that ask for a prepared request.
-type offline struct{ cert, out *string }
-
-func newOffline(c *cobra.Command) *offline {
-	return &offline{
+// NewOffline adds --cert and --digest-out to a command.
+func NewOffline(c *cobra.Command) *Offline {
+	return &Offline{
 		cert: c.Flags().String("cert", "", "with --digest-out: certificate of the signing member"),
 		out:  c.Flags().String("digest-out", "", "write the request to be signed to this file instead of sending it"),
 	}
 }
 
-func (o *offline) wanted() bool { return *o.out != "" }
+// Wanted reports whether the request is to be written to a file instead of being sent.
+func (o *Offline) Wanted() bool { return *o.out != "" }
 
-func (o *offline) writeBallot(cmd *cobra.Command, p *printer, proposalID, ballot string) error {
+// WriteBallot prepares a ballot.
+func (o *Offline) WriteBallot(cmd *cobra.Command, p *command.Printer, proposalID, ballot string) error {
 	payload, err := json.Marshal(map[string]string{"ballot": ballot})
 	if err != nil {
 		return fmt.Errorf("encode ballot: %w", err)
 	}
-	return o.write(cmd, p, "members/proposals/"+proposalID+"/ballots/{member}:submit",
+	return o.Write(cmd, p, "members/proposals/"+proposalID+"/ballots/{member}:submit",
 		client.Message{Kind: client.KindBallot, ProposalID: proposalID, Payload: payload})
 }
 
-func (o *offline) writeAck(cmd *cobra.Command, p *printer, stateDigest string) error {
+// WriteAck prepares the acknowledgement of a state digest.
+func (o *Offline) WriteAck(cmd *cobra.Command, p *command.Printer, stateDigest string) error {
 	if b, err := hex.DecodeString(stateDigest); err != nil || len(b) != sha256.Size {
-		return usagef(cmd, "--state-digest %q: want 64 hex digits", stateDigest)
+		return command.Usagef(cmd, "--state-digest %q: want 64 hex digits", stateDigest)
 	}
 	payload, err := json.Marshal(map[string]string{"stateDigest": stateDigest})
 	if err != nil {
 		return fmt.Errorf("encode acknowledgement: %w", err)
 	}
-	return o.write(cmd, p, "members/state-digests/{member}:ack", client.Message{Kind: client.KindAck, Payload: payload})
+	return o.Write(cmd, p, "members/state-digests/{member}:ack", client.Message{Kind: client.KindAck, Payload: payload})
 }
 
-// write prepares a message; {member} in the path stands for the signer.
-func (o *offline) write(cmd *cobra.Command, p *printer, path string, m client.Message) error {
+// Write prepares a message; {member} in the path stands for the signer.
+func (o *Offline) Write(cmd *cobra.Command, p *command.Printer, path string, m client.Message) error {
 	if *o.cert == "" {
-		return usagef(cmd, "--digest-out requires --cert")
+		return command.Usagef(cmd, "--digest-out requires --cert")
 	}
-	cert, err := readWith(*o.cert, memberLeafOf)
+	cert, err := pemfile.Read(*o.cert, pemfile.MemberLeaf)
 	if err != nil {
 		return fmt.Errorf("read member certificate: %w", err)
 	}
@@ -94,11 +96,11 @@ func (o *offline) write(cmd *cobra.Command, p *printer, path string, m client.Me
 	if err != nil {
 		return err
 	}
-	r := prepared{
+	r := Prepared{
 		MemberID: id, Curve: pub.Curve.Params().Name, Path: strings.ReplaceAll(path, "{member}", string(id)), Kind: m.Kind,
 		ProposalID: m.ProposalID, CreatedAt: time.Now().Unix(), Payload: m.Payload, Service: service,
 	}
-	u, err := r.unsigned()
+	u, err := r.Unsigned()
 	if err != nil {
 		return err
 	}
@@ -110,7 +112,7 @@ func (o *offline) write(cmd *cobra.Command, p *printer, path string, m client.Me
 	if err := os.WriteFile(*o.out, append(text, '\n'), 0o644); err != nil {
 		return fmt.Errorf("write request: %w", err)
 	}
-	return p.line(r, "%s", r.Digest)
+	return p.Line(r, "%s", r.Digest)
 }
 
 // meantFor returns the ID of the service in --service-cert. Without this option it returns
@@ -129,80 +131,4 @@ func meantFor(cmd *cobra.Command) (string, error) {
 		return "", fmt.Errorf("%s: %w", file, err)
 	}
 	return id, nil
-}
-
-func newProposalSubmit(env *Env) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "submit REQUEST --signature-in FILE",
-		Short: "Send a request that was signed elsewhere",
-		Long: `Sends the request that --digest-out wrote, with the signature over its digest:
-ASN.1 DER, as openssl and HSMs make it, or r followed by s.`,
-		Example: `  synod proposal create open.json --cert member0_cert.pem --digest-out request.json | xxd -r -p > digest
-  openssl pkeyutl -sign -inkey member0_privk.pem -in digest -out signature
-  synod proposal submit request.json --signature-in signature`,
-		Args: args(cobra.ExactArgs(1)),
-	}
-	p, n := newPrinter(env, c), newConn(env, c)
-	file := c.Flags().String("signature-in", "", "file with the signature")
-	c.RunE = func(cmd *cobra.Command, a []string) error {
-		if *file == "" {
-			return usagef(cmd, "pass the file with the signature with --signature-in")
-		}
-		text, err := textfile.Read(a[0])
-		if err != nil {
-			return fmt.Errorf("read request: %w", err)
-		}
-		var r prepared
-		if err := textfile.UnmarshalStrict(text, &r); err != nil {
-			return fmt.Errorf("%s: not a request that --digest-out wrote: %w", a[0], err)
-		}
-		u, err := r.unsigned()
-		if err != nil {
-			return fmt.Errorf("%s: %w", a[0], err)
-		}
-		signature, err := textfile.ReadBytes(*file, textfile.SizeMax)
-		if err != nil {
-			return fmt.Errorf("read signature: %w", err)
-		}
-		message, err := u.Finish(signature)
-		if err != nil {
-			return fmt.Errorf("%s: %w", *file, err)
-		}
-		ctx, cl, done, err := n.dial(cmd.Context())
-		if err != nil {
-			return err
-		}
-		defer done()
-		resp, err := cl.Submit(ctx, r.Path, message)
-		if err != nil {
-			return err
-		}
-		if !resp.TxID.IsZero() {
-			if err := cl.WaitCommitted(ctx, resp.TxID); err != nil {
-				return err
-			}
-		}
-		return printSubmitted(p, resp)
-	}
-	return c
-}
-
-// printSubmitted prints what the service answered: a proposal, a state digest,
-// or nothing.
-func printSubmitted(p *printer, resp *client.Response) error {
-	var prop client.Proposal
-	if json.Unmarshal(resp.Body, &prop) == nil && prop.ID != "" {
-		prop.TxID = resp.TxID
-		return printProposal(p, &prop)
-	}
-	var state struct {
-		MemberID      string `json:"memberId"`
-		StateDigest   string `json:"stateDigest"`
-		TransactionID string `json:"transactionId"`
-	}
-	if json.Unmarshal(resp.Body, &state) == nil && state.StateDigest != "" {
-		state.TransactionID = resp.TxID.String()
-		return p.line(state, "state digest %s (transaction %s)", state.StateDigest, resp.TxID)
-	}
-	return p.line(map[string]string{"transactionId": resp.TxID.String()}, "accepted (transaction %s)", resp.TxID)
 }

@@ -1,4 +1,4 @@
-package cli
+package recoverycmd
 
 import (
 	"cmp"
@@ -12,12 +12,12 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/cli/anchors"
+	"synod/internal/cli/command"
 	"synod/internal/store/founding"
 	"synod/internal/store/secrets"
 	"synod/internal/verify/evidence"
 )
-
-const foundingPath = "/node/founding"
 
 // checkHelp is the part of the help that all commands with a recoveryCheck have.
 const checkHelp = `
@@ -30,12 +30,12 @@ this check. Exit code 3: it failed.`
 
 // recoveryCheck has the flags with which a member checks a recovery.
 type recoveryCheck struct {
-	evidenceFlags
-	previous, anchor string
-	acceptLoss       uint64
+	env                      *command.Env
+	policy, previous, anchor string
+	acceptLoss               uint64
 }
 
-func (r *recoveryCheck) addFlags(env *Env, c *cobra.Command) {
+func (r *recoveryCheck) addFlags(env *command.Env, c *cobra.Command) {
 	r.env = env
 	f := c.Flags()
 	f.StringVar(&r.previous, "previous-identity", "", "PEM file with the certificate of the lost service")
@@ -44,19 +44,15 @@ func (r *recoveryCheck) addFlags(env *Env, c *cobra.Command) {
 	f.Uint64Var(&r.acceptLoss, "accept-loss", 0, "accept a ledger that lacks this number of transactions up to the anchor")
 }
 
-func warn(env *Env, format string, a ...any) {
-	_, _ = fmt.Fprintf(env.Stderr, "warning: %s\n", visible(fmt.Sprintf(format, a...)))
-}
-
 // needsPolicy refuses to go on without a check.
 func needsPolicy(why string) error {
-	return hint.Add(&unverified{errors.New(why + ", so the recovering node must prove its code")},
+	return hint.Add(command.Unverified(errors.New(why+", so the recovering node must prove its code")),
 		"pass your own policy file with --policy, and your own copy of the lost service's certificate with --previous-identity")
 }
 
 // foundingOf fetches the founding statement. CCF and earlier releases have none.
 func foundingOf(ctx context.Context, cl *client.Client) (answer founding.Answer, err error) {
-	_, err = cl.Get(ctx, foundingPath, &answer)
+	_, err = cl.Get(ctx, anchors.FoundingPath, &answer)
 	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == 404 {
 		err = nil
 	}
@@ -66,27 +62,27 @@ func foundingOf(ctx context.Context, cl *client.Client) (answer founding.Answer,
 // anchorOf returns the member's anchor for the lost service, or nil.
 func (r *recoveryCheck) anchorOf(previous string) (*founding.Anchor, error) {
 	if r.anchor != "" {
-		return readAnchor(r.anchor)
+		return anchors.Read(r.anchor)
 	}
-	return savedAnchor(r.env, previous)
+	return anchors.Load(r.env.Getenv, previous)
 }
 
 // verify checks the founding statement, and shows it. service is the file with the certificate
 // of the recovered service.
 func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *client.Client, service string) (*founding.Checked, error) {
 	if r.previous == "" {
-		return nil, usagef(cmd, "with --policy, pass your own copy of the lost service's certificate with --previous-identity")
+		return nil, command.Usagef(cmd, "with --policy, pass your own copy of the lost service's certificate with --previous-identity")
 	}
-	options, err := r.options(cmd)
+	policy, err := command.ReadPolicy(r.env, r.policy)
 	if err != nil {
 		return nil, err
 	}
-	previous, err := serviceKeyIn(r.previous)
+	previous, err := anchors.ServiceKeyIn(r.previous)
 	if err != nil {
 		return nil, err
 	}
 	want := founding.Expected{Previous: []string{previous}, AcceptLoss: r.acceptLoss}
-	if want.Service, err = serviceKeyIn(service); err != nil {
+	if want.Service, err = anchors.ServiceKeyIn(service); err != nil {
 		return nil, err
 	}
 	if want.Anchor, err = r.anchorOf(previous); err != nil {
@@ -96,24 +92,24 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 	if err != nil {
 		return nil, err
 	}
-	checked, err := evidence.Founding(answer.Current, want, options)
+	checked, err := evidence.Founding(answer.Current, want, evidence.Options{Roots: r.env.Roots, Policy: policy})
 	if loss, ok := errors.AsType[*founding.LossError](err); ok {
 		advice := fmt.Sprintf("ask the operator for a longer ledger. A shorter one can bring back removed members and code. To accept the loss, pass --accept-loss %d", loss.Lost)
 		if want.Anchor.ServiceKey != previous {
 			advice = "the anchor is for another key than --previous-identity: check that it is of this service. If so, " + advice
 		}
-		return nil, hint.Add(&unverified{err}, advice)
+		return nil, hint.Add(command.Unverified(err), advice)
 	}
 	if err != nil && want.Service == previous {
-		return nil, hint.Add(&unverified{err}, "both certificates have the same key: --previous-identity needs that of the lost service. Send this node no share until the check passes")
+		return nil, hint.Add(command.Unverified(err), "both certificates have the same key: --previous-identity needs that of the lost service. Send this node no share until the check passes")
 	}
 	if err != nil {
-		return nil, hint.Add(&unverified{err}, "send this node no share, with any tool. Compare your policy file and certificates with those of other members")
+		return nil, hint.Add(command.Unverified(err), "send this node no share, with any tool. Compare your policy file and certificates with those of other members")
 	}
 	r.show(checked, want.Anchor)
 	if want.Service != previous { // a resume that is given up must not replace the anchor
-		if err := saveAnchor(r.env, checked.Anchor(), &checked.Statement); err != nil {
-			warnUnsaved(r.env, err)
+		if err := anchors.Save(r.env.Getenv, checked.Anchor(), &checked.Statement); err != nil {
+			command.Warn(r.env, "%s", anchors.NotSaved(err))
 		}
 	}
 	return checked, nil
@@ -121,7 +117,7 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 
 // show prints what members can compare with each other. Standard output stays as scripts know it.
 func (r *recoveryCheck) show(c *founding.Checked, anchor *founding.Anchor) {
-	line := func(name, text string) { _, _ = fmt.Fprintf(r.env.Stderr, "%-18s  %s\n", name, visible(text)) }
+	line := func(name, text string) { _, _ = fmt.Fprintf(r.env.Stderr, "%-18s  %s\n", name, command.Visible(text)) }
 	line("founding statement", c.Digest)
 	line("ledger", fmt.Sprintf("up to %s, root %s", c.Previous.Last, c.Previous.Root))
 	line("snapshot", cmp.Or(c.Previous.Snapshot, "none"))
@@ -148,12 +144,12 @@ func (r *recoveryCheck) show(c *founding.Checked, anchor *founding.Anchor) {
 		}
 	}
 	if anchor == nil {
-		warn(r.env, "you have no anchor of the lost service, so nothing shows whether the ledger was cut: compare %s with other members' records", c.Previous.Last)
+		command.Warn(r.env, "you have no anchor of the lost service, so nothing shows whether the ledger was cut: compare %s with other members' records", c.Previous.Last)
 	}
 	if !c.Hardware {
-		warn(r.env, "the node is virtual, so its founding statement proves nothing")
+		command.Warn(r.env, "the node is virtual, so its founding statement proves nothing")
 	} else if !c.Ceiling {
-		warn(r.env, "the node has attestation.allow_virtual_nodes, so members can give the new keys to a virtual node")
+		command.Warn(r.env, "the node has attestation.allow_virtual_nodes, so members can give the new keys to a virtual node")
 	}
 }
 
@@ -161,9 +157,9 @@ func (r *recoveryCheck) show(c *founding.Checked, anchor *founding.Anchor) {
 // anchor is only a warning, because the statement is not verified.
 func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *client.Client) error {
 	if r.anchor != "" || r.acceptLoss > 0 {
-		return usagef(cmd, "--anchor and --accept-loss need --policy")
+		return command.Usagef(cmd, "--anchor and --accept-loss need --policy")
 	}
-	warn(r.env, "without --policy, nothing proves which program recovers the service: its operator can read the shares that it gets")
+	command.Warn(r.env, "without --policy, nothing proves which program recovers the service: its operator can read the shares that it gets")
 	answer, err := foundingOf(ctx, cl)
 	if err != nil || answer.Current == nil {
 		return nil //nolint:nilerr // the command's own request reports it
@@ -175,9 +171,9 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 	if _, err := hex.DecodeString(s.Previous.ServiceKey); err != nil {
 		return nil //nolint:nilerr // the node chose it, and it becomes a file's name
 	}
-	if anchor, err := savedAnchor(r.env, s.Previous.ServiceKey); err == nil && anchor != nil {
+	if anchor, err := anchors.Load(r.env.Getenv, s.Previous.ServiceKey); err == nil && anchor != nil {
 		if loss := s.Previous.Lacks(anchor); loss != nil {
-			warn(r.env, "%s", loss)
+			command.Warn(r.env, "%s", loss)
 		}
 	}
 	return nil
@@ -185,10 +181,10 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 
 // beforeOpening checks a recovery before a member votes for it. next is the file with the
 // certificate in the proposal.
-func (r *recoveryCheck) beforeOpening(cmd *cobra.Command, n *conn, next string, offline bool) error {
+func (r *recoveryCheck) beforeOpening(cmd *cobra.Command, n *command.Conn, next string, offline bool) error {
 	if r.policy == "" {
-		if key, err := serviceKeyIn(r.previous); err == nil {
-			if anchor, err := savedAnchor(r.env, key); err == nil && anchor != nil && anchor.Hardware {
+		if key, err := anchors.ServiceKeyIn(r.previous); err == nil {
+			if anchor, err := anchors.Load(r.env.Getenv, key); err == nil && anchor != nil && anchor.Hardware {
 				return needsPolicy("the lost service ran on hardware")
 			}
 		}
@@ -196,7 +192,7 @@ func (r *recoveryCheck) beforeOpening(cmd *cobra.Command, n *conn, next string, 
 			return nil
 		}
 	}
-	ctx, cl, done, err := n.dial(cmd.Context())
+	ctx, cl, done, err := n.Dial(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -210,7 +206,7 @@ func (r *recoveryCheck) beforeOpening(cmd *cobra.Command, n *conn, next string, 
 
 // seal returns a share encrypted for a checked recovery. It returns nil for a share that may be
 // sent as it is.
-func (r *recoveryCheck) seal(ctx context.Context, cmd *cobra.Command, n *conn, cl *client.Client, member synod.MemberID, plain []byte) ([]byte, error) {
+func (r *recoveryCheck) seal(ctx context.Context, cmd *cobra.Command, n *command.Conn, cl *client.Client, member synod.MemberID, plain []byte) ([]byte, error) {
 	// Anything else is not sent either: it could be a marked share in another encoding.
 	share, err := secrets.ParseShare(plain)
 	if err != nil {
@@ -222,13 +218,13 @@ func (r *recoveryCheck) seal(ctx context.Context, cmd *cobra.Command, n *conn, c
 		}
 		return nil, r.unchecked(ctx, cmd, cl)
 	}
-	checked, err := r.verify(ctx, cmd, cl, n.serviceCert)
+	checked, err := r.verify(ctx, cmd, cl, n.ServiceCert)
 	if err != nil {
 		return nil, err
 	}
 	sealed, err := checked.Seal(member, share)
 	if err != nil {
-		return nil, &unverified{err}
+		return nil, command.Unverified(err)
 	}
 	return sealed, nil
 }

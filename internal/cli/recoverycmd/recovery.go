@@ -1,6 +1,7 @@
-package cli
+package recoverycmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,23 +16,27 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
+	"synod/internal/cli/propose"
 	"synod/internal/store/keyfile"
 	"synod/internal/store/wholefile"
 )
 
-func newRecovery(env *Env) *cobra.Command {
-	return newGroup("recovery", "Recover a service from its ledger, with members' recovery shares",
+// New makes the command synod recovery.
+func New(env *command.Env) *cobra.Command {
+	return command.NewGroup("recovery", "Recover a service from its ledger, with members' recovery shares",
 		newRecoveryStatus(env), newRecoveryOpen(env),
-		newGroup("share", "A member's recovery share", newShareGet(env), newShareSubmit(env)))
+		command.NewGroup("share", "A member's recovery share", newShareGet(env), newShareSubmit(env)))
 }
 
-func newRecoveryStatus(env *Env) *cobra.Command {
-	return newQuery(env, &cobra.Command{
+func newRecoveryStatus(env *command.Env) *cobra.Command {
+	return command.NewQuery(env, &cobra.Command{
 		Use:     "status",
 		Short:   "Show the progress of a recovery and the next step",
 		Example: "  synod recovery status --url https://127.0.0.1:8000 --service-cert service_cert.pem",
-		Args:    args(cobra.NoArgs),
-	}, func(ctx context.Context, cl *client.Client, p *printer, _ []string) error {
+		Args:    command.Args(cobra.NoArgs),
+	}, func(ctx context.Context, cl *client.Client, p *command.Printer, _ []string) error {
 		sealing, err := cl.Sealing(ctx)
 		if err != nil {
 			return err
@@ -39,13 +44,13 @@ func newRecoveryStatus(env *Env) *cobra.Command {
 		r, err := cl.Recovery(ctx)
 		var answer *synod.Error
 		if errors.As(err, &answer) && answer.Status == 404 {
-			return p.line(map[string]any{"recovered": false, "sealing": sealing}, "This service has never been recovered. Nothing to do.\n%s", sealingText(sealing))
+			return p.Line(map[string]any{"recovered": false, "sealing": sealing}, "This service has never been recovered. Nothing to do.\n%s", sealingText(sealing))
 		}
 		if err != nil {
 			return err
 		}
 		next := nextStep(r)
-		return p.line(struct {
+		return p.Line(struct {
 			*client.Recovery
 			Sealing *client.Sealing `json:"sealing"`
 			Next    string          `json:"next"`
@@ -53,29 +58,31 @@ func newRecoveryStatus(env *Env) *cobra.Command {
 	})
 }
 
-func newRecoveryOpen(env *Env) *cobra.Command {
+func newRecoveryOpen(env *command.Env) *cobra.Command {
 	var next string
 	check := &recoveryCheck{}
-	c := newAct(env, act{
-		use: "open --previous-identity FILE", short: "Propose to open a recovered service, and vote for it",
-		long: `Proposes transition_service_to_open with two certificates: of the lost service
+	c := propose.NewCommand(env, propose.Spec{
+		Use: "open --previous-identity FILE", Short: "Propose to open a recovered service, and vote for it",
+		Long: `Proposes transition_service_to_open with two certificates: of the lost service
 and of the recovered one. Use your own copy of the first, from before the loss,
 not a copy from the operator who recovers the service. This prevents the opening
 of a forked ledger. The service then waits for recovery shares.` + checkHelp,
-		example: "  synod recovery open --previous-identity previous_cert.pem --as keys/member0 --as keys/member1 --service-cert service_cert.pem",
-		args:    cobra.NoArgs,
-		alike:   true,
-		before:  func(c *cobra.Command, n *conn, offline bool) error { return check.beforeOpening(c, n, next, offline) },
-		action: func(c *cobra.Command, _ []string) (client.Action, string, error) {
-			next = orDefault(next, c.Flags().Lookup("service-cert").Value.String())
+		Example:   "  synod recovery open --previous-identity previous_cert.pem --as keys/member0 --as keys/member1 --service-cert service_cert.pem",
+		Args:      cobra.NoArgs,
+		ReuseOpen: true,
+		Before: func(c *cobra.Command, n *command.Conn, offline bool) error {
+			return check.beforeOpening(c, n, next, offline)
+		},
+		Action: func(c *cobra.Command, _ []string) (client.Action, string, error) {
+			next = cmp.Or(next, c.Flags().Lookup("service-cert").Value.String())
 			if check.previous == "" || next == "" {
-				return client.Action{}, "", usagef(c, "pass the certificate of the lost service with --previous-identity, and the certificate of the recovered service with --service-cert")
+				return client.Action{}, "", command.Usagef(c, "pass the certificate of the lost service with --previous-identity, and the certificate of the recovered service with --service-cert")
 			}
-			before, err := readWith(check.previous, certificatesOf)
+			before, err := pemfile.Read(check.previous, pemfile.Certificates)
 			if err != nil {
 				return client.Action{}, "", err
 			}
-			after, err := readWith(next, certificatesOf)
+			after, err := pemfile.Read(next, pemfile.Certificates)
 			return client.Action{Name: "transition_service_to_open", Args: map[string]any{
 				"previous_service_identity": before, "next_service_identity": after,
 			}}, "the service waits for recovery shares", err
@@ -103,7 +110,7 @@ func sealingText(s *client.Sealing) string {
 
 // progress is what has been reached.
 func progress(r *client.Recovery) []string {
-	lines := []string{fmt.Sprintf("service: %s, %s so far; this node: %s", r.Status, counted(r.Count, "recovery"), r.NodeState)}
+	lines := []string{fmt.Sprintf("service: %s, %s so far; this node: %s", r.Status, command.Counted(r.Count, "recovery"), r.NodeState)}
 	if r.Resumed {
 		lines = append(lines, "resumed from the sealed secrets of a node, with the same identity and without recovery shares")
 	}
@@ -158,11 +165,11 @@ func nextStep(r *client.Recovery) string {
 // shareOf decrypts the share of the member whose keys are NAME_cert.pem and
 // NAME_enc_privk.pem.
 func shareOf(ctx context.Context, cl *client.Client, name, key string) ([]byte, *client.KeySigner, error) {
-	signer, err := loadSigner(name)
+	signer, err := pemfile.ReadSigner(name)
 	if err != nil {
 		return nil, nil, err
 	}
-	private, err := keyfile.ReadKey(orDefault(key, name+"_enc_privk.pem"))
+	private, err := keyfile.ReadKey(cmp.Or(key, name+"_enc_privk.pem"))
 	if err != nil {
 		return nil, nil, fmt.Errorf("the member's encryption key: %w", err)
 	}
@@ -179,7 +186,7 @@ type sealedShare struct {
 	Encrypted []byte `json:"encryptedShare"`
 }
 
-func newShareGet(env *Env) *cobra.Command {
+func newShareGet(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "get --as MEMBER --out FILE",
 		Short: "Fetch and decrypt a member's recovery share",
@@ -188,19 +195,19 @@ Keep the file secret: enough shares decrypt the service's private data. To
 recover a service, use synod recovery share submit, which needs no file.` + checkHelp + `
 After the check, the file has the share encrypted for this recovery, in JSON.`,
 		Example: "  synod recovery share get --as keys/member0 --out share.bin --service-cert service_cert.pem",
-		Args:    args(cobra.NoArgs),
+		Args:    command.Args(cobra.NoArgs),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
-	as := c.Flags().String("as", "", identityHelp)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	as := c.Flags().String("as", "", propose.AsHelp)
 	key := c.Flags().String("encryption-key", "", "the member's private encryption key (default NAME_enc_privk.pem)")
 	out := c.Flags().String("out", "", "file to write, which must not exist")
 	check := &recoveryCheck{}
 	check.addFlags(env, c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *as == "" || *out == "" {
-			return usagef(cmd, "pass a member with --as and a file with --out")
+			return command.Usagef(cmd, "pass a member with --as and a file with --out")
 		}
-		ctx, cl, done, err := n.dial(cmd.Context())
+		ctx, cl, done, err := n.Dial(cmd.Context())
 		if err != nil {
 			return err
 		}
@@ -224,13 +231,13 @@ After the check, the file has the share encrypted for this recovery, in JSON.`,
 		if err := errors.Join(err, f.Close()); err != nil {
 			return err
 		}
-		return p.line(map[string]string{"member_id": string(signer.ID()), "file": *out},
-			"wrote %s: the recovery share of member %s; keep it secret, and delete it after use", *out, short(string(signer.ID())))
+		return p.Line(map[string]string{"member_id": string(signer.ID()), "file": *out},
+			"wrote %s: the recovery share of member %s; keep it secret, and delete it after use", *out, command.ShortID(string(signer.ID())))
 	}
 	return c
 }
 
-func newShareSubmit(env *Env) *cobra.Command {
+func newShareSubmit(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "submit --as MEMBER",
 		Short: "Submit a member's recovery share",
@@ -239,19 +246,19 @@ recovery of private data begins when enough shares are submitted. A share can be
 submitted again.` + checkHelp + `
 After the check, the share is sent encrypted for the key in the statement.`,
 		Example: "  synod recovery share submit --as keys/member0 --service-cert service_cert.pem",
-		Args:    args(cobra.NoArgs),
+		Args:    command.Args(cobra.NoArgs),
 	}
-	p, n := newPrinter(env, c), newConn(env, c)
-	as := c.Flags().String("as", "", identityHelp)
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	as := c.Flags().String("as", "", propose.AsHelp)
 	key := c.Flags().String("encryption-key", "", "the member's private encryption key (default NAME_enc_privk.pem)")
 	file := c.Flags().String("share", "", "file with the decrypted share, or from synod recovery share get (default: fetch and decrypt it)")
 	check := &recoveryCheck{}
 	check.addFlags(env, c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *as == "" {
-			return usagef(cmd, "pass a member with --as")
+			return command.Usagef(cmd, "pass a member with --as")
 		}
-		ctx, cl, done, err := n.dial(cmd.Context())
+		ctx, cl, done, err := n.Dial(cmd.Context())
 		if err != nil {
 			return err
 		}
@@ -260,7 +267,7 @@ After the check, the share is sent encrypted for the key in the statement.`,
 		var signer *client.KeySigner
 		if *file != "" {
 			if share, err = textfile.ReadBytes(*file, textfile.SizeMax); err == nil {
-				signer, err = loadSigner(*as)
+				signer, err = pemfile.ReadSigner(*as)
 			}
 		} else {
 			share, signer, err = shareOf(ctx, cl, *as, *key)
@@ -284,7 +291,7 @@ After the check, the share is sent encrypted for the key in the statement.`,
 		if err != nil {
 			return err
 		}
-		return p.line(answer, "%s", answer.Message)
+		return p.Line(answer, "%s", answer.Message)
 	}
 	return c
 }

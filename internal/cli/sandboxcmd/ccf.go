@@ -1,6 +1,6 @@
 //go:build linux && !nonodes
 
-package cli
+package sandboxcmd
 
 import (
 	"cmp"

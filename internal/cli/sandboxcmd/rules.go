@@ -1,6 +1,6 @@
 //go:build linux && !nonodes
 
-package cli
+package sandboxcmd
 
 import (
 	"encoding/json"
@@ -11,6 +11,8 @@ import (
 
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/cli/constitutioncmd"
 )
 
 // sandboxRules is the constitution that the flags ask for. One member alone need not vote.
@@ -21,8 +23,8 @@ func sandboxRules(cmd *cobra.Command, named, actions []string, members int) (str
 	case len(named) == 0:
 		named = []string{"default"}
 	}
-	files, err := constitutionWith(cmd, named, actions)
-	return joinConstitution(files), err
+	files, err := constitutioncmd.ReadWithActions(cmd, named, actions)
+	return constitutioncmd.Join(files), err
 }
 
 // readIssuers reads files as CCF's sandbox takes them: the arguments of set_jwt_issuer.
@@ -43,7 +45,7 @@ func readIssuers(warn io.Writer, files []string) ([]map[string]any, error) {
 		if err := textfile.UnmarshalUnique(text, &issuer); err != nil {
 			return nil, hint.Add(fmt.Errorf("%s: %w", name, err), advice)
 		}
-		warnOfUnknownKeys(warn, name, text, &issuer) // files of CCF have further ones
+		command.WarnOfUnknownKeys(warn, name, text, &issuer) // files of CCF have further ones
 		if issuer.Issuer == "" {
 			return nil, hint.Add(fmt.Errorf("%s: property issuer is missing", name), advice)
 		}

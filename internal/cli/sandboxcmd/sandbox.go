@@ -1,6 +1,6 @@
 //go:build linux && !nonodes
 
-package cli
+package sandboxcmd
 
 import (
 	"context"
@@ -15,11 +15,14 @@ import (
 
 	"synod/constitutions"
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/cli/constitutioncmd"
 	"synod/internal/lab/sandbox"
 	"synod/serve"
 )
 
-func newSandbox(env *Env) *cobra.Command {
+// New makes the command synod sandbox.
+func New(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "sandbox",
 		Short: "Run a whole service on this machine, for development",
@@ -49,9 +52,9 @@ any of them its defaults apply too: one member, each proposal is accepted at
 once, and the files are in workspace/sandbox_common and workspace/sandbox_0,
 which each run replaces.`,
 		Example: "  synod sandbox --app examples/logging-ts --watch",
-		Args:    args(cobra.NoArgs),
+		Args:    command.Args(cobra.NoArgs),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	f := c.Flags()
 	app := f.String("app", "", "application: a folder with app.json, a bundle.json, or the program of a native application")
 	dir := f.String("dir", "", "directory for all files, kept at the end; must be new or empty")
@@ -61,7 +64,7 @@ which each run replaces.`,
 	readers := f.Int("readers", 0, "number of additional nodes that serve reads but never vote, 0 to 9")
 	users := f.Int("users", 1, "number of users, 1 to 100")
 	rules := f.StringArray("constitution", nil, "constitution of the service: a folder, a name, or a file; repeat for more files")
-	actions := newActionsFlag(c)
+	actions := constitutioncmd.NewActionsFlag(c)
 	http2 := f.Bool("http2", false, "serve HTTP/2 instead of HTTP/1.1")
 	issuers := f.StringArray("jwt-issuer", nil, `token issuer to trust: a JSON file with "issuer" and "jwks", as for CCF's sandbox; may be repeated`)
 	watch := f.Bool("watch", false, "deploy again when the sources of --app change")
@@ -69,27 +72,27 @@ which each run replaces.`,
 	script := newScriptFlags(c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := script.rename(env.Stderr); err != nil {
-			return usagef(cmd, "%w", err)
+			return command.Usagef(cmd, "%w", err)
 		}
 		const membersMax = 9
 		if *members < 1 || *members > membersMax {
-			return usagef(cmd, "--members %d: want 1 to %d", *members, membersMax)
+			return command.Usagef(cmd, "--members %d: want 1 to %d", *members, membersMax)
 		}
 		if *nodes < 1 || *nodes > membersMax {
-			return usagef(cmd, "--nodes %d: want 1 to %d", *nodes, membersMax)
+			return command.Usagef(cmd, "--nodes %d: want 1 to %d", *nodes, membersMax)
 		}
 		if *readers < 0 || *readers > membersMax {
-			return usagef(cmd, "--readers %d: want 0 to %d", *readers, membersMax)
+			return command.Usagef(cmd, "--readers %d: want 0 to %d", *readers, membersMax)
 		}
 		const usersMax = 100
 		if *users < 0 || *users == 0 && !script.used() || *users > usersMax {
-			return usagef(cmd, "--users %d: want 1 to %d", *users, usersMax)
+			return command.Usagef(cmd, "--users %d: want 1 to %d", *users, usersMax)
 		}
 		if _, _, err := net.SplitHostPort(*address); err != nil {
-			return usagef(cmd, "--address: %w", err)
+			return command.Usagef(cmd, "--address: %w", err)
 		}
 		if info, err := os.Stat(*app); *watch && (err != nil || !info.IsDir()) {
-			return usagef(cmd, "--watch needs --app with the folder of an application")
+			return command.Usagef(cmd, "--watch needs --app with the folder of an application")
 		}
 		// Whoever reads the output may stop reading; that must not end the process
 		// before it has cleaned up.
@@ -100,7 +103,7 @@ which each run replaces.`,
 		}
 		err := script.apply(&o)
 		if err != nil {
-			return usagef(cmd, "%w", err)
+			return command.Usagef(cmd, "%w", err)
 		}
 		if o.Constitution, err = sandboxRules(cmd, script.rules(*rules), *actions, *members); err != nil {
 			return err
@@ -114,17 +117,17 @@ which each run replaces.`,
 }
 
 // runSandbox serves until ctx ends, or until the time of --auto-shutdown.
-func runSandbox(ctx context.Context, p *printer, o *sandbox.Options, script scriptFlags) error {
+func runSandbox(ctx context.Context, p *command.Printer, o *sandbox.Options, script scriptFlags) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	return sandbox.Run(ctx, *o, func(info *sandbox.Info) error {
 		if script.on("auto-shutdown") {
 			time.AfterFunc(time.Duration(script.number("auto-shutdown-delay-s"))*time.Second, stop)
 		}
-		if script.used() && p.format != formatJSON { // scripts wait for these lines of sandbox.sh
-			fmt.Fprintf(p.out, "Started CCF network with the following nodes:\n  Node [0] = %s\n", info.URL)
+		if script.used() && !p.WantsJSON() { // scripts wait for these lines of sandbox.sh
+			fmt.Fprintf(p.Out, "Started CCF network with the following nodes:\n  Node [0] = %s\n", info.URL)
 			for i, other := range info.Others {
-				fmt.Fprintf(p.out, "  Node [%d] = %s\n", i+1, other.URL)
+				fmt.Fprintf(p.Out, "  Node [%d] = %s\n", i+1, other.URL)
 			}
 		}
 		return printSandbox(p, o, info)
@@ -132,44 +135,44 @@ func runSandbox(ctx context.Context, p *printer, o *sandbox.Options, script scri
 }
 
 // printSandbox prints where the service is, and commands to begin with.
-func printSandbox(p *printer, o *sandbox.Options, info *sandbox.Info) error {
-	if p.format == formatJSON {
-		return p.json(info)
+func printSandbox(p *command.Printer, o *sandbox.Options, info *sandbox.Info) error {
+	if p.WantsJSON() {
+		return p.JSON(info)
 	}
 	size := "one node"
 	if o.Nodes > 1 {
 		size = fmt.Sprintf("%d nodes", o.Nodes)
 	}
 	if o.Readers > 0 {
-		size += ", " + counted(o.Readers, "reader")
+		size += ", " + command.Counted(o.Readers, "reader")
 	}
-	fmt.Fprintf(p.out, "A service of %s and %s is open at %s (in %.2f s).\nKeys, ledger and log: %s\n\n", size, counted(len(info.Members), "member"), info.URL, info.OpenSeconds, info.Dir)
+	fmt.Fprintf(p.Out, "A service of %s and %s is open at %s (in %.2f s).\nKeys, ledger and log: %s\n\n", size, command.Counted(len(info.Members), "member"), info.URL, info.OpenSeconds, info.Dir)
 	if o.Constitution == constitutions.Sandbox() && o.Recover == nil {
-		fmt.Fprint(p.out, "Each proposal is accepted at once.\n\n")
+		fmt.Fprint(p.Out, "Each proposal is accepted at once.\n\n")
 	}
 	for _, o := range info.Others {
 		place := "Zone"
 		if o.Reader {
 			place = "Reader in zone"
 		}
-		fmt.Fprintf(p.out, "%s %s: %s, process %d, %s\n", place, o.Zone, o.URL, o.PID, o.Dir)
+		fmt.Fprintf(p.Out, "%s %s: %s, process %d, %s\n", place, o.Zone, o.URL, o.PID, o.Dir)
 	}
 	for _, command := range info.Commands {
-		fmt.Fprintln(p.out, command)
+		fmt.Fprintln(p.Out, command)
 	}
-	fmt.Fprintf(p.out, "\nexport SYNOD_URL=%s SYNOD_SERVICE_CERT=%s\n", hint.Quote(info.URL), hint.Quote(info.ServiceCert))
+	fmt.Fprintf(p.Out, "\nexport SYNOD_URL=%s SYNOD_SERVICE_CERT=%s\n", hint.Quote(info.URL), hint.Quote(info.ServiceCert))
 	if info.App == "" && o.Recover == nil {
 		as := ""
 		for _, m := range info.Members {
 			as += " --as " + hint.Quote(m)
 		}
-		fmt.Fprintf(p.out, "synod app deploy DIR%s   # no application is deployed yet\n", as)
+		fmt.Fprintf(p.Out, "synod app deploy DIR%s   # no application is deployed yet\n", as)
 	}
-	fmt.Fprintf(p.out, "synod ledger verify %s\n\n", hint.Quote(info.Ledger))
+	fmt.Fprintf(p.Out, "synod ledger verify %s\n\n", hint.Quote(info.Ledger))
 	what := "Ctrl-C stops the service; " + info.Dir + " is kept."
 	if o.Dir == "" && o.Workspace == "" {
 		what = "Ctrl-C stops the service and removes all files."
 	}
-	_, err := fmt.Fprintln(p.out, what)
+	_, err := fmt.Fprintln(p.Out, what)
 	return err
 }

@@ -1,24 +1,25 @@
 //go:build linux && !nonodes
 
-package cli
+package servercmd
 
 import (
 	"fmt"
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/managed/server"
 )
 
-func newServerDoctor(env *Env) *cobra.Command {
+func newServerDoctor(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "doctor", Short: "Check that a managed service can run on this machine",
 		Long: `Checks the data directory, disk, ports, node program, keys, certificates, store,
 token issuer and clock, and prints each problem with its solution. Changes
 nothing, and can run while the server is running.`,
-		Example: "  synod server doctor --data managed", Args: args(cobra.NoArgs),
+		Example: "  synod server doctor --data managed", Args: command.Args(cobra.NoArgs),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	var flags serverFlags
 	flags.add(env, c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -41,7 +42,7 @@ nothing, and can run while the server is running.`,
 				failed++
 			}
 		}
-		if err := p.table(found, []string{"check", "result", "what"}, rows); err != nil {
+		if err := p.Table(found, []string{"check", "result", "what"}, rows); err != nil {
 			return err
 		}
 		if failed > 0 {

@@ -1,6 +1,6 @@
 //go:build linux && !nonodes
 
-package cli
+package servercmd
 
 import (
 	"cmp"
@@ -10,17 +10,18 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
 	"synod/internal/crypto/leak"
 	"synod/internal/managed/provision"
 	"synod/internal/managed/server"
 	"synod/internal/verify/evidence"
 )
 
-func newServerReleases(env *Env) *cobra.Command {
-	return newGroup("releases", "Releases: the programs that nodes of a managed service can run", newReleasesAdd(env), newReleasesList(env))
+func newServerReleases(env *command.Env) *cobra.Command {
+	return command.NewGroup("releases", "Releases: the programs that nodes of a managed service can run", newReleasesAdd(env), newReleasesList(env))
 }
 
-func newReleasesAdd(env *Env) *cobra.Command {
+func newReleasesAdd(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "add NAME PROGRAM",
 		Short: "Add a release: a node program that networks can be upgraded to",
@@ -33,9 +34,9 @@ On AMD SEV-SNP, nodes prove more than the program. Pass a policy file with the
 code and the firmware of the release: members are asked to allow all of it.`,
 		Example: `  synod server releases add next ./synod-node --data managed
   synod server releases add next ./synod-node --policy policy.json --data managed`,
-		Args: args(cobra.ExactArgs(2)),
+		Args: command.Args(cobra.ExactArgs(2)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	data := addServerData(env, c)
 	policy := c.Flags().String("policy", "", `policy file with the release's code for AMD SEV-SNP, from "synod attest policy"`)
 	notes := c.Flags().String("notes", "", "text file that says what changes; the portal shows it")
@@ -66,7 +67,7 @@ code and the firmware of the release: members are asked to allow all of it.`,
 				return err
 			}
 		}
-		return p.line(added, "release %s: SHA-256 %s", added.Name, added.HostData)
+		return p.Line(added, "release %s: SHA-256 %s", added.Name, added.HostData)
 	}
 	return c
 }
@@ -116,21 +117,21 @@ func releaseCode(file string) (provision.Code, error) {
 	return code, nil
 }
 
-func newReleasesList(env *Env) *cobra.Command {
+func newReleasesList(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "list",
 		Short:   "List the releases that nodes can run",
 		Example: "  synod server releases list --data managed",
-		Args:    args(cobra.NoArgs),
+		Args:    command.Args(cobra.NoArgs),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	data := addServerData(env, c)
 	c.RunE = func(*cobra.Command, []string) error {
 		releases, err := server.OpenReleases(*data)
 		if err != nil {
 			return err
 		}
-		return printList(p, releases.List(), []string{"release", "sha-256", "program"}, func(r provision.Release) []string {
+		return command.PrintList(p, releases.List(), []string{"release", "sha-256", "program"}, func(r provision.Release) []string {
 			return []string{r.Name, r.HostData, filepath.Base(r.Path)}
 		})
 	}

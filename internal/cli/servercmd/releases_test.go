@@ -1,6 +1,6 @@
 //go:build linux && !nonodes
 
-package cli
+package servercmd
 
 import (
 	"os"

@@ -1,6 +1,6 @@
 //go:build linux && !nonodes
 
-package cli
+package servercmd
 
 import (
 	"context"
@@ -12,17 +12,18 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
 	"synod/internal/managed/model"
 	"synod/internal/managed/server"
 )
 
-func newServerRoles(env *Env) *cobra.Command {
-	return newGroup("roles", "Roles: the rights of users on a managed service", newRolesList(env), newRolesAdd(env), newRolesRemove(env))
+func newServerRoles(env *command.Env) *cobra.Command {
+	return command.NewGroup("roles", "Roles: the rights of users on a managed service", newRolesList(env), newRolesAdd(env), newRolesRemove(env))
 }
 
 // addServerData adds the flag that names a server's data directory.
-func addServerData(env *Env, c *cobra.Command) *string {
-	return c.Flags().String("data", orDefault(env.Getenv("SYNOD_SERVER_DATA"), serverData), "the server's data directory (SYNOD_SERVER_DATA)")
+func addServerData(env *command.Env, c *cobra.Command) *string {
+	return c.Flags().String("data", command.ServerData(env), "the server's data directory (SYNOD_SERVER_DATA)")
 }
 
 // withStore runs fn on the store of a data directory, beside the server if one
@@ -35,11 +36,11 @@ func withStore(ctx context.Context, data string, fn func(*model.Store) error) er
 	return errors.Join(fn(store), store.Close())
 }
 
-func newRolesList(env *Env) *cobra.Command {
+func newRolesList(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use: "list", Short: "List the assigned roles", Example: "  synod server roles list --data managed", Args: args(cobra.NoArgs),
+		Use: "list", Short: "List the assigned roles", Example: "  synod server roles list --data managed", Args: command.Args(cobra.NoArgs),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	data := addServerData(env, c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		return withStore(cmd.Context(), *data, func(s *model.Store) error {
@@ -47,7 +48,7 @@ func newRolesList(env *Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printList(p, all, []string{"role", "principal", "scope", "since", "by"}, func(a model.RoleAssignment) []string {
+			return command.PrintList(p, all, []string{"role", "principal", "scope", "since", "by"}, func(a model.RoleAssignment) []string {
 				return []string{a.Role, a.Principal, a.Scope, a.AddedAt.Format("2006-01-02 15:04"), a.AddedBy}
 			})
 		})
@@ -61,12 +62,12 @@ name as a refusal shows it: oidc:ISSUER#SUBJECT, email:ADDRESS (verified by the
 issuer), group:NAME (a group of the token) or cert:NAME (common name of a client
 certificate). The server can keep running.`
 
-func newRoleChange(env *Env, use, short, done string, change func(*model.Store, context.Context, model.RoleAssignment) error) *cobra.Command {
+func newRoleChange(env *command.Env, use, short, done string, change func(*model.Store, context.Context, model.RoleAssignment) error) *cobra.Command {
 	c := &cobra.Command{
 		Use: use + " PRINCIPAL ROLE", Short: short, Long: roleHelp,
-		Example: "  synod server roles " + use + " group:ops operator --scope / --data managed", Args: args(cobra.ExactArgs(2)),
+		Example: "  synod server roles " + use + " group:ops operator --scope / --data managed", Args: command.Args(cobra.ExactArgs(2)),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	data := addServerData(env, c)
 	scope := c.Flags().String("scope", "/", "scope of the role: /, or the resource ID of a subscription, group or network")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
@@ -75,7 +76,7 @@ func newRoleChange(env *Env, use, short, done string, change func(*model.Store, 
 			given.AddedBy = "local:" + me.Username
 		}
 		if err := given.Check(); err != nil {
-			return usagef(cmd, "%w", err)
+			return command.Usagef(cmd, "%w", err)
 		}
 		return withStore(cmd.Context(), *data, func(s *model.Store) error {
 			err := change(s, cmd.Context(), given)
@@ -89,29 +90,29 @@ func newRoleChange(env *Env, use, short, done string, change func(*model.Store, 
 			if err := s.AppendAudit(cmd.Context(), entry); err != nil {
 				return err
 			}
-			return p.line(given, "%s %s %s on %s", given.Principal, done, given.Role, given.Scope)
+			return p.Line(given, "%s %s %s on %s", given.Principal, done, given.Role, given.Scope)
 		})
 	}
 	return c
 }
 
-func newRolesAdd(env *Env) *cobra.Command {
+func newRolesAdd(env *command.Env) *cobra.Command {
 	return newRoleChange(env, "add", "Assign a role", "is", (*model.Store).AddRole)
 }
 
-func newRolesRemove(env *Env) *cobra.Command {
+func newRolesRemove(env *command.Env) *cobra.Command {
 	return newRoleChange(env, "remove", "Remove a role", "is no longer", (*model.Store).RemoveRole)
 }
 
-func newServerAudit(env *Env) *cobra.Command {
+func newServerAudit(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "audit", Short: "Show and verify the audit log",
 		Long: `Verifies the hash chain of a managed service's audit log and shows the newest
 entries. Keep the last hash elsewhere: it later proves that no earlier entry was
 changed or removed.`,
-		Example: "  synod server audit --limit 20 --data managed", Args: args(cobra.NoArgs),
+		Example: "  synod server audit --limit 20 --data managed", Args: command.Args(cobra.NoArgs),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	data := addServerData(env, c)
 	limit := c.Flags().Int("limit", 50, "number of entries, up to 1000")
 	target := c.Flags().String("target", "", "only entries of this resource ID and the resources below it")
@@ -119,7 +120,7 @@ changed or removed.`,
 		return withStore(cmd.Context(), *data, func(s *model.Store) error {
 			last, hash, err := s.VerifyAudit(cmd.Context())
 			if errors.Is(err, model.ErrAuditBroken) {
-				return &unverified{err}
+				return command.Unverified(err)
 			}
 			if err != nil {
 				return err
@@ -132,10 +133,10 @@ changed or removed.`,
 			for _, e := range all {
 				rows = append(rows, []string{fmt.Sprint(e.Seq), e.At.Format("2006-01-02 15:04:05"), e.Principal, e.Action, e.Target, e.Result})
 			}
-			if err := p.table(all, []string{"seq", "at", "principal", "action", "target", "result"}, rows); err != nil || p.format == formatJSON {
+			if err := p.Table(all, []string{"seq", "at", "principal", "action", "target", "result"}, rows); err != nil || p.WantsJSON() {
 				return err
 			}
-			_, err = fmt.Fprintf(p.out, "verified: %d entries, the last has hash %s\n", last, hex.EncodeToString(hash))
+			_, err = fmt.Fprintf(p.Out, "verified: %d entries, the last has hash %s\n", last, hex.EncodeToString(hash))
 			return err
 		})
 	}

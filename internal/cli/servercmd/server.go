@@ -1,6 +1,6 @@
 //go:build linux && !nonodes
 
-package cli
+package servercmd
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/server"
 	"synod/internal/node/systemd"
@@ -23,15 +24,15 @@ type serverFlags struct {
 	data, config, listen, nodeBinary string
 }
 
-func (f *serverFlags) add(env *Env, c *cobra.Command) {
-	c.Flags().StringVar(&f.data, "data", orDefault(env.Getenv("SYNOD_SERVER_DATA"), serverData), "data directory of the server (SYNOD_SERVER_DATA)")
+func (f *serverFlags) add(env *command.Env, c *cobra.Command) {
+	c.Flags().StringVar(&f.data, "data", command.ServerData(env), "data directory of the server (SYNOD_SERVER_DATA)")
 	c.Flags().StringVar(&f.config, "config", "", "configuration file, JSON; docs/operate/managed-service.md lists its keys")
 	c.Flags().StringVar(&f.listen, "listen", "", "address to listen on, host:port; port 0: any free port (default "+armclient.DefaultListen+")")
 	c.Flags().StringVar(&f.nodeBinary, "node-binary", "", "the nodes' program (default: synod-node beside this program, else this program)")
 }
 
 // options reads the configuration file. Flags override it.
-func (f *serverFlags) options(env *Env, c *cobra.Command) (server.Options, error) {
+func (f *serverFlags) options(env *command.Env, c *cobra.Command) (server.Options, error) {
 	config, err := server.ReadConfig(f.config)
 	if err != nil {
 		return server.Options{}, hint.Add(err, "docs/operate/managed-service.md lists the keys")
@@ -39,12 +40,13 @@ func (f *serverFlags) options(env *Env, c *cobra.Command) (server.Options, error
 	config.Listen = cmp.Or(f.listen, config.Listen, armclient.DefaultListen)
 	config.NodeBinary = cmp.Or(f.nodeBinary, config.NodeBinary)
 	if _, _, err := net.SplitHostPort(config.Listen); err != nil {
-		return server.Options{}, usagef(c, "--listen: %w", err)
+		return server.Options{}, command.Usagef(c, "--listen: %w", err)
 	}
 	return server.Options{Data: f.data, Config: config, Version: serve.Version, Log: env.Stderr}, nil
 }
 
-func newServer(env *Env) *cobra.Command {
+// New makes the command synod server.
+func New(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "server",
 		Short: "Run a managed service that creates networks and keeps them healthy",
@@ -61,7 +63,7 @@ files.`,
 		Example: "  synod server --data managed",
 		Args:    cobra.ArbitraryArgs,
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	var flags serverFlags
 	flags.add(env, c)
 	temp := c.Flags().Bool("temp", false, "use a temporary directory, and stop the nodes at the end too")
@@ -69,7 +71,7 @@ files.`,
 	noPortal := c.Flags().Bool("no-portal", false, "do not serve the portal")
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
-			return usagef(cmd, "unknown command %q", "synod server "+args[0])
+			return command.Usagef(cmd, "unknown command %q", "synod server "+args[0])
 		}
 		o, err := flags.options(env, cmd)
 		if err != nil {
@@ -81,7 +83,7 @@ files.`,
 		}
 		if *temp {
 			if cmd.Flags().Changed("data") {
-				return usagef(cmd, "--temp and --data exclude each other")
+				return command.Usagef(cmd, "--temp and --data exclude each other")
 			}
 			o.Temporary = true
 		}
@@ -100,21 +102,21 @@ files.`,
 			}
 			return printServer(p, info, o.Temporary)
 		})
-		if ran && p.format == formatTable && !o.Temporary {
-			fmt.Fprintf(p.out, "stopped; nodes keep running, and the next start on %s manages them again\n", s.Data)
+		if ran && !p.WantsJSON() && !o.Temporary {
+			fmt.Fprintf(p.Out, "stopped; nodes keep running, and the next start on %s manages them again\n", s.Data)
 		}
 		return err
 	}
-	c.AddCommand(newServerDoctor(env), newServerRoles(env), newServerTokens(env), newServerReleases(env), newServerAlerts(env), newServerAudit(env))
+	c.AddCommand(newServerDoctor(env), newServerRoles(env), newServerReleases(env), newServerAlerts(env), newServerAudit(env))
 	return c
 }
 
 // printServer prints where the server is and how to sign in.
-func printServer(p *printer, info *armclient.Info, temporary bool) error {
-	if p.format == formatJSON {
-		return p.json(info)
+func printServer(p *command.Printer, info *armclient.Info, temporary bool) error {
+	if p.WantsJSON() {
+		return p.JSON(info)
 	}
-	w := p.out
+	w := p.Out
 	fmt.Fprintf(w, "managed service   %s\n", info.URL)
 	if info.Portal != "" {
 		fmt.Fprintf(w, "portal            %s\n", info.Portal)

@@ -1,4 +1,4 @@
-package cli
+package versioncmd
 
 import (
 	"errors"
@@ -7,11 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/cli/command"
 	"synod/internal/verify/release"
 	"synod/serve"
 )
 
-func newVersion(env *Env) *cobra.Command {
+// New makes the command synod version.
+func New(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "version",
 		Short: "Print the version, or verify a downloaded release",
@@ -23,9 +25,9 @@ Get the public key from the makers of the release, but not from the place of the
 download: an attacker who replaces the archive there also replaces the key.`,
 		Example: `  synod version -o json
   synod version --check-release synod-0.2.0-linux-amd64.tar.gz --key cosign.pub`,
-		Args: args(cobra.NoArgs),
+		Args: command.Args(cobra.NoArgs),
 	}
-	p := newPrinter(env, c)
+	p := command.NewPrinter(env, c)
 	var f release.Files
 	c.Flags().StringVar(&f.File, "check-release", "", "verify this file of a release")
 	c.Flags().StringVar(&f.Key, "key", "", "public key of the release's makers, PEM; required with --check-release")
@@ -37,22 +39,22 @@ download: an attacker who replaces the archive there also replaces the key.`,
 		}
 		for _, name := range []string{"key", "sums", "signature"} {
 			if cmd.Flags().Changed(name) {
-				return usagef(cmd, "--%s needs --check-release", name)
+				return command.Usagef(cmd, "--%s needs --check-release", name)
 			}
 		}
 		platform, commit, text := runtime.GOOS+"/"+runtime.GOARCH, serve.Commit(), ""
 		if commit != "" {
 			text = "commit " + commit + ", "
 		}
-		return p.line(map[string]string{"version": serve.Version, "commit": commit, "go": runtime.Version(), "platform": platform},
+		return p.Line(map[string]string{"version": serve.Version, "commit": commit, "go": runtime.Version(), "platform": platform},
 			"%s (%s%s, %s)", serve.Version, text, runtime.Version(), platform)
 	}
 	return c
 }
 
-func checkRelease(cmd *cobra.Command, p *printer, f release.Files) error {
+func checkRelease(cmd *cobra.Command, p *command.Printer, f release.Files) error {
 	if f.File == "" || f.Key == "" {
-		return usagef(cmd, "--check-release needs a file, and --key with the public key of the release's makers")
+		return command.Usagef(cmd, "--check-release needs a file, and --key with the public key of the release's makers")
 	}
 	if f.Sums == "" {
 		f.Sums = filepath.Join(filepath.Dir(f.File), "SHA256SUMS")
@@ -62,12 +64,12 @@ func checkRelease(cmd *cobra.Command, p *printer, f release.Files) error {
 	}
 	r, err := release.Check(f)
 	if errors.As(err, new(*release.Error)) {
-		return &unverified{err}
+		return command.Unverified(err)
 	}
 	if err != nil {
 		return err
 	}
-	return p.line(r, `%s: verified
+	return p.Line(r, `%s: verified
   its SHA-256 is in %s: %s
   %s is the signature of these sums by %s
   SHA-256 of the key: %s`, r.File, r.Sums, r.SHA256, r.Signature, f.Key, r.KeySHA256)

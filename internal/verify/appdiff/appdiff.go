@@ -1,9 +1,12 @@
-package cli
+package appdiff
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -19,12 +22,10 @@ const diffTextMax = 1 << 20
 
 // What happened to an endpoint or a module.
 const (
-	added   = "added"
-	removed = "removed"
-	changed = "changed"
+	Added   = "added"
+	Removed = "removed"
+	Changed = "changed"
 )
-
-var sign = map[string]string{added: "+", removed: "-", changed: "~"}
 
 // manifestJSON is app.json: properties by path and method.
 type manifestJSON struct {
@@ -45,78 +46,81 @@ func (m manifestJSON) byMethod() map[string]map[string]string {
 	return out
 }
 
-// appVersion is an application to compare: properties by endpoint, sources by
+// App is an application to compare: properties by endpoint, sources by
 // module, whose names have no leading slash.
-type appVersion struct {
-	endpoints map[string]map[string]string
-	modules   map[string]string
+type App struct {
+	Endpoints map[string]map[string]string
+	Modules   map[string]string
 }
 
-// digest returns the digest of endpoints and modules, or "" if there are none.
-func (v *appVersion) digest() (string, error) {
-	return (&evidence.Application{Endpoints: v.endpoints, Modules: v.modules}).Digest()
+// Digest returns the digest of endpoints and modules, or "" if there are none.
+func (v *App) Digest() (string, error) {
+	return (&evidence.Application{Endpoints: v.Endpoints, Modules: v.Modules}).Digest()
 }
 
-func versionOf(b *bundle.Bundle) (*appVersion, error) {
+// FromBundle returns the application in a bundle.
+func FromBundle(b *bundle.Bundle) (*App, error) {
 	var m manifestJSON
 	if err := json.Unmarshal(b.Metadata, &m); err != nil {
 		return nil, fmt.Errorf("read endpoints: %w", err)
 	}
-	v := &appVersion{endpoints: m.byMethod(), modules: map[string]string{}}
+	v := &App{Endpoints: m.byMethod(), Modules: map[string]string{}}
 	for _, module := range b.Modules {
-		v.modules[strings.TrimPrefix(module.Name, "/")] = module.Source
+		v.Modules[strings.TrimPrefix(module.Name, "/")] = module.Source
 	}
 	return v, nil
 }
 
-type appDiff struct {
-	Equal     bool           `json:"equal"`
-	Endpoints []endpointDiff `json:"endpoints"`
-	Modules   []moduleDiff   `json:"modules"`
-
-	endpoints, modules int
+// Diff is the difference between two applications.
+type Diff struct {
+	Equal     bool       `json:"equal"`
+	Endpoints []Endpoint `json:"endpoints"`
+	Modules   []Module   `json:"modules"`
 }
 
-type endpointDiff struct {
-	Endpoint   string         `json:"endpoint"`
-	Change     string         `json:"change"`
-	Properties []propertyDiff `json:"properties,omitempty"`
+// Endpoint is an endpoint that differs.
+type Endpoint struct {
+	Endpoint   string     `json:"endpoint"`
+	Change     string     `json:"change"`
+	Properties []Property `json:"properties,omitempty"`
 }
 
-type propertyDiff struct {
+// Property is a property of an endpoint that differs.
+type Property struct {
 	Property  string `json:"property"`
 	Before    string `json:"before"` // JSON, or "none"
 	After     string `json:"after"`
 	Important bool   `json:"important"`
 }
 
-type moduleDiff struct {
+// Module is a module that differs.
+type Module struct {
 	Module string `json:"module"`
 	Change string `json:"change"`
 	Diff   string `json:"diff"`
 }
 
-func compareApps(before, after *appVersion) *appDiff {
-	d := &appDiff{
-		Endpoints: []endpointDiff{}, Modules: []moduleDiff{},
-		endpoints: len(after.endpoints), modules: len(after.modules),
+// Compare returns what deploying after would change.
+func Compare(before, after *App) *Diff {
+	d := &Diff{
+		Endpoints: []Endpoint{}, Modules: []Module{},
 	}
-	for _, name := range names(before.endpoints, after.endpoints) {
-		old, had := before.endpoints[name]
-		new, has := after.endpoints[name]
-		e := endpointDiff{Endpoint: name, Change: change(had, has)}
+	for _, name := range names(before.Endpoints, after.Endpoints) {
+		old, had := before.Endpoints[name]
+		new, has := after.Endpoints[name]
+		e := Endpoint{Endpoint: name, Change: change(had, has)}
 		if has {
 			e.Properties = compareProperties(old, new)
 		}
-		if e.Change != changed || len(e.Properties) > 0 {
+		if e.Change != Changed || len(e.Properties) > 0 {
 			d.Endpoints = append(d.Endpoints, e)
 		}
 	}
-	for _, name := range names(before.modules, after.modules) {
-		old, had := before.modules[name]
-		new, has := after.modules[name]
+	for _, name := range names(before.Modules, after.Modules) {
+		old, had := before.Modules[name]
+		new, has := after.Modules[name]
 		if had != has || old != new && old != thrown.WithoutLines(new) { // earlier releases built without lines
-			d.Modules = append(d.Modules, moduleDiff{name, change(had, has), compareText(name, old, new)})
+			d.Modules = append(d.Modules, Module{name, change(had, has), compareText(name, old, new)})
 		}
 	}
 	d.Equal = len(d.Endpoints)+len(d.Modules) == 0
@@ -126,11 +130,11 @@ func compareApps(before, after *appVersion) *appDiff {
 func change(had, has bool) string {
 	switch {
 	case !had:
-		return added
+		return Added
 	case !has:
-		return removed
+		return Removed
 	}
-	return changed
+	return Changed
 }
 
 // names are the keys of both, sorted.
@@ -144,11 +148,11 @@ func names[V any](a, b map[string]V) []string {
 // write, and which code answers.
 var important = []string{"authn_policies", "js_function", "js_module", "mode"}
 
-func compareProperties(old, new map[string]string) []propertyDiff {
-	var out []propertyDiff
+func compareProperties(old, new map[string]string) []Property {
+	var out []Property
 	for _, name := range names(old, new) {
 		if old[name] != new[name] {
-			out = append(out, propertyDiff{name, orDefault(old[name], "none"), orDefault(new[name], "none"), slices.Contains(important, name)})
+			out = append(out, Property{name, cmp.Or(old[name], "none"), cmp.Or(new[name], "none"), slices.Contains(important, name)})
 		}
 	}
 	return out
@@ -160,4 +164,35 @@ func compareText(name, old, new string) string {
 		return fmt.Sprintf("%d bytes -> %d bytes, too long to compare line by line\n", len(old), len(new))
 	}
 	return string(diff.Diff("deployed/"+name, []byte(old), "local/"+name, []byte(new)))
+}
+
+// ModulesMax bounds how many modules are fetched from a service.
+const ModulesMax = 100_000
+
+// FromService fetches the deployed application. governance gets a path below /gov.
+func FromService(ctx context.Context, governance func(ctx context.Context, path string, out any) error) (*App, error) {
+	var metadata manifestJSON
+	if err := governance(ctx, "service/javascript-app?case=original", &metadata); err != nil {
+		return nil, fmt.Errorf("fetch endpoints: %w", err)
+	}
+	var list struct {
+		Value []struct {
+			Name string `json:"moduleName"`
+		} `json:"value"`
+	}
+	if err := governance(ctx, "service/javascript-modules", &list); err != nil {
+		return nil, fmt.Errorf("fetch list of modules: %w", err)
+	}
+	if len(list.Value) > ModulesMax {
+		return nil, fmt.Errorf("the service lists %d modules, more than %d", len(list.Value), ModulesMax)
+	}
+	v := &App{Endpoints: metadata.byMethod(), Modules: map[string]string{}}
+	for _, m := range list.Value {
+		var source []byte
+		if err := governance(ctx, "service/javascript-modules/"+url.PathEscape(m.Name), &source); err != nil {
+			return nil, fmt.Errorf("fetch module %s: %w", m.Name, err)
+		}
+		v.Modules[strings.TrimPrefix(m.Name, "/")] = string(source)
+	}
+	return v, nil
 }

@@ -1,0 +1,5 @@
+// Package attestcmd has synod attest and synod identity. It fetches evidence from a node (fetch.go)
+// or reads it from files; package evidence verifies it.
+//
+// The package starts no goroutine.
+package attestcmd

@@ -1,0 +1,116 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+
+	"github.com/spf13/cobra"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/managed/armclient"
+	"synod/internal/verify/report"
+)
+
+// Exit codes of all commands except node, which has those of CCF.
+const (
+	ExitOK          = 0
+	ExitFailed      = 1 // anything that has no code of its own
+	ExitUsage       = 2 // unknown command or flag, bad argument
+	ExitUnverified  = 3 // a ledger, receipt or signature did not verify
+	ExitRefused     = 4 // the service answered with an error
+	ExitUnreachable = 5 // no answer from the service
+	ExitUndecided   = 6 // proposed, and votes of other members are missing
+)
+
+// ExitCodesHelp lists the exit codes for the help.
+const ExitCodesHelp = `Exit codes: 0 done; 1 failed; 2 wrong usage; 3 verification failed;
+4 the service refused; 5 the service could not be reached; 6 proposed, and votes
+of other members are missing.`
+
+// Fail prints an error with its hint, and returns the exit code.
+func Fail(ctx context.Context, env *Env, err error) int {
+	advice := hintOf(err)
+	if advice == "" && ctx.Err() != nil && errors.Is(err, context.Canceled) {
+		fmt.Fprintln(env.Stderr, "synod: interrupted") // by Ctrl-C or a signal
+		return exitCodeOf(err)
+	}
+	fmt.Fprintf(env.Stderr, "synod: %s\n", err)
+	if advice != "" {
+		fmt.Fprintf(env.Stderr, "hint: %s\n", advice)
+	}
+	return exitCodeOf(err)
+}
+
+func exitCodeOf(err error) int {
+	var usage *UsageError
+	var bad *UnverifiedError
+	var refused *synod.Error
+	var managed *armclient.Error
+	switch {
+	case errors.As(err, &usage):
+		return ExitUsage
+	case errors.Is(err, ErrUndecided):
+		return ExitUndecided
+	case errors.As(err, &bad):
+		return ExitUnverified
+	case errors.As(err, &refused), errors.As(err, &managed):
+		return ExitRefused
+	case Unreachable(err):
+		return ExitUnreachable
+	}
+	return ExitFailed
+}
+
+// UsageError is a command line that cannot be obeyed.
+type UsageError struct {
+	Err     error
+	Command string // its path, such as "synod app build"
+}
+
+// Error returns the message.
+func (e *UsageError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *UsageError) Unwrap() error { return e.Err }
+
+// Hint points to the help of the command.
+func (e *UsageError) Hint() string { return "see " + e.Command + " --help" }
+
+// Usagef makes a UsageError.
+func Usagef(c *cobra.Command, format string, a ...any) error {
+	return &UsageError{Err: fmt.Errorf(format, a...), Command: c.CommandPath()}
+}
+
+// ErrUndecided gives the errors that wrap it the exit code ExitUndecided.
+var ErrUndecided = errors.New("the proposal needs more votes")
+
+// UnverifiedError is a failed verification. Its exit code is ExitUnverified.
+type UnverifiedError struct{ error }
+
+// Unwrap returns the cause.
+func (e *UnverifiedError) Unwrap() error { return e.error }
+
+// Unverified marks err as a failed verification.
+func Unverified(err error) error { return &UnverifiedError{err} }
+
+// LedgerError gives damage its exit code and its hint.
+func LedgerError(err error) error {
+	if advice, ok := report.LedgerHint(err); ok {
+		return hint.Add(Unverified(err), advice)
+	}
+	return err
+}
+
+// Unreachable reports whether err means that the service did not respond.
+func Unreachable(err error) bool {
+	var op *net.OpError
+	var dns *net.DNSError
+	var u *url.Error
+	var unanswered *client.UnansweredError
+	return errors.As(err, &unanswered) || errors.As(err, &op) || errors.As(err, &dns) || errors.As(err, &u)
+}

@@ -1,0 +1,87 @@
+package command
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/managed/armclient"
+	"synod/internal/managed/azure"
+)
+
+func hintOf(err error) string {
+	if advice := hint.Of(err); advice != "" {
+		return advice
+	}
+	const renew = "propose set_all_nodes_certificate_validity, or set_service_certificate_validity for the service's own, with --allow-expired"
+	if advice := hint.Certificate(err, time.Now(), renew); advice != "" {
+		return advice
+	}
+	var refused *synod.Error
+	var denied *armclient.Error
+	var unanswered *client.UnansweredError
+	switch {
+	case errors.Is(err, client.ErrNoServiceCertificate):
+		return "pass the service certificate with --service-cert or SYNOD_SERVICE_CERT; for a managed network, synod identity get fetches it"
+	case errors.As(err, &refused):
+		return refusedHint(refused)
+	case errors.As(err, &denied) && denied.Code == azure.CodeGroupNotFound:
+		return "pass the resource group with -g or SYNOD_GROUP; `synod network list` shows the group of each network"
+	case errors.As(err, &unanswered):
+		return unansweredHint(unanswered)
+	case errors.As(err, new(*tls.CertificateVerificationError)):
+		return "the node does not belong to the service of --service-cert: check the file and the address"
+	case Unreachable(err):
+		return "check that the service runs at this address"
+	case errors.Is(err, context.DeadlineExceeded):
+		return "wait longer with --timeout"
+	}
+	return ""
+}
+
+// unansweredHint says how to find out what became of a request.
+func unansweredHint(e *client.UnansweredError) string {
+	const known = "the request may have been executed"
+	switch {
+	case e.Method == http.MethodGet:
+		return "the node received the request, but may be busy. Try again, or wait longer with --timeout"
+	case strings.Contains(e.URL, "/gov/members/proposals"):
+		return known + ". Check with `synod proposal list` before you send it again"
+	case strings.Contains(e.URL, "/gov/members/"):
+		return known + ". Check with `synod member list`. It is safe to send it again"
+	case strings.Contains(e.URL, "/gov/recovery/"):
+		return known + ". Check with `synod recovery status`. It is safe to send it again"
+	}
+	return known + ". Check the result before you send it again"
+}
+
+func refusedHint(e *synod.Error) string {
+	if e.Status == http.StatusGatewayTimeout {
+		return "the request was forwarded to a node that did not answer in time. It may have been executed: check the result before you send it again"
+	}
+	switch e.Code {
+	case synod.CodeFrontendNotOpen:
+		return "the service is not open yet: members open it with a transition_service_to_open proposal"
+	case synod.CodeInvalidAuthenticationInfo:
+		return "check that the certificate belongs to a user or an active member of this service"
+	case synod.CodeNotImplemented: // package client has looked for the primary
+		return "only the primary can answer, and the node does not know one. Try again in a few seconds. If the error persists, the majority of the nodes is lost"
+	case synod.CodeProposalNotFound:
+		return "decided proposals are removed from the list when a later proposal is decided"
+	case synod.CodeTransactionPendingOrUnknown:
+		return "wait until the transaction is committed, or ask another node"
+	case synod.CodeProposalFailedToValidate:
+		return "the constitution rejected the proposal's actions or arguments"
+	case synod.CodeRequestBodyTooLarge:
+		return "the node's operator can raise max_body_size in the interface's http_configuration"
+	case "ServiceNotWaitingForRecoveryShares":
+		return "members submit shares after the proposal of `synod recovery open` is accepted, until there are enough. `synod recovery status` shows the next step"
+	}
+	return ""
+}

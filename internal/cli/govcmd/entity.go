@@ -1,0 +1,81 @@
+package govcmd
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"synod/client"
+	"synod/internal/cli/command"
+	"synod/internal/cli/propose"
+)
+
+// checkEntity catches an argument that is no identifier of a member or user.
+func checkEntity(c *cobra.Command, what, id string) error {
+	if len(id) != 64 {
+		return command.Usagef(c, "invalid %s ID: %q; want 64 hex digits, as in synod %s list", what, id, what)
+	}
+	return nil
+}
+
+// newRemove makes the command that removes a member or user.
+func newRemove(env *command.Env, what, long string) *cobra.Command {
+	return propose.NewCommand(env, propose.Spec{
+		Use: "remove ID", Short: "Propose to remove a " + what + ", and vote for it", Long: long,
+		Example: fmt.Sprintf("  synod %s remove 5f3c… --as keys/member0 --as keys/member1", what), Args: cobra.ExactArgs(1),
+		Action: func(c *cobra.Command, a []string) (client.Action, string, error) {
+			return client.Action{Name: "remove_" + what, Args: map[string]any{what + "_id": a[0]}},
+				fmt.Sprintf("%s %s removed", what, a[0]), checkEntity(c, what, a[0])
+		},
+	})
+}
+
+// newSetData makes the command that sets a member's or user's data.
+func newSetData(env *command.Env, what string) *cobra.Command {
+	return propose.NewCommand(env, propose.Spec{
+		Use: "set-data ID JSON|FILE", Short: "Propose new data for a " + what + ", and vote for it",
+		Long:    fmt.Sprintf("Proposes set_%s_data, which replaces all of the %s's data.", what, what),
+		Example: fmt.Sprintf("  synod %s set-data 5f3c… '{\"group\":\"ops\"}' --as keys/member0 --as keys/member1", what), Args: cobra.ExactArgs(2),
+		Action: func(c *cobra.Command, a []string) (client.Action, string, error) {
+			if err := checkEntity(c, what, a[0]); err != nil {
+				return client.Action{}, "", err
+			}
+			data, err := jsonArgument(c, "data", a[1])
+			return client.Action{Name: "set_" + what + "_data", Args: map[string]any{what + "_id": a[0], what + "_data": data}},
+				fmt.Sprintf("data of %s %s set", what, a[0]), err
+		},
+	})
+}
+
+// newShow makes a command that prints what /gov says of one thing.
+func newShow(env *command.Env, use, short, example string, path func(c *cobra.Command, a []string) (string, error)) *cobra.Command {
+	c := &cobra.Command{Use: use, Short: short, Example: example, Args: command.Args(cobra.MaximumNArgs(1))}
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	c.RunE = func(cmd *cobra.Command, a []string) error {
+		at, err := path(cmd, a)
+		if err != nil {
+			return err
+		}
+		ctx, cl, done, err := n.Dial(cmd.Context())
+		if err != nil {
+			return err
+		}
+		defer done()
+		var out any
+		if err := cl.Governance(ctx, at, &out); err != nil {
+			return err
+		}
+		return p.JSON(out)
+	}
+	return c
+}
+
+// entityPath is where /gov tells of one member or user.
+func entityPath(what string) func(*cobra.Command, []string) (string, error) {
+	return func(c *cobra.Command, a []string) (string, error) {
+		if len(a) != 1 {
+			return "", command.Usagef(c, "pass the ID of one %s", what)
+		}
+		return "service/" + what + "s/" + a[0], checkEntity(c, what, a[0])
+	}
+}

@@ -1,0 +1,135 @@
+package pemfile
+
+import (
+	"crypto/elliptic"
+	"crypto/rsa"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"os"
+
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
+	"synod/internal/crypto/anykey"
+	"synod/internal/crypto/identity"
+	"synod/internal/store/keyfile"
+)
+
+// Read reads a file with keys or certificates, and returns the part that is to be sent.
+// Whatever else is in the file, such as a private key beside its certificate, stays here.
+func Read(file string, part func([]byte) (string, error)) (string, error) {
+	text, err := textfile.ReadPEM(file)
+	if err != nil {
+		return "", err
+	}
+	out, err := part(text)
+	return out, textfile.Named(file, err)
+}
+
+// Leaf returns a certificate without its chain.
+func Leaf(text []byte) (string, error) {
+	cert, err := anykey.Leaf(text)
+	if err != nil {
+		return "", err
+	}
+	return identity.CertPEM(cert.Raw), nil
+}
+
+// MemberLeaf is Leaf for a member, whose key must be able to sign ballots.
+func MemberLeaf(text []byte) (string, error) {
+	cert, err := Leaf(text)
+	if err != nil {
+		return "", err
+	}
+	_, key, err := client.MemberOf([]byte(cert))
+	if err == nil && MemberCurves[key.Params().Name] == nil {
+		err = fmt.Errorf("the key is on the curve %s: members need P-256, P-384 or P-521", key.Params().Name)
+	}
+	return cert, err
+}
+
+// MemberCurves are the curves that members' keys may have.
+var MemberCurves = map[string]elliptic.Curve{
+	"P-256": elliptic.P256(), "P-384": elliptic.P384(), "P-521": elliptic.P521(),
+}
+
+// EncryptionKey returns the public key for a member's recovery share.
+func EncryptionKey(text []byte) (string, error) {
+	public, err := anykey.Public(text)
+	if err != nil {
+		return "", err
+	}
+	key, _ := identity.ParsePublicKeyPEM(public) // nil for a kind that Go lacks
+	if _, ok := key.(*rsa.PublicKey); !ok {
+		return "", errors.New("the encryption key is not an RSA key; make one with: openssl genrsa -out key.pem 2048 && openssl pkey -in key.pem -pubout -out public.pem")
+	}
+	return string(public), nil
+}
+
+// Certificates returns all certificates of a text.
+func Certificates(text []byte) (string, error) {
+	var out []byte
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == "CERTIFICATE" {
+			out = append(out, pem.EncodeToMemory(block)...)
+		}
+	}
+	if len(out) == 0 {
+		return "", errors.New("no PEM block of type CERTIFICATE")
+	}
+	return string(out), nil
+}
+
+// ReadServiceCertificate reads and checks the certificate of a service.
+func ReadServiceCertificate(file string) ([]byte, error) {
+	b, err := textfile.ReadPEM(file)
+	if err != nil {
+		return nil, fmt.Errorf("read service certificate: %w", err)
+	}
+	if _, err := identity.ParseCertPEM(b); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return b, nil
+}
+
+// ReadSigner reads a member's certificate and key.
+func ReadSigner(name string) (*client.KeySigner, error) {
+	cert, key, err := keyfile.Read(name)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, hint.Add(err, "--as is the part of the file names before _cert.pem and _privk.pem, for instance keys/member0")
+	}
+	if err != nil {
+		return nil, err
+	}
+	s, err := client.NewKeySigner(cert, key)
+	if err != nil {
+		return nil, fmt.Errorf("keys of %s: %w", name, err)
+	}
+	return s, nil
+}
+
+// ReadClientCertificate reads the client certificate of a name, if there is one.
+func ReadClientCertificate(name string) ([]client.Option, error) {
+	if name == "" {
+		return nil, nil
+	}
+	cert, key, err := keyfile.Read(name)
+	if err != nil {
+		return nil, err
+	}
+	return []client.Option{client.WithClientCertificate(cert, key)}, nil
+}
+
+// Fingerprint is the SHA-256 of a certificate in hex, as certificates are
+// compared by eye.
+func Fingerprint(certPEM []byte) (string, error) {
+	block, _ := pem.Decode(certPEM)
+	if block == nil || block.Type != "CERTIFICATE" {
+		return "", fmt.Errorf("not a PEM certificate")
+	}
+	sum := sha256.Sum256(block.Bytes)
+	return hex.EncodeToString(sum[:]), nil
+}
