@@ -69,7 +69,7 @@ func TestBackupAndRestore(t *testing.T) {
 	if last := first.LastBackup; last == nil || last.Share != made.Share || made.VerifiedAt.IsZero() || made.Seqno == 0 {
 		t.Errorf("status says %+v, made was %+v", last, made)
 	}
-	list, err := w.manager.ListBackups(t.Context(), "")
+	list, err := w.manager.Backups().List(t.Context(), "")
 	if err != nil || len(list) != 1 || list[0].Share != made.Share {
 		t.Errorf("list: %+v, %v", list, err)
 	}
@@ -175,7 +175,7 @@ func TestScheduledBackups(t *testing.T) {
 		w.move(time.Hour + time.Minute)
 		before := len(names)
 		w.eventually(time.Minute, "another scheduled backup", func() bool {
-			list, err := w.manager.ListBackups(t.Context(), "")
+			list, err := w.manager.Backups().List(t.Context(), "")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -194,7 +194,7 @@ func TestScheduledBackups(t *testing.T) {
 	}
 	var live model.BackupRecord
 	w.eventually(2*time.Minute, "what was written is in the copy", func() bool {
-		list, err := w.manager.ListBackups(t.Context(), "")
+		list, err := w.manager.Backups().List(t.Context(), "")
 		if err != nil {
 			t.Fatal(err)
 		}

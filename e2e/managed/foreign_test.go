@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/process"
 )
 
@@ -38,11 +38,11 @@ func TestForeignNode(t *testing.T) {
 		}
 	})
 	release, _ := w.releases.Get("")
-	join := func(target string) provision.Node {
+	join := func(target string) driver.Node {
 		t.Helper()
-		node, err := theirs.Start(t.Context(), provision.NodeSpec{
-			Network: "theirs", Release: release, Kind: provision.KindJoin, CertificateDays: 1,
-			Join: provision.Join{Target: target, ServiceCertificate: n.Status.ServiceCertificate},
+		node, err := theirs.Start(t.Context(), driver.NodeSpec{
+			Network: "theirs", Release: release, Kind: driver.KindJoin, CertificateDays: 1,
+			Join: driver.Join{Target: target, ServiceCertificate: n.Status.ServiceCertificate},
 		})
 		if err != nil {
 			t.Fatal(err)

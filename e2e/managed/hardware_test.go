@@ -23,7 +23,7 @@ import (
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/release"
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/logfmt"
@@ -106,8 +106,8 @@ func onHardware(t *testing.T) (*world, map[string]string) {
 		measurement, policy := build(name)
 		digest := sha256.Sum256([]byte(policy))
 		hostData[name] = hex.EncodeToString(digest[:])
-		allow := provision.Code{
-			provision.SNPHostData: {hostData[name]}, provision.SNPMeasurement: {hex.EncodeToString(measurement[:])}, provision.SNPMinimumTCB: {"00a00f11 db18000000000004"},
+		allow := release.Code{
+			release.SNPHostData: {hostData[name]}, release.SNPMeasurement: {hex.EncodeToString(measurement[:])}, release.SNPMinimumTCB: {"00a00f11 db18000000000004"},
 		}
 		if _, err := w.releases.AddAllowing(allow, name, "", self, guestCommand, rootFile, name); err != nil {
 			t.Fatal(err)

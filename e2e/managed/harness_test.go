@@ -33,7 +33,10 @@ import (
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision"
+	operator "synod/internal/managed/provision/member"
+	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/process"
+	"synod/internal/managed/provision/release"
 )
 
 const (
@@ -55,7 +58,7 @@ func TestMain(m *testing.M) {
 type control struct {
 	store    *model.Store
 	driver   *process.Driver
-	releases *provision.Releases
+	releases *release.Store
 	manager  *provision.Manager
 }
 
@@ -67,7 +70,7 @@ func repo(path ...string) string {
 	return filepath.Join(append([]string{root}, path...)...)
 }
 
-func openControl(ctx context.Context, dir string, log *slog.Logger, now func() time.Time, fault func(string, provision.Step)) (*control, error) {
+func openControl(ctx context.Context, dir string, log *slog.Logger, now func() time.Time, fault func(string, plan.Step)) (*control, error) {
 	c := &control{}
 	var err error
 	if c.store, err = model.OpenStore(ctx, filepath.Join(dir, "server.db"), now); err != nil {
@@ -84,11 +87,11 @@ func openControl(ctx context.Context, dir string, log *slog.Logger, now func() t
 	if c.driver, err = process.New(options); err != nil {
 		return nil, err
 	}
-	op, err := provision.LoadOperator(provision.OperatorOptions{Dir: filepath.Join(dir, "operator")}, now)
+	op, err := operator.Load(operator.Options{Dir: filepath.Join(dir, "operator")}, now)
 	if err != nil {
 		return nil, err
 	}
-	if c.releases, err = provision.OpenReleases(filepath.Join(dir, "releases")); err != nil {
+	if c.releases, err = release.Open(filepath.Join(dir, "releases")); err != nil {
 		return nil, err
 	}
 	own, err := c.releases.Add("first", "", repo("bin", "synod-node"))
@@ -131,7 +134,7 @@ func runControl(dir string) int {
 	most, _ := strconv.Atoi(os.Getenv(controlFault))
 	var mu sync.Mutex
 	count := 0
-	c, err := openControl(ctx, dir, slog.New(slog.NewTextHandler(os.Stderr, nil)), time.Now, func(when string, s provision.Step) {
+	c, err := openControl(ctx, dir, slog.New(slog.NewTextHandler(os.Stderr, nil)), time.Now, func(when string, s plan.Step) {
 		mu.Lock()
 		defer mu.Unlock()
 		if count++; count == most {

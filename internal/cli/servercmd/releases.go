@@ -12,7 +12,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/leak"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/release"
 	"synod/internal/managed/server"
 	"synod/internal/verify/evidence"
 )
@@ -76,7 +76,7 @@ code and the firmware of the release: members are asked to allow all of it.`,
 const notesMax = 64 << 10
 
 // releaseCode returns the code for AMD SEV-SNP in a policy file, or nil without a file.
-func releaseCode(file string) (provision.Code, error) {
+func releaseCode(file string) (release.Code, error) {
 	if file == "" {
 		return nil, nil
 	}
@@ -96,23 +96,23 @@ func releaseCode(file string) (provision.Code, error) {
 		return nil, fmt.Errorf("%s lists chips or platform flags, which a release cannot require: remove them from this file, "+
 			"and let the members of each network vote on set_snp_chips and set_snp_platform_flags", file)
 	}
-	code := provision.Code{}
+	code := release.Code{}
 	add := func(kind, value string) { code[kind] = append(code[kind], value) }
 	for _, v := range p.SNP.HostData {
-		add(provision.SNPHostData, v.Value)
+		add(release.SNPHostData, v.Value)
 	}
 	for _, v := range p.SNP.Measurements {
-		add(provision.SNPMeasurement, v.Value)
+		add(release.SNPMeasurement, v.Value)
 	}
 	for _, u := range p.SNP.UVM {
-		add(provision.SNPEndorsement, u.DID+" "+u.Feed+" "+u.SVN)
+		add(release.SNPEndorsement, u.DID+" "+u.Feed+" "+u.SVN)
 	}
 	for _, minimum := range p.SNP.TCB {
 		version, err := minimum.Version(minimum.CPUID)
 		if err != nil {
 			return nil, fmt.Errorf("%s: snp.minimum_tcb: %w", file, err)
 		}
-		add(provision.SNPMinimumTCB, minimum.CPUID+" "+version)
+		add(release.SNPMinimumTCB, minimum.CPUID+" "+version)
 	}
 	return code, nil
 }
@@ -131,7 +131,7 @@ func newReleasesList(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return command.PrintList(p, releases.List(), []string{"release", "sha-256", "program"}, func(r provision.Release) []string {
+		return command.PrintList(p, releases.List(), []string{"release", "sha-256", "program"}, func(r release.Release) []string {
 			return []string{r.Name, r.HostData, filepath.Base(r.Path)}
 		})
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/release"
 )
 
 // TestReleaseCode turns a policy file into what members are asked to allow.
@@ -18,21 +18,21 @@ func TestReleaseCode(t *testing.T) {
 	digest, measurement := strings.Repeat("ab", 32), strings.Repeat("cd", 48)
 	for name, tc := range map[string]struct {
 		text string
-		want provision.Code
+		want release.Code
 		err  string
 	}{
 		"a container on Azure": {
 			`{"format":"synod attestation policy 1","snp":{"host_data":[{"value":"` + strings.ToUpper(digest) + `","comment":"release 2"}],"measurements":[],
 			"uvm_endorsements":[{"did":"did:x509:0:x","feed":"ContainerPlat-AMD-UVM","svn":"100"}],
 			"minimum_tcb":[{"cpuid":"00a00f11","boot_loader":4,"tee":0,"snp":24,"microcode":219}]}}`,
-			provision.Code{
-				provision.SNPHostData: {digest}, provision.SNPEndorsement: {"did:x509:0:x ContainerPlat-AMD-UVM 100"}, provision.SNPMinimumTCB: {"00a00f11 db18000000000004"},
+			release.Code{
+				release.SNPHostData: {digest}, release.SNPEndorsement: {"did:x509:0:x ContainerPlat-AMD-UVM 100"}, release.SNPMinimumTCB: {"00a00f11 db18000000000004"},
 			},
 			"",
 		},
 		"the answer of a service": {
 			`{"snp":{"hostData":{"` + digest + `":""},"measurements":["` + measurement + `"],"tcbVersions":{},"uvmEndorsements":{}},"virtual":{"hostData":[],"measurements":[]}}`,
-			provision.Code{provision.SNPHostData: {digest}, provision.SNPMeasurement: {measurement}},
+			release.Code{release.SNPHostData: {digest}, release.SNPMeasurement: {measurement}},
 			"",
 		},
 		"chips": {

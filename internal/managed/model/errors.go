@@ -20,6 +20,24 @@ const (
 	CodeQuotaExceeded       = "QuotaExceeded"
 )
 
+// Codes of the errors with which operations end.
+const (
+	CodeCanceled                   = "OperationCanceled"
+	CodeConstitutionDeniesOperator = "ConstitutionDeniesOperator"
+	CodeConstitutionInvalid        = "ConstitutionInvalid"
+	CodeFirstNodeFailed            = "FirstNodeFailed"
+	CodeNativeApplication          = "NativeApplication"
+	CodeNoNodeRuns                 = "NoNodeRuns"
+	CodeNotImplemented             = "NotImplemented"
+	CodeOperationFailed            = "OperationFailed"
+	CodeOperationTimedOut          = "OperationTimedOut"
+	CodeReadersNotSupported        = "ReadersNotSupported"
+	CodeRehearsalFailed            = "RehearsalFailed"
+	CodeReleaseNotApproved         = "ReleaseNotApproved"
+	CodeReleaseUnknown             = "ReleaseUnknown"
+	CodeReleaseWithoutPolicy       = "ReleaseWithoutPolicy"
+)
+
 // Targets of errors: the parts of a request that can be at fault. An element of a list has
 // its index behind the name, and its part: members[0].tags.
 const (

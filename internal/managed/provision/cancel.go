@@ -8,17 +8,17 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
-	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/store/tables"
 )
 
 // errTooLate means that an operation can no longer be canceled, because it is about to end.
 var errTooLate = errors.New("too late to cancel")
 
 // cancel ends the running operation, whatever the state of the network. It leaves the network in a
-// state from which Plan can continue, and the operation's record describes this state. The error is
+// state from which plan.Next can continue, and the operation's record describes this state. The error is
 // errTooLate if the operation has to continue.
 func (w *worker) cancel(ctx context.Context) error {
 	if w.handler() == nil {
@@ -27,7 +27,7 @@ func (w *worker) cancel(ctx context.Context) error {
 		}
 	}
 	if w.seen == nil {
-		w.seen = &Observed{Now: w.m.o.Now()}
+		w.seen = &plan.Observed{Now: w.m.o.Now()}
 	}
 	w.net.Status.ProvisioningState = model.StateSucceeded
 	if w.net.Status.MadeAt.IsZero() {
@@ -38,10 +38,10 @@ func (w *worker) cancel(ctx context.Context) error {
 		return err
 	}
 	w.net.Status.ObservedRevision = w.net.Revision
-	if err := w.m.o.Store.PutStatus(ctx, w.id, w.net.Status); err != nil {
+	if err := w.putStatus(ctx); err != nil {
 		return err
 	}
-	return w.endOperation(ctx, model.OperationCanceled, &model.Error{Code: CodeCanceled, Message: strings.TrimSpace("The operation was canceled. " + left)})
+	return w.endOperation(ctx, model.OperationCanceled, &model.Error{Code: model.CodeCanceled, Message: strings.TrimSpace("The operation was canceled. " + left)})
 }
 
 // undo reverses the running operation as far as possible. left describes the remaining effects, for
@@ -55,7 +55,7 @@ func (w *worker) undo(ctx context.Context) (left string, err error) {
 		}
 	case model.KindRestore:
 		if !made {
-			w.dropStage(ctx)
+			w.m.backups.DropStage(ctx, w.id)
 			return w.undoCreate(ctx)
 		}
 		return w.undoRestore(ctx)
@@ -72,19 +72,18 @@ func (w *worker) undo(ctx context.Context) (left string, err error) {
 	case model.KindDelete:
 		return w.undoDelete(ctx)
 	case model.KindBackup:
-		return w.undoBackup(ctx, *w.op)
+		return w.m.backups.Undo(ctx, w.net, *w.op)
 	}
 	return "", nil
 }
 
 // remainsOfRecovery describes the state of a network after its recovery was canceled.
 func (w *worker) remainsOfRecovery() string {
-	began := slices.ContainsFunc(w.op.Steps, func(s model.OperationStep) bool { return s.Name == string(StepPause) })
-	p := &planner{o: *w.seen}
+	began := slices.ContainsFunc(w.op.Steps, func(s model.OperationStep) bool { return s.Name == string(plan.StepPause) })
 	switch {
 	case !began:
 		return "No node was stopped."
-	case slices.ContainsFunc(w.seen.Nodes, func(n NodeView) bool { return n.Alive && !n.Stopped && p.startedBeforeRecovery(n) }):
+	case slices.ContainsFunc(w.seen.Nodes, func(n plan.NodeView) bool { return n.Alive && !n.Stopped && w.seen.StartedBeforeRecovery(n) }):
 		return fmt.Sprintf("Some nodes were stopped. If the others are not a majority, recover the network again (synod network recover %s).", w.id.Name)
 	}
 	return "All nodes were stopped, so the recovery continues. The service opens when its members have voted and submitted their shares."
@@ -102,7 +101,7 @@ func decodeInput(op model.Operation, in any) error {
 func (w *worker) removedNodes() (all []string) {
 	for _, s := range w.op.Steps {
 		ordinal, ok := s.RemovedNode()
-		if ok && !slices.ContainsFunc(w.seen.Nodes, func(n NodeView) bool { return fmt.Sprint(n.Ordinal) == ordinal }) && !slices.Contains(all, ordinal) {
+		if ok && !slices.ContainsFunc(w.seen.Nodes, func(n plan.NodeView) bool { return fmt.Sprint(n.Ordinal) == ordinal }) && !slices.Contains(all, ordinal) {
 			all = append(all, ordinal)
 		}
 	}
@@ -132,7 +131,7 @@ func (w *worker) undoCreate(ctx context.Context) (string, error) {
 			stuck = append(stuck, err.Error())
 		}
 	}
-	w.closeEndpoint()
+	w.routing.Close()
 	if err := w.changeDesired(ctx, func(d *model.Desired) { d.RestoreFrom = nil }); err != nil {
 		return "", err
 	}
@@ -163,7 +162,7 @@ func (w *worker) undoUpdate(ctx context.Context) (string, error) {
 	}
 	running, left := in.Before.RunningState, "The previous settings are in force again."
 	if now.RunningState != running {
-		switch open := w.servesWithoutStopped(); {
+		switch open := w.seen.ServesWithoutStopped(); {
 		case now.RunningState == model.RunningPaused && open:
 			left = "The network keeps running."
 		case now.RunningState == model.RunningPaused:
@@ -184,23 +183,12 @@ func (w *worker) undoUpdate(ctx context.Context) (string, error) {
 	})
 }
 
-// servesWithoutStopped reports whether the service is open, and has a majority without the nodes
-// that this server has stopped.
-func (w *worker) servesWithoutStopped() bool {
-	p := &planner{o: *w.seen}
-	p.o.Nodes = slices.Clone(p.o.Nodes)
-	for i := range p.o.Nodes {
-		p.o.Nodes[i].Alive = p.o.Nodes[i].Alive && !p.o.Nodes[i].Stopped
-	}
-	return p.o.Service.Status == "Open" && p.o.Service.Primary != "" && !p.quorumLost()
-}
-
 // undoUpgrade returns to the previous release, unless the join policy no longer allows it.
 func (w *worker) undoUpgrade(ctx context.Context) (string, error) {
 	before := w.net.Status.Release
 	w.withdrawRelease(ctx)
-	release, known := w.m.o.Releases.Get(before)
-	if policy := w.seen.Service.Allowed; !known || len(policy) > 0 && !policy.has(release.Code()) {
+	rel, known := w.m.o.Releases.Get(before)
+	if policy := w.seen.Service.Allowed; !known || len(policy) > 0 && !policy.Has(rel.Code()) {
 		return fmt.Sprintf("Nodes of %s can no longer join: the upgrade to %s continues.", cmp.Or(before, "the previous release"), w.targetRelease()), nil
 	}
 	return fmt.Sprintf("Nodes run release %s again.", before), w.changeDesired(ctx, func(d *model.Desired) { d.Release = before })
@@ -215,7 +203,7 @@ func (w *worker) withdrawRelease(ctx context.Context) {
 	if err == nil {
 		ctx, cancel := context.WithTimeout(ctx, actTimeout)
 		defer cancel()
-		err = w.m.o.Operator.withdraw(ctx, c, approveAction+" "+w.seen.Target)
+		err = w.m.o.Operator.WithdrawApproval(ctx, c, w.seen.Target)
 		c.Close()
 	}
 	if err != nil {
@@ -229,8 +217,8 @@ func (w *worker) undoReplace(ctx context.Context) (string, error) {
 	if err := decodeInput(*w.op, &in); err != nil {
 		return "", err
 	}
-	i := slices.IndexFunc(w.seen.Nodes, func(n NodeView) bool { return n.Ordinal == in.Ordinal })
-	if i < 0 || w.seen.Nodes[i].Status == "Retired" {
+	i := slices.IndexFunc(w.seen.Nodes, func(n plan.NodeView) bool { return n.Ordinal == in.Ordinal })
+	if i < 0 || w.seen.Nodes[i].Status == tables.NodeRetired {
 		return fmt.Sprintf("Node %d was already retired.", in.Ordinal), nil
 	}
 	if err := w.m.o.Driver.RequestReplacement(ctx, w.name, in.Ordinal, false); err != nil {
@@ -249,7 +237,7 @@ func (w *worker) undoRestore(ctx context.Context) (string, error) {
 	if !w.restoring() {
 		return taken, nil
 	}
-	if _, staged := w.staged(); staged && len(w.removedNodes()) > 0 {
+	if _, staged := w.m.backups.Staged(w.id); staged && len(w.removedNodes()) > 0 {
 		for _, n := range w.seen.Nodes {
 			if err := w.setAside(ctx, n.Ordinal); err != nil {
 				return "", err
@@ -257,7 +245,7 @@ func (w *worker) undoRestore(ctx context.Context) (string, error) {
 		}
 		return taken, w.adoptBackup(ctx)
 	}
-	w.dropStage(ctx)
+	w.m.backups.DropStage(ctx, w.id)
 	return "The network was not changed.", w.changeDesired(ctx, func(d *model.Desired) { d.RestoreFrom = nil })
 }
 
@@ -272,25 +260,3 @@ func (w *worker) undoDelete(ctx context.Context) (string, error) {
 	}
 	return left, w.changeDesired(ctx, func(d *model.Desired) { d.Deleted = false })
 }
-
-// undoBackup removes the copied files from the store.
-func (w *worker) undoBackup(ctx context.Context, op model.Operation) (string, error) {
-	var in model.BackupInput
-	if err := decodeInput(op, &in); err != nil {
-		return "", err
-	}
-	st, err := w.m.storeOf(w.id, cmp.Or(in.URI, w.net.Desired.Backup.Target))
-	if err != nil {
-		return "", nil //nolint:nilerr // without a store, nothing was copied
-	}
-	ctx, cancel := context.WithTimeout(ctx, undoBackupMax)
-	defer cancel()
-	name := backupName(w.net, op)
-	if err := backup.Delete(ctx, st, name); err != nil && !errors.Is(err, backup.ErrNotFound) {
-		return "The partial backup is still in the store: " + name + ".", nil
-	}
-	return "The copied files were removed.", nil
-}
-
-// undoBackupMax bounds the time for removing the files of a canceled backup.
-const undoBackupMax = 10 * time.Second

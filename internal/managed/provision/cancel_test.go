@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -14,6 +13,10 @@ import (
 
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/backupjob"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/provisiontest"
 )
 
 // stuck is a network that was made, and whose nodes run and answer nobody: nothing that is
@@ -113,7 +116,7 @@ func TestEveryOperationCanBeCanceled(t *testing.T) {
 				t.Fatal(err)
 			}
 			last := m.ended(op)
-			if last.Status != model.OperationCanceled || last.Error == nil || last.Error.Code != CodeCanceled || !strings.Contains(last.Error.Message, tc.left) {
+			if last.Status != model.OperationCanceled || last.Error == nil || last.Error.Code != model.CodeCanceled || !strings.Contains(last.Error.Message, tc.left) {
 				t.Errorf("%s: %v", last.Status, last.Error)
 			}
 			if now, err := m.store.Network(t.Context(), testID); err != nil || tc.check != nil && !tc.check(now.Desired) || now.Status.ProvisioningState != model.StateSucceeded {
@@ -138,12 +141,12 @@ func TestARestoreIsNeverLeftInBetween(t *testing.T) {
 			w.net = stuck(t, m.store, wanted())
 			w.net.Desired.RestoreFrom = &model.RestoreSource{Share: "bank-1"}
 			w.op = &model.Operation{ID: "op", Kind: model.KindRestore, Network: testID, Input: []byte(`{"share":"bank-1","inPlace":true}`)}
-			w.seen = &Observed{}
+			w.seen = &plan.Observed{}
 			for ordinal := range 3 {
 				if ordinal < removed {
 					w.op.Steps = append(w.op.Steps, model.OperationStep{Name: "SetAsideNode " + string(rune('0'+ordinal))})
 				} else {
-					w.seen.Nodes = append(w.seen.Nodes, NodeView{Node: Node{Ordinal: ordinal}})
+					w.seen.Nodes = append(w.seen.Nodes, plan.NodeView{Node: driver.Node{Ordinal: ordinal}})
 				}
 			}
 			writeStage(t, w)
@@ -154,7 +157,7 @@ func TestARestoreIsNeverLeftInBetween(t *testing.T) {
 			if took := w.net.Status.RestoredBy == "op"; took != (removed > 0) || took != strings.Contains(left, "continues from the backup") {
 				t.Errorf("%q, %+v", left, w.net.Status)
 			}
-			if _, staged := w.staged(); staged != (removed > 0) || (w.net.Desired.RestoreFrom != nil) != staged {
+			if _, staged := w.m.backups.Staged(w.id); staged != (removed > 0) || (w.net.Desired.RestoreFrom != nil) != staged {
 				t.Errorf("staged %v, %+v", staged, w.net.Desired.RestoreFrom)
 			}
 		})
@@ -166,7 +169,7 @@ func (m *managed) three() {
 	m.driver.mu.Lock()
 	defer m.driver.mu.Unlock()
 	for ordinal := range 3 {
-		m.driver.nodes = append(m.driver.nodes, Node{Ordinal: ordinal, Alive: true, StartedAt: time.Now()})
+		m.driver.nodes = append(m.driver.nodes, driver.Node{Ordinal: ordinal, Alive: true, StartedAt: time.Now()})
 	}
 	m.driver.next = 3
 }
@@ -281,17 +284,10 @@ func TestDeletedWhileRestoring(t *testing.T) {
 	}
 }
 
-// writeStage has the backup of a worker's operation fetched.
+// writeStage completes the stage of a worker's operation.
 func writeStage(t *testing.T, w *worker) {
 	t.Helper()
-	text, err := json.Marshal(stage{Operation: w.op.ID, Service: "PEM of the backup"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.MkdirAll(w.stageDir(), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(w.stageDir(), "stage.json"), text, 0o600); err != nil {
+	if err := w.m.backups.PutStage(w.id, backupjob.Stage{Operation: w.op.ID, Service: "PEM of the backup"}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -330,7 +326,7 @@ func TestCanceledPause(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.op = &model.Operation{ID: "op", Kind: model.KindUpdate, Network: testID, Input: before}
-		o := scene("0 Pvt", "1 vt", "2 vt")
+		o := provisiontest.Scene("0 Pvt", "1 vt", "2 vt")
 		for i := range stopped {
 			n := &o.Nodes[2-i]
 			n.Stopped, n.Alive = true, i == stopped-1 // the last is still ending
@@ -351,7 +347,7 @@ func TestCanceledReleaseIsWithdrawn(t *testing.T) {
 		w := m.alone(wanted(), &model.Operation{Kind: kind, Input: []byte(`{"before":{}}`)})
 		var log bytes.Buffer
 		w.m.o.Log = slog.New(slog.NewTextHandler(&log, nil))
-		w.net.Desired.Release, w.seen = "next", &Observed{Approving: true}
+		w.net.Desired.Release, w.seen = "next", &plan.Observed{Approving: true}
 		if _, err := w.undo(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -369,7 +365,7 @@ func TestCreatedAfterARestore(t *testing.T) {
 	for name, cancel := range map[string]bool{"it failed": false, "it was canceled": true} {
 		w := m.alone(wanted(), &model.Operation{Kind: model.KindRestore})
 		w.net.Status = model.Status{RestoredBy: "op", ServiceCertificate: "PEM", PreviousIdentities: []model.Identity{{Certificate: "before"}}}
-		w.seen = &Observed{}
+		w.seen = &plan.Observed{}
 		if cancel {
 			if _, err := w.undo(t.Context()); err != nil {
 				t.Fatal(err)
@@ -378,7 +374,7 @@ func TestCreatedAfterARestore(t *testing.T) {
 		if err := storeOf(w).PutStatus(t.Context(), w.id, w.net.Status); err != nil {
 			t.Fatal(err)
 		}
-		if err := w.readWanted(t.Context()); err != nil || w.net.Status.PreviousIdentities != nil || w.net.Status.RestoredBy != "" {
+		if err := w.readDesired(t.Context()); err != nil || w.net.Status.PreviousIdentities != nil || w.net.Status.RestoredBy != "" {
 			t.Errorf("%s: %+v, %v", name, w.net.Status, err)
 		}
 	}
@@ -400,8 +396,8 @@ func TestCanceledRecovery(t *testing.T) {
 	} {
 		w := newWorker(m.manager, testID)
 		w.op = &model.Operation{Kind: model.KindRecover, Steps: tc.steps}
-		o := scene(tc.nodes...)
-		o.Recovering = noon.Add(-time.Minute)
+		o := provisiontest.Scene(tc.nodes...)
+		o.Recovering = provisiontest.Noon.Add(-time.Minute)
 		w.seen = &o
 		if left, err := w.undo(t.Context()); err != nil || !strings.Contains(left, tc.left) {
 			t.Errorf("%s: %q, %v", name, left, err)
@@ -444,7 +440,7 @@ func TestHalfABackupIsRemovedAfterAReport(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	w := m.alone(wanted(), &model.Operation{Kind: model.KindBackup, Input: []byte("{}")})
-	m.backups.add(backupName(w.net, *w.op) + "/ledger/ledger_1-2.committed")
+	m.backups.add(backupjob.Name(w.net, *w.op) + "/ledger/ledger_1-2.committed")
 	w.runHandler(t.Context(), func(ctx context.Context, _ model.Network, _ model.Operation, report func(string, string, string)) (json.RawMessage, error) {
 		if err := storeOf(w).StartOperation(ctx, &model.Operation{Kind: model.KindRecover, Network: testID}); err != nil {
 			t.Error(err)

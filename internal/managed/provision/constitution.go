@@ -56,9 +56,9 @@ func checkActions(report *conlint.Report) error {
 			f := report.Findings[0]
 			text = fmt.Sprintf("line %d: %s", f.Line, f.What)
 		}
-		return &model.Error{Code: CodeConstitutionInvalid, Target: target, Message: "The constitution cannot be used: " + text + "."}
+		return &model.Error{Code: model.CodeConstitutionInvalid, Target: target, Message: "The constitution cannot be used: " + text + "."}
 	}
-	return &model.Error{Code: CodeConstitutionDeniesOperator, Target: target, Message: fmt.Sprintf(
+	return &model.Error{Code: model.CodeConstitutionDeniesOperator, Target: target, Message: fmt.Sprintf(
 		"The constitution does not allow the operator (the member with is_operator in its data) to pass these actions alone: %s. The server needs them to replace nodes and renew certificates. Start from the shipped constitution (synod constitution lint managed).",
 		strings.Join(missing, ", "))}
 }

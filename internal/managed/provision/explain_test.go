@@ -4,23 +4,25 @@ import (
 	"testing"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/provisiontest"
 )
 
 func TestStepsSayOnceWhyANodeDoesNotAnswer(t *testing.T) {
 	w := newManaged(t, nil).alone(wanted(), &model.Operation{Kind: model.KindCreate})
-	driver := &fakeDriver{}
-	w.m.o.Driver = driver
-	o := scene("0 o")
-	unknown(true)(&o)
+	drv := &fakeDriver{}
+	w.m.o.Driver = drv
+	o := provisiontest.Scene("0 o")
+	provisiontest.Unknown(true)(&o)
 	o.Nodes[0].LastError, w.seen = "connection refused", &o
 	for range 2 {
-		steps := Plan(w.net.Desired, o)
+		steps := plan.Next(w.net.Desired, o)
 		w.explain(t.Context(), steps)
 		if want := "no answer for 1m0s; last error: connection refused; its log is empty"; len(steps) != 1 || steps[0].Message != want {
 			t.Errorf("got %+v, want one step with the message %q", steps, want)
 		}
 	}
-	if driver.explained != 1 {
-		t.Errorf("the driver was asked %d times, want once: each time is an event", driver.explained)
+	if drv.explained != 1 {
+		t.Errorf("the driver was asked %d times, want once: each time is an event", drv.explained)
 	}
 }

@@ -6,40 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/provisiontest"
 )
-
-func TestPlanForeignNodes(t *testing.T) {
-	t.Parallel()
-	stranger := foreign{ID: "x", Status: "Trusted", Address: "10.0.0.1:443"}
-	kept := stranger
-	kept.Kept = true
-	for name, tc := range map[string]struct {
-		nodes  []string
-		change func(*Observed)
-		want   []string
-	}{
-		"one is there":                 {nodes: []string{"0 Pvt"}, want: []string{"RemoveForeignNode Foreign"}},
-		"it leads":                     {nodes: []string{"0 vt", "1 vt"}, change: func(o *Observed) { o.Operator = "" }, want: []string{"RemoveForeignNode Foreign"}},
-		"the operator is not active":   {nodes: []string{"0 Pvt"}, change: func(o *Observed) { o.Operator = "Accepted" }, want: []string{"ActivateOperator Operator"}},
-		"only members can remove it":   {nodes: []string{"0 Pvt"}, change: func(o *Observed) { o.Foreign = []foreign{kept} }, want: []string{}},
-		"while the service is waiting": {nodes: []string{"0 Pvt"}, change: func(o *Observed) { o.Service.Status = "Recovering" }, want: []string{"RemoveForeignNode Foreign"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			o := scene(tc.nodes...)
-			o.Foreign = []foreign{stranger}
-			if tc.change != nil {
-				tc.change(&o)
-			}
-			if diff := cmp.Diff(tc.want, words(Plan(model.Desired{NodeCount: len(tc.nodes), Zones: []string{"a"}, RunningState: model.RunningActive}, o))); diff != "" {
-				t.Error(diff)
-			}
-		})
-	}
-}
 
 // TestForeignNodesAreTold tells of a node that was trusted until the keys that it knows are
 // replaced: a service whose certificate is renewed has the same key, a recovered one has not.
@@ -47,7 +18,7 @@ func TestForeignNodesAreTold(t *testing.T) {
 	t.Parallel()
 	certificate := func(key *ecdsa.PrivateKey) string {
 		t.Helper()
-		der, err := identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=service", NotBefore: noon, Days: 1})
+		der, err := identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=service", NotBefore: provisiontest.Noon, Days: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -64,30 +35,30 @@ func TestForeignNodesAreTold(t *testing.T) {
 	w := newWorker(m.manager, testID)
 	w.net = stuck(t, m.store, wanted())
 	w.net.Status.ServiceCertificate = certificate(keys[0])
-	pending, trusted := foreign{ID: "y", Status: "Pending", Address: "b:1"}, foreign{ID: "x", Status: "Trusted", Address: "a:1"}
+	pending, trusted := plan.ForeignNode{ID: "y", Status: "Pending", Address: "b:1"}, plan.ForeignNode{ID: "x", Status: "Trusted", Address: "a:1"}
 	kept := trusted
 	kept.Kept = true
 	for _, tc := range []struct {
 		name    string
 		key     *ecdsa.PrivateKey // none: no node answers
-		foreign []foreign
+		foreign []plan.ForeignNode
 		want    string
 		says    string
 	}{
 		{"all is well", keys[0], nil, "", ""},
-		{"one waits", keys[0], []foreign{pending}, "True BeingRemoved", `node y at "b:1" (Pending); it is being removed`},
+		{"one waits", keys[0], []plan.ForeignNode{pending}, "True BeingRemoved", `node y at "b:1" (Pending); it is being removed`},
 		{"it was told nothing", keys[0], nil, "False AllWell", ""},
-		{"one is trusted", keys[0], []foreign{pending, trusted}, "True BeingRemoved", "It knows the service's keys"},
-		{"members have to remove it", keys[0], []foreign{kept}, "True MembersToRemove", "(remove_node). It knows the service's keys"},
+		{"one is trusted", keys[0], []plan.ForeignNode{pending, trusted}, "True BeingRemoved", "It knows the service's keys"},
+		{"members have to remove it", keys[0], []plan.ForeignNode{kept}, "True MembersToRemove", "(remove_node). It knows the service's keys"},
 		{"it is removed", keys[0], nil, "True KeysKnown", `node x at "a:1" (Trusted); it was removed, but still knows`},
 		{"the certificate is renewed", keys[0], nil, "True KeysKnown", "members first replace the ledger secret"},
 		{"no node answers", nil, nil, "True KeysKnown", "pause the network, and resume it"},
 		{"the service is recovered", keys[1], nil, "False AllWell", ""},
-		{"another one waits", keys[1], []foreign{pending}, "True BeingRemoved", "it is being removed"},
+		{"another one waits", keys[1], []plan.ForeignNode{pending}, "True BeingRemoved", "it is being removed"},
 		{"and goes", keys[1], nil, "False AllWell", ""},
 		{"the first service goes on", keys[0], nil, "True KeysKnown", "node x"},
 	} {
-		o := scene("0 Pvt")
+		o := provisiontest.Scene("0 Pvt")
 		o.Foreign = tc.foreign
 		if o.Service.Known = tc.key != nil; o.Service.Known {
 			o.Service.Certificate = certificate(tc.key)

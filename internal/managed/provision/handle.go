@@ -4,21 +4,22 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/backupjob"
+	"synod/internal/managed/provision/plan"
 )
 
-// planned are the kinds of operations that are done by the steps of Plan.
+// planned are the kinds of operations that are done by the steps of plan.Next.
 var planned = map[string]bool{
 	model.KindCreate: true, model.KindUpdate: true, model.KindDelete: true, model.KindUpgrade: true, model.KindRenew: true, model.KindRecover: true, model.KindRestore: true,
 	model.KindReplace: true,
 }
 
 // handler returns the handler of the running operation. It returns nil if no operation runs, or if
-// the steps of Plan do it.
+// the steps of plan.Next do it.
 func (w *worker) handler() Handler {
 	if w.op == nil {
 		return nil
@@ -30,7 +31,7 @@ func (w *worker) handler() Handler {
 		return nil
 	}
 	return func(context.Context, model.Network, model.Operation, func(string, string, string)) (json.RawMessage, error) {
-		return nil, &model.Error{Code: CodeNotImplemented, Message: "Operation not supported by this server: " + w.op.Kind + "."}
+		return nil, &model.Error{Code: model.CodeNotImplemented, Message: "Operation not supported by this server: " + w.op.Kind + "."}
 	}
 }
 
@@ -43,7 +44,7 @@ func (w *worker) runHandler(ctx context.Context, h Handler) time.Duration {
 		return w.m.whileWanted(ctx, asked.ID, func(ctx context.Context, touch func()) (err error) {
 			result, err = h(ctx, net, asked, func(name, status, message string) {
 				touch()
-				tell(func() { w.recordStep(ctx, Step{Kind: StepKind(name), Ordinal: -1}, status, message) })
+				tell(func() { w.recordStep(ctx, plan.Step{Kind: plan.StepKind(name), Ordinal: -1}, status, message) })
 			})
 			return err
 		})
@@ -53,7 +54,7 @@ func (w *worker) runHandler(ctx context.Context, h Handler) time.Duration {
 	}
 	if err != nil && (w.op == nil || errors.Is(err, errPreempted)) { // another operation has replaced this one
 		if op.Kind == model.KindBackup { // otherwise the partial backup would stay in the store
-			if left, err := w.undoBackup(ctx, *op); err != nil {
+			if left, err := w.m.backups.Undo(ctx, w.net, *op); err != nil {
 				w.logError(ctx, "failed to remove partial backup", err)
 			} else {
 				w.m.o.Log.InfoContext(ctx, "backup preempted by another operation", "network", w.name, "left", left)
@@ -76,7 +77,7 @@ func (w *worker) runHandler(ctx context.Context, h Handler) time.Duration {
 		w.m.o.Log.ErrorContext(ctx, "operation failed", "network", w.name, "kind", w.op.Kind, "err", err.Error())
 		status = model.OperationFailed
 		if !errors.As(err, &why) {
-			why = &model.Error{Code: CodeOperationFailed, Message: err.Error()}
+			why = &model.Error{Code: model.CodeOperationFailed, Message: err.Error()}
 		}
 	}
 	w.op.Result = result
@@ -84,8 +85,8 @@ func (w *worker) runHandler(ctx context.Context, h Handler) time.Duration {
 	if w.net.Status.MadeAt.IsZero() {
 		w.net.Status.ProvisioningState = model.StateFailed // the network still does not exist
 	}
-	w.reportBackups()
-	if err := w.m.o.Store.PutStatus(ctx, w.id, w.net.Status); err != nil {
+	w.m.backups.Report(&w.net)
+	if err := w.putStatus(ctx); err != nil {
 		w.logError(ctx, "failed to store network status", err)
 	}
 	if err := w.endOperation(ctx, status, why); err != nil {
@@ -129,7 +130,7 @@ func (w *worker) runAlongside(ctx context.Context, next func(context.Context) ti
 func (w *worker) keepHealthy(ctx context.Context) time.Duration {
 	op := w.op
 	defer func() { w.op = op }()
-	if err := w.readWanted(ctx); err != nil {
+	if err := w.readDesired(ctx); err != nil {
 		w.logError(ctx, "failed to read network", err)
 		return idlePause
 	}
@@ -140,30 +141,24 @@ func (w *worker) keepHealthy(ctx context.Context) time.Duration {
 // refreshStatus observes the network and stores its status, without taking steps.
 func (w *worker) refreshStatus(ctx context.Context) time.Duration {
 	if err := w.observe(ctx); err == nil { // after an error, the next call retries
-		w.reportStatus(ctx, Plan(w.net.Desired, *w.seen))
+		w.reportStatus(ctx, plan.Next(w.net.Desired, *w.seen))
 	}
 	return idlePause
 }
 
-const (
-	// stalledAfter is how long an operation may run without progress, for example because a backup
-	// store does not answer.
-	stalledAfter = 30 * time.Minute
-	// unwantedEvery is the time between two checks whether the operation was canceled or replaced.
-	unwantedEvery = 500 * time.Millisecond
-)
+// unwantedEvery is the time between two checks whether the operation was canceled or replaced.
+const unwantedEvery = 500 * time.Millisecond
 
 var (
-	errStalled   = &model.Error{Code: CodeOperationTimedOut, Message: fmt.Sprintf("The operation made no progress for %v.", stalledAfter)}
-	errUnwanted  = &model.Error{Code: CodeCanceled, Message: "The operation was canceled."}
+	errUnwanted  = &model.Error{Code: model.CodeCanceled, Message: "The operation was canceled."}
 	errPreempted = errors.New("operation preempted by another operation")
 )
 
 // whileWanted runs do for an operation. It stops do if the operation is canceled, replaced by
-// another one, or without progress for stalledAfter; then it returns errUnwanted, errPreempted or
-// errStalled. do calls touch to report progress.
+// another one, or without progress for backupjob.StalledAfter; then it returns errUnwanted, errPreempted or
+// a timeout. do calls touch to report progress.
 func (m *Manager) whileWanted(ctx context.Context, id string, do func(ctx context.Context, touch func()) error) error {
-	guarded, touch, cancel := withStallTimeout(ctx, stalledAfter)
+	guarded, touch, cancel := backupjob.WithStallTimeout(ctx, backupjob.StalledAfter)
 	var watching sync.WaitGroup
 	// Goroutine: watches for a cancellation until the work ends. The caller waits.
 	watching.Go(func() { cancel(m.awaitCancel(guarded, id)) })
@@ -177,25 +172,17 @@ func (m *Manager) whileWanted(ctx context.Context, id string, do func(ctx contex
 	return err
 }
 
-// withStallTimeout returns a context that ends when touch was not called for the duration most.
-func withStallTimeout(ctx context.Context, most time.Duration) (guarded context.Context, touch func(), cancel context.CancelCauseFunc) {
-	guarded, cancel = context.WithCancelCause(ctx)
-	timer := time.AfterFunc(most, func() { cancel(errStalled) })
-	context.AfterFunc(guarded, func() { timer.Stop() })
-	return guarded, func() { timer.Reset(most) }, cancel
-}
-
 // takeStepWhileWanted takes a step. It interrupts the step and returns errPreempted if the step's
 // operation was canceled or has ended, or if an operation with priority begins. Each step is safe
 // to repeat.
-func (w *worker) takeStepWhileWanted(ctx context.Context, s Step) error {
+func (w *worker) takeStepWhileWanted(ctx context.Context, s plan.Step) error {
 	meant := w.op
 	guarded, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	// Goroutine: watches for a cancellation, recovery or deletion until the step ends. The caller waits.
 	watching.Go(func() {
-		for pause(guarded, unwantedEvery) == nil {
-			if w.m.overtaken(guarded, w.id, meant) {
+		for nextCheck(guarded) {
+			if w.m.preempted(guarded, w.id, meant) {
 				cancel(errPreempted)
 				return
 			}
@@ -211,10 +198,10 @@ func (w *worker) takeStepWhileWanted(ctx context.Context, s Step) error {
 	return err
 }
 
-// overtaken reports whether the worker has to interrupt its work. meant is the operation for which it
+// preempted reports whether the worker has to interrupt its work. meant is the operation for which it
 // works: the work ends when this operation has ended or was canceled. An operation that was canceled
 // too late continues. If meant is nil, only a recovery or a delete interrupts the work.
-func (m *Manager) overtaken(ctx context.Context, id model.NetworkID, meant *model.Operation) bool {
+func (m *Manager) preempted(ctx context.Context, id model.NetworkID, meant *model.Operation) bool {
 	now, err := m.o.Store.RunningOperation(ctx, id)
 	switch {
 	case err != nil: // the next check may succeed
@@ -230,7 +217,7 @@ func (m *Manager) overtaken(ctx context.Context, id model.NetworkID, meant *mode
 // awaitCancel waits until an operation is canceled or ended by another one. It returns errUnwanted
 // or errPreempted, or nil if the context ends first.
 func (m *Manager) awaitCancel(ctx context.Context, id string) error {
-	for pause(ctx, unwantedEvery) == nil {
+	for nextCheck(ctx) {
 		op, err := m.o.Store.Operation(ctx, id)
 		switch {
 		case err != nil: // the next check may succeed
@@ -241,4 +228,14 @@ func (m *Manager) awaitCancel(ctx context.Context, id string) error {
 		}
 	}
 	return nil
+}
+
+// nextCheck waits for unwantedEvery. It returns false if the context ends first.
+func nextCheck(ctx context.Context) bool {
+	select {
+	case <-time.After(unwantedEvery):
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }

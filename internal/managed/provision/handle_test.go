@@ -4,10 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/plan"
 )
 
 // tired is a worker whose network's operation hangs until its context ends.
@@ -33,11 +34,11 @@ func tired(t *testing.T) (*worker, *model.Store, chan time.Duration) {
 func TestHealsWhileABackupIsMade(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
-	m.driver.nodes = []Node{{Ordinal: 0, Why: "killed"}}
+	m.driver.nodes = []driver.Node{{Ordinal: 0, Why: "killed"}}
 	w := m.alone(wanted(), &model.Operation{Kind: model.KindRehearse})
 	id, healing := w.op.ID, make(chan struct{}, 100)
-	w.m.o.Fault = func(when string, s Step) {
-		if when == "before" && s.Kind == StepStart && s.NodeKind == KindRecover {
+	w.m.o.Fault = func(when string, s plan.Step) {
+		if when == "before" && s.Kind == plan.StepStart && s.NodeKind == driver.KindRecover {
 			healing <- struct{}{}
 		}
 	}
@@ -68,7 +69,7 @@ func TestWhatHangsCanBeEnded(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-ended
-	if op, err := store.Operation(t.Context(), id); err != nil || op.Status != model.OperationCanceled || op.Error == nil || op.Error.Code != CodeCanceled {
+	if op, err := store.Operation(t.Context(), id); err != nil || op.Status != model.OperationCanceled || op.Error == nil || op.Error.Code != model.CodeCanceled {
 		t.Errorf("%+v, %v", op, err)
 	}
 
@@ -83,22 +84,4 @@ func TestWhatHangsCanBeEnded(t *testing.T) {
 	if w.op != nil || err != nil || now.Status.ProvisioningState != model.StateDeleting || len(w.nudge) == 0 {
 		t.Errorf("%+v, %+v, %v", w.op, now.Status, err)
 	}
-}
-
-func TestPatience(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, touch, cancel := withStallTimeout(t.Context(), time.Minute)
-		defer cancel(nil)
-		for range 3 {
-			time.Sleep(50 * time.Second)
-			touch()
-		}
-		if ctx.Err() != nil {
-			t.Error("it ended though it came further")
-		}
-		time.Sleep(61 * time.Second)
-		if context.Cause(ctx) != errStalled { //nolint:errorlint // the very one
-			t.Errorf("%v", context.Cause(ctx))
-		}
-	})
 }

@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/store/tables"
 )
 
 // followIncident updates the record of lost nodes, of their replacement, and of the time when
 // writes worked again. before has the nodes of the last stored status.
-func (w *worker) followIncident(ctx context.Context, before []model.NodeStatus, steps []Step) {
+func (w *worker) followIncident(ctx context.Context, before []model.NodeStatus, steps []plan.Step) {
 	if w.incident == nil && !w.incidentRead {
 		open, err := w.m.o.Store.OpenIncident(ctx, w.id)
 		if err != nil {
@@ -34,11 +36,11 @@ func (w *worker) followIncident(ctx context.Context, before []model.NodeStatus, 
 			i.Nodes, changed = append(i.Nodes, n), true
 		}
 	}
-	changed = w.noteElection(i, now) || changed
-	works := w.acceptsWrites()
+	changed = w.recordElection(i, now) || changed
+	works := w.seen.AcceptsWrites()
 	switch {
 	case !works && i.WritesStoppedAt.IsZero():
-		if w.net.Status.ServiceStatus != "Open" {
+		if tables.ServiceStatus(w.net.Status.ServiceStatus) != tables.ServiceOpen {
 			break // it accepted no writes before the incident
 		}
 		i.WritesStoppedAt, changed = i.Nodes[len(i.Nodes)-1].At, true // the loss of this node stopped the writes
@@ -47,7 +49,7 @@ func (w *worker) followIncident(ctx context.Context, before []model.NodeStatus, 
 	case works && !i.WritesStoppedAt.IsZero() && i.WritesResumedAt.IsZero():
 		i.WritesResumedAt, changed = now, true
 	}
-	if works && len(lost) == 0 && len(w.seen.Service.Voters) >= w.net.Desired.NodeCount && nothingToDo(steps) {
+	if works && len(lost) == 0 && len(w.seen.Service.Voters) >= w.net.Desired.NodeCount && plan.NothingToDo(steps) {
 		i.EndedAt, changed = now, true
 		endStep(i, now)
 	}
@@ -59,10 +61,10 @@ func (w *worker) followIncident(ctx context.Context, before []model.NodeStatus, 
 	}
 }
 
-// noteElection records the primary that was elected after the loss of one. It reports whether the
+// recordElection records the primary that was elected after the loss of one. It reports whether the
 // incident has changed.
-func (w *worker) noteElection(i *model.Incident, now time.Time) bool {
-	at := slices.IndexFunc(w.seen.Nodes, func(n NodeView) bool { return n.NodeID == w.seen.Service.Primary && n.NodeID != "" })
+func (w *worker) recordElection(i *model.Incident, now time.Time) bool {
+	at := slices.IndexFunc(w.seen.Nodes, func(n plan.NodeView) bool { return n.NodeID == w.seen.Service.Primary && n.NodeID != "" })
 	if at < 0 {
 		return false
 	}
@@ -83,12 +85,6 @@ func (w *worker) putIncident(ctx context.Context) {
 	}
 }
 
-// acceptsWrites reports whether clients can write through the network's endpoint.
-func (w *worker) acceptsWrites() bool {
-	s := w.seen.Service
-	return s.Status == "Open" && s.Primary != "" && w.seen.EndpointServes && !(&planner{o: *w.seen}).quorumLost()
-}
-
 // lostNodes returns the trusted nodes that ended or do not answer, although this server did not
 // stop them.
 func (w *worker) lostNodes(before []model.NodeStatus) []model.LostNode {
@@ -102,17 +98,17 @@ func (w *worker) lostNodes(before []model.NodeStatus) []model.LostNode {
 		if i := slices.IndexFunc(before, func(b model.NodeStatus) bool { return b.Ordinal == n.Ordinal && b.NodeID == n.NodeID }); i >= 0 {
 			role = before[i].Role
 		}
-		counts := n.Status == "Trusted"
+		counts := n.Status == tables.NodeTrusted
 		if !o.Service.Known { // no node answers: use the last known roles
 			counts = role == model.RolePrimary || role == model.RoleBackup || role == model.RoleLearner || role == model.RoleReader
 		}
-		silent := n.Alive && (n.Silent || n.Mute >= silentAfter)
+		silent := n.Alive && (n.Silent || n.Mute >= plan.SilentAfter)
 		if !counts || n.Stopped || n.Alive && !silent {
 			continue
 		}
 		one := model.LostNode{Ordinal: n.Ordinal, Zone: n.Zone, Role: role, At: n.EndedAt.UTC(), Why: n.Why, Said: n.Said}
 		if silent {
-			one.Why = fmt.Sprintf("it ran and had not answered for %v", silentAfter)
+			one.Why = fmt.Sprintf("it ran and had not answered for %v", plan.SilentAfter)
 		}
 		if n.EndedAt.IsZero() {
 			one.At = o.Now.UTC()
@@ -125,17 +121,17 @@ func (w *worker) lostNodes(before []model.NodeStatus) []model.LostNode {
 
 // recordInIncident adds a step to the open incident, if there is one: an action that began at
 // began, or a wait for members.
-func (w *worker) recordInIncident(ctx context.Context, s Step, began time.Time) {
+func (w *worker) recordInIncident(ctx context.Context, s plan.Step, began time.Time) {
 	if w.incident == nil {
 		return
 	}
-	i, name, now := w.incident, recordedName(s), w.m.o.Now().UTC()
+	i, name, now := w.incident, s.RecordedName(), w.m.o.Now().UTC()
 	if n := len(i.Steps); n > 0 && i.Steps[n-1].Name == name && i.Steps[n-1].EndedAt.IsZero() {
 		return
 	}
 	endStep(i, now)
 	step := model.OperationStep{Name: name, Status: model.OperationSucceeded, Message: s.Message, StartedAt: began.UTC(), EndedAt: now}
-	if s.Kind == StepWaitMembers {
+	if s.Kind == plan.StepWaitMembers {
 		step.Status, step.EndedAt = model.OperationRunning, time.Time{}
 	}
 	i.Steps = append(i.Steps, step)

@@ -8,6 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/provisiontest"
 )
 
 // What a network went through is on record: which nodes it lost and why, what was done,
@@ -18,23 +20,23 @@ func TestIncidentOfANetwork(t *testing.T) {
 	w := newWorker(m.manager, testID)
 	w.net = stuck(t, m.store, wanted())
 	before := []model.NodeStatus{{Ordinal: 0, NodeID: "id0", Role: model.RolePrimary}, {Ordinal: 1, NodeID: "id1", Role: model.RoleBackup}, {Ordinal: 2, NodeID: "id2", Role: model.RoleBackup}}
-	see := func(after time.Duration, change func(*Observed), nodes ...string) *model.Incident {
+	see := func(after time.Duration, change func(*plan.Observed), nodes ...string) *model.Incident {
 		t.Helper()
-		o := scene(nodes...)
+		o := provisiontest.Scene(nodes...)
 		for i := range o.Nodes {
 			if n := &o.Nodes[i]; !n.Alive {
-				n.EndedAt = noon.Add(time.Duration(n.Ordinal) * time.Second)
+				n.EndedAt = provisiontest.Noon.Add(time.Duration(n.Ordinal) * time.Second)
 			}
 		}
 		if change != nil {
 			change(&o)
 		}
-		o.Now = noon.Add(after)
+		o.Now = provisiontest.Noon.Add(after)
 		w.seen = &o
-		steps := Plan(w.net.Desired, o)
+		steps := plan.Next(w.net.Desired, o)
 		w.followIncident(t.Context(), before, steps)
 		for _, s := range steps {
-			if s.Kind != StepWait {
+			if s.Kind != plan.StepWait {
 				w.recordInIncident(t.Context(), s, o.Now)
 			}
 		}
@@ -51,30 +53,30 @@ func TestIncidentOfANetwork(t *testing.T) {
 		t.Fatalf("all is well: %+v", i)
 	}
 	// Nodes that somebody had go are no incident.
-	if i := see(0, func(o *Observed) { o.Nodes[2].Stopped = true }, "0 Pvt", "1 vt", "2 vtd"); i != nil {
+	if i := see(0, func(o *plan.Observed) { o.Nodes[2].Stopped = true }, "0 Pvt", "1 vt", "2 vtd"); i != nil {
 		t.Fatalf("asked for: %+v", i)
 	}
 	i := see(5*time.Second, nil, "0 Pvt", "1 vt", "2 vtd")
-	if i == nil || len(i.Nodes) != 1 || i.Nodes[0].Why != "killed" || !i.BeganAt.Equal(noon.Add(2*time.Second)) || !i.WritesStoppedAt.IsZero() {
+	if i == nil || len(i.Nodes) != 1 || i.Nodes[0].Why != "killed" || !i.BeganAt.Equal(provisiontest.Noon.Add(2*time.Second)) || !i.WritesStoppedAt.IsZero() {
 		t.Fatalf("one dies: %+v", i)
 	}
-	i = see(6*time.Second, func(o *Observed) { o.Nodes[1].EndedAt = noon.Add(6 * time.Second) }, "0 vt", "1 vtd", "2 vtd")
-	if len(i.Nodes) != 2 || !i.WritesStoppedAt.Equal(noon.Add(6*time.Second)) || !i.WritesResumedAt.IsZero() {
+	i = see(6*time.Second, func(o *plan.Observed) { o.Nodes[1].EndedAt = provisiontest.Noon.Add(6 * time.Second) }, "0 vt", "1 vtd", "2 vtd")
+	if len(i.Nodes) != 2 || !i.WritesStoppedAt.Equal(provisiontest.Noon.Add(6*time.Second)) || !i.WritesResumedAt.IsZero() {
 		t.Fatalf("another dies: %+v", i)
 	}
 	// Another server goes on with it. Nobody answers now.
 	w.incident, w.incidentRead = nil, false
-	see(7*time.Second, unknown(false), "0 d", "1 d", "2 d")
+	see(7*time.Second, provisiontest.Unknown(false), "0 d", "1 d", "2 d")
 	w.net.Status.ServiceStatus = "Recovering"
-	i = see(8*time.Second, func(o *Observed) { o.Service.Status = "Recovering" }, "0 rRd", "1 rRd", "2 rRd", "3 Pcvt", "4 vt", "5 vt")
+	i = see(8*time.Second, func(o *plan.Observed) { o.Service.Status = "Recovering" }, "0 rRd", "1 rRd", "2 rRd", "3 Pcvt", "4 vt", "5 vt")
 	if n := len(i.Steps); len(i.Nodes) != 3 || !i.EndedAt.IsZero() || n == 0 || i.Steps[n-1].Name != "WaitForMembers" || !i.Steps[n-1].EndedAt.IsZero() {
 		t.Fatalf("members are waited for: %+v", i)
 	}
 	i = see(60*time.Second, nil, "3 Pcvt", "4 vt", "5 vt")
-	if !i.WritesResumedAt.Equal(noon.Add(time.Minute)) || !i.EndedAt.Equal(noon.Add(time.Minute)) || i.Steps[len(i.Steps)-1].EndedAt.IsZero() {
+	if !i.WritesResumedAt.Equal(provisiontest.Noon.Add(time.Minute)) || !i.EndedAt.Equal(provisiontest.Noon.Add(time.Minute)) || i.Steps[len(i.Steps)-1].EndedAt.IsZero() {
 		t.Errorf("healed: %+v", i)
 	}
-	if !i.NoticedAt.Equal(noon.Add(5*time.Second)) || !i.ElectedAt.Equal(noon.Add(8*time.Second)) || i.Primary == nil || *i.Primary != 3 {
+	if !i.NoticedAt.Equal(provisiontest.Noon.Add(5*time.Second)) || !i.ElectedAt.Equal(provisiontest.Noon.Add(8*time.Second)) || i.Primary == nil || *i.Primary != 3 {
 		t.Errorf("noticed and elected: %+v", i)
 	}
 	if w.incident != nil {
@@ -90,11 +92,11 @@ func TestLostNodesAreTold(t *testing.T) {
 	w.net.Status.Nodes = []model.NodeStatus{
 		{Ordinal: 0, Role: model.RolePrimary, Health: model.HealthOk, PID: 1}, {Ordinal: 1, Role: model.RoleBackup, Health: model.HealthOk, PID: 2}, {Ordinal: 2, Role: model.RoleBackup, Health: model.HealthOk, PID: 3},
 	}
-	o := scene("0 d", "1 d", "2")
-	unknown(false)(&o)
-	o.Nodes[2].Mute = silentAfter
+	o := provisiontest.Scene("0 d", "1 d", "2")
+	provisiontest.Unknown(false)(&o)
+	o.Nodes[2].Mute = plan.SilentAfter
 	w.seen = &o
-	w.reportStatus(t.Context(), Plan(w.net.Desired, o))
+	w.reportStatus(t.Context(), plan.Next(w.net.Desired, o))
 	n, err := storeOf(w).Network(t.Context(), testID)
 	if err != nil {
 		t.Fatal(err)
@@ -124,7 +126,7 @@ func TestNothingToRecover(t *testing.T) {
 		if step != "" {
 			w.op.Steps = []model.OperationStep{{Name: step}}
 		}
-		w.seen = &Observed{}
+		w.seen = &plan.Observed{}
 		if err := w.completeOperation(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -8,8 +8,8 @@ import (
 
 func TestConditionNamesEarlierDisksWhileTheNetworkLacksTheirData(t *testing.T) {
 	w := newManaged(t, nil).alone(wanted(), &model.Operation{Kind: model.KindCreate})
-	driver := &fakeDriver{}
-	w.m.o.Driver = driver
+	drv := &fakeDriver{}
+	w.m.o.Driver = drv
 	for _, c := range []struct {
 		name, restoredBy string
 		disks            bool
@@ -19,7 +19,7 @@ func TestConditionNamesEarlierDisksWhileTheNetworkLacksTheirData(t *testing.T) {
 		{"after they were deleted", "", false, "   Ok"},
 		{"restored", "an operation", true, "   Ok"},
 	} {
-		driver.earlier, w.net.Status.RestoredBy = c.disks, c.restoredBy
+		drv.earlier, w.net.Status.RestoredBy = c.disks, c.restoredBy
 		if err := w.observe(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -14,18 +14,21 @@ import (
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/backupjob"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/endpoint"
+	"synod/internal/managed/provision/member"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/release"
 )
 
 // Options configure a Manager.
 type Options struct {
 	Store    Store
-	Driver   Driver
-	Operator *Operator
-	Releases interface {
-		// Get returns a release by its name, or the release of new networks if the name is empty.
-		Get(name string) (Release, bool)
-	}
-	Log *slog.Logger
+	Driver   driver.Driver
+	Operator *member.Operator
+	Releases release.Source
+	Log      *slog.Logger
 	// Now is the clock for certificates and records; nil is time.Now.
 	Now func() time.Time
 
@@ -35,7 +38,7 @@ type Options struct {
 
 	// Endpoints gives each network its permanent address. Nil means a TCP proxy in this process,
 	// for which the following fields are.
-	Endpoints Endpoints
+	Endpoints endpoint.Provider
 	// EndpointBind is the address on which the networks' endpoints listen, EndpointHost the host
 	// name for clients. Both default to 127.0.0.1. The first port is PortsFrom, the last one is
 	// PortsTo-1; the defaults are 8500 and 9500.
@@ -64,7 +67,7 @@ type Options struct {
 	Roots snp.Roots
 
 	// Fault is called before and after each step. Tests use it to kill the process.
-	Fault func(when string, s Step)
+	Fault func(when string, s plan.Step)
 }
 
 // Handler runs an operation. After a crash it is called again for the same operation. report adds a
@@ -75,12 +78,10 @@ type Handler func(ctx context.Context, n model.Network, op model.Operation, repo
 // Manager keeps all networks of a store in their desired state.
 type Manager struct {
 	o       Options
-	running context.Context // of Run
+	backups *backupjob.Runner
 
 	mu      sync.Mutex
-	workers map[string]*worker     // guarded by mu, by the key of the network
-	backups map[string]backupState // the same
-	files   map[string]connected   // the same
+	workers map[string]*worker // guarded by mu, by the key of the network
 }
 
 // New returns a Manager. Call Run to start it.
@@ -107,16 +108,20 @@ func New(o Options) (*Manager, error) {
 	}
 	if o.Endpoints == nil {
 		o.Hosts = append([]string{o.EndpointHost}, o.Hosts...)
-		o.Endpoints = &proxies{bind: o.EndpointBind, host: o.EndpointHost, from: o.PortsFrom, to: o.PortsTo}
+		o.Endpoints = &endpoint.Proxies{Bind: o.EndpointBind, Host: o.EndpointHost, From: o.PortsFrom, To: o.PortsTo}
 	}
-	if err := o.Operator.pollingErr; err != nil {
-		o.Log.Warn("the nodes' logs and metrics will show this server's own reads until its next start", "err", err.Error())
-	}
-	m := &Manager{o: o, workers: map[string]*worker{}, backups: map[string]backupState{}, files: map[string]connected{}}
-	m.o.Handlers = map[string]Handler{model.KindBackup: m.backup, model.KindRehearse: m.rehearse}
+	o.Operator.WarnUnlessPolling(o.Log)
+	m := &Manager{o: o, workers: map[string]*worker{}, backups: backupjob.New(backupjob.Options{
+		Store: o.Store, Driver: o.Driver, Operator: o.Operator, Releases: o.Releases, Log: o.Log, Now: o.Now,
+		Key: o.Key, Hosts: o.Hosts, Stores: o.Stores, Scratch: o.Scratch,
+	})}
+	m.o.Handlers = map[string]Handler{model.KindBackup: m.backups.Backup, model.KindRehearse: m.backups.Rehearse}
 	maps.Copy(m.o.Handlers, o.Handlers)
 	return m, nil
 }
+
+// Backups returns the runner of the networks' backups.
+func (m *Manager) Backups() *backupjob.Runner { return m.backups }
 
 // Run manages all networks until the context ends. The nodes keep running after that.
 func (m *Manager) Run(ctx context.Context) error {
@@ -124,22 +129,21 @@ func (m *Manager) Run(ctx context.Context) error {
 	defer owned.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	m.running = ctx
-	if err := m.tidyScratch(ctx); err != nil {
+	if err := m.backups.CleanScratch(ctx); err != nil {
 		m.o.Log.WarnContext(ctx, "failed to remove copies of backups", "err", err.Error())
 	}
-	// Goroutine: copies ledgers until the context ends. Run waits.
-	owned.Go(func() { m.keepBackups(ctx) })
+	// Goroutine: makes backups until the context ends. Run waits.
+	owned.Go(func() { m.backups.Run(ctx) })
 	changes := m.o.Store.Watch(ctx)
-	if err := m.tendAll(ctx, &owned); err != nil && ctx.Err() == nil {
+	if err := m.reconcileAll(ctx, &owned); err != nil && ctx.Err() == nil {
 		return err
 	}
 	for change := range changes {
 		switch change.Kind {
 		case model.ChangeNetwork, model.ChangeOperation:
-			m.tend(ctx, &owned, change.Network)
+			m.reconcile(ctx, &owned, change.Network)
 		case model.ChangeAll:
-			if err := m.tendAll(ctx, &owned); err != nil && ctx.Err() == nil {
+			if err := m.reconcileAll(ctx, &owned); err != nil && ctx.Err() == nil {
 				return err
 			}
 		}
@@ -147,27 +151,27 @@ func (m *Manager) Run(ctx context.Context) error {
 	return nil
 }
 
-// tendAll calls tend for every network, and for deleted networks whose operation has not ended.
-func (m *Manager) tendAll(ctx context.Context, owned *sync.WaitGroup) error {
+// reconcileAll calls reconcile for every network, and for deleted networks whose operation has not ended.
+func (m *Manager) reconcileAll(ctx context.Context, owned *sync.WaitGroup) error {
 	networks, err := m.o.Store.Networks(ctx, model.Filter{})
 	if err != nil {
 		return err
 	}
 	for _, n := range networks {
-		m.tend(ctx, owned, n.ID)
+		m.reconcile(ctx, owned, n.ID)
 	}
 	operations, err := m.o.Store.RunningOperations(ctx)
 	if err != nil {
 		return err
 	}
 	for _, op := range operations {
-		m.tend(ctx, owned, op.Network)
+		m.reconcile(ctx, owned, op.Network)
 	}
 	return nil
 }
 
-// tend wakes the worker of a network. It starts the worker if there is none.
-func (m *Manager) tend(ctx context.Context, owned *sync.WaitGroup, id model.NetworkID) {
+// reconcile wakes the worker of a network. It starts the worker if there is none.
+func (m *Manager) reconcile(ctx context.Context, owned *sync.WaitGroup, id model.NetworkID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if w := m.workers[id.Key()]; w != nil {
@@ -186,25 +190,17 @@ func (m *Manager) tend(ctx context.Context, owned *sync.WaitGroup, id model.Netw
 		select {
 		case <-w.nudge:
 			if ctx.Err() == nil {
-				m.tend(ctx, owned, id)
+				m.reconcile(ctx, owned, id)
 			}
 		default:
 		}
 	})
 }
 
-// remoteDisks reports whether the nodes' disks are on other machines, which fetch backups themselves.
-func (m *Manager) remoteDisks() bool {
-	_, local := m.o.Driver.(LocalDriver)
-	return !local
-}
-
 func keyByName(id model.NetworkID) string { return strings.ToLower(id.Name) }
 
-func (m *Manager) callFault(when string, s Step) {
+func (m *Manager) callFault(when string, s plan.Step) {
 	if m.o.Fault != nil {
 		m.o.Fault(when, s)
 	}
 }
-
-func trimScheme(uri string) string { return strings.TrimPrefix(uri, "https://") }

@@ -17,6 +17,12 @@ import (
 
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/backupjob"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/member"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/provisiontest"
+	"synod/internal/managed/provision/release"
 )
 
 // fakeDriver has nodes that are only remembered; none of them answers.
@@ -24,31 +30,31 @@ type fakeDriver struct {
 	explained int  // calls of Explain
 	earlier   bool // a deleted network has left disks
 
-	Driver // what is not used here
+	driver.Driver // what is not used here
 
 	mu      sync.Mutex
 	alive   bool // whether nodes that are started go on
 	hangs   bool // whether nodes cannot be stopped
 	next    int
-	nodes   []Node
+	nodes   []driver.Node
 	removed []string
-	genesis Genesis           // of the last node that was started
+	genesis driver.Genesis    // of the last node that was started
 	stopped func(ordinal int) // called once a node was removed
 }
 
-func (d *fakeDriver) Nodes(_ context.Context, network string) ([]Node, error) {
+func (d *fakeDriver) Nodes(_ context.Context, network string) ([]driver.Node, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if strings.HasPrefix(network, Rehearsal) {
+	if strings.HasPrefix(network, backupjob.Rehearsal) {
 		return nil, nil
 	}
 	return slices.Clone(d.nodes), nil
 }
 
-func (d *fakeDriver) Start(_ context.Context, spec NodeSpec) (Node, error) {
+func (d *fakeDriver) Start(_ context.Context, spec driver.NodeSpec) (driver.Node, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	n := Node{Ordinal: d.next, Kind: spec.Kind, Zone: spec.Zone, Release: spec.Release.Name, StartedAt: time.Now(), Alive: d.alive}
+	n := driver.Node{Ordinal: d.next, Kind: spec.Kind, Zone: spec.Zone, Release: spec.Release.Name, StartedAt: time.Now(), Alive: d.alive}
 	if !n.Alive {
 		n.Why = "no such certificate"
 	}
@@ -61,9 +67,11 @@ func (d *fakeDriver) Start(_ context.Context, spec NodeSpec) (Node, error) {
 func (d *fakeDriver) RequestReplacement(context.Context, string, int, bool) error { return nil }
 func (d *fakeDriver) Files(string, []int) backup.Dirs                             { return backup.Dirs{} }
 
-func (d *fakeDriver) Furthest(context.Context, string) (Disk, error) { return Disk{}, ErrNoLedger }
-func (d *fakeDriver) SaveLedger(context.Context, string, int) error  { return nil }
-func (d *fakeDriver) DropKept(context.Context, string) error         { return nil }
+func (d *fakeDriver) Furthest(context.Context, string) (driver.Disk, error) {
+	return driver.Disk{}, driver.ErrNoLedger
+}
+func (d *fakeDriver) SaveLedger(context.Context, string, int) error { return nil }
+func (d *fakeDriver) DropKept(context.Context, string) error        { return nil }
 
 func (d *fakeDriver) Stop(_ context.Context, _ string, ordinal int, keepData bool) error {
 	d.mu.Lock()
@@ -72,7 +80,7 @@ func (d *fakeDriver) Stop(_ context.Context, _ string, ordinal int, keepData boo
 		return errors.New("it does not end")
 	}
 	if !keepData {
-		d.nodes = slices.DeleteFunc(d.nodes, func(n Node) bool { return n.Ordinal == ordinal })
+		d.nodes = slices.DeleteFunc(d.nodes, func(n driver.Node) bool { return n.Ordinal == ordinal })
 		if d.stopped != nil {
 			d.stopped(ordinal)
 		}
@@ -174,11 +182,11 @@ func newManaged(t *testing.T, before func(*model.Store)) *managed {
 	if before != nil {
 		before(store)
 	}
-	op, err := LoadOperator(OperatorOptions{Dir: filepath.Join(dir, "operator")}, time.Now)
+	op, err := member.Load(member.Options{Dir: filepath.Join(dir, "operator")}, time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	releases, err := OpenReleases(filepath.Join(dir, "releases"))
+	releases, err := release.Open(filepath.Join(dir, "releases"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -256,10 +264,10 @@ func TestManagerGivesUp(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	op := m.ended(m.put(model.KindCreate, wanted()))
-	if op.Status != model.OperationFailed || op.Error == nil || op.Error.Code != CodeFirstNodeFailed || len(op.Steps) == 0 {
+	if op.Status != model.OperationFailed || op.Error == nil || op.Error.Code != model.CodeFirstNodeFailed || len(op.Steps) == 0 {
 		t.Errorf("%+v", op)
 	}
-	if were, are := m.driver.started(); were != firstTries || are != 0 {
+	if were, are := m.driver.started(); were != plan.FirstTries || are != 0 {
 		t.Errorf("%d nodes were started, %d are left", were, are)
 	}
 	n, err := m.store.Network(t.Context(), testID)
@@ -267,7 +275,7 @@ func TestManagerGivesUp(t *testing.T) {
 		t.Errorf("%+v, %v", n.Status, err)
 	}
 	op = m.ended(m.put("unheard of", wanted()))
-	if op.Status != model.OperationFailed || op.Error.Code != CodeNotImplemented {
+	if op.Status != model.OperationFailed || op.Error.Code != model.CodeNotImplemented {
 		t.Errorf("%+v", op)
 	}
 	d := wanted()
@@ -356,7 +364,7 @@ func TestOperationIsReadWithWhatIsWanted(t *testing.T) {
 			ended <- err
 		}()
 		for w.op = nil; w.op == nil; {
-			if err := w.readWanted(t.Context()); err != nil {
+			if err := w.readDesired(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			if w.op == nil && w.net.Desired.NodeCount == n.Desired.NodeCount {
@@ -381,7 +389,7 @@ func TestStatusDoesNotGoBack(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	w := m.alone(wanted(), nil)
-	o := scene("0 Pvt", "1 vt", "2 vt")
+	o := provisiontest.Scene("0 Pvt", "1 vt", "2 vt")
 	w.seen = &o
 	n := w.net
 	n.Desired.NodeCount = 5
@@ -393,7 +401,7 @@ func TestStatusDoesNotGoBack(t *testing.T) {
 		if now, err := storeOf(w).Network(t.Context(), testID); err != nil || now.Status.ProvisioningState != model.StateUpdating {
 			t.Errorf("%s: %s, %v", want, now.Status.ProvisioningState, err)
 		}
-		if err := w.readWanted(t.Context()); err != nil {
+		if err := w.readDesired(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -10,33 +10,16 @@ import (
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/plan"
 )
 
-func stepName(s Step) string {
-	name := string(s.Kind)
-	if s.Kind == StepWait {
-		name = "Wait: " + s.Reason
-	}
-	if s.Ordinal >= 0 {
-		name = fmt.Sprintf("%s %d", name, s.Ordinal)
-	}
-	return name
-}
-
-// recordedName returns the name of a step in records. For a new node it includes the kind and zone.
-func recordedName(s Step) string {
-	if s.Kind == StepStart {
-		return strings.TrimSpace(fmt.Sprintf("%s (%s) %s", stepName(s), s.NodeKind, s.Zone))
-	}
-	return stepName(s)
-}
-
 // recordStep records the beginning or end of a step in the running operation.
-func (w *worker) recordStep(ctx context.Context, s Step, status, message string) {
+func (w *worker) recordStep(ctx context.Context, s plan.Step, status, message string) {
 	if w.op == nil {
 		return
 	}
-	name, now := recordedName(s), w.m.o.Now().UTC()
+	name, now := s.RecordedName(), w.m.o.Now().UTC()
 	steps := w.op.Steps
 	if n := len(steps); n > 0 && steps[n-1].EndedAt.IsZero() {
 		last := &steps[n-1]
@@ -91,7 +74,7 @@ func (w *worker) completeOperation(ctx context.Context) error {
 		s.Release = w.seen.Target
 	}
 	w.keepPolicy = false
-	if err := w.m.o.Store.PutStatus(ctx, w.id, *s); err != nil {
+	if err := w.putStatus(ctx); err != nil {
 		return err
 	}
 	if from := w.net.Desired.RestoreFrom; w.op.Kind == model.KindRestore && from != nil {
@@ -120,7 +103,7 @@ func (w *worker) completeOperation(ctx context.Context) error {
 func didRecover(steps []model.OperationStep) bool {
 	return slices.ContainsFunc(steps, func(s model.OperationStep) bool {
 		return slices.ContainsFunc([]string{
-			string(StepPause), string(StepStart) + " (" + string(KindRecover), string(StepReopen), string(StepShare), string(StepWaitMembers), "Wait: Recovery", "Wait: Resuming",
+			string(plan.StepPause), string(plan.StepStart) + " (" + string(driver.KindRecover), string(plan.StepReopen), string(plan.StepShare), string(plan.StepWaitMembers), "Wait: Recovery", "Wait: Resuming",
 		}, func(name string) bool { return strings.HasPrefix(s.Name, name) })
 	})
 }
@@ -150,7 +133,7 @@ func (w *worker) failOperation(ctx context.Context, why *model.Error) {
 				w.logError(ctx, "failed to stop node", err)
 			}
 		}
-		w.closeEndpoint()
+		w.routing.Close()
 	}
 	if w.op == nil {
 		return
@@ -163,7 +146,7 @@ func (w *worker) failOperation(ctx context.Context, why *model.Error) {
 	if fresh {
 		w.net.Status.Nodes, w.net.Status.ServiceCertificate, w.net.Status.ServiceStatus = nil, "", ""
 	}
-	if err := w.m.o.Store.PutStatus(ctx, w.id, w.net.Status); err != nil {
+	if err := w.putStatus(ctx); err != nil {
 		w.logError(ctx, "failed to store network status", err)
 	}
 	if err := w.endOperation(ctx, model.OperationFailed, why); err != nil {
@@ -172,11 +155,11 @@ func (w *worker) failOperation(ctx context.Context, why *model.Error) {
 }
 
 // failIfStuck fails the running operation if it made no progress for stuckAfter.
-func (w *worker) failIfStuck(ctx context.Context, s Step) {
+func (w *worker) failIfStuck(ctx context.Context, s plan.Step) {
 	if w.op != nil && time.Since(w.progress) > stuckAfter {
 		w.failOperation(ctx, &model.Error{
-			Code:    CodeOperationTimedOut,
-			Message: fmt.Sprintf("%s made no progress for %v: %s", stepName(s), stuckAfter, s.Message),
+			Code:    model.CodeOperationTimedOut,
+			Message: fmt.Sprintf("%s made no progress for %v: %s", s.Name(), stuckAfter, s.Message),
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/managed/model"
+	"synod/internal/store/tables"
 )
 
 // recordEvery is the time between two reads of the operator's share in an open service. Each rekey replaces it.
@@ -36,14 +37,14 @@ func shareDigest(plain []byte) string {
 // stop repairs, so it is only logged.
 func (w *worker) recordShare(ctx context.Context, c *client.Client) {
 	o := w.seen
-	if o.Service.Status != "Open" {
+	if o.Service.Status != tables.ServiceOpen {
 		w.recorded = time.Time{}
 	}
-	if w.m.o.Owners == nil || o.Service.Status != "Open" || o.Now.Sub(w.recorded) < recordEvery {
+	if w.m.o.Owners == nil || o.Service.Status != tables.ServiceOpen || o.Now.Sub(w.recorded) < recordEvery {
 		return
 	}
 	w.recorded = o.Now
-	plain, err := w.m.o.Operator.share(ctx, c)
+	plain, err := w.m.o.Operator.Share(ctx, c)
 	defer clear(plain)
 	if none := (*synod.Error)(nil); errors.As(err, &none) && none.Status == http.StatusNotFound {
 		return

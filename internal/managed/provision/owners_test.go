@@ -19,7 +19,9 @@ import (
 
 	"synod/client"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
 	"synod/internal/store/secrets"
+	"synod/internal/store/tables"
 )
 
 // notedOwners notes its calls, and answers Allow with refusal.
@@ -42,7 +44,11 @@ func TestShareIsRecordedAndSentOnlyToItsOwner(t *testing.T) {
 	w := newManaged(t, nil).alone(wanted(), nil)
 	owners := &notedOwners{refusal: errors.New("another owner")}
 	w.m.o.Owners = owners
-	block, _ := pem.Decode([]byte(w.m.o.Operator.encryptionPub))
+	own, err := w.m.o.Operator.GenesisMember(true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	block, _ := pem.Decode([]byte(own.EncryptionKey))
 	key, err := x509.ParsePKIXPublicKey(block.Bytes)
 	public, ok := key.(*rsa.PublicKey)
 	if !ok {
@@ -70,8 +76,8 @@ func TestShareIsRecordedAndSentOnlyToItsOwner(t *testing.T) {
 	defer c.Close()
 
 	// A copy that is still recovering has the share of its source, and must not claim it.
-	w.seen = &Observed{Now: time.Now(), Service: Service{Certificate: service}}
-	for _, status := range []string{"Recovering", "WaitingForRecoveryShares", "Open", "Open"} {
+	w.seen = &plan.Observed{Now: time.Now(), Service: plan.Service{Certificate: service}}
+	for _, status := range []tables.ServiceStatus{"Recovering", "WaitingForRecoveryShares", "Open", "Open"} {
 		w.seen.Service.Status = status
 		w.recordShare(t.Context(), c)
 	}

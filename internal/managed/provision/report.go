@@ -3,30 +3,33 @@ package provision
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/observe"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/release"
+	"synod/internal/store/tables"
 )
 
 // reportStatus stores the observed state as the status of the network.
-func (w *worker) reportStatus(ctx context.Context, steps []Step) {
+func (w *worker) reportStatus(ctx context.Context, steps []plan.Step) {
 	s := &w.net.Status
 	o := w.seen
 	w.followIncident(ctx, s.Nodes, steps)
 	if o.Service.Known {
 		w.recordIdentity(o)
 		w.recordLeak(o)
-		s.ServiceStatus = o.Service.Status
+		s.ServiceStatus = string(o.Service.Status)
 	}
-	if o.Service.Known || len(o.Nodes) == 0 || !slices.ContainsFunc(o.Nodes, func(n NodeView) bool { return n.Alive }) {
-		s.Nodes = w.watcher.statusOf(o)
+	if o.Service.Known || !o.AnyAlive() {
+		s.Nodes = w.watcher.StatusOf(o)
 		if w.net.Desired.RunningState == model.RunningPaused {
-			markPaused(s.Nodes)
+			observe.MarkPaused(s.Nodes)
 		}
 	} else {
-		s.Nodes = o.markLost(s.Nodes)
+		s.Nodes = observe.MarkLost(o, s.Nodes)
 	}
 	if s.Release == "" && o.Service.Known {
 		s.Release = o.Target
@@ -47,28 +50,33 @@ func (w *worker) reportStatus(ctx context.Context, steps []Step) {
 	}
 	newest, _ := w.m.o.Releases.Get("")
 	if present, known := w.m.o.Releases.Get(o.Target); known && !newest.NewerThan(present) {
-		newest = Release{}
+		newest = release.Release{}
 	}
-	s.Conditions = conditions(s.Conditions, w.net.Desired, *o, steps, newest.Name)
-	w.reportBackups()
+	s.Conditions = plan.Conditions(s.Conditions, w.net.Desired, *o, steps, newest.Name)
+	w.m.backups.Report(&w.net)
 	if o.Service.Known && !o.Restoring {
-		w.dropStage(ctx)
+		w.m.backups.DropStage(ctx, w.id)
 	}
 	s.ObservedRevision = w.net.Revision
-	if s.MadeAt.IsZero() && nothingToDo(steps) && o.Service.Known && !w.net.Desired.Deleted {
+	if s.MadeAt.IsZero() && plan.NothingToDo(steps) && o.Service.Known && !w.net.Desired.Deleted {
 		s.MadeAt = o.Now.UTC()
 	}
-	if err := w.storeStatus(ctx); err != nil {
+	if err := w.putStatusUnlessStale(ctx); err != nil {
 		w.logError(ctx, "failed to store network status", err)
 	}
 }
 
-// storeStatus stores the status, unless the network is gone or a user has started an operation meanwhile.
-func (w *worker) storeStatus(ctx context.Context) (err error) {
+// putStatus stores the status.
+func (w *worker) putStatus(ctx context.Context) error {
+	return w.m.o.Store.PutStatus(ctx, w.id, w.net.Status)
+}
+
+// putStatusUnlessStale stores the status, unless the network is gone or a user has started an operation meanwhile.
+func (w *worker) putStatusUnlessStale(ctx context.Context) (err error) {
 	if w.op == nil {
 		err = w.m.o.Store.PutStatusUnlessChanged(ctx, w.net)
 	} else {
-		err = w.m.o.Store.PutStatus(ctx, w.id, w.net.Status)
+		err = w.putStatus(ctx)
 	}
 	if errors.Is(err, model.ErrNotFound) {
 		return nil
@@ -78,7 +86,7 @@ func (w *worker) storeStatus(ctx context.Context) (err error) {
 
 // recordIdentity stores the service's certificate. If its key is new, the earlier certificate moves
 // to the previous identities.
-func (w *worker) recordIdentity(o *Observed) {
+func (w *worker) recordIdentity(o *plan.Observed) {
 	s := &w.net.Status
 	if s.ServiceCertificate == o.Service.Certificate {
 		return
@@ -100,13 +108,13 @@ func (w *worker) recordPreviousIdentity(now time.Time) {
 }
 
 func (w *worker) runningState() string {
-	running := slices.ContainsFunc(w.seen.Nodes, func(n NodeView) bool { return n.Alive })
+	running := w.seen.AnyAlive()
 	switch {
 	case w.net.Desired.RunningState == model.RunningPaused && running:
 		return model.RunningPausing
 	case w.net.Desired.RunningState == model.RunningPaused:
 		return model.RunningPaused
-	case !w.seen.Service.Known && !w.net.Status.MadeAt.IsZero(), w.seen.Service.Status == "Recovering", w.seen.Service.Status == "WaitingForRecoveryShares":
+	case !w.seen.Service.Known && !w.net.Status.MadeAt.IsZero(), w.seen.Service.Status == tables.ServiceRecovering, w.seen.Service.Status == tables.ServiceWaitingForRecoveryShares:
 		return model.RunningResuming
 	}
 	return model.RunningActive

@@ -2,14 +2,14 @@ package provision
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/backupjob"
+	"synod/internal/managed/provision/plan"
 )
 
 func TestHistoryOfARestoredLedger(t *testing.T) {
@@ -32,37 +32,6 @@ func TestHistoryOfARestoredLedger(t *testing.T) {
 	}
 }
 
-func TestScratchOfAKilledServer(t *testing.T) {
-	dir := t.TempDir()
-	store, err := model.OpenStore(t.Context(), filepath.Join(dir, "server.db"), time.Now)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := store.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	if _, err := store.PutDesired(t.Context(), model.Network{ID: testID, Location: "local"}, model.Precondition{}, nil); err != nil {
-		t.Fatal(err)
-	}
-	m := &Manager{o: Options{Store: store, Key: keyByName, Scratch: filepath.Join(dir, "scratch")}}
-	if err := m.tidyScratch(t.Context()); err != nil { // there is none yet
-		t.Fatal(err)
-	}
-	for _, name := range []string{"synod-verify-1", "rehearsal-2", "restore-gone", "restore-net1"} {
-		if err := os.MkdirAll(filepath.Join(m.o.Scratch, name, "ledger"), 0o700); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := m.tidyScratch(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if left, err := os.ReadDir(m.o.Scratch); err != nil || len(left) != 1 || left[0].Name() != "restore-net1" {
-		t.Errorf("%v, %v", left, err)
-	}
-}
-
 // A copy knows the service of its source, but has no right to that service's later backups.
 func TestRestoredNetworkDoesNotOwnItsSource(t *testing.T) {
 	m := newManaged(t, nil)
@@ -73,7 +42,7 @@ func TestRestoredNetworkDoesNotOwnItsSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, service := range []string{own, source.CertPEM, own} {
-		if err := errors.Join(w.putStage(stage{Operation: w.op.ID, Service: service}), w.adoptBackup(t.Context())); err != nil {
+		if err := errors.Join(w.m.backups.PutStage(w.id, backupjob.Stage{Operation: w.op.ID, Service: service}), w.adoptBackup(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 		if got := slices.Compact(w.net.Status.OwnServices()); !slices.Equal(got, []string{model.ServiceKey(own)}) {
@@ -91,9 +60,9 @@ func TestRestoredNetworkDoesNotOwnItsSource(t *testing.T) {
 // Each round of an operation reads the status again.
 func TestStoredStatusSaysWhetherOldDisksExist(t *testing.T) {
 	w := newManaged(t, nil).alone(wanted(), &model.Operation{Kind: model.KindRestore})
-	for _, kind := range []StepKind{StepSetAside, StepDropAside} {
-		err := errors.Join(w.takeStep(t.Context(), Step{Kind: kind}), w.readWanted(t.Context()))
-		if got, want := w.net.Status.SetAside, kind == StepSetAside; err != nil || got != want {
+	for _, kind := range []plan.StepKind{plan.StepSetAside, plan.StepDropAside} {
+		err := errors.Join(w.takeStep(t.Context(), plan.Step{Kind: kind}), w.readDesired(t.Context()))
+		if got, want := w.net.Status.SetAside, kind == plan.StepSetAside; err != nil || got != want {
 			t.Errorf("after %s: got %t and %v, want %t", kind, got, err, want)
 		}
 	}

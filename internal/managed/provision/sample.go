@@ -45,7 +45,7 @@ func servesSample(ctx context.Context, c *client.Client) error {
 	application, err := c.Application(ctx)
 	if err == nil && application == client.ApplicationNative {
 		err = &model.Error{
-			Code: CodeNativeApplication, Target: model.TargetApplication,
+			Code: model.CodeNativeApplication, Target: model.TargetApplication,
 			Message: "This server's nodes run a native application, which cannot serve JavaScript. Create the network with the application " + model.AppCustom + ".",
 		}
 	}

@@ -12,8 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"synod/internal/crypto/identity"
+
 	"synod/client"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/member"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -69,7 +72,7 @@ func TestSampleConstitution(t *testing.T) {
 // are needed.
 func TestGenesis(t *testing.T) {
 	t.Parallel()
-	op, err := LoadOperator(OperatorOptions{Dir: t.TempDir()}, time.Now)
+	op, err := member.Load(member.Options{Dir: t.TempDir()}, time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +86,7 @@ func TestGenesis(t *testing.T) {
 			t.Fatal(err)
 		}
 		own := g.Members[len(g.Members)-1]
-		if g.Threshold != want || len(g.Members) != keys+2 || (own.EncryptionKey != "") != (keys == 0) || own.Certificate != op.cert {
+		if g.Threshold != want || len(g.Members) != keys+2 || (own.EncryptionKey != "") != (keys == 0) || own.Certificate != identity.CertPEM(op.TLS().Certificate[0]) {
 			t.Errorf("%d keys: threshold %d, operator's key %q", keys, g.Threshold, own.EncryptionKey)
 		}
 		if !strings.Contains(g.Constitution, "OPERATOR_ACTIONS") {
@@ -118,7 +121,7 @@ func TestSampleNeedsScripts(t *testing.T) {
 		}
 		defer c.Close()
 		var wrong *model.Error
-		if err = servesSample(t.Context(), c); errors.As(err, &wrong) != refused || refused && wrong.Code != CodeNativeApplication || !refused && err != nil {
+		if err = servesSample(t.Context(), c); errors.As(err, &wrong) != refused || refused && wrong.Code != model.CodeNativeApplication || !refused && err != nil {
 			t.Errorf("%s: %v", application, err)
 		}
 	}

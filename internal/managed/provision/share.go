@@ -22,7 +22,7 @@ func (w *worker) submitShare(ctx context.Context, c *client.Client) error {
 		return err
 	}
 	op := w.m.o.Operator
-	plain, err := op.share(ctx, c)
+	plain, err := op.Share(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -40,35 +40,35 @@ func (w *worker) submitShare(ctx context.Context, c *client.Client) error {
 		return err
 	}
 	if !share.OnHardware() {
-		_, err = op.member(c).SubmitShare(ctx, plain)
+		_, err = op.Member(c).SubmitShare(ctx, plain)
 		return err
 	}
-	release := w.seen.Target
+	rel := w.seen.Target
 	for _, n := range w.seen.Nodes {
 		if n.NodeID == w.seen.Service.Primary { // a recovery keeps the release that ran, also during an upgrade
-			release = n.Release
+			rel = n.Release
 		}
 	}
-	checked, err := w.checkRecovery(ctx, c, release)
+	checked, err := w.checkRecovery(ctx, c, rel)
 	if err != nil {
-		return fmt.Errorf("the operator's share was not sent: %w; the policy file of release %s must name the nodes' code and minimum_tcb", err, release)
+		return fmt.Errorf("the operator's share was not sent: %w; the policy file of release %s must name the nodes' code and minimum_tcb", err, rel)
 	}
 	sealed, err := checked.Seal(op.ID(), share)
 	if err != nil {
 		return err
 	}
-	_, err = op.member(c).SubmitEncryptedShare(ctx, sealed)
+	_, err = op.Member(c).SubmitEncryptedShare(ctx, sealed)
 	return err
 }
 
 // checkRecovery checks the founding statement against this server's own records. It has no
 // anchor: the server chose the ledger, and a restore loses transactions on purpose.
-func (w *worker) checkRecovery(ctx context.Context, c *client.Client, release string) (*founding.Checked, error) {
-	known, ok := w.m.o.Releases.Get(release)
+func (w *worker) checkRecovery(ctx context.Context, c *client.Client, rel string) (*founding.Checked, error) {
+	known, ok := w.m.o.Releases.Get(rel)
 	if !ok {
-		return nil, fmt.Errorf("this server has no release %q", release)
+		return nil, fmt.Errorf("this server has no release %q", rel)
 	}
-	policy, err := known.Code().policy()
+	policy, err := known.Code().Policy()
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,11 @@ import (
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/endpoint"
+	"synod/internal/managed/provision/member"
+	"synod/internal/managed/provision/observe"
+	"synod/internal/managed/provision/plan"
 )
 
 const (
@@ -19,7 +24,7 @@ const (
 	busyPause = 50 * time.Millisecond
 	waitPause = 150 * time.Millisecond
 	mutePause = 500 * time.Millisecond // while a node does not answer
-	idlePause = 2 * time.Second
+	idlePause = observe.IdleInterval
 	// backoffMin and backoffMax bound the pause after a step that failed.
 	backoffMin = 250 * time.Millisecond
 	backoffMax = 30 * time.Second
@@ -37,22 +42,18 @@ type worker struct {
 	m       *Manager
 	id      model.NetworkID
 	name    string // name of the network, for the driver
-	watcher *watcher
-	mover   mover
+	watcher *observe.Watcher
+	routing endpoint.Routing
+	mover   plan.Mover
 	nudge   chan struct{}
 
-	net      model.Network
-	op       *model.Operation // running, or nil
-	opID     string           // of the operation that was running last
-	seen     *Observed
-	endpoint Endpoint
-	readers  Router   // leads to the readers; nil if it is not open
-	routes   []string // the addresses that the endpoint forwards to
-	serving  string   // the certificate that the endpoint was seen to serve
+	net  model.Network
+	op   *model.Operation // running, or nil
+	opID string           // of the operation that was running last
+	seen *plan.Observed
 	// openRefused: by the constitution, only members can open the service.
 	openRefused  bool
 	checked      string // the last constitution that passed checkConstitution
-	cannotOpen   string // why the endpoint is not open
 	keepPolicy   bool   // only members can remove the replaced release from the join policy
 	ended        bool   // the network was deleted
 	failures     int    // steps in a row that failed
@@ -69,11 +70,9 @@ type worker struct {
 }
 
 func newWorker(m *Manager, id model.NetworkID) *worker {
-	watcher := newWatcher(id.Name)
-	if op := m.o.Operator; op != nil {
-		watcher.polling = op.polling
-	}
-	return &worker{m: m, id: id, name: m.o.Key(id), watcher: watcher, nudge: make(chan struct{}, 1)}
+	w := &worker{m: m, id: id, name: m.o.Key(id), watcher: observe.NewWatcher(id.Name, m.o.Operator), nudge: make(chan struct{}, 1)}
+	w.routing = endpoint.Routing{Provider: m.o.Endpoints, Name: w.name, Lost: w.wake, Network: &w.net, StoreStatus: w.putStatus}
+	return w
 }
 
 // logError logs an error that is not the error of a step.
@@ -94,14 +93,15 @@ func (w *worker) wake() {
 
 // run manages the network until the context ends or the network is deleted.
 func (w *worker) run(ctx context.Context) {
-	defer w.watcher.close()
-	defer w.closeEndpoint()
+	defer w.watcher.Close()
+	w.routing.Lifetime = ctx
+	defer w.routing.Close()
 	w.progress = time.Now()
 	stale := true // the desired state has to be read again
 	for {
 		pause := backoffMax
 		if stale {
-			if err := w.readWanted(ctx); err != nil {
+			if err := w.readDesired(ctx); err != nil {
 				w.logError(ctx, "failed to read network", err)
 			} else {
 				stale = false
@@ -136,15 +136,15 @@ func (w *worker) waitForNextRound(ctx context.Context, pause time.Duration) (nud
 		case <-timer.C:
 			return nudged, true
 		case <-w.nudge:
-			if nudged = true; w.failures == 0 || w.m.overtaken(ctx, w.id, w.op) {
+			if nudged = true; w.failures == 0 || w.m.preempted(ctx, w.id, w.op) {
 				return true, true
 			}
 		}
 	}
 }
 
-// readWanted reads the desired state of the network, and its running operation.
-func (w *worker) readWanted(ctx context.Context) error {
+// readDesired reads the desired state of the network, and its running operation.
+func (w *worker) readDesired(ctx context.Context) error {
 	net, op, err := w.m.o.Store.NetworkAndOperation(ctx, w.id)
 	gone := errors.Is(err, model.ErrNotFound)
 	if err != nil && !gone {
@@ -194,33 +194,33 @@ func (w *worker) runRound(ctx context.Context) time.Duration {
 // removed.
 func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 	if err := w.observe(ctx); err != nil {
-		return w.retryLater(ctx, Step{Kind: StepWait, Ordinal: -1, Reason: "Look"}, err)
+		return w.retryLater(ctx, plan.Step{Kind: plan.StepWait, Ordinal: -1, Reason: "Look"}, err)
 	}
-	steps := w.mover.delay(Plan(w.net.Desired, *w.seen), w.seen.Now, w.op == nil || w.op.Kind == model.KindBackup)
+	steps := w.mover.Delay(plan.Next(w.net.Desired, *w.seen), w.seen.Now, w.op == nil || w.op.Kind == model.KindBackup)
 	if read {
-		steps = slices.DeleteFunc(steps, func(s Step) bool { return s.Kind == StepForget })
+		steps = slices.DeleteFunc(steps, func(s plan.Step) bool { return s.Kind == plan.StepForget })
 	}
 	if mark, ok := w.replacementStep(); ok {
-		steps = append([]Step{mark}, steps...)
+		steps = append([]plan.Step{mark}, steps...)
 	}
 	if renew, ok := w.renewalStep(); ok {
-		steps = append([]Step{renew}, steps...)
+		steps = append([]plan.Step{renew}, steps...)
 	}
 	w.explain(ctx, steps)
 	w.reportStatus(ctx, steps)
 	meant, pause := w.op, idlePause
 	for _, s := range steps {
 		switch s.Kind {
-		case StepWait, StepWaitMembers:
+		case plan.StepWait, plan.StepWaitMembers:
 			if s.Background {
-				if s.Reason == reasonHistory {
+				if s.Reason == plan.ReasonHistory {
 					pause = min(pause, mutePause)
 				}
 				continue
 			}
 			w.recordStep(ctx, s, model.OperationRunning, s.Message)
-			if s.Kind == StepWait {
-				if pause = waitPause; s.Reason == reasonHistory { // it ends when nothing is fetched any more
+			if s.Kind == plan.StepWait {
+				if pause = waitPause; s.Reason == plan.ReasonHistory { // it ends when nothing is fetched any more
 					w.progress = time.Now()
 				}
 			} else {
@@ -231,16 +231,16 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 			w.failIfStuck(ctx, s)
 			w.failures = 0
 			return pause
-		case StepFail:
+		case plan.StepFail:
 			w.failOperation(ctx, &model.Error{Code: s.Reason, Message: s.Message})
 			return pause
-		case StepStart:
+		case plan.StepStart:
 			if now := time.Now(); now.Before(w.startAfter) && (s.Reader || !w.readerFailed) {
 				return min(w.startAfter.Sub(now), idlePause)
 			}
 		}
 		w.m.callFault("before", s)
-		if w.recordStep(ctx, s, model.OperationRunning, s.Message); w.op != meant || w.m.overtaken(ctx, w.id, meant) {
+		if w.recordStep(ctx, s, model.OperationRunning, s.Message); w.op != meant || w.m.preempted(ctx, w.id, meant) {
 			w.wake()
 			return busyPause // the operation of this step has ended or was replaced
 		}
@@ -253,14 +253,14 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 		}
 		w.m.callFault("after", s)
 		w.failures = 0
-		if s.Kind != StepStart && s.Kind != StepDiscard { // a node that fails at each start is no progress
+		if s.Kind != plan.StepStart && s.Kind != plan.StepDiscard { // a node that fails at each start is no progress
 			w.progress = time.Now()
 		}
 		w.recordStep(ctx, s, model.OperationSucceeded, s.Message)
 		w.recordInIncident(ctx, s, began)
 		w.delayRestarts(s)
 		pause = busyPause
-		if s.Kind == StepTakeDown {
+		if s.Kind == plan.StepTakeDown {
 			w.ended = true
 			if w.op != nil {
 				if err := w.endOperation(ctx, model.OperationSucceeded, nil); err != nil {
@@ -270,13 +270,13 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 			return 0
 		}
 	}
-	if nothingToDo(steps) {
+	if plan.NothingToDo(steps) {
 		if err := w.completeOperation(ctx); err != nil {
 			w.logError(ctx, "failed to end operation", err)
 		}
 		w.startPause, w.failures = 0, 0
 	}
-	if w.watcher.anyMute() {
+	if w.watcher.AnyMute() {
 		pause = min(pause, mutePause)
 	}
 	return pause
@@ -284,56 +284,50 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 
 // replacementStep returns the first step of a replacement that a user requested. It returns false
 // if the step is done.
-func (w *worker) replacementStep() (Step, bool) {
+func (w *worker) replacementStep() (plan.Step, bool) {
 	if w.op == nil || w.op.Kind != model.KindReplace {
-		return Step{}, false
+		return plan.Step{}, false
 	}
 	var in model.ReplaceInput
 	if json.Unmarshal(w.op.Input, &in) != nil {
-		return Step{}, false
+		return plan.Step{}, false
 	}
-	s := Step{Kind: StepMark, Ordinal: in.Ordinal, Reason: "Asked"}
-	there := slices.ContainsFunc(w.seen.Nodes, func(n NodeView) bool { return n.Ordinal == in.Ordinal && !n.Replace })
+	s := plan.Step{Kind: plan.StepMark, Ordinal: in.Ordinal, Reason: "Asked"}
+	there := slices.ContainsFunc(w.seen.Nodes, func(n plan.NodeView) bool { return n.Ordinal == in.Ordinal && !n.Replace })
 	return s, there
 }
 
-// nothingToDo reports whether all steps are background waits, which do not keep the network from
-// its desired state.
-func nothingToDo(steps []Step) bool {
-	return !slices.ContainsFunc(steps, func(s Step) bool { return !s.Background })
-}
-
 // delayRestarts increases the pause before the next start when nodes fail at their start.
-func (w *worker) delayRestarts(s Step) {
-	// The files of failed recoveries are kept, so there is no StepDiscard for them.
-	again := s.Kind == StepStart && s.NodeKind == KindRecover
-	if again || s.Kind == StepDiscard && (s.Reason == "Ended" || s.Reason == reasonNotJoined) {
+func (w *worker) delayRestarts(s plan.Step) {
+	// The files of failed recoveries are kept, so there is no plan.StepDiscard for them.
+	again := s.Kind == plan.StepStart && s.NodeKind == driver.KindRecover
+	if again || s.Kind == plan.StepDiscard && (s.Reason == "Ended" || s.Reason == plan.ReasonNotJoined) {
 		w.startPause = min(max(2*w.startPause, backoffMin), backoffMax)
 		w.startAfter, w.readerFailed = time.Now().Add(w.startPause), s.Reader
 	}
 }
 
 // retryLater records a failed step, and returns the pause before the next attempt.
-func (w *worker) retryLater(ctx context.Context, s Step, err error) time.Duration {
+func (w *worker) retryLater(ctx context.Context, s plan.Step, err error) time.Duration {
 	if ctx.Err() != nil {
 		return 0
 	}
 	w.failures++
 	w.m.o.Log.WarnContext(ctx, "step failed; retrying", "network", w.name, "step", string(s.Kind), "node", s.Ordinal, "err", err.Error())
 	w.recordStep(ctx, s, model.OperationRunning, err.Error())
-	if (s.Kind == StepOpen || s.Kind == StepReopen) && errors.Is(err, errNotAlone) {
+	if (s.Kind == plan.StepOpen || s.Kind == plan.StepReopen) && errors.Is(err, member.ErrNeedsVotes) {
 		w.openRefused = true
 		return busyPause
 	}
 	var wrong *model.Error
-	if errors.Is(err, errNotAlone) {
-		wrong = &model.Error{Code: CodeConstitutionDeniesOperator, Message: err.Error()}
+	if errors.Is(err, member.ErrNeedsVotes) {
+		wrong = &model.Error{Code: model.CodeConstitutionDeniesOperator, Message: err.Error()}
 	}
 	if wrong != nil || errors.As(err, &wrong) {
 		w.failOperation(ctx, wrong)
 		return idlePause
 	}
-	w.failIfStuck(ctx, Step{Kind: s.Kind, Ordinal: s.Ordinal, Message: err.Error()})
+	w.failIfStuck(ctx, plan.Step{Kind: s.Kind, Ordinal: s.Ordinal, Message: err.Error()})
 	return w.backoff()
 }
 
@@ -343,15 +337,15 @@ func (w *worker) backoff() time.Duration { return min(backoffMin<<min(w.failures
 // renewalStep returns the step of a renewal that a user requested. It returns false if the step is
 // done. The message of the step, which is stored before the renewal, has the digest of the old
 // certificate. The step is done when the service has another one.
-func (w *worker) renewalStep() (Step, bool) {
+func (w *worker) renewalStep() (plan.Step, bool) {
 	if w.op == nil || w.op.Kind != model.KindRenew || w.seen.Service.Primary == "" {
-		return Step{}, false
+		return plan.Step{}, false
 	}
 	const place = "in the place of "
 	now := place + digestText(w.seen.Service.Certificate)
-	s := Step{Kind: StepRenew, Ordinal: -1, NodeID: w.seen.Service.Primary, Reason: "Asked", Message: now}
+	s := plan.Step{Kind: plan.StepRenew, Ordinal: -1, NodeID: w.seen.Service.Primary, Reason: "Asked", Message: now}
 	done := slices.ContainsFunc(w.op.Steps, func(t model.OperationStep) bool {
-		return t.Name == string(StepRenew) && strings.HasPrefix(t.Message, place) && t.Message != now
+		return t.Name == string(plan.StepRenew) && strings.HasPrefix(t.Message, place) && t.Message != now
 	})
 	return s, !done
 }
@@ -367,12 +361,4 @@ func (w *worker) creationFailed() bool {
 	s := w.net.Status
 	ended := s.ProvisioningState == model.StateFailed || s.ProvisioningState == model.StateCanceled
 	return w.op == nil && s.MadeAt.IsZero() && ended && s.ObservedRevision == w.net.Revision
-}
-
-func (w *worker) closeEndpoint() {
-	w.closeReaders()
-	if w.endpoint != nil {
-		w.endpoint.Close()
-		w.endpoint, w.routes, w.serving = nil, nil, ""
-	}
 }

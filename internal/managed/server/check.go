@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/release"
 	"synod/internal/managed/server/credentials"
 	"synod/internal/net/transport"
 )
@@ -191,7 +191,7 @@ func (s *Server) checkPorts(ctx context.Context) Finding {
 }
 
 func (s *Server) checkBinary(ctx context.Context) Finding {
-	path, args, err := provision.FindNode(s.Config.NodeBinary)
+	path, args, err := release.FindNode(s.Config.NodeBinary)
 	if err != nil {
 		return failed("pass the nodes' program with --node-binary", "%v", err)
 	}

@@ -10,7 +10,7 @@ import (
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/portal"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/release"
 	"synod/internal/managed/telemetry"
 )
 
@@ -22,10 +22,10 @@ type Networks struct {
 	// own one, to which most calls go. Nil stands for own.
 	Accounts func(own *model.Store) azure.AccountStore
 	Releases interface {
-		Get(name string) (provision.Release, bool)
+		Get(name string) (release.Release, bool)
 	}
 
-	// Stores are the allowed backup stores. The functions are those of a provision.Manager.
+	// Stores are the allowed backup stores. The functions are those of a backupjob.Runner.
 	Stores      backup.Policy
 	ListBackups func(ctx context.Context, address string) ([]model.BackupRecord, error)
 	FindBackup  func(ctx context.Context, address, name string) (model.BackupRecord, error)
@@ -34,7 +34,7 @@ type Networks struct {
 	AllowCopy func(ctx context.Context, from, to model.NetworkID, service string) error
 	// AskNode reads a path of the node at an address, as a member.
 	AskNode func(ctx context.Context, n model.Network, address, path string) ([]byte, error)
-	// Polling returns the result of provision.Operator.Polling.
+	// Polling returns the result of member.Operator.Polling.
 	Polling func(context.Context) []client.Option
 	// LogFiles returns the newest log file of each node of a network, by ordinal.
 	LogFiles func(ctx context.Context, n model.Network) (map[int]string, error)
@@ -47,12 +47,12 @@ type Networks struct {
 
 // releasesFor returns the releases that a network can run, newest first.
 func (n *Networks) releasesFor(network model.Network) []portal.Release {
-	listed, ok := n.Releases.(interface{ List() []provision.Release })
+	listed, ok := n.Releases.(interface{ List() []release.Release })
 	if !ok {
 		return nil
 	}
 	all := listed.List()
-	slices.SortStableFunc(all, func(a, b provision.Release) int {
+	slices.SortStableFunc(all, func(a, b release.Release) int {
 		if a.NewerThan(b) {
 			return -1
 		}

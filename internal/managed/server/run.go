@@ -31,7 +31,10 @@ import (
 	"synod/internal/managed/notify"
 	"synod/internal/managed/portal"
 	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/backupjob"
+	"synod/internal/managed/provision/member"
 	"synod/internal/managed/provision/process"
+	"synod/internal/managed/provision/release"
 	"synod/internal/managed/server/credentials"
 	"synod/internal/managed/telemetry"
 	"synod/internal/managed/votes"
@@ -217,17 +220,17 @@ func (s *Server) openProvision(r *running) (*Networks, error) {
 	if err := os.MkdirAll(s.path("scratch"), 0o700); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
-	operator, err := provision.LoadOperator(provision.OperatorOptions{
+	operator, err := member.Load(member.Options{
 		Dir: s.path("operator"), Command: s.Config.Operator.Command, HandOff: s.Config.Operator.HandOff,
 	}, time.Now)
 	if err != nil {
 		return nil, err
 	}
-	releases, err := provision.OpenReleases(s.path("releases"))
+	releases, err := release.Open(s.path("releases"))
 	if err != nil {
 		return nil, err
 	}
-	binary, args, err := provision.FindNode(s.Config.NodeBinary)
+	binary, args, err := release.FindNode(s.Config.NodeBinary)
 	if err != nil {
 		return nil, err
 	}
@@ -262,9 +265,10 @@ func (s *Server) openProvision(r *running) (*Networks, error) {
 	if err != nil {
 		return nil, err
 	}
+	backups := manager.Backups()
 	return &Networks{
-		Store: r.store, Releases: releases, Stores: stores, ListBackups: manager.ListBackups, FindBackup: manager.FindBackup, Ledger: manager.LedgerNow,
-		LogFiles: func(_ context.Context, n model.Network) (map[int]string, error) { return r.logFiles(n.ID.Name) }, Run: manager.Run, AskNode: manager.AskNode,
+		Store: r.store, Releases: releases, Stores: stores, ListBackups: backups.List, FindBackup: backups.Find, Ledger: backups.LedgerNow,
+		LogFiles: func(_ context.Context, n model.Network) (map[int]string, error) { return r.logFiles(n.ID.Name) }, Run: manager.Run, AskNode: backups.AskNode,
 		Polling: func(context.Context) []client.Option { return operator.Polling() },
 	}, nil
 }
@@ -306,7 +310,7 @@ func (s *Server) openPortal(r *running, config *tls.Config) error {
 			if err != nil {
 				return nil, err
 			}
-			return provision.StoreOf(st, n.ID), nil
+			return backupjob.StoreOf(st, n.ID), nil
 		},
 		Releases: r.networks.releasesFor, Alerts: r.alerts, Notifier: r.notifier, Decisions: r.decisions, OpenProposals: r.votes.Open, URL: r.url + "/portal/",
 		Backups: func(ctx context.Context, n model.Network) ([]model.BackupRecord, error) {

@@ -22,7 +22,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/release"
 	"synod/internal/managed/server/credentials"
 )
 
@@ -124,9 +124,9 @@ func OpenStore(ctx context.Context, data string) (*model.Store, error) {
 }
 
 // OpenReleases opens the releases in the data directory of a server, which may be running.
-func OpenReleases(data string) (*provision.Releases, error) {
+func OpenReleases(data string) (*release.Store, error) {
 	if _, err := os.Stat(data); err != nil {
 		return nil, hint.Add(fmt.Errorf("data directory: %w", err), "pass the server's data directory with --data")
 	}
-	return provision.OpenReleases(filepath.Join(data, "releases"))
+	return release.Open(filepath.Join(data, "releases"))
 }

@@ -41,6 +41,7 @@ import (
 
 	"synod/internal/managed/backup"
 	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/member"
 	managed "synod/internal/managed/server"
 	"synod/internal/net/transport"
 	"synod/operator/api/v1alpha1"
@@ -153,7 +154,7 @@ func runManager(ctx context.Context, f flags, log *slog.Logger) error {
 	if err := errors.Join(store.AddControllers(m, stores), metrics.Registry.Register(store.Metrics(m.Elected(), f.nodeMetrics))); err != nil {
 		return err
 	}
-	driver, err := newDriver(ctx, m, cluster, f, self, stores, log)
+	nodes, err := newDriver(ctx, m, cluster, f, self, stores, log)
 	if err != nil {
 		return err
 	}
@@ -166,7 +167,7 @@ func runManager(ctx context.Context, f flags, log *slog.Logger) error {
 		return fmt.Errorf("--scratch: %w", err)
 	}
 	networks, err := provision.New(provision.Options{
-		Store: store, Driver: driver, Endpoints: driver.Endpoints(), Operator: operator, Releases: store.Releases(), Log: log,
+		Store: store, Driver: nodes, Endpoints: nodes.Endpoints(), Operator: operator, Releases: store.Releases(), Log: log,
 		Key: resources.Key, Stores: stores, Scratch: scratch, Owners: store.Owners(self.namespace),
 	})
 	if err != nil {
@@ -306,7 +307,7 @@ const keySecret = "synod-operator-member"
 
 // loadOperator reads the operator's keys from their Secret. It creates the keys and the Secret at the
 // first start.
-func loadOperator(ctx context.Context, cluster kubernetes.Interface, namespace, scratch string) (*provision.Operator, error) {
+func loadOperator(ctx context.Context, cluster kubernetes.Interface, namespace, scratch string) (*member.Operator, error) {
 	dir, err := os.MkdirTemp(memoryDir(scratch), "member-")
 	if err != nil {
 		return nil, fmt.Errorf("directory for the operator's keys: %w", err)
@@ -330,7 +331,7 @@ func loadOperator(ctx context.Context, cluster kubernetes.Interface, namespace, 
 			return nil, fmt.Errorf("operator's keys: %w", err)
 		}
 	}
-	operator, err := provision.LoadOperator(provision.OperatorOptions{Dir: dir}, time.Now)
+	operator, err := member.Load(member.Options{Dir: dir}, time.Now)
 	if err != nil {
 		return nil, fmt.Errorf("secret %s/%s: %w", namespace, keySecret, err)
 	}
@@ -339,7 +340,7 @@ func loadOperator(ctx context.Context, cluster kubernetes.Interface, namespace, 
 
 // makeKeys makes the operator's keys in a directory, and returns a Secret with them.
 func makeKeys(dir, namespace string) (*corev1.Secret, error) {
-	if _, err := provision.LoadOperator(provision.OperatorOptions{Dir: dir}, time.Now); err != nil {
+	if _, err := member.Load(member.Options{Dir: dir}, time.Now); err != nil {
 		return nil, err
 	}
 	s := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: keySecret, Namespace: namespace}, Data: map[string][]byte{}}

@@ -25,7 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/member"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/apiserver"
 )
@@ -130,7 +130,7 @@ func countReady(t *testing.T, cluster client.Reader) (ready int) {
 func makeMember(t *testing.T, kubectl client.Client) string {
 	t.Helper()
 	dir := t.TempDir()
-	member, err := provision.LoadOperator(provision.OperatorOptions{Dir: dir}, time.Now)
+	op, err := member.Load(member.Options{Dir: dir}, time.Now)
 	check(t, err)
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "synod-operator-member"}, Data: map[string][]byte{}}
 	files, err := os.ReadDir(dir)
@@ -140,7 +140,7 @@ func makeMember(t *testing.T, kubectl client.Client) string {
 		check(t, err)
 	}
 	check(t, kubectl.Create(t.Context(), secret))
-	return string(member.ID())
+	return string(op.ID())
 }
 
 func startOperator(t *testing.T, config *rest.Config) {

@@ -6,27 +6,29 @@ import (
 	"log/slog"
 	"sync"
 
+	"synod/internal/managed/provision/backupjob"
+
 	"synod/client"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/member"
 	"synod/operator/internal/resources"
 )
 
-// files reads backup stores, and the ledgers of running nodes. For that it uses the functions of a
-// provision.Manager that never runs.
+// files reads backup stores, and the ledgers of running nodes. Its backupjob.Runner makes no backups.
 type files struct {
-	options provision.Options
-	member  func(ctx context.Context) (*provision.Operator, error) // reads the operator's keys
+	options backupjob.Options
+	member  func(ctx context.Context) (*member.Operator, error) // reads the operator's keys
 
 	mu       sync.Mutex
-	ledgers  *provision.Manager  // guarded by mu: nil until somebody reads a ledger
-	operator *provision.Operator // guarded by mu: set with ledgers
+	ledgers  *backupjob.Runner // guarded by mu: nil until somebody reads a ledger
+	operator *member.Operator  // guarded by mu: set with ledgers
 }
 
-func newFiles(store *resources.Store, stores backup.Policy, scratch string, log *slog.Logger) provision.Options {
-	return provision.Options{
-		Store: store, Driver: running{store: store}, Operator: &provision.Operator{}, Releases: store.Releases(), Log: log,
+func newFiles(store *resources.Store, stores backup.Policy, scratch string, log *slog.Logger) backupjob.Options {
+	return backupjob.Options{
+		Store: store, Driver: running{store: store}, Log: log,
 		Key: resources.Key, Stores: stores, Scratch: scratch,
 	}
 }
@@ -61,38 +63,39 @@ func (f *files) polling(ctx context.Context) []client.Option {
 	return f.operator.Polling()
 }
 
-func (f *files) reader(ctx context.Context) (*provision.Manager, error) {
+func (f *files) reader(ctx context.Context) (*backupjob.Runner, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.ledgers != nil {
 		return f.ledgers, nil
 	}
 	// Nodes send their ledger to members only.
-	member, err := f.member(ctx)
+	op, err := f.member(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read the operator's keys: %w", err)
 	}
 	o := f.options
-	o.Operator, f.operator = member, member
-	f.ledgers, err = provision.New(o)
-	return f.ledgers, err
+	op.WarnUnlessPolling(o.Log)
+	o.Operator, f.operator = op, op
+	f.ledgers = backupjob.New(o)
+	return f.ledgers, nil
 }
 
 // running is a driver that knows from the status of a network which nodes run. It has no other method.
 type running struct {
-	provision.Driver // nil
-	store            *resources.Store
+	driver.Driver // nil
+	store         *resources.Store
 }
 
-// Nodes implements provision.Driver.
-func (d running) Nodes(ctx context.Context, network string) ([]provision.Node, error) {
+// Nodes implements driver.Driver.
+func (d running) Nodes(ctx context.Context, network string) ([]driver.Node, error) {
 	n, err := d.store.NetworkWithKey(ctx, network)
 	if err != nil {
 		return nil, err
 	}
-	var all []provision.Node
+	var all []driver.Node
 	for _, s := range n.Status.Nodes {
-		all = append(all, provision.Node{Ordinal: s.Ordinal, Address: s.Address, NodeID: s.NodeID, Alive: s.Address != "" && s.Health != model.HealthReplacement})
+		all = append(all, driver.Node{Ordinal: s.Ordinal, Address: s.Address, NodeID: s.NodeID, Alive: s.Address != "" && s.Health != model.HealthReplacement})
 	}
 	return all, nil
 }

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/managed/provision/backupjob"
+
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
@@ -20,7 +22,7 @@ import (
 	"synod/internal/managed/azure"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/member"
 	"synod/internal/managed/server"
 	"synod/operator/internal/resources"
 )
@@ -32,7 +34,7 @@ type Options struct {
 	// Pods reads the logs of nodes.
 	Pods kubernetes.Interface
 	// Operator reads the keys with which the operator signs. Nodes send their ledgers to members only.
-	Operator func(ctx context.Context) (*provision.Operator, error)
+	Operator func(ctx context.Context) (*member.Operator, error)
 	// Namespace returns the namespace of the operator, which has its records.
 	Namespace func() (string, error)
 
@@ -109,10 +111,7 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 		return fmt.Errorf("data directory: %w", err)
 	}
 	f := &files{options: newFiles(store, stores, scratch, o.Logger), member: o.Operator}
-	backups, err := provision.New(f.options)
-	if err != nil {
-		return err
-	}
+	backups := backupjob.New(f.options)
 	l := &logs{dir: copies, pods: o.Pods, networks: map[string]*networkLogs{}}
 	// Clients put keys into the address. They must not name Secrets, which may be of other networks.
 	given := backup.Policy{Named: stores.Named, S3: true}
@@ -125,7 +124,7 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 				networks.own = own
 				return &groups{AccountStore: own, own: own, networks: store, namespaces: o.Cluster.GetClient(), log: o.Logger}
 			},
-			ListBackups: backups.ListBackups, FindBackup: backups.FindBackup, Ledger: f.ledger, AskNode: f.askNode, Polling: f.polling, LogFiles: l.files, Run: l.tidy,
+			ListBackups: backups.List, FindBackup: backups.Find, Ledger: f.ledger, AskNode: f.askNode, Polling: f.polling, LogFiles: l.files, Run: l.tidy,
 			MetricLabels: resources.MetricLabels,
 			AllowCopy: func(ctx context.Context, from, to model.NetworkID, service string) error {
 				namespace, err := o.Namespace()

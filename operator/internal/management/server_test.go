@@ -32,7 +32,7 @@ import (
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/member"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/apiserver"
 	"synod/operator/internal/apiserver/account"
@@ -130,7 +130,7 @@ func newService(t *testing.T, config *rest.Config, settings string) *service {
 		err := Run(ctx, Options{
 			Cluster: m, Pods: pods, Data: data, Config: file, Listen: "127.0.0.1:0", Version: "test", Log: t.Output(), Logger: slog.New(slog.NewTextHandler(t.Output(), nil)),
 			Namespace: func() (string, error) { return "default", nil },
-			Operator:  func(context.Context) (*provision.Operator, error) { return nil, errors.New("no keys") },
+			Operator:  func(context.Context) (*member.Operator, error) { return nil, errors.New("no keys") },
 		}, func(info *armclient.Info) error { started <- info; return nil })
 		ended <- err
 		return err

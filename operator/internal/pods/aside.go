@@ -12,7 +12,7 @@ import (
 	"synod/operator/api/v1alpha1"
 )
 
-// SetAside implements provision.Driver. The disk becomes a retained one, from which users can create a
+// SetAside implements driver.Driver. The disk becomes a retained one, from which users can create a
 // network if the restore fails.
 func (d *Driver) SetAside(ctx context.Context, network string, ordinal int) error {
 	k, err := keyOf(network)
@@ -43,7 +43,7 @@ func (d *Driver) SetAside(ctx context.Context, network string, ordinal int) erro
 	return client.IgnoreNotFound(d.o.Client.Patch(ctx, n.claim, client.MergeFrom(before)))
 }
 
-// DropSetAside implements provision.Driver. The disks of earlier networks with this name stay.
+// DropSetAside implements driver.Driver. The disks of earlier networks with this name stay.
 func (d *Driver) DropSetAside(ctx context.Context, network string) error {
 	k, err := keyOf(network)
 	if err != nil {

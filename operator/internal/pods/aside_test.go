@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -29,12 +29,12 @@ func TestDisksOfReplacedNodesStayUntilTheyAreDropped(t *testing.T) {
 			t.Errorf("got the disks %v and %v, want %s", got, err, disks)
 		}
 	}
-	b.start(spec(provision.KindStart))
+	b.start(spec(driver.KindStart))
 	want(errors.Join(b.SetAside(t.Context(), "money/bank", 0), b.SetAside(t.Context(), "money/bank", 0)), "bank-0 earlier")
 	if nodes := b.nodes(); len(nodes) != 0 {
 		t.Errorf("got the nodes %+v, want none", nodes)
 	}
-	b.start(spec(provision.KindJoin))
+	b.start(spec(driver.KindJoin))
 	want(b.DropSetAside(t.Context(), "money/bank"), "bank-1 earlier")
 	want(errors.Join(b.SetAside(t.Context(), "money/bank", 1), b.Remove(t.Context(), "money/bank")), "earlier")
 }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/identity"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 )
 
 const (
@@ -28,7 +28,7 @@ type answer struct{ nodeID, serviceCertificate string }
 
 // ask asks a new node for its ID and, unless it joins, for the certificate of the service that it has
 // created. Fields are "" while the node cannot answer, and the error says why.
-func (d *Driver) ask(ctx context.Context, ip string, kind provision.Kind) (a answer, err error) {
+func (d *Driver) ask(ctx context.Context, ip string, kind driver.Kind) (a answer, err error) {
 	var service struct {
 		Certificate string `json:"service_certificate"`
 	}
@@ -36,7 +36,7 @@ func (d *Driver) ask(ctx context.Context, ip string, kind provision.Kind) (a ans
 	if own != nil {
 		a.nodeID = string(identity.NodeIDOf(own.PublicKey))
 	}
-	if err != nil || kind == provision.KindJoin {
+	if err != nil || kind == driver.KindJoin {
 		return a, err
 	}
 	// Until its first transaction, a node that recovers names the earlier service, whatever its state. The

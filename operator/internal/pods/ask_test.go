@@ -6,13 +6,13 @@ import (
 
 	"k8s.io/client-go/tools/events"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 )
 
 // recovering starts node 0 as one that recovers, and lets it run.
 func (b *bench) recovering() {
 	b.t.Helper()
-	b.start(spec(provision.KindRecover))
+	b.start(spec(driver.KindRecover))
 	b.pod("bank-0-files", ended(0, ""))
 	b.nodes()
 	b.pod("bank-0", running("m1"))

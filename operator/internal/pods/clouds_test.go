@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -56,7 +56,7 @@ func (b *bench) checkLeft() (left int) {
 	return left
 }
 
-func (b *bench) wantRefusal(kind provision.Kind, final bool, says string) {
+func (b *bench) wantRefusal(kind driver.Kind, final bool, says string) {
 	b.t.Helper()
 	_, err := b.Start(b.t.Context(), spec(kind))
 	var refusal *model.Error
@@ -69,23 +69,23 @@ func TestFirstNodeStartsOnlyIfItsRuntimeKeepsFiles(t *testing.T) {
 	for _, code := range []int32{0, ExitNoMarker, 1} {
 		b := newBench(t)
 		b.editSpec(useKata)
-		b.wantRefusal(provision.KindStart, false, "checking that disks keep their files")
+		b.wantRefusal(driver.KindStart, false, "checking that disks keep their files")
 		if p := b.pod("bank-check-write", nil); *p.Spec.RuntimeClassName != "kata" || p.Spec.Volumes[0].PersistentVolumeClaim.ClaimName != "bank-check" {
 			t.Errorf("got %+v, want the runtime of the nodes and a disk of its own", p.Spec)
 		}
 		b.finishCheck(code)
 		switch code {
 		case 0:
-			if n := b.start(spec(provision.KindStart)); n.Ordinal != 0 || b.nodes()[0].Volatile != "" {
+			if n := b.start(spec(driver.KindStart)); n.Ordinal != 0 || b.nodes()[0].Volatile != "" {
 				t.Errorf("got %+v, want node 0 with a durable disk", b.nodes())
 			}
 		case ExitNoMarker:
-			b.wantRefusal(provision.KindStart, true, "with the runtime class kata")
-			b.wantRefusal(provision.KindRecover, true, "spec.pod.runtimeClassName")
+			b.wantRefusal(driver.KindStart, true, "with the runtime class kata")
+			b.wantRefusal(driver.KindRecover, true, "spec.pod.runtimeClassName")
 		default: // says nothing about the disk
-			b.wantRefusal(provision.KindStart, false, "bank-check-read ended: exit code 1")
+			b.wantRefusal(driver.KindStart, false, "bank-check-read ended: exit code 1")
 			b.editSpec(func(s *v1alpha1.NetworkSpec) { s.Pod.RuntimeClassName = nil })
-			b.start(spec(provision.KindStart))
+			b.start(spec(driver.KindStart))
 			b.nodes()
 		}
 		if left := b.checkLeft(); left != 0 {
@@ -96,18 +96,18 @@ func TestFirstNodeStartsOnlyIfItsRuntimeKeepsFiles(t *testing.T) {
 
 func TestVerdictHoldsOnlyForItsRuntime(t *testing.T) {
 	b := newBench(t)
-	b.start(spec(provision.KindStart))
+	b.start(spec(driver.KindStart))
 	if b.nodes(); b.checkLeft() != 0 {
 		t.Error("got a check, want none without a runtime class")
 	}
 	b.editSpec(func(s *v1alpha1.NetworkSpec) { s.Pod.RuntimeClassName = ptr.To("gvisor") })
 	b.finishCheck(0)
-	b.start(spec(provision.KindJoin))
+	b.start(spec(driver.KindJoin))
 	b.pod("bank-1", running("m1"))
 	b.editSpec(useKata)
-	b.wantRefusal(provision.KindJoin, false, "checking")
+	b.wantRefusal(driver.KindJoin, false, "checking")
 	b.finishCheck(ExitNoMarker)
-	b.wantRefusal(provision.KindJoin, true, "runtime class kata")
+	b.wantRefusal(driver.KindJoin, true, "runtime class kata")
 	if all := b.nodes(); all[0].Volatile+all[1].Volatile != "" {
 		t.Errorf("got %+v, want nodes with durable disks", all)
 	}
@@ -115,20 +115,20 @@ func TestVerdictHoldsOnlyForItsRuntime(t *testing.T) {
 
 func TestNetworkThatRunsWithoutDisksGoesOnAndSaysSo(t *testing.T) {
 	b := newBench(t)
-	b.start(spec(provision.KindStart))
+	b.start(spec(driver.KindStart))
 	b.pod("bank-0", func(p *corev1.Pod) {
 		running("m0")(p)
 		p.Spec.RuntimeClassName = ptr.To("kata") // as an earlier operator made it
 	})
 	b.editSpec(useKata)
-	b.start(spec(provision.KindJoin)) // does not wait for the check
+	b.start(spec(driver.KindJoin)) // does not wait for the check
 	b.finishCheck(ExitNoMarker)
-	b.start(spec(provision.KindJoin))
+	b.start(spec(driver.KindJoin))
 	b.nodes()
 	b.pod("bank-1", running("m1"))
 	b.pod("bank-2", running("m2"))
 	b.editSpec(func(s *v1alpha1.NetworkSpec) { s.Pod.RuntimeClassName = nil })
-	b.start(spec(provision.KindJoin))
+	b.start(spec(driver.KindJoin))
 	for _, n := range b.nodes() {
 		if want := n.Ordinal < 3; !n.Alive || strings.Contains(n.Volatile, "runtime class kata") != want {
 			t.Errorf("got %+v, want a node that runs, volatile: %t", n, want)
@@ -151,7 +151,7 @@ func TestSidecarsNeitherStartNorEndANode(t *testing.T) {
 		return corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: code}}
 	}
 	b := newBench(t)
-	b.start(spec(provision.KindJoin))
+	b.start(spec(driver.KindJoin))
 	for _, c := range []struct {
 		sidecar, own corev1.ContainerState
 		alive, waits bool
@@ -162,7 +162,7 @@ func TestSidecarsNeitherStartNorEndANode(t *testing.T) {
 			t.Errorf("got %+v, want %+v", n, c)
 		}
 	}
-	b.start(spec(provision.KindRecover))
+	b.start(spec(driver.KindRecover))
 	b.pod("bank-1-files", beside(exit(0), runs))
 	b.nodes()
 	if err := b.Client.Get(t.Context(), inMoney("bank-1"), &corev1.Pod{}); !apierrors.IsNotFound(err) {
@@ -185,8 +185,8 @@ func (noNewPods) Create(context.Context, client.Object, ...client.CreateOption) 
 
 func TestRefusedPodDoesNotHideTheOtherNodes(t *testing.T) {
 	b := newBench(t)
-	b.start(spec(provision.KindStart))
-	b.start(spec(provision.KindRecover))
+	b.start(spec(driver.KindStart))
+	b.start(spec(driver.KindRecover))
 	b.pod("bank-1-files", ended(0, ""))
 	b.o.Client = noNewPods{b.Client}
 	if all := b.nodes(); len(all) != 2 || !all[1].Alive || !strings.Contains(all[1].Waiting, "exceeded quota") {
@@ -221,7 +221,7 @@ func TestTaskPodsHaveTheUsersMetadataAndReturnAFile(t *testing.T) {
 func TestAutoscalersLeaveTheOnlyNodeAlone(t *testing.T) {
 	const evict = "cluster-autoscaler.kubernetes.io/safe-to-evict"
 	b := newBench(t)
-	b.start(spec(provision.KindStart))
+	b.start(spec(driver.KindStart))
 	b.pod("bank-0", running("m0"))
 	for _, c := range []struct {
 		nodes        int32
@@ -245,7 +245,7 @@ func TestPodsGetTheOperatorsPullSecrets(t *testing.T) {
 		secret("synod", "a", corev1.SecretTypeDockerConfigJson), secret("synod", "key", corev1.SecretTypeOpaque),
 		secret("synod", "b", corev1.SecretTypeDockerConfigJson), secret("money", "bank-pull-b", corev1.SecretTypeDockerConfigJson))
 	b.o.PullSecrets = []string{"a", "b", "key"}
-	expect := func(kind provision.Kind, pod string, want []string, copies map[string]string) {
+	expect := func(kind driver.Kind, pod string, want []string, copies map[string]string) {
 		t.Helper()
 		b.start(spec(kind))
 		var got []string
@@ -262,23 +262,23 @@ func TestPodsGetTheOperatorsPullSecrets(t *testing.T) {
 			}
 		}
 	}
-	expect(provision.KindStart, "bank-0", []string{"account", "a", "b", "key"}, map[string]string{"bank-pull-a": ""})
+	expect(driver.KindStart, "bank-0", []string{"account", "a", "b", "key"}, map[string]string{"bank-pull-a": ""})
 	b.o.CopyPullSecrets = true
 	b.editSpec(func(s *v1alpha1.NetworkSpec) { s.Pod.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "own"}} })
 	all := []string{"own", "bank-pull-a", "bank-pull-b", "bank-pull-key"}
-	expect(provision.KindRecover, "bank-1-files", all, map[string]string{"bank-pull-a": "synod", "bank-pull-b": "money", "bank-pull-key": ""})
+	expect(driver.KindRecover, "bank-1-files", all, map[string]string{"bank-pull-a": "synod", "bank-pull-b": "money", "bank-pull-key": ""})
 	renewed := secret("synod", "a", corev1.SecretTypeDockerConfigJson)
 	renewed.Data["from"] = []byte("renewed")
 	if err := b.Update(t.Context(), renewed); err != nil {
 		t.Fatal(err)
 	}
-	expect(provision.KindJoin, "bank-2", all, map[string]string{"bank-pull-a": "renewed"})
+	expect(driver.KindJoin, "bank-2", all, map[string]string{"bank-pull-a": "renewed"})
 }
 
 func TestNodeRegistersForMinReadySecondsAlsoWithIPv6(t *testing.T) {
 	b, now := newBench(t), time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 	b.o.Now, b.o.ClusterDomain = func() time.Time { return now }, "corp.example"
-	b.start(spec(provision.KindJoin))
+	b.start(spec(driver.KindJoin))
 	b.pod("bank-0", func(p *corev1.Pod) {
 		running("m0")(p)
 		p.Status.PodIP = "fd00::7"

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"synod/internal/crypto/identity"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -44,7 +44,7 @@ func serviceNames(k key, suffix, clusterDomain string) []string {
 }
 
 // config returns the files of a node's ConfigMap: its configuration, and what this names.
-func config(k key, resource *v1alpha1.Network, ordinal int, spec provision.NodeSpec, service *corev1.Service, hosts []string) (map[string]string, error) {
+func config(k key, resource *v1alpha1.Network, ordinal int, spec driver.NodeSpec, service *corev1.Service, hosts []string) (map[string]string, error) {
 	every := "0.0.0.0"
 	if len(service.Spec.IPFamilies) > 0 && service.Spec.IPFamilies[0] == corev1.IPv6Protocol {
 		every = "::"
@@ -94,15 +94,15 @@ func config(k key, resource *v1alpha1.Network, ordinal int, spec provision.NodeS
 	}
 	command := object{"type": spec.Kind, "service_certificate_file": "service_cert.pem"}
 	switch spec.Kind {
-	case provision.KindStart:
+	case driver.KindStart:
 		store := func(name string, content []byte) (string, error) { return put(name, string(content)), nil }
 		if command["start"], err = spec.Genesis.Config(spec.CertificateDays, store); err != nil {
 			return nil, err
 		}
-	case provision.KindJoin:
+	case driver.KindJoin:
 		command["service_certificate_file"] = put("service_cert.pem", spec.Join.ServiceCertificate)
 		command["join"] = spec.Join.Config()
-	case provision.KindRecover:
+	case driver.KindRecover:
 		recover := object{
 			"previous_service_identity_file":            put("previous_cert.pem", spec.Recover.PreviousCertificate),
 			"initial_service_certificate_validity_days": spec.CertificateDays,

@@ -17,7 +17,7 @@ import (
 	"synod"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -82,11 +82,11 @@ const (
 )
 
 // filesOf returns the files that a new node needs on its disk, nil if none.
-func (d *Driver) filesOf(ctx context.Context, spec provision.NodeSpec) (*files, error) {
+func (d *Driver) filesOf(ctx context.Context, spec driver.NodeSpec) (*files, error) {
 	if h := spec.Join.History; h != nil {
 		return &files{Node: h.Node, Before: h.Before}, nil
 	}
-	if spec.Kind != provision.KindRecover {
+	if spec.Kind != driver.KindRecover {
 		return nil, nil
 	}
 	b := spec.Recover.Backup
@@ -204,49 +204,49 @@ func (d *Driver) followFiles(ctx context.Context, k key, resource *v1alpha1.Netw
 // errDisk means that the ledgers on too few disks could be read.
 var errDisk = errors.New("wait for the machines to return. If a disk is lost for good, delete its PersistentVolumeClaim")
 
-// Furthest implements provision.Driver.
-func (d *Driver) Furthest(ctx context.Context, network string) (provision.Disk, error) {
+// Furthest implements driver.Driver.
+func (d *Driver) Furthest(ctx context.Context, network string) (driver.Disk, error) {
 	k, err := keyOf(network)
 	if err != nil {
-		return provision.Disk{}, err
+		return driver.Disk{}, err
 	}
 	resource, err := d.resource(ctx, k)
 	if resource == nil {
-		return provision.Disk{}, errors.Join(err, fmt.Errorf("network %s does not exist", k))
+		return driver.Disk{}, errors.Join(err, fmt.Errorf("network %s does not exist", k))
 	}
 	all, err := d.disks(ctx, k)
 	if err != nil {
-		return provision.Disk{}, err
+		return driver.Disk{}, err
 	}
 	// A disk that still lacks its files never had a ledger of its own.
 	all = slices.DeleteFunc(all, func(n disk) bool { return n.Files != nil })
 	best, unread, err := d.furthest(ctx, k, resource, all)
 	if err != nil {
-		return provision.Disk{}, err
+		return driver.Disk{}, err
 	}
 	for _, c := range unread {
 		before := c.DeepCopy()
 		c.Labels[v1alpha1.LabelUnread] = string(resource.UID)
 		if err := d.o.Client.Patch(ctx, c, client.MergeFrom(before)); client.IgnoreNotFound(err) != nil {
-			return provision.Disk{}, fmt.Errorf("keep disk %s, which cannot be read: %w", c.Name, err)
+			return driver.Disk{}, fmt.Errorf("keep disk %s, which cannot be read: %w", c.Name, err)
 		}
 	}
-	return provision.Disk{Ordinal: best.disk.ordinal, Sealed: best.reach.Sealed}, nil
+	return driver.Disk{Ordinal: best.disk.ordinal, Sealed: best.reach.Sealed}, nil
 }
 
-// Retained implements provision.RetainingDriver.
-func (d *Driver) Retained(ctx context.Context, network, deleted string) (provision.RetainedDisk, error) {
+// Retained implements driver.Retaining.
+func (d *Driver) Retained(ctx context.Context, network, deleted string) (driver.RetainedDisk, error) {
 	k, err := keyOf(network)
 	if err != nil {
-		return provision.RetainedDisk{}, err
+		return driver.RetainedDisk{}, err
 	}
 	resource, err := d.resource(ctx, k)
 	if resource == nil {
-		return provision.RetainedDisk{}, errors.Join(err, fmt.Errorf("network %s does not exist", k))
+		return driver.RetainedDisk{}, errors.Join(err, fmt.Errorf("network %s does not exist", k))
 	}
 	var claims corev1.PersistentVolumeClaimList
 	if err := d.o.Client.List(ctx, &claims, client.InNamespace(k.namespace), client.MatchingFields{indexNetwork: deleted}); err != nil {
-		return provision.RetainedDisk{}, fmt.Errorf("list the disks of the deleted network %s: %w", deleted, err)
+		return driver.RetainedDisk{}, fmt.Errorf("list the disks of the deleted network %s: %w", deleted, err)
 	}
 	// The order gives the readers their names. Those that an ended process has left must fit.
 	slices.SortFunc(claims.Items, func(a, b corev1.PersistentVolumeClaim) int { return strings.Compare(a.Name, b.Name) })
@@ -259,12 +259,12 @@ func (d *Driver) Retained(ctx context.Context, network, deleted string) (provisi
 	}
 	best, _, err := d.furthest(ctx, k, resource, all, Service)
 	if err != nil {
-		return provision.RetainedDisk{}, err
+		return driver.RetainedDisk{}, err
 	}
 	if best.reach.Service == "" {
-		return provision.RetainedDisk{}, fmt.Errorf("disk %s: the ledger does not say which service it belongs to: %w", best.disk.claim.Name, provision.ErrNoLedger)
+		return driver.RetainedDisk{}, fmt.Errorf("disk %s: the ledger does not say which service it belongs to: %w", best.disk.claim.Name, driver.ErrNoLedger)
 	}
-	return provision.RetainedDisk{Name: best.disk.claim.Name, ServiceCertificate: best.reach.Service}, nil
+	return driver.RetainedDisk{Name: best.disk.claim.Name, ServiceCertificate: best.reach.Service}, nil
 }
 
 // furthest reads disks, and returns the one from which a service has to be recovered, and those that may
@@ -297,7 +297,7 @@ func (d *Driver) furthest(ctx context.Context, k key, resource *v1alpha1.Network
 	}
 	best, keep := backup.FurthestTip(tips, damaged)
 	if best < 0 {
-		return nil, nil, provision.ErrNoLedger
+		return nil, nil, driver.ErrNoLedger
 	}
 	for i, r := range readers {
 		if keep[i] {
@@ -393,7 +393,7 @@ func (d *Driver) read(ctx context.Context, r *reader) error {
 	}
 	if t.ExitCode != 0 {
 		e := d.causeOfEnd(ctx, pod)
-		return fmt.Errorf("read disk %s: %s", r.disk.claim.Name, provision.Node{Why: e.Why, Said: cmp.Or(e.Said, shortReason(t.Message))}.End())
+		return fmt.Errorf("read disk %s: %s", r.disk.claim.Name, driver.Node{Why: e.Why, Said: cmp.Or(e.Said, shortReason(t.Message))}.End())
 	}
 	if err := json.Unmarshal([]byte(t.Message), &r.reach); err != nil {
 		return fmt.Errorf("read disk %s: invalid answer %q: %w", r.disk.claim.Name, t.Message, err)

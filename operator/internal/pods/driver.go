@@ -19,7 +19,7 @@ import (
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/backupjob"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -69,8 +69,8 @@ type Options struct {
 	Now func() time.Time
 }
 
-// Driver runs nodes as pods. It implements provision.Driver, and Endpoints returns a
-// provision.Endpoints. The names of networks have the form NAMESPACE/NAME.
+// Driver runs nodes as pods. It implements driver.Driver, and Endpoints returns a
+// endpoint.Provider. The names of networks have the form NAMESPACE/NAME.
 type Driver struct {
 	o Options
 
@@ -136,7 +136,7 @@ func keyOf(network string) (key, error) {
 func (k key) String() string { return k.namespace + "/" + k.name }
 
 // of returns the network whose backup a temporary network tests, or the network itself.
-func (k key) of() key { return key{k.namespace, strings.TrimPrefix(k.name, provision.Rehearsal)} }
+func (k key) of() key { return key{k.namespace, strings.TrimPrefix(k.name, backupjob.Rehearsal)} }
 
 func (k key) object(name string) types.NamespacedName {
 	return types.NamespacedName{Namespace: k.namespace, Name: name}
@@ -170,7 +170,7 @@ func (d *Driver) resource(ctx context.Context, k key) (*v1alpha1.Network, error)
 	return n, nil
 }
 
-// Networks implements provision.Driver.
+// Networks implements driver.Driver.
 func (d *Driver) Networks(ctx context.Context) ([]string, error) {
 	var claims corev1.PersistentVolumeClaimList
 	if err := d.o.Client.List(ctx, &claims, client.HasLabels{v1alpha1.LabelNetwork}); err != nil {

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -54,7 +54,7 @@ func explainVolatile(class string) string {
 
 // admitRuntime returns an error if a node must not start with the network's runtime class. A network that
 // runs with this class already still gets new nodes, or it would lose its majority, and with it its data.
-func (d *Driver) admitRuntime(ctx context.Context, k key, n *v1alpha1.Network, kind provision.Kind, all []disk) error {
+func (d *Driver) admitRuntime(ctx context.Context, k key, n *v1alpha1.Network, kind driver.Kind, all []disk) error {
 	class := ptr.Deref(n.Spec.Pod.RuntimeClassName, "")
 	if class == "" {
 		return nil
@@ -63,7 +63,7 @@ func (d *Driver) admitRuntime(ctx context.Context, k key, n *v1alpha1.Network, k
 		return o.pod != nil && o.End == nil && o.Volatile == "" && ptr.Deref(o.pod.Spec.RuntimeClassName, "") != class
 	})
 	switch result, why := d.checkDisks(ctx, k.of(), n); {
-	case result == keepsNothing && (isNew || kind != provision.KindJoin):
+	case result == keepsNothing && (isNew || kind != driver.KindJoin):
 		return &model.Error{Code: model.CodeOperationNotAllowed, Message: "The node would have no ledger on its disk: " + explainVolatile(class) + "."}
 	case result == "" && isNew:
 		return fmt.Errorf("checking that disks keep their files with the runtime class %s: %s", class, why)
@@ -173,7 +173,7 @@ func (d *Driver) stepCheck(ctx context.Context, k key, n *v1alpha1.Network) (res
 		return keepsNothing, "", nil
 	default:
 		e := d.causeOfEnd(ctx, pod)
-		patience, why = checkRetry, "pod "+pod.Name+" ended: "+provision.Node{Why: e.Why, Said: e.Said}.End()
+		patience, why = checkRetry, "pod "+pod.Name+" ended: "+driver.Node{Why: e.Why, Said: e.Said}.End()
 	}
 	if since := claim.CreationTimestamp; !since.IsZero() && d.o.Now().Sub(since.Time) > patience {
 		return "", "", errors.Join(errors.New(why), d.removeCheck(ctx, k))

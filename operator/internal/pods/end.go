@@ -6,7 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -19,11 +19,11 @@ func (d *Driver) causeOfEnd(ctx context.Context, pod *corev1.Pod) end {
 		// The termination message may lack the first line of a panic.
 		fatal, last := "", ""
 		if tail, err := d.o.Logs(ctx, pod); err == nil {
-			fatal, last = provision.LastWords(tail)
+			fatal, last = driver.ParseLogTail(tail)
 		} else {
-			fatal, last = provision.LastWords([]byte(t.Message))
+			fatal, last = driver.ParseLogTail([]byte(t.Message))
 		}
-		e.Why, e.Said = provision.DescribeExit(int(t.ExitCode), fatal, last)
+		e.Why, e.Said = driver.DescribeExit(int(t.ExitCode), fatal, last)
 		switch {
 		case t.Reason == "OOMKilled":
 			e.Why, e.Said = "the kernel killed it: it needed more memory than its limit", last
@@ -71,7 +71,7 @@ func (d *Driver) causeOfLoss(k key, n *disk) string {
 func (d *Driver) recordEnd(ctx context.Context, k key, resource *v1alpha1.Network, n *disk, e end) error {
 	n.End = &e
 	if resource != nil && !e.Stopped {
-		why := provision.Node{Why: e.Why, Said: e.Said}.End()
+		why := driver.Node{Why: e.Why, Said: e.Said}.End()
 		d.o.Events.Eventf(resource, nil, corev1.EventTypeWarning, "NodeEnded", "Observe", "node %s ended: %s", k.node(n.ordinal), why)
 	}
 	return d.save(ctx, n)

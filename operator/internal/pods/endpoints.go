@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/crypto/identity"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/endpoint"
 	"synod/internal/net/transport"
 	"synod/operator/api/v1alpha1"
 )
@@ -34,15 +34,15 @@ type routes struct {
 	lost      func()
 }
 
-// endpoints implements provision.Endpoints with Services. They select pods by labels, so they lead to
+// endpoints implements endpoint.Provider with Services. They select pods by labels, so they lead to
 // nodes that are ready also while no operator runs.
 type endpoints struct{ d *Driver }
 
 // Endpoints returns the addresses of the Driver's networks.
-func (d *Driver) Endpoints() provision.Endpoints { return endpoints{d} }
+func (d *Driver) Endpoints() endpoint.Provider { return endpoints{d} }
 
-// Open implements provision.Endpoints.
-func (e endpoints) Open(ctx context.Context, network, _ string, lost func()) (provision.Endpoint, error) {
+// Open implements endpoint.Provider.
+func (e endpoints) Open(ctx context.Context, network, _ string, lost func()) (endpoint.Endpoint, error) {
 	k, err := keyOf(network)
 	if err != nil {
 		return nil, err
@@ -53,19 +53,19 @@ func (e endpoints) Open(ctx context.Context, network, _ string, lost func()) (pr
 	e.d.mu.Lock()
 	defer e.d.mu.Unlock()
 	e.d.state(k).routes = &routes{dropped: map[string]time.Time{}, lost: lost}
-	return &endpoint{d: e.d, k: k, ctx: ctx}, nil
+	return &serviceEndpoint{d: e.d, k: k, ctx: ctx}, nil
 }
 
-// endpoint implements provision.Endpoint.
-type endpoint struct {
+// serviceEndpoint implements endpoint.Endpoint.
+type serviceEndpoint struct {
 	d   *Driver
 	k   key
 	ctx context.Context //nolint:containedctx // the time until Close, for methods without a context
 }
 
-// Address implements provision.Endpoint. The load balancer's address counts only once all nodes have
+// Address implements endpoint.Endpoint. The load balancer's address counts only once all nodes have
 // it in their certificates.
-func (e *endpoint) Address() string {
+func (e *serviceEndpoint) Address() string {
 	host := e.k.name + "." + e.k.namespace + ".svc"
 	service, err := e.d.service(e.ctx, e.k)
 	if err != nil {
@@ -82,19 +82,19 @@ func (e *endpoint) Address() string {
 	return hostPort(balancer, portService)
 }
 
-// Route implements provision.Endpoint.
-func (e *endpoint) Route(addresses ...string) {
+// Route implements endpoint.Endpoint.
+func (e *serviceEndpoint) Route(addresses ...string) {
 	e.change(func(r *routes) { r.addresses = addresses })
 }
 
-// Drop implements provision.Endpoint.
-func (e *endpoint) Drop(address string) {
+// Drop implements endpoint.Endpoint.
+func (e *serviceEndpoint) Drop(address string) {
 	e.change(func(r *routes) { r.dropped[address] = e.d.o.Now() })
 }
 
-// Leave implements provision.Endpoint. Kubernetes does not say which clients a node has: they notice
+// Leave implements endpoint.Endpoint. Kubernetes does not say which clients a node has: they notice
 // when the node ends its connections.
-func (e *endpoint) Leave(ctx context.Context, address string, _ bool) {
+func (e *serviceEndpoint) Leave(ctx context.Context, address string, _ bool) {
 	e.change(func(r *routes) {
 		r.addresses = slices.DeleteFunc(slices.Clone(r.addresses), func(a string) bool { return a == address })
 	})
@@ -104,15 +104,15 @@ func (e *endpoint) Leave(ctx context.Context, address string, _ bool) {
 	}
 }
 
-// Close implements provision.Endpoint. The Services stay.
-func (e *endpoint) Close() {
+// Close implements endpoint.Endpoint. The Services stay.
+func (e *serviceEndpoint) Close() {
 	e.d.mu.Lock()
 	defer e.d.mu.Unlock()
 	e.d.state(e.k).routes = nil
 }
 
 // change changes the routes, and applies them.
-func (e *endpoint) change(how func(*routes)) {
+func (e *serviceEndpoint) change(how func(*routes)) {
 	e.d.mu.Lock()
 	r := e.d.state(e.k).routes
 	if r != nil {
@@ -193,8 +193,8 @@ func (r *routes) targets(now time.Time) []string {
 	return well
 }
 
-// Serves implements provision.Endpoint. It also stores the certificate for clients.
-func (e *endpoint) Serves(ctx context.Context, certificate string, now time.Time) bool {
+// Serves implements endpoint.Endpoint. It also stores the certificate for clients.
+func (e *serviceEndpoint) Serves(ctx context.Context, certificate string, now time.Time) bool {
 	pinned, err := identity.ParseCertPEM([]byte(certificate))
 	if err != nil {
 		return false

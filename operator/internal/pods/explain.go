@@ -9,7 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 )
 
 const (
@@ -19,7 +19,7 @@ const (
 	logTimeout = 5 * time.Second
 )
 
-// Explain implements provision.Driver. The event outlives the pod and its log.
+// Explain implements driver.Driver. The event outlives the pod and its log.
 func (d *Driver) Explain(ctx context.Context, network string, ordinal int, problem string) string {
 	k, err := keyOf(network)
 	if err != nil {
@@ -47,7 +47,7 @@ func (d *Driver) Explain(ctx context.Context, network string, ordinal int, probl
 	if tail, err := d.o.Logs(reading, pod); err != nil {
 		parts = append(parts, "its log cannot be read: "+shortReason(err.Error()))
 	} else {
-		parts = append(parts, provision.LastLines(tail))
+		parts = append(parts, driver.DescribeLogTail(tail))
 	}
 	text := strings.Join(parts, "; ")
 	if resource, _ := d.resource(ctx, k); resource != nil { // the result has the text too

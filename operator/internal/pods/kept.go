@@ -29,7 +29,7 @@ func overtaken(c *corev1.PersistentVolumeClaim, all []corev1.PersistentVolumeCla
 	})
 }
 
-// KeptDisks implements provision.Driver.
+// KeptDisks implements driver.Driver.
 func (d *Driver) KeptDisks(ctx context.Context, network string, startedEmpty bool) (reason, message string, err error) {
 	k, err := keyOf(network)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -51,7 +51,7 @@ func retainedDisk(name, unread string) client.Object {
 func TestDisksThatARecoveryCouldNotReadStay(t *testing.T) {
 	b, ctx := newBench(t), t.Context()
 	for range 3 {
-		b.start(spec(provision.KindJoin))
+		b.start(spec(driver.KindJoin))
 	}
 	for _, name := range []string{"bank-1", "bank-2"} {
 		b.pod(name, running("a machine that is gone"))
@@ -103,7 +103,7 @@ func TestUnreadDisksCountOnlyIfTheirNetworkHasLeftNoOthers(t *testing.T) {
 
 func TestNetworkThatStartsEmptyNamesTheEarlierDisksAndLeavesThem(t *testing.T) {
 	b := newBench(t, retainedDisk("bank-0", ""), retainedDisk("bank-1", "of the earlier network"))
-	b.start(spec(provision.KindStart))
+	b.start(spec(driver.KindStart))
 	b.wantKept(true, model.ReasonStartedEmpty, "kubectl delete pvc -n money bank-0 bank-1")
 	b.wantKept(false, "", "")
 	b.wantDisks(b.Remove(t.Context(), "money/bank"), "bank-0 bank-1")
@@ -112,7 +112,7 @@ func TestNetworkThatStartsEmptyNamesTheEarlierDisksAndLeavesThem(t *testing.T) {
 func TestDamagedDiskStaysAndIsNoPartOfAMajority(t *testing.T) {
 	b, ctx := newBench(t), t.Context()
 	for i := range 3 {
-		b.start(spec(provision.KindJoin))
+		b.start(spec(driver.KindJoin))
 		if err := b.Stop(ctx, "money/bank", i, true); err != nil {
 			t.Fatal(err)
 		}

@@ -13,17 +13,17 @@ import (
 	"k8s.io/apimachinery/pkg/selection"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 )
 
 // taintOfKubernetes begins the taints with which Kubernetes closes a machine for a time.
 const taintOfKubernetes = "node.kubernetes.io/"
 
-var _ provision.SpreadingDriver = (*Driver)(nil)
+var _ driver.Spreading = (*Driver)(nil)
 
-// Machines implements provision.SpreadingDriver. It knows selectors, node affinity and taints. Only the
+// Machines implements driver.Spreading. It knows selectors, node affinity and taints. Only the
 // scheduler knows the rest, such as free memory and the zones of disks: a pod then waits.
-func (d *Driver) Machines(ctx context.Context, network string) ([]provision.Machine, error) {
+func (d *Driver) Machines(ctx context.Context, network string) ([]driver.Machine, error) {
 	k, err := keyOf(network)
 	if err != nil {
 		return nil, err
@@ -49,7 +49,7 @@ func (d *Driver) Machines(ctx context.Context, network string) ([]provision.Mach
 	if err := d.o.Client.List(ctx, &list, client.MatchingLabels(next.NodeSelector), client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("list machines: %w", err)
 	}
-	var machines []provision.Machine
+	var machines []driver.Machine
 	for i := range list.Items {
 		m := &list.Items[i]
 		suits, open := hasAffinity(next.Affinity, m), isReady(m) && !m.Spec.Unschedulable
@@ -60,7 +60,7 @@ func (d *Driver) Machines(ctx context.Context, network string) ([]provision.Mach
 			}
 		}
 		if suits {
-			machines = append(machines, provision.Machine{Name: m.Name, Zone: m.Labels[corev1.LabelTopologyZone], Open: open})
+			machines = append(machines, driver.Machine{Name: m.Name, Zone: m.Labels[corev1.LabelTopologyZone], Open: open})
 		}
 	}
 	return machines, nil
@@ -114,7 +114,7 @@ func hasAffinity(a *corev1.Affinity, m *corev1.Node) bool {
 func isEmpty(t corev1.NodeSelectorTerm) bool { return len(t.MatchExpressions)+len(t.MatchFields) == 0 }
 
 // place returns an affinity that also requires a placement, if there is one. It may change a.
-func place(a *corev1.Affinity, to *provision.Placement) *corev1.Affinity {
+func place(a *corev1.Affinity, to *driver.Placement) *corev1.Affinity {
 	if to == nil {
 		return a
 	}

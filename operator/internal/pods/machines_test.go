@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -64,7 +64,7 @@ func TestMachinesAreThoseThatTakeANewPod(t *testing.T) {
 	if err := b.Update(t.Context(), n); err != nil {
 		t.Fatal(err)
 	}
-	b.start(spec(provision.KindStart))
+	b.start(spec(driver.KindStart))
 	b.pod("bank-0", func(p *corev1.Pod) { // as the class of a runtime does
 		p.Spec.Tolerations = append(p.Spec.Tolerations, corev1.Toleration{Key: "kata", Operator: corev1.TolerationOpExists})
 	})
@@ -81,7 +81,7 @@ func TestMachinesAreThoseThatTakeANewPod(t *testing.T) {
 }
 
 func TestPlacementNarrowsTheUsersAffinity(t *testing.T) {
-	to := &provision.Placement{Zones: []string{"", "a"}, Avoid: []string{"full", "fuller"}}
+	to := &driver.Placement{Zones: []string{"", "a"}, Avoid: []string{"full", "fuller"}}
 	for _, tc := range []struct {
 		name         string
 		change       func(*corev1.Node)
@@ -102,8 +102,8 @@ func TestPlacementNarrowsTheUsersAffinity(t *testing.T) {
 
 func TestANodeKeepsItsPlacementAndReportsItsMachine(t *testing.T) {
 	b := newBench(t)
-	s := spec(provision.KindJoin)
-	s.Zone, s.Placement = "", &provision.Placement{Zones: []string{"zone-2"}, Avoid: []string{"m0", "m1"}}
+	s := spec(driver.KindJoin)
+	s.Zone, s.Placement = "", &driver.Placement{Zones: []string{"zone-2"}, Avoid: []string{"m0", "m1"}}
 	b.start(s)
 	if got, want := b.pod("bank-0", nil).Spec.Affinity, place(nil, s.Placement); !reflect.DeepEqual(got, want) {
 		t.Errorf("got the affinity %v, want %v", got, want)

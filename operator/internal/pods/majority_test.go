@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 )
 
 func TestRecoveryNeedsTheDisksOfAMajorityOfVoters(t *testing.T) {
@@ -20,7 +20,7 @@ func TestRecoveryNeedsTheDisksOfAMajorityOfVoters(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)
 			for i := range 5 {
-				s := spec(provision.KindJoin)
+				s := spec(driver.KindJoin)
 				s.Join.Reader = i >= 3
 				b.start(s)
 			}

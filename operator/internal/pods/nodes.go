@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -24,10 +24,10 @@ const (
 	portNodes   = 8100 // for consensus
 )
 
-// Nodes implements provision.Driver. It also continues what an earlier call, or an earlier process,
+// Nodes implements driver.Driver. It also continues what an earlier call, or an earlier process,
 // has begun: it starts nodes whose disks are ready, repairs the shared objects of the network, and
 // records why nodes ended.
-func (d *Driver) Nodes(ctx context.Context, network string) ([]provision.Node, error) {
+func (d *Driver) Nodes(ctx context.Context, network string) ([]driver.Node, error) {
 	k, err := keyOf(network)
 	if err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func (d *Driver) Nodes(ctx context.Context, network string) ([]provision.Node, e
 		}
 	}
 	d.direct(ctx, k, all)
-	nodes := make([]provision.Node, 0, len(all))
+	nodes := make([]driver.Node, 0, len(all))
 	for i := range all {
 		n, err := d.node(ctx, k, resource, &all[i])
 		if err != nil {
@@ -69,17 +69,17 @@ func (d *Driver) Nodes(ctx context.Context, network string) ([]provision.Node, e
 }
 
 // node returns the state of a node.
-func (d *Driver) node(ctx context.Context, k key, resource *v1alpha1.Network, n *disk) (provision.Node, error) {
+func (d *Driver) node(ctx context.Context, k key, resource *v1alpha1.Network, n *disk) (driver.Node, error) {
 	refused := ""
 	if n.Files != nil && n.End == nil {
 		// A quota or a webhook that refuses one pod must not stop the work on the other nodes.
 		if err := d.followFiles(ctx, k, resource, n); errors.Is(err, errNoPod) {
 			refused = shortReason(err.Error())
 		} else if err != nil {
-			return provision.Node{}, err
+			return driver.Node{}, err
 		}
 	}
-	out := provision.Node{
+	out := driver.Node{
 		Ordinal: n.ordinal, Kind: n.Kind, Release: n.Release, StartedAt: n.StartedAt, Reader: n.Reader, Spare: n.Spare, DiskFrom: n.LedgerFrom, Lent: n.Lent,
 	}
 	pod := n.pod

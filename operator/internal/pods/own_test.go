@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 )
 
 // cacheWithout is a cache that lacks an object. That of the operator has only the objects of networks.
@@ -45,7 +45,7 @@ func TestObjectsOfOthers(t *testing.T) {
 	} {
 		b := newBench(t, theirs)
 		b.o.Client = cacheWithout{b.Client, theirs}
-		if _, err := b.Start(t.Context(), spec(provision.KindStart)); err == nil || !strings.Contains(err.Error(), "exists") {
+		if _, err := b.Start(t.Context(), spec(driver.KindStart)); err == nil || !strings.Contains(err.Error(), "exists") {
 			t.Errorf("start beside %T %s: %v", theirs, theirs.GetName(), err)
 		}
 		if err := b.Remove(t.Context(), "money/bank"); err != nil {

@@ -43,7 +43,8 @@ import (
 
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/backup"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/release"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -134,15 +135,15 @@ func (b *bench) reachable(machine string) bool {
 	return machine == "" || b.Client.Get(b.t.Context(), client.ObjectKey{Name: machine}, m) == nil && m.Status.Conditions[0].Status == corev1.ConditionTrue
 }
 
-func spec(kind provision.Kind) provision.NodeSpec {
-	return provision.NodeSpec{
-		Network: "money/bank", Zone: "zone-1", Kind: kind, CertificateDays: 90, Release: provision.Release{Name: "r1", Image: "synod-node:1"},
-		Genesis: provision.Genesis{Constitution: "actions", Threshold: 1, Members: []provision.GenesisMember{{Certificate: "cert", Data: json.RawMessage(`{"a":1}`)}}},
-		Join:    provision.Join{Target: "10.0.0.1:8001", ServiceCertificate: "service"},
+func spec(kind driver.Kind) driver.NodeSpec {
+	return driver.NodeSpec{
+		Network: "money/bank", Zone: "zone-1", Kind: kind, CertificateDays: 90, Release: release.Release{Name: "r1", Image: "synod-node:1"},
+		Genesis: driver.Genesis{Constitution: "actions", Threshold: 1, Members: []driver.GenesisMember{{Certificate: "cert", Data: json.RawMessage(`{"a":1}`)}}},
+		Join:    driver.Join{Target: "10.0.0.1:8001", ServiceCertificate: "service"},
 	}
 }
 
-func (b *bench) start(s provision.NodeSpec) provision.Node {
+func (b *bench) start(s driver.NodeSpec) driver.Node {
 	b.t.Helper()
 	n, err := b.Start(b.t.Context(), s)
 	if err != nil {
@@ -172,7 +173,7 @@ func (b *bench) pod(name string, change func(*corev1.Pod)) *corev1.Pod {
 	return p
 }
 
-func (b *bench) nodes() []provision.Node {
+func (b *bench) nodes() []driver.Node {
 	b.t.Helper()
 	all, err := b.Nodes(b.t.Context(), "money/bank")
 	if err != nil {
@@ -213,7 +214,7 @@ func TestLargerDisks(t *testing.T) {
 				p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 			}
 			for i := range 3 {
-				b.start(spec(provision.KindStart))
+				b.start(spec(driver.KindStart))
 				b.pod(fmt.Sprint("bank-", i), ready)
 			}
 			n := &v1alpha1.Network{}
@@ -245,7 +246,7 @@ func TestLargerDisks(t *testing.T) {
 				if all := replaced(); !slices.Equal(all, []int{next}) {
 					t.Fatalf("replaced: %v, want node %d", all, next)
 				}
-				b.start(spec(provision.KindJoin))
+				b.start(spec(driver.KindJoin))
 				if err := b.Stop(t.Context(), "money/bank", next, false); err != nil {
 					t.Fatal(err)
 				}
@@ -309,7 +310,7 @@ func TestPods(t *testing.T) {
 // A node from its start to its end, and what is left of it.
 func TestLife(t *testing.T) {
 	b := newBench(t)
-	if n := b.start(spec(provision.KindStart)); n.Ordinal != 0 || !n.Alive || n.Waiting == "" {
+	if n := b.start(spec(driver.KindStart)); n.Ordinal != 0 || !n.Alive || n.Waiting == "" {
 		t.Errorf("%+v", n)
 	}
 	if n := b.nodes(); len(n) != 1 || !n[0].Alive || n[0].Waiting == "" || n[0].Address != "" {
@@ -339,7 +340,7 @@ func TestLife(t *testing.T) {
 	if n := b.nodes(); len(n) != 0 {
 		t.Errorf("removed: %+v", n)
 	}
-	if n := b.start(spec(provision.KindJoin)); n.Ordinal != 1 {
+	if n := b.start(spec(driver.KindJoin)); n.Ordinal != 1 {
 		t.Errorf("node %d, want a new number", n.Ordinal)
 	}
 	if err := b.Stop(t.Context(), "money/bank", 1, true); err != nil {
@@ -385,7 +386,7 @@ func (b *bench) serve() (service string, named *atomic.Value) {
 // The machine of a node cannot be reached. The node may run, until the operator gives it up.
 func TestLostMachine(t *testing.T) {
 	b := newBench(t)
-	b.start(spec(provision.KindStart))
+	b.start(spec(driver.KindStart))
 	b.pod("bank-0", running("m1"))
 	m := &corev1.Node{}
 	if err := b.Client.Get(t.Context(), client.ObjectKey{Name: "m1"}, m); err != nil {
@@ -411,7 +412,7 @@ func TestLostMachine(t *testing.T) {
 func TestRetain(t *testing.T) {
 	for _, policy := range []string{"", "Retain", "Delete"} {
 		b := newBench(t)
-		b.start(spec(provision.KindStart))
+		b.start(spec(driver.KindStart))
 		n := &v1alpha1.Network{}
 		if err := b.Client.Get(t.Context(), client.ObjectKey{Namespace: "money", Name: "bank"}, n); err != nil {
 			t.Fatal(err)
@@ -443,7 +444,7 @@ func TestRetain(t *testing.T) {
 		if err := b.Create(t.Context(), bank()); err != nil {
 			t.Fatal(err)
 		}
-		if first := b.start(spec(provision.KindStart)); (first.Ordinal == 1) != (policy != "Delete") {
+		if first := b.start(spec(driver.KindStart)); (first.Ordinal == 1) != (policy != "Delete") {
 			t.Errorf("%q: the first node is %d", policy, first.Ordinal)
 		}
 	}
@@ -452,9 +453,9 @@ func TestRetain(t *testing.T) {
 // A node that recovers starts when its disk has the files.
 func TestRecover(t *testing.T) {
 	b := newBench(t)
-	b.start(spec(provision.KindStart))
-	s := spec(provision.KindRecover)
-	s.Recover = provision.Recover{Node: 0, PreviousCertificate: "before"}
+	b.start(spec(driver.KindStart))
+	s := spec(driver.KindRecover)
+	s.Recover = driver.Recover{Node: 0, PreviousCertificate: "before"}
 	b.start(s)
 	if n := b.nodes()[1]; !n.Alive || n.Waiting == "" {
 		t.Errorf("%+v", n)
@@ -488,8 +489,8 @@ func TestRecover(t *testing.T) {
 // A node that restores a backup gets the name of the Secret, and no keys.
 func TestRestore(t *testing.T) {
 	b := newBench(t)
-	s := spec(provision.KindRecover)
-	s.Recover = provision.Recover{Backup: &provision.BackupCopy{Target: "s3://b/p?credentials=money%2Fkeys", Share: "bank-1"}}
+	s := spec(driver.KindRecover)
+	s.Recover = driver.Recover{Backup: &driver.BackupCopy{Target: "s3://b/p?credentials=money%2Fkeys", Share: "bank-1"}}
 	b.start(s)
 	c := b.pod("bank-0-files", nil).Spec.Containers[0]
 	if !slices.Equal(c.Args, []string{"fetch", "s3://b/p", "bank-1", "/var/lib/synod"}) || c.Env[1].ValueFrom.SecretKeyRef.Name != "keys" {
@@ -539,8 +540,8 @@ func TestRestore(t *testing.T) {
 // A node that has not started is replaced if the settings change that may be the reason. Others stay.
 func TestChangedSettings(t *testing.T) {
 	b := newBench(t)
-	b.start(spec(provision.KindStart))
-	b.start(spec(provision.KindJoin))
+	b.start(spec(driver.KindStart))
+	b.start(spec(driver.KindJoin))
 	b.pod("bank-0", running("m0"))
 	n := bank()
 	if err := b.Client.Get(t.Context(), client.ObjectKeyFromObject(n), n); err != nil {
@@ -567,11 +568,11 @@ func TestChangedSettings(t *testing.T) {
 func TestFurthest(t *testing.T) {
 	b := newBench(t)
 	for range 3 {
-		b.start(spec(provision.KindJoin))
+		b.start(spec(driver.KindJoin))
 	}
 	b.answer(map[string]string{"bank-0-reach": `{"tip":"2.90","first":7}`, "bank-1-reach": `{"tip":"3.40","sealed":true}`, "bank-2-reach": `{"tip":"3.39"}`})
 	got, err := b.Furthest(t.Context(), "money/bank")
-	if want := (provision.Disk{Ordinal: 1, Sealed: true}); err != nil || got != want {
+	if want := (driver.Disk{Ordinal: 1, Sealed: true}); err != nil || got != want {
 		t.Errorf("%+v, %v", got, err)
 	}
 	var pods corev1.PodList
@@ -611,10 +612,10 @@ func TestRetained(t *testing.T) {
 	}
 	b.answer(map[string]string{"bank-0-reach": `{"tip":"2.90","service":"one"}`, "bank-1-reach": `{"tip":"3.40","service":"two"}`})
 	got, err := b.Retained(t.Context(), "money/bank", "old")
-	if want := (provision.RetainedDisk{Name: "old-2", ServiceCertificate: "two"}); err != nil || got != want {
+	if want := (driver.RetainedDisk{Name: "old-2", ServiceCertificate: "two"}); err != nil || got != want {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if _, err := b.Retained(t.Context(), "money/bank", "gone"); !errors.Is(err, provision.ErrNoLedger) {
+	if _, err := b.Retained(t.Context(), "money/bank", "gone"); !errors.Is(err, driver.ErrNoLedger) {
 		t.Errorf("a network without disks: %v", err)
 	}
 }
@@ -622,9 +623,9 @@ func TestRetained(t *testing.T) {
 // A new node gets the ledger files that only the disk of a stopped node has.
 func TestLend(t *testing.T) {
 	b := newBench(t)
-	b.start(spec(provision.KindJoin))
-	with := spec(provision.KindJoin)
-	with.Join.History = &provision.History{Node: 0, Before: 500}
+	b.start(spec(driver.KindJoin))
+	with := spec(driver.KindJoin)
+	with.Join.History = &driver.History{Node: 0, Before: 500}
 	if _, err := b.Start(t.Context(), with); err == nil {
 		t.Error("the disk of a running node was lent")
 	}
@@ -706,7 +707,7 @@ func TestCauseOfEnd(t *testing.T) {
 	} {
 		b.log = c.log
 		e := b.causeOfEnd(t.Context(), &corev1.Pod{Status: c.status})
-		if got := (provision.Node{Why: e.Why, Said: e.Said}).End(); got != c.want {
+		if got := (driver.Node{Why: e.Why, Said: e.Said}).End(); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)
 		}
 	}
@@ -718,7 +719,7 @@ func TestRoutes(t *testing.T) {
 	b := newBench(t)
 	addresses := []string{}
 	for i := range 3 {
-		b.start(spec(provision.KindJoin))
+		b.start(spec(driver.KindJoin))
 		b.pod(fmt.Sprintf("bank-%d", i), func(p *corev1.Pod) {
 			running("m0")(p)
 			p.Status.PodIP = fmt.Sprintf("10.0.0.%d", i)
@@ -757,7 +758,7 @@ func TestRoutes(t *testing.T) {
 // Only networks that survive the loss of a node limit drains, and others' objects are left alone.
 func TestShared(t *testing.T) {
 	b := newBench(t, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "shop", Namespace: "money"}, Spec: corev1.ServiceSpec{Selector: map[string]string{"app": "shop"}}})
-	b.start(spec(provision.KindStart))
+	b.start(spec(driver.KindStart))
 	budget := &policyv1.PodDisruptionBudget{}
 	if err := b.Client.Get(t.Context(), client.ObjectKey{Namespace: "money", Name: "bank"}, budget); err != nil || budget.Spec.MinAvailable.IntValue() != 2 {
 		t.Errorf("%v, %v", budget.Spec.MinAvailable, err)
@@ -779,7 +780,7 @@ func TestShared(t *testing.T) {
 	if err := b.Create(t.Context(), shop); err != nil {
 		t.Fatal(err)
 	}
-	s := spec(provision.KindStart)
+	s := spec(driver.KindStart)
 	s.Network = "money/shop"
 	if _, err := b.Start(t.Context(), s); err == nil || !strings.Contains(err.Error(), "exists already") {
 		t.Errorf("a network took the Service of another program: %v", err)
@@ -795,7 +796,7 @@ func TestBudgetKeepsMajority(t *testing.T) {
 		if err := b.Patch(t.Context(), n, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"nodes":%d}}`, c.wanted))); err != nil {
 			t.Fatal(err)
 		}
-		b.start(spec(provision.KindStart))
+		b.start(spec(driver.KindStart))
 		status := `{"status":{"nodes":[{"role":"Primary"},{"role":"Retired"}` + strings.Repeat(`,{"role":"Backup"}`, int(c.voters)-1) + `]}}`
 		if err := b.Patch(t.Context(), n, client.RawPatch(types.MergePatchType, []byte(status))); err != nil {
 			t.Fatal(err)
@@ -816,7 +817,7 @@ func TestBudgetKeepsMajority(t *testing.T) {
 func TestBudgetCountsANodeFromItsStart(t *testing.T) {
 	b, n := newBench(t), bank()
 	b.editSpec(func(s *v1alpha1.NetworkSpec) { s.Nodes = 3 })
-	b.start(spec(provision.KindStart))
+	b.start(spec(driver.KindStart))
 	status := `{"status":{"nodes":[{"ordinal":5,"role":"Primary"},{"ordinal":6,"role":"Backup"},{"ordinal":7,"role":"Backup"}]}}`
 	if err := b.Patch(t.Context(), n, client.RawPatch(types.MergePatchType, []byte(status))); err != nil {
 		t.Fatal(err)
@@ -866,7 +867,7 @@ func TestFurthestNeedsLedgers(t *testing.T) {
 	for second, want := range map[string]error{`{}`: errDisk, `{"tip":"2.8"}`: nil} {
 		b := newBench(t)
 		for range 5 {
-			b.start(spec(provision.KindJoin))
+			b.start(spec(driver.KindJoin))
 		}
 		synctest.Test(t, func(t *testing.T) {
 			b.t = t

@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"synod/internal/lab/promises"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/apiserver"
 )
@@ -38,13 +38,13 @@ func TestPromisedNodes(t *testing.T) {
 				}
 			}
 			got := b.nodes()
-			if len(got) != 2 || got[0].Alive || got[0].Kind != provision.KindStart || got[0].Why == "" || !got[1].Alive || !got[1].Reader || got[1].Zone != "b" {
+			if len(got) != 2 || got[0].Alive || got[0].Kind != driver.KindStart || got[0].Why == "" || !got[1].Alive || !got[1].Reader || got[1].Zone != "b" {
 				t.Fatalf("got %+v, want a first node that has ended, and a reader that runs in zone b", got)
 			}
 			if pod := b.pod("bank-1", nil); outdated(pod, network) {
 				t.Errorf("got the settings %s, want %s as on the pod", settings(network), pod.Annotations[v1alpha1.AnnotationSettings])
 			}
-			if next := b.start(spec(provision.KindJoin)); next.Ordinal != 2 {
+			if next := b.start(spec(driver.KindJoin)); next.Ordinal != 2 {
 				t.Errorf("got a new node %d, want 2", next.Ordinal)
 			}
 		})

@@ -8,7 +8,7 @@ import (
 	coreapply "k8s.io/client-go/applyconfigurations/core/v1"
 	metaapply "k8s.io/client-go/applyconfigurations/meta/v1"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/endpoint"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -32,8 +32,8 @@ func (d *Driver) readersOf(ctx context.Context, k key, n *v1alpha1.Network) []sh
 	return nil
 }
 
-// OpenReaders implements provision.Endpoints. furnish creates the Service.
-func (e endpoints) OpenReaders(ctx context.Context, network, _ string, _ func()) (provision.Router, error) {
+// OpenReaders implements endpoint.Provider. furnish creates the Service.
+func (e endpoints) OpenReaders(ctx context.Context, network, _ string, _ func()) (endpoint.Router, error) {
 	k, err := keyOf(network)
 	if err == nil {
 		err = e.d.checkFree(ctx, k, k.name+suffixReaders, &corev1.Service{})
@@ -41,7 +41,7 @@ func (e endpoints) OpenReaders(ctx context.Context, network, _ string, _ func())
 	return readersEndpoint{k}, err
 }
 
-// readersEndpoint implements provision.Router with the Service of the readers. It needs no routes:
+// readersEndpoint implements endpoint.Router with the Service of the readers. It needs no routes:
 // a reader's pod is ready only while the reader hears from a primary, and Kubernetes follows that
 // also while no operator runs.
 type readersEndpoint struct{ k key }

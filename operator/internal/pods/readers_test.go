@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -33,13 +33,13 @@ func TestReaders(t *testing.T) {
 		must(b.Update(t.Context(), n))
 		b.nodes()
 	}
-	b.start(spec(provision.KindStart))
+	b.start(spec(driver.KindStart))
 	service := &corev1.Service{}
 	if get("bank-readers", service) == nil {
 		t.Error("a network without readers has a Service for them")
 	}
 	want(1)
-	s := spec(provision.KindJoin)
+	s := spec(driver.KindJoin)
 	s.Join.Reader = true
 	b.start(s)
 
@@ -84,7 +84,7 @@ func TestReadersNameTaken(t *testing.T) {
 	if err := b.Update(t.Context(), n); err != nil {
 		t.Fatal(err)
 	}
-	b.start(spec(provision.KindStart))
+	b.start(spec(driver.KindStart))
 	if _, err := b.Endpoints().OpenReaders(t.Context(), "money/bank", "", nil); err == nil || !strings.Contains(err.Error(), "bank-readers exists already") {
 		t.Errorf("the address of the readers: %v", err)
 	}

@@ -11,16 +11,16 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
 
 // record is what the driver knows about a node. It is in an annotation of the node's disk.
 type record struct {
-	Kind    provision.Kind `json:"kind"`
-	Release string         `json:"release"`
-	Image   string         `json:"image"`
-	Args    []string       `json:"args,omitempty"` // before those of the node
+	Kind    driver.Kind `json:"kind"`
+	Release string      `json:"release"`
+	Image   string      `json:"image"`
+	Args    []string    `json:"args,omitempty"` // before those of the node
 	// Architecture is the kind of processors that the release is for.
 	Architecture string    `json:"architecture,omitempty"`
 	Zone         string    `json:"zone,omitempty"` // the wanted one, until the pod has a machine
@@ -31,10 +31,10 @@ type record struct {
 	// Balancer is the address of the load balancer in the node's certificate.
 	Balancer string `json:"balancer,omitempty"`
 	// Placement limits its machines, if it is to replace a voter that shares one.
-	Placement *provision.Placement `json:"placement,omitempty"`
+	Placement *driver.Placement `json:"placement,omitempty"`
 	// Files has to be copied to the disk before the node starts.
 	Files *files `json:"files,omitempty"`
-	// Reader, Spare, LedgerFrom and Lent are those of provision.Node.
+	// Reader, Spare, LedgerFrom and Lent are those of driver.Node.
 	Reader     bool   `json:"reader,omitempty"`
 	Spare      bool   `json:"spare,omitempty"`
 	LedgerFrom uint64 `json:"ledgerFrom,omitempty"`
@@ -51,7 +51,7 @@ type record struct {
 
 // unknown reports whether the node has not answered all first questions yet.
 func (r *record) unknown() bool {
-	return r.NodeID == "" || r.Kind != provision.KindJoin && r.ServiceCertificate == ""
+	return r.NodeID == "" || r.Kind != driver.KindJoin && r.ServiceCertificate == ""
 }
 
 // files names what a new node needs on its disk: files of another node, of a deleted network or of a
@@ -125,7 +125,7 @@ func (d *Driver) disks(ctx context.Context, k key) ([]disk, error) {
 func recordOf(c *corev1.PersistentVolumeClaim) (r record) {
 	if err := json.Unmarshal([]byte(c.Annotations[v1alpha1.AnnotationNode]), &r); err != nil {
 		// A user has changed the annotation. The pod still says whether the node runs.
-		return record{Kind: provision.KindJoin, StartedAt: c.CreationTimestamp.Time}
+		return record{Kind: driver.KindJoin, StartedAt: c.CreationTimestamp.Time}
 	}
 	return r
 }

@@ -7,7 +7,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/release"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -18,12 +18,12 @@ type Releases struct {
 }
 
 // Get returns a release by its name, or the release of new networks if the name is empty.
-func (r Releases) Get(name string) (provision.Release, bool) {
+func (r Releases) Get(name string) (release.Release, bool) {
 	ctx := context.Background() // the cache answers at once
 	var all v1alpha1.ReleaseList
 	if err := r.Client.List(ctx, &all); err != nil {
 		r.Log.ErrorContext(ctx, "failed to read releases", "err", err.Error())
-		return provision.Release{}, false
+		return release.Release{}, false
 	}
 	var found *v1alpha1.Release
 	for i := range all.Items {
@@ -33,14 +33,14 @@ func (r Releases) Get(name string) (provision.Release, bool) {
 		}
 	}
 	if found == nil {
-		return provision.Release{}, false
+		return release.Release{}, false
 	}
-	release := provision.Release{Name: found.Name, Image: found.Spec.Image, HostData: found.Spec.HostData}
+	result := release.Release{Name: found.Name, Image: found.Spec.Image, HostData: found.Spec.HostData}
 	if found.Spec.Allow != nil {
-		if err := json.Unmarshal(found.Spec.Allow.Raw, &release.Allow); err != nil {
+		if err := json.Unmarshal(found.Spec.Allow.Raw, &result.Allow); err != nil {
 			r.Log.ErrorContext(ctx, "release has no valid code in spec.allow", "release", found.Name, "err", err.Error())
-			return provision.Release{}, false
+			return release.Release{}, false
 		}
 	}
-	return release, true
+	return result, true
 }

@@ -11,7 +11,7 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -29,7 +29,7 @@ func Reports(cluster kubernetes.Interface) (logs func(context.Context, *corev1.P
 			return nil, err
 		}
 		defer stream.Close()
-		text, err := io.ReadAll(io.LimitReader(stream, logLines*provision.LogTailMax)) // lines can be long
+		text, err := io.ReadAll(io.LimitReader(stream, logLines*driver.LogTailMax)) // lines can be long
 		return text, err
 	}
 	warnings = func(ctx context.Context, about client.Object) ([]corev1.Event, error) {

@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -21,49 +21,49 @@ import (
 // balancer, so that the node's certificate has it.
 const balancerPatience = 5 * time.Minute
 
-// Start implements provision.Driver.
-func (d *Driver) Start(ctx context.Context, spec provision.NodeSpec) (provision.Node, error) {
+// Start implements driver.Driver.
+func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, error) {
 	k, err := keyOf(spec.Network)
 	if err != nil {
-		return provision.Node{}, err
+		return driver.Node{}, err
 	}
 	resource, err := d.resource(ctx, k)
 	if err != nil {
-		return provision.Node{}, err
+		return driver.Node{}, err
 	}
 	if resource == nil {
-		return provision.Node{}, fmt.Errorf("network %s does not exist", k.of())
+		return driver.Node{}, fmt.Errorf("network %s does not exist", k.of())
 	}
 	prepare, err := d.filesOf(ctx, spec)
 	if err != nil {
-		return provision.Node{}, err
+		return driver.Node{}, err
 	}
 	all, err := d.disks(ctx, k)
 	if err != nil {
-		return provision.Node{}, err
+		return driver.Node{}, err
 	}
 	if len(all) == 0 { // publish needs the name later, when it cannot tell users
 		if err := d.checkFree(ctx, k, k.name+suffixService, &corev1.ConfigMap{}); err != nil {
-			return provision.Node{}, err
+			return driver.Node{}, err
 		}
 	}
 	if err := d.admitRuntime(ctx, k, resource, spec.Kind, all); err != nil {
-		return provision.Node{}, err
+		return driver.Node{}, err
 	}
 	if err := d.furnish(ctx, k, resource, all); err != nil {
-		return provision.Node{}, err
+		return driver.Node{}, err
 	}
 	service, err := d.service(ctx, k.of())
 	if err != nil {
-		return provision.Node{}, err
+		return driver.Node{}, err
 	}
 	balancer := balancerOf(service)
 	if balancer == "" && wantsBalancer(service) && d.o.Now().Sub(service.CreationTimestamp.Time) < balancerPatience {
-		return provision.Node{}, fmt.Errorf("waiting for the address of the load balancer of Service %s, which has to be in the node's certificate", service.Name)
+		return driver.Node{}, fmt.Errorf("waiting for the address of the load balancer of Service %s, which has to be in the node's certificate", service.Name)
 	}
 	release := &v1alpha1.Release{}
 	if err := d.o.Client.Get(ctx, client.ObjectKey{Name: spec.Release.Name}, release); err != nil {
-		return provision.Node{}, fmt.Errorf("read release %s: %w", spec.Release.Name, err)
+		return driver.Node{}, fmt.Errorf("read release %s: %w", spec.Release.Name, err)
 	}
 	n := &disk{record: record{
 		Kind: spec.Kind, Release: spec.Release.Name, Image: spec.Release.Image, Args: spec.Release.Args, Zone: spec.Zone, Balancer: balancer,
@@ -72,11 +72,11 @@ func (d *Driver) Start(ctx context.Context, spec provision.NodeSpec) (provision.
 	}}
 	if h := spec.Join.History; h != nil {
 		if err := d.lend(ctx, all, h.Node); err != nil {
-			return provision.Node{}, err
+			return driver.Node{}, err
 		}
 	}
 	if err := d.makeDisk(ctx, k, resource, all, n); err != nil {
-		return provision.Node{}, err
+		return driver.Node{}, err
 	}
 	hosts := names(k.of(), d.o.ClusterDomain, resource, balancer)
 	if n.Reader {
@@ -91,10 +91,10 @@ func (d *Driver) Start(ctx context.Context, spec provision.NodeSpec) (provision.
 	}
 	if err != nil {
 		// What cannot be removed now is listed by Nodes, as a node that has ended.
-		return provision.Node{}, errors.Join(fmt.Errorf("start node %d: %w", n.ordinal, err), d.Stop(context.WithoutCancel(ctx), spec.Network, n.ordinal, false))
+		return driver.Node{}, errors.Join(fmt.Errorf("start node %d: %w", n.ordinal, err), d.Stop(context.WithoutCancel(ctx), spec.Network, n.ordinal, false))
 	}
 	d.o.Events.Eventf(resource, nil, corev1.EventTypeNormal, "NodeStarted", "Start", "started node %s (%s) with release %s", k.node(n.ordinal), spec.Kind, spec.Release.Name)
-	return provision.Node{
+	return driver.Node{
 		Ordinal: n.ordinal, Kind: spec.Kind, Zone: spec.Zone, Release: spec.Release.Name, StartedAt: n.StartedAt,
 		Alive: true, Waiting: "its pod was created just now", Spare: n.Spare, Reader: n.Reader, Placement: n.Placement,
 	}, nil

@@ -22,7 +22,7 @@ const (
 	endMax = (graceSeconds + 10) * time.Second
 )
 
-// Stop implements provision.Driver.
+// Stop implements driver.Driver.
 func (d *Driver) Stop(ctx context.Context, network string, ordinal int, keepData bool) error {
 	k, err := keyOf(network)
 	if err != nil {
@@ -148,7 +148,7 @@ func (d *Driver) endPod(ctx context.Context, pod *corev1.Pod) (lost bool, err er
 	}
 }
 
-// RequestReplacement implements provision.Driver.
+// RequestReplacement implements driver.Driver.
 func (d *Driver) RequestReplacement(ctx context.Context, network string, ordinal int, wanted bool) error {
 	k, err := keyOf(network)
 	if err != nil {
@@ -169,11 +169,11 @@ func (d *Driver) RequestReplacement(ctx context.Context, network string, ordinal
 	return d.o.Client.Patch(ctx, pod, client.MergeFrom(before))
 }
 
-// DropKept implements provision.Driver. Nothing is kept of removed nodes: the other nodes have the
+// DropKept implements driver.Driver. Nothing is kept of removed nodes: the other nodes have the
 // whole ledger.
 func (d *Driver) DropKept(context.Context, string) error { return nil }
 
-// Remove implements provision.Driver. Kubernetes removes most objects with the Network. This removes
+// Remove implements driver.Driver. Kubernetes removes most objects with the Network. This removes
 // those of temporary networks, and disks that nothing else removes.
 func (d *Driver) Remove(ctx context.Context, network string) error {
 	k, err := keyOf(network)

@@ -20,7 +20,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -342,7 +341,7 @@ func (s *Store) retryCreation(ctx context.Context, o *v1alpha1.Network, current 
 		return 0, nil
 	}
 	last, err := s.Operations(ctx, identify(&o.ObjectMeta, o.Name), 1)
-	if err != nil || len(last) == 0 || last[0].Error == nil || last[0].Error.Code != provision.CodeOperationTimedOut {
+	if err != nil || len(last) == 0 || last[0].Error == nil || last[0].Error.Code != model.CodeOperationTimedOut {
 		return 0, err
 	}
 	if left := createAgain - s.now().Sub(last[0].EndedAt); left > 0 {

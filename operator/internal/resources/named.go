@@ -11,7 +11,7 @@ import (
 
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/backupjob"
 )
 
 // Stores returns the backup stores that networks may use: any S3 store, and those that the operator's
@@ -40,9 +40,9 @@ type namedStore struct {
 	folder  string
 }
 
-var _ provision.FolderStore = namedStore{}
+var _ backupjob.FolderStore = namedStore{}
 
-// Of implements provision.FolderStore. The folder has the name of the network's namespace.
+// Of implements backupjob.FolderStore. The folder has the name of the network's namespace.
 func (s namedStore) Of(id model.NetworkID) backup.Store { return StoreIn(s, keyOf(id).Namespace) }
 
 // StoreIn returns the part of a store that the networks of a namespace may use.
@@ -54,7 +54,7 @@ func StoreIn(st backup.Store, namespace string) backup.Store {
 	return st
 }
 
-// Folders implements provision.FolderStore.
+// Folders implements backupjob.FolderStore.
 func (s namedStore) Folders(ctx context.Context) ([]backup.Store, error) {
 	st, err := s.policy.Open(s.address)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/backupjob"
 )
 
 // TestNamedStore: in a store that the configuration names, a network reads and writes only the folder of
@@ -49,7 +49,7 @@ func TestNamedStore(t *testing.T) {
 			t.Errorf("%s works without a namespace: %v", one, err)
 		}
 	}
-	folders, err := st.(provision.FolderStore).Folders(t.Context())
+	folders, err := st.(backupjob.FolderStore).Folders(t.Context())
 	if err != nil || len(folders) != 1 || !strings.HasSuffix(folders[0].String(), "/all/money") {
 		t.Errorf("%v (%v)", folders, err)
 	}

@@ -1,4 +1,4 @@
-package provision
+package backupjob
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
 )
 
 // errByHand means that the operator's key cannot be used for connections.
@@ -16,32 +17,32 @@ var errByHand = errors.New("cannot connect to the nodes: they do not wait until 
 
 // Files returns the source of a network's ledger files and snapshots: its running nodes. If no node
 // runs, or if the operator's key cannot be used for connections, the files have to be on this machine.
-func (m *Manager) Files(ctx context.Context, n model.Network) (backup.Source, error) {
-	name := m.o.Key(n.ID)
-	nodes, err := m.o.Driver.Nodes(ctx, name)
+func (r *Runner) Files(ctx context.Context, n model.Network) (backup.Source, error) {
+	name := r.o.Key(n.ID)
+	nodes, err := r.o.Driver.Nodes(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	runs := slices.ContainsFunc(nodes, func(n Node) bool { return n.Alive })
-	driver, local := m.o.Driver.(LocalDriver)
+	runs := slices.ContainsFunc(nodes, func(n driver.Node) bool { return n.Alive })
+	drv, local := r.o.Driver.(driver.Local)
 	switch {
-	case runs && m.o.Operator.tls != nil:
-		return m.nodeFiles(n)
+	case runs && r.o.Operator.TLS() != nil:
+		return r.nodeFiles(n)
 	case local:
-		return driver.Files(name, withFiles(n, nodes)), nil
+		return drv.Files(name, withFiles(n, nodes)), nil
 	case runs:
 		return nil, errByHand
 	case n.Desired.RunningState == model.RunningPaused:
-		return nil, &model.Error{Code: CodeNoNodeRuns, Message: "The network is paused, and only running nodes can send their files. Resume the network first."}
+		return nil, &model.Error{Code: model.CodeNoNodeRuns, Message: "The network is paused, and only running nodes can send their files. Resume the network first."}
 	}
-	return nil, &model.Error{Code: CodeNoNodeRuns, Message: "No node of the network runs, and only running nodes can send their files. Retry when the network has recovered."}
+	return nil, &model.Error{Code: model.CodeNoNodeRuns, Message: "No node of the network runs, and only running nodes can send their files. Retry when the network has recovered."}
 }
 
 // LedgerNow returns the same as Files. If the nodes are on this machine, the source also has the
 // ledger file that the primary is still writing. Otherwise, it has the committed entries of this file.
-func (m *Manager) LedgerNow(ctx context.Context, n model.Network) (backup.Source, error) {
-	src, err := m.Files(ctx, n)
-	driver, local := m.o.Driver.(LocalDriver)
+func (r *Runner) LedgerNow(ctx context.Context, n model.Network) (backup.Source, error) {
+	src, err := r.Files(ctx, n)
+	drv, local := r.o.Driver.(driver.Local)
 	if nodes, ok := src.(*backup.Nodes); ok && err == nil && !local {
 		return nodes.WithPrefix(), nil
 	}
@@ -52,17 +53,17 @@ func (m *Manager) LedgerNow(ctx context.Context, n model.Network) (backup.Source
 	if i < 0 {
 		return src, nil
 	}
-	dirs := driver.Files(m.o.Key(n.ID), []int{n.Status.Nodes[i].Ordinal})
+	dirs := drv.Files(r.o.Key(n.ID), []int{n.Status.Nodes[i].Ordinal})
 	dirs.Unfinished = true
 	return backup.Join(src, dirs), nil
 }
 
 // AskNode reads a path of the network's node at an address, with the operator's certificate.
-func (m *Manager) AskNode(ctx context.Context, n model.Network, address, path string) ([]byte, error) {
-	if m.o.Operator.tls == nil {
+func (r *Runner) AskNode(ctx context.Context, n model.Network, address, path string) ([]byte, error) {
+	if r.o.Operator.TLS() == nil {
 		return nil, errByHand
 	}
-	nodes, err := m.nodeFiles(n)
+	nodes, err := r.nodeFiles(n)
 	if err != nil {
 		return nil, err
 	}
@@ -71,9 +72,9 @@ func (m *Manager) AskNode(ctx context.Context, n model.Network, address, path st
 
 // withFiles returns the nodes whose files on this machine have the network's data: those that take
 // part in consensus, or all nodes if none is known to.
-func withFiles(n model.Network, nodes []Node) (ordinals []int) {
+func withFiles(n model.Network, nodes []driver.Node) (ordinals []int) {
 	for _, s := range n.Status.Nodes {
-		here := slices.ContainsFunc(nodes, func(d Node) bool { return d.Ordinal == s.Ordinal })
+		here := slices.ContainsFunc(nodes, func(d driver.Node) bool { return d.Ordinal == s.Ordinal })
 		if here && (s.Role == model.RolePrimary || s.Role == model.RoleBackup) {
 			ordinals = append(ordinals, s.Ordinal)
 		}
@@ -88,16 +89,16 @@ func withFiles(n model.Network, nodes []Node) (ordinals []int) {
 
 // nodeFiles returns the source that reads from the running nodes of a network. It is kept, so that
 // its connections are used again: each new one needs a signature of the operator.
-func (m *Manager) nodeFiles(n model.Network) (*backup.Nodes, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	known := m.files[n.ID.Key()]
+func (r *Runner) nodeFiles(n model.Network) (*backup.Nodes, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	known := r.files[n.ID.Key()]
 	if known.nodes != nil && known.service == n.Status.ServiceCertificate {
 		return known.nodes, nil
 	}
 	nodes, err := backup.NewNodes(backup.NodesOptions{
-		Service: n.Status.ServiceCertificate, Member: *m.o.Operator.tls, Scratch: m.o.Scratch,
-		Addresses: func(ctx context.Context) ([]string, error) { return m.addresses(ctx, n.ID) },
+		Service: n.Status.ServiceCertificate, Member: *r.o.Operator.TLS(), Scratch: r.o.Scratch,
+		Addresses: func(ctx context.Context) ([]string, error) { return r.addresses(ctx, n.ID) },
 	})
 	if err != nil {
 		return nil, err
@@ -105,7 +106,7 @@ func (m *Manager) nodeFiles(n model.Network) (*backup.Nodes, error) {
 	if known.nodes != nil {
 		known.nodes.Close()
 	}
-	m.files[n.ID.Key()] = connected{n.Status.ServiceCertificate, nodes}
+	r.files[n.ID.Key()] = connected{n.Status.ServiceCertificate, nodes}
 	return nodes, nil
 }
 
@@ -117,8 +118,8 @@ type connected struct {
 
 // addresses returns the addresses of a network's nodes: the primary first, which has the newest files,
 // then the backups, and unhealthy nodes last.
-func (m *Manager) addresses(ctx context.Context, id model.NetworkID) ([]string, error) {
-	n, _, err := m.o.Store.NetworkAndOperation(ctx, id)
+func (r *Runner) addresses(ctx context.Context, id model.NetworkID) ([]string, error) {
+	n, _, err := r.o.Store.NetworkAndOperation(ctx, id)
 	if err != nil {
 		return nil, err
 	}

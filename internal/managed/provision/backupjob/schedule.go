@@ -1,4 +1,4 @@
-package provision
+package backupjob
 
 import (
 	"context"
@@ -32,38 +32,38 @@ const (
 	operationsSeen = 50
 )
 
-// keepBackups makes the backups of all networks' policies until the context ends. Each continuous
+// Run makes the backups of all networks' policies until the context ends. Each continuous
 // backup has its own goroutine, so that a store that does not answer delays only one network.
-func (m *Manager) keepBackups(ctx context.Context) {
+func (r *Runner) Run(ctx context.Context) {
 	var copying sync.WaitGroup
 	defer copying.Wait()
 	for pause(ctx, scheduleEvery) == nil {
-		networks, err := m.o.Store.Networks(ctx, model.Filter{})
+		networks, err := r.o.Store.Networks(ctx, model.Filter{})
 		if err != nil {
-			m.o.Log.ErrorContext(ctx, "failed to read networks", "err", err.Error())
+			r.o.Log.ErrorContext(ctx, "failed to read networks", "err", err.Error())
 			continue
 		}
 		for _, n := range networks {
 			if n.Desired.Deleted || n.Status.MadeAt.IsZero() {
 				continue
 			}
-			if n.Desired.Backup.Continuous && m.setCopying(n.ID, true) {
+			if n.Desired.Backup.Continuous && r.setCopying(n.ID, true) {
 				// Goroutine: copies this network's new ledger files once. It ends early with the context, or if the
 				// copy stalls. The caller waits.
 				copying.Go(func() {
-					defer m.setCopying(n.ID, false)
-					m.copyLive(ctx, n)
+					defer r.setCopying(n.ID, false)
+					r.copyLive(ctx, n)
 				})
 			}
-			if m.due(ctx, n) {
-				m.startScheduled(ctx, n)
+			if r.due(ctx, n) {
+				r.startScheduled(ctx, n)
 			}
 		}
 	}
 }
 
 // due reports whether the next scheduled backup is due.
-func (m *Manager) due(ctx context.Context, n model.Network) bool {
+func (r *Runner) due(ctx context.Context, n model.Network) bool {
 	every := n.Desired.Backup.Every
 	if every == 0 || n.Status.RunningState != model.RunningActive {
 		return false
@@ -72,86 +72,86 @@ func (m *Manager) due(ctx context.Context, n model.Network) bool {
 	if whole := n.Status.LastWholeBackup; whole.After(last) {
 		last = whole
 	}
-	if m.o.Now().Sub(last) < every {
+	if r.o.Now().Sub(last) < every {
 		return false
 	}
 	// Wait before a retry, too.
-	operations, err := m.o.Store.Operations(ctx, n.ID, operationsSeen)
+	operations, err := r.o.Store.Operations(ctx, n.ID, operationsSeen)
 	if err != nil {
-		m.o.Log.ErrorContext(ctx, "failed to read operations", "network", n.ID.Name, "err", err.Error())
+		r.o.Log.ErrorContext(ctx, "failed to read operations", "network", n.ID.Name, "err", err.Error())
 		return false
 	}
 	for _, op := range operations {
-		if op.Kind == model.KindBackup && op.RequestedBy == scheduler && m.o.Now().Sub(op.StartedAt) < min(every, retryAfter) {
+		if op.Kind == model.KindBackup && op.RequestedBy == scheduler && r.o.Now().Sub(op.StartedAt) < min(every, retryAfter) {
 			return false
 		}
 	}
 	return true
 }
 
-func (m *Manager) startScheduled(ctx context.Context, n model.Network) {
+func (r *Runner) startScheduled(ctx context.Context, n model.Network) {
 	input, err := json.Marshal(model.BackupInput{Scheduled: true})
 	if err != nil {
 		return
 	}
 	op := model.Operation{Network: n.ID, Kind: model.KindBackup, Input: input, RequestedBy: scheduler}
-	err = m.o.Store.StartOperation(ctx, &op)
+	err = r.o.Store.StartOperation(ctx, &op)
 	var busy *model.Error
 	if err != nil && !errors.As(err, &busy) { // while another operation runs, the backup stays due
-		m.o.Log.ErrorContext(ctx, "failed to start scheduled backup", "network", n.ID.Name, "err", err.Error())
+		r.o.Log.ErrorContext(ctx, "failed to start scheduled backup", "network", n.ID.Name, "err", err.Error())
 	}
 }
 
 // setCopying records whether a continuous backup of a network is running. It reports whether this
 // is a change.
-func (m *Manager) setCopying(id model.NetworkID, now bool) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	state := m.backups[id.Key()]
+func (r *Runner) setCopying(id model.NetworkID, now bool) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	state := r.backups[id.Key()]
 	news := state.copying != now
 	state.copying = now
-	m.backups[id.Key()] = state
+	r.backups[id.Key()] = state
 	return news
 }
 
 // copyLive adds the new committed files to the continuous backup of a network.
-func (m *Manager) copyLive(ctx context.Context, n model.Network) {
-	guarded, touch, cancel := withStallTimeout(ctx, stalledAfter)
+func (r *Runner) copyLive(ctx context.Context, n model.Network) {
+	guarded, touch, cancel := WithStallTimeout(ctx, StalledAfter)
 	defer cancel(nil)
-	record, err := m.appendLive(guarded, n, func(int64, int64) { touch() })
+	record, err := r.appendLive(guarded, n, func(int64, int64) { touch() })
 	if ctx.Err() != nil || errors.Is(err, backup.ErrNothing) {
 		return
 	}
-	if refused := (*model.Error)(nil); n.Desired.RunningState == model.RunningPaused && errors.As(err, &refused) && refused.Code == CodeNoNodeRuns {
+	if refused := (*model.Error)(nil); n.Desired.RunningState == model.RunningPaused && errors.As(err, &refused) && refused.Code == model.CodeNoNodeRuns {
 		return // the backup continues when the network is resumed
 	}
 	if err != nil {
 		if cause := context.Cause(guarded); cause != nil {
 			err = cause
 		}
-		m.o.Log.WarnContext(ctx, "continuous backup failed; retrying", "network", n.ID.Name, "err", err.Error())
-		m.recordBackupFailure(n.ID, err)
+		r.o.Log.WarnContext(ctx, "continuous backup failed; retrying", "network", n.ID.Name, "err", err.Error())
+		r.recordBackupFailure(n.ID, err)
 		return
 	}
-	m.recordBackup(n.ID, record)
+	r.recordBackup(n.ID, record)
 }
 
-func (m *Manager) appendLive(ctx context.Context, n model.Network, progress backup.Progress) (model.BackupRecord, error) {
-	st, err := m.storeOf(n.ID, n.Desired.Backup.Target)
+func (r *Runner) appendLive(ctx context.Context, n model.Network, progress backup.Progress) (model.BackupRecord, error) {
+	st, err := r.storeOf(n.ID, n.Desired.Backup.Target)
 	if err != nil {
 		return model.BackupRecord{}, err
 	}
-	state, last := m.backupState(n.ID), lastSeqno(n)
+	state, last := r.backupState(n.ID), lastSeqno(n)
 	switch due := time.Since(state.rotated) >= liveEvery && last > state.last.Seqno+liveEntries; {
 	case !due && last != 0 && last == state.idleAt && time.Since(state.idleSince) < liveEvery:
 		return model.BackupRecord{}, backup.ErrNothing
 	case due:
-		if err := m.rotate(ctx, n); err != nil {
+		if err := r.rotate(ctx, n); err != nil {
 			return model.BackupRecord{}, err
 		}
-		m.recordRotation(n.ID)
+		r.recordRotation(n.ID)
 	}
-	src, err := m.Files(ctx, n)
+	src, err := r.Files(ctx, n)
 	if err != nil {
 		return model.BackupRecord{}, err
 	}
@@ -159,7 +159,7 @@ func (m *Manager) appendLive(ctx context.Context, n model.Network, progress back
 	if err != nil {
 		return model.BackupRecord{}, err
 	}
-	about := m.describeBackup(n)
+	about := r.describeBackup(n)
 	about.Continual = true
 	manifest, err := backup.Append(ctx, st, name, src, about, progress)
 	if err != nil {
@@ -167,7 +167,7 @@ func (m *Manager) appendLive(ctx context.Context, n model.Network, progress back
 	}
 	record := recordOf(manifest, n.Desired.Backup.Target)
 	if record.Seqno == state.last.Seqno {
-		m.recordIdle(n.ID, last)
+		r.recordIdle(n.ID, last)
 	}
 	return record, nil
 }
@@ -198,58 +198,58 @@ func liveName(n model.Network) (string, error) {
 }
 
 // recordBackup stores a successful backup for the worker, which adds it to the network's status.
-func (m *Manager) recordBackup(id model.NetworkID, record model.BackupRecord) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	state := m.backups[id.Key()]
+func (r *Runner) recordBackup(id model.NetworkID, record model.BackupRecord) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	state := r.backups[id.Key()]
 	state.last, state.why = record, ""
 	if !record.Continual {
 		state.whole = record.At
 	}
-	m.backups[id.Key()] = state
+	r.backups[id.Key()] = state
 }
 
-func (m *Manager) recordRotation(id model.NetworkID) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	state := m.backups[id.Key()]
+func (r *Runner) recordRotation(id model.NetworkID) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	state := r.backups[id.Key()]
 	state.rotated = time.Now()
-	m.backups[id.Key()] = state
+	r.backups[id.Key()] = state
 }
 
 // recordIdle records that the continuous backup has all committed files of a network whose last
 // sequence number is last. Until this changes, the nodes are asked less often.
-func (m *Manager) recordIdle(id model.NetworkID, last uint64) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	state := m.backups[id.Key()]
+func (r *Runner) recordIdle(id model.NetworkID, last uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	state := r.backups[id.Key()]
 	state.idleAt, state.idleSince = last, time.Now()
-	m.backups[id.Key()] = state
+	r.backups[id.Key()] = state
 }
 
-// forgetBackups removes the records of a deleted network. Another network may get its name.
-func (m *Manager) forgetBackups(id model.NetworkID) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.backups[id.Key()] = backupState{copying: m.backups[id.Key()].copying}
-	if known := m.files[id.Key()]; known.nodes != nil {
+// Forget removes the records of a deleted network. Another network may get its name.
+func (r *Runner) Forget(id model.NetworkID) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.backups[id.Key()] = backupState{copying: r.backups[id.Key()].copying}
+	if known := r.files[id.Key()]; known.nodes != nil {
 		known.nodes.Close()
-		delete(m.files, id.Key())
+		delete(r.files, id.Key())
 	}
 }
 
-func (m *Manager) recordBackupFailure(id model.NetworkID, err error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	state := m.backups[id.Key()]
+func (r *Runner) recordBackupFailure(id model.NetworkID, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	state := r.backups[id.Key()]
 	state.why = err.Error()
-	m.backups[id.Key()] = state
+	r.backups[id.Key()] = state
 }
 
-func (m *Manager) backupState(id model.NetworkID) backupState {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.backups[id.Key()]
+func (r *Runner) backupState(id model.NetworkID) backupState {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.backups[id.Key()]
 }
 
 // backupState is the state of a network's backups in this process.
@@ -265,11 +265,11 @@ type backupState struct {
 	idleSince time.Time // when this was
 }
 
-// reportBackups adds new backups to the status, and sets the condition BackupRecent according to
+// Report adds new backups to the status of n, and sets the condition BackupRecent according to
 // the policy.
-func (w *worker) reportBackups() {
-	state := w.m.backupState(w.id)
-	s, policy := &w.net.Status, w.net.Desired.Backup
+func (r *Runner) Report(n *model.Network) {
+	state := r.backupState(n.ID)
+	s, policy := &n.Status, n.Desired.Backup
 	if state.last.Share != "" && (s.LastBackup == nil || state.last.At.After(s.LastBackup.At)) {
 		last := state.last
 		s.LastBackup = &last
@@ -289,10 +289,10 @@ func (w *worker) reportBackups() {
 	switch limit := 2 * policy.Every; {
 	case state.why != "":
 		cond.Status, cond.Reason, cond.Message = "False", "BackupFailed", state.why
-	case limit > 0 && w.m.o.Now().Sub(since) > limit+time.Minute:
+	case limit > 0 && r.o.Now().Sub(since) > limit+time.Minute:
 		cond.Status, cond.Reason, cond.Message = "False", "BackupOverdue", "no backup since "+since.UTC().Format(time.RFC3339)
 	}
-	s.Conditions = replaceCondition(s.Conditions, cond, w.m.o.Now())
+	s.Conditions = replaceCondition(s.Conditions, cond, r.o.Now())
 }
 
 // replaceCondition sets a condition. It keeps Since if status and reason have not changed.

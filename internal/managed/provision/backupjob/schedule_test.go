@@ -1,4 +1,4 @@
-package provision
+package backupjob
 
 import (
 	"context"
@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	_ "modernc.org/sqlite" // the store's driver
 
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
@@ -23,25 +25,24 @@ func TestDue(t *testing.T) {
 	}
 	defer store.Close()
 	now := time.Date(2026, 5, 8, 12, 0, 0, 0, time.UTC)
-	m := &Manager{o: Options{Store: store, Key: keyByName, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return now }}, backups: map[string]backupState{}}
+	m := New(Options{Store: store, Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return now }})
 	id := model.NetworkID{Subscription: "s", Group: "g", Name: "bank"}
-	w := newWorker(m, id)
-	w.net = model.Network{ID: id, Desired: model.Desired{Backup: model.BackupPolicy{Every: 24 * time.Hour, Continuous: true}}}
-	w.net.Status = model.Status{MadeAt: now.Add(-72 * time.Hour), RunningState: model.RunningActive}
-	if !m.due(t.Context(), w.net) {
+	n := model.Network{ID: id, Desired: model.Desired{Backup: model.BackupPolicy{Every: 24 * time.Hour, Continuous: true}}}
+	n.Status = model.Status{MadeAt: now.Add(-72 * time.Hour), RunningState: model.RunningActive}
+	if !m.due(t.Context(), n) {
 		t.Error("the first is not due after three days")
 	}
 	m.recordBackup(id, model.BackupRecord{Share: "bank-20260508-110000", At: now.Add(-time.Hour)})
 	m.recordBackup(id, model.BackupRecord{Share: "bank-live-1", At: now.Add(-time.Minute), Continual: true})
-	w.reportBackups()
-	if last := w.net.Status.LastBackup; last == nil || !last.Continual {
+	m.Report(&n)
+	if last := n.Status.LastBackup; last == nil || !last.Continual {
 		t.Errorf("the last is %+v", last)
 	}
-	if m.due(t.Context(), w.net) {
+	if m.due(t.Context(), n) {
 		t.Error("due an hour after the last")
 	}
 	now = now.Add(23 * time.Hour)
-	if !m.due(t.Context(), w.net) {
+	if !m.due(t.Context(), n) {
 		t.Error("not due a day after the last")
 	}
 }

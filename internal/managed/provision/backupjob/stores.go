@@ -1,7 +1,10 @@
-package provision
+package backupjob
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
@@ -30,4 +33,105 @@ func foldersOf(ctx context.Context, st backup.Store) ([]backup.Store, error) {
 		return f.Folders(ctx)
 	}
 	return []backup.Store{st}, nil
+}
+
+// recordOf returns the description of a backup for clients.
+func recordOf(m *backup.Manifest, address string) model.BackupRecord {
+	return model.BackupRecord{
+		Share: m.Name, Target: address, Network: m.Network, At: m.UpdatedAt, Seqno: uint64(m.Last), SizeBytes: m.SizeBytes(),
+		Continual: m.Continual, Region: m.Region, Service: model.ServiceKey(m.Service),
+	}
+}
+
+// List returns the backups of a store, newest first. It skips and logs backups that cannot
+// be read.
+func (r *Runner) List(ctx context.Context, address string) ([]model.BackupRecord, error) {
+	st, err := r.openStore(address)
+	if err != nil {
+		return nil, err
+	}
+	folders, err := foldersOf(ctx, st)
+	if err != nil {
+		return nil, err
+	}
+	records := []model.BackupRecord{}
+	for _, st := range folders {
+		manifests, broken, err := backup.List(ctx, st)
+		if err != nil {
+			return nil, err
+		}
+		for _, err := range broken {
+			r.o.Log.WarnContext(ctx, "failed to read backup", "err", err.Error())
+		}
+		for _, manifest := range manifests {
+			records = append(records, recordOf(manifest, address))
+		}
+	}
+	if len(folders) > 1 {
+		slices.SortStableFunc(records, func(a, b model.BackupRecord) int { return b.At.Compare(a.At) })
+	}
+	return records, nil
+}
+
+// Find returns one backup of a store. The error wraps model.ErrNotFound if the store does not
+// have it.
+func (r *Runner) Find(ctx context.Context, address, name string) (model.BackupRecord, error) {
+	st, err := r.openStore(address)
+	if err != nil {
+		return model.BackupRecord{}, err
+	}
+	folders, err := foldersOf(ctx, st)
+	if err != nil {
+		return model.BackupRecord{}, err
+	}
+	var found *backup.Manifest
+	for _, st := range folders {
+		manifest, err := backup.Read(ctx, st, name)
+		switch {
+		case errors.Is(err, backup.ErrNotFound):
+		case err != nil:
+			return model.BackupRecord{}, restoreError(err)
+		case found != nil:
+			return model.BackupRecord{}, &model.Error{
+				Code: model.CodeInvalidBackupStore, Target: model.TargetAddress,
+				Message: fmt.Sprintf("This store has a backup %s of %s and one of %s. Name the store as s3://BUCKET/PREFIX, with the folder of one of them.", name, found.Network, manifest.Network),
+			}
+		default:
+			found = manifest
+		}
+	}
+	if found == nil {
+		return model.BackupRecord{}, fmt.Errorf("backup %s: %w", name, model.ErrNotFound)
+	}
+	return recordOf(found, address), nil
+}
+
+// openStore opens a backup store. The error is a *model.Error for the client.
+func (r *Runner) openStore(address string) (backup.Store, error) {
+	st, err := r.o.Stores.Open(address)
+	if err != nil {
+		return nil, &model.Error{Code: model.CodeInvalidBackupStore, Message: err.Error(), Target: model.TargetAddress}
+	}
+	return st, nil
+}
+
+// storeOf opens a backup store for a network.
+func (r *Runner) storeOf(id model.NetworkID, address string) (backup.Store, error) {
+	st, err := r.openStore(address)
+	if err != nil {
+		return nil, err
+	}
+	return StoreOf(st, id), nil
+}
+
+// restoreError turns the error of a backup that cannot be fetched into one with advice for the
+// client.
+func restoreError(err error) error {
+	switch {
+	case errors.Is(err, backup.ErrDamaged):
+		return &model.Error{Code: model.CodeBackupDamaged, Message: err.Error() + ". This backup was not used. Restore from another backup."}
+	case errors.Is(err, backup.ErrNotFound):
+		return &model.Error{Code: model.CodeBackupNotFound, Message: err.Error() + ". To list backups: synod backup list."}
+	}
+	return err
 }

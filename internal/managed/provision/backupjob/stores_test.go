@@ -1,4 +1,4 @@
-package provision
+package backupjob
 
 import (
 	"context"
@@ -40,23 +40,23 @@ func TestFolders(t *testing.T) {
 			}
 		}
 	}
-	m := &Manager{o: Options{
+	m := New(Options{
 		Stores: backup.Policy{Named: map[string]backup.Store{"default": f}}, Log: slog.New(slog.DiscardHandler),
-	}}
+	})
 	if st, err := m.storeOf(model.NetworkID{Group: "b", Name: "bank"}, ""); err != nil || st != f.of["b/bank"] {
 		t.Errorf("%v (%v)", st, err)
 	}
-	all, err := m.ListBackups(t.Context(), "")
+	all, err := m.List(t.Context(), "")
 	if err != nil || len(all) != 4 || all[0].Network != "b/bank" || all[3].Network != "a/bank" {
 		t.Errorf("%+v (%v)", all, err)
 	}
-	if b, err := m.FindBackup(t.Context(), "", "bank-1"); err != nil || b.Network != "b/bank" {
+	if b, err := m.Find(t.Context(), "", "bank-1"); err != nil || b.Network != "b/bank" {
 		t.Errorf("%+v (%v)", b, err)
 	}
-	if _, err := m.FindBackup(t.Context(), "", "none"); !errors.Is(err, model.ErrNotFound) {
+	if _, err := m.Find(t.Context(), "", "none"); !errors.Is(err, model.ErrNotFound) {
 		t.Error(err)
 	}
-	if _, err := m.FindBackup(t.Context(), "", "same"); err == nil || !strings.Contains(err.Error(), "one of b/bank") {
+	if _, err := m.Find(t.Context(), "", "same"); err == nil || !strings.Contains(err.Error(), "one of b/bank") {
 		t.Errorf("two backups with the name: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package provision
+package driver
 
 import (
 	"bytes"
@@ -9,28 +9,28 @@ import (
 	"unicode"
 )
 
-// LogTailMax is the size of the part at the end of a log that LastWords needs, in bytes.
+// LogTailMax is the size of the part at the end of a log that ParseLogTail needs, in bytes.
 const LogTailMax = 16 << 10
 
-// LastWords returns two lines of the end of a node's log: the last one with a fatal error or a
+// ParseLogTail returns two lines of the end of a node's log: the last one with a fatal error or a
 // panic, if there is one, and the last one.
-func LastWords(tail []byte) (fatal, last string) {
+func ParseLogTail(tail []byte) (fatal, last string) {
 	lines := strings.Split(string(bytes.ToValidUTF8(bytes.TrimSpace(tail), nil)), "\n")
-	last = shortLine(lines[len(lines)-1])
+	last = ShortLine(lines[len(lines)-1])
 	for _, line := range slices.Backward(lines) {
 		if _, after, ok := strings.Cut(line, "[fatal]"); ok {
-			return shortLine(after), last
+			return ShortLine(after), last
 		}
 		// Lines of Go's runtime.
 		if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") {
-			return shortLine(line), last
+			return ShortLine(line), last
 		}
 	}
 	return "", last
 }
 
-// LastLines describes the end of the log of a running node, for users.
-func LastLines(tail []byte) string {
+// DescribeLogTail describes the end of the log of a running node, for users.
+func DescribeLogTail(tail []byte) string {
 	const count = 3
 	if tail = bytes.TrimSpace(tail); len(tail) == 0 {
 		return "its log is empty"
@@ -38,12 +38,13 @@ func LastLines(tail []byte) string {
 	lines := strings.Split(string(tail), "\n")
 	lines = lines[max(len(lines)-count, 0):]
 	for i, line := range lines {
-		lines[i] = shortLine(line)
+		lines[i] = ShortLine(line)
 	}
 	return "its log ends with: " + strings.Join(lines, " / ")
 }
 
-func shortLine(line string) string {
+// ShortLine makes a line of a log, or an error, short and safe to show in a terminal.
+func ShortLine(line string) string {
 	const most = 300 // bytes
 	if _, after, ok := strings.Cut(line, " | "); ok {
 		line = after
@@ -60,7 +61,7 @@ func shortLine(line string) string {
 const SignalBase = 128
 
 // DescribeExit returns why a process ended, for Node.Why and Node.Said. code is its exit code in the
-// form of a shell's $?, fatal and last are the results of LastWords.
+// form of a shell's $?, fatal and last are the results of ParseLogTail.
 func DescribeExit(code int, fatal, last string) (why, said string) {
 	switch {
 	case code > SignalBase:

@@ -1,6 +1,8 @@
-package provision
+package driver
 
-import "testing"
+import (
+	"testing"
+)
 
 // The cause of an end comes from the log of any driver, also if an application has written into it.
 func TestDescribeExit(t *testing.T) {
@@ -17,7 +19,7 @@ func TestDescribeExit(t *testing.T) {
 		{1, "\xff\x1b[2Jred", "exit code 1", "[2Jred"},
 		{1, "", "exit code 1", ""},
 	} {
-		fatal, last := LastWords([]byte(c.log))
+		fatal, last := ParseLogTail([]byte(c.log))
 		why, said := DescribeExit(c.code, fatal, last)
 		if why != c.why || said != c.said {
 			t.Errorf("%d %q: %q, said %q", c.code, c.log, why, said)

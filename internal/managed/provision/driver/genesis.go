@@ -1,6 +1,24 @@
-package provision
+package driver
 
-import "fmt"
+import (
+	"encoding/json"
+	"fmt"
+)
+
+// Genesis has the initial constitution and members of a new service.
+type Genesis struct {
+	Constitution string
+	Members      []GenesisMember
+	Threshold    int // of recovery shares
+	// Issuer names the service in its COSE receipts. SCITT requires one.
+	Issuer string
+}
+
+// GenesisMember is an initial member of a service.
+type GenesisMember struct {
+	Certificate, EncryptionKey string // PEM; a member without an encryption key gets no recovery share
+	Data                       json.RawMessage
+}
 
 // receiptSubject is the subject of a network's COSE receipts, as in CCF's samples.
 const receiptSubject = "ledger.signature"

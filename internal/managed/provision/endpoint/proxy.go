@@ -1,4 +1,4 @@
-package provision
+package endpoint
 
 import (
 	"context"
@@ -30,71 +30,41 @@ const (
 	// a node, a connection without traffic for settledAfter counts as between requests.
 	leaveMax     = 2 * time.Second
 	settledAfter = 2 * time.Millisecond
+	// checkTimeout bounds the check of the certificate that an endpoint serves, refusalTimeout the check
+	// whether a node still listens.
+	checkTimeout   = 2 * time.Second
+	refusalTimeout = 200 * time.Millisecond
 	// routePoll is the time between two attempts to find an available node.
 	routePoll = 20 * time.Millisecond
 )
 
-// Endpoints gives each network its permanent address for clients.
-type Endpoints interface {
-	// Open returns the endpoint of a network. before is the host:port that clients know, "" if the
-	// network had no endpoint yet; the endpoint keeps it. The endpoint calls lost if a node refuses a
-	// connection. It works until Close is called or ctx ends.
-	Open(ctx context.Context, network, before string, lost func()) (Endpoint, error)
-	// OpenReaders is Open for a second address, which leads to the network's readers. It spreads
-	// connections over all nodes of its routes.
-	OpenReaders(ctx context.Context, network, before string, lost func()) (Router, error)
-}
-
-// Endpoint is the permanent address of a network. It leads to a node, if possible to the primary.
-type Endpoint interface {
-	Router
-	// Serves reports whether the endpoint leads to a node of the service with this certificate. now
-	// is the time for the check of certificates.
-	Serves(ctx context.Context, certificate string, now time.Time) bool
-}
-
-// Router is an address that leads to some nodes of a network.
-type Router interface {
-	// Address returns the host:port for clients. If it changes, the earlier one also works.
-	Address() string
-	// Route sets the nodes for new connections by their addresses, the preferred one first.
-	Route(addresses ...string)
-	// Leave prepares for the end of a node that is no longer in the routes. A node that drains ends its
-	// connections itself, each with an answer that says so. For other nodes, Leave ends them if it can.
-	Leave(ctx context.Context, address string, drains bool)
-	// Drop ends the connections to a node that does not answer, so that clients do not wait for it.
-	Drop(address string)
-	// Close closes the endpoint and all connections.
-	Close()
-}
-
-// proxies implements Endpoints with a TCP proxy in this process for each network.
-type proxies struct {
-	bind, host string // of all endpoints
-	from, to   int    // range of ports: from ≤ port < to
+// Proxies implements Provider with a TCP proxy in this process for each network.
+type Proxies struct {
+	Bind, Host string // of all endpoints
+	From, To   int    // range of ports: From ≤ port < To
 	next       atomic.Int64
 }
 
-// Open implements Endpoints.
-func (p *proxies) Open(ctx context.Context, _, before string, lost func()) (Endpoint, error) {
+// Open implements Provider.
+func (p *Proxies) Open(ctx context.Context, _, before string, lost func()) (Endpoint, error) {
 	return p.open(ctx, before, false, lost)
 }
 
-// OpenReaders implements Endpoints.
-func (p *proxies) OpenReaders(ctx context.Context, _, before string, lost func()) (Router, error) {
+// OpenReaders implements Provider.
+func (p *Proxies) OpenReaders(ctx context.Context, _, before string, lost func()) (Router, error) {
 	return p.open(ctx, before, true, lost)
 }
 
-func (p *proxies) open(ctx context.Context, before string, spreads bool, lost func()) (Endpoint, error) {
+func (p *Proxies) open(ctx context.Context, before string, spreads bool, lost func()) (Endpoint, error) {
 	_, port, err := net.SplitHostPort(before)
 	if err != nil {
-		free, err := freePort(ctx, p.bind, p.from, p.to, int(p.next.Add(1)))
+		free, err := freePort(ctx, p.Bind, p.From, p.To, int(p.next.Add(1)))
 		if err != nil {
 			return nil, err
 		}
 		port = strconv.Itoa(free)
 	}
-	e, err := openEndpoint(ctx, net.JoinHostPort(p.bind, port), p.host, lost)
+	e, err := openProxy(ctx, net.JoinHostPort(p.Bind, port), p.Host, lost)
 	if err != nil {
 		return nil, fmt.Errorf("network address in use by another program: %s: %w", before, err)
 	}
@@ -106,8 +76,8 @@ func (p *proxies) open(ctx context.Context, before string, spreads bool, lost fu
 // connection.
 type routes struct{ addresses []string }
 
-// endpoint is a TCP proxy. It cannot read the connections, because TLS ends in the node.
-type endpoint struct {
+// proxy is a TCP proxy. It cannot read the connections, because TLS ends in the node.
+type proxy struct {
 	listener net.Listener
 	address  string // host:port for clients
 	routes   atomic.Pointer[routes]
@@ -119,12 +89,12 @@ type endpoint struct {
 	done     chan struct{}
 
 	mu   sync.Mutex
-	open map[*passed]struct{} // guarded by mu
+	open map[*connection]struct{} // guarded by mu
 }
 
-// openEndpoint listens on bind and forwards connections until close. told is the host name for
+// openProxy listens on bind and forwards connections until close. told is the host name for
 // clients.
-func openEndpoint(ctx context.Context, bind, told string, lost func()) (*endpoint, error) {
+func openProxy(ctx context.Context, bind, told string, lost func()) (*proxy, error) {
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", bind)
 	if err != nil {
 		return nil, fmt.Errorf("listen for a network's clients: %w", err)
@@ -134,31 +104,31 @@ func openEndpoint(ctx context.Context, bind, told string, lost func()) (*endpoin
 		return nil, errors.Join(err, l.Close())
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	e := &endpoint{listener: l, address: net.JoinHostPort(told, port), lost: lost, cancel: cancel, done: make(chan struct{}), open: map[*passed]struct{}{}}
+	e := &proxy{listener: l, address: net.JoinHostPort(told, port), lost: lost, cancel: cancel, done: make(chan struct{}), open: map[*connection]struct{}{}}
 	e.routes.Store(&routes{})
-	// Goroutine: accepts connections until endpoint.close, or until the context ends.
+	// Goroutine: accepts connections until Close, or until the context ends.
 	go e.serve(ctx)
 	return e, nil
 }
 
 // Address implements Endpoint.
-func (e *endpoint) Address() string { return e.address }
+func (e *proxy) Address() string { return e.address }
 
 // Close implements Endpoint. It returns when all connections have ended.
-func (e *endpoint) Close() {
+func (e *proxy) Close() {
 	e.cancel()
 	<-e.done
 }
 
 // Route implements Endpoint. The first node that accepts a connection gets it.
-func (e *endpoint) Route(addresses ...string) {
+func (e *proxy) Route(addresses ...string) {
 	if !slices.Equal(e.routes.Load().addresses, addresses) {
 		e.routes.Store(&routes{addresses})
 	}
 }
 
 // serve accepts connections. It waits for their goroutines before it returns.
-func (e *endpoint) serve(ctx context.Context) {
+func (e *proxy) serve(ctx context.Context) {
 	defer close(e.done)
 	var open sync.WaitGroup
 	defer open.Wait()
@@ -190,8 +160,8 @@ func (e *endpoint) serve(ctx context.Context) {
 	}
 }
 
-// passed is a connection that the endpoint forwards.
-type passed struct {
+// connection is a connection that the endpoint forwards.
+type connection struct {
 	from, to net.Conn
 	address  string // of the node
 	// quiet is the time of the last traffic, in nanoseconds. It is negative if the traffic went to
@@ -199,21 +169,21 @@ type passed struct {
 	quiet atomic.Int64
 }
 
-func (p *passed) close() {
+func (p *connection) close() {
 	_ = p.from.Close()
 	_ = p.to.Close()
 }
 
 // settled reports whether the node has answered all requests. It judges by the times of the
 // traffic, because the content is encrypted.
-func (p *passed) settled(now time.Time) bool {
+func (p *connection) settled(now time.Time) bool {
 	at := p.quiet.Load()
 	return at >= 0 && now.UnixNano()-at >= int64(settledAfter) && !unread(p.from)
 }
 
 // justAnswered reports whether the pause of a connection has only begun. That is the best time to
 // close it: later, the client's next request could cross the close, and get no answer.
-func (p *passed) justAnswered(now time.Time) bool {
+func (p *connection) justAnswered(now time.Time) bool {
 	return now.UnixNano()-p.quiet.Load() < int64(settledAfter+settledAfter/2)
 }
 
@@ -235,13 +205,13 @@ func unread(conn net.Conn) (is bool) {
 }
 
 // forward connects a client to a node, and copies data until both directions have ended.
-func (e *endpoint) forward(ctx context.Context, from net.Conn) {
+func (e *proxy) forward(ctx context.Context, from net.Conn) {
 	defer from.Close()
 	to, address, err := e.dial(ctx)
 	if err != nil {
 		return
 	}
-	p := &passed{from: from, to: to, address: address}
+	p := &connection{from: from, to: to, address: address}
 	defer p.close()
 	stop := context.AfterFunc(ctx, p.close)
 	defer stop()
@@ -264,7 +234,7 @@ var buffers = sync.Pool{New: func() any { return new([32 << 10]byte) }}
 
 // copyHalf copies one direction until its end, and then closes it for the receiver. An error ends
 // both directions. sign is the sign of the times in quiet.
-func (p *passed) copyHalf(to, from net.Conn, sign int64) {
+func (p *connection) copyHalf(to, from net.Conn, sign int64) {
 	buffer := buffers.Get().(*[32 << 10]byte) //nolint:forcetypeassert // the pool has no others
 	defer buffers.Put(buffer)
 	for {
@@ -289,7 +259,7 @@ func (p *passed) copyHalf(to, from net.Conn, sign int64) {
 
 // Leave implements Endpoint. Nodes of releases 0.1.0 and 0.2.0 do not drain, so it has to guess when
 // their connections are between requests. It returns when all are closed, or after leaveMax.
-func (e *endpoint) Leave(ctx context.Context, address string, drains bool) {
+func (e *proxy) Leave(ctx context.Context, address string, drains bool) {
 	if drains {
 		return
 	}
@@ -321,8 +291,8 @@ func (e *endpoint) Leave(ctx context.Context, address string, drains bool) {
 
 // Drop implements Endpoint. It spares a node that refuses new connections: this node does not hang, but
 // stops, and still answers its clients.
-func (e *endpoint) Drop(address string) {
-	var open []*passed
+func (e *proxy) Drop(address string) {
+	var open []*connection
 	e.mu.Lock()
 	for p := range e.open {
 		if p.address == address {
@@ -340,7 +310,7 @@ func (e *endpoint) Drop(address string) {
 
 // refuses reports whether nothing listens at an address.
 func refuses(address string) bool {
-	conn, err := (&net.Dialer{Timeout: muteTimeout}).DialContext(context.Background(), "tcp", address)
+	conn, err := (&net.Dialer{Timeout: refusalTimeout}).DialContext(context.Background(), "tcp", address)
 	if err == nil {
 		_ = conn.Close()
 	}
@@ -349,7 +319,7 @@ func refuses(address string) bool {
 
 // dial connects to the first node of the routes that accepts a connection. It retries for
 // routeWait.
-func (e *endpoint) dial(ctx context.Context) (conn net.Conn, address string, err error) {
+func (e *proxy) dial(ctx context.Context) (conn net.Conn, address string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, routeWait)
 	defer cancel()
 	dialer := &net.Dialer{Timeout: dialTimeout}
@@ -372,7 +342,7 @@ func (e *endpoint) dial(ctx context.Context) (conn net.Conn, address string, err
 }
 
 // candidates returns the addresses to try for a new connection, in order.
-func (e *endpoint) candidates() []string {
+func (e *proxy) candidates() []string {
 	all := e.routes.Load().addresses
 	if !e.spreads.Load() || len(all) < 2 {
 		return all
@@ -382,7 +352,7 @@ func (e *endpoint) candidates() []string {
 }
 
 // Serves implements Endpoint.
-func (e *endpoint) Serves(ctx context.Context, certificate string, now time.Time) bool {
+func (e *proxy) Serves(ctx context.Context, certificate string, now time.Time) bool {
 	service, err := identity.ParseCertPEM([]byte(certificate))
 	if err != nil {
 		return false
@@ -391,7 +361,7 @@ func (e *endpoint) Serves(ctx context.Context, certificate string, now time.Time
 	if err != nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	config := transport.Pinned(service)
 	config.ServerName, config.Time = host, func() time.Time { return now }

@@ -1,15 +1,15 @@
-package provision
+package endpoint
 
 import (
-	"context"
-	"errors"
 	"io"
 	"net"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
-	"synod/internal/crypto/identity"
+	"synod/internal/managed/provision/provisiontest"
 )
 
 // echo is a node that says its name and then repeats what it hears.
@@ -37,7 +37,7 @@ func echo(t *testing.T, name string) net.Listener {
 	return l
 }
 
-func ask(t *testing.T, e *endpoint, text string) string {
+func ask(t *testing.T, e *proxy, text string) string {
 	t.Helper()
 	c, err := net.Dial("tcp", e.listener.Addr().String())
 	if err != nil {
@@ -65,7 +65,7 @@ func ask(t *testing.T, e *endpoint, text string) string {
 func TestEndpoint(t *testing.T) {
 	t.Parallel()
 	lost := make(chan struct{}, 100)
-	e, err := openEndpoint(t.Context(), "127.0.0.1:0", "net.example", func() {
+	e, err := openProxy(t.Context(), "127.0.0.1:0", "net.example", func() {
 		select {
 		case lost <- struct{}{}:
 		default:
@@ -130,48 +130,8 @@ func TestFreePort(t *testing.T) {
 	}
 }
 
-// Clients are led away from a node before it is removed: the others take no writes from it
-// any more then, and it would have to refuse them.
-func TestClientsLeaveBeforeTheirNodeDoes(t *testing.T) {
-	t.Parallel()
-	w := newWorker(newManaged(t, nil).manager, testID)
-	e, err := openEndpoint(t.Context(), "127.0.0.1:0", "net.example", func() {})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Close()
-	w.endpoint = e
-	o := scene("0 Pvt", "1 vt")
-	for i, name := range []string{"primary ", "backup "} {
-		o.Nodes[i].Address = echo(t, name).Addr().String()
-	}
-	member, err := identity.NewMember("m", "", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	o.Service.Certificate, w.seen = member.CertPEM, &o
-	w.routeEndpoint()
-	if got := ask(t, e, "before"); got != "primary before" {
-		t.Errorf("%q", got)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel() // so that nobody is asked to remove it
-	if err := w.takeStep(ctx, Step{Kind: StepRetire, NodeID: "id0"}); !errors.Is(err, context.Canceled) {
-		t.Error(err)
-	}
-	if got := ask(t, e, "after"); got != "backup after" {
-		t.Errorf("%q", got)
-	}
-	// The others are followed as soon as it is Retired, also while it still leads.
-	o.Nodes[0].Status = "Retired"
-	w.routeEndpoint()
-	if got := ask(t, e, "later"); got != "backup later" {
-		t.Errorf("%q", got)
-	}
-}
-
 // greeted connects to an endpoint whose node is an echo with the name "node ".
-func greeted(t *testing.T, e *endpoint) net.Conn {
+func greeted(t *testing.T, e *proxy) net.Conn {
 	t.Helper()
 	c, err := net.Dial("tcp", e.listener.Addr().String())
 	if err != nil {
@@ -200,16 +160,16 @@ func TestEndpointClosesOnlyWhatTheNodeWillNot(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			e, err := openEndpoint(t.Context(), "127.0.0.1:0", "net.example", func() {})
+			e, err := openProxy(t.Context(), "127.0.0.1:0", "net.example", func() {})
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer e.Close()
-			node, o := echo(t, "node "), scene("0 Pvt", "1 vt")
+			node, o := echo(t, "node "), provisiontest.Scene("0 Pvt", "1 vt")
 			o.Nodes[0].Address, o.Nodes[0].Drains = node.Addr().String(), test.drains
 			o.Nodes[1].Address = echo(t, "other").Addr().String()
-			w := &worker{endpoint: e, seen: &o, watcher: newWatcher("net")}
-			w.routeEndpoint()
+			r := &Routing{voters: e}
+			r.route(&o)
 			c := greeted(t, e)
 			if test.refuses {
 				if err := node.Close(); err != nil {
@@ -219,7 +179,7 @@ func TestEndpointClosesOnlyWhatTheNodeWillNot(t *testing.T) {
 			if test.drop {
 				e.Drop(node.Addr().String())
 			} else {
-				w.moveClientsAway(t.Context(), "id0")
+				r.MoveClientsAway(t.Context(), &o, "id0")
 			}
 			if _, err = c.Write([]byte("x")); err == nil {
 				_, err = c.Read(make([]byte, 1))
@@ -228,25 +188,6 @@ func TestEndpointClosesOnlyWhatTheNodeWillNot(t *testing.T) {
 				t.Errorf("the connection is open: got %t (%v), want %t", open, err, test.open)
 			}
 		})
-	}
-}
-
-func TestReadersEndpointOutlastsItsLastReader(t *testing.T) {
-	t.Parallel()
-	e, err := openEndpoint(t.Context(), "127.0.0.1:0", "net.example", func() {})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Close()
-	o := scene("0 Pvt", "1 r")
-	o.Nodes[1].Reader = true
-	w := &worker{readers: e, seen: &o, watcher: newWatcher("net")}
-	for _, runs := range []bool{true, false} {
-		o.Nodes[1].Alive = runs
-		w.observeReaders(t.Context())
-		if open := w.readers != nil; open != runs {
-			t.Errorf("the retired reader runs: %t; the endpoint is open: got %t, want %t", runs, open, runs)
-		}
 	}
 }
 
@@ -269,7 +210,7 @@ func TestUnreadRequestIsNotQuiet(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer from.Close()
-	p := &passed{from: from}
+	p := &connection{from: from}
 	p.quiet.Store(time.Now().Add(-time.Hour).UnixNano())
 	if !p.settled(time.Now()) {
 		t.Error("it is quiet")
@@ -285,5 +226,24 @@ func TestUnreadRequestIsNotQuiet(t *testing.T) {
 	text := make([]byte, len("a request"))
 	if _, err := io.ReadFull(from, text); err != nil || string(text) != "a request" {
 		t.Errorf("%q, %v", text, err)
+	}
+}
+
+func TestEndpointSpreads(t *testing.T) {
+	t.Parallel()
+	e := &proxy{}
+	e.routes.Store(&routes{[]string{"a", "b", "c"}})
+	orders := func() (all []string) {
+		for range 3 {
+			all = append(all, strings.Join(e.candidates(), ""))
+		}
+		return all
+	}
+	if got := orders(); !slices.Equal(got, []string{"abc", "abc", "abc"}) {
+		t.Errorf("the network's endpoint tries %v", got)
+	}
+	e.spreads.Store(true)
+	if got := orders(); !slices.Equal(got, []string{"bca", "cab", "abc"}) {
+		t.Errorf("the readers' endpoint tries %v", got)
 	}
 }

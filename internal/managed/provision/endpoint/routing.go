@@ -1,85 +1,194 @@
-package provision
+package endpoint
 
 import (
 	"context"
-	"maps"
 	"slices"
+	"strings"
+
+	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/store/tables"
 )
 
-// applyReaders records which readers serve. from is the answer of the node that describes the
-// network. A reader also counts as silent if it answers this server, but has lost the primary.
-func (o *Observed) applyReaders(from consensus, primary bool, answers map[int]consensus) {
-	if from.Details.Readers != nil {
-		o.Service.Readers = slices.AppendSeq([]string{}, maps.Keys(from.Details.Readers))
-	}
-	for i := range o.Nodes {
-		n := &o.Nodes[i]
-		own, answered := answers[n.Ordinal]
-		if !n.Reader || !answered || !slices.Contains(o.Service.Readers, n.NodeID) {
-			continue
-		}
-		n.Serves = own.Details.Primary != ""
-		n.Silent = !n.Serves && primary && from.Details.Acks[n.NodeID].LastReceived > silentAfter.Milliseconds()
-	}
+// missedMax is the number of consecutive requests without a response after which clients' connections to
+// a node are closed.
+const missedMax = 3
+
+// Routing keeps the endpoints of one network open, and leads them to the nodes that serve. Only one
+// goroutine uses it.
+type Routing struct {
+	Provider Provider
+	// Name is the name of the network for Provider. The endpoints close when Lifetime ends. They call
+	// Lost if a node refuses a connection.
+	Name     string
+	Lifetime context.Context
+	Lost     func()
+	// Network has the addresses of the endpoints in its status. Routing changes them, and calls
+	// StoreStatus when an endpoint has opened.
+	Network     *model.Network
+	StoreStatus func(context.Context) error
+
+	voters    Endpoint // nil if it is not open
+	readers   Router   // leads to the read replicas; nil if it is not open
+	routes    []string // the addresses that voters forwards to
+	serving   string   // the certificate that voters was seen to serve
+	openError string   // why voters is not open
 }
 
-// readerAddresses returns the addresses of the readers that should get clients.
-func (o *Observed) readerAddresses() (addresses []string) {
+// Update updates the routes, and checks that the endpoint serves the certificate that clients get from
+// the identity service. It adds the state of the endpoints to o.
+func (r *Routing) Update(ctx context.Context, o *plan.Observed) {
+	if r.Network.Desired.RunningState == model.RunningPaused && !o.AnyAlive() {
+		r.Close()
+	}
+	if r.voters == nil && o.Service.Known && r.Network.Status.AppURI != "" {
+		_ = r.Open(ctx, o) // a later step retries and reports the error
+	}
+	o.EndpointError = r.openError
+	if r.voters == nil || !o.Service.Known {
+		return
+	}
+	r.route(o)
+	r.Network.Status.AppURI = "https://" + r.voters.Address() // it may have got a load balancer
+	if r.serving != o.Service.Certificate && o.Service.Primary != "" && r.voters.Serves(ctx, o.Service.Certificate, o.Now) {
+		r.serving = o.Service.Certificate
+	}
+	r.updateReaders(ctx, o)
+	o.EndpointOpen = true
+	o.EndpointServes = r.serving == o.Service.Certificate
+}
+
+// Open opens the network's endpoint at its earlier address, or at a new one if it had none.
+func (r *Routing) Open(ctx context.Context, o *plan.Observed) error {
+	if r.voters != nil {
+		r.route(o)
+		return nil
+	}
+	status := &r.Network.Status
+	e, err := r.Provider.Open(r.Lifetime, r.Name, trimScheme(status.AppURI), r.Lost)
+	if err != nil {
+		if status.MadeAt.IsZero() {
+			status.AppURI = "" // clients do not know the address yet, so the next attempt may use another
+		}
+		r.openError = err.Error()
+		return err
+	}
+	r.voters, r.openError = e, ""
+	// Store the address now: from here on, clients may use it.
+	status.AppURI = "https://" + e.Address()
+	r.route(o)
+	return r.StoreStatus(ctx)
+}
+
+// route leads the open endpoint to the primary, and then to the other voters.
+func (r *Routing) route(o *plan.Observed) {
+	var addresses []string
 	for _, n := range o.Nodes {
-		if n.Serves && n.Status == "Trusted" && !n.DiskFull {
+		if n.NodeID == o.Service.Primary && n.Alive && n.Status != tables.NodeRetired {
 			addresses = append(addresses, n.Address)
 		}
 	}
-	return addresses
+	for _, n := range o.Nodes {
+		if n.Missed >= missedMax {
+			r.voters.Drop(n.Address)
+		}
+		if n.Alive && !n.Silent && n.Status == tables.NodeTrusted && slices.Contains(o.Service.Voters, n.NodeID) && !slices.Contains(addresses, n.Address) {
+			addresses = append(addresses, n.Address)
+		}
+	}
+	if len(addresses) == 0 {
+		addresses = append(addresses, o.PrimaryAddress())
+	}
+	r.setRoutes(without(addresses, ""))
 }
 
-// observeReaders updates the routes of the readers' endpoint. It closes the endpoint when the last
-// reader has left. A retired reader answers its clients until it stops.
-func (w *worker) observeReaders(ctx context.Context) {
-	o := w.seen
-	stays := func(n NodeView) bool { return n.Reader && (n.Status == "Trusted" || n.Status == "Retired" && n.Alive) }
-	if w.net.Desired.Readers == 0 && !slices.ContainsFunc(o.Nodes, stays) {
-		w.closeReaders()
-		w.net.Status.ReadersURI = ""
+func (r *Routing) setRoutes(addresses []string) {
+	if !slices.Equal(r.routes, addresses) {
+		r.routes = addresses
+		r.voters.Route(addresses...)
 	}
-	if w.readers == nil && w.net.Status.ReadersURI != "" {
-		_ = w.openReaders(ctx) // a later step retries and reports the error
+}
+
+// updateReaders updates the routes of the read replicas' endpoint. It closes the endpoint when the last
+// of them has left. A retired read replica responds to its clients until it stops.
+func (r *Routing) updateReaders(ctx context.Context, o *plan.Observed) {
+	stays := func(n plan.NodeView) bool {
+		return n.Reader && (n.Status == tables.NodeTrusted || n.Status == tables.NodeRetired && n.Alive)
 	}
-	if o.ReadersOpen = w.readers != nil; !o.ReadersOpen {
+	if r.Network.Desired.Readers == 0 && !slices.ContainsFunc(o.Nodes, stays) {
+		r.closeReaders()
+		r.Network.Status.ReadersURI = ""
+	}
+	if r.Network.Status.ReadersURI != "" {
+		_ = r.OpenReaders(ctx) // a later step retries and reports the error
+	}
+	if o.ReadersOpen = r.readers != nil; !o.ReadersOpen {
 		return
 	}
-	w.readers.Route(o.readerAddresses()...)
+	r.readers.Route(o.ReaderAddresses()...)
 	for _, n := range o.Nodes {
-		if n.Reader && w.watcher.mute[n.Ordinal] >= mutesMax {
-			w.readers.Drop(n.Address)
+		if n.Reader && n.Missed >= missedMax {
+			r.readers.Drop(n.Address)
 		}
 	}
 }
 
-// openReaders opens the readers' endpoint at its earlier address, or at a new one if it had none.
-func (w *worker) openReaders(ctx context.Context) error {
-	if w.readers != nil {
+// OpenReaders opens the read replicas' endpoint at its earlier address, or at a new one if it had none.
+func (r *Routing) OpenReaders(ctx context.Context) error {
+	if r.readers != nil {
 		return nil
 	}
-	e, err := w.m.o.Endpoints.OpenReaders(w.m.running, w.name, trimScheme(w.net.Status.ReadersURI), w.wake)
+	e, err := r.Provider.OpenReaders(r.Lifetime, r.Name, trimScheme(r.Network.Status.ReadersURI), r.Lost)
 	if err != nil {
 		return err
 	}
-	w.readers, w.net.Status.ReadersURI = e, "https://"+e.Address()
-	return w.m.o.Store.PutStatus(ctx, w.id, w.net.Status)
+	r.readers, r.Network.Status.ReadersURI = e, "https://"+e.Address()
+	return r.StoreStatus(ctx)
 }
 
-// leaveReader moves the clients of a reader to the other readers.
-func (w *worker) leaveReader(ctx context.Context, n NodeView) {
-	if w.readers != nil {
-		w.readers.Route(slices.DeleteFunc(w.seen.readerAddresses(), func(a string) bool { return a == n.Address })...)
-		w.readers.Leave(ctx, n.Address, n.Drains)
+// MoveClientsAway leads new connections to other nodes before a node is removed. After its removal,
+// the node can no longer commit or forward writes, and its clients connect again.
+func (r *Routing) MoveClientsAway(ctx context.Context, o *plan.Observed, id string) {
+	i := slices.IndexFunc(o.Nodes, func(n plan.NodeView) bool { return n.NodeID == id && n.Alive && !n.Silent && n.Address != "" })
+	if r.voters == nil || i < 0 {
+		return
+	}
+	n := o.Nodes[i]
+	switch others := without(r.routes, n.Address); {
+	case n.Reader && r.readers != nil:
+		r.readers.Route(without(o.ReaderAddresses(), n.Address)...)
+		r.readers.Leave(ctx, n.Address, n.Drains)
+	case !n.Reader && len(others) > 0:
+		r.setRoutes(others)
+		r.Leave(ctx, n)
 	}
 }
 
-func (w *worker) closeReaders() {
-	if w.readers != nil {
-		w.readers.Close()
-		w.readers = nil
+// Leave prepares the network's endpoint for the end of a node; see Router.Leave.
+func (r *Routing) Leave(ctx context.Context, n plan.NodeView) {
+	if r.voters != nil {
+		r.voters.Leave(ctx, n.Address, n.Drains)
 	}
 }
+
+// Close closes both endpoints. They can be opened again.
+func (r *Routing) Close() {
+	r.closeReaders()
+	if r.voters != nil {
+		r.voters.Close()
+		r.voters, r.routes, r.serving = nil, nil, ""
+	}
+}
+
+func (r *Routing) closeReaders() {
+	if r.readers != nil {
+		r.readers.Close()
+		r.readers = nil
+	}
+}
+
+func without(addresses []string, address string) []string {
+	return slices.DeleteFunc(slices.Clone(addresses), func(a string) bool { return a == address })
+}
+
+func trimScheme(uri string) string { return strings.TrimPrefix(uri, "https://") }

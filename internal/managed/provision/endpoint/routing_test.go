@@ -1,4 +1,4 @@
-package provision
+package endpoint
 
 import (
 	"context"
@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/provisiontest"
 )
 
 // movedEndpoint has another address than the one that the status has.
@@ -17,11 +20,29 @@ func (movedEndpoint) Serves(context.Context, string, time.Time) bool { return tr
 
 // Clients see the new address of an endpoint, for example that of a load balancer.
 func TestEndpointMoves(t *testing.T) {
-	w := newWorker(&Manager{o: Options{Key: keyByName}}, model.NetworkID{Name: "net1"})
-	w.endpoint, w.net.Status.AppURI = movedEndpoint{}, "https://net1.group.svc:443"
-	w.seen = &Observed{Service: Service{Known: true, Primary: "1", Certificate: "c"}, Nodes: []NodeView{{Node: Node{NodeID: "1", Alive: true, Address: "10.0.0.1:8000"}}}}
-	w.observeEndpoint(t.Context())
-	if w.net.Status.AppURI != "https://203.0.113.1:443" || !w.seen.EndpointServes {
-		t.Errorf("%s, serves: %v", w.net.Status.AppURI, w.seen.EndpointServes)
+	r := &Routing{voters: movedEndpoint{}, Network: &model.Network{Status: model.Status{AppURI: "https://net1.group.svc:443"}}}
+	o := &plan.Observed{Service: plan.Service{Known: true, Primary: "1", Certificate: "c"}, Nodes: []plan.NodeView{{Node: driver.Node{NodeID: "1", Alive: true, Address: "10.0.0.1:8000"}}}}
+	r.Update(t.Context(), o)
+	if r.Network.Status.AppURI != "https://203.0.113.1:443" || !o.EndpointServes {
+		t.Errorf("%s, serves: %v", r.Network.Status.AppURI, o.EndpointServes)
+	}
+}
+
+func TestReadersEndpointOutlastsItsLastReader(t *testing.T) {
+	t.Parallel()
+	e, err := openProxy(t.Context(), "127.0.0.1:0", "net.example", func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	o := provisiontest.Scene("0 Pvt", "1 r")
+	o.Nodes[1].Reader = true
+	r := &Routing{readers: e, Network: &model.Network{}}
+	for _, runs := range []bool{true, false} {
+		o.Nodes[1].Alive = runs
+		r.updateReaders(t.Context(), &o)
+		if open := r.readers != nil; open != runs {
+			t.Errorf("the retired reader runs: %t; the endpoint is open: got %t, want %t", runs, open, runs)
+		}
 	}
 }

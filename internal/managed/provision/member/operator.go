@@ -1,12 +1,12 @@
-package provision
+package member
 
 import (
-	"context"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,6 +17,7 @@ import (
 	"synod/internal/base/redact"
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
+	"synod/internal/managed/provision/driver"
 	"synod/internal/store/wholefile"
 )
 
@@ -38,9 +39,9 @@ type Operator struct {
 	pollingErr error
 }
 
-// OperatorOptions select the operator's key.
-type OperatorOptions struct {
-	// Dir has the files cert.pem, key.pem, enc_key.pem and enc_pubk.pem. LoadOperator creates
+// Options select the operator's key.
+type Options struct {
+	// Dir has the files cert.pem, key.pem, enc_key.pem and enc_pubk.pem. Load creates
 	// missing files. With Command or HandOff, key.pem is not used, and cert.pem must exist.
 	Dir string
 	// Command is a program that signs digests, with its arguments.
@@ -49,9 +50,9 @@ type OperatorOptions struct {
 	HandOff string
 }
 
-// LoadOperator reads the operator's certificate and keys. It returns an error if other users can
+// Load reads the operator's certificate and keys. It returns an error if other users can
 // read key.pem.
-func LoadOperator(o OperatorOptions, now func() time.Time) (*Operator, error) {
+func Load(o Options, now func() time.Time) (*Operator, error) {
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("directory of the operator: %w", err)
 	}
@@ -120,12 +121,23 @@ func pollingOf(signer client.Signer, certPEM []byte, now time.Time) ([]client.Op
 // and metrics. It has no rights.
 func (op *Operator) Polling() []client.Option { return slices.Clip(op.polling) }
 
-// dial returns a client that watches the service with a certificate. It accepts expired certificates,
+// Dial returns a client that watches the service with a certificate. It accepts expired certificates,
 // because the server must still be able to renew them.
-func dial(address, certificate string, polling []client.Option, more ...client.Option) (*client.Client, error) {
+func (op *Operator) Dial(address, certificate string, more ...client.Option) (*client.Client, error) {
 	own := []client.Option{client.WithServiceCertificate([]byte(certificate)), client.WithExpiredCertificates(), client.WithoutProxy()}
-	return client.Dial("https://"+address, slices.Concat(own, polling, more)...)
+	return client.Dial("https://"+address, slices.Concat(own, op.polling, more)...)
 }
+
+// WarnUnlessPolling logs a warning if the certificate for Polling could not be made.
+func (op *Operator) WarnUnlessPolling(log *slog.Logger) {
+	if op.pollingErr != nil {
+		log.Warn("the nodes' logs and metrics will show this server's own reads until its next start", "err", op.pollingErr.Error())
+	}
+}
+
+// TLS returns the certificate with which the operator member authenticates to nodes by mTLS. It is nil if
+// people sign by hand-off.
+func (op *Operator) TLS() *tls.Certificate { return op.tls }
 
 // makeOperator creates missing files. It writes the certificate last: without a certificate, the
 // next start creates a new key too.
@@ -173,122 +185,16 @@ func readPrivate(name string) ([]byte, error) {
 // ID returns the operator's member ID.
 func (op *Operator) ID() synod.MemberID { return op.signer.ID() }
 
-// genesisMember returns the operator as an initial member. It gets a recovery share only if no
+// GenesisMember returns the operator as an initial member. It gets a recovery share only if no
 // other member can have one.
-func (op *Operator) genesisMember(withShare bool) (GenesisMember, error) {
+func (op *Operator) GenesisMember(withShare bool) (driver.GenesisMember, error) {
 	data, err := json.Marshal(map[string]any{"is_operator": true, "owner": "Synod managed service"})
 	if err != nil {
-		return GenesisMember{}, fmt.Errorf("encode the operator's data: %w", err)
+		return driver.GenesisMember{}, fmt.Errorf("encode the operator's data: %w", err)
 	}
-	m := GenesisMember{Certificate: op.cert, Data: data}
+	m := driver.GenesisMember{Certificate: op.cert, Data: data}
 	if withShare {
 		m.EncryptionKey = op.encryptionPub
 	}
 	return m, nil
-}
-
-// member returns the operator as a member of one network. It binds each signed request to this
-// network: the operator has the same key in all networks, and anyone with the ledger of one could
-// replay its requests in another.
-func (op *Operator) member(c *client.Client) *client.Member {
-	return client.NewBoundMember(c, op.signer)
-}
-
-// propose submits a proposal and waits until it is committed.
-func (op *Operator) propose(ctx context.Context, c *client.Client, actions ...client.Action) (*client.Proposal, error) {
-	body, err := client.ProposalBody(actions...)
-	if err != nil {
-		return nil, err
-	}
-	p, err := op.member(c).Propose(ctx, body)
-	if err != nil {
-		return nil, err
-	}
-	return p, c.WaitCommitted(ctx, p.TxID)
-}
-
-// errNotAlone means that the constitution does not let the operator pass an action alone.
-var errNotAlone = errors.New("the network's constitution does not allow the operator to do this alone")
-
-// act proposes actions that the operator may pass alone. If other members would have to vote, it
-// withdraws the proposal and returns errNotAlone.
-func (op *Operator) act(ctx context.Context, c *client.Client, actions ...client.Action) error {
-	_, err := op.actAndReport(ctx, c, actions...)
-	return err
-}
-
-// actAndReport does the same as act, and returns the transaction of the proposal.
-func (op *Operator) actAndReport(ctx context.Context, c *client.Client, actions ...client.Action) (synod.TxID, error) {
-	p, err := op.propose(ctx, c, actions...)
-	if err != nil {
-		return synod.TxID{}, err
-	}
-	switch p.State {
-	case client.ProposalAccepted:
-		return p.TxID, nil
-	case client.ProposalOpen:
-		if _, err := op.member(c).Withdraw(ctx, p.ID); err != nil {
-			return synod.TxID{}, fmt.Errorf("%w: %s (withdrawing it: %w)", errNotAlone, actions[0].Name, err)
-		}
-		return synod.TxID{}, fmt.Errorf("%w: %s", errNotAlone, actions[0].Name)
-	case client.ProposalFailed:
-		if p.Failure != nil {
-			return synod.TxID{}, fmt.Errorf("%s failed: %s", actions[0].Name, p.Failure.Reason)
-		}
-	}
-	return synod.TxID{}, fmt.Errorf("%s is %s", actions[0].Name, p.State)
-}
-
-// open returns the IDs of the operator's open proposals. The keys are the name of the first action
-// and its argument release, with a space between them.
-func (op *Operator) open(ctx context.Context, c *client.Client) (map[string]string, error) {
-	all, err := c.Proposals(ctx)
-	if err != nil {
-		return nil, err
-	}
-	found := map[string]string{}
-	for _, p := range all {
-		if p.State != client.ProposalOpen || p.Proposer != op.ID() {
-			continue
-		}
-		text, err := c.ProposalActions(ctx, p.ID)
-		if err != nil {
-			return nil, err
-		}
-		var body struct {
-			Actions []struct {
-				Name string
-				Args struct{ Release string }
-			}
-		}
-		if err := json.Unmarshal(text, &body); err != nil || len(body.Actions) == 0 {
-			continue
-		}
-		found[body.Actions[0].Name+" "+body.Actions[0].Args.Release] = p.ID
-	}
-	return found, nil
-}
-
-// withdraw withdraws one of the operator's open proposals. name is a key of open. It returns no
-// error if there is no such proposal.
-func (op *Operator) withdraw(ctx context.Context, c *client.Client, name string) error {
-	all, err := op.open(ctx, c)
-	if err != nil || all[name] == "" {
-		return err
-	}
-	_, err = op.member(c).Withdraw(ctx, all[name])
-	return err
-}
-
-// share returns the operator's decrypted recovery share.
-func (op *Operator) share(ctx context.Context, c *client.Client) ([]byte, error) {
-	encrypted, err := c.EncryptedShare(ctx, op.ID())
-	if err != nil {
-		return nil, err
-	}
-	key, err := readPrivate(op.encryptionKeyFile)
-	if err != nil {
-		return nil, err
-	}
-	return client.DecryptBoundShare(key, encrypted)
 }

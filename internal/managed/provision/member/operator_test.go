@@ -1,7 +1,8 @@
-package provision
+package member
 
 import (
 	"bytes"
+	"context"
 	"crypto/ecdsa"
 	"crypto/rand"
 	"crypto/sha512"
@@ -14,6 +15,8 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/managed/backup"
+	"synod/internal/managed/provision/provisiontest"
 	"synod/internal/store/wholefile"
 )
 
@@ -47,11 +50,11 @@ func message(s client.Signer) error {
 func TestOperator(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "operator")
-	first, err := LoadOperator(OperatorOptions{Dir: dir}, time.Now)
+	first, err := Load(Options{Dir: dir}, time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, err := LoadOperator(OperatorOptions{Dir: dir}, time.Now)
+	again, err := Load(Options{Dir: dir}, time.Now)
 	if err != nil || again.ID() != first.ID() {
 		t.Fatalf("%v, %v", again, err)
 	}
@@ -64,7 +67,7 @@ func TestOperator(t *testing.T) {
 		}
 	}
 	for _, share := range []bool{false, true} {
-		m, err := first.genesisMember(share)
+		m, err := first.GenesisMember(share)
 		if err != nil || (m.EncryptionKey != "") != share || !strings.Contains(string(m.Data), `"is_operator":true`) {
 			t.Errorf("%v: %+v, %v", share, m, err)
 		}
@@ -72,10 +75,10 @@ func TestOperator(t *testing.T) {
 	if err := os.Chmod(filepath.Join(dir, "key.pem"), 0o640); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := LoadOperator(OperatorOptions{Dir: dir}, time.Now); err == nil || !strings.Contains(err.Error(), "0600") {
+	if _, err := Load(Options{Dir: dir}, time.Now); err == nil || !strings.Contains(err.Error(), "0600") {
 		t.Errorf("a key that others can read: %v", err)
 	}
-	if _, err := LoadOperator(OperatorOptions{Dir: t.TempDir(), HandOff: t.TempDir()}, time.Now); err == nil || !strings.Contains(err.Error(), "cert.pem") {
+	if _, err := Load(Options{Dir: t.TempDir(), HandOff: t.TempDir()}, time.Now); err == nil || !strings.Contains(err.Error(), "cert.pem") {
 		t.Errorf("no certificate of a key that is elsewhere: %v", err)
 	}
 }
@@ -84,7 +87,7 @@ func TestOperator(t *testing.T) {
 func TestCommandSigner(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if _, err := LoadOperator(OperatorOptions{Dir: dir}, time.Now); err != nil {
+	if _, err := Load(Options{Dir: dir}, time.Now); err != nil {
 		t.Fatal(err)
 	}
 	key := readKey(t, filepath.Join(dir, "key.pem"))
@@ -98,7 +101,7 @@ func TestCommandSigner(t *testing.T) {
 		t.Fatal(err)
 	}
 	load := func(script string) client.Signer {
-		op, err := LoadOperator(OperatorOptions{Dir: dir, Command: []string{"/bin/sh", "-c", script}}, time.Now)
+		op, err := Load(Options{Dir: dir, Command: []string{"/bin/sh", "-c", script}}, time.Now)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -130,12 +133,12 @@ func TestCommandSigner(t *testing.T) {
 func TestHandOff(t *testing.T) {
 	t.Parallel()
 	dir, desk := t.TempDir(), filepath.Join(t.TempDir(), "desk")
-	op, err := LoadOperator(OperatorOptions{Dir: dir}, time.Now)
+	op, err := Load(Options{Dir: dir}, time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
 	key := readKey(t, filepath.Join(dir, "key.pem"))
-	if op, err = LoadOperator(OperatorOptions{Dir: dir, HandOff: desk}, time.Now); err != nil {
+	if op, err = Load(Options{Dir: dir, HandOff: desk}, time.Now); err != nil {
 		t.Fatal(err)
 	}
 	done := make(chan error, 1)
@@ -177,53 +180,65 @@ func TestHandOff(t *testing.T) {
 	}
 }
 
-// TestReleases keeps binaries as they were.
-func TestReleases(t *testing.T) {
+// signerFunc is a signer that signs with a function.
+type signerFunc struct {
+	client.Signer
+	sign func(digest []byte) ([]byte, error)
+}
+
+// SignDigest implements client.Signer.
+func (s signerFunc) SignDigest(digest []byte) ([]byte, error) { return s.sign(digest) }
+
+// TestOperatorConnects has a program sign for TLS connections, in both formats of signatures.
+func TestOperatorConnects(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	binary := filepath.Join(dir, "node")
-	write := func(text string) {
-		if err := os.WriteFile(binary, []byte(text), 0o700); err != nil {
+	own, err := Load(Options{Dir: dir}, time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	key := readKey(t, filepath.Join(dir, "key.pem"))
+	address, service := provisiontest.NewNodeWithFiles(t, own.cert)
+	connect := func(op *Operator) error {
+		src, err := backup.NewNodes(backup.NodesOptions{
+			Service: service, Member: *op.tls, Scratch: dir, Addresses: func(context.Context) ([]string, error) { return []string{address}, nil },
+		})
+		if err != nil {
 			t.Fatal(err)
 		}
+		defer src.Close()
+		_, err = src.Ledger(t.Context(), 1)
+		return err
 	}
-	write("one")
-	r, err := OpenReleases(filepath.Join(dir, "releases"))
-	if err != nil {
-		t.Fatal(err)
+	if err := connect(own); err != nil {
+		t.Errorf("key in a file: %v", err)
 	}
-	one, err := r.Add("", "v1", binary, "node")
-	if err != nil {
-		t.Fatal(err)
-	}
-	r.SetCurrent(one.Name)
-	write("two") // an update of the server
-	two, err := r.Add("", "v2", binary, "node")
-	if err != nil || two.Name == one.Name || !strings.HasPrefix(two.Name, "v2-") {
-		t.Fatalf("%+v, %v", two, err)
-	}
-	if text, err := os.ReadFile(one.Path); err != nil || string(text) != "one" {
-		t.Errorf("%s, %v", text, err)
-	}
-	if _, err := r.Add(one.Name, "", binary, "node"); err == nil {
-		t.Error("another binary takes a name")
-	}
-	for _, name := range []string{"a/b", "a b", strings.Repeat("x", 65)} {
-		if _, err := r.Add(name, "", binary); err == nil {
-			t.Errorf("%q is taken", name)
+	for name, sign := range map[string]func(digest []byte) ([]byte, error){
+		"DER": func(digest []byte) ([]byte, error) { return key.Sign(rand.Reader, digest, nil) },
+		"r and s": func(digest []byte) ([]byte, error) {
+			r, s, err := ecdsa.Sign(rand.Reader, key, digest)
+			if err != nil {
+				return nil, err
+			}
+			return append(r.FillBytes(make([]byte, 48)), s.FillBytes(make([]byte, 48))...), nil
+		},
+	} {
+		op := *own
+		if op.tls, err = tlsCertificate([]byte(own.cert), signerFunc{own.signer, sign}); err != nil {
+			t.Fatal(err)
+		}
+		if err := connect(&op); err != nil {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
-	again, err := OpenReleases(filepath.Join(dir, "releases"))
-	if err != nil || len(again.List()) != 2 {
-		t.Fatalf("%v, %v", again, err)
+	if op, err := Load(Options{Dir: dir, HandOff: t.TempDir()}, time.Now); err != nil || op.tls != nil {
+		t.Errorf("by hand: %v, %v", op.tls, err)
 	}
-	if got, ok := again.Get(one.Name); !ok || got.Path != one.Path || got.HostData != one.HostData || len(got.Args) != 1 {
-		t.Errorf("%+v, want %+v", got, one)
+	bad, err := Load(Options{Dir: dir, Command: []string{"/bin/sh", "-c", "head -c 96 /dev/zero"}}, time.Now)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if got, ok := r.Get(""); !ok || got.Name != one.Name {
-		t.Errorf("%+v", got)
-	}
-	if _, err := r.Add("gone", "", filepath.Join(dir, "none")); err == nil {
-		t.Error("a file that is not there is a release")
+	if err := connect(bad); err == nil || !strings.Contains(err.Error(), "does not match its certificate") {
+		t.Errorf("a wrong signature: %v", err)
 	}
 }

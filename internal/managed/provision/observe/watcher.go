@@ -1,21 +1,19 @@
-package provision
+package observe
 
 import (
-	"cmp"
 	"context"
-	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"synod/client"
-	"synod/internal/crypto/attest"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/member"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/store/tables"
 )
 
 const (
@@ -23,25 +21,24 @@ const (
 	lookTimeout = 2 * time.Second
 	// muteTimeout is the timeout for a node that did not answer the last request.
 	muteTimeout = 200 * time.Millisecond
-	// silentAfter is how long a node may answer neither this server nor the primary before it
-	// counts as lost.
-	silentAfter = 10 * time.Second
-	// recoverGrace is how long a recovering node may read its ledger before its silence counts.
-	recoverGrace = 10 * time.Minute
+	// IdleInterval is the time between two observations of a network in its desired state.
+	IdleInterval = 2 * time.Second
+	// machinesEvery is the time between two requests for the list of machines.
+	machinesEvery = 10 * time.Second
 	// certificatesEvery is the time between two checks of the certificates, by the clock of
-	// Options.
+	// the observations.
 	certificatesEvery = time.Minute
 )
 
-// watcher reads the state of one network. Only one goroutine uses it.
-type watcher struct {
+// Watcher reads the state of one network. Only one goroutine uses it.
+type Watcher struct {
 	network   string
-	polling   []client.Option           // see Operator.Polling
+	op        *member.Operator
 	clients   map[string]*client.Client // by address
 	trusted   string                    // the certificate that they trust
 	notAfter  map[string]time.Time      // of nodes' certificates, by node ID
 	refused   map[string]bool           // nodes that the join policy does not allow, by node ID
-	drains    map[int]bool              // see NodeView.Drains, by ordinal; it outlasts a missed answer
+	drains    map[int]bool              // see plan.NodeView.Drains, by ordinal; it outlasts a missed answer
 	evidence  map[string]json.RawMessage
 	certsSeen time.Time
 	mute      map[int]int            // number of consecutive unanswered requests, by ordinal
@@ -51,16 +48,26 @@ type watcher struct {
 	looked    time.Time              // when the last observation ended
 	ledgers   map[string]ledgerStart // by node ID
 	// ledgerFrom is the entry from which on the running nodes together have the ledger; 0 if unknown.
-	ledgerFrom uint64
-	kept       map[string]bool // foreign nodes that only members can remove
-	operator   bool            // the operator was seen active in an open service
+	ledgerFrom     uint64
+	kept           map[string]bool // foreign nodes that only members can remove
+	operatorActive bool            // the operator member was seen active in an open service
+
+	machines     []driver.Machine
+	machinesSeen time.Time
 }
 
-func newWatcher(network string) *watcher {
-	return &watcher{network: network, clients: map[string]*client.Client{}, notAfter: map[string]time.Time{}, refused: map[string]bool{}, ledgers: map[string]ledgerStart{}, evidence: map[string]json.RawMessage{}, mute: map[int]int{}, drains: map[int]bool{}, kept: map[string]bool{}, muteSince: map[int]time.Time{}, lastError: map[int]string{}, led: time.Now()}
+// NewWatcher returns a watcher for the network with this name.
+func NewWatcher(network string, op *member.Operator) *Watcher {
+	return &Watcher{
+		network: network, op: op, led: time.Now(),
+		clients: map[string]*client.Client{}, notAfter: map[string]time.Time{}, refused: map[string]bool{}, ledgers: map[string]ledgerStart{},
+		evidence: map[string]json.RawMessage{}, mute: map[int]int{}, drains: map[int]bool{}, kept: map[string]bool{},
+		muteSince: map[int]time.Time{}, lastError: map[int]string{},
+	}
 }
 
-func (w *watcher) close() {
+// Close closes the connections to the nodes. The next observation opens new ones.
+func (w *Watcher) Close() {
 	for _, c := range w.clients {
 		c.Close()
 	}
@@ -68,15 +75,15 @@ func (w *watcher) close() {
 }
 
 // client returns a client for a node of the service with this certificate.
-func (w *watcher) client(address, certificate string) (*client.Client, error) {
+func (w *Watcher) client(address, certificate string) (*client.Client, error) {
 	if w.trusted != certificate {
-		w.close()
+		w.Close()
 		w.trusted = certificate
 	}
 	if c := w.clients[address]; c != nil {
 		return c, nil
 	}
-	c, err := dial(address, certificate, w.polling, client.WithTimeout(lookTimeout), client.WithRetries(0))
+	c, err := w.op.Dial(address, certificate, client.WithTimeout(lookTimeout), client.WithRetries(0))
 	if err != nil {
 		return nil, err
 	}
@@ -85,16 +92,16 @@ func (w *watcher) client(address, certificate string) (*client.Client, error) {
 }
 
 // closeUnused closes connections to nodes that have ended.
-func (w *watcher) closeUnused(nodes []Node) {
+func (w *Watcher) closeUnused(nodes []driver.Node) {
 	maps.DeleteFunc(w.clients, func(address string, c *client.Client) bool {
-		if slices.ContainsFunc(nodes, func(n Node) bool { return n.Alive && n.Address == address }) {
+		if slices.ContainsFunc(nodes, func(n driver.Node) bool { return n.Alive && n.Address == address }) {
 			return false
 		}
 		c.Close()
 		return true
 	})
 	ended := func(ordinal int) bool {
-		return !slices.ContainsFunc(nodes, func(n Node) bool { return n.Alive && n.Ordinal == ordinal })
+		return !slices.ContainsFunc(nodes, func(n driver.Node) bool { return n.Alive && n.Ordinal == ordinal })
 	}
 	maps.DeleteFunc(w.mute, func(ordinal, _ int) bool { return ended(ordinal) })
 	maps.DeleteFunc(w.lastError, func(ordinal int, _ string) bool { return ended(ordinal) })
@@ -122,20 +129,20 @@ type consensus struct {
 
 // serviceCertificateOf returns the certificate of the service that the running nodes belong to.
 // This is the certificate of the newest node that created a service, or else the known one.
-func serviceCertificateOf(nodes []Node, known string) string {
+func serviceCertificateOf(nodes []driver.Node, known string) string {
 	for _, n := range slices.Backward(nodes) {
-		if n.Alive && n.ServiceCertificate != "" && (n.Kind == KindRecover || known == "") {
+		if n.Alive && n.ServiceCertificate != "" && (n.Kind == driver.KindRecover || known == "") {
 			return n.ServiceCertificate
 		}
 	}
 	return known
 }
 
-// observe reads the state from all nodes into o. It leaves out what it cannot read. It returns a
+// Observe reads the state from all nodes into o. It leaves out what it cannot read. It returns a
 // client for the node that reported the state of the network, or nil.
-func (w *watcher) observe(ctx context.Context, nodes []Node, known string, o *Observed) *client.Client {
+func (w *Watcher) Observe(ctx context.Context, nodes []driver.Node, known string, o *plan.Observed) *client.Client {
 	for _, n := range nodes {
-		view := NodeView{Node: n, CertificateNotAfter: w.notAfter[n.NodeID], Refused: w.refused[n.NodeID]}
+		view := plan.NodeView{Node: n, CertificateNotAfter: w.notAfter[n.NodeID], Refused: w.refused[n.NodeID]}
 		w.describeLedger(&view)
 		o.Nodes = append(o.Nodes, view)
 	}
@@ -149,7 +156,7 @@ func (w *watcher) observe(ctx context.Context, nodes []Node, known string, o *Ob
 	answers := w.askAll(ctx, nodes, certificate)
 	for i, n := range nodes {
 		o.Nodes[i].Mute, o.Nodes[i].DiskFull = w.muteFor(n, o.Now), answers[n.Ordinal].Details.DiskFull
-		o.Nodes[i].Drains, o.Nodes[i].LastError = w.drains[n.Ordinal], w.lastError[n.Ordinal]
+		o.Nodes[i].Drains, o.Nodes[i].LastError, o.Nodes[i].Missed = w.drains[n.Ordinal], w.lastError[n.Ordinal], w.mute[n.Ordinal]
 	}
 	ask, primary := w.choosePrimary(nodes, answers)
 	if primary {
@@ -170,17 +177,17 @@ func (w *watcher) observe(ctx context.Context, nodes []Node, known string, o *Ob
 	if primary {
 		o.Service.Primary = ask.NodeID
 	}
-	o.applyAcks(mine, primary)
-	o.applyReaders(mine, primary, answers)
+	applyAcks(o, mine, primary)
+	applyReaders(o, mine, primary, answers)
 	w.readTip(ctx, c, o)
 	return c
 }
 
 // discountPause excludes a long pause between two observations from the times without an answer or
 // a primary.
-func (w *watcher) discountPause() {
+func (w *Watcher) discountPause() {
 	away := time.Since(w.looked)
-	if w.looked.IsZero() || away <= 2*idlePause {
+	if w.looked.IsZero() || away <= 2*IdleInterval {
 		return
 	}
 	w.led = w.led.Add(away)
@@ -190,22 +197,22 @@ func (w *watcher) discountPause() {
 }
 
 // applyAcks records what the answering node, if possible the primary, knows about the others. A
-// node is silent if it has answered neither this server nor the primary for silentAfter. A new
+// node is silent if it has answered neither this server nor the primary for plan.SilentAfter. A new
 // primary may not have heard from a node yet; that does not count as silence.
-func (o *Observed) applyAcks(from consensus, primary bool) {
+func applyAcks(o *plan.Observed, from consensus, primary bool) {
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
 		ack, heard := from.Details.Acks[n.NodeID]
 		n.View, n.Seqno = from.Details.View, ack.Seqno
-		n.Silent = n.Mute >= silentAfter
-		if primary && (n.Address == "" || !heard || ack.LastReceived <= silentAfter.Milliseconds()) {
+		n.Silent = n.Mute >= plan.SilentAfter
+		if primary && (n.Address == "" || !heard || ack.LastReceived <= plan.SilentAfter.Milliseconds()) {
 			n.Silent = false
 		}
 	}
 }
 
 // askAll requests the consensus state of every running node.
-func (w *watcher) askAll(ctx context.Context, nodes []Node, certificate string) map[int]consensus {
+func (w *Watcher) askAll(ctx context.Context, nodes []driver.Node, certificate string) map[int]consensus {
 	var mu sync.Mutex
 	var asking sync.WaitGroup
 	answers := map[int]consensus{}
@@ -236,7 +243,7 @@ func (w *watcher) askAll(ctx context.Context, nodes []Node, certificate string) 
 				delete(w.lastError, n.Ordinal)
 				return
 			}
-			w.lastError[n.Ordinal] = shortLine(err.Error())
+			w.lastError[n.Ordinal] = driver.ShortLine(err.Error())
 			if w.mute[n.Ordinal]++; w.mute[n.Ordinal] == 1 {
 				w.muteSince[n.Ordinal] = time.Now()
 			}
@@ -247,12 +254,12 @@ func (w *watcher) askAll(ctx context.Context, nodes []Node, certificate string) 
 }
 
 // muteFor returns for how long a running node has not answered.
-func (w *watcher) muteFor(n Node, now time.Time) time.Duration {
+func (w *Watcher) muteFor(n driver.Node, now time.Time) time.Duration {
 	switch {
 	case !n.Alive, n.Waiting != "":
 		return 0
-	case n.Kind == KindRecover && n.ServiceCertificate == "": // it is still reading the ledger
-		return max(now.Sub(n.StartedAt)-recoverGrace, 0)
+	case n.Kind == driver.KindRecover && n.ServiceCertificate == "": // it is still reading the ledger
+		return max(now.Sub(n.StartedAt)-plan.RecoverGrace, 0)
 	case n.Address == "":
 		return now.Sub(n.StartedAt)
 	case w.mute[n.Ordinal] > 0:
@@ -261,8 +268,8 @@ func (w *watcher) muteFor(n Node, now time.Time) time.Duration {
 	return 0
 }
 
-// anyMute reports whether a running node did not answer the last request.
-func (w *watcher) anyMute() bool {
+// AnyMute reports whether a running node did not answer the last request.
+func (w *Watcher) AnyMute() bool {
 	for _, times := range w.mute {
 		if times > 0 {
 			return true
@@ -273,7 +280,7 @@ func (w *watcher) anyMute() bool {
 
 // choosePrimary returns the primary with the highest view, or else any node that takes part in
 // consensus, if possible a voter.
-func (w *watcher) choosePrimary(nodes []Node, answers map[int]consensus) (ask *Node, primary bool) {
+func (w *Watcher) choosePrimary(nodes []driver.Node, answers map[int]consensus) (ask *driver.Node, primary bool) {
 	view := uint64(0)
 	for i, n := range nodes {
 		a, ok := answers[n.Ordinal]
@@ -288,113 +295,8 @@ func (w *watcher) choosePrimary(nodes []Node, answers map[int]consensus) (ask *N
 	return ask, primary
 }
 
-type nodeRow struct {
-	ID     string `json:"node_id"`
-	Status string `json:"status"`
-	Reader bool   `json:"reader"`
-	Data   struct {
-		Network string `json:"network"`
-		Ordinal int    `json:"ordinal"`
-		Zone    string `json:"zone"`
-		Release string `json:"release"`
-	} `json:"node_data"`
-	Interfaces map[string]struct {
-		Address string `json:"published_address"`
-	} `json:"rpc_interfaces"`
-}
-
-// address returns the first address that the node publishes for clients.
-func (r *nodeRow) address() string {
-	for _, name := range slices.Sorted(maps.Keys(r.Interfaces)) {
-		return r.Interfaces[name].Address
-	}
-	return ""
-}
-
-// readNodeRows reads the rows of nodes. The data of foreign nodes may have any form.
-func readNodeRows(ctx context.Context, c *client.Client, path string) ([]nodeRow, error) {
-	var out struct {
-		Nodes []json.RawMessage `json:"nodes"`
-	}
-	if _, err := c.Get(ctx, path, &out); err != nil {
-		return nil, err
-	}
-	all := make([]nodeRow, 0, len(out.Nodes))
-	for _, text := range out.Nodes {
-		var row nodeRow
-		if err := json.Unmarshal(text, &row); err != nil {
-			row.Data.Network = ""
-		}
-		all = append(all, row)
-	}
-	return all, nil
-}
-
-// readNetwork reads the state of the service and of its nodes.
-func (w *watcher) readNetwork(ctx context.Context, c *client.Client, o *Observed) error {
-	network, err := c.Network(ctx)
-	if err != nil {
-		return err
-	}
-	all, err := readNodeRows(ctx, c, "/node/network/nodes")
-	if err != nil {
-		return err
-	}
-	removable, err := readNodeRows(ctx, c, "/node/network/removable_nodes")
-	if err != nil {
-		return err
-	}
-	notAfter, err := expiryOf(network.ServiceCertificate)
-	if err != nil {
-		return err
-	}
-	o.Service.Known, o.Service.Status, o.Service.Certificate, o.Service.NotAfter = true, network.ServiceStatus, network.ServiceCertificate, notAfter
-	o.matchNodes(w.network, all, removable)
-	for i, f := range o.Foreign {
-		o.Foreign[i].Kept = w.kept[f.ID]
-	}
-	return nil
-}
-
-// matchNodes adds the network's data to the driver's nodes. Rows without such a node become Lost if
-// they belong to this server, and Foreign otherwise. A node can write anything into its own row, so
-// only the driver's IDs prove that a node belongs to this server.
-func (o *Observed) matchNodes(network string, all, removable []nodeRow) {
-	for _, row := range all {
-		gone := slices.ContainsFunc(removable, func(r nodeRow) bool { return r.ID == row.ID })
-		i := slices.IndexFunc(o.Nodes, func(n NodeView) bool { return n.NodeID == row.ID })
-		ours, retired := strings.EqualFold(row.Data.Network, network), row.Status == "Retired"
-		switch {
-		case i >= 0:
-			o.Nodes[i].Status, o.Nodes[i].Removable = row.Status, gone
-			o.Nodes[i].Reader = o.Nodes[i].Reader || row.Reader
-		case ours && !retired && o.isStarting(row):
-			// It may have joined after the driver was asked. The next observation shows it.
-		case ours && (retired || !o.claimsUsedOrdinal(row)):
-			o.Lost = append(o.Lost, NodeView{
-				Node:   Node{Ordinal: row.Data.Ordinal, NodeID: row.ID, Zone: row.Data.Zone, Release: row.Data.Release, Reader: row.Reader, Why: "nothing is left of it"},
-				Status: row.Status, Removable: gone,
-			})
-		case !retired:
-			o.Foreign = append(o.Foreign, foreign{ID: row.ID, Status: row.Status, Address: row.address()})
-		}
-	}
-}
-
-func expiryOf(certPEM string) (time.Time, error) {
-	block, _ := pem.Decode([]byte(certPEM))
-	if block == nil {
-		return time.Time{}, errors.New("service certificate: not PEM")
-	}
-	cert, err := x509.ParseCertificate(block.Bytes)
-	if err != nil {
-		return time.Time{}, fmt.Errorf("service certificate: %w", err)
-	}
-	return cert.NotAfter, nil
-}
-
 // readTip reads the last committed transaction, for the primary's Seqno.
-func (w *watcher) readTip(ctx context.Context, c *client.Client, o *Observed) {
+func (w *Watcher) readTip(ctx context.Context, c *client.Client, o *plan.Observed) {
 	resp, err := c.Get(ctx, "/node/commit", nil)
 	if err != nil {
 		return
@@ -416,14 +318,14 @@ func (w *watcher) readTip(ctx context.Context, c *client.Client, o *Observed) {
 	}
 }
 
-// readCertificates reads the expiry of the nodes' certificates, at most once in certificatesEvery
+// ReadCertificates reads the expiry of the nodes' certificates, at most once in certificatesEvery
 // unless one is unknown. It also reads the evidence of new nodes. It leaves out nodes that did not
 // answer: waiting for them would count as a pause between two observations, and they would never
 // become silent.
-func (w *watcher) readCertificates(ctx context.Context, o *Observed) {
+func (w *Watcher) ReadCertificates(ctx context.Context, o *plan.Observed) {
 	now := o.Now
-	missing := slices.ContainsFunc(o.Nodes, func(n NodeView) bool {
-		return n.Alive && n.Status == "Trusted" && w.mute[n.Ordinal] == 0 && (n.Serves || slices.Contains(o.Service.Voters, n.NodeID)) && n.CertificateNotAfter.IsZero()
+	missing := slices.ContainsFunc(o.Nodes, func(n plan.NodeView) bool {
+		return n.Alive && n.Status == tables.NodeTrusted && w.mute[n.Ordinal] == 0 && (n.Serves || slices.Contains(o.Service.Voters, n.NodeID)) && n.CertificateNotAfter.IsZero()
 	})
 	if since := now.Sub(w.certsSeen); !missing && since >= 0 && since < certificatesEvery {
 		return
@@ -432,7 +334,7 @@ func (w *watcher) readCertificates(ctx context.Context, o *Observed) {
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
 		c := w.clients[n.Address]
-		if c == nil || !n.Alive || n.Status != "Trusted" || n.Silent || w.mute[n.Ordinal] > 0 {
+		if c == nil || !n.Alive || n.Status != tables.NodeTrusted || n.Silent || w.mute[n.Ordinal] > 0 {
 			continue
 		}
 		var out struct {
@@ -457,90 +359,38 @@ func (w *watcher) readCertificates(ctx context.Context, o *Observed) {
 	}
 }
 
-// readMembers reads the members and their recovery shares. Plan needs them only until the service
-// is open.
-func (w *watcher) readMembers(ctx context.Context, c *client.Client, op *Operator, o *Observed) error {
-	if o.Service.Status == "Open" && w.operator {
-		o.Operator = "Active"
-		return nil
+// applyReaders records which readers serve. from is the answer of the node that describes the
+// network. A reader also counts as silent if it answers this server, but has lost the primary.
+func applyReaders(o *plan.Observed, from consensus, primary bool, answers map[int]consensus) {
+	if from.Details.Readers != nil {
+		o.Service.Readers = slices.AppendSeq([]string{}, maps.Keys(from.Details.Readers))
 	}
-	all, err := c.Members(ctx)
-	if err != nil {
-		return err
-	}
-	for _, m := range all {
-		if m.ID == op.ID() {
-			o.Operator = m.Status
+	for i := range o.Nodes {
+		n := &o.Nodes[i]
+		own, answered := answers[n.Ordinal]
+		if !n.Reader || !answered || !slices.Contains(o.Service.Readers, n.NodeID) {
+			continue
 		}
-		if m.PublicEncryptionKey != "" && m.RecoveryRole != "NonParticipant" {
-			o.Service.Holders++
-			o.Service.OperatorHolds = o.Service.OperatorHolds || m.ID == op.ID()
-			if m.Status == "Active" {
-				o.Service.ActiveHolders++
-			}
-		}
+		n.Serves = own.Details.Primary != ""
+		n.Silent = !n.Serves && primary && from.Details.Acks[n.NodeID].LastReceived > plan.SilentAfter.Milliseconds()
 	}
-	w.operator = o.Service.Status == "Open" && o.Operator == "Active"
-	var info struct {
-		Configuration struct {
-			Threshold int `json:"recoveryThreshold"`
-		} `json:"configuration"`
-	}
-	if err := c.Governance(ctx, "service/info", &info); err != nil {
-		return err
-	}
-	o.Service.Threshold = info.Configuration.Threshold
-	if o.Service.Status != "WaitingForRecoveryShares" && o.Service.Status != "Recovering" {
-		return nil
-	}
-	recovery, err := c.Recovery(ctx)
-	if err != nil {
-		return err
-	}
-	o.Service.ShareSent, o.Service.Resumes = recovery.Members[op.ID()], recovery.Resumed
-	return nil
 }
 
-// readPolicy reads the join policy if nodes have to change their release.
-func (w *watcher) readPolicy(ctx context.Context, c *client.Client, op *Operator, o *Observed) error {
-	other := slices.ContainsFunc(o.Nodes, func(n NodeView) bool { return n.Status == "Trusted" && n.Release != o.Target })
-	if !other && !o.Upgrading {
+// ForgetCertificates makes the next ReadCertificates ask the nodes again.
+func (w *Watcher) ForgetCertificates() { w.certsSeen = time.Time{} }
+
+// ReadMachines adds the driver's machines to o. It keeps the last list after an error, because no
+// repair needs the machines. network is the driver's name for the network.
+func (w *Watcher) ReadMachines(ctx context.Context, d driver.Driver, network string, o *plan.Observed) error {
+	o.Machines = w.machines
+	spreading, ok := d.(driver.Spreading)
+	if !ok || o.Now.Sub(w.machinesSeen).Abs() < machinesEvery {
 		return nil
 	}
-	var policy attest.Policy
-	if err := c.Governance(ctx, "service/join-policy", &policy); err != nil {
-		return err
+	w.machinesSeen = o.Now
+	all, err := spreading.Machines(ctx, network)
+	if err == nil {
+		w.machines, o.Machines = all, all
 	}
-	if o.Service.Allowed = codeOf(&policy); o.Service.Allowed.has(o.TargetCode) {
-		return nil
-	}
-	open, err := op.open(ctx, c)
-	if err != nil {
-		return err
-	}
-	_, o.Approving = open[approveAction+" "+o.Target]
-	return nil
-}
-
-// approveAction is the action of the managed constitution that lets a release join.
-const approveAction = "approve_release"
-
-// primaryAddress returns the address of the primary for clients, or "" if there is none.
-func (o *Observed) primaryAddress() string {
-	for _, n := range o.Nodes {
-		if n.NodeID == o.Service.Primary && n.Alive {
-			return n.Address
-		}
-	}
-	return ""
-}
-
-// joinAddress returns the address of the primary for joining nodes, or "" if there is none.
-func (o *Observed) joinAddress() string {
-	for _, n := range o.Nodes {
-		if n.NodeID == o.Service.Primary && n.Alive {
-			return cmp.Or(n.JoinAddress, n.Address)
-		}
-	}
-	return ""
+	return err
 }

@@ -1,4 +1,4 @@
-package provision
+package observe
 
 import (
 	"encoding/json"
@@ -11,6 +11,11 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/member"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/provisiontest"
 )
 
 // A node may have joined between the looks at the driver and at the network: it is not
@@ -30,11 +35,11 @@ func TestWhoIsLost(t *testing.T) {
 		{"node_id":"h","status":"Pending"}]`), &rows); err != nil {
 		t.Fatal(err)
 	}
-	o := Observed{Nodes: []NodeView{
-		{Node: Node{Ordinal: 0, NodeID: "a", Alive: true}}, {Node: Node{Ordinal: 1, Alive: true}}, {Node: Node{Ordinal: 2, Alive: true}}, {Node: Node{Ordinal: 4, Alive: true}},
+	o := plan.Observed{Nodes: []plan.NodeView{
+		{Node: driver.Node{Ordinal: 0, NodeID: "a", Alive: true}}, {Node: driver.Node{Ordinal: 1, Alive: true}}, {Node: driver.Node{Ordinal: 2, Alive: true}}, {Node: driver.Node{Ordinal: 4, Alive: true}},
 	}}
-	o.matchNodes("Bank", rows, rows[2:3])
-	for i, want := range []NodeView{{Node: Node{NodeID: "a"}, Status: "Trusted"}, {}, {}, {}} {
+	matchNodes(&o, "Bank", rows, rows[2:3])
+	for i, want := range []plan.NodeView{{Node: driver.Node{NodeID: "a"}, Status: "Trusted"}, {}, {}, {}} {
 		if got := o.Nodes[i]; got.NodeID != want.NodeID || got.Status != want.Status {
 			t.Errorf("node %d: %+v", got.Ordinal, got)
 		}
@@ -56,13 +61,13 @@ func TestWhoIsSilent(t *testing.T) {
 		"new":{"last_received_ms":9223372036854},"hangs":{"last_received_ms":11000},"heard":{"last_received_ms":20}}}}`), &c); err != nil {
 		t.Fatal(err)
 	}
-	node := func(id string, mute time.Duration) NodeView {
-		return NodeView{Node: Node{NodeID: id, Alive: true, Address: "a:1"}, Mute: mute}
+	node := func(id string, mute time.Duration) plan.NodeView {
+		return plan.NodeView{Node: driver.Node{NodeID: id, Alive: true, Address: "a:1"}, Mute: mute}
 	}
-	nodes := []NodeView{node("new", time.Second), node("hangs", 11*time.Second), node("heard", 11*time.Second), node("unknown", 11*time.Second)}
+	nodes := []plan.NodeView{node("new", time.Second), node("hangs", 11*time.Second), node("heard", 11*time.Second), node("unknown", 11*time.Second)}
 	for primary, want := range map[bool][]bool{true: {false, true, false, false}, false: {false, true, true, true}} {
-		o := Observed{Nodes: slices.Clone(nodes)}
-		o.applyAcks(c, primary)
+		o := plan.Observed{Nodes: slices.Clone(nodes)}
+		applyAcks(&o, c, primary)
 		for i, n := range o.Nodes {
 			if n.Silent != want[i] {
 				t.Errorf("%s, by a primary %v: silent %v", n.NodeID, primary, n.Silent)
@@ -75,14 +80,14 @@ func TestWhoIsSilent(t *testing.T) {
 // it has not been silent since.
 func TestTimeWithoutALook(t *testing.T) {
 	t.Parallel()
-	nodes := []Node{{Ordinal: 0, Alive: true, Address: "127.0.0.1:1"}, {Ordinal: 1, Alive: true, Address: "127.0.0.1:1"}}
-	w := newWatcher("bank")
+	nodes := []driver.Node{{Ordinal: 0, Alive: true, Address: "127.0.0.1:1"}, {Ordinal: 1, Alive: true, Address: "127.0.0.1:1"}}
+	w := NewWatcher("bank", &member.Operator{})
 	w.looked = time.Now().Add(-time.Hour)
 	w.led = w.looked
-	w.mute, w.muteSince = map[int]int{0: 1, 1: 9}, map[int]time.Time{0: w.looked, 1: w.looked.Add(-silentAfter)}
-	o := &Observed{Now: time.Now()}
-	w.observe(t.Context(), nodes, "no certificate: nobody is asked", o)
-	if o.Leaderless >= silentAfter || o.Nodes[0].Mute >= silentAfter || o.Nodes[1].Mute < silentAfter {
+	w.mute, w.muteSince = map[int]int{0: 1, 1: 9}, map[int]time.Time{0: w.looked, 1: w.looked.Add(-plan.SilentAfter)}
+	o := &plan.Observed{Now: time.Now()}
+	w.Observe(t.Context(), nodes, "no certificate: nobody is asked", o)
+	if o.Leaderless >= plan.SilentAfter || o.Nodes[0].Mute >= plan.SilentAfter || o.Nodes[1].Mute < plan.SilentAfter {
 		t.Errorf("no primary for %v, no answer for %v and %v", o.Leaderless, o.Nodes[0].Mute, o.Nodes[1].Mute)
 	}
 }
@@ -99,12 +104,49 @@ func TestNoQuestionsToMuteNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := newWatcher("bank")
-	defer w.close()
+	w := NewWatcher("bank", &member.Operator{})
+	defer w.Close()
 	w.clients["a:1"], w.mute = c, map[int]int{0: 1}
-	o := &Observed{Now: time.Now(), Service: Service{Voters: []string{"1"}}, Nodes: []NodeView{{Node: Node{NodeID: "1", Alive: true, Address: "a:1"}, Status: "Trusted"}}}
-	w.readCertificates(t.Context(), o)
+	o := &plan.Observed{Now: time.Now(), Service: plan.Service{Voters: []string{"1"}}, Nodes: []plan.NodeView{{Node: driver.Node{NodeID: "1", Alive: true, Address: "a:1"}, Status: "Trusted"}}}
+	w.ReadCertificates(t.Context(), o)
 	if asked.Load() > 0 {
 		t.Error("the node was asked")
+	}
+}
+
+// TestLostReader shows a lost reader as such: the majority is not at risk.
+func TestLostReader(t *testing.T) {
+	t.Parallel()
+	d, o := model.Desired{NodeCount: 3, Readers: 2}, provisiontest.Scene("0 Pvt", "1 vt", "2 vt", "3 tE", "4 ted")
+	all := plan.Conditions(nil, d, o, nil, "")
+	if c := all[1]; c.Status != "True" || c.Reason != "ReadersMissing" || c.Message != "1 of 2 readers serve clients" {
+		t.Errorf("%+v", c)
+	}
+	if all[0].Status != "True" || all[2].Status != "False" {
+		t.Errorf("%+v", all[:3])
+	}
+	if s := NewWatcher("net1", &member.Operator{}).StatusOf(&o)[3]; s.Role != model.RoleReader || !s.Reader || s.Health != model.HealthOk {
+		t.Errorf("%+v", s)
+	}
+}
+
+// TestReaderCutOff has three readers that answer: one follows, one has just lost the primary, and one long ago.
+func TestReaderCutOff(t *testing.T) {
+	t.Parallel()
+	answer := func(details string) (c consensus) {
+		if err := json.Unmarshal([]byte(`{"details":`+details+`}`), &c); err != nil {
+			t.Fatal(err)
+		}
+		return c
+	}
+	o := provisiontest.Scene("0 Pvt", "1 te", "2 te", "3 te")
+	for i := range o.Nodes {
+		o.Nodes[i].Address = o.Nodes[i].NodeID
+	}
+	lost := answer(`{"primary_id":null}`)
+	applyReaders(&o, answer(`{"readers":{"id1":{},"id2":{},"id3":{}},"acks":{"id2":{"last_received_ms":3000},"id3":{"last_received_ms":60000}}}`),
+		true, map[int]consensus{1: answer(`{"primary_id":"id0"}`), 2: lost, 3: lost})
+	if got := o.ReaderAddresses(); !slices.Equal(got, []string{"id1"}) || o.Nodes[2].Silent || !o.Nodes[3].Silent {
+		t.Errorf("clients go to %v: %+v", got, o.Nodes)
 	}
 }

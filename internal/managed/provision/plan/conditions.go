@@ -1,4 +1,4 @@
-package provision
+package plan
 
 import (
 	"fmt"
@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/store/tables"
 )
 
-// conditions returns the conditions of a network, from its observed state and the planned steps.
+// Conditions returns the conditions of a network, from its observed state and the planned steps.
 // newest is the release of new networks, if it is newer than the network's own.
-func conditions(old []model.Condition, d model.Desired, o Observed, steps []Step, newest string) []model.Condition {
+func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step, newest string) []model.Condition {
 	is := func(b bool) string {
 		if b {
 			return "True"
@@ -21,7 +22,7 @@ func conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	s := o.Service
 	voters := len(s.Voters)
 	p := &planner{d: d, o: o}
-	living := p.alive(s.Voters)
+	living := p.o.alive(s.Voters)
 	var bad, full []string
 	stuck := 0 // living voters with a full disk
 	for _, n := range slices.Concat(o.Nodes, o.Lost) {
@@ -31,12 +32,12 @@ func conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 				stuck++
 			}
 		}
-		if n.Status == "Trusted" && (!n.Alive || n.Silent) && !n.Reader {
+		if n.Status == tables.NodeTrusted && (!n.Alive || n.Silent) && !n.Reader {
 			bad = append(bad, fmt.Sprintf("node %d", n.Ordinal))
 		}
 	}
 	all := []model.Condition{
-		{Type: model.ConditionAvailable, Status: is(s.Status == "Open" && s.Primary != "" && o.EndpointServes), Reason: availability(d, o, living), Message: o.EndpointError},
+		{Type: model.ConditionAvailable, Status: is(s.Status == tables.ServiceOpen && s.Primary != "" && o.EndpointServes), Reason: availability(d, o, living), Message: o.EndpointError},
 		{Type: model.ConditionDegraded, Status: is(len(bad)+len(full) > 0 || s.Known && voters < d.NodeCount), Reason: "NodesMissing"},
 		p.quorumAtRisk(),
 		{Type: model.ConditionProgressing, Status: "False", Reason: "AsWanted"},
@@ -119,8 +120,8 @@ func availability(d model.Desired, o Observed, living int) string {
 		return model.ReasonQuorumLost
 	case s.Primary == "":
 		return "NoPrimary"
-	case s.Status != "Open":
-		return "Service" + s.Status
+	case s.Status != tables.ServiceOpen:
+		return "Service" + string(s.Status)
 	case !o.EndpointServes:
 		return "Endpoint"
 	}
@@ -141,7 +142,7 @@ func upgradable(newest string, o Observed) model.Condition {
 func allowedNodes(o Observed) model.Condition {
 	var refused []string
 	for _, n := range o.Nodes {
-		if n.Refused && n.Alive && n.Status == "Trusted" {
+		if n.Refused && n.Alive && n.Status == tables.NodeTrusted {
 			refused = append(refused, fmt.Sprintf("node %d", n.Ordinal))
 		}
 	}
@@ -178,7 +179,7 @@ func certificates(d model.Desired, o Observed) model.Condition {
 	c := model.Condition{Type: model.ConditionCertsValid, Status: "Unknown", Reason: "NotSeen"}
 	end := o.Service.NotAfter
 	for _, n := range o.Nodes {
-		if t := n.CertificateNotAfter; n.Status == "Trusted" && n.Alive && !t.IsZero() && t.Before(end) {
+		if t := n.CertificateNotAfter; n.Status == tables.NodeTrusted && n.Alive && !t.IsZero() && t.Before(end) {
 			end = t
 		}
 	}
@@ -212,87 +213,4 @@ func keepSince(old, all []model.Condition, now time.Time) []model.Condition {
 		}
 	}
 	return all
-}
-
-// statusOf returns the status of all nodes, for the store.
-func (w *watcher) statusOf(o *Observed) []model.NodeStatus {
-	var all []model.NodeStatus
-	for _, n := range o.Nodes {
-		all = append(all, w.nodeStatus(o, n))
-	}
-	for _, n := range o.Lost {
-		s := w.nodeStatus(o, n)
-		s.Health, s.Reason = model.HealthReplacement, n.End()
-		all = append(all, s)
-	}
-	slices.SortFunc(all, func(a, b model.NodeStatus) int { return a.Ordinal - b.Ordinal })
-	return all
-}
-
-// markPaused sets the reason "paused" for nodes that do not run.
-func markPaused(nodes []model.NodeStatus) {
-	for i := range nodes {
-		if nodes[i].PID == 0 {
-			nodes[i].Health, nodes[i].Reason = model.HealthUnknown, "paused"
-		}
-	}
-}
-
-// markLost returns the stored status of nodes, and marks those that have ended since or do not
-// answer.
-func (o *Observed) markLost(nodes []model.NodeStatus) []model.NodeStatus {
-	nodes = slices.Clone(nodes)
-	for i := range nodes {
-		s := &nodes[i]
-		for _, n := range o.Nodes {
-			switch {
-			case n.Ordinal != s.Ordinal:
-			case !n.Alive:
-				s.Health, s.Reason, s.PID = model.HealthReplacement, "ended: "+n.End(), 0
-			case n.Mute >= silentAfter:
-				s.Health, s.Reason = model.HealthReplacement, "does not answer"
-			}
-		}
-	}
-	return nodes
-}
-
-func (w *watcher) nodeStatus(o *Observed, n NodeView) model.NodeStatus {
-	s := model.NodeStatus{
-		Ordinal: n.Ordinal, NodeID: n.NodeID, Zone: n.Zone, Address: n.Address, Release: n.Release, PID: n.PID,
-		View: n.View, Seqno: n.Seqno, LedgerFrom: w.ledgers[n.NodeID].stored, CertificateNotAfter: n.CertificateNotAfter, Evidence: w.evidence[n.NodeID],
-		Reader: n.Reader, Role: model.RoleNone, Health: model.HealthOk,
-	}
-	votes := slices.Contains(o.Service.Voters, n.NodeID)
-	switch {
-	case n.Status == "Retired":
-		s.Role = model.RoleRetired
-	case n.Status == "Pending":
-		s.Role = model.RolePending
-	case n.Status == "Trusted" && n.NodeID == o.Service.Primary:
-		s.Role = model.RolePrimary
-	case n.Status == "Trusted" && votes:
-		s.Role = model.RoleBackup
-	case n.Status == "Trusted" && n.Reader && (n.Serves || !n.CertificateNotAfter.IsZero()):
-		s.Role = model.RoleReader
-	case n.Status == "Trusted":
-		s.Role = model.RoleLearner
-	}
-	switch {
-	case !n.Alive:
-		s.Health, s.Reason, s.PID = model.HealthReplacement, "ended: "+n.End(), 0
-	case n.Silent:
-		s.Health, s.Reason = model.HealthReplacement, "does not answer"
-	case n.Replace:
-		s.Health, s.Reason = model.HealthReplacement, "replacement requested"
-	case n.DiskFull:
-		s.Health, s.Reason = model.HealthUnknown, "its disk is full"
-	case n.Waiting != "":
-		s.Health, s.Reason = model.HealthUnknown, "waiting to start: "+n.Waiting
-	case o.Service.Known && s.Role == model.RoleReader && !n.Serves:
-		s.Health, s.Reason = model.HealthUnknown, "it does not answer, or hears from no primary"
-	case !o.Service.Known || n.Status == "":
-		s.Health, s.Reason = model.HealthUnknown, "starting"
-	}
-	return s
 }

@@ -1,4 +1,4 @@
-package provision
+package plan_test
 
 import (
 	"fmt"
@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/provisiontest"
 )
 
 // TestLogsExported: the condition is there only where lines are sent somewhere.
@@ -15,9 +17,9 @@ func TestLogsExported(t *testing.T) {
 		exports     bool
 		why, status string
 	}{{false, "", ""}, {true, "", "True"}, {true, "the receiver answered 401 Unauthorized", "False"}} {
-		o := scene("0 vtP")
+		o := provisiontest.Scene("0 vtP")
 		o.ExportsLogs, o.LogsError = tt.exports, tt.why
-		all := conditions(nil, model.Desired{NodeCount: 1}, o, nil, "")
+		all := plan.Conditions(nil, model.Desired{NodeCount: 1}, o, nil, "")
 		i := slices.IndexFunc(all, func(c model.Condition) bool { return c.Type == model.ConditionLogsExported })
 		if i < 0 {
 			if tt.status != "" {
@@ -33,9 +35,9 @@ func TestLogsExported(t *testing.T) {
 
 // TestNodesAllowed: a node that members no longer allow needs somebody, also if it runs well.
 func TestNodesAllowed(t *testing.T) {
-	o := scene("0 vtP", "1 vt", "2 vt")
+	o := provisiontest.Scene("0 vtP", "1 vt", "2 vt")
 	find := func() model.Condition {
-		all := conditions(nil, model.Desired{NodeCount: 3}, o, nil, "")
+		all := plan.Conditions(nil, model.Desired{NodeCount: 3}, o, nil, "")
 		return all[slices.IndexFunc(all, func(c model.Condition) bool { return c.Type == model.ConditionNodesAllowed })]
 	}
 	if c := find(); c.Status != "True" {
@@ -53,19 +55,19 @@ func TestNodesAllowed(t *testing.T) {
 
 // TestDiskFull: a network with one full disk is degraded. With two of three, it rejects writes.
 func TestDiskFull(t *testing.T) {
-	o := scene("0 vtP", "1 vt", "2 vt")
+	o := provisiontest.Scene("0 vtP", "1 vt", "2 vt")
 	o.EndpointServes = true
 	for _, tt := range []struct{ available, degraded string }{
 		{"True ", "False AllWell "}, {"True ", "True DiskFull the disk is full: node 0"}, {"False DiskFull", "True DiskFull the disk is full: node 0, node 1"},
 	} {
-		all := conditions(nil, model.Desired{NodeCount: 3}, o, nil, "")
+		all := plan.Conditions(nil, model.Desired{NodeCount: 3}, o, nil, "")
 		if c := all[0]; !strings.HasPrefix(c.Status+" "+c.Reason, tt.available) {
 			t.Errorf("%+v, want %s", c, tt.available)
 		}
 		if c := all[1]; c.Status+" "+c.Reason+" "+c.Message != tt.degraded {
 			t.Errorf("%+v, want %s", c, tt.degraded)
 		}
-		o.Nodes[slices.IndexFunc(o.Nodes, func(n NodeView) bool { return !n.DiskFull })].DiskFull = true
+		o.Nodes[slices.IndexFunc(o.Nodes, func(n plan.NodeView) bool { return !n.DiskFull })].DiskFull = true
 	}
 }
 
@@ -81,12 +83,12 @@ func TestDiskFullAndNodeLost(t *testing.T) {
 		{[]string{"0 vtP", "1 vtd", "2 vtd"}, 0, "False QuorumLost"},
 		{[]string{"0 vtP", "1 vt", "2 vt", "3 t"}, 3, "True Serving"}, // it does not vote
 	} {
-		o := scene(tt.nodes...)
+		o := provisiontest.Scene(tt.nodes...)
 		o.EndpointServes, o.Nodes[tt.full].DiskFull = true, true
 		if tt.available == "False QuorumLost" {
 			o.Service.Primary = ""
 		}
-		all := conditions(nil, model.Desired{NodeCount: 3}, o, nil, "")
+		all := plan.Conditions(nil, model.Desired{NodeCount: 3}, o, nil, "")
 		if c := all[0]; c.Status+" "+c.Reason != tt.available {
 			t.Errorf("%v, disk %d full: %+v, want %s", tt.nodes, tt.full, c, tt.available)
 		}

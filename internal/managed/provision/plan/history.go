@@ -1,13 +1,13 @@
-package provision
+package plan
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/store/tables"
 )
 
 // A node that joins from a snapshot fetches the earlier ledger files from the other nodes. Until all
@@ -18,102 +18,12 @@ import (
 // additional node leaves, and the disk is removed.
 
 const (
-	// historyEvery is the time between two questions to a node whose ledger is whole.
-	historyEvery = time.Minute
-	// historyStall is how long a node may fetch nothing before it counts as unable to. It asks the
-	// other nodes at least once a minute.
-	historyStall = 2 * time.Minute
-	// reasonHistory is the reason of waits for nodes that fetch earlier ledger files.
-	reasonHistory = "History"
+	// ReasonHistory is the reason of waits for nodes that fetch earlier ledger files.
+	ReasonHistory = "History"
 	// lendsMax is how many nodes get a copy of the earlier ledger files on a disk. If none of them could
 	// provide the files, people have to look.
 	lendsMax = 3
 )
-
-// ledgerStart is the first entry from which on the ledger of a node has no gap.
-type ledgerStart struct {
-	entry          uint64    // 0 if the node's release does not report it
-	stored         uint64    // the same for the status of the network
-	asked, changed time.Time // when the node answered last, and when entry changed last
-}
-
-// set records the answer of a node. The status of the network gets the first entry and the last one, 1,
-// because each change of a status is written to the store.
-func (l *ledgerStart) set(entry uint64) {
-	if l.asked = time.Now(); l.entry != entry || l.changed.IsZero() {
-		l.changed = l.asked
-	}
-	if l.entry = entry; entry <= 1 || entry > l.stored {
-		l.stored = entry
-	}
-}
-
-// recall takes over what an earlier process has stored about the nodes' ledgers.
-func (w *watcher) recall(nodes []model.NodeStatus) {
-	for _, s := range nodes {
-		if _, known := w.ledgers[s.NodeID]; !known && s.LedgerFrom != 0 {
-			w.ledgers[s.NodeID] = ledgerStart{entry: s.LedgerFrom, stored: s.LedgerFrom, changed: time.Now()}
-		}
-	}
-}
-
-// describeLedger sets what is known of a node's ledger.
-func (w *watcher) describeLedger(n *NodeView) {
-	l, known := w.ledgers[n.NodeID]
-	n.LedgerFrom = l.entry
-	if !n.Alive && n.DiskFrom != 0 {
-		n.LedgerFrom = n.DiskFrom
-	}
-	n.Fetching = n.Alive && (!known || l.entry > 1 && time.Since(l.changed) < historyStall)
-}
-
-// readHistory asks the voters and the readers which part of the ledger they have.
-func (w *watcher) readHistory(ctx context.Context, o *Observed) {
-	for i := range o.Nodes {
-		n := &o.Nodes[i]
-		c, l := w.clients[n.Address], w.ledgers[n.NodeID]
-		wait := historyEvery
-		if l.entry > 1 {
-			wait = 0
-		}
-		if c != nil && n.Alive && !n.Silent && (n.Serves || slices.Contains(o.Service.Voters, n.NodeID)) && time.Since(l.asked) >= wait {
-			var state struct {
-				First uint64 `json:"ledger_first_seqno"`
-			}
-			if _, err := c.Get(ctx, "/node/state", &state); err == nil {
-				l.set(state.First)
-				w.ledgers[n.NodeID] = l
-			}
-		}
-		w.describeLedger(n)
-	}
-	if first := o.ledgerFrom(); first != 0 {
-		if first < w.ledgerFrom { // there is something new to fetch
-			for id, l := range w.ledgers {
-				l.changed = time.Now()
-				w.ledgers[id] = l
-			}
-			for i := range o.Nodes {
-				w.describeLedger(&o.Nodes[i])
-			}
-		}
-		w.ledgerFrom = first
-	}
-}
-
-// ledgerFrom returns the entry from which on the running nodes together have the ledger; 0 if unknown.
-func (o *Observed) ledgerFrom() (first uint64) {
-	for _, n := range o.Nodes {
-		switch {
-		case !n.Alive || n.Status == "" || n.Removable || n.Reader && n.LedgerFrom == 0:
-		case n.LedgerFrom == 0:
-			return 0
-		case first == 0 || n.LedgerFrom < first:
-			first = n.LedgerFrom
-		}
-	}
-	return first
-}
 
 // isWaitingSpare reports whether a node has not started yet that the network does not wait for.
 func (n NodeView) isWaitingSpare() bool {
@@ -128,15 +38,15 @@ func (n NodeView) hasHistory(before uint64) bool {
 // spareIsUseless reports whether a waiting spare can bring nothing: the running nodes have everything, or
 // the disk with the earlier entries is gone.
 func (p *planner) spareIsUseless() bool {
-	before := p.o.ledgerFrom()
+	before := p.o.LedgerFrom()
 	return before != 0 && !slices.ContainsFunc(p.o.Nodes, func(n NodeView) bool { return n.hasHistory(before) })
 }
 
 // planSpare plans to start a node with the earlier ledger files that only the disk of a stopped node
 // has. It reports whether it has planned this.
 func (p *planner) planSpare() bool {
-	before := p.o.ledgerFrom()
-	if p.o.Local || p.o.Service.Status != "Open" || before <= 1 || slices.ContainsFunc(p.o.Nodes, NodeView.isWaitingSpare) {
+	before := p.o.LedgerFrom()
+	if p.o.Local || p.o.Service.Status != tables.ServiceOpen || before <= 1 || slices.ContainsFunc(p.o.Nodes, NodeView.isWaitingSpare) {
 		return false
 	}
 	var from *NodeView
@@ -148,10 +58,10 @@ func (p *planner) planSpare() bool {
 	if from == nil {
 		return false
 	}
-	p.start(reasonHistory)
+	p.start(ReasonHistory)
 	s := &p.steps[len(p.steps)-1]
 	s.Background = true // the network is in its desired state
-	s.Zone, s.History = from.Zone, &History{Node: from.Ordinal, Before: before}
+	s.Zone, s.History = from.Zone, &driver.History{Node: from.Ordinal, Before: before}
 	s.Message = fmt.Sprintf("only the disk of node %d has the ledger entries before %d", from.Ordinal, before)
 	return true
 }
@@ -191,7 +101,7 @@ func (p *planner) remove(kind StepKind, n NodeView, reason, message string) {
 
 func waitForHistory(n NodeView, lacking []NodeView) Step {
 	return Step{
-		Kind: StepWait, Ordinal: n.Ordinal, Reason: reasonHistory, Background: true,
+		Kind: StepWait, Ordinal: n.Ordinal, Reason: ReasonHistory, Background: true,
 		Message: fmt.Sprintf("its disk stays until the other nodes have all its ledger entries: missing on %s", nodeNames(lacking)),
 	}
 }
@@ -243,7 +153,7 @@ func wholeLedger(o Observed, steps []Step) model.Condition {
 		c.Reason = "Missing"
 	}
 	for _, s := range steps {
-		if s.Kind == StepWait && s.Reason == reasonHistory && s.Background {
+		if s.Kind == StepWait && s.Reason == ReasonHistory && s.Background {
 			missing = append(missing, fmt.Sprintf("the disk of node %d stays until then", s.Ordinal))
 		}
 	}

@@ -1,14 +1,14 @@
-package provision
+package plan_test
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/provisiontest"
 )
 
 // TestHistoryStays removes the disk of a node only if the others have its ledger entries, whatever the
@@ -48,11 +48,11 @@ func TestHistoryStays(t *testing.T) {
 		for _, local := range []bool{true, false} {
 			t.Run(fmt.Sprint(name, " ", local), func(t *testing.T) {
 				t.Parallel()
-				o := scene(tc.nodes...)
+				o := provisiontest.Scene(tc.nodes...)
 				if o.Local = local; strings.HasPrefix(name, "the last") {
 					o.Nodes[0].Release, o.Target = "old", "first"
 				}
-				steps := Plan(model.Desired{NodeCount: 3, RunningState: model.RunningActive, Zones: []string{"a"}, CertificateDays: 90}, o)
+				steps := plan.Next(model.Desired{NodeCount: 3, RunningState: model.RunningActive, Zones: []string{"a"}, CertificateDays: 90}, o)
 				got, want := words(steps), tc.elsewhere
 				if local {
 					want = tc.onMachine
@@ -80,59 +80,10 @@ func TestLedgerWhole(t *testing.T) {
 		"False Missing node 1 lacks the entries before 500, node 2 lacks the entries before 500, the disk of node 0 stays until then": {"0 rRd", "1 Pvth", "2 vth"},
 		"Unknown NotSeen ": {"0 Pvtu", "1 vtu", "2 vtu"},
 	} {
-		o := scene(nodes...)
+		o := provisiontest.Scene(nodes...)
 		d := model.Desired{NodeCount: 3, RunningState: model.RunningActive, CertificateDays: 90}
-		if c := wholeLedger(o, Plan(d, o)); c.Status+" "+c.Reason+" "+c.Message != want {
+		if c := plan.WholeLedger(o, plan.Next(d, o)); c.Status+" "+c.Reason+" "+c.Message != want {
 			t.Errorf("%v: %+v", nodes, c)
 		}
-	}
-}
-
-// TestReadHistory asks nodes for the beginning of their ledger, of this release and of an earlier one.
-func TestReadHistory(t *testing.T) {
-	t.Parallel()
-	answers := []string{`{"ledger_first_seqno":500}`, `{"ledger_first_seqno":20}`, `{"ledger_first_seqno":1}`}
-	asked := 0
-	address, service := nodeThat(t, func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, answers[min(asked, len(answers)-1)])
-		asked++
-	})
-	w := newWatcher("bank")
-	defer w.close()
-	if _, err := w.client(address, service); err != nil {
-		t.Fatal(err)
-	}
-	look := func() NodeView {
-		o := scene("0 Pvt")
-		o.Nodes[0].Address = address
-		w.readHistory(t.Context(), &o)
-		return o.Nodes[0]
-	}
-	for i, want := range []uint64{500, 20, 1, 1} {
-		if n := look(); n.LedgerFrom != want || n.Fetching != (want > 1) {
-			t.Errorf("%d, fetching %v, want %d", n.LedgerFrom, n.Fetching, want)
-		}
-		if stored := w.ledgers["id0"].stored; stored != []uint64{500, 500, 1, 1}[i] {
-			t.Errorf("%d is stored for %d", stored, want)
-		}
-	}
-	if asked != len(answers) {
-		t.Errorf("it was asked %d times", asked)
-	}
-	w.ledgers["id0"] = ledgerStart{entry: 500, changed: time.Now().Add(-historyStall)}
-	answers[2] = `{"ledger_first_seqno":500}`
-	if n := look(); n.LedgerFrom != 500 || n.Fetching {
-		t.Errorf("%+v", n)
-	}
-	delete(w.ledgers, "id0")
-	answers[2] = `{"state":"PartOfNetwork"}`
-	if n := look(); n.LedgerFrom != 0 || n.Fetching {
-		t.Errorf("an earlier release: %+v", n)
-	}
-	again := newWatcher("bank")
-	again.recall([]model.NodeStatus{{NodeID: "id0", LedgerFrom: 7}, {NodeID: "id1"}})
-	n := NodeView{Node: Node{NodeID: "id0"}}
-	if again.describeLedger(&n); n.LedgerFrom != 7 || len(again.ledgers) != 1 {
-		t.Errorf("%+v", n)
 	}
 }

@@ -1,4 +1,4 @@
-package provision
+package plan
 
 import (
 	"cmp"
@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/release"
+	"synod/internal/store/tables"
 )
 
 // census groups the nodes of a network by their state.
@@ -32,14 +35,14 @@ func (p *planner) takeCensus() census {
 		votes := slices.Contains(p.o.Service.Voters, n.NodeID)
 		switch {
 		case n.isWaitingSpare(), n.isWaitingToMove(), n.Reader:
-		case n.Status == "Retired":
+		case n.Status == tables.NodeRetired:
 			c.going = c.going || !n.Removable
 		case n.Status == "" && n.Alive && n.mayStillJoin(p.o.Now):
 			c.coming = append(c.coming, n)
 		case n.Status == "":
 		case lost || !n.Alive || n.Replace || votes && n.Silent:
 			c.bad = append(c.bad, n)
-		case n.Status == "Pending":
+		case n.Status == tables.NodePending:
 			c.pending, c.coming = append(c.pending, n), append(c.coming, n)
 		case !votes:
 			c.coming = append(c.coming, n)
@@ -57,7 +60,7 @@ func (p *planner) planMembership() bool {
 	c := p.takeCensus()
 	for _, n := range c.bad {
 		// These have no vote, so they need no replacement first. They would pile up if all new nodes fail.
-		if n.Status == "Pending" || !n.Alive && !slices.Contains(p.o.Service.Voters, n.NodeID) {
+		if n.Status == tables.NodePending || !n.Alive && !slices.Contains(p.o.Service.Voters, n.NodeID) {
 			p.add(nodeStep(StepRetire, n, "Ended", n.End()))
 			return true
 		}
@@ -68,7 +71,7 @@ func (p *planner) planMembership() bool {
 	}
 	need := p.d.NodeCount
 	missing := need - len(c.well) - len(c.coming)
-	opening := p.o.Service.Status != "Open"
+	opening := p.o.Service.Status != tables.ServiceOpen
 	switch {
 	case opening && missing > 0:
 		// Nodes that join from this machine are trusted at once, so all can start together.
@@ -112,22 +115,22 @@ func reasonToReplace(bad []NodeView) string {
 // start plans to start a node. It runs the wanted release if the join policy allows
 // that, else the release of the other nodes.
 func (p *planner) start(reason string) {
-	release := p.o.Target
+	rel := p.o.Target
 	if !p.mayJoin() {
 		for _, n := range p.o.Nodes {
-			if n.Status == "Trusted" && n.Alive && !n.Reader {
-				release = n.Release
+			if n.Status == tables.NodeTrusted && n.Alive && !n.Reader {
+				rel = n.Release
 			}
 		}
 	}
-	p.add(Step{Kind: StepStart, Ordinal: -1, NodeKind: KindJoin, Zone: p.zone(), Release: release, Reader: p.readers, Reason: reason})
+	p.add(Step{Kind: StepStart, Ordinal: -1, NodeKind: driver.KindJoin, Zone: p.zone(), Release: rel, Reader: p.readers, Reason: reason})
 }
 
 // mayJoin reports whether the join policy allows the wanted release. If all nodes already run
 // the wanted release, the join policy is not read. Allowed is then empty, which counts as
 // permission.
 func (p *planner) mayJoin() bool {
-	return p.o.TargetKnown && (len(p.o.Service.Allowed) == 0 || p.o.Service.Allowed.has(p.o.TargetCode))
+	return p.o.TargetKnown && (len(p.o.Service.Allowed) == 0 || p.o.Service.Allowed.Has(p.o.TargetCode))
 }
 
 // zone returns the zone with the fewest nodes, including those that are about to start. Voters and
@@ -138,7 +141,7 @@ func (p *planner) zone() string {
 	}
 	in := map[string]int{}
 	for _, n := range p.o.Nodes {
-		if n.Alive && n.Status != "Retired" && !n.Replace && !n.Silent && n.Reader == p.readers {
+		if n.Alive && n.Status != tables.NodeRetired && !n.Replace && !n.Silent && n.Reader == p.readers {
 			in[n.Zone]++
 		}
 	}
@@ -157,7 +160,7 @@ func (p *planner) nodeToRetire(from []NodeView) NodeView {
 	in := map[string]int{}
 	var alike []NodeView
 	for _, n := range p.o.Nodes {
-		if n.Status == "Trusted" && n.Alive && n.Reader == p.readers {
+		if n.Status == tables.NodeTrusted && n.Alive && n.Reader == p.readers {
 			in[n.Zone]++
 			alike = append(alike, n)
 		}
@@ -185,7 +188,7 @@ func (p *planner) nodeToRetire(from []NodeView) NodeView {
 // retire plans to retire a node, or to wait if the remaining nodes would have no majority.
 func (p *planner) retire(n NodeView, reason string) {
 	voters := p.o.Service.Voters
-	alive, total := p.alive(voters), len(voters)
+	alive, total := p.o.alive(voters), len(voters)
 	lives := n.Alive && !n.Silent
 	if slices.Contains(voters, n.NodeID) {
 		total--
@@ -199,7 +202,7 @@ func (p *planner) retire(n NodeView, reason string) {
 	case lives && alive*2 <= total:
 		p.wait("QuorumAtRisk", "retiring node %d would leave no majority", n.Ordinal)
 	case lives && p.onlyHistory(n):
-		p.wait(reasonHistory, "node %d leaves when another node has fetched the earlier ledger files", n.Ordinal)
+		p.wait(ReasonHistory, "node %d leaves when another node has fetched the earlier ledger files", n.Ordinal)
 	case lives && !n.Reader && p.othersRegister(n):
 		p.wait("LoadBalancer", "node %d leaves when the load balancer has had time to register the new nodes", n.Ordinal)
 	default:
@@ -227,10 +230,10 @@ func (p *planner) planUpgrade(well []NodeView) bool {
 	case old == 0:
 		return false
 	case !p.o.TargetKnown:
-		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: CodeReleaseUnknown, Message: fmt.Sprintf("this server has no release %q", p.o.Target)})
-	case p.o.Service.Allowed.hardwareOnly() && len(p.o.TargetCode[SNPHostData]) == 0:
+		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeReleaseUnknown, Message: fmt.Sprintf("this server has no release %q", p.o.Target)})
+	case p.o.Service.Allowed.HardwareOnly() && len(p.o.TargetCode[release.SNPHostData]) == 0:
 		p.add(Step{
-			Kind: StepFail, Ordinal: -1, Release: p.o.Target, Reason: CodeReleaseWithoutPolicy,
+			Kind: StepFail, Ordinal: -1, Release: p.o.Target, Reason: model.CodeReleaseWithoutPolicy,
 			Message: fmt.Sprintf("the network's nodes prove their code on AMD SEV-SNP, but release %s was added without a policy file: add the program under a new name with synod server releases add --policy", p.o.Target),
 		})
 	case p.mayJoin():
@@ -242,7 +245,7 @@ func (p *planner) planUpgrade(well []NodeView) bool {
 		})
 	case p.d.UpgradeStrategy == model.Unsupervised:
 		p.add(Step{
-			Kind: StepFail, Ordinal: -1, Release: p.o.Target, Reason: CodeReleaseNotApproved,
+			Kind: StepFail, Ordinal: -1, Release: p.o.Target, Reason: model.CodeReleaseNotApproved,
 			Message: fmt.Sprintf("the join policy does not allow release %s: have members approve it first, or use the strategy Supervised", p.o.Target),
 		})
 	default:
@@ -253,7 +256,7 @@ func (p *planner) planUpgrade(well []NodeView) bool {
 
 // planEndOfUpgrade ends an upgrade: nodes of the replaced release can no longer join.
 func (p *planner) planEndOfUpgrade() bool {
-	if !p.o.Upgrading || len(p.o.Service.Allowed.without(p.o.TargetCode)) == 0 {
+	if !p.o.Upgrading || len(p.o.Service.Allowed.Without(p.o.TargetCode)) == 0 {
 		return false
 	}
 	p.add(Step{Kind: StepDisallow, Ordinal: -1, NodeID: p.o.Service.Primary, Release: p.o.Target, Reason: "Upgrade"})

@@ -1,4 +1,4 @@
-package provision
+package plan
 
 import (
 	"fmt"
@@ -6,25 +6,29 @@ import (
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/store/tables"
 )
 
 const (
-	// firstTries is the number of attempts to start the first node of a new network.
-	firstTries = 3
+	// FirstTries is the number of attempts to start the first node of a new network.
+	FirstTries = 3
 	// joinGrace is how long a node may take to join the network after its start.
 	joinGrace = 45 * time.Second
 	// firstGrace is how long the first node may take to answer. A node that recovers gets more time.
 	firstGrace = 60 * time.Second
-
-	// Reasons of steps for nodes that run, but do not do their work. The driver explains them.
-	reasonNoAnswer  = "NoAnswer"
-	reasonNotJoined = "NotJoined"
 )
 
-// Plan returns the next steps that bring a network to its desired state, in order. They
+// Reasons of steps for nodes that run, but do not do their work. The driver explains them.
+const (
+	ReasonNoResponse = "NoAnswer"
+	ReasonNotJoined  = "NotJoined"
+)
+
+// Next returns the next steps that bring a network to its desired state, in order. They
 // can be taken now, or say what the network waits for. It returns nothing if the network is
 // in its desired state. The result depends on the arguments alone.
-func Plan(d model.Desired, o Observed) []Step {
+func Next(d model.Desired, o Observed) []Step {
 	p := &planner{d: d, o: o}
 	switch {
 	case d.Deleted:
@@ -70,18 +74,21 @@ func (p *planner) planTakeDown() {
 	p.add(Step{Kind: StepTakeDown, Ordinal: -1, Reason: "Deleted"})
 }
 
-// endLosesLedger reports whether a voter's ledger exists only while the node runs.
-func (n NodeView) endLosesLedger() bool { return n.Alive && !n.Reader && n.Volatile != "" }
+// failIfLedgerLost plans to fail the operation if it would stop a voter whose ledger exists only while the
+// node runs. format gets the node's ordinal. It reports whether it has planned the failure.
+func (p *planner) failIfLedgerLost(nodes []NodeView, format string) bool {
+	i := slices.IndexFunc(nodes, func(n NodeView) bool { return n.Alive && !n.Reader && n.Volatile != "" })
+	if i >= 0 {
+		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeOperationNotAllowed, Message: fmt.Sprintf(format, nodes[i].Ordinal) + " The cause: " + nodes[i].Volatile})
+	}
+	return i >= 0
+}
 
 func (p *planner) planPause() {
-	for _, n := range p.o.Nodes {
-		if n.endLosesLedger() {
-			p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeOperationNotAllowed, Message: fmt.Sprintf(
-				"a pause would lose the ledger of node %d, so the nodes run on. Resume the network, so that lost nodes are replaced again. The cause: %s", n.Ordinal, n.Volatile)})
-			return
-		}
+	if p.failIfLedgerLost(p.o.Nodes, "a pause would lose the ledger of node %d, so the nodes run on. Resume the network, so that lost nodes are replaced again.") {
+		return
 	}
-	if slices.ContainsFunc(p.o.Nodes, func(n NodeView) bool { return n.Alive }) {
+	if p.o.AnyAlive() {
 		p.add(Step{Kind: StepPause, Ordinal: -1, Reason: "Paused", Message: "the network is paused"})
 	}
 }
@@ -97,7 +104,7 @@ func (p *planner) planFirstNode() {
 			p.add(nodeStep(StepDiscard, n, "NotNeeded", "the network has no nodes that it could join"))
 			return
 		}
-		if p.startedBeforeRecovery(n) && n.Mute >= silentAfter {
+		if p.o.StartedBeforeRecovery(n) && n.Mute >= SilentAfter {
 			p.stopForRecovery()
 			return
 		}
@@ -111,50 +118,44 @@ func (p *planner) planFirstNode() {
 			return
 		}
 		switch late := p.o.Now.Sub(n.StartedAt) >= firstGrace; {
-		case late && n.Kind == KindRecover: // another node would read the same ledger from its beginning
-			p.add(nodeStep(StepWait, n, reasonNoAnswer, fmt.Sprintf("has not answered for %v, and may still be reading the ledger", firstGrace)))
+		case late && n.Kind == driver.KindRecover: // another node would read the same ledger from its beginning
+			p.add(nodeStep(StepWait, n, ReasonNoResponse, fmt.Sprintf("has not answered for %v, and may still be reading the ledger", firstGrace)))
 		case late && p.o.Fresh:
-			p.add(nodeStep(StepDiscard, n, reasonNoAnswer, fmt.Sprintf("no answer for %v", firstGrace)))
+			p.add(nodeStep(StepDiscard, n, ReasonNoResponse, fmt.Sprintf("no answer for %v", firstGrace)))
 		default:
 			p.wait("FirstNode", "node %d is starting", n.Ordinal)
 		}
 		return
 	}
-	kind, message, release := KindStart, "", p.o.Target
+	kind, message, rel := driver.KindStart, "", p.o.Target
 	switch {
 	case p.d.RestoreFrom != nil || !p.o.Fresh:
-		kind = KindRecover
+		kind = driver.KindRecover
 		var given bool
 		if message, given = p.discardFailedRecoveries(); given {
 			return
 		}
 		if slices.ContainsFunc(p.o.Nodes, func(n NodeView) bool { return n.Release == p.o.Runs }) {
-			release = p.o.Runs
+			rel = p.o.Runs
 		}
 	default:
 		if p.discardFailedStarts() {
 			return
 		}
 	}
-	if release == p.o.Target && !p.o.TargetKnown {
-		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: CodeReleaseUnknown, Message: fmt.Sprintf("this server has no release %q", p.o.Target)})
+	if rel == p.o.Target && !p.o.TargetKnown {
+		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeReleaseUnknown, Message: fmt.Sprintf("this server has no release %q", p.o.Target)})
 		return
 	}
-	p.add(Step{Kind: StepStart, Ordinal: -1, NodeKind: kind, Zone: p.zone(), Release: release, Reason: "FirstNode", Message: message})
-}
-
-// startedBeforeRecovery reports whether a node started before the recovery was requested.
-// The recovery replaces such nodes; it starts its own later.
-func (p *planner) startedBeforeRecovery(n NodeView) bool {
-	return n.StartedAt.Before(p.o.Recovering)
+	p.add(Step{Kind: StepStart, Ordinal: -1, NodeKind: kind, Zone: p.zone(), Release: rel, Reason: "FirstNode", Message: message})
 }
 
 // discardFailedRecoveries discards the nodes of failed recoveries, because each has a copy of
 // the ledger. It keeps the first, which may have run the service for a time, and the last, whose
-// error it returns. A network that was never created successfully fails after firstTries attempts.
+// error it returns. A network that was never created successfully fails after FirstTries attempts.
 func (p *planner) discardFailedRecoveries() (message string, given bool) {
 	first := len(p.o.Nodes)
-	for first > 0 && p.o.Nodes[first-1].Kind == KindRecover {
+	for first > 0 && p.o.Nodes[first-1].Kind == driver.KindRecover {
 		first--
 	}
 	tries := p.o.Nodes[first:]
@@ -162,8 +163,8 @@ func (p *planner) discardFailedRecoveries() (message string, given bool) {
 		return "", false
 	}
 	last := tries[len(tries)-1]
-	if p.o.Fresh && len(tries) >= firstTries {
-		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: CodeFirstNodeFailed, Message: fmt.Sprintf("the first node stopped %d times; last cause: %s", len(tries), last.End())})
+	if p.o.Fresh && len(tries) >= FirstTries {
+		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeFirstNodeFailed, Message: fmt.Sprintf("the first node stopped %d times; last cause: %s", len(tries), last.End())})
 		return "", true
 	}
 	if !p.o.Fresh {
@@ -177,25 +178,22 @@ func (p *planner) discardFailedRecoveries() (message string, given bool) {
 // stopForRecovery stops the remaining nodes of a network without a majority, because a
 // service recovers on a single node.
 func (p *planner) stopForRecovery() {
-	for _, n := range p.o.Nodes {
-		if n.endLosesLedger() && n.Mute < silentAfter {
-			p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeOperationNotAllowed, Message: fmt.Sprintf(
-				"a recovery would lose the ledger of node %d, so it runs on. Restore a backup under another name. The cause: %s", n.Ordinal, n.Volatile)})
-			return
-		}
+	responding := slices.DeleteFunc(slices.Clone(p.o.Nodes), func(n NodeView) bool { return n.Mute >= SilentAfter })
+	if p.failIfLedgerLost(responding, "a recovery would lose the ledger of node %d, so it runs on. Restore a backup under another name.") {
+		return
 	}
 	p.add(Step{Kind: StepPause, Ordinal: -1, Reason: "Recovery", Message: "stopping the remaining nodes; the service recovers from the longest ledger"})
 }
 
 // discardFailedStarts discards the nodes of failed attempts to start a new network. After
-// firstTries attempts the network fails.
+// FirstTries attempts the network fails.
 func (p *planner) discardFailedStarts() bool {
 	why, tries := "", 0
 	for _, n := range p.o.Nodes {
 		tries, why = n.Ordinal+1, n.End()
 	}
-	if tries >= firstTries {
-		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: CodeFirstNodeFailed, Message: fmt.Sprintf("the first node stopped %d times; last cause: %s", tries, why)})
+	if tries >= FirstTries {
+		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeFirstNodeFailed, Message: fmt.Sprintf("the first node stopped %d times; last cause: %s", tries, why)})
 		return true
 	}
 	for _, n := range p.o.Nodes {
@@ -208,17 +206,17 @@ func (p *planner) discardFailedStarts() bool {
 func (p *planner) planRunning() {
 	p.planCleanUp()
 	s := p.o.Service
-	asked, headless := !p.o.Recovering.IsZero(), s.Primary == "" && p.o.Leaderless >= silentAfter
+	asked, headless := !p.o.Recovering.IsZero(), s.Primary == "" && p.o.Leaderless >= SilentAfter
 	switch {
-	case asked && (p.lostForGood() || headless && slices.ContainsFunc(p.o.Nodes, p.startedBeforeRecovery)):
+	case asked && (p.lostForGood() || headless && slices.ContainsFunc(p.o.Nodes, p.o.StartedBeforeRecovery)):
 		p.stopForRecovery()
 		return
-	case p.quorumLost() && p.o.Fresh && p.d.RestoreFrom == nil:
+	case p.o.QuorumLost() && p.o.Fresh && p.d.RestoreFrom == nil:
 		for _, n := range p.o.Nodes { // nothing in them is of value yet: it begins again
 			p.add(nodeStep(StepDiscard, n, "Ended", n.End()))
 		}
 		return
-	case p.quorumLost():
+	case p.o.QuorumLost():
 		p.wait(model.ReasonQuorumLost, "%s. If the other nodes are lost for good, %s", p.describeVoters(), p.recoveryHint())
 		return
 	case p.planForeignRemoval():
@@ -226,17 +224,17 @@ func (p *planner) planRunning() {
 	case s.Primary == "":
 		p.wait("NoPrimary", "the nodes have no primary")
 		return
-	case p.o.Operator != "Active":
+	case p.o.Operator != tables.MemberActive:
 		p.add(Step{Kind: StepActivate, Ordinal: -1, NodeID: s.Primary, Reason: "Operator"})
 		return
 	}
-	if s.Status == "Open" {
+	if s.Status == tables.ServiceOpen {
 		p.planRenewal()
 	}
 	if p.planMembership() {
 		return
 	}
-	if s.Status == "Open" && p.planEndOfUpgrade() {
+	if s.Status == tables.ServiceOpen && p.planEndOfUpgrade() {
 		return
 	}
 	switch {
@@ -255,7 +253,7 @@ func (p *planner) planRunning() {
 // planCleanUp removes nodes that are no longer needed. While a service recovers, it keeps the
 // files of all nodes.
 func (p *planner) planCleanUp() {
-	recovering := p.o.Service.Status != "Open" && p.o.Service.Status != "Opening"
+	recovering := p.o.Service.Status != tables.ServiceOpen && p.o.Service.Status != tables.ServiceOpening
 	for _, n := range p.o.Nodes {
 		switch {
 		case n.Removable && !recovering:
@@ -268,7 +266,7 @@ func (p *planner) planCleanUp() {
 		case !n.Alive:
 			p.remove(StepDiscard, n, "Ended", n.End())
 		case !n.mayStillJoin(p.o.Now):
-			p.add(nodeStep(StepDiscard, n, reasonNotJoined, fmt.Sprintf("did not join within %v", joinGrace)))
+			p.add(nodeStep(StepDiscard, n, ReasonNotJoined, fmt.Sprintf("did not join within %v", joinGrace)))
 		}
 	}
 	for _, n := range p.o.Lost {
@@ -278,21 +276,16 @@ func (p *planner) planCleanUp() {
 	}
 }
 
-// quorumLost reports whether too few voting nodes are left to commit a transaction.
-func (p *planner) quorumLost() bool {
-	return p.alive(p.o.Service.Voters)*2 <= len(p.o.Service.Voters)
-}
-
-// lostForGood is quorumLost after a recovery was requested. Nodes that the recovery started
+// lostForGood is QuorumLost after a recovery was requested. Nodes that the recovery started
 // count as alive while they run, even if they do not answer: they may answer again, and they
 // hold the members' decisions since then.
 func (p *planner) lostForGood() bool {
 	q := *p
 	q.o.Nodes = slices.Clone(q.o.Nodes)
 	for i, n := range q.o.Nodes {
-		q.o.Nodes[i].Silent = n.Silent && p.startedBeforeRecovery(n)
+		q.o.Nodes[i].Silent = n.Silent && p.o.StartedBeforeRecovery(n)
 	}
-	return q.quorumLost()
+	return q.o.QuorumLost()
 }
 
 // recoveryHint returns the advice for a user whose network has lost its majority.
@@ -303,31 +296,12 @@ func (p *planner) recoveryHint() string {
 	return "cancel this recovery and start another one"
 }
 
-// allMute reports whether nodes of a network run, but none has answered for silentAfter.
-func (o Observed) allMute() bool {
-	runs := func(n NodeView) bool { return n.Alive }
-	return !o.Fresh && slices.ContainsFunc(o.Nodes, runs) && !slices.ContainsFunc(o.Nodes, func(n NodeView) bool { return runs(n) && n.Mute < silentAfter })
-}
-
 // describeVoters describes how many voting nodes are left.
 func (p *planner) describeVoters() string {
 	if !p.o.Service.Known {
-		return fmt.Sprintf("no node has answered for %v", silentAfter)
+		return fmt.Sprintf("no node has answered for %v", SilentAfter)
 	}
-	return fmt.Sprintf("%d of %d voting nodes are left: nothing can be committed", p.alive(p.o.Service.Voters), len(p.o.Service.Voters))
-}
-
-// alive counts the voters that run and answer.
-func (p *planner) alive(voters []string) int {
-	count := 0
-	for _, id := range voters {
-		// A node that this server did not start counts as alive: nothing shows that it is dead.
-		dead := func(n NodeView) bool { return n.NodeID == id && (!n.Alive || n.Silent) }
-		if !slices.ContainsFunc(p.o.Nodes, dead) && !slices.ContainsFunc(p.o.Lost, func(n NodeView) bool { return n.NodeID == id }) {
-			count++
-		}
-	}
-	return count
+	return fmt.Sprintf("%d of %d voting nodes are left: nothing can be committed", p.o.alive(p.o.Service.Voters), len(p.o.Service.Voters))
 }
 
 // planRenewal renews all certificates when one of them has only a third of its validity left.
@@ -337,7 +311,7 @@ func (p *planner) planRenewal() {
 	is := due(p.o.Service.NotAfter)
 	for _, n := range p.o.Nodes {
 		// A reader that is cut off gets no new certificate, so it would cause one renewal after another.
-		is = is || n.Status == "Trusted" && n.Alive && (!n.Reader || n.Serves) && due(n.CertificateNotAfter)
+		is = is || n.Status == tables.NodeTrusted && n.Alive && (!n.Reader || n.Serves) && due(n.CertificateNotAfter)
 	}
 	if is {
 		p.add(Step{Kind: StepRenew, Ordinal: -1, NodeID: p.o.Service.Primary, Reason: "TwoThirds"})
@@ -349,11 +323,11 @@ func (p *planner) planRenewal() {
 func (p *planner) planOpening() {
 	s := p.o.Service
 	switch s.Status {
-	case "Open":
+	case tables.ServiceOpen:
 		if p.o.SetAside {
 			p.add(Step{Kind: StepDropAside, Ordinal: -1, Reason: "Restored", Message: "the restored service is open"})
 		}
-	case "Opening":
+	case tables.ServiceOpening:
 		if p.o.OpenRefused {
 			p.add(Step{
 				Kind: StepWaitMembers, Ordinal: -1, Reason: "MembersToOpen", Background: true,
@@ -367,7 +341,7 @@ func (p *planner) planOpening() {
 		}
 		p.add(Step{Kind: StepWaitMembers, Ordinal: -1, Reason: "MembersToActivate", Background: true, Message: fmt.Sprintf(
 			"the service opens when %d of the %d members with recovery keys are active; active now: %d (synod member activate)", s.Threshold, s.Holders, s.ActiveHolders)})
-	case "Recovering":
+	case tables.ServiceRecovering:
 		if s.Resumes {
 			p.wait("Resuming", "the service resumes from sealed secrets when enough nodes are back")
 			return
@@ -380,7 +354,7 @@ func (p *planner) planOpening() {
 			Kind: StepWaitMembers, Ordinal: -1, Reason: "RecoveryVote", Background: p.o.Restored,
 			Message: "members vote to open the recovered service (synod recovery open)",
 		})
-	case "WaitingForRecoveryShares":
+	case tables.ServiceWaitingForRecoveryShares:
 		if s.OperatorHolds && !s.ShareSent {
 			p.add(Step{Kind: StepShare, Ordinal: -1, NodeID: s.Primary, Reason: "Recovery"})
 			return
@@ -394,4 +368,23 @@ func (p *planner) planOpening() {
 			Message: "members send their recovery shares (synod recovery share submit)",
 		})
 	}
+}
+
+// planRestore plans to replace the network's data with a backup.
+func (p *planner) planRestore() {
+	if !p.o.Fresh && p.failIfLedgerLost(p.o.Nodes, "a restore in place could not keep the ledger of node %d, so nothing was changed. Restore under another name.") {
+		return
+	}
+	if !p.o.Staged {
+		p.add(Step{Kind: StepFetch, Ordinal: -1, Reason: "Restore", Message: "fetching and verifying the backup"})
+		return
+	}
+	kind, message := StepSetAside, "replaced by a backup; its disk stays until the restored service is open"
+	if p.o.Fresh {
+		kind, message = StepDiscard, "replaced by a backup"
+	}
+	for _, n := range slices.Backward(p.o.Nodes) {
+		p.add(nodeStep(kind, n, "Restored", message))
+	}
+	p.add(Step{Kind: StepAdopt, Ordinal: -1, Reason: "Restore"})
 }

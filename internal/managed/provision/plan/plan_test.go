@@ -1,4 +1,4 @@
-package provision
+package plan_test
 
 import (
 	"fmt"
@@ -10,93 +10,18 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/provisiontest"
+	"synod/internal/managed/provision/release"
 )
 
-var noon = time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
-
-// scene is a network in words: each node is "ordinal flags" with the flags
-// P primary, v votes, t Trusted, p Pending, r Retired, R removable, d dead,
-// s silent, m marked for replacement, n of the release next, l lost, o old (started
-// long ago), c started to recover, z in zone b, w waits for its machine, h lacks the
-// history before entry 500, f fetches it, u does not report what it has, e reader, E reader that serves.
-func scene(nodes ...string) Observed {
-	o := Observed{
-		Now: noon, Operator: "Active", EndpointOpen: true, EndpointServes: true, Target: "first", TargetCode: Code{VirtualHostData: {"f"}}, TargetKnown: true,
-		Service: Service{Known: true, Status: "Open", NotAfter: noon.Add(90 * 24 * time.Hour), Holders: 1, ActiveHolders: 1, Threshold: 1},
-	}
-	for _, text := range nodes {
-		ordinal, flags, _ := strings.Cut(text, " ")
-		n := NodeView{LedgerFrom: 1, Node: Node{Kind: KindJoin, Zone: "a", Release: "first", Alive: true, StartedAt: noon.Add(-time.Second)}}
-		if _, err := fmt.Sscan(ordinal, &n.Ordinal); err != nil {
-			panic(err)
-		}
-		n.NodeID = "id" + ordinal
-		lost := false
-		for _, f := range flags {
-			switch f {
-			case 'P':
-				o.Service.Primary = n.NodeID
-			case 'v':
-				o.Service.Voters = append(o.Service.Voters, n.NodeID)
-			case 't':
-				n.Status = "Trusted"
-			case 'p':
-				n.Status = "Pending"
-			case 'r':
-				n.Status = "Retired"
-			case 'R':
-				n.Removable = true
-			case 'd':
-				n.Alive, n.Why = false, "killed"
-			case 's':
-				n.Silent = true
-			case 'm':
-				n.Replace = true
-			case 'n':
-				n.Release = "next"
-			case 'l':
-				lost = true
-			case 'o':
-				n.StartedAt = noon.Add(-time.Hour)
-			case 'c':
-				n.Kind = KindRecover
-			case 'z':
-				n.Zone = "b"
-			case 'w':
-				n.Waiting, n.NodeID = "no machine has room", "" // its process makes the ID
-			case 'h':
-				n.LedgerFrom = 500
-			case 'f':
-				n.Fetching = true
-			case 'u':
-				n.LedgerFrom = 0
-			case 'S':
-				n.Spare = true
-			case 'e':
-				n.Reader = true
-			case 'E':
-				n.Reader, n.Serves, n.CertificateNotAfter = true, true, o.Service.NotAfter
-			case 'L':
-				n.Lent = lendsMax
-			}
-		}
-		if lost {
-			n.Alive = false
-			o.Lost = append(o.Lost, n)
-		} else {
-			o.Nodes = append(o.Nodes, n)
-		}
-	}
-	return o
-}
-
 // words are steps as the table says them.
-func words(steps []Step) []string {
+func words(steps []plan.Step) []string {
 	all := []string{}
 	for _, s := range steps {
 		text := string(s.Kind)
 		switch {
-		case s.Kind == StepStart:
+		case s.Kind == plan.StepStart:
 			text += fmt.Sprintf(" %s %s %s", s.NodeKind, s.Zone, s.Release)
 		case s.Ordinal >= 0:
 			text += fmt.Sprintf(" %d", s.Ordinal)
@@ -112,7 +37,7 @@ func TestPlan(t *testing.T) {
 	for name, tc := range map[string]struct {
 		nodes   []string
 		desired func(*model.Desired)
-		change  func(*Observed)
+		change  func(*plan.Observed)
 		want    []string
 	}{
 		"as wanted": {nodes: three},
@@ -120,21 +45,21 @@ func TestPlan(t *testing.T) {
 		"a new node died before it voted": {nodes: []string{"0 Pvt", "1 vtz", "2 vtm", "3 td"}, want: []string{"RetireNode 3 Ended"}},
 
 		// From nothing.
-		"a new network":                       {change: unknown(true), want: []string{"StartNode Start a first FirstNode"}},
-		"the first node starts":               {nodes: []string{"0"}, change: unknown(true), want: []string{"Wait FirstNode"}},
-		"the first node died":                 {nodes: []string{"0 d"}, change: unknown(true), want: []string{"DiscardNode 0 Ended", "StartNode Start a first FirstNode"}},
-		"the first node hangs":                {nodes: []string{"0 o"}, change: unknown(true), want: []string{"DiscardNode 0 NoAnswer"}},
-		"a long ledger takes long to restore": {nodes: []string{"0 co"}, change: unknown(true), want: []string{"Wait 0 NoAnswer"}},
-		"and to recover":                      {nodes: []string{"0 d", "1 co"}, change: unknown(false), want: []string{"Wait 1 NoAnswer"}},
-		"the first node has no machine yet":   {nodes: []string{"0 ow"}, change: unknown(true), want: []string{"Wait FirstNode"}},
-		"the first node died again and again": {nodes: []string{"2 d"}, change: unknown(true), want: []string{"Fail FirstNodeFailed"}},
-		"no such release":                     {change: func(o *Observed) { unknown(true)(o); o.TargetKnown = false }, want: []string{"Fail ReleaseUnknown"}},
+		"a new network":                       {change: provisiontest.Unknown(true), want: []string{"StartNode Start a first FirstNode"}},
+		"the first node starts":               {nodes: []string{"0"}, change: provisiontest.Unknown(true), want: []string{"Wait FirstNode"}},
+		"the first node died":                 {nodes: []string{"0 d"}, change: provisiontest.Unknown(true), want: []string{"DiscardNode 0 Ended", "StartNode Start a first FirstNode"}},
+		"the first node hangs":                {nodes: []string{"0 o"}, change: provisiontest.Unknown(true), want: []string{"DiscardNode 0 NoAnswer"}},
+		"a long ledger takes long to restore": {nodes: []string{"0 co"}, change: provisiontest.Unknown(true), want: []string{"Wait 0 NoAnswer"}},
+		"and to recover":                      {nodes: []string{"0 d", "1 co"}, change: provisiontest.Unknown(false), want: []string{"Wait 1 NoAnswer"}},
+		"the first node has no machine yet":   {nodes: []string{"0 ow"}, change: provisiontest.Unknown(true), want: []string{"Wait FirstNode"}},
+		"the first node died again and again": {nodes: []string{"2 d"}, change: provisiontest.Unknown(true), want: []string{"Fail FirstNodeFailed"}},
+		"no such release":                     {change: func(o *plan.Observed) { provisiontest.Unknown(true)(o); o.TargetKnown = false }, want: []string{"Fail ReleaseUnknown"}},
 		"from a backup": {
-			desired: func(d *model.Desired) { d.RestoreFrom = &model.RestoreSource{Share: "x"} }, change: unknown(true),
+			desired: func(d *model.Desired) { d.RestoreFrom = &model.RestoreSource{Share: "x"} }, change: provisiontest.Unknown(true),
 			want: []string{"StartNode Recover a first FirstNode"},
 		},
 		"the operator is new": {
-			nodes: []string{"0 Pvt"}, change: func(o *Observed) { o.Service.Status, o.Operator = "Opening", "Accepted" },
+			nodes: []string{"0 Pvt"}, change: func(o *plan.Observed) { o.Service.Status, o.Operator = "Opening", "Accepted" },
 			want: []string{"ActivateOperator Operator"},
 		},
 		"most of the first nodes died": {
@@ -145,11 +70,11 @@ func TestPlan(t *testing.T) {
 		},
 		"all join at once":            {nodes: []string{"0 Pvt"}, change: opening, want: []string{"StartNode Join b first Missing", "StartNode Join a first Missing"}},
 		"some have joined":            {nodes: []string{"0 Pvt", "1 vtz", "2"}, change: opening, want: []string{"Wait Joining"}},
-		"no endpoint yet":             {nodes: three, change: func(o *Observed) { opening(o); o.EndpointOpen, o.EndpointServes = false, false }, want: []string{"OpenEndpoint Endpoint"}},
-		"the endpoint does not serve": {nodes: three, change: func(o *Observed) { opening(o); o.EndpointServes = false }, want: []string{"Wait Endpoint"}},
+		"no endpoint yet":             {nodes: three, change: func(o *plan.Observed) { opening(o); o.EndpointOpen, o.EndpointServes = false, false }, want: []string{"OpenEndpoint Endpoint"}},
+		"the endpoint does not serve": {nodes: three, change: func(o *plan.Observed) { opening(o); o.EndpointServes = false }, want: []string{"Wait Endpoint"}},
 		"it opens":                    {nodes: three, change: opening, want: []string{"OpenService Opening"}},
-		"members hold shares":         {nodes: three, change: func(o *Observed) { opening(o); o.Service.Holders, o.Service.Threshold = 3, 2 }, want: []string{"WaitForMembers MembersToActivate"}},
-		"members open it":             {nodes: three, change: func(o *Observed) { opening(o); o.OpenRefused = true }, want: []string{"WaitForMembers MembersToOpen"}},
+		"members hold shares":         {nodes: three, change: func(o *plan.Observed) { opening(o); o.Service.Holders, o.Service.Threshold = 3, 2 }, want: []string{"WaitForMembers MembersToActivate"}},
+		"members open it":             {nodes: three, change: func(o *plan.Observed) { opening(o); o.OpenRefused = true }, want: []string{"WaitForMembers MembersToOpen"}},
 
 		// Nodes die.
 		"a backup died":                    {nodes: []string{"0 Pvt", "1 vtz", "2 vtd"}, want: []string{"StartNode Join a first Missing"}},
@@ -174,54 +99,64 @@ func TestPlan(t *testing.T) {
 		"newcomers are not known to who answers in an election": {nodes: []string{"0 vt", "1 vtz", "2 vt", "3 o", "4 d"}, want: []string{"Wait NoPrimary"}},
 		"an election": {nodes: []string{"0 vtd", "1 vtz", "2 vt"}, want: []string{"Wait NoPrimary"}},
 		"no majority": {nodes: []string{"0 Pvt", "1 vtzd", "2 vtd"}, want: []string{"Wait QuorumLost"}},
-		"no majority, and somebody asks for a recovery": {nodes: []string{"0 vt", "1 vtzd", "2 vtd"}, change: func(o *Observed) { o.Recovering = noon }, want: []string{"StopNodes Recovery"}},
+		"no majority, and somebody asks for a recovery": {nodes: []string{"0 vt", "1 vtzd", "2 vtd"}, change: func(o *plan.Observed) { o.Recovering = provisiontest.Noon }, want: []string{"StopNodes Recovery"}},
 		"no majority, and a recovery whose nodes were lost too": {
-			nodes: []string{"3 cvt", "4 vtd", "5 vtd"}, change: func(o *Observed) { o.Recovering, o.Service.Status = noon.Add(-time.Minute), "Recovering" },
+			nodes: []string{"3 cvt", "4 vtd", "5 vtd"}, change: func(o *plan.Observed) {
+				o.Recovering, o.Service.Status = provisiontest.Noon.Add(-time.Minute), "Recovering"
+			},
 			want: []string{"StopNodes Recovery"},
 		},
 		"two hang, and nobody leads": {nodes: []string{"0 vt", "1 vtzs", "2 vts"}, want: []string{"Wait QuorumLost"}},
 		"no majority, and a recovery whose nodes hang": {
-			nodes: []string{"3 cvt", "4 vts", "5 vts"}, change: func(o *Observed) { o.Recovering, o.Service.Status = noon.Add(-time.Minute), "Recovering" },
+			nodes: []string{"3 cvt", "4 vts", "5 vts"}, change: func(o *plan.Observed) {
+				o.Recovering, o.Service.Status = provisiontest.Noon.Add(-time.Minute), "Recovering"
+			},
 			want: []string{"Wait QuorumLost"},
 		},
 		"two hang, and somebody asks for a recovery": {
-			nodes: []string{"0 vt", "1 vtzs", "2 vts"}, change: func(o *Observed) { o.Recovering = noon }, want: []string{"StopNodes Recovery"},
+			nodes: []string{"0 vt", "1 vtzs", "2 vts"}, change: func(o *plan.Observed) { o.Recovering = provisiontest.Noon }, want: []string{"StopNodes Recovery"},
 		},
 		"nobody is elected, and somebody asks for a recovery": {
-			nodes: []string{"0 vto", "1 vtzo", "2 vto"}, change: func(o *Observed) { o.Recovering, o.Leaderless = noon, silentAfter }, want: []string{"StopNodes Recovery"},
+			nodes: []string{"0 vto", "1 vtzo", "2 vto"}, change: func(o *plan.Observed) { o.Recovering, o.Leaderless = provisiontest.Noon, plan.SilentAfter }, want: []string{"StopNodes Recovery"},
 		},
 		"nobody is elected for a moment": {
-			nodes: []string{"0 vto", "1 vtzo", "2 vto"}, change: func(o *Observed) { o.Recovering, o.Leaderless = noon, time.Second }, want: []string{"Wait NoPrimary"},
+			nodes: []string{"0 vto", "1 vtzo", "2 vto"}, change: func(o *plan.Observed) { o.Recovering, o.Leaderless = provisiontest.Noon, time.Second }, want: []string{"Wait NoPrimary"},
 		},
 		"nobody is elected yet in what has recovered": {
-			nodes: []string{"3 cvt"}, change: func(o *Observed) { o.Recovering, o.Leaderless = noon.Add(-time.Minute), silentAfter }, want: []string{"Wait NoPrimary"},
+			nodes: []string{"3 cvt"}, change: func(o *plan.Observed) {
+				o.Recovering, o.Leaderless = provisiontest.Noon.Add(-time.Minute), plan.SilentAfter
+			}, want: []string{"Wait NoPrimary"},
 		},
 		"all hang": {
-			nodes: []string{"0 o", "1 zo"}, change: func(o *Observed) { unknown(false)(o); mute(o) }, want: []string{"Wait QuorumLost"},
+			nodes: []string{"0 o", "1 zo"}, change: func(o *plan.Observed) { provisiontest.Unknown(false)(o); mute(o) }, want: []string{"Wait QuorumLost"},
 		},
 		"all hang, and somebody asks for a recovery": {
-			nodes: []string{"0 o", "1 zo"}, change: func(o *Observed) { unknown(false)(o); mute(o); o.Recovering = noon }, want: []string{"StopNodes Recovery"},
+			nodes: []string{"0 o", "1 zo"}, change: func(o *plan.Observed) { provisiontest.Unknown(false)(o); mute(o); o.Recovering = provisiontest.Noon }, want: []string{"StopNodes Recovery"},
 		},
 		"all are slow, and somebody asks for a recovery": {
-			nodes: []string{"0 o", "1 zo"}, change: func(o *Observed) { unknown(false)(o); o.Recovering = noon }, want: []string{"Wait FirstNode"},
+			nodes: []string{"0 o", "1 zo"}, change: func(o *plan.Observed) { provisiontest.Unknown(false)(o); o.Recovering = provisiontest.Noon }, want: []string{"Wait FirstNode"},
 		},
 		"what recovers takes long": {
-			nodes: []string{"0 od", "3 c"}, change: func(o *Observed) { unknown(false)(o); mute(o); o.Recovering = noon.Add(-time.Minute) }, want: []string{"Wait QuorumLost"},
+			nodes: []string{"0 od", "3 c"}, change: func(o *plan.Observed) {
+				provisiontest.Unknown(false)(o)
+				mute(o)
+				o.Recovering = provisiontest.Noon.Add(-time.Minute)
+			}, want: []string{"Wait QuorumLost"},
 		},
 		"a recovery of a network whose nodes were exchanged": {
-			nodes: []string{"3 dn", "4 dn"}, change: func(o *Observed) { unknown(false)(o); o.Target, o.Runs = "next", "first" }, want: []string{"StartNode Recover a next FirstNode"},
+			nodes: []string{"3 dn", "4 dn"}, change: func(o *plan.Observed) { provisiontest.Unknown(false)(o); o.Target, o.Runs = "next", "first" }, want: []string{"StartNode Recover a next FirstNode"},
 		},
 		"a recovery brings no other release": {
-			nodes: []string{"0 d", "1 d"}, change: func(o *Observed) { unknown(false)(o); o.Target, o.Runs = "next", "first" }, want: []string{"StartNode Recover a first FirstNode"},
+			nodes: []string{"0 d", "1 d"}, change: func(o *plan.Observed) { provisiontest.Unknown(false)(o); o.Target, o.Runs = "next", "first" }, want: []string{"StartNode Recover a first FirstNode"},
 		},
-		"a recovery that is not needed": {nodes: three, change: func(o *Observed) { o.Recovering = noon }},
-		"all died":                      {nodes: []string{"0 d", "1 zd", "2 d"}, change: unknown(false), want: []string{"StartNode Recover a first FirstNode"}},
+		"a recovery that is not needed": {nodes: three, change: func(o *plan.Observed) { o.Recovering = provisiontest.Noon }},
+		"all died":                      {nodes: []string{"0 d", "1 zd", "2 d"}, change: provisiontest.Unknown(false), want: []string{"StartNode Recover a first FirstNode"}},
 		"recoveries fail": {
-			nodes: []string{"0 d", "1 d", "3 cd", "4 cd", "5 cd", "6 cd"}, change: unknown(false),
+			nodes: []string{"0 d", "1 d", "3 cd", "4 cd", "5 cd", "6 cd"}, change: provisiontest.Unknown(false),
 			want: []string{"DiscardNode 4 Ended", "DiscardNode 5 Ended", "StartNode Recover a first FirstNode"},
 		},
-		"a restore fails":    {nodes: []string{"0 cd", "1 cd", "2 cd"}, desired: func(d *model.Desired) { d.RestoreFrom = &model.RestoreSource{Share: "x"} }, change: unknown(true), want: []string{"Fail FirstNodeFailed"}},
-		"none answers":       {nodes: []string{"0 o", "1 do"}, change: unknown(false), want: []string{"Wait FirstNode"}},
+		"a restore fails":    {nodes: []string{"0 cd", "1 cd", "2 cd"}, desired: func(d *model.Desired) { d.RestoreFrom = &model.RestoreSource{Share: "x"} }, change: provisiontest.Unknown(true), want: []string{"Fail FirstNodeFailed"}},
+		"none answers":       {nodes: []string{"0 o", "1 do"}, change: provisiontest.Unknown(false), want: []string{"Wait FirstNode"}},
 		"a newcomer hangs":   {nodes: append(slices.Clone(three), "3 o"), want: []string{"DiscardNode 3 NotJoined"}},
 		"a newcomer died":    {nodes: append(slices.Clone(three), "3 d"), want: []string{"DiscardNode 3 Ended"}},
 		"a Pending one died": {nodes: append(slices.Clone(three), "3 pd"), want: []string{"RetireNode 3 Ended"}},
@@ -235,74 +170,77 @@ func TestPlan(t *testing.T) {
 		"not while a majority needs it": {nodes: []string{"0 Pvt", "1 vt", "2 vtd", "3 vtd", "4 vt"}, desired: count(2), want: []string{"RetireNode 3 Ended"}},
 
 		// Upgrades.
-		"ask members":              {nodes: three, change: upgrade("f"), want: []string{"ProposeRelease Upgrade"}},
-		"members vote":             {nodes: three, change: func(o *Observed) { upgrade("f")(o); o.Approving = true }, want: []string{"WaitForMembers ReleaseApproval"}},
-		"unsupervised":             {nodes: three, desired: func(d *model.Desired) { d.UpgradeStrategy = model.Unsupervised }, change: upgrade("f"), want: []string{"Fail ReleaseNotApproved"}},
-		"virtual code for SEV-SNP": {nodes: three, change: func(o *Observed) { upgrade()(o); o.Service.Allowed = Code{SNPHostData: {"f"}, SNPMeasurement: {"m"}} }, want: []string{"Fail ReleaseWithoutPolicy"}},
-		"healed meanwhile":         {nodes: []string{"0 Pvt", "1 vtz", "2 vtd"}, change: upgrade("f"), want: []string{"StartNode Join a first Missing"}},
-		"one of the new":           {nodes: three, change: upgrade("f", "n"), want: []string{"StartNode Join b next Upgrade"}},
-		"for one of the old":       {nodes: []string{"0 Pvt", "1 vtz", "2 vt", "3 vtzn"}, change: upgrade("f", "n"), want: []string{"RetireNode 2 TooMany"}},
-		"the primary last":         {nodes: []string{"0 Pvt", "3 vtzn", "4 vtn", "5 vtn"}, change: upgrade("f", "n"), want: []string{"RetireNode 0 TooMany"}},
+		"ask members":  {nodes: three, change: upgrade("f"), want: []string{"ProposeRelease Upgrade"}},
+		"members vote": {nodes: three, change: func(o *plan.Observed) { upgrade("f")(o); o.Approving = true }, want: []string{"WaitForMembers ReleaseApproval"}},
+		"unsupervised": {nodes: three, desired: func(d *model.Desired) { d.UpgradeStrategy = model.Unsupervised }, change: upgrade("f"), want: []string{"Fail ReleaseNotApproved"}},
+		"virtual code for SEV-SNP": {nodes: three, change: func(o *plan.Observed) {
+			upgrade()(o)
+			o.Service.Allowed = release.Code{release.SNPHostData: {"f"}, release.SNPMeasurement: {"m"}}
+		}, want: []string{"Fail ReleaseWithoutPolicy"}},
+		"healed meanwhile":   {nodes: []string{"0 Pvt", "1 vtz", "2 vtd"}, change: upgrade("f"), want: []string{"StartNode Join a first Missing"}},
+		"one of the new":     {nodes: three, change: upgrade("f", "n"), want: []string{"StartNode Join b next Upgrade"}},
+		"for one of the old": {nodes: []string{"0 Pvt", "1 vtz", "2 vt", "3 vtzn"}, change: upgrade("f", "n"), want: []string{"RetireNode 2 TooMany"}},
+		"the primary last":   {nodes: []string{"0 Pvt", "3 vtzn", "4 vtn", "5 vtn"}, change: upgrade("f", "n"), want: []string{"RetireNode 0 TooMany"}},
 		"the old may join no more": {
-			nodes: []string{"3 vtzn", "4 vtn", "5 Pvtn"}, change: func(o *Observed) { upgrade("f", "n")(o); o.Upgrading = true },
+			nodes: []string{"3 vtzn", "4 vtn", "5 Pvtn"}, change: func(o *plan.Observed) { upgrade("f", "n")(o); o.Upgrading = true },
 			want: []string{"DisallowOldRelease Upgrade"},
 		},
-		"upgraded": {nodes: []string{"3 vtzn", "4 vtn", "5 Pvtn"}, change: func(o *Observed) { upgrade("n")(o); o.Upgrading = true }},
+		"upgraded": {nodes: []string{"3 vtzn", "4 vtn", "5 Pvtn"}, change: func(o *plan.Observed) { upgrade("n")(o); o.Upgrading = true }},
 
 		// Certificates.
-		"two thirds of the service's": {nodes: three, change: func(o *Observed) { o.Service.NotAfter = noon.Add(30 * 24 * time.Hour) }, want: []string{"RenewCertificates TwoThirds"}},
-		"two thirds of a node's":      {nodes: three, change: func(o *Observed) { o.Nodes[1].CertificateNotAfter = noon.Add(-time.Hour) }, want: []string{"RenewCertificates TwoThirds"}},
+		"two thirds of the service's": {nodes: three, change: func(o *plan.Observed) { o.Service.NotAfter = provisiontest.Noon.Add(30 * 24 * time.Hour) }, want: []string{"RenewCertificates TwoThirds"}},
+		"two thirds of a node's":      {nodes: three, change: func(o *plan.Observed) { o.Nodes[1].CertificateNotAfter = provisiontest.Noon.Add(-time.Hour) }, want: []string{"RenewCertificates TwoThirds"}},
 		"those of the dead do not matter": {
-			nodes: []string{"0 Pvt", "1 vtz", "2 vt", "3 rRd"}, change: func(o *Observed) { o.Nodes[3].CertificateNotAfter = noon },
+			nodes: []string{"0 Pvt", "1 vtz", "2 vt", "3 rRd"}, change: func(o *plan.Observed) { o.Nodes[3].CertificateNotAfter = provisiontest.Noon },
 			want: []string{"ForgetNode 3 Retired"},
 		},
 
 		// The whole network.
 		"pause":  {nodes: three, desired: func(d *model.Desired) { d.RunningState = model.RunningPaused }, want: []string{"StopNodes Paused"}},
-		"paused": {nodes: []string{"0 d", "1 d"}, desired: func(d *model.Desired) { d.RunningState = model.RunningPaused }, change: unknown(false)},
+		"paused": {nodes: []string{"0 d", "1 d"}, desired: func(d *model.Desired) { d.RunningState = model.RunningPaused }, change: provisiontest.Unknown(false)},
 		"delete": {nodes: three, desired: func(d *model.Desired) { d.Deleted = true }, want: []string{"DiscardNode 0 Deleted", "DiscardNode 1 Deleted", "DiscardNode 2 Deleted", "RemoveNetwork Deleted"}},
 		"recovering keeps what there is": {
-			nodes: []string{"0 rRd", "1 d", "3 Pvt"}, desired: count(1), change: func(o *Observed) { o.Service.Status = "Recovering" },
+			nodes: []string{"0 rRd", "1 d", "3 Pvt"}, desired: count(1), change: func(o *plan.Observed) { o.Service.Status = "Recovering" },
 			want: []string{"WaitForMembers RecoveryVote"},
 		},
 		"the operator alone can recover it": {
-			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *Observed) { o.Service.Status, o.Service.OperatorHolds = "Recovering", true },
+			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *plan.Observed) { o.Service.Status, o.Service.OperatorHolds = "Recovering", true },
 			want: []string{"ReopenService Recovery"},
 		},
 		"the constitution wants members to vote": {
-			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *Observed) {
+			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *plan.Observed) {
 				o.Service.Status, o.Service.OperatorHolds, o.OpenRefused = "Recovering", true, true
 			},
 			want: []string{"WaitForMembers RecoveryVote"},
 		},
 		"it goes on from what was sealed": {
-			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *Observed) { o.Service.Status, o.Service.Resumes = "Recovering", true },
+			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *plan.Observed) { o.Service.Status, o.Service.Resumes = "Recovering", true },
 			want: []string{"Wait Resuming"},
 		},
 		"its share": {
-			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *Observed) { o.Service.Status, o.Service.OperatorHolds = "WaitingForRecoveryShares", true },
+			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *plan.Observed) { o.Service.Status, o.Service.OperatorHolds = "WaitingForRecoveryShares", true },
 			want: []string{"SubmitShare Recovery"},
 		},
 		"its share is sent": {
-			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *Observed) {
+			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *plan.Observed) {
 				o.Service.Status, o.Service.OperatorHolds, o.Service.ShareSent = "WaitingForRecoveryShares", true, true
 			},
 			want: []string{"Wait Recovery"},
 		},
 		"a backup is fetched before anything goes": {
-			nodes: three, change: func(o *Observed) { o.Restoring = true }, want: []string{"FetchBackup Restore"},
+			nodes: three, change: func(o *plan.Observed) { o.Restoring = true }, want: []string{"FetchBackup Restore"},
 		},
 		"a backup takes the place of what there is": {
-			nodes: three, change: func(o *Observed) { o.Restoring, o.Staged = true, true },
+			nodes: three, change: func(o *plan.Observed) { o.Restoring, o.Staged = true, true },
 			want: []string{"SetAsideNode 2 Restored", "SetAsideNode 1 Restored", "SetAsideNode 0 Restored", "AdoptBackup Restore"},
 		},
 		"the old disks stay until the service is open": {
-			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *Observed) { o.Service.Status, o.SetAside = "WaitingForRecoveryShares", true },
+			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *plan.Observed) { o.Service.Status, o.SetAside = "WaitingForRecoveryShares", true },
 			want: []string{"WaitForMembers RecoveryShares"},
 		},
-		"then they go": {nodes: three, change: func(o *Observed) { o.SetAside = true }, want: []string{"RemoveOldDisks Restored"}},
+		"then they go": {nodes: three, change: func(o *plan.Observed) { o.SetAside = true }, want: []string{"RemoveOldDisks Restored"}},
 		"shares": {
-			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *Observed) { o.Service.Status = "WaitingForRecoveryShares" },
+			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *plan.Observed) { o.Service.Status = "WaitingForRecoveryShares" },
 			want: []string{"WaitForMembers RecoveryShares"},
 		},
 	} {
@@ -312,38 +250,32 @@ func TestPlan(t *testing.T) {
 			if tc.desired != nil {
 				tc.desired(&d)
 			}
-			o := scene(tc.nodes...)
+			o := provisiontest.Scene(tc.nodes...)
 			if tc.change != nil {
 				tc.change(&o)
 			}
 			want := append([]string{}, tc.want...)
-			if diff := cmp.Diff(want, words(Plan(d, o))); diff != "" {
+			if diff := cmp.Diff(want, words(plan.Next(d, o))); diff != "" {
 				t.Errorf("steps (-want +got):\n%s", diff)
 			}
 		})
 	}
 }
 
-func unknown(fresh bool) func(*Observed) {
-	return func(o *Observed) {
-		o.Service, o.Operator, o.Fresh = Service{}, "", fresh
-	}
-}
-
 // mute has no node answer for long.
-func mute(o *Observed) {
+func mute(o *plan.Observed) {
 	for i := range o.Nodes {
-		o.Nodes[i].Mute = silentAfter
+		o.Nodes[i].Mute = plan.SilentAfter
 	}
 }
 
-func opening(o *Observed) { o.Service.Status, o.Fresh = "Opening", true }
+func opening(o *plan.Observed) { o.Service.Status, o.Fresh = "Opening", true }
 
 func count(n int) func(*model.Desired) { return func(d *model.Desired) { d.NodeCount = n } }
 
 // upgrade wants the release next; hostData is what may join.
-func upgrade(hostData ...string) func(*Observed) {
-	return func(o *Observed) {
-		o.Target, o.TargetCode, o.Service.Allowed = "next", Code{VirtualHostData: {"n"}}, Code{VirtualHostData: hostData, virtualMeasurement: {"all"}}
+func upgrade(hostData ...string) func(*plan.Observed) {
+	return func(o *plan.Observed) {
+		o.Target, o.TargetCode, o.Service.Allowed = "next", release.Code{release.VirtualHostData: {"n"}}, release.Code{release.VirtualHostData: hostData, release.VirtualMeasurement: {"all"}}
 	}
 }

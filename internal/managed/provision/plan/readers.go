@@ -1,13 +1,12 @@
-package provision
+package plan
 
 import (
 	"fmt"
 	"slices"
 
 	"synod/internal/managed/model"
+	"synod/internal/store/tables"
 )
-
-// Readers come last in a plan, so a reader that is dead or slow never delays a step for the voters.
 
 // onlyReadersRun reports whether all voters have ended. The network then recovers as if no node ran,
 // because readers cannot keep it alive.
@@ -15,7 +14,7 @@ func (p *planner) onlyReadersRun() bool {
 	runs := func(reader bool) bool {
 		return slices.ContainsFunc(p.o.Nodes, func(n NodeView) bool { return n.Alive && n.Reader == reader })
 	}
-	return !p.o.Fresh && runs(true) && !runs(false) && p.alive(p.o.Service.Voters) == 0
+	return !p.o.Fresh && runs(true) && !runs(false) && p.o.alive(p.o.Service.Voters) == 0
 }
 
 // countReaders groups the readers by their state.
@@ -23,17 +22,17 @@ func (p *planner) countReaders() census {
 	var c census
 	for _, n := range slices.Concat(p.o.Nodes, p.o.Lost) {
 		// A reader answers only once it has caught up. Its certificate is read then.
-		silent := n.Silent && (!n.CertificateNotAfter.IsZero() || p.o.Now.Sub(n.StartedAt) > recoverGrace)
+		silent := n.Silent && (!n.CertificateNotAfter.IsZero() || p.o.Now.Sub(n.StartedAt) > RecoverGrace)
 		switch {
 		case !n.Reader:
-		case n.Status == "Retired":
+		case n.Status == tables.NodeRetired:
 			c.going = c.going || !n.Removable
 		case n.Status == "" && n.Alive && n.mayStillJoin(p.o.Now):
 			c.coming = append(c.coming, n)
 		case n.Status == "":
 		case !n.Alive || n.Replace || silent:
 			c.bad = append(c.bad, n)
-		case n.Status == "Pending":
+		case n.Status == tables.NodePending:
 			c.pending, c.coming = append(c.pending, n), append(c.coming, n)
 		case !n.Serves:
 			c.coming = append(c.coming, n)
@@ -47,7 +46,7 @@ func (p *planner) countReaders() census {
 // planReaders brings the network to the wanted number of healthy readers. New readers join
 // together. A reader that still serves leaves only when its successor serves.
 func (p *planner) planReaders() {
-	if s := p.o.Service.Status; s != "Open" && s != "Opening" {
+	if s := p.o.Service.Status; s != tables.ServiceOpen && s != tables.ServiceOpening {
 		return
 	}
 	p.readers = true
@@ -57,7 +56,7 @@ func (p *planner) planReaders() {
 	switch {
 	case need > 0 && p.o.Service.Readers == nil:
 		p.add(Step{
-			Kind: StepFail, Ordinal: -1, Reason: CodeReadersNotSupported,
+			Kind: StepFail, Ordinal: -1, Reason: model.CodeReadersNotSupported,
 			Message: fmt.Sprintf("release %s has no readers: upgrade the network, or set the number of readers to 0", p.o.Target),
 		})
 	case useless >= 0:
@@ -103,8 +102,8 @@ func (p *planner) dismissReader(n NodeView) {
 
 // missingReaders describes how many readers serve, or returns "" if enough of them do.
 func missingReaders(d model.Desired, o Observed) string {
-	serving := len(o.readerAddresses())
-	if o.Service.Status != "Open" || serving >= d.Readers {
+	serving := len(o.ReaderAddresses())
+	if o.Service.Status != tables.ServiceOpen || serving >= d.Readers {
 		return ""
 	}
 	return fmt.Sprintf("%d of %d readers serve clients", serving, d.Readers)

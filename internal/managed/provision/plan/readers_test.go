@@ -1,18 +1,18 @@
-package provision
+package plan_test
 
 import (
-	"encoding/json"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/provisiontest"
 )
 
-func withReaders(readers int, nodes ...string) (model.Desired, Observed) {
-	o := scene(nodes...)
+func withReaders(readers int, nodes ...string) (model.Desired, plan.Observed) {
+	o := provisiontest.Scene(nodes...)
 	o.Service.Readers, o.ReadersOpen = []string{}, true
 	return model.Desired{NodeCount: 3, Readers: readers, Zones: []string{"a", "b"}, RunningState: model.RunningActive, CertificateDays: 90}, o
 }
@@ -20,11 +20,11 @@ func withReaders(readers int, nodes ...string) (model.Desired, Observed) {
 func TestPlanReaders(t *testing.T) {
 	t.Parallel()
 	const three, threeNext = "0 Pvt,1 vtz,2 vt", "0 Pvtn,1 vtzn,2 vtn"
-	next := func(o *Observed) { o.Target = "next" }
+	next := func(o *plan.Observed) { o.Target = "next" }
 	for name, tc := range map[string]struct {
 		readers int
 		nodes   string
-		change  func(*Observed)
+		change  func(*plan.Observed)
 		want    string // steps for readers end with *
 	}{
 		"as wanted":                         {2, three + ",3 tE,4 tEz", nil, ""},
@@ -33,7 +33,7 @@ func TestPlanReaders(t *testing.T) {
 		"one catches up":                    {1, three + ",3 te", nil, "Wait Joining"},
 		"and is silent meanwhile":           {1, three + ",3 tes", nil, "Wait Joining"},
 		"but not forever":                   {1, three + ",3 teso", nil, "RetireNode 3 Replaced*"},
-		"they get an address":               {1, three + ",3 tE", func(o *Observed) { o.ReadersOpen = false }, "OpenEndpoint Readers*"},
+		"they get an address":               {1, three + ",3 tE", func(o *plan.Observed) { o.ReadersOpen = false }, "OpenEndpoint Readers*"},
 		"one has died":                      {1, three + ",3 ted", nil, "RetireNode 3 Ended*"},
 		"nothing is left of one":            {1, three + ",3 tel", nil, "RetireNode 3 Ended*"},
 		"one is to be replaced":             {1, three + ",3 tEm", nil, "StartNode Join a first Missing*"},
@@ -42,8 +42,8 @@ func TestPlanReaders(t *testing.T) {
 		"too many":                          {1, three + ",3 tE,4 tE", nil, "RetireNode 4 TooMany*"},
 		"one without a machine is unwanted": {0, three + ",3 ew", nil, "DiscardNode 3 TooMany*"},
 		"a retired one is forgotten":        {0, three + ",3 reR", nil, "ForgetNode 3 Retired*"},
-		"a certificate is due":              {1, three + ",3 tE", func(o *Observed) { o.Nodes[3].CertificateNotAfter = noon }, "RenewCertificates TwoThirds"},
-		"but it cannot get a new one":       {1, three + ",3 te", func(o *Observed) { o.Nodes[3].CertificateNotAfter = noon }, "Wait Joining"},
+		"a certificate is due":              {1, three + ",3 tE", func(o *plan.Observed) { o.Nodes[3].CertificateNotAfter = provisiontest.Noon }, "RenewCertificates TwoThirds"},
+		"but it cannot get a new one":       {1, three + ",3 te", func(o *plan.Observed) { o.Nodes[3].CertificateNotAfter = provisiontest.Noon }, "Wait Joining"},
 
 		"a reader replaces no voter":           {1, "0 Pvt,1 vt,3 tEz", nil, "StartNode Join b first Missing"},
 		"a joining reader delays no voter":     {1, "0 Pvt,1 vtz,2 vtd,3 ew", nil, "StartNode Join a first Missing"},
@@ -51,20 +51,20 @@ func TestPlanReaders(t *testing.T) {
 		"readers make no majority":             {2, "0 vt,1 vtd,2 vtd,3 tE,4 tE", nil, "Wait QuorumLost"},
 		"dead readers cost no majority":        {4, three + ",3 ted,4 ted,5 ted,6 ted", nil, "RetireNode 3 Ended*"},
 		"readers alone do not keep a recovery": {1, "0 vtd,1 vtd,2 vtd,3 te", nil, "StopNodes Recovery"},
-		"none joins a service that recovers":   {1, three, func(o *Observed) { o.Service.Status = "Recovering" }, "WaitForMembers RecoveryVote"},
+		"none joins a service that recovers":   {1, three, func(o *plan.Observed) { o.Service.Status = "Recovering" }, "WaitForMembers RecoveryVote"},
 
 		"voters are upgraded first":      {1, three + ",3 tE", next, "StartNode Join b next Upgrade"},
 		"then readers":                   {1, threeNext + ",3 tE", next, "StartNode Join b next Upgrade*"},
 		"the new one may catch up":       {1, threeNext + ",3 tE,4 ten", next, "Wait Joining"},
 		"and the old one leaves":         {1, threeNext + ",3 tE,4 tEn", next, "RetireNode 3 TooMany*"},
-		"a release without readers":      {1, three, func(o *Observed) { o.Service.Readers = nil }, "Fail ReadersNotSupported"},
-		"which is fine if none is asked": {0, three, func(o *Observed) { o.Service.Readers, o.ReadersOpen = nil, false }, ""},
+		"a release without readers":      {1, three, func(o *plan.Observed) { o.Service.Readers = nil }, "Fail ReadersNotSupported"},
+		"which is fine if none is asked": {0, three, func(o *plan.Observed) { o.Service.Readers, o.ReadersOpen = nil, false }, ""},
 	} {
 		d, o := withReaders(tc.readers, strings.Split(tc.nodes, ",")...)
 		if tc.change != nil {
 			tc.change(&o)
 		}
-		steps := Plan(d, o)
+		steps := plan.Next(d, o)
 		got := words(steps)
 		for i, s := range steps {
 			if s.Reader {
@@ -74,61 +74,5 @@ func TestPlanReaders(t *testing.T) {
 		if diff := cmp.Diff(tc.want, strings.Join(got, ",")); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
-	}
-}
-
-// TestLostReader shows a lost reader as such: the majority is not at risk.
-func TestLostReader(t *testing.T) {
-	t.Parallel()
-	d, o := withReaders(2, "0 Pvt", "1 vt", "2 vt", "3 tE", "4 ted")
-	all := conditions(nil, d, o, nil, "")
-	if c := all[1]; c.Status != "True" || c.Reason != "ReadersMissing" || c.Message != "1 of 2 readers serve clients" {
-		t.Errorf("%+v", c)
-	}
-	if all[0].Status != "True" || all[2].Status != "False" {
-		t.Errorf("%+v", all[:3])
-	}
-	if s := newWatcher("net1").statusOf(&o)[3]; s.Role != model.RoleReader || !s.Reader || s.Health != model.HealthOk {
-		t.Errorf("%+v", s)
-	}
-}
-
-// TestReaderCutOff has three readers that answer: one follows, one has just lost the primary, and one long ago.
-func TestReaderCutOff(t *testing.T) {
-	t.Parallel()
-	answer := func(details string) (c consensus) {
-		if err := json.Unmarshal([]byte(`{"details":`+details+`}`), &c); err != nil {
-			t.Fatal(err)
-		}
-		return c
-	}
-	o := scene("0 Pvt", "1 te", "2 te", "3 te")
-	for i := range o.Nodes {
-		o.Nodes[i].Address = o.Nodes[i].NodeID
-	}
-	lost := answer(`{"primary_id":null}`)
-	o.applyReaders(answer(`{"readers":{"id1":{},"id2":{},"id3":{}},"acks":{"id2":{"last_received_ms":3000},"id3":{"last_received_ms":60000}}}`),
-		true, map[int]consensus{1: answer(`{"primary_id":"id0"}`), 2: lost, 3: lost})
-	if got := o.readerAddresses(); !slices.Equal(got, []string{"id1"}) || o.Nodes[2].Silent || !o.Nodes[3].Silent {
-		t.Errorf("clients go to %v: %+v", got, o.Nodes)
-	}
-}
-
-func TestEndpointSpreads(t *testing.T) {
-	t.Parallel()
-	e := &endpoint{}
-	e.routes.Store(&routes{[]string{"a", "b", "c"}})
-	orders := func() (all []string) {
-		for range 3 {
-			all = append(all, strings.Join(e.candidates(), ""))
-		}
-		return all
-	}
-	if got := orders(); !slices.Equal(got, []string{"abc", "abc", "abc"}) {
-		t.Errorf("the network's endpoint tries %v", got)
-	}
-	e.spreads.Store(true)
-	if got := orders(); !slices.Equal(got, []string{"bca", "cab", "abc"}) {
-		t.Errorf("the readers' endpoint tries %v", got)
 	}
 }

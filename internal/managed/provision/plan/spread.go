@@ -1,14 +1,15 @@
-package provision
+package plan
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/store/tables"
 )
 
 // After a drain or the loss of a machine, a new voter starts wherever there is room, also beside another
@@ -19,8 +20,6 @@ import (
 const (
 	// reasonSpread is the reason of the steps that move a voter.
 	reasonSpread = "Spread"
-	// machinesEvery is the time between two questions for the machines.
-	machinesEvery = 10 * time.Second
 	// moveAfter is how long a move must be possible before it begins: a machine that has just returned may
 	// go again. Each move that fails doubles this time.
 	moveAfter = 30 * time.Second
@@ -71,9 +70,9 @@ func crowdingWithout(voters []NodeView, n NodeView) []int {
 }
 
 // machines returns the machines in the network's zones. It ignores zones of which no machine has any.
-func (p *planner) machines() []Machine {
-	elsewhere := func(m Machine) bool { return !slices.Contains(p.d.Zones, m.Zone) }
-	if !slices.ContainsFunc(p.o.Machines, func(m Machine) bool { return !elsewhere(m) }) {
+func (p *planner) machines() []driver.Machine {
+	elsewhere := func(m driver.Machine) bool { return !slices.Contains(p.d.Zones, m.Zone) }
+	if !slices.ContainsFunc(p.o.Machines, func(m driver.Machine) bool { return !elsewhere(m) }) {
 		return p.o.Machines
 	}
 	return slices.DeleteFunc(slices.Clone(p.o.Machines), elsewhere)
@@ -83,7 +82,7 @@ func (p *planner) machines() []Machine {
 func (p *planner) settledVoters() []NodeView {
 	c, s := p.takeCensus(), p.o.Service
 	unsettled := func(n NodeView) bool { return n.Machine == "" || n.Release != p.o.Target || n.DiskFull }
-	if s.Status != "Open" || p.d.RunningState == model.RunningPaused || p.o.Restoring || len(p.o.Foreign) > 0 ||
+	if s.Status != tables.ServiceOpen || p.d.RunningState == model.RunningPaused || p.o.Restoring || len(p.o.Foreign) > 0 ||
 		len(c.well) != p.d.NodeCount || len(s.Voters) != p.d.NodeCount || len(c.bad)+len(c.coming) > 0 || c.going ||
 		slices.ContainsFunc(c.well, unsettled) || slices.ContainsFunc(p.o.Nodes, NodeView.isWaitingSpare) {
 		return nil
@@ -92,7 +91,7 @@ func (p *planner) settledVoters() []NodeView {
 }
 
 // betterPlace returns the machines on which a new node would spread the voters better; nil if none is open.
-func (p *planner) betterPlace(voters []NodeView) *Placement {
+func (p *planner) betterPlace(voters []NodeView) *driver.Placement {
 	if len(voters) == 0 {
 		return nil
 	}
@@ -100,8 +99,8 @@ func (p *planner) betterPlace(voters []NodeView) *Placement {
 	onMachine, inZone := perPlace(voters)
 	// Until the old node is retired, one more node votes. A place with half of them is needed for a majority.
 	becomesNeeded := func(count int) bool { return (count+1)*2 == len(voters)+1 }
-	var safe, lastResort []Machine
-	rated := map[Machine]bool{}
+	var safe, lastResort []driver.Machine
+	rated := map[driver.Machine]bool{}
 	for _, m := range p.machines() {
 		if onMachine[m.Name] == 0 {
 			m.Name = "another machine" // those of one zone are alike
@@ -110,7 +109,7 @@ func (p *planner) betterPlace(voters []NodeView) *Placement {
 			continue
 		}
 		rated[m] = true
-		with := append(slices.Clone(voters), NodeView{Node: Node{Ordinal: -1, Machine: m.Name, Zone: m.Zone}})
+		with := append(slices.Clone(voters), NodeView{Node: driver.Node{Ordinal: -1, Machine: m.Name, Zone: m.Zone}})
 		best := now
 		for _, n := range voters {
 			if after := crowdingWithout(with, n); slices.Compare(after, best) < 0 {
@@ -136,7 +135,7 @@ func (p *planner) betterPlace(voters []NodeView) *Placement {
 		zones[m.Zone] = true
 		delete(onMachine, m.Name)
 	}
-	return &Placement{Zones: slices.Sorted(maps.Keys(zones)), Avoid: slices.Sorted(maps.Keys(onMachine))}
+	return &driver.Placement{Zones: slices.Sorted(maps.Keys(zones)), Avoid: slices.Sorted(maps.Keys(onMachine))}
 }
 
 // planMove plans to start the additional node of a move. planMembership does the rest.
@@ -148,7 +147,7 @@ func (p *planner) planMove() {
 	}
 	if to := p.betterPlace(voters); to != nil {
 		p.add(Step{
-			Kind: StepStart, Ordinal: -1, NodeKind: KindJoin, Release: p.o.Target, Placement: to, Background: true,
+			Kind: StepStart, Ordinal: -1, NodeKind: driver.KindJoin, Release: p.o.Target, Placement: to, Background: true,
 			Reason: reasonSpread, Message: "a voting node moves to another machine",
 		})
 	}
@@ -178,7 +177,7 @@ func (p *planner) planEndOfMove() bool {
 func (p *planner) quorumAtRisk() model.Condition {
 	c := model.Condition{Type: model.ConditionQuorumAtRisk, Status: "False"}
 	ids := p.o.Service.Voters
-	living := p.alive(ids)
+	living := p.o.alive(ids)
 	if len(ids) <= 1 {
 		return c
 	}
@@ -239,32 +238,15 @@ func (p *planner) remedy(lacking string) string {
 	return fmt.Sprintf(". No other %s can take one of them", lacking)
 }
 
-// mover times the moves of one network.
-type mover struct {
-	machines []Machine
-	asked    time.Time // for the machines
-	since    time.Time // from when on a move has been possible; zero if none is
-	tries    int       // moves that have begun since the last one that succeeded
+// Mover times the moves of one network.
+type Mover struct {
+	since time.Time // from when on a move has been possible; zero if none is
+	tries int       // moves that have begun since the last one that succeeded
 }
 
-// observeMachines adds the driver's machines to o. It keeps the last answer after an error, because no
-// repair needs the machines.
-func (w *worker) observeMachines(ctx context.Context, o *Observed) {
-	m := &w.mover
-	if driver, ok := w.m.o.Driver.(SpreadingDriver); ok && o.Now.Sub(m.asked).Abs() >= machinesEvery {
-		m.asked = o.Now
-		if all, err := driver.Machines(ctx, w.name); err != nil {
-			w.logError(ctx, "failed to list machines", err)
-		} else {
-			m.machines = all
-		}
-	}
-	o.Machines = m.machines
-}
-
-// delay removes the start of a move from the steps, until it has been planned for long enough while the
+// Delay removes the start of a move from the steps, until it has been planned for long enough while the
 // network was idle: users who replace one node after the other must find the nodes that they have listed.
-func (m *mover) delay(steps []Step, now time.Time, idle bool) []Step {
+func (m *Mover) Delay(steps []Step, now time.Time, idle bool) []Step {
 	isMove := func(s Step) bool { return s.Placement != nil }
 	if slices.ContainsFunc(steps, func(s Step) bool { return s.Kind == StepRetire && s.Reason == "TooMany" }) {
 		m.tries = 0

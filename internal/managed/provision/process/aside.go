@@ -13,7 +13,7 @@ import (
 // asideDir is the folder of a network with the directories of nodes that a restore in place has replaced.
 const asideDir = "replaced"
 
-// SetAside implements provision.Driver.
+// SetAside implements driver.Driver.
 func (d *Driver) SetAside(ctx context.Context, network string, ordinal int) error {
 	if _, err := d.network(network); err != nil {
 		return err
@@ -52,7 +52,7 @@ func (d *Driver) moveTo(folder, network string, ordinal int) error {
 	return errors.Join(syncDir(to), syncDir(dir), syncDir(filepath.Dir(home)))
 }
 
-// DropSetAside implements provision.Driver.
+// DropSetAside implements driver.Driver.
 func (d *Driver) DropSetAside(_ context.Context, network string) error {
 	dir, err := d.network(network)
 	if err != nil {

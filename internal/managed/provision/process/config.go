@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/identity"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/internal/store/wholefile"
 )
 
@@ -25,7 +25,7 @@ var allButJoin = []string{"/(?:app|gov)(?:/.*)?", "/node/(?:[^j]|j[^o]).*"}
 // config returns the configuration of a node, without the part for the first node (prepareStart).
 // Paths are relative to the node's directory, which is its working directory. The system chooses
 // the ports.
-func (d *Driver) config(spec provision.NodeSpec) object {
+func (d *Driver) config(spec driver.NodeSpec) object {
 	names := []string{"iPAddress:" + d.o.Bind, "dNSName:localhost"}
 	for _, host := range spec.Hosts {
 		if host != d.o.Bind && host != "localhost" {
@@ -61,9 +61,9 @@ func (d *Driver) config(spec provision.NodeSpec) object {
 	}
 	command := object{"type": spec.Kind, "service_certificate_file": "service_cert.pem"}
 	switch spec.Kind {
-	case provision.KindJoin:
+	case driver.KindJoin:
 		command["join"] = spec.Join.Config()
-	case provision.KindRecover:
+	case driver.KindRecover:
 		recover := object{
 			"previous_service_identity_file":            "previous_cert.pem",
 			"initial_service_certificate_validity_days": spec.CertificateDays,
@@ -79,7 +79,7 @@ func (d *Driver) config(spec provision.NodeSpec) object {
 
 // prepareStart writes the constitution and the members of a new service, and adds them to the
 // configuration.
-func (d *Driver) prepareStart(config object, put func(string, []byte) error, spec provision.NodeSpec) error {
+func (d *Driver) prepareStart(config object, put func(string, []byte) error, spec driver.NodeSpec) error {
 	start, err := spec.Genesis.Config(spec.CertificateDays, func(name string, content []byte) (string, error) { return name, put(name, content) })
 	config["command"].(object)["start"] = start
 	return err
@@ -87,7 +87,7 @@ func (d *Driver) prepareStart(config object, put func(string, []byte) error, spe
 
 // copyRecovered copies the files to recover from into a node's directory, because the node changes
 // them.
-func (d *Driver) copyRecovered(ctx context.Context, home, network string, from provision.Recover) error {
+func (d *Driver) copyRecovered(ctx context.Context, home, network string, from driver.Recover) error {
 	old := d.home(network, from.Node)
 	dirs := map[string]string{"ledger": filepath.Join(old, "ledger"), "snapshots": filepath.Join(old, "snapshots")}
 	if from.Backup != nil {

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"synod/internal/managed/backup"
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 	"synod/internal/store/wholefile"
 )
 
@@ -53,7 +53,7 @@ type Options struct {
 	Limits      Limits
 }
 
-// Driver runs nodes as processes. It implements provision.Driver.
+// Driver runs nodes as processes. It implements driver.Driver.
 type Driver struct{ o Options }
 
 // New returns a Driver. It also manages the nodes that an earlier Driver started in the same
@@ -111,7 +111,7 @@ func (d *Driver) LogFile(network string, ordinal int) string {
 	return filepath.Join(d.o.Dir, strings.ToLower(network), "logs", strconv.Itoa(ordinal)+".log")
 }
 
-// Files implements provision.LocalDriver.
+// Files implements driver.Local.
 func (d *Driver) Files(network string, ordinals []int) backup.Dirs {
 	var src backup.Dirs
 	for _, ordinal := range ordinals {
@@ -126,11 +126,11 @@ func (d *Driver) Files(network string, ordinals []int) backup.Dirs {
 // (docs/reference/formats/sealed.md).
 const sealedService = "service.sealed.json"
 
-// Furthest implements provision.Driver.
-func (d *Driver) Furthest(_ context.Context, network string) (provision.Disk, error) {
+// Furthest implements driver.Driver.
+func (d *Driver) Furthest(_ context.Context, network string) (driver.Disk, error) {
 	all, err := d.ordinals(network)
 	if err != nil {
-		return provision.Disk{}, err
+		return driver.Disk{}, err
 	}
 	ledgers := make([]string, len(all))
 	for i, ordinal := range all {
@@ -138,22 +138,22 @@ func (d *Driver) Furthest(_ context.Context, network string) (provision.Disk, er
 	}
 	best, keep := backup.Furthest(ledgers)
 	if best < 0 {
-		return provision.Disk{}, provision.ErrNoLedger
+		return driver.Disk{}, driver.ErrNoLedger
 	}
 	for i, ordinal := range all {
 		if keep[i] {
 			if err := writeFile(filepath.Join(d.home(network, ordinal), unreadFile), nil); err != nil {
-				return provision.Disk{}, fmt.Errorf("keep the files of node %d, whose ledger cannot be read: %w", ordinal, err)
+				return driver.Disk{}, fmt.Errorf("keep the files of node %d, whose ledger cannot be read: %w", ordinal, err)
 			}
 		}
 	}
-	disk := provision.Disk{Ordinal: all[best]}
+	disk := driver.Disk{Ordinal: all[best]}
 	_, err = os.Stat(filepath.Join(d.home(network, disk.Ordinal), "sealed", sealedService))
 	disk.Sealed = err == nil
 	return disk, nil
 }
 
-// Networks implements provision.Driver.
+// Networks implements driver.Driver.
 func (d *Driver) Networks(context.Context) ([]string, error) {
 	entries, err := os.ReadDir(d.o.Dir)
 	if err != nil {
@@ -188,13 +188,13 @@ func (d *Driver) ordinals(network string) ([]int, error) {
 	return all, nil
 }
 
-// Nodes implements provision.Driver. It also rotates large log files.
-func (d *Driver) Nodes(_ context.Context, network string) ([]provision.Node, error) {
+// Nodes implements driver.Driver. It also rotates large log files.
+func (d *Driver) Nodes(_ context.Context, network string) ([]driver.Node, error) {
 	all, err := d.ordinals(network)
 	if err != nil {
 		return nil, err
 	}
-	nodes := make([]provision.Node, 0, len(all))
+	nodes := make([]driver.Node, 0, len(all))
 	for _, ordinal := range all {
 		n, err := d.node(network, ordinal)
 		if err != nil {
@@ -208,7 +208,7 @@ func (d *Driver) Nodes(_ context.Context, network string) ([]provision.Node, err
 	return nodes, nil
 }
 
-// Stop implements provision.Driver.
+// Stop implements driver.Driver.
 func (d *Driver) Stop(ctx context.Context, network string, ordinal int, keepData bool) error {
 	if _, err := d.network(network); err != nil {
 		return err
@@ -312,7 +312,7 @@ func (d *Driver) StopAll(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// Remove implements provision.Driver.
+// Remove implements driver.Driver.
 func (d *Driver) Remove(_ context.Context, network string) error {
 	dir, err := d.network(network)
 	if err != nil {
@@ -333,7 +333,7 @@ func (d *Driver) Signal(network string, ordinal int, s syscall.Signal) error {
 	return syscall.Kill(p.PID, s)
 }
 
-// RequestReplacement implements provision.Driver.
+// RequestReplacement implements driver.Driver.
 func (d *Driver) RequestReplacement(_ context.Context, network string, ordinal int, wanted bool) error {
 	if _, err := d.network(network); err != nil {
 		return err

@@ -14,7 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/release"
 )
 
 // standIn is a node's process that listens nowhere: it writes what a node writes
@@ -63,7 +64,7 @@ func newTestDriver(t *testing.T, dir string) *Driver {
 	return d
 }
 
-func spec(t *testing.T, script string) provision.NodeSpec {
+func spec(t *testing.T, script string) driver.NodeSpec {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "node.sh")
 	if err := os.WriteFile(file, []byte(script), 0o600); err != nil {
@@ -72,15 +73,15 @@ func spec(t *testing.T, script string) provision.NodeSpec {
 	return specOf(file)
 }
 
-func specOf(file string) provision.NodeSpec {
-	return provision.NodeSpec{
-		Network: "Net-1", Zone: "a", Kind: provision.KindJoin, CertificateDays: 7,
-		Release: provision.Release{Name: "r1", Path: "/bin/sh", Args: []string{file}},
-		Join:    provision.Join{Target: "127.0.0.1:1", ServiceCertificate: "certificate"},
+func specOf(file string) driver.NodeSpec {
+	return driver.NodeSpec{
+		Network: "Net-1", Zone: "a", Kind: driver.KindJoin, CertificateDays: 7,
+		Release: release.Release{Name: "r1", Path: "/bin/sh", Args: []string{file}},
+		Join:    driver.Join{Target: "127.0.0.1:1", ServiceCertificate: "certificate"},
 	}
 }
 
-func start(t *testing.T, d *Driver, s provision.NodeSpec) provision.Node {
+func start(t *testing.T, d *Driver, s driver.NodeSpec) driver.Node {
 	t.Helper()
 	n, err := d.Start(t.Context(), s)
 	if err != nil {
@@ -90,7 +91,7 @@ func start(t *testing.T, d *Driver, s provision.NodeSpec) provision.Node {
 }
 
 // look lists the nodes until one of the ordinal is as wanted.
-func await(t *testing.T, d *Driver, ordinal int, want func(provision.Node) bool) provision.Node {
+func await(t *testing.T, d *Driver, ordinal int, want func(driver.Node) bool) driver.Node {
 	t.Helper()
 	deadline := time.Now().Add(time.Minute)
 	for {
@@ -110,15 +111,15 @@ func await(t *testing.T, d *Driver, ordinal int, want func(provision.Node) bool)
 	}
 }
 
-func listens(n provision.Node) bool { return n.Alive && n.Address != "" }
-func ended(n provision.Node) bool   { return !n.Alive }
+func listens(n driver.Node) bool { return n.Alive && n.Address != "" }
+func ended(n driver.Node) bool   { return !n.Alive }
 
 // A first node that came to nothing leaves nothing that the next one's service would take
 // for its own.
 func TestNewServiceBeginsWithNothing(t *testing.T) {
 	d := newTestDriver(t, t.TempDir())
 	first := spec(t, "exit 1")
-	first.Kind, first.Genesis = provision.KindStart, provision.Genesis{Constitution: "c"}
+	first.Kind, first.Genesis = driver.KindStart, driver.Genesis{Constitution: "c"}
 	n := start(t, d, first)
 	await(t, d, n.Ordinal, ended)
 	ledger := d.Files("net-1", []int{n.Ordinal}).Ledgers[0]
@@ -226,7 +227,7 @@ func TestNodesOutliveTheDriver(t *testing.T) {
 		}
 	}
 	was := await(t, first, 0, listens)
-	if was.Address != "127.0.0.1:4711" || was.Zone != "a" || was.Release != "r1" || was.Kind != provision.KindJoin || was.PID == 0 {
+	if was.Address != "127.0.0.1:4711" || was.Zone != "a" || was.Release != "r1" || was.Kind != driver.KindJoin || was.PID == 0 {
 		t.Errorf("%+v", was)
 	}
 
@@ -336,7 +337,7 @@ func TestNodesThatEnd(t *testing.T) {
 		if err := d.RequestReplacement(t.Context(), "net-1", 2, wanted); err != nil {
 			t.Fatal(err)
 		}
-		await(t, d, 2, func(n provision.Node) bool { return n.Replace == wanted && !n.Alive })
+		await(t, d, 2, func(n driver.Node) bool { return n.Replace == wanted && !n.Alive })
 	}
 	s := spec(t, standIn)
 	s.Release.Path = filepath.Join(t.TempDir(), "none")
@@ -390,16 +391,16 @@ func TestConfig(t *testing.T) {
 	}
 	s := spec(t, standIn)
 	s.Hosts = []string{"127.0.0.1", "10.0.0.1", "net.example"}
-	for kind, change := range map[provision.Kind]func(){
-		provision.KindStart: func() {
-			s.Genesis = provision.Genesis{Constitution: "js", Threshold: 2, Members: []provision.GenesisMember{
+	for kind, change := range map[driver.Kind]func(){
+		driver.KindStart: func() {
+			s.Genesis = driver.Genesis{Constitution: "js", Threshold: 2, Members: []driver.GenesisMember{
 				{Certificate: "c0", EncryptionKey: "e0", Data: json.RawMessage(`{"a":1}`)}, {Certificate: "c1"},
 			}}
 		},
-		provision.KindRecover: func() {
-			s.Recover = provision.Recover{Backup: &provision.BackupCopy{Ledger: from, Snapshots: filepath.Join(from, "none")}, PreviousCertificate: "p"}
+		driver.KindRecover: func() {
+			s.Recover = driver.Recover{Backup: &driver.BackupCopy{Ledger: from, Snapshots: filepath.Join(from, "none")}, PreviousCertificate: "p"}
 		},
-		provision.KindJoin: func() {},
+		driver.KindJoin: func() {},
 	} {
 		change()
 		s.Kind = kind
@@ -419,10 +420,10 @@ func TestConfig(t *testing.T) {
 		if string(c.Command["type"]) != `"`+string(kind)+`"` {
 			t.Errorf("type %s", c.Command["type"])
 		}
-		want := map[provision.Kind][]string{
-			provision.KindStart:   {"constitution.js", "member0_cert.pem", "member0_enc_pubk.pem", "member0_data.json", "member1_cert.pem"},
-			provision.KindJoin:    {"service_cert.pem"},
-			provision.KindRecover: {"previous_cert.pem", "ledger/ledger_1-2.committed", "ledger/sub/x"},
+		want := map[driver.Kind][]string{
+			driver.KindStart:   {"constitution.js", "member0_cert.pem", "member0_enc_pubk.pem", "member0_data.json", "member1_cert.pem"},
+			driver.KindJoin:    {"service_cert.pem"},
+			driver.KindRecover: {"previous_cert.pem", "ledger/ledger_1-2.committed", "ledger/sub/x"},
 		}[kind]
 		for _, name := range want {
 			if _, err := os.Stat(filepath.Join(home, name)); err != nil {

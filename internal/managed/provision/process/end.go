@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 )
 
 const (
@@ -25,7 +25,7 @@ const (
 // codeOf returns the exit code of a process in the form of a shell's $?.
 func codeOf(s *os.ProcessState) int {
 	if w, ok := s.Sys().(syscall.WaitStatus); ok && w.Signaled() {
-		return provision.SignalBase + int(w.Signal())
+		return driver.SignalBase + int(w.Signal())
 	}
 	return s.ExitCode()
 }
@@ -44,10 +44,10 @@ func (d *Driver) causeOfEnd(l *look, network string, ordinal int, p found) (why,
 		return "the machine was switched off or restarted while it ran", last, at
 	case !ok: // nodes started by release 0.1.0 have no keeper
 		return "its end was not recorded", cmp.Or(fatal, last), at
-	case code == provision.SignalBase+int(syscall.SIGKILL) && d.o.Limits.outOfMemory(network, ordinal):
+	case code == driver.SignalBase+int(syscall.SIGKILL) && d.o.Limits.outOfMemory(network, ordinal):
 		return "the kernel killed it: it needed more memory than its limit", last, at
 	}
-	why, said = provision.DescribeExit(code, fatal, last)
+	why, said = driver.DescribeExit(code, fatal, last)
 	return why, said, at
 }
 

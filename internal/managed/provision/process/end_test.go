@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 )
 
 // What is told of a node's end comes from its process: the log holds the same last line
@@ -19,7 +19,7 @@ func TestWhyANodeEnded(t *testing.T) {
 	const hello = "echo '20260101 [info ] node.go:1 | Started'\n"
 	for name, tc := range map[string]struct {
 		script    string
-		act       func(*testing.T, *Driver, provision.Node)
+		act       func(*testing.T, *Driver, driver.Node)
 		why, said string
 	}{
 		"in order":       {script: hello + "exit 0", why: "exit code 0", said: "Started"},
@@ -40,7 +40,7 @@ func TestWhyANodeEnded(t *testing.T) {
 			why: "killed by SIGKILL", said: "Started",
 		},
 		"by a signal without a name here": {script: standIn, act: send(syscall.Signal(40)), why: "killed by signal 40", said: "Started"},
-		"stopped by the server": {script: standIn, why: "the server stopped it", said: "Started", act: func(t *testing.T, d *Driver, n provision.Node) {
+		"stopped by the server": {script: standIn, why: "the server stopped it", said: "Started", act: func(t *testing.T, d *Driver, n driver.Node) {
 			if err := d.Stop(t.Context(), "net-1", n.Ordinal, true); err != nil {
 				t.Fatal(err)
 			}
@@ -54,7 +54,7 @@ func TestWhyANodeEnded(t *testing.T) {
 			if tc.act != nil {
 				tc.act(t, d, await(t, d, n.Ordinal, listens))
 			}
-			n = await(t, d, n.Ordinal, func(n provision.Node) bool { return !n.Alive && !n.EndedAt.IsZero() })
+			n = await(t, d, n.Ordinal, func(n driver.Node) bool { return !n.Alive && !n.EndedAt.IsZero() })
 			if n.Why != tc.why || n.Said != tc.said {
 				t.Errorf("%q, said %q", n.Why, n.Said)
 			}
@@ -65,8 +65,8 @@ func TestWhyANodeEnded(t *testing.T) {
 	}
 }
 
-func send(s syscall.Signal) func(*testing.T, *Driver, provision.Node) {
-	return func(t *testing.T, _ *Driver, n provision.Node) {
+func send(s syscall.Signal) func(*testing.T, *Driver, driver.Node) {
+	return func(t *testing.T, _ *Driver, n driver.Node) {
 		if err := syscall.Kill(n.PID, s); err != nil {
 			t.Fatal(err)
 		}

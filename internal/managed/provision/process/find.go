@@ -17,7 +17,7 @@ import (
 	"strings"
 	"syscall"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 )
 
 // found identifies a process by its ID and its start time, in clock ticks since the start of the
@@ -159,10 +159,10 @@ func (l *look) process(home string) (found, bool) {
 }
 
 // node returns the state of a node.
-func (d *Driver) node(network string, ordinal int) (provision.Node, error) {
+func (d *Driver) node(network string, ordinal int) (driver.Node, error) {
 	l := &look{}
 	home := d.home(network, ordinal)
-	n := provision.Node{Ordinal: ordinal}
+	n := driver.Node{Ordinal: ordinal}
 	var spec specFile
 	if l.json(filepath.Join(home, "spec.json"), &spec) {
 		n.Kind, n.Zone, n.Release, n.StartedAt = spec.Kind, spec.Zone, spec.Release.Name, spec.StartedAt
@@ -178,7 +178,7 @@ func (d *Driver) node(network string, ordinal int) (provision.Node, error) {
 		n.Address, n.JoinAddress = addresses["main"], addresses[joinInterface]
 	}
 	n.NodeID = l.nodeID(filepath.Join(home, "node_cert.pem"))
-	if n.Kind != provision.KindJoin {
+	if n.Kind != driver.KindJoin {
 		if text, ok := l.read(filepath.Join(home, "service_cert.pem")); ok {
 			n.ServiceCertificate = string(text)
 		}

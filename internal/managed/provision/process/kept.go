@@ -20,7 +20,7 @@ func (d *Driver) kept(network string) string {
 	return filepath.Join(d.o.Dir, strings.ToLower(network), keptDir)
 }
 
-// DropKept implements provision.Driver.
+// DropKept implements driver.Driver.
 func (d *Driver) DropKept(_ context.Context, network string) error {
 	if _, err := d.network(network); err != nil {
 		return err
@@ -28,7 +28,7 @@ func (d *Driver) DropKept(_ context.Context, network string) error {
 	return os.RemoveAll(d.kept(network))
 }
 
-// SaveLedger implements provision.LocalDriver. It skips files that are already saved, because they are
+// SaveLedger implements driver.Local. It skips files that are already saved, because they are
 // the same on all nodes.
 func (d *Driver) SaveLedger(_ context.Context, network string, ordinal int) error {
 	if _, err := d.network(network); err != nil {

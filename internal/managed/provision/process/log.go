@@ -13,17 +13,17 @@ import (
 	"strconv"
 	"strings"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
 )
 
-// lastLogLines returns the lines of a node's log that provision.LastWords chooses.
+// lastLogLines returns the lines of a node's log that driver.ParseLogTail chooses.
 func (d *Driver) lastLogLines(network string, ordinal int) (fatal, last string) {
-	return provision.LastWords(d.logTail(network, ordinal))
+	return driver.ParseLogTail(d.logTail(network, ordinal))
 }
 
-// Explain implements provision.Driver.
+// Explain implements driver.Driver.
 func (d *Driver) Explain(_ context.Context, network string, ordinal int, problem string) string {
-	return problem + "; " + provision.LastLines(d.logTail(network, ordinal))
+	return problem + "; " + driver.DescribeLogTail(d.logTail(network, ordinal))
 }
 
 // logTail returns the end of a node's log, nil if it cannot be read.
@@ -33,14 +33,14 @@ func (d *Driver) logTail(network string, ordinal int) []byte {
 		return nil
 	}
 	defer f.Close()
-	if size, err := f.Seek(0, io.SeekEnd); err != nil || size > provision.LogTailMax {
-		if _, err := f.Seek(-provision.LogTailMax, io.SeekEnd); err != nil {
+	if size, err := f.Seek(0, io.SeekEnd); err != nil || size > driver.LogTailMax {
+		if _, err := f.Seek(-driver.LogTailMax, io.SeekEnd); err != nil {
 			return nil
 		}
 	} else if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return nil
 	}
-	text, err := io.ReadAll(io.LimitReader(f, provision.LogTailMax))
+	text, err := io.ReadAll(io.LimitReader(f, driver.LogTailMax))
 	if err != nil {
 		return nil
 	}

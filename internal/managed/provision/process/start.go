@@ -15,59 +15,60 @@ import (
 	"syscall"
 	"time"
 
-	"synod/internal/managed/provision"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/release"
 )
 
 // specFile is the content of spec.json: how a node was started.
 type specFile struct {
-	Kind      provision.Kind    `json:"kind"`
-	Zone      string            `json:"zone"`
-	Release   provision.Release `json:"release"`
-	StartedAt time.Time         `json:"startedAt"`
-	Command   []string          `json:"command,omitempty"`
-	Reader    bool              `json:"reader,omitempty"`
+	Kind      driver.Kind     `json:"kind"`
+	Zone      string          `json:"zone"`
+	Release   release.Release `json:"release"`
+	StartedAt time.Time       `json:"startedAt"`
+	Command   []string        `json:"command,omitempty"`
+	Reader    bool            `json:"reader,omitempty"`
 }
 
-// Start implements provision.Driver.
-func (d *Driver) Start(ctx context.Context, spec provision.NodeSpec) (provision.Node, error) {
+// Start implements driver.Driver.
+func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, error) {
 	dir, err := d.network(spec.Network)
 	if err != nil {
-		return provision.Node{}, err
+		return driver.Node{}, err
 	}
-	if spec.Kind == provision.KindStart {
+	if spec.Kind == driver.KindStart {
 		// The saved ledger files belong to an earlier attempt that failed. They have other entries
 		// with the same numbers.
 		if err := d.DropKept(ctx, spec.Network); err != nil {
-			return provision.Node{}, err
+			return driver.Node{}, err
 		}
 	}
 	ordinal, err := d.reserveOrdinal(dir, spec.Network)
 	if err != nil {
-		return provision.Node{}, err
+		return driver.Node{}, err
 	}
 	home := d.home(spec.Network, ordinal)
 	for _, make := range []string{home, filepath.Join(dir, "logs")} {
 		if err := os.MkdirAll(make, 0o700); err != nil {
-			return provision.Node{}, fmt.Errorf("make directory of node %d: %w", ordinal, err)
+			return driver.Node{}, fmt.Errorf("make directory of node %d: %w", ordinal, err)
 		}
 	}
 	if err := d.dropOldLogs(spec.Network); err != nil {
-		return provision.Node{}, fmt.Errorf("drop old logs: %w", err)
+		return driver.Node{}, fmt.Errorf("drop old logs: %w", err)
 	}
 	if err := d.prepare(ctx, home, ordinal, spec); err != nil {
-		return provision.Node{}, errors.Join(fmt.Errorf("prepare node %d: %w", ordinal, err), os.RemoveAll(home))
+		return driver.Node{}, errors.Join(fmt.Errorf("prepare node %d: %w", ordinal, err), os.RemoveAll(home))
 	}
 	command := append(append([]string{spec.Release.Path}, spec.Release.Args...), "--config", configFile(home), "--log-level", d.o.LogLevel)
 	if err := writeJSON(filepath.Join(home, "spec.json"), specFile{spec.Kind, spec.Zone, spec.Release, time.Now().UTC(), command, spec.Join.Reader}); err != nil {
-		return provision.Node{}, err
+		return driver.Node{}, err
 	}
 	if err := d.launch(home, spec, ordinal); err != nil {
-		return provision.Node{}, errors.Join(fmt.Errorf("start node %d: %w", ordinal, err), os.RemoveAll(home))
+		return driver.Node{}, errors.Join(fmt.Errorf("start node %d: %w", ordinal, err), os.RemoveAll(home))
 	}
 	// The node runs now, even if its state cannot be read.
 	n, err := d.node(spec.Network, ordinal)
 	if err != nil {
-		n = provision.Node{Ordinal: ordinal, Kind: spec.Kind, Zone: spec.Zone, Release: spec.Release.Name, Reader: spec.Join.Reader, Alive: true}
+		n = driver.Node{Ordinal: ordinal, Kind: spec.Kind, Zone: spec.Zone, Release: spec.Release.Name, Reader: spec.Join.Reader, Alive: true}
 	}
 	return n, nil
 }
@@ -102,7 +103,7 @@ func (d *Driver) reserveOrdinal(dir, network string) (int, error) {
 }
 
 // launch starts the keeper, which starts the node.
-func (d *Driver) launch(home string, spec provision.NodeSpec, ordinal int) error {
+func (d *Driver) launch(home string, spec driver.NodeSpec, ordinal int) error {
 	log, err := os.OpenFile(d.LogFile(spec.Network, ordinal), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return fmt.Errorf("open log: %w", err)
@@ -140,7 +141,7 @@ func (d *Driver) launch(home string, spec provision.NodeSpec, ordinal int) error
 func configFile(home string) string { return filepath.Join(home, "node.json") }
 
 // prepare writes the configuration of a node, and the files that it names.
-func (d *Driver) prepare(ctx context.Context, home string, ordinal int, spec provision.NodeSpec) error {
+func (d *Driver) prepare(ctx context.Context, home string, ordinal int, spec driver.NodeSpec) error {
 	put := func(name string, content []byte) error { return writeFile(filepath.Join(home, name), content) }
 	data, err := json.Marshal(map[string]any{"zone": spec.Zone, "ordinal": ordinal, "release": spec.Release.Name, "network": spec.Network})
 	if err != nil {
@@ -151,11 +152,11 @@ func (d *Driver) prepare(ctx context.Context, home string, ordinal int, spec pro
 	}
 	config := d.config(spec)
 	switch spec.Kind {
-	case provision.KindStart:
+	case driver.KindStart:
 		err = d.prepareStart(config, put, spec)
-	case provision.KindJoin:
+	case driver.KindJoin:
 		err = put("service_cert.pem", []byte(spec.Join.ServiceCertificate))
-	case provision.KindRecover:
+	case driver.KindRecover:
 		if err = put("previous_cert.pem", []byte(spec.Recover.PreviousCertificate)); err == nil {
 			err = d.copyRecovered(ctx, home, spec.Network, spec.Recover)
 		}

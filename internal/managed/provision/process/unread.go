@@ -21,7 +21,7 @@ func wasUnread(home string) bool {
 	return err == nil
 }
 
-// KeptDisks implements provision.Driver. Deleted networks leave no files.
+// KeptDisks implements driver.Driver. Deleted networks leave no files.
 func (d *Driver) KeptDisks(_ context.Context, network string, _ bool) (reason, message string, err error) {
 	dir, err := d.network(network)
 	if err != nil {

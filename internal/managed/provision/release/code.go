@@ -1,4 +1,4 @@
-package provision
+package release
 
 import (
 	"maps"
@@ -17,7 +17,7 @@ type Code map[string][]string
 // The types of code.
 const (
 	VirtualHostData    = "virtual_host_data"
-	virtualMeasurement = "virtual_measurement"
+	VirtualMeasurement = "virtual_measurement"
 	SNPHostData        = "snp_host_data"
 	SNPMeasurement     = "snp_measurement"
 	SNPEndorsement     = "snp_uvm_endorsement" // "DID FEED SVN"
@@ -31,7 +31,7 @@ var removal = map[string]struct {
 	args   []string
 }{
 	VirtualHostData:    {"remove_virtual_host_data", []string{"host_data"}},
-	virtualMeasurement: {"remove_virtual_measurement", []string{"measurement"}},
+	VirtualMeasurement: {"remove_virtual_measurement", []string{"measurement"}},
 	SNPHostData:        {"remove_snp_host_data", []string{"host_data"}},
 	SNPMeasurement:     {"remove_snp_measurement", []string{"measurement"}},
 	SNPEndorsement:     {"remove_snp_uvm_endorsement", []string{"did", "feed"}},
@@ -47,18 +47,10 @@ func nameOf(kind, code string) string {
 	return strings.Join(all[:min(words, len(all))], " ")
 }
 
-// Code returns what the nodes of a release prove. Unless Allow says more, they are virtual.
-func (r Release) Code() Code {
-	if len(r.Allow) > 0 {
-		return r.Allow
-	}
-	return Code{VirtualHostData: {r.HostData}}
-}
-
-// codeOf returns what a join policy allows.
-func codeOf(p *attest.Policy) Code {
+// CodeOf returns what a join policy allows.
+func CodeOf(p *attest.Policy) Code {
 	c := Code{
-		VirtualHostData: p.Virtual.HostData, virtualMeasurement: p.Virtual.Measurements,
+		VirtualHostData: p.Virtual.HostData, VirtualMeasurement: p.Virtual.Measurements,
 		SNPMeasurement: p.SNP.Measurements, SNPHostData: slices.Sorted(maps.Keys(p.SNP.HostData)), SNPMinimumTCB: slices.Sorted(maps.Keys(p.SNP.TCBVersions)),
 	}
 	for _, did := range slices.Sorted(maps.Keys(p.SNP.UVMEndorsements)) {
@@ -69,8 +61,8 @@ func codeOf(p *attest.Policy) Code {
 	return c
 }
 
-// policy returns the code of a release for AMD SEV-SNP, to verify evidence with.
-func (c Code) policy() (*attest.Policy, error) {
+// Policy returns the code of a release for AMD SEV-SNP, to verify evidence with.
+func (c Code) Policy() (*attest.Policy, error) {
 	p := attest.SNPPolicy{
 		Measurements: c[SNPMeasurement], HostData: map[string]string{},
 		TCBVersions: map[string]snp.MinimumTCB{}, UVMEndorsements: map[string]map[string]attest.UVMMinimum{},
@@ -97,8 +89,8 @@ func (c Code) policy() (*attest.Policy, error) {
 	return &attest.Policy{SNP: p}, nil
 }
 
-// has reports whether the policy c allows all code of a release.
-func (c Code) has(release Code) bool {
+// Has reports whether the policy c allows all code of a release.
+func (c Code) Has(release Code) bool {
 	for kind, list := range release {
 		for _, code := range list {
 			if !slices.ContainsFunc(c[kind], func(allowed string) bool { return nameOf(kind, allowed) == nameOf(kind, code) }) {
@@ -109,18 +101,18 @@ func (c Code) has(release Code) bool {
 	return true
 }
 
-// hardwareOnly reports whether the policy c admits nodes on AMD SEV-SNP, and no virtual ones.
-func (c Code) hardwareOnly() bool {
-	return len(c[SNPHostData]) > 0 && (len(c[VirtualHostData]) == 0 || len(c[virtualMeasurement]) == 0)
+// HardwareOnly reports whether the policy c admits nodes on AMD SEV-SNP, and no virtual ones.
+func (c Code) HardwareOnly() bool {
+	return len(c[SNPHostData]) > 0 && (len(c[VirtualHostData]) == 0 || len(c[VirtualMeasurement]) == 0)
 }
 
-// without returns the code in the policy c that a release replaces. A minimum version of firmware
+// Without returns the code in the policy c that a release replaces. A minimum version of firmware
 // stays. So does the measurement of virtual nodes, which is the same for all, unless the release
 // has none.
-func (c Code) without(release Code) Code {
+func (c Code) Without(release Code) Code {
 	replaced := Code{}
 	for kind, list := range c {
-		if _, removable := removal[kind]; !removable || kind == virtualMeasurement && len(release[VirtualHostData]) > 0 {
+		if _, removable := removal[kind]; !removable || kind == VirtualMeasurement && len(release[VirtualHostData]) > 0 {
 			continue
 		}
 		for _, code := range list {
@@ -132,8 +124,8 @@ func (c Code) without(release Code) Code {
 	return replaced
 }
 
-// removals returns one action for each code.
-func (c Code) removals() (actions []client.Action) {
+// Removals returns one action for each code.
+func (c Code) Removals() (actions []client.Action) {
 	for _, kind := range slices.Sorted(maps.Keys(c)) {
 		for _, code := range c[kind] {
 			words, args := []string{code}, map[string]any{}

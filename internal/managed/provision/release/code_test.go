@@ -1,4 +1,4 @@
-package provision
+package release
 
 import (
 	"strings"
@@ -12,7 +12,7 @@ import (
 
 // TestCode compares the code of a release with a join policy that members may have changed.
 func TestCode(t *testing.T) {
-	policy := codeOf(&attest.Policy{
+	policy := CodeOf(&attest.Policy{
 		Virtual: attest.CodePolicy{HostData: []string{"v"}, Measurements: []string{"the same for all"}},
 		SNP: attest.SNPPolicy{
 			HostData: map[string]string{"a": "", "b": "a policy"}, Measurements: []string{"m"},
@@ -20,32 +20,32 @@ func TestCode(t *testing.T) {
 		},
 	})
 	b := Release{HostData: "v", Allow: Code{SNPHostData: {"b"}, SNPEndorsement: {"did:x f 100"}, SNPMinimumTCB: {"00a00f11 db18000000000004"}}}.Code()
-	if !policy.has(b) {
+	if !policy.Has(b) {
 		t.Error("members raised the security version of a feed: the release may still join")
 	}
 	for name, c := range map[string]Code{
 		"other host data": {SNPHostData: {"c"}}, "another feed": {SNPEndorsement: {"did:x g 1"}}, "another processor": {SNPMinimumTCB: {"00a10f11 0"}}, "another program": Release{HostData: "w"}.Code(),
 	} {
-		if policy.has(c) {
+		if policy.Has(c) {
 			t.Errorf("%s may join", name)
 		}
 	}
-	replaced := policy.without(b)
-	if d := cmp.Diff(Code{VirtualHostData: {"v"}, virtualMeasurement: {"the same for all"}, SNPHostData: {"a"}, SNPMeasurement: {"m"}, SNPEndorsement: {"did:x old"}}, replaced); d != "" {
+	replaced := policy.Without(b)
+	if d := cmp.Diff(Code{VirtualHostData: {"v"}, VirtualMeasurement: {"the same for all"}, SNPHostData: {"a"}, SNPMeasurement: {"m"}, SNPEndorsement: {"did:x old"}}, replaced); d != "" {
 		t.Error(d)
 	}
 	var said []string
-	for _, a := range replaced.removals() {
+	for _, a := range replaced.Removals() {
 		said = append(said, a.Name)
 	}
 	if got := strings.Join(said, " "); got != "remove_snp_host_data remove_snp_measurement remove_snp_uvm_endorsement remove_virtual_host_data remove_virtual_measurement" {
 		t.Error(got)
 	}
-	if d := cmp.Diff(map[string]any{"did": "did:x", "feed": "old"}, replaced.removals()[2].Args); d != "" {
+	if d := cmp.Diff(map[string]any{"did": "did:x", "feed": "old"}, replaced.Removals()[2].Args); d != "" {
 		t.Error(d)
 	}
 	// The way that virtual networks go: one program replaces another.
-	if d := cmp.Diff(Code{VirtualHostData: {"v"}}, Code{VirtualHostData: {"v", "w"}, virtualMeasurement: {"the same for all"}}.without(Release{HostData: "w"}.Code())); d != "" {
+	if d := cmp.Diff(Code{VirtualHostData: {"v"}}, Code{VirtualHostData: {"v", "w"}, VirtualMeasurement: {"the same for all"}}.Without(Release{HostData: "w"}.Code())); d != "" {
 		t.Error(d)
 	}
 }

@@ -1,4 +1,4 @@
-package provision
+package release
 
 import (
 	"testing"
@@ -6,6 +6,7 @@ import (
 )
 
 func TestNewerThan(t *testing.T) {
+	noon := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 	day := func(d int) time.Time { return noon.AddDate(0, 0, d) }
 	for name, c := range map[string]struct {
 		a, b Release

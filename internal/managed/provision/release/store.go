@@ -1,8 +1,9 @@
-package provision
+package release
 
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -10,19 +11,18 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/store/wholefile"
 )
 
-// Releases are the versions of the program that nodes may run. It keeps a copy of each binary, so
+// Store has the releases that nodes may run. It keeps a copy of each binary, so
 // that a network can start more nodes of its release after the original file was replaced.
-type Releases struct {
+type Store struct {
 	dir string
 
 	mu      sync.Mutex
@@ -32,8 +32,8 @@ type Releases struct {
 
 const releaseFile = "release.json"
 
-// OpenReleases reads the releases in a directory. It creates the directory if necessary.
-func OpenReleases(dir string) (*Releases, error) {
+// Open reads the releases in a directory. It creates the directory if necessary.
+func Open(dir string) (*Store, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, fmt.Errorf("directory of releases: %w", err)
@@ -41,7 +41,7 @@ func OpenReleases(dir string) (*Releases, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("directory of releases: %w", err)
 	}
-	r := &Releases{dir: dir, all: map[string]Release{}}
+	r := &Store{dir: dir, all: map[string]Release{}}
 	files, err := filepath.Glob(filepath.Join(dir, "*", releaseFile))
 	if err != nil {
 		return nil, fmt.Errorf("list releases: %w", err)
@@ -72,13 +72,13 @@ const digestShown = 12
 // Add copies a binary and returns its release. args come before the arguments of a node. An empty
 // name stands for the version and the digest. Add returns an error if another binary has this name:
 // the program of a release never changes.
-func (r *Releases) Add(name, version, path string, args ...string) (Release, error) {
+func (r *Store) Add(name, version, path string, args ...string) (Release, error) {
 	return r.AddAllowing(nil, name, version, path, args...)
 }
 
 // AddAllowing is like Add for a release whose nodes run on AMD SEV-SNP. allow is the code that
 // members have to allow for it.
-func (r *Releases) AddAllowing(allow Code, name, version, path string, args ...string) (Release, error) {
+func (r *Store) AddAllowing(allow Code, name, version, path string, args ...string) (Release, error) {
 	digest, err := digestOf(path)
 	if err != nil {
 		return Release{}, fmt.Errorf("release %s: %w", name, err)
@@ -116,14 +116,14 @@ func (r *Releases) AddAllowing(allow Code, name, version, path string, args ...s
 }
 
 // SetCurrent sets the release of new networks.
-func (r *Releases) SetCurrent(name string) {
+func (r *Store) SetCurrent(name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.current = name
 }
 
 // Get returns a release by its name, or the current one if the name is empty.
-func (r *Releases) Get(name string) (Release, bool) {
+func (r *Store) Get(name string) (Release, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if name == "" {
@@ -142,7 +142,7 @@ func (r *Releases) Get(name string) (Release, bool) {
 }
 
 // List returns all releases by name.
-func (r *Releases) List() []Release {
+func (r *Store) List() []Release {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	files, err := filepath.Glob(filepath.Join(r.dir, "*", releaseFile))
@@ -163,7 +163,7 @@ func (r *Releases) List() []Release {
 }
 
 // SetNotes stores what changes with a release.
-func (r *Releases) SetNotes(name, notes string) error {
+func (r *Store) SetNotes(name, notes string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	one, ok := r.all[name]
@@ -176,25 +176,6 @@ func (r *Releases) SetNotes(name, notes string) error {
 	}
 	r.all[name] = one
 	return nil
-}
-
-var versionForm = regexp.MustCompile(`(\d+)\.(\d+)\.(\d+)`)
-
-// NewerThan reports whether r is newer than another release: by the version in its name or, if that
-// is equal or missing, by the time when the server got it. It returns true if neither is known.
-func (r Release) NewerThan(other Release) bool {
-	if r.Name == other.Name {
-		return false
-	}
-	a, b := versionForm.FindStringSubmatch(r.Name), versionForm.FindStringSubmatch(other.Name)
-	for i := 1; a != nil && b != nil && i < len(a); i++ {
-		x, _ := strconv.ParseUint(a[i], 10, 64) // digits; too many count as the highest number
-		y, _ := strconv.ParseUint(b[i], 10, 64)
-		if x != y {
-			return x > y
-		}
-	}
-	return !r.AddedAt.Before(other.AddedAt)
 }
 
 func digestOf(path string) (string, error) {
@@ -248,4 +229,23 @@ func FindNode(named string) (path string, args []string, err error) {
 		return "", nil, fmt.Errorf("find synod-node: %w", err)
 	}
 	return self, []string{"node"}, nil
+}
+
+func writeJSON(name string, v any) error {
+	text, err := json.MarshalIndent(v, "", "  ")
+	if err != nil {
+		return fmt.Errorf("encode %s: %w", filepath.Base(name), err)
+	}
+	return wholefile.Write(name, append(text, '\n'), 0o600)
+}
+
+func readJSON(name string, v any) error {
+	text, err := os.ReadFile(name)
+	if err != nil {
+		return fmt.Errorf("read %s: %w", filepath.Base(name), err)
+	}
+	if err := json.Unmarshal(text, v); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	return nil
 }

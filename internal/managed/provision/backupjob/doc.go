@@ -1,0 +1,14 @@
+// Package backupjob makes the backups of managed networks: on request, by a schedule, or continuously. It
+// also lists them, tests them in a rehearsal, and fetches them for a restore.
+//
+// Package backup has the format and the stores. This package adds what needs a running network: ending its
+// ledger file, reading from its nodes, and reporting in its status.
+//
+// Invariants:
+//   - The name of a backup depends only on its operation, so an interrupted backup is continued.
+//   - A restore gets only a backup that was copied and verified completely.
+//
+// Goroutines: [Runner.Run] has one for each continuous backup. Several goroutines may use a Runner.
+//
+// Reading order: runner.go, backup.go, files.go, schedule.go, stores.go, stage.go, rehearse.go.
+package backupjob

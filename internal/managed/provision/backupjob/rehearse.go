@@ -1,0 +1,155 @@
+package backupjob
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"synod"
+	"synod/client"
+	"synod/internal/managed/backup"
+	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+)
+
+const (
+	// Rehearsal is the prefix of the temporary networks that test a restore. Names of other
+	// networks begin with a letter.
+	Rehearsal = "0-rehearsal-"
+	// rehearseTimeout bounds the time in which a node must recover from a backup.
+	rehearseTimeout = 10 * time.Minute
+	// rehearsePause is the time between two requests to this node, and requestTimeout bounds each.
+	rehearsePause  = 150 * time.Millisecond
+	requestTimeout = 2 * time.Second
+)
+
+// Rehearse tests a backup. It recovers the backup in a temporary node, checks that this node serves
+// all transactions of the backup, and removes the node.
+func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operation, report func(name, status, message string)) (json.RawMessage, error) {
+	var in model.RestoreInput
+	if err := json.Unmarshal(op.Input, &in); err != nil {
+		return nil, fmt.Errorf("input of the operation: %w", err)
+	}
+	st, err := r.storeOf(n.ID, in.Target)
+	if err != nil {
+		return nil, err
+	}
+	began := time.Now()
+	temporary := n.ID
+	temporary.Name = Rehearsal + temporary.Name
+	name := r.o.Key(temporary)
+	if err := r.discard(ctx, name); err != nil { // left by an interrupted rehearsal
+		return nil, err
+	}
+	defer func() {
+		if err := r.discard(context.WithoutCancel(ctx), name); err != nil {
+			r.o.Log.WarnContext(ctx, "failed to remove rehearsal", "network", n.ID.Name, "err", err.Error())
+		}
+	}()
+	report("FetchBackup", model.OperationRunning, in.Share)
+	dir, err := os.MkdirTemp(r.o.Scratch, "rehearsal-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	check, err := backup.Fetch(ctx, st, in.Share, dir, func(done, total int64) {
+		report("FetchBackup", model.OperationRunning, fmt.Sprintf("%d of %d bytes", done, total))
+	})
+	if err != nil {
+		return nil, restoreError(err)
+	}
+	report("FetchBackup", model.OperationSucceeded, fmt.Sprintf("%d entries, verified up to %s", check.Entries, check.Good))
+	report("RecoverNode", model.OperationRunning, "")
+	rel, ok := r.o.Releases.Get(n.Status.Release)
+	if !ok {
+		return nil, &model.Error{Code: model.CodeReleaseUnknown, Message: fmt.Sprintf("This server has no release %q.", n.Status.Release)}
+	}
+	node, err := r.o.Driver.Start(ctx, driver.NodeSpec{
+		Network: name, Release: rel, Kind: driver.KindRecover, CertificateDays: n.Desired.CertificateDays, Hosts: r.o.Hosts,
+		Recover: driver.Recover{Backup: r.backupCopy(in.Target, in.Share, dir), PreviousCertificate: check.ServiceCertificate()},
+	})
+	if err != nil {
+		return nil, err
+	}
+	reached, err := r.watchRehearsal(ctx, name, node.Ordinal, check.Good)
+	if err != nil {
+		return nil, &model.Error{Code: model.CodeRehearsalFailed, Message: err.Error()}
+	}
+	took := time.Since(began).Round(time.Millisecond)
+	report("RecoverNode", model.OperationSucceeded, fmt.Sprintf("the node serves all transactions up to %s", reached))
+	return json.Marshal(model.MessageResult{
+		Message: fmt.Sprintf("backup %s: %d entries verified up to %s, served by a recovered node after %v", in.Share, check.Entries, check.Good, took),
+	})
+}
+
+// watchRehearsal waits until a node has recovered the public part of a ledger. It returns the last
+// committed transaction, which must not be before want.
+func (r *Runner) watchRehearsal(ctx context.Context, network string, ordinal int, want synod.TxID) (synod.TxID, error) {
+	ctx, cancel := context.WithTimeout(ctx, rehearseTimeout)
+	defer cancel()
+	for {
+		nodes, err := r.o.Driver.Nodes(ctx, network)
+		if err != nil {
+			return synod.TxID{}, err
+		}
+		i := slices.IndexFunc(nodes, func(n driver.Node) bool { return n.Ordinal == ordinal })
+		if i < 0 || !nodes[i].Alive {
+			why := "it is gone"
+			if i >= 0 {
+				why = nodes[i].End()
+			}
+			return synod.TxID{}, fmt.Errorf("the node that recovered from the backup stopped: %s", why)
+		}
+		if n := nodes[i]; n.Address != "" && n.ServiceCertificate != "" {
+			if reached, ok := recovered(ctx, n); ok {
+				if reached.SeqNo < want.SeqNo {
+					return reached, fmt.Errorf("the recovered node reached %s, the backup is signed up to %s", reached, want)
+				}
+				return reached, nil
+			}
+		}
+		if err := pause(ctx, rehearsePause); err != nil {
+			return synod.TxID{}, fmt.Errorf("the node has not recovered within %v", rehearseTimeout)
+		}
+	}
+}
+
+// recovered reports whether a node serves the public part of its ledger, and returns the last
+// committed transaction.
+func recovered(ctx context.Context, n driver.Node) (synod.TxID, bool) {
+	c, err := client.Dial("https://"+n.Address, client.WithoutProxy(), client.WithServiceCertificate([]byte(n.ServiceCertificate)), client.WithTimeout(requestTimeout), client.WithRetries(0))
+	if err != nil {
+		return synod.TxID{}, false
+	}
+	defer c.Close()
+	var state struct {
+		State string `json:"state"`
+	}
+	var commit struct {
+		TxID synod.TxID `json:"transaction_id"`
+	}
+	if _, err := c.Get(ctx, "/node/state", &state); err != nil || state.State != "PartOfPublicNetwork" {
+		return synod.TxID{}, false
+	}
+	if _, err := c.Get(ctx, "/node/commit", &commit); err != nil {
+		return synod.TxID{}, false
+	}
+	return commit.TxID, commit.TxID.SeqNo > 0
+}
+
+// discard stops and removes all nodes of a network, and its files.
+func (r *Runner) discard(ctx context.Context, network string) error {
+	nodes, err := r.o.Driver.Nodes(ctx, network)
+	if err != nil {
+		return err
+	}
+	for _, n := range nodes {
+		if err := r.o.Driver.Stop(ctx, network, n.Ordinal, false); err != nil {
+			return err
+		}
+	}
+	return r.o.Driver.Remove(ctx, network)
+}

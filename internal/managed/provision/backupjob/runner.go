@@ -1,0 +1,56 @@
+package backupjob
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"synod/internal/managed/backup"
+	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/member"
+	"synod/internal/managed/provision/release"
+)
+
+// Options configure a Runner. The fields are those of provision.Options, without defaults.
+type Options struct {
+	Store    Store
+	Driver   driver.Driver
+	Operator *member.Operator // may be nil if the Runner only lists and finds backups
+	Releases release.Source
+	Log      *slog.Logger
+	Now      func() time.Time
+	Key      func(model.NetworkID) string
+	Hosts    []string
+	Stores   backup.Policy
+	Scratch  string
+}
+
+// Store is the part of provision.Store that backups need.
+type Store interface {
+	Networks(ctx context.Context, filter model.Filter) ([]model.Network, error)
+	NetworkAndOperation(ctx context.Context, id model.NetworkID) (model.Network, *model.Operation, error)
+	Operations(ctx context.Context, id model.NetworkID, limit int) ([]model.Operation, error)
+	StartOperation(ctx context.Context, op *model.Operation) error
+}
+
+// Runner makes, lists, rehearses and fetches the backups of all networks.
+type Runner struct {
+	o Options
+
+	mu      sync.Mutex
+	backups map[string]backupState // guarded by mu, by the key of the network
+	files   map[string]connected   // the same
+}
+
+// New returns a Runner. Call Run to start the backups that the networks' policies ask for.
+func New(o Options) *Runner {
+	return &Runner{o: o, backups: map[string]backupState{}, files: map[string]connected{}}
+}
+
+// RemoteDisks reports whether the nodes' disks are on other machines, which fetch backups themselves.
+func (r *Runner) RemoteDisks() bool {
+	_, local := r.o.Driver.(driver.Local)
+	return !local
+}

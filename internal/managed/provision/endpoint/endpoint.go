@@ -1,0 +1,40 @@
+package endpoint
+
+import (
+	"context"
+	"time"
+)
+
+// Provider gives each network its permanent address for clients.
+type Provider interface {
+	// Open returns the endpoint of a network. before is the host:port that clients know, "" if the
+	// network had no endpoint yet; the endpoint keeps it. The endpoint calls lost if a node refuses a
+	// connection. It works until Close is called or ctx ends.
+	Open(ctx context.Context, network, before string, lost func()) (Endpoint, error)
+	// OpenReaders is Open for a second address, which leads to the network's readers. It spreads
+	// connections over all nodes of its routes.
+	OpenReaders(ctx context.Context, network, before string, lost func()) (Router, error)
+}
+
+// Endpoint is the permanent address of a network. It leads to a node, if possible to the primary.
+type Endpoint interface {
+	Router
+	// Serves reports whether the endpoint leads to a node of the service with this certificate. now
+	// is the time for the check of certificates.
+	Serves(ctx context.Context, certificate string, now time.Time) bool
+}
+
+// Router is an address that leads to some nodes of a network.
+type Router interface {
+	// Address returns the host:port for clients. If it changes, the earlier one also works.
+	Address() string
+	// Route sets the nodes for new connections by their addresses, the preferred one first.
+	Route(addresses ...string)
+	// Leave prepares for the end of a node that is no longer in the routes. A node that drains ends its
+	// connections itself, each with an answer that says so. For other nodes, Leave ends them if it can.
+	Leave(ctx context.Context, address string, drains bool)
+	// Drop ends the connections to a node that does not answer, so that clients do not wait for it.
+	Drop(address string)
+	// Close closes the endpoint and all connections.
+	Close()
+}

@@ -1,0 +1,74 @@
+package observe
+
+import (
+	"context"
+	"slices"
+
+	"synod/client"
+	"synod/internal/crypto/attest"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/release"
+	"synod/internal/store/tables"
+)
+
+// ReadMembers reads the members and their recovery shares. plan.Next needs them only until the service
+// is open.
+func (w *Watcher) ReadMembers(ctx context.Context, c *client.Client, o *plan.Observed) error {
+	if o.Service.Status == tables.ServiceOpen && w.operatorActive {
+		o.Operator = tables.MemberActive
+		return nil
+	}
+	all, err := c.Members(ctx)
+	if err != nil {
+		return err
+	}
+	for _, m := range all {
+		if m.ID == w.op.ID() {
+			o.Operator = tables.MemberStatus(m.Status)
+		}
+		if m.PublicEncryptionKey != "" && tables.RecoveryRole(m.RecoveryRole) != tables.RecoveryNonParticipant {
+			o.Service.Holders++
+			o.Service.OperatorHolds = o.Service.OperatorHolds || m.ID == w.op.ID()
+			if tables.MemberStatus(m.Status) == tables.MemberActive {
+				o.Service.ActiveHolders++
+			}
+		}
+	}
+	w.operatorActive = o.Service.Status == tables.ServiceOpen && o.Operator == tables.MemberActive
+	var info struct {
+		Configuration struct {
+			Threshold int `json:"recoveryThreshold"`
+		} `json:"configuration"`
+	}
+	if err := c.Governance(ctx, "service/info", &info); err != nil {
+		return err
+	}
+	o.Service.Threshold = info.Configuration.Threshold
+	if o.Service.Status != tables.ServiceWaitingForRecoveryShares && o.Service.Status != tables.ServiceRecovering {
+		return nil
+	}
+	recovery, err := c.Recovery(ctx)
+	if err != nil {
+		return err
+	}
+	o.Service.ShareSent, o.Service.Resumes = recovery.Members[w.op.ID()], recovery.Resumed
+	return nil
+}
+
+// ReadPolicy reads the join policy if nodes have to change their release.
+func (w *Watcher) ReadPolicy(ctx context.Context, c *client.Client, o *plan.Observed) error {
+	other := slices.ContainsFunc(o.Nodes, func(n plan.NodeView) bool { return n.Status == tables.NodeTrusted && n.Release != o.Target })
+	if !other && !o.Upgrading {
+		return nil
+	}
+	var policy attest.Policy
+	if err := c.Governance(ctx, "service/join-policy", &policy); err != nil {
+		return err
+	}
+	if o.Service.Allowed = release.CodeOf(&policy); o.Service.Allowed.Has(o.TargetCode) {
+		return nil
+	}
+	id, err := w.op.OpenApproval(ctx, c, o.Target)
+	o.Approving = id != ""
+	return err
+}

@@ -1,0 +1,89 @@
+package observe
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
+)
+
+const (
+	// historyEvery is the time between two requests to a node whose ledger is whole.
+	historyEvery = time.Minute
+	// historyStall is how long a node may fetch nothing before it counts as unable to. It asks the
+	// other nodes at least once a minute.
+	historyStall = 2 * time.Minute
+)
+
+// ledgerStart is the first entry from which on the ledger of a node has no gap.
+type ledgerStart struct {
+	entry          uint64    // 0 if the node's release does not report it
+	stored         uint64    // the same for the status of the network
+	asked, changed time.Time // when the node answered last, and when entry changed last
+}
+
+// set records the answer of a node. The status of the network gets the first entry and the last one, 1,
+// because each change of a status is written to the store.
+func (l *ledgerStart) set(entry uint64) {
+	if l.asked = time.Now(); l.entry != entry || l.changed.IsZero() {
+		l.changed = l.asked
+	}
+	if l.entry = entry; entry <= 1 || entry > l.stored {
+		l.stored = entry
+	}
+}
+
+// Recall takes over what an earlier process has stored about the nodes' ledgers.
+func (w *Watcher) Recall(nodes []model.NodeStatus) {
+	for _, s := range nodes {
+		if _, known := w.ledgers[s.NodeID]; !known && s.LedgerFrom != 0 {
+			w.ledgers[s.NodeID] = ledgerStart{entry: s.LedgerFrom, stored: s.LedgerFrom, changed: time.Now()}
+		}
+	}
+}
+
+// describeLedger sets what is known of a node's ledger.
+func (w *Watcher) describeLedger(n *plan.NodeView) {
+	l, known := w.ledgers[n.NodeID]
+	n.LedgerFrom = l.entry
+	if !n.Alive && n.DiskFrom != 0 {
+		n.LedgerFrom = n.DiskFrom
+	}
+	n.Fetching = n.Alive && (!known || l.entry > 1 && time.Since(l.changed) < historyStall)
+}
+
+// ReadHistory asks the voters and the readers which part of the ledger they have.
+func (w *Watcher) ReadHistory(ctx context.Context, o *plan.Observed) {
+	for i := range o.Nodes {
+		n := &o.Nodes[i]
+		c, l := w.clients[n.Address], w.ledgers[n.NodeID]
+		wait := historyEvery
+		if l.entry > 1 {
+			wait = 0
+		}
+		if c != nil && n.Alive && !n.Silent && (n.Serves || slices.Contains(o.Service.Voters, n.NodeID)) && time.Since(l.asked) >= wait {
+			var state struct {
+				First uint64 `json:"ledger_first_seqno"`
+			}
+			if _, err := c.Get(ctx, "/node/state", &state); err == nil {
+				l.set(state.First)
+				w.ledgers[n.NodeID] = l
+			}
+		}
+		w.describeLedger(n)
+	}
+	if first := o.LedgerFrom(); first != 0 {
+		if first < w.ledgerFrom { // there is something new to fetch
+			for id, l := range w.ledgers {
+				l.changed = time.Now()
+				w.ledgers[id] = l
+			}
+			for i := range o.Nodes {
+				w.describeLedger(&o.Nodes[i])
+			}
+		}
+		w.ledgerFrom = first
+	}
+}

@@ -1,0 +1,139 @@
+package observe
+
+import (
+	"context"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"synod/client"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/plan"
+	"synod/internal/store/tables"
+)
+
+// isStarting reports whether a row may belong to a node that the driver has just started, and whose
+// ID it does not know yet.
+func isStarting(o *plan.Observed, row nodeRow) bool {
+	return slices.ContainsFunc(o.Nodes, func(n plan.NodeView) bool { return n.Alive && n.NodeID == "" && n.Ordinal == row.Data.Ordinal })
+}
+
+// claimsUsedOrdinal reports whether a node claims the ordinal of another node. Nodes choose the
+// data in their rows, so it cannot be trusted.
+func claimsUsedOrdinal(o *plan.Observed, row nodeRow) bool {
+	return slices.ContainsFunc(o.Nodes, func(n plan.NodeView) bool { return n.NodeID != "" && n.Ordinal == row.Data.Ordinal })
+}
+
+type nodeRow struct {
+	ID     string            `json:"node_id"`
+	Status tables.NodeStatus `json:"status"`
+	Reader bool              `json:"reader"`
+	Data   struct {
+		Network string `json:"network"`
+		Ordinal int    `json:"ordinal"`
+		Zone    string `json:"zone"`
+		Release string `json:"release"`
+	} `json:"node_data"`
+	Interfaces map[string]struct {
+		Address string `json:"published_address"`
+	} `json:"rpc_interfaces"`
+}
+
+// address returns the first address that the node publishes for clients.
+func (r *nodeRow) address() string {
+	for _, name := range slices.Sorted(maps.Keys(r.Interfaces)) {
+		return r.Interfaces[name].Address
+	}
+	return ""
+}
+
+// readNodeRows reads the rows of nodes. The data of foreign nodes may have any form.
+func readNodeRows(ctx context.Context, c *client.Client, path string) ([]nodeRow, error) {
+	var out struct {
+		Nodes []json.RawMessage `json:"nodes"`
+	}
+	if _, err := c.Get(ctx, path, &out); err != nil {
+		return nil, err
+	}
+	all := make([]nodeRow, 0, len(out.Nodes))
+	for _, text := range out.Nodes {
+		var row nodeRow
+		if err := json.Unmarshal(text, &row); err != nil {
+			row.Data.Network = ""
+		}
+		all = append(all, row)
+	}
+	return all, nil
+}
+
+// readNetwork reads the state of the service and of its nodes.
+func (w *Watcher) readNetwork(ctx context.Context, c *client.Client, o *plan.Observed) error {
+	network, err := c.Network(ctx)
+	if err != nil {
+		return err
+	}
+	all, err := readNodeRows(ctx, c, "/node/network/nodes")
+	if err != nil {
+		return err
+	}
+	removable, err := readNodeRows(ctx, c, "/node/network/removable_nodes")
+	if err != nil {
+		return err
+	}
+	notAfter, err := expiryOf(network.ServiceCertificate)
+	if err != nil {
+		return err
+	}
+	o.Service.Known, o.Service.Status, o.Service.Certificate, o.Service.NotAfter = true, tables.ServiceStatus(network.ServiceStatus), network.ServiceCertificate, notAfter
+	matchNodes(o, w.network, all, removable)
+	for i, f := range o.Foreign {
+		o.Foreign[i].Kept = w.kept[f.ID]
+	}
+	return nil
+}
+
+// matchNodes adds the network's data to the driver's nodes. Rows without such a node become Lost if
+// they belong to this server, and Foreign otherwise. A node can write anything into its own row, so
+// only the driver's IDs prove that a node belongs to this server.
+func matchNodes(o *plan.Observed, network string, all, removable []nodeRow) {
+	for _, row := range all {
+		gone := slices.ContainsFunc(removable, func(r nodeRow) bool { return r.ID == row.ID })
+		i := slices.IndexFunc(o.Nodes, func(n plan.NodeView) bool { return n.NodeID == row.ID })
+		ours, retired := strings.EqualFold(row.Data.Network, network), row.Status == tables.NodeRetired
+		switch {
+		case i >= 0:
+			o.Nodes[i].Status, o.Nodes[i].Removable = row.Status, gone
+			o.Nodes[i].Reader = o.Nodes[i].Reader || row.Reader
+		case ours && !retired && isStarting(o, row):
+			// It may have joined after the driver was asked. The next observation shows it.
+		case ours && (retired || !claimsUsedOrdinal(o, row)):
+			o.Lost = append(o.Lost, plan.NodeView{
+				Node:   driver.Node{Ordinal: row.Data.Ordinal, NodeID: row.ID, Zone: row.Data.Zone, Release: row.Data.Release, Reader: row.Reader, Why: "nothing is left of it"},
+				Status: row.Status, Removable: gone,
+			})
+		case !retired:
+			o.Foreign = append(o.Foreign, plan.ForeignNode{ID: row.ID, Status: row.Status, Address: row.address()})
+		}
+	}
+}
+
+func expiryOf(certPEM string) (time.Time, error) {
+	block, _ := pem.Decode([]byte(certPEM))
+	if block == nil {
+		return time.Time{}, errors.New("service certificate: not PEM")
+	}
+	cert, err := x509.ParseCertificate(block.Bytes)
+	if err != nil {
+		return time.Time{}, fmt.Errorf("service certificate: %w", err)
+	}
+	return cert.NotAfter, nil
+}
+
+// KeepForeign records that only members can remove a foreign node.
+func (w *Watcher) KeepForeign(id string) { w.kept[id] = true }

@@ -1,0 +1,224 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/release"
+	"synod/internal/store/tables"
+)
+
+// LedgerFrom returns the entry from which on the running nodes together have the ledger; 0 if unknown.
+func (o *Observed) LedgerFrom() (first uint64) {
+	for _, n := range o.Nodes {
+		switch {
+		case !n.Alive || n.Status == "" || n.Removable || n.Reader && n.LedgerFrom == 0:
+		case n.LedgerFrom == 0:
+			return 0
+		case first == 0 || n.LedgerFrom < first:
+			first = n.LedgerFrom
+		}
+	}
+	return first
+}
+
+// PrimaryAddress returns the address of the primary for clients, or "" if there is none.
+func (o *Observed) PrimaryAddress() string {
+	for _, n := range o.Nodes {
+		if n.NodeID == o.Service.Primary && n.Alive {
+			return n.Address
+		}
+	}
+	return ""
+}
+
+// JoinAddress returns the address of the primary for joining nodes, or "" if there is none.
+func (o *Observed) JoinAddress() string {
+	for _, n := range o.Nodes {
+		if n.NodeID == o.Service.Primary && n.Alive {
+			return cmp.Or(n.JoinAddress, n.Address)
+		}
+	}
+	return ""
+}
+
+// StartedBeforeRecovery reports whether a node started before the recovery was requested.
+// The recovery replaces such nodes; it starts its own later.
+func (o *Observed) StartedBeforeRecovery(n NodeView) bool {
+	return n.StartedAt.Before(o.Recovering)
+}
+
+// QuorumLost reports whether too few voting nodes are left to commit a transaction.
+func (o *Observed) QuorumLost() bool {
+	return o.alive(o.Service.Voters)*2 <= len(o.Service.Voters)
+}
+
+// allMute reports whether nodes of a network run, but none has answered for SilentAfter.
+func (o *Observed) allMute() bool {
+	runs := func(n NodeView) bool { return n.Alive }
+	return !o.Fresh && slices.ContainsFunc(o.Nodes, runs) && !slices.ContainsFunc(o.Nodes, func(n NodeView) bool { return runs(n) && n.Mute < SilentAfter })
+}
+
+// alive counts the voters that run and answer.
+func (o *Observed) alive(voters []string) int {
+	count := 0
+	for _, id := range voters {
+		// A node that this server did not start counts as alive: nothing shows that it is dead.
+		dead := func(n NodeView) bool { return n.NodeID == id && (!n.Alive || n.Silent) }
+		if !slices.ContainsFunc(o.Nodes, dead) && !slices.ContainsFunc(o.Lost, func(n NodeView) bool { return n.NodeID == id }) {
+			count++
+		}
+	}
+	return count
+}
+
+// ReaderAddresses returns the addresses of the readers that should get clients.
+func (o *Observed) ReaderAddresses() (addresses []string) {
+	for _, n := range o.Nodes {
+		if n.Serves && n.Status == tables.NodeTrusted && !n.DiskFull {
+			addresses = append(addresses, n.Address)
+		}
+	}
+	return addresses
+}
+
+const (
+	// SilentAfter is how long a node may answer neither this server nor the primary before it
+	// counts as lost.
+	SilentAfter = 10 * time.Second
+	// RecoverGrace is how long a recovering node may read its ledger before its silence counts.
+	RecoverGrace = 10 * time.Minute
+)
+
+// Service is the state that a network reports.
+type Service struct {
+	Known       bool // a node has answered
+	Status      tables.ServiceStatus
+	Certificate string // PEM
+	NotAfter    time.Time
+	Primary     string   // node ID, "" while there is none
+	Voters      []string // node IDs
+	// Readers are the IDs of the readers that get the ledger; nil if the release has no readers.
+	Readers []string
+	// Allowed is the code that may join; empty if the join policy was not read.
+	Allowed release.Code
+	// Holders is the number of members with a recovery key, ActiveHolders the number
+	// of active ones. The service opens when ActiveHolders reaches Threshold.
+	Holders, ActiveHolders, Threshold int
+	// OperatorHolds: the operator has a recovery share. ShareSent: it has submitted
+	// the share for the current recovery.
+	OperatorHolds, ShareSent bool
+	// Resumes: the service resumes from sealed secrets, and opens automatically.
+	Resumes bool
+}
+
+// NodeView is a node as its driver and the network see it.
+type NodeView struct {
+	driver.Node
+	Status    tables.NodeStatus // "" if the network does not list the node
+	Removable bool              // Retired, and no longer part of the consensus
+	// Silent: the primary has not heard from the node for too long, or the node does
+	// not answer.
+	Silent bool
+	// Mute is the time for which a running node has not answered this server.
+	Mute time.Duration
+	// Missed is the number of consecutive requests that got no response.
+	Missed int
+	// LastError is the error of the last request to the node, "" if it was answered or none was sent.
+	LastError string
+	// Serves: the node is a reader that answers, and hears from a primary.
+	Serves bool
+	// Drains: the node ends its clients' sessions itself when it leaves.
+	Drains bool
+	// DiskFull: the node writes nothing until its disk has free space.
+	DiskFull bool
+	// CertificateNotAfter is the end of its certificate's validity; zero if unknown.
+	CertificateNotAfter time.Time
+	View, Seqno         uint64
+	// Refused: the join policy does not allow the node's code or firmware any more.
+	Refused bool
+	// LedgerFrom is the entry from which on the node's ledger has no gap; 0 if unknown. Fetching: the
+	// node may still get earlier entries from other nodes.
+	LedgerFrom uint64
+	Fetching   bool
+}
+
+// Observed is the observed state of a network.
+type Observed struct {
+	Now time.Time
+	// Fresh: the create has not succeeded yet, so the network has no data to keep.
+	Fresh bool
+	// Local: the nodes' disks are on this machine.
+	Local bool
+	Nodes []NodeView // those of the driver, by ordinal
+	// Machines are those of a driver.Spreading.
+	Machines []driver.Machine
+	// Lost are this server's nodes that the network lists, but the driver does not.
+	Lost []NodeView
+	// Foreign are nodes in the network that this server did not start.
+	Foreign []ForeignNode
+	// Leaked is the foreign node that knows the service's present keys, "" if none does.
+	Leaked  string
+	Service Service
+	// Operator is the operator's status as a member; "" if it is unknown.
+	Operator tables.MemberStatus
+	// EndpointOpen: the network's endpoint is open. EndpointServes: it answers with the
+	// service certificate.
+	EndpointOpen, EndpointServes bool
+	EndpointError                string // why it could not be opened; users see this
+	// ReadersOpen: the endpoint that leads to the readers is open.
+	ReadersOpen bool
+	// ExportsLogs: the nodes' log lines are exported. LogsError is the reason why the
+	// receiver does not accept them.
+	ExportsLogs bool
+	LogsError   string
+	// OpenRefused: the constitution lets only members open the service.
+	OpenRefused bool
+	// Target is the release that nodes should run, and TargetCode what they prove.
+	// TargetKnown: the server has this release. Approving: a proposal to allow it is open.
+	Target                 string
+	TargetCode             release.Code
+	TargetKnown, Approving bool
+	// Recovering is the time when a user requested a recovery, because the majority is lost
+	// for good; zero without such a request. Leaderless is the time without a primary.
+	Recovering time.Time
+	Leaderless time.Duration
+	// Runs is the release from before the current upgrade, if the server has it. A recovery
+	// starts this release unless the upgrade had replaced all nodes, because members may not
+	// have allowed the new one.
+	Runs string
+	// Restoring: a backup will replace the network's state. Staged: the backup is copied to
+	// this machine and verified.
+	Restoring, Staged bool
+	// Restored: the backup has replaced the state. Only members have to act now, and the
+	// restore does not wait for them.
+	Restored bool
+	// SetAside: the disks from before a restore in place still exist.
+	SetAside bool
+	// KeptReason and KeptMessage are the result of Driver.KeptDisks.
+	KeptReason, KeptMessage string
+	// Upgrading: an upgrade is running. It ends when only its release may join.
+	Upgrading bool
+}
+
+// AnyAlive reports whether a node runs.
+func (o *Observed) AnyAlive() bool {
+	return slices.ContainsFunc(o.Nodes, func(n NodeView) bool { return n.Alive })
+}
+
+// AcceptsWrites reports whether clients can write through the network's endpoint.
+func (o *Observed) AcceptsWrites() bool {
+	return o.Service.Status == tables.ServiceOpen && o.Service.Primary != "" && o.EndpointServes && !o.QuorumLost()
+}
+
+// ServesWithoutStopped reports whether the service is open, and has a quorum without the nodes
+// that this server has stopped.
+func (o *Observed) ServesWithoutStopped() bool {
+	rest := Observed{Nodes: slices.Clone(o.Nodes), Lost: o.Lost, Service: o.Service}
+	for i, n := range rest.Nodes {
+		rest.Nodes[i].Alive = n.Alive && !n.Stopped
+	}
+	return o.Service.Status == tables.ServiceOpen && o.Service.Primary != "" && !rest.QuorumLost()
+}

@@ -1,0 +1,56 @@
+package release
+
+import (
+	"regexp"
+	"strconv"
+	"time"
+)
+
+// Code returns what the nodes of a release prove. Unless Allow says more, they are virtual.
+func (r Release) Code() Code {
+	if len(r.Allow) > 0 {
+		return r.Allow
+	}
+	return Code{VirtualHostData: {r.HostData}}
+}
+
+// Release is a version of the program that nodes run.
+type Release struct {
+	Name  string   `json:"name"`
+	Image string   `json:"image,omitempty"` // of the container, if the driver starts containers
+	Path  string   `json:"path"`            // of the binary
+	Args  []string `json:"args,omitempty"`  // come before the node's arguments, such as "node"
+	// HostData identifies the code in virtual evidence: the SHA-256 of the binary, in hex.
+	HostData string `json:"hostData,omitempty"`
+	// Allow is the code that members allow for this release, if its nodes run on AMD SEV-SNP. Nil:
+	// they are virtual, and HostData is enough.
+	Allow Code `json:"allow,omitempty"`
+	// AddedAt is when the server got the release. Notes say what changes with it.
+	AddedAt time.Time `json:"addedAt,omitzero"`
+	Notes   string    `json:"notes,omitempty"`
+}
+
+var versionForm = regexp.MustCompile(`(\d+)\.(\d+)\.(\d+)`)
+
+// NewerThan reports whether r is newer than another release: by the version in its name or, if that
+// is equal or missing, by the time when the server got it. It returns true if neither is known.
+func (r Release) NewerThan(other Release) bool {
+	if r.Name == other.Name {
+		return false
+	}
+	a, b := versionForm.FindStringSubmatch(r.Name), versionForm.FindStringSubmatch(other.Name)
+	for i := 1; a != nil && b != nil && i < len(a); i++ {
+		x, _ := strconv.ParseUint(a[i], 10, 64) // digits; too many count as the highest number
+		y, _ := strconv.ParseUint(b[i], 10, 64)
+		if x != y {
+			return x > y
+		}
+	}
+	return !r.AddedAt.Before(other.AddedAt)
+}
+
+// Source finds releases. [Store] is the source of a managed service on one machine.
+type Source interface {
+	// Get returns a release by its name, or the release of new networks if the name is empty.
+	Get(name string) (Release, bool)
+}

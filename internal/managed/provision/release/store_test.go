@@ -1,0 +1,59 @@
+package release
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestReleases keeps binaries as they were.
+func TestReleases(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	binary := filepath.Join(dir, "node")
+	write := func(text string) {
+		if err := os.WriteFile(binary, []byte(text), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("one")
+	r, err := Open(filepath.Join(dir, "releases"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	one, err := r.Add("", "v1", binary, "node")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.SetCurrent(one.Name)
+	write("two") // an update of the server
+	two, err := r.Add("", "v2", binary, "node")
+	if err != nil || two.Name == one.Name || !strings.HasPrefix(two.Name, "v2-") {
+		t.Fatalf("%+v, %v", two, err)
+	}
+	if text, err := os.ReadFile(one.Path); err != nil || string(text) != "one" {
+		t.Errorf("%s, %v", text, err)
+	}
+	if _, err := r.Add(one.Name, "", binary, "node"); err == nil {
+		t.Error("another binary takes a name")
+	}
+	for _, name := range []string{"a/b", "a b", strings.Repeat("x", 65)} {
+		if _, err := r.Add(name, "", binary); err == nil {
+			t.Errorf("%q is taken", name)
+		}
+	}
+	again, err := Open(filepath.Join(dir, "releases"))
+	if err != nil || len(again.List()) != 2 {
+		t.Fatalf("%v, %v", again, err)
+	}
+	if got, ok := again.Get(one.Name); !ok || got.Path != one.Path || got.HostData != one.HostData || len(got.Args) != 1 {
+		t.Errorf("%+v, want %+v", got, one)
+	}
+	if got, ok := r.Get(""); !ok || got.Name != one.Name {
+		t.Errorf("%+v", got)
+	}
+	if _, err := r.Add("gone", "", filepath.Join(dir, "none")); err == nil {
+		t.Error("a file that is not there is a release")
+	}
+}
