@@ -125,20 +125,18 @@ func TestZeroHostDataIsAcceptedWithAWarning(t *testing.T) {
 	}
 }
 
-// TestVerifyAttestedNode: a node on a simulated SEV-SNP machine is verified from outside under
-// the test root, and refused by a command of a release.
-func TestVerifyAttestedNode(t *testing.T) {
+func TestSimulatedNodeVerifiesOnlyUnderTheTestRootAndItsPolicy(t *testing.T) {
 	root, err := simulated.NewRoot()
 	if err != nil {
 		t.Fatal(err)
 	}
 	url := attestedNode(t, root)
 	if out, errs, code := runCommand(t, root, "attest", "policy", url, "--out", "policy.json"); code != 0 || !strings.Contains(errs, "does not prove that it is right") {
-		t.Fatalf("attest policy: %d %s%s", code, out, errs)
+		t.Fatalf("attest policy: got %d %s%s, want 0 and a warning", code, out, errs)
 	}
 	out, errs, code := runCommand(t, root, "identity", "verify", url, "--policy", "policy.json", "--service-cert", "service_cert.pem")
 	if code != 0 || !strings.Contains(out, "\nverified: the hardware proves code that the policy allows\n") || strings.Contains(out, "warning") {
-		t.Fatalf("identity verify: %d %s%s", code, out, errs)
+		t.Fatalf("identity verify: got %d %s%s, want 0 and no warning", code, out, errs)
 	}
 	var steps []string
 	for line := range strings.Lines(out) {
@@ -149,18 +147,18 @@ func TestVerifyAttestedNode(t *testing.T) {
 	}
 	const all = "certificate, node key, report, chain, signature, guest policy, chip, host data, measurement, TCB version, report data, fresh, key origin, ceiling, join policy, nodes, constitution, application"
 	if got := strings.Join(steps, ", "); got != all {
-		t.Errorf("steps %s\nwant  %s", got, all)
+		t.Errorf("steps:\n got %s\nwant %s", got, all)
 	}
 
 	// Without the test root, as in a release.
 	for _, args := range [][]string{{"identity", "verify", url, "--policy", "policy.json"}, {"attest", "policy", url}} {
 		if out, errs, code := runCommand(t, nil, args...); code != command.ExitUnverified || !strings.Contains(errs, "refused: chain: ") {
-			t.Errorf("%s accepts a simulated chip: %d %s%s", args, code, out, errs)
+			t.Errorf("%s: got %d %s%s, want the simulated chip refused", args, code, out, errs)
 		}
 	}
 
 	n := &command.Conn{URL: url, Timeout: time.Minute}
-	answers, _, err := attestcmd.Fetch(t.Context(), n, nil)
+	responses, _, err := attestcmd.Fetch(t.Context(), n, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +173,7 @@ func TestVerifyAttestedNode(t *testing.T) {
 	text := string(written)
 	hostData := text[strings.Index(text, `"host_data"`):][:200]
 	hostData = hostData[strings.Index(hostData, `"value": "`)+10:][:64]
-	// verdict is that on the recorded answers, after a change of the policy.
+	// verdict is that on the recorded responses, after a change of the policy.
 	verdict := func(from, to string, change func(*evidence.Answers)) string {
 		t.Helper()
 		changed := strings.Replace(text, from, to, 1)
@@ -186,13 +184,13 @@ func TestVerifyAttestedNode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		a := *answers
+		a := *responses
 		if change != nil {
 			change(&a)
 		}
 		r := evidence.Service(&a, evidence.Trusted{}, evidence.Options{Policy: p, Roots: root})
 		for _, s := range r.Steps {
-			if s.Name == "report data" && s.Result == evidence.Failed && bytes.Equal(a.Nonce, answers.Nonce) {
+			if s.Name == "report data" && s.Result == evidence.Failed && bytes.Equal(a.Nonce, responses.Nonce) {
 				t.Errorf("%s: got also %q, want no failure of the right nonce", r.Verdict, s.Text)
 			}
 		}
@@ -245,7 +243,7 @@ func TestVerifyAttestedNode(t *testing.T) {
 		}, "refused: nodes: node 000000000000: "},
 	} {
 		if got := verdict(tc.from, tc.to, tc.change); !strings.HasPrefix(got, tc.want) {
-			t.Errorf("%s: %s, want %s", name, got, tc.want)
+			t.Errorf("%s: got %s, want %s", name, got, tc.want)
 		}
 	}
 }

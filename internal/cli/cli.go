@@ -19,7 +19,7 @@ import (
 	"synod/internal/cli/versioncmd"
 )
 
-// Run runs the command in args, which do not contain the program's name, and returns the
+// Run runs the command in args, which do not contain the binary's name, and returns the
 // exit code. It stops when ctx ends.
 //
 // Arguments that start with a flag are the command line of a CCF node, so that synod can
@@ -85,7 +85,7 @@ func newRoot(env *command.Env) *cobra.Command {
 	return root
 }
 
-// summarize has the help of each command begin with what it is for.
+// summarize starts the help of each command with its short description.
 func summarize(commands []*cobra.Command) {
 	for _, c := range commands {
 		if c.Long != "" {

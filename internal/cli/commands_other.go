@@ -40,7 +40,7 @@ func linuxOnly(what, runs string) error {
 	return hint.Add(&command.UsageError{Err: errors.New(what + " runs " + runs + ", which works on Linux only")}, advice)
 }
 
-// runNode answers the command line of a CCF node: with the version, or that nodes run on Linux.
+// runNode responds to the command line of a CCF node: with the version, or that nodes run on Linux.
 // It returns false if args have a command.
 func runNode(env *command.Env, args []string) (code int, ran bool) {
 	switch {

@@ -46,14 +46,13 @@ func leaves(c *cobra.Command) map[string]*cobra.Command {
 
 func testRoot() *cobra.Command { return Command() }
 
-// TestEachCommandIsDescribed: what every command must have.
 func TestEachCommandIsDescribed(t *testing.T) {
 	for name, c := range leaves(testRoot()) {
 		if c.Short == "" || c.Example == "" {
-			t.Errorf("%s: no description, or no example", name)
+			t.Errorf("%s: got the description %q and the example %q, want both", name, c.Short, c.Example)
 		}
 		if (c.Flags().Lookup("output") == nil) != (withoutFormat[name] != "") {
-			t.Errorf("%s: has -o, or should have it", name)
+			t.Errorf("%s: got -o: %t, want the opposite, or a change of withoutFormat", name, withoutFormat[name] != "")
 		}
 		for example := range strings.SplitSeq(c.Example, "\n") {
 			for _, command := range commandsIn(example) {
@@ -170,7 +169,7 @@ func usesInScripts(t *testing.T) []use {
 	t.Helper()
 	files, err := filepath.Glob("testdata/script/*.txtar")
 	if err != nil || len(files) == 0 {
-		t.Fatal(files, err)
+		t.Fatalf("got the scripts %v, %v, want some", files, err)
 	}
 	var uses []use
 	for _, file := range files {
@@ -288,7 +287,7 @@ func pages(t *testing.T) []string {
 	files := []string{"../../README.md", "../../ARCHITECTURE.md", "../../CHANGELOG.md"}
 	examples, err := filepath.Glob("../../examples/*/README.md")
 	if err != nil || len(examples) == 0 {
-		t.Fatal(examples, err)
+		t.Fatalf("got the examples %v, %v, want some", examples, err)
 	}
 	if err := filepath.WalkDir("../../docs", func(path string, _ fs.DirEntry, err error) error {
 		if filepath.Ext(path) == ".md" {

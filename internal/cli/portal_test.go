@@ -37,7 +37,7 @@ func TestPortalCommands(t *testing.T) {
 	}
 	for _, line := range []string{"member keygen --name member0 --enc-key", "app init app"} {
 		if code, problem := run(t.Context(), strings.Fields(line)...); code != command.ExitOK {
-			t.Fatalf("%s: %s", line, problem)
+			t.Fatalf("%s: got exit code %d and %s, want 0", line, code, problem)
 		}
 	}
 	certificate, err := os.ReadFile("member0_cert.pem")
@@ -79,10 +79,10 @@ func TestPortalCommands(t *testing.T) {
 		ran++
 		code, problem := run(ended, words[1:]...)
 		if code == command.ExitUsage || strings.Contains(problem, "no such file") {
-			t.Errorf("%s: %s", line, problem)
+			t.Errorf("%s: got exit code %d and %s, want a valid command line", line, code, problem)
 		}
 	}
 	if ran < 30 {
-		t.Errorf("only %d commands in the list", ran)
+		t.Errorf("got %d commands in the list, want at least 30", ran)
 	}
 }

@@ -37,8 +37,8 @@ var printers = map[string]int{
 // passedOn are the commands whose JSON is not their own.
 var passedOn = map[string]string{
 	"synod ledger tail": "the events of an application's feed",
-	"synod member show": "an answer of /gov: see TestPromisedDocuments",
-	"synod user show":   "an answer of /gov: see TestPromisedDocuments",
+	"synod member show": "a response of /gov: see TestPromisedDocuments",
+	"synod user show":   "a response of /gov: see TestPromisedDocuments",
 }
 
 // TestPromisedOutput keeps the properties that each command prints with -o json. It reads them from

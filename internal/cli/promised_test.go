@@ -25,7 +25,7 @@ func TestPromisedCommands(t *testing.T) {
 		offered["exit code, "+name] = fmt.Sprint(code)
 	}
 	addCommand(offered, testRoot())
-	// The same flags where each variable is set: who has another default then reads it.
+	// The same flags where each variable is set: a flag whose default changes reads it.
 	variables := map[string]string{}
 	addCommand(variables, newRoot(&command.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(name string) string { return "$" + name }}))
 	for name, meaning := range variables {
@@ -60,7 +60,7 @@ func addCommand(offered map[string]string, c *cobra.Command) {
 			}
 		}
 		switch {
-		case f.Name == "workers": // as many as this machine has processors
+		case f.Name == "workers": // as many as this machine has CPUs
 		case f.DefValue != "":
 			meaning += ", by default " + f.DefValue
 		}

@@ -23,14 +23,14 @@ import (
 	"synod/internal/node/tee"
 )
 
-// consortium is one member, and services on simulated processors in the working directory.
+// consortium is one member, and services on simulated CPUs in the working directory.
 type consortium struct {
 	t    *testing.T
 	root *simulated.Root
 	env  map[string]string
 }
 
-func (c *consortium) fine(err error) {
+func (c *consortium) must(err error) {
 	c.t.Helper()
 	if err != nil {
 		c.t.Fatal(err)
@@ -74,27 +74,27 @@ func (c *consortium) await(line, text string) {
 
 func (c *consortium) machine(code byte) tee.Machine {
 	chip, err := c.root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: [64]byte{1}})
-	c.fine(err)
+	c.must(err)
 	guest, err := fakesnp.New(c.root, chip, simulated.Guest{Measurement: [48]byte{code}}, "package policy\n", c.t.TempDir())
-	c.fine(err)
+	c.must(err)
 	return guest.Machine()
 }
 
 // node runs a node with its files in dir. Later commands talk to it.
 func (c *consortium) node(dir, command string, machine tee.Machine) (stop func()) {
 	c.t.Helper()
-	c.fine(os.MkdirAll(dir, 0o700))
+	c.must(os.MkdirAll(dir, 0o700))
 	cfg, err := config.Parse(fmt.Appendf(nil, `{
   "network": {"node_to_node_interface": {"bind_address": "127.0.0.1:0"}, "rpc_interfaces": {"main": {"bind_address": "127.0.0.1:0"}}},
   "command": {"service_certificate_file": "%[1]s/cert.pem", %[2]s},
   "ledger": {"directory": "%[1]s/ledger"}, "snapshots": {"directory": "%[1]s/snapshots"}, "output_files": {"pid_file": "%[1]s/pid"}}`, dir, command))
-	c.fine(err)
+	c.must(err)
 	n, err := node.Start(node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler), Version: "test", Machine: machine})
-	c.fine(err)
+	c.must(err)
 	ctx, cancel := context.WithCancel(c.t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- n.Run(ctx) }()
-	stop = sync.OnceFunc(func() { cancel(); c.fine(<-ended) })
+	stop = sync.OnceFunc(func() { cancel(); c.must(<-ended) })
 	c.t.Cleanup(stop)
 	c.env["SYNOD_URL"], c.env["SYNOD_SERVICE_CERT"] = "https://"+n.Address("main"), dir+"/cert.pem"
 	c.await("member list", "")
@@ -103,7 +103,7 @@ func (c *consortium) node(dir, command string, machine tee.Machine) (stop func()
 
 func (c *consortium) recover(dir, ledger string, machine tee.Machine) (stop func()) {
 	c.t.Helper()
-	c.fine(os.CopyFS(filepath.Join(dir, "ledger"), os.DirFS(ledger)))
+	c.must(os.CopyFS(filepath.Join(dir, "ledger"), os.DirFS(ledger)))
 	return c.node(dir, `"type": "Recover", "recover": {"previous_service_identity_file": "lost/cert.pem"}`, machine)
 }
 
@@ -111,20 +111,20 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	t.Chdir(t.TempDir())
 	root, err := simulated.NewRoot()
 	c := &consortium{t: t, root: root, env: map[string]string{"XDG_STATE_HOME": "state"}}
-	c.fine(err)
+	c.must(err)
 	c.run(0, "member keygen --name m --enc-key", "")
 	c.run(0, "user keygen --name u", "")
-	c.fine(os.WriteFile("constitution.js", []byte(constitutions.Default()), 0o600))
+	c.must(os.WriteFile("constitution.js", []byte(constitutions.Default()), 0o600))
 	stop := c.node("lost", `"type": "Start", "start": {"constitution_files": ["constitution.js"],
   "members": [{"certificate_file": "m_cert.pem", "encryption_public_key_file": "m_enc_pubk.pem"}]}`, c.machine('a'))
 	c.run(0, "member activate --as m", "")
 	cert, err := os.ReadFile("lost/cert.pem")
-	c.fine(err)
-	c.fine(os.WriteFile("open.json", fmt.Appendf(nil, `{"actions":[{"name":"transition_service_to_open","args":{"next_service_identity":%q}}]}`, cert), 0o600))
+	c.must(err)
+	c.must(os.WriteFile("open.json", fmt.Appendf(nil, `{"actions":[{"name":"transition_service_to_open","args":{"next_service_identity":%q}}]}`, cert), 0o600))
 	c.run(0, "proposal create open.json --as m --vote", "")
 	c.run(0, "attest policy "+c.env["SYNOD_URL"]+" --out policy.json", "")
 	c.run(0, "proposal create --action set_bound_shares --arg bound=true --as m --vote", "")
-	c.fine(os.CopyFS("cut", os.DirFS("lost/ledger")))
+	c.must(os.CopyFS("cut", os.DirFS("lost/ledger")))
 	c.run(0, "user add u_cert.pem --as m", "")
 	stop()
 
@@ -153,7 +153,7 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	c.run(command.ExitUnverified, "recovery share submit --as m --policy policy.json --previous-identity other/cert.pem", "not that of your copy")
 	c.run(command.ExitUnverified, "recovery open --as m --policy policy.json --previous-identity whole/cert.pem", "both certificates have the same key")
 	c.run(command.ExitFailed, "recovery open --anchor policy.json"+checked, "policy.json is not an anchor")
-	c.fine(os.WriteFile("foreign.json", []byte(`{"version":1,"service_key":"aa","statement":"bb","since":1,"committed":"2.17"}`), 0o600))
+	c.must(os.WriteFile("foreign.json", []byte(`{"version":1,"service_key":"aa","statement":"bb","since":1,"committed":"2.17"}`), 0o600))
 	c.run(command.ExitUnverified, "recovery open --anchor foreign.json"+checked, "the anchor is for another key")
 	c.run(0, "recovery open"+checked, `(?s)snapshot +none\n.*users +\w+ \(as you saw it last\)\nshares +\w+ \(as you saw it last\)`)
 	c.run(0, "recovery share get --out share"+checked, "")

@@ -57,11 +57,11 @@ func scriptParams(dir string) testscript.Params {
 				return err
 			}
 			e.Setenv("EVIDENCE", recorded)
-			program, err := os.Executable()
+			binary, err := os.Executable()
 			if err != nil {
 				return err
 			}
-			e.Setenv("SYNOD_PROGRAM", program)
+			e.Setenv("SYNOD_BINARY", binary)
 			examples, err := filepath.Abs(filepath.Join("..", "..", "examples"))
 			if err != nil {
 				return err
@@ -204,7 +204,7 @@ func cmdEmpty(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// receipt HEADERS OUT writes the receipt that came in an answer's header.
+// receipt HEADERS OUT writes the receipt that came in a response's header.
 func cmdReceipt(ts *testscript.TestScript, _ bool, args []string) {
 	for line := range strings.SplitSeq(ts.ReadFile(args[0]), "\n") {
 		if value, ok := strings.CutPrefix(line, "x-synod-receipt: "); ok {
@@ -215,7 +215,7 @@ func cmdReceipt(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Fatalf("no receipt in %s", args[0])
 }
 
-// txid VARIABLE HEADERS sets a variable to the transaction of an answer.
+// txid VARIABLE HEADERS sets a variable to the transaction of a response.
 func cmdTxID(ts *testscript.TestScript, _ bool, args []string) {
 	for line := range strings.SplitSeq(ts.ReadFile(args[1]), "\n") {
 		if value, ok := strings.CutPrefix(line, "x-ms-ccf-transaction-id: "); ok {
@@ -226,7 +226,7 @@ func cmdTxID(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Fatalf("no transaction in %s", args[1])
 }
 
-// served PATH TEXT asks the sandbox until its answer contains a text, at most
+// served PATH TEXT asks the sandbox until its response contains a text, at most
 // ten seconds, and says how long that took.
 func cmdServed(ts *testscript.TestScript, _ bool, args []string) {
 	began := time.Now()
@@ -253,7 +253,7 @@ func cmdServed(ts *testscript.TestScript, _ bool, args []string) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			ts.Fatalf("the last answer was %s", text)
+			ts.Fatalf("the last response was %s", text)
 		}
 	}
 }

@@ -117,17 +117,17 @@ func Refresh(ctx context.Context, getenv func(string) string, cl *client.Client,
 	}
 	ctx, cancel := context.WithTimeout(ctx, anchorTimeout)
 	defer cancel()
-	var answer founding.Answer
-	if _, err := cl.Get(ctx, FoundingPath, &answer); err != nil || answer.Anchor == nil || answer.Anchor.ServiceKey != key {
+	var response founding.Answer
+	if _, err := cl.Get(ctx, FoundingPath, &response); err != nil || response.Anchor == nil || response.Anchor.ServiceKey != key {
 		return nil //nolint:nilerr // CCF, an earlier release, or a service that is not open
 	}
 	var current *founding.Statement
-	if answer.Current != nil {
-		current, err = founding.Parse(answer.Current.Statement)
+	if response.Current != nil {
+		current, err = founding.Parse(response.Current.Statement)
 	}
 	if err == nil {
-		answer.Anchor.Version = founding.AnchorVersion
-		err = Save(getenv, answer.Anchor, current)
+		response.Anchor.Version = founding.AnchorVersion
+		err = Save(getenv, response.Anchor, current)
 	}
 	return err
 }

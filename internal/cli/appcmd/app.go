@@ -27,7 +27,7 @@ func New(env *command.Env) *cobra.Command {
 func newAppBuild(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "build DIR",
-		Short: "Make a bundle of the application in a folder",
+		Short: "Make a bundle of the application in a directory",
 		Long: `Checks app.json and the sources under src, bundles TypeScript and npm packages,
 and writes bundle.json, the argument of a set_js_app action. Plain JavaScript is
 packed unchanged. Warns about calls of functions that the ccf object does not
@@ -37,7 +37,7 @@ have. Does not check types: use tsc --noEmit.`,
 	}
 	p := command.NewPrinter(env, c)
 	out := c.Flags().String("out", "", "where to write the bundle (default DIR/dist/bundle.json)")
-	maps := c.Flags().String("source-maps", "", "folder for source maps, which are not part of the bundle")
+	maps := c.Flags().String("source-maps", "", "directory for source maps, which are not part of the bundle")
 	c.RunE = func(_ *cobra.Command, a []string) error {
 		text, res, err := buildApp(env.Stderr, a[0])
 		if err != nil {
@@ -77,7 +77,7 @@ func newAppDeploy(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "deploy DIR|BUNDLE --as MEMBER",
 		Short: "Build an application, propose it and vote for it",
-		Long: `Builds the application in a folder, or reads a bundle.json, proposes set_js_app
+		Long: `Builds the application in a directory, or reads a bundle.json, proposes set_js_app
 as the first member named, votes for it as every member named until the proposal
 is decided, and waits for its commit. Exit code 6: the proposal is submitted and
 needs votes of other members.
@@ -123,7 +123,7 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 	}
 	if native {
 		return hint.Add(errors.New("the nodes run a native application and ignore deployed JavaScript; nothing was proposed"),
-			"to change a native application, replace the nodes' program. If it accepts JavaScript, deploy through its own endpoints (docs/develop/go.md)")
+			"to change a native application, replace the nodes' binary. If it accepts JavaScript, deploy through its own endpoints (docs/develop/go.md)")
 	}
 	prop, waits, err := propose.DecideAs(cmd, n, as, body, false)
 	if err != nil {
@@ -135,7 +135,7 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 	return p.Line(propose.ResultOf(prop), "%s by proposal %s (transaction %s, %d bytes)", what, prop.ID, prop.TxID, len(bundleJSON))
 }
 
-// runsNative says whether the node answers with a native application. Interfaces without
+// runsNative says whether the node runs a native application. Interfaces without
 // /node/version do not tell.
 func runsNative(ctx context.Context, c *client.Client) (bool, error) {
 	application, err := c.Application(ctx)
@@ -150,7 +150,7 @@ func setApp(bundleJSON []byte) client.Action {
 	return client.Action{Name: "set_js_app", Args: map[string]any{"bundle": json.RawMessage(bundleJSON), "disable_bytecode_cache": false}}
 }
 
-// bundleFrom builds a folder, or checks a bundle file. Warnings go to warn.
+// bundleFrom builds a directory, or checks a bundle file. Warnings go to warn.
 func bundleFrom(warn io.Writer, name string) ([]byte, error) {
 	built, err := bundle.Load(name)
 	if err != nil {

@@ -20,7 +20,7 @@ func newAppDiff(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "diff DIR|BUNDLE",
 		Short: "Compare the deployed application with a local one",
-		Long: `Builds the application in a folder, or reads a bundle.json, and shows what a
+		Long: `Builds the application in a directory, or reads a bundle.json, and shows what a
 deployment would change: endpoints, and modules as a unified diff. Lines with !
 change the authentication, the mode or the code of an endpoint. Exit code 0: no
 difference; 1: differences.`,

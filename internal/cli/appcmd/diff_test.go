@@ -22,7 +22,7 @@ func TestDiffHidesNothing(t *testing.T) {
 		"+ module long.js\n0 bytes -> 1048577 bytes, too long to compare line by line\n",
 	} {
 		if !strings.Contains(out.String(), want) {
-			t.Errorf("no %q in:\n%s", want, out.String())
+			t.Errorf("got:\n%s\nwant %q in it", out.String(), want)
 		}
 	}
 }

@@ -21,7 +21,7 @@ import (
 	"synod/internal/verify/report"
 )
 
-// deployment is an application that a service has had, or for a while none.
+// deployment is an application that a service has run, or its removal.
 type deployment struct {
 	TxID      synod.TxID `json:"transaction_id"` // that deployed it
 	Digest    string     `json:"digest"`         // of endpoints and modules; "" if the application was removed
@@ -29,9 +29,8 @@ type deployment struct {
 	app       *appdiff.App
 }
 
-// deployments are those of a service, oldest first, from its ledger's files:
-// as far as these are signed by the service that the caller trusts, which must
-// be where the present application is.
+// deployments reads the deployments from a service's ledger files, oldest first, up to the last
+// signature of the trusted service. It fails unless the last one is the current application.
 func deployments(ctx context.Context, n *command.Conn, dirs []string) ([]*deployment, error) {
 	if n.ServiceCert == "" {
 		return nil, client.ErrNoServiceCertificate
@@ -40,7 +39,7 @@ func deployments(ctx context.Context, n *command.Conn, dirs []string) ([]*deploy
 	if err != nil {
 		return nil, err
 	}
-	past, result, err := pastOf(ctx, dirs)
+	past, result, err := replayDeployments(ctx, dirs)
 	if err != nil {
 		return nil, command.LedgerError(err)
 	}
@@ -70,8 +69,8 @@ func deployments(ctx context.Context, n *command.Conn, dirs []string) ([]*deploy
 	return past, nil
 }
 
-// pastOf replays the tables of the application.
-func pastOf(ctx context.Context, dirs []string) ([]*deployment, *check.Report, error) {
+// replayDeployments replays the tables of the application.
+func replayDeployments(ctx context.Context, dirs []string) ([]*deployment, *check.Report, error) {
 	var past []*deployment
 	endpoints, modules := map[string]string{}, map[string]string{}
 	report, err := check.Replay(ctx, func(e *ledger.Entry, _ *check.Verifier) error {

@@ -22,10 +22,10 @@ func newAppInit(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init DIR",
 		Short: "Write the first files of an application",
-		Long: `Writes a small application with a test into an empty or new folder. One in
+		Long: `Writes a small application with a test into an empty or new directory. One in
 TypeScript builds and runs at once, without npm, unless --with-ccf-app asks for
 the npm package. One in Go needs the module synod: pass its git address and version
-with --synod-source, or the folder of a clone.
+with --synod-source, or the directory of a clone.
 
 With --template, writes a whole example application with its web page and its
 actions for the constitution. It needs npm. The templates are:
@@ -39,10 +39,10 @@ actions for the constitution. It needs npm. The templates are:
 	var project scaffold.Project
 	f := c.Flags()
 	f.StringVar(&project.Lang, "lang", scaffold.TypeScript, "language: ts or go")
-	f.StringVar(&project.Name, "name", "", "name of the npm package or path of the Go module (default the folder's name)")
+	f.StringVar(&project.Name, "name", "", "name of the npm package or path of the Go module (default the directory's name)")
 	f.StringVar(&project.Template, "template", "", "TypeScript: start from this example application")
 	f.BoolVar(&project.CCFApp, "with-ccf-app", false, "TypeScript: import from the npm package @microsoft/ccf-app")
-	f.StringVar(&project.Source, "synod-source", "", "Go: where the module synod is: git address@version, or a folder")
+	f.StringVar(&project.Source, "synod-source", "", "Go: where the module synod is: git address@version, or a directory")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		if project.CCFApp && project.Lang != scaffold.TypeScript {
 			return command.Usagef(cmd, "--with-ccf-app is for --lang ts")
@@ -58,7 +58,7 @@ actions for the constitution. It needs npm. The templates are:
 		}
 		files, err := scaffold.Write(a[0], project)
 		if errors.Is(err, scaffold.ErrNotEmpty) {
-			return hint.Add(err, "name a folder that is empty or does not exist")
+			return hint.Add(err, "name a directory that is empty or does not exist")
 		}
 		if err != nil {
 			return err
@@ -73,11 +73,11 @@ actions for the constitution. It needs npm. The templates are:
 	return c
 }
 
-// complete names the project after its folder, and finds the module synod.
+// complete names the project after its directory, and finds the module synod.
 func complete(project *scaffold.Project, dir string) error {
 	full, err := filepath.Abs(dir)
 	if err != nil {
-		return fmt.Errorf("find folder: %w", err)
+		return fmt.Errorf("find directory: %w", err)
 	}
 	if project.Name == "" {
 		project.Name = strings.ToLower(filepath.Base(full))
@@ -86,7 +86,7 @@ func complete(project *scaffold.Project, dir string) error {
 	return err
 }
 
-// sourceOf returns the address and the version of the module synod, or the absolute path of its folder,
+// sourceOf returns the address and the version of the module synod, or the absolute path of its directory,
 // as go.mod wants them.
 func sourceOf(source string) (string, error) {
 	if source == "" {
@@ -101,7 +101,7 @@ func sourceOf(source string) (string, error) {
 	}
 	address, version, ok := strings.Cut(strings.TrimPrefix(source, "https://"), "@")
 	if host, _, _ := strings.Cut(address, "/"); !ok || !strings.Contains(strings.Trim(host, "."), ".") {
-		return "", hint.Add(fmt.Errorf("--synod-source %s is neither a folder with a go.mod file nor an address with a version", source),
+		return "", hint.Add(fmt.Errorf("--synod-source %s is neither a directory with a go.mod file nor an address with a version", source),
 			"an address is written as git.example.com/group/synod.git@v0.2.0")
 	}
 	return address + " " + version, nil

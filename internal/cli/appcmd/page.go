@@ -18,7 +18,7 @@ func newAppPage(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "page DIR|BUNDLE",
 		Short: "Serve an application's web page from this machine",
-		Long: `Runs the endpoint GET / of the local application, and serves its answer on a
+		Long: `Runs the endpoint GET / of the local application, and serves its response on a
 loopback address until Ctrl-C. Forwards the page's requests to the service, and
 checks the service's certificate. So the page comes from sources that you can
 read, and the browser needs no exception for the certificate.
@@ -36,7 +36,7 @@ A browser keeps keys by address: use the same --listen each time.`,
 		}
 		var page localpage.Server
 		if page.Header, page.Body, err = unittest.Get(cmd.Context(), built.Bundle, "/"); err != nil {
-			return hint.Add(fmt.Errorf("the application has no page: %w", err), "a page is the answer of the endpoint GET / with the policy no_auth")
+			return hint.Add(fmt.Errorf("the application has no page: %w", err), "a page is the response of the endpoint GET / with the policy no_auth")
 		}
 		ctx, cl, done, err := n.Dial(cmd.Context())
 		if err != nil {

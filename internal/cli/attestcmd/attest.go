@@ -23,7 +23,7 @@ func NewAttest(env *command.Env) *cobra.Command {
 		newAttestPolicy(env), newAttestVerify(env))
 }
 
-// evidenceFlags are the flags of all commands that judge evidence.
+// evidenceFlags are the flags of the commands that verify evidence.
 type evidenceFlags struct {
 	env           *command.Env
 	policy, nonce string
@@ -57,13 +57,13 @@ func newAttestVerify(env *command.Env) *cobra.Command {
 		Short: "Verify recorded evidence offline",
 		Long: `Verifies evidence of AMD SEV-SNP, Intel TDX or an Azure confidential virtual
 machine, without network access. REPORT ("-" for standard input) is a report or
-quote in binary, base64 or hex, or JSON with some: the answers of
+quote in binary, base64 or hex, or JSON with some: the responses of
 /node/attestations/self, /node/attestations and /node/quotes, and attestations
 of Azure's containers.
 
 --endorsements has what the maker says about the machine: the chip's
 certificates (PEM or DER; of an Azure container: host-amd-cert-base64),
-revocation lists, and for Intel TDX the answers of Intel's certificate service
+revocation lists, and for Intel TDX the responses of Intel's certificate service
 (tcbInfo, enclaveIdentity) with the certificates of their issuers. Not needed if
 REPORT contains it. Without collateral, only the signature of a TDX quote is
 checked, and no policy accepts it.
@@ -99,7 +99,7 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 			}
 		}
 		if *at != "" {
-			if o.Time, err = moment(*at); err != nil {
+			if o.Time, err = parseTime(*at); err != nil {
 				return command.Usagef(cmd, "--time: %w", err)
 			}
 		}
@@ -133,8 +133,8 @@ func addFile(env *command.Env, name string, read func([]byte) error) error {
 	return nil
 }
 
-// moment reads a date or a time.
-func moment(text string) (time.Time, error) {
+// parseTime reads a date or a time.
+func parseTime(text string) (time.Time, error) {
 	if t, err := time.Parse(time.DateOnly, text); err == nil {
 		return t, nil
 	}

@@ -33,17 +33,17 @@ import (
 func Fetch(ctx context.Context, n *command.Conn, nonce []byte) (*evidence.Answers, *client.Network, error) {
 	ctx, cancel := command.WithTimeout(ctx, n.Timeout)
 	defer cancel()
-	node, err := newAsker(cmp.Or(n.URL, command.DefaultURL))
+	node, err := newPinnedNode(cmp.Or(n.URL, command.DefaultURL))
 	if err != nil {
 		return nil, nil, err
 	}
 	defer node.http.CloseIdleConnections()
-	return node.answers(ctx, nonce)
+	return node.fetchAll(ctx, nonce)
 }
 
-// asker asks one node. All its answers come from the owner of one key, which the node's evidence
-// is about. It does not check whose key that is: package evidence does.
-type asker struct {
+// pinnedNode is a client that pins the first TLS key that it sees, so that all responses come from
+// the node that the evidence is about. Package evidence checks whose key that is.
+type pinnedNode struct {
 	base string
 	http *http.Client
 
@@ -51,10 +51,10 @@ type asker struct {
 	peer *x509.Certificate
 }
 
-// errSeveralNodes means that answers of one node cannot be had at an address.
-var errSeveralNodes = errors.New("several nodes answer at this address")
+// errSeveralNodes means that the address leads to more than one node, as a load balancer does.
+var errSeveralNodes = errors.New("several nodes respond at this address")
 
-func newAsker(rawURL string) (*asker, error) {
+func newPinnedNode(rawURL string) (*pinnedNode, error) {
 	base, err := url.Parse(rawURL)
 	if err != nil {
 		return nil, fmt.Errorf("service URL: %w", err)
@@ -62,35 +62,35 @@ func newAsker(rawURL string) (*asker, error) {
 	if base.Scheme != "https" || base.Host == "" {
 		return nil, fmt.Errorf("service URL %q: %w", rawURL, client.ErrNotSecure)
 	}
-	a := &asker{base: "https://" + base.Host}
-	a.http = &http.Client{
-		Transport:     transport.New(&tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true, VerifyConnection: a.same}),
+	n := &pinnedNode{base: "https://" + base.Host}
+	n.http = &http.Client{
+		Transport:     transport.New(&tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true, VerifyConnection: n.checkPin}),
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	return a, nil
+	return n, nil
 }
 
-// same accepts any first certificate, and later only those with its key.
-func (a *asker) same(c tls.ConnectionState) error {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.peer == nil {
-		a.peer = c.PeerCertificates[0]
+// checkPin accepts any first certificate, and later only those with its key.
+func (n *pinnedNode) checkPin(c tls.ConnectionState) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.peer == nil {
+		n.peer = c.PeerCertificates[0]
 	}
-	if !bytes.Equal(a.peer.RawSubjectPublicKeyInfo, c.PeerCertificates[0].RawSubjectPublicKeyInfo) {
+	if !bytes.Equal(n.peer.RawSubjectPublicKeyInfo, c.PeerCertificates[0].RawSubjectPublicKeyInfo) {
 		return errSeveralNodes
 	}
 	return nil
 }
 
 // get returns the body of a response. A node that is busy is asked again.
-func (a *asker) get(ctx context.Context, path string) ([]byte, error) {
+func (n *pinnedNode) get(ctx context.Context, path string) ([]byte, error) {
 	for {
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, a.base+path, http.NoBody)
+		req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.base+path, http.NoBody)
 		if err != nil {
 			return nil, err
 		}
-		resp, err := a.http.Do(req)
+		resp, err := n.http.Do(req)
 		if errors.Is(err, errSeveralNodes) {
 			return nil, hint.Add(command.Unverified(errSeveralNodes), "use the address of one node")
 		}
@@ -118,21 +118,21 @@ func (a *asker) get(ctx context.Context, path string) ([]byte, error) {
 }
 
 func refusedBy(status int, path string, body []byte) error {
-	var answer struct {
+	var response struct {
 		Error struct {
 			Code    string `json:"code"`
 			Message string `json:"message"`
 		} `json:"error"`
 	}
-	if json.Unmarshal(body, &answer) != nil || answer.Error.Code == "" {
+	if json.Unmarshal(body, &response) != nil || response.Error.Code == "" {
 		return synod.Errorf(status, "HTTP "+strconv.Itoa(status), "GET %s", path)
 	}
-	return synod.Errorf(status, answer.Error.Code, "%s", answer.Error.Message)
+	return synod.Errorf(status, response.Error.Code, "%s", response.Error.Message)
 }
 
-// optional is get for what an interface may not serve: then the result is nil.
-func (a *asker) optional(ctx context.Context, path string) ([]byte, error) {
-	body, err := a.get(ctx, path)
+// getOptional is get for what an interface may not serve: then the result is nil.
+func (n *pinnedNode) getOptional(ctx context.Context, path string) ([]byte, error) {
+	body, err := n.get(ctx, path)
 	if errors.As(err, new(*synod.Error)) {
 		return nil, nil
 	}
@@ -140,71 +140,71 @@ func (a *asker) optional(ctx context.Context, path string) ([]byte, error) {
 }
 
 // governance asks below /gov.
-func (a *asker) governance(ctx context.Context, path string) ([]byte, error) {
+func (n *pinnedNode) governance(ctx context.Context, path string) ([]byte, error) {
 	sep := "?"
 	if strings.Contains(path, "?") {
 		sep = "&"
 	}
-	return a.optional(ctx, "/gov/service/"+path+sep+"api-version=2024-07-01")
+	return n.getOptional(ctx, "/gov/service/"+path+sep+"api-version=2024-07-01")
 }
 
 // nonceBytes is the size of the nonces that this command makes.
 const nonceBytes = 32
 
-// answers asks for all that package evidence checks. A nil nonce is a random one.
-func (a *asker) answers(ctx context.Context, nonce []byte) (*evidence.Answers, *client.Network, error) {
+// fetchAll asks for all that package evidence checks. A nil nonce is a random one.
+func (n *pinnedNode) fetchAll(ctx context.Context, nonce []byte) (*evidence.Answers, *client.Network, error) {
 	if nonce == nil {
 		nonce = make([]byte, nonceBytes)
 		_, _ = rand.Read(nonce) // never fails
 	}
-	body, err := a.get(ctx, "/node/network")
+	body, err := n.get(ctx, "/node/network")
 	if err != nil {
 		return nil, nil, err
 	}
 	var network client.Network
 	if err := json.Unmarshal(body, &network); err != nil {
-		return nil, nil, fmt.Errorf("network: %s is not a node of a service: %w", a.base, err)
+		return nil, nil, fmt.Errorf("network: %s is not a node of a service: %w", n.base, err)
 	}
 	out := &evidence.Answers{ServiceCertificate: network.ServiceCertificate, Nonce: nonce}
-	if out.Attestation, err = a.either(ctx, "attestations/self?nonce="+hex.EncodeToString(nonce), "quotes/self"); err != nil {
+	if out.Attestation, err = n.getEither(ctx, "attestations/self?nonce="+hex.EncodeToString(nonce), "quotes/self"); err != nil {
 		return nil, nil, fmt.Errorf("evidence: %w", err)
 	}
-	if out.Nodes, err = a.either(ctx, "attestations", "quotes"); err != nil {
+	if out.Nodes, err = n.getEither(ctx, "attestations", "quotes"); err != nil {
 		return nil, nil, fmt.Errorf("evidence of all nodes: %w", err)
 	}
-	if out.KeyHolders, err = a.optional(ctx, "/node/key_holders?nonce="+hex.EncodeToString(nonce)); err != nil {
+	if out.KeyHolders, err = n.getOptional(ctx, "/node/key_holders?nonce="+hex.EncodeToString(nonce)); err != nil {
 		return nil, nil, fmt.Errorf("holders of the service's key: %w", err)
 	}
-	out.NodeCertificate = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.peer.Raw}))
-	if out.JoinPolicy, err = a.governance(ctx, "join-policy"); err != nil {
+	out.NodeCertificate = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: n.peer.Raw}))
+	if out.JoinPolicy, err = n.governance(ctx, "join-policy"); err != nil {
 		return nil, nil, err
 	}
-	constitution, err := a.governance(ctx, "constitution")
+	constitution, err := n.governance(ctx, "constitution")
 	if err != nil {
 		return nil, nil, err
 	}
 	if constitution != nil {
 		out.Constitution = new(string(constitution))
 	}
-	return out, &network, a.application(ctx, out)
+	return out, &network, n.application(ctx, out)
 }
 
-// either asks for the present path, or for that of earlier releases and of CCF.
-func (a *asker) either(ctx context.Context, path, before string) ([]byte, error) {
-	body, err := a.get(ctx, "/node/"+path)
+// getEither asks for the present path, or for that of earlier releases and of CCF.
+func (n *pinnedNode) getEither(ctx context.Context, path, legacy string) ([]byte, error) {
+	body, err := n.get(ctx, "/node/"+path)
 	var refused *synod.Error
 	if errors.As(err, &refused) && refused.Status == http.StatusNotFound {
-		return a.get(ctx, "/node/"+before)
+		return n.get(ctx, "/node/"+legacy)
 	}
 	return body, err
 }
 
 // application asks for the JavaScript application, or notes that there is a native one.
-func (a *asker) application(ctx context.Context, out *evidence.Answers) error {
+func (n *pinnedNode) application(ctx context.Context, out *evidence.Answers) error {
 	var version struct {
 		Application string `json:"application"`
 	}
-	body, err := a.optional(ctx, "/node/version")
+	body, err := n.getOptional(ctx, "/node/version")
 	if err != nil {
 		return err
 	}
@@ -212,10 +212,10 @@ func (a *asker) application(ctx context.Context, out *evidence.Answers) error {
 		out.Native = true
 		return nil
 	}
-	if out.Endpoints, err = a.governance(ctx, "javascript-app?case=original"); err != nil || out.Endpoints == nil {
+	if out.Endpoints, err = n.governance(ctx, "javascript-app?case=original"); err != nil || out.Endpoints == nil {
 		return err
 	}
-	body, err = a.governance(ctx, "javascript-modules")
+	body, err = n.governance(ctx, "javascript-modules")
 	if err != nil {
 		return err
 	}
@@ -232,7 +232,7 @@ func (a *asker) application(ctx context.Context, out *evidence.Answers) error {
 	}
 	out.Modules = map[string]string{}
 	for _, m := range list.Value {
-		source, err := a.governance(ctx, "javascript-modules/"+url.PathEscape(m.Name))
+		source, err := n.governance(ctx, "javascript-modules/"+url.PathEscape(m.Name))
 		if err != nil {
 			return fmt.Errorf("module %s: %w", m.Name, err)
 		}

@@ -40,7 +40,7 @@ func newIdentityGet(env *command.Env) *cobra.Command {
 		Short: "Fetch a service's certificate from one of its nodes",
 		Long: `Fetches the service's certificate from a node and checks that it signed the
 node's own certificate. This does not prove which service it is: an impostor can
-answer at the address. Compare the fingerprint with one from another source,
+respond at the address. Compare the fingerprint with one from another source,
 such as a member, or pass it with --fingerprint. The fingerprint of the key,
 which the portal shows, stays the same when the certificate is renewed.`,
 		Example: "  synod identity get --url https://127.0.0.1:8000 --out service_cert.pem",
@@ -99,8 +99,8 @@ func newIdentityVerify(env *command.Env) *cobra.Command {
 		Use:   "verify [URL] [--service-cert FILE] [--policy FILE]",
 		Short: "Verify that a node belongs to the service, and which code it runs",
 		Long: `Checks a running node step by step. First come its certificate, its key, and
-the hardware's report about the program that has this key. Then come all
-programs that have had the service's key, and the decisions of the members:
+the hardware's report about the code that has this key. Then comes all
+code that has had the service's key, and the decisions of the members:
 join policy, constitution and application.
 --policy compares the values with a file that "synod attest policy" writes.
 
@@ -108,7 +108,7 @@ The node returns fresh evidence: it contains a random nonce, or that of --nonce.
 
 Virtual nodes prove nothing about their machine or code. They are refused,
 unless --allow-virtual is set or the policy names virtual code. Without URL and
---policy, the command only answers whether the node belongs to the service of
+--policy, the command only checks whether the node belongs to the service of
 --service-cert, and accepts virtual nodes.
 
 With --policy, a service is also refused if the origin of its keys is unproven:
@@ -142,11 +142,11 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 				return err
 			}
 		}
-		answers, network, err := Fetch(cmd.Context(), n, o.Nonce)
+		responses, network, err := Fetch(cmd.Context(), n, o.Nonce)
 		if err != nil {
 			return err
 		}
-		rep := &identityReport{ServiceStatus: network.ServiceStatus, RecoveryCount: network.RecoveryCount, Result: evidence.Service(answers, trusted, o)}
+		rep := &identityReport{ServiceStatus: network.ServiceStatus, RecoveryCount: network.RecoveryCount, Result: evidence.Service(responses, trusted, o)}
 		if rep.Fingerprint, err = pemfile.Fingerprint([]byte(network.ServiceCertificate)); err != nil {
 			return err
 		}

@@ -43,14 +43,14 @@ the code of its nodes, what may join, the constitution and the application. This
 does not prove that any of it is right. Compare the values with their publishers,
 or make them yourself from files that you trust:
 
-  --release          an archive of a release or a program: its SHA-256 is the host
+  --release          an archive of a release or a binary: its SHA-256 is the host
                      data of virtual nodes. They prove nothing, so use this for
                      development only
   --security-policy  a container's security policy (text or base64): its SHA-256
                      is the host data on AMD SEV-SNP
   --constitution     the files of the constitution, in the order of a node's
                      constitution_files, or the name of one that comes with Synod
-  --app              the application: a folder with app.json, or a bundle
+  --app              the application: a directory with app.json, or a bundle
 
 With URL and files, values from files replace those of the service.`,
 		Example: `  synod attest policy https://127.0.0.1:8000 --out policy.json
@@ -62,10 +62,10 @@ With URL and files, values from files replace those of the service.`,
 	n := &command.Conn{}
 	f.StringVar(&n.ServiceCert, "service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, PEM; without it, the file records the key that the node reports (SYNOD_SERVICE_CERT)")
 	f.DurationVar(&n.Timeout, "timeout", command.DefaultTimeout, "time limit")
-	f.StringArrayVar(&s.release, "release", nil, "archive of a release, or a program; may be repeated")
+	f.StringArrayVar(&s.release, "release", nil, "archive of a release, or a binary; may be repeated")
 	f.StringArrayVar(&s.container, "security-policy", nil, "security policy of a container; may be repeated")
 	f.StringArrayVar(&s.constitution, "constitution", nil, "file or name of the constitution; may be repeated")
-	f.StringVar(&s.app, "app", "", "folder or bundle of the JavaScript application")
+	f.StringVar(&s.app, "app", "", "directory or bundle of the JavaScript application")
 	out := f.String("out", "", "where to write the file (default standard output)")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		p := &evidence.Policy{}
@@ -106,7 +106,7 @@ With URL and files, values from files replace those of the service.`,
 
 // recordPolicy returns what a running service shows.
 func recordPolicy(ctx context.Context, n *command.Conn, env *command.Env) (*evidence.Policy, error) {
-	answers, _, err := Fetch(ctx, n, nil)
+	responses, _, err := Fetch(ctx, n, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -117,10 +117,10 @@ func recordPolicy(ctx context.Context, n *command.Conn, env *command.Env) (*evid
 		}
 	}
 	options := evidence.Options{Roots: env.Roots, AllowVirtual: true}
-	if err := refusal(evidence.Service(answers, trusted, options)); err != nil {
+	if err := refusal(evidence.Service(responses, trusted, options)); err != nil {
 		return nil, err
 	}
-	p, err := evidence.Record(answers, options)
+	p, err := evidence.Record(responses, options)
 	if errors.As(err, new(*evidence.NodeError)) {
 		return nil, command.Unverified(err)
 	}
@@ -131,19 +131,19 @@ func recordPolicy(ctx context.Context, n *command.Conn, env *command.Env) (*evid
 func (s *policySources) add(cmd *cobra.Command, env *command.Env, p *evidence.Policy) error {
 	if len(s.release) > 0 {
 		p.Virtual = &evidence.Code{Measurements: []evidence.Value{{Value: attest.VirtualMeasurement, Comment: "all virtual nodes have this text"}}}
-		fmt.Fprintln(env.Stderr, "warning: the SHA-256 of a program is evidence on virtual nodes only, and they prove nothing")
+		fmt.Fprintln(env.Stderr, "warning: the SHA-256 of a binary is evidence on virtual nodes only, and they prove nothing")
 	}
 	for _, name := range s.release {
-		programs, err := release.Programs(name)
+		binaries, err := release.Programs(name)
 		if err != nil {
 			return err
 		}
-		for _, program := range programs {
-			comment := "SHA-256 of " + program.Name
-			if program.Name != filepath.Base(name) {
+		for _, binary := range binaries {
+			comment := "SHA-256 of " + binary.Name
+			if binary.Name != filepath.Base(name) {
 				comment += " in " + filepath.Base(name)
 			}
-			p.Virtual.HostData = append(p.Virtual.HostData, evidence.Value{Value: program.SHA256, Comment: comment})
+			p.Virtual.HostData = append(p.Virtual.HostData, evidence.Value{Value: binary.SHA256, Comment: comment})
 		}
 	}
 	if len(s.container) > 0 {

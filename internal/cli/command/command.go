@@ -37,8 +37,8 @@ func NewGroup(use, short string, children ...*cobra.Command) *cobra.Command {
 	return c
 }
 
-// Args makes a check of the number of arguments that is a usage error. It names the
-// arguments: cobra's own error has only their number.
+// Args wraps a check of the number of arguments, so that it fails with a usage error that names
+// them: cobra's own error has only their number.
 func Args(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(c *cobra.Command, a []string) error {
 		if err := check(c, a); err != nil {

@@ -25,7 +25,7 @@ type Conn struct {
 // DefaultTimeout is the time limit of commands that ask a service.
 const DefaultTimeout = 30 * time.Second
 
-// DefaultURL is where a node is unless somebody says otherwise.
+// DefaultURL is the default address of a node.
 const DefaultURL = "https://127.0.0.1:8000"
 
 // NewConn adds the flags that name a service.
@@ -98,7 +98,7 @@ func (n *Conn) signs() bool {
 }
 
 // timeLimit is how long everything may take. Members' scripts run before a service
-// answers, so a command that sends what a member signed has longer.
+// responds, so a command that sends what a member signed has longer.
 func (n *Conn) timeLimit() time.Duration {
 	if n.signs() && n.Timeout != 0 && !n.command.Flags().Changed("timeout") {
 		return max(n.Timeout, client.GovernanceTimeout)
@@ -106,7 +106,7 @@ func (n *Conn) timeLimit() time.Duration {
 	return n.Timeout
 }
 
-// WithTimeout ends after limit, 0 for never.
+// WithTimeout is context.WithTimeout, except that a limit of 0 means none.
 func WithTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	if limit == 0 {
 		return context.WithCancel(ctx)

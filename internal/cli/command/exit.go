@@ -22,8 +22,8 @@ const (
 	ExitFailed      = 1 // anything that has no code of its own
 	ExitUsage       = 2 // unknown command or flag, bad argument
 	ExitUnverified  = 3 // a ledger, receipt or signature did not verify
-	ExitRefused     = 4 // the service answered with an error
-	ExitUnreachable = 5 // no answer from the service
+	ExitRefused     = 4 // the service responded with an error
+	ExitUnreachable = 5 // no response from the service
 	ExitUndecided   = 6 // proposed, and votes of other members are missing
 )
 
@@ -66,7 +66,7 @@ func exitCodeOf(err error) int {
 	return ExitFailed
 }
 
-// UsageError is a command line that cannot be obeyed.
+// UsageError is a command line that is wrong.
 type UsageError struct {
 	Err     error
 	Command string // its path, such as "synod app build"
@@ -98,7 +98,7 @@ func (e *UnverifiedError) Unwrap() error { return e.error }
 // Unverified marks err as a failed verification.
 func Unverified(err error) error { return &UnverifiedError{err} }
 
-// LedgerError gives damage its exit code and its hint.
+// LedgerError gives the error of a damaged ledger its exit code and its hint.
 func LedgerError(err error) error {
 	if advice, ok := report.LedgerHint(err); ok {
 		return hint.Add(Unverified(err), advice)

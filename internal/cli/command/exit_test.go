@@ -17,8 +17,7 @@ import (
 	"synod/internal/managed/azure"
 )
 
-// TestHints: what went wrong comes with what to do, and its exit code.
-func TestHints(t *testing.T) {
+func TestErrorsHaveHintAndExitCode(t *testing.T) {
 	refusal := func(code string) error { return fmt.Errorf("proposal: %w", synod.Errorf(400, code, "no")) }
 	sent := func(method, path string) error {
 		return fmt.Errorf("proposal: %w", &client.UnansweredError{
@@ -30,7 +29,7 @@ func TestHints(t *testing.T) {
 		hint string
 		code int
 	}{
-		{refusal(synod.CodeNotImplemented), "the majority of the nodes is lost", ExitRefused},
+		{refusal(synod.CodeNotImplemented), "lost its quorum", ExitRefused},
 		{refusal(synod.CodeRequestBodyTooLarge), "max_body_size", ExitRefused},
 		{refusal(synod.CodeFrontendNotOpen), "transition_service_to_open", ExitRefused},
 		{refusal(synod.CodeInvalidAuthenticationInfo), "an active member", ExitRefused},
@@ -54,10 +53,10 @@ func TestHints(t *testing.T) {
 		{&UsageError{Err: fmt.Errorf("bad"), Command: "synod x"}, "synod x --help", ExitUsage},
 	} {
 		if got := hintOf(tc.err); !strings.Contains(got, tc.hint) || tc.hint == "" && got != "" {
-			t.Errorf("%v: hint %q, want %q", tc.err, got, tc.hint)
+			t.Errorf("%v: got hint %q, want %q", tc.err, got, tc.hint)
 		}
 		if got := exitCodeOf(tc.err); got != tc.code {
-			t.Errorf("%v: exit code %d, want %d", tc.err, got, tc.code)
+			t.Errorf("%v: got exit code %d, want %d", tc.err, got, tc.code)
 		}
 	}
 }

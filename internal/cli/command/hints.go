@@ -63,7 +63,7 @@ func unansweredHint(e *client.UnansweredError) string {
 
 func refusedHint(e *synod.Error) string {
 	if e.Status == http.StatusGatewayTimeout {
-		return "the request was forwarded to a node that did not answer in time. It may have been executed: check the result before you send it again"
+		return "the request was forwarded to a node that did not respond in time. It may have been executed: check the result before you send it again"
 	}
 	switch e.Code {
 	case synod.CodeFrontendNotOpen:
@@ -71,7 +71,7 @@ func refusedHint(e *synod.Error) string {
 	case synod.CodeInvalidAuthenticationInfo:
 		return "check that the certificate belongs to a user or an active member of this service"
 	case synod.CodeNotImplemented: // package client has looked for the primary
-		return "only the primary can answer, and the node does not know one. Try again in a few seconds. If the error persists, the majority of the nodes is lost"
+		return "only the primary can respond, and the node does not know one. Try again in a few seconds. If the error persists, the service has lost its quorum"
 	case synod.CodeProposalNotFound:
 		return "decided proposals are removed from the list when a later proposal is decided"
 	case synod.CodeTransactionPendingOrUnknown:

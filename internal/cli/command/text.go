@@ -6,7 +6,7 @@ import (
 	"unicode"
 )
 
-// Counted is "1 entry", "2 entries".
+// Counted returns a number with its noun: "1 entry", "2 entries".
 func Counted[N ~int | ~int64 | ~uint64](n N, noun string) string {
 	switch {
 	case n == 1:

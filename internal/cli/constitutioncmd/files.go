@@ -28,7 +28,7 @@ func Read(cmd *cobra.Command, a []string) ([]conlint.File, error) {
 			return constitutionDir(cmd, a[0])
 		}
 		if err != nil && !strings.ContainsAny(a[0], "./") {
-			return nil, command.Usagef(cmd, "unknown constitution %q: want a file, a folder, or one of %s", a[0], strings.Join(constitutions.Names(), ", "))
+			return nil, command.Usagef(cmd, "unknown constitution %q: want a file, a directory, or one of %s", a[0], strings.Join(constitutions.Names(), ", "))
 		}
 	}
 	var files []conlint.File
@@ -50,8 +50,8 @@ func shippedConstitution(name string) ([]conlint.File, error) {
 	}
 	var files []conlint.File
 	for _, part := range parts {
-		folder, file, _ := strings.Cut(part, "/")
-		in, err := constitutions.Files(folder)
+		directory, file, _ := strings.Cut(part, "/")
+		in, err := constitutions.Files(directory)
 		if err != nil {
 			return nil, err
 		}
@@ -64,12 +64,12 @@ func shippedConstitution(name string) ([]conlint.File, error) {
 	return files, nil
 }
 
-// constitutionDir is a folder's files in the order in which the default
+// constitutionDir is a directory's files in the order in which the default
 // constitution's are joined.
 func constitutionDir(cmd *cobra.Command, dir string) ([]conlint.File, error) {
 	found, err := filepath.Glob(filepath.Join(dir, "*.js"))
 	if err != nil || len(found) == 0 {
-		return nil, command.Usagef(cmd, "folder has no *.js file: %s", dir)
+		return nil, command.Usagef(cmd, "directory has no *.js file: %s", dir)
 	}
 	order := []string{"actions.js", "", "validate.js", "resolve.js", "apply.js"}
 	rank := func(name string) int {
@@ -84,7 +84,7 @@ func constitutionDir(cmd *cobra.Command, dir string) ([]conlint.File, error) {
 
 // NewActionsFlag adds --actions to a command.
 func NewActionsFlag(c *cobra.Command) *[]string {
-	return c.Flags().StringArray("actions", nil, "further actions for the constitution: a file, or a folder of *.js files; may be repeated")
+	return c.Flags().StringArray("actions", nil, "further actions for the constitution: a file, or a directory of *.js files; may be repeated")
 }
 
 // ReadWithActions reads a constitution, and puts the files of --actions after its own
@@ -103,7 +103,7 @@ func ReadWithActions(cmd *cobra.Command, named, actions []string) ([]conlint.Fil
 			return nil, command.Usagef(cmd, "--actions: %w", err)
 		}
 		if !strings.ContainsAny(name, "./") {
-			name = "./" + name // a folder, even if a shipped constitution has its name
+			name = "./" + name // a directory, even if a shipped constitution has its name
 		}
 		more, err := Read(cmd, []string{name})
 		if err != nil {

@@ -26,7 +26,7 @@ Shows how many votes each action needs and who can pass it alone, and reports
 dangerous or broken rules. See docs/govern/constitutions.md for each finding.
 
 FILE... are its parts in the order of a node's constitution_files. DIR is a
-folder with actions.js, validate.js, resolve.js and apply.js; other files there
+directory with actions.js, validate.js, resolve.js and apply.js; other files there
 with .js go after actions.js. NAME is one that comes with Synod: ` + names + `.
 
 The analysis is not a proof: review the code that was never reached. Exit code
@@ -35,7 +35,7 @@ The analysis is not a proof: review the code that was never reached. Exit code
 		Args:    command.Args(cobra.MinimumNArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
-	may := c.Flags().StringSlice("operator-may", nil, "further actions that an operator may pass alone, besides "+strings.Join(conlint.OperatorActions(), ", "))
+	may := c.Flags().StringSlice("operator-may", nil, "further actions that an operator member may pass alone, besides "+strings.Join(conlint.OperatorActions(), ", "))
 	actions := NewActionsFlag(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		files, err := ReadWithActions(cmd, a, *actions)

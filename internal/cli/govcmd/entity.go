@@ -47,7 +47,7 @@ func newSetData(env *command.Env, what string) *cobra.Command {
 	})
 }
 
-// newShow makes a command that prints what /gov says of one thing.
+// newShow makes a command that prints one response of /gov.
 func newShow(env *command.Env, use, short, example string, path func(c *cobra.Command, a []string) (string, error)) *cobra.Command {
 	c := &cobra.Command{Use: use, Short: short, Example: example, Args: command.Args(cobra.MaximumNArgs(1))}
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
@@ -70,7 +70,7 @@ func newShow(env *command.Env, use, short, example string, path func(c *cobra.Co
 	return c
 }
 
-// entityPath is where /gov tells of one member or user.
+// entityPath is where /gov shows one member or user.
 func entityPath(what string) func(*cobra.Command, []string) (string, error) {
 	return func(c *cobra.Command, a []string) (string, error) {
 		if len(a) != 1 {

@@ -86,7 +86,7 @@ func newJWTRemove(env *command.Env) *cobra.Command {
 	})
 }
 
-// jwtTrust is what /gov/service/jwk answers (CCF: doc/schemas/gov).
+// jwtTrust is the response of /gov/service/jwk (CCF: doc/schemas/gov).
 type jwtTrust struct {
 	Issuers map[string]json.RawMessage `json:"issuers"`
 	Keys    map[string][]struct {

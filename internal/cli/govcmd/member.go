@@ -72,7 +72,7 @@ accepted member becomes active: it can propose and vote, and has a recovery
 share if it has an encryption key.
 
 If the key is kept elsewhere, sign two requests there and send each with synod
-proposal submit. --cert and --digest-out write the first; its answer contains a
+proposal submit. --cert and --digest-out write the first; its response contains a
 state digest. With --state-digest they write the second, which acknowledges this
 digest.`,
 		Example: "  synod member activate --as keys/member0 --service-cert service_cert.pem",

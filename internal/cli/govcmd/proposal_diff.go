@@ -48,7 +48,7 @@ The result is only valid for the current state of the tables.`,
 			return err
 		}
 		if preview.Freezes {
-			fmt.Fprintln(env.Stderr, freezes)
+			fmt.Fprintln(env.Stderr, freezeWarning)
 		}
 		for _, text := range preview.Lasting[min(len(preview.Lasting), map[bool]int{true: 1}[preview.Freezes]):] { // the first one says the same
 			fmt.Fprintln(env.Stderr, "warning: "+text)
@@ -64,10 +64,10 @@ The result is only valid for the current state of the tables.`,
 	return c
 }
 
-// freezes is said of a proposal that can never be taken back.
-const freezes = "warning: after this proposal, not even all members together can replace the constitution. Its faults become permanent"
+// freezeWarning is for a proposal that can never be undone.
+const freezeWarning = "warning: after this proposal, not even all members together can replace the constitution. Its faults become permanent"
 
-// mayFreeze are the actions by which members have locked themselves out.
+// mayFreeze are the actions by which members can lock themselves out.
 var mayFreeze = []string{"set_constitution", "remove_member", "set_member_data"}
 
 // warnOfFreezing warns of a proposal that can never be taken back. Whether it is one
@@ -83,7 +83,7 @@ func warnOfFreezing(ctx context.Context, env *command.Env, cl *client.Client, bo
 		return
 	}
 	if preview, err := state.Preview(ctx, body); err == nil && preview.Freezes {
-		fmt.Fprintln(env.Stderr, freezes)
+		fmt.Fprintln(env.Stderr, freezeWarning)
 	}
 }
 

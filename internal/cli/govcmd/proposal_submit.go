@@ -68,7 +68,7 @@ ASN.1 DER, as openssl and HSMs make it, or r followed by s.`,
 	return c
 }
 
-// printSubmitted prints what the service answered: a proposal, a state digest,
+// printSubmitted prints the service's response: a proposal, a state digest,
 // or nothing.
 func printSubmitted(p *command.Printer, resp *client.Response) error {
 	var prop client.Proposal

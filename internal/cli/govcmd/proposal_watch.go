@@ -18,7 +18,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-// watchEveryMin is the shortest time between two questions to a service.
+// watchEveryMin is the shortest time between two requests to a service.
 const watchEveryMin = 10 * time.Millisecond
 
 func newProposalWatch(env *command.Env) *cobra.Command {
@@ -67,13 +67,13 @@ func unique(ids []string) []string {
 	return out
 }
 
-// proposalWatch tells of the proposals in only, or of all.
+// proposalWatch reports the proposals in only, or of all.
 type proposalWatch struct {
 	printer *command.Printer
 	client  *client.Client
 	only    []string
 	seen    map[string]*proposalEvent // what is known of each proposal
-	looked  bool                      // once at least
+	polled  bool                      // once at least
 	warn    func(text string)
 }
 
@@ -90,7 +90,7 @@ func (e *proposalEvent) ended() bool { return e.Gone || e.State != client.Propos
 // run asks again and again until every proposal in only is decided.
 func (w *proposalWatch) run(ctx context.Context, every time.Duration) error {
 	for lost := false; ; {
-		err := w.look(ctx)
+		err := w.poll(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -100,7 +100,7 @@ func (w *proposalWatch) run(ctx context.Context, every time.Duration) error {
 			w.warn(err.Error())
 		}
 		lost = err != nil
-		w.looked = w.looked || !lost
+		w.polled = w.polled || !lost
 		if len(w.only) > 0 && !slices.ContainsFunc(w.only, w.open) {
 			return w.outcome()
 		}
@@ -114,8 +114,8 @@ func (w *proposalWatch) run(ctx context.Context, every time.Duration) error {
 
 func (w *proposalWatch) open(id string) bool { return w.seen[id] == nil || !w.seen[id].ended() }
 
-// look asks once and prints what is new.
-func (w *proposalWatch) look(ctx context.Context) error {
+// poll asks once and prints what is new.
+func (w *proposalWatch) poll(ctx context.Context) error {
 	list, err := w.proposals(ctx)
 	if err != nil {
 		return err
@@ -138,7 +138,7 @@ func (w *proposalWatch) look(ctx context.Context) error {
 	return nil
 }
 
-// proposals are those to tell of, as the service has them now. One that it
+// proposals are those to report, as the service has them now. One that it
 // never had is an error.
 func (w *proposalWatch) proposals(ctx context.Context) ([]client.Proposal, error) {
 	if len(w.only) == 0 {
@@ -167,7 +167,7 @@ func notFound(err error) bool {
 }
 
 // note prints a proposal if anything about it has changed, the first time with
-// the names of its actions. What was decided before anybody watched is no news.
+// the names of its actions. It skips proposals that were decided before the watch began.
 func (w *proposalWatch) note(ctx context.Context, prop *client.Proposal) error {
 	e := w.seen[prop.ID]
 	text := fmt.Sprintf("proposal %s is %s (%s)%s", prop.ID, prop.State, command.Counted(prop.BallotCount, "ballot"), propose.FailureText(prop))
@@ -181,7 +181,7 @@ func (w *proposalWatch) note(ctx context.Context, prop *client.Proposal) error {
 	}
 	e = &proposalEvent{Proposal: prop}
 	w.seen[prop.ID] = e
-	if len(w.only) == 0 && !w.looked && e.ended() {
+	if len(w.only) == 0 && !w.polled && e.ended() {
 		return nil
 	}
 	body, err := w.client.ProposalActions(ctx, prop.ID)

@@ -48,7 +48,7 @@ type simFailure struct {
 	Error string `json:"error"`
 }
 
-// add takes in what another run found.
+// add adds what another run found.
 func (r *simResult) add(o *simResult) {
 	r.Seeds += o.Seeds
 	r.Entries += o.Entries
@@ -96,7 +96,7 @@ func NewSim(env *command.Env) *cobra.Command {
 and disks that are simulated, one service for each seed: messages are lost,
 repeated and reordered, nodes are cut off, held up, crash in the middle of a
 write, join by the log or a snapshot, and retire. After each step it checks that
-one node leads a view, that all commit the same, that a majority has it on disk,
+one node leads a view, that all commit the same, that a quorum has it on disk,
 and more; at the end that the service comes back, that nothing that was
 confirmed is lost and that reads were linearizable. A seed always gives the same
 run: --seed N --seeds 1 --trace repeats it with a trace. With --life each seed
@@ -114,7 +114,7 @@ code 1 means that a seed failed.`,
 	f.Uint64Var(&o.seeds, "seeds", 200, "how many")
 	f.IntVar(&o.steps, "steps", 2000, "steps of each")
 	f.IntVar(&o.nodes, "nodes", 0, "nodes at the start, 1 to 9; 0: 1, 3 and 5 in turn")
-	f.IntVar(&o.readers, "readers", 0, "readers at the start, 0 to 4; with readers, some nodes that join later are readers too")
+	f.IntVar(&o.readers, "readers", 0, "read replicas at the start, 0 to 4; with any, some nodes that join later are read replicas too")
 	f.BoolVar(&o.signed, "signed", false, "make and verify real signatures")
 	f.BoolVar(&o.life, "life", false, "kill a service of one node at the steps of its disk, and have it come back")
 	f.IntVar(&o.bytes, "bytes", 0, "with --life: change each Nth byte of a small ledger and a small snapshot, too; 1 is all, which takes a minute")
@@ -141,10 +141,10 @@ code 1 means that a seed failed.`,
 		if o.workers == 1 {
 			o.run(cmd.Context(), p, r)
 		} else {
-			err = o.share(cmd.Context(), r)
+			err = o.runWorkers(cmd.Context(), r)
 		}
 		if o.bytes > 0 {
-			o.change(r)
+			o.corruptFiles(r)
 		}
 		slices.SortFunc(r.Failures, func(a, b simFailure) int { return int(int64(a.Seed) - int64(b.Seed)) }) //nolint:gosec // order only
 		r.Seconds = time.Since(began).Seconds()
@@ -153,11 +153,11 @@ code 1 means that a seed failed.`,
 	return c
 }
 
-// run simulates the seeds one after the other, which is how one process can:
-// all its randomness is the seed's.
+// run simulates the seeds one after the other, because a seed determines all
+// randomness of the process.
 func (o *simOptions) run(ctx context.Context, p *command.Printer, r *simResult) {
 	if o.life {
-		o.live(ctx, p, r)
+		o.runLives(ctx, p, r)
 		return
 	}
 	for seed := o.first; seed < o.first+o.seeds && ctx.Err() == nil; seed++ {
@@ -180,8 +180,8 @@ func (o *simOptions) run(ctx context.Context, p *command.Printer, r *simResult) 
 	}
 }
 
-// live is run for lives of one node.
-func (o *simOptions) live(ctx context.Context, p *command.Printer, r *simResult) {
+// runLives is run for --life.
+func (o *simOptions) runLives(ctx context.Context, p *command.Printer, r *simResult) {
 	for seed := o.first; seed < o.first+o.seeds && ctx.Err() == nil; seed++ {
 		cfg := life.Config{Seed: seed}
 		if o.trace {
@@ -196,8 +196,8 @@ func (o *simOptions) live(ctx context.Context, p *command.Printer, r *simResult)
 	}
 }
 
-// change changes bytes of a small service's files.
-func (o *simOptions) change(r *simResult) {
+// corruptFiles changes bytes of a small service's files.
+func (o *simOptions) corruptFiles(r *simResult) {
 	r.Changed = map[string]life.Changed{}
 	for name, change := range map[string]func(int) (life.Changed, error){"ledger": life.ChangeLedger, "snapshot": life.ChangeSnapshot} {
 		c, err := change(o.bytes)
@@ -208,8 +208,8 @@ func (o *simOptions) change(r *simResult) {
 	}
 }
 
-// share has worker processes simulate the seeds.
-func (o *simOptions) share(ctx context.Context, r *simResult) error {
+// runWorkers has worker processes simulate the seeds.
+func (o *simOptions) runWorkers(ctx context.Context, r *simResult) error {
 	executable, err := os.Executable()
 	if err != nil {
 		return err

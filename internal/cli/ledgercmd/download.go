@@ -82,7 +82,7 @@ const partBytes = 8 << 20
 // chunkMax bounds a chunk that is fetched, in bytes: positions in it are 32 bits.
 const chunkMax = 8 << 30
 
-// download brings a directory up to date. What it has not got whole is in a
+// download brings a directory up to date. Incomplete files are in a
 // subdirectory.
 type download struct {
 	client  *client.Client
@@ -215,7 +215,7 @@ func (d *download) fill(ctx context.Context, f *os.File, path string, name ledge
 // would take them for stored.
 type unsynced struct{ error }
 
-// checkChunk wants a file to have its digest, and to hold what its name says.
+// checkChunk checks that a file has its digest, and the entries that its name says.
 func checkChunk(f *os.File, name ledger.Name, size int64, digest string) error {
 	h := sha256.New()
 	if _, err := io.Copy(h, io.NewSectionReader(f, 0, size)); err != nil {

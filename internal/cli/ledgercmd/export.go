@@ -22,8 +22,8 @@ func newLedgerExport(env *command.Env) *cobra.Command {
 		Short: "Write the entries of a ledger as JSON, one on each line",
 		Long: `Writes the entries of a ledger in the format of synod ledger show -o json, one on
 each line: the writes to public tables, the digests, and the size of the
-encrypted private part. Name read-only ledger folders as well. Nothing is verified:
-run synod ledger verify on the same folders.`,
+encrypted private part. Name read-only ledger directories as well. Nothing is verified:
+run synod ledger verify on the same directories.`,
 		Example: "  synod ledger export workspace/0.ledger --table public:records --out records.jsonl",
 		Args:    command.Args(cobra.MinimumNArgs(1)),
 	}

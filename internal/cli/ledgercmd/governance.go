@@ -23,7 +23,7 @@ func verifyLedger(ctx context.Context, governed bool, dirs []string) (*check.Rep
 	return report, nil, err
 }
 
-// governanceError is what the findings come to, nil without any.
+// governanceError returns the error for the findings, or nil if there are none.
 func governanceError(r *governance.Report) error {
 	if r == nil || len(r.Findings) == 0 {
 		return nil
@@ -38,8 +38,8 @@ func governanceError(r *governance.Report) error {
 		command.Counted(r.Count(governance.Violation), "violation"), first.TxID, first.Text)), advice)
 }
 
-// printHistory prints one line for each event, the findings under the one that
-// they are of, and a summary.
+// printHistory prints one line for each event, the findings under their
+// event, and a summary.
 func printHistory(w io.Writer, r *governance.Report) {
 	findings := r.Findings
 	for i, e := range r.Events {

@@ -79,7 +79,7 @@ func newLedgerVerify(env *command.Env) *cobra.Command {
 		Short: "Verify a ledger: every entry, root and signature",
 		Long: `Replays the public part of a ledger from its first entry, rebuilds the Merkle
 tree and checks every signature of nodes and service, and says where a recovery
-from these files would continue. Name read-only ledger folders as well.
+from these files would continue. Name read-only ledger directories as well.
 
 An incomplete last entry, for example after a crash, is reported and is not an
 error. Exit code 3: the files were damaged or changed; the message contains file

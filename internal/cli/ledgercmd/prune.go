@@ -72,7 +72,7 @@ Stop the node first, unless it already has the copy as a read-only directory.`,
 	return c
 }
 
-// newestSnapshot is the entry of the newest snapshot that the service vouches for.
+// newestSnapshot is the entry of the newest snapshot that verifies with the service's certificate.
 func newestSnapshot(dir string, service []byte) (synod.SeqNo, error) {
 	files, err := os.ReadDir(dir)
 	if err != nil {

@@ -213,7 +213,7 @@ func claims(cmd *cobra.Command, text, file, digest string) (*[32]byte, error) {
 	return &d, nil
 }
 
-// readEndorsements reads what services answer: {"endorsements":[base64, …]}.
+// readEndorsements reads the response of a service: {"endorsements":[base64, …]}.
 func readEndorsements(file string) ([][]byte, error) {
 	b, err := textfile.Read(file)
 	if err != nil {

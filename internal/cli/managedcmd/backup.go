@@ -182,7 +182,7 @@ backup is verified first. The service gets a new identity that endorses the old
 one, so receipts from before still verify; transactions keep their numbers.
 
 You need the role owner on the network that the backup comes from. A network
-with a new name gets its number of nodes, its readers and its roles.
+with a new name gets its number of nodes, its read replicas and its roles.
 
 If a network of this name exists, --in-place is required, and the right to
 delete it. The network is then replaced after the backup has been verified. Its
@@ -337,7 +337,7 @@ func newBackupDelete(env *command.Env) *cobra.Command {
 	return c
 }
 
-// backupError gives damage its exit code.
+// backupError gives a damaged backup its exit code.
 func backupError(err error) error {
 	if errors.Is(err, backup.ErrDamaged) {
 		return hint.Add(command.Unverified(err), "keep the remaining files, and restore from another backup")

@@ -30,7 +30,7 @@ type control struct {
 	timeout                  time.Duration
 }
 
-// defaultGroup is the resource group of those who do not need several.
+// defaultGroup is the default resource group.
 const defaultGroup = "default"
 
 // newControl adds the flags that name a managed service.
@@ -92,7 +92,7 @@ func (n *control) address() string {
 	return "https://" + armclient.DefaultListen
 }
 
-// read has a named file read, or one of the server's data directory.
+// read reads the named file, or else fallback in the server's data directory.
 func (n *control) read(read func(string) ([]byte, error), name, fallback string) ([]byte, error) {
 	if name == "" {
 		name = filepath.Join(n.data, fallback)
@@ -142,7 +142,7 @@ func (n *control) groupPath() string {
 	return n.subscriptionPath() + "/resourceGroups/" + url.PathEscape(n.group)
 }
 
-// networkResource is a network as the server shows it to us.
+// networkResource is a network as the server returns it.
 type networkResource struct {
 	ID         string            `json:"id,omitempty"`
 	Name       string            `json:"name,omitempty"`
@@ -217,20 +217,20 @@ func (p *networkProperties) state() string {
 	return p.condition(model.ConditionAvailable).Status
 }
 
-// healthyReaders counts the readers that are well, and those that the network should have.
-func (p *networkProperties) healthyReaders() (well, wanted int) {
+// healthyReaders counts the healthy read replicas, and those that the network should have.
+func (p *networkProperties) healthyReaders() (healthy, wanted int) {
 	for _, node := range p.Nodes {
 		if node.Health == model.HealthOk && node.Role == model.RoleReader {
-			well++
+			healthy++
 		}
 	}
 	if p.Readers != nil {
 		wanted = *p.Readers
 	}
-	return well, wanted
+	return healthy, wanted
 }
 
-// healthyNodes counts the nodes that are well, without readers.
+// healthyNodes counts the healthy nodes, without read replicas.
 func (p *networkProperties) healthyNodes() (n int) {
 	for _, node := range p.Nodes {
 		if node.Health == model.HealthOk && !node.Reader {
@@ -240,8 +240,8 @@ func (p *networkProperties) healthyNodes() (n int) {
 	return n
 }
 
-// operate makes a change that continues after the answer, waits for its end and
-// tells each step on standard error. It returns the operation, nil if there is
+// operate makes a change that continues after the response, waits for its end and
+// prints each step on standard error. It returns the operation, nil if there is
 // none or it is not to be waited for.
 func (n *control) operate(ctx context.Context, c *armclient.Client, call armclient.Call, noWait bool, out any) (*armclient.Operation, error) {
 	a, err := c.Do(ctx, call, out)
@@ -252,7 +252,7 @@ func (n *control) operate(ctx context.Context, c *armclient.Client, call armclie
 		fmt.Fprintf(n.env.Stderr, "continues as operation %s\n", operationName(a.Operation))
 		return nil, nil
 	}
-	op, err := c.Wait(ctx, a.Operation, stepTeller(n.env))
+	op, err := c.Wait(ctx, a.Operation, stepPrinter(n.env))
 	if err != nil {
 		return nil, operationError(err, op, a.Operation)
 	}
@@ -308,9 +308,9 @@ func operationError(err error, op *armclient.Operation, address string) error {
 	return err
 }
 
-// stepTeller prints each step of an operation once it begins, with what it
+// stepPrinter prints each step of an operation once it begins, with what it
 // took once it ends.
-func stepTeller(env *command.Env) func(*armclient.Operation) {
+func stepPrinter(env *command.Env) func(*armclient.Operation) {
 	begun, ended := map[int]string{}, map[int]bool{}
 	return func(op *armclient.Operation) {
 		for i, s := range op.Steps {

@@ -50,17 +50,17 @@ the fingerprints with a trusted source.`,
 			return err
 		}
 		defer done()
-		var answer struct {
+		var response struct {
 			Certificate string           `json:"ledgerTlsCertificate"`
 			Previous    []model.Identity `json:"previousIdentities"`
 		}
-		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: "/ledgerIdentity/" + url.PathEscape(argv[0])}, &answer); err != nil {
+		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: "/ledgerIdentity/" + url.PathEscape(argv[0])}, &response); err != nil {
 			return err
 		}
 		var all []pastIdentity
 		var rows [][]string
 		var pems strings.Builder
-		for _, id := range append(answer.Previous, model.Identity{Certificate: answer.Certificate}) {
+		for _, id := range append(response.Previous, model.Identity{Certificate: response.Certificate}) {
 			sum, err := pemfile.Fingerprint([]byte(id.Certificate))
 			if err != nil {
 				return err

@@ -15,10 +15,10 @@ import (
 	"synod/internal/managed/armclient"
 )
 
-// followEvery is between two looks at logs that are followed.
+// followEvery is the polling interval of --follow.
 const followEvery = 500 * time.Millisecond
 
-// logPage is the answer to a request for log lines.
+// logPage is the response to a request for log lines.
 type logPage struct {
 	Value  []logLine `json:"value"`
 	Cursor string    `json:"cursor"` // for a request for later lines

@@ -13,8 +13,8 @@ func NewNetwork(env *command.Env) *cobra.Command {
 		newNetworkWait(env), newNetworkHealth(env), newNetworkEvents(env), newNetworkMetrics(env), newNetworkNodes(env), newNetworkRecover(env), newNetworkInvite(env), newNetworkCheckName(env))
 }
 
-const azSpellings = `Also accepts the arguments of the Azure CLI's "az confidentialledger
+const azureCLIHelp = `Also accepts the arguments of the Azure CLI's "az confidentialledger
 managedccfs".`
 
-// defaultLocation is the location of those who have one.
+// defaultLocation is the location of a network for which none is given.
 const defaultLocation = "local"

@@ -24,7 +24,7 @@ func newNetworkCheckName(env *command.Env) *cobra.Command {
 			return err
 		}
 		defer done()
-		var answer struct {
+		var response struct {
 			Available bool   `json:"nameAvailable"`
 			Reason    string `json:"reason,omitempty"`
 			Message   string `json:"message,omitempty"`
@@ -32,14 +32,14 @@ func newNetworkCheckName(env *command.Env) *cobra.Command {
 		_, err = cl.Do(ctx, armclient.Call{
 			Method: http.MethodPost, Path: n.subscriptionPath() + "/providers/Microsoft.ConfidentialLedger/checkNameAvailability",
 			In: map[string]string{"name": argv[0], "type": "Microsoft.ConfidentialLedger/managedCCFs"},
-		}, &answer)
+		}, &response)
 		if err != nil {
 			return err
 		}
-		if answer.Available {
-			return p.Line(answer, "%s is available", argv[0])
+		if response.Available {
+			return p.Line(response, "%s is available", argv[0])
 		}
-		return p.Line(answer, "%s: %s", argv[0], answer.Message)
+		return p.Line(response, "%s: %s", argv[0], response.Message)
 	}
 	return c
 }

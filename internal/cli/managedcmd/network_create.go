@@ -18,7 +18,7 @@ func newNetworkCreate(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create [NAME]",
 		Short: "Create a network",
-		Long: `Creates a network and waits until its address answers with its certificate.
+		Long: `Creates a network and waits until its address responds with its certificate.
 
 Each member is
 {certificate:FILE,identifier:TEXT,group:TEXT,encryption-key:FILE}; --members may
@@ -28,7 +28,7 @@ key get a recovery share.
 --file reads the request from a file, in JSON or YAML, with the names of the
 API: location, tags, properties. Options override the file.
 
-` + azSpellings,
+` + azureCLIHelp,
 		Example: "  synod network create bank --members '{certificate:member0_cert.pem,identifier:member0,encryption-key:member0_enc_pubk.pem}' --node-count 3\n  synod network create bank --file network.yaml --no-wait",
 	}
 	p := command.NewPrinter(env, c)
@@ -87,8 +87,8 @@ API: location, tags, properties. Options override the file.
 	return c
 }
 
-// ensureGroup makes the resource group if there is none: Azure wants one made
-// first, people with one machine have no use for the ceremony.
+// ensureGroup makes the resource group if there is none: the API, like Azure,
+// requires it to exist first.
 func (n *control) ensureGroup(ctx context.Context, c *armclient.Client, location string) error {
 	path := n.groupPath() + "?api-version=2021-04-01"
 	_, err := c.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, nil)

@@ -17,7 +17,7 @@ func newNetworkDelete(env *command.Env) *cobra.Command {
 		Long: `Stops the nodes and removes their files. Backups stay. Without --yes, the
 network's name must be typed on standard input.
 
-` + azSpellings,
+` + azureCLIHelp,
 		Example: "  synod network delete bank --yes",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}

@@ -73,7 +73,7 @@ func missing(err error) bool {
 	return errors.As(err, &e) && e.Status == http.StatusNotFound
 }
 
-// incidentEvent is an incident in the form of an operation, for programs that read these.
+// incidentEvent is an incident in the form of an operation, for scripts that read these.
 func incidentEvent(i model.Incident) event {
 	e := event{Incident: &i, operationResource: operationResource{
 		Name: strconv.FormatInt(i.ID, 10), Kind: kindIncident, Status: model.OperationRunning, Steps: i.Steps, StartTime: i.BeganAt, EndTime: i.EndedAt,

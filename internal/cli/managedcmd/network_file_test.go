@@ -10,7 +10,7 @@ import (
 )
 
 // A member's private key is not sent, and not shown, where its certificate should be.
-func TestPrivateKeyInArgument(t *testing.T) {
+func TestPrivateKeyInArgumentIsRefusedAndNotShown(t *testing.T) {
 	const key = "-----BEGIN PRIVATE KEY-----\nMIG2AgEAMBAGByqGSM49AgEGBSuBBAAiBIGeMIGbAgEBBDBA\n-----END PRIVATE KEY-----\n"
 	for _, text := range []string{key, "Bag Attributes\n" + strings.ReplaceAll(key, "\n", "\r\n"), strings.ReplaceAll(key, "\n", " ")} {
 		if got, err := readPEM(text, pemfile.MemberLeaf); err == nil || strings.Contains(err.Error(), "MIG") || !strings.Contains(err.Error(), "private key") {

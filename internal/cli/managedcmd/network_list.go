@@ -14,7 +14,7 @@ func newNetworkList(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "list",
 		Short:   "List the networks of a subscription, or of a resource group",
-		Long:    "Lists networks.\n\n" + azSpellings,
+		Long:    "Lists networks.\n\n" + azureCLIHelp,
 		Example: "  synod network list\n  synod network list -g default -o json",
 		Args:    command.Args(cobra.NoArgs),
 	}

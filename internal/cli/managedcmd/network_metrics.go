@@ -22,7 +22,7 @@ func newNetworkMetrics(env *command.Env) *cobra.Command {
 		Short: "Show the recorded metrics of a network",
 		Long: `Shows requests, errors, latency, writes and resources of a network, which the
 server keeps for 30 days, and events that explain changes. With -o json, the
-answer has the series of the network and of each node: at most 600 values each,
+response has the series of the network and of each node: at most 600 values each,
 null where nothing was recorded.`,
 		Example: "  synod network metrics bank --range 24h\n  synod network metrics bank --range 7d -o json",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
@@ -94,7 +94,7 @@ func metricRows(m model.Measurements) [][]string {
 		{"latency p50, ms", m.Latency50, number},
 		{"latency p99, ms", m.Latency99, number},
 		{"writes/s", m.Writes, number},
-		{"processors", m.CPU, number},
+		{"CPU cores", m.CPU, number},
 		{"memory", m.Memory, bytes},
 		{"ledger", m.Ledger, bytes},
 		{"disk in use", m.DiskUsed, share},

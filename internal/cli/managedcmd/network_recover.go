@@ -21,7 +21,7 @@ import (
 type recovered struct {
 	Name  string `json:"name"`
 	State string `json:"state"` // recovering, recovered, or unchanged: there was nothing to recover
-	// Lost are the nodes that the network does without from now on.
+	// Lost are the nodes that the network abandons.
 	Lost      []model.NodeStatus `json:"lost"`
 	Operation string             `json:"operation,omitempty"`
 	Address   string             `json:"address,omitempty"`
@@ -30,9 +30,9 @@ type recovered struct {
 func newNetworkRecover(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "recover [NAME]",
-		Short: "Recover a network that lost the majority of its nodes",
-		Long: `Without a majority of its nodes, a network cannot commit transactions or replace
-nodes. This command stops the remaining nodes and restarts the service from the
+		Short: "Recover a network that lost its quorum",
+		Long: `Without a quorum, a network cannot commit transactions or replace nodes. This
+disaster recovery stops the remaining nodes and restarts the service from the
 longest ledger, with the same address and a new identity. It cancels other
 operations on the network.
 
@@ -42,7 +42,7 @@ command prints how. If no member has a share, the service opens without them.
 ` + model.RecoveryWarning + `
 
 A stopped node does not return, but a running node that does not respond may. If
-a majority can return, wait for it: the network then keeps its identity.
+a quorum can return, wait for it: the network then keeps its identity.
 
 Without --yes, the network's name must be typed on standard input.`,
 		Example: "  synod network recover bank\n  synod network recover bank --yes --no-wait",
@@ -65,7 +65,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		r := recovered{Name: net.Name, State: "unchanged", Lost: []model.NodeStatus{}, Address: net.Properties.AppURI}
 		reason := net.Properties.condition(model.ConditionAvailable).Reason
 		if slices.Contains([]string{"Serving", "Endpoint", "ServiceOpening"}, reason) {
-			return p.Line(r, "%s has the majority of its nodes: no recovery is needed", net.Name)
+			return p.Line(r, "%s has its quorum: no recovery is needed", net.Name)
 		}
 		for _, node := range net.Properties.Nodes {
 			if node.Role != model.RoleRetired && node.Health != model.HealthOk {
@@ -95,7 +95,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		if *noWait {
 			return p.Line(r, "%s: is being recovered, as operation %s", net.Name, r.Operation)
 		}
-		op, err := cl.Wait(ctx, a.Operation, tellMembers(env, &net, sameServer(cmd)))
+		op, err := cl.Wait(ctx, a.Operation, recoveryPrinter(env, &net, sameServer(cmd)))
 		if err != nil {
 			return operationError(err, op, a.Operation)
 		}
@@ -120,8 +120,8 @@ Without --yes, the network's name must be typed on standard input.`,
 	return c
 }
 
-// sameService says whether two certificates are of one service: one that goes on from what
-// its nodes had sealed has its key as before.
+// sameService says whether two certificates are of one service: a sealed resume keeps
+// the key.
 func sameService(a, b string) bool {
 	before, errBefore := client.ServiceIDOf([]byte(a))
 	after, errAfter := client.ServiceIDOf([]byte(b))
@@ -137,13 +137,13 @@ func explainRecovery(w io.Writer, net *networkResource, lost []model.NodeStatus)
 	}
 	fmt.Fprintln(w, "A recovery abandons these nodes and stops the others. The service restarts from the longest ledger, with a new identity.")
 	fmt.Fprintln(w, model.RecoveryWarning)
-	if holders(net) > 0 {
+	if shareholders(net) > 0 {
 		fmt.Fprintln(w, "Members then vote to open it and submit their recovery shares.")
 	}
 }
 
-// holders counts the members that the network was made with who hold recovery shares.
-func holders(net *networkResource) (count int) {
+// shareholders counts the members that the network was made with who hold recovery shares.
+func shareholders(net *networkResource) (count int) {
 	for _, m := range net.Properties.Members {
 		if m.EncryptionKey != "" {
 			count++
@@ -152,12 +152,12 @@ func holders(net *networkResource) (count int) {
 	return count
 }
 
-// tellMembers is stepTeller, and says what members are to do once it is their turn.
+// recoveryPrinter is stepPrinter, and says what members are to do once it is their turn.
 // server is how the managed service is named on the command line.
-func tellMembers(env *command.Env, net *networkResource, server string) func(*armclient.Operation) {
-	tell, told := stepTeller(env), false
+func recoveryPrinter(env *command.Env, net *networkResource, server string) func(*armclient.Operation) {
+	printSteps, told := stepPrinter(env), false
 	return func(op *armclient.Operation) {
-		tell(op)
+		printSteps(op)
 		waits := slices.ContainsFunc(op.Steps, func(s armclient.Step) bool { return strings.HasPrefix(s.Name, "WaitForMembers") && s.EndedAt.IsZero() })
 		if !waits || told {
 			return
@@ -186,7 +186,7 @@ func sameServer(cmd *cobra.Command) (text string) {
 	return text
 }
 
-// confirm has somebody type a name.
+// confirm asks the user to type a name.
 func confirm(env *command.Env, question, name, undone string) error {
 	fmt.Fprint(env.Stderr, question)
 	line := make([]byte, 256)

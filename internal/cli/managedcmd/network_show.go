@@ -16,7 +16,7 @@ func newNetworkShow(env *command.Env) *cobra.Command {
 	return newNetworkView(env, &cobra.Command{
 		Use:     "show [NAME]",
 		Short:   "Show a network",
-		Long:    "Shows a network: state, addresses, nodes, and actions that someone must take.\n\n" + azSpellings,
+		Long:    "Shows a network: state, addresses, nodes, and actions that someone must take.\n\n" + azureCLIHelp,
 		Example: "  synod network show bank\n  synod network show bank -o json",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}, func(p *command.Printer, net *networkResource) error {
@@ -73,13 +73,13 @@ func printNetwork(p *command.Printer, net *networkResource) {
 		}
 	}
 	fmt.Fprintf(p.Out, "  %-9s %d of %d healthy\n", "nodes", props.healthyNodes(), props.NodeCount)
-	if well, wanted := props.healthyReaders(); well+wanted > 0 {
-		fmt.Fprintf(p.Out, "  %-9s %d of %d healthy%s\n", "readers", well, wanted, command.Prefixed(", at ", props.ReadersURI))
+	if healthy, wanted := props.healthyReaders(); healthy+wanted > 0 {
+		fmt.Fprintf(p.Out, "  %-9s %d of %d healthy%s\n", "readers", healthy, wanted, command.Prefixed(", at ", props.ReadersURI))
 	}
 	printConditions(p, props.Conditions)
 }
 
-// printConditions prints what is not as it should be.
+// printConditions prints the conditions that need attention.
 func printConditions(p *command.Printer, conditions []model.Condition) {
 	for _, cond := range conditions {
 		if severityOf(cond) != model.SeverityOk {

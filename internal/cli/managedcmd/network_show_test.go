@@ -8,9 +8,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-// TestShownConditions has synod network show tell of each condition that needs somebody, in
-// its words, and of no other.
-func TestShownConditions(t *testing.T) {
+func TestShowPrintsOnlyConditionsThatNeedAttention(t *testing.T) {
 	for kind, bad := range map[string]string{
 		model.ConditionAvailable: "False", model.ConditionCertsValid: "False", model.ConditionBackupRecent: "False", model.ConditionLogsExported: "False", model.ConditionNodesAllowed: "False",
 		model.ConditionLedgerWhole: "False", model.ConditionDisksKept: "True",
@@ -22,7 +20,7 @@ func TestShownConditions(t *testing.T) {
 			net.Properties.Conditions = []model.Condition{{Type: kind, Status: status, Reason: "Word", Message: "what is left to do"}}
 			printNetwork(&command.Printer{Out: &out}, net)
 			if told := strings.Contains(out.String(), kind+": what is left to do"); told != (status == bad) {
-				t.Errorf("%s is %s: %s", kind, status, out.String())
+				t.Errorf("%s is %s: got it printed: %t, want %t:\n%s", kind, status, told, !told, out.String())
 			}
 		}
 	}

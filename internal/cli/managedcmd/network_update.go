@@ -17,7 +17,7 @@ func newNetworkUpdate(env *command.Env) *cobra.Command {
 		Long: `Changes only the properties that are given as options. Members and constitution
 are changed by members' votes: see synod proposal.
 
-` + azSpellings,
+` + azureCLIHelp,
 		Example: "  synod network update bank --node-count 5\n  synod network update bank --running-state Paused",
 	}
 	p := command.NewPrinter(env, c)
@@ -54,7 +54,7 @@ are changed by members' votes: see synod proposal.
 	return c
 }
 
-// patchOf makes a merge patch: a tag without a value goes.
+// patchOf makes a merge patch: a tag without a value is removed.
 func patchOf(body networkResource) any {
 	tags := map[string]any{}
 	for k, v := range body.Tags {

@@ -23,7 +23,7 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 		Long: `Waits for one of: --created, --updated (both: its state is Succeeded),
 --deleted, --exists, or --healthy, which also requires every node to be healthy.
 
-` + azSpellings,
+` + azureCLIHelp,
 		Example: "  synod network wait bank --created\n  synod network wait bank --healthy --timeout 2m",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}

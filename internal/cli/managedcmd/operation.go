@@ -94,7 +94,7 @@ func showOperation(ctx context.Context, cl *armclient.Client, p *command.Printer
 func newOperationWait(env *command.Env) *cobra.Command {
 	return newOperationCommand(env, "wait", "Wait for the end of an operation", "wait "+exampleOperation+" --timeout 5m",
 		func(ctx context.Context, cl *armclient.Client, p *command.Printer, name string) error {
-			op, err := cl.Wait(ctx, operationPath(name), stepTeller(env))
+			op, err := cl.Wait(ctx, operationPath(name), stepPrinter(env))
 			if err != nil {
 				return operationError(err, op, operationPath(name))
 			}

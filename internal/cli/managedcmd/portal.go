@@ -22,7 +22,7 @@ func NewPortal(env *command.Env) *cobra.Command {
 		Short: "Sign in to a managed service's portal, or serve it from this machine",
 		Long: `Prints the portal's address with a code that signs in once, within ten minutes.
 
-With --connect, this program serves the portal's pages on a loopback address and
+With --connect, this binary serves the portal's pages on a loopback address and
 forwards only API requests to the managed service. Members who do not trust the
 operator of the service can thus sign with their own copy of the pages. Sign in
 with a token.`,

@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestShorthand(t *testing.T) {
+func TestShorthandIsParsedAsByTheAzureCLI(t *testing.T) {
 	type object = map[string]any
 	for _, c := range []struct {
 		text string
@@ -36,9 +36,9 @@ func TestShorthand(t *testing.T) {
 	} {
 		got, err := parseShorthand(c.text)
 		if err != nil {
-			t.Errorf("%s: %v", c.text, err)
+			t.Errorf("%s: got %v, want no error", c.text, err)
 		} else if d := cmp.Diff(c.want, got); d != "" {
-			t.Errorf("%s: %s", c.text, d)
+			t.Errorf("%s: (-want +got)\n%s", c.text, d)
 		}
 	}
 	for text, want := range map[string]string{
@@ -54,7 +54,7 @@ func TestShorthand(t *testing.T) {
 		strings.Repeat("[", 100): "too deeply",
 	} {
 		if v, err := parseShorthand(text); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, %v, want %q", text, v, err, want)
+			t.Errorf("%s: got %v, %v, want %q", text, v, err, want)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func FuzzShorthand(f *testing.F) {
 			return
 		}
 		if _, err := json.Marshal(v); err != nil {
-			t.Error(err)
+			t.Errorf("%q: got %v, want a value that encodes as JSON", s, err)
 		}
 	})
 }

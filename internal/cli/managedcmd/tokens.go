@@ -16,7 +16,7 @@ import (
 
 // NewTokens makes the command synod server tokens.
 func NewTokens(env *command.Env) *cobra.Command {
-	return command.NewGroup("tokens", "Personal access tokens, with which programs act for a user", newTokensCreate(env), newTokensList(env), newTokensRevoke(env))
+	return command.NewGroup("tokens", "Personal access tokens, with which scripts and tools act for a user", newTokensCreate(env), newTokensList(env), newTokensRevoke(env))
 }
 
 // callTokens sends one request about access tokens. The path of call is relative to their list.

@@ -16,14 +16,14 @@ import (
 
 // NewUpgrade makes the command synod upgrade.
 func NewUpgrade(env *command.Env) *cobra.Command {
-	return command.NewGroup("upgrade", "Upgrade a network to another release of the node program",
+	return command.NewGroup("upgrade", "Upgrade a network to another release of the node binary",
 		newUpgradeStart(env), newUpgradeStatus(env))
 }
 
 func newUpgradeStart(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "start NAME RELEASE",
-		Short: "Upgrade a network node by node",
+		Short: "Start a rolling upgrade of a network",
 		Long: `Adds nodes of the new release and retires the old ones, the primary last, while
 the network serves. A Supervised network waits until its members have voted for
 the release's measurement; the condition WaitingForMembers shows the required

@@ -16,9 +16,9 @@ func New(env *command.Env) *cobra.Command {
 		Use:   "migrate DIR",
 		Short: "Prepare the move of a CCF service to Synod",
 		Long: `Looks at the configuration, ledger, snapshots, constitution and application in DIR:
-the folder of one node, of several, or a backup. Says what works, what changes,
+the directory of one node, of several, or a backup. Says what works, what changes,
 what members must do, and from which step on CCF can no longer continue. Writes
-a new folder with Synod's configuration and copies of the ledger and a snapshot.
+a new directory with Synod's configuration and copies of the ledger and a snapshot.
 Changes no original file. Exit code 1: something prevents the move, and nothing
 was written.`,
 		Example: "  synod migrate ccf --dry-run\n  synod migrate ccf --out moved",
@@ -26,7 +26,7 @@ was written.`,
 	}
 	p, f := command.NewPrinter(env, c), c.Flags()
 	var o migrate.Options
-	out := f.String("out", "moved", "the new folder")
+	out := f.String("out", "moved", "the new directory")
 	dry := f.Bool("dry-run", false, "only report, and write nothing")
 	f.StringVar(&o.Config, "config", "", "the configuration of a CCF node (default: the first in DIR)")
 	f.StringVar(&o.ServiceCert, "service-cert", "", "the certificate of the CCF service (default: service_cert.pem in DIR, or the ledger's)")
@@ -42,7 +42,7 @@ was written.`,
 			if err := plan.Write(cmd.Context(), *out); err != nil {
 				return err
 			}
-			result = "Wrote the new folder: " + *out
+			result = "Wrote the new directory: " + *out
 		}
 		if err := p.Line(plan, "%s\n%s", plan.Text(), result); err != nil || !plan.Blocked() {
 			return err

@@ -77,12 +77,12 @@ func Decide(ctx context.Context, c *client.Client, members []*client.Member, bod
 			return nil, err
 		}
 	}
-	return settled(ctx, c, p)
+	return awaitOutcome(ctx, c, p)
 }
 
-// settled waits for the commit of what became of a proposal. One that was not accepted, and
-// is not open either, is an error.
-func settled(ctx context.Context, c *client.Client, p *client.Proposal) (*client.Proposal, error) {
+// awaitOutcome waits until the proposal's state is committed. A proposal that is neither
+// accepted nor open is an error.
+func awaitOutcome(ctx context.Context, c *client.Client, p *client.Proposal) (*client.Proposal, error) {
 	if err := c.WaitCommitted(ctx, p.TxID); err != nil {
 		return nil, err
 	}
@@ -134,8 +134,8 @@ func openProposal(ctx context.Context, cl *client.Client, body []byte) (*client.
 	return nil, nil
 }
 
-// voteFor has members vote for a proposal until it is decided. Who has voted before is no
-// reason to stop.
+// voteFor has members vote for a proposal until it is decided. It skips members who have
+// already voted.
 func voteFor(ctx context.Context, cl *client.Client, members []*client.Member, prop *client.Proposal) (*client.Proposal, error) {
 	for _, m := range members {
 		next, err := m.Vote(ctx, prop.ID, client.BallotFor)
@@ -150,11 +150,11 @@ func voteFor(ctx context.Context, cl *client.Client, members []*client.Member, p
 			break
 		}
 	}
-	return settled(ctx, cl, prop)
+	return awaitOutcome(ctx, cl, prop)
 }
 
-// sameActions compares proposals as JSON. Ends of lines do not count: members have the same
-// certificate in files that different programs saved.
+// sameActions compares proposals as JSON. Line endings do not count: members have the same
+// certificate in files that different tools saved.
 func sameActions(a, b []byte) bool {
 	one, errOne := compactJSON(a)
 	other, errOther := compactJSON(b)

@@ -14,7 +14,7 @@ import (
 	"synod/internal/cli/command"
 )
 
-// Undecided is a proposal that waits for votes: nothing has failed, and nothing is done.
+// Undecided is the error of a proposal that is submitted and waits for votes.
 type Undecided struct {
 	id        string
 	voted     int
@@ -41,8 +41,7 @@ func (e *Undecided) Hint() string {
 	return "other members vote with: synod proposal vote " + e.id + " --as MEMBER"
 }
 
-// Print prints the proposal, which is not yet what the command is for, such as "deployed",
-// and returns e.
+// Print prints "proposed, not " and what, such as "deployed", and returns e.
 func (e *Undecided) Print(p *command.Printer, result any, what string) error {
 	if err := p.Line(result, "proposed, not %s: proposal %s is open (%s)", what, e.id, command.Counted(e.voted, "ballot")); err != nil {
 		return err
@@ -50,13 +49,13 @@ func (e *Undecided) Print(p *command.Printer, result any, what string) error {
 	return e
 }
 
-// waitsForVotes is the error for an open proposal, with the members who have not voted. That
-// the service does not tell them is no error.
+// waitsForVotes is the error for an open proposal, with the members who have not voted. If the
+// service does not report them, the error has only the number of votes.
 func waitsForVotes(ctx context.Context, c *client.Client, p *client.Proposal) *Undecided {
 	e := &Undecided{id: p.ID, voted: p.BallotCount}
 	all, err := c.Members(ctx)
-	const asked = 100 // members at most, one request each
-	if err != nil || len(all) > asked {
+	const membersAsked = 100 // members at most, one request each
+	if err != nil || len(all) > membersAsked {
 		return e
 	}
 	names := []string{}
@@ -78,7 +77,7 @@ func waitsForVotes(ctx context.Context, c *client.Client, p *client.Proposal) *U
 	return e
 }
 
-// nameOf is what a member's certificate calls it, with the begin of its ID.
+// nameOf is what a member's certificate calls it, with the start of its ID.
 func nameOf(m client.MemberInfo) string {
 	id := command.ShortID(string(m.ID))
 	if block, _ := pem.Decode([]byte(m.Certificate)); block != nil {

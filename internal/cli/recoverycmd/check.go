@@ -50,13 +50,13 @@ func needsPolicy(why string) error {
 		"pass your own policy file with --policy, and your own copy of the lost service's certificate with --previous-identity")
 }
 
-// foundingOf fetches the founding statement. CCF and earlier releases have none.
-func foundingOf(ctx context.Context, cl *client.Client) (answer founding.Answer, err error) {
-	_, err = cl.Get(ctx, anchors.FoundingPath, &answer)
+// fetchFounding fetches the founding statement. CCF and earlier releases have none.
+func fetchFounding(ctx context.Context, cl *client.Client) (response founding.Answer, err error) {
+	_, err = cl.Get(ctx, anchors.FoundingPath, &response)
 	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == 404 {
 		err = nil
 	}
-	return answer, err
+	return response, err
 }
 
 // anchorOf returns the member's anchor for the lost service, or nil.
@@ -88,11 +88,11 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 	if want.Anchor, err = r.anchorOf(previous); err != nil {
 		return nil, err
 	}
-	answer, err := foundingOf(ctx, cl)
+	response, err := fetchFounding(ctx, cl)
 	if err != nil {
 		return nil, err
 	}
-	checked, err := evidence.Founding(answer.Current, want, evidence.Options{Roots: r.env.Roots, Policy: policy})
+	checked, err := evidence.Founding(response.Current, want, evidence.Options{Roots: r.env.Roots, Policy: policy})
 	if loss, ok := errors.AsType[*founding.LossError](err); ok {
 		advice := fmt.Sprintf("ask the operator for a longer ledger. A shorter one can bring back removed members and code. To accept the loss, pass --accept-loss %d", loss.Lost)
 		if want.Anchor.ServiceKey != previous {
@@ -159,12 +159,12 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 	if r.anchor != "" || r.acceptLoss > 0 {
 		return command.Usagef(cmd, "--anchor and --accept-loss need --policy")
 	}
-	command.Warn(r.env, "without --policy, nothing proves which program recovers the service: its operator can read the shares that it gets")
-	answer, err := foundingOf(ctx, cl)
-	if err != nil || answer.Current == nil {
+	command.Warn(r.env, "without --policy, nothing proves which code recovers the service: its operator can read the shares that it gets")
+	response, err := fetchFounding(ctx, cl)
+	if err != nil || response.Current == nil {
 		return nil //nolint:nilerr // the command's own request reports it
 	}
-	s, err := founding.Parse(answer.Current.Statement)
+	s, err := founding.Parse(response.Current.Statement)
 	if err != nil || s.Previous == nil {
 		return nil //nolint:nilerr // nothing to warn of
 	}

@@ -42,8 +42,8 @@ func newRecoveryStatus(env *command.Env) *cobra.Command {
 			return err
 		}
 		r, err := cl.Recovery(ctx)
-		var answer *synod.Error
-		if errors.As(err, &answer) && answer.Status == 404 {
+		var response *synod.Error
+		if errors.As(err, &response) && response.Status == 404 {
 			return p.Line(map[string]any{"recovered": false, "sealing": sealing}, "This service has never been recovered. Nothing to do.\n%s", sealingText(sealing))
 		}
 		if err != nil {
@@ -287,11 +287,11 @@ After the check, the share is sent encrypted for the key in the statement.`,
 		if sealed.Encrypted != nil {
 			submit, share = member.SubmitEncryptedShare, sealed.Encrypted
 		}
-		answer, err := submit(ctx, share)
+		response, err := submit(ctx, share)
 		if err != nil {
 			return err
 		}
-		return p.Line(answer, "%s", answer.Message)
+		return p.Line(response, "%s", response.Message)
 	}
 	return c
 }

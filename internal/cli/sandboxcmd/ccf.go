@@ -28,7 +28,7 @@ type scriptOption struct {
 
 	same      string // the option of synod sandbox that it stands for
 	key, unit string // the configuration key that it sets, and the unit after the value
-	idle      bool   // it has no effect
+	ignored   bool   // it has no effect
 }
 
 // The values of a scriptOption.
@@ -45,7 +45,7 @@ const (
 
 var scriptOptions = []scriptOption{
 	{name: "js-app-bundle", same: "app", help: "the same as --app"},
-	{name: "constitution-dir", short: "c", help: "folder with actions.js, validate.js, resolve.js and apply.js"},
+	{name: "constitution-dir", short: "c", help: "directory with actions.js, validate.js, resolve.js and apply.js"},
 	{name: "initial-member-count", same: "members", help: "the same as --members"},
 	{name: "initial-user-count", same: "users", help: "the same as --users"},
 	{name: "node", short: "n", value: scriptList, help: "a node, local://HOST:PORT[,PUBLISHED_HOST:PORT]; may be repeated"},
@@ -100,27 +100,27 @@ var scriptOptions = []scriptOption{
 	{name: "max-http-header-size", key: scriptHTTP + "max_header_size"},
 	{name: "max-http-headers-count", value: scriptNumber, key: scriptHTTP + "max_headers_count"},
 
-	{name: "verbose", short: "v", value: scriptSwitch, idle: true},
-	{name: "network-only", value: scriptSwitch, idle: true},
-	{name: "pdb", value: scriptSwitch, idle: true},
-	{name: "throws-if-reqs-not-met", value: scriptSwitch, idle: true},
-	{name: "disable-member-session-auth", value: scriptSwitch, idle: true},
-	{name: "enclave-type", short: "e", idle: true},
-	{name: "debug-nodes", short: "d", idle: true},
-	{name: "perf-nodes", idle: true},
-	{name: "perf-label", idle: true},
-	{name: "host-log-level", idle: true},
-	{name: "worker-threads", idle: true},
-	{name: "tick-ms", idle: true},
-	{name: "max-msg-size-bytes", idle: true},
-	{name: "memory-reserve-startup", idle: true},
-	{name: "ledger-recovery-timeout", idle: true},
-	{name: "previous-service-identity-file", idle: true},
-	{name: "gov-api-version", idle: true},
-	{name: "ccf-version", idle: true},
-	{name: "oe-binary", idle: true},
-	{name: "snp-endorsements-servers", idle: true},
-	{name: "snp-secondary-acis-path", idle: true},
+	{name: "verbose", short: "v", value: scriptSwitch, ignored: true},
+	{name: "network-only", value: scriptSwitch, ignored: true},
+	{name: "pdb", value: scriptSwitch, ignored: true},
+	{name: "throws-if-reqs-not-met", value: scriptSwitch, ignored: true},
+	{name: "disable-member-session-auth", value: scriptSwitch, ignored: true},
+	{name: "enclave-type", short: "e", ignored: true},
+	{name: "debug-nodes", short: "d", ignored: true},
+	{name: "perf-nodes", ignored: true},
+	{name: "perf-label", ignored: true},
+	{name: "host-log-level", ignored: true},
+	{name: "worker-threads", ignored: true},
+	{name: "tick-ms", ignored: true},
+	{name: "max-msg-size-bytes", ignored: true},
+	{name: "memory-reserve-startup", ignored: true},
+	{name: "ledger-recovery-timeout", ignored: true},
+	{name: "previous-service-identity-file", ignored: true},
+	{name: "gov-api-version", ignored: true},
+	{name: "ccf-version", ignored: true},
+	{name: "oe-binary", ignored: true},
+	{name: "snp-endorsements-servers", ignored: true},
+	{name: "snp-secondary-acis-path", ignored: true},
 }
 
 // scriptFlags reads the options of sandbox.sh from the command synod sandbox.
@@ -178,7 +178,7 @@ func (s scriptFlags) rename(warnings io.Writer) error {
 	for _, o := range scriptOptions {
 		switch {
 		case !s.given(o.name):
-		case o.idle:
+		case o.ignored:
 			fmt.Fprintf(warnings, "warning: --%s has no effect\n", o.name)
 		case o.same != "":
 			set(o.name, o.same, s.text(o.name))
@@ -191,20 +191,20 @@ func (s scriptFlags) rename(warnings io.Writer) error {
 		set("", "members", "1")
 	}
 	if name := s.text("package"); name != "" && !strings.Contains(filepath.Base(name), "js_generic") {
-		program := name
+		binary := name
 		if !filepath.IsAbs(name) {
-			program = filepath.Join(cmp.Or(s.text("library-dir"), s.text("binary-dir")), name)
+			binary = filepath.Join(cmp.Or(s.text("library-dir"), s.text("binary-dir")), name)
 		}
-		if _, err := os.Stat(program); err != nil || strings.Contains(filepath.Base(name)+".", ".so.") {
-			return fmt.Errorf("--package %s: want js_generic, or the program of a native application; libraries in C++ cannot be loaded", name)
+		if _, err := os.Stat(binary); err != nil || strings.Contains(filepath.Base(name)+".", ".so.") {
+			return fmt.Errorf("--package %s: want js_generic, or the binary of a native application; libraries in C++ cannot be loaded", name)
 		}
-		set("package", "app", program)
+		set("package", "app", binary)
 	}
 	return errors.Join(errs...)
 }
 
 // rules returns the constitution's files. As in sandbox.sh, files of --constitution follow those of
-// the folder, and each proposal passes at once if there are none.
+// the directory, and each proposal passes at once if there are none.
 func (s scriptFlags) rules(named []string) []string {
 	var files []string
 	if dir := s.text("constitution-dir"); dir != "" {
@@ -249,7 +249,7 @@ func (s scriptFlags) apply(o *sandbox.Options) (err error) {
 		o.Roles.Participants = 1
 	}
 	if r := o.Roles; r.Provisioners+r.Operators > o.Members || r.Owners > 0 && r.Participants+r.Owners > o.Members {
-		return fmt.Errorf("--initial-member-count %d is too few for these operators and recovery members", o.Members)
+		return fmt.Errorf("--initial-member-count %d is too few for these operator members and recovery members", o.Members)
 	}
 	o.Curve, err = s.curve("participants-curve")
 	return errors.Join(err, s.directories(o), s.settings(o))

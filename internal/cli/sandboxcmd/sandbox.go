@@ -35,12 +35,12 @@ directory of --dir, which is kept. Each run starts a new service. The nodes have
 no hardware attestation.
 
 With --members 1 each proposal is accepted at once, as in CCF's sandbox; otherwise a
-majority of the members decides. --constitution sets other rules: a folder, a
+majority of the members decides. --constitution sets other rules: a directory, a
 name that synod constitution lint accepts, or several files in order, with one
 option for each. --actions adds the actions of an application to these rules.
 
 With --nodes 3 two more nodes join as separate processes. Kill or stop them to
-test failures. --readers adds nodes that serve reads, but never vote.
+test failures. --readers adds read replicas, which serve reads but never vote.
 
 Prints the output and the exceptions of the application's scripts; exceptions
 have the lines of the sources. With --watch, builds and deploys each saved
@@ -56,14 +56,14 @@ which each run replaces.`,
 	}
 	p := command.NewPrinter(env, c)
 	f := c.Flags()
-	app := f.String("app", "", "application: a folder with app.json, a bundle.json, or the program of a native application")
+	app := f.String("app", "", "application: a directory with app.json, a bundle.json, or the binary of a native application")
 	dir := f.String("dir", "", "directory for all files, kept at the end; must be new or empty")
 	address := f.String("address", "127.0.0.1:8000", "address to listen on, host:port; port 0: any free port")
 	members := f.Int("members", 3, "number of members, 1 to 9")
 	nodes := f.Int("nodes", 1, "number of nodes, 1 to 9, in zones a, b and c; all but the first are processes of their own")
-	readers := f.Int("readers", 0, "number of additional nodes that serve reads but never vote, 0 to 9")
+	readers := f.Int("readers", 0, "number of read replicas, which serve reads but never vote, 0 to 9")
 	users := f.Int("users", 1, "number of users, 1 to 100")
-	rules := f.StringArray("constitution", nil, "constitution of the service: a folder, a name, or a file; repeat for more files")
+	rules := f.StringArray("constitution", nil, "constitution of the service: a directory, a name, or a file; repeat for more files")
 	actions := constitutioncmd.NewActionsFlag(c)
 	http2 := f.Bool("http2", false, "serve HTTP/2 instead of HTTP/1.1")
 	issuers := f.StringArray("jwt-issuer", nil, `token issuer to trust: a JSON file with "issuer" and "jwks", as for CCF's sandbox; may be repeated`)
@@ -92,7 +92,7 @@ which each run replaces.`,
 			return command.Usagef(cmd, "--address: %w", err)
 		}
 		if info, err := os.Stat(*app); *watch && (err != nil || !info.IsDir()) {
-			return command.Usagef(cmd, "--watch needs --app with the folder of an application")
+			return command.Usagef(cmd, "--watch needs --app with the directory of an application")
 		}
 		// Whoever reads the output may stop reading; that must not end the process
 		// before it has cleaned up.
@@ -144,7 +144,7 @@ func printSandbox(p *command.Printer, o *sandbox.Options, info *sandbox.Info) er
 		size = fmt.Sprintf("%d nodes", o.Nodes)
 	}
 	if o.Readers > 0 {
-		size += ", " + command.Counted(o.Readers, "reader")
+		size += ", " + command.Counted(o.Readers, "read replica")
 	}
 	fmt.Fprintf(p.Out, "A service of %s and %s is open at %s (in %.2f s).\nKeys, ledger and log: %s\n\n", size, command.Counted(len(info.Members), "member"), info.URL, info.OpenSeconds, info.Dir)
 	if o.Constitution == constitutions.Sandbox() && o.Recover == nil {
@@ -153,7 +153,7 @@ func printSandbox(p *command.Printer, o *sandbox.Options, info *sandbox.Info) er
 	for _, o := range info.Others {
 		place := "Zone"
 		if o.Reader {
-			place = "Reader in zone"
+			place = "Read replica in zone"
 		}
 		fmt.Fprintf(p.Out, "%s %s: %s, process %d, %s\n", place, o.Zone, o.URL, o.PID, o.Dir)
 	}

@@ -14,7 +14,7 @@ import (
 func newServerDoctor(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "doctor", Short: "Check that a managed service can run on this machine",
-		Long: `Checks the data directory, disk, ports, node program, keys, certificates, store,
+		Long: `Checks the data directory, disk, ports, node binary, keys, certificates, store,
 token issuer and clock, and prints each problem with its solution. Changes
 nothing, and can run while the server is running.`,
 		Example: "  synod server doctor --data managed", Args: command.Args(cobra.NoArgs),

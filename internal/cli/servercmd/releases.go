@@ -18,19 +18,19 @@ import (
 )
 
 func newServerReleases(env *command.Env) *cobra.Command {
-	return command.NewGroup("releases", "Releases: the programs that nodes of a managed service can run", newReleasesAdd(env), newReleasesList(env))
+	return command.NewGroup("releases", "Releases: the binaries that nodes of a managed service can run", newReleasesAdd(env), newReleasesList(env))
 }
 
 func newReleasesAdd(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "add NAME PROGRAM",
-		Short: "Add a release: a node program that networks can be upgraded to",
-		Long: `Copies the nodes' program, synod-node or your own application in Go, into the
+		Use:   "add NAME BINARY",
+		Short: "Add a release: a node binary that networks can be upgraded to",
+		Long: `Copies the nodes' binary, synod-node or your own application in Go, into the
 data directory. A release cannot be replaced: use a new name for each
-program. "synod upgrade start" upgrades a network to it. The server can keep
+binary. "synod upgrade start" upgrades a network to it. The server can keep
 running.
 
-On AMD SEV-SNP, nodes prove more than the program. Pass a policy file with the
+On AMD SEV-SNP, nodes prove more than the binary. Pass a policy file with the
 code and the firmware of the release: members are asked to allow all of it.`,
 		Example: `  synod server releases add next ./synod-node --data managed
   synod server releases add next ./synod-node --policy policy.json --data managed`,
@@ -40,7 +40,7 @@ code and the firmware of the release: members are asked to allow all of it.`,
 	data := addServerData(env, c)
 	policy := c.Flags().String("policy", "", `policy file with the release's code for AMD SEV-SNP, from "synod attest policy"`)
 	notes := c.Flags().String("notes", "", "text file that says what changes; the portal shows it")
-	nodeArgs := c.Flags().StringSlice("arg", nil, "arguments before those of a node, such as node for the program synod")
+	nodeArgs := c.Flags().StringSlice("arg", nil, "arguments before those of a node, such as node for the binary synod")
 	c.RunE = func(_ *cobra.Command, a []string) error {
 		releases, err := server.OpenReleases(*data)
 		if err != nil {
@@ -131,7 +131,7 @@ func newReleasesList(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return command.PrintList(p, releases.List(), []string{"release", "sha-256", "program"}, func(r release.Release) []string {
+		return command.PrintList(p, releases.List(), []string{"release", "sha-256", "binary"}, func(r release.Release) []string {
 			return []string{r.Name, r.HostData, filepath.Base(r.Path)}
 		})
 	}

@@ -13,8 +13,7 @@ import (
 	"synod/internal/managed/provision/release"
 )
 
-// TestReleaseCode turns a policy file into what members are asked to allow.
-func TestReleaseCode(t *testing.T) {
+func TestPolicyFileBecomesTheCodeThatMembersAllow(t *testing.T) {
 	digest, measurement := strings.Repeat("ab", 32), strings.Repeat("cd", 48)
 	for name, tc := range map[string]struct {
 		text string
@@ -30,7 +29,7 @@ func TestReleaseCode(t *testing.T) {
 			},
 			"",
 		},
-		"the answer of a service": {
+		"the response of a service": {
 			`{"snp":{"hostData":{"` + digest + `":""},"measurements":["` + measurement + `"],"tcbVersions":{},"uvmEndorsements":{}},"virtual":{"hostData":[],"measurements":[]}}`,
 			release.Code{release.SNPHostData: {digest}, release.SNPMeasurement: {measurement}},
 			"",
@@ -43,7 +42,7 @@ func TestReleaseCode(t *testing.T) {
 			`{"format":"synod attestation policy 1","snp":{"host_data":[{"value":"` + digest + `"}],"platform_flags":{"smt_enabled":false}}}`,
 			nil, "set_snp_platform_flags",
 		},
-		"chips in the answer of a service": {
+		"chips in the response of a service": {
 			`{"snp":{"hostData":{"` + digest + `":""},"chipIds":["59790fb1c39f35c1"]},"virtual":{"hostData":[],"measurements":[]}}`,
 			nil, "set_snp_chips",
 		},
@@ -57,13 +56,13 @@ func TestReleaseCode(t *testing.T) {
 		}
 		got, err := releaseCode(file)
 		if (err == nil) != (tc.err == "") || err != nil && !strings.Contains(err.Error(), tc.err) {
-			t.Errorf("%s: %v, want %s", name, err, tc.err)
+			t.Errorf("%s: got %v, want %q", name, err, tc.err)
 		}
 		if d := cmp.Diff(tc.want, got); d != "" {
-			t.Errorf("%s: %s", name, d)
+			t.Errorf("%s: (-want +got)\n%s", name, d)
 		}
 	}
 	if got, err := releaseCode(""); got != nil || err != nil {
-		t.Errorf("no file: %v, %v", got, err)
+		t.Errorf("no file: got %v, %v, want neither code nor an error", got, err)
 	}
 }

@@ -28,7 +28,7 @@ func (f *serverFlags) add(env *command.Env, c *cobra.Command) {
 	c.Flags().StringVar(&f.data, "data", command.ServerData(env), "data directory of the server (SYNOD_SERVER_DATA)")
 	c.Flags().StringVar(&f.config, "config", "", "configuration file, JSON; docs/operate/managed-service.md lists its keys")
 	c.Flags().StringVar(&f.listen, "listen", "", "address to listen on, host:port; port 0: any free port (default "+armclient.DefaultListen+")")
-	c.Flags().StringVar(&f.nodeBinary, "node-binary", "", "the nodes' program (default: synod-node beside this program, else this program)")
+	c.Flags().StringVar(&f.nodeBinary, "node-binary", "", "the nodes' binary (default: synod-node beside this binary, else this binary)")
 }
 
 // options reads the configuration file. Flags override it.
@@ -51,12 +51,12 @@ func New(env *command.Env) *cobra.Command {
 		Use:   "server",
 		Short: "Run a managed service that creates networks and keeps them healthy",
 		Long: `Serves, on one address, the API of Azure Managed CCF (which Azure's own SDKs
-speak), the identity service and the portal, and manages networks: it starts
+call), the identity service and the portal, and manages networks: it starts
 their nodes as processes on this machine, replaces failed nodes, renews
 certificates, upgrades and makes backups.
 
 The first start creates a certificate authority (ca.pem), an administrator token
-(token) and the operator's key in the data directory. Ctrl-C stops the server;
+(token) and the operator member's key in the data directory. Ctrl-C stops the server;
 the nodes keep running, and the next start manages them again. With --temp, all
 files are in a temporary directory, and Ctrl-C stops the nodes and removes the
 files.`,

@@ -145,7 +145,7 @@ func names[V any](a, b map[string]V) []string {
 }
 
 // important are the properties that decide who may call, what the call may
-// write, and which code answers.
+// write, and which code runs.
 var important = []string{"authn_policies", "js_function", "js_module", "mode"}
 
 func compareProperties(old, new map[string]string) []Property {
