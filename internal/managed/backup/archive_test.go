@@ -84,7 +84,7 @@ func committedNames(t *testing.T) (names []string) {
 
 var about = About{Network: "/networks/bank", Now: time.Date(2026, 5, 1, 0, 0, 0, 0, time.UTC)}
 
-func TestStores(t *testing.T) {
+func TestStoresKeepListAndDeleteObjects(t *testing.T) {
 	for name, st := range stores(t) {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
@@ -131,8 +131,8 @@ func TestStores(t *testing.T) {
 	}
 }
 
-// TestGrow makes a backup, lets it grow, fetches it and verifies it.
-func TestGrow(t *testing.T) {
+// TestExtendedBackupVerifies makes a backup, lets it grow, fetches it and verifies it.
+func TestExtendedBackupVerifies(t *testing.T) {
 	names := committedNames(t)
 	for name, st := range stores(t) {
 		t.Run(name, func(t *testing.T) {
@@ -189,8 +189,8 @@ func TestGrow(t *testing.T) {
 	}
 }
 
-// TestDamage flips a bit of each file of a backup in turn, and takes each away.
-func TestDamage(t *testing.T) {
+// TestDamagedOrMissingFileIsDetected flips a bit of each file of a backup in turn, and takes each away.
+func TestDamagedOrMissingFileIsDetected(t *testing.T) {
 	st, err := OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -237,7 +237,7 @@ func TestABackupUnderAnotherNameIsDamaged(t *testing.T) {
 	for name, text := range map[string]string{"noise": "{", "renamed": `{"format":1,"name":"b"}`, "later": `{"format":2,"name":"later"}`} {
 		store(t, st, name+"/manifest.json", []byte(text))
 		if _, err := Read(t.Context(), st, name); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), name) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want ErrDamaged with the name", name, err)
 		}
 	}
 }
@@ -254,7 +254,7 @@ func expectDamage(t *testing.T, st Store, file string) {
 	}
 }
 
-func TestRefusedManifests(t *testing.T) {
+func TestInvalidManifestsAreRefused(t *testing.T) {
 	file := func(p string) string {
 		return fmt.Sprintf(`{"path":%q,"size_bytes":1,"sha256":%q}`, p, strings.Repeat("0", 64))
 	}
@@ -295,7 +295,7 @@ func TestRefusedManifests(t *testing.T) {
 	}
 }
 
-func TestIncompleteSource(t *testing.T) {
+func TestIncompleteSourceIsRefused(t *testing.T) {
 	names := committedNames(t)
 	st, err := OpenDir(t.TempDir())
 	if err != nil {
@@ -316,8 +316,8 @@ func TestIncompleteSource(t *testing.T) {
 	}
 }
 
-// TestFaultyStore: a failed or lying store leaves the backup as it was.
-func TestFaultyStore(t *testing.T) {
+// TestFaultyStoreLeavesTheBackupUnchanged: a failed or lying store leaves the backup as it was.
+func TestFaultyStoreLeavesTheBackupUnchanged(t *testing.T) {
 	names := committedNames(t)
 	good, err := OpenDir(t.TempDir())
 	if err != nil {
@@ -351,7 +351,7 @@ func TestFaultyStore(t *testing.T) {
 	}
 }
 
-func TestAddresses(t *testing.T) {
+func TestPolicyOpensOnlyAllowedAddresses(t *testing.T) {
 	root, other := t.TempDir(), t.TempDir()
 	if err := os.Symlink(other, filepath.Join(root, "out")); err != nil {
 		t.Fatal(err)
@@ -363,7 +363,7 @@ func TestAddresses(t *testing.T) {
 	p := Policy{Named: map[string]Store{"default": st}, Roots: []string{root}, S3: true}
 	for _, a := range []string{"", "store:default", "file://" + root, "file://" + root + "/new/place", "s3://k:s@bucket/prefix?endpoint=store.example"} {
 		if _, err := p.Open(a); err != nil {
-			t.Errorf("%q: %v", a, err)
+			t.Errorf("%q: got %v, want a store", a, err)
 		}
 	}
 	for a, want := range map[string]string{
@@ -388,8 +388,7 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-// TestS3Endpoint takes endpoints as other programs for S3 do: a host, or a URL.
-func TestS3Endpoint(t *testing.T) {
+func TestS3EndpointIsAHostOrAURL(t *testing.T) {
 	asked := make(chan string, 1)
 	store := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
@@ -403,7 +402,7 @@ func TestS3Endpoint(t *testing.T) {
 	for _, query := range []string{"endpoint=" + host + "&insecure=true", "endpoint=http://" + host, "endpoint=http://" + host + "/"} {
 		st, err := (Policy{S3: true}).Open("s3://k:s@bucket/prefix?region=here&" + query)
 		if err != nil {
-			t.Errorf("%s: %v", query, err)
+			t.Errorf("%s: got %v, want no error", query, err)
 			continue
 		}
 		if _, err := st.List(t.Context(), ""); err == nil {

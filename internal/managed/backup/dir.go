@@ -69,7 +69,7 @@ func (d *dirStore) Put(ctx context.Context, key string, r io.ReaderAt, size int6
 	return syncUpTo(filepath.Dir(name), d.root)
 }
 
-// syncUpTo syncs dir and the folders above it, up to root, so that their file names survive a
+// syncUpTo syncs dir and the directories above it, up to root, so that their file names survive a
 // crash.
 func syncUpTo(dir, root string) error {
 	for {
@@ -153,7 +153,7 @@ func (d *dirStore) Delete(_ context.Context, key string) error {
 	return nil
 }
 
-// dropEmpty removes a folder, and then the folders above it, while they are empty.
+// dropEmpty removes a directory, and then the directories above it, while they are empty.
 func (d *dirStore) dropEmpty(dir string) {
 	for dir != d.root && os.Remove(dir) == nil {
 		dir = filepath.Dir(dir)

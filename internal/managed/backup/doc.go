@@ -6,7 +6,7 @@
 // (package provision does). It does not decrypt private data. A backup is as public,
 // and as encrypted, as the disk of a node.
 //
-// A backup is a folder of a store:
+// A backup is a directory of a store:
 //
 //	<backup>/ledger/ledger_<first>-<last>.committed
 //	<backup>/snapshots/snapshot_<seqno>_<evidence>.committed
@@ -14,7 +14,7 @@
 //
 // The files are copies of a node's files, so a node can recover from them and CCF's tools can
 // read them. The manifest lists each file with its size and its SHA-256. It is written last: a
-// folder without a manifest is not a backup. [Append] extends a backup: it stores the new
+// directory without a manifest is not a backup. [Append] extends a backup: it stores the new
 // files first, and then the manifest that lists them.
 //
 // Invariants:
@@ -28,7 +28,7 @@
 //     the manifest. So [Fetch] and [Verify] check each file against the manifest, and then
 //     verify the ledger with package check.
 //   - Each file name in a manifest is parsed before use, so a hostile name cannot lead out of
-//     the folder.
+//     the directory.
 //
 // The package starts no goroutine of its own.
 //

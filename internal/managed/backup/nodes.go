@@ -29,9 +29,9 @@ const (
 	nodeTimeout = 5 * time.Second
 	// nodeSignMax bounds a TLS handshake, with the time for the operator's signature.
 	nodeSignMax = 15 * time.Second
-	// nodeAnswerMax bounds the time in which a node must begin to answer. It first reads the whole
+	// nodeResponseMax bounds the time in which a node must begin to respond. It first reads the whole
 	// file for its digest.
-	nodeAnswerMax = time.Minute
+	nodeResponseMax = time.Minute
 	// nodeStallMax is how long a node may send nothing in the middle of a file, and how long it may
 	// take for a list, before the next node is asked.
 	nodeStallMax = 15 * time.Second
@@ -73,7 +73,7 @@ func NewNodes(o NodesOptions) (*Nodes, error) {
 	config := transport.Pinned(service)
 	config.Certificates = []tls.Certificate{o.Member}
 	web := transport.Direct(config)
-	web.ResponseHeaderTimeout = nodeAnswerMax
+	web.ResponseHeaderTimeout = nodeResponseMax
 	web.DisableCompression = true
 	web.DialContext, web.TLSHandshakeTimeout = (&net.Dialer{Timeout: nodeTimeout}).DialContext, nodeSignMax
 	transport.IgnoreDates(web)
@@ -90,16 +90,16 @@ func (s *Nodes) Close() { s.web.CloseIdleConnections() }
 var errAbsent = errors.New("file not found")
 
 // ErrNoNode means that no running node of a network is known.
-var ErrNoNode = errors.New("no node of the network answers")
+var ErrNoNode = errors.New("no node of the network responds")
 
 // each calls ask with the nodes in order, until ask returns true. alone means that the network has no
-// other node. The error is that of the last node that failed, if no node has answered.
+// other node. The error is that of the last node that failed, if no node has responded.
 func (s *Nodes) each(ctx context.Context, ask func(address string, alone bool) (done bool, err error)) error {
 	addresses, err := s.o.Addresses(ctx)
 	if err != nil {
 		return err
 	}
-	failed, answered := ErrNoNode, false
+	failed, responded := ErrNoNode, false
 	for _, address := range addresses {
 		done, err := ask(address, len(addresses) == 1)
 		if ctx.Err() != nil {
@@ -111,9 +111,9 @@ func (s *Nodes) each(ctx context.Context, ask func(address string, alone bool) (
 		if err != nil {
 			failed = fmt.Errorf("node %s: %w", address, err)
 		}
-		answered = answered || err == nil
+		responded = responded || err == nil
 	}
-	if answered {
+	if responded {
 		return nil
 	}
 	return failed
@@ -137,9 +137,9 @@ func (s *Nodes) Ledger(ctx context.Context, from synod.SeqNo) ([]SourceFile, err
 	return all, err
 }
 
-// ends reports whether the committed ledger files of a node end before an entry. The node answers this
+// ends reports whether the committed ledger files of a node end before an entry. The node responds to this
 // faster than a list of its files, which has thousands in a long ledger. A node that has the entry, or
-// that lacks it between others, answers with a redirect. A node without other nodes cannot do the latter.
+// that lacks it between others, responds with a redirect. A node without other nodes cannot do the latter.
 func (s *Nodes) ends(ctx context.Context, address string, entry synod.SeqNo) bool {
 	ctx, cancel := context.WithTimeout(ctx, s.stall)
 	defer cancel()
@@ -336,7 +336,7 @@ func (s *Nodes) get(ctx context.Context, method, address, path string, header ht
 	return resp, err
 }
 
-// refusalOf returns the error for an answer without the requested data.
+// refusalOf returns the error for a response without the requested data.
 func refusalOf(resp *http.Response) error {
 	const shownMax = 300 // bytes
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, shownMax))

@@ -7,7 +7,7 @@ import (
 	"net/http"
 )
 
-// askedMax bounds the answer to Ask, in bytes.
+// askedMax bounds the response to Ask, in bytes.
 const askedMax = 128 << 20
 
 // Ask reads a path of the node at an address, as the member. Any status but 200 is an error.
@@ -24,7 +24,7 @@ func (s *Nodes) Ask(ctx context.Context, address, path string) ([]byte, error) {
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, askedMax+1))
 	if len(body) > askedMax {
-		return nil, fmt.Errorf("the answer has more than %d bytes", askedMax)
+		return nil, fmt.Errorf("the response has more than %d bytes", askedMax)
 	}
 	return body, err
 }

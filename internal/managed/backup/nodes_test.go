@@ -62,7 +62,7 @@ func newFakeService(t *testing.T) *fakeService {
 type fakeNode struct {
 	dir     string                                            // of its ledger and its snapshots
 	backup  bool                                              // it refers to another node for snapshots
-	before  func(w http.ResponseWriter, r *http.Request) bool // reports whether it has answered
+	before  func(w http.ResponseWriter, r *http.Request) bool // reports whether it has responded
 	lists   int
 	fetched []string // files, with the requested range
 }
@@ -184,8 +184,8 @@ func with(t *testing.T, dir, snapshot string) string {
 	return dir
 }
 
-// TestNodes backs up a ledger of which each node has only a part.
-func TestNodes(t *testing.T) {
+// TestBackupJoinsThePartsOfSeveralNodes backs up a ledger of which each node has only a part.
+func TestBackupJoinsThePartsOfSeveralNodes(t *testing.T) {
 	t.Parallel()
 	names := committedNames(t)
 	s := newFakeService(t)
@@ -203,7 +203,7 @@ func TestNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(m.Files) != len(names)+1 || m.Files[len(names)].Path != "snapshots/snapshot_20_21.committed" {
-		t.Errorf("%+v", m.Files)
+		t.Errorf("got %+v, want the ledger files and snapshot_20_21", m.Files)
 	}
 	if _, err := Verify(t.Context(), st, "b", t.TempDir(), nil); err != nil {
 		t.Error(err)
@@ -230,8 +230,8 @@ func TestNodes(t *testing.T) {
 	}
 }
 
-// TestLostHistory reports entries that no node has, also while a backup grows.
-func TestLostHistory(t *testing.T) {
+// TestEntriesThatNoNodeHasAreReported reports entries that no node has, also while a backup grows.
+func TestEntriesThatNoNodeHasAreReported(t *testing.T) {
 	t.Parallel()
 	names := committedNames(t)
 	st, err := OpenDir(t.TempDir())
@@ -254,8 +254,8 @@ func TestLostHistory(t *testing.T) {
 	}
 }
 
-// TestNodeDisappears ends a node in the middle of a file. A node that has just started continues.
-func TestNodeDisappears(t *testing.T) {
+// TestAnotherNodeContinuesAnInterruptedFile ends a node in the middle of a file. A node that has just started continues.
+func TestAnotherNodeContinuesAnInterruptedFile(t *testing.T) {
 	t.Parallel()
 	names := committedNames(t)
 	s := newFakeService(t)
@@ -297,12 +297,12 @@ func TestNodeDisappears(t *testing.T) {
 	}
 }
 
-// TestBadNodes asks nodes that are damaged, hostile, or something else. The next node is asked.
-func TestBadNodes(t *testing.T) {
+// TestBadNodeIsSkipped asks nodes that are damaged, hostile, or something else. The next node is asked.
+func TestBadNodeIsSkipped(t *testing.T) {
 	t.Parallel()
 	names := committedNames(t)
 	all := source(t, names[:2]...).Ledgers[0]
-	answer := func(path, text string) func(http.ResponseWriter, *http.Request) bool {
+	response := func(path, text string) func(http.ResponseWriter, *http.Request) bool {
 		return func(w http.ResponseWriter, r *http.Request) bool {
 			if r.URL.Path == path {
 				_, _ = io.WriteString(w, text)
@@ -311,10 +311,10 @@ func TestBadNodes(t *testing.T) {
 		}
 	}
 	for name, before := range map[string]func(http.ResponseWriter, *http.Request) bool{
-		"not JSON":       answer("/node/ledger_chunks", "<html>"),
-		"hostile name":   answer("/node/ledger_chunks", `{"chunks":[{"name":"../../ledger_1-4.committed","size":5}]}`),
-		"hostile size":   answer("/node/ledger_chunks", `{"chunks":[{"name":"ledger_1-4.committed","size":99999999999999}]}`),
-		"another file":   answer("/node/ledger_chunk/"+names[0], "short"),
+		"not JSON":       response("/node/ledger_chunks", "<html>"),
+		"hostile name":   response("/node/ledger_chunks", `{"chunks":[{"name":"../../ledger_1-4.committed","size":5}]}`),
+		"hostile size":   response("/node/ledger_chunks", `{"chunks":[{"name":"ledger_1-4.committed","size":99999999999999}]}`),
+		"another file":   response("/node/ledger_chunk/"+names[0], "short"),
 		"nothing at all": func(http.ResponseWriter, *http.Request) bool { panic(http.ErrAbortHandler) },
 		"changed file": func(w http.ResponseWriter, r *http.Request) bool {
 			if r.URL.Path != "/node/ledger_chunk/"+names[1] {
@@ -343,7 +343,7 @@ func TestBadNodes(t *testing.T) {
 			}
 			m, err := Append(t.Context(), st, "b", s.source(), about, nil)
 			if err != nil || len(m.Files) != 2 {
-				t.Fatalf("%+v, %v", m, err)
+				t.Fatalf("got %+v, %v, want 2 files", m, err)
 			}
 			if _, err := Verify(t.Context(), st, "b", t.TempDir(), nil); err != nil {
 				t.Error(err)
@@ -352,8 +352,8 @@ func TestBadNodes(t *testing.T) {
 	}
 }
 
-// TestHangingNode gives up a node that stops in the middle of a file, and one that answers nothing.
-func TestHangingNode(t *testing.T) {
+// TestHangingNodeTimesOut gives up a node that stops in the middle of a file, and one that never responds.
+func TestHangingNodeTimesOut(t *testing.T) {
 	t.Parallel()
 	all := source(t, committedNames(t)[:1]...).Ledgers[0]
 	for _, path := range []string{"/node/ledger_chunks", "/node/ledger_chunk/" + committedNames(t)[0]} {
@@ -381,14 +381,13 @@ func TestHangingNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		if info, err := f.Stat(); err != nil || info.Size() != files[0].SizeBytes {
-			t.Errorf("%+v, %v", info, err)
+			t.Errorf("got %+v, %v, want the listed size", info, err)
 		}
 		f.Close()
 	}
 }
 
-// TestNoNode reports why no node could be asked.
-func TestNoNode(t *testing.T) {
+func TestErrorSaysWhyNoNodeWasAsked(t *testing.T) {
 	t.Parallel()
 	s := newFakeService(t)
 	if _, err := s.source().Ledger(t.Context(), 1); !errors.Is(err, ErrNoNode) {

@@ -26,7 +26,7 @@ type Policy struct {
 //	file:///<directory>
 //	s3://<access key>:<secret key>@<bucket>/<prefix>?endpoint=<host>&region=<region>&insecure=true
 //
-// The endpoint may also be a URL, as other S3 programs accept it. http:// means a connection
+// The endpoint may also be a URL, as other S3 clients accept it. http:// means a connection
 // without TLS, as does insecure=true. Errors never contain the address, because it may contain
 // a secret.
 func (p Policy) Open(address string) (Store, error) {

@@ -143,33 +143,33 @@ func (s *s3Store) Delete(ctx context.Context, key string) error {
 	err := again(ctx, func() error {
 		return s.client.RemoveObject(ctx, s.cfg.Bucket, s.key(key), minio.RemoveObjectOptions{})
 	})
-	var answer minio.ErrorResponse
-	if errors.As(err, &answer) {
-		switch answer.Code {
+	var response minio.ErrorResponse
+	if errors.As(err, &response) {
+		switch response.Code {
 		case minio.AccessDenied, "ObjectLocked", "InvalidRequest", "MethodNotAllowed":
-			return fmt.Errorf("%s: cannot delete %s (%s): its retention period has not ended, or the credentials do not allow deletion", s, key, answer.Code)
+			return fmt.Errorf("%s: cannot delete %s (%s): its retention period has not ended, or the credentials do not allow deletion", s, key, response.Code)
 		}
 	}
 	return s.explain(key, err)
 }
 
-// explain turns a store's answer into an error for users. The error never contains the request,
+// explain turns a store's response into an error for users. The error never contains the request,
 // which has a signature.
 func (s *s3Store) explain(key string, err error) error {
 	if err == nil {
 		return nil
 	}
-	var answer minio.ErrorResponse
-	if !errors.As(err, &answer) {
+	var response minio.ErrorResponse
+	if !errors.As(err, &response) {
 		return fmt.Errorf("%s: %w", s, err)
 	}
-	switch answer.Code {
+	switch response.Code {
 	case minio.NoSuchKey:
 		return fmt.Errorf("%s: %w", key, ErrNotFound)
 	case minio.NoSuchBucket:
 		return fmt.Errorf("%s: bucket not found: create it, or use another bucket", s)
 	case minio.AccessDenied, "SignatureDoesNotMatch", "InvalidAccessKeyId":
-		return fmt.Errorf("%s: the store rejected the credentials (%s): check the access key, the secret key and their permissions", s, answer.Code)
+		return fmt.Errorf("%s: the store rejected the credentials (%s): check the access key, the secret key and their permissions", s, response.Code)
 	}
-	return fmt.Errorf("%s: %s: %s", s, answer.Code, answer.Message)
+	return fmt.Errorf("%s: %s: %s", s, response.Code, response.Message)
 }

@@ -58,7 +58,7 @@ func once() func(r *http.Request) bool {
 	}
 }
 
-// breakOff sends half of an answer and closes the connection.
+// breakOff sends half of a response and closes the connection.
 func breakOff(w http.ResponseWriter, r *http.Request, inner http.Handler) {
 	whole := httptest.NewRecorder()
 	inner.ServeHTTP(whole, r)
@@ -72,15 +72,15 @@ func breakOff(w http.ResponseWriter, r *http.Request, inner http.Handler) {
 	panic(http.ErrAbortHandler)
 }
 
-// TestS3FailsOnce: the first request of each kind fails, and a backup is made, listed,
+// TestS3RetriesEachKindOfRequest: the first request of each kind fails, and a backup is made, listed,
 // verified and deleted all the same.
-func TestS3FailsOnce(t *testing.T) {
+func TestS3RetriesEachKindOfRequest(t *testing.T) {
 	for name, fail := range map[string]http.HandlerFunc{
-		"slow down":  func(w http.ResponseWriter, _ *http.Request) { refuseS3(w, 503, "SlowDown") },
-		"internal":   func(w http.ResponseWriter, _ *http.Request) { refuseS3(w, 500, "InternalError") },
-		"a proxy's":  func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(502) },
-		"no answer":  func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
-		"half of it": nil,
+		"slow down":   func(w http.ResponseWriter, _ *http.Request) { refuseS3(w, 503, "SlowDown") },
+		"internal":    func(w http.ResponseWriter, _ *http.Request) { refuseS3(w, 500, "InternalError") },
+		"a proxy's":   func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(502) },
+		"no response": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
+		"half of it":  nil,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -118,9 +118,9 @@ func TestS3FailsOnce(t *testing.T) {
 	}
 }
 
-// TestS3Checksums: a bucket with Object Lock takes no upload without a checksum, and an
+// TestS3UploadsCarryAChecksum: a bucket with Object Lock takes no upload without a checksum, and an
 // old store knows none but Content-MD5. A large file goes in parts, each of which may fail.
-func TestS3Checksums(t *testing.T) {
+func TestS3UploadsCarryAChecksum(t *testing.T) {
 	first := once()
 	st := bucket(t, func(inner http.Handler) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
@@ -148,7 +148,7 @@ func TestS3Checksums(t *testing.T) {
 	}
 }
 
-// early answers the first upload before it has read all of it, and goes on reading while the
+// early responds to the first upload before it has read all of it, and goes on reading while the
 // next one is sent, as HTTP clients may.
 type early struct {
 	next  http.RoundTripper
@@ -169,9 +169,9 @@ func (e *early) RoundTrip(r *http.Request) (*http.Response, error) {
 	return e.next.RoundTrip(r)
 }
 
-// TestS3AnswersEarly: an upload that was refused before it was sent whole takes nothing of
+// TestS3EarlyResponseDoesNotSpoilTheRetry: an upload that was refused before it was sent whole takes nothing of
 // the next try.
-func TestS3AnswersEarly(t *testing.T) {
+func TestS3EarlyResponseDoesNotSpoilTheRetry(t *testing.T) {
 	cfg := bucket(t, func(inner http.Handler) http.HandlerFunc { return inner.ServeHTTP }).cfg
 	cfg.Transport = &early{next: cfg.Transport}
 	st, err := OpenS3(cfg)
@@ -184,8 +184,7 @@ func TestS3AnswersEarly(t *testing.T) {
 	}
 }
 
-// TestS3StandsStill: a download that brings nothing more goes on over another connection.
-func TestS3StandsStill(t *testing.T) {
+func TestS3ResumesAStalledDownload(t *testing.T) {
 	first := once()
 	want := bytes.Repeat([]byte("0123456789"), 10_000)
 	st := bucket(t, func(inner http.Handler) http.HandlerFunc {
@@ -209,8 +208,8 @@ func TestS3StandsStill(t *testing.T) {
 	}
 }
 
-// TestS3Refuses: what does not pass is told at once, and a canceled request is not repeated.
-func TestS3Refuses(t *testing.T) {
+// Nor does it repeat a canceled request.
+func TestS3DoesNotRetryPermanentErrors(t *testing.T) {
 	asked := 0
 	st := bucket(t, func(http.Handler) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
@@ -234,8 +233,8 @@ func TestS3Refuses(t *testing.T) {
 	}
 }
 
-// TestPresigned: a program without keys reads one backup, and nothing else.
-func TestPresigned(t *testing.T) {
+// TestPresignedURLsReadOnlyOneBackup: a client without keys reads one backup, and nothing else.
+func TestPresignedURLsReadOnlyOneBackup(t *testing.T) {
 	st := bucket(t, func(inner http.Handler) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
 			if r.Header.Get("Authorization") == "" && r.URL.Query().Get("X-Amz-Signature") == "" {

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// apart separates the attempts of one upload. If a store answers early, the HTTP transport may
+// apart separates the attempts of one upload. If a store responds early, the HTTP transport may
 // still read the body while the S3 client already sends the same file again. The second attempt
 // would then miss these bytes.
 type apart struct{ next http.RoundTripper }
@@ -24,11 +24,11 @@ func (a apart) RoundTrip(r *http.Request) (*http.Response, error) {
 		body.end()
 		return nil, err
 	}
-	resp.Body = &answer{resp.Body, body}
+	resp.Body = &response{resp.Body, body}
 	return resp, nil
 }
 
-// upload is the body of a request. It ends when the request has been answered.
+// upload is the body of a request. It ends when the request has got its response.
 type upload struct {
 	mu   sync.Mutex
 	from io.ReadCloser // guarded by mu; nil once it has ended
@@ -59,13 +59,13 @@ func (u *upload) end() {
 	u.mu.Unlock()
 }
 
-// answer is the body of an answer. Closing it ends the upload.
-type answer struct {
+// response is the body of a response. Closing it ends the upload.
+type response struct {
 	io.ReadCloser
 	to *upload
 }
 
-func (a *answer) Close() error {
+func (a *response) Close() error {
 	defer a.to.end()
 	return a.ReadCloser.Close()
 }

@@ -21,9 +21,9 @@ const (
 )
 
 // again retries do while its error is temporary; do must be safe to repeat. The S3 client itself
-// retries single requests that got 500, 503 (SlowDown) or no answer. Two errors remain for again:
-// an answer that breaks off, and a multipart upload that the store has completed although its
-// answer was lost.
+// retries single requests that got 500, 503 (SlowDown) or no response. Two errors remain for again:
+// a response that breaks off, and a multipart upload that the store has completed although its
+// response was lost.
 func again(ctx context.Context, do func() error) error {
 	for try := 1; ; try++ {
 		err := do()
@@ -35,9 +35,9 @@ func again(ctx context.Context, do func() error) error {
 
 // passes reports whether an error may disappear with another attempt.
 func passes(err error) bool {
-	var answer minio.ErrorResponse
-	if errors.As(err, &answer) {
-		return answer.Code == "NoSuchUpload"
+	var response minio.ErrorResponse
+	if errors.As(err, &response) {
+		return response.Code == "NoSuchUpload"
 	}
 	var request *url.Error
 	return !errors.As(err, &request)
@@ -115,7 +115,7 @@ func (o *s3Object) Read(p []byte) (int, error) {
 		if n > 0 {
 			o.failed = 0
 		}
-		if err == nil || errors.Is(err, io.EOF) && o.body != nil { // without a body, the connection ended before the answer's header was complete
+		if err == nil || errors.Is(err, io.EOF) && o.body != nil { // without a body, the connection ended before the response's header was complete
 			return n, err
 		}
 		o.drop()

@@ -10,7 +10,7 @@ import (
 	"io"
 )
 
-// WriteTar writes a backup as a tar archive: its folder, with the manifest first. It reads each file
+// WriteTar writes a backup as a tar archive: its directory, with the manifest first. It reads each file
 // once, and returns an error that wraps ErrDamaged if one does not match the manifest. The archive is
 // not complete then.
 func WriteTar(ctx context.Context, st Store, m *Manifest, w io.Writer) error {

@@ -44,7 +44,7 @@ func open(t *testing.T, view synod.View, signed ...synod.SeqNo) string {
 	return dir
 }
 
-func TestFurthest(t *testing.T) {
+func TestFurthestChoosesTheLedgerToRecover(t *testing.T) {
 	none := t.TempDir()
 	deposed, torn, newest := open(t, 2, 3, 90), open(t, 3, 3, 30), open(t, 3, 3, 20)
 	name := filepath.Join(torn, "ledger_1")
@@ -82,8 +82,8 @@ func TestFurthest(t *testing.T) {
 	}
 }
 
-// TestFirst finds the gap in a ledger whose node joined from a snapshot and has some earlier files.
-func TestFirst(t *testing.T) {
+// TestFirstFindsTheGapInALedger finds the gap in a ledger whose node joined from a snapshot and has some earlier files.
+func TestFirstFindsTheGapInALedger(t *testing.T) {
 	for want, files := range map[synod.SeqNo][]string{
 		0:  {},
 		1:  {"ledger_1-20.committed", "ledger_21-30.committed", "ledger_31"},
@@ -102,8 +102,8 @@ func TestFirst(t *testing.T) {
 	}
 }
 
-// TestOpenService finds the service that members have to name, in a ledger with two recoveries.
-func TestOpenService(t *testing.T) {
+// TestOpenServiceIsFoundAfterTwoRecoveries finds the service that members have to name, in a ledger with two recoveries.
+func TestOpenServiceIsFoundAfterTwoRecoveries(t *testing.T) {
 	report, err := check.Directory(t.Context(), ccfLedger)
 	if err != nil {
 		t.Fatal(err)

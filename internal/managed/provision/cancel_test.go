@@ -19,7 +19,7 @@ import (
 	"synod/internal/managed/provision/provisiontest"
 )
 
-// stuck is a network that was made, and whose nodes run and answer nobody: nothing that is
+// stuck is a network that was made, and whose nodes run and never respond: nothing that is
 // begun comes to an end.
 func stuck(t *testing.T, store *model.Store, d model.Desired) model.Network {
 	t.Helper()
@@ -38,8 +38,7 @@ func stuck(t *testing.T, store *model.Store, d model.Desired) model.Network {
 	return n
 }
 
-// Whatever is done to a network, it ends when somebody cancels it, and the record says
-// what is left; the next server finds the same.
+// The record of each canceled operation says what is left.
 func TestEveryOperationCanBeCanceled(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
@@ -108,7 +107,7 @@ func TestEveryOperationCanBeCanceled(t *testing.T) {
 			m.wait("it is begun", func() bool {
 				now, err := m.store.Operation(t.Context(), op.ID)
 				if now.Ended() {
-					t.Fatalf("%+v %v", now, now.Error)
+					t.Fatalf("got %+v %v, want a running operation", now, now.Error)
 				}
 				return err == nil && len(now.Steps) > 0
 			})
@@ -117,20 +116,19 @@ func TestEveryOperationCanBeCanceled(t *testing.T) {
 			}
 			last := m.ended(op)
 			if last.Status != model.OperationCanceled || last.Error == nil || last.Error.Code != model.CodeCanceled || !strings.Contains(last.Error.Message, tc.left) {
-				t.Errorf("%s: %v", last.Status, last.Error)
+				t.Errorf("got %s: %v, want a canceled operation that says what is left", last.Status, last.Error)
 			}
 			if now, err := m.store.Network(t.Context(), testID); err != nil || tc.check != nil && !tc.check(now.Desired) || now.Status.ProvisioningState != model.StateSucceeded {
-				t.Errorf("%+v, %+v, %v", now.Desired, now.Status, err)
+				t.Errorf("got %+v, %+v, %v, want the case's desired state and Succeeded", now.Desired, now.Status, err)
 			}
 			if running, err := m.store.RunningOperation(t.Context(), testID); err != nil || running != nil {
-				t.Errorf("%+v, %v", running, err)
+				t.Errorf("got %+v, %v, want no running operation", running, err)
 			}
 		})
 	}
 }
 
-// A restore in place is taken back as long as everything is there, and brought to its end
-// once something is not.
+// A canceled restore in place is undone while all nodes exist, and completed once one was removed.
 func TestARestoreIsNeverLeftInBetween(t *testing.T) {
 	t.Parallel()
 	for name, removed := range map[string]int{"nothing is removed": 0, "one node is": 1, "all are": 3} {
@@ -155,7 +153,7 @@ func TestARestoreIsNeverLeftInBetween(t *testing.T) {
 				t.Fatal(err)
 			}
 			if took := w.net.Status.RestoredBy == "op"; took != (removed > 0) || took != strings.Contains(left, "continues from the backup") {
-				t.Errorf("%q, %+v", left, w.net.Status)
+				t.Errorf("got %q, %+v, want the backup adopted only after a node was removed", left, w.net.Status)
 			}
 			if _, staged := w.m.backups.Staged(w.id); staged != (removed > 0) || (w.net.Desired.RestoreFrom != nil) != staged {
 				t.Errorf("staged %v, %+v", staged, w.net.Desired.RestoreFrom)
@@ -174,8 +172,7 @@ func (m *managed) three() {
 	m.driver.next = 3
 }
 
-// Whoever cancels a delete between two of its steps keeps what is still there.
-func TestCanceledBetweenSteps(t *testing.T) {
+func TestCanceledDeleteKeepsTheRemainingNodes(t *testing.T) {
 	t.Parallel()
 	var n model.Network
 	m := newManaged(t, func(s *model.Store) { n = stuck(t, s, wanted()) })
@@ -191,7 +188,7 @@ func TestCanceledBetweenSteps(t *testing.T) {
 		t.Fatal(err)
 	}
 	if last := m.ended(op); last.Status != model.OperationCanceled || !strings.Contains(last.Error.Message, "Nodes removed with their data: 0.") {
-		t.Errorf("%s: %v", last.Status, last.Error)
+		t.Errorf("got %s: %v, want a canceled operation that names node 0", last.Status, last.Error)
 	}
 	if _, are := m.driver.started(); are != 2 {
 		t.Errorf("%d nodes are left", are)
@@ -245,8 +242,7 @@ func TestNothingIsDoneBeforeTheCancel(t *testing.T) {
 	}
 }
 
-// Nothing is left to cancel of a delete that has removed all nodes: it ends by itself.
-func TestCanceledTooLate(t *testing.T) {
+func TestDeleteWithoutNodesCannotBeCanceled(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	d := wanted()
@@ -262,8 +258,7 @@ func TestCanceledTooLate(t *testing.T) {
 	}
 }
 
-// A delete that comes while a restore removes what there was ends the restore there.
-func TestDeletedWhileRestoring(t *testing.T) {
+func TestDeleteEndsARunningRestore(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	m.three()
@@ -292,7 +287,7 @@ func writeStage(t *testing.T, w *worker) {
 	}
 }
 
-// What keeps failing is not waited for by who cancels it.
+// A cancellation interrupts the backoff after a failed step.
 func TestCancelDoesNotWait(t *testing.T) {
 	t.Parallel()
 	op := &model.Operation{Kind: model.KindReplace, Network: testID}
@@ -312,9 +307,8 @@ func TestCancelDoesNotWait(t *testing.T) {
 	}
 }
 
-// A network whose pause is canceled runs on only if it can: nodes that were asked to end
-// are no majority.
-func TestCanceledPause(t *testing.T) {
+// Nodes that were asked to stop do not count for the quorum.
+func TestCanceledPauseKeepsRunningOnlyWithAQuorum(t *testing.T) {
 	t.Parallel()
 	for stopped, want := range []string{model.RunningActive, model.RunningActive, model.RunningPaused, model.RunningPaused} {
 		m := newManaged(t, nil)
@@ -338,8 +332,7 @@ func TestCanceledPause(t *testing.T) {
 	}
 }
 
-// An update that is canceled takes back what members were asked for its release, as an
-// upgrade does.
+// A canceled update withdraws the proposal for its release, as a canceled upgrade does.
 func TestCanceledReleaseIsWithdrawn(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
@@ -357,9 +350,7 @@ func TestCanceledReleaseIsWithdrawn(t *testing.T) {
 	}
 }
 
-// A network that is made of nothing, after a restore of the name came to nothing, has no
-// identities of the backup's services.
-func TestCreatedAfterARestore(t *testing.T) {
+func TestCreateAfterAFailedRestoreHasNoOldIdentities(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	for name, cancel := range map[string]bool{"it failed": false, "it was canceled": true} {
@@ -375,13 +366,12 @@ func TestCreatedAfterARestore(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := w.readDesired(t.Context()); err != nil || w.net.Status.PreviousIdentities != nil || w.net.Status.RestoredBy != "" {
-			t.Errorf("%s: %+v, %v", name, w.net.Status, err)
+			t.Errorf("%s: got %+v, %v, want no identities of the backup", name, w.net.Status, err)
 		}
 	}
 }
 
-// Who cancels a recovery is told whether it goes on.
-func TestCanceledRecovery(t *testing.T) {
+func TestCanceledRecoverySaysWhetherItContinues(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	for name, tc := range map[string]struct {
@@ -400,13 +390,13 @@ func TestCanceledRecovery(t *testing.T) {
 		o.Recovering = provisiontest.Noon.Add(-time.Minute)
 		w.seen = &o
 		if left, err := w.undo(t.Context()); err != nil || !strings.Contains(left, tc.left) {
-			t.Errorf("%s: %q, %v", name, left, err)
+			t.Errorf("%s: got %q, %v, want a canceled operation that says what is left", name, left, err)
 		}
 	}
 }
 
-// Half a backup does not stay in its store, whoever ended it.
-func TestHalfABackupIsRemoved(t *testing.T) {
+// It is removed after a cancellation, and after a preemption.
+func TestPartialBackupIsRemoved(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"", model.KindRecover} {
 		m := newManaged(t, func(s *model.Store) { stuck(t, s, wanted()) })
@@ -436,7 +426,7 @@ func TestHalfABackupIsRemoved(t *testing.T) {
 }
 
 // The same if its own report is the first to notice that it has ended.
-func TestHalfABackupIsRemovedAfterAReport(t *testing.T) {
+func TestPartialBackupIsRemovedAfterAReport(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	w := m.alone(wanted(), &model.Operation{Kind: model.KindBackup, Input: []byte("{}")})

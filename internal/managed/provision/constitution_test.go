@@ -10,9 +10,8 @@ import (
 	"synod/internal/script/conlint"
 )
 
-// TestConstitutionOfOnesOwn refuses those under which a network could not be looked
-// after, and says what is missing.
-func TestConstitutionOfOnesOwn(t *testing.T) {
+// The error names the missing actions.
+func TestConstitutionThatDeniesTheOperatorIsRefused(t *testing.T) {
 	t.Parallel()
 	small := `const may = ["remove_node"];
 export function validate(input) {
@@ -36,7 +35,7 @@ export function apply(proposal, proposalId) {}
 			err := w.checkConstitution(t.Context())
 			var wrong *model.Error
 			if !errors.As(err, &wrong) || !strings.HasPrefix(wrong.Code, tc.code) || !strings.Contains(wrong.Message, tc.says) {
-				t.Errorf("%v", err)
+				t.Errorf("got %v, want the case's code and message", err)
 			}
 		})
 	}

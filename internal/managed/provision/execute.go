@@ -206,7 +206,7 @@ func (w *worker) removeNode(ctx context.Context, s plan.Step) error {
 	return w.m.o.Driver.Stop(ctx, w.name, s.Ordinal, false)
 }
 
-// stopNodes stops all nodes: backups first, the primary last, so that their ledgers differ as
+// stopNodes stops all nodes: followers first, the primary last, so that their ledgers differ as
 // little as possible. It takes a snapshot before, so that the network resumes faster.
 func (w *worker) stopNodes(ctx context.Context) error {
 	if c, err := w.dialPrimary(); err == nil && w.seen.Service.Status == tables.ServiceOpen {

@@ -12,9 +12,8 @@ import (
 	"synod/internal/managed/provision/provisiontest"
 )
 
-// TestForeignNodesAreTold tells of a node that was trusted until the keys that it knows are
-// replaced: a service whose certificate is renewed has the same key, a recovered one has not.
-func TestForeignNodesAreTold(t *testing.T) {
+// A renewed certificate has the same key, that of a recovered service another one.
+func TestForeignNodeIsReportedUntilItsKeysAreReplaced(t *testing.T) {
 	t.Parallel()
 	certificate := func(key *ecdsa.PrivateKey) string {
 		t.Helper()
@@ -40,7 +39,7 @@ func TestForeignNodesAreTold(t *testing.T) {
 	kept.Kept = true
 	for _, tc := range []struct {
 		name    string
-		key     *ecdsa.PrivateKey // none: no node answers
+		key     *ecdsa.PrivateKey // none: no node responds
 		foreign []plan.ForeignNode
 		want    string
 		says    string
@@ -52,7 +51,7 @@ func TestForeignNodesAreTold(t *testing.T) {
 		{"members have to remove it", keys[0], []plan.ForeignNode{kept}, "True MembersToRemove", "(remove_node). It knows the service's keys"},
 		{"it is removed", keys[0], nil, "True KeysKnown", `node x at "a:1" (Trusted); it was removed, but still knows`},
 		{"the certificate is renewed", keys[0], nil, "True KeysKnown", "members first replace the ledger secret"},
-		{"no node answers", nil, nil, "True KeysKnown", "pause the network, and resume it"},
+		{"no node responds", nil, nil, "True KeysKnown", "pause the network, and resume it"},
 		{"the service is recovered", keys[1], nil, "False AllWell", ""},
 		{"another one waits", keys[1], []plan.ForeignNode{pending}, "True BeingRemoved", "it is being removed"},
 		{"and goes", keys[1], nil, "False AllWell", ""},
@@ -75,7 +74,7 @@ func TestForeignNodesAreTold(t *testing.T) {
 			c = stored.Status.Conditions[i]
 		}
 		if got := strings.TrimSpace(c.Status + " " + c.Reason); got != tc.want || !strings.Contains(c.Message, tc.says) {
-			t.Errorf("%s: %s: %s", tc.name, got, c.Message)
+			t.Errorf("%s: got %s: %s, want the case's status, reason and message", tc.name, got, c.Message)
 		}
 	}
 }

@@ -99,13 +99,13 @@ func (w *worker) runHandler(ctx context.Context, h Handler) time.Duration {
 // for the network. next returns the pause until its next call. Functions that do passes to tell run
 // on the worker's goroutine, as next does.
 func (w *worker) runAlongside(ctx context.Context, next func(context.Context) time.Duration, do func(tell func(func())) error) error {
-	told, ended := make(chan func()), make(chan error, 1)
+	calls, ended := make(chan func()), make(chan error, 1)
 	until, stop := context.WithCancelCause(ctx)
 	// Goroutine: does the long work, such as a backup. The caller waits.
 	go func() {
 		err := do(func(f func()) {
 			heard := make(chan struct{})
-			told <- func() { f(); close(heard) }
+			calls <- func() { f(); close(heard) }
 			<-heard
 		})
 		stop(errPreempted) // interrupts next; the following round repeats its step
@@ -117,7 +117,7 @@ func (w *worker) runAlongside(ctx context.Context, next func(context.Context) ti
 		select {
 		case err := <-ended:
 			return err
-		case f := <-told:
+		case f := <-calls:
 			f()
 		case <-timer.C:
 			timer.Reset(next(until))

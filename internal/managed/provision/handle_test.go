@@ -11,8 +11,8 @@ import (
 	"synod/internal/managed/provision/plan"
 )
 
-// tired is a worker whose network's operation hangs until its context ends.
-func tired(t *testing.T) (*worker, *model.Store, chan time.Duration) {
+// hangingBackup is a worker whose network's operation hangs until its context ends.
+func hangingBackup(t *testing.T) (*worker, *model.Store, chan time.Duration) {
 	t.Helper()
 	w := newManaged(t, nil).alone(wanted(), &model.Operation{Kind: model.KindBackup})
 	store := storeOf(w)
@@ -29,8 +29,7 @@ func tired(t *testing.T) (*worker, *model.Store, chan time.Duration) {
 	return w, store, ended
 }
 
-// While something long is done for a network, such as a backup, whoever asks is told what
-// becomes of its nodes, and those that are lost are replaced.
+// During a long operation, the status stays current, and lost nodes are replaced.
 func TestHealsWhileABackupIsMade(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
@@ -50,30 +49,28 @@ func TestHealsWhileABackupIsMade(t *testing.T) {
 		}
 		n, err := storeOf(w).Network(ctx, testID)
 		if err != nil || len(n.Status.Nodes) != 1 || n.Status.Nodes[0].Reason != "ended: killed" {
-			t.Errorf("%+v, %v", n.Status.Nodes, err)
+			t.Errorf("got %+v, %v, want one node that was killed", n.Status.Nodes, err)
 		}
 		report("RecoverNode", model.OperationSucceeded, "")
 		return nil, nil
 	})
 	if op, err := storeOf(w).Operation(t.Context(), id); err != nil || op.Status != model.OperationSucceeded || len(op.Steps) != 1 {
-		t.Errorf("%+v, %v", op, err)
+		t.Errorf("got %+v, %v, want a successful operation with one step", op, err)
 	}
 }
 
-// A backup whose store does not answer ends when somebody cancels it, and when the
-// network is to go.
-func TestWhatHangsCanBeEnded(t *testing.T) {
-	w, store, ended := tired(t)
+func TestCancelOrDeleteEndsAHangingBackup(t *testing.T) {
+	w, store, ended := hangingBackup(t)
 	id := w.op.ID
 	if err := store.RequestCancel(t.Context(), id); err != nil {
 		t.Fatal(err)
 	}
 	<-ended
 	if op, err := store.Operation(t.Context(), id); err != nil || op.Status != model.OperationCanceled || op.Error == nil || op.Error.Code != model.CodeCanceled {
-		t.Errorf("%+v, %v", op, err)
+		t.Errorf("got %+v, %v, want a canceled operation", op, err)
 	}
 
-	w, store, ended = tired(t)
+	w, store, ended = hangingBackup(t)
 	n := w.net
 	n.Desired.Deleted = true
 	if _, err := store.PutDesired(t.Context(), n, model.Precondition{}, &model.Operation{Kind: model.KindDelete}); err != nil {
@@ -82,6 +79,6 @@ func TestWhatHangsCanBeEnded(t *testing.T) {
 	<-ended
 	now, err := store.Network(t.Context(), n.ID)
 	if w.op != nil || err != nil || now.Status.ProvisioningState != model.StateDeleting || len(w.nudge) == 0 {
-		t.Errorf("%+v, %+v, %v", w.op, now.Status, err)
+		t.Errorf("got %+v, %+v, %v, want no operation, the state Deleting and a woken worker", w.op, now.Status, err)
 	}
 }

@@ -85,7 +85,7 @@ func (w *worker) putIncident(ctx context.Context) {
 	}
 }
 
-// lostNodes returns the trusted nodes that ended or do not answer, although this server did not
+// lostNodes returns the trusted nodes that ended or do not respond, although this server did not
 // stop them.
 func (w *worker) lostNodes(before []model.NodeStatus) []model.LostNode {
 	d, o := w.net.Desired, w.seen
@@ -99,16 +99,16 @@ func (w *worker) lostNodes(before []model.NodeStatus) []model.LostNode {
 			role = before[i].Role
 		}
 		counts := n.Status == tables.NodeTrusted
-		if !o.Service.Known { // no node answers: use the last known roles
+		if !o.Service.Known { // no node responds: use the last known roles
 			counts = role == model.RolePrimary || role == model.RoleBackup || role == model.RoleLearner || role == model.RoleReader
 		}
-		silent := n.Alive && (n.Silent || n.Mute >= plan.SilentAfter)
+		silent := n.Alive && (n.Silent || n.Unresponsive >= plan.SilentAfter)
 		if !counts || n.Stopped || n.Alive && !silent {
 			continue
 		}
 		one := model.LostNode{Ordinal: n.Ordinal, Zone: n.Zone, Role: role, At: n.EndedAt.UTC(), Why: n.Why, Said: n.Said}
 		if silent {
-			one.Why = fmt.Sprintf("it ran and had not answered for %v", plan.SilentAfter)
+			one.Why = fmt.Sprintf("it ran and had not responded for %v", plan.SilentAfter)
 		}
 		if n.EndedAt.IsZero() {
 			one.At = o.Now.UTC()

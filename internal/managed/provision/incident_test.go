@@ -12,9 +12,7 @@ import (
 	"synod/internal/managed/provision/provisiontest"
 )
 
-// What a network went through is on record: which nodes it lost and why, what was done,
-// and when writes stopped and went on.
-func TestIncidentOfANetwork(t *testing.T) {
+func TestIncidentRecordsLossesStepsAndDowntime(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	w := newWorker(m.manager, testID)
@@ -64,7 +62,7 @@ func TestIncidentOfANetwork(t *testing.T) {
 	if len(i.Nodes) != 2 || !i.WritesStoppedAt.Equal(provisiontest.Noon.Add(6*time.Second)) || !i.WritesResumedAt.IsZero() {
 		t.Fatalf("another dies: %+v", i)
 	}
-	// Another server goes on with it. Nobody answers now.
+	// Another server goes on with it. Nobody responds now.
 	w.incident, w.incidentRead = nil, false
 	see(7*time.Second, provisiontest.Unknown(false), "0 d", "1 d", "2 d")
 	w.net.Status.ServiceStatus = "Recovering"
@@ -84,8 +82,7 @@ func TestIncidentOfANetwork(t *testing.T) {
 	}
 }
 
-// Nodes that have ended are told also while nobody answers who could say who is left.
-func TestLostNodesAreTold(t *testing.T) {
+func TestLostNodesAreReportedWhileNoNodeResponds(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	w := m.alone(wanted(), nil)
@@ -94,7 +91,7 @@ func TestLostNodesAreTold(t *testing.T) {
 	}
 	o := provisiontest.Scene("0 d", "1 d", "2")
 	provisiontest.Unknown(false)(&o)
-	o.Nodes[2].Mute = plan.SilentAfter
+	o.Nodes[2].Unresponsive = plan.SilentAfter
 	w.seen = &o
 	w.reportStatus(t.Context(), plan.Next(w.net.Desired, o))
 	n, err := storeOf(w).Network(t.Context(), testID)
@@ -104,7 +101,7 @@ func TestLostNodesAreTold(t *testing.T) {
 	for i, want := range []model.NodeStatus{
 		{Ordinal: 0, Role: model.RolePrimary, Health: model.HealthReplacement, Reason: "ended: killed"},
 		{Ordinal: 1, Role: model.RoleBackup, Health: model.HealthReplacement, Reason: "ended: killed"},
-		{Ordinal: 2, Role: model.RoleBackup, Health: model.HealthReplacement, Reason: "does not answer", PID: 3},
+		{Ordinal: 2, Role: model.RoleBackup, Health: model.HealthReplacement, Reason: "does not respond", PID: 3},
 	} {
 		if diff := cmp.Diff(want, n.Status.Nodes[i]); diff != "" {
 			t.Error(diff)
@@ -112,9 +109,7 @@ func TestLostNodesAreTold(t *testing.T) {
 	}
 }
 
-// A network whose majority came back before it was recovered has not been, whatever was
-// done for it meanwhile.
-func TestNothingToRecover(t *testing.T) {
+func TestRecoverySaysIfTheQuorumCameBack(t *testing.T) {
 	t.Parallel()
 	for step, nothing := range map[string]bool{
 		"": true, "Wait: Joining": true, "StartNode (Join) a": true, "RetireNode 1": true,
@@ -132,7 +127,7 @@ func TestNothingToRecover(t *testing.T) {
 		}
 		op, err := storeOf(w).Operation(t.Context(), id)
 		if err != nil || strings.Contains(string(op.Result), "nothing to recover") != nothing {
-			t.Errorf("%q: %s, %v", step, op.Result, err)
+			t.Errorf("%q: got %s, %v, want 'nothing to recover' only if no step recovered", step, op.Result, err)
 		}
 	}
 }

@@ -25,7 +25,7 @@ import (
 	"synod/internal/managed/provision/release"
 )
 
-// fakeDriver has nodes that are only remembered; none of them answers.
+// fakeDriver has nodes that are only remembered; none of them responds.
 type fakeDriver struct {
 	explained int  // calls of Explain
 	earlier   bool // a deleted network has left disks
@@ -129,7 +129,7 @@ func (d *fakeDriver) started() (were, are int) {
 	return d.next, len(d.nodes)
 }
 
-// hangingStore is a backup store that does not answer who wants to read a file.
+// hangingStore is a backup store that does not respond to reads.
 type hangingStore struct {
 	backup.Store
 
@@ -258,31 +258,31 @@ func wanted() model.Desired {
 	return model.Desired{NodeCount: 3, RunningState: model.RunningActive, CertificateDays: 90}
 }
 
-// TestManagerGivesUp creates a network whose first node ends again and again, creates
+// TestCreateFailsWhenTheFirstNodeKeepsExiting creates a network whose first node ends again and again, creates
 // it again, and deletes it.
-func TestManagerGivesUp(t *testing.T) {
+func TestCreateFailsWhenTheFirstNodeKeepsExiting(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	op := m.ended(m.put(model.KindCreate, wanted()))
 	if op.Status != model.OperationFailed || op.Error == nil || op.Error.Code != model.CodeFirstNodeFailed || len(op.Steps) == 0 {
-		t.Errorf("%+v", op)
+		t.Errorf("got %+v, want FirstNodeFailed with steps", op)
 	}
 	if were, are := m.driver.started(); were != plan.FirstTries || are != 0 {
 		t.Errorf("%d nodes were started, %d are left", were, are)
 	}
 	n, err := m.store.Network(t.Context(), testID)
 	if err != nil || n.Status.ProvisioningState != model.StateFailed || len(n.Status.Nodes) != 0 {
-		t.Errorf("%+v, %v", n.Status, err)
+		t.Errorf("got %+v, %v, want Failed without nodes", n.Status, err)
 	}
 	op = m.ended(m.put("unheard of", wanted()))
 	if op.Status != model.OperationFailed || op.Error.Code != model.CodeNotImplemented {
-		t.Errorf("%+v", op)
+		t.Errorf("got %+v, want NotImplemented", op)
 	}
 	d := wanted()
 	d.Deleted = true
 	op = m.ended(m.put(model.KindDelete, d))
 	if op.Status != model.OperationSucceeded {
-		t.Errorf("%+v", op)
+		t.Errorf("got %+v, want Succeeded", op)
 	}
 	if _, err := m.store.Network(t.Context(), testID); !errors.Is(err, model.ErrNotFound) {
 		t.Errorf("its record: %v", err)
@@ -310,8 +310,7 @@ func TestNewServiceNamesItsNetworkInReceipts(t *testing.T) {
 	}
 }
 
-// TestManagerCancels ends the creation of a network whose node does not answer.
-func TestManagerCancels(t *testing.T) {
+func TestCanceledCreateRemovesItsNode(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	m.driver.alive = true
@@ -321,7 +320,7 @@ func TestManagerCancels(t *testing.T) {
 		t.Fatal(err)
 	}
 	if last := m.ended(op); last.Status != model.OperationCanceled {
-		t.Errorf("%+v", last)
+		t.Errorf("got %+v, want Canceled", last)
 	}
 	if were, are := m.driver.started(); were != 1 || are != 0 {
 		t.Errorf("%d nodes were started, %d are left", were, are)
@@ -342,16 +341,15 @@ func TestManagerEndsADelete(t *testing.T) {
 		}
 	})
 	if last := m.ended(op); last.Status != model.OperationSucceeded {
-		t.Errorf("%+v", last)
+		t.Errorf("got %+v, want Succeeded", last)
 	}
 	if were, _ := m.driver.started(); were != 0 {
 		t.Errorf("%d nodes were started", were)
 	}
 }
 
-// An operation is never seen without what it is to bring about: with what was wanted before,
-// it would have nothing to do, and end at once.
-func TestOperationIsReadWithWhatIsWanted(t *testing.T) {
+// With the earlier desired state, an operation would have nothing to do, and end at once.
+func TestOperationIsReadWithItsDesiredState(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
 	w := m.alone(wanted(), nil)
@@ -383,8 +381,7 @@ func TestOperationIsReadWithWhatIsWanted(t *testing.T) {
 	}
 }
 
-// Whoever asks for a change finds the network Updating, whatever the reconciler was about to
-// tell of it.
+// After a change was requested, a status from an earlier observation must not replace Updating.
 func TestStatusDoesNotGoBack(t *testing.T) {
 	t.Parallel()
 	m := newManaged(t, nil)
@@ -399,7 +396,7 @@ func TestStatusDoesNotGoBack(t *testing.T) {
 	for _, want := range []string{"as it was stored", "as it is known"} {
 		w.reportStatus(t.Context(), nil)
 		if now, err := storeOf(w).Network(t.Context(), testID); err != nil || now.Status.ProvisioningState != model.StateUpdating {
-			t.Errorf("%s: %s, %v", want, now.Status.ProvisioningState, err)
+			t.Errorf("%s: got %s, %v, want Updating", want, now.Status.ProvisioningState, err)
 		}
 		if err := w.readDesired(t.Context()); err != nil {
 			t.Fatal(err)

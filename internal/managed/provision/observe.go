@@ -77,7 +77,7 @@ func (w *worker) targetRelease() string {
 	return ""
 }
 
-// explain adds to the steps for nodes that do not answer or join what is known about the cause. It asks the
+// explain adds to the steps for nodes that do not respond or join what is known about the cause. It asks the
 // driver once for each step, before the node and its log are removed.
 func (w *worker) explain(ctx context.Context, steps []plan.Step) {
 	explained := map[string]string{}

@@ -24,7 +24,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-// notedOwners notes its calls, and answers Allow with refusal.
+// notedOwners records its calls. Allow returns refusal.
 type notedOwners struct {
 	calls   []string
 	refusal error

@@ -132,11 +132,11 @@ func (w *worker) adoptBackup(ctx context.Context) error {
 	return w.putStatus(ctx)
 }
 
-// mergeIdentities returns the known identities, preceded by the unknown ones from a restored ledger
-// (told). Clients need all of them to verify old receipts.
-func mergeIdentities(known []model.Identity, told []string) []model.Identity {
+// mergeIdentities returns the known identities, preceded by the unknown ones from a restored ledger.
+// Clients need all of them to verify old receipts.
+func mergeIdentities(known []model.Identity, restored []string) []model.Identity {
 	var all []model.Identity
-	for _, cert := range told {
+	for _, cert := range restored {
 		if !slices.ContainsFunc(known, func(k model.Identity) bool { return identity.SameKey(k.Certificate, cert) }) {
 			all = append(all, model.Identity{Certificate: cert})
 		}

@@ -12,7 +12,7 @@ import (
 	"synod/internal/managed/provision/plan"
 )
 
-func TestHistoryOfARestoredLedger(t *testing.T) {
+func TestRestoreAddsUnknownIdentitiesBeforeKnownOnes(t *testing.T) {
 	now := time.Date(2026, 5, 1, 0, 0, 0, 0, time.UTC)
 	cert := func(name string) string {
 		p, err := identity.NewMember(name, identity.Secp384r1, now)
@@ -25,7 +25,7 @@ func TestHistoryOfARestoredLedger(t *testing.T) {
 	known := []model.Identity{{Certificate: second, From: now, Until: now.Add(time.Hour)}, {Certificate: third, From: now.Add(time.Hour)}}
 	got := mergeIdentities(known, []string{first, second})
 	if len(got) != 3 || got[0].Certificate != first || got[1] != known[0] || got[2] != known[1] {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want the first identity before the two known ones", got)
 	}
 	if got := mergeIdentities(nil, []string{first}); len(got) != 1 || !got[0].From.IsZero() {
 		t.Errorf("of a new network: %+v", got)

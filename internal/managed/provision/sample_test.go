@@ -22,9 +22,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-// TestSampleConstitution installs the sample by the action that only its
-// constitution has.
-func TestSampleConstitution(t *testing.T) {
+func TestSampleConstitutionInstallsTheSample(t *testing.T) {
 	t.Parallel()
 	text, err := sampleConstitution()
 	if err != nil {
@@ -54,7 +52,7 @@ func TestSampleConstitution(t *testing.T) {
 		return out
 	}
 	if err := json.Unmarshal(call("validate", js.GovReadOnly, proposal), &checked); err != nil || !checked.Valid {
-		t.Fatalf("%+v, %v", checked, err)
+		t.Fatalf("got %+v, %v, want a valid proposal", checked, err)
 	}
 	call("apply", js.GovReadWrite, proposal, "id")
 	module, ok := tx.Get(tables.Modules, []byte("/bank.js"))
@@ -68,9 +66,8 @@ func TestSampleConstitution(t *testing.T) {
 	}
 }
 
-// TestGenesis says what services begin with: who holds recovery shares, and how many
-// are needed.
-func TestGenesis(t *testing.T) {
+// The threshold is a majority of the holders.
+func TestGenesisGivesTheOperatorAShareOnlyIfNoMemberHasOne(t *testing.T) {
 	t.Parallel()
 	op, err := member.Load(member.Options{Dir: t.TempDir()}, time.Now)
 	if err != nil {
@@ -94,7 +91,7 @@ func TestGenesis(t *testing.T) {
 		}
 	}
 	if g, err := genesisOf(model.Desired{Constitution: "own"}, op); err != nil || g.Constitution != "own" {
-		t.Errorf("%+v, %v", g, err)
+		t.Errorf("got %+v, %v, want the user's constitution", g, err)
 	}
 	for tags, want := range map[string]bool{`{"is_operator":true}`: true, `{"is_operator":1}`: true, `{"is_operator":false}`: false, `"is_operator"`: false, ``: false, `null`: false} {
 		_, err := genesisOf(model.Desired{Members: []model.Member{{Certificate: "c", Tags: json.RawMessage(tags)}}}, op)
@@ -107,9 +104,8 @@ func TestGenesis(t *testing.T) {
 	}
 }
 
-// TestSampleNeedsScripts: nodes with a native application install the sample and serve
-// nothing of it.
-func TestSampleNeedsScripts(t *testing.T) {
+// They would install the sample, but not serve it.
+func TestSampleIsRefusedOnNativeNodes(t *testing.T) {
 	for application, refused := range map[string]bool{`"native"`: true, `"javascript"`: false, `""`: false} {
 		srv := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			io.WriteString(w, `{"application":`+application+`}`)
@@ -122,7 +118,7 @@ func TestSampleNeedsScripts(t *testing.T) {
 		defer c.Close()
 		var wrong *model.Error
 		if err = servesSample(t.Context(), c); errors.As(err, &wrong) != refused || refused && wrong.Code != model.CodeNativeApplication || !refused && err != nil {
-			t.Errorf("%s: %v", application, err)
+			t.Errorf("%s: got %v, want NativeApplication only for a native application", application, err)
 		}
 	}
 }

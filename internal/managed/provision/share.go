@@ -79,11 +79,11 @@ func (w *worker) checkRecovery(ctx context.Context, c *client.Client, rel string
 	for _, previous := range w.net.Status.PreviousIdentities {
 		want.Previous = append(want.Previous, keyOf(previous.Certificate))
 	}
-	var answer founding.Answer
-	if _, err := c.Get(ctx, "/node/founding", &answer); err != nil {
+	var response founding.Answer
+	if _, err := c.Get(ctx, "/node/founding", &response); err != nil {
 		return nil, err
 	}
-	return founding.Check(answer.Current, want)
+	return founding.Check(response.Current, want)
 }
 
 // keyOf returns the name of a certificate's key. No statement has that of an invalid one.

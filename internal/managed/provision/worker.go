@@ -21,10 +21,10 @@ import (
 const (
 	// busyPause is the pause between two rounds while there are steps to take, idlePause
 	// while the network is in its desired state.
-	busyPause = 50 * time.Millisecond
-	waitPause = 150 * time.Millisecond
-	mutePause = 500 * time.Millisecond // while a node does not answer
-	idlePause = observe.IdleInterval
+	busyPause    = 50 * time.Millisecond
+	waitPause    = 150 * time.Millisecond
+	recheckPause = 500 * time.Millisecond // while a node does not respond
+	idlePause    = observe.IdleInterval
 	// backoffMin and backoffMax bound the pause after a step that failed.
 	backoffMin = 250 * time.Millisecond
 	backoffMax = 30 * time.Second
@@ -59,7 +59,7 @@ type worker struct {
 	failures     int    // steps in a row that failed
 	startAfter   time.Time
 	startPause   time.Duration
-	readerFailed bool      // startAfter is due to a reader, so voters do not wait for it
+	readerFailed bool      // startAfter is due to a read replica, so voters do not wait for it
 	progress     time.Time // when a step was taken last
 	recorded     time.Time // when recordShare read the share last
 
@@ -214,7 +214,7 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 		case plan.StepWait, plan.StepWaitMembers:
 			if s.Background {
 				if s.Reason == plan.ReasonHistory {
-					pause = min(pause, mutePause)
+					pause = min(pause, recheckPause)
 				}
 				continue
 			}
@@ -276,8 +276,8 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 		}
 		w.startPause, w.failures = 0, 0
 	}
-	if w.watcher.AnyMute() {
-		pause = min(pause, mutePause)
+	if w.watcher.AnyUnresponsive() {
+		pause = min(pause, recheckPause)
 	}
 	return pause
 }

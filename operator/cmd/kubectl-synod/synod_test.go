@@ -239,7 +239,7 @@ func TestRecoverAsks(t *testing.T) {
 	lost := network("bank")
 	lost.Status = v1alpha1.NetworkStatus{
 		Conditions: []metav1.Condition{{Type: model.ConditionAvailable, Status: "False", Reason: model.ReasonQuorumLost, Message: "1 of 3 nodes is left"}},
-		Nodes:      []v1alpha1.NodeStatus{{Pod: "bank-0", Health: model.HealthOk}, {Pod: "bank-1", Health: model.HealthReplacement, Reason: "does not answer"}},
+		Nodes:      []v1alpha1.NodeStatus{{Pod: "bank-0", Health: model.HealthOk}, {Pod: "bank-1", Health: model.HealthReplacement, Reason: "does not respond"}},
 	}
 	well := network("shop")
 	well.Status.Conditions = []metav1.Condition{{Type: model.ConditionAvailable, Status: "True", Reason: "Serving"}}
@@ -249,7 +249,7 @@ func TestRecoverAsks(t *testing.T) {
 		code           int
 		says           []string
 	}{
-		{"bank", "", 1, []string{"1 of 3 nodes is left", "bank-1: does not answer", "Committed transactions can be lost", "no name was typed", "use --yes"}},
+		{"bank", "", 1, []string{"1 of 3 nodes is left", "bank-1: does not respond", "Committed transactions can be lost", "no name was typed", "use --yes"}},
 		{"bank", "shop\n", 1, []string{`"shop" is not "bank": nothing was changed`}},
 		{"shop", "shop\n", 0, []string{"no recovery is needed"}},
 	} {

@@ -40,9 +40,9 @@ type namedStore struct {
 	folder  string
 }
 
-var _ backupjob.FolderStore = namedStore{}
+var _ backupjob.PartitionedStore = namedStore{}
 
-// Of implements backupjob.FolderStore. The folder has the name of the network's namespace.
+// Of implements backupjob.PartitionedStore. The folder has the name of the network's namespace.
 func (s namedStore) Of(id model.NetworkID) backup.Store { return StoreIn(s, keyOf(id).Namespace) }
 
 // StoreIn returns the part of a store that the networks of a namespace may use.
@@ -54,8 +54,8 @@ func StoreIn(st backup.Store, namespace string) backup.Store {
 	return st
 }
 
-// Folders implements backupjob.FolderStore.
-func (s namedStore) Folders(ctx context.Context) ([]backup.Store, error) {
+// Partitions implements backupjob.PartitionedStore.
+func (s namedStore) Partitions(ctx context.Context) ([]backup.Store, error) {
 	st, err := s.policy.Open(s.address)
 	if err != nil {
 		return nil, err

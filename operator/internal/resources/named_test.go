@@ -49,7 +49,7 @@ func TestNamedStore(t *testing.T) {
 			t.Errorf("%s works without a namespace: %v", one, err)
 		}
 	}
-	folders, err := st.(backupjob.FolderStore).Folders(t.Context())
+	folders, err := st.(backupjob.PartitionedStore).Partitions(t.Context())
 	if err != nil || len(folders) != 1 || !strings.HasSuffix(folders[0].String(), "/all/money") {
 		t.Errorf("%v (%v)", folders, err)
 	}

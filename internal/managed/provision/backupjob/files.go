@@ -13,7 +13,7 @@ import (
 
 // errByHand means that the operator's key cannot be used for connections.
 var errByHand = errors.New("cannot connect to the nodes: they do not wait until a person has signed (operator.handOff). " +
-	"Let a program sign (operator.command)")
+	"Let a command sign (operator.command)")
 
 // Files returns the source of a network's ledger files and snapshots: its running nodes. If no node
 // runs, or if the operator's key cannot be used for connections, the files have to be on this machine.
@@ -117,7 +117,7 @@ type connected struct {
 }
 
 // addresses returns the addresses of a network's nodes: the primary first, which has the newest files,
-// then the backups, and unhealthy nodes last.
+// then the followers, and unhealthy nodes last.
 func (r *Runner) addresses(ctx context.Context, id model.NetworkID) ([]string, error) {
 	n, _, err := r.o.Store.NetworkAndOperation(ctx, id)
 	if err != nil {

@@ -20,8 +20,8 @@ import (
 // distant hides that a driver's nodes have their files on this machine.
 type distant struct{ driver.Driver }
 
-// TestFiles reads the files of running nodes from these nodes, and others from directories.
-func TestFiles(t *testing.T) {
+// TestFilesComeFromRunningNodesOrLocalDisks reads the files of running nodes from these nodes, and others from directories.
+func TestFilesComeFromRunningNodesOrLocalDisks(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	o := Options{Operator: loadOperator(t, member.Options{Dir: dir}), Key: keyByName, Scratch: t.TempDir()}
@@ -36,7 +36,7 @@ func TestFiles(t *testing.T) {
 	}}
 	o.Store = oneNetwork{n: n}
 	if got, err := New(o).addresses(t.Context(), testID); err != nil || !slices.Equal(got, []string{address, "127.0.0.1:1"}) {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("got %v, %v, want the healthy node first", got, err)
 	}
 	byHand := loadOperator(t, member.Options{Dir: dir, HandOff: t.TempDir()})
 	alive, ended := []driver.Node{{Ordinal: 2, Alive: true}}, []driver.Node{{Ordinal: 2}}
@@ -76,7 +76,7 @@ func TestFiles(t *testing.T) {
 			case *backup.Nodes:
 				got = "nodes"
 				if files, err := src.Ledger(t.Context(), 1); err != nil || len(files) != 1 || files[0].Name != "ledger_1-9.committed" {
-					t.Errorf("%+v, %v", files, err)
+					t.Errorf("got %+v, %v, want ledger_1-9.committed", files, err)
 				}
 			}
 			if !strings.Contains(got, tc.want) {
@@ -86,8 +86,8 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-// TestLedgerNowElsewhere has the newest committed entries, also if no node is on this machine.
-func TestLedgerNowElsewhere(t *testing.T) {
+// TestLedgerNowHasTheNewestEntriesOfRemoteNodes has the newest committed entries, also if no node is on this machine.
+func TestLedgerNowHasTheNewestEntriesOfRemoteNodes(t *testing.T) {
 	t.Parallel()
 	const prefix = "/node/ledger_chunk/committed_prefix/ledger_10-12.committed_prefix"
 	for rel, want := range map[string]string{"this": "ledger_10", "earlier": "ledger_1-9.committed"} {

@@ -33,7 +33,7 @@ const (
 )
 
 // Run makes the backups of all networks' policies until the context ends. Each continuous
-// backup has its own goroutine, so that a store that does not answer delays only one network.
+// backup has its own goroutine, so that a store that does not respond delays only one network.
 func (r *Runner) Run(ctx context.Context) {
 	var copying sync.WaitGroup
 	defer copying.Wait()

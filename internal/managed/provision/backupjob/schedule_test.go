@@ -16,9 +16,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-// A ledger that is copied as it grows makes no scheduled backup due: that goes by the
-// last one that was made as a whole.
-func TestDue(t *testing.T) {
+func TestContinuousBackupDoesNotDelayAScheduledOne(t *testing.T) {
 	store, err := model.OpenStore(t.Context(), filepath.Join(t.TempDir(), "server.db"), time.Now)
 	if err != nil {
 		t.Fatal(err)
@@ -60,8 +58,8 @@ func (s *lockedStore) Delete(ctx context.Context, key string) error {
 	return s.Store.Delete(ctx, key)
 }
 
-// TestPruneLocked: a backup that cannot be deleted yet does not keep older ones.
-func TestPruneLocked(t *testing.T) {
+// TestLockedBackupDoesNotStopPruning: a backup that cannot be deleted yet does not keep older ones.
+func TestLockedBackupDoesNotStopPruning(t *testing.T) {
 	dir, err := backup.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)

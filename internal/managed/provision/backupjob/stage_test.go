@@ -9,7 +9,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-func TestScratchOfAKilledServer(t *testing.T) {
+func TestCleanScratchKeepsOnlyStagesOfNetworks(t *testing.T) {
 	dir := t.TempDir()
 	store, err := model.OpenStore(t.Context(), filepath.Join(dir, "server.db"), time.Now)
 	if err != nil {
@@ -36,6 +36,6 @@ func TestScratchOfAKilledServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left, err := os.ReadDir(m.o.Scratch); err != nil || len(left) != 1 || left[0].Name() != "restore-net1" {
-		t.Errorf("%v, %v", left, err)
+		t.Errorf("got %v, %v, want only restore-net1", left, err)
 	}
 }

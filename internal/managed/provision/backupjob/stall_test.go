@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestPatience(t *testing.T) {
+func TestStallTimeoutRestartsWithProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, touch, cancel := WithStallTimeout(t.Context(), time.Minute)
 		defer cancel(nil)
@@ -20,7 +20,7 @@ func TestPatience(t *testing.T) {
 		}
 		time.Sleep(61 * time.Second)
 		if context.Cause(ctx) != errStalled { //nolint:errorlint // the very one
-			t.Errorf("%v", context.Cause(ctx))
+			t.Errorf("got %v, want errStalled", context.Cause(ctx))
 		}
 	})
 }

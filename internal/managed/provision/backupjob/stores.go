@@ -10,27 +10,27 @@ import (
 	"synod/internal/managed/model"
 )
 
-// FolderStore is a backup store for networks that must not read each other's backups. Its own methods
+// PartitionedStore is a backup store for networks that must not read each other's backups. Its own methods
 // refuse to work: only the stores that it returns have files.
-type FolderStore interface {
+type PartitionedStore interface {
 	backup.Store
-	// Of returns the folder for a network. Networks that may read each other's backups share one.
+	// Of returns the directory for a network. Networks that may read each other's backups share one.
 	Of(network model.NetworkID) backup.Store
-	// Folders returns all folders.
-	Folders(ctx context.Context) ([]backup.Store, error)
+	// Partitions returns the directories of all networks.
+	Partitions(ctx context.Context) ([]backup.Store, error)
 }
 
 // StoreOf returns the part of a store that a network may use.
 func StoreOf(st backup.Store, network model.NetworkID) backup.Store {
-	if f, ok := st.(FolderStore); ok {
+	if f, ok := st.(PartitionedStore); ok {
 		return f.Of(network)
 	}
 	return st
 }
 
-func foldersOf(ctx context.Context, st backup.Store) ([]backup.Store, error) {
-	if f, ok := st.(FolderStore); ok {
-		return f.Folders(ctx)
+func partitionsOf(ctx context.Context, st backup.Store) ([]backup.Store, error) {
+	if f, ok := st.(PartitionedStore); ok {
+		return f.Partitions(ctx)
 	}
 	return []backup.Store{st}, nil
 }
@@ -50,12 +50,12 @@ func (r *Runner) List(ctx context.Context, address string) ([]model.BackupRecord
 	if err != nil {
 		return nil, err
 	}
-	folders, err := foldersOf(ctx, st)
+	partitions, err := partitionsOf(ctx, st)
 	if err != nil {
 		return nil, err
 	}
 	records := []model.BackupRecord{}
-	for _, st := range folders {
+	for _, st := range partitions {
 		manifests, broken, err := backup.List(ctx, st)
 		if err != nil {
 			return nil, err
@@ -67,7 +67,7 @@ func (r *Runner) List(ctx context.Context, address string) ([]model.BackupRecord
 			records = append(records, recordOf(manifest, address))
 		}
 	}
-	if len(folders) > 1 {
+	if len(partitions) > 1 {
 		slices.SortStableFunc(records, func(a, b model.BackupRecord) int { return b.At.Compare(a.At) })
 	}
 	return records, nil
@@ -80,12 +80,12 @@ func (r *Runner) Find(ctx context.Context, address, name string) (model.BackupRe
 	if err != nil {
 		return model.BackupRecord{}, err
 	}
-	folders, err := foldersOf(ctx, st)
+	partitions, err := partitionsOf(ctx, st)
 	if err != nil {
 		return model.BackupRecord{}, err
 	}
 	var found *backup.Manifest
-	for _, st := range folders {
+	for _, st := range partitions {
 		manifest, err := backup.Read(ctx, st, name)
 		switch {
 		case errors.Is(err, backup.ErrNotFound):
@@ -94,7 +94,7 @@ func (r *Runner) Find(ctx context.Context, address, name string) (model.BackupRe
 		case found != nil:
 			return model.BackupRecord{}, &model.Error{
 				Code: model.CodeInvalidBackupStore, Target: model.TargetAddress,
-				Message: fmt.Sprintf("This store has a backup %s of %s and one of %s. Name the store as s3://BUCKET/PREFIX, with the folder of one of them.", name, found.Network, manifest.Network),
+				Message: fmt.Sprintf("This store has a backup %s of %s and one of %s. Name the store as s3://BUCKET/PREFIX, with the directory of one of them.", name, found.Network, manifest.Network),
 			}
 		default:
 			found = manifest

@@ -12,21 +12,21 @@ import (
 	"synod/internal/managed/model"
 )
 
-// folders is a store with one folder for each network. Its own methods panic.
-type folders struct {
+// partitions is a store with one directory for each network. Its own methods panic.
+type partitions struct {
 	backup.Store
 	of map[string]backup.Store
 }
 
-func (f folders) Of(id model.NetworkID) backup.Store { return f.of[id.Group+"/"+id.Name] }
+func (f partitions) Of(id model.NetworkID) backup.Store { return f.of[id.Group+"/"+id.Name] }
 
-func (f folders) Folders(context.Context) ([]backup.Store, error) {
+func (f partitions) Partitions(context.Context) ([]backup.Store, error) {
 	return []backup.Store{f.of["a/bank"], f.of["b/bank"]}, nil
 }
 
-// TestFolders: a network uses its own folder of a store. Lists for people have the backups of all folders.
-func TestFolders(t *testing.T) {
-	f := folders{of: map[string]backup.Store{}}
+// TestNetworkUsesItsOwnDirectoryOfAStore: a network uses its own directory of a store. Lists for people have the backups of all directories.
+func TestNetworkUsesItsOwnDirectoryOfAStore(t *testing.T) {
+	f := partitions{of: map[string]backup.Store{}}
 	for i, network := range []string{"a/bank", "b/bank"} {
 		st, err := backup.OpenDir(t.TempDir())
 		if err != nil {
@@ -44,14 +44,14 @@ func TestFolders(t *testing.T) {
 		Stores: backup.Policy{Named: map[string]backup.Store{"default": f}}, Log: slog.New(slog.DiscardHandler),
 	})
 	if st, err := m.storeOf(model.NetworkID{Group: "b", Name: "bank"}, ""); err != nil || st != f.of["b/bank"] {
-		t.Errorf("%v (%v)", st, err)
+		t.Errorf("got %v (%v), want the directory of b/bank", st, err)
 	}
 	all, err := m.List(t.Context(), "")
 	if err != nil || len(all) != 4 || all[0].Network != "b/bank" || all[3].Network != "a/bank" {
-		t.Errorf("%+v (%v)", all, err)
+		t.Errorf("got %+v (%v), want 4 backups, those of b/bank first", all, err)
 	}
 	if b, err := m.Find(t.Context(), "", "bank-1"); err != nil || b.Network != "b/bank" {
-		t.Errorf("%+v (%v)", b, err)
+		t.Errorf("got %+v (%v), want a backup of b/bank", b, err)
 	}
 	if _, err := m.Find(t.Context(), "", "none"); !errors.Is(err, model.ErrNotFound) {
 		t.Error(err)

@@ -17,7 +17,7 @@ type Driver interface {
 	// Networks lists the networks for which the driver has files.
 	Networks(ctx context.Context) ([]string, error)
 	// Start creates and starts a node. Its ordinal is new in this network. Start does not wait
-	// until the node answers.
+	// until the node responds.
 	Start(ctx context.Context, spec NodeSpec) (Node, error)
 	// Stop stops a node and waits for its end. It kills a node that does not stop in time. Unless
 	// keepData is set, it then removes the node's files, except the log. It returns no error if the

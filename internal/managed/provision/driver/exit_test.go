@@ -5,7 +5,7 @@ import (
 )
 
 // The cause of an end comes from the log of any driver, also if an application has written into it.
-func TestDescribeExit(t *testing.T) {
+func TestExitIsDescribedFromCodeAndLog(t *testing.T) {
 	for _, c := range []struct {
 		code      int
 		log       string

@@ -39,7 +39,7 @@ type NodeSpec struct {
 type Join struct {
 	Target             string // host:port of a node
 	ServiceCertificate string // PEM
-	// Reader: the node joins as a reader.
+	// Reader: the node joins as a read replica.
 	Reader bool
 	// History names the disk with earlier ledger files that the new node brings; nil for none. Only
 	// drivers whose nodes run on other machines get it.

@@ -11,7 +11,7 @@ type Provider interface {
 	// network had no endpoint yet; the endpoint keeps it. The endpoint calls lost if a node refuses a
 	// connection. It works until Close is called or ctx ends.
 	Open(ctx context.Context, network, before string, lost func()) (Endpoint, error)
-	// OpenReaders is Open for a second address, which leads to the network's readers. It spreads
+	// OpenReaders is Open for a second address, which leads to the network's read replicas. It spreads
 	// connections over all nodes of its routes.
 	OpenReaders(ctx context.Context, network, before string, lost func()) (Router, error)
 }
@@ -31,9 +31,9 @@ type Router interface {
 	// Route sets the nodes for new connections by their addresses, the preferred one first.
 	Route(addresses ...string)
 	// Leave prepares for the end of a node that is no longer in the routes. A node that drains ends its
-	// connections itself, each with an answer that says so. For other nodes, Leave ends them if it can.
+	// connections itself, each with a response that says so. For other nodes, Leave ends them if it can.
 	Leave(ctx context.Context, address string, drains bool)
-	// Drop ends the connections to a node that does not answer, so that clients do not wait for it.
+	// Drop ends the connections to a node that does not respond, so that clients do not wait for it.
 	Drop(address string)
 	// Close closes the endpoint and all connections.
 	Close()

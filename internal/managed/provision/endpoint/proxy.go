@@ -26,7 +26,7 @@ const (
 	// routeWait is how long a new connection waits for an available node, for example during an
 	// election.
 	routeWait = 10 * time.Second
-	// leaveMax is how long a node that does not drain may take to answer its open requests. For such
+	// leaveMax is how long a node that does not drain may take to respond to its open requests. For such
 	// a node, a connection without traffic for settledAfter counts as between requests.
 	leaveMax     = 2 * time.Second
 	settledAfter = 2 * time.Millisecond
@@ -66,7 +66,7 @@ func (p *Proxies) open(ctx context.Context, before string, spreads bool, lost fu
 	}
 	e, err := openProxy(ctx, net.JoinHostPort(p.Bind, port), p.Host, lost)
 	if err != nil {
-		return nil, fmt.Errorf("network address in use by another program: %s: %w", before, err)
+		return nil, fmt.Errorf("network address in use by another process: %s: %w", before, err)
 	}
 	e.spreads.Store(spreads)
 	return e, nil
@@ -94,7 +94,7 @@ type proxy struct {
 
 // openProxy listens on bind and forwards connections until close. told is the host name for
 // clients.
-func openProxy(ctx context.Context, bind, told string, lost func()) (*proxy, error) {
+func openProxy(ctx context.Context, bind, host string, lost func()) (*proxy, error) {
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", bind)
 	if err != nil {
 		return nil, fmt.Errorf("listen for a network's clients: %w", err)
@@ -104,7 +104,7 @@ func openProxy(ctx context.Context, bind, told string, lost func()) (*proxy, err
 		return nil, errors.Join(err, l.Close())
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	e := &proxy{listener: l, address: net.JoinHostPort(told, port), lost: lost, cancel: cancel, done: make(chan struct{}), open: map[*connection]struct{}{}}
+	e := &proxy{listener: l, address: net.JoinHostPort(host, port), lost: lost, cancel: cancel, done: make(chan struct{}), open: map[*connection]struct{}{}}
 	e.routes.Store(&routes{})
 	// Goroutine: accepts connections until Close, or until the context ends.
 	go e.serve(ctx)
@@ -165,7 +165,7 @@ type connection struct {
 	from, to net.Conn
 	address  string // of the node
 	// quiet is the time of the last traffic, in nanoseconds. It is negative if the traffic went to
-	// the node, which then still has to answer.
+	// the node, which then still has to respond.
 	quiet atomic.Int64
 }
 
@@ -174,16 +174,16 @@ func (p *connection) close() {
 	_ = p.to.Close()
 }
 
-// settled reports whether the node has answered all requests. It judges by the times of the
+// settled reports whether the node has responded to all requests. It judges by the times of the
 // traffic, because the content is encrypted.
 func (p *connection) settled(now time.Time) bool {
 	at := p.quiet.Load()
 	return at >= 0 && now.UnixNano()-at >= int64(settledAfter) && !unread(p.from)
 }
 
-// justAnswered reports whether the pause of a connection has only begun. That is the best time to
-// close it: later, the client's next request could cross the close, and get no answer.
-func (p *connection) justAnswered(now time.Time) bool {
+// justResponded reports whether the pause of a connection has only begun. That is the best time to
+// close it: later, the client's next request could cross the close, and get no response.
+func (p *connection) justResponded(now time.Time) bool {
 	return now.UnixNano()-p.quiet.Load() < int64(settledAfter+settledAfter/2)
 }
 
@@ -271,7 +271,7 @@ func (e *proxy) Leave(ctx context.Context, address string, drains bool) {
 		for p := range e.open {
 			switch {
 			case p.address != address:
-			case p.settled(now) && (p.justAnswered(now) || now.Sub(began) >= leaveMax/4):
+			case p.settled(now) && (p.justResponded(now) || now.Sub(began) >= leaveMax/4):
 				p.close()
 			default:
 				left++
@@ -290,7 +290,7 @@ func (e *proxy) Leave(ctx context.Context, address string, drains bool) {
 }
 
 // Drop implements Endpoint. It spares a node that refuses new connections: this node does not hang, but
-// stops, and still answers its clients.
+// stops, and still responds to its clients.
 func (e *proxy) Drop(address string) {
 	var open []*connection
 	e.mu.Lock()

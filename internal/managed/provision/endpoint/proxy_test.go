@@ -53,16 +53,16 @@ func ask(t *testing.T, e *proxy, text string) string {
 	if err := c.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
 		t.Fatal(err)
 	}
-	answer, err := io.ReadAll(c)
+	response, err := io.ReadAll(c)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(answer)
+	return string(response)
 }
 
-// TestEndpoint has connections reach the first node that takes them, wait for one,
+// TestProxyForwardsToTheFirstNodeThatAccepts has connections reach the first node that takes them, wait for one,
 // and end with the endpoint.
-func TestEndpoint(t *testing.T) {
+func TestProxyForwardsToTheFirstNodeThatAccepts(t *testing.T) {
 	t.Parallel()
 	lost := make(chan struct{}, 100)
 	e, err := openProxy(t.Context(), "127.0.0.1:0", "net.example", func() {
@@ -83,7 +83,7 @@ func TestEndpoint(t *testing.T) {
 	go func() { waiting <- ask(t, e, "early") }()
 	e.Route(primary.Addr().String(), backup.Addr().String())
 	if got := <-waiting; got != "primary early" {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want primary early", got)
 	}
 	big := string(make([]byte, 1<<20))
 	if got := ask(t, e, big); got != "primary "+big {
@@ -91,7 +91,7 @@ func TestEndpoint(t *testing.T) {
 	}
 	primary.Close()
 	if got := ask(t, e, "late"); got != "backup late" {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want backup late", got)
 	}
 	<-lost
 	c, err := net.Dial("tcp", e.listener.Addr().String())
@@ -109,8 +109,7 @@ func TestEndpoint(t *testing.T) {
 	e.Close() // again is no error
 }
 
-// TestFreePort takes the next port when one is taken, and says so when all are.
-func TestFreePort(t *testing.T) {
+func TestFreePortSkipsPortsInUse(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -126,7 +125,7 @@ func TestFreePort(t *testing.T) {
 		t.Errorf("%d is taken, and given as free: %d", port, got)
 	}
 	if got, err := freePort(t.Context(), "127.0.0.1", 18000, 18400, 7); err != nil || got < 18000 || got >= 18400 {
-		t.Errorf("%d, %v", got, err)
+		t.Errorf("got %d, %v, want a port from 18000 to 18399", got, err)
 	}
 }
 
@@ -153,10 +152,10 @@ func TestEndpointClosesOnlyWhatTheNodeWillNot(t *testing.T) {
 		drains, refuses, drop bool
 		open                  bool
 	}{
-		"a node that drains leaves": {drains: true, open: true},
-		"a node of 0.2.0 leaves":    {},
-		"a node that stops is mute": {drop: true, refuses: true, open: true},
-		"a node that hangs is mute": {drop: true},
+		"a node that drains leaves":         {drains: true, open: true},
+		"a node of 0.2.0 leaves":            {},
+		"a node that stops is unresponsive": {drop: true, refuses: true, open: true},
+		"a node that hangs is unresponsive": {drop: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -225,11 +224,11 @@ func TestUnreadRequestIsNotQuiet(t *testing.T) {
 	}
 	text := make([]byte, len("a request"))
 	if _, err := io.ReadFull(from, text); err != nil || string(text) != "a request" {
-		t.Errorf("%q, %v", text, err)
+		t.Errorf("got %q, %v, want the request", text, err)
 	}
 }
 
-func TestEndpointSpreads(t *testing.T) {
+func TestOnlyTheReadReplicasEndpointBalances(t *testing.T) {
 	t.Parallel()
 	e := &proxy{}
 	e.routes.Store(&routes{[]string{"a", "b", "c"}})
@@ -244,6 +243,6 @@ func TestEndpointSpreads(t *testing.T) {
 	}
 	e.spreads.Store(true)
 	if got := orders(); !slices.Equal(got, []string{"bca", "cab", "abc"}) {
-		t.Errorf("the readers' endpoint tries %v", got)
+		t.Errorf("the read replicas' endpoint tries %v", got)
 	}
 }

@@ -19,7 +19,7 @@ func (movedEndpoint) Route(...string)                                {}
 func (movedEndpoint) Serves(context.Context, string, time.Time) bool { return true }
 
 // Clients see the new address of an endpoint, for example that of a load balancer.
-func TestEndpointMoves(t *testing.T) {
+func TestStatusFollowsTheEndpointsAddress(t *testing.T) {
 	r := &Routing{voters: movedEndpoint{}, Network: &model.Network{Status: model.Status{AppURI: "https://net1.group.svc:443"}}}
 	o := &plan.Observed{Service: plan.Service{Known: true, Primary: "1", Certificate: "c"}, Nodes: []plan.NodeView{{Node: driver.Node{NodeID: "1", Alive: true, Address: "10.0.0.1:8000"}}}}
 	r.Update(t.Context(), o)
@@ -42,7 +42,7 @@ func TestReadersEndpointOutlastsItsLastReader(t *testing.T) {
 		o.Nodes[1].Alive = runs
 		r.updateReaders(t.Context(), &o)
 		if open := r.readers != nil; open != runs {
-			t.Errorf("the retired reader runs: %t; the endpoint is open: got %t, want %t", runs, open, runs)
+			t.Errorf("the retired read replica runs: %t; the endpoint is open: got %t, want %t", runs, open, runs)
 		}
 	}
 }

@@ -21,7 +21,7 @@ import (
 	"synod/internal/store/wholefile"
 )
 
-// Operator is the member with which this server acts in every network. It may do only what is
+// Operator is the operator member, as which this server acts in every network. It may do only what is
 // needed to run nodes: see constitutions/managed.
 type Operator struct {
 	redact.Struct
@@ -44,7 +44,7 @@ type Options struct {
 	// Dir has the files cert.pem, key.pem, enc_key.pem and enc_pubk.pem. Load creates
 	// missing files. With Command or HandOff, key.pem is not used, and cert.pem must exist.
 	Dir string
-	// Command is a program that signs digests, with its arguments.
+	// Command is the command line that signs digests.
 	Command []string
 	// HandOff is a directory for digests that somebody signs by other means.
 	HandOff string

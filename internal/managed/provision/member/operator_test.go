@@ -45,9 +45,7 @@ func message(s client.Signer) error {
 	return err
 }
 
-// TestOperator loads an operator that was made, and refuses a key that others can
-// read.
-func TestOperator(t *testing.T) {
+func TestOperatorKeepsItsKeysAndRefusesReadableOnes(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "operator")
 	first, err := Load(Options{Dir: dir}, time.Now)
@@ -56,20 +54,20 @@ func TestOperator(t *testing.T) {
 	}
 	again, err := Load(Options{Dir: dir}, time.Now)
 	if err != nil || again.ID() != first.ID() {
-		t.Fatalf("%v, %v", again, err)
+		t.Fatalf("got %v, %v, want the same member ID", again, err)
 	}
 	if err := message(again.signer); err != nil {
 		t.Error(err)
 	}
 	for _, name := range []string{"key.pem", "enc_key.pem"} {
 		if info, err := os.Stat(filepath.Join(dir, name)); err != nil || info.Mode().Perm() != 0o600 {
-			t.Errorf("%s: %v, %v", name, info.Mode(), err)
+			t.Errorf("%s: got %v, %v, want mode 0600", name, info.Mode(), err)
 		}
 	}
 	for _, share := range []bool{false, true} {
 		m, err := first.GenesisMember(share)
 		if err != nil || (m.EncryptionKey != "") != share || !strings.Contains(string(m.Data), `"is_operator":true`) {
-			t.Errorf("%v: %+v, %v", share, m, err)
+			t.Errorf("%v: got %+v, %v, want is_operator, and an encryption key only with a share", share, m, err)
 		}
 	}
 	if err := os.Chmod(filepath.Join(dir, "key.pem"), 0o640); err != nil {
@@ -83,8 +81,7 @@ func TestOperator(t *testing.T) {
 	}
 }
 
-// TestCommandSigner has a program sign.
-func TestCommandSigner(t *testing.T) {
+func TestCommandSignsTheDigestOrFailsWithItsCause(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if _, err := Load(Options{Dir: dir}, time.Now); err != nil {
@@ -96,8 +93,8 @@ func TestCommandSigner(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer := filepath.Join(dir, "answer")
-	if err := os.WriteFile(answer, signature, 0o600); err != nil {
+	response := filepath.Join(dir, "response")
+	if err := os.WriteFile(response, signature, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	load := func(script string) client.Signer {
@@ -107,10 +104,10 @@ func TestCommandSigner(t *testing.T) {
 		}
 		return op.signer
 	}
-	s := load("cat > " + dir + "/asked; cat " + answer)
+	s := load("cat > " + dir + "/asked; cat " + response)
 	got, err := s.SignDigest(digest[:])
 	if err != nil || !bytes.Equal(got, signature) {
-		t.Errorf("%x, %v", got, err)
+		t.Errorf("got %x, %v, want the command's signature", got, err)
 	}
 	if asked, err := os.ReadFile(filepath.Join(dir, "asked")); err != nil || !bytes.Equal(asked, digest[:]) {
 		t.Errorf("it was asked for %x, %v", asked, err)
@@ -124,13 +121,12 @@ func TestCommandSigner(t *testing.T) {
 		"head -c 5000 /dev/zero":        "5000 bytes",
 	} {
 		if _, err := load(script).SignDigest(digest[:]); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", script, err)
+			t.Errorf("%s: got %v, want an error that names the cause", script, err)
 		}
 	}
 }
 
-// TestHandOff has somebody bring a signature, and then nobody.
-func TestHandOff(t *testing.T) {
+func TestHandOffWaitsForASignatureUntilItsTimeout(t *testing.T) {
 	t.Parallel()
 	dir, desk := t.TempDir(), filepath.Join(t.TempDir(), "desk")
 	op, err := Load(Options{Dir: dir}, time.Now)
@@ -189,8 +185,8 @@ type signerFunc struct {
 // SignDigest implements client.Signer.
 func (s signerFunc) SignDigest(digest []byte) ([]byte, error) { return s.sign(digest) }
 
-// TestOperatorConnects has a program sign for TLS connections, in both formats of signatures.
-func TestOperatorConnects(t *testing.T) {
+// TestOperatorAuthenticatesByMTLSWithBothSignatureFormats has a command sign for TLS connections, in both formats of signatures.
+func TestOperatorAuthenticatesByMTLSWithBothSignatureFormats(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	own, err := Load(Options{Dir: dir}, time.Now)
@@ -228,7 +224,7 @@ func TestOperatorConnects(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := connect(&op); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want a connection", name, err)
 		}
 	}
 	if op, err := Load(Options{Dir: dir, HandOff: t.TempDir()}, time.Now); err != nil || op.tls != nil {

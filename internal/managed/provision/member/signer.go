@@ -26,7 +26,7 @@ import (
 )
 
 const (
-	// signCommandMax bounds the time in which a program must return a signature.
+	// signCommandMax bounds the time in which a command must return a signature.
 	signCommandMax = time.Minute
 	// handOffMax is how long to wait for a signature in the HandOff directory. After that, the step
 	// is retried with a new digest.
@@ -89,7 +89,7 @@ func (k *tlsKey) Sign(_ io.Reader, digest []byte, _ crypto.SignerOpts) ([]byte, 
 	return der, nil
 }
 
-// commandSigner signs with a program, for example one that uses a key store. The program reads the
+// commandSigner signs with a command, for example one that uses a key store. The command reads the
 // digest from its standard input, and writes the signature to its standard output. Both are raw
 // bytes; the signature is ASN.1 DER, or r followed by s.
 type commandSigner struct {
@@ -107,10 +107,10 @@ func (s *commandSigner) SignDigest(digest []byte) ([]byte, error) {
 	signature, err := cmd.Output()
 	if err != nil {
 		const shown = 200 // bytes
-		return nil, fmt.Errorf("the operator's signing program: %w: %s", err, bytes.TrimSpace(errs.Bytes()[:min(errs.Len(), shown)]))
+		return nil, fmt.Errorf("the operator's signing command: %w: %s", err, bytes.TrimSpace(errs.Bytes()[:min(errs.Len(), shown)]))
 	}
 	if len(signature) == 0 || len(signature) > signatureMax {
-		return nil, fmt.Errorf("the operator's signing program returned %d bytes instead of a signature", len(signature))
+		return nil, fmt.Errorf("the operator's signing command returned %d bytes instead of a signature", len(signature))
 	}
 	return signature, nil
 }

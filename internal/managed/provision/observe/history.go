@@ -21,10 +21,10 @@ const (
 type ledgerStart struct {
 	entry          uint64    // 0 if the node's release does not report it
 	stored         uint64    // the same for the status of the network
-	asked, changed time.Time // when the node answered last, and when entry changed last
+	asked, changed time.Time // when the node responded last, and when entry changed last
 }
 
-// set records the answer of a node. The status of the network gets the first entry and the last one, 1,
+// set records the response of a node. The status of the network gets the first entry and the last one, 1,
 // because each change of a status is written to the store.
 func (l *ledgerStart) set(entry uint64) {
 	if l.asked = time.Now(); l.entry != entry || l.changed.IsZero() {
@@ -54,7 +54,7 @@ func (w *Watcher) describeLedger(n *plan.NodeView) {
 	n.Fetching = n.Alive && (!known || l.entry > 1 && time.Since(l.changed) < historyStall)
 }
 
-// ReadHistory asks the voters and the readers which part of the ledger they have.
+// ReadHistory asks the voters and the read replicas which part of the ledger they have.
 func (w *Watcher) ReadHistory(ctx context.Context, o *plan.Observed) {
 	for i := range o.Nodes {
 		n := &o.Nodes[i]

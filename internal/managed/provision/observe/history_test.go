@@ -13,13 +13,13 @@ import (
 	"synod/internal/managed/provision/provisiontest"
 )
 
-// TestReadHistory asks nodes for the beginning of their ledger, of this release and of an earlier one.
-func TestReadHistory(t *testing.T) {
+// TestWatcherFollowsTheStartOfEachLedger asks nodes for the beginning of their ledger, of this release and of an earlier one.
+func TestWatcherFollowsTheStartOfEachLedger(t *testing.T) {
 	t.Parallel()
-	answers := []string{`{"ledger_first_seqno":500}`, `{"ledger_first_seqno":20}`, `{"ledger_first_seqno":1}`}
+	responses := []string{`{"ledger_first_seqno":500}`, `{"ledger_first_seqno":20}`, `{"ledger_first_seqno":1}`}
 	asked := 0
 	address, service := provisiontest.NewNode(t, func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, answers[min(asked, len(answers)-1)])
+		fmt.Fprint(w, responses[min(asked, len(responses)-1)])
 		asked++
 	})
 	w := NewWatcher("bank", &member.Operator{})
@@ -41,16 +41,16 @@ func TestReadHistory(t *testing.T) {
 			t.Errorf("%d is stored for %d", stored, want)
 		}
 	}
-	if asked != len(answers) {
+	if asked != len(responses) {
 		t.Errorf("it was asked %d times", asked)
 	}
 	w.ledgers["id0"] = ledgerStart{entry: 500, changed: time.Now().Add(-historyStall)}
-	answers[2] = `{"ledger_first_seqno":500}`
+	responses[2] = `{"ledger_first_seqno":500}`
 	if n := look(); n.LedgerFrom != 500 || n.Fetching {
-		t.Errorf("%+v", n)
+		t.Errorf("got %+v, want a ledger from 500 that is not being fetched", n)
 	}
 	delete(w.ledgers, "id0")
-	answers[2] = `{"state":"PartOfNetwork"}`
+	responses[2] = `{"state":"PartOfNetwork"}`
 	if n := look(); n.LedgerFrom != 0 || n.Fetching {
 		t.Errorf("an earlier release: %+v", n)
 	}
@@ -58,6 +58,6 @@ func TestReadHistory(t *testing.T) {
 	again.Recall([]model.NodeStatus{{NodeID: "id0", LedgerFrom: 7}, {NodeID: "id1"}})
 	n := plan.NodeView{Node: driver.Node{NodeID: "id0"}}
 	if again.describeLedger(&n); n.LedgerFrom != 7 || len(again.ledgers) != 1 {
-		t.Errorf("%+v", n)
+		t.Errorf("got %+v, want the stored start 7", n)
 	}
 }

@@ -33,7 +33,7 @@ func MarkPaused(nodes []model.NodeStatus) {
 }
 
 // MarkLost returns the stored status of nodes, and marks those that have ended since or do not
-// answer.
+// respond.
 func MarkLost(o *plan.Observed, nodes []model.NodeStatus) []model.NodeStatus {
 	nodes = slices.Clone(nodes)
 	for i := range nodes {
@@ -43,8 +43,8 @@ func MarkLost(o *plan.Observed, nodes []model.NodeStatus) []model.NodeStatus {
 			case n.Ordinal != s.Ordinal:
 			case !n.Alive:
 				s.Health, s.Reason, s.PID = model.HealthReplacement, "ended: "+n.End(), 0
-			case n.Mute >= plan.SilentAfter:
-				s.Health, s.Reason = model.HealthReplacement, "does not answer"
+			case n.Unresponsive >= plan.SilentAfter:
+				s.Health, s.Reason = model.HealthReplacement, "does not respond"
 			}
 		}
 	}
@@ -76,7 +76,7 @@ func (w *Watcher) nodeStatus(o *plan.Observed, n plan.NodeView) model.NodeStatus
 	case !n.Alive:
 		s.Health, s.Reason, s.PID = model.HealthReplacement, "ended: "+n.End(), 0
 	case n.Silent:
-		s.Health, s.Reason = model.HealthReplacement, "does not answer"
+		s.Health, s.Reason = model.HealthReplacement, "does not respond"
 	case n.Replace:
 		s.Health, s.Reason = model.HealthReplacement, "replacement requested"
 	case n.DiskFull:
@@ -84,7 +84,7 @@ func (w *Watcher) nodeStatus(o *plan.Observed, n plan.NodeView) model.NodeStatus
 	case n.Waiting != "":
 		s.Health, s.Reason = model.HealthUnknown, "waiting to start: "+n.Waiting
 	case o.Service.Known && s.Role == model.RoleReader && !n.Serves:
-		s.Health, s.Reason = model.HealthUnknown, "it does not answer, or hears from no primary"
+		s.Health, s.Reason = model.HealthUnknown, "it does not respond, or hears from no primary"
 	case !o.Service.Known || n.Status == "":
 		s.Health, s.Reason = model.HealthUnknown, "starting"
 	}

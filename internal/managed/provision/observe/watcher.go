@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// lookTimeout bounds one request to a node.
-	lookTimeout = 2 * time.Second
-	// muteTimeout is the timeout for a node that did not answer the last request.
-	muteTimeout = 200 * time.Millisecond
+	// requestTimeout bounds one request to a node.
+	requestTimeout = 2 * time.Second
+	// retryTimeout is the timeout for a node that did not respond to the last request.
+	retryTimeout = 200 * time.Millisecond
 	// IdleInterval is the time between two observations of a network in its desired state.
 	IdleInterval = 2 * time.Second
 	// machinesEvery is the time between two requests for the list of machines.
@@ -32,21 +32,21 @@ const (
 
 // Watcher reads the state of one network. Only one goroutine uses it.
 type Watcher struct {
-	network   string
-	op        *member.Operator
-	clients   map[string]*client.Client // by address
-	trusted   string                    // the certificate that they trust
-	notAfter  map[string]time.Time      // of nodes' certificates, by node ID
-	refused   map[string]bool           // nodes that the join policy does not allow, by node ID
-	drains    map[int]bool              // see plan.NodeView.Drains, by ordinal; it outlasts a missed answer
-	evidence  map[string]json.RawMessage
-	certsSeen time.Time
-	mute      map[int]int            // number of consecutive unanswered requests, by ordinal
-	muteSince map[int]time.Time      // time of the first of these requests
-	lastError map[int]string         // of the last of these requests
-	led       time.Time              // when a primary was last seen; at first, the start of the watcher
-	looked    time.Time              // when the last observation ended
-	ledgers   map[string]ledgerStart // by node ID
+	network     string
+	op          *member.Operator
+	clients     map[string]*client.Client // by address
+	trusted     string                    // the certificate that they trust
+	notAfter    map[string]time.Time      // of nodes' certificates, by node ID
+	refused     map[string]bool           // nodes that the join policy does not allow, by node ID
+	drains      map[int]bool              // see plan.NodeView.Drains, by ordinal; it outlasts a missed response
+	evidence    map[string]json.RawMessage
+	certsSeen   time.Time
+	missed      map[int]int            // number of consecutive requests without a response, by ordinal
+	missedSince map[int]time.Time      // time of the first of these requests
+	lastError   map[int]string         // of the last of these requests
+	led         time.Time              // when a primary was last seen; at first, the start of the watcher
+	observed    time.Time              // when the last observation ended
+	ledgers     map[string]ledgerStart // by node ID
 	// ledgerFrom is the entry from which on the running nodes together have the ledger; 0 if unknown.
 	ledgerFrom     uint64
 	kept           map[string]bool // foreign nodes that only members can remove
@@ -61,8 +61,8 @@ func NewWatcher(network string, op *member.Operator) *Watcher {
 	return &Watcher{
 		network: network, op: op, led: time.Now(),
 		clients: map[string]*client.Client{}, notAfter: map[string]time.Time{}, refused: map[string]bool{}, ledgers: map[string]ledgerStart{},
-		evidence: map[string]json.RawMessage{}, mute: map[int]int{}, drains: map[int]bool{}, kept: map[string]bool{},
-		muteSince: map[int]time.Time{}, lastError: map[int]string{},
+		evidence: map[string]json.RawMessage{}, missed: map[int]int{}, drains: map[int]bool{}, kept: map[string]bool{},
+		missedSince: map[int]time.Time{}, lastError: map[int]string{},
 	}
 }
 
@@ -83,7 +83,7 @@ func (w *Watcher) client(address, certificate string) (*client.Client, error) {
 	if c := w.clients[address]; c != nil {
 		return c, nil
 	}
-	c, err := w.op.Dial(address, certificate, client.WithTimeout(lookTimeout), client.WithRetries(0))
+	c, err := w.op.Dial(address, certificate, client.WithTimeout(requestTimeout), client.WithRetries(0))
 	if err != nil {
 		return nil, err
 	}
@@ -103,12 +103,12 @@ func (w *Watcher) closeUnused(nodes []driver.Node) {
 	ended := func(ordinal int) bool {
 		return !slices.ContainsFunc(nodes, func(n driver.Node) bool { return n.Alive && n.Ordinal == ordinal })
 	}
-	maps.DeleteFunc(w.mute, func(ordinal, _ int) bool { return ended(ordinal) })
+	maps.DeleteFunc(w.missed, func(ordinal, _ int) bool { return ended(ordinal) })
 	maps.DeleteFunc(w.lastError, func(ordinal int, _ string) bool { return ended(ordinal) })
 	maps.DeleteFunc(w.drains, func(ordinal int, _ bool) bool { return ended(ordinal) })
 }
 
-// consensus has the needed parts of the answer to GET /node/consensus.
+// consensus has the needed parts of the response to GET /node/consensus.
 type consensus struct {
 	Details struct {
 		Acks map[string]struct {
@@ -152,13 +152,13 @@ func (w *Watcher) Observe(ctx context.Context, nodes []driver.Node, known string
 		return nil
 	}
 	w.discountPause()
-	defer func() { w.looked = time.Now() }()
-	answers := w.askAll(ctx, nodes, certificate)
+	defer func() { w.observed = time.Now() }()
+	responses := w.askAll(ctx, nodes, certificate)
 	for i, n := range nodes {
-		o.Nodes[i].Mute, o.Nodes[i].DiskFull = w.muteFor(n, o.Now), answers[n.Ordinal].Details.DiskFull
-		o.Nodes[i].Drains, o.Nodes[i].LastError, o.Nodes[i].Missed = w.drains[n.Ordinal], w.lastError[n.Ordinal], w.mute[n.Ordinal]
+		o.Nodes[i].Unresponsive, o.Nodes[i].DiskFull = w.unresponsiveFor(n, o.Now), responses[n.Ordinal].Details.DiskFull
+		o.Nodes[i].Drains, o.Nodes[i].LastError, o.Nodes[i].Missed = w.drains[n.Ordinal], w.lastError[n.Ordinal], w.missed[n.Ordinal]
 	}
-	ask, primary := w.choosePrimary(nodes, answers)
+	ask, primary := w.choosePrimary(nodes, responses)
 	if primary {
 		w.led = time.Now()
 	}
@@ -170,7 +170,7 @@ func (w *Watcher) Observe(ctx context.Context, nodes []driver.Node, known string
 	if err := w.readNetwork(ctx, c, o); err != nil {
 		return nil
 	}
-	mine := answers[ask.Ordinal]
+	mine := responses[ask.Ordinal]
 	for _, config := range mine.Details.Configs {
 		o.Service.Voters = slices.Sorted(maps.Keys(config.Nodes))
 	}
@@ -178,33 +178,33 @@ func (w *Watcher) Observe(ctx context.Context, nodes []driver.Node, known string
 		o.Service.Primary = ask.NodeID
 	}
 	applyAcks(o, mine, primary)
-	applyReaders(o, mine, primary, answers)
+	applyReaders(o, mine, primary, responses)
 	w.readTip(ctx, c, o)
 	return c
 }
 
-// discountPause excludes a long pause between two observations from the times without an answer or
+// discountPause excludes a long pause between two observations from the times without a response or
 // a primary.
 func (w *Watcher) discountPause() {
-	away := time.Since(w.looked)
-	if w.looked.IsZero() || away <= 2*IdleInterval {
+	away := time.Since(w.observed)
+	if w.observed.IsZero() || away <= 2*IdleInterval {
 		return
 	}
 	w.led = w.led.Add(away)
-	for ordinal, since := range w.muteSince {
-		w.muteSince[ordinal] = since.Add(away)
+	for ordinal, since := range w.missedSince {
+		w.missedSince[ordinal] = since.Add(away)
 	}
 }
 
-// applyAcks records what the answering node, if possible the primary, knows about the others. A
-// node is silent if it has answered neither this server nor the primary for plan.SilentAfter. A new
+// applyAcks records what the responding node, if possible the primary, knows about the others. A
+// node is silent if it has responded to neither this server nor the primary for plan.SilentAfter. A new
 // primary may not have heard from a node yet; that does not count as silence.
 func applyAcks(o *plan.Observed, from consensus, primary bool) {
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
 		ack, heard := from.Details.Acks[n.NodeID]
 		n.View, n.Seqno = from.Details.View, ack.Seqno
-		n.Silent = n.Mute >= plan.SilentAfter
+		n.Silent = n.Unresponsive >= plan.SilentAfter
 		if primary && (n.Address == "" || !heard || ack.LastReceived <= plan.SilentAfter.Milliseconds()) {
 			n.Silent = false
 		}
@@ -215,7 +215,7 @@ func applyAcks(o *plan.Observed, from consensus, primary bool) {
 func (w *Watcher) askAll(ctx context.Context, nodes []driver.Node, certificate string) map[int]consensus {
 	var mu sync.Mutex
 	var asking sync.WaitGroup
-	answers := map[int]consensus{}
+	responses := map[int]consensus{}
 	for _, n := range nodes {
 		if !n.Alive || n.Address == "" {
 			continue
@@ -225,36 +225,36 @@ func (w *Watcher) askAll(ctx context.Context, nodes []driver.Node, certificate s
 			continue
 		}
 		mu.Lock()
-		patience := lookTimeout
-		if w.mute[n.Ordinal] > 0 {
-			patience = muteTimeout // it must not delay the others
+		timeout := requestTimeout
+		if w.missed[n.Ordinal] > 0 {
+			timeout = retryTimeout // it must not delay the others
 		}
 		mu.Unlock()
 		// Goroutines: one request to each node, with a timeout. The caller waits.
 		asking.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, patience)
+			ctx, cancel := context.WithTimeout(ctx, timeout)
 			defer cancel()
 			var out consensus
 			_, err := c.Get(ctx, "/node/consensus", &out)
 			mu.Lock()
 			defer mu.Unlock()
 			if err == nil {
-				answers[n.Ordinal], w.mute[n.Ordinal], w.drains[n.Ordinal] = out, 0, out.Details.Drains
+				responses[n.Ordinal], w.missed[n.Ordinal], w.drains[n.Ordinal] = out, 0, out.Details.Drains
 				delete(w.lastError, n.Ordinal)
 				return
 			}
 			w.lastError[n.Ordinal] = driver.ShortLine(err.Error())
-			if w.mute[n.Ordinal]++; w.mute[n.Ordinal] == 1 {
-				w.muteSince[n.Ordinal] = time.Now()
+			if w.missed[n.Ordinal]++; w.missed[n.Ordinal] == 1 {
+				w.missedSince[n.Ordinal] = time.Now()
 			}
 		})
 	}
 	asking.Wait()
-	return answers
+	return responses
 }
 
-// muteFor returns for how long a running node has not answered.
-func (w *Watcher) muteFor(n driver.Node, now time.Time) time.Duration {
+// unresponsiveFor returns for how long a running node has not responded.
+func (w *Watcher) unresponsiveFor(n driver.Node, now time.Time) time.Duration {
 	switch {
 	case !n.Alive, n.Waiting != "":
 		return 0
@@ -262,15 +262,15 @@ func (w *Watcher) muteFor(n driver.Node, now time.Time) time.Duration {
 		return max(now.Sub(n.StartedAt)-plan.RecoverGrace, 0)
 	case n.Address == "":
 		return now.Sub(n.StartedAt)
-	case w.mute[n.Ordinal] > 0:
-		return time.Since(w.muteSince[n.Ordinal])
+	case w.missed[n.Ordinal] > 0:
+		return time.Since(w.missedSince[n.Ordinal])
 	}
 	return 0
 }
 
-// AnyMute reports whether a running node did not answer the last request.
-func (w *Watcher) AnyMute() bool {
-	for _, times := range w.mute {
+// AnyUnresponsive reports whether a running node did not respond to the last request.
+func (w *Watcher) AnyUnresponsive() bool {
+	for _, times := range w.missed {
 		if times > 0 {
 			return true
 		}
@@ -280,10 +280,10 @@ func (w *Watcher) AnyMute() bool {
 
 // choosePrimary returns the primary with the highest view, or else any node that takes part in
 // consensus, if possible a voter.
-func (w *Watcher) choosePrimary(nodes []driver.Node, answers map[int]consensus) (ask *driver.Node, primary bool) {
+func (w *Watcher) choosePrimary(nodes []driver.Node, responses map[int]consensus) (ask *driver.Node, primary bool) {
 	view := uint64(0)
 	for i, n := range nodes {
-		a, ok := answers[n.Ordinal]
+		a, ok := responses[n.Ordinal]
 		if !ok || a.Details.Leadership == "None" {
 			continue
 		}
@@ -320,12 +320,12 @@ func (w *Watcher) readTip(ctx context.Context, c *client.Client, o *plan.Observe
 
 // ReadCertificates reads the expiry of the nodes' certificates, at most once in certificatesEvery
 // unless one is unknown. It also reads the evidence of new nodes. It leaves out nodes that did not
-// answer: waiting for them would count as a pause between two observations, and they would never
+// respond: waiting for them would count as a pause between two observations, and they would never
 // become silent.
 func (w *Watcher) ReadCertificates(ctx context.Context, o *plan.Observed) {
 	now := o.Now
 	missing := slices.ContainsFunc(o.Nodes, func(n plan.NodeView) bool {
-		return n.Alive && n.Status == tables.NodeTrusted && w.mute[n.Ordinal] == 0 && (n.Serves || slices.Contains(o.Service.Voters, n.NodeID)) && n.CertificateNotAfter.IsZero()
+		return n.Alive && n.Status == tables.NodeTrusted && w.missed[n.Ordinal] == 0 && (n.Serves || slices.Contains(o.Service.Voters, n.NodeID)) && n.CertificateNotAfter.IsZero()
 	})
 	if since := now.Sub(w.certsSeen); !missing && since >= 0 && since < certificatesEvery {
 		return
@@ -334,7 +334,7 @@ func (w *Watcher) ReadCertificates(ctx context.Context, o *plan.Observed) {
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
 		c := w.clients[n.Address]
-		if c == nil || !n.Alive || n.Status != tables.NodeTrusted || n.Silent || w.mute[n.Ordinal] > 0 {
+		if c == nil || !n.Alive || n.Status != tables.NodeTrusted || n.Silent || w.missed[n.Ordinal] > 0 {
 			continue
 		}
 		var out struct {
@@ -359,16 +359,16 @@ func (w *Watcher) ReadCertificates(ctx context.Context, o *plan.Observed) {
 	}
 }
 
-// applyReaders records which readers serve. from is the answer of the node that describes the
-// network. A reader also counts as silent if it answers this server, but has lost the primary.
-func applyReaders(o *plan.Observed, from consensus, primary bool, answers map[int]consensus) {
+// applyReaders records which read replicas serve. from is the response of the node that describes the
+// network. A read replica also counts as silent if it responds to this server, but has lost the primary.
+func applyReaders(o *plan.Observed, from consensus, primary bool, responses map[int]consensus) {
 	if from.Details.Readers != nil {
 		o.Service.Readers = slices.AppendSeq([]string{}, maps.Keys(from.Details.Readers))
 	}
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
-		own, answered := answers[n.Ordinal]
-		if !n.Reader || !answered || !slices.Contains(o.Service.Readers, n.NodeID) {
+		own, responded := responses[n.Ordinal]
+		if !n.Reader || !responded || !slices.Contains(o.Service.Readers, n.NodeID) {
 			continue
 		}
 		n.Serves = own.Details.Primary != ""

@@ -18,10 +18,9 @@ import (
 	"synod/internal/managed/provision/provisiontest"
 )
 
-// A node may have joined between the looks at the driver and at the network: it is not
-// lost then, but not taken for ours either by what it says of itself. One of the network
-// before a restore is, whatever has its ordinal now.
-func TestWhoIsLost(t *testing.T) {
+// A node may join between the requests to the driver and to the network: it is neither lost nor ours yet.
+// A node from before a restore is lost, even if another node has its ordinal now.
+func TestOnlyTheDriversIDsProveThatANodeIsOurs(t *testing.T) {
 	t.Parallel()
 	var rows []nodeRow
 	if err := json.Unmarshal([]byte(`[
@@ -53,16 +52,16 @@ func TestWhoIsLost(t *testing.T) {
 }
 
 // A node that has joined just now was never heard of by the primary, and may be too busy to
-// answer at once: it is not to be replaced.
-func TestWhoIsSilent(t *testing.T) {
+// respond at once: it is not to be replaced.
+func TestNodeIsSilentOnlyIfThePrimaryMissesItToo(t *testing.T) {
 	t.Parallel()
 	var c consensus
 	if err := json.Unmarshal([]byte(`{"details":{"acks":{
 		"new":{"last_received_ms":9223372036854},"hangs":{"last_received_ms":11000},"heard":{"last_received_ms":20}}}}`), &c); err != nil {
 		t.Fatal(err)
 	}
-	node := func(id string, mute time.Duration) plan.NodeView {
-		return plan.NodeView{Node: driver.Node{NodeID: id, Alive: true, Address: "a:1"}, Mute: mute}
+	node := func(id string, unresponsive time.Duration) plan.NodeView {
+		return plan.NodeView{Node: driver.Node{NodeID: id, Alive: true, Address: "a:1"}, Unresponsive: unresponsive}
 	}
 	nodes := []plan.NodeView{node("new", time.Second), node("hangs", 11*time.Second), node("heard", 11*time.Second), node("unknown", 11*time.Second)}
 	for primary, want := range map[bool][]bool{true: {false, true, false, false}, false: {false, true, true, true}} {
@@ -76,25 +75,23 @@ func TestWhoIsSilent(t *testing.T) {
 	}
 }
 
-// While a backup is made nobody looks at the network: who did not answer the question before
-// it has not been silent since.
-func TestTimeWithoutALook(t *testing.T) {
+func TestPauseBetweenObservationsIsNoSilence(t *testing.T) {
 	t.Parallel()
 	nodes := []driver.Node{{Ordinal: 0, Alive: true, Address: "127.0.0.1:1"}, {Ordinal: 1, Alive: true, Address: "127.0.0.1:1"}}
 	w := NewWatcher("bank", &member.Operator{})
-	w.looked = time.Now().Add(-time.Hour)
-	w.led = w.looked
-	w.mute, w.muteSince = map[int]int{0: 1, 1: 9}, map[int]time.Time{0: w.looked, 1: w.looked.Add(-plan.SilentAfter)}
+	w.observed = time.Now().Add(-time.Hour)
+	w.led = w.observed
+	w.missed, w.missedSince = map[int]int{0: 1, 1: 9}, map[int]time.Time{0: w.observed, 1: w.observed.Add(-plan.SilentAfter)}
 	o := &plan.Observed{Now: time.Now()}
 	w.Observe(t.Context(), nodes, "no certificate: nobody is asked", o)
-	if o.Leaderless >= plan.SilentAfter || o.Nodes[0].Mute >= plan.SilentAfter || o.Nodes[1].Mute < plan.SilentAfter {
-		t.Errorf("no primary for %v, no answer for %v and %v", o.Leaderless, o.Nodes[0].Mute, o.Nodes[1].Mute)
+	if o.Leaderless >= plan.SilentAfter || o.Nodes[0].Unresponsive >= plan.SilentAfter || o.Nodes[1].Unresponsive < plan.SilentAfter {
+		t.Errorf("no primary for %v, no response for %v and %v", o.Leaderless, o.Nodes[0].Unresponsive, o.Nodes[1].Unresponsive)
 	}
 }
 
-// A node that does not answer is not asked for its certificate: each answer would take seconds to
+// A node that does not respond is not asked for its certificate: each response would take seconds to
 // fail, and the node would never count as silent.
-func TestNoQuestionsToMuteNodes(t *testing.T) {
+func TestUnresponsiveNodeIsNotAskedForItsCertificate(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Int64
 	node := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked.Add(1) }))
@@ -106,7 +103,7 @@ func TestNoQuestionsToMuteNodes(t *testing.T) {
 	}
 	w := NewWatcher("bank", &member.Operator{})
 	defer w.Close()
-	w.clients["a:1"], w.mute = c, map[int]int{0: 1}
+	w.clients["a:1"], w.missed = c, map[int]int{0: 1}
 	o := &plan.Observed{Now: time.Now(), Service: plan.Service{Voters: []string{"1"}}, Nodes: []plan.NodeView{{Node: driver.Node{NodeID: "1", Alive: true, Address: "a:1"}, Status: "Trusted"}}}
 	w.ReadCertificates(t.Context(), o)
 	if asked.Load() > 0 {
@@ -114,26 +111,25 @@ func TestNoQuestionsToMuteNodes(t *testing.T) {
 	}
 }
 
-// TestLostReader shows a lost reader as such: the majority is not at risk.
-func TestLostReader(t *testing.T) {
+func TestLostReadReplicaDoesNotRiskTheQuorum(t *testing.T) {
 	t.Parallel()
 	d, o := model.Desired{NodeCount: 3, Readers: 2}, provisiontest.Scene("0 Pvt", "1 vt", "2 vt", "3 tE", "4 ted")
 	all := plan.Conditions(nil, d, o, nil, "")
-	if c := all[1]; c.Status != "True" || c.Reason != "ReadersMissing" || c.Message != "1 of 2 readers serve clients" {
-		t.Errorf("%+v", c)
+	if c := all[1]; c.Status != "True" || c.Reason != "ReadersMissing" || c.Message != "1 of 2 read replicas serve clients" {
+		t.Errorf("got %+v, want ReadersMissing with 1 of 2", c)
 	}
 	if all[0].Status != "True" || all[2].Status != "False" {
-		t.Errorf("%+v", all[:3])
+		t.Errorf("got %+v, want Available, and the quorum not at risk", all[:3])
 	}
 	if s := NewWatcher("net1", &member.Operator{}).StatusOf(&o)[3]; s.Role != model.RoleReader || !s.Reader || s.Health != model.HealthOk {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want a healthy read replica", s)
 	}
 }
 
-// TestReaderCutOff has three readers that answer: one follows, one has just lost the primary, and one long ago.
-func TestReaderCutOff(t *testing.T) {
+// TestReadReplicaWithoutPrimaryGetsNoClients has three read replicas that respond: one follows, one has just lost the primary, and one long ago.
+func TestReadReplicaWithoutPrimaryGetsNoClients(t *testing.T) {
 	t.Parallel()
-	answer := func(details string) (c consensus) {
+	response := func(details string) (c consensus) {
 		if err := json.Unmarshal([]byte(`{"details":`+details+`}`), &c); err != nil {
 			t.Fatal(err)
 		}
@@ -143,9 +139,9 @@ func TestReaderCutOff(t *testing.T) {
 	for i := range o.Nodes {
 		o.Nodes[i].Address = o.Nodes[i].NodeID
 	}
-	lost := answer(`{"primary_id":null}`)
-	applyReaders(&o, answer(`{"readers":{"id1":{},"id2":{},"id3":{}},"acks":{"id2":{"last_received_ms":3000},"id3":{"last_received_ms":60000}}}`),
-		true, map[int]consensus{1: answer(`{"primary_id":"id0"}`), 2: lost, 3: lost})
+	lost := response(`{"primary_id":null}`)
+	applyReaders(&o, response(`{"readers":{"id1":{},"id2":{},"id3":{}},"acks":{"id2":{"last_received_ms":3000},"id3":{"last_received_ms":60000}}}`),
+		true, map[int]consensus{1: response(`{"primary_id":"id0"}`), 2: lost, 3: lost})
 	if got := o.ReaderAddresses(); !slices.Equal(got, []string{"id1"}) || o.Nodes[2].Silent || !o.Nodes[3].Silent {
 		t.Errorf("clients go to %v: %+v", got, o.Nodes)
 	}

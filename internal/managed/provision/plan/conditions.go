@@ -112,7 +112,7 @@ func availability(d model.Desired, o Observed, living int) string {
 	switch {
 	case d.RunningState == model.RunningPaused:
 		return model.ReasonPaused
-	case !s.Known && o.allMute():
+	case !s.Known && o.allUnresponsive():
 		return model.ReasonQuorumLost
 	case !s.Known:
 		return "NoAnswer"

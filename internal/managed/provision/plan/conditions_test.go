@@ -11,12 +11,11 @@ import (
 	"synod/internal/managed/provision/provisiontest"
 )
 
-// TestLogsExported: the condition is there only where lines are sent somewhere.
-func TestLogsExported(t *testing.T) {
+func TestLogsExportedAppearsOnlyWithAnExporter(t *testing.T) {
 	for _, tt := range []struct {
 		exports     bool
 		why, status string
-	}{{false, "", ""}, {true, "", "True"}, {true, "the receiver answered 401 Unauthorized", "False"}} {
+	}{{false, "", ""}, {true, "", "True"}, {true, "the receiver responded 401 Unauthorized", "False"}} {
 		o := provisiontest.Scene("0 vtP")
 		o.ExportsLogs, o.LogsError = tt.exports, tt.why
 		all := plan.Conditions(nil, model.Desired{NodeCount: 1}, o, nil, "")
@@ -28,24 +27,24 @@ func TestLogsExported(t *testing.T) {
 			continue
 		}
 		if c := all[i]; c.Status != tt.status || !strings.HasSuffix(c.Message, tt.why) || c.Since.IsZero() {
-			t.Errorf("%+v: %+v", tt, c)
+			t.Errorf("%+v: got %+v, want the case's status and cause, and a time", tt, c)
 		}
 	}
 }
 
-// TestNodesAllowed: a node that members no longer allow needs somebody, also if it runs well.
-func TestNodesAllowed(t *testing.T) {
+// TestNodeThatThePolicyRefusesIsReported: a node that members no longer allow needs somebody, also if it runs well.
+func TestNodeThatThePolicyRefusesIsReported(t *testing.T) {
 	o := provisiontest.Scene("0 vtP", "1 vt", "2 vt")
 	find := func() model.Condition {
 		all := plan.Conditions(nil, model.Desired{NodeCount: 3}, o, nil, "")
 		return all[slices.IndexFunc(all, func(c model.Condition) bool { return c.Type == model.ConditionNodesAllowed })]
 	}
 	if c := find(); c.Status != "True" {
-		t.Errorf("%+v", c)
+		t.Errorf("got %+v, want True", c)
 	}
 	o.Nodes[1].Refused, o.Nodes[2].Refused = true, true
 	if c := find(); c.Status != "False" || !strings.Contains(c.Message, "of node 1, node 2:") {
-		t.Errorf("%+v", c)
+		t.Errorf("got %+v, want False for nodes 1 and 2", c)
 	}
 	o.Nodes[1].Alive, o.Nodes[2].Status = false, "Retired"
 	if c := find(); c.Status != "True" {
@@ -53,8 +52,8 @@ func TestNodesAllowed(t *testing.T) {
 	}
 }
 
-// TestDiskFull: a network with one full disk is degraded. With two of three, it rejects writes.
-func TestDiskFull(t *testing.T) {
+// TestFullDisksDegradeAndThenStopWrites: a network with one full disk is degraded. With two of three, it rejects writes.
+func TestFullDisksDegradeAndThenStopWrites(t *testing.T) {
 	o := provisiontest.Scene("0 vtP", "1 vt", "2 vt")
 	o.EndpointServes = true
 	for _, tt := range []struct{ available, degraded string }{
@@ -71,8 +70,8 @@ func TestDiskFull(t *testing.T) {
 	}
 }
 
-// TestDiskFullAndNodeLost: with one node of three lost, a single full disk stops all writes.
-func TestDiskFullAndNodeLost(t *testing.T) {
+// TestOneFullDiskStopsWritesAfterANodeIsLost: with one node of three lost, a single full disk stops all writes.
+func TestOneFullDiskStopsWritesAfterANodeIsLost(t *testing.T) {
 	for _, tt := range []struct {
 		nodes     []string
 		full      int

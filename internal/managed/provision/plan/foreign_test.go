@@ -10,10 +10,10 @@ import (
 	"synod/internal/managed/provision/provisiontest"
 )
 
-func TestPlanForeignNodes(t *testing.T) {
+func TestForeignNodeIsRemovedFirst(t *testing.T) {
 	t.Parallel()
-	stranger := plan.ForeignNode{ID: "x", Status: "Trusted", Address: "10.0.0.1:443"}
-	kept := stranger
+	foreign := plan.ForeignNode{ID: "x", Status: "Trusted", Address: "10.0.0.1:443"}
+	kept := foreign
 	kept.Kept = true
 	for name, tc := range map[string]struct {
 		nodes  []string
@@ -28,7 +28,7 @@ func TestPlanForeignNodes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := provisiontest.Scene(tc.nodes...)
-			o.Foreign = []plan.ForeignNode{stranger}
+			o.Foreign = []plan.ForeignNode{foreign}
 			if tc.change != nil {
 				tc.change(&o)
 			}

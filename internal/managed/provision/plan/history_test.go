@@ -11,9 +11,9 @@ import (
 	"synod/internal/managed/provision/provisiontest"
 )
 
-// TestHistoryStays removes the disk of a node only if the others have its ledger entries, whatever the
+// TestDiskStaysUntilOthersHaveItsEntries removes the disk of a node only if the others have its ledger entries, whatever the
 // nodes' release reports about them. Nothing else waits for that.
-func TestHistoryStays(t *testing.T) {
+func TestDiskStaysUntilOthersHaveItsEntries(t *testing.T) {
 	t.Parallel()
 	const forget, wait, save = "ForgetNode 0 Retired", "Wait 0 History", "ForgetNode 0 Retired, saved"
 	const healthy, spare = "StartNode Join a first Missing", "StartNode Join a first History"
@@ -34,7 +34,7 @@ func TestHistoryStays(t *testing.T) {
 		"a spare is not needed":           {nodes: []string{"0 wSu", "1 Pvt", "2 vt", "3 vt"}, onMachine: []string{"DiscardNode 0 NotNeeded"}, elsewhere: []string{"DiscardNode 0 NotNeeded"}},
 		"its source is gone":              {nodes: []string{"0 wSu", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{"DiscardNode 0 NotNeeded"}, elsewhere: []string{"DiscardNode 0 NotNeeded"}},
 		"it had no more than they":        {nodes: []string{"0 rRdh", "1 Pvth", "2 vth", "3 vth"}, onMachine: []string{forget}, elsewhere: []string{forget}},
-		"a new voter has not answered":    {nodes: []string{"0 rR", "1 Pvtuf", "2 vt", "3 vt"}, onMachine: []string{wait}, elsewhere: []string{wait}},
+		"a new voter has not responded":   {nodes: []string{"0 rR", "1 Pvtuf", "2 vt", "3 vt"}, onMachine: []string{wait}, elsewhere: []string{wait}},
 		"nobody knows what it had":        {nodes: []string{"0 rRdu", "1 Pvthf", "2 vt", "3 vt"}, onMachine: []string{save}, elsewhere: []string{wait}},
 		"all are of an earlier release":   {nodes: []string{"0 rRdu", "1 Pvtu", "2 vtu", "3 vtu"}, onMachine: []string{save}, elsewhere: []string{forget}},
 		"it is of an earlier release":     {nodes: []string{"0 rRdu", "1 Pvt", "2 vt", "3 vt"}, onMachine: []string{forget}, elsewhere: []string{forget}},
@@ -70,8 +70,8 @@ func TestHistoryStays(t *testing.T) {
 	}
 }
 
-// TestLedgerWhole reports which nodes lack a part of the ledger, and whose disk stays because of that.
-func TestLedgerWhole(t *testing.T) {
+// TestLedgerWholeNamesNodesThatLackEntries reports which nodes lack a part of the ledger, and whose disk stays because of that.
+func TestLedgerWholeNamesNodesThatLackEntries(t *testing.T) {
 	t.Parallel()
 	for want, nodes := range map[string][]string{
 		"True Whole ": {"0 Pvt", "1 vt", "2 vt"},
@@ -83,7 +83,7 @@ func TestLedgerWhole(t *testing.T) {
 		o := provisiontest.Scene(nodes...)
 		d := model.Desired{NodeCount: 3, RunningState: model.RunningActive, CertificateDays: 90}
 		if c := plan.WholeLedger(o, plan.Next(d, o)); c.Status+" "+c.Reason+" "+c.Message != want {
-			t.Errorf("%v: %+v", nodes, c)
+			t.Errorf("%v: got %+v, want %s", nodes, c, want)
 		}
 	}
 }

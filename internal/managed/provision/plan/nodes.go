@@ -14,11 +14,11 @@ import (
 
 // census groups the nodes of a network by their state.
 type census struct {
-	well    []NodeView // Trusted and voting, and nothing is wrong
+	healthy []NodeView // Trusted and voting, and nothing is wrong
 	bad     []NodeView // in the network, to be replaced
-	coming  []NodeView // started, not voting yet
+	joining []NodeView // started, not voting yet
 	pending []NodeView // of these, Pending
-	going   bool       // a node is Retired, but the others still depend on it
+	leaving bool       // a node is Retired, but the others still depend on it
 }
 
 // mayStillJoin reports whether a running node that is not in the network yet has time left to join.
@@ -36,18 +36,18 @@ func (p *planner) takeCensus() census {
 		switch {
 		case n.isWaitingSpare(), n.isWaitingToMove(), n.Reader:
 		case n.Status == tables.NodeRetired:
-			c.going = c.going || !n.Removable
+			c.leaving = c.leaving || !n.Removable
 		case n.Status == "" && n.Alive && n.mayStillJoin(p.o.Now):
-			c.coming = append(c.coming, n)
+			c.joining = append(c.joining, n)
 		case n.Status == "":
 		case lost || !n.Alive || n.Replace || votes && n.Silent:
 			c.bad = append(c.bad, n)
 		case n.Status == tables.NodePending:
-			c.pending, c.coming = append(c.pending, n), append(c.coming, n)
+			c.pending, c.joining = append(c.pending, n), append(c.joining, n)
 		case !votes:
-			c.coming = append(c.coming, n)
+			c.joining = append(c.joining, n)
 		default:
-			c.well = append(c.well, n)
+			c.healthy = append(c.healthy, n)
 		}
 	}
 	return c
@@ -70,7 +70,7 @@ func (p *planner) planMembership() bool {
 		return true
 	}
 	need := p.d.NodeCount
-	missing := need - len(c.well) - len(c.coming)
+	missing := need - len(c.healthy) - len(c.joining)
 	opening := p.o.Service.Status != tables.ServiceOpen
 	switch {
 	case opening && missing > 0:
@@ -79,15 +79,15 @@ func (p *planner) planMembership() bool {
 			p.start("Missing")
 		}
 		return true
-	case len(c.coming) > 0:
-		n := c.coming[0]
+	case len(c.joining) > 0:
+		n := c.joining[0]
 		if n.Waiting != "" {
 			p.wait("Joining", "node %d is waiting to start: %s", n.Ordinal, n.Waiting)
 			return true
 		}
 		p.wait("Joining", "node %d is joining", n.Ordinal)
 		return true
-	case c.going:
+	case c.leaving:
 		p.wait("Retiring", "a node is being retired")
 		return true
 	case missing > 0:
@@ -96,11 +96,11 @@ func (p *planner) planMembership() bool {
 	case len(c.bad) > 0:
 		p.retire(p.nodeToRetire(c.bad), reasonToReplace(c.bad))
 		return true
-	case len(c.well) > need:
-		p.retire(p.nodeToRetire(c.well), "TooMany")
+	case len(c.healthy) > need:
+		p.retire(p.nodeToRetire(c.healthy), "TooMany")
 		return true
 	}
-	return p.planUpgrade(c.well) || p.planSpare()
+	return p.planUpgrade(c.healthy) || p.planSpare()
 }
 
 func reasonToReplace(bad []NodeView) string {
@@ -154,15 +154,15 @@ func (p *planner) zone() string {
 }
 
 // nodeToRetire returns the node to retire first. Dead nodes come first, then nodes that brought earlier
-// ledger files for the others, then nodes that do not run the wanted release, then backups before the primary,
+// ledger files for the others, then nodes that do not run the wanted release, then followers before the primary,
 // then nodes on the fullest machine or in the fullest zone, then the newest.
 func (p *planner) nodeToRetire(from []NodeView) NodeView {
 	in := map[string]int{}
-	var alike []NodeView
+	var peers []NodeView
 	for _, n := range p.o.Nodes {
 		if n.Status == tables.NodeTrusted && n.Alive && n.Reader == p.readers {
 			in[n.Zone]++
-			alike = append(alike, n)
+			peers = append(peers, n)
 		}
 	}
 	flag := func(b bool) int {
@@ -178,7 +178,7 @@ func (p *planner) nodeToRetire(from []NodeView) NodeView {
 			// Nodes of an old release go first, the primary last among them.
 			cmp.Compare(flag(a.Release == p.o.Target), flag(b.Release == p.o.Target)),
 			cmp.Compare(flag(a.NodeID == p.o.Service.Primary), flag(b.NodeID == p.o.Service.Primary)),
-			slices.Compare(crowdingWithout(alike, a), crowdingWithout(alike, b)),
+			slices.Compare(imbalanceWithout(peers, a), imbalanceWithout(peers, b)),
 			cmp.Compare(in[b.Zone], in[a.Zone]),
 			cmp.Compare(b.Ordinal, a.Ordinal),
 		)
@@ -198,7 +198,7 @@ func (p *planner) retire(n NodeView, reason string) {
 	}
 	switch {
 	case lives && n.NodeID == p.o.Service.Primary && alive < total:
-		p.wait("QuorumAtRisk", "node %d is the primary, and other nodes do not answer; retiring it later", n.Ordinal)
+		p.wait("QuorumAtRisk", "node %d is the primary, and other nodes do not respond; retiring it later", n.Ordinal)
 	case lives && alive*2 <= total:
 		p.wait("QuorumAtRisk", "retiring node %d would leave no majority", n.Ordinal)
 	case lives && p.onlyHistory(n):
@@ -219,9 +219,9 @@ func (p *planner) othersRegister(n NodeView) bool {
 
 // planUpgrade plans one step of an upgrade. Members first allow the release to join. Then a
 // node of this release is added, and planMembership retires an old one.
-func (p *planner) planUpgrade(well []NodeView) bool {
+func (p *planner) planUpgrade(healthy []NodeView) bool {
 	old := 0
-	for _, n := range well {
+	for _, n := range healthy {
 		if n.Release != p.o.Target {
 			old++
 		}
@@ -234,7 +234,7 @@ func (p *planner) planUpgrade(well []NodeView) bool {
 	case p.o.Service.Allowed.HardwareOnly() && len(p.o.TargetCode[release.SNPHostData]) == 0:
 		p.add(Step{
 			Kind: StepFail, Ordinal: -1, Release: p.o.Target, Reason: model.CodeReleaseWithoutPolicy,
-			Message: fmt.Sprintf("the network's nodes prove their code on AMD SEV-SNP, but release %s was added without a policy file: add the program under a new name with synod server releases add --policy", p.o.Target),
+			Message: fmt.Sprintf("the network's nodes prove their code on AMD SEV-SNP, but release %s was added without a policy file: add the binary under a new name with synod server releases add --policy", p.o.Target),
 		})
 	case p.mayJoin():
 		p.start("Upgrade")

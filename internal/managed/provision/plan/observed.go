@@ -55,13 +55,13 @@ func (o *Observed) QuorumLost() bool {
 	return o.alive(o.Service.Voters)*2 <= len(o.Service.Voters)
 }
 
-// allMute reports whether nodes of a network run, but none has answered for SilentAfter.
-func (o *Observed) allMute() bool {
+// allUnresponsive reports whether nodes of a network run, but none has responded for SilentAfter.
+func (o *Observed) allUnresponsive() bool {
 	runs := func(n NodeView) bool { return n.Alive }
-	return !o.Fresh && slices.ContainsFunc(o.Nodes, runs) && !slices.ContainsFunc(o.Nodes, func(n NodeView) bool { return runs(n) && n.Mute < SilentAfter })
+	return !o.Fresh && slices.ContainsFunc(o.Nodes, runs) && !slices.ContainsFunc(o.Nodes, func(n NodeView) bool { return runs(n) && n.Unresponsive < SilentAfter })
 }
 
-// alive counts the voters that run and answer.
+// alive counts the voters that run and respond.
 func (o *Observed) alive(voters []string) int {
 	count := 0
 	for _, id := range voters {
@@ -74,7 +74,7 @@ func (o *Observed) alive(voters []string) int {
 	return count
 }
 
-// ReaderAddresses returns the addresses of the readers that should get clients.
+// ReaderAddresses returns the addresses of the read replicas that should get clients.
 func (o *Observed) ReaderAddresses() (addresses []string) {
 	for _, n := range o.Nodes {
 		if n.Serves && n.Status == tables.NodeTrusted && !n.DiskFull {
@@ -85,7 +85,7 @@ func (o *Observed) ReaderAddresses() (addresses []string) {
 }
 
 const (
-	// SilentAfter is how long a node may answer neither this server nor the primary before it
+	// SilentAfter is how long a node may respond to neither this server nor the primary before it
 	// counts as lost.
 	SilentAfter = 10 * time.Second
 	// RecoverGrace is how long a recovering node may read its ledger before its silence counts.
@@ -94,13 +94,13 @@ const (
 
 // Service is the state that a network reports.
 type Service struct {
-	Known       bool // a node has answered
+	Known       bool // a node has responded
 	Status      tables.ServiceStatus
 	Certificate string // PEM
 	NotAfter    time.Time
 	Primary     string   // node ID, "" while there is none
 	Voters      []string // node IDs
-	// Readers are the IDs of the readers that get the ledger; nil if the release has no readers.
+	// Readers are the IDs of the read replicas that get the ledger; nil if the release has no read replicas.
 	Readers []string
 	// Allowed is the code that may join; empty if the join policy was not read.
 	Allowed release.Code
@@ -120,15 +120,15 @@ type NodeView struct {
 	Status    tables.NodeStatus // "" if the network does not list the node
 	Removable bool              // Retired, and no longer part of the consensus
 	// Silent: the primary has not heard from the node for too long, or the node does
-	// not answer.
+	// not respond.
 	Silent bool
-	// Mute is the time for which a running node has not answered this server.
-	Mute time.Duration
+	// Unresponsive is the time for which a running node has not responded to this server.
+	Unresponsive time.Duration
 	// Missed is the number of consecutive requests that got no response.
 	Missed int
-	// LastError is the error of the last request to the node, "" if it was answered or none was sent.
+	// LastError is the error of the last request to the node, "" if it got a response or none was sent.
 	LastError string
-	// Serves: the node is a reader that answers, and hears from a primary.
+	// Serves: the node is a read replica that responds, and hears from a primary.
 	Serves bool
 	// Drains: the node ends its clients' sessions itself when it leaves.
 	Drains bool
@@ -164,11 +164,11 @@ type Observed struct {
 	Service Service
 	// Operator is the operator's status as a member; "" if it is unknown.
 	Operator tables.MemberStatus
-	// EndpointOpen: the network's endpoint is open. EndpointServes: it answers with the
+	// EndpointOpen: the network's endpoint is open. EndpointServes: it responds with the
 	// service certificate.
 	EndpointOpen, EndpointServes bool
 	EndpointError                string // why it could not be opened; users see this
-	// ReadersOpen: the endpoint that leads to the readers is open.
+	// ReadersOpen: the endpoint that leads to the read replicas is open.
 	ReadersOpen bool
 	// ExportsLogs: the nodes' log lines are exported. LogsError is the reason why the
 	// receiver does not accept them.

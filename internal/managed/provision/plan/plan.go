@@ -15,7 +15,7 @@ const (
 	FirstTries = 3
 	// joinGrace is how long a node may take to join the network after its start.
 	joinGrace = 45 * time.Second
-	// firstGrace is how long the first node may take to answer. A node that recovers gets more time.
+	// firstGrace is how long the first node may take to respond. A node that recovers gets more time.
 	firstGrace = 60 * time.Second
 )
 
@@ -52,7 +52,7 @@ type planner struct {
 	d     model.Desired
 	o     Observed
 	steps []Step
-	// readers: the voters are as wanted, and the plan is now about the readers.
+	// readers: the voters are as wanted, and the plan is now about the read replicas.
 	readers bool
 }
 
@@ -93,7 +93,7 @@ func (p *planner) planPause() {
 	}
 }
 
-// planFirstNode starts a network of which no node answers. It creates a new service, or
+// planFirstNode starts a network of which no node responds. It creates a new service, or
 // recovers the earlier one from the files of its nodes.
 func (p *planner) planFirstNode() {
 	for _, n := range p.o.Nodes {
@@ -104,12 +104,12 @@ func (p *planner) planFirstNode() {
 			p.add(nodeStep(StepDiscard, n, "NotNeeded", "the network has no nodes that it could join"))
 			return
 		}
-		if p.o.StartedBeforeRecovery(n) && n.Mute >= SilentAfter {
+		if p.o.StartedBeforeRecovery(n) && n.Unresponsive >= SilentAfter {
 			p.stopForRecovery()
 			return
 		}
 		// Only these nodes have the network's data: keep them.
-		if !p.o.Fresh && p.o.allMute() {
+		if !p.o.Fresh && p.o.allUnresponsive() {
 			p.wait(model.ReasonQuorumLost, "%s. If the nodes are lost for good, %s", p.describeVoters(), p.recoveryHint())
 			return
 		}
@@ -119,9 +119,9 @@ func (p *planner) planFirstNode() {
 		}
 		switch late := p.o.Now.Sub(n.StartedAt) >= firstGrace; {
 		case late && n.Kind == driver.KindRecover: // another node would read the same ledger from its beginning
-			p.add(nodeStep(StepWait, n, ReasonNoResponse, fmt.Sprintf("has not answered for %v, and may still be reading the ledger", firstGrace)))
+			p.add(nodeStep(StepWait, n, ReasonNoResponse, fmt.Sprintf("has not responded for %v, and may still be reading the ledger", firstGrace)))
 		case late && p.o.Fresh:
-			p.add(nodeStep(StepDiscard, n, ReasonNoResponse, fmt.Sprintf("no answer for %v", firstGrace)))
+			p.add(nodeStep(StepDiscard, n, ReasonNoResponse, fmt.Sprintf("no response for %v", firstGrace)))
 		default:
 			p.wait("FirstNode", "node %d is starting", n.Ordinal)
 		}
@@ -178,7 +178,7 @@ func (p *planner) discardFailedRecoveries() (message string, given bool) {
 // stopForRecovery stops the remaining nodes of a network without a majority, because a
 // service recovers on a single node.
 func (p *planner) stopForRecovery() {
-	responding := slices.DeleteFunc(slices.Clone(p.o.Nodes), func(n NodeView) bool { return n.Mute >= SilentAfter })
+	responding := slices.DeleteFunc(slices.Clone(p.o.Nodes), func(n NodeView) bool { return n.Unresponsive >= SilentAfter })
 	if p.failIfLedgerLost(responding, "a recovery would lose the ledger of node %d, so it runs on. Restore a backup under another name.") {
 		return
 	}
@@ -202,7 +202,7 @@ func (p *planner) discardFailedStarts() bool {
 	return false
 }
 
-// planRunning plans the next steps for a network with a node that answers.
+// planRunning plans the next steps for a network with a node that responds.
 func (p *planner) planRunning() {
 	p.planCleanUp()
 	s := p.o.Service
@@ -262,7 +262,7 @@ func (p *planner) planCleanUp() {
 			p.add(nodeStep(StepDiscard, n, "NotNeeded", "there are no earlier ledger files that it could bring"))
 		case n.Status != "" || recovering:
 		case p.o.Service.Primary == "":
-			// Keep it: the node that answers may be out of date, and this one may already vote.
+			// Keep it: the node that responds may be out of date, and this one may already vote.
 		case !n.Alive:
 			p.remove(StepDiscard, n, "Ended", n.End())
 		case !n.mayStillJoin(p.o.Now):
@@ -277,7 +277,7 @@ func (p *planner) planCleanUp() {
 }
 
 // lostForGood is QuorumLost after a recovery was requested. Nodes that the recovery started
-// count as alive while they run, even if they do not answer: they may answer again, and they
+// count as alive while they run, even if they do not respond: they may respond again, and they
 // hold the members' decisions since then.
 func (p *planner) lostForGood() bool {
 	q := *p
@@ -299,7 +299,7 @@ func (p *planner) recoveryHint() string {
 // describeVoters describes how many voting nodes are left.
 func (p *planner) describeVoters() string {
 	if !p.o.Service.Known {
-		return fmt.Sprintf("no node has answered for %v", SilentAfter)
+		return fmt.Sprintf("no node has responded for %v", SilentAfter)
 	}
 	return fmt.Sprintf("%d of %d voting nodes are left: nothing can be committed", p.o.alive(p.o.Service.Voters), len(p.o.Service.Voters))
 }
@@ -310,7 +310,7 @@ func (p *planner) planRenewal() {
 	due := func(end time.Time) bool { return !end.IsZero() && end.Sub(p.o.Now) <= life/3 }
 	is := due(p.o.Service.NotAfter)
 	for _, n := range p.o.Nodes {
-		// A reader that is cut off gets no new certificate, so it would cause one renewal after another.
+		// A read replica that is cut off gets no new certificate, so it would cause one renewal after another.
 		is = is || n.Status == tables.NodeTrusted && n.Alive && (!n.Reader || n.Serves) && due(n.CertificateNotAfter)
 	}
 	if is {

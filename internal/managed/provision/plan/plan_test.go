@@ -31,7 +31,7 @@ func words(steps []plan.Step) []string {
 	return all
 }
 
-func TestPlan(t *testing.T) {
+func TestNextStepsLeadToTheDesiredState(t *testing.T) {
 	t.Parallel()
 	three := []string{"0 Pvt", "1 vtz", "2 vt"}
 	for name, tc := range map[string]struct {
@@ -96,7 +96,7 @@ func TestPlan(t *testing.T) {
 		"two of five died":                 {nodes: []string{"0 Pvt", "1 vtz", "2 vtd", "3 vtzd", "4 vt"}, desired: count(5), want: []string{"StartNode Join b first Missing"}},
 		"one of them is back":              {nodes: []string{"0 Pvt", "1 vtz", "2 vtd", "3 vtzd", "4 vt", "5 vtz"}, desired: count(5), want: []string{"StartNode Join a first Missing"}},
 		"both are back":                    {nodes: []string{"0 Pvt", "1 vtz", "2 vtd", "3 vtzd", "4 vt", "5 vtz", "6 vt"}, desired: count(5), want: []string{"RetireNode 2 Ended"}},
-		"newcomers are not known to who answers in an election": {nodes: []string{"0 vt", "1 vtz", "2 vt", "3 o", "4 d"}, want: []string{"Wait NoPrimary"}},
+		"the node that responds in an election lacks new nodes": {nodes: []string{"0 vt", "1 vtz", "2 vt", "3 o", "4 d"}, want: []string{"Wait NoPrimary"}},
 		"an election": {nodes: []string{"0 vtd", "1 vtz", "2 vt"}, want: []string{"Wait NoPrimary"}},
 		"no majority": {nodes: []string{"0 Pvt", "1 vtzd", "2 vtd"}, want: []string{"Wait QuorumLost"}},
 		"no majority, and somebody asks for a recovery": {nodes: []string{"0 vt", "1 vtzd", "2 vtd"}, change: func(o *plan.Observed) { o.Recovering = provisiontest.Noon }, want: []string{"StopNodes Recovery"}},
@@ -128,10 +128,14 @@ func TestPlan(t *testing.T) {
 			}, want: []string{"Wait NoPrimary"},
 		},
 		"all hang": {
-			nodes: []string{"0 o", "1 zo"}, change: func(o *plan.Observed) { provisiontest.Unknown(false)(o); mute(o) }, want: []string{"Wait QuorumLost"},
+			nodes: []string{"0 o", "1 zo"}, change: func(o *plan.Observed) { provisiontest.Unknown(false)(o); unresponsive(o) }, want: []string{"Wait QuorumLost"},
 		},
 		"all hang, and somebody asks for a recovery": {
-			nodes: []string{"0 o", "1 zo"}, change: func(o *plan.Observed) { provisiontest.Unknown(false)(o); mute(o); o.Recovering = provisiontest.Noon }, want: []string{"StopNodes Recovery"},
+			nodes: []string{"0 o", "1 zo"}, change: func(o *plan.Observed) {
+				provisiontest.Unknown(false)(o)
+				unresponsive(o)
+				o.Recovering = provisiontest.Noon
+			}, want: []string{"StopNodes Recovery"},
 		},
 		"all are slow, and somebody asks for a recovery": {
 			nodes: []string{"0 o", "1 zo"}, change: func(o *plan.Observed) { provisiontest.Unknown(false)(o); o.Recovering = provisiontest.Noon }, want: []string{"Wait FirstNode"},
@@ -139,7 +143,7 @@ func TestPlan(t *testing.T) {
 		"what recovers takes long": {
 			nodes: []string{"0 od", "3 c"}, change: func(o *plan.Observed) {
 				provisiontest.Unknown(false)(o)
-				mute(o)
+				unresponsive(o)
 				o.Recovering = provisiontest.Noon.Add(-time.Minute)
 			}, want: []string{"Wait QuorumLost"},
 		},
@@ -156,7 +160,7 @@ func TestPlan(t *testing.T) {
 			want: []string{"DiscardNode 4 Ended", "DiscardNode 5 Ended", "StartNode Recover a first FirstNode"},
 		},
 		"a restore fails":    {nodes: []string{"0 cd", "1 cd", "2 cd"}, desired: func(d *model.Desired) { d.RestoreFrom = &model.RestoreSource{Share: "x"} }, change: provisiontest.Unknown(true), want: []string{"Fail FirstNodeFailed"}},
-		"none answers":       {nodes: []string{"0 o", "1 do"}, change: provisiontest.Unknown(false), want: []string{"Wait FirstNode"}},
+		"none responds":      {nodes: []string{"0 o", "1 do"}, change: provisiontest.Unknown(false), want: []string{"Wait FirstNode"}},
 		"a newcomer hangs":   {nodes: append(slices.Clone(three), "3 o"), want: []string{"DiscardNode 3 NotJoined"}},
 		"a newcomer died":    {nodes: append(slices.Clone(three), "3 d"), want: []string{"DiscardNode 3 Ended"}},
 		"a Pending one died": {nodes: append(slices.Clone(three), "3 pd"), want: []string{"RetireNode 3 Ended"}},
@@ -262,10 +266,10 @@ func TestPlan(t *testing.T) {
 	}
 }
 
-// mute has no node answer for long.
-func mute(o *plan.Observed) {
+// unresponsive lets no node respond for SilentAfter.
+func unresponsive(o *plan.Observed) {
 	for i := range o.Nodes {
-		o.Nodes[i].Mute = plan.SilentAfter
+		o.Nodes[i].Unresponsive = plan.SilentAfter
 	}
 }
 

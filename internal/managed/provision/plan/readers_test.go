@@ -17,7 +17,7 @@ func withReaders(readers int, nodes ...string) (model.Desired, plan.Observed) {
 	return model.Desired{NodeCount: 3, Readers: readers, Zones: []string{"a", "b"}, RunningState: model.RunningActive, CertificateDays: 90}, o
 }
 
-func TestPlanReaders(t *testing.T) {
+func TestReadReplicasChangeAfterTheVoters(t *testing.T) {
 	t.Parallel()
 	const three, threeNext = "0 Pvt,1 vtz,2 vt", "0 Pvtn,1 vtzn,2 vtn"
 	next := func(o *plan.Observed) { o.Target = "next" }
@@ -25,7 +25,7 @@ func TestPlanReaders(t *testing.T) {
 		readers int
 		nodes   string
 		change  func(*plan.Observed)
-		want    string // steps for readers end with *
+		want    string // steps for read replicas end with *
 	}{
 		"as wanted":                         {2, three + ",3 tE,4 tEz", nil, ""},
 		"all start at once, in all zones":   {2, three, nil, "StartNode Join a first Missing*,StartNode Join b first Missing*"},
@@ -45,20 +45,20 @@ func TestPlanReaders(t *testing.T) {
 		"a certificate is due":              {1, three + ",3 tE", func(o *plan.Observed) { o.Nodes[3].CertificateNotAfter = provisiontest.Noon }, "RenewCertificates TwoThirds"},
 		"but it cannot get a new one":       {1, three + ",3 te", func(o *plan.Observed) { o.Nodes[3].CertificateNotAfter = provisiontest.Noon }, "Wait Joining"},
 
-		"a reader replaces no voter":           {1, "0 Pvt,1 vt,3 tEz", nil, "StartNode Join b first Missing"},
-		"a joining reader delays no voter":     {1, "0 Pvt,1 vtz,2 vtd,3 ew", nil, "StartNode Join a first Missing"},
-		"nor does a dead one":                  {1, "0 Pvt,1 vtz,2 vtd,3 ted,4 vt", nil, "RetireNode 2 Ended"},
-		"readers make no majority":             {2, "0 vt,1 vtd,2 vtd,3 tE,4 tE", nil, "Wait QuorumLost"},
-		"dead readers cost no majority":        {4, three + ",3 ted,4 ted,5 ted,6 ted", nil, "RetireNode 3 Ended*"},
-		"readers alone do not keep a recovery": {1, "0 vtd,1 vtd,2 vtd,3 te", nil, "StopNodes Recovery"},
-		"none joins a service that recovers":   {1, three, func(o *plan.Observed) { o.Service.Status = "Recovering" }, "WaitForMembers RecoveryVote"},
+		"a read replica replaces no voter":           {1, "0 Pvt,1 vt,3 tEz", nil, "StartNode Join b first Missing"},
+		"a joining read replica delays no voter":     {1, "0 Pvt,1 vtz,2 vtd,3 ew", nil, "StartNode Join a first Missing"},
+		"nor does a dead one":                        {1, "0 Pvt,1 vtz,2 vtd,3 ted,4 vt", nil, "RetireNode 2 Ended"},
+		"read replicas make no majority":             {2, "0 vt,1 vtd,2 vtd,3 tE,4 tE", nil, "Wait QuorumLost"},
+		"dead read replicas cost no majority":        {4, three + ",3 ted,4 ted,5 ted,6 ted", nil, "RetireNode 3 Ended*"},
+		"read replicas alone do not keep a recovery": {1, "0 vtd,1 vtd,2 vtd,3 te", nil, "StopNodes Recovery"},
+		"none joins a service that recovers":         {1, three, func(o *plan.Observed) { o.Service.Status = "Recovering" }, "WaitForMembers RecoveryVote"},
 
-		"voters are upgraded first":      {1, three + ",3 tE", next, "StartNode Join b next Upgrade"},
-		"then readers":                   {1, threeNext + ",3 tE", next, "StartNode Join b next Upgrade*"},
-		"the new one may catch up":       {1, threeNext + ",3 tE,4 ten", next, "Wait Joining"},
-		"and the old one leaves":         {1, threeNext + ",3 tE,4 tEn", next, "RetireNode 3 TooMany*"},
-		"a release without readers":      {1, three, func(o *plan.Observed) { o.Service.Readers = nil }, "Fail ReadersNotSupported"},
-		"which is fine if none is asked": {0, three, func(o *plan.Observed) { o.Service.Readers, o.ReadersOpen = nil, false }, ""},
+		"voters are upgraded first":       {1, three + ",3 tE", next, "StartNode Join b next Upgrade"},
+		"then read replicas":              {1, threeNext + ",3 tE", next, "StartNode Join b next Upgrade*"},
+		"the new one may catch up":        {1, threeNext + ",3 tE,4 ten", next, "Wait Joining"},
+		"and the old one leaves":          {1, threeNext + ",3 tE,4 tEn", next, "RetireNode 3 TooMany*"},
+		"a release without read replicas": {1, three, func(o *plan.Observed) { o.Service.Readers = nil }, "Fail ReadersNotSupported"},
+		"which is fine if none is asked":  {0, three, func(o *plan.Observed) { o.Service.Readers, o.ReadersOpen = nil, false }, ""},
 	} {
 		d, o := withReaders(tc.readers, strings.Split(tc.nodes, ",")...)
 		if tc.change != nil {

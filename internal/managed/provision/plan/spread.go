@@ -25,9 +25,9 @@ const (
 	moveAfter = 30 * time.Second
 	// moveAfterMax is the longest pause after moves of a voter that have failed.
 	moveAfterMax = 16 * time.Minute
-	// movePatience is how long the additional node waits for room. Then another one tries, because the
+	// moveTimeout is how long the additional node waits for room. Then another one tries, because the
 	// disk of the first may be where no better machine reaches it.
-	movePatience = time.Hour
+	moveTimeout = time.Hour
 )
 
 // isWaitingToMove reports whether a node was started for a move, and its process has not started yet. A node
@@ -48,10 +48,15 @@ func perPlace(nodes []NodeView) (machines, zones map[string]int) {
 	return machines, zones
 }
 
-// crowding rates the places of voters; less is better, and the first difference decides. It begins with
-// the voters that machines, and then zones, have above the number that the network can lose. The rest
-// grows with the differences between zones, and then between machines. Each move lowers it, so moves end.
-func crowding(voters []NodeView) []int {
+// imbalance rates the placement of voters. Ratings compare lexicographically, and less is better:
+//
+//  1. the voters that machines have beyond the number that the network can lose,
+//  2. the same for zones,
+//  3. the sum of the squares of the voters in each zone, which is least if they are spread evenly,
+//  4. the same for machines.
+//
+// Each move lowers the rating, so moves end.
+func imbalance(voters []NodeView) []int {
 	rate := func(places map[string]int) (above, squares int) {
 		for _, count := range places {
 			above, squares = above+max(count-(len(voters)-1)/2, 0), squares+count*count
@@ -64,9 +69,9 @@ func crowding(voters []NodeView) []int {
 	return []int{aboveMachines, aboveZones, unevenZones, unevenMachines}
 }
 
-// crowdingWithout is the crowding that is left when a node goes.
-func crowdingWithout(voters []NodeView, n NodeView) []int {
-	return crowding(slices.DeleteFunc(slices.Clone(voters), func(v NodeView) bool { return v.Ordinal == n.Ordinal }))
+// imbalanceWithout is the imbalance that is left when a node goes.
+func imbalanceWithout(voters []NodeView, n NodeView) []int {
+	return imbalance(slices.DeleteFunc(slices.Clone(voters), func(v NodeView) bool { return v.Ordinal == n.Ordinal }))
 }
 
 // machines returns the machines in the network's zones. It ignores zones of which no machine has any.
@@ -83,11 +88,11 @@ func (p *planner) settledVoters() []NodeView {
 	c, s := p.takeCensus(), p.o.Service
 	unsettled := func(n NodeView) bool { return n.Machine == "" || n.Release != p.o.Target || n.DiskFull }
 	if s.Status != tables.ServiceOpen || p.d.RunningState == model.RunningPaused || p.o.Restoring || len(p.o.Foreign) > 0 ||
-		len(c.well) != p.d.NodeCount || len(s.Voters) != p.d.NodeCount || len(c.bad)+len(c.coming) > 0 || c.going ||
-		slices.ContainsFunc(c.well, unsettled) || slices.ContainsFunc(p.o.Nodes, NodeView.isWaitingSpare) {
+		len(c.healthy) != p.d.NodeCount || len(s.Voters) != p.d.NodeCount || len(c.bad)+len(c.joining) > 0 || c.leaving ||
+		slices.ContainsFunc(c.healthy, unsettled) || slices.ContainsFunc(p.o.Nodes, NodeView.isWaitingSpare) {
 		return nil
 	}
-	return c.well
+	return c.healthy
 }
 
 // betterPlace returns the machines on which a new node would spread the voters better; nil if none is open.
@@ -95,7 +100,7 @@ func (p *planner) betterPlace(voters []NodeView) *driver.Placement {
 	if len(voters) == 0 {
 		return nil
 	}
-	now := crowding(voters)
+	now := imbalance(voters)
 	onMachine, inZone := perPlace(voters)
 	// Until the old node is retired, one more node votes. A place with half of them is needed for a majority.
 	becomesNeeded := func(count int) bool { return (count+1)*2 == len(voters)+1 }
@@ -103,7 +108,7 @@ func (p *planner) betterPlace(voters []NodeView) *driver.Placement {
 	rated := map[driver.Machine]bool{}
 	for _, m := range p.machines() {
 		if onMachine[m.Name] == 0 {
-			m.Name = "another machine" // those of one zone are alike
+			m.Name = "another machine" // empty machines of one zone are equivalent
 		}
 		if !m.Open || rated[m] {
 			continue
@@ -112,7 +117,7 @@ func (p *planner) betterPlace(voters []NodeView) *driver.Placement {
 		with := append(slices.Clone(voters), NodeView{Node: driver.Node{Ordinal: -1, Machine: m.Name, Zone: m.Zone}})
 		best := now
 		for _, n := range voters {
-			if after := crowdingWithout(with, n); slices.Compare(after, best) < 0 {
+			if after := imbalanceWithout(with, n); slices.Compare(after, best) < 0 {
 				best = after
 			}
 		}
@@ -141,7 +146,7 @@ func (p *planner) betterPlace(voters []NodeView) *driver.Placement {
 // planMove plans to start the additional node of a move. planMembership does the rest.
 func (p *planner) planMove() {
 	voters := p.settledVoters()
-	busy := func(n NodeView) bool { return n.Fetching || n.Mute > 0 }
+	busy := func(n NodeView) bool { return n.Fetching || n.Unresponsive > 0 }
 	if !p.o.TargetKnown || slices.ContainsFunc(p.o.Nodes, NodeView.isWaitingToMove) || slices.ContainsFunc(voters, busy) {
 		return
 	}
@@ -164,7 +169,7 @@ func (p *planner) planEndOfMove() bool {
 	switch {
 	case to == nil || !slices.Equal(to.Zones, n.Placement.Zones) || !slices.Equal(to.Avoid, n.Placement.Avoid):
 		p.add(nodeStep(StepDiscard, n, "NotNeeded", "the network or its machines have changed before it started"))
-	case p.o.Now.Sub(n.StartedAt) > movePatience:
+	case p.o.Now.Sub(n.StartedAt) > moveTimeout:
 		p.add(nodeStep(StepDiscard, n, "NoRoom", n.Waiting))
 	default:
 		return false

@@ -70,7 +70,7 @@ func TestQuorumAtRiskNamesTheMachineOrZone(t *testing.T) {
 		"five":             {voters: "a1 a1 b1 b1 c1", machines: "a1 b1 c1", want: "False AllWell Ok "},
 		"four of five":     {"a1 a1 b1 b1 c1", "a1 b1 c1", "True OneMachine Warning writes stop if machine a1 is lost: it has 2 of 5 voting nodes (node 0, node 1)", func(_ *model.Desired, o *plan.Observed) { o.Nodes[4].Silent = true }},
 		"two of three":     {"a1 b1 c1", "a1 b1 c1", "True OneMoreLoss Error ", func(_ *model.Desired, o *plan.Observed) { o.Nodes[2].Alive = false }},
-		"a reader": {"a1 b1 c1", "a1 b1 c1", "False AllWell Ok ", func(_ *model.Desired, o *plan.Observed) {
+		"a read replica": {"a1 b1 c1", "a1 b1 c1", "False AllWell Ok ", func(_ *model.Desired, o *plan.Observed) {
 			o.Nodes = append(o.Nodes, plan.NodeView{Status: "Trusted", Node: driver.Node{Ordinal: 3, NodeID: "id3", Alive: true, Reader: true, Machine: "a1", Zone: "a"}})
 		}},
 		"processes, whose zones are only labels": {"a1 a1 b1", "", "False AllWell Ok ", func(_ *model.Desired, o *plan.Observed) {
@@ -131,23 +131,23 @@ func TestAMoveGivesWay(t *testing.T) {
 		begins        bool
 		whileOneWaits string
 	}{
-		"nothing":         {func(*model.Desired, *plan.Observed) {}, true, ""},
-		"an hour passes":  {func(_ *model.Desired, o *plan.Observed) { o.Now = o.Now.Add(plan.MoveTimeout + 1) }, true, "DiscardNode 9 NoRoom"},
-		"another zone":    {func(_ *model.Desired, o *plan.Observed) { o.Machines = append(o.Machines, machineNamed("d1")) }, true, discard},
-		"a reader lacks":  {func(d *model.Desired, o *plan.Observed) { d.Readers, o.Service.Readers = 1, []string{} }, true, "StartNode Join  first Missing"},
-		"a voter is slow": {func(_ *model.Desired, o *plan.Observed) { o.Nodes[2].Mute = time.Second }, false, ""},
-		"a voter fetches": {func(_ *model.Desired, o *plan.Observed) { o.Nodes[2].Fetching = true }, false, ""},
-		"machine closes":  {func(_ *model.Desired, o *plan.Observed) { o.Machines[2].Open = false }, false, discard},
-		"a voter ends":    {func(_ *model.Desired, o *plan.Observed) { o.Nodes[2].Alive = false }, false, discard},
-		"a disk is full":  {func(_ *model.Desired, o *plan.Observed) { o.Nodes[2].DiskFull = true }, false, discard},
-		"a replacement":   {func(_ *model.Desired, o *plan.Observed) { o.Nodes[2].Replace = true }, false, discard},
-		"more nodes":      {func(d *model.Desired, _ *plan.Observed) { d.NodeCount = 5 }, false, discard},
-		"an upgrade":      {func(_ *model.Desired, o *plan.Observed) { o.Target = "next" }, false, discard},
-		"a pause":         {func(d *model.Desired, _ *plan.Observed) { d.RunningState = model.RunningPaused }, false, discard},
-		"a restore":       {func(_ *model.Desired, o *plan.Observed) { o.Restoring = true }, false, discard},
-		"a recovery":      {func(_ *model.Desired, o *plan.Observed) { o.Service.Status = "Recovering" }, false, discard},
-		"no node answers": {func(_ *model.Desired, o *plan.Observed) { o.Service = plan.Service{} }, false, discard},
-		"release is gone": {func(_ *model.Desired, o *plan.Observed) { o.TargetKnown = false }, false, ""},
+		"nothing":              {func(*model.Desired, *plan.Observed) {}, true, ""},
+		"an hour passes":       {func(_ *model.Desired, o *plan.Observed) { o.Now = o.Now.Add(plan.MoveTimeout + 1) }, true, "DiscardNode 9 NoRoom"},
+		"another zone":         {func(_ *model.Desired, o *plan.Observed) { o.Machines = append(o.Machines, machineNamed("d1")) }, true, discard},
+		"a read replica lacks": {func(d *model.Desired, o *plan.Observed) { d.Readers, o.Service.Readers = 1, []string{} }, true, "StartNode Join  first Missing"},
+		"a voter is slow":      {func(_ *model.Desired, o *plan.Observed) { o.Nodes[2].Unresponsive = time.Second }, false, ""},
+		"a voter fetches":      {func(_ *model.Desired, o *plan.Observed) { o.Nodes[2].Fetching = true }, false, ""},
+		"machine closes":       {func(_ *model.Desired, o *plan.Observed) { o.Machines[2].Open = false }, false, discard},
+		"a voter ends":         {func(_ *model.Desired, o *plan.Observed) { o.Nodes[2].Alive = false }, false, discard},
+		"a disk is full":       {func(_ *model.Desired, o *plan.Observed) { o.Nodes[2].DiskFull = true }, false, discard},
+		"a replacement":        {func(_ *model.Desired, o *plan.Observed) { o.Nodes[2].Replace = true }, false, discard},
+		"more nodes":           {func(d *model.Desired, _ *plan.Observed) { d.NodeCount = 5 }, false, discard},
+		"an upgrade":           {func(_ *model.Desired, o *plan.Observed) { o.Target = "next" }, false, discard},
+		"a pause":              {func(d *model.Desired, _ *plan.Observed) { d.RunningState = model.RunningPaused }, false, discard},
+		"a restore":            {func(_ *model.Desired, o *plan.Observed) { o.Restoring = true }, false, discard},
+		"a recovery":           {func(_ *model.Desired, o *plan.Observed) { o.Service.Status = "Recovering" }, false, discard},
+		"no node responds":     {func(_ *model.Desired, o *plan.Observed) { o.Service = plan.Service{} }, false, discard},
+		"release is gone":      {func(_ *model.Desired, o *plan.Observed) { o.TargetKnown = false }, false, ""},
 	} {
 		d, o := placed("a1 a1 b1", "a1 b1 c1")
 		tc.change(&d, &o)

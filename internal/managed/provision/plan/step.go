@@ -48,7 +48,7 @@ type Step struct {
 	NodeKind driver.Kind // of StepStart
 	Zone     string
 	Release  string
-	Reader   bool // the node, or the endpoint, is for readers
+	Reader   bool // the node, or the endpoint, is for read replicas
 	// Reason is a word and Message a sentence; users see both.
 	Reason, Message string
 	// Background marks a step that does not keep the network from its desired state.

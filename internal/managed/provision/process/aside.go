@@ -10,7 +10,7 @@ import (
 	"strconv"
 )
 
-// asideDir is the folder of a network with the directories of nodes that a restore in place has replaced.
+// asideDir is the directory of a network with the directories of nodes that a restore in place has replaced.
 const asideDir = "replaced"
 
 // SetAside implements driver.Driver.
@@ -36,13 +36,13 @@ func (d *Driver) SetAside(ctx context.Context, network string, ordinal int) erro
 	return d.moveTo(asideDir, network, ordinal)
 }
 
-// moveTo moves the directory of a stopped node into a folder of its network.
-func (d *Driver) moveTo(folder, network string, ordinal int) error {
+// moveTo moves the directory of a stopped node into a directory of its network.
+func (d *Driver) moveTo(subdir, network string, ordinal int) error {
 	dir, err := d.network(network)
 	if err != nil {
 		return err
 	}
-	home, to := d.home(network, ordinal), filepath.Join(dir, folder)
+	home, to := d.home(network, ordinal), filepath.Join(dir, subdir)
 	if err = os.MkdirAll(to, 0o700); err == nil {
 		err = os.Rename(home, filepath.Join(to, strconv.Itoa(ordinal)))
 	}

@@ -34,7 +34,7 @@ const (
 type Options struct {
 	// Dir is the directory for all files. New creates it if necessary.
 	Dir string
-	// Keeper is the path of a program that calls Keep if its first argument is KeepCommand.
+	// Keeper is the path of a binary that calls Keep if its first argument is KeepCommand.
 	Keeper string
 	// Bind is the address, without a port, that nodes listen on; default 127.0.0.1.
 	Bind string

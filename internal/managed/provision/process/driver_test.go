@@ -27,11 +27,11 @@ trap 'exit 0' TERM
 while :; do sleep 0.01; done
 `
 
-// startOnly has this program start a node and end: arguments are the directory and the
+// startOnly has this binary start a node and end: arguments are the directory and the
 // node's script.
 const startOnly = "start-only"
 
-// TestMain has this program wait for nodes, as the server's does.
+// TestMain has this binary wait for nodes, as the server's does.
 func TestMain(m *testing.M) {
 	switch {
 	case len(os.Args) == 3 && os.Args[1] == KeepCommand:
@@ -114,9 +114,7 @@ func await(t *testing.T, d *Driver, ordinal int, want func(driver.Node) bool) dr
 func listens(n driver.Node) bool { return n.Alive && n.Address != "" }
 func ended(n driver.Node) bool   { return !n.Alive }
 
-// A first node that came to nothing leaves nothing that the next one's service would take
-// for its own.
-func TestNewServiceBeginsWithNothing(t *testing.T) {
+func TestNewServiceInheritsNoFilesOfAFailedStart(t *testing.T) {
 	d := newTestDriver(t, t.TempDir())
 	first := spec(t, "exit 1")
 	first.Kind, first.Genesis = driver.KindStart, driver.Genesis{Constitution: "c"}
@@ -148,8 +146,7 @@ func TestNewServiceBeginsWithNothing(t *testing.T) {
 	}
 }
 
-// Logs of nodes that are gone are kept, but not of any number of them.
-func TestLogsOfThoseGone(t *testing.T) {
+func TestLogsOfRemovedNodesAreBounded(t *testing.T) {
 	d := newTestDriver(t, t.TempDir())
 	logs := filepath.Dir(d.LogFile("net-1", 0))
 	if err := os.MkdirAll(logs, 0o700); err != nil {
@@ -174,14 +171,13 @@ func TestLogsOfThoseGone(t *testing.T) {
 	for ordinal, want := range map[int]bool{0: false, 1: true, 2: false, 3: true, goneLogsMax + 2: true} {
 		for _, name := range []string{d.LogFile("net-1", ordinal), older(d.LogFile("net-1", ordinal), 1)} {
 			if _, err := os.Stat(name); (err == nil) != want {
-				t.Errorf("%s: %v", filepath.Base(name), err)
+				t.Errorf("%s: got %v, want the file to exist only if it is kept", filepath.Base(name), err)
 			}
 		}
 	}
 }
 
-// What cannot be read of a node is no reason to take it for gone.
-func TestWhatCannotBeRead(t *testing.T) {
+func TestUnreadableNodeDoesNotCountAsGone(t *testing.T) {
 	d := newTestDriver(t, t.TempDir())
 	n := start(t, d, spec(t, standIn))
 	await(t, d, n.Ordinal, listens)
@@ -223,12 +219,12 @@ func TestNodesOutliveTheDriver(t *testing.T) {
 	s := spec(t, standIn)
 	for want := range 2 {
 		if n := start(t, first, s); n.Ordinal != want || !n.Alive {
-			t.Fatalf("%+v", n)
+			t.Fatalf("got %+v, want a running node with the next ordinal", n)
 		}
 	}
 	was := await(t, first, 0, listens)
 	if was.Address != "127.0.0.1:4711" || was.Zone != "a" || was.Release != "r1" || was.Kind != driver.KindJoin || was.PID == 0 {
-		t.Errorf("%+v", was)
+		t.Errorf("got %+v, want a running node as it was started", was)
 	}
 
 	second := newTestDriver(t, dir)
@@ -267,12 +263,11 @@ func TestNodesOutliveTheDriver(t *testing.T) {
 		t.Fatal(err)
 	}
 	if nodes, err := second.Nodes(t.Context(), "net-1"); err != nil || len(nodes) != 0 {
-		t.Errorf("%v, %v", nodes, err)
+		t.Errorf("got %v, %v, want no nodes", nodes, err)
 	}
 }
 
-// TestAnotherProcess has the note of a node name a process that is none.
-func TestAnotherProcess(t *testing.T) {
+func TestUnrelatedProcessIsNotTakenForANode(t *testing.T) {
 	t.Parallel()
 	d := newTestDriver(t, t.TempDir())
 	start(t, d, spec(t, standIn))
@@ -310,8 +305,8 @@ func TestAnotherProcess(t *testing.T) {
 	}
 }
 
-// TestNodesThatEnd has nodes fail, be killed and be stopped for a while.
-func TestNodesThatEnd(t *testing.T) {
+// TestDriverReportsFailedAndKilledNodes has nodes fail, be killed and be stopped for a while.
+func TestDriverReportsFailedAndKilledNodes(t *testing.T) {
 	t.Parallel()
 	d := newTestDriver(t, t.TempDir())
 	start(t, d, spec(t, "echo '20260101 [fatal] node.go:1 | address in use'\necho bye\nexit 1\n"))
@@ -349,8 +344,7 @@ func TestNodesThatEnd(t *testing.T) {
 	}
 }
 
-// TestLogs has a log grow past its bound again and again.
-func TestLogs(t *testing.T) {
+func TestLogStaysWithinItsBound(t *testing.T) {
 	t.Parallel()
 	d := newTestDriver(t, t.TempDir())
 	start(t, d, spec(t, standIn))
@@ -372,12 +366,11 @@ func TestLogs(t *testing.T) {
 		}
 	}
 	if files, err := filepath.Glob(name + "*"); err != nil || len(files) != 3 {
-		t.Errorf("%v, %v", files, err)
+		t.Errorf("got %v, %v, want 3 files", files, err)
 	}
 }
 
-// TestConfig reads what nodes of each kind are told.
-func TestConfig(t *testing.T) {
+func TestConfigMatchesTheKindOfNode(t *testing.T) {
 	t.Parallel()
 	d := newTestDriver(t, t.TempDir())
 	from := t.TempDir()

@@ -12,9 +12,8 @@ import (
 	"synod/internal/managed/provision/driver"
 )
 
-// What is told of a node's end comes from its process: the log holds the same last line
-// each time.
-func TestWhyANodeEnded(t *testing.T) {
+// The log has the same last line in each case.
+func TestCauseOfAnExitComesFromTheProcess(t *testing.T) {
 	t.Parallel()
 	const hello = "echo '20260101 [info ] node.go:1 | Started'\n"
 	for name, tc := range map[string]struct {
@@ -73,16 +72,15 @@ func send(s syscall.Signal) func(*testing.T, *Driver, driver.Node) {
 	}
 }
 
-// A node that ends while no server is there has its end recorded, whatever has ended the
-// server; where nothing was recorded, nothing is made up.
-func TestEndsWithoutTheServer(t *testing.T) {
+// An exit without a record is reported as unknown.
+func TestExitIsRecordedWhileNoServerRuns(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := spec(t, "echo 'panic: with a reason'\n"+standIn)
 	for range 3 {
 		cmd := exec.Command("/proc/self/exe", startOnly, dir, s.Release.Args[0])
 		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
+			t.Fatalf("got %v: %s, want success", err, out)
 		}
 	}
 	d := newTestDriver(t, dir)
@@ -91,7 +89,7 @@ func TestEndsWithoutTheServer(t *testing.T) {
 		await(t, d, ordinal, listens)
 		file = filepath.Join(d.home("net-1", ordinal), "process.json")
 		if !(&look{}).json(file, &p) || p.Parent == nil {
-			t.Fatalf("%+v", p)
+			t.Fatalf("got %+v, want a record with the parent process", p)
 		}
 		return file, p
 	}
@@ -107,7 +105,7 @@ func TestEndsWithoutTheServer(t *testing.T) {
 	kill(p.Parent.PID, syscall.SIGHUP, syscall.SIGINT, syscall.SIGTERM, syscall.SIGQUIT) // as a terminal or a service manager may
 	kill(p.PID, syscall.SIGKILL)
 	if n := await(t, d, 0, ended); n.Why != "killed by SIGKILL" || n.Said != "Started" || n.EndedAt.IsZero() {
-		t.Errorf("%+v", n)
+		t.Errorf("got %+v, want SIGKILL, the log line Started and a time", n)
 	}
 
 	// As release 0.1.0 has started it, or with its keeper killed.
@@ -126,14 +124,13 @@ func TestEndsWithoutTheServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		if n := await(t, d, ordinal, ended); n.Why != tc.why || n.Said != tc.said || !n.EndedAt.IsZero() {
-			t.Errorf("%+v", n)
+			t.Errorf("got %+v, want the case's cause and log line, and no time", n)
 		}
 	}
 }
 
-// After a restart of the machine, somebody else's process may have a keeper's number, and
-// have begun as long after the machine: it is left alone.
-func TestAnotherHasTheNumber(t *testing.T) {
+// After a reboot, another process may have both the PID and the start time of a node's parent.
+func TestProcessWithAReusedPIDIsLeftAlone(t *testing.T) {
 	t.Parallel()
 	d := newTestDriver(t, t.TempDir())
 	n := start(t, d, spec(t, "exit 0"))
@@ -162,8 +159,7 @@ func TestAnotherHasTheNumber(t *testing.T) {
 	<-killed
 }
 
-// A limit on memory is named only if the kernel says that it was the reason.
-func TestOutOfMemory(t *testing.T) {
+func TestMemoryLimitIsNamedOnlyAfterAnOOMKill(t *testing.T) {
 	t.Parallel()
 	l := Limits{Cgroup: t.TempDir()}
 	if err := os.Mkdir(l.dir("net-1", 0), 0o700); err != nil {
@@ -174,7 +170,7 @@ func TestOutOfMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := l.outOfMemory("NET-1", 0); got != want {
-			t.Errorf("%q: %v", text, got)
+			t.Errorf("%q: got %v, want the opposite", text, got)
 		}
 	}
 	if (Limits{}).outOfMemory("net-1", 0) {
@@ -182,8 +178,7 @@ func TestOutOfMemory(t *testing.T) {
 	}
 }
 
-// A node gets its words as they are.
-func TestWordsOfANode(t *testing.T) {
+func TestNodeGetsItsArgumentsUnchanged(t *testing.T) {
 	t.Parallel()
 	d := newTestDriver(t, filepath.Join(t.TempDir(), `a 'b' "$c"`))
 	s := spec(t, standIn)
@@ -192,6 +187,6 @@ func TestWordsOfANode(t *testing.T) {
 	await(t, d, n.Ordinal, listens)
 	text, err := os.ReadFile(filepath.Join(d.home("net-1", n.Ordinal), "args"))
 	if want := "it's $HOME `x`  --config " + configFile(d.home("net-1", n.Ordinal)) + " --log-level info\n"; err != nil || string(text) != want {
-		t.Errorf("%q, %v", text, errors.Join(err))
+		t.Errorf("got %q, %v, want the arguments unchanged", text, errors.Join(err))
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"synod/internal/net/transport"
 )
 
-// endorsementsDir keeps the certificates of the processor for all nodes of a network. It is
+// endorsementsDir keeps the certificates of the CPU for all nodes of a network. It is
 // relative to a node's directory.
 const endorsementsDir = "../../endorsements"
 

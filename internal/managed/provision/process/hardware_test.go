@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// TestHardware: nodes are virtual unless the configuration asks for evidence. Then they must not
+// TestNodesAreVirtualUnlessEvidenceIsConfigured: nodes are virtual unless the configuration asks for evidence. Then they must not
 // become virtual by accident, and they find the files and servers of their machine.
-func TestHardware(t *testing.T) {
+func TestNodesAreVirtualUnlessEvidenceIsConfigured(t *testing.T) {
 	for name, value := range map[string]string{
 		"UVM_SECURITY_CONTEXT_DIR": "/context", "Fabric_NodeIPOrFQDN": "10.0.0.1", "SECRET_TOKEN": "x", "CCF_PLATFORM_OVERRIDE": "Virtual",
 	} {

@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// KeepCommand is the first argument of a program that must call Keep. The second argument is home.
+// KeepCommand is the first argument of a binary that must call Keep. The second argument is home.
 const KeepCommand = "keep-node"
 
 // Keep starts the node in the directory home, records its process, waits for its end, and writes

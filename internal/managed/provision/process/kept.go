@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// keptDir is the folder of a network with the committed ledger files that nodes could not fetch from
-// others before these were removed. Nodes of release 0.1.0 never fetch files, so this folder has the
+// keptDir is the directory of a network with the committed ledger files that nodes could not fetch from
+// others before these were removed. Nodes of release 0.1.0 never fetch files, so this directory has the
 // history of their networks. In other networks it is usually empty.
 const keptDir = "ledger"
 

@@ -10,11 +10,11 @@ import (
 	"strings"
 )
 
-// Limits bound the memory and processor time of each node. They need a directory of control groups,
+// Limits bound the memory and CPU time of each node. They need a directory of control groups,
 // version 2, in which this process may create groups, with the controllers memory and cpu enabled.
 type Limits struct {
 	Cgroup string // directory, such as /sys/fs/cgroup/synod; empty for no limits
-	// MemoryBytes bounds the memory of a node, CPUs its processors. 0 means no limit.
+	// MemoryBytes bounds the memory of a node, CPUs its CPUs. 0 means no limit.
 	MemoryBytes int64
 	CPUs        float64
 }

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestPutAside: a node that keeps its log open goes on in the emptied file, and as many
+// TestLogRotationKeepsOpenFileAndOlderCopies: a node that keeps its log open goes on in the emptied file, and as many
 // older ones are kept as wanted.
-func TestPutAside(t *testing.T) {
+func TestLogRotationKeepsOpenFileAndOlderCopies(t *testing.T) {
 	d, err := New(Options{Dir: t.TempDir(), Keeper: "/proc/self/exe", LogSizeMax: 1000, LogsMax: 2})
 	if err != nil {
 		t.Fatal(err)
@@ -45,6 +45,6 @@ func TestPutAside(t *testing.T) {
 		}
 	}
 	if files, err := os.ReadDir(filepath.Dir(name)); err != nil || len(files) != 3 {
-		t.Errorf("%v, %v", files, err)
+		t.Errorf("got %v, %v, want 3 files", files, err)
 	}
 }

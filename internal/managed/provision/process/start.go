@@ -109,14 +109,14 @@ func (d *Driver) launch(home string, spec driver.NodeSpec, ordinal int) error {
 		return fmt.Errorf("open log: %w", err)
 	}
 	defer log.Close()
-	answer, answers, err := os.Pipe()
+	result, resultWriter, err := os.Pipe()
 	if err != nil {
 		return err
 	}
-	defer answer.Close()
+	defer result.Close()
 	cmd := &exec.Cmd{
 		Path: d.o.Keeper, Args: []string{os.Args[0], KeepCommand, home}, Dir: home, Env: environment(d.o.Attestation),
-		Stdout: log, Stderr: log, ExtraFiles: []*os.File{answers},
+		Stdout: log, Stderr: log, ExtraFiles: []*os.File{resultWriter},
 		// Its own process group: Ctrl-C in a terminal must not end it.
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true},
 	}
@@ -125,13 +125,13 @@ func (d *Driver) launch(home string, spec driver.NodeSpec, ordinal int) error {
 		err = cmd.Start()
 		release()
 	}
-	answers.Close()
+	resultWriter.Close()
 	if err != nil {
 		return err
 	}
 	// Goroutine: ends with the node's parent process, which may outlive the driver.
 	go func() { _ = cmd.Wait() }() // the keeper itself writes the exit code of the node
-	why, err := io.ReadAll(answer)
+	why, err := io.ReadAll(result)
 	if len(why) > 0 {
 		err = errors.New(string(why))
 	}

@@ -12,7 +12,7 @@ import (
 const (
 	// unreadFile exists in the directory of a node whose ledger a recovery could not read.
 	unreadFile = "unread"
-	// unreadDir is the folder of a network with the directories of such nodes. Only users remove them.
+	// unreadDir is the directory of a network with the directories of such nodes. Only users remove them.
 	unreadDir = "unread"
 )
 
@@ -27,7 +27,7 @@ func (d *Driver) KeptDisks(_ context.Context, network string, _ bool) (reason, m
 	if err != nil {
 		return "", "", err
 	}
-	if entries, _ := os.ReadDir(filepath.Join(dir, unreadDir)); len(entries) == 0 { // usually there is no such folder
+	if entries, _ := os.ReadDir(filepath.Join(dir, unreadDir)); len(entries) == 0 { // usually there is no such directory
 		return "", "", nil
 	}
 	return model.ReasonNotRead, fmt.Sprintf("a recovery could not read the ledgers of some nodes, which may have committed transactions that the service lacks. "+

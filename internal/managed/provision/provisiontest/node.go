@@ -24,8 +24,8 @@ func NewNodeWithFiles(t *testing.T, memberPEM string) (address, service string) 
 	})
 }
 
-// NewNode is a node with this answer to every request.
-func NewNode(t *testing.T, answer http.HandlerFunc) (address, service string) {
+// NewNode is a node with this response to every request.
+func NewNode(t *testing.T, response http.HandlerFunc) (address, service string) {
 	t.Helper()
 	key, err := identity.NewKey(identity.Secp384r1)
 	if err != nil {
@@ -35,7 +35,7 @@ func NewNode(t *testing.T, answer http.HandlerFunc) (address, service string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := httptest.NewUnstartedServer(answer)
+	server := httptest.NewUnstartedServer(response)
 	server.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS12}
 	server.StartTLS()
 	t.Cleanup(server.Close)

@@ -10,8 +10,8 @@ import (
 	"synod/internal/crypto/attest/snp"
 )
 
-// TestCode compares the code of a release with a join policy that members may have changed.
-func TestCode(t *testing.T) {
+// TestCodeMatchesAPolicyThatMembersChanged compares the code of a release with a join policy that members may have changed.
+func TestCodeMatchesAPolicyThatMembersChanged(t *testing.T) {
 	policy := CodeOf(&attest.Policy{
 		Virtual: attest.CodePolicy{HostData: []string{"v"}, Measurements: []string{"the same for all"}},
 		SNP: attest.SNPPolicy{
@@ -24,7 +24,7 @@ func TestCode(t *testing.T) {
 		t.Error("members raised the security version of a feed: the release may still join")
 	}
 	for name, c := range map[string]Code{
-		"other host data": {SNPHostData: {"c"}}, "another feed": {SNPEndorsement: {"did:x g 1"}}, "another processor": {SNPMinimumTCB: {"00a10f11 0"}}, "another program": Release{HostData: "w"}.Code(),
+		"other host data": {SNPHostData: {"c"}}, "another feed": {SNPEndorsement: {"did:x g 1"}}, "another CPU": {SNPMinimumTCB: {"00a10f11 0"}}, "another binary": Release{HostData: "w"}.Code(),
 	} {
 		if policy.Has(c) {
 			t.Errorf("%s may join", name)
@@ -44,7 +44,7 @@ func TestCode(t *testing.T) {
 	if d := cmp.Diff(map[string]any{"did": "did:x", "feed": "old"}, replaced.Removals()[2].Args); d != "" {
 		t.Error(d)
 	}
-	// The way that virtual networks go: one program replaces another.
+	// The way that virtual networks go: one binary replaces another.
 	if d := cmp.Diff(Code{VirtualHostData: {"v"}}, Code{VirtualHostData: {"v", "w"}, VirtualMeasurement: {"the same for all"}}.Without(Release{HostData: "w"}.Code())); d != "" {
 		t.Error(d)
 	}

@@ -14,7 +14,7 @@ func (r Release) Code() Code {
 	return Code{VirtualHostData: {r.HostData}}
 }
 
-// Release is a version of the program that nodes run.
+// Release is a version of the binary that nodes run.
 type Release struct {
 	Name  string   `json:"name"`
 	Image string   `json:"image,omitempty"` // of the container, if the driver starts containers

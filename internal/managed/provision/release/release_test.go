@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestNewerThan(t *testing.T) {
+func TestReleasesAreOrderedByVersionThenTime(t *testing.T) {
 	noon := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 	day := func(d int) time.Time { return noon.AddDate(0, 0, d) }
 	for name, c := range map[string]struct {

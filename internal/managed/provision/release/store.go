@@ -71,7 +71,7 @@ const digestShown = 12
 
 // Add copies a binary and returns its release. args come before the arguments of a node. An empty
 // name stands for the version and the digest. Add returns an error if another binary has this name:
-// the program of a release never changes.
+// the binary of a release never changes.
 func (r *Store) Add(name, version, path string, args ...string) (Release, error) {
 	return r.AddAllowing(nil, name, version, path, args...)
 }
@@ -93,7 +93,7 @@ func (r *Store) AddAllowing(allow Code, name, version, path string, args ...stri
 	defer r.mu.Unlock()
 	if known, ok := r.all[name]; ok {
 		if known.HostData != digest || !slices.Equal(known.Args, args) || !maps.EqualFunc(known.Allow, allow, slices.Equal) {
-			return Release{}, fmt.Errorf("release name %s already belongs to another program: choose another name", name)
+			return Release{}, fmt.Errorf("release name %s already belongs to another binary: choose another name", name)
 		}
 		return known, nil
 	}
@@ -211,8 +211,8 @@ func copyBinary(to, from string) error {
 	return os.Rename(tmp, to)
 }
 
-// FindNode returns the binary for nodes: named, if it is not empty; else synod-node in the folder
-// of the running program; else the running program itself with the argument "node".
+// FindNode returns the binary for nodes: named, if it is not empty; else synod-node in the directory
+// of the running binary; else the running binary itself with the argument "node".
 func FindNode(named string) (path string, args []string, err error) {
 	if named != "" {
 		path, err = filepath.Abs(named)
@@ -220,7 +220,7 @@ func FindNode(named string) (path string, args []string, err error) {
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return "", nil, fmt.Errorf("find this program: %w", err)
+		return "", nil, fmt.Errorf("find this binary: %w", err)
 	}
 	beside := filepath.Join(filepath.Dir(self), "synod-node")
 	if _, err := os.Stat(beside); err == nil {

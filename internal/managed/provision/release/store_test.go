@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// TestReleases keeps binaries as they were.
-func TestReleases(t *testing.T) {
+func TestBinaryOfAReleaseNeverChanges(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	binary := filepath.Join(dir, "node")
@@ -30,10 +29,10 @@ func TestReleases(t *testing.T) {
 	write("two") // an update of the server
 	two, err := r.Add("", "v2", binary, "node")
 	if err != nil || two.Name == one.Name || !strings.HasPrefix(two.Name, "v2-") {
-		t.Fatalf("%+v, %v", two, err)
+		t.Fatalf("got %+v, %v, want a new name that begins with v2-", two, err)
 	}
 	if text, err := os.ReadFile(one.Path); err != nil || string(text) != "one" {
-		t.Errorf("%s, %v", text, err)
+		t.Errorf("got %s, %v, want the first binary unchanged", text, err)
 	}
 	if _, err := r.Add(one.Name, "", binary, "node"); err == nil {
 		t.Error("another binary takes a name")
@@ -45,13 +44,13 @@ func TestReleases(t *testing.T) {
 	}
 	again, err := Open(filepath.Join(dir, "releases"))
 	if err != nil || len(again.List()) != 2 {
-		t.Fatalf("%v, %v", again, err)
+		t.Fatalf("got %v, %v, want 2 releases", again, err)
 	}
 	if got, ok := again.Get(one.Name); !ok || got.Path != one.Path || got.HostData != one.HostData || len(got.Args) != 1 {
 		t.Errorf("%+v, want %+v", got, one)
 	}
 	if got, ok := r.Get(""); !ok || got.Name != one.Name {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want the current release", got)
 	}
 	if _, err := r.Add("gone", "", filepath.Join(dir, "none")); err == nil {
 		t.Error("a file that is not there is a release")

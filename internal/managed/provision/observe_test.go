@@ -8,7 +8,7 @@ import (
 	"synod/internal/managed/provision/provisiontest"
 )
 
-func TestStepsSayOnceWhyANodeDoesNotAnswer(t *testing.T) {
+func TestStepsSayOnceWhyANodeDoesNotRespond(t *testing.T) {
 	w := newManaged(t, nil).alone(wanted(), &model.Operation{Kind: model.KindCreate})
 	drv := &fakeDriver{}
 	w.m.o.Driver = drv
@@ -18,7 +18,7 @@ func TestStepsSayOnceWhyANodeDoesNotAnswer(t *testing.T) {
 	for range 2 {
 		steps := plan.Next(w.net.Desired, o)
 		w.explain(t.Context(), steps)
-		if want := "no answer for 1m0s; last error: connection refused; its log is empty"; len(steps) != 1 || steps[0].Message != want {
+		if want := "no response for 1m0s; last error: connection refused; its log is empty"; len(steps) != 1 || steps[0].Message != want {
 			t.Errorf("got %+v, want one step with the message %q", steps, want)
 		}
 	}
