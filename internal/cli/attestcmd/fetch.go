@@ -64,7 +64,7 @@ func newPinnedNode(rawURL string) (*pinnedNode, error) {
 	}
 	n := &pinnedNode{base: "https://" + base.Host}
 	n.http = &http.Client{
-		Transport:     transport.New(&tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true, VerifyConnection: n.checkPin}),
+		Transport:     transport.New(&tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true, VerifyConnection: n.checkPin}), //nolint:gosec // checkPin pins the key, and package evidence verifies it
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	return n, nil

@@ -112,10 +112,10 @@ func (p *Printer) JSONLine(v any) error {
 
 // WriteFile writes a file that holds no secret, and creates its directory.
 func WriteFile(name string, content []byte) error {
-	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil { //nolint:gosec // public output
 		return fmt.Errorf("make directory: %w", err)
 	}
-	if err := os.WriteFile(name, content, 0o644); err != nil {
+	if err := os.WriteFile(name, content, 0o644); err != nil { //nolint:gosec // public output
 		return fmt.Errorf("write output: %w", err)
 	}
 	return nil
