@@ -200,7 +200,7 @@ tidy: generate ## rewrite what is made from the code: docs/reference, depguard r
 	$(GO) -C operator mod tidy
 	$(GO) -C examples/bank mod tidy
 	$(GO) test -skip ^TestPromised ./internal/repocheck -args -update
-	$(GO) test -run '^TestReference' ./internal/cli ./internal/node/config ./internal/script/js ./internal/node ./internal/store/tables -args -update
+	$(GO) test -run '^TestReference' ./internal/cli ./internal/node/config ./internal/script/js ./internal/node ./internal/store/tables ./internal/managed/portal -args -update
 
 promises: generate ## with each release: add new names to the files of promises
 	$(GO) test -run '^TestPromised' ./internal/repocheck ./internal/managed/azure ./internal/managed/model ./internal/managed/server ./internal/cli ./internal/script/js ./internal/node -args -record

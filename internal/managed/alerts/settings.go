@@ -38,7 +38,7 @@ type Silence struct {
 type RuleView struct {
 	Name     string    `json:"name"`
 	Title    string    `json:"title"`
-	Measure  string    `json:"measure,omitempty"`
+	Measure  string    `json:"measure,omitempty" enum:"errors,latency,disk"`
 	Default  Setting   `json:"default"`
 	Settings []Setting `json:"settings"`
 }

@@ -19,6 +19,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/redact"
 	"synod/internal/crypto/leak"
+	"synod/internal/managed/api"
 	"synod/internal/net/transport"
 )
 
@@ -222,28 +223,20 @@ func (c *Client) resolve(path string) (string, error) {
 	return u.String(), nil
 }
 
-// wireError is ARM's error body.
-type wireError struct {
-	Code    string      `json:"code"`
-	Message string      `json:"message"`
-	Target  string      `json:"target"`
-	Details []wireError `json:"details"`
-}
-
-func (w *wireError) read() Error {
-	e := Error{Code: w.Code, Message: w.Message, Target: w.Target}
-	for i := range w.Details {
-		e.Details = append(e.Details, w.Details[i].read())
+func errorOf(sent *api.Error) Error {
+	e := Error{Code: sent.Code, Message: sent.Message, Target: sent.Target}
+	for i := range sent.Details {
+		e.Details = append(e.Details, errorOf(&sent.Details[i]))
 	}
 	return e
 }
 
 func readError(a *Answer, text []byte) error {
-	var body struct{ Error *wireError }
+	var body api.ErrorResponse
 	if err := json.Unmarshal(text, &body); err != nil || body.Error == nil {
 		return &Error{Status: a.Status, Code: http.StatusText(a.Status), Message: "the server's answer has no details", RequestID: a.RequestID}
 	}
-	e := body.Error.read()
+	e := errorOf(body.Error)
 	e.Status, e.RequestID = a.Status, a.RequestID
 	return &e
 }
@@ -251,10 +244,7 @@ func readError(a *Answer, text []byte) error {
 // List calls visit for each element of a list, on all its pages.
 func List[T any](ctx context.Context, c *Client, path string, visit func(T) error) error {
 	for path != "" {
-		var page struct {
-			Value    []T    `json:"value"`
-			NextLink string `json:"nextLink"`
-		}
+		var page api.List[T]
 		if _, err := c.Do(ctx, Call{Method: http.MethodGet, Path: path}, &page); err != nil {
 			return err
 		}

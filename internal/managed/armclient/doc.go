@@ -2,8 +2,8 @@
 // Manager: requests by resource ID, error bodies, pages, and operations that
 // continue after the answer.
 //
-// What it is not: it has no types for resources, keeps no state, and does not retry changes. It
-// trusts only a server with a certificate from the given authority.
+// What it is not: it keeps no state, and does not retry changes. The types of resources are in
+// package api. It trusts only a server with a certificate from the given authority.
 //
 // Reading order: client.go, operation.go.
 package armclient

@@ -7,9 +7,12 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"synod/internal/managed/api"
 )
 
-// Operation is the status of work that continues after the answer to a request.
+// Operation is the status of work that continues after the response to a request. It is not an
+// api.Operation, because `synod operation wait` prints it, with keys that the server leaves out when empty.
 type Operation struct {
 	ID         string     `json:"id"`
 	Name       string     `json:"name"`
@@ -17,7 +20,7 @@ type Operation struct {
 	Status     string     `json:"status"`
 	StartTime  time.Time  `json:"startTime"`
 	EndTime    time.Time  `json:"endTime"`
-	Failure    *wireError `json:"error"`
+	Failure    *api.Error `json:"error"`
 	Steps      []Step     `json:"steps"` // not in Azure's API
 
 	Properties json.RawMessage `json:"properties"` // the result, if it succeeded
@@ -62,7 +65,7 @@ func (o *Operation) Err() error {
 	if o.Failure == nil {
 		return &Error{Status: http.StatusOK, Code: o.Status, Message: "the server gave no reason"}
 	}
-	e := o.Failure.read()
+	e := errorOf(o.Failure)
 	e.Status = http.StatusOK
 	return &e
 }

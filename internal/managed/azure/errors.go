@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
@@ -51,16 +52,7 @@ const (
 )
 
 // Error is an error in the form that Azure's clients expect.
-type Error struct {
-	Status  int     `json:"-"` // HTTP status of the answer
-	Code    string  `json:"code"`
-	Message string  `json:"message"`
-	Target  string  `json:"target,omitempty"` // the invalid property, parameter or header
-	Details []Error `json:"details,omitempty"`
-}
-
-// Error returns "code: message".
-func (e *Error) Error() string { return e.Code + ": " + e.Message }
+type Error = api.Error
 
 // statuses maps error codes of package model to HTTP statuses. The default is 409.
 var statuses = map[string]int{
@@ -104,24 +96,4 @@ func ErrorOf(err error) *Error {
 
 func errorf(status int, code, target, format string, args ...any) *Error {
 	return &Error{Status: status, Code: code, Target: target, Message: fmt.Sprintf(format, args...)}
-}
-
-// faults collects all errors in a request, so that one answer reports them together.
-type faults []Error
-
-func (f *faults) add(target, format string, args ...any) {
-	*f = append(*f, *errorf(0, model.CodeInvalidContent, target, format, args...))
-}
-
-// err returns the faults as one *Error, or nil.
-func (f faults) err() error {
-	if len(f) == 0 {
-		return nil
-	}
-	e := errorf(http.StatusBadRequest, model.CodeInvalidContent, f[0].Target, "%s", f[0].Message)
-	if len(f) > 1 {
-		e.Message = fmt.Sprintf("%d properties are invalid. The first: %s", len(f), f[0].Message)
-		e.Details = f
-	}
-	return e
 }

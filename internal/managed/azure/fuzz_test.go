@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"synod/internal/managed/api"
 )
 
 // FuzzRequest sends any request: never a panic, never our fault, always an
@@ -72,12 +74,12 @@ func FuzzPEM(f *testing.F) {
 	f.Add(strings.ReplaceAll(testMember.CertPEM, "\n", ""))
 	f.Add("-----BEGIN CERTIFICATE----------END CERTIFICATE-----\x00")
 	f.Fuzz(func(t *testing.T, text string) {
-		var wrong, again faults
-		m := checkMember(memberInput{Certificate: text}, "m", &wrong)
+		var wrong, again api.Faults
+		m := checkMember(api.Member{Certificate: text}, "m", &wrong)
 		if (m.Certificate == "") != (len(wrong) > 0) {
 			t.Fatalf("%q: %v", m.Certificate, wrong)
 		}
-		if m.Certificate != "" && checkMember(memberInput{Certificate: m.Certificate}, "m", &again).Certificate != m.Certificate {
+		if m.Certificate != "" && checkMember(api.Member{Certificate: m.Certificate}, "m", &again).Certificate != m.Certificate {
 			t.Errorf("%q becomes another", m.Certificate)
 		}
 	})

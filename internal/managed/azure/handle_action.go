@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
@@ -54,17 +55,14 @@ func (s *Server) backup(c *call) error {
 	if err != nil {
 		return err
 	}
-	var in struct {
-		URI    *string `json:"uri"`
-		Region *string `json:"restoreRegion"`
-	}
+	var in api.BackupRequest
 	if err := c.decode(&in); err != nil {
 		return err
 	}
-	var f faults
+	var f api.Faults
 	var input model.BackupInput
 	if (in.URI == nil || *in.URI == "") && !c.isOwnVersion() {
-		f.add("uri", "The uri property is required: the address of a backup store, such as store:default.")
+		f.Add("uri", "The uri property is required: the address of a backup store, such as store:default.")
 	} else if in.URI != nil {
 		input.URI = *in.URI
 		s.checkTarget(input.URI, "uri", &f)
@@ -72,24 +70,15 @@ func (s *Server) backup(c *call) error {
 	if in.Region != nil {
 		input.RestoreRegion = normalLocation(*in.Region)
 	}
-	if err := f.err(); err != nil {
+	if err := f.Err(); err != nil {
 		return err
 	}
 	return s.startAction(c, n, model.KindBackup, input)
 }
 
-// restoreBody is the body of restore and rehearse.
-type restoreBody struct {
-	URI     *string `json:"uri"`
-	Share   *string `json:"fileShareName"`
-	Region  *string `json:"restoreRegion"`
-	InPlace bool    `json:"inPlace"`   // of OwnVersion
-	Nodes   *int    `json:"nodeCount"` // of OwnVersion
-}
-
 // backupSource reads the location of a backup. With Azure's api-versions all three properties are
 // required.
-func (s *Server) backupSource(c *call, in restoreBody, f *faults) model.RestoreSource {
+func (s *Server) backupSource(c *call, in api.RestoreRequest, f *api.Faults) model.RestoreSource {
 	var from model.RestoreSource
 	for _, p := range []struct {
 		name string
@@ -103,11 +92,11 @@ func (s *Server) backupSource(c *call, in restoreBody, f *faults) model.RestoreS
 			*p.to = *p.sent
 		}
 		if p.need && *p.to == "" {
-			f.add(p.name, "The %s property is required.", p.name)
+			f.Add(p.name, "The %s property is required.", p.name)
 		}
 	}
 	if from.Share != "" && !label.MatchString(from.Share) {
-		f.add("fileShareName", "Invalid backup name: %.80q. To list backups: synod backup list.", from.Share)
+		f.Add("fileShareName", "Invalid backup name: %.80q. To list backups: synod backup list.", from.Share)
 	}
 	if in.URI != nil && from.Target != "" {
 		s.checkTarget(from.Target, "uri", f)
@@ -159,26 +148,26 @@ func (s *Server) checkStoreAccess(c *call, address string) error {
 }
 
 // listBackups lists the backups in a store. The query can select one network.
-func (s *Server) listBackups(c *call) error {
-	out := page{Value: []any{}}
+func (s *Server) listBackups(c *call) (*api.List[model.BackupRecord], error) {
+	out := api.ListOf[model.BackupRecord]()
 	if s.ListBackups == nil {
-		return c.answer(http.StatusOK, out)
+		return out, nil
 	}
 	address := c.query.Get("uri")
 	if err := s.checkStoreAccess(c, address); err != nil {
-		return err
+		return nil, err
 	}
-	var f faults
+	var f api.Faults
 	s.checkTarget(address, "uri", &f)
-	if err := f.err(); err != nil {
-		return err
+	if err := f.Err(); err != nil {
+		return nil, err
 	}
 	all, err := s.ListBackups(c.r.Context(), address)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if all, err = s.ReadableBackups(c.r.Context(), c.principal, all); err != nil {
-		return err
+		return nil, err
 	}
 	name := c.query.Get("network")
 	for _, b := range all {
@@ -188,7 +177,7 @@ func (s *Server) listBackups(c *call) error {
 		b.Target = model.Redact(b.Target)
 		out.Value = append(out.Value, b)
 	}
-	return c.answer(http.StatusOK, out)
+	return out, nil
 }
 
 // startWith stores the desired state of a network, starts its operation, and answers 202.
@@ -218,19 +207,19 @@ func (s *Server) rehearse(c *call) error {
 	if err != nil {
 		return err
 	}
-	var in restoreBody
+	var in api.RestoreRequest
 	if err := c.decode(&in); err != nil {
 		return err
 	}
 	if in.Share == nil && n.Status.LastBackup != nil {
 		in.Share = &n.Status.LastBackup.Share
 	}
-	var f faults
+	var f api.Faults
 	from := s.backupSource(c, in, &f)
 	if in.URI == nil {
 		from.Target = n.Desired.Backup.Target // it was checked when it was set
 	}
-	if err := f.err(); err != nil {
+	if err := f.Err(); err != nil {
 		return err
 	}
 	if err := s.checkBackupAccess(c, from); err != nil {
@@ -248,7 +237,7 @@ func (s *Server) upgrade(c *call) error {
 	if err != nil {
 		return err
 	}
-	var in ownInput
+	var in api.OwnRequest
 	if err := c.decode(&in); err != nil {
 		return err
 	}
@@ -258,9 +247,9 @@ func (s *Server) upgrade(c *call) error {
 	if n.Desired.Deleted {
 		return errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "The network %q is being deleted.", n.ID.Name)
 	}
-	var f faults
-	s.applyOwn(&n.Desired, ownInput{Release: in.Release, UpgradeStrategy: in.UpgradeStrategy}, true, &f)
-	if err := f.err(); err != nil {
+	var f api.Faults
+	s.applyOwn(&n.Desired, api.OwnRequest{Release: in.Release, Settings: api.Settings{UpgradeStrategy: in.UpgradeStrategy}}, true, &f)
+	if err := f.Err(); err != nil {
 		return err
 	}
 	if cond.Match == "" {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
@@ -60,50 +61,63 @@ func subscriptionOf(one model.Subscription) subscriptionOutput {
 // tenantID is the ID of the only tenant.
 const tenantID = "00000000-0000-0000-0000-000000000000"
 
-func (s *Server) tenants(c *call) error {
-	return c.answer(http.StatusOK, page{Value: []any{map[string]string{
-		"id": "/tenants/" + tenantID, "tenantId": tenantID, "displayName": "Synod", "tenantCategory": "Home",
-	}}})
+type tenant struct {
+	Name     string `json:"displayName"`
+	ID       string `json:"id"`
+	Category string `json:"tenantCategory"`
+	TenantID string `json:"tenantId"`
 }
 
-func (s *Server) subscriptions(c *call) error {
+func (s *Server) tenants(*call) (*api.List[tenant], error) {
+	return api.ListOf(tenant{Name: "Synod", ID: "/tenants/" + tenantID, Category: "Home", TenantID: tenantID}), nil
+}
+
+func (s *Server) subscriptions(c *call) (*api.List[subscriptionOutput], error) {
 	all, err := s.Store.Subscriptions(c.r.Context())
 	if err != nil {
-		return err
+		return nil, err
 	}
 	roles, err := s.rolesOf(c.r.Context(), c.principal)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out := page{Value: []any{}}
+	out := api.ListOf[subscriptionOutput]()
 	for _, one := range all {
 		if model.Holds(roles, model.Anywhere, "/subscriptions/"+one.ID) {
 			out.Value = append(out.Value, subscriptionOf(one))
 		}
 	}
-	return c.answer(http.StatusOK, out)
+	return out, nil
 }
 
-func (s *Server) subscription(c *call) error {
+func (s *Server) subscription(c *call) (*subscriptionOutput, error) {
 	one, err := s.findSubscription(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.answer(http.StatusOK, subscriptionOf(one))
+	return new(subscriptionOf(one)), nil
 }
 
-func (s *Server) locations(c *call) error {
+type location struct {
+	DisplayName  string `json:"displayName"`
+	ID           string `json:"id"`
+	Name         string `json:"name"`
+	RegionalName string `json:"regionalDisplayName"`
+	Type         string `json:"type"`
+}
+
+func (s *Server) locations(c *call) (*api.List[location], error) {
 	one, err := s.findSubscription(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out := page{Value: []any{}}
+	out := api.ListOf[location]()
 	for _, l := range s.locationList() {
-		out.Value = append(out.Value, map[string]string{
-			"id": "/subscriptions/" + one.ID + "/locations/" + normalLocation(l), "name": normalLocation(l), "displayName": l, "regionalDisplayName": l, "type": "Region",
+		out.Value = append(out.Value, location{
+			DisplayName: l, ID: "/subscriptions/" + one.ID + "/locations/" + normalLocation(l), Name: normalLocation(l), RegionalName: l, Type: "Region",
 		})
 	}
-	return c.answer(http.StatusOK, out)
+	return out, nil
 }
 
 func (s *Server) locationList() []string {
@@ -138,68 +152,68 @@ func listedGroup(g model.Group) *listed {
 }
 
 type groupInput struct {
-	Location *string            `json:"location"`
-	Tags     map[string]*string `json:"tags"`
+	Location *string            `json:"location,omitempty"`
+	Tags     map[string]*string `json:"tags,omitempty"`
 }
 
-func (s *Server) putGroup(c *call) error {
+func (s *Server) putGroup(c *call) (*groupOutput, error) {
 	g := model.Group{Subscription: c.params["subscription"], Name: c.params["group"]}
 	if err := checkID(model.NetworkID{Subscription: g.Subscription, Group: g.Name}); err != nil {
-		return err
+		return nil, err
 	}
 	var in groupInput
 	if err := c.decode(&in); err != nil {
-		return err
+		return nil, err
 	}
 	if in.Location == nil || *in.Location == "" {
-		return errorf(http.StatusBadRequest, CodeLocationRequired, "location", "The location property is required for this definition.")
+		return nil, errorf(http.StatusBadRequest, CodeLocationRequired, "location", "The location property is required for this definition.")
 	}
 	g.Location = normalLocation(*in.Location)
 	if err := s.checkLocation(g.Location, "location"); err != nil {
-		return err
+		return nil, err
 	}
-	var f faults
+	var f api.Faults
 	g.Tags = applyTags(nil, in.Tags, &f)
-	if err := f.err(); err != nil {
-		return err
+	if err := f.Err(); err != nil {
+		return nil, err
 	}
 	created, err := s.Store.PutGroup(c.r.Context(), g)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	status := http.StatusOK
 	if created {
 		status = http.StatusCreated
 	}
-	return c.answer(status, groupOf(g))
+	return with(c, status, groupOf(g)), nil
 }
 
-func (s *Server) patchGroup(c *call) error {
+func (s *Server) patchGroup(c *call) (*groupOutput, error) {
 	g, err := s.group(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var in groupInput
 	if err := c.decode(&in); err != nil {
-		return err
+		return nil, err
 	}
-	var f faults
+	var f api.Faults
 	g.Tags = applyTags(g.Tags, in.Tags, &f)
-	if err := f.err(); err != nil {
-		return err
+	if err := f.Err(); err != nil {
+		return nil, err
 	}
 	if _, err := s.Store.PutGroup(c.r.Context(), g); err != nil {
-		return err
+		return nil, err
 	}
-	return c.answer(http.StatusOK, groupOf(g))
+	return new(groupOf(g)), nil
 }
 
-func (s *Server) getGroup(c *call) error {
+func (s *Server) getGroup(c *call) (*groupOutput, error) {
 	g, err := s.group(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.answer(http.StatusOK, groupOf(g))
+	return new(groupOf(g)), nil
 }
 
 func (s *Server) headGroup(c *call) error {
@@ -209,28 +223,28 @@ func (s *Server) headGroup(c *call) error {
 	return c.empty(http.StatusNoContent)
 }
 
-func (s *Server) listGroups(c *call) error {
+func (s *Server) listGroups(c *call) (*api.List[groupOutput], error) {
 	if _, err := s.findSubscription(c); err != nil {
-		return err
+		return nil, err
 	}
 	all, err := s.Store.Groups(c.r.Context(), c.params["subscription"])
 	if err != nil {
-		return err
+		return nil, err
 	}
 	roles, err := s.rolesOf(c.r.Context(), c.principal)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	size, after, err := c.paging(len(all) + 1)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	wanted, err := parseFilter(c.query.Get("$filter"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	slices.SortFunc(all, func(a, b model.Group) int { return strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)) })
-	out, last := page{Value: []any{}}, ""
+	out, last := api.ListOf[groupOutput](), ""
 	for _, g := range all {
 		if strings.ToLower(g.Name) <= strings.ToLower(after) || !model.Holds(roles, model.Anywhere, g.ID()) || !wanted.matches(listedGroup(g)) {
 			continue
@@ -241,7 +255,7 @@ func (s *Server) listGroups(c *call) error {
 		}
 		out.Value, last = append(out.Value, groupOf(g)), g.Name
 	}
-	return c.answer(http.StatusOK, out)
+	return out, nil
 }
 
 // deleteGroup deletes the networks of a group, and then the group. It deletes nothing if one of the

@@ -9,50 +9,37 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
 // An invitation is a link that lets an organisation take one role on one network. The link's secret
 // is in the fragment of its address, which browsers do not send. The store has the secret's digest.
 
-// invitationInput is what a client sends to invite an organisation.
-type invitationInput struct {
-	Name     string `json:"name"`     // of the organisation
-	Role     string `json:"role"`     // member or reader; "" is member
-	Recovery *bool  `json:"recovery"` // whether the member shall hold a recovery share; nil is yes
-	Days     int    `json:"days"`     // until the invitation expires; 0 is the default
-}
-
-// invitationOutput is an invitation. Only the answer to its creation has the link.
-type invitationOutput struct {
-	model.Invitation
-	Link string `json:"link,omitempty"`
-}
-
-func invitationOf(i model.Invitation, link string) invitationOutput {
+func invitationOf(i model.Invitation, link string) api.Invitation {
 	i.Inviter = model.Inviter{} // has the inviter's groups
-	return invitationOutput{i, link}
+	return api.Invitation{Invitation: i, Link: link}
 }
 
 // invitationPath is the path of the portal's page for invitations.
 const invitationPath = "invite#"
 
-func (s *Server) invite(c *call) error {
-	in := invitationInput{Role: "member"}
+func (s *Server) invite(c *call) (*api.Invitation, error) {
+	in := api.InvitationRequest{Role: "member"}
 	if err := c.decode(&in); err != nil {
-		return err
+		return nil, err
 	}
 	if s.PortalURL == "" {
-		return errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "This server has no portal, where invitations are accepted. Set portal to true in its configuration.")
+		return nil, errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "This server has no portal, where invitations are accepted. Set portal to true in its configuration.")
 	}
 	n, err := s.network(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if shown, err := s.Store.NetworkNamed(c.r.Context(), n.ID.Name); err != nil {
-		return err
+		return nil, err
 	} else if shown.ID.Key() != n.ID.Key() {
-		return errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "Nobody could accept the invitation: the portal shows an older network named %s, of another namespace. Add the member with a proposal.", n.ID.Name)
+		return nil, errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "Nobody could accept the invitation: the portal shows an older network named %s, of another namespace. Add the member with a proposal.", n.ID.Name)
 	}
 	life := model.InvitationLife
 	if in.Days != 0 {
@@ -74,26 +61,26 @@ func (s *Server) invite(c *call) error {
 	}
 	secret := rand.Text()
 	if err := s.Store.AddInvitation(c.r.Context(), i, sha256.Sum256([]byte(secret))); err != nil {
-		return err
+		return nil, err
 	}
 	i.State = model.InvitationOpen
-	return c.answer(http.StatusCreated, invitationOf(i, s.PortalURL+invitationPath+secret))
+	return with(c, http.StatusCreated, invitationOf(i, s.PortalURL+invitationPath+secret)), nil
 }
 
-func (s *Server) listInvitations(c *call) error {
+func (s *Server) listInvitations(c *call) (*api.List[api.Invitation], error) {
 	n, err := s.network(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	all, err := s.Store.Invitations(c.r.Context(), n.ID.ResourceID())
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out := []invitationOutput{}
+	out := api.ListOf[api.Invitation]()
 	for _, i := range all {
-		out = append(out, invitationOf(i, ""))
+		out.Value = append(out.Value, invitationOf(i, ""))
 	}
-	return c.answer(http.StatusOK, map[string]any{"value": out})
+	return out, nil
 }
 
 func (s *Server) withdrawInvitation(c *call) error {

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
@@ -49,13 +50,13 @@ func (c *call) precondition() (model.Precondition, error) {
 	return p, nil
 }
 
-func (s *Server) getNetwork(c *call) error {
+func (s *Server) getNetwork(c *call) (*api.Network, error) {
 	n, err := s.network(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	c.w.Header().Set("ETag", n.ETag)
-	return c.answer(http.StatusOK, s.output(n, c.isOwnVersion()))
+	return new(s.output(n, c.isOwnVersion())), nil
 }
 
 func (s *Server) headNetwork(c *call) error {
@@ -83,60 +84,60 @@ func (s *Server) groupForNetwork(c *call, id model.NetworkID) (model.Group, erro
 // putNetwork creates or changes a network. It always answers 201 with an operation, even if there
 // is nothing to do, because all clients accept this answer. A repeated request gets the operation
 // that is already running.
-func (s *Server) putNetwork(c *call) error {
+func (s *Server) putNetwork(c *call) (*api.Network, error) {
 	id := c.id()
 	g, err := s.groupForNetwork(c, id)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	cond, err := c.precondition()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	var in networkInput
+	var in api.NetworkRequest
 	if err := c.decode(&in); err != nil {
-		return err
+		return nil, err
 	}
 	old, err := s.Store.Network(c.r.Context(), id)
 	exists := err == nil
 	if err != nil && !errors.Is(err, model.ErrNotFound) {
-		return err
+		return nil, err
 	}
 	if err := cond.Check(old, exists); err != nil {
-		return err
+		return nil, err
 	}
 	if !exists && g.Deleting {
-		return errorf(http.StatusConflict, model.CodeGroupBeingDeleted, "", "The resource group %q is being deleted.", g.Name)
+		return nil, errorf(http.StatusConflict, model.CodeGroupBeingDeleted, "", "The resource group %q is being deleted.", g.Name)
 	}
-	if in.Location == nil || *in.Location == "" {
-		return errorf(http.StatusBadRequest, CodeLocationRequired, "location", "The location property is required for this definition.")
+	if in.Location == "" {
+		return nil, errorf(http.StatusBadRequest, CodeLocationRequired, "location", "The location property is required for this definition.")
 	}
 	n := old
 	if !exists {
-		n = model.Network{ID: model.NetworkID{Subscription: id.Subscription, Group: g.Name, Name: id.Name}, Location: normalLocation(*in.Location), Desired: newDesired()}
+		n = model.Network{ID: model.NetworkID{Subscription: id.Subscription, Group: g.Name, Name: id.Name}, Location: normalLocation(in.Location), Desired: newDesired()}
 		if err := s.checkLocation(n.Location, "location"); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	return s.writeNetwork(c, n, in, exists, cond)
 }
 
 // patchNetwork changes a network by a JSON merge patch (RFC 7396).
-func (s *Server) patchNetwork(c *call) error {
+func (s *Server) patchNetwork(c *call) (*api.Network, error) {
 	cond, err := c.precondition()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	n, err := s.network(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := cond.Check(n, true); err != nil {
-		return err
+		return nil, err
 	}
-	var in networkInput
+	var in api.NetworkRequest
 	if err := c.decode(&in); err != nil {
-		return err
+		return nil, err
 	}
 	return s.writeNetwork(c, n, in, true, cond)
 }
@@ -147,44 +148,44 @@ const triesMax = 5
 // writeNetwork applies the changes in to n, and starts an operation if the nodes have to change. If
 // another write came first, and the request has no precondition, it reads the network again and
 // retries.
-func (s *Server) writeNetwork(c *call, n model.Network, in networkInput, exists bool, cond model.Precondition) error {
+func (s *Server) writeNetwork(c *call, n model.Network, in api.NetworkRequest, exists bool, cond model.Precondition) (*api.Network, error) {
 	for try := 1; ; try++ {
-		err := s.tryWriteNetwork(c, n, in, exists, cond)
+		out, err := s.tryWriteNetwork(c, n, in, exists, cond)
 		lost := ErrorOf(err)
 		if cond != (model.Precondition{}) || try == triesMax || lost == nil || lost.Code != model.CodePreconditionFailed {
-			return err
+			return out, err
 		}
 		now, err := s.Store.Network(c.r.Context(), n.ID)
 		if err != nil && !errors.Is(err, model.ErrNotFound) {
-			return err
+			return nil, err
 		}
 		if exists = err == nil; exists {
 			n = now
 		} else if c.r.Method == http.MethodPatch {
 			_, err := s.network(c)
-			return err
+			return nil, err
 		}
 	}
 }
 
-func (s *Server) tryWriteNetwork(c *call, n model.Network, in networkInput, exists bool, cond model.Precondition) error {
-	if in.Location != nil && *in.Location != "" && normalLocation(*in.Location) != n.Location {
-		return errorf(http.StatusConflict, CodeInvalidLocation, "location",
+func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest, exists bool, cond model.Precondition) (*api.Network, error) {
+	if in.Location != "" && normalLocation(in.Location) != n.Location {
+		return nil, errorf(http.StatusConflict, CodeInvalidLocation, "location",
 			"The network is in %q, and its location cannot change. To move it, make a backup, delete the network, and restore it in the other location.", n.Location)
 	}
 	if n.Desired.Deleted {
-		return errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "The network %q is being deleted.", n.ID.Name)
+		return nil, errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "The network %q is being deleted.", n.ID.Name)
 	}
 	before := n.Desired
-	var f faults
+	var f api.Faults
 	put := c.r.Method == http.MethodPut
 	if put {
 		n.Tags = nil // a PUT replaces all tags
 	}
 	n.Tags = applyTags(n.Tags, in.Tags, &f)
 	s.applyProperties(&n.Desired, in.Properties, c.isOwnVersion(), exists, n.EverServed(), &f)
-	if err := f.err(); err != nil {
-		return err
+	if err := f.Err(); err != nil {
+		return nil, err
 	}
 	// The stored state must still be the one that the request was compared with.
 	if exists && cond.Match == "" {
@@ -198,18 +199,18 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in networkInput, exis
 	switch {
 	case !exists || !n.EverServed() && put:
 		op.Kind = model.KindCreate
-	case !needsOperation(before, n.Desired):
+	case reflect.DeepEqual(before.WithPoliciesOf(n.Desired), n.Desired):
 		op = nil
 	}
 	if exists && put {
 		running, err := s.Store.RunningOperation(c.r.Context(), n.ID)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if running != nil && reflect.DeepEqual(before, n.Desired) { // the same request again
 			stored, err := s.Store.PutDesired(c.r.Context(), n, cond, nil)
 			if err != nil {
-				return err
+				return nil, err
 			}
 			return s.accepted(c, stored, *running)
 		}
@@ -219,30 +220,23 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in networkInput, exis
 	}
 	stored, err := s.Store.PutDesired(c.r.Context(), n, cond, op)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if put && op == nil {
 		op = &model.Operation{Kind: model.KindUpdate, Network: stored.ID, Status: model.OperationSucceeded, RequestedBy: c.principal.Name, RequestID: c.requestID}
 		if err := s.Store.StartOperation(c.r.Context(), op); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if op == nil {
 		c.w.Header().Set("ETag", stored.ETag)
-		return c.answer(http.StatusOK, s.output(stored, c.isOwnVersion()))
+		return with(c, http.StatusOK, s.output(stored, c.isOwnVersion())), nil
 	}
 	return s.accepted(c, stored, *op)
 }
 
-// needsOperation reports whether a change from a to b changes nodes. Other changes need no
-// operation: package provision reads them in its next round.
-func needsOperation(a, b model.Desired) bool {
-	a.Backup, a.DeleteProtection, a.UpgradeStrategy = b.Backup, b.DeleteProtection, b.UpgradeStrategy
-	return !reflect.DeepEqual(a, b)
-}
-
 // accepted answers a request that started an operation: a PUT with 201, others with 202.
-func (s *Server) accepted(c *call, n model.Network, op model.Operation) error {
+func (s *Server) accepted(c *call, n model.Network, op model.Operation) (*api.Network, error) {
 	s.linkToOperation(c, n, op)
 	c.w.Header().Set("ETag", n.ETag)
 	c.w.Header().Set("x-ms-async-operation-timeout", "PT10M")
@@ -250,7 +244,7 @@ func (s *Server) accepted(c *call, n model.Network, op model.Operation) error {
 	if c.r.Method == http.MethodPut {
 		status = http.StatusCreated
 	}
-	return c.answer(status, s.output(n, c.isOwnVersion()))
+	return with(c, status, s.output(n, c.isOwnVersion())), nil
 }
 
 // deleteNetwork deletes a network. It answers as Azure did: status 202, the body null, and the same
@@ -280,7 +274,7 @@ func (s *Server) deleteNetwork(c *call) error {
 	s.linkToOperation(c, n, op)
 	c.w.Header().Set("Location", c.w.Header().Get("Azure-AsyncOperation"))
 	c.w.Header().Set("x-ms-async-operation-timeout", "PT5M")
-	return c.answer(http.StatusAccepted, nil)
+	return c.respond(http.StatusAccepted, nil)
 }
 
 // startDelete starts the deletion of n, or returns the one that is already running.
@@ -302,43 +296,37 @@ func (s *Server) startDelete(c *call, n model.Network) (model.Operation, error) 
 	return op, err
 }
 
-// page is one page of a list.
-type page struct {
-	Value    []any  `json:"value"`
-	NextLink string `json:"nextLink,omitempty"`
-}
-
 // listNetworks lists the networks of a group or a subscription that the caller may read.
-func (s *Server) listNetworks(c *call) error {
+func (s *Server) listNetworks(c *call) (*api.List[api.Network], error) {
 	f := model.Filter{Subscription: c.params["subscription"], Group: c.params["group"]}
 	if f.Group != "" {
 		if _, err := s.group(c); err != nil {
-			return err
+			return nil, err
 		}
 	} else if _, err := s.findSubscription(c); err != nil {
-		return err
+		return nil, err
 	}
 	size, after, err := c.paging(s.PageSize)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	wanted, err := parseFilter(c.query.Get("$filter"))
 	if err == nil {
-		err = new(networkOutput).expand(c.query.Get("$expand")) // checked even if the list is empty
+		err = expand(new(api.Network), c.query.Get("$expand")) // checked even if the list is empty
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	readable, err := s.readable(c.r.Context(), c.principal)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out := page{Value: []any{}}
+	out := api.ListOf[api.Network]()
 	f.After, f.Limit = after, size+1
 	for {
 		found, err := s.Store.Networks(c.r.Context(), f)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for _, n := range found {
 			f.After = n.ID.Name
@@ -348,17 +336,17 @@ func (s *Server) listNetworks(c *call) error {
 			// The next page begins after a name, which networks in several namespaces can have.
 			if len(out.Value) >= size && !strings.EqualFold(n.ID.Name, after) {
 				out.NextLink = c.nextLink(after)
-				return c.answer(http.StatusOK, out)
+				return out, nil
 			}
 			one := s.output(n, c.isOwnVersion())
-			if err := one.expand(c.query.Get("$expand")); err != nil {
-				return err
+			if err := expand(&one, c.query.Get("$expand")); err != nil {
+				return nil, err
 			}
 			out.Value = append(out.Value, one)
 			after = n.ID.Name
 		}
 		if len(found) < f.Limit {
-			return c.answer(http.StatusOK, out)
+			return out, nil
 		}
 	}
 }
@@ -391,27 +379,20 @@ func (c *call) nextLink(after string) string {
 }
 
 // checkName answers whether a name is valid and available for a network.
-func (s *Server) checkName(c *call) error {
+func (s *Server) checkName(c *call) (*api.NameAvailability, error) {
 	if _, err := s.findSubscription(c); err != nil {
-		return err
+		return nil, err
 	}
-	var in struct {
-		Name *string `json:"name"`
-		Type *string `json:"type"`
-	}
+	var in api.NameRequest
 	if err := c.decode(&in); err != nil {
-		return err
+		return nil, err
 	}
-	var out struct {
-		Available bool   `json:"nameAvailable"`
-		Reason    string `json:"reason,omitempty"`
-		Message   string `json:"message,omitempty"`
-	}
+	var out api.NameAvailability
 	switch {
 	case in.Name == nil:
-		return errorf(http.StatusBadRequest, model.CodeInvalidContent, "name", "The name property is required: the name to check.")
+		return nil, errorf(http.StatusBadRequest, model.CodeInvalidContent, "name", "The name property is required: the name to check.")
 	case in.Type != nil && !strings.EqualFold(*in.Type, model.NetworkType) && !strings.EqualFold(*in.Type, model.ProviderName+"/ledgers"):
-		return errorf(http.StatusBadRequest, model.CodeInvalidContent, "type", "The type must be %s.", model.NetworkType)
+		return nil, errorf(http.StatusBadRequest, model.CodeInvalidContent, "type", "The type must be %s.", model.NetworkType)
 	case checkID(model.NetworkID{Subscription: "s", Name: *in.Name}) != nil || *in.Name == "":
 		out.Reason, out.Message = "Invalid", invalidName(*in.Name)
 	default:
@@ -422,8 +403,8 @@ func (s *Server) checkName(c *call) error {
 		case errors.Is(err, model.ErrNotFound):
 			out.Available = true
 		default:
-			return err
+			return nil, err
 		}
 	}
-	return c.answer(http.StatusOK, out)
+	return &out, nil
 }

@@ -11,7 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
+	"synod/internal/managed/telemetry"
 )
 
 // statusVersion is the api-version in the addresses of operations, as in Azure.
@@ -66,30 +68,8 @@ func (s *Server) operation(c *call) (model.Operation, error) {
 	return op, err
 }
 
-// operationOutput is the JSON form of an operation.
-type operationOutput struct {
-	ID         string          `json:"id"`
-	Name       string          `json:"name"`
-	ResourceID string          `json:"resourceId"`
-	Status     string          `json:"status"`
-	StartTime  string          `json:"startTime"`
-	EndTime    string          `json:"endTime,omitempty"`
-	Properties json.RawMessage `json:"properties"`
-	Error      *Error          `json:"error,omitempty"`
-	*ownOperation
-}
-
-// ownOperation has the properties that only OwnVersion has.
-type ownOperation struct {
-	Kind            string                `json:"kind"`
-	Steps           []model.OperationStep `json:"steps"`
-	RequestedBy     string                `json:"requestedBy"`
-	RequestID       string                `json:"requestId"`
-	CancelRequested bool                  `json:"cancelRequested"`
-}
-
-func (c *call) operationOf(op model.Operation, location string) operationOutput {
-	out := operationOutput{
+func (c *call) operationOf(op model.Operation, location string) api.Operation {
+	out := api.Operation{
 		ID: operationPath("operationStatuses", location, op), Name: wireID(op), ResourceID: op.Network.ResourceID(), Status: op.Status, StartTime: armTime(op.StartedAt),
 		Properties: op.Result, Error: ErrorOf(op.Error),
 	}
@@ -97,20 +77,18 @@ func (c *call) operationOf(op model.Operation, location string) operationOutput 
 		out.EndTime = armTime(op.EndedAt)
 	}
 	if c.isOwnVersion() {
-		out.ownOperation = &ownOperation{op.Kind, op.Steps, op.RequestedBy, op.RequestID, op.CancelRequested}
-		if out.Steps == nil {
-			out.Steps = []model.OperationStep{}
-		}
+		out.Kind, out.Steps = op.Kind, append([]model.OperationStep{}, op.Steps...)
+		out.RequestedBy, out.RequestID, out.CancelRequested = &op.RequestedBy, &op.RequestID, &op.CancelRequested
 	}
 	return out
 }
 
 // operationStatus answers with the status of an operation. As in Azure, the HTTP status is 202 for
 // a running deletion, and 200 otherwise, even if the operation failed.
-func (s *Server) operationStatus(c *call) error {
+func (s *Server) operationStatus(c *call) (*api.Operation, error) {
 	op, err := s.operation(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	status := http.StatusOK
 	if !op.Ended() {
@@ -120,129 +98,119 @@ func (s *Server) operationStatus(c *call) error {
 			c.w.Header().Set("Location", c.operationLink("operationStatuses", c.params["location"], op))
 		}
 	}
-	return c.answer(status, c.operationOf(op, c.params["location"]))
+	return with(c, status, c.operationOf(op, c.params["location"])), nil
 }
 
 // operationResult answers with the result of an operation, or its error. While the operation is
 // running, it answers 202.
-func (s *Server) operationResult(c *call) error {
+func (s *Server) operationResult(c *call) (*json.RawMessage, error) {
 	op, err := s.operation(c)
 	switch {
 	case err != nil:
-		return err
+		return nil, err
 	case !op.Ended():
 		c.w.Header().Set("Retry-After", "1")
 		c.w.Header().Set("Location", c.operationLink("operationResults", c.params["location"], op))
-		return c.empty(http.StatusAccepted)
+		return nil, c.empty(http.StatusAccepted)
 	case op.Error != nil:
 		failure := ErrorOf(op.Error)
 		failure.Status = http.StatusConflict
-		return failure
+		return nil, failure
 	case op.Result == nil:
-		return c.empty(http.StatusNoContent)
+		return nil, c.empty(http.StatusNoContent)
 	default:
-		return c.answer(http.StatusOK, op.Result)
+		return &op.Result, nil
 	}
 }
 
-func (s *Server) cancelOperation(c *call) error {
+func (s *Server) cancelOperation(c *call) (*api.Operation, error) {
 	op, err := s.operation(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	c.target = op.Network.ResourceID()
 	c.audited.Entry.Target = c.target
 	if err := s.Allow(c.r.Context(), c.principal, model.Operate, c.route.action, op.Network.ResourceID()); err != nil {
-		return err
+		return nil, err
 	}
 	err = s.Store.RequestCancel(c.r.Context(), op.ID)
 	if errors.Is(err, model.ErrOperationEnded) {
-		return errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "The operation has already ended (%s).", op.Status)
+		return nil, errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "The operation has already ended (%s).", op.Status)
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	op.CancelRequested = true
-	return c.answer(http.StatusAccepted, c.operationOf(op, c.params["location"]))
+	return with(c, http.StatusAccepted, c.operationOf(op, c.params["location"])), nil
 }
 
 // operationsMax bounds the list of a network's operations, and that of its audit entries.
 const operationsMax = 100
 
-func (s *Server) listOperations(c *call) error {
+func (s *Server) listOperations(c *call) (*api.List[api.Operation], error) {
 	n, err := s.network(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	ops, err := s.Store.Operations(c.r.Context(), n.ID, operationsMax)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out := page{Value: []any{}}
+	out := api.ListOf[api.Operation]()
 	for _, op := range ops {
 		out.Value = append(out.Value, c.operationOf(op, n.Location))
 	}
-	return c.answer(http.StatusOK, out)
+	return out, nil
 }
 
-func (s *Server) listAudit(c *call) error {
+func (s *Server) listAudit(c *call) (*api.List[model.AuditEntry], error) {
 	n, err := s.network(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	entries, err := s.Store.Audit(c.r.Context(), model.AuditFilter{Target: n.ID.ResourceID(), Limit: operationsMax})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out := page{Value: []any{}}
-	for _, e := range entries {
-		out.Value = append(out.Value, e)
-	}
-	return c.answer(http.StatusOK, out)
+	return api.ListOf(entries...), nil
 }
 
-func (s *Server) listLogs(c *call) error {
+// LogPage is the response to a request for log lines.
+type LogPage struct {
+	Value  []telemetry.Line `json:"value"`
+	Cursor string           `json:"cursor"` // for a request for later lines
+}
+
+func (s *Server) listLogs(c *call) (*LogPage, error) {
 	n, err := s.network(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if s.Logs == nil {
-		return c.answer(http.StatusOK, page{Value: []any{}})
+		return &LogPage{Value: []telemetry.Line{}}, nil
 	}
-	out, err := s.Logs(c.r.Context(), n, c.query)
-	if err != nil {
-		return err
-	}
-	return c.answer(http.StatusOK, out)
+	return s.Logs(c.r.Context(), n, c.query)
 }
 
-func (s *Server) listMeasurements(c *call) error {
+func (s *Server) listMeasurements(c *call) (*model.MetricRange, error) {
 	n, err := s.network(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if s.Measurements == nil {
-		return errorf(http.StatusNotFound, CodeNoSuchPath, "", "This server does not record metrics.")
+		return nil, errorf(http.StatusNotFound, CodeNoSuchPath, "", "This server does not record metrics.")
 	}
-	out, err := s.Measurements(c.r.Context(), n, c.query)
-	if err != nil {
-		return err
-	}
-	return c.answer(http.StatusOK, out)
+	return s.Measurements(c.r.Context(), n, c.query)
 }
 
-func (s *Server) listIncidents(c *call) error {
+func (s *Server) listIncidents(c *call) (*api.List[model.Incident], error) {
 	n, err := s.network(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	all, err := s.Store.Incidents(c.r.Context(), n.ID)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out := page{Value: []any{}}
-	for _, i := range all {
-		out.Value = append(out.Value, i)
-	}
-	return c.answer(http.StatusOK, out)
+	return api.ListOf(all...), nil
 }

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
@@ -69,28 +70,28 @@ func (s *Server) provider(c *call, namespace string) (providerOutput, error) {
 	return out, err
 }
 
-func (s *Server) getProvider(c *call) error {
+func (s *Server) getProvider(c *call) (*providerOutput, error) {
 	namespace, err := s.namespace(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	out, err := s.provider(c, namespace)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.answer(http.StatusOK, out)
+	return &out, nil
 }
 
-func (s *Server) listProviders(c *call) error {
-	list := page{Value: []any{}}
+func (s *Server) listProviders(c *call) (*api.List[providerOutput], error) {
+	list := api.ListOf[providerOutput]()
 	for _, n := range namespaces {
 		out, err := s.provider(c, n)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		list.Value = append(list.Value, out)
 	}
-	return c.answer(http.StatusOK, list)
+	return list, nil
 }
 
 // newState returns the state that the last segment of the path requests.
@@ -101,16 +102,16 @@ func newState(c *call) string {
 	return model.Registered
 }
 
-func (s *Server) registerProvider(c *call) error {
+func (s *Server) registerProvider(c *call) (*providerOutput, error) {
 	namespace, err := s.namespace(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if _, err := s.findSubscription(c); err != nil {
-		return err
+		return nil, err
 	}
 	if err := s.Store.Register(c.r.Context(), c.params["subscription"], namespace, newState(c)); err != nil {
-		return err
+		return nil, err
 	}
 	return s.getProvider(c)
 }
@@ -142,22 +143,22 @@ func (s *Server) feature(c *call, name string) (featureOutput, error) {
 	return out, err
 }
 
-func (s *Server) listFeatures(c *call) error {
+func (s *Server) listFeatures(c *call) (*api.List[featureOutput], error) {
 	if _, err := s.findSubscription(c); err != nil {
-		return err
+		return nil, err
 	}
-	list := page{Value: []any{}}
+	list := api.ListOf[featureOutput]()
 	for _, name := range features {
 		if n, ok := c.params["namespace"]; ok && !strings.EqualFold(n, model.ProviderName) {
 			break
 		}
 		out, err := s.feature(c, name)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		list.Value = append(list.Value, out)
 	}
-	return c.answer(http.StatusOK, list)
+	return list, nil
 }
 
 // findFeature returns the name of the feature in the path, or an *Error with status 404.
@@ -173,43 +174,45 @@ func (s *Server) findFeature(c *call) (string, error) {
 	return "", errorf(http.StatusNotFound, CodeFeatureNotFound, "", "Feature not found. The only feature is %s/%s.", model.ProviderName, features[0])
 }
 
-func (s *Server) getFeature(c *call) error {
+func (s *Server) getFeature(c *call) (*featureOutput, error) {
 	name, err := s.findFeature(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	out, err := s.feature(c, name)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.answer(http.StatusOK, out)
+	return &out, nil
 }
 
-func (s *Server) registerFeature(c *call) error {
+func (s *Server) registerFeature(c *call) (*featureOutput, error) {
 	name, err := s.findFeature(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := s.Store.Register(c.r.Context(), c.params["subscription"], model.ProviderName+"/"+name, newState(c)); err != nil {
-		return err
+		return nil, err
 	}
 	return s.getFeature(c)
 }
 
+type display struct {
+	Provider    string `json:"provider"`
+	Resource    string `json:"resource"`
+	Operation   string `json:"operation"`
+	Description string `json:"description"`
+}
+
+type operationName struct {
+	Name         string  `json:"name"`
+	IsDataAction bool    `json:"isDataAction"`
+	Display      display `json:"display"`
+}
+
 // listOperationNames lists the actions of the API. Clients use them in role definitions.
-func (s *Server) listOperationNames(c *call) error {
-	type display struct {
-		Provider    string `json:"provider"`
-		Resource    string `json:"resource"`
-		Operation   string `json:"operation"`
-		Description string `json:"description"`
-	}
-	type operationName struct {
-		Name         string  `json:"name"`
-		IsDataAction bool    `json:"isDataAction"`
-		Display      display `json:"display"`
-	}
-	list := page{Value: []any{}}
+func (s *Server) listOperationNames(c *call) (*api.List[operationName], error) {
+	list := api.ListOf[operationName]()
 	for _, o := range []struct{ name, verb, what string }{
 		{"read", "Read", "Reads a network, or lists them"},
 		{"write", "Write", "Creates a network or changes one"},
@@ -223,12 +226,30 @@ func (s *Server) listOperationNames(c *call) error {
 		model.ProviderName + "/checkNameAvailability/action", false,
 		display{"Synod", "Managed CCF", "Check name", "Checks whether a name is valid and not in use"},
 	})
-	return c.answer(http.StatusOK, list)
+	return list, nil
+}
+
+type authentication struct {
+	LoginEndpoint    string   `json:"loginEndpoint"`
+	Audiences        []string `json:"audiences"`
+	Tenant           string   `json:"tenant"`
+	IdentityProvider string   `json:"identityProvider"`
+}
+
+type cloud struct {
+	Name            string            `json:"name,omitempty"`
+	Gallery         string            `json:"galleryEndpoint"`
+	Graph           string            `json:"graphEndpoint"`
+	Portal          string            `json:"portalEndpoint"`
+	Portal2         string            `json:"portal,omitempty"`
+	ResourceManager string            `json:"resourceManager,omitempty"`
+	Authentication  authentication    `json:"authentication"`
+	Suffixes        map[string]string `json:"suffixes,omitempty"`
 }
 
 // endpoints answers with the addresses and the audience that a client needs. Clients that know only
 // this server's address request them first.
-func (s *Server) endpoints(c *call) error {
+func (s *Server) endpoints(c *call) (*cloud, error) {
 	base := c.link("")
 	authority := base
 	if s.Auth.config.Issuer != "" {
@@ -238,22 +259,7 @@ func (s *Server) endpoints(c *call) error {
 	if s.Auth.config.Audience != "" {
 		audience = s.Auth.config.Audience
 	}
-	type authentication struct {
-		LoginEndpoint    string   `json:"loginEndpoint"`
-		Audiences        []string `json:"audiences"`
-		Tenant           string   `json:"tenant"`
-		IdentityProvider string   `json:"identityProvider"`
-	}
-	out := struct {
-		Name            string            `json:"name,omitempty"`
-		Gallery         string            `json:"galleryEndpoint"`
-		Graph           string            `json:"graphEndpoint"`
-		Portal          string            `json:"portalEndpoint"`
-		Portal2         string            `json:"portal,omitempty"`
-		ResourceManager string            `json:"resourceManager,omitempty"`
-		Authentication  authentication    `json:"authentication"`
-		Suffixes        map[string]string `json:"suffixes,omitempty"`
-	}{
+	out := cloud{
 		Gallery: base, Graph: base, Portal: base,
 		Authentication: authentication{authority, []string{audience}, "common", "AAD"},
 	}
@@ -261,8 +267,8 @@ func (s *Server) endpoints(c *call) error {
 	if v := c.query.Get("api-version"); v >= "2019" {
 		out.Name, out.Portal2, out.ResourceManager, out.Suffixes = "Synod", base, base, map[string]string{}
 		if v >= "2022" {
-			return c.answer(http.StatusOK, []any{out})
+			return nil, c.respond(http.StatusOK, []cloud{out})
 		}
 	}
-	return c.answer(http.StatusOK, out)
+	return &out, nil
 }

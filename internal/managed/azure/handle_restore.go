@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
@@ -82,13 +83,13 @@ func (s *Server) restore(c *call) error {
 	if err != nil {
 		return err
 	}
-	var in restoreBody
+	var in api.RestoreRequest
 	if err := c.decode(&in); err != nil {
 		return err
 	}
-	var f faults
+	var f api.Faults
 	from := s.backupSource(c, in, &f)
-	if err := f.err(); err != nil {
+	if err := f.Err(); err != nil {
 		return err
 	}
 	o, err := s.originOf(c, from)
@@ -119,7 +120,7 @@ func (o origin) auditEntry(c *call, result string) model.AuditEntry {
 
 // restoreFrom starts a restore. As in Azure, no other network may have the name, except one whose creation
 // or restore failed. With OwnVersion, a restore can also replace an existing network.
-func (s *Server) restoreFrom(c *call, g model.Group, in restoreBody, from model.RestoreSource, o origin) error {
+func (s *Server) restoreFrom(c *call, g model.Group, in api.RestoreRequest, from model.RestoreSource, o origin) error {
 	if err := s.allowRestore(c, o); err != nil {
 		return err
 	}
@@ -171,7 +172,7 @@ func (s *Server) restoreFrom(c *call, g model.Group, in restoreBody, from model.
 
 // allowInPlace returns an error unless a request may replace the data of a network. That loses as much as
 // a deletion does.
-func (s *Server) allowInPlace(c *call, n model.Network, in restoreBody) error {
+func (s *Server) allowInPlace(c *call, n model.Network, in api.RestoreRequest) error {
 	if !c.isOwnVersion() || !in.InPlace {
 		return errorf(http.StatusConflict, model.CodeAlreadyExists, "",
 			"The network %q already exists. Delete it first, restore under another name, or restore in place (api-version %s, inPlace).", n.ID.Name, OwnVersion)
@@ -194,7 +195,7 @@ func (s *Server) allowInPlace(c *call, n model.Network, in restoreBody) error {
 }
 
 // prepareRestored makes n, the last state of the name, the network that a restore creates.
-func (s *Server) prepareRestored(c *call, n *model.Network, g model.Group, in restoreBody, from model.RestoreSource, o origin) error {
+func (s *Server) prepareRestored(c *call, n *model.Network, g model.Group, in api.RestoreRequest, from model.RestoreSource, o origin) error {
 	n.ID = c.id()
 	n.ID.Group = g.Name
 	if o.record != nil && o.isOther(n.ID) {
@@ -209,13 +210,13 @@ func (s *Server) prepareRestored(c *call, n *model.Network, g model.Group, in re
 	if err := s.checkLocation(n.Location, "restoreRegion"); err != nil {
 		return err
 	}
-	var f faults
+	var f api.Faults
 	if c.isOwnVersion() {
-		s.applyProperties(&n.Desired, propertiesInput{NodeCount: in.Nodes}, true, true, true, &f)
+		s.applyProperties(&n.Desired, api.RequestProperties{AzureSettings: api.AzureSettings{NodeCount: in.Nodes}}, true, true, true, &f)
 	}
 	n.Desired.Deleted, n.Desired.DeleteProtection, n.Desired.RunningState = false, false, model.RunningActive
 	n.Status = model.Status{}
-	return f.err()
+	return f.Err()
 }
 
 // copyRoles gives the roles on the network of a backup on the restored one too: members must see it to open

@@ -7,40 +7,31 @@ import (
 	"slices"
 	"strings"
 
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
-
-// roleOutput is a role assignment.
-type roleOutput struct {
-	ID string `json:"id"`
-	model.RoleAssignment
-	Name string `json:"name,omitempty"` // of the organisation that a key was invited as
-	Own  bool   `json:"own,omitempty"`  // the caller has this role
-	// Refusal says why the caller cannot remove it; "" if they can.
-	Refusal string `json:"refusal,omitempty"`
-}
 
 func roleID(a model.RoleAssignment) string {
 	return hex.EncodeToString(digest(a.Principal + " " + a.Role + " " + strings.ToLower(a.Scope))[:16])
 }
 
 // listRoles lists the assignments on what the caller may read, which include the caller's own.
-func (s *Server) listRoles(c *call) error {
+func (s *Server) listRoles(c *call) (*api.Assignments, error) {
 	ctx := c.r.Context()
 	own, err := s.rolesOf(ctx, c.principal)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	all, err := s.Store.RoleAssignments(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out := []roleOutput{}
+	out := []api.Assignment{}
 	for _, a := range all {
 		if !model.Holds(own, model.Read, a.Scope) {
 			continue
 		}
-		one := roleOutput{ID: roleID(a), RoleAssignment: a, Own: slices.Contains(c.principal.names(), a.Principal)}
+		one := api.Assignment{ID: roleID(a), RoleAssignment: a, Own: slices.Contains(c.principal.names(), a.Principal)}
 		if !model.Holds(own, model.Grant, a.Scope) {
 			one.Refusal = needs(model.Grant)
 		} else if one.Own && !model.Holds(slices.DeleteFunc(slices.Clone(own), func(r model.RoleAssignment) bool { return roleID(r) == one.ID }), model.Grant, a.Scope) {
@@ -49,35 +40,31 @@ func (s *Server) listRoles(c *call) error {
 		if member, ok := strings.CutPrefix(a.Principal, model.KeyPrincipal("")); ok {
 			i, err := s.Store.InvitationOf(ctx, member)
 			if err != nil && !errors.Is(err, model.ErrNotFound) {
-				return err
+				return nil, err
 			}
 			one.Name = i.Name
 		}
 		out = append(out, one)
 	}
-	return c.answer(http.StatusOK, map[string]any{"value": out, "effective": own})
+	return &api.Assignments{Effective: own, Value: out}, nil
 }
 
-func (s *Server) addRole(c *call) error {
-	var in struct {
-		Principal string `json:"principal"`
-		Role      string `json:"role"`
-		Scope     string `json:"scope"`
-	}
+func (s *Server) addRole(c *call) (*api.Assignment, error) {
+	var in api.RoleRequest
 	if err := c.decode(&in); err != nil {
-		return err
+		return nil, err
 	}
 	a := model.RoleAssignment{Principal: strings.TrimSpace(in.Principal), Role: in.Role, Scope: in.Scope, AddedBy: c.principal.Name}
 	if err := a.Check(); err != nil {
-		return errorf(http.StatusBadRequest, model.CodeInvalidContent, "", "Cannot assign the role: %s.", err)
+		return nil, errorf(http.StatusBadRequest, model.CodeInvalidContent, "", "Cannot assign the role: %s.", err)
 	}
 	if err := s.allowGrant(c, a); err != nil {
-		return err
+		return nil, err
 	}
 	if err := s.Store.AddRole(c.r.Context(), a); err != nil {
-		return err
+		return nil, err
 	}
-	return c.answer(http.StatusCreated, roleOutput{ID: roleID(a), RoleAssignment: a})
+	return with(c, http.StatusCreated, api.Assignment{ID: roleID(a), RoleAssignment: a}), nil
 }
 
 func (s *Server) removeRole(c *call) error {

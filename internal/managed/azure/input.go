@@ -20,6 +20,7 @@ import (
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/leak"
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
@@ -45,8 +46,6 @@ const (
 	DefaultNodeCount = 3
 	// DefaultCertificateDays is the default validity of a network's certificates, in days.
 	DefaultCertificateDays = 90
-	// certificateDaysMax is the longest validity that a service accepts by default, in days.
-	certificateDaysMax = 365
 	// backupEveryMin is the shortest time between scheduled backups.
 	backupEveryMin = time.Minute
 	// addressMax bounds the address of a backup store, in bytes.
@@ -63,50 +62,6 @@ var (
 	locationOK  = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
 )
 
-// networkInput is the body of a PUT or PATCH. A null value has the same meaning as a missing one.
-type networkInput struct {
-	Location   *string            `json:"location"`
-	Tags       map[string]*string `json:"tags"`
-	Properties propertiesInput    `json:"properties"`
-}
-
-type propertiesInput struct {
-	DeploymentType *struct {
-		LanguageRuntime *string `json:"languageRuntime"`
-		AppSourceURI    *string `json:"appSourceUri"`
-	} `json:"deploymentType"`
-	Members         *[]memberInput `json:"memberIdentityCertificates"`
-	NodeCount       *int           `json:"nodeCount"`
-	RunningState    *string        `json:"runningState"`
-	EnclavePlatform *string        `json:"enclavePlatform"`
-	ownInput
-}
-
-// ownInput has the properties that only OwnVersion accepts.
-type ownInput struct {
-	Readers          *int         `json:"readers"`
-	Zones            *[]string    `json:"zones"`
-	Constitution     *string      `json:"constitution"`
-	Release          *string      `json:"release"`
-	UpgradeStrategy  *string      `json:"upgradeStrategy"`
-	Backup           *backupInput `json:"backupPolicy"`
-	DeleteProtection *bool        `json:"deleteProtection"`
-	CertificateDays  *int         `json:"certificateDays"`
-}
-
-type memberInput struct {
-	Certificate   string          `json:"certificate"`
-	EncryptionKey *string         `json:"encryptionkey"`
-	Tags          json.RawMessage `json:"tags"`
-}
-
-type backupInput struct {
-	Target     *string `json:"target"`
-	Every      *string `json:"every"` // a duration in the form of Go, such as 24h
-	Keep       *int    `json:"keep"`
-	Continuous *bool   `json:"continuous"`
-}
-
 // newDesired returns the default properties of a new network.
 func newDesired() model.Desired {
 	return model.Desired{
@@ -119,10 +74,10 @@ func newDesired() model.Desired {
 // change d. own allows the properties of OwnVersion. exists and governed report whether the network
 // exists, and whether it has a service: then only its members can change the members and the
 // constitution.
-func (s *Server) applyProperties(d *model.Desired, in propertiesInput, own, exists, governed bool, f *faults) {
+func (s *Server) applyProperties(d *model.Desired, in api.RequestProperties, own, exists, governed bool, f *api.Faults) {
 	if t := in.DeploymentType; t != nil {
 		if t.LanguageRuntime != nil && *t.LanguageRuntime != "" && !strings.EqualFold(*t.LanguageRuntime, "JS") {
-			f.add("properties.deploymentType.languageRuntime", "Unsupported language runtime: %.60q. Use JS.", *t.LanguageRuntime)
+			f.Add("properties.deploymentType.languageRuntime", "Unsupported language runtime: %.60q. Use JS.", *t.LanguageRuntime)
 		}
 		if t.AppSourceURI != nil {
 			d.AppSourceURI = appSource(*t.AppSourceURI)
@@ -131,23 +86,18 @@ func (s *Server) applyProperties(d *model.Desired, in propertiesInput, own, exis
 	if in.NodeCount != nil {
 		d.NodeCount = *in.NodeCount
 		if d.NodeCount < 1 || d.NodeCount > 9 || d.NodeCount%2 == 0 {
-			f.add("properties.nodeCount", "Invalid node count: %d. Use 3, 5, 7 or 9, or 1 for a network that stops when its node fails.", d.NodeCount)
+			f.Add("properties.nodeCount", "Invalid node count: %d. Use 3, 5, 7 or 9, or 1 for a network that stops when its node fails.", d.NodeCount)
 		}
 	}
-	if in.RunningState != nil {
-		setEnum(&d.RunningState, *in.RunningState, "properties.runningState", f, model.RunningActive, model.RunningPaused)
-	}
-	if in.EnclavePlatform != nil { // accepted for compatibility, without effect
-		var platform string
-		setEnum(&platform, *in.EnclavePlatform, "properties.enclavePlatform", f, "IntelSgx", "AmdSevSnp")
-	}
+	f.SetEnum(&d.RunningState, in.RunningState, "properties.runningState", model.RunningActive, model.RunningPaused)
+	f.SetEnum(new(string), in.EnclavePlatform, "properties.enclavePlatform", "IntelSgx", "AmdSevSnp")
 	if in.Members != nil {
-		applyMembers(d, *in.Members, governed, f)
+		applyMembers(d, in.Members, governed, f)
 	} else if !exists {
-		f.add("properties.memberIdentityCertificates", "The memberIdentityCertificates property is required: the PEM certificate of at least one member.")
+		f.Add("properties.memberIdentityCertificates", "The memberIdentityCertificates property is required: the PEM certificate of at least one member.")
 	}
 	if own {
-		s.applyOwn(d, in.ownInput, governed, f)
+		s.applyOwn(d, in.OwnRequest, governed, f)
 	}
 }
 
@@ -160,32 +110,20 @@ func appSource(sent string) string {
 	return model.AppCustom // Azure's samples send an empty or invented address. Members deploy the application later
 }
 
-// setEnum sets to to one of the known values. It ignores an empty value.
-func setEnum(to *string, sent, target string, f *faults, known ...string) {
-	if sent == "" {
-		return
-	}
-	if i := slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, sent) }); i >= 0 {
-		*to = known[i]
-		return
-	}
-	f.add(target, "Invalid value: %.60q. Use %s.", sent, strings.Join(known, " or "))
-}
-
-func (s *Server) applyOwn(d *model.Desired, in ownInput, governed bool, f *faults) {
+func (s *Server) applyOwn(d *model.Desired, in api.OwnRequest, governed bool, f *api.Faults) {
 	if in.Readers != nil {
 		if d.Readers = *in.Readers; d.Readers < 0 || d.Readers > readersMax {
-			f.add("properties.readers", "Invalid number of readers: %d. Use 0 to %d.", d.Readers, readersMax)
+			f.Add("properties.readers", "Invalid number of readers: %d. Use 0 to %d.", d.Readers, readersMax)
 		}
 	}
 	if in.Zones != nil {
-		d.Zones = *in.Zones
+		d.Zones = in.Zones
 		if len(d.Zones) > zonesMax || slices.ContainsFunc(d.Zones, func(z string) bool { return !label.MatchString(z) }) {
-			f.add("properties.zones", "Invalid zones. Use at most %d names. Each has up to 63 letters, digits, dots, hyphens and underscores, and begins with a letter or digit.", zonesMax)
+			f.Add("properties.zones", "Invalid zones. Use at most %d names. Each has up to 63 letters, digits, dots, hyphens and underscores, and begins with a letter or digit.", zonesMax)
 		}
 		for i, zone := range d.Zones {
 			if slices.Contains(d.Zones[:i], zone) {
-				f.add("properties.zones", "Duplicate zone: %.80q. Name each zone once.", zone)
+				f.Add("properties.zones", "Duplicate zone: %.80q. Name each zone once.", zone)
 				break
 			}
 		}
@@ -199,40 +137,29 @@ func (s *Server) applyOwn(d *model.Desired, in ownInput, governed bool, f *fault
 			})
 		}
 		if len(d.Constitution) > constitutionMax {
-			f.add("properties.constitution", "The constitution is too large: %d bytes. The limit is %d.", len(d.Constitution), constitutionMax)
+			f.Add("properties.constitution", "The constitution is too large: %d bytes. The limit is %d.", len(d.Constitution), constitutionMax)
 		} else if leak.Check("", []byte(d.Constitution)) != nil {
-			f.add("properties.constitution", leaked)
+			f.Add("properties.constitution", leaked)
 		}
 	}
 	if in.Release != nil && *in.Release != d.Release {
 		d.Release = *in.Release
 		switch {
 		case d.Release != "" && !label.MatchString(d.Release):
-			f.add("properties.release", "Invalid release name: %.80q. To list releases, run on the server: synod server releases list.", d.Release)
+			f.Add("properties.release", "Invalid release name: %.80q. To list releases, run on the server: synod server releases list.", d.Release)
 		case d.Release != "" && s.CheckRelease != nil:
 			if err := s.CheckRelease(d.Release); err != nil {
-				f.add("properties.release", "%s", asSentence(err))
+				f.Add("properties.release", "%s", asSentence(err))
 			}
 		}
 	}
-	if in.UpgradeStrategy != nil {
-		setEnum(&d.UpgradeStrategy, *in.UpgradeStrategy, "properties.upgradeStrategy", f, model.Supervised, model.Unsupervised)
-	}
-	if in.DeleteProtection != nil {
-		d.DeleteProtection = *in.DeleteProtection
-	}
-	if in.CertificateDays != nil {
-		d.CertificateDays = *in.CertificateDays
-		if d.CertificateDays < 1 || d.CertificateDays > certificateDaysMax {
-			f.add("properties.certificateDays", "Invalid validity of certificates: %d days. Use 1 to %d.", d.CertificateDays, certificateDaysMax)
-		}
-	}
+	in.Apply(d, f)
 	if in.Backup != nil {
 		s.applyBackup(&d.Backup, *in.Backup, f)
 	}
 }
 
-func (s *Server) applyBackup(p *model.BackupPolicy, in backupInput, f *faults) {
+func (s *Server) applyBackup(p *model.BackupPolicy, in api.BackupPolicy, f *api.Faults) {
 	if in.Target != nil && *in.Target != model.Redact(p.Target) { // a client may send back the redacted address that it has read
 		p.Target = *in.Target
 		s.checkTarget(p.Target, "properties.backupPolicy.target", f)
@@ -243,14 +170,14 @@ func (s *Server) applyBackup(p *model.BackupPolicy, in backupInput, f *faults) {
 			every, err = 0, nil
 		}
 		if err != nil || every != 0 && every < backupEveryMin {
-			f.add("properties.backupPolicy.every", "Invalid time between backups: %.40q. Use a duration such as 24h, at least %s. An empty text means no scheduled backups.", *in.Every, backupEveryMin)
+			f.Add("properties.backupPolicy.every", "Invalid time between backups: %.40q. Use a duration such as 24h, at least %s. An empty text means no scheduled backups.", *in.Every, backupEveryMin)
 		}
 		p.Every = every
 	}
 	if in.Keep != nil {
 		p.Keep = *in.Keep
 		if p.Keep < 0 {
-			f.add("properties.backupPolicy.keep", "Invalid number of backups to keep: %d. Use 1 or more, or 0 to keep all.", p.Keep)
+			f.Add("properties.backupPolicy.keep", "Invalid number of backups to keep: %d. Use 1 or more, or 0 to keep all.", p.Keep)
 		}
 	}
 	if in.Continuous != nil {
@@ -259,14 +186,14 @@ func (s *Server) applyBackup(p *model.BackupPolicy, in backupInput, f *faults) {
 }
 
 // checkTarget adds an error to f if the server cannot use the address of a backup store.
-func (s *Server) checkTarget(address, target string, f *faults) {
+func (s *Server) checkTarget(address, target string, f *api.Faults) {
 	if len(address) > addressMax {
-		f.add(target, "The address of the backup store is too long: %d bytes. The limit is %d.", len(address), addressMax)
+		f.Add(target, "The address of the backup store is too long: %d bytes. The limit is %d.", len(address), addressMax)
 		return
 	}
 	if s.CheckTarget != nil {
 		if err := s.CheckTarget(address); err != nil {
-			f.add(target, "%s", asSentence(err))
+			f.Add(target, "%s", asSentence(err))
 		}
 	}
 }
@@ -277,10 +204,10 @@ func asSentence(err error) string {
 	return strings.ToUpper(text[:1]) + text[1:] + "."
 }
 
-func applyMembers(d *model.Desired, in []memberInput, governed bool, f *faults) {
+func applyMembers(d *model.Desired, in []api.Member, governed bool, f *api.Faults) {
 	const target = "properties.memberIdentityCertificates"
 	if len(in) == 0 && !governed || len(in) > membersMax {
-		f.add(target, "Invalid number of members: %d. Use 1 to %d.", len(in), membersMax)
+		f.Add(target, "Invalid number of members: %d. Use 1 to %d.", len(in), membersMax)
 		return
 	}
 	var members []model.Member
@@ -289,10 +216,10 @@ func applyMembers(d *model.Desired, in []memberInput, governed bool, f *faults) 
 		at := fmt.Sprintf("%s[%d]", target, i)
 		checked := checkMember(m, at, f)
 		if !governed && leak.Check("", checked.Tags) != nil {
-			f.add(at+".tags", leaked)
+			f.Add(at+".tags", leaked)
 		}
 		if first, ok := seen[checked.Certificate]; ok && checked.Certificate != "" {
-			f.add(at+".certificate", "Duplicate certificate: memberIdentityCertificates[%d] has the same one. Each member needs its own certificate.", first)
+			f.Add(at+".certificate", "Duplicate certificate: memberIdentityCertificates[%d] has the same one. Each member needs its own certificate.", first)
 		}
 		seen[checked.Certificate] = i
 		members = append(members, checked)
@@ -311,7 +238,7 @@ func applyMembers(d *model.Desired, in []memberInput, governed bool, f *faults) 
 	}
 }
 
-func checkMember(m memberInput, at string, f *faults) model.Member {
+func checkMember(m api.Member, at string, f *api.Faults) model.Member {
 	var checked model.Member
 	if strings.Count(m.Certificate, "-----BEGIN ") > 1 && len(m.Certificate) <= pemMax && !strings.Contains(m.Certificate, "PRIVATE KEY") {
 		if leaf, err := anykey.Leaf([]byte(m.Certificate)); err == nil { // else readPEM asks for one block
@@ -322,25 +249,25 @@ func checkMember(m memberInput, at string, f *faults) model.Member {
 		cert, err := x509.ParseCertificate(block.Bytes)
 		switch {
 		case err != nil:
-			f.add(at+".certificate", "Invalid certificate. Send an X.509 certificate.")
+			f.Add(at+".certificate", "Invalid certificate. Send an X.509 certificate.")
 		case !memberCurve(cert):
-			f.add(at+".certificate", "Unsupported key in the member's certificate. Use a key on the curve P-256, P-384 or P-521.")
+			f.Add(at+".certificate", "Unsupported key in the member's certificate. Use a key on the curve P-256, P-384 or P-521.")
 		default:
 			checked.Certificate = identity.CertPEM(cert.Raw)
 		}
 	}
-	if m.EncryptionKey != nil && strings.TrimSpace(*m.EncryptionKey) != "" {
-		if block := readPEM(*m.EncryptionKey, "PUBLIC KEY", at+".encryptionkey", f); block != nil {
+	if strings.TrimSpace(m.EncryptionKey) != "" {
+		if block := readPEM(m.EncryptionKey, "PUBLIC KEY", at+".encryptionkey", f); block != nil {
 			key, err := x509.ParsePKIXPublicKey(block.Bytes)
 			if pub, ok := key.(*rsa.PublicKey); err != nil || !ok || pub.N.BitLen() < recoveryKeyBitsMin {
-				f.add(at+".encryptionkey", "Invalid encryption key. Use an RSA public key of at least %d bits.", recoveryKeyBitsMin)
+				f.Add(at+".encryptionkey", "Invalid encryption key. Use an RSA public key of at least %d bits.", recoveryKeyBitsMin)
 			} else {
 				checked.EncryptionKey = string(pem.EncodeToMemory(block))
 			}
 		}
 	}
 	if len(m.Tags) > memberTagsMax {
-		f.add(at+".tags", "The member's data is too large: %d bytes. The limit is %d.", len(m.Tags), memberTagsMax)
+		f.Add(at+".tags", "The member's data is too large: %d bytes. The limit is %d.", len(m.Tags), memberTagsMax)
 	} else if len(m.Tags) > 0 && string(m.Tags) != "null" && string(m.Tags) != `""` {
 		checked.Tags = canonical(m.Tags)
 	}
@@ -375,30 +302,30 @@ var pemForm = regexp.MustCompile(`^-----BEGIN ([A-Z ]+)-----([A-Za-z0-9+/=\s]*)-
 
 // readPEM reads one PEM block of a kind. It also accepts a block on a single line, as in Azure's
 // examples.
-func readPEM(text, kind, target string, f *faults) *pem.Block {
+func readPEM(text, kind, target string, f *api.Faults) *pem.Block {
 	text = strings.TrimSpace(strings.ReplaceAll(strings.TrimRight(text, "\x00\n\r "), `\n`, "\n"))
 	m := pemForm.FindStringSubmatch(text)
 	switch {
 	case len(text) > pemMax:
-		f.add(target, "The text is too large: %d bytes. The limit is %d.", len(text), pemMax)
+		f.Add(target, "The text is too large: %d bytes. The limit is %d.", len(text), pemMax)
 	case strings.Contains(text, "PRIVATE KEY"):
-		f.add(target, "This text contains a private key. Send only the certificate or the public key. Replace the private key, because it is no longer secret.")
+		f.Add(target, "This text contains a private key. Send only the certificate or the public key. Replace the private key, because it is no longer secret.")
 	case m == nil || m[1] != m[3]:
-		f.add(target, "Invalid PEM text. Send one block that begins with -----BEGIN %s-----.", kind)
+		f.Add(target, "Invalid PEM text. Send one block that begins with -----BEGIN %s-----.", kind)
 	case m[1] != kind:
-		f.add(target, "Wrong type of PEM block: %.60s. Send a %s.", m[1], kind)
+		f.Add(target, "Wrong type of PEM block: %.60s. Send a %s.", m[1], kind)
 	default:
 		der, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(m[2]), ""))
 		if err == nil {
 			return &pem.Block{Type: kind, Bytes: der}
 		}
-		f.add(target, "Invalid base64 text in the PEM block. Send the content of the original file.")
+		f.Add(target, "Invalid base64 text in the PEM block. Send the content of the original file.")
 	}
 	return nil
 }
 
 // applyTags returns the tags after a merge patch. A null value removes a tag.
-func applyTags(tags map[string]string, patch map[string]*string, f *faults) map[string]string {
+func applyTags(tags map[string]string, patch map[string]*string, f *api.Faults) map[string]string {
 	changed := maps.Clone(tags)
 	for name, value := range patch {
 		if value == nil {
@@ -410,11 +337,11 @@ func applyTags(tags map[string]string, patch map[string]*string, f *faults) map[
 		}
 		changed[name] = *value
 		if name == "" || len(name) > tagNameMax || len(*value) > tagValueMax || strings.ContainsAny(name, `<>%&\?/`) {
-			f.add("tags", "Invalid tag: %.60q. Use a name of 1 to %d bytes without the characters <>%%&\\?/, and a value of at most %d bytes.", name, tagNameMax, tagValueMax)
+			f.Add("tags", "Invalid tag: %.60q. Use a name of 1 to %d bytes without the characters <>%%&\\?/, and a value of at most %d bytes.", name, tagNameMax, tagValueMax)
 		}
 	}
 	if len(changed) > tagsMax {
-		f.add("tags", "Too many tags: %d. The limit is %d.", len(changed), tagsMax)
+		f.Add("tags", "Too many tags: %d. The limit is %d.", len(changed), tagsMax)
 	}
 	return changed
 }

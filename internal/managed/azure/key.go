@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
@@ -52,9 +53,9 @@ func (k Key) Principal() Principal {
 
 // Check verifies the proof, except its origin and challenge.
 func (p KeyProof) Check() (Key, error) {
-	var f faults
-	m := checkMember(memberInput{Certificate: p.Certificate, EncryptionKey: &p.EncryptionKey}, "member", &f)
-	if err := f.err(); err != nil {
+	var f api.Faults
+	m := checkMember(api.Member{Certificate: p.Certificate, EncryptionKey: p.EncryptionKey}, "member", &f)
+	if err := f.Err(); err != nil {
 		return Key{}, err
 	}
 	block, _ := pem.Decode([]byte(m.Certificate))

@@ -84,10 +84,14 @@ func (s *Server) expose(c *call, collect telemetry.Collector) error {
 	return nil
 }
 
+type health struct {
+	Status string `json:"status"`
+}
+
 // health answers 200 if the server can read its store.
-func (s *Server) health(c *call) error {
+func (s *Server) health(c *call) (*health, error) {
 	if _, err := s.Store.RunningOperations(c.r.Context()); err != nil {
-		return err
+		return nil, err
 	}
-	return c.answer(http.StatusOK, map[string]string{"status": "ok"})
+	return &health{Status: "ok"}, nil
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"synod/internal/lab/promises"
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
@@ -30,13 +31,13 @@ func TestPromisedRoutes(t *testing.T) {
 		}
 	}
 	for name, body := range map[string]any{
-		"network, sent": networkInput{}, "network, answered": networkOutput{}, "restore, sent": restoreBody{},
-		"operation, answered": operationOutput{}, "backup, answered": model.BackupRecord{}, "result of an operation": model.MessageResult{},
+		"network, sent": api.NetworkRequest{}, "network, answered": api.Network{}, "restore, sent": api.RestoreRequest{},
+		"operation, answered": api.Operation{}, "backup, answered": model.BackupRecord{}, "result of an operation": model.MessageResult{},
 		"resource group, sent": groupInput{}, "resource group, answered": groupOutput{}, "subscription, answered": subscriptionOutput{},
 		"provider, answered": providerOutput{}, "feature, answered": featureOutput{}, "audit entry, answered": model.AuditEntry{},
-		"identity, answered": identityOutput{}, "list, answered": page{}, "error, answered": Error{},
-		"invitation, sent": invitationInput{}, "invitation, answered": invitationOutput{}, "role assignment, answered": roleOutput{},
-		"access token, answered": tokenOutput{}, "incident, answered": model.Incident{}, "metrics, answered": model.MetricRange{},
+		"identity, answered": api.LedgerIdentity{}, "list, answered": api.List[any]{}, "error, answered": Error{},
+		"invitation, sent": api.InvitationRequest{}, "invitation, answered": api.Invitation{}, "role assignment, answered": api.Assignment{},
+		"access token, answered": api.Token{}, "incident, answered": model.Incident{}, "metrics, answered": model.MetricRange{},
 	} {
 		promises.AddType(offered, name+" ", reflect.TypeOf(body))
 	}

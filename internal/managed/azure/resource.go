@@ -1,134 +1,51 @@
 package azure
 
 import (
-	"encoding/json"
+	"cmp"
 	"net/http"
 	"strings"
 	"time"
 
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
-// networkOutput is the JSON form of a network. It is the same for all of Azure's api-versions.
-// OwnVersion has more properties.
-type networkOutput struct {
-	ID         string            `json:"id"`
-	Name       string            `json:"name"`
-	Type       string            `json:"type"`
-	Location   string            `json:"location"`
-	Tags       map[string]string `json:"tags,omitempty"`
-	SystemData systemData        `json:"systemData"`
-	ETag       string            `json:"etag,omitempty"` // of OwnVersion
-	Properties propertiesOutput  `json:"properties"`
-	*expandedOutput
-}
-
-// expandedOutput has the properties that $expand adds to a list of resources.
-type expandedOutput struct {
-	CreatedTime       string `json:"createdTime,omitempty"`
-	ChangedTime       string `json:"changedTime,omitempty"`
-	ProvisioningState string `json:"provisioningState,omitempty"`
-}
-
-type systemData struct {
-	CreatedBy          string `json:"createdBy"`
-	CreatedByType      string `json:"createdByType"`
-	CreatedAt          string `json:"createdAt"`
-	LastModifiedBy     string `json:"lastModifiedBy"`
-	LastModifiedByType string `json:"lastModifiedByType"`
-	LastModifiedAt     string `json:"lastModifiedAt"`
-}
-
-type propertiesOutput struct {
-	AppName            string         `json:"appName"`
-	AppURI             string         `json:"appUri,omitempty"`
-	IdentityServiceURI string         `json:"identityServiceUri,omitempty"`
-	DeploymentType     deploymentType `json:"deploymentType"`
-	Members            []memberOutput `json:"memberIdentityCertificates"`
-	NodeCount          int            `json:"nodeCount"`
-	RunningState       string         `json:"runningState"`
-	ProvisioningState  string         `json:"provisioningState"`
-	*ownOutput
-}
-
-type deploymentType struct {
-	LanguageRuntime string `json:"languageRuntime"`
-	AppSourceURI    string `json:"appSourceUri"`
-}
-
-type memberOutput struct {
-	Certificate   string          `json:"certificate"`
-	EncryptionKey string          `json:"encryptionkey"`
-	Tags          json.RawMessage `json:"tags,omitempty"`
-}
-
-// ownOutput has the properties that only OwnVersion has.
-type ownOutput struct {
-	Readers            int                 `json:"readers"`
-	ReadersURI         string              `json:"readersUri,omitempty"`
-	Zones              []string            `json:"zones"`
-	Constitution       string              `json:"constitution,omitempty"`
-	ConstitutionDigest string              `json:"constitutionDigest,omitempty"`
-	Release            string              `json:"release"`
-	RunningRelease     string              `json:"runningRelease,omitempty"`
-	UpgradeStrategy    string              `json:"upgradeStrategy"`
-	Backup             backupOutput        `json:"backupPolicy"`
-	DeleteProtection   bool                `json:"deleteProtection"`
-	CertificateDays    int                 `json:"certificateDays"`
-	ServiceCertificate string              `json:"serviceCertificate,omitempty"`
-	PreviousIdentities []model.Identity    `json:"previousIdentities,omitempty"`
-	Nodes              []model.NodeStatus  `json:"nodes"`
-	Conditions         []model.Condition   `json:"conditions"`
-	LastBackup         *model.BackupRecord `json:"lastBackup,omitempty"`
-	Revision           int64               `json:"revision"`
-	ObservedRevision   int64               `json:"observedRevision"`
-}
-
-type backupOutput struct {
-	Target     string `json:"target"` // without secrets
-	Every      string `json:"every"`
-	Keep       int    `json:"keep"`
-	Continuous bool   `json:"continuous"`
-}
-
-func armTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.0000000Z") }
+func armTime(t time.Time) api.Time { return api.Time{Time: t} }
 
 // output returns the JSON form of n. own adds the properties of OwnVersion.
-func (s *Server) output(n model.Network, own bool) networkOutput {
+func (s *Server) output(n model.Network, own bool) api.Network {
 	d, status := n.Desired, n.Status
-	out := networkOutput{
+	out := api.Network{
 		ID: n.ID.ResourceID(), Name: n.ID.Name, Type: model.ProviderName + "/ManagedCCFs", Location: n.Location, Tags: n.Tags,
-		SystemData: systemData{
+		SystemData: api.SystemData{
 			CreatedBy: n.CreatedBy, CreatedByType: kindOf(n.CreatedBy), CreatedAt: armTime(n.CreatedAt),
 			LastModifiedBy: n.ModifiedBy, LastModifiedByType: kindOf(n.ModifiedBy), LastModifiedAt: armTime(n.ModifiedAt),
 		},
-		Properties: propertiesOutput{
+		Properties: api.NetworkProperties{
 			AppName: n.ID.Name, AppURI: status.AppURI, IdentityServiceURI: status.IdentityServiceURI,
-			DeploymentType: deploymentType{d.LanguageRuntime, d.AppSourceURI},
-			NodeCount:      d.NodeCount, RunningState: status.RunningState, ProvisioningState: status.ProvisioningState,
+			AzureSettings: api.AzureSettings{
+				DeploymentType: &api.DeploymentType{LanguageRuntime: &d.LanguageRuntime, AppSourceURI: &d.AppSourceURI},
+				Members:        []api.Member{}, NodeCount: &d.NodeCount, RunningState: cmp.Or(status.RunningState, model.RunningUnknown),
+			},
+			ProvisioningState: status.ProvisioningState,
 		},
 	}
 	p := &out.Properties
 	if p.IdentityServiceURI == "" && status.ServiceCertificate != "" {
 		p.IdentityServiceURI = s.PublicURL + "/ledgerIdentity/" + n.ID.Name
 	}
-	if p.RunningState == "" {
-		p.RunningState = model.RunningUnknown
-	}
-	p.Members = []memberOutput{}
 	for _, m := range d.Members {
-		p.Members = append(p.Members, memberOutput(m))
+		p.Members = append(p.Members, api.Member(m))
 	}
 	if own {
 		out.ETag = n.ETag
-		p.ownOutput = ownProperties(n)
+		p.OwnProperties = ownProperties(n)
 	}
 	return out
 }
 
 // expand adds the properties that $expand names, separated by commas.
-func (o *networkOutput) expand(wanted string) error {
-	o.expandedOutput = &expandedOutput{}
+func expand(o *api.Network, wanted string) error {
 	for name := range strings.SplitSeq(wanted, ",") {
 		switch strings.ToLower(strings.TrimSpace(name)) {
 		case "":
@@ -145,29 +62,15 @@ func (o *networkOutput) expand(wanted string) error {
 	return nil
 }
 
-func ownProperties(n model.Network) *ownOutput {
+func ownProperties(n model.Network) api.OwnProperties {
 	d, status := n.Desired, n.Status
-	o := &ownOutput{
-		Readers: d.Readers, ReadersURI: status.ReadersURI,
-		Zones: d.Zones, Constitution: d.Constitution, ConstitutionDigest: status.ConstitutionDigest,
-		Release: d.Release, RunningRelease: status.Release, UpgradeStrategy: d.UpgradeStrategy,
-		Backup:           backupOutput{Target: model.Redact(d.Backup.Target), Keep: d.Backup.Keep, Continuous: d.Backup.Continuous},
-		DeleteProtection: d.DeleteProtection, CertificateDays: d.CertificateDays,
+	o := api.OwnProperties{
+		Readers: &d.Readers, ReadersURI: status.ReadersURI, Zones: append([]string{}, d.Zones...),
+		Constitution: d.Constitution, ConstitutionDigest: status.ConstitutionDigest,
+		Release: &d.Release, RunningRelease: status.Release, Settings: api.SettingsOf(d),
 		ServiceCertificate: status.ServiceCertificate, PreviousIdentities: status.PreviousIdentities,
-		Nodes: status.Nodes, Conditions: status.Conditions, LastBackup: status.LastBackup,
-		Revision: n.Revision, ObservedRevision: status.ObservedRevision,
-	}
-	if d.Backup.Every != 0 {
-		o.Backup.Every = d.Backup.Every.String()
-	}
-	if o.Zones == nil {
-		o.Zones = []string{}
-	}
-	if o.Nodes == nil {
-		o.Nodes = []model.NodeStatus{}
-	}
-	if o.Conditions == nil {
-		o.Conditions = []model.Condition{}
+		Nodes: append([]model.NodeStatus{}, status.Nodes...), Conditions: append([]model.Condition{}, status.Conditions...),
+		LastBackup: status.LastBackup, Revision: &n.Revision, ObservedRevision: &status.ObservedRevision,
 	}
 	if o.LastBackup != nil {
 		shown := *o.LastBackup

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"synod/internal/base/textfile"
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 	"synod/internal/managed/telemetry"
 )
@@ -89,11 +90,10 @@ type Config struct {
 	AllowCopy func(ctx context.Context, from, to model.NetworkID, service string) error
 	// CheckRelease returns an error if the server does not have a release. nil allows any name.
 	CheckRelease func(name string) error
-	// Logs returns the log lines that a query selects, for encoding as JSON. If it is nil, there are none.
-	Logs func(ctx context.Context, n model.Network, query url.Values) (any, error)
-	// Measurements returns the recorded metrics that a query selects, for encoding as JSON. If it is
-	// nil, there are none.
-	Measurements func(ctx context.Context, n model.Network, query url.Values) (any, error)
+	// Logs returns the log lines that a query selects. If it is nil, there are none.
+	Logs func(ctx context.Context, n model.Network, query url.Values) (*LogPage, error)
+	// Measurements returns the recorded metrics that a query selects. If it is nil, there are none.
+	Measurements func(ctx context.Context, n model.Network, query url.Values) (*model.MetricRange, error)
 	// MetricLabels names a network in metrics. Scraper adds the metrics of nodes, and Exporter those of the
 	// log export. Each may be nil.
 	MetricLabels telemetry.Labels
@@ -140,6 +140,7 @@ type call struct {
 	principal Principal
 	requestID string
 	target    string              // ID of the resource, if it does not follow from the path
+	success   int                 // status for the handler's result, if it is not the usual one of the route
 	status    int                 // status of the answer, once it is sent
 	audited   *model.PendingAudit // audit entry of a write
 }
@@ -193,7 +194,7 @@ func (s *Server) serve(c *call) error {
 		c.r = c.r.WithContext(ctx)
 	}
 	c.r.Body = http.MaxBytesReader(c.w, c.r.Body, BodyMax)
-	return found.handle(s, c)
+	return found.handler.serve(s, c)
 }
 
 func noRoute(c *call, allowed []string) error {
@@ -284,6 +285,9 @@ func (c *call) headers() {
 // decode decodes the JSON body into v. Without a body, v stays unchanged. As in ARM, unknown
 // properties are ignored.
 func (c *call) decode(v any) error {
+	if t := reflect.TypeOf(v).Elem(); t != c.route.handler.request {
+		return fmt.Errorf("the handler reads %v, but its route declares %v", t, c.route.handler.request)
+	}
 	body, err := io.ReadAll(c.r.Body)
 	if large := new(http.MaxBytesError); errors.As(err, &large) {
 		return errorf(http.StatusRequestEntityTooLarge, CodeContentTooLarge, "", "The request body is too large. The limit is %d bytes.", large.Limit)
@@ -332,7 +336,7 @@ func decodeJSON(body []byte, v any) error {
 
 // wrongType returns an error that names the required JSON type.
 func wrongType(e *json.UnmarshalTypeError) error {
-	field := strings.ReplaceAll(e.Field, "ownInput.", "") // an embedded Go struct, which is not part of the JSON
+	field := api.FieldOf(e)
 	what := "The request body"
 	if field != "" {
 		what = fmt.Sprintf("The property %q", field)
@@ -366,8 +370,8 @@ func jsonName(kind reflect.Kind) string {
 	}
 }
 
-// answer writes a JSON body.
-func (c *call) answer(status int, body any) error {
+// respond writes a JSON body.
+func (c *call) respond(status int, body any) error {
 	b, err := json.Marshal(body)
 	if err != nil {
 		return err
@@ -411,7 +415,7 @@ func (s *Server) fail(c *call, err error) string {
 		c.w.Header().Set("WWW-Authenticate", s.challenge(c))
 	}
 	c.w.Header().Set("x-ms-error-code", e.Code)
-	c.answer(e.Status, map[string]*Error{"error": e}) //nolint:errcheck // an Error is JSON
+	c.respond(e.Status, api.ErrorResponse{Error: e}) //nolint:errcheck // an Error is JSON
 	return e.Code
 }
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/base/redact"
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
@@ -66,17 +66,9 @@ func (s *Server) parentOf(t model.AccessToken) []byte {
 	return digest(t.ID + " " + s.Auth.config.Token)
 }
 
-// tokenOutput is an access token. Only the answer to its creation has the secret.
-type tokenOutput struct {
-	redact.Struct
-
-	model.AccessToken
-	Token string `json:"token,omitempty"`
-}
-
-func tokenOf(t model.AccessToken, secret string) tokenOutput {
+func tokenOf(t model.AccessToken, secret string) api.Token {
 	t.Others, t.Parent = nil, nil
-	return tokenOutput{AccessToken: t, Token: secret}
+	return api.Token{AccessToken: t, Token: secret}
 }
 
 // tokenMark separates the owner from the ID in the name of an access token's holder.
@@ -85,21 +77,16 @@ const tokenMark = " (access token "
 // errTokenOfToken keeps a stolen token from renewing itself, and from revoking others.
 var errTokenOfToken = errorf(http.StatusForbidden, CodeAuthorizationFailed, "", "An access token cannot create, list or revoke access tokens. Sign in as its owner.")
 
-func (s *Server) createToken(c *call) error {
+func (s *Server) createToken(c *call) (*api.Token, error) {
 	if c.principal.token != nil {
-		return errTokenOfToken
+		return nil, errTokenOfToken
 	}
-	in := struct {
-		Name  string `json:"name"`
-		Role  string `json:"role"`
-		Scope string `json:"scope"`
-		Days  int    `json:"days"`
-	}{Role: "reader", Scope: "/", Days: model.TokenDays}
+	in := api.TokenRequest{Role: "reader", Scope: "/", Days: model.TokenDays}
 	if err := c.decode(&in); err != nil {
-		return err
+		return nil, err
 	}
 	if in.Days < 1 || in.Days > model.TokenDaysMax {
-		return errorf(http.StatusBadRequest, model.CodeInvalidContent, "days", "Invalid validity of the token: %d days. Use 1 to %d.", in.Days, model.TokenDaysMax)
+		return nil, errorf(http.StatusBadRequest, model.CodeInvalidContent, "days", "Invalid validity of the token: %d days. Use 1 to %d.", in.Days, model.TokenDaysMax)
 	}
 	now := s.Now().UTC()
 	t := model.AccessToken{
@@ -112,23 +99,23 @@ func (s *Server) createToken(c *call) error {
 		t.Parent = s.parentOf(t)
 	}
 	if err := t.Check(); err != nil {
-		return err
+		return nil, err
 	}
 	c.describe(t.Scope, fmt.Sprintf("token %s, %s until %s", t.ID, t.Role, t.ExpiresAt.Format(time.DateOnly)))
 	roles, err := s.rolesOf(c.r.Context(), holderOf(t))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if !slices.ContainsFunc(roles, func(r model.RoleAssignment) bool { return r.Role == t.Role }) {
-		return errorf(http.StatusForbidden, CodeAuthorizationFailed, "role",
+		return nil, errorf(http.StatusForbidden, CodeAuthorizationFailed, "role",
 			"%s does not have the role %s on %s, so a token cannot have it. Roles of groups do not count for tokens. Choose another role, or ask an owner for this one.", t.Owner, t.Role, t.Scope)
 	}
 	secret := tokenPrefix + rand.Text()
 	if err := s.Store.AddToken(c.r.Context(), t, sha256.Sum256([]byte(secret))); err != nil {
-		return err
+		return nil, err
 	}
 	c.w.Header().Set("Cache-Control", "no-store")
-	return c.answer(http.StatusCreated, tokenOf(t, secret))
+	return with(c, http.StatusCreated, tokenOf(t, secret)), nil
 }
 
 // tokensOf returns the caller's tokens, or all tokens for an owner of everything.
@@ -146,16 +133,16 @@ func (s *Server) tokensOf(c *call) ([]model.AccessToken, error) {
 	return s.Store.Tokens(c.r.Context(), c.principal.Name)
 }
 
-func (s *Server) listTokens(c *call) error {
+func (s *Server) listTokens(c *call) (*api.List[api.Token], error) {
 	all, err := s.tokensOf(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out := page{Value: []any{}}
+	out := api.ListOf[api.Token]()
 	for _, t := range all {
 		out.Value = append(out.Value, tokenOf(t, ""))
 	}
-	return c.answer(http.StatusOK, out)
+	return out, nil
 }
 
 func (s *Server) revokeToken(c *call) error {

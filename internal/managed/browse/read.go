@@ -22,8 +22,8 @@ const (
 // Row is one write to a key.
 type Row struct {
 	ID        int64      `json:"id"` // for Query.After and History
-	Key       []byte     `json:"key"`
-	Value     []byte     `json:"value"` // its beginning, if it is shorter than SizeBytes
+	Key       []byte     `json:"key" null:"true"`
+	Value     []byte     `json:"value" null:"true"` // its beginning, if it is shorter than SizeBytes
 	SizeBytes int        `json:"size"`
 	Removed   bool       `json:"removed,omitempty"`
 	TxID      synod.TxID `json:"tx"`

@@ -35,12 +35,12 @@ type Proposal struct {
 // Event is one step of a proposal.
 type Event struct {
 	TxID   synod.TxID `json:"transactionId"`
-	What   string     `json:"what"` // Proposed, Voted or Ended
+	What   string     `json:"what" enum:"proposed,voted,ended"` // Proposed, Voted or Ended
 	Member string     `json:"memberId,omitempty"`
 	Name   string     `json:"member,omitempty"`
 	At     int64      `json:"at"`
-	Vote   string     `json:"vote,omitempty"`  // For, Against or Failed; "" until it is counted
-	State  string     `json:"state,omitempty"` // the outcome
+	Vote   string     `json:"vote,omitempty" enum:"for,against,failed"` // For, Against or Failed; "" until it is counted
+	State  string     `json:"state,omitempty"`                          // the outcome
 	// Cause is the proposal whose acceptance dropped this one.
 	Cause string `json:"cause,omitempty"`
 	// Message is the request that the member signed, a COSE_Sign1 message, and Certificate the member's.

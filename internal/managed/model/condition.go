@@ -89,7 +89,7 @@ type Condition struct {
 	Message string    `json:"message,omitempty"`
 	Since   time.Time `json:"since"`
 	// Severity is not stored: the store sets it when it reads the condition.
-	Severity string `json:"severity,omitempty"`
+	Severity string `json:"severity,omitempty" enum:"Ok,Info,Warning,Error"`
 }
 
 // Values of Condition.Severity, from the lowest.

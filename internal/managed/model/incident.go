@@ -24,7 +24,7 @@ type Incident struct {
 
 	// Nodes are the lost nodes, Steps the repairs, oldest first.
 	Nodes []LostNode      `json:"nodes"`
-	Steps []OperationStep `json:"steps"`
+	Steps []OperationStep `json:"steps" null:"true"`
 
 	// WritesStoppedAt is when the service stopped accepting writes, WritesResumedAt when it
 	// accepted them again; zero if this has not happened.

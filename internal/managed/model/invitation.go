@@ -37,15 +37,15 @@ const (
 // can accept it, once, with a key.
 type Invitation struct {
 	ID        string    `json:"id"`
-	Network   string    `json:"network"` // resource ID
-	Name      string    `json:"name"`    // of the organisation
-	Role      string    `json:"role"`    // member or reader
+	Network   string    `json:"network"`                   // resource ID
+	Name      string    `json:"name"`                      // of the organisation
+	Role      string    `json:"role" enum:"member,reader"` // member or reader
 	Recovery  bool      `json:"recovery,omitempty"`
 	CreatedAt time.Time `json:"createdAt"`
 	CreatedBy string    `json:"createdBy"`
 	ExpiresAt time.Time `json:"expiresAt"`
-	State     string    `json:"state"`            // see InvitationOpen; not stored
-	Inviter   Inviter   `json:"inviter,omitzero"` // not for clients
+	State     string    `json:"state" enum:"Open,Accepted,Expired,Withdrawn"` // see InvitationOpen; not stored
+	Inviter   Inviter   `json:"inviter,omitzero"`                             // not for clients
 	// Orphaned: the invitation was withdrawn because its inviter lost the role or the token.
 	Orphaned bool `json:"orphaned,omitempty"`
 

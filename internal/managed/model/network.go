@@ -118,6 +118,20 @@ type Desired struct {
 	RestoreFrom *RestoreSource `json:"restoreFrom,omitempty"`
 }
 
+// WithPoliciesOf returns d with the policies of other. A change of a policy needs no operation, because it
+// changes no node: package provision reads it in its next round. A change of any other field needs one.
+func (d Desired) WithPoliciesOf(other Desired) Desired {
+	d.Backup, d.DeleteProtection, d.UpgradeStrategy = other.Backup, other.DeleteProtection, other.UpgradeStrategy
+	return d
+}
+
+// Revert undoes a canceled update, whose UpdateInput has before. Policies stay, and so do the fields that an
+// update cannot change.
+func (d *Desired) Revert(before Desired) {
+	before.Members, before.Constitution, before.Deleted, before.RestoreFrom = d.Members, d.Constitution, d.Deleted, d.RestoreFrom
+	*d = before.WithPoliciesOf(*d)
+}
+
 // Member is an initial member of a network.
 type Member struct {
 	Certificate   string          `json:"certificate"`             // PEM

@@ -41,7 +41,7 @@ var Roles = map[string][]Right{
 // RoleAssignment gives a role to a principal for a scope, and for all resources below it.
 type RoleAssignment struct {
 	Principal string    `json:"principal"` // one of the names in azure.Principal
-	Role      string    `json:"role"`
+	Role      string    `json:"role" enum:"reader,member,operator,owner"`
 	Scope     string    `json:"scope"` // "/", or the resource ID of a subscription, group or network
 	AddedAt   time.Time `json:"addedAt,omitzero"`
 	AddedBy   string    `json:"addedBy,omitempty"`

@@ -29,7 +29,7 @@ type AccessToken struct {
 	ID        string    `json:"id"`
 	Name      string    `json:"name"`  // what it is for
 	Owner     string    `json:"owner"` // the principal that created it
-	Role      string    `json:"role"`
+	Role      string    `json:"role" enum:"reader,member,operator,owner"`
 	Scope     string    `json:"scope"`
 	CreatedAt time.Time `json:"createdAt"`
 	ExpiresAt time.Time `json:"expiresAt"`

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"synod/internal/base/redact"
 	"synod/internal/base/textfile"
 	"synod/internal/managed/alerts"
 	"synod/internal/managed/azure"
@@ -22,45 +23,52 @@ const actionAlerts = model.ProviderName + "/alerts/write"
 // alertBodyMax bounds a request that changes alerts or channels, in bytes.
 const alertBodyMax = 64 << 10
 
+type alertOverview struct {
+	alerts.View
+	Channels []notify.ChannelView `json:"channels"`
+	Mail     notify.MailView      `json:"mail"`
+	// Refusal says why the caller may not change rules for all networks, or channels; "" if they may.
+	Refusal string `json:"refusal,omitempty"`
+	// Refusals say the same of single networks.
+	Refusals []alertRefusal `json:"refusals"`
+}
+
+type alertRefusal struct {
+	Network string `json:"network"`
+	Why     string `json:"why"`
+}
+
 // alertsOf answers with the rules, the alerts of the networks that the caller may read, and the
 // notification channels.
-func (p *Portal) alertsOf(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) alertsOf(_ http.ResponseWriter, r *http.Request) (*alertOverview, error) {
 	if p.c.Alerts == nil {
-		return &problem{http.StatusNotFound, "NoAlerts", "The managed service does not follow alert rules."}
+		return nil, &problem{http.StatusNotFound, "NoAlerts", "The managed service does not follow alert rules."}
 	}
 	if err := p.allow(r.Context(), model.Anywhere, actionRead, "/"); err != nil {
-		return err // without any role, "no alerts" would be misleading
+		return nil, err // without any role, "no alerts" would be misleading
 	}
 	readable := map[string]bool{}
 	networks, err := p.c.Store.Networks(r.Context(), model.Filter{})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	refusals := []map[string]string{}
+	refusals := []alertRefusal{}
 	for _, n := range networks {
 		name := strings.ToLower(n.ID.Name)
 		readable[n.Instance()] = p.allow(r.Context(), model.Read, actionRead, n.ID.ResourceID()) == nil
 		if readable[n.Instance()] && p.allow(r.Context(), model.Operate, actionAlerts, n.ID.ResourceID()) != nil {
-			refusals = append(refusals, map[string]string{"network": name, "why": "Needs the role operator or owner."})
+			refusals = append(refusals, alertRefusal{Network: name, Why: "Needs the role operator or owner."})
 		}
 	}
 	all := p.allow(r.Context(), model.Read, actionRead, "/") == nil // then also those of deleted networks
-	out := struct {
-		alerts.View
-		Channels []notify.ChannelView `json:"channels"`
-		Mail     notify.MailView      `json:"mail"`
-		// Refusal says why the caller may not change rules for all networks, or channels; "" if they may.
-		Refusal string `json:"refusal,omitempty"`
-		// Refusals say the same of single networks.
-		Refusals []map[string]string `json:"refusals"`
-	}{Refusals: refusals, View: p.c.Alerts.View(p.c.Now(), func(instance string) bool { return all || readable[instance] }), Channels: []notify.ChannelView{}}
+	out := alertOverview{Refusals: refusals, View: p.c.Alerts.View(p.c.Now(), func(instance string) bool { return all || readable[instance] }), Channels: []notify.ChannelView{}}
 	if p.allow(r.Context(), model.Write, actionAlerts, "/") != nil {
 		out.Refusal = "Needs the role operator or owner for everything."
 	}
 	if all {
 		out.Channels, out.Mail = p.c.Notifier.Channels(), p.c.Notifier.MailServer()
 	}
-	return answer(w, out)
+	return &out, nil
 }
 
 // alertCheck returns an error unless the caller may change the alerts of a network, or of all for "".
@@ -68,15 +76,15 @@ type alertCheck func(network string) (instance string, err error)
 
 // changeAlerts returns a handler for a change of alerts or channels. do returns the answer. It may change
 // nothing before it has called allowed.
-func (p *Portal) changeAlerts(what string, do func(r *http.Request, allowed alertCheck) (any, error)) func(http.ResponseWriter, *http.Request) error {
-	return func(w http.ResponseWriter, r *http.Request) error {
+func changeAlerts[Out any](p *Portal, what string, do func(r *http.Request, allowed alertCheck) (*Out, error)) handler {
+	return returns(func(w http.ResponseWriter, r *http.Request) (*Out, error) {
 		if p.c.Alerts == nil {
-			return &problem{http.StatusNotFound, "NoAlerts", "The managed service does not follow alert rules."}
+			return nil, &problem{http.StatusNotFound, "NoAlerts", "The managed service does not follow alert rules."}
 		}
 		r.Body = http.MaxBytesReader(w, r.Body, alertBodyMax)
 		scope, who := "/", sessionIn(r.Context())
 		if err := p.c.ARM.CountWrite(w, who.who); err != nil { // each attempt adds to the audit log
-			return err
+			return nil, err
 		}
 		out, err := do(r, func(network string) (string, error) {
 			if network == "" {
@@ -107,11 +115,8 @@ func (p *Portal) changeAlerts(what string, do func(r *http.Request, allowed aler
 		p.c.ARM.RecordResult(r.Context(), status, model.AuditEntry{
 			Principal: who.who.Name, Action: model.ProviderName + "/alerts/" + what, Target: scope, Result: result, RequestID: who.request,
 		})
-		if err != nil {
-			return err
-		}
-		return answer(w, out)
-	}
+		return out, err
+	})
 }
 
 func read[T any](r *http.Request) (v T, err error) {
@@ -130,11 +135,18 @@ func read[T any](r *http.Request) (v T, err error) {
 	return v, nil
 }
 
+type savedChannel struct {
+	redact.Struct
+
+	ID     string `json:"id"`
+	Secret string `json:"secret,omitempty"`
+}
+
 // alertRoutes are the changes of alerts and channels.
-func (p *Portal) alertRoutes() map[string]func(http.ResponseWriter, *http.Request) error {
-	done := map[string]string{}
-	return map[string]func(http.ResponseWriter, *http.Request) error{
-		"PUT /portal/v1/alerts/rules": p.changeAlerts("rules/write", func(r *http.Request, allowed alertCheck) (any, error) {
+func (p *Portal) alertRoutes() map[string]handler {
+	done := &struct{}{}
+	return map[string]handler{
+		"PUT /portal/v1/alerts/rules": changeAlerts(p, "rules/write", func(r *http.Request, allowed alertCheck) (*struct{}, error) {
 			s, err := read[alerts.Setting](r)
 			if err == nil {
 				s.Instance, err = allowed(s.Network)
@@ -143,15 +155,15 @@ func (p *Portal) alertRoutes() map[string]func(http.ResponseWriter, *http.Reques
 				return nil, err
 			}
 			return done, p.c.Alerts.Set(s)
-		}),
-		"DELETE /portal/v1/alerts/rules/{rule}": p.changeAlerts("rules/delete", func(r *http.Request, allowed alertCheck) (any, error) {
+		}).reads(alerts.Setting{}),
+		"DELETE /portal/v1/alerts/rules/{rule}": changeAlerts(p, "rules/delete", func(r *http.Request, allowed alertCheck) (*struct{}, error) {
 			instance, err := allowed(r.URL.Query().Get("network"))
 			if err != nil {
 				return nil, err
 			}
 			return done, p.c.Alerts.Reset(r.PathValue("rule"), instance)
-		}),
-		"POST /portal/v1/alerts/silences": p.changeAlerts("silences/write", func(r *http.Request, allowed alertCheck) (any, error) {
+		}).withQuery("network"),
+		"POST /portal/v1/alerts/silences": changeAlerts(p, "silences/write", func(r *http.Request, allowed alertCheck) (*alerts.Silence, error) {
 			s, err := read[alerts.Silence](r)
 			if err == nil {
 				s.Instance, err = allowed(s.Network)
@@ -160,9 +172,10 @@ func (p *Portal) alertRoutes() map[string]func(http.ResponseWriter, *http.Reques
 				return nil, err
 			}
 			s.By = sessionIn(r.Context()).who.Name
-			return p.c.Alerts.Silence(s, p.c.Now())
-		}),
-		"DELETE /portal/v1/alerts/silences/{id}": p.changeAlerts("silences/delete", func(r *http.Request, allowed alertCheck) (any, error) {
+			s, err = p.c.Alerts.Silence(s, p.c.Now())
+			return &s, err
+		}).reads(alerts.Silence{}),
+		"DELETE /portal/v1/alerts/silences/{id}": changeAlerts(p, "silences/delete", func(r *http.Request, allowed alertCheck) (*struct{}, error) {
 			network, silenced := p.c.Alerts.SilencedNetwork(r.PathValue("id"))
 			instance, err := allowed(network)
 			if err == nil && instance != silenced {
@@ -173,7 +186,7 @@ func (p *Portal) alertRoutes() map[string]func(http.ResponseWriter, *http.Reques
 			}
 			return done, p.c.Alerts.EndSilence(r.PathValue("id"))
 		}),
-		"PUT /portal/v1/alerts/channels": p.changeAlerts("channels/write", func(r *http.Request, allowed alertCheck) (any, error) {
+		"PUT /portal/v1/alerts/channels": changeAlerts(p, "channels/write", func(r *http.Request, allowed alertCheck) (*savedChannel, error) {
 			if _, err := allowed(""); err != nil {
 				return nil, err
 			}
@@ -186,17 +199,17 @@ func (p *Portal) alertRoutes() map[string]func(http.ResponseWriter, *http.Reques
 				return nil, err
 			}
 			if added {
-				return map[string]string{"id": c.ID, "secret": c.Secret}, nil // shown once
+				return &savedChannel{ID: c.ID, Secret: c.Secret}, nil // shown once
 			}
-			return map[string]string{"id": c.ID}, nil
-		}),
-		"DELETE /portal/v1/alerts/channels/{id}": p.changeAlerts("channels/delete", func(r *http.Request, allowed alertCheck) (any, error) {
+			return &savedChannel{ID: c.ID}, nil
+		}).reads(notify.Channel{}),
+		"DELETE /portal/v1/alerts/channels/{id}": changeAlerts(p, "channels/delete", func(r *http.Request, allowed alertCheck) (*struct{}, error) {
 			if _, err := allowed(""); err != nil {
 				return nil, err
 			}
 			return done, p.c.Notifier.RemoveChannel(r.PathValue("id"))
 		}),
-		"POST /portal/v1/alerts/channels/{id}/test": p.changeAlerts("channels/test", func(r *http.Request, allowed alertCheck) (any, error) {
+		"POST /portal/v1/alerts/channels/{id}/test": changeAlerts(p, "channels/test", func(r *http.Request, allowed alertCheck) (*struct{}, error) {
 			if _, err := allowed(""); err != nil {
 				return nil, err
 			}
@@ -206,7 +219,7 @@ func (p *Portal) alertRoutes() map[string]func(http.ResponseWriter, *http.Reques
 			}
 			return done, err
 		}),
-		"PUT /portal/v1/alerts/mail": p.changeAlerts("mail/write", func(r *http.Request, allowed alertCheck) (any, error) {
+		"PUT /portal/v1/alerts/mail": changeAlerts(p, "mail/write", func(r *http.Request, allowed alertCheck) (*struct{}, error) {
 			if _, err := allowed(""); err != nil {
 				return nil, err
 			}
@@ -215,6 +228,6 @@ func (p *Portal) alertRoutes() map[string]func(http.ResponseWriter, *http.Reques
 				return nil, err
 			}
 			return done, p.c.Notifier.SetMail(m)
-		}),
+		}).reads(notify.Mail{}),
 	}
 }

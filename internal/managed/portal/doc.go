@@ -24,7 +24,7 @@
 //
 // Goroutines: one per open event stream, the request's own; a LocalServer starts one that serves.
 //
-// Reading order: portal.go, body.go, session.go, ticket.go, static.go, views.go, node.go, events.go,
+// Reading order: portal.go, route.go, body.go, session.go, ticket.go, static.go, views.go, node.go, events.go,
 // ledger.go, files.go, logs.go, tables.go, requests.go;
 // local.go, local_server.go and binding.go for a server elsewhere.
 package portal

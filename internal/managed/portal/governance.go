@@ -21,11 +21,18 @@ const (
 	indexWait = 3 * time.Second
 )
 
+type proposalPage struct {
+	decisions.Page
+	Next synod.SeqNo `json:"next"` // for the next page; 0 on the last one
+	// Behind: there are entries that were not read yet.
+	Behind bool `json:"behind"`
+}
+
 // governance answers with proposals of a network, newest first.
-func (p *Portal) governance(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) governance(_ http.ResponseWriter, r *http.Request) (*proposalPage, error) {
 	n, behind, err := p.indexed(r)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	q := r.URL.Query()
 	query := decisions.Query{State: q.Get("state"), Text: q.Get("text"), Limit: proposalsMax}
@@ -33,14 +40,9 @@ func (p *Portal) governance(w http.ResponseWriter, r *http.Request) error {
 	query.Before = synod.SeqNo(before)
 	page, err := p.c.Decisions.List(r.Context(), n.Instance(), query)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out := struct {
-		decisions.Page
-		Next synod.SeqNo `json:"next"` // for the next page; 0 on the last one
-		// Behind: there are entries that were not read yet.
-		Behind bool `json:"behind"`
-	}{Page: page, Behind: behind}
+	out := proposalPage{Page: page, Behind: behind}
 	if len(page.Proposals) == proposalsMax {
 		out.Next = page.Proposals[proposalsMax-1].TxID.SeqNo
 	}
@@ -49,7 +51,7 @@ func (p *Portal) governance(w http.ResponseWriter, r *http.Request) error {
 			out.Merge(live, query.State)
 		}
 	}
-	return answer(w, out)
+	return &out, nil
 }
 
 // indexed returns the network of a request after its index was updated. behind: not to the end.
@@ -86,31 +88,37 @@ func (p *Portal) liveProposals(ctx context.Context, n model.Network) ([]decision
 	return p.c.Decisions.Live(ctx, n.Instance(), c)
 }
 
+type proposalHistory struct {
+	Changes  []propdiff.Fact    `json:"changes"`
+	Events   []decisions.Event  `json:"events"`
+	Proposal decisions.Proposal `json:"proposal"`
+}
+
 // proposalHistory answers with the events of one proposal, and with what it changed.
-func (p *Portal) proposalHistory(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) proposalHistory(w http.ResponseWriter, r *http.Request) (*proposalHistory, error) {
 	n, _, err := p.indexed(r)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	key, id := n.Instance(), r.PathValue("id")
 	proposal, events, err := p.c.Decisions.Get(r.Context(), key, id)
 	if errors.Is(err, model.ErrNotFound) {
 		if r.Header.Get(headerAbsent) != "" { // usual for a new proposal
 			w.WriteHeader(http.StatusNoContent)
-			return nil
+			return nil, nil
 		}
-		return &problem{http.StatusNotFound, "NotInLedger", "The ledger files that the managed service has do not contain this proposal yet."}
+		return nil, &problem{http.StatusNotFound, "NotInLedger", "The ledger files that the managed service has do not contain this proposal yet."}
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	changes, err := p.c.Decisions.Changes(r.Context(), key, id)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	names, err := p.c.Decisions.Names(r.Context(), key)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return answer(w, map[string]any{"proposal": proposal, "events": events, "changes": propdiff.Facts(changes, names)})
+	return &proposalHistory{Changes: propdiff.Facts(changes, names), Events: events, Proposal: proposal}, nil
 }

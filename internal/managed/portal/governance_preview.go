@@ -24,56 +24,68 @@ const (
 // codeNoPreview means that the constitution refuses a proposal, or does not end.
 const codeNoPreview = "NoPreview"
 
+type previewView struct {
+	Changes []propdiff.Fact `json:"changes"`
+	Effects []string        `json:"effects"`
+	Lasting []string        `json:"lasting"` // what members could no longer undo
+}
+
 // previewOf answers with what an open proposal would change now.
-func (p *Portal) previewOf(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) previewOf(_ http.ResponseWriter, r *http.Request) (*previewView, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return p.preview(w, r, n, func(ctx context.Context, c *client.Client) ([]byte, error) {
+	return p.preview(r, n, func(ctx context.Context, c *client.Client) ([]byte, error) {
 		return c.ProposalActions(ctx, r.PathValue("id"))
 	})
 }
 
+// draftPreview has the changes of a draft, or why the constitution refuses it.
+type draftPreview struct {
+	*previewView
+	Refused string `json:"refused,omitempty"`
+}
+
 // previewDraft answers with what the proposal in the request would change. A draft can contain a
 // constitution, which then runs here. So only those who may propose get an answer.
-func (p *Portal) previewDraft(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) previewDraft(w http.ResponseWriter, r *http.Request) (*draftPreview, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := p.allow(r.Context(), model.Govern, actionGovern, n.ID.ResourceID()); err != nil {
-		return err
+		return nil, err
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, bodyMax))
 	if err != nil {
-		return &problem{http.StatusRequestEntityTooLarge, "TooLarge", "Proposal too large: the limit is 10 MB."}
+		return nil, &problem{http.StatusRequestEntityTooLarge, "TooLarge", "Proposal too large: the limit is 10 MB."}
 	}
-	err = p.preview(w, r, n, func(context.Context, *client.Client) ([]byte, error) { return body, nil })
+	view, err := p.preview(r, n, func(context.Context, *client.Client) ([]byte, error) { return body, nil })
 	var own *problem
 	if errors.As(err, &own) && own.code == codeNoPreview { // usual for a draft, so no error of the request
-		return answer(w, map[string]string{"refused": own.message})
+		return &draftPreview{Refused: own.message}, nil
 	}
-	return err
+	return &draftPreview{previewView: view}, err
 }
 
 // preview runs the constitution in force on a copy of the governance tables.
-func (p *Portal) preview(w http.ResponseWriter, r *http.Request, n model.Network, proposal func(context.Context, *client.Client) ([]byte, error)) error {
+func (p *Portal) preview(r *http.Request, n model.Network, proposal func(context.Context, *client.Client) ([]byte, error)) (*previewView, error) {
 	select { // an answer takes much processor time
 	case p.previews <- struct{}{}:
 		defer func() { <-p.previews }()
 	case <-r.Context().Done():
-		return r.Context().Err()
+		return nil, r.Context().Err()
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), previewTimeout)
 	defer cancel()
 	address, err := addressOf(n, "any")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	c, err := p.dial(r.Context(), n, address)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	body, err := proposal(ctx, c)
 	var state *propdiff.State
@@ -81,20 +93,19 @@ func (p *Portal) preview(w http.ResponseWriter, r *http.Request, n model.Network
 		state, err = propdiff.FromService(ctx, c.Governance)
 	}
 	if err != nil {
-		return &problem{http.StatusBadGateway, "NodeUnreachable", "Cannot read the proposal and the tables from a node: " + err.Error() + "."}
+		return nil, &problem{http.StatusBadGateway, "NodeUnreachable", "Cannot read the proposal and the tables from a node: " + err.Error() + "."}
 	}
 	preview, err := state.Preview(ctx, body)
 	if err != nil {
-		return &problem{http.StatusUnprocessableEntity, codeNoPreview, "Cannot calculate the changes: " + propdiff.Visible(err.Error()) + "."}
+		return nil, &problem{http.StatusUnprocessableEntity, codeNoPreview, "Cannot calculate the changes: " + propdiff.Visible(err.Error()) + "."}
 	}
 	for i, c := range preview.Changes {
 		if c.Table == tables.JSRuntime && c.Old == nil {
 			preview.Changes[i].Old = p.runtimeOptions(ctx, n)
 		}
 	}
-	return answer(w, map[string]any{
-		"changes": propdiff.Facts(preview.Changes, state.Names()), "effects": append([]string{}, preview.Effects...), "lasting": append([]string{}, preview.Lasting...),
-	})
+	out := previewView{Changes: propdiff.Facts(preview.Changes, state.Names()), Effects: append([]string{}, preview.Effects...), Lasting: append([]string{}, preview.Lasting...)}
+	return &out, nil
 }
 
 // runtimeOptions returns the options of the application from the ledger, because /gov does not show them.

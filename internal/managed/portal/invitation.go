@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"synod/internal/base/redact"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
 )
@@ -20,10 +21,14 @@ const (
 	challengeUse = "challenge"
 )
 
+type newChallenge struct {
+	Challenge string `json:"challenge"`
+}
+
 // challenge answers with a text that a member's key signs to sign in. The text seals its time, so
 // that only answered ones need memory.
-func (p *Portal) challenge(w http.ResponseWriter, _ *http.Request) {
-	_ = answer(w, map[string]string{"challenge": p.sealed(challengeUse, p.c.Now().Add(challengeLife))})
+func (p *Portal) challenge(_ http.ResponseWriter, _ *http.Request) (*newChallenge, error) {
+	return &newChallenge{p.sealed(challengeUse, p.c.Now().Add(challengeLife))}, nil
 }
 
 // spend reports whether a challenge is of this server, still valid, and answered for the first time.
@@ -91,19 +96,24 @@ func (p *Portal) keyHolder(r *http.Request, in *credentials) (who azure.Principa
 type invitationView struct {
 	Network   string    `json:"network"`
 	Name      string    `json:"name"` // of the organisation
-	Role      string    `json:"role"`
+	Role      string    `json:"role" enum:"member,reader"`
 	Recovery  bool      `json:"recovery"`
 	InvitedBy string    `json:"invitedBy"`
 	ExpiresAt time.Time `json:"expiresAt"`
 }
 
+type invitationSecret struct {
+	redact.Struct
+
+	Secret string `json:"secret"`
+}
+
 // invitation shows an invitation to the holder of its link. The secret comes in the body, so that no
 // log and no history has it.
-func (p *Portal) invitation(w http.ResponseWriter, r *http.Request) {
-	var in struct{ Secret string }
+func (p *Portal) invitation(w http.ResponseWriter, r *http.Request) (*invitationView, error) {
+	var in invitationSecret
 	if err := decode(w, r, signInMax, &in); err != nil {
-		fail(w, invalidBody(err, "Invalid request body. Send a JSON object with the secret of an invitation."))
-		return
+		return nil, invalidBody(err, "Invalid request body. Send a JSON object with the secret of an invitation.")
 	}
 	var i model.Invitation
 	var n model.Network
@@ -112,8 +122,7 @@ func (p *Portal) invitation(w http.ResponseWriter, r *http.Request) {
 		return err
 	})
 	if err != nil {
-		p.failed(w, r, err)
-		return
+		return nil, err
 	}
-	_ = answer(w, invitationView{n.ID.Name, i.Name, i.Role, i.Recovery, i.CreatedBy, i.ExpiresAt})
+	return &invitationView{n.ID.Name, i.Name, i.Role, i.Recovery, i.CreatedBy, i.ExpiresAt}, nil
 }

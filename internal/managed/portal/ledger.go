@@ -36,12 +36,17 @@ func chunkOf(f backup.SourceFile) check.Chunk {
 	return check.Chunk{File: f.Name, First: n.Start, Last: n.End, SizeBytes: f.SizeBytes, Committed: n.Committed, Recovery: n.Recovery}
 }
 
+type ledgerPage struct {
+	Chunks []check.Chunk `json:"chunks"`
+	Rows   []ledgerRow   `json:"rows"`
+}
+
 // ledger lists entries, newest first, before a sequence number, and the chunks
 // that there are. It judges nothing: verification is the browser's.
-func (p *Portal) ledger(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) ledger(_ http.ResponseWriter, r *http.Request) (*ledgerPage, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	before, _ := strconv.ParseUint(r.URL.Query().Get("before"), 10, 63) // 0 is the end
 	wanted := func(ledger.Name) bool { return false }
@@ -50,7 +55,7 @@ func (p *Portal) ledger(w http.ResponseWriter, r *http.Request) error {
 	}
 	files, err := p.ledgerOf(r.Context(), n, wanted)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	rows, chunks := []ledgerRow{}, make([]check.Chunk, len(files))
 	for i, f := range files {
@@ -68,12 +73,12 @@ func (p *Portal) ledger(w http.ResponseWriter, r *http.Request) error {
 			continue // renamed in between
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 		rows = append(rows, rowsOf(f, c, before, ledgerRowsMax-len(rows))...)
 		release()
 	}
-	return answer(w, map[string]any{"rows": rows, "chunks": chunks})
+	return &ledgerPage{Chunks: chunks, Rows: rows}, nil
 }
 
 // rowsOf are the last entries of a chunk before a sequence number, newest
@@ -106,31 +111,27 @@ func rowsOf(f io.ReaderAt, c check.Chunk, before uint64, most int) []ledgerRow {
 }
 
 // ledgerEntry shows one entry as `synod ledger show -o json` does.
-func (p *Portal) ledgerEntry(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) ledgerEntry(_ http.ResponseWriter, r *http.Request) (*report.Entry, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	seqno, err := strconv.ParseUint(r.PathValue("seqno"), 10, 63)
 	if err != nil || seqno == 0 {
-		return &problem{http.StatusBadRequest, "InvalidInput", "Invalid sequence number: " + strconv.Quote(r.PathValue("seqno")) + ". Use a number from 1."}
+		return nil, &problem{http.StatusBadRequest, "InvalidInput", "Invalid sequence number: " + strconv.Quote(r.PathValue("seqno")) + ". Use a number from 1."}
 	}
 	files, err := p.ledgerOf(r.Context(), n, has(synod.SeqNo(seqno)))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	e, file, offset, err := p.findEntry(r.Context(), n, files, synod.SeqNo(seqno))
 	if errors.Is(err, report.ErrNoEntry) {
-		return &problem{http.StatusNotFound, "NoEntry", "The ledger has no entry " + r.PathValue("seqno") + "."}
+		return nil, &problem{http.StatusNotFound, "NoEntry", "The ledger has no entry " + r.PathValue("seqno") + "."}
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
-	shown, err := report.ShowEntry(e, file, offset)
-	if err != nil {
-		return err
-	}
-	return answer(w, shown)
+	return report.ShowEntry(e, file, offset)
 }
 
 // findEntry is report.FindEntry for files that may be on nodes.

@@ -69,7 +69,7 @@ func Local(upstream *url.URL, trust *tls.Config, hosts []string, log *slog.Logge
 				proxy.ServeHTTP(finalOnly{w}, r)
 			} else if challenge, ok := boundChallenge(r, single, upstream); ok {
 				w.Header().Set("Cache-Control", "no-store")
-				_ = answer(w, map[string]string{"challenge": challenge})
+				_ = respond(w, newChallenge{challenge})
 			} else {
 				fail(w, unreachable)
 			}

@@ -23,19 +23,23 @@ type logLines struct {
 	Cut     bool     `json:"cut"` // earlier lines were left out
 }
 
+type nodeLogs struct {
+	Logs []logLines `json:"logs"`
+}
+
 // logs answers with the last lines of the nodes' logs. The parameter node selects one node. With
 // after, an offset in bytes, the answer has only later lines.
-func (p *Portal) logs(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) logs(_ http.ResponseWriter, r *http.Request) (*nodeLogs, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	q := r.URL.Query()
 	after, _ := strconv.ParseInt(q.Get("after"), 10, 64) // 0 if it is missing
 	out, files := []logLines{}, map[int]string(nil)
 	if p.c.Logs != nil {
 		if files, err = p.c.Logs(r.Context(), n); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	for _, s := range n.Status.Nodes {
@@ -49,7 +53,7 @@ func (p *Portal) logs(w http.ResponseWriter, r *http.Request) error {
 		lines.Ordinal = s.Ordinal
 		out = append(out, lines)
 	}
-	return answer(w, map[string]any{"logs": out})
+	return &nodeLogs{out}, nil
 }
 
 // tail returns the last lines of a log file after an offset.

@@ -54,9 +54,8 @@ type Config struct {
 	// Logs returns files with the log lines of a network's nodes, by ordinal; nil: pages do not show
 	// logs.
 	Logs func(ctx context.Context, n model.Network) (map[int]string, error)
-	// Measurements returns the recorded metrics that a query selects, for encoding as JSON; nil: pages do
-	// not show metrics.
-	Measurements func(ctx context.Context, n model.Network, query url.Values) (any, error)
+	// Measurements returns the recorded metrics that a query selects; nil: pages do not show metrics.
+	Measurements func(ctx context.Context, n model.Network, query url.Values) (*model.MetricRange, error)
 	// Alerts and Notifier have the alert rules and the notification channels; nil: pages do not show them.
 	Alerts   *alerts.Alerts
 	Notifier *notify.Notifier
@@ -114,56 +113,8 @@ func New(c Config) (*Portal, error) {
 		return nil, err
 	}
 	p := &Portal{c: c, seal: seal, files: files(), mux: http.NewServeMux(), codes: map[[32]byte]time.Time{}, spent: map[string]time.Time{}, conns: map[string]*conn{}, streams: map[string]int{}, previews: make(chan struct{}, previewsMax)}
-	p.routes()
-	p.applicationRoutes()
+	p.addRoutes()
 	return p, nil
-}
-
-func (p *Portal) routes() {
-	p.mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/portal/", http.StatusFound) })
-	p.mux.HandleFunc("GET /id/", p.resource)
-	p.mux.HandleFunc("/portal/", p.static)
-	p.mux.HandleFunc("GET /portal/v1/session", p.session)
-	p.mux.HandleFunc("POST /portal/v1/session", p.signIn)
-	p.mux.HandleFunc("DELETE /portal/v1/session", p.signOut)
-	p.mux.HandleFunc("POST /portal/v1/codes", p.makeCode)
-	p.mux.HandleFunc("GET "+challengePath, p.challenge)
-	p.mux.HandleFunc("POST /portal/v1/invitation", p.invitation)
-	p.mux.HandleFunc("GET /portal/v1/ways", p.ways)
-	p.mux.HandleFunc("POST /portal/v1/attempts", p.attempt)
-	for pattern, h := range map[string]func(http.ResponseWriter, *http.Request) error{
-		"GET /portal/v1/summary":                            p.summary,
-		"GET /portal/v1/networks/{name}":                    p.network,
-		"GET /portal/v1/networks/{name}/operations":         p.operationsOf,
-		"GET /portal/v1/networks/{name}/backups":            p.backups,
-		"GET /portal/v1/networks/{name}/backups/{share}":    p.downloadBackup,
-		"GET /portal/v1/networks/{name}/ledger":             p.ledger,
-		"GET /portal/v1/networks/{name}/ledger/{seqno}":     p.ledgerEntry,
-		"GET /portal/v1/networks/{name}/chunks/{file}":      p.chunk,
-		"GET /portal/v1/networks/{name}/logs":               p.logs,
-		"GET /portal/v1/networks/{name}/metrics":            p.measurements,
-		"GET /portal/v1/networks/{name}/releases":           p.releases,
-		"/portal/v1/networks/{name}/node/{which}/{path...}": p.node,
-		"GET /portal/v1/operations/{id}":                    p.operation,
-		"POST /portal/v1/tickets":                           p.makeTicket,
-		"GET /portal/v1/sessions":                           p.sessions,
-		"DELETE /portal/v1/sessions/{id}":                   p.endSession,
-		"GET /portal/v1/activity":                           p.activity,
-		"GET /portal/v1/events":                             p.events,
-		"/portal/v1/arm/{path...}":                          p.arm,
-	} {
-		p.mux.HandleFunc(pattern, p.signedIn(h))
-	}
-	p.mux.HandleFunc("GET /portal/v1/networks/{name}/governance", p.signedIn(p.governance))
-	p.mux.HandleFunc("GET /portal/v1/networks/{name}/governance/export", p.signedIn(p.exportGovernance))
-	p.mux.HandleFunc("GET /portal/v1/networks/{name}/governance/{id}", p.signedIn(p.proposalHistory))
-	p.mux.HandleFunc("GET /portal/v1/networks/{name}/governance/{id}/preview", p.signedIn(p.previewOf))
-	p.mux.HandleFunc("POST /portal/v1/networks/{name}/governance/preview", p.signedIn(p.previewDraft))
-	p.mux.HandleFunc("GET /portal/v1/alerts", p.signedIn(p.alertsOf))
-	for pattern, h := range p.alertRoutes() {
-		p.mux.HandleFunc(pattern, p.signedIn(h))
-	}
-	p.mux.HandleFunc("/portal/v1/", func(w http.ResponseWriter, _ *http.Request) { fail(w, errNoSuchPage) })
 }
 
 // contentSecurityPolicy rules out everything that the portal does not do. The
@@ -246,6 +197,15 @@ var (
 	errSignIn     = &problem{http.StatusUnauthorized, "SignIn", "No session, or the session has expired. Sign in."}
 )
 
+// failure is the body of a response with an error status.
+type failure struct {
+	Error struct {
+		Code      string `json:"code"`
+		Message   string `json:"message"`
+		RequestID string `json:"requestId"`
+	} `json:"error"`
+}
+
 // fail writes an error in the format of ARM and of the nodes.
 func fail(w http.ResponseWriter, err error) {
 	var own *problem
@@ -256,12 +216,12 @@ func fail(w http.ResponseWriter, err error) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(own.status)
-	_ = json.NewEncoder(w).Encode(map[string]any{"error": map[string]string{
-		"code": own.code, "message": own.message, "requestId": w.Header().Get("X-Request-Id"),
-	}})
+	var body failure
+	body.Error.Code, body.Error.Message, body.Error.RequestID = own.code, own.message, w.Header().Get("X-Request-Id")
+	_ = json.NewEncoder(w).Encode(body)
 }
 
-func answer(w http.ResponseWriter, v any) error {
+func respond(w http.ResponseWriter, v any) error {
 	w.Header().Set("Content-Type", "application/json")
 	return json.NewEncoder(w).Encode(v)
 }

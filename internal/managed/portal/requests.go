@@ -22,18 +22,22 @@ type nodeRequests struct {
 	Error   string          `json:"error,omitempty"`
 }
 
+type requestLists struct {
+	Nodes []nodeRequests `json:"nodes"`
+}
+
 // requests answers with the last requests of all nodes, for those who may read logs. The server keeps
 // none of them.
-func (p *Portal) requests(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) requests(_ http.ResponseWriter, r *http.Request) (*requestLists, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := p.allowRead(r.Context(), model.NetworkType+"/logs/read", n.ID.ResourceID()); err != nil {
-		return err
+		return nil, err
 	}
 	if p.c.AskNode == nil {
-		return errNoSuchPage
+		return nil, errNoSuchPage
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), requestsWait)
 	defer cancel()
@@ -53,7 +57,7 @@ func (p *Portal) requests(w http.ResponseWriter, r *http.Request) error {
 		})
 	}
 	all.Wait()
-	return answer(w, map[string]any{"nodes": nodes})
+	return &requestLists{nodes}, nil
 }
 
 // askNode reads what a node tells only to members. The path must never come from a request.

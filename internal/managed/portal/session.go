@@ -75,14 +75,19 @@ func (p *Portal) NewCode() string {
 	return code
 }
 
+type signInCode struct {
+	redact.Struct
+
+	Code string `json:"code"`
+}
+
 // makeCode gives the bearer of Config.Token a one-time code.
-func (p *Portal) makeCode(w http.ResponseWriter, r *http.Request) {
+func (p *Portal) makeCode(_ http.ResponseWriter, r *http.Request) (*signInCode, error) {
 	token, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if !ok || p.c.Token == "" || subtle.ConstantTimeCompare([]byte(token), []byte(p.c.Token)) != 1 {
-		fail(w, &problem{http.StatusUnauthorized, "TokenRefused", "Token rejected. A sign-in code needs the administrator's token: the file token in the server's data directory."})
-		return
+		return nil, &problem{http.StatusUnauthorized, "TokenRefused", "Token rejected. A sign-in code needs the administrator's token: the file token in the server's data directory."}
 	}
-	_ = answer(w, map[string]string{"code": p.NewCode()})
+	return &signInCode{Code: p.NewCode()}, nil
 }
 
 func (p *Portal) redeem(code string) bool {
@@ -101,32 +106,29 @@ const signInMax = 32 << 10
 type credentials struct {
 	redact.Struct
 
-	Code        string          // one-time code
-	Token       string          // bearer token
-	Member      *azure.KeyProof // a member's key
-	Invitation  string          // the secret of an invitation, which the member's key accepts
-	Returned    *returned       // from the issuer
-	Certificate bool            // the client certificate of the request
-	Key         string          // the session's key
+	Code        string          `json:"code,omitempty"`        // one-time code
+	Token       string          `json:"token,omitempty"`       // bearer token
+	Member      *azure.KeyProof `json:"member,omitempty"`      // a member's key
+	Invitation  string          `json:"invitation,omitempty"`  // the secret of an invitation, which the member's key accepts
+	Returned    *returned       `json:"returned,omitempty"`    // from the issuer
+	Certificate bool            `json:"certificate,omitempty"` // the client certificate of the request
+	Key         string          `json:"key,omitempty"`         // the session's key
 }
 
 var errTokenRefused = &problem{http.StatusUnauthorized, "TokenRefused", "The managed service does not accept this token. Check that it is complete and has not expired."}
 
 // signIn exchanges credentials for a session.
-func (p *Portal) signIn(w http.ResponseWriter, r *http.Request) {
+func (p *Portal) signIn(w http.ResponseWriter, r *http.Request) (*sessionView, error) {
 	var in credentials
 	err := decode(w, r, signInMax, &in)
 	if _, large := errors.AsType[*http.MaxBytesError](err); large || len(in.Token) > tokenMax {
-		fail(w, &problem{http.StatusRequestEntityTooLarge, "TooLarge", fmt.Sprintf("Token too long: the limit is %d bytes. Ask its issuer for a token with fewer claims.", tokenMax)})
-		return
+		return nil, &problem{http.StatusRequestEntityTooLarge, "TooLarge", fmt.Sprintf("Token too long: the limit is %d bytes. Ask its issuer for a token with fewer claims.", tokenMax)}
 	}
 	if err != nil {
-		fail(w, invalidBody(err, "Invalid request body. Send a JSON object with a code or a token."))
-		return
+		return nil, invalidBody(err, "Invalid request body. Send a JSON object with a code or a token.")
 	}
 	if n := len(in.Key); n != 0 && (n < keyMin || n > keyMax) {
-		fail(w, &problem{http.StatusBadRequest, "InvalidInput", fmt.Sprintf("Invalid session key: %d characters. Use %d to %d.", n, keyMin, keyMax)})
-		return
+		return nil, &problem{http.StatusBadRequest, "InvalidInput", fmt.Sprintf("Invalid session key: %d characters. Use %d to %d.", n, keyMin, keyMax)}
 	}
 	s := session{ID: rand.Text(), Until: p.c.Now().Add(sessionLife).UTC(), Key: in.Key}
 	err = p.guarded(r, func() error {
@@ -141,11 +143,10 @@ func (p *Portal) signIn(w http.ResponseWriter, r *http.Request) {
 		err = p.c.Store.AddSession(r.Context(), s.stored)
 	}
 	if err != nil {
-		p.failed(w, r, err)
-		return
+		return nil, err
 	}
 	http.SetCookie(w, p.cookie(p.sealed(cookieName, s), s.Until))
-	_ = answer(w, p.sessionView(s))
+	return new(p.sessionView(s)), nil
 }
 
 // guarded runs a check of credentials that a request without a session shows. It limits the
@@ -200,16 +201,16 @@ func browserOf(r *http.Request) string {
 }
 
 // signOut ends the session, also for who has kept a copy of its cookie.
-func (p *Portal) signOut(w http.ResponseWriter, r *http.Request) {
+func (p *Portal) signOut(w http.ResponseWriter, r *http.Request) error {
 	if s, err := p.opened(r); err == nil {
 		if err := p.c.Store.EndSession(context.WithoutCancel(r.Context()), s.ID); err != nil && !errors.Is(err, model.ErrNotFound) {
 			p.c.Logger.ErrorContext(r.Context(), "failed to end session", "error", err)
-			fail(w, &problem{http.StatusInternalServerError, "StillSignedIn", "Cannot end the session: it is still valid. Try again. The log of the managed service has the cause."})
-			return
+			return &problem{http.StatusInternalServerError, "StillSignedIn", "Cannot end the session: it is still valid. Try again. The log of the managed service has the cause."}
 		}
 	}
 	http.SetCookie(w, p.cookie("", time.Unix(0, 0)))
 	w.WriteHeader(http.StatusNoContent)
+	return nil
 }
 
 func (p *Portal) cookie(value string, until time.Time) *http.Cookie {
@@ -306,11 +307,10 @@ func (p *Portal) sessionView(s session) sessionView {
 
 // session tells a page whether it has a session. Not to have one is no error: it
 // is how every visit begins.
-func (p *Portal) session(w http.ResponseWriter, r *http.Request) {
+func (p *Portal) session(w http.ResponseWriter, r *http.Request) (*sessionView, error) {
 	s, err := p.sessionOf(r)
 	if err != nil {
-		_ = answer(w, struct{}{})
-		return
+		return nil, respond(w, struct{}{})
 	}
-	_ = answer(w, p.sessionView(s))
+	return new(p.sessionView(s)), nil
 }

@@ -24,20 +24,22 @@ const (
 	signInPage = "sign-in"
 )
 
+type ways struct {
+	Issuer      string `json:"issuer,omitempty"`      // name
+	Portal      string `json:"portal,omitempty"`      // the address to which the issuer returns
+	Certificate string `json:"certificate,omitempty"` // owner of the browser's client certificate
+}
+
 // ways answers with the ways to sign in that depend on the server and the browser.
-func (p *Portal) ways(w http.ResponseWriter, r *http.Request) {
-	var out struct {
-		Issuer      string `json:"issuer,omitempty"`      // name
-		Portal      string `json:"portal,omitempty"`      // the address to which the issuer returns
-		Certificate string `json:"certificate,omitempty"` // owner of the browser's client certificate
-	}
+func (p *Portal) ways(_ http.ResponseWriter, r *http.Request) (*ways, error) {
+	var out ways
 	if out.Issuer = p.c.ARM.IssuerName(); out.Issuer != "" {
 		out.Portal = p.c.URL
 	}
 	if who, _, err := p.c.ARM.Certificate(r); err == nil {
 		out.Certificate = strings.TrimPrefix(who.Name, "cert:")
 	}
-	_ = answer(w, out)
+	return &out, nil
 }
 
 // attempt is an azure.Attempt with its end.
@@ -52,22 +54,28 @@ type attempt struct {
 type returned struct {
 	redact.Struct
 
-	Code, State, Attempt string
+	Code    string `json:"code"`
+	State   string `json:"state"`
+	Attempt string `json:"attempt"`
+}
+
+type newAttempt struct {
+	Address string `json:"address"`
+	Attempt string `json:"attempt"`
 }
 
 // attempt begins to sign in at the issuer. The page keeps the sealed attempt in its tab: a link of
 // somebody else, with a code of their own, finds none there.
-func (p *Portal) attempt(w http.ResponseWriter, r *http.Request) {
+func (p *Portal) attempt(_ http.ResponseWriter, r *http.Request) (*newAttempt, error) {
 	a := attempt{
 		Attempt: azure.Attempt{State: rand.Text(), Nonce: rand.Text(), Verifier: rand.Text() + rand.Text(), Redirect: p.c.URL + signInPage},
 		Until:   p.c.Now().Add(attemptLife),
 	}
 	to, err := p.c.ARM.SignInAddress(r.Context(), a.Attempt)
 	if err != nil {
-		p.failed(w, r, err)
-		return
+		return nil, err
 	}
-	_ = answer(w, map[string]string{"address": to, "attempt": p.sealed(attemptUse, a)})
+	return &newAttempt{Address: to, Attempt: p.sealed(attemptUse, a)}, nil
 }
 
 // returned identifies a user whom the issuer has sent back.
@@ -85,8 +93,12 @@ type listedSession struct {
 	Current bool `json:"current,omitempty"`
 }
 
+type sessionList struct {
+	Sessions []listedSession `json:"sessions"`
+}
+
 // sessions lists the user's sessions. For an owner of everything it lists those of all users.
-func (p *Portal) sessions(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) sessions(_ http.ResponseWriter, r *http.Request) (*sessionList, error) {
 	s := sessionIn(r.Context())
 	of := s.who.Name
 	if p.allow(r.Context(), model.Grant, actionSessions, "/") == nil {
@@ -94,14 +106,14 @@ func (p *Portal) sessions(w http.ResponseWriter, r *http.Request) error {
 	}
 	all, err := p.c.Store.Sessions(r.Context(), of)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	out := []listedSession{}
 	for _, one := range all {
 		one.Others = nil
 		out = append(out, listedSession{one, one.ID == s.ID})
 	}
-	return answer(w, map[string]any{"sessions": out})
+	return &sessionList{out}, nil
 }
 
 const actionSessions = model.ProviderName + "/sessions/delete"

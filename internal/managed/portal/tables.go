@@ -15,55 +15,43 @@ import (
 	"synod/internal/store/ledger"
 )
 
-// applicationRoutes adds what the pages about an application need.
-func (p *Portal) applicationRoutes() {
-	const at = " /portal/v1/networks/{name}/"
-	p.mux.HandleFunc("GET"+at+"tables", p.signedIn(p.browsing(tableRows)))
-	p.mux.HandleFunc("GET"+at+"tables/history", p.signedIn(p.browsing(rowHistory)))
-	p.mux.HandleFunc("GET"+at+"versions", p.signedIn(p.browsing(versions)))
-	p.mux.HandleFunc("GET"+at+"versions/bundle", p.signedIn(p.browsing(bundleAt)))
-	p.mux.HandleFunc("GET"+at+"requests", p.signedIn(p.requests))
-	p.mux.HandleFunc("POST"+at+"tunnels", p.signedIn(p.openTunnel))
-	p.mux.HandleFunc("POST"+at+"tunnels/{id}", p.signedIn(p.exchange))
-	p.mux.HandleFunc("DELETE"+at+"tunnels/{id}", p.signedIn(p.closeTunnel))
+// reach says how much of the ledger an index has. While it is Reading, the next request continues.
+type reach struct {
+	First   synod.SeqNo `json:"first"`
+	Last    synod.TxID  `json:"last"`
+	At      synod.TxID  `json:"at"` // the response shows the state after this transaction
+	Reading bool        `json:"reading"`
+	Stopped string      `json:"stopped,omitempty"` // why later transactions are missing
 }
 
-// indexView adds to out what a request wants to know of the state after a transaction.
-type indexView func(r *http.Request, x *browse.Index, at synod.SeqNo, out map[string]any) error
-
-// browsing returns a handler that updates a network's index, and answers with a view of it. The answer also
-// says how far the index reaches. While it is "reading", the next request continues.
-func (p *Portal) browsing(view indexView) func(http.ResponseWriter, *http.Request) error {
-	return func(w http.ResponseWriter, r *http.Request) error {
+// browsing returns a handler that updates a network's index, and responds with a view of it.
+func browsing[Out any](p *Portal, view func(*http.Request, *browse.Index, reach) (*Out, error)) handler {
+	return returns(func(_ http.ResponseWriter, r *http.Request) (out *Out, err error) {
 		n, err := p.named(r.Context(), r.PathValue("name"))
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if p.c.Tables == nil || p.c.AskNode == nil {
-			return errNoSuchPage
+			return nil, errNoSuchPage
 		}
-		out := map[string]any{}
 		err = p.c.Tables.With(r.Context(), serviceOf(n), func(x *browse.Index) error {
 			more, err := p.updateIndex(r.Context(), n, x)
 			first, last := x.Range()
 			if err != nil && last.SeqNo == 0 {
 				return unreadable(err)
 			}
+			known := reach{First: first.SeqNo, Last: last, Reading: more}
 			if err != nil { // what was read before is still true
-				out["stopped"] = err.Error()
+				known.Stopped = err.Error()
 			}
-			at, err := transactionIn(x, r.URL.Query().Get("at"), more)
-			if err != nil {
+			if known.At, err = transactionIn(x, r.URL.Query().Get("at"), more); err != nil {
 				return err
 			}
-			out["first"], out["last"], out["at"], out["reading"] = first.SeqNo, last, at, more
-			return view(r, x, at.SeqNo, out)
-		})
-		if err != nil {
+			out, err = view(r, x, known)
 			return err
-		}
-		return answer(w, out)
-	}
+		})
+		return out, err
+	})
 }
 
 func (p *Portal) updateIndex(ctx context.Context, n model.Network, x *browse.Index) (more bool, err error) {
@@ -105,41 +93,66 @@ func transactionIn(x *browse.Index, text string, reading bool) (synod.TxID, erro
 	}
 }
 
-// tableRows has the names of all tables, and a page of the rows of one.
-func tableRows(r *http.Request, x *browse.Index, at synod.SeqNo, out map[string]any) (err error) {
+// tablePage has the names of all tables, and a page of the rows of one.
+type tablePage struct {
+	reach
+	Tables  []string     `json:"tables"`
+	Rows    []browse.Row `json:"rows"`
+	More    bool         `json:"more"`
+	Earlier synod.SeqNo  `json:"earlier"` // the change of the table before this state; 0: none
+	Later   synod.SeqNo  `json:"later"`
+}
+
+func tableRows(r *http.Request, x *browse.Index, known reach) (out *tablePage, err error) {
 	q := r.URL.Query()
-	if end := x.End(q.Get("table")); end.SeqNo < at {
-		at, out["at"], out["last"], out["stopped"] = end.SeqNo, end, end, browse.ErrFull.Error()
+	if end := x.End(q.Get("table")); end.SeqNo < known.At.SeqNo {
+		known.At, known.Last, known.Stopped = end, end, browse.ErrFull.Error()
 	}
-	query := browse.Query{Table: q.Get("table"), At: at, Contains: []byte(q.Get("contains"))}
+	query := browse.Query{Table: q.Get("table"), At: known.At.SeqNo, Contains: []byte(q.Get("contains"))}
 	query.After, _ = strconv.ParseInt(q.Get("after"), 10, 64) // 0 is the beginning
 	if digits, ok := strings.CutPrefix(q.Get("contains"), "hex:"); ok {
 		if b, err := hex.DecodeString(digits); err == nil {
 			query.Contains = b
 		}
 	}
-	if out["tables"], err = x.Names(r.Context(), at); err != nil {
-		return err
+	out = &tablePage{reach: known}
+	if out.Tables, err = x.Names(r.Context(), query.At); err != nil {
+		return nil, err
 	}
-	if out["rows"], out["more"], err = x.Rows(r.Context(), query); err != nil {
-		return err
+	if out.Rows, out.More, err = x.Rows(r.Context(), query); err != nil {
+		return nil, err
 	}
-	out["earlier"], out["later"], err = x.Around(r.Context(), query.Table, at)
-	return err
+	out.Earlier, out.Later, err = x.Around(r.Context(), query.Table, query.At)
+	return out, err
 }
 
-func rowHistory(r *http.Request, x *browse.Index, _ synod.SeqNo, out map[string]any) (err error) {
+type rowWrites struct {
+	reach
+	Rows []browse.Row `json:"rows"`
+}
+
+func rowHistory(r *http.Request, x *browse.Index, known reach) (*rowWrites, error) {
 	row, _ := strconv.ParseInt(r.URL.Query().Get("row"), 10, 64) // no row has the ID 0
-	out["rows"], err = x.History(r.Context(), row)
-	return err
+	rows, err := x.History(r.Context(), row)
+	return &rowWrites{known, rows}, err
 }
 
-func versions(r *http.Request, x *browse.Index, _ synod.SeqNo, out map[string]any) (err error) {
-	out["versions"], err = x.Versions(r.Context())
-	return err
+type versionList struct {
+	reach
+	Versions []browse.Version `json:"versions"`
 }
 
-func bundleAt(r *http.Request, x *browse.Index, at synod.SeqNo, out map[string]any) (err error) {
-	out["bundle"], err = x.Bundle(r.Context(), at)
-	return err
+func versions(r *http.Request, x *browse.Index, known reach) (*versionList, error) {
+	all, err := x.Versions(r.Context())
+	return &versionList{known, all}, err
+}
+
+type versionBundle struct {
+	reach
+	Bundle browse.Bundle `json:"bundle"`
+}
+
+func bundleAt(r *http.Request, x *browse.Index, known reach) (*versionBundle, error) {
+	bundle, err := x.Bundle(r.Context(), known.At.SeqNo)
+	return &versionBundle{known, bundle}, err
 }

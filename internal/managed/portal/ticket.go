@@ -26,16 +26,24 @@ type ticket struct {
 	Until   time.Time `json:"u"`
 }
 
+type ticketRequest struct {
+	Path string `json:"path"`
+}
+
+type ticketAddress struct {
+	Address string `json:"address"`
+}
+
 // makeTicket answers with an address that reads a path in the name of the session.
-func (p *Portal) makeTicket(w http.ResponseWriter, r *http.Request) error {
-	var in struct{ Path string }
+func (p *Portal) makeTicket(w http.ResponseWriter, r *http.Request) (*ticketAddress, error) {
+	var in ticketRequest
 	err := decode(w, r, ticketPathMax, &in)
 	path, escapeErr := url.PathUnescape(in.Path)
 	if err != nil || escapeErr != nil || !strings.HasPrefix(in.Path, "/portal/v1/") || strings.ContainsAny(in.Path, "?#") {
-		return invalidBody(err, "Invalid request body. Send a JSON object with a path below /portal/v1/, without a query.")
+		return nil, invalidBody(err, "Invalid request body. Send a JSON object with a path below /portal/v1/, without a query.")
 	}
 	t := ticket{Session: sessionIn(r.Context()).ID, Path: path, Until: p.c.Now().Add(ticketLife)}
-	return answer(w, map[string]string{"address": in.Path + "?ticket=" + p.sealed(ticketUse, t)})
+	return &ticketAddress{in.Path + "?ticket=" + p.sealed(ticketUse, t)}, nil
 }
 
 // hasTicket reports whether a request is the one for which a session has got a ticket.

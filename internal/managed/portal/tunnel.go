@@ -50,30 +50,34 @@ type tunnelBytes struct {
 
 var errNoTunnel = &problem{http.StatusNotFound, "NoTunnel", "The connection to the node has ended."}
 
+type newTunnel struct {
+	ID string `json:"id"`
+}
+
 // openTunnel connects to the primary of a network. Readers may not do this: they might have no other way to
 // the nodes, and an application can let anybody write.
-func (p *Portal) openTunnel(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) openTunnel(_ http.ResponseWriter, r *http.Request) (*newTunnel, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := p.allow(r.Context(), model.Govern, actionGovern, n.ID.ResourceID()); err != nil {
-		return err
+		return nil, err
 	}
 	address, err := addressOf(n, "primary")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	conn, err := p.connect(r.Context(), n, address)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	id, ok := p.tunnels.add(&tunnel{user: sessionIn(r.Context()).who.Name, conn: conn})
 	if !ok {
 		conn.Close()
-		return &problem{http.StatusTooManyRequests, "TooManyTunnels", "Too many calls are under way. Try again in a minute."}
+		return nil, &problem{http.StatusTooManyRequests, "TooManyTunnels", "Too many calls are under way. Try again in a minute."}
 	}
-	return answer(w, map[string]string{"id": id})
+	return &newTunnel{id}, nil
 }
 
 // connect connects to an address at which the network's service answers, if this is open. Before that, nodes
@@ -101,25 +105,25 @@ func (p *Portal) connect(ctx context.Context, n model.Network, address string) (
 }
 
 // exchange sends bytes to the node, and answers with the next ones from it, or with none after tunnelWait.
-func (p *Portal) exchange(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) exchange(w http.ResponseWriter, r *http.Request) (*tunnelBytes, error) {
 	t := p.tunnels.of(r)
 	if t == nil {
-		return errNoTunnel
+		return nil, errNoTunnel
 	}
 	if !t.busy.TryLock() {
-		return &problem{http.StatusConflict, "TunnelBusy", "Another exchange uses this connection. Wait for its answer."}
+		return nil, &problem{http.StatusConflict, "TunnelBusy", "Another exchange uses this connection. Wait for its answer."}
 	}
 	defer t.busy.Unlock()
 	var in tunnelBytes
 	if err := decode(w, r, bodyMax, &in); err != nil {
-		return invalidBody(err, `Invalid body. Send {"data": BASE64} with at most 10 MB.`)
+		return nil, invalidBody(err, `Invalid body. Send {"data": BASE64} with at most 10 MB.`)
 	}
 	// If these fail, so does the read. But a node that refuses a large request may have answered before.
 	_, _ = t.conn.Write(in.Data)
 	_ = t.conn.SetReadDeadline(time.Now().Add(tunnelWait))
 	b := make([]byte, tunnelReadMax)
 	size, err := t.conn.Read(b)
-	return answer(w, tunnelBytes{Data: b[:size], Closed: err != nil && !errors.Is(err, os.ErrDeadlineExceeded)})
+	return &tunnelBytes{Data: b[:size], Closed: err != nil && !errors.Is(err, os.ErrDeadlineExceeded)}, nil
 }
 
 func (p *Portal) closeTunnel(w http.ResponseWriter, r *http.Request) error {

@@ -18,7 +18,7 @@ import (
 	"synod/client"
 )
 
-var update = flag.Bool("update", false, "rewrite the vectors that the browser's code is tested with")
+var update = flag.Bool("vectors", false, "rewrite the vectors that the browser's code is tested with")
 
 // prepared is a governance message and the digest to be signed, which the
 // browser's code must make of it as well (portal/src/crypto/cose.test.ts).
@@ -62,7 +62,7 @@ func TestBrowserSignsTheSame(t *testing.T) {
 		}
 	}
 	if got, err := os.ReadFile(file); err != nil || string(got) != string(text) {
-		t.Errorf("%s is not what package client makes: run this test with -update (%v)", file, err)
+		t.Errorf("%s is not what package client makes: run this test with -vectors (%v)", file, err)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/managed/api"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
 )
@@ -21,27 +22,25 @@ type networkView struct {
 	Group        string            `json:"group"`
 	Name         string            `json:"name"`
 	Location     string            `json:"location"`
-	Tags         map[string]string `json:"tags"`
+	Tags         map[string]string `json:"tags" null:"true"`
 	ETag         string            `json:"etag"`
 
-	NodeCount        int      `json:"nodeCount"`
-	Zones            []string `json:"zones"`
-	Members          int      `json:"members"`
-	RunningState     string   `json:"runningState"`
-	DeleteProtection bool     `json:"deleteProtection"`
-	UpgradeStrategy  string   `json:"upgradeStrategy"`
-	CertificateDays  int      `json:"certificateDays"`
-	BackupEvery      int64    `json:"backupEverySeconds"`
-	BackupKeep       int      `json:"backupKeep"`   // scheduled ones; 0: all
-	BackupTarget     bool     `json:"backupTarget"` // whether one was given; its address may hold a token
-	Continuous       bool     `json:"backupContinuous"`
+	NodeCount    int      `json:"nodeCount"`
+	Zones        []string `json:"zones" null:"true"`
+	Members      int      `json:"members"`
+	RunningState string   `json:"runningState"`
+	api.Settings          // without Backup, which the next fields describe
+	BackupEvery  int64    `json:"backupEverySeconds"`
+	BackupKeep   int      `json:"backupKeep"`   // scheduled ones; 0: all
+	BackupTarget bool     `json:"backupTarget"` // whether one was given; its address may hold a token
+	Continuous   bool     `json:"backupContinuous"`
 
 	Status    model.Status   `json:"status"`
 	Operation *operationView `json:"operation"` // that runs, or null
 	// OpenProposals is set in the list of networks only. It can be some seconds old.
 	OpenProposals int `json:"openProposals,omitempty"`
 	// Refused has the rights that the user lacks on the network, each with the reason.
-	Refused map[model.Right]string `json:"refused,omitempty"`
+	Refused map[model.Right]string `json:"refused,omitempty" enum:"govern,operate,write,delete,grant"`
 
 	CreatedAt  time.Time `json:"createdAt"`
 	CreatedBy  string    `json:"createdBy"`
@@ -52,11 +51,12 @@ func viewOf(n model.Network) networkView {
 	v := networkView{
 		ResourceID: n.ID.ResourceID(), Subscription: n.ID.Subscription, Group: n.ID.Group, Name: n.ID.Name, Location: n.Location,
 		Tags: n.Tags, ETag: n.ETag, NodeCount: n.Desired.NodeCount, Zones: n.Desired.Zones, Members: len(n.Desired.Members),
-		RunningState: n.Desired.RunningState, DeleteProtection: n.Desired.DeleteProtection, UpgradeStrategy: n.Desired.UpgradeStrategy,
-		CertificateDays: n.Desired.CertificateDays, BackupEvery: int64(n.Desired.Backup.Every / time.Second),
-		BackupKeep: n.Desired.Backup.Keep, BackupTarget: n.Desired.Backup.Target != "", Continuous: n.Desired.Backup.Continuous, Status: n.Status,
+		RunningState: n.Desired.RunningState, Settings: api.SettingsOf(n.Desired),
+		BackupEvery: int64(n.Desired.Backup.Every / time.Second),
+		BackupKeep:  n.Desired.Backup.Keep, BackupTarget: n.Desired.Backup.Target != "", Continuous: n.Desired.Backup.Continuous, Status: n.Status,
 		CreatedAt: n.CreatedAt, CreatedBy: n.CreatedBy, ModifiedAt: n.ModifiedAt,
 	}
+	v.Backup = nil
 	if b := n.Status.LastBackup; b != nil {
 		shown := *b
 		shown.Target = ""
@@ -72,7 +72,7 @@ type operationView struct {
 	Kind            string                `json:"kind"`
 	Status          string                `json:"status"`
 	Ended           bool                  `json:"ended"`
-	Steps           []model.OperationStep `json:"steps"`
+	Steps           []model.OperationStep `json:"steps" null:"true"`
 	Message         string                `json:"message,omitempty"`
 	Error           *azure.Error          `json:"error,omitempty"`
 	StartedAt       time.Time             `json:"startedAt"`
@@ -101,17 +101,23 @@ const (
 	activityMax = 200
 )
 
-func (p *Portal) summary(w http.ResponseWriter, r *http.Request) error {
+type summary struct {
+	Networks []networkView          `json:"networks"`
+	Now      time.Time              `json:"now"`
+	Refused  map[model.Right]string `json:"refused" enum:"govern,operate,write,delete,grant"`
+}
+
+func (p *Portal) summary(_ http.ResponseWriter, r *http.Request) (*summary, error) {
 	if err := p.allow(r.Context(), model.Anywhere, actionRead, "/"); err != nil {
-		return err // without any role, an empty list would be misleading
+		return nil, err // without any role, an empty list would be misleading
 	}
 	networks, err := p.c.Store.Networks(r.Context(), model.Filter{})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	running, err := p.c.Store.RunningOperations(r.Context())
 	if err != nil {
-		return err
+		return nil, err
 	}
 	views := []networkView{}
 	for _, n := range networks {
@@ -133,9 +139,9 @@ func (p *Portal) summary(w http.ResponseWriter, r *http.Request) error {
 	// The portal creates networks in the default subscription.
 	refused, err := p.c.ARM.Refusals(r.Context(), sessionIn(r.Context()).who, "/subscriptions/"+model.DefaultSubscription)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return answer(w, map[string]any{"networks": views, "refused": refused, "now": p.c.Now().UTC()})
+	return &summary{Networks: views, Now: p.c.Now().UTC(), Refused: refused}, nil
 }
 
 // named finds the network of a request's path, for those who may read it.
@@ -163,40 +169,44 @@ func missing(err error) bool {
 	return errors.Is(err, model.ErrNotFound) || e != nil && e.Status == http.StatusNotFound
 }
 
-func (p *Portal) network(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) network(_ http.ResponseWriter, r *http.Request) (*networkView, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	v := viewOf(n)
 	ops, err := p.c.Store.Operations(r.Context(), n.ID, 1)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if len(ops) > 0 && !ops[0].Ended() {
 		op := operationOf(ops[0])
 		v.Operation = &op
 	}
 	if v.Refused, err = p.c.ARM.Refusals(r.Context(), sessionIn(r.Context()).who, n.ID.ResourceID()); err != nil {
-		return err
+		return nil, err
 	}
-	return answer(w, v)
+	return &v, nil
 }
 
-func (p *Portal) operationsOf(w http.ResponseWriter, r *http.Request) error {
+type operationViews struct {
+	Operations []operationView `json:"operations"`
+}
+
+func (p *Portal) operationsOf(_ http.ResponseWriter, r *http.Request) (*operationViews, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	ops, err := p.c.Store.Operations(r.Context(), n.ID, operationsMax)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	views := []operationView{}
 	for _, op := range ops {
 		views = append(views, operationOf(op))
 	}
-	return answer(w, map[string]any{"operations": views})
+	return &operationViews{views}, nil
 }
 
 // Release is a release that a network can run.
@@ -209,39 +219,43 @@ type Release struct {
 	Newer   bool      `json:"newer"`            // than the network's own
 }
 
+type releaseList struct {
+	Releases []Release `json:"releases"`
+}
+
 // releases answers with the releases that a network can run.
-func (p *Portal) releases(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) releases(_ http.ResponseWriter, r *http.Request) (*releaseList, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	all := []Release{}
 	if p.c.Releases != nil {
 		all = append(all, p.c.Releases(n)...)
 	}
-	return answer(w, map[string]any{"releases": all})
+	return &releaseList{all}, nil
 }
 
 // measurements answers with the recorded metrics of a network.
-func (p *Portal) measurements(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) measurements(_ http.ResponseWriter, r *http.Request) (*model.MetricRange, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if p.c.Measurements == nil {
-		return &problem{http.StatusNotFound, "NoMetrics", "The managed service does not record metrics."}
+		return nil, &problem{http.StatusNotFound, "NoMetrics", "The managed service does not record metrics."}
 	}
-	out, err := p.c.Measurements(r.Context(), n, r.URL.Query())
-	if err != nil {
-		return err
-	}
-	return answer(w, out)
+	return p.c.Measurements(r.Context(), n, r.URL.Query())
 }
 
-func (p *Portal) backups(w http.ResponseWriter, r *http.Request) error {
+type backupList struct {
+	Backups []model.BackupRecord `json:"backups"`
+}
+
+func (p *Portal) backups(_ http.ResponseWriter, r *http.Request) (*backupList, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	all := []model.BackupRecord{}
 	if b := n.Status.LastBackup; b != nil {
@@ -249,15 +263,15 @@ func (p *Portal) backups(w http.ResponseWriter, r *http.Request) error {
 	}
 	if p.c.Backups != nil {
 		if all, err = p.c.Backups(r.Context(), n); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if all, err = p.c.ARM.ReadableBackups(r.Context(), sessionIn(r.Context()).who, all); err != nil {
-		return err
+		return nil, err
 	}
 	made, err := p.made(r.Context(), n.ID)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	own := []model.BackupRecord{}
 	for _, b := range all {
@@ -272,7 +286,7 @@ func (p *Portal) backups(w http.ResponseWriter, r *http.Request) error {
 			own = append(own, b)
 		}
 	}
-	return answer(w, map[string]any{"backups": own})
+	return &backupList{own}, nil
 }
 
 // made returns the backups of a network as the operations that made them knew them, by their
@@ -292,21 +306,25 @@ func (p *Portal) made(ctx context.Context, id model.NetworkID) (map[string]model
 	return by, nil
 }
 
-func (p *Portal) operation(w http.ResponseWriter, r *http.Request) error {
+func (p *Portal) operation(_ http.ResponseWriter, r *http.Request) (*operationView, error) {
 	op, err := p.c.Store.Operation(r.Context(), r.PathValue("id"))
 	if missing(err) {
-		return &problem{http.StatusNotFound, "OperationNotFound", "No such operation. Old operations are deleted."}
+		return nil, &problem{http.StatusNotFound, "OperationNotFound", "No such operation. Old operations are deleted."}
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := p.allowRead(r.Context(), actionRead, op.Network.ResourceID()); err != nil {
-		return err
+		return nil, err
 	}
-	return answer(w, operationOf(op))
+	return new(operationOf(op)), nil
 }
 
-func (p *Portal) activity(w http.ResponseWriter, r *http.Request) error {
+type activity struct {
+	Entries []model.AuditEntry `json:"entries"`
+}
+
+func (p *Portal) activity(_ http.ResponseWriter, r *http.Request) (*activity, error) {
 	q := r.URL.Query()
 	before, _ := strconv.ParseInt(q.Get("before"), 10, 64) // 0 is the newest
 	scope := q.Get("target")
@@ -314,16 +332,16 @@ func (p *Portal) activity(w http.ResponseWriter, r *http.Request) error {
 		scope = "/"
 	}
 	if err := p.allowRead(r.Context(), actionAudit, scope); err != nil {
-		return err
+		return nil, err
 	}
 	entries, err := p.c.Store.Audit(r.Context(), model.AuditFilter{Before: before, Target: q.Get("target"), Limit: activityMax})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if entries == nil {
 		entries = []model.AuditEntry{}
 	}
-	return answer(w, map[string]any{"entries": entries})
+	return &activity{entries}, nil
 }
 
 // resource sends the address of an ARM resource to its page.

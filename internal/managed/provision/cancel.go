@@ -177,9 +177,8 @@ func (w *worker) undoUpdate(ctx context.Context) (string, error) {
 		w.withdrawRelease(ctx)
 	}
 	return left, w.changeDesired(ctx, func(d *model.Desired) {
-		d.NodeCount, d.Zones, d.Release, d.CertificateDays = in.Before.NodeCount, in.Before.Zones, in.Before.Release, in.Before.CertificateDays
-		d.Readers = in.Before.Readers
-		d.AppSourceURI, d.LanguageRuntime, d.RunningState = in.Before.AppSourceURI, in.Before.LanguageRuntime, running
+		d.Revert(*in.Before)
+		d.RunningState = running
 	})
 }
 

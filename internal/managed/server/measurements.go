@@ -22,7 +22,7 @@ const rangeDefault = time.Hour
 // measurements answers with the recorded metrics of a network: from and to are times (RFC 3339, or
 // seconds since 1970), points is the maximum number of values in a series, and nodes=true adds the
 // series of each node.
-func (r *running) measurements(ctx context.Context, n model.Network, query url.Values) (any, error) {
+func (r *running) measurements(ctx context.Context, n model.Network, query url.Values) (*model.MetricRange, error) {
 	refuse := func(target, message string) error {
 		return &azure.Error{Status: http.StatusBadRequest, Code: azure.CodeInvalidParameter, Target: target, Message: message}
 	}

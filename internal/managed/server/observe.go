@@ -14,14 +14,8 @@ import (
 	"synod/internal/managed/telemetry"
 )
 
-// LogPage is the answer to a request for log lines.
-type LogPage struct {
-	Value  []telemetry.Line `json:"value"`
-	Cursor string           `json:"cursor"` // for a request for later lines
-}
-
 // logs answers GET …/logs with the log lines of a network's nodes, including removed nodes.
-func (r *running) logs(ctx context.Context, n model.Network, query url.Values) (any, error) {
+func (r *running) logs(ctx context.Context, n model.Network, query url.Values) (*azure.LogPage, error) {
 	refuse := func(target, message string) error {
 		return &azure.Error{Status: http.StatusBadRequest, Code: azure.CodeInvalidParameter, Target: target, Message: message}
 	}
@@ -56,7 +50,7 @@ func (r *running) logs(ctx context.Context, n model.Network, query url.Values) (
 	if lines == nil {
 		lines = []telemetry.Line{}
 	}
-	return LogPage{lines, next.String()}, nil
+	return &azure.LogPage{Value: lines, Cursor: next.String()}, nil
 }
 
 // logFiles returns the newest log file of each node of a network, by ordinal.

@@ -76,13 +76,37 @@ func etag(o *v1alpha1.Network) string {
 	return `"` + hex.EncodeToString(sum.Sum(nil))[:24] + `"`
 }
 
+// plainFields pairs the fields that have the same value in a resource and in the desired state.
+func plainFields(spec *v1alpha1.NetworkSpec, d *model.Desired) []field {
+	return []field{
+		numberField(&spec.Nodes, &d.NodeCount),
+		numberField(&spec.Readers, &d.Readers),
+		numberField(&spec.CertificateDays, &d.CertificateDays),
+		sameField(&spec.Zones, &d.Zones),
+		sameField(&spec.Constitution, &d.Constitution),
+		sameField(&spec.Release, &d.Release),
+		sameField(&spec.UpgradeStrategy, &d.UpgradeStrategy),
+		sameField(&spec.DeleteProtection, &d.DeleteProtection),
+	}
+}
+
+// field copies one value in either direction.
+type field struct{ toDesired, toSpec func() }
+
+func sameField[T any](spec, desired *T) field {
+	return field{func() { *desired = *spec }, func() { *spec = *desired }}
+}
+
+func numberField(spec *int32, desired *int) field {
+	return field{func() { *desired = int(*spec) }, func() { *spec = int32(*desired) }} //nolint:gosec // the schema has a maximum
+}
+
 // desiredOf returns the desired state of a network.
 func desiredOf(o *v1alpha1.Network) (model.Desired, error) {
 	spec := &o.Spec
-	d := model.Desired{
-		NodeCount: int(spec.Nodes), Readers: int(spec.Readers), Zones: spec.Zones, LanguageRuntime: "JS", AppSourceURI: model.AppCustom, RunningState: model.RunningActive,
-		Constitution: spec.Constitution, Release: spec.Release, UpgradeStrategy: spec.UpgradeStrategy, CertificateDays: int(spec.CertificateDays),
-		DeleteProtection: spec.DeleteProtection, Deleted: isDeleted(o),
+	d := model.Desired{LanguageRuntime: "JS", AppSourceURI: model.AppCustom, RunningState: model.RunningActive, Deleted: isDeleted(o)}
+	for _, f := range plainFields(spec, &d) {
+		f.toDesired()
 	}
 	if slices.Contains(model.FirstApps(), spec.Application) {
 		d.AppSourceURI = spec.Application
@@ -126,14 +150,9 @@ func setDesired(o *v1alpha1.Network, d model.Desired) error {
 		return err
 	}
 	spec := &o.Spec
-	set(old.NodeCount, d.NodeCount, func() { spec.Nodes = int32(d.NodeCount) }) //nolint:gosec // the schema has a maximum
-	set(old.Readers, d.Readers, func() { spec.Readers = int32(d.Readers) })     //nolint:gosec // the same
-	set(old.Zones, d.Zones, func() { spec.Zones = d.Zones })
-	set(old.Constitution, d.Constitution, func() { spec.Constitution = d.Constitution })
-	set(old.Release, d.Release, func() { spec.Release = d.Release })
-	set(old.UpgradeStrategy, d.UpgradeStrategy, func() { spec.UpgradeStrategy = d.UpgradeStrategy })
-	set(old.CertificateDays, d.CertificateDays, func() { spec.CertificateDays = int32(d.CertificateDays) }) //nolint:gosec // the same
-	set(old.DeleteProtection, d.DeleteProtection, func() { spec.DeleteProtection = d.DeleteProtection })
+	for _, f := range plainFields(spec, &d) {
+		f.toSpec()
+	}
 	set(old.RunningState, d.RunningState, func() { spec.Running = ptr.To(d.RunningState != model.RunningPaused) })
 	set(old.AppSourceURI, d.AppSourceURI, func() {
 		spec.Application = "none"
@@ -154,7 +173,7 @@ func setDesired(o *v1alpha1.Network, d model.Desired) error {
 	set(old.Backup, d.Backup, func() {
 		spec.Backup = nil
 		if b := d.Backup; b != (model.BackupPolicy{}) {
-			spec.Backup = &v1alpha1.BackupPolicy{BackupTarget: targetOf(b.Target), Continuous: b.Continuous, Keep: int32(b.Keep)} //nolint:gosec // the same
+			spec.Backup = &v1alpha1.BackupPolicy{BackupTarget: targetOf(b.Target), Continuous: b.Continuous, Keep: int32(b.Keep)} //nolint:gosec // a number of backups
 			if b.Every != 0 {
 				spec.Backup.Every = b.Every.String()
 			}
@@ -186,8 +205,8 @@ func set(old, wanted any, change func()) {
 // workPart returns the parts of a desired state whose change needs an operation. The members and the
 // constitution do not belong to them: they can change only while there is no service.
 func workPart(d model.Desired) model.Desired {
-	d = *model.NewUpdateInput(d).Before
-	d.Backup, d.DeleteProtection, d.RestoreFrom, d.UpgradeStrategy = model.BackupPolicy{}, false, nil, ""
+	d = model.NewUpdateInput(d).Before.WithPoliciesOf(model.Desired{})
+	d.RestoreFrom = nil
 	return d
 }
 

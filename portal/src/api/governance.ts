@@ -1,51 +1,13 @@
 // The history of a network's proposals, from its ledger.
+import type * as schema from '../../generated/schema'
 import { request, sessionHeader, Problem } from './http'
 
-export interface Decision {
-  id: string
-  transactionId: string
-  at: number // seconds since 1970, as the proposer signed it; 0: unknown
-  proposerId: string
-  proposer: string
-  title: string
-  state: string
-  ballots: number
-  for: number // -1 until the votes are counted
-  against: number
-  voters: number
-  endedAt: number
-  reason?: string
-}
-
-export interface Step {
-  transactionId: string
-  what: 'proposed' | 'voted' | 'ended'
-  memberId?: string
-  member?: string
-  at: number
-  vote?: 'for' | 'against' | 'failed'
-  state?: string
-  cause?: string
-  message?: string // signed by the member, in base64
-  certificate?: string
-}
+export type Decision = schema.DecisionsProposal
+export type Step = schema.DecisionsEvent
 
 // Fact is a change in words; '' is for nothing.
-export interface Fact {
-  what: string
-  old: string
-  new: string
-  text?: boolean
-  action?: string // whose arguments have the whole new value
-}
-
-export interface DecisionPage {
-  proposals: Decision[]
-  total: number
-  from: number // first ledger entry that the managed service has read
-  next: number
-  behind: boolean
-}
+export type Fact = schema.PropdiffFact
+export type DecisionPage = schema.ProposalPage
 
 const at = (n: string) => `/portal/v1/networks/${encodeURIComponent(n)}/governance`
 
@@ -60,12 +22,9 @@ export const decisions = async (n: string, q: { before?: number; state?: string;
 // decision returns the history of a proposal. A new one is often not in the ledger files yet, which the
 // browser shall not log as an error.
 export async function decision(n: string, id: string) {
-  const r = await request<{ proposal: Decision; events: Step[]; changes: Fact[] }>(
-    'GET',
-    `${at(n)}/${encodeURIComponent(id)}`,
-    undefined,
-    { 'X-Synod-Absent': 'ok' },
-  )
+  const r = await request<schema.ProposalHistory>('GET', `${at(n)}/${encodeURIComponent(id)}`, undefined, {
+    'X-Synod-Absent': 'ok',
+  })
   if (r.status === 204)
     throw new Problem(
       404,
@@ -75,11 +34,7 @@ export async function decision(n: string, id: string) {
   return r.body
 }
 
-export interface Preview {
-  changes: Fact[]
-  effects: string[]
-  lasting: string[] // what members could no longer undo
-}
+export type Preview = schema.PreviewView
 
 // previewOf returns what an open proposal would change now.
 export const previewOf = async (n: string, id: string) =>
@@ -87,7 +42,8 @@ export const previewOf = async (n: string, id: string) =>
 
 // previewDraft does the same for actions that nobody has proposed yet.
 export const previewDraft = async (n: string, actions: unknown[]) =>
-  (await request<Preview | { refused: string }>('POST', `${at(n)}/preview`, { actions })).body
+  (await request<Preview | Required<Pick<schema.DraftPreview, 'refused'>>>('POST', `${at(n)}/preview`, { actions }))
+    .body
 
 // exported returns the file with all proposals, or with one.
 export async function exported(n: string, format: 'csv' | 'json', id = ''): Promise<Blob> {

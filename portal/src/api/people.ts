@@ -1,4 +1,5 @@
 // Who uses the managed service: sessions and invitations.
+import type * as schema from '../../generated/schema'
 import { base64, hex, sha256, utf8 } from '../crypto/bytes'
 import type { Held } from '../crypto/keys'
 import { get, keepSessionKey, request } from './http'
@@ -6,33 +7,15 @@ import { arm, armPath, type Network, type Session } from './portal'
 
 const v1 = '/portal/v1'
 
-export interface Invited {
-  network: string
-  name: string
-  role: 'member' | 'reader'
-  recovery: boolean
-  invitedBy: string
-  expiresAt: string
-}
-
-export interface Invitation extends Omit<Invited, 'network' | 'invitedBy'> {
-  id: string
-  createdAt: string
-  createdBy: string
-  state: 'Open' | 'Accepted' | 'Expired' | 'Withdrawn'
-  acceptedAt?: string
-  memberId?: string
-  certificate?: string
-  encryptionKey?: string
-  link?: string
-}
+export type Invited = schema.InvitationView
+export type Invitation = schema.Invitation
 
 // invited shows the invitation of a link. The secret is sent in the body, which nobody logs.
 export const invited = async (secret: string) => (await request<Invited>('POST', `${v1}/invitation`, { secret })).body
 
 export const invitations = async (n: Network) =>
-  (await arm<{ value: Invitation[] }>('GET', `${armPath(n)}/invitations`)).body.value
-export const invite = async (n: Network, i: { name: string; role: string; recovery: boolean; days: number }) =>
+  (await arm<schema.InvitationList>('GET', `${armPath(n)}/invitations`)).body.value
+export const invite = async (n: Network, i: schema.InvitationRequest) =>
   (await arm<Invitation>('POST', `${armPath(n)}/invitations`, i)).body
 export const withdraw = (n: Network, id: string) => arm('DELETE', `${armPath(n)}/invitations/${encodeURIComponent(id)}`)
 
@@ -41,7 +24,7 @@ const hashes: Record<string, string> = { 'P-256': 'SHA-256', 'P-384': 'SHA-384',
 // signInWithKey signs in with a member's key of this browser. With the secret of an invitation, the
 // key accepts it first.
 export async function signInWithKey(key: Held, invitation?: string): Promise<void> {
-  const { challenge } = await get<{ challenge: string }>(`${v1}/challenge`)
+  const { challenge } = await get<schema.NewChallenge>(`${v1}/challenge`)
   const encryptionKey = key.encryptionKey ?? ''
   const digest = hex(await sha256(utf8(encryptionKey)))
   const text = ['Sign in to the managed service', location.origin, challenge, digest].join('\n')
@@ -59,17 +42,8 @@ export async function signInWithKey(key: Held, invitation?: string): Promise<voi
   })
 }
 
-export interface BrowserSession {
-  id: string
-  principal: string
-  name?: string
-  via?: string
-  browser?: string
-  createdAt: string
-  expiresAt: string
-  current?: boolean
-}
-export const sessions = async () => (await get<{ sessions: BrowserSession[] }>(`${v1}/sessions`)).sessions
+export type BrowserSession = schema.ListedSession
+export const sessions = async () => (await get<schema.SessionList>(`${v1}/sessions`)).sessions
 export const endSession = (id: string) => request('DELETE', `${v1}/sessions/${encodeURIComponent(id)}`)
 
 // nameOf writes a principal, such as email:ann@example.com, for people.
@@ -83,23 +57,19 @@ export function nameOf(principal: string): string {
   return rest ?? principal
 }
 
-export interface Ways {
-  issuer?: string // name of the issuer at which people can sign in
-  portal?: string // the address to which it returns
-  certificate?: string // owner of the client certificate that this browser has sent
-}
+export type Ways = schema.Ways
 export const ways = () => get<Ways>(`${v1}/ways`)
 
 const ATTEMPT = 'attempt' // in this tab only: a link with somebody else's code finds none
 
 // leaveForIssuer goes to the issuer's page, which returns to /sign-in.
 export async function leaveForIssuer(): Promise<void> {
-  const { body } = await request<{ address: string; attempt: string }>('POST', `${v1}/attempts`)
+  const { body } = await request<schema.NewAttempt>('POST', `${v1}/attempts`)
   sessionStorage.setItem(ATTEMPT, body.attempt)
   location.assign(body.address)
 }
 
-async function open(how: Record<string, unknown>): Promise<void> {
+async function open(how: schema.Credentials): Promise<void> {
   const key = hex(crypto.getRandomValues(new Uint8Array(32)))
   await request<Session>('POST', `${v1}/session`, { ...how, key })
   keepSessionKey(key)

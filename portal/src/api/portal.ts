@@ -1,105 +1,17 @@
 // The portal's own views, the ARM API and the nodes, as the pages see them.
+import type * as schema from '../../generated/schema'
 import { hex } from '../crypto/bytes'
 import { Problem, get, keepSessionKey, request, sessionHeader, type Reply } from './http'
 
-export interface Step {
-  name: string
-  status: string
-  message?: string
-  startedAt: string
-  endedAt?: string
-}
-
-export interface Operation {
-  id: string
-  network: { subscription: string; group: string; name: string }
-  kind: string
-  status: string
-  ended: boolean
-  steps: Step[] | null
-  message?: string
-  error?: { code: string; message: string }
-  startedAt: string
-  endedAt?: string
-  requestedBy: string
-  cancelRequested: boolean
-}
-
-export interface NodeStatus {
-  ordinal: number
-  nodeId?: string
-  zone?: string
-  address?: string
-  release?: string
-  pid?: number
-  role?: string
-  health?: string
-  reason?: string
-  view?: number
-  seqno?: number
-  certificateNotAfter?: string
-}
-
-export interface Condition {
-  type: string
-  status: string
-  reason?: string
-  message?: string
-  since: string
-  severity?: 'Ok' | 'Info' | 'Warning' | 'Error'
-}
-
-export interface Backup {
-  share: string
-  at: string
-  view?: number
-  seqno?: number
-  sizeBytes?: number
-  verifiedAt?: string
-}
-
-export interface Network {
-  resourceId: string
-  subscription: string
-  group: string
-  name: string
-  location: string
-  tags: Record<string, string> | null
-  etag: string
-  nodeCount: number
-  zones: string[] | null
-  members: number
-  runningState: string
-  deleteProtection: boolean
-  upgradeStrategy: string
-  certificateDays: number
-  backupEverySeconds: number
-  backupKeep?: number
-  backupTarget: boolean
-  backupContinuous: boolean
-  status: {
-    provisioningState?: string
-    runningState?: string
-    appUri?: string
-    identityServiceUri?: string
-    serviceCertificate?: string
-    previousIdentities?: { certificate: string; from?: string; until?: string }[]
-    constitutionDigest?: string
-    nodes?: NodeStatus[]
-    conditions?: Condition[]
-    release?: string
-    lastBackup?: Backup
-  }
-  operation: Operation | null
-  createdAt: string
-  createdBy: string
-  modifiedAt: string
-  refused?: Refused
-  openProposals?: number // in the list of networks only
-}
+export type Step = schema.OperationStep
+export type Operation = schema.OperationView
+export type NodeStatus = schema.NodeStatus
+export type Condition = schema.Condition
+export type Backup = schema.BackupRecord
+export type Network = schema.NetworkView
 
 // Refused is what the user may not do, and why.
-export type Refused = Partial<Record<'govern' | 'operate' | 'write' | 'delete' | 'grant', string>>
+export type Refused = schema.Summary['refused']
 
 export const SUBSCRIPTION = '00000000-0000-0000-0000-000000000001'
 export const API_VERSION = '2026-11-01-synod'
@@ -107,7 +19,7 @@ export const API_VERSION = '2026-11-01-synod'
 const v1 = '/portal/v1'
 const name = encodeURIComponent
 
-export const summary = () => get<{ networks: Network[]; refused: Refused; now: string }>(`${v1}/summary`)
+export const summary = () => get<schema.Summary>(`${v1}/summary`)
 export async function network(n: string): Promise<Network> {
   const got = await get<Network>(`${v1}/networks/${name(n)}`)
   // Pins are kept by name: with another one, the server would get a new pin.
@@ -117,49 +29,15 @@ export async function network(n: string): Promise<Network> {
 }
 export const operation = (id: string) => get<Operation>(`${v1}/operations/${name(id)}`)
 export const operations = async (n: string) =>
-  (await get<{ operations: Operation[] }>(`${v1}/networks/${name(n)}/operations`)).operations
+  (await get<schema.OperationViews>(`${v1}/networks/${name(n)}/operations`)).operations
 
-export interface Incident {
-  id: number
-  beganAt: string
-  noticedAt?: string
-  electedAt?: string
-  primary?: number
-  endedAt?: string
-  writesStoppedAt?: string
-  writesResumedAt?: string
-  nodes: { ordinal: number; zone?: string; role?: string; at: string; why: string; said?: string }[]
-  steps: Step[] | null
-}
+export type Incident = schema.Incident
 export const incidents = async (n: Network) =>
-  (await arm<{ value: Incident[] }>('GET', `${armPath(n)}/incidents`)).body.value
-
-type Series = (number | null)[]
+  (await arm<schema.IncidentList>('GET', `${armPath(n)}/incidents`)).body.value
 
 // Measurements are rates per second, shares from 0 to 1, bytes, or milliseconds (latency).
-export interface Measurements {
-  available: Series
-  requests: Series
-  rejected: Series
-  refused: Series
-  failed: Series
-  latency50: Series
-  latency99: Series
-  writes?: Series
-  cpu: Series
-  memoryBytes: Series
-  ledgerBytes: Series
-  diskUsed: Series
-}
-export interface MetricRange {
-  from: string
-  to: string
-  step: number
-  times: number[]
-  network: Measurements
-  nodes?: (Measurements & { node: number })[]
-  events: { at: string; kind: string; text: string; node?: number }[]
-}
+export type Measurements = schema.Measurements
+export type MetricRange = schema.MetricRange
 
 // measurements returns the recorded metrics of a network: from and to are seconds since 1970.
 export const measurements = (n: string, q: { from?: number; to?: number; points?: number; nodes?: boolean } = {}) =>
@@ -167,32 +45,14 @@ export const measurements = (n: string, q: { from?: number; to?: number; points?
     `${v1}/networks/${name(n)}/metrics?${new URLSearchParams(Object.entries(q).map(([k, v]) => [k, String(v)]))}`,
   )
 
-export const backups = async (n: string) =>
-  (await get<{ backups: Backup[] }>(`${v1}/networks/${name(n)}/backups`)).backups
+export const backups = async (n: string) => (await get<schema.BackupList>(`${v1}/networks/${name(n)}/backups`)).backups
 
-export interface Audit {
-  seq: number
-  at: string
-  principal: string
-  action: string
-  target: string
-  result: string
-  requestId: string
-}
+export type Audit = schema.AuditEntry
 export const activity = async (before: number, target: string) =>
-  (await get<{ entries: Audit[] }>(`${v1}/activity?before=${before}&target=${name(target)}`)).entries
+  (await get<schema.Activity>(`${v1}/activity?before=${before}&target=${name(target)}`)).entries
 
-export interface LedgerRow {
-  tx: string
-  size: number
-  private: number
-  sig: boolean
-  tables: string[]
-}
-export interface LedgerPage {
-  rows: LedgerRow[]
-  chunks: { file: string; first: number; last: number; size_bytes: number; committed: boolean }[]
-}
+export type LedgerRow = schema.LedgerRow
+export type LedgerPage = schema.LedgerPage
 export const ledger = (n: string, before: number) =>
   get<LedgerPage>(`${v1}/networks/${name(n)}/ledger?before=${before}`)
 export async function chunk(n: string, file: string): Promise<Blob> {
@@ -205,25 +65,14 @@ export async function chunk(n: string, file: string): Promise<Blob> {
 }
 export const ledgerEntryURL = (n: string, seqno: number) => `${v1}/networks/${name(n)}/ledger/${seqno}`
 
-export interface NodeLog {
-  ordinal: number
-  size: number
-  lines: string[]
-  cut: boolean
-}
+export type NodeLog = schema.LogLines
 export const logs = async (n: string, node: string, after: number) =>
-  (await get<{ logs: NodeLog[] }>(`${v1}/networks/${name(n)}/logs?node=${name(node)}&after=${after}`)).logs
+  (await get<schema.NodeLogs>(`${v1}/networks/${name(n)}/logs?node=${name(node)}&after=${after}`)).logs
 
-export interface Session {
-  who?: string
-  name?: string // of the user, for people
-  via?: string
-  until?: string
-  version: string
-  now: string
-}
+// Session is empty if nobody is signed in.
+export type Session = Partial<schema.SessionView>
 export const session = () => get<Session>(`${v1}/session`)
-export async function signIn(how: { code?: string; token?: string }) {
+export async function signIn(how: schema.Credentials) {
   const key = hex(crypto.getRandomValues(new Uint8Array(32)))
   await request<Session>('POST', `${v1}/session`, { ...how, key })
   keepSessionKey(key) // not before: a code that was spent leaves an open session as it is

@@ -1,41 +1,13 @@
 // Metrics, alerts and notification channels of the managed service.
+import type * as schema from '../../generated/schema'
 import { get, request } from './http'
 
-export type Series = (number | null)[]
+export type Series = Measurements['available']
 
 // Measurements are rates per second, shares from 0 to 1, milliseconds and bytes.
-export interface Measurements {
-  available: Series
-  requests: Series
-  rejected: Series
-  refused: Series
-  failed: Series
-  latency50: Series
-  latency99: Series
-  writes?: Series
-  cpu: Series
-  memoryBytes: Series
-  ledgerBytes: Series
-  diskUsed: Series
-}
-
-export interface MetricEvent {
-  at: string
-  kind: string
-  text: string
-  incident?: number
-  operation?: string
-}
-
-export interface Metrics {
-  from: string
-  to: string
-  step: number // seconds
-  times: number[] // when the steps begin, in seconds since 1970
-  network: Measurements
-  nodes?: ({ node: number } & Measurements)[]
-  events: MetricEvent[]
-}
+export type Measurements = schema.Measurements
+export type MetricEvent = schema.MetricEvent
+export type Metrics = schema.MetricRange
 
 // metrics returns the recorded metrics between two moments, in seconds since 1970.
 export const metrics = (n: string, from: number, to: number, points = 600, nodes = false) =>
@@ -53,68 +25,13 @@ export const recent = (n: string, seconds: number, points = 600, nodes = false) 
   return metrics(n, now - seconds, now, points, nodes)
 }
 
-export interface Alert {
-  rule: string
-  network: string
-  title: string
-  text?: string
-  severity: string
-  beganAt: string
-  endedAt?: string
-  told: boolean
-}
-export interface Setting {
-  rule: string
-  network?: string
-  off?: boolean
-  above?: number
-  forSeconds: number
-}
-export interface Rule {
-  name: string
-  title: string
-  measure?: 'errors' | 'latency' | 'disk'
-  default: Setting
-  settings: Setting[]
-}
-export interface Silence {
-  id: string
-  rule?: string
-  network?: string
-  until: string
-  by?: string
-}
-export interface Channel {
-  id: string
-  name: string
-  fixed: boolean
-  email?: string[]
-  host?: string
-  kinds?: string[]
-  networks?: string[]
-  waiting: number
-  deliveredAt?: string
-  error?: string
-  failedAt?: string
-}
-export interface Mail {
-  server: string
-  from: string
-  user?: string
-  security?: string
-  fixed?: boolean
-  password?: string
-}
-export interface Alerts {
-  rules: Rule[]
-  active: Alert[]
-  past: Alert[]
-  silences: Silence[]
-  channels: Channel[]
-  mail: Mail
-  refusals: { network: string; why: string }[] // of changes for one network
-  refusal?: string
-}
+export type Alert = schema.AlertsAlert
+export type Setting = schema.AlertsSetting
+export type Rule = schema.AlertsRuleView
+export type Silence = schema.AlertsSilence
+export type Channel = schema.NotifyChannelView
+export type Mail = schema.NotifyMail & Partial<schema.NotifyMailView>
+export type Alerts = schema.AlertOverview
 
 const at = '/portal/v1/alerts'
 export const alerts = () => get<Alerts>(at)
@@ -123,14 +40,8 @@ export const resetRule = (s: Setting) =>
   request('DELETE', `${at}/rules/${s.rule}?network=${encodeURIComponent(s.network ?? '')}`)
 export const silence = (s: Omit<Silence, 'id'>) => request<Silence>('POST', `${at}/silences`, s)
 export const endSilence = (id: string) => request('DELETE', `${at}/silences/${id}`)
-export const putChannel = async (c: {
-  id?: string
-  name: string
-  email?: string[]
-  url?: string
-  kinds?: string[]
-  networks?: string[]
-}) => (await request<{ id: string; secret?: string }>('PUT', `${at}/channels`, c)).body
+export const putChannel = async (c: schema.NotifyChannel) =>
+  (await request<schema.SavedChannel>('PUT', `${at}/channels`, c)).body
 export const removeChannel = (id: string) => request('DELETE', `${at}/channels/${id}`)
 export const testChannel = (id: string) => request('POST', `${at}/channels/${id}/test`)
 export const setMail = (m: Mail) =>
@@ -142,14 +53,7 @@ export const setMail = (m: Mail) =>
     password: m.password,
   })
 
-export interface Release {
-  name: string
-  addedAt?: string
-  digest?: string
-  notes?: string
-  current: boolean
-  newer: boolean
-}
+export type Release = schema.Release
 // releases returns the releases that a network can run, newest first.
 export const releases = async (n: string) =>
-  (await get<{ releases: Release[] }>(`/portal/v1/networks/${encodeURIComponent(n)}/releases`)).releases
+  (await get<schema.ReleaseList>(`/portal/v1/networks/${encodeURIComponent(n)}/releases`)).releases

@@ -1,0 +1,59 @@
+package api
+
+import (
+	"synod/internal/base/redact"
+	"synod/internal/managed/model"
+)
+
+// RoleRequest assigns a role.
+type RoleRequest struct {
+	Principal string `json:"principal"`
+	Role      string `json:"role"`
+	Scope     string `json:"scope"`
+}
+
+// Assignment is a role assignment.
+type Assignment struct {
+	ID string `json:"id"`
+	model.RoleAssignment
+	Name string `json:"name,omitempty"` // of the organisation that a key was invited as
+	Own  bool   `json:"own,omitempty"`  // the caller has this role
+	// Refusal says why the caller cannot remove it; "" if they can.
+	Refusal string `json:"refusal,omitempty"`
+}
+
+// Assignments are the caller's own roles, and the assignments that the caller may see.
+type Assignments struct {
+	Effective []model.RoleAssignment `json:"effective"`
+	Value     []Assignment           `json:"value"`
+}
+
+// TokenRequest creates a personal access token.
+type TokenRequest struct {
+	Name  string `json:"name"`
+	Role  string `json:"role,omitempty"`
+	Scope string `json:"scope,omitempty"`
+	Days  int    `json:"days,omitempty"`
+}
+
+// Token is a personal access token. Only the response to its creation has the secret.
+type Token struct {
+	redact.Struct
+
+	model.AccessToken
+	Token string `json:"token,omitempty"`
+}
+
+// InvitationRequest invites an organisation.
+type InvitationRequest struct {
+	Name     string `json:"name"`               // of the organisation
+	Role     string `json:"role,omitempty"`     // member (the default) or reader
+	Recovery *bool  `json:"recovery,omitempty"` // whether the member shall hold a recovery share; nil is yes
+	Days     int    `json:"days,omitempty"`     // until the invitation expires; 0 is the default
+}
+
+// Invitation is an invitation. Only the response to its creation has the link.
+type Invitation struct {
+	model.Invitation
+	Link string `json:"link,omitempty"`
+}

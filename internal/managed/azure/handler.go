@@ -1,0 +1,76 @@
+package azure
+
+import (
+	"cmp"
+	"net/http"
+	"reflect"
+	"slices"
+
+	"synod/internal/managed/api"
+)
+
+// handler serves a route, and has the types and statuses for the OpenAPI document.
+type handler struct {
+	serve             func(*Server, *call) error
+	request, response reflect.Type
+	mediaType         string
+	statuses          []int
+}
+
+// returns makes a handler that sends the result of h as JSON. The status is the first of statuses, unless h
+// has chosen another by calling with. If h returns nil, it has responded itself.
+func returns[Out any](h func(*Server, *call) (*Out, error), statuses ...int) handler {
+	return handler{response: reflect.TypeFor[Out](), statuses: statuses, serve: func(s *Server, c *call) error {
+		out, err := h(s, c)
+		if err != nil || out == nil {
+			return err
+		}
+		return c.respond(cmp.Or(c.success, statuses[0]), out)
+	}}
+}
+
+// with sets the status for the result of a handler.
+func with[Out any](c *call, status int, out Out) *Out {
+	c.success = status
+	return &out
+}
+
+// noBody makes a handler that responds with one of statuses and headers.
+func noBody(h func(*Server, *call) error, statuses ...int) handler {
+	return handler{serve: h, statuses: statuses}
+}
+
+// prometheusText makes a handler that responds with metrics.
+func prometheusText(h func(*Server, *call) error) handler {
+	return handler{serve: h, mediaType: "text/plain", statuses: []int{http.StatusOK}}
+}
+
+// reads declares the type of the request's body. call.decode accepts no other.
+func (h handler) reads(body any) handler {
+	h.request = reflect.TypeOf(body)
+	return h
+}
+
+// Endpoints describes all routes.
+func Endpoints() []api.Endpoint {
+	var all []api.Endpoint
+	for _, r := range routes {
+		h := r.handler
+		e := api.Endpoint{
+			Method: r.method, Path: "/" + r.path, Query: queries[r.path], Open: r.right == open,
+			Request: h.request, Response: h.response, MediaType: h.mediaType, Statuses: h.statuses,
+		}
+		if !e.Open {
+			e.Description = "Action " + r.action + ". " + needs(r.right)
+		}
+		switch r.version {
+		case versionAny, versionNetwork:
+			e.Versions = slices.Clone(versions)
+		case versionOwn:
+			e.Versions = []string{OwnVersion}
+		case versionNone:
+		}
+		all = append(all, e)
+	}
+	return all
+}
