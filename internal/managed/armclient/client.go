@@ -23,8 +23,8 @@ import (
 	"synod/internal/net/transport"
 )
 
-// answerMax bounds an answer, in bytes.
-const answerMax = 64 << 20
+// responseMax bounds a response, in bytes.
+const responseMax = 64 << 20
 
 // Config has the address of a management API, and the credentials for it.
 type Config struct {
@@ -70,7 +70,7 @@ func Dial(cfg Config) (*Client, error) {
 // Close ends idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// Error is an answer with an error status.
+// Error is a response with an error status.
 type Error struct {
 	Status    int
 	Code      string  // ARM's, such as ResourceNotFound
@@ -96,8 +96,8 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
-// Answer has the status and headers of a successful answer.
-type Answer struct {
+// Response has the status and headers of a successful response.
+type Response struct {
 	Status    int
 	ETag      string
 	Operation string // address of the operation that the request started, or ""
@@ -118,21 +118,21 @@ func (u *untrusted) Hint() string {
 	return "another server may use this address: check --server, and the CA certificate in --server-ca or the data directory"
 }
 
-// unanswered is the error for a request that was sent, but got no answer.
-type unanswered struct {
+// noResponse is the error for a request that was sent, but got no response.
+type noResponse struct {
 	error
 	method string
 }
 
 // Unwrap returns the cause.
-func (u *unanswered) Unwrap() error { return u.error }
+func (u *noResponse) Unwrap() error { return u.error }
 
 // Hint returns advice for the user.
-func (u *unanswered) Hint() string {
+func (u *noResponse) Hint() string {
 	if u.method == http.MethodGet {
-		return "the request was sent, but the server did not answer: try again"
+		return "the request was sent, but the server did not respond: try again"
 	}
-	return "the request was sent, but the server did not answer, so the change may have been made. Check with `synod network show NAME` before you try again"
+	return "the request was sent, but the server did not respond, so the change may have been made. Check with `synod network show NAME` before you try again"
 }
 
 // Call is one request. Path begins with a slash; the client adds an api-version if it has none. In
@@ -142,9 +142,9 @@ type Call struct {
 	In           any
 }
 
-// Do sends a request and decodes the body of a successful answer into out, unless out is nil or the
-// body is empty. The error is an *Error if the server answered with an error status.
-func (c *Client) Do(ctx context.Context, call Call, out any) (*Answer, error) {
+// Do sends a request and decodes the body of a successful response into out, unless out is nil or the
+// body is empty. The error is an *Error if the server responded with an error status.
+func (c *Client) Do(ctx context.Context, call Call, out any) (*Response, error) {
 	target, err := c.resolve(call.Path)
 	if err != nil {
 		return nil, err
@@ -177,20 +177,20 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Answer, error) {
 		return nil, &untrusted{err}
 	}
 	if err != nil && sent.Load() {
-		return nil, &unanswered{err, call.Method}
+		return nil, &noResponse{err, call.Method}
 	}
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, answerMax+1))
+	text, err := io.ReadAll(io.LimitReader(resp.Body, responseMax+1))
 	if err != nil {
-		return nil, fmt.Errorf("read answer: %w", err)
+		return nil, fmt.Errorf("read response: %w", err)
 	}
-	if len(text) > answerMax {
-		return nil, fmt.Errorf("the server's answer is larger than %d bytes", answerMax)
+	if len(text) > responseMax {
+		return nil, fmt.Errorf("the server's response is larger than %d bytes", responseMax)
 	}
-	a := &Answer{
+	a := &Response{
 		Status: resp.StatusCode, ETag: resp.Header.Get("ETag"), RequestID: resp.Header.Get("x-ms-request-id"),
 		Operation: resp.Header.Get("Azure-AsyncOperation"),
 	}
@@ -199,7 +199,7 @@ func (c *Client) Do(ctx context.Context, call Call, out any) (*Answer, error) {
 	}
 	if out != nil && len(bytes.TrimSpace(text)) > 0 {
 		if err := json.Unmarshal(text, out); err != nil {
-			return nil, fmt.Errorf("cannot decode the server's answer: %w", err)
+			return nil, fmt.Errorf("cannot decode the server's response: %w", err)
 		}
 	}
 	return a, nil
@@ -231,10 +231,10 @@ func errorOf(sent *api.Error) Error {
 	return e
 }
 
-func readError(a *Answer, text []byte) error {
+func readError(a *Response, text []byte) error {
 	var body api.ErrorResponse
 	if err := json.Unmarshal(text, &body); err != nil || body.Error == nil {
-		return &Error{Status: a.Status, Code: http.StatusText(a.Status), Message: "the server's answer has no details", RequestID: a.RequestID}
+		return &Error{Status: a.Status, Code: http.StatusText(a.Status), Message: "the server's response has no details", RequestID: a.RequestID}
 	}
 	e := errorOf(body.Error)
 	e.Status, e.RequestID = a.Status, a.RequestID

@@ -26,7 +26,7 @@ func serve(t *testing.T, handler http.HandlerFunc) *Client {
 	return c
 }
 
-func TestDo(t *testing.T) {
+func TestDoReturnsHeadersAndErrors(t *testing.T) {
 	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer secret" || r.URL.Query().Get("api-version") != "2026-11-01-synod" {
 			t.Errorf("asked with %v %v", r.Header, r.URL)
@@ -53,7 +53,7 @@ func TestDo(t *testing.T) {
 	var out struct{ Name string }
 	a, err := c.Do(t.Context(), Call{Method: "GET", Path: "/good"}, &out)
 	if err != nil || out.Name != "bank" || a.ETag != `"1"` || a.RequestID != "r1" {
-		t.Errorf("%v, %v, %v", a, out, err)
+		t.Errorf("got %v, %v, %v, want the network bank with its ETag and request ID", a, out, err)
 	}
 	if _, err := c.Do(t.Context(), Call{Method: "POST", Path: "/empty", In: 1}, &out); err != nil {
 		t.Error(err)
@@ -64,13 +64,13 @@ func TestDo(t *testing.T) {
 	var refused *Error
 	_, err = c.Do(t.Context(), Call{Method: "GET", Path: "/bad"}, nil)
 	if !errors.As(err, &refused) || refused.Status != http.StatusConflict || refused.Target != "properties" || len(refused.Details) != 2 || refused.RequestID != "r1" {
-		t.Errorf("%+v", err)
+		t.Errorf("got %+v, want a conflict with its target, two details and the request ID", err)
 	}
 	if want := "InvalidRequestContent (properties): Two things are wrong.; a; b"; err.Error() != want {
 		t.Errorf("%q, want %q", err, want)
 	}
 	if _, err = c.Do(t.Context(), Call{Method: "GET", Path: "/odd"}, nil); !errors.As(err, &refused) || refused.Status != http.StatusBadGateway {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want status 502", err)
 	}
 	if _, err = c.Do(t.Context(), Call{Method: "GET", Path: "/elsewhere"}, nil); err == nil || strings.Contains(err.Error(), "secret") {
 		t.Errorf("a redirect was followed: %v", err)
@@ -93,7 +93,7 @@ func TestAnotherServerIsRefusedWithAHint(t *testing.T) {
 	_, err = c.Do(t.Context(), Call{Method: "GET", Path: "/x"}, nil)
 	var hinted interface{ Hint() string }
 	if !errors.As(err, &hinted) || !strings.Contains(hinted.Hint(), "--server-ca") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want a hint that names --server-ca", err)
 	}
 }
 
@@ -105,7 +105,7 @@ func TestDialRefuses(t *testing.T) {
 	}
 }
 
-func TestList(t *testing.T) {
+func TestListFollowsNextLink(t *testing.T) {
 	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("page") == "2" {
 			fmt.Fprint(w, `{"value":[3]}`)
@@ -115,15 +115,15 @@ func TestList(t *testing.T) {
 	})
 	var got []int
 	if err := List(t.Context(), c, "/list", func(n int) error { got = append(got, n); return nil }); err != nil || fmt.Sprint(got) != "[1 2 3]" {
-		t.Errorf("%v, %v", got, err)
+		t.Errorf("got %v, %v, want [1 2 3]", got, err)
 	}
 	stop := errors.New("enough")
 	if err := List(t.Context(), c, "/list", func(int) error { return stop }); !errors.Is(err, stop) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want the error of visit", err)
 	}
 }
 
-func TestWait(t *testing.T) {
+func TestWaitPollsUntilOperationEnds(t *testing.T) {
 	for _, test := range []struct{ last, want string }{
 		{`{"status":"Succeeded","properties":{"message":"done"}}`, ""},
 		{`{"status":"Failed","error":{"code":"NodeStartFailed","message":"No port is free."}}`, "NodeStartFailed: No port is free."},
@@ -143,7 +143,7 @@ func TestWait(t *testing.T) {
 			t.Errorf("%s: seen %d times", test.last, seen)
 		}
 		if (err == nil) != (test.want == "") || err != nil && !strings.HasPrefix(err.Error(), test.want) {
-			t.Errorf("%s: %v", test.last, err)
+			t.Errorf("%s: got %v, want the operation's own result", test.last, err)
 		}
 		var out struct{ Message string }
 		if err == nil && (op.Result(&out) != nil || out.Message != "done") {
@@ -153,6 +153,6 @@ func TestWait(t *testing.T) {
 	c := serve(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"status":"Running"}`) })
 	ctx, cancel := context.WithCancel(t.Context())
 	if _, err := c.Wait(ctx, "/status/1", func(*Operation) { cancel() }); !errors.Is(err, context.Canceled) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 }

@@ -11,14 +11,14 @@ import (
 )
 
 // as sends a request with the client certificate of a user.
-func (s *service) as(t *testing.T, user, method, target, body string) answer {
+func (s *service) as(t *testing.T, user, method, target, body string) response {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), method, "https://synod.example:8400"+target, strings.NewReader(body))
 	r.Header.Set("Content-Type", "application/json")
 	r.TLS = shown(user)
 	w := httptest.NewRecorder()
 	s.ServeHTTP(w, r)
-	return answer{w.Code, w.Header(), w.Body.String()}
+	return response{w.Code, w.Header(), w.Body.String()}
 }
 
 // TestBackupsOfEarlierNetworks follows one name through three networks.
@@ -61,7 +61,7 @@ func TestBackupsOfEarlierNetworks(t *testing.T) {
 	refused := func(user, action, body string) {
 		t.Helper()
 		if a := s.as(t, user, "POST", bank+"/"+action+ownQuery, body); a.status != 403 || !strings.Contains(a.body, "belongs to a deleted network") {
-			t.Errorf("%s, %s: %d %s", user, action, a.status, a.body)
+			t.Errorf("%s, %s: got %d %s, want 403 for a backup of a deleted network", user, action, a.status, a.body)
 		}
 	}
 

@@ -25,7 +25,7 @@ func TestAuditOfManyRefusals(t *testing.T) {
 	refused := func() {
 		t.Helper()
 		if a := s.byCertificate(t, "GET", base+"/nw"+azure, ""); a.status != 403 {
-			t.Fatalf("%d %s", a.status, a.body)
+			t.Fatalf("got %d %s, want 403", a.status, a.body)
 		}
 	}
 	for range refusalsMax + 20 {
@@ -42,6 +42,6 @@ func TestAuditOfManyRefusals(t *testing.T) {
 	}
 	s.want(t, 201, "PUT", groupPath+"?api-version=2021-04-01", `{"location":"x"}`) // another's are there
 	if all, err := s.Store.Audit(t.Context(), model.AuditFilter{Limit: 1}); err != nil || all[0].Principal != "token" {
-		t.Errorf("%+v, %v", all, err)
+		t.Errorf("got %+v, %v, want an entry of the static token", all, err)
 	}
 }

@@ -70,9 +70,9 @@ func (p *provider) token(t *testing.T, claims map[string]any) string {
 	return signed + "." + base64.RawURLEncoding.EncodeToString(sig)
 }
 
-func TestTokens(t *testing.T) {
+func TestOnlyValidTokensAuthenticate(t *testing.T) {
 	p := newProvider(t)
-	stranger := newProvider(t)
+	otherIssuer := newProvider(t)
 	s := newService(t, func(c *Config) {
 		auth, err := NewAuth(AuthConfig{Token: testToken, Issuer: p.URL, Audience: "synod", Now: c.Now, Client: p.Client()})
 		if err != nil {
@@ -104,7 +104,7 @@ func TestTokens(t *testing.T) {
 		"expired":              {"Bearer " + p.token(t, claims(map[string]any{"exp": s.clock.now().Add(-time.Minute).Unix()})), 401, CodeInvalidToken},
 		"for another audience": {"Bearer " + p.token(t, claims(map[string]any{"aud": "other"})), 401, CodeInvalidToken},
 		"of another issuer":    {"Bearer " + p.token(t, claims(map[string]any{"iss": "https://other.example"})), 401, CodeInvalidToken},
-		"of another key":       {"Bearer " + stranger.token(t, claims(nil)), 401, CodeInvalidToken},
+		"of another key":       {"Bearer " + otherIssuer.token(t, claims(nil)), 401, CodeInvalidToken},
 		"for nobody":           {"Bearer " + p.token(t, claims(map[string]any{"sub": ""})), 401, CodeInvalidToken},
 		"without a role":       {"Bearer " + good, 403, CodeAuthorizationFailed},
 	} {
@@ -121,7 +121,7 @@ func TestTokens(t *testing.T) {
 				t.Errorf("WWW-Authenticate: %s", got)
 			}
 			if len(test.header) > 20 && strings.Contains(a.body, strings.TrimPrefix(test.header, "Bearer ")) {
-				t.Error("the answer repeats the token")
+				t.Error("the response repeats the token")
 			}
 		})
 	}
@@ -130,7 +130,7 @@ func TestTokens(t *testing.T) {
 		t.Errorf("the issuer was asked for its keys %d times", n)
 	}
 	s.clock.move(2 * keysInterval)
-	s.want(t, 401, "GET", "/subscriptions"+azure, "", "Authorization", "Bearer "+stranger.token(t, claims(nil)))
+	s.want(t, 401, "GET", "/subscriptions"+azure, "", "Authorization", "Bearer "+otherIssuer.token(t, claims(nil)))
 	if n := p.asked.Load(); n != 2 {
 		t.Errorf("the issuer was asked for its keys %d times: a new key would not be seen", n)
 	}
@@ -177,8 +177,8 @@ func shown(name string) *tls.ConnectionState {
 	return &tls.ConnectionState{VerifiedChains: [][]*x509.Certificate{{{Subject: pkix.Name{CommonName: name}}}}}
 }
 
-// TestRoles tries each role on each kind of request, on the scope and beside it.
-func TestRoles(t *testing.T) {
+// TestRolesGrantRightsOnlyInTheirScope tries each role on each kind of request, on the scope and beside it.
+func TestRolesGrantRightsOnlyInTheirScope(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", base+"/mine"+azure, createBody())
@@ -204,12 +204,12 @@ func TestRoles(t *testing.T) {
 		}
 		return s
 	}
-	do := func(role, method, path, body string) answer {
+	do := func(role, method, path, body string) response {
 		r := httptest.NewRequestWithContext(t.Context(), method, "https://synod.example:8400"+path, strings.NewReader(body))
 		r.TLS = shown(role)
 		w := httptest.NewRecorder()
 		s.ServeHTTP(w, r)
-		return answer{w.Code, w.Header(), w.Body.String()}
+		return response{w.Code, w.Header(), w.Body.String()}
 	}
 	for _, role := range []string{"reader", "member", "operator", "owner"} {
 		as(role, mine)
@@ -220,7 +220,7 @@ func TestRoles(t *testing.T) {
 			}
 			a := do(role, r.method, r.path, r.body)
 			if (a.status != 403) != may {
-				t.Errorf("%s, %s %s: %d %s", role, r.method, r.path, a.status, a.body)
+				t.Errorf("%s, %s %s: got %d %s, want 403 exactly if the role lacks the right", role, r.method, r.path, a.status, a.body)
 			}
 			s.finish(t)
 			if !may {
@@ -245,7 +245,7 @@ func TestRoles(t *testing.T) {
 	}
 	entries, err := s.Store.Audit(t.Context(), model.AuditFilter{})
 	if err != nil || len(entries) == 0 || entries[0].Principal != "cert:nobody" || entries[0].Result != "403 AuthorizationFailed" {
-		t.Errorf("%+v, %v", entries[0], err)
+		t.Errorf("got %+v, %v, want an entry with the refusal of cert:nobody", entries[0], err)
 	}
 }
 
@@ -258,7 +258,7 @@ func TestWhoMayNameAStore(t *testing.T) {
 			return nil, nil
 		}
 	})
-	list := func(role, address string) answer {
+	list := func(role, address string) response {
 		if err := s.Store.AddRole(t.Context(), model.RoleAssignment{Principal: "cert:" + role, Role: role, Scope: sub + "/resourceGroups/rg"}); err != nil {
 			t.Fatal(err)
 		}
@@ -268,15 +268,15 @@ func TestWhoMayNameAStore(t *testing.T) {
 		r.TLS = shown(role)
 		w := httptest.NewRecorder()
 		s.ServeHTTP(w, r)
-		return answer{w.Code, w.Header(), w.Body.String()}
+		return response{w.Code, w.Header(), w.Body.String()}
 	}
 	const elsewhere = "s3://key:secret@bucket/?endpoint=10.0.0.1:9000"
 	for _, role := range []string{"reader", "member"} {
 		if a := list(role, elsewhere); a.code(t) != CodeAuthorizationFailed || asked != "" || strings.Contains(a.body, "secret") {
-			t.Errorf("%s: %d %s", role, a.status, a.body)
+			t.Errorf("%s: got %d %s, want a refusal without the secret, and no call of the store", role, a.status, a.body)
 		}
 		if a := list(role, "store:default"); a.status != 200 || asked != "store:default" {
-			t.Errorf("%s: %d %s", role, a.status, a.body)
+			t.Errorf("%s: got %d %s, want 200 from store:default", role, a.status, a.body)
 		}
 	}
 	if a := list("operator", elsewhere); a.status != 200 || asked != elsewhere {
@@ -284,9 +284,9 @@ func TestWhoMayNameAStore(t *testing.T) {
 	}
 }
 
-// TestTLS serves over the server's own authority: a certificate that is renewed
+// TestServesTLSWithRenewalAndClientCertificates serves over the server's own authority: a certificate that is renewed
 // at two thirds of its life, and client certificates.
-func TestTLS(t *testing.T) {
+func TestServesTLSWithRenewalAndClientCertificates(t *testing.T) {
 	s := newService(t)
 	dir := t.TempDir()
 	authority, err := credentials.OpenAuthority(dir, s.clock.now)
@@ -338,7 +338,7 @@ func TestTLS(t *testing.T) {
 	}
 	first, _ := get()
 	if first.StatusCode != 401 || first.ProtoMajor != 2 || !strings.Contains(first.Header.Get("WWW-Authenticate"), "Bearer authorization_uri=") {
-		t.Errorf("%d %v", first.StatusCode, first.Header)
+		t.Errorf("got %d %v, want 401 over HTTP/2 with a Bearer challenge", first.StatusCode, first.Header)
 	}
 	serial := first.TLS.PeerCertificates[0].SerialNumber
 	s.clock.move(credentials.CertificateLife * 61 / 100)

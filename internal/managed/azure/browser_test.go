@@ -9,7 +9,7 @@ import (
 )
 
 // byCertificate sends a request on a connection where admin's certificate was shown.
-func (s *service) byCertificate(t *testing.T, method, target, body string, headers ...string) answer {
+func (s *service) byCertificate(t *testing.T, method, target, body string, headers ...string) response {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), method, "https://synod.example:8400"+target, strings.NewReader(body))
 	r.TLS = shown("admin")
@@ -21,13 +21,13 @@ func (s *service) byCertificate(t *testing.T, method, target, body string, heade
 	}
 	w := httptest.NewRecorder()
 	s.ServeHTTP(w, r)
-	return answer{w.Code, w.Header(), w.Body.String()}
+	return response{w.Code, w.Header(), w.Body.String()}
 }
 
-// A page of another site has its reader's browser send requests with the client
+// A page of another site has its visitor's browser send requests with the client
 // certificate that the browser holds. None of them does or tells anything, whatever
-// the method, and whatever form a browser gives it; programs notice nothing.
-func TestOtherSites(t *testing.T) {
+// the method, and whatever form a browser gives it; scripts notice nothing.
+func TestRequestsFromOtherSitesAreRefused(t *testing.T) {
 	s := newService(t, func(c *Config) {
 		c.Auth.config.Serves = func(host string) bool { return host == "synod.example" }
 	})
@@ -82,9 +82,9 @@ func TestOtherSites(t *testing.T) {
 		"behind a proxy":        {"Host", "synod.example", "Origin", "https://synod.example:8400", "Sec-Fetch-Site", "same-origin"},
 	} {
 		if a := s.byCertificate(t, "POST", register, "", headers...); a.status != 200 {
-			t.Errorf("%s: %d %s", name, a.status, a.body)
+			t.Errorf("%s: got %d %s, want 200", name, a.status, a.body)
 		}
 	}
-	// A token is shown by a program only: no page has its reader's browser send one.
+	// A token is shown by a script only: no page has its visitor's browser send one.
 	s.want(t, 200, "POST", register, "", "Origin", "https://other.example", "Sec-Fetch-Site", "cross-site")
 }

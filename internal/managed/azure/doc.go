@@ -4,7 +4,7 @@
 // and the identity service.
 //
 // A write stores the desired state of a network together with an operation (package model).
-// Package provision does the work and stores the status, from which reads are answered. This
+// Package provision does the work and stores the status, from which reads are served. This
 // package never connects to a node.
 //
 // Begin with route.go for the operations, then server.go for the path of a request.

@@ -11,7 +11,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-// Codes of errors in answers. docs/reference/errors.md describes each. Operations can also end with the
+// Codes of errors in responses. docs/reference/errors.md describes each. Operations can also end with the
 // codes of package provision.
 const (
 	CodeAuthenticationFailed  = "AuthenticationFailed"

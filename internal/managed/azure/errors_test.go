@@ -29,7 +29,7 @@ func TestCodesAreDocumented(t *testing.T) {
 	}
 }
 
-// codes are the codes of errors that the API answers with.
+// codes are the codes of errors that the API responds with.
 func codes(t *testing.T) []string {
 	t.Helper()
 	var all []string
@@ -47,7 +47,7 @@ func codes(t *testing.T) []string {
 
 // An error of the model has Azure's status and names on the wire; one that an older release
 // has stored with them stays as it is.
-func TestErrorOf(t *testing.T) {
+func TestModelErrorsGetAzureStatusAndTarget(t *testing.T) {
 	for _, test := range []struct {
 		err    error
 		status int
@@ -60,13 +60,13 @@ func TestErrorOf(t *testing.T) {
 		{errorf(507, CodeInsufficientStorage, "x", ""), 507, "x"},
 	} {
 		if e := ErrorOf(test.err); e == nil || e.Status != test.status || e.Target != test.target {
-			t.Errorf("%v: %+v", test.err, e)
+			t.Errorf("%v: got %+v, want the status and target of the table", test.err, e)
 		}
 	}
 	if e := ErrorOf((*model.Error)(nil)); e != nil {
-		t.Errorf("%+v", e)
+		t.Errorf("got %+v, want nil", e)
 	}
 	if e := ErrorOf(errors.New("private")); e != nil {
-		t.Errorf("%+v", e)
+		t.Errorf("got %+v, want nil", e)
 	}
 }

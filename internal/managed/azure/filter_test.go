@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func names(t *testing.T, a answer) (all []string) {
+func names(t *testing.T, a response) (all []string) {
 	t.Helper()
 	list, _ := a.field(t, "value").([]any)
 	for _, one := range list {
@@ -17,8 +17,8 @@ func names(t *testing.T, a answer) (all []string) {
 	return all
 }
 
-// TestFilter lists by what Azure's documentation, CLI and PowerShell write.
-func TestFilter(t *testing.T) {
+// TestFilterAcceptsAzureSyntax lists by what Azure's documentation, CLI and PowerShell write.
+func TestFilterAcceptsAzureSyntax(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", sub+"/resourceGroups/Other?api-version=2021-04-01", `{"location":"local","tags":{"env":"test"}}`)
@@ -78,11 +78,11 @@ func TestFilter(t *testing.T) {
 	expanded := s.want(t, 200, "GET", sub+"/resources?api-version=2021-04-01&$filter=&$expand=createdTime%2CchangedTime%2CprovisioningState", "")
 	one := expanded.field(t, "value").([]any)[0].(map[string]any) //nolint:forcetypeassert // a test
 	if one["createdTime"] == nil || one["changedTime"] == nil || one["provisioningState"] != "Succeeded" {
-		t.Errorf("%v", one)
+		t.Errorf("got %v, want createdTime, changedTime and provisioningState", one)
 	}
 }
 
-// TestRefusedFilters: what is not understood is not half of an answer.
+// TestRefusedFilters: what is not understood is not half of a response.
 func TestRefusedFilters(t *testing.T) {
 	for filter, why := range map[string]string{
 		"tagName eq env": `"env"`, "tagName eq 'env": `"'env"`, "tagName": "incomplete", "tagName eq": "incomplete",
@@ -110,9 +110,9 @@ func FuzzFilter(f *testing.F) {
 	})
 }
 
-// TestQueries: parameters that change what an answer means are obeyed or refused, by
+// TestQueryParametersAreObeyedOrRefused: parameters that change what a response means are obeyed or refused, by
 // name; what Azure's clients add to any address is let through.
-func TestQueries(t *testing.T) {
+func TestQueryParametersAreObeyedOrRefused(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", base+"/bank"+azure, createBody())
@@ -155,12 +155,12 @@ func TestQueries(t *testing.T) {
 		a := s.do(t, "GET", tt.path+tt.query, "")
 		if tt.target == "-" {
 			if a.status >= 400 && !strings.Contains(tt.path, "ledgerIdentity") {
-				t.Errorf("%s: %d %s", tt.query, a.status, a.body)
+				t.Errorf("%s: got %d %s, want success", tt.query, a.status, a.body)
 			}
 			continue
 		}
 		if message, _ := a.field(t, "error.message").(string); a.status != 400 || a.code(t) != CodeInvalidParameter || !strings.Contains(message+" "+a.header.Get("x")+jsonText(a.field(t, "error.target")), tt.target) {
-			t.Errorf("%s: %d %s", tt.query, a.status, a.body)
+			t.Errorf("%s: got %d %s, want 400 InvalidParameter that names the parameter", tt.query, a.status, a.body)
 		}
 	}
 	if got := names(t, s.want(t, 200, "GET", sub+"/resources"+any+"&$Filter=name%20eq%20'x'&$filter=", "")); len(got) > 0 {

@@ -11,7 +11,7 @@ import (
 )
 
 // FuzzRequest sends any request: never a panic, never our fault, always an
-// answer in ARM's form.
+// response in ARM's form.
 func FuzzRequest(f *testing.F) {
 	for _, r := range []struct{ method, path, query, body, header string }{
 		{"PUT", base + "/fuzz", azure[1:], createBody(), ""},
@@ -54,14 +54,14 @@ func FuzzRequest(f *testing.F) {
 		w := httptest.NewRecorder()
 		s.ServeHTTP(w, r)
 		if w.Code >= 500 {
-			t.Errorf("%d %s", w.Code, w.Body)
+			t.Errorf("got %d %s, want a status below 500", w.Code, w.Body)
 		}
 		if w.Code >= 400 && method != "HEAD" {
 			var e struct {
 				Error struct{ Code, Message string }
 			}
 			if json.Unmarshal(w.Body.Bytes(), &e) != nil || e.Error.Code == "" || e.Error.Message == "" {
-				t.Errorf("%d %s", w.Code, w.Body)
+				t.Errorf("got %d %s, want an error with code and message", w.Code, w.Body)
 			}
 		}
 	})
@@ -77,7 +77,7 @@ func FuzzPEM(f *testing.F) {
 		var wrong, again api.Faults
 		m := checkMember(api.Member{Certificate: text}, "m", &wrong)
 		if (m.Certificate == "") != (len(wrong) > 0) {
-			t.Fatalf("%q: %v", m.Certificate, wrong)
+			t.Fatalf("%q: got %v, want either a certificate or a fault", m.Certificate, wrong)
 		}
 		if m.Certificate != "" && checkMember(api.Member{Certificate: m.Certificate}, "m", &again).Certificate != m.Certificate {
 			t.Errorf("%q becomes another", m.Certificate)

@@ -13,7 +13,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-// startAction starts an operation on a network and answers 202. The header Azure-AsyncOperation has
+// startAction starts an operation on a network and responds with 202. The header Azure-AsyncOperation has
 // the address of its status, Location that of its result.
 func (s *Server) startAction(c *call, n model.Network, kind string, input any) error {
 	b, err := json.Marshal(input)
@@ -133,8 +133,8 @@ func (s *Server) checkBackupAccess(c *call, from model.RestoreSource) error {
 // isOwnStore reports whether an address names a store of the server's configuration.
 func isOwnStore(address string) bool { return address == "" || strings.HasPrefix(address, "store:") }
 
-// checkStoreAccess lets only operators and owners use addresses other than the server's own stores.
-// Otherwise every reader of a network could make the server connect to any address.
+// checkStoreAccess lets only the roles operator and owner use addresses other than the server's own stores.
+// Otherwise everybody with the reader role could make the server connect to any address.
 func (s *Server) checkStoreAccess(c *call, address string) error {
 	if isOwnStore(address) {
 		return nil
@@ -180,7 +180,7 @@ func (s *Server) listBackups(c *call) (*api.List[model.BackupRecord], error) {
 	return out, nil
 }
 
-// startWith stores the desired state of a network, starts its operation, and answers 202.
+// startWith stores the desired state of a network, starts its operation, and responds with 202.
 func (s *Server) startWith(c *call, n model.Network, cond model.Precondition, kind string, input any) error {
 	stored, op, err := s.putWith(c, n, cond, kind, input)
 	if err != nil {

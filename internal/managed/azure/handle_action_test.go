@@ -8,7 +8,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-func TestOwnVersion(t *testing.T) {
+func TestOwnVersionHasFurtherPropertiesAndActions(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	// Azure's versions do not know these properties and leave them as they are.
@@ -27,7 +27,7 @@ func TestOwnVersion(t *testing.T) {
 	s.want(t, 201, "PUT", base+"/bank"+ownQuery, createBody(`,"backupPolicy":{"target":`+jsonText(target)+`}`))
 	n, err := s.Store.NetworkNamed(t.Context(), "bank")
 	if err != nil || !strings.Contains(n.Desired.Backup.Target, "key:secret@") || n.Desired.Backup.Keep != 7 {
-		t.Errorf("%+v, %v", n.Desired.Backup, err)
+		t.Errorf("got %+v, %v, want the secret address, and 7 backups kept", n.Desired.Backup, err)
 	}
 	if a := s.want(t, 409, "DELETE", base+"/bank"+azure, ""); a.code(t) != CodeScopeLocked {
 		t.Error(a.body)
@@ -105,6 +105,6 @@ func TestCreateWhileRestoring(t *testing.T) {
 	finish(t.Context(), t, s.Store, &model.Error{Code: "BackupDamaged", Message: "It is damaged."})
 	s.want(t, 201, "PUT", base+"/new"+azure, same)
 	if n, err := s.Store.NetworkNamed(t.Context(), "new"); err != nil || n.Desired.RestoreFrom != nil {
-		t.Errorf("%+v, %v", n.Desired, err)
+		t.Errorf("got %+v, %v, want no RestoreFrom", n.Desired, err)
 	}
 }

@@ -291,7 +291,7 @@ func (c *call) groupResultLink(g model.Group) string {
 	return c.link("/subscriptions/"+g.Subscription+"/operationresults/"+base64.RawURLEncoding.EncodeToString([]byte(g.Name))) + "?api-version=" + c.version
 }
 
-// groupResult answers with the state of a group's deletion: 202 while it is running, then 200.
+// groupResult responds with the state of a group's deletion: 202 while it is running, then 200.
 func (s *Server) groupResult(c *call) error {
 	name, err := base64.RawURLEncoding.DecodeString(c.params["operation"])
 	if err != nil {

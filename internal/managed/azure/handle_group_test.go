@@ -6,7 +6,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-func TestGroups(t *testing.T) {
+func TestResourceGroupLifecycle(t *testing.T) {
 	s := newService(t)
 	const v = "?api-version=2021-04-01"
 	s.want(t, 404, "GET", sub+v, "")

@@ -41,7 +41,7 @@ func TestInvitationsEndWithTheirInviter(t *testing.T) {
 	}
 	must(s.Store.AddRole(t.Context(), narrow), s.Store.AddRole(t.Context(), wide),
 		s.Store.AddRole(t.Context(), model.RoleAssignment{Principal: "cert:ann", Role: "operator", Scope: bank}))
-	secretOf := func(a answer) string {
+	secretOf := func(a response) string {
 		t.Helper()
 		_, secret, _ := strings.Cut(a.field(t, "link").(string), "#")
 		return secret

@@ -81,8 +81,8 @@ func (s *Server) groupForNetwork(c *call, id model.NetworkID) (model.Group, erro
 	return g, s.checkRegistered(c)
 }
 
-// putNetwork creates or changes a network. It always answers 201 with an operation, even if there
-// is nothing to do, because all clients accept this answer. A repeated request gets the operation
+// putNetwork creates or changes a network. It always responds with 201 with an operation, even if there
+// is nothing to do, because all clients accept this response. A repeated request gets the operation
 // that is already running.
 func (s *Server) putNetwork(c *call) (*api.Network, error) {
 	id := c.id()
@@ -235,7 +235,7 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest
 	return s.accepted(c, stored, *op)
 }
 
-// accepted answers a request that started an operation: a PUT with 201, others with 202.
+// accepted responds to a request that started an operation: a PUT with 201, others with 202.
 func (s *Server) accepted(c *call, n model.Network, op model.Operation) (*api.Network, error) {
 	s.linkToOperation(c, n, op)
 	c.w.Header().Set("ETag", n.ETag)
@@ -247,7 +247,7 @@ func (s *Server) accepted(c *call, n model.Network, op model.Operation) (*api.Ne
 	return with(c, status, s.output(n, c.isOwnVersion())), nil
 }
 
-// deleteNetwork deletes a network. It answers as Azure did: status 202, the body null, and the same
+// deleteNetwork deletes a network. It responds as Azure did: status 202, the body null, and the same
 // address in both headers.
 func (s *Server) deleteNetwork(c *call) error {
 	cond, err := c.precondition()
@@ -378,7 +378,7 @@ func (c *call) nextLink(after string) string {
 	return c.link(c.r.URL.EscapedPath()) + "?" + query.Encode()
 }
 
-// checkName answers whether a name is valid and available for a network.
+// checkName reports whether a name is valid and available for a network.
 func (s *Server) checkName(c *call) (*api.NameAvailability, error) {
 	if _, err := s.findSubscription(c); err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-// TestCreateIsIdempotent: clients repeat a PUT whose answer was lost.
+// TestCreateIsIdempotent: clients repeat a PUT whose response was lost.
 func TestCreateIsIdempotent(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
@@ -44,7 +44,7 @@ func TestCreateIsIdempotent(t *testing.T) {
 
 // What never came to life has no members who could govern it: its creator says
 // everything again.
-func TestAFailedCreateIsRepeatedWithOtherWords(t *testing.T) {
+func TestFailedCreateAcceptsNewProperties(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	failed := &model.Error{Code: "ConstitutionInvalid", Message: "It does not compile."}
@@ -59,7 +59,7 @@ func TestAFailedCreateIsRepeatedWithOtherWords(t *testing.T) {
 	s.want(t, 400, "PUT", base+"/new"+ownQuery, createBody(`,"constitution":"another"`))
 }
 
-func TestETags(t *testing.T) {
+func TestWritesHonourETags(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	if a := s.want(t, 412, "PUT", base+"/bank"+azure, createBody(), "If-Match", "*"); a.code(t) != model.CodePreconditionFailed {
@@ -74,7 +74,7 @@ func TestETags(t *testing.T) {
 	s.want(t, 412, "PUT", base+"/bank"+azure, createBody(), "If-None-Match", "*")
 	changed := s.want(t, 200, "PATCH", base+"/bank"+azure, `{"tags":{"dept":null,"b":"c"}}`, "If-Match", etag)
 	if changed.header.Get("ETag") == etag || changed.field(t, "tags.dept") != nil || changed.field(t, "tags.b") != "c" {
-		t.Errorf("%s %s", changed.header.Get("ETag"), changed.body)
+		t.Errorf("got %s %s, want a new ETag, the tag b and no tag dept", changed.header.Get("ETag"), changed.body)
 	}
 	for _, method := range []string{"PUT", "PATCH", "DELETE"} {
 		body := createBody()
@@ -82,11 +82,11 @@ func TestETags(t *testing.T) {
 			body = ""
 		}
 		if a := s.want(t, 412, method, base+"/bank"+azure, body, "If-Match", etag); a.code(t) != model.CodePreconditionFailed {
-			t.Errorf("%s: %s", method, a.body)
+			t.Errorf("%s: got %s, want PreconditionFailed", method, a.body)
 		}
 		for _, wrong := range []string{"abc", `"a", "b"`, `W/"x"`} {
 			if a := s.want(t, 400, method, base+"/bank"+azure, body, "If-Match", wrong); a.code(t) != CodeInvalidHeader {
-				t.Errorf("%s: %s", method, a.body)
+				t.Errorf("%s: got %s, want InvalidHeaderValue", method, a.body)
 			}
 		}
 	}
@@ -125,7 +125,7 @@ func TestConcurrentWrites(t *testing.T) {
 	}
 }
 
-func TestPages(t *testing.T) {
+func TestListsArePaged(t *testing.T) {
 	s := newService(t, func(c *Config) { c.PageSize = 2 })
 	s.makeGroup(t)
 	var names []string
@@ -153,7 +153,7 @@ func TestPages(t *testing.T) {
 	}
 }
 
-func TestNameCheck(t *testing.T) {
+func TestNameCheckReportsAvailability(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", base+"/Bank"+azure, createBody())
@@ -162,12 +162,12 @@ func TestNameCheck(t *testing.T) {
 	} {
 		a := s.want(t, 200, "POST", sub+"/providers/Microsoft.ConfidentialLedger/checkNameAvailability"+azure, `{"name":"`+name+`","type":"Microsoft.ConfidentialLedger/managedCCFs"}`)
 		if !strings.HasPrefix(a.body, want) {
-			t.Errorf("%q: %s", name, a.body)
+			t.Errorf("%q: got %s, want the availability of the table", name, a.body)
 		}
 	}
 }
 
-func TestQuota(t *testing.T) {
+func TestNetworkQuotaIsEnforced(t *testing.T) {
 	s := newService(t, func(c *Config) { c.NetworksMax = 1 })
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", base+"/one"+azure, createBody())

@@ -45,7 +45,7 @@ func (s *Server) linkToOperation(c *call, n model.Network, op model.Operation) {
 	c.w.Header().Set("Retry-After", "1")
 }
 
-// operation returns the operation of the path. If the caller may not read its network, the answer
+// operation returns the operation of the path. If the caller may not read its network, the response
 // is the same as for an operation that does not exist.
 func (s *Server) operation(c *call) (model.Operation, error) {
 	missing := errorf(http.StatusNotFound, CodeOperationNotFound, "", "Operation not found. Ended operations are kept for %d days.", model.OperationsKept/(24*time.Hour))
@@ -83,7 +83,7 @@ func (c *call) operationOf(op model.Operation, location string) api.Operation {
 	return out
 }
 
-// operationStatus answers with the status of an operation. As in Azure, the HTTP status is 202 for
+// operationStatus responds with the status of an operation. As in Azure, the HTTP status is 202 for
 // a running deletion, and 200 otherwise, even if the operation failed.
 func (s *Server) operationStatus(c *call) (*api.Operation, error) {
 	op, err := s.operation(c)
@@ -101,8 +101,8 @@ func (s *Server) operationStatus(c *call) (*api.Operation, error) {
 	return with(c, status, c.operationOf(op, c.params["location"])), nil
 }
 
-// operationResult answers with the result of an operation, or its error. While the operation is
-// running, it answers 202.
+// operationResult responds with the result of an operation, or its error. While the operation is
+// running, it responds with 202.
 func (s *Server) operationResult(c *call) (*json.RawMessage, error) {
 	op, err := s.operation(c)
 	switch {

@@ -10,9 +10,9 @@ import (
 	"synod/internal/managed/model"
 )
 
-// TestLifeAsRecorded is the recording of the real service that managed a
+// TestLifecycleMatchesAzureRecording is the recording of the real service that managed a
 // network of three nodes: same status codes, same headers, same bodies.
-func TestLifeAsRecorded(t *testing.T) {
+func TestLifecycleMatchesAzureRecording(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 
@@ -67,7 +67,7 @@ func TestLifeAsRecorded(t *testing.T) {
 	backup := s.want(t, 202, "POST", base+"/Bank1/backup"+azure, `{"restoreRegion":"westeurope","uri":"https://share.example/?sig=secret"}`)
 	result := backup.link(t, "Location")
 	if a := s.want(t, 202, "GET", result, ""); a.body != "" {
-		t.Errorf("%q", a.body)
+		t.Errorf("got %q, want no body", a.body)
 	}
 	s.finish(t)
 	if a := s.want(t, 200, "GET", result, ""); a.field(t, "message") != "backup done" {
@@ -76,7 +76,7 @@ func TestLifeAsRecorded(t *testing.T) {
 
 	deleted := s.want(t, 202, "DELETE", base+"/Bank1"+azure, "", "Content-Length", "0")
 	if deleted.body != "null" || deleted.header.Get("Location") != deleted.header.Get("Azure-AsyncOperation") || deleted.header.Get("X-Ms-Async-Operation-Timeout") != "PT5M" {
-		t.Errorf("%q %v", deleted.body, deleted.header)
+		t.Errorf("got %q %v, want the body null, one address in both headers, and a timeout of PT5M", deleted.body, deleted.header)
 	}
 	if again := s.want(t, 202, "DELETE", base+"/Bank1"+azure, ""); again.header.Get("Location") != deleted.header.Get("Location") {
 		t.Error("a second delete is another operation")
@@ -152,12 +152,12 @@ func TestCancelIsAudited(t *testing.T) {
 	s.want(t, 409, "POST", cancel, "")
 	entries, err := s.Store.Audit(t.Context(), model.AuditFilter{Target: n.ID.ResourceID()})
 	if err != nil || len(entries) != 3 || !strings.HasSuffix(entries[0].Action, "cancel/action") || !strings.HasSuffix(entries[1].Action, "cancel/action") {
-		t.Errorf("%+v, %v", entries, err)
+		t.Errorf("got %+v, %v, want three entries, the newest two of cancel", entries, err)
 	}
 }
 
 // A location or a host that a caller makes up is no reason to fall over.
-func TestOperationsOfStrangePlaces(t *testing.T) {
+func TestOperationStatusAcceptsAnyLocation(t *testing.T) {
 	s := newService(t)
 	op := model.Operation{Network: model.NetworkID{Subscription: "s", Group: "g", Name: "bank"}, Kind: model.KindBackup}
 	if err := s.Store.StartOperation(t.Context(), &op); err != nil {
@@ -166,7 +166,7 @@ func TestOperationsOfStrangePlaces(t *testing.T) {
 	for _, location := range []string{"%25zz", "a%2Fb", "%3Fx", "%23"} {
 		a := s.want(t, 200, "GET", "/providers/Microsoft.ConfidentialLedger/locations/"+location+"/operationStatuses/"+op.ID+"?api-version=2020-12-01-preview", "")
 		if id, _ := a.field(t, "id").(string); !strings.HasSuffix(id, "/operationStatuses/"+wireID(op)) || !strings.Contains(id, strings.ToUpper(location)) {
-			t.Errorf("%s: %s", location, id)
+			t.Errorf("%s: got %s, want the path of the operation in this location", location, id)
 		}
 	}
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "https://synod.example:8400/providers/Microsoft.ConfidentialLedger/locations/x/operationStatuses/"+op.ID+"?api-version=2020-12-01-preview", http.NoBody)
@@ -175,6 +175,6 @@ func TestOperationsOfStrangePlaces(t *testing.T) {
 	w := httptest.NewRecorder()
 	s.ServeHTTP(w, r)
 	if w.Code != 200 {
-		t.Errorf("%d %s", w.Code, w.Body)
+		t.Errorf("got %d %s, want 200", w.Code, w.Body)
 	}
 }

@@ -247,7 +247,7 @@ type cloud struct {
 	Suffixes        map[string]string `json:"suffixes,omitempty"`
 }
 
-// endpoints answers with the addresses and the audience that a client needs. Clients that know only
+// endpoints responds with the addresses and the audience that a client needs. Clients that know only
 // this server's address request them first.
 func (s *Server) endpoints(c *call) (*cloud, error) {
 	base := c.link("")
@@ -263,7 +263,7 @@ func (s *Server) endpoints(c *call) (*cloud, error) {
 		Gallery: base, Graph: base, Portal: base,
 		Authentication: authentication{authority, []string{audience}, "common", "AAD"},
 	}
-	// Since 2019 the answer has more properties. Since 2022 it is a list of clouds.
+	// Since 2019 the response has more properties. Since 2022 it is a list of clouds.
 	if v := c.query.Get("api-version"); v >= "2019" {
 		out.Name, out.Portal2, out.ResourceManager, out.Suffixes = "Synod", base, base, map[string]string{}
 		if v >= "2022" {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestRegistration(t *testing.T) {
+func TestProviderRegistrationIsRequired(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	const v, provider = "?api-version=2021-04-01", sub + "/providers/Microsoft.ConfidentialLedger"

@@ -198,7 +198,7 @@ func TestRestoreUnderANewNameKeepsNodesAndRoles(t *testing.T) {
 			b.grant("cy", "member", groupPath)
 			b.grant("dan", "reader", bankPath)
 			b.grant("admin", "owner", groupPath)
-			b.grant("stranger", "member", bankPath+"2")
+			b.grant("outsider", "member", bankPath+"2")
 			if x.deleted {
 				if err := b.Store.DeleteNetwork(t.Context(), b.named("bank").ID); err != nil {
 					t.Fatal(err)

@@ -65,15 +65,15 @@ func newService(t testing.TB, change ...func(*Config)) *service {
 	return s
 }
 
-// answer is what came back.
-type answer struct {
+// response is what came back.
+type response struct {
 	status int
 	header http.Header
 	body   string
 }
 
 // field returns what a path of property names leads to in the body.
-func (a answer) field(t *testing.T, path string) any {
+func (a response) field(t *testing.T, path string) any {
 	t.Helper()
 	var v any
 	if err := json.Unmarshal([]byte(a.body), &v); err != nil {
@@ -86,7 +86,7 @@ func (a answer) field(t *testing.T, path string) any {
 	return v
 }
 
-func (a answer) code(t *testing.T) string {
+func (a response) code(t *testing.T) string {
 	t.Helper()
 	code, _ := a.field(t, "error.code").(string)
 	if code != a.header.Get("x-ms-error-code") {
@@ -96,7 +96,7 @@ func (a answer) code(t *testing.T) string {
 }
 
 // do sends a request with the static token; headers come in pairs.
-func (s *service) do(t testing.TB, method, target, body string, headers ...string) answer {
+func (s *service) do(t testing.TB, method, target, body string, headers ...string) response {
 	t.Helper()
 	var r io.Reader
 	if body != "" {
@@ -116,11 +116,11 @@ func (s *service) do(t testing.TB, method, target, body string, headers ...strin
 	}
 	w := httptest.NewRecorder()
 	s.ServeHTTP(w, req)
-	return answer{w.Code, w.Header(), w.Body.String()}
+	return response{w.Code, w.Header(), w.Body.String()}
 }
 
-// want sends a request and checks the answer's status.
-func (s *service) want(t testing.TB, status int, method, target, body string, headers ...string) answer {
+// want sends a request and checks the response's status.
+func (s *service) want(t testing.TB, status int, method, target, body string, headers ...string) response {
 	t.Helper()
 	a := s.do(t, method, target, body, headers...)
 	if a.status != status {
@@ -211,11 +211,11 @@ func finishOne(ctx context.Context, store *model.Store, op model.Operation, fail
 }
 
 // path is a link without its host.
-func (a answer) link(t *testing.T, header string) string {
+func (a response) link(t *testing.T, header string) string {
 	t.Helper()
 	_, path, ok := strings.Cut(a.header.Get(header), "https://synod.example:8400")
 	if !ok {
-		t.Fatalf("%s: %q", header, a.header.Get(header))
+		t.Fatalf("%s: got %q, want an address of this server", header, a.header.Get(header))
 	}
 	return path
 }

@@ -9,10 +9,10 @@ import (
 )
 
 // The identity service returns the certificate of a network to a client that knows its name. As in
-// Azure, it needs no authentication. Clients have to trust its answer, or check it with the
+// Azure, it needs no authentication. Clients have to trust its response, or check it with the
 // evidence of the nodes and with receipts.
 
-// identity answers GET /ledgerIdentity/{name}. Its errors have the form of Azure's data plane, with
+// identity responds to GET /ledgerIdentity/{name}. Its errors have the form of Azure's data plane, with
 // an inner error. The api-version is optional.
 func (s *Server) identity(c *call) (*api.LedgerIdentity, error) {
 	name := c.params["name"]

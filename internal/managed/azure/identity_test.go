@@ -11,7 +11,7 @@ import (
 func TestIdentityService(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
-	get := func(status int) answer {
+	get := func(status int) response {
 		return s.want(t, status, "GET", "/ledgerIdentity/BANK", "", "Authorization", "")
 	}
 	if a := get(404); a.field(t, "error.innererror.code") != CodeNotFound {

@@ -34,7 +34,7 @@ const (
 	memberTagsMax = 16 << 10
 	// constitutionMax bounds a constitution's text, in bytes.
 	constitutionMax = 512 << 10
-	// readersMax bounds the readers of a network. The primary sends every entry to each of them.
+	// readersMax bounds the read replicas of a network. The primary sends every entry to each of them.
 	readersMax = 16
 	// zonesMax bounds the number of zones.
 	zonesMax = 9
@@ -113,7 +113,7 @@ func appSource(sent string) string {
 func (s *Server) applyOwn(d *model.Desired, in api.OwnRequest, governed bool, f *api.Faults) {
 	if in.Readers != nil {
 		if d.Readers = *in.Readers; d.Readers < 0 || d.Readers > readersMax {
-			f.Add("properties.readers", "Invalid number of readers: %d. Use 0 to %d.", d.Readers, readersMax)
+			f.Add("properties.readers", "Invalid number of read replicas: %d. Use 0 to %d.", d.Readers, readersMax)
 		}
 	}
 	if in.Zones != nil {
@@ -295,7 +295,7 @@ func memberCurve(cert *x509.Certificate) bool {
 	return ok && (pub.Curve == elliptic.P256() || pub.Curve == elliptic.P384() || pub.Curve == elliptic.P521())
 }
 
-// leaked is the answer to a private key in what a network's first node would publish.
+// leaked is the response to a private key in what a network's first node would publish.
 const leaked = "This value contains a private key, and would be public in the ledger. Remove it. Replace the private key, because it is no longer secret."
 
 var pemForm = regexp.MustCompile(`^-----BEGIN ([A-Z ]+)-----([A-Za-z0-9+/=\s]*)-----END ([A-Z ]+)-----$`)

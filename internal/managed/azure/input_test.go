@@ -9,9 +9,9 @@ import (
 	"synod/internal/managed/model"
 )
 
-// TestBodyAsSaved takes a body from a file that an editor or PowerShell wrote, and refuses
+// TestBodyEncodingIsDecodedOrRefused takes a body from a file that an editor or PowerShell wrote, and refuses
 // one in a code page, as Windows PowerShell sends text, instead of keeping it garbled.
-func TestBodyAsSaved(t *testing.T) {
+func TestBodyEncodingIsDecodedOrRefused(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", base+"/marked"+azure, "\uFEFF"+createBody())
@@ -20,7 +20,7 @@ func TestBodyAsSaved(t *testing.T) {
 		"{\n  // here\n}":                "Invalid JSON in the request body: line 2, column 3.",
 	} {
 		if a := s.want(t, 400, "PUT", base+"/other"+azure, body); !strings.Contains(a.body, want) {
-			t.Errorf("%q: %s", body, a.body)
+			t.Errorf("%q: got %s, want a message that names the mistake", body, a.body)
 		}
 	}
 }
@@ -41,8 +41,8 @@ func TestKeyTwiceInABodyIsRefused(t *testing.T) {
 	}
 }
 
-// TestEmptyWords takes empty texts for properties that need not be sent.
-func TestEmptyWords(t *testing.T) {
+// TestOptionalPropertiesAcceptEmptyStrings takes empty texts for properties that need not be sent.
+func TestOptionalPropertiesAcceptEmptyStrings(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	a := s.want(t, 201, "PUT", base+"/bank"+ownQuery, createBody(`,"runningState":"","enclavePlatform":"","upgradeStrategy":"","release":"","constitution":""`))
@@ -171,7 +171,7 @@ func TestBadRequests(t *testing.T) {
 			a := s.do(t, test.method, test.path, test.body)
 			target, _ := a.field(t, "error.target").(string)
 			if a.status != test.status || a.code(t) != test.code || target != test.target {
-				t.Errorf("%d %q: %s", a.status, target, a.body)
+				t.Errorf("%d %q: got %s, want the status, code and target of the table", a.status, target, a.body)
 			}
 			if message, _ := a.field(t, "error.message").(string); message == "" || strings.Contains(a.body, "PRIVATE KEY-----\\n") {
 				t.Errorf("the message is of no use: %s", a.body)
@@ -189,7 +189,7 @@ func TestBadRequests(t *testing.T) {
 	}
 }
 
-func TestWrongTypesAreSaidInWords(t *testing.T) {
+func TestWrongTypeErrorsNameJSONTypes(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	for body, want := range map[string]string{
@@ -224,6 +224,6 @@ func TestOneLinePEM(t *testing.T) {
 	one := strings.NewReplacer("\n", "", "\\n", "").Replace(testMember.CertPEM)
 	a := s.want(t, 201, "PUT", base+"/bank"+azure, strings.Replace(createBody(), jsonText(testMember.CertPEM), jsonText(one+"\n\x00"), 1))
 	if got := a.field(t, "properties.memberIdentityCertificates").([]any)[0].(map[string]any); got["certificate"] != testMember.CertPEM {
-		t.Errorf("%q", got["certificate"])
+		t.Errorf("got %q, want the member's certificate in normal PEM", got["certificate"])
 	}
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 )
 
-// errSilent means that an issuer gave no valid answer.
-var errSilent = errors.New("the issuer does not answer")
+// errIssuerDown means that an issuer gave no valid response.
+var errIssuerDown = errors.New("the issuer does not respond")
 
 type unjudgedKey struct{}
 
@@ -34,10 +34,10 @@ func withUnjudged(ctx context.Context) (context.Context, *bool) {
 }
 
 // issuerKeys verifies tokens with the keys of an issuer. Known keys stay valid while the
-// issuer does not answer.
+// issuer does not respond.
 type issuerKeys struct {
 	newKeySet func() *oidc.RemoteKeySet
-	answers   *rateLimited
+	responses *rateLimited
 
 	mu   sync.Mutex
 	keys *oidc.RemoteKeySet // guarded by mu; the last set that verified a token
@@ -46,8 +46,8 @@ type issuerKeys struct {
 // VerifySignature implements oidc.KeySet.
 func (k *issuerKeys) VerifySignature(ctx context.Context, token string) ([]byte, error) {
 	payload, err := k.verify(ctx, token)
-	if unjudged, ok := ctx.Value(unjudgedKey{}).(*bool); ok && errors.Is(err, errSilent) {
-		*unjudged = !k.answers.knows(keyIDOf(token))
+	if unjudged, ok := ctx.Value(unjudgedKey{}).(*bool); ok && errors.Is(err, errIssuerDown) {
+		*unjudged = !k.responses.knows(keyIDOf(token))
 	}
 	return payload, err
 }
@@ -62,7 +62,7 @@ func (k *issuerKeys) verify(ctx context.Context, token string) ([]byte, error) {
 		}
 	}
 	// A set in use can repeat the result of an earlier request for keys. A new set asks
-	// again; answers bounds how often that reaches the issuer.
+	// again; responses bounds how often that reaches the issuer.
 	keys = k.newKeySet()
 	payload, err := keys.VerifySignature(ctx, token)
 	if err == nil {
@@ -86,7 +86,7 @@ func keyIDOf(token string) string {
 }
 
 // rateLimited requests each address of an issuer at most once in keysInterval, and repeats the last
-// answer meanwhile. So invalid tokens cannot cause many requests to the issuer.
+// response meanwhile. So invalid tokens cannot cause many requests to the issuer.
 type rateLimited struct {
 	next http.RoundTripper
 	now  func() time.Time
@@ -96,7 +96,7 @@ type rateLimited struct {
 	kids  []string         // guarded by mu; IDs of the issuer's last keys
 }
 
-// known is the last answer of an address, or its error.
+// known is the last response of an address, or its error.
 type known struct {
 	at     time.Time
 	status int
@@ -111,8 +111,8 @@ func (s *rateLimited) knows(kid string) bool {
 	return slices.Contains(s.kids, kid)
 }
 
-// RoundTrip implements http.RoundTripper. It returns an error that wraps errSilent unless the
-// answer is a redirect, or has status 200 and JSON.
+// RoundTrip implements http.RoundTripper. It returns an error that wraps errIssuerDown unless the
+// response is a redirect, or has status 200 and JSON.
 func (s *rateLimited) RoundTrip(r *http.Request) (*http.Response, error) {
 	at := r.URL.String()
 	s.mu.Lock()
@@ -136,17 +136,17 @@ func (s *rateLimited) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // ask sends a request. The caller holds mu.
 func (s *rateLimited) ask(r *http.Request) known {
-	silent := func(err error) known { return known{at: s.now(), err: fmt.Errorf("%w: %w", errSilent, err)} }
+	silent := func(err error) known { return known{at: s.now(), err: fmt.Errorf("%w: %w", errIssuerDown, err)} }
 	resp, err := s.next.RoundTrip(r)
 	if err != nil {
 		return silent(err)
 	}
-	body, err := io.ReadAll(io.LimitReader(resp.Body, issuerAnswerMax+1))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, issuerResponseMax+1))
 	if err := errors.Join(err, resp.Body.Close()); err != nil {
 		return silent(err)
 	}
-	if len(body) > issuerAnswerMax {
-		return silent(errors.New("its answer is too large"))
+	if len(body) > issuerResponseMax {
+		return silent(errors.New("its response is too large"))
 	}
 	if resp.StatusCode/100 == 3 && resp.Header.Get("Location") != "" {
 		return known{at: s.now(), status: resp.StatusCode, header: resp.Header}

@@ -16,7 +16,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-// signIn is a server whose issuer answers as a test says.
+// signIn is a server whose issuer responds as a test says.
 type signIn struct {
 	*service
 	*provider
@@ -60,9 +60,9 @@ func (s *signIn) jwk(kid string) string {
 	return fmt.Sprintf(`{"kty":"RSA","use":"sig","kid":%q,"n":%q,"e":%q}`, kid, octets(s.key.N.Bytes()), octets(big.NewInt(int64(s.key.E)).Bytes()))
 }
 
-// ask sends a good token but for what is changed; 403 is the answer to a caller that is
+// ask sends a good token but for what is changed; 403 is the response to a caller that is
 // known and has no role.
-func (s *signIn) ask(t *testing.T, status int, change map[string]any) answer {
+func (s *signIn) ask(t *testing.T, status int, change map[string]any) response {
 	t.Helper()
 	claims := map[string]any{"iss": s.URL, "sub": "ann-1", "aud": "synod", "exp": s.clock.now().Add(time.Hour).Unix()}
 	for name, v := range change {
@@ -112,8 +112,8 @@ func TestIssuerWithOtherKeys(t *testing.T) {
 	s.ask(t, 403, nil)
 }
 
-// TestClaims: providers write the same thing in several ways.
-func TestClaims(t *testing.T) {
+// TestClaimsAreAcceptedInEachIssuersForm: providers write the same thing in several ways.
+func TestClaimsAreAcceptedInEachIssuersForm(t *testing.T) {
 	s := newSignIn(t)
 	if err := s.Store.AddRole(t.Context(), model.RoleAssignment{Principal: "email:ann@contoso.example", Role: "reader", Scope: "/"}); err != nil {
 		t.Fatal(err)
@@ -161,8 +161,8 @@ func TestIssuerThatMoved(t *testing.T) {
 	s.ask(t, 503, nil)
 }
 
-// A silent issuer is asked as rarely as one that answers.
-func TestSilentIssuerIsSpared(t *testing.T) {
+// A silent issuer is asked as rarely as one that responds.
+func TestRequestsToUnresponsiveIssuerAreLimited(t *testing.T) {
 	asked := 0
 	now := time.Now()
 	s := &rateLimited{now: func() time.Time { return now }, next: roundTrip(func(*http.Request) (*http.Response, error) {
@@ -172,7 +172,7 @@ func TestSilentIssuerIsSpared(t *testing.T) {
 	for range 3 {
 		r := httptest.NewRequestWithContext(t.Context(), "GET", "https://issuer.example/keys", nil)
 		if _, err := s.RoundTrip(r); err == nil { //nolint:bodyclose // there is none
-			t.Error("an answer of nobody")
+			t.Error("a response of nobody")
 		}
 	}
 	if asked != 1 {

@@ -13,27 +13,27 @@ import (
 	"synod/internal/managed/telemetry"
 )
 
-// counts has the number of answers since the start of the server, by status and duration.
+// counts has the number of responses since the start of the server, by status and duration.
 type counts struct {
-	answers *prometheus.CounterVec
-	seconds prometheus.Histogram
+	responses *prometheus.CounterVec
+	seconds   prometheus.Histogram
 }
 
 func newCounts() counts {
 	return counts{
-		answers: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "synod_server_requests_total", Help: "Answers of the management API, by status."}, []string{"code"}),
+		responses: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "synod_server_requests_total", Help: "Responses of the management API, by status."}, []string{"code"}),
 		seconds: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "synod_server_request_seconds", Help: "Time to answer.", Buckets: []float64{0.001, 0.005, 0.02, 0.1, 0.2, 1},
+			Name: "synod_server_request_seconds", Help: "Time to respond.", Buckets: []float64{0.001, 0.005, 0.02, 0.1, 0.2, 1},
 		}),
 	}
 }
 
 func (n counts) add(c *call, took time.Duration) {
-	n.answers.WithLabelValues(strconv.Itoa(c.status)).Inc()
+	n.responses.WithLabelValues(strconv.Itoa(c.status)).Inc()
 	n.seconds.Observe(took.Seconds())
 }
 
-// metrics answers GET /metrics. The answer has all that the alert rules need, so that Prometheus needs no
+// metrics responds to GET /metrics. The response has all that the alert rules need, so that Prometheus needs no
 // list of networks.
 func (s *Server) metrics(c *call) error {
 	nodes := c.query.Get("nodes")
@@ -45,7 +45,7 @@ func (s *Server) metrics(c *call) error {
 		return err
 	}
 	return s.expose(c, func(to chan<- prometheus.Metric) {
-		s.counts.answers.Collect(to)
+		s.counts.responses.Collect(to)
 		s.counts.seconds.Collect(to)
 		for _, n := range all {
 			telemetry.CollectNetwork(to, s.MetricLabels, n, s.Now(), "state", n.Status.ProvisioningState, "running", n.Status.RunningState)
@@ -57,7 +57,7 @@ func (s *Server) metrics(c *call) error {
 	})
 }
 
-// measure answers with the metrics of one network's nodes.
+// measure responds with the metrics of one network's nodes.
 func (s *Server) measure(c *call) error {
 	n, err := s.network(c)
 	if err != nil {
@@ -70,7 +70,7 @@ func (s *Server) measure(c *call) error {
 	})
 }
 
-// expose answers in a format of Prometheus. It logs an invalid metric and leaves it out, so that one
+// expose responds in a format of Prometheus. It logs an invalid metric and leaves it out, so that one
 // network cannot silence the alerts of the others.
 func (s *Server) expose(c *call, collect telemetry.Collector) error {
 	registry := prometheus.NewRegistry()
@@ -88,7 +88,7 @@ type health struct {
 	Status string `json:"status"`
 }
 
-// health answers 200 if the server can read its store.
+// health responds with 200 if the server can read its store.
 func (s *Server) health(c *call) (*health, error) {
 	if _, err := s.Store.RunningOperations(c.r.Context()); err != nil {
 		return nil, err

@@ -27,8 +27,8 @@ const (
 	// keysInterval is the minimum time between two requests for an issuer's keys. Without it, each
 	// invalid token would cause a request.
 	keysInterval = 5 * time.Second
-	// issuerAnswerMax bounds an issuer's answer, in bytes.
-	issuerAnswerMax = 1 << 20
+	// issuerResponseMax bounds an issuer's response, in bytes.
+	issuerResponseMax = 1 << 20
 )
 
 // issuer verifies tokens of an OpenID Connect provider.
@@ -36,7 +36,7 @@ type issuer struct {
 	config AuthConfig
 
 	mu       sync.Mutex
-	verifier *oidc.IDTokenVerifier // guarded by mu; nil until the provider has answered
+	verifier *oidc.IDTokenVerifier // guarded by mu; nil until the provider has responded
 	asked    time.Time             // guarded by mu
 	calls    string                // guarded by mu; the issuer's name in its metadata, if it differs from the configured one
 
@@ -60,21 +60,21 @@ func (i *issuer) ready(ctx context.Context) (*oidc.IDTokenVerifier, error) {
 	case i.calls != "":
 		return nil, offline("The metadata of the issuer %s names another issuer, %s. Correct oidc.issuer in the server's configuration.", i.config.Issuer, i.calls)
 	}
-	return nil, offline("The issuer %s does not answer, so its tokens cannot be verified. Retry later.", i.config.Issuer)
+	return nil, offline("The issuer %s does not respond, so its tokens cannot be verified. Retry later.", i.config.Issuer)
 }
 
 func offline(format string, args ...any) error {
 	return errorf(http.StatusServiceUnavailable, CodeAuthenticationOffline, "", format, args...)
 }
 
-// discover requests the metadata of the issuer, and sets the verifier if the answer is valid.
+// discover requests the metadata of the issuer, and sets the verifier if the response is valid.
 func (i *issuer) discover(ctx context.Context) {
-	answers := &rateLimited{next: http.DefaultTransport, now: i.config.Now}
+	responses := &rateLimited{next: http.DefaultTransport, now: i.config.Now}
 	if own := i.config.Client; own != nil && own.Transport != nil {
-		answers.next = own.Transport
+		responses.next = own.Transport
 	}
 	// The key set keeps this context for later requests.
-	ctx = oidc.ClientContext(context.WithoutCancel(ctx), &http.Client{Timeout: issuerTimeout, Transport: answers, CheckRedirect: checkRedirect})
+	ctx = oidc.ClientContext(context.WithoutCancel(ctx), &http.Client{Timeout: issuerTimeout, Transport: responses, CheckRedirect: checkRedirect})
 	provider, err := oidc.NewProvider(ctx, i.config.Issuer)
 	var other *oidc.IssuerMismatchError
 	if i.calls = ""; errors.As(err, &other) {
@@ -93,7 +93,7 @@ func (i *issuer) discover(ctx context.Context) {
 	if provider.Claims(&i.at) != nil {
 		return
 	}
-	keys := &issuerKeys{newKeySet: func() *oidc.RemoteKeySet { return oidc.NewRemoteKeySet(ctx, metadata.Keys) }, answers: answers}
+	keys := &issuerKeys{newKeySet: func() *oidc.RemoteKeySet { return oidc.NewRemoteKeySet(ctx, metadata.Keys) }, responses: responses}
 	algorithms := slices.DeleteFunc(metadata.Algorithms, func(a string) bool { return !slices.Contains(signatures, a) })
 	verifier := func(audience string) *oidc.IDTokenVerifier {
 		return oidc.NewVerifier(i.config.Issuer, keys, &oidc.Config{ClientID: audience, Now: i.config.Now, SupportedSigningAlgs: algorithms})
@@ -107,7 +107,7 @@ func (i *issuer) discover(ctx context.Context) {
 // checkRedirect allows up to redirectsMax redirects.
 func checkRedirect(_ *http.Request, via []*http.Request) error {
 	if len(via) >= redirectsMax {
-		return errSilent
+		return errIssuerDown
 	}
 	return nil
 }

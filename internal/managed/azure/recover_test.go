@@ -48,7 +48,7 @@ func TestRecoverAndReplace(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// Without a majority nothing can be replaced, and the answer says what can be done.
+	// Without a majority nothing can be replaced, and the response says what can be done.
 	lose(model.ReasonQuorumLost)
 	if a := s.want(t, 409, "POST", base+"/bank/nodes/1/replace"+ownQuery, ""); a.code(t) != CodeQuorumLost || !strings.Contains(a.body, "synod network recover bank") {
 		t.Error(a.body)

@@ -28,7 +28,7 @@ import (
 const OwnVersion = "2026-11-01-synod"
 
 // versions are the api-versions of networks: all of Azure's versions with this type, which get the
-// same answers, and OwnVersion.
+// same responses, and OwnVersion.
 var versions = []string{
 	"2022-09-08-preview", "2023-01-26-preview", "2023-06-28-preview", "2024-07-09-preview", "2024-09-19-preview", "2025-06-10-preview", OwnVersion,
 }
@@ -141,11 +141,11 @@ type call struct {
 	requestID string
 	target    string              // ID of the resource, if it does not follow from the path
 	success   int                 // status for the handler's result, if it is not the usual one of the route
-	status    int                 // status of the answer, once it is sent
+	status    int                 // status of the response, once it is sent
 	audited   *model.PendingAudit // audit entry of a write
 }
 
-// ServeHTTP answers one request.
+// ServeHTTP responds to one request.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c := &call{w: w, r: r, requestID: model.NewGUID()}
 	c.headers()
@@ -229,7 +229,7 @@ func (s *Server) CountWrite(w http.ResponseWriter, p Principal) error {
 
 var (
 	wellFormedVersion = regexp.MustCompile(`^\d{4}-\d{2}-\d{2}(-[a-z]{1,20})?$`)
-	// wellFormedID matches the request IDs of clients that the answer repeats.
+	// wellFormedID matches the request IDs of clients that the response repeats.
 	wellFormedID = regexp.MustCompile(`^[A-Za-z0-9._-]{1,128}$`)
 )
 
@@ -261,7 +261,7 @@ func (c *call) readVersion() error {
 // isOwnVersion reports whether the request has the api-version OwnVersion.
 func (c *call) isOwnVersion() bool { return c.version == OwnVersion }
 
-// headers sets the headers that every answer has.
+// headers sets the headers that every response has.
 func (c *call) headers() {
 	h := c.w.Header()
 	h.Set("x-ms-request-id", c.requestID)
@@ -390,15 +390,15 @@ func (c *call) send(status int, body []byte) error {
 	return nil
 }
 
-// empty writes an answer without a body.
+// empty writes a response without a body.
 func (c *call) empty(status int) error {
 	c.status = status
 	c.w.WriteHeader(status)
 	return nil
 }
 
-// fail answers with an error and returns its code. An error that is not meant for clients is
-// logged, and the answer is an internal error.
+// fail responds with an error and returns its code. An error that is not meant for clients is
+// logged, and the response is an internal error.
 func (s *Server) fail(c *call, err error) string {
 	e := ErrorOf(err)
 	if e == nil {

@@ -13,7 +13,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-func TestAFullDiskIsSaid(t *testing.T) {
+func TestFullDiskIsReported(t *testing.T) {
 	s := newService(t, func(c *Config) {
 		c.ListBackups = func(context.Context, string) ([]model.BackupRecord, error) {
 			return nil, fmt.Errorf("list: %w", model.ErrDiskFull)
@@ -51,7 +51,7 @@ func TestPaths(t *testing.T) {
 	s.want(t, 404, "GET", strings.Replace(base, "/providers", "//providers", 1)+"/bank"+azure, "")
 }
 
-func TestThrottle(t *testing.T) {
+func TestWritesAreThrottled(t *testing.T) {
 	s := newService(t, func(c *Config) { c.WritesMax = 3 })
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", base+"/one"+azure, createBody())
@@ -97,9 +97,9 @@ func TestMetrics(t *testing.T) {
 	s.want(t, 200, "GET", "/healthz", "", "Authorization", "")
 }
 
-// TestSecretsStayHere looks for a token that a client sent in everything that
+// TestClientSecretsAreNeverReturned looks for a token that a client sent in everything that
 // goes out.
-func TestSecretsStayHere(t *testing.T) {
+func TestClientSecretsAreNeverReturned(t *testing.T) {
 	s := newService(t, func(c *Config) {
 		c.CheckTarget = func(a string) error {
 			if strings.Contains(a, "refused") {
@@ -111,7 +111,7 @@ func TestSecretsStayHere(t *testing.T) {
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", base+"/bank"+azure, createBody())
 	s.finish(t)
-	var out []answer
+	var out []response
 	out = append(out, s.want(t, 400, "POST", base+"/bank/backup"+azure, `{"uri":"https://refused/?sig=hush"}`))
 	out = append(out, s.want(t, 202, "POST", base+"/bank/backup"+azure, `{"uri":"https://x/?sig=hush"}`))
 	out = append(out, s.want(t, 409, "POST", base+"/bank/backup"+azure, `{"uri":"https://x/?sig=hush"}`))
@@ -145,7 +145,7 @@ func TestSecretsStayHere(t *testing.T) {
 	}
 	n, err = s.Store.NetworkNamed(t.Context(), "bank")
 	if err != nil || n.Status.LastBackup.Target != "s3://redacted@bucket/p?redacted" {
-		t.Errorf("%+v, %v", n.Status.LastBackup, err)
+		t.Errorf("got %+v, %v, want a redacted address", n.Status.LastBackup, err)
 	}
 	if a := s.want(t, 200, "GET", out[1].link(t, "Location"), ""); strings.Contains(a.body, "hush") || !strings.Contains(a.body, "bank-1") {
 		t.Error(a.body)

@@ -152,9 +152,9 @@ func (i *issuer) complete(ctx context.Context, all claims, accessToken string) e
 	case status == 0:
 		return err
 	case err != nil || status != http.StatusOK:
-		return fmt.Errorf("the UserInfo endpoint answered with status %d, or not with JSON", status)
+		return fmt.Errorf("the UserInfo endpoint responded with status %d, or not with JSON", status)
 	case info.text("sub") != all.text("sub"):
-		return errors.New("the UserInfo endpoint answered for another subject")
+		return errors.New("the UserInfo endpoint responded for another subject")
 	}
 	if !judged && info.holds("email_verified") { // the two claims belong together
 		all["email"], all["email_verified"] = info["email"], true
@@ -165,7 +165,7 @@ func (i *issuer) complete(ctx context.Context, all claims, accessToken string) e
 	return nil
 }
 
-// call sends a request with credentials to the issuer, and decodes its answer. The status is 0 if
+// call sends a request with credentials to the issuer, and decodes its response. The status is 0 if
 // there is none.
 func (i *issuer) call(r *http.Request, out any) (status int, err error) {
 	r.Header.Set("Accept", "application/json")
@@ -179,13 +179,13 @@ func (i *issuer) call(r *http.Request, out any) (status int, err error) {
 		return 0, err
 	}
 	defer resp.Body.Close()
-	return resp.StatusCode, json.NewDecoder(io.LimitReader(resp.Body, issuerAnswerMax)).Decode(out)
+	return resp.StatusCode, json.NewDecoder(io.LimitReader(resp.Body, issuerResponseMax)).Decode(out)
 }
 
 // oauthError matches the error codes of OAuth, and no token.
 var oauthError = regexp.MustCompile(`^[a-z_]{1,40}$`)
 
-// exchange returns the tokens for a code, or an *Error. Of the issuer's answer, which may contain
+// exchange returns the tokens for a code, or an *Error. Of the issuer's response, which may contain
 // tokens, errors and the log have only the error code.
 func (i *issuer) exchange(ctx context.Context, log *slog.Logger, a Attempt, code string) (idToken, accessToken string, err error) {
 	c := i.config.SignIn
@@ -215,7 +215,7 @@ func (i *issuer) exchange(ctx context.Context, log *slog.Logger, a Attempt, code
 		return out.IDToken, out.AccessToken, nil
 	}
 	if status == 0 {
-		return "", "", offline("The issuer %s does not answer. Retry later.", i.config.Issuer)
+		return "", "", offline("The issuer %s does not respond. Retry later.", i.config.Issuer)
 	}
 	if !oauthError.MatchString(out.Error) {
 		out.Error = ""

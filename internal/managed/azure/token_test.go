@@ -22,14 +22,14 @@ var (
 )
 
 // wantAs is want for a user of the portal.
-func (s *service) wantAs(t *testing.T, p Principal, status int, method, path, body string) answer {
+func (s *service) wantAs(t *testing.T, p Principal, status int, method, path, body string) response {
 	t.Helper()
 	w := httptest.NewRecorder()
 	s.ServeHTTP(w, httptest.NewRequestWithContext(As(t.Context(), p), method, path+ownQuery, strings.NewReader(body)))
 	if w.Code != status {
 		t.Fatalf("%s %s as %s: %d instead of %d: %s", method, path, p.Name, w.Code, status, w.Body)
 	}
-	return answer{w.Code, w.Header(), w.Body.String()}
+	return response{w.Code, w.Header(), w.Body.String()}
 }
 
 func roleBody(principal, role, scope string) string {
@@ -42,7 +42,7 @@ func (s *service) assign(t *testing.T, principal, role, scope string) string {
 	return fmt.Sprint(rolesPath, "/", s.want(t, 201, "POST", rolesPath+ownQuery, roleBody(principal, role, scope)).field(t, "id"))
 }
 
-func (a answer) bearer(t *testing.T) []string {
+func (a response) bearer(t *testing.T) []string {
 	t.Helper()
 	return []string{"Authorization", fmt.Sprint("Bearer ", a.field(t, "token"))}
 }

@@ -18,7 +18,7 @@ type AuditEntry struct {
 	Principal string    `json:"principal"`
 	Action    string    `json:"action"` // such as Microsoft.ConfidentialLedger/managedCCFs/write
 	Target    string    `json:"target"` // resource ID
-	Result    string    `json:"result"` // accepted, perhaps with details after a colon, or the answer's status and error code
+	Result    string    `json:"result"` // accepted, perhaps with details after a colon, or the response's status and error code
 	RequestID string    `json:"requestId"`
 	// Hash is the SHA-256 of the previous entry's hash and this entry. So a changed or removed
 	// entry invalidates all later ones.

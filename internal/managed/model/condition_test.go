@@ -7,7 +7,7 @@ import (
 
 // The store says how severe each condition is, also of a status that an older release wrote,
 // and keeps its format.
-func TestSeverity(t *testing.T) {
+func TestStoreSetsSeverityOfConditions(t *testing.T) {
 	s := openTestStore(t, newClock())
 	n := put(t, s, testNetwork("bank"), Precondition{}, nil)
 	for _, test := range []struct{ state, kind, status, reason, want string }{
@@ -31,7 +31,7 @@ func TestSeverity(t *testing.T) {
 		}
 		got, err := s.Network(t.Context(), n.ID)
 		if err != nil || got.Status.Conditions[0].Severity != test.want {
-			t.Errorf("%+v: %+v, %v", test, got.Status.Conditions, err)
+			t.Errorf("%+v: got %+v, %v, want the severity of the table", test, got.Status.Conditions, err)
 		}
 		var text string
 		if err := s.read.QueryRowContext(t.Context(), `SELECT status FROM networks`).Scan(&text); err != nil || strings.Contains(text, "severity") {

@@ -12,7 +12,7 @@
 //     entry, or not at all.
 //   - The end of an operation is written once and never changes.
 //   - Data that may hold a client's secret (storage URIs with their tokens) is encrypted in
-//     the store, and appears in no log, error or answer.
+//     the store, and appears in no log, error or response.
 //   - Names are compared without regard to case, and keep the case in which they were first
 //     written.
 //

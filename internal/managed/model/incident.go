@@ -32,7 +32,7 @@ type Incident struct {
 	WritesResumedAt time.Time `json:"writesResumedAt,omitzero"`
 }
 
-// LostNode is a node that ended or stopped answering.
+// LostNode is a node that ended or stopped responding.
 type LostNode struct {
 	Ordinal int    `json:"ordinal"`
 	Zone    string `json:"zone,omitempty"`

@@ -48,12 +48,12 @@ func TestIncidents(t *testing.T) {
 		t.Fatal(err)
 	}
 	if all, err := s.Incidents(t.Context(), n.ID); err != nil || len(all) != 0 {
-		t.Errorf("%+v, %v", all, err)
+		t.Errorf("got %+v, %v, want no incidents", all, err)
 	}
 }
 
 // A store as the first release left it gets what is new, and keeps what it holds.
-func TestAnOlderStoreIsBroughtUp(t *testing.T) {
+func TestOlderStoreIsMigrated(t *testing.T) {
 	c := newClock()
 	path := filepath.Join(t.TempDir(), "server.db")
 	s, err := OpenStore(t.Context(), path, c.now)
@@ -81,7 +81,7 @@ func TestAnOlderStoreIsBroughtUp(t *testing.T) {
 	}
 	running, err := s.RunningOperation(t.Context(), before.ID)
 	if err != nil || running == nil || running.ID != op.ID {
-		t.Errorf("%+v, %v", running, err)
+		t.Errorf("got %+v, %v, want the running operation", running, err)
 	}
 	if err := errors.Join(s.PutIncident(t.Context(), before.ID, &Incident{BeganAt: c.now()})); err != nil {
 		t.Error(err)

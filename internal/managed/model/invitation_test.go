@@ -17,8 +17,8 @@ func testInvitation(c *clock, name string) Invitation {
 	}
 }
 
-// TestInvitation accepts an invitation from many places at once: one gets the role.
-func TestInvitation(t *testing.T) {
+// TestInvitationIsAcceptedOnce accepts an invitation from many places at once: one gets the role.
+func TestInvitationIsAcceptedOnce(t *testing.T) {
 	c := newClock()
 	s, err := OpenStore(t.Context(), filepath.Join(t.TempDir(), "server.db"), c.now)
 	if err != nil {
@@ -54,7 +54,7 @@ func TestInvitation(t *testing.T) {
 	}
 	roles, err := s.RoleAssignments(t.Context())
 	if err != nil || len(roles) != 1 || roles[0].Principal != KeyPrincipal(got.MemberID) || roles[0].Scope != i.Network || roles[0].Role != "member" {
-		t.Errorf("%+v, %v", roles, err)
+		t.Errorf("got %+v, %v, want the role member for the key on the network", roles, err)
 	}
 	if err := roles[0].Check(); err != nil {
 		t.Error(err)
@@ -66,7 +66,7 @@ func TestInvitation(t *testing.T) {
 		t.Fatal(err)
 	}
 	if roles, err = s.RoleAssignments(t.Context()); err != nil || len(roles) != 0 {
-		t.Errorf("%+v, %v", roles, err)
+		t.Errorf("got %+v, %v, want no roles", roles, err)
 	}
 	if _, err := s.Session(t.Context(), "s"); !errors.Is(err, ErrNotFound) {
 		t.Error(err)
@@ -96,19 +96,19 @@ func TestInvitationLimits(t *testing.T) {
 		change(&i)
 		var refused *Error
 		if err := s.AddInvitation(t.Context(), i, sha256.Sum256([]byte(name))); !errors.As(err, &refused) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want an *Error", name, err)
 		}
 	}
 	for n := range invitationsMax + 1 {
 		err := s.AddInvitation(t.Context(), testInvitation(c, "Contoso"), sha256.Sum256([]byte{byte(n)}))
 		if (err != nil) != (n == invitationsMax) {
-			t.Errorf("%d: %v", n, err)
+			t.Errorf("%d: got %v, want an error only at the limit", n, err)
 		}
 	}
 	c.move(time.Hour)
 	digest := sha256.Sum256([]byte{0})
 	if i, err := s.InvitationWith(t.Context(), digest); err != nil || i.State != InvitationExpired {
-		t.Errorf("%+v, %v", i, err)
+		t.Errorf("got %+v, %v, want an expired invitation", i, err)
 	}
 	if _, err := s.AcceptInvitation(t.Context(), digest, "m", "c", ""); !errors.Is(err, ErrInvitationSpent) {
 		t.Error(err)

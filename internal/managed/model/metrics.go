@@ -47,21 +47,21 @@ func (s *Series) UnmarshalJSON(text []byte) error {
 // Measurements has the series of a network or of one node. Rates are per second.
 type Measurements struct {
 	// Available is the share of the time in which the network served clients, from 0 to 1. Of a node,
-	// it is the share in which the node answered the server.
+	// it is the share in which the node responded to the server.
 	Available Series `json:"available"`
-	// Requests are the answers to clients of the application. Rejected, Refused and Failed are those
+	// Requests are the responses to clients of the application. Rejected, Refused and Failed are those
 	// with an error: 4xx; 429, 503 and 504; and other 5xx.
 	Requests Series `json:"requests"`
 	Rejected Series `json:"rejected"`
 	Refused  Series `json:"refused"`
 	Failed   Series `json:"failed"`
-	// Latency50 and Latency99 are the duration below which 50 % and 99 % of the answers were, in
+	// Latency50 and Latency99 are the duration below which 50 % and 99 % of the responses were, in
 	// milliseconds.
 	Latency50 Series `json:"latency50"`
 	Latency99 Series `json:"latency99"`
 	// Writes are the committed transactions. A node has none.
 	Writes Series `json:"writes,omitempty"`
-	CPU    Series `json:"cpu"`         // processors in use
+	CPU    Series `json:"cpu"`         // CPUs in use
 	Memory Series `json:"memoryBytes"` // resident
 	Ledger Series `json:"ledgerBytes"` // of the node with the largest one
 	// DiskUsed is the share of the disk with the ledger that is used, of the node with the fullest one.

@@ -93,7 +93,7 @@ func (d Desired) HasFirstApp() bool { return slices.Contains(FirstApps(), d.AppS
 // Desired is the state of a network that its user wants.
 type Desired struct {
 	NodeCount int      `json:"nodeCount"`         // 1, 3, 5, 7 or 9
-	Readers   int      `json:"readers,omitempty"` // further nodes, which never vote
+	Readers   int      `json:"readers,omitempty"` // read replicas: further nodes, which never vote
 	Zones     []string `json:"zones,omitempty"`   // labels; the nodes are distributed over them
 	Members   []Member `json:"members"`           // at the creation; later changes need proposals
 
@@ -189,7 +189,7 @@ type Status struct {
 
 	AppURI             string `json:"appUri,omitempty"`
 	IdentityServiceURI string `json:"identityServiceUri,omitempty"`
-	// ReadersURI is the address that leads to the readers; "" for a network without readers.
+	// ReadersURI is the address that leads to the read replicas; "" for a network without any.
 	ReadersURI string `json:"readersUri,omitempty"`
 
 	ServiceCertificate string     `json:"serviceCertificate,omitempty"` // PEM
@@ -300,7 +300,7 @@ type NodeStatus struct {
 	Release string `json:"release,omitempty"`
 	PID     int    `json:"pid,omitempty"`
 
-	// Reader: the node never votes. Its Role is RoleReader once it gets the ledger.
+	// Reader: the node is a read replica, which never votes. Its Role is RoleReader once it gets the ledger.
 	Reader bool   `json:"reader,omitempty"`
 	Role   string `json:"role,omitempty"`
 	Health string `json:"health,omitempty"`
@@ -313,7 +313,7 @@ type NodeStatus struct {
 	LedgerFrom uint64 `json:"ledgerFrom,omitempty"`
 
 	CertificateNotAfter time.Time       `json:"certificateNotAfter,omitzero"`
-	Evidence            json.RawMessage `json:"evidence,omitempty"` // the node's answer to /node/quotes/self
+	Evidence            json.RawMessage `json:"evidence,omitempty"` // the node's response to /node/quotes/self
 }
 
 // BackupRecord describes a backup that can be restored.

@@ -15,7 +15,7 @@ import (
 	"synod/internal/lab/promises"
 )
 
-// released is the folder of a release, without its version.
+// released is the directory of a release, without its version.
 const released = "../../../e2e/managed/testdata/release-"
 
 // releasedStore copies the store that a release wrote; what made it is in the

@@ -49,7 +49,7 @@ type Store struct {
 // OpenStore opens the store in the file at path, or creates it, and updates its tables to this
 // release. The key for secret columns is in the file path+".key". The caller must close the store.
 //
-// The program registers the database driver "sqlite": it imports modernc.org/sqlite. This
+// The binary registers the database driver "sqlite": it imports modernc.org/sqlite. This
 // package does not, so that clients that use its types do not contain a database.
 func OpenStore(ctx context.Context, path string, now func() time.Time) (*Store, error) {
 	aead, err := openSeal(path + ".key")

@@ -199,7 +199,7 @@ func TestWatch(t *testing.T) {
 		s.watchers.Notify(Change{Kind: ChangeAudit})
 	}
 	if got := <-changes; got.Kind != ChangeAll {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want ChangeAll", got)
 	}
 	cancel()
 	if _, ok := <-changes; ok {
@@ -222,10 +222,10 @@ func TestAuditIsAChain(t *testing.T) {
 	}
 	found, err := s.Audit(t.Context(), AuditFilter{Target: "/SUBSCRIPTIONS/s/a"})
 	if err != nil || len(found) != 2 || found[0].Seq != 2 || found[1].Seq != 1 {
-		t.Fatalf("%+v, %v", found, err)
+		t.Fatalf("got %+v, %v, want the entries 2 and 1", found, err)
 	}
 	if found, err = s.Audit(t.Context(), AuditFilter{Before: 3, Limit: 1}); err != nil || len(found) != 1 || found[0].Seq != 2 {
-		t.Fatalf("%+v, %v", found, err)
+		t.Fatalf("got %+v, %v, want the entry 2", found, err)
 	}
 	for _, tamper := range []string{
 		`UPDATE audit SET principal = 'bob' WHERE seq = 2`,
@@ -239,13 +239,13 @@ func TestAuditIsAChain(t *testing.T) {
 			t.Fatal(err)
 		}
 		if last, _, err := s.VerifyAudit(t.Context()); !errors.Is(err, ErrAuditBroken) || last != 1 {
-			t.Errorf("%s: %d, %v", tamper, last, err)
+			t.Errorf("%s: got %d, %v, want ErrAuditBroken after entry 1", tamper, last, err)
 		}
 	}
 }
 
-// TestAudited changes another store: the entry comes first, and a failure gets one of its own.
-func TestAudited(t *testing.T) {
+// TestAuditEntryPrecedesChange changes another store: the entry comes first, and a failure gets one of its own.
+func TestAuditEntryPrecedesChange(t *testing.T) {
 	s := openTestStore(t, newClock())
 	failure := errors.New("refused")
 	for i, want := range []error{nil, failure} {
@@ -308,12 +308,12 @@ func TestStoreIsPrivate(t *testing.T) {
 		defer s.Close()
 		files, err := filepath.Glob(path + "*")
 		if err != nil || len(files) != 4 {
-			t.Errorf("%v, %v", files, err)
+			t.Errorf("got %v, %v, want four files", files, err)
 		}
 		path = filepath.Join(t.TempDir(), "server.db")
 		for _, name := range files {
 			if info, err := os.Stat(name); err != nil || info.Mode().Perm() != 0o600 {
-				t.Errorf("%s: %v, %v", filepath.Base(name), info, err)
+				t.Errorf("%s: got %v, %v, want mode 0600", filepath.Base(name), info, err)
 			}
 			content, err := os.ReadFile(name)
 			if err != nil {

@@ -24,7 +24,7 @@ const (
 	tokenKept = 30 * 24 * time.Hour
 )
 
-// AccessToken lets a program act for a user, with at most one role at one scope.
+// AccessToken lets a script act for a user, with at most one role at one scope.
 type AccessToken struct {
 	ID        string    `json:"id"`
 	Name      string    `json:"name"`  // what it is for

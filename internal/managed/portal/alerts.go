@@ -38,7 +38,7 @@ type alertRefusal struct {
 	Why     string `json:"why"`
 }
 
-// alertsOf answers with the rules, the alerts of the networks that the caller may read, and the
+// alertsOf responds with the rules, the alerts of the networks that the caller may read, and the
 // notification channels.
 func (p *Portal) alertsOf(_ http.ResponseWriter, r *http.Request) (*alertOverview, error) {
 	if p.c.Alerts == nil {
@@ -74,7 +74,7 @@ func (p *Portal) alertsOf(_ http.ResponseWriter, r *http.Request) (*alertOvervie
 // alertCheck returns an error unless the caller may change the alerts of a network, or of all for "".
 type alertCheck func(network string) (instance string, err error)
 
-// changeAlerts returns a handler for a change of alerts or channels. do returns the answer. It may change
+// changeAlerts returns a handler for a change of alerts or channels. do returns the response. It may change
 // nothing before it has called allowed.
 func changeAlerts[Out any](p *Portal, what string, do func(r *http.Request, allowed alertCheck) (*Out, error)) handler {
 	return returns(func(w http.ResponseWriter, r *http.Request) (*Out, error) {

@@ -29,7 +29,7 @@ func TestAlerts(t *testing.T) {
 	}
 	var silence struct{ ID, By string }
 	if err := json.Unmarshal([]byte(do(200, "POST", "/silences", `{"network":"net-1","until":"`+until+`"}`)), &silence); err != nil || silence.By == "" {
-		t.Errorf("%+v, %v", silence, err)
+		t.Errorf("got %+v, %v, want a silence with its author", silence, err)
 	}
 	made := do(200, "PUT", "/channels", `{"name":"hook","url":"https://hooks.example.com/secret-path"}`)
 	if !strings.Contains(made, "whsec_") {
@@ -56,6 +56,6 @@ func TestAlerts(t *testing.T) {
 	do(404, "DELETE", "/channels/x", "")
 	entries, err := s.store.Audit(t.Context(), model.AuditFilter{Limit: 50})
 	if err != nil || len(entries) < 10 || !strings.Contains(entries[0].Action, "alerts/channels/delete") {
-		t.Errorf("%+v, %v", entries, err)
+		t.Errorf("got %+v, %v, want ten entries or more, the newest of channels/delete", entries, err)
 	}
 }

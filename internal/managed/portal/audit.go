@@ -39,7 +39,7 @@ func signedAction(path string) string {
 	return signedOther
 }
 
-// resultMax bounds what the audit log has of an answer, in bytes: a node's code is
+// resultMax bounds what the audit log has of a response, in bytes: a node's code is
 // the node's to choose.
 const resultMax = 80
 

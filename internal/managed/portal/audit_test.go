@@ -15,7 +15,7 @@ import (
 func TestSignedMessagesAreAudited(t *testing.T) {
 	s := newService(t, func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, ":withdraw") {
-			panic(http.ErrAbortHandler) // no answer comes
+			panic(http.ErrAbortHandler) // no response comes
 		}
 		if strings.HasSuffix(r.URL.Path, ":submit") {
 			w.Header().Set("Content-Type", "application/json")
@@ -39,7 +39,7 @@ func TestSignedMessagesAreAudited(t *testing.T) {
 	var got []string
 	for _, e := range entries {
 		if e.Principal != "token" || e.RequestID == "" {
-			t.Errorf("%+v", e)
+			t.Errorf("got %+v, want the principal token and a request ID", e)
 		}
 		got = append(got, strings.TrimPrefix(e.Action, "Microsoft.ConfidentialLedger/managedCCFs/govern/")+" "+e.Target[strings.LastIndex(e.Target, "/")+1:]+" "+e.Result)
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // A page of synod portal --connect has the same origin for every server. A server could give it another
-// server's challenge, and sign in there with the answer. So the local program adds to each challenge the
+// server's challenge, and sign in there with the response. So the local process adds to each challenge the
 // TLS key of the server that sent it, and servers accept only their own key.
 
 const (

@@ -71,7 +71,7 @@ func TestSignInIsBoundToItsServer(t *testing.T) {
 		if text := signIn(http.StatusForbidden, s, local.url, local.challenge()); !strings.Contains(text, "OtherServer") {
 			t.Error(text)
 		}
-		// An answer of the server must not become a page of the local origin, which has the keys.
+		// A response of the server must not become a page of the local origin, which has the keys.
 		if resp, _ := local.ask("GET", "/portal/v1/page", ""); !strings.HasPrefix(resp.Header.Get("Content-Security-Policy"), "default-src 'none';") {
 			t.Error(resp.Header)
 		}

@@ -19,7 +19,7 @@ func decode(w http.ResponseWriter, r *http.Request, limit int64, v any) error {
 	return textfile.UnmarshalUnique(body, v)
 }
 
-// invalidBody is the answer to an error of decode. It shows no value of the body, which may be a secret.
+// invalidBody is the response to an error of decode. It shows no value of the body, which may be a secret.
 func invalidBody(err error, message string) *problem {
 	if twice, ok := errors.AsType[*textfile.KeyError](err); ok {
 		message = fmt.Sprintf("The key %.100q appears twice in the request body. Remove one.", twice.Key)

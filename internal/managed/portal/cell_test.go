@@ -9,7 +9,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-func TestCell(t *testing.T) {
+func TestCSVCellIsNeverAFormula(t *testing.T) {
 	for text, want := range map[string]string{
 		"Add member Bank of X": "Add member Bank of X", "ab-c = d": "ab-c = d", "": "",
 		"=HYPERLINK(\"http://x\")": "'=HYPERLINK(\"http://x\")", " +1": " '+1", "-1": "'-1", "@SUM(A1)": "'@SUM(A1)",

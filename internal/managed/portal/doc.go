@@ -18,7 +18,7 @@
 //   - The audit log has each signed message that was forwarded, without its content.
 //   - Forwarded bodies have a size limit and are never logged.
 //
-// Vite builds the files from the top-level folder portal into dist and compresses them;
+// Vite builds the files from the top-level directory portal into dist and compresses them;
 // only the compressed form is embedded. A build with the tag noportal has no files. A
 // build without them serves a page that explains how to add them.
 //

@@ -10,8 +10,8 @@ import (
 	"synod/internal/managed/model"
 )
 
-// downloadPatience is how long a download may wait for its reader.
-const downloadPatience = time.Minute
+// downloadWriteTimeout is how long a download may wait for its client.
+const downloadWriteTimeout = time.Minute
 
 // downloadBackup sends a backup as a tar archive. It is as public, and as encrypted, as the ledger
 // files that pages read.
@@ -40,20 +40,20 @@ func (p *Portal) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 	}
 	w.Header().Set("Content-Type", "application/x-tar")
 	w.Header().Set("Content-Disposition", `attachment; filename="`+m.Name+`.tar"`) // letters, digits, dots and hyphens
-	if err := backup.WriteTar(r.Context(), st, m, patient{w, http.NewResponseController(w)}); err != nil {
+	if err := backup.WriteTar(r.Context(), st, m, deadlineWriter{w, http.NewResponseController(w)}); err != nil {
 		p.c.Logger.WarnContext(r.Context(), "download of a backup ended early", "backup", m.Name, "err", err.Error())
 		panic(http.ErrAbortHandler) // so that the browser does not take a part for the whole
 	}
 	return nil
 }
 
-// patient extends the time for an answer while its reader reads.
-type patient struct {
+// deadlineWriter extends the time for a response while its client reads.
+type deadlineWriter struct {
 	http.ResponseWriter
 	c *http.ResponseController
 }
 
-func (w patient) Write(b []byte) (int, error) {
-	_ = w.c.SetWriteDeadline(time.Now().Add(downloadPatience)) // tests' writers have none
+func (w deadlineWriter) Write(b []byte) (int, error) {
+	_ = w.c.SetWriteDeadline(time.Now().Add(downloadWriteTimeout)) // tests' writers have none
 	return w.ResponseWriter.Write(b)
 }

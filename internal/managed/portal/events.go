@@ -40,7 +40,7 @@ func (p *Portal) events(w http.ResponseWriter, r *http.Request) error {
 	defer p.leave(who)
 
 	out := http.NewResponseController(w)
-	// The stream lasts longer than any answer, but not longer than somebody reads it.
+	// The stream lasts longer than any response, but not longer than somebody reads it.
 	patience := func() { _ = out.SetWriteDeadline(time.Now().Add(2 * pingInterval)) }
 	patience()
 	w.Header().Set("Content-Type", "text/event-stream")

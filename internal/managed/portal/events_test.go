@@ -51,7 +51,7 @@ func TestRefusedReadsAreAudited(t *testing.T) {
 	}
 	all, err := store.Audit(t.Context(), model.AuditFilter{})
 	if err != nil || len(all) != 1 || all[0].Principal != "cert:bob" || all[0].RequestID != "r1" || all[0].Result != "403 AuthorizationFailed" {
-		t.Errorf("%+v, %v", all, err)
+		t.Errorf("got %+v, %v, want one entry with the refusal of cert:bob", all, err)
 	}
 }
 
@@ -82,7 +82,7 @@ func TestBackupsOfOneNetwork(t *testing.T) {
 	r.SetPathValue("name", "bank")
 	w := httptest.NewRecorder()
 	if err := returns(p.backups).serve(w, r); err != nil || !strings.Contains(w.Body.String(), "bank-20260501") || strings.Contains(w.Body.String(), "bank-2026-") || strings.Contains(w.Body.String(), "secret") {
-		t.Errorf("%s, %v", w.Body, err)
+		t.Errorf("got %s, %v, want the network's own backups without a secret", w.Body, err)
 	}
 	if !strings.Contains(w.Body.String(), `"view":2`) || !strings.Contains(w.Body.String(), `"verifiedAt":"2026-05-01T12:00:07Z"`) {
 		t.Errorf("an older backup does not say its view and when it was verified: %s", w.Body)
@@ -132,7 +132,7 @@ func TestStreamsOfOneUser(t *testing.T) {
 	p.leave("cert:ann")
 	p.leave("cert:bob")
 	if !p.enter("cert:ann") || len(p.streams) != 1 {
-		t.Errorf("%v", p.streams)
+		t.Errorf("got %v, want one user with streams", p.streams)
 	}
 }
 
@@ -171,7 +171,7 @@ func TestBackupsOfThePredecessor(t *testing.T) {
 			r.SetPathValue("share", b.Share)
 			want, list := user == "cert:admin" || b.Share == "own", httptest.NewRecorder()
 			if err := returns(p.backups).serve(list, r); err != nil || strings.Contains(list.Body.String(), `"`+b.Share+`"`) != want {
-				t.Errorf("%s, %s: %s, %v", user, b.Share, list.Body, err)
+				t.Errorf("%s, %s: got %s, %v, want the backup only for those who may read it", user, b.Share, list.Body, err)
 			}
 			if err := p.downloadBackup(httptest.NewRecorder(), r); (err == nil) != want {
 				t.Errorf("%s downloads %s: %v", user, b.Share, err)

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestOpenFiles keeps the last used files open, and closes a dropped one when its last user is done.
-func TestOpenFiles(t *testing.T) {
+// TestOpenFilesKeepRecentlyUsed keeps the last used files open, and closes a dropped one when its last user is done.
+func TestOpenFilesKeepRecentlyUsed(t *testing.T) {
 	dir := t.TempDir()
 	open := func(name string, size int64) *openFile {
 		t.Helper()

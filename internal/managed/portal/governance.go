@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// proposalsMax is how many proposals are answered at once.
+	// proposalsMax is how many proposals one response has.
 	proposalsMax = 200
-	// indexWait is how long an answer waits for new ledger entries. The next one continues there.
+	// indexWait is how long a response waits for new ledger entries. The next one continues there.
 	indexWait = 3 * time.Second
 )
 
@@ -28,7 +28,7 @@ type proposalPage struct {
 	Behind bool `json:"behind"`
 }
 
-// governance answers with proposals of a network, newest first.
+// governance responds with proposals of a network, newest first.
 func (p *Portal) governance(_ http.ResponseWriter, r *http.Request) (*proposalPage, error) {
 	n, behind, err := p.indexed(r)
 	if err != nil {
@@ -94,7 +94,7 @@ type proposalHistory struct {
 	Proposal decisions.Proposal `json:"proposal"`
 }
 
-// proposalHistory answers with the events of one proposal, and with what it changed.
+// proposalHistory responds with the events of one proposal, and with what it changed.
 func (p *Portal) proposalHistory(w http.ResponseWriter, r *http.Request) (*proposalHistory, error) {
 	n, _, err := p.indexed(r)
 	if err != nil {

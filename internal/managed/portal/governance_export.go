@@ -17,7 +17,7 @@ import (
 	"synod/internal/verify/propdiff"
 )
 
-// exportGovernance answers with a file: all proposals with their events, or one of them. JSON has the
+// exportGovernance responds with a file: all proposals with their events, or one of them. JSON has the
 // signed messages and the certificates, so that others can verify them.
 func (p *Portal) exportGovernance(w http.ResponseWriter, r *http.Request) error {
 	format := r.URL.Query().Get("format")
@@ -33,7 +33,7 @@ func (p *Portal) exportGovernance(w http.ResponseWriter, r *http.Request) error 
 	if err != nil {
 		return err
 	}
-	w = patient{w, http.NewResponseController(w)}
+	w = deadlineWriter{w, http.NewResponseController(w)}
 	var out exporter = &csvExport{w: csv.NewWriter(w)}
 	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
 	if format == "json" {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// closing closes something when an answer begins.
+// closing closes something when a response begins.
 type closing struct {
 	http.ResponseWriter
 	io.Closer
@@ -23,7 +23,7 @@ func TestFailedExport(t *testing.T) {
 	r.Header.Set("Cookie", s.signIn())
 	defer func() {
 		if err, _ := recover().(error); !errors.Is(err, http.ErrAbortHandler) {
-			t.Errorf("the answer ended with %v", err)
+			t.Errorf("the response ended with %v", err)
 		}
 	}()
 	s.portal.ServeHTTP(closing{httptest.NewRecorder(), s.config.Decisions}, r)

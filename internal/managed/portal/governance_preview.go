@@ -30,7 +30,7 @@ type previewView struct {
 	Lasting []string        `json:"lasting"` // what members could no longer undo
 }
 
-// previewOf answers with what an open proposal would change now.
+// previewOf responds with what an open proposal would change now.
 func (p *Portal) previewOf(_ http.ResponseWriter, r *http.Request) (*previewView, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
@@ -47,8 +47,8 @@ type draftPreview struct {
 	Refused string `json:"refused,omitempty"`
 }
 
-// previewDraft answers with what the proposal in the request would change. A draft can contain a
-// constitution, which then runs here. So only those who may propose get an answer.
+// previewDraft responds with what the proposal in the request would change. A draft can contain a
+// constitution, which then runs here. So only those who may propose get a response.
 func (p *Portal) previewDraft(w http.ResponseWriter, r *http.Request) (*draftPreview, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
@@ -71,7 +71,7 @@ func (p *Portal) previewDraft(w http.ResponseWriter, r *http.Request) (*draftPre
 
 // preview runs the constitution in force on a copy of the governance tables.
 func (p *Portal) preview(r *http.Request, n model.Network, proposal func(context.Context, *client.Client) ([]byte, error)) (*previewView, error) {
-	select { // an answer takes much processor time
+	select { // a response takes much CPU time
 	case p.previews <- struct{}{}:
 		defer func() { <-p.previews }()
 	case <-r.Context().Done():

@@ -12,8 +12,8 @@ import (
 	"synod/internal/managed/model"
 )
 
-// TestGovernance follows the proposals of a recorded ledger, while the only node answers nothing.
-func TestGovernance(t *testing.T) {
+// TestProposalsAreReadFromLedger follows the proposals of a recorded ledger, while the only node does not respond.
+func TestProposalsAreReadFromLedger(t *testing.T) {
 	s := newService(t, nil)
 	cookie := s.signIn()
 	const base = "/portal/v1/networks/net-1/governance"
@@ -33,7 +33,7 @@ func TestGovernance(t *testing.T) {
 		read(base, &list)
 	}
 	if list.Total != 8 || len(list.Proposals) != 8 || list.Next != 0 || list.From != 1 {
-		t.Fatalf("%+v", list)
+		t.Fatalf("got %+v, want eight proposals on one page, from entry 1", list)
 	}
 	var one struct {
 		Proposal decisions.Proposal
@@ -45,7 +45,7 @@ func TestGovernance(t *testing.T) {
 	for _, p := range list.Proposals {
 		read(base+"/"+p.ID, &one)
 		if one.Proposal != p || len(one.Events) < 2 {
-			t.Errorf("%+v", one)
+			t.Errorf("got %+v, want the listed proposal with two events or more", one)
 		}
 		for _, c := range one.Changes {
 			changed += c.What + ": " + c.Old + " → " + c.New + "\n"

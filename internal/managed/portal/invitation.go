@@ -25,13 +25,13 @@ type newChallenge struct {
 	Challenge string `json:"challenge"`
 }
 
-// challenge answers with a text that a member's key signs to sign in. The text seals its time, so
+// challenge responds with a text that a member's key signs to sign in. The text seals its time, so
 // that only answered ones need memory.
 func (p *Portal) challenge(_ http.ResponseWriter, _ *http.Request) (*newChallenge, error) {
 	return &newChallenge{p.sealed(challengeUse, p.c.Now().Add(challengeLife))}, nil
 }
 
-// spend reports whether a challenge is of this server, still valid, and answered for the first time.
+// spend reports whether a challenge is of this server, still valid, and responded for the first time.
 func (p *Portal) spend(challenge string) bool {
 	var until time.Time
 	if !p.unseal(challengeUse, challenge, &until) {

@@ -98,9 +98,9 @@ func (s *service) invite(cookie, in string) (secret, id string) {
 	return secret, out.ID
 }
 
-// TestInvitations: an organisation without any account accepts a link, once, and then signs in with
+// TestInvitedKeySeesOneNetwork: an organisation without any account accepts a link, once, and then signs in with
 // its key. It sees this one network.
-func TestInvitations(t *testing.T) {
+func TestInvitedKeySeesOneNetwork(t *testing.T) {
 	s := newService(t, nil)
 	owner := s.signIn()
 	post := []string{"Origin", s.url, "Content-Type", "application/json"}
@@ -184,13 +184,13 @@ func TestRefusedKeys(t *testing.T) {
 	} {
 		text := s.want(test.status, "POST", "/portal/v1/session", body(t, map[string]any{"member": test.proof()}), "Origin", s.url, "Content-Type", "application/json")
 		if strings.Contains(name, "without a role") && !strings.Contains(text, "KeyWithoutRole") {
-			t.Errorf("%s: %s", name, text)
+			t.Errorf("%s: got %s, want KeyWithoutRole", name, text)
 		}
 	}
 }
 
-// TestGuesses limits the wrong credentials of one address.
-func TestGuesses(t *testing.T) {
+// TestWrongCredentialsAreRateLimited limits the wrong credentials of one address.
+func TestWrongCredentialsAreRateLimited(t *testing.T) {
 	s := newService(t, nil)
 	post := []string{"Origin", s.url, "Content-Type", "application/json"}
 	last := 0
@@ -199,7 +199,7 @@ func TestGuesses(t *testing.T) {
 		last = resp.StatusCode
 	}
 	if last != http.StatusTooManyRequests {
-		t.Errorf("the last answer is %d", last)
+		t.Errorf("the last response is %d", last)
 	}
 	s.want(http.StatusTooManyRequests, "POST", "/portal/v1/session", `{"token":"guess"}`, post...)
 }

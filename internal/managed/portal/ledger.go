@@ -18,7 +18,7 @@ import (
 	"synod/internal/verify/report"
 )
 
-// ledgerRowsMax is how many entries of a ledger are answered at once.
+// ledgerRowsMax is how many entries of a ledger one response has.
 const ledgerRowsMax = 200
 
 // ledgerRow is one entry in a list of them.

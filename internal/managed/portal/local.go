@@ -20,22 +20,22 @@ const localCookie = "synod-local"
 const (
 	// localTimeout bounds how long a control plane may take to be reached.
 	localTimeout = time.Minute
-	// localAnswer bounds how long it may take to begin an answer, which may be that of a
+	// localResponseWait bounds how long it may take to begin a response, which may be that of a
 	// node to what a member has signed.
-	localAnswer = client.GovernanceTimeout + localTimeout
+	localResponseWait = client.GovernanceTimeout + localTimeout
 )
 
-// Local serves the portal's files from this program, and forwards API requests to a managed
-// service elsewhere. So the scripts come from the member's own program, not from the managed
+// Local serves the portal's files from this binary, and forwards API requests to a managed
+// service elsewhere. So the scripts come from the member's own binary, not from the managed
 // service. It is for loopback addresses only. It refuses requests whose host is not in
 // hosts (host:port), so that pages of other sites cannot reach it by a name of their own.
 func Local(upstream *url.URL, trust *tls.Config, hosts []string, log *slog.Logger) http.Handler {
 	own := &Portal{files: files()}
 	web := transport.New(trust)
-	web.ResponseHeaderTimeout, web.DialContext = localAnswer, transport.Dialer{Timeout: localTimeout}.DialContext
+	web.ResponseHeaderTimeout, web.DialContext = localResponseWait, transport.Dialer{Timeout: localTimeout}.DialContext
 	single := web.Clone() // an old connection could have the key of an earlier certificate
 	single.DisableKeepAlives = true
-	unreachable := &problem{http.StatusBadGateway, "ControlPlaneUnreachable", "Cannot reach the managed service at " + upstream.Host + ": it does not answer, or its certificate is not from the expected authority. Check --connect and --server-ca."}
+	unreachable := &problem{http.StatusBadGateway, "ControlPlaneUnreachable", "Cannot reach the managed service at " + upstream.Host + ": it does not respond, or its certificate is not from the expected authority. Check --connect and --server-ca."}
 	proxy := &httputil.ReverseProxy{
 		Transport:     listedOnly{web},
 		FlushInterval: -1, // events
@@ -57,11 +57,11 @@ func Local(upstream *url.URL, trust *tls.Config, hosts []string, log *slog.Logge
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !knows(hosts, r.Host) {
-			http.Error(w, "unknown host name: open the address that this program printed at its start", http.StatusMisdirectedRequest)
+			http.Error(w, "unknown host name: open the address that this process printed at its start", http.StatusMisdirectedRequest)
 			return
 		}
 		if strings.HasPrefix(r.URL.Path, "/portal/v1/") {
-			if err := sameOrigin(r); err != nil && !isProgram(r) {
+			if err := sameOrigin(r); err != nil && !hasBearerToken(r) {
 				fail(w, err)
 				return
 			}

@@ -12,9 +12,9 @@ import (
 	"testing"
 )
 
-// TestLocal: pages come from here, questions go to the control plane with its own
-// cookie and origin, and nobody else's name is answered to.
-func TestLocal(t *testing.T) {
+// TestLocalPortalProxiesOnlyItsOwnRequests: pages come from here, questions go to the control plane with its own
+// cookie and origin, and other host names are refused.
+func TestLocalPortalProxiesOnlyItsOwnRequests(t *testing.T) {
 	up := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !strings.HasPrefix(r.URL.Path, "/portal/v1/") {
 			t.Errorf("%s was passed on", r.URL.Path)
@@ -63,15 +63,15 @@ func TestLocal(t *testing.T) {
 	resp := do("POST", "/portal/v1/session", "Origin", local.URL, "Content-Type", "application/json")
 	cookie := resp.Header.Get("Set-Cookie")
 	if resp.StatusCode != http.StatusOK || !strings.HasPrefix(cookie, localCookie+"=sealed;") || strings.Contains(cookie, "Secure") || !strings.Contains(cookie, "SameSite=Strict") {
-		t.Errorf("%d, %q", resp.StatusCode, cookie)
+		t.Errorf("got %d, %q, want 200 with a strict local cookie that is not Secure", resp.StatusCode, cookie)
 	}
 	if resp = do("GET", "/portal/v1/summary", "Cookie", "other=1; "+localCookie+"=sealed"); resp.StatusCode != http.StatusOK {
-		t.Errorf("%d", resp.StatusCode)
+		t.Errorf("got %d, want 200", resp.StatusCode)
 	}
 	if resp = do("POST", "/portal/v1/session", "Origin", "https://evil.example", "Content-Type", "application/json"); resp.StatusCode != http.StatusForbidden {
 		t.Errorf("another origin: %d", resp.StatusCode)
 	}
-	for _, from := range []string{"cross-site", "same-site"} { // the second is another program of this machine
+	for _, from := range []string{"cross-site", "same-site"} { // the second is another process of this machine
 		if resp = do("GET", "/portal/v1/summary", "Cookie", localCookie+"=sealed", "Sec-Fetch-Site", from); resp.StatusCode != http.StatusForbidden {
 			t.Errorf("a page of %s reads: %d", from, resp.StatusCode)
 		}
@@ -80,10 +80,10 @@ func TestLocal(t *testing.T) {
 		t.Errorf("another name: %d", resp.StatusCode)
 	}
 	if resp = do("GET", "/"); resp.StatusCode != http.StatusFound {
-		t.Errorf("%d", resp.StatusCode)
+		t.Errorf("got %d, want 302", resp.StatusCode)
 	}
 	if resp = do("GET", "/portal/networks", "Accept", "text/html"); resp.StatusCode != http.StatusOK || resp.Header.Get("Content-Security-Policy") != contentSecurityPolicy {
-		t.Errorf("%d %v", resp.StatusCode, resp.Header)
+		t.Errorf("got %d %v, want 200 with the content security policy", resp.StatusCode, resp.Header)
 	}
 	up.Close()
 	if resp = do("GET", "/portal/v1/summary"); resp.StatusCode != http.StatusBadGateway {

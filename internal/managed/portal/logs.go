@@ -11,7 +11,7 @@ import (
 const (
 	// logTailMax bounds the part at the end of a log file that is read, in bytes.
 	logTailMax = 256 << 10
-	// logLinesMax bounds the lines of one node in an answer.
+	// logLinesMax bounds the lines of one node in a response.
 	logLinesMax = 1000
 )
 
@@ -27,8 +27,8 @@ type nodeLogs struct {
 	Logs []logLines `json:"logs"`
 }
 
-// logs answers with the last lines of the nodes' logs. The parameter node selects one node. With
-// after, an offset in bytes, the answer has only later lines.
+// logs responds with the last lines of the nodes' logs. The parameter node selects one node. With
+// after, an offset in bytes, the response has only later lines.
 func (p *Portal) logs(_ http.ResponseWriter, r *http.Request) (*nodeLogs, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestTail goes on in a log that was emptied after it had been read.
-func TestTail(t *testing.T) {
+// TestTailContinuesAfterRotation goes on in a log that was emptied after it had been read.
+func TestTailContinuesAfterRotation(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "0.log")
 	var at int64
 	for _, tt := range []struct {

@@ -25,7 +25,7 @@ const (
 	connsMax = 256
 )
 
-// headerAbsent on a request says that a 404 of the node is an answer like any
+// headerAbsent on a request says that a 404 of the node is a response like any
 // other, such as that a member has not voted: it becomes 204, which browsers do
 // not report as a fault.
 const headerAbsent = "X-Synod-Absent"
@@ -36,7 +36,7 @@ type conn struct {
 	cert   string
 }
 
-// passed are the paths that pass. What an application answers is private to
+// passed are the paths that pass. What an application returns is private to
 // its users: it does not pass by itself.
 var (
 	passedGET = regexp.MustCompile(`^(gov|node)/[A-Za-z0-9_.~:/%-]+$|^app/(receipt|tx|commit|api)$`)
@@ -85,7 +85,7 @@ func (p *Portal) passSigned(w http.ResponseWriter, r *http.Request, n model.Netw
 // rereadsMax is how often a read is sent again after an election.
 const rereadsMax = 16
 
-// pass sends a request to the node that r names and answers with its answer. The
+// pass sends a request to the node that r names and responds with its response. The
 // result is the node's status and, of a refusal, its code.
 func (p *Portal) pass(w http.ResponseWriter, r *http.Request, n model.Network, out client.Request) (result string, err error) {
 	address, err := addressOf(n, r.PathValue("which"))
@@ -107,10 +107,10 @@ func (p *Portal) pass(w http.ResponseWriter, r *http.Request, n model.Network, o
 		resp, err = c.Do(r.Context(), out)
 	}
 	if unanswered := new(client.UnansweredError); out.Method == http.MethodPost && errors.As(err, &unanswered) {
-		return "", &problem{http.StatusGatewayTimeout, "NotAnswered", "The node at " + address + " did not answer. The service may have processed the message. Check the result before you send it again."}
+		return "", &problem{http.StatusGatewayTimeout, "NotAnswered", "The node at " + address + " did not respond. The service may have processed the message. Check the result before you send it again."}
 	}
 	if err != nil && !errors.As(err, &refused) || resp == nil {
-		return "", &problem{http.StatusBadGateway, "NodeUnreachable", "Cannot reach the node at " + address + ": it does not answer, or it belongs to another service."}
+		return "", &problem{http.StatusBadGateway, "NodeUnreachable", "Cannot reach the node at " + address + ": it does not respond, or it belongs to another service."}
 	}
 	result = strconv.Itoa(resp.Status)
 	if refused != nil && refused.Code != "" {
@@ -132,7 +132,7 @@ func (p *Portal) pass(w http.ResponseWriter, r *http.Request, n model.Network, o
 	return result, nil
 }
 
-// addressOf is where a node of the network answers.
+// addressOf is where a node of the network listens.
 func addressOf(n model.Network, which string) (string, error) {
 	anyNode, primary := "", ""
 	for _, s := range n.Status.Nodes {
@@ -156,7 +156,7 @@ func addressOf(n model.Network, which string) (string, error) {
 	case which != "any" && which != "primary":
 		return "", &problem{http.StatusNotFound, "NodeNotFound", "The network has no node " + strconv.Quote(which) + "."}
 	case primary == "":
-		return "", &problem{http.StatusServiceUnavailable, "NoNode", "No node of this network answers."}
+		return "", &problem{http.StatusServiceUnavailable, "NoNode", "No node of this network responds."}
 	case which == "primary":
 		return primary, nil
 	}

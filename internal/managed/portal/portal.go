@@ -124,13 +124,13 @@ const contentSecurityPolicy = "default-src 'none'; script-src 'self' 'wasm-unsaf
 	"connect-src 'self'; worker-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; " +
 	"require-trusted-types-for 'script'"
 
-// ServeHTTP answers with the headers that every answer has.
+// ServeHTTP responds with the headers that every response has.
 func (p *Portal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	securityHeaders(h)
 	if strings.HasPrefix(r.URL.Path, "/portal/v1/") {
 		h.Set("Cache-Control", "no-store")
-		if err := sameOrigin(r); err != nil && !isProgram(r) {
+		if err := sameOrigin(r); err != nil && !hasBearerToken(r) {
 			fail(w, err)
 			return
 		}
@@ -138,10 +138,10 @@ func (p *Portal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.mux.ServeHTTP(w, r)
 }
 
-// isProgram says whether a request shows a bearer token, which no page can have its
-// reader's browser send. It can have it send Basic, by a name and a password in an
+// hasBearerToken says whether a request shows a bearer token, which no page can have its
+// visitor's browser send. It can have it send Basic, by a name and a password in an
 // address.
-func isProgram(r *http.Request) bool {
+func hasBearerToken(r *http.Request) bool {
 	return strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ")
 }
 
@@ -155,7 +155,7 @@ func securityHeaders(h http.Header) {
 
 var errOtherOrigin = &problem{http.StatusForbidden, "OtherOrigin", "The request comes from another origin. Send it from a page of the portal."}
 
-// sameOrigin refuses requests that another site's page may have made. Programs at
+// sameOrigin refuses requests that another site's page may have made. Processes at
 // other ports of this host, such as networks' applications, are other sites too, to
 // whose pages a browser gives the cookie.
 func sameOrigin(r *http.Request) error {

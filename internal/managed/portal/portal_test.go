@@ -261,7 +261,7 @@ func TestCookieWithoutItsKey(t *testing.T) {
 func cookieOf(r *http.Response) string { return r.Cookies()[0].Name + "=" + r.Cookies()[0].Value }
 
 // A browser gives the cookie to pages of other ports of this host too, such as those of
-// networks' applications. They get no answer.
+// networks' applications. They get no response.
 func TestOtherSitesRead(t *testing.T) {
 	s := newService(t, nil)
 	cookie := s.signIn()
@@ -279,7 +279,7 @@ func TestViewsHoldNoSecret(t *testing.T) {
 	for _, path := range []string{"/portal/v1/summary", "/portal/v1/networks/net-1"} {
 		text := s.want(http.StatusOK, "GET", path, "", "Cookie", cookie)
 		if !strings.Contains(text, `"name":"Net-1"`) || strings.Contains(text, "secret") {
-			t.Errorf("%s: %s", path, text)
+			t.Errorf("%s: got %s, want the network without a secret", path, text)
 		}
 	}
 	s.want(http.StatusNotFound, "GET", "/portal/v1/networks/none", "", "Cookie", cookie)
@@ -294,7 +294,7 @@ func TestViewsHoldNoSecret(t *testing.T) {
 
 // What passes to a node is what members sign and what anybody may read;
 // nothing of the session goes with it.
-func TestWayToTheNode(t *testing.T) {
+func TestNodeProxyPassesNoSessionData(t *testing.T) {
 	s := newService(t, func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/absent") {
 			w.WriteHeader(http.StatusNotFound)
@@ -308,7 +308,7 @@ func TestWayToTheNode(t *testing.T) {
 	const to = "/portal/v1/networks/net-1/node/"
 	resp, text := s.ask("GET", to+"any/gov/service/info?api-version=2024-07-01", "", "Cookie", cookie, "Authorization", "Basic eDp4")
 	if text != "GET /gov/service/info?api-version=2024-07-01 " || resp.Header.Get("X-Ms-Ccf-Transaction-Id") != "2.17" || resp.Header.Get("X-Synod-Node") == "" {
-		t.Errorf("%s %v", text, resp.Header)
+		t.Errorf("got %s %v, want the forwarded request, with the headers of transaction and node", text, resp.Header)
 	}
 	if text := s.want(http.StatusOK, "GET", to+"any/gov/service/javascript-modules/%2Fa%2Fb.js", "", "Cookie", cookie); text != "GET /gov/service/javascript-modules/%2Fa%2Fb.js " {
 		t.Error(text)
@@ -329,7 +329,7 @@ func TestWayToTheNode(t *testing.T) {
 	s.want(http.StatusForbidden, "POST", to+"any/gov/x", "{}", "Cookie", cookie, "Origin", s.url, "Content-Type", "application/json")
 	s.want(http.StatusRequestEntityTooLarge, "POST", to+"any/gov/x", strings.Repeat("x", 10<<20+1), cose...)
 
-	other := newService(t, nil) // a node of another service answers at the address
+	other := newService(t, nil) // a node of another service responds at the address
 	n, err := s.store.NetworkNamed(t.Context(), "net-1")
 	if err != nil {
 		t.Fatal(err)
@@ -351,7 +351,7 @@ func TestFiles(t *testing.T) {
 	resp, _ := s.ask("GET", "/portal/networks/net-1", "", "Accept", "text/html")
 	csp := resp.Header.Get("Content-Security-Policy")
 	if resp.StatusCode != http.StatusOK || !strings.Contains(csp, "require-trusted-types-for 'script'") || resp.Header.Get("Cache-Control") != "no-store" {
-		t.Errorf("%d %v", resp.StatusCode, resp.Header)
+		t.Errorf("got %d %v, want 200 with trusted types and no-store", resp.StatusCode, resp.Header)
 	}
 	s.want(http.StatusNotFound, "GET", "/portal/networks/net-1", "", "Accept", "application/json")
 	s.want(http.StatusNotFound, "GET", "/portal/nothing", "", "Accept", "image/png")

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestPromisedRoutes keeps the routes that programs call: in a session, the portal
+// TestPromisedRoutes keeps the routes that scripts call: in a session, the portal
 // answers them as it answers its own pages.
 func TestPromisedRoutes(t *testing.T) {
 	p, err := New(Config{})

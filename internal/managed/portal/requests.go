@@ -15,7 +15,7 @@ import (
 // requestsWait is how long the list of requests waits for a node.
 const requestsWait = 5 * time.Second
 
-// nodeRequests is the answer of one node to GET /node/requests, or why there is none.
+// nodeRequests is the response of one node to GET /node/requests, or why there is none.
 type nodeRequests struct {
 	Ordinal int             `json:"ordinal"`
 	Answer  json.RawMessage `json:"answer,omitempty"`
@@ -26,7 +26,7 @@ type requestLists struct {
 	Nodes []nodeRequests `json:"nodes"`
 }
 
-// requests answers with the last requests of all nodes, for those who may read logs. The server keeps
+// requests responds with the last requests of all nodes, for those who may read logs. The server keeps
 // none of them.
 func (p *Portal) requests(_ http.ResponseWriter, r *http.Request) (*requestLists, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))

@@ -30,7 +30,7 @@ type ways struct {
 	Certificate string `json:"certificate,omitempty"` // owner of the browser's client certificate
 }
 
-// ways answers with the ways to sign in that depend on the server and the browser.
+// ways responds with the ways to sign in that depend on the server and the browser.
 func (p *Portal) ways(_ http.ResponseWriter, r *http.Request) (*ways, error) {
 	var out ways
 	if out.Issuer = p.c.ARM.IssuerName(); out.Issuer != "" {

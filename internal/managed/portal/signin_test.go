@@ -147,7 +147,7 @@ func TestSignInAtIssuer(t *testing.T) {
 	if !strings.Contains(text, `"name":"Ann Smith","via":"Example"`) || !strings.Contains(text, "#ann-1") {
 		t.Error(text)
 	}
-	// Without a role the answer is the refusal, not an empty list.
+	// Without a role the response is the refusal, not an empty list.
 	if text := s.want(http.StatusForbidden, "GET", "/portal/v1/summary", "", "Cookie", cookie); !strings.Contains(text, "needs the role") {
 		t.Error(text)
 	}
@@ -209,7 +209,7 @@ func TestListedSessions(t *testing.T) {
 	}
 	all, own := read(owner), read(member)
 	if len(all.Sessions) != 3 || len(own.Sessions) != 1 || !own.Sessions[0].Current {
-		t.Fatalf("%+v %+v", all, own)
+		t.Fatalf("got %+v %+v, want three sessions in all, and one own that is current", all, own)
 	}
 	for _, one := range all.Sessions {
 		if one.Principal == "token" && !one.Current {
@@ -254,7 +254,7 @@ func TestSignInByCertificate(t *testing.T) {
 		Until time.Time
 	}
 	if err := json.Unmarshal([]byte(text), &session); err != nil || resp.StatusCode != http.StatusOK || session.Who != "cert:contoso" || session.Until.After(time.Now().Add(time.Hour)) {
-		t.Errorf("%s, %v", text, err)
+		t.Errorf("got %s, %v, want a session of cert:contoso for at most an hour", text, err)
 	}
 	s.want(http.StatusForbidden, "GET", "/portal/v1/summary", "", "Cookie", cookieOf(resp))
 }

@@ -19,7 +19,7 @@ import (
 // adds to the page. The tests in e2e/portal fail when it changes.
 const ariaStyleHash = "38RhXrc7EdReTKsOm23ZPOCUgniTUUcjky8QOOrQx6o="
 
-// static answers with a file of the portal, or with its page for any other
+// static responds with a file of the portal, or with its page for any other
 // address that a browser goes to: the page says if there is nothing.
 func (p *Portal) static(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
@@ -27,7 +27,7 @@ func (p *Portal) static(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if p.files == nil {
-		fail(w, &problem{http.StatusNotFound, "NoPortal", "This program was built without the portal. Use a build that includes it."})
+		fail(w, &problem{http.StatusNotFound, "NoPortal", "This binary was built without the portal. Use a build that includes it."})
 		return
 	}
 	name := strings.TrimPrefix(path.Clean(r.URL.Path), "/portal")
@@ -75,7 +75,7 @@ func wantsPage(name, accept string) bool {
 	return quality > 0
 }
 
-// file answers with a file, compressed as it is embedded if the client takes
+// file responds with a file, compressed as it is embedded if the client takes
 // that.
 func (p *Portal) file(w http.ResponseWriter, r *http.Request, name string) {
 	b, err := fs.ReadFile(p.files, name+".gz")
@@ -105,7 +105,7 @@ func (p *Portal) file(w http.ResponseWriter, r *http.Request, name string) {
 	_, _ = io.Copy(w, plain) //nolint:gosec // our own file
 }
 
-// standalone answers with the page that needs no server: it is put together from
+// standalone responds with the page that needs no server: it is put together from
 // the page and the verifier, which is embedded once.
 func (p *Portal) standalone(w http.ResponseWriter) {
 	page, err := fs.ReadFile(p.files, "verify.html.gz")
@@ -150,7 +150,7 @@ func contentType(name string) string {
 		return "text/css; charset=utf-8"
 	case ".html":
 		return "text/html; charset=utf-8"
-	default: // on Windows, other programs can change these types
+	default: // on Windows, other software can change these types
 		return mime.TypeByExtension(ext)
 	}
 }

@@ -34,7 +34,7 @@ type ticketAddress struct {
 	Address string `json:"address"`
 }
 
-// makeTicket answers with an address that reads a path in the name of the session.
+// makeTicket responds with an address that reads a path in the name of the session.
 func (p *Portal) makeTicket(w http.ResponseWriter, r *http.Request) (*ticketAddress, error) {
 	var in ticketRequest
 	err := decode(w, r, ticketPathMax, &in)

@@ -28,8 +28,8 @@ func (s *service) keyed(key string) (cookie string, ticketFor func(path string) 
 	}
 }
 
-// TestTickets: an address without the session's key reads one path, in one session, for a minute.
-func TestTickets(t *testing.T) {
+// TestTicketReadsOnePathForAMinute: an address without the session's key reads one path, in one session, for a minute.
+func TestTicketReadsOnePathForAMinute(t *testing.T) {
 	s := newService(t, nil)
 	const key, path = "0123456789abcdef", "/portal/v1/networks/net%2D1/chunks/ledger_31-59.committed"
 	cookie, ticketFor := s.keyed(key)

@@ -27,7 +27,7 @@ const (
 	tunnelReadMax = 256 << 10
 )
 
-// tunnel is a connection to a node's address for clients. A page speaks TLS through it (see the folder
+// tunnel is a connection to a node's address for clients. A page speaks TLS through it (see the directory
 // caller), so the server has neither the text nor the user's key.
 type tunnel struct {
 	user string
@@ -42,7 +42,7 @@ type tunnels struct {
 	open map[string]*tunnel // guarded by mu: by ID
 }
 
-// tunnelBytes is the body of an exchange, and of its answer.
+// tunnelBytes is the body of an exchange, and of its response.
 type tunnelBytes struct {
 	Data   []byte `json:"data"`
 	Closed bool   `json:"closed,omitempty"`
@@ -54,7 +54,7 @@ type newTunnel struct {
 	ID string `json:"id"`
 }
 
-// openTunnel connects to the primary of a network. Readers may not do this: they might have no other way to
+// openTunnel connects to the primary of a network. The reader role may not: its holders might have no other way to
 // the nodes, and an application can let anybody write.
 func (p *Portal) openTunnel(_ http.ResponseWriter, r *http.Request) (*newTunnel, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
@@ -80,7 +80,7 @@ func (p *Portal) openTunnel(_ http.ResponseWriter, r *http.Request) (*newTunnel,
 	return &newTunnel{id}, nil
 }
 
-// connect connects to an address at which the network's service answers, if this is open. Before that, nodes
+// connect connects to an address at which the network's service responds, if this is open. Before that, nodes
 // trust connections from their own machine more than others.
 func (p *Portal) connect(ctx context.Context, n model.Network, address string) (net.Conn, error) {
 	c, err := p.dial(ctx, n, address)
@@ -95,7 +95,7 @@ func (p *Portal) connect(ctx context.Context, n model.Network, address string) (
 		return nil, unreachable
 	}
 	if service.Status != "Open" {
-		return nil, &problem{http.StatusConflict, "NotOpen", "The service is not open yet, so its application does not answer."}
+		return nil, &problem{http.StatusConflict, "NotOpen", "The service is not open yet, so its application does not respond."}
 	}
 	conn, err := (&net.Dialer{Timeout: tunnelWait}).DialContext(ctx, "tcp", address)
 	if err != nil {
@@ -104,21 +104,21 @@ func (p *Portal) connect(ctx context.Context, n model.Network, address string) (
 	return conn, nil
 }
 
-// exchange sends bytes to the node, and answers with the next ones from it, or with none after tunnelWait.
+// exchange sends bytes to the node, and responds with the next ones from it, or with none after tunnelWait.
 func (p *Portal) exchange(w http.ResponseWriter, r *http.Request) (*tunnelBytes, error) {
 	t := p.tunnels.of(r)
 	if t == nil {
 		return nil, errNoTunnel
 	}
 	if !t.busy.TryLock() {
-		return nil, &problem{http.StatusConflict, "TunnelBusy", "Another exchange uses this connection. Wait for its answer."}
+		return nil, &problem{http.StatusConflict, "TunnelBusy", "Another exchange uses this connection. Wait for its response."}
 	}
 	defer t.busy.Unlock()
 	var in tunnelBytes
 	if err := decode(w, r, bodyMax, &in); err != nil {
 		return nil, invalidBody(err, `Invalid body. Send {"data": BASE64} with at most 10 MB.`)
 	}
-	// If these fail, so does the read. But a node that refuses a large request may have answered before.
+	// If these fail, so does the read. But a node that refuses a large request may have responded before.
 	_, _ = t.conn.Write(in.Data)
 	_ = t.conn.SetReadDeadline(time.Now().Add(tunnelWait))
 	b := make([]byte, tunnelReadMax)

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestTunnels: a tunnel leads to an open service, for its own user, and not for readers.
-func TestTunnels(t *testing.T) {
+// TestTunnelServesOnlyItsUser: a tunnel leads to an open service, for its own user, and not for readers.
+func TestTunnelServesOnlyItsUser(t *testing.T) {
 	var status atomic.Value
 	status.Store("Opening")
 	s := newService(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, `{"service_status":%q}`, status.Load()) })
@@ -41,7 +41,7 @@ func TestTunnels(t *testing.T) {
 	s.want(http.StatusNoContent, "DELETE", one, "", reader...)
 	s.want(http.StatusBadRequest, "POST", one, `{"data":"?"}`, owner...)
 	s.want(http.StatusBadRequest, "POST", one, `{"data":"","data":""}`, owner...)
-	// The server adds no TLS: the node answers "GET / " with "HTTP/1.0 400".
+	// The server adds no TLS: the node responds to "GET / " with "HTTP/1.0 400".
 	if text := s.want(http.StatusOK, "POST", one, `{"data":"R0VUIC8g"}`, owner...); !strings.Contains(text, "SFRUUC8xLjAgNDAw") {
 		t.Error(text)
 	}

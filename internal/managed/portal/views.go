@@ -97,7 +97,7 @@ func operationOf(op model.Operation) operationView {
 const (
 	// operationsMax is how many operations of a network are shown.
 	operationsMax = 50
-	// activityMax is how many lines of the audit log are answered at once.
+	// activityMax is how many lines of the audit log one response has.
 	activityMax = 200
 )
 
@@ -213,7 +213,7 @@ func (p *Portal) operationsOf(_ http.ResponseWriter, r *http.Request) (*operatio
 type Release struct {
 	Name    string    `json:"name"`
 	AddedAt time.Time `json:"addedAt,omitzero"`
-	Digest  string    `json:"digest,omitempty"` // SHA-256 of the program, in hex
+	Digest  string    `json:"digest,omitempty"` // SHA-256 of the binary, in hex
 	Notes   string    `json:"notes,omitempty"`  // what changes
 	Current bool      `json:"current"`          // for new networks
 	Newer   bool      `json:"newer"`            // than the network's own
@@ -223,7 +223,7 @@ type releaseList struct {
 	Releases []Release `json:"releases"`
 }
 
-// releases answers with the releases that a network can run.
+// releases responds with the releases that a network can run.
 func (p *Portal) releases(_ http.ResponseWriter, r *http.Request) (*releaseList, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {
@@ -236,7 +236,7 @@ func (p *Portal) releases(_ http.ResponseWriter, r *http.Request) (*releaseList,
 	return &releaseList{all}, nil
 }
 
-// measurements answers with the recorded metrics of a network.
+// measurements responds with the recorded metrics of a network.
 func (p *Portal) measurements(_ http.ResponseWriter, r *http.Request) (*model.MetricRange, error) {
 	n, err := p.named(r.Context(), r.PathValue("name"))
 	if err != nil {

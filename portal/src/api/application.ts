@@ -22,7 +22,7 @@ export interface Served {
 // The server passes on each node's response to GET /node/requests.
 export type NodeRequests = schema.NodeRequests & { answer?: { requests: Served[]; log_exception_details: boolean } }
 
-// Reach says how much of the ledger an answer knows.
+// Reach says how much of the ledger a response knows.
 export type Reach = Pick<TablePage, 'first' | 'last' | 'at' | 'reading' | 'stopped'>
 
 // Row is one write. Key and value are in base64, and null if they are empty.

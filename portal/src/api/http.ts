@@ -60,7 +60,7 @@ export async function request<T>(
   try {
     r = await fetch(path, init)
   } catch {
-    throw new Problem(0, 'Unreachable', 'The managed service does not answer. Check that it is running.')
+    throw new Problem(0, 'Unreachable', 'The managed service does not respond. Check that it is running.')
   }
   const date = Date.parse(r.headers.get('Date') ?? '')
   if (date) offset = Math.abs(date - Date.now()) < 1500 ? 0 : date - Date.now()

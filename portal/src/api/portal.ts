@@ -24,7 +24,7 @@ export async function network(n: string): Promise<Network> {
   const got = await get<Network>(`${v1}/networks/${name(n)}`)
   // Pins are kept by name: with another one, the server would get a new pin.
   if (got.name.toLowerCase() !== n.toLowerCase())
-    throw new Problem(409, 'OtherNetwork', `The managed service has answered with another network than ${n}.`)
+    throw new Problem(409, 'OtherNetwork', `The managed service has responded with another network than ${n}.`)
   return got
 }
 export const operation = (id: string) => get<Operation>(`${v1}/operations/${name(id)}`)
@@ -96,7 +96,7 @@ export function arm<T>(
   )
 }
 
-// operationID finds the operation that an ARM answer started.
+// operationID finds the operation that an ARM response started.
 export function operationID(r: Reply<unknown>): string | undefined {
   const at = r.headers.get('azure-asyncoperation') ?? r.headers.get('location')
   return at ? decodeURIComponent(at.split('?')[0]!.split('/').pop()!).split('*')[0] : undefined

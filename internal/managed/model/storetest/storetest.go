@@ -172,11 +172,11 @@ func checkNetwork(t *testing.T, s Store, _ *Clock) {
 	}
 	named, err := s.NetworkNamed(t.Context(), "BANK")
 	if err != nil || named.ID != n.ID {
-		t.Errorf("%+v, %v", named.ID, err)
+		t.Errorf("got %+v, %v, want the network's ID", named.ID, err)
 	}
 	for _, id := range []model.NetworkID{{Subscription: Subscription, Group: "Group", Name: "other"}, {Subscription: Subscription, Group: "other", Name: "Bank"}, {Subscription: "x", Group: "Group", Name: "Bank"}} {
 		if _, err := s.Network(t.Context(), id); !errors.Is(err, model.ErrNotFound) {
-			t.Errorf("%+v: %v", id, err)
+			t.Errorf("%+v: got %v, want ErrNotFound", id, err)
 		}
 	}
 	if _, err := s.NetworkNamed(t.Context(), "other"); !errors.Is(err, model.ErrNotFound) {
@@ -212,7 +212,7 @@ func checkSecrets(t *testing.T, s Store, _ *Clock) {
 	}
 	for _, found := range []string{got.Desired.Backup.Target, got.Desired.RestoreFrom.Target, in.URI} {
 		if place(found) != place(address) {
-			t.Errorf("%s", found)
+			t.Errorf("got %s, want the same store", found)
 		}
 	}
 	running.Status = model.OperationSucceeded
@@ -247,7 +247,7 @@ func checkPreconditions(t *testing.T, s Store, c *Clock) {
 	n.ModifiedBy = "bob"
 	second := put(t, s, n, model.Precondition{Match: first.ETag}, nil)
 	if second.ID.Name != "bank" || second.Revision != 2 || second.ETag == first.ETag || second.CreatedBy != "ann" || second.ModifiedBy != "bob" {
-		t.Errorf("%+v", second)
+		t.Errorf("got %+v, want revision 2 with a new ETag, created by ann and changed by bob", second)
 	}
 	_, err = s.PutDesired(t.Context(), n, model.Precondition{Match: first.ETag}, nil)
 	wantCode(t, err, model.CodePreconditionFailed)
@@ -362,11 +362,11 @@ func checkOneOperation(t *testing.T, s Store, c *Clock) {
 	c.Move(time.Second)
 	end := &model.Operation{Kind: model.KindDelete}
 	if deleted := put(t, s, n, model.Precondition{}, end); deleted.Status.ProvisioningState != model.StateDeleting || !deleted.Desired.Deleted {
-		t.Errorf("%+v", deleted)
+		t.Errorf("got %+v, want a network that is being deleted", deleted)
 	}
 	first, err := s.Operation(t.Context(), create.ID)
 	if err != nil || first.Status != model.OperationCanceled || first.Error == nil || first.Error.Code != model.CodeOperationPreempted || !first.EndedAt.Equal(c.Now()) {
-		t.Errorf("%+v, %v", first, err)
+		t.Errorf("got %+v, %v, want an operation that was preempted just now", first, err)
 	}
 	first.Status = model.OperationSucceeded
 	if err := s.UpdateOperation(t.Context(), first); !errors.Is(err, model.ErrOperationEnded) {
@@ -380,7 +380,7 @@ func checkOneOperation(t *testing.T, s Store, c *Clock) {
 	}
 	running, err := s.RunningOperation(t.Context(), n.ID)
 	if err != nil || running == nil || running.ID != end.ID || !running.CancelRequested {
-		t.Errorf("%+v, %v", running, err)
+		t.Errorf("got %+v, %v, want the deletion, with a request to cancel", running, err)
 	}
 	end.Steps = []model.OperationStep{{Name: "stop nodes", Status: model.OperationSucceeded, StartedAt: c.Now()}}
 	if err := errors.Join(s.UpdateOperation(t.Context(), *end), s.DeleteNetwork(t.Context(), n.ID)); err != nil {
@@ -388,10 +388,10 @@ func checkOneOperation(t *testing.T, s Store, c *Clock) {
 	}
 	// The record of the network is gone, and the operation still has to be ended.
 	if _, left, err := s.NetworkAndOperation(t.Context(), n.ID); !errors.Is(err, model.ErrNotFound) || left == nil || left.ID != end.ID {
-		t.Errorf("%+v, %v", left, err)
+		t.Errorf("got %+v, %v, want ErrNotFound and the deletion", left, err)
 	}
 	if all, err := s.RunningOperations(t.Context()); err != nil || len(all) != 1 || all[0].ID != end.ID {
-		t.Errorf("%+v, %v", all, err)
+		t.Errorf("got %+v, %v, want only the deletion", all, err)
 	}
 	end.Status, end.Result = model.OperationSucceeded, json.RawMessage(`{"message":"done"}`)
 	if err := s.UpdateOperation(t.Context(), *end); err != nil {
@@ -399,7 +399,7 @@ func checkOneOperation(t *testing.T, s Store, c *Clock) {
 	}
 	got, err := s.Operation(t.Context(), end.ID)
 	if err != nil || !got.Ended() || !got.CancelRequested || len(got.Steps) != 1 || string(got.Result) != string(end.Result) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("got %+v, %v, want an ended operation with its step and result", got, err)
 	}
 	if err := s.RequestCancel(t.Context(), end.ID); !errors.Is(err, model.ErrOperationEnded) {
 		t.Error(err)
@@ -409,10 +409,10 @@ func checkOneOperation(t *testing.T, s Store, c *Clock) {
 	}
 	all, err := s.Operations(t.Context(), n.ID, 10)
 	if err != nil || len(all) != 2 || all[0].ID != end.ID {
-		t.Errorf("%+v, %v", all, err)
+		t.Errorf("got %+v, %v, want two operations, the deletion first", all, err)
 	}
 	if all, err := s.RunningOperations(t.Context()); err != nil || len(all) != 0 {
-		t.Errorf("%+v, %v", all, err)
+		t.Errorf("got %+v, %v, want no running operation", all, err)
 	}
 }
 
@@ -471,7 +471,7 @@ func checkRecovery(t *testing.T, s Store, c *Clock) {
 		got, err := s.Operation(t.Context(), other.ID)
 		if err != nil || got.Status != model.OperationCanceled || got.Error == nil || got.Error.Code != model.CodeOperationPreempted ||
 			!strings.Contains(got.Error.Message, recoveries[0].ID) || got.Steps[0].EndedAt.IsZero() {
-			t.Errorf("%s: %+v, %v", kind, got, err)
+			t.Errorf("%s: got %+v, %v, want an operation that the recovery has ended", kind, got, err)
 		}
 		// Nothing else takes its place.
 		wantCode(t, s.StartOperation(t.Context(), &model.Operation{Kind: kind, Network: n.ID}), model.CodeOperationNotAllowed)
@@ -481,7 +481,7 @@ func checkRecovery(t *testing.T, s Store, c *Clock) {
 		}
 		next := model.Operation{Kind: model.KindRecover, Network: n.ID}
 		if err := s.StartOperation(t.Context(), &next); err != nil || next.ID == recoveries[0].ID {
-			t.Errorf("%s: %+v, %v", kind, next, err)
+			t.Errorf("%s: got %+v, %v, want a new operation", kind, next, err)
 		}
 		next.Status = model.OperationSucceeded
 		if err := s.UpdateOperation(t.Context(), next); err != nil {
@@ -512,7 +512,7 @@ func checkRecordedOperation(t *testing.T, s Store, _ *Clock) {
 	}
 	wantEqual(t, "operation", got, op)
 	if running, err := s.RunningOperations(t.Context()); err != nil || len(running) != 1 || running[0].Kind != model.KindCreate {
-		t.Errorf("%+v, %v", running, err)
+		t.Errorf("got %+v, %v, want one running creation", running, err)
 	}
 }
 
@@ -540,7 +540,7 @@ func checkDeletedNetwork(t *testing.T, s Store, c *Clock) {
 	wantEqual(t, "desired", got.Desired, n.Desired)
 	wantEqual(t, "location", got.Location, n.Location)
 	if again := put(t, s, Network("bank"), model.Precondition{NoneMatch: true}, &model.Operation{Kind: model.KindCreate}); again.Status.ProvisioningState != model.StateAccepted {
-		t.Errorf("%+v", again)
+		t.Errorf("got %+v, want the state Accepted", again)
 	}
 }
 
@@ -558,7 +558,7 @@ func checkCanceledDelete(t *testing.T, s Store, _ *Clock) {
 	}
 	got, running, err := s.NetworkAndOperation(t.Context(), n.ID)
 	if err != nil || running != nil || got.Desired.Deleted {
-		t.Errorf("%+v, %+v, %v", got.Desired, running, err)
+		t.Errorf("got %+v, %+v, %v, want no deletion and no running operation", got.Desired, running, err)
 	}
 }
 

@@ -17,8 +17,8 @@ import (
 	"synod/internal/net/transport"
 )
 
-// answerMax bounds the body of an answer in the console, in bytes.
-const answerMax = 4 << 20
+// responseMax bounds the body of a response in the console, in bytes.
+const responseMax = 4 << 20
 
 // request is one call of an application.
 type request struct {
@@ -60,10 +60,10 @@ func call(ctx context.Context, r *request, exchange, sign pageFunc) (*response, 
 	}
 	in, err := http.ReadResponse(bufio.NewReader(conn), out) //nolint:bodyclose // Close would read an endless body; the page closes the tunnel
 	if err != nil {
-		return nil, fmt.Errorf("no answer, but the application may have run the request: %w", err)
+		return nil, fmt.Errorf("no response, but the application may have run the request: %w", err)
 	}
-	body, err := io.ReadAll(io.LimitReader(in.Body, answerMax+1))
-	return &response{in.StatusCode, in.Header, body[:min(len(body), answerMax)], err != nil || len(body) > answerMax}, nil //nolint:nilerr // the page shows what has arrived, as incomplete
+	body, err := io.ReadAll(io.LimitReader(in.Body, responseMax+1))
+	return &response{in.StatusCode, in.Header, body[:min(len(body), responseMax)], err != nil || len(body) > responseMax}, nil //nolint:nilerr // the page shows what has arrived, as incomplete
 }
 
 func connect(ctx context.Context, r *request, exchange, sign pageFunc) (*tls.Conn, error) {

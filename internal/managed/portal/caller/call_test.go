@@ -19,8 +19,8 @@ import (
 	"time"
 )
 
-// TestCarrier: who carries the bytes can neither read nor change them, nor lead them to another service.
-func TestCarrier(t *testing.T) {
+// TestTunnelCannotReadOrChangeCalls: who carries the bytes can neither read nor change them, nor lead them to another service.
+func TestTunnelCannotReadOrChangeCalls(t *testing.T) {
 	node := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, "secret for %d", len(r.TLS.PeerCertificates))
 	}))
@@ -44,7 +44,7 @@ func TestCarrier(t *testing.T) {
 		want           string
 	}{
 		{node.Certificate().Raw, node.Certificate().PublicKey, false, true, "secret for 1"},
-		{node.Certificate().Raw, node.Certificate().PublicKey, true, true, "no answer"},
+		{node.Certificate().Raw, node.Certificate().PublicKey, true, true, "no response"},
 		{user, key.Public(), false, false, "nothing was sent: the other side is no valid node"},
 		{node.Certificate().Raw, key.Public(), false, false, "nothing was sent: this browser has not pinned"},
 	} {

@@ -66,7 +66,7 @@ func verifyEvidence(_ js.Value, args []js.Value) any {
 	return encode(evidence.CheckAll(all, o))
 }
 
-// serviceInput has a node's answers, as the managed service passed them on, and the certificate
+// serviceInput has a node's responses, as the managed service passed them on, and the certificate
 // that the browser has pinned.
 type serviceInput struct {
 	judgement

@@ -32,7 +32,7 @@ func main() {
 	select {}
 }
 
-// failure is the answer to a question that could not be answered.
+// failure is the response to a call that failed.
 func failure(err error) string { return encode(map[string]string{"error": err.Error()}) }
 
 func encode(v any) string {

@@ -8,6 +8,6 @@ import (
 )
 
 func main() {
-	fmt.Fprintln(os.Stderr, "this program runs in browsers only: build it with make portal")
+	fmt.Fprintln(os.Stderr, "this binary runs in browsers only: build it with make portal")
 	os.Exit(2)
 }

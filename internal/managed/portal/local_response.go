@@ -20,7 +20,7 @@ var passedTypes = []string{"application/json", "application/x-tar", "text/csv", 
 
 var errUpgrade = errors.New("the managed service switches the protocol")
 
-// listedOnly is a transport whose answers have the listed headers only, and no trailers.
+// listedOnly is a transport whose responses have the listed headers only, and no trailers.
 type listedOnly struct{ next http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
@@ -67,7 +67,7 @@ func headersFor(resp *http.Response) http.Header {
 	return h
 }
 
-// finalOnly drops informational answers. A ReverseProxy passes them on with all their headers.
+// finalOnly drops informational responses. A ReverseProxy passes them on with all their headers.
 type finalOnly struct{ http.ResponseWriter }
 
 // WriteHeader implements http.ResponseWriter.

@@ -42,7 +42,7 @@ func TestLocalPassesListedHeadersOnly(t *testing.T) {
 	defer local.Close()
 
 	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{Got1xxResponse: func(status int, h textproto.MIMEHeader) error {
-		t.Errorf("got status %d with %v, want the final answer only", status, h)
+		t.Errorf("got status %d with %v, want the final response only", status, h)
 		return nil
 	}})
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, local.URL+"/portal/v1/summary", http.NoBody)
