@@ -13,6 +13,7 @@ import (
 
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
+	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
@@ -122,7 +123,7 @@ nodes loses at most the open ledger file.
 		if err != nil {
 			return err
 		}
-		var policy backupPolicy
+		var policy api.BackupPolicy
 		if f.Changed("every") {
 			if *every == "0" {
 				*every = ""
@@ -138,7 +139,7 @@ nodes loses at most the open ledger file.
 		if f.Changed("to") {
 			policy.Target = to
 		}
-		if policy == (backupPolicy{}) {
+		if policy == (api.BackupPolicy{}) {
 			return command.Usagef(cmd, "nothing to change: pass --every, --keep, --continuous or --to")
 		}
 		ctx, cl, done, err := n.dial(cmd.Context())
@@ -156,7 +157,7 @@ nodes loses at most the open ledger file.
 	return c
 }
 
-func describePolicy(b *backupPolicy) string {
+func describePolicy(b *api.BackupPolicy) string {
 	if b == nil {
 		return "no backups"
 	}

@@ -17,6 +17,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
+	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
@@ -142,7 +143,8 @@ func (n *control) groupPath() string {
 	return n.subscriptionPath() + "/resourceGroups/" + url.PathEscape(n.group)
 }
 
-// networkResource is a network as the server returns it.
+// networkResource is a network in the files that users write, and in -o json. It has fewer keys than
+// api.Network, and leaves out empty ones.
 type networkResource struct {
 	ID         string            `json:"id,omitempty"`
 	Name       string            `json:"name,omitempty"`
@@ -153,24 +155,21 @@ type networkResource struct {
 }
 
 type networkProperties struct {
-	AppName            string              `json:"appName,omitempty"`
-	AppURI             string              `json:"appUri,omitempty"`
-	IdentityURI        string              `json:"identityServiceUri,omitempty"`
-	ProvisioningState  string              `json:"provisioningState,omitempty"`
-	RunningState       string              `json:"runningState,omitempty"`
-	NodeCount          int                 `json:"nodeCount,omitempty"`
-	Readers            *int                `json:"readers,omitempty"`
-	ReadersURI         string              `json:"readersUri,omitempty"`
-	Members            []memberResource    `json:"memberIdentityCertificates,omitempty"`
-	DeploymentType     *deploymentType     `json:"deploymentType,omitempty"`
-	EnclavePlatform    string              `json:"enclavePlatform,omitempty"`
-	Zones              []string            `json:"zones,omitempty"`
-	Release            string              `json:"release,omitempty"`
-	UpgradeStrategy    string              `json:"upgradeStrategy,omitempty"`
-	Constitution       string              `json:"constitution,omitempty"`
-	Backup             *backupPolicy       `json:"backupPolicy,omitempty"`
-	DeleteProtection   *bool               `json:"deleteProtection,omitempty"`
-	CertificateDays    int                 `json:"certificateDays,omitempty"`
+	AppName           string           `json:"appName,omitempty"`
+	AppURI            string           `json:"appUri,omitempty"`
+	IdentityURI       string           `json:"identityServiceUri,omitempty"`
+	ProvisioningState string           `json:"provisioningState,omitempty"`
+	RunningState      string           `json:"runningState,omitempty"`
+	NodeCount         int              `json:"nodeCount,omitempty"`
+	Readers           *int             `json:"readers,omitempty"`
+	ReadersURI        string           `json:"readersUri,omitempty"`
+	Members           []memberResource `json:"memberIdentityCertificates,omitempty"`
+	DeploymentType    *deploymentType  `json:"deploymentType,omitempty"`
+	EnclavePlatform   string           `json:"enclavePlatform,omitempty"`
+	Zones             []string         `json:"zones,omitempty"`
+	Release           string           `json:"release,omitempty"`
+	Constitution      string           `json:"constitution,omitempty"`
+	api.Settings
 	Conditions         []model.Condition   `json:"conditions,omitempty"`
 	Nodes              []model.NodeStatus  `json:"nodes,omitempty"`
 	LastBackup         *model.BackupRecord `json:"lastBackup,omitempty"`
@@ -187,13 +186,6 @@ type memberResource struct {
 	Certificate   string `json:"certificate"`
 	EncryptionKey string `json:"encryptionkey,omitempty"`
 	Tags          any    `json:"tags,omitempty"`
-}
-
-type backupPolicy struct {
-	Target     *string `json:"target,omitempty"`
-	Every      *string `json:"every,omitempty"`
-	Keep       *int    `json:"keep,omitempty"`
-	Continuous *bool   `json:"continuous,omitempty"`
 }
 
 // condition returns the condition of a type, or an unknown one.

@@ -11,6 +11,7 @@ import (
 
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
+	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
@@ -50,10 +51,7 @@ the fingerprints with a trusted source.`,
 			return err
 		}
 		defer done()
-		var response struct {
-			Certificate string           `json:"ledgerTlsCertificate"`
-			Previous    []model.Identity `json:"previousIdentities"`
-		}
+		var response api.LedgerIdentity
 		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: "/ledgerIdentity/" + url.PathEscape(argv[0])}, &response); err != nil {
 			return err
 		}

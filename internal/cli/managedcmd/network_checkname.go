@@ -6,7 +6,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/cli/command"
+	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
+	"synod/internal/managed/model"
 )
 
 func newNetworkCheckName(env *command.Env) *cobra.Command {
@@ -24,14 +26,10 @@ func newNetworkCheckName(env *command.Env) *cobra.Command {
 			return err
 		}
 		defer done()
-		var response struct {
-			Available bool   `json:"nameAvailable"`
-			Reason    string `json:"reason,omitempty"`
-			Message   string `json:"message,omitempty"`
-		}
+		var response api.NameAvailability
 		_, err = cl.Do(ctx, armclient.Call{
 			Method: http.MethodPost, Path: n.subscriptionPath() + "/providers/Microsoft.ConfidentialLedger/checkNameAvailability",
-			In: map[string]string{"name": argv[0], "type": "Microsoft.ConfidentialLedger/managedCCFs"},
+			In: api.NameRequest{Name: &argv[0], Type: new(model.NetworkType)},
 		}, &response)
 		if err != nil {
 			return err

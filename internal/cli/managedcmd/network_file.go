@@ -17,6 +17,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
+	"synod/internal/managed/api"
 )
 
 // yamlValuesMax bounds the values of a YAML file, with those that its aliases repeat.
@@ -62,7 +63,10 @@ func parseRequest(text []byte, out *networkResource) (err error) {
 			reflect.String: "text in quotes", reflect.Int: "a whole number without quotes or leading zeros",
 			reflect.Bool: "true or false", reflect.Slice: "a list",
 		}[wrong.Type.Kind()]
-		return fmt.Errorf("%s: found %s, want %s", cmp.Or(wrong.Field, "the request"), wrong.Value, cmp.Or(want, "keys with values"))
+		return fmt.Errorf("%s: found %s, want %s", cmp.Or(api.FieldOf(wrong), "the request"), wrong.Value, cmp.Or(want, "keys with values"))
+	}
+	if api.Value(out.Properties.CertificateDays) == 0 { // in a file, 0 is the default
+		out.Properties.CertificateDays = nil
 	}
 	for i := 0; err == nil && i < len(out.Properties.Members); i++ {
 		if m := &out.Properties.Members[i]; strings.Count(m.Certificate, "-----BEGIN ") > 1 {

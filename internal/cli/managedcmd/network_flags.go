@@ -99,7 +99,7 @@ func (w *networkFlags) apply(c *cobra.Command, body *networkResource) error {
 		p.Readers = &w.readers
 	}
 	if w.certificateDays != 0 {
-		p.CertificateDays = w.certificateDays
+		p.CertificateDays = &w.certificateDays
 	}
 	if len(w.zones) > 0 {
 		p.Zones = w.zones

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/cli/command"
+	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
 )
 
@@ -50,7 +51,7 @@ Whoever has the link can accept the invitation: send it on a private way.`,
 		}
 		defer done()
 		var i invitation
-		body := map[string]any{"name": argv[1], "role": *role, "days": *days, "recovery": !*noShare}
+		body := api.InvitationRequest{Name: argv[1], Role: *role, Days: *days, Recovery: new(!*noShare)}
 		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: path + "/invitations", In: body}, &i); err != nil {
 			return err
 		}
