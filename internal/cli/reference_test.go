@@ -26,17 +26,23 @@ var sharedFlags = []struct{ title, of, intro string }{
 	{"Key kept elsewhere", "synod user remove", "Commands that sign, when the key is in a hardware module or on another machine: see [synod proposal submit](#synod-proposal-submit)."},
 }
 
+// explained are the commands whose whole help is on the page, because other pages link to it.
+var explained = map[string]bool{"synod attest verify": true, "synod node": true, "synod proposal submit": true}
+
+var ownExitCodes = regexp.MustCompile(`Exit codes? \d.*?\.( |$)`)
+
 // TestReferenceCommands keeps docs/reference/cli.md equal to the command tree.
 func TestReferenceCommands(t *testing.T) {
 	variables := newRoot(&command.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(name string) string { return "$" + name }})
-	p := commandPage{root: testRoot(), variables: variables, shared: map[string]string{}}
+	p := commandPage{root: testRoot(), variables: variables, shared: map[string]string{}, first: map[string]string{}}
 	p.b.WriteString(`# Commands
 
 Every command of ` + "`synod`, with its options. Made from the code by `make tidy`: change `internal/cli`," + `
-not this page. ` + "`synod COMMAND --help`" + ` prints the same.
+not this page. ` + "`synod COMMAND --help`" + ` also explains how the command works.
 
-Commands with the mark *Linux only* run nodes or a managed service on this machine. The programs
+Commands with the mark *Linux only* run nodes or a managed service on this machine. The binaries
 for macOS and Windows do not have them: see [macOS and Windows](../start/install.md#macos-and-windows).
+Options are listed with (default; environment variable). An option that repeats links to its description.
 
 `)
 	for _, paragraph := range strings.Split(p.root.Long, "\n\n") {
@@ -44,8 +50,7 @@ for macOS and Windows do not have them: see [macOS and Windows](../start/install
 			p.b.WriteString(prose(paragraph) + "\n\n")
 		}
 	}
-	refpage.Head(&p.b, "Command", "Purpose")
-	p.index(p.root)
+	p.index()
 	p.exitCodes()
 	p.b.WriteString("\n## Shared options\n")
 	for _, group := range sharedFlags {
@@ -63,21 +68,20 @@ type commandPage struct {
 	root      *cobra.Command
 	variables *cobra.Command    // the same tree, where the default of an option names its variable
 	shared    map[string]string // title of the group that describes an option
+	first     map[string]string // the first command that has an option
 }
 
 func anchor(title string) string { return strings.ReplaceAll(strings.ToLower(title), " ", "-") }
 
-// index lists the commands that do something: those with an example.
-func (p *commandPage) index(c *cobra.Command) {
-	if name := c.CommandPath(); c.Example != "" {
-		refpage.Row(&p.b, "["+name+"](#"+anchor(name)+")", prose(c.Short)+linuxMark(c))
+func (p *commandPage) index() {
+	var links []string
+	for _, c := range p.root.Commands() {
+		links = append(links, "["+c.Name()+"](#"+anchor(c.CommandPath())+")")
 	}
-	for _, child := range c.Commands() {
-		p.index(child)
-	}
+	p.b.WriteString("Commands: " + strings.Join(links, ", ") + ".\n")
 }
 
-// linuxMark marks the commands that only programs for Linux have.
+// linuxMark marks the commands that only binaries for Linux have.
 func linuxMark(c *cobra.Command) string {
 	if words := strings.Fields(c.CommandPath()); len(words) > 1 && linuxCommands[words[1]] != "" {
 		return " *(Linux only)*"
@@ -130,9 +134,8 @@ func (p *commandPage) command(c *cobra.Command) {
 	name := c.CommandPath()
 	level := strings.Repeat("#", strings.Count(name, " ")+1)
 	fmt.Fprintf(&p.b, "\n%s %s\n\n%s\n", level, refpage.Text(name), prose(refpage.Sentence(c.Short))+linuxMark(c))
-	if len(c.Commands()) == 0 || c.Example != "" {
-		usage := strings.TrimSuffix(c.UseLine(), " [flags]")
-		p.b.WriteString("\n```\n" + usage + "\n```\n")
+	if usage := strings.TrimSuffix(c.UseLine(), " [flags]"); usage != name {
+		p.b.WriteString("\n" + refpage.Code(usage) + "\n")
 	}
 	for _, alias := range c.Aliases {
 		p.b.WriteString("\nAlso called " + refpage.Code(alias) + ".\n")
@@ -140,6 +143,10 @@ func (p *commandPage) command(c *cobra.Command) {
 	for i, paragraph := range strings.Split(c.Long, "\n\n") {
 		switch {
 		case i == 0: // the short description
+		case !explained[name]:
+			for _, sentence := range ownExitCodes.FindAllString(prose(paragraph), -1) {
+				p.b.WriteString("\n" + strings.TrimSpace(sentence) + "\n")
+			}
 		case strings.HasPrefix(paragraph, "  "):
 			p.b.WriteString("\n```\n" + paragraph + "\n```\n")
 		default:
@@ -148,7 +155,7 @@ func (p *commandPage) command(c *cobra.Command) {
 	}
 	p.options(c)
 	if c.Example != "" {
-		p.b.WriteString("\nExample:\n\n```sh\n" + strings.ReplaceAll(strings.TrimPrefix(c.Example, "  "), "\n  ", "\n") + "\n```\n")
+		p.b.WriteString("\n```sh\n" + strings.ReplaceAll(strings.TrimPrefix(c.Example, "  "), "\n  ", "\n") + "\n```\n")
 	}
 	for _, child := range c.Commands() {
 		p.command(child)
@@ -158,11 +165,15 @@ func (p *commandPage) command(c *cobra.Command) {
 // options writes the options of a command, and links to those that it shares.
 func (p *commandPage) options(c *cobra.Command) {
 	var own []*pflag.Flag
+	var repeated []string
 	groups := map[string]bool{}
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if group := p.shared[flagKey(f)]; group != "" {
 			groups[group] = true
+		} else if first := p.first[flagKey(f)]; first != "" {
+			repeated = append(repeated, "[`--"+f.Name+"`](#"+anchor(first)+")")
 		} else {
+			p.first[flagKey(f)] = c.CommandPath()
 			own = append(own, f)
 		}
 	})
@@ -176,7 +187,7 @@ func (p *commandPage) options(c *cobra.Command) {
 			links = append(links, "["+group.title+"](#"+anchor(group.title)+")")
 		}
 	}
-	if links != nil {
+	if links = append(repeated, links...); links != nil {
 		p.b.WriteString("\nShared options: " + strings.Join(links, ", ") + ".\n")
 	}
 }
@@ -186,7 +197,6 @@ func (p *commandPage) flags(c *cobra.Command, flags []*pflag.Flag) {
 	if err != nil {
 		panic(err) // both trees have the same commands
 	}
-	refpage.Head(&p.b, "Option", "Default", "Variable", "Meaning")
 	for _, f := range flags {
 		name := "--" + f.Name
 		if f.Shorthand != "" {
@@ -199,7 +209,7 @@ func (p *commandPage) flags(c *cobra.Command, flags []*pflag.Flag) {
 		}
 		_, variable, _ := strings.Cut(same.Flags().Lookup(f.Name).DefValue, "$")
 		meaning := strings.TrimSuffix(f.Usage, " ("+variable+")")
-		refpage.Row(&p.b, refpage.Code(name), refpage.Code(defaultOf(f)), refpage.Code(variable), prose(meaning))
+		refpage.Item(&p.b, refpage.Code(name), prose(meaning), refpage.Code(defaultOf(f)), refpage.Code(variable))
 	}
 }
 
@@ -218,7 +228,7 @@ func argumentOf(kind string) string {
 
 func defaultOf(f *pflag.Flag) string {
 	switch {
-	case f.Name == "workers", f.DefValue == "[]", f.DefValue == "false": // workers: processors of this machine
+	case f.Name == "workers", f.DefValue == "[]", f.DefValue == "false": // workers: CPUs of this machine
 		return ""
 	case f.DefValue == "0" && !strings.Contains(f.Usage, "0"): // not given
 		return ""
@@ -234,7 +244,7 @@ func (p *commandPage) node(t *testing.T) {
 	if !ok {
 		t.Fatal("synod node without arguments does not print its usage")
 	}
-	old := "\n```\n" + p.nodeCommand().UseLine() + "\n```\n"
+	old := "\n" + refpage.Code(p.nodeCommand().UseLine()) + "\n"
 	text := strings.Replace(p.b.String(), old, "\n```\nsynod node"+strings.TrimSuffix(usage, "\n")+"\n```\n", 1)
 	p.b.Reset()
 	p.b.WriteString(text)

@@ -20,8 +20,9 @@ The routes that every node serves. Made from the code by ` + "`make tidy`" + `, 
 that a node serves at ` + "`/node/api`, `/gov/api?api-version=2024-07-01` and `/app/api`" + `: change the code, not this page.
 
 - Routes under ` + "`/app`" + ` belong to the application, except for those in the first section.
+- Parentheses name the caller and the response, unless anyone may call and the status is 200.
 - Bodies are JSON. [Error codes](errors.md) lists the codes of errors.
-- [Which node answers](../operate/routing.md) describes forwarding and redirects, and how to wait for the commit.
+- [Routing](../operate/routing.md) describes forwarding and redirects, and how to wait for the commit.
 - *Member, signed*: the body is a COSE_Sign1 message (RFC 9052), signed with a member's key, with content type
   ` + "`application/cose`" + `. [Members](../govern/members.md) shows how to sign.
 `
@@ -47,16 +48,16 @@ func TestReferenceHTTP(t *testing.T) {
 	b.WriteString(httpIntro)
 	common := document("/app/api")
 	b.WriteString("\n## Transactions and documents\n\nThese routes also exist under `/node` and `/gov`.\n\n")
-	common.table(&b, func(string) bool { return true })
+	common.routes(&b, func(string) bool { return true })
 	own := func(path string) bool {
 		paths, _ := common.root["paths"].(object)
 		_, ok := paths["/app"+path[strings.Index(path[1:], "/")+1:]]
 		return !ok
 	}
-	b.WriteString("\n## Nodes and service\n\nWithout another answer, these routes answer with status 200 and a JSON object. `/node/api` has the schemas.\n\n")
+	b.WriteString("\n## Nodes and service\n\nResponses are JSON objects by default. `/node/api` has the schemas.\n\n")
 	nodes := document("/node/api")
 	nodes.unlinked = true
-	nodes.table(&b, own)
+	nodes.routes(&b, own)
 	b.WriteString("\n## Files and recovery\n\nThese routes are not in the OpenAPI document.\n\n")
 	hidden := object{}
 	for _, e := range node.HiddenEndpoints() {
@@ -66,12 +67,12 @@ func TestReferenceHTTP(t *testing.T) {
 		}
 		hidden["/node"+e.Path] = object{strings.ToLower(e.Method): operation}
 	}
-	(&httpPage{root: object{"paths": hidden}}).table(&b, own)
+	(&httpPage{root: object{"paths": hidden}}).routes(&b, own)
 	gov := document("/gov/api?api-version=2024-07-01")
-	b.WriteString("\n## Governance\n\nPrograms should send the query parameter `api-version=2024-07-01`. Without it, or with `latest`, the newest version\nanswers. Version `2023-06-01-preview` has the same routes, except for those of the JavaScript application.\n\n")
-	gov.table(&b, own)
+	b.WriteString("\n## Governance\n\nClients should send the query parameter `api-version=2024-07-01`. Without it, or with `latest`, the newest version\nresponds. Version `2023-06-01-preview` has the same routes, except for those of the JavaScript application.\n\n")
+	gov.routes(&b, own)
 	b.WriteString("\n## Classic governance\n\nThe API of CCF 4 to 6 and of Azure Managed CCF, for existing scripts. It works on the same proposals and members,\nand ignores `api-version`. Its bodies are in the OpenAPI document at `/gov/api`.\n\n")
-	document("/gov/api").table(&b, func(path string) bool { return own(path) && !strings.HasPrefix(path, "/gov/kv/") })
+	document("/gov/api").routes(&b, func(path string) bool { return own(path) && !strings.HasPrefix(path, "/gov/kv/") })
 	b.WriteString("\n`GET /gov/kv/members/info` returns the whole [table](tables.md) `public:ccf.gov.members.info`. The other governance tables\nof CCF 4 to 6 have such a route too.\n")
 	b.WriteString("\n## Bodies of governance\n\nMembers without *optional* are always present.\n")
 	gov.schemas(&b)
@@ -101,8 +102,7 @@ func (p *httpPage) resolve(v any) (o object, name string) {
 
 func text(o object, key string) string { s, _ := o[key].(string); return s }
 
-func (p *httpPage) table(b *strings.Builder, wanted func(path string) bool) {
-	refpage.Head(b, "Request", "Caller", "Purpose", "Parameters", "Answer")
+func (p *httpPage) routes(b *strings.Builder, wanted func(path string) bool) {
 	paths, _ := p.root["paths"].(object)
 	for _, path := range slices.Sorted(maps.Keys(paths)) {
 		if !wanted(path) {
@@ -114,17 +114,24 @@ func (p *httpPage) table(b *strings.Builder, wanted func(path string) bool) {
 				continue
 			}
 			operation, _ := item[method].(object)
-			caller, about := "anyone", refpage.Text(refpage.Sentence(text(operation, "summary")))
+			caller, about := "", refpage.Text(refpage.Sentence(text(operation, "summary")))
 			if more := text(operation, "description"); more != "" {
 				about += " " + refpage.Text(refpage.Sentence(more))
 				if strings.Contains(more, "a member's certificate") {
-					caller = "member (see purpose)"
+					caller = "member"
 				}
 			}
 			if security, _ := operation["security"].([]any); security != nil && len(security[0].(object)) > 0 {
 				caller = "member, signed"
 			}
-			refpage.Row(b, refpage.Code(strings.ToUpper(method)+" "+path), caller, about, p.parameters(item["parameters"], operation["parameters"]), p.answer(operation))
+			status := p.response(operation)
+			if status == "200" {
+				status = ""
+			}
+			if query := p.parameters(item["parameters"], operation["parameters"]); query != "" {
+				about += " Query: " + query + "."
+			}
+			refpage.Item(b, refpage.Code(strings.ToUpper(method)+" "+path), about, caller, status)
 		}
 	}
 }
@@ -149,8 +156,8 @@ func (p *httpPage) parameters(lists ...any) string {
 	return strings.Join(all, "; ")
 }
 
-// answer shows the successful statuses, with the type of the body if it has a name.
-func (p *httpPage) answer(operation object) string {
+// response shows the successful statuses, with the type of the body if it has a name.
+func (p *httpPage) response(operation object) string {
 	responses, _ := operation["responses"].(object)
 	var all []string
 	for _, status := range slices.Sorted(maps.Keys(responses)) {
@@ -190,7 +197,6 @@ func (p *httpPage) schemas(b *strings.Builder) {
 			b.WriteString(refpage.Sentence(p.kind(schema)) + "\n")
 			continue
 		}
-		refpage.Head(b, "Member", "Type", "Notes")
 		p.properties(b, "", schema)
 	}
 }
@@ -201,11 +207,11 @@ func (p *httpPage) properties(b *strings.Builder, prefix string, schema object) 
 	properties, _ := schema["properties"].(object)
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
 		property, _ := properties[key].(object)
-		notes := strings.TrimSuffix(text(property, "description"), ".")
+		optional := ""
 		if !slices.Contains(required, any(key)) {
-			notes = strings.TrimSuffix("optional; "+notes, "; ")
+			optional = "optional"
 		}
-		refpage.Row(b, refpage.Code(prefix+key), p.kind(property), refpage.Text(notes))
+		refpage.Item(b, refpage.Code(prefix+key), refpage.Text(strings.TrimSuffix(text(property, "description"), ".")), p.kind(property), optional)
 		inner, path := property, prefix+key
 		for {
 			if items, ok := inner["items"].(object); ok {
@@ -236,13 +242,13 @@ func (p *httpPage) kind(schema object) string {
 	switch kind := text(schema, "type"); kind {
 	case "string":
 		if text(schema, "format") == "byte" {
-			return "Base64 text"
+			return "Base64"
 		}
 		return "text"
 	case "integer":
 		return "number"
 	case "boolean":
-		return "true or false"
+		return "boolean"
 	case "array":
 		items, _ := schema["items"].(object)
 		return "list of " + p.kind(items)

@@ -4,5 +4,5 @@
 //
 // Only tests import it.
 //
-// Reading order: refpage.go, markdown.go, links.go.
+// Reading order: refpage.go, markdown.go.
 package refpage

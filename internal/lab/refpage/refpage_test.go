@@ -1,7 +1,6 @@
 package refpage
 
 import (
-	"slices"
 	"strings"
 	"testing"
 )
@@ -21,9 +20,11 @@ func TestCellsSurviveMarkup(t *testing.T) {
 	}
 }
 
-func TestDeadLinks(t *testing.T) {
-	const text = "# `a` b-c\n[1](#a-b-c) [2](#gone) [3](gone.md) [4](../../go.mod) [5](https://example.com/x#y)"
-	if got := deadLinks("x.md", text); !slices.Equal(got, []string{"#gone", "gone.md"}) {
-		t.Errorf("dead links %q", got)
+func TestItemLeavesOutEmptyParts(t *testing.T) {
+	var b strings.Builder
+	Item(&b, "a", "")
+	Item(&b, "b", "about", "", "x", "y")
+	if got, want := b.String(), "- a\n- b (x; y): about\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

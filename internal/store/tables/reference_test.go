@@ -33,7 +33,7 @@ The prefix of a name decides who can read and write the table:
 
 [The ` + "`ccf`" + ` object](ccf-object.md#tables) lists what scripts may do with each kind of table.
 
-Keys and values are encoded in one of three ways:
+Each table is listed with (key → value). Both have one of three encodings:
 
 - *raw*: the bytes themselves. Identifiers are 64 hexadecimal digits, as text.
 - *json*: compact JSON text.
@@ -136,7 +136,6 @@ func (p *page) group(t *testing.T, d *ast.GenDecl) {
 		return
 	}
 	p.b.WriteString("\n## " + strings.TrimSuffix(title, ".") + "\n\n")
-	refpage.Head(&p.b, "Table", "Key", "Value", "Holds")
 	for _, spec := range d.Specs {
 		spec := spec.(*ast.ValueSpec)
 		types, about, ok := strings.Cut(strings.TrimSpace(spec.Comment.Text()), "; ")
@@ -144,7 +143,7 @@ func (p *page) group(t *testing.T, d *ast.GenDecl) {
 		if !ok || !ok2 {
 			t.Fatalf("%s: the comment is not \"key → value; description\"", spec.Names[0].Name)
 		}
-		refpage.Row(&p.b, refpage.Code(unquote(spec.Values[0].(*ast.BasicLit))), p.encoded(key), p.encoded(value), refpage.Text(about))
+		refpage.Item(&p.b, refpage.Code(unquote(spec.Values[0].(*ast.BasicLit))), refpage.Text(about), p.encoded(key)+" → "+p.encoded(value))
 	}
 }
 
@@ -164,7 +163,7 @@ func (p *page) named(s string) string {
 		return "list of " + p.named(list)
 	}
 	if s == "Bytes" {
-		return "Base64 text"
+		return "Base64"
 	}
 	if p.types[s] == nil {
 		return refpage.Text(s)
@@ -196,15 +195,14 @@ func (p *page) value(name string) {
 		p.b.WriteString("\n")
 		return
 	}
-	refpage.Head(&p.b, "Member", "Type", "Notes")
 	for _, f := range fields.Fields.List {
 		tag := reflect.StructTag(strings.Trim(f.Tag.Value, "`")).Get("json")
 		key, options, _ := strings.Cut(tag, ",")
-		notes := comments[f.Names[0].Name]
+		optional := ""
 		if options != "" {
-			notes = strings.TrimSuffix("optional; "+notes, "; ")
+			optional = "optional"
 		}
-		refpage.Row(&p.b, refpage.Code(key), p.jsonType(f.Type), refpage.Text(notes))
+		refpage.Item(&p.b, refpage.Code(key), refpage.Text(comments[f.Names[0].Name]), p.jsonType(f.Type), optional)
 	}
 }
 
@@ -240,7 +238,7 @@ func (p *page) jsonType(e ast.Expr) string {
 		case "string":
 			return "text"
 		case "bool":
-			return "true or false"
+			return "boolean"
 		case "uint64", "uint32":
 			return "number"
 		}
