@@ -121,7 +121,6 @@ linters:
             - github.com/dop251/goja
             - github.com/evanw/esbuild
             - github.com/go-sourcemap/sourcemap
-            - github.com/tetratelabs/wazero
             - golang.org/x/sys
             - synod/app
             - synod/internal/base

@@ -14,7 +14,6 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
@@ -23,7 +22,6 @@ import (
 
 // checklistOnNode are the lines of the conformance checklist of scripts that
 // need a node; package js has the whole list and looks for their names here.
-// The answers are the same on both back ends; package js compares memories too.
 var checklistOnNode = map[string]func(*testing.T, *service){
 	"Modules/js_metrics bytecode states (disabled, enabled, redeployed, refreshed)": bytecodeStates,
 	"Modules/gov API read-back of app and modules":                                  readBack,
@@ -40,14 +38,10 @@ var checklistOnNode = map[string]func(*testing.T, *service){
 
 func TestChecklistOnNode(t *testing.T) {
 	t.Parallel()
-	for _, b := range []js.Backend{js.Wasm2Go, js.Wazero} {
-		t.Run(string(b), func(t *testing.T) {
-			s := setup{scripts: b}.start(t)
-			s.open()
-			for name, f := range checklistOnNode {
-				t.Run(name, func(t *testing.T) { f(t, s) })
-			}
-		})
+	s := setup{}.start(t)
+	s.open()
+	for name, f := range checklistOnNode {
+		t.Run(name, func(t *testing.T) { f(t, s) })
 	}
 }
 

@@ -21,7 +21,6 @@ import (
 	"synod/internal/node/membership"
 	"synod/internal/node/nodeapi"
 	"synod/internal/node/tee"
-	"synod/internal/script/js"
 )
 
 // Options are the arguments of Start.
@@ -29,8 +28,7 @@ type Options struct {
 	Config  *config.Config
 	App     *app.App // nil: the JavaScript application that members deploy
 	Logger  *slog.Logger
-	Version string     // the version in /node/version
-	Scripts js.Backend // runs the JavaScript engine; "" is js.Wasm2Go
+	Version string // the version in /node/version
 	// Machine is where the node looks for its TEE. Tests simulate one.
 	Machine tee.Machine
 }

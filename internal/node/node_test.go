@@ -26,7 +26,6 @@ import (
 	"synod/internal/node/config"
 	"synod/internal/node/logfmt"
 	"synod/internal/node/tee"
-	"synod/internal/script/js"
 	"synod/receipt"
 )
 
@@ -36,8 +35,7 @@ type service struct {
 	t          testing.TB
 	app        *app.App
 	dir        string
-	interfaces object // of a node that is launched
-	scripts    js.Backend
+	interfaces object      // of a node that is launched
 	machine    tee.Machine // of nodes that start now
 	level      slog.Level  // of their logs
 	published  string      // host of their published addresses; "" leaves them as configured
@@ -62,13 +60,12 @@ func start(t testing.TB, a *app.App) *service {
 type setup struct {
 	app        *app.App
 	interfaces object // besides "main"
-	scripts    js.Backend
 }
 
 func (x setup) start(t testing.TB) *service {
 	t.Helper()
 	s := newService(t)
-	s.app, s.scripts = x.app, x.scripts
+	s.app = x.app
 	s.interfaces = object{"main": object{"bind_address": "127.0.0.1:0"}}
 	maps.Copy(s.interfaces, x.interfaces)
 	s.launch(s.startCommand(), nil)
@@ -224,7 +221,7 @@ func (s *service) nodeOptions(a *app.App, dir string, configuration object, log 
 		machine.Roots = s.machine.Roots
 	}
 	machine.VirtualDir = dir
-	return node.Options{Config: cfg, App: a, Logger: log, Version: "test", Scripts: s.scripts, Machine: machine}
+	return node.Options{Config: cfg, App: a, Logger: log, Version: "test", Machine: machine}
 }
 
 // begin makes a node of a configuration, and runs it if it starts.

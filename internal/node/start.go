@@ -142,7 +142,7 @@ func (n *Node) startEngine() (err error) {
 	if n.Engine != nil {
 		return nil
 	}
-	if n.Engine, err = js.NewEngine(js.Config{Log: n.Log, Backend: n.opts.Scripts}); err != nil {
+	if n.Engine, err = js.NewEngine(js.Config{Log: n.Log}); err != nil {
 		return fmt.Errorf("start the JavaScript engine: %w", err)
 	}
 	return nil

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -20,8 +21,9 @@ var (
 )
 
 const (
-	structHead = "type Module struct {\n"
-	memoryMax  = "const maxMem = 65536\n"
+	structHead   = "type Module struct {\n"
+	stackPointer = ") X__stack_pointer() *int32 {\n\treturn &m.g0\n"
+	memoryMax    = "const maxMem = 65536\n"
 	// 1 GiB of linear memory is the most that a module may have.
 	memoryCap = "const maxMem = 16384\n"
 )
@@ -30,6 +32,9 @@ const (
 // a function lowers the stack pointer, in loops, and around functions that
 // could recurse without ever lowering it. It also caps the memory.
 func addGuard(source []byte) ([]byte, error) {
+	if !bytes.Contains(source, []byte(stackPointer)) {
+		return nil, errors.New("want the export __stack_pointer to be the first global")
+	}
 	for _, line := range anySetting.FindAll(source, -1) {
 		if !lowering.Match(line) && !raising.Match(line) {
 			return nil, fmt.Errorf("unknown way to set the stack pointer: %s", line)
@@ -215,7 +220,7 @@ func signature(t *ast.FuncType, text func(ast.Node) string) string {
 }
 
 // findCycle returns a function of some cycle of the graph without the nodes
-// in out, or "". It looks in sorted order, so that the answer is stable.
+// in out, or "". It looks in sorted order, so that the result is stable.
 func findCycle(calls map[string][]string, out map[string]bool) string {
 	const open, closed = 1, 2
 	state := map[string]int{}

@@ -5,22 +5,6 @@ import (
 	"testing"
 )
 
-func TestAnotherEngineIsRefused(t *testing.T) {
-	if checkTuned(wasmSHA256) != nil || checkTuned(strings.Repeat("0", 64)) == nil {
-		t.Error("want only the pinned file to pass")
-	}
-	const source = "\nfunc (m *Module) fn1() {\nl1:\nl2:\nl2:\n}\nfunc (m *Module) fn2() {\nl1:\nl3:\n}\n"
-	for _, e := range []edit{{"fn3", "l1:", ""}, {"fn1", "l2:", ""}, {"fn1", "l3:", ""}} {
-		if _, err := e.apply([]byte(source)); err == nil {
-			t.Errorf("%v was applied", e)
-		}
-	}
-	got, err := edit{"fn2", "l1:", "x"}.apply([]byte(source))
-	if want := strings.Replace(source, "l1:\nl3:", "x\nl3:", 1); err != nil || string(got) != want {
-		t.Errorf("got %q, %v", got, err)
-	}
-}
-
 // The memory moves when it grows. A function that went on with the old one would lose its writes.
 func TestMemoryIsReadAgainAfterCalls(t *testing.T) {
 	for statement, again := range map[string]bool{

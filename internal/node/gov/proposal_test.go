@@ -14,7 +14,6 @@ import (
 	"synod/app"
 	"synod/constitutions"
 	"synod/internal/crypto/cose"
-	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
@@ -229,7 +228,6 @@ func TestFailures(t *testing.T) {
 			t.Errorf("no tag: %q", s.log.lines)
 		}
 	}
-	other := newEngine(t, js.Config{Backend: js.Wazero})
 	for name, tc := range cases {
 		if tc.constitution == "" {
 			tc.constitution = plain
@@ -241,11 +239,6 @@ func TestFailures(t *testing.T) {
 			}
 			check(t, newServiceAt(t, tc.constitution, clock), tc.status, tc.code, tc.message, tc.proposal)
 		})
-		if !tc.slow {
-			t.Run(name+", on the other back end", func(t *testing.T) {
-				check(t, newServiceOn(t, tc.constitution, other, &log{}), tc.status, tc.code, tc.message, tc.proposal)
-			})
-		}
 	}
 }
 

@@ -9,16 +9,6 @@ import (
 	"synod/app"
 )
 
-// Backend selects how the engine's WebAssembly is run.
-type Backend string
-
-// The back ends. They run the same file and give the same results. Wasm2Go uses code that
-// was translated to Go in advance, and is faster.
-const (
-	Wasm2Go Backend = "wasm2go"
-	Wazero  Backend = "wazero"
-)
-
 // Limits are the limits for one call of a script. For applications they apply as set, even
 // if they are very small. Governance uses the higher value of each limit and its default
 // (CCF: include/ccf/service/tables/jsengine.h).
@@ -70,7 +60,6 @@ func (e *Exception) Error() string { return e.Reason }
 
 // Config has the settings of an Engine. The zero value is the default engine without a log.
 type Config struct {
-	Backend Backend // "" means Wasm2Go
 	// Log receives what scripts print, with the attribute "tag" = "app" or
 	// "gov": log and info at Info, warn at Warn, error four above Error.
 	Log *slog.Logger

@@ -8,7 +8,7 @@ import (
 	"synod/app"
 )
 
-// The application that javascript-engines.md measured, in shape: typed KV
+// A typical application: typed KV
 // wrapper, converters, validator, handler in four modules; 120 B in, 150 B
 // out, one get and one set.
 var benchModules = map[string]string{
@@ -71,8 +71,8 @@ func largeModule() string {
 }
 
 // bench runs one endpoint of the small application, or with large behind it.
-func bench(b *testing.B, backend Backend, path, body, props string, large bool) {
-	s := newService(b, backend)
+func bench(b *testing.B, on backend, path, body, props string, large bool) {
+	s := newService(b, on)
 	s.app = NewApp(s.eng, fakeHost{}, nil) // no line in the log for each request
 	modules := map[string]string{}
 	for k, v := range benchModules {
@@ -161,7 +161,8 @@ var moduleShapes = map[string]func(i int) string{
 const helperBody = "{ let index = -1; const length = collection == null ? 0 : collection.length;" +
 	" while (++index < length) { accumulator = iteratee(accumulator, collection[index], index, collection); } return accumulator; }"
 
-// BenchmarkFirstCall loads a bundle of one large module. The time must grow no faster than the size.
+// BenchmarkFirstCall loads a bundle of one large module. QuickJS searches lists of names, so
+// the time grows with the square of the names at the top level.
 func BenchmarkFirstCall(b *testing.B) {
 	for _, shape := range sortedNames(moduleShapes) {
 		for _, megabytes := range []int{1, 2, 4} {

@@ -39,17 +39,3 @@ export function g() { large(); return {} }`}, "POST /f m.js f "+reuse("k"), "POS
 		}
 	}
 }
-
-func TestDroppedBuffersAreUsedAgain(t *testing.T) {
-	v, err := newTestEngine(t, Wasm2Go).newRealm(realmApp)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer v.g.Close()
-	first := v.newBuffer([]byte("one"))
-	v.free(first)
-	other := v.g.NewObject(v.ctx) // would take the place of a freed object
-	if second := v.newBuffer([]byte("second")); second != first || other == first {
-		t.Errorf("objects at %x, %x and %x", first, other, second)
-	}
-}

@@ -178,12 +178,6 @@ func (v *vm) result(r value) (value, error) {
 	}
 }
 
-const (
-	promisePending   = 0
-	promiseFulfilled = 1
-	promiseRejected  = 2
-)
-
 // runJob runs one job of the promise queue, and says whether there was one.
 func (v *vm) runJob() (bool, error) {
 	if v.g.IsJobPending(v.rt) == 0 {

@@ -34,9 +34,6 @@ var converterOps = []hostOp{
 		if !a.want(1) {
 			return valExc, false
 		}
-		if b, ok := v.plainJSON(a.at(0)); ok {
-			return owned(v.newBuffer(b))
-		}
 		s := v.stringify(a.at(0))
 		if isException(s) {
 			return s, false
@@ -94,16 +91,13 @@ var converterOps = []hostOp{
 
 // textToBuffer is an ArrayBuffer of a string's UTF-8.
 func (v *vm) textToBuffer(x value) (value, bool) {
-	if b, ok := v.asciiView(x); ok {
-		buffer, room := v.blankBuffer(len(b))
-		copy(room, v.g.Memory()[int32(x)+stringBytes:]) // the memory may have moved
-		return owned(buffer)
-	}
-	b, ok := v.textBytes(x)
-	if !ok {
+	p, b := v.textView(x)
+	if p == 0 {
 		return valExc, false
 	}
-	return owned(v.newBuffer(b))
+	buffer := v.g.NewArrayBufferCopy(v.ctx, p, int32(min(len(b), heapMax)))
+	v.g.FreeCString(v.ctx, p)
+	return owned(buffer)
 }
 
 // parseCertificate reads the first certificate of PEM text.

@@ -1,6 +1,7 @@
 package js
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -32,6 +33,9 @@ var differentialScripts = map[string]string{
 	"json":       `export function f() { const deep = JSON.parse("[".repeat(500) + "]".repeat(500)); return [JSON.stringify(deep).length, JSON.stringify({ a: 1e300, b: "\u2028\ud800" }, null, 2), JSON.parse('{"__proto__": 1, "a": [1.5e3]}')] }`,
 	"sha":        `function rotr(x, n) { return (x >>> n) | (x << (32 - n)) } export function f() { let h = 0x6a09e667; for (let i = 0; i < 50000; i++) h = (Math.imul(rotr(h, 7) ^ rotr(h, 18) ^ (h >>> 3), 0x9e3779b1) + i) | 0; return h }`,
 }
+
+// memoryHash is the SHA-256 of the linear memory above the unused stack.
+func (v *vm) memoryHash() [32]byte { return sha256.Sum256(v.g.Memory()[uint32(v.g.StackPointer()):]) }
 
 type outcome struct {
 	result string
@@ -89,12 +93,7 @@ func differentialEngines(t testing.TB) [2]*Engine {
 	t.Helper()
 	var out [2]*Engine
 	for i, b := range backends {
-		e, err := NewEngine(Config{Backend: b, Now: func() time.Time { return differentialTime }})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(e.Close)
-		out[i] = e
+		out[i] = newEngineOn(t, b, Config{Now: func() time.Time { return differentialTime }})
 	}
 	return out
 }

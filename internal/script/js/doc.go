@@ -1,5 +1,5 @@
 // Package js runs JavaScript: the endpoints of an application bundle, the constitution and
-// members' ballots. It has the engine (QuickJS-ng as WebAssembly, with two back ends), the
+// members' ballots. It has the engine (QuickJS-ng as WebAssembly, translated to Go), the
 // `ccf` object, the limits, and the application that serves a bundle from the tables.
 //
 // The package does not decide about proposals; package gov does, with [Engine.CallGov]. It
@@ -19,6 +19,6 @@
 // An [Engine] is safe for concurrent use and starts no goroutine. Each call runs on its
 // caller's goroutine, with a timer that stops it at the time limit.
 //
-// Reading order: api.go, engine.go, guest.go, vm.go, layout.go, snapshot.go, prelude.js, program.go,
+// Reading order: api.go, engine.go, guest.go, abi.go, vm.go, snapshot.go, prelude.js, program.go,
 // gov.go, app.go, execute.go; then the parts of `ccf`, one file each.
 package js

@@ -3,7 +3,6 @@ package js
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
 	"log/slog"
 	"runtime"
 	"sync"
@@ -17,7 +16,9 @@ type Engine struct {
 	// ownClock says that nobody has given a clock for the time limits.
 	ownClock bool
 	ops      []hostOp
-	wazero   *wazeroRuntime // nil for the translated engine
+	version  string
+	// newGuest makes the memory of an instance. Tests replace it, to compare with wazero.
+	newGuest func(hostSide) (guest, error)
 	random   randomness
 	// slots bound how many calls run at once, and with it memory. Governance has its
 	// own: members must be able to replace an application that takes all of its.
@@ -44,12 +45,15 @@ type base struct {
 	blank program
 }
 
-// NewEngine returns an engine. It compiles or links the WebAssembly, but does not run
-// anything yet.
+// NewEngine returns an engine. It fails if the linked release of QuickJS does not fit this package.
 func NewEngine(cfg Config) (*Engine, error) {
+	version, err := checkEngine()
+	if err != nil {
+		return nil, err
+	}
 	processors := runtime.GOMAXPROCS(0)
 	e := &Engine{
-		log: cfg.Log, now: cfg.Now, idleMax: processors + 1,
+		version: version, log: cfg.Log, now: cfg.Now, idleMax: processors + 1,
 		slots: make(chan struct{}, 2*processors+2), govSlots: make(chan struct{}, processors+2),
 	}
 	if e.log == nil {
@@ -63,22 +67,12 @@ func NewEngine(cfg Config) (*Engine, error) {
 		e.now = func() time.Time { return now().Add(cfg.Ahead()) }
 	}
 	e.ops = hostTable()
-	switch cfg.Backend {
-	case "", Wasm2Go:
-	case Wazero:
-		w, err := newWazeroRuntime(context.Background())
-		if err != nil {
-			return nil, err
-		}
-		e.wazero = w
-	default:
-		return nil, fmt.Errorf("javascript engine: unknown backend %q", cfg.Backend)
-	}
+	e.newGuest = func(h hostSide) (guest, error) { return newTranslated(h), nil }
 	return e, nil
 }
 
 // Version returns the engine's version, as in /node/version and in the tables.
-func (e *Engine) Version() string { return "quickjs-ng-0.17.0" }
+func (e *Engine) Version() string { return e.version }
 
 // Close releases the engine's memory. All calls must have ended.
 func (e *Engine) Close() {
@@ -86,16 +80,6 @@ func (e *Engine) Close() {
 	for i := range e.bases {
 		e.bases[i].blank.drop()
 	}
-	if e.wazero != nil {
-		_ = e.wazero.rt.Close(context.Background())
-	}
-}
-
-func (e *Engine) newGuest(h hostSide) (guest, error) {
-	if e.wazero != nil {
-		return e.wazero.newGuest(context.Background(), h)
-	}
-	return newTranslated(h), nil
 }
 
 // base returns the snapshot of a realm before any script.

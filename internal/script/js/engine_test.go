@@ -1,20 +1,42 @@
 package js
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
 	"time"
 )
 
-// backends are what every test of behaviour runs on.
-var backends = []Backend{Wasm2Go, Wazero}
+// backend is how the engine's WebAssembly runs.
+type backend string
 
-func newTestEngine(t testing.TB, b Backend) *Engine {
+const (
+	Wasm2Go backend = "wasm2go" // translated to Go, as in binaries
+	Wazero  backend = "wazero"  // the file as it is
+)
+
+// backends are what every test of behaviour runs on.
+var backends = []backend{Wasm2Go, Wazero}
+
+func newTestEngine(t testing.TB, b backend) *Engine {
 	t.Helper()
-	e, err := NewEngine(Config{Backend: b})
+	return newEngineOn(t, b, Config{})
+}
+
+func newEngineOn(t testing.TB, b backend, cfg Config) *Engine {
+	t.Helper()
+	e, err := NewEngine(cfg)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if b == Wazero {
+		w, err := newWazeroRuntime(context.Background())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = w.rt.Close(context.Background()) })
+		e.newGuest = func(h hostSide) (guest, error) { return w.newGuest(context.Background(), h) }
 	}
 	t.Cleanup(e.Close)
 	return e

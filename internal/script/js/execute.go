@@ -189,8 +189,8 @@ func (v *vm) evaluateFor(run *call, p *program) (ns value, err error) {
 func (v *vm) handle(run *call, used int64, f value) error {
 	request := v.spare
 	v.spare = 0
-	if request == 0 {
-		if request = v.copyAccessors(v.request); isException(request) {
+	if !isObject(request) {
+		if request = v.newRequest(); isException(request) {
 			return v.takeException()
 		}
 	}
@@ -204,29 +204,42 @@ func (v *vm) handle(run *call, used int64, f value) error {
 		return err
 	})
 	if run.reused && !v.broken {
-		v.letGo(run, request)
+		v.releaseRequest(run, request)
 	}
 	return err
 }
 
-// letGo frees a request object. If the script kept it, its lazy members are
-// read first, while the request is still there. What cannot be read would be
-// another request's later, so the instance is of no more use then.
-func (v *vm) letGo(run *call, request value) {
-	if v.references(int32(request)) > 1 {
-		v.unlimit()
-		err := v.timed(run, func() error {
-			if r := v.invoke(v.settle, request); isException(r) {
-				return v.takeException()
-			}
-			return nil
-		})
-		if err != nil {
-			v.broken = true
-			return
-		}
-	}
+// releaseRequest frees a request object. If the script kept it, which a weak reference tells, its
+// lazy members are read now. Later they would show another request, so an instance in which that
+// fails is not used again.
+func (v *vm) releaseRequest(run *call, request value) {
+	v.unlimit()
+	ref := v.invoke(v.watch, request)
 	v.free(request)
+	if isException(ref) {
+		v.broken = true
+		return
+	}
+	kept := v.invoke(v.deref, ref)
+	v.free(ref)
+	if kept == valUndef {
+		return
+	}
+	if isException(kept) || v.settleRequest(run, kept) != nil {
+		v.broken = true
+		return
+	}
+	v.free(kept)
+}
+
+// settleRequest reads the lazy members of a request object. That may run getters of the script.
+func (v *vm) settleRequest(run *call, request value) error {
+	return v.timed(run, func() error {
+		if r := v.invoke(v.settle, request); isException(r) {
+			return v.takeException()
+		}
+		return nil
+	})
 }
 
 // callReused runs the function in an interpreter that earlier requests of
@@ -272,7 +285,6 @@ func (s *scriptApp) callReused(run *call, p *program, e *scriptEndpoint, marker 
 		if !v.broken {
 			v.unlimit()
 			v.free(f)
-			v.dropChangedBuffers()
 			// A job left over would act on the next request's transaction.
 			v.broken = v.g.IsJobPending(v.rt) != 0
 		}

@@ -1,8 +1,11 @@
 package js
 
+import "encoding/binary"
+
 // guest is the engine in one linear memory: the functions of QuickJS's C API
 // that this package uses, plus memory, stack pointer and watchdog. Pointers
-// are addresses in the memory. There are two: translated and interpreted.
+// are addresses in the memory. Binaries have only [translated]; tests compare it with
+// wazero, which runs the WebAssembly file as it is.
 //
 // Every call may panic with whatever stopped it (a trap of the engine, the
 // watchdog); vm.protect turns that into an error. Calls reach the host
@@ -31,9 +34,8 @@ type guest interface {
 	ContextPtr() int32
 	Malloc(size int32) int32
 	Free(ptr int32)
-	// Realloc allocates, resizes and frees within the heap limit. It throws if that is reached.
-	Realloc(ctx, ptr, size int32) int32
-	NewHostFunction(name, nameLen, length int32) int32
+	// NewHostFunction makes a function that calls hostCall with magic.
+	NewHostFunction(ctx, name, length, magic int32) value
 	SetInterruptHandler(on int32)
 	SetModuleLoader(on int32)
 	SetMemoryLimit(bytes int32)
@@ -45,7 +47,10 @@ type guest interface {
 	ToCStringLen(ctx, outLen int32, v value) int32
 	FreeCString(ctx, ptr int32)
 	NewAtomLen(ctx, ptr, n int32) int32
-	NewArrayBuffer(ctx, ptr, n, realloc int32) value
+	// NewArrayBufferCopy makes a buffer of zeros if ptr is 0.
+	NewArrayBufferCopy(ctx, ptr, n int32) value
+	IsArrayBuffer(v value) int32
+	GetArrayBuffer(ctx, outLen int32, v value) int32
 	TypedArrayType(v value) int32
 	GetTypedArrayBuffer(ctx int32, v value, outOffset, outLen, outSize int32) value
 	ParseJSON(ctx, ptr, n, filename int32) value
@@ -65,6 +70,7 @@ type guest interface {
 	NewObject(ctx int32) value
 	ValueToAtom(ctx int32, v value) int32
 	DefinePropertyValue(ctx int32, obj value, atom int32, v value, flags int32) int32
+	DefinePropertyGetSet(ctx int32, obj value, atom int32, get, set value, flags int32) int32
 	Call(ctx int32, fn, this value, argc, argv int32) value
 	FreeValue(ctx int32, v value)
 	DupValue(ctx int32, v value) value
@@ -96,38 +102,17 @@ type hostSide interface {
 	hostRandom(ptr, n int32)
 }
 
-// value is a JSValue: NaN-boxed, its tag in the upper half.
-type value = int64
-
-// The constants of JSValue (quickjs.h, JS_NAN_BOXING).
 const (
-	tagString   = -7
-	tagRope     = -6
-	tagObject   = -1
-	tagInt      = 0
-	tagBool     = 1
-	valNull     = value(2) << 32
-	valUndef    = value(3) << 32
-	valExc      = value(6) << 32
-	valFalse    = value(tagBool) << 32
-	valTrue     = valFalse | 1
-	tagFirst    = -9
-	tagLast     = 7 // above it: doubles
-	floatAddend = 0x7ff8000a << 32
-	valNaN      = value(-10) << 32
+	wasiBadFile = 8     // WASI errno badf
+	maxPages    = 16384 // 1 GiB of linear memory, as tools/js-engine sets for the translated engine
 )
 
-func tagOf(v value) int32 { return int32(v >> 32) }
+func putUint64(mem []byte, at int32, v uint64) { binary.LittleEndian.PutUint64(mem[uint32(at):], v) }
 
-func isObject(v value) bool { return tagOf(v) == tagObject }
+func getUint32(mem []byte, at int32) uint32 { return binary.LittleEndian.Uint32(mem[uint32(at):]) }
 
-func isString(v value) bool { t := tagOf(v); return t == tagString || t == tagRope }
+func getUint64(mem []byte, at int32) uint64 { return binary.LittleEndian.Uint64(mem[uint32(at):]) }
 
-func isException(v value) bool { return tagOf(v) == int32(valExc>>32) }
+func (v *vm) word(at int32) int32 { return int32(getUint32(v.g.Memory(), at)) } //nolint:gosec // WebAssembly's integers have no sign
 
-func boolValue(b bool) value {
-	if b {
-		return valTrue
-	}
-	return valFalse
-}
+func (v *vm) setWord(at int32, w uint32) { binary.LittleEndian.PutUint32(v.g.Writable(at, 4), w) }

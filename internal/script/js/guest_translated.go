@@ -3,13 +3,19 @@ package js
 import "synod/internal/script/js/engine"
 
 // translated is the engine as Go code.
-type translated struct{ m *engine.Module }
+type translated struct {
+	m *engine.Module
+	// hostCall is a C function pointer: the index of an entry that is added to the table of functions.
+	hostCall int32
+}
 
-func newTranslated(h hostSide) guest {
+func newTranslated(h hostSide) *translated {
 	imports := &translatedImports{h: h}
 	t := &translated{m: engine.New(imports, imports)}
 	imports.m = t.m
-	(*t.m.X__indirect_function_table())[slotHostCall] = h.hostCall
+	table := t.m.X__indirect_function_table()
+	t.hostCall = int32(len(*table)) //nolint:gosec // a few hundred entries
+	*table = append(*table, h.hostCall)
 	t.m.ResetGuard()
 	return t
 }
@@ -38,7 +44,7 @@ func (t *translated) Resize(size int) bool {
 
 func (t *translated) StackPointer() int32      { return t.m.StackPointer() }
 func (t *translated) SetStackPointer(sp int32) { t.m.SetStackPointer(sp) }
-func (t *translated) ResetGuard()              { t.m.ResetGuard(); t.m.ForgetIndexes() }
+func (t *translated) ResetGuard()              { t.m.ResetGuard() }
 func (t *translated) Kill()                    { t.m.Kill() }
 func (t *translated) Close()                   {}
 
@@ -48,8 +54,8 @@ func (t *translated) RuntimePtr() int32       { return t.m.Xqjs_get_runtime_ptr(
 func (t *translated) ContextPtr() int32       { return t.m.Xqjs_get_context_ptr() }
 func (t *translated) Malloc(size int32) int32 { return t.m.Xwasm_malloc(size) }
 func (t *translated) Free(ptr int32)          { t.m.Xwasm_free(ptr) }
-func (t *translated) NewHostFunction(name, nameLen, length int32) int32 {
-	return t.m.Xqjs_new_host_function(name, nameLen, length)
+func (t *translated) NewHostFunction(ctx, name, length, magic int32) value {
+	return t.m.XJS_NewCFunctionData2(ctx, t.hostCall, name, length, magic, 0, 0)
 }
 func (t *translated) SetInterruptHandler(on int32)         { t.m.Xqjs_set_interrupt_handler(on) }
 func (t *translated) SetModuleLoader(on int32)             { t.m.Xqjs_set_module_loader(on) }
@@ -64,11 +70,19 @@ func (t *translated) ToCStringLen(ctx, outLen int32, v value) int32 {
 }
 func (t *translated) FreeCString(ctx, ptr int32)         { t.m.XJS_FreeCString(ctx, ptr) }
 func (t *translated) NewAtomLen(ctx, ptr, n int32) int32 { return t.m.XJS_NewAtomLen(ctx, ptr, n) }
-func (t *translated) NewArrayBuffer(ctx, ptr, n, realloc int32) value {
-	return t.m.XJS_NewArrayBuffer(ctx, ptr, n, 0, realloc, 0, 0)
+func (t *translated) NewArrayBufferCopy(ctx, ptr, n int32) value {
+	return t.m.XJS_NewArrayBufferCopy(ctx, ptr, n)
 }
 
-func (t *translated) Realloc(ctx, ptr, size int32) int32   { return t.m.Xjs_realloc(ctx, ptr, size) }
+func (t *translated) GetArrayBuffer(ctx, outLen int32, v value) int32 {
+	return t.m.XJS_GetArrayBuffer(ctx, outLen, v)
+}
+
+func (t *translated) DefinePropertyGetSet(ctx int32, obj value, atom int32, get, set value, flags int32) int32 {
+	return t.m.XJS_DefinePropertyGetSet(ctx, obj, atom, get, set, flags)
+}
+
+func (t *translated) IsArrayBuffer(v value) int32          { return t.m.XJS_IsArrayBuffer(v) }
 func (t *translated) NewObject(ctx int32) value            { return t.m.XJS_NewObject(ctx) }
 func (t *translated) ValueToAtom(ctx int32, v value) int32 { return t.m.XJS_ValueToAtom(ctx, v) }
 

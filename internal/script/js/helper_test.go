@@ -207,7 +207,7 @@ func (l *logBuffer) logger() *slog.Logger {
 	}}))
 }
 
-func newService(t testing.TB, b Backend) *service {
+func newService(t testing.TB, b backend) *service {
 	t.Helper()
 	return newServiceOn(t, newTestEngine(t, b))
 }

@@ -24,19 +24,13 @@ type hostOp struct {
 	run    func(v *vm, c *call, a args) (value, bool)
 }
 
-// opFirst is the character that names the first host function to the engine.
-const opFirst = '!'
-
-// hostCall is the engine's way to a host function. Each back end puts it at slotHostCall, in place
-// of the file's own function, which allocates a box for each argument. data points to the
-// function's name.
-func (v *vm) hostCall(_ int32, this value, argc, argv, _, data int32) value {
-	mem := v.g.Memory()
-	op := int(mem[getUint32(mem, data)+stringBytes]) - opFirst
+// hostCall is the JSCFunctionData of every host function; op is its index in Engine.ops. It replaces
+// the package's own import host_call, which allocates a box for each argument.
+func (v *vm) hostCall(_ int32, this value, argc, argv, op, _ int32) value {
 	var r value
 	var ok bool
 	switch {
-	case op < 0 || op >= len(v.eng.ops):
+	case op < 0 || int(op) >= len(v.eng.ops):
 		r, ok = v.throw(internalError, "unknown host function")
 	case v.call == nil:
 		// Only the prelude runs without a call, and it calls nothing.

@@ -241,14 +241,19 @@ func (v *vm) tableOf(c *call, a args) (string, bool) {
 		v.throw(typeError, "Internal: No map name stored on handle")
 		return "", false
 	}
+	p, name := v.textView(n)
+	if p == 0 {
+		v.free(n)
+		return "", false
+	}
 	// Scripts mostly use one table many times in a row.
-	name, ok := v.asciiView(n)
-	if !ok || len(name) == 0 || string(name) != c.table {
-		c.table, ok = v.text(n)
+	if len(name) == 0 || string(name) != c.table {
+		c.table = string(name)
 		c.permit = permissionFor(c.access, c.table)
 	}
+	v.g.FreeCString(v.ctx, p)
 	v.free(n)
-	return c.table, ok
+	return c.table, true
 }
 
 func (v *vm) kvKey(a args) ([]byte, bool) {

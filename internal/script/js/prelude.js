@@ -1,8 +1,9 @@
 // The globals that every realm but the bare one has. It runs once, before
 // any application code, and keeps what it uses of the built-ins.
 (function (functions, names, kind) {
-  const { defineProperty, defineProperties, create, getOwnPropertyDescriptor } = Object;
+  const { defineProperty, create, getOwnPropertyDescriptor } = Object;
   const { apply } = Reflect;
+  const { WeakRef } = globalThis;
 
   // The engine offers more than CCF's; libraries test for these.
   for (const name of ['performance', 'queueMicrotask', 'DOMException', 'WeakRef', 'FinalizationRegistry']) {
@@ -162,7 +163,7 @@
   if (kind === 'unit') globalThis.callApplication = fn('unit.callApplication', 'callApplication');
   // Globals of an application are made before its modules; see space.go.
   if (kind === 'hosted') globalThis.callHost = fn('host.call', 'callHost');
-  if (kind !== 'app' && kind !== 'unit' && kind !== 'hosted') return [undefined, undefined, undefined];
+  if (kind !== 'app' && kind !== 'unit' && kind !== 'hosted') return undefined;
 
   ccf.rpc = part('rpc', 'setApplyWrites', 'setClaimsDigest', 'setFinalHeader');
   ccf.consensus = part('consensus', 'getLastCommittedTxId', 'getStatusForTxId', 'getViewForSeqno');
@@ -228,7 +229,6 @@
   // handlers use few of them. Each then becomes a plain property.
   const field = h['request.field'];
   const content = h['request.content'];
-  // The same order as in request.go.
   const lazy = ['headers', 'query', 'path', 'method', 'hostname', 'route', 'url', 'params', 'body', 'caller'];
   const body = { text: fn('body.text', 'text'), json: fn('body.json', 'json'), arrayBuffer: fn('body.arrayBuffer', 'arrayBuffer') };
   const read = (name) => {
@@ -242,17 +242,12 @@
     }
     return v;
   };
-  const take = h['request.take'];
-  const descriptors = create(null);
-  for (const [index, name] of lazy.entries()) {
-    const madeHere = name === 'body' || name === 'caller';
+  const descriptors = create(null); // the host defines them on each request object
+  for (const name of lazy) {
     descriptors[name] = {
       __proto__: null,
       get() {
-        let v = madeHere ? read(name) : undefined;
-        const taken = take(this, index, v);
-        if (taken !== undefined) return taken;
-        if (v === undefined) v = read(name);
+        const v = read(name);
         put(this, name, v);
         return v;
       },
@@ -263,24 +258,21 @@
       configurable: true,
     };
   }
-  const request = defineProperties({}, descriptors); // the host copies it for each call
-  // For each member, a request of which only that one has been read.
-  const opened = lazy.map((first) => {
-    const r = {};
-    for (const name of lazy) {
-      if (name === first) r[name] = 0;
-      else defineProperty(r, name, descriptors[name]);
-    }
-    return r;
-  });
   // A request that outlives its call, in an interpreter that is reused, must
   // not read the next one.
+  const watch = (r) => new WeakRef(r);
+  const deref = Function.prototype.call.bind(WeakRef.prototype.deref);
   const settle = (r) => {
     for (const name of lazy) {
       const d = getOwnPropertyDescriptor(r, name);
       if (d !== undefined && d.get === descriptors[name].get) put(r, name, read(name));
     }
   };
+  // The engine makes a built-in function when it is first read, which a fresh
+  // interpreter would do in every call. The most common ones are made here.
+  for (const o of [Object, JSON, Number, Object.prototype, Number.prototype, String.prototype, Array.prototype]) {
+    Object.getOwnPropertyDescriptors(o);
+  }
   // The engine frees the shape of an object with its last object, and builds it
   // again for the next. These keep the shapes that nearly all calls need.
   const shapes = [{}, [].values(), { __proto__: handle }, ccf.kv.table];
@@ -289,5 +281,8 @@
   ]) {
     for (let n = 1; n <= list.length; n++) shapes.push(Object.fromEntries(list.slice(0, n).map((name) => [name, 0])));
   }
-  return [request, settle, setState, shapes, opened];
+  for (let n = 1; n <= lazy.length; n++) {
+    shapes.push(lazy.slice(0, n).reduce((r, name) => defineProperty(r, name, descriptors[name]), {}));
+  }
+  return { descriptors, watch, deref, settle, setState, shapes };
 });

@@ -173,7 +173,7 @@ func (e *Engine) buildProgram(ctx context.Context, kind realmKind, preamble, ent
 	v.call, v.modules = nil, nil
 	p.deps = l.deps
 	if err == nil && (kind == realmApp || kind == realmHosted) {
-		err = v.protect(func() error { v.spare = v.copyAccessors(v.request); return nil })
+		err = v.protect(func() error { v.spare = v.newRequest(); return nil })
 	}
 	return p.loaded(v, err)
 }

@@ -4,7 +4,6 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
-	"strconv"
 )
 
 //go:embed prelude.js
@@ -51,19 +50,10 @@ const (
 	atomMapName
 	atomLength
 	atomSeqNo
-	atomToJSON
 	atomCount
 )
 
-var atomNames = [atomCount]string{"stack", "body", "headers", "statusCode", "_map_name", "length", "_seqno", "toJSON"}
-
-// Flags of JS_Eval.
-const (
-	evalGlobal      = 0
-	evalModule      = 1
-	evalStrict      = 8
-	evalCompileOnly = 32
-)
+var atomNames = [atomCount]string{"stack", "body", "headers", "statusCode", "_map_name", "length", "_seqno"}
 
 // headroom is free memory that a snapshot contains, so that an ordinary
 // request need not grow the memory.
@@ -89,6 +79,14 @@ func (e *Engine) newRealm(kind realmKind) (*vm, error) {
 }
 
 func (v *vm) setUp(kind realmKind) error {
+	if err := v.start(); err != nil {
+		return err
+	}
+	return v.runPrelude(kind)
+}
+
+// start makes the runtime and its context.
+func (v *vm) start() error {
 	v.g.ResetGuard()
 	v.g.Initialize()
 	if v.g.Init() != 0 {
@@ -108,12 +106,10 @@ func (v *vm) setUp(kind realmKind) error {
 	for i, name := range atomNames {
 		v.atoms[i] = v.newAtom(name)
 	}
-	v.prepareBuffers()
-	return v.runPrelude(kind)
+	return nil
 }
 
-// runPrelude gives the prelude the host functions and keeps what it returns:
-// [request, settle, setState, shapes, opened].
+// runPrelude gives the prelude the host functions and keeps what it returns.
 func (v *vm) runPrelude(kind realmKind) error {
 	src, name := v.alloc(preludeSource), v.alloc(preludeName)
 	main := v.g.Eval(v.ctx, src, int32(len(preludeSource)), name, evalGlobal|evalStrict)
@@ -124,17 +120,13 @@ func (v *vm) runPrelude(kind realmKind) error {
 	}
 	functions := v.g.NewArray(v.ctx)
 	for i, op := range v.eng.ops {
-		// The engine passes the name back on every call: one byte finds the
-		// function in the table.
-		p := v.alloc(string(rune(opFirst + i)))
-		box := v.g.NewHostFunction(p, 1, int32(op.length))
-		v.g.Free(p)
-		if box == 0 {
-			return errors.New("no memory")
+		name := v.alloc(op.name)
+		f := v.g.NewHostFunction(v.ctx, name, int32(op.length), int32(i))
+		v.g.Free(name)
+		if isException(f) {
+			return v.takeException()
 		}
-		f := value(getUint64(v.g.Memory(), box))
 		v.g.SetPropertyUint32(v.ctx, functions, int32(i), f)
-		v.g.Free(box)
 	}
 	names := v.g.NewArray(v.ctx)
 	for i, op := range v.eng.ops {
@@ -147,19 +139,22 @@ func (v *vm) runPrelude(kind realmKind) error {
 	if isException(result) {
 		return v.takeException()
 	}
-	if kind != realmBare {
-		v.request = v.element(result, "0")
-		v.settle = v.element(result, "1")
-		v.setState = v.element(result, "2")
-		v.element(result, "3") // never freed
+	if !isObject(result) { // a realm without requests
+		return nil
 	}
-	if isObject(v.request) {
-		opened := v.element(result, "4")
-		for i := range v.opened {
-			v.opened[i] = v.element(opened, strconv.Itoa(i))
-		}
+	// The result is never freed: it also keeps shapes alive.
+	v.watch, v.deref, v.settle = v.element(result, "watch"), v.element(result, "deref"), v.element(result, "settle")
+	v.setState = v.element(result, "setState")
+	descriptors := v.element(result, "descriptors")
+	list, n, ok := v.ownNames(descriptors)
+	if !ok {
+		return v.takeException()
 	}
-	v.free(result)
+	for i := range n {
+		name := v.nameAt(list, i)
+		d := v.g.GetProperty(v.ctx, descriptors, name)
+		v.accessors = append(v.accessors, accessor{name, v.element(d, "get"), v.element(d, "set")})
+	}
 	return nil
 }
 

@@ -17,8 +17,11 @@ import (
 var requestOps = []hostOp{
 	{"request.field", 1, func(v *vm, c *call, a args) (value, bool) {
 		v.effect()
-		name, _ := v.asciiView(a.at(0))
-		return v.requestField(c, bytesAsString(name))
+		name, ok := v.text(a.at(0))
+		if !ok {
+			return valExc, false
+		}
+		return v.requestField(c, name)
 	}},
 	{"request.content", 1, func(v *vm, c *call, a args) (value, bool) {
 		v.effect()
@@ -43,39 +46,36 @@ var requestOps = []hostOp{
 // defineOp is Object.defineProperty(object, name, { value, writable, enumerable, configurable })
 // without the descriptor, which costs more than the rest.
 var defineOp = hostOp{"object.define", 3, func(v *vm, _ *call, a args) (value, bool) {
-	const plain, throws = 1<<0 | 1<<1 | 1<<2, 1 << 14 // flags of properties
 	name := v.g.ValueToAtom(v.ctx, a.at(1))
 	if name == 0 {
 		return valExc, false
 	}
-	r := v.g.DefinePropertyValue(v.ctx, a.at(0), name, v.g.DupValue(v.ctx, a.at(2)), plain|throws)
+	r := v.g.DefinePropertyValue(v.ctx, a.at(0), name, v.g.DupValue(v.ctx, a.at(2)), propConfigurable|propWritable|propEnumerable|propThrow)
 	v.g.FreeAtom(v.ctx, name)
 	return valUndef, r >= 0
 }}
 
-// requestMembers are in the order of the prelude.
-var requestMembers = [...]string{"headers", "query", "path", "method", "hostname", "route", "url", "params", "body", "caller"}
+// accessor is a property of request objects, with functions of the prelude.
+type accessor struct {
+	name     int32
+	get, set value
+}
 
-// takeOp is take(request, index, value): a short way for the first member that a script reads. It makes
-// the member a plain property and returns its value, which it reads itself if none is given. It
-// returns undefined for a request that is no longer as it was made.
-var takeOp = hostOp{"request.take", 3, func(v *vm, c *call, a args) (value, bool) {
-	request, i, x := a.at(0), int32(a.at(1)), a.at(2)
-	if !v.sameShape(request, v.request) {
-		return valUndef, true
+// newRequest makes a request object, or returns an exception. The prelude would take several times as long.
+func (v *vm) newRequest() value {
+	r := v.g.NewObject(v.ctx)
+	if isException(r) {
+		return r
 	}
-	if x != valUndef {
-		x = v.g.DupValue(v.ctx, x)
-	} else {
-		v.effect()
-		var ok bool
-		if x, ok = v.requestField(c, requestMembers[i]); !ok {
-			return valExc, false
+	for _, a := range v.accessors {
+		get, set := v.g.DupValue(v.ctx, a.get), v.g.DupValue(v.ctx, a.set)
+		if v.g.DefinePropertyGetSet(v.ctx, r, a.name, get, set, propConfigurable|propEnumerable) < 0 {
+			v.free(r)
+			return valExc
 		}
 	}
-	v.replaceAccessor(request, v.opened[i], i, v.g.DupValue(v.ctx, x))
-	return x, true
-}}
+	return r
+}
 
 func bodyOp(name string, read func(*vm, []byte) value) hostOp {
 	return hostOp{"body." + name, 0, func(v *vm, c *call, a args) (value, bool) {

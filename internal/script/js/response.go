@@ -70,10 +70,6 @@ func (v *vm) respondBody(c *app.Context, r value) error {
 		c.Bytes("text/plain", b)
 		return nil
 	}
-	if b, ok := v.plainJSON(body); ok {
-		c.Bytes("application/json", copyOf(b))
-		return nil
-	}
 	j := v.stringify(body)
 	if isException(j) {
 		return v.conversionError("error during JSON conversion of body")
@@ -130,9 +126,6 @@ func (v *vm) bytesView(x value) ([]byte, bool) {
 	return all[offset : offset+n], true
 }
 
-// Flags of JS_GetOwnPropertyNames: enumerable properties with string names.
-const ownStringNames = 1<<0 | 1<<4
-
 // propertyEnumMax bounds the headers of one response.
 const propertyEnumMax = 1000
 
@@ -145,19 +138,16 @@ func (v *vm) respondHeaders(c *app.Context, r value) error {
 	if !isObject(headers) {
 		return nil
 	}
-	out := v.scratch + scratchOut
-	if v.g.GetOwnPropertyNames(v.ctx, out, out+4, headers, ownStringNames) < 0 {
+	list, n, ok := v.ownNames(headers)
+	if !ok {
 		return v.conversionError("header type")
 	}
-	mem := v.g.Memory()
-	tab, n := int32(getUint32(mem, out)), getUint32(mem, out+4)
-	defer v.g.FreePropertyEnum(v.ctx, tab, int32(n))
+	defer v.g.FreePropertyEnum(v.ctx, list, n)
 	if n > propertyEnumMax {
 		return invalidResponse("too many headers")
 	}
-	const entry, atomAt = 8, 4 // struct { bool is_enumerable; JSAtom atom; }
-	for i := range int32(n) {
-		atom := int32(getUint32(v.g.Memory(), tab+i*entry+atomAt))
+	for i := range n {
+		atom := v.nameAt(list, i)
 		key := v.g.AtomToString(v.ctx, atom)
 		name, ok := v.text(key)
 		v.free(key)
@@ -177,6 +167,18 @@ func (v *vm) respondHeaders(c *app.Context, r value) error {
 	}
 	return nil
 }
+
+// ownNames lists the enumerable properties of an object that have strings as names; false means that it threw.
+func (v *vm) ownNames(object value) (list, n int32, ok bool) {
+	out := v.scratch + scratchOut
+	if v.g.GetOwnPropertyNames(v.ctx, out, out+4, object, ownStringNames) < 0 {
+		return 0, 0, false
+	}
+	return v.word(out), v.word(out + 4), true
+}
+
+// nameAt returns an atom of a list that ownNames made.
+func (v *vm) nameAt(list, i int32) int32 { return v.word(list + i*propertyEnumSize + propertyEnumAtom) }
 
 func (v *vm) respondStatus(c *app.Context, r value) error {
 	code, err := v.member(r, atomStatusCode)

@@ -2,7 +2,6 @@ package js
 
 import (
 	"bytes"
-	"crypto/sha256"
 )
 
 // shrinkMax is how much larger than its snapshot a memory may have grown and
@@ -48,13 +47,12 @@ func (v *vm) capture() (*snapshot, error) {
 
 // heapUsed asks the engine for the bytes that its allocator has given out.
 func (v *vm) heapUsed() int64 {
-	const fields, mallocSize = 26, 0
-	p := v.g.Malloc(fields * 8)
+	p := v.g.Malloc(memoryUsageSize)
 	if p == 0 {
 		return 0
 	}
 	v.g.ComputeMemoryUsage(v.rt, p)
-	n := int64(getUint64(v.g.Memory(), p+8*mallocSize))
+	n := int64(getUint64(v.g.Memory(), p))
 	v.g.Free(p)
 	return n
 }
@@ -108,7 +106,3 @@ func (s *snapshot) restore(v *vm) bool {
 	s.reset(v)
 	return true
 }
-
-// memoryHash is the SHA-256 of the linear memory above the unused stack, for
-// comparing back ends.
-func (v *vm) memoryHash() [32]byte { return sha256.Sum256(v.g.Memory()[uint32(v.g.StackPointer()):]) }

@@ -5,6 +5,24 @@ import (
 	"unsafe"
 )
 
+// value is a JSValue: NaN-boxed, its tag in the upper half.
+type value = int64
+
+func tagOf(v value) int32 { return int32(v >> 32) }
+
+func isObject(v value) bool { return tagOf(v) == tagObject }
+
+func isString(v value) bool { t := tagOf(v); return t == tagString || t == tagRope }
+
+func isException(v value) bool { return tagOf(v) == int32(valExc>>32) }
+
+func boolValue(b bool) value {
+	if b {
+		return valTrue
+	}
+	return valFalse
+}
+
 func signbit(f float64) bool { return math.Signbit(f) }
 
 // floatValue boxes a double; all NaNs are one.

@@ -25,17 +25,17 @@ const (
 type refs struct {
 	rt, ctx int32
 	scratch int32
-	format  int32                      // C text "%s"
-	json    int32                      // C text "<json>"
-	body    int32                      // C text "<body>"
-	request value                      // the model of request objects; no script sees it
-	opened  [len(requestMembers)]value // the model after one member has been read
-	settle  value                      // function of the prelude: reads what is still lazy of one
+	format  int32 // C text "%s"
+	json    int32 // C text "<json>"
+	body    int32 // C text "<body>"
+	// accessors are the properties of a new request object. Nothing changes the slice.
+	accessors []accessor
+	// watch, deref and settle are functions of the prelude; see releaseRequest.
+	watch, deref, settle value
 	// setState is a function of the prelude: sets ccf.historicalState.
 	setState value
 	spare    value // a request object made beforehand, or 0
 	atoms    [atomCount]int32
-	buffers  [recycledSizes]recycled
 }
 
 // vm is one engine with its memory. It belongs to one goroutine at a time.
@@ -47,8 +47,6 @@ type vm struct {
 	call *call
 	// timer is that of each call in turn; nil before the first.
 	timer *timer
-	// jsonRoom is where plainJSON writes.
-	jsonRoom []byte
 	// outside is set while a transaction, an effect or the node runs for a
 	// host function: a panic then is not the engine's, and is not caught.
 	outside bool
@@ -199,17 +197,22 @@ func (v *vm) text(x value) (s string, ok bool) {
 
 // textBytes is text, as bytes that belong to the caller.
 func (v *vm) textBytes(x value) ([]byte, bool) {
-	if b, ok := v.asciiView(x); ok {
-		return copyOf(b), true
-	}
-	p := v.g.ToCStringLen(v.ctx, v.scratch+scratchOut, x)
+	p, view := v.textView(x)
 	if p == 0 {
 		return nil, false
 	}
-	mem := v.g.Memory()
-	b := copyOf(mem[uint32(p):][:getUint32(mem, v.scratch+scratchOut)])
+	b := copyOf(view)
 	v.g.FreeCString(v.ctx, p)
 	return b, true
+}
+
+// textView is text without the copy: the bytes are valid until the next call into the engine.
+// The caller frees p with FreeCString; 0 means that it threw.
+func (v *vm) textView(x value) (p int32, view []byte) {
+	if p = v.g.ToCStringLen(v.ctx, v.scratch+scratchOut, x); p == 0 {
+		return 0, nil
+	}
+	return p, v.g.Memory()[p:][:v.word(v.scratch+scratchOut)]
 }
 
 // copyOf is never nil, and has no spare room.

@@ -1,4 +1,4 @@
-// Package engine is QuickJS-ng 0.17.0: the WebAssembly file that the npm
+// Package engine is QuickJS-ng: the WebAssembly file that the npm
 // package quickjs-wasi carries, and the same file translated to Go by
 // wasm2go. Neither is ours, so neither is committed: `make generate` (or
 // `go run ./tools/js-engine`) fetches, checks and translates it here, and a
@@ -14,11 +14,11 @@
 // with a value of type error or string, which callers recover and after which
 // they drop the module. The package starts no goroutine.
 //
-// Reading order: guard.go, written.go, heap.go, names.go; the generated files are not for reading.
+// Reading order: guard.go, written.go, grow.go; the generated files are not for reading.
 package engine
 
 // The generated embed_gen.go declares it.
 const _ = runMakeGenerateFirst
 
-// Files from a generator before revision 6 do not fit heap.go and names.go.
-const _ uint = runMakeGenerateAgain - 6
+// Files from a generator before revision 7 do not fit this package.
+const _ uint = runMakeGenerateAgain - 7

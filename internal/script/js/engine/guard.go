@@ -25,8 +25,8 @@ const callDepthMax = 200_000
 
 // guard watches a module's stack pointer. The translated code calls lowered
 // wherever a function lowers it below low, so that one comparison per
-// function finds overflow and is
-// a place where another goroutine can stop it; poll in loops is another.
+// function finds an overflow, and lets another goroutine stop the module.
+// Loops call poll for the same purpose.
 type guard struct {
 	low    atomic.Int32
 	killed atomic.Bool

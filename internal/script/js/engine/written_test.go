@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestWritten(t *testing.T) {
+func TestWrittenCoversEveryMark(t *testing.T) {
 	const far = lineCount * lineSize
 	for _, c := range []struct {
 		name        string

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestRequestsShareOnlyTheirShape: request objects are copies of one model.
-func TestRequestsShareOnlyTheirShape(t *testing.T) {
+// What a script does to a request object does not show in the next, and its memory is freed.
+func TestRequestObjectsAreIndependent(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
 		s.deploy(map[string]string{"m.js": `
 export function look(r) { return { body: [Object.keys(r).join(), r.method, r.query, Object.isExtensible(r), Object.getPrototypeOf(r) === Object.prototype] } }
@@ -52,8 +52,7 @@ export function collect() { for (let i = 0; i < 100; i++) { const o = { b: new A
 	})
 }
 
-// TestStringsAndBuffersOfAllKinds: only some of them can be read where they lie.
-func TestStringsAndBuffersOfAllKinds(t *testing.T) {
+func TestStringsAndBuffersOfAllKindsKeepTheirBytes(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
 		long := strings.Repeat("abcdefghij", 1000)
 		for source, want := range map[string]string{
@@ -125,27 +124,5 @@ func TestWatchdogOfAnEarlierCall(t *testing.T) {
 	timer.due = time.Now()
 	if timer.bite(); !g.killed || timer.stop() {
 		t.Error("it does not kill when it is due")
-	}
-}
-
-// TestModelsMayBeShared: the engine changes a shape in place unless it is in its table of shapes, and
-// takes the room for an object's values from the shape.
-func TestModelsMayBeShared(t *testing.T) {
-	const shapeHashed = 8
-	for _, kind := range []realmKind{realmApp, realmUnit, realmHosted} {
-		v, err := newTestEngine(t, Wasm2Go).newRealm(kind)
-		if err != nil {
-			t.Fatal(err)
-		}
-		mem := v.g.Memory()
-		shapeOf := func(x value) int32 { return int32(getUint32(mem, int32(x)+objectShape)) }
-		for i, model := range append(v.opened[:], v.request) {
-			if s := shapeOf(model); mem[s+shapeHashed] == 0 || getUint32(mem, s+shapeCapacity) != getUint32(mem, shapeOf(v.request)+shapeCapacity) {
-				t.Errorf("%s: model %d", kind, i)
-			}
-		}
-		if v.references(shapeOf(v.g.NewObject(v.ctx))) < 2 {
-			t.Errorf("%s: nothing keeps the shape of an empty object", kind)
-		}
 	}
 }
