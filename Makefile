@@ -30,7 +30,7 @@ AZURE_DEPS     = e2e/azure/js/node_modules/.package-lock.json
 UNWATCHED      = synod/internal/script/js/engine modernc.org/sqlite/lib crypto/internal/fips140/nistec/fiat crypto/internal/fips140/bigmod
 RACE           = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -short -vet=off -timeout 30m $(UNWATCHED:%='-gcflags=%=-dwarf=false -race=false')
 
-.PHONY: help build portal examples portal-story example-shared-risk example-four-eyes example-registry run sandbox test check types vet unit unit-portal unit-node lifecycle race lint model engine-check long mutants hostile hostile-mutants portability operator-test operator-rest fmt fuzz bench benchmarks bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images ccf-suites schemathesis soak upgrade release release-test generate sample needs setup tidy promises clean
+.PHONY: help build portal examples portal-story example-shared-risk example-four-eyes example-registry run sandbox test check types vet unit unit-portal unit-node lifecycle race lint model engine-check linked long mutants hostile hostile-mutants portability operator-test operator-rest fmt fuzz bench benchmarks bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images ccf-suites schemathesis soak upgrade release release-test generate sample needs setup tidy promises clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## / { n = split($$1, names, " "); for (i = 1; i <= n; i++) printf "%-21s%s\n", names[i], $$2 }' Makefile
@@ -103,6 +103,9 @@ model: ## Spin: the rules of key custody hold together, and fail without each
 
 engine-check: generate ## the JavaScript engine is translated to the same bytes again
 	$(GO) run ./tools/js-engine -check
+
+linked: generate ## the table of what synod-node links: our lines, generated ones, and those of each module
+	@GO='$(GO)' tools/linked
 
 lint: generate ## the rules of .golangci.yml and portal/biome.json; errcheck and gosec on new code
 	GOLANGCI_LINT='$(GOLANGCI_LINT)' tools/lint
