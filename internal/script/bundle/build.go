@@ -46,7 +46,7 @@ func Build(dir string) (*Result, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, &Error{Faults: []Fault{{
 			File: "app.json", Text: "file not found in " + dir,
-			Hint: "name the application's folder: it holds app.json and src/",
+			Hint: "name the application's directory: it holds app.json and src/",
 		}}}
 	}
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 )
 
-// unpack writes a txtar text into a new folder.
+// unpack writes a txtar text into a new directory.
 func unpack(t *testing.T, text string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -62,7 +62,7 @@ any text
 		names = append(names, m.Name)
 	}
 	if diff := cmp.Diff([]string{"a/main.js", "lib/g.js", "lib/h.js", "unused.txt"}, names); diff != "" {
-		t.Error(diff)
+		t.Errorf("(-want +got):\n%s", diff)
 	}
 	if !strings.Contains(res.Bundle.Modules[0].Source, "// kept comment") {
 		t.Errorf("main.js was changed: %s", res.Bundle.Modules[0].Source)
@@ -152,7 +152,7 @@ export const never = "must not be in the bundle";
 	}
 }
 
-func TestFaults(t *testing.T) {
+func TestBuildErrorsNameTheirPlace(t *testing.T) {
 	good := "-- app.json --\n" + manifest("a.js", "f") + "\n"
 	tests := map[string]struct {
 		files string
@@ -220,7 +220,7 @@ func TestBinaryFileIsRefused(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRefusesMalformedBundles(t *testing.T) {
 	for _, tt := range []struct{ name, text, want string }{
 		{"not JSON", `nope`, "not a bundle"},
 		{"unknown member", `{"metadata":{"endpoints":{}},"modules":[],"x":1}`, "unknown field"},
@@ -256,9 +256,9 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// TestSavedAgain builds the same from sources with byte-order marks, in UTF-16 and with
+// TestSourceEncodingDoesNotChangeTheBundle builds the same from sources with byte-order marks, in UTF-16 and with
 // Windows line ends, and refuses those in a code page, whether they are packed or compiled.
-func TestSavedAgain(t *testing.T) {
+func TestSourceEncodingDoesNotChangeTheBundle(t *testing.T) {
 	utf16 := func(s string) string {
 		b := "\xff\xfe"
 		for _, r := range s { // ASCII

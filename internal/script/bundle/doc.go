@@ -1,4 +1,4 @@
-// Package bundle converts the folder of a JavaScript or TypeScript application to the JSON
+// Package bundle converts the directory of a JavaScript or TypeScript application to the JSON
 // object for the set_js_app action. It has the metadata (the content of app.json) and the
 // modules (every source file by name). If the application uses TypeScript, npm packages or
 // imports without extension, esbuild bundles it. Otherwise it is packed unchanged.

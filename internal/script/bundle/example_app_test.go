@@ -8,7 +8,7 @@ import (
 )
 
 // The TypeScript sample imports a real npm package, which npm ci brings.
-func TestSampleApplication(t *testing.T) {
+func TestSampleApplicationBuilds(t *testing.T) {
 	dir := filepath.Join("..", "..", "..", "examples", "logging-ts")
 	if _, err := os.Stat(filepath.Join(dir, "node_modules")); err != nil {
 		t.Skip("run npm ci in examples/logging-ts first")

@@ -7,7 +7,7 @@ import (
 
 // Fault is one fault in an application's sources.
 type Fault struct {
-	File   string // relative to the application's folder
+	File   string // relative to the application's directory
 	Line   int    // counted from 1; 0 if unknown
 	Column int    // counted from 1; 0 if unknown
 	Where  string // path inside a JSON file, such as endpoints./log.get.mode

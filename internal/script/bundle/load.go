@@ -7,7 +7,7 @@ import (
 	"synod/internal/base/textfile"
 )
 
-// Load builds the application in a folder, or reads a bundle.json. A bundle.json has no
+// Load builds the application in a directory, or reads a bundle.json. A bundle.json has no
 // source maps.
 func Load(name string) (*Result, error) {
 	info, err := os.Stat(name)

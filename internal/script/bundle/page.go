@@ -47,7 +47,7 @@ func (in *inputs) plugin() api.Plugin {
 	}}
 }
 
-// browserScripts answers the imports that end with forBrowser, for the application in dir.
+// browserScripts resolves the imports that end with forBrowser, for the application in dir.
 func browserScripts(dir string, in *inputs) api.Plugin {
 	const namespace = "browser"
 	return api.Plugin{Name: namespace, Setup: func(b api.PluginBuild) {

@@ -43,7 +43,7 @@ func TestPageIsImportedAsText(t *testing.T) {
 		}
 	}
 	if strings.Contains(source, filepath.Base(filepath.Dir(dir))) {
-		t.Errorf("the module names its folder:\n%s", source)
+		t.Errorf("the module names its directory:\n%s", source)
 	}
 	for _, file := range []string{"index.html", "main.ts", "lib.ts", "logo.svg"} {
 		if !slices.Contains(res.Inputs, filepath.Join(dir, "web", file)) {

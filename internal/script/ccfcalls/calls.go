@@ -281,7 +281,7 @@ func binds(e ast.Expression) bool {
 	return found
 }
 
-// nearest is the known name whose last part is most alike, with the number of letters
+// nearest is the known name whose last part is most similar, with the number of letters
 // that differ; "" if none is.
 func (f *finder) nearest(missing string) (name string, distance int) {
 	last := func(name string) string { return name[strings.LastIndexByte(name, '.')+1:] }

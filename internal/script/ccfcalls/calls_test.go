@@ -25,7 +25,7 @@ func missing(t *testing.T, texts ...string) string {
 	return strings.Join(out, ", ")
 }
 
-func TestMissing(t *testing.T) {
+func TestMissingMembersAreFound(t *testing.T) {
 	for text, want := range map[string]string{
 		`function f() { return ccf.crypto.isValidX509RootCaCert("") }`: "ccf.crypto.isValidX509RootCaCert (ccf.crypto.isValidX509RootCACert)",
 		`ccf.strToBuff("x")`:                                                   "ccf.strToBuff (ccf.strToBuf)",
@@ -49,10 +49,10 @@ func TestMissing(t *testing.T) {
 	}
 }
 
-// TestSilent: what must never be told.
+// TestValidCallsGetNoWarning: what must never be told.
 // A text of half a megabyte, which a user of the managed service may send, takes a moment
 // and not the time and memory of this machine.
-func TestLongChains(t *testing.T) {
+func TestLongChainsTakeBoundedWork(t *testing.T) {
 	members := strings.Repeat(".a", 100_000)
 	want := []Call{{At: len(members) + 2, Name: "ccf.nowhere"}}
 	if got := Missing([]string{"a" + members + ";ccf.nowhere()"}, Endpoint); !slices.Equal(got, want) {
@@ -63,7 +63,7 @@ func TestLongChains(t *testing.T) {
 	}
 }
 
-func TestSilent(t *testing.T) {
+func TestValidCallsGetNoWarning(t *testing.T) {
 	for _, text := range []string{
 		`ccf.kv["public:x"].get(k); ccf.kv.any.forEach(f); ccf.historicalState.receipt.proof.map(f); ccf.strToBuf.call(null, "x")`,
 		`ccf.crypto.digest.apply(ccf.crypto, [1]); ccf.isValidX509CertBundle("")`,

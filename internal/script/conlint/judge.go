@@ -213,11 +213,11 @@ func (l *linter) smuggling() error {
 		for _, s := range mayNot {
 			for _, cover := range may[:min(3, len(may))] {
 				for _, both := range [][]request{{cover.request, s.request}, {s.request, cover.request}} {
-					answer, err := l.ask(s, scene{store, k.person, inFavour(k.person), both, ""})
+					result, err := l.ask(s, scene{store, k.person, inFavour(k.person), both, ""})
 					if err != nil {
 						return err
 					}
-					if answer == "Accepted" && !slices.Contains(carried, s) {
+					if result == "Accepted" && !slices.Contains(carried, s) {
 						carried = append(carried, s)
 						at = l.reached()
 					}
@@ -249,11 +249,11 @@ func (l *linter) diluted() error {
 			continue
 		}
 		for _, both := range [][]request{{cheap.request, s.request}, {s.request, cheap.request}} {
-			answer, err := l.ask(s, scene{store, people[0], inFavour(people[:cheap.votes[5]]...), both, ""})
+			result, err := l.ask(s, scene{store, people[0], inFavour(people[:cheap.votes[5]]...), both, ""})
 			if err != nil {
 				return err
 			}
-			if answer == "Accepted" {
+			if result == "Accepted" {
 				l.find(Error, "diluted", l.reached(), fmt.Sprintf("%s needs %d votes of 5, but only %d in a proposal that also contains %s", s.label(), s.votes[5], cheap.votes[5], cheap.label()), "require as many votes as the strictest action of the proposal needs")
 			}
 		}

@@ -125,7 +125,7 @@ var planted = []struct {
 	{"unknown action taken", `faults.push(one?.name + ": no such action");`, "", "unknown-action", Error, "an unknown action"},
 	{"names that every object has", "const action = actions.get(one?.name);", "const action = Object.fromEntries(actions)[one?.name];\n if (!action?.check) { if (!action) faults.push('?'); continue; }", "unknown-action", Error, "accepts the action constructor"},
 	{"no list of actions taken", `return { valid: false, description: "no actions" };`, "return { valid: true };", "malformed-proposal", Error, "not a list of actions"},
-	{"validate answers true", "return { valid: faults.length === 0, description: faults.join(\", \") };", "return true;", "validate-result", Error, "does not return an object"},
+	{"validate returns true", "return { valid: faults.length === 0, description: faults.join(\", \") };", "return true;", "validate-result", Error, "does not return an object"},
 	{"valid is no boolean", "valid: faults.length === 0", "valid: faults.length === 0 ? 'yes' : 'no'", "validate-result", Error, "only the boolean true"},
 	{"any constitution taken", "ccf.gov.validateConstitution(args.constitution);", "args.constitution.length;", "broken-constitution", Error, "does not compile"},
 	{"arguments not checked", `need(typeof args?.title === "string", "title must be a text");`, "", "takes-garbage", Warning, "rename: validate accepts the arguments null"},
@@ -141,7 +141,7 @@ var planted = []struct {
 	{"no actions", "action = actions.get(one?.name)", "action = undefined", "no-actions", Error, "does not accept any action"},
 }
 
-func TestPlanted(t *testing.T) {
+func TestPlantedFaultsAreFound(t *testing.T) {
 	t.Parallel()
 	for _, tc := range planted {
 		t.Run(tc.name, func(t *testing.T) {
@@ -170,8 +170,8 @@ func TestPlanted(t *testing.T) {
 	}
 }
 
-// TestSound finds nothing in a sound constitution, and reaches all of it.
-func TestSound(t *testing.T) {
+// TestSoundConstitutionHasNoFindings finds nothing in a sound constitution, and reaches all of it.
+func TestSoundConstitutionHasNoFindings(t *testing.T) {
 	t.Parallel()
 	r := lint(t, small)
 	if len(r.Findings) > 0 || len(r.Unreached) > 0 || r.Branches == 0 {
@@ -193,8 +193,8 @@ func lintFor(t *testing.T, text string, patience time.Duration) *Report {
 	return r
 }
 
-// TestUnreached names dead branches and functions.
-func TestUnreached(t *testing.T) {
+// TestDeadCodeIsNamed names dead branches and functions.
+func TestDeadCodeIsNamed(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, old, new, what string }{
 		{"if", "// rules", here + `if (size === -1) { return "Rejected"; }`, "the condition is never true"},

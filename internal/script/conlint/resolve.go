@@ -40,7 +40,7 @@ func inFavour(people ...person) []vote {
 // proposalID is the ID that proposals have here.
 var proposalID = idOf("proposal")
 
-// ask runs resolve on a scene, and tells what is wrong with the answer.
+// ask runs resolve on a scene, and tells what is wrong with the result.
 func (l *linter) ask(s *subject, c scene) (string, error) {
 	tx := c.store.Begin()
 	defer tx.Release()
@@ -52,17 +52,17 @@ func (l *linter) ask(s *subject, c scene) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	answer := out.text()
-	s.outcomes[answer] = true
-	switch answer {
+	result := out.text()
+	s.outcomes[result] = true
+	switch result {
 	case string(tables.ProposalOpen), string(tables.ProposalAccepted), string(tables.ProposalRejected):
-		return answer, nil
+		return result, nil
 	case "throws":
 		l.throws(c, out)
 	default:
-		l.find(Error, "resolve-result", l.function("resolve"), fmt.Sprintf("resolve returns %s: every proposal with this result fails", answer), "return \"Accepted\", \"Rejected\" or \"Open\" at the end of every path")
+		l.find(Error, "resolve-result", l.function("resolve"), fmt.Sprintf("resolve returns %s: every proposal with this result fails", result), "return \"Accepted\", \"Rejected\" or \"Open\" at the end of every path")
 	}
-	return answer, nil
+	return result, nil
 }
 
 // throws tells of a resolve that throws.
@@ -164,8 +164,8 @@ func (l *linter) majority(s *subject, store *kv.Store, people []person) error {
 	}
 	votes := inFavour(people...)
 	votes[n-1].Vote = false
-	answer, err := l.ask(s, scene{store: store, proposer: people[0], votes: votes, requests: []request{s.request}})
-	if needed >= 0 && needed < n && answer != "Accepted" {
+	result, err := l.ask(s, scene{store: store, proposer: people[0], votes: votes, requests: []request{s.request}})
+	if needed >= 0 && needed < n && result != "Accepted" {
 		s.veto = true
 	}
 	return err
@@ -175,11 +175,11 @@ func (l *linter) majority(s *subject, store *kv.Store, people []person) error {
 // the first one, and where resolve said so; -1 if all of them are not enough.
 func (l *linter) fewest(s *subject, store *kv.Store, people []person, from int) (int, Place, error) {
 	for k := from; k <= len(people); k++ {
-		answer, err := l.ask(s, scene{store: store, proposer: people[0], votes: inFavour(people[:k]...), requests: []request{s.request}})
+		result, err := l.ask(s, scene{store: store, proposer: people[0], votes: inFavour(people[:k]...), requests: []request{s.request}})
 		if err != nil {
 			return -1, Place{}, err
 		}
-		if answer == "Accepted" {
+		if result == "Accepted" {
 			return k, l.reached(), nil
 		}
 	}
@@ -202,11 +202,11 @@ func (l *linter) tryKind(s *subject, k kind, store *kv.Store, people []person) e
 		odd = "its proposer is a " + k.said()
 	}
 	for _, votes := range [][]vote{{}, inFavour(k.person)} {
-		answer, err := l.ask(s, scene{store, k.person, votes, []request{s.request}, odd})
+		result, err := l.ask(s, scene{store, k.person, votes, []request{s.request}, odd})
 		if err != nil {
 			return err
 		}
-		if answer == "Accepted" {
+		if result == "Accepted" {
 			s.alone = append(s.alone, k.name)
 			s.decided[k.name] = l.reached()
 			return nil
@@ -232,8 +232,8 @@ func (l *linter) tryKind(s *subject, k kind, store *kv.Store, people []person) e
 	if odd != "" {
 		odd = "a voter is a " + k.said()
 	}
-	answer, err := l.ask(s, scene{store, people[0], inFavour(append(people[:needed-1:needed-1], k.person)...), []request{s.request}, odd})
-	if answer == "Accepted" {
+	result, err := l.ask(s, scene{store, people[0], inFavour(append(people[:needed-1:needed-1], k.person)...), []request{s.request}, odd})
+	if result == "Accepted" {
 		s.counted[k.name] = true
 		s.decided["vote of "+k.name] = l.reached()
 	}
@@ -247,8 +247,8 @@ func (l *linter) empty() error {
 		return err
 	}
 	s := l.subjects[0]
-	answer, err := l.ask(s, scene{store, l.svc.members(1)[0], []vote{}, []request{s.request}, "no member is left"})
-	if answer == "Accepted" && s.votes[3] != 0 {
+	result, err := l.ask(s, scene{store, l.svc.members(1)[0], []vote{}, []request{s.request}, "no member is left"})
+	if result == "Accepted" && s.votes[3] != 0 {
 		l.find(Warning, "accepted-by-nobody", l.reached(), "resolve accepts without votes when no member is active", "require more than half, not just half, of the active members")
 	}
 	return err

@@ -54,9 +54,9 @@ func report(t *testing.T, files []File) *Report {
 	return r
 }
 
-// TestShipped compares the reports of our own constitutions with those that
+// TestShippedConstitutionsMatchTheirReports compares the reports of our own constitutions with those that
 // people have read.
-func TestShipped(t *testing.T) {
+func TestShippedConstitutionsMatchTheirReports(t *testing.T) {
 	t.Parallel()
 	for _, name := range constitutions.Names() {
 		t.Run(name, func(t *testing.T) {
@@ -89,9 +89,9 @@ func TestShipped(t *testing.T) {
 	}
 }
 
-// TestTheirs finds in CCF's samples what is known of them. It needs CCF's tree,
+// TestKnownFaultsOfCCFSamplesAreFound finds in CCF's samples what is known of them. It needs CCF's tree,
 // named by CCF_TREE.
-func TestTheirs(t *testing.T) {
+func TestKnownFaultsOfCCFSamplesAreFound(t *testing.T) {
 	t.Parallel()
 	tree := os.Getenv("CCF_TREE")
 	if tree == "" {

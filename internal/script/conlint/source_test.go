@@ -12,8 +12,8 @@ import (
 	"synod/internal/script/js"
 )
 
-// TestPlaces maps positions of the joined text back to its files.
-func TestPlaces(t *testing.T) {
+// TestPositionsMapBackToFiles maps positions of the joined text back to its files.
+func TestPositionsMapBackToFiles(t *testing.T) {
 	t.Parallel()
 	files := []File{{"none.js", ""}, {"a.js", "a1\na2"}, {"empty.js", ""}, {"b.js", "b1\nb2\n"}, {"c.js", "c1"}}
 	s := join(files)
@@ -59,13 +59,13 @@ func TestProbesKeepMeaning(t *testing.T) {
 		}
 		out, err := run.run(nil, `export function f(text) { return ccf.gov.validateConstitution(text); }`, "f", js.GovReadOnly, nil, p.text)
 		if err != nil || out.thrown != nil {
-			t.Errorf("%s: %v, %v", name, out.thrown, err)
+			t.Errorf("%s: got the exception %v and the error %v, want neither", name, out.thrown, err)
 		}
 	}
 }
 
-// TestHostile lints texts that are made to break tools.
-func TestHostile(t *testing.T) {
+// TestHostileTextDoesNotBreakTheLinter lints texts that are made to break tools.
+func TestHostileTextDoesNotBreakTheLinter(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ text, id string }{
 		"empty":          {"", "contract"},
@@ -108,9 +108,9 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) { checkParse(t, text) })
 }
 
-// TestMutated does what FuzzParse does, for texts that are nearly right. For
+// TestMutatedTextDoesNotBreakTheParser does what FuzzParse does, for texts that are nearly right. For
 // fuzzing, -fuzzminimizetime 1x keeps Go from shortening each text for a minute.
-func TestMutated(t *testing.T) {
+func TestMutatedTextDoesNotBreakTheParser(t *testing.T) {
 	t.Parallel()
 	seeds := []string{small, "`${a ? `${b}` : c}`", "switch (a) { case (1): b }", "class A { #x = () => 1; static { if (1) 2 } get y() {} }", "if (a) (b) ? c : d; else e"}
 	bits := []string{"(", ")", "{", "}", "`", "${", "/", "*/", "/*", "\n", "if (", "=>", "export ", "import ", "?", ":", "'", "\\", "class ", "\u2028", "async ", "for (", ";", "case ", "#x", "..."}

@@ -65,7 +65,7 @@ type Config struct {
 	Log *slog.Logger
 	// Now is the clock of Date and of all time limits. If it is nil, scripts see time.Now.
 	// Then the limits of applications are in real time, and those of other scripts in
-	// processor time.
+	// CPU time.
 	Now func() time.Time
 	// Ahead, if set, returns the difference between the scripts' time and time.Now.
 	Ahead func() time.Duration
@@ -111,7 +111,7 @@ type Effects struct {
 	RemoveJWTPublicSigningKeys  func(issuer string) error
 }
 
-// AppHost answers ccf.consensus and ccf.historical for applications.
+// AppHost serves ccf.consensus and ccf.historical for applications.
 type AppHost interface {
 	LastCommitted() synod.TxID
 	Status(synod.TxID) synod.TxStatus

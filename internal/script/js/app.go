@@ -72,7 +72,7 @@ type scriptEndpoint struct {
 	props    tables.EndpointProperties
 	feed     []string // the maps that it is a feed of; nil for none
 	rawQuery bool     // see rawQueryExtension
-	err      error    // what a request to it is answered
+	err      error    // the response to every request to it
 }
 
 // Resolve looks for the exact path, then for templates.

@@ -15,36 +15,36 @@ func onBackends(t *testing.T, f func(t *testing.T, s *service)) {
 	}
 }
 
-func TestResponses(t *testing.T) {
+func TestReturnValuesBecomeResponses(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
 		s.options(`{"return_exception_details": true, "max_heap_bytes": 104857600, "max_stack_bytes": 1048576, "max_execution_time_ms": 1000}`)
 		for _, tc := range []struct {
 			name, returns string
-			want          answer
+			want          response
 		}{
-			{"nothing", `{}`, answer{Status: 200, Applies: true}},
-			{"array", `[1]`, answer{Status: 200, Applies: true}},
-			{"text", `{body: "h\u00e9\u0000llo"}`, answer{Status: 200, Type: "text/plain", Body: "h\u00e9\x00llo", Applies: true}},
-			{"json", `{body: {a: [1, null, "x"]}}`, answer{Status: 200, Type: "application/json", Body: `{"a":[1,null,"x"]}`, Applies: true}},
-			{"null", `{body: null}`, answer{Status: 200, Type: "application/json", Body: `null`, Applies: true}},
-			{"number", `{body: 1.5}`, answer{Status: 200, Type: "application/json", Body: `1.5`, Applies: true}},
-			{"function", `{body: () => 1}`, answer{Status: 200, Type: "application/json", Body: `undefined`, Applies: true}},
-			{"buffer", `{body: new Uint8Array([1,2,3]).buffer}`, answer{Status: 200, Type: "application/octet-stream", Body: "\x01\x02\x03", Applies: true}},
-			{"typed array", `{body: new Uint8Array([1,2,3,4]).subarray(1, 3)}`, answer{Status: 200, Type: "application/octet-stream", Body: "\x02\x03", Applies: true}},
-			{"status", `{statusCode: 204}`, answer{Status: 204, Applies: true}},
-			{"status 404", `{statusCode: 404.0, body: "no"}`, answer{Status: 404, Type: "text/plain", Body: "no"}},
-			{"async", `(async () => { await null; return {body: "later"} })()`, answer{Status: 200, Type: "text/plain", Body: "later", Applies: true}},
-			{"not an object", `7`, errAnswer("Invalid endpoint function return value (not an object).")},
-			{"undefined", `undefined`, errAnswer("Invalid endpoint function return value (not an object).")},
-			{"text status", `{statusCode: "200"}`, errAnswer("Invalid endpoint function return value (status code type).")},
-			{"fraction status", `{statusCode: 200.5}`, errAnswer("Invalid endpoint function return value (status code type).")},
+			{"nothing", `{}`, response{Status: 200, Applies: true}},
+			{"array", `[1]`, response{Status: 200, Applies: true}},
+			{"text", `{body: "h\u00e9\u0000llo"}`, response{Status: 200, Type: "text/plain", Body: "h\u00e9\x00llo", Applies: true}},
+			{"json", `{body: {a: [1, null, "x"]}}`, response{Status: 200, Type: "application/json", Body: `{"a":[1,null,"x"]}`, Applies: true}},
+			{"null", `{body: null}`, response{Status: 200, Type: "application/json", Body: `null`, Applies: true}},
+			{"number", `{body: 1.5}`, response{Status: 200, Type: "application/json", Body: `1.5`, Applies: true}},
+			{"function", `{body: () => 1}`, response{Status: 200, Type: "application/json", Body: `undefined`, Applies: true}},
+			{"buffer", `{body: new Uint8Array([1,2,3]).buffer}`, response{Status: 200, Type: "application/octet-stream", Body: "\x01\x02\x03", Applies: true}},
+			{"typed array", `{body: new Uint8Array([1,2,3,4]).subarray(1, 3)}`, response{Status: 200, Type: "application/octet-stream", Body: "\x02\x03", Applies: true}},
+			{"status", `{statusCode: 204}`, response{Status: 204, Applies: true}},
+			{"status 404", `{statusCode: 404.0, body: "no"}`, response{Status: 404, Type: "text/plain", Body: "no"}},
+			{"async", `(async () => { await null; return {body: "later"} })()`, response{Status: 200, Type: "text/plain", Body: "later", Applies: true}},
+			{"not an object", `7`, errResponse("Invalid endpoint function return value (not an object).")},
+			{"undefined", `undefined`, errResponse("Invalid endpoint function return value (not an object).")},
+			{"text status", `{statusCode: "200"}`, errResponse("Invalid endpoint function return value (status code type).")},
+			{"fraction status", `{statusCode: 200.5}`, errResponse("Invalid endpoint function return value (status code type).")},
 		} {
 			t.Run(tc.name, func(t *testing.T) {
 				s.deploy(map[string]string{"m.js": "export function f() { return " + tc.returns + " }"}, "POST /x m.js f")
 				got := s.do("POST", "/x", "")
 				got.Header = nil
 				if d := cmp.Diff(tc.want, got); d != "" {
-					t.Fatal(d)
+					t.Fatalf("(-want +got):\n%s", d)
 				}
 			})
 		}
@@ -52,7 +52,7 @@ func TestResponses(t *testing.T) {
 			s.deploy(map[string]string{"m.js": "export function f() { const a = {}; a.a = a; return {body: a} }"}, "POST /x m.js f")
 			got := s.do("POST", "/x", "")
 			if got.Status != 500 || !strings.Contains(got.Body, "error during JSON conversion of body") || !strings.Contains(got.Body, "JSException") {
-				t.Fatal(got)
+				t.Fatalf("got %v; want status 500, \"error during JSON conversion of body\" in the body, \"JSException\" in the body", got)
 			}
 		})
 		t.Run("headers", func(t *testing.T) {
@@ -60,21 +60,21 @@ func TestResponses(t *testing.T) {
 			got := s.do("POST", "/x", "")
 			want := app.Header{{Name: "content-type", Value: "text/html"}, {Name: "x-a", Value: "1"}}
 			if d := cmp.Diff(want, got.Header); d != "" {
-				t.Fatal(d)
+				t.Fatalf("(-want +got):\n%s", d)
 			}
 			s.deploy(map[string]string{"m.js": `export function f() { return {headers: {"a": Symbol()}} }`}, "POST /x m.js f")
 			if got := s.do("POST", "/x", ""); !strings.Contains(got.Body, "(header value type).") {
-				t.Fatal(got)
+				t.Fatalf("got %v; want \"(header value type).\" in the body", got)
 			}
 		})
 	})
 }
 
-func errAnswer(message string) answer {
-	return answer{Status: 500, Body: `{"error":{"code":"InternalError","message":"` + message + `"}}`}
+func errResponse(message string) response {
+	return response{Status: 500, Body: `{"error":{"code":"InternalError","message":"` + message + `"}}`}
 }
 
-func TestRequestMembers(t *testing.T) {
+func TestRequestHasTheMembersOfCCF(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
 		s.deploy(map[string]string{"m.js": `
 export function all(r) { return {body: JSON.stringify(r) + r.body.text() + JSON.stringify(r.body.json()) + r.body.arrayBuffer().byteLength} }
@@ -90,15 +90,15 @@ export function change(r) { r.path = "mine"; r.extra = 1; return {body: r.path +
 		}
 		s.options(`{"return_exception_details": true}`)
 		if got := s.do("POST", "/args", ""); !strings.Contains(got.Body, "TypeError: Passed 1 arguments, but expected none") {
-			t.Fatal(got)
+			t.Fatalf("got %v; want \"TypeError: Passed 1 arguments, but expected none\" in the body", got)
 		}
 		if got := s.do("POST", "/change", ""); got.Body != "mineheaders,query,path,method,hostname,route,url,params,body,caller,extra" {
-			t.Fatal(got)
+			t.Fatalf("got %v; want body \"mineheaders,query,path,method,hostname,route,url,params,body,caller,extra\"", got)
 		}
 	})
 }
 
-func TestCallers(t *testing.T) {
+func TestCallerMatchesItsPolicy(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	s.deploy(map[string]string{"m.js": `export function f(r) {
 		const c = r.caller; const out = JSON.stringify(c);
@@ -133,7 +133,7 @@ func TestCallers(t *testing.T) {
 	}
 }
 
-func TestDispatch(t *testing.T) {
+func TestRequestsReachTheirEndpoints(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	s.deploy(map[string]string{"m.js": `export const f = (r) => ({body: r.route})`},
 		"GET /a m.js f", "POST /a m.js f", "GET /t/{x} m.js f", "GET /t/{y} m.js f", "PUT /t/{x}/z m.js f",
@@ -158,20 +158,20 @@ func TestDispatch(t *testing.T) {
 	} {
 		got := s.do(tc.method, tc.path, "")
 		if got.Status != tc.status || got.Body != tc.body {
-			t.Errorf("%s %s: %d %s", tc.method, tc.path, got.Status, got.Body)
+			t.Errorf("%v %v: got %v, %v; want status %d, body %q", tc.method, tc.path, got.Status, got.Body, tc.status, tc.body)
 		}
 	}
 	m, err := s.app.Resolver().Resolve(s.tx, "GET", "/r")
 	if err != nil || len(m.Endpoint.Policies) != 2 || m.Endpoint.Policies[1].Name() != "jwt+user_cert" {
-		t.Fatal(m, err)
+		t.Fatalf("got %v, %v; want two policies, the second jwt+user_cert", m, err)
 	}
 	all, err := s.app.Resolver().List(s.tx)
 	if err != nil || len(all) != 8 {
-		t.Fatal(len(all), err)
+		t.Fatalf("got %d endpoints, %v; want 8", len(all), err)
 	}
 }
 
-func TestModules(t *testing.T) {
+func TestImportsResolveOrFailWithAReason(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
 		s.options(`{"return_exception_details": true}`)
 		s.deploy(map[string]string{
@@ -211,7 +211,7 @@ func TestModules(t *testing.T) {
 	})
 }
 
-func TestEffectsOfTheTopLevel(t *testing.T) {
+func TestTopLevelWithEffectsRunsForEachRequest(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
 		s.deploy(map[string]string{
 			"pure.js":    `const h = ccf.kv["public:t"]; let n = 0; export function f() { n++; h.set(ccf.strToBuf("k"), ccf.strToBuf("v")); return {body: n + " " + h.size} }`,
@@ -222,19 +222,19 @@ func TestEffectsOfTheTopLevel(t *testing.T) {
 		}, "GET /pure pure.js f", "GET /kv kv.js f", "GET /date date.js f", "GET /random random.js f", "GET /console console.js f")
 		for range 3 {
 			if got := s.do("GET", "/pure", ""); got.Body != "1 1" {
-				t.Fatal(got)
+				t.Fatalf("got %v; want body \"1 1\"", got)
 			}
 		}
 		for i, want := range []string{"1", "2", "3"} {
 			if got := s.do("GET", "/kv", ""); got.Body != want {
-				t.Fatal(i, got)
+				t.Fatalf("%v: got %v; want body %q", i, got, want)
 			}
 		}
 		if got := s.do("GET", "/date", ""); got.Body != "true" {
-			t.Fatal(got)
+			t.Fatalf("got %v; want body \"true\"", got)
 		}
 		if a, b := s.do("GET", "/random", "").Body, s.do("GET", "/random", "").Body; a == b {
-			t.Fatal(a)
+			t.Fatalf("got %s twice, want two different numbers", a)
 		}
 		s.do("GET", "/console", "")
 		s.do("GET", "/console", "")
@@ -245,7 +245,7 @@ func TestEffectsOfTheTopLevel(t *testing.T) {
 			}
 		}
 		if n != 2 {
-			t.Fatal(n, s.log.lines())
+			t.Fatalf("got %d matching lines, want 2: %q", n, s.log.lines())
 		}
 	})
 }

@@ -107,7 +107,7 @@ func (v *vm) timed(c *call, f func() error) error {
 		v.eng.logTimeout(c)
 		return &Exception{Reason: reasonInterrupted, Timeout: true}
 	}
-	if v.eng.countsWork(c) {
+	if v.eng.usesCPUTime(c) {
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 	}

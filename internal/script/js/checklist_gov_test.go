@@ -47,7 +47,7 @@ var governanceChecks = checks{
 			out, x := p.gov(GovReadOnly, "export function f() { return ccf.gov.validateConstitution("+c.constitution+") }")
 			switch {
 			case c.want == "" && (x != nil || out != "true"):
-				t.Errorf("%s: %s %v", c.constitution, out, x)
+				t.Errorf("%s: got %s, %v; want true", c.constitution, out, x)
 			case c.want != "" && (x == nil || !strings.HasPrefix(x.Reason, "TypeError: ") || !strings.Contains(x.Reason, c.want)):
 				t.Errorf("%s: %v, want %s", c.constitution, x, c.want)
 			}
@@ -57,7 +57,7 @@ var governanceChecks = checks{
 		const ballot = `globalThis.n = (globalThis.n ?? 0) + 1; Array.prototype.x = (Array.prototype.x ?? 0) + 1; export function f() { n += 10; return [n, [].x] }`
 		for range 3 {
 			if got, x := p.gov(GovReadOnly, ballot); got != "[11,1]" || x != nil {
-				t.Error(got, x)
+				t.Errorf("got %v, %v; want \"[11,1]\", no exception", got, x)
 			}
 		}
 	},
@@ -65,7 +65,7 @@ var governanceChecks = checks{
 		_, x := p.gov(GovReadWrite, "function deep() {\n  throw new Error('no: ' + 42);\n}\nexport function f() { deep() }")
 		const trace = "    at deep (public:ccf.gov.constitution[0]:2)\n    at f (public:ccf.gov.constitution[0]:4)\n"
 		if x == nil || x.Reason != "Error: no: 42" || x.Trace != trace {
-			t.Errorf("%+v", x)
+			t.Errorf("got %+v, want \"Error: no: 42\" with the trace %q", x, trace)
 		}
 	},
 	"Governance/limits not below defaults": func(t *testing.T, p *pair) {
@@ -73,7 +73,7 @@ var governanceChecks = checks{
 		for _, s := range p.both {
 			for _, l := range []Limits{{}, {HeapBytes: 100, StackBytes: 100, Execution: 1}, {HeapBytes: 200 << 20, StackBytes: 2 << 20, Execution: DefaultLimits().Execution * 2}} {
 				if out, err := s.eng.CallGov(t.Context(), GovCall{Module: "m", Source: source, Function: "f", Tx: s.tx, Limits: l}); err != nil || string(out) != "52428800" {
-					t.Error(l, string(out), err)
+					t.Errorf("%v: got %s, %v; want 52428800", l, out, err)
 				}
 			}
 		}
@@ -81,7 +81,7 @@ var governanceChecks = checks{
 	"Governance/app-table write from apply allowed, read refused": func(t *testing.T, p *pair) {
 		got, x := p.gov(GovReadWrite, `export function f() { const m = ccf.kv["public:app"], k = ccf.strToBuf("k"); m.set(k, k); try { m.get(k) } catch (e) { return String(e) } }`)
 		if x != nil || !strings.Contains(got, `This table is write-only in current (read-write governance) execution context. See `+restrictionsPage) || p.both[1].tx.Len("public:app") != 1 {
-			t.Error(got, x)
+			t.Errorf("got %s, %v; want one write, and an error that the table is write-only", got, x)
 		}
 	},
 	"Historical/write attempts throw": func(t *testing.T, p *pair) {
@@ -96,17 +96,17 @@ var governanceChecks = checks{
 	},
 	"Historical/historicalState receipt verifies": func(t *testing.T, p *pair) {
 		p.deploy(map[string]string{"m.js": `export function f(r) { const s = r.query ? ccf.historical.getStateRange(1, 7, 7, 1)[0] : ccf.historicalState; const a = s.receipt; delete a.leaf_components?.claims_digest; return { body: [s.transactionId, a === s.receipt, s.receipt, Object.keys(s)] } }`}, `POST /x m.js f {"mode":"historical"}`)
-		if got := p.do("POST", "/x", "").Body; got != `["2.3",true,{"signature":"s","cert":"C","node_id":"n","is_signature_transaction":false,"leaf_components":{"write_set_digest":"wsd","commit_evidence":"ce"},"proof":[{"left":"l"}]},["transactionId","receipt","kv"]]` {
-			t.Error(got)
+		if got, want := p.do("POST", "/x", "").Body, `["2.3",true,{"signature":"s","cert":"C","node_id":"n","is_signature_transaction":false,"leaf_components":{"write_set_digest":"wsd","commit_evidence":"ce"},"proof":[{"left":"l"}]},["transactionId","receipt","kv"]]`; got != want {
+			t.Errorf("got %v; want %q", got, want)
 		}
-		if got := p.do("POST", "/x?signature", "").Body; got != `["2.7",true,{"signature":"s","cert":"","node_id":"n","is_signature_transaction":true,"root_hex":"root"},["transactionId","receipt","kv"]]` {
-			t.Error(got)
+		if got, want := p.do("POST", "/x?signature", "").Body, `["2.7",true,{"signature":"s","cert":"","node_id":"n","is_signature_transaction":true,"root_hex":"root"},["transactionId","receipt","kv"]]`; got != want {
+			t.Errorf("got %v; want %q", got, want)
 		}
 	},
 	"Historical/range API null → array": func(t *testing.T, p *pair) {
 		p.deploy(map[string]string{"m.js": `export function f() { const r = ccf.historical.getStateRange; const m = r(1, 2, 5, 10).map((s) => { let seen = ""; s.kv.t.forEach((v, k, h) => { seen += ccf.bufToStr(k) + ccf.bufToStr(v) + h.size }); return seen + s.kv.t.has(ccf.strToBuf("x")) + s.kv.t.getVersionOfPreviousWrite(ccf.strToBuf("k")) }); return { body: [r(99, 1, 2, 3), m] } }`}, `POST /x m.js f`)
-		if got := p.do("POST", "/x", "").Body; got != `[null,["k2.21false2","k2.31false3","k2.41false4","k2.51false5"]]` {
-			t.Error(got)
+		if got, want := p.do("POST", "/x", "").Body, `[null,["k2.21false2","k2.31false3","k2.41false4","k2.51false5"]]`; got != want {
+			t.Errorf("got %v; want %q", got, want)
 		}
 	},
 }

@@ -115,7 +115,7 @@ var kvChecks = checks{
 		}
 		for _, reserved := range []string{"public:ccf.other", "ccf.other"} {
 			if got := p.do("POST", "/rw", reserved).Body; strings.Count(got, "This table is inaccessible") != 8 {
-				t.Error(reserved, got)
+				t.Errorf("%s: got %s, want 8 refusals", reserved, got)
 			}
 		}
 	},
@@ -133,7 +133,7 @@ var kvChecks = checks{
 		at := func() (at [2]int) {
 			var c any
 			if _, err := fmt.Sscanf(p.do("POST", "/g", "").Body, "[%d,%d,", &at[0], &at[1]); err != nil {
-				t.Fatal(err, c)
+				t.Fatalf("%v: got %v, want two versions", c, err)
 			}
 			return at
 		}
@@ -144,7 +144,7 @@ var kvChecks = checks{
 		p.do("POST", "/f?a", "")
 		second := at()
 		if first[0] >= first[1] || second[0] <= first[1] || second[1] != first[1] {
-			t.Error(first, second)
+			t.Errorf("got the versions %v, then %v; want only that of the written key to rise", first, second)
 		}
 	},
 	"KV/forEach arguments": func(_ *testing.T, p *pair) {
@@ -161,7 +161,7 @@ var kvChecks = checks{
 		p.deploy(map[string]string{"m.js": `export function f() { ccf.kv.t.set(ccf.strToBuf("k"), ccf.strToBuf("v")); return {} }`}, `POST /x m.js f {"mode":"readonly"}`)
 		got := p.do("POST", "/x", "")
 		if got.Status != 500 || !strings.Contains(got.Body, `Cannot call \"set\" on table named t. This table is read-only in current (read-only application) execution context.`) || p.both[0].tx.Len("t") != 0 {
-			t.Error(got)
+			t.Errorf("got %v, want status 500 for a read-only table, and no write", got)
 		}
 	},
 	"rpc/apply-writes matrix": func(t *testing.T, p *pair) {
@@ -169,7 +169,7 @@ var kvChecks = checks{
 		for _, status := range []int{200, 202, 204, 302, 400, 404, 500} {
 			for choice, want := range map[string]bool{"": status < 300, `,"apply":true`: true, `,"apply":1`: true, `,"apply":false`: false, `,"apply":0`: false, `,"apply":null`: false} {
 				if got := p.do("POST", "/x", fmt.Sprintf(`{"status":%d%s}`, status, choice)); got.Applies != want || got.Status != status {
-					t.Error(status, choice, got)
+					t.Errorf("%s: got %v, want status %d and Applies %t", choice, got, status, want)
 				}
 			}
 		}

@@ -21,7 +21,7 @@ func limitsApp(p *pair) {
 	p.deploy(map[string]string{"m.js": extremesModule}, "POST /recursive m.js recursive", "POST /alloc m.js alloc", "POST /sleep m.js sleep", "POST /spin m.js spin", "POST /caught m.js caught")
 }
 
-// refused fails unless both engines answer with one of the fixed texts.
+// refused fails unless both engines respond with one of the fixed texts.
 func refused(t *testing.T, p *pair, path, message, reason string) {
 	t.Helper()
 	for _, s := range p.both {
@@ -55,8 +55,8 @@ export const none = () => { throw { no: "stack" } }`}, "POST /x endpoints/rpc.js
 			"/own":  `{"code":"JSException","message":"Error: x","trace":"mine"}`,
 			"/none": `{"code":"JSException","message":"{\"no\":\"stack\"}"}`,
 		} {
-			if got := p.do("POST", path, ""); got.Body != `{"error":{"code":"InternalError","details":[`+detail+`],"message":"Exception thrown while executing."}}` {
-				t.Error(got.Body)
+			if got, want := p.do("POST", path, ""), `{"error":{"code":"InternalError","details":[`+detail+`],"message":"Exception thrown while executing."}}`; got.Body != want {
+				t.Errorf("got %v; want body %q", got.Body, want)
 			}
 		}
 	},
@@ -68,7 +68,7 @@ export const none = () => { throw { no: "stack" } }`}, "POST /x endpoints/rpc.js
 			got := p.do("POST", "/x", "")
 			logged := strings.Count(p.both[0].log.buf.String(), "Error: secret") > before
 			if strings.Contains(got.Body, "details") != shown[0] || strings.Contains(got.Body, "secret") != shown[0] || logged != shown[1] {
-				t.Error(options, got, logged)
+				t.Errorf("%s: got %v, logged %t; want details returned %t, logged %t", options, got, logged, shown[0], shown[1])
 			}
 		}
 	},
@@ -114,7 +114,7 @@ export const none = () => { throw { no: "stack" } }`}, "POST /x endpoints/rpc.js
 			p.want("/alloc?1000000", "1000000")
 			for _, s := range p.both { // the clock moves: memories differ
 				if got := s.do("POST", "/sleep?1", ""); got.Body != "slept" {
-					t.Error(got)
+					t.Errorf("got %v; want body \"slept\"", got)
 				}
 			}
 		}

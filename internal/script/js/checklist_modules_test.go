@@ -14,7 +14,7 @@ type checks = map[string]func(*testing.T, *pair)
 const detailed = `{"return_exception_details": true}`
 
 var modulesChecks = checks{
-	"Modules/static import across folders, single instantiation": func(_ *testing.T, p *pair) {
+	"Modules/static import across directories, single instantiation": func(_ *testing.T, p *pair) {
 		p.deploy(map[string]string{
 			"a/main.js":    `import { C } from "../lib/c.js"; import { made } from "./deep/er.js"; import * as ns from "lib/c.js"; import { even } from "../lib/even.js"; export { g } from "./deep/er.js"; export function f() { return {body: [made() instanceof C, ns.C === C, globalThis.loads, even(10)]} }`,
 			"a/deep/er.js": `import { C } from "../../lib/c.js"; import "/lib/c.js"; export const made = () => new C(); export function g() { return {body: "re-exported"} }`,
@@ -48,7 +48,7 @@ var modulesChecks = checks{
 
 const echoModule = `export function f(r) { return { body: { all: r, text: r.body.text() } } }`
 
-// echoed is what echoModule answers to a request.
+// echoed is what echoModule responds to a request.
 func echoed(method, path, query, route, params, text string) string {
 	url := path
 	if query != "" {
@@ -75,10 +75,10 @@ var dispatchChecks = checks{
 		p.deploy(map[string]string{"m.js": echoModule}, "GET /t/{x} m.js f", "GET /{y}/z m.js f", "GET /t/z/exact m.js f")
 		got := p.do("GET", "/t/z", "")
 		if got.Status != 500 || !strings.Contains(got.Body, "/t/z") || !strings.Contains(got.Body, "/t/{x}") || !strings.Contains(got.Body, "/{y}/z") {
-			t.Error(got)
+			t.Errorf("got %v; want status 500, \"/t/z\" in the body, \"/t/{x}\" in the body, \"/{y}/z\" in the body", got)
 		}
 		if got := p.do("GET", "/t/1", ""); got.Status != 200 {
-			t.Error(got)
+			t.Errorf("got %v; want status 200", got)
 		}
 	},
 	"Request/response/echo of all request members for GET/POST/DELETE with and without query and template": func(t *testing.T, p *pair) {
@@ -95,8 +95,8 @@ var dispatchChecks = checks{
 					if query != "" {
 						target += "?" + query
 					}
-					if got := p.do(m, target, "the body"); got.Body != echoed(m, path, query, want[0], want[1], "the body") {
-						t.Errorf("%s %s: %s", m, target, got.Body)
+					if got, want := p.do(m, target, "the body"), echoed(m, path, query, want[0], want[1], "the body"); got.Body != want {
+						t.Errorf("%v %v: got %v; want body %q", m, target, got.Body, want)
 					}
 				}
 			}
@@ -108,24 +108,24 @@ export const text = (r) => ({ body: r.body.text() }); export const json = (r) =>
 export const binary = (r) => ({ body: r.body.arrayBuffer() });
 export const custom = (r) => ({ body: r.body.text(), headers: { "content-type": "foo/bar" } })`},
 			"POST /text m.js text", "POST /json m.js json", "POST /binary m.js binary", "POST /custom m.js custom")
-		for path, want := range map[string]answer{
+		for path, want := range map[string]response{
 			"/text": {Type: "text/plain", Body: `{"a":[1]}`}, "/json": {Type: "application/json", Body: `{"a":[1]}`},
 			"/binary": {Type: "application/octet-stream", Body: `{"a":[1]}`}, "/custom": {Type: "foo/bar", Body: `{"a":[1]}`},
 		} {
 			if got := p.do("POST", path, `{"a":[1]}`); got.Status != 200 || got.Type != want.Type || got.Body != want.Body {
-				t.Error(path, got)
+				t.Errorf("%v: got %v; want status 200, type %q, body %q", path, got, want.Type, want.Body)
 			}
 		}
 	},
 	"Request/response/header names lower-case": func(t *testing.T, p *pair) {
-		p.deploy(map[string]string{"m.js": `export const f = (r) => ({ headers: { "X-Answer": r.headers["x-b"], "ETag": 1 }, body: Object.keys(r.headers) })`}, "GET /x m.js f")
+		p.deploy(map[string]string{"m.js": `export const f = (r) => ({ headers: { "X-Echo": r.headers["x-b"], "ETag": 1 }, body: Object.keys(r.headers) })`}, "GET /x m.js f")
 		got := p.do("GET", "/x", "")
-		if got.Body != `["accept","host","x-b"]` || got.Header.Get("x-answer") != "2" {
-			t.Error(got)
+		if got.Body != `["accept","host","x-b"]` || got.Header.Get("x-echo") != "2" {
+			t.Errorf("got %v, want the names accept, host and x-b, and the header x-echo: 2", got)
 		}
 		for _, h := range got.Header {
 			if h.Name != strings.ToLower(h.Name) {
-				t.Error(h)
+				t.Errorf("got the header %q, want lower case", h.Name)
 			}
 		}
 	},
@@ -133,12 +133,12 @@ export const custom = (r) => ({ body: r.body.text(), headers: { "content-type": 
 		p.deploy(map[string]string{"m.js": `export function f(r) { const b = new Uint8Array([1, 2, 3, 4, 5, 6, 7, 8]).buffer; return { body: {
 			u8: new Uint8Array(b, 1, 2), u16: new Uint16Array(b, 2, 1), f64: new Float64Array(b), big: new BigInt64Array(b), view: new DataView(b) }[r.body.text()] } }`}, "POST /x m.js f")
 		const octets = "application/octet-stream"
-		for kind, want := range map[string]answer{
+		for kind, want := range map[string]response{
 			"u8": {Type: octets, Body: "\x02\x03"}, "u16": {Type: octets, Body: "\x03\x04"}, "f64": {Type: octets, Body: "\x01\x02\x03\x04\x05\x06\x07\x08"},
 			"big": {Type: octets, Body: "\x01\x02\x03\x04\x05\x06\x07\x08"}, "view": {Type: "application/json", Body: "{}"},
 		} {
 			if got := p.do("POST", "/x", kind); got.Type != want.Type || got.Body != want.Body {
-				t.Errorf("%s: %+v", kind, got)
+				t.Errorf("%v: got %v; want type %q, body %q", kind, got, want.Type, want.Body)
 			}
 		}
 	},
@@ -147,14 +147,14 @@ export const custom = (r) => ({ body: r.body.text(), headers: { "content-type": 
 		p.deploy(map[string]string{"m.js": `const encode = new Function("s", "const b = new Uint8Array(2 + s.length); b[0] = 10; b[1] = s.length; for (let i = 0; i < s.length; i++) b[2 + i] = s.charCodeAt(i); return b");
 			export const f = (r) => ({ body: encode(r.body.text()), headers: { "content-type": "application/x-protobuf" } })`}, "POST /x m.js f")
 		if got := p.do("POST", "/x", "hello"); got.Type != "application/x-protobuf" || got.Body != "\x0a\x05hello" {
-			t.Error(got)
+			t.Errorf("got %v; want type \"application/x-protobuf\", body %q", got, "\x0a\x05hello")
 		}
 	},
 	"Request/response/status 201/204/401 passthrough": func(t *testing.T, p *pair) {
 		p.deploy(map[string]string{"m.js": `export const f = (r) => ({ statusCode: Number(r.query) })`}, "POST /x m.js f")
 		for _, status := range []int{201, 204, 401} {
 			if got := p.do("POST", fmt.Sprintf("/x?%d", status), ""); got.Status != status || got.Applies != (status < 300) {
-				t.Error(got)
+				t.Errorf("got %v, want status %d, and writes only below 300", got, status)
 			}
 		}
 	},
@@ -165,8 +165,8 @@ export const custom = (r) => ({ body: r.body.text(), headers: { "content-type": 
 			"fraction": "(status code type).", "textual": "(status code type).",
 			"cycle": "(error during JSON conversion of body).", "big": "(error during JSON conversion of body).",
 		} {
-			if got := p.do("POST", "/x?"+query, ""); got.Status != 500 || got.Applies || !strings.Contains(got.Body, "Invalid endpoint function return value "+want) {
-				t.Error(query, got)
+			if got, want := p.do("POST", "/x?"+query, ""), "Invalid endpoint function return value "+want; got.Status != 500 || got.Applies || !strings.Contains(got.Body, want) {
+				t.Errorf("%v: got %v; want status 500, no writes, %q in the body", query, got, want)
 			}
 		}
 	},
@@ -181,14 +181,14 @@ var authChecks = checks{
 			c.Caller = &app.Caller{Policy: "user_cose_sign1", ID: "ab", Cert: []byte("x"), COSE: &app.COSEIdentity{Content: []byte("signed")}}
 		})
 		if got.Body != "signedcose,policy,id,data,cert" {
-			t.Error(got)
+			t.Errorf("got %v; want body \"signedcose,policy,id,data,cert\"", got)
 		}
 	},
 	"Auth/all_of object shape": func(t *testing.T, p *pair) {
 		p.deploy(map[string]string{"m.js": `export const f = (r) => ({ body: r.caller })`}, "GET /x m.js f")
 		got := p.do("GET", "/x", "", func(c *app.Context) { c.Caller = bothCaller() })
-		if got.Body != `{"any_cert":{"policy":"any_cert","cert":"-----BEGIN CERTIFICATE-----\neA==\n-----END CERTIFICATE-----\n"},"jwt":{"policy":"jwt","jwt":{"keyIssuer":"i","header":{"alg":"ES256"},"payload":{"sub":"s"}}},"policy":["any_cert","jwt"]}` {
-			t.Error(got)
+		if want := `{"any_cert":{"policy":"any_cert","cert":"-----BEGIN CERTIFICATE-----\neA==\n-----END CERTIFICATE-----\n"},"jwt":{"policy":"jwt","jwt":{"keyIssuer":"i","header":{"alg":"ES256"},"payload":{"sub":"s"}}},"policy":["any_cert","jwt"]}`; got.Body != want {
+			t.Errorf("got %v; want body %q", got, want)
 		}
 	},
 	"Auth/multi_auth texts": func(t *testing.T, p *pair) {

@@ -92,7 +92,7 @@ export function f(r) { const first = !globalThis.h; globalThis.h ??= { kv: ccf.k
 		for _, s := range p.both {
 			all := metricsLine.FindAllStringSubmatch(s.log.buf.String(), -1)
 			if len(all) != 1 || strings.Join(all[0][1:], " ") != "PUT /app/x/{id} 201 0" {
-				t.Error(all)
+				t.Errorf("got the lines %q, want one with PUT /app/x/{id} 201 0", all)
 			}
 		}
 	},

@@ -26,7 +26,7 @@ const (
 
 // checklist is every line, in the order of the document.
 var checklist = []checkLine{
-	{"Modules", "static import across folders, single instantiation", here},
+	{"Modules", "static import across directories, single instantiation", here},
 	{"Modules", "missing module/export messages", here},
 	{"Modules", "js_metrics bytecode states (disabled, enabled, redeployed, refreshed)", onNode},
 	{"Modules", "gov API read-back of app and modules", onNode},
@@ -63,11 +63,11 @@ var checklist = []checkLine{
 	{"KV", "readonly set throws", here},
 	{"rpc", "apply-writes matrix", here},
 	{"rpc", "claims digest appears in receipts", onNode},
-	{"Crypto", "every algorithm round trip with an independent implementation", "crypto_test.go: TestCryptoSignatures"},
-	{"Crypto", "P1363", "crypto_test.go: TestCryptoSignatures"},
-	{"Crypto", "JWK equality with jwcrypto", "crypto_test.go: TestCryptoJWK"},
-	{"Crypto", "chains with intermediate as root", "crypto_test.go: TestCryptoCertificates"},
-	{"Crypto", "SNP sample vectors", "snp_test.go: TestSNP"},
+	{"Crypto", "every algorithm round trip with an independent implementation", "crypto_test.go: TestSignaturesMatchOpenSSL"},
+	{"Crypto", "P1363", "crypto_test.go: TestSignaturesMatchOpenSSL"},
+	{"Crypto", "JWK equality with jwcrypto", "crypto_test.go: TestJWKConversionsMatchVectors"},
+	{"Crypto", "chains with intermediate as root", "crypto_test.go: TestCertificateChecksMatchOpenSSL"},
+	{"Crypto", "SNP sample vectors", "snp_test.go: TestSNPAttestationPassesCCFCases"},
 	{"Reuse", "fib cache, keys, LRU cap", here},
 	{"Reuse", "DI sample faster", here},
 	{"Reuse", "handle caching", here},
@@ -99,7 +99,7 @@ func merged(parts ...map[string]func(*testing.T, *pair)) map[string]func(*testin
 	return all
 }
 
-func TestChecklist(t *testing.T) {
+func TestScriptsMeetTheCCFChecklist(t *testing.T) {
 	engines := differentialEngines(t)
 	for _, c := range checklist {
 		if f := checklistHere[c.section+"/"+c.line]; f != nil {
@@ -139,7 +139,7 @@ func TestChecklistIsComplete(t *testing.T) {
 }
 
 // pair is one application on both back ends, with the same clock and the
-// same randomness: answers, tables and memories must be equal.
+// same randomness: responses, tables and memories must be equal.
 type pair struct {
 	t    *testing.T
 	both [2]*service
@@ -175,9 +175,9 @@ func (p *pair) options(o string) {
 }
 
 // do sends a request to both and compares all that can be seen.
-func (p *pair) do(method, path, body string, change ...func(*app.Context)) answer {
+func (p *pair) do(method, path, body string, change ...func(*app.Context)) response {
 	p.t.Helper()
-	var got [2]answer
+	var got [2]response
 	p.seen = [2][32]byte{}
 	for i, s := range p.both {
 		s.eng.random = randomness{n: len(s.eng.random.buf)}
@@ -185,7 +185,7 @@ func (p *pair) do(method, path, body string, change ...func(*app.Context)) answe
 		s.wantRestored()
 	}
 	if d := cmp.Diff(got[0], got[1]); d != "" {
-		p.t.Errorf("%s %s: answers differ: %s", method, path, d)
+		p.t.Errorf("%s %s: responses differ: %s", method, path, d)
 	}
 	if d := cmp.Diff(p.both[0].tx.maps, p.both[1].tx.maps); d != "" {
 		p.t.Errorf("%s %s: tables differ: %s", method, path, d)

@@ -65,8 +65,8 @@ const (
 	setJwtPublicSigningKeys/3`
 )
 
-// TestEveryMember: each context has these members and no others.
-func TestEveryMember(t *testing.T) {
+// TestContextsHaveNoOtherMembers: each context has these members and no others.
+func TestContextsHaveNoOtherMembers(t *testing.T) {
 	const look = `function look() {
   const out = [];
   const walk = (o, at) => {

@@ -25,14 +25,14 @@ func TestPSSWithoutSalt(t *testing.T) {
 		digest := sha256.Sum256([]byte("x"))
 		sig, err := signPSS(string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})), crypto.SHA256, digest[:], 0)
 		if err != nil {
-			t.Fatal(bits, err)
+			t.Fatalf("sign with %d bits: %v", bits, err)
 		}
 		if err := rsa.VerifyPSS(&k.PublicKey, crypto.SHA256, digest[:], sig, nil); err != nil {
-			t.Error(bits, err)
+			t.Errorf("verify with %d bits: %v", bits, err)
 		}
 		sig[len(sig)/2] ^= 1
 		if verifyPSSNoSalt(&k.PublicKey, crypto.SHA256, digest[:], sig) {
-			t.Error(bits, "accepted a changed signature")
+			t.Errorf("%d bits: accepted a changed signature", bits)
 		}
 	}
 }

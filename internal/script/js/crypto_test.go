@@ -45,10 +45,10 @@ func cryptoScripts(t *testing.T, vectors string, cases map[string]string) {
 	})
 }
 
-// TestCryptoSignatures: signatures of OpenSSL are valid here; ours are equal to
+// TestSignaturesMatchOpenSSL: signatures of OpenSSL are valid here; ours are equal to
 // them where the algorithm has one signature only, and otherwise valid by the
 // same judge.
-func TestCryptoSignatures(t *testing.T) {
+func TestSignaturesMatchOpenSSL(t *testing.T) {
 	v := vectorsOf(t, map[string]string{"V": "testdata/crypto.json"}) + "const data = S(V.data);\n"
 	cryptoScripts(t, v, map[string]string{
 		"digest": `eq(hex(C.digest("SHA-256", S("abc"))), "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
@@ -105,9 +105,9 @@ func TestCryptoSignatures(t *testing.T) {
 	})
 }
 
-// TestCryptoCertificates has the answers of `openssl verify -partial_chain`,
+// TestCertificateChecksMatchOpenSSL has the results of `openssl verify -partial_chain`,
 // but for trusted certificates that are no CA's, which CCF refuses itself.
-func TestCryptoCertificates(t *testing.T) {
+func TestCertificateChecksMatchOpenSSL(t *testing.T) {
 	v := vectorsOf(t, map[string]string{"V": "testdata/crypto.json"}) + "const c = V.certificates;\n" + renewedRoot(t)
 	cryptoScripts(t, v, map[string]string{
 		"bundles": `for (const [text, want] of [[c.root, true], [c.root + c.leaf, true], [c.other + c.expired + c.ed25519, true], ["words\n" + c.root + "\n# more words\n\n" + c.leaf + "the end\n", true],
@@ -171,7 +171,7 @@ func renewedRoot(t *testing.T) string {
 	return "const itself = " + text(itself) + ", renewed = " + text(renewed) + ";\n"
 }
 
-func TestCryptoJWK(t *testing.T) {
+func TestJWKConversionsMatchVectors(t *testing.T) {
 	v := vectorsOf(t, map[string]string{"K": "../../crypto/jwk/testdata/keys.json"}) + `
 		const names = {EC: ["pubPemToJwk", "pemToJwk", "pubJwkToPem", "jwkToPem"], RSA: ["pubRsaPemToJwk", "rsaPemToJwk", "pubRsaJwkToPem", "rsaJwkToPem"],
 			OKP: ["pubEddsaPemToJwk", "eddsaPemToJwk", "pubEddsaJwkToPem", "eddsaJwkToPem"]}, all = Object.values(names);
@@ -199,7 +199,7 @@ func TestCryptoJWK(t *testing.T) {
 	})
 }
 
-func TestCryptoWrap(t *testing.T) {
+func TestWrappedKeysMatchVectors(t *testing.T) {
 	v := vectorsOf(t, map[string]string{"W": "../../crypto/keywrap/testdata/wrapped.json", "K": "../../crypto/jwk/testdata/keys.json"}) + `
 		const pem = S(W.private), pub = S(C.pubRsaJwkToPem(C.rsaPemToJwk(W.private))), label = (e) => e.label === "" ? undefined : hexed(e.label);
 	`
@@ -229,7 +229,7 @@ func TestCryptoWrap(t *testing.T) {
 	})
 }
 
-func TestCryptoGenerate(t *testing.T) {
+func TestGeneratedKeysAreUsable(t *testing.T) {
 	cryptoScripts(t, vectorsOf(t, nil), map[string]string{
 		"AES": `for (const n of [128, 192, 256]) { eq(C.generateAesKey(n).byteLength, n / 8); eq(hex(C.generateAesKey(n)) === hex(C.generateAesKey(n)), false); }
 			for (const n of [100, 0, -128, 512, "x", undefined]) throws(() => C.generateAesKey(n), "RangeError: invalid key size (not one of 128, 192, 256)"); throws(() => C.generateAesKey(), "TypeError: Passed 0 arguments, but expected 1");`,
@@ -250,9 +250,9 @@ func TestCryptoGenerate(t *testing.T) {
 	})
 }
 
-// TestLargeCertificateKeys: verifying with such a key takes seconds that no limit of a
+// TestLargeCertificateKeysAreRefused: verifying with such a key takes seconds that no limit of a
 // script counts.
-func TestLargeCertificateKeys(t *testing.T) {
+func TestLargeCertificateKeysAreRefused(t *testing.T) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)

@@ -123,7 +123,7 @@ func (w *wrapping) unwrap() ([]byte, error) {
 	return keywrap.UnwrapOAEPAES(key, w.target, w.label)
 }
 
-// pem is the key as text; C programs leave a NUL at its end.
+// pem is the key as text; C code leaves a NUL at its end.
 func (w *wrapping) pem() (string, error) {
 	if len(w.key) == 0 {
 		return "", errors.New("Got PEM of size 0")

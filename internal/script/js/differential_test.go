@@ -60,7 +60,7 @@ func runDifferential(t testing.TB, e *Engine, source string) outcome {
 	tx := newFakeTx()
 	tx.Put("public:ccf.gov.t", []byte("k1"), []byte("v1"))
 	tx.Put("public:ccf.gov.t", []byte("k2"), []byte("v2"))
-	run := &call{tx: tx, access: GovReadOnly, effects: &Effects{}, limits: patient()}
+	run := &call{tx: tx, access: GovReadOnly, effects: &Effects{}, limits: longLimits()}
 	v.call = run
 	var out json.RawMessage
 	err = v.protect(func() error {
@@ -117,10 +117,10 @@ func TestBackendsAgree(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			a, b := runDifferential(t, engines[0], source), runDifferential(t, engines[1], source)
 			if a != b {
-				t.Errorf("%s: %.400s\n%s: %.400s", backends[0], a.result, backends[1], b.result)
+				t.Errorf("got on %s: %.400s\nwant the result and the memory of %s: %.400s", backends[0], a.result, backends[1], b.result)
 			}
 			if strings.Contains(a.result, "SyntaxError") || strings.HasPrefix(a.result, "trap") {
-				t.Error(a.result)
+				t.Errorf("got %s, want a script that runs", a.result)
 			}
 			t.Logf("%.300s", a.result)
 		})

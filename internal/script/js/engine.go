@@ -51,10 +51,10 @@ func NewEngine(cfg Config) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	processors := runtime.GOMAXPROCS(0)
+	cpus := runtime.GOMAXPROCS(0)
 	e := &Engine{
-		version: version, log: cfg.Log, now: cfg.Now, idleMax: processors + 1,
-		slots: make(chan struct{}, 2*processors+2), govSlots: make(chan struct{}, processors+2),
+		version: version, log: cfg.Log, now: cfg.Now, idleMax: cpus + 1,
+		slots: make(chan struct{}, 2*cpus+2), govSlots: make(chan struct{}, cpus+2),
 	}
 	if e.log == nil {
 		e.log = slog.New(slog.DiscardHandler)

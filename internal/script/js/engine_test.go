@@ -42,15 +42,15 @@ func newEngineOn(t testing.TB, b backend, cfg Config) *Engine {
 	return e
 }
 
-// patient are the default limits, for tests of the others: a busy machine takes
+// longLimits are the default limits with more time, for tests of heap and stack: a busy machine takes
 // longer to fill the memory than scripts may run.
-func patient() Limits {
+func longLimits() Limits {
 	l := DefaultLimits()
 	l.Execution = 5 * time.Minute
 	return l
 }
 
-func TestCallGov(t *testing.T) {
+func TestCallGovReturnsResultOrException(t *testing.T) {
 	for _, b := range backends {
 		t.Run(string(b), func(t *testing.T) {
 			e := newTestEngine(t, b)
@@ -73,7 +73,7 @@ func TestCallGov(t *testing.T) {
 				{name: "import", source: "import 'x.js'; export function f() {}", reason: "Failed to resolve dependencies for module 'm.js': ReferenceError: could not load module '/x.js'"},
 			} {
 				t.Run(tc.name, func(t *testing.T) {
-					out, err := e.CallGov(t.Context(), GovCall{Module: "m.js", Source: tc.source, Function: "f", Args: []any{map[string]int{"x": 1}, 2}, Limits: patient()})
+					out, err := e.CallGov(t.Context(), GovCall{Module: "m.js", Source: tc.source, Function: "f", Args: []any{map[string]int{"x": 1}, 2}, Limits: longLimits()})
 					var x *Exception
 					if errors.As(err, &x) {
 						if tc.reason == "" || !strings.HasPrefix(x.Reason, tc.reason) || !strings.HasPrefix(x.Trace, tc.trace) {

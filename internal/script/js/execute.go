@@ -19,7 +19,7 @@ const (
 	messageTimeout = "Operation took too long to complete."
 )
 
-// run answers one request with the endpoint's function.
+// run serves one request with the endpoint's function.
 func (s *scriptApp) run(c *app.Context, e *scriptEndpoint) error {
 	host := s.hostOf(c)
 	if e.feed != nil && !c.Request.Header.Has(app.TransactionHeader) {
@@ -360,7 +360,7 @@ func (v *vm) importInto(run *call, module string, n int) (value, error) {
 	return v.element(ns, "default"), nil
 }
 
-// failure is the answer to a call that did not succeed and has set so many bytes.
+// failure is the response to a call that did not succeed and has set so many bytes.
 func (s *scriptApp) failure(c *app.Context, opts tables.JSRuntimeOptions, err error, written int) error {
 	var load *loadError
 	var wrong *responseError

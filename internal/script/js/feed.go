@@ -43,8 +43,8 @@ func feedOf(e *app.Endpoint) ([]string, error) {
 	return feed.Maps, nil
 }
 
-// follow answers a request to a feed. The endpoint's function says first whether the
-// caller may follow: what it answers other than 2xx is the answer.
+// follow serves a request to a feed. The endpoint's function says first whether the
+// caller may follow: a result other than 2xx is the response.
 func (s *scriptApp) follow(c *app.Context, e *scriptEndpoint, host AppHost) error {
 	if c.Node() == nil {
 		return synod.Errorf(500, synod.CodeInternalError, "Feed failed: %s", errNoHistory)

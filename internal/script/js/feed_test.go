@@ -9,7 +9,7 @@ import (
 	"synod/app"
 )
 
-func TestFeedOf(t *testing.T) {
+func TestFeedMapsComeFromOpenAPI(t *testing.T) {
 	for _, tc := range []struct {
 		openapi string
 		maps    []string
@@ -27,7 +27,7 @@ func TestFeedOf(t *testing.T) {
 	} {
 		maps, err := feedOf(&app.Endpoint{Method: "GET", Mode: app.ReadOnly, OpenAPI: json.RawMessage(tc.openapi)})
 		if !slices.Equal(maps, tc.maps) || (err == nil) != (tc.fault == "") || err != nil && !strings.Contains(err.Error(), tc.fault) {
-			t.Errorf("%s: %v, %v", tc.openapi, maps, err)
+			t.Errorf("%s: got %v, %v; want %v, %q", tc.openapi, maps, err, tc.maps, tc.fault)
 		}
 	}
 	for _, e := range []*app.Endpoint{{Method: "POST", Mode: app.ReadOnly}, {Method: "GET", Mode: app.ReadWrite}} {

@@ -50,7 +50,7 @@ func TestValidateConstitution(t *testing.T) {
 					t.Fatalf("got  %s\nwant %s", x.Reason, tc.want)
 				}
 			case err != nil || tc.want != "" || string(out) != "true":
-				t.Fatal(string(out), err)
+				t.Fatalf("got %s, %v; want true or the exception %q", out, err, tc.want)
 			}
 		})
 	}
@@ -85,7 +85,7 @@ func TestTopLevelRunsOncePerCall(t *testing.T) {
 		}
 	}
 	if d := cmp.Diff(slicesRepeat("level=INFO msg=top tag=gov", 3), log.lines()); d != "" {
-		t.Fatal(d)
+		t.Fatalf("(-want +got):\n%s", d)
 	}
 }
 
@@ -93,7 +93,7 @@ func slicesRepeat(s string, n int) []string {
 	return strings.Split(strings.Repeat(s+"\n", n-1)+s, "\n")
 }
 
-func TestEffects(t *testing.T) {
+func TestApplyReachesTheNodeThroughEffects(t *testing.T) {
 	e := newTestEngine(t, Wasm2Go)
 	var did []string
 	note := func(s string) func() error { return func() error { did = append(did, s); return nil } }
@@ -144,14 +144,14 @@ export function f() {
 	}
 	wantDid := []string{"rekey", "refresh", "chunk", `open true "" next`, `open false "prev" next`, `jwt iss{"a":1}{"keys":[]}`, "remove iss", "seal true", "seal false"}
 	if d := cmp.Diff(wantDid, did); d != "" {
-		t.Error(d)
+		t.Errorf("(-want +got):\n%s", d)
 	}
 	if v, _ := tx.Get("public:ccf.gov.x", []byte("k")); string(v) != "v" {
 		t.Error("write is missing")
 	}
 }
 
-func TestBytecodeTables(t *testing.T) {
+func TestRefreshFillsBytecodeTables(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	s.deploy(map[string]string{"a.js": `import { b } from "./b.js"; import "./missing.js"; export function f() {}`, "b.js": "export const b = 1"})
 	refresh := func() error {
@@ -162,13 +162,13 @@ func TestBytecodeTables(t *testing.T) {
 	}
 	m, err := s.eng.Metrics(s.tx)
 	if err != nil || m.BytecodeUsed || m.BytecodeSize != 0 || m.MaxHeapSize != 100<<20 || m.MaxExecutionTime != 5000 {
-		t.Fatal(m, err)
+		t.Fatalf("got %+v, %v; want no bytecode and the default limits", m, err)
 	}
 	if err := refresh(); err != nil {
 		t.Fatal(err)
 	}
 	if m, err = s.eng.Metrics(s.tx); err != nil || !m.BytecodeUsed || m.BytecodeSize != 64 {
-		t.Fatal(m, err)
+		t.Fatalf("got %+v, %v; want 64 bytes of bytecode in use", m, err)
 	}
 	s.tx.Put(tables.Modules, []byte("/b.js"), []byte("export const"))
 	var x *Exception
@@ -184,6 +184,6 @@ func TestGovernanceLimitsAreNoLowerThanTheDefaults(t *testing.T) {
 		Limits: Limits{HeapBytes: 100, StackBytes: 100, Execution: time.Nanosecond},
 	})
 	if err != nil || string(out) != "5000500" {
-		t.Fatal(string(out), err)
+		t.Fatalf("got %s, %v; want 5000500", out, err)
 	}
 }

@@ -264,8 +264,8 @@ func (s *service) options(o string) {
 	s.tx.Put(tables.JSRuntime, tables.UnitKey(), []byte(o))
 }
 
-// answer is a response as a client sees it.
-type answer struct {
+// response is what a client sees.
+type response struct {
 	Status  int
 	Type    string
 	Body    string
@@ -275,7 +275,7 @@ type answer struct {
 }
 
 // do sends a request; change may adapt it.
-func (s *service) do(method, path, body string, change ...func(*app.Context)) answer {
+func (s *service) do(method, path, body string, change ...func(*app.Context)) response {
 	s.t.Helper()
 	a, err := s.try(method, path, body, change...)
 	if err != nil {
@@ -284,22 +284,22 @@ func (s *service) do(method, path, body string, change ...func(*app.Context)) an
 	return a
 }
 
-func (s *service) try(method, path, body string, change ...func(*app.Context)) (answer, error) {
+func (s *service) try(method, path, body string, change ...func(*app.Context)) (response, error) {
 	s.tx.next()
 	bare, query, _ := strings.Cut(path, "?")
 	m, err := s.app.Resolver().Resolve(s.tx, method, bare)
 	if err != nil {
 		var e *synod.Error
 		if errors.As(err, &e) {
-			return errorAnswer(e), nil
+			return errorResponse(e), nil
 		}
-		return answer{}, err
+		return response{}, err
 	}
 	if m == nil {
-		return answer{Status: 404}, nil
+		return response{Status: 404}, nil
 	}
 	if m.Endpoint == nil {
-		return answer{Status: 405, Body: strings.Join(slices.Sorted(slices.Values(m.Allow)), ",")}, nil
+		return response{Status: 405, Body: strings.Join(slices.Sorted(slices.Values(m.Allow)), ",")}, nil
 	}
 	req := &app.Request{
 		Method: method, URL: "/app" + path, Path: "/app" + bare, Query: query, Body: []byte(body),
@@ -317,21 +317,21 @@ func (s *service) try(method, path, body string, change ...func(*app.Context)) (
 	if err := m.Endpoint.Handler(c); err != nil {
 		var e *synod.Error
 		if !errors.As(err, &e) {
-			return answer{}, err
+			return response{}, err
 		}
-		return errorAnswer(e), nil
+		return errorResponse(e), nil
 	}
 	r := c.Response()
-	return answer{
+	return response{
 		Status: r.Status, Type: r.Header.Get("content-type"), Body: string(r.Body), Header: r.Header,
 		Applies: c.AppliesWrites(), Claims: c.Claims(),
 	}, nil
 }
 
-func errorAnswer(e *synod.Error) answer {
+func errorResponse(e *synod.Error) response {
 	b, err := e.MarshalJSON()
 	if err != nil {
 		panic(err)
 	}
-	return answer{Status: e.Status, Body: string(b)}
+	return response{Status: e.Status, Body: string(b)}
 }

@@ -13,18 +13,18 @@ func TestNothingRunsWithoutALimit(t *testing.T) {
 		const forever = "for (;;);"
 		s.options(limitOptions(100<<20, 1<<20, 100))
 		s.deploy(map[string]string{
-			"kept.js": `export function f(r) { globalThis.kept = r; Object.defineProperty(Object.prototype, "cose", { get() { ` + forever + ` } }); return { body: "answered" } }`,
-			"past.js": `Object.defineProperty(ccf, "historicalState", { set() { ` + forever + ` } }); export function f() { return { body: "answered" } }`,
+			"kept.js": `export function f(r) { globalThis.kept = r; Object.defineProperty(Object.prototype, "cose", { get() { ` + forever + ` } }); return { body: "done" } }`,
+			"past.js": `Object.defineProperty(ccf, "historicalState", { set() { ` + forever + ` } }); export function f() { return { body: "done" } }`,
 		}, "GET /kept kept.js f", "GET /reused kept.js f "+reuse("k"),
 			`GET /past past.js f {"mode":"historical"}`, `GET /past/reused past.js f {"mode":"historical","interpreter_reuse":{"key":"p"}}`)
 		for _, path := range []string{"/kept", "/reused", "/reused"} {
-			if a := s.do("GET", path, ""); a.Body != "answered" {
-				t.Errorf("%s: %v", path, a)
+			if a := s.do("GET", path, ""); a.Body != "done" {
+				t.Errorf("%v: got %v; want body \"done\"", path, a)
 			}
 		}
 		for _, path := range []string{"/past", "/past/reused"} {
 			if a := s.do("GET", path, ""); a.Status != 500 || !strings.Contains(a.Body, messageTimeout) {
-				t.Errorf("%s: %v", path, a)
+				t.Errorf("%v: got %v; want status 500, %q in the body", path, a, messageTimeout)
 			}
 		}
 	})
@@ -39,7 +39,7 @@ func TestKeptRequestStaysItsOwn(t *testing.T) {
   globalThis.kept = r; Object.defineProperty(Object.prototype, "cose", { get() { throw new Error("x") } }); return { body: r.url } }`}, "GET /{p} m.js f "+reuse("k"))
 		for _, path := range []string{"/first", "/second"} {
 			if a := s.do("GET", path, ""); a.Body != "/app"+path {
-				t.Errorf("%s: %v", path, a)
+				t.Errorf("%v: got %v; want body %q", path, a, "/app"+path)
 			}
 		}
 	})

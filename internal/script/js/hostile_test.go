@@ -2,7 +2,6 @@ package js
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -64,9 +63,9 @@ func runLimited(t testing.TB, e *Engine, source string, limits Limits) string {
 	return result
 }
 
-// TestHostileScripts tries to end the process: recursion in every part of
+// TestHostileScriptsCannotEndTheProcess tries to end the process: recursion in every part of
 // the engine, and work that takes long in one step.
-func TestHostileScripts(t *testing.T) {
+func TestHostileScriptsCannotEndTheProcess(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs each script to its limit of time, stack or memory")
 	}
@@ -161,7 +160,7 @@ func TestHostileScripts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Logf("%.90s", runHostile(t, e, source)) // it has to return, whatever it says
 			if got := runHostile(t, e, "export function f() { return 1 }"); got != "ok" {
-				t.Fatal(fmt.Sprint("afterwards: ", got))
+				t.Fatalf("afterwards: got %s, want ok", got)
 			}
 		})
 	}
@@ -191,7 +190,7 @@ func FuzzParseBundle(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		bundle, err := ParseBundle(b)
 		if (bundle == nil) == (err == nil) {
-			t.Fatal(bundle, err)
+			t.Fatalf("got %v, %v; want either a bundle or an error", bundle, err)
 		}
 	})
 }

@@ -10,8 +10,8 @@ import (
 	"synod/internal/store/tables"
 )
 
-// TestIsolation tries to leave something behind for the next request.
-func TestIsolation(t *testing.T) {
+// TestRequestLeavesNothingForTheNext tries to leave something behind for the next request.
+func TestRequestLeavesNothingForTheNext(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
 		s.deploy(map[string]string{"m.js": `
 let count = 0; const list = []; export class C { static n = 0 }
@@ -38,7 +38,7 @@ export function big() { globalThis.leaked = 4; globalThis.x = new Uint8Array(6 <
 			for _, path := range []string{"/leak", "/crash", "/eat", "/big"} {
 				s.do("POST", path, fmt.Sprint(i))
 				if got := s.do("POST", "/look", ""); got.Body != "clean" {
-					t.Fatal(path, got)
+					t.Fatalf("%v: got %v; want body \"clean\"", path, got)
 				}
 				for _, v := range p.idle {
 					if !p.snap.equals(v) {
@@ -81,7 +81,7 @@ export function boom() { globalThis.n = (globalThis.n ?? 0) + 1; throw new Error
 
 func reuse(key string) string { return `{"interpreter_reuse":{"key":"` + key + `"}}` }
 
-func TestReuse(t *testing.T) {
+func TestInterpretersAreReusedOnlyByKey(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
 		deploy := func(source string) {
 			s.deploy(map[string]string{"m.js": source, "other.js": `import "./m.js"; export function loads() { return {body: globalThis.loads + " " + globalThis.n} }`},
@@ -104,17 +104,17 @@ func TestReuse(t *testing.T) {
 		want("/b", "1")
 		want("/ro", "1")
 		if got := s.do("POST", "/boom", ""); got.Status != 500 {
-			t.Fatal(got)
+			t.Fatalf("got %v; want status 500", got)
 		}
 		want("/a", "4")
 		want("/loads", "1 4") // the second module shares the first
 
 		if got := s.do("POST", "/keep/1?q", "one"); got.Body != "one,/app/keep/1?q,/app/keep/1?q,2,1" {
-			t.Fatal(got)
+			t.Fatalf("got %v; want body \"one,/app/keep/1?q,/app/keep/1?q,2,1\"", got)
 		}
 		// What is kept reads the current body, and its own request's rest.
 		if got := s.do("POST", "/keep/2", "two"); got.Body != "two,/app/keep/1?q,/app/keep/2,2,1" || got.Applies {
-			t.Fatal(got)
+			t.Fatalf("got %v; want body \"two,/app/keep/1?q,/app/keep/2,2,1\", no writes", got)
 		}
 		if s.tx.Len("public:t") != 2 {
 			t.Fatal("a kept handle did not write to the current transaction")
@@ -153,16 +153,16 @@ func TestProgramsFollowTheTables(t *testing.T) {
 		}
 		s.deploy(src, "GET /x m.js f")
 		if got := s.do("GET", "/x", ""); got.Body != want {
-			t.Fatal(i, got)
+			t.Fatalf("%v: got %v; want body %q", i, got, want)
 		}
 	}
 	s.tx.Delete(tables.Modules, []byte("/v.js"))
 	if got := s.do("GET", "/x", ""); !strings.Contains(got.Body, "Failed to resolve dependencies") {
-		t.Fatal(got)
+		t.Fatalf("got %v; want \"Failed to resolve dependencies\" in the body", got)
 	}
 	s.deploy(one, "GET /x m.js f")
 	if got := s.do("GET", "/x", ""); got.Body != "1" {
-		t.Fatal(got)
+		t.Fatalf("got %v; want body \"1\"", got)
 	}
 }
 
@@ -172,11 +172,11 @@ func TestJobsDoNotOutliveTheirRequest(t *testing.T) {
 export async function wait() { await null; return {body: ccf.kv["public:t"].size} }`}, "POST /leave m.js leave "+reuse("k"), "POST /wait m.js wait "+reuse("k"))
 	s.do("POST", "/leave", "")
 	if got := s.do("POST", "/wait", ""); got.Body != "0" {
-		t.Fatal(got)
+		t.Fatalf("got %v; want body \"0\"", got)
 	}
 }
 
-func TestManyAtOnce(t *testing.T) {
+func TestConcurrentRequestsDoNotMix(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	s.deploy(map[string]string{"m.js": `let n = 0; export function f(r) { n++; let s = 0; for (let i = 0; i < 20000; i++) s += i; return { body: r.body.text() + n } }
 export function g(r) { globalThis.n = (globalThis.n ?? 0) + 1; return { body: r.body.text() } }`}, "POST /f m.js f", "POST /g m.js g "+reuse("k"))
@@ -187,10 +187,10 @@ export function g(r) { globalThis.n = (globalThis.n ?? 0) + 1; return { body: r.
 			for i := range 20 {
 				body := fmt.Sprintf("%d-%d-", w, i)
 				if got := me.do("POST", "/f", body); got.Body != body+"1" {
-					t.Errorf("%v", got)
+					t.Errorf("got %v; want body %q", got, body+"1")
 				}
 				if got := me.do("POST", "/g", body); got.Body != body {
-					t.Errorf("%v", got)
+					t.Errorf("got %v; want body %q", got, body)
 				}
 			}
 		})

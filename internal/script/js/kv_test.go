@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestPermissions is the matrix of CCF: doc/audit/read_write_restrictions.rst
+// TestTablePermissionsMatchCCF is the matrix of CCF: doc/audit/read_write_restrictions.rst
 // through every method.
-func TestPermissions(t *testing.T) {
+func TestTablePermissionsMatchCCF(t *testing.T) {
 	const r, w, rw, none = permitRead, permitWrite, permitBoth, permitNone
 	names := []string{"public:ccf.internal.x", "ccf.internal.x", "public:ccf.gov.x", "ccf.gov.x", "public:app", "app", "public:ccf.other", "ccf.other", "public:synod.x", "public:CCF.gov.x", "Public:x"}
 	matrix := map[Access][]permission{
@@ -41,7 +41,7 @@ func TestPermissions(t *testing.T) {
 				var x *Exception
 				switch {
 				case row[i]&m.need != 0 && err != nil:
-					t.Errorf("%s, %s, %s: %v", access, name, method, err)
+					t.Errorf("%s, %s, %s: got %v, want access", access, name, method, err)
 				case row[i]&m.need == 0 && !errors.As(err, &x):
 					t.Errorf("%s, %s, %s: allowed", access, name, method)
 				case row[i]&m.need == 0:
@@ -54,7 +54,7 @@ func TestPermissions(t *testing.T) {
 		}
 	}
 	if got, want := deniedText("get", "x", permitNone, GovReadOnly, "See "+restrictionsPage+" for more detail."), `Cannot call "get" on table named x. This table is inaccessible in current (read-only governance) execution context. See https://microsoft.github.io/CCF/main/audit/read_write_restrictions.html for more detail.`; got != want {
-		t.Error(got)
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
@@ -96,13 +96,13 @@ const hex = (b) => [...new Uint8Array(b)].map((x) => x.toString(16).padStart(2, 
 		t.Run(name, func(t *testing.T) {
 			s.deploy(map[string]string{"m.js": prelude + "export function f(request) {\n" + body + "\nreturn {body: 'ok'} }"}, "POST /x m.js f")
 			if got := s.do("POST", "/x", "the body"); got.Body != "ok" {
-				t.Error(strings.ReplaceAll(got.Body, `\n`, "\n"))
+				t.Errorf("got %s, want ok", strings.ReplaceAll(got.Body, `\n`, "\n"))
 			}
 		})
 	}
 }
 
-func TestKV(t *testing.T) {
+func TestKVHandlesBehaveAsInCCF(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
 		scripts(t, s, map[string]string{
 			"handles": `eq("anything" in ccf.kv, true); eq(typeof ccf.kv.toString, "object"); eq(Object.keys(ccf.kv).length, 0);
@@ -125,7 +125,7 @@ func TestKV(t *testing.T) {
 	})
 }
 
-func TestConverters(t *testing.T) {
+func TestConvertersBehaveAsInCCF(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
 		scripts(t, s, map[string]string{
 			"strings": `eq(hex(S("aé€😀\u0000b")), "61c3a9e282acf09f98800062"); eq(T(S("aé€😀\u0000b")), "aé€😀\u0000b"); eq(T(new Uint8Array([0x61, 0xff]).buffer), "a\ufffd");
@@ -169,12 +169,12 @@ func TestApplyWritesAndClaims(t *testing.T) {
 	} {
 		got := s.do("POST", "/x", body)
 		if got.Applies != want || got.Claims != [32]byte([]byte(strings.Repeat("\x07", 32))) {
-			t.Error(body, got)
+			t.Errorf("%s: got %v, want Applies %t and claims of 32 sevens", body, got, want)
 		}
 	}
 }
 
-func TestLogLines(t *testing.T) {
+func TestConsoleWritesLogLines(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	s.options(`{"log_exception_details": true}`)
 	s.deploy(map[string]string{"m.js": `export function f() { console.log("a", 1, {b: 2}, new Error("e")); console.info(null); console.warn("w"); console.error("x"); return {statusCode: 201} }

@@ -37,8 +37,8 @@ func limitOptions(heap, stack int64, ms int) string {
 	return fmt.Sprintf(`{"return_exception_details":true,"max_heap_bytes":%d,"max_stack_bytes":%d,"max_execution_time_ms":%d}`, heap, stack, ms)
 }
 
-// TestLimits goes through what CCF's end-to-end test of the limits asks.
-func TestLimits(t *testing.T) {
+// TestHeapStackAndTimeLimitsHold goes through what CCF's end-to-end test of the limits asks.
+func TestHeapStackAndTimeLimitsHold(t *testing.T) {
 	const heap, stack, ms = 100 << 20, 1 << 20, 60_000
 	onBackends(t, func(t *testing.T, s *service) {
 		limitsService(t, s)
@@ -95,7 +95,7 @@ func TestLimits(t *testing.T) {
 				s.options(o)
 				for _, p := range []string{"/recursive", "/alloc"} {
 					if got := s.do("POST", p, `{"depth":1,"size":1}`); got.Status != 200 && !strings.Contains(got.Body, messageThrown) {
-						t.Errorf("%s %s: %v", o, p, got)
+						t.Errorf("%s %s: got %v, want status 200 or %q", o, p, got, messageThrown)
 					}
 				}
 			}
@@ -110,21 +110,21 @@ func TestLoopAtTheTopLevelIsStopped(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	s.deploy(map[string]string{"m.js": `for (;;) {} export function f() {}`}, "GET /x m.js f")
 	if got := s.do("GET", "/x", ""); !strings.Contains(got.Body, messageTimeout) {
-		t.Fatal(got)
+		t.Fatalf("got %v; want %q in the body", got, messageTimeout)
 	}
 }
 
-// TestWatchdog stops a native function that never looks at the clock.
-func TestWatchdog(t *testing.T) {
+// TestWatchdogStopsNativeFunctions stops a native function that never looks at the clock.
+func TestWatchdogStopsNativeFunctions(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	s.deploy(map[string]string{"m.js": `export function f() { const a = new Array(3000000).fill(0).map((_, i) => i * 7919 % 3000017); const at = Date.now(); a.sort(); return {body: Date.now() - at} }
 export function g() { return {body: "ok"} }`}, "GET /x m.js f", "GET /g m.js g")
 	s.options(limitOptions(500<<20, 1<<20, 600))
 	if got := s.do("GET", "/x", ""); !strings.Contains(got.Body, messageTimeout) {
-		t.Fatal(got) // the sort came to its end
+		t.Fatalf("got %v; want %q in the body", got, messageTimeout) // the sort came to its end
 	}
 	if got := s.do("GET", "/g", ""); got.Body != "ok" {
-		t.Fatal(got)
+		t.Fatalf("got %v; want body \"ok\"", got)
 	}
 }
 
@@ -157,9 +157,9 @@ func TestCompilingIsNoTimeOfTheScript(t *testing.T) {
 	}
 }
 
-// TestBusyMachine has a script wait for much longer than it may run, as it does for a
-// processor that others keep busy. Members' scripts go on.
-func TestBusyMachine(t *testing.T) {
+// TestGovernanceCountsOnlyCPUTime has a script wait for much longer than it may run, as it does for a
+// CPU that others keep busy. Members' scripts go on.
+func TestGovernanceCountsOnlyCPUTime(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	const limit = 50 * time.Millisecond
 	waits := slowTx{s.tx, func() { <-time.NewTimer(limit + watchdogGrace + limit).C }}

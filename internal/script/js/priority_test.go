@@ -44,7 +44,7 @@ func TestGovernanceHasItsOwnCapacity(t *testing.T) {
 	}
 	out, err := e.CallGov(t.Context(), GovCall{Module: "m", Source: "export function f() { return 1 }", Function: "f"})
 	if err != nil || string(out) != "1" {
-		t.Error(string(out), err)
+		t.Errorf("got %s, %v; want 1", out, err)
 	}
 	if err := e.CheckConstitution(t.Context(), goodConstitution, newFakeTx(), DefaultLimits()); err != nil {
 		t.Error(err)
@@ -99,9 +99,9 @@ func TestMembersTakeTurns(t *testing.T) {
 	}
 }
 
-// TestApplicationsGiveWay has an endpoint compute on the only processor. Go itself would
+// TestApplicationsYieldTheCPU has an endpoint compute on the only CPU. Go itself would
 // take it away every 10 ms; others have to get it far more often.
-func TestApplicationsGiveWay(t *testing.T) {
+func TestApplicationsYieldTheCPU(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	s := newService(t, Wasm2Go)
 	// The engine looks up every 10,000 steps.

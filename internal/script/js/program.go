@@ -75,7 +75,7 @@ func resolve(importer, specifier string) string {
 	return canonical(specifier)
 }
 
-// loader answers the engine's imports.
+// loader resolves the engine's imports.
 type loader struct {
 	find  sources // nil: no imports (governance)
 	deps  []dependency

@@ -30,7 +30,7 @@ func TestCryptoOfOtherReleases(t *testing.T) {
 	})
 }
 
-func TestRawQuery(t *testing.T) {
+func TestRawQueryIsNotDecoded(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
 		s.deploy(map[string]string{"m.js": `export function f(r) { return {body: r.query + " " + r.url} }`},
 			`GET /raw m.js f {"openapi":{"x-synod-raw-query":true}}`, `GET /old m.js f {"openapi":{"x-synod-raw-query":false}}`)
@@ -42,12 +42,12 @@ func TestRawQuery(t *testing.T) {
 	})
 }
 
-func TestForwardingLeftOut(t *testing.T) {
+func TestForwardingDefaultsToAlways(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
 		s.deploy(map[string]string{"m.js": `export function f() { return {} }`}, `POST /a m.js f {"forwarding_required":null}`)
 		match, err := s.app.Resolver().Resolve(s.tx, "POST", "/a")
 		if err != nil || match.Endpoint.Forwarding != app.ForwardAlways {
-			t.Errorf("%+v, %v", match, err)
+			t.Errorf("got %+v, %v; want ForwardAlways", match, err)
 		}
 	})
 }

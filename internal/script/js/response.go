@@ -93,7 +93,7 @@ func (v *vm) conversionError(what string) error {
 // sharedMin is the size from which a response shares the bytes of a stored value.
 const sharedMin = 4 << 10
 
-// keep returns bytes that stay valid. A script that answers with a stored value needs no copy:
+// keep returns bytes that stay valid. A script that responds with a stored value needs no copy:
 // comparing costs far less than to allocate and collect one.
 func (c *call) keep(view []byte) []byte {
 	if len(view) >= sharedMin && bytes.Equal(view, c.stored) {

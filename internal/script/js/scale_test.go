@@ -18,9 +18,9 @@ func library(size int) string {
 	return s.String()
 }
 
-// TestLargeBundles deploys what is large: it is served, or refused in words,
+// TestLargeBundlesAreServedOrRefused deploys what is large: it is served, or refused in words,
 // in bounded time.
-func TestLargeBundles(t *testing.T) {
+func TestLargeBundlesAreServedOrRefused(t *testing.T) {
 	const handler = "export const f = () => ({ body: 1 });"
 	flat, chain := map[string]string{}, map[string]string{"m.js": `import "./c0.js";` + handler}
 	var imports strings.Builder
@@ -50,16 +50,16 @@ func TestLargeBundles(t *testing.T) {
 			}
 			compiled := time.Since(start)
 			if got := s.do("POST", "/x", ""); !strings.Contains(got.Body, tc.want) {
-				t.Error(got)
+				t.Errorf("got %v; want %q in the body", got, tc.want)
 			}
 			t.Logf("compiled in %v, served after %v", compiled, time.Since(start))
 		})
 	}
 }
 
-// TestTopLevelThatReadsTheNode: what a module reads when it is evaluated is
+// TestTopLevelReadsTheNodeForEachRequest: what a module reads when it is evaluated is
 // read again for each request.
-func TestTopLevelThatReadsTheNode(t *testing.T) {
+func TestTopLevelReadsTheNodeForEachRequest(t *testing.T) {
 	onBackends(t, func(t *testing.T, s *service) {
 		for name, source := range map[string]string{
 			"kv": `ccf.kv["public:t"].has(ccf.strToBuf("k"))`, "rpc": `ccf.rpc.setApplyWrites(false)`, "consensus": `ccf.consensus.getLastCommittedTxId()`,
@@ -69,7 +69,7 @@ func TestTopLevelThatReadsTheNode(t *testing.T) {
 			s.deploy(map[string]string{"m.js": "import './d.js'; export const f = () => ({ body: globalThis.seen });", "d.js": "globalThis.seen = 1; " + source}, "POST /x m.js f")
 			for range 2 {
 				if got := s.do("POST", "/x", ""); got.Body != "1" || name == "rpc" && got.Applies {
-					t.Error(name, got)
+					t.Errorf("%s: got %v, want the body 1, and no writes after setApplyWrites(false)", name, got)
 				}
 			}
 			p, err := s.app.Resolver().(*scriptApp).program(t.Context(), s.tx, "/m.js")
@@ -93,7 +93,7 @@ func TestOneKeyIsNoLock(t *testing.T) {
 	for _, x := range []*service{s, &other} {
 		wg.Go(func() {
 			if got, err := x.try("POST", "/x", ""); err != nil || got.Body != "1" {
-				t.Error(got, err)
+				t.Errorf("got %v, %v; want no error, body \"1\"", got, err)
 			}
 		})
 	}

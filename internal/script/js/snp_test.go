@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestSNP: CCF's own cases (CCF: tests/npm_tests.py).
-func TestSNP(t *testing.T) {
+// TestSNPAttestationPassesCCFCases: CCF's own cases (CCF: tests/npm_tests.py).
+func TestSNPAttestationPassesCCFCases(t *testing.T) {
 	text := "const V = {\n"
 	for name, file := range map[string]string{"evidence": "milan.report", "endorsements": "milan.pem", "uvm": "milan_uvm.cose"} {
 		b, err := os.ReadFile("../../crypto/attest/snp/testdata/" + file)

@@ -9,7 +9,7 @@ import (
 )
 
 // tcbOp is ccf.tcbHexToPolicy(cpuid, tcb): the parts of an SEV-SNP TCB
-// version, which lie differently in each family of processors
+// version, which lie differently in each family of CPUs
 // (CCF: include/ccf/pal/attestation_sev_snp.h, sev_snp_cpuid.h; AMD 56860,
 // table 3).
 var tcbOp = hostOp{"ccf.tcbHexToPolicy", 2, func(v *vm, _ *call, a args) (value, bool) {

@@ -6,11 +6,11 @@ import (
 )
 
 // timer bounds how long the scripts of one instance run. For an application the clock counts, since a client
-// waits. Everything else has the time that a processor really works on it: a busy machine must
+// waits. Everything else has the time that a CPU really works on it: a busy machine must
 // not make members' proposals fail.
 type timer struct {
-	now       func() time.Time // the time that counts; any goroutine may ask
-	processor bool             // it is not the clock's
+	now     func() time.Time // the time that counts; any goroutine may ask
+	cpuTime bool             // now is the CPU time of a thread
 
 	mu       sync.Mutex
 	deadline time.Time // guarded by mu, like all below
@@ -23,8 +23,8 @@ type timer struct {
 	comes    time.Time // when it comes; zero if it is not set
 }
 
-// countsWork says whether a call has processor time, of the thread that it has to stay on.
-func (e *Engine) countsWork(c *call) bool { return e.ownClock && c.app == nil }
+// usesCPUTime says whether a call has CPU time, of the thread that it has to stay on.
+func (e *Engine) usesCPUTime(c *call) bool { return e.ownClock && c.app == nil }
 
 // startTimer gives a call its time limit, and returns the time at which it begins.
 func (v *vm) startTimer(c *call) (*timer, time.Time) {
@@ -34,10 +34,10 @@ func (v *vm) startTimer(c *call) (*timer, time.Time) {
 	t := v.timer
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.now, t.processor = v.eng.now, false
-	if v.eng.countsWork(c) {
+	t.now, t.cpuTime = v.eng.now, false
+	if v.eng.usesCPUTime(c) {
 		if read := threadClock(); read != nil {
-			t.now, t.processor = read, true
+			t.now, t.cpuTime = read, true
 		}
 	}
 	began := t.now()
@@ -54,14 +54,14 @@ func (t *timer) watch(d time.Duration) {
 	}
 	t.comes = t.due
 	if t.watchdog == nil {
-		t.watchdog = time.AfterFunc(d, t.bite)
+		t.watchdog = time.AfterFunc(d, t.expire)
 		return
 	}
 	t.watchdog.Reset(d)
 }
 
-// bite kills the instance, unless it came for an earlier call or a processor still owes it time.
-func (t *timer) bite() {
+// expire kills the instance, unless it came for an earlier call or a CPU still owes it time.
+func (t *timer) expire() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.comes = time.Time{}
@@ -69,7 +69,7 @@ func (t *timer) bite() {
 		return
 	}
 	left := time.Until(t.due)
-	if t.processor {
+	if t.cpuTime {
 		left = t.deadline.Add(watchdogGrace).Sub(t.now())
 	}
 	if left > 0 {

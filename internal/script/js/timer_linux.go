@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// threadClock is the processor time of the calling thread, which any thread may read; nil if
+// threadClock is the CPU time of the calling thread, which any thread may read; nil if
 // the kernel does not tell.
 func threadClock() func() time.Time {
 	// A thread's clock, as pthread_getcpuclockid(3) makes it: the thread's ID inverted, then

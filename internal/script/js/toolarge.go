@@ -21,7 +21,7 @@ const (
 // ReasonOutOfMemory is the text of the exception for a script without memory.
 const ReasonOutOfMemory = "InternalError: out of memory"
 
-// TooLarge returns the error answer for a request if its script failed only because of too
+// TooLarge returns the error response for a request if its script failed only because of too
 // much data. Either the script wrote more than one transaction can have, or its input was
 // too large for its memory. what names the input, and size is its number of bytes. For
 // other failures, TooLarge returns nil.

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestTooLarge has scripts fail since there is too much of a request: the client can mend
+// TestTooLargeRequestGetsSizeAndLimit has scripts fail since there is too much of a request: the client can mend
 // that, and is told the size and the limit, and none of the script's own words.
-func TestTooLarge(t *testing.T) {
+func TestTooLargeRequestGetsSizeAndLimit(t *testing.T) {
 	p := newPair(t, differentialEngines(t))
 	p.deploy(map[string]string{"m.js": `
 export function write(r) { ccf.kv["public:x"].set(new ArrayBuffer(8), new ArrayBuffer(Number(r.query))); return {} }
@@ -24,7 +24,7 @@ export function fill() { const a = []; for (;;) a.push(new Uint8Array(1 << 20)) 
 	} {
 		for _, s := range p.both {
 			if got := s.do("POST", x.path, x.body); got.Status != 413 || got.Body != x.want {
-				t.Errorf("%s: %+v", x.path, got)
+				t.Errorf("%v: got %v; want status 413, body %q", x.path, got, x.want)
 			}
 		}
 	}

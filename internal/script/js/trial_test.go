@@ -6,20 +6,20 @@ import (
 	"testing"
 )
 
-// TestTrialReadsTables: an application may look at a constitution while its modules are
+// TestValidateConstitutionWorksAtTheTopLevel: an application may look at a constitution while its modules are
 // evaluated, before there is any request.
-func TestTrialReadsTables(t *testing.T) {
+func TestValidateConstitutionWorksAtTheTopLevel(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	source := "ccf.kv['public:ccf.gov.x'].size;" + goodConstitution
 	s.deploy(map[string]string{"m.js": fmt.Sprintf("const ok = ccf.gov.validateConstitution(%q); export function f() { return { body: ok } }", source)}, "GET /f m.js f")
 	if a := s.do("GET", "/f", ""); a.Body != "true" {
-		t.Error(a)
+		t.Errorf("got %v; want body \"true\"", a)
 	}
 }
 
-// TestTrialOfATrial: a constitution that has itself tried wherever it is evaluated comes
+// TestRecursiveValidateConstitutionEnds: a constitution that has itself tried wherever it is evaluated comes
 // to an end. Any handler, and any ballot, may have one tried.
-func TestTrialOfATrial(t *testing.T) {
+func TestRecursiveValidateConstitutionEnds(t *testing.T) {
 	e := newTestEngine(t, Wasm2Go)
 	rest := strings.ReplaceAll(goodConstitution, "\n", " ")
 	source := fmt.Sprintf("const rest = %q;", rest) + `function again(n) {
@@ -30,6 +30,6 @@ func TestTrialOfATrial(t *testing.T) {
 		Module: "m", Source: fmt.Sprintf("export function f() { return ccf.gov.validateConstitution(%q) }", source), Function: "f",
 	})
 	if err != nil || string(out) != "true" {
-		t.Error(string(out), err)
+		t.Errorf("got %s, %v; want true", out, err)
 	}
 }

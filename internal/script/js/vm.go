@@ -350,7 +350,7 @@ const (
 func (v *vm) hostInterrupt() int32 {
 	c := v.call
 	if c != nil && (c.access == AppReadWrite || c.access == AppReadOnly) {
-		// Go would let it run on for 10 ms, and whoever waits for a processor behind
+		// Go would let it run on for 10 ms, and whoever waits for a CPU behind
 		// several of them for many times that: governance, the node's own work.
 		// The count of steps goes on from call to call, so the first poll may come at once. A
 		// short call that gave way there would wait behind all others, with its instance.

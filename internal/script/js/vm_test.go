@@ -24,7 +24,7 @@ export function collect() { for (let i = 0; i < 100; i++) { const o = { b: new A
 		look := func(query int) {
 			want := fmt.Sprintf(`["headers,query,path,method,hostname,route,url,params,body,caller","POST","%d",true,true]`, query)
 			if got := s.do("POST", fmt.Sprint("/look?", query), ""); got.Body != want {
-				t.Fatal(got)
+				t.Fatalf("got %v; want body %q", got, want)
 			}
 		}
 		for i := range 3 {
@@ -46,7 +46,7 @@ export function collect() { for (let i = 0; i < 100; i++) { const o = { b: new A
 			"/frozen": "TypeError\n    at defineProperty (native)\n    at put (native)\n    at get (native)\n    at frozen (/m.js:4)\n",
 		} {
 			if got := s.do("POST", path, ""); got.Body != want {
-				t.Errorf("%s: %q", path, got.Body)
+				t.Errorf("%v: got %v; want body %q", path, got.Body, want)
 			}
 		}
 	})
@@ -81,8 +81,8 @@ export const text = () => ({ body: ` + source + ` }), bytes = () => ({ body: ccf
 	})
 }
 
-// TestWhatCallsRememberFollowsTheScript: the last table's permission, and the name of an export.
-func TestWhatCallsRememberFollowsTheScript(t *testing.T) {
+// TestCachedPermissionAndExportStayCorrect: the last table's permission, and the name of an export.
+func TestCachedPermissionAndExportStayCorrect(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	s.deploy(map[string]string{"m.js": `const k = ccf.strToBuf("k"), may = (name) => { try { ccf.kv[name].set(k, k); return 1 } catch { return 0 } };
 export let f = () => { f = () => ({ body: "second" }); return { body: ["t", "public:ccf.gov.t", "public:ccf.gov.t", "", "t", "ccf.gov.é", "é"].map(may) } }`},
@@ -102,8 +102,8 @@ type killable struct {
 
 func (k *killable) Kill() { k.killed = true }
 
-// TestWatchdogOfAnEarlierCall: the watchdog stays set between calls.
-func TestWatchdogOfAnEarlierCall(t *testing.T) {
+// TestWatchdogSparesALaterCall: the watchdog stays set between calls.
+func TestWatchdogSparesALaterCall(t *testing.T) {
 	g := &killable{}
 	v := &vm{eng: &Engine{now: time.Now}, g: g}
 	start := func(limit time.Duration) *timer {
@@ -117,12 +117,12 @@ func TestWatchdogOfAnEarlierCall(t *testing.T) {
 		t.Error("it would come too late for a lower limit")
 	}
 	timer.stop()
-	start(3 * time.Hour).bite()
+	start(3 * time.Hour).expire()
 	if g.killed || time.Until(timer.comes) < 2*time.Hour {
 		t.Errorf("too early: killed %t, comes again at %v", g.killed, timer.comes)
 	}
 	timer.due = time.Now()
-	if timer.bite(); !g.killed || timer.stop() {
+	if timer.expire(); !g.killed || timer.stop() {
 		t.Error("it does not kill when it is due")
 	}
 }

@@ -75,7 +75,7 @@ func (s *Server) handler(at *net.TCPAddr, trust *tls.Config) http.Handler {
 			r.Out.Header.Del("Origin")
 		},
 		ModifyResponse: func(resp *http.Response) error {
-			// The answers have the page's origin, so they must never run as code.
+			// The responses have the page's origin, so they must never run as code.
 			resp.Header.Set("Content-Security-Policy", "sandbox; default-src 'none'")
 			resp.Header.Set("X-Content-Type-Options", "nosniff")
 			resp.Header.Del("Set-Cookie")
@@ -105,7 +105,7 @@ func (s *Server) handler(at *net.TCPAddr, trust *tls.Config) http.Handler {
 	})
 }
 
-// refuse answers in the service's format, which pages can show.
+// refuse responds in the service's format, which pages can show.
 func refuse(w http.ResponseWriter, status int, code, message string) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)

@@ -24,8 +24,8 @@ const (
 	Go         = "go"
 )
 
-// ErrNotEmpty means that the folder already has files, which could be overwritten.
-var ErrNotEmpty = errors.New("the folder is not empty")
+// ErrNotEmpty means that the directory already has files, which could be overwritten.
+var ErrNotEmpty = errors.New("the directory is not empty")
 
 // Project describes the application to create.
 type Project struct {
@@ -34,12 +34,12 @@ type Project struct {
 	CCFApp bool   // TypeScript: use the npm package @microsoft/ccf-app
 	// Template is the name of one of Templates, or "" for a small application.
 	Template string
-	// Source is where Go finds the module synod: an absolute path of a folder, or an address and
+	// Source is where Go finds the module synod: an absolute path of a directory, or an address and
 	// a version, as in a replace directive. It can be "".
 	Source string
 }
 
-// Base returns the last part of the name, which is also the name of a Go program.
+// Base returns the last part of the name, which is also the name of a Go binary.
 func (p Project) Base() string { return path.Base(p.Name) }
 
 // Names go into package.json, go.mod and sources unquoted: these characters
@@ -60,7 +60,7 @@ func (p Project) check() error {
 	case p.Lang == Go && (p.Name == "synod" || strings.HasPrefix(p.Name, "synod/")):
 		return fmt.Errorf("%q is the name of the module that the application needs: use another", p.Name)
 	case filepath.IsAbs(p.Source) && strings.ContainsAny(p.Source, " \t\r\n\"'`"), !filepath.IsAbs(p.Source) && !validSource.MatchString(p.Source):
-		return fmt.Errorf("%q cannot stand in a go.mod file: use a folder without spaces and quotes", p.Source)
+		return fmt.Errorf("%q cannot stand in a go.mod file: use a directory without spaces and quotes", p.Source)
 	case p.Template != "":
 		return checkTemplate(p.Template)
 	}
@@ -75,7 +75,7 @@ func Write(dir string, p Project) ([]string, error) {
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("look into folder: %w", err)
+		return nil, fmt.Errorf("look into directory: %w", err)
 	}
 	if len(entries) > 0 {
 		return nil, fmt.Errorf("%s: %w", dir, ErrNotEmpty)
@@ -129,7 +129,7 @@ func ownFiles(p Project) (map[string]string, error) {
 // writeFile never replaces a file.
 func writeFile(to, text string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-		return fmt.Errorf("make folder: %w", err)
+		return fmt.Errorf("make directory: %w", err)
 	}
 	f, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {

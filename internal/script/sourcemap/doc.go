@@ -2,7 +2,7 @@
 // the bundle's modules; the result has lines of the original sources.
 //
 // The package does not build bundles (see internal/script/bundle), and does not change the
-// answers of nodes, whose traces keep CCF's form.
+// responses of nodes, whose traces keep CCF's form.
 //
 // A trace has lines without columns. So each line is converted with the first mapping of
 // this line.

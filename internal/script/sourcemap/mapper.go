@@ -10,7 +10,7 @@ import (
 	"github.com/go-sourcemap/sourcemap"
 )
 
-// out is where internal/script/bundle builds, relative to the application's folder:
+// out is where internal/script/bundle builds, relative to the application's directory:
 // sources in a map are relative to their module there.
 const out = "out"
 
@@ -64,7 +64,7 @@ func (m *Mapper) Trace(text string) string {
 }
 
 // Line converts a line of a module to the source file, relative to the application's
-// folder, and the line in it. Lines are counted from 1.
+// directory, and the line in it. Lines are counted from 1.
 func (m *Mapper) Line(name string, line int) (file string, sourceLine int, ok bool) {
 	mod, known := m.modules[strings.TrimPrefix(name, "/")]
 	if !known || line < 1 || line > len(mod.lines) {

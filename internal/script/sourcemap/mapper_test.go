@@ -79,7 +79,7 @@ func build(t *testing.T) (*bundle.Result, *sourcemap.Mapper) {
 	return res, m
 }
 
-func TestLinesOfABuild(t *testing.T) {
+func TestBuiltLinesMapToSources(t *testing.T) {
 	res, m := build(t)
 	text := res.Bundle.Texts()["sub/app.js"]
 	for what, file := range map[string]string{
@@ -100,7 +100,7 @@ func TestLinesOfABuild(t *testing.T) {
 	}
 }
 
-func TestTrace(t *testing.T) {
+func TestTraceNamesSourceLines(t *testing.T) {
 	_, m := build(t)
 	res, _ := build(t)
 	at := lineOf(t, res.Bundle.Texts()["sub/app.js"], "throw new Error")

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestNothingPrivate(t *testing.T) {
+func TestReportsHoldNothingPrivate(t *testing.T) {
 	module := func(name string) ([]byte, bool) {
 		return []byte("class Overdrawn extends Error {}\n\n" + marker + `{"runs":[[1,7,1]]}`), name == "/m.js"
 	}

@@ -22,7 +22,7 @@ func Get(ctx context.Context, b *bundle.Bundle, path string) (header map[string]
 		return nil, nil, err
 	}
 	defer s.close()
-	c, _ := s.answer(s.tx, &request{Method: http.MethodGet, Path: path})
+	c, _ := s.serve(s.tx, &request{Method: http.MethodGet, Path: path})
 	resp := responseOf(c.Response())
 	if resp.Status != http.StatusOK {
 		return nil, nil, fmt.Errorf("GET %s: status %d: %.300s", path, resp.Status, bytesOf(resp.Body))

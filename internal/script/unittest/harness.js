@@ -110,11 +110,11 @@ function request(method, path, options = {}) {
   if (body !== undefined && !Object.keys(sent).some((k) => k.toLowerCase() === "content-type")) {
     sent["content-type"] = typeof body === "string" ? "text/plain" : "application/json";
   }
-  const answer = JSON.parse(call(JSON.stringify({ method, path, headers: sent, body: bytesOf(body), caller })));
-  const bytes = new Uint8Array(answer.body).buffer;
+  const response = JSON.parse(call(JSON.stringify({ method, path, headers: sent, body: bytesOf(body), caller })));
+  const bytes = new Uint8Array(response.body).buffer;
   return {
-    status: answer.status,
-    headers: answer.headers,
+    status: response.status,
+    headers: response.headers,
     bytes,
     text: () => ccf.bufToStr(bytes),
     json: () => JSON.parse(ccf.bufToStr(bytes)),

@@ -25,7 +25,7 @@ var harness string
 
 // Result is the result of one test.
 type Result struct {
-	File    string        `json:"file"` // relative to the application's folder
+	File    string        `json:"file"` // relative to the application's directory
 	Name    string        `json:"name"`
 	Failure string        `json:"failure,omitempty"` // "" if it passed
 	Trace   string        `json:"trace,omitempty"`   // with lines of the sources

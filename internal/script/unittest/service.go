@@ -104,7 +104,7 @@ type entity struct {
 	Data json.RawMessage `json:"data"`
 }
 
-// call commits what the test wrote itself, answers a request in a transaction
+// call commits what the test wrote itself, serves a request in a transaction
 // of its own, and begins another for the test.
 func (s *service) call(text string) (string, app.Tx, error) {
 	var req request
@@ -116,7 +116,7 @@ func (s *service) call(text string) (string, app.Tx, error) {
 	}
 	s.tx.Release()
 	tx := s.store.Begin()
-	c, apply := s.answer(tx, &req)
+	c, apply := s.serve(tx, &req)
 	var err error
 	if apply {
 		err = s.commit(tx)
@@ -131,8 +131,8 @@ func (s *service) call(text string) (string, app.Tx, error) {
 	return string(out), s.tx, err
 }
 
-// answer routes a request as a front end does.
-func (s *service) answer(tx *kv.Tx, in *request) (*app.Context, bool) {
+// serve routes a request as a front end does.
+func (s *service) serve(tx *kv.Tx, in *request) (*app.Context, bool) {
 	target := in.Path
 	if !strings.HasPrefix(target, prefix+"/") {
 		target = prefix + target
@@ -250,7 +250,7 @@ func responseOf(r *app.Response) *response {
 	return out
 }
 
-// host answers ccf.consensus: everything is committed at once.
+// host serves ccf.consensus: everything is committed at once.
 type host struct{ s **service }
 
 func (h host) LastCommitted() synod.TxID { return (*h.s).store.Tip() }
