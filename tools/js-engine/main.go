@@ -31,7 +31,7 @@ const (
 	wasmFile  = toolDir + "/node_modules/quickjs-wasi/quickjs.wasm"
 
 	// wasmSHA256 pins the engine: the file in the version that package.json names.
-	wasmSHA256 = "d4c9375f2b1ca4dc95f72c8aa2982a7a9951ac8011490d79c6582df732b4bbd9"
+	wasmSHA256 = "5e48edbb6d87610f5e4ea6f7f6c7bfffafbc80a9c93f716a1ee05a1ad61972d5"
 
 	// revision changes with whatever this tool writes.
 	revision = "7"
