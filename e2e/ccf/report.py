@@ -1,6 +1,6 @@
 """The rows, their verdicts, and the page docs/ccf/conformance.md.
 
-The page is also the store of the results: a run replaces only the lines of its own rows.
+The page is also the store of the results: a run replaces only those of its own rows.
 """
 
 import collections
@@ -15,15 +15,15 @@ VERDICTS = (PASSED, INTENDED, FAILED, INAPPLICABLE, NOT_RUN)
 SECTIONS = {"CCF 7": r"\d+", "CCF 6": r"c\d+", "Parts of sub-runs": r"[mo]\d+|\d+s"}
 HEAD = """# Conformance
 
-These are the results of CCF's own end-to-end suites on Synod's nodes. `e2e/ccf/run` writes this page. [Its
-manual](../../e2e/ccf/README.md) names the versions of the suites, and what the commands below need.
+These are the results of CCF's own end-to-end suites on Synod's nodes. `e2e/ccf/run` writes this page, and
+`e2e/ccf/run ROW` repeats one row. [Its manual](../../e2e/ccf/README.md) names the versions of the suites, and what they need.
 
-Each line shows the last run of a sub-run, and the commit of the build that it ran on (`+`: with uncommitted
+Each row is a sub-run. It shows its last result, and the commit of the build that it ran on (`+`: with uncommitted
 changes). "Failed by design" means that it failed at the place where it contradicts an [intended
 difference](differences.md). Any other failure is "FAILED".
 
-**The totals are not the result of one build.** A run replaces only its own lines, so the page mixes builds. A line
-says nothing about a later build, not even about a release. To check a build, run `make ccf-suites` on it.
+**The totals are not the result of one build.** A run replaces only its own rows, and a result says nothing about a
+later build or a release. To check a build, run `make ccf-suites` on it.
 """
 
 Result = collections.namedtuple("Result", "verdict build reason")
@@ -53,14 +53,14 @@ def inapplicable(row):
 
 
 def difference(subject):
-    """A link to the line of differences.md that has this subject."""
+    """A link to the item of differences.md that has this subject."""
     anchor = ""
     for line in (HERE.parents[1] / "docs/ccf/differences.md").read_text(encoding="utf-8").splitlines():
         if line.startswith("## "):
             anchor = re.sub(r"[^\w -]", "", line[3:].lower()).replace(" ", "-")
-        elif line.startswith((f"| {subject} |", f"**{subject}.**")):
+        elif line.startswith(f"- **{subject}.**"):
             return f"[{subject}](differences.md#{anchor})"
-    raise SystemExit(f"remarks.toml names {subject!r}, but no line of differences.md has this subject")
+    raise SystemExit(f"remarks.toml names {subject!r}, but no item of differences.md has this subject")
 
 
 def explain(row):
@@ -87,8 +87,15 @@ def judge(row, passed, log, build):
 
 
 def parse(page):
-    lines = ([cell.strip() for cell in line.split("|")[1:-1]] for line in page.splitlines())
-    return {cells[0]: Result(*cells[2:5]) for cells in lines if len(cells) == 6 and cells[2] in VERDICTS}
+    """The results on a page that render has written, by the numbers of their rows."""
+    results = {}
+    for line in page.splitlines():
+        cells = [cell.strip() for cell in line.split("|")[1:-1]]
+        if len(cells) == 5 and cells[2] in VERDICTS:
+            results[cells[0]] = Result(*cells[2:])
+        elif passed := re.fullmatch(r"- On build (.*?): (.*)", line):
+            results |= {number: Result(PASSED, passed[1], "") for number in re.findall(r"(\w+) `\w+`", passed[2])}
+    return results
 
 
 def shown(row, result):
@@ -96,7 +103,7 @@ def shown(row, result):
     if inapplicable(row):
         return Result(INAPPLICABLE, "", explain(row))
     if not result or result.verdict == NOT_RUN:
-        return Result(NOT_RUN, "", f"Needs `{row.needs}`." if row.needs else "")
+        return Result(NOT_RUN, "", f"Needs `{row.needs}`" if row.needs else "")
     if result.verdict == (INTENDED if "fails" in remark(row) else PASSED):
         return result._replace(reason=explain(row))
     return result
@@ -107,17 +114,32 @@ def table(head, lines):
     return "".join([text[0], "|---" * len(head) + "|\n", *text[1:]])
 
 
+def listing(groups):
+    """A list with one item for each group of rows."""
+    names = {label: ", ".join(f"{row.number} `{row.name}`" for row in group) for label, group in groups.items()}
+    return "".join(f"- {label}: {text}\n" for label, text in names.items())
+
+
 def render(results):
-    totals, sections = [], []
+    totals, exceptions = [], []
+    passed, not_run = collections.defaultdict(list), collections.defaultdict(list)
     for title, pattern in SECTIONS.items():
-        lines = [
-            (row.number, f"`{row.name}`", *shown(row, results.get(row.number)), f"`e2e/ccf/run {row.number}`")
-            for row in rows()
-            if re.fullmatch(pattern, row.number)
-        ]
-        counts = collections.Counter(line[2] for line in lines)
-        totals.append((title, len(lines), *(counts[verdict] for verdict in VERDICTS)))
-        sections.append(f"## {title}\n\n" + table(("Row", "Sub-run", "Result", "Build", "Reason", "Command"), lines))
+        section = [(row, shown(row, results.get(row.number))) for row in rows() if re.fullmatch(pattern, row.number)]
+        counts = collections.Counter(result.verdict for _, result in section)
+        totals.append((title, len(section), *(counts[verdict] for verdict in VERDICTS)))
+        for row, result in section:
+            if result.verdict == NOT_RUN:
+                not_run[result.reason or "Needs nothing else"].append(row)
+            elif result.verdict == PASSED and not result.reason:
+                passed[f"On build {result.build}"].append(row)
+            else:
+                exceptions.append((row.number, f"`{row.name}`", *result))
+    parts = {
+        "Exceptions": table(("Row", "Sub-run", "Result", "Build", "Reason"), exceptions),
+        "Passed": listing(passed),
+        "Not run": listing(not_run),
+    }
+    sections = [f"## {title}\n\n{text}" for title, text in parts.items() if text]
     return "\n".join([HEAD, table(("Suites", "rows", *VERDICTS), totals), *sections])
 
 
