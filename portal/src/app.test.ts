@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import { checkBundle, endpointsOf } from './screens/bundle'
+import { checkBundle, endpointsOf } from './changes/bundle'
 import { diffLines, fold } from './ui/diff'
 import { createNetwork } from './intents'
 import { ago, plain } from './ui/ui'
 import { inWords } from './words'
-import { ownRules, rulesMissing } from './screens/rules'
-import { named } from './screens/verify_ledger'
+import { ownRules, rulesMissing } from './screens/networks/constitution'
+import { named } from './screens/verify/ledger_files'
 
 describe('differences', () => {
   test.each([

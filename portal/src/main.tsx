@@ -7,28 +7,28 @@ import './verify/served'
 import { Problem } from './api/http'
 import * as api from './api/portal'
 import { applyAppearance } from './app/appearance'
-import { hush, listen, queries } from './app/live'
+import { hush, listen, queries } from './api/live'
 import { Shell } from './app/shell'
-import { SignIn } from './screens/sign_in'
+import { SignIn } from './screens/access/sign_in'
 import { Loading, ProblemView, Title } from './ui/ui'
 
 const named = <K extends string>(load: () => Promise<Record<K, React.ComponentType<never>>>, name: K) =>
   lazy(async () => ({ default: (await load())[name] as React.ComponentType<Record<string, unknown>> }))
 
-const Networks = named(() => import('./screens/networks'), 'Networks')
-const Wizard = named(() => import('./screens/wizard'), 'Wizard')
-const OperationPage = named(() => import('./screens/operation'), 'OperationPage')
+const Networks = named(() => import('./screens/networks/networks'), 'Networks')
+const Wizard = named(() => import('./screens/networks/wizard'), 'Wizard')
+const OperationPage = named(() => import('./screens/operate/operation'), 'OperationPage')
 const NetworkPages = named(() => import('./screens/network'), 'NetworkPages')
-const Alerts = named(() => import('./screens/alerts'), 'Alerts')
-const Activity = named(() => import('./screens/activity'), 'Activity')
-const People = named(() => import('./screens/people'), 'People')
-const Invite = named(() => import('./screens/invite'), 'Invite')
-const Keys = named(() => import('./screens/keys'), 'Keys')
-const Settings = named(() => import('./screens/settings'), 'Settings')
+const Alerts = named(() => import('./screens/monitor/alerts'), 'Alerts')
+const Activity = named(() => import('./screens/monitor/activity'), 'Activity')
+const People = named(() => import('./screens/access/people'), 'People')
+const Invite = named(() => import('./screens/access/invite'), 'Invite')
+const Keys = named(() => import('./screens/access/keys'), 'Keys')
+const Settings = named(() => import('./screens/access/settings'), 'Settings')
 const DocsPage = named(() => import('./screens/docs'), 'DocsPage')
-const VerifyReceipt = named(() => import('./screens/verify'), 'VerifyReceipt')
-const VerifyLedger = named(() => import('./screens/verify_ledger'), 'VerifyLedger')
-const VerifyEvidence = named(() => import('./screens/verify_evidence'), 'VerifyEvidence')
+const VerifyReceipt = named(() => import('./screens/verify/receipt'), 'VerifyReceipt')
+const VerifyLedger = named(() => import('./screens/verify/ledger_files'), 'VerifyLedger')
+const VerifyEvidence = named(() => import('./screens/verify/evidence'), 'VerifyEvidence')
 
 const open = ['/verify', '/verify/ledger', '/verify/evidence', '/keys', '/settings'] // without a session
 

@@ -9,9 +9,9 @@ import { hold, makeMember } from './crypto/keys'
 import { acceptBallot, propose, rejectBallot, vote } from './intents'
 import { fill } from './propose/forms'
 import { addMember, digestOf, readBallot, readKeys, readProposal } from './review'
-import { prepare, sendSigned, signHere, toSign } from './screens/sign_message'
-import { checkSubject } from './screens/sign_subject'
-import { checkText, voteOf } from './screens/timeline'
+import { prepare, sendSigned, signHere, toSign } from './signing/message'
+import { checkSubject } from './signing/subject'
+import { checkText, voteOf } from './screens/governance/timeline'
 import { plain } from './ui/format'
 
 const pinned = 'ab'.repeat(32)

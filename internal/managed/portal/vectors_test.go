@@ -21,7 +21,7 @@ import (
 var update = flag.Bool("vectors", false, "rewrite the vectors that the browser's code is tested with")
 
 // prepared is a governance message and the digest to be signed, which the
-// browser's code must make of it as well (portal/src/crypto/cose.test.ts).
+// browser's code must make of it as well (portal/src/crypto/crypto.test.ts).
 type prepared struct {
 	MemberID   synod.MemberID `json:"memberId"`
 	Curve      string         `json:"curve"`

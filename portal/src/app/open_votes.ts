@@ -2,8 +2,8 @@
 import { useQuery } from '@tanstack/react-query'
 import * as api from '../api/portal'
 import * as db from '../crypto/db'
-import { majorityLost, ready } from '../screens/state'
-import { ballotsOf } from '../screens/votes'
+import { majorityLost, ready } from '../network/state'
+import { ballotsOf } from '../network/votes'
 
 const CHECKED_MAX = 20 // proposals whose ballots are fetched; further ones count as waiting
 

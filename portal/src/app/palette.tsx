@@ -5,7 +5,7 @@ import { useLocation } from 'wouter'
 import * as api from '../api/portal'
 import { Dialog } from '../ui/ui'
 import { addressOf, groups } from './places'
-import { pasted } from '../screens/pasted'
+import { pasted } from '../verify/pasted'
 
 interface Item {
   name: string

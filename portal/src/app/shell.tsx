@@ -2,7 +2,7 @@ import { useEffect, useRef, useState, type ReactNode } from 'react'
 import { useLocation } from 'wouter'
 import { Button, Dialog, dateTime } from '../ui/ui'
 import { moveRow, shortcuts, useKeys } from './keys'
-import { queries, useLostAt } from './live'
+import { queries, useLostAt } from '../api/live'
 import { Palette } from './palette'
 import { Rail } from './rail'
 

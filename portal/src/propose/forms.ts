@@ -3,7 +3,7 @@ import { buildApp } from '../commands'
 import { certificatesIn, encryptionKeyIn, readPublicKeys } from '../crypto/public_files'
 import { readText } from '../crypto/textfile'
 import type { Action } from '../intents'
-import { checkBundle } from '../screens/bundle'
+import { checkBundle } from '../changes/bundle'
 import type { Part, Present } from './present'
 import { Reader, entriesOf, jsonIn, type Values } from './values'
 

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'react'
 import { previewDraft } from '../api/governance'
 import type * as api from '../api/portal'
 import type { Action } from '../intents'
-import { ActionList, Outcome } from '../screens/changes'
+import { ActionList, Outcome } from '../changes/changes'
 import { titleOf } from '../titles'
 import { EmptyState, Notice, Panel } from '../ui/ui'
 

@@ -4,31 +4,31 @@ import { Link, Route, Switch, useLocation } from 'wouter'
 import * as api from '../api/portal'
 import { Problem } from '../api/http'
 import { Loading, ProblemView, Title } from '../ui/ui'
-import { Overview } from './overview'
-import { Changed, useTrust, type Trust } from './trust'
+import { Overview } from './overview/overview'
+import { Changed, useTrust, type Trust } from '../network/trust'
 
 const page = <K extends string>(load: () => Promise<Record<K, React.ComponentType<never>>>, name: K) =>
   lazy(async () => ({ default: (await load())[name] as React.ComponentType<Record<string, unknown>> }))
 
-const Nodes = page(() => import('./nodes'), 'Nodes')
-const Members = page(() => import('./members'), 'Members')
-const Proposals = page(() => import('./proposals'), 'Proposals')
-const NewProposal = page(() => import('./new_proposal'), 'NewProposal')
-const ProposalPage = page(() => import('./proposal'), 'ProposalPage')
-const AppPage = page(() => import('./app'), 'AppPage')
-const Console = page(() => import('./console'), 'Console')
-const Requests = page(() => import('./requests'), 'Requests')
-const Tables = page(() => import('./tables'), 'Tables')
-const Access = page(() => import('./access'), 'Access')
-const LedgerPage = page(() => import('./ledger'), 'LedgerPage')
-const Metrics = page(() => import('./metrics'), 'Metrics')
-const Incidents = page(() => import('./incidents'), 'Incidents')
-const IncidentPage = page(() => import('./incidents'), 'IncidentPage')
-const Logs = page(() => import('./logs'), 'Logs')
-const Backups = page(() => import('./backups'), 'Backups')
-const Upgrades = page(() => import('./upgrades'), 'Upgrades')
-const Recovery = page(() => import('./recovery'), 'Recovery')
-const NetworkSettings = page(() => import('./network_settings'), 'NetworkSettings')
+const Nodes = page(() => import('./operate/nodes'), 'Nodes')
+const Members = page(() => import('./governance/members'), 'Members')
+const Proposals = page(() => import('./governance/proposals'), 'Proposals')
+const NewProposal = page(() => import('./governance/new_proposal'), 'NewProposal')
+const ProposalPage = page(() => import('./governance/proposal'), 'ProposalPage')
+const AppPage = page(() => import('./application/app'), 'AppPage')
+const Console = page(() => import('./application/console'), 'Console')
+const Requests = page(() => import('./application/requests'), 'Requests')
+const Tables = page(() => import('./application/tables'), 'Tables')
+const Access = page(() => import('./application/access'), 'Access')
+const LedgerPage = page(() => import('./verify/ledger'), 'LedgerPage')
+const Metrics = page(() => import('./monitor/metrics'), 'Metrics')
+const Incidents = page(() => import('./monitor/incidents'), 'Incidents')
+const IncidentPage = page(() => import('./monitor/incidents'), 'IncidentPage')
+const Logs = page(() => import('./monitor/logs'), 'Logs')
+const Backups = page(() => import('./operate/backups'), 'Backups')
+const Upgrades = page(() => import('./operate/upgrades'), 'Upgrades')
+const Recovery = page(() => import('./recovery/recovery'), 'Recovery')
+const NetworkSettings = page(() => import('./operate/network_settings'), 'NetworkSettings')
 
 export interface PageProps {
   n: api.Network

@@ -2,7 +2,7 @@
 import { useEffect, useState, type ReactNode } from 'react'
 import { Link } from 'wouter'
 import { Problem } from '../api/http'
-import { lastAnswer } from '../app/reads'
+import { lastAnswer } from '../api/reads'
 import type { Command } from '../commands'
 import { Button, Cli } from './controls'
 import { Icon, type IconName } from './icons'

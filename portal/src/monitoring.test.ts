@@ -1,0 +1,101 @@
+import { expect, test } from 'vitest'
+import { Problem } from './api/http'
+import type { Backup, Incident, Network } from './api/portal'
+import { lossOf } from './screens/operate/backups'
+import { story, writes } from './screens/monitor/incidents'
+import { type LogLine, matches, merge } from './screens/monitor/logs'
+import { fetchAll } from './screens/verify/whole_ledger'
+
+const at = (s: number) => new Date(Date.UTC(2026, 11, 1, 12, 0, s)).toISOString()
+
+test('an incident is told in its order', () => {
+  const i: Incident = {
+    id: 1,
+    beganAt: at(0),
+    noticedAt: at(1),
+    electedAt: at(2),
+    primary: 2,
+    writesStoppedAt: at(0),
+    writesResumedAt: at(3),
+    endedAt: at(9),
+    nodes: [{ ordinal: 0, role: 'Primary', at: at(0), why: 'killed by SIGKILL' }],
+    steps: [{ name: 'StartNode (Join)', status: 'Succeeded', startedAt: at(4), endedAt: at(5) }],
+  }
+  expect(story(i).map(m => m.title)).toEqual([
+    'Node 0 lost. It was the primary',
+    'Writes stopped',
+    'Noticed by the managed service',
+    'Node 2 is the new primary',
+    'Writes work again',
+    'Start a node that joins',
+    'The network is whole again',
+  ])
+  expect(writes(i)).toBe('failed for 3 s')
+  expect(writes({ ...i, writesStoppedAt: undefined })).toBe('not interrupted')
+})
+
+test('what a loss of all nodes would cost', () => {
+  const n = (seqno: number, lastBackup?: Partial<Backup>) =>
+    ({ status: { nodes: [{ ordinal: 0, seqno }], lastBackup } }) as unknown as Network
+  const now = Date.parse(at(0))
+  expect(lossOf(n(10), now).text).toBe('everything')
+  expect(lossOf(n(10, { at: at(0), seqno: 10 }), now).text).toBe('nothing')
+  expect(lossOf(n(1510, { at: at(0), seqno: 10 }), now).text).toBe('1,500 entries')
+})
+
+test('files that nodes rename meanwhile are found under their new names', async () => {
+  const chunk = (file: string) => ({ file, first: 1, last: 1, size_bytes: 1, committed: true })
+  const lists = [
+    ['ledger_1-5.committed', 'ledger_6'],
+    ['ledger_1-5.committed', 'ledger_6-9.committed', 'ledger_10'],
+  ]
+  const asked: string[] = []
+  const got = await fetchAll(
+    async () => (lists.shift() ?? []).map(chunk),
+    async f => {
+      asked.push(f)
+      if (f === 'ledger_6') throw new Problem(404, 'NotFetched', 'renamed')
+      return new Blob([f])
+    },
+    () => {},
+  )
+  expect(got.files.map(f => f.name)).toEqual(['ledger_1-5.committed', 'ledger_6-9.committed', 'ledger_10'])
+  expect(asked).toEqual(['ledger_1-5.committed', 'ledger_6', 'ledger_6-9.committed', 'ledger_10'])
+  await expect(
+    fetchAll(
+      async () => [chunk('a')],
+      async () => {
+        throw new Problem(403, 'Forbidden', 'no')
+      },
+      () => {},
+    ),
+  ).rejects.toThrow('no')
+})
+
+test('log lines are selected by node, level and text', () => {
+  const line = (more: Partial<LogLine>): LogLine => ({
+    node: 0,
+    time: at(0),
+    level: 'info',
+    text: 'JS execution complete',
+    ...more,
+  })
+  const none = { text: '', level: '', node: '' }
+  expect(matches(line({}), none)).toBe(true)
+  expect(matches(line({}), { ...none, text: 'js exec' })).toBe(true)
+  expect(matches(line({ source: 'a/Execute.go:7' }), { ...none, text: 'execute.go' })).toBe(true)
+  expect([
+    matches(line({}), { ...none, level: 'fail' }),
+    matches(line({ level: 'fatal' }), { ...none, level: 'fail' }),
+    matches(line({ level: '' }), { ...none, level: 'fail' }),
+  ]).toEqual([false, true, true])
+  expect(matches(line({}), { ...none, node: '1' })).toBe(false)
+})
+
+test('late log lines are put in order, and say from where to search again', () => {
+  const lines = (...seconds: number[]) => seconds.map(s => ({ node: 0, time: at(s), level: 'info', text: '' }))
+  const list = lines(1, 2, 5)
+  expect(merge(list, lines(6))).toBe(3)
+  expect(merge(list, lines(3, 7))).toBe(2)
+  expect(list).toEqual(lines(1, 2, 3, 5, 6, 7))
+})

@@ -1,0 +1,53 @@
+// Members of a network, and their keys that this browser keeps.
+import { useQuery } from '@tanstack/react-query'
+import { useEffect } from 'react'
+import * as api from '../api/portal'
+import { queries } from '../api/live'
+import * as db from '../crypto/db'
+import type { Held } from '../crypto/keys'
+import { parsePEMCertificate } from '../crypto/x509'
+
+// useHeld returns the members of a network, and those keys of this browser that are theirs.
+export function useHeld(network: string) {
+  const m = useQuery({
+    queryKey: ['network', network.toLowerCase(), 'members'],
+    queryFn: () => api.members(network),
+    refetchInterval: 5000,
+  })
+  const k = useKeysHere()
+  const held = k.filter(key => m.data?.some(x => x.memberId === key.memberId))
+  return {
+    held,
+    members: m.data ?? [],
+    answered: !!m.data,
+    loading: m.isLoading,
+    error: m.error,
+    retry: () => void m.refetch(),
+  }
+}
+
+export function useKeysHere(): Held[] {
+  const q = useQuery({ queryKey: ['keys'], queryFn: db.keys })
+  useEffect(() => db.onChange(() => void queries.invalidateQueries({ queryKey: ['keys'] })), [])
+  return q.data ?? []
+}
+
+// memberName returns a member's name from its data or its certificate, else the beginning of its ID.
+export function memberName(m: api.Member | undefined, id: string): string {
+  const d = m?.memberData as Record<string, unknown> | null | undefined
+  if (d && typeof d === 'object') {
+    for (const key of ['identifier', 'name', 'owner']) if (typeof d[key] === 'string') return d[key] as string
+    if (d.is_operator || d.isOperator) return 'operator'
+  }
+  try {
+    if (m?.certificate) return parsePEMCertificate(m.certificate).subject.replace(/^CN=/, '')
+  } catch {
+    /* not one of ours */
+  }
+  return id.slice(0, 8)
+}
+
+export const isOperator = (m: api.Member) => {
+  const d = m.memberData as Record<string, unknown> | null | undefined
+  return !!(d && typeof d === 'object' && (d.is_operator || d.isOperator))
+}

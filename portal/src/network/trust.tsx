@@ -1,0 +1,118 @@
+// Pins: the service identity that this browser expects for each network.
+import { useQuery } from '@tanstack/react-query'
+import { useEffect, useState } from 'react'
+import type { Network } from '../api/portal'
+import { queries } from '../api/live'
+import { fingerprint } from '../commands'
+import * as db from '../crypto/db'
+import { decodeOne, encodePEM } from '../crypto/pem'
+import { keyFingerprint, parsePEMCertificate } from '../crypto/x509'
+import { Button, Cli, Field, Panel } from '../ui/ui'
+
+export interface Trust {
+  pin?: db.Pin
+  current?: string // SHA-256 of the key that the managed service reports
+  state: 'unknown' | 'none' | 'pinned' | 'changed'
+}
+
+const DAY = 86400e3
+
+// createdAt names the draft with the time at which this browser has created a network.
+export const createdAt = (network: string) => `created ${network.toLowerCase()}`
+
+// useTrust compares the identity that the managed service reports with the pin. At first
+// contact it pins the identity.
+export function useTrust(n: Network | undefined): Trust {
+  const reported = n?.status.serviceCertificate
+  const name = n?.name.toLowerCase() ?? ''
+  const q = useQuery({
+    queryKey: ['pin', name, reported],
+    enabled: !!n,
+    staleTime: Infinity,
+    queryFn: async (): Promise<Trust> => {
+      const pin = await db.pin(name)
+      if (!reported) return { pin, state: pin ? 'pinned' : 'none' }
+      // Keep only the certificate that is compared: other readers of the text could find another one in it.
+      const cert = encodePEM('CERTIFICATE', decodeOne(reported, 'CERTIFICATE'))
+      const current = await keyFingerprint(parsePEMCertificate(cert))
+      if (!pin) {
+        const made = Date.now() - ((await db.draft<number>(createdAt(name))) ?? 0) < DAY
+        const first: db.Pin = {
+          network: name,
+          key: current,
+          certificate: cert,
+          how: made ? 'made here' : 'first seen',
+          at: Date.now(),
+        }
+        await db.putPin(first)
+        return { pin: first, current, state: 'pinned' }
+      }
+      if (pin.key === current) {
+        if (pin.certificate !== cert) await db.putPin({ ...pin, certificate: cert }) // renewed: same key
+        return { pin, current, state: 'pinned' }
+      }
+      return { pin, current, state: 'changed' }
+    },
+  })
+  useEffect(() => db.onChange(() => void queries.invalidateQueries({ queryKey: ['pin', name] })), [name])
+  return q.data ?? { state: 'unknown' }
+}
+
+const groups = (s: string) => s.replace(/.{4}/g, '$& ').trim()
+
+export function Changed({ n, trust }: { n: Network; trust: Trust }) {
+  const [typed, setTyped] = useState('')
+  const clean = typed.replace(/[\s:]/g, '').toLowerCase()
+  const pinned = trust.pin!
+  return (
+    <Panel tone="red" title="The identity of the service has changed">
+      <div role="alert" className="stack">
+        <p className="prose">
+          The managed service reports another identity for <b>{n.name}</b> than this browser has pinned. A recovery or a
+          restore changes the identity, but so does an attack. This browser blocks the network until you confirm the new
+          identity.
+        </p>
+        <dl className="facts">
+          <dt>Pinned ({db.origins[pinned.how]})</dt>
+          <dd className="hash">{groups(pinned.key)}</dd>
+          <dt>Reported now</dt>
+          <dd className="hash">{groups(trust.current ?? '')}</dd>
+        </dl>
+        <p className="prose">
+          Ask another member or the operator for the new fingerprint, by phone or in person. They can print it with:
+        </p>
+        <Cli line={fingerprint(n.status.appUri)} />
+        <Field
+          label="Fingerprint of the new identity, 64 hex digits"
+          value={typed}
+          onChange={setTyped}
+          error={
+            clean.length === 64 && clean !== trust.current
+              ? 'This fingerprint differs from the reported one.'
+              : undefined
+          }
+        />
+        <div className="row">
+          <Button
+            danger
+            disabled={clean !== trust.current}
+            onPress={() =>
+              void db.putPin({
+                network: n.name,
+                key: clean,
+                certificate: n.status.serviceCertificate!,
+                how: 'by you',
+                at: Date.now(),
+                code: pinned.code,
+                anchor: pinned.anchor,
+                before: [...(pinned.before ?? []), { key: pinned.key, until: Date.now() }],
+              })
+            }
+          >
+            Pin this identity
+          </Button>
+        </div>
+      </div>
+    </Panel>
+  )
+}

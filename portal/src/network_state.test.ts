@@ -1,0 +1,171 @@
+import { expect, test } from 'vitest'
+import type { Member, Network } from './api/portal'
+import { nextStep, type Recovering } from './screens/recovery/next_step'
+import { attention, majorityLost, stateOf } from './network/state'
+import { canonical } from './network/votes'
+
+const since = '2026-05-01T12:00:00Z'
+const bank = (reason: string, operation?: string) =>
+  ({
+    name: 'bank',
+    operation: operation ? { kind: operation, steps: [] } : null,
+    status: {
+      conditions: [
+        {
+          type: 'Available',
+          status: 'False',
+          severity: 'Error',
+          reason,
+          message: '1 of 3 voting nodes are left: nothing can be committed',
+          since,
+        },
+        { type: 'QuorumAtRisk', status: 'True', severity: 'Error', reason: 'OneMoreLoss', since },
+        { type: 'Degraded', status: 'True', severity: 'Warning', reason: 'NodesLost', since },
+      ],
+      nodes: [{ ordinal: 0, role: 'Backup', health: 'NeedsReplacement', reason: 'ended: killed by SIGKILL' }],
+    },
+  }) as unknown as Network
+
+test('a lost majority is said once, and recovery is offered unless it runs', () => {
+  expect(majorityLost(bank('QuorumLost'))).toContain('1 of 3')
+  expect(majorityLost(bank('QuorumLost', 'replace'))).toContain('1 of 3')
+  expect(majorityLost(bank('QuorumLost', 'recover'))).toBe('')
+  expect(majorityLost(bank('NoPrimary'))).toBe('')
+  expect(attention(bank('QuorumLost')).map(a => a.text)).toEqual([
+    'Not available: 1 of 3 voting nodes are left: nothing can be committed',
+  ])
+  expect(attention(bank('NoPrimary'))).toHaveLength(4)
+})
+
+test('a foreign node is told until it is gone and the keys that it knows are replaced', () => {
+  const told = (status: string, reason: string) =>
+    attention({
+      name: 'bank',
+      status: {
+        conditions: [
+          {
+            type: 'ForeignNodes',
+            status,
+            severity: status === 'True' ? 'Error' : 'Ok',
+            reason,
+            message: 'node x',
+            since,
+          },
+        ],
+      },
+    } as unknown as Network).map(a => [a.tone, a.text, a.to])
+  expect(told('True', 'BeingRemoved')).toEqual([
+    ['failed', 'Unapproved node in the network: node x', '/networks/bank/nodes'],
+  ])
+  expect(told('True', 'KeysKnown')).toEqual([
+    ['failed', 'An unapproved node knows the keys of the service: node x', '/networks/bank/settings'],
+  ])
+  expect(told('False', 'AllWell')).toEqual([])
+})
+
+test('the server says how severe a condition is', () => {
+  const of = (type: string, severity: string) => {
+    const n = {
+      name: 'bank',
+      status: { provisioningState: 'Succeeded', conditions: [{ type, severity, status: 'x', since }] },
+    } as unknown as Network
+    return [...attention(n).map(a => a.tone), stateOf(n)[1]]
+  }
+  expect(of('UpgradeAvailable', 'Info')).toEqual(['stopped', 'Healthy'])
+  expect(of('BackupRecent', 'Warning')).toEqual(['attention', 'Attention'])
+  expect(of('BackupRecent', 'Error')).toEqual(['failed', 'Action required'])
+  expect(of('Available', 'Ok')).toEqual(['Healthy'])
+  expect(of('Progressing', 'Info')).toEqual(['Healthy'])
+})
+
+test('a link replaces the command at the end of a message', () => {
+  const c = {
+    type: 'WaitingForMembers',
+    status: 'True',
+    severity: 'Warning',
+    since,
+    message: 'members vote (synod recovery open)',
+  }
+  expect(attention({ name: 'bank', status: { conditions: [c] } } as unknown as Network)[0]!.text).toBe(
+    'Waiting for members: members vote',
+  )
+})
+
+test('what waits for members leads to where they act', () => {
+  const to = (reason: string) =>
+    attention({
+      name: 'bank',
+      status: { conditions: [{ type: 'WaitingForMembers', status: 'True', severity: 'Warning', reason, since }] },
+    } as unknown as Network)[0]!.to
+  expect(['RecoveryVote', 'RecoveryShares', 'ReleaseApproval', 'MembersToOpen', 'MembersToActivate'].map(to)).toEqual(
+    ['recovery', 'recovery', 'proposals', 'proposals', 'members'].map(x => `/networks/bank/${x}`),
+  )
+  const recovering = (status: string) =>
+    stateOf({
+      name: 'bank',
+      operation: { kind: 'recover', steps: [] },
+      status: {
+        conditions: [{ type: 'WaitingForMembers', status, severity: status === 'True' ? 'Warning' : 'Ok', since }],
+      },
+    } as unknown as Network)
+  expect([recovering('True'), recovering('False')]).toEqual([
+    ['attention', 'Waiting for members'],
+    ['working', 'Recovering'],
+  ])
+})
+
+test('a recovery says at each moment what comes next, and for whom', () => {
+  const member = (id: string, more: object = {}) =>
+    ({
+      memberId: id,
+      status: 'Active',
+      certificate: '',
+      publicEncryptionKey: 'K',
+      memberData: { identifier: id },
+      ...more,
+    }) as Member
+  const operator = member('op', { memberData: { is_operator: true } })
+  const members = [
+    member('carol'),
+    member('alice'),
+    member('bob'),
+    member('dave', { status: 'Accepted' }),
+    { ...operator, publicEncryptionKey: undefined },
+  ]
+  const at = (service_status: string, more: Partial<Recovering> = {}) =>
+    ({
+      service_status,
+      recovery_threshold: 2,
+      members: { alice: false, bob: false, carol: false },
+      ...more,
+    }) as Recovering
+  const is = (s: Recovering | null | undefined, ballots?: Record<string, string>, all = members, n: object = {}) => {
+    const next = nextStep({ name: 'bank', status: {}, ...n } as Network, s, all, ballots)
+    return next && [next.act, ...next.who].join(' ')
+  }
+  const recover = { operation: { kind: 'recover' } }
+  expect(is(undefined)).toBeUndefined() // no node answers
+  expect(is(null)).toBeUndefined() // there was no recovery
+  expect(is(null, undefined, members, recover)).toBe('follow')
+  expect(is(at('Open'), undefined, members, recover)).toBe('follow') // of the recovery before
+  expect(is(at('Open'), undefined, members, bank('QuorumLost'))).toBeUndefined()
+  expect(is(at('Recovering'), undefined, members, recover)).toBe('propose alice bob carol')
+  expect(is(at('Recovering'), {})).toBe('vote alice bob carol')
+  expect(is(at('Recovering'), { alice: 'ballot' })).toBe('vote bob carol')
+  expect(is(at('Recovering', { resume_waits_for: 1 }))).toBe('')
+  expect(is(at('Recovering'), undefined, [member('alice', { publicEncryptionKey: undefined }), operator])).toBe('')
+  expect(is(at('WaitingForRecoveryShares'))).toBe('share alice bob carol')
+  expect(is(at('WaitingForRecoveryShares', { members: { alice: true, bob: false, carol: false } }))).toBe(
+    'share bob carol',
+  )
+  expect(is(at('WaitingForRecoveryShares', { members: { alice: true, bob: true, carol: false } }))).toBe('')
+  expect(is(at('Open'))).toBe('')
+})
+
+test('the same proposal is known however it is written', () => {
+  const open = (next: string) => ({ actions: [{ name: 'open', args: { a: 'before', b: next } }] })
+  expect(canonical({ actions: [{ args: { b: 'after\r\n', a: 'before\n' }, name: 'open' }] })).toBe(
+    canonical(open('after')),
+  )
+  expect(canonical(open('another'))).not.toBe(canonical(open('after')))
+})

@@ -1,0 +1,178 @@
+import { useQuery } from '@tanstack/react-query'
+import { useEffect, useRef, useState } from 'react'
+import { Link } from 'wouter'
+import * as people from '../../api/people'
+import * as api from '../../api/portal'
+import * as commands from '../../commands'
+import * as db from '../../crypto/db'
+import type { Held } from '../../crypto/keys'
+import { Button, Cli, Dialog, Field, Icon, Notice, Panel, ProblemView, Title, plain, shorten } from '../../ui/ui'
+import { useKeysHere } from '../../network/members'
+import { ImportKey } from '../../signing/make_key'
+
+// KeyList offers the keys of this browser for one purpose.
+export function KeyList({ keys, act, onChoose }: { keys: Held[]; act: string; onChoose: (k: Held) => void }) {
+  return (
+    <ul className="steps">
+      {keys.map(k => (
+        <li key={k.memberId}>
+          <Icon name="keys" />
+          <div className="body">
+            <b>{plain(k.label)}</b>
+            <div className="small muted">
+              {k.network ? `${plain(k.network)} · ` : ''}
+              <span className="mono">{shorten(k.memberId)}</span>
+            </div>
+          </div>
+          <Button onPress={() => onChoose(k)}>
+            {act}
+            <span className="sr"> as {plain(k.label)}</span>
+          </Button>
+        </li>
+      ))}
+    </ul>
+  )
+}
+
+// SignIn exchanges credentials for a session: the one-time code of the address, a member's key or a
+// token. Browsers do not send the fragment with the code to the server. It is cleared at once.
+export function SignIn({ hash, onDone }: { hash: string; onDone: () => void }) {
+  const [token, setToken] = useState('')
+  const [error, setError] = useState<unknown>()
+  const [busy, setBusy] = useState(false)
+  const [importing, setImporting] = useState(false)
+  const keys = useKeysHere()
+  const used = useRef('')
+  const ways = useQuery({ queryKey: ['ways'], queryFn: people.ways, retry: false }).data
+  const enter = async (how: () => Promise<unknown>, here = true) => {
+    setBusy(true)
+    setError(undefined)
+    try {
+      await how()
+      if (here) onDone()
+    } catch (e) {
+      setError(e)
+    }
+    setBusy(false)
+  }
+  useEffect(() => {
+    const code = /^#code=([A-Za-z0-9]+)$/.exec(hash)?.[1]
+    if (!code || used.current === code) return
+    used.current = code
+    history.replaceState(null, '', location.pathname + location.search)
+    void enter(() => api.signIn({ code }))
+  })
+  // The issuer sends people back with a code, which is of use once and in this tab.
+  useEffect(() => {
+    const q = new URLSearchParams(location.search)
+    const state = q.get('state')
+    if (!state || used.current === state) return
+    used.current = state
+    history.replaceState(null, '', '/portal/')
+    const code = q.get('code')
+    if (code) void enter(() => people.returnFromIssuer(code, state))
+    else
+      setError(
+        new Error(
+          q.get('error') === 'access_denied'
+            ? 'You did not sign in: the request was declined.'
+            : `The sign-in failed: ${plain(q.get('error_description') ?? q.get('error') ?? 'unknown cause')}`,
+        ),
+      )
+  })
+  if (!window.isSecureContext) {
+    return (
+      <Notice tone="failed">
+        <p>
+          <b>This page was loaded over HTTP, where browsers do not allow cryptography.</b>
+        </p>
+        <p>
+          Members cannot create or use keys. Open the portal over HTTPS, or over HTTP on <code>localhost</code>.
+        </p>
+      </Notice>
+    )
+  }
+  return (
+    <div className="door">
+      <Title>Sign in</Title>
+      {error !== undefined && <ProblemView error={error} />}
+      {(ways?.issuer || ways?.certificate) && (
+        <Panel>
+          <div className="row">
+            {ways.issuer &&
+              (new URL(ways.portal!).origin === location.origin ? (
+                <Button kind="primary" disabled={busy} onPress={() => void enter(people.leaveForIssuer, false)}>
+                  Sign in with {plain(ways.issuer)}
+                </Button>
+              ) : (
+                <a className="button" href={ways.portal}>
+                  Sign in with {plain(ways.issuer)} at {new URL(ways.portal!).host}
+                </a>
+              ))}
+            {ways.certificate && (
+              <Button disabled={busy} onPress={() => void enter(people.signInWithCertificate)}>
+                Sign in as {plain(ways.certificate)}, by certificate
+              </Button>
+            )}
+          </div>
+        </Panel>
+      )}
+      <Panel title="With a key in this browser">
+        {keys.length > 0 ? (
+          <KeyList keys={keys} act="Sign in" onChoose={k => void enter(() => people.signInWithKey(k))} />
+        ) : (
+          <p className="prose muted">
+            This browser has no key. If you have joined a network by an invitation, import the key file that you saved
+            then. If the file is lost too, ask for a new invitation.
+          </p>
+        )}
+        <div className="row">
+          <Button onPress={() => setImporting(true)}>Import a key file</Button>
+        </div>
+      </Panel>
+      <Panel title="With a token">
+        <form
+          className="stack"
+          onSubmit={e => {
+            e.preventDefault()
+            void enter(() => api.signIn({ token: token.trim() }))
+          }}
+        >
+          <Field
+            label="Bearer token"
+            kind="password"
+            value={token}
+            onChange={setToken}
+            hint="A personal access token, or the file token in the server’s data directory"
+          />
+          <div className="row">
+            <Button type="submit" kind="primary" disabled={!token || busy}>
+              {busy ? 'Signing in…' : 'Sign in'}
+            </Button>
+          </div>
+        </form>
+      </Panel>
+      <Panel title="With a sign-in address">
+        <p className="prose">
+          The managed service prints a sign-in address when it starts. The address works once. To get another one, run
+          on the same machine:
+        </p>
+        <Cli line={commands.signIn()} />
+      </Panel>
+      <p className="prose muted">
+        Without signing in, you can <Link href="/verify">verify a receipt</Link>,{' '}
+        <Link href="/verify/ledger">verify a ledger</Link>, and manage the{' '}
+        <Link href="/keys">keys in this browser</Link>.
+      </p>
+      <Dialog title="Import a key" open={importing} onClose={() => setImporting(false)}>
+        <ImportKey
+          network=""
+          onDone={m => {
+            setImporting(false)
+            void enter(async () => people.signInWithKey((await db.keys()).find(k => k.memberId === m.memberId)!))
+          }}
+        />
+      </Dialog>
+    </div>
+  )
+}

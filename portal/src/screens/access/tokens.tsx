@@ -1,0 +1,148 @@
+// The user's personal access tokens, or those of everybody for an owner of everything.
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import * as access from '../../api/access'
+import { queries } from '../../api/live'
+import { FormDialog } from '../../ui/form'
+import {
+  Button,
+  Copyable,
+  Dialog,
+  EmptyState,
+  Field,
+  Loading,
+  Panel,
+  ProblemView,
+  Table,
+  dateTime,
+  plain,
+} from '../../ui/ui'
+import { GrantFields, roles, scopeWords } from './grant'
+
+const refresh = () => queries.invalidateQueries({ queryKey: ['tokens'] })
+
+export function Tokens({ own, named }: { own: access.Grant[]; named: (principal: string) => string }) {
+  const q = useQuery({ queryKey: ['tokens'], queryFn: access.tokens })
+  const [creating, setCreating] = useState(false)
+  const [made, setMade] = useState<access.Token>()
+  const [revoking, setRevoking] = useState<access.Token>()
+  return (
+    <Panel
+      flush
+      title="Access tokens"
+      actions={
+        <Button disabled={!q.data} onPress={() => setCreating(true)}>
+          Create a token
+        </Button>
+      }
+    >
+      {q.isLoading && <Loading what="the tokens" />}
+      {q.error && (
+        <div className="pad">
+          <ProblemView error={q.error} retry={() => void q.refetch()} />
+        </div>
+      )}
+      {q.data && (
+        <Table
+          label="Access tokens"
+          rows={q.data}
+          id={t => t.id}
+          empty={<EmptyState slim>No tokens. With a token, the command line and Azure’s SDKs act for you.</EmptyState>}
+          columns={[
+            {
+              kind: 'name',
+              name: 'Name',
+              value: t => plain(t.name),
+              width: 150,
+              cell: t => (
+                <>
+                  {Date.parse(t.expiresAt) < Date.now() && <span className="tag">expired</span>}
+                  <div className="small muted">{t.id}</div>
+                </>
+              ),
+            },
+            { kind: 'text', name: 'Acts for', value: t => named(t.owner) },
+            { kind: 'text', name: 'Role', value: t => roles[t.role].name, width: 100 },
+            { kind: 'text', name: 'Applies to', value: t => scopeWords(t.scope) },
+            { kind: 'time', name: 'Expires', value: t => t.expiresAt, only: 'date', bare: true },
+            { kind: 'time', name: 'Last used', value: t => t.usedAt, bare: true, extra: true },
+            {
+              kind: 'actions',
+              name: 'Actions',
+              cell: t => (
+                <Button kind="quiet" onPress={() => setRevoking(t)}>
+                  Revoke
+                </Button>
+              ),
+            },
+          ]}
+        />
+      )}
+      {creating && <CreateToken own={own} onMade={setMade} onClose={() => setCreating(false)} />}
+      {made && (
+        <Dialog title={`The token ${plain(made.name)}`} open onClose={() => setMade(undefined)}>
+          <p className="prose">
+            Copy it now: the managed service cannot show it again. It works until {dateTime(made.expiresAt)}.
+          </p>
+          <Copyable label="Token" text={made.token!} />
+          <p className="prose muted">
+            The command line reads it from <code>SYNOD_TOKEN</code>. Other programs send it as a bearer token.
+          </p>
+          <div className="row end">
+            <Button kind="primary" onPress={() => setMade(undefined)}>
+              Done
+            </Button>
+          </div>
+        </Dialog>
+      )}
+      {revoking && (
+        <FormDialog
+          title={`Revoke the token ${plain(revoking.name)}?`}
+          action="Revoke token"
+          danger
+          send={() => access.revokeToken(revoking.id).then(refresh)}
+          onClose={() => setRevoking(undefined)}
+        >
+          <p className="prose">Programs that use it are refused from now on.</p>
+        </FormDialog>
+      )}
+    </Panel>
+  )
+}
+
+function CreateToken({
+  own,
+  onMade,
+  onClose,
+}: {
+  own: access.Grant[]
+  onMade: (t: access.Token) => void
+  onClose: () => void
+}) {
+  const [name, setName] = useState('')
+  const [days, setDays] = useState('30')
+  const [grant, setGrant] = useState<access.Grant>({ role: 'reader', scope: own[0]!.scope })
+  const create = async () => {
+    onMade(await access.createToken({ name, days: Number(days), ...grant }))
+    void refresh()
+  }
+  return (
+    <FormDialog
+      title="Create an access token"
+      action="Create token"
+      incomplete={!name.trim()}
+      send={create}
+      onClose={onClose}
+    >
+      <Field label="Name" hint="What it is for, such as Nightly backup" value={name} onChange={setName} autoFocus />
+      <GrantFields own={own} value={grant} onChange={setGrant} />
+      <Field
+        label="Days until it expires"
+        kind="number"
+        hint="Up to 366. If you lose a role before that, the token loses it too"
+        value={days}
+        onChange={setDays}
+      />
+    </FormDialog>
+  )
+}

@@ -1,0 +1,249 @@
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { useLocation } from 'wouter'
+import * as api from '../../api/portal'
+import { text, unbase64 } from '../../crypto/bytes'
+import { certificateEnd, parsePEMCertificate } from '../../crypto/x509'
+import * as commands from '../../commands'
+import { propose, type Action } from '../../intents'
+import { ActionDialog } from '../../propose/dialog'
+import {
+  Button,
+  Cli,
+  EmptyState,
+  Field,
+  Icon,
+  Loading,
+  Mark,
+  Panel,
+  ProblemView,
+  Table,
+  Title,
+  count,
+  dateTime,
+  plain,
+} from '../../ui/ui'
+import { Crumb, type PageProps } from '../network'
+import { SignDialog } from '../../signing/dialog'
+import { toSign } from '../../signing/message'
+
+interface JWK {
+  issuers?: Record<string, { autoRefresh: boolean; caCertBundleName?: string }>
+  keys?: Record<string, { issuer: string; constraint?: string }[]>
+  caCertBundles?: Record<string, string>
+}
+
+// userName returns the name in a user's data or certificate.
+function userName(u: api.User): string {
+  const d = api.dataOfUser(u)
+  for (const key of ['name', 'identifier']) if (typeof d[key] === 'string') return plain(d[key])
+  try {
+    return plain(parsePEMCertificate(u.certificate).subject.replace(/^CN=/, ''))
+  } catch {
+    return u.userId.slice(0, 8)
+  }
+}
+
+// dataWords writes an object as "branch: Zürich, isAdmin: yes".
+const dataWords = (u: api.User) =>
+  Object.entries(api.dataOfUser(u))
+    .map(
+      ([k, x]) =>
+        `${plain(k)}: ${x === true ? 'yes' : x === false ? 'no' : plain(typeof x === 'string' ? x : JSON.stringify(x))}`,
+    )
+    .join(', ')
+
+export function Access({ n }: PageProps) {
+  const key = ['network', n.name.toLowerCase()]
+  const [, go] = useLocation()
+  const users = useQuery({
+    queryKey: [...key, 'users'],
+    queryFn: () => api.users(n.name),
+  })
+  const jwk = useQuery({
+    queryKey: [...key, 'jwk'],
+    queryFn: async () => (await api.node<JWK>(n.name, 'gov/service/jwk')).body,
+  })
+  const [adding, setAdding] = useState(false)
+  const [action, setAction] = useState<Action>()
+  const [token, setToken] = useState('')
+  return (
+    <>
+      <Title
+        crumb={<Crumb n={n} />}
+        actions={
+          <Button why={n.refused?.govern} kind="primary" onPress={() => setAdding(true)}>
+            Add user
+          </Button>
+        }
+      >
+        Users and tokens
+      </Title>
+      <Panel
+        flush
+        title={
+          <>
+            Users <Mark kind="reported" />
+          </>
+        }
+      >
+        {users.isLoading && <Loading what="the users" />}
+        {users.error && <ProblemView error={users.error} retry={() => void users.refetch()} />}
+        {users.data && (
+          <Table
+            label="Users"
+            rows={users.data}
+            id={u => u.userId}
+            empty={
+              <EmptyState icon="access" title="No users">
+                Depending on its policies, an endpoint also accepts members, tokens or everybody.
+              </EmptyState>
+            }
+            columns={[
+              { kind: 'name', name: 'User', value: userName },
+              { kind: 'text', name: 'Data', cell: u => dataWords(u) || <span className="muted">none</span> },
+              { kind: 'identifier', name: 'User ID', value: u => u.userId },
+              {
+                kind: 'time',
+                name: 'Certificate until',
+                value: u => certificateEnd(u.certificate),
+                only: 'date',
+                bare: true,
+                none: 'unknown',
+                extra: true,
+              },
+              {
+                kind: 'actions',
+                name: 'Actions',
+                width: 180,
+                cell: u => (
+                  <Button
+                    why={n.refused?.govern}
+                    kind="quiet"
+                    onPress={() => setAction({ name: 'remove_user', args: { user_id: u.userId } })}
+                  >
+                    Propose removal
+                  </Button>
+                ),
+              },
+            ]}
+          />
+        )}
+      </Panel>
+      <div className="cols">
+        <Panel title="Token issuers" actions={<Mark kind="reported" />}>
+          {jwk.isLoading && <Loading what="the issuers" />}
+          {jwk.error && <ProblemView error={jwk.error} retry={() => void jwk.refetch()} />}
+          {jwk.data && Object.keys(jwk.data.issuers ?? {}).length === 0 && (
+            <EmptyState slim>No token issuers. The service accepts no tokens.</EmptyState>
+          )}
+          <ul className="steps">
+            {Object.entries(jwk.data?.issuers ?? {}).map(([name, i]) => {
+              const keys = Object.values(jwk.data?.keys ?? {})
+                .flat()
+                .filter(k => k.issuer === name).length
+              return (
+                <li key={name}>
+                  <Icon name="access" />
+                  <div className="body">
+                    <b>{plain(name)}</b>
+                    <div className="small muted">
+                      {count(keys, 'key')}
+                      {i.autoRefresh ? ', fetched by the primary' : ', set by proposal'}
+                    </div>
+                  </div>
+                  <Button
+                    why={n.refused?.govern}
+                    kind="quiet"
+                    onPress={() => setAction({ name: 'remove_jwt_issuer', args: { issuer: name } })}
+                  >
+                    Propose removal
+                  </Button>
+                </li>
+              )
+            })}
+          </ul>
+          <div className="row">
+            <Button
+              why={n.refused?.govern}
+              onPress={() => go(`/networks/${n.name}/proposals/new?action=set_jwt_issuer`)}
+            >
+              Add token issuer
+            </Button>
+          </div>
+          <details className="how">
+            <summary>On the command line</summary>
+            <Cli line={commands.addTokenIssuer(n.status.appUri)} />
+          </details>
+        </Panel>
+        <Panel title="Check a token">
+          <Field
+            label="Token"
+            rows={3}
+            value={token}
+            onChange={setToken}
+            hint="Decoded in this page and not sent. The signature is not checked"
+          />
+          {token.trim() && <TokenAnswer token={token.trim()} jwk={jwk.data} />}
+        </Panel>
+      </div>
+      {adding && (
+        <ActionDialog
+          n={n}
+          name="set_user"
+          title="Add user"
+          onClose={() => setAdding(false)}
+          onDone={id => go(`/networks/${n.name}/proposals/${id}`)}
+        >
+          <details className="how">
+            <summary>Create a key and a certificate</summary>
+            <Cli line={commands.makeUser()} />
+          </details>
+        </ActionDialog>
+      )}
+      {action && (
+        <SignDialog
+          network={n.name}
+          title="Propose"
+          open
+          onClose={() => setAction(undefined)}
+          make={() => toSign('proposal', propose(n.status.appUri, [action]))}
+          onDone={r => go(`/networks/${n.name}/proposals/${(r.body as api.Proposal).proposalId}`)}
+          names={Object.fromEntries(users.data?.map(u => [u.userId, userName(u)]) ?? [])}
+        />
+      )}
+    </>
+  )
+}
+
+function TokenAnswer({ token, jwk }: { token: string; jwk?: JWK }) {
+  let head: Record<string, unknown>, claims: Record<string, unknown>
+  try {
+    const [h, c] = token.replace(/^Bearer\s+/i, '').split('.')
+    head = JSON.parse(text(unbase64(h!)))
+    claims = JSON.parse(text(unbase64(c!)))
+  } catch {
+    return <p className="error">Not a JSON Web Token. Paste its three parts, separated by dots.</p>
+  }
+  const keys = jwk?.keys?.[String(head.kid)] ?? []
+  const reasons: string[] = []
+  if (!keys.length) reasons.push(`unknown key ID “${plain(String(head.kid))}”`)
+  const now = Date.now() / 1000
+  if (typeof claims.exp === 'number' && claims.exp < now) reasons.push(`expired on ${dateTime(claims.exp * 1000)}`)
+  if (typeof claims.nbf === 'number' && claims.nbf > now)
+    reasons.push(`not valid before ${dateTime(claims.nbf * 1000)}`)
+  if (keys.length && !keys.some(k => !k.constraint || k.constraint === claims.iss))
+    reasons.push(`the key belongs to another issuer than “${plain(String(claims.iss))}”`)
+  return (
+    <>
+      {reasons.length ? (
+        <p className="error">Rejected: {reasons.join('; ')}.</p>
+      ) : (
+        <p>
+          Accepted by the policy <code>jwt</code> if the signature is valid.
+        </p>
+      )}
+      <pre>{plain(JSON.stringify({ head, claims }, null, 2))}</pre>
+    </>
+  )
+}

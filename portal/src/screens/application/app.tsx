@@ -1,0 +1,175 @@
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { useLocation } from 'wouter'
+import * as api from '../../api/portal'
+import { readText } from '../../crypto/textfile'
+import * as commands from '../../commands'
+import { propose } from '../../intents'
+import { Button, Cli, Drop, EmptyState, Loading, Mark, Panel, ProblemView, Table, Title, bytes, plain } from '../../ui/ui'
+import { checkBundle, currentBundle, endpointsOf, modulesOf } from '../../changes/bundle'
+import { AppDiff, Whole } from '../../changes/changes'
+import { Crumb, type PageProps } from '../network'
+import { SignDialog } from '../../signing/dialog'
+import { toSign } from '../../signing/message'
+import { Versions } from './versions'
+
+export function AppPage({ n }: PageProps) {
+  const [, go] = useLocation()
+  const key = ['network', n.name.toLowerCase()]
+  const now = useQuery({ queryKey: [...key, 'bundle'], queryFn: () => currentBundle(n.name) })
+  const application = useQuery({
+    queryKey: [...key, 'application'],
+    queryFn: async () => (await api.node<{ application?: string }>(n.name, 'node/version')).body.application ?? '',
+  }).data
+  const [bundle, setBundle] = useState<unknown>()
+  const [problem, setProblem] = useState('')
+  const [signing, setSigning] = useState(false)
+  const faults = bundle ? checkBundle(bundle, application) : []
+  const bad = faults.length > 0
+  const actions = [{ name: 'set_js_app', args: { bundle } }]
+  const read = async (f: File | undefined) => {
+    setProblem('')
+    setBundle(undefined)
+    if (!f) return
+    try {
+      const parsed = JSON.parse(await readText(f)) as { actions?: { args?: { bundle?: unknown } }[] }
+      setBundle(parsed.actions?.[0]?.args?.bundle ?? parsed)
+    } catch (e) {
+      setProblem(
+        `Cannot read the bundle: ${(e instanceof Error ? e.message : String(e)).replace(/\.$/, '')}. To make a bundle of the folder app, run: ${commands.buildApp()}`,
+      )
+    }
+  }
+  return (
+    <>
+      <Title crumb={<Crumb n={n} />}>Application</Title>
+      <Panel
+        flush
+        title={
+          <>
+            Endpoints <Mark kind="reported" />
+          </>
+        }
+      >
+        {now.isLoading && (
+          <div className="inset">
+            <Loading what="the application" />
+          </div>
+        )}
+        {now.error && <ProblemView error={now.error} retry={() => void now.refetch()} />}
+        {now.data && (
+          <Table
+            label="Endpoints"
+            rows={now.data.list}
+            id={e => `${e.method} ${e.path}`}
+            href={e => `/networks/${n.name}/console?${new URLSearchParams({ endpoint: `${e.method} ${e.path}` })}`}
+            empty={
+              <EmptyState icon="app" title="No application">
+                Deploy a bundle below. Members vote for it.
+              </EmptyState>
+            }
+            columns={[
+              { kind: 'text', name: 'Method', value: e => e.method, width: 90 },
+              { kind: 'name', name: 'Path', value: e => plain(e.path) },
+              {
+                kind: 'status',
+                name: 'Callers',
+                value: e => (e.access.includes('anybody') ? ['attention', 'anybody'] : ['healthy', plain(e.access)]),
+                width: 190,
+              },
+              { kind: 'text', name: 'Effect', value: e => (e.writes ? 'reads and writes' : 'reads'), width: 160 },
+              {
+                kind: 'text',
+                name: 'Function',
+                cell: e => <span className="mono clip">{plain(e.handler)}</span>,
+                value: e => e.handler,
+                extra: true,
+              },
+            ]}
+          />
+        )}
+      </Panel>
+      <div className={bundle ? 'stack wide' : 'cols'}>
+        <Panel title="Deploy">
+          <Drop label="Bundle" onFiles={([f]) => void read(f)}>
+            <p className="hint">
+              JSON, made by <code>{commands.buildApp()}</code>
+            </p>
+          </Drop>
+          {problem && (
+            <p className="error" role="alert">
+              {problem}
+            </p>
+          )}
+          {bundle !== undefined && (
+            <>
+              <ul className="tight">
+                {faults.map(f => (
+                  <li key={f} className="error">
+                    {plain(f)}
+                  </li>
+                ))}
+              </ul>
+              {!bad && (
+                <>
+                  <h3>Changes</h3>
+                  <AppDiff network={n.name} bundle={bundle} />
+                </>
+              )}
+            </>
+          )}
+          <div className="row">
+            <Button kind="primary" disabled={!bundle || bad} why={n.refused?.govern} onPress={() => setSigning(true)}>
+              Propose this version
+            </Button>
+          </div>
+          <details className="how">
+            <summary>On the command line</summary>
+            <Cli line={commands.deployApp(n.status.appUri)} />
+          </details>
+        </Panel>
+        <Panel title="Code">
+          {now.isLoading && <Loading what="the code" />}
+          {now.error && !now.data && <p className="muted">Cannot read the code.</p>}
+          {now.data && !Object.keys(now.data.modules).length && <p className="muted">No application is deployed.</p>}
+          {Object.entries(now.data?.modules ?? {}).map(([m, text]) => (
+            <details key={m}>
+              <summary className="mono">
+                {plain(m.replace(/^\//, ''))} <span className="muted">{bytes(text.length)}</span>
+              </summary>
+              <Whole text={text} />
+            </details>
+          ))}
+          {now.data && now.data.endpoints.length > 0 && (
+            <details className="how">
+              <summary>Call an endpoint with curl</summary>
+              <div className="stack">
+                <p className="prose">
+                  Replace {'{…}'} in a path by a value. If the policy needs a certificate, name the certificate and key
+                  of a user or member.
+                </p>
+                {now.data.endpoints.slice(0, 20).map(e => (
+                  <Cli key={e} line={commands.callEndpoint(e, n.status.appUri)} />
+                ))}
+              </div>
+            </details>
+          )}
+        </Panel>
+      </div>
+      {application !== 'native' && <Versions n={n} />}
+      <SignDialog
+        network={n.name}
+        title="Propose this version"
+        open={signing}
+        onClose={() => setSigning(false)}
+        make={() => toSign('proposal', propose(n.status.appUri, actions))}
+        onDone={r => go(`/networks/${n.name}/proposals/${(r.body as api.Proposal).proposalId}`)}
+      >
+        <p className="prose">
+          {endpointsOf(bundle).length} endpoints, {Object.keys(modulesOf(bundle)).length} modules. The application is
+          deployed when members accept the proposal.
+        </p>
+      </SignDialog>
+    </>
+  )
+}

@@ -1,0 +1,107 @@
+// The answer to a call of the console, with the receipt of what it wrote.
+import { useQuery } from '@tanstack/react-query'
+import { Link } from 'wouter'
+import type { Answer } from '../../call/call'
+import { utf8 } from '../../crypto/bytes'
+import { indented, readable } from '../../ui/data'
+import { Badge, Button, Copyable, Facts, Notice, Panel, ProblemView, Status, bytes, download, plain } from '../../ui/ui'
+import { Verifier } from '../../verify/verifier'
+import type { PageProps } from '../network'
+import { statusOf } from './requests'
+import { Steps } from '../verify/receipt'
+
+const SHOWN_MAX = 20_000 // bytes
+
+export function AnswerView({ n, trust, answer, endpoint }: PageProps & { answer: Answer; endpoint: string }) {
+  const { status, body } = answer
+  const { 'x-synod-receipt': receipt, ...headers } = answer.headers
+  const tx = headers['x-ms-ccf-transaction-id'] ?? ''
+  const state = headers['x-synod-status'] // only after a write
+  const [tone, name] = statusOf(status)
+  const long = body.length > SHOWN_MAX
+  return (
+    <>
+      <Panel title="Answer" actions={<Badge tone={tone}>{name}</Badge>}>
+        {answer.cut && (
+          <Notice tone="attention">The body is incomplete. The console reads at most 4 MiB, for 30 s.</Notice>
+        )}
+        {status === 202 && headers['retry-after'] && <p>The answer is not ready. Send the request again.</p>}
+        {status === 401 && <p>The endpoint does not accept this caller. Choose another one, or add a user’s key.</p>}
+        {body.length ? (
+          <Copyable label="The answer" text={plain(indented(readable(body.subarray(0, SHOWN_MAX), long)))} />
+        ) : (
+          <p className="muted">The answer has no body.</p>
+        )}
+        <div className="row">
+          {status >= 500 && (
+            <Link
+              className="button"
+              href={`/networks/${n.name}/requests?${new URLSearchParams({ show: 'failed', q: endpoint })}`}
+            >
+              See why it failed
+            </Link>
+          )}
+          {body.length > 0 && (
+            <Button onPress={() => download('answer', body)}>
+              Download {long && 'all '}
+              {bytes(body.length)}
+            </Button>
+          )}
+        </div>
+        <details>
+          <summary>Headers</summary>
+          <Facts rows={Object.entries(headers).map(([k, v]) => [plain(k), plain(v)])} />
+        </details>
+        {!state && tx && (
+          <p className="small muted">Read at transaction {plain(tx)}. Nothing was written, so there is no receipt.</p>
+        )}
+      </Panel>
+      {receipt && tx && <Receipt n={n} trust={trust} tx={tx} receipt={receipt} />}
+      {state && state !== 'Invalid' && !receipt && (
+        <Notice tone="attention">
+          <p>
+            Transaction {plain(tx)} has no receipt yet. Look for it{' '}
+            <Link href={`/networks/${n.name}/ledger/${tx}`}>in the ledger</Link> before you send the request again.
+          </p>
+        </Notice>
+      )}
+    </>
+  )
+}
+
+function Receipt({ n, trust, tx, receipt }: PageProps & { tx: string; receipt: string }) {
+  const q = useQuery({
+    queryKey: ['receipt', trust.pin?.key, tx, receipt],
+    staleTime: Infinity,
+    queryFn: () => {
+      const v = new Verifier()
+      return v.receipt(utf8(receipt), { serviceCert: trust.pin?.certificate ?? '', tx }).finally(() => v.end())
+    },
+  })
+  return (
+    <Panel
+      title="Receipt"
+      actions={
+        q.data && (
+          <Badge tone={q.data.verified ? 'healthy' : 'failed'}>{q.data.verified ? 'Verified' : 'Not verified'}</Badge>
+        )
+      }
+    >
+      {q.isPending && <Status tone="working">Verifying…</Status>}
+      {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
+      {q.data && <p>{q.data.verified ? `Transaction ${tx} is in the ledger of the pinned service.` : q.data.error}</p>}
+      <div className="row">
+        <Button onPress={() => download(`receipt-${tx}.json`, receipt, 'application/json')}>Download receipt</Button>
+        <Link className="button" href={`/networks/${n.name}/tables?${new URLSearchParams({ at: tx })}`}>
+          Public tables
+        </Link>
+      </div>
+      {q.data?.steps && (
+        <details>
+          <summary>What this browser checked</summary>
+          <Steps steps={q.data.steps} />
+        </details>
+      )}
+    </Panel>
+  )
+}

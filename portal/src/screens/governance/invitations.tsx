@@ -1,0 +1,393 @@
+// Invitations to a network: made here, and followed until the organisation is a member.
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { Link } from 'wouter'
+import { Problem } from '../../api/http'
+import * as people from '../../api/people'
+import * as api from '../../api/portal'
+import { queries } from '../../api/live'
+import * as commands from '../../commands'
+import * as db from '../../crypto/db'
+import { propose } from '../../intents'
+import { addMember, readKeys, type MemberKeys } from '../../review'
+import { useDerived } from '../../ui/derived'
+import {
+  Button,
+  Check,
+  Choices,
+  Cli,
+  Copyable,
+  Dialog,
+  Field,
+  Notice,
+  Panel,
+  ProblemView,
+  Table,
+  dateTime,
+  plain,
+  type Tone,
+} from '../../ui/ui'
+import { useKeysHere } from '../../network/members'
+import { acceptedAt, roleWords, type Accepted } from '../access/invite'
+import { SignDialog } from '../../signing/dialog'
+import { toSign } from '../../signing/message'
+
+const key = (n: api.Network) => ['network', n.name.toLowerCase(), 'invitations']
+
+export const useInvitations = (n: api.Network) =>
+  useQuery({ queryKey: key(n), queryFn: () => people.invitations(n), refetchInterval: 5000, retry: false })
+
+// useProposed returns the members whom open proposals would add, by certificate.
+function useProposed(n: api.Network, enabled: boolean): Record<string, string> {
+  return (
+    useQuery({
+      queryKey: ['network', n.name.toLowerCase(), 'proposed members'],
+      enabled,
+      refetchInterval: 15e3,
+      queryFn: async () => {
+        const open = (await api.proposals(n.name)).filter(p => p.proposalState === 'Open')
+        const found: Record<string, string> = {}
+        for (const p of open) {
+          const { body } = await api.node<{ actions?: { name: string; args?: { cert?: string } }[] }>(
+            n.name,
+            `gov/members/proposals/${p.proposalId}/actions`,
+          )
+          for (const a of body.actions ?? [])
+            if (a.name === 'set_member' && a.args?.cert) found[a.args.cert.trim()] = p.proposalId
+        }
+        return found
+      },
+    }).data ?? {}
+  )
+}
+
+// Fingerprint is for comparing aloud.
+const Fingerprint = ({ of }: { of?: MemberKeys }) => <span className="fingerprint">{of?.fingerprint ?? '…'}</span>
+
+// OwnFingerprint is that of keys in this browser, whatever the managed service says that it has received.
+function OwnFingerprint({ certificate, encryptionKey }: { certificate: string; encryptionKey?: string }) {
+  const keys = useDerived(() => readKeys(certificate, encryptionKey), [certificate, encryptionKey])
+  return (
+    <>
+      <Fingerprint of={keys.value} />
+      <p className="small">{encryptionKey ? 'With' : 'Without'} an encryption key for a recovery share.</p>
+    </>
+  )
+}
+
+// With pageFailed, the page already shows a failure, so Invitations adds no second one.
+export function Invitations({
+  n,
+  members,
+  pageFailed,
+}: {
+  n: api.Network
+  members: api.Member[]
+  pageFailed: boolean
+}) {
+  const q = useInvitations(n)
+  const here = useKeysHere()
+  const accepted = (q.data ?? []).filter(i => i.state === 'Accepted')
+  const waiting = accepted.filter(i => i.role === 'member' && !members.some(m => m.memberId === i.memberId))
+  const proposed = useProposed(n, waiting.length > 0)
+  const own = useDerived(async () => (await db.draft<Accepted>(acceptedAt(n.name))) ?? null, [n.name]).value
+  const [adding, setAdding] = useState<people.Invitation>()
+  const [withdrawing, setWithdrawing] = useState<people.Invitation>()
+  const [done, setDone] = useState('')
+  const [error, setError] = useState<unknown>()
+  if (q.error && !pageFailed)
+    return q.error instanceof Problem && q.error.status === 404 ? null : (
+      <ProblemView error={q.error} retry={() => void q.refetch()} />
+    )
+  const proposalOf = (i: { certificate?: string }) => proposed[i.certificate?.trim() ?? '']
+  const stateOf = (i: people.Invitation): [Tone, string] => {
+    if (i.state === 'Open') return ['working', 'Link not used yet']
+    if (i.state !== 'Accepted') return ['stopped', i.state === 'Expired' ? 'Link expired' : 'Withdrawn']
+    if (i.role === 'reader') return ['healthy', 'Accepted']
+    if (!waiting.includes(i)) return ['healthy', 'Member']
+    return proposalOf(i) ? ['working', 'Members vote'] : ['attention', 'Wants to join']
+  }
+  // Those that are over, and members, who are in the list above, need no row for long.
+  const rows = (q.data ?? []).filter(
+    i =>
+      i.state === 'Open' ||
+      waiting.includes(i) ||
+      (i.state === 'Accepted' && i.role === 'reader') ||
+      i.state === 'Expired',
+  )
+  // What this browser has accepted counts, not the server's record of it.
+  const mine = (own === undefined ? [] : here).flatMap(k => {
+    const listed = waiting.find(i => i.memberId === k.memberId)
+    const pending = own?.memberId === k.memberId && waiting.length > 0 && !members.some(m => m.memberId === k.memberId)
+    const i = pending ? own : listed
+    return i ? [{ k, name: i.name, recovery: i.recovery, certificate: k.certificate }] : []
+  })
+  return (
+    <>
+      {done && <Notice tone="healthy">{done}</Notice>}
+      {error !== undefined && <ProblemView error={error} />}
+      {mine.map(i => (
+        <Notice
+          key={i.k.memberId}
+          tone="attention"
+          actions={
+            proposalOf(i) && (
+              <Link className="button" href={`/networks/${n.name}/proposals/${proposalOf(i)}`}>
+                See the proposal
+              </Link>
+            )
+          }
+        >
+          <p>
+            <b>
+              {proposalOf(i)
+                ? `The members vote on adding ${plain(i.name)}.`
+                : `You have accepted the invitation as ${plain(i.name)}.`}
+            </b>{' '}
+            {proposalOf(i)
+              ? 'When they have accepted, activate your membership on this page.'
+              : 'Read this fingerprint to the person who invited you, on the phone for example. They then propose to add you.'}
+          </p>
+          {!proposalOf(i) && (
+            <OwnFingerprint certificate={i.certificate} encryptionKey={i.recovery ? i.k.encryptionKey : undefined} />
+          )}
+        </Notice>
+      ))}
+      {rows.length > 0 && (
+        <Panel flush title="Invitations">
+          <Table
+            label="Invitations"
+            rows={rows}
+            id={i => i.id}
+            columns={[
+              { kind: 'name', name: 'Organisation', value: i => plain(i.name) },
+              { kind: 'status', name: 'State', value: stateOf, width: 170 },
+              {
+                kind: 'text',
+                name: 'Role',
+                value: i => (i.role === 'member' ? 'Member' : 'Reader'),
+                width: 100,
+                extra: true,
+              },
+              {
+                kind: 'time',
+                name: 'Link valid until',
+                value: i => (i.state === 'Accepted' ? undefined : i.expiresAt),
+                bare: true,
+                none: 'used',
+                extra: true,
+              },
+              {
+                kind: 'actions',
+                name: 'Actions',
+                width: 292,
+                cell: i => (
+                  <span className="row">
+                    {waiting.includes(i) && !mine.some(m => m.k.memberId === i.memberId) && !proposalOf(i) && (
+                      <Button why={n.refused?.govern} kind="primary" onPress={() => setAdding(i)}>
+                        Propose to add
+                      </Button>
+                    )}
+                    {proposalOf(i) && (
+                      <Link className="button" href={`/networks/${n.name}/proposals/${proposalOf(i)}`}>
+                        Vote
+                      </Link>
+                    )}
+                    <Button why={n.refused?.grant} kind="quiet" onPress={() => setWithdrawing(i)}>
+                      Withdraw
+                    </Button>
+                  </span>
+                ),
+              },
+            ]}
+          />
+        </Panel>
+      )}
+      {adding && (
+        <AddInvited
+          n={n}
+          invitation={adding}
+          onClose={() => setAdding(undefined)}
+          onDone={() => {
+            setDone(`Proposed to add ${plain(adding.name)}. The members vote under Proposals.`)
+            setAdding(undefined)
+            void queries.invalidateQueries({ queryKey: ['network', n.name.toLowerCase()] })
+          }}
+        />
+      )}
+      <Dialog
+        title={`Withdraw the invitation of ${plain(withdrawing?.name ?? '')}?`}
+        open={!!withdrawing}
+        onClose={() => setWithdrawing(undefined)}
+      >
+        <p className="prose">
+          {withdrawing?.state === 'Accepted'
+            ? 'They can no longer sign in with the key that accepted it. If they are a member already, only a vote removes them.'
+            : 'The link stops working.'}
+        </p>
+        <div className="row end">
+          <Button onPress={() => setWithdrawing(undefined)}>Cancel</Button>
+          <Button
+            danger
+            kind="primary"
+            onPress={() => {
+              setError(undefined)
+              void people
+                .withdraw(n, withdrawing!.id)
+                .catch(setError)
+                .then(() => {
+                  setWithdrawing(undefined)
+                  void queries.invalidateQueries({ queryKey: key(n) })
+                })
+            }}
+          >
+            Withdraw invitation
+          </Button>
+        </div>
+      </Dialog>
+    </>
+  )
+}
+
+// AddInvited proposes a member whose keys came through the managed service: somebody has to compare
+// their fingerprint first.
+function AddInvited({
+  n,
+  invitation: i,
+  onClose,
+  onDone,
+}: {
+  n: api.Network
+  invitation: people.Invitation
+  onClose: () => void
+  onDone: () => void
+}) {
+  const [compared, setCompared] = useState(false)
+  const [signing, setSigning] = useState(false)
+  const name = plain(i.name)
+  const { value: keys, error } = useDerived(
+    () => readKeys(i.certificate ?? '', i.recovery ? i.encryptionKey : undefined),
+    [i],
+  )
+  if (signing && keys) {
+    return (
+      <SignDialog
+        network={n.name}
+        title={`Propose to add ${name}`}
+        open
+        onClose={onClose}
+        onDone={onDone}
+        make={() => toSign('proposal', propose(n.status.appUri, [addMember(keys, i.name)]))}
+      >
+        <p className="prose">{name} can vote when the members have accepted, and after activating the membership.</p>
+      </SignDialog>
+    )
+  }
+  return (
+    <Dialog title={`Is this the key of ${name}?`} open onClose={onClose}>
+      <p className="prose">
+        Call {name}, and let them read the fingerprint that their page shows. If it differs, or if you chose otherwise
+        about the recovery share, withdraw the invitation.
+      </p>
+      <Fingerprint of={keys} />
+      {error !== undefined && <Notice tone="failed">The keys of {name} are damaged. Withdraw the invitation.</Notice>}
+      {i.recovery && !i.encryptionKey && (
+        <Notice tone="attention">{name} has sent no encryption key, and would hold no recovery share.</Notice>
+      )}
+      <Check value={compared} onChange={setCompared}>
+        The fingerprint is the same, and I want {name} to hold <b>{keys?.encryptionKey ? 'a' : 'no'} recovery share</b>
+      </Check>
+      <div className="row end">
+        <Button onPress={onClose}>Cancel</Button>
+        <Button kind="primary" disabled={!compared || !keys} onPress={() => setSigning(true)}>
+          Continue
+        </Button>
+      </div>
+    </Dialog>
+  )
+}
+
+export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => void }) {
+  const [name, setName] = useState('')
+  const [role, setRole] = useState<'member' | 'reader'>('member')
+  const [recovery, setRecovery] = useState(true)
+  const [days, setDays] = useState('7')
+  const [busy, setBusy] = useState(false)
+  const [error, setError] = useState<unknown>()
+  const [made, setMade] = useState<people.Invitation>()
+  const create = async () => {
+    setBusy(true)
+    setError(undefined)
+    try {
+      setMade(await people.invite(n, { name, role, recovery, days: Number(days) }))
+      void queries.invalidateQueries({ queryKey: key(n) })
+    } catch (e) {
+      setError(e)
+    }
+    setBusy(false)
+  }
+  if (made) {
+    const local = /^https?:\/\/(127\.|localhost|\[::1\])/.test(made.link!)
+    return (
+      <Dialog title={`The link for ${plain(made.name)}`} open onClose={onClose}>
+        <p className="prose">
+          Send it to {plain(made.name)} on a private way. It works once, until {dateTime(made.expiresAt)}. This page
+          shows it only now.
+        </p>
+        <Copyable label="Link" text={made.link!} />
+        {local && (
+          <Notice tone="attention">
+            <p>
+              This address works only on the machine of the managed service. For others, set <code>publicUrl</code> in
+              its configuration.
+            </p>
+          </Notice>
+        )}
+        <div className="row end">
+          <Button kind="primary" onPress={onClose}>
+            Done
+          </Button>
+        </div>
+      </Dialog>
+    )
+  }
+  return (
+    <Dialog title="Invite an organisation" open onClose={onClose}>
+      <form
+        className="stack"
+        onSubmit={e => {
+          e.preventDefault()
+          if (name.trim()) void create()
+        }}
+      >
+        <Field label="Organisation" value={name} onChange={setName} autoFocus hint="The name that other members see" />
+        <Choices
+          label="Role"
+          value={role}
+          onChange={setRole}
+          options={[
+            { value: 'member', name: 'Member', text: roleWords.member },
+            { value: 'reader', name: 'Reader', text: roleWords.reader },
+          ]}
+        />
+        {role === 'member' && (
+          <Check value={recovery} onChange={setRecovery}>
+            Holds a recovery share
+          </Check>
+        )}
+        <Field label="Days until the link expires" kind="number" value={days} onChange={setDays} hint="Up to 30" />
+        {error !== undefined && <ProblemView error={error} />}
+        <details className="how">
+          <summary>On the command line</summary>
+          <Cli line={commands.invite(n, name.trim() || 'ORGANISATION', role)} />
+        </details>
+        <div className="row end">
+          <Button onPress={onClose}>Cancel</Button>
+          <Button kind="primary" type="submit" disabled={!name.trim() || busy}>
+            {busy ? 'Creating…' : 'Create link'}
+          </Button>
+        </div>
+      </form>
+    </Dialog>
+  )
+}

@@ -1,0 +1,328 @@
+import { useState } from 'react'
+import { Link } from 'wouter'
+import type { Reply } from '../../api/http'
+import type * as api from '../../api/portal'
+import { certificateEnd } from '../../crypto/x509'
+import { activate, askState, propose } from '../../intents'
+import { Button, Dialog, EmptyState, Loading, Mark, Notice, Panel, ProblemView, Table, Title, plain } from '../../ui/ui'
+import { ActionDialog } from '../../propose/dialog'
+import { Crumb, type PageProps } from '../network'
+import { isOperator, memberName, useHeld } from '../../network/members'
+import { SignDialog } from '../../signing/dialog'
+import { curveOf, prepare, signHere, toSign } from '../../signing/message'
+import { LowThreshold } from './threshold'
+import { ImportKey } from '../../signing/make_key'
+import { Invitations, InviteDialog } from './invitations'
+
+const recoveryRoles: Record<string, string> = {
+  Participant: 'Holds a share',
+  Owner: 'Owns the key',
+  NonParticipant: 'No share',
+}
+
+export function Members({ n }: PageProps) {
+  const { held, members, answered, loading, error, retry } = useHeld(n.name)
+  const [acting, setActing] = useState<api.Member>()
+  const [adding, setAdding] = useState(false)
+  const [inviting, setInviting] = useState(false)
+  const [importing, setImporting] = useState(false)
+  const [removing, setRemoving] = useState<api.Member>()
+  const [done, setDone] = useState('')
+  const voters = members.filter(m => m.status === 'Active' && !isOperator(m))
+  const recovery = members.filter(m => m.publicEncryptionKey && m.status === 'Active')
+  const keyless = members.filter(m => !isOperator(m) && !m.publicEncryptionKey)
+  return (
+    <>
+      <Title
+        crumb={<Crumb n={n} />}
+        actions={
+          <>
+            <Button onPress={() => setImporting(true)}>Import a key</Button>
+            <Button why={n.refused?.govern} onPress={() => setAdding(true)}>
+              Add member
+            </Button>
+            <Button why={n.refused?.grant} kind="primary" onPress={() => setInviting(true)}>
+              Invite organisation
+            </Button>
+          </>
+        }
+        lead={
+          members.length > 0 && (
+            <>
+              {voters.length} of {members.filter(m => !isOperator(m)).length} members are active.
+              {voters.length > 0 && ` A majority is ${Math.floor(voters.length / 2) + 1}.`} Recovery shares:{' '}
+              {recovery.length}. <Mark kind="reported" />
+            </>
+          )
+        }
+      >
+        Members
+      </Title>
+      {loading && <Loading what="the members" />}
+      {error ? <ProblemView error={error} retry={retry} /> : null}
+      {done && <Notice tone="healthy">{done}</Notice>}
+      {keyless.length > 0 && (
+        <Notice tone="attention">
+          <p>
+            <b>
+              {keyless.map(m => plain(memberName(m, m.memberId))).join(', ')}{' '}
+              {keyless.length === 1 ? 'has no encryption key and holds' : 'have no encryption key and hold'} no recovery
+              share.
+            </b>{' '}
+            To change that, let them save <i>Public files</i> under <Link href="/keys">Keys</Link>, and propose the
+            member again with this file.
+          </p>
+        </Notice>
+      )}
+      <LowThreshold n={n} holders={recovery.length} />
+      {answered && <Invitations n={n} members={members} pageFailed={!!error} />}
+      {answered && (
+        <Panel flush title="Members">
+          <Table
+            label="Members"
+            rows={[...members].sort(
+              (a, b) =>
+                Number(isOperator(a)) - Number(isOperator(b)) ||
+                memberName(a, a.memberId).localeCompare(memberName(b, b.memberId)),
+            )}
+            id={m => m.memberId}
+            empty={
+              <EmptyState icon="people" title="No members">
+                The service reports no members. Without an active member, nobody can propose or vote.
+              </EmptyState>
+            }
+            columns={[
+              {
+                kind: 'name',
+                name: 'Name',
+                value: m => plain(memberName(m, m.memberId)),
+                cell: m => (
+                  <>
+                    {isOperator(m) && <span className="tag">operator</span>}{' '}
+                    {held.some(k => k.memberId === m.memberId) && <span className="tag">key here</span>}
+                  </>
+                ),
+              },
+              {
+                kind: 'status',
+                name: 'Status',
+                value: m =>
+                  m.status === 'Active'
+                    ? ['healthy', 'Active']
+                    : ['attention', m.status === 'Accepted' ? 'Not active yet' : m.status],
+                width: 140,
+              },
+              {
+                kind: 'text',
+                name: 'Recovery',
+                value: m =>
+                  m.publicEncryptionKey
+                    ? (recoveryRoles[m.recoveryRole ?? 'Participant'] ?? m.recoveryRole)
+                    : 'No share',
+                width: 120,
+              },
+              { kind: 'identifier', name: 'Member ID', value: m => m.memberId, extra: true },
+              {
+                kind: 'time',
+                name: 'Certificate until',
+                value: m => certificateEnd(m.certificate),
+                only: 'date',
+                bare: true,
+                none: 'unknown',
+                extra: true,
+              },
+              {
+                kind: 'actions',
+                name: 'Actions',
+                width: 180,
+                cell: m =>
+                  m.status !== 'Active' ? (
+                    <Button
+                      why={n.refused?.govern}
+                      kind={held.some(k => k.memberId === m.memberId) ? 'primary' : undefined}
+                      onPress={() => setActing(m)}
+                    >
+                      Activate {memberName(m, m.memberId)}
+                    </Button>
+                  ) : (
+                    !isOperator(m) && (
+                      <Button why={n.refused?.govern} kind="quiet" onPress={() => setRemoving(m)}>
+                        Propose removal
+                      </Button>
+                    )
+                  ),
+              },
+            ]}
+          />
+        </Panel>
+      )}
+      {acting && (
+        <Activation
+          n={n}
+          member={acting}
+          onClose={() => setActing(undefined)}
+          onDone={() => {
+            setDone(`${memberName(acting, acting.memberId)} is active.`)
+            setActing(undefined)
+          }}
+        />
+      )}
+      <Dialog title="Import a key" open={importing} onClose={() => setImporting(false)}>
+        <ImportKey
+          network={n.name.toLowerCase()}
+          onDone={m => {
+            setImporting(false)
+            setDone(
+              members.some(x => x.memberId === m.memberId)
+                ? 'Key imported.'
+                : 'Key imported. It does not belong to a member of this network.',
+            )
+          }}
+        />
+      </Dialog>
+      {adding && (
+        <ActionDialog
+          n={n}
+          name="set_member"
+          title="Add member"
+          onClose={() => setAdding(false)}
+          onDone={() => {
+            setAdding(false)
+            setDone('Proposal submitted. Members can vote for it under Proposals.')
+          }}
+        />
+      )}
+      {inviting && <InviteDialog n={n} onClose={() => setInviting(false)} />}
+      {removing && (
+        <SignDialog
+          network={n.name}
+          title={`Propose to remove ${memberName(removing, removing.memberId)}`}
+          open
+          onClose={() => setRemoving(undefined)}
+          make={() =>
+            toSign(
+              'proposal',
+              propose(n.status.appUri, [{ name: 'remove_member', args: { member_id: removing.memberId } }]),
+            )
+          }
+          onDone={() => {
+            setRemoving(undefined)
+            setDone('Proposal submitted. Members can vote for it under Proposals.')
+          }}
+        >
+          <p className="prose">
+            Members have to vote for the removal.{' '}
+            {removing.publicEncryptionKey && recovery.length - 1 < 1 && (
+              <b>After the removal, nobody can recover the private data.</b>
+            )}
+          </p>
+        </SignDialog>
+      )}
+      {voters.length > 0 && (
+        <p>
+          Members decide on <Link href={`/networks/${n.name}/proposals`}>proposals</Link>.
+        </p>
+      )}
+    </>
+  )
+}
+
+function stateDigestOf(r: Reply<unknown>): string {
+  const digest = (r.body as { stateDigest?: unknown } | undefined)?.stateDigest
+  if (typeof digest !== 'string' || !/^[0-9a-f]+$/.test(digest))
+    throw new Error('The answer has no state digest. Try again in a moment.')
+  return digest
+}
+
+// Activation requests the digest of the service's state, which the member then signs.
+function Activation({
+  n,
+  member,
+  onClose,
+  onDone,
+}: {
+  n: api.Network
+  member: api.Member
+  onClose: () => void
+  onDone: () => void
+}) {
+  const { held } = useHeld(n.name)
+  const key = held.find(k => k.memberId === member.memberId)
+  const [digest, setDigest] = useState('')
+  const [first, setFirst] = useState(false)
+  const [error, setError] = useState<unknown>()
+  const [busy, setBusy] = useState(false)
+  const ask = async () => {
+    setBusy(true)
+    setError(undefined)
+    try {
+      const r = await signHere(
+        n.name,
+        key!,
+        await prepare(
+          n.name,
+          member.memberId,
+          curveOf(key!),
+          toSign('state_digest', askState(n.status.appUri, member.memberId)),
+        ),
+      )
+      setDigest(stateDigestOf(r))
+    } catch (e) {
+      setError(e)
+    }
+    setBusy(false)
+  }
+  const name = memberName(member, member.memberId)
+  if (digest) {
+    return (
+      <SignDialog
+        key="ack"
+        network={n.name}
+        title={`Activate ${name}`}
+        open
+        onClose={onClose}
+        only={member.memberId}
+        anyStatus
+        onDone={onDone}
+        make={id => toSign('ack', activate(n.status.appUri, id, digest))}
+      >
+        <p className="prose">
+          With this signature the member accepts the current constitution and nodes. After that the member can vote.
+        </p>
+      </SignDialog>
+    )
+  }
+  if (!key || first) {
+    return (
+      <SignDialog
+        network={n.name}
+        title={`Activate ${name}: request the state digest`}
+        open
+        onClose={onClose}
+        only={member.memberId}
+        anyStatus
+        make={id => toSign('state_digest', askState(n.status.appUri, id))}
+        onDone={r => setDigest(stateDigestOf(r))}
+      >
+        <p className="prose">
+          Two signatures are needed: one to request the digest of the current state, and one to accept it.
+        </p>
+      </SignDialog>
+    )
+  }
+  return (
+    <Dialog title={`Activate ${name}`} open onClose={onClose}>
+      <p className="prose">
+        The member requests the digest of the current state, then signs it to accept the constitution and the nodes.
+        Both messages are signed with the key in this browser.
+      </p>
+      {error !== undefined && <ProblemView error={error} />}
+      <div className="row end">
+        <Button onPress={() => setFirst(true)}>Sign elsewhere</Button>
+        <Button kind="primary" disabled={busy} onPress={() => void ask()}>
+          {busy ? 'Requesting…' : 'Get the state digest'}
+        </Button>
+      </div>
+    </Dialog>
+  )
+}

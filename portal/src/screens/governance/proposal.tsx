@@ -1,0 +1,221 @@
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { Link } from 'wouter'
+import { decision, type Decision } from '../../api/governance'
+import { Problem, sessionHeader } from '../../api/http'
+import * as api from '../../api/portal'
+import * as commands from '../../commands'
+import { text as decode } from '../../crypto/bytes'
+import { readProposal } from '../../review'
+import { titleOf } from '../../titles'
+import { useDerived } from '../../ui/derived'
+import {
+  Badge,
+  Cli,
+  DateTime,
+  Facts,
+  Identifier,
+  Loading,
+  Mark,
+  Notice,
+  Panel,
+  ProblemView,
+  Title,
+  plain,
+  shorten,
+} from '../../ui/ui'
+import { ActionList, Changed, Consequences, Whole } from '../../changes/changes'
+import { memberName, useHeld } from '../../network/members'
+import { Crumb, type PageProps } from '../network'
+import { Export, tones } from './proposals'
+import { Waits } from '../../network/state'
+import { Timeline, checkText } from './timeline'
+import { Votes } from './voting'
+
+// actionsOf returns the text of a proposal as it was submitted; undefined if the service has removed it.
+async function actionsOf(n: string, id: string): Promise<string | undefined> {
+  const r = await fetch(
+    `/portal/v1/networks/${encodeURIComponent(n)}/node/any/gov/members/proposals/${encodeURIComponent(id)}/actions?api-version=${api.GOV}`,
+    { credentials: 'same-origin', headers: { ...sessionHeader(), 'X-Synod-Absent': 'ok' } },
+  )
+  if (r.status === 204) return undefined
+  if (!r.ok) throw new Error(`Cannot read the text of the proposal: status ${r.status}. Reload the page.`)
+  return decode(new Uint8Array(await r.arrayBuffer()))
+}
+
+// useProposal reads what the service has of a proposal, and its history from the ledger. Closed
+// proposals are in the ledger only.
+function useProposal({ n, trust }: PageProps, id: string) {
+  const key = ['network', n.name.toLowerCase(), 'proposal', id]
+  const live = useQuery({
+    queryKey: key,
+    queryFn: async () => (await api.nodeOrNone<api.Proposal>(n.name, `gov/members/proposals/${id}`)) ?? null,
+    refetchInterval: q => (q.state.data === null ? false : 2500),
+  })
+  const history = useQuery({
+    queryKey: [...key, 'history'],
+    queryFn: () => decision(n.name, id),
+    refetchInterval: q => (q.state.data && q.state.data.proposal.state !== 'Open' ? false : 2500),
+    retry: (times, e) => times < 2 && !(e instanceof Problem && e.status >= 400 && e.status < 500),
+  })
+  const actions = useQuery({
+    queryKey: [...key, 'actions'],
+    staleTime: Infinity,
+    queryFn: async () => (await actionsOf(n.name, id)) ?? null,
+  })
+  const steps = history.data?.events ?? []
+  const first = steps.find(s => s.what === 'proposed')
+  // The first text stays. Else the server could exchange it between the reading and the vote.
+  const [raw, setRaw] = useState('')
+  const text = raw || actions.data
+  const failed = !!history.error
+  const proposer = live.data?.proposerId
+  const service = live.data?.proposalState === 'Open' ? trust.pin?.key : undefined
+  const check = useDerived(
+    async () =>
+      text !== undefined && (first || failed) ? checkText(first, id, { proposer, service, text }) : undefined,
+    [first, failed, id, proposer, service, text],
+  ).value
+  if (!raw && (text ?? check?.payload)) setRaw(text ?? check!.payload!)
+  const read = useDerived(async () => (raw ? readProposal(raw) : undefined), [raw]).value
+  return { live, history, steps, check, raw, read }
+}
+
+export const ProposalPage = (props: PageProps & { id: string }) => (
+  <Proposal key={`${props.n.name} ${props.id}`} {...props} />
+)
+
+function Proposal({ id, ...page }: PageProps & { id: string }) {
+  const { n } = page
+  const { live, history, steps, check: signed, raw, read } = useProposal(page, id)
+  const [confirmed, setConfirmed] = useState<boolean>()
+  const doubt = confirmed === false ? { ok: false, why: 'no node confirms that this ID has this text' } : undefined
+  const check = doubt ?? signed
+  const digest = read?.digest
+  const { held, members } = useHeld(n.name)
+  const [done, setDone] = useState('')
+  const crumb = (
+    <>
+      <Crumb n={n} /> / <Link href={`/networks/${n.name}/proposals`}>Proposals</Link>
+    </>
+  )
+  if (live.isLoading || (!live.data && history.isLoading)) return <Loading what="the proposal" />
+  const known: Decision | undefined = history.data?.proposal
+  const p = live.data
+  if (!p && !known)
+    return (
+      <>
+        <Title crumb={crumb}>Proposal</Title>
+        <ProblemView
+          error={live.error ?? history.error}
+          retry={() => {
+            void live.refetch()
+            void history.refetch()
+          }}
+        />
+      </>
+    )
+  const actions = read?.actions.map(a => a.action) ?? []
+  const names = Object.fromEntries(members.map(m => [m.memberId, memberName(m, m.memberId)]))
+  const state = p?.proposalState ?? known!.state
+  const proposer = p?.proposerId ?? known!.proposerId
+  const reason = p?.failure?.reason ?? known?.reason
+  return (
+    <>
+      <Title
+        crumb={crumb}
+        state={<Badge tone={tones[state] ?? 'unknown'}>{state}</Badge>}
+        lead={
+          <>
+            Proposed by {plain(known?.proposer || names[proposer] || shorten(proposer))}
+            {known && known.at > 0 && (
+              <>
+                {' '}
+                on <DateTime at={known.at * 1000} />
+              </>
+            )}
+          </>
+        }
+      >
+        {read ? titleOf(actions, names) : plain(known?.title ?? 'Proposal')}
+      </Title>
+      {live.error && <ProblemView error={live.error} retry={() => void live.refetch()} />}
+      {done && <Notice tone="healthy">{done}</Notice>}
+      {state === 'Accepted' && <Waits n={n} />}
+      {check && !check.ok && (
+        <Notice tone="attention">
+          <b>Not verified</b>
+          <p>This browser cannot verify the proposal: {check.why}.</p>
+        </Notice>
+      )}
+      {reason && (
+        <Notice tone="failed">
+          <b>The proposal failed, and nothing was changed</b>
+          <p>{plain(reason)}</p>
+        </Notice>
+      )}
+      <div className="cols wide-left">
+        <div className="stack wide">
+          <Panel
+            title={state === 'Open' ? 'What would change' : 'Actions'}
+            actions={check && <Mark kind={check.ok ? 'verified' : 'reported'} text={check.why} />}
+          >
+            {raw && <ActionList network={n.name} text={raw} names={names} open={state === 'Open'} />}
+            <details>
+              <summary>Full text, as it was signed</summary>
+              <div className="stack">
+                <Facts
+                  rows={[
+                    ['SHA-256', <Identifier value={digest} label="the SHA-256 of the text" />],
+                    ['Proposal ID', <Identifier value={id} label="the proposal ID" />],
+                  ]}
+                />
+                <Whole text={raw} />
+              </div>
+            </details>
+          </Panel>
+          {p && state === 'Open' && <Consequences n={n} id={id} actions={actions} />}
+          {!!history.data?.changes.length && <Changed title="What changed" facts={history.data.changes} />}
+        </div>
+        <div className="stack wide">
+          {p && state === 'Open' && (
+            <Votes
+              n={n}
+              id={id}
+              p={p}
+              text={raw}
+              members={members}
+              held={held}
+              digest={digest}
+              check={signed}
+              onConfirmed={setConfirmed}
+              onDone={text => {
+                setDone(text)
+                void live.refetch()
+                void history.refetch()
+              }}
+            />
+          )}
+          <Panel title="Timeline" actions={<Export network={n.name} id={id} disabled={!known} />}>
+            {steps.length > 0 && <Timeline network={n.name} id={id} steps={steps} digest={digest} doubt={doubt} />}
+            {!steps.length && (
+              <p className="muted">
+                {history.error instanceof Problem && history.error.status !== 404
+                  ? history.error.message
+                  : 'The ledger files that the managed service has do not contain this proposal yet. The votes above are from a node.'}
+              </p>
+            )}
+          </Panel>
+        </div>
+      </div>
+      <details className="how">
+        <summary>On the command line</summary>
+        <div className="stack">
+          <Cli line={commands.diffProposal(n.status.appUri, id)} />
+          <Cli line={commands.vote(n.status.appUri, id)} />
+          <Cli line={commands.verifyGovernance()} />
+        </div>
+      </details>
+    </>
+  )
+}

@@ -1,0 +1,195 @@
+import { keepPreviousData, useInfiniteQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { useLocation, useSearch } from 'wouter'
+import { decisions, exported, type Decision } from '../../api/governance'
+import * as commands from '../../commands'
+import {
+  Button,
+  Cli,
+  EmptyState,
+  Loading,
+  Mark,
+  Notice,
+  Panel,
+  ProblemView,
+  Search,
+  Segments,
+  Table,
+  Title,
+  count,
+  download,
+  number,
+  shorten,
+  type Tone,
+} from '../../ui/ui'
+import { Crumb, type PageProps } from '../network'
+import { CreateLink } from '../../network/rights'
+
+export const tones: Record<string, Tone> = {
+  Open: 'attention',
+  Accepted: 'healthy',
+  Rejected: 'stopped',
+  Failed: 'failed',
+  Withdrawn: 'stopped',
+  Dropped: 'stopped',
+}
+
+// tally counts the votes: "2 of 3 votes", or both sides if some were against.
+export function tally(p: Decision): string {
+  if (p.against > 0) return `${p.for} for, ${p.against} against`
+  if (p.state !== 'Open' && !p.ballots) return 'none needed'
+  return `${Math.max(p.for, 0) || p.ballots} of ${count(p.voters, 'vote')}`
+}
+
+const filters = ['', 'Voted', 'Open', 'Accepted', 'Rejected'] as const
+const filterNames: Record<string, string> = { '': 'All', Voted: 'With votes' }
+const REFRESHED = 3 // pages that are read again every few seconds
+
+export function Proposals({ n }: PageProps) {
+  const [, go] = useLocation()
+  const query = new URLSearchParams(useSearch())
+  const text = query.get('q') ?? ''
+  const state = filters.find(f => f === query.get('state')) ?? ''
+  const to = (q: string, s: string) => {
+    const found = new URLSearchParams([...(q ? [['q', q]] : []), ...(s ? [['state', s]] : [])]).toString()
+    go(`/networks/${n.name}/proposals${found && `?${found}`}`, { replace: true })
+  }
+  const q = useInfiniteQuery({
+    queryKey: ['network', n.name.toLowerCase(), 'proposals', 'all', state, text],
+    initialPageParam: 0,
+    queryFn: ({ pageParam }) => decisions(n.name, { before: pageParam, state, text }),
+    getNextPageParam: last => last.next || undefined,
+    refetchInterval: r => ((r.state.data?.pages.length ?? 0) > REFRESHED ? false : 3000),
+    placeholderData: keepPreviousData,
+  })
+  const first = q.data?.pages[0]
+  const all = q.data?.pages.flatMap(p => p.proposals) ?? []
+  return (
+    <>
+      <Title
+        crumb={<Crumb n={n} />}
+        actions={
+          <>
+            <Export network={n.name} disabled={!first?.total} />
+            <CreateLink why={n.refused?.govern} href={`/networks/${n.name}/proposals/new`}>
+              New proposal
+            </CreateLink>
+          </>
+        }
+      >
+        Proposals
+      </Title>
+      {q.isLoading && <Loading what="the proposals" />}
+      {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
+      {first && first.from > 1 && (
+        <Notice tone="attention">
+          Proposals before ledger entry {number(first.from)} are missing: the nodes still fetch the earlier ledger
+          files.
+        </Notice>
+      )}
+      {first?.behind && (
+        <Notice tone="info">
+          The newest entries of the ledger are not here yet. The managed service is reading them, or no node can send
+          them now.
+        </Notice>
+      )}
+      {first && (
+        <Panel
+          flush
+          title={
+            <>
+              {count(first.total, 'proposal')}{' '}
+              <Mark kind="reported" text="from the ledger files of the nodes. Each proposal shows what was verified" />
+            </>
+          }
+          actions={
+            <>
+              <Search label="Search titles and members" value={text} onChange={v => to(v, state)} />
+              <Segments
+                label="State"
+                value={state}
+                onChange={v => to(text, v)}
+                options={filters.map(f => ({ value: f, name: filterNames[f] ?? f }))}
+              />
+            </>
+          }
+        >
+          <Table
+            label="Proposals"
+            rows={all}
+            id={p => p.id}
+            href={p => `/networks/${n.name}/proposals/${p.id}`}
+            empty={
+              text || state ? (
+                <EmptyState slim action={<Button onPress={() => to('', '')}>Clear filter</Button>}>
+                  No proposal matches.
+                </EmptyState>
+              ) : (
+                <EmptyState icon="proposals" title="No proposals yet">
+                  Members change the network by proposals and votes. All of them stay here, with every vote.
+                </EmptyState>
+              )
+            }
+            columns={[
+              { kind: 'name', name: 'Proposal', value: p => p.title },
+              { kind: 'status', name: 'State', value: p => [tones[p.state] ?? 'unknown', p.state], width: 136 },
+              { kind: 'text', name: 'Votes', value: tally, width: 140 },
+              { kind: 'text', name: 'Proposed by', value: p => p.proposer || shorten(p.proposerId), width: 196 },
+              {
+                kind: 'time',
+                name: 'Proposed',
+                value: p => p.at * 1000 || undefined,
+                bare: true,
+                none: '–',
+                extra: true,
+              },
+            ]}
+          />
+          {q.hasNextPage && (
+            <div className="inset">
+              <Button disabled={q.isFetchingNextPage} onPress={() => void q.fetchNextPage()}>
+                Show earlier proposals
+              </Button>
+            </div>
+          )}
+        </Panel>
+      )}
+      <details className="how">
+        <summary>What this page cannot know</summary>
+        <div className="stack">
+          <p className="prose">
+            The managed service can hide a proposal from this page. Compare the list with another member, watch the
+            proposals from your own machine, or verify a copy of the whole ledger:
+          </p>
+          <Cli line={commands.watchProposals(n.status.appUri)} />
+          <Cli line={commands.verifyGovernance()} />
+        </div>
+      </details>
+    </>
+  )
+}
+
+// Export saves the history as a file.
+export function Export({ network, id, disabled }: { network: string; id?: string; disabled?: boolean }) {
+  const [error, setError] = useState<unknown>()
+  const save = async (format: 'csv' | 'json') => {
+    setError(undefined)
+    try {
+      const name = `${network}-${id ? `proposal-${id.slice(0, 8)}` : 'proposals'}.${format}`
+      download(name, await exported(network, format, id))
+    } catch (e) {
+      setError(e)
+    }
+  }
+  return (
+    <>
+      <Button disabled={disabled} onPress={() => void save('csv')}>
+        Export CSV
+      </Button>
+      <Button disabled={disabled} onPress={() => void save('json')}>
+        Export JSON
+      </Button>
+      {error !== undefined && <ProblemView error={error} />}
+    </>
+  )
+}

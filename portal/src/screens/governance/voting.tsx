@@ -1,0 +1,135 @@
+// The votes on an open proposal, and the dialog that signs one.
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import type * as api from '../../api/portal'
+import type { Held } from '../../crypto/keys'
+import { acceptBallot, rejectBallot, vote, withdraw } from '../../intents'
+import { Button, Field, Icon, Mark, Panel, count, plain } from '../../ui/ui'
+import { isOperator, memberName } from '../../network/members'
+import { SignDialog } from '../../signing/dialog'
+import { toSign } from '../../signing/message'
+import type { Checked } from './timeline'
+import { ballotsOf } from '../../network/votes'
+
+type Kind = 'accept' | 'reject' | 'own' | 'withdraw'
+
+const titles: Record<Kind, string> = {
+  accept: 'Vote for the proposal',
+  reject: 'Vote against the proposal',
+  own: 'Vote with your own ballot',
+  withdraw: 'Withdraw the proposal',
+}
+
+export function Votes({
+  n,
+  id,
+  p,
+  members,
+  held,
+  text,
+  digest,
+  check,
+  onConfirmed,
+  onDone,
+}: {
+  n: api.Network
+  id: string // from the address: the one in p is the server's word
+  p: api.Proposal
+  members: api.Member[]
+  held: Held[]
+  text: string
+  digest?: string // of the text
+  check?: Checked
+  onConfirmed: (yes: boolean) => void
+  onDone: (text: string) => void
+}) {
+  const voters = members.filter(m => m.status === 'Active' && !isOperator(m))
+  const votes = useQuery({
+    queryKey: ['network', n.name.toLowerCase(), 'proposal', id, 'votes', p.ballotCount, members.length],
+    queryFn: () => ballotsOf(n.name, id, voters),
+  })
+  const [voting, setVoting] = useState<Kind | ''>('')
+  const [own, setOwn] = useState(rejectBallot)
+  const need = Math.floor(voters.length / 2) + 1
+  const mine = held.filter(k => votes.data?.[k.memberId])
+  const ballot = voting === 'accept' ? acceptBallot(digest ?? '') : voting === 'own' ? own : rejectBallot
+  const url = n.status.appUri
+  const nameOf = (member: string) =>
+    memberName(
+      members.find(m => m.memberId === member),
+      member,
+    )
+  return (
+    <Panel title="Votes" actions={<Mark kind="reported" />}>
+      {voters.length > 0 && (
+        <p>
+          {p.ballotCount} of {count(voters.length, 'member')} voted. By the default constitution, the proposal needs{' '}
+          {count(need, 'vote')} in favour.
+        </p>
+      )}
+      {members.some(m => m.status !== 'Active') && (
+        <p>In new networks, changes of members, constitution or threshold also count inactive first members.</p>
+      )}
+      <ul className="steps">
+        {voters.map(m => {
+          const b = votes.data?.[m.memberId]
+          return (
+            <li key={m.memberId}>
+              <Icon name={b ? 'done' : 'stopped'} className={b ? '' : 's-stopped'} />
+              <div className="body">
+                <b>{plain(memberName(m, m.memberId))}</b>{' '}
+                {held.some(k => k.memberId === m.memberId) && <span className="tag">key here</span>}
+              </div>
+              <span className="muted">{b ? 'voted' : 'has not voted'}</span>
+            </li>
+          )
+        })}
+      </ul>
+      <div className="row">
+        <Button why={n.refused?.govern} kind="primary" onPress={() => setVoting('accept')} disabled={!digest}>
+          Accept
+        </Button>
+        <Button disabled={!!n.refused?.govern || !digest} onPress={() => setVoting('reject')}>
+          Reject
+        </Button>
+        <Button disabled={!!n.refused?.govern || !digest} onPress={() => setVoting('own')}>
+          Write a ballot
+        </Button>
+        {held.some(k => k.memberId === p.proposerId) && (
+          <Button disabled={!!n.refused?.govern || !digest} kind="quiet" onPress={() => setVoting('withdraw')}>
+            Withdraw
+          </Button>
+        )}
+      </div>
+      {mine.length > 0 && <p className="muted">Voted with keys in this browser: {mine.map(k => k.label).join(', ')}</p>}
+      <SignDialog
+        network={n.name}
+        open={voting !== ''}
+        onClose={() => setVoting('')}
+        only={voting === 'withdraw' ? p.proposerId : undefined}
+        subject={text}
+        onConfirmed={onConfirmed}
+        title={titles[voting || 'accept']}
+        make={member =>
+          voting === 'withdraw'
+            ? toSign('withdrawal', withdraw(url, id), id)
+            : toSign('ballot', vote(url, id, member, ballot), id)
+        }
+        onDone={(r, member) => {
+          const now = r.body as api.Proposal | undefined
+          setVoting('')
+          onDone(
+            voting === 'withdraw'
+              ? 'The proposal is withdrawn.'
+              : `The vote of ${nameOf(member)} is in the ledger${r.txid ? ` at ${r.txid}` : ''}. The proposal is ${now?.proposalState ?? 'counted'}.`,
+          )
+        }}
+      >
+        {check && !check.ok && (
+          <p className="s-attention">This browser cannot verify the text of the proposal: {check.why}.</p>
+        )}
+        {voting === 'own' && <Field label="Ballot" rows={8} value={own} onChange={setOwn} />}
+      </SignDialog>
+    </Panel>
+  )
+}

@@ -1,0 +1,167 @@
+import { useQuery } from '@tanstack/react-query'
+import { useMemo } from 'react'
+import { Link, useLocation, useSearch } from 'wouter'
+import { Problem } from '../../api/http'
+import * as api from '../../api/portal'
+import * as commands from '../../commands'
+import { addressOf } from '../../app/places'
+import {
+  Button,
+  EmptyState,
+  Glyph,
+  Icon,
+  Loading,
+  Panel,
+  ProblemView,
+  Search,
+  Table,
+  Title,
+  compareText,
+  count,
+} from '../../ui/ui'
+import { CreateLink } from '../../network/rights'
+import { type Attention, attention, certificateDays, ready, stateOf } from '../../network/state'
+
+const order = ['failed', 'attention', 'unknown', 'working', 'stopped', 'healthy']
+
+const TASKS_SHOWN = 8
+
+// rank puts the networks in the worst state first, each with the words that the filter searches.
+const rank = (networks: api.Network[]) =>
+  networks
+    .map(n => {
+      const [tone, state] = stateOf(n)
+      return { n, place: order.indexOf(tone), words: `${n.name} ${n.group} ${state}`.toLowerCase() }
+    })
+    .sort((a, b) => a.place - b.place || compareText(a.n.name, b.n.name))
+
+function openVotes(n: api.Network): Attention[] {
+  if (!n.openProposals) return []
+  return [
+    {
+      tone: 'attention',
+      text: `Members vote on ${count(n.openProposals, 'proposal')}`,
+      to: addressOf(n.name, 'proposals'),
+      action: 'Proposals',
+    },
+  ]
+}
+
+export function Networks() {
+  const q = useQuery({ queryKey: ['summary'], queryFn: api.summary, refetchInterval: 15e3 })
+  const [, go] = useLocation()
+  const filter = new URLSearchParams(useSearch()).get('q') ?? ''
+  const all = q.data?.networks ?? []
+  const ranked = useMemo(() => rank(q.data?.networks ?? []), [q.data])
+  const shown = ranked.filter(r => r.words.includes(filter.toLowerCase())).map(r => r.n)
+  const waits = shown.flatMap(n => [...attention(n), ...openVotes(n)].map(a => ({ n, a })))
+  const refusal = q.error instanceof Problem && q.error.status === 403 ? 'Needs a role.' : q.data?.refused.write
+  return (
+    <>
+      <Title
+        actions={
+          <CreateLink href="/networks/new" why={refusal}>
+            <Icon name="add" />
+            Create network
+          </CreateLink>
+        }
+      >
+        Networks
+      </Title>
+      {q.isLoading && <Loading what="the list of networks" />}
+      {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
+      {q.data && !all.length && (
+        <div className="panel">
+          <EmptyState
+            icon="networks"
+            title="No networks"
+            action={
+              <CreateLink href="/networks/new" why={refusal}>
+                <Icon name="add" />
+                Create a network
+              </CreateLink>
+            }
+            cli={commands.createNetwork({ group: 'default', name: 'bank' })}
+          >
+            A network is a group of nodes, usually three, that keep one ledger and run one service.
+          </EmptyState>
+        </div>
+      )}
+      {waits.length > 0 && (
+        <Panel title="Action required">
+          <ul className="steps">
+            {waits.slice(0, TASKS_SHOWN).map(({ n, a }, i) => (
+              <li key={i}>
+                <Glyph tone={a.tone} />
+                <span className="body">
+                  <b>{n.name}:</b> {a.text}
+                </span>
+                {a.to && <Link href={a.to}>{a.action}</Link>}
+              </li>
+            ))}
+          </ul>
+          {waits.length > TASKS_SHOWN && (
+            <p className="muted">
+              And {count(waits.length - TASKS_SHOWN, 'more task')}. Filter the networks to see them.
+            </p>
+          )}
+        </Panel>
+      )}
+      {all.length > 0 && (
+        <>
+          <Search
+            label="Filter by name, group or state"
+            value={filter}
+            onChange={v => go(`/networks${v ? `?q=${encodeURIComponent(v)}` : ''}`, { replace: true })}
+          />
+          <section className="panel flush" aria-label="All networks">
+            <Table
+              label="Networks"
+              rows={shown}
+              id={n => n.resourceId}
+              href={n => addressOf(n.name, '')}
+              empty={
+                <EmptyState slim action={<Button onPress={() => go('/networks')}>Clear filter</Button>}>
+                  No matching networks.
+                </EmptyState>
+              }
+              columns={[
+                { kind: 'name', name: 'Name', value: n => n.name },
+                { kind: 'status', name: 'State', value: stateOf, width: 170 },
+                { kind: 'text', name: 'Nodes', value: n => `${ready(n)} of ${n.nodeCount} ready` },
+                { kind: 'time', name: 'Last backup', value: n => n.status.lastBackup?.at, bare: true },
+                { kind: 'text', name: 'Certificate', cell: n => <CertificateDays n={n} />, extra: true },
+                {
+                  kind: 'text',
+                  name: 'Group',
+                  value: n => n.group,
+                  extra: true,
+                  hidden: new Set(all.map(n => n.group)).size < 2,
+                },
+                {
+                  kind: 'text',
+                  name: 'Release',
+                  cell: n => (
+                    <span className="clip" title={n.status.release}>
+                      {n.status.release ?? '–'}
+                    </span>
+                  ),
+                  extra: true,
+                },
+              ]}
+            />
+          </section>
+        </>
+      )}
+    </>
+  )
+}
+
+function CertificateDays({ n }: { n: api.Network }) {
+  const days = certificateDays(n)
+  return days === undefined ? (
+    <span className="muted">none</span>
+  ) : (
+    <span className={days < 8 ? 's-attention' : ''}>{count(days, 'day')} left</span>
+  )
+}

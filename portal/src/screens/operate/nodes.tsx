@@ -1,0 +1,221 @@
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import * as api from '../../api/portal'
+import { replaceNode, scale } from '../../intents'
+import {
+  Choices,
+  EmptyState,
+  Facts,
+  Identifier,
+  Panel,
+  ProblemView,
+  Table,
+  Title,
+  count,
+  number,
+  type Tone,
+} from '../../ui/ui'
+import { Act } from '../../network/act'
+import { Incidents, Lost } from '../../network/quorum_lost'
+import { Crumb, type PageProps } from '../network'
+import { majorityLost, ready } from '../../network/state'
+
+// loss returns the reason why a node cannot be replaced now, or ''.
+export function loss(n: api.Network, s: api.NodeStatus): string {
+  const voters = (n.status.nodes ?? []).filter(x => x.role === 'Primary' || x.role === 'Backup')
+  const up = voters.filter(x => x.health === 'Ok').length
+  const majority = Math.floor(voters.length / 2) + 1
+  if (majorityLost(n)) return 'Too few nodes are left. Recover the network first.'
+  if (n.operation) return 'An operation is running.'
+  if (s.health === 'Ok' && s.role !== 'Reader' && up - 1 < majority && voters.length > 1)
+    return `Only ${up} of ${voters.length} nodes answer, and ${majority} are needed. Wait until the others answer.`
+  return ''
+}
+
+const roles: Record<string, string> = { Learner: 'Catching up', Pending: 'Joining', None: '–' }
+
+function healthOf(s: api.NodeStatus): [Tone, string] {
+  if (s.health === 'Ok') return ['healthy', 'Healthy']
+  if (s.health === 'NeedsReplacement') return ['failed', 'Needs replacement']
+  return s.role === 'Pending' ? ['working', 'Starting'] : ['unknown', 'No answer']
+}
+
+interface Consensus {
+  current_view: number
+  primary_id?: string
+  acks?: Record<string, { seqno: number; last_received_ms: number }>
+}
+
+export function Nodes({ n }: PageProps) {
+  const [nodes, setNodes] = useState(String(n.nodeCount))
+  const up = ready(n) > 0
+  const q = useQuery({
+    queryKey: ['network', n.name.toLowerCase(), 'consensus'],
+    enabled: up,
+    refetchInterval: 3000,
+    queryFn: async () => (await api.node<{ details: Consensus }>(n.name, 'node/consensus', 'primary')).body.details,
+  })
+  const consensus = q.data
+  const all = n.status.nodes ?? []
+  const shown = all.filter(s => s.role !== 'Retired')
+  const retired = all.filter(s => s.role === 'Retired')
+  const voters = shown.filter(s => s.role === 'Primary' || s.role === 'Backup').length
+  const tip = Math.max(0, ...all.map(s => s.seqno ?? 0))
+  const heard = (s: api.NodeStatus) => consensus?.acks?.[s.nodeId ?? '']?.last_received_ms
+  return (
+    <>
+      <Title crumb={<Crumb n={n} />}>Nodes</Title>
+      <Lost n={n} />
+      <Panel flush title={`${ready(n)} of ${n.nodeCount} ready`}>
+        <Table
+          label="Nodes"
+          rows={shown}
+          id={s => String(s.ordinal)}
+          empty={<EmptyState slim>No nodes. They start when the network is created or resumed.</EmptyState>}
+          columns={[
+            {
+              kind: 'name',
+              name: 'Node',
+              value: s => `Node ${s.ordinal}`,
+              cell: s => (s.reason && s.health !== 'Ok' ? <div className="small muted">{s.reason}</div> : null),
+              width: 130,
+            },
+            { kind: 'status', name: 'State', value: healthOf, width: 150 },
+            { kind: 'text', name: 'Role', value: s => roles[s.role ?? 'None'] ?? s.role, width: 90 },
+            {
+              kind: 'text',
+              name: 'Transaction',
+              width: 130,
+              cell: s =>
+                s.seqno ? (
+                  <span title={tip > s.seqno ? `${tip - s.seqno} behind the newest` : undefined}>
+                    {s.view}.{s.seqno}
+                    {tip - s.seqno > 100 && <span className="muted"> −{number(tip - s.seqno)}</span>}
+                  </span>
+                ) : (
+                  '–'
+                ),
+            },
+            { kind: 'text', name: 'Zone', value: s => s.zone, hidden: shown.every(s => !s.zone) },
+            { kind: 'identifier', name: 'Node ID', value: s => s.nodeId, extra: true },
+            {
+              kind: 'text',
+              name: 'Address',
+              cell: s => <span className="mono">{s.address || '–'}</span>,
+              width: 150,
+              extra: true,
+            },
+            {
+              kind: 'time',
+              name: 'Certificate until',
+              value: s => s.certificateNotAfter,
+              only: 'date',
+              bare: true,
+              none: '–',
+              extra: true,
+            },
+            {
+              kind: 'actions',
+              name: 'Actions',
+              width: 110,
+              cell: s => (
+                <Act
+                  intent={replaceNode(n, s.ordinal)}
+                  why={loss(n, s) || undefined}
+                  confirm={
+                    <p>
+                      A new node joins and copies the ledger. Then node {s.ordinal} retires, and its directory is
+                      deleted. {s.role === 'Primary' && 'It is the primary, so another node becomes primary.'}
+                    </p>
+                  }
+                >
+                  Replace
+                </Act>
+              ),
+            },
+          ]}
+        />
+        {retired.length > 0 && (
+          <details className="inset">
+            <summary>{retired.length} retired</summary>
+            <ul className="tight">
+              {retired.map(s => (
+                <li key={s.ordinal}>
+                  Node {s.ordinal} <Identifier value={s.nodeId} label="the node ID" />
+                </li>
+              ))}
+            </ul>
+          </details>
+        )}
+      </Panel>
+      <div className="cols">
+        <Panel title="Number of nodes">
+          <Choices
+            label="Nodes"
+            value={nodes}
+            onChange={setNodes}
+            options={[1, 3, 5, 7, 9].map(c => ({
+              value: String(c),
+              name: String(c),
+              text: c === 1 ? 'tolerates no loss' : `tolerates the loss of ${(c - 1) / 2}`,
+            }))}
+          />
+          <div className="row">
+            <Act
+              primary
+              intent={scale(n, Number(nodes))}
+              why={
+                n.operation
+                  ? 'An operation is running.'
+                  : Number(nodes) === n.nodeCount
+                    ? `The network has ${nodes} already.`
+                    : undefined
+              }
+              confirm={
+                <p>
+                  From {n.nodeCount} to {nodes} nodes.{' '}
+                  {Number(nodes) < n.nodeCount
+                    ? 'The surplus nodes retire one after the other. No committed write is lost.'
+                    : 'Each new node joins, copies the ledger, and then takes part in consensus.'}
+                </p>
+              }
+            >
+              Scale
+            </Act>
+          </div>
+        </Panel>
+        <Panel title="Consensus">
+          {q.error ? (
+            <ProblemView error={q.error} retry={() => void q.refetch()} />
+          ) : consensus ? (
+            <Facts
+              rows={[
+                [
+                  'Primary',
+                  `Node ${shown.find(s => s.nodeId === consensus.primary_id)?.ordinal ?? '–'}, elected in view ${consensus.current_view}`,
+                ],
+                [
+                  'To commit',
+                  voters > 1
+                    ? `${Math.floor(voters / 2) + 1} of ${voters} nodes must store a write`
+                    : 'the only node must store a write',
+                ],
+                ...shown
+                  .filter(s => heard(s) !== undefined)
+                  .map((s): [string, string] => [
+                    `Node ${s.ordinal}`,
+                    `answered the primary ${number(heard(s), 'ms')} ago`,
+                  ]),
+              ]}
+            />
+          ) : (
+            <EmptyState slim>
+              {up ? 'Waiting for the primary…' : `No node answers. ${count(shown.length, 'node')} should run.`}
+            </EmptyState>
+          )}
+        </Panel>
+      </div>
+      <Incidents n={n} />
+    </>
+  )
+}

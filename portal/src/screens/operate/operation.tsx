@@ -1,0 +1,213 @@
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { Link } from 'wouter'
+import { nameOf } from '../../api/people'
+import * as api from '../../api/portal'
+import * as commands from '../../commands'
+import { cancel } from '../../intents'
+import { Waits } from '../../network/state'
+import {
+  Badge,
+  Button,
+  Cli,
+  DateTime,
+  EmptyState,
+  Facts,
+  Glyph,
+  Identifier,
+  Loading,
+  Notice,
+  Panel,
+  ProblemView,
+  Title,
+  duration,
+  plain,
+  useNow,
+  type Tone,
+} from '../../ui/ui'
+
+const stepNames = new Map([
+  ['StartNode (Start)', 'Start the first node'],
+  ['StartNode (Join)', 'Start a node that joins'],
+  ['StartNode (Recover)', 'Start a node from the ledger'],
+  ['Wait: Endpoint', 'Wait for the endpoint'],
+  ['Wait: FirstNode', 'Wait for the first node'],
+  ['Wait: Joining', 'Wait for nodes to join'],
+  ['Wait: NoPrimary', 'Wait for a primary'],
+  ['Wait: QuorumAtRisk', 'Wait until a majority is safe'],
+  ['Wait: Recovery', 'Wait for the recovery'],
+  ['Wait: Resuming', 'Wait for nodes to resume'],
+  ['Wait: Retiring', 'Wait for a node to retire'],
+])
+
+// stepWords reads the reconciler's names. Most need only spaces: TrustNode 3 is Trust node 3.
+export const stepWords = (s: string) =>
+  stepNames.get(s) ??
+  s
+    .replace(/^Wait: /, 'Wait for: ')
+    .replace(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`)
+    .replace(/\(([A-Z])/g, (_, c: string) => `(${c.toLowerCase()}`)
+
+const set = (t?: string) => !!t && !t.startsWith('0001')
+
+export function OperationSteps({ op }: { op: api.Operation }) {
+  const now = useNow(1000)
+  return (
+    <ol className="steps" aria-live="polite">
+      {(op.steps ?? []).map((s, i) => {
+        const ended = set(s.endedAt)
+        const failed = s.status === 'Failed' || s.status === 'Canceled'
+        const outdated = ended && !failed && s.name.startsWith('Wait: ') // its message says what it waited for
+        const took = duration(Math.max(0, (ended ? Date.parse(s.endedAt!) : now) - Date.parse(s.startedAt)) / 1000)
+        return (
+          <li key={i}>
+            <Glyph tone={failed ? 'failed' : ended ? 'healthy' : 'working'} />
+            <div className="body">
+              <b>{stepWords(s.name)}</b>
+              {s.message && !outdated && <div className={failed ? 'error' : 'muted'}>{plain(s.message)}</div>}
+            </div>
+            <span className="muted small">{ended ? took : `running for ${took}`}</span>
+          </li>
+        )
+      })}
+      {!op.steps?.length && !op.ended && (
+        <li>
+          <Glyph tone="working" />
+          <span className="body muted">Waiting to start</span>
+          <span />
+        </li>
+      )}
+    </ol>
+  )
+}
+
+const titles: Record<string, string> = {
+  create: 'Create',
+  update: 'Change',
+  delete: 'Delete',
+  backup: 'Back up',
+  restore: 'Restore',
+  upgrade: 'Upgrade',
+  renew: 'Renew the certificates of',
+  recover: 'Recover',
+  rehearse: 'Rehearse a restore of',
+  replace: 'Replace a node of',
+}
+const states: Record<string, [Tone, string]> = {
+  Succeeded: ['healthy', 'Succeeded'],
+  Failed: ['failed', 'Failed'],
+  Canceled: ['stopped', 'Cancelled'],
+}
+
+export function OperationPage({ id }: { id: string }) {
+  const q = useQuery({
+    queryKey: ['operation', id],
+    queryFn: () => api.operation(id),
+    refetchInterval: s => (s.state.data?.ended ? false : 2000),
+  })
+  const name =
+    q.data && (!q.data.ended || q.data.status === 'Succeeded') && q.data.kind !== 'delete' ? q.data.network.name : ''
+  const network = useQuery({
+    queryKey: ['network', name.toLowerCase()],
+    queryFn: () => api.network(name),
+    enabled: !!name,
+    refetchInterval: 5000,
+  })
+  const [problem, setProblem] = useState<unknown>()
+  if (q.isLoading) return <Loading what="the operation" />
+  if (!q.data)
+    return (
+      <>
+        <Title>Operation</Title>
+        <ProblemView error={q.error} retry={() => void q.refetch()} />
+      </>
+    )
+  const op = q.data
+  const [tone, text] = op.ended
+    ? (states[op.status] ?? ['failed', op.status])
+    : ['working' as Tone, op.cancelRequested ? 'Cancelling' : 'Running']
+  const intent = cancel(op.id)
+  const took = (Date.parse(op.endedAt ?? '') - Date.parse(op.startedAt)) / 1000
+  return (
+    <>
+      <Title
+        crumb={<Link href={`/networks/${op.network.name}`}>{op.network.name}</Link>}
+        state={<Badge tone={tone}>{text}</Badge>}
+        actions={
+          !op.ended && (
+            <Button
+              disabled={op.cancelRequested}
+              why={network.data?.refused?.operate}
+              onPress={() =>
+                void api.arm(intent.method, intent.path.replace('LOCAL', 'local')).then(() => q.refetch(), setProblem)
+              }
+            >
+              {op.cancelRequested ? 'Cancelling…' : 'Cancel'}
+            </Button>
+          )
+        }
+      >
+        {titles[op.kind] ?? op.kind} {op.network.name}
+      </Title>
+      {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
+      {problem !== undefined && <ProblemView error={problem} />}
+      {op.error && (
+        <Notice tone="failed">
+          <p>
+            <b>{plain(op.error.message)}</b>
+          </p>
+          <p className="small muted">{op.error.code}</p>
+        </Notice>
+      )}
+      {name && network.data && <Waits n={network.data} />}
+      {op.ended && op.status === 'Succeeded' && (
+        <Notice
+          tone="healthy"
+          actions={
+            op.kind !== 'delete' && (
+              <>
+                {op.kind === 'backup' && (
+                  <Link className="button" href={`/networks/${op.network.name}/backups`}>
+                    All backups
+                  </Link>
+                )}
+                <Link className="button primary" href={`/networks/${op.network.name}`}>
+                  Open {op.network.name}
+                </Link>
+              </>
+            )
+          }
+        >
+          {op.message || 'Done.'}
+        </Notice>
+      )}
+      <div className="cols wide-left">
+        <Panel title="Steps">
+          {op.ended && !op.steps?.length ? <EmptyState slim>No steps.</EmptyState> : <OperationSteps op={op} />}
+        </Panel>
+        <Panel title="Details">
+          <Facts
+            rows={[
+              ['Started', <DateTime key="at" at={op.startedAt} />],
+              ['Took', op.ended && took >= 0 ? duration(took) : '–'],
+              ['Requested by', nameOf(op.requestedBy)],
+              ['Operation', <Identifier key="id" value={op.id} label="the operation's ID" />],
+            ]}
+          />
+        </Panel>
+      </div>
+      <details className="how">
+        <summary>On the command line</summary>
+        <div className="stack">
+          <Cli line={commands.showOperation(op.id)} />
+          <Cli line={intent.cli} />
+        </div>
+      </details>
+      {!op.ended && (
+        <p className="small muted">
+          You can close this page. The managed service continues the operation, also after a restart.
+        </p>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,163 @@
+import { useQuery } from '@tanstack/react-query'
+import { Link } from 'wouter'
+import * as api from '../../api/portal'
+import * as commands from '../../commands'
+import { hex, sha256, utf8 } from '../../crypto/bytes'
+import { verifySignedBy } from '../../crypto/chain'
+import { keyFingerprint, parsePEMCertificate } from '../../crypto/x509'
+import { Cli, EmptyState, Identifier, Mark, Notice, Panel, count, dateTime, plain } from '../../ui/ui'
+import type { PageProps } from '../network'
+import { NodeEvidence } from './node_evidence'
+
+interface NodeInfo {
+  nodeId: string
+  status: string
+  certificate?: string
+}
+interface JoinPolicy {
+  [platform: string]: {
+    measurements?: unknown[] | Record<string, unknown>
+    hostData?: unknown[] | Record<string, unknown>
+  }
+}
+
+// TrustPanel lists five facts that trust in the service rests on, each with its source.
+export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
+  const q = useQuery({
+    queryKey: ['network', n.name.toLowerCase(), 'trust', trust.pin?.key],
+    enabled: up && !!trust.pin,
+    queryFn: async () => {
+      const [nodes, policy, constitution] = await Promise.all([
+        api.node<{ value: NodeInfo[] }>(n.name, 'gov/service/nodes').then(r => r.body.value),
+        api.node<JoinPolicy>(n.name, 'gov/service/join-policy').then(r => r.body),
+        api.node<string | { constitution?: string }>(n.name, 'gov/service/constitution').then(r => r.body),
+      ])
+      const service = parsePEMCertificate(trust.pin!.certificate)
+      const trusted = nodes.filter(x => x.status === 'Trusted')
+      const endorsed = (
+        await Promise.all(
+          trusted.map(async x => {
+            try {
+              const cert = parsePEMCertificate(x.certificate!)
+              return (await verifySignedBy(cert.der, service)) && (await keyFingerprint(cert)) === x.nodeId
+            } catch {
+              return false
+            }
+          }),
+        )
+      ).filter(Boolean).length
+      const text =
+        typeof constitution === 'string' ? constitution : (constitution.constitution ?? JSON.stringify(constitution))
+      return { trusted: trusted.length, endorsed, policy, digest: hex(await sha256(utf8(text))) }
+    },
+  })
+  const d = q.data
+  const missing = q.isLoading ? '…' : 'not known'
+  const pin = trust.pin
+  const weak = pin?.how === 'first seen'
+  return (
+    <Panel title="Trust">
+      {weak && (
+        <Notice
+          tone="attention"
+          actions={
+            <Link className="button" href="/keys">
+              Compare
+            </Link>
+          }
+        >
+          Compare the fingerprint with another member or the operator. The facts below hold only if it is right.
+        </Notice>
+      )}
+      {!pin ? (
+        <EmptyState slim>{up ? 'Reading the identity…' : 'The service is not available.'}</EmptyState>
+      ) : (
+        <ol className="steps">
+          <li>
+            <span>
+              <Mark kind={pin.how === 'by you' ? 'verified' : 'reported'} />
+            </span>
+            <div className="body">
+              <b>Identity</b> <Identifier value={pin.key} label="the fingerprint" />
+              <div className="small muted">
+                {weak
+                  ? `Pinned at first contact on ${dateTime(pin.at, 'date')}, not compared`
+                  : pin.how === 'made here'
+                    ? 'Pinned when this browser created the network'
+                    : 'Compared by you'}
+              </div>
+            </div>
+            <span />
+          </li>
+          <li>
+            <span>
+              <Mark kind={d && d.endorsed === d.trusted && d.trusted > 0 ? 'verified' : 'reported'} />
+            </span>
+            <div className="body">
+              <b>Nodes</b>{' '}
+              {d ? `${d.endorsed} of ${d.trusted} trusted nodes have a certificate signed by this identity` : missing}
+            </div>
+            <span />
+          </li>
+          <NodeEvidence n={n} pin={pin} up={up} />
+          <li>
+            <span>
+              <Mark kind="reported" />
+            </span>
+            <div className="body">
+              <b>Join policy</b> {d ? <Policy policy={d.policy} /> : missing}
+            </div>
+            <span />
+          </li>
+          <li>
+            <span>
+              <Mark kind="reported" text="this browser computed the digest from the reported text" />
+            </span>
+            <div className="body">
+              <b>Constitution</b> <Identifier value={d?.digest} label="the digest" />
+            </div>
+            <span />
+          </li>
+        </ol>
+      )}
+      <details className="how">
+        <summary>On the command line</summary>
+        <div className="stack">
+          <Cli line={commands.writePolicy(n.status.appUri)} />
+          <Cli line={commands.verifyIdentity(n.status.appUri)} />
+        </div>
+      </details>
+    </Panel>
+  )
+}
+
+// listed returns what a part of the policy allows: a list, or an object by value.
+const listed = (v: unknown): string[] =>
+  Array.isArray(v)
+    ? v.map(x => (typeof x === 'string' ? x : JSON.stringify(x)))
+    : v && typeof v === 'object'
+      ? Object.entries(v).map(([key, value]) => (typeof value === 'boolean' ? `${key}=${value}` : key))
+      : []
+
+const platforms: Record<string, string> = { snp: 'AMD SEV-SNP', sgx: 'Intel SGX', virtual: 'virtual nodes' }
+
+// Policy says which code may join as a node.
+function Policy({ policy }: { policy: JoinPolicy }) {
+  const rows = Object.entries(policy).flatMap(([platform, p]) =>
+    Object.entries(p ?? {}).flatMap(([kind, v]) => listed(v).map(value => ({ platform, kind, value }))),
+  )
+  if (!rows.length) return <>allows no code</>
+  return (
+    <details>
+      <summary>{count(rows.length, 'value')} that nodes must match</summary>
+      <ul className="tight">
+        {rows.map(r => (
+          <li key={r.platform + r.kind + r.value}>
+            {platforms[r.platform] ?? plain(r.platform)}, {r.kind.replace(/([A-Z])/g, c => ` ${c.toLowerCase()}`)}:{' '}
+            <Identifier value={plain(r.value)} />
+          </li>
+        ))}
+      </ul>
+    </details>
+  )
+}

@@ -1,0 +1,147 @@
+// The check of a recovery's founding statement, which a share of a service on hardware needs.
+import { useState } from 'react'
+import type { Anchor, Digests } from '../../crypto/anchor'
+import type { Pin } from '../../crypto/db'
+import { Button, Check, Dialog, Drop, Facts, Field, Hash, Mark, Notice, ProblemView } from '../../ui/ui'
+import type { Checked, EncryptedShare, Expected, Withheld } from '../../verify/verifier'
+import { content } from '../verify/evidence'
+
+// CheckRecovery asks for what only the member knows. check throws if the recovery is refused.
+export function CheckRecovery({
+  pin,
+  withheld,
+  check,
+  onClose,
+}: {
+  pin: Pin
+  withheld: Withheld
+  check: (e: Expected) => Promise<void>
+  onClose: () => void
+}) {
+  const [policy, setPolicy] = useState<string>()
+  // A recovery that was given up has left a pin, but no anchor.
+  const [previous, setPrevious] = useState(pin.anchor?.service_key ?? pin.before?.at(-1)?.key ?? '')
+  const [accepted, setAccepted] = useState(0)
+  const [error, setError] = useState<unknown>()
+  const [busy, setBusy] = useState(false)
+  const key = previous.replace(/[\s:]/g, '').toLowerCase()
+  const { lost } = withheld
+  const go = async () => {
+    setError(undefined)
+    setBusy(true)
+    await check({ policy: policy!, previous: key, anchor: pin.anchor, acceptLoss: accepted }).catch(setError)
+    setBusy(false)
+  }
+  return (
+    <Dialog title="Check the recovery" open onClose={onClose}>
+      <p className="prose">
+        The share is of a service on hardware. This browser sends it only to code that your policy file allows. Use your
+        own file and your own records, not those of the operator.
+      </p>
+      <Drop label="Policy file" onFiles={async ([f]) => setPolicy(f && (await content(f)))} />
+      <Field label="Fingerprint of the lost service, 64 hex digits" value={previous} onChange={setPrevious} />
+      {lost !== undefined && (
+        <>
+          <Notice tone="failed">
+            The share was not sent: {withheld.loss}. Ask the operator for a longer ledger. A shorter one can bring back
+            removed members and code.
+          </Notice>
+          <Check value={accepted === lost} onChange={yes => setAccepted(yes ? lost : 0)}>
+            Accept this loss
+          </Check>
+        </>
+      )}
+      {error !== undefined && <ProblemView error={error} />}
+      <div className="row end">
+        <Button onPress={onClose}>Cancel</Button>
+        <Button kind="primary" disabled={busy || !policy || key.length !== 64} onPress={() => void go()}>
+          Check
+        </Button>
+      </div>
+    </Dialog>
+  )
+}
+
+// Readers says who can read a share, and the secrets that it protects. A policy file can allow virtual code.
+export const Readers = ({ share, threshold }: { share: EncryptedShare; threshold?: number }) => (
+  <>
+    <p className="prose">
+      This browser decrypts the share, and encrypts it again for the nodes of the service.{' '}
+      {!share.hardware ? (
+        <>
+          <b>These nodes are virtual: the operator of their machines can read the share.</b> With{' '}
+          {threshold ?? 'enough'} shares <Mark kind="reported" />, the operator can decrypt all private data. Submit the
+          share only if you accept that.
+        </>
+      ) : share.checked ? (
+        'The hardware attests that only code that your policy file allows can read it.'
+      ) : (
+        'The hardware attests which program receives it. But the share is of release 0.2.0 or earlier, or of virtual nodes: the operator of the machines can get the secrets that it protects.'
+      )}
+    </p>
+    {share.hardware && share.checked && !share.checked.ceiling && (
+      <p className="s-attention">
+        The node has attestation.allow_virtual_nodes. If the join policy allows a virtual node and it is trusted, its
+        operator can read all private data.
+      </p>
+    )}
+  </>
+)
+
+const groups: [keyof Digests, string][] = [
+  ['constitution', 'Constitution'],
+  ['members', 'Members'],
+  ['join_policy', 'Join policy'],
+  ['rules', 'Other rules'],
+  ['application', 'Application'],
+  ['users', 'Users'],
+  ['shares', 'Encrypted shares'],
+]
+
+// Statement shows what members can compare with each other.
+export function Statement({ checked, anchor }: { checked: Checked; anchor?: Anchor }) {
+  return (
+    <>
+      <Facts
+        rows={[
+          ['Founding statement', <Hash value={checked.digest} />],
+          ['Ledger up to', checked.previous.last],
+          ['Snapshot', checked.previous.snapshot ? <Hash value={checked.previous.snapshot} /> : 'none'],
+          ...groups.map(([group, name]): [string, React.ReactNode] => [
+            name,
+            <>
+              <Hash value={checked.tables[group]} />{' '}
+              {anchor &&
+                (anchor.tables[group] === checked.tables[group] ? (
+                  'as you saw it last'
+                ) : (
+                  <b className="s-attention">changed since you saw it last</b>
+                ))}
+            </>,
+          ]),
+        ]}
+      />
+      {anchor && (
+        <p className="muted">
+          You saw transaction {anchor.committed} last. The managed service could have hidden later ones: compare with
+          other members.
+        </p>
+      )}
+      {!anchor && (
+        <p className="s-attention">
+          This browser has no anchor of the lost service, so nothing shows whether the ledger was cut. Compare the last
+          transaction with the records of other members.
+        </p>
+      )}
+    </>
+  )
+}
+
+// Uncompared warns of a pin that is the word of the managed service, also if this browser created the network.
+export const Uncompared = ({ pin }: { pin: Pin }) =>
+  pin.how !== 'by you' && (
+    <p className="s-attention">
+      The identity of the service was pinned at first contact and not compared. Compare the fingerprint with other
+      members first: <Hash value={pin.key} label="the fingerprint" whole />
+    </p>
+  )

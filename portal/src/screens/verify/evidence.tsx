@@ -1,0 +1,174 @@
+import { useRef, useState } from 'react'
+import { base64, utf8 } from '../../crypto/bytes'
+import { verifyEvidence as cliLine } from '../../commands'
+import { Button, Check, Cli, Drop, Field, Panel, Title, download } from '../../ui/ui'
+import { Verifier, type EvidenceVerdict } from '../../verify/verifier'
+import { Steps } from './receipt'
+
+// content reads a chosen file when it is used: browsers do not report that a user has edited it
+// and chosen it again.
+export async function content(f: File): Promise<string> {
+  try {
+    return base64(new Uint8Array(await f.arrayBuffer()))
+  } catch {
+    throw new Changed(`${f.name} was changed after you chose it. Choose it again.`)
+  }
+}
+
+// Changed means that the chosen files have to be chosen again, in new inputs.
+export class Changed extends Error {}
+
+export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
+  const [file, setFile] = useState<File>()
+  const [text, setText] = useState('')
+  const [endorsements, setEndorsements] = useState<File[]>([])
+  const [uvm, setUVM] = useState<File>()
+  const [policy, setPolicy] = useState<File>()
+  const [round, setRound] = useState(0) // of the inputs
+  const [allowVirtual, setAllowVirtual] = useState(false)
+  const [verdicts, setVerdicts] = useState<EvidenceVerdict[]>()
+  const [problem, setProblem] = useState('')
+  const [busy, setBusy] = useState(false)
+  const verifier = useRef<Verifier>(undefined)
+  const result = useRef<HTMLDivElement>(null)
+
+  const verify = async () => {
+    setProblem('')
+    setVerdicts(undefined)
+    setBusy(true)
+    try {
+      const report = text.trim() ? base64(utf8(text)) : file && (await content(file))
+      if (!report) throw new Error('No evidence. Choose a file, or paste the evidence.')
+      verifier.current ??= new Verifier()
+      setVerdicts(
+        await verifier.current.evidence({
+          report,
+          allowVirtual,
+          endorsements: await Promise.all(endorsements.map(content)),
+          uvm: uvm && (await content(uvm)),
+          policy: policy && (await content(policy)),
+        }),
+      )
+    } catch (e) {
+      setProblem(e instanceof Error ? e.message : String(e))
+      if (e instanceof Changed) {
+        setFile(undefined)
+        setEndorsements([])
+        setUVM(undefined)
+        setPolicy(undefined)
+        setRound(round + 1)
+      }
+    }
+    setBusy(false)
+    setTimeout(() => result.current?.focus(), 0)
+  }
+
+  return (
+    <>
+      <Title>Verify evidence of a node</Title>
+      <p className="prose">
+        Evidence is the hardware's signed statement about the program that a node runs. This page verifies it itself,
+        and sends no data. {links}
+      </p>
+      <div className="cols">
+        <Panel title="Input">
+          <Drop
+            key={`report${round}`}
+            label="Evidence: a report, or the answer of /node/attestations"
+            onFiles={([f]) => {
+              setFile(f)
+              setText('')
+              setVerdicts(undefined)
+            }}
+          />
+          <Field
+            label="Evidence as text"
+            rows={6}
+            value={text}
+            onChange={setText}
+            hint="JSON, base64 or hex, in place of a file"
+          />
+          <Drop key={`policy${round}`} label="Policy file (optional)" onFiles={([f]) => setPolicy(f)} />
+          <details key={round}>
+            <summary>Endorsements that the evidence does not contain</summary>
+            <div className="stack">
+              <Drop label="Certificates of the processor, PEM or DER" multiple onFiles={setEndorsements} />
+              <Drop label="Endorsements of the utility VM" onFiles={([f]) => setUVM(f)} />
+            </div>
+          </details>
+          <Check value={allowVirtual} onChange={setAllowVirtual}>
+            Accept virtual evidence, which proves nothing
+          </Check>
+          <div className="row">
+            <Button kind="primary" onPress={verify} disabled={busy}>
+              {busy ? 'Verifying…' : 'Verify'}
+            </Button>
+          </div>
+          <p className="small muted">
+            A browser verifies evidence of AMD SEV-SNP. For Intel TDX, use the command line.
+          </p>
+        </Panel>
+        <div ref={result} tabIndex={-1} aria-live="polite" className="stack">
+          {problem && (
+            <Panel tone="red" title="Cannot verify the evidence">
+              <p>{problem}</p>
+            </Panel>
+          )}
+          {verdicts?.map((v, i) => (
+            <EvidenceResult
+              key={i}
+              v={v}
+              title={verdicts.length > 1 ? `Node ${v.node_id?.slice(0, 12) ?? i + 1}` : undefined}
+            />
+          ))}
+          {!problem && !verdicts && (
+            <Panel title="Result">
+              <p className="muted">The result shows each step of the verification with the values found.</p>
+            </Panel>
+          )}
+          <details className="how">
+            <summary>On the command line</summary>
+            <Cli line={cliLine()} />
+          </details>
+        </div>
+      </div>
+    </>
+  )
+}
+
+function EvidenceResult({ v, title }: { v: EvidenceVerdict; title?: string }) {
+  return (
+    <Panel
+      title={title ?? (v.accepted ? 'Accepted' : 'Refused')}
+      tone={!v.accepted ? 'red' : v.verdict.startsWith('verified') ? undefined : 'amber'}
+      actions={
+        <Button onPress={() => download('verdict.json', JSON.stringify(v, null, 2), 'application/json')}>
+          Download
+        </Button>
+      }
+    >
+      <Verdict v={v} />
+    </Panel>
+  )
+}
+
+// Verdict is a result in words, with its steps.
+export function Verdict({ v }: { v: EvidenceVerdict }) {
+  return (
+    <>
+      <p className="prose">
+        <b>{sentence(v.verdict)}</b>
+      </p>
+      {v.warning && (
+        <p className="prose">
+          <b>Warning:</b> {v.warning}.
+        </p>
+      )}
+      {v.hint && <p className="prose">{sentence(v.hint)}</p>}
+      {v.note && <p className="prose">{sentence(v.note)}</p>}
+      <Steps steps={v.steps} />
+    </>
+  )
+}
+
+const sentence = (s: string) => `${s.charAt(0).toUpperCase()}${s.slice(1)}.`

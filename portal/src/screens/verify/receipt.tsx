@@ -1,0 +1,237 @@
+import { useEffect, useRef, useState } from 'react'
+import * as db from '../../crypto/db'
+import { base64, hex, sha256, unbase64, utf8 } from '../../crypto/bytes'
+import { decodeText } from '../../crypto/textfile'
+import { parsePEMCertificate, keyFingerprint } from '../../crypto/x509'
+import { verifyReceipt as cliLine } from '../../commands'
+import { Button, Choices, Cli, Drop, Field, Glyph, Hash, Panel, Title, download, type Tone } from '../../ui/ui'
+import { pasted } from '../../verify/pasted'
+import { Verifier, type ReceiptVerdict, type Step } from '../../verify/verifier'
+
+let verifier: Verifier | undefined
+
+const tones: Record<Step['result'], Tone> = {
+  ok: 'healthy',
+  failed: 'failed',
+  'not reached': 'stopped',
+  'not compared': 'stopped',
+  unproven: 'attention',
+}
+
+export function Steps({ steps }: { steps: Step[] }) {
+  return (
+    <ol className="steps">
+      {steps.map(s => (
+        <li key={s.name}>
+          <Glyph tone={tones[s.result]} />
+          <div className="body">
+            <b>{s.name}</b>
+            {s.value && <div className="hash muted">{s.value}</div>}
+            {s.text && <div className={s.result === 'failed' ? 'error' : 'muted'}>{s.text}</div>}
+          </div>
+          <span className={s.result === 'failed' ? 'error' : 'muted'}>{s.result}</span>
+        </li>
+      ))}
+    </ol>
+  )
+}
+
+export function readReceipt(s: string): Uint8Array {
+  const t = s.trim()
+  return t.startsWith('{') ? utf8(t) : unbase64(t)
+}
+
+export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
+  const [receipt, setReceipt] = useState(pasted.text.startsWith('{') ? pasted.text : '')
+  const [cert, setCert] = useState(pasted.text.includes('BEGIN CERTIFICATE') ? pasted.text : '')
+  const [claim, setClaim] = useState('')
+  const [tx, setTx] = useState('')
+  const [pins, setPins] = useState<db.Pin[]>([])
+  const [anchor, setAnchor] = useState('')
+  const [verdict, setVerdict] = useState<ReceiptVerdict>()
+  const [problem, setProblem] = useState('')
+  const [busy, setBusy] = useState(false)
+  const [fingerprint, setFingerprint] = useState('')
+  const result = useRef<HTMLDivElement>(null)
+  useEffect(() => {
+    pasted.text = ''
+    void db.pins().then(setPins, () => setPins([]))
+  }, [])
+  useEffect(() => {
+    setFingerprint('')
+    try {
+      if (cert.includes('BEGIN')) void keyFingerprint(parsePEMCertificate(cert)).then(setFingerprint)
+    } catch {
+      /* reported when it is used */
+    }
+  }, [cert])
+
+  const verify = async () => {
+    setProblem('')
+    setVerdict(undefined)
+    setBusy(true)
+    try {
+      let body: Uint8Array
+      try {
+        body = readReceipt(receipt)
+      } catch {
+        throw new Error('Not a receipt. Enter the JSON that /app/receipt returns, or a COSE message in base64.')
+      }
+      if (!cert.includes('BEGIN CERTIFICATE'))
+        throw new Error('No service certificate. Enter it, or choose a pinned network.')
+      verifier ??= new Verifier()
+      setVerdict(
+        await verifier.receipt(body, {
+          serviceCert: cert,
+          tx: tx.trim() || undefined,
+          claimsDigest: claim ? hex(await sha256(utf8(claim))) : undefined,
+        }),
+      )
+    } catch (e) {
+      setProblem(e instanceof Error ? e.message : String(e))
+    }
+    setBusy(false)
+    setTimeout(() => result.current?.focus(), 0)
+  }
+
+  return (
+    <>
+      <Title>Verify a receipt</Title>
+      <p className="prose">This page verifies the receipt itself. It sends no data and needs no sign-in. {links}</p>
+      <div className="cols">
+        <Panel title="Input">
+          <Drop
+            label="Receipt file, JSON or COSE"
+            onFiles={async ([f]) => {
+              setReceipt('')
+              setVerdict(undefined)
+              if (!f) return
+              const b = new Uint8Array(await f.arrayBuffer())
+              // A COSE message begins so, and no text does.
+              setReceipt(b[0]! >= 0x80 && b[0]! < 0xe0 ? base64(b) : decodeText(b))
+            }}
+          />
+          <Field
+            label="Receipt"
+            rows={8}
+            value={receipt}
+            onChange={setReceipt}
+            hint="JSON, or a COSE message in base64"
+          />
+          {pins.length > 0 && (
+            <Choices
+              label="Trust"
+              value={anchor}
+              onChange={v => {
+                setAnchor(v)
+                setCert(pins.find(p => p.network === v)?.certificate ?? '')
+              }}
+              options={[
+                ...pins.map(p => ({ value: p.network, name: p.network, text: `pinned: ${db.origins[p.how]}` })),
+                { value: '', name: 'Another service', text: 'enter its certificate below' },
+              ]}
+            />
+          )}
+          <Field
+            label="Service certificate"
+            rows={4}
+            value={cert}
+            onChange={setCert}
+            hint={
+              fingerprint ? (
+                <>
+                  Fingerprint: <span className="hash">{fingerprint.replace(/.{4}/g, '$& ')}</span>
+                </>
+              ) : (
+                'PEM, from a source that you trust'
+              )
+            }
+          />
+          <details>
+            <summary>Expected content (optional)</summary>
+            <div className="stack">
+              <Field label="Transaction" value={tx} onChange={setTx} hint="transaction ID, such as 2.40" />
+              <Field
+                label="Claim"
+                value={claim}
+                onChange={setClaim}
+                hint="the text whose SHA-256 the application put into the receipt"
+              />
+            </div>
+          </details>
+          <div className="row">
+            <Button kind="primary" onPress={verify} disabled={busy}>
+              {busy ? 'Verifying…' : 'Verify'}
+            </Button>
+          </div>
+        </Panel>
+        <div ref={result} tabIndex={-1} aria-live="polite" className="stack">
+          {problem && (
+            <Panel tone="red" title="Cannot verify the receipt">
+              <p>{problem}</p>
+            </Panel>
+          )}
+          {verdict && <Verdict v={verdict} anchor={fingerprint} />}
+          {!problem && !verdict && (
+            <Panel title="Result">
+              <p className="muted">The result shows each step of the verification with the computed values.</p>
+            </Panel>
+          )}
+          <details className="how">
+            <summary>On the command line</summary>
+            <Cli line={cliLine()} />
+          </details>
+        </div>
+      </div>
+    </>
+  )
+}
+
+function Verdict({ v, anchor }: { v: ReceiptVerdict; anchor: string }) {
+  return (
+    <Panel
+      title={v.verified ? 'Verified' : 'Not verified'}
+      tone={v.verified ? undefined : 'red'}
+      actions={
+        <Button onPress={() => download('verdict.json', JSON.stringify(v, null, 2), 'application/json')}>
+          Download
+        </Button>
+      }
+    >
+      {v.verified ? (
+        <p className="prose">
+          {v.is_signature ? (
+            'This is a signature over the ledger'
+          ) : (
+            <>
+              Transaction <b>{v.transaction_id}</b> is in the ledger
+            </>
+          )}{' '}
+          of the service with the fingerprint{' '}
+          <span className="hash">
+            {anchor.slice(0, 8)}…{anchor.slice(-4)}
+          </span>
+          . The receipt does not prove the time of the transaction or the content of its private data.
+        </p>
+      ) : (
+        <>
+          <p>
+            <b>{v.error}</b>
+          </p>
+          {v.hint && <p>{v.hint}</p>}
+        </>
+      )}
+      <Steps steps={v.steps ?? []} />
+      {v.verified && v.claims_digest && (
+        <details>
+          <summary>Digests</summary>
+          <div className="tight">
+            Root <Hash value={v.root} whole />
+            Write set <Hash value={v.write_set_digest} whole />
+            Claims <Hash value={v.claims_digest} whole />
+          </div>
+        </details>
+      )}
+    </Panel>
+  )
+}

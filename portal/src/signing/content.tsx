@@ -1,0 +1,95 @@
+// The content of a message that is about to be signed, as review.ts reads it, and reasons to hesitate.
+import { useQuery } from '@tanstack/react-query'
+import type { ReactNode } from 'react'
+import { Link } from 'wouter'
+import { readBallot, type Ballot } from '../review'
+import { Cli, Facts, Hash, Mark, dateTime, plain } from '../ui/ui'
+import { kinds } from '../words'
+import { ActionList, Whole } from '../changes/changes'
+import { clockWarning } from './clock'
+import type { Prepared } from './message'
+import type { Subject } from './subject'
+import { openAlike } from '../network/votes'
+
+const voteOf = (b: Ballot) =>
+  b.only ? 'for this text, and no other' : b.vote ? `${b.vote} the proposal` : 'what your script returns'
+
+export function SignContent({
+  network,
+  prepared,
+  subject,
+  refused,
+  names,
+  onLeave,
+  onShown,
+}: {
+  network: string
+  prepared: Prepared
+  subject?: Subject
+  refused: boolean // the ballot needs a confirmed subject
+  names: Record<string, string>
+  onLeave: () => void
+  onShown: (text: string) => void // the actions of this proposal are on the screen
+}) {
+  const m = prepared.message
+  const alike = useQuery({
+    queryKey: ['network', network.toLowerCase(), 'alike', m.digest],
+    enabled: m.kind === 'proposal',
+    queryFn: async () => (await openAlike(network, JSON.parse(m.text))) ?? null,
+  })
+  const ballot = m.kind === 'ballot' ? readBallot(m.text) : undefined
+  const rows: [string, ReactNode][] = [
+    ['Message', kinds[m.kind]],
+    ['Proposal', m.proposalId && (subject?.title ?? '…')],
+    ['Proposal ID', m.proposalId && <Hash value={m.proposalId} label="the proposal ID" />],
+    ['Vote', ballot && voteOf(ballot)],
+    [
+      'State digest',
+      m.kind === 'ack' && (
+        <>
+          <Hash value={JSON.parse(m.text).stateDigest} label="the state digest" /> <Mark kind="reported" />
+        </>
+      ),
+    ],
+    ['Member', <Hash value={m.memberId} label="the member ID" />],
+    ['Service', <Hash value={m.service} label="the pinned fingerprint" />],
+    ['Signed at', dateTime(m.createdAt! * 1000)],
+    ['Digest', <Hash value={m.digest} label="the digest" />],
+  ]
+  return (
+    <>
+      {m.kind === 'proposal' && <ActionList network={network} text={m.text} names={names} open onShown={onShown} />}
+      <Facts rows={rows.filter(([, value]) => value)} />
+      <details>
+        <summary>Content, and the same on the command line</summary>
+        <div className="stack">
+          {ballot && <Whole text={ballot.script} />}
+          <Whole text={m.text || '(empty: the header says everything)'} />
+          <Cli line={prepared.what.cli} />
+        </div>
+      </details>
+      {subject?.confirmed === false && (
+        <p className="s-attention">
+          No node of the pinned service confirms that this ID belongs to the text that you have read. The message names
+          only the ID, so it could count for another proposal.{' '}
+          {refused ? (
+            <b>This ballot could accept that one, so it cannot be signed. Use Accept, or the command line.</b>
+          ) : (
+            'It can stop that one, but not accept it.'
+          )}{' '}
+          Reported cause: “{plain(subject.cause!)}”
+        </p>
+      )}
+      {clockWarning() && <p className="s-attention">{clockWarning()}</p>}
+      {alike.data && (
+        <p className="s-attention">
+          An open proposal has the same actions <Mark kind="reported" />. Votes count for one proposal only:{' '}
+          <Link href={`/networks/${network}/proposals/${alike.data.proposalId}`} onClick={onLeave}>
+            review and vote
+          </Link>{' '}
+          there instead.
+        </p>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,145 @@
+// The dialog in which a member signs a governance message. It joins the choice of a key
+// (sign_key.tsx), the content (sign_content.tsx), the hand-off to a hardware module
+// (sign_elsewhere.tsx) and the result.
+import { useEffect, useState, type ReactNode } from 'react'
+import * as api from '../api/portal'
+import type { Reply } from '../api/http'
+import { queries, useLostAt } from '../api/live'
+import type { Bytes } from '../crypto/bytes'
+import { useDerived } from '../ui/derived'
+import { Button, Dialog, ProblemView, dateTime } from '../ui/ui'
+import { timeNeeded } from './clock'
+import { useRefused } from '../network/rights'
+import { SignContent } from './content'
+import { Elsewhere } from './elsewhere'
+import { SignerChoice, useSigner } from './signer'
+import { keepAnchor, prepare, sendSigned, signHere, type Prepared, type ToSign } from './message'
+import { useSubject } from './subject'
+
+interface Props {
+  network: string
+  title: string
+  open: boolean
+  onClose: () => void
+  children?: ReactNode
+  // make is called at each drawing, and the message follows it. So it must not use answers of the
+  // server that arrive while the dialog is open: they could change the message just before the click.
+  make: (memberId: string) => ToSign
+  onDone: (r: Reply<unknown>, memberId: string) => void
+  only?: string // the one member who can sign it
+  anyStatus?: boolean // also members who are not active yet
+  names?: Record<string, string> // of users and members by ID, as the server reports them
+  subject?: string // for a ballot or withdrawal: the text of the proposal that the member has read
+  onConfirmed?: (yes: boolean) => void // whether a node says that the proposal has that text
+}
+
+export const SignDialog = (props: Props) => (
+  <Dialog title={props.title} open={props.open} onClose={props.onClose}>
+    <Signing {...props} />
+  </Dialog>
+)
+
+function Signing({
+  network,
+  make,
+  open,
+  onClose,
+  onDone,
+  children,
+  only,
+  anyStatus,
+  names,
+  subject,
+  onConfirmed,
+}: Props) {
+  const by = useSigner(network, only, anyStatus)
+  const { memberId, certificate, curve, key } = by.signer
+  const [made, setMade] = useState<{ signature: Bytes; of: Prepared }>() // elsewhere
+  const [tries, setTries] = useState(0) // each has a new time
+  const [error, setError] = useState<unknown>()
+  const [busy, setBusy] = useState('')
+  const [shown, setShown] = useState<string>()
+  const lost = useLostAt()
+  const refused = useRefused().govern
+  const what = open && memberId ? make(memberId) : undefined
+  const prepared = useDerived(
+    async () => what && prepare(network, memberId, curve, what),
+    [network, memberId, curve, what?.kind, what?.path, what?.proposalId, what?.text, tries],
+  )
+  const ready = prepared.value
+  const signature = made && made.of === ready ? made.signature : undefined
+  const about = useSubject(network, prepared.last?.message, subject)
+  const confirmed = about.value?.confirmed
+  useEffect(() => {
+    if (confirmed !== undefined) onConfirmed?.(confirmed)
+  }, [confirmed, onConfirmed])
+  const unseen = ready?.message.kind === 'proposal' && shown !== ready.message.text
+  const problem = prepared.error ?? about.error ?? error
+
+  const send = async (p: Prepared) => {
+    setError(undefined)
+    setBusy('Sending…')
+    try {
+      const r = key ? await signHere(network, key, p) : await sendSigned(network, p, signature!, certificate)
+      if (r.txid) {
+        setBusy('Waiting for commit…')
+        if ((await api.waitCommitted(network, r.txid)) !== 'Committed')
+          throw new Error(
+            `Transaction ${r.txid} was lost when the primary changed. Nothing was changed. Send the message again.`,
+          )
+      }
+      void keepAnchor(network).catch(() => undefined) // the message is accepted all the same
+      void queries.invalidateQueries({ queryKey: ['network', network.toLowerCase()] })
+      onDone(r, memberId)
+    } catch (e) {
+      const at = timeNeeded(e, p.message.createdAt!)
+      if (at) setTries(tries + 1)
+      setError(
+        at
+          ? new Error(
+              `Refused: the proposal must be dated ${dateTime(at * 1000)} or later. Check this machine’s clock, and sign again from then on, or use the command line.`,
+            )
+          : e,
+      )
+    }
+    setBusy('')
+  }
+
+  return (
+    <>
+      {children}
+      <SignerChoice by={by} only={!!only} />
+      {!key && (
+        <Elsewhere
+          tbs={ready?.unsigned.tbs}
+          curve={curve}
+          signature={signature}
+          onSignature={s => setMade(s && ready && { signature: s, of: ready })}
+        />
+      )}
+      {prepared.last && (
+        <SignContent
+          network={network}
+          prepared={prepared.last}
+          subject={about.value}
+          refused={about.refused}
+          names={{ ...by.names, ...names }}
+          onLeave={onClose}
+          onShown={setShown}
+        />
+      )}
+      {problem !== undefined && <ProblemView error={problem} />}
+      <div className="row end">
+        <Button onPress={onClose}>Cancel</Button>
+        <Button
+          kind="primary"
+          disabled={!ready || unseen || !about.settled || !!busy || (!key && !signature)}
+          why={refused ?? (lost ? 'Not now: the data shown may be outdated.' : undefined)}
+          onPress={() => void send(ready!)}
+        >
+          {busy || 'Sign and send'}
+        </Button>
+      </div>
+    </>
+  )
+}

@@ -1,0 +1,132 @@
+// A governance message: prepared, signed with a key of this browser or elsewhere, and sent.
+import * as api from '../api/portal'
+import type { Reply } from '../api/http'
+import type { Command } from '../commands'
+import { replaces, type Anchor } from '../crypto/anchor'
+import * as cose from '../crypto/cose'
+import * as db from '../crypto/db'
+import { utf8, type Bytes } from '../crypto/bytes'
+import { signedBy, type Held } from '../crypto/keys'
+import { ownPin } from '../crypto/pin'
+import { refusePrivateKeys } from '../crypto/private'
+import type { Intent } from '../intents'
+import { readKeys, readMessage, type Message } from '../review'
+import { inTime, now } from './clock'
+import { fromNode } from './subject'
+
+export interface ToSign {
+  kind: cose.Kind
+  path: string // below /gov
+  text: string // the payload
+  proposalId?: string
+  cli: Command
+}
+
+// toSign is the message for an intent of governance.
+export const toSign = (kind: cose.Kind, intent: Intent, proposalId?: string): ToSign => ({
+  kind,
+  path: intent.path,
+  text: intent.body === undefined ? '' : JSON.stringify(intent.body),
+  proposalId,
+  cli: intent.cli,
+})
+
+export interface Prepared {
+  what: ToSign
+  unsigned: cose.Unsigned
+  message: Message // read back from the bytes to sign: show this, and nothing else
+}
+
+// prepare lays out a message for the service that this browser has pinned for a network: no
+// other service accepts it.
+export async function prepare(network: string, memberId: string, curve: string, what: ToSign): Promise<Prepared> {
+  const service = (await ownPin(network))?.key
+  if (!service)
+    throw new Error(
+      'This browser has not pinned the identity of the service, so any service would accept the message. Open the network when it runs, and compare its fingerprint.',
+    )
+  refusePrivateKeys(what.text)
+  return layOut(service, memberId, curve, what, now())
+}
+
+async function layOut(
+  service: string,
+  memberId: string,
+  curve: string,
+  what: ToSign,
+  createdAt: number,
+): Promise<Prepared> {
+  const unsigned = cose.prepare(memberId, curve, {
+    kind: what.kind,
+    proposalId: what.proposalId,
+    createdAt,
+    payload: utf8(what.text),
+    service,
+  })
+  return { what, unsigned, message: await readMessage(unsigned) }
+}
+
+async function send(network: string, p: Prepared, message: Bytes): Promise<Reply<unknown>> {
+  // Before it is sent: a message that got no answer may have been accepted.
+  await db
+    .addSignature({
+      at: Date.now(),
+      network,
+      memberId: p.message.memberId,
+      kind: p.message.kind,
+      digest: p.message.digest,
+      proposalId: p.message.proposalId,
+    })
+    .catch(() => undefined)
+  return api.submit(network, p.what.path, message)
+}
+
+// keepAnchor keeps what the service has committed by now, for the check of a later recovery.
+export async function keepAnchor(network: string) {
+  // The server's answer only spares the tunnel where there is no anchor, as before the service is open.
+  if (!(await api.nodeOrNone<{ anchor?: unknown }>(network, 'node/founding'))?.anchor) return
+  const { anchor } = JSON.parse(await fromNode(network, '/node/founding')) as { anchor?: Anchor }
+  const pin = await db.pin(network)
+  if (anchor && pin && replaces(anchor, pin.anchor, pin.key)) await db.putPin({ ...pin, anchor })
+}
+
+// signHere signs a message with a key of this browser and sends it. If a proposal has become too old
+// meanwhile, it signs once more.
+export async function signHere(network: string, key: Held, first: Prepared): Promise<Reply<unknown>> {
+  const curve = curveOf(key)
+  const sign = async (createdAt: number) => {
+    const { service } = first.message
+    const p =
+      createdAt === first.message.createdAt ? first : await layOut(service!, key.memberId, curve, first.what, createdAt)
+    const signature = await crypto.subtle.sign(
+      { name: 'ECDSA', hash: cose.algorithms[curve]!.hash },
+      key.signer,
+      p.unsigned.tbs,
+    )
+    return send(network, p, p.unsigned.assemble(new Uint8Array(signature)))
+  }
+  const r = await (first.message.kind === 'proposal'
+    ? inTime(first.message.createdAt!, sign)
+    : sign(first.message.createdAt!))
+  void db.putKey({ ...key, usedAt: Date.now() })
+  return r
+}
+
+// sendSigned sends a message with a signature made elsewhere, after verifying the signature.
+export async function sendSigned(
+  network: string,
+  p: Prepared,
+  signature: Bytes,
+  certificate: string,
+): Promise<Reply<unknown>> {
+  if ((await readKeys(certificate)).memberId !== p.message.memberId)
+    throw new Error('The managed service has reported a certificate that is not this member’s. Nothing was sent.')
+  const message = await signedBy(p.unsigned, signature, certificate).catch(() => {
+    throw new Error(
+      'Invalid signature: it does not match the member’s certificate and this message. Nothing was sent. Sign request.tbs again with the member’s key.',
+    )
+  })
+  return send(network, p, message)
+}
+
+export const curveOf = (key: Held) => (key.signer.algorithm as EcKeyAlgorithm).namedCurve
