@@ -1,5 +1,5 @@
 import { QueryClientProvider, useQuery } from '@tanstack/react-query'
-import { StrictMode, Suspense, lazy, useEffect, useState } from 'react'
+import { StrictMode, Suspense, useEffect, useState } from 'react'
 import { createRoot } from 'react-dom/client'
 import { Redirect, Route, Router, Switch, useLocation } from 'wouter'
 import './styles.css'
@@ -8,27 +8,25 @@ import { Problem } from './api/http'
 import * as api from './api/portal'
 import { applyAppearance } from './app/appearance'
 import { hush, listen, queries } from './api/live'
+import { lazyPage } from './app/lazy'
 import { Shell } from './app/shell'
 import { SignIn } from './screens/access/sign_in'
 import { Loading, ProblemView, Title } from './ui/ui'
 
-const named = <K extends string>(load: () => Promise<Record<K, React.ComponentType<never>>>, name: K) =>
-  lazy(async () => ({ default: (await load())[name] as React.ComponentType<Record<string, unknown>> }))
-
-const Networks = named(() => import('./screens/networks/networks'), 'Networks')
-const Wizard = named(() => import('./screens/networks/wizard'), 'Wizard')
-const OperationPage = named(() => import('./screens/operate/operation'), 'OperationPage')
-const NetworkPages = named(() => import('./screens/network'), 'NetworkPages')
-const Alerts = named(() => import('./screens/monitor/alerts'), 'Alerts')
-const Activity = named(() => import('./screens/monitor/activity'), 'Activity')
-const People = named(() => import('./screens/access/people'), 'People')
-const Invite = named(() => import('./screens/access/invite'), 'Invite')
-const Keys = named(() => import('./screens/access/keys'), 'Keys')
-const Settings = named(() => import('./screens/access/settings'), 'Settings')
-const DocsPage = named(() => import('./screens/docs'), 'DocsPage')
-const VerifyReceipt = named(() => import('./screens/verify/receipt'), 'VerifyReceipt')
-const VerifyLedger = named(() => import('./screens/verify/ledger_files'), 'VerifyLedger')
-const VerifyEvidence = named(() => import('./screens/verify/evidence'), 'VerifyEvidence')
+const Networks = lazyPage(() => import('./screens/networks/networks'), 'Networks')
+const Wizard = lazyPage(() => import('./screens/networks/wizard'), 'Wizard')
+const OperationPage = lazyPage(() => import('./screens/operate/operation'), 'OperationPage')
+const NetworkPages = lazyPage(() => import('./screens/network'), 'NetworkPages')
+const Alerts = lazyPage(() => import('./screens/monitor/alerts'), 'Alerts')
+const Activity = lazyPage(() => import('./screens/monitor/activity'), 'Activity')
+const People = lazyPage(() => import('./screens/access/people'), 'People')
+const Invite = lazyPage(() => import('./screens/access/invite'), 'Invite')
+const Keys = lazyPage(() => import('./screens/access/keys'), 'Keys')
+const Settings = lazyPage(() => import('./screens/access/settings'), 'Settings')
+const DocsPage = lazyPage(() => import('./screens/docs'), 'DocsPage')
+const VerifyReceipt = lazyPage(() => import('./screens/verify/receipt'), 'VerifyReceipt')
+const VerifyLedger = lazyPage(() => import('./screens/verify/ledger_files'), 'VerifyLedger')
+const VerifyEvidence = lazyPage(() => import('./screens/verify/evidence'), 'VerifyEvidence')
 
 const open = ['/verify', '/verify/ledger', '/verify/evidence', '/keys', '/settings'] // without a session
 

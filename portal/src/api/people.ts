@@ -82,3 +82,16 @@ export async function returnFromIssuer(code: string, state: string): Promise<voi
 }
 
 export const signInWithCertificate = () => open({ certificate: true })
+
+// Accepted is what this browser has accepted for a network. acceptedAt names its draft.
+export interface Accepted {
+  memberId: string
+  name: string
+  recovery: boolean
+}
+export const acceptedAt = (network: string) => `invitation ${network.toLowerCase()}`
+
+export const roleWords = {
+  member: 'Vote on what the network does, and read everything that is public in it',
+  reader: 'Read everything that is public in the network, such as proposals, votes and logs',
+}

@@ -1,7 +1,7 @@
 // The state of a network in words, and the actions that it needs.
 import { Link } from 'wouter'
 import type { Condition, Network, Operation } from '../api/portal'
-import { Notice, Status, type Tone } from '../ui/ui'
+import { Notice, type Tone } from '../ui/ui'
 
 export interface Attention {
   kind?: string
@@ -171,9 +171,4 @@ export function Waits({ n }: { n: Network }) {
       {a.text}
     </Notice>
   ) : null
-}
-
-export function NetworkState({ n }: { n: Network }) {
-  const [tone, text] = stateOf(n)
-  return <Status tone={tone}>{text}</Status>
 }

@@ -1,45 +1,37 @@
+// The routes below /networks/NAME.
 import { useQuery } from '@tanstack/react-query'
-import { Suspense, lazy } from 'react'
+import { Suspense } from 'react'
 import { Link, Route, Switch, useLocation } from 'wouter'
 import * as api from '../api/portal'
 import { Problem } from '../api/http'
+import { lazyPage } from '../app/lazy'
+import type { PageProps } from '../network/page'
 import { Loading, ProblemView, Title } from '../ui/ui'
 import { Overview } from './overview/overview'
-import { Changed, useTrust, type Trust } from '../network/trust'
+import { Changed, useTrust } from '../network/trust'
 
-const page = <K extends string>(load: () => Promise<Record<K, React.ComponentType<never>>>, name: K) =>
-  lazy(async () => ({ default: (await load())[name] as React.ComponentType<Record<string, unknown>> }))
-
-const Nodes = page(() => import('./operate/nodes'), 'Nodes')
-const Members = page(() => import('./governance/members'), 'Members')
-const Proposals = page(() => import('./governance/proposals'), 'Proposals')
-const NewProposal = page(() => import('./governance/new_proposal'), 'NewProposal')
-const ProposalPage = page(() => import('./governance/proposal'), 'ProposalPage')
-const AppPage = page(() => import('./application/app'), 'AppPage')
-const Console = page(() => import('./application/console'), 'Console')
-const Requests = page(() => import('./application/requests'), 'Requests')
-const Tables = page(() => import('./application/tables'), 'Tables')
-const Access = page(() => import('./application/access'), 'Access')
-const LedgerPage = page(() => import('./verify/ledger'), 'LedgerPage')
-const Metrics = page(() => import('./monitor/metrics'), 'Metrics')
-const Incidents = page(() => import('./monitor/incidents'), 'Incidents')
-const IncidentPage = page(() => import('./monitor/incidents'), 'IncidentPage')
-const Logs = page(() => import('./monitor/logs'), 'Logs')
-const Backups = page(() => import('./operate/backups'), 'Backups')
-const Upgrades = page(() => import('./operate/upgrades'), 'Upgrades')
-const Recovery = page(() => import('./recovery/recovery'), 'Recovery')
-const NetworkSettings = page(() => import('./operate/network_settings'), 'NetworkSettings')
-
-export interface PageProps {
-  n: api.Network
-  trust: Trust
-}
-
-export const useNetwork = (name: string) =>
-  useQuery({ queryKey: ['network', name.toLowerCase()], queryFn: () => api.network(name), refetchInterval: 5000 })
+const Nodes = lazyPage(() => import('./operate/nodes'), 'Nodes')
+const Members = lazyPage(() => import('./governance/members'), 'Members')
+const Proposals = lazyPage(() => import('./governance/proposals'), 'Proposals')
+const NewProposal = lazyPage(() => import('./governance/new_proposal'), 'NewProposal')
+const ProposalPage = lazyPage(() => import('./governance/proposal'), 'ProposalPage')
+const AppPage = lazyPage(() => import('./application/app'), 'AppPage')
+const Console = lazyPage(() => import('./application/console'), 'Console')
+const Requests = lazyPage(() => import('./application/requests'), 'Requests')
+const Tables = lazyPage(() => import('./application/tables'), 'Tables')
+const Access = lazyPage(() => import('./application/access'), 'Access')
+const LedgerPage = lazyPage(() => import('./verify/ledger'), 'LedgerPage')
+const Metrics = lazyPage(() => import('./monitor/metrics'), 'Metrics')
+const Incidents = lazyPage(() => import('./monitor/incidents'), 'Incidents')
+const IncidentPage = lazyPage(() => import('./monitor/incidents'), 'IncidentPage')
+const Logs = lazyPage(() => import('./monitor/logs'), 'Logs')
+const Backups = lazyPage(() => import('./operate/backups'), 'Backups')
+const Upgrades = lazyPage(() => import('./operate/upgrades'), 'Upgrades')
+const Recovery = lazyPage(() => import('./recovery/recovery'), 'Recovery')
+const NetworkSettings = lazyPage(() => import('./operate/network_settings'), 'NetworkSettings')
 
 export function NetworkPages({ name }: { name: string }) {
-  const q = useNetwork(name)
+  const q = useQuery({ queryKey: ['network', name.toLowerCase()], queryFn: () => api.network(name), refetchInterval: 5000 })
   const [path] = useLocation()
   const trust = useTrust(q.data)
   if (q.isLoading) return <Loading what={`network ${name}`} />
@@ -137,13 +129,5 @@ export function NetworkPages({ name }: { name: string }) {
         </Route>
       </Switch>
     </Suspense>
-  )
-}
-
-export function Crumb({ n }: { n: api.Network }) {
-  return (
-    <>
-      <Link href="/networks">Networks</Link> / <Link href={`/networks/${n.name}`}>{n.name}</Link>
-    </>
   )
 }

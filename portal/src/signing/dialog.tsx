@@ -1,6 +1,6 @@
 // The dialog in which a member signs a governance message. It joins the choice of a key
-// (sign_key.tsx), the content (sign_content.tsx), the hand-off to a hardware module
-// (sign_elsewhere.tsx) and the result.
+// (signer.tsx), the content (content.tsx), the hand-off to a hardware module
+// (elsewhere.tsx) and the result.
 import { useEffect, useState, type ReactNode } from 'react'
 import * as api from '../api/portal'
 import type { Reply } from '../api/http'

@@ -5,6 +5,7 @@ import { useEffect, useState } from 'react'
 import { Link, useLocation } from 'wouter'
 import { Problem } from '../../api/http'
 import * as people from '../../api/people'
+import { acceptedAt, roleWords, type Accepted } from '../../api/people'
 import * as db from '../../crypto/db'
 import { Button, DateTime, Dialog, EmptyState, Facts, Icon, Loading, Panel, ProblemView, Title, plain } from '../../ui/ui'
 import { useKeysHere } from '../../network/members'
@@ -21,19 +22,6 @@ function secretOf(hash: string): string {
     history.replaceState(null, '', location.pathname)
   }
   return given ?? sessionStorage.getItem(STORE) ?? ''
-}
-
-// Accepted is what this browser has accepted for a network. acceptedAt names its draft.
-export interface Accepted {
-  memberId: string
-  name: string
-  recovery: boolean
-}
-export const acceptedAt = (network: string) => `invitation ${network.toLowerCase()}`
-
-export const roleWords = {
-  member: 'Vote on what the network does, and read everything that is public in it',
-  reader: 'Read everything that is public in the network, such as proposals, votes and logs',
 }
 
 export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {

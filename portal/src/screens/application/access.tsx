@@ -23,7 +23,7 @@ import {
   dateTime,
   plain,
 } from '../../ui/ui'
-import { Crumb, type PageProps } from '../network'
+import { Crumb, type PageProps } from '../../network/page'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 

@@ -15,7 +15,7 @@ import { endpointsOf, listOf, type Endpoint } from '../../changes/bundle'
 import { AnswerView } from './console_response'
 import { CallerChoice, NewUser, useCaller, type Caller } from './console_caller'
 import { clockWarning, now } from '../../signing/clock'
-import { Crumb, type PageProps } from '../network'
+import { Crumb, type PageProps } from '../../network/page'
 
 // describe reads the endpoints from a node itself. The document does not name policies with certificates, so
 // they come from governance, which has none for a native application.

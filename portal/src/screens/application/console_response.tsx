@@ -6,9 +6,9 @@ import { utf8 } from '../../crypto/bytes'
 import { indented, readable } from '../../ui/data'
 import { Badge, Button, Copyable, Facts, Notice, Panel, ProblemView, Status, bytes, download, plain } from '../../ui/ui'
 import { Verifier } from '../../verify/verifier'
-import type { PageProps } from '../network'
+import type { PageProps } from '../../network/page'
 import { statusOf } from './requests'
-import { Steps } from '../verify/receipt'
+import { Steps } from '../../verify/steps'
 
 const SHOWN_MAX = 20_000 // bytes
 

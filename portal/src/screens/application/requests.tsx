@@ -24,7 +24,7 @@ import {
   plain,
   type Tone,
 } from '../../ui/ui'
-import { Crumb, type PageProps } from '../network'
+import { Crumb, type PageProps } from '../../network/page'
 
 type Row = Served & { node: number }
 

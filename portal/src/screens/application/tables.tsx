@@ -25,7 +25,7 @@ import {
   count,
   plain,
 } from '../../ui/ui'
-import { Crumb, type PageProps } from '../network'
+import { Crumb, type PageProps } from '../../network/page'
 
 const GROUPS = ['Application', 'Governance', 'Internal']
 const BUILT_IN = /^public:(ccf|synod)\.(gov|internal)\./

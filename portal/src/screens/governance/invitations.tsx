@@ -28,7 +28,7 @@ import {
   type Tone,
 } from '../../ui/ui'
 import { useKeysHere } from '../../network/members'
-import { acceptedAt, roleWords, type Accepted } from '../access/invite'
+import { acceptedAt, roleWords, type Accepted } from '../../api/people'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 

@@ -9,7 +9,7 @@ import { usePresent } from '../../propose/present'
 import { Preview } from '../../propose/preview'
 import type { Values } from '../../propose/values'
 import { Button, Cli, Dialog, Icon, Loading, Panel, ProblemView, Title, download } from '../../ui/ui'
-import { Crumb, type PageProps } from '../network'
+import { Crumb, type PageProps } from '../../network/page'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 

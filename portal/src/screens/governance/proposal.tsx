@@ -26,7 +26,7 @@ import {
 } from '../../ui/ui'
 import { ActionList, Changed, Consequences, Whole } from '../../changes/changes'
 import { memberName, useHeld } from '../../network/members'
-import { Crumb, type PageProps } from '../network'
+import { Crumb, type PageProps } from '../../network/page'
 import { Export, tones } from './proposals'
 import { Waits } from '../../network/state'
 import { Timeline, checkText } from './timeline'

@@ -22,7 +22,7 @@ import {
   shorten,
   type Tone,
 } from '../../ui/ui'
-import { Crumb, type PageProps } from '../network'
+import { Crumb, type PageProps } from '../../network/page'
 import { CreateLink } from '../../network/rights'
 
 export const tones: Record<string, Tone> = {

@@ -21,8 +21,8 @@ import {
   type Tone,
 } from '../../ui/ui'
 import { Lost } from '../../network/quorum_lost'
-import { Crumb, type PageProps } from '../network'
-import { stepWords } from '../operate/operation'
+import { Crumb, type PageProps } from '../../network/page'
+import { stepWords } from '../../network/operation_steps'
 
 const at = (t?: string) => (t && !t.startsWith('0001') ? Date.parse(t) : undefined)
 const between = (a?: string, b?: string) => duration(Math.max(0, ((at(b) ?? Date.now()) - (at(a) ?? 0)) / 1000))

@@ -19,7 +19,7 @@ import {
   plain,
   type Tone,
 } from '../../ui/ui'
-import { Crumb, type PageProps } from '../network'
+import { Crumb, type PageProps } from '../../network/page'
 
 export interface LogLine {
   node: number

@@ -28,7 +28,7 @@ import {
   dateTime,
   duration,
 } from '../../ui/ui'
-import { Crumb, type PageProps } from '../network'
+import { Crumb, type PageProps } from '../../network/page'
 
 // One plot: the series of the whole network, or one series for each node.
 interface What {

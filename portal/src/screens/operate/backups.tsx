@@ -29,7 +29,7 @@ import {
   useNow,
 } from '../../ui/ui'
 import { Act, How, run } from '../../network/act'
-import { Crumb, type PageProps } from '../network'
+import { Crumb, type PageProps } from '../../network/page'
 
 const periods: Record<number, string> = { 3600: 'hour', 86400: 'day' }
 const everyOf = (s: number) => (s ? `every ${periods[s] ?? duration(s)}` : 'never')

@@ -19,7 +19,7 @@ import {
   duration,
 } from '../../ui/ui'
 import { Act } from '../../network/act'
-import { Crumb, type PageProps } from '../network'
+import { Crumb, type PageProps } from '../../network/page'
 import { kindWords, operationState } from '../../network/state'
 
 export function NetworkSettings({ n }: PageProps) {

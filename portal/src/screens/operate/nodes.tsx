@@ -17,7 +17,7 @@ import {
 } from '../../ui/ui'
 import { Act } from '../../network/act'
 import { Incidents, Lost } from '../../network/quorum_lost'
-import { Crumb, type PageProps } from '../network'
+import { Crumb, type PageProps } from '../../network/page'
 import { majorityLost, ready } from '../../network/state'
 
 // loss returns the reason why a node cannot be replaced now, or ''.

@@ -19,7 +19,7 @@ import {
   type Tone,
 } from '../../ui/ui'
 import { Act } from '../../network/act'
-import { Crumb, type PageProps } from '../network'
+import { Crumb, type PageProps } from '../../network/page'
 
 export function Upgrades({ n }: PageProps) {
   const key = ['network', n.name.toLowerCase()]

@@ -5,7 +5,8 @@ import { base64, hex } from '../../crypto/bytes'
 import type { Pin } from '../../crypto/db'
 import { Button, Drop, Mark } from '../../ui/ui'
 import { Verifier, type EvidenceVerdict, type NodeAnswers } from '../../verify/verifier'
-import { Changed, Verdict, content } from '../verify/evidence'
+import { Changed, content } from '../../verify/chosen_file'
+import { Verdict } from '../../verify/steps'
 
 interface NodeRow {
   nodeId: string

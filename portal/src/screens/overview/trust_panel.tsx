@@ -6,7 +6,7 @@ import { hex, sha256, utf8 } from '../../crypto/bytes'
 import { verifySignedBy } from '../../crypto/chain'
 import { keyFingerprint, parsePEMCertificate } from '../../crypto/x509'
 import { Cli, EmptyState, Identifier, Mark, Notice, Panel, count, dateTime, plain } from '../../ui/ui'
-import type { PageProps } from '../network'
+import type { PageProps } from '../../network/page'
 import { NodeEvidence } from './node_evidence'
 
 interface NodeInfo {

@@ -4,7 +4,7 @@ import type { Anchor, Digests } from '../../crypto/anchor'
 import type { Pin } from '../../crypto/db'
 import { Button, Check, Dialog, Drop, Facts, Field, Hash, Mark, Notice, ProblemView } from '../../ui/ui'
 import type { Checked, EncryptedShare, Expected, Withheld } from '../../verify/verifier'
-import { content } from '../verify/evidence'
+import { content } from '../../verify/chosen_file'
 
 // CheckRecovery asks for what only the member knows. check throws if the recovery is refused.
 export function CheckRecovery({

@@ -3,20 +3,8 @@ import { base64, utf8 } from '../../crypto/bytes'
 import { verifyEvidence as cliLine } from '../../commands'
 import { Button, Check, Cli, Drop, Field, Panel, Title, download } from '../../ui/ui'
 import { Verifier, type EvidenceVerdict } from '../../verify/verifier'
-import { Steps } from './receipt'
-
-// content reads a chosen file when it is used: browsers do not report that a user has edited it
-// and chosen it again.
-export async function content(f: File): Promise<string> {
-  try {
-    return base64(new Uint8Array(await f.arrayBuffer()))
-  } catch {
-    throw new Changed(`${f.name} was changed after you chose it. Choose it again.`)
-  }
-}
-
-// Changed means that the chosen files have to be chosen again, in new inputs.
-export class Changed extends Error {}
+import { Changed, content } from '../../verify/chosen_file'
+import { Verdict } from '../../verify/steps'
 
 export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
   const [file, setFile] = useState<File>()
@@ -151,24 +139,3 @@ function EvidenceResult({ v, title }: { v: EvidenceVerdict; title?: string }) {
     </Panel>
   )
 }
-
-// Verdict is a result in words, with its steps.
-export function Verdict({ v }: { v: EvidenceVerdict }) {
-  return (
-    <>
-      <p className="prose">
-        <b>{sentence(v.verdict)}</b>
-      </p>
-      {v.warning && (
-        <p className="prose">
-          <b>Warning:</b> {v.warning}.
-        </p>
-      )}
-      {v.hint && <p className="prose">{sentence(v.hint)}</p>}
-      {v.note && <p className="prose">{sentence(v.note)}</p>}
-      <Steps steps={v.steps} />
-    </>
-  )
-}
-
-const sentence = (s: string) => `${s.charAt(0).toUpperCase()}${s.slice(1)}.`

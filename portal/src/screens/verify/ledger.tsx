@@ -9,8 +9,8 @@ import { Button, Cli, EmptyState, Loading, Mark, Panel, ProblemView, Table, Titl
 import { EntryView, Entries } from '../../ui/ledger'
 import { Verifier, type Entry, type ReceiptVerdict } from '../../verify/verifier'
 import { VerifyAll } from './whole_ledger'
-import { Steps } from './receipt'
-import { Crumb, type PageProps } from '../network'
+import { Steps } from '../../verify/steps'
+import { Crumb, type PageProps } from '../../network/page'
 
 export function LedgerPage({ n, trust, txid }: PageProps & { txid?: string }) {
   const [, go] = useLocation()

@@ -4,37 +4,12 @@ import { base64, hex, sha256, unbase64, utf8 } from '../../crypto/bytes'
 import { decodeText } from '../../crypto/textfile'
 import { parsePEMCertificate, keyFingerprint } from '../../crypto/x509'
 import { verifyReceipt as cliLine } from '../../commands'
-import { Button, Choices, Cli, Drop, Field, Glyph, Hash, Panel, Title, download, type Tone } from '../../ui/ui'
+import { Button, Choices, Cli, Drop, Field, Hash, Panel, Title, download } from '../../ui/ui'
+import { Steps } from '../../verify/steps'
 import { pasted } from '../../verify/pasted'
-import { Verifier, type ReceiptVerdict, type Step } from '../../verify/verifier'
+import { Verifier, type ReceiptVerdict } from '../../verify/verifier'
 
 let verifier: Verifier | undefined
-
-const tones: Record<Step['result'], Tone> = {
-  ok: 'healthy',
-  failed: 'failed',
-  'not reached': 'stopped',
-  'not compared': 'stopped',
-  unproven: 'attention',
-}
-
-export function Steps({ steps }: { steps: Step[] }) {
-  return (
-    <ol className="steps">
-      {steps.map(s => (
-        <li key={s.name}>
-          <Glyph tone={tones[s.result]} />
-          <div className="body">
-            <b>{s.name}</b>
-            {s.value && <div className="hash muted">{s.value}</div>}
-            {s.text && <div className={s.result === 'failed' ? 'error' : 'muted'}>{s.text}</div>}
-          </div>
-          <span className={s.result === 'failed' ? 'error' : 'muted'}>{s.result}</span>
-        </li>
-      ))}
-    </ol>
-  )
-}
 
 export function readReceipt(s: string): Uint8Array {
   const t = s.trim()
