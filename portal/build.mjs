@@ -14,7 +14,7 @@ const root = dirname(here)
 const dist = join(root, 'internal/managed/portal/dist')
 const generated = join(here, 'generated')
 
-// In bytes, compressed. embedded is all that the portal adds to the program.
+// In bytes, compressed. embedded is all that the portal adds to the binary.
 const budgets = { first: 200e3, style: 12e3, all: 350e3, verifier: 2.9e6, embedded: 4e6 }
 
 function* files(dir) {

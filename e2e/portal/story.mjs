@@ -266,12 +266,12 @@ try {
     const ledger = join(import.meta.dirname, '../../internal/store/check/testdata/ledger')
     await page.goto(`${origin}/portal/verify/ledger`)
     const files = readdirSync(ledger).filter(f => f.startsWith('ledger_')).map(name => ({ name, mimeType: '', buffer: readFileSync(join(ledger, name)) }))
-    await page.getByLabel('Files or a folder, dropped or chosen').setInputFiles(files)
+    await page.getByLabel('Files or a directory, dropped or chosen').setInputFiles(files)
     await k.enter(button('Verify'))
     await see('heading', { name: 'Intact' }).waitFor({ timeout: 60000 })
     await seen('dropped')
     files[3].buffer[Math.floor(files[3].buffer.length / 2)] ^= 1
-    await page.getByLabel('Files or a folder, dropped or chosen').setInputFiles(files)
+    await page.getByLabel('Files or a directory, dropped or chosen').setInputFiles(files)
     await k.enter(button('Verify'))
     await see('heading', { name: 'Not verified' }).waitFor({ timeout: 60000 })
     await page.getByText(files[3].name, { exact: false }).first().waitFor()
@@ -294,7 +294,7 @@ try {
 
     // A node is replaced.
     await page.goto(`${origin}/portal/networks/bank/nodes`)
-    await k.enter(page.getByRole('row', { name: /Backup/ }).first().getByRole('button', { name: 'Replace' }))
+    await k.enter(page.getByRole('row', { name: /Follower/ }).first().getByRole('button', { name: 'Replace' }))
     await k.enter(dialog().getByRole('button', { name: 'Replace node' }))
     await page.waitForURL(/\/operations\//)
     await page.getByText('Succeeded', { exact: true }).waitFor({ timeout: 90000 })

@@ -4,8 +4,8 @@ import { diffLines, fold } from './ui/diff'
 import { createNetwork } from './intents'
 import { ago, plain } from './ui/ui'
 import { inWords } from './words'
-import { ownRules, rulesMissing } from './screens/networks/constitution'
-import { named } from './screens/verify/ledger_files'
+import { wantsOwnConstitution, constitutionMissing } from './screens/networks/constitution'
+import { sortChunks } from './screens/verify/ledger_files'
 
 describe('differences', () => {
   test.each([
@@ -21,7 +21,7 @@ describe('differences', () => {
         .join(','),
     ).toBe(want)
   })
-  test('either side can be made of it', () => {
+  test('both texts can be rebuilt from their diff', () => {
     const word = () => 'abc'[Math.floor(Math.random() * 3)]!
     for (let i = 0; i < 300; i++) {
       const a = Array.from({ length: i % 12 }, word).join('\n')
@@ -52,11 +52,11 @@ describe('differences', () => {
   })
 })
 
-test('text of others shows what has no glyph', () => {
+test('untrusted text shows its invisible characters', () => {
   expect(plain('a\u202eb\u0000<b>')).toBe('a⟨U+202E⟩b⟨U+0000⟩<b>')
 })
 
-test('words for actions, and none for what is unknown', () => {
+test('only known actions get a description', () => {
   expect(inWords({ name: 'set_recovery_threshold', args: { recovery_threshold: 2 } })).toBe(
     'Set the recovery threshold to 2',
   )
@@ -109,11 +109,11 @@ test('a network does not get the shipped constitution for one that was refused',
     backupEvery: '',
     deleteProtection: false,
   }
-  expect(rulesMissing(n)).toBe('')
-  expect(rulesMissing({ ...n, ownConstitution: true })).toContain('your own constitution')
-  expect(rulesMissing({ ...n, ownConstitution: true, constitution: ' \n' })).toContain('your own constitution')
-  expect(rulesMissing({ ...n, ownConstitution: true, constitution: 'export function resolve() {}' })).toBe('')
-  expect(ownRules({ ...n, constitution: 'a draft of an earlier release' })).toBe(true)
+  expect(constitutionMissing(n)).toBe('')
+  expect(constitutionMissing({ ...n, ownConstitution: true })).toContain('your own constitution')
+  expect(constitutionMissing({ ...n, ownConstitution: true, constitution: ' \n' })).toContain('your own constitution')
+  expect(constitutionMissing({ ...n, ownConstitution: true, constitution: 'export function resolve() {}' })).toBe('')
+  expect(wantsOwnConstitution({ ...n, constitution: 'a draft of an earlier release' })).toBe(true)
 })
 
 test('nothing is deployed to nodes that run a native application', () => {
@@ -141,10 +141,10 @@ test('bundles are checked before they are proposed', () => {
   expect(checkBundle(bundle)).toHaveLength(1)
 })
 
-test('names of ledger files say what is missing', () => {
+test('gaps in a ledger are found by file names', () => {
   const f = (name: string) => ({ name, blob: new Blob() })
   expect(
-    named([f('ledger_1-10.committed'), f('ledger_20-30.committed'), f('ledger_31'), f('notes.txt')]),
+    sortChunks([f('ledger_1-10.committed'), f('ledger_20-30.committed'), f('ledger_31'), f('notes.txt')]),
   ).toMatchObject({
     others: ['notes.txt'],
     notes: [
@@ -154,7 +154,7 @@ test('names of ledger files say what is missing', () => {
   })
 })
 
-test('times in words', () => {
+test('times are written as their distance from now', () => {
   expect([ago(-5000), ago(-120e3), ago(7200e3), ago(-1000), ago(-86400e3 * 3)]).toEqual([
     '5 s ago',
     '2 min ago',

@@ -39,7 +39,7 @@ test('a shell reads what is quoted', () => {
   expect(commands.quote("it's; rm")).toBe(`'it'\\''s; rm'`)
 })
 
-test('how an endpoint is called', () => {
+test('the command for an endpoint has its method and credentials', () => {
   const call = (endpoint: string) => commands.callEndpoint(endpoint, 'https://h')
   expect(call('GET /a/{id} → a.js#f, readonly, no_auth')).toBe(`curl --cacert service_cert.pem 'https://h/app/a/{id}'`)
   expect(call('PUT /a/{id} → a.js#f, readwrite, user_cert')).toBe(
@@ -47,7 +47,7 @@ test('how an endpoint is called', () => {
   )
 })
 
-// wordsOf returns the arguments that a shell gives to the program of a line.
+// wordsOf returns the arguments that a shell gives to the command of a line.
 const wordsOf = (line: string) =>
   execFileSync('sh', ['-c', `curl() { printf '%s\\n' "$@"; }; synod() { curl "$@"; }; ${line}`], { encoding: 'utf8' })
     .trimEnd()

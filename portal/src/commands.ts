@@ -12,7 +12,7 @@ export type Command = string & { readonly [made]: true }
 
 const command = (...lines: string[]) => lines.join('\n') as Command
 
-// quote writes a value so that a shell reads it as one word, and no program as an option. Values can come
+// quote writes a value so that a shell reads it as one word, and no command as an option. Values can come
 // from the managed service, with any type. A terminal obeys control characters also between quotes, and
 // fish a backslash.
 export function quote(value: string | number | boolean): string {
@@ -91,7 +91,7 @@ export const openRecovered = (url?: string) =>
   command(`synod recovery open --previous-identity previous_cert.pem ${signed(url)}`)
 export const submitShare = (url?: string) => command(`synod recovery share submit ${signed(url)}`)
 export const recoveryStatus = (url?: string) => command(`synod recovery status ${service(url)}`)
-// sign answers a request to sign with a key in a file, as an HSM's own tool does.
+// sign signs a prepared message with a key in a file, as an HSM's own tool does.
 export const sign = (curve: string) =>
   command(
     `openssl dgst -sha${({ 'P-256': 256, 'P-521': 512 } as Record<string, number>)[curve] ?? 384} -sign member0_privk.pem request.tbs | base64`,

@@ -1,4 +1,4 @@
-// Answers of a lying server that would change what a dialog shows, whose key signs, or where a message counts.
+// Responses of a hostile server that would change what a dialog shows, whose key signs, or where a message counts.
 import { createElement } from 'react'
 import { renderToStaticMarkup } from 'react-dom/server'
 import { expect, test, vi } from 'vitest'
@@ -11,7 +11,7 @@ import { propose, reopen } from './intents'
 import { Fields } from './propose/fields'
 import { fill } from './propose/forms'
 import { digestOf, readKeys, readProposal, type Known } from './review'
-import { Readers, Uncompared } from './screens/recovery/share_check'
+import { ShareExposure, UncomparedPin } from './screens/recovery/share_check'
 import { useSigner } from './signing/signer'
 import { prepare, toSign } from './signing/message'
 import { checkStep } from './screens/governance/timeline'
@@ -25,8 +25,8 @@ vi.mock('./crypto/db', () => {
   ]
   return { pins: async () => pins, pin: async (name: string) => pins.find(p => p.network === name.toLowerCase()) }
 })
-const { useHeld } = vi.hoisted(() => ({ useHeld: vi.fn() }))
-vi.mock('./network/members', async original => ({ ...(await original<object>()), useHeld }))
+const { useMembers } = vi.hoisted(() => ({ useMembers: vi.fn() }))
+vi.mock('./network/members', async original => ({ ...(await original<object>()), useMembers }))
 
 const member = async (name: string) => hold(await makeMember(name, false, new Date()), 'bank', name, false)
 const [alice, other] = await Promise.all([member('alice'), member('other')])
@@ -78,7 +78,7 @@ test('an identity of the service that only the server knows is shown as not pinn
   expect(next!.value).toMatch(/\(pinned for this network\)$/)
 })
 
-// Twice is drawn twice, and notes the key that would sign each time.
+// Twice is rendered twice, and notes the key that would sign each time.
 function Twice({ drawn }: { drawn: (string | undefined)[] }) {
   const by = useSigner('bank')
   drawn.push(by.signer.key?.label)
@@ -92,7 +92,7 @@ test('a server cannot change the key of an open dialog', () => {
     held: keys,
     members: keys.map(k => ({ memberId: k.memberId, certificate: k.certificate, status: 'Active' })),
   })
-  useHeld.mockReturnValueOnce(listed(alice, other)).mockReturnValue(listed(other))
+  useMembers.mockReturnValueOnce(listed(alice, other)).mockReturnValue(listed(other))
   renderToStaticMarkup(createElement(Twice, { drawn }))
   expect(drawn).toEqual(['alice', undefined])
 })
@@ -109,7 +109,7 @@ test.each([
   ['made here', true],
   ['by you', false],
 ])('a share for an identity that is pinned as %j has a warning: %s', (how, want) => {
-  const shown = renderToStaticMarkup(createElement(Uncompared, { pin: { how, key: 'ab' } as never }))
+  const shown = renderToStaticMarkup(createElement(UncomparedPin, { pin: { how, key: 'ab' } as never }))
   expect(shown.includes('not compared')).toBe(want)
 })
 
@@ -118,6 +118,8 @@ test.each([
   [true, false, ['hardware attests', 'allow_virtual_nodes']],
   [false, false, ['nodes are virtual']],
 ])('a checked recovery with hardware %s and ceiling %s shows %j', (hardware, ceiling, want) => {
-  const shown = renderToStaticMarkup(createElement(Readers, { share: { hardware, checked: { ceiling } } as never }))
+  const shown = renderToStaticMarkup(
+    createElement(ShareExposure, { share: { hardware, checked: { ceiling } } as never }),
+  )
   expect(['hardware attests', 'allow_virtual_nodes', 'nodes are virtual'].filter(s => shown.includes(s))).toEqual(want)
 })

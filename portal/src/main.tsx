@@ -7,7 +7,7 @@ import './verify/served'
 import { Problem } from './api/http'
 import * as api from './api/portal'
 import { applyAppearance } from './app/appearance'
-import { hush, listen, queries } from './api/live'
+import { stopListening, listen, queries } from './api/live'
 import { lazyPage } from './app/lazy'
 import { Shell } from './app/shell'
 import { SignIn } from './screens/access/sign_in'
@@ -57,7 +57,7 @@ function App() {
     if (!signedIn) return
     sessionStorage.setItem('session', 'yes')
     listen()
-    return hush
+    return stopListening
   }, [signedIn])
 
   if (path === '/invite') {

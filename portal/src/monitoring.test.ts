@@ -2,13 +2,13 @@ import { expect, test } from 'vitest'
 import { Problem } from './api/http'
 import type { Backup, Incident, Network } from './api/portal'
 import { lossOf } from './screens/operate/backups'
-import { story, writes } from './screens/monitor/incidents'
+import { timelineOf, writes } from './screens/monitor/incidents'
 import { type LogLine, matches, merge } from './screens/monitor/logs'
 import { fetchAll } from './screens/verify/whole_ledger'
 
 const at = (s: number) => new Date(Date.UTC(2026, 11, 1, 12, 0, s)).toISOString()
 
-test('an incident is told in its order', () => {
+test('the timeline of an incident is in order of time', () => {
   const i: Incident = {
     id: 1,
     beganAt: at(0),
@@ -21,7 +21,7 @@ test('an incident is told in its order', () => {
     nodes: [{ ordinal: 0, role: 'Primary', at: at(0), why: 'killed by SIGKILL' }],
     steps: [{ name: 'StartNode (Join)', status: 'Succeeded', startedAt: at(4), endedAt: at(5) }],
   }
-  expect(story(i).map(m => m.title)).toEqual([
+  expect(timelineOf(i).map(m => m.title)).toEqual([
     'Node 0 lost. It was the primary',
     'Writes stopped',
     'Noticed by the managed service',
@@ -34,7 +34,7 @@ test('an incident is told in its order', () => {
   expect(writes({ ...i, writesStoppedAt: undefined })).toBe('not interrupted')
 })
 
-test('what a loss of all nodes would cost', () => {
+test('the data at risk is what the last backup lacks', () => {
   const n = (seqno: number, lastBackup?: Partial<Backup>) =>
     ({ status: { nodes: [{ ordinal: 0, seqno }], lastBackup } }) as unknown as Network
   const now = Date.parse(at(0))

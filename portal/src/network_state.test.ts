@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Member, Network } from './api/portal'
 import { nextStep, type Recovering } from './screens/recovery/next_step'
-import { attention, majorityLost, stateOf } from './network/state'
+import { attention, quorumLost, stateOf } from './network/state'
 import { canonical } from './network/votes'
 
 const since = '2026-05-01T12:00:00Z'
@@ -26,18 +26,18 @@ const bank = (reason: string, operation?: string) =>
     },
   }) as unknown as Network
 
-test('a lost majority is said once, and recovery is offered unless it runs', () => {
-  expect(majorityLost(bank('QuorumLost'))).toContain('1 of 3')
-  expect(majorityLost(bank('QuorumLost', 'replace'))).toContain('1 of 3')
-  expect(majorityLost(bank('QuorumLost', 'recover'))).toBe('')
-  expect(majorityLost(bank('NoPrimary'))).toBe('')
+test('a lost quorum is reported once, and recovery is offered unless it runs', () => {
+  expect(quorumLost(bank('QuorumLost'))).toContain('1 of 3')
+  expect(quorumLost(bank('QuorumLost', 'replace'))).toContain('1 of 3')
+  expect(quorumLost(bank('QuorumLost', 'recover'))).toBe('')
+  expect(quorumLost(bank('NoPrimary'))).toBe('')
   expect(attention(bank('QuorumLost')).map(a => a.text)).toEqual([
     'Not available: 1 of 3 voting nodes are left: nothing can be committed',
   ])
   expect(attention(bank('NoPrimary'))).toHaveLength(4)
 })
 
-test('a foreign node is told until it is gone and the keys that it knows are replaced', () => {
+test('a foreign node is reported until it is gone and the keys that it knows are replaced', () => {
   const told = (status: string, reason: string) =>
     attention({
       name: 'bank',
@@ -91,7 +91,7 @@ test('a link replaces the command at the end of a message', () => {
   )
 })
 
-test('what waits for members leads to where they act', () => {
+test('a wait for members links to the page where they act', () => {
   const to = (reason: string) =>
     attention({
       name: 'bank',
@@ -144,7 +144,7 @@ test('a recovery says at each moment what comes next, and for whom', () => {
     return next && [next.act, ...next.who].join(' ')
   }
   const recover = { operation: { kind: 'recover' } }
-  expect(is(undefined)).toBeUndefined() // no node answers
+  expect(is(undefined)).toBeUndefined() // no node responds
   expect(is(null)).toBeUndefined() // there was no recovery
   expect(is(null, undefined, members, recover)).toBe('follow')
   expect(is(at('Open'), undefined, members, recover)).toBe('follow') // of the recovery before
@@ -162,7 +162,7 @@ test('a recovery says at each moment what comes next, and for whom', () => {
   expect(is(at('Open'))).toBe('')
 })
 
-test('the same proposal is known however it is written', () => {
+test('a duplicate proposal is recognised whatever its key order and line ends', () => {
   const open = (next: string) => ({ actions: [{ name: 'open', args: { a: 'before', b: next } }] })
   expect(canonical({ actions: [{ args: { b: 'after\r\n', a: 'before\n' }, name: 'open' }] })).toBe(
     canonical(open('after')),

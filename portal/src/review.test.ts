@@ -23,13 +23,13 @@ vi.mock('./crypto/db', () => ({
 }))
 afterEach(() => vi.unstubAllGlobals())
 
-// server answers each request in the same way, and returns the bodies that it gets.
-function server(status: number, answer: unknown) {
+// server responds to each request in the same way, and returns the bodies that it gets.
+function server(status: number, response: unknown) {
   const got: Bytes[] = []
   vi.stubGlobal('localStorage', { getItem: () => '' })
   vi.stubGlobal('fetch', async (_: string, init: { body: Bytes }) => {
     got.push(init.body)
-    return Response.json(answer, { status })
+    return Response.json(response, { status })
   })
   return got
 }

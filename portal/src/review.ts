@@ -158,7 +158,7 @@ async function certificateIn(der: Bytes) {
   return { subject: c.subject, until, id: await memberID(der), key: await keyFingerprint(c) }
 }
 
-// onlyBlocks returns the PEM blocks of a text that has nothing else, and that every reader splits alike.
+// onlyBlocks returns the PEM blocks of a text that has nothing else, and that every parser splits in the same way.
 function onlyBlocks(v: unknown, type: string): Bytes[] | undefined {
   if (typeof v !== 'string' || !v.startsWith(`-----BEGIN ${type}-----`)) return undefined
   try {

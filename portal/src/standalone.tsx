@@ -24,14 +24,26 @@ function Page() {
   return (
     <main className="page">
       <div className="row" role="group" aria-label="Type of input">
-        <Button kind={what === 'receipt' ? 'primary' : undefined} onPress={() => set('receipt')}>A receipt</Button>
-        <Button kind={what === 'ledger' ? 'primary' : undefined} onPress={() => set('ledger')}>A ledger</Button>
-        <Button kind={what === 'evidence' ? 'primary' : undefined} onPress={() => set('evidence')}>Evidence of a node</Button>
+        <Button kind={what === 'receipt' ? 'primary' : undefined} onPress={() => set('receipt')}>
+          A receipt
+        </Button>
+        <Button kind={what === 'ledger' ? 'primary' : undefined} onPress={() => set('ledger')}>
+          A ledger
+        </Button>
+        <Button kind={what === 'evidence' ? 'primary' : undefined} onPress={() => set('evidence')}>
+          Evidence of a node
+        </Button>
       </div>
       {what === 'receipt' ? <VerifyReceipt /> : what === 'ledger' ? <VerifyLedger /> : <VerifyEvidence />}
-      <p className="small muted">This file works offline. Compare its SHA-256 with the value published with the release.</p>
+      <p className="small muted">
+        This file works offline. Compare its SHA-256 with the value published with the release.
+      </p>
     </main>
   )
 }
 
-createRoot(document.getElementById('root')!).render(<StrictMode><Page /></StrictMode>)
+createRoot(document.getElementById('root')!).render(
+  <StrictMode>
+    <Page />
+  </StrictMode>,
+)

@@ -1,4 +1,4 @@
-// Requests to our own server. Three shapes of errors become one.
+// Requests to our own server. Its three error formats all become a Problem.
 import { refusePrivateKeys } from '../crypto/private'
 
 export class Problem extends Error {

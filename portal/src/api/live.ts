@@ -36,7 +36,7 @@ export function useLostAt(): number {
 }
 
 // SILENCE_MAX is how long a stream may say nothing, in milliseconds: the server
-// pings each 15 s, and what lies between may hold a connection that leads nowhere.
+// pings each 15 s, and a proxy may keep a dead connection open.
 const SILENCE_MAX = 40_000
 
 setInterval(() => {
@@ -60,7 +60,7 @@ export function listen() {
   )
 }
 
-// listenLater is for a server that has refused or does not answer.
+// listenLater is for a server that has refused or does not respond.
 function listenLater(refused = true) {
   set(lostAt || Date.now())
   if (refused) void queries.invalidateQueries({ queryKey: ['session'] }) // signed out in another tab?
@@ -93,7 +93,7 @@ function open(address: string) {
   }
 }
 
-export function hush() {
+export function stopListening() {
   clearTimeout(timer)
   stream?.close()
   stream = asking = undefined

@@ -1,13 +1,13 @@
 import { QueryClient, QueryObserver } from '@tanstack/react-query'
 import { expect, test, vi } from 'vitest'
-import { keepErrors, lastAnswer, reload } from './reads'
+import { keepErrors, lastResponse, reload } from './reads'
 
-test('a failure stays until there is an answer, or the page is left', async () => {
+test('a failure stays until there is a response, or the page is left', async () => {
   const client = new QueryClient()
   keepErrors(client.getQueryCache())
-  const error = new Error('no node answers')
-  let answer = (): Promise<number> => Promise.reject(error)
-  const page = new QueryObserver(client, { queryKey: ['a'], queryFn: () => answer(), retry: false })
+  const error = new Error('no node responds')
+  let respond = (): Promise<number> => Promise.reject(error)
+  const page = new QueryObserver(client, { queryKey: ['a'], queryFn: () => respond(), retry: false })
   const leave = page.subscribe(() => {})
   await page.refetch()
   const again = page.refetch()
@@ -18,17 +18,17 @@ test('a failure stays until there is an answer, or the page is left', async () =
   page.subscribe(() => {})
   expect(page.getCurrentResult()).toMatchObject({ error: null, isLoading: true })
   await page.refetch()
-  answer = async () => 1
+  respond = async () => 1
   expect(await page.refetch()).toMatchObject({ error: null, data: 1 })
 
-  expect(lastAnswer(error)).toBeUndefined()
+  expect(lastResponse(error)).toBeUndefined()
   const { dataUpdatedAt } = page.getCurrentResult()
-  answer = () => Promise.reject(error)
+  respond = () => Promise.reject(error)
   await page.refetch()
-  expect(lastAnswer(error)).toBe(dataUpdatedAt)
+  expect(lastResponse(error)).toBe(dataUpdatedAt)
 })
 
-test('events during a read keep its answer, and cause one more read', async () => {
+test('events during a read keep its response, and cause one more read', async () => {
   const client = new QueryClient()
   const reads: ((v: number) => void)[] = []
   const page = new QueryObserver(client, {

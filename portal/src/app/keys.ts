@@ -1,4 +1,4 @@
-// Keyboard: two-letter walks and single letters, off in text fields and when
+// Keyboard: shortcuts of one or two letters. They are inactive in text fields, and can be
 // switched off (WCAG 2.1.4).
 import { useEffect } from 'react'
 

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import * as api from '../api/portal'
 import * as db from '../crypto/db'
-import { majorityLost, ready } from '../network/state'
+import { quorumLost, ready } from '../network/state'
 import { ballotsOf } from '../network/votes'
 
 const CHECKED_MAX = 20 // proposals whose ballots are fetched; further ones count as waiting
@@ -24,7 +24,7 @@ export function useOpenVotes(n: api.Network | undefined): number {
   const q = useQuery({
     queryKey: ['network', n?.name.toLowerCase(), 'open votes'],
     queryFn: () => waiting(n!.name),
-    enabled: !!n && ready(n) > 0 && !majorityLost(n),
+    enabled: !!n && ready(n) > 0 && !quorumLost(n),
     refetchInterval: 10e3,
     retry: false,
   })

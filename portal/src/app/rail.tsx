@@ -23,7 +23,7 @@ export function Rail({
   const [path] = useLocation()
   const [open, setOpen] = useState(false)
   useEffect(() => setOpen(false), [path])
-  const session = useQuery({ queryKey: ['session'], queryFn: api.session, enabled: false }).data // as the page has it: here nothing is asked
+  const session = useQuery({ queryKey: ['session'], queryFn: api.session, enabled: false }).data // from the page's cache: this sends no request
   const elsewhere = places.filter(p => signedIn || p.open)
   const at = path.toLowerCase()
   const entry = (p: Place, href: string, exact?: boolean) => (
@@ -137,7 +137,7 @@ function Switch({ network, pick }: { network: string; pick: () => void }) {
   )
 }
 
-// Entry is a link of the side bar. Of a network's page, it counts what needs somebody there.
+// Entry is a link of the side bar. Of a network's page, it counts what needs action there.
 function Entry({ place, href, here, network }: { place: Place; href: string; here: boolean; network?: string }) {
   const { data } = useQuery({
     queryKey: ['network', network?.toLowerCase()],

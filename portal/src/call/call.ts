@@ -12,7 +12,7 @@ import type { Call } from './openapi'
 import type { Job } from './worker'
 import workerURL from './worker?worker&url'
 
-export interface Answer {
+export interface CallResponse {
   status: number
   headers: Record<string, string> // by name in lower case
   body: Bytes
@@ -41,7 +41,7 @@ export async function call(
   n: { name: string; status: Pick<Network['status'], 'appUri'> },
   c: Call,
   key?: Held,
-): Promise<Answer> {
+): Promise<CallResponse> {
   if (c.body.length > BODY_MAX) throw new Error('The body is too large. The console sends at most 4 MiB.')
   refusePrivateKeys([c.target, ...c.headers.flat(), new TextDecoder().decode(c.body), base64(c.body)].join(','))
   // The address comes from the managed service, which must not add to the path.

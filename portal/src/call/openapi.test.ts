@@ -34,13 +34,13 @@ test('forms come from any document, and only for the application', () => {
   expect(JSON.parse(put.body!.example)).toEqual({ size: 0, parts: [null] })
 })
 
-test('values stay values', () => {
+test('parameter values are escaped in the request', () => {
   expect(callOf(put, form).target).toBe('/app/trees/..%2Fgov%3F?q=a%26b%3D%C3%BC&x=1%3D2')
   expect(() => callOf(put, { ...form, values: [] })).toThrow('needs a value for id')
   expect(() => callOf(put, { ...form, headers: 'a b: c' })).toThrow('Invalid name')
 })
 
-test('no vote is signed', async () => {
+test('the console signs no governance message', async () => {
   const vote = { prefix: 'ccf.gov.msg', type: 'ballot', createdAt: 1, payload: utf8('') }
   await expect(signMessage({} as CryptoKey, 'id', vote)).rejects.toThrow('no governance messages')
 })

@@ -24,7 +24,7 @@ test.each([[[]], [['no_auth']], [['jwt', 'no_auth']]])('an endpoint with the pol
   expect(app('app.js', ['user_cert']).endpoints['GET /a']!.open).toBe(false)
 })
 
-test('all of several policies', () => {
+test('all_of with user_cert and jwt is not open to anybody', () => {
   const [change] = endpointChanges(proposedApp({}), app('app.js', [{ all_of: ['user_cert', 'jwt'] }]))
   expect(change).toMatchObject({ kind: 'Added', before: '' })
   expect(app('app.js', [{ all_of: ['user_cert', 'jwt'] }]).endpoints['GET /a']!.open).toBe(false)

@@ -96,7 +96,7 @@ export function checkBundle(b: unknown, application?: string): string[] {
   const bundle = b as Bundle
   if (!bundle?.metadata?.endpoints || !Array.isArray(bundle.modules))
     return [
-      `Not a bundle: expected {"metadata": {"endpoints": …}, "modules": [{"name", "module"}]}. To make a bundle of the folder app, run: ${buildApp()}`,
+      `Not a bundle: expected {"metadata": {"endpoints": …}, "modules": [{"name", "module"}]}. To make a bundle of the directory app, run: ${buildApp()}`,
     ]
   const out: string[] = []
   const modules = modulesOf(b)

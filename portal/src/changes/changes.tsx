@@ -90,8 +90,8 @@ function TextChange({ name, before, after, open }: { name: string; before: strin
 
 const tones: Record<string, Tone> = { Added: 'healthy', Removed: 'failed', Changed: 'attention' }
 
-// Whole shows all of a text.
-export const Whole = memo(({ text }: { text: string }) => (
+// FullText shows all of a text.
+export const FullText = memo(({ text }: { text: string }) => (
   <div className="diff" tabIndex={0}>
     <div>{plain(text)}</div>
   </div>
@@ -174,7 +174,7 @@ function Items({ items, folded }: { items: Item[]; folded?: boolean }) {
         .map((item, i) => (
           <details key={i} open={!folded}>
             <summary>{plain(item.name)}, whole</summary>
-            <Whole text={item.value} />
+            <FullText text={item.value} />
           </details>
         ))}
     </div>

@@ -1,5 +1,5 @@
-// DER: a writer for what we make, a strict reader for what we show. No verdict
-// hangs on the reader: verdicts are the Go verifier's.
+// DER: a writer for what we make, a strict parser for what we show. No verdict
+// depends on the parser: the Go verifier gives them.
 import { concat, utf8, type Bytes } from './bytes'
 
 function length(n: number): Bytes {
@@ -79,7 +79,10 @@ export function read(b: Uint8Array): [Node, Bytes] {
     if (n < 0x80) throw new Error('DER: length not minimal')
   }
   if (b.length < at + n) throw new Error('DER: cut short')
-  return [{ tag: b[0]!, content: b.slice(at, at + n) as Bytes, raw: b.slice(0, at + n) as Bytes }, b.slice(at + n) as Bytes]
+  return [
+    { tag: b[0]!, content: b.slice(at, at + n) as Bytes, raw: b.slice(0, at + n) as Bytes },
+    b.slice(at + n) as Bytes,
+  ]
 }
 
 // one reads b as exactly one element.
@@ -127,12 +130,14 @@ export function rawSignature(sig: Uint8Array, size: number): Bytes {
   if (sig.length === 2 * size) return sig as Bytes
   const parts = children(one(sig, 0x30))
   if (parts.length !== 2) throw new Error('neither r‖s nor a DER signature')
-  return concat(...parts.map(p => {
-    let v: Uint8Array = p.content
-    while (v.length > 1 && v[0] === 0) v = v.subarray(1)
-    if (p.tag !== 0x02 || v.length > size) throw new Error('neither r‖s nor a DER signature')
-    return concat(new Uint8Array(size - v.length), v)
-  }))
+  return concat(
+    ...parts.map(p => {
+      let v: Uint8Array = p.content
+      while (v.length > 1 && v[0] === 0) v = v.subarray(1)
+      if (p.tag !== 0x02 || v.length > size) throw new Error('neither r‖s nor a DER signature')
+      return concat(new Uint8Array(size - v.length), v)
+    }),
+  )
 }
 
 // derSignature turns r‖s into the DER pair that certificates hold.

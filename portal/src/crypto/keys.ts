@@ -10,8 +10,8 @@ import * as cose from './cose'
 const EC = { name: 'ECDSA', namedCurve: 'P-384' }
 const OAEP = { name: 'RSA-OAEP', hash: 'SHA-256' }
 
-// Fresh holds keys that can still be exported: it lives only until the export
-// question is answered.
+// Fresh holds keys that can still be exported: it lives only until the user has chosen
+// whether to export them.
 export interface Fresh {
   memberId: string
   certificate: string

@@ -7,26 +7,26 @@ import * as db from '../crypto/db'
 import type { Held } from '../crypto/keys'
 import { parsePEMCertificate } from '../crypto/x509'
 
-// useHeld returns the members of a network, and those keys of this browser that are theirs.
-export function useHeld(network: string) {
+// useMembers returns the members of a network, and those keys of this browser that are theirs.
+export function useMembers(network: string) {
   const m = useQuery({
     queryKey: ['network', network.toLowerCase(), 'members'],
     queryFn: () => api.members(network),
     refetchInterval: 5000,
   })
-  const k = useKeysHere()
+  const k = useBrowserKeys()
   const held = k.filter(key => m.data?.some(x => x.memberId === key.memberId))
   return {
     held,
     members: m.data ?? [],
-    answered: !!m.data,
+    loaded: !!m.data,
     loading: m.isLoading,
     error: m.error,
     retry: () => void m.refetch(),
   }
 }
 
-export function useKeysHere(): Held[] {
+export function useBrowserKeys(): Held[] {
   const q = useQuery({ queryKey: ['keys'], queryFn: db.keys })
   useEffect(() => db.onChange(() => void queries.invalidateQueries({ queryKey: ['keys'] })), [])
   return q.data ?? []

@@ -10,7 +10,7 @@ const stepNames = new Map([
   ['Wait: FirstNode', 'Wait for the first node'],
   ['Wait: Joining', 'Wait for nodes to join'],
   ['Wait: NoPrimary', 'Wait for a primary'],
-  ['Wait: QuorumAtRisk', 'Wait until a majority is safe'],
+  ['Wait: QuorumAtRisk', 'Wait until the quorum is safe'],
   ['Wait: Recovery', 'Wait for the recovery'],
   ['Wait: Resuming', 'Wait for nodes to resume'],
   ['Wait: Retiring', 'Wait for a node to retire'],

@@ -1,13 +1,13 @@
-// What other pages show of a lost majority, and of past incidents.
+// What other pages show of a lost quorum, and of past incidents.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'wouter'
 import * as api from '../api/portal'
 import { Badge, EmptyState, Notice, Panel, Table } from '../ui/ui'
-import { majorityLost } from './state'
+import { quorumLost } from './state'
 
-// Lost leads to the page that says what to do while nothing can be committed.
-export function Lost({ n }: { n: api.Network }) {
-  const why = majorityLost(n)
+// QuorumLostNotice leads to the page that says what to do while nothing can be committed.
+export function QuorumLostNotice({ n }: { n: api.Network }) {
+  const why = quorumLost(n)
   if (!why) return null
   return (
     <Notice
@@ -19,15 +19,15 @@ export function Lost({ n }: { n: api.Network }) {
       }
     >
       <p>
-        <b>The network has lost its majority</b>
+        <b>The network has lost its quorum</b>
       </p>
       <p>{why}. Writes fail until enough nodes return, or until you recover the network.</p>
     </Notice>
   )
 }
 
-// Incidents lists the last periods in which the network lacked nodes.
-export function Incidents({ n }: { n: api.Network }) {
+// RecentIncidents lists the last periods in which the network lacked nodes.
+export function RecentIncidents({ n }: { n: api.Network }) {
   const q = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'incidents'],
     queryFn: () => api.incidents(n),

@@ -17,8 +17,8 @@ const days = (at?: string) =>
 export const ready = (n: Network) =>
   (n.status.nodes ?? []).filter(s => s.health === 'Ok' && (s.role === 'Primary' || s.role === 'Backup')).length
 
-// majorityLost returns the reason why nothing can be committed until lost nodes return, or ''.
-export function majorityLost(n: Network): string {
+// quorumLost returns the reason why nothing can be committed until lost nodes return, or ''.
+export function quorumLost(n: Network): string {
   const c = n.status.conditions?.find(x => x.type === 'Available')
   return c?.status === 'False' && c.reason === 'QuorumLost' && n.operation?.kind !== 'recover'
     ? c.message || 'Too few nodes are left'
@@ -38,7 +38,7 @@ const tones: Record<string, Tone | undefined> = { Info: 'stopped', Warning: 'att
 
 // words are a condition's text, and the page and name of where to act.
 const words: Record<string, (c: Condition) => [text: string, to: string, action: string]> = {
-  QuorumAtRisk: c => [c.message ? 'Majority at risk' : 'Writes stop if one more node is lost', 'nodes', 'Nodes'],
+  QuorumAtRisk: c => [c.message ? 'Quorum at risk' : 'Writes stop if one more node is lost', 'nodes', 'Nodes'],
   Degraded: () => ['Degraded', 'nodes', 'Nodes'],
   CertsValid: () => ['A certificate expires soon', 'nodes', 'Nodes'],
   Available: c => (c.severity === 'Info' ? ['Not available', '', 'Overview'] : ['Not available', 'nodes', 'Nodes']),
@@ -73,13 +73,13 @@ export function attention(n: Network): Attention[] {
   const s = n.status
   if (s.provisioningState === 'Failed')
     out.push({ tone: 'failed', text: 'The last operation failed.', to: `${at}/settings`, action: 'See operations' })
-  const lost = majorityLost(n)
+  const lost = quorumLost(n)
   const waits = s.conditions?.some(c => c.type === 'WaitingForMembers' && c.status === 'True')
   for (const c of s.conditions ?? []) {
     const tone = tones[c.severity ?? 'Ok']
     if (!tone || !(c.type in words)) continue
-    if (lost && (c.type === 'QuorumAtRisk' || c.type === 'Degraded')) continue // it is worse than that
-    if (c.type === 'Available' && ['ServiceOpening', 'ServiceRecovering'].includes(c.reason ?? '') && waits) continue // what it waits for says it
+    if (lost && (c.type === 'QuorumAtRisk' || c.type === 'Degraded')) continue // implied by the lost quorum
+    if (c.type === 'Available' && ['ServiceOpening', 'ServiceRecovering'].includes(c.reason ?? '') && waits) continue // WaitingForMembers says the same
     const [text, to, action] = words[c.type]!(c)
     out.push({
       kind: c.type,
@@ -100,7 +100,7 @@ export function attention(n: Network): Attention[] {
     if (node.health === 'Unknown' && node.role !== 'Retired' && s.runningState !== 'Paused')
       out.push({
         tone: 'unknown',
-        text: `Node ${node.ordinal} does not answer${node.reason ? `: ${node.reason}` : ''}`,
+        text: `Node ${node.ordinal} does not respond${node.reason ? `: ${node.reason}` : ''}`,
         to: `${at}/nodes`,
         action: 'Nodes',
       })
@@ -144,7 +144,7 @@ export function stateOf(n: Network): [Tone, string] {
     return ['working', steps.length ? `${verb}, step ${Math.min(done + 1, steps.length)}` : verb]
   }
   if (n.status.runningState === 'Paused' || n.runningState === 'Paused') return ['stopped', 'Paused']
-  const worst = attention(n).find(x => x.tone !== 'stopped') // information needs nobody
+  const worst = attention(n).find(x => x.tone !== 'stopped') // information needs no action
   if (n.status.provisioningState === 'Failed') return ['failed', 'Failed']
   if (!worst)
     return n.status.provisioningState === 'Succeeded'
@@ -152,12 +152,12 @@ export function stateOf(n: Network): [Tone, string] {
       : ['working', n.status.provisioningState ?? 'Accepted']
   return [
     worst.tone,
-    worst.tone === 'failed' ? 'Action required' : worst.tone === 'unknown' ? 'No answer' : 'Attention',
+    worst.tone === 'failed' ? 'Action required' : worst.tone === 'unknown' ? 'No response' : 'Attention',
   ]
 }
 
-// Waits shows the task that a network waits for, with a link to it.
-export function Waits({ n }: { n: Network }) {
+// WaitingNotice shows the task that a network waits for, with a link to it.
+export function WaitingNotice({ n }: { n: Network }) {
   const a = attention(n).find(x => x.kind === 'WaitingForMembers')
   return a ? (
     <Notice

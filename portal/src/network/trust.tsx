@@ -32,7 +32,7 @@ export function useTrust(n: Network | undefined): Trust {
     queryFn: async (): Promise<Trust> => {
       const pin = await db.pin(name)
       if (!reported) return { pin, state: pin ? 'pinned' : 'none' }
-      // Keep only the certificate that is compared: other readers of the text could find another one in it.
+      // Keep only the certificate that is compared: other parsers of the text could find another one in it.
       const cert = encodePEM('CERTIFICATE', decodeOne(reported, 'CERTIFICATE'))
       const current = await keyFingerprint(parsePEMCertificate(cert))
       if (!pin) {
@@ -60,7 +60,7 @@ export function useTrust(n: Network | undefined): Trust {
 
 const groups = (s: string) => s.replace(/.{4}/g, '$& ').trim()
 
-export function Changed({ n, trust }: { n: Network; trust: Trust }) {
+export function IdentityChanged({ n, trust }: { n: Network; trust: Trust }) {
   const [typed, setTyped] = useState('')
   const clean = typed.replace(/[\s:]/g, '').toLowerCase()
   const pinned = trust.pin!

@@ -5,16 +5,21 @@ import { hex, sha256, utf8 } from '../crypto/bytes'
 
 // canonical writes a proposal so that those of the same actions are the same text, as the
 // command line compares them: order and ends of lines do not count.
-export const canonical = (v: unknown) => JSON.stringify(v, (_, x: unknown) =>
-  typeof x === 'string' ? x.replace(/[\r\n]/g, '')
-    : x && typeof x === 'object' && !Array.isArray(x) ? Object.fromEntries(Object.entries(x).sort(([a], [b]) => (a < b ? -1 : 1))) : x)
+export const canonical = (v: unknown) =>
+  JSON.stringify(v, (_, x: unknown) =>
+    typeof x === 'string'
+      ? x.replace(/[\r\n]/g, '')
+      : x && typeof x === 'object' && !Array.isArray(x)
+        ? Object.fromEntries(Object.entries(x).sort(([a], [b]) => (a < b ? -1 : 1)))
+        : x,
+  )
 
 const digest = async (v: unknown) => hex(await sha256(utf8(canonical(v))))
 const digests = new Map<string, string>() // of proposals' texts, which never change
 
-// openAlike finds the open proposal of the same actions: of several the one with most votes,
+// findDuplicate finds the open proposal of the same actions: of several the one with most votes,
 // so that all members are led to one.
-export async function openAlike(network: string, wanted: unknown): Promise<api.Proposal | undefined> {
+export async function findDuplicate(network: string, wanted: unknown): Promise<api.Proposal | undefined> {
   const open = (await api.proposals(network)).filter(p => p.proposalState === 'Open')
   const want = await digest(wanted)
   for (const p of open.sort((a, b) => b.ballotCount - a.ballotCount || (a.proposalId < b.proposalId ? -1 : 1))) {
@@ -29,11 +34,19 @@ export async function openAlike(network: string, wanted: unknown): Promise<api.P
 }
 
 // ballotsOf are the ballots on a proposal, by member.
-export async function ballotsOf(network: string, proposal: string, members: api.Member[]): Promise<Record<string, string>> {
+export async function ballotsOf(
+  network: string,
+  proposal: string,
+  members: api.Member[],
+): Promise<Record<string, string>> {
   const out: Record<string, string> = {}
-  await Promise.all(members.map(async m => {
-    const ballot = await api.nodeOrNone<string>(network, `gov/members/proposals/${proposal}/ballots/${m.memberId}`).catch(() => undefined)
-    if (ballot !== undefined) out[m.memberId] = String(ballot)
-  }))
+  await Promise.all(
+    members.map(async m => {
+      const ballot = await api
+        .nodeOrNone<string>(network, `gov/members/proposals/${proposal}/ballots/${m.memberId}`)
+        .catch(() => undefined)
+      if (ballot !== undefined) out[m.memberId] = String(ballot)
+    }),
+  )
   return out
 }

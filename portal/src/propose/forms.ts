@@ -75,7 +75,7 @@ const platformFlags = [
   { name: 'alias_check_complete', safer: true, label: 'The firmware has found no memory with two addresses' },
   { name: 'ciphertext_hiding_enabled', safer: true, label: 'The host cannot read encrypted memory' },
   { name: 'ecc_enabled', safer: true, label: 'The memory corrects errors (ECC)' },
-  { name: 'rapl_disabled', safer: true, label: 'The host cannot measure the processor’s power (RAPL)' },
+  { name: 'rapl_disabled', safer: true, label: 'The host cannot measure the CPU’s power (RAPL)' },
   { name: 'smt_enabled', safer: false, label: 'No two threads share a core (SMT)' },
   { name: 'tio_enabled', safer: false, label: 'No device can be bound to a guest (SEV-TIO)' },
   { name: 'tsme_enabled', safer: true, label: 'All memory is encrypted (TSME)' },
@@ -237,7 +237,7 @@ export const forms = {
   remove_js_app: {
     group: 'Application',
     title: 'Remove the application',
-    about: 'Its endpoints no longer answer. Its data stays.',
+    about: 'Its endpoints no longer respond. Its data stays.',
   },
   set_jwt_issuer: {
     group: 'Application',

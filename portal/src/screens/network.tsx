@@ -8,7 +8,7 @@ import { lazyPage } from '../app/lazy'
 import type { PageProps } from '../network/page'
 import { Loading, ProblemView, Title } from '../ui/ui'
 import { Overview } from './overview/overview'
-import { Changed, useTrust } from '../network/trust'
+import { IdentityChanged, useTrust } from '../network/trust'
 
 const Nodes = lazyPage(() => import('./operate/nodes'), 'Nodes')
 const Members = lazyPage(() => import('./governance/members'), 'Members')
@@ -31,7 +31,11 @@ const Recovery = lazyPage(() => import('./recovery/recovery'), 'Recovery')
 const NetworkSettings = lazyPage(() => import('./operate/network_settings'), 'NetworkSettings')
 
 export function NetworkPages({ name }: { name: string }) {
-  const q = useQuery({ queryKey: ['network', name.toLowerCase()], queryFn: () => api.network(name), refetchInterval: 5000 })
+  const q = useQuery({
+    queryKey: ['network', name.toLowerCase()],
+    queryFn: () => api.network(name),
+    refetchInterval: 5000,
+  })
   const [path] = useLocation()
   const trust = useTrust(q.data)
   if (q.isLoading) return <Loading what={`network ${name}`} />
@@ -57,7 +61,7 @@ export function NetworkPages({ name }: { name: string }) {
     return (
       <>
         <Title crumb={<Link href="/networks">Networks</Link>}>{n.name}</Title>
-        <Changed n={n} trust={trust} />
+        <IdentityChanged n={n} trust={trust} />
       </>
     )
   }

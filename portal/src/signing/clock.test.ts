@@ -1,11 +1,11 @@
 import { expect, test, vi } from 'vitest'
 import { Problem, request } from '../api/http'
-import { certificateTime, inTime } from './clock'
+import { certificateTime, sendWithTimeRetry } from './clock'
 
 // sent says with which times a message is made while the service refuses with a problem.
 async function sent(refusal: Error, until: number): Promise<number[]> {
   const times: number[] = []
-  await inTime(100, async createdAt => {
+  await sendWithTimeRetry(100, async createdAt => {
     times.push(createdAt)
     if (createdAt < until) throw refusal
   }).catch(e => expect(e).toBe(refusal))

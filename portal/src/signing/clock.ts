@@ -27,9 +27,9 @@ export function timeNeeded(e: unknown, createdAt: number): number | undefined {
   return Number.isSafeInteger(least) && least > createdAt ? least : undefined
 }
 
-// inTime sends a message with its creation time. A service refuses proposals that are older than half
-// of its recent ones, as after a long reading. Then inTime sends it once more, if the present time will do.
-export async function inTime<T>(createdAt: number, send: (createdAt: number) => Promise<T>): Promise<T> {
+// sendWithTimeRetry sends a message with its creation time. A service refuses proposals that are older than half
+// of its recent ones, as after a long reading. Then sendWithTimeRetry sends it once more, if the present time will do.
+export async function sendWithTimeRetry<T>(createdAt: number, send: (createdAt: number) => Promise<T>): Promise<T> {
   try {
     return await send(createdAt)
   } catch (e) {

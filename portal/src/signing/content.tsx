@@ -5,11 +5,11 @@ import { Link } from 'wouter'
 import { readBallot, type Ballot } from '../review'
 import { Cli, Facts, Hash, Mark, dateTime, plain } from '../ui/ui'
 import { kinds } from '../words'
-import { ActionList, Whole } from '../changes/changes'
+import { ActionList, FullText } from '../changes/changes'
 import { clockWarning } from './clock'
 import type { Prepared } from './message'
 import type { Subject } from './subject'
-import { openAlike } from '../network/votes'
+import { findDuplicate } from '../network/votes'
 
 const voteOf = (b: Ballot) =>
   b.only ? 'for this text, and no other' : b.vote ? `${b.vote} the proposal` : 'what your script returns'
@@ -32,10 +32,10 @@ export function SignContent({
   onShown: (text: string) => void // the actions of this proposal are on the screen
 }) {
   const m = prepared.message
-  const alike = useQuery({
-    queryKey: ['network', network.toLowerCase(), 'alike', m.digest],
+  const duplicate = useQuery({
+    queryKey: ['network', network.toLowerCase(), 'duplicate', m.digest],
     enabled: m.kind === 'proposal',
-    queryFn: async () => (await openAlike(network, JSON.parse(m.text))) ?? null,
+    queryFn: async () => (await findDuplicate(network, JSON.parse(m.text))) ?? null,
   })
   const ballot = m.kind === 'ballot' ? readBallot(m.text) : undefined
   const rows: [string, ReactNode][] = [
@@ -63,8 +63,8 @@ export function SignContent({
       <details>
         <summary>Content, and the same on the command line</summary>
         <div className="stack">
-          {ballot && <Whole text={ballot.script} />}
-          <Whole text={m.text || '(empty: the header says everything)'} />
+          {ballot && <FullText text={ballot.script} />}
+          <FullText text={m.text || '(empty: the header says everything)'} />
           <Cli line={prepared.what.cli} />
         </div>
       </details>
@@ -81,10 +81,10 @@ export function SignContent({
         </p>
       )}
       {clockWarning() && <p className="s-attention">{clockWarning()}</p>}
-      {alike.data && (
+      {duplicate.data && (
         <p className="s-attention">
           An open proposal has the same actions <Mark kind="reported" />. Votes count for one proposal only:{' '}
-          <Link href={`/networks/${network}/proposals/${alike.data.proposalId}`} onClick={onLeave}>
+          <Link href={`/networks/${network}/proposals/${duplicate.data.proposalId}`} onClick={onLeave}>
             review and vote
           </Link>{' '}
           there instead.

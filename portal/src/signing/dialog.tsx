@@ -22,7 +22,7 @@ interface Props {
   open: boolean
   onClose: () => void
   children?: ReactNode
-  // make is called at each drawing, and the message follows it. So it must not use answers of the
+  // make is called at each render, and the message follows it. So it must not use responses of the
   // server that arrive while the dialog is open: they could change the message just before the click.
   make: (memberId: string) => ToSign
   onDone: (r: Reply<unknown>, memberId: string) => void

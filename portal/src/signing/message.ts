@@ -11,7 +11,7 @@ import { ownPin } from '../crypto/pin'
 import { refusePrivateKeys } from '../crypto/private'
 import type { Intent } from '../intents'
 import { readKeys, readMessage, type Message } from '../review'
-import { inTime, now } from './clock'
+import { sendWithTimeRetry, now } from './clock'
 import { fromNode } from './subject'
 
 export interface ToSign {
@@ -67,7 +67,7 @@ async function layOut(
 }
 
 async function send(network: string, p: Prepared, message: Bytes): Promise<Reply<unknown>> {
-  // Before it is sent: a message that got no answer may have been accepted.
+  // Before it is sent: a message that got no response may have been accepted.
   await db
     .addSignature({
       at: Date.now(),
@@ -83,7 +83,7 @@ async function send(network: string, p: Prepared, message: Bytes): Promise<Reply
 
 // keepAnchor keeps what the service has committed by now, for the check of a later recovery.
 export async function keepAnchor(network: string) {
-  // The server's answer only spares the tunnel where there is no anchor, as before the service is open.
+  // The server's response only avoids opening a tunnel when there is no anchor, as before the service is open.
   if (!(await api.nodeOrNone<{ anchor?: unknown }>(network, 'node/founding'))?.anchor) return
   const { anchor } = JSON.parse(await fromNode(network, '/node/founding')) as { anchor?: Anchor }
   const pin = await db.pin(network)
@@ -106,7 +106,7 @@ export async function signHere(network: string, key: Held, first: Prepared): Pro
     return send(network, p, p.unsigned.assemble(new Uint8Array(signature)))
   }
   const r = await (first.message.kind === 'proposal'
-    ? inTime(first.message.createdAt!, sign)
+    ? sendWithTimeRetry(first.message.createdAt!, sign)
     : sign(first.message.createdAt!))
   void db.putKey({ ...key, usedAt: Date.now() })
   return r

@@ -4,7 +4,7 @@ import type { Member } from '../api/portal'
 import type { Held } from '../crypto/keys'
 import { parsePEMCertificate } from '../crypto/x509'
 import { Choices, Notice, plain } from '../ui/ui'
-import { isOperator, memberName, useHeld } from '../network/members'
+import { isOperator, memberName, useMembers } from '../network/members'
 import { curveOf } from './message'
 
 const ELSEWHERE = 'elsewhere'
@@ -28,7 +28,7 @@ export interface Signers {
 // useSigner returns the chosen signer and the choices: active members, or only one of them.
 // With anyStatus, members that are not active yet can sign too.
 export function useSigner(network: string, only?: string, anyStatus?: boolean): Signers {
-  const { held, members } = useHeld(network)
+  const { held, members } = useMembers(network)
   const [choice, choose] = useState('')
   const [member, chooseMember] = useState('')
   const able = members.filter(m => (!only || m.memberId === only) && (anyStatus || m.status === 'Active'))

@@ -9,7 +9,7 @@ import { useDerived } from '../ui/derived'
 export interface Subject {
   title: string
   confirmed?: boolean // by a node: the ID is that of the text; undefined if none was asked
-  cause?: string // of no answer, as the managed service tells it
+  cause?: string // why no node responded, according to the managed service
 }
 
 // fromNode reads from a node of the pinned service, through TLS that ends in this browser.

@@ -263,13 +263,11 @@ export function Drop({
   label,
   onFiles,
   multiple,
-  folder,
   children,
 }: {
   label: string
   onFiles: (files: File[]) => unknown
   multiple?: boolean
-  folder?: boolean
   children?: ReactNode
 }) {
   const [over, set] = useState(false)
@@ -298,13 +296,7 @@ export function Drop({
       }}
     >
       <label htmlFor={id}>{label}</label>
-      <input
-        id={id}
-        type="file"
-        multiple={multiple}
-        {...(folder ? { webkitdirectory: '' } : {})}
-        onChange={e => void take([...(e.target.files ?? [])])}
-      />
+      <input id={id} type="file" multiple={multiple} onChange={e => void take([...(e.target.files ?? [])])} />
       {problem && (
         <p className="error" role="alert">
           {problem}

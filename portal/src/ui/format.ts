@@ -4,7 +4,7 @@
 export const formats = { utc: false }
 
 const digits = (n: number) => (Math.abs(n) >= 100 || Number.isInteger(n) ? 0 : Math.abs(n) >= 10 ? 1 : 2)
-// Formats are made once: to make one costs much more than to use it, and tables use hundreds.
+// Formatters are cached: creating one costs much more than using it, and tables use hundreds.
 const numberFormats: Intl.NumberFormat[] = []
 const timeFormats: Record<string, Intl.DateTimeFormat> = {}
 

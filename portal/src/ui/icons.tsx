@@ -112,7 +112,7 @@ export function Icon({ name, className }: { name: IconName; className?: string }
   return <Shape className={`icon ${className ?? ''}`} aria-hidden="true" strokeWidth={1.75} />
 }
 
-// Logo is the program's mark: three nodes that agree.
+// Logo is Synod's mark: three nodes that agree.
 export function Logo() {
   return (
     <svg viewBox="0 0 20 20" aria-hidden="true" fill="currentColor">

@@ -1,4 +1,4 @@
-// uPlot behind one door: colours from the page's own variables, drawn again when the theme
+// The only wrapper of uPlot: colours from the page's own variables, drawn again when the theme
 // changes, with the values under the cursor as text and a table for those who do not see it.
 import uPlot from 'uplot'
 import { useEffect, useRef, useState, type ReactNode } from 'react'
@@ -175,7 +175,7 @@ export function Plot({
     }
     draw()
     const resize = new ResizeObserver(() => {
-      // It is told once more when the page is left and its box is gone.
+      // This runs once more when the page is left and its box is gone.
       if (box.current) plot.current?.setSize({ width: Math.max(240, box.current.clientWidth), height })
     })
     resize.observe(box.current!)

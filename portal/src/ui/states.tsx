@@ -2,7 +2,7 @@
 import { useEffect, useState, type ReactNode } from 'react'
 import { Link } from 'wouter'
 import { Problem } from '../api/http'
-import { lastAnswer } from '../api/reads'
+import { lastResponse } from '../api/reads'
 import type { Command } from '../commands'
 import { Button, Cli } from './controls'
 import { Icon, type IconName } from './icons'
@@ -40,7 +40,7 @@ export function ProblemView({ error, retry }: { error: unknown; retry?: () => vo
   const p =
     error instanceof Problem ? error : new Problem(0, 'Failed', error instanceof Error ? error.message : String(error))
   if (p.status === 403) return <Forbidden error={p} />
-  const since = lastAnswer(error)
+  const since = lastResponse(error)
   return (
     <Notice tone="failed" actions={retry && <Button onPress={retry}>Try again</Button>}>
       <p>
@@ -48,7 +48,7 @@ export function ProblemView({ error, retry }: { error: unknown; retry?: () => vo
       </p>
       {since !== undefined && (
         <p>
-          Last answer: <Time at={since} />. Later changes are not shown.
+          Last response: <Time at={since} />. Later changes are not shown.
         </p>
       )}
       <p className="small muted">
@@ -81,7 +81,7 @@ export function Loading({ what }: { what: string }) {
         </>
       )}
       {step > 1 && <p className="muted">Waiting for {what}…</p>}
-      {step > 2 && <p>No answer for 10 s. Check that the managed service is running.</p>}
+      {step > 2 && <p>No response for 10 s. Check that the managed service is running.</p>}
     </div>
   )
 }

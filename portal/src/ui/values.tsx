@@ -118,7 +118,7 @@ export function Address({ value, label }: { value: string; label: string }) {
 
 const tickers = new Map<number, { now: number; listeners: Set<() => void>; timer: ReturnType<typeof setInterval> }>()
 
-// useNow returns the time, and draws again with the given period. All users of a period share
+// useNow returns the time, and renders again with the given period. All users of a period share
 // one timer.
 export function useNow(every = 5000): number {
   const [now, set] = useState(Date.now)

@@ -1,7 +1,7 @@
 // The Go verifier in a worker, as functions.
 import type { Anchor, Digests } from '../crypto/anchor'
 
-export type Question =
+export type WorkerRequest =
   | { id: number; kind: 'start'; wasm: string | ArrayBuffer }
   | { id: number; kind: 'receipt'; body: Uint8Array; options: string }
   | { id: number; kind: 'ledger'; files: { name: string; blob: Blob }[]; options: string }
@@ -9,7 +9,7 @@ export type Question =
   | { id: number; kind: 'evidence' | 'service'; input: string }
   | { id: number; kind: 'share' | 'ownShare'; share: Uint8Array; options: string }
 
-export interface Answer {
+export interface WorkerResponse {
   id: number
   done?: string
   progress?: string
@@ -60,8 +60,8 @@ export interface EvidenceInput {
   allowVirtual: boolean
 }
 
-// NodeAnswers are those that the Go code's evidence.Answers has.
-export interface NodeAnswers {
+// NodeResponses is evidence.Answers of the Go code.
+export interface NodeResponses {
   nodeCertificate: string
   serviceCertificate: string
   attestation: unknown
@@ -125,7 +125,7 @@ export interface Entry {
 export interface EncryptedShare {
   sealed: string // base64
   nodeId: string
-  hardware: boolean // whether hardware vouches for the program that has the key
+  hardware: boolean // whether hardware vouches for the code that has the key
   measurement?: string
   hostData?: string
   checked?: Checked // with a policy
@@ -173,7 +173,7 @@ export class Verifier {
   private ready: Promise<unknown>
 
   constructor() {
-    this.worker.onmessage = (e: MessageEvent<Answer>) => {
+    this.worker.onmessage = (e: MessageEvent<WorkerResponse>) => {
       const a = e.data
       const w = this.waiting.get(a.id)
       if (a.progress !== undefined) return w?.progress?.(a.progress)
@@ -184,7 +184,7 @@ export class Verifier {
     this.ready = source.wasm().then(wasm => this.ask({ id: 0, kind: 'start', wasm }))
   }
 
-  private ask(q: Question, progress?: (s: string) => void): Promise<string> {
+  private ask(q: WorkerRequest, progress?: (s: string) => void): Promise<string> {
     const id = this.next++
     return new Promise((done, failed) => {
       this.waiting.set(id, { done, failed, progress })
@@ -224,7 +224,7 @@ export class Verifier {
   }
 
   service(input: {
-    answers: NodeAnswers
+    answers: NodeResponses
     serviceCert: string
     policy?: string
     allowVirtual: boolean

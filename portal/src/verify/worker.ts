@@ -1,7 +1,7 @@
 // The worker that runs the Go verifier.
 import { setFiles } from './fs' // first: it installs the file system
 import '../../generated/wasm_exec.js'
-import type { Answer, Question } from './verifier'
+import type { WorkerResponse, WorkerRequest } from './verifier'
 
 interface Verifier {
   receipt(body: Uint8Array, options: string): string
@@ -25,9 +25,9 @@ async function start(source: string | ArrayBuffer): Promise<Verifier> {
   return (globalThis as unknown as { synodVerifier: Verifier }).synodVerifier
 }
 
-const post = (a: Answer) => postMessage(a)
+const post = (a: WorkerResponse) => postMessage(a)
 
-addEventListener('message', async (e: MessageEvent<Question>) => {
+addEventListener('message', async (e: MessageEvent<WorkerRequest>) => {
   const q = e.data
   try {
     if (q.kind === 'start') {

@@ -7,8 +7,20 @@ import { Problem } from '../../api/http'
 import * as people from '../../api/people'
 import { acceptedAt, roleWords, type Accepted } from '../../api/people'
 import * as db from '../../crypto/db'
-import { Button, DateTime, Dialog, EmptyState, Facts, Icon, Loading, Panel, ProblemView, Title, plain } from '../../ui/ui'
-import { useKeysHere } from '../../network/members'
+import {
+  Button,
+  DateTime,
+  Dialog,
+  EmptyState,
+  Facts,
+  Icon,
+  Loading,
+  Panel,
+  ProblemView,
+  Title,
+  plain,
+} from '../../ui/ui'
+import { useBrowserKeys } from '../../network/members'
 import { ImportKey, MakeKey } from '../../signing/make_key'
 import { KeyList } from './sign_in'
 
@@ -29,7 +41,7 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
   const [, go] = useLocation()
   const [importing, setImporting] = useState(false)
   const [error, setError] = useState<unknown>()
-  const keys = useKeysHere()
+  const keys = useBrowserKeys()
   useEffect(() => {
     if (hash.length > 1) setSecret(secretOf(hash))
   }, [hash])
@@ -160,7 +172,7 @@ const spentTitles: Record<string, string> = {
 
 // Spent is for links that no longer work. Each leads on: to the key that accepted it, or to a new one.
 function Spent({ code, message, onDone }: { code: string; message: string; onDone: () => void }) {
-  const keys = useKeysHere()
+  const keys = useBrowserKeys()
   const [importing, setImporting] = useState(false)
   const [error, setError] = useState<unknown>()
   const enter = async (memberId: string) => {

@@ -7,10 +7,10 @@ import * as db from '../../crypto/db'
 import { Button, Cli, Dialog, EmptyState, Panel, Table, Title, download } from '../../ui/ui'
 import { kinds } from '../../words'
 import { ImportKey, MakeKey } from '../../signing/make_key'
-import { useKeysHere } from '../../network/members'
+import { useBrowserKeys } from '../../network/members'
 
 export function Keys() {
-  const keys = useKeysHere()
+  const keys = useBrowserKeys()
   const pins = useQuery({ queryKey: ['pins'], queryFn: db.pins })
   const signatures = useQuery({ queryKey: ['signatures'], queryFn: db.signatures })
   useEffect(

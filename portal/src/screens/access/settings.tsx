@@ -3,7 +3,7 @@ import { Suspense, lazy, useState } from 'react'
 import { nameOf } from '../../api/people'
 import * as api from '../../api/portal'
 import { applyAppearance } from '../../app/appearance'
-import { hush, queries } from '../../api/live'
+import { stopListening, queries } from '../../api/live'
 import { Button, Check, Choices, DateTime, Facts, Panel, Title, dateTime, plain } from '../../ui/ui'
 
 const Sessions = lazy(async () => ({ default: (await import('./sessions')).Sessions }))
@@ -78,7 +78,7 @@ export function Settings({ signedIn }: { signedIn?: boolean }) {
                 <Button
                   onPress={() =>
                     void api.signOut().then(() => {
-                      hush()
+                      stopListening()
                       sessionStorage.removeItem('session')
                       queries.clear()
                       location.assign('/portal/')

@@ -7,7 +7,7 @@ import * as commands from '../../commands'
 import * as db from '../../crypto/db'
 import type { Held } from '../../crypto/keys'
 import { Button, Cli, Dialog, Field, Icon, Notice, Panel, ProblemView, Title, plain, shorten } from '../../ui/ui'
-import { useKeysHere } from '../../network/members'
+import { useBrowserKeys } from '../../network/members'
 import { ImportKey } from '../../signing/make_key'
 
 // KeyList offers the keys of this browser for one purpose.
@@ -41,7 +41,7 @@ export function SignIn({ hash, onDone }: { hash: string; onDone: () => void }) {
   const [error, setError] = useState<unknown>()
   const [busy, setBusy] = useState(false)
   const [importing, setImporting] = useState(false)
-  const keys = useKeysHere()
+  const keys = useBrowserKeys()
   const used = useRef('')
   const ways = useQuery({ queryKey: ['ways'], queryFn: people.ways, retry: false }).data
   const enter = async (how: () => Promise<unknown>, here = true) => {

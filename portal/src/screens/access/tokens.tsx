@@ -86,7 +86,7 @@ export function Tokens({ own, named }: { own: access.Grant[]; named: (principal:
           </p>
           <Copyable label="Token" text={made.token!} />
           <p className="prose muted">
-            The command line reads it from <code>SYNOD_TOKEN</code>. Other programs send it as a bearer token.
+            The command line reads it from <code>SYNOD_TOKEN</code>. Other clients send it as a bearer token.
           </p>
           <div className="row end">
             <Button kind="primary" onPress={() => setMade(undefined)}>
@@ -103,7 +103,7 @@ export function Tokens({ own, named }: { own: access.Grant[]; named: (principal:
           send={() => access.revokeToken(revoking.id).then(refresh)}
           onClose={() => setRevoking(undefined)}
         >
-          <p className="prose">Programs that use it are refused from now on.</p>
+          <p className="prose">Clients that use it are refused from now on.</p>
         </FormDialog>
       )}
     </Panel>

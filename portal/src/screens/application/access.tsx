@@ -184,7 +184,7 @@ export function Access({ n }: PageProps) {
             onChange={setToken}
             hint="Decoded in this page and not sent. The signature is not checked"
           />
-          {token.trim() && <TokenAnswer token={token.trim()} jwk={jwk.data} />}
+          {token.trim() && <TokenVerdict token={token.trim()} jwk={jwk.data} />}
         </Panel>
       </div>
       {adding && (
@@ -216,7 +216,7 @@ export function Access({ n }: PageProps) {
   )
 }
 
-function TokenAnswer({ token, jwk }: { token: string; jwk?: JWK }) {
+function TokenVerdict({ token, jwk }: { token: string; jwk?: JWK }) {
   let head: Record<string, unknown>, claims: Record<string, unknown>
   try {
     const [h, c] = token.replace(/^Bearer\s+/i, '').split('.')

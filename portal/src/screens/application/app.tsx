@@ -5,9 +5,22 @@ import * as api from '../../api/portal'
 import { readText } from '../../crypto/textfile'
 import * as commands from '../../commands'
 import { propose } from '../../intents'
-import { Button, Cli, Drop, EmptyState, Loading, Mark, Panel, ProblemView, Table, Title, bytes, plain } from '../../ui/ui'
+import {
+  Button,
+  Cli,
+  Drop,
+  EmptyState,
+  Loading,
+  Mark,
+  Panel,
+  ProblemView,
+  Table,
+  Title,
+  bytes,
+  plain,
+} from '../../ui/ui'
 import { checkBundle, currentBundle, endpointsOf, modulesOf } from '../../changes/bundle'
-import { AppDiff, Whole } from '../../changes/changes'
+import { AppDiff, FullText } from '../../changes/changes'
 import { Crumb, type PageProps } from '../../network/page'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
@@ -36,7 +49,7 @@ export function AppPage({ n }: PageProps) {
       setBundle(parsed.actions?.[0]?.args?.bundle ?? parsed)
     } catch (e) {
       setProblem(
-        `Cannot read the bundle: ${(e instanceof Error ? e.message : String(e)).replace(/\.$/, '')}. To make a bundle of the folder app, run: ${commands.buildApp()}`,
+        `Cannot read the bundle: ${(e instanceof Error ? e.message : String(e)).replace(/\.$/, '')}. To make a bundle of the directory app, run: ${commands.buildApp()}`,
       )
     }
   }
@@ -137,7 +150,7 @@ export function AppPage({ n }: PageProps) {
               <summary className="mono">
                 {plain(m.replace(/^\//, ''))} <span className="muted">{bytes(text.length)}</span>
               </summary>
-              <Whole text={text} />
+              <FullText text={text} />
             </details>
           ))}
           {now.data && now.data.endpoints.length > 0 && (

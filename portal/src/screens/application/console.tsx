@@ -12,7 +12,7 @@ import { text, utf8 } from '../../crypto/bytes'
 import { Picker, useParameters } from '../../ui/picker'
 import { Button, Check, Cli, EmptyState, Field, Loading, Panel, ProblemView, Title, plain } from '../../ui/ui'
 import { endpointsOf, listOf, type Endpoint } from '../../changes/bundle'
-import { AnswerView } from './console_response'
+import { ResponseView } from './console_response'
 import { CallerChoice, NewUser, useCaller, type Caller } from './console_caller'
 import { clockWarning, now } from '../../signing/clock'
 import { Crumb, type PageProps } from '../../network/page'
@@ -24,7 +24,7 @@ async function describe(n: api.Network) {
     const a = await call(n, { method: 'GET', target, headers: [], body: utf8('') })
     if (a.status !== 200 || a.cut)
       throw new Error(
-        `Cannot read ${target}: ${a.cut ? 'the answer is incomplete' : `the node answered with status ${a.status}`}.`,
+        `Cannot read ${target}: ${a.cut ? 'the response is incomplete' : `the node responded with status ${a.status}`}.`,
       )
     return JSON.parse(text(a.body)) as unknown
   }
@@ -239,13 +239,13 @@ function Exchange({ page, o, endpoint, caller, form, onChange }: ExchangeProps) 
       </Panel>
       <section className="stack wide" aria-label="Result" aria-live="polite">
         {sent.data ? (
-          <AnswerView {...page} answer={sent.data} endpoint={o.id} />
+          <ResponseView {...page} response={sent.data} endpoint={o.id} />
         ) : (
-          <Panel title="Answer">
+          <Panel title="Response">
             {sent.isIdle && (
               <EmptyState icon="console">Send the request. If it writes, this browser verifies its receipt.</EmptyState>
             )}
-            {sent.isPending && <Loading what="the answer" />}
+            {sent.isPending && <Loading what="the response" />}
             {sent.error && <ProblemView error={sent.error} />}
           </Panel>
         )}

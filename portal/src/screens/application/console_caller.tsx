@@ -8,7 +8,7 @@ import { hold, keyFile, makeMember, openKeyFile, type Held } from '../../crypto/
 import { readPEM } from '../../crypto/textfile'
 import { propose } from '../../intents'
 import { Button, Dialog, Drop, Field, Notice, ProblemView, Segments, download, plain } from '../../ui/ui'
-import { useHeld } from '../../network/members'
+import { useMembers } from '../../network/members'
 import { certificateTime } from '../../signing/clock'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
@@ -16,12 +16,12 @@ import { toSign } from '../../signing/message'
 export type Caller = ReturnType<typeof useCaller>
 
 export function useCaller(network: string) {
-  // Apart from members' keys, which sign in and vote. Here, memberId is the ID of the user.
+  // Stored apart from members' keys, which sign in and vote. Here, memberId is the ID of the user.
   const place = `users of ${network.toLowerCase()}`
   const stored = async () => (await db.draft<Held[]>(place)) ?? []
   const q = useQuery({ queryKey: [place], queryFn: stored })
   const users = q.data ?? []
-  const members = useHeld(network).held
+  const members = useMembers(network).held
   const [chosen, choose] = useState<string>()
   const [token, setToken] = useState('')
   const key = [...users, ...members].find(k => chosen === undefined || k.memberId === chosen)

@@ -1,7 +1,7 @@
-// The answer to a call of the console, with the receipt of what it wrote.
+// The response to a call of the console, with the receipt of what it wrote.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'wouter'
-import type { Answer } from '../../call/call'
+import type { CallResponse } from '../../call/call'
 import { utf8 } from '../../crypto/bytes'
 import { indented, readable } from '../../ui/data'
 import { Badge, Button, Copyable, Facts, Notice, Panel, ProblemView, Status, bytes, download, plain } from '../../ui/ui'
@@ -12,25 +12,30 @@ import { Steps } from '../../verify/steps'
 
 const SHOWN_MAX = 20_000 // bytes
 
-export function AnswerView({ n, trust, answer, endpoint }: PageProps & { answer: Answer; endpoint: string }) {
-  const { status, body } = answer
-  const { 'x-synod-receipt': receipt, ...headers } = answer.headers
+export function ResponseView({
+  n,
+  trust,
+  response,
+  endpoint,
+}: PageProps & { response: CallResponse; endpoint: string }) {
+  const { status, body } = response
+  const { 'x-synod-receipt': receipt, ...headers } = response.headers
   const tx = headers['x-ms-ccf-transaction-id'] ?? ''
   const state = headers['x-synod-status'] // only after a write
   const [tone, name] = statusOf(status)
   const long = body.length > SHOWN_MAX
   return (
     <>
-      <Panel title="Answer" actions={<Badge tone={tone}>{name}</Badge>}>
-        {answer.cut && (
+      <Panel title="Response" actions={<Badge tone={tone}>{name}</Badge>}>
+        {response.cut && (
           <Notice tone="attention">The body is incomplete. The console reads at most 4 MiB, for 30 s.</Notice>
         )}
-        {status === 202 && headers['retry-after'] && <p>The answer is not ready. Send the request again.</p>}
+        {status === 202 && headers['retry-after'] && <p>The response is not ready. Send the request again.</p>}
         {status === 401 && <p>The endpoint does not accept this caller. Choose another one, or add a user’s key.</p>}
         {body.length ? (
-          <Copyable label="The answer" text={plain(indented(readable(body.subarray(0, SHOWN_MAX), long)))} />
+          <Copyable label="The response" text={plain(indented(readable(body.subarray(0, SHOWN_MAX), long)))} />
         ) : (
-          <p className="muted">The answer has no body.</p>
+          <p className="muted">The response has no body.</p>
         )}
         <div className="row">
           {status >= 500 && (
@@ -42,7 +47,7 @@ export function AnswerView({ n, trust, answer, endpoint }: PageProps & { answer:
             </Link>
           )}
           {body.length > 0 && (
-            <Button onPress={() => download('answer', body)}>
+            <Button onPress={() => download('response', body)}>
               Download {long && 'all '}
               {bytes(body.length)}
             </Button>

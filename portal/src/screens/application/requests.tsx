@@ -227,7 +227,8 @@ function Details({ network, r, allowed, onClose }: { network: string; r: Row; al
           ['Node', r.node],
           [
             'Error',
-            errorOf(r) || (r.status < 400 ? '–' : 'The application gave this answer. Only its caller knows the text.'),
+            errorOf(r) ||
+              (r.status < 400 ? '–' : 'The application sent this response. Only its caller knows the text.'),
           ],
         ]}
       />

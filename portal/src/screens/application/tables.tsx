@@ -38,8 +38,8 @@ const short = (s: string, most: number) => (s.length > most ? `${s.slice(0, most
 const valueCell = (r: api.Row) =>
   r.removed ? <span className="muted">removed</span> : <span className="mono clip">{plain(short(textOf(r), 200))}</span>
 
-// Missing says which part of the ledger an answer lacks.
-export function Missing({ reach }: { reach: api.Reach }) {
+// LedgerGaps says which part of the ledger a response lacks.
+export function LedgerGaps({ reach }: { reach: api.Reach }) {
   return (
     <>
       {reach.reading && (
@@ -90,7 +90,7 @@ export function Tables({ n }: PageProps) {
       <Moment at={at} page={page} onChange={v => set({ at: v, after: '', table: page?.name ?? table })} />
       {q.isLoading && <Loading what="the ledger" />}
       {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
-      {page && <Missing reach={page} />}
+      {page && <LedgerGaps reach={page} />}
       {page && (
         <div className="browser">
           <Picker

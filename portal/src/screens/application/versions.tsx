@@ -5,14 +5,14 @@ import { bundleAt, versions, type Version } from '../../api/application'
 import type { Network, Proposal } from '../../api/portal'
 import { propose } from '../../intents'
 import { Button, EmptyState, Loading, Mark, Panel, ProblemView, Table, plain, type Tone } from '../../ui/ui'
-import { memberName, useHeld } from '../../network/members'
+import { memberName, useMembers } from '../../network/members'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
-import { Missing } from './tables'
+import { LedgerGaps } from './tables'
 
 export function Versions({ n }: { n: Network }) {
   const [, go] = useLocation()
-  const { members } = useHeld(n.name)
+  const { members } = useMembers(n.name)
   const q = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'versions'],
     queryFn: () => versions(n.name),
@@ -40,7 +40,7 @@ export function Versions({ n }: { n: Network }) {
   }
   return (
     <>
-      {q.data && <Missing reach={q.data} />}
+      {q.data && <LedgerGaps reach={q.data} />}
       {back.error && <ProblemView error={back.error} />}
       <Panel
         flush

@@ -27,7 +27,7 @@ import {
   plain,
   type Tone,
 } from '../../ui/ui'
-import { useKeysHere } from '../../network/members'
+import { useBrowserKeys } from '../../network/members'
 import { acceptedAt, roleWords, type Accepted } from '../../api/people'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
@@ -86,7 +86,7 @@ export function Invitations({
   pageFailed: boolean
 }) {
   const q = useInvitations(n)
-  const here = useKeysHere()
+  const here = useBrowserKeys()
   const accepted = (q.data ?? []).filter(i => i.state === 'Accepted')
   const waiting = accepted.filter(i => i.role === 'member' && !members.some(m => m.memberId === i.memberId))
   const proposed = useProposed(n, waiting.length > 0)
@@ -107,7 +107,7 @@ export function Invitations({
     if (!waiting.includes(i)) return ['healthy', 'Member']
     return proposalOf(i) ? ['working', 'Members vote'] : ['attention', 'Wants to join']
   }
-  // Those that are over, and members, who are in the list above, need no row for long.
+  // Ended invitations lose their row soon. So do those of members, who are in the list above.
   const rows = (q.data ?? []).filter(
     i =>
       i.state === 'Open' ||

@@ -7,7 +7,7 @@ import { activate, askState, propose } from '../../intents'
 import { Button, Dialog, EmptyState, Loading, Mark, Notice, Panel, ProblemView, Table, Title, plain } from '../../ui/ui'
 import { ActionDialog } from '../../propose/dialog'
 import { Crumb, type PageProps } from '../../network/page'
-import { isOperator, memberName, useHeld } from '../../network/members'
+import { isOperator, memberName, useMembers } from '../../network/members'
 import { SignDialog } from '../../signing/dialog'
 import { curveOf, prepare, signHere, toSign } from '../../signing/message'
 import { LowThreshold } from './threshold'
@@ -21,7 +21,7 @@ const recoveryRoles: Record<string, string> = {
 }
 
 export function Members({ n }: PageProps) {
-  const { held, members, answered, loading, error, retry } = useHeld(n.name)
+  const { held, members, loaded, loading, error, retry } = useMembers(n.name)
   const [acting, setActing] = useState<api.Member>()
   const [adding, setAdding] = useState(false)
   const [inviting, setInviting] = useState(false)
@@ -75,8 +75,8 @@ export function Members({ n }: PageProps) {
         </Notice>
       )}
       <LowThreshold n={n} holders={recovery.length} />
-      {answered && <Invitations n={n} members={members} pageFailed={!!error} />}
-      {answered && (
+      {loaded && <Invitations n={n} members={members} pageFailed={!!error} />}
+      {loaded && (
         <Panel flush title="Members">
           <Table
             label="Members"
@@ -230,7 +230,7 @@ export function Members({ n }: PageProps) {
 function stateDigestOf(r: Reply<unknown>): string {
   const digest = (r.body as { stateDigest?: unknown } | undefined)?.stateDigest
   if (typeof digest !== 'string' || !/^[0-9a-f]+$/.test(digest))
-    throw new Error('The answer has no state digest. Try again in a moment.')
+    throw new Error('The response has no state digest. Try again in a moment.')
   return digest
 }
 
@@ -246,7 +246,7 @@ function Activation({
   onClose: () => void
   onDone: () => void
 }) {
-  const { held } = useHeld(n.name)
+  const { held } = useMembers(n.name)
   const key = held.find(k => k.memberId === member.memberId)
   const [digest, setDigest] = useState('')
   const [first, setFirst] = useState(false)

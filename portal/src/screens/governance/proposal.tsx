@@ -24,11 +24,11 @@ import {
   plain,
   shorten,
 } from '../../ui/ui'
-import { ActionList, Changed, Consequences, Whole } from '../../changes/changes'
-import { memberName, useHeld } from '../../network/members'
+import { ActionList, Changed, Consequences, FullText } from '../../changes/changes'
+import { memberName, useMembers } from '../../network/members'
 import { Crumb, type PageProps } from '../../network/page'
 import { Export, tones } from './proposals'
-import { Waits } from '../../network/state'
+import { WaitingNotice } from '../../network/state'
 import { Timeline, checkText } from './timeline'
 import { Votes } from './voting'
 
@@ -92,7 +92,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
   const doubt = confirmed === false ? { ok: false, why: 'no node confirms that this ID has this text' } : undefined
   const check = doubt ?? signed
   const digest = read?.digest
-  const { held, members } = useHeld(n.name)
+  const { held, members } = useMembers(n.name)
   const [done, setDone] = useState('')
   const crumb = (
     <>
@@ -141,7 +141,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
       </Title>
       {live.error && <ProblemView error={live.error} retry={() => void live.refetch()} />}
       {done && <Notice tone="healthy">{done}</Notice>}
-      {state === 'Accepted' && <Waits n={n} />}
+      {state === 'Accepted' && <WaitingNotice n={n} />}
       {check && !check.ok && (
         <Notice tone="attention">
           <b>Not verified</b>
@@ -170,7 +170,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
                     ['Proposal ID', <Identifier value={id} label="the proposal ID" />],
                   ]}
                 />
-                <Whole text={raw} />
+                <FullText text={raw} />
               </div>
             </details>
           </Panel>

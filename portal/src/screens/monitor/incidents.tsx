@@ -20,7 +20,7 @@ import {
   type IconName,
   type Tone,
 } from '../../ui/ui'
-import { Lost } from '../../network/quorum_lost'
+import { QuorumLostNotice } from '../../network/quorum_lost'
 import { Crumb, type PageProps } from '../../network/page'
 import { stepWords } from '../../network/operation_steps'
 
@@ -57,7 +57,7 @@ export function Incidents({ n }: PageProps) {
       >
         Incidents
       </Title>
-      <Lost n={n} />
+      <QuorumLostNotice n={n} />
       {q.isLoading ? (
         <Loading what="the incidents" />
       ) : q.error ? (
@@ -105,8 +105,8 @@ interface Moment {
   took?: string
 }
 
-// story lists the moments of an incident in their order.
-export function story(i: api.Incident): Moment[] {
+// timelineOf lists the moments of an incident in their order.
+export function timelineOf(i: api.Incident): Moment[] {
   const out: Moment[] = []
   const add = (t: string | undefined, icon: IconName, tone: Tone, title: string, text?: string, took?: string) =>
     at(t) && out.push({ t: at(t)!, icon, tone, title, text, took })
@@ -179,7 +179,7 @@ export function IncidentPage({ n, id }: PageProps & { id: string }) {
     )
   }
   const [tone, text] = stateOf(i)
-  const moments = story(i)
+  const moments = timelineOf(i)
   const around = `?from=${Math.floor(at(i.beganAt)! / 1000) - 300}&to=${Math.ceil((at(i.endedAt) ?? Date.now()) / 1000) + 300}`
   return (
     <>
@@ -194,7 +194,7 @@ export function IncidentPage({ n, id }: PageProps & { id: string }) {
       >
         {names(i)}
       </Title>
-      {!at(i.endedAt) && <Lost n={n} />}
+      {!at(i.endedAt) && <QuorumLostNotice n={n} />}
       <div className="cols wide-right">
         <Panel title="In short">
           <Facts

@@ -1,10 +1,12 @@
 import type { NewNetwork } from '../../intents'
 
-// ownRules reports whether the user wants their own constitution. Drafts of earlier releases
+// wantsOwnConstitution reports whether the user wants their own constitution. Drafts of earlier releases
 // have only its text.
-export const ownRules = (n: NewNetwork) => n.ownConstitution ?? n.constitution !== ''
+export const wantsOwnConstitution = (n: NewNetwork) => n.ownConstitution ?? n.constitution !== ''
 
-// rulesMissing returns what is missing, or ''. Without a text the network would get the default
+// constitutionMissing returns what is missing, or ''. Without a text the network would get the default
 // constitution, although the user chose another one.
-export const rulesMissing = (n: NewNetwork) =>
-  ownRules(n) && !n.constitution.trim() ? 'Choose a file or enter the text of your own constitution, or choose the default' : ''
+export const constitutionMissing = (n: NewNetwork) =>
+  wantsOwnConstitution(n) && !n.constitution.trim()
+    ? 'Choose a file or enter the text of your own constitution, or choose the default'
+    : ''

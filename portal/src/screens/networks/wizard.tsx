@@ -28,7 +28,7 @@ import {
 } from '../../ui/ui'
 import { Request, run } from '../../network/act'
 import { MakeKey } from '../../signing/make_key'
-import { ownRules, rulesMissing } from './constitution'
+import { wantsOwnConstitution, constitutionMissing } from './constitution'
 import { createdAt } from '../../network/trust'
 
 const fresh: NewNetwork = {
@@ -126,10 +126,10 @@ export function Wizard() {
     nameError ||
     (n.name ? '' : 'Enter a name for the network') ||
     founderMissing(founder, n.members.length) ||
-    (ownRules(n) && n.app !== 'customImage'
+    (wantsOwnConstitution(n) && n.app !== 'customImage'
       ? 'With your own constitution, choose “None yet” as the application'
       : '') ||
-    rulesMissing(n)
+    constitutionMissing(n)
   const intent = useMemo(() => createNetwork(n), [n])
 
   const create = async () => {
@@ -270,7 +270,7 @@ export function Wizard() {
                 ['Nodes', `${n.nodeCount}${n.zones.length ? ` over ${n.zones.join(', ')}` : ''}`],
                 ['Members', all.map(m => m.name).join(', ') || '–'],
                 ['Application', applications.find(a => a.value === n.app)?.name],
-                ['Constitution', ownRules(n) ? 'your own' : 'default'],
+                ['Constitution', wantsOwnConstitution(n) ? 'your own' : 'default'],
                 [
                   'Backups',
                   n.backupEvery === '24h' ? 'every day' : n.backupEvery === '1h' ? 'every hour' : 'on request',
@@ -358,8 +358,8 @@ function Others({ n, set }: Part) {
       )}
       {n.members.length > 0 && recovery === 0 && (
         <p className="small muted">
-          Without a recovery member, the operator holds the only recovery share. With this share and the disk of a node,
-          the operator can decrypt the private data.
+          Without a recovery member, the operator member holds the only recovery share. With this share and the disk of
+          a node, the operator can decrypt the private data.
         </p>
       )}
       <Dialog title="Create a key for a member" open={adding === 'make'} onClose={() => setAdding('')}>
@@ -518,7 +518,7 @@ function Options({ n, set }: Part) {
 }
 
 function ConstitutionStep({ n, set }: Part) {
-  const own = ownRules(n)
+  const own = wantsOwnConstitution(n)
   return (
     <>
       <Choices
@@ -529,12 +529,12 @@ function ConstitutionStep({ n, set }: Part) {
           {
             value: 'shipped',
             name: 'Default',
-            text: 'A majority of members decides. The operator alone can only run nodes: add and replace them, renew certificates, create snapshots',
+            text: 'A majority of members decides. The operator member alone can only run nodes: add and replace them, renew certificates, create snapshots',
           },
           {
             value: 'own',
             name: 'Your own',
-            text: 'JavaScript with the same functions. It must allow the operator to run nodes',
+            text: 'JavaScript with the same functions. It must allow the operator member to run nodes',
           },
         ]}
       />
@@ -552,7 +552,7 @@ function ConstitutionStep({ n, set }: Part) {
             rows={10}
             value={n.constitution}
             onChange={constitution => set({ ownConstitution: true, constitution })}
-            hint={rulesMissing(n)}
+            hint={constitutionMissing(n)}
           />
           <Cli line={lintConstitution()} />
         </>

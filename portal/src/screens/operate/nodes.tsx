@@ -16,28 +16,34 @@ import {
   type Tone,
 } from '../../ui/ui'
 import { Act } from '../../network/act'
-import { Incidents, Lost } from '../../network/quorum_lost'
+import { RecentIncidents, QuorumLostNotice } from '../../network/quorum_lost'
 import { Crumb, type PageProps } from '../../network/page'
-import { majorityLost, ready } from '../../network/state'
+import { quorumLost, ready } from '../../network/state'
 
-// loss returns the reason why a node cannot be replaced now, or ''.
-export function loss(n: api.Network, s: api.NodeStatus): string {
+// whyNotReplaceable returns the reason why a node cannot be replaced now, or ''.
+export function whyNotReplaceable(n: api.Network, s: api.NodeStatus): string {
   const voters = (n.status.nodes ?? []).filter(x => x.role === 'Primary' || x.role === 'Backup')
   const up = voters.filter(x => x.health === 'Ok').length
-  const majority = Math.floor(voters.length / 2) + 1
-  if (majorityLost(n)) return 'Too few nodes are left. Recover the network first.'
+  const quorum = Math.floor(voters.length / 2) + 1
+  if (quorumLost(n)) return 'Too few nodes are left. Recover the network first.'
   if (n.operation) return 'An operation is running.'
-  if (s.health === 'Ok' && s.role !== 'Reader' && up - 1 < majority && voters.length > 1)
-    return `Only ${up} of ${voters.length} nodes answer, and ${majority} are needed. Wait until the others answer.`
+  if (s.health === 'Ok' && s.role !== 'Reader' && up - 1 < quorum && voters.length > 1)
+    return `Only ${up} of ${voters.length} nodes respond, and ${quorum} are needed. Wait until the others respond.`
   return ''
 }
 
-const roles: Record<string, string> = { Learner: 'Catching up', Pending: 'Joining', None: '–' }
+const roles: Record<string, string> = {
+  Backup: 'Follower',
+  Reader: 'Read replica',
+  Learner: 'Catching up',
+  Pending: 'Joining',
+  None: '–',
+}
 
 function healthOf(s: api.NodeStatus): [Tone, string] {
   if (s.health === 'Ok') return ['healthy', 'Healthy']
   if (s.health === 'NeedsReplacement') return ['failed', 'Needs replacement']
-  return s.role === 'Pending' ? ['working', 'Starting'] : ['unknown', 'No answer']
+  return s.role === 'Pending' ? ['working', 'Starting'] : ['unknown', 'No response']
 }
 
 interface Consensus {
@@ -65,7 +71,7 @@ export function Nodes({ n }: PageProps) {
   return (
     <>
       <Title crumb={<Crumb n={n} />}>Nodes</Title>
-      <Lost n={n} />
+      <QuorumLostNotice n={n} />
       <Panel flush title={`${ready(n)} of ${n.nodeCount} ready`}>
         <Table
           label="Nodes"
@@ -81,7 +87,7 @@ export function Nodes({ n }: PageProps) {
               width: 130,
             },
             { kind: 'status', name: 'State', value: healthOf, width: 150 },
-            { kind: 'text', name: 'Role', value: s => roles[s.role ?? 'None'] ?? s.role, width: 90 },
+            { kind: 'text', name: 'Role', value: s => roles[s.role ?? 'None'] ?? s.role, width: 100 },
             {
               kind: 'text',
               name: 'Transaction',
@@ -121,7 +127,7 @@ export function Nodes({ n }: PageProps) {
               cell: s => (
                 <Act
                   intent={replaceNode(n, s.ordinal)}
-                  why={loss(n, s) || undefined}
+                  why={whyNotReplaceable(n, s) || undefined}
                   confirm={
                     <p>
                       A new node joins and copies the ledger. Then node {s.ordinal} retires, and its directory is
@@ -204,18 +210,18 @@ export function Nodes({ n }: PageProps) {
                   .filter(s => heard(s) !== undefined)
                   .map((s): [string, string] => [
                     `Node ${s.ordinal}`,
-                    `answered the primary ${number(heard(s), 'ms')} ago`,
+                    `responded to the primary ${number(heard(s), 'ms')} ago`,
                   ]),
               ]}
             />
           ) : (
             <EmptyState slim>
-              {up ? 'Waiting for the primary…' : `No node answers. ${count(shown.length, 'node')} should run.`}
+              {up ? 'Waiting for the primary…' : `No node responds. ${count(shown.length, 'node')} should run.`}
             </EmptyState>
           )}
         </Panel>
       </div>
-      <Incidents n={n} />
+      <RecentIncidents n={n} />
     </>
   )
 }

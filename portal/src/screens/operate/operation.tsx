@@ -6,8 +6,24 @@ import * as api from '../../api/portal'
 import * as commands from '../../commands'
 import { cancel } from '../../intents'
 import { OperationSteps } from '../../network/operation_steps'
-import { Waits } from '../../network/state'
-import { Badge, Button, Cli, DateTime, EmptyState, Facts, Identifier, Loading, Notice, Panel, ProblemView, Title, duration, plain, type Tone } from '../../ui/ui'
+import { WaitingNotice } from '../../network/state'
+import {
+  Badge,
+  Button,
+  Cli,
+  DateTime,
+  EmptyState,
+  Facts,
+  Identifier,
+  Loading,
+  Notice,
+  Panel,
+  ProblemView,
+  Title,
+  duration,
+  plain,
+  type Tone,
+} from '../../ui/ui'
 
 const titles: Record<string, string> = {
   create: 'Create',
@@ -87,7 +103,7 @@ export function OperationPage({ id }: { id: string }) {
           <p className="small muted">{op.error.code}</p>
         </Notice>
       )}
-      {name && network.data && <Waits n={network.data} />}
+      {name && network.data && <WaitingNotice n={network.data} />}
       {op.ended && op.status === 'Succeeded' && (
         <Notice
           tone="healthy"

@@ -47,7 +47,7 @@ export function Upgrades({ n }: PageProps) {
           <p>
             {n.upgradeStrategy === 'Supervised'
               ? 'Members vote for the code of the release first.'
-              : 'The operator allows the code of the release, if the constitution lets it.'}{' '}
+              : 'The operator member allows the code of the release, if the constitution lets it.'}{' '}
             At the end, the join policy no longer allows the old code. After that, a return needs a vote.
           </p>
         </>
@@ -120,7 +120,7 @@ export function Upgrades({ n }: PageProps) {
               },
               { kind: 'status', name: 'State', value: state },
               { kind: 'time', name: 'Added', value: r => r.addedAt, extra: true },
-              { kind: 'identifier', name: 'Program', value: r => r.digest },
+              { kind: 'identifier', name: 'Binary', value: r => r.digest },
               { kind: 'actions', name: 'Actions', cell: r => !own(r) && start(r) },
             ]}
           />
@@ -134,9 +134,9 @@ export function Upgrades({ n }: PageProps) {
               'Who allows new code',
               n.upgradeStrategy === 'Supervised'
                 ? 'members, by a vote for each release'
-                : 'the operator, if the constitution lets it',
+                : 'the operator member, if the constitution lets it',
             ],
-            ['Program', <Identifier value={list.data?.find(own)?.digest} label="the digest" />],
+            ['Binary', <Identifier value={list.data?.find(own)?.digest} label="the digest" />],
           ]}
         />
       </Panel>

@@ -4,8 +4,8 @@ import * as api from '../../api/portal'
 import { base64, hex } from '../../crypto/bytes'
 import type { Pin } from '../../crypto/db'
 import { Button, Drop, Mark } from '../../ui/ui'
-import { Verifier, type EvidenceVerdict, type NodeAnswers } from '../../verify/verifier'
-import { Changed, content } from '../../verify/chosen_file'
+import { Verifier, type EvidenceVerdict, type NodeResponses } from '../../verify/verifier'
+import { FileChanged, readBase64 } from '../../verify/chosen_file'
 import { Verdict } from '../../verify/steps'
 
 interface NodeRow {
@@ -14,13 +14,13 @@ interface NodeRow {
   certificate?: string
 }
 
-// answers asks one node for all that the verifier checks. The managed service passes the answers
+// fetchResponses asks one node for all that the verifier checks. The managed service passes the responses
 // on: only the node's evidence, its certificate and its record of the key's holders are proven.
-async function answers(n: api.Network, serviceCertificate: string): Promise<NodeAnswers> {
+async function fetchResponses(n: api.Network, serviceCertificate: string): Promise<NodeResponses> {
   const nodes = (await api.node<{ value: NodeRow[] }>(n.name, 'gov/service/nodes')).body.value
   const running = (n.status.nodes ?? []).filter(x => x.health === 'Ok').map(x => x.nodeId)
   const one = nodes.find(x => x.status === 'Trusted' && x.certificate && running.includes(x.nodeId))
-  if (!one) throw new Error('No trusted node answers.')
+  if (!one) throw new Error('No trusted node responds.')
   const nonce = crypto.getRandomValues(new Uint8Array(32))
   const get = async <T,>(path: string) => (await api.node<T>(n.name, path, one.nodeId)).body
   const [attestation, all, joinPolicy, constitution, version, keyHolders] = await Promise.all([
@@ -31,7 +31,7 @@ async function answers(n: api.Network, serviceCertificate: string): Promise<Node
     get<{ application?: string }>('node/version').catch(() => undefined),
     api.nodeOrNone<unknown>(n.name, `node/key_holders?nonce=${hex(nonce)}`, one.nodeId),
   ])
-  const out: NodeAnswers = {
+  const out: NodeResponses = {
     nodeCertificate: one.certificate!,
     serviceCertificate,
     attestation,
@@ -67,15 +67,15 @@ export function NodeEvidence({ n, pin, up }: { n: api.Network; pin: Pin; up: boo
       verifier.current ??= new Verifier()
       setVerdict(
         await verifier.current.service({
-          answers: await answers(n, pin.certificate),
+          answers: await fetchResponses(n, pin.certificate),
           serviceCert: pin.certificate,
-          policy: policy && (await content(policy)),
+          policy: policy && (await readBase64(policy)),
           allowVirtual: false,
         }),
       )
     } catch (e) {
       setProblem(e instanceof Error ? e.message : String(e))
-      if (e instanceof Changed) {
+      if (e instanceof FileChanged) {
         setPolicy(undefined)
         setRound(round + 1)
       }
@@ -89,7 +89,7 @@ export function NodeEvidence({ n, pin, up }: { n: api.Network; pin: Pin; up: boo
       </span>
       <div className="body stack">
         <div>
-          <b>Attestation</b> {verdict ? '' : 'What a node proves about the program that it runs'}
+          <b>Attestation</b> {verdict ? '' : 'What a node proves about the code that it runs'}
         </div>
         <details>
           <summary>Compare with a policy file</summary>

@@ -28,11 +28,19 @@ import {
 } from '../../ui/ui'
 import type { Action } from '../../intents'
 import { inWords } from '../../words'
-import { useHeld } from '../../network/members'
-import { Lost } from '../../network/quorum_lost'
+import { useMembers } from '../../network/members'
+import { QuorumLostNotice } from '../../network/quorum_lost'
 import type { PageProps } from '../../network/page'
 import { OperationSteps } from '../../network/operation_steps'
-import { attention, certificateDays, kindWords, operationState, ready, stateOf, type Attention } from '../../network/state'
+import {
+  attention,
+  certificateDays,
+  kindWords,
+  operationState,
+  ready,
+  stateOf,
+  type Attention,
+} from '../../network/state'
 import { TrustPanel } from './trust_panel'
 
 export function Overview({ n, trust }: PageProps) {
@@ -43,7 +51,7 @@ export function Overview({ n, trust }: PageProps) {
       <Title crumb={<Link href="/networks">Networks</Link>} state={<Badge tone={tone}>{word}</Badge>}>
         {n.name}
       </Title>
-      <Lost n={n} />
+      <QuorumLostNotice n={n} />
       <Numbers n={n} />
       {n.operation && (
         <Panel title={<Link href={`/operations/${n.operation.id}`}>{kindWords(n.operation.kind)} is running</Link>}>
@@ -165,7 +173,7 @@ async function openProposals(network: string) {
   )
 }
 
-// Tasks lists what needs somebody, or says that nothing does.
+// Tasks lists what needs action, or says that nothing does.
 function Tasks({ n, up }: { n: api.Network; up: boolean }) {
   const at = `/networks/${n.name}`
   const proposals = useQuery({
@@ -173,7 +181,7 @@ function Tasks({ n, up }: { n: api.Network; up: boolean }) {
     queryFn: () => openProposals(n.name),
     enabled: up,
   })
-  const { held, members } = useHeld(n.name)
+  const { held, members } = useMembers(n.name)
   const all: Attention[] = [
     ...held
       .filter(k => members.find(m => m.memberId === k.memberId)?.status === 'Accepted')
@@ -256,7 +264,7 @@ function Service({ n, up }: { n: api.Network; up: boolean }) {
             status ? (
               status.replace(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`)
             ) : (
-              <span className="muted">{!up ? 'no node answers' : info.error ? 'not known' : '…'}</span>
+              <span className="muted">{!up ? 'no node responds' : info.error ? 'not known' : '…'}</span>
             ),
           ],
           [

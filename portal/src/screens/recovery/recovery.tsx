@@ -1,4 +1,4 @@
-// Recovery: from a lost majority to the open service, and who has to do what on the way.
+// Disaster recovery: from a lost quorum to the open service, and who has to do what on the way.
 import { useQuery } from '@tanstack/react-query'
 import { useState, type ReactNode } from 'react'
 import { Link, useLocation } from 'wouter'
@@ -25,19 +25,19 @@ import {
   type Tone,
 } from '../../ui/ui'
 import { Act } from '../../network/act'
-import { isOperator, memberName, useHeld } from '../../network/members'
+import { isOperator, memberName, useMembers } from '../../network/members'
 import { Crumb, type PageProps } from '../../network/page'
 import { nextStep, type Next, type Recovering } from './next_step'
 import { OperationSteps } from '../../network/operation_steps'
 import { SubmitShare } from './share'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
-import { majorityLost } from '../../network/state'
-import { Changed } from '../../network/trust'
-import { ballotsOf, openAlike } from '../../network/votes'
+import { quorumLost } from '../../network/state'
+import { IdentityChanged } from '../../network/trust'
+import { ballotsOf, findDuplicate } from '../../network/votes'
 
 export function Recovery({ n, trust }: PageProps) {
-  const { held, members, answered, error, retry } = useHeld(n.name)
+  const { held, members, loaded, error, retry } = useMembers(n.name)
   const key = ['network', n.name.toLowerCase()]
   const q = useQuery({
     queryKey: [...key, 'recovery'],
@@ -47,7 +47,7 @@ export function Recovery({ n, trust }: PageProps) {
   })
   const [share, setShare] = useState<Held>()
   const [done, setDone] = useState('')
-  const [proposing, setProposing] = useState<Intent>() // kept: the server’s answers change
+  const [proposing, setProposing] = useState<Intent>() // kept: the server’s responses change
   const [, go] = useLocation()
   const info = useQuery({
     queryKey: [...key, 'info'],
@@ -62,7 +62,7 @@ export function Recovery({ n, trust }: PageProps) {
     queryFn: async () => {
       const { body } = await api.node<{ previous_service_identity: string }>(n.name, 'node/service/previous_identity')
       const intent = reopen(n.status.appUri, body.previous_service_identity, certificate)
-      const proposal = await openAlike(n.name, intent.body)
+      const proposal = await findDuplicate(n.name, intent.body)
       return {
         intent,
         proposal,
@@ -76,7 +76,7 @@ export function Recovery({ n, trust }: PageProps) {
       }
     },
   })
-  const lost = majorityLost(n)
+  const lost = quorumLost(n)
   const next =
     recovering && !opening.data
       ? undefined
@@ -119,7 +119,7 @@ export function Recovery({ n, trust }: PageProps) {
           changed={changed}
           action={
             changed && !lost ? (
-              <Changed n={n} trust={trust} />
+              <IdentityChanged n={n} trust={trust} />
             ) : next?.act === 'propose' ? (
               <Button why={n.refused?.govern} kind="primary" onPress={() => setProposing(opening.data!.intent)}>
                 Propose to open the service
@@ -147,7 +147,7 @@ export function Recovery({ n, trust }: PageProps) {
       {!running && (error || q.error) && (
         <ProblemView error={error ?? q.error} retry={error ? retry : () => void q.refetch()} />
       )}
-      {!running && answered && (
+      {!running && loaded && (
         <Panel flush title="Recovery shares">
           <div className="pad">
             {holders.length > 0 && (
@@ -208,7 +208,7 @@ export function Recovery({ n, trust }: PageProps) {
               ]}
             />
           ) : (
-            <p className="muted">{q.data === null ? 'This service has never been recovered.' : 'No node answers.'}</p>
+            <p className="muted">{q.data === null ? 'This service has never been recovered.' : 'No node responds.'}</p>
           )}
           <Cli line={commands.recoveryStatus(n.status.appUri)} />
         </div>
@@ -251,7 +251,7 @@ function LostNodes({ n, why }: { n: api.Network; why: string }) {
     <>
       <Notice tone="failed">
         <p>
-          <b>The network has lost its majority</b>
+          <b>The network has lost its quorum</b>
         </p>
         <p>{why}. Writes fail.</p>
       </Notice>
@@ -278,7 +278,7 @@ function LostNodes({ n, why }: { n: api.Network; why: string }) {
                   ? '–'
                   : /^ended|^nothing/.test(s.reason ?? '')
                     ? 'No, its process has ended'
-                    : 'Perhaps, it does not answer',
+                    : 'Perhaps, it does not respond',
             },
           ]}
         />
@@ -447,7 +447,7 @@ const RecoverButton = ({ n }: { n: api.Network }) => (
   </Act>
 )
 
-// Reason says why a node is lost. The end of its log is seldom the cause, so it stands back.
+// Reason says why a node is lost. The end of its log is seldom the cause, so it is less prominent.
 function Reason({ text }: { text?: string }) {
   const [why, line] = (text || '–').split(/; its log ends with: (.*)/s)
   return (

@@ -10,7 +10,7 @@ import { decryptShare, type Held } from '../../crypto/keys'
 import { submitShare } from '../../intents'
 import { Verifier, type EncryptedShare, type Expected, type Withheld } from '../../verify/verifier'
 import { Button, Check, Cli, Dialog, Facts, Hash, Loading, ProblemView, plain } from '../../ui/ui'
-import { CheckRecovery, Readers, Statement, Uncompared } from './share_check'
+import { CheckRecovery, ShareExposure, Statement, UncomparedPin } from './share_check'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 
@@ -154,8 +154,8 @@ export function SubmitShare({
     return (
       <Dialog title="Compare the code of the nodes" open onClose={onClose}>
         <p className="prose">
-          The hardware attests that only this program can decrypt the share. It does not attest that members accepted
-          the program: a different one could disclose the share. Compare both values with your own records.
+          The hardware attests that only this code can decrypt the share. It does not attest that members accepted the
+          code: other code could disclose the share. Compare both values with your own records.
         </p>
         <Facts
           rows={[
@@ -185,7 +185,7 @@ export function SubmitShare({
       onDone={onDone}
       make={id => toSign('recovery_share', submitShare(n.status.appUri, id, share.sealed))}
     >
-      <Readers share={share} threshold={threshold} />
+      <ShareExposure share={share} threshold={threshold} />
       {share.checked && <Statement checked={share.checked} anchor={pin.anchor} />}
       {!share.hardware && others.length > 0 && (
         <p className="s-attention">
@@ -193,7 +193,7 @@ export function SubmitShare({
           nodes can make them ask for your share of that network. Go on only if you trust them with it.
         </p>
       )}
-      <Uncompared pin={pin} />
+      <UncomparedPin pin={pin} />
     </SignDialog>
   )
 }

@@ -4,7 +4,7 @@ import type { Anchor, Digests } from '../../crypto/anchor'
 import type { Pin } from '../../crypto/db'
 import { Button, Check, Dialog, Drop, Facts, Field, Hash, Mark, Notice, ProblemView } from '../../ui/ui'
 import type { Checked, EncryptedShare, Expected, Withheld } from '../../verify/verifier'
-import { content } from '../../verify/chosen_file'
+import { readBase64 } from '../../verify/chosen_file'
 
 // CheckRecovery asks for what only the member knows. check throws if the recovery is refused.
 export function CheckRecovery({
@@ -38,7 +38,7 @@ export function CheckRecovery({
         The share is of a service on hardware. This browser sends it only to code that your policy file allows. Use your
         own file and your own records, not those of the operator.
       </p>
-      <Drop label="Policy file" onFiles={async ([f]) => setPolicy(f && (await content(f)))} />
+      <Drop label="Policy file" onFiles={async ([f]) => setPolicy(f && (await readBase64(f)))} />
       <Field label="Fingerprint of the lost service, 64 hex digits" value={previous} onChange={setPrevious} />
       {lost !== undefined && (
         <>
@@ -62,8 +62,8 @@ export function CheckRecovery({
   )
 }
 
-// Readers says who can read a share, and the secrets that it protects. A policy file can allow virtual code.
-export const Readers = ({ share, threshold }: { share: EncryptedShare; threshold?: number }) => (
+// ShareExposure says who can read a share, and the secrets that it protects. A policy file can allow virtual code.
+export const ShareExposure = ({ share, threshold }: { share: EncryptedShare; threshold?: number }) => (
   <>
     <p className="prose">
       This browser decrypts the share, and encrypts it again for the nodes of the service.{' '}
@@ -76,7 +76,7 @@ export const Readers = ({ share, threshold }: { share: EncryptedShare; threshold
       ) : share.checked ? (
         'The hardware attests that only code that your policy file allows can read it.'
       ) : (
-        'The hardware attests which program receives it. But the share is of release 0.2.0 or earlier, or of virtual nodes: the operator of the machines can get the secrets that it protects.'
+        'The hardware attests which code receives it. But the share is of release 0.2.0 or earlier, or of virtual nodes: the operator of the machines can get the secrets that it protects.'
       )}
     </p>
     {share.hardware && share.checked && !share.checked.ceiling && (
@@ -137,8 +137,8 @@ export function Statement({ checked, anchor }: { checked: Checked; anchor?: Anch
   )
 }
 
-// Uncompared warns of a pin that is the word of the managed service, also if this browser created the network.
-export const Uncompared = ({ pin }: { pin: Pin }) =>
+// UncomparedPin warns of a pin that is the word of the managed service, also if this browser created the network.
+export const UncomparedPin = ({ pin }: { pin: Pin }) =>
   pin.how !== 'by you' && (
     <p className="s-attention">
       The identity of the service was pinned at first contact and not compared. Compare the fingerprint with other

@@ -3,7 +3,7 @@ import { base64, utf8 } from '../../crypto/bytes'
 import { verifyEvidence as cliLine } from '../../commands'
 import { Button, Check, Cli, Drop, Field, Panel, Title, download } from '../../ui/ui'
 import { Verifier, type EvidenceVerdict } from '../../verify/verifier'
-import { Changed, content } from '../../verify/chosen_file'
+import { FileChanged, readBase64 } from '../../verify/chosen_file'
 import { Verdict } from '../../verify/steps'
 
 export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
@@ -25,21 +25,21 @@ export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
     setVerdicts(undefined)
     setBusy(true)
     try {
-      const report = text.trim() ? base64(utf8(text)) : file && (await content(file))
+      const report = text.trim() ? base64(utf8(text)) : file && (await readBase64(file))
       if (!report) throw new Error('No evidence. Choose a file, or paste the evidence.')
       verifier.current ??= new Verifier()
       setVerdicts(
         await verifier.current.evidence({
           report,
           allowVirtual,
-          endorsements: await Promise.all(endorsements.map(content)),
-          uvm: uvm && (await content(uvm)),
-          policy: policy && (await content(policy)),
+          endorsements: await Promise.all(endorsements.map(readBase64)),
+          uvm: uvm && (await readBase64(uvm)),
+          policy: policy && (await readBase64(policy)),
         }),
       )
     } catch (e) {
       setProblem(e instanceof Error ? e.message : String(e))
-      if (e instanceof Changed) {
+      if (e instanceof FileChanged) {
         setFile(undefined)
         setEndorsements([])
         setUVM(undefined)
@@ -55,14 +55,14 @@ export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
     <>
       <Title>Verify evidence of a node</Title>
       <p className="prose">
-        Evidence is the hardware's signed statement about the program that a node runs. This page verifies it itself,
-        and sends no data. {links}
+        Evidence is the hardware's signed statement about the code that a node runs. This page verifies it itself, and
+        sends no data. {links}
       </p>
       <div className="cols">
         <Panel title="Input">
           <Drop
             key={`report${round}`}
-            label="Evidence: a report, or the answer of /node/attestations"
+            label="Evidence: a report, or the response of /node/attestations"
             onFiles={([f]) => {
               setFile(f)
               setText('')
@@ -80,7 +80,7 @@ export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
           <details key={round}>
             <summary>Endorsements that the evidence does not contain</summary>
             <div className="stack">
-              <Drop label="Certificates of the processor, PEM or DER" multiple onFiles={setEndorsements} />
+              <Drop label="Certificates of the CPU, PEM or DER" multiple onFiles={setEndorsements} />
               <Drop label="Endorsements of the utility VM" onFiles={([f]) => setUVM(f)} />
             </div>
           </details>

@@ -4,10 +4,20 @@ import { Button, Cli, Drop, Field, Panel, Title, bytes, download } from '../../u
 import { Entries, EntryView } from '../../ui/ledger'
 import { Verifier, type Entry, type LedgerVerdict, type Row } from '../../verify/verifier'
 
-interface Named { name: string; blob: Blob; first: number; last: number; committed: boolean }
+interface Named {
+  name: string
+  blob: Blob
+  first: number
+  last: number
+  committed: boolean
+}
 
-// named sorts files into chunks and others, and reports gaps by the chunks' names.
-export function named(files: { name: string; blob: Blob }[]): { chunks: Named[]; others: string[]; notes: string[] } {
+// sortChunks sorts files into chunks and others, and reports gaps by the chunks' names.
+export function sortChunks(files: { name: string; blob: Blob }[]): {
+  chunks: Named[]
+  others: string[]
+  notes: string[]
+} {
   const chunks: Named[] = []
   const others: string[] = []
   for (const f of files) {
@@ -20,7 +30,8 @@ export function named(files: { name: string; blob: Blob }[]): { chunks: Named[];
   chunks.forEach((c, i) => {
     const before = chunks[i - 1]
     if (!before && c.first !== 1) notes.push(`The ledger starts at ${c.first}: earlier chunks are missing.`)
-    if (before?.last && c.first > before.last + 1) notes.push(`${before.last + 1} to ${c.first - 1} are missing between ${before.name} and ${c.name}.`)
+    if (before?.last && c.first > before.last + 1)
+      notes.push(`${before.last + 1} to ${c.first - 1} are missing between ${before.name} and ${c.name}.`)
     if (before?.last && c.first <= before.last) notes.push(`${before.name} and ${c.name} overlap.`)
     if (!c.committed) notes.push(`${c.name} is not committed: its last entries may still change.`)
   })
@@ -37,7 +48,7 @@ export function VerifyLedger({ given, links }: { given?: { name: string; blob: B
   const [entry, setEntry] = useState<Entry>()
   const [rows, setRows] = useState<Row[]>([])
   const run = useRef<Verifier>(undefined)
-  const { chunks, others, notes } = named(files)
+  const { chunks, others, notes } = sortChunks(files)
   const total = chunks.reduce((n, c) => n + c.blob.size, 0)
 
   const verify = async () => {
@@ -50,10 +61,14 @@ export function VerifyLedger({ given, links }: { given?: { name: string; blob: B
     const began = performance.now()
     setProgress({ entries: 0, bytes: 0, rate: 0 })
     try {
-      const got = await v.ledger(chunks, { serviceCert: cert.trim() || undefined, contains: contains.trim() || undefined }, (entries, done, some) => {
-        all.push(...some)
-        setProgress({ entries, bytes: done, rate: done / ((performance.now() - began) / 1000) })
-      })
+      const got = await v.ledger(
+        chunks,
+        { serviceCert: cert.trim() || undefined, contains: contains.trim() || undefined },
+        (entries, done, some) => {
+          all.push(...some)
+          setProgress({ entries, bytes: done, rate: done / ((performance.now() - began) / 1000) })
+        },
+      )
       setRows(all)
       setVerdict(got)
     } catch (e) {
@@ -65,37 +80,77 @@ export function VerifyLedger({ given, links }: { given?: { name: string; blob: B
   return (
     <>
       <Title>Verify a ledger</Title>
-      <p className="prose">Choose the folder of a ledger or of a backup. This page reads the files and does not send them. {links}</p>
+      <p className="prose">
+        Choose the directory of a ledger or of a backup. This page reads the files and does not send them. {links}
+      </p>
       <Panel title="Files">
         <div className="cols">
-          <Drop label="Files or a folder, dropped or chosen" multiple onFiles={f => {
-            setFiles(f.map(x => ({ name: x.name, blob: x })))
-            setVerdict(undefined) // belongs to the earlier files
-            setRows([])
-            setEntry(undefined)
-          }} />
+          <Drop
+            label="Files or a directory, dropped or chosen"
+            multiple
+            onFiles={f => {
+              setFiles(f.map(x => ({ name: x.name, blob: x })))
+              setVerdict(undefined) // belongs to the earlier files
+              setRows([])
+              setEntry(undefined)
+            }}
+          />
           <div className="stack">
-            <Field label="Expected transaction (optional)" value={contains} onChange={setContains} hint="The latest transaction ID that you know. Without it, missing entries at the end cannot be detected" />
+            <Field
+              label="Expected transaction (optional)"
+              value={contains}
+              onChange={setContains}
+              hint="The latest transaction ID that you know. Without it, missing entries at the end cannot be detected"
+            />
           </div>
         </div>
-        <Field label="Service certificate (optional)" rows={3} value={cert} onChange={setCert} hint="PEM. Without it, the result does not show which service wrote the ledger" />
-        {chunks.length > 0 && <p>{chunks.length} chunks, {bytes(total)}, entries {chunks[0]!.first} to {chunks.at(-1)!.last || 'the end'}.{others.length > 0 && ` Ignored files: ${others.slice(0, 5).join(', ')}${others.length > 5 ? ' and others' : ''}.`}</p>}
-        {files.length > 0 && !chunks.length && <p className="error">No chunks of a ledger found. Their names begin with ledger_.</p>}
-        {notes.map(n => <p key={n} className="s-attention">{n}</p>)}
-        {total > 2e9 && <p className="s-attention">For more than 2 GB, use the command line: it is many times faster.</p>}
+        <Field
+          label="Service certificate (optional)"
+          rows={3}
+          value={cert}
+          onChange={setCert}
+          hint="PEM. Without it, the result does not show which service wrote the ledger"
+        />
+        {chunks.length > 0 && (
+          <p>
+            {chunks.length} chunks, {bytes(total)}, entries {chunks[0]!.first} to {chunks.at(-1)!.last || 'the end'}.
+            {others.length > 0 &&
+              ` Ignored files: ${others.slice(0, 5).join(', ')}${others.length > 5 ? ' and others' : ''}.`}
+          </p>
+        )}
+        {files.length > 0 && !chunks.length && (
+          <p className="error">No chunks of a ledger found. Their names begin with ledger_.</p>
+        )}
+        {notes.map(n => (
+          <p key={n} className="s-attention">
+            {n}
+          </p>
+        ))}
+        {total > 2e9 && (
+          <p className="s-attention">For more than 2 GB, use the command line: it is many times faster.</p>
+        )}
         <div className="row">
-          <Button kind="primary" onPress={verify} disabled={!chunks.length || !!progress}>Verify</Button>
+          <Button kind="primary" onPress={verify} disabled={!chunks.length || !!progress}>
+            Verify
+          </Button>
           {progress && <Button onPress={() => run.current?.end()}>Stop</Button>}
         </div>
         {progress && (
           <div aria-live="polite">
             <progress max={total} value={progress.bytes} aria-label="Verified" />
-            <p className="small muted">{progress.entries} entries, {bytes(progress.bytes)} of {bytes(total)}{progress.rate > 0 && `, ${bytes(progress.rate)}/s`}</p>
+            <p className="small muted">
+              {progress.entries} entries, {bytes(progress.bytes)} of {bytes(total)}
+              {progress.rate > 0 && `, ${bytes(progress.rate)}/s`}
+            </p>
           </div>
         )}
       </Panel>
       <div aria-live="polite" className="stack">
-        {problem && <Panel tone="red" title="Verification stopped"><p>{problem}</p></Panel>}
+        {problem && (
+          <Panel tone="red" title="Verification stopped">
+            <p>{problem}</p>
+          </Panel>
+        )}
         {verdict && <LedgerResult v={verdict} />}
       </div>
       {rows.length > 0 && (
@@ -104,7 +159,12 @@ export function VerifyLedger({ given, links }: { given?: { name: string; blob: B
         </Panel>
       )}
       {entry && <EntryView entry={entry} onClose={() => setEntry(undefined)} />}
-      <details className="how"><summary>On the command line</summary><Cli line={cliLine()} /><p className="small muted">To also replay every vote, which this page cannot do:</p><Cli line={verifyGovernance()} /></details>
+      <details className="how">
+        <summary>On the command line</summary>
+        <Cli line={cliLine()} />
+        <p className="small muted">To also replay every vote, which this page cannot do:</p>
+        <Cli line={verifyGovernance()} />
+      </details>
     </>
   )
 }
@@ -112,15 +172,58 @@ export function VerifyLedger({ given, links }: { given?: { name: string; blob: B
 export function LedgerResult({ v }: { v: LedgerVerdict }) {
   const services = v.services ?? []
   return (
-    <Panel title={v.verified ? 'Intact' : 'Not verified'} tone={v.verified ? undefined : 'red'} actions={<Button onPress={() => download('ledger-verdict.json', JSON.stringify(v, null, 2), 'application/json')}>Download</Button>}>
-      {v.error && <><p><b>{v.error}</b></p>{v.hint && <p>{v.hint}</p>}</>}
+    <Panel
+      title={v.verified ? 'Intact' : 'Not verified'}
+      tone={v.verified ? undefined : 'red'}
+      actions={
+        <Button onPress={() => download('ledger-verdict.json', JSON.stringify(v, null, 2), 'application/json')}>
+          Download
+        </Button>
+      }
+    >
+      {v.error && (
+        <>
+          <p>
+            <b>{v.error}</b>
+          </p>
+          {v.hint && <p>{v.hint}</p>}
+        </>
+      )}
       <p className="prose">
-        {v.entries} entries, {v.signatures} signatures{v.good !== '0.0' && <>: valid up to <b>{v.good}</b></>}. {v.verified && 'These files prove nothing about later transactions.'}
+        {v.entries} entries, {v.signatures} signatures
+        {v.good !== '0.0' && (
+          <>
+            : valid up to <b>{v.good}</b>
+          </>
+        )}
+        . {v.verified && 'These files prove nothing about later transactions.'}
       </p>
-      {v.torn && <p className="s-attention">{v.torn.file}: the last entry is incomplete ({v.torn.size_bytes} bytes), as after a crash.</p>}
+      {v.torn && (
+        <p className="s-attention">
+          {v.torn.file}: the last entry is incomplete ({v.torn.size_bytes} bytes), as after a crash.
+        </p>
+      )}
       {services.length > 0 && (
-        <div className="table"><table><thead><tr><th>Service from</th><th>State</th><th>Key</th></tr></thead>
-          <tbody>{services.map(s => <tr key={s.since}><td>{s.since}</td><td>{s.status}</td><td className="hash">{s.key_id.slice(0, 16)}…</td></tr>)}</tbody></table></div>
+        <div className="table">
+          <table>
+            <thead>
+              <tr>
+                <th>Service from</th>
+                <th>State</th>
+                <th>Key</th>
+              </tr>
+            </thead>
+            <tbody>
+              {services.map(s => (
+                <tr key={s.since}>
+                  <td>{s.since}</td>
+                  <td>{s.status}</td>
+                  <td className="hash">{s.key_id.slice(0, 16)}…</td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
       )}
     </Panel>
   )

@@ -5,7 +5,7 @@ import { Problem } from '../../api/http'
 import { Button, Notice, Panel, ProblemView, bytes, number } from '../../ui/ui'
 import { Verifier, type LedgerVerdict } from '../../verify/verifier'
 import type { Trust } from '../../network/trust'
-import { LedgerResult, named } from './ledger_files'
+import { LedgerResult, sortChunks } from './ledger_files'
 
 type Chunk = api.LedgerPage['chunks'][number]
 const SIZE_MAX = 2e9 // bytes; the command line is faster for more
@@ -50,7 +50,7 @@ export function VerifyAll({ n, trust, chunks }: { n: api.Network; trust: Trust; 
         f => api.chunk(n.name, f),
         (f, i, all) => setBusy(`Fetching file ${i + 1} of ${all}: ${f}`),
       )
-      const files = named(got.files).chunks
+      const files = sortChunks(got.files).chunks
       const last = got.chunks.at(-1)
       if (!last)
         throw new Error(

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# make.sh CHECKOUT OUT: makes the files of this folder with the portal of a release, into the
-# new folder OUT. The checkout needs `npm --prefix portal ci`.
+# make.sh CHECKOUT OUT: makes the files of this directory with the portal of a release, into the
+# new directory OUT. The checkout needs `npm --prefix portal ci`.
 set -euo pipefail
 mkdir "$2" && OUT=$(realpath "$2") && export OUT
 cd "$1/portal"
