@@ -47,7 +47,7 @@ export const groups: { name: string; places: Place[] }[] = [
     places: [
       { at: 'nodes', name: 'Nodes', icon: 'nodes', doc: 'operate/managed-service#managed-networks' },
       { at: 'incidents', name: 'Incidents', icon: 'incidents', doc: 'operate/managed-service#managed-networks' },
-      { at: 'upgrades', name: 'Upgrades', icon: 'upgrades', doc: 'operate/managed-service#managed-networks' },
+      { at: 'upgrades', name: 'Upgrades', icon: 'upgrades', doc: 'operate/upgrade#a-managed-network' },
       { at: 'recovery', name: 'Recovery', icon: 'recovery', doc: 'operate/disaster-recovery' },
       { at: 'settings', name: 'Settings', icon: 'settings', doc: 'operate/managed-service#managed-networks' },
     ],
