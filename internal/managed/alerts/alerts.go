@@ -2,14 +2,10 @@ package alerts
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"maps"
 	"math"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -18,7 +14,6 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
 	"synod/internal/managed/telemetry"
-	"synod/internal/store/wholefile"
 )
 
 const (
@@ -33,8 +28,8 @@ const (
 
 // Options configure Alerts.
 type Options struct {
-	File   string // stores settings and alerts
-	Notify func(notify.Notification) error
+	Document model.Document // stores the State
+	Notify   func(notify.Notification) error
 	// Latest returns the measurements of a network in the last minute, as series of one value.
 	Latest func(n model.Network, now time.Time) (model.Measurements, error)
 	// Portal is the address of the portal, for links; "" without one.
@@ -47,14 +42,14 @@ type Alerts struct {
 	o Options
 
 	mu      sync.Mutex
-	state   state                // guarded by mu
+	state   State                // guarded by mu
 	pending map[string]time.Time // guarded by mu: since when a rule holds, by key
 	holds   map[string]time.Time // guarded by mu: when the rule of an alert held last, by key
 	missing map[string]time.Time // guarded by mu: since when networks with settings are gone, by instance
 }
 
-// state is the content of the file.
-type state struct {
+// State is what Alerts stores.
+type State struct {
 	Settings []Setting `json:"settings,omitempty"`
 	Silences []Silence `json:"silences,omitempty"`
 	Active   []Alert   `json:"active,omitempty"`
@@ -79,34 +74,13 @@ func keyOf(rule, instance string) string { return rule + " " + instance }
 
 func (a *Alert) key() string { return keyOf(a.Rule, a.Instance) }
 
-// New returns the alerts of a file. A file that it cannot read is put aside with a log line: the
-// rules apply then as they were at first.
-func New(o Options) (*Alerts, error) {
+// New loads the stored settings and alerts.
+func New(ctx context.Context, o Options) (*Alerts, error) {
 	a := &Alerts{o: o, pending: map[string]time.Time{}, holds: map[string]time.Time{}}
-	text, err := os.ReadFile(o.File)
-	if err == nil {
-		err = json.Unmarshal(text, &a.state)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		o.Log.Warn("failed to read the settings of alerts; the file is put aside", "file", o.File, "renamed", o.File+".broken", "err", err.Error())
-		a.state = state{}
-		if err := os.Rename(o.File, o.File+".broken"); err != nil {
-			return nil, fmt.Errorf("alerts: %w", err)
-		}
+	if err := o.Document.Load(ctx, &a.state); err != nil {
+		return nil, err
 	}
 	return a, nil
-}
-
-// write stores the state. The caller holds mu.
-func (a *Alerts) write() error {
-	text, err := json.Marshal(a.state)
-	if err != nil {
-		return err
-	}
-	if err := wholefile.Write(a.o.File, text, 0o600); err != nil {
-		return fmt.Errorf("store alerts: %w", err)
-	}
-	return nil
 }
 
 // finding is what a rule says about a network.
@@ -151,7 +125,7 @@ func (a *Alerts) Check(ctx context.Context, networks []model.Network, now time.T
 	}
 	changed = a.tell(ctx, now) || changed
 	if changed {
-		if err := a.write(); err != nil {
+		if err := a.o.Document.Save(a.state); err != nil {
 			a.o.Log.WarnContext(ctx, "failed to store alerts", "err", err.Error())
 		}
 	}

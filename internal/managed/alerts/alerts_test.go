@@ -4,13 +4,12 @@ import (
 	"errors"
 	"log/slog"
 	"math"
-	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	_ "modernc.org/sqlite" // the store's driver
 
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
@@ -22,7 +21,7 @@ var began = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
 type service struct {
 	t       *testing.T
 	a       *Alerts
-	file    string
+	stored  model.Document
 	now     time.Time
 	network model.Network
 	others  []model.Network
@@ -31,8 +30,19 @@ type service struct {
 	broken  bool // notifications are not stored
 }
 
+// newDocument returns a document in a new store.
+func newDocument(t *testing.T) model.Document {
+	t.Helper()
+	store, err := model.OpenStore(t.Context(), filepath.Join(t.TempDir(), "server.db"), time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = store.Close() })
+	return store.Document("test")
+}
+
 func start(t *testing.T) *service {
-	s := &service{t: t, file: filepath.Join(t.TempDir(), "alerts.json"), now: began}
+	s := &service{t: t, stored: newDocument(t), now: began}
 	s.network = model.Network{ID: model.NetworkID{Name: "Bank"}, Status: model.Status{ServiceCertificate: "PEM"}}
 	s.restart()
 	return s
@@ -41,8 +51,8 @@ func start(t *testing.T) *service {
 func (s *service) restart() {
 	s.t.Helper()
 	var err error
-	s.a, err = New(Options{
-		File: s.file, Portal: "https://synod.example/portal/", Log: slog.New(slog.DiscardHandler),
+	s.a, err = New(s.t.Context(), Options{
+		Document: s.stored, Portal: "https://synod.example/portal/", Log: slog.New(slog.DiscardHandler),
 		Notify: func(n notify.Notification) error {
 			if s.broken {
 				return errors.New("disk full")
@@ -154,13 +164,6 @@ func TestBadSettings(t *testing.T) {
 		}
 	}
 	if _, err := s.a.Silence(Silence{Until: s.now}, s.now); !errors.Is(err, ErrInvalid) {
-		t.Error(err)
-	}
-	if err := os.WriteFile(s.file, []byte(strings.Repeat("x", 10)), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s.restart()
-	if _, err := os.Stat(s.file + ".broken"); err != nil {
 		t.Error(err)
 	}
 }

@@ -163,7 +163,7 @@ func (a *Alerts) Set(s Setting) error {
 	case telemetry.Rules[i].Measure != "" && !(s.Above > 0 && s.Above < 1e9):
 		return invalid("the limit must be above 0")
 	}
-	return a.change(func(st *state) error {
+	return a.change(func(st *State) error {
 		st.Settings = slices.DeleteFunc(slices.Clone(st.Settings), func(old Setting) bool { return old.Rule == s.Rule && old.Instance == s.Instance })
 		if len(st.Settings) >= settingsMax {
 			return invalid("there are already %d", settingsMax)
@@ -177,7 +177,7 @@ func (a *Alerts) Set(s Setting) error {
 
 // Reset removes the setting of a rule for a network, or for all.
 func (a *Alerts) Reset(rule, instance string) error {
-	return a.change(func(st *state) error {
+	return a.change(func(st *State) error {
 		before := len(st.Settings)
 		st.Settings = slices.DeleteFunc(slices.Clone(st.Settings), func(old Setting) bool { return old.Rule == rule && old.Instance == instance })
 		if len(st.Settings) == before {
@@ -196,7 +196,7 @@ func (a *Alerts) Silence(s Silence, now time.Time) (Silence, error) {
 		return s, invalid("unknown rule %.40q", s.Rule)
 	}
 	s.ID, s.Until = rand.Text(), s.Until.UTC()
-	return s, a.change(func(st *state) error {
+	return s, a.change(func(st *State) error {
 		st.Silences = slices.DeleteFunc(slices.Clone(st.Silences), func(old Silence) bool { return !now.Before(old.Until) })
 		if len(st.Silences) >= silencesMax {
 			return invalid("there are already %d silences", silencesMax)
@@ -220,7 +220,7 @@ func (a *Alerts) SilencedNetwork(id string) (name, instance string) {
 
 // EndSilence removes a silence.
 func (a *Alerts) EndSilence(id string) error {
-	return a.change(func(st *state) error {
+	return a.change(func(st *State) error {
 		before := len(st.Silences)
 		st.Silences = slices.DeleteFunc(slices.Clone(st.Silences), func(old Silence) bool { return old.ID == id })
 		if len(st.Silences) == before {
@@ -231,13 +231,13 @@ func (a *Alerts) EndSilence(id string) error {
 }
 
 // change changes and stores the state, or leaves it as it is.
-func (a *Alerts) change(f func(*state) error) error {
+func (a *Alerts) change(f func(*State) error) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	before := a.state
 	err := f(&a.state)
 	if err == nil {
-		err = a.write()
+		err = a.o.Document.Save(a.state)
 	}
 	if err != nil {
 		a.state = before

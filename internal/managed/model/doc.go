@@ -1,5 +1,6 @@
 // Package model holds the data of the managed service: networks, operations, incidents,
-// backups, roles and the audit log, and the store that keeps them in one SQLite file.
+// backups, roles and the audit log, and the store that keeps them in one SQLite file. The state
+// of alerts, notifications and votes is there too, each as a [Document].
 //
 // It serves no requests and starts no nodes. Package azure writes what users want, package
 // provision writes what it observes and how operations end, and portal reads both.

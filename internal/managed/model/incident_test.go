@@ -62,7 +62,7 @@ func TestOlderStoreIsMigrated(t *testing.T) {
 	}
 	op := &Operation{Kind: KindReplace, Input: []byte(`{"ordinal":1}`)}
 	before := put(t, s, testNetwork("bank"), Precondition{}, op)
-	if _, err := s.write.ExecContext(t.Context(), "DROP TABLE incidents; DROP TABLE sessions; DROP TABLE access_tokens; DROP TABLE invitations; PRAGMA user_version = 1"); err != nil {
+	if _, err := s.write.ExecContext(t.Context(), "DROP TABLE incidents; DROP TABLE sessions; DROP TABLE access_tokens; DROP TABLE invitations; DROP TABLE documents; PRAGMA user_version = 1"); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {

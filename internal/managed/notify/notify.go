@@ -2,19 +2,16 @@ package notify
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"maps"
-	"os"
 	"slices"
 	"sync"
 	"time"
 
 	"synod/internal/base/redact"
-	"synod/internal/store/wholefile"
+	"synod/internal/managed/model"
 )
 
 // Notification tells people about one matter. Its text must have no private data.
@@ -84,7 +81,7 @@ const (
 type Options struct {
 	redact.Struct
 
-	File string // stores the channels of the page and the waiting notifications
+	Document model.Document // stores the State
 	// Mail is the server for e-mail, and Channels are the channels, of the configuration file. Pages
 	// show them, and cannot change them.
 	Mail     Mail
@@ -99,13 +96,13 @@ type Notifier struct {
 	o Options
 
 	mu      sync.Mutex
-	state   state           // guarded by mu
+	state   State           // guarded by mu
 	sending map[string]bool // guarded by mu: channels with a delivery that runs
 	wake    chan struct{}
 }
 
-// state is the content of the file.
-type state struct {
+// State is what a Notifier stores: the portal's channels, and the waiting notifications.
+type State struct {
 	redact.Struct
 
 	Mail     Mail                  `json:"mail,omitzero"`
@@ -131,9 +128,8 @@ type Result struct {
 	FailedAt time.Time `json:"failedAt,omitzero"`
 }
 
-// New returns a notifier. A file that it cannot read is put aside with a log line: alerts must work
-// on, with the channels of the configuration.
-func New(o Options) (*Notifier, error) {
+// New checks the configuration's channels, and loads the stored ones.
+func New(ctx context.Context, o Options) (*Notifier, error) {
 	n := &Notifier{o: o, sending: map[string]bool{}, wake: make(chan struct{}, 1)}
 	if o.Mail.Server != "" {
 		if err := o.Mail.check(Guard{Anything: true}); err != nil {
@@ -147,19 +143,8 @@ func New(o Options) (*Notifier, error) {
 			return nil, fmt.Errorf("notifications: channel %d: %w", i+1, err)
 		}
 	}
-	text, err := os.ReadFile(o.File)
-	if err == nil {
-		err = json.Unmarshal(text, &n.state)
-	}
-	if errors.Is(err, fs.ErrNotExist) {
-		err = nil
-	}
-	if err != nil {
-		o.Log.Warn("failed to read the notification channels; the file is put aside", "file", o.File, "renamed", o.File+".broken", "err", err.Error())
-		n.state = state{}
-		if err := os.Rename(o.File, o.File+".broken"); err != nil {
-			return nil, fmt.Errorf("notifications: %w", err)
-		}
+	if err := o.Document.Load(ctx, &n.state); err != nil {
+		return nil, err
 	}
 	if n.state.Waiting == nil {
 		n.state.Waiting = map[string][]delivery{}
@@ -212,16 +197,7 @@ func shorten(s string) string {
 func (n *Notifier) channels() []Channel { return slices.Concat(n.o.Channels, n.state.Channels) }
 
 // write stores the state. The caller holds mu.
-func (n *Notifier) write() error {
-	text, err := json.Marshal(n.state)
-	if err != nil {
-		return err
-	}
-	if err := wholefile.Write(n.o.File, text, 0o600); err != nil {
-		return fmt.Errorf("store notifications: %w", err)
-	}
-	return nil
-}
+func (n *Notifier) write() error { return n.o.Document.Save(n.state) }
 
 // Run delivers notifications until ctx ends.
 func (n *Notifier) Run(ctx context.Context) error {

@@ -13,13 +13,14 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	_ "modernc.org/sqlite" // the store's driver
 
 	"synod/internal/managed/model"
 )
@@ -67,10 +68,21 @@ func (r *receiver) wants(t *testing.T, want ...string) {
 
 var testSecret = secretPrefix + strings.Repeat("QUJD", 10)
 
+// newDocument returns a document in a new store.
+func newDocument(t *testing.T) model.Document {
+	t.Helper()
+	store, err := model.OpenStore(t.Context(), filepath.Join(t.TempDir(), "server.db"), time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = store.Close() })
+	return store.Document("test")
+}
+
 func open(t *testing.T, o Options) *Notifier {
 	t.Helper()
 	o.Log = slog.New(slog.DiscardHandler)
-	n, err := New(o)
+	n, err := New(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +105,7 @@ func TestOnce(t *testing.T) {
 	web := httptest.NewServer(r)
 	defer web.Close()
 	synctest.Test(t, func(t *testing.T) {
-		o := Options{File: filepath.Join(t.TempDir(), "n.json"), Channels: []Channel{{Name: "hook", URL: web.URL, Secret: testSecret, Kinds: []string{KindAlert}}}}
+		o := Options{Document: newDocument(t), Channels: []Channel{{Name: "hook", URL: web.URL, Secret: testSecret, Kinds: []string{KindAlert}}}}
 		n := open(t, o)
 		for range 2 {
 			for _, note := range []Notification{{ID: "a", State: Began, Kind: KindAlert}, {ID: "v", State: Began, Kind: KindVote}} {
@@ -131,8 +143,8 @@ func TestGuard(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file := filepath.Join(t.TempDir(), "n.json")
-	n := open(t, Options{File: file})
+	stored := newDocument(t)
+	n := open(t, Options{Document: stored})
 	if _, err := n.PutChannel(Channel{Name: "x", URL: web.URL}); !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), "notifications.allow") {
 		t.Errorf("an address: %v", err)
 	}
@@ -144,7 +156,7 @@ func TestGuard(t *testing.T) {
 		t.Errorf("a name: %v", err)
 	}
 	r.wants(t)
-	n = open(t, Options{File: file, Guard: Guard{Allowed: []string{at, "localhost:" + port}}})
+	n = open(t, Options{Document: stored, Guard: Guard{Allowed: []string{at, "localhost:" + port}}})
 	if err := n.Test(t.Context(), named.ID, ""); err != nil {
 		t.Error(err)
 	}
@@ -165,7 +177,7 @@ func TestGuard(t *testing.T) {
 }
 
 func TestBadChannels(t *testing.T) {
-	n := open(t, Options{File: filepath.Join(t.TempDir(), "n.json"), Mail: Mail{Server: "smtp.example.com:25", From: "synod@example.com"}})
+	n := open(t, Options{Document: newDocument(t), Mail: Mail{Server: "smtp.example.com:25", From: "synod@example.com"}})
 	for name, c := range map[string]Channel{
 		"nothing": {}, "both": {Email: []string{"a@example.com"}, URL: "https://example.com"}, "header": {Email: []string{"a@example.com\r\nBcc: b@example.com"}},
 		"named": {Email: []string{"A <a@example.com>"}}, "password": {URL: "https://a:b@example.com"}, "file": {URL: "file:///etc/passwd"},
@@ -190,7 +202,7 @@ func TestEmail(t *testing.T) {
 	got := make(chan string, 1)
 	go func() { got <- smtpServer(l) }()
 	n := open(t, Options{
-		File: filepath.Join(t.TempDir(), "n.json"), Mail: Mail{Server: l.Addr().String(), From: "synod@example.com", Security: securityNone},
+		Document: newDocument(t), Mail: Mail{Server: l.Addr().String(), From: "synod@example.com", Security: securityNone},
 		Channels: []Channel{{Name: "us", Email: []string{"a@example.com", "b@example.com"}}},
 	})
 	if err := n.Test(t.Context(), "configuration-1", "https://synod.example/alerts"); err != nil {
@@ -221,7 +233,7 @@ func TestManyRecipients(t *testing.T) {
 	go func() { got <- smtpServer(l) }()
 	to := strings.Fields("gone@example.com" + strings.Repeat(" somebody.else@example.com", recipientsMax-1))
 	n := open(t, Options{
-		File: filepath.Join(t.TempDir(), "n.json"), Channels: []Channel{{Email: to}},
+		Document: newDocument(t), Channels: []Channel{{Email: to}},
 		Mail: Mail{Server: l.Addr().String(), From: "synod@example.com", Security: securityNone},
 	})
 	if err := n.Send(Notification{ID: "a", State: Began, Title: strings.Repeat("銀行", 100)}); err != nil {
@@ -268,20 +280,6 @@ func smtpServer(l net.Listener) string {
 		}
 	}
 	return all.String()
-}
-
-func TestBrokenFile(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "n.json")
-	if err := os.WriteFile(file, []byte("{"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	n := open(t, Options{File: file})
-	if err := n.Send(Notification{ID: "a", State: Began}); err != nil {
-		t.Error(err)
-	}
-	if _, err := os.Stat(file + ".broken"); err != nil {
-		t.Error(err)
-	}
 }
 
 // TestOwnAddresses connects to nothing.

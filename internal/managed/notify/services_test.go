@@ -13,7 +13,6 @@ import (
 	"net/netip"
 	"net/textproto"
 	"net/url"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -206,7 +205,7 @@ func TestOnlyTemporaryRefusalsAreRetried(t *testing.T) {
 			w.WriteHeader(c.status)
 			_, _ = io.WriteString(w, c.body)
 		}))
-		n := open(t, Options{File: filepath.Join(t.TempDir(), "n.json"), Channels: []Channel{{URL: web.URL, Secret: testSecret}}})
+		n := open(t, Options{Document: newDocument(t), Channels: []Channel{{URL: web.URL, Secret: testSecret}}})
 		if err := n.Send(Notification{ID: "a", State: Began}); err != nil {
 			t.Fatal(err)
 		}

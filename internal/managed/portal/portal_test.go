@@ -72,10 +72,10 @@ func newService(t *testing.T, node http.HandlerFunc) *service {
 		},
 	}
 	files := t.TempDir()
-	if s.config.Notifier, err = notify.New(notify.Options{File: filepath.Join(files, "n"), Log: s.config.Logger}); err != nil {
+	if s.config.Notifier, err = notify.New(t.Context(), notify.Options{Document: store.Document("notifications"), Log: s.config.Logger}); err != nil {
 		t.Fatal(err)
 	}
-	if s.config.Alerts, err = alerts.New(alerts.Options{File: filepath.Join(files, "a"), Notify: s.config.Notifier.Send, Log: s.config.Logger}); err != nil {
+	if s.config.Alerts, err = alerts.New(t.Context(), alerts.Options{Document: store.Document("alerts"), Notify: s.config.Notifier.Send, Log: s.config.Logger}); err != nil {
 		t.Fatal(err)
 	}
 	if s.config.Decisions, err = decisions.Open(t.Context(), filepath.Join(files, "d"), s.config.Logger); err != nil {

@@ -39,11 +39,17 @@ func (s *Server) mail() (notify.Mail, error) {
 }
 
 // openAlerts opens the alert rules, the list of open votes and the notification channels.
-func (s *Server) openAlerts(r *running) error {
+func (s *Server) openAlerts(ctx context.Context, r *running) error {
+	// The files cannot return after a power failure once a document has changed: writing server.json
+	// syncs their directory before the server serves.
+	types := map[string]any{"alerts": new(alerts.State), "notifications": new(notify.State), "votes": new(votes.State)}
+	err := r.store.ImportDocuments(ctx, s.Data, types)
+	if err != nil {
+		return err
+	}
 	c := s.Config.Notifications
-	o := notify.Options{File: s.path("notifications.json"), Guard: notify.Guard{Allowed: c.Allow}, Log: s.log}
+	o := notify.Options{Document: r.store.Document("notifications"), Guard: notify.Guard{Allowed: c.Allow}, Log: s.log}
 	if c.Email.Server != "" {
-		var err error
 		if o.Mail, err = s.mail(); err != nil {
 			return err
 		}
@@ -54,21 +60,23 @@ func (s *Server) openAlerts(r *running) error {
 	for i, hook := range c.Webhooks {
 		o.Channels = append(o.Channels, notify.Channel{Name: fmt.Sprintf("Webhook %d of the configuration", i+1), URL: hook.URL, Secret: hook.Secret})
 	}
-	var err error
-	if r.notifier, err = notify.New(o); err != nil {
+	if r.notifier, err = notify.New(ctx, o); err != nil {
 		return err
 	}
-	options := alerts.Options{File: s.path("alerts.json"), Notify: r.notifier.Send, Latest: r.history.Latest, Log: s.log}
+	options := alerts.Options{Document: r.store.Document("alerts"), Notify: r.notifier.Send, Latest: r.history.Latest, Log: s.log}
 	if on(s.Config.Portal) {
 		options.Portal = r.url + "/portal/"
 	}
-	r.votes = votes.New(votes.Options{
-		File: s.path("votes.json"), Decisions: r.decisions, Notify: r.notifier.Send, Portal: options.Portal, Log: s.log,
+	r.votes, err = votes.New(ctx, votes.Options{
+		Document: r.store.Document("votes"), Decisions: r.decisions, Notify: r.notifier.Send, Portal: options.Portal, Log: s.log,
 		Polling: func(ctx context.Context) []client.Option { return r.networks.Polling(ctx) },
 		Networks: func(ctx context.Context, f model.Filter) ([]model.Network, error) {
 			return r.networks.Store.Networks(ctx, f)
 		},
 	})
-	r.alerts, err = alerts.New(options)
+	if err != nil {
+		return err
+	}
+	r.alerts, err = alerts.New(ctx, options)
 	return err
 }

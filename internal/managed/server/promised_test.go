@@ -20,7 +20,6 @@ import (
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/history"
 	"synod/internal/managed/model"
-	"synod/internal/managed/votes"
 )
 
 // TestPromisedServerConfiguration keeps each key of the file that `synod server
@@ -31,7 +30,7 @@ func TestPromisedServerConfiguration(t *testing.T) {
 	promises.Keep(t, "testdata/promised-server-configuration.txt", offered)
 }
 
-// releasedData copies the databases, the open votes and the metrics of a release's data directory.
+// releasedData copies the databases and the metrics of a release's data directory.
 // It also returns when the release stopped.
 func releasedData(t *testing.T, version string) (dir string, then time.Time) {
 	t.Helper()
@@ -44,7 +43,7 @@ func releasedData(t *testing.T, version string) (dir string, then time.Time) {
 	}
 	packed, err := fs.Glob(release, "data/metrics/*.gz")
 	must(err)
-	for _, name := range append(packed, "data/server.db", "data/server.db.key", "data/proposals.db", "data/votes.json") {
+	for _, name := range append(packed, "data/server.db", "data/server.db.key", "data/proposals.db") {
 		text, err := fs.ReadFile(release, name)
 		must(err)
 		if slices.Contains(packed, name) {
@@ -62,7 +61,7 @@ func releasedData(t *testing.T, version string) (dir string, then time.Time) {
 	return dir, then
 }
 
-// TestPromisedData finds the metrics, proposals and open votes of a release's network. Each of these
+// TestPromisedData finds the metrics and proposals of a release's network. Each of these
 // files would be replaced without an error if it could not be read.
 func TestPromisedData(t *testing.T) {
 	promises.Stored(t)
@@ -100,10 +99,6 @@ func TestPromisedData(t *testing.T) {
 		}
 		if got := page.Proposals; len(got) < 2 || got[0].State != "Open" || got[0].Proposer != "member0" || got[len(got)-1].State != "Accepted" {
 			t.Errorf("%s: got %+v, want an open proposal of member0 after accepted ones", version, got)
-		}
-
-		if got := votes.New(votes.Options{File: filepath.Join(dir, "votes.json"), Log: log}).Open(bank.ID); got != 1 {
-			t.Errorf("%s: got %d open proposals, want 1", version, got)
 		}
 	}
 }

@@ -134,7 +134,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 	if r.decisions, err = decisions.Open(ctx, s.path("proposals.db"), s.log); err != nil {
 		return nil, err
 	}
-	if err := s.openAlerts(r); err != nil {
+	if err := s.openAlerts(ctx, r); err != nil {
 		return nil, err
 	}
 	certs := credentials.ServerTLS{Hosts: s.hosts(), CertFile: s.Config.TLS.Certificate, KeyFile: s.Config.TLS.Key, Now: time.Now}

@@ -2,13 +2,10 @@ package votes
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"maps"
-	"os"
 	"strings"
 	"sync"
 	"time"
@@ -17,7 +14,6 @@ import (
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
-	"synod/internal/store/wholefile"
 )
 
 const (
@@ -33,7 +29,7 @@ const (
 
 // Options configure a Watcher.
 type Options struct {
-	File      string // stores the proposals of which people know
+	Document  model.Document // stores the State
 	Networks  func(context.Context, model.Filter) ([]model.Network, error)
 	Decisions *decisions.Store // has the titles
 	// Notify must ignore a notification that it has had before.
@@ -47,29 +43,28 @@ type Options struct {
 // titles are the titles of open proposals, by ID.
 type titles = map[string]string
 
+// State is what a Watcher stores: the open proposals of which people know, by network.
+type State map[string]titles
+
 // Watcher follows the open proposals of all networks.
 type Watcher struct {
 	o        Options
 	services map[string]*service // by network; only Run uses it
 
 	mu    sync.Mutex
-	open  map[string]titles // guarded by mu: by network
-	dirty bool              // guarded by mu: open differs from the file
+	open  State // guarded by mu
+	dirty bool  // guarded by mu: open differs from the document
 }
 
-// New returns a watcher. If it cannot read its file, it logs that and begins without it.
-func New(o Options) *Watcher {
-	w := &Watcher{o: o, services: map[string]*service{}, open: map[string]titles{}}
-	var stored map[string]titles
-	text, err := os.ReadFile(o.File)
-	if err == nil {
-		err = json.Unmarshal(text, &stored)
+// New loads the stored proposals.
+func New(ctx context.Context, o Options) (*Watcher, error) {
+	var stored State
+	if err := o.Document.Load(ctx, &stored); err != nil {
+		return nil, err
 	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		o.Log.Warn("failed to read the list of open proposals; it is made again", "file", o.File, "err", err.Error())
-	}
+	w := &Watcher{o: o, services: map[string]*service{}, open: State{}}
 	maps.Copy(w.open, stored)
-	return w
+	return w, nil
 }
 
 // Open returns how many proposals of a network were open in the last round, up to 100. Any goroutine
@@ -122,7 +117,7 @@ func (w *Watcher) round(ctx context.Context) error {
 	return w.store(exists)
 }
 
-// store forgets the networks that no longer exist, and writes the file if anything has changed.
+// store forgets the networks that no longer exist, and saves the document if anything has changed.
 func (w *Watcher) store(exists map[string]bool) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -131,10 +126,7 @@ func (w *Watcher) store(exists map[string]bool) error {
 	if !w.dirty && len(w.open) == before {
 		return nil
 	}
-	text, err := json.Marshal(w.open)
-	if err == nil {
-		err = wholefile.Write(w.o.File, text, 0o600)
-	}
+	err := w.o.Document.Save(w.open)
 	w.dirty = err != nil
 	return err
 }

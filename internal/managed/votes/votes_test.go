@@ -13,8 +13,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
-	_ "modernc.org/sqlite" // the driver of the index
+	_ "modernc.org/sqlite" // the driver of the index and the store
 
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/model"
@@ -54,6 +55,11 @@ func TestBeginAndEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = index.Close() })
+	store, err := model.OpenStore(t.Context(), filepath.Join(dir, "server.db"), time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = store.Close() })
 	const began = "began: Vote: Open the service. Proposed by alice. Members who have voted: 0 of 1."
 	for i, step := range []struct {
 		state, told string
@@ -69,16 +75,19 @@ func TestBeginAndEnd(t *testing.T) {
 	} {
 		state.Store(step.state)
 		told := ""
-		w := New(Options{
-			File: filepath.Join(dir, "votes.json"), Decisions: index, Log: log,
+		w, err := New(t.Context(), Options{
+			Document: store.Document("votes"), Decisions: index, Log: log,
 			Networks: func(context.Context, model.Filter) ([]model.Network, error) { return []model.Network{n}, nil },
 			Notify: func(note notify.Notification) error {
 				told += note.State + ": " + note.Title + ". " + note.Text
 				return step.fails
 			},
 		})
+		if err != nil {
+			t.Fatal(err)
+		}
 		if err := w.round(t.Context()); err != nil || told != step.told || w.Open(n.ID) != step.open {
-			t.Errorf("round %d: told %q, %d open, %v", i, told, w.Open(n.ID), err)
+			t.Errorf("round %d: got %q, %d open, %v, want %q, %d open", i, told, w.Open(n.ID), err, step.told, step.open)
 		}
 		w.closeExcept(nil)
 	}

@@ -42,6 +42,9 @@ if [ -f $data/server.db ]; then
   copy=/var/lib/synod/before-upgrade-$(date -u +%Y%m%dT%H%M%SZ)
   mkdir -m 700 "$copy" || fail
   cp -p --no-dereference $data/server.db* "$copy" || { rm -rf "$copy"; fail; }
+  for file in $data/alerts.json $data/notifications.json $data/votes.json; do # of 0.2.0: they move into the store
+    [ ! -f "$file" ] || cp -p --no-dereference "$file" "$copy" || { rm -rf "$copy"; fail; }
+  done
   chown synod:synod "$copy"
   echo "The server's store before this upgrade: $copy"
 fi
