@@ -90,7 +90,7 @@ const (
 	failing     = " Too many requests to Bank fail https://synod.example/portal/networks/Bank/metrics"
 )
 
-func TestCondition(t *testing.T) {
+func TestAlertIsAnnouncedOnceAcrossRestarts(t *testing.T) {
 	s := start(t)
 	s.set("True", model.SeverityOk)
 	s.pass(time.Hour)
@@ -111,14 +111,14 @@ func TestCondition(t *testing.T) {
 	s.pass(time.Hour, "ended"+unavailable)
 	v := s.a.View(s.now, func(string) bool { return true })
 	if len(v.Active) != 0 || len(v.Past) != 1 || !v.Past[0].Told || v.Past[0].EndedAt.IsZero() {
-		t.Errorf("%+v", v)
+		t.Errorf("got %+v, want one ended alert of which people know", v)
 	}
 	if v := s.a.View(s.now, func(string) bool { return false }); len(v.Past) != 0 {
 		t.Errorf("somebody without a role sees %+v", v.Past)
 	}
 }
 
-func TestNewNetworkWaits(t *testing.T) {
+func TestOpeningNetworkRaisesNoAlert(t *testing.T) {
 	s := start(t)
 	s.set("False", model.SeverityError)
 	s.network.Status.Conditions[0].Reason = "ServiceOpening"
@@ -126,7 +126,7 @@ func TestNewNetworkWaits(t *testing.T) {
 	s.pass(time.Hour)
 }
 
-func TestLimit(t *testing.T) {
+func TestSettingsAndSilencesDecideWhoIsNotified(t *testing.T) {
 	s := start(t)
 	s.errors = 0.04
 	s.pass(time.Hour)
@@ -156,11 +156,11 @@ func TestLimit(t *testing.T) {
 	s.pass(10*time.Second, "ended"+failing) // the network was deleted
 }
 
-func TestBadSettings(t *testing.T) {
+func TestInvalidSettingsAreRefused(t *testing.T) {
 	s := start(t)
 	for _, bad := range []Setting{{Rule: "x"}, {Rule: "SynodElections"}, {Rule: "SynodRequestErrors"}, {Rule: "SynodQuorumAtRisk", Above: 1}, {Rule: "SynodQuorumAtRisk", ForSeconds: -1}} {
 		if err := s.a.Set(bad); !errors.Is(err, ErrInvalid) {
-			t.Errorf("%+v: %v", bad, err)
+			t.Errorf("%+v: got %v, want ErrInvalid", bad, err)
 		}
 	}
 	if _, err := s.a.Silence(Silence{Until: s.now}, s.now); !errors.Is(err, ErrInvalid) {
@@ -168,8 +168,8 @@ func TestBadSettings(t *testing.T) {
 	}
 }
 
-// TestOneName has a failing network, and a paused one with its name in another namespace.
-func TestOneName(t *testing.T) {
+// TestNetworksWithOneNameHaveSeparateAlerts has a failing network, and a paused one with its name in another namespace.
+func TestNetworksWithOneNameHaveSeparateAlerts(t *testing.T) {
 	s := start(t)
 	other := s.network
 	other.ID.Group, other.Status.RunningState = "other", model.RunningPaused
@@ -179,7 +179,7 @@ func TestOneName(t *testing.T) {
 	}
 	s.pass(10*time.Minute, "began"+failing)
 	if v := s.a.View(s.now, func(instance string) bool { return instance == other.Instance() }); len(v.Active) != 0 {
-		t.Errorf("readers of the other network see %+v", v.Active)
+		t.Errorf("users of the other network see %+v", v.Active)
 	}
 }
 

@@ -47,8 +47,8 @@ func newIndex(t *testing.T) (*Index, []backup.SourceFile) {
 	return x, files
 }
 
-// TestEveryTransaction compares each changed table with a replay of the ledger.
-func TestEveryTransaction(t *testing.T) {
+// TestIndexEqualsReplayAtEveryTransaction compares each changed table with a replay of the ledger.
+func TestIndexEqualsReplayAtEveryTransaction(t *testing.T) {
 	x, files := newIndex(t)
 	for _, known := range [][]backup.SourceFile{files[3:], files} { // the first files arrive later
 		for more := true; more; {
@@ -93,7 +93,7 @@ func TestEveryTransaction(t *testing.T) {
 	}
 }
 
-func TestGap(t *testing.T) {
+func TestGapInTheLedgerIsAnError(t *testing.T) {
 	x, files := newIndex(t)
 	absent := func(context.Context, synod.SeqNo) ([]byte, error) { return nil, os.ErrNotExist }
 	if _, err := x.Update(t.Context(), slices.Delete(files, 1, 2), absent, time.Now().Add(time.Hour)); !errors.Is(err, os.ErrNotExist) {
@@ -104,7 +104,7 @@ func TestGap(t *testing.T) {
 	}
 }
 
-func TestFullIndex(t *testing.T) {
+func TestFullIndexKeepsRoomForGovernance(t *testing.T) {
 	x, files := newIndex(t)
 	grow := func(size int64) error {
 		must(t, os.Truncate(x.file, size))
@@ -120,7 +120,7 @@ func TestFullIndex(t *testing.T) {
 	}
 }
 
-func TestPages(t *testing.T) {
+func TestPagesListEveryMatchingRow(t *testing.T) {
 	x, _ := newIndex(t)
 	tx, err := x.db.BeginTx(t.Context(), nil)
 	must(t, err)

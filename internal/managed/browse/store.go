@@ -58,7 +58,7 @@ type Index struct {
 }
 
 // New returns a store that keeps its files in dir, which it creates when needed. The caller closes the
-// store. The program registers the database driver "sqlite".
+// store. The binary registers the database driver "sqlite".
 func New(dir string) *Store {
 	s := &Store{}
 	for i := range s.slots {

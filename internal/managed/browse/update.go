@@ -55,7 +55,7 @@ func (x *Index) Update(ctx context.Context, files []backup.SourceFile, tail Tail
 	return x.follow(ctx, tail, until)
 }
 
-// follow reads the tail. One short answer can also mean that a very large entry is next, so it takes two.
+// follow reads the tail. One short response can also mean that a very large entry is next, so it takes two.
 func (x *Index) follow(ctx context.Context, tail Tail, until time.Time) (more bool, err error) {
 	for short := 0; short < 2; short++ {
 		next := x.last.SeqNo + 1
@@ -102,7 +102,7 @@ func (x *Index) add(ctx context.Context, file io.ReaderAt, size int64, start syn
 	if err != nil {
 		return err
 	}
-	ctx = context.WithoutCancel(ctx) // the next reader needs this file too
+	ctx = context.WithoutCancel(ctx) // the next caller needs this file too
 	tx, err := x.db.BeginTx(ctx, nil)
 	if err != nil {
 		return err

@@ -66,7 +66,7 @@ func all(t *testing.T, s *Store) string {
 	return string(text)
 }
 
-func TestRecordedLedger(t *testing.T) {
+func TestIndexHasTheProposalsOfALedger(t *testing.T) {
 	s := newStore(t, filepath.Join(t.TempDir(), "index"))
 	update(t, s, "", recorded)
 	page, err := s.List(t.Context(), "bank", Query{Limit: 100})
@@ -102,8 +102,8 @@ func TestRecordedLedger(t *testing.T) {
 	}
 }
 
-// TestGrowingLedger reads the files one by one, with a restart after each, and gets the same index.
-func TestGrowingLedger(t *testing.T) {
+// TestIndexResumesAfterEachFile reads the files one by one, with a restart after each, and gets the same index.
+func TestIndexResumesAfterEachFile(t *testing.T) {
 	whole := newStore(t, filepath.Join(t.TempDir(), "index"))
 	update(t, whole, "", recorded)
 	files, err := os.ReadDir(recorded)
@@ -135,8 +135,8 @@ func TestGrowingLedger(t *testing.T) {
 	}
 }
 
-// TestReplacedLedger gives a network another ledger, as a restore does.
-func TestReplacedLedger(t *testing.T) {
+// TestIndexFollowsAReplacedLedger gives a network another ledger, as a restore does.
+func TestIndexFollowsAReplacedLedger(t *testing.T) {
 	s := newStore(t, filepath.Join(t.TempDir(), "index"))
 	update(t, s, "one", "../../node/testdata/release-0.1.0/ledger")
 	before := all(t, s)
@@ -155,8 +155,8 @@ func TestReplacedLedger(t *testing.T) {
 	}
 }
 
-// TestUnusableFile begins again if the file is of another release, or is none of ours.
-func TestUnusableFile(t *testing.T) {
+// TestUnusableIndexIsRebuilt begins again if the file is of another release, or is none of ours.
+func TestUnusableIndexIsRebuilt(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "index")
 	s := newStore(t, path)
 	update(t, s, "", recorded)
@@ -182,11 +182,11 @@ func TestUnusableFile(t *testing.T) {
 	}
 }
 
-// TestManyProposals pages through more proposals than a page has.
-func TestManyProposals(t *testing.T) {
+// TestPagesListEveryProposal pages through more proposals than a page has.
+func TestPagesListEveryProposal(t *testing.T) {
 	const count = 3000
 	s := newStore(t, filepath.Join(t.TempDir(), "index"))
-	r := &reader{store: s, ctx: t.Context(), key: "bank", cursor: cursor{first: 1}, found: true}
+	r := &indexer{store: s, ctx: t.Context(), key: "bank", cursor: cursor{first: 1}, found: true}
 	if err := r.begin(); err != nil {
 		t.Fatal(err)
 	}
@@ -213,7 +213,7 @@ func TestManyProposals(t *testing.T) {
 	for before := synod.SeqNo(0); ; {
 		page, err := s.List(t.Context(), "bank", Query{Before: before, Limit: 700})
 		if err != nil || page.Total != count {
-			t.Fatal(page.Total, err)
+			t.Fatalf("got %d proposals, %v, want %d", page.Total, err, count)
 		}
 		for _, p := range page.Proposals {
 			seen++
@@ -250,8 +250,8 @@ func (c *countdown) Err() error {
 	return nil
 }
 
-// TestSlowFile has too little time for whole files. What was read of them must stay.
-func TestSlowFile(t *testing.T) {
+// TestTimeoutKeepsWhatWasRead has too little time for whole files. What was read of them must stay.
+func TestTimeoutKeepsWhatWasRead(t *testing.T) {
 	s, whole := newStore(t, filepath.Join(t.TempDir(), "index")), newStore(t, filepath.Join(t.TempDir(), "index"))
 	update(t, whole, "", recorded)
 	src := backup.Dirs{Ledgers: []string{recorded}, Unfinished: true}

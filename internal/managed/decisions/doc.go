@@ -1,7 +1,7 @@
 // Package decisions keeps the history of networks' proposals: who proposed what, each ballot with its
 // signed message, the outcome, and what changed. It reads this from the ledgers.
 //
-// What it is not: it verifies nothing. Readers verify the signed messages, or the ledger itself with
+// What it is not: it verifies nothing. Users verify the signed messages, or the ledger itself with
 // package governance of internal/verify.
 //
 // Invariants:

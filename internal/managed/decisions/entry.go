@@ -310,7 +310,7 @@ func (w *writer) names() (map[string]string, error) {
 	return names(w.ctx, w.tx, "SELECT id, name FROM people WHERE network = ?", w.network)
 }
 
-// voters counts the active members who are no operators.
+// voters counts the active members who are not operator members.
 func (w *writer) voters() (n int, err error) {
 	rows, err := w.tx.QueryContext(w.ctx, "SELECT value FROM state WHERE network = ? AND name = ?", w.network, tables.Members)
 	if err != nil {

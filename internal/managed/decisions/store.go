@@ -33,7 +33,7 @@ type Store struct {
 }
 
 // Open opens the index in a file, or creates it. The caller closes it. A file that it cannot use is
-// deleted, because the ledgers have its content. The program registers the database driver "sqlite".
+// deleted, because the ledgers have its content. The binary registers the database driver "sqlite".
 func Open(ctx context.Context, path string, log *slog.Logger) (*Store, error) {
 	s, err := open(ctx, path)
 	if err == nil {

@@ -95,7 +95,7 @@ func (s *Store) follow(ctx context.Context, key, service string, files []backup.
 	if c.network != 0 && first.Start < c.first {
 		return errReplaced // earlier files have been found
 	}
-	r := &reader{store: s, ctx: context.WithoutCancel(ctx), key: key, cursor: c, service: service, next: max(c.id.SeqNo, first.Start), found: c.network == 0}
+	r := &indexer{store: s, ctx: context.WithoutCancel(ctx), key: key, cursor: c, service: service, next: max(c.id.SeqNo, first.Start), found: c.network == 0}
 	if c.network == 0 {
 		r.cursor.first = first.Start
 	}
@@ -131,8 +131,8 @@ func (s *Store) cursor(ctx context.Context, key string) (c cursor, err error) {
 	return c, err
 }
 
-// reader reads a ledger into the index.
-type reader struct {
+// indexer reads a ledger into the index.
+type indexer struct {
 	store   *Store
 	ctx     context.Context // never ends, which would undo what was read
 	key     string
@@ -147,7 +147,7 @@ type reader struct {
 
 // file reads the rest of a ledger file. What is torn or still being written ends it, and so does
 // the end of ctx.
-func (r *reader) file(ctx context.Context, f backup.SourceFile, name ledger.Name) error {
+func (r *indexer) file(ctx context.Context, f backup.SourceFile, name ledger.Name) error {
 	file, err := f.Open(ctx)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // renamed in between
@@ -179,7 +179,7 @@ func (r *reader) file(ctx context.Context, f backup.SourceFile, name ledger.Name
 // kept are the prefixes of the tables that the index reads.
 var kept = []string{tables.GovPrefix, tables.SynodPrefix + "gov."}
 
-func (r *reader) entry(e *ledger.Entry) error {
+func (r *indexer) entry(e *ledger.Entry) error {
 	if !r.found {
 		digest := e.WriteSetDigest()
 		if e.TxID != r.cursor.id || !bytes.Equal(digest[:], r.cursor.digest) {
@@ -229,7 +229,7 @@ func (r *reader) entry(e *ledger.Entry) error {
 }
 
 // begin begins a transaction of the index, if none has begun.
-func (r *reader) begin() (err error) {
+func (r *indexer) begin() (err error) {
 	if r.tx != nil {
 		return nil
 	}
@@ -244,7 +244,7 @@ func (r *reader) begin() (err error) {
 }
 
 // commit stores the cursor together with what was read.
-func (r *reader) commit() error {
+func (r *indexer) commit() error {
 	if r.cursor.id.SeqNo == 0 {
 		return nil // there is no signature yet
 	}
@@ -261,7 +261,7 @@ func (r *reader) commit() error {
 	return tx.Commit()
 }
 
-func (r *reader) abort() {
+func (r *indexer) abort() {
 	if r.tx != nil {
 		_ = r.tx.Rollback()
 	}

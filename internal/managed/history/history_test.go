@@ -61,7 +61,7 @@ func read(t *testing.T, s *Store, n model.Network, now, from, to time.Time, poin
 	return r
 }
 
-func TestPack(t *testing.T) {
+func TestPackingKeepsValues(t *testing.T) {
 	for _, v := range []float64{0, 1e-4, 0.5, 1, 3.25, 1e3, 7.7e9, 1e15, math.NaN()} {
 		if got := unpack(pack(v)); !near(got, v) {
 			t.Errorf("%g became %g", v, got)
@@ -69,8 +69,8 @@ func TestPack(t *testing.T) {
 	}
 }
 
-// TestResolutions appends 40 days, in which the value of a step is its day.
-func TestResolutions(t *testing.T) {
+// TestOlderSamplesHaveCoarserSteps appends 40 days, in which the value of a step is its day.
+func TestOlderSamplesHaveCoarserSteps(t *testing.T) {
 	s, _ := open(t, t.TempDir())
 	n := network(0)
 	end := made.Add(40 * 24 * time.Hour)
@@ -110,8 +110,8 @@ func TestResolutions(t *testing.T) {
 	}
 }
 
-// TestDamage restarts with a damaged record, another format, and a network created again.
-func TestDamage(t *testing.T) {
+// TestDamageDoesNotStopRecording restarts with a damaged record, another format, and a network created again.
+func TestDamageDoesNotStopRecording(t *testing.T) {
 	dir := t.TempDir()
 	s, _ := open(t, dir)
 	n := network(0)
@@ -136,13 +136,13 @@ func TestDamage(t *testing.T) {
 	}
 	r := read(t, s, n, now, made, now, 60)
 	if len(r.Nodes) != 3 || !math.IsNaN(r.Nodes[0].CPU[2]) || !near(r.Nodes[0].CPU[3], 1) || !near(r.Nodes[1].CPU[6], 2) || !near(r.Nodes[2].CPU[6], 4) {
-		t.Errorf("%+v", r.Nodes)
+		t.Errorf("got %+v, want three nodes that use 1, 2 and 4 cores, and a gap at the damaged record", r.Nodes)
 	}
 	if info, err := f.Stat(); err != nil || info.Size() > headerSize+3*columnSize {
 		t.Errorf("%d bytes", info.Size())
 	}
 
-	if err := os.WriteFile(s.fileOf(n), []byte("another program's"), 0o600); err != nil {
+	if err := os.WriteFile(s.fileOf(n), []byte("not a history"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if r := read(t, s, n, now, made, now, 60); len(r.Nodes) != 0 {
@@ -173,7 +173,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-func TestRecorder(t *testing.T) {
+func TestRecorderTurnsCountsIntoRates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := open(t, t.TempDir())
 		n := network(0, 1)
@@ -188,7 +188,7 @@ func TestRecorder(t *testing.T) {
 		r.count = func(context.Context, string, string) (c telemetry.Counts, err error) {
 			passed := time.Since(began).Seconds()
 			if passed > 125 && passed < 135 {
-				return c, errors.New("no answer")
+				return c, errors.New("no response")
 			}
 			text := `{"committed_seqno": 1000, "signatures": 10, "requests": {}, "process": {"memory_bytes": 1e6, "disk_size_bytes": 100, "disk_free_bytes": 25}}`
 			if err := json.Unmarshal([]byte(text), &c); err != nil {
@@ -224,18 +224,18 @@ func TestRecorder(t *testing.T) {
 			}
 		}
 		if len(got.Nodes) != 2 || got.Nodes[0].Available[at(130)] != 0 {
-			t.Errorf("%+v", got.Nodes)
+			t.Errorf("got %+v, want two nodes, the first unavailable at 130 s", got.Nodes)
 		}
 		if len(got.Events) != 2 || got.Events[0].Kind != model.EventApplication || got.Events[1].Kind != model.EventElection {
-			t.Errorf("%+v", got.Events)
+			t.Errorf("got %+v, want a deployment and an election", got.Events)
 		}
 		text, err := json.Marshal(got)
 		if err != nil || !bytes.Contains(text, []byte("null")) {
-			t.Errorf("%s, %v", text, err)
+			t.Errorf("got %s, %v, want JSON with null for unknown values", text, err)
 		}
 		var back model.MetricRange
 		if err := json.Unmarshal(text, &back); err != nil || !near(back.Network.Requests[i], 200) && math.Abs(back.Network.Requests[i]-200) > 2 {
-			t.Errorf("%v %g", err, back.Network.Requests[i])
+			t.Errorf("got %g requests, %v, want 200", back.Network.Requests[i], err)
 		}
 	})
 }

@@ -18,7 +18,7 @@ import (
 // PointsMax is the maximum number of points of a series.
 const PointsMax = 600
 
-// steps are the possible steps of an answer, in seconds. Each is a multiple of a tier's step.
+// steps are the possible steps of a response, in seconds. Each is a multiple of a tier's step.
 var steps = [...]uint32{10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 14400}
 
 // choose returns the step for a period, and the coarsest tier that has it.
@@ -229,8 +229,8 @@ func most(highest *float64, v float64) {
 	}
 }
 
-// Quantile returns the duration below which a share of the answers was, in milliseconds, from the
-// number of answers in each of telemetry's buckets. It is NaN without answers.
+// Quantile returns the duration below which a share of the responses was, in milliseconds, from the
+// number of responses in each of telemetry's buckets. It is NaN without responses.
 func Quantile(durations [telemetry.LatencyBuckets]float64, share float64) float64 {
 	all := 0.0
 	for _, v := range durations {

@@ -13,19 +13,19 @@ type Value int
 
 // The measurements. Rates are per second.
 const (
-	Up         Value = iota // share of the time in which the node answered, or the network served
-	Succeeded               // rate of answers with a status below 400
-	Rejected                // rate of answers 4xx
-	Refused                 // rate of answers that ask the client to retry: 429, 503, 504
-	Failed                  // rate of other answers 5xx
+	Up         Value = iota // share of the time in which the node responded, or the network served
+	Succeeded               // rate of responses with a status below 400
+	Rejected                // rate of responses 4xx
+	Refused                 // rate of responses that ask the client to retry: 429, 503, 504
+	Failed                  // rate of other responses 5xx
 	Entries                 // rate of committed ledger entries
 	Signatures              // rate of signatures that the node wrote
-	CPU                     // processors in use
+	CPU                     // cores in use
 	Memory                  // bytes
 	DiskFree                // bytes
 	DiskSize                // bytes
 	Ledger                  // bytes
-	latency                 // rates of answers by duration: telemetry.LatencyBuckets values
+	latency                 // rates of responses by duration: telemetry.LatencyBuckets values
 
 	valuesCount = latency + Value(telemetry.LatencyBuckets)
 )

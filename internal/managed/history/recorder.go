@@ -36,7 +36,7 @@ type nodeState struct {
 	client *client.Client
 	opened string // address and certificate of client
 	counts telemetry.Counts
-	at     time.Time // of counts; zero if the node did not answer
+	at     time.Time // of counts; zero if the node did not respond
 	seen   time.Time // when the node was last part of the network
 }
 

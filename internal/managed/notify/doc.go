@@ -9,9 +9,9 @@
 // Invariants:
 //
 //   - Send accepts a notification once: a second one with the same ID and state has no effect, also
-//     after a restart. A receiver can get one twice only if its answer was lost.
-//   - A channel that was added on a page reaches no address of this machine or of its link, unless
-//     the configuration allows it. See [Guard].
+//     after a restart. A receiver can get one twice only if its response was lost.
+//   - A channel that was added on a page reaches neither this machine nor a link-local address,
+//     unless the configuration allows it. See [Guard].
 //   - No notification has private data, and no error message has a secret of a channel.
 //
 // Goroutines: [Notifier.Run] starts one for each channel with something to deliver.

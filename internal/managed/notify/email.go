@@ -188,7 +188,7 @@ func submit(c *smtp.Client, from string, to []string, text []byte) error {
 	var refused []string
 	for _, address := range to {
 		err := c.Rcpt(address)
-		if answer, ok := errors.AsType[*textproto.Error](err); ok && answer.Code/100 == 5 && len(refused) < len(to)-1 {
+		if response, ok := errors.AsType[*textproto.Error](err); ok && response.Code/100 == 5 && len(refused) < len(to)-1 {
 			refused = append(refused, address)
 		} else if err != nil {
 			return err
@@ -202,7 +202,7 @@ func submit(c *smtp.Client, from string, to []string, text []byte) error {
 		return err
 	}
 	if err := w.Close(); err != nil {
-		if answer, ok := errors.AsType[*textproto.Error](err); ok && answer.Code/100 == 5 {
+		if response, ok := errors.AsType[*textproto.Error](err); ok && response.Code/100 == 5 {
 			return fmt.Errorf("%w; %w", err, errRefused)
 		}
 		return err
@@ -222,7 +222,7 @@ func message(from string, to []string, note Notification) []byte {
 	// Servers refuse lines of more than 998 bytes.
 	header("From", from)
 	header("To", strings.Join(to, ",\r\n "))
-	text := strings.ReplaceAll(subject, "=?", "= ?") // mail programs would decode an encoded word in a user's text
+	text := strings.ReplaceAll(subject, "=?", "= ?") // mail clients would decode an encoded word in a user's text
 	header("Subject", strings.ReplaceAll(mime.QEncoding.Encode("utf-8", fmt.Sprintf("%.250s", text)), "?= =?", "?=\r\n =?"))
 	header("Date", time.Now().Format(time.RFC1123Z))
 	header("Message-ID", "<"+rand.Text()+"@"+domainOf(from)+">")

@@ -15,8 +15,8 @@ import (
 	"synod/internal/base/redact"
 )
 
-// tokenAnswerMax bounds the answer of a token endpoint, in bytes.
-const tokenAnswerMax = 64 << 10
+// tokenResponseMax bounds the response of a token endpoint, in bytes.
+const tokenResponseMax = 64 << 10
 
 // OAuth gets the access tokens with which Mail.User signs in at the mail server (XOAUTH2).
 type OAuth struct {
@@ -72,7 +72,7 @@ func (o *OAuth) token(ctx context.Context, g Guard) (string, error) {
 		Token string `json:"access_token"`
 		Error string `json:"error"` // the description can quote the request
 	}
-	if err := json.NewDecoder(io.LimitReader(resp.Body, tokenAnswerMax)).Decode(&out); err != nil || resp.StatusCode != http.StatusOK || out.Token == "" {
+	if err := json.NewDecoder(io.LimitReader(resp.Body, tokenResponseMax)).Decode(&out); err != nil || resp.StatusCode != http.StatusOK || out.Token == "" {
 		return "", fmt.Errorf("%s gave no access token: status %d%s. Check notifications.email.oauth, and whether its secret has expired", req.URL.Host, resp.StatusCode, errorCode(out.Error))
 	}
 	return out.Token, nil

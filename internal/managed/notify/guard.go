@@ -27,7 +27,7 @@ const lookupTimeout = 2 * time.Second
 
 // Guard decides which addresses channels may reach. The zero value allows all addresses of other
 // machines. It does not allow those that a user of a page should not reach through this server: the
-// machine itself, and addresses that count only on its link, where clouds answer with credentials.
+// machine itself, and link-local addresses, where clouds serve credentials.
 type Guard struct {
 	// Allowed has exceptions, host:port.
 	Allowed []string
@@ -39,7 +39,7 @@ type Guard struct {
 	roots  *x509.CertPool                                                        // nil: the system's
 }
 
-// cloudServices are where Amazon and Google answer with credentials over IPv6. Unlike their
+// cloudServices are where Amazon and Google serve credentials over IPv6. Unlike their
 // addresses for IPv4, these are not link-local.
 var cloudServices = []netip.Prefix{netip.MustParsePrefix("fd00:ec2::/32"), netip.MustParsePrefix("fd20:ce::254/128")}
 
@@ -88,7 +88,7 @@ func (g Guard) allows(host, port string, ip netip.Addr) bool {
 }
 
 func errGuarded(address string) error {
-	return fmt.Errorf("notifications may not go to %s: it is this machine, or an address of its link. To allow it, add it to notifications.allow in the server's configuration", address)
+	return fmt.Errorf("notifications may not go to %s: it is this machine, or a link-local address. To allow it, add it to notifications.allow in the server's configuration", address)
 }
 
 // numeric matches what some resolvers read as an address, such as 2130706433 and 0x7f.1.

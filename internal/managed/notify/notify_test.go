@@ -99,8 +99,8 @@ func during(t *testing.T, n *Notifier, d time.Duration) {
 	}
 }
 
-// TestOnce delivers each state once, through failures and restarts.
-func TestOnce(t *testing.T) {
+// TestEachStateIsDeliveredOnce delivers each state once, through failures and restarts.
+func TestEachStateIsDeliveredOnce(t *testing.T) {
 	r := &receiver{fails: 2}
 	web := httptest.NewServer(r)
 	defer web.Close()
@@ -116,7 +116,7 @@ func TestOnce(t *testing.T) {
 		}
 		during(t, n, 5*time.Second)
 		if c := n.Channels()[0]; c.Waiting != 1 || !strings.Contains(c.Error, "302") || !c.Fixed {
-			t.Errorf("%+v", c)
+			t.Errorf("got %+v, want a fixed channel with one notification that waits after status 302", c)
 		}
 		n = open(t, o) // a restart
 		if err := n.Send(Notification{ID: "a", State: Began, Kind: KindAlert}); err != nil {
@@ -127,14 +127,14 @@ func TestOnce(t *testing.T) {
 		}
 		during(t, n, time.Minute)
 		if c := n.Channels()[0]; c.Waiting != 0 || c.Error != "" || c.DeliveredAt.IsZero() {
-			t.Errorf("%+v", c)
+			t.Errorf("got %+v, want everything delivered", c)
 		}
 	})
 	r.wants(t, "a began", "a ended")
 }
 
-// TestGuard adds channels as a page does: they do not reach this machine.
-func TestGuard(t *testing.T) {
+// TestPortalChannelsCannotReachThisMachine adds channels as a page does: they do not reach this machine.
+func TestPortalChannelsCannotReachThisMachine(t *testing.T) {
 	r := &receiver{}
 	web := httptest.NewServer(r)
 	defer web.Close()
@@ -161,7 +161,7 @@ func TestGuard(t *testing.T) {
 		t.Error(err)
 	}
 	if view := n.Channels()[0]; view.Host != "localhost:"+port || view.Fixed {
-		t.Errorf("%+v", view)
+		t.Errorf("got %+v, want a channel of the portal at localhost:%s", view, port)
 	}
 	if err := n.RemoveChannel(named.ID); err != nil || len(n.Channels()) != 0 {
 		t.Error(err)
@@ -171,12 +171,12 @@ func TestGuard(t *testing.T) {
 	}
 	for text, want := range map[string]bool{"192.0.2.1": true, "2001:db8::1": true, "10.0.0.1": true, "127.0.0.1": false, "::1": false, "::ffff:127.0.0.1": false, "0.0.0.0": false, "::%1": false, "fe80::1": false, "ff02::1": false} {
 		if got := public(netip.MustParseAddr(text)); got != want && (got || !own(netip.MustParseAddr(text))) {
-			t.Errorf("%s: %t", text, got)
+			t.Errorf("%s: got public %t, want %t", text, got, want)
 		}
 	}
 }
 
-func TestBadChannels(t *testing.T) {
+func TestInvalidChannelsAreRefused(t *testing.T) {
 	n := open(t, Options{Document: newDocument(t), Mail: Mail{Server: "smtp.example.com:25", From: "synod@example.com"}})
 	for name, c := range map[string]Channel{
 		"nothing": {}, "both": {Email: []string{"a@example.com"}, URL: "https://example.com"}, "header": {Email: []string{"a@example.com\r\nBcc: b@example.com"}},
@@ -184,7 +184,7 @@ func TestBadChannels(t *testing.T) {
 		"secret": {URL: "https://example.com", Secret: "short"}, "kind": {URL: "https://example.com", Kinds: []string{"all"}}, "name": {Name: strings.Repeat("x", 101), URL: "https://example.com"},
 	} {
 		if _, err := n.PutChannel(c); !errors.Is(err, ErrInvalid) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want ErrInvalid", name, err)
 		}
 	}
 	if err := n.SetMail(Mail{}); !errors.Is(err, ErrInvalid) {
@@ -192,8 +192,8 @@ func TestBadChannels(t *testing.T) {
 	}
 }
 
-// TestEmail delivers to an SMTP server on the loopback.
-func TestEmail(t *testing.T) {
+// TestEmailReachesAllRecipients delivers to an SMTP server on the loopback.
+func TestEmailReachesAllRecipients(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -215,15 +215,15 @@ func TestEmail(t *testing.T) {
 		}
 	}
 	if text := message("a@x", []string{"b@x"}, Notification{Title: "=?utf-8?q?x?="}); !bytes.Contains(text, []byte("Subject: = ?utf-8?q?x?=\r\n")) {
-		t.Errorf("got %s, want a subject that no program decodes", text)
+		t.Errorf("got %s, want a subject that no mail client decodes", text)
 	}
 	if text := message("a@x", []string{"b@x"}, Notification{Title: "x\r\nBcc: c@x", Network: "n"}); bytes.Contains(text, []byte("\nBcc")) {
-		t.Errorf("%s", text)
+		t.Errorf("got %s, want no header Bcc", text)
 	}
 }
 
-// TestManyRecipients sends a long title to many people, of whom one has left.
-func TestManyRecipients(t *testing.T) {
+// TestRefusedRecipientBlocksNoOther sends a long title to many people, of whom one has left.
+func TestRefusedRecipientBlocksNoOther(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -282,8 +282,8 @@ func smtpServer(l net.Listener) string {
 	return all.String()
 }
 
-// TestOwnAddresses connects to nothing.
-func TestOwnAddresses(t *testing.T) {
+// TestOwnAddressesAreNotPublic connects to nothing.
+func TestOwnAddressesAreNotPublic(t *testing.T) {
 	all, err := net.InterfaceAddrs()
 	if err != nil {
 		t.Fatal(err)

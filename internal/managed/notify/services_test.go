@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// hostedMail answers one client as Exchange Online and Google's relay do: it refuses the greeting
+// hostedMail serves one client as Exchange Online and Google's relay do: it refuses the greeting
 // localhost, offers its mechanisms only after STARTTLS, and takes no e-mail without a sign-in. It
 // returns the e-mail.
 func hostedMail(l net.Listener, config *tls.Config, mechanisms string) (message string) {
@@ -34,7 +34,7 @@ func hostedMail(l net.Listener, config *tls.Config, mechanisms string) (message 
 		line, _ := c.ReadLine()
 		return decode(line)
 	}
-	for answer := "220 ready"; c.PrintfLine("%s", answer) == nil; {
+	for response := "220 ready"; c.PrintfLine("%s", response) == nil; {
 		line, err := c.ReadLine()
 		if err != nil {
 			break
@@ -45,14 +45,14 @@ func hostedMail(l net.Listener, config *tls.Config, mechanisms string) (message 
 			_ = c.PrintfLine("421 4.7.0 Try again later, closing connection. (EHLO)")
 			return ""
 		case verb == "EHLO":
-			answer = "250-hello\r\n250 STARTTLS"
+			response = "250-hello\r\n250 STARTTLS"
 		case verb == "STARTTLS":
 			_ = c.PrintfLine("220 go on")
 			c = textproto.NewConn(tls.Server(conn, config))
 			_, _ = c.ReadLine() // the second EHLO
-			answer = "250-hello\r\n250 AUTH " + mechanisms
+			response = "250-hello\r\n250 AUTH " + mechanisms
 		case verb == "AUTH" && !strings.Contains(mechanisms, words[1]):
-			answer = "504 5.7.4 Unrecognized authentication type"
+			response = "504 5.7.4 Unrecognized authentication type"
 		case verb == "AUTH":
 			switch words[1] {
 			case "PLAIN":
@@ -64,19 +64,19 @@ func hostedMail(l net.Listener, config *tls.Config, mechanisms string) (message 
 					ask(`{"status":"401"}`)
 				}
 			}
-			answer = map[bool]string{true: "235 2.7.0 Authentication successful", false: "535 5.7.3 Authentication unsuccessful"}[signedIn]
+			response = map[bool]string{true: "235 2.7.0 Authentication successful", false: "535 5.7.3 Authentication unsuccessful"}[signedIn]
 		case verb == "QUIT":
-			answer = "221 bye"
+			response = "221 bye"
 		case !signedIn:
-			answer = "530 5.7.57 Client not authenticated"
+			response = "530 5.7.57 Client not authenticated"
 		case verb == "DATA":
 			_ = c.PrintfLine("354 go on")
 			text, _ := c.ReadDotBytes()
-			if message, answer = string(text), "250 ok"; strings.Contains(message, "Subject: spam") {
-				message, answer = "", "550 5.7.1 Message rejected"
+			if message, response = string(text), "250 ok"; strings.Contains(message, "Subject: spam") {
+				message, response = "", "550 5.7.1 Message rejected"
 			}
 		default:
-			answer = "250 ok"
+			response = "250 ok"
 		}
 	}
 	return message

@@ -20,8 +20,8 @@ import (
 const (
 	// webhookTimeout bounds one request to a webhook.
 	webhookTimeout = 15 * time.Second
-	// webhookAnswerMax bounds the part of an answer that is read, in bytes.
-	webhookAnswerMax = 4 << 10
+	// webhookResponseMax bounds the part of a response that is read, in bytes.
+	webhookResponseMax = 4 << 10
 )
 
 // post sends a notification to the webhook. Its headers are those of Standard Webhooks, so existing
@@ -63,12 +63,12 @@ func (c *Channel) post(ctx context.Context, g Guard, note Notification) error {
 
 // refusalOf returns why a webhook did not take a notification, or nil.
 func refusalOf(resp *http.Response) error {
-	answer, _ := io.ReadAll(io.LimitReader(resp.Body, webhookAnswerMax)) //nolint:errcheck // the status decides
+	response, _ := io.ReadAll(io.LimitReader(resp.Body, webhookResponseMax)) //nolint:errcheck // the status decides
 	status := resp.StatusCode
 	if status/100 == 2 {
 		return nil
 	}
-	err := fmt.Errorf("webhook: the receiver answered with status %d%s", status, errorCode(string(bytes.TrimSpace(answer))))
+	err := fmt.Errorf("webhook: the receiver responded with status %d%s", status, errorCode(string(bytes.TrimSpace(response))))
 	temporary := []int{http.StatusProxyAuthRequired, http.StatusRequestTimeout, http.StatusTooEarly, http.StatusTooManyRequests}
 	if status/100 == 4 && !slices.Contains(temporary, status) {
 		return fmt.Errorf("%w; %w", err, errRefused)
@@ -79,15 +79,15 @@ func refusalOf(resp *http.Response) error {
 	return err
 }
 
-// codeForm matches the error codes of Slack and OAuth. Other answers can have secrets.
+// codeForm matches the error codes of Slack and OAuth. Other responses can have secrets.
 var codeForm = regexp.MustCompile(`^[a-z]{1,20}(_[a-z]{1,20}){1,5}$`)
 
-// errorCode returns an answer in brackets if it is an error code, or else "".
-func errorCode(answer string) string {
-	if !codeForm.MatchString(answer) {
+// errorCode returns a response in brackets if it is an error code, or else "".
+func errorCode(response string) string {
+	if !codeForm.MatchString(response) {
 		return ""
 	}
-	return " (" + answer + ")"
+	return " (" + response + ")"
 }
 
 // sign returns the signature of a request, in the format of Standard Webhooks.

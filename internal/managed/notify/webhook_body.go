@@ -29,7 +29,7 @@ func webhookBody(to *url.URL, note Notification) ([]byte, error) {
 		Type        string `json:"type,omitempty"`
 		Attachments []any  `json:"attachments,omitempty"`
 	}{Notification: note, Detail: note.Text}
-	// Chat programs show only the text.
+	// Chat clients show only the text.
 	body.Text = note.subject()
 	for _, line := range []string{note.Text, note.Link} {
 		if line != "" {

@@ -6,7 +6,7 @@ import (
 )
 
 // Only an empty password is allowed without encryption. That shows what was read.
-func TestPasswordFile(t *testing.T) {
+func TestPasswordFileIsReadAsText(t *testing.T) {
 	for text, empty := range map[string]bool{"\xef\xbb\xbf\r\n": true, "\xff\xfe\r\x00\n\x00": true, "\xff\xfea\x00": false} {
 		s := newUpgrade(t)
 		e := &s.Config.Notifications.Email

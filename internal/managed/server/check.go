@@ -107,7 +107,7 @@ func (s *Server) checkData(context.Context) Finding {
 	return ok("%s", s.Data)
 }
 
-// existing returns the nearest existing folder of a path.
+// existing returns the nearest existing directory of a path.
 func existing(path string) string {
 	for {
 		if _, err := os.Stat(path); err == nil || path == filepath.Dir(path) {
@@ -139,15 +139,15 @@ func (s *Server) checkListen(ctx context.Context) Finding {
 		l.Close() //nolint:errcheck // it was only tried
 		return ok("%s is free", s.Config.Listen)
 	}
-	if s.answers(ctx) {
-		return ok("this server runs at %s and answers", s.Config.Listen)
+	if s.responds(ctx) {
+		return ok("this server runs at %s and responds", s.Config.Listen)
 	}
-	return failed("pass another address with --listen, or stop the program that uses it (ss -ltnp)", "%v", err)
+	return failed("pass another address with --listen, or stop the process that uses it (ss -ltnp)", "%v", err)
 }
 
-// answers reports whether the server of the data directory answers at the
+// responds reports whether the server of the data directory responds at the
 // address.
-func (s *Server) answers(ctx context.Context) bool {
+func (s *Server) responds(ctx context.Context) bool {
 	pool := x509.NewCertPool()
 	text, err := os.ReadFile(s.path("ca.pem"))
 	if err != nil || !pool.AppendCertsFromPEM(text) {
@@ -193,11 +193,11 @@ func (s *Server) checkPorts(ctx context.Context) Finding {
 func (s *Server) checkBinary(ctx context.Context) Finding {
 	path, args, err := release.FindNode(s.Config.NodeBinary)
 	if err != nil {
-		return failed("pass the nodes' program with --node-binary", "%v", err)
+		return failed("pass the node binary with --node-binary", "%v", err)
 	}
-	out, err := exec.CommandContext(ctx, path, append(args, "--version")...).Output() //nolint:gosec // the administrator's own program
+	out, err := exec.CommandContext(ctx, path, append(args, "--version")...).Output() //nolint:gosec // the administrator's own binary
 	if err != nil {
-		return failed("pass the nodes' program with --node-binary; make build makes bin/synod-node", "%s --version: %v", path, err)
+		return failed("pass the node binary with --node-binary; make build makes bin/synod-node", "%s --version: %v", path, err)
 	}
 	version, _, _ := strings.Cut(string(out), "\n")
 	return ok("%s: %s", path, strings.TrimSpace(version))
@@ -270,7 +270,7 @@ func (s *Server) checkStore(ctx context.Context) Finding {
 	}
 	last, _, err := store.VerifyAudit(ctx)
 	if err != nil {
-		return failed("server.db was changed by another program: compare it with a backup", "%v", err)
+		return failed("server.db was changed by another process: compare it with a backup", "%v", err)
 	}
 	return ok("%d networks; the audit log of %d entries verifies", len(all), last)
 }
@@ -291,7 +291,7 @@ func (s *Server) checkIssuer(ctx context.Context) Finding {
 	}
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return failed("users cannot sign in with this issuer until it answers", "%v", err)
+		return failed("users cannot sign in with this issuer until it responds", "%v", err)
 	}
 	defer resp.Body.Close()
 	var metadata struct {
@@ -299,13 +299,13 @@ func (s *Server) checkIssuer(ctx context.Context) Finding {
 	}
 	switch err := json.NewDecoder(io.LimitReader(resp.Body, metadataMax)).Decode(&metadata); {
 	case resp.StatusCode != http.StatusOK:
-		return failed("correct oidc.issuer", "%s answers with status %d", req.URL, resp.StatusCode)
+		return failed("correct oidc.issuer", "%s responds with status %d", req.URL, resp.StatusCode)
 	case err != nil:
 		return failed("correct oidc.issuer", "%s does not return the metadata of an issuer", req.URL)
 	case metadata.Issuer != issuer: // no token of it would be taken
 		return failed("set oidc.issuer to the name in the metadata", "%s reports the name %s", issuer, metadata.Issuer)
 	}
-	return ok("%s answers", issuer)
+	return ok("%s responds", issuer)
 }
 
 func (s *Server) checkBackups(context.Context) Finding {

@@ -11,19 +11,19 @@ import (
 )
 
 // An issuer whose metadata name another one signs no token that the server takes.
-func TestDoctorLooksAtTheIssuer(t *testing.T) {
-	answer := ""
-	issuer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) }))
+func TestDoctorChecksTheIssuer(t *testing.T) {
+	response := ""
+	issuer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, response) }))
 	defer issuer.Close()
 	s := &Server{}
 	s.Config.OIDC.Issuer, s.Config.OIDC.Audience = issuer.URL, "synod"
 	for text, want := range map[string]string{
-		`{"issuer":"` + issuer.URL + `"}`:         "answers",
+		`{"issuer":"` + issuer.URL + `"}`:         "responds",
 		`{"issuer":"https://sts.example/tenant"}`: "reports the name https://sts.example/tenant",
 		`<html>`: "does not return the metadata of an issuer",
 	} {
-		answer = text
-		if f := s.checkIssuer(t.Context()); !strings.Contains(f.What, want) || (f.Result == "ok") != (want == "answers") {
+		response = text
+		if f := s.checkIssuer(t.Context()); !strings.Contains(f.What, want) || (f.Result == "ok") != (want == "responds") {
 			t.Errorf("%s: %+v, want %q", text, f, want)
 		}
 	}

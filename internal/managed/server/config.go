@@ -50,7 +50,7 @@ type Config struct {
 		PortsFrom int    `json:"portsFrom"`
 		PortsTo   int    `json:"portsTo"` // the last
 	} `json:"endpoint"`
-	// Operator selects how to sign for the operator, if its key is not in a file.
+	// Operator selects how to sign for the operator member, if its key is not in a file.
 	Operator struct {
 		Command []string `json:"command"`
 		HandOff string   `json:"handOff"`
@@ -94,7 +94,7 @@ type Config struct {
 			URL    string `json:"url"`
 			Secret string `json:"secret"` // whsec_ and random bytes in base64
 		} `json:"webhooks"`
-		Allow []string `json:"allow"` // host:port on this machine or its link that channels of the portal may use
+		Allow []string `json:"allow"` // host:port on this machine, or link-local, that channels of the portal may use
 	} `json:"notifications"`
 	// Backup lists the allowed backup stores.
 	Backup struct {

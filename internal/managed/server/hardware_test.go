@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestEvidence: neither hardware that is not used nor evidence that cannot be had stays unnoticed.
-func TestEvidence(t *testing.T) {
+// TestDoctorReportsUnusedOrMissingHardware: neither hardware that is not used nor evidence that cannot be had stays unnoticed.
+func TestDoctorReportsUnusedOrMissingHardware(t *testing.T) {
 	missing := errors.New("no device")
 	for _, x := range []struct {
 		wanted, guest bool
@@ -22,7 +22,7 @@ func TestEvidence(t *testing.T) {
 		{true, false, missing, "failed", "no device"},
 	} {
 		if f := evidence(x.wanted, x.guest, x.device); f.Result != x.result || !strings.Contains(f.What, x.what) {
-			t.Errorf("%+v: %+v", x, f)
+			t.Errorf("got %+v, want %+v", f, x)
 		}
 	}
 }

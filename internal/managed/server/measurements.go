@@ -16,10 +16,10 @@ import (
 	"synod/internal/managed/model"
 )
 
-// rangeDefault is the period of an answer if the request names none.
+// rangeDefault is the period of a response if the request names none.
 const rangeDefault = time.Hour
 
-// measurements answers with the recorded metrics of a network: from and to are times (RFC 3339, or
+// measurements responds with the recorded metrics of a network: from and to are times (RFC 3339, or
 // seconds since 1970), points is the maximum number of values in a series, and nodes=true adds the
 // series of each node.
 func (r *running) measurements(ctx context.Context, n model.Network, query url.Values) (*model.MetricRange, error) {
@@ -78,7 +78,7 @@ func readTime(text string, missing time.Time) (time.Time, error) {
 	}
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return t, errors.New("Invalid time. Use seconds since 1970, or a time such as 2026-12-18T14:05:00Z.") //nolint:staticcheck // a whole sentence for the answer
+		return t, errors.New("Invalid time. Use seconds since 1970, or a time such as 2026-12-18T14:05:00Z.") //nolint:staticcheck // a whole sentence for the response
 	}
 	return t, nil
 }

@@ -14,7 +14,7 @@ import (
 	"synod/internal/managed/telemetry"
 )
 
-// logs answers GET …/logs with the log lines of a network's nodes, including removed nodes.
+// logs responds to GET …/logs with the log lines of a network's nodes, including removed nodes.
 func (r *running) logs(ctx context.Context, n model.Network, query url.Values) (*azure.LogPage, error) {
 	refuse := func(target, message string) error {
 		return &azure.Error{Status: http.StatusBadRequest, Code: azure.CodeInvalidParameter, Target: target, Message: message}

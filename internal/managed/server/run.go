@@ -71,7 +71,7 @@ type running struct {
 	token     string // "" without a static token
 	url       string
 	networks  *Networks
-	driver    *process.Driver // nil if another program runs the nodes
+	driver    *process.Driver // nil if another process runs the nodes
 	api       *azure.Server
 	portal    *portal.Portal      // nil if it is disabled
 	exporter  *telemetry.Exporter // nil if logs are not exported
@@ -92,7 +92,7 @@ func (s *Server) Run(ctx context.Context, started func(*armclient.Info) error) (
 	defer lock.Close()
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", s.Config.Listen)
 	if err != nil {
-		return hint.Add(fmt.Errorf("listen: %w", err), "another program uses this port: pass another address with --listen, or run synod server doctor")
+		return hint.Add(fmt.Errorf("listen: %w", err), "another process uses this port: pass another address with --listen, or run synod server doctor")
 	}
 	defer listener.Close()
 	r := &running{url: s.url(listener.Addr()), log: s.log}
@@ -236,7 +236,7 @@ func (s *Server) openProvision(r *running) (*Networks, error) {
 	}
 	own, err := releases.Add("", s.Version, binary, args...)
 	if err != nil {
-		return nil, hint.Add(err, "pass the nodes' program with --node-binary")
+		return nil, hint.Add(err, "pass the node binary with --node-binary")
 	}
 	releases.SetCurrent(own.Name)
 	r.driver, err = process.New(process.Options{

@@ -31,9 +31,9 @@ type Options struct {
 	Data      string // directory for all files; made if it does not exist
 	Config    Config
 	Temporary bool      // use a new directory instead of Data; at the end stop the nodes and remove it
-	Version   string    // of this program, and of its own release of nodes
+	Version   string    // of this binary, and of its own release of nodes
 	Log       io.Writer // receives the log, as text
-	// Networks are networks that other programs manage. Nil: the server manages its own.
+	// Networks are networks that the Kubernetes operator manages. Nil: the server manages its own.
 	Networks *Networks
 }
 

@@ -34,8 +34,8 @@ type Measure string
 
 // The measurements of rules. They are means of the last minute.
 const (
-	MeasureErrors  Measure = "errors"  // share of requests that the service refused or failed to answer
-	MeasureLatency Measure = "latency" // milliseconds below which 99 % of the answers were
+	MeasureErrors  Measure = "errors"  // share of requests that the service refused or failed to serve
+	MeasureLatency Measure = "latency" // milliseconds below which 99 % of the responses were
 	MeasureDisk    Measure = "disk"    // share of the disk in use
 )
 
@@ -76,8 +76,8 @@ var Rules = []Rule{
 	},
 	{
 		Name: "SynodSlowRequests", Measure: MeasureLatency, Above: 1000, For: 10 * time.Minute, Severity: model.SeverityWarning,
-		Title:  "{network} answers slowly",
-		Advice: "Possible causes are slow disks, too little processor time, and an application that computes for long. To see the resources, run: synod network metrics {network}",
+		Title:  "{network} responds slowly",
+		Advice: "Possible causes are slow disks, too little CPU time, and an application that computes for long. To see the resources, run: synod network metrics {network}",
 		Expr:   `1000 * histogram_quantile(0.99, sum by (namespace, network, le) (rate(synod_node_request_seconds_bucket[5m]))) > {limit}`,
 	},
 	{
@@ -118,7 +118,7 @@ var Rules = []Rule{
 	},
 	{
 		Name: "SynodNodeDown", Severity: model.SeverityWarning, Expr: `synod_node_up == 0 or up{job="synod-nodes"} == 0`, For: 5 * time.Minute,
-		Title:  "Node {node} of {network} does not answer",
+		Title:  "Node {node} of {network} does not respond",
 		Advice: "To read its log, run: synod logs {network} --node {node}",
 	},
 	{
@@ -131,7 +131,7 @@ var Rules = []Rule{
 	{
 		Name: "SynodRevocationListMissing", Severity: model.SeverityWarning, Expr: `synod_node_missing_revocation_lists > 0`, For: 24 * time.Hour,
 		Title:  "Node {node} of {network} has no current revocation list of AMD",
-		Advice: "Nodes on processors with a revoked certificate can join. Check that the node reaches a server of type AMD in attestation.snp_endorsements_servers.",
+		Advice: "Nodes on CPUs with a revoked certificate can join. Check that the node reaches a server of type AMD in attestation.snp_endorsements_servers.",
 	},
 	{
 		Name: "SynodLedgerDamaged", Severity: model.SeverityError, Expr: `synod_node_ledger_damaged > 0`,
@@ -151,7 +151,7 @@ var Alerts = alertsYAML()
 
 func alertsYAML() string {
 	var b strings.Builder
-	b.WriteString(`# Alert rules for Prometheus. They use the metrics of a managed service or of the operator
+	b.WriteString(`# Alert rules for Prometheus. They use the metrics of a managed service or of the Kubernetes operator
 # (GET /metrics), or of nodes (GET /node/metrics/prometheus). See docs/operate/monitoring.md. The server sets the
 # severity of a condition: 2 is a warning, 3 an error.
 groups:

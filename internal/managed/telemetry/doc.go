@@ -7,7 +7,7 @@
 //
 // Invariants:
 //
-//   - A reader gets each line once. A [Cursor] holds the position of the next line, in the
+//   - A caller gets each line once. A [Cursor] holds the position of the next line, in the
 //     newest log file or in a rotated one.
 //   - An export resumes after the last lines that the receiver has accepted or permanently
 //     rejected. It sends lines again after a temporary error only.

@@ -22,13 +22,13 @@ import (
 
 // fakeReceiver is a receiver without a network, so that a test's clock can go on.
 type fakeReceiver struct {
-	t      *testing.T
-	answer func(network string, lines []string) *http.Response // nil: 200
+	t        *testing.T
+	response func(network string, lines []string) *http.Response // nil: 200
 
 	mu       sync.Mutex
 	requests []string // guarded by mu: network and number of lines
 	times    []time.Time
-	got      map[string][]string // lines of answers in 200, by network
+	got      map[string][]string // lines of responses in 200, by network
 }
 
 func (f *fakeReceiver) RoundTrip(q *http.Request) (*http.Response, error) {
@@ -52,8 +52,8 @@ func (f *fakeReceiver) RoundTrip(q *http.Request) (*http.Response, error) {
 	f.requests, f.times = append(f.requests, fmt.Sprint(network, " ", len(lines))), append(f.times, time.Now())
 	f.mu.Unlock()
 	a := &http.Response{StatusCode: http.StatusOK}
-	if f.answer != nil {
-		if own := f.answer(network, lines); own != nil {
+	if f.response != nil {
+		if own := f.response(network, lines); own != nil {
 			a = own
 		}
 	}
@@ -108,7 +108,7 @@ func lines(t *testing.T, n int) string {
 	return name
 }
 
-func once(answer *http.Response) func(string, []string) *http.Response {
+func once(response *http.Response) func(string, []string) *http.Response {
 	var mu sync.Mutex
 	said := map[string]bool{}
 	return func(network string, _ []string) *http.Response {
@@ -118,14 +118,14 @@ func once(answer *http.Response) func(string, []string) *http.Response {
 			return nil
 		}
 		said[network] = true
-		own := *answer
+		own := *response
 		return &own
 	}
 }
 
-// TestAnswers has a receiver give each answer once. What may be sent again is, after the
+// TestExportRetriesOnlyTemporaryErrors has a receiver give each response once. What may be sent again is, after the
 // time that the receiver wants, and nothing else is.
-func TestAnswers(t *testing.T) {
+func TestExportRetriesOnlyTemporaryErrors(t *testing.T) {
 	for _, tt := range []struct {
 		status  int
 		after   string
@@ -151,7 +151,7 @@ func TestAnswers(t *testing.T) {
 				if tt.after != "" {
 					header.Set("Retry-After", tt.after)
 				}
-				f := &fakeReceiver{answer: once(&http.Response{StatusCode: tt.status, Header: header})}
+				f := &fakeReceiver{response: once(&http.Response{StatusCode: tt.status, Header: header})}
 				e := &Exporter{}
 				said := exporting(t, e, f, map[string]map[int]string{"a": {0: lines(t, 3)}}, 10*time.Minute)
 				want := []string{"a 3"}
@@ -183,29 +183,29 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// TestPartialSuccess: what a receiver did not take of a request is not sent again.
-func TestPartialSuccess(t *testing.T) {
+// TestRejectedLinesAreNotSentAgain: what a receiver did not take of a request is not sent again.
+func TestRejectedLinesAreNotSentAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		body, err := proto.Marshal(&collector.ExportLogsServiceResponse{PartialSuccess: &collector.ExportLogsPartialSuccess{RejectedLogRecords: 2, ErrorMessage: "too old\x1b"}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		f := &fakeReceiver{answer: func(string, []string) *http.Response {
+		f := &fakeReceiver{response: func(string, []string) *http.Response {
 			return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/x-protobuf"}}, Body: io.NopCloser(bytes.NewReader(body))}
 		}}
 		e := &Exporter{}
 		said := exporting(t, e, f, map[string]map[int]string{"a": {0: lines(t, 3)}}, time.Minute)
 		metrics := exposed(t, e.Collect)
 		if len(f.requests) != 1 || !strings.Contains(said, "too old") || !strings.Contains(metrics, `dropped_lines_total{network="a"} 2`) || e.Failing("a") != "" {
-			t.Errorf("%v; %s; %s", f.requests, said, metrics)
+			t.Errorf("got requests %v, log %s, metrics %s, want one request and two lines dropped as too old", f.requests, said, metrics)
 		}
 	})
 }
 
-// TestOthersGoOn: a network whose requests hang or fail holds up no other.
-func TestOthersGoOn(t *testing.T) {
+// TestFailingExportBlocksNoOtherNetwork: a network whose requests hang or fail holds up no other.
+func TestFailingExportBlocksNoOtherNetwork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fakeReceiver{answer: func(network string, _ []string) *http.Response {
+		f := &fakeReceiver{response: func(network string, _ []string) *http.Response {
 			switch network {
 			case "a":
 				return &http.Response{} // hangs
@@ -217,7 +217,7 @@ func TestOthersGoOn(t *testing.T) {
 		e := &Exporter{}
 		exporting(t, e, f, map[string]map[int]string{"a": {0: lines(t, 3)}, "b": {0: lines(t, 3)}, "c": {0: lines(t, 3)}}, 5*time.Second)
 		if len(f.got["c"]) != 3 || len(f.got["a"])+len(f.got["b"]) != 0 {
-			t.Errorf("%v", f.got)
+			t.Errorf("got %v, want only the three lines of c", f.got)
 		}
 		if e.Failing("b") == "" || e.Failing("c") != "" {
 			t.Errorf("b fails: %q, c: %q", e.Failing("b"), e.Failing("c"))
@@ -225,16 +225,16 @@ func TestOthersGoOn(t *testing.T) {
 	})
 }
 
-// TestManyLines: a receiver takes little at a time, and the exporter begins again: all lines
+// TestExportKeepsOrderAcrossRestarts: a receiver takes little at a time, and the exporter begins again: all lines
 // arrive, in their order.
-func TestManyLines(t *testing.T) {
+func TestExportKeepsOrderAcrossRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		files := map[string]map[int]string{"a": {0: lines(t, 12000)}}
 		add(t, files["a"][0], entry(2, "info", "no \xff UTF-8")+entry(2, "info", strings.Repeat("x", 300<<10))+entry(3, "info", "end"))
 		state := filepath.Join(t.TempDir(), "exported.json")
 		f := &fakeReceiver{}
 		var got []string
-		f.answer = func(_ string, lines []string) *http.Response {
+		f.response = func(_ string, lines []string) *http.Response {
 			if len(lines) > 1000 {
 				return &http.Response{StatusCode: http.StatusRequestEntityTooLarge}
 			}
@@ -260,8 +260,8 @@ func TestManyLines(t *testing.T) {
 	})
 }
 
-// TestExportBegins from what an earlier release wrote, and from what nobody can read.
-func TestExportBegins(t *testing.T) {
+// TestExportStartsFromOldOrDamagedState from what an earlier release wrote, and from what nobody can read.
+func TestExportStartsFromOldOrDamagedState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		name := lines(t, 3)
 		info, err := os.Stat(name)
@@ -288,7 +288,7 @@ func TestExportBegins(t *testing.T) {
 	})
 	for _, endpoint := range []string{"", "collector:4318", "ftp://collector/", "https://", "http://a b/secret"} {
 		if err := (&Exporter{Endpoint: endpoint}).Run(t.Context()); err == nil || strings.Contains(err.Error(), "secret") {
-			t.Errorf("%q: %v", endpoint, err)
+			t.Errorf("%q: got %v, want an error without the address", endpoint, err)
 		}
 	}
 }

@@ -209,7 +209,7 @@ func (l *nodeLog) file(age int) string {
 
 // addLines parses the complete lines of a piece, beginning at from, and returns the offset after
 // them. Text without a line end counts as a line in two cases: the file is finished, or the text is
-// so long that waiting for its end would block the reader.
+// so long that waiting for its end would block the caller.
 func (l *nodeLog) addLines(p *piece, from int64, finished bool) int64 {
 	for {
 		text := p.text[from-p.base:]

@@ -37,9 +37,9 @@ func putAside(t *testing.T, name string, rename bool) {
 	}
 }
 
-// TestEachLineOnce follows two logs that grow and are put aside in every order: each line
+// TestEachLineIsReadOnce follows two logs that grow and are rotated in every order: each line
 // is read once, and those of a node in their order.
-func TestEachLineOnce(t *testing.T) {
+func TestEachLineIsReadOnce(t *testing.T) {
 	for seed := range uint64(15) {
 		r := rand.New(rand.NewPCG(seed, 14))
 		dir := t.TempDir()
@@ -95,9 +95,9 @@ func TestEachLineOnce(t *testing.T) {
 	}
 }
 
-// TestLongLogPutAside: more is left in the file that was put aside than is read at a time,
+// TestLongRotatedLogIsReadToItsEnd: more is left in the file that was rotated than is read at a time,
 // and the last line in it has no end.
-func TestLongLogPutAside(t *testing.T) {
+func TestLongRotatedLogIsReadToItsEnd(t *testing.T) {
 	for _, rename := range []bool{true, false} {
 		name := filepath.Join(t.TempDir(), "0.log")
 		files := map[int]string{0: name}

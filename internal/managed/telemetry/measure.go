@@ -40,9 +40,9 @@ func Dial(address, serviceCertificate string) (*client.Client, error) {
 
 // Count reads the counts of a node.
 func Count(ctx context.Context, c *client.Client) (Counts, error) {
-	var answer struct {
+	var response struct {
 		Synod Counts `json:"synod"`
 	}
-	_, err := c.Get(ctx, "/node/metrics", &answer)
-	return answer.Synod, err
+	_, err := c.Get(ctx, "/node/metrics", &response)
+	return response.Synod, err
 }

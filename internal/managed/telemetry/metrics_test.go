@@ -22,8 +22,8 @@ import (
 	"synod/internal/node/series"
 )
 
-// answersOf020 has what a node of release 0.2.0 answers, by path.
-var answersOf020 = map[string]string{
+// responsesOf020 has the responses of a node of release 0.2.0, by path.
+var responsesOf020 = map[string]string{
 	"/node/metrics": `{"sessions":{"active":1,"peak":2,"interfaces":{"a \"b\" \\ \n\té":{"active":1,"errors":{"parsing":3}}}},"synod":{
 		"client_memory":1,"client_memory_max":1,"refused_for_memory":1,"disk_queue":1,"disk_queue_max":1,"ledger_first_seqno":1,
 		"fetched_ledger_files":1,"fetched_ledger_bytes":1,"signatures":1,"signing_us":1,"reader":false,"cut_off":false,"allowed_to_join":true,
@@ -53,14 +53,14 @@ func exposed(t *testing.T, collect Collector) string {
 	return b.String()
 }
 
-// networkWith returns a network with one node, which has the given answers.
-func networkWith(t *testing.T, name string, answers map[string]string) model.Network {
+// networkWith returns a network with one node, which has the given responses.
+func networkWith(t *testing.T, name string, responses map[string]string) model.Network {
 	t.Helper()
 	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if answers[r.URL.Path] == "" {
+		if responses[r.URL.Path] == "" {
 			w.WriteHeader(http.StatusNotFound)
 		}
-		_, _ = io.WriteString(w, answers[r.URL.Path])
+		_, _ = io.WriteString(w, responses[r.URL.Path])
 	}))
 	t.Cleanup(node.Close)
 	return model.Network{ID: model.NetworkID{Name: name}, Status: model.Status{
@@ -84,7 +84,7 @@ func wantLines(t *testing.T, text string, starts ...string) {
 }
 
 func TestMetricsOfRelease020Stay(t *testing.T) {
-	text := scraped(t.Context(), t, networkWith(t, "bank", answersOf020))
+	text := scraped(t.Context(), t, networkWith(t, "bank", responsesOf020))
 	for name := range strings.FieldsSeq(`node_up node_sessions node_sessions_peak node_client_memory node_client_memory_max node_refused_for_memory
 		node_disk_queue node_disk_queue_max node_ledger_first_seqno node_fetched_ledger_files node_fetched_ledger_bytes node_signatures_total
 		node_signing_us node_reader node_cut_off node_allowed_to_join node_missing_revocation_lists node_refused_peers_total node_submission_queue
@@ -119,7 +119,7 @@ func TestOnlyNodesThatShouldRunAreDown(t *testing.T) {
 func TestPrometheusParsesTheTextOfNodes(t *testing.T) {
 	var a series.Answers
 	for path, into := range map[string]*any{"/node/metrics": &a.Metrics, "/node/consensus": &a.Consensus, "/node/js_metrics": &a.JS} {
-		if err := json.Unmarshal([]byte(answersOf020[path]), into); err != nil {
+		if err := json.Unmarshal([]byte(responsesOf020[path]), into); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -134,7 +134,7 @@ func TestPrometheusParsesTheTextOfNodes(t *testing.T) {
 		}
 	}
 	if h := got["synod_node_request_seconds"].GetMetric()[0].GetHistogram(); h.GetSampleCount() != 3 || math.Abs(h.GetSampleSum()-2.5) > 1e-9 || len(h.GetBucket()) != LatencyBuckets {
-		t.Errorf("got %v, want a histogram of 3 answers in 2.5 s", h)
+		t.Errorf("got %v, want a histogram of 3 responses in 2.5 s", h)
 	}
 	if m := got["synod_node_session_errors_total"].GetMetric()[0]; m.GetLabel()[0].GetValue() != "a \"b\" \\ \n\té" || m.GetCounter().GetValue() != 3 {
 		t.Errorf("got %v, want a counter of 3 with the interface's name", m)

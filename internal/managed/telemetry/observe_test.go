@@ -23,7 +23,7 @@ import (
 	"synod/internal/node/logfmt"
 )
 
-func TestParse(t *testing.T) {
+func TestParseReadsBothLogFormats(t *testing.T) {
 	at := time.Date(2026, 11, 27, 11, 43, 42, 744553000, time.UTC)
 	for text, want := range map[string]Line{
 		"2026-11-27T11:43:42.744553Z        100 [info ][js] internal/script/js/execute.go:79        | JS execution complete: a | b": {Time: at, Level: "info", Tag: "js", Source: "internal/script/js/execute.go:79", Text: "JS execution complete: a | b"},
@@ -34,7 +34,7 @@ func TestParse(t *testing.T) {
 		"{not json":              {Text: "{not json"},
 	} {
 		if d := cmp.Diff(want, Parse(text)); d != "" {
-			t.Errorf("%s: %s", text, d)
+			t.Errorf("%s (-want +got): %s", text, d)
 		}
 	}
 	// What our nodes write is read.
@@ -42,7 +42,7 @@ func TestParse(t *testing.T) {
 		var out bytes.Buffer
 		slog.New(logfmt.New(&out, logfmt.Options{Format: format})).With(logfmt.TagKey, "app").Error("it broke", "err", "why")
 		if l := Parse(strings.TrimSuffix(out.String(), "\n")); l.Level != "fail" || l.Tag != "app" || l.Time.IsZero() || !strings.HasPrefix(l.Text, "it broke") {
-			t.Errorf("%s: %s: %+v", format, out.String(), l)
+			t.Errorf("%s: %s: got %+v, want the failure of app with its time and text", format, out.String(), l)
 		}
 	}
 }
@@ -80,8 +80,8 @@ func texts(lines []Line) (all []string) {
 	return all
 }
 
-// TestRead follows two logs, one of which is put aside meanwhile.
-func TestRead(t *testing.T) {
+// TestReadFollowsRotation follows two logs, one of which is rotated meanwhile.
+func TestReadFollowsRotation(t *testing.T) {
 	dir := t.TempDir()
 	files := map[int]string{0: filepath.Join(dir, "0.log"), 1: filepath.Join(dir, "1.log"), 2: filepath.Join(dir, "none.log")}
 	add(t, files[0], entry(1, "info", "a")+entry(3, "fail", "c")+"goroutine 1\n")
@@ -93,7 +93,7 @@ func TestRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		if d := cmp.Diff(want, texts(lines)); d != "" {
-			t.Errorf("%+v: %s", q, d)
+			t.Errorf("%+v (-want +got): %s", q, d)
 		}
 		return next
 	}
@@ -152,9 +152,9 @@ func TestReadIsBounded(t *testing.T) {
 	t.Error("the end was not reached")
 }
 
-// TestExport has a receiver refuse once, and the exporter begin again in between: each
+// TestExportResendsOnlyUnconfirmedLines has a receiver refuse once, and the exporter begin again in between: each
 // line arrives, none that was confirmed twice.
-func TestExport(t *testing.T) {
+func TestExportResendsOnlyUnconfirmedLines(t *testing.T) {
 	dir := t.TempDir()
 	name := filepath.Join(dir, "0.log")
 	add(t, name, entry(1, "info", "one")+entry(2, "fail", "two"))
@@ -238,6 +238,6 @@ func TestExport(t *testing.T) {
 func TestLinesAreOnlyText(t *testing.T) {
 	l := Line{Level: "info", Text: "paid\x1b]0;title\x07\x1b[2J\u202eevil\té"}
 	if s := l.String(); strings.ContainsAny(s, "\x1b\x07\u202e") || !strings.Contains(s, "evil\té") {
-		t.Errorf("%q", s)
+		t.Errorf("got %q, want the text without control characters", s)
 	}
 }

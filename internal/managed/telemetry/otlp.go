@@ -32,8 +32,8 @@ const (
 	exportTimeout = 10 * time.Second
 	// receiverTextMax bounds the part of a receiver's message that is shown, in bytes.
 	receiverTextMax = 200
-	// receiverAnswerMax bounds the part of an answer that is read, in bytes.
-	receiverAnswerMax = 64 << 10
+	// receiverResponseMax bounds the part of a response that is read, in bytes.
+	receiverResponseMax = 64 << 10
 	// retryAfterMax bounds the delay that a receiver can request.
 	retryAfterMax = time.Hour
 )
@@ -114,7 +114,7 @@ func tlsFromEnvironment() (*tls.Config, error) {
 type outcome struct {
 	verdict    verdict
 	rejected   int           // number of records that the receiver rejected
-	reason     string        // why records were not accepted, for an operator
+	reason     string        // why records were not accepted, for people
 	retryAfter time.Duration // delay that the receiver requests; 0 if it requests none
 }
 
@@ -161,8 +161,8 @@ func (r *otlpClient) post(ctx context.Context, body []byte) outcome {
 		return outcome{verdict: again, reason: err.Error()}
 	}
 	defer a.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(a.Body, receiverAnswerMax))
-	o := outcome{reason: "the receiver answered " + strconv.Itoa(a.StatusCode) + " " + http.StatusText(a.StatusCode), retryAfter: retryAfter(a.Header.Get("Retry-After"), time.Now())}
+	text, err := io.ReadAll(io.LimitReader(a.Body, receiverResponseMax))
+	o := outcome{reason: "the receiver responded " + strconv.Itoa(a.StatusCode) + " " + http.StatusText(a.StatusCode), retryAfter: retryAfter(a.Header.Get("Retry-After"), time.Now())}
 	switch {
 	case a.StatusCode >= 200 && a.StatusCode < 300:
 		o = outcome{}
@@ -196,8 +196,8 @@ func retryAfter(text string, now time.Time) time.Duration {
 
 // partialSuccess returns how many records an ExportLogsServiceResponse rejects, and why. It decodes
 // the message itself, because the package with its type imports gRPC.
-func partialSuccess(answer []byte) (rejected int, reason string) {
-	eachField(answer, func(number protowire.Number, _ uint64, partial []byte) {
+func partialSuccess(response []byte) (rejected int, reason string) {
+	eachField(response, func(number protowire.Number, _ uint64, partial []byte) {
 		if number != 1 {
 			return
 		}

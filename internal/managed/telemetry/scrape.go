@@ -16,7 +16,7 @@ const (
 	// scrapeTimeout bounds one request to a node.
 	scrapeTimeout = 2 * time.Second
 	// scrapeBudget is the time after which a scrape asks no further nodes, and the time for one node.
-	// Prometheus waits for 10 seconds, and then drops the whole answer, with the conditions of all networks.
+	// Prometheus waits for 10 seconds, and then drops the whole response, with the conditions of all networks.
 	scrapeBudget = 4 * time.Second
 	// scrapingMax is the number of nodes that all scrapes together read at the same time.
 	scrapingMax = 256
@@ -36,7 +36,7 @@ func NewScraper(labels Labels) *Scraper {
 }
 
 // Collect asks the nodes of networks, and sends their metrics. A node that should run and does not
-// answer has only synod_node_up 0.
+// response has only synod_node_up 0.
 func (s *Scraper) Collect(ctx context.Context, to chan<- prometheus.Metric, networks []model.Network) {
 	budget, cancel := context.WithTimeout(ctx, scrapeBudget)
 	defer cancel()
@@ -79,7 +79,7 @@ func (s *Scraper) takeSlot(ctx context.Context) bool {
 	}
 }
 
-// ask reads the JSON answers of a node: nodes of earlier releases have no others.
+// ask reads the JSON responses of a node: nodes of earlier releases have no others.
 func ask(ctx context.Context, address, serviceCertificate string) []series.Sample {
 	ctx, cancel := context.WithTimeout(ctx, scrapeBudget)
 	defer cancel()
@@ -89,15 +89,15 @@ func ask(ctx context.Context, address, serviceCertificate string) []series.Sampl
 		return down
 	}
 	defer c.Close()
-	var answers series.Answers
-	if _, err := c.Get(ctx, "/node/metrics", &answers.Metrics); err != nil {
+	var responses series.Answers
+	if _, err := c.Get(ctx, "/node/metrics", &responses.Metrics); err != nil {
 		return down
 	}
-	if _, err := c.Get(ctx, "/node/consensus", &answers.Consensus); err != nil {
+	if _, err := c.Get(ctx, "/node/consensus", &responses.Consensus); err != nil {
 		return down
 	}
-	_, _ = c.Get(ctx, "/node/js_metrics", &answers.JS) // a backup may need the primary for this answer
-	return answers.Samples()
+	_, _ = c.Get(ctx, "/node/js_metrics", &responses.JS) // a follower may need the primary for this response
+	return responses.Samples()
 }
 
 func (s *Scraper) convert(id model.NetworkID, ordinal int, sample series.Sample) prometheus.Metric {

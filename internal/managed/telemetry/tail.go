@@ -14,7 +14,7 @@ import (
 const (
 	// readMax bounds one read of a node's log, in bytes.
 	readMax = 1 << 20
-	// LinesMax bounds the lines of one answer.
+	// LinesMax bounds the lines of one response.
 	LinesMax = 5000
 	// lineExtra is the approximate size of a line's time, node, tag and source in a request, in
 	// bytes.
@@ -23,7 +23,7 @@ const (
 	cursorMax = 8 << 10
 )
 
-// Cursor is the position of a reader in each node's log, by ordinal.
+// Cursor is the position of a caller in each node's log, by ordinal.
 type Cursor map[int]Position
 
 // Position is an offset in one file of a node's log, in bytes. Rotation may rename or copy this

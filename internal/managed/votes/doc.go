@@ -4,7 +4,7 @@
 // Invariants:
 //
 //   - People are told when a proposal is found open, and when it has ended, also across restarts.
-//   - A network that does not answer ends no proposal.
+//   - A network that does not respond ends no proposal.
 //
 // Goroutines: [Watcher.Run] asks several networks at once, and waits for them in each round.
 //

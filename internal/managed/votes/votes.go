@@ -107,7 +107,7 @@ func (w *Watcher) round(ctx context.Context) error {
 		// Goroutines: one for each network, with a timeout. round waits.
 		asking.Go(func() {
 			defer func() { <-slots }()
-			if err := w.follow(ctx, n, c); err != nil { // alerts tell of networks that do not answer
+			if err := w.follow(ctx, n, c); err != nil { // alerts tell of networks that do not respond
 				w.o.Log.DebugContext(ctx, "failed to follow the proposals of a network", "network", n.ID.Name, "err", err.Error())
 			}
 		})

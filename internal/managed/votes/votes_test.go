@@ -46,8 +46,8 @@ func newNetwork(t *testing.T, state *atomic.Value) model.Network {
 	}}
 }
 
-// TestBeginAndEnd restarts the watcher before each round.
-func TestBeginAndEnd(t *testing.T) {
+// TestProposalIsAnnouncedWhenItOpensAndEnds restarts the watcher before each round.
+func TestProposalIsAnnouncedWhenItOpensAndEnds(t *testing.T) {
 	var state atomic.Value
 	n, dir, log := newNetwork(t, &state), t.TempDir(), slog.New(slog.DiscardHandler)
 	index, err := decisions.Open(t.Context(), filepath.Join(dir, "index"), log)

@@ -66,14 +66,14 @@ func TestAGivenCertificateIsReloaded(t *testing.T) {
 	}
 }
 
-func TestStaticToken(t *testing.T) {
+func TestStaticTokenSurvivesRestart(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "token")
 	first, err := OpenToken(path)
 	if err != nil || len(first) != 64 {
-		t.Fatal(first, err)
+		t.Fatalf("got %q, %v, want a token of 64 characters", first, err)
 	}
 	if second, err := OpenToken(path); err != nil || second != first {
-		t.Error(second, err)
+		t.Errorf("got %q, %v, want %q", second, err, first)
 	}
 	if err := os.WriteFile(path, []byte("short\n"), 0o600); err != nil {
 		t.Fatal(err)
