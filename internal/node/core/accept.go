@@ -4,7 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
+	"synod"
+	"synod/internal/consensus"
 	"synod/internal/node/custody"
 	"synod/internal/store/check"
 	"synod/internal/store/kv"
@@ -26,7 +30,7 @@ func checkWrites(store *kv.Store, ws *kv.WriteSet) error {
 		case tables.MemberEncryptionKeys:
 		case tables.Nodes:
 			found = usableNodeKey
-			if err := errors.Join(ownAddresses(store, ws.Maps[i].Writes), keepsAVoter(store, &ws.Maps[i])); err != nil {
+			if err := errors.Join(ownNames(store, ws.Maps[i].Writes), ownAddresses(store, ws.Maps[i].Writes), keepsAVoter(store, &ws.Maps[i])); err != nil {
 				return err
 			}
 		default:
@@ -36,6 +40,44 @@ func checkWrites(store *kv.Store, ws *kv.WriteSet) error {
 			if err := found(w.Value); err != nil {
 				return fmt.Errorf("map %s: the encryption key of %q cannot be used: %w", ws.Maps[i].Name, w.Key, err)
 			}
+		}
+	}
+	return nil
+}
+
+// ownNames refuses to add or trust a node that has the raft name of another one, which may wait or have
+// left. Raft could not drop one without the other, so a removed node would get later secrets, or vote.
+func ownNames(store *kv.Store, changes []kv.Write) error {
+	before := store.Begin()
+	defer before.Release()
+	fresh := map[uint64]string{}
+	for _, w := range changes {
+		var is tables.NodeInfo
+		was, known := Readable[tables.NodeInfo](before, tables.Nodes, string(w.Key))
+		begins := json.Unmarshal(w.Value, &is) == nil && custody.GetsSecrets(&is) && !custody.GetsSecrets(&was)
+		if name, err := consensus.RaftID(synod.NodeID(w.Key)); err == nil && (!known || begins) {
+			fresh[name] = string(w.Key)
+		}
+	}
+	if len(fresh) == 0 {
+		return nil
+	}
+	raft, _, err := tables.GetJSON[tables.RaftConfig](before, tables.Raft, tables.UnitKey())
+	if err != nil {
+		return err
+	}
+	all := slices.Collect(maps.Keys(raft.Nodes))
+	before.ForEach(tables.Nodes, func(id, _ []byte) bool {
+		all = append(all, synod.NodeID(id))
+		return true
+	})
+	for _, w := range changes {
+		all = append(all, synod.NodeID(w.Key))
+	}
+	for _, other := range all {
+		name, err := consensus.RaftID(other)
+		if id, ok := fresh[name]; err == nil && ok && id != string(other) {
+			return fmt.Errorf("the ID of node %s has the same first bytes as that of node %s: start a new node", id, string(other))
 		}
 	}
 	return nil
