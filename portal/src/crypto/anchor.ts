@@ -22,9 +22,24 @@ export interface Anchor {
 
 const seqno = (a: Anchor) => Number(a.committed.split('.')[1])
 
-// replaces says whether a node's anchor takes the place of the kept one. The managed service chooses the
-// node, which may lag behind. So an anchor only moves forward, and never from hardware to virtual nodes.
-export const replaces = (reported: Anchor, kept: Anchor | undefined, pinnedKey: string) =>
-  reported.service_key === pinnedKey &&
-  seqno(reported) > (kept ? seqno(kept) : 0) &&
-  (!kept?.hardware || reported.hardware)
+// Anchors has one anchor for each identity. The operator announces a new identity, and it may be that of
+// the operator's own service. So no identity's anchor takes the place of another's.
+export interface Anchors {
+  anchor?: Anchor // the last that was kept; stays when the identity changes
+  earlierAnchors?: Anchor[] // of other identities
+}
+
+const all = (kept: Anchors) => [...(kept.earlierAnchors ?? []), ...(kept.anchor ? [kept.anchor] : [])]
+
+// anchorFor returns the anchor that a recovery of the service with this key must contain. A service that has
+// given none may continue the ledger of an earlier one.
+export const anchorFor = (kept: Anchors, key: string) => all(kept).find(a => a.service_key === key) ?? kept.anchor
+
+// withAnchor adds a node's anchor, or returns nothing. The managed service chooses the node, which may lag
+// behind. So an identity's anchor only moves forward, and none leads from hardware to virtual nodes.
+export function withAnchor(kept: Anchors, reported: Anchor, pinnedKey: string): Anchors | undefined {
+  const own = all(kept).find(a => a.service_key === pinnedKey)
+  const newer = reported.service_key === pinnedKey && seqno(reported) > (own ? seqno(own) : 0)
+  if (!newer || (kept.anchor?.hardware && !reported.hardware)) return undefined
+  return { anchor: reported, earlierAnchors: all(kept).filter(a => a !== own) }
+}

@@ -1,16 +1,15 @@
 // What this browser keeps: members' keys, pins of services, what was signed,
 // and drafts. All in IndexedDB, which belongs to this origin alone.
-import type { Anchor } from './anchor'
+import type { Anchors } from './anchor'
 import type { Held } from './keys'
 
-export interface Pin {
+export interface Pin extends Anchors {
   network: string
   key: string // SHA-256 over the service key
   certificate: string
   how: 'first seen' | 'by you' | 'made here'
   at: number
   tip?: string // the newest transaction that this browser has seen
-  anchor?: Anchor // stays when the identity changes: the recovery must contain it
   before?: { key: string; until: number }[]
   code?: { measurement: string; hostData: string } // that a member has said to be the service's
 }

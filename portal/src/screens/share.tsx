@@ -3,6 +3,7 @@
 import { useEffect, useState } from 'react'
 import * as api from '../api/portal'
 import { Problem, type Reply } from '../api/http'
+import { anchorFor } from '../crypto/anchor'
 import { unbase64 } from '../crypto/bytes'
 import * as commands from '../commands'
 import * as db from '../crypto/db'
@@ -186,7 +187,9 @@ export function SubmitShare({
       make={id => toSign('recovery_share', submitShare(n.status.appUri, id, share.sealed))}
     >
       <Readers share={share} threshold={threshold} />
-      {share.checked && <Statement checked={share.checked} anchor={pin.anchor} />}
+      {share.checked && (
+        <Statement checked={share.checked} anchor={anchorFor(pin, share.checked.previous.service_key)} />
+      )}
       {!share.hardware && others.length > 0 && (
         <p className="s-attention">
           You use this encryption key in another network too: {plain(others.join(', '))}. Whoever controls these virtual

@@ -1,8 +1,8 @@
 // The check of a recovery's founding statement, which a share of a service on hardware needs.
 import { useState } from 'react'
-import type { Anchor, Digests } from '../crypto/anchor'
+import { anchorFor, type Anchor, type Digests } from '../crypto/anchor'
 import type { Pin } from '../crypto/db'
-import { Button, Check, Dialog, Drop, Facts, Field, Hash, Mark, Notice, ProblemView } from '../ui/ui'
+import { Button, Check, Dialog, Drop, Facts, Field, Hash, Mark, Notice, ProblemView, dateTime } from '../ui/ui'
 import type { Checked, EncryptedShare, Expected, Withheld } from '../verify/verifier'
 import { content } from './verify_evidence'
 
@@ -19,8 +19,9 @@ export function CheckRecovery({
   onClose: () => void
 }) {
   const [policy, setPolicy] = useState<string>()
-  // A recovery that was given up has left a pin, but no anchor.
-  const [previous, setPrevious] = useState(pin.anchor?.service_key ?? pin.before?.at(-1)?.key ?? '')
+  // Of several identities, the first may be long replaced, and the last may be the operator's own service.
+  const before = pin.before ?? []
+  const [previous, setPrevious] = useState(before.length === 1 ? before[0]!.key : '')
   const [accepted, setAccepted] = useState(0)
   const [error, setError] = useState<unknown>()
   const [busy, setBusy] = useState(false)
@@ -29,7 +30,7 @@ export function CheckRecovery({
   const go = async () => {
     setError(undefined)
     setBusy(true)
-    await check({ policy: policy!, previous: key, anchor: pin.anchor, acceptLoss: accepted }).catch(setError)
+    await check({ policy: policy!, previous: key, anchor: anchorFor(pin, key), acceptLoss: accepted }).catch(setError)
     setBusy(false)
   }
   return (
@@ -39,6 +40,15 @@ export function CheckRecovery({
         own file and your own records, not those of the operator.
       </p>
       <Drop label="Policy file" onFiles={async ([f]) => setPolicy(f && (await content(f)))} />
+      {before.length > 1 && (
+        <>
+          <p className="s-attention">
+            This browser has pinned several identities. Enter that of the last service that you know to be yours, not
+            that of a recovery that nobody has checked.
+          </p>
+          <Facts rows={before.map(b => [`Pinned until ${dateTime(b.until)}`, <Hash value={b.key} whole />])} />
+        </>
+      )}
       <Field label="Fingerprint of the lost service, 64 hex digits" value={previous} onChange={setPrevious} />
       {lost !== undefined && (
         <>

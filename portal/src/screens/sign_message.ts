@@ -2,7 +2,7 @@
 import * as api from '../api/portal'
 import type { Reply } from '../api/http'
 import type { Command } from '../commands'
-import { replaces, type Anchor } from '../crypto/anchor'
+import { withAnchor, type Anchor } from '../crypto/anchor'
 import * as cose from '../crypto/cose'
 import * as db from '../crypto/db'
 import { utf8, type Bytes } from '../crypto/bytes'
@@ -87,7 +87,8 @@ export async function keepAnchor(network: string) {
   if (!(await api.nodeOrNone<{ anchor?: unknown }>(network, 'node/founding'))?.anchor) return
   const { anchor } = JSON.parse(await fromNode(network, '/node/founding')) as { anchor?: Anchor }
   const pin = await db.pin(network)
-  if (anchor && pin && replaces(anchor, pin.anchor, pin.key)) await db.putPin({ ...pin, anchor })
+  const kept = anchor && pin && withAnchor(pin, anchor, pin.key)
+  if (kept) await db.putPin({ ...pin, ...kept })
 }
 
 // signHere signs a message with a key of this browser and sends it. If a proposal has become too old

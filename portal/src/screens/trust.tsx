@@ -105,6 +105,7 @@ export function Changed({ n, trust }: { n: Network; trust: Trust }) {
                 at: Date.now(),
                 code: pinned.code,
                 anchor: pinned.anchor,
+                earlierAnchors: pinned.earlierAnchors,
                 before: [...(pinned.before ?? []), { key: pinned.key, until: Date.now() }],
               })
             }

@@ -143,7 +143,7 @@ export interface Expected {
 // Checked is a founding statement that is as expected.
 export interface Checked {
   digest: string
-  previous: { last: string; snapshot?: string }
+  previous: { service_key: string; last: string; snapshot?: string }
   tables: Digests
   ceiling: boolean // the keys go to no virtual node
 }

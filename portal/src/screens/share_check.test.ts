@@ -1,0 +1,35 @@
+// The operator announces each new identity, and no check precedes the pin. So a pinned one may be the operator's own service.
+import { createElement, type ReactNode } from 'react'
+import { renderToStaticMarkup } from 'react-dom/server'
+import { expect, test, vi } from 'vitest'
+import type { Anchor } from '../crypto/anchor'
+import type { Pin } from '../crypto/db'
+import { CheckRecovery } from './share_check'
+import { keepAnchor } from './sign_message'
+
+const state = vi.hoisted(() => ({ pin: {} as Pin, reported: {} as Anchor }))
+vi.mock('../crypto/db', () => ({ pin: async () => state.pin, putPin: async (p: Pin) => void (state.pin = p) }))
+vi.mock('../api/portal', () => ({ nodeOrNone: async () => ({ anchor: state.reported }) }))
+vi.mock('./sign_subject', () => ({ fromNode: async () => JSON.stringify({ anchor: state.reported }) }))
+vi.mock('../ui/ui', async real => ({ ...(await real()), Dialog: (p: { children: ReactNode }) => p.children }))
+
+const at = (committed: string, service_key: string) => ({ committed, service_key, hardware: true }) as Anchor
+
+test.each([
+  ['one earlier identity', ['aa'], 'aa', 'aa'],
+  ['one, without an anchor', ['aa'], undefined, 'aa'],
+  ['a later one has given an anchor', ['aa', 'bb'], 'bb', ''],
+  ['a later one has given none', ['aa', 'bb'], 'aa', ''],
+  ['two, without an anchor', ['aa', 'bb'], undefined, ''],
+])('only the member chooses between lost services: %s', (_, keys, anchored, want) => {
+  const pin = { key: 'cc', before: keys.map(key => ({ key, until: 0 })), anchor: anchored && at('2.9', anchored) }
+  const shown = renderToStaticMarkup(createElement(CheckRecovery, { pin, withheld: {} } as never))
+  expect(/<input[^>]* value="([^"]*)"/.exec(shown)?.[1]).toBe(want)
+})
+
+test.each(['4.11', '4.9'])('the anchor %s of a new identity is kept beside that of the lost one', async committed => {
+  state.pin = { key: 'bb', anchor: at('2.10', 'aa') } as Pin
+  state.reported = at(committed, 'bb')
+  await keepAnchor('bank')
+  expect([state.pin.anchor, state.pin.earlierAnchors]).toEqual([at(committed, 'bb'), [at('2.10', 'aa')]])
+})
