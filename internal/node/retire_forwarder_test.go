@@ -1,0 +1,18 @@
+package node_test
+
+import (
+	"testing"
+)
+
+// The primary checks a forwarding node again after the handler. That must not refuse the request that
+// retires this node.
+func TestNodeForwardsItsOwnRetirement(t *testing.T) {
+	t.Parallel()
+	s := startNodes(t, 2)
+	primary, backup := s.primary(), s.backups()[0]
+	id := s.nodeID(backup)
+	s.Node = backup.Node
+	s.pass(removeAction(id))
+	s.Node = primary.Node
+	s.removable(id)
+}
