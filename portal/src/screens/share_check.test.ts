@@ -2,9 +2,9 @@
 import { createElement, type ReactNode } from 'react'
 import { renderToStaticMarkup } from 'react-dom/server'
 import { expect, test, vi } from 'vitest'
-import type { Anchor } from '../crypto/anchor'
+import { anchorFor, type Anchor } from '../crypto/anchor'
 import type { Pin } from '../crypto/db'
-import { CheckRecovery } from './share_check'
+import { CheckRecovery, Statement } from './share_check'
 import { keepAnchor } from './sign_message'
 
 const state = vi.hoisted(() => ({ pin: {} as Pin, reported: {} as Anchor }))
@@ -32,4 +32,26 @@ test.each(['4.11', '4.9'])('the anchor %s of a new identity is kept beside that 
   state.reported = at(committed, 'bb')
   await keepAnchor('bank')
   expect([state.pin.anchor, state.pin.earlierAnchors]).toEqual([at(committed, 'bb'), [at('2.10', 'aa')]])
+})
+
+test.each([
+  ['the lost service', 'aa', true],
+  ['another service', 'bb', false],
+])('only an anchor of the lost service vouches for its tables: that of %s', (_, anchored, vouches) => {
+  const tables = {
+    constitution: 'c',
+    members: 'm',
+    join_policy: 'j',
+    rules: 'r',
+    application: 'a',
+    users: 'u',
+    shares: 's',
+  }
+  const anchor = anchorFor({ anchor: { ...at('2.9', anchored), tables } }, 'aa')
+  const checked = { digest: 'd', previous: { service_key: 'aa', last: '2.9' }, tables, ceiling: true }
+  const shown = renderToStaticMarkup(createElement(Statement, { checked, anchor }))
+  expect({ vouches: shown.includes('as you saw it last'), warns: shown.includes('has no anchor') }).toEqual({
+    vouches,
+    warns: !vouches,
+  })
 })

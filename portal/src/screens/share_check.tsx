@@ -109,7 +109,9 @@ const groups: [keyof Digests, string][] = [
 ]
 
 // Statement shows what members can compare with each other.
-export function Statement({ checked, anchor }: { checked: Checked; anchor?: Anchor }) {
+export function Statement({ checked, anchor: kept }: { checked: Checked; anchor?: Anchor }) {
+  // The anchor of another identity can refuse a ledger, but vouches for none: the operator may have made it.
+  const anchor = kept?.service_key === checked.previous.service_key ? kept : undefined
   return (
     <>
       <Facts
