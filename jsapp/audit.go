@@ -50,7 +50,7 @@ func (r *Registry) CheckNotReplayed(tx app.Tx, createdAt uint64, body []byte) er
 	digest := sha256.Sum256(body)
 	key := fmt.Sprintf("%010d:%s", createdAt, hex.EncodeToString(digest[:]))
 	mark, replayed := markOf(body), false
-	var recent []string
+	var recent tables.Recent
 	tx.ForEach(table, func(k, v []byte) bool {
 		recent = append(recent, string(k))
 		replayed = replayed || string(k) == key || bytes.Equal(v, mark) // earlier releases stored no mark
@@ -66,15 +66,12 @@ func (r *Registry) CheckNotReplayed(tx app.Tx, createdAt uint64, body []byte) er
 	if ahead && (len(recent) == 0 || key[:strings.IndexByte(key, ':')] > recent[len(recent)-1]) {
 		return synod.Errorf(500, synod.CodeInvalidInput, "Action created_at timestamp is too far ahead")
 	}
-	if len(recent) > 0 {
-		oldest, _, _ := strings.Cut(recent[len(recent)/2], ":")
-		if now, _, _ := strings.Cut(key, ":"); now < oldest {
-			return synod.Errorf(500, synod.CodeInvalidInput, "Action created_at timestamp is too old")
-		}
+	if recent.Least(recentActionsMax, createdAt) != "" {
+		return synod.Errorf(500, synod.CodeInvalidInput, "Action created_at timestamp is too old")
 	}
 	tx.Put(table, []byte(key), mark)
-	for i := 0; i < len(recent)-(recentActionsMax-1); i++ {
-		tx.Delete(table, []byte(recent[i]))
+	for _, old := range recent.Expired(recentActionsMax, key) {
+		tx.Delete(table, []byte(old))
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ const aheadMax = time.Hour
 
 // checkReplay refuses a proposal that was already submitted, or that is older than half of
 // the window of recent proposals. Otherwise it adds the proposal to the window and removes
-// the oldest one (CCF: src/node/gov/handlers/proposals.h,
+// the oldest ones, once their time is refused (CCF: src/node/gov/handlers/proposals.h,
 // validate_proposal_submission_time).
 func (g *gov) checkReplay(tx app.Tx, createdAt uint64, signature []byte, id string) error {
 	if createdAt > createdAtMax {
@@ -34,7 +34,7 @@ func (g *gov) checkReplay(tx app.Tx, createdAt uint64, signature []byte, id stri
 	if err := checkNew(tx, created, signature); err != nil {
 		return err
 	}
-	var window []string // in ascending order, like the table
+	var window tables.Recent // in ascending order, like the table
 	tx.ForEach(tables.COSERecentProposals, func(k, _ []byte) bool {
 		window = append(window, string(k))
 		return true
@@ -42,22 +42,24 @@ func (g *gov) checkReplay(tx app.Tx, createdAt uint64, signature []byte, id stri
 	if err := g.checkAhead(createdAt, window); err != nil {
 		return err
 	}
-	if len(window) > 0 {
-		if least, _, _ := strings.Cut(window[len(window)/2], ":"); created < least {
-			return synod.Errorf(400, synod.CodeProposalCreatedTooLongAgo,
-				"Proposal created too long ago, created_at must be greater than %s", least)
-		}
-	}
 	size, err := windowSize(tx)
 	if err != nil {
 		return errTable(err)
 	}
-	if err := tables.PutJSON(tx, tables.COSERecentProposals, windowKey(created, signature), id); err != nil {
+	if least := window.Least(size, createdAt); least != "" {
+		return synod.Errorf(400, synod.CodeProposalCreatedTooLongAgo,
+			"Proposal created too long ago, created_at must be greater than %s", least)
+	}
+	key := windowKey(created, signature)
+	if err := tables.PutJSON(tx, tables.COSERecentProposals, key, id); err != nil {
 		return errTable(err)
 	}
-	for len(window) > size-1 {
-		tx.Delete(tables.COSERecentProposals, []byte(window[0]))
-		window = window[1:]
+	drop := window.Expired(size, string(key))
+	if g.now == nil { // CCF and earlier releases drop them all, and an audit allows that some stay
+		drop = window.Surplus(size)
+	}
+	for _, old := range drop {
+		tx.Delete(tables.COSERecentProposals, []byte(old))
 	}
 	return nil
 }

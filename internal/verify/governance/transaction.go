@@ -121,6 +121,7 @@ func (t *transaction) compare(want *kv.WriteSet) []difference {
 		case written:
 			all = append(all, difference{r, "differs from the replay's result"})
 		case !t.judged(r.table), t.unchanged(r, v):
+		case r.table == tables.COSERecentProposals && v == nil: // nodes keep a proposal while it could be replayed
 		default:
 			all = append(all, difference{r, "is missing"})
 		}
