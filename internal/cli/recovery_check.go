@@ -125,6 +125,9 @@ func (r *recoveryCheck) show(c *founding.Checked, anchor *founding.Anchor) {
 	line("founding statement", c.Digest)
 	line("ledger", fmt.Sprintf("up to %s, root %s", c.Previous.Last, c.Previous.Root))
 	line("snapshot", cmp.Or(c.Previous.Snapshot, "none"))
+	if anchor != nil && anchor.ServiceKey != c.Previous.ServiceKey {
+		anchor = nil // it can refuse a ledger, but vouches for none: the operator may have made that service
+	}
 	var seen founding.Digests
 	if anchor != nil {
 		seen = anchor.Tables
