@@ -7,10 +7,15 @@ import type { Pin } from '../crypto/db'
 import { CheckRecovery, Statement } from './share_check'
 import { keepAnchor } from './sign_message'
 
-const state = vi.hoisted(() => ({ pin: {} as Pin, reported: {} as Anchor }))
+const state = vi.hoisted(() => ({ pin: {} as Pin, reported: {} as Anchor, meanwhile: [] as Pin[] }))
 vi.mock('../crypto/db', () => ({ pin: async () => state.pin, putPin: async (p: Pin) => void (state.pin = p) }))
 vi.mock('../api/portal', () => ({ nodeOrNone: async () => ({ anchor: state.reported }) }))
-vi.mock('./sign_subject', () => ({ fromNode: async () => JSON.stringify({ anchor: state.reported }) }))
+vi.mock('./sign_subject', () => ({
+  fromNode: async () => {
+    state.pin = state.meanwhile.pop() ?? state.pin
+    return JSON.stringify({ anchor: state.reported })
+  },
+}))
 vi.mock('../ui/ui', async real => ({ ...(await real()), Dialog: (p: { children: ReactNode }) => p.children }))
 
 const at = (committed: string, service_key: string) => ({ committed, service_key, hardware: true }) as Anchor
@@ -54,4 +59,12 @@ test.each([
     vouches,
     warns: !vouches,
   })
+})
+
+test('an answer that was delayed until the next pin gives that identity no anchor', async () => {
+  state.pin = { key: 'bb', at: 1, anchor: at('2.10', 'aa') } as Pin
+  state.meanwhile = [{ ...state.pin, key: 'aa', at: 2 }]
+  state.reported = at('2.11', 'aa')
+  await keepAnchor('bank')
+  expect(state.pin.anchor).toEqual(at('2.10', 'aa'))
 })

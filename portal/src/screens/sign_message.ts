@@ -85,8 +85,11 @@ async function send(network: string, p: Prepared, message: Bytes): Promise<Reply
 export async function keepAnchor(network: string) {
   // The server's answer only spares the tunnel where there is no anchor, as before the service is open.
   if (!(await api.nodeOrNone<{ anchor?: unknown }>(network, 'node/founding'))?.anchor) return
+  const asked = await db.pin(network)
   const { anchor } = JSON.parse(await fromNode(network, '/node/founding')) as { anchor?: Anchor }
   const pin = await db.pin(network)
+  // The operator can delay the answer of its own service until another identity is pinned.
+  if (pin?.key !== asked?.key || pin?.at !== asked?.at) return
   const kept = anchor && pin && withAnchor(pin, anchor, pin.key)
   if (kept) await db.putPin({ ...pin, ...kept })
 }
