@@ -2,7 +2,7 @@
 import * as api from '../api/portal'
 import type { Reply } from '../api/http'
 import type { Command } from '../commands'
-import { replaces, type Anchor } from '../crypto/anchor'
+import { withAnchor, type Anchor } from '../crypto/anchor'
 import * as cose from '../crypto/cose'
 import * as db from '../crypto/db'
 import { utf8, type Bytes } from '../crypto/bytes'
@@ -85,9 +85,13 @@ async function send(network: string, p: Prepared, message: Bytes): Promise<Reply
 export async function keepAnchor(network: string) {
   // The server's response only avoids opening a tunnel when there is no anchor, as before the service is open.
   if (!(await api.nodeOrNone<{ anchor?: unknown }>(network, 'node/founding'))?.anchor) return
+  const asked = await db.pin(network)
   const { anchor } = JSON.parse(await fromNode(network, '/node/founding')) as { anchor?: Anchor }
   const pin = await db.pin(network)
-  if (anchor && pin && replaces(anchor, pin.anchor, pin.key)) await db.putPin({ ...pin, anchor })
+  // The operator can delay the answer of its own service until another identity is pinned.
+  if (pin?.key !== asked?.key || pin?.at !== asked?.at) return
+  const kept = anchor && pin && withAnchor(pin, anchor, pin.key)
+  if (kept) await db.putPin({ ...pin, ...kept })
 }
 
 // signHere signs a message with a key of this browser and sends it. If a proposal has become too old

@@ -1,0 +1,70 @@
+// The operator announces each new identity, and no check precedes the pin. So a pinned one may be the operator's own service.
+import { createElement, type ReactNode } from 'react'
+import { renderToStaticMarkup } from 'react-dom/server'
+import { expect, test, vi } from 'vitest'
+import { anchorFor, type Anchor } from '../../crypto/anchor'
+import type { Pin } from '../../crypto/db'
+import { CheckRecovery, Statement } from './share_check'
+import { keepAnchor } from '../../signing/message'
+
+const state = vi.hoisted(() => ({ pin: {} as Pin, reported: {} as Anchor, meanwhile: [] as Pin[] }))
+vi.mock('../../crypto/db', () => ({ pin: async () => state.pin, putPin: async (p: Pin) => void (state.pin = p) }))
+vi.mock('../../api/portal', () => ({ nodeOrNone: async () => ({ anchor: state.reported }) }))
+vi.mock('../../signing/subject', () => ({
+  fromNode: async () => {
+    state.pin = state.meanwhile.pop() ?? state.pin
+    return JSON.stringify({ anchor: state.reported })
+  },
+}))
+vi.mock('../../ui/ui', async real => ({ ...(await real()), Dialog: (p: { children: ReactNode }) => p.children }))
+
+const at = (committed: string, service_key: string) => ({ committed, service_key, hardware: true }) as Anchor
+
+test.each([
+  ['one earlier identity', ['aa'], 'aa', 'aa'],
+  ['one, without an anchor', ['aa'], undefined, 'aa'],
+  ['a later one has given an anchor', ['aa', 'bb'], 'bb', ''],
+  ['a later one has given none', ['aa', 'bb'], 'aa', ''],
+  ['two, without an anchor', ['aa', 'bb'], undefined, ''],
+])('only the member chooses between lost services: %s', (_, keys, anchored, want) => {
+  const pin = { key: 'cc', before: keys.map(key => ({ key, until: 0 })), anchor: anchored && at('2.9', anchored) }
+  const shown = renderToStaticMarkup(createElement(CheckRecovery, { pin, withheld: {} } as never))
+  expect(/<input[^>]* value="([^"]*)"/.exec(shown)?.[1]).toBe(want)
+})
+
+test.each(['4.11', '4.9'])('the anchor %s of a new identity is kept beside that of the lost one', async committed => {
+  state.pin = { key: 'bb', anchor: at('2.10', 'aa') } as Pin
+  state.reported = at(committed, 'bb')
+  await keepAnchor('bank')
+  expect([state.pin.anchor, state.pin.earlierAnchors]).toEqual([at(committed, 'bb'), [at('2.10', 'aa')]])
+})
+
+test.each([
+  ['the lost service', 'aa', true],
+  ['another service', 'bb', false],
+])('only an anchor of the lost service vouches for its tables: that of %s', (_, anchored, vouches) => {
+  const tables = {
+    constitution: 'c',
+    members: 'm',
+    join_policy: 'j',
+    rules: 'r',
+    application: 'a',
+    users: 'u',
+    shares: 's',
+  }
+  const anchor = anchorFor({ anchor: { ...at('2.9', anchored), tables } }, 'aa')
+  const checked = { digest: 'd', previous: { service_key: 'aa', last: '2.9' }, tables, ceiling: true }
+  const shown = renderToStaticMarkup(createElement(Statement, { checked, anchor }))
+  expect({ vouches: shown.includes('as you saw it last'), warns: shown.includes('has no anchor') }).toEqual({
+    vouches,
+    warns: !vouches,
+  })
+})
+
+test('an answer that was delayed until the next pin gives that identity no anchor', async () => {
+  state.pin = { key: 'bb', at: 1, anchor: at('2.10', 'aa') } as Pin
+  state.meanwhile = [{ ...state.pin, key: 'aa', at: 2 }]
+  state.reported = at('2.11', 'aa')
+  await keepAnchor('bank')
+  expect(state.pin.anchor).toEqual(at('2.10', 'aa'))
+})
