@@ -12,7 +12,7 @@
 //	membership   nodes that take part in consensus, and messages between them
 //	filesync     snapshots and ledger files
 //	lifecycle    founding, joining, recovering, opening and sealing
-//	nodeapi      the endpoints under /node
+//	nodeapi      the endpoints under /node; nodewire has the types of their responses
 //
 // Invariants:
 //   - A node serves a new certificate or opens a front end only after the transaction that

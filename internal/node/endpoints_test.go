@@ -10,22 +10,22 @@ import (
 )
 
 // TestNodeEndpoints asks every endpoint under /node of a primary and of a
-// backup (CCF: src/node/rpc/node_frontend.h).
+// follower (CCF: src/node/rpc/node_frontend.h).
 func TestNodeEndpoints(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3)
-	primary, backup := s.primary(), s.backups()[0]
-	primaryID, backupID := string(s.nodeID(primary)), string(s.nodeID(backup))
+	primary, follower := s.primary(), s.backups()[0]
+	primaryID, followerID := string(s.nodeID(primary)), string(s.nodeID(follower))
 	tx := s.put(primary, 1, "one")
-	s.shows(backup, 1, "one")
+	s.shows(follower, 1, "one")
 	node := []string{"last_written", "node_data", "node_id", "primary", "rpc_interfaces", "status"}
 	quote := []string{"endorsements", "format", "measurement", "node_id", "raw"}
 	failure := []string{"error"}
 	for _, x := range []struct {
 		request string // method and path below /node
 		status  int
-		keys    []string // of the answer, nil for one without a body
-		read    bool     // tables, so that the answer says which transaction it shows
+		keys    []string // of the response, nil for one without a body
+		read    bool     // tables, so that the response says which transaction it shows
 	}{
 		{"GET /state", 200, []string{"last_signed_seqno", "ledger_first_seqno", "node_id", "startup_seqno", "state", "stop_notice"}, true},
 		{"GET /quotes/self", 200, quote, true},
@@ -38,12 +38,12 @@ func TestNodeEndpoints(t *testing.T) {
 		{"GET /network/nodes", 200, []string{"nodes"}, true},
 		{"GET /network/nodes?status=Trusted&host=127.0.0.1", 200, []string{"nodes"}, true},
 		{"GET /network/nodes?status=Lost", 400, failure, false},
-		{"GET /network/nodes/" + backupID, 200, node, true},
+		{"GET /network/nodes/" + followerID, 200, node, true},
 		{"GET /network/nodes/00", 404, failure, false},
 		{"GET /network/nodes/self", 200, node, true},
 		{"GET /network/nodes/primary", 200, node, true},
 		{"DELETE /network/nodes/00", 404, failure, false},
-		{"DELETE /network/nodes/" + backupID, 400, failure, false},
+		{"DELETE /network/nodes/" + followerID, 400, failure, false},
 		{"GET /network/removable_nodes", 200, []string{"nodes"}, true},
 		{"GET /self_signed_certificate", 200, []string{"self_signed_certificate"}, false},
 		{"GET /config", 200, nil, false},
@@ -68,10 +68,10 @@ func TestNodeEndpoints(t *testing.T) {
 		{"POST /join", 401, failure, false},
 		{"GET /nothing", 404, failure, false},
 	} {
-		for _, r := range []*running{primary, backup} {
+		for _, r := range []*running{primary, follower} {
 			method, path, _ := strings.Cut(x.request, " ")
 			var a answer
-			s.poll("a receipt", func() error { // the first answers may be 202
+			s.poll("a receipt", func() error { // the first responses may be 202
 				a = s.request(r, method, "/node"+path, "")
 				if a.status == 202 {
 					return errRetry
@@ -85,10 +85,10 @@ func TestNodeEndpoints(t *testing.T) {
 				}
 			}
 			if a.status != x.status || x.keys != nil && !slices.Equal(keys(body), x.keys) {
-				t.Errorf("%s on primary %v: %d %s", x.request, r == primary, a.status, a.body)
+				t.Errorf("%s on primary %v: got %d %s, want %d with keys %q", x.request, r == primary, a.status, a.body, x.status, x.keys)
 			}
 			if id := a.header.Get("x-ms-ccf-transaction-id"); (id != "") != x.read {
-				t.Errorf("%s on primary %v: transaction %q", x.request, r == primary, id)
+				t.Errorf("%s on primary %v: got transaction %q, want one: %v", x.request, r == primary, id, x.read)
 			}
 		}
 	}
@@ -101,29 +101,30 @@ func TestNodeEndpoints(t *testing.T) {
 		says     string
 	}{
 		{primary, "GET /primary", 200, "", ""},
-		{backup, "GET /primary", 404, "", "Node is not primary"},
+		{follower, "GET /primary", 404, "", "Node is not primary"},
 		{primary, "HEAD /primary", 200, "", ""},
-		{backup, "HEAD /primary", 308, "https://" + primary.Address("main") + "/node/primary", ""},
+		{follower, "HEAD /primary", 308, "https://" + primary.Address("main") + "/node/primary", ""},
 		{primary, "GET /backup", 404, "", "Node is not backup"},
-		{backup, "GET /backup", 200, "", ""},
+		{follower, "GET /backup", 200, "", ""},
 		{primary, "GET /network/nodes/self", 200, "", `"primary":true`},
-		{backup, "GET /network/nodes/self", 200, "", `"primary":false`},
-		{backup, "GET /network/nodes/primary", 200, "", primaryID},
+		{follower, "GET /network/nodes/self", 200, "", `"primary":false`},
+		{follower, "GET /network/nodes/primary", 200, "", primaryID},
 		{primary, "GET /state", 200, "", primaryID},
-		{backup, "GET /state", 200, "", backupID},
-		{backup, "GET /quotes/self", 200, "", backupID},
-		{backup, "GET /network", 200, "", `"primary_id":"` + primaryID + `"`},
+		{follower, "GET /state", 200, "", followerID},
+		{follower, "GET /quotes/self", 200, "", followerID},
+		{follower, "GET /network", 200, "", `"primary_id":"` + primaryID + `"`},
 		{primary, "GET /consensus", 200, "", `"leadership_state":"Leader"`},
-		{backup, "GET /consensus", 200, "", `"leadership_state":"Follower"`},
-		{backup, "GET /consensus", 200, "", `"acks":{}`},
-		{primary, "GET /consensus", 200, "", `"` + backupID + `":{"last_received_ms"`},
-		{primary, "GET /metrics", 200, "", `"` + backupID + `":{"accepted":true,`},
-		{backup, "GET /metrics", 200, "", `"node_not_after":"`},
+		{follower, "GET /consensus", 200, "", `"leadership_state":"Follower"`},
+		{follower, "GET /consensus", 200, "", `"acks":{}`},
+		{primary, "GET /consensus", 200, "", `"` + followerID + `":{"last_received_ms"`},
+		{primary, "GET /metrics", 200, "", `"` + followerID + `":{"accepted":true,`},
+		{follower, "GET /metrics", 200, "", `"node_not_after":"`},
 	} {
 		method, path, _ := strings.Cut(x.request, " ")
 		a := s.request(x.on, method, "/node"+path, "")
 		if a.status != x.status || a.header.Get("location") != x.location || !strings.Contains(a.body, x.says) {
-			t.Errorf("%s on primary %v: %d to %q, %s", x.request, x.on == primary, a.status, a.header.Get("location"), a.body)
+			t.Errorf("%s on primary %v: got %d to %q, %s; want %d to %q, with %q",
+				x.request, x.on == primary, a.status, a.header.Get("location"), a.body, x.status, x.location, x.says)
 		}
 	}
 	// Filters of the list.
@@ -140,12 +141,12 @@ func TestNodeEndpoints(t *testing.T) {
 	count("?status=Trusted", 3)
 	count("?status=Pending", 1)
 	count("?status=Retired", 0)
-	_, port, _ := strings.Cut(backup.Address("main"), ":")
+	_, port, _ := strings.Cut(follower.Address("main"), ":")
 	count("?port="+port, 1)
 	count("?host=127.0.0.1&port="+port, 1)
 	count("?host=192.0.2.1", 0)
 	count("?host=127.0.0.1", 4)
-	// A node that is not part of the service answers what it can.
+	// A node that is not part of the service responds as far as it can.
 	for request, want := range map[string]string{
 		"/node/state": `"state":"Pending"`, "/node/network/nodes/self": `"status":"Pending"`, "/node/ready/app": "", "/node/ready/gov": "",
 		"/node/consensus": `"leadership_state":"None"`, "/node/quotes/self": "Could not find node quote.", "/node/network": "Service state not available.",
@@ -154,7 +155,7 @@ func TestNodeEndpoints(t *testing.T) {
 	} {
 		a := s.requestOn(pending, "self", "GET", request, "")
 		if !strings.Contains(a.body, want) || strings.HasPrefix(request, "/node/ready") && a.status != 503 {
-			t.Errorf("%s on a Pending node: %d %s", request, a.status, a.body)
+			t.Errorf("%s on a Pending node: got %d %s, want %q in it, and 503 under /node/ready", request, a.status, a.body, want)
 		}
 	}
 	s.pass(removeAction(id))

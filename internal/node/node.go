@@ -99,7 +99,7 @@ func newNode(opts Options) *Node {
 	n.api = &nodeapi.API{
 		Base: b, Version: opts.Version, App: opts.App, Peers: n.peers, Admission: n.admission, PolicyWatch: n.standing,
 		Initial: n.initial, Backfill: n.backfill, Files: n.files, Recovery: n.recovery, Private: n.private, Sealer: n.sealer,
-		TokenMetrics: n.tokens.apiTokenKeys,
+		TokenMetrics: n.tokens.refreshes,
 	}
 	return n
 }

@@ -14,6 +14,7 @@ import (
 	"synod/app"
 	"synod/internal/node/core"
 	"synod/internal/node/gov"
+	"synod/internal/node/nodewire"
 	"synod/internal/node/oidc"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -213,13 +214,11 @@ func (t *tokenKeys) refresh(ctx context.Context, issuer, bundle string) error {
 	return nil
 }
 
-// apiTokenKeys returns the counts of this node only, as in CCF.
-func (t *tokenKeys) apiTokenKeys(c *app.Context) error {
-	failing := map[string]int{}
+// refreshes returns the counts of this node only, as in CCF.
+func (t *tokenKeys) refreshes(*app.Context) (nodewire.KeyRefreshes, error) {
+	out := nodewire.KeyRefreshes{Successes: t.successes.Load(), Failures: t.failures.Load(), Attempts: t.attempts.Load(), Failing: map[string]int{}}
 	if t.Replica.Role().Leading {
-		failing = t.schedule.Failing()
+		out.Failing = t.schedule.Failing()
 	}
-	return c.JSON(map[string]any{
-		"successes": t.successes.Load(), "failures": t.failures.Load(), "attempts": t.attempts.Load(), "failing": failing,
-	})
+	return out, nil
 }

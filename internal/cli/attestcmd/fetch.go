@@ -25,6 +25,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/net/transport"
+	"synod/internal/node/nodewire"
 	"synod/internal/verify/appdiff"
 	"synod/internal/verify/evidence"
 )
@@ -201,9 +202,7 @@ func (n *pinnedNode) getEither(ctx context.Context, path, legacy string) ([]byte
 
 // application asks for the JavaScript application, or notes that there is a native one.
 func (n *pinnedNode) application(ctx context.Context, out *evidence.Answers) error {
-	var version struct {
-		Application string `json:"application"`
-	}
+	var version nodewire.Version
 	body, err := n.getOptional(ctx, "/node/version")
 	if err != nil {
 		return err

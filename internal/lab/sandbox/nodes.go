@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"synod/internal/node/nodewire"
 	"synod/internal/node/tee"
 )
 
@@ -51,14 +52,9 @@ func (r *service) join(ctx context.Context) error {
 	}
 	defer c.Close()
 	for {
-		var consensus struct {
-			Details struct {
-				Configs []struct{ Nodes map[string]any }
-				Readers map[string]any
-			}
-		}
+		var consensus nodewire.Consensus
 		_, err := c.Get(ctx, "/node/consensus", &consensus)
-		if d := consensus.Details; err == nil && len(d.Configs) == 1 && len(d.Configs[0].Nodes) == r.s.Nodes && len(d.Readers) == r.s.Readers {
+		if d := consensus.Details; err == nil && len(d.Configs) == 1 && len(d.Configs[0].Nodes) == r.s.Nodes && len(d.ReadReplicas) == r.s.Readers {
 			return r.readAddresses(ctx)
 		}
 		if err := r.pause(ctx); err != nil {

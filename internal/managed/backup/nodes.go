@@ -21,6 +21,7 @@ import (
 	"synod/internal/base/redact"
 	"synod/internal/crypto/identity"
 	"synod/internal/net/transport"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/ledger"
 )
 
@@ -163,12 +164,7 @@ func (s *Nodes) chunks(ctx context.Context, address string, from synod.SeqNo) ([
 	if resp.StatusCode != http.StatusOK {
 		return nil, refusalOf(resp)
 	}
-	var list struct {
-		Chunks []struct {
-			Name string `json:"name"`
-			Size int64  `json:"size"`
-		} `json:"chunks"`
-	}
+	var list nodewire.LedgerChunks
 	if err := json.NewDecoder(io.LimitReader(resp.Body, nodeListMax)).Decode(&list); err != nil {
 		return nil, fmt.Errorf("list of ledger files: %w", err)
 	}

@@ -12,6 +12,7 @@ import (
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/plan"
+	"synod/internal/node/nodewire"
 )
 
 // restoring reports whether a restore is running that has not replaced the network's data yet.
@@ -56,16 +57,14 @@ func (w *worker) fetchBackup(ctx context.Context) error {
 // error is backupjob.ErrOtherService if the operator must not open it: a node on another machine fetches the backup
 // again, and the store may have sent other files then.
 func (w *worker) recoveredService(ctx context.Context, c *client.Client) (string, error) {
-	var previous struct {
-		Certificate string `json:"previous_service_identity"`
-	}
+	var previous nodewire.PreviousIdentity
 	if _, err := c.Get(ctx, "/node/service/previous_identity", &previous); err != nil {
 		return "", err
 	}
-	if !mayOpen(w.net, previous.Certificate) {
+	if !mayOpen(w.net, previous.PreviousServiceIdentity) {
 		return "", backupjob.ErrOtherService
 	}
-	return previous.Certificate, nil
+	return previous.PreviousServiceIdentity, nil
 }
 
 // mayOpen reports whether a network may have the data of a service.

@@ -10,6 +10,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/node/core"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/ledger"
 )
 
@@ -26,23 +27,6 @@ func NewFileServer(b *core.Base, catchUp *CatchUp) *FileServer {
 	return &FileServer{Base: b, catchUp: catchUp}
 }
 
-// DeclareChunks adds the endpoints that serve committed ledger chunks, with the paths and
-// headers of CCF 7 (CCF: doc/operations/ledger_snapshot.rst). It also adds the older path
-// ledger-chunk, and a list of the chunks.
-func (s *FileServer) DeclareChunks(a *app.App) {
-	for _, base := range []string{"/ledger_chunk", "/ledger-chunk"} {
-		for _, e := range []*app.Endpoint{
-			a.Get(base, s.apiFindChunk, app.MemberCert, app.NoAuth), a.Head(base, s.apiFindChunk, app.MemberCert, app.NoAuth),
-			a.Get(base+"/{chunk_name}", s.apiChunk, app.MemberCert, app.NoAuth), a.Head(base+"/{chunk_name}", s.apiChunk, app.MemberCert, app.NoAuth),
-		} {
-			e.Historical().Hide()
-		}
-	}
-	a.Get(prefixPath+"{chunk_name}", s.apiPrefix, app.MemberCert, app.NoAuth).Historical().Hide()
-	a.Head(prefixPath+"{chunk_name}", s.apiPrefix, app.MemberCert, app.NoAuth).Historical().Hide()
-	a.Get("/ledger_chunks", s.apiChunks, app.MemberCert, app.NoAuth).Historical().Hide()
-}
-
 // mayReadChunks allows access to the ledger for members, who may audit it, for trusted nodes,
 // which fetch earlier files, and for all clients of an interface with LedgerChunkRead. Public maps are readable in the ledger,
 // including those of an application.
@@ -54,38 +38,29 @@ func (s *FileServer) mayReadChunks(c *app.Context) error {
 		"Ledger chunks need a member's certificate, or an interface with %s in its enabled_operator_features.", core.ReadChunks)
 }
 
-// apiChunks lists the committed chunks that this node has, and the last committed entry.
-func (s *FileServer) apiChunks(c *app.Context) error {
+// ListChunks lists the committed chunks that this node has, and the last committed entry.
+func (s *FileServer) ListChunks(c *app.Context) (*nodewire.LedgerChunks, error) {
 	if err := s.mayReadChunks(c); err != nil {
-		return err
+		return nil, err
 	}
-	type chunk struct {
-		Name  string      `json:"name"`
-		Start synod.SeqNo `json:"start"`
-		End   synod.SeqNo `json:"end"`
-		Size  int64       `json:"size"`
-	}
-	out := struct {
-		Chunks    []chunk    `json:"chunks"`
-		Committed synod.TxID `json:"committed"`
-	}{[]chunk{}, s.Replica.Committed()}
+	out := &nodewire.LedgerChunks{Chunks: []nodewire.LedgerChunk{}, Committed: s.Replica.Committed().String()}
 	for _, name := range s.Ledger.CommittedChunks() {
 		f, err := s.openChunk(name.String())
 		if errors.Is(err, ledger.ErrNotFound) {
 			continue // an operator has moved it away
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
-		out.Chunks = append(out.Chunks, chunk{f.name, name.Start, name.End, f.size})
+		out.Chunks = append(out.Chunks, nodewire.LedgerChunk{Name: f.name, Start: name.Start, End: name.End, Size: f.size})
 	}
-	return c.JSON(out)
+	return out, nil
 }
 
-// apiFindChunk redirects to the chunk with an entry. If this node lacks it, it redirects to
+// ServeFindChunk redirects to the chunk with an entry. If this node lacks it, it redirects to
 // another node: for older entries to the next node, and for newer ones to the primary,
 // which completes chunks first.
-func (s *FileServer) apiFindChunk(c *app.Context) error {
+func (s *FileServer) ServeFindChunk(c *app.Context) error {
 	if err := s.mayReadChunks(c); err != nil {
 		return err
 	}
@@ -124,7 +99,7 @@ func (s *FileServer) apiFindChunk(c *app.Context) error {
 	case err != nil:
 		return err
 	}
-	return temporary(c, s.redirectToSelf(c, "/node"+prefixPath+name.String()))
+	return temporary(c, s.redirectToSelf(c, "/node"+PrefixPath+name.String()))
 }
 
 // redirectElsewhere sends a client to a node that may have the entry since. before tells that the
@@ -177,8 +152,8 @@ func (s *FileServer) openChunk(text string) (*sentFile, error) {
 	}}, nil
 }
 
-// apiChunk serves a committed chunk.
-func (s *FileServer) apiChunk(c *app.Context) error {
+// ServeChunk serves a committed chunk.
+func (s *FileServer) ServeChunk(c *app.Context) error {
 	if err := s.mayReadChunks(c); err != nil {
 		return err
 	}

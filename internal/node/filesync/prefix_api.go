@@ -9,9 +9,9 @@ import (
 	"synod/internal/store/ledger"
 )
 
-// prefixPath is where committed prefixes are, below /node (CCF:
+// PrefixPath is where committed prefixes are, below /node (CCF:
 // src/node/rpc/file_serving_handlers.h).
-const prefixPath = "/ledger_chunk/committed_prefix/"
+const PrefixPath = "/ledger_chunk/committed_prefix/"
 
 // wantsPrefix reports whether a client accepts a committed prefix in place of a chunk.
 func wantsPrefix(c *app.Context) (bool, error) {
@@ -35,8 +35,8 @@ func temporary(c *app.Context, redirected error) error {
 	return redirected
 }
 
-// apiPrefix serves committed entries whose chunk need not be complete.
-func (s *FileServer) apiPrefix(c *app.Context) error {
+// ServePrefix serves committed entries whose chunk need not be complete.
+func (s *FileServer) ServePrefix(c *app.Context) error {
 	if err := s.mayReadChunks(c); err != nil {
 		return err
 	}

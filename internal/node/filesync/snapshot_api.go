@@ -11,17 +11,6 @@ import (
 	"synod/internal/store/snapshot"
 )
 
-// DeclareSnapshots adds the endpoints from which joining nodes fetch snapshots (CCF:
-// src/node/rpc/file_serving_handlers.h).
-func (s *FileServer) DeclareSnapshots(a *app.App) {
-	for _, e := range []*app.Endpoint{
-		a.Get("/snapshot", s.apiNewestSnapshot), a.Head("/snapshot", s.apiNewestSnapshot),
-		a.Get("/snapshot/{snapshot_name}", s.apiSnapshot), a.Head("/snapshot/{snapshot_name}", s.apiSnapshot),
-	} {
-		e.NoTx().Forward(app.ForwardNever).Hide()
-	}
-}
-
 // mayReadSnapshots allows trusted nodes to fetch snapshots from every interface, and others from
 // those that serve snapshots.
 func (s *FileServer) mayReadSnapshots(c *app.Context) error {
@@ -38,9 +27,9 @@ func (s *FileServer) inclusive(c *app.Context) bool {
 	return s.Listeners.Enables(c.Request.Interface, core.ReadSnapshots)
 }
 
-// apiNewestSnapshot redirects to the newest snapshot after since. On a backup it redirects
+// ServeNewestSnapshot redirects to the newest snapshot after since. On a backup it redirects
 // to the primary, which has the newest one.
-func (s *FileServer) apiNewestSnapshot(c *app.Context) error {
+func (s *FileServer) ServeNewestSnapshot(c *app.Context) error {
 	if err := s.mayReadSnapshots(c); err != nil {
 		return err
 	}
@@ -78,8 +67,8 @@ func (s *FileServer) redirectToSelf(c *app.Context, path string) error {
 	return nil
 }
 
-// apiSnapshot serves a part of a snapshot file.
-func (s *FileServer) apiSnapshot(c *app.Context) error {
+// ServeSnapshot serves a part of a snapshot file.
+func (s *FileServer) ServeSnapshot(c *app.Context) error {
 	if err := s.mayReadSnapshots(c); err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/node/nodewire"
 )
 
 // common returns the endpoints that every application has, unless it excludes them (CCF:
@@ -18,7 +19,7 @@ func (s *Server) common(m *mount) []*app.Endpoint {
 	local := func(e *app.Endpoint) *app.Endpoint {
 		return e.NoTx().Forward(app.ForwardSometimes).Redirect(app.RedirectNone)
 	}
-	app.Document[commitQuery, commitAnswer](local(a.Get("/commit", s.commit))).
+	app.Document[commitQuery, nodewire.Commit](local(a.Get("/commit", s.commit))).
 		Summary("Current commit level", "Latest transaction ID that has been committed on the service")
 	app.Document[txQuery, txAnswer](local(a.Get("/tx", s.tx))).
 		Summary("Current status of a transaction", "Possible statuses returned are Unknown, Pending, Committed or Invalid.")
@@ -55,10 +56,6 @@ type (
 		ViewHistory      bool   `query:"view_history,optional"`
 		ViewHistorySince uint64 `query:"view_history_since,optional"`
 	}
-	commitAnswer struct {
-		TransactionID synod.TxID   `json:"transaction_id"`
-		ViewHistory   []synod.TxID `json:"view_history,omitempty"`
-	}
 	txQuery struct {
 		TransactionID synod.TxID `query:"transaction_id"`
 	}
@@ -69,13 +66,10 @@ type (
 )
 
 // OpenAPIName returns CCF's name.
-func (commitAnswer) OpenAPIName() string { return "GetCommit__Out" }
-
-// OpenAPIName returns CCF's name.
 func (txAnswer) OpenAPIName() string { return "GetTxStatus__Out" }
 
 func (s *Server) commit(c *app.Context) error {
-	var out commitAnswer
+	var out nodewire.Commit
 	out.TransactionID = s.cfg.Replica.Committed()
 	if text, ok := c.Query("view_history_since"); ok {
 		since, err := strconv.ParseUint(text, 10, 64)

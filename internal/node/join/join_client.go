@@ -20,6 +20,7 @@ import (
 	"synod/internal/net/transport"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/sealing"
 	"synod/internal/store/tables"
 )
@@ -161,13 +162,11 @@ func (j *Client) PreviousIdentity(ctx context.Context) (string, bool) {
 		return "", false
 	}
 	defer resp.Body.Close()
-	var answer struct {
-		Previous string `json:"previous_service_identity"`
-	}
-	if resp.StatusCode != http.StatusOK || json.NewDecoder(io.LimitReader(resp.Body, identityMax)).Decode(&answer) != nil {
+	var out nodewire.PreviousIdentity
+	if resp.StatusCode != http.StatusOK || json.NewDecoder(io.LimitReader(resp.Body, identityMax)).Decode(&out) != nil {
 		return "", false
 	}
-	return answer.Previous, answer.Previous != ""
+	return out.PreviousServiceIdentity, out.PreviousServiceIdentity != ""
 }
 
 // ProveKey signs this node's key with the service's key. This is possible if an earlier

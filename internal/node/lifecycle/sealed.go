@@ -11,6 +11,7 @@ import (
 	"synod/app"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/kv"
 	"synod/internal/store/sealing"
 	"synod/internal/store/secrets"
@@ -167,13 +168,13 @@ const (
 	sealingErrorHidden  = "see this node's log, or ask with a member's certificate"
 )
 
-// ServeSealing reports whether members allow nodes to seal the service's secrets, and what
+// Status reports whether members allow nodes to seal the service's secrets, and what
 // this node has sealed. Members also get the directory and the last error. CCF does not
 // have this endpoint.
-func (s *Sealer) ServeSealing(c *app.Context) error {
+func (s *Sealer) Status(c *app.Context) (*nodewire.Sealing, error) {
 	allowed, err := sealing.Allowed(c.Tx())
 	if err != nil {
-		return err
+		return nil, err
 	}
 	source, keyErr := s.Platform.SealingSource()
 	directory := s.Config.OutputFiles.SealedLedgerSecretLocation
@@ -184,18 +185,15 @@ func (s *Sealer) ServeSealing(c *app.Context) error {
 	case !member && directory != "":
 		directory = sealingDirectoryKey
 	}
-	out := map[string]any{"allowed": allowed != 0, "sealing_key": source, "directory": directory}
-	if allowed != 0 {
-		out["allowed_since"] = allowed
-	}
+	out := &nodewire.Sealing{Allowed: allowed != 0, AllowedSince: allowed, SealingKey: source, Directory: directory}
 	switch last := s.last.Load(); {
 	case last == nil:
 	case last.err != nil && member:
-		out["error"] = last.err.Error()
+		out.Error = last.err.Error()
 	case last.err != nil:
-		out["error"] = sealingErrorHidden
+		out.Error = sealingErrorHidden
 	default:
-		out["sealed_at"], out["ledger_secret_seqno"] = last.committed, last.latest
+		out.SealedAt, out.LedgerSecretSeqno = new(last.committed), new(last.latest)
 	}
-	return c.JSON(out)
+	return out, nil
 }

@@ -3,6 +3,7 @@ package nodeapi
 import (
 	"context"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"strconv"
@@ -13,6 +14,8 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
+	"synod/internal/node/nodewire"
+	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 )
 
@@ -20,43 +23,59 @@ import (
 // the host's firmware.
 const freshTimeout = 10 * time.Second
 
-// apiQuoteSelf answers with this node's evidence: that with which it joined, or, for a
+func (n *API) attestationRoutes(a *app.App) {
+	nonce := []parameter{{"nonce", "16 to 128 hexadecimal digits: return new evidence that includes their hash"}}
+	local(get(a, "/quotes/self", n.selfAttestation, text{
+		summary:     "Attestation of this node",
+		description: "`format`, `raw`, `endorsements`, `measurement`. With a nonce, at most one response per second; otherwise 503.",
+		query:       nonce,
+	}))
+	local(get(a, "/attestations/self", n.selfAttestation, text{summary: "Attestation of this node", description: "Like /node/quotes/self.", query: nonce}))
+	get(a, "/quotes", quotes, text{summary: "Attestations of all trusted nodes"}).ReadOnly()
+	get(a, "/attestations", attestations, text{summary: "Attestations of all trusted nodes", description: "Like /node/quotes."}).ReadOnly()
+	get(a, "/key_holders", n.keyHolders, text{
+		summary: "Signed record of the code that has had the service's key",
+		query:   []parameter{{"nonce", "16 to 128 hexadecimal digits; required"}},
+	}).NoTx().Hide()
+}
+
+// selfAttestation returns this node's evidence: that with which it joined, or, for a
 // nonce, new evidence.
-func (n *API) apiQuoteSelf(c *app.Context) error {
-	if text, ok := c.Query("nonce"); ok {
-		return n.answerFresh(c, text)
+func (n *API) selfAttestation(c *app.Context) (*nodewire.Attestation, error) {
+	if digits, ok := c.Query("nonce"); ok {
+		return n.freshAttestation(c, digits)
 	}
 	info, ok, err := tables.GetJSON[tables.NodeInfo](c.Tx(), tables.Nodes, []byte(n.ID.Node))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if !ok {
-		return synod.Errorf(404, synod.CodeResourceNotFound, "Could not find node quote.")
+		return nil, synod.Errorf(404, synod.CodeResourceNotFound, "Could not find node quote.")
 	}
-	return c.JSON(quoteJSON(string(n.ID.Node), info))
+	return new(attestationOf(string(n.ID.Node), info)), nil
 }
 
-// apiKeyHolders answers with this node's record of the nodes that have had the service's key.
-func (n *API) apiKeyHolders(c *app.Context) error {
-	text, _ := c.Query("nonce")
-	nonce, err := parseNonce(text)
+// keyHolders returns this node's record of the nodes that have had the service's key.
+func (n *API) keyHolders(c *app.Context) (*founding.SignedRecord, error) {
+	digits, _ := c.Query("nonce")
+	nonce, err := parseNonce(digits)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	signed, err := n.Gate.SignRecord(nonce)
 	switch {
 	case errors.Is(err, custody.ErrUnproven):
-		return synod.Errorf(503, synod.CodeInvalidNodeState, "This node does not have the service's key yet: ask another node.")
+		return nil, synod.Errorf(503, synod.CodeInvalidNodeState, "This node does not have the service's key yet: ask another node.")
 	case err != nil:
-		return err
+		return nil, err
 	case signed == nil:
-		return synod.Errorf(404, synod.CodeResourceNotFound, "This node is virtual, and keeps no record of who has had the service's key.")
+		return nil, synod.Errorf(404, synod.CodeResourceNotFound, "This node is virtual, and keeps no record of who has had the service's key.")
 	}
-	return c.JSON(signed)
+	return signed, nil
 }
 
-func parseNonce(text string) ([]byte, error) {
-	nonce, err := hex.DecodeString(text)
+func parseNonce(digits string) ([]byte, error) {
+	nonce, err := hex.DecodeString(digits)
 	if err != nil || len(nonce) < attest.NonceMin || len(nonce) > attest.NonceMax {
 		return nil, synod.Errorf(400, synod.CodeInvalidQueryParameterValue,
 			"The query parameter nonce has to be %d to %d bytes in hexadecimal.", attest.NonceMin, attest.NonceMax)
@@ -64,30 +83,68 @@ func parseNonce(text string) ([]byte, error) {
 	return nonce, nil
 }
 
-func (n *API) answerFresh(c *app.Context, text string) error {
-	nonce, err := parseNonce(text)
+func (n *API) freshAttestation(c *app.Context, digits string) (*nodewire.Attestation, error) {
+	nonce, err := parseNonce(digits)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	info := tables.NodeInfo{QuoteInfo: n.Platform.Evidence.Quote, CodeDigest: hex.EncodeToString(n.Platform.Evidence.Claims.Measurement)}
 	if n.Platform.Guest != nil {
 		if !n.Platform.Fresh.Begin() {
 			c.SetHeader("retry-after", strconv.Itoa(int(core.FreshInterval/time.Second)))
-			return synod.Errorf(503, synod.CodeNodeBusy, "The node's firmware answers one request for fresh evidence at a time. Retry later.")
+			return nil, synod.Errorf(503, synod.CodeNodeBusy, "The node's firmware answers one request for fresh evidence at a time. Retry later.")
 		}
 		defer n.Platform.Fresh.End()
 		data, err := attest.ReportDataOf(n.Gate.PublicKey())
 		if err != nil {
-			return err
+			return nil, err
 		}
 		ctx, cancel := context.WithTimeout(c.Context(), freshTimeout)
 		defer cancel()
 		quote, err := n.Platform.Guest.AttestFresh(ctx, data, attest.BindNonce(nonce))
 		if err != nil {
 			n.Log.LogAttrs(ctx, slog.LevelWarn, "cannot get fresh evidence", slog.String("err", err.Error()))
-			return synod.Errorf(500, synod.CodeInternalError, "The node cannot get fresh evidence. Its log has the reason.")
+			return nil, synod.Errorf(500, synod.CodeInternalError, "The node cannot get fresh evidence. Its log has the reason.")
 		}
 		info.QuoteInfo = core.QuoteInfo(quote)
 	}
-	return c.JSON(quoteJSON(string(n.ID.Node), info))
+	return new(attestationOf(string(n.ID.Node), info)), nil
+}
+
+func attestations(c *app.Context) (nodewire.Attestations, error) {
+	list := []nodewire.Attestation{}
+	err := tables.EachJSON(c.Tx(), tables.Nodes, func(id string, info tables.NodeInfo) bool {
+		if info.Status == tables.NodeTrusted {
+			list = append(list, attestationOf(id, info))
+		}
+		return true
+	})
+	return nodewire.Attestations{Attestations: list}, err
+}
+
+func quotes(c *app.Context) (nodewire.Quotes, error) {
+	all, err := attestations(c)
+	return nodewire.Quotes{Quotes: all.Attestations}, err
+}
+
+func attestationOf(id string, info tables.NodeInfo) nodewire.Attestation {
+	q := info.QuoteInfo
+	return nodewire.Attestation{
+		NodeID: id, Format: q.Format, Raw: q.Quote, Endorsements: q.Endorsements, UVMEndorsements: q.UVMEndorsements, Measurement: measurementOf(info),
+	}
+}
+
+// measurementOf is the hex measurement of a node's row, or that in its virtual
+// quote.
+func measurementOf(info tables.NodeInfo) string {
+	if info.CodeDigest != "" {
+		return info.CodeDigest
+	}
+	var quote struct {
+		Measurement string `json:"measurement"`
+	}
+	if json.Unmarshal(info.QuoteInfo.Quote, &quote) != nil {
+		return ""
+	}
+	return hex.EncodeToString([]byte(quote.Measurement))
 }

@@ -11,13 +11,21 @@ import (
 // changedMapsMax is the maximum number of maps in one feed.
 const changedMapsMax = 32
 
-// apiChanges is a feed of the committed writes to public maps. Everybody can follow the
+func (n *API) changeRoutes(a *app.App) {
+	describe(a.Get("/changes", changes, app.MemberCert, app.NoAuth), text{
+		summary:     "Feed of committed writes to public maps",
+		description: "Maps of an application need a member's certificate.",
+		query:       []parameter{{"maps", "names of maps, separated by commas; required"}},
+	}).Historical()
+}
+
+// changes is a feed of the committed writes to public maps. Everybody can follow the
 // maps of governance and of the node. The maps of an application are only for members, who
 // may audit the ledger; the application can offer its own feeds.
-func (n *API) apiChanges(c *app.Context) error {
-	text, _ := c.Query("maps")
-	maps := strings.Split(text, ",")
-	if text == "" || len(maps) > changedMapsMax {
+func changes(c *app.Context) error {
+	list, _ := c.Query("maps")
+	maps := strings.Split(list, ",")
+	if list == "" || len(maps) > changedMapsMax {
 		return synod.Errorf(400, synod.CodeInvalidQueryParameterValue,
 			"Query parameter 'maps' must name 1 to %d maps, separated by commas: maps=public:records", changedMapsMax)
 	}

@@ -10,16 +10,60 @@ import (
 	"synod/app"
 	"synod/internal/consensus"
 	"synod/internal/node/core"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/tables"
 )
 
-// configuration returns the voters in raft's newest configuration, with their node-to-node
+func (n *API) consensusRoutes(a *app.App) {
+	get(a, "/consensus", func(*app.Context) (nodewire.Consensus, error) { return n.consensus(), nil }, text{
+		summary: "Consensus state of this node: role, view, primary, acknowledgements, read replicas",
+	}).NoTx()
+	get(a, "/config", n.config, text{summary: "Nodes that vote in consensus, with their addresses"}).NoTx()
+	describe(a.Head("/primary", n.checkPrimary), text{
+		summary: "Check whether this node is the primary", description: "Status 200 on the primary; other nodes redirect to it.",
+	}).NoTx()
+	describe(a.Get("/primary", n.checkPrimary), text{
+		summary: "Check whether this node is the primary", description: "Status 200 on the primary, otherwise 404.",
+	}).NoTx()
+	describe(a.Get("/backup", n.checkNotPrimary), text{
+		summary: "Check whether this node is not the primary", description: "Status 404 on the primary, otherwise 200.",
+	}).NoTx()
+}
+
+func (n *API) checkPrimary(c *app.Context) error {
+	if !n.Replica.Role().Leading {
+		if c.Request.Method == "HEAD" {
+			return n.RedirectToPrimary(c, "/node/primary")
+		}
+		return synod.Errorf(404, synod.CodeResourceNotFound, "Node is not primary")
+	}
+	c.Status(200)
+	return nil
+}
+
+func (n *API) checkNotPrimary(c *app.Context) error {
+	if n.Replica.Role().Leading {
+		return synod.Errorf(404, synod.CodeResourceNotFound, "Node is not backup") // CCF's text
+	}
+	c.Status(200)
+	return nil
+}
+
+// primaryID returns the ID of the primary, or "" if it is unknown.
+func (n *API) primaryID() nodewire.PrimaryID {
+	if id, ok := n.Primary(); ok {
+		return nodewire.PrimaryID(id)
+	}
+	return ""
+}
+
+// voters returns the voters in raft's newest configuration, with their node-to-node
 // addresses.
-func (n *API) configuration(conf *pb.ConfState) map[string]any {
-	nodes := map[string]any{}
+func (n *API) voters(conf *pb.ConfState) map[string]nodewire.Voter {
+	nodes := map[string]nodewire.Voter{}
 	for _, name := range slices.Concat(conf.GetVoters(), conf.GetVotersOutgoing()) {
 		if id, ok := n.Roster.ByRaftID(name); ok {
-			nodes[string(id)] = map[string]any{"address": n.addressOf(id)}
+			nodes[string(id)] = nodewire.Voter{Address: n.addressOf(id)}
 		}
 	}
 	return nodes
@@ -33,41 +77,30 @@ func (n *API) addressOf(id synod.NodeID) string {
 	return address
 }
 
-func (n *API) apiConfig(c *app.Context) error {
-	return c.JSON(n.configuration(n.Replica.Peers().Configuration))
+func (n *API) config(*app.Context) (map[string]nodewire.Voter, error) {
+	return n.voters(n.Replica.Peers().Configuration), nil
 }
 
-func (n *API) apiConsensus(c *app.Context) error { return c.JSON(n.consensus()) }
-
-// consensus describes this node's state in consensus, with CCF's fields (CCF:
-// src/kv/kv_types.h, ConsensusDetails), the readers, and disk_full if its disk is full. Only a
-// leader knows acks. drains tells a proxy that this node ends its sessions itself when it leaves.
-func (n *API) consensus() map[string]any {
+// consensus describes this node's state in consensus.
+func (n *API) consensus() nodewire.Consensus {
 	role, status := n.Replica.Role(), n.Replica.Peers()
 	phase := n.retirementPhase(status.Configuration)
-	acks := map[string]any{}
-	for name, p := range status.Peers {
-		id, ok := n.Roster.ByRaftID(name)
-		if !ok || id == n.ID.Node {
-			continue
-		}
-		acks[string(id)] = map[string]any{"seqno": p.Match, "last_received_ms": max(time.Since(p.Heard).Milliseconds(), 0)}
-	}
-	details := map[string]any{
-		"acks":         acks,
-		"drains":       true,
-		"readers":      n.readersIn(status),
-		"configs":      []any{map[string]any{"idx": 1, "rid": 1, "nodes": n.configuration(status.Configuration)}},
-		"current_view": role.View, "leadership_state": n.leadership(role, phase), "membership_state": "Active",
-		"primary_id": n.primaryOrNil(), "reconfiguration_type": "OneTransaction", "ticking": n.Ready.HasRole.Load(),
-	}
-	if n.Replica.Full() {
-		details["disk_full"] = true
+	d := nodewire.ConsensusDetails{
+		CurrentView: role.View, PrimaryID: n.primaryID(), LeadershipState: n.leadership(role, phase),
+		MembershipState: "Active", RetirementPhase: phase, ReconfigurationType: "OneTransaction",
+		Configs:      []nodewire.Configuration{{Idx: 1, RID: 1, Nodes: n.voters(status.Configuration)}},
+		ReadReplicas: n.readReplicas(status), Acks: map[string]nodewire.Ack{},
+		Ticking: n.Ready.HasRole.Load(), DiskFull: n.Replica.Full(), Drains: true,
 	}
 	if phase != "" {
-		details["membership_state"], details["retirement_phase"] = "Retired", phase
+		d.MembershipState = "Retired"
 	}
-	return map[string]any{"details": details}
+	for name, p := range status.Peers {
+		if id, ok := n.Roster.ByRaftID(name); ok && id != n.ID.Node {
+			d.Acks[string(id)] = nodewire.Ack{Seqno: p.Match, LastReceivedMS: max(time.Since(p.Heard).Milliseconds(), 0)}
+		}
+	}
+	return nodewire.Consensus{Details: d}
 }
 
 // leadership returns this node's role in consensus. A node that is Pending or has left has
@@ -107,18 +140,18 @@ func (n *API) retirementPhase(conf *pb.ConfState) string {
 	return "Completed"
 }
 
-// readersIn returns the readers that get the ledger in a configuration, with their node-to-node
+// readReplicas returns the read replicas that get the ledger in a configuration, with their node-to-node
 // addresses.
-func (n *API) readersIn(status *consensus.Status) map[string]any {
-	nodes := map[string]any{}
+func (n *API) readReplicas(status *consensus.Status) map[string]nodewire.Voter {
+	nodes := map[string]nodewire.Voter{}
 	for _, name := range status.Configuration.GetLearners() {
 		if id, ok := n.Roster.ByRaftID(name); ok && n.Roster.IsReader(id) {
-			nodes[string(id)] = map[string]any{"address": n.addressOf(id)}
+			nodes[string(id)] = nodewire.Voter{Address: n.addressOf(id)}
 		}
 	}
 	return nodes
 }
 
-// isCutOff reports whether this node is a reader that hears from no primary. Its state may then
-// be older by any time.
+// isCutOff reports whether this node is a read replica that hears from no primary. Its state may
+// then be arbitrarily stale.
 func (n *API) isCutOff() bool { return n.IsReader() && n.Replica.Role().Leader == 0 }

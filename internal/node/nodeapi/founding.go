@@ -10,27 +10,30 @@ import (
 	"synod/internal/store/tables"
 )
 
-// apiFounding answers with the service's founding statement.
-func (n *API) apiFounding(c *app.Context) error {
+func (n *API) foundingRoutes(a *app.App) {
+	local(get(a, "/founding", n.founding, text{summary: "Founding statement of this service, with its evidence"})).Hide()
+}
+
+func (n *API) founding(c *app.Context) (*founding.Answer, error) {
 	current, err := founding.Current(c.Tx())
 	if err != nil {
-		return err
+		return nil, err
 	}
 	key, err := lifecycle.KeyIDOf(n.Service.PEM())
 	if err != nil {
-		return err
+		return nil, err
 	}
-	answer := founding.Answer{Current: current}
-	if answer.Origin, err = founding.Origin(c.Tx(), key); err != nil {
-		return err
+	out := &founding.Answer{Current: current}
+	if out.Origin, err = founding.Origin(c.Tx(), key); err != nil {
+		return nil, err
 	}
-	if answer.Origin != nil && current != nil && bytes.Equal(answer.Origin.Statement, current.Statement) {
-		answer.Origin = nil
+	if out.Origin != nil && current != nil && bytes.Equal(out.Origin.Statement, current.Statement) {
+		out.Origin = nil
 	}
-	if answer.Anchor, err = n.anchor(c.Tx(), key, current); err != nil {
-		return err
+	if out.Anchor, err = n.anchor(c.Tx(), key, current); err != nil {
+		return nil, err
 	}
-	return c.JSON(answer)
+	return out, nil
 }
 
 // anchor returns what members keep of an open service, or nil. A recovery that members have not

@@ -1,46 +1,49 @@
 package nodeapi
 
 import (
-	"encoding/hex"
-	"encoding/json"
 	"errors"
 
 	"synod"
 	"synod/app"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/tables"
 )
 
-// nodeJSON is a node as /node/network/nodes shows it.
-func (n *API) nodeJSON(tx app.Tx, id string, info tables.NodeInfo) map[string]any {
+func (n *API) nodeRoutes(a *app.App) {
+	get(a, "/network/nodes", n.nodes, text{
+		summary:     "All nodes of the service",
+		description: "`nodes`: a list with ID, status, interfaces and data. `reader` is true for a read replica.",
+		query: []parameter{
+			{"status", "Pending, Trusted or Retired"},
+			{"host", "host of a published address"},
+			{"port", "port of a published address"},
+		},
+	}).ReadOnly()
+	local(get(a, "/network/nodes/self", n.selfNode, text{summary: "This node"}))
+	get(a, "/network/nodes/primary", n.primaryNode, text{summary: "The primary node"}).ReadOnly()
+	get(a, "/network/nodes/{node_id}", n.node, text{summary: "One node"}).ReadOnly()
+	route(a, "DELETE", "/network/nodes/{node_id}", n.deleteNode, text{summary: "Delete the record of a node whose retirement is committed"})
+	get(a, "/network/removable_nodes", n.removableNodes, text{summary: "Nodes whose retirement is committed: operators can stop them"}).ReadOnly()
+}
+
+// nodeInfo describes the node of a row.
+func (n *API) nodeInfo(tx app.Tx, id string, row tables.NodeInfo) nodewire.NodeInfo {
 	written, _ := tx.VersionOfPreviousWrite(tables.Nodes, []byte(id))
-	return markReader(tx.Has(tables.NodeReaders, []byte(id)), map[string]any{
-		"node_id": id, "status": info.Status, "rpc_interfaces": info.RPCInterfaces,
-		"node_data": info.NodeData, "last_written": written,
-		"primary": n.isPrimary(synod.NodeID(id)),
-	})
-}
-
-// markReader adds the field "reader" to the description of a reader. Other nodes have only CCF's fields.
-func markReader(reader bool, node map[string]any) map[string]any {
-	if reader {
-		node["reader"] = true
+	primary, known := n.Primary()
+	return nodewire.NodeInfo{
+		NodeID: id, Status: row.Status, RPCInterfaces: row.RPCInterfaces, NodeData: row.NodeData, LastWritten: written,
+		Primary: known && string(primary) == id, ReadReplica: tx.Has(tables.NodeReaders, []byte(id)),
 	}
-	return node
 }
 
-func (n *API) isPrimary(id synod.NodeID) bool {
-	primary, ok := n.Primary()
-	return ok && id == primary
-}
-
-func (n *API) apiNodes(c *app.Context) error {
+func (n *API) nodes(c *app.Context) (*nodewire.Nodes, error) {
 	status, byStatus := c.Query("status")
 	if byStatus && status != string(tables.NodePending) && status != string(tables.NodeTrusted) && status != string(tables.NodeRetired) {
-		return errBadStatus(status)
+		return nil, synod.Errorf(400, synod.CodeInvalidQueryParameterValue, "Query parameter '%s' is not a valid node status", status)
 	}
 	host, byHost := c.Query("host")
 	port, byPort := c.Query("port")
-	nodes := []any{}
+	nodes := []nodewire.NodeInfo{}
 	err := tables.EachJSON(c.Tx(), tables.Nodes, func(id string, info tables.NodeInfo) bool {
 		if byStatus && string(info.Status) != status {
 			return true
@@ -48,13 +51,13 @@ func (n *API) apiNodes(c *app.Context) error {
 		if (byHost || byPort) && !listensAt(info, host, byHost, port, byPort) {
 			return true
 		}
-		nodes = append(nodes, n.nodeJSON(c.Tx(), id, info))
+		nodes = append(nodes, n.nodeInfo(c.Tx(), id, info))
 		return true
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.JSON(map[string]any{"nodes": nodes})
+	return &nodewire.Nodes{Nodes: nodes}, nil
 }
 
 func listensAt(info tables.NodeInfo, host string, byHost bool, port string, byPort bool) bool {
@@ -67,60 +70,61 @@ func listensAt(info tables.NodeInfo, host string, byHost bool, port string, byPo
 	return false
 }
 
-func (n *API) apiNode(c *app.Context) error { return n.answerNode(c, c.Path("node_id")) }
-
-func (n *API) answerNode(c *app.Context, id string) error {
-	info, ok, err := tables.GetJSON[tables.NodeInfo](c.Tx(), tables.Nodes, []byte(id))
-	if err != nil {
-		return err
-	}
-	if !ok {
-		return errNodeNotFound()
-	}
-	return c.JSON(n.nodeJSON(c.Tx(), id, info))
+func (n *API) node(c *app.Context) (*nodewire.NodeInfo, error) {
+	return n.nodeByID(c, c.Path("node_id"))
 }
 
-func (n *API) apiNodeSelf(c *app.Context) error {
+func (n *API) nodeByID(c *app.Context, id string) (*nodewire.NodeInfo, error) {
+	info, ok, err := tables.GetJSON[tables.NodeInfo](c.Tx(), tables.Nodes, []byte(id))
+	if err != nil {
+		return nil, err
+	}
+	if !ok {
+		return nil, synod.Errorf(404, synod.CodeResourceNotFound, "Node not found")
+	}
+	return new(n.nodeInfo(c.Tx(), id, info)), nil
+}
+
+func (n *API) selfNode(c *app.Context) (*nodewire.NodeInfo, error) {
 	if c.Tx().Has(tables.Nodes, []byte(n.ID.Node)) {
-		return n.answerNode(c, string(n.ID.Node))
+		return n.nodeByID(c, string(n.ID.Node))
 	}
 	info, err := n.Listeners.NodeInfo()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.JSON(markReader(n.IsReader(), map[string]any{
-		"node_id": n.ID.Node, "status": tables.NodePending, "rpc_interfaces": info.RPCInterfaces,
-		"node_data": info.NodeData, "last_written": 0, "primary": false,
-	}))
+	return &nodewire.NodeInfo{
+		NodeID: string(n.ID.Node), Status: tables.NodePending, RPCInterfaces: info.RPCInterfaces, NodeData: info.NodeData, ReadReplica: n.IsReader(),
+	}, nil
 }
 
-func (n *API) apiNodePrimary(c *app.Context) error {
+func (n *API) primaryNode(c *app.Context) (*nodewire.NodeInfo, error) {
 	primary, ok := n.Primary()
 	if !ok {
-		return synod.Errorf(500, synod.CodeInternalError, "Primary unknown")
+		return nil, synod.Errorf(500, synod.CodeInternalError, "Primary unknown")
 	}
-	return n.answerNode(c, string(primary))
+	return n.nodeByID(c, string(primary))
 }
 
-// apiDeleteNode removes the record of a node whose retirement is complete, as
+// deleteNode removes the record of a node whose retirement is complete, as
 // the committed state says. It reads the newest state, too: what is deleted twice
 // makes a ledger that CCF's tools refuse.
-func (n *API) apiDeleteNode(c *app.Context) error {
+func (n *API) deleteNode(c *app.Context) (bool, error) {
 	id := c.Path("node_id")
 	if !c.Tx().Has(tables.Nodes, []byte(id)) {
-		return synod.Errorf(404, synod.CodeResourceNotFound, "No such node")
+		return false, synod.Errorf(404, synod.CodeResourceNotFound, "No such node")
 	}
 	committed, err := n.Store.BeginAt(n.Store.Compacted().SeqNo)
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer committed.Release()
 	info, _, err := tables.GetJSON[tables.NodeInfo](committed, tables.Nodes, []byte(id))
 	if err != nil {
-		return err
+		return false, err
 	}
 	if info.Status != tables.NodeRetired || !info.RetiredCommitted {
-		return synod.Errorf(400, synod.CodeNodeNotRetiredCommitted, "Node is not completely retired")
+		return false, synod.Errorf(400, synod.CodeNodeNotRetiredCommitted, "Node is not completely retired")
 	}
 	c.Tx().Delete(tables.Nodes, []byte(id))
 	c.Tx().Delete(tables.NodeEndorsedCertificates, []byte(id))
@@ -128,19 +132,19 @@ func (n *API) apiDeleteNode(c *app.Context) error {
 	if c.Tx().Has(tables.NodeReaders, []byte(id)) {
 		c.Tx().Delete(tables.NodeReaders, []byte(id))
 	}
-	return c.JSON(true)
+	return true, nil
 }
 
-// apiRemovable lists the nodes that may be stopped and removed. Only what is
+// removableNodes lists the nodes that may be stopped and removed. Only what is
 // committed counts: any primary from here on then knows that it must not count
 // on them.
-func (n *API) apiRemovable(c *app.Context) error {
+func (n *API) removableNodes(c *app.Context) (*nodewire.Nodes, error) {
 	committed, err := n.Store.BeginAt(n.Store.Compacted().SeqNo)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer committed.Release()
-	nodes := []any{}
+	nodes := []nodewire.NodeInfo{}
 	var failure error
 	err = tables.EachJSON(c.Tx(), tables.Nodes, func(id string, _ tables.NodeInfo) bool {
 		var info tables.NodeInfo
@@ -148,55 +152,12 @@ func (n *API) apiRemovable(c *app.Context) error {
 			return false
 		}
 		if info.Status == tables.NodeRetired && info.RetiredCommitted {
-			nodes = append(nodes, n.nodeJSON(committed, id, info))
+			nodes = append(nodes, n.nodeInfo(committed, id, info))
 		}
 		return true
 	})
 	if err := errors.Join(err, failure); err != nil {
-		return err
+		return nil, err
 	}
-	return c.JSON(map[string]any{"nodes": nodes})
-}
-
-// quoteJSON is a node's attestation as /node/quotes shows it.
-func quoteJSON(id string, info tables.NodeInfo) map[string]any {
-	q := map[string]any{
-		"node_id": id, "raw": info.QuoteInfo.Quote, "endorsements": info.QuoteInfo.Endorsements,
-		"format": info.QuoteInfo.Format, "measurement": measurementOf(info),
-	}
-	if info.QuoteInfo.UVMEndorsements != nil {
-		q["uvm_endorsements"] = info.QuoteInfo.UVMEndorsements
-	}
-	return q
-}
-
-// measurementOf is the hex measurement of a node's row, or that in its virtual
-// quote.
-func measurementOf(info tables.NodeInfo) string {
-	if info.CodeDigest != "" {
-		return info.CodeDigest
-	}
-	var quote struct {
-		Measurement string `json:"measurement"`
-	}
-	if json.Unmarshal(info.QuoteInfo.Quote, &quote) != nil {
-		return ""
-	}
-	return hex.EncodeToString([]byte(quote.Measurement))
-}
-
-func (n *API) apiQuotes(field string) app.Handler {
-	return func(c *app.Context) error {
-		list := []any{}
-		err := tables.EachJSON(c.Tx(), tables.Nodes, func(id string, info tables.NodeInfo) bool {
-			if info.Status == tables.NodeTrusted {
-				list = append(list, quoteJSON(id, info))
-			}
-			return true
-		})
-		if err != nil {
-			return err
-		}
-		return c.JSON(map[string]any{field: list})
-	}
+	return &nodewire.Nodes{Nodes: nodes}, nil
 }

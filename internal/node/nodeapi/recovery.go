@@ -6,67 +6,72 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/node/core"
+	"synod/internal/node/nodewire"
+	"synod/internal/store/sharekey"
 	"synod/internal/store/tables"
 )
 
-// apiRecovery says how far the recovery of the service has come, for those who
-// have to do the next step. It is Synod's own.
-func (n *API) apiRecovery(c *app.Context) error {
-	info, ok, err := tables.GetJSON[tables.ServiceInfo](c.Tx(), tables.Service, tables.UnitKey())
+func (n *API) recoveryRoutes(a *app.App) {
+	local(get(a, "/recovery", n.recovery, text{
+		summary:     "Progress of the recovery of this service",
+		description: "Status 404 if the service was never recovered.",
+	})).Hide()
+	local(get(a, "/recovery/share_key", n.shareKey, text{summary: "Public key that encrypts recovery shares for this service"})).Hide()
+	local(get(a, "/sealing", n.Sealer.Status, text{
+		summary:     "Whether members allow nodes to seal the service's secrets, and what this node sealed",
+		description: "Members also get the directory and the last error.",
+	}, app.MemberCert, app.NoAuth)).Hide()
+}
+
+// recovery reports the progress of a disaster recovery, for those who have to do the next step.
+// It is Synod's own.
+func (n *API) recovery(c *app.Context) (*nodewire.Recovery, error) {
+	info, err := onlyRow[tables.ServiceInfo](c, tables.Service, notRecovered)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	report, recovered, err := tables.GetJSON[tables.RecoveryReport](c.Tx(), tables.Recovery, tables.UnitKey())
+	report, err := onlyRow[tables.RecoveryReport](c, tables.Recovery, notRecovered)
 	if err != nil {
-		return err
-	}
-	if !ok || !recovered {
-		return synod.Errorf(404, synod.CodeResourceNotFound, "This service is not a recovery of a previous service.")
+		return nil, err
 	}
 	conf, _, err := tables.GetJSON[tables.ServiceConfig](c.Tx(), tables.ServiceConfiguration, tables.UnitKey())
 	if err != nil {
-		return err
+		return nil, err
 	}
 	shares, _, err := tables.GetJSON[tables.RecoveryShares](c.Tx(), tables.Shares, tables.UnitKey())
 	if err != nil {
-		return err
+		return nil, err
 	}
-	members := map[string]bool{}
+	members := map[synod.MemberID]bool{}
 	for id := range shares.EncryptedShares {
-		members[string(id)] = c.Tx().Has(tables.SubmittedShares, []byte(id))
+		members[id] = c.Tx().Has(tables.SubmittedShares, []byte(id))
 	}
-	out := map[string]any{
-		"node_state": *n.Ready.State.Load(), "service_status": info.Status, "recovery_count": info.RecoveryCount,
-		"recovered_after": report.After, "dropped_to": report.DroppedTo, "readable_to": report.ReadableTo,
-		"recovery_threshold": conf.RecoveryThreshold, "members": members, "resumed": report.Resumed,
+	out := &nodewire.Recovery{
+		NodeState: string(*n.Ready.State.Load()), ServiceStatus: info.Status, RecoveryCount: info.RecoveryCount,
+		RecoveredAfter: report.After, DroppedTo: report.DroppedTo, ReadableTo: report.ReadableTo, Resumed: report.Resumed,
+		RecoveryThreshold: conf.RecoveryThreshold, Members: members,
 	}
 	if missing, of, until, ok := n.Recovery.ResumeProgress(); ok {
-		out["resume_waits_for"], out["resume_nodes"], out["resume_until"] = missing, of, until.UTC().Format(time.RFC3339)
+		out.ResumeWaitsFor, out.ResumeNodes, out.ResumeUntil = &missing, &of, new(until.UTC().Truncate(time.Second))
 	}
-	if p := n.Private.Reading.Load(); p != nil {
-		out["recovery_target_seqno"], out["last_recovered_seqno"] = p.Target, p.At()
-	}
-	return c.JSON(out)
+	out.LastRecoveredSeqno, out.RecoveryTargetSeqno = n.privateProgress()
+	return out, nil
 }
 
-// apiShareKey returns the public key for members who send their shares through another
-// party. The answer also has the proof that the key belongs to this service.
-func (n *API) apiShareKey(c *app.Context) error {
+// shareKey returns the public key for members who send their shares through another
+// party. The response also has the proof that the key belongs to this service.
+func (n *API) shareKey(c *app.Context) (*sharekey.Offer, error) {
 	info, _, err := tables.GetJSON[tables.ServiceInfo](c.Tx(), tables.Service, tables.UnitKey())
 	if err != nil {
-		return err
+		return nil, err
 	}
 	certificate := n.ID.Endorsed.Load()
 	if info.Status != tables.ServiceWaitingForRecoveryShares || certificate == nil || *n.Ready.State.Load() != core.StatePartOfPublicNetwork {
-		return synod.Errorf(403, "ServiceNotWaitingForRecoveryShares", "Service is not waiting for recovery shares.")
+		return nil, synod.Errorf(403, "ServiceNotWaitingForRecoveryShares", "Service is not waiting for recovery shares.")
 	}
 	shares, _, err := tables.GetJSON[tables.RecoveryShares](c.Tx(), tables.Shares, tables.UnitKey())
 	if err != nil {
-		return err
+		return nil, err
 	}
-	offer, err := n.Gate.OfferShareKey(certificate.PEM, n.Platform.Evidence.Quote, shares.EncryptedShares)
-	if err != nil {
-		return err
-	}
-	return c.JSON(offer)
+	return n.Gate.OfferShareKey(certificate.PEM, n.Platform.Evidence.Quote, shares.EncryptedShares)
 }

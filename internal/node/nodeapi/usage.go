@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/internal/node/nodewire"
 	"synod/internal/store/ledger"
 )
 
@@ -21,20 +22,9 @@ type usage struct {
 	ledger   int64     // guarded by mu
 }
 
-// resources is the answer of usage.read. A value is 0 if the system does not report it.
-type resources struct {
-	CPUSeconds  float64 `json:"cpu_seconds"`
-	MemoryBytes int64   `json:"memory_bytes"`    // resident
-	LiveBytes   uint64  `json:"live_heap_bytes"` // after the last garbage collection
-	Goroutines  int     `json:"goroutines"`
-	LedgerBytes int64   `json:"ledger_bytes"`
-	DiskFree    int64   `json:"disk_free_bytes"` // of the disk with the ledger
-	DiskSize    int64   `json:"disk_size_bytes"`
-}
-
-func (u *usage) read(ledgerDir string) resources {
+func (u *usage) read(ledgerDir string) nodewire.Process {
 	cpu, memory := processUsage()
-	r := resources{CPUSeconds: cpu.Seconds(), MemoryBytes: memory, LedgerBytes: u.ledgerSize(ledgerDir)}
+	r := nodewire.Process{CPUSeconds: cpu.Seconds(), MemoryBytes: memory, LedgerBytes: u.ledgerSize(ledgerDir)}
 	r.DiskFree, r.DiskSize, _ = ledger.Space(ledgerDir)
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(live)

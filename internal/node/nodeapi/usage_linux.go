@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// processUsage returns the processor time that this process has used, and its memory in bytes.
+// processUsage returns the CPU time that this process has used, and its memory in bytes.
 func processUsage() (cpu time.Duration, memory int64) {
 	var u syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &u) == nil {

@@ -125,6 +125,9 @@ type NetInterface struct {
 	Redirections        *Redirections      `json:"redirections,omitempty"`
 }
 
+// OpenAPIName returns the name of the schema in /node/api.
+func (NetInterface) OpenAPIName() string { return "Interface" }
+
 // Endorsement defines which certificate an interface presents: Node, Service, ACME (no
 // longer supported) or Unsecured.
 type Endorsement struct {

@@ -13,6 +13,7 @@ import (
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
+	"synod/internal/node/nodewire"
 )
 
 const (
@@ -125,19 +126,15 @@ func recovered(ctx context.Context, n driver.Node) (synod.TxID, bool) {
 		return synod.TxID{}, false
 	}
 	defer c.Close()
-	var state struct {
-		State string `json:"state"`
-	}
-	var commit struct {
-		TxID synod.TxID `json:"transaction_id"`
-	}
+	var state nodewire.NodeState
+	var commit nodewire.Commit
 	if _, err := c.Get(ctx, "/node/state", &state); err != nil || state.State != "PartOfPublicNetwork" {
 		return synod.TxID{}, false
 	}
 	if _, err := c.Get(ctx, "/node/commit", &commit); err != nil {
 		return synod.TxID{}, false
 	}
-	return commit.TxID, commit.TxID.SeqNo > 0
+	return commit.TransactionID, commit.TransactionID.SeqNo > 0
 }
 
 // discard stops and removes all nodes of a network, and its files.

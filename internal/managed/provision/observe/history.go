@@ -7,6 +7,7 @@ import (
 
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/plan"
+	"synod/internal/node/nodewire"
 )
 
 const (
@@ -64,11 +65,9 @@ func (w *Watcher) ReadHistory(ctx context.Context, o *plan.Observed) {
 			wait = 0
 		}
 		if c != nil && n.Alive && !n.Silent && (n.Serves || slices.Contains(o.Service.Voters, n.NodeID)) && time.Since(l.asked) >= wait {
-			var state struct {
-				First uint64 `json:"ledger_first_seqno"`
-			}
+			var state nodewire.NodeState
 			if _, err := c.Get(ctx, "/node/state", &state); err == nil {
-				l.set(state.First)
+				l.set(uint64(state.LedgerFirstSeqno))
 				w.ledgers[n.NodeID] = l
 			}
 		}

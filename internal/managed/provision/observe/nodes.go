@@ -15,6 +15,7 @@ import (
 	"synod/client"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/plan"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/tables"
 )
 
@@ -30,25 +31,21 @@ func claimsUsedOrdinal(o *plan.Observed, row nodeRow) bool {
 	return slices.ContainsFunc(o.Nodes, func(n plan.NodeView) bool { return n.NodeID != "" && n.Ordinal == row.Data.Ordinal })
 }
 
+// nodeRow is a node, with the data that this server gives its own nodes.
 type nodeRow struct {
-	ID     string            `json:"node_id"`
-	Status tables.NodeStatus `json:"status"`
-	Reader bool              `json:"reader"`
-	Data   struct {
+	nodewire.NodeInfo
+	Data struct {
 		Network string `json:"network"`
 		Ordinal int    `json:"ordinal"`
 		Zone    string `json:"zone"`
 		Release string `json:"release"`
 	} `json:"node_data"`
-	Interfaces map[string]struct {
-		Address string `json:"published_address"`
-	} `json:"rpc_interfaces"`
 }
 
 // address returns the first address that the node publishes for clients.
 func (r *nodeRow) address() string {
-	for _, name := range slices.Sorted(maps.Keys(r.Interfaces)) {
-		return r.Interfaces[name].Address
+	for _, name := range slices.Sorted(maps.Keys(r.RPCInterfaces)) {
+		return r.RPCInterfaces[name].PublishedAddress
 	}
 	return ""
 }
@@ -103,22 +100,22 @@ func (w *Watcher) readNetwork(ctx context.Context, c *client.Client, o *plan.Obs
 // only the driver's IDs prove that a node belongs to this server.
 func matchNodes(o *plan.Observed, network string, all, removable []nodeRow) {
 	for _, row := range all {
-		gone := slices.ContainsFunc(removable, func(r nodeRow) bool { return r.ID == row.ID })
-		i := slices.IndexFunc(o.Nodes, func(n plan.NodeView) bool { return n.NodeID == row.ID })
+		gone := slices.ContainsFunc(removable, func(r nodeRow) bool { return r.NodeID == row.NodeID })
+		i := slices.IndexFunc(o.Nodes, func(n plan.NodeView) bool { return n.NodeID == row.NodeID })
 		ours, retired := strings.EqualFold(row.Data.Network, network), row.Status == tables.NodeRetired
 		switch {
 		case i >= 0:
 			o.Nodes[i].Status, o.Nodes[i].Removable = row.Status, gone
-			o.Nodes[i].Reader = o.Nodes[i].Reader || row.Reader
+			o.Nodes[i].Reader = o.Nodes[i].Reader || row.ReadReplica
 		case ours && !retired && isStarting(o, row):
 			// It may have joined after the driver was asked. The next observation shows it.
 		case ours && (retired || !claimsUsedOrdinal(o, row)):
 			o.Lost = append(o.Lost, plan.NodeView{
-				Node:   driver.Node{Ordinal: row.Data.Ordinal, NodeID: row.ID, Zone: row.Data.Zone, Release: row.Data.Release, Reader: row.Reader, Why: "nothing is left of it"},
+				Node:   driver.Node{Ordinal: row.Data.Ordinal, NodeID: row.NodeID, Zone: row.Data.Zone, Release: row.Data.Release, Reader: row.ReadReplica, Why: "nothing is left of it"},
 				Status: row.Status, Removable: gone,
 			})
 		case !retired:
-			o.Foreign = append(o.Foreign, plan.ForeignNode{ID: row.ID, Status: row.Status, Address: row.address()})
+			o.Foreign = append(o.Foreign, plan.ForeignNode{ID: row.NodeID, Status: row.Status, Address: row.address()})
 		}
 	}
 }

@@ -3,7 +3,6 @@ package observe
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/member"
 	"synod/internal/managed/provision/plan"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/tables"
 )
 
@@ -108,25 +108,6 @@ func (w *Watcher) closeUnused(nodes []driver.Node) {
 	maps.DeleteFunc(w.drains, func(ordinal int, _ bool) bool { return ended(ordinal) })
 }
 
-// consensus has the needed parts of the response to GET /node/consensus.
-type consensus struct {
-	Details struct {
-		Acks map[string]struct {
-			Seqno        uint64 `json:"seqno"`
-			LastReceived int64  `json:"last_received_ms"`
-		} `json:"acks"`
-		Configs []struct {
-			Nodes map[string]json.RawMessage `json:"nodes"`
-		} `json:"configs"`
-		Readers    map[string]json.RawMessage `json:"readers"` // nil on nodes of earlier releases
-		Primary    string                     `json:"primary_id"`
-		View       uint64                     `json:"current_view"`
-		Leadership string                     `json:"leadership_state"`
-		Drains     bool                       `json:"drains"` // false on nodes of releases 0.1.0 and 0.2.0
-		DiskFull   bool                       `json:"disk_full"`
-	} `json:"details"`
-}
-
 // serviceCertificateOf returns the certificate of the service that the running nodes belong to.
 // This is the certificate of the newest node that created a service, or else the known one.
 func serviceCertificateOf(nodes []driver.Node, known string) string {
@@ -199,23 +180,23 @@ func (w *Watcher) discountPause() {
 // applyAcks records what the responding node, if possible the primary, knows about the others. A
 // node is silent if it has responded to neither this server nor the primary for plan.SilentAfter. A new
 // primary may not have heard from a node yet; that does not count as silence.
-func applyAcks(o *plan.Observed, from consensus, primary bool) {
+func applyAcks(o *plan.Observed, from nodewire.Consensus, primary bool) {
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
 		ack, heard := from.Details.Acks[n.NodeID]
-		n.View, n.Seqno = from.Details.View, ack.Seqno
+		n.View, n.Seqno = uint64(from.Details.CurrentView), uint64(ack.Seqno)
 		n.Silent = n.Unresponsive >= plan.SilentAfter
-		if primary && (n.Address == "" || !heard || ack.LastReceived <= plan.SilentAfter.Milliseconds()) {
+		if primary && (n.Address == "" || !heard || ack.LastReceivedMS <= plan.SilentAfter.Milliseconds()) {
 			n.Silent = false
 		}
 	}
 }
 
 // askAll requests the consensus state of every running node.
-func (w *Watcher) askAll(ctx context.Context, nodes []driver.Node, certificate string) map[int]consensus {
+func (w *Watcher) askAll(ctx context.Context, nodes []driver.Node, certificate string) map[int]nodewire.Consensus {
 	var mu sync.Mutex
 	var asking sync.WaitGroup
-	responses := map[int]consensus{}
+	responses := map[int]nodewire.Consensus{}
 	for _, n := range nodes {
 		if !n.Alive || n.Address == "" {
 			continue
@@ -234,7 +215,7 @@ func (w *Watcher) askAll(ctx context.Context, nodes []driver.Node, certificate s
 		asking.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, timeout)
 			defer cancel()
-			var out consensus
+			var out nodewire.Consensus
 			_, err := c.Get(ctx, "/node/consensus", &out)
 			mu.Lock()
 			defer mu.Unlock()
@@ -280,16 +261,16 @@ func (w *Watcher) AnyUnresponsive() bool {
 
 // choosePrimary returns the primary with the highest view, or else any node that takes part in
 // consensus, if possible a voter.
-func (w *Watcher) choosePrimary(nodes []driver.Node, responses map[int]consensus) (ask *driver.Node, primary bool) {
+func (w *Watcher) choosePrimary(nodes []driver.Node, responses map[int]nodewire.Consensus) (ask *driver.Node, primary bool) {
 	view := uint64(0)
 	for i, n := range nodes {
 		a, ok := responses[n.Ordinal]
-		if !ok || a.Details.Leadership == "None" {
+		if !ok || a.Details.LeadershipState == "None" {
 			continue
 		}
-		leads := a.Details.Leadership == "Leader"
-		if ask == nil || ask.Reader && !n.Reader || leads && (!primary || a.Details.View > view) {
-			ask, primary, view = &nodes[i], leads, a.Details.View
+		leads := a.Details.LeadershipState == "Leader"
+		if ask == nil || ask.Reader && !n.Reader || leads && (!primary || uint64(a.Details.CurrentView) > view) {
+			ask, primary, view = &nodes[i], leads, uint64(a.Details.CurrentView)
 		}
 	}
 	return ask, primary
@@ -297,23 +278,13 @@ func (w *Watcher) choosePrimary(nodes []driver.Node, responses map[int]consensus
 
 // readTip reads the last committed transaction, for the primary's Seqno.
 func (w *Watcher) readTip(ctx context.Context, c *client.Client, o *plan.Observed) {
-	resp, err := c.Get(ctx, "/node/commit", nil)
-	if err != nil {
-		return
-	}
-	var out struct {
-		ID string `json:"transaction_id"`
-	}
-	var view, seqno uint64
-	if json.Unmarshal(resp.Body, &out) != nil {
-		return
-	}
-	if _, err := fmt.Sscanf(out.ID, "%d.%d", &view, &seqno); err != nil {
+	var out nodewire.Commit
+	if _, err := c.Get(ctx, "/node/commit", &out); err != nil {
 		return
 	}
 	for i := range o.Nodes {
 		if o.Nodes[i].NodeID == o.Service.Primary {
-			o.Nodes[i].Seqno = seqno
+			o.Nodes[i].Seqno = uint64(out.TransactionID.SeqNo)
 		}
 	}
 }
@@ -337,18 +308,11 @@ func (w *Watcher) ReadCertificates(ctx context.Context, o *plan.Observed) {
 		if c == nil || !n.Alive || n.Status != tables.NodeTrusted || n.Silent || w.missed[n.Ordinal] > 0 {
 			continue
 		}
-		var out struct {
-			Synod struct {
-				Certificates struct {
-					Node time.Time `json:"node_not_after"`
-				} `json:"certificates"`
-				Allowed *bool `json:"allowed_to_join"` // nil on nodes of earlier releases
-			} `json:"synod"`
-		}
+		var out nodewire.Metrics
 		if _, err := c.Get(ctx, "/node/metrics", &out); err == nil {
-			w.notAfter[n.NodeID] = out.Synod.Certificates.Node
-			n.CertificateNotAfter = out.Synod.Certificates.Node
-			w.refused[n.NodeID] = out.Synod.Allowed != nil && !*out.Synod.Allowed
+			w.notAfter[n.NodeID] = out.Synod.Certificates.NodeNotAfter
+			n.CertificateNotAfter = out.Synod.Certificates.NodeNotAfter
+			w.refused[n.NodeID] = out.Synod.AllowedToJoin != nil && !*out.Synod.AllowedToJoin
 			n.Refused = w.refused[n.NodeID]
 		}
 		if w.evidence[n.NodeID] == nil {
@@ -361,9 +325,9 @@ func (w *Watcher) ReadCertificates(ctx context.Context, o *plan.Observed) {
 
 // applyReaders records which read replicas serve. from is the response of the node that describes the
 // network. A read replica also counts as silent if it responds to this server, but has lost the primary.
-func applyReaders(o *plan.Observed, from consensus, primary bool, responses map[int]consensus) {
-	if from.Details.Readers != nil {
-		o.Service.Readers = slices.AppendSeq([]string{}, maps.Keys(from.Details.Readers))
+func applyReaders(o *plan.Observed, from nodewire.Consensus, primary bool, responses map[int]nodewire.Consensus) {
+	if from.Details.ReadReplicas != nil {
+		o.Service.Readers = slices.AppendSeq([]string{}, maps.Keys(from.Details.ReadReplicas))
 	}
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
@@ -371,8 +335,8 @@ func applyReaders(o *plan.Observed, from consensus, primary bool, responses map[
 		if !n.Reader || !responded || !slices.Contains(o.Service.Readers, n.NodeID) {
 			continue
 		}
-		n.Serves = own.Details.Primary != ""
-		n.Silent = !n.Serves && primary && from.Details.Acks[n.NodeID].LastReceived > plan.SilentAfter.Milliseconds()
+		n.Serves = own.Details.PrimaryID != ""
+		n.Silent = !n.Serves && primary && from.Details.Acks[n.NodeID].LastReceivedMS > plan.SilentAfter.Milliseconds()
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"synod/internal/managed/provision/member"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/managed/provision/provisiontest"
+	"synod/internal/node/nodewire"
 )
 
 // A node may join between the requests to the driver and to the network: it is neither lost nor ours yet.
@@ -55,7 +56,7 @@ func TestOnlyTheDriversIDsProveThatANodeIsOurs(t *testing.T) {
 // respond at once: it is not to be replaced.
 func TestNodeIsSilentOnlyIfThePrimaryMissesItToo(t *testing.T) {
 	t.Parallel()
-	var c consensus
+	var c nodewire.Consensus
 	if err := json.Unmarshal([]byte(`{"details":{"acks":{
 		"new":{"last_received_ms":9223372036854},"hangs":{"last_received_ms":11000},"heard":{"last_received_ms":20}}}}`), &c); err != nil {
 		t.Fatal(err)
@@ -129,7 +130,7 @@ func TestLostReadReplicaDoesNotRiskTheQuorum(t *testing.T) {
 // TestReadReplicaWithoutPrimaryGetsNoClients has three read replicas that respond: one follows, one has just lost the primary, and one long ago.
 func TestReadReplicaWithoutPrimaryGetsNoClients(t *testing.T) {
 	t.Parallel()
-	response := func(details string) (c consensus) {
+	response := func(details string) (c nodewire.Consensus) {
 		if err := json.Unmarshal([]byte(`{"details":`+details+`}`), &c); err != nil {
 			t.Fatal(err)
 		}
@@ -141,7 +142,7 @@ func TestReadReplicaWithoutPrimaryGetsNoClients(t *testing.T) {
 	}
 	lost := response(`{"primary_id":null}`)
 	applyReaders(&o, response(`{"readers":{"id1":{},"id2":{},"id3":{}},"acks":{"id2":{"last_received_ms":3000},"id3":{"last_received_ms":60000}}}`),
-		true, map[int]consensus{1: response(`{"primary_id":"id0"}`), 2: lost, 3: lost})
+		true, map[int]nodewire.Consensus{1: response(`{"primary_id":"id0"}`), 2: lost, 3: lost})
 	if got := o.ReaderAddresses(); !slices.Equal(got, []string{"id1"}) || o.Nodes[2].Silent || !o.Nodes[3].Silent {
 		t.Errorf("clients go to %v: %+v", got, o.Nodes)
 	}

@@ -1,0 +1,115 @@
+package nodewire
+
+import (
+	"time"
+
+	"synod"
+	"synod/internal/node/series"
+)
+
+// Memory is the response to GET /node/memory, in bytes.
+type Memory struct {
+	CurrentAllocatedHeapSize uint64 `json:"current_allocated_heap_size"`
+	MaxTotalHeapSize         uint64 `json:"max_total_heap_size"`
+	PeakAllocatedHeapSize    uint64 `json:"peak_allocated_heap_size"`
+}
+
+// KeyRefreshes is the response to GET /node/jwt_keys/refresh/metrics.
+type KeyRefreshes struct {
+	Attempts  uint64         `json:"attempts"`
+	Failing   map[string]int `json:"failing"` // failures in a row, by issuer
+	Failures  uint64         `json:"failures"`
+	Successes uint64         `json:"successes"`
+}
+
+// Metrics is the response to GET /node/metrics. Package series names and explains its values for
+// Prometheus.
+type Metrics struct {
+	Sessions Sessions     `json:"sessions"`
+	Synod    SynodMetrics `json:"synod"`
+}
+
+// Sessions counts the sessions of clients.
+type Sessions struct {
+	Active     int64                        `json:"active"`
+	Interfaces map[string]InterfaceSessions `json:"interfaces"`
+	Peak       int64                        `json:"peak"`
+}
+
+// InterfaceSessions counts the sessions of one interface.
+type InterfaceSessions struct {
+	Active  int64            `json:"active"`
+	Errors  map[string]int64 `json:"errors"` // refused requests, by reason
+	HardCap int64            `json:"hard_cap"`
+	Peak    int64            `json:"peak"`
+	SoftCap int64            `json:"soft_cap"`
+}
+
+// SynodMetrics has the metrics that CCF lacks.
+type SynodMetrics struct {
+	AllowedToJoin          *bool           `json:"allowed_to_join"` // nil from release 0.1.0
+	AppChecksum            uint32          `json:"app_checksum"`
+	Certificates           Expiry          `json:"certificates"`
+	ClientMemory           int64           `json:"client_memory"`
+	ClientMemoryMax        int64           `json:"client_memory_max"`
+	CommittedSeqno         synod.SeqNo     `json:"committed_seqno"`
+	CutOff                 bool            `json:"cut_off"`
+	DiskQueue              int             `json:"disk_queue"`
+	DiskQueueMax           int             `json:"disk_queue_max"`
+	FetchedLedgerBytes     int64           `json:"fetched_ledger_bytes"`
+	FetchedLedgerFiles     int64           `json:"fetched_ledger_files"`
+	LedgerDamaged          bool            `json:"ledger_damaged"`
+	LedgerFirstSeqno       synod.SeqNo     `json:"ledger_first_seqno"`
+	MissingRevocationLists int             `json:"missing_revocation_lists"`
+	Peers                  map[string]Peer `json:"peers"` // by node ID
+	Process                Process         `json:"process"`
+	ReadReplica            bool            `json:"reader"`
+	RefusedForMemory       int64           `json:"refused_for_memory"`
+	RefusedPeers           uint64          `json:"refused_peers"`
+	Requests               RequestCounts   `json:"requests"`
+	Signatures             int64           `json:"signatures"`
+	SigningMicroseconds    int64           `json:"signing_us"`
+	SubmissionQueue        int             `json:"submission_queue"`
+	SubmissionQueueMax     int             `json:"submission_queue_max"`
+	Uncommitted            int             `json:"uncommitted"`
+	WaitingForCommit       int             `json:"waiting_for_commit"`
+}
+
+// Expiry says when the certificates that clients see expire.
+type Expiry struct {
+	NodeNotAfter    time.Time `json:"node_not_after,omitzero"` // once the service has endorsed the node
+	ServiceNotAfter time.Time `json:"service_not_after"`
+}
+
+// Peer is the state of the connections with another node. peer.Stat explains the fields.
+type Peer struct {
+	Accepted    bool   `json:"accepted"`
+	Calls       int    `json:"calls"`
+	Connected   bool   `json:"connected"`
+	Dropped     uint64 `json:"dropped"`
+	Queued      int    `json:"queued"`
+	QueuedBytes int    `json:"queued_bytes"`
+	Serving     int    `json:"serving"`
+}
+
+// Process is what a node uses of its machine. A value is 0 if the system does not report it.
+type Process struct {
+	CPUSeconds  float64 `json:"cpu_seconds"`
+	MemoryBytes int64   `json:"memory_bytes"`    // resident
+	LiveBytes   uint64  `json:"live_heap_bytes"` // after the last garbage collection
+	Goroutines  int     `json:"goroutines"`
+	LedgerBytes int64   `json:"ledger_bytes"`
+	DiskFree    int64   `json:"disk_free_bytes"` // of the disk with the ledger
+	DiskSize    int64   `json:"disk_size_bytes"`
+}
+
+// RequestCounts counts a node's responses to clients of the application, since its start. A request
+// that another node forwarded counts only there.
+type RequestCounts struct {
+	Succeeded int64 `json:"succeeded"` // status below 400
+	Rejected  int64 `json:"rejected"`  // 4xx: the request was wrong, or not allowed
+	Refused   int64 `json:"refused"`   // 429, 503 and 504: the client should retry
+	Failed    int64 `json:"failed"`    // other 5xx, for example an exception of the application
+	// Latency counts the responses by duration. series.LatencyBounds has the limits.
+	Latency [len(series.LatencyBounds) + 1]int64 `json:"latency"`
+}

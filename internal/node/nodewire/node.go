@@ -1,0 +1,75 @@
+package nodewire
+
+import (
+	"encoding/json"
+
+	"synod"
+	"synod/internal/store/tables"
+)
+
+// NodeState is the response to GET /node/state.
+type NodeState struct {
+	LastRecoveredSeqno  *synod.SeqNo `json:"last_recovered_seqno,omitempty"` // only while the node reads the private ledger
+	LastSignedSeqno     synod.SeqNo  `json:"last_signed_seqno"`
+	LedgerFirstSeqno    synod.SeqNo  `json:"ledger_first_seqno"` // from here on, the node's ledger has no gap
+	NodeID              string       `json:"node_id"`
+	RecoveryTargetSeqno *synod.SeqNo `json:"recovery_target_seqno,omitempty"` // only with LastRecoveredSeqno
+	StartupSeqno        synod.SeqNo  `json:"startup_seqno"`
+	State               string       `json:"state"` // a core.StartupState
+	StopNotice          bool         `json:"stop_notice"`
+}
+
+// Version is the response to GET /node/version.
+type Version struct {
+	Application    string `json:"application"` // javascript or native
+	CCFVersion     string `json:"ccf_version"`
+	QuickJSVersion string `json:"quickjs_version"`
+	SealingKey     string `json:"sealing_key"` // description of the platform's key
+	Unsafe         bool   `json:"unsafe"`
+}
+
+// Certificate is the response to GET /node/self_signed_certificate.
+type Certificate struct {
+	SelfSignedCertificate string `json:"self_signed_certificate"`
+}
+
+// Index is one element of the response to GET /node/index/strategies.
+type Index struct {
+	Name string `json:"name"`
+}
+
+// NodeInfo describes one node under /node/network/nodes.
+type NodeInfo struct {
+	LastWritten   synod.SeqNo                    `json:"last_written"`
+	NodeData      json.RawMessage                `json:"node_data"`
+	NodeID        string                         `json:"node_id"`
+	Primary       bool                           `json:"primary"`
+	ReadReplica   bool                           `json:"reader,omitempty"` // other nodes have only CCF's fields
+	RPCInterfaces map[string]tables.NetInterface `json:"rpc_interfaces"`
+	Status        tables.NodeStatus              `json:"status"`
+}
+
+// Nodes is the response to GET /node/network/nodes and /node/network/removable_nodes.
+type Nodes struct {
+	Nodes []NodeInfo `json:"nodes"`
+}
+
+// Attestation is the evidence of one node.
+type Attestation struct {
+	Endorsements    tables.Bytes `json:"endorsements"`
+	Format          string       `json:"format"`
+	Measurement     string       `json:"measurement"` // hex
+	NodeID          string       `json:"node_id"`
+	Raw             tables.Bytes `json:"raw"`
+	UVMEndorsements tables.Bytes `json:"uvm_endorsements,omitzero"`
+}
+
+// Attestations is the response to GET /node/attestations.
+type Attestations struct {
+	Attestations []Attestation `json:"attestations"`
+}
+
+// Quotes is the response to GET /node/quotes, the older name of /node/attestations.
+type Quotes struct {
+	Quotes []Attestation `json:"quotes"`
+}
