@@ -260,6 +260,7 @@ linters:
             - synod/internal/managed/model
             - synod/internal/managed/provision
             - synod/internal/net
+            - synod/internal/node/nodewire
             - synod/internal/script
             - synod/internal/store
             - synod/receipt
@@ -281,6 +282,7 @@ linters:
             - synod/internal/crypto
             - synod/internal/managed
             - synod/internal/net
+            - synod/internal/node/nodewire
             - synod/internal/node/series
             - synod/internal/script
             - synod/internal/store
