@@ -92,7 +92,7 @@ func (n *API) freshAttestation(c *app.Context, digits string) (*nodewire.Attesta
 	if n.Platform.Guest != nil {
 		if !n.Platform.Fresh.Begin() {
 			c.SetHeader("retry-after", strconv.Itoa(int(core.FreshInterval/time.Second)))
-			return nil, synod.Errorf(503, synod.CodeNodeBusy, "The node's firmware answers one request for fresh evidence at a time. Retry later.")
+			return nil, synod.Errorf(503, synod.CodeNodeBusy, "The node's firmware serves one request for fresh evidence at a time. Retry later.")
 		}
 		defer n.Platform.Fresh.End()
 		data, err := attest.ReportDataOf(n.Gate.PublicKey())

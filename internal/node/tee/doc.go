@@ -8,7 +8,7 @@
 // certificates of the processor are neither in a file nor in the host's table.
 //
 // The package has no address of its own, and starts no goroutine. A Guest may be used from
-// several goroutines; the firmware answers one at a time.
+// several goroutines; the firmware serves one at a time.
 //
 // Reading order: machine.go, tsm.go, guest.go, endorsements.go, table.go, servers.go,
 // revocation.go.
