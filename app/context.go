@@ -10,7 +10,7 @@ import (
 	"synod"
 )
 
-// Context is one attempt to answer a request. It has the request, the caller, the
+// Context is one attempt to respond to a request. It has the request, the caller, the
 // transaction and the response. It belongs to the goroutine that runs the handler. Do not
 // use it after the handler has returned.
 type Context struct {
@@ -29,7 +29,7 @@ type Context struct {
 	claims      [32]byte
 	applyWrites *bool
 	ordered     func(synod.TxID) error
-	feed        []string // maps of the change feed, if the answer is one
+	feed        []string // maps of the change feed, if the response is one
 	asksOnly    bool     // see AskOnly
 }
 
@@ -102,16 +102,16 @@ func (c *Context) Status(code int) { c.resp.Status = code }
 // SetHeader sets a response header.
 func (c *Context) SetHeader(name, value string) { c.resp.Header.Set(name, value) }
 
-// Bytes answers with a body of the given content type.
+// Bytes responds with a body of the given content type.
 func (c *Context) Bytes(contentType string, body []byte) {
 	c.resp.Header.Set("content-type", contentType)
 	c.resp.Body = body
 }
 
-// Text answers with text/plain.
+// Text responds with text/plain.
 func (c *Context) Text(s string) { c.Bytes("text/plain", []byte(s)) }
 
-// JSON answers with v as compact JSON. Objects should be maps, or structs
+// JSON responses with v as compact JSON. Objects should be maps, or structs
 // with their fields in alphabetical order: CCF's clients compare text. A
 // client that does not accept JSON gets 406 UnsupportedContentType, and an invalid Accept
 // header 400 InvalidHeaderValue.
@@ -151,9 +151,9 @@ func (c *Context) AppliesWrites() bool {
 func (c *Context) ForcedWrites() *bool { return c.applyWrites }
 
 // OnOrdered registers a function that runs when the transaction has its ID, before the
-// answer is sent; f can put the ID into the answer. It runs only if the handler's writes are
+// response is sent; f can put the ID into the response. It runs only if the handler's writes are
 // kept. The transaction is ordered, not yet committed. An error of f does not undo the
-// writes: the answer is then 500 InternalError with the transaction's ID (CCF:
+// writes: the response is then 500 InternalError with the transaction's ID (CCF:
 // include/ccf/endpoint_registry.h, locally committed functions).
 func (c *Context) OnOrdered(f func(id synod.TxID) error) { c.ordered = f }
 
@@ -171,10 +171,10 @@ func (c *Context) Ordered(id synod.TxID) {
 	}
 }
 
-// Response returns the answer. Front ends read it after the handler has returned.
+// Response returns the response. Front ends read it after the handler has returned.
 func (c *Context) Response() *Response { return &c.resp }
 
-// Fail replaces status and body of the answer with those of an error. Header fields stay.
+// Fail replaces status and body of the response with those of an error. Header fields stay.
 func (c *Context) Fail(e *synod.Error) {
 	body, err := e.MarshalJSON()
 	if err != nil {

@@ -1,5 +1,5 @@
 // Package app is the SDK for applications in Go. An application declares endpoints with
-// their authentication policies, reads and writes maps, and answers requests. JavaScript
+// their authentication policies, reads and writes maps, and responds to requests. JavaScript
 // bundles, /gov and /node are an [App] too.
 //
 // To start a node with an application, use synod/serve. To test it, use synod/app/apptest.

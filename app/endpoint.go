@@ -5,7 +5,7 @@ import (
 	"reflect"
 )
 
-// Handler answers one request. If the error is or wraps a *synod.Error, the client gets that
+// Handler responds to one request. If the error is or wraps a *synod.Error, the client gets that
 // error, otherwise 500 InternalError. Writes are kept only for a 2xx status, unless
 // SetApplyWrites was called.
 type Handler func(*Context) error
@@ -20,7 +20,7 @@ const (
 	Historical Mode = "historical"
 )
 
-// Forwarding is the rule by which a backup forwards a request to the primary.
+// Forwarding is the rule by which a follower forwards a request to the primary.
 type Forwarding string
 
 // The forwarding rules, as in a bundle's metadata.
@@ -53,7 +53,7 @@ type Endpoint struct {
 	OpenAPI     json.RawMessage // operation object, or nil
 	Hidden      bool            // left out of /api
 	// Command marks an endpoint that uses no tables. It runs without a transaction, and its
-	// answer has no transaction ID.
+	// response has no transaction ID.
 	Command bool
 
 	in, out              reflect.Type // for /api; nil if unknown
@@ -61,7 +61,7 @@ type Endpoint struct {
 	success              int          // status that /api documents; 0 for the default
 }
 
-// ReadOnly declares that the endpoint does not write. Every node answers it itself.
+// ReadOnly declares that the endpoint does not write. Every node responds to it itself.
 func (e *Endpoint) ReadOnly() *Endpoint {
 	e.Mode, e.Forwarding, e.Redirection = ReadOnly, ForwardSometimes, RedirectNone
 	return e

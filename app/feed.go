@@ -66,16 +66,16 @@ func shownName(name string) string {
 	return "hex:" + hex.EncodeToString([]byte(name))
 }
 
-// ChangeFeed returns the handler of an endpoint that answers with server-sent events
+// ChangeFeed returns the handler of an endpoint that responds with server-sent events
 // (text/event-stream). It sends one event for each committed transaction that wrote to the
 // feed's maps. The ID of an event is the ID of the transaction. Declare the endpoint with
 // Endpoint.Historical.
 //
 // The feed begins after the transaction in the header Last-Event-ID or in the query
 // parameter since. Without them it begins with the next commit. since=start begins with the
-// first transaction of the service. If the transaction is not committed, the answer is 404
+// first transaction of the service. If the transaction is not committed, the response is 404
 // TransactionPendingOrUnknown or TransactionInvalid. If the node's ledger lacks the
-// transactions after it, the answer is 404 ResourceNotFound. Without changes, the feed
+// transactions after it, the response is 404 ResourceNotFound. Without changes, the feed
 // sends only an ID every ten seconds. Clients resume from the last ID that they received.
 //
 // The node regularly checks that the caller may still follow the feed. If not, the feed
@@ -83,12 +83,12 @@ func shownName(name string) string {
 //
 // A client that does not read is disconnected after half a minute; it can resume. The
 // number of feeds is limited for a node and for a caller, and more strictly for feeds that
-// read old transactions. Above the limit the answer is 503 TooManyFeeds with retry-after.
+// read old transactions. Above the limit the response is 503 TooManyFeeds with retry-after.
 func ChangeFeed(f Feed) Handler {
 	return func(c *Context) error { return ServeChanges(c, f) }
 }
 
-// ServeChanges answers one request as ChangeFeed does.
+// ServeChanges responds to one request as ChangeFeed does.
 //
 // While the feed is open, the handler runs again from time to time, to check that it still
 // calls ServeChanges for this caller.
@@ -130,7 +130,7 @@ func ServeChanges(c *Context, f Feed) error {
 	return nil
 }
 
-// FeedMaps returns the maps of the change feed, or nil if the answer is not a feed. It is for
+// FeedMaps returns the maps of the change feed, or nil if the response is not a feed. It is for
 // front ends.
 func (c *Context) FeedMaps() []string { return c.feed }
 

@@ -127,18 +127,18 @@ var ErrTooManyFeeds = errors.New("too many feeds are open")
 // TransactionHeader is the request header with the transaction ID of a historical query.
 const TransactionHeader = "x-ms-ccf-transaction-id"
 
-// HistoricalQuery returns the handler of an endpoint that answers from the transaction in the
+// HistoricalQuery returns the handler of an endpoint that responds from the transaction in the
 // request header x-ms-ccf-transaction-id. Declare the endpoint with Endpoint.Historical. The
-// other answers are those of CCF (CCF: src/node/historical_queries_adapter.cpp): 404
+// other responses are those of CCF (CCF: src/node/historical_queries_adapter.cpp): 404
 // TransactionInvalid if the transaction is invalid or the header is missing, 404
 // TransactionPendingOrUnknown if it is not committed, and 202 with Retry-After while it is
 // being fetched.
-func HistoricalQuery(answer func(c *Context, s *State) error) Handler {
-	return func(c *Context) error { return AnswerHistorical(c, c.Node().History(), answer) }
+func HistoricalQuery(response func(c *Context, s *State) error) Handler {
+	return func(c *Context) error { return AnswerHistorical(c, c.Node().History(), response) }
 }
 
-// AnswerHistorical answers one request as HistoricalQuery does, from h.
-func AnswerHistorical(c *Context, h History, answer func(c *Context, s *State) error) error {
+// AnswerHistorical responds to one request as HistoricalQuery does, from h.
+func AnswerHistorical(c *Context, h History, response func(c *Context, s *State) error) error {
 	text := c.Request.Header.Get(TransactionHeader)
 	if !c.Request.Header.Has(TransactionHeader) {
 		return synod.Errorf(404, synod.CodeTransactionInvalid, "Historical query is missing '%s' header.", TransactionHeader)
@@ -159,13 +159,13 @@ func AnswerHistorical(c *Context, h History, answer func(c *Context, s *State) e
 	case err != nil:
 		return err
 	}
-	return answer(c, s)
+	return response(c, s)
 }
 
 // retryAfter is CCF's value, in seconds.
 const retryAfter = "3"
 
-// Retry answers 202 Accepted with Retry-After and reason as text, for a result that is not
+// Retry responds with 202 Accepted with Retry-After and reason as text, for a result that is not
 // ready yet (CCF: src/node/historical_queries_adapter.cpp).
 func (c *Context) Retry(reason string) {
 	c.Status(202)
@@ -173,7 +173,7 @@ func (c *Context) Retry(reason string) {
 	c.Text(reason)
 }
 
-// Historical declares that the endpoint reads past transactions. Every node answers it itself;
+// Historical declares that the endpoint reads past transactions. Every node responds to it itself;
 // see HistoricalQuery.
 func (e *Endpoint) Historical() *Endpoint {
 	e.Mode, e.Forwarding, e.Redirection = Historical, ForwardNever, RedirectNone

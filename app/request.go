@@ -43,7 +43,7 @@ func (h *Header) Set(name, value string) {
 		}
 	}
 	if *h == nil {
-		*h = make(Header, 0, 2) // most answers have a content type and a transaction ID
+		*h = make(Header, 0, 2) // most responses have a content type and a transaction ID
 	}
 	*h = append(*h, Field{name, value})
 }
@@ -123,12 +123,12 @@ func unhex(c byte) byte {
 	}
 }
 
-// Response is the answer to a request.
+// Response is the response to a request.
 type Response struct {
 	Status int
 	Header Header
 	Body   []byte
-	// Close asks the front end to close the session after this answer.
+	// Close asks the front end to close the session after this response.
 	Close bool
 	// Stream, if not nil, writes the body instead of Body. It runs after the header was sent.
 	// If it returns an error, the body ends in a way that the client detects as incomplete.

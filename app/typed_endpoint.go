@@ -57,12 +57,12 @@ func Typed[In, Out any](a *App, method, path string, f func(*Context, In) (Out, 
 		if err != nil {
 			return err
 		}
-		return answer(c, out)
+		return respond(c, out)
 	}, policies...)
 	return Document[In, Out](e)
 }
 
-func answer(c *Context, out any) error {
+func respond(c *Context, out any) error {
 	if c.resp.Body != nil || c.resp.Status >= 300 {
 		return nil
 	}

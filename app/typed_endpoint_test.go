@@ -159,7 +159,7 @@ func TestSingles(t *testing.T) {
 	}
 }
 
-// FuzzTyped: whatever the request, a typed endpoint answers or refuses it with
+// FuzzTyped: whatever the request, a typed endpoint handles or refuses it with
 // a status of 4xx.
 func FuzzTyped(f *testing.F) {
 	f.Add("/a", "limit=1&dry=true", []byte(`{"lines":[{"item":"x"}]}`))

@@ -22,11 +22,11 @@ import (
 // Defaults of a Client.
 const (
 	// DefaultTimeout is the time limit for one attempt of a request. A service that is
-	// asked to wait for commit answers within 10 s.
+	// asked to wait for commit responds within 10 s.
 	DefaultTimeout = 15 * time.Second
 	// GovernanceTimeout is the time limit for one attempt to submit a governance message,
 	// unless WithTimeout sets another. The service runs the members' scripts before it
-	// answers.
+	// responds.
 	GovernanceTimeout = 2 * time.Minute
 	// DefaultRetriesMax is the number of times that a request is repeated.
 	DefaultRetriesMax = 5

@@ -238,40 +238,40 @@ func TestRetryEndsWithTheContext(t *testing.T) {
 }
 
 func TestRedirectsKeepMethodAndBody(t *testing.T) {
-	svc, stranger := newService(t), newService(t)
+	svc, outsider := newService(t), newService(t)
 	for _, status := range []int{307, 308} {
 		primary := svc.serve(func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
 			w.Header().Set("x-ms-ccf-transaction-id", "2.7")
 			json.NewEncoder(w).Encode(r.Method + " " + r.URL.RequestURI() + " " + string(body))
 		})
-		backup := svc.serve(func(w http.ResponseWriter, r *http.Request) {
+		follower := svc.serve(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("location", primary.URL+r.URL.RequestURI())
 			w.WriteHeader(status)
 		})
 		var out string
-		resp, err := svc.dial(backup.URL).Post(t.Context(), "/app/x?y=1", 5, &out)
+		resp, err := svc.dial(follower.URL).Post(t.Context(), "/app/x?y=1", 5, &out)
 		if err != nil || out != "POST /app/x?y=1 5" || resp.TxID != (synod.TxID{View: 2, SeqNo: 7}) {
 			t.Errorf("%d: %q, %v, %v", status, out, resp, err)
 		}
 	}
-	t.Run("to a stranger", func(t *testing.T) {
+	t.Run("to another service", func(t *testing.T) {
 		var reached atomic.Bool
-		evil := stranger.serve(func(http.ResponseWriter, *http.Request) { reached.Store(true) })
-		backup := svc.serve(func(w http.ResponseWriter, _ *http.Request) {
+		evil := outsider.serve(func(http.ResponseWriter, *http.Request) { reached.Store(true) })
+		follower := svc.serve(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("location", evil.URL)
 			w.WriteHeader(307)
 		})
-		if _, err := svc.dial(backup.URL).Post(t.Context(), "/app/x", 1, nil); err == nil || reached.Load() {
-			t.Error("a stranger was sent the request")
+		if _, err := svc.dial(follower.URL).Post(t.Context(), "/app/x", 1, nil); err == nil || reached.Load() {
+			t.Error("another service was sent the request")
 		}
 	})
 	t.Run("to plain HTTP", func(t *testing.T) {
-		backup := svc.serve(func(w http.ResponseWriter, _ *http.Request) {
+		follower := svc.serve(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("location", "http://127.0.0.1:1/")
 			w.WriteHeader(307)
 		})
-		if _, err := svc.dial(backup.URL).Get(t.Context(), "/app/x", nil); !errors.Is(err, ErrNotSecure) {
+		if _, err := svc.dial(follower.URL).Get(t.Context(), "/app/x", nil); !errors.Is(err, ErrNotSecure) {
 			t.Errorf("error is %v", err)
 		}
 	})
@@ -291,8 +291,8 @@ func TestRedirectsKeepMethodAndBody(t *testing.T) {
 func TestWaitCommitted(t *testing.T) {
 	svc := newService(t)
 	for name, tt := range map[string]struct {
-		answers []string
-		want    error
+		responses []string
+		want      error
 	}{
 		"committed after a while": {[]string{"Unknown", "Pending", "Pending", "Committed"}, nil},
 		"invalid":                 {[]string{"Pending", "Invalid"}, ErrInvalid},
@@ -310,7 +310,7 @@ func TestWaitCommitted(t *testing.T) {
 				if r.URL.RequestURI() != "/node/tx?transaction_id=2.9" {
 					t.Errorf("asked for %s", r.URL.RequestURI())
 				}
-				status := tt.answers[i.Add(1)-1]
+				status := tt.responses[i.Add(1)-1]
 				if status == "" {
 					w.Header().Set("connection", "close")
 					w.WriteHeader(500)
@@ -320,7 +320,7 @@ func TestWaitCommitted(t *testing.T) {
 				json.NewEncoder(w).Encode(map[string]string{"status": status})
 			})
 			err := svc.dial(srv.URL).WaitCommitted(t.Context(), synod.TxID{View: 2, SeqNo: 9})
-			if !errors.Is(err, tt.want) || int(i.Load()) != len(tt.answers) {
+			if !errors.Is(err, tt.want) || int(i.Load()) != len(tt.responses) {
 				t.Errorf("error is %v after %d questions", err, i.Load())
 			}
 		})
@@ -344,8 +344,8 @@ func TestWaitHeaders(t *testing.T) {
 	}
 }
 
-// TestUnanswered: what was sent and not answered is told apart from what never left.
-func TestUnanswered(t *testing.T) {
+// TestSentRequestWithoutResponseDiffersFromUnsent: what was sent and not answered is told apart from what never left.
+func TestSentRequestWithoutResponseDiffersFromUnsent(t *testing.T) {
 	s := newService(t)
 	release := make(chan struct{})
 	silent := s.serve(func(w http.ResponseWriter, r *http.Request) { <-release })
@@ -375,8 +375,8 @@ func TestUnanswered(t *testing.T) {
 	}
 }
 
-// TestPatienceWithGovernance: members' scripts run before a service answers.
-func TestPatienceWithGovernance(t *testing.T) {
+// TestGovernanceRequestsGetALongerTimeout: members' scripts run before a service responds.
+func TestGovernanceRequestsGetALongerTimeout(t *testing.T) {
 	s := newService(t)
 	node := s.serve(func(w http.ResponseWriter, r *http.Request) {})
 	for name, tc := range map[string]struct {
@@ -392,8 +392,8 @@ func TestPatienceWithGovernance(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer c.Close()
-			if c.patience("POST", "/app/x") != tc.app || c.patience("GET", "/gov/x") != tc.app || c.patience("POST", "/gov/x") != tc.gov {
-				t.Errorf("%v %v %v", c.patience("POST", "/app/x"), c.patience("GET", "/gov/x"), c.patience("POST", "/gov/x"))
+			if c.attemptTimeout("POST", "/app/x") != tc.app || c.attemptTimeout("GET", "/gov/x") != tc.app || c.attemptTimeout("POST", "/gov/x") != tc.gov {
+				t.Errorf("%v %v %v", c.attemptTimeout("POST", "/app/x"), c.attemptTimeout("GET", "/gov/x"), c.attemptTimeout("POST", "/gov/x"))
 			}
 		})
 	}

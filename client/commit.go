@@ -24,10 +24,10 @@ func (c *Client) Status(ctx context.Context, id synod.TxID) (synod.TxStatus, err
 	var out struct {
 		Status synod.TxStatus `json:"status"`
 	}
-	err := c.getAnew(ctx, "/app/tx?transaction_id="+id.String(), &out)
+	err := c.getAcrossSessions(ctx, "/app/tx?transaction_id="+id.String(), &out)
 	if refused, ok := errors.AsType[*synod.Error](err); ok && (refused.Code == synod.CodeFrontendNotOpen || refused.Code == synod.CodeResourceNotFound) {
 		// The service is not open yet, or its application has no common endpoints.
-		err = c.getAnew(ctx, "/node/tx?transaction_id="+id.String(), &out)
+		err = c.getAcrossSessions(ctx, "/node/tx?transaction_id="+id.String(), &out)
 	}
 	if err != nil {
 		return "", fmt.Errorf("status of transaction %s: %w", id, err)
@@ -39,8 +39,8 @@ func (c *Client) Status(ctx context.Context, id synod.TxID) (synod.TxStatus, err
 	return "", fmt.Errorf("status of transaction %s: the service said %q", id, out.Status)
 }
 
-// getAnew does the same as Get, for requests that do not depend on the session.
-func (c *Client) getAnew(ctx context.Context, path string, out any) error {
+// getAcrossSessions does the same as Get, for requests that do not depend on the session.
+func (c *Client) getAcrossSessions(ctx context.Context, path string, out any) error {
 	_, err := c.resend(func() (*Response, error) { return c.Get(ctx, path, out) })
 	return err
 }

@@ -18,9 +18,9 @@ func TestProposeAmongFutureOnes(t *testing.T) {
 		least string // that the service takes
 		asked int
 	}{
-		"ahead of the clock":  {"9999999999", 2},
-		"behind it":           {"0000000001", 1},
-		"an answer of others": {"yesterday", 1},
+		"ahead of the clock":   {"9999999999", 2},
+		"behind it":            {"0000000001", 1},
+		"a response of others": {"yesterday", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var created []uint64

@@ -222,12 +222,12 @@ func TestReads(t *testing.T) {
 	}
 }
 
-// TestSubmitAnew: what a member has signed is posted again when the primary changed
+// TestSignedRequestIsResentAfterPrimaryChangesUnlessOrdered: what a member has signed is posted again when the primary changed
 // under the session, unless it was ordered.
-func TestSubmitAnew(t *testing.T) {
+func TestSignedRequestIsResentAfterPrimaryChangesUnlessOrdered(t *testing.T) {
 	svc := newService(t)
 	for name, tt := range map[string]struct {
-		lost    int    // how many answers say that the session is lost
+		lost    int    // how many responses say that the session is lost
 		ordered string // the transaction that they name
 		asked   int32
 	}{

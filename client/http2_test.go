@@ -57,7 +57,7 @@ func TestProtocols(t *testing.T) {
 	}
 }
 
-// TestNotForwarded has a backup that forwards nothing, as over HTTP/2: the client asks
+// TestNotForwarded has a follower that forwards nothing, as over HTTP/2: the client asks
 // the primary.
 func TestNotForwarded(t *testing.T) {
 	s := newService(t)
@@ -79,7 +79,7 @@ func TestNotForwarded(t *testing.T) {
 		}
 		w.Write(body)
 	})
-	backup := s.only("h2", func(w http.ResponseWriter, r *http.Request) {
+	follower := s.only("h2", func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/node/primary" && r.Method == http.MethodHead {
 			w.Header().Set("location", primary.URL+"/node/primary")
 			w.WriteHeader(http.StatusPermanentRedirect)
@@ -88,22 +88,22 @@ func TestNotForwarded(t *testing.T) {
 		refuse(w)
 	})
 	var out string
-	if _, err := s.dial(backup.URL).Post(t.Context(), "/app/x%2Fy?z=1", "written", &out); err != nil || out != "written" {
+	if _, err := s.dial(follower.URL).Post(t.Context(), "/app/x%2Fy?z=1", "written", &out); err != nil || out != "written" {
 		t.Errorf("%q, %v", out, err)
 	}
-	if resp, err := s.dial(backup.URL).Post(t.Context(), "/app/never", "x", nil); err == nil || resp.Status != http.StatusNotImplemented {
+	if resp, err := s.dial(follower.URL).Post(t.Context(), "/app/never", "x", nil); err == nil || resp.Status != http.StatusNotImplemented {
 		t.Errorf("the primary's own refusal: %+v, %v", resp, err)
 	}
 	primary.Close()
 	var hinted interface{ Hint() string }
-	_, err := s.dial(backup.URL).Post(t.Context(), "/app/x", "x", nil)
+	_, err := s.dial(follower.URL).Post(t.Context(), "/app/x", "x", nil)
 	if want := "the primary, " + strings.TrimPrefix(primary.URL, "https://"); err == nil || !strings.Contains(err.Error(), want) || !errors.As(err, &hinted) || !strings.Contains(hinted.Hint(), "elect") {
 		t.Errorf("with a primary that has ended: %v, want %q", err, want)
 	}
 }
 
 // TestReadsAfterWrites: where a node forwards nothing, the client reads from the primary what
-// it has written there, for as long as that answers.
+// it has written there, for as long as that responds.
 func TestReadsAfterWrites(t *testing.T) {
 	s := newService(t)
 	written := 0
@@ -114,7 +114,7 @@ func TestReadsAfterWrites(t *testing.T) {
 		}
 		io.WriteString(w, `"primary"`)
 	})
-	backup := s.only("h2", func(w http.ResponseWriter, r *http.Request) {
+	follower := s.only("h2", func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.URL.Path == "/node/primary":
 			w.Header().Set("location", primary.URL+"/node/primary")
@@ -126,7 +126,7 @@ func TestReadsAfterWrites(t *testing.T) {
 			io.WriteString(w, `"backup"`)
 		}
 	})
-	c := s.dial(backup.URL)
+	c := s.dial(follower.URL)
 	read := func(path, want string) {
 		t.Helper()
 		var from string

@@ -28,7 +28,7 @@ type Identity struct {
 // that the node reports.
 var ErrNotOfService = errors.New("the node's certificate was not issued by the service that the node reports")
 
-// identityMax is the maximum size of the answer with the service's identity, in bytes.
+// identityMax is the maximum size of the response with the service's identity, in bytes.
 const identityMax = 1 << 20
 
 // FetchIdentity fetches the identity of the service from the node at an https URL. It only
@@ -43,7 +43,7 @@ func FetchIdentity(ctx context.Context, rawURL string, timeout time.Duration) (*
 		return nil, fmt.Errorf("service URL %q: %w", rawURL, ErrNotSecure)
 	}
 	// This request is made to learn the service certificate. It is checked after the
-	// answer.
+	// response.
 	web := transport.New(&tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true})
 	web.DisableKeepAlives = true
 	defer web.CloseIdleConnections()

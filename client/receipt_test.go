@@ -46,7 +46,7 @@ func TestVerifyReceipt(t *testing.T) {
 	}
 }
 
-// The service answers 202 until it has the receipt; a receipt by a service
+// The service responds with 202 until it has the receipt; a receipt by a service
 // that is not the one of the connection is refused.
 func TestReceiptIsWaitedForAndVerified(t *testing.T) {
 	svc := newService(t)

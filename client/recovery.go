@@ -115,7 +115,7 @@ func (m *Member) submitShare(ctx context.Context, form string, share []byte) (*S
 
 // Recovery is the progress of a recovery.
 type Recovery struct {
-	NodeState string `json:"node_state"`     // of the node that answered
+	NodeState string `json:"node_state"`     // of the node that responded
 	Status    string `json:"service_status"` // Recovering, WaitingForRecoveryShares or Open
 	Count     int    `json:"recovery_count"` // number of recoveries of the service so far
 	// After is the last signature of the previous service; later entries are dropped.

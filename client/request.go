@@ -31,9 +31,9 @@ type Wait string
 
 // The values of Wait.
 const (
-	WaitNone      Wait = ""          // answer once the transaction is ordered
-	WaitCommitted Wait = "committed" // answer once it is committed, at most 10 s
-	WaitReceipt   Wait = "receipt"   // the same, with the receipt in the answer
+	WaitNone      Wait = ""          // response once the transaction is ordered
+	WaitCommitted Wait = "committed" // response once it is committed, at most 10 s
+	WaitReceipt   Wait = "receipt"   // the same, with the receipt in the response
 )
 
 // Request is one request.
@@ -215,7 +215,7 @@ func seesWrites(path string) bool {
 	return !strings.HasPrefix(path, "/node/") || path == "/node/commit" || path == "/node/tx"
 }
 
-// notForwarded reports whether a node refused a request because only the primary can answer
+// notForwarded reports whether a node refused a request because only the primary can respond to
 // it, and the interface does not forward it. HTTP/2 interfaces do not forward requests.
 func notForwarded(resp *Response) bool {
 	if resp.Status != http.StatusNotImplemented || !resp.TxID.IsZero() {
@@ -240,8 +240,8 @@ func (c *Client) primary(ctx context.Context, node *url.URL) string {
 	return to.Host
 }
 
-// patience returns the time limit for one attempt.
-func (c *Client) patience(method, path string) time.Duration {
+// attemptTimeout returns the time limit for one attempt.
+func (c *Client) attemptTimeout(method, path string) time.Duration {
 	if method == http.MethodPost && strings.HasPrefix(path, "/gov/") {
 		return c.govTimeout
 	}
@@ -253,7 +253,7 @@ func (c *Client) once(ctx context.Context, r Request, target string) (*Response,
 	if method == "" {
 		method = http.MethodGet
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.patience(method, r.Path))
+	ctx, cancel := context.WithTimeout(ctx, c.attemptTimeout(method, r.Path))
 	defer cancel()
 	var sent atomic.Bool // read here while the transport may still write
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
@@ -267,15 +267,15 @@ func (c *Client) once(ctx context.Context, r Request, target string) (*Response,
 	if r.Wait != WaitNone {
 		req.Header.Set(headerWait, string(r.Wait))
 	}
-	answer, err := c.http.Do(req)
+	response, err := c.http.Do(req)
 	if err != nil && sent.Load() {
 		return nil, &UnansweredError{Method: method, URL: target, Err: err}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNotSent, err)
 	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(answer.Body, DefaultBodyMax+1))
+	defer response.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(response.Body, DefaultBodyMax+1))
 	if err != nil {
 		return nil, &UnansweredError{Method: method, URL: target, Err: err}
 	}
@@ -283,15 +283,15 @@ func (c *Client) once(ctx context.Context, r Request, target string) (*Response,
 		return nil, ErrTooLarge
 	}
 	resp := &Response{
-		Status: answer.StatusCode, Header: answer.Header, Body: body,
-		TxStatus: synod.TxStatus(answer.Header.Get(headerStatus)),
+		Status: response.StatusCode, Header: response.Header, Body: body,
+		TxStatus: synod.TxStatus(response.Header.Get(headerStatus)),
 	}
-	if text := answer.Header.Get(headerTxID); text != "" {
+	if text := response.Header.Get(headerTxID); text != "" {
 		if resp.TxID, err = synod.ParseTxID(text); err != nil {
 			return nil, fmt.Errorf("read response: %w", err)
 		}
 	}
-	if text := answer.Header.Get(headerReceipt); text != "" {
+	if text := response.Header.Get(headerReceipt); text != "" {
 		resp.Receipt = []byte(text)
 	}
 	return resp, nil
@@ -353,7 +353,7 @@ func decode(resp *Response, out any) error {
 		return nil
 	}
 	if resp.Status == http.StatusAccepted {
-		return &synod.Error{Status: resp.Status, Code: "HTTP 202", Message: "the service cannot answer yet: " + string(resp.Body)}
+		return &synod.Error{Status: resp.Status, Code: "HTTP 202", Message: "the service cannot respond yet: " + string(resp.Body)}
 	}
 	if err := json.Unmarshal(resp.Body, out); err != nil {
 		return fmt.Errorf("decode response: %w", err)

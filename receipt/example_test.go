@@ -41,12 +41,12 @@ func ExampleCOSEReceipt_Verify() {
 	}
 	// The service has been recovered twice since: two endorsements lead from
 	// its present identity to the one that signed.
-	answer, err := os.ReadFile("testdata/cose_endorsements-2.39.recovered2.cbor")
+	response, err := os.ReadFile("testdata/cose_endorsements-2.39.recovered2.cbor")
 	if err != nil {
 		log.Fatal(err)
 	}
 	var list struct{ Endorsements [][]byte }
-	if err := json.Unmarshal(answer, &list); err != nil {
+	if err := json.Unmarshal(response, &list); err != nil {
 		log.Fatal(err)
 	}
 	r, err := receipt.ParseCOSE(message)

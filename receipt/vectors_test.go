@@ -103,7 +103,7 @@ func TestCOSEVectors(t *testing.T) {
 			case v[1] == "recovered2" && id.View == 2:
 				o.Endorsements = endorsements(t, "cose_endorsements-2.40.recovered2.cbor")
 			case v[1] == "recovered" && id.View == 2:
-				// The same endorsement, which that life's answers lack.
+				// The same endorsement, which that life's responses lack.
 				o.Endorsements = endorsements(t, "cose_endorsements-2.40.recovered2.cbor")[1:]
 			}
 			res, err := r.Verify(o)

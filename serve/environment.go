@@ -37,7 +37,7 @@ func protect(log *slog.Logger) error {
 	return nil
 }
 
-// checkGODEBUG refuses all settings but fips140. Others weaken TLS, switch off the processor's
+// checkGODEBUG refuses all settings but fips140. Others weaken TLS, switch off the CPU's
 // constant-time AES, or print addresses, and each release of Go adds more.
 func checkGODEBUG(value string) error {
 	for setting := range strings.SplitSeq(value, ",") {

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestFIPSModes starts nodes in the modes of Go's cryptography. They end at once, because their
+// TestNodeAcceptsFIPSOnAndRefusesFIPSOnly starts nodes in the modes of Go's cryptography. They end at once, because their
 // configuration names no interface that exists.
-func TestFIPSModes(t *testing.T) {
+func TestNodeAcceptsFIPSOnAndRefusesFIPSOnly(t *testing.T) {
 	if os.Getenv("SYNOD_TEST_FIPS") != "" {
 		os.Exit(Run(nil, []string{"--config", "node.json"}, os.Stdout))
 	}
@@ -23,7 +23,7 @@ func TestFIPSModes(t *testing.T) {
 		"on":   {"FIPS 140-3 mode is on", "forbids"},
 		"only": {"GODEBUG=fips140=only forbids the encryption of the ledger", "none.pem:"},
 	} {
-		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFIPSModes$")
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestNodeAcceptsFIPSOnAndRefusesFIPSOnly$")
 		cmd.Env, cmd.Dir = append(os.Environ(), "SYNOD_TEST_FIPS=1", "GODEBUG=fips140="+mode), t.TempDir()
 		if err := os.WriteFile(cmd.Dir+"/node.json", []byte(configuration), 0o600); err != nil {
 			t.Fatal(err)

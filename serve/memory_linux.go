@@ -15,7 +15,7 @@ const (
 )
 
 // limitCoreDumps lowers the limit for core dumps to one byte. Linux ignores a limit of 0 if it
-// passes dumps to a program, but makes none at all for a limit of 1 (linux: fs/coredump.c). The
+// passes dumps to a process, but makes none at all for a limit of 1 (linux: fs/coredump.c). The
 // hard limit stays, so that a developer can raise the limit again with prlimit.
 func limitCoreDumps() error {
 	var l syscall.Rlimit

@@ -16,7 +16,7 @@ const Version = "synod-0.3.0"
 var source = "$Format:%H %ct$"
 
 // Commit returns the hash of the commit from which Synod was built, followed by "+dirty" if
-// files had changed since. It returns "" if the build does not know: in programs of other
+// files had changed since. It returns "" if the build does not know: in binaries of other
 // modules, and without Git.
 func Commit() string {
 	info, _ := debug.ReadBuildInfo()
@@ -27,7 +27,7 @@ func commitOf(source string, info *debug.BuildInfo) string {
 	if hash, _, _ := strings.Cut(source, " "); isHash(hash) {
 		return hash
 	}
-	// Another module's program records the commit of its own repository.
+	// Another module's binary records the commit of its own repository.
 	if info == nil || info.Main.Path+"/serve" != reflect.TypeFor[options]().PkgPath() {
 		return ""
 	}

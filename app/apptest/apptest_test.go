@@ -77,7 +77,7 @@ func TestConflicts(t *testing.T) {
 	svc.Anybody().Post("/add", nil).Expect(200).ExpectBody("35")
 }
 
-// whoami answers with the policy and the ID that it found.
+// whoami responds with the policy and the ID that it found.
 func whoami(policies ...app.Policy) *app.App {
 	a := app.New("who")
 	a.Post("/who", func(c *app.Context) error {

@@ -9,9 +9,9 @@ import (
 	"synod/app/apptest"
 )
 
-// TestPanics has a user send what the application did not expect, in all places where
+// TestPanicFailsOnlyItsRequest has a user send what the application did not expect, in all places where
 // its code runs: the request fails, and the node goes on.
-func TestPanics(t *testing.T) {
+func TestPanicFailsOnlyItsRequest(t *testing.T) {
 	a := app.New("careless")
 	number := func(b []byte) uint64 { return binary.BigEndian.Uint64(b) } // panics if they are fewer
 	told := make(chan uint64, 8)

@@ -233,10 +233,10 @@ func TestSimulatedNodeVerifiesOnlyUnderTheTestRootAndItsPolicy(t *testing.T) {
 		}, "refused: join policy: the service admits host data 0000"},
 		"no record of the key's holders": {"", "", func(a *evidence.Answers) { a.KeyHolders = nil }, "not verified: the origin of the keys is unproven: the node shows no record"},
 		"a replayed record":              {"", "", func(a *evidence.Answers) { a.KeyHolders = earlier.KeyHolders }, "not verified: the origin of the keys is unproven: the record of who"},
-		"no constitution":                {"", "", func(a *evidence.Answers) { a.Constitution = nil }, "refused: constitution: the node did not answer"},
-		"no join policy":                 {"", "", func(a *evidence.Answers) { a.JoinPolicy = nil }, "refused: join policy: the node did not answer"},
-		"no other nodes":                 {"", "", func(a *evidence.Answers) { a.Nodes = nil }, "refused: nodes: the node did not answer"},
-		"no application":                 {"", "", func(a *evidence.Answers) { a.Endpoints = nil }, "refused: application: the node did not answer"},
+		"no constitution":                {"", "", func(a *evidence.Answers) { a.Constitution = nil }, "refused: constitution: the node did not respond"},
+		"no join policy":                 {"", "", func(a *evidence.Answers) { a.JoinPolicy = nil }, "refused: join policy: the node did not respond"},
+		"no other nodes":                 {"", "", func(a *evidence.Answers) { a.Nodes = nil }, "refused: nodes: the node did not respond"},
+		"no application":                 {"", "", func(a *evidence.Answers) { a.Endpoints = nil }, "refused: application: the node did not respond"},
 		"a native application":           {"", "", func(a *evidence.Answers) { a.Native = true }, "refused: application: the policy names other digests"},
 		"a virtual node has joined": {"", "", func(a *evidence.Answers) {
 			a.Nodes = json.RawMessage(`{"attestations":[{"node_id":"` + hex.EncodeToString(make([]byte, 32)) + `","format":"Insecure_Virtual","raw":"e30="}]}`)

@@ -32,9 +32,9 @@ func signed(t *testing.T, key, as *identity.Participant, at time.Time, msgType, 
 	return b
 }
 
-// TestBadInput sends what a hostile or clumsy client may send, each to be
+// TestBadInputGetsItsDocumentedErrorCode sends what a hostile or clumsy client may send, each to be
 // answered with its documented code, and then uses the service as before.
-func TestBadInput(t *testing.T) {
+func TestBadInputGetsItsDocumentedErrorCode(t *testing.T) {
 	// Not parallel: a script must fill the heap within its time limit.
 	s := start(t, nil)
 	s.open()
@@ -46,7 +46,7 @@ export function rubbish() { return 7; }
 	const create = "/gov/members/proposals:create?api-version=2024-07-01"
 	const noop = `{"actions":[{"name":"set_user_data","args":{"user_id":"00","user_data":{}}}]}`
 	now := time.Now()
-	member, stranger := s.members[0], s.user
+	member, outsider := s.members[0], s.user
 	good := signed(t, member, member, now, "proposal", `{"actions":[{"name":"trigger_ledger_chunk"}]}`)
 	corrupted := append([]byte(nil), good...)
 	corrupted[len(corrupted)-1] ^= 1
@@ -61,7 +61,7 @@ export function rubbish() { return 7; }
 	if err := send(create, "application/cose", good); err != nil {
 		t.Fatalf("a good proposal: %v", err)
 	}
-	ballot := fmt.Sprintf("/gov/members/proposals/%064d/ballots/%s:submit?api-version=2024-07-01", 0, identity.MemberIDOf(stranger.CertDER))
+	ballot := fmt.Sprintf("/gov/members/proposals/%064d/ballots/%s:submit?api-version=2024-07-01", 0, identity.MemberIDOf(outsider.CertDER))
 	for _, x := range []struct {
 		name, path string
 		body       []byte
@@ -71,7 +71,7 @@ export function rubbish() { return 7; }
 		{"no COSE at all", create, []byte("hello"), 400, "InvalidInput"},
 		{"corrupted signature", create, corrupted, 401, "InvalidAuthenticationInfo"},
 		{"another member's key", create, signed(t, s.members[1], member, now, "proposal", noop), 401, "InvalidAuthenticationInfo"},
-		{"not a member", create, signed(t, stranger, stranger, now, "proposal", noop), 401, "InvalidAuthenticationInfo"},
+		{"not a member", create, signed(t, outsider, outsider, now, "proposal", noop), 401, "InvalidAuthenticationInfo"},
 		{"another message type", create, signed(t, member, member, now, "ballot", noop), 401, "InvalidAuthenticationInfo"},
 		{"the same proposal again", create, good, 400, "ProposalReplay"},
 		{"an old proposal", create, signed(t, member, member, now.Add(-time.Hour), "proposal", `{"actions":[{"name":"trigger_ledger_chunk"}]}`), 400, "ProposalCreatedTooLongAgo"},
@@ -79,7 +79,7 @@ export function rubbish() { return 7; }
 		{"nested JSON", create, signed(t, member, member, now, "proposal", nested), 400, "ProposalFailedToValidate"},
 		{"an unknown action", create, signed(t, member, member, now, "proposal", `{"actions":[{"name":"nope"}]}`), 400, "ProposalFailedToValidate"},
 		{"a missing module", create, signed(t, member, member, now, "proposal", `{"actions":[{"name":"set_js_app","args":{"bundle":{"metadata":{"endpoints":{"/x":{"get":{"js_module":"nope.js","js_function":"f","mode":"readonly","forwarding_required":"never","authn_policies":[]}}}},"modules":[]}}}]}`), 400, "ProposalFailedToValidate"},
-		{"a ballot by nobody", ballot, signed(t, stranger, stranger, now, "ballot", `{"ballot":"x"}`), 401, "InvalidAuthenticationInfo"},
+		{"a ballot by nobody", ballot, signed(t, outsider, outsider, now, "ballot", `{"ballot":"x"}`), 401, "InvalidAuthenticationInfo"},
 		{"nested JSON in a script", "/app/parse", []byte(nested), 500, "InternalError"},
 		{"a script that returns rubbish", "/app/rubbish", nil, 500, "InternalError"},
 		{"a body over the limit", "/app/parse", make([]byte, 1<<20+1), 413, "RequestBodyTooLarge"},
@@ -146,9 +146,9 @@ func (s *service) badConstitutions(t *testing.T) {
 	}
 }
 
-// TestRefusedStarts starts nodes that must not start, and looks at what they
+// TestNodeThatMustNotStartSaysWhy starts nodes that must not start, and looks at what they
 // say and leave.
-func TestRefusedStarts(t *testing.T) {
+func TestNodeThatMustNotStartSaysWhy(t *testing.T) {
 	t.Parallel()
 	s := start(t, nil)
 	s.governed()

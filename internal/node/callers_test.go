@@ -132,7 +132,7 @@ export function who(request) {
 		client.Action{Name: "set_user", Args: map[string]any{"cert": s.user.CertPEM, "user_data": map[string]any{"role": "clerk"}}},
 		client.Action{Name: "set_jwt_issuer", Args: map[string]any{"issuer": url, "jwks": map[string]any{"keys": []any{ec.jwk, rs.jwk}}}},
 	)
-	stranger, err := identity.NewUser("stranger", identity.Secp384r1, time.Now())
+	outsider, err := identity.NewUser("stranger", identity.Secp384r1, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -188,7 +188,7 @@ export function who(request) {
 		{"user", nil, "", nil, "401 InvalidAuthenticationInfo No caller user certificate"},
 		{"member", s.members[0], "", nil, `{"policy":"member_cert","id":"` + string(memberID) + `","data":null,"cert":true}`},
 		{"member", s.user, "", nil, "401 InvalidAuthenticationInfo Could not find matching member certificate"},
-		{"any", stranger, "", nil, `{"policy":"any_cert","cert":true}`},
+		{"any", outsider, "", nil, `{"policy":"any_cert","cert":true}`},
 		{"any", nil, "", nil, "401 InvalidAuthenticationInfo No caller certificate"},
 		{"jwt", nil, ec.token(t, url, nil), nil, `{"policy":"jwt",` + jwt("ES256") + `}`},
 		{"jwt", nil, rs.token(t, url, nil), nil, `{"policy":"jwt",` + jwt("RS256") + `}`},

@@ -130,7 +130,7 @@ func goesOnAfterSnapshot(t *testing.T, fetches bool) {
 	began := away.Replica().Committed().SeqNo
 
 	g.set(true)
-	others := s.backups()
+	others := s.followers()
 	s.nodes = []*running{s.primary()}
 	for _, o := range others {
 		if o != away {
@@ -184,11 +184,11 @@ func goesOnAfterSnapshot(t *testing.T, fetches bool) {
 		t.Errorf("what it had before: %v, %v", before, err)
 	}
 	// It counts: with another one gone there is no majority without it.
-	backup := s.backups()[0]
-	if backup == away {
-		backup = s.backups()[1]
+	follower := s.followers()[0]
+	if follower == away {
+		follower = s.followers()[1]
 	}
-	s.gone(backup)
+	s.gone(follower)
 	s.put(away, 4, "with its vote")
 	if m, _, _ := s.phase(away); m != "Active" {
 		t.Errorf("it is %s", m)

@@ -81,9 +81,9 @@ func (s *service) showsPeriod(r *running, p period) {
 	})
 }
 
-// TestCertificates renews every kind of certificate of a running service, and
+// TestCertificatesAreRenewedAndExpire renews every kind of certificate of a running service, and
 // lets them run out.
-func TestCertificates(t *testing.T) {
+func TestCertificatesAreRenewedAndExpire(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3)
 	today := time.Now().UTC().Truncate(24 * time.Hour)
@@ -93,7 +93,7 @@ func TestCertificates(t *testing.T) {
 			t.Errorf("%s of %v is taken", name, args)
 		}
 	}
-	one := s.backups()[0]
+	one := s.followers()[0]
 	refused("set_node_certificate_validity", period{today, 366}.args(object{"node_id": s.nodeID(one)}))
 	refused("set_service_certificate_validity", period{today, 366}.args(object{}))
 	refused("set_node_certificate_validity", object{"node_id": s.nodeID(one), "valid_from": "x"})
@@ -162,8 +162,8 @@ func TestCertificates(t *testing.T) {
 	if _, err := s.dial(nil).Network(t.Context()); err == nil {
 		t.Error("a client takes a certificate that has run out")
 	}
-	stranger, _ := madeService(t)
-	c, err := client.Dial("https://"+one.Address("main"), client.WithServiceCertificate(stranger), client.WithExpiredCertificates())
+	outsider, _ := madeService(t)
+	c, err := client.Dial("https://"+one.Address("main"), client.WithServiceCertificate(outsider), client.WithExpiredCertificates())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,9 +18,9 @@ import (
 	"synod/client"
 )
 
-// TestChunks fetches ledger chunks from two nodes, of which one lacks the first
+// TestNodesServeLedgerChunks fetches ledger chunks from two nodes, of which one lacks the first
 // because it began with a snapshot.
-func TestChunks(t *testing.T) {
+func TestNodesServeLedgerChunks(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 1, snapshotEvery(1_000_000), func(cfg object) {
 		set(cfg, "4KB", "ledger", "chunk_size")

@@ -33,8 +33,8 @@ func (c cluster) Address(id synod.NodeID, iface string) (string, bool) {
 	return itf.PublishedAddress, ok && itf.PublishedAddress != ""
 }
 
-// Backups returns the other trusted nodes, without readers.
-func (c cluster) Backups() []synod.NodeID {
+// Followers returns the other trusted nodes, without read replicas.
+func (c cluster) Followers() []synod.NodeID {
 	var list []synod.NodeID
 	for _, id := range c.n.Roster.TrustedVoters() {
 		if id != c.n.ID.Node {
@@ -50,13 +50,13 @@ func (c cluster) Trusts(id synod.NodeID) bool {
 	return ok && info.Status == tables.NodeTrusted
 }
 
-// Forward sends a request to another node and returns its answer.
+// Forward sends a request to another node and returns its response.
 func (c cluster) Forward(ctx context.Context, to synod.NodeID, request []byte) ([]byte, error) {
-	answer, err := c.n.peers.Links.Call(ctx, to, request)
+	response, err := c.n.peers.Links.Call(ctx, to, request)
 	if errors.Is(err, peer.ErrUnreachable) || errors.Is(err, peer.ErrBusy) || errors.Is(err, peer.ErrTooLarge) {
 		return nil, fmt.Errorf("%w: %w", frontend.ErrUnreachable, err)
 	}
-	return answer, err
+	return response, err
 }
 
 // ReadIndex returns the commit that a linearizable read must include, after a majority has
@@ -83,13 +83,13 @@ func (n *Node) newLinks() *peer.Links {
 		Service:     func() []*x509.Certificate { return []*x509.Certificate{n.Service.Certificate()} },
 		Peer:        n.Roster.Address,
 		Addresses:   func() (node, client string) { return n.Listeners.PublishedAddresses(n.front.Accepts) },
-		Stranger:    n.peers.AdmitStranger,
+		Stranger:    n.peers.AdmitUnknownNode,
 		Known:       n.Roster.NoteClientAddress,
 		Message:     n.receive,
 		Call: func(ctx context.Context, from synod.NodeID, request []byte) ([]byte, error) {
 			return n.front.HandleForwarded(ctx, from, request), nil
 		},
-		Sent:        func(answer []byte) { n.front.AnswerSent(answer) },
+		Sent:        func(response []byte) { n.front.ResponseSent(response) },
 		Unreachable: n.peers.ReportUnreachable,
 		Logger:      n.Log,
 		Dial:        n.peers.Dial,

@@ -139,8 +139,8 @@ func set(cfg object, value any, path ...string) {
 	cfg[path[last]] = value
 }
 
-// answer is what a node says.
-type answer struct {
+// response is what a node says.
+type response struct {
 	status int
 	header http.Header
 	body   string
@@ -148,12 +148,12 @@ type answer struct {
 
 // request sends a request to a node, without following redirects, to the
 // application as the user.
-func (s *service) request(r *running, method, path, body string, header ...string) answer {
+func (s *service) request(r *running, method, path, body string, header ...string) response {
 	s.t.Helper()
 	return s.requestOn(r, "main", method, path, body, header...)
 }
 
-func (s *service) requestOn(r *running, itf, method, path, body string, header ...string) answer {
+func (s *service) requestOn(r *running, itf, method, path, body string, header ...string) response {
 	s.t.Helper()
 	a, err := s.tryRequest(r, itf, method, path, body, header...)
 	if err != nil {
@@ -162,7 +162,7 @@ func (s *service) requestOn(r *running, itf, method, path, body string, header .
 	return a
 }
 
-func (s *service) tryRequest(r *running, itf, method, path, body string, header ...string) (answer, error) {
+func (s *service) tryRequest(r *running, itf, method, path, body string, header ...string) (response, error) {
 	var certificate tls.Certificate
 	if strings.HasPrefix(path, "/app") {
 		certificate = tls.Certificate{Certificate: [][]byte{s.user.CertDER}, PrivateKey: s.user.Key}
@@ -171,7 +171,7 @@ func (s *service) tryRequest(r *running, itf, method, path, body string, header 
 }
 
 // requestAs sends a request with a client certificate, if it is not empty.
-func (s *service) requestAs(certificate tls.Certificate, r *running, itf, method, path, body string, header ...string) (answer, error) {
+func (s *service) requestAs(certificate tls.Certificate, r *running, itf, method, path, body string, header ...string) (response, error) {
 	config := s.tls()
 	if certificate.Certificate != nil {
 		config.Certificates = []tls.Certificate{certificate}
@@ -191,11 +191,11 @@ func (s *service) requestAs(certificate tls.Certificate, r *running, itf, method
 	}
 	resp, err := c.Do(req)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
-	return answer{resp.StatusCode, resp.Header, string(text)}, err
+	return response{resp.StatusCode, resp.Header, string(text)}, err
 }
 
 // nodeID is a node's.
@@ -323,8 +323,8 @@ func (s *service) primary() (found *running) {
 	return found
 }
 
-// backups are the nodes that do not lead.
-func (s *service) backups() []*running {
+// followers are the nodes that do not lead.
+func (s *service) followers() []*running {
 	s.t.Helper()
 	primary := s.primary()
 	return slices.DeleteFunc(slices.Clone(s.nodes), func(r *running) bool { return r == primary })

@@ -162,7 +162,7 @@ func TestSealedSecretOpensNoOtherLedger(t *testing.T) {
 
 	own := newService(t)
 	own.app, own.machine.Roots = logapp.New(), snpRoot()
-	own.launch(own.startCommand(), own.folders())
+	own.launch(own.startCommand(), own.directories())
 	own.open()
 	own.pass(append(allow('a', securityPolicy), client.Action{Name: "set_snp_minimum_tcb_version_hex", Args: object{"cpuid": "00a00f11", "tcb_version": presentTCB.String()}})...)
 	own.allowSealing(true)
@@ -180,7 +180,7 @@ func TestSealedSecretOpensNoOtherLedger(t *testing.T) {
 	next.on(home)
 	command := next.recoverCommand()
 	set(command, next.path("theirs"), "recover", "previous_sealed_ledger_secret_location")
-	next.launch(command, next.folders())
+	next.launch(command, next.directories())
 	next.governed()
 	next.pass(next.openAction(next.previous()))
 	next.logs(next.nodes[0], "was not written by a node with this secret")
@@ -199,7 +199,7 @@ func TestSharesOpenNoSnapshotWithUsersClaim(t *testing.T) {
 	real := newService(t)
 	real.app = notary
 	real.on(allowedGuest(t))
-	real.launch(real.startCommand(), real.folders())
+	real.launch(real.startCommand(), real.directories())
 	real.open()
 
 	// The public part of a true snapshot, and one more row.

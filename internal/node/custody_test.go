@@ -144,7 +144,7 @@ func serviceKeyOf(t *testing.T, n *node.Node) *ecdsa.PrivateKey {
 }
 
 // asksAgain is the join request of a node that has a row.
-func (s *service) asksAgain(as tls.Certificate, r *running) answer {
+func (s *service) asksAgain(as tls.Certificate, r *running) response {
 	s.t.Helper()
 	a, err := s.requestAs(as, r, "self", "POST", "/node/join", `{"synod":{"oldest":1,"newest":2}}`, "content-type", "application/json")
 	if err != nil {
@@ -153,7 +153,7 @@ func (s *service) asksAgain(as tls.Certificate, r *running) answer {
 	return a
 }
 
-func wantNoKeys(t *testing.T, a answer) {
+func wantNoKeys(t *testing.T, a response) {
 	t.Helper()
 	if strings.Contains(a.body, "priv_key") || strings.Contains(a.body, "raw_key") {
 		t.Error("the response to the join request has the service's keys, want none")
@@ -300,7 +300,7 @@ func TestCatchUpNeedsNewestSecret(t *testing.T) {
 	s.voting(2)
 	s.removeVirtual()
 	s.put(s.primary(), 1, "after the rekey")
-	victim := s.backups()[0]
+	victim := s.followers()[0]
 	s.shows(victim, 1, "after the rekey")
 	id := s.nodeID(victim)
 	var row tables.NodeInfo
@@ -426,7 +426,7 @@ func TestCutLedgerLacksLaterSecret(t *testing.T) {
 	early.on(home)
 	command := early.resumeCommand()
 	set(command, "1ms", "recover", "sealed_resume_wait")
-	early.launch(command, early.folders())
+	early.launch(command, early.directories())
 	<-early.Opened()
 	if slices.ContainsFunc(ledgerSecrets(early.Node), func(b []byte) bool { return bytes.Equal(b, newestSecret(s.Node)) }) {
 		t.Error("the service that resumed before the removal has the secret from after it")

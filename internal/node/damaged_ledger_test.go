@@ -89,7 +89,7 @@ func TestNodeJoinsDespiteDamagedFile(t *testing.T) {
 			s := withOldLedgerFiles(t, c.nodes)
 			first := s.primary()
 			path, restore := s.damageFirstFile(first, c.at)
-			for _, r := range s.backups() {
+			for _, r := range s.followers() {
 				s.damageFirstFile(r, c.at)
 			}
 			s.logs(s.joinsWithoutSnapshot(), "resumed from a snapshot")

@@ -16,7 +16,7 @@
 //
 // Invariants:
 //   - A node serves a new certificate or opens a front end only after the transaction that
-//     asks for it is committed. So all nodes act alike.
+//     asks for it is committed. So all nodes act the same way.
 //   - No part has a private key. Package custody holds them, and decides who gets them.
 //
 // Reading order: node.go (newNode, Run), start.go, hooks.go, then the part that you need.

@@ -9,12 +9,12 @@ import (
 	"synod/internal/store/tables"
 )
 
-// TestNodeEndpoints asks every endpoint under /node of a primary and of a
+// TestNodeEndpointsRespondOnPrimaryAndFollower asks every endpoint under /node of a primary and of a
 // follower (CCF: src/node/rpc/node_frontend.h).
-func TestNodeEndpoints(t *testing.T) {
+func TestNodeEndpointsRespondOnPrimaryAndFollower(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3)
-	primary, follower := s.primary(), s.backups()[0]
+	primary, follower := s.primary(), s.followers()[0]
 	primaryID, followerID := string(s.nodeID(primary)), string(s.nodeID(follower))
 	tx := s.put(primary, 1, "one")
 	s.shows(follower, 1, "one")
@@ -70,7 +70,7 @@ func TestNodeEndpoints(t *testing.T) {
 	} {
 		for _, r := range []*running{primary, follower} {
 			method, path, _ := strings.Cut(x.request, " ")
-			var a answer
+			var a response
 			s.poll("a receipt", func() error { // the first responses may be 202
 				a = s.request(r, method, "/node"+path, "")
 				if a.status == 202 {

@@ -14,23 +14,23 @@ import (
 	"synod/client"
 )
 
-// impostor is a node of a service that answers as a test wants.
+// impostor is a node of a service that responds as a test wants.
 type impostor struct {
 	*httptest.Server
 	mu    sync.Mutex
 	asked map[string]int // by path
 }
 
-// answersTo starts one, for which the service's certificate is written to a
+// respondsTo starts one, for which the service's certificate is written to a
 // file.
-func (s *service) answersTo(t *testing.T, file string, answer http.HandlerFunc) *impostor {
+func (s *service) respondsTo(t *testing.T, file string, response http.HandlerFunc) *impostor {
 	t.Helper()
 	i := &impostor{asked: map[string]int{}}
 	i.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		i.mu.Lock()
 		i.asked[r.URL.Path]++
 		i.mu.Unlock()
-		answer(w, r)
+		response(w, r)
 	}))
 	certificate, pair := madeService(t)
 	s.write(file, string(certificate))
@@ -40,9 +40,9 @@ func (s *service) answersTo(t *testing.T, file string, answer http.HandlerFunc) 
 	return i
 }
 
-// TestFetchSnapshot has nodes fetch snapshots from a service that does not serve
+// TestBadSnapshotDownloadIsDiscarded has nodes fetch snapshots from a service that does not serve
 // them well: they say so, keep nothing, and ask to join without.
-func TestFetchSnapshot(t *testing.T) {
+func TestBadSnapshotDownloadIsDiscarded(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 1)
 	name := s.snapshotAfter(s.nodes[0], func() { s.pass(client.Action{Name: "trigger_snapshot"}) })
@@ -50,7 +50,7 @@ func TestFetchSnapshot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// serve answers with a part of the file.
+	// serve responds with a part of the file.
 	serve := func(w http.ResponseWriter, name, span string, body []byte) {
 		w.Header().Set("x-ms-ccf-snapshot-name", name)
 		w.Header().Set("content-range", "bytes "+span)
@@ -59,7 +59,7 @@ func TestFetchSnapshot(t *testing.T) {
 	}
 	whole := fmt.Sprintf("0-%d/%d", len(real), len(real))
 	for caseName, x := range map[string]struct {
-		answer   func(w http.ResponseWriter, r *http.Request)
+		response func(w http.ResponseWriter, r *http.Request)
 		says     string
 		attempts int // on the first path
 	}{
@@ -83,12 +83,12 @@ func TestFetchSnapshot(t *testing.T) {
 		}, "does not serve the snapshot from byte 10", 6},
 	} {
 		t.Run(caseName, func(t *testing.T) {
-			fake := s.answersTo(t, "fake.pem", func(w http.ResponseWriter, r *http.Request) {
+			fake := s.respondsTo(t, "fake.pem", func(w http.ResponseWriter, r *http.Request) {
 				if strings.HasPrefix(r.URL.Path, "/node/join") {
 					http.Error(w, "no joining here", 400)
 					return
 				}
-				x.answer(w, r)
+				x.response(w, r)
 			})
 			dir, cfg := s.joining(func(cfg object) {
 				set(cfg, s.path("fake.pem"), "command", "service_certificate_file")
@@ -118,17 +118,17 @@ func TestFetchSnapshot(t *testing.T) {
 	}
 }
 
-// TestJoinAnswers has a service give answers that a node must not take.
-func TestJoinAnswers(t *testing.T) {
+// TestNodeRefusesInvalidJoinResponses has a service give responses that a node must not take.
+func TestNodeRefusesInvalidJoinResponses(t *testing.T) {
 	t.Parallel()
 	s := newService(t)
-	for name, x := range map[string]struct{ answer, says string }{
+	for name, x := range map[string]struct{ response, says string }{
 		"two releases ahead": {`{"node_status":"Trusted","network_info":{},"synod":{"version":4,"origin":1}}`, "the service uses version 4 of the join protocol, this node supports 1 to 2: upgrade one release at a time"},
 		"a service of CCF":   {`{"node_status":"Trusted","network_info":{}}`, "the service does not run Synod"},
 		"a key that is none": {`{"node_status":"Trusted","network_info":{"identity":{"priv_key":"x","cert":"y"}},"synod":{"version":1,"origin":1}}`, "service key"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			fake := s.answersTo(t, "fake.pem", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(x.answer)) })
+			fake := s.respondsTo(t, "fake.pem", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(x.response)) })
 			s.joined++
 			where := fmt.Sprintf("node%d", s.joined)
 			cfg := s.configuration(where, object{

@@ -8,17 +8,17 @@ import (
 	"testing"
 )
 
-// TestFIPSMode runs services in processes with GODEBUG=fips140=on: one node from its start to its
+// TestServiceRunsAndRecoversInFIPSMode runs services in processes with GODEBUG=fips140=on: one node from its start to its
 // recovery, and several with evidence of hardware.
-func TestFIPSMode(t *testing.T) {
+func TestServiceRunsAndRecoversInFIPSMode(t *testing.T) {
 	t.Parallel()
 	if fips140.Enabled() {
 		t.Skip("this is such a process")
 	}
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^(TestPlantedSecrets|TestSNPService)$", "-test.v")
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^(TestPlantedSecretsAppearInNoLogResponseOrFile|TestSNPNodesWithOtherCodeAreRefused)$", "-test.v")
 	cmd.Env = append(os.Environ(), "GODEBUG=fips140=on")
 	out, err := cmd.CombinedOutput()
-	for _, name := range []string{"TestPlantedSecrets", "TestSNPService"} {
+	for _, name := range []string{"TestPlantedSecretsAppearInNoLogResponseOrFile", "TestSNPNodesWithOtherCodeAreRefused"} {
 		if err != nil || !strings.Contains(string(out), "--- PASS: "+name+" ") {
 			t.Fatalf("%s: %v\n%s", name, err, out)
 		}

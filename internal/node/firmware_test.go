@@ -46,7 +46,7 @@ func openOn(t *testing.T, g *fakesnp.Guest) *service {
 	s := newService(t)
 	s.app = logapp.New()
 	s.on(g)
-	s.launch(s.startCommand(), s.folders())
+	s.launch(s.startCommand(), s.directories())
 	s.open()
 	return s
 }

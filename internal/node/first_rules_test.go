@@ -155,7 +155,7 @@ func TestRecordHasCodeThatGotOnlyACertificate(t *testing.T) {
 	s.waits(hosts)
 	s.proposalFails("BEGIN CERTIFICATE", certify(hosts))
 	s.pass(client.Action{Name: "remove_snp_measurement", Args: object{"measurement": strings.Repeat("62", 48)}})
-	wantUnprovenOrigin(t, verdictOn(t, s.outsideAnswers(s.nodes[0]), nil), "a node with measurement 6262")
+	wantUnprovenOrigin(t, verdictOn(t, s.outsideResponses(s.nodes[0]), nil), "a node with measurement 6262")
 }
 
 // A node with allowed code can belong to the host's own service. Its evidence and its certificate request

@@ -18,25 +18,25 @@ import (
 )
 
 // founded returns the service's founding statement, after a check of its evidence.
-func (s *service) founded() (answer founding.Answer, statement *founding.Statement) {
+func (s *service) founded() (response founding.Answer, statement *founding.Statement) {
 	s.t.Helper()
 	s.governed()
-	if _, err := s.dial(nil).Get(s.t.Context(), "/node/founding", &answer); err != nil || answer.Current == nil {
-		s.t.Fatalf("got %+v, %v, want a founding statement", answer, err)
+	if _, err := s.dial(nil).Get(s.t.Context(), "/node/founding", &response); err != nil || response.Current == nil {
+		s.t.Fatalf("got %+v, %v, want a founding statement", response, err)
 	}
-	e := answer.Current.Evidence
+	e := response.Current.Evidence
 	quote := attest.Quote{Format: attest.Format(e.Format), Evidence: e.Quote, Endorsements: e.Endorsements}
-	if _, err := (attest.Verifier{SNP: snp.Verifier{Roots: s.machine.Roots}}).Verify(quote, founding.ReportData(answer.Current.Statement)); err != nil {
+	if _, err := (attest.Verifier{SNP: snp.Verifier{Roots: s.machine.Roots}}).Verify(quote, founding.ReportData(response.Current.Statement)); err != nil {
 		s.t.Fatal(err)
 	}
-	statement, err := founding.Parse(answer.Current.Statement)
+	statement, err := founding.Parse(response.Current.Statement)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	if want := s.foundedKey(s.ServiceCertificate()); statement.ServiceKey != want {
 		s.t.Errorf("the service's key: got %s, want %s", statement.ServiceKey, want)
 	}
-	return answer, statement
+	return response, statement
 }
 
 func (s *service) foundedKey(pem string) string {
@@ -53,7 +53,7 @@ func TestFoundingStatementNamesKeysAndLedger(t *testing.T) {
 	s := newService(t)
 	s.app = logapp.New()
 	s.on(guest(t, build('a'), securityPolicy, presentTCB))
-	s.launch(s.startCommand(), s.folders())
+	s.launch(s.startCommand(), s.directories())
 	first, started := s.founded()
 	if started.Kind != founding.Start || started.Previous != nil || !started.TwinsOnly || first.Current.Evidence.Format != string(attest.FormatSNP) {
 		t.Errorf("got %+v, want a start on hardware", started)
@@ -90,18 +90,18 @@ func TestResumeKeepsTheStatementThatFirstNamedTheKey(t *testing.T) {
 	}
 	s.allowSealing(true)
 	s = killed(s, s)[0]
-	s.launch(s.resumeCommand(), s.folders())
+	s.launch(s.resumeCommand(), s.directories())
 	<-s.Opened()
-	answer, resumed := s.founded()
+	response, resumed := s.founded()
 	if resumed.Kind != founding.Resume || resumed.Previous.ServiceKey != resumed.ServiceKey {
 		t.Errorf("got %+v, want a resume with the same key", resumed)
 	}
-	if answer.Origin == nil || !slices.Equal(answer.Origin.Statement, first.Current.Statement) {
-		t.Errorf("origin: got %+v, want the statement of the start", answer.Origin)
+	if response.Origin == nil || !slices.Equal(response.Origin.Statement, first.Current.Statement) {
+		t.Errorf("origin: got %+v, want the statement of the start", response.Origin)
 	}
 }
 
-// tiredFirmware answers one request for a report.
+// tiredFirmware responds to one request for a report.
 type tiredFirmware struct {
 	tee.TSM
 	asked atomic.Int32

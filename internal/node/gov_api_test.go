@@ -9,9 +9,9 @@ import (
 	"synod/client"
 )
 
-// TestGovernanceDocument asks for the OpenAPI document of each version, and for
+// TestEachGovernanceVersionHasAnOpenAPIDocument asks for the OpenAPI document of each version, and for
 // the one that every application has.
-func TestGovernanceDocument(t *testing.T) {
+func TestEachGovernanceVersionHasAnOpenAPIDocument(t *testing.T) {
 	t.Parallel()
 	s := start(t, nil)
 	s.open()
@@ -46,8 +46,8 @@ func TestGovernanceDocument(t *testing.T) {
 	}
 }
 
-// TestGovernanceCalls asks for the counts of the classic API.
-func TestGovernanceCalls(t *testing.T) {
+// TestClassicGovernanceCallsAreCounted asks for the counts of the classic API.
+func TestClassicGovernanceCallsAreCounted(t *testing.T) {
 	t.Parallel()
 	s := start(t, nil)
 	s.open()

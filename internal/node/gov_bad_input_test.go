@@ -239,7 +239,7 @@ func TestBadSignedCalls(t *testing.T) {
 	})
 }
 
-// code posts a body and returns the answer's status and error code.
+// code posts a body and returns the response's status and error code.
 func (s *service) code(t *testing.T, path, contentType string, body []byte) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)

@@ -40,10 +40,10 @@ func (s *service) governWith(more string) {
 	s.pass(client.Action{Name: "set_constitution", Args: object{"constitution": renamed + more}})
 }
 
-// TestGovernedRows has members accept a constitution that writes what a proposal says
+// TestProposalCannotMakeTheLedgerUnreadable has members accept a constitution that writes what a proposal says
 // to the service's own maps. What would make the ledger unreadable for a recovery, an
 // audit or other nodes is refused, and governance goes on.
-func TestGovernedRows(t *testing.T) {
+func TestProposalCannotMakeTheLedgerUnreadable(t *testing.T) {
 	t.Parallel()
 	s := setup{interfaces: object{"self": object{"bind_address": "127.0.0.1:0", "endorsement": object{"authority": "Node"}}}}.start(t)
 	s.open()
@@ -55,7 +55,7 @@ func TestGovernedRows(t *testing.T) {
 
 	const nodes, certificates, info = "public:ccf.gov.nodes.info", "public:ccf.gov.nodes.endorsed_certificates", "public:ccf.gov.service.info"
 	unit := strings.Repeat("\x00", 8)
-	stranger, err := identity.NewMember("nobody", identity.Secp384r1, time.Now())
+	outsider, err := identity.NewMember("nobody", identity.Secp384r1, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,11 +76,11 @@ func TestGovernedRows(t *testing.T) {
 		{"a node of another type", nodes, "n", `{"status":"Pending","rpc_interfaces":7}`, "record of node"},
 		{"a node that is not there, removed", nodes, "n", nil, "never added"},
 		{"a certificate that is none", certificates, "n", "rubbish", "certificate of node"},
-		{"another's certificate", certificates, "n", stranger.CertPEM, "its key belongs to node"},
+		{"another's certificate", certificates, "n", outsider.CertPEM, "its key belongs to node"},
 		{"no service", info, unit, nil, "want one written value"},
 		{"a second service", info, "x", "{}", "want one written value"},
 		{"a service that is not JSON", info, unit, "rubbish", "service record"},
-		{"a service with another key", info, unit, `{"status":"Open","cert":` + strconv.Quote(stranger.CertPEM) + `}`, "without a recovery"},
+		{"a service with another key", info, unit, `{"status":"Open","cert":` + strconv.Quote(outsider.CertPEM) + `}`, "without a recovery"},
 		{"a service that begins nowhere", info, unit, `{"status":"Open","cert":` + strconv.Quote(s.ServiceCertificate()) + `}`, "current_service_create_txid"},
 		{"a node with another encryption key", nodes, string(s.nodeID(s.nodes[0])), `{"status":"Trusted"}`, "its encryption key may not change"},
 		{"a member that is not JSON", "public:ccf.gov.members.info", "m", "rubbish", `row "m"`},

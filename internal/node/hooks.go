@@ -37,7 +37,7 @@ func (n *Node) installHooks() {
 		{tables.Modules, func(_ synod.TxID, w kv.MapWrites) { n.api.AppModules.Store(checksum(w)) }},
 	}
 	for _, table := range core.PolicyTables {
-		hooks = append(hooks, onTable{table, n.standing.OnPolicy})
+		hooks = append(hooks, onTable{table, n.policyWatch.OnPolicy})
 	}
 	hooks = append(hooks, onTable{tables.Tree, n.onSignature})
 	for _, h := range hooks {

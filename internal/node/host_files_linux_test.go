@@ -36,7 +36,7 @@ func TestNodeRefusesFilesOfTheKernel(t *testing.T) {
 	t.Parallel()
 	for _, key := range []string{"node_data_json_file", "service_data_json_file", "ledger.directory", "snapshots.directory", "output_files.node_certificate_file"} {
 		s := newService(t)
-		cfg := s.folders()
+		cfg := s.directories()
 		cfg["command"] = s.startCommand()
 		cfg["network"] = object{"node_to_node_interface": object{"bind_address": "127.0.0.1:0"}, "rpc_interfaces": object{"main": object{"bind_address": "127.0.0.1:0"}}}
 		if err := os.Symlink("/proc/self", s.path("link")); err != nil {

@@ -8,10 +8,10 @@ import (
 	"synod/client"
 )
 
-// TestHTTP2Interfaces has a service whose interfaces speak nothing but HTTP/2: nodes
+// TestServiceWorksWithOnlyHTTP2Interfaces has a service whose interfaces speak nothing but HTTP/2: nodes
 // join it, also with a snapshot that they fetch there, and clients get what only the
 // primary does from every node.
-func TestHTTP2Interfaces(t *testing.T) {
+func TestServiceWorksWithOnlyHTTP2Interfaces(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 2, func(cfg object) {
 		for _, itf := range []string{"main", "self"} {
@@ -36,6 +36,6 @@ func TestHTTP2Interfaces(t *testing.T) {
 	}
 	// As CCF: who does not ask the primary itself is told to.
 	if a := s.request(third, "POST", "/app/log/private", `{"id":1,"msg":"x"}`, "content-type", "application/json"); a.status != 501 {
-		t.Errorf("a backup answers %d %s", a.status, a.body)
+		t.Errorf("a follower responds with %d %s", a.status, a.body)
 	}
 }

@@ -31,17 +31,17 @@ import (
 func TestJoinOpenService(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3)
-	backup := s.backups()[0]
-	s.Node = backup.Node
+	follower := s.followers()[0]
+	s.Node = follower.Node
 	before := s.put(s.nodes[1], 1, "before")
-	r := s.join(nil) // asks a backup, which sends it to the primary
+	r := s.join(nil) // asks a follower, which sends it to the primary
 	id := s.nodeID(r)
 	s.status(id, tables.NodePending)
 	if a := s.requestOn(r, "self", "GET", "/node/state", ""); !strings.Contains(a.body, `"state":"Pending"`) {
 		t.Errorf("state: %s", a.body)
 	}
 	if a := s.requestOn(r, "self", "GET", "/app/log/private?id=1", ""); a.status != 404 || !strings.Contains(a.body, "FrontendNotOpen") {
-		t.Errorf("a Pending node answers users: %d %s", a.status, a.body)
+		t.Errorf("a Pending node responds to users: %d %s", a.status, a.body)
 	}
 	if _, err := s.tryRequest(r, "main", "GET", "/node/state", ""); err == nil {
 		t.Error("a Pending node has a certificate of the service")
@@ -71,17 +71,17 @@ type applicant struct {
 	body object
 }
 
-// virtualHostData is that of the virtual nodes in this process: the digest of the test program.
+// virtualHostData is that of the virtual nodes in this process: the digest of the test binary.
 var virtualHostData = sync.OnceValue(func() string {
 	name, err := os.Executable()
 	if err != nil {
 		panic(err)
 	}
-	program, err := os.ReadFile(name) //nolint:gosec // this test
+	binary, err := os.ReadFile(name) //nolint:gosec // this test
 	if err != nil {
 		panic(err)
 	}
-	return fmt.Sprintf("%x", sha256.Sum256(program))
+	return fmt.Sprintf("%x", sha256.Sum256(binary))
 })
 
 // applicantKey is the public encryption key of all applicants: RSA keys take long to make.
@@ -140,12 +140,12 @@ func (a *applicant) evidence(change func(e object)) {
 }
 
 // apply asks a node.
-func (s *service) apply(r *running, a *applicant) answer {
+func (s *service) apply(r *running, a *applicant) response {
 	s.t.Helper()
 	return s.applyOn(r, "main", a)
 }
 
-func (s *service) applyOn(r *running, itf string, a *applicant) answer {
+func (s *service) applyOn(r *running, itf string, a *applicant) response {
 	s.t.Helper()
 	body, err := json.Marshal(a.body)
 	if err != nil {
@@ -171,11 +171,11 @@ func (s *service) applyOn(r *running, itf string, a *applicant) answer {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	return answer{resp.StatusCode, resp.Header, string(text)}
+	return response{resp.StatusCode, resp.Header, string(text)}
 }
 
-// crowds is the end of a constitution with an action that makes nodes wait.
-const crowds = `
+// floodConstitution is the end of a constitution with an action that makes nodes wait.
+const floodConstitution = `
 export function validate(input) { return input.includes('"crowd"') ? { valid: true } : validateActions(input); }
 export function apply(input, id) {
   if (!input.includes('"crowd"')) return applyActions(input, id);
@@ -187,15 +187,15 @@ export function apply(input, id) {
 }
 `
 
-// TestCrowd: anybody may ask to join, and what a node says of itself stays in the ledger and
+// TestJoinFloodNeitherBlocksNodesNorGrowsLedgerFaster: anybody may ask to join, and what a node says of itself stays in the ledger and
 // in memory. Who fills the room for nodes that wait keeps no other out for long, and cannot
 // have the ledger grow faster by that.
-func TestCrowd(t *testing.T) {
+func TestJoinFloodNeitherBlocksNodesNorGrowsLedgerFaster(t *testing.T) {
 	// Not parallel: the second applicant must ask soon after the first.
-	for name, crowd := range map[string]object{"many": {"count": 1000, "size": 0}, "much": {"count": 140, "size": 60_000}} {
+	for name, flood := range map[string]object{"many": {"count": 1000, "size": 0}, "much": {"count": 140, "size": 60_000}} {
 		t.Run(name, func(t *testing.T) {
 			s := startNodes(t, 1)
-			s.governWith(crowds)
+			s.governWith(floodConstitution)
 			waiting := func() int {
 				var all struct{ Nodes []object }
 				if err := json.Unmarshal([]byte(s.request(s.primary(), "GET", "/node/network/nodes?status=Pending", "").body), &all); err != nil {
@@ -203,7 +203,7 @@ func TestCrowd(t *testing.T) {
 				}
 				return len(all.Nodes)
 			}
-			s.pass(client.Action{Name: "crowd", Args: crowd})
+			s.pass(client.Action{Name: "crowd", Args: flood})
 			before, a := waiting(), newApplicant(t)
 			if got := s.apply(s.primary(), a); got.status != 200 {
 				t.Errorf("%d %s", got.status, got.body)
@@ -246,19 +246,19 @@ func TestAddressOfAnother(t *testing.T) {
 	}
 }
 
-// TestJoinRequests sends requests to join that must be refused, and some that
+// TestInvalidJoinRequestsAreRefused sends requests to join that must be refused, and some that
 // must not.
-func TestJoinRequests(t *testing.T) {
+func TestInvalidJoinRequestsAreRefused(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3)
-	primary, backup := s.primary(), s.backups()[0]
+	primary, follower := s.primary(), s.followers()[0]
 	other := newApplicant(t)
 	var taken object
 	a := s.request(primary, "GET", "/node/config", "")
 	if err := json.Unmarshal([]byte(a.body), &taken); err != nil {
 		t.Fatal(err)
 	}
-	published := taken[string(s.nodeID(backup))].(object)["address"].(string)
+	published := taken[string(s.nodeID(follower))].(object)["address"].(string)
 	for _, x := range []struct {
 		name   string
 		change func(a *applicant)
@@ -268,12 +268,12 @@ func TestJoinRequests(t *testing.T) {
 	}{
 		{"an address in use", func(a *applicant) {
 			set(a.body, published, "node_info_network", "node_to_node_interface", "published_address")
-		}, 400, "NodeAlreadyExists", "A node with the same published node address " + published + " already exists (node id: " + string(s.nodeID(backup)) + ")."},
+		}, 400, "NodeAlreadyExists", "A node with the same published node address " + published + " already exists (node id: " + string(s.nodeID(follower)) + ")."},
 		{"no address", func(a *applicant) {
 			set(a.body, "", "node_info_network", "node_to_node_interface", "published_address")
 		}, 400, "InvalidInput", "published_address is missing"},
 		{"evidence of another platform", func(a *applicant) { set(a.body, "AMD_SEV_SNP_v1", "quote_info", "format") }, 401, "InvalidQuote", "Quote could not be verified"},
-		{"a simulated processor", func(a *applicant) { a.proving(t, guest(t, build('a'), securityPolicy, presentTCB)) }, 401, "InvalidQuote", "The root of trust public key for this attestation was not the expected one"},
+		{"a simulated CPU", func(a *applicant) { a.proving(t, guest(t, build('a'), securityPolicy, presentTCB)) }, 401, "InvalidQuote", "The root of trust public key for this attestation was not the expected one"},
 		{"SGX", func(a *applicant) { set(a.body, "OE_SGX_v1", "quote_info", "format") }, 401, "InvalidQuote", "Quote could not be verified"},
 		{"Intel TDX", func(a *applicant) { set(a.body, "INTEL_TDX_v1", "quote_info", "format") }, 401, "InvalidQuote", `Quote could not be verified: evidence format is not supported: "INTEL_TDX_v1": the join policy has rules for nodes on AMD SEV-SNP and for virtual nodes only`},
 		{"an Azure confidential virtual machine", func(a *applicant) { set(a.body, "AZURE_CVM_SEV_SNP_v1", "quote_info", "format") }, 401, "InvalidQuote", "the join policy has rules for nodes on AMD SEV-SNP and for virtual nodes only"},
@@ -346,10 +346,10 @@ func TestJoinRequests(t *testing.T) {
 			t.Errorf("%d nodes, want 3 and the one of the next release: %v", len(rows), rows)
 		}
 	})
-	t.Run("on a backup", func(t *testing.T) {
+	t.Run("on a follower", func(t *testing.T) {
 		a := newApplicant(t)
 		set(a.body, "127.0.0.1:2", "node_info_network", "node_to_node_interface", "published_address")
-		got := s.apply(backup, a)
+		got := s.apply(follower, a)
 		if want := "https://" + primary.Address("main") + "/node/join"; got.status != 308 || got.header.Get("location") != want || !strings.Contains(got.body, "NodeCannotHandleRequest") {
 			t.Errorf("got %d to %q, %s; want %s", got.status, got.header.Get("location"), got.body, want)
 		}
@@ -387,9 +387,9 @@ func TestJoinRequests(t *testing.T) {
 	})
 }
 
-// TestJoinRefused starts nodes that the service does not want, or that want
+// TestRefusedNodeExitsAndSaysWhy starts nodes that the service does not want, or that want
 // another: they end and say why.
-func TestJoinRefused(t *testing.T) {
+func TestRefusedNodeExitsAndSaysWhy(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 1)
 	self, err := os.ReadFile(filepath.Join(s.nodes[0].dir, "node.pem"))
@@ -397,11 +397,11 @@ func TestJoinRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.write("self.pem", string(self))
-	stranger, err := identity.SelfSigned(newApplicant(t).key, identity.SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: time.Now(), Days: 1})
+	outsider, err := identity.SelfSigned(newApplicant(t).key, identity.SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: time.Now(), Days: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.write("stranger.pem", identity.CertPEM(stranger))
+	s.write("stranger.pem", identity.CertPEM(outsider))
 	fetch := func(on bool) change {
 		return func(cfg object) { set(cfg, on, "command", "join", "fetch_recent_snapshot") }
 	}
@@ -436,14 +436,14 @@ func TestJoinRefused(t *testing.T) {
 	})
 }
 
-// TestJoinNotAnswered has nodes wait for a service that is not there yet, and
+// TestJoiningNodeWaitsForUnavailableService has nodes wait for a service that is not there yet, and
 // for one that sends them away.
-func TestJoinNotAnswered(t *testing.T) {
+func TestJoiningNodeWaitsForUnavailableService(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3)
-	backup := s.backups()[0]
+	follower := s.followers()[0]
 	r := s.join(func(cfg object) {
-		set(cfg, backup.Address("main"), "command", "join", "target_rpc_address")
+		set(cfg, follower.Address("main"), "command", "join", "target_rpc_address")
 		set(cfg, false, "command", "join", "follow_redirect")
 	})
 	s.poll("a word about the redirect", func() error {

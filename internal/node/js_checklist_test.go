@@ -66,7 +66,7 @@ func scripts(source string, props map[string]any, endpoints ...string) client.Ac
 	}}}
 }
 
-// ask sends a request and returns the answer, whatever its status.
+// ask sends a request and returns the response, whatever its status.
 func (s *service) ask(c *client.Client, method, path, body string) *client.Response {
 	s.t.Helper()
 	resp, err := c.Do(s.t.Context(), client.Request{Method: method, Path: path, Body: []byte(body)})

@@ -45,7 +45,7 @@ func TestScriptsServeCOSEReceipts(t *testing.T) {
 		got = s.ask(c, "GET", location, "")
 	}
 	if got.TxID != wrote.TxID {
-		t.Errorf("the answer names %s, want %s", got.TxID, wrote.TxID)
+		t.Errorf("the response names %s, want %s", got.TxID, wrote.TxID)
 	}
 	r, err := receipt.ParseCOSE(got.Body)
 	if err != nil {

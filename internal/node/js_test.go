@@ -63,10 +63,10 @@ export function allocate() { const a = []; for (;;) a.push(new Uint8Array(1 << 2
 	}
 	var stored struct{ Stored, By string }
 	if err := json.Unmarshal(resp.Body, &stored); err != nil || stored.Stored != "k" || len(stored.By) != 64 {
-		t.Errorf("put answered %s", resp.Body)
+		t.Errorf("put responded with %s", resp.Body)
 	}
 	if _, err := c.VerifyReceipt(resp.TxID, resp.Receipt, receipt.Options{}); err != nil {
-		t.Errorf("receipt in the answer: %v", err)
+		t.Errorf("receipt in the response: %v", err)
 	}
 	if got, err := post("/app/get", "k"); err != nil || string(got.Body) != "v" {
 		t.Errorf("get: %+v, %v", got, err)

@@ -18,11 +18,11 @@ import (
 	"synod/internal/verify/evidence"
 )
 
-// outsideAnswers returns what synod identity verify gets from a node.
-func (s *service) outsideAnswers(r *running) *evidence.Answers {
+// outsideResponses returns what synod identity verify gets from a node.
+func (s *service) outsideResponses(r *running) *evidence.Answers {
 	s.t.Helper()
 	get := func(path string) (body []byte) {
-		s.poll(path, func() error { // the firmware answers once in a second
+		s.poll(path, func() error { // the firmware responds once in a second
 			a := s.request(r, "GET", path, "")
 			if body = []byte(a.body); a.status == 503 {
 				return errRetry
@@ -45,7 +45,7 @@ func (s *service) outsideAnswers(r *running) *evidence.Answers {
 	}
 }
 
-// verdictOn checks answers against a policy; nil is the service's present join policy.
+// verdictOn checks responses against a policy; nil is the service's present join policy.
 func verdictOn(t *testing.T, a *evidence.Answers, policy *evidence.Policy) *evidence.Result {
 	t.Helper()
 	if policy == nil {
@@ -95,7 +95,7 @@ func TestKeysOfVirtualNodeAreNotVerified(t *testing.T) {
 	s := admittingHardware(t)
 	s.replaceNodes(&load{}, allowedGuest(t))
 	s.removeVirtual()
-	wantUnprovenOrigin(t, verdictOn(t, s.outsideAnswers(s.nodes[0]), nil), "a node without SEV-SNP evidence")
+	wantUnprovenOrigin(t, verdictOn(t, s.outsideResponses(s.nodes[0]), nil), "a node without SEV-SNP evidence")
 }
 
 func TestRecoveryOnHardwareProvesNewKeys(t *testing.T) {
@@ -107,12 +107,12 @@ func TestRecoveryOnHardwareProvesNewKeys(t *testing.T) {
 	next := s.recover(false)
 	next.reopen()
 	var join attest.Policy
-	succeeds(t, json.Unmarshal(next.outsideAnswers(next.nodes[0]).JoinPolicy, &join))
+	succeeds(t, json.Unmarshal(next.outsideResponses(next.nodes[0]).JoinPolicy, &join))
 	next.pass(client.Action{Name: "remove_virtual_host_data", Args: object{"host_data": join.Virtual.HostData[0]}})
-	wantVerifiedOrigin(t, verdictOn(t, next.outsideAnswers(next.nodes[0]), nil), evidence.OK, "")
+	wantVerifiedOrigin(t, verdictOn(t, next.outsideResponses(next.nodes[0]), nil), evidence.OK, "")
 }
 
-// The node with code b gives the key to nobody, and its row is gone before the answering node joins.
+// The node with code b gives the key to nobody, and its row is gone before the responding node joins.
 func TestRecordKeepsCodeOfRemovedNodes(t *testing.T) {
 	t.Parallel()
 	s := newService(t)
@@ -124,26 +124,26 @@ func TestRecordKeepsCodeOfRemovedNodes(t *testing.T) {
 	id := s.nodeID(visitor)
 	s.status(id, tables.NodePending)
 	s.pass(disallow('b', "")[0])
-	wantVerifiedOrigin(t, verdictOn(t, s.outsideAnswers(s.nodes[0]), nil), evidence.OK, "") // a pending node has nothing
+	wantVerifiedOrigin(t, verdictOn(t, s.outsideResponses(s.nodes[0]), nil), evidence.OK, "") // a pending node has nothing
 
 	s.pass(allow('b', securityPolicy)[0])
 	s.trust(visitor)
 	s.replaceNodes(&load{}, allowedGuest(t))
 	s.pass(disallow('b', "")[0])
 	s.replaceNodes(&load{}, allowedGuest(t))
-	answers := s.outsideAnswers(s.nodes[0])
-	wantUnprovenOrigin(t, verdictOn(t, answers, nil), "a node with measurement 6262")
+	responses := s.outsideResponses(s.nodes[0])
+	wantUnprovenOrigin(t, verdictOn(t, responses, nil), "a node with measurement 6262")
 
-	recorded, err := evidence.Record(answers, evidence.Options{Roots: snpRoot()})
+	recorded, err := evidence.Record(responses, evidence.Options{Roots: snpRoot()})
 	succeeds(t, err)
 	text, err := recorded.Encode()
 	succeeds(t, err)
 	policy, err := evidence.ParsePolicy(text)
 	succeeds(t, err)
-	wantVerifiedOrigin(t, verdictOn(t, answers, policy), evidence.OK, "")
+	wantVerifiedOrigin(t, verdictOn(t, responses, policy), evidence.OK, "")
 
 	s.pass(allow('b', securityPolicy)[0])
-	if got := verdictOn(t, s.outsideAnswers(s.nodes[0]), policy).Verdict; !strings.HasPrefix(got, "refused: join policy") {
+	if got := verdictOn(t, s.outsideResponses(s.nodes[0]), policy).Verdict; !strings.HasPrefix(got, "refused: join policy") {
 		t.Errorf("earlier code may join again: got %q, want a refused join policy", got)
 	}
 }
@@ -154,7 +154,7 @@ func TestRecordKeepsReplacedConstitutions(t *testing.T) {
 	s := newService(t)
 	s.on(allowedGuest(t))
 	s.startNodes(1)
-	first := s.outsideAnswers(s.nodes[0])
+	first := s.outsideResponses(s.nodes[0])
 	policy, err := evidence.Record(first, evidence.Options{Roots: snpRoot()})
 	succeeds(t, err)
 	wantVerifiedOrigin(t, verdictOn(t, first, policy), evidence.OK, "")
@@ -162,16 +162,16 @@ func TestRecordKeepsReplacedConstitutions(t *testing.T) {
 	s.pass(client.Action{Name: "set_constitution", Args: object{"constitution": *first.Constitution + "// the host's"}})
 	s.pass(client.Action{Name: "set_constitution", Args: object{"constitution": *first.Constitution}})
 	s.replaceNodes(&load{}, allowedGuest(t))
-	answers := s.outsideAnswers(s.nodes[0])
-	wantUnprovenOrigin(t, verdictOn(t, answers, policy), "the constitution "+founding.ConstitutionDigest(*first.Constitution+"// the host's"))
+	responses := s.outsideResponses(s.nodes[0])
+	wantUnprovenOrigin(t, verdictOn(t, responses, policy), "the constitution "+founding.ConstitutionDigest(*first.Constitution+"// the host's"))
 
-	recorded, err := evidence.Record(answers, evidence.Options{Roots: snpRoot()})
+	recorded, err := evidence.Record(responses, evidence.Options{Roots: snpRoot()})
 	succeeds(t, err)
 	text, err := recorded.Encode()
 	succeeds(t, err)
 	policy, err = evidence.ParsePolicy(text)
 	succeeds(t, err)
-	wantVerifiedOrigin(t, verdictOn(t, answers, policy), evidence.OK, "")
+	wantVerifiedOrigin(t, verdictOn(t, responses, policy), evidence.OK, "")
 }
 
 // Without a rekey, the old sealed files fit the ledger with all that the host's constitution has written.
@@ -181,10 +181,10 @@ func TestResumeHidesNoConstitution(t *testing.T) {
 	s := newService(t)
 	s.app = logapp.New()
 	s.on(home)
-	s.launch(s.startCommand(), s.folders())
+	s.launch(s.startCommand(), s.directories())
 	s.open()
 	s.allowSealing(true)
-	first := s.outsideAnswers(s.nodes[0])
+	first := s.outsideResponses(s.nodes[0])
 	policy, err := evidence.Record(first, evidence.Options{Roots: snpRoot()})
 	succeeds(t, err)
 
@@ -195,7 +195,7 @@ func TestResumeHidesNoConstitution(t *testing.T) {
 	s.allCommitted()
 	next := killed(s, s)[0]
 	next.on(home)
-	next.launch(next.resumeCommand(), next.folders())
+	next.launch(next.resumeCommand(), next.directories())
 	next.poll("the first transaction of the resume", func() error { // the service cannot open without shares
 		a, err := next.tryRequest(next.nodes[0], "main", "GET", "/node/ready/gov", "")
 		if err == nil && a.status != 204 {
@@ -203,17 +203,17 @@ func TestResumeHidesNoConstitution(t *testing.T) {
 		}
 		return err
 	})
-	wantUnprovenOrigin(t, verdictOn(t, next.outsideAnswers(next.nodes[0]), policy), "")
+	wantUnprovenOrigin(t, verdictOn(t, next.outsideResponses(next.nodes[0]), policy), "")
 }
 
 // The portal gets the constitution's text from the managed service.
 func TestRecordedConstitutionIsListedBesideAnotherText(t *testing.T) {
 	t.Parallel()
 	s := openOn(t, allowedGuest(t))
-	answers := s.outsideAnswers(s.nodes[0])
-	want := founding.ConstitutionDigest(*answers.Constitution)
-	answers.Constitution = new("// what members expect")
-	steps := verdictOn(t, answers, nil).Steps
+	responses := s.outsideResponses(s.nodes[0])
+	want := founding.ConstitutionDigest(*responses.Constitution)
+	responses.Constitution = new("// what members expect")
+	steps := verdictOn(t, responses, nil).Steps
 	if !slices.ContainsFunc(steps, func(s evidence.Step) bool { return s.Name == "constitutions" && s.Value == want }) {
 		t.Errorf("got the steps %v, want one that lists %s", steps, want)
 	}
@@ -258,11 +258,11 @@ func TestFounderDeclinesCeilingVisibly(t *testing.T) {
 	if _, statement := s.founded(); statement.Ceiling {
 		t.Error("the founding statement has a ceiling, want none")
 	}
-	wantVerifiedOrigin(t, verdictOn(t, s.outsideAnswers(first), nil), evidence.NotCompared, "")
+	wantVerifiedOrigin(t, verdictOn(t, s.outsideResponses(first), nil), evidence.NotCompared, "")
 	s.trust(s.pendingVirtualNode())
 	s.replaceNodes(&load{}, allowedGuest(t))
 	s.removeVirtual()
-	wantUnprovenOrigin(t, verdictOn(t, s.outsideAnswers(s.nodes[0]), nil), "a node without SEV-SNP evidence")
+	wantUnprovenOrigin(t, verdictOn(t, s.outsideResponses(s.nodes[0]), nil), "a node without SEV-SNP evidence")
 }
 
 // The portal and CCF's tools check nothing at the vote. Without shares, nobody would see that the ceiling is gone.
@@ -281,7 +281,7 @@ func TestSealedFilesLiftNoCeiling(t *testing.T) {
 			old := newService(t)
 			old.app = logapp.New()
 			old.on(home)
-			cfg := old.folders()
+			cfg := old.directories()
 			cfg["attestation"] = object{"allow_virtual_nodes": !c.hadCeiling}
 			old.launch(old.startCommand(), cfg)
 			old.open()
@@ -292,7 +292,7 @@ func TestSealedFilesLiftNoCeiling(t *testing.T) {
 			s.on(home)
 			command := s.recoverCommand()
 			set(command, s.path("sealed"), "recover", "previous_sealed_ledger_secret_location")
-			cfg = s.folders()
+			cfg = s.directories()
 			cfg["attestation"] = object{"allow_virtual_nodes": true}
 			s.launch(command, cfg)
 			s.governed()
@@ -320,17 +320,17 @@ func TestResumeKeepsCeilingAndRecord(t *testing.T) {
 	s := newService(t)
 	s.app = logapp.New()
 	s.on(home)
-	s.launch(s.startCommand(), s.folders())
+	s.launch(s.startCommand(), s.directories())
 	s.open()
 	s.allowSealing(true)
 	next := killed(s, s)[0]
 	next.on(home)
-	cfg := next.folders()
+	cfg := next.directories()
 	cfg["attestation"] = object{"allow_virtual_nodes": true}
 	next.launch(next.resumeCommand(), cfg)
 	<-next.Opened()
 	if _, statement := next.founded(); !statement.Ceiling {
 		t.Error("the statement of the resume has no ceiling, want that of the start")
 	}
-	wantVerifiedOrigin(t, verdictOn(t, next.outsideAnswers(next.nodes[0]), nil), evidence.OK, evidence.NotCompared)
+	wantVerifiedOrigin(t, verdictOn(t, next.outsideResponses(next.nodes[0]), nil), evidence.OK, evidence.NotCompared)
 }

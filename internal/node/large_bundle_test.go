@@ -11,9 +11,9 @@ import (
 	"synod/client"
 )
 
-// TestLargeBundle deploys 10 MB in 10^4 modules by votes. The default interface
+// TestLargeBundleIsDeployedAtomically deploys 10 MB in 10^4 modules by votes. The default interface
 // takes no such body; a fault in one of the modules undoes all of it.
-func TestLargeBundle(t *testing.T) {
+func TestLargeBundleIsDeployedAtomically(t *testing.T) {
 	// Not parallel: its scripts must finish within their time limit.
 	if testing.Short() {
 		t.Skip("10 MB through every ballot")

@@ -14,7 +14,7 @@ import (
 func TestLastVoterIsNotRemoved(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 2)
-	primary, backup := s.primary(), s.backups()[0]
+	primary, follower := s.primary(), s.followers()[0]
 	s.Node = primary.Node
 	refused := func(what string, actions ...client.Action) {
 		t.Helper()
@@ -24,8 +24,8 @@ func TestLastVoterIsNotRemoved(t *testing.T) {
 		}
 	}
 	last := removeAction(s.nodeID(primary))
-	refused("all at once", removeAction(s.nodeID(backup)), last)
-	s.retire(backup)
+	refused("all at once", removeAction(s.nodeID(follower)), last)
+	s.retire(follower)
 	refused("beside a retired node", last)
 	pending := s.nodeID(s.join(nil))
 	s.status(pending, tables.NodePending)

@@ -78,15 +78,15 @@ func (s *service) retire(r *running) {
 	})
 }
 
-// TestRetireBackup follows a backup's retirement from outside, and looks at what
+// TestFollowerRetires follows a follower's retirement from outside, and looks at what
 // its process does afterwards.
-func TestRetireBackup(t *testing.T) {
+func TestFollowerRetires(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3)
-	backup := s.backups()[0]
-	id := s.nodeID(backup)
+	follower := s.followers()[0]
+	id := s.nodeID(follower)
 	s.Node = s.primary().Node
-	del := func(id synod.NodeID) answer {
+	del := func(id synod.NodeID) response {
 		return s.request(s.primary(), "DELETE", "/node/network/nodes/"+string(id), "")
 	}
 	if a := del("00"); a.status != 404 || !strings.Contains(a.body, "No such node") {
@@ -95,26 +95,26 @@ func TestRetireBackup(t *testing.T) {
 	if a := del(id); a.status != 400 || !strings.Contains(a.body, "NodeNotRetiredCommitted") {
 		t.Errorf("DELETE of a trusted node: %d %s", a.status, a.body)
 	}
-	if m, p, _ := s.phase(backup); m != "Active" || p != "" {
+	if m, p, _ := s.phase(follower); m != "Active" || p != "" {
 		t.Errorf("before: %s %s", m, p)
 	}
-	s.put(backup, 1, "one")
+	s.put(follower, 1, "one")
 	s.pass(removeAction(id))
 	s.removable(id)
 	s.poll("the node to know that it is retired", func() error {
-		if m, p, l := s.phase(backup); m != "Retired" || p != "RetiredCommitted" || l != "None" {
+		if m, p, l := s.phase(follower); m != "Retired" || p != "RetiredCommitted" || l != "None" {
 			return fmt.Errorf("%s %s %s", m, p, l)
 		}
 		return nil
 	})
-	// It goes on answering reads from what it has. The primary takes nothing from it:
+	// It goes on responding to reads from what it has. The primary takes nothing from it:
 	// it could speak for anybody.
-	s.shows(backup, 1, "one")
-	if a := s.request(backup, "POST", "/app/log/private", `{"id":2,"msg":"two"}`); a.status != 503 || !strings.Contains(a.body, synod.CodeInvalidNodeState) {
+	s.shows(follower, 1, "one")
+	if a := s.request(follower, "POST", "/app/log/private", `{"id":2,"msg":"two"}`); a.status != 503 || !strings.Contains(a.body, synod.CodeInvalidNodeState) {
 		t.Errorf("a write by way of a retired node: %d %s", a.status, a.body)
 	}
 	for _, path := range []string{"/node/ready/app", "/node/ready/gov"} {
-		if a := s.request(backup, "GET", path, ""); a.status != 204 {
+		if a := s.request(follower, "GET", path, ""); a.status != 204 {
 			t.Errorf("%s on a retired node: %d", path, a.status)
 		}
 	}
@@ -128,27 +128,27 @@ func TestRetireBackup(t *testing.T) {
 		return nil
 	})
 	select {
-	case <-backup.ended:
-		t.Errorf("a retired node ended by itself: %v", backup.err)
+	case <-follower.ended:
+		t.Errorf("a retired node ended by itself: %v", follower.err)
 	default:
 	}
-	s.gone(backup)
+	s.gone(follower)
 	s.voting(2)
 	s.put(s.nodes[0], 3, "three")
 }
 
-// A node that members have removed answers a session's next request, and says that it is the last.
-func TestRetiredNodeEndsSessionsWithAnAnswer(t *testing.T) {
+// A node that members have removed responds to a session's next request, and says that it is the last.
+func TestRetiredNodeEndsSessionsWithAResponse(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 2)
-	backup := s.backups()[0]
+	follower := s.followers()[0]
 	s.Node = s.primary().Node
-	conn, err := tls.Dial("tcp", backup.Address("main"), s.tls())
+	conn, err := tls.Dial("tcp", follower.Address("main"), s.tls())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close() //nolint:errcheck // the node has closed it
-	answers := bufio.NewReader(conn)
+	responses := bufio.NewReader(conn)
 	send := func(text string) {
 		t.Helper()
 		if _, err := fmt.Fprint(conn, text); err != nil {
@@ -158,9 +158,9 @@ func TestRetiredNodeEndsSessionsWithAnAnswer(t *testing.T) {
 	const line, rest = "GET /node/consensus HTTP/1.1\r\n", "host: x\r\n\r\n"
 	receive := func() (closes, drains bool) {
 		t.Helper()
-		resp, err := http.ReadResponse(answers, nil)
+		resp, err := http.ReadResponse(responses, nil)
 		if err != nil {
-			t.Fatalf("got %v, want an answer", err)
+			t.Fatalf("got %v, want a response", err)
 		}
 		var body struct{ Details struct{ Drains bool } }
 		if err := errors.Join(json.NewDecoder(resp.Body).Decode(&body), resp.Body.Close()); err != nil {
@@ -173,16 +173,16 @@ func TestRetiredNodeEndsSessionsWithAnAnswer(t *testing.T) {
 		t.Errorf("a trusted node: got close %t and drains %t, want false and true", closes, drains)
 	}
 	send(line) // the votes can take longer than a retired node keeps an idle session
-	s.pass(removeAction(s.nodeID(backup)))
+	s.pass(removeAction(s.nodeID(follower)))
 	s.poll("the node to know that it is retired", func() error {
-		if _, phase, _ := s.phase(backup); phase != "RetiredCommitted" {
+		if _, phase, _ := s.phase(follower); phase != "RetiredCommitted" {
 			return fmt.Errorf("its phase is %q", phase)
 		}
 		return nil
 	})
 	send(rest)
 	if closes, _ := receive(); !closes {
-		t.Error("a retired node: got an answer that keeps the session, want connection: close")
+		t.Error("a retired node: got a response that keeps the session, want connection: close")
 	}
 }
 
@@ -205,9 +205,9 @@ func TestRetiredPrimaryExecutesWritesUntilItHasASuccessor(t *testing.T) {
 	s.shows(primary, 1, "one")
 }
 
-// TestRetirePrimary has the primary retire itself: it hands over, and the
+// TestRetiringPrimaryHandsOver has the primary retire itself: it hands over, and the
 // service goes on without it.
-func TestRetirePrimary(t *testing.T) {
+func TestRetiringPrimaryHandsOver(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3)
 	first := s.primary()
@@ -219,7 +219,7 @@ func TestRetirePrimary(t *testing.T) {
 	s.shows(second, 1, "one")
 	s.put(second, 2, "two")
 	// And again, down to one.
-	s.Node = s.backups()[0].Node
+	s.Node = s.followers()[0].Node
 	s.retire(second)
 	s.voting(1)
 	s.put(s.nodes[0], 3, "three")
@@ -228,9 +228,9 @@ func TestRetirePrimary(t *testing.T) {
 	}
 }
 
-// TestReplaceAll replaces every node of a service, one by one, and then all at
+// TestServiceSurvivesReplacementOfAllNodes replaces every node of a service, one by one, and then all at
 // once in one proposal.
-func TestReplaceAll(t *testing.T) {
+func TestServiceSurvivesReplacementOfAllNodes(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3, snapshotEvery(40))
 	s.put(s.nodes[0], 1, "one")
@@ -279,14 +279,14 @@ func TestReplaceAll(t *testing.T) {
 	}
 }
 
-// TestTwoReconfigurations has a second change come while the first is under way.
-func TestTwoReconfigurations(t *testing.T) {
+// TestOverlappingReconfigurationsComplete has a second change come while the first is under way.
+func TestOverlappingReconfigurationsComplete(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3)
 	a, b := s.join(nil), s.join(nil)
 	s.status(s.nodeID(a), tables.NodePending)
 	s.status(s.nodeID(b), tables.NodePending)
-	gone := s.backups()[0]
+	gone := s.followers()[0]
 	id := s.nodeID(gone)
 	s.Node = s.primary().Node
 	s.pass(trustAction(s.nodeID(a)))
@@ -302,14 +302,14 @@ func TestTwoReconfigurations(t *testing.T) {
 	}
 }
 
-// TestStopPrimary stops the primary as a process is stopped that gets SIGTERM, while clients write
-// through all nodes and one does not read its answers. Another node leads within a second, although
+// TestStoppedPrimaryHandsOverWithoutElectionTimeout stops the primary as a process is stopped that gets SIGTERM, while clients write
+// through all nodes and one does not read its responses. Another node leads within a second, although
 // an election would take much longer, and no write that was reported as committed is lost. Each write
-// that a backup has forwarded gets a certain answer.
-func TestStopPrimary(t *testing.T) {
+// that a follower has forwarded gets a certain response.
+func TestStoppedPrimaryHandsOverWithoutElectionTimeout(t *testing.T) {
 	// Not parallel: it measures the time until another node leads.
 	s := startNodes(t, 3, func(cfg object) { set(cfg, "30s", "consensus", "election_timeout") })
-	old, others := s.primary(), s.backups()
+	old, others := s.primary(), s.followers()
 	feed, err := tls.Dial("tcp", old.Address("main"), s.tls())
 	if err != nil {
 		t.Fatal(err)
@@ -336,7 +336,7 @@ func TestStopPrimary(t *testing.T) {
 					Method: "POST", Path: "/app/log/private", Wait: client.WaitCommitted, Body: fmt.Appendf(nil, `{"id":%d,"msg":%q}`, id, msg),
 				})
 				if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == http.StatusGatewayTimeout {
-					t.Errorf("write %d: got %v, want a certain answer", id, err)
+					t.Errorf("write %d: got %v, want a certain response", id, err)
 				}
 				if err == nil {
 					mu.Lock()

@@ -11,13 +11,13 @@ import (
 	"synod/client"
 )
 
-// TestBackupsAreConnected has backups connect to each other before there is an
+// TestFollowersAreConnected has followers connect to each other before there is an
 // election.
-func TestBackupsAreConnected(t *testing.T) {
+func TestFollowersAreConnected(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3)
-	for _, r := range s.backups() {
-		s.poll("a backup to be connected to two nodes", func() error {
+	for _, r := range s.followers() {
+		s.poll("a follower to be connected to two nodes", func() error {
 			var metrics struct {
 				Synod struct {
 					Peers map[synod.NodeID]struct{ Connected bool }
@@ -45,14 +45,14 @@ func TestBackupsAreConnected(t *testing.T) {
 func TestDeleteNodeOnce(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 2)
-	retired := s.backups()[0]
+	retired := s.followers()[0]
 	id := s.nodeID(retired)
 	s.Node = s.primary().Node
 	s.pass(removeAction(id))
 	s.removable(id)
 
 	const requests = 8
-	answers := make([]error, requests)
+	responses := make([]error, requests)
 	begin := make(chan struct{})
 	var all sync.WaitGroup
 	for i := range requests {
@@ -62,13 +62,13 @@ func TestDeleteNodeOnce(t *testing.T) {
 		}
 		all.Go(func() {
 			<-begin
-			_, answers[i] = c.Do(t.Context(), client.Request{Method: "DELETE", Path: "/node/network/nodes/" + string(id)})
+			_, responses[i] = c.Do(t.Context(), client.Request{Method: "DELETE", Path: "/node/network/nodes/" + string(id)})
 		})
 	}
 	close(begin)
 	all.Wait()
 	deleted := 0
-	for _, err := range answers {
+	for _, err := range responses {
 		var refused *synod.Error
 		switch {
 		case err == nil:

@@ -204,11 +204,11 @@ func (w way) holds(s *service, r *running, cells []cell) {
 	}
 }
 
-// TestNames writes under odd names, with odd keys and values, in every way that is
+// TestOddMapNamesSurviveReplicationAndRecovery writes under odd names, with odd keys and values, in every way that is
 // open to users and members. What is accepted is read back by a node that follows,
 // one that begins with a snapshot and one that recovers the service, and the ledger
 // verifies. What is not accepted is answered with the reason.
-func TestNames(t *testing.T) {
+func TestOddMapNamesSurviveReplicationAndRecovery(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("takes each odd name through three services and their recovery")
@@ -220,11 +220,11 @@ func TestNames(t *testing.T) {
 			first := s.run(w.app, s.path("node0"), s.configuration("node0", s.startCommand()))
 			s.Node = first.Node
 			dir, cfg := s.joining(nil)
-			backup := s.run(w.app, dir, cfg)
+			follower := s.run(w.app, dir, cfg)
 			s.voting(2)
 			s.open()
 			w.install(s)
-			s.ready(backup)
+			s.ready(follower)
 
 			var written []cell
 			for _, x := range oddCells(1) {
@@ -256,11 +256,11 @@ func TestNames(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			s.poll("the backup to follow", func() error {
-				_, err := w.ask(s, backup, "/app/get", last, "")
+			s.poll("the follower to follow", func() error {
+				_, err := w.ask(s, follower, "/app/get", last, "")
 				return err
 			})
-			w.holds(s, backup, written)
+			w.holds(s, follower, written)
 			s.snapshotAfter(first, func() { s.pass(client.Action{Name: "trigger_snapshot"}) })
 			dir, cfg = s.joining(nil)
 			joiner := s.run(w.app, dir, cfg)
@@ -301,10 +301,10 @@ func (s *service) recoverFrom(r *running) *service {
 	return next
 }
 
-// TestOldNames recovers a service whose ledger and snapshot hold maps under names that
+// TestMapsWithNowForbiddenNamesAreRecovered recovers a service whose ledger and snapshot hold maps under names that
 // nobody may write to any more: nothing is lost, and nodes that join, receipts, older
 // states and feeds know these maps too.
-func TestOldNames(t *testing.T) {
+func TestMapsWithNowForbiddenNamesAreRecovered(t *testing.T) {
 	t.Parallel()
 	w := ways["native"]
 	vectors, err := filepath.Abs("testdata/old-names")

@@ -12,9 +12,9 @@ import (
 	"synod/receipt"
 )
 
-// TestGenesisClaim: a service's first transaction claims what its application
+// TestGenesisCarriesTheApplicationsClaim: a service's first transaction claims what its application
 // says.
-func TestGenesisClaim(t *testing.T) {
+func TestGenesisCarriesTheApplicationsClaim(t *testing.T) {
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()

@@ -60,7 +60,7 @@ type Node struct {
 	snapshotter *filesync.SnapshotWriter
 	private     *lifecycle.PrivateRecovery
 	tokens      *tokenKeys
-	standing    *join.PolicyWatch
+	policyWatch *join.PolicyWatch
 	catchUp     *filesync.CatchUp
 	backfill    *filesync.Backfill
 	copier      *filesync.SnapshotCopier
@@ -87,7 +87,7 @@ func newNode(opts Options) *Node {
 	n.files = filesync.NewFileServer(b, n.catchUp)
 	n.pending = join.NewPendingNodes(b)
 	n.admission = join.NewAdmission(b, n.catchUp.LogStart, n.pending)
-	n.standing = join.NewPolicyWatch(b, n.client)
+	n.policyWatch = join.NewPolicyWatch(b, n.client)
 	n.sealer = lifecycle.NewSealer(b)
 	n.recovery = lifecycle.NewPublicRecovery(b, n.initial)
 	n.opener = lifecycle.NewServiceOpener(b, n.recovery)
@@ -97,7 +97,7 @@ func newNode(opts Options) *Node {
 	n.membership.WhileLeading = []func(context.Context){n.recovery.TryResume, n.opener.TryOpenRecovered}
 	n.tokens = &tokenKeys{Base: b, wake: make(chan struct{}, 1), send: func(to synod.NodeID, m []byte) bool { return n.peers.Links.Send(to, m) }}
 	n.api = &nodeapi.API{
-		Base: b, Version: opts.Version, App: opts.App, Peers: n.peers, Admission: n.admission, PolicyWatch: n.standing,
+		Base: b, Version: opts.Version, App: opts.App, Peers: n.peers, Admission: n.admission, PolicyWatch: n.policyWatch,
 		Initial: n.initial, Backfill: n.backfill, Files: n.files, Recovery: n.recovery, Private: n.private, Sealer: n.sealer,
 		TokenMetrics: n.tokens.refreshes,
 	}
@@ -145,8 +145,8 @@ func (n *Node) Run(ctx context.Context) error {
 	group.Go(func() error { return n.snapshotter.Run(ctx) })
 	group.Go(func() error { return n.private.Run(ctx) })
 	group.Go(func() error { return n.tokens.run(ctx) })
-	group.Go(func() error { return n.standing.Run(ctx) })
-	group.Go(func() error { return n.standing.WatchRevocations(ctx) })
+	group.Go(func() error { return n.policyWatch.Run(ctx) })
+	group.Go(func() error { return n.policyWatch.WatchRevocations(ctx) })
 	group.Go(func() error { return n.catchUp.Run(ctx) })
 	group.Go(func() error { return n.backfill.Run(ctx) })
 	group.Go(func() error { return n.copier.Run(ctx) })
@@ -239,14 +239,14 @@ func (n *Node) runReplica(ctx, replicaCtx context.Context, done chan<- error) er
 }
 
 const (
-	// handOffAfter is how long a node that stops still leads, so that it can answer most requests
+	// handOffAfter is how long a node that stops still leads, so that it can respond to most requests
 	// itself. Others can take much longer, for example if a client reads slowly.
 	handOffAfter = 200 * time.Millisecond
 	// handOffWait bounds how long a node that stops waits for its successor.
 	handOffWait = time.Second
-	// lastCommitWait bounds how long a node that stops waits for the commit of what it has answered.
+	// lastCommitWait bounds how long a node that stops waits for the commit of the writes that it has acknowledged.
 	lastCommitWait = time.Second
-	// forwardedWait bounds how long a node that stops still answers requests that others forward.
+	// forwardedWait bounds how long a node that stops still responds to requests that others forward.
 	forwardedWait = time.Second
 )
 
@@ -265,7 +265,7 @@ func (n *Node) stepDown(ctx context.Context, served <-chan struct{}) {
 		break
 	}
 	ctx = context.WithoutCancel(ctx)
-	n.commitAnswered(ctx)
+	n.commitAcknowledged(ctx)
 	// Only a node that leads, or has led, gets forwarded requests.
 	if n.handOff() || n.front.Routing().Received > 0 {
 		ctx, cancel := context.WithTimeout(ctx, forwardedWait)
@@ -274,9 +274,9 @@ func (n *Node) stepDown(ctx context.Context, served <-chan struct{}) {
 	}
 }
 
-// commitAnswered ends writes, and lets a primary sign and commit its last transactions. If the whole
+// commitAcknowledged ends writes, and lets a primary sign and commit its last transactions. If the whole
 // service stops, a recovery would drop them without a signature.
-func (n *Node) commitAnswered(ctx context.Context) {
+func (n *Node) commitAcknowledged(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lastCommitWait)
 	defer cancel()
 	n.front.StopWrites(ctx)

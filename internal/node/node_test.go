@@ -72,7 +72,7 @@ func (x setup) start(t testing.TB) *service {
 	return s
 }
 
-// launch runs a node in the service's folder with a command and, over the
+// launch runs a node in the service's directory with a command and, over the
 // defaults, more of its configuration.
 func (s *service) launch(command, more object) {
 	s.t.Helper()
@@ -318,7 +318,7 @@ const (
 	// pollMax bounds how long a test waits for anything.
 	pollMax = time.Minute
 	// The pause between two tries grows from pollPauseMin to pollPauseMax. Most tries cost a TLS
-	// handshake, and a test that waits must leave the processor to the others.
+	// handshake, and a test that waits must leave the CPU to the others.
 	pollPauseMin = 5 * time.Millisecond
 	pollPauseMax = 50 * time.Millisecond
 )

@@ -30,9 +30,9 @@ var oddArguments = map[string]string{
 	"set_node_data":           `{"node_id": "NODE", "node_data": {"X": "X"}}`,
 }
 
-// TestOddArguments has members write odd texts by every shipped action that takes any. What
+// TestOddActionArgumentsBreakNoNodeRecoveryOrAudit has members write odd texts by every shipped action that takes any. What
 // is accepted ends no page that people read, no other node, no recovery and no audit.
-func TestOddArguments(t *testing.T) {
+func TestOddActionArgumentsBreakNoNodeRecoveryOrAudit(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("proposes each action with each odd argument")
@@ -41,10 +41,10 @@ func TestOddArguments(t *testing.T) {
 	first := s.run(nil, s.path("node0"), s.configuration("node0", s.startCommand()))
 	s.Node = first.Node
 	dir, cfg := s.joining(nil)
-	backup := s.run(nil, dir, cfg)
+	follower := s.run(nil, dir, cfg)
 	s.voting(2)
 	s.open()
-	s.ready(backup)
+	s.ready(follower)
 	cert, err := json.Marshal(s.user.CertPEM)
 	if err != nil {
 		t.Fatal(err)
@@ -79,13 +79,13 @@ func TestOddArguments(t *testing.T) {
 	}
 	s.pass(client.Action{Name: "trigger_snapshot"})
 	at := first.Replica().Committed()
-	s.poll("the backup to follow", func() error {
-		if now := backup.Replica().Committed(); now.SeqNo < at.SeqNo {
+	s.poll("the follower to follow", func() error {
+		if now := follower.Replica().Committed(); now.SeqNo < at.SeqNo {
 			return fmt.Errorf("it is at %s", now)
 		}
 		return nil
 	})
-	s.readable(backup, "the last")
+	s.readable(follower, "the last")
 	next := s.recoverFrom(first)
 	next.readable(next.nodes[0], "the last, recovered")
 	if err := next.stop(); err != nil {

@@ -24,7 +24,7 @@ func TestSharesFromBeforeTheOpeningOpenNoData(t *testing.T) {
 			s := newService(t)
 			s.app = logapp.New()
 			s.on(allowedGuest(t))
-			s.launch(s.startCommand(), s.folders())
+			s.launch(s.startCommand(), s.directories())
 			s.governed()
 			for i := range s.members {
 				_, err := s.member(i).Activate(t.Context())
@@ -78,7 +78,7 @@ func TestSharesOfFailedProposalOpenNoData(t *testing.T) {
 	t.Parallel()
 	s := newService(t)
 	s.on(allowedGuest(t))
-	s.launch(s.startCommand(), s.folders())
+	s.launch(s.startCommand(), s.directories())
 	s.governed()
 	for i := range s.members {
 		_, err := s.member(i).Activate(t.Context())

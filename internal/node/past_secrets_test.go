@@ -10,7 +10,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-// A former node can answer a join request, and leave out the secrets from before a recovery. The Merkle
+// A former node can respond to a join request, and leave out the secrets from before a recovery. The Merkle
 // root covers only ciphertexts, so the true ledger and its next rekey would fit the incomplete state.
 func TestNodeSkipsNoPrivateDataFromBeforeRecovery(t *testing.T) {
 	t.Parallel()
@@ -19,7 +19,7 @@ func TestNodeSkipsNoPrivateDataFromBeforeRecovery(t *testing.T) {
 	old.on(allowedGuest(t))
 	s := old.recover(false)
 	s.reopen()
-	chain := s.Gate.LedgerSecrets() // the primary answers as that former node
+	chain := s.Gate.LedgerSecrets() // the primary responds as that former node
 	all := chain.All()
 	chain.Replace(slices.DeleteFunc(chain.All(), func(e secrets.Entry) bool { return uint64(e.From) < s.Origin.Load() })...)
 

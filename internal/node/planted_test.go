@@ -73,19 +73,19 @@ func TestBase64Forms(t *testing.T) {
 	p.wantAbsent(t, "nothing", nil)
 }
 
-// ask sends a request, and looks at the answer if it is an error. Errors end up in other logs.
+// ask sends a request, and looks at the response if it is an error. Errors end up in other logs.
 func (p planted) ask(s *service, method, path, body string, header ...string) {
 	s.t.Helper()
 	a := s.request(s.nodes[0], method, path, body, header...)
 	if a.status < 400 {
 		s.t.Errorf("%s %.40s: status %d, want an error", method, path, a.status)
 	}
-	p.wantAbsent(s.t.(*testing.T), fmt.Sprintf("the answer to %s %.40s (%d)", method, path, a.status), []byte(a.body))
+	p.wantAbsent(s.t.(*testing.T), fmt.Sprintf("the response to %s %.40s (%d)", method, path, a.status), []byte(a.body))
 }
 
-// TestPlantedSecrets runs a service through its life, with faults, and looks for its secrets in
-// everything that others can read: logs, errors, answers without authentication, and files.
-func TestPlantedSecrets(t *testing.T) {
+// TestPlantedSecretsAppearInNoLogResponseOrFile runs a service through its life, with faults, and looks for its secrets in
+// everything that others can read: logs, errors, responses without authentication, and files.
+func TestPlantedSecretsAppearInNoLogResponseOrFile(t *testing.T) {
 	t.Parallel()
 	const password = "correct-horse-battery-staple"
 	token := base64.RawURLEncoding.EncodeToString([]byte(`{"alg":"ES256","kid":"none"}`)) + "." +
@@ -156,7 +156,7 @@ func TestPlantedSecrets(t *testing.T) {
 	if _, err := next.member(0).SubmitShare(t.Context(), wrong); err == nil {
 		t.Error("a share was accepted before the service waits for shares")
 	} else {
-		p.wantAbsent(t, "the answer to a share", []byte(err.Error()))
+		p.wantAbsent(t, "the response to a share", []byte(err.Error()))
 	}
 	next.reopen()
 	next.record(3, string(p["private record"]))
@@ -195,7 +195,7 @@ func (p planted) wantSilent(t *testing.T, s *service) {
 		}
 	}
 	if asked < 20 {
-		t.Errorf("only %d addresses answered", asked)
+		t.Errorf("only %d addresses responded", asked)
 	}
 }
 

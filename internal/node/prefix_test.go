@@ -12,13 +12,15 @@ import (
 	"synod/internal/store/ledger"
 )
 
-func TestCommittedPrefix(t *testing.T) {
+func TestCommittedPrefixOfOpenChunkIsServed(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 1, snapshotEvery(1_000_000), func(cfg object) {
 		set(cfg, []string{"LedgerChunkRead"}, "network", "rpc_interfaces", "self", "enabled_operator_features")
 	})
 	r := s.nodes[0]
-	get := func(path string, header ...string) answer { return s.requestOn(r, "self", "GET", path, "", header...) }
+	get := func(path string, header ...string) response {
+		return s.requestOn(r, "self", "GET", path, "", header...)
+	}
 	s.put(r, 1, "before the prefix")
 	first := s.put(r, 2, strings.Repeat("long", 30_000))
 	last := s.put(r, 3, "three")

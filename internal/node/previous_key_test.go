@@ -91,7 +91,7 @@ func TestPreviousKeyCannotActForNewService(t *testing.T) {
 		}
 		joiner := &service{t: t, dir: t.TempDir()}
 		joiner.write("service_cert.pem", string(pinned))
-		cfg := joiner.folders()
+		cfg := joiner.directories()
 		cfg["network"] = object{"node_to_node_interface": object{"bind_address": "127.0.0.1:0"}, "rpc_interfaces": object{"main": object{"bind_address": "127.0.0.1:0"}}}
 		cfg["command"] = object{
 			"type": "Join", "service_certificate_file": joiner.path("service_cert.pem"),

@@ -10,7 +10,7 @@ import (
 func TestPrometheusHasEachFigure(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 1)
-	text := s.answers(s.primary(), 200, "/node/metrics/prometheus")
+	text := s.responses(s.primary(), 200, "/node/metrics/prometheus")
 	want := []string{
 		"synod_node_up 1", "synod_node_primary 1", "synod_node_has_primary 1", "synod_node_view ", "synod_node_sessions ", "synod_js_max_heap_size ",
 		`synod_node_requests_total{result="failed"} 0`, "# TYPE synod_node_request_seconds histogram",

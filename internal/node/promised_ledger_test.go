@@ -195,7 +195,7 @@ func TestPromisedTables(t *testing.T) {
 	}
 }
 
-// TestPromisedSealedFiles: what a release sealed, only its own program opens.
+// TestPromisedSealedFiles: what a release sealed, only its own binary opens.
 // Another one says so and changes nothing, so that the release can still resume.
 func TestPromisedSealedFiles(t *testing.T) {
 	t.Parallel()

@@ -9,7 +9,7 @@ import (
 )
 
 // TestPromisedDocuments keeps each operation under /node and /gov with its
-// parameters and the properties of its answers, as the OpenAPI documents say it.
+// parameters and the properties of its responses, as the OpenAPI documents say it.
 func TestPromisedDocuments(t *testing.T) {
 	t.Parallel()
 	s := start(t, nil)

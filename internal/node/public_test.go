@@ -20,8 +20,8 @@ func TestNothingOfTheMachineForEverybody(t *testing.T) {
 	t.Parallel()
 	s := newService(t)
 	s.app = logapp.New()
-	s.write("sealed", "a file, where a folder should be")
-	s.launch(s.startCommand(), s.folders())
+	s.write("sealed", "a file, where a directory should be")
+	s.launch(s.startCommand(), s.directories())
 	s.open()
 	s.pass(client.Action{Name: "set_sealed_resume", Args: object{"allowed": true}})
 	member := s.dial(s.members[0])
@@ -78,8 +78,8 @@ func TestNothingOfTheMachineForEverybody(t *testing.T) {
 	}
 }
 
-// TestClosedInterface: an interface with an empty list of endpoints serves none.
-func TestClosedInterface(t *testing.T) {
+// TestInterfaceWithEmptyEndpointListServesNone: an interface with an empty list of endpoints serves none.
+func TestInterfaceWithEmptyEndpointListServesNone(t *testing.T) {
 	t.Parallel()
 	s := setup{interfaces: object{"closed": object{"bind_address": "127.0.0.1:0", "accepted_endpoints": []string{}}}}.start(t)
 	s.governed()

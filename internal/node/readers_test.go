@@ -19,7 +19,7 @@ import (
 
 func asReader(cfg object) { set(cfg, true, "command", "join", "reader") }
 
-// decoded waits for a successful answer of a node, and returns its JSON.
+// decoded waits for a successful response of a node, and returns its JSON.
 func (s *service) decoded(r *running, path string) (out object) {
 	s.t.Helper()
 	s.poll(path, func() error {
@@ -32,8 +32,8 @@ func (s *service) decoded(r *running, path string) (out object) {
 	return out
 }
 
-// answers waits until a node answers a GET with a status, and returns the body.
-func (s *service) answers(r *running, status int, path string, header ...string) (body string) {
+// responses waits until a node responds to a GET with a status, and returns the body.
+func (s *service) responses(r *running, status int, path string, header ...string) (body string) {
 	s.t.Helper()
 	s.poll(fmt.Sprintf("%d for %s", status, path), func() error {
 		a, err := s.tryRequest(r, "main", "GET", path, "", header...)
@@ -45,8 +45,8 @@ func (s *service) answers(r *running, status int, path string, header ...string)
 	return body
 }
 
-// TestReader follows a reader from its request to join until its record is deleted.
-func TestReader(t *testing.T) {
+// TestReadReplicaJoinsServesAndRetires follows a read replica from its request to join until its record is deleted.
+func TestReadReplicaJoinsServesAndRetires(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 1)
 	voter := s.nodes[0]
@@ -68,13 +68,13 @@ func TestReader(t *testing.T) {
 	for i := range 20 {
 		want := fmt.Sprint("value ", i)
 		s.put(voter, 3, want)
-		if got := s.answers(reader, 200, "/app/log/private?id=3", "x-synod-consistency", "linearizable"); !strings.Contains(got, `"`+want+`"`) {
+		if got := s.responses(reader, 200, "/app/log/private?id=3", "x-synod-consistency", "linearizable"); !strings.Contains(got, `"`+want+`"`) {
 			t.Fatalf("a linearizable read after %q is %s", want, got)
 		}
 	}
 	s.shows(reader, 2, "forwarded")
-	s.answers(reader, 200, "/node/receipt?transaction_id="+early.String())
-	if got := s.answers(reader, 200, "/app/log/private/historical?id=1", "x-ms-ccf-transaction-id", early.String()); !strings.Contains(got, "before the reader") {
+	s.responses(reader, 200, "/node/receipt?transaction_id="+early.String())
+	if got := s.responses(reader, 200, "/app/log/private/historical?id=1", "x-ms-ccf-transaction-id", early.String()); !strings.Contains(got, "before the reader") {
 		t.Errorf("the history is %s", got)
 	}
 	s.voting(1)
@@ -90,7 +90,7 @@ func TestReader(t *testing.T) {
 
 	s.pass(removeAction(id))
 	s.removable(id)
-	s.answers(reader, 503, "/node/ready/app")
+	s.responses(reader, 503, "/node/ready/app")
 	c := s.dial(nil)
 	defer c.Close()
 	if _, err := c.Do(t.Context(), client.Request{Method: "DELETE", Path: "/node/network/nodes/" + string(id), Wait: client.WaitCommitted}); err != nil {
@@ -101,8 +101,8 @@ func TestReader(t *testing.T) {
 	}
 }
 
-// TestReaderCutOff keeps the primary's messages from a reader, and lets the service go on.
-func TestReaderCutOff(t *testing.T) {
+// TestReadReplicaCutOff keeps the primary's messages from a read replica, and lets the service go on.
+func TestReadReplicaCutOff(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 1)
 	voter, address := s.nodes[0], s.path("reader.address")
@@ -122,7 +122,7 @@ func TestReaderCutOff(t *testing.T) {
 	s.shows(reader, 1, "old")
 
 	g.set(true)
-	s.answers(reader, 503, "/node/ready/app")
+	s.responses(reader, 503, "/node/ready/app")
 	s.put(voter, 1, "new")
 	s.shows(reader, 1, "old")
 	if a := s.request(reader, "GET", "/app/log/private?id=1", "", "x-synod-consistency", "linearizable"); a.status != 503 {
@@ -137,8 +137,8 @@ func TestReaderCutOff(t *testing.T) {
 	s.shows(reader, 1, "new")
 }
 
-// TestReaderOutlivesVoters replaces the only voter by one that learns of the reader from a snapshot.
-func TestReaderOutlivesVoters(t *testing.T) {
+// TestReadReplicaOutlivesVoters replaces the only voter by one that learns of the read replica from a snapshot.
+func TestReadReplicaOutlivesVoters(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 1)
 	first := s.nodes[0]
@@ -187,7 +187,7 @@ func TestRoleIsFixed(t *testing.T) {
 	}
 }
 
-// TestResumeWaitsForNoReader resumes a service of one voter, whose reader does not come back.
+// TestResumeWaitsForNoReader resumes a service of one voter, whose read replica does not come back.
 func TestResumeWaitsForNoReader(t *testing.T) {
 	t.Parallel()
 	s := startSealing(t)
@@ -204,16 +204,16 @@ func TestResumeWaitsForNoReader(t *testing.T) {
 	s = killed(s, s)[0]
 	command := s.resumeCommand()
 	set(command, "60min", "recover", "sealed_resume_wait")
-	s.launch(command, s.folders())
+	s.launch(command, s.directories())
 	s.ready(&running{Node: s.Node})
 	s.wantRecord(1, "of the first life")
 }
 
-// TestReaderAtOldService has a service answer as release 0.1.0 does, which knows only version 1.
-func TestReaderAtOldService(t *testing.T) {
+// TestReadReplicaAtOldService has a service respond as release 0.1.0 does, which knows only version 1.
+func TestReadReplicaAtOldService(t *testing.T) {
 	t.Parallel()
 	s := newService(t)
-	old := s.answersTo(t, "old.pem", func(w http.ResponseWriter, r *http.Request) {
+	old := s.respondsTo(t, "old.pem", func(w http.ResponseWriter, r *http.Request) {
 		var in struct{ Synod struct{ Oldest int } }
 		if json.NewDecoder(r.Body).Decode(&in) == nil && in.Synod.Oldest <= 1 {
 			t.Error("the service would record the reader as a voter")
@@ -228,7 +228,7 @@ func TestReaderAtOldService(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-r.ended
-	if r.err == nil || !strings.Contains(r.err.Error(), "runs a release without readers") {
+	if r.err == nil || !strings.Contains(r.err.Error(), "runs a release without read replicas") {
 		t.Errorf("it ended with %v", r.err)
 	}
 }

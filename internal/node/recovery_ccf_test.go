@@ -63,8 +63,8 @@ func TestRecoverServiceOfCCF(t *testing.T) {
 			s.pass(client.Action{Name: "open", Args: map[string]any{
 				"previous_service_identity": previous, "next_service_identity": s.ServiceCertificate(),
 			}})
-			if answer := s.share(0); !answer.Enough() {
-				t.Fatalf("one share is not enough: %+v", answer)
+			if response := s.share(0); !response.Enough() {
+				t.Fatalf("one share is not enough: %+v", response)
 			}
 			<-s.Opened()
 

@@ -52,11 +52,11 @@ func TestRecoveryOnHardwareForgetsWhatNodesHaveVerified(t *testing.T) {
 		return tables.PutJSON(tx, tables.NodeStatements, []byte(old.ID.Node), tables.NodeStatement{HostData: own, Policy: fmt.Sprintf("%x", sha256.Sum256(nil))})
 	}))
 	old.allCommitted()
-	answer, _ := old.founded()
+	response, _ := old.founded()
 
 	s := old.recover(false)
-	if _, statement := s.founded(); statement.Tables != answer.Anchor.Tables {
-		t.Errorf("digests: got %+v, want the anchor's, %+v", statement.Tables, answer.Anchor.Tables)
+	if _, statement := s.founded(); statement.Tables != response.Anchor.Tables {
+		t.Errorf("digests: got %+v, want the anchor's, %+v", statement.Tables, response.Anchor.Tables)
 	}
 	s.reopen()
 	s.pass(client.Action{Name: "remove_snp_host_data", Args: object{"host_data": own}})

@@ -127,7 +127,7 @@ func TestLocalUnsealingNeedsAllowedNode(t *testing.T) {
 		s.on(g)
 		command := s.recoverCommand()
 		set(command, s.path("sealed"), "recover", "previous_sealed_ledger_secret_location")
-		s.launch(command, s.folders())
+		s.launch(command, s.directories())
 		s.governed()
 		s.pass(client.Action{Name: "transition_service_to_open", Args: object{"previous_service_identity": s.previous(), "next_service_identity": s.ServiceCertificate()}})
 		return s

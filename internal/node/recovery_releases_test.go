@@ -20,7 +20,7 @@ import (
 const releases = "testdata/ccf-releases"
 
 // moved returns a service with copies of the ledger and snapshots in dir, without the files that
-// match the patterns. keys is the folder with the members' keys.
+// match the patterns. keys is the directory with the members' keys.
 func moved(t *testing.T, dir, keys string, without ...string) *service {
 	t.Helper()
 	s := &service{t: t, dir: t.TempDir()}
@@ -150,14 +150,14 @@ func TestRecoverEachRelease(t *testing.T) {
 func (s *service) wantCOSEReceipt(id synod.TxID, exists bool) {
 	s.t.Helper()
 	for _, prefix := range []string{"/app", "/node"} {
-		answer, err := s.dial(nil).Do(s.t.Context(), client.Request{Path: prefix + "/receipt/cose?transaction_id=" + id.String()})
+		response, err := s.dial(nil).Do(s.t.Context(), client.Request{Path: prefix + "/receipt/cose?transaction_id=" + id.String()})
 		if !exists && err != nil && strings.Contains(err.Error(), "No COSE receipt") {
 			continue
 		}
-		if !exists || err != nil || answer.Header.Get("content-type") != "application/cose" {
-			s.t.Fatalf("%s: %+v, %v", prefix, answer, err)
+		if !exists || err != nil || response.Header.Get("content-type") != "application/cose" {
+			s.t.Fatalf("%s: %+v, %v", prefix, response, err)
 		}
-		r, err := receipt.ParseCOSE(answer.Body)
+		r, err := receipt.ParseCOSE(response.Body)
 		if err == nil {
 			_, err = r.Verify(receipt.Options{ServiceCert: []byte(s.previous()), TxID: id})
 		}

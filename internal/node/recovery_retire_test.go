@@ -17,7 +17,7 @@ func TestRecoveryRetiresNodesWithAmbiguousRows(t *testing.T) {
 	t.Parallel()
 	old := newService(t)
 	old.app, old.machine.Roots = logapp.New(), snpRoot()
-	old.launch(old.startCommand(), old.folders())
+	old.launch(old.startCommand(), old.directories())
 	old.open()
 	old.pass(append(allow('a', securityPolicy), client.Action{Name: "set_snp_minimum_tcb_version_hex", Args: object{"cpuid": "00a00f11", "tcb_version": presentTCB.String()}})...)
 	old.on(allowedGuest(t))

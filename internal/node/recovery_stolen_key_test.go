@@ -20,8 +20,8 @@ func TestStatementShowsLedgerUnderAnotherSecret(t *testing.T) {
 	real := openOn(t, allowedGuest(t))
 	real.record(1, "private")
 	real.allCommitted()
-	answer, _ := real.founded()
-	anchor := answer.Anchor
+	response, _ := real.founded()
+	anchor := response.Anchor
 
 	own := newService(t)
 	n, err := node.Start(own.nodeOptions(logapp.New(), own.path("node0"), own.configuration("node0", own.startCommand()), slog.New(slog.DiscardHandler)))

@@ -167,7 +167,7 @@ func TestRecoveryReplacesTheClassifiedTablesWhateverTheHostConfigures(t *testing
 			if unsealing {
 				set(command, t.TempDir(), "recover", "previous_sealed_ledger_secret_location")
 			}
-			s.launch(command, s.folders())
+			s.launch(command, s.directories())
 			s.reopen()
 			opened := s.Store.Begin()
 			opened.EachMap(func(table string, written synod.SeqNo, rows int) bool {
@@ -194,8 +194,8 @@ func TestRecoveryWithAllowedCodeKeepsTheDigests(t *testing.T) {
 	old := openOn(t, allowedGuest(t))
 	old.pass(client.Action{Name: "add_snp_host_data", Args: object{"host_data": hostDataOf(securityPolicy), "security_policy": ""}})
 	old.allCommitted()
-	answer, _ := old.founded()
-	if _, statement := old.recover(false).founded(); statement.Tables != answer.Anchor.Tables {
-		t.Errorf("digests: got %+v, want the anchor's, %+v", statement.Tables, answer.Anchor.Tables)
+	response, _ := old.founded()
+	if _, statement := old.recover(false).founded(); statement.Tables != response.Anchor.Tables {
+		t.Errorf("digests: got %+v, want the anchor's, %+v", statement.Tables, response.Anchor.Tables)
 	}
 }

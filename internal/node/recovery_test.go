@@ -22,7 +22,7 @@ import (
 	"synod/receipt"
 )
 
-// recover stops the service and starts a node in a new folder that recovers it
+// recover stops the service and starts a node in a new directory that recovers it
 // from copies of its ledger and, if with, its snapshots.
 func (s *service) recover(with bool) *service {
 	s.t.Helper()
@@ -50,7 +50,7 @@ func (s *service) recover(with bool) *service {
 // recoverHere starts the node that recovers.
 func (s *service) recoverHere() {
 	s.t.Helper()
-	s.launch(s.recoverCommand(), s.folders())
+	s.launch(s.recoverCommand(), s.directories())
 }
 
 func (s *service) recoverCommand() object {
@@ -59,8 +59,8 @@ func (s *service) recoverCommand() object {
 	}}
 }
 
-// folders are where a node keeps its files in the service's folder.
-func (s *service) folders() object {
+// directories are where a node keeps its files in the service's directory.
+func (s *service) directories() object {
 	return object{
 		"ledger": object{"directory": s.path("ledger"), "fetch_missing_files": true}, "snapshots": object{"directory": s.path("snapshots")},
 		"output_files":     object{"pid_file": s.path("node.pid"), "node_certificate_file": s.path("nodecert.pem"), "sealed_ledger_secret_location": s.path("sealed")},
@@ -80,7 +80,7 @@ func (s *service) tryCommand(command object) error {
 		"node_to_node_interface": object{"bind_address": "127.0.0.1:0"},
 		"rpc_interfaces":         object{"main": object{"bind_address": "127.0.0.1:0"}},
 	}, "command": command}
-	maps.Copy(cfg, s.folders())
+	maps.Copy(cfg, s.directories())
 	r, err := s.begin(s.app, s.dir, cfg)
 	if err != nil {
 		return err
@@ -95,7 +95,7 @@ func (s *service) tryCommand(command object) error {
 }
 
 // attach starts a node that joins the service. Its ledger and snapshots are copies
-// of those of a folder, none if that is "".
+// of those of a directory, none if that is "".
 func (s *service) attach(from string) *service {
 	s.t.Helper()
 	next := &service{t: s.t, app: s.app, dir: s.t.TempDir(), members: s.members, shares: s.shares, user: s.user}
@@ -110,7 +110,7 @@ func (s *service) attach(from string) *service {
 	if err := os.WriteFile(filepath.Join(next.dir, "service_cert.pem"), []byte(s.ServiceCertificate()), 0o600); err != nil {
 		s.t.Fatal(err)
 	}
-	more := next.folders()
+	more := next.directories()
 	more["consensus"] = object{"election_timeout": "1s"}
 	next.launch(object{
 		"type": "Join", "service_certificate_file": next.path("service_cert.pem"),
@@ -156,8 +156,8 @@ func TestRecoveryOfSeveralNodes(t *testing.T) {
 			first.pass(client.Action{Name: "transition_service_to_open", Args: map[string]any{
 				"previous_service_identity": first.previous(), "next_service_identity": first.ServiceCertificate(),
 			}})
-			if answer := first.share(0); answer.Enough() {
-				t.Fatalf("one share is enough: %+v", answer)
+			if response := first.share(0); response.Enough() {
+				t.Fatalf("one share is enough: %+v", response)
 			}
 			// What was encrypted for one node is read by all, whoever leads.
 			sealed := first.sealedShare(1)
@@ -194,7 +194,7 @@ func (s *service) reopen() {
 		"previous_service_identity": s.previous(), "next_service_identity": s.ServiceCertificate(),
 	}})
 	for i := range s.members {
-		if answer := s.share(i); answer.Enough() {
+		if response := s.share(i); response.Enough() {
 			break
 		}
 	}
@@ -218,11 +218,11 @@ func (s *service) share(i int) *client.SubmittedShares {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	answer, err := s.member(i).SubmitShare(s.t.Context(), share)
+	response, err := s.member(i).SubmitShare(s.t.Context(), share)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	return answer
+	return response
 }
 
 func (s *service) decryptedShare(i int) ([]byte, error) {
@@ -298,9 +298,9 @@ func (s *service) allCommitted() {
 	})
 }
 
-// A service that is stopped on purpose keeps the writes that it has answered, also those whose
+// A service that is stopped on purpose keeps the writes that it has acknowledged, also those whose
 // clients did not wait for a commit.
-func TestStopCommits(t *testing.T) {
+func TestStoppingServiceCommitsAcknowledgedWrites(t *testing.T) {
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()
@@ -339,7 +339,7 @@ func (s *service) wantLedger() {
 	}
 }
 
-func TestRecovery(t *testing.T) {
+func TestRecoveryKeepsDataAndReceipts(t *testing.T) {
 	t.Parallel()
 	for _, with := range []bool{false, true} {
 		t.Run(fmt.Sprintf("snapshot %v", with), func(t *testing.T) {
@@ -378,7 +378,7 @@ func TestRecovery(t *testing.T) {
 
 // A failed recovery starts again from the same files, and
 // members who send what is no use can send their shares again.
-func TestRecoveryAgain(t *testing.T) {
+func TestFailedRecoveryCanBeRepeated(t *testing.T) {
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()
@@ -435,8 +435,8 @@ func TestRecoveryAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if answer, err := s.member(0).SubmitShare(t.Context(), share); err != nil || answer.Submitted != 1 || answer.Enough() {
-			t.Fatalf("the same share: %+v, %v", answer, err)
+		if response, err := s.member(0).SubmitShare(t.Context(), share); err != nil || response.Submitted != 1 || response.Enough() {
+			t.Fatalf("the same share: %+v, %v", response, err)
 		}
 	}
 	// A damaged share is one too few, and does not spoil the others.
@@ -451,8 +451,8 @@ func TestRecoveryAgain(t *testing.T) {
 	if r, err := s.dial(nil).Recovery(t.Context()); err != nil || len(r.Members) != 3 || !r.Members[s.member(0).ID()] || r.Status != "WaitingForRecoveryShares" {
 		t.Errorf("after a damaged share: %+v, %v", r, err)
 	}
-	if answer := s.share(2); !answer.Enough() || !strings.Contains(answer.Message, "The share of member "+string(s.member(1).ID())+" is wrong") {
-		t.Errorf("the share that makes them enough: %+v", answer)
+	if response := s.share(2); !response.Enough() || !strings.Contains(response.Message, "The share of member "+string(s.member(1).ID())+" is wrong") {
+		t.Errorf("the share that makes them enough: %+v", response)
 	}
 	<-s.Opened()
 	s.wantRecord(1, "of the first service")

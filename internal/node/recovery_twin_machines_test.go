@@ -39,16 +39,16 @@ func TestTwinsRunOnTheMachinesThatMembersHaveChecked(t *testing.T) {
 		a := newApplicant(t)
 		a.proving(t, g)
 		got := s.apply(s.nodes[0], a)
-		var answer struct {
+		var response struct {
 			ID synod.NodeID `json:"node_id"`
 		}
-		succeeds(t, json.Unmarshal([]byte(got.body), &answer))
+		succeeds(t, json.Unmarshal([]byte(got.body), &response))
 		s.allCommitted()
 		var info tables.NodeInfo
-		succeeds(t, json.Unmarshal(s.PublicRow(tables.Nodes, []byte(answer.ID)), &info))
+		succeeds(t, json.Unmarshal(s.PublicRow(tables.Nodes, []byte(response.ID)), &info))
 		s.poll("the twin's proof", twin.Gate.Authenticated)
 		for name, r := range map[string]*running{"the first node": s.nodes[0], "a twin": twin} {
-			if err := r.Gate.Admits(answer.ID, info.QuoteInfo); err == nil || !strings.Contains(err.Error(), want) {
+			if err := r.Gate.Admits(response.ID, info.QuoteInfo); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want an error about %s", name, err, want)
 			}
 		}
@@ -67,13 +67,13 @@ func TestMemberRefusesARecoveryThatAdmitsOtherChips(t *testing.T) {
 		old.pass(client.Action{Name: "set_snp_chips", Args: object{"chip_ids": c.ledger}})
 		old.allCommitted()
 		s := old.recover(false)
-		answer, statement := s.founded()
+		response, statement := s.founded()
 		tx := s.Store.Begin()
 		policy, err := gov.JoinPolicy(tx)
 		tx.Release()
 		succeeds(t, err)
 		policy.SNP.Chips = []string{own}
-		_, err = founding.Check(answer.Current, founding.Expected{
+		_, err = founding.Check(response.Current, founding.Expected{
 			Verifier: attest.Verifier{Policy: policy, SNP: snp.Verifier{Roots: snpRoot()}},
 			Service:  statement.ServiceKey, Previous: []string{statement.Previous.ServiceKey},
 		})

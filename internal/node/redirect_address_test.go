@@ -16,7 +16,7 @@ func TestOnlyVirtualNodesRedirectToAPath(t *testing.T) {
 			s.on(guest(t, build('a'), securityPolicy, presentTCB))
 		}
 		redirections := object{"to_primary": object{"kind": "StaticAddress", "target": object{"address": "proxy.example.com/writes"}}}
-		cfg := s.folders()
+		cfg := s.directories()
 		cfg["command"] = s.startCommand()
 		cfg["network"] = object{
 			"node_to_node_interface": object{"bind_address": "127.0.0.1:0"},

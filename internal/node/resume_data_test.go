@@ -12,7 +12,7 @@ func TestResumeKeepsServiceData(t *testing.T) {
 	t.Parallel()
 	withData := func(s *service, data string) object {
 		s.write("data.json", data)
-		cfg := s.folders()
+		cfg := s.directories()
 		cfg["service_data_json_file"] = s.path("data.json")
 		return cfg
 	}

@@ -9,9 +9,9 @@ import (
 func TestNodeForwardsItsOwnRetirement(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 2)
-	primary, backup := s.primary(), s.backups()[0]
-	id := s.nodeID(backup)
-	s.Node = backup.Node
+	primary, follower := s.primary(), s.followers()[0]
+	id := s.nodeID(follower)
+	s.Node = follower.Node
 	s.pass(removeAction(id))
 	s.Node = primary.Node
 	s.removable(id)

@@ -14,7 +14,7 @@ import (
 	"synod/internal/lab/fakesnp"
 )
 
-// amd answers as AMD's server does, without a network.
+// amd responds as AMD's server does, without a network.
 type amd struct {
 	guest *fakesnp.Guest
 	list  atomic.Pointer[[]byte]
@@ -27,14 +27,14 @@ func (a *amd) RoundTrip(r *http.Request) (*http.Response, error) {
 		body = &chain
 	}
 	if body == nil {
-		return nil, fmt.Errorf("no answer from %s", r.URL.Host)
+		return nil, fmt.Errorf("no response from %s", r.URL.Host)
 	}
 	return &http.Response{StatusCode: 200, Status: "200 OK", Body: io.NopCloser(bytes.NewReader(*body)), Request: r}, nil
 }
 
-// TestRevokedProcessor: a node asks for AMD's revocation lists. Nodes on revoked processors cannot
-// join. The node reports that this is true of its own processor too.
-func TestRevokedProcessor(t *testing.T) {
+// TestNodeOnRevokedCPUCannotJoin: a node asks for AMD's revocation lists. Nodes on revoked CPUs cannot
+// join. The node reports that this is true of its own CPU too.
+func TestNodeOnRevokedCPUCannotJoin(t *testing.T) {
 	t.Parallel()
 	for _, x := range []struct {
 		name              string
@@ -81,7 +81,7 @@ func TestRevokedProcessor(t *testing.T) {
 	}
 }
 
-// TestRequiredListsOnVirtualNode: a virtual node, too, admits no processor without a revocation
+// TestRequiredListsOnVirtualNode: a virtual node, too, admits no CPU without a revocation
 // list if the configuration requires one. A service moves to SEV-SNP through such nodes.
 func TestRequiredListsOnVirtualNode(t *testing.T) {
 	t.Parallel()

@@ -29,7 +29,7 @@ func startSealing(t *testing.T) *service {
 	t.Helper()
 	s := newService(t)
 	s.app = logapp.New()
-	s.launch(s.startCommand(), s.folders())
+	s.launch(s.startCommand(), s.directories())
 	return s
 }
 
@@ -123,7 +123,7 @@ func (s *service) resumeCommand() object {
 // join starts a node with its disk at another.
 func (s *service) joinAt(first *service) {
 	s.t.Helper()
-	more := s.folders()
+	more := s.directories()
 	more["consensus"] = object{"election_timeout": "1s"}
 	s.launch(object{
 		"type": "Join", "service_certificate_file": s.path("service_cert.pem"),
@@ -145,7 +145,7 @@ func (s *service) wantGoverned() {
 
 // One node dies and comes back, twice, with a rekey between: the same service, with
 // all its data, and nobody was asked.
-func TestSealedResume(t *testing.T) {
+func TestSealedNodeResumesWithoutMembers(t *testing.T) {
 	t.Parallel()
 	s := startSealing(t)
 	s.open()
@@ -163,7 +163,7 @@ func TestSealedResume(t *testing.T) {
 		s.rekey()
 		s.record(life, "after a rekey")
 		s = killed(s, s)[0]
-		s.launch(s.resumeCommand(), s.folders())
+		s.launch(s.resumeCommand(), s.directories())
 		<-s.Opened()
 		if left, err := filepath.Glob(s.path("ledger/*.recovery")); err != nil || len(left) > 0 {
 			t.Errorf("the application is open, and a crash would make the recovery fail: %v, %v", left, err)
@@ -237,7 +237,7 @@ func TestSealedResumeOfSeveralNodes(t *testing.T) {
 			n.interfaces = object{"main": object{"bind_address": "127.0.0.1:0", "published_address": "0.0.0.0:0"}}
 		}
 		first := nodes[0]
-		first.launch(first.resumeCommand(), first.folders())
+		first.launch(first.resumeCommand(), first.directories())
 		first.governed()
 		r, err := first.dial(nil).Recovery(t.Context())
 		if err != nil || !r.Resumed || r.Status != "Recovering" || r.WaitsFor != 2 || r.Nodes != 3 {
@@ -249,8 +249,8 @@ func TestSealedResumeOfSeveralNodes(t *testing.T) {
 		thief.body["synod_key_proof"] = provenBy(t, nodes[2].path("sealed"), late)
 		for _, a := range []*applicant{late, thief} {
 			a.body["startup_seqno"] = 1000
-			if answer := first.applyOn(&running{Node: first.Node}, "main", a); answer.status != 200 {
-				t.Errorf("%d %s", answer.status, answer.body)
+			if response := first.applyOn(&running{Node: first.Node}, "main", a); response.status != 200 {
+				t.Errorf("%d %s", response.status, response.body)
 			}
 			first.status(identity.NodeIDOf(&a.key.PublicKey), tables.NodePending)
 		}
@@ -361,8 +361,8 @@ func TestSealedResumeRefuses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := &service{t: t, app: s.app, dir: t.TempDir()}
-			for folder, from := range map[string]string{"ledger": tt.ledger, "sealed": tt.sealed} {
-				if err := os.CopyFS(n.path(folder), os.DirFS(filepath.Join(from, folder))); err != nil {
+			for directory, from := range map[string]string{"ledger": tt.ledger, "sealed": tt.sealed} {
+				if err := os.CopyFS(n.path(directory), os.DirFS(filepath.Join(from, directory))); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -399,11 +399,11 @@ func killedNow(s *service) string {
 	return dir
 }
 
-func filesIn(t *testing.T, dir string, folders ...string) map[string]string {
+func filesIn(t *testing.T, dir string, directories ...string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for _, folder := range folders {
-		names, err := filepath.Glob(filepath.Join(dir, folder, "*"))
+	for _, directory := range directories {
+		names, err := filepath.Glob(filepath.Join(dir, directory, "*"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -464,7 +464,7 @@ func truncateSealed(t *testing.T, dir string) {
 
 // Members may also vote on a recovery as ever, in which what is sealed takes the
 // place of their shares, as in CCF.
-func TestLocalUnsealing(t *testing.T) {
+func TestSealedSecretReplacesRecoveryShares(t *testing.T) {
 	t.Parallel()
 	for _, allowed := range []bool{true, false} {
 		t.Run(fmt.Sprintf("allowed %v", allowed), func(t *testing.T) {
@@ -482,7 +482,7 @@ func TestLocalUnsealing(t *testing.T) {
 			next := killed(s, s)[0]
 			cmd := next.recoverCommand()
 			cmd["recover"].(object)["previous_sealed_ledger_secret_location"] = filepath.Join(sealed, "sealed")
-			next.launch(cmd, next.folders())
+			next.launch(cmd, next.directories())
 			if next.ServiceCertificate() == old {
 				t.Error("the service's certificate is the old one")
 			}

@@ -58,14 +58,14 @@ func (s *service) untilCOSEOnly(r *running) (id synod.TxID) {
 func (s *service) proves(r *running, id synod.TxID) {
 	s.t.Helper()
 	want := receipt.Options{ServiceCert: []byte(s.ServiceCertificate()), TxID: id}
-	rec, err := receipt.Parse([]byte(s.answers(r, 200, "/node/receipt?transaction_id="+id.String())))
+	rec, err := receipt.Parse([]byte(s.responses(r, 200, "/node/receipt?transaction_id="+id.String())))
 	if err == nil {
 		_, err = rec.Verify(want)
 	}
 	if err != nil {
 		s.t.Errorf("the JSON receipt of %s: %v", id, err)
 	}
-	cose, err := receipt.ParseCOSE([]byte(s.answers(r, 200, "/node/receipt/cose?transaction_id="+id.String())))
+	cose, err := receipt.ParseCOSE([]byte(s.responses(r, 200, "/node/receipt/cose?transaction_id="+id.String())))
 	if err == nil {
 		_, err = cose.Verify(want)
 	}
@@ -81,9 +81,9 @@ func (s *service) wantAudit(dir string) {
 	}
 }
 
-// TestCOSEOnly follows a service from the members' choice, over a new node and an election, back to
+// TestMembersSwitchToCOSEOnlySignaturesAndBack follows a service from the members' choice, over a new node and an election, back to
 // both signatures.
-func TestCOSEOnly(t *testing.T) {
+func TestMembersSwitchToCOSEOnlySignaturesAndBack(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 2)
 	first := s.primary()
@@ -107,14 +107,14 @@ func TestCOSEOnly(t *testing.T) {
 			_, err = rec.Verify(receipt.Options{ServiceCert: []byte(s.ServiceCertificate()), TxID: resp.TxID})
 		}
 		if err != nil {
-			t.Errorf("the receipt in the answer: %v", err)
+			t.Errorf("the receipt in the response: %v", err)
 		}
 	}
 	if state := s.decoded(first, "/node/state"); state["last_signed_seqno"].(float64) <= float64(early.SeqNo) {
 		t.Errorf("after %s, the state is %v", early, state)
 	}
 
-	if info := s.answers(first, 200, "/gov/service/info?api-version=2024-07-01"); !strings.Contains(info, `"coseOnlySignatures":{"chosen":true,"inForce":true}`) {
+	if info := s.responses(first, 200, "/gov/service/info?api-version=2024-07-01"); !strings.Contains(info, `"coseOnlySignatures":{"chosen":true,"inForce":true}`) {
 		t.Errorf("the service shows %s", info)
 	}
 

@@ -70,12 +70,12 @@ func (s *service) snapshotAfter(r *running, do func()) (name string) {
 	return name
 }
 
-// TestSnapshots takes snapshots by count and on demand, looks at who has them
+// TestSnapshotsAreTakenByCountAndOnDemand takes snapshots by count and on demand, looks at who has them
 // and what is in them, and fetches them as a client may.
-func TestSnapshots(t *testing.T) {
+func TestSnapshotsAreTakenByCountAndOnDemand(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3, snapshotEvery(100))
-	primary, backup := s.primary(), s.backups()[0]
+	primary, follower := s.primary(), s.followers()[0]
 	s.snapshotAfter(primary, func() { s.pass(client.Action{Name: "trigger_snapshot"}) })
 	name := s.snapshotAfter(primary, func() {
 		for i := range 40 { // each is followed by a signature
@@ -100,8 +100,8 @@ func TestSnapshots(t *testing.T) {
 	if want := fmt.Sprintf("snapshot_%d_%d.committed", proof.SeqNo, proof.Evidence.SeqNo); name != want || proof.Signer != s.nodeID(primary) {
 		t.Errorf("%s signed by %s, want %s by %s", name, proof.Signer, want, s.nodeID(primary))
 	}
-	if got := s.files(backup, "snapshots"); len(got) != 0 {
-		t.Errorf("a backup has %v", got)
+	if got := s.files(follower, "snapshots"); len(got) != 0 {
+		t.Errorf("a follower has %v", got)
 	}
 	for _, name := range s.files(primary, "snapshots") {
 		if !snapshotName.MatchString(name) {
@@ -126,10 +126,10 @@ func TestSnapshots(t *testing.T) {
 			{primary, "/node/snapshot?since=-1", 400, ""},
 			{primary, "/node/snapshot?since=x", 400, ""},
 			{primary, "/node/snapshot?since=", 400, ""},
-			{backup, "/node/snapshot", 308, at},
-			{backup, since(0), 308, at},
-			{backup, since(7), 308, at + "?since=7"},
-			{backup, "/node/snapshot/" + name, 404, ""},
+			{follower, "/node/snapshot", 308, at},
+			{follower, since(0), 308, at},
+			{follower, since(7), 308, at + "?since=7"},
+			{follower, "/node/snapshot/" + name, 404, ""},
 			{primary, "/node/snapshot/..%2F..%2Fnode0%2Fnode.json", 404, ""},
 			{primary, "/node/snapshot/..%2Fsnapshots%2F" + name, 404, ""},
 			{primary, "/node/snapshot/../node.json", 404, ""},
@@ -197,7 +197,7 @@ func TestSnapshots(t *testing.T) {
 func TestJoinFromSnapshot(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3, snapshotEvery(1_000_000))
-	primary, backup := s.primary(), s.backups()[0]
+	primary, follower := s.primary(), s.followers()[0]
 	s.put(primary, 1, "one")
 	older := s.snapshotAfter(primary, func() { s.pass(client.Action{Name: "trigger_snapshot"}) })
 	s.put(primary, 2, "two")
@@ -244,8 +244,8 @@ func TestJoinFromSnapshot(t *testing.T) {
 	}
 
 	var joined []*running
-	{ // fetched by way of a backup
-		s.Node = backup.Node
+	{ // fetched by way of a follower
+		s.Node = follower.Node
 		r := s.join(nil)
 		startup(r, seqnoOf(newer))
 		logs(r, "Joining from snapshot", newer)
@@ -310,8 +310,8 @@ func foreignSnapshot(t *testing.T) string {
 	return string(b)
 }
 
-// TestSnapshotsCollected keeps as many snapshots as the configuration says.
-func TestSnapshotsCollected(t *testing.T) {
+// TestOnlyConfiguredNumberOfSnapshotsIsKept keeps as many snapshots as the configuration says.
+func TestOnlyConfiguredNumberOfSnapshotsIsKept(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 1, snapshotEvery(1_000_000), func(cfg object) {
 		set(cfg, object{"max_snapshots": 2, "interval": "50ms"}, "files_cleanup")

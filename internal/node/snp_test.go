@@ -16,7 +16,7 @@ import (
 	"synod/internal/lab/fakesnp"
 )
 
-// snpRoot signs the simulated processors of a test run: RSA keys take long to make.
+// snpRoot signs the simulated CPUs of a test run: RSA keys take long to make.
 var snpRoot = sync.OnceValue(func() *simulated.Root {
 	root, err := simulated.NewRoot()
 	if err != nil {
@@ -25,7 +25,7 @@ var snpRoot = sync.OnceValue(func() *simulated.Root {
 	return root
 })
 
-// build is code that runs on simulated processors: 48 times a letter is its measurement.
+// build is code that runs on simulated CPUs: 48 times a letter is its measurement.
 func build(letter byte) simulated.Guest {
 	var g simulated.Guest
 	for i := range g.Measurement {
@@ -36,10 +36,10 @@ func build(letter byte) simulated.Guest {
 
 const securityPolicy = "package policy\n\nallow := input.image == \"synod\"\n"
 
-// presentTCB is the firmware of new simulated processors (Milan).
+// presentTCB is the firmware of new simulated CPUs (Milan).
 var presentTCB = snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}
 
-// guest is one on a processor of its own.
+// guest is one on a CPU of its own.
 func guest(t testing.TB, image simulated.Guest, policy string, tcb snp.TCB) *fakesnp.Guest {
 	t.Helper()
 	dir := t.TempDir()
@@ -84,9 +84,9 @@ func (s *service) joinPolicy() (policy attest.Policy) {
 	return policy
 }
 
-// TestSNPService: the nodes of a service prove what they run, and nodes that run anything
+// TestSNPNodesWithOtherCodeAreRefused: the nodes of a service prove what they run, and nodes that run anything
 // else are refused, each with its code and reason.
-func TestSNPService(t *testing.T) {
+func TestSNPNodesWithOtherCodeAreRefused(t *testing.T) {
 	t.Parallel()
 	s := newService(t)
 	first := guest(t, build('a'), securityPolicy, presentTCB)
@@ -127,7 +127,7 @@ func TestSNPService(t *testing.T) {
 		{"a debug guest", guest(t, debug, securityPolicy, presentTCB), nil, 401, "Quote could not be verified: evidence is invalid: SEV-SNP: SNP attestation report guest policy debugging must not be enabled"},
 		{"replayed evidence", first, func(a *applicant) { a.body["quote_info"] = replayed }, 401, "Quote report data does not contain node's public key hash"},
 		{"virtual evidence", first, func(a *applicant) { a.body["quote_info"] = newApplicant(t).body["quote_info"] }, 401, "the node is virtual, and the service admits only nodes that prove their code: run it on a machine with AMD SEV-SNP"},
-		{"a processor of nobody's", first, func(a *applicant) {
+		{"a CPU of nobody's", first, func(a *applicant) {
 			set(a.body, readFile(t, "../crypto/attest/snp/testdata/milan.pem"), "quote_info", "endorsements")
 		}, 401, "did not sign this attestation"},
 	} {
@@ -166,8 +166,8 @@ func readFile(t testing.TB, name string) []byte {
 	return b
 }
 
-// TestFreshEvidence: a caller can have evidence that did not exist before it asked.
-func TestFreshEvidence(t *testing.T) {
+// TestCallerGetsFreshEvidence: a caller can have evidence that did not exist before it asked.
+func TestCallerGetsFreshEvidence(t *testing.T) {
 	// Not parallel: the second request must follow the first within core.FreshInterval.
 	s := newService(t)
 	s.on(guest(t, build('a'), securityPolicy, presentTCB))
@@ -179,7 +179,7 @@ func TestFreshEvidence(t *testing.T) {
 		Format       attest.Format
 		NodeID       string `json:"node_id"`
 	}
-	get := func(path string, into any) answer {
+	get := func(path string, into any) response {
 		t.Helper()
 		a := s.request(r, "GET", path, "")
 		if a.status == 200 {

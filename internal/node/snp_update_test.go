@@ -188,8 +188,8 @@ func TestMoveToSNP(t *testing.T) {
 	l.end(s.nodes[2])
 }
 
-// TestSNPActions: every action of the constitution about SEV-SNP changes who may join.
-func TestSNPActions(t *testing.T) {
+// TestSNPActionsChangeWhoMayJoin: every action of the constitution about SEV-SNP changes who may join.
+func TestSNPActionsChangeWhoMayJoin(t *testing.T) {
 	t.Parallel()
 	report, uvm := readFile(t, "../crypto/attest/snp/testdata/milan.report"), readFile(t, "../crypto/attest/snp/testdata/milan_uvm.cose")
 	azure := simulated.Guest{Measurement: [48]byte(report[snp.Measurement.From:][:48])}
@@ -289,14 +289,14 @@ func TestRecoverOnSNP(t *testing.T) {
 	next.wantGoverned()
 }
 
-// TestRecoveredPolicy: a recovery does not change the lowest versions that members set, whatever the
+// TestRecoveryKeepsMinimumTCBVersions: a recovery does not change the lowest versions that members set, whatever the
 // host has on which the service is recovered.
-func TestRecoveredPolicy(t *testing.T) {
+func TestRecoveryKeepsMinimumTCBVersions(t *testing.T) {
 	t.Parallel()
 	s := newService(t)
 	s.app = logapp.New()
 	s.on(guest(t, build('a'), securityPolicy, presentTCB))
-	s.launch(s.startCommand(), s.folders())
+	s.launch(s.startCommand(), s.directories())
 	s.open()
 	for i, x := range []struct {
 		microcode byte
@@ -371,8 +371,8 @@ func TestTrustAfterPolicy(t *testing.T) {
 	s.pass(allow('a', securityPolicy)[0], trust(onSNP)) // both in one proposal
 }
 
-// TestStanding: a node that could no longer join says so, and continues to run.
-func TestStanding(t *testing.T) {
+// TestNodeOutsideJoinPolicyReportsItAndKeepsRunning: a node that could no longer join says so, and continues to run.
+func TestNodeOutsideJoinPolicyReportsItAndKeepsRunning(t *testing.T) {
 	t.Parallel()
 	s := newService(t)
 	s.on(guest(t, build('a'), securityPolicy, presentTCB))
@@ -404,14 +404,14 @@ func mustBody(t *testing.T, actions ...client.Action) []byte {
 }
 
 // TestSealedResumeOnSNP: the firmware derives the sealing key. Only the same code on the same
-// processor can resume the service, and only while members allow it to join.
+// CPU can resume the service, and only while members allow it to join.
 func TestSealedResumeOnSNP(t *testing.T) {
 	t.Parallel()
 	home := guest(t, build('a'), securityPolicy, presentTCB)
 	s := newService(t)
 	s.app = logapp.New()
 	s.on(home)
-	s.launch(s.startCommand(), s.folders())
+	s.launch(s.startCommand(), s.directories())
 	s.open()
 	if state := s.sealing(); state.Key != attest.SourceSNP {
 		t.Errorf("%+v", state)
@@ -433,7 +433,7 @@ func TestSealedResumeOnSNP(t *testing.T) {
 		text  string
 	}{
 		{"another build", early, guest(t, build('b'), securityPolicy, presentTCB), "different code"},
-		{"another processor", early, guest(t, build('a'), securityPolicy, presentTCB), "authentication failed"},
+		{"another CPU", early, guest(t, build('a'), securityPolicy, presentTCB), "authentication failed"},
 		{"code that may no longer join", late, home, "Quote does not contain known enclave measurement"},
 		{"the same", early, home, ""},
 	} {
@@ -450,7 +450,7 @@ func TestSealedResumeOnSNP(t *testing.T) {
 				}
 				return
 			}
-			next.launch(next.resumeCommand(), next.folders())
+			next.launch(next.resumeCommand(), next.directories())
 			<-next.Opened()
 			next.wantRecord(1, "of the first life")
 			if err := next.stop(); err != nil {

@@ -30,7 +30,7 @@ const (
 	keysWanted = "\x00\x01"
 )
 
-// errIssuerChanged means that an answer belongs to settings that members have replaced.
+// errIssuerChanged means that a response belongs to settings that members have replaced.
 var errIssuerChanged = errors.New("the issuer or its CA certificate bundle has changed during the request")
 
 // tokenKeys refreshes the keys that verify tokens.
@@ -107,7 +107,7 @@ func (t *tokenKeys) run(ctx context.Context) error {
 			continue
 		}
 		for _, issuer := range t.schedule.Start(time.Now(), tokenIssuersAtOnce) {
-			inherited := !issuer.Answered && t.setInView.Load() != uint64(role.View)
+			inherited := !issuer.Responded && t.setInView.Load() != uint64(role.View)
 			// Goroutines: one fetch for each issuer that is due, with a timeout. The caller waits.
 			fetches.Go(func() error {
 				t.attempt(ctx, issuer, inherited)
@@ -179,7 +179,7 @@ func (t *tokenKeys) attempt(ctx context.Context, issuer oidc.Issuer, inherited b
 	}
 	// CCF's tests require that these two cases leave the count at 0 (CCF: tests/jwt_test.py). The
 	// list of failing issuers has them.
-	if excused := errors.Is(err, oidc.ErrHeader) || inherited && errors.Is(err, oidc.ErrNoAnswer); !excused {
+	if excused := errors.Is(err, oidc.ErrHeader) || inherited && errors.Is(err, oidc.ErrNoResponse); !excused {
 		t.failures.Add(1)
 	}
 	t.Log.LogAttrs(ctx, slog.LevelWarn, "JWT key auto-refresh: failed to refresh keys", slog.String("issuer", issuer.Name), slog.String("err", err.Error()))

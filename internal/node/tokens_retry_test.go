@@ -16,7 +16,7 @@ func TestTokenKeysFetchedWhenNeeded(t *testing.T) {
 	t.Parallel()
 	p := newProvider(t)
 	s := startNodes(t, 2)
-	primary, backup := s.primary(), s.backups()[0]
+	primary, follower := s.primary(), s.followers()[0]
 	s.Node = primary.Node
 	bundle := func(text string) client.Action {
 		return client.Action{Name: "set_ca_cert_bundle", Args: object{"name": "provider", "cert_bundle": text}}
@@ -46,9 +46,9 @@ func TestTokenKeysFetchedWhenNeeded(t *testing.T) {
 		}
 		p.keys.Store(new(string(set)))
 		token := key.token(t, p.URL+"/t", object{"tid": 7})
-		s.poll("the backup to accept the key "+kid, func() error {
-			// A backup answers a read itself, so the primary never sees the token.
-			got, err := s.requestAs(tls.Certificate{}, backup, "main", "GET", "/app/log/private/count", "", "authorization", token)
+		s.poll("the follower to accept the key "+kid, func() error {
+			// A follower responds to a read itself, so the primary never sees the token.
+			got, err := s.requestAs(tls.Certificate{}, follower, "main", "GET", "/app/log/private/count", "", "authorization", token)
 			if err != nil || got.status != http.StatusOK {
 				return fmt.Errorf("got %d %s, %v", got.status, got.body, err) //nolint:errorlint // err can be nil
 			}

@@ -18,7 +18,7 @@ import (
 	"synod/internal/verify/governance"
 )
 
-// A provider publishes token keys. What it answers can be changed while nodes ask.
+// A provider publishes token keys. Its responses can be changed while nodes ask.
 type provider struct {
 	*httptest.Server
 	keys atomic.Pointer[string]
@@ -123,9 +123,9 @@ func TestTokenKeysRefreshed(t *testing.T) {
 		}
 		return nil
 	})
-	for _, r := range s.backups() {
+	for _, r := range s.followers() {
 		if c := counts(r); c.Attempts != 0 {
-			t.Errorf("a backup asked: %+v", c)
+			t.Errorf("a follower asked: %+v", c)
 		}
 	}
 

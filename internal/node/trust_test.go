@@ -14,7 +14,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-// TestJoinWhileOpening asks a service that is not open yet to take nodes: strangers wait
+// TestJoinWhileOpening asks a service that is not open yet to take nodes: outsiders wait
 // for members' votes, and learn nothing until then.
 func TestJoinWhileOpening(t *testing.T) {
 	t.Parallel()
@@ -47,11 +47,11 @@ func TestJoinWhileOpening(t *testing.T) {
 	}
 	kept := func(a *applicant) synod.NodeID { return identity.NodeIDOf(&a.key.PublicKey) }
 
-	stranger := listens(newApplicant(t), "127.0.0.1:2")
-	apply("public", stranger)
-	s.status(kept(stranger), tables.NodePending)
-	if told := apply("public", stranger); told.Status != tables.NodePending || told.Network != nil {
-		t.Errorf("a stranger is %s and told %v", told.Status, told.Network != nil)
+	outsider := listens(newApplicant(t), "127.0.0.1:2")
+	apply("public", outsider)
+	s.status(kept(outsider), tables.NodePending)
+	if told := apply("public", outsider); told.Status != tables.NodePending || told.Network != nil {
+		t.Errorf("an outsider is %s and told %v", told.Status, told.Network != nil)
 	}
 
 	// On the machine itself it is as with CCF.
@@ -71,15 +71,15 @@ func TestJoinWhileOpening(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.pass(removeAction(kept(neighbour)), removeAction(kept(stranger)))
+	s.pass(removeAction(kept(neighbour)), removeAction(kept(outsider)))
 	r := s.join(func(cfg object) { set(cfg, first.Address("public"), "command", "join", "target_rpc_address") })
 	s.status(s.nodeID(r), tables.NodePending)
 	s.pass(trustAction(s.nodeID(r)))
 	s.voting(2)
 }
 
-// TestOnlyHere says of interfaces whether others can reach them.
-func TestOnlyHere(t *testing.T) {
+// TestOnlyLoopbackRequestsCountAsLocal says of interfaces whether others can reach them.
+func TestOnlyLoopbackRequestsCountAsLocal(t *testing.T) {
 	t.Parallel()
 	for _, x := range []struct {
 		bound, published, remote string

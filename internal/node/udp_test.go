@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// TestUDP sends datagrams to an interface over UDP, as CCF's test_udp_echo does,
+// TestUDPInterfaceEchoesDatagrams sends datagrams to an interface over UDP, as CCF's test_udp_echo does,
 // and looks at where the node says that it is.
-func TestUDP(t *testing.T) {
+func TestUDPInterfaceEchoesDatagrams(t *testing.T) {
 	t.Parallel()
 	s := newService(t)
 	cfg := s.configuration("node0", s.startCommand())

@@ -37,7 +37,7 @@ func TestSnapshotsOfOperators(t *testing.T) {
 		set(cfg, []string{"SnapshotCreate", "SnapshotRead"}, "network", "rpc_interfaces", "main", "enabled_operator_features")
 		set(cfg, object{"enabled": true, "retry_interval": "20ms", "max_attempts": 1000, "target_rpc_interface": "self"}, "snapshots", "backup_fetch")
 	})
-	primary, backup := s.primary(), s.backups()[0]
+	primary, follower := s.primary(), s.followers()[0]
 	want := func(r *running, itf, method, path string, status int) {
 		t.Helper()
 		if a := s.requestOn(r, itf, method, path, ""); a.status != status {
@@ -45,12 +45,12 @@ func TestSnapshotsOfOperators(t *testing.T) {
 		}
 	}
 	want(primary, "self", "POST", "/node/snapshot:create", 404)
-	want(backup, "main", "POST", "/node/snapshot:create", 308)
+	want(follower, "main", "POST", "/node/snapshot:create", 308)
 	s.put(primary, 1, "after the snapshot of the opening")
 	name := s.snapshotAfter(primary, func() { want(primary, "main", "POST", "/node/snapshot:create", 204) })
-	s.logs(backup, name)
-	if !slices.Contains(s.committed(backup), name) {
-		t.Errorf("the backup has %v", s.committed(backup))
+	s.logs(follower, name)
+	if !slices.Contains(s.committed(follower), name) {
+		t.Errorf("the follower has %v", s.committed(follower))
 	}
 	want(primary, "main", "GET", fmt.Sprint("/node/snapshot?since=", seqnoOf(name)), 308)
 	want(primary, "main", "GET", fmt.Sprint("/node/snapshot?since=", seqnoOf(name)+1), 404)
@@ -124,15 +124,15 @@ func TestSilentPendingNodeIsRemoved(t *testing.T) {
 	s.auditPasses(r)
 }
 
-// The primary would remove a node that only ever asks a backup.
-func TestBackupRedirectsPendingNode(t *testing.T) {
+// The primary would remove a node that only ever asks a follower.
+func TestFollowerRedirectsPendingNode(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 2, func(cfg object) { cfg["pending_node_timeout"] = "4s" })
 	waiting := newApplicant(t)
 	for _, want := range []int{200, 308} {
-		s.poll("the backup's answer", func() error {
+		s.poll("the follower's response", func() error {
 			s.apply(s.primary(), waiting)
-			if a := s.apply(s.backups()[0], waiting); a.status != want {
+			if a := s.apply(s.followers()[0], waiting); a.status != want {
 				return fmt.Errorf("%d %s, want %d", a.status, a.body, want)
 			}
 			return nil

@@ -17,7 +17,7 @@ type credentials struct {
 	User, Password string
 }
 
-func TestStruct(t *testing.T) {
+func TestSecretFieldsAreNotPrinted(t *testing.T) {
 	c := credentials{User: "alice", Password: "hunter2"}
 	var log bytes.Buffer
 	for _, h := range []slog.Handler{slog.NewTextHandler(&log, nil), slog.NewJSONHandler(&log, nil)} {

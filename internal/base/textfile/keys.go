@@ -27,7 +27,7 @@ func (e *KeyError) Error() string {
 const unknownMax = 20
 
 // Unique returns a *KeyError if an object in a JSON text has a key twice. encoding/json would
-// take the last value, and other programs the first. Unique ignores faults of syntax.
+// take the last value, and other parsers the first. Unique ignores faults of syntax.
 func Unique(text []byte) error {
 	_, err := CheckKeys(text, nil)
 	return err

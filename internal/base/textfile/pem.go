@@ -81,7 +81,7 @@ func fromDER(b []byte) (blocks []byte, err error) {
 	return blocks, nil
 }
 
-// unescape returns a text that was copied out of JSON, as nodes answer certificates, with
+// unescape returns a text that was copied out of JSON, as nodes send certificates, with
 // the line ends that are spelled \n there. It takes one copied text and no whole JSON, in
 // which a block may be anybody's.
 func unescape(text []byte) []byte {

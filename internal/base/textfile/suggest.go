@@ -20,7 +20,7 @@ func Suggest(key string, here, everywhere []string) string {
 }
 
 // nearest returns the paths whose last part is most like a key, and their distance from it. It
-// returns nil if none is alike. Case and the signs between words make no difference.
+// returns nil if none is similar. Case and the signs between words make no difference.
 func nearest(key string, paths []string) (found []string, best int) {
 	bare := strings.NewReplacer("_", "", "-", "", " ", "")
 	key = strings.ToLower(bare.Replace(key))

@@ -134,7 +134,7 @@ func (s *policySources) add(cmd *cobra.Command, env *command.Env, p *evidence.Po
 		fmt.Fprintln(env.Stderr, "warning: the SHA-256 of a binary is evidence on virtual nodes only, and they prove nothing")
 	}
 	for _, name := range s.release {
-		binaries, err := release.Programs(name)
+		binaries, err := release.Binaries(name)
 		if err != nil {
 			return err
 		}

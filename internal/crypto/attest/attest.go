@@ -59,7 +59,7 @@ type Claims struct {
 	// virtual machines the digest of the TPM's registers, for virtual evidence the SHA-256 of
 	// the executable.
 	HostData [sha256.Size]byte
-	// SNP is the verified report: TCB, processor, chip, guest policy, VMPL. It is nil
+	// SNP is the verified report: TCB, CPU, chip, guest policy, VMPL. It is nil
 	// without SEV-SNP.
 	SNP *snp.Report
 	// UVM identifies the endorsement of the utility VM. It is nil if the evidence has none.
@@ -102,7 +102,7 @@ type Driver interface {
 // The errors that callers can test for. If several apply, Verify returns the first in this
 // order, which is CCF's.
 var (
-	// ErrUnsupported means that this program cannot verify the format.
+	// ErrUnsupported means that this binary cannot verify the format.
 	ErrUnsupported = errors.New("evidence format is not supported")
 	// ErrInvalid means that the evidence proves nothing: it is malformed, or no trusted
 	// platform signed it, or the host can read the guest's memory.
@@ -114,7 +114,7 @@ var (
 	// ErrMeasurement means that the policy does not list the measurement.
 	ErrMeasurement = errors.New("measurement is not in the policy")
 	// ErrTCB means that the firmware is older than the policy's minimum, or that the policy
-	// has no minimum for the processor.
+	// has no minimum for the CPU.
 	ErrTCB = errors.New("TCB version is not accepted")
 	// ErrChip means that the policy lists chips, and not this one.
 	ErrChip = errors.New("chip is not in the policy")

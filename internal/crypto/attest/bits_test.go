@@ -56,7 +56,7 @@ func TestEachBit(t *testing.T) {
 				other.Evidence = changed
 				by := []snp.Check{snp.CheckSignature}
 				switch bit / 8 {
-				case 0, 1, 2, 3, 0x188, 0x189: // version and processor
+				case 0, 1, 2, 3, 0x188, 0x189: // version and CPU
 					by = append(by, snp.CheckReport, snp.CheckChain)
 				}
 				refused(t, bit, other, by...)

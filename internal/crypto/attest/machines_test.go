@@ -10,7 +10,7 @@ import (
 	"synod/internal/crypto/attest/snp"
 )
 
-// recordedReport reads a report of a real processor. Other tests verify these.
+// recordedReport reads a report of a real CPU. Other tests verify these.
 func recordedReport(t *testing.T, name string) *snp.Report {
 	t.Helper()
 	b, err := os.ReadFile("testdata/snp/" + name + ".report") //nolint:gosec // test data

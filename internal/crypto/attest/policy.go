@@ -10,14 +10,14 @@ import (
 	"synod/internal/crypto/attest/snp"
 )
 
-// Policy says which code may run and on which firmware. Its JSON is the answer of
+// Policy says which code may run and on which firmware. Its JSON is the response of
 // GET /gov/service/join-policy.
 type Policy struct {
 	SNP     SNPPolicy  `json:"snp"`
 	Virtual CodePolicy `json:"virtual"`
 	// NodeJoinPolicy is the script that can admit more host data, or "". A Verifier does not run it.
 	NodeJoinPolicy string `json:"nodeJoinPolicy,omitempty"`
-	// TDX and AzureCVM are not in the answer: services have no tables for them, and admit no such
+	// TDX and AzureCVM are not in the response: services have no tables for them, and admit no such
 	// nodes. Only policy files of users have them. SNP has the TCB versions for AzureCVM too.
 	TDX      CodePolicy `json:"tdx,omitzero"`
 	AzureCVM CodePolicy `json:"azureCvm,omitzero"`
@@ -118,7 +118,7 @@ func (p *Policy) checkPlatformFlags(r *snp.Report) error {
 	for _, name := range slices.Sorted(maps.Keys(p.SNP.PlatformFlags)) {
 		switch got, known := r.PlatformFlag(name); {
 		case !known:
-			return fmt.Errorf("%w: the policy requires %.60q, which this program does not know", ErrPlatformFlags, name)
+			return fmt.Errorf("%w: the policy requires %.60q, which this binary does not know", ErrPlatformFlags, name)
 		case got != p.SNP.PlatformFlags[name]:
 			return fmt.Errorf("%w: %s is %v, the policy requires %v: change the host's settings, or use another machine", ErrPlatformFlags, name, got, !got)
 		}

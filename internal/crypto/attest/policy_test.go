@@ -19,7 +19,7 @@ func TestPolicy(t *testing.T) {
 		digest   = "73973b78d70cc68353426de188db5dfc57e5b766e399935fb73a61127ea26d20"
 		measured = "d0c9e2be22046e60779be88868cff64c2aa22047c15d3127ba495cee3fbc2854c5633f9da2096e6c64ae2b69bbff8082"
 		did      = "did:x509:0:sha256:I__iuL25oXEVFdTP_aBLx_eT1RPHbCQ_ECBQfYZpt9s::eku:1.3.6.1.4.1.311.76.59.1.2"
-		// As GET /gov/service/join-policy answers.
+		// As GET /gov/service/join-policy returns.
 		good = `{"sgx":{"measurements":[]},"snp":{"hostData":{"` + digest + `":""},"measurements":[],
 "tcbVersions":{"00a00f11":{"boot_loader":4,"hexstring":"db18000000000004","microcode":219,"snp":24,"tee":0}},
 "uvmEndorsements":{"` + did + `":{"ContainerPlat-AMD-UVM":{"svn":"100"}}}},"virtual":{"hostData":[],"measurements":[]}}`
@@ -55,8 +55,8 @@ func TestPolicy(t *testing.T) {
 		{"snp", `"snp":24`, `"snp":25`, nil, attest.ErrTCB, "snp is 24, the minimum for CPUID 00a00f11 is 25"},
 		{"microcode", `"microcode":219`, `"microcode":220`, nil, attest.ErrTCB, "microcode is 219, the minimum for CPUID 00a00f11 is 220"},
 		{"lower", `"microcode":219`, `"microcode":218`, nil, nil, ""},
-		{"a part that the processor does not have", `"tee":0`, `"tee":0,"fmc":0`, nil, attest.ErrTCB, "has fmc 0, but the processor reports none"},
-		{"a part that the policy does not have", `,"tee":0`, ``, nil, attest.ErrTCB, "has no tee, but the processor reports one (0)"},
+		{"a part that the CPU does not have", `"tee":0`, `"tee":0,"fmc":0`, nil, attest.ErrTCB, "has fmc 0, but the CPU reports none"},
+		{"a part that the policy does not have", `,"tee":0`, ``, nil, attest.ErrTCB, "has no tee, but the CPU reports one (0)"},
 		{"evidence before all", digest, strings.Repeat("0", 64), func(q *attest.Quote) { q.Endorsements = nil }, attest.ErrInvalid, "Expected 3 endorsement certificates but got 0"},
 	} {
 		var policy attest.Policy

@@ -53,9 +53,9 @@ type onSNP struct{ Driver }
 
 func (onSNP) Platform() Platform { return PlatformSNP }
 
-// TestUnusableDevice has a guest device that the process may not use: the development
+// TestUnusableDeviceGetsNoDevelopmentKey has a guest device that the process may not use: the development
 // key would be weaker, and nobody would notice.
-func TestUnusableDevice(t *testing.T) {
+func TestUnusableDeviceGetsNoDevelopmentKey(t *testing.T) {
 	denied := func() (*snp.Device, error) { return nil, fs.ErrPermission }
 	if key, err := SealOn(denied, onSNP{virtualOf(t, "program")}, "db18000000000004"); !errors.Is(err, fs.ErrPermission) || key != (SealingKey{}) {
 		t.Errorf("%v, %v", key, err)

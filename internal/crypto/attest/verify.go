@@ -167,7 +167,7 @@ func (v Verifier) judge(q Quote, c *Claims) (steps []Step) {
 	case c.TDX != nil && v.Policy != nil:
 		var err error
 		if !c.TDX.UpToDate {
-			err = fmt.Errorf("%w: no collateral for this processor, so its firmware version is unknown", ErrTCB)
+			err = fmt.Errorf("%w: no collateral for this CPU, so its firmware version is unknown", ErrTCB)
 		}
 		step(CheckTCB, "up to date by Intel's collateral", err)
 	case c.SNP == nil:

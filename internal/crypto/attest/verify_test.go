@@ -10,7 +10,7 @@ import (
 )
 
 // TestReleasesTrustNoSimulatedRoot: only package simulated can trust a root beside the
-// makers', and no program of a release links it.
+// makers', and no binary of a release links it.
 func TestReleasesTrustNoSimulatedRoot(t *testing.T) {
 	const list = `{{.ImportPath}}{{range .GoFiles}} {{$.Dir}}/{{.}}{{end}}`
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-e", "-deps", "-f", `{{if not .Standard}}`+list+`{{end}}`, "synod/cmd/...").Output()

@@ -233,13 +233,13 @@ func TestApplicationVectors(t *testing.T) {
 		if !bytes.Equal(p.Encode(), raw) {
 			t.Errorf("%s: encoded differently", name)
 		}
-		var answer struct {
+		var response struct {
 			COSE []byte `json:"cose_signature"`
 		}
-		if err := json.Unmarshal(read(t, "responses/"+strings.Replace(name, "cbor_merkle_proof", "cose_signature", 1)), &answer); err != nil {
+		if err := json.Unmarshal(read(t, "responses/"+strings.Replace(name, "cbor_merkle_proof", "cose_signature", 1)), &response); err != nil {
 			t.Fatal(err)
 		}
-		s, m, err := ParseLedgerSignature(answer.COSE)
+		s, m, err := ParseLedgerSignature(response.COSE)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -248,7 +248,7 @@ func TestApplicationVectors(t *testing.T) {
 		if err := m.Verify(pub, root[:]); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		receipt, err := Receipt(answer.COSE, p)
+		receipt, err := Receipt(response.COSE, p)
 		if err != nil {
 			t.Fatal(err)
 		}

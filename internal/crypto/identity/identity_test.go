@@ -359,7 +359,7 @@ func TestEndorseRefuses(t *testing.T) {
 	}
 }
 
-func TestNames(t *testing.T) {
+func TestSubjectAndAlternativeNamesAreValidated(t *testing.T) {
 	key := newKey(t)
 	for subject, ok := range map[string]bool{
 		"CN=CCF Service": true, "CN=a,O=b": true, "O=b, CN=a": true, "C=GB,CN=a,ST=c,L=d,OU=e,DC=f,emailAddress=g@h": true, "CN=ü": true,

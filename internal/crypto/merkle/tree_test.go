@@ -107,7 +107,7 @@ func leavesTo(n uint64) []Hash {
 	return out
 }
 
-// checkTree compares everything that a tree answers with the definition.
+// checkTree compares everything that a tree returns with the definition.
 func checkTree(t *testing.T, tree *Tree, leaves []Hash) {
 	t.Helper()
 	if tree.MaxIndex() != uint64(len(leaves)-1) {

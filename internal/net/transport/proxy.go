@@ -21,11 +21,11 @@ import (
 const (
 	// tunnelMax bounds the time in which a proxy must have connected to a server.
 	tunnelMax = 30 * time.Second
-	// proxyAnswerMax bounds a proxy's answer to CONNECT, in bytes.
-	proxyAnswerMax = 16 << 10
+	// proxyResponseMax bounds a proxy's response to CONNECT, in bytes.
+	proxyResponseMax = 16 << 10
 )
 
-// ProxyEnvironment returns this process's variables about proxies, as NAME=VALUE, for the programs
+// ProxyEnvironment returns this process's variables about proxies, as NAME=VALUE, for the processes
 // that it starts.
 func ProxyEnvironment() (env []string) {
 	for _, name := range []string{"HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy", "NO_PROXY", "no_proxy"} {
@@ -128,17 +128,17 @@ func askHTTP(conn net.Conn, user *url.Userinfo, address string) error {
 	if err := req.Write(conn); err != nil {
 		return err
 	}
-	resp, err := http.ReadResponse(bufio.NewReader(bytewise{io.LimitReader(conn, proxyAnswerMax)}), req) //nolint:bodyclose // the body is the tunnel
+	resp, err := http.ReadResponse(bufio.NewReader(bytewise{io.LimitReader(conn, proxyResponseMax)}), req) //nolint:bodyclose // the body is the tunnel
 	switch {
 	case err != nil:
 		return err
 	case resp.StatusCode/100 != 2:
-		return fmt.Errorf("it answered %d %s", resp.StatusCode, http.StatusText(resp.StatusCode))
+		return fmt.Errorf("it responded with %d %s", resp.StatusCode, http.StatusText(resp.StatusCode))
 	}
 	return nil
 }
 
-// bytewise keeps a buffer from reading beyond the proxy's answer: a mail server speaks first.
+// bytewise keeps a buffer from reading beyond the proxy's response: a mail server speaks first.
 type bytewise struct{ r io.Reader }
 
 func (b bytewise) Read(p []byte) (int, error) { return b.r.Read(p[:min(len(p), 1)]) }

@@ -143,7 +143,7 @@ func TestProxyRefusalNamesTheProxyButNoPassword(t *testing.T) {
 func TestProxyOfTheEnvironment(t *testing.T) {
 	const inChild = "SYNOD_TEST_PROXY"
 	if os.Getenv(inChild) == "" {
-		cmd := exec.CommandContext(t.Context(), must(os.Executable()), "-test.run=^"+t.Name()+"$") //nolint:gosec // this program
+		cmd := exec.CommandContext(t.Context(), must(os.Executable()), "-test.run=^"+t.Name()+"$") //nolint:gosec // this process
 		cmd.Env = []string{inChild + "=1", "NO_PROXY=.inside.test,10.0.0.0/8", "HTTPS_PROXY=" + serve(t, nil, func(conn net.Conn) {
 			_, _ = http.ReadRequest(bufio.NewReader(conn))
 			_, _ = io.WriteString(conn, "HTTP/1.1 418 No\r\n\r\n")
@@ -162,7 +162,7 @@ func TestProxyOfTheEnvironment(t *testing.T) {
 		}
 	}
 	if _, err := New(new(tls.Config)).DialContext(t.Context(), "tcp", "node.test:443"); !strings.Contains(fmt.Sprint(err), "418") { //nolint:gosec // no handshake
-		t.Errorf("got %v, want the proxy's answer", err)
+		t.Errorf("got %v, want the proxy's response", err)
 	}
 	if got := ProxyEnvironment(); len(got) != 2 {
 		t.Errorf("got %q for other programs, want HTTPS_PROXY and NO_PROXY", got)

@@ -45,14 +45,14 @@ func askSOCKS(conn net.Conn, user *url.Userinfo, address string) error {
 	default:
 		request = append(append(request, socksIPv6), ip.AsSlice()...)
 	}
-	// The answer ends with an address and a port. Its fifth byte is the first of the address.
-	answer, err := exchange(conn, binary.BigEndian.AppendUint16(request, uint16(port)), 5)
+	// The response ends with an address and a port. Its fifth byte is the first of the address.
+	response, err := exchange(conn, binary.BigEndian.AppendUint16(request, uint16(port)), 5)
 	if err != nil {
 		return err
 	}
-	rest, known := map[byte]int64{socksIPv4: net.IPv4len - 1, socksIPv6: net.IPv6len - 1, socksName: int64(answer[4])}[answer[3]]
-	if answer[1] != 0 || !known {
-		return fmt.Errorf("it answered with the SOCKS error %d", answer[1])
+	rest, known := map[byte]int64{socksIPv4: net.IPv4len - 1, socksIPv6: net.IPv6len - 1, socksName: int64(response[4])}[response[3]]
+	if response[1] != 0 || !known {
+		return fmt.Errorf("it responded with the SOCKS error %d", response[1])
 	}
 	_, err = io.CopyN(io.Discard, conn, rest+2)
 	return err
@@ -63,15 +63,15 @@ func greetSOCKS(conn net.Conn, user *url.Userinfo) error {
 	if user != nil {
 		greeting = []byte{socksVersion, 2, socksNoLogin, socksLogin}
 	}
-	answer, err := exchange(conn, greeting, 2)
+	response, err := exchange(conn, greeting, 2)
 	switch {
 	case err != nil:
 		return err
-	case answer[0] != socksVersion:
+	case response[0] != socksVersion:
 		return errors.New("it does not speak SOCKS5")
-	case answer[1] == socksNoLogin:
+	case response[1] == socksNoLogin:
 		return nil
-	case answer[1] != socksLogin || user == nil:
+	case response[1] != socksLogin || user == nil:
 		return errors.New("it wants a login")
 	}
 	password, _ := user.Password()
@@ -79,7 +79,7 @@ func greetSOCKS(conn net.Conn, user *url.Userinfo) error {
 	if err != nil {
 		return err
 	}
-	if answer, err = exchange(conn, login, 2); err == nil && answer[1] != 0 {
+	if response, err = exchange(conn, login, 2); err == nil && response[1] != 0 {
 		return errors.New("it refuses the user name or the password")
 	}
 	return err
@@ -97,11 +97,11 @@ func appendCounted(b []byte, texts ...string) ([]byte, error) {
 	return b, nil
 }
 
-func exchange(conn net.Conn, request []byte, answerSize int) ([]byte, error) {
+func exchange(conn net.Conn, request []byte, responseSize int) ([]byte, error) {
 	if _, err := conn.Write(request); err != nil {
 		return nil, err
 	}
-	answer := make([]byte, answerSize)
-	_, err := io.ReadFull(conn, answer)
-	return answer, err
+	response := make([]byte, responseSize)
+	_, err := io.ReadFull(conn, response)
+	return response, err
 }

@@ -12,7 +12,7 @@ const (
 	handshakeMax = 10 * time.Second
 	// idleMax is how long a connection is kept that nobody uses.
 	idleMax = time.Minute
-	// quietMax is how long an HTTP/2 connection may say nothing while an answer is
+	// quietMax is how long an HTTP/2 connection may say nothing while a response is
 	// waited for before it is asked for a sign of life, and then until it is given up:
 	// many requests share it, also later ones.
 	quietMax = 10 * time.Second

@@ -130,7 +130,7 @@ func reasons(e *synod.Error) []string {
 	return all
 }
 
-func TestNobody(t *testing.T) {
+func TestEndpointWithoutAuthenticationAcceptsAnyCaller(t *testing.T) {
 	tx := newTx(t, nil)
 	caller, err, _ := try(t, tx, &app.Request{})
 	if caller != nil || err != nil {
@@ -201,8 +201,8 @@ func TestRefusal(t *testing.T) {
 	}
 }
 
-func TestCertificates(t *testing.T) {
-	user, member, stranger := valid(t), valid(t), valid(t)
+func TestCertificatePoliciesAcceptOnlyTheirCallers(t *testing.T) {
+	user, member, outsider := valid(t), valid(t), valid(t)
 	early := newPerson(t, elliptic.P256(), now.Add(time.Second), now.Add(time.Hour))
 	late := newPerson(t, elliptic.P256(), now.Add(-time.Hour), now.Add(-time.Second))
 	edge := newPerson(t, elliptic.P256(), now, now)
@@ -222,12 +222,12 @@ func TestCertificates(t *testing.T) {
 		"user without data":    {who: edge, policy: app.UserCert},
 		"user too early":       {who: early, policy: app.UserCert, reason: fmt.Sprintf("Current time %d is before certificate's Not Before validity period %d", now.Unix(), now.Unix()+1)},
 		"user too late":        {who: late, policy: app.UserCert, reason: fmt.Sprintf("Current time %d is after certificate's Not After validity period %d", now.Unix(), now.Unix()-1)},
-		"unknown user":         {who: stranger, policy: app.UserCert, reason: "Could not find matching user certificate"},
+		"unknown user":         {who: outsider, policy: app.UserCert, reason: "Could not find matching user certificate"},
 		"a member is no user":  {who: member, policy: app.UserCert, reason: "Could not find matching user certificate"},
 		"member":               {who: member, policy: app.MemberCert, data: `[1]`},
 		"member, dates aside":  {who: late, policy: app.MemberCert},
 		"unknown member":       {who: user, policy: app.MemberCert, reason: "Could not find matching member certificate"},
-		"anybody":              {who: stranger, policy: app.AnyCert},
+		"anybody":              {who: outsider, policy: app.AnyCert},
 		"anybody, but expired": {who: late, policy: app.AnyCert, reason: fmt.Sprintf("Current time %d is after certificate's Not After validity period %d", now.Unix(), now.Unix()-1)},
 	}
 	for name, tc := range cases {

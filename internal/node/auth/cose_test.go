@@ -57,7 +57,7 @@ func newAssembly(t testing.TB) *assembly {
 
 func TestMemberCOSE(t *testing.T) {
 	a := newAssembly(t)
-	stranger := valid(t)
+	outsider := valid(t)
 	ballot := cose.GovHeader{MsgType: "ballot", ProposalID: "p", CreatedAt: 12}
 	cases := map[string]struct {
 		req    *app.Request
@@ -72,9 +72,9 @@ func TestMemberCOSE(t *testing.T) {
 		"not active":     {req: signed(t, a.accepted, a.accepted.ID(), ballot, "x"), policy: app.ActiveMemberCOSE("ballot"), reason: "Signer is not an ACTIVE member"},
 		"other type":     {req: signed(t, a.active, a.active.ID(), ballot, "x"), policy: app.MemberCOSE("ack"), reason: "Found ccf.gov.msg.type set to ballot, expected ccf.gov.msg.type to be ack"},
 		"no type":        {req: signed(t, a.active, a.active.ID(), cose.GovHeader{CreatedAt: 1}, "x"), policy: app.MemberCOSE("ack"), reason: "Missing ccf.gov.msg.type, expected ccf.gov.msg.type to be ack"},
-		"unknown kid":    {req: signed(t, a.active, stranger.ID(), ballot, "x"), policy: app.MemberCOSE("ballot"), reason: "Signer is not a known member"},
+		"unknown kid":    {req: signed(t, a.active, outsider.ID(), ballot, "x"), policy: app.MemberCOSE("ballot"), reason: "Signer is not a known member"},
 		"a user's kid":   {req: signed(t, a.user, a.user.ID(), ballot, "x"), policy: app.MemberCOSE("ballot"), reason: "Signer is not a known member"},
-		"wrong key":      {req: signed(t, stranger, a.active.ID(), ballot, "x"), policy: app.MemberCOSE("ballot"), reason: "Failed to validate COSE Sign1"},
+		"wrong key":      {req: signed(t, outsider, a.active.ID(), ballot, "x"), policy: app.MemberCOSE("ballot"), reason: "Failed to validate COSE Sign1"},
 		"wrong curve":    {req: signed(t, a.accepted, a.active.ID(), ballot, "x"), policy: app.MemberCOSE("ballot"), reason: "Failed to validate COSE Sign1"},
 		"no created_at":  {req: signed(t, a.active, a.active.ID(), cose.GovHeader{MsgType: "ballot"}, "x"), policy: app.MemberCOSE("ballot"), bad: "Missing created_at in protected header"},
 		"RSA member":     {req: signed(t, a.active, a.rsa, ballot, "x"), policy: app.MemberCOSE("ballot"), fault: "unsupported public key type"},

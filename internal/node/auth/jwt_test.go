@@ -84,7 +84,7 @@ func withToken(token string) *app.Request {
 	return &app.Request{Header: app.Header{{Name: "authorization", Value: "Bearer " + token}}}
 }
 
-func TestJWT(t *testing.T) {
+func TestOnlyValidJWTsAreAccepted(t *testing.T) {
 	rs := rsaKey()
 	es, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

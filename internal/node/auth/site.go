@@ -12,7 +12,7 @@ import (
 //
 // A page may send some content types without asking (the Fetch standard, "CORS-safelisted
 // request-header"). For other content types, and for methods other than POST, the browser
-// first asks the application with OPTIONS. An application that answers this request makes
+// first asks the application with OPTIONS. An application that responds to this request makes
 // its own decision.
 func fromOtherSite(r *app.Request) bool {
 	if r.Method != "POST" {

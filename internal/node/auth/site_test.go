@@ -11,7 +11,7 @@ import (
 // A page of another site cannot act as its reader, whose browser shows a certificate.
 // CCF's clients, which are no browsers, and applications that let other sites' pages in
 // notice nothing.
-func TestOtherSites(t *testing.T) {
+func TestCrossSitePageCannotUseClientCertificate(t *testing.T) {
 	p := valid(t)
 	tx := newTx(t, map[string]map[string]string{tables.UserCerts: {p.ID(): p.pem()}, tables.MemberCerts: {p.ID(): p.pem()}})
 	for _, tc := range []struct {

@@ -90,7 +90,7 @@ type Join struct {
 	RetryTimeout time.Duration
 	// Follow redirects to the primary.
 	FollowRedirect bool
-	// Join as a reader: a node that serves reads, but never votes and never becomes primary.
+	// Join as a read replica: a node that serves reads, but never votes and never becomes primary.
 	// The ledger records this for the node's whole life.
 	Reader bool
 	// Fetch a recent snapshot from the service. Otherwise the node starts from its

@@ -44,7 +44,7 @@ type Config struct {
 	// Memory for historical states. Above it, the states that were not used for the
 	// longest time are dropped.
 	HistoricalCacheSoftLimit int64
-	// Memory for requests in progress and answers being sent. Above it, new requests
+	// Memory for requests in progress and responses being sent. Above it, new requests
 	// get status 503. Not in CCF.
 	ClientMemoryLimit int64
 	// The primary removes a Pending node that has not asked to join for this time. 0s: never.
@@ -104,20 +104,20 @@ type Attestation struct {
 	// Endorsements of the utility VM, base64. Without this key: `reference-info-base64` in
 	// `$UVM_SECURITY_CONTEXT_DIR`, if that is set.
 	UVMEndorsementsFile string
-	// Endorsements of the processor, base64 of JSON. Without this key:
+	// Endorsements of the CPU, base64 of JSON. Without this key:
 	// `host-amd-cert-base64` in `$UVM_SECURITY_CONTEXT_DIR`, if that is set.
 	EndorsementsFile string
-	// Directory in which the node keeps endorsements of the processor that it has fetched.
+	// Directory in which the node keeps endorsements of the CPU that it has fetched.
 	// Not in CCF.
 	EndorsementsCache   string
 	EndorsementsServers []EndorsementsServer
 	// Refuse nodes on SEV-SNP while this node has no current revocation list of AMD for their
-	// processor. Otherwise it then only logs a warning. The lists come from the servers of type
+	// CPU. Otherwise it then only logs a warning. The lists come from the servers of type
 	// AMD in snp_endorsements_servers. Not in CCF.
 	RequireRevocationLists bool
 }
 
-// EndorsementsServer is a server with endorsements of AMD processors. The node asks the
+// EndorsementsServer is a server with endorsements of AMD CPUs. The node asks the
 // servers in their order, and only if no file has the endorsements.
 type EndorsementsServer struct {
 	// Protocol of the server.
@@ -189,7 +189,7 @@ type Snapshots struct {
 	BackupFetch       BackupFetch
 }
 
-// BackupFetch is how a backup gets copies of the primary's snapshots.
+// BackupFetch is how a follower gets copies of the primary's snapshots.
 type BackupFetch struct {
 	// Fetch each new snapshot from the primary, verify it, and keep it in snapshots.directory.
 	Enabled bool
@@ -256,7 +256,7 @@ type LedgerSignatures struct {
 type JWT struct {
 	// Time between two refreshes, for issuers with auto_refresh.
 	KeyRefreshInterval time.Duration
-	// Largest answer of an issuer: its OpenID metadata, or its keys.
+	// Largest response of an issuer: its OpenID metadata, or its keys.
 	ResponseSizeMax int64
 }
 

@@ -73,7 +73,7 @@ const (
 	DefaultNodeToNodeMessageLimit   = 23726566
 	DefaultHistoricalCacheSoftLimit = 512 << 20
 	// DefaultClientMemoryLimit keeps a node below 1 GB, even if clients request large
-	// answers and read them slowly. The garbage collector needs the same amount again.
+	// responses and read them slowly. The garbage collector needs the same amount again.
 	DefaultClientMemoryLimit = 256 << 20
 )
 

@@ -50,7 +50,7 @@ type Interface struct {
 	AcceptedEndpoints []string
 	// AcceptAll reports that the configuration has no list of accepted endpoints.
 	AcceptAll bool
-	// How long a backup waits for the primary's answer to a forwarded request, in
+	// How long a follower waits for the primary's response to a forwarded request, in
 	// milliseconds.
 	ForwardingTimeout time.Duration
 	Redirections      *Redirections // nil: forward instead of redirecting

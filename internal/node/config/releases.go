@@ -53,7 +53,7 @@ var foreignKeys = []foreignKey{
 // idleKeys are read and checked, but nothing uses their values.
 var idleKeys = []foreignKey{
 	{"", "tick_interval", Ignored, "", "Synod has no host process"},
-	{"", "worker_threads", Ignored, "", "a node uses all processors"},
+	{"", "worker_threads", Ignored, "", "a node uses all CPUs"},
 	{"", "memory", Ignored, "", noBuffers},
 	{"", "client_connection_timeout", Ignored, "", "connections to other nodes have a fixed timeout"},
 	{"", "node_to_node_message_limit", Ignored, "", "links between nodes use TLS"},

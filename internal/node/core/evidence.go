@@ -17,7 +17,7 @@ import (
 
 // CheckEvidence verifies a node's evidence against the join policy, and returns what it proves.
 // If members have not listed the host data, the node join policy can accept a transparent statement
-// about it. Only then accepted is not nil. The error is the answer to the node.
+// about it. Only then accepted is not nil. The error is the response to the node.
 func (b *Base) CheckEvidence(ctx context.Context, tx tables.Reader, key any, q tables.QuoteInfo, shown []byte) (claims attest.Claims, accepted *tables.NodeStatement, err error) {
 	data, err := attest.ReportDataOf(key)
 	if err != nil {

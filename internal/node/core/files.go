@@ -29,6 +29,6 @@ func writeJSON(name string, v any) error {
 	return replaceFile(name, b)
 }
 
-// replaceFile writes a file for programs that wait for it. They see either the whole file
+// replaceFile writes a file for processes that wait for it. They see either the whole file
 // or no file. As in CCF, everybody can read it.
 func replaceFile(name string, content []byte) error { return wholefile.Write(name, content, 0o644) }

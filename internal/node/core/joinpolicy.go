@@ -76,7 +76,7 @@ func Readable[T any](tx tables.Reader, table, key string) (row T, ok bool) {
 	return row, ok && err == nil
 }
 
-// refusals are CCF's answers to nodes whose evidence does not satisfy the join policy. CCF's
+// refusals are CCF's responses to nodes whose evidence does not satisfy the join policy. CCF's
 // suites compare the texts (CCF: src/node/rpc/node_frontend.h, quote_verification_error).
 var refusals = []struct {
 	err    error
@@ -91,7 +91,7 @@ var refusals = []struct {
 	{nil, 401, "Quote could not be verified"},
 }
 
-// refuse returns the answer for evidence that was not accepted, with the reason.
+// refuse returns the response for evidence that was not accepted, with the reason.
 func refuse(reason error) error {
 	for _, r := range refusals {
 		if r.err == nil || errors.Is(reason, r.err) {
@@ -102,16 +102,16 @@ func refuse(reason error) error {
 }
 
 // WithExactText moves the reason of a refusal into the details, so that the message of the
-// answer is exactly CCF's.
+// response is exactly CCF's.
 func WithExactText(refusal error) error {
 	e, ok := errors.AsType[*synod.Error](refusal)
 	if !ok {
 		return refusal
 	}
-	answer := *e
-	answer.Message, _, _ = strings.Cut(e.Message, ": ")
-	answer.Details = []synod.ErrorDetail{{Code: e.Code, Message: e.Message}}
-	return &answer
+	response := *e
+	response.Message, _, _ = strings.Cut(e.Message, ": ")
+	response.Details = []synod.ErrorDetail{{Code: e.Code, Message: e.Message}}
+	return &response
 }
 
 // checkBound verifies evidence that is bound to the hash of a node's key against the join policy.

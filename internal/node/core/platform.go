@@ -169,7 +169,7 @@ func (p *platform) SealingSource() (string, error) {
 }
 
 // AttestStatement makes evidence over a founding statement, and checks it: the host passes the
-// firmware's answer on.
+// firmware's response on.
 func (p *platform) AttestStatement(ctx context.Context, data attest.ReportData) (attest.Quote, error) {
 	if p.Guest == nil { // the driver would replace the file with the node's own evidence
 		return attest.VirtualQuote(hex.EncodeToString(p.Evidence.Claims.HostData[:]), data)

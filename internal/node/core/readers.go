@@ -10,16 +10,16 @@ import (
 	"synod/internal/store/tables"
 )
 
-// A reader is a node that follows the ledger and serves clients, but never votes. It says so in
+// A read replica is a node that follows the ledger and serves clients, but never votes. It says so in
 // its first request to join, and the primary records it in tables.NodeReaders together with the
 // node's row. Nothing changes this record while the node's row exists.
 
-// IsReader reports whether this node is a reader.
+// IsReader reports whether this node is a read replica.
 func (b *Base) IsReader() bool {
 	return b.Config.Command.Type == config.CommandJoin && b.Config.Command.Join.Reader
 }
 
-// ApplyReaders handles a committed change of the table of readers.
+// ApplyReaders handles a committed change of the table of read replicas.
 func (r *roster) ApplyReaders(w kv.MapWrites) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -32,25 +32,25 @@ func (r *roster) ApplyReaders(w kv.MapWrites) {
 	r.updateWanted()
 }
 
-// IsReader reports whether a node is a reader.
+// IsReader reports whether a node is a read replica.
 func (r *roster) IsReader(id synod.NodeID) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.readers[id]
 }
 
-// NamesReader reports whether a raft name is that of a reader.
+// NamesReader reports whether a raft name is that of a read replica.
 func (r *roster) NamesReader(name uint64) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.readers[r.names[name]]
 }
 
-// TrustedVoters returns the trusted nodes that are not readers, sorted by ID.
+// TrustedVoters returns the trusted nodes that are not read replicas, sorted by ID.
 func (r *roster) TrustedVoters() []synod.NodeID { return slices.DeleteFunc(r.Trusted(), r.IsReader) }
 
 var errLastVoter = errors.New("no trusted node that votes would remain, and the service would end: " +
-	"start another node that is not a reader, and trust it (transition_node_to_trusted) before or in this proposal")
+	"start another node that is not a read replica, and trust it (transition_node_to_trusted) before or in this proposal")
 
 // keepsAVoter refuses changes of the table of nodes that remove the last trusted voter. Readers
 // do not count, because they cannot vote or lead.

@@ -16,7 +16,7 @@ type readiness struct {
 	State       atomic.Pointer[StartupState]
 	Hidden      atomic.Bool // the store has only public maps, because the service is being recovered
 	Unsettled   atomic.Bool // a recovery's ledger files do not have their final names yet
-	HasRole     atomic.Bool // this node has got its role in consensus: voter or reader
+	HasRole     atomic.Bool // this node has got its role in consensus: voter or read replica
 	ServiceOpen atomic.Bool // the service is open, as far as this node knows
 	GovOpen     atomic.Bool
 	AppOpen     atomic.Bool

@@ -28,10 +28,10 @@ type roster struct {
 	names   map[uint64]synod.NodeID          // guarded by mu: by raft's name
 	begun   map[synod.NodeID]synod.SeqNo     // guarded by mu: the entry after which a node's log begins, if not 0
 	readers map[synod.NodeID]bool            // guarded by mu: nodes that never vote
-	// strangers has nodes that joined while this one was away. It is guarded by mu.
-	strangers map[synod.NodeID]stranger
-	told      map[synod.NodeID]string // guarded by mu: addresses for clients of the nodes in the join response
-	served    map[synod.NodeID]uint64 // guarded by mu: all current and former nodes, with raft's names; replaced as a whole
+	// unknownNodes has nodes that joined while this one was away. It is guarded by mu.
+	unknownNodes map[synod.NodeID]unknownNode
+	told         map[synod.NodeID]string // guarded by mu: addresses for clients of the nodes in the join response
+	served       map[synod.NodeID]uint64 // guarded by mu: all current and former nodes, with raft's names; replaced as a whole
 
 	Voters atomic.Pointer[pb.ConfState]         // raft's committed configuration
 	wanted atomic.Pointer[consensus.Membership] // the requested membership in the committed table; nil before it is known
@@ -41,7 +41,7 @@ type roster struct {
 func NewRoster() *roster {
 	return &roster{
 		nodes: map[synod.NodeID]tables.NodeInfo{}, names: map[uint64]synod.NodeID{}, begun: map[synod.NodeID]synod.SeqNo{},
-		readers: map[synod.NodeID]bool{}, strangers: map[synod.NodeID]stranger{}, told: map[synod.NodeID]string{},
+		readers: map[synod.NodeID]bool{}, unknownNodes: map[synod.NodeID]unknownNode{}, told: map[synod.NodeID]string{},
 	}
 }
 
@@ -92,7 +92,7 @@ func (r *roster) ApplyNodes(w kv.MapWrites) (removed []synod.NodeID, err error) 
 		}
 		r.put(synod.NodeID(row.Key), info)
 		if info.Status != tables.NodePending {
-			delete(r.strangers, synod.NodeID(row.Key))
+			delete(r.unknownNodes, synod.NodeID(row.Key))
 		}
 	}
 	for _, key := range w.Removes {
@@ -128,7 +128,7 @@ func (r *roster) LogStart(name uint64) synod.SeqNo {
 	return r.begun[r.names[name]]
 }
 
-// updateWanted updates the requested membership. Trusted nodes vote, except readers. Retired
+// updateWanted updates the requested membership. Trusted nodes vote, except read replicas. Retired
 // nodes get all entries until all nodes know that they are retired. The caller holds mu.
 func (r *roster) updateWanted() {
 	m := consensus.Membership{}
@@ -200,7 +200,7 @@ func (r *roster) Address(id synod.NodeID) (string, bool) {
 	if !ok || info.Status == tables.NodePending {
 		r.mu.RLock()
 		defer r.mu.RUnlock()
-		s, ok := r.strangers[id]
+		s, ok := r.unknownNodes[id]
 		return s.node, ok
 	}
 	address := info.NodeToNodeInterface.PublishedAddress
@@ -251,39 +251,39 @@ func (r *roster) Retiring() []synod.NodeID {
 	return list
 }
 
-// stranger is a node that has a certificate from the service, but is unknown to this node.
-type stranger struct{ node, client string }
+// unknownNode has a certificate from the service, but no record on this node.
+type unknownNode struct{ node, client string }
 
-// strangersMax is the maximum number of strangers.
-const strangersMax = 16
+// unknownNodesMax is the maximum number of unknown nodes.
+const unknownNodesMax = 16
 
-// AddStranger adds an unknown node that may have joined while this node was away. It stays
-// a stranger until the table of nodes has its record. Former nodes are refused, although
+// AddUnknownNode adds an unknown node that may have joined while this node was away. It stays
+// unknown until the table of nodes has its record. Former nodes are refused, although
 // they still have their certificate from the service.
-func (r *roster) AddStranger(id synod.NodeID, node, client string) bool {
+func (r *roster) AddUnknownNode(id synod.NodeID, node, client string) bool {
 	name, err := consensus.RaftID(id)
 	if err != nil {
 		return false
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if _, there := r.strangers[id]; r.hasLeft(id) || !there && len(r.strangers) >= strangersMax {
+	if _, there := r.unknownNodes[id]; r.hasLeft(id) || !there && len(r.unknownNodes) >= unknownNodesMax {
 		return false
 	}
 	if other, taken := r.names[name]; taken && other != id {
 		return false
 	}
-	r.strangers[id], r.names[name] = stranger{node, client}, id
+	r.unknownNodes[id], r.names[name] = unknownNode{node, client}, id
 	return true
 }
 
 // ListensTo reports whether this node accepts consensus messages from another node. It
-// accepts those of a stranger only while it has no other leader.
+// accepts those of an unknown node only while it has no other leader.
 func (r *roster) ListensTo(id synod.NodeID, name, leader uint64) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	_, strange := r.strangers[id]
-	return !strange || leader == 0 || leader == name
+	_, unknown := r.unknownNodes[id]
+	return !unknown || leader == 0 || leader == name
 }
 
 // TLSAddresses returns the addresses of a node's client interfaces over TLS.
@@ -314,7 +314,7 @@ func (r *roster) ClientAddresses(name uint64) []string {
 			list = append(list, address)
 		}
 	}
-	if s, ok := r.strangers[id]; ok && s.client != "" {
+	if s, ok := r.unknownNodes[id]; ok && s.client != "" {
 		list = append(list, s.client)
 	}
 	if len(list) == 0 && r.told[id] != "" {

@@ -8,7 +8,7 @@ import (
 	"synod/internal/store/kv"
 )
 
-// A former node can answer a join request. A trusted node can forward requests in any caller's name.
+// A former node can respond to a join request. A trusted node can forward requests in any caller's name.
 func TestJoinResponseMakesNoNodeTrusted(t *testing.T) {
 	id := synod.NodeID(strings.Repeat("a1", 32))
 	r := NewRoster()

@@ -4,7 +4,7 @@
 //
 //	A node uses a secret for others only on tables that this same secret has authenticated.
 //
-// The host chooses the ledger, the snapshot, the sealed files and who answers on the network. So
+// The host chooses the ledger, the snapshot, the sealed files and who responds on the network. So
 // tables count for nothing until a tag under the newest ledger secret covers them. A signature
 // entry has the Merkle root in the associated data of its tag, so this tag covers the whole ledger.
 // The tables of a snapshot count once this ledger has the snapshot's digest.

@@ -138,7 +138,7 @@ var ErrNoCatchUp = errors.New("no node still has the transactions that this node
 	"a running node cannot skip them: retire this node, and join a new one")
 
 // Continue checks the secrets for the snapshot at seqno. Every former node has the service key, so
-// TLS does not prove who sent them, nor who has answered this node's first join request.
+// TLS does not prove who sent them, nor who has responded to this node's first join request.
 func (g *Gate) Continue(k *Keys, origin, seqno synod.SeqNo) (*Continuation, error) {
 	if origin != g.origin || !bytes.Equal(k.Recovered, g.recoveredDigest()) || g.recovery.Load() != nil {
 		return nil, errors.New("the sender and this node differ about the service's last recovery: replace this node")
@@ -177,6 +177,6 @@ func (c *Continuation) Install(loaded snapshot.Proof) {
 	g := c.gate
 	g.snapshot.Store(&Snapshot{Proof: loaded, needsRecord: true})
 	g.anchor.Store(uint64(c.seqno))
-	// No earlier secret stays: a former node may have answered the join request with false ones.
+	// No earlier secret stays: a former node may have responded to the join request with false ones.
 	g.chain.Replace(c.given.All()...)
 }

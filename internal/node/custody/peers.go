@@ -67,7 +67,7 @@ func (g *Gate) oldNodeHas(s *secrets.Secret) bool {
 
 func (g *Gate) noteOldNodeHas(s *secrets.Secret) { g.withOldNodes.Store(s, true) }
 
-// noteOldNodes notes the secret that a node of 0.1.0 or 0.2.0 gets when an entry trusts it. A backup
+// noteOldNodes notes the secret that a node of 0.1.0 or 0.2.0 gets when an entry trusts it. A follower
 // cannot wait for the commit: this very node may report it.
 func (g *Gate) noteOldNodes(id synod.TxID, w kv.MapWrites) {
 	if s := g.snapshot.Load(); w.Name != tables.Nodes || g.anchor.Load() == 0 || s != nil && id.SeqNo <= s.SeqNo {

@@ -70,7 +70,7 @@ func TestProofsAreNeededAgainWhenOldNodesHaveLeft(t *testing.T) {
 		succeeds(t, n.follow(p))
 		last := p.node.Tree.Last()
 		if got := [3]bool{!p.CheckProof(2, last, nil), !n.CheckProof(1, last, nil), p.keysFor(n).NeedsProofs}; got != [3]bool{needed, needed, needed} {
-			t.Errorf("%s: primary, backup and join response need proofs: %v, want %v", when, got, needed)
+			t.Errorf("%s: primary, follower and join response need proofs: %v, want %v", when, got, needed)
 		}
 	}
 	old := func(row tables.NodeInfo) {
@@ -89,7 +89,7 @@ func TestProofsAreNeededAgainWhenOldNodesHaveLeft(t *testing.T) {
 	want("after the next rekey", true)
 }
 
-// A former node can answer a join request, and pass for a node of 0.2.0.
+// A former node can respond to a join request, and pass for a node of 0.2.0.
 func TestJoinResponseExcusesProofsOnlyForItsOwnSecret(t *testing.T) {
 	p, n := openService(t)
 	keys := p.keysFor(n)
@@ -121,7 +121,7 @@ func TestOldNodeIsExcusedBeforeItsTrustIsCommitted(t *testing.T) {
 }
 
 // A rekey can come before raft has dropped a retired node. That node must not take the primary for a former one.
-func TestRetiredNodeBelievesTheCommitOfTheRekeyWithoutIt(t *testing.T) {
+func TestRetiredNodeAcceptsTheCommitOfTheRekeyWithoutIt(t *testing.T) {
 	p, n := openService(t)
 	n.join(p, nil)
 	p.write(func(tx *kv.Tx) error {

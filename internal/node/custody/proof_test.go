@@ -70,9 +70,9 @@ func TestCatchUpNeedsSameRecovery(t *testing.T) {
 	}
 }
 
-// A former node can answer a join request with a false secret between true ones. The node would
+// A former node can respond to a join request with a false secret between true ones. The node would
 // pass it on to later nodes, and could not read the entries of that time.
-func TestCatchUpKeepsNoSecretOfAnEarlierAnswer(t *testing.T) {
+func TestCatchUpKeepsNoSecretOfAnEarlierResponse(t *testing.T) {
 	p, n := openService(t)
 	p.rekey()
 	p.commit()

@@ -6,7 +6,7 @@ import (
 	"synod/internal/store/secrets"
 )
 
-// A resume keeps the service key. So a former node can answer a join request with a secret of its own,
+// A resume keeps the service key. So a former node can respond to a join request with a secret of its own,
 // and then copy the true service's ciphertexts into its own ledger.
 func TestPastSecretsOpenOnlyInTheirRecovery(t *testing.T) {
 	const origin = 100

@@ -159,7 +159,7 @@ const boundMark = "synod: bound rekeys\n"
 
 // history returns the OAEP label of a new secret: a digest of the ledger before its entry, and of the
 // entry's other writes. A removed node knows the old secret, and could otherwise feed forged entries
-// to a node that it has cut off, followed by the true ciphertext. It could also answer a join request, so
+// to a node that it has cut off, followed by the true ciphertext. It could also respond to a join request, so
 // the label covers what a joining node has to believe about the last recovery.
 func (g *Gate) history(id synod.TxID, ws *kv.WriteSet) []byte {
 	h := sha256.New()

@@ -36,7 +36,7 @@ func TestRekeyOpensOnlyAfterItsOwnHistory(t *testing.T) {
 		"fewer writes": {"true", func(_ *testNode, ws *kv.WriteSet) {
 			ws.Maps = slices.DeleteFunc(ws.Maps, func(m kv.MapWrites) bool { return m.Name == "public:t" })
 		}, false},
-		// A former node can answer a join request, and so make any snapshot the recovered one.
+		// A former node can respond to a join request, and so make any snapshot the recovered one.
 		"other origin":             {"true", func(n *testNode, _ *kv.WriteSet) { n.origin++ }, false},
 		"other recovered snapshot": {"true", func(n *testNode, _ *kv.WriteSet) { n.recovered = &[32]byte{1} }, false},
 	} {

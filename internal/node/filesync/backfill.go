@@ -59,7 +59,7 @@ type peerAddress struct {
 
 const (
 	// backfillRateMax is the maximum number of bytes of earlier ledger files that a node reads in
-	// a second. This is a seventh of a network of 1 Gbit/s, and less than a tenth of a processor.
+	// a second. This is a seventh of a network of 1 Gbit/s, and less than a tenth of a CPU.
 	backfillRateMax = 16 << 20
 	// backfillFileMin is the number of bytes that a file counts at least for backfillRateMax,
 	// because each file also needs syncs of the disk.
@@ -204,7 +204,7 @@ func proven(name ledger.Name, at provenRoot) func([32]byte, error) (provenRoot, 
 func (b *Backfill) fetch(ctx context.Context, at provenRoot, from synod.SeqNo) (provenRoot, error) {
 	failed := errors.New("there is no other node to ask")
 	nodes := b.nodes()
-	// Others may not answer at all, which takes long each time.
+	// Others may not respond at all, which takes long each time.
 	if i := slices.IndexFunc(nodes, func(p peerAddress) bool { return p.address == b.last }); i > 0 {
 		nodes[0], nodes[i] = nodes[i], nodes[0]
 	}
@@ -336,7 +336,7 @@ func (r slowReader) ReadAt(p []byte, off int64) (int, error) {
 	return n, errors.Join(err, r.pace(n))
 }
 
-// otherNodes returns the client interfaces of the other nodes. Backups come first, because the
+// otherNodes returns the client interfaces of the other nodes. Followers come first, because the
 // primary has the most to do. Nodes that are being retired come last: they can have files that no
 // other node has.
 func (b *Backfill) otherNodes() []peerAddress {

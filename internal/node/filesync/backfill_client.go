@@ -30,7 +30,7 @@ const (
 	chunkFileMax = 8 << 30
 	// chunkDialTimeout is the time limit for a connection to another node.
 	chunkDialTimeout = 5 * time.Second
-	// chunkRefusalMax is the number of bytes that are read of an answer without a file.
+	// chunkRefusalMax is the number of bytes that are read of a response without a file.
 	chunkRefusalMax = 300
 )
 
@@ -91,7 +91,7 @@ func (c chunkClient) find(ctx context.Context, address string, seqno synod.SeqNo
 // got is called after each part with its size and the number of bytes that are still missing.
 func (c chunkClient) fill(ctx context.Context, address string, name ledger.Name, to io.WriterAt, have int64, got func(bytes, left int64) error) (int64, error) {
 	size := int64(-1)
-	for at := max(have-1, 0); at != size; { // the last byte again, because the answer has the size
+	for at := max(have-1, 0); at != size; { // the last byte again, because the response has the size
 		n, total, err := c.part(ctx, address, name, to, at)
 		if err != nil {
 			return 0, err
@@ -120,14 +120,14 @@ func (c chunkClient) part(ctx context.Context, address string, name ledger.Name,
 	var first, last int64
 	span := resp.Header.Get("content-range")
 	if _, err := fmt.Sscanf(span, "bytes %d-%d/%d", &first, &last, &size); err != nil || first != at || last < first || last-first >= chunkPart || last >= size || size > chunkFileMax {
-		return 0, 0, fmt.Errorf("%w: content-range %.100q in the answer to bytes %d to %d", errWrongChunk, span, at, at+chunkPart-1)
+		return 0, 0, fmt.Errorf("%w: content-range %.100q in the response to bytes %d to %d", errWrongChunk, span, at, at+chunkPart-1)
 	}
 	n = last - first + 1
 	if _, err := io.CopyN(io.NewOffsetWriter(to, at), resp.Body, n); err != nil {
 		return 0, 0, fmt.Errorf("fetch %s: %w", name, err)
 	}
 	if more, _ := io.ReadFull(resp.Body, make([]byte, 1)); more > 0 {
-		return 0, 0, fmt.Errorf("%w: the answer is longer than its content-range %q", errWrongChunk, span)
+		return 0, 0, fmt.Errorf("%w: the response is longer than its content-range %q", errWrongChunk, span)
 	}
 	return n, size, nil
 }
@@ -143,7 +143,7 @@ func (c chunkClient) get(ctx context.Context, address, path, span string) (*http
 	return c.Do(req)
 }
 
-// refusalOf returns the error for an answer without a file.
+// refusalOf returns the error for a response without a file.
 func refusalOf(resp *http.Response) error {
 	switch resp.StatusCode {
 	case http.StatusUnauthorized, http.StatusForbidden:

@@ -43,9 +43,9 @@ const (
 	// offerLookEvery is the time between two searches for the newest snapshot while a
 	// primary must offer one.
 	offerLookEvery = time.Second
-	// overtakeTimeout is how long a node with a loaded snapshot waits for a primary that
+	// installTimeout is how long a node with a loaded snapshot waits for a primary that
 	// lets it resume.
-	overtakeTimeout = time.Minute
+	installTimeout = time.Minute
 )
 
 // Offer returns the newest snapshot of this node, for a node that needs entries that no log of
@@ -157,34 +157,34 @@ func (c *CatchUp) resumeFrom(ctx context.Context, client *http.Client, address s
 		return err
 	}
 	defer f.Close()
-	answer, next, err := c.client.AskToJoin(ctx, client, address, f.Name.SeqNo)
+	response, next, err := c.client.AskToJoin(ctx, client, address, f.Name.SeqNo)
 	switch {
 	case err != nil:
 		return err
-	case next != "" || answer.NetworkInfo == nil || answer.Synod == nil:
-		return fmt.Errorf("%s did not hand out the service's secrets: this node has status %s", address, answerStatus(answer))
+	case next != "" || response.NetworkInfo == nil || response.Synod == nil:
+		return fmt.Errorf("%s did not hand out the service's secrets: this node has status %s", address, responseStatus(response))
 	}
-	state, err := c.load(f, service, answer)
+	state, err := c.load(f, service, response)
 	if err != nil {
 		return fmt.Errorf("load %s: %w", f.Path, err)
 	}
 	c.Info(ctx, "Resuming from snapshot: no node holds the transactions that this node missed",
 		slog.String("file", f.Path), slog.Uint64("seqno", uint64(f.Name.SeqNo)))
-	ctx, cancel := context.WithTimeout(ctx, overtakeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, installTimeout)
 	defer cancel()
 	return c.Replica.Overtake(ctx, state)
 }
 
-func answerStatus(answer *join.Response) tables.NodeStatus {
-	if answer == nil {
+func responseStatus(response *join.Response) tables.NodeStatus {
+	if response == nil {
 		return "unknown"
 	}
-	return answer.NodeStatus
+	return response.NodeStatus
 }
 
 // load loads a snapshot into a separate store, with the secrets that the service sent.
-func (c *CatchUp) load(f *snapshot.File, service string, answer *join.Response) (*consensus.State, error) {
-	given, err := c.Gate.Continue(&answer.NetworkInfo.Keys, answer.Synod.Origin, f.Name.SeqNo)
+func (c *CatchUp) load(f *snapshot.File, service string, response *join.Response) (*consensus.State, error) {
+	given, err := c.Gate.Continue(&response.NetworkInfo.Keys, response.Synod.Origin, f.Name.SeqNo)
 	if err != nil {
 		return nil, err
 	}

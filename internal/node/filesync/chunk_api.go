@@ -167,7 +167,7 @@ func (s *FileServer) ServeChunk(c *app.Context) error {
 	return sendChunk(c, f)
 }
 
-// sendChunk answers with a chunk or a range of it, by the rules of HTTP (RFC 9110 §8.8, §13, §14).
+// sendChunk responds with a chunk or a range of it, by the rules of HTTP (RFC 9110 §8.8, §13, §14).
 // The entity tag belongs to the whole file, so that a client can continue an interrupted
 // transfer.
 func sendChunk(c *app.Context, f *sentFile) error {

@@ -2,7 +2,7 @@
 //
 //	StartSnapshot    the snapshot from which a node joins or recovers
 //	SnapshotWriter   snapshots that are due
-//	SnapshotCopier   the primary's snapshots, on a backup
+//	SnapshotCopier   the primary's snapshots, on a follower
 //	CatchUp          resumes from a snapshot after a long absence
 //	Backfill         fetches ledger files from before this node joined
 //	FileServer       ledger chunks and snapshots for clients, and the timers that make and remove them

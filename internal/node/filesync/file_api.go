@@ -32,11 +32,11 @@ type file interface {
 type sentFile struct {
 	name    string
 	size    int64
-	open    func() (file, error) // called again when the answer is sent, so that no file stays open without need
+	open    func() (file, error) // called again when the response is sent, so that no file stays open without need
 	digests *fileDigests
 }
 
-// sendBytes answers with the bytes from..end. They are read while they are sent.
+// sendBytes responds with the bytes from..end. They are read while they are sent.
 func (f *sentFile) sendBytes(c *app.Context, status int, from, end int64) {
 	resp := c.Response()
 	c.SetHeader("content-type", "application/octet-stream")
@@ -65,19 +65,19 @@ func (f *sentFile) sendBytes(c *app.Context, status int, from, end int64) {
 	}
 }
 
-// emptyRange answers a request whose range has no byte of the file.
+// emptyRange responds to a request whose range has no byte of the file.
 func (f *sentFile) emptyRange(c *app.Context) error {
 	c.SetHeader("content-range", fmt.Sprintf("bytes */%d", f.size))
 	return synod.Errorf(416, synod.CodeInvalidHeaderValue, "The range %s is empty or outside the %d bytes of %s", c.Request.Header.Get("range"), f.size, f.name)
 }
 
-// head answers a HEAD request.
+// head responds to a HEAD request.
 func (f *sentFile) head(c *app.Context) {
 	c.SetHeader("content-length", strconv.FormatInt(f.size, 10))
 	c.Status(200)
 }
 
-// setReprDigest answers the header want-repr-digest with the digest of the whole file, even
+// setReprDigest responds to the header want-repr-digest with the digest of the whole file, even
 // if only a part is requested (RFC 9530). For unknown algorithms it uses SHA-256, as the
 // appendix allows.
 func (f *sentFile) setReprDigest(c *app.Context) error {

@@ -56,10 +56,10 @@ func (s *FileServer) ServePrefix(c *app.Context) error {
 	return sendChunk(c, &sentFile{name: name.String(), size: p.Size(), digests: &s.chunkDigests, open: func() (file, error) { return p, nil }})
 }
 
-// entriesBytesMax bounds the entries in one answer, in bytes. A single larger entry is still sent.
+// entriesBytesMax bounds the entries in one response, in bytes. A single larger entry is still sent.
 const entriesBytesMax = 4 << 20
 
-// ServeEntries serves committed entries, also those whose chunk is not complete yet. The answer has the
+// ServeEntries serves committed entries, also those whose chunk is not complete yet. The response has the
 // format of such a chunk. Unlike a prefix, it takes one request and is small enough for a reader's memory.
 func (s *FileServer) ServeEntries(c *app.Context) error {
 	if err := s.mayReadChunks(c); err != nil {

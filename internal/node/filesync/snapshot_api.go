@@ -27,7 +27,7 @@ func (s *FileServer) inclusive(c *app.Context) bool {
 	return s.Listeners.Enables(c.Request.Interface, core.ReadSnapshots)
 }
 
-// ServeNewestSnapshot redirects to the newest snapshot after since. On a backup it redirects
+// ServeNewestSnapshot redirects to the newest snapshot after since. On a follower it redirects
 // to the primary, which has the newest one.
 func (s *FileServer) ServeNewestSnapshot(c *app.Context) error {
 	if err := s.mayReadSnapshots(c); err != nil {

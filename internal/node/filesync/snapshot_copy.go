@@ -16,7 +16,7 @@ import (
 	"synod/internal/store/snapshot"
 )
 
-// SnapshotCopier gives a backup copies of the primary's snapshots (snapshots.backup_fetch).
+// SnapshotCopier gives a follower copies of the primary's snapshots (snapshots.backup_fetch).
 type SnapshotCopier struct {
 	*core.Base
 	client *join.Client

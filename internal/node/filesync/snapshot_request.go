@@ -24,7 +24,7 @@ func putLogStart(tx *kv.Tx, node synod.NodeID) error {
 	return tables.PutJSON(tx, tables.NodeStarts, []byte(node), start)
 }
 
-// ServeCreateSnapshot triggers a snapshot for an operator. A backup redirects and does not
+// ServeCreateSnapshot triggers a snapshot for an operator. A follower redirects and does not
 // forward, so that the interface which the client has reached decides.
 func (s *FileServer) ServeCreateSnapshot(c *app.Context) error {
 	switch {
@@ -61,7 +61,7 @@ func (k *snapshotClock) due(now time.Time, recorded, committed synod.SeqNo, lead
 	return true
 }
 
-// RunSnapshotClock triggers snapshots by time. Backups watch the time too, so that an election
+// RunSnapshotClock triggers snapshots by time. Followers watch the time too, so that an election
 // does not begin a new interval.
 func (s *FileServer) RunSnapshotClock(ctx context.Context) error {
 	cfg := &s.Config.Snapshots

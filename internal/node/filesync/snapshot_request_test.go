@@ -16,7 +16,7 @@ func TestSnapshotClock(t *testing.T) {
 		leading, due        bool
 	}{
 		{"too early", 59, 0, 10, true, false},
-		{"a backup", 60, 0, 10, false, false},
+		{"a follower", 60, 0, 10, false, false},
 		{"elected", 61, 0, 10, true, true},
 		{"still being written", 200, 0, 12, true, false},
 		{"only the snapshot's own entries", 300, 12, 14, true, false},

@@ -14,9 +14,9 @@ import (
 	"synod/internal/store/tree"
 )
 
-// overtakenSnapshot returns a snapshot that was due under one secret. Then a catch-up has replaced
+// supersededSnapshot returns a snapshot that was due under one secret. Then a catch-up has replaced
 // its state, and has brought another secret for its seqno.
-func overtakenSnapshot(t *testing.T) (w *SnapshotWriter, job snapshotJob, old *secrets.Secret) {
+func supersededSnapshot(t *testing.T) (w *SnapshotWriter, job snapshotJob, old *secrets.Secret) {
 	t.Helper()
 	storeAt := func(last synod.SeqNo) *kv.Store {
 		store := kv.New()
@@ -48,7 +48,7 @@ func overtakenSnapshot(t *testing.T) (w *SnapshotWriter, job snapshotJob, old *s
 // The new secret's tag would prove forged tables in a recovery. And the true snapshot at this seqno
 // has the same IV.
 func TestSnapshotGetsNoSecretOfALaterCatchUp(t *testing.T) {
-	_, job, old := overtakenSnapshot(t)
+	_, job, old := supersededSnapshot(t)
 	if got, err := job.secrets.At(job.seqno); err != nil || !got.Equal(old) {
 		t.Errorf("got another secret (error: %v), want that of the pinned state", err)
 	}
@@ -56,7 +56,7 @@ func TestSnapshotGetsNoSecretOfALaterCatchUp(t *testing.T) {
 
 // The true ledger would prove forged tables to joining nodes.
 func TestSnapshotOfAReplacedStateIsNotRecorded(t *testing.T) {
-	w, job, _ := overtakenSnapshot(t)
+	w, job, _ := supersededSnapshot(t)
 	if _, err := w.recordEvidence(job.tx, &snapshot.Pending{}); !errors.Is(err, errStateReplaced) {
 		t.Errorf("got %v, want %v", err, errStateReplaced)
 	}

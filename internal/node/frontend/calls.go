@@ -9,7 +9,7 @@ import (
 	"synod/app"
 )
 
-// endpointCalls are the answers of one endpoint since the node's start (CCF 4:
+// endpointCalls are the responses of one endpoint since the node's start (CCF 4:
 // include/ccf/endpoint_metrics.h).
 type endpointCalls struct {
 	Calls    int    `json:"calls"`
@@ -20,11 +20,11 @@ type endpointCalls struct {
 	Retries  int    `json:"retries"` // after conflicts
 }
 
-type callsAnswer struct {
+type callsResponse struct {
 	Metrics []endpointCalls `json:"metrics"`
 }
 
-// calls counts the answers of governance, for /api/metrics of its classic API. It has at most
+// calls counts the responses of governance, for /api/metrics of its classic API. It has at most
 // one entry for each declared endpoint.
 type calls struct {
 	mu sync.Mutex
@@ -58,5 +58,5 @@ func (c *calls) serve(ctx *app.Context) error {
 	for _, key := range slices.Sorted(maps.Keys(c.of)) {
 		list = append(list, c.of[key])
 	}
-	return ctx.JSON(callsAnswer{list})
+	return ctx.JSON(callsResponse{list})
 }

@@ -13,7 +13,7 @@ import (
 	"synod/internal/node/httpd"
 )
 
-// testApp is one table, and answers that begin with the node that ran them.
+// testApp is one table, and responses that begin with the node that ran them.
 func testApp(n *fakeNode) *app.App {
 	id := n.id
 	const table = "public:records"

@@ -24,14 +24,14 @@ type Cluster interface {
 	// Address returns the published address (host:port) of a trusted node's interface with
 	// this name.
 	Address(id synod.NodeID, iface string) (string, bool)
-	// Backups returns the trusted nodes except this one.
-	Backups() []synod.NodeID
+	// Followers returns the trusted nodes except this one.
+	Followers() []synod.NodeID
 	// Trusts reports whether a node is trusted, as far as this node knows. Only trusted
 	// nodes may forward requests.
 	Trusts(id synod.NodeID) bool
 	// Forward sends a request to Server.HandleForwarded of another node and returns the
-	// answer. The error is ErrUnreachable if nothing was sent. After any other error, such
-	// as ctx's, the request may have been executed; a late answer is dropped.
+	// response. The error is ErrUnreachable if nothing was sent. After any other error, such
+	// as ctx's, the request may have been executed; a late response is dropped.
 	Forward(ctx context.Context, to synod.NodeID, request []byte) ([]byte, error)
 	// ReadIndex returns the commit that a linearizable read must include. A majority has
 	// confirmed it, and this node has reached it too.
@@ -55,9 +55,9 @@ type Replica interface {
 
 var _ Replica = (*consensus.Replica)(nil)
 
-// governancePatience is the minimum timeout for a forwarded governance request, because
+// governanceTimeoutMin is the minimum timeout for a forwarded governance request, because
 // members' scripts run, and a new application is compiled.
-const governancePatience = time.Minute
+const governanceTimeoutMin = time.Minute
 
 // forwardTimeout returns how long a request of an interface waits for another node.
 func (s *Server) forwardTimeout(iface string) time.Duration {

@@ -17,12 +17,12 @@ import (
 type link int
 
 const (
-	linkUp          link = iota
-	linkDown             // nothing is sent
-	linkLosesAsk         // sent, never arrives
-	linkLosesAnswer      // executed, and the answer never arrives
-	linkBreaks           // executed, and then the connection ends
-	linkGarbles          // executed, and answered by nonsense
+	linkUp            link = iota
+	linkDown               // nothing is sent
+	linkLosesAsk           // sent, never arrives
+	linkLosesResponse      // executed, and the response never arrives
+	linkBreaks             // executed, and then the connection ends
+	linkGarbles            // executed, and the response is nonsense
 )
 
 // fakeService is several front ends in one process, with a toy in place of

@@ -35,12 +35,12 @@ func TestLinearizableOnARealNode(t *testing.T) {
 			var last int64
 			for !done.Load() {
 				least := max(committed.Load(), last)
-				answer := c.Get("/get")
-				if answer.Status() != 200 {
-					t.Errorf("status %d: %s", answer.Status(), answer.Body())
+				response := c.Get("/get")
+				if response.Status() != 200 {
+					t.Errorf("status %d: %s", response.Status(), response.Body())
 					return
 				}
-				last, _ = strconv.ParseInt("0"+answer.Body(), 10, 64)
+				last, _ = strconv.ParseInt("0"+response.Body(), 10, 64)
 				if last < least {
 					t.Errorf("read %d after %d was committed", last, least)
 				}

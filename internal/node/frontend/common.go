@@ -21,7 +21,7 @@ func (s *Server) common(m *mount) []*app.Endpoint {
 	}
 	app.Document[commitQuery, nodewire.Commit](local(a.Get("/commit", s.commit))).
 		Summary("Current commit level", "Latest transaction ID that has been committed on the service")
-	app.Document[txQuery, txAnswer](local(a.Get("/tx", s.tx))).
+	app.Document[txQuery, txResponse](local(a.Get("/tx", s.tx))).
 		Summary("Current status of a transaction", "Possible statuses returned are Unknown, Pending, Committed or Invalid.")
 	app.Document[txQuery, json.RawMessage](local(a.Get("/receipt", s.receipt))).
 		Summary("Receipt for a transaction", "A signed statement from the service over a transaction entry in the ledger")
@@ -29,8 +29,8 @@ func (s *Server) common(m *mount) []*app.Endpoint {
 	app.Document[app.None, json.RawMessage](a.Get("/api", func(c *app.Context) error { return s.api(c, m) }).ReadOnly()).
 		Summary("OpenAPI schema", "")
 	if m.Audit {
-		app.Document[app.None, callsAnswer](a.Get("/api/metrics", m.calls.serve).NoTx()).
-			Summary("How often this node has answered each route of governance", "")
+		app.Document[app.None, callsResponse](a.Get("/api/metrics", m.calls.serve).NoTx()).
+			Summary("How often this node has responded to each route of governance", "")
 	}
 	// Applications for earlier releases can have their own /receipt/cose.
 	own := slices.ContainsFunc(m.App.Endpoints(), func(e *app.Endpoint) bool { return e.Method == "GET" && e.Path == "/receipt/cose" })
@@ -59,14 +59,14 @@ type (
 	txQuery struct {
 		TransactionID synod.TxID `query:"transaction_id"`
 	}
-	txAnswer struct {
+	txResponse struct {
 		TransactionID synod.TxID     `json:"transaction_id"`
 		Status        synod.TxStatus `json:"status"`
 	}
 )
 
 // OpenAPIName returns CCF's name.
-func (txAnswer) OpenAPIName() string { return "GetTxStatus__Out" }
+func (txResponse) OpenAPIName() string { return "GetTxStatus__Out" }
 
 func (s *Server) commit(c *app.Context) error {
 	var out nodewire.Commit
@@ -137,7 +137,7 @@ func (s *Server) receipt(c *app.Context) error {
 	})
 }
 
-// coseReceipt has no answer for a signature transaction, or for a transaction from before CCF 6.
+// coseReceipt has no response for a signature transaction, or for a transaction from before CCF 6.
 func (s *Server) coseReceipt(c *app.Context) error {
 	return s.withProof(c, func(proof *app.Proof) error {
 		if proof.COSEReceipt == nil {
@@ -148,8 +148,8 @@ func (s *Server) coseReceipt(c *app.Context) error {
 	})
 }
 
-// withProof calls answer with the proof of the transaction in the query.
-func (s *Server) withProof(c *app.Context, answer func(*app.Proof) error) error {
+// withProof calls respond with the proof of the transaction in the query.
+func (s *Server) withProof(c *app.Context, respond func(*app.Proof) error) error {
 	id, err := queryTxID(c)
 	if err != nil {
 		return synod.Errorf(404, synod.CodeTransactionInvalid, "%s", err)
@@ -158,11 +158,11 @@ func (s *Server) withProof(c *app.Context, answer func(*app.Proof) error) error 
 	if err != nil {
 		return notProven(c, err)
 	}
-	return answer(proof)
+	return respond(proof)
 }
 
 // notProven returns the error for a transaction without a proof. If the proof may become
-// available later, clients must not cache the answer.
+// available later, clients must not cache the response.
 func notProven(c *app.Context, err error) error {
 	if errors.Is(err, app.ErrNotYet) {
 		c.Retry(err.Error())

@@ -12,16 +12,16 @@ import (
 )
 
 // history is a random run of sessions against a service whose primaries come
-// and go, with what the answers promised.
+// and go, with what the responses promised.
 type history struct {
-	t        *testing.T
-	rng      *rand.Rand
-	service  *fakeService
-	ids      []synod.NodeID
-	sessions []*promise
-	keys     int
-	answered map[string]int // how often each kind of answer came
-	steps    []string
+	t         *testing.T
+	rng       *rand.Rand
+	service   *fakeService
+	ids       []synod.NodeID
+	sessions  []*promise
+	keys      int
+	responded map[string]int // how often each kind of response came
+	steps     []string
 }
 
 // promise is one session. It alone writes its key, with rising numbers.
@@ -36,10 +36,10 @@ type promise struct {
 // until it is told that it is lost; a linearizable read sees all that was
 // committed before, and nothing that is not.
 func TestRandomHistories(t *testing.T) {
-	answered := map[string]int{}
+	responded := map[string]int{}
 	for seed := range uint64(300) {
 		synctest.Test(t, func(t *testing.T) {
-			h := &history{t: t, rng: rand.New(rand.NewPCG(seed, 1)), service: newService(t, 3, nil), ids: []synod.NodeID{"n1", "n2", "n3"}, answered: answered}
+			h := &history{t: t, rng: rand.New(rand.NewPCG(seed, 1)), service: newService(t, 3, nil), ids: []synod.NodeID{"n1", "n2", "n3"}, responded: responded}
 			for range 4 {
 				h.sessions = append(h.sessions, h.connect())
 			}
@@ -52,8 +52,8 @@ func TestRandomHistories(t *testing.T) {
 		})
 	}
 	for _, kind := range []string{"write 200", "write 503", "write 504", "write 500", "read 200", "read 500", "read 503", "linearizable 200", "linearizable 503", "linearizable 500"} {
-		if answered[kind] < 20 {
-			t.Errorf("%s came %d times: this proves little", kind, answered[kind])
+		if responded[kind] < 20 {
+			t.Errorf("%s came %d times: this proves little", kind, responded[kind])
 		}
 	}
 }
@@ -89,7 +89,7 @@ func (h *history) step() {
 			s.standDown(n)
 		}
 	case 4:
-		l := []link{linkUp, linkUp, linkUp, linkDown, linkBreaks, linkLosesAnswer}[h.rng.IntN(6)]
+		l := []link{linkUp, linkUp, linkUp, linkDown, linkBreaks, linkLosesResponse}[h.rng.IntN(6)]
 		h.note("link of %s is %d", n.id, l)
 		n.set(func(n *fakeNode) { n.link = l })
 	case 5, 6, 7, 8:
@@ -107,10 +107,10 @@ func (h *history) step() {
 	}
 }
 
-// settle counts an answer, and begins again if the session was lost.
+// settle counts a response, and begins again if the session was lost.
 func (h *history) settle(i int, kind string, status int, body string, closed bool) {
 	h.note("%d: %s on %s: %d %s", i, kind, h.sessions[i].node.id, status, body)
-	h.answered[kind+" "+strconv.Itoa(status)]++
+	h.responded[kind+" "+strconv.Itoa(status)]++
 	lost := strings.Contains(body, synod.CodeSessionConsistencyLost)
 	if lost != closed || status == 500 && !lost {
 		h.t.Errorf("%s: %d %s, closed: %t", kind, status, body, closed)

@@ -15,7 +15,7 @@ type counters struct {
 	latency                              [len(series.LatencyBounds) + 1]atomic.Int64
 }
 
-// Counts returns the number of answers to clients of the application.
+// Counts returns the number of responses to clients of the application.
 func (s *Server) Counts() nodewire.RequestCounts {
 	c := nodewire.RequestCounts{
 		Succeeded: s.counters.succeeded.Load(), Rejected: s.counters.rejected.Load(),

@@ -1,17 +1,17 @@
 // Package frontend brings a request to its handler. It selects the application by path,
-// finds the endpoint, decides which node answers, authenticates the caller, runs the
-// handler on a transaction, retries after conflicts, submits the writes, and answers.
+// finds the endpoint, decides which node responds, authenticates the caller, runs the
+// handler on a transaction, retries after conflicts, submits the writes, and responds.
 //
 // HTTP itself is in package httpd, and connections to other nodes are behind [Cluster].
 // The only endpoints here are the common ones: commit, tx, receipt and api.
 //
 // Invariants:
-//   - The writes of a handler are submitted only for a 2xx answer, unless the handler
+//   - The writes of a handler are submitted only for a 2xx response, unless the handler
 //     decides otherwise.
-//   - The answer to a write leaves after consensus has ordered the write.
+//   - The response to a write leaves after consensus has ordered the write.
 //   - One function makes every error body.
 //   - A request is forwarded at most once, and only a primary runs it.
-//   - All answers of a session come from one view.
+//   - All responses of a session come from one view.
 //
 // It starts no goroutine: requests run on the goroutine of their connection.
 //

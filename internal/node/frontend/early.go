@@ -11,7 +11,7 @@ import (
 
 var _ httpd.Judge = (*Server)(nil)
 
-// Refuses returns the answer to a request whose body has not been sent yet, if the header
+// Refuses returns the response to a request whose body has not been sent yet, if the header
 // is enough to refuse or to redirect the request. Otherwise it returns nil. Checks that need
 // the primary's state are left to the primary. The session does not change.
 func (s *Server) Refuses(ctx context.Context, hs *httpd.Session, req *app.Request) *app.Response {
@@ -45,7 +45,7 @@ func (x *execution) refuses(ctx context.Context) *app.Response {
 	if err != nil {
 		return nil // Serve will return the error, or retry
 	}
-	resp, err := x.answerNotFound(match)
+	resp, err := x.respondNotFound(match)
 	if err != nil {
 		return failure(err)
 	}
@@ -72,7 +72,7 @@ func (x *execution) refuses(ctx context.Context) *app.Response {
 	c.Prefix = x.mount.Prefix
 	c.Attach(s.cfg.Node)
 	if err := auth.Refuses(c, e.Policies, s.cfg.Now(), x.sess.cache); err != nil {
-		return answerError(c, s.publicError(ctx, err))
+		return respondError(c, s.publicError(ctx, err))
 	}
 	return nil
 }

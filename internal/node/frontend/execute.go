@@ -19,10 +19,10 @@ import (
 	"synod/internal/store/tables"
 )
 
-// txHeader has the transaction ID of an answer.
+// txHeader has the transaction ID of a response.
 const txHeader = "x-ms-ccf-transaction-id"
 
-// execution is one attempt to answer one request.
+// execution is one attempt to respond to one request.
 type execution struct {
 	server  *Server
 	mount   *mount
@@ -31,17 +31,17 @@ type execution struct {
 	req     *app.Request
 	path    string // without the mount's prefix
 	wait    wait
-	// patience is the time limit for waiting during the request; 0 means the usual limits.
-	patience     time.Duration
+	// waitLimit is the time limit for waiting during the request; 0 means the usual limits.
+	waitLimit    time.Duration
 	forwarded    bool         // another node sent it
 	from         synod.NodeID // this other node
 	linearizable bool         // must read the service's commit, or a later state
 	snapshot     *kv.Tx       // the transaction to use, if it is not nil
 	place        *gate        // the gate at which the request has a place
-	course       course
+	trace        trace
 }
 
-// run answers the request. If it returns kv.ErrConflict, the caller runs it again. Any
+// run responds to the request. If it returns kv.ErrConflict, the caller runs it again. Any
 // other error is shown to the client.
 func (x *execution) run(ctx context.Context) (*app.Response, error) {
 	match, tx, err := x.find()
@@ -51,12 +51,12 @@ func (x *execution) run(ctx context.Context) (*app.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	if resp, err := x.answerNotFound(match); resp != nil || err != nil {
+	if resp, err := x.respondNotFound(match); resp != nil || err != nil {
 		return resp, err
 	}
 	e := match.Endpoint
-	x.course.endpoint = e
-	if resp := x.answerElsewhere(ctx, e, tx); resp != nil {
+	x.trace.endpoint = e
+	if resp := x.respondElsewhere(ctx, e, tx); resp != nil {
 		return resp, nil
 	}
 	if x.linearizable && x.snapshot == nil {
@@ -82,9 +82,9 @@ func (x *execution) run(ctx context.Context) (*app.Response, error) {
 	return x.handle(ctx, match, tx)
 }
 
-// answerNotFound answers a request for an endpoint that does not exist, or that its
+// respondNotFound responds to a request for an endpoint that does not exist, or that its
 // interface does not serve.
-func (x *execution) answerNotFound(match *app.Match) (*app.Response, error) {
+func (x *execution) respondNotFound(match *app.Match) (*app.Response, error) {
 	switch {
 	case match == nil:
 		return nil, synod.Errorf(404, synod.CodeResourceNotFound, "Unknown path: %s.", x.path)
@@ -109,7 +109,7 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 	if len(e.Policies) > 0 {
 		caller, err := auth.Authenticate(c, e.Policies, x.server.cfg.Now(), x.sess.cache)
 		if err != nil {
-			return cmp.Or(x.refuseRetired(tx), answerError(c, x.server.publicError(ctx, err))), nil
+			return cmp.Or(x.refuseRetired(tx), respondError(c, x.server.publicError(ctx, err))), nil
 		}
 		c.Caller = caller
 	}
@@ -131,9 +131,9 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 	if resp := x.endLostSession(); resp != nil {
 		return resp, nil
 	}
-	x.course.handled = true
+	x.trace.handled = true
 	if err != nil {
-		x.course.exception, _ = errors.AsType[*thrown.Exception](err)
+		x.trace.exception, _ = errors.AsType[*thrown.Exception](err)
 		return x.handlerFailed(c, tx, err)
 	}
 	x.guardFeed(c, tx)
@@ -163,7 +163,7 @@ func (x *execution) waitForSlot(ctx context.Context, e *app.Endpoint) (waited bo
 
 // clientHasLeft reports whether a request only reads and its client has disconnected.
 // Hundreds of clients may do so while they wait, and the others should not wait for their
-// answers.
+// responses.
 func (x *execution) clientHasLeft() bool {
 	reads := x.req.Method == "GET" || x.req.Method == "HEAD"
 	return reads && x.session != nil && x.session.Gone != nil && x.session.Gone()
@@ -222,7 +222,7 @@ func appTx(tx *kv.Tx) app.Tx {
 	return tx
 }
 
-// handlerFailed answers after an error of a handler. It drops the writes, unless the
+// handlerFailed responds after an error of a handler. It drops the writes, unless the
 // handler asked to keep them.
 func (x *execution) handlerFailed(c *app.Context, tx *kv.Tx, err error) (*app.Response, error) {
 	if errors.Is(err, kv.ErrConflict) {
@@ -230,18 +230,18 @@ func (x *execution) handlerFailed(c *app.Context, tx *kv.Tx, err error) (*app.Re
 	}
 	err = x.server.publicError(c.Context(), err)
 	if keep := c.ForcedWrites(); keep == nil || !*keep {
-		return answerError(c, err), nil
+		return respondError(c, err), nil
 	}
 	c.Fail(asError(err))
 	return x.finish(c.Context(), c, tx)
 }
 
-func answerError(c *app.Context, err error) *app.Response {
+func respondError(c *app.Context, err error) *app.Response {
 	c.Fail(asError(err))
 	return c.Response()
 }
 
-// finish submits the handler's writes and completes the answer.
+// finish submits the handler's writes and completes the response.
 func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app.Response, error) {
 	resp := c.Response()
 	if tx == nil || !tx.Touched() || !c.AppliesWrites() {
@@ -264,7 +264,7 @@ func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app
 				"Nothing was written: the transaction writes %d bytes; the maximum is %d (ledger.max_transaction_size).", prepared.Size(), most)
 		}
 		if x.wait != waitNone && !x.session.Hold(int64(len(resp.Body)), httpd.Vital(x.req.Path)) {
-			return httpd.AnswerNoMemory(), nil
+			return httpd.NoMemoryResponse(), nil
 		}
 		if id, outcome, err = x.submit(ctx, prepared); err != nil {
 			return nil, submitError(err)
@@ -272,7 +272,7 @@ func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app
 		if id.View != x.sess.view {
 			// The transaction was ordered, but after an election that the session did not
 			// see.
-			resp := x.answerInconsistent(id.View)
+			resp := x.inconsistentResponse(id.View)
 			resp.Header.Set(txHeader, id.String())
 			return resp, nil
 		}
@@ -281,7 +281,7 @@ func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app
 	x.sess.noteSeen(id)
 	withStatus(c)
 	if x.wait != waitNone && wrote {
-		return x.answerCommitted(ctx, resp, id, outcome), nil
+		return x.respondCommitted(ctx, resp, id, outcome), nil
 	}
 	return resp, nil
 }
@@ -303,7 +303,7 @@ func (m *mount) mayWrite(ws *kv.WriteSet) error {
 	return nil
 }
 
-// withStatus sets the default status if the answer has none.
+// withStatus sets the default status if the response has none.
 func withStatus(c *app.Context) *app.Response {
 	resp := c.Response()
 	if resp.Status == 0 {

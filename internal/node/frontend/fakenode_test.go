@@ -106,7 +106,7 @@ func (n *fakeNode) Address(id synod.NodeID, iface string) (string, bool) {
 	return string(id) + "." + iface + ":443", true
 }
 
-func (n *fakeNode) Backups() []synod.NodeID {
+func (n *fakeNode) Followers() []synod.NodeID {
 	var list []synod.NodeID
 	for id := range n.service.nodes {
 		if id != n.id {
@@ -134,20 +134,20 @@ func (n *fakeNode) Forward(ctx context.Context, to synod.NodeID, request []byte)
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	answer := n.service.nodes[to].HandleForwarded(context.Background(), n.id, request)
+	response := n.service.nodes[to].HandleForwarded(context.Background(), n.id, request)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	switch l {
-	case linkLosesAnswer:
+	case linkLosesResponse:
 		<-ctx.Done()
 		return nil, ctx.Err()
 	case linkBreaks:
 		return nil, context.Canceled
 	case linkGarbles:
-		return answer[:len(answer)-1], nil
+		return response[:len(response)-1], nil
 	default:
-		return answer, nil
+		return response, nil
 	}
 }
 

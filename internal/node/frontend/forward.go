@@ -16,7 +16,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-// forward sends the request to the primary and returns its answer (CCF:
+// forward sends the request to the primary and returns its response (CCF:
 // src/node/rpc/frontend.h, forward; src/node/rpc/forwarder.h).
 func (x *execution) forward(ctx context.Context) *app.Response {
 	s := x.server
@@ -24,7 +24,7 @@ func (x *execution) forward(ctx context.Context) *app.Response {
 	if itf.AppProtocol == config.AppHTTP2 {
 		return failure(synod.Errorf(501, synod.CodeNotImplemented, "Request cannot be forwarded to primary on HTTP/2 interface."))
 	}
-	// If the session has not seen any answer yet, its view will be the one in which the
+	// If the session has not seen any response yet, its view will be the one in which the
 	// primary runs the request. Finding the primary can take some time.
 	asked := s.cfg.Replica.Role().View
 	if x.sess.view != 0 {
@@ -39,7 +39,7 @@ func (x *execution) forward(ctx context.Context) *app.Response {
 	}
 	timeout := s.forwardTimeout(x.session.Interface)
 	if x.mount.governs {
-		timeout = max(timeout, governancePatience)
+		timeout = max(timeout, governanceTimeoutMin)
 	}
 	request, err := encodeRequest(&forwardedRequest{
 		iface: x.session.Interface, unsecured: s.cfg.Unsecured[x.session.Interface], sessionID: x.session.ID,
@@ -55,7 +55,7 @@ func (x *execution) forward(ctx context.Context) *app.Response {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	s.routing.forwarded.Add(1)
-	answer, err := s.cfg.Cluster.Forward(ctx, to, request)
+	response, err := s.cfg.Cluster.Forward(ctx, to, request)
 	if errors.Is(err, ErrUnreachable) {
 		s.routing.unreachable.Add(1)
 		return retryLater(synod.Errorf(503, synod.CodeInternalError, "Unable to establish channel to forward to primary."))
@@ -66,18 +66,18 @@ func (x *execution) forward(ctx context.Context) *app.Response {
 		if x.sess.view == 0 {
 			x.sess.view = asked
 		}
-		return x.answerTimeout(ctx, to, timeout, err)
+		return x.timeoutResponse(ctx, to, timeout, err)
 	}
-	return x.adoptAnswer(ctx, to, answer)
+	return x.adoptResponse(ctx, to, response)
 }
 
-// answerTimeout returns the answer if the result of a forwarded request is unknown. As in
+// timeoutResponse returns the response if the result of a forwarded request is unknown. As in
 // CCF, it is plain text, with CCF's words.
-func (x *execution) answerTimeout(ctx context.Context, to synod.NodeID, timeout time.Duration, err error) *app.Response {
+func (x *execution) timeoutResponse(ctx context.Context, to synod.NodeID, timeout time.Duration, err error) *app.Response {
 	x.server.routing.unanswered.Add(1)
 	text := fmt.Sprintf("Request was forwarded to node %s, but no response was received after %dms", to, timeout.Milliseconds())
 	if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		x.server.cfg.Logger.LogAttrs(ctx, slog.LevelInfo, "no answer to a forwarded request",
+		x.server.cfg.Logger.LogAttrs(ctx, slog.LevelInfo, "no response to a forwarded request",
 			slog.String("to", to.String()), slog.String("err", err.Error()))
 		text = fmt.Sprintf("Request was forwarded to node %s, but no response was received: the connection ended", to)
 	}
@@ -86,61 +86,61 @@ func (x *execution) answerTimeout(ctx context.Context, to synod.NodeID, timeout 
 	return resp
 }
 
-// adoptAnswer updates the session from the primary's answer, and returns this answer.
-func (x *execution) adoptAnswer(ctx context.Context, from synod.NodeID, answer []byte) *app.Response {
-	a, err := parseAnswer(answer)
+// adoptResponse updates the session from the primary's response, and returns this response.
+func (x *execution) adoptResponse(ctx context.Context, from synod.NodeID, response []byte) *app.Response {
+	a, err := parseResponse(response)
 	if err != nil {
-		x.server.cfg.Logger.LogAttrs(ctx, slog.LevelError, "cannot read the answer to a forwarded request",
+		x.server.cfg.Logger.LogAttrs(ctx, slog.LevelError, "cannot read the response to a forwarded request",
 			slog.String("from", from.String()), slog.String("err", err.Error()))
 		return failure(synod.Errorf(500, synod.CodeInternalError,
-			"Cannot read the answer of node %s. The request may have been executed.", from))
+			"Cannot read the response of node %s. The request may have been executed.", from))
 	}
 	if x.sess.view == 0 {
 		x.sess.view = a.ran
 	}
 	if a.ran != 0 && a.ran != x.sess.view && !a.resp.Close {
-		return x.answerInconsistent(a.ran)
+		return x.inconsistentResponse(a.ran)
 	}
 	x.sess.noteSeen(a.seen)
-	x.course.adopted = true
+	x.trace.adopted = true
 	return a.resp
 }
 
-// HandleForwarded answers a request that another node has forwarded. The caller must have
+// HandleForwarded responds to a request that another node has forwarded. The caller must have
 // authenticated from. Only trusted nodes are accepted, because the client's certificate is
 // taken from the request: a retired node still has its keys, and certificates are public.
 // The endpoint is looked up and the client authenticated again. The other node's
-// Cluster.Forward returns the result. Call AnswerSent with it once it was sent. ctx ends the
+// Cluster.Forward returns the result. Call ResponseSent with it once it was sent. ctx ends the
 // work early; the request has the other node's timeout.
 func (s *Server) HandleForwarded(ctx context.Context, from synod.NodeID, request []byte) []byte {
 	r, refusal := s.admitForwarded(ctx, from, request)
 	if refusal != nil {
-		return s.holdAnswer(&forwardedAnswer{resp: refusal}, "GET", true)
+		return s.holdResponse(&forwardedResponse{resp: refusal}, "GET", true)
 	}
 	defer s.routing.serving.Add(-1)
 	vital := httpd.Vital(r.req.Path)
 	work, ok := s.cfg.Budget.Begin(ctx, int64(len(request)), vital)
 	if !ok {
-		return s.holdAnswer(&forwardedAnswer{resp: httpd.AnswerNoMemory()}, r.req.Method, vital)
+		return s.holdResponse(&forwardedResponse{resp: httpd.NoMemoryResponse()}, r.req.Method, vital)
 	}
 	x := execution{
 		server: s, req: r.req, forwarded: true, from: from,
-		session: &httpd.Session{ID: r.sessionID, Interface: r.iface, ClientCert: r.req.ClientCert, Account: s.answers, Work: work},
+		session: &httpd.Session{ID: r.sessionID, Interface: r.iface, ClientCert: r.req.ClientCert, Account: s.responses, Work: work},
 		sess:    &session{cache: s.forwardedCaches.of(from, r, s.cfg.UnknownTokenKey), view: r.view, seen: r.seen},
 		// The way back takes a part of the time.
-		patience: max(r.timeout-r.timeout/10, time.Millisecond),
+		waitLimit: max(r.timeout-r.timeout/10, time.Millisecond),
 	}
-	resp := s.answer(ctx, x)
+	resp := s.respond(ctx, x)
 	work.End()
 	x.session.Release()
 	if resp.Stream != nil {
-		resp = failure(synod.Errorf(501, synod.CodeNotImplemented, "A streamed answer cannot be forwarded. Send the request to the primary."))
+		resp = failure(synod.Errorf(501, synod.CodeNotImplemented, "A streamed response cannot be forwarded. Send the request to the primary."))
 	}
-	return s.holdAnswer(&forwardedAnswer{ran: x.sess.ran, seen: x.sess.seen, resp: resp}, r.req.Method, vital)
+	return s.holdResponse(&forwardedResponse{ran: x.sess.ran, seen: x.sess.seen, resp: resp}, r.req.Method, vital)
 }
 
 // admitForwarded reads a request of another node and counts it as being served. If it
-// refuses the request, it returns the answer.
+// refuses the request, it returns the response.
 func (s *Server) admitForwarded(ctx context.Context, from synod.NodeID, request []byte) (*forwardedRequest, *app.Response) {
 	if resp := s.refuseUntrusted(from); resp != nil {
 		return nil, resp
@@ -164,7 +164,7 @@ func (s *Server) admitForwarded(ctx context.Context, from synod.NodeID, request 
 	return r, nil
 }
 
-// refuseUntrusted returns the answer for a node that may not forward requests, or nil.
+// refuseUntrusted returns the response for a node that may not forward requests, or nil.
 func (s *Server) refuseUntrusted(from synod.NodeID) *app.Response {
 	if s.cfg.Cluster != nil && s.cfg.Cluster.Trusts(from) {
 		return nil
@@ -188,17 +188,17 @@ func (x *execution) refuseRetired(tx *kv.Tx) *app.Response {
 	return x.server.refuseUntrusted(x.from)
 }
 
-// holdAnswer reserves memory for an answer to another node, until AnswerSent.
-func (s *Server) holdAnswer(a *forwardedAnswer, method string, vital bool) []byte {
-	answer := encodeAnswer(a)
-	if s.answers.Reserve(int64(len(answer)), 0, vital) {
-		return answer
+// holdResponse reserves memory for a response to another node, until ResponseSent.
+func (s *Server) holdResponse(a *forwardedResponse, method string, vital bool) []byte {
+	response := encodeResponse(a)
+	if s.responses.Reserve(int64(len(response)), 0, vital) {
+		return response
 	}
-	a.resp = httpd.AnswerDropped(method, a.resp)
-	answer = encodeAnswer(a)
-	s.answers.Add(int64(len(answer)))
-	return answer
+	a.resp = httpd.DroppedResponse(method, a.resp)
+	response = encodeResponse(a)
+	s.responses.Add(int64(len(response)))
+	return response
 }
 
-// AnswerSent releases the memory of a result of HandleForwarded.
-func (s *Server) AnswerSent(answer []byte) { s.answers.Release(int64(len(answer))) }
+// ResponseSent releases the memory of a result of HandleForwarded.
+func (s *Server) ResponseSent(response []byte) { s.responses.Release(int64(len(response))) }

@@ -15,7 +15,7 @@ import (
 	"synod/internal/node/httpd"
 )
 
-// TestForwardingRules: which node answers what a client asks a backup.
+// TestForwardingRules: which node responds when a client asks a follower.
 func TestForwardingRules(t *testing.T) {
 	for _, prefix := range []string{"/app", "/gov", "/node", ""} {
 		s := newService(t, 3, nil)
@@ -56,7 +56,7 @@ func TestForwardingRules(t *testing.T) {
 	}
 }
 
-// TestForwardedWhole: nothing of a request or an answer is lost on the way.
+// TestForwardedWhole: nothing of a request or a response is lost on the way.
 func TestForwardedWhole(t *testing.T) {
 	s := newService(t, 2, nil)
 	c := s.dial(t, "n2")
@@ -90,7 +90,7 @@ func TestForwardedIgnoresInterfaces(t *testing.T) {
 	c.want(c.do("GET /app/get/backup?k=a"), 200, "n1 has 1")
 	own := s.dial(t, "n1")
 	if resp := own.do("GET /app/get/local"); resp.Status != 503 || resp.Body != nil {
-		t.Errorf("its own interface answers %d", resp.Status)
+		t.Errorf("its own interface responds with %d", resp.Status)
 	}
 }
 
@@ -114,19 +114,19 @@ func TestForwardingFails(t *testing.T) {
 			prepare: func(s *fakeService) { s.nodes["n2"].link = linkDown },
 			status:  503, part: "Unable to establish channel to forward to primary.", retry: true,
 		},
-		"no answer": {
+		"no response": {
 			prepare: func(s *fakeService) { s.nodes["n2"].link = linkLosesAsk },
 			status:  504, part: timedOut, plain: true, then: true, took: 3 * time.Second,
 		},
-		"answer lost": {
-			prepare: func(s *fakeService) { s.nodes["n2"].link = linkLosesAnswer },
+		"response lost": {
+			prepare: func(s *fakeService) { s.nodes["n2"].link = linkLosesResponse },
 			status:  504, part: timedOut, plain: true, then: true, ran: true, took: 3 * time.Second,
 		},
 		"link breaks": {
 			prepare: func(s *fakeService) { s.nodes["n2"].link = linkBreaks },
 			status:  504, part: "node n[n1], but no response was received: the connection ended", plain: true, then: true, ran: true,
 		},
-		"answer is garbled": {
+		"response is garbled": {
 			prepare: func(s *fakeService) { s.nodes["n2"].link = linkGarbles },
 			status:  500, part: "The request may have been executed.", then: true, ran: true,
 		},
@@ -190,7 +190,7 @@ func TestForwardingFails(t *testing.T) {
 }
 
 // TestForwardedTooLarge: what cannot be forwarded is refused before it is sent
-// or, if it is the answer, says what was executed.
+// or, if it is the response, says what was executed.
 func TestForwardedTooLarge(t *testing.T) {
 	s := newService(t, 2, nil)
 	c := s.dial(t, "n2")
@@ -200,17 +200,17 @@ func TestForwardedTooLarge(t *testing.T) {
 	}
 	resp := &app.Response{Status: 200, Body: make([]byte, forwardedMax)}
 	resp.Header.Set(txHeader, "2.7")
-	a, err := parseAnswer(encodeAnswer(&forwardedAnswer{ran: 2, resp: resp}))
+	a, err := parseResponse(encodeResponse(&forwardedResponse{ran: 2, resp: resp}))
 	if err != nil || a.resp.Status != 500 || a.resp.Header.Get(txHeader) != "2.7" || !bytes.Contains(a.resp.Body, []byte("was executed")) {
 		t.Errorf("got %+v, %v", a, err)
 	}
 }
 
-// TestForwardedGarbage: a message that no front end made is answered.
-func TestForwardedGarbage(t *testing.T) {
+// TestMalformedForwardedRequestGetsAResponse: a message that no front end made is answered.
+func TestMalformedForwardedRequestGetsAResponse(t *testing.T) {
 	s := newService(t, 2, nil)
 	for _, b := range [][]byte{nil, {1}, {2, 0}, {1, 0}, bytes.Repeat([]byte{0xff}, 200)} {
-		a, err := parseAnswer(s.nodes["n1"].HandleForwarded(t.Context(), "n2", b))
+		a, err := parseResponse(s.nodes["n1"].HandleForwarded(t.Context(), "n2", b))
 		if err != nil || a.resp.Status != 500 || a.ran != 0 || !strings.Contains(string(a.resp.Body), "cannot read the forwarded request") {
 			t.Errorf("%x: got %+v, %v", b, a, err)
 		}
@@ -227,7 +227,7 @@ func TestForwardedByTrustedNodes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		a, err := parseAnswer(s.nodes["n1"].HandleForwarded(t.Context(), from, b))
+		a, err := parseResponse(s.nodes["n1"].HandleForwarded(t.Context(), from, b))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -237,7 +237,7 @@ func TestForwardedByTrustedNodes(t *testing.T) {
 		t.Fatalf("a trusted node is answered %d %s", resp.Status, resp.Body)
 	}
 	if resp := ask("n2", "GET", "/app/get/local?k=a"); resp.Status != 503 || !strings.Contains(string(resp.Body), synod.CodeRequestAlreadyForwarded) {
-		t.Errorf("an endpoint that is never forwarded answers %d %s", resp.Status, resp.Body)
+		t.Errorf("an endpoint that is never forwarded responds with %d %s", resp.Status, resp.Body)
 	}
 	s.mu.Lock()
 	s.retired = map[synod.NodeID]bool{"n2": true}
@@ -288,9 +288,9 @@ func TestForwardedWait(t *testing.T) {
 	})
 }
 
-// TestAlone: without other nodes nothing is forwarded, and a node that does
+// TestNodeWithoutPeersForwardsNothing: without other nodes nothing is forwarded, and a node that does
 // not lead refuses writes at once.
-func TestAlone(t *testing.T) {
+func TestNodeWithoutPeersForwardsNothing(t *testing.T) {
 	s := newService(t, 1, nil)
 	c := s.dial(t, "n1")
 	c.want(c.do("POST /app/put?k=a&v=1"), 200, "n1 wrote 1")
@@ -300,13 +300,13 @@ func TestAlone(t *testing.T) {
 	c.want(c.do("GET /app/get?k=a"), 200, "n1 has 1")
 }
 
-// TestForwardedAnswersCount: answers to other nodes count until they are sent.
-func TestForwardedAnswersCount(t *testing.T) {
+// TestForwardedResponsesCount: responses to other nodes count until they are sent.
+func TestForwardedResponsesCount(t *testing.T) {
 	s := newService(t, 2, nil)
 	n, c := s.nodes["n1"], s.dial(t, "n2")
 	c.want(c.send("POST /app/put?k=large", make([]byte, 2<<20)), 200, "n1 wrote")
 	n.cfg.Budget = httpd.NewBudget(16 << 20)
-	n.answers = n.cfg.Budget.Account(0)
+	n.responses = n.cfg.Budget.Account(0)
 	ask := func() []byte {
 		b, err := encodeRequest(&forwardedRequest{iface: "main", timeout: time.Second, req: &app.Request{Method: "GET", URL: "/app/get/always?k=large"}})
 		if err != nil {
@@ -316,9 +316,9 @@ func TestForwardedAnswersCount(t *testing.T) {
 	}
 	var held [][]byte
 	for range 20 {
-		answer := ask()
-		held = append(held, answer)
-		a, err := parseAnswer(answer)
+		response := ask()
+		held = append(held, response)
+		a, err := parseResponse(response)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -327,26 +327,26 @@ func TestForwardedAnswersCount(t *testing.T) {
 		}
 	}
 	if len(held) != 6 { // three quarters of 16 MB, and the refusal
-		t.Errorf("%d answers of 2 MB were made, want 6", len(held))
+		t.Errorf("%d responses of 2 MB were made, want 6", len(held))
 	}
 	for _, b := range held {
-		n.AnswerSent(b)
+		n.ResponseSent(b)
 	}
 	if left, _, _ := n.cfg.Budget.Read(); left != 0 {
 		t.Errorf("%d bytes are still held", left)
 	}
 }
 
-// TestWaitingAnswersCount: an answer that waits for its transaction's commit is in memory as
+// TestWaitingResponsesCount: a response that waits for its transaction's commit is in memory as
 // long. If there is no room for it, nothing is written.
-func TestWaitingAnswersCount(t *testing.T) {
+func TestWaitingResponsesCount(t *testing.T) {
 	for _, asked := range []synod.NodeID{"n1", "n2"} { // the primary itself, and by another node
 		t.Run(string(asked), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newService(t, 2, nil)
 				n := s.nodes["n1"]
 				n.cfg.Budget = httpd.NewBudget(16 << 20)
-				n.answers = n.cfg.Budget.Account(0)
+				n.responses = n.cfg.Budget.Account(0)
 				send := func(key string) *app.Response {
 					c := s.dial(t, asked)
 					if asked == "n1" {
@@ -360,7 +360,7 @@ func TestWaitingAnswersCount(t *testing.T) {
 				go func() { first <- send("a").Status }()
 				synctest.Wait()
 				if held, _, _ := n.cfg.Budget.Read(); held < 8<<20 {
-					t.Errorf("%d bytes count while an answer of 8 MB waits", held)
+					t.Errorf("%d bytes count while a response of 8 MB waits", held)
 				}
 				if resp := send("b"); resp.Status != 503 || !strings.Contains(string(resp.Body), synod.CodeNodeBusy) {
 					t.Errorf("a second one: %d %.200s", resp.Status, resp.Body)

@@ -9,23 +9,23 @@ import (
 )
 
 // gateInterval is the time after which a waiting request checks again whether the
-// processors are busy.
+// CPUs are busy.
 const gateInterval = 20 * time.Millisecond
 
-// gate limits how many handlers of applications run at the same time while the processors
+// gate limits how many handlers of applications run at the same time while the CPUs
 // are busy. Go gives each goroutine its turn. Behind hundreds of computing handlers,
 // members, joining nodes and health checks would wait for seconds. Handlers that wait for
-// something else do not keep the processors busy, so their number is not limited.
+// something else do not keep the CPUs busy, so their number is not limited.
 type gate struct {
 	places  int32 // number of handlers that never wait
 	running atomic.Int32
 	waiting atomic.Int32
 	free    chan struct{} // passes the place of a finished handler to a waiting one
-	crowded func() bool   // reports whether goroutines wait for a processor
+	busy    func() bool   // reports whether goroutines wait for a CPU
 }
 
 func newGate() *gate {
-	return &gate{places: int32(2*runtime.GOMAXPROCS(0) + 2), free: make(chan struct{}), crowded: processorsBusy}
+	return &gate{places: int32(2*runtime.GOMAXPROCS(0) + 2), free: make(chan struct{}), busy: cpusBusy}
 }
 
 // enter waits until a handler may run. waited reports whether it had to wait. After
@@ -39,7 +39,7 @@ func (g *gate) enter(ctx context.Context) (waited bool, err error) {
 	defer g.waiting.Add(-1)
 	ticker := time.NewTicker(gateInterval)
 	defer ticker.Stop()
-	for g.running.Load() >= g.places && g.crowded() {
+	for g.running.Load() >= g.places && g.busy() {
 		waited = true
 		select {
 		case <-g.free:
@@ -64,9 +64,9 @@ func (g *gate) leave() {
 	}
 }
 
-// processorsBusy reports whether at least one goroutine for each processor is waiting to
+// cpusBusy reports whether at least one goroutine for each CPU is waiting to
 // run.
-func processorsBusy() bool {
+func cpusBusy() bool {
 	sample := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}}
 	metrics.Read(sample)
 	return sample[0].Value.Kind() == metrics.KindUint64 && sample[0].Value.Uint64() >= uint64(runtime.GOMAXPROCS(0))

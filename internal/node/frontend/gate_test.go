@@ -12,14 +12,14 @@ import (
 	"synod/app"
 )
 
-// TestGate: while processors are short, no more handlers run than there are places;
+// TestGateLimitsHandlersOnlyWhileCPUsAreBusy: while CPUs are short, no more handlers run than there are places;
 // each that ends lets the next one in. Otherwise all pass.
-func TestGate(t *testing.T) {
+func TestGateLimitsHandlersOnlyWhileCPUsAreBusy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var short atomic.Bool
 		short.Store(true)
 		g := newGate()
-		g.places, g.crowded = 3, short.Load
+		g.places, g.busy = 3, short.Load
 		var inside, ended atomic.Int32
 		next := make(chan struct{})
 		var wg sync.WaitGroup
@@ -69,13 +69,13 @@ func (s scripted) Resolve(app.Tx, string, string) (*app.Match, error) {
 }
 func (s scripted) List(app.Tx) ([]*app.Endpoint, error) { return nil, nil }
 
-// crowdedService is a service of the node n1, at whose gate all wait while processors are
+// busyService is a service of the node n1, at whose gate all wait while CPUs are
 // short.
-func crowdedService(t *testing.T) (s *fakeService, short *atomic.Bool) {
+func busyService(t *testing.T) (s *fakeService, short *atomic.Bool) {
 	s, short = newService(t, 1, nil), new(atomic.Bool)
 	short.Store(true)
 	g := s.nodes["n1"].gate
-	g.places, g.crowded = 0, short.Load
+	g.places, g.busy = 0, short.Load
 	return s, short
 }
 
@@ -83,20 +83,20 @@ func crowdedService(t *testing.T) (s *fakeService, short *atomic.Bool) {
 // endpoint was looked up before it had to wait.
 func TestStateAfterTheGate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, short := crowdedService(t)
+		s, short := busyService(t)
 		a := s.nodes["n1"].mounts["/app"].App
 		for _, e := range a.Endpoints() {
 			if e.Path == "/get" {
 				a.Resolve(scripted{e})
 			}
 		}
-		answer := make(chan *app.Response)
+		response := make(chan *app.Response)
 		reader := s.dial(t, "n1")
-		go func() { answer <- reader.do("GET /app/get?k=a") }()
+		go func() { response <- reader.do("GET /app/get?k=a") }()
 		synctest.Wait()
 		s.dial(t, "n1").do("POST /gov/put?k=a&v=new")
 		short.Store(false)
-		reader.want(<-answer, 200, "n1 has new")
+		reader.want(<-response, 200, "n1 has new")
 	})
 }
 
@@ -104,21 +104,21 @@ func TestStateAfterTheGate(t *testing.T) {
 // done any more; what writes is.
 func TestNobodyIsThere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, short := crowdedService(t)
-		answers := map[string]chan *app.Response{}
+		s, short := busyService(t)
+		responses := map[string]chan *app.Response{}
 		for _, line := range []string{"GET /app/get?k=a", "POST /app/put?k=a&v=new"} {
-			answer := make(chan *app.Response, 1)
-			answers[line] = answer
+			response := make(chan *app.Response, 1)
+			responses[line] = response
 			c := s.dial(t, "n1")
 			c.hs.Gone = func() bool { return true }
-			go func() { answer <- c.do(line) }()
+			go func() { response <- c.do(line) }()
 		}
 		synctest.Wait()
 		short.Store(false)
-		if got := <-answers["GET /app/get?k=a"]; got.Status != 503 || got.Body != nil {
+		if got := <-responses["GET /app/get?k=a"]; got.Status != 503 || got.Body != nil {
 			t.Errorf("a read was done for nobody: %d %q", got.Status, got.Body)
 		}
-		if got := <-answers["POST /app/put?k=a&v=new"]; got.Status != 200 {
+		if got := <-responses["POST /app/put?k=a&v=new"]; got.Status != 200 {
 			t.Errorf("a write: %d %q", got.Status, got.Body)
 		}
 	})
@@ -132,18 +132,18 @@ func TestListsTakeTurns(t *testing.T) {
 		node := s.nodes["n1"]
 		var short atomic.Bool
 		short.Store(true)
-		node.lists.places, node.lists.crowded = 0, short.Load
-		answer := make(chan *app.Response, 1)
+		node.lists.places, node.lists.busy = 0, short.Load
+		response := make(chan *app.Response, 1)
 		reader := s.dial(t, "n1")
-		go func() { answer <- reader.do("GET /gov/get?k=a") }()
+		go func() { response <- reader.do("GET /gov/get?k=a") }()
 		synctest.Wait()
-		if len(answer) > 0 {
+		if len(response) > 0 {
 			t.Error("it is answered at once")
 		}
 		member := s.dial(t, "n1")
 		member.want(member.do("POST /gov/put?k=a&v=new"), 200, "n1 wrote new")
 		member.want(member.do("GET /gov/get/local?k=a"), 200, "n1 has new")
 		short.Store(false)
-		reader.want(<-answer, 200, "n1 has new")
+		reader.want(<-response, 200, "n1 has new")
 	})
 }

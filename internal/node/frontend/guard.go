@@ -76,7 +76,7 @@ func reasonOf(err error) string {
 	return text
 }
 
-// errUndecided means that a feed's handler could not answer at the moment.
+// errUndecided means that a feed's handler could not respond at the moment.
 var errUndecided = errors.New("the right to follow the feed could not be checked")
 
 // admit returns nil if the caller may get a part of the stream, and otherwise the reason. It waits

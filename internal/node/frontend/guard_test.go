@@ -15,7 +15,7 @@ import (
 	"synod/internal/store/kv"
 )
 
-// hourly answers with a stream that never ends by itself.
+// hourly responds with a stream that never ends by itself.
 func hourly(c *app.Context) error {
 	c.Response().Stream = func(_ context.Context, send func([]byte) error) error {
 		for {
@@ -30,7 +30,7 @@ func hourly(c *app.Context) error {
 }
 
 // TestStreamEndsWithCertificate: a caller's certificate runs out while it is being
-// answered, and nothing is committed meanwhile.
+// handled, and nothing is committed meanwhile.
 func TestStreamEndsWithCertificate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newService(t, 1, nil)

@@ -47,7 +47,7 @@ func (x *execution) runLinearizable(ctx context.Context, e *app.Endpoint, tx *kv
 	}
 	snapshot, err := x.committedSnapshot(ctx)
 	if errors.Is(err, errSessionLost) {
-		return x.answerInconsistent(x.server.cfg.Replica.Role().View), nil
+		return x.inconsistentResponse(x.server.cfg.Replica.Role().View), nil
 	}
 	if wire := (*synod.Error)(nil); errors.As(err, &wire) {
 		return retryLater(wire), nil
@@ -67,8 +67,8 @@ func (x *execution) committedSnapshot(ctx context.Context) (*kv.Tx, error) {
 	s := x.server
 	s.routing.linearizable.Add(1)
 	limit := s.forwardTimeout(x.session.Interface)
-	if x.patience != 0 {
-		limit = x.patience
+	if x.waitLimit != 0 {
+		limit = x.waitLimit
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

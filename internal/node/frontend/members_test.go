@@ -44,7 +44,7 @@ func TestMembersPassApplications(t *testing.T) {
 	}
 }
 
-// TestForwardedGovernanceHasTime: members' scripts run before a primary answers.
+// TestForwardedGovernanceHasTime: members' scripts run before a primary responds.
 func TestForwardedGovernanceHasTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newService(t, 2, nil)
@@ -52,7 +52,7 @@ func TestForwardedGovernanceHasTime(t *testing.T) {
 		start := time.Now()
 		c := s.dial(t, "n2")
 		c.want(c.do("POST /gov/put?k=a&v=1"), 504, "no response was received after 60000ms")
-		if took := time.Since(start); took != governancePatience {
+		if took := time.Since(start); took != governanceTimeoutMin {
 			t.Errorf("it took %s", took)
 		}
 	})

@@ -9,11 +9,11 @@ import (
 	"synod/app"
 )
 
-// api answers with an OpenAPI 3.0 document about all endpoints that are not hidden (CCF:
+// api responds with an OpenAPI 3.0 document about all endpoints that are not hidden (CCF:
 // src/endpoints/endpoint_registry.cpp).
 func (s *Server) api(c *app.Context, m *mount) error {
 	if m.Documented != nil {
-		if answered, err := m.Documented(c); answered || err != nil {
+		if responded, err := m.Documented(c); responded || err != nil {
 			return err
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"synod/app"
 )
 
-// runContained runs one attempt to answer. If an application's own code panics, only this
+// runContained runs one attempt to respond. If an application's own code panics, only this
 // request fails. Otherwise a user could stop the node, and with a retry also the next one.
 // Any other panic is a broken invariant, and stops the process.
 func (x *execution) runContained(ctx context.Context) (resp *app.Response, err error) {

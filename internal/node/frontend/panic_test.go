@@ -10,7 +10,7 @@ import (
 	"synod/internal/store/kv"
 )
 
-// TestOwnPanic: a broken invariant of the node goes on through the answer to an
+// TestOwnPanic: a broken invariant of the node goes on through the response to an
 // application's request.
 func TestOwnPanic(t *testing.T) {
 	s := newService(t, 1, nil).nodes["n1"].Server
@@ -25,8 +25,8 @@ func TestOwnPanic(t *testing.T) {
 	t.Errorf("it was contained: %v", err)
 }
 
-// TestContained: an application's panic is an error that tells nothing of it.
-func TestContained(t *testing.T) {
+// TestApplicationPanicRevealsNothing: an application's panic is an error that tells nothing of it.
+func TestApplicationPanicRevealsNothing(t *testing.T) {
 	s := newService(t, 1, nil).nodes["n1"].Server
 	for _, v := range []any{"a secret", errors.New("a secret")} {
 		err := s.recoverPanic(t.Context(), func() error { panic(v) })

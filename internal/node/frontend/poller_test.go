@@ -15,8 +15,8 @@ import (
 	"synod/internal/store/tables"
 )
 
-// TestOwnPolls: only the reads of an operator's poller stay out of the log and the counts.
-func TestOwnPolls(t *testing.T) {
+// TestOnlyOperatorPollsAreLeftOutOfLogAndCounts: only the reads of an operator's poller stay out of the log and the counts.
+func TestOnlyOperatorPollsAreLeftOutOfLogAndCounts(t *testing.T) {
 	n := newService(t, 1, nil).nodes["n1"]
 	var log bytes.Buffer
 	n.cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
@@ -65,7 +65,7 @@ func TestOwnPolls(t *testing.T) {
 		}
 		for name, cert := range map[string][]byte{
 			"nobody": nil, "the operator itself": der(operator.CertPEM), "a voter's poller": poller(voterID, voter),
-			"a forged poller": poller(operatorID, voter), "a stranger's poller": poller("none", voter), "a part of a certificate": own[:len(own)-1],
+			"a forged poller": poller(operatorID, voter), "an outsider's poller": poller("none", voter), "a part of a certificate": own[:len(own)-1],
 		} {
 			if !shows(cert, "GET", path) {
 				t.Errorf("%s has hidden a request for %s", name, path)

@@ -25,15 +25,15 @@ type Request struct {
 	Path         string            `json:"path"`
 	Status       int               `json:"status"`
 	Microseconds int64             `json:"microseconds"`
-	Error        string            `json:"error,omitempty"` // the code, if the node itself answered
+	Error        string            `json:"error,omitempty"` // the code, if the node itself responded
 	Exception    *thrown.Exception `json:"exception,omitempty"`
 }
 
-// course is what happened to a request.
-type course struct {
+// trace records how a request was handled, for the list of recent requests.
+type trace struct {
 	endpoint  *app.Endpoint
-	handled   bool // the answer is the handler's
-	adopted   bool // the answer is the primary's, which remembers the request
+	handled   bool // the response is the handler's
+	adopted   bool // the response is the primary's, which remembers the request
 	exception *thrown.Exception
 }
 
@@ -48,16 +48,16 @@ var usualMethods = []string{"GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OP
 
 // add remembers a request. It allocates nothing, except for an error of the node.
 func (l *recent) add(x *execution, resp *app.Response, start time.Time, took time.Duration) {
-	if x.course.adopted || x.polls() {
+	if x.trace.adopted || x.polls() {
 		return
 	}
-	r := Request{Time: start, Method: "OTHER", Status: resp.Status, Microseconds: took.Microseconds(), Exception: x.course.exception}
-	if e := x.course.endpoint; e != nil {
+	r := Request{Time: start, Method: "OTHER", Status: resp.Status, Microseconds: took.Microseconds(), Exception: x.trace.exception}
+	if e := x.trace.endpoint; e != nil {
 		r.Method, r.Path = e.Method, e.Path
 	} else if i := slices.Index(usualMethods, x.req.Method); i >= 0 {
 		r.Method = usualMethods[i]
 	}
-	if !x.course.handled {
+	if !x.trace.handled {
 		if rest, ok := bytes.CutPrefix(resp.Body, []byte(`{"error":{"code":"`)); ok {
 			code, _, _ := bytes.Cut(rest, []byte(`"`))
 			r.Error = string(code)
@@ -74,13 +74,13 @@ func (l *recent) add(x *execution, resp *app.Response, start time.Time, took tim
 // polls reports whether a request is for one of the node's common endpoints, which clients and the portal
 // ask again and again.
 func (x *execution) polls() bool {
-	if x.course.endpoint != nil {
-		return slices.Contains(x.mount.common, x.course.endpoint)
+	if x.trace.endpoint != nil {
+		return slices.Contains(x.mount.common, x.trace.endpoint)
 	}
 	return slices.ContainsFunc(x.mount.common, func(e *app.Endpoint) bool { return e.Path == x.path })
 }
 
-// Recent returns the last requests to the application that this node has answered itself, newest first.
+// Recent returns the last requests to the application that this node has handled itself, newest first.
 // Exceptions have their message only if messages is true.
 func (s *Server) Recent(messages bool) []Request {
 	all := make([]Request, 0, len(s.recent.rings)*recentMax)

@@ -9,7 +9,7 @@ import (
 	"synod/app"
 )
 
-func TestRecent(t *testing.T) {
+func TestRecentRequestsAreListedAndBounded(t *testing.T) {
 	s := newService(t, 2, nil)
 	for _, line := range []string{"POST /app/put?k=secret", "POST /app/put/fails", "GET /app/get?k=secret", "SECRET /app/secret", "POST /app/users", "GET /app/commit", "GET /app/api"} {
 		s.dial(t, "n2").do(line)
@@ -36,7 +36,7 @@ func TestRecent(t *testing.T) {
 
 func BenchmarkRecent(b *testing.B) {
 	s := newService(b, 1, nil).nodes["n1"].Server
-	x := &execution{mount: s.mounts["/app"], course: course{endpoint: &app.Endpoint{}, handled: true}}
+	x := &execution{mount: s.mounts["/app"], trace: trace{endpoint: &app.Endpoint{}, handled: true}}
 	resp, now := &app.Response{Status: 200}, time.Now()
 	b.ReportAllocs()
 	for b.Loop() {

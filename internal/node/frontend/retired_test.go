@@ -26,11 +26,11 @@ func forwardTo(t *testing.T, s *fakeService, a *app.App, method, url string) *ap
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer, err := parseAnswer(server.HandleForwarded(t.Context(), "n2", b))
+	response, err := parseResponse(server.HandleForwarded(t.Context(), "n2", b))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer.resp
+	return response.resp
 }
 
 // A node can forward a request in any name, and the host can delay it in the primary until after the

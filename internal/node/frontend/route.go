@@ -10,15 +10,15 @@ import (
 	"synod/internal/store/kv"
 )
 
-// answerElsewhere answers a request that another node must serve: with a redirect if the
-// interface redirects, and otherwise with the primary's answer. It returns nil if this node
+// respondElsewhere responds to a request that another node must serve: with a redirect if the
+// interface redirects, and otherwise with the primary's response. It returns nil if this node
 // must serve the request. Otherwise tx must not be used any more.
-func (x *execution) answerElsewhere(ctx context.Context, e *app.Endpoint, tx *kv.Tx) *app.Response {
+func (x *execution) respondElsewhere(ctx context.Context, e *app.Endpoint, tx *kv.Tx) *app.Response {
 	s := x.server
 	leading := s.cfg.Replica.Role().Leading
 	if x.forwarded {
 		// A forwarded request is not forwarded again, and some endpoints are never
-		// forwarded. A backup must not answer from its own state either, because the
+		// forwarded. A follower must not respond from its own state either, because the
 		// session has seen writes of the primary.
 		if leading && e.Forwarding != app.ForwardNever {
 			return nil
@@ -96,7 +96,7 @@ func (s *Server) redirectAddress(r *config.Resolver, role, iface string) (string
 		return cluster.Address(primary, iface)
 	}
 	var found []string
-	for _, id := range cluster.Backups() {
+	for _, id := range cluster.Followers() {
 		if known && id == primary {
 			continue
 		}

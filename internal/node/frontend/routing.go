@@ -14,8 +14,8 @@ const (
 	forwardingBytesMax = 64 << 20
 )
 
-// forwardedFree is the size of answers to other nodes, in bytes, that does not count in the
-// node's budget. So small answers are always possible.
+// forwardedFree is the size of responses to other nodes, in bytes, that does not count in the
+// node's budget. So small responses are always possible.
 const forwardedFree = 16 << 20
 
 // routing has the counters for requests that concern other nodes.
@@ -52,7 +52,7 @@ type RoutingMetrics struct {
 	NoPrimary    int64 `json:"no_primary"`    // not forwarded: no known primary
 	Redirected   int64 `json:"redirected"`    // redirects with status 307
 	Unreachable  int64 `json:"unreachable"`   // part of Forwarded: nothing was sent
-	Unanswered   int64 `json:"unanswered"`    // part of Forwarded: no answer in time
+	Unanswered   int64 `json:"unanswered"`    // part of Forwarded: no response in time
 	Received     int64 `json:"received"`      // forwarded by other nodes
 	Serving      int64 `json:"serving"`       // part of Received: being served now
 	Distrusted   int64 `json:"distrusted"`    // forwarded by nodes that are not trusted, and refused

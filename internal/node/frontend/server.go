@@ -70,10 +70,10 @@ type Mount struct {
 	// Audit logs every request to this application. Its requests must be public.
 	Audit bool
 	// Lists are the paths of endpoints with which everyone can read whole tables. Few of
-	// them run at a time, because answers can be large.
+	// them run at a time, because responses can be large.
 	Lists []string
-	// Documented answers a request for the OpenAPI document. If it is nil or returns false,
-	// the generated document is the answer.
+	// Documented responds to a request for the OpenAPI document. If it is nil or returns false,
+	// the generated document is the response.
 	Documented func(c *app.Context) (bool, error)
 }
 
@@ -90,7 +90,7 @@ type Server struct {
 	recent          recent
 	pollers         pollers
 	forwardedCaches forwardedCaches
-	answers         *httpd.Account // answers to other nodes that are not sent yet
+	responses       *httpd.Account // responses to other nodes that are not sent yet
 }
 
 type mount struct {
@@ -108,7 +108,7 @@ var _ httpd.Handler = (*Server)(nil)
 func New(cfg Config) (*Server, error) {
 	s := &Server{
 		cfg: cfg, mounts: map[string]*mount{}, gate: newGate(), lists: newGate(),
-		answers: cfg.Budget.Account(forwardedFree),
+		responses: cfg.Budget.Account(forwardedFree),
 	}
 	for _, m := range cfg.Mounts {
 		mm := &mount{Mount: m, node: m.Prefix == "/node", governs: m.Prefix == governancePrefix}
@@ -128,18 +128,18 @@ func New(cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// Serve answers one request.
+// Serve responds to one request.
 func (s *Server) Serve(ctx context.Context, hs *httpd.Session, req *app.Request) *app.Response {
 	sess, _ := hs.State.(*session)
 	if sess == nil {
 		sess = &session{cache: &auth.Cache{UnknownKey: s.cfg.UnknownTokenKey}}
 		hs.State = sess
 	}
-	return s.answer(ctx, execution{server: s, session: hs, sess: sess, req: req})
+	return s.respond(ctx, execution{server: s, session: hs, sess: sess, req: req})
 }
 
-// answer runs an execution whose request and session are set.
-func (s *Server) answer(ctx context.Context, x execution) *app.Response {
+// respond runs an execution whose request and session are set.
+func (s *Server) respond(ctx context.Context, x execution) *app.Response {
 	x.mount, x.path = s.chooseMount(x.req.Path)
 	if x.mount == nil {
 		return failure(synod.Errorf(404, synod.CodeResourceNotFound, "Unknown path: %s.", x.path))
@@ -186,9 +186,9 @@ func (s *Server) serve(ctx context.Context, x *execution) (*app.Response, int) {
 	for attempt := 1; attempt <= attemptsMax; attempt++ {
 		try := *x
 		resp, err := try.runContained(ctx)
-		x.course.endpoint = try.course.endpoint
+		x.trace.endpoint = try.trace.endpoint
 		if err == nil {
-			x.course = try.course
+			x.trace = try.trace
 			return resp, attempt
 		}
 		if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Code == synod.CodeTooManyPendingTransactions {
@@ -202,7 +202,7 @@ func (s *Server) serve(ctx context.Context, x *execution) (*app.Response, int) {
 		"Transaction continued to conflict after %d attempts. Retry later.", attemptsMax)), attemptsMax
 }
 
-// checkHeaders reads the options in the request's headers. It answers the request if the
+// checkHeaders reads the options in the request's headers. It responds to the request if the
 // node does not support one of them.
 func (x *execution) checkHeaders() *app.Response {
 	if !x.mount.node && x.server.overloaded(x.mount) {
@@ -235,7 +235,7 @@ func tooManyPending() *synod.Error {
 	return synod.Errorf(503, synod.CodeTooManyPendingTransactions, "Too many transactions pending commit on the service. Retry later.")
 }
 
-// retryLater returns an error answer that tells the client to retry.
+// retryLater returns an error response that tells the client to retry.
 func retryLater(e *synod.Error) *app.Response {
 	resp := failure(e)
 	resp.Header.Set("retry-after", "3")
@@ -250,7 +250,7 @@ func (s *Server) audit(ctx context.Context, level slog.Level, req *app.Request, 
 		slog.Int64("ms", took.Milliseconds()), slog.Int("attempts", attempts))
 }
 
-// failure returns the answer for an error. An error that is not a *synod.Error becomes 500
+// failure returns the response for an error. An error that is not a *synod.Error becomes 500
 // InternalError with its text.
 func failure(err error) *app.Response {
 	e := asError(err)
@@ -272,7 +272,7 @@ func asError(err error) *synod.Error {
 	return &synod.Error{Status: 500, Code: synod.CodeInternalError, Message: err.Error(), Cause: err}
 }
 
-// notAllowed answers a request with a method that its path does not support.
+// notAllowed responds to a request with a method that its path does not support.
 func notAllowed(method string, allow []string) *app.Response {
 	slices.Sort(allow)
 	allow = slices.Compact(allow)

@@ -11,7 +11,7 @@ import (
 	"synod/internal/node/auth"
 )
 
-// session is the front end's data for one connection. All answers of a session come from
+// session is the front end's data for one connection. All responses of a session come from
 // the view of its first request, because in another view, transactions that the session has
 // seen may be missing (CCF: src/node/rpc/frontend.h, check_session_consistency).
 type session struct {
@@ -45,7 +45,7 @@ func (s *session) isConsistent(role consensus.Role) bool {
 	return role.View == s.view && (role.Leading || !s.led)
 }
 
-// noteSeen records the transaction of an answer.
+// noteSeen records the transaction of a response.
 func (s *session) noteSeen(id synod.TxID) {
 	if id.SeqNo > s.seen.SeqNo {
 		s.seen = id
@@ -62,12 +62,12 @@ func (x *execution) endLostSession() *app.Response {
 	if x.sess.isConsistent(role) {
 		return nil
 	}
-	return x.answerInconsistent(role.View)
+	return x.inconsistentResponse(role.View)
 }
 
-// answerInconsistent returns the last answer of a session whose next answers could lack
+// inconsistentResponse returns the last response of a session whose next responses could lack
 // earlier transactions.
-func (x *execution) answerInconsistent(now synod.View) *app.Response {
+func (x *execution) inconsistentResponse(now synod.View) *app.Response {
 	x.server.routing.sessionsLost.Add(1)
 	resp := failure(synod.Errorf(500, synod.CodeSessionConsistencyLost,
 		"Potential loss of session consistency on session %d. Started in view %d, now in view %d. Closing session.",

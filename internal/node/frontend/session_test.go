@@ -9,7 +9,7 @@ import (
 	"synod/internal/node/httpd"
 )
 
-// wantLost checks that an answer ends its session.
+// wantLost checks that a response ends its session.
 func (c *client) wantLost(line string, fields ...string) {
 	c.t.Helper()
 	resp := c.do(line, fields...)
@@ -57,22 +57,22 @@ func TestSessionText(t *testing.T) {
 
 // TestSessionEndsWhenPrimaryStandsDown: a primary that loses its majority
 // forgets what was not committed and stays in the view. What it showed before
-// must not be missing from a later answer.
+// must not be missing from a later response.
 func TestSessionEndsWhenPrimaryStandsDown(t *testing.T) {
 	s := newService(t, 3, nil)
-	wrote, read, backup := s.dial(t, "n1"), s.dial(t, "n1"), s.dial(t, "n2")
+	wrote, read, follower := s.dial(t, "n1"), s.dial(t, "n1"), s.dial(t, "n2")
 	wrote.want(wrote.do("POST /app/put?k=a&v=1"), 200, "n1 wrote 1")
 	read.want(read.do("GET /app/get?k=a"), 200, "n1 has 1")
-	backup.want(backup.do("GET /app/get?k=a"), 200, "n2 has")
+	follower.want(follower.do("GET /app/get?k=a"), 200, "n2 has")
 	forwarding := s.dial(t, "n2")
 	forwarding.want(forwarding.do("GET /app/get/always?k=a"), 200, "n1 has 1")
 
 	s.standDown(s.nodes["n1"])
 	wrote.wantLost("GET /app/get?k=a")
 	read.wantLost("GET /app/get/local?k=a")
-	// n2 still takes n1 for the primary, which must not answer from what is left.
+	// n2 still takes n1 for the primary, which must not respond from what is left.
 	forwarding.want(forwarding.do("GET /app/get?k=a"), 503, synod.CodeRequestAlreadyForwarded)
-	backup.want(backup.do("GET /app/get?k=a"), 200, "n2 has")
+	follower.want(follower.do("GET /app/get?k=a"), 200, "n2 has")
 	later := s.dial(t, "n1")
 	later.want(later.do("GET /app/get/local?k=a"), 200, "n1 has")
 }
@@ -90,20 +90,20 @@ func TestSessionAndForwardedView(t *testing.T) {
 	}
 }
 
-// TestAnswerFromAnotherView: an answer that a primary should not have given is
+// TestResponseFromAnotherView: a response that a primary should not have given is
 // not passed on.
-func TestAnswerFromAnotherView(t *testing.T) {
+func TestResponseFromAnotherView(t *testing.T) {
 	s := newService(t, 2, nil)
 	for ran, status := range map[synod.View]int{0: 200, 2: 200, 3: 500} {
 		x := execution{server: s.nodes["n2"].Server, session: &httpd.Session{}, sess: &session{view: 2}}
-		resp := x.adoptAnswer(t.Context(), "n1", encodeAnswer(&forwardedAnswer{ran: ran, resp: &app.Response{Status: 200}}))
+		resp := x.adoptResponse(t.Context(), "n1", encodeResponse(&forwardedResponse{ran: ran, resp: &app.Response{Status: 200}}))
 		if resp.Status != status || resp.Close != (status == 500) {
 			t.Errorf("ran in %d: got %d, close: %t", ran, resp.Status, resp.Close)
 		}
 	}
-	// A node that knows of no view yet learns the session's from the answer.
+	// A node that knows of no view yet learns the session's from the response.
 	x := execution{server: s.nodes["n2"].Server, session: &httpd.Session{}, sess: &session{}}
-	x.adoptAnswer(t.Context(), "n1", encodeAnswer(&forwardedAnswer{ran: 3, resp: &app.Response{Status: 200}}))
+	x.adoptResponse(t.Context(), "n1", encodeResponse(&forwardedResponse{ran: 3, resp: &app.Response{Status: 200}}))
 	if x.sess.view != 3 {
 		t.Errorf("the session is of view %d", x.sess.view)
 	}

@@ -25,7 +25,7 @@ func (s *Server) publicError(ctx context.Context, err error) error {
 			continue
 		}
 		s.cfg.Logger.LogAttrs(ctx, slog.LevelError, "a request failed because of an error on this machine", slog.String("err", f.err.Error()))
-		return synod.Errorf(e.Status, e.Code, "This node cannot answer because of an error on its machine. See the node's log.")
+		return synod.Errorf(e.Status, e.Code, "This node cannot respond because of an error on its machine. See the node's log.")
 	}
 	return err
 }

@@ -43,7 +43,7 @@ func (s *Server) StopWrites(ctx context.Context) {
 }
 
 // DrainForwarded returns when other nodes no longer forward requests to this one and have their
-// answers, or when ctx ends. If a link closed under a request, its sender could not know whether it
+// responses, or when ctx ends. If a link closed under a request, its sender could not know whether it
 // was executed.
 func (s *Server) DrainForwarded(ctx context.Context) {
 	for {

@@ -24,7 +24,7 @@ func begun(f func()) (ended func() bool) {
 	}
 }
 
-func TestStoppingPrimaryAnswersEarlierWritesAndRefusesLaterOnes(t *testing.T) {
+func TestStoppingPrimaryRespondsToEarlierWritesAndRefusesLaterOnes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newService(t, 2, nil)
 		primary := s.nodes["n1"]

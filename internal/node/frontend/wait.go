@@ -12,7 +12,7 @@ import (
 	"synod/internal/consensus/apply"
 )
 
-// waitMax is the longest time for which an answer waits until its transaction is committed.
+// waitMax is the longest time for which a response waits until its transaction is committed.
 const waitMax = 10 * time.Second
 
 // wait is the value of the header x-synod-wait.
@@ -56,8 +56,8 @@ func (x *execution) submit(ctx context.Context, p *apply.Prepared) (synod.TxID, 
 		return id, outcome{}, err
 	}
 	limit := waitMax
-	if x.patience != 0 {
-		limit = min(limit, x.patience)
+	if x.waitLimit != 0 {
+		limit = min(limit, x.waitLimit)
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -65,11 +65,11 @@ func (x *execution) submit(ctx context.Context, p *apply.Prepared) (synod.TxID, 
 	return id, outcome{status, proof}, err
 }
 
-// answerCommitted completes an answer that has waited for the commit of its transaction, or
+// respondCommitted completes a response that has waited for the commit of its transaction, or
 // until the time limit. The header x-synod-status has the status of the transaction. With
 // receipt, the header x-synod-receipt has the receipt as compact JSON. The body is the
 // handler's.
-func (x *execution) answerCommitted(ctx context.Context, resp *app.Response, id synod.TxID, o outcome) *app.Response {
+func (x *execution) respondCommitted(ctx context.Context, resp *app.Response, id synod.TxID, o outcome) *app.Response {
 	s := x.server
 	resp.Header.Set("x-synod-status", string(o.status))
 	if o.status == synod.TxInvalid {
@@ -82,7 +82,7 @@ func (x *execution) answerCommitted(ctx context.Context, resp *app.Response, id 
 	if o.status == synod.TxCommitted && x.wait == waitReceipt {
 		receipt, err := s.cfg.Receipt(id, o.proof)
 		if err != nil {
-			// The answer still reports the committed write. The client can ask for the
+			// The response still reports the committed write. The client can ask for the
 			// receipt again.
 			s.cfg.Logger.LogAttrs(ctx, slog.LevelWarn, "failed to create a receipt", slog.String("tx", id.String()), slog.String("err", err.Error()))
 			return resp

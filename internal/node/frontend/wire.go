@@ -19,15 +19,15 @@ import (
 // message has exactly one encoding.
 const (
 	wireVersion = 1
-	// forwardedMax is the maximum size of a request and of an answer, in bytes. No
+	// forwardedMax is the maximum size of a request and of a response, in bytes. No
 	// transaction can be larger.
 	forwardedMax = apply.EntryMax
 
 	flagUnsecured = 1 // request flag: the interface has no TLS
-	flagClose     = 1 // answer flag: the session ends
+	flagClose     = 1 // response flag: the session ends
 )
 
-// forwardedRequest is a request that a backup sends to the primary.
+// forwardedRequest is a request that a follower sends to the primary.
 type forwardedRequest struct {
 	iface     string // name of the interface on the node that forwards
 	unsecured bool
@@ -38,10 +38,10 @@ type forwardedRequest struct {
 	req       *app.Request
 }
 
-// forwardedAnswer is the primary's answer.
-type forwardedAnswer struct {
+// forwardedResponse is the primary's response.
+type forwardedResponse struct {
 	ran  synod.View // view in which the request ran; 0 if it did not run
-	seen synod.TxID // newest transaction that the session has seen after this answer
+	seen synod.TxID // newest transaction that the session has seen after this response
 	resp *app.Response
 }
 
@@ -128,14 +128,14 @@ func only(s string, allowed func(byte) bool) bool {
 	return s != ""
 }
 
-// encodeAnswer encodes an answer. It never fails: if the answer is too large or has an
+// encodeResponse encodes a response. It never fails: if the response is too large or has an
 // invalid status, it encodes an error with the transaction ID instead.
-func encodeAnswer(a *forwardedAnswer) []byte {
+func encodeResponse(a *forwardedResponse) []byte {
 	resp := a.resp
 	if size := 64 + fieldsSize(resp.Header) + len(resp.Body); size > forwardedMax {
 		id := resp.Header.Get(txHeader)
 		resp = failure(synod.Errorf(500, synod.CodeInternalError,
-			"The answer has %d bytes; at most %d can be forwarded. The request was executed.", size, forwardedMax))
+			"The response has %d bytes; at most %d can be forwarded. The request was executed.", size, forwardedMax))
 		if id != "" {
 			resp.Header.Set(txHeader, id)
 		}
@@ -156,9 +156,9 @@ func encodeAnswer(a *forwardedAnswer) []byte {
 	return appendFields(b, resp.Header)
 }
 
-// parseAnswer decodes a result of encodeAnswer. The answer shares memory with b. The header
+// parseResponse decodes a result of encodeResponse. The response shares memory with b. The header
 // fields come from a handler and are not checked here.
-func parseAnswer(b []byte) (*forwardedAnswer, error) {
+func parseResponse(b []byte) (*forwardedResponse, error) {
 	d, flags, err := newDecoder(b)
 	if err != nil {
 		return nil, err
@@ -166,7 +166,7 @@ func parseAnswer(b []byte) (*forwardedAnswer, error) {
 	if flags&^flagClose != 0 {
 		return nil, fmt.Errorf("the flags are %#x", flags)
 	}
-	a := &forwardedAnswer{resp: &app.Response{Close: flags == flagClose}}
+	a := &forwardedResponse{resp: &app.Response{Close: flags == flagClose}}
 	a.ran = synod.View(d.uint64())
 	a.seen = synod.TxID{View: synod.View(d.uint64()), SeqNo: synod.SeqNo(d.uint64())}
 	a.resp.Status = int(d.uint32())

@@ -20,8 +20,8 @@ func aRequest() *forwardedRequest {
 	}
 }
 
-func anAnswer() *forwardedAnswer {
-	return &forwardedAnswer{ran: 7, seen: synod.TxID{View: 8, SeqNo: 9}, resp: &app.Response{
+func sampleResponse() *forwardedResponse {
+	return &forwardedResponse{ran: 7, seen: synod.TxID{View: 8, SeqNo: 9}, resp: &app.Response{
 		Status: 201, Body: []byte("ok"), Close: true, Header: app.Header{{Name: "a", Value: "b"}},
 	}}
 }
@@ -43,13 +43,13 @@ func TestWireRoundTrip(t *testing.T) {
 			t.Errorf("got %+v, %v, want %+v", got, err, want)
 		}
 	}
-	for _, want := range []*forwardedAnswer{anAnswer(), {resp: &app.Response{Status: 204}}} {
-		got, err := parseAnswer(encodeAnswer(want))
+	for _, want := range []*forwardedResponse{sampleResponse(), {resp: &app.Response{Status: 204}}} {
+		got, err := parseResponse(encodeResponse(want))
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("got %+v, %v, want %+v", got, err, want)
 		}
 	}
-	if a, err := parseAnswer(encodeAnswer(&forwardedAnswer{resp: &app.Response{Status: -1}})); err != nil || a.resp.Status != 500 {
+	if a, err := parseResponse(encodeResponse(&forwardedResponse{resp: &app.Response{Status: -1}})); err != nil || a.resp.Status != 500 {
 		t.Errorf("a status that does not exist: %+v, %v", a, err)
 	}
 }
@@ -69,7 +69,7 @@ func TestWireLayout(t *testing.T) {
 	}
 	want = "\x01\x01" + "\x00\x00\x00\x00\x00\x00\x00\x07" + "\x00\x00\x00\x00\x00\x00\x00\x08" + "\x00\x00\x00\x00\x00\x00\x00\x09" +
 		"\x00\x00\x00\xc9" + "\x00\x00\x00\x02ok" + "\x00\x00\x00\x01" + "\x00\x00\x00\x01a" + "\x00\x00\x00\x01b"
-	if got := encodeAnswer(anAnswer()); string(got) != want {
+	if got := encodeResponse(sampleResponse()); string(got) != want {
 		t.Errorf("got  %x\nwant %x", got, want)
 	}
 }
@@ -97,15 +97,15 @@ func TestWireRefuses(t *testing.T) {
 			t.Errorf("%s: accepted", name)
 		}
 	}
-	request, answer := encoded(t, aRequest()), encodeAnswer(anAnswer())
+	request, response := encoded(t, aRequest()), encodeResponse(sampleResponse())
 	for i := range request {
 		if _, err := parseRequest(request[:i]); err == nil {
 			t.Errorf("a request cut at %d is accepted", i)
 		}
 	}
-	for i := range answer {
-		if _, err := parseAnswer(answer[:i]); err == nil {
-			t.Errorf("an answer cut at %d is accepted", i)
+	for i := range response {
+		if _, err := parseResponse(response[:i]); err == nil {
+			t.Errorf("a response cut at %d is accepted", i)
 		}
 	}
 	at := func(b []byte, i int, c byte) []byte {
@@ -122,11 +122,11 @@ func TestWireRefuses(t *testing.T) {
 		}
 	}
 	for name, b := range map[string][]byte{
-		"another version": at(answer, 0, 2), "unknown flags": at(answer, 1, 2), "more": append(bytes.Clone(answer), 0),
-		"status 0": at(answer, 29, 0), "huge status": at(answer, 26, 1),
+		"another version": at(response, 0, 2), "unknown flags": at(response, 1, 2), "more": append(bytes.Clone(response), 0),
+		"status 0": at(response, 29, 0), "huge status": at(response, 26, 1),
 	} {
-		if _, err := parseAnswer(b); err == nil {
-			t.Errorf("answer: %s is accepted", name)
+		if _, err := parseResponse(b); err == nil {
+			t.Errorf("response: %s is accepted", name)
 		}
 	}
 }
@@ -146,16 +146,16 @@ func FuzzForwardedRequest(f *testing.F) {
 	})
 }
 
-// FuzzForwardedAnswer likewise.
-func FuzzForwardedAnswer(f *testing.F) {
-	f.Add(encodeAnswer(anAnswer()))
-	f.Add(encodeAnswer(&forwardedAnswer{resp: &app.Response{Status: 204}}))
+// FuzzForwardedResponse likewise.
+func FuzzForwardedResponse(f *testing.F) {
+	f.Add(encodeResponse(sampleResponse()))
+	f.Add(encodeResponse(&forwardedResponse{resp: &app.Response{Status: 204}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		a, err := parseAnswer(b)
+		a, err := parseResponse(b)
 		if err != nil {
 			return
 		}
-		if again := encodeAnswer(a); !bytes.Equal(again, b) {
+		if again := encodeResponse(a); !bytes.Equal(again, b) {
 			t.Errorf("read  %x\nwrote %x", b, again)
 		}
 	})

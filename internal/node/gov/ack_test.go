@@ -27,10 +27,10 @@ func TestAcknowledge(t *testing.T) {
 	})
 	root := strings.Repeat("ab", 32)
 	digest := func(m *member) string { return "/members/state-digests/" + m.id }
-	update := func(m *member) *answer {
+	update := func(m *member) *response {
 		return s.post(m, digest(m)+":update", cose.GovHeader{MsgType: "state_digest"}, "ignored")
 	}
-	ack := func(m *member, payload string) *answer {
+	ack := func(m *member, payload string) *response {
 		return s.post(m, digest(m)+":ack", cose.GovHeader{MsgType: "ack"}, payload)
 	}
 	good := fmt.Sprintf(`{"stateDigest":%q}`, root)
@@ -102,10 +102,10 @@ func TestAcknowledge(t *testing.T) {
 	}
 }
 
-func TestRecovery(t *testing.T) {
+func TestMembersFetchAndSubmitRecoveryShares(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(1)[0]
-	shares := func(id string) *answer { return s.get("/recovery/encrypted-shares/" + id) }
+	shares := func(id string) *response { return s.get("/recovery/encrypted-shares/" + id) }
 	if a := shares(m.id); a.Status != 500 || a.message() != "Failed to retrieve current recovery shares info" {
 		t.Errorf("before the first %v", a)
 	}
@@ -120,7 +120,7 @@ func TestRecovery(t *testing.T) {
 		t.Errorf("no share %v", a)
 	}
 	n := s.addMembers(1)[0]
-	submit := func(m *member, to, payload string) *answer {
+	submit := func(m *member, to, payload string) *response {
 		return s.post(m, "/recovery/members/"+to+":recover", cose.GovHeader{MsgType: "recovery_share"}, payload)
 	}
 	if a := submit(m, m.id, `{"share":"AQ=="}`); a.Status != 403 || a.code() != "ServiceNotWaitingForRecoveryShares" || a.message() != "Service is not waiting for recovery shares." {

@@ -155,7 +155,7 @@ func TestActions(t *testing.T) {
 			a := s.accept(m, action(t, tc.name, tc.args))
 			if tc.fails != "" {
 				if a.Status != 500 || !strings.HasPrefix(a.message(), tc.fails) {
-					t.Errorf("answer %v", a)
+					t.Errorf("response %v", a)
 				}
 				return
 			}
@@ -282,7 +282,7 @@ func TestRefusedActions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			a := s.propose(m, action(t, tc.name, tc.args))
 			if a.Status != 400 || a.code() != "ProposalFailedToValidate" || !strings.Contains(a.message(), tc.want) {
-				t.Errorf("answer %v", a)
+				t.Errorf("response %v", a)
 			}
 		})
 	}
@@ -444,7 +444,7 @@ func TestRuntimeOptions(t *testing.T) {
 	}
 }
 
-// TestValidateThrowsAtText wants the answer that CCF's test_proposal_validation expects.
+// TestValidateThrowsAtText wants the response that CCF's test_proposal_validation expects.
 func TestValidateThrowsAtText(t *testing.T) {
 	s := newService(t, `export function validate(input) { JSON.parse(input); return { valid: true }; }
 		export function resolve(proposal, proposer, votes) { return "Open"; }
@@ -452,6 +452,6 @@ func TestValidateThrowsAtText(t *testing.T) {
 	a := s.propose(s.addMembers(1)[0], "{ not valid json")
 	if a.Status != 500 || !strings.HasPrefix(a.message(), "Failed to execute validation: SyntaxError:") ||
 		!strings.Contains(a.message(), "line 1, column 3") {
-		t.Errorf("answer %v", a)
+		t.Errorf("response %v", a)
 	}
 }

@@ -202,9 +202,9 @@ func (s *service) prepare(before map[string]string) {
 	})
 }
 
-// TestArguments gives every action what it takes, and then each argument with
+// TestActionsRefuseInvalidArguments gives every action what it takes, and then each argument with
 // every kind of wrong value.
-func TestArguments(t *testing.T) {
+func TestActionsRefuseInvalidArguments(t *testing.T) {
 	t.Parallel()
 	for name, tc := range actionCases(t) {
 		t.Run(name, func(t *testing.T) {

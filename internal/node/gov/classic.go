@@ -43,12 +43,12 @@ func (g *gov) addClassic() {
 	g.addClassicTables()
 }
 
-// classicRead adds an endpoint that only reads. Its document names Out as the answer.
+// classicRead adds an endpoint that only reads. Its document names Out as the response.
 func classicRead[Out any](g *gov, path string, h handler, summary string) *app.Endpoint {
 	return app.Document[app.None, Out](g.app.Get(path, g.logged(h))).ReadOnly().Summary(summary, "")
 }
 
-// classicGet adds an endpoint that answers everyone with the result of read.
+// classicGet adds an endpoint that responds to everyone with the result of read.
 func classicGet[Out any](g *gov, path string, read func(*app.Context) (Out, error), summary string) {
 	classicRead[Out](g, path, func(c *app.Context) error {
 		out, err := read(c)

@@ -9,7 +9,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-// A form converts a stored value to the value in an answer.
+// A form converts a stored value to the value in a response.
 type form func(stored []byte) (any, error)
 
 func asText(stored []byte) (any, error)   { return string(stored), nil }

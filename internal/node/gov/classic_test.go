@@ -13,7 +13,7 @@ import (
 )
 
 // is checks the status, and the body of a success or the code of an error.
-func (a *answer) is(t *testing.T, status int, format string, args ...any) {
+func (a *response) is(t *testing.T, status int, format string, args ...any) {
 	t.Helper()
 	got := a.Body
 	if a.Status >= 400 {
@@ -25,13 +25,13 @@ func (a *answer) is(t *testing.T, status int, format string, args ...any) {
 }
 
 // classic sends a signed message without api-version.
-func (s *service) classic(m *member, path, msgType, proposal, payload string) *answer {
+func (s *service) classic(m *member, path, msgType, proposal, payload string) *response {
 	s.t.Helper()
 	return s.post(m, path+"?", cose.GovHeader{MsgType: msgType, ProposalID: proposal}, payload)
 }
 
 // unsigned sends a request with a member's TLS certificate.
-func (s *service) unsigned(m *member, method, path, body string) *answer {
+func (s *service) unsigned(m *member, method, path, body string) *response {
 	s.t.Helper()
 	return s.send(&app.Request{Method: method, Path: "/gov" + path, Body: []byte(body), ClientCert: m.CertDER})
 }
@@ -44,7 +44,7 @@ func TestClassicProposal(t *testing.T) {
 	id, _ := a.value(t, "proposal_id").(string)
 	a.is(t, 200, `{"ballot_count":0,"proposal_id":%q,"proposer_id":%q,"state":"Open"}`, id, m[0].id)
 	path := "/proposals/" + id
-	vote := func(m *member, ballot string) *answer {
+	vote := func(m *member, ballot string) *response {
 		return s.classic(m, path+"/ballots", "ballot", id, fmt.Sprintf(`{"ballot":%q}`, ballot))
 	}
 	s.get("/proposals").is(t, 200, `{%q:{"ballots":{},"proposer_id":%q,"state":"Open"}}`, id, m[0].id)

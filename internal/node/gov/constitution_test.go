@@ -99,9 +99,9 @@ func TestBallotsHaveTheirOwnLimit(t *testing.T) {
 	}
 }
 
-// TestRescue: a ledger may hold a constitution that does not load. All members
+// TestAllMembersReplaceAConstitutionThatDoesNotLoad: a ledger may hold a constitution that does not load. All members
 // together replace it; nothing else can be proposed.
-func TestRescue(t *testing.T) {
+func TestAllMembersReplaceAConstitutionThatDoesNotLoad(t *testing.T) {
 	for name, c := range lost {
 		t.Run(name, func(t *testing.T) {
 			s := newServiceAt(t, c.text, steady())

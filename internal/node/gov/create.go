@@ -17,7 +17,7 @@ func (g *gov) createProposal(c *app.Context) error { return g.create(c, (*propos
 // create records a proposal that the constitution accepts as valid. It then
 // resolves the proposal, because some need no ballots (CCF:
 // src/node/gov/handlers/proposals.h).
-func (g *gov) create(c *app.Context, answer func(*proposal) any) error {
+func (g *gov) create(c *app.Context, response func(*proposal) any) error {
 	tx, caller := c.Tx(), c.Caller
 	if err := tables.CheckProposalSize(len(caller.COSE.Content)); err != nil {
 		return synod.Errorf(413, synod.CodeInvalidInput, "The proposal %s. Send less at a time.", err)
@@ -58,7 +58,7 @@ func (g *gov) create(c *app.Context, answer func(*proposal) any) error {
 	if err := g.resolve(c, p, constitution, ""); err != nil {
 		return err
 	}
-	return c.JSON(answer(p))
+	return c.JSON(response(p))
 }
 
 // Open proposals stay in the memory of every node. So their number and their total size are

@@ -15,9 +15,9 @@
 //   - Each evaluation of the constitution or of a ballot is one fresh run of
 //     its module, limited by the service's runtime options or by the defaults
 //     if these allow more.
-//   - Every error answer is logged once, in gov.logged.
+//   - Every error response is logged once, in gov.logged.
 //   - The classic API and the dated API write the same rows. They differ only in paths,
-//     in the form of answers, and in some error codes.
+//     in the form of responses, and in some error codes.
 //
 // The package starts no goroutine. The App is read-only once made; handlers
 // run in the goroutines of requests.

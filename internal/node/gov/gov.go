@@ -68,13 +68,13 @@ type gov struct {
 	onHardware bool
 }
 
-// Lists has the endpoints whose answers grow with the tables; see frontend.Mount.
+// Lists has the endpoints whose responses grow with the tables; see frontend.Mount.
 var Lists = append([]string{
 	"/members/proposals", "/service/javascript-app", "/service/javascript-modules",
 	"/service/members", "/service/users", "/service/nodes", "/members", "/proposals", "/jwt_keys/all",
 }, classicTablePaths()...)
 
-// handler answers a request whose api-version has been accepted.
+// handler responds to a request whose api-version has been accepted.
 type handler func(c *app.Context) error
 
 // New returns the /gov application with the endpoints of the dated API (CCF:

@@ -237,18 +237,18 @@ func (s *service) read(table, key string) (string, bool) {
 	return string(v), ok
 }
 
-// answer is what a client gets.
-type answer struct {
+// response is what a client gets.
+type response struct {
 	Status int
 	Header app.Header
 	Body   string
 }
 
 // code and message are of an error's body.
-func (a *answer) code() string    { return a.field("code") }
-func (a *answer) message() string { return a.field("message") }
+func (a *response) code() string    { return a.field("code") }
+func (a *response) message() string { return a.field("message") }
 
-func (a *answer) field(name string) string {
+func (a *response) field(name string) string {
 	var body struct {
 		Error map[string]any `json:"error"`
 	}
@@ -260,7 +260,7 @@ func (a *answer) field(name string) string {
 }
 
 // value reads a field of a JSON body.
-func (a *answer) value(t testing.TB, name string) any {
+func (a *response) value(t testing.TB, name string) any {
 	t.Helper()
 	var body map[string]any
 	if err := json.Unmarshal([]byte(a.Body), &body); err != nil {
@@ -272,20 +272,20 @@ func (a *answer) value(t testing.TB, name string) any {
 const version = "?api-version=2024-07-01"
 
 // get sends a GET request to a path below /gov; the version is added.
-func (s *service) get(path string) *answer {
+func (s *service) get(path string) *response {
 	s.t.Helper()
 	return s.send(&app.Request{Method: "GET", Path: "/gov" + path, Query: version[1:]})
 }
 
 // send does what a front end does with a request.
-func (s *service) send(req *app.Request) *answer {
+func (s *service) send(req *app.Request) *response {
 	s.t.Helper()
 	a, _ := s.run(req)
 	return a
 }
 
 // run is send; it also returns what the request wrote, committed or not.
-func (s *service) run(req *app.Request) (*answer, *kv.WriteSet) {
+func (s *service) run(req *app.Request) (*response, *kv.WriteSet) {
 	s.t.Helper()
 	tx := s.store.Begin()
 	defer tx.Release()
@@ -314,7 +314,7 @@ func (s *service) run(req *app.Request) (*answer, *kv.WriteSet) {
 	if r.Status == 0 {
 		r.Status = 200
 	}
-	return &answer{r.Status, r.Header, string(r.Body)}, tx.WriteSet()
+	return &response{r.Status, r.Header, string(r.Body)}, tx.WriteSet()
 }
 
 var placeholder = regexp.MustCompile(`\{([^}]+)\}(.?)`)
@@ -383,7 +383,7 @@ func (s *service) addMembers(n int) []*member {
 
 // post is a member's signed request. Time passes with each, so that no two
 // are alike.
-func (s *service) post(m *member, path string, h cose.GovHeader, payload string) *answer {
+func (s *service) post(m *member, path string, h cose.GovHeader, payload string) *response {
 	s.t.Helper()
 	return s.send(s.request(m, path, h, payload))
 }
@@ -412,12 +412,12 @@ func signedRequest(path string, body []byte) *app.Request {
 	}
 }
 
-func (s *service) propose(m *member, body string) *answer {
+func (s *service) propose(m *member, body string) *response {
 	s.t.Helper()
 	return s.post(m, "/members/proposals:create", cose.GovHeader{MsgType: cose.MsgProposal}, body)
 }
 
-func (s *service) vote(m *member, proposal, ballot string) *answer {
+func (s *service) vote(m *member, proposal, ballot string) *response {
 	s.t.Helper()
 	payload, err := json.Marshal(map[string]string{"ballot": ballot})
 	if err != nil {
@@ -427,7 +427,7 @@ func (s *service) vote(m *member, proposal, ballot string) *answer {
 		cose.GovHeader{MsgType: cose.MsgBallot, ProposalID: proposal}, string(payload))
 }
 
-func (s *service) withdraw(m *member, proposal string) *answer {
+func (s *service) withdraw(m *member, proposal string) *response {
 	s.t.Helper()
 	return s.post(m, "/members/proposals/"+proposal+":withdraw",
 		cose.GovHeader{MsgType: cose.MsgWithdrawal, ProposalID: proposal}, "")
@@ -453,7 +453,7 @@ func action(t testing.TB, name string, args any) string {
 }
 
 // accept passes a proposal by the votes of every member.
-func (s *service) accept(members []*member, body string) *answer {
+func (s *service) accept(members []*member, body string) *response {
 	s.t.Helper()
 	a := s.propose(members[0], body)
 	if a.Status != 200 {

@@ -54,21 +54,21 @@ var hostile = map[string]string{
 	"calls what is not there": `ccf.node.triggerLedgerRekey(); return 7;`,
 }
 
-// patience is how long a script may run. Some of the hostile ones read the clock rarely.
-const patience = 5 * time.Second
+// scriptTimeout is how long a script may run. Some of the hostile ones read the clock rarely.
+const scriptTimeout = 5 * time.Second
 
 // async are the pieces that are awaited or unwrapped, as documented in
 // docs/ccf/differences.md: the result is true.
 var async = []string{"returns a promise", "returns an object"}
 
-// TestHostileBallots has a member's ballot misbehave: it counts as a failure
+// TestHostileBallotNeverCountsInFavour has a member's ballot misbehave: it counts as a failure
 // or as a vote against, never as one for, and the proposal goes on.
-func TestHostileBallots(t *testing.T) {
+func TestHostileBallotNeverCountsInFavour(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs each script to its limit of time, stack or memory")
 	}
 	t.Parallel()
-	s := newServiceAt(t, plain, stepping(patience/20))
+	s := newServiceAt(t, plain, stepping(scriptTimeout/20))
 	m := s.addMembers(2)
 	for name, code := range hostile {
 		if slices.Contains(async, name) {
@@ -112,17 +112,17 @@ func TestHostileBallots(t *testing.T) {
 	})
 }
 
-// TestHostileConstitutions has one of the constitution's functions misbehave:
-// the answer is an error that a member can read, nothing is written, and the
+// TestHostileConstitutionWritesNothing has one of the constitution's functions misbehave:
+// the response is an error that a member can read, nothing is written, and the
 // next proposal is served.
-func TestHostileConstitutions(t *testing.T) {
+func TestHostileConstitutionWritesNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs each script to its limit of time, stack or memory")
 	}
 	t.Parallel()
 	for _, function := range []string{"validate", "resolve", "apply"} {
 		t.Run(function, func(t *testing.T) {
-			s := newServiceAt(t, plain, stepping(patience/20))
+			s := newServiceAt(t, plain, stepping(scriptTimeout/20))
 			m := s.addMembers(1)
 			for _, name := range slices.Sorted(maps.Keys(hostile)) {
 				code := hostile[name]
@@ -170,7 +170,7 @@ func TestTooLargeProposals(t *testing.T) {
 			parts(t, map[string]string{"valid": "const a = []; for (;;) a.push(new Uint8Array(1 << 20))", "text": strings.Repeat("x", 16<<20)}),
 			"InvalidInput", "The proposal has 16777302 bytes: too many for scripts that may use 104857600 bytes of memory",
 		},
-		{ // as the shipped constitutions answer if they cannot parse it
+		{ // as the shipped constitutions return if they cannot parse it
 			parts(t, map[string]string{
 				"valid": "(() => { try { new Uint8Array(1 << 30) } catch (e) { return {valid: false, description: `it is not JSON: ${e}`} } })()",
 				"text":  strings.Repeat("x", 13<<20),

@@ -197,7 +197,7 @@ func TestRefreshEntra(t *testing.T) {
 		"https://evil@login.microsoftonline.com": "https://evil/",
 	} {
 		if mayConstrain(issuer, constraint) {
-			t.Errorf("%s answers for %s", issuer, constraint)
+			t.Errorf("%s responds for %s", issuer, constraint)
 		}
 	}
 }

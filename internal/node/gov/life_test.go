@@ -28,12 +28,12 @@ type life struct {
 	requests map[synod.SeqNo]*recorded // by the entry that each made
 }
 
-// recorded is a request that CCF answered.
+// recorded is a request that CCF responded to.
 type recorded struct {
-	name   string
-	target string
-	body   []byte
-	answer answer
+	name     string
+	target   string
+	body     []byte
+	response response
 }
 
 func readLife(t *testing.T) *life {
@@ -63,9 +63,9 @@ func readLife(t *testing.T) *life {
 	for _, path := range names {
 		name, _ := strings.CutSuffix(filepath.Base(path), ".request.bin")
 		line, _, _ := strings.Cut(string(readFile(t, name+".request.txt")), "\n")
-		r := &recorded{name: name, body: readFile(t, name+".request.bin"), answer: parseAnswer(t, readFile(t, name+".response.http"))}
+		r := &recorded{name: name, body: readFile(t, name+".request.bin"), response: parseResponse(t, readFile(t, name+".response.http"))}
 		r.target = strings.TrimPrefix(line, "POST /gov")
-		id, err := synod.ParseTxID(r.answer.Header.Get("x-ms-ccf-transaction-id"))
+		id, err := synod.ParseTxID(r.response.Header.Get("x-ms-ccf-transaction-id"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -83,14 +83,14 @@ func readFile(t *testing.T, name string) []byte {
 	return b
 }
 
-func parseAnswer(t *testing.T, b []byte) answer {
+func parseResponse(t *testing.T, b []byte) response {
 	t.Helper()
 	r := textproto.NewReader(bufio.NewReader(bytes.NewReader(b)))
 	line, err := r.ReadLine()
 	if err != nil {
 		t.Fatal(err)
 	}
-	var a answer
+	var a response
 	if _, err := fmt.Sscanf(line, "HTTP/1.1 %d", &a.Status); err != nil {
 		t.Fatal(err)
 	}
@@ -109,10 +109,10 @@ func parseAnswer(t *testing.T, b []byte) answer {
 	return a
 }
 
-// TestLife replays a ledger of CCF's and, in front of each entry that a
-// member's request made, sends that request: the answer must be CCF's, and so
+// TestResponsesAndWritesMatchCCFLedger replays a ledger of CCF's and, in front of each entry that a
+// member's request made, sends that request: the response must be CCF's, and so
 // must every write that is governance's.
-func TestLife(t *testing.T) {
+func TestResponsesAndWritesMatchCCFLedger(t *testing.T) {
 	l := readLife(t)
 	s := newService(t, "")
 	s.store = kv.New()
@@ -166,10 +166,10 @@ func (s *service) compare(t *testing.T, r *recorded, maps []kv.MapWrites) {
 	got, ws := s.dry(req)
 	// The recording is older than CCF 7.0.2, which added this member.
 	got.Body = regexp.MustCompile(`"ballotSubmitters":\[.*?\],`).ReplaceAllString(got.Body, "")
-	if got.Status != r.answer.Status || got.Body != r.answer.Body {
-		t.Errorf("answer %d %s\nCCF: %d %s", got.Status, got.Body, r.answer.Status, r.answer.Body)
+	if got.Status != r.response.Status || got.Body != r.response.Body {
+		t.Errorf("response %d %s\nCCF: %d %s", got.Status, got.Body, r.response.Status, r.response.Body)
 	}
-	if got.Header.Get("content-type") != r.answer.Header.Get("content-type") {
+	if got.Header.Get("content-type") != r.response.Header.Get("content-type") {
 		t.Errorf("content type %q", got.Header.Get("content-type"))
 	}
 	if diff := cmp.Diff(written(maps), written(ws.Maps)); diff != "" {
@@ -200,7 +200,7 @@ func written(maps []kv.MapWrites) map[string]string {
 }
 
 // dry is run without the commit.
-func (s *service) dry(req *app.Request) (*answer, *kv.WriteSet) {
+func (s *service) dry(req *app.Request) (*response, *kv.WriteSet) {
 	s.t.Helper()
 	s.keep = false
 	defer func() { s.keep = true }()

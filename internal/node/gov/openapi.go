@@ -14,9 +14,9 @@ import (
 //go:embed openapi/gov.json
 var openAPI []byte
 
-// Documented returns the handler of /gov/api for requests with an api-version: it answers
+// Documented returns the handler of /gov/api for requests with an api-version: it responds
 // with the OpenAPI document of that version, or with an error if the version is unknown.
-// Without api-version the handler returns false, and the generated document is the answer:
+// Without api-version the handler returns false, and the generated document is the response:
 // that of the classic API.
 func Documented() (func(c *app.Context) (bool, error), error) {
 	documents := map[string][]byte{}

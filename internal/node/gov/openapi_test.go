@@ -24,7 +24,7 @@ type document struct {
 }
 
 // api asks for the document as /gov/api would.
-func api(t *testing.T, s *service, query string) (text string, answered bool, err error) {
+func api(t *testing.T, s *service, query string) (text string, responded bool, err error) {
 	t.Helper()
 	documented, err := gov.Documented()
 	if err != nil {
@@ -33,8 +33,8 @@ func api(t *testing.T, s *service, query string) (text string, answered bool, er
 	tx := s.store.Begin()
 	defer tx.Release()
 	c := app.NewContext(t.Context(), &app.Request{Method: "GET", Path: "/gov/api", Query: query}, tx, s.app.Endpoints()[0], nil)
-	answered, err = documented(c)
-	return string(c.Response().Body), answered, err
+	responded, err = documented(c)
+	return string(c.Response().Body), responded, err
 }
 
 // TestDocuments compares the documents with the endpoints that there are: all
@@ -43,9 +43,9 @@ func api(t *testing.T, s *service, query string) (text string, answered bool, er
 func TestDocuments(t *testing.T) {
 	s := newService(t, plain)
 	for _, version := range []string{"2023-06-01-preview", "2024-07-01"} {
-		text, answered, err := api(t, s, "api-version="+version)
-		if err != nil || !answered {
-			t.Fatal(answered, err)
+		text, responded, err := api(t, s, "api-version="+version)
+		if err != nil || !responded {
+			t.Fatal(responded, err)
 		}
 		var doc document
 		if err := json.Unmarshal([]byte(text), &doc); err != nil {
@@ -86,16 +86,16 @@ func TestDocuments(t *testing.T) {
 	if text, _, err := api(t, s, "api-version=latest"); err != nil || !strings.Contains(text, `"version": "2024-07-01"`) {
 		t.Errorf("latest: %.100s, %v", text, err)
 	}
-	if _, answered, err := api(t, s, ""); answered || err != nil {
-		t.Errorf("without a version: %v, %v", answered, err)
+	if _, responded, err := api(t, s, ""); responded || err != nil {
+		t.Errorf("without a version: %v, %v", responded, err)
 	}
-	_, answered, err := api(t, s, "api-version=1")
-	if shown, ok := err.(*synod.Error); !answered || !ok || shown.Code != synod.CodeUnsupportedAPIVersionValue {
-		t.Errorf("unknown version: %v, %v", answered, err)
+	_, responded, err := api(t, s, "api-version=1")
+	if shown, ok := err.(*synod.Error); !responded || !ok || shown.Code != synod.CodeUnsupportedAPIVersionValue {
+		t.Errorf("unknown version: %v, %v", responded, err)
 	}
 }
 
-// TestDocumentedShapes compares the members of real answers with the schemas.
+// TestDocumentedShapes compares the members of real responses with the schemas.
 func TestDocumentedShapes(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(2)

@@ -22,11 +22,11 @@ func (g *gov) joinPolicy(c *app.Context) error {
 	if p.err != nil {
 		return errTable(p.err)
 	}
-	answer := map[string]any{"sgx": sgx, "virtual": policy.Virtual, "snp": policy.SNP}
+	response := map[string]any{"sgx": sgx, "virtual": policy.Virtual, "snp": policy.SNP}
 	if script, ok := c.Tx().Get(tables.NodeJoinPolicy, tables.UnitKey()); ok {
-		answer["nodeJoinPolicy"] = string(script) // without it, clients would take the lists as complete
+		response["nodeJoinPolicy"] = string(script) // without it, clients would take the lists as complete
 	}
-	return c.JSON(answer)
+	return c.JSON(response)
 }
 
 // JoinPolicy reads the service's join policy. If the error is not nil, the policy lacks the rows

@@ -170,7 +170,7 @@ func TestWithdraw(t *testing.T) {
 }
 
 // TestFailures are constitutions and ballots that do not do what they should.
-// Whatever happens, nothing is left of the request, and the answer is logged
+// Whatever happens, nothing is left of the request, and the response is logged
 // once.
 func TestFailures(t *testing.T) {
 	const timeout = "Operation took too long to complete."
@@ -215,7 +215,7 @@ func TestFailures(t *testing.T) {
 		before := s.store.Tip()
 		a := s.propose(m[0], parts(t, proposal))
 		if a.Status != status || a.code() != code || !strings.HasPrefix(a.message(), message) {
-			t.Errorf("answer %v", a)
+			t.Errorf("response %v", a)
 		}
 		if s.store.Tip() != before {
 			t.Error("something was written")
@@ -296,7 +296,7 @@ func TestBallotFailures(t *testing.T) {
 func TestWhoMayVote(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(2)
-	stranger := newMember(t)
+	outsider := newMember(t)
 	id, _ := s.propose(m[0], parts(t, nil)).value(t, "proposalId").(string)
 	other := strings.Repeat("1", 64)
 	payload := `{"ballot":"export function vote() { return true; }"}`
@@ -304,12 +304,12 @@ func TestWhoMayVote(t *testing.T) {
 	ballot := func(id string) cose.GovHeader { return cose.GovHeader{MsgType: "ballot", ProposalID: id} }
 
 	for name, tc := range map[string]struct {
-		a       *answer
+		a       *response
 		status  int
 		code    string
 		message string
 	}{
-		"not a member":      {s.post(stranger, path, ballot(id), payload), 401, "InvalidAuthenticationInfo", "Invalid authentication credentials."},
+		"not a member":      {s.post(outsider, path, ballot(id), payload), 401, "InvalidAuthenticationInfo", "Invalid authentication credentials."},
 		"another member":    {s.post(m[1], path, ballot(id), payload), 400, "InvalidResourceName", "Authenticated member id does not match URL"},
 		"another proposal":  {s.post(m[0], path, ballot(other), payload), 400, "InvalidResourceName", "Authenticated proposal id does not match URL"},
 		"no proposal":       {s.post(m[0], path, ballot(""), payload), 400, "InvalidResourceName", "Authenticated proposal id does not match URL"},
@@ -331,9 +331,9 @@ func (s *service) ballot(m *member, proposal, ballot string) *app.Request {
 		cose.GovHeader{MsgType: cose.MsgBallot, ProposalID: proposal}, string(payload))
 }
 
-// TestReplayWindow follows CCF's own test of the window
+// TestReplayWindowMatchesCCF follows CCF's own test of the window
 // (CCF: tests/governance_js.py, test_proposal_replay_protection).
-func TestReplayWindow(t *testing.T) {
+func TestReplayWindowMatchesCCF(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(1)[0]
 	const base, window = 1_750_000_000, 100
@@ -391,7 +391,7 @@ func TestReplayWindow(t *testing.T) {
 func TestOneMemberCannotSilenceOthers(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(2)
-	create := func(m *member, at time.Time) *answer {
+	create := func(m *member, at time.Time) *response {
 		return s.send(s.request(m, "/members/proposals:create", cose.GovHeader{MsgType: "proposal", CreatedAt: uint64(at.Unix())}, parts(t, nil)))
 	}
 	now, far := time.Now(), time.Unix(9_999_999_999, 0)
@@ -409,9 +409,9 @@ func TestOneMemberCannotSilenceOthers(t *testing.T) {
 	}
 }
 
-// TestOpenProposals: what one member proposes stays in every node's memory until it is
+// TestOpenProposalsOfAMemberAreLimited: what one member proposes stays in every node's memory until it is
 // decided.
-func TestOpenProposals(t *testing.T) {
+func TestOpenProposalsOfAMemberAreLimited(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(2)
 	large := parts(t, map[string]string{"padding": strings.Repeat("x", 24<<20)})
@@ -496,10 +496,10 @@ func BenchmarkVote(b *testing.B) {
 	}
 }
 
-// TestLoopingBallots has most members vote with ballots that never end: what
+// TestLoopingBallotsCostBoundedTime has most members vote with ballots that never end: what
 // counting them costs is bounded however many there are, and the ballots of
 // the others still count.
-func TestLoopingBallots(t *testing.T) {
+func TestLoopingBallotsCostBoundedTime(t *testing.T) {
 	t.Parallel()
 	clock := steady()
 	s := newServiceAt(t, plain, clock)

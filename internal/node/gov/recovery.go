@@ -87,7 +87,7 @@ func (g *gov) checkWaiting(c *app.Context) error {
 
 // takeShare accepts the caller's recovery share. When there are enough shares, the recovery
 // of private data begins (CCF: src/node/gov/handlers/recovery.h).
-func (g *gov) takeShare(c *app.Context, answer func(recoveryJSON) any) error {
+func (g *gov) takeShare(c *app.Context, response func(recoveryJSON) any) error {
 	id := synod.MemberID(c.Caller.ID)
 	var signed struct {
 		Share tables.Bytes `json:"share"`
@@ -141,7 +141,7 @@ func (g *gov) takeShare(c *app.Context, answer func(recoveryJSON) any) error {
 			g.log.WarnContext(c.Context(), "A member has submitted a wrong recovery share", slog.String("tag", "gov"), slog.String("member", string(id)))
 		}
 	}
-	return c.JSON(answer(recoveryJSON{full, message, config.RecoveryThreshold, submitted}))
+	return c.JSON(response(recoveryJSON{full, message, config.RecoveryThreshold, submitted}))
 }
 
 // errHidden returns an error with status 500. As in CCF, its cause is only in the log.

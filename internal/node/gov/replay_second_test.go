@@ -9,7 +9,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-const crowdedSecond = 1_750_000_000
+const fullSecond = 1_750_000_000
 
 // TestProposalsOfOneSecondAllowNoReplay: a member, such as an operator, chooses the times of its proposals.
 // With the time of another's proposal, they must not push that one out of the window.
@@ -20,9 +20,9 @@ func TestProposalsOfOneSecondAllowNoReplay(t *testing.T) {
 	s.write(func(tx *kv.Tx) {
 		put(t, tx, tables.ServiceConfiguration, "", tables.ServiceConfig{RecentCOSEProposalsWindowSize: new(uint64(size))})
 	})
-	var replays []func() *answer
+	var replays []func() *response
 	for i := range 5 * size {
-		at := uint64(crowdedSecond)
+		at := uint64(fullSecond)
 		if i >= 4*size {
 			at++
 		}
@@ -30,7 +30,7 @@ func TestProposalsOfOneSecondAllowNoReplay(t *testing.T) {
 		if a := s.send(req); a.Status != 200 {
 			t.Fatalf("proposal %d: got %v, want status 200", i, a)
 		}
-		replays = append(replays, func() *answer { return s.send(req) })
+		replays = append(replays, func() *response { return s.send(req) })
 		for j, replay := range replays {
 			if a := replay(); a.code() != "ProposalReplay" && a.code() != "ProposalCreatedTooLongAgo" {
 				t.Fatalf("proposal %d again, after proposal %d: got %v, want a refusal", j, i, a)
@@ -47,17 +47,17 @@ func TestProposalsOfOneSecondAreLimited(t *testing.T) {
 	m := s.addMembers(1)[0]
 	s.write(func(tx *kv.Tx) {
 		for i := range 10_000 + tables.DefaultRecentProposalsWindow {
-			put(t, tx, tables.COSERecentProposals, fmt.Sprintf("%d:%064x", crowdedSecond, i), "an earlier one")
+			put(t, tx, tables.COSERecentProposals, fmt.Sprintf("%d:%064x", fullSecond, i), "an earlier one")
 		}
 	})
-	create := func(at uint64) *answer {
+	create := func(at uint64) *response {
 		return s.send(s.request(m, "/members/proposals:create", cose.GovHeader{MsgType: "proposal", CreatedAt: at}, parts(t, nil)))
 	}
-	want := fmt.Sprintf("Proposal created too long ago, created_at must be greater than %d", crowdedSecond+1)
-	if a := create(crowdedSecond); a.Status != 400 || a.message() != want {
+	want := fmt.Sprintf("Proposal created too long ago, created_at must be greater than %d", fullSecond+1)
+	if a := create(fullSecond); a.Status != 400 || a.message() != want {
 		t.Errorf("in the same second: got %v, want %q", a, want)
 	}
-	if a := create(crowdedSecond + 1); a.Status != 200 {
+	if a := create(fullSecond + 1); a.Status != 200 {
 		t.Errorf("in the next second: got %v, want status 200", a)
 	}
 }

@@ -29,7 +29,7 @@ type vote struct {
 
 // resolve runs all ballots and asks the constitution for the result. If the constitution
 // accepts the proposal, resolve carries it out. The new state is in p.info and in the
-// transaction. If the constitution fails, the answer is 500, and all changes are dropped
+// transaction. If the constitution fails, the response is 500, and all changes are dropped
 // (CCF: src/node/gov/handlers/proposals.h, resolve_proposal).
 //
 // fresh is the member whose ballot is new, or "" if there is none.

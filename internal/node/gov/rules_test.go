@@ -38,14 +38,14 @@ func (p *people) marked(data args) *member {
 	return m
 }
 
-// state proposes body and returns the state that it has at once; an answer
+// state proposes body and returns the state that it has at once; a response
 // other than 200 is its code.
 func (p *people) state(m *member, body string) string {
 	p.t.Helper()
 	return outcome(p.t, p.propose(m, body))
 }
 
-func outcome(t testing.TB, a *answer) string {
+func outcome(t testing.TB, a *response) string {
 	t.Helper()
 	if a.Status != 200 {
 		return a.code() + ": " + a.message()

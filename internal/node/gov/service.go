@@ -47,7 +47,7 @@ func (g *gov) serviceInfo(c *app.Context) error {
 	}
 	if info.PreviousServiceIdentityVersion != nil {
 		id := synod.TxID{SeqNo: synod.SeqNo(*info.PreviousServiceIdentityVersion)}
-		// An unknown view is 0, because a partial answer is better than an error.
+		// An unknown view is 0, because a partial response is better than an error.
 		if v, ok := g.node.(viewer); ok {
 			id.View, _ = v.ViewOf(id.SeqNo)
 		}

@@ -38,9 +38,9 @@ func (g *gov) checkText(c *app.Context, code, prefix string) error {
 	return nil
 }
 
-// refuseText returns the answer to a proposal that checkText has refused. CCF's sample
+// refuseText returns the response to a proposal that checkText has refused. CCF's sample
 // constitution throws a SyntaxError for such a text, and CCF's suites expect the 500 that
-// follows. So that answer stays, with the reason added. Synod's constitutions do not throw.
+// follows. So that response stays, with the reason added. Synod's constitutions do not throw.
 func (g *gov) refuseText(c *app.Context, constitution script, reason error) error {
 	thrown, ok := errors.AsType[*synod.Error](g.validate(c, constitution, string(c.Caller.COSE.Content)))
 	if ok && strings.HasPrefix(thrown.Message, "Failed to execute validation: SyntaxError:") {

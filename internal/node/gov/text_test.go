@@ -15,8 +15,8 @@ func TestKeyTwiceIsRefusedExceptInAReplay(t *testing.T) {
 	s := newServiceOn(t, plain, engine, &log{})
 	m := s.addMembers(2)[0]
 	id, _ := s.propose(m, parts(t, nil)).value(t, "proposalId").(string)
-	send := func() map[string]*answer {
-		return map[string]*answer{
+	send := func() map[string]*response {
+		return map[string]*response{
 			`key "a" in "note" appears twice`: s.propose(m, `{"note":{"a":1,"\u0061":2}}`),
 			`key "ballot" appears twice`: s.post(m, "/members/proposals/"+id+"/ballots/"+m.id+":submit",
 				cose.GovHeader{MsgType: "ballot", ProposalID: id}, `{"ballot":"x","ballot":"`+yes+`"}`),

@@ -189,7 +189,7 @@ func (h *History) build(t *timeline, seqno synod.SeqNo) error {
 	default:
 		return app.ErrNotYet
 	}
-	timer := time.NewTimer(patience)
+	timer := time.NewTimer(fetchWaitMax)
 	defer timer.Stop()
 	select {
 	case err := <-done:

@@ -250,9 +250,9 @@ func compareReceipts(t *testing.T, name string, id synod.TxID, got, want, truste
 	}
 }
 
-// TestChangedLedger changes each byte of a transaction and of the signature that
+// TestEveryChangedLedgerByteIsDetected changes each byte of a transaction and of the signature that
 // covers it: every change is noticed.
-func TestChangedLedger(t *testing.T) {
+func TestEveryChangedLedgerByteIsDetected(t *testing.T) {
 	p := ccfPast(t)
 	for _, seqno := range []synod.SeqNo{23, 25} {
 		clean := p.entries[seqno]

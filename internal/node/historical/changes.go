@@ -17,17 +17,17 @@ const (
 	// feedsMax is the maximum number of feeds on a node. Each feed reads the ledger
 	// separately.
 	feedsMax = 256
-	// callerFeedsMax is the maximum number of feeds of one caller. strangerFeedsMax is the
+	// callerFeedsMax is the maximum number of feeds of one caller. anonymousFeedsMax is the
 	// maximum for all callers without an identity together.
-	callerFeedsMax   = 32
-	strangerFeedsMax = 128
+	callerFeedsMax    = 32
+	anonymousFeedsMax = 128
 	// behindMax is the maximum number of feeds that are far behind, because each of them
 	// uses a whole core.
 	behindMax = 8
-	// callerBehindMax and strangerBehindMax are the corresponding limits for one caller,
+	// callerBehindMax and anonymousBehindMax are the corresponding limits for one caller,
 	// and for callers without an identity.
-	callerBehindMax   = 2
-	strangerBehindMax = 4
+	callerBehindMax    = 2
+	anonymousBehindMax = 4
 	// behindBy is the number of missing transactions from which a feed counts as far
 	// behind.
 	behindBy = 1 << 12
@@ -48,7 +48,7 @@ type feedCount struct{ open, behind int }
 func (f *feeds) admits(caller string, behind bool) bool {
 	open, far := callerFeedsMax, callerBehindMax
 	if caller == "" {
-		open, far = strangerFeedsMax, strangerBehindMax
+		open, far = anonymousFeedsMax, anonymousBehindMax
 	}
 	own := feedCount{}
 	if c := f.callers[caller]; c != nil {

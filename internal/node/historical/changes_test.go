@@ -86,23 +86,23 @@ func TestFeedsAreBounded(t *testing.T) {
 			p.feeds.leave(caller, behind)
 		}
 	}
-	enter("", true, strangerBehindMax)
+	enter("", true, anonymousBehindMax)
 	enter("alice", true, callerBehindMax)
 	enter("bob", true, callerBehindMax)
 	enter("carol", true, 0)
 	p.feeds.caughtUp("alice")
 	enter("alice", false, callerFeedsMax-callerBehindMax)
 	enter("carol", true, 1)
-	enter("", false, strangerFeedsMax-strangerBehindMax)
-	if u := p.Usage(); u.Feeds != strangerFeedsMax+callerFeedsMax+callerBehindMax+1 || u.FeedsBehind != behindMax {
+	enter("", false, anonymousFeedsMax-anonymousBehindMax)
+	if u := p.Usage(); u.Feeds != anonymousFeedsMax+callerFeedsMax+callerBehindMax+1 || u.FeedsBehind != behindMax {
 		t.Errorf("%+v", u)
 	}
 	leave("alice", true, 1)
 	leave("alice", false, callerFeedsMax-1)
 	leave("bob", true, callerBehindMax)
 	leave("carol", true, 1)
-	leave("", true, strangerBehindMax)
-	leave("", false, strangerFeedsMax-strangerBehindMax)
+	leave("", true, anonymousBehindMax)
+	leave("", false, anonymousFeedsMax-anonymousBehindMax)
 	if len(p.feeds.callers) != 0 || p.feeds.all != (feedCount{}) {
 		t.Errorf("%v of %v are left", p.feeds.callers, p.feeds.all)
 	}

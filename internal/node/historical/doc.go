@@ -12,7 +12,7 @@
 //     signature are verified too, and
 //   - on hardware, the Merkle tree in the node's memory covers that signature.
 //
-// So a host that changes ledger files can cause errors, but no wrong answers. If the node does
+// So a host that changes ledger files can cause errors, but no wrong responses. If the node does
 // not have an old ledger secret, the package finds it in the ledger, where each secret is
 // encrypted with its successor.
 //

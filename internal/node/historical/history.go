@@ -27,9 +27,9 @@ const (
 	workers = 4
 	// queueMax is the maximum number of requests that wait for a worker.
 	queueMax = 256
-	// patience is how long a request waits for its transactions before the client is told
+	// fetchWaitMax is how long a request waits for its transactions before the client is told
 	// to retry. Most requests need less time.
-	patience = 250 * time.Millisecond
+	fetchWaitMax = 250 * time.Millisecond
 	// sweepEvery is the time between two searches for expired requests.
 	sweepEvery = time.Second
 	// DefaultSoftLimit is the default of Config.SoftLimit, in bytes

@@ -66,7 +66,7 @@ func (h *History) States(handle uint64, seqnos []synod.SeqNo, expiry time.Durati
 	if err != nil {
 		return nil, err
 	}
-	timer := time.NewTimer(patience)
+	timer := time.NewTimer(fetchWaitMax)
 	defer timer.Stop()
 	select {
 	case <-r.done:

@@ -43,8 +43,8 @@ func TestFeed(t *testing.T) {
 		{ID: both.String(), Data: fmt.Sprintf(`{"transaction_id":"%s","writes":[{"key":"aw==","map":"b","value":"c2VjcmV0"},{"deleted":true,"key":"aw==","map":"public:a"}]}`, both)},
 	}
 	nobody := svc.Anybody()
-	answer := nobody.Get("/changes?since=start").Expect(200).ExpectHeader("content-type", "text/event-stream")
-	if got := answer.Events(2); fmt.Sprint(got) != fmt.Sprint(want) {
+	response := nobody.Get("/changes?since=start").Expect(200).ExpectHeader("content-type", "text/event-stream")
+	if got := response.Events(2); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("%v, want %v", got, want)
 	}
 	if got := nobody.With("last-event-id", first.String()).Get("/changes").Events(1); got[0] != want[1] {
@@ -70,7 +70,7 @@ func TestFeed(t *testing.T) {
 	nobody.Get("/changes?since=").ExpectError(400, "InvalidInput")
 }
 
-// TestFeedTooMany refuses a feed beyond those that strangers may have, before it
+// TestFeedTooMany refuses a feed beyond those that anonymous callers may have, before it
 // begins.
 func TestFeedTooMany(t *testing.T) {
 	a := feeds()

@@ -56,7 +56,7 @@ func (h *Host) Status(id synod.TxID) synod.TxStatus {
 }
 
 // SignedAs returns issuer and subject of the service's signatures. They are those of the last one,
-// because a former node may have answered this node's join request.
+// because a former node may have responded to this node's join request.
 func (h *Host) SignedAs() (issuer, subject string) {
 	tx := h.Store.Begin()
 	defer tx.Release()

@@ -11,7 +11,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-// A former node can answer a join request with names of its own, and the true ledger follows.
+// A former node can respond to a join request with names of its own, and the true ledger follows.
 func TestSignatureNamesComeFromTheLedger(t *testing.T) {
 	h := &host.Host{Store: kv.New(), Issuer: "told issuer", Subject: "told subject"}
 	if issuer, subject := h.SignedAs(); issuer != h.Issuer || subject != h.Subject {

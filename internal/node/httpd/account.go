@@ -89,7 +89,7 @@ func (b *Budget) endOldest(but *Account) bool {
 	return true
 }
 
-// Add reserves n bytes even if the budget is full, for error answers. A negative n releases
+// Add reserves n bytes even if the budget is full, for error responses. A negative n releases
 // bytes.
 func (a *Account) Add(n int64) {
 	if a == nil || a.budget == nil || n == 0 {

@@ -11,7 +11,7 @@ import (
 )
 
 // admit makes a session from an accepted connection, or closes it and returns nil (CCF:
-// src/enclave/rpc_sessions.h). A session over the soft cap gets only an answer with status
+// src/enclave/rpc_sessions.h). A session over the soft cap gets only a response with status
 // 503. It counts until then.
 func (l *Listener) admit(ctx context.Context, raw *net.TCPConn) *conn {
 	l.mu.Lock()

@@ -19,24 +19,24 @@ import (
 	"synod/app"
 )
 
-// What a small request and its answer look like.
+// What a small request and its response look like.
 const benchRequest = "GET /app/log/private?id=42 HTTP/1.1\r\nHost: 127.0.0.1:8000\r\nAccept: */*\r\n" +
 	"Accept-Encoding: gzip, deflate\r\nConnection: keep-alive\r\nUser-Agent: python-httpx/0.28\r\n\r\n"
 
 const benchPost = "POST /app/log/private HTTP/1.1\r\nHost: 127.0.0.1:8000\r\nAccept: */*\r\n" +
 	"Content-Type: application/json\r\nContent-Length: 23\r\n\r\n" + `{"id": 42, "msg": "ab"}`
 
-var benchAnswer = []byte(`{"msg":"hello"}`)
+var benchResponse = []byte(`{"msg":"hello"}`)
 
 // benchServers are the candidates of docs/internals/decisions/002-http1.md, each
-// answering with benchAnswer and two headers.
+// responding with benchResponse and two headers.
 var benchServers = []struct {
 	name  string
 	serve func(b *testing.B, cert *tls.Certificate) (addr string)
 }{
 	{"httpd", func(b *testing.B, cert *tls.Certificate) string {
 		h := handlerFunc(func(context.Context, *Session, *app.Request) *app.Response {
-			return &app.Response{Status: 200, Body: benchAnswer, Header: app.Header{
+			return &app.Response{Status: 200, Body: benchResponse, Header: app.Header{
 				{Name: "content-type", Value: "application/json"}, {Name: "x-ms-ccf-transaction-id", Value: "2.42"},
 			}}
 		})
@@ -49,7 +49,7 @@ var benchServers = []struct {
 			Handler: func(c *fasthttp.RequestCtx) {
 				c.Response.Header.SetContentType("application/json")
 				c.Response.Header.Set("x-ms-ccf-transaction-id", "2.42")
-				c.Response.SetBody(benchAnswer)
+				c.Response.SetBody(benchResponse)
 			},
 		}
 		ln := benchListen(b, cert)
@@ -63,7 +63,7 @@ var benchServers = []struct {
 			Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				w.Header().Set("content-type", "application/json")
 				w.Header().Set("x-ms-ccf-transaction-id", "2.42")
-				w.Write(benchAnswer)
+				w.Write(benchResponse)
 			}),
 		}
 		ln := benchListen(b, cert)
@@ -73,7 +73,7 @@ var benchServers = []struct {
 	}},
 	// The floor: TLS and the kernel, no HTTP.
 	{"tls-only", func(b *testing.B, cert *tls.Certificate) string {
-		answer := []byte("HTTP/1.1 200 OK\r\ncontent-type: application/json\r\nx-ms-ccf-transaction-id: 2.42\r\ncontent-length: 15\r\n\r\n" + string(benchAnswer))
+		response := []byte("HTTP/1.1 200 OK\r\ncontent-type: application/json\r\nx-ms-ccf-transaction-id: 2.42\r\ncontent-length: 15\r\n\r\n" + string(benchResponse))
 		ln := benchListen(b, cert)
 		b.Cleanup(func() { ln.Close() })
 		go func() {
@@ -88,7 +88,7 @@ var benchServers = []struct {
 						if _, err := c.Read(buf); err != nil {
 							return
 						}
-						if _, err := c.Write(answer); err != nil {
+						if _, err := c.Write(response); err != nil {
 							return
 						}
 					}
@@ -108,7 +108,7 @@ func benchListen(b *testing.B, cert *tls.Certificate) net.Listener {
 	return ln
 }
 
-// cpu is the processor time that this process has used.
+// cpu is the CPU time that this process has used.
 func cpu(b *testing.B) time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
@@ -117,7 +117,7 @@ func cpu(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkRequest measures one small request and its answer over one TLS
+// BenchmarkRequest measures one small request and its response over one TLS
 // connection that is kept: cpu-µs/req counts server and client, which is the
 // same for all. Subtract tls-only for what HTTP costs.
 func BenchmarkRequest(b *testing.B) {
@@ -138,7 +138,7 @@ func BenchmarkRequest(b *testing.B) {
 						b.Fatal(err)
 					}
 					n, err := c.Read(in)
-					if err != nil || !bytes.HasSuffix(in[:n], benchAnswer) {
+					if err != nil || !bytes.HasSuffix(in[:n], benchResponse) {
 						b.Fatalf("got %q, %v", in[:n], err)
 					}
 				}

@@ -35,7 +35,7 @@ const (
 )
 
 // Budget limits the memory that a node uses for its clients, over all interfaces: arriving
-// requests, requests in progress, and answers being sent. A nil Budget has no limit. It is
+// requests, requests in progress, and responses being sent. A nil Budget has no limit. It is
 // safe for concurrent use.
 type Budget struct {
 	limit   int64
@@ -107,7 +107,7 @@ func (b *Budget) reserveSome(n int64, vital bool) int64 {
 
 // Vital reports whether a path belongs to governance or to the node itself. A part of the
 // budget is kept for such requests: members must be able to replace an application that
-// fills the budget, nodes must be able to join, and probes need answers.
+// fills the budget, nodes must be able to join, and probes need responses.
 func Vital(path string) bool {
 	return strings.HasPrefix(path, "/gov/") || strings.HasPrefix(path, "/node/")
 }
@@ -115,8 +115,8 @@ func Vital(path string) bool {
 // retryAfter is the number of seconds after which a refused client should retry.
 const retryAfter = "3"
 
-// AnswerNoMemory returns the answer to a request that did not run because the budget is full.
-func AnswerNoMemory() *app.Response {
+// NoMemoryResponse returns the response to a request that did not run because the budget is full.
+func NoMemoryResponse() *app.Response {
 	resp := failure(synod.Errorf(503, synod.CodeNodeBusy,
 		"The memory for clients is full (client_memory_limit). Retry later, or use another node."))
 	resp.Close = false
@@ -124,14 +124,14 @@ func AnswerNoMemory() *app.Response {
 	return resp
 }
 
-// AnswerDropped returns the replacement for an answer that does not fit into the budget. It
+// DroppedResponse returns the replacement for a response that does not fit into the budget. It
 // says that the request was executed, because the request may have changed something.
-func AnswerDropped(method string, resp *app.Response) *app.Response {
+func DroppedResponse(method string, resp *app.Response) *app.Response {
 	if method == "GET" || method == "HEAD" {
-		return AnswerNoMemory()
+		return NoMemoryResponse()
 	}
 	instead := failure(synod.Errorf(500, synod.CodeInternalError,
-		"The request was executed. Its answer of %d bytes was dropped: the memory for clients is full (client_memory_limit).", len(resp.Body)))
+		"The request was executed. Its response of %d bytes was dropped: the memory for clients is full (client_memory_limit).", len(resp.Body)))
 	instead.Close = resp.Close
 	for _, name := range []string{"x-ms-ccf-transaction-id", "x-synod-status"} {
 		if value := resp.Header.Get(name); value != "" {

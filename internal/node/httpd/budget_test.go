@@ -15,7 +15,7 @@ import (
 	"synod/app"
 )
 
-// sized answers with as many bytes as the query says, as a whole or as a stream.
+// sized responds with as many bytes as the query says, as a whole or as a stream.
 var sized = handlerFunc(func(_ context.Context, _ *Session, r *app.Request) *app.Response {
 	n, _ := strconv.Atoi(r.Query)
 	resp := &app.Response{Status: 200, Header: app.Header{{Name: "x-ms-ccf-transaction-id", Value: "2.7"}}}
@@ -55,7 +55,7 @@ func (b *budgeted) client() *http.Client {
 	return &http.Client{Transport: transport}
 }
 
-// open sends a request and leaves the answer unread.
+// open sends a request and leaves the response unread.
 func (b *budgeted) open(method, path string, body io.Reader, size int64) *http.Response {
 	b.Helper()
 	req, err := http.NewRequestWithContext(b.Context(), method, "https://"+b.l.Addr().String()+path, body)
@@ -71,7 +71,7 @@ func (b *budgeted) open(method, path string, body io.Reader, size int64) *http.R
 	return resp
 }
 
-// want sends a request and checks the answer's status.
+// want sends a request and checks the response's status.
 func (b *budgeted) want(status int, method, path string, size int) string {
 	b.Helper()
 	resp := b.open(method, path, strings.NewReader(strings.Repeat("x", size)), int64(size))
@@ -96,14 +96,14 @@ func (b *budgeted) empty() {
 
 const mb = 1 << 20
 
-// TestSlowReaders: what clients do not take leaves room for members, nodes and small
+// TestSlowReadersLeaveMemoryForVitalRequests: what clients do not take leaves room for members, nodes and small
 // requests, and none for more of its kind.
-func TestSlowReaders(t *testing.T) {
+func TestSlowReadersLeaveMemoryForVitalRequests(t *testing.T) {
 	eachProtocol(t, 40*mb, sized, func(b *budgeted) {
 		slow := b.open("GET", "/app/x?"+strconv.Itoa(32*mb), http.NoBody, 0)
 		b.want(503, "GET", "/app/x?"+strconv.Itoa(mb), 0)
 		if text := b.want(500, "POST", "/app/x?"+strconv.Itoa(mb), 1); !strings.Contains(text, "was executed") {
-			b.Errorf("a write whose answer is dropped says %s", text)
+			b.Errorf("a write whose response is dropped says %s", text)
 		}
 		b.want(200, "GET", "/app/x?1000", 0)
 		b.want(200, "GET", "/gov/x?"+strconv.Itoa(mb), 0)
@@ -144,8 +144,8 @@ func TestOccupiedPartOfMembers(t *testing.T) {
 	})
 }
 
-// TestSlowSenders: the same for bodies that have not arrived yet.
-func TestSlowSenders(t *testing.T) {
+// TestSlowSendersLeaveMemoryForVitalRequests: the same for bodies that have not arrived yet.
+func TestSlowSendersLeaveMemoryForVitalRequests(t *testing.T) {
 	eachProtocol(t, 40*mb, sized, func(b *budgeted) {
 		r, w := io.Pipe()
 		req, err := http.NewRequestWithContext(b.Context(), "POST", "https://"+b.l.Addr().String()+"/app/x?1", r)

@@ -16,7 +16,7 @@ import (
 
 const (
 	// lingerMax is how long a closed session still reads and drops the client's data.
-	// Closing at once could destroy the last answer.
+	// Closing at once could destroy the last response.
 	lingerMax = 2 * time.Second
 	// idleLingerMax is lingerMax for an idle session of a node that drains. It is short, because
 	// many clients do not watch their idle connections.
@@ -24,7 +24,7 @@ const (
 	// writeStep is the number of bytes after which a write counts as activity.
 	writeStep = 256 << 10
 	// stepMax is the time limit for a client to read one part of a stream. While memory is
-	// short, it applies to all answers.
+	// short, it applies to all responses.
 	stepMax = 30 * time.Second
 )
 
@@ -44,10 +44,10 @@ type conn struct {
 	h2      bool // guarded by the Listener: the HTTP/2 library has the connection
 	account *Account
 
-	last     atomic.Int64 // approximate time of the last activity
-	answered atomic.Int64 // exact time of the last HTTP/1 answer; 0 before the first
-	busy     atomic.Int32 // requests being served
-	ending   bool         // for the sweeper: reads were stopped, writes are next
+	last      atomic.Int64 // approximate time of the last activity
+	responded atomic.Int64 // exact time of the last HTTP/1 response; 0 before the first
+	busy      atomic.Int32 // requests being served
+	ending    bool         // for the sweeper: reads were stopped, writes are next
 }
 
 // run serves the connection until it ends.
@@ -97,12 +97,12 @@ func (c *conn) endIfIdle(deadline int64) {
 	_ = c.raw.SetReadDeadline(past) // fails only if the connection is closed
 }
 
-// write sends b and records activity after each part. With hurry, or while memory is short,
+// write sends b and records activity after each part. With limited, or while memory is short,
 // each part has the time limit stepMax.
-func (c *conn) write(b []byte, hurry bool) error {
+func (c *conn) write(b []byte, limited bool) error {
 	for len(b) > 0 {
 		due := c.partDeadline()
-		if hurry {
+		if limited {
 			due = time.Now().Add(stepMax)
 		}
 		if !due.IsZero() {
@@ -111,7 +111,7 @@ func (c *conn) write(b []byte, hurry bool) error {
 		n, err := c.rw.Write(b[:min(len(b), writeStep)])
 		c.touch()
 		if err == nil && !due.IsZero() {
-			c.raw.SetWriteDeadline(time.Time{}) // later answers have their own time limit
+			c.raw.SetWriteDeadline(time.Time{}) // later responses have their own time limit
 		}
 		if err != nil {
 			return err
@@ -131,7 +131,7 @@ func (c *conn) partDeadline() time.Time {
 }
 
 // close closes the connection properly. It waits a short time for the client to close too,
-// so that the client can read the whole answer. The session no longer counts.
+// so that the client can read the whole response. The session no longer counts.
 func (c *conn) close() { c.closeWithin(lingerMax) }
 
 func (c *conn) closeWithin(linger time.Duration) {
@@ -158,7 +158,7 @@ func (c *conn) end() {
 }
 
 // serve passes a request to the Handler. taken is the memory that receiving it has used.
-// The answer's body counts in the budget until the caller returns held. This function does
+// The response's body counts in the budget until the caller returns held. This function does
 // not catch panics of the Handler.
 func (c *conn) serve(ctx context.Context, h Handler, s *Session, r *app.Request, taken int64) (resp *app.Response, held int64) {
 	c.busy.Add(1)
@@ -168,20 +168,20 @@ func (c *conn) serve(ctx context.Context, h Handler, s *Session, r *app.Request,
 	work, ok := c.l.cfg.Budget.Begin(ctx, int64(len(r.Body)), vital)
 	if !ok {
 		c.account.Release(taken)
-		return AnswerNoMemory(), 0
+		return NoMemoryResponse(), 0
 	}
 	s.Work = work
 	resp = h.Serve(ctx, s, r)
 	work.End()
 	s.Work = Work{}
 	c.account.Release(taken)
-	s.Release() // the answer is counted again below, with its current size
+	s.Release() // the response is counted again below, with its current size
 	if resp == nil {
 		return &app.Response{Status: 500}, 0
 	}
 	held = int64(len(resp.Body))
 	if !c.account.Reserve(held, 0, vital) {
-		return AnswerDropped(r.Method, resp), 0
+		return DroppedResponse(r.Method, resp), 0
 	}
 	return resp, held
 }
@@ -201,8 +201,8 @@ func (l *Listener) countFault(kind faultKind) {
 	}
 }
 
-// answerFault returns the answer for a request with an HTTP fault.
-func answerFault(f *fault) *app.Response {
+// faultResponse returns the response for a request with an HTTP fault.
+func faultResponse(f *fault) *app.Response {
 	switch f.kind {
 	case unmet:
 		return failure(synod.Errorf(417, synod.CodeInvalidHeaderValue, "%s.", f.reason))
@@ -217,8 +217,8 @@ func answerFault(f *fault) *app.Response {
 	}
 }
 
-// answerSoftCap answers the first request of a session over the soft cap.
-func answerSoftCap() *app.Response {
+// softCapResponse responds to the first request of a session over the soft cap.
+func softCapResponse() *app.Response {
 	return failure(synod.Errorf(503, synod.CodeSessionCapExhausted,
 		"Service is currently busy and unable to serve new connections"))
 }

@@ -15,14 +15,14 @@
 //   - Requests of one HTTP/1 session are served in order, one at a time, on the
 //     goroutine of that session.
 //   - A Listener that drains or stops announces the end of a session in its last
-//     answer, or with GOAWAY. It executes no request that follows this answer.
+//     response, or with GOAWAY. It executes no request that follows this response.
 //   - A session always carries the certificate of its own TLS handshake: there
 //     is no resumption.
 //   - Nothing is written to standard error. Log lines of libraries go to the given
 //     logger at debug level.
 //
 // A Handler must not panic. A panic in it is a broken invariant of the node and
-// ends the process, over either protocol: answering or closing would hide it.
+// ends the process, over either protocol: responding or closing would hide it.
 //
 // Goroutines: Listener.Serve starts one for each session, ended by the session's
 // end; one sweeper that ends idle sessions, ended with Serve; golang.org/x/net/http2

@@ -11,7 +11,7 @@ import (
 	"synod/app"
 )
 
-// wantLast reads an answer that announces the end of its session, and this end.
+// wantLast reads a response that announces the end of its session, and this end.
 func (p *peer) wantLast(want string) {
 	p.tb.Helper()
 	if head, body := p.response(); body != want || !strings.Contains(head, "connection: close\r\n") {
@@ -35,7 +35,7 @@ func beginStop(t *testing.T, l *Listener, stop func() error) (wait func()) {
 	}
 }
 
-func TestDrainEndsEachSessionWithAnAnswer(t *testing.T) {
+func TestDrainEndsEachSessionWithAResponse(t *testing.T) {
 	l := start(t, Interface{}, echo)
 	l.idleGrace = waitMax
 	before := dial(t, l, nil)
@@ -60,7 +60,7 @@ func TestDrainEndsIdleSessionsButNoRequestThatHasBegun(t *testing.T) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		for s := range l.sessions {
-			if s.answered.Load() == 0 {
+			if s.responded.Load() == 0 {
 				return false
 			}
 		}
@@ -72,7 +72,7 @@ func TestDrainEndsIdleSessionsButNoRequestThatHasBegun(t *testing.T) {
 	c.wantLast("POST / 1 cert=0 ab")
 }
 
-func TestDrainKeepsASessionWhoseAnswerDidNotAnnounceItsEnd(t *testing.T) {
+func TestDrainKeepsASessionWhoseResponseDidNotAnnounceItsEnd(t *testing.T) {
 	drained := make(chan struct{})
 	l := start(t, Interface{}, handlerFunc(func(ctx context.Context, s *Session, r *app.Request) *app.Response {
 		if r.Path != "/slow" {
@@ -98,7 +98,7 @@ func TestDrainKeepsASessionWhoseAnswerDidNotAnnounceItsEnd(t *testing.T) {
 	c.wantLast("GET / 0 cert=0 ")
 }
 
-func TestDrainExecutesNoPipelinedRequestWithoutAnAnswer(t *testing.T) {
+func TestDrainExecutesNoPipelinedRequestWithoutAResponse(t *testing.T) {
 	var executed atomic.Int64
 	l := start(t, Interface{}, handlerFunc(func(ctx context.Context, s *Session, r *app.Request) *app.Response {
 		executed.Add(1)
@@ -124,7 +124,7 @@ func TestDrainEndsHTTP2Sessions(t *testing.T) {
 	}
 }
 
-func TestStopAnswersTheNextRequestOfAnIdleSession(t *testing.T) {
+func TestStopRespondsToTheNextRequestOfAnIdleSession(t *testing.T) {
 	l, stop := startUntil(t, Interface{}, echo)
 	l.idleGrace = waitMax
 	c := dial(t, l, nil)
@@ -157,16 +157,16 @@ func TestStopWaitsForAnHTTP2RequestThatHasBegun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	answered := make(chan string, 1)
+	responded := make(chan string, 1)
 	go func() {
 		resp, err := c.Do(req)
 		if err != nil {
-			answered <- err.Error()
+			responded <- err.Error()
 			return
 		}
 		defer resp.Body.Close() //nolint:errcheck // only read
 		text, _ := io.ReadAll(resp.Body)
-		answered <- string(text)
+		responded <- string(text)
 	}()
 	if _, err := upload.Write([]byte("a")); err != nil {
 		t.Fatal(err)
@@ -175,7 +175,7 @@ func TestStopWaitsForAnHTTP2RequestThatHasBegun(t *testing.T) {
 	wait := beginStop(t, l, stop)
 	l.Metrics()        // its lock waits until all sessions have their deadline
 	_ = upload.Close() // never fails
-	if got, want := <-answered, "POST / 0 cert=0 a"; got != want {
+	if got, want := <-responded, "POST / 0 cert=0 a"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	wait()

@@ -23,23 +23,23 @@ func listenEcho(cfg Interface) (*Listener, error) {
 	return &Listener{cfg: cfg, log: cfg.Log, udp: udp.(*net.UDPConn)}, nil
 }
 
-// Limits for the answers to one address. A datagram can have the forged address of another
+// Limits for the responses to one address. A datagram can have the forged address of another
 // echo service, and then go back and forth forever. The limits stop this: when an address
-// has used up its answers, the next datagram is dropped.
+// has used up its responses, the next datagram is dropped.
 const (
-	// answersMax is the number of datagrams that an address gets without a pause.
-	answersMax = 64
-	// answersEvery is the time after which an address gets one more answer.
-	answersEvery = time.Second
-	// portMin is the lowest port that gets answers. Lower ports belong to well-known
-	// services, which would answer too.
+	// repliesMax is the number of datagrams that an address gets without a pause.
+	repliesMax = 64
+	// replyInterval is the time after which an address gets one more response.
+	replyInterval = time.Second
+	// portMin is the lowest port that gets responses. Lower ports belong to well-known
+	// services, which would respond too.
 	portMin = 1024
 	// echoSlots is the number of slots for addresses. Addresses in the same slot share
 	// their limit.
 	echoSlots = 1024
 )
 
-// allowance has the number of used answers for each slot.
+// allowance has the number of used responses for each slot.
 type allowance struct {
 	seed maphash.Seed // random, so that nobody can choose an address in another's slot
 	used [echoSlots]struct {
@@ -50,18 +50,18 @@ type allowance struct {
 
 func newAllowance() *allowance { return &allowance{seed: maphash.MakeSeed()} }
 
-// allows reports whether a datagram from this address gets an answer.
+// allows reports whether a datagram from this address gets a response.
 func (a *allowance) allows(from netip.AddrPort, now time.Time) bool {
 	if from.Port() < portMin {
 		return false
 	}
 	u := &a.used[maphash.Comparable(a.seed, from)%echoSlots]
-	if back := int(now.Sub(u.since) / answersEvery); back >= u.count {
+	if back := int(now.Sub(u.since) / replyInterval); back >= u.count {
 		u.since, u.count = now, 0
 	} else {
-		u.since, u.count = u.since.Add(time.Duration(back)*answersEvery), u.count-back
+		u.since, u.count = u.since.Add(time.Duration(back)*replyInterval), u.count-back
 	}
-	if u.count >= answersMax {
+	if u.count >= repliesMax {
 		return false
 	}
 	u.count++
@@ -85,7 +85,7 @@ func (l *Listener) echo(ctx context.Context) {
 		case errors.Is(err, net.ErrClosed):
 			return
 		default:
-			// UDP can lose datagrams anyway, and a sender that needs an answer repeats the
+			// UDP can lose datagrams anyway, and a sender that needs a response repeats the
 			// request.
 			l.log.DebugContext(ctx, "echo failed", slog.String("interface", l.cfg.Name), slog.String("err", err.Error()))
 			if waitFor(ctx.Done(), time.Millisecond) {

@@ -78,14 +78,14 @@ func TestEchoOfEcho(t *testing.T) {
 		if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
 			break
 		}
-		if err != nil || rounds > 10*answersMax {
+		if err != nil || rounds > 10*repliesMax {
 			t.Fatalf("after %d rounds: %v", rounds, err)
 		}
 		if _, err := c.Write(b[:n]); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if rounds < answersMax {
+	if rounds < repliesMax {
 		t.Errorf("only %d rounds", rounds)
 	}
 	cancel()
@@ -109,7 +109,7 @@ func TestAllowance(t *testing.T) {
 	for _, tt := range []struct {
 		later time.Duration
 		want  int
-	}{{0, answersMax}, {answersEvery / 2, 0}, {answersEvery / 2, 1}, {5 * answersEvery / 2, 2}, {answersEvery / 2, 1}, {time.Hour, answersMax}, {-time.Minute, 0}} {
+	}{{0, repliesMax}, {replyInterval / 2, 0}, {replyInterval / 2, 1}, {5 * replyInterval / 2, 2}, {replyInterval / 2, 1}, {time.Hour, repliesMax}, {-time.Minute, 0}} {
 		now = now.Add(tt.later)
 		if got := burst(); got != tt.want {
 			t.Errorf("%s later %d are sent back, want %d", tt.later, got, tt.want)

@@ -238,7 +238,7 @@ func (h *head) complete() *fault {
 	return nil
 }
 
-// closes reports whether the client expects the connection to close after the answer (RFC
+// closes reports whether the client expects the connection to close after the response (RFC
 // 9112 §9.3).
 func (h *head) closes() bool {
 	return h.close || h.major == '1' && h.minor == '0' && !h.keepAlive

@@ -8,9 +8,9 @@ import (
 	"synod/app"
 )
 
-// TestGone: a handler can see that its client has left, and is not misled by one that sends
+// TestHandlerSeesThatClientDisconnected: a handler can see that its client has left, and is not misled by one that sends
 // more.
-func TestGone(t *testing.T) {
+func TestHandlerSeesThatClientDisconnected(t *testing.T) {
 	for _, unsecured := range []bool{false, true} {
 		t.Run(fmt.Sprintf("unsecured %v", unsecured), func(t *testing.T) {
 			began, left := make(chan bool), make(chan struct{})

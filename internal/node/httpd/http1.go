@@ -27,7 +27,7 @@ type http1 struct {
 	out     []byte
 	in      incoming // the request that is arriving
 	grown   int64    // memory of buf that counts in the session's account
-	closing bool     // the answer has announced the end of the session
+	closing bool     // the response has announced the end of the session
 	// judge asks the Handler about a request whose client has not sent the body yet. It is
 	// nil if the Handler is not a Judge.
 	judge func(*app.Request) *app.Response
@@ -45,7 +45,7 @@ func (c *conn) serveHTTP1(ctx context.Context, h Handler) {
 	s := newHTTP1(c)
 	if c.capped {
 		if err := s.fill(false); err == nil {
-			s.refuse(ctx, "", answerSoftCap())
+			s.refuse(ctx, "", softCapResponse())
 		}
 		return
 	}
@@ -55,7 +55,7 @@ func (c *conn) serveHTTP1(ctx context.Context, h Handler) {
 	for {
 		req, f, err := s.next()
 		if errors.Is(err, errNoRoom) {
-			s.refuse(ctx, methods[s.head.method], AnswerNoMemory())
+			s.refuse(ctx, methods[s.head.method], NoMemoryResponse())
 			return
 		}
 		if err != nil {
@@ -70,7 +70,7 @@ func (c *conn) serveHTTP1(ctx context.Context, h Handler) {
 			case unwanted:
 				s.refuse(ctx, methods[s.head.method], s.in.refused)
 			default:
-				s.refuse(ctx, methods[s.head.method], answerFault(f))
+				s.refuse(ctx, methods[s.head.method], faultResponse(f))
 			}
 			return
 		}
@@ -91,8 +91,8 @@ func (c *conn) serveHTTP1(ctx context.Context, h Handler) {
 			s.finished()
 			continue
 		}
-		if err := s.answer(req.Method, resp); err != nil {
-			c.debug(ctx, "answer not sent", err)
+		if err := s.respond(req.Method, resp); err != nil {
+			c.debug(ctx, "response not sent", err)
 			return
 		}
 		s.account.Release(held)
@@ -109,7 +109,7 @@ func (c *conn) serveHTTP1(ctx context.Context, h Handler) {
 func (s *http1) readFailed(ctx context.Context, err error) {
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded) && s.l.draining.Load():
-		s.closeWithin(idleLingerMax) // a late request must not reset the connection under earlier answers
+		s.closeWithin(idleLingerMax) // a late request must not reset the connection under earlier responses
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		s.l.release(s.conn)
 		s.end()
@@ -120,20 +120,20 @@ func (s *http1) readFailed(ctx context.Context, err error) {
 	}
 }
 
-// refuse answers without the Handler, and closes the session. method is empty if it is not
+// refuse responds without the Handler, and closes the session. method is empty if it is not
 // known yet.
 func (s *http1) refuse(ctx context.Context, method string, resp *app.Response) {
 	s.l.release(s.conn)
 	s.head.reset()
 	s.head.close = true // announced, so that clients do not reuse the connection
-	if err := s.answer(method, resp); err != nil {
-		s.debug(ctx, "answer not sent", err)
+	if err := s.respond(method, resp); err != nil {
+		s.debug(ctx, "response not sent", err)
 		return
 	}
 	s.close()
 }
 
-// unparsable returns CCF's answer to data that is not HTTP. CCF's tests compare the text,
+// unparsable returns CCF's response to data that is not HTTP. CCF's tests compare the text,
 // which ends with the received bytes (CCF: src/http/http_session.h).
 func unparsable(f *fault, received []byte) *app.Response {
 	body := append([]byte("Unable to parse data as a HTTP request. At byte "), strconv.Itoa(f.at)...)
@@ -288,7 +288,7 @@ func (s *http1) sizedBody(n int64) ([]byte, error) {
 }
 
 // chunkedBody reads a chunked body. The received bytes stay in the buffer while there is
-// room, because an error answer shows them if the body is malformed.
+// room, because an error response shows them if the body is malformed.
 func (s *http1) chunkedBody() ([]byte, *fault, error) {
 	d := chunked{bodyMax: s.l.cfg.MaxBody, extraMax: s.l.cfg.MaxHeader}
 	at := s.r + s.head.pos
@@ -329,8 +329,8 @@ func unexpected(err error) error {
 	return err
 }
 
-// answer sends a response. Head and body are one write, unless the body is large.
-func (s *http1) answer(method string, resp *app.Response) error {
+// respond sends a response. Head and body are one write, unless the body is large.
+func (s *http1) respond(method string, resp *app.Response) error {
 	head, body := appendHead(s.out[:0], method, resp, s.persistence(resp))
 	first := min(len(body), max(0, bufferMax-len(head)))
 	head = append(head, body[:first]...)
@@ -344,10 +344,10 @@ func (s *http1) answer(method string, resp *app.Response) error {
 	return err
 }
 
-// persistence returns the value of the answer's connection header, or "" if it needs none.
-// The last answer of a session says so (RFC 9112 §9.6). Otherwise a quick client sends its
-// next request before it sees the end, gets no answer, and cannot know whether it ran.
-// It records the decision, because the Listener can begin to drain while the answer is sent.
+// persistence returns the value of the response's connection header, or "" if it needs none.
+// The last response of a session says so (RFC 9112 §9.6). Otherwise a quick client sends its
+// next request before it sees the end, gets no response, and cannot know whether it ran.
+// It records the decision, because the Listener can begin to drain while the response is sent.
 func (s *http1) persistence(resp *app.Response) string {
 	s.closing = s.head.close || resp.Close || s.l.draining.Load()
 	switch {
@@ -361,7 +361,7 @@ func (s *http1) persistence(resp *app.Response) string {
 
 // finished releases the memory of a large request.
 func (s *http1) finished() {
-	s.answered.Store(int64(time.Since(s.l.started)))
+	s.responded.Store(int64(time.Since(s.l.started)))
 	if s.r == s.w {
 		s.r, s.w = 0, 0
 		if len(s.buf) > bufferMax {

@@ -26,7 +26,7 @@ import (
 const streamCost = 12 << 10
 
 // errNotHTTP2 is the error for a client that does not begin with the HTTP/2 preface. It
-// gets no answer, even if it has announced HTTP/1.1 with ALPN. CCF does the same, and its
+// gets no response, even if it has announced HTTP/1.1 with ALPN. CCF does the same, and its
 // test suites check it.
 var errNotHTTP2 = errors.New("this interface accepts only HTTP/2 (app_protocol)")
 
@@ -88,7 +88,7 @@ func (c *conn) serveHTTP2(ctx context.Context, h Handler) {
 }
 
 // beginHTTP2 frees the session from the deadline of Listener.stop. GOAWAY ends it instead, and the
-// library must read during an answer, because window updates arrive in this way.
+// library must read during a response, because window updates arrive in this way.
 func (c *conn) beginHTTP2() {
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
@@ -136,7 +136,7 @@ func (s *streams) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer escape()
 	if s.c.capped {
 		s.c.l.release(s.c)
-		s.send(w, r.Method, answerSoftCap())
+		s.send(w, r.Method, softCapResponse())
 		return
 	}
 	in := incoming{account: s.c.account}
@@ -146,7 +146,7 @@ func (s *streams) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.c.account.Release(in.taken)
 	}
 	if errors.Is(err, errNoRoom) {
-		s.send(w, r.Method, AnswerNoMemory())
+		s.send(w, r.Method, NoMemoryResponse())
 		return
 	}
 	if err != nil {
@@ -158,7 +158,7 @@ func (s *streams) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if f != nil {
 		s.c.l.countFault(f.kind)
-		s.send(w, r.Method, answerFault(f))
+		s.send(w, r.Method, faultResponse(f))
 		return
 	}
 	resp, held := s.c.serve(r.Context(), s.h, &session, req, in.taken)

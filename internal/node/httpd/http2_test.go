@@ -156,7 +156,7 @@ func TestHTTP2TooLarge(t *testing.T) {
 	}
 }
 
-// TestHTTP2BadPreface wants no byte in answer to what is not HTTP/2.
+// TestHTTP2BadPreface wants no byte in response to what is not HTTP/2.
 func TestHTTP2BadPreface(t *testing.T) {
 	l := start(t, Interface{AppProtocol: HTTP2Protocol}, echo)
 	for i, in := range []string{"\x01", "G", "GET / HTTP/1.1\r\nhost: x\r\n\r\n", "PRI * HTTP/1", "PRI * HTTP/2.0\r\n\r\nXX\r\n\r\n"} {
@@ -177,7 +177,7 @@ func TestHTTP2BadPreface(t *testing.T) {
 	}
 }
 
-func TestHTTP2Caps(t *testing.T) {
+func TestSessionCapsApplyToHTTP2(t *testing.T) {
 	l := start(t, Interface{AppProtocol: HTTP2Protocol, SoftCap: 1, HardCap: 3}, echo)
 	served := client2(t, l, nil)
 	do(t, served, l, "GET", "/", "")
@@ -205,19 +205,19 @@ func TestHTTP2Drain(t *testing.T) {
 		<-release
 		return echo(ctx, s, r)
 	}))
-	answered := make(chan string, 1)
+	responded := make(chan string, 1)
 	c := client2(t, l, nil)
 	go func() {
-		defer close(answered) // also if do gives up
+		defer close(responded) // also if do gives up
 		_, body := do(t, c, l, "GET", "/", "")
-		answered <- body
+		responded <- body
 	}()
 	<-entered
 	stopped := make(chan error, 1)
 	go func() { stopped <- stop() }()
 	eventually(t, "draining", l.draining.Load)
 	close(release)
-	if body := <-answered; body != "GET / 0 cert=0 " {
+	if body := <-responded; body != "GET / 0 cert=0 " {
 		t.Errorf("got %q", body)
 	}
 	if err := <-stopped; err != nil {

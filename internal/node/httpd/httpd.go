@@ -119,7 +119,7 @@ type Session struct {
 	held int64 // bytes reserved by Hold
 }
 
-// Hold reserves memory for an answer of n bytes that has to wait before it is sent. It
+// Hold reserves memory for a response of n bytes that has to wait before it is sent. It
 // replaces an earlier reservation, and reports whether the budget had room.
 func (s *Session) Hold(n int64, vital bool) bool {
 	s.Release()
@@ -127,7 +127,7 @@ func (s *Session) Hold(n int64, vital bool) bool {
 		if s.Work.turn == nil {
 			return false
 		}
-		s.Account.Add(n) // a request with a turn may use everything, so the answer always counts
+		s.Account.Add(n) // a request with a turn may use everything, so the response always counts
 	}
 	s.held = n
 	return true
@@ -139,11 +139,11 @@ func (s *Session) Release() {
 	s.held = 0
 }
 
-// Handler answers requests. Serve is called on the goroutine of the session, or of the
+// Handler responds to requests. Serve is called on the goroutine of the session, or of the
 // stream. Several sessions call it at the same time. The Handler may keep the request. The
 // response is read before the next call of that session, and is not kept. A nil response
 // becomes an empty 500. ctx ends soon after the Listener's shutdown began, when there is
-// still time to answer. With HTTP/2 it also ends with the stream. Serve must not panic.
+// still time to respond. With HTTP/2 it also ends with the stream. Serve must not panic.
 type Handler interface {
 	Serve(ctx context.Context, s *Session, r *app.Request) *app.Response
 }

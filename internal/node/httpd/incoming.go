@@ -26,7 +26,7 @@ type incoming struct {
 	taken   int64 // bytes reserved in the account; the caller of serve releases them
 	vital   bool
 	begun   time.Time     // start of the body
-	refused *app.Response // answer of the Handler that refused the head alone
+	refused *app.Response // response of the Handler that refused the head alone
 }
 
 // begin records that the head has arrived.

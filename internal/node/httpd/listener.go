@@ -18,13 +18,13 @@ import (
 
 const (
 	// idleGraceMax is how long an idle session may still send a request after the context of
-	// Serve has ended. Only an answer can tell an HTTP/1 client that its session ends.
+	// Serve has ended. Only a response can tell an HTTP/1 client that its session ends.
 	idleGraceMax = 500 * time.Millisecond
 	// graceMax is how long requests may run after the context of Serve has ended, before their
 	// own context ends. Most are answered by then. The others have the rest of drainMax for an
-	// error answer.
+	// error response.
 	graceMax = idleGraceMax + 200*time.Millisecond
-	// drainMax is how long requests may continue, and clients may read their answers, after
+	// drainMax is how long requests may continue, and clients may read their responses, after
 	// the context of Serve has ended. After that, Serve waits the same time again for
 	// remaining requests.
 	drainMax = 2 * time.Second
@@ -46,7 +46,7 @@ type Listener struct {
 	h2Base   *http.Server
 	started  time.Time
 	clock    atomic.Int64 // time since the start; the sweeper updates it
-	draining atomic.Bool  // each answer ends its session
+	draining atomic.Bool  // each response ends its session
 	stopping atomic.Bool  // sessions have idleGraceMax to begin their last request
 
 	idleGrace time.Duration // idleGraceMax, except in tests
@@ -235,11 +235,11 @@ func (l *Listener) sweep(ctx context.Context) {
 	}
 }
 
-// Drain moves clients to other nodes, and cuts off no request. From now on, each HTTP/1 answer
+// Drain moves clients to other nodes, and cuts off no request. From now on, each HTTP/1 response
 // has "connection: close" and ends its session. Open HTTP/2 sessions get GOAWAY. New sessions
 // are still accepted. Drain does not block.
 //
-// An HTTP/1 session that is idle now ends idleGraceMax after its last answer. If it stayed, the
+// An HTTP/1 session that is idle now ends idleGraceMax after its last response. If it stayed, the
 // client's next request would come here, and a retired node must refuse most requests.
 func (l *Listener) Drain() {
 	if l.draining.Swap(true) {
@@ -249,8 +249,8 @@ func (l *Listener) Drain() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for c := range l.sessions {
-		if answered := time.Duration(c.answered.Load()); answered > 0 && c.busy.Load() == 0 {
-			_ = c.raw.SetReadDeadline(l.started.Add(answered + l.idleGrace)) // fails only if the connection is closed
+		if responded := time.Duration(c.responded.Load()); responded > 0 && c.busy.Load() == 0 {
+			_ = c.raw.SetReadDeadline(l.started.Add(responded + l.idleGrace)) // fails only if the connection is closed
 		}
 	}
 }

@@ -253,9 +253,9 @@ func TestChunksRefused(t *testing.T) {
 	}
 }
 
-// TestCorruption changes each byte of requests to each other value: there is
+// TestParserHandlesEveryChangedByte changes each byte of requests to each other value: there is
 // always an outcome, and a refusal shows what was sent.
-func TestCorruption(t *testing.T) {
+func TestParserHandlesEveryChangedByte(t *testing.T) {
 	valid := "GET /node/state HTTP/1.1\r\n\r\n"
 	withHeader := "GET /node/state HTTP/1.1\r\nhost: 127.0.0.1\r\naccept: */*\r\n\r\n"
 	for _, content := range []string{valid, withHeader} {

@@ -7,7 +7,7 @@ import (
 )
 
 // request converts a complete head b to a request. All texts share one string with the
-// whole head. scratch is a buffer for reuse. b stays unchanged, because the error answer
+// whole head. scratch is a buffer for reuse. b stays unchanged, because the error response
 // for a malformed body shows it. Names are converted to lower case. If a name occurs
 // several times, the first field is kept, as in CCF.
 func (h *head) request(b, scratch []byte) (*app.Request, []byte) {

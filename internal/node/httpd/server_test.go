@@ -29,7 +29,7 @@ func (f handlerFunc) Serve(ctx context.Context, s *Session, r *app.Request) *app
 	return f(ctx, s, r)
 }
 
-// echo answers with what it sees; /close asks to close, /nil has no answer.
+// echo responds with what it sees; /close asks to close, /nil has no response.
 var echo = handlerFunc(func(_ context.Context, s *Session, r *app.Request) *app.Response {
 	if r.Path == "/nil" {
 		return nil
@@ -207,7 +207,7 @@ func TestSession(t *testing.T) {
 	}
 }
 
-func TestAnswers(t *testing.T) {
+func TestConnectionStaysOpenOnlyWhenHTTPAllows(t *testing.T) {
 	l := start(t, Interface{}, echo)
 	for _, test := range []struct {
 		in, head, body string
@@ -241,7 +241,7 @@ func again(in string) string {
 }
 
 // TestIllegal is CCF's test_illegal (CCF: tests/e2e_logging.py) on this
-// listener: the answer comes at once, shows what was sent, and is counted once.
+// listener: the response comes at once, shows what was sent, and is counted once.
 func TestIllegal(t *testing.T) {
 	l := start(t, Interface{}, echo)
 	contents := []string{
@@ -283,7 +283,7 @@ func TestTooLarge(t *testing.T) {
 		in, status, code string
 		count            func(Errors) int64
 	}{
-		// All of it is sent, so that closing early could destroy the answer.
+		// All of it is sent, so that closing early could destroy the response.
 		{"POST / HTTP/1.1\r\ncontent-length: 2097152\r\n\r\n" + strings.Repeat("x", 2<<20), "413", "RequestBodyTooLarge", func(e Errors) int64 { return e.RequestPayloadTooLarge }},
 		{"GET / HTTP/1.1\r\nx: " + strings.Repeat("x", 320<<10) + "\r\n\r\n", "431", "RequestHeaderTooLarge", func(e Errors) int64 { return e.RequestHeaderTooLarge }},
 		{"GET / HTTP/1.1\r\n" + strings.Repeat("x: "+strings.Repeat("y", 16000)+"\r\n", 70) + "\r\n", "431", "RequestHeaderTooLarge", func(e Errors) int64 { return e.RequestHeaderTooLarge }},
@@ -336,7 +336,7 @@ func TestClientCertificate(t *testing.T) {
 	}
 }
 
-func TestTLS(t *testing.T) {
+func TestTLSNegotiatesOnlyAllowedParameters(t *testing.T) {
 	h1 := start(t, Interface{}, echo)
 	h2 := start(t, Interface{AppProtocol: HTTP2Protocol}, echo)
 	for _, test := range []struct {
@@ -411,7 +411,7 @@ func TestCertificateLive(t *testing.T) {
 	}
 }
 
-func TestCaps(t *testing.T) {
+func TestSessionsAboveTheCapsAreRefused(t *testing.T) {
 	l := start(t, Interface{SoftCap: 2, HardCap: 4}, echo)
 	served := []*peer{dial(t, l, nil), dial(t, l, nil)}
 	for _, c := range served {
@@ -523,10 +523,10 @@ func TestDrain(t *testing.T) {
 	}
 }
 
-// TestDrainAnswersWaiting wants a request that waits until its context ends to
+// TestDrainRespondsToWaitingRequests wants a request that waits until its context ends to
 // be answered, although the listener is shut down under it, and idle sessions
 // to end before that.
-func TestDrainAnswersWaiting(t *testing.T) {
+func TestDrainRespondsToWaitingRequests(t *testing.T) {
 	waits := func(entered chan<- struct{}, idle <-chan struct{}) Handler {
 		return handlerFunc(func(ctx context.Context, s *Session, r *app.Request) *app.Response {
 			if r.Path == "/wait" {

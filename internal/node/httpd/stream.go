@@ -18,7 +18,7 @@ func streamed(resp *app.Response) bool {
 }
 
 // errLength ends a stream whose size differs from the announced length.
-var errLength = errors.New("a streamed answer does not have the announced length")
+var errLength = errors.New("a streamed response does not have the announced length")
 
 // stream sends a body while it is produced. If its length is unknown, the session ends
 // after it. HTTP/1.1 clients get the body in chunks. For older clients, the end of the

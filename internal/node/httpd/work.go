@@ -50,7 +50,7 @@ func (b *Budget) Begin(ctx context.Context, size int64, vital bool) (Work, bool)
 }
 
 // fits reserves the memory if there is room. Requests in progress can use only half of the
-// budget. The rest is for arriving requests and for answers, which cannot wait.
+// budget. The rest is for arriving requests and for responses, which cannot wait.
 func (w Work) fits(vital bool) bool {
 	b := w.budget
 	if b.working.Add(w.bytes) <= b.limitFor(vital)/2 && b.reserve(w.bytes, 0, vital) {

@@ -71,7 +71,7 @@ func (a *Admission) ServeJoin(c *app.Context) error {
 		return err
 	}
 	if known && in.Reader != c.Tx().Has(tables.NodeReaders, []byte(id)) {
-		return synod.Errorf(400, synod.CodeInvalidNodeState, "A node cannot change between reader and voter: start a new node.")
+		return synod.Errorf(400, synod.CodeInvalidNodeState, "A node cannot change between read replica and voter: start a new node.")
 	}
 	if known && info.Status == tables.NodePending {
 		if err := a.checkPending(c, id, cert.PublicKey, info.QuoteInfo); err != nil {
@@ -82,7 +82,7 @@ func (a *Admission) ServeJoin(c *app.Context) error {
 		if err := a.recordLogStart(c, id, info, in.StartupSeqno); err != nil {
 			return err
 		}
-		return a.answerKnown(c, id, info, in.Synod)
+		return a.respondKnown(c, id, info, in.Synod)
 	}
 	if !a.Replica.Role().Leading {
 		return a.RedirectToPrimary(c, "/node/join")
@@ -102,8 +102,8 @@ func (a *Admission) recordLogStart(c *app.Context, id synod.NodeID, info tables.
 	return tables.PutJSON(c.Tx(), tables.NodeStarts, []byte(id), *start)
 }
 
-// answerKnown tells a node that asked before how it stands.
-func (a *Admission) answerKnown(c *app.Context, id synod.NodeID, info tables.NodeInfo, spoken *Versions) error {
+// respondKnown tells a node that asked before how it stands.
+func (a *Admission) respondKnown(c *app.Context, id synod.NodeID, info tables.NodeInfo, spoken *Versions) error {
 	version, err := joinVersion(spoken)
 	if err != nil {
 		return err
@@ -302,7 +302,7 @@ func checkAddress(tx app.Tx, address string) error {
 	var err error
 	tx.ForEach(tables.Nodes, func(id, row []byte) bool {
 		if !bytes.Contains(row, []byte(address)) {
-			return true // spares reading all that strangers have said
+			return true // spares reading the records of all pending nodes
 		}
 		var info tables.NodeInfo
 		if err = json.Unmarshal(row, &info); err == nil && info.Status == tables.NodeTrusted && info.NodeToNodeInterface.PublishedAddress == address {

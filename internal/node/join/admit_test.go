@@ -10,9 +10,9 @@ import (
 	"synod/internal/store/tables"
 )
 
-// TestRemovedNodesJoinAnew: a node that took part cannot come back under its old name,
+// TestRemovedNodeCannotRejoinUnderItsOldID: a node that took part cannot come back under its old name,
 // also once its record is deleted.
-func TestRemovedNodesJoinAnew(t *testing.T) {
+func TestRemovedNodeCannotRejoinUnderItsOldID(t *testing.T) {
 	gone, fresh := synod.NodeID(strings.Repeat("1", 64)), synod.NodeID(strings.Repeat("2", 64))
 	name, err := consensus.RaftID(gone)
 	if err != nil {

@@ -34,8 +34,8 @@ type Client struct {
 }
 
 const (
-	// joinAnswerMax is the maximum size of the answer to a join request, in bytes.
-	joinAnswerMax = 64 << 20
+	// joinResponseMax is the maximum size of the response to a join request, in bytes.
+	joinResponseMax = 64 << 20
 	// TryTimeout is the time limit for one request to join.
 	TryTimeout = 10 * time.Second
 	// FirstRetry is the first pause of a node that must wait. The pause doubles up to
@@ -82,7 +82,7 @@ func (j *Client) Open() *http.Client {
 
 // AskToJoin sends one request to join. after is the transaction after which this node's log
 // begins. next is the address for the next request, if it is another one.
-func (j *Client) AskToJoin(ctx context.Context, client *http.Client, target string, after synod.SeqNo) (answer *Response, next string, err error) {
+func (j *Client) AskToJoin(ctx context.Context, client *http.Client, target string, after synod.SeqNo) (response *Response, next string, err error) {
 	info, err := j.Listeners.NodeInfo()
 	if err != nil {
 		return nil, "", err
@@ -113,21 +113,21 @@ func (j *Client) AskToJoin(ctx context.Context, client *http.Client, target stri
 		return nil, "", err
 	}
 	defer resp.Body.Close()
-	text, err := textfile.ReadAll(resp.Body, joinAnswerMax)
+	text, err := textfile.ReadAll(resp.Body, joinResponseMax)
 	if err != nil {
 		return nil, "", err
 	}
-	return j.readAnswer(resp, text)
+	return j.readResponse(resp, text)
 }
 
-func (j *Client) readAnswer(resp *http.Response, text []byte) (*Response, string, error) {
+func (j *Client) readResponse(resp *http.Response, text []byte) (*Response, string, error) {
 	switch code := resp.StatusCode; {
 	case code == http.StatusOK:
-		answer := &Response{}
-		if err := json.Unmarshal(text, answer); err != nil {
-			return nil, "", fmt.Errorf("invalid answer to the join request: %w", err)
+		response := &Response{}
+		if err := json.Unmarshal(text, response); err != nil {
+			return nil, "", fmt.Errorf("invalid response to the join request: %w", err)
 		}
-		return answer, "", nil
+		return response, "", nil
 	case code == http.StatusTemporaryRedirect || code == http.StatusPermanentRedirect:
 		to, err := url.Parse(resp.Header.Get("location"))
 		if err != nil || to.Host == "" {
@@ -138,10 +138,10 @@ func (j *Client) readAnswer(resp *http.Response, text []byte) (*Response, string
 		}
 		return nil, to.Host, nil
 	case code == http.StatusBadRequest && j.IsReader() && bytes.Contains(text, []byte("of the join protocol")):
-		return nil, "", fmt.Errorf("%w: %s runs a release without readers: upgrade the service's nodes first, or remove command.join.reader", ErrRefused, resp.Request.URL.Host)
+		return nil, "", fmt.Errorf("%w: %s runs a release without read replicas: upgrade the service's nodes first, or remove command.join.reader", ErrRefused, resp.Request.URL.Host)
 	case code >= 400 && code < 500:
 		// CCF's test suites search for the body in the log (CCF: tests/infra/network.py).
-		return nil, "", fmt.Errorf("%w: %s answered %s: %s", ErrRefused, resp.Request.URL.Host, resp.Status, text)
+		return nil, "", fmt.Errorf("%w: %s responded with %s: %s", ErrRefused, resp.Request.URL.Host, resp.Status, text)
 	default:
 		return nil, "", fmt.Errorf("status %d: %s", code, text)
 	}

@@ -13,7 +13,7 @@ import (
 // by one.
 var SpokenJoins = Versions{Oldest: 1, Newest: 2}
 
-// readerJoins has the versions that a reader supports. Version 2 adds joinRequest.Reader. A
+// readerJoins has the versions that a read replica supports. Version 2 adds joinRequest.Reader. A
 // service of version 1 would ignore this field, and record the node as a voter.
 var readerJoins = Versions{Oldest: 2, Newest: SpokenJoins.Newest}
 
@@ -44,13 +44,13 @@ type joinRequest struct {
 	Synod                     *Versions        `json:"synod,omitempty"` // versions that the node supports
 	// Statement is a transparent statement about the host data; see checkEvidence.
 	Statement tables.Bytes `json:"code_transparent_statement,omitempty"`
-	// Reader asks to join as a reader.
+	// Reader asks to join as a read replica.
 	Reader bool `json:"synod_reader,omitempty"`
 	// KeyProof proves that the node has the service's keys; see proveKey.
 	KeyProof tables.Bytes `json:"synod_key_proof,omitempty"`
 }
 
-// Response is the answer to a joinRequest.
+// Response is the response to a joinRequest.
 type Response struct {
 	NodeStatus  tables.NodeStatus `json:"node_status"`
 	NodeID      synod.NodeID      `json:"node_id,omitempty"`

@@ -14,7 +14,7 @@ import (
 	"strings"
 )
 
-// sameUser reports whether a connection on this machine comes from a program of this node's
+// sameUser reports whether a connection on this machine comes from a process of this node's
 // user, or of root. Root can read a node's memory anyway, but other users must not get its
 // secrets. Only Linux has this information. On other systems the result is true, as in CCF.
 func sameUser(client, server netip.AddrPort) bool { return sameUserBy("/proc/net", client, server) }

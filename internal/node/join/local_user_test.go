@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// TestOtherUsers reads whose programs have connected: those of other users of the machine
-// are strangers.
-func TestOtherUsers(t *testing.T) {
+// TestProcessesOfOtherUsersAreNotLocal reads whose processes have connected: those of other users of the machine
+// are not local.
+func TestProcessesOfOtherUsersAreNotLocal(t *testing.T) {
 	client, server := netip.MustParseAddrPort("127.0.0.1:34434"), netip.MustParseAddrPort("127.0.0.1:8000")
 	const head = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"
 	for line, want := range map[string]int{
@@ -39,7 +39,7 @@ func TestOtherUsers(t *testing.T) {
 		}
 		defer c.Close()
 		if !sameUser(c.LocalAddr().(*net.TCPAddr).AddrPort(), l.Addr().(*net.TCPAddr).AddrPort()) {
-			t.Errorf("%s: this very process is a stranger", at)
+			t.Errorf("%s: this very process does not count as local", at)
 		}
 	}
 }

@@ -22,7 +22,7 @@ type PendingNodes struct {
 	mu      sync.Mutex
 	view    synod.View                 // guarded by mu
 	leading bool                       // guarded by mu
-	since   map[synod.NodeID]time.Time // last request on a primary, first one on a backup; guarded by mu
+	since   map[synod.NodeID]time.Time // last request on a primary, first one on a follower; guarded by mu
 }
 
 // NewPendingNodes returns the part that removes silent Pending nodes.
@@ -30,7 +30,7 @@ func NewPendingNodes(b *core.Base) *PendingNodes {
 	return &PendingNodes{Base: b, since: map[synod.NodeID]time.Time{}}
 }
 
-// asks records the request of a Pending node. It returns true if this is a backup, and it is time
+// asks records the request of a Pending node. It returns true if this is a follower, and it is time
 // that the primary hears from the node.
 func (p *PendingNodes) asks(id synod.NodeID) (redirect bool) {
 	if p.Config.PendingNodeTimeout == 0 {

@@ -20,7 +20,7 @@ const (
 	fetchPart = 4 << 20
 	// fetchRedirectsMax is the maximum number of redirects, from node to primary to file.
 	fetchRedirectsMax = 20
-	// identityMax is the maximum size of an answer with the service's identity, in bytes.
+	// identityMax is the maximum size of a response with the service's identity, in bytes.
 	identityMax = 1 << 20
 	// FetchTimeout is the time limit for one request.
 	FetchTimeout = 30 * time.Second
@@ -133,7 +133,7 @@ func (j *Client) getPart(ctx context.Context, client *http.Client, target string
 	case http.StatusPermanentRedirect, http.StatusTemporaryRedirect:
 		return &reply{location: resp.Header.Get("location")}, nil
 	case http.StatusNotFound:
-		return nil, fmt.Errorf("%w: %s answers %.300s", ErrNoSnapshot, target, body)
+		return nil, fmt.Errorf("%w: %s responds with %.300s", ErrNoSnapshot, target, body)
 	case http.StatusPartialContent:
 		p, err := readPart(resp.Header, body)
 		return &reply{part: p}, err

@@ -12,7 +12,7 @@ import (
 
 // trustsAtOnce reports whether a node that joins before the service is open is trusted
 // without a vote. A trusted node gets the service's keys, and anybody can make virtual
-// evidence. So only two types of nodes are trusted: programs of the same user on this
+// evidence. So only two types of nodes are trusted: processes of the same user on this
 // machine, and nodes that already have the keys of a resuming service.
 func (a *Admission) trustsAtOnce(r *app.Request, cert *x509.Certificate, in *joinRequest) bool {
 	if a.Gate.HasSealed(cert, in.KeyProof) {
@@ -26,7 +26,7 @@ func (a *Admission) trustsAtOnce(r *app.Request, cert *x509.Certificate, in *joi
 // LocalOnly reports whether an interface can be reached only from its own machine. It must
 // be bound to a loopback address, its published address must be one too, and so must the
 // address of this request. The last check is necessary because a kernel can route packets
-// from outside to 127.0.0.0/8, for example for kube-proxy. Requests that a local program
+// from outside to 127.0.0.0/8, for example for kube-proxy. Requests that a local process
 // forwards for others cannot be recognised.
 func LocalOnly(bound net.Addr, published string, remote netip.Addr) bool {
 	at, err := netip.ParseAddrPort(bound.String())

@@ -2,9 +2,9 @@ package join
 
 import "testing"
 
-// TestAgree has releases talk that are up to two apart; each speaks its own
+// TestReleasesAgreeOnACommonJoinVersion has releases talk that are up to two apart; each speaks its own
 // version and the one before.
-func TestAgree(t *testing.T) {
+func TestReleasesAgreeOnACommonJoinVersion(t *testing.T) {
 	for ours := 2; ours < 5; ours++ {
 		for theirs := 1; theirs < 7; theirs++ {
 			version, ok := Versions{ours - 1, ours}.Agree(Versions{theirs - 1, theirs})

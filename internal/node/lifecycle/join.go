@@ -42,7 +42,7 @@ func (j *Joiner) Join(ctx context.Context) error {
 	j.client.KeyProof = j.client.ProveKey(ctx)
 	waiting := false
 	for {
-		answer, next, err := j.client.AskToJoin(ctx, client, target, j.initial.Seqno)
+		response, next, err := j.client.AskToJoin(ctx, client, target, j.initial.Seqno)
 		switch {
 		case errors.Is(err, join.ErrRefused):
 			return err
@@ -55,8 +55,8 @@ func (j *Joiner) Join(ctx context.Context) error {
 		case next != "":
 			j.Info(ctx, "Target node redirected to "+next)
 			target = next
-		case answer.NetworkInfo != nil:
-			return j.becomeReplica(answer)
+		case response.NetworkInfo != nil:
+			return j.becomeReplica(response)
 		case !waiting:
 			waiting = true
 			j.Info(ctx, fmt.Sprintf("Node %s is waiting for votes of members to be trusted", j.ID.Node))
@@ -70,10 +70,10 @@ func (j *Joiner) Join(ctx context.Context) error {
 	}
 }
 
-// becomeReplica uses the service's answer to make this node a replica, after the node was
+// becomeReplica uses the service's response to make this node a replica, after the node was
 // trusted.
-func (j *Joiner) becomeReplica(answer *join.Response) error {
-	network, start := answer.NetworkInfo, answer.Synod
+func (j *Joiner) becomeReplica(response *join.Response) error {
+	network, start := response.NetworkInfo, response.Synod
 	if start == nil || start.Origin == 0 {
 		return fmt.Errorf("%w: the service does not run Synod", join.ErrRefused)
 	}

@@ -162,7 +162,7 @@ func (s *Sealer) remove(ctx context.Context) error {
 	return nil
 }
 
-// These texts replace a path and an error of this machine in answers for everybody.
+// These texts replace a path and an error of this machine in responses for everybody.
 const (
 	sealingDirectoryKey = "output_files.sealed_ledger_secret_location"
 	sealingErrorHidden  = "see this node's log, or ask with a member's certificate"

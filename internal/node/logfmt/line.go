@@ -92,7 +92,7 @@ func appendTime(b []byte, t time.Time) []byte {
 	return t.UTC().AppendFormat(b, "2006-01-02T15:04:05.000000Z")
 }
 
-// source finds the place of a program counter. The answer is kept: there are
+// source finds the place of a program counter. The response is kept: there are
 // only as many as calls in the program.
 func (o *output) source(pc uintptr) source {
 	if pc == 0 {

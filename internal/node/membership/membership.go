@@ -107,7 +107,7 @@ func (m *Keeper) OnNodeStarts(id synod.TxID, w kv.MapWrites) {
 }
 
 // OnConfiguration handles committed changes of raft's configuration. A node opens its
-// client interfaces when it becomes a voter, a reader when it becomes a learner.
+// client interfaces when it becomes a voter, a read replica when it becomes a learner.
 func (m *Keeper) OnConfiguration(id synod.TxID, w kv.MapWrites) {
 	for _, row := range w.Writes {
 		var config tables.RaftConfig

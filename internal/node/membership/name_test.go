@@ -32,21 +32,21 @@ func TestOnlyTheOwnerOfARaftNameSpeaksInIt(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	stranger := func(p *Peers) { p.Roster.AddStranger(impostor, "127.0.0.1:1", "") }
+	addUnknown := func(p *Peers) { p.Roster.AddUnknownNode(impostor, "127.0.0.1:1", "") }
 	for way, tc := range map[string]struct {
 		introduce func(*Peers)
 		row       string // the impostor's, written after the voter's
 	}{
-		"stranger":      {introduce: stranger},
+		"unknown node":  {introduce: addUnknown},
 		"join response": {introduce: func(p *Peers) { p.Roster.AddPeers(map[synod.NodeID]string{impostor: "127.0.0.1:1"}) }},
-		"waiting node":  {stranger, `{"status":"Pending"}`},
-		"former node":   {stranger, `{"status":"Retired","retired_committed":true}`},
+		"waiting node":  {addUnknown, `{"status":"Pending"}`},
+		"former node":   {addUnknown, `{"status":"Retired","retired_committed":true}`},
 	} {
 		t.Run(way, func(t *testing.T) {
-			answers := make(chan uint64, 3)
+			responses := make(chan uint64, 3)
 			replica, err := consensus.New(consensus.Config{
 				ID: self, Machine: apply.New(kv.New(), tree.NewTree(), secrets.NewChain(), 1), Logger: slog.New(slog.DiscardHandler),
-				Log: emptyLedger(t), Tick: time.Hour, Send: func(m *pb.Message) { answers <- m.GetTerm() },
+				Log: emptyLedger(t), Tick: time.Hour, Send: func(m *pb.Message) { responses <- m.GetTerm() },
 			})
 			check(t, err)
 			check(t, replica.Join(&consensus.Start{Configuration: consensus.Founding(name)}))
@@ -74,8 +74,8 @@ func TestOnlyTheOwnerOfARaftNameSpeaksInIt(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			ended := make(chan error)
 			go func() { ended <- replica.Run(ctx) }()
-			for view := <-answers; view != 5; view = <-answers {
-				t.Errorf("the node answers the impostor in view %d, want only the voter in view 5", view)
+			for view := <-responses; view != 5; view = <-responses {
+				t.Errorf("the node responds to the impostor in view %d, want only the voter in view 5", view)
 			}
 			cancel()
 			check(t, <-ended)

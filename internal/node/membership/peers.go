@@ -76,10 +76,10 @@ func (p *Peers) Receive(from synod.NodeID, b []byte) {
 	if err != nil || m.GetFrom() != name || m.GetType() == pb.MsgUnreachable || !p.Roster.ListensTo(from, name, role.Leader) {
 		return
 	}
-	if p.Roster.Retired(from) && !mayTakePart(p.Roster.Voters.Load(), name) && !mayAnswer(m, role.View) {
+	if p.Roster.Retired(from) && !mayTakePart(p.Roster.Voters.Load(), name) && !mayRespond(m, role.View) {
 		return
 	}
-	// A name has only 64 bits. A stranger, or a node in a join response, may have that of a later voter.
+	// A name has only 64 bits. An unknown node, or one in a join response, may have that of a later voter.
 	p.Replica.ReceiveIf(m, func() bool {
 		owner, _ := p.Roster.ByRaftID(name)
 		return owner == from
@@ -92,10 +92,10 @@ func mayTakePart(voters *pb.ConfState, name uint64) bool {
 	return voters == nil || slices.Contains(voters.GetVoters(), name) || slices.Contains(voters.GetVotersOutgoing(), name)
 }
 
-// mayAnswer reports whether a message only tells the leader which entries the sender has. A
+// mayRespond reports whether a message only tells the leader which entries the sender has. A
 // removed node may send only such messages, to get the remaining entries. As a leader, as a
 // candidate, or with a newer view, it would end the current view.
-func mayAnswer(m *pb.Message, view synod.View) bool {
+func mayRespond(m *pb.Message, view synod.View) bool {
 	return (m.GetType() == pb.MsgAppResp || m.GetType() == pb.MsgHeartbeatResp) && m.GetTerm() <= uint64(view)
 }
 
@@ -112,12 +112,12 @@ func (p *Peers) VerifySignature(s *tree.Signature) error {
 	return p.verifier.Verify(s)
 }
 
-// AdmitStranger reports whether an unknown node with a certificate from the service may
+// AdmitUnknownNode reports whether an unknown node with a certificate from the service may
 // connect. This is allowed only while this node has had no leader for longer than an
 // election takes. Any node that was ever trusted has the service's key, and could create
 // any number of unknown nodes.
-func (p *Peers) AdmitStranger(id synod.NodeID, node, client string) bool {
-	if !p.Replica.Forlorn() || !p.Roster.AddStranger(id, node, client) {
+func (p *Peers) AdmitUnknownNode(id synod.NodeID, node, client string) bool {
+	if !p.Replica.Forlorn() || !p.Roster.AddUnknownNode(id, node, client) {
 		return false
 	}
 	p.Info(context.Background(), "Accepted a connection from a node that joined while this node had no contact to the service", slog.String("node", string(id)), slog.String("address", node))

@@ -13,7 +13,7 @@ import (
 )
 
 // TestWhatRetiredNodesMaySay: a node that has left keeps its keys and certificate. It
-// is no stranger to those who know that it took part, and says nothing in consensus
+// is not unknown to those who know that it took part, and says nothing in consensus
 // but how far it is.
 func TestWhatRetiredNodesMaySay(t *testing.T) {
 	named := func(name string) synod.NodeID { return synod.NodeID(strings.Repeat(name, 64)) }
@@ -37,17 +37,17 @@ func TestWhatRetiredNodesMaySay(t *testing.T) {
 			t.Errorf("%s is retired: %t, want %t", id, got, want)
 		}
 	}
-	if r.AddStranger(deleted, "127.0.0.1:1", "") || r.AddStranger(returned, "127.0.0.1:1", "") {
-		t.Error("a node that was removed passes for a stranger")
+	if r.AddUnknownNode(deleted, "127.0.0.1:1", "") || r.AddUnknownNode(returned, "127.0.0.1:1", "") {
+		t.Error("a node that was removed passes for an unknown node")
 	}
-	if !r.AddStranger(unknown, "127.0.0.1:1", "") {
+	if !r.AddUnknownNode(unknown, "127.0.0.1:1", "") {
 		t.Error("a node that came meanwhile is refused")
 	}
 	if !r.ListensTo(unknown, 4, 0) || !r.ListensTo(unknown, 4, 4) || !r.ListensTo(trusted, 1, 2) {
 		t.Error("a node that came meanwhile, or a known one, has no say")
 	}
 	if r.ListensTo(unknown, 4, 1) {
-		t.Error("a stranger has a say beside the leader")
+		t.Error("an unknown node has a say beside the leader")
 	}
 
 	conf := &pb.ConfState{Voters: []uint64{1, 5}, VotersOutgoing: []uint64{1, 2}}
@@ -74,7 +74,7 @@ func TestWhatRetiredNodesMaySay(t *testing.T) {
 		{pb.MsgSnap, 7, false},
 		{pb.MsgReadIndex, 7, false},
 	} {
-		if got := mayAnswer(&pb.Message{Type: tc.kind.Enum(), Term: new(tc.term)}, 7); got != tc.want {
+		if got := mayRespond(&pb.Message{Type: tc.kind.Enum(), Term: new(tc.term)}, 7); got != tc.want {
 			t.Errorf("%s of view %d in view 7: taken %t, want %t", tc.kind, tc.term, got, tc.want)
 		}
 	}

@@ -22,19 +22,19 @@ import (
 const (
 	// Timeout limits the time to fetch the keys of one issuer.
 	Timeout = 10 * time.Second
-	// headerMax is the maximum size of an answer's header, in bytes. It equals CCF's
+	// headerMax is the maximum size of a response's header, in bytes. It equals CCF's
 	// default for requests.
 	headerMax = 16 << 10
 )
 
 // Errors of Fetch.
 var (
-	// ErrNoAnswer means that the issuer was not reached, or that its certificate was refused.
-	ErrNoAnswer = errors.New("no answer of the token issuer")
-	// ErrHeader means that an answer began, but its header is too large or not HTTP.
+	// ErrNoResponse means that the issuer was not reached, or that its certificate was refused.
+	ErrNoResponse = errors.New("no response of the token issuer")
+	// ErrHeader means that a response began, but its header is too large or not HTTP.
 	ErrHeader = errors.New("unreadable header from the token issuer")
-	// ErrAnswer means that the issuer sent an invalid answer.
-	ErrAnswer = errors.New("invalid answer of the token issuer")
+	// ErrResponse means that the issuer sent an invalid response.
+	ErrResponse = errors.New("invalid response of the token issuer")
 )
 
 // Keys are the signing keys that an issuer publishes.
@@ -47,9 +47,9 @@ type Keys struct {
 // Fetch reads the issuer's metadata, and then the keys from the address that they name.
 // bundle holds certificates in PEM. The server's certificate must be one of them, or be
 // issued by one of them for the host name in the URL. CCF does not check the host name:
-// there, any holder of a certificate from an authority in the bundle can answer for the
+// there, any holder of a certificate from an authority in the bundle can respond for the
 // issuer (CCF: src/node/jwt_key_auto_refresh.h). bodyMax is the maximum size of each of the
-// two answers, in bytes.
+// two responses, in bytes.
 func Fetch(ctx context.Context, issuer string, bundle []byte, bodyMax int64) (*Keys, error) {
 	trusted, err := parseBundle(bundle)
 	if err != nil {
@@ -67,13 +67,13 @@ func Fetch(ctx context.Context, issuer string, bundle []byte, bodyMax int64) (*K
 	}
 	next, name, err := parseMetadata(body)
 	if err != nil {
-		return nil, fmt.Errorf("%w: OpenID metadata: %s", ErrAnswer, err)
+		return nil, fmt.Errorf("%w: OpenID metadata: %s", ErrResponse, err)
 	}
 	if body, err = get(ctx, next, trusted, bodyMax); err != nil {
 		return nil, err
 	}
 	if !json.Valid(body) {
-		return nil, fmt.Errorf("%w: JWKS is not JSON", ErrAnswer)
+		return nil, fmt.Errorf("%w: JWKS is not JSON", ErrResponse)
 	}
 	return &Keys{Set: body, Issuer: name}, nil
 }
@@ -129,7 +129,7 @@ func parseMetadata(body []byte) (keys *url.URL, issuer string, err error) {
 	return keys, metadata.Issuer, nil
 }
 
-// get returns the body of an answer with status 200. It does not follow redirects, because
+// get returns the body of a response with status 200. It does not follow redirects, because
 // only members and the issuer's metadata may choose the source of keys.
 func get(ctx context.Context, target *url.URL, trusted []*x509.Certificate, bodyMax int64) ([]byte, error) {
 	web := transport.New(clientTLS(target.Hostname(), trusted))
@@ -149,18 +149,18 @@ func get(ctx context.Context, target *url.URL, trusted []*x509.Certificate, body
 		return nil, fmt.Errorf("%w: %w", ErrHeader, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNoAnswer, err)
+		return nil, fmt.Errorf("%w: %w", ErrNoResponse, err)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%w: status %d from %s", ErrAnswer, resp.StatusCode, target.Host)
+		return nil, fmt.Errorf("%w: status %d from %s", ErrResponse, resp.StatusCode, target.Host)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, bodyMax+1))
 	if err != nil {
 		return nil, err
 	}
 	if int64(len(body)) > bodyMax {
-		return nil, fmt.Errorf("%w: more than %d bytes from %s (jwt.key_refresh_max_response_size)", ErrAnswer, bodyMax, target.Host)
+		return nil, fmt.Errorf("%w: more than %d bytes from %s (jwt.key_refresh_max_response_size)", ErrResponse, bodyMax, target.Host)
 	}
 	return body, nil
 }

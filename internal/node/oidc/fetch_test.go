@@ -20,7 +20,7 @@ import (
 	"time"
 )
 
-// A provider is an OpenID provider whose two answers a test can change.
+// A provider is an OpenID provider whose two responses a test can change.
 type provider struct {
 	*httptest.Server
 	metadata, keys http.HandlerFunc
@@ -68,27 +68,27 @@ func TestFetch(t *testing.T) {
 	}
 }
 
-// What an issuer answers that is of no use, as against no answer at all.
+// An issuer's response that is of no use, as against no response at all.
 func TestFetchInVain(t *testing.T) {
 	other := newCertificate(t, nil, "other.example")
 	for name, x := range map[string]struct {
-		change   func(p *provider)
-		issuer   string
-		bundle   []byte
-		answered bool
-		says     string
+		change    func(p *provider)
+		issuer    string
+		bundle    []byte
+		responded bool
+		says      string
 	}{
-		"no metadata":           {change: func(p *provider) { p.metadata = text(404, "secret") }, answered: true, says: "status 404"},
-		"redirected":            {change: func(p *provider) { p.metadata = http.RedirectHandler("/keys", http.StatusFound).ServeHTTP }, answered: true, says: "status 302"},
-		"metadata are no JSON":  {change: func(p *provider) { p.metadata = text(200, "secret") }, answered: true, says: "OpenID metadata"},
-		"no jwks_uri":           {change: func(p *provider) { p.metadata = text(200, `{"issuer":"secret"}`) }, answered: true, says: "jwks_uri"},
-		"jwks_uri without TLS":  {change: func(p *provider) { p.metadata = text(200, `{"jwks_uri":"http://secret/keys"}`) }, answered: true, says: "jwks_uri"},
-		"jwks_uri of a file":    {change: func(p *provider) { p.metadata = text(200, `{"jwks_uri":"file:///secret"}`) }, answered: true, says: "jwks_uri"},
-		"jwks_uri with a user":  {change: func(p *provider) { p.metadata = text(200, `{"jwks_uri":"https://secret:x@h/"}`) }, answered: true, says: "jwks_uri"},
-		"issuer is no text":     {change: func(p *provider) { p.metadata = text(200, `{"jwks_uri":"%s/keys","issuer":1}`, p.URL) }, answered: true, says: "OpenID metadata"},
-		"no keys":               {change: func(p *provider) { p.keys = text(500, "secret") }, answered: true, says: "status 500"},
-		"keys are no JSON":      {change: func(p *provider) { p.keys = text(200, "secret") }, answered: true, says: "JWKS"},
-		"too many keys":         {change: func(p *provider) { p.keys = text(200, "%s", strings.Repeat("x", bodyMax+1)) }, answered: true, says: "bytes"},
+		"no metadata":           {change: func(p *provider) { p.metadata = text(404, "secret") }, responded: true, says: "status 404"},
+		"redirected":            {change: func(p *provider) { p.metadata = http.RedirectHandler("/keys", http.StatusFound).ServeHTTP }, responded: true, says: "status 302"},
+		"metadata are no JSON":  {change: func(p *provider) { p.metadata = text(200, "secret") }, responded: true, says: "OpenID metadata"},
+		"no jwks_uri":           {change: func(p *provider) { p.metadata = text(200, `{"issuer":"secret"}`) }, responded: true, says: "jwks_uri"},
+		"jwks_uri without TLS":  {change: func(p *provider) { p.metadata = text(200, `{"jwks_uri":"http://secret/keys"}`) }, responded: true, says: "jwks_uri"},
+		"jwks_uri of a file":    {change: func(p *provider) { p.metadata = text(200, `{"jwks_uri":"file:///secret"}`) }, responded: true, says: "jwks_uri"},
+		"jwks_uri with a user":  {change: func(p *provider) { p.metadata = text(200, `{"jwks_uri":"https://secret:x@h/"}`) }, responded: true, says: "jwks_uri"},
+		"issuer is no text":     {change: func(p *provider) { p.metadata = text(200, `{"jwks_uri":"%s/keys","issuer":1}`, p.URL) }, responded: true, says: "OpenID metadata"},
+		"no keys":               {change: func(p *provider) { p.keys = text(500, "secret") }, responded: true, says: "status 500"},
+		"keys are no JSON":      {change: func(p *provider) { p.keys = text(200, "secret") }, responded: true, says: "JWKS"},
+		"too many keys":         {change: func(p *provider) { p.keys = text(200, "%s", strings.Repeat("x", bodyMax+1)) }, responded: true, says: "bytes"},
 		"a header without end":  {change: func(p *provider) { p.keys = header(2 * headerMax) }, says: ErrHeader.Error()},
 		"nobody there":          {change: func(p *provider) { p.Close() }, says: "refused"},
 		"of no authority":       {bundle: asPEM(other.cert), says: "unknown authority"},
@@ -110,7 +110,7 @@ func TestFetchInVain(t *testing.T) {
 				issuer = x.issuer
 			}
 			_, err := Fetch(t.Context(), issuer, bundle, bodyMax)
-			if err == nil || errors.Is(err, ErrAnswer) != x.answered || !strings.Contains(err.Error(), x.says) || strings.Contains(err.Error(), "secret") {
+			if err == nil || errors.Is(err, ErrResponse) != x.responded || !strings.Contains(err.Error(), x.says) || strings.Contains(err.Error(), "secret") {
 				t.Errorf("it says %v", err)
 			}
 		})
@@ -121,7 +121,7 @@ func header(size int) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("x", strings.Repeat("x", size)) }
 }
 
-// An issuer that does not answer costs no more than the time that is allowed.
+// An issuer that does not respond costs no more than the time that is allowed.
 func TestFetchEnds(t *testing.T) {
 	p := newProvider(t)
 	hangs := make(chan struct{})
@@ -167,7 +167,7 @@ func newCertificate(t *testing.T, by *certificate, name string) *certificate {
 	return &certificate{cert, key}
 }
 
-func TestBelieve(t *testing.T) {
+func TestIssuerCertificateMustChainToTheBundle(t *testing.T) {
 	root := newCertificate(t, nil, "")
 	middle := newCertificate(t, root, "")
 	server := newCertificate(t, middle, "login.example")

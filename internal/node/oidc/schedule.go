@@ -22,9 +22,9 @@ const (
 
 // Issuer is an issuer whose keys nodes fetch.
 type Issuer struct {
-	Name     string
-	Bundle   string // CA certificates in PEM
-	Answered bool   // it has answered this node before
+	Name      string
+	Bundle    string // CA certificates in PEM
+	Responded bool   // it has responded to this node before
 }
 
 // Schedule decides when the keys of each issuer are fetched. The zero value has no issuers. It is safe
@@ -63,7 +63,7 @@ func (s *Schedule) Set(bundles map[string]string, constraints map[string][]strin
 }
 
 // Want asks for the keys of the issuers that could have signed a token with the claim iss, and reports
-// whether that is new. A wish that comes too early is kept: otherwise a flood of invalid tokens could
+// whether that is new. A request that comes too early is kept: otherwise a flood of invalid tokens could
 // hide a valid one.
 func (s *Schedule) Want(iss string) (news bool) {
 	s.mu.Lock()
@@ -77,8 +77,8 @@ func (s *Schedule) Want(iss string) (news bool) {
 	return news
 }
 
-// takeWish reports whether a token may cause a fetch now.
-func (i *scheduled) takeWish(now time.Time) bool {
+// takeWanted reports whether a token may cause a fetch now.
+func (i *scheduled) takeWanted(now time.Time) bool {
 	if !i.wanted || now.Before(i.quiet) {
 		return false
 	}
@@ -91,7 +91,7 @@ func (s *Schedule) TakeWanted(now time.Time) (names []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, i := range s.issuers {
-		if i.takeWish(now) {
+		if i.takeWanted(now) {
 			names = append(names, name)
 		}
 	}
@@ -110,7 +110,7 @@ func (s *Schedule) Start(now time.Time, atOnce int) (started []Issuer) {
 		if s.running[name] || len(s.running) >= atOnce {
 			continue
 		}
-		if i.due || !i.retry.IsZero() && !now.Before(i.retry) || i.takeWish(now) {
+		if i.due || !i.retry.IsZero() && !now.Before(i.retry) || i.takeWanted(now) {
 			i.due, i.wanted, s.running[name] = false, false, true
 			started = append(started, i.Issuer)
 		}
@@ -121,7 +121,7 @@ func (s *Schedule) Start(now time.Time, atOnce int) (started []Issuer) {
 // End notes the result of a fetch.
 func (s *Schedule) End(name string, now time.Time, err error) {
 	s.finish(name, func(i *scheduled) {
-		i.Answered = i.Answered || err == nil || errors.Is(err, ErrAnswer)
+		i.Responded = i.Responded || err == nil || errors.Is(err, ErrResponse)
 		if err == nil {
 			i.failures, i.retry = 0, time.Time{}
 			return

@@ -31,7 +31,7 @@ func TestFailedFetchIsRepeatedWithinSeconds(t *testing.T) {
 		}
 	}, func(second int) error {
 		if second < 40 {
-			return ErrNoAnswer
+			return ErrNoResponse
 		}
 		return nil
 	})

@@ -1,13 +1,13 @@
-// Package series turns the JSON answers of a node into metrics for Prometheus. A node and the
+// Package series turns the JSON responses of a node into metrics for Prometheus. A node and the
 // managed service both use it, so they have the same names, and a metric shows nothing that the
-// answers do not show.
+// responses do not show.
 //
 // What it is not: it measures nothing, and keeps no state.
 //
 // Invariants:
 //
 //   - The name and the labels of a released metric do not change.
-//   - It reads the answers of every release. A value that an answer lacks has no sample.
+//   - It reads the responses of every release. A value that a response lacks has no sample.
 //
 // Reading order: series.go, text.go.
 package series

@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// LatencyBounds are the upper limits of the first buckets in which a node counts its answers. The
+// LatencyBounds are the upper limits of the first buckets in which a node counts its responses. The
 // last bucket has no limit.
 var LatencyBounds = [...]time.Duration{
 	250 * time.Microsecond, 500 * time.Microsecond, time.Millisecond, 2500 * time.Microsecond, 5 * time.Millisecond,
 	10 * time.Millisecond, 25 * time.Millisecond, 100 * time.Millisecond, 400 * time.Millisecond, 2 * time.Second,
 }
 
-// Answers has the answers of a node, as encoding/json decodes them. Each may be nil.
+// Answers has the responses of a node, as encoding/json decodes them. Each may be nil.
 type Answers struct {
 	Metrics   any `json:"metrics"`    // GET /node/metrics
 	Consensus any `json:"consensus"`  // GET /node/consensus
@@ -37,21 +37,21 @@ type Label struct{ Name, Value string }
 // IsCounter reports whether the metric is a counter.
 func (s Sample) IsCounter() bool { return strings.HasSuffix(s.Name, "_total") }
 
-// Up returns the sample that tells whether a node answers.
-func Up(answers bool) Sample {
-	value, _ := number(answers)
-	return Sample{Name: "synod_node_up", Help: "1 if the node answers.", Value: value}
+// Up returns the sample that tells whether a node responds.
+func Up(responses bool) Sample {
+	value, _ := number(responses)
+	return Sample{Name: "synod_node_up", Help: "1 if the node responds.", Value: value}
 }
 
-// figures are the metrics that are a value of an answer. path leads to it. A part {label} of a
+// figures are the metrics that are a value of a response. path leads to it. A part {label} of a
 // path stands for each key of an object, or for the listed keys: {label:a,b}.
 var figures = []struct{ name, path, help string }{
 	{"synod_node_sessions", "sessions.active", "Open sessions of clients."},
 	{"synod_node_sessions_peak", "sessions.peak", "Most sessions that were open at a time."},
 	{"synod_node_session_errors_total", "sessions.interfaces.{interface}.errors.{kind}", "Requests that were malformed or too large."},
-	{"synod_node_requests_total", "synod.requests.{result:succeeded,rejected,refused,failed}", "Answers to clients of the application."},
-	{"synod_node_client_memory", "synod.client_memory", "Bytes in use for requests and answers."},
-	{"synod_node_client_memory_max", "synod.client_memory_max", "Limit of the bytes for requests and answers."},
+	{"synod_node_requests_total", "synod.requests.{result:succeeded,rejected,refused,failed}", "Responses to clients of the application."},
+	{"synod_node_client_memory", "synod.client_memory", "Bytes in use for requests and responses."},
+	{"synod_node_client_memory_max", "synod.client_memory_max", "Limit of the bytes for requests and responses."},
 	{"synod_node_refused_for_memory", "synod.refused_for_memory", "Requests that were refused at the limit of memory, since the start."},
 	{"synod_node_submission_queue", "synod.submission_queue", "Transactions that wait for a sequence number."},
 	{"synod_node_submission_queue_max", "synod.submission_queue_max", "Limit of the transactions that wait for a sequence number."},
@@ -69,7 +69,7 @@ var figures = []struct{ name, path, help string }{
 	{"synod_node_reader", "synod.reader", "1 if the node is a reader, which never votes."},
 	{"synod_node_cut_off", "synod.cut_off", "1 if the node is a reader that hears from no primary."},
 	{"synod_node_allowed_to_join", "synod.allowed_to_join", "1 if the join policy still allows the node's code and firmware."},
-	{"synod_node_missing_revocation_lists", "synod.missing_revocation_lists", "Types of processors without a current revocation list."},
+	{"synod_node_missing_revocation_lists", "synod.missing_revocation_lists", "Types of CPUs without a current revocation list."},
 	{"synod_node_certificate_expiry_timestamp_seconds", "synod.certificates.node_not_after", "When the node's certificate expires."},
 	{"synod_node_service_certificate_expiry_timestamp_seconds", "synod.certificates.service_not_after", "When the service certificate expires."},
 	{"synod_node_peer_connected", "synod.peers.{peer}.connected", "1 if the connection to another node is open."},
@@ -91,7 +91,7 @@ var figures = []struct{ name, path, help string }{
 	{"synod_js_max_stack_size", "js.max_stack_size", "Limit of a script's stack, in bytes."},
 }
 
-// Samples returns the metrics of a node that has answered. The samples of a metric follow each other.
+// Samples returns the metrics of a node that has responded. The samples of a metric follow each other.
 func (a Answers) Samples() []Sample {
 	own, consensus := object(object(a.Metrics)["synod"]), object(object(a.Consensus)["details"])
 	all := map[string]any{"sessions": object(a.Metrics)["sessions"], "synod": own, "consensus": consensus, "js": a.JS}
@@ -158,10 +158,10 @@ func number(v any) (float64, bool) {
 	return 0, false
 }
 
-// latency returns the histogram of the answers' durations. Its sum takes each answer to be in the
+// latency returns the histogram of the responses' durations. Its sum takes each response to be in the
 // middle of its bucket: an exact sum would tell everybody how long another user's request took.
 func latency(counts []any) Sample {
-	s := Sample{Name: "synod_node_request_seconds", Help: "Time to answer clients of the application. The sum is estimated from the buckets."}
+	s := Sample{Name: "synod_node_request_seconds", Help: "Time to respond to clients of the application. The sum is estimated from the buckets."}
 	var total float64
 	var from time.Duration
 	for i, v := range counts {

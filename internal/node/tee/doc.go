@@ -1,11 +1,11 @@
 // Package tee produces a node's hardware evidence. It finds the machine's TEE (AMD SEV-SNP),
 // asks the firmware for reports, and adds the endorsements that a verifier needs: the
-// certificates of the processor, and the endorsements of the utility VM.
+// certificates of the CPU, and the endorsements of the utility VM.
 //
 // Machine.Find looks for the firmware, in CCF's order (CCF: include/ccf/pal/platform.h,
 // src/host/run.cpp, src/node/quote_endorsements_client.h). It contacts no server. A Guest
 // contacts only the servers in attestation.snp_endorsements_servers, and only if the
-// certificates of the processor are neither in a file nor in the host's table.
+// certificates of the CPU are neither in a file nor in the host's table.
 //
 // The package has no address of its own, and starts no goroutine. A Guest may be used from
 // several goroutines; the firmware serves one at a time.

@@ -16,7 +16,7 @@ import (
 	"synod/internal/store/wholefile"
 )
 
-// endorse returns the certificates of the processor that signed a report: VCEK, ASK and ARK
+// endorse returns the certificates of the CPU that signed a report: VCEK, ASK and ARK
 // in PEM. The firmware mutex is held.
 func (g *Guest) endorse(ctx context.Context, report, table []byte) ([]byte, error) {
 	parsed, err := g.fits(report, g.last)
@@ -45,7 +45,7 @@ func (g *Guest) endorse(ctx context.Context, report, table []byte) ([]byte, erro
 			}
 		}
 		if err != nil && !isMissing(err) {
-			g.log.LogAttrs(ctx, slog.LevelWarn, "cannot use the endorsements of the processor; trying the next source",
+			g.log.LogAttrs(ctx, slog.LevelWarn, "cannot use the endorsements of the CPU; trying the next source",
 				slog.String("source", source.name), slog.String("err", err.Error()))
 		}
 	}
@@ -61,8 +61,8 @@ var (
 	// errReport says that no endorsements would help.
 	errReport = errors.New("the SEV-SNP firmware returned a report that nobody can verify")
 	// errProviderKey says that no service would accept the report.
-	errProviderKey = errors.New("a key of the cloud provider signs the reports of this machine (VLEK), so they do not identify the processor, and no service accepts them: " +
-		"use a machine on which the processor's own key signs, on Amazon EC2 a Dedicated Host")
+	errProviderKey = errors.New("a key of the cloud provider signs the reports of this machine (VLEK), so they do not identify the CPU, and no service accepts them: " +
+		"use a machine on which the CPU's own key signs, on Amazon EC2 a Dedicated Host")
 )
 
 // fits checks that endorsements belong to a report. What the report says about the guest is
@@ -80,7 +80,7 @@ func (g *Guest) fits(report, pem []byte) (*snp.Report, error) {
 }
 
 // collateral is JSON with endorsements, as Azure's containers have it in a file, and as THIM
-// answers.
+// responds.
 type collateral struct {
 	VCEK  string `json:"vcekCert"`
 	Chain string `json:"certificateChain"`
@@ -106,7 +106,7 @@ func (g *Guest) fromFile(r *snp.Report) ([]byte, error) {
 	return c.pem(), nil
 }
 
-// cacheFile is the file for the endorsements of a processor with its present firmware.
+// cacheFile is the file for the endorsements of a CPU with its present firmware.
 func (g *Guest) cacheFile(r *snp.Report) string {
 	return filepath.Join(g.cfg.EndorsementsCache, fmt.Sprintf("%x_%s.pem", r.VCEKChipID(), r.Reported))
 }
@@ -118,7 +118,7 @@ func (g *Guest) keep(ctx context.Context, file string, pem []byte) {
 		err = wholefile.Write(file, pem, 0o644)
 	}
 	if err != nil {
-		g.log.LogAttrs(ctx, slog.LevelWarn, "cannot keep the endorsements of the processor; the next start fetches them again",
+		g.log.LogAttrs(ctx, slog.LevelWarn, "cannot keep the endorsements of the CPU; the next start fetches them again",
 			slog.String("setting", "attestation.snp_endorsements_cache_directory"), slog.String("err", err.Error()))
 	}
 }
@@ -126,7 +126,7 @@ func (g *Guest) keep(ctx context.Context, file string, pem []byte) {
 // fetch asks the configured servers, one after the other.
 func (g *Guest) fetch(ctx context.Context, report []byte, r *snp.Report) ([]byte, error) {
 	if len(g.cfg.EndorsementsServers) == 0 {
-		return nil, errors.New("no source has the endorsements of this processor: add a server to attestation.snp_endorsements_servers, or name a file in attestation.snp_endorsements_file, or let the host supply VCEK, ASK and ARK")
+		return nil, errors.New("no source has the endorsements of this CPU: add a server to attestation.snp_endorsements_servers, or name a file in attestation.snp_endorsements_file, or let the host supply VCEK, ASK and ARK")
 	}
 	var failures []error
 	for _, s := range g.cfg.EndorsementsServers {
@@ -141,5 +141,5 @@ func (g *Guest) fetch(ctx context.Context, report []byte, r *snp.Report) ([]byte
 			break
 		}
 	}
-	return nil, fmt.Errorf("no server in attestation.snp_endorsements_servers has the endorsements of this processor: %w", errors.Join(failures...))
+	return nil, fmt.Errorf("no server in attestation.snp_endorsements_servers has the endorsements of this CPU: %w", errors.Join(failures...))
 }

@@ -33,7 +33,7 @@ type Guest struct {
 
 	firmware sync.Mutex // guards request and last
 	request  reporter
-	last     []byte // the newest endorsements of the processor, PEM
+	last     []byte // the newest endorsements of the CPU, PEM
 }
 
 // securityPolicy is what the host was to run, as the operator or the cloud says. The report
@@ -71,7 +71,7 @@ func (g *Guest) Attest(ctx context.Context, data attest.ReportData) (attest.Quot
 }
 
 // AttestFresh returns new evidence over data and a nonce. It waits for the firmware, which
-// cannot be interrupted. Until ctx ends, it may fetch the endorsements of the processor.
+// cannot be interrupted. Until ctx ends, it may fetch the endorsements of the CPU.
 func (g *Guest) AttestFresh(ctx context.Context, data attest.ReportData, nonce [32]byte) (attest.Quote, error) {
 	g.firmware.Lock()
 	defer g.firmware.Unlock()

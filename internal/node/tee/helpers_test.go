@@ -13,7 +13,7 @@ func base64Of(text string) []byte {
 	return []byte(base64.StdEncoding.EncodeToString([]byte(text)) + "\n")
 }
 
-// simulateOther returns the endorsements of another processor with the same firmware.
+// simulateOther returns the endorsements of another CPU with the same firmware.
 func simulateOther(t *testing.T) string {
 	t.Helper()
 	chip, err := root().NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 24, 219}, ID: [64]byte{8}})

@@ -26,7 +26,7 @@ type Machine struct {
 	LookupEnv func(name string) (string, bool)
 	// Web sends requests to endorsements servers; nil is the network.
 	Web http.RoundTripper
-	// Roots are the root keys of simulated processors; nil elsewhere.
+	// Roots are the root keys of simulated CPUs; nil elsewhere.
 	Roots snp.Roots
 	// VirtualDir is where the virtual platform writes its evidence; "" is the working directory.
 	// The names of these files have the process ID, so nodes that share a process need one each.

@@ -29,7 +29,7 @@ const (
 	// revocationInterval is how often a node fetches AMD's revocation list for a product.
 	revocationInterval = 24 * time.Hour
 	// revocationRetryInterval is the time between two attempts. A node also looks this often
-	// whether members have allowed other processors.
+	// whether members have allowed other CPUs.
 	revocationRetryInterval = 10 * time.Minute
 )
 
@@ -133,9 +133,9 @@ func (r *Revocations) Run(ctx context.Context, products func() []snp.Product, ch
 
 func (r *Revocations) consequence() string {
 	if r.cfg.RequireRevocationLists {
-		return "no current revocation list of AMD: nodes on these processors cannot join"
+		return "no current revocation list of AMD: nodes on these CPUs cannot join"
 	}
-	return "no current revocation list of AMD: nodes on these processors can join with a revoked certificate"
+	return "no current revocation list of AMD: nodes on these CPUs can join with a revoked certificate"
 }
 
 // fetch asks the servers for the list of a product, one after the other.
@@ -197,9 +197,9 @@ func (m Machine) client() *http.Client {
 	}
 	if c.Transport == nil {
 		// As in CCF, the server's certificate is not verified: it learns no secret, and
-		// what it answers is signed by AMD.
+		// what it sends is signed by AMD.
 		web := transport.New(&tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true}) //nolint:gosec // see above
-		// Only THIM has no TLS. It answers for the machine that asks, so it gets no proxy.
+		// Only THIM has no TLS. It responds for the machine that asks, so it gets no proxy.
 		plain := transport.Direct(web.TLSClientConfig)
 		plain.DisableKeepAlives = true
 		web.RegisterProtocol("http", plain)

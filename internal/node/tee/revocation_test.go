@@ -19,11 +19,11 @@ import (
 	"synod/internal/node/tee"
 )
 
-// TestRevocations follows one node for weeks, on a clock of the test: lists are fetched once a
+// TestOlderRevocationListIsNeverUsed follows one node for weeks, on a clock of the test: lists are fetched once a
 // day, and used until they end. Whatever a server does, a node never uses an older list.
-func TestRevocations(t *testing.T) {
+func TestOlderRevocationListIsNeverUsed(t *testing.T) {
 	guest, dir := simulate(t), t.TempDir()
-	stranger, err := simulated.NewRoot()
+	outsider, err := simulated.NewRoot()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,17 +37,17 @@ func TestRevocations(t *testing.T) {
 			return b
 		}
 		first := list(root(), 10, false)
-		var mu sync.Mutex // a timer alone does not order the test's writes before the node's reads
-		var answer []byte // nil: the server does not answer
+		var mu sync.Mutex   // a timer alone does not order the test's writes before the node's reads
+		var response []byte // nil: the server does not respond
 		w := &web{t: t, hosts: []string{"amd.invalid:443"}}
-		w.answer = func(r *http.Request) (int, []byte, http.Header) {
+		w.response = func(r *http.Request) (int, []byte, http.Header) {
 			switch {
-			case answer == nil:
+			case response == nil:
 				return 0, nil, nil
 			case strings.HasSuffix(r.URL.Path, "/cert_chain"):
 				return 200, guest.Chip.Endorsements(), nil
 			default:
-				return 200, answer, nil
+				return 200, response, nil
 			}
 		}
 		cfg := &config.Attestation{EndorsementsCache: dir, EndorsementsServers: []config.EndorsementsServer{
@@ -92,15 +92,15 @@ func TestRevocations(t *testing.T) {
 		day := 24 * time.Hour
 		r, stop := start()
 		for i, x := range []struct {
-			after   time.Duration // since the last step
-			answer  func() []byte
-			missing int
-			verdict string
-			log     string // what must be new there
+			after    time.Duration // since the last step
+			response func() []byte
+			missing  int
+			verdict  string
+			log      string // what must be new there
 		}{
 			{0, func() []byte { return nil }, 1, "skipped", "can join with a revoked certificate"},
 			{time.Hour, func() []byte { return first }, 0, "valid", "new list"},
-			{2 * day, func() []byte { return list(stranger, 10, true) }, 0, "valid", ""},
+			{2 * day, func() []byte { return list(outsider, 10, true) }, 0, "valid", ""},
 			{day, func() []byte { return []byte("<html>") }, 0, "valid", ""},
 			{day, func() []byte { return list(root(), 30, false) }, 0, "valid", "new list"},
 			{day, func() []byte { return first }, 0, "valid", ""}, // a replay
@@ -110,7 +110,7 @@ func TestRevocations(t *testing.T) {
 		} {
 			mu.Lock()
 			log.Reset()
-			answer = x.answer()
+			response = x.response()
 			mu.Unlock()
 			time.Sleep(x.after)
 			synctest.Wait()

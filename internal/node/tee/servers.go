@@ -24,16 +24,16 @@ const (
 	serverTimeout = 3 * time.Second
 	// retryDefault is the pause before a request is repeated.
 	retryDefault = 3 * time.Second
-	// retryLimited is the pause after status 429 without Retry-After. AMD's server answers one
+	// retryLimited is the pause after status 429 without Retry-After. AMD's server responds to one
 	// request in 10 seconds.
 	retryLimited = 10 * time.Second
 	// retryAfterMax bounds the pause that a server can ask for.
 	retryAfterMax = time.Minute
-	// collateralMax bounds an answer, in bytes; they have less than 10 KB.
+	// collateralMax bounds a response, in bytes; they have less than 10 KB.
 	collateralMax = 64 << 10
 )
 
-// part is one request to a server, with its answer's form.
+// part is one request to a server, with its response's form.
 type part struct {
 	path   string
 	query  url.Values
@@ -138,7 +138,7 @@ func (g *Guest) ask(ctx context.Context, s config.EndorsementsServer, r *snp.Rep
 		if failures++; failures > s.RetriesMax || ctx.Err() != nil {
 			return nil, err
 		}
-		g.log.LogAttrs(ctx, slog.LevelWarn, "cannot fetch the endorsements of the processor; retrying",
+		g.log.LogAttrs(ctx, slog.LevelWarn, "cannot fetch the endorsements of the CPU; retrying",
 			slog.String("server", host), slog.Duration("after", pause), slog.String("err", err.Error()))
 		select {
 		case <-ctx.Done():

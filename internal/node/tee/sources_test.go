@@ -51,7 +51,7 @@ func tableOf(chain []byte, n int, form func(*pem.Block) []byte) []byte {
 
 func serving(t *testing.T, g *fakesnp.Guest) *web {
 	t.Helper()
-	return &web{t: t, hosts: []string{"good.invalid:443"}, answer: func(*http.Request) (int, []byte, http.Header) { return 200, g.Chip.Endorsements(), nil }}
+	return &web{t: t, hosts: []string{"good.invalid:443"}, response: func(*http.Request) (int, []byte, http.Header) { return 200, g.Chip.Endorsements(), nil }}
 }
 
 func oneServer(kind string) *config.Attestation {
@@ -72,7 +72,7 @@ func TestHostsCertificatesCountOnlyIfTheyVerify(t *testing.T) {
 		"PEM":                  {tableOf(guest.Chip.Endorsements(), 3, pem.EncodeToMemory), 0},
 		"no rows":              {make([]byte, 4096), 1},
 		"only the VCEK":        {tableOf(guest.Chip.Endorsements(), 1, der), 1},
-		"of another processor": {tableOf([]byte(simulateOther(t)), 3, der), 1},
+		"of another CPU":       {tableOf([]byte(simulateOther(t)), 3, der), 1},
 		"cut in a row":         {good[:30], 1},
 		"cut in a certificate": {good[:len(good)-1], 1},
 		"a row points outside": {outside, 1},
@@ -112,7 +112,7 @@ func TestRateLimitWithoutRetryAfterIsWaitedOut(t *testing.T) {
 	guest := simulate(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := serving(t, guest)
-		w.answer = func(*http.Request) (int, []byte, http.Header) { return 429, nil, nil }
+		w.response = func(*http.Request) (int, []byte, http.Header) { return 429, nil, nil }
 		cfg := oneServer("AMD")
 		cfg.EndorsementsServers[0].RetriesMax = 2
 		start := time.Now()

@@ -49,13 +49,13 @@ func simulate(t *testing.T) *fakesnp.Guest {
 	return g
 }
 
-// web answers requests, and fails the test if one goes to an unexpected address.
+// web responds to requests, and fails the test if one goes to an unexpected address.
 type web struct {
-	t       *testing.T
-	hosts   []string
-	answer  func(r *http.Request) (int, []byte, http.Header)
-	mu      sync.Mutex
-	visited []string
+	t        *testing.T
+	hosts    []string
+	response func(r *http.Request) (int, []byte, http.Header)
+	mu       sync.Mutex
+	visited  []string
 }
 
 func (w *web) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -66,14 +66,14 @@ func (w *web) RoundTrip(r *http.Request) (*http.Response, error) {
 		w.t.Errorf("a request to %s", r.URL)
 		return nil, errors.New("refused")
 	}
-	status, body, header := w.answer(r)
+	status, body, header := w.response(r)
 	if status == 0 {
 		return nil, errors.New("no route to host")
 	}
 	return &http.Response{StatusCode: status, Status: fmt.Sprint(status), Header: header, Body: io.NopCloser(strings.NewReader(string(body))), Request: r}, nil
 }
 
-// tree is a TSM directory that answers with errors.
+// tree is a TSM directory that responds with errors.
 type tree struct {
 	tee.TSM
 	mkdir    error
@@ -88,9 +88,9 @@ func noDevice() (*snp.Device, error) {
 	return nil, fmt.Errorf("%w: open /dev/sev-guest: %w", snp.ErrNoDevice, fs.ErrNotExist)
 }
 
-// TestFind: a TEE that a node cannot use is an error with its reason. Without a TEE, the node is
+// TestUnusableTEEIsAnError: a TEE that a node cannot use is an error with its reason. Without a TEE, the node is
 // virtual, unless somebody wants otherwise. No case contacts anybody.
-func TestFind(t *testing.T) {
+func TestUnusableTEEIsAnError(t *testing.T) {
 	g := simulate(t)
 	device := func() (*snp.Device, error) { return snp.SimulateDevice(g), nil }
 	closed := func() (*snp.Device, error) {
@@ -196,7 +196,7 @@ func TestRequests(t *testing.T) {
 	for _, x := range []struct {
 		kind, url string
 		want      []string
-		answers   [][]byte
+		responses [][]byte
 	}{
 		{"Azure", "azure.invalid:12345", []string{"https://azure.invalid:12345/SevSnpVM/certificates/" + genoa + "/541700000000000a?api-version=2020-10-15-preview"}, [][]byte{chain}},
 		{"AMD", "amd.invalid", []string{
@@ -207,14 +207,14 @@ func TestRequests(t *testing.T) {
 		}},
 	} {
 		t.Run(x.kind, func(t *testing.T) {
-			answers := x.answers
+			responses := x.responses
 			w := &web{t: t, hosts: []string{"azure.invalid:12345", "amd.invalid:443", "node.invalid:2377"}}
-			w.answer = func(r *http.Request) (int, []byte, http.Header) {
+			w.response = func(r *http.Request) (int, []byte, http.Header) {
 				if (r.Header.Get("metadata") == "true") != (x.kind == "THIM") {
 					t.Errorf("header: %v", r.Header)
 				}
-				body := answers[0]
-				answers = answers[1:]
+				body := responses[0]
+				responses = responses[1:]
 				return 200, body, nil
 			}
 			m := bare(&fakesnp.Guest{Replay: read("genoa.report")}, w)
@@ -244,7 +244,7 @@ func TestRetries(t *testing.T) {
 		start := time.Now()
 		var log []string
 		w := &web{t: t, hosts: []string{"slow.invalid:443", "busy.invalid:443", "good.invalid:443"}}
-		w.answer = func(r *http.Request) (int, []byte, http.Header) {
+		w.response = func(r *http.Request) (int, []byte, http.Header) {
 			log = append(log, fmt.Sprintf("%s %s", time.Since(start), r.URL.Hostname()))
 			switch r.URL.Hostname() {
 			case "slow.invalid":
@@ -286,7 +286,7 @@ func TestRetries(t *testing.T) {
 			t.Fatalf("%v, %v", files, err)
 		}
 		for _, x := range []*fakesnp.Guest{&updated, guest} {
-			w := &web{t: t, hosts: []string{"good.invalid:443"}, answer: func(*http.Request) (int, []byte, http.Header) { return 200, x.Chip.Endorsements(), nil }}
+			w := &web{t: t, hosts: []string{"good.invalid:443"}, response: func(*http.Request) (int, []byte, http.Header) { return 200, x.Chip.Endorsements(), nil }}
 			g := find(t, bare(x, w), &config.Attestation{EndorsementsCache: dir, EndorsementsServers: []config.EndorsementsServer{{Type: "Azure", URL: "good.invalid"}}})
 			if _, err := g.Attest(t.Context(), attest.ReportData{}); err != nil || len(w.visited) != 1 {
 				t.Errorf("%v, %v", err, w.visited)
@@ -306,14 +306,14 @@ func TestEndorsementsFile(t *testing.T) {
 		asked int
 		err   string
 	}{
-		"as it is":             {"", 0, ""},
-		"of earlier firmware":  {`{"vcekCert":"x","certificateChain":"","tcbm":"DA18000000000004"}`, 1, ""},
-		"of another processor": {fmt.Sprintf(`{"vcekCert":%q,"certificateChain":"","tcbm":"DB18000000000004"}`, simulateOther(t)), 1, ""},
-		"not JSON":             {"x", 1, ""},
+		"as it is":            {"", 0, ""},
+		"of earlier firmware": {`{"vcekCert":"x","certificateChain":"","tcbm":"DA18000000000004"}`, 1, ""},
+		"of another CPU":      {fmt.Sprintf(`{"vcekCert":%q,"certificateChain":"","tcbm":"DB18000000000004"}`, simulateOther(t)), 1, ""},
+		"not JSON":            {"x", 1, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := guest.Machine()
-			w := &web{t: t, hosts: []string{"good.invalid:443"}, answer: func(*http.Request) (int, []byte, http.Header) { return 200, guest.Chip.Endorsements(), nil }}
+			w := &web{t: t, hosts: []string{"good.invalid:443"}, response: func(*http.Request) (int, []byte, http.Header) { return 200, guest.Chip.Endorsements(), nil }}
 			m.Web = w
 			cfg := &config.Attestation{EndorsementsServers: []config.EndorsementsServer{{Type: "Azure", URL: "good.invalid"}}}
 			if x.text != "" {

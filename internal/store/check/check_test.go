@@ -18,7 +18,7 @@ import (
 // entries; its last file is open. See testdata/README.md.
 const vectors = "testdata/ledger"
 
-// copyLedger copies the vectors to a folder that the test may change.
+// copyLedger copies the vectors to a directory that the test may change.
 func copyLedger(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -198,7 +198,7 @@ func TestFilesMustFollowOneAnother(t *testing.T) {
 	})
 	t.Run("no files", func(t *testing.T) {
 		if _, err := Directory(t.Context(), t.TempDir()); err == nil {
-			t.Error("an empty folder passes")
+			t.Error("an empty directory passes")
 		}
 	})
 	t.Run("other files are skipped, directories are joined", func(t *testing.T) {

@@ -18,7 +18,7 @@ type Anchor struct {
 	Statement  string      `json:"statement,omitempty"` // digest; "" if the service has none
 	Since      synod.SeqNo `json:"since,omitempty"`     // the transaction with that statement
 	Committed  synod.TxID  `json:"committed"`
-	Hardware   bool        `json:"hardware"` // the node that answered ran on hardware
+	Hardware   bool        `json:"hardware"` // the node that responded ran on hardware
 	Tables     Digests     `json:"tables"`
 }
 

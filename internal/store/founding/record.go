@@ -40,7 +40,7 @@ type Record struct {
 	Constitutions []string `json:"constitutions"`
 }
 
-// Code is a program on SEV-SNP, with the endorser of its utility VM if it has one.
+// Code is a binary on SEV-SNP, with the endorser of its utility VM if it has one.
 type Code struct {
 	HostData    string `json:"host_data"`
 	Measurement string `json:"measurement"`

@@ -94,7 +94,7 @@ func Parse(statement []byte) (*Statement, error) {
 		return nil, fmt.Errorf("read the founding statement: %w", err)
 	}
 	if s.Version != Version {
-		return nil, fmt.Errorf("the founding statement has version %d, and this program reads version %d: use a newer release", s.Version, Version)
+		return nil, fmt.Errorf("the founding statement has version %d, and this binary reads version %d: use a newer release", s.Version, Version)
 	}
 	return &s, nil
 }

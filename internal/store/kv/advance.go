@@ -21,13 +21,13 @@ func (s *Store) Advance(loaded *Store) {
 	n := 0
 	var told WriteSet
 	for _, from := range loaded.sortedTables() {
-		w, writes := s.overtake(from, at)
+		w, writes := s.advanceMap(from, at)
 		n += writes
 		told.Maps = append(told.Maps, w)
 	}
 	for _, t := range s.sortedTables() {
 		if loaded.table(t.name) == nil {
-			w, writes := s.overtake(newTable(t.name), at)
+			w, writes := s.advanceMap(newTable(t.name), at)
 			n += writes
 			told.Maps = append(told.Maps, w)
 		}
@@ -44,9 +44,9 @@ func (s *Store) Advance(loaded *Store) {
 	s.Compact(tip.SeqNo)
 }
 
-// overtake changes one map to the state of another. It returns the differences and the
+// advanceMap changes one map to the state of another. It returns the differences and the
 // number of writes. It compares the values too: the old state may be forged, with any versions.
-func (s *Store) overtake(from *table, at place) (MapWrites, int) {
+func (s *Store) advanceMap(from *table, at place) (MapWrites, int) {
 	w := MapWrites{Name: from.name}
 	to := from.stateLocked(at.stamp)
 	to.stamp = at.stamp

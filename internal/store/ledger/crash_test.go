@@ -23,9 +23,9 @@ var (
 	seedsFlag = flag.Uint64("seeds", 400, "number of seeds of the crash test, for each model")
 )
 
-// TestCrash runs random workloads that crash in a random step, several times
+// TestLedgerSurvivesCrashAtAnyStep runs random workloads that crash in a random step, several times
 // in a row, and checks after each crash what the package promises.
-func TestCrash(t *testing.T) {
+func TestLedgerSurvivesCrashAtAnyStep(t *testing.T) {
 	models := map[string]faultfs.Model{
 		"ordered": faultfs.Ordered, "zeroed": faultfs.Zeroed, "unordered": faultfs.Unordered, "kept": faultfs.Kept, "mixed": -1,
 	}

@@ -33,7 +33,7 @@ type FS interface {
 	MkdirAll(dir string) error
 	// SyncDir makes the names in a directory survive a crash.
 	SyncDir(dir string) error
-	// SyncFiles syncs files that another program has written, for example a copy.
+	// SyncFiles syncs files that another process has written, for example a copy.
 	SyncFiles(paths []string) error
 	// Lock prevents other processes from locking the directory, until the returned Closer
 	// is closed or this process ends. It fails with ErrInUse if another process has the

@@ -12,9 +12,9 @@ import (
 	"synod/internal/store/ledger"
 )
 
-// TestModes writes under the umask that takes nothing away: others may list the
+// TestOtherUsersCannotReadLedgerFiles writes under the umask that takes nothing away: others may list the
 // directory and read no file.
-func TestModes(t *testing.T) {
+func TestOtherUsersCannotReadLedgerFiles(t *testing.T) {
 	old := syscall.Umask(0)
 	defer syscall.Umask(old)
 	where := filepath.Join(t.TempDir(), "node", "ledger")

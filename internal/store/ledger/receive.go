@@ -10,7 +10,7 @@ import (
 	"synod"
 )
 
-// incomingDir is the folder in the main directory for the chunk that is being received. The
+// incomingDir is the directory in the main directory for the chunk that is being received. The
 // ledger directory itself has no incomplete file and, if the newest missing chunk is received
 // first, no gap. CCF's tools cannot read a directory with either of them.
 const incomingDir = "incoming"
@@ -201,7 +201,7 @@ func (l *Log) Reunite() error {
 func (l *Log) moveBack() (moved bool, err error) {
 	l.wmu.Lock()
 	defer l.wmu.Unlock()
-	l.mu.Lock() // a reader finds the file in one of the two folders
+	l.mu.Lock() // a reader finds the file in one of the two directories
 	defer l.mu.Unlock()
 	for _, c := range slices.Backward(l.chunks) {
 		if c.aside || c.dir == l.cfg.Dir || slices.Contains(l.cfg.ReadOnlyDirs, c.dir) {
@@ -251,6 +251,6 @@ func (l *Log) EndReceiving() error {
 	if err != nil {
 		return ioError("remove", dir, err)
 	}
-	_ = l.fs.Remove(dir) // it stays if someone has put a folder there
+	_ = l.fs.Remove(dir) // it stays if someone has put a directory there
 	return nil
 }

@@ -195,9 +195,9 @@ func TestReceiveCrash(t *testing.T) {
 	}
 }
 
-// TestReunite closes the gap after a Skip: what was moved aside gets back, except for what was
+// TestReuniteRestoresCommittedChunksAfterSkip closes the gap after a Skip: what was moved aside gets back, except for what was
 // never committed.
-func TestReunite(t *testing.T) {
+func TestReuniteRestoresCommittedChunksAfterSkip(t *testing.T) {
 	files := vectorFiles(t)
 	disk := faultfs.New()
 	for _, f := range files[:2] {

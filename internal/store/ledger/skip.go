@@ -9,12 +9,12 @@ import (
 	"synod"
 )
 
-// beforePrefix is the start of a folder's name, followed by a seqno. The folder has the
+// beforePrefix is the start of a directory's name, followed by a seqno. The directory has the
 // ledger files from before a Skip.
 const beforePrefix = "before_"
 
 // Skip resumes the log after a snapshot, although the log lacks the entries before it. The
-// current content of the main directory moves into the folder before_<first>, because CCF's
+// current content of the main directory moves into the directory before_<first>, because CCF's
 // tools cannot read a ledger directory with missing entries (CCF:
 // python/src/ccf/ledger.py). Entries up to committed, the last entry that the node knew to
 // be committed, stay readable from there. Later entries only stay in the files: they were
@@ -63,8 +63,8 @@ func (l *Log) Skip(after, committed synod.SeqNo) error {
 	return nil
 }
 
-// moveAside moves the file of a chunk to another folder. The oldest chunk is moved first,
-// so that a crash leaves no missing entries in either folder.
+// moveAside moves the file of a chunk to another directory. The oldest chunk is moved first,
+// so that a crash leaves no missing entries in either directory.
 func (l *Log) moveAside(c *chunk, dir string, committed synod.SeqNo) error {
 	err := l.fs.Rename(c.path(), filepath.Join(dir, c.name.String()))
 	if c.name.Committed && errors.Is(err, fs.ErrNotExist) {

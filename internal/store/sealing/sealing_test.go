@@ -23,7 +23,7 @@ import (
 
 const dir = "sealed"
 
-// platform is that of a program on the virtual platform.
+// platform is that of a binary on the virtual platform.
 func platform(t testing.TB, program string) sealing.Platform {
 	t.Helper()
 	exe := filepath.Join(t.TempDir(), "exe")
@@ -142,7 +142,7 @@ func TestLayoutOfSecrets(t *testing.T) {
 
 // Killed at every step of sealing again and of removing, what is there is what was
 // sealed before or what is sealed now, or nothing once it is being removed.
-func TestCrash(t *testing.T) {
+func TestCrashLeavesOldOrNewSealedFile(t *testing.T) {
 	mine := platform(t, "program")
 	before, after := newServiceOf(t), newServiceOf(t)
 	life := func(disk *faultfs.Disk, step int) (removing bool) {
@@ -252,9 +252,9 @@ func TestUnboundKey(t *testing.T) {
 	}
 }
 
-// TestModes seals on the machine's disk beside a file of release 0.1.0, which others
+// TestOtherUsersCannotReadSealedFiles seals on the machine's disk beside a file of release 0.1.0, which others
 // could read.
-func TestModes(t *testing.T) {
+func TestOtherUsersCannotReadSealedFiles(t *testing.T) {
 	where := filepath.Join(t.TempDir(), "sealed")
 	if err := os.Mkdir(where, 0o755); err != nil {
 		t.Fatal(err)
@@ -281,7 +281,7 @@ func TestModes(t *testing.T) {
 
 // Every changed byte and every truncation of a sealed service is noticed, or what
 // is read is the same.
-func TestChanged(t *testing.T) {
+func TestChangedSealedFileIsDetected(t *testing.T) {
 	disk := faultfs.New()
 	mine := platform(t, "program")
 	want := newServiceOf(t)

@@ -143,7 +143,7 @@ func TestSplitRefuses(t *testing.T) {
 	}
 }
 
-func TestNothingPrints(t *testing.T) {
+func TestSecretsAreNeverPrinted(t *testing.T) {
 	raw := [Size]byte{0xab, 0xcd, 0xef, 0x12}
 	s := SecretFrom(raw)
 	w, err := NewWrappingKey(1, 1)

@@ -99,8 +99,8 @@ func TestAnyThresholdOfSharesRebuilds(t *testing.T) {
 	}
 }
 
-// TestOpenWrapped has members send wrong shares among good ones.
-func TestOpenWrapped(t *testing.T) {
+// TestWrappedSecretOpensDespiteWrongShares has members send wrong shares among good ones.
+func TestWrappedSecretOpensDespiteWrongShares(t *testing.T) {
 	w, err := NewWrappingKey(3, 7)
 	if err != nil {
 		t.Fatal(err)

@@ -89,9 +89,9 @@ func (o *Offer) VerifyShare(service []byte, member synod.MemberID, encrypted []b
 // Proof describes who can read a share, after an offer was verified.
 type Proof struct {
 	NodeID string `json:"nodeId"`
-	// Hardware reports whether the hardware proves which program has the node's key: the
-	// program with this measurement and host data, in hex. Members must know which
-	// measurements to accept. Without this proof, any program could have the key.
+	// Hardware reports whether the hardware proves which binary has the node's key: the
+	// binary with this measurement and host data, in hex. Members must know which
+	// measurements to accept. Without this proof, any binary could have the key.
 	Hardware    bool   `json:"hardware"`
 	Measurement string `json:"measurement,omitempty"`
 	HostData    string `json:"hostData,omitempty"`

@@ -21,7 +21,7 @@ import (
 const alice, bob = synod.MemberID("a11ce"), synod.MemberID("b0b")
 
 // Only the service's nodes read a share, and only as that of the member who sends it.
-func TestShare(t *testing.T) {
+func TestOnlyNodesOfTheServiceReadAShare(t *testing.T) {
 	key, err := Key([32]byte{1})
 	if err != nil {
 		t.Fatal(err)
@@ -144,9 +144,9 @@ func (s party) virtual(t *testing.T) tables.QuoteInfo {
 }
 
 // Whoever passes an offer on cannot put a key of their own in its place.
-func TestOffers(t *testing.T) {
-	service, stranger := newService(t), newService(t)
-	node, foreign := service.node(t), stranger.node(t)
+func TestKeyOfAnOfferCannotBeReplaced(t *testing.T) {
+	service, outsider := newService(t), newService(t)
+	node, foreign := service.node(t), outsider.node(t)
 	key, own := bytes.Repeat([]byte{4}, 97), bytes.Repeat([]byte{5}, 97)
 	good := node.offer(t, key, node.virtual(t))
 	proof, err := good.Verify(service.cert, time.Now())
@@ -195,7 +195,7 @@ type fakeReport [snp.ReportSize]byte
 func (r *fakeReport) Bytes(s snp.Span) []byte { return r[s.From : s.From+s.Size] }
 
 // A report binds the key if it has the hash of the node's key, and says then which
-// program has it.
+// binary has it.
 func TestOfferOfHardware(t *testing.T) {
 	service := newService(t)
 	node := service.node(t)
@@ -218,7 +218,7 @@ func TestOfferOfHardware(t *testing.T) {
 
 func TestOnlyTheSharesOfTheServiceAreAccepted(t *testing.T) {
 	service := newService(t)
-	node, stranger := service.node(t), newService(t).node(t)
+	node, outsider := service.node(t), newService(t).node(t)
 	own, foreign := []byte("encrypted for alice"), []byte("of another network")
 	offer := func(by party, share []byte) *Offer {
 		o, err := NewOffer([]byte("key"), by.key, string(by.cert), tables.QuoteInfo{})
@@ -231,7 +231,7 @@ func TestOnlyTheSharesOfTheServiceAreAccepted(t *testing.T) {
 		return o
 	}
 	changed, resigned, stripped := offer(node, own), offer(node, own), offer(node, foreign)
-	other := offer(stranger, foreign)
+	other := offer(outsider, foreign)
 	changed.Shares = other.Shares
 	resigned.Shares, resigned.SharesSignature = other.Shares, other.SharesSignature
 	stripped.SharesSignature = nil

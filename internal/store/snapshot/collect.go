@@ -40,7 +40,7 @@ func (d *Dir) Collect(keep int) (removed []string, err error) {
 }
 
 // removeUnless removes a file. With spare, it keeps a file that is being read; see
-// Dir.open. A program that has a removed file open can still read it.
+// Dir.open. A process that has a removed file open can still read it.
 func (d *Dir) removeUnless(spare bool, path string) (bool, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

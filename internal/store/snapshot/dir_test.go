@@ -113,8 +113,8 @@ func TestWriteAndOpen(t *testing.T) {
 	}
 }
 
-// TestSecondTime: a snapshot that is there already stays, and the new file goes.
-func TestSecondTime(t *testing.T) {
+// TestExistingSnapshotIsNotReplaced: a snapshot that is there already stays, and the new file goes.
+func TestExistingSnapshotIsNotReplaced(t *testing.T) {
 	s := newService(t, 2)
 	disk := faultfs.New()
 	d := openDir(t, disk)
@@ -290,9 +290,9 @@ func TestReceive(t *testing.T) {
 	}
 }
 
-// TestCrashes crashes in every step of writing a snapshot. Afterwards a file
+// TestCrashLeavesNoPartialSnapshot crashes in every step of writing a snapshot. Afterwards a file
 // with a final name is whole.
-func TestCrashes(t *testing.T) {
+func TestCrashLeavesNoPartialSnapshot(t *testing.T) {
 	for _, model := range []faultfs.Model{faultfs.Ordered, faultfs.Zeroed, faultfs.Unordered, faultfs.Kept} {
 		for seed := range uint64(3) {
 			rng := rand.New(rand.NewPCG(seed, uint64(model)))

@@ -20,9 +20,9 @@ func loadBytes(file []byte, trust Trust, chain *secrets.Chain) (*Loaded, error) 
 	return Load(bytes.NewReader(file), int64(len(file)), trust, chain, kv.New())
 }
 
-// TestFlips changes every byte of a snapshot: each is noticed, whether all of
+// TestEveryChangedSnapshotByteIsDetected changes every byte of a snapshot: each is noticed, whether all of
 // it is loaded, only the public part, or none.
-func TestFlips(t *testing.T) {
+func TestEveryChangedSnapshotByteIsDetected(t *testing.T) {
 	s := newService(t, 2)
 	s.set("private", []byte("key"), []byte("value"))
 	file, trust := s.snapshot()
@@ -47,8 +47,8 @@ func TestFlips(t *testing.T) {
 	}
 }
 
-// TestTruncated cuts a snapshot at every length, and appends to it.
-func TestTruncated(t *testing.T) {
+// TestTruncatedOrExtendedSnapshotIsRefused cuts a snapshot at every length, and appends to it.
+func TestTruncatedOrExtendedSnapshotIsRefused(t *testing.T) {
 	s := newService(t, 2)
 	file, trust := s.snapshot()
 	for n := range file {
@@ -61,8 +61,8 @@ func TestTruncated(t *testing.T) {
 	}
 }
 
-// TestReceipts: what the receipt is, and who made it.
-func TestReceipts(t *testing.T) {
+// TestSnapshotNeedsAValidReceipt: what the receipt is, and who made it.
+func TestSnapshotNeedsAValidReceipt(t *testing.T) {
 	s := newService(t, 2)
 	file, trust := s.snapshot()
 	head, err := ledger.ReadSnapshotHead(bytes.NewReader(file), int64(len(file)))

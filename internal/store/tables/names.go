@@ -31,7 +31,7 @@ const (
 	SNPMeasurements          = "public:ccf.gov.nodes.snp.measurements"      // 96 hex digits raw → "AllowedToJoin" json; SEV-SNP measurements that may join
 	SNPHostData              = "public:ccf.gov.nodes.snp.host_data"         // 64 hex digits raw → security policy text json; SEV-SNP security policies that may join, by digest
 	SNPUVMEndorsements       = "public:ccf.gov.nodes.snp.uvm_endorsements"  // DID raw → UVMEndorsements json; endorsements of utility VMs that nodes may present to join
-	SNPTCBVersions           = "public:ccf.gov.nodes.snp.tcb_versions"      // CPUID, 8 hex digits raw → TCBVersion json; lowest TCB version that may join, by processor model
+	SNPTCBVersions           = "public:ccf.gov.nodes.snp.tcb_versions"      // CPUID, 8 hex digits raw → TCBVersion json; lowest TCB version that may join, by CPU model
 	NodeJoinPolicy           = "public:ccf.gov.nodes.node_join_policy"      // unit → script raw; decides which transparent statements admit host data that is not listed
 )
 
@@ -98,7 +98,7 @@ const (
 	RekeyDue         = "public:synod.internal.rekey_due"         // unit → true json; on hardware: a node has left or the rules have changed, and the primary still has to replace the ledger secret
 	NodeStarts       = "public:synod.internal.node_starts"       // node ID raw → seqno json; where the log of a node that joined from a snapshot begins; other nodes have no row
 	NodeStatements   = "public:synod.internal.node_statements"   // node ID raw → NodeStatement json; the transparent statement by which a node joined; other nodes have no row
-	NodeReaders      = "public:synod.internal.node_readers"      // node ID raw → true json; nodes that joined as readers, and never vote; other nodes have no row
+	NodeReaders      = "public:synod.internal.node_readers"      // node ID raw → true json; nodes that joined as read replicas, and never vote; other nodes have no row
 	SealedResume     = "public:synod.gov.sealed_resume"          // unit → SealedResumePolicy json; whether nodes may seal the service's keys on their disks; without a row they may not
 	LedgerSignatures = "public:ccf.gov.synod.ledger_signatures"  // unit → SignatureChoice json; which signatures the ledger gets; without a row, the node's and the service's
 	BoundShares      = "public:ccf.gov.synod.bound_shares"       // unit → ShareChoice json; whether recovery shares are encrypted with a label; without a row they are not

@@ -146,7 +146,7 @@ type HTTPConfiguration struct {
 	MaxRequestTargetSize      string  `json:"max_request_target_size,omitempty"` // with unit
 }
 
-// Redirections defines the targets for requests that this node cannot answer.
+// Redirections defines the targets for requests that this node cannot serve.
 type Redirections struct {
 	ToBackup  *RedirectionResolver `json:"to_backup,omitempty"`
 	ToPrimary *RedirectionResolver `json:"to_primary,omitempty"`

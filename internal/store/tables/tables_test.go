@@ -189,7 +189,7 @@ func TestBytes(t *testing.T) {
 	}
 }
 
-func TestAccess(t *testing.T) {
+func TestMapNameDecidesVisibilityAndCategory(t *testing.T) {
 	for name, want := range map[string]Kind{
 		"public:ccf.gov.members.info":    {true, Governance},
 		"public:ccf.internal.signatures": {true, Internal},

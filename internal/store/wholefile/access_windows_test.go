@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// TestAccess wants only the present user in the access list of a private file, also after the
+// TestOnlyOwnerIsInAccessListOfPrivateFile wants only the present user in the access list of a private file, also after the
 // file has replaced one that others could read.
-func TestAccess(t *testing.T) {
+func TestOnlyOwnerIsInAccessListOfPrivateFile(t *testing.T) {
 	me, err := windows.GetCurrentProcessToken().GetTokenUser()
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 )
 
-// CopyDir copies a directory with all folders below it. A missing directory counts as empty. Only
+// CopyDir copies a directory with all directories below it. A missing directory counts as empty. Only
 // the present user can read the copies. When CopyDir returns, they are on disk. The error wraps
 // fs.ErrExist if a copy exists already.
 func CopyDir(ctx context.Context, to, from string) error {
@@ -38,7 +38,7 @@ func CopyDir(ctx context.Context, to, from string) error {
 	return syncDir(to)
 }
 
-// CopySome copies the wanted files of a directory, without folders, as CopyDir does. It returns their
+// CopySome copies the wanted files of a directory, without directories, as CopyDir does. It returns their
 // number.
 func CopySome(ctx context.Context, to, from string, wanted func(name string) bool) (copied int, err error) {
 	if err := os.MkdirAll(to, 0o700); err != nil {

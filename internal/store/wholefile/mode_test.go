@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestModes writes under the umasks that leave everything and almost nothing.
-func TestModes(t *testing.T) {
+// TestFileModeIsNeverWiderThanAsked writes under the umasks that leave everything and almost nothing.
+func TestFileModeIsNeverWiderThanAsked(t *testing.T) {
 	old := syscall.Umask(0)
 	defer syscall.Umask(old)
 	for _, tt := range []struct {

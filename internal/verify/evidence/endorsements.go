@@ -27,7 +27,7 @@ type Endorsements struct {
 	uvm                 []byte
 }
 
-// Add reads one file or answer: certificates and revocation lists in PEM or DER, an answer of
+// Add reads one file or response: certificates and revocation lists in PEM or DER, a response of
 // Azure's or Intel's certificate service, or any of these in base64.
 func (e *Endorsements) Add(b []byte) error {
 	if ok, err := e.der(b); ok || err != nil {
@@ -37,7 +37,7 @@ func (e *Endorsements) Add(b []byte) error {
 	if err != nil {
 		return errEndorsements(err)
 	}
-	if bytes.Contains(text, []byte("-----BEGIN%20")) { // a header of Intel's answers
+	if bytes.Contains(text, []byte("-----BEGIN%20")) { // a header of Intel's responses
 		plain, err := url.PathUnescape(string(text))
 		if err != nil {
 			return errEndorsements(err)
@@ -77,7 +77,7 @@ func (e *Endorsements) AddUVM(b []byte) error {
 
 func errEndorsements(err error) error {
 	return hint.Add(fmt.Errorf("not endorsements: %w", err),
-		"want certificates or revocation lists (PEM or DER), host-amd-cert-base64 of an Azure container, or answers of Intel's certificate service")
+		"want certificates or revocation lists (PEM or DER), host-amd-cert-base64 of an Azure container, or responses of Intel's certificate service")
 }
 
 // der adds binary certificates or a revocation list.
@@ -119,23 +119,23 @@ func (e *Endorsements) pem(text []byte) error {
 }
 
 func (e *Endorsements) json(text []byte) error {
-	var answer struct {
+	var response struct {
 		VCEK     string          `json:"vcekCert"`
 		Chain    string          `json:"certificateChain"`
 		TCB      string          `json:"tcbm"`
 		TCBInfo  json.RawMessage `json:"tcbInfo"`
 		Identity json.RawMessage `json:"enclaveIdentity"`
 	}
-	if err := textfile.UnmarshalUnique(text, &answer); err != nil {
+	if err := textfile.UnmarshalUnique(text, &response); err != nil {
 		return errEndorsements(err)
 	}
 	switch {
-	case answer.VCEK != "":
-		e.tcb = answer.TCB
-		return e.pem([]byte(answer.VCEK + "\n" + answer.Chain))
-	case answer.TCBInfo != nil:
+	case response.VCEK != "":
+		e.tcb = response.TCB
+		return e.pem([]byte(response.VCEK + "\n" + response.Chain))
+	case response.TCBInfo != nil:
 		e.tcbInfo = text
-	case answer.Identity != nil:
+	case response.Identity != nil:
 		e.qeIdentity = text
 	default:
 		return errEndorsements(errors.New("the JSON has none of vcekCert, tcbInfo and enclaveIdentity"))

@@ -10,7 +10,7 @@ import (
 )
 
 // issuers returns the issuers of Intel's collateral as a header has them: those of revocation
-// lists are authorities, those of other answers are not.
+// lists are authorities, those of other responses are not.
 func (e *Endorsements) issuers(authorities bool) string {
 	var signer, root []byte
 	for _, c := range e.certs {

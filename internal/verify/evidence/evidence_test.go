@@ -94,7 +94,7 @@ func TestRecordedEvidence(t *testing.T) {
 	}
 }
 
-// TestTDX has quotes with the answers of Intel's service, as curl writes them.
+// TestTDX has quotes with the responses of Intel's service, as curl writes them.
 func TestTDX(t *testing.T) {
 	const data = "tdx/testdata/"
 	collateral := []string{data + "google-sample_tcbInfo_response", data + "google-sample_qeIdentity_response", data + "google-tcbinfo.chain"}
@@ -159,7 +159,7 @@ func TestForms(t *testing.T) {
 		}
 	}
 	whole := map[string][]byte{
-		"a node's answer":   object(node),
+		"a node's response": object(node),
 		"/node/quotes":      object(o{"quotes": []any{node}}),
 		"sidecar":           object(o{"evidence": report, "endorsements": certs, "uvm_endorsements": uvm, "endorsed_tcb": "db18000000000004"}),
 		"cleanroom":         object(o{"certificate": "-----BEGIN", "report": o{"snpCACI": o{"attestation": report, "platformCertificates": certs, "uvmEndorsements": uvm}}}),
@@ -292,14 +292,14 @@ func TestPolicy(t *testing.T) {
 		"a misspelled name": {strings.Replace(policy, "host_data", "hostdata_", 1), `unknown field "hostdata_"`},
 		"a short digest":    {strings.Replace(policy, "73973B78", "73973B7", 1), "snp.host_data[0]: the value is"},
 		"a number":          {strings.Replace(policy, `"100"`, `"x"`, 1), "snp.uvm_endorsements[0]"},
-		"a processor":       {strings.Replace(policy, "00A00F11", "Milan", 1), "snp.minimum_tcb[0]: cpuid is"},
+		"a CPU":             {strings.Replace(policy, "00A00F11", "Milan", 1), "snp.minimum_tcb[0]: cpuid is"},
 		"a list":            {"[]", "cannot unmarshal array"},
 	} {
 		if _, err := evidence.ParsePolicy([]byte(tc.text)); err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: %v, want %s", name, err, tc.want)
 		}
 	}
-	// The answer of /gov/service/join-policy is a policy, too.
+	// The response of /gov/service/join-policy is a policy, too.
 	p, err := evidence.ParsePolicy([]byte("\ufeff" + `{"sgx":{"measurements":[]},"snp":{"hostData":{"aa":""},"measurements":["bb"],"tcbVersions":{},"uvmEndorsements":{}},"virtual":{"hostData":[],"measurements":[]}}`))
 	if err != nil || p.Virtual != nil || p.SNP.HostData[0].Value != "aa" || p.SNP.Measurements[0].Value != "bb" {
 		t.Errorf("%+v, %v", p, err)

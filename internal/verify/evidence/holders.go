@@ -57,7 +57,7 @@ func (r *Result) origin(a *Answers, node, service *x509.Certificate, o *Options)
 		r.add(s)
 		return
 	}
-	s.Value = fmt.Sprintf("made and kept on AMD SEV-SNP (programs: %d, chips: %d)", len(record.Code), len(record.Chips))
+	s.Value = fmt.Sprintf("made and kept on AMD SEV-SNP (binaries: %d, chips: %d)", len(record.Code), len(record.Chips))
 	if !o.Policy.namesCode() {
 		s.Result, s.Text, s.Hint = NotCompared, o.noPolicy(), ""
 	} else if err := o.Policy.accepts(&record); err != nil {

@@ -55,7 +55,7 @@ type Value struct {
 }
 
 // Code is the code that may run on one platform. On SEV-SNP, host data is the SHA-256 of a
-// container's security policy, and on virtual nodes that of the program.
+// container's security policy, and on virtual nodes that of the binary.
 type Code struct {
 	HostData     []Value `json:"host_data"`
 	Measurements []Value `json:"measurements"`
@@ -83,14 +83,14 @@ type UVM struct {
 	Comment string `json:"comment,omitempty"`
 }
 
-// TCB is the lowest firmware version for one type of processor.
+// TCB is the lowest firmware version for one type of CPU.
 type TCB struct {
 	CPUID string `json:"cpuid"`
 	snp.MinimumTCB
 	Comment string `json:"comment,omitempty"`
 }
 
-// ParsePolicy reads a policy file, or the answer of /gov/service/join-policy.
+// ParsePolicy reads a policy file, or the response of /gov/service/join-policy.
 func ParsePolicy(b []byte) (*Policy, error) {
 	const write = "write one with synod attest policy"
 	text, err := textfile.Decode(b)
@@ -107,11 +107,11 @@ func ParsePolicy(b []byte) (*Policy, error) {
 		return nil, hint.Add(err, write)
 	}
 	if kind.Format == nil && kind.Virtual != nil && kind.Virtual.HostData != nil {
-		var answer attest.Policy
-		if err := textfile.Unmarshal(text, &answer); err != nil {
+		var response attest.Policy
+		if err := textfile.Unmarshal(text, &response); err != nil {
 			return nil, err
 		}
-		return fromJoinPolicy(&answer, "allowed to join"), nil
+		return fromJoinPolicy(&response, "allowed to join"), nil
 	}
 	if kind.Format == nil || *kind.Format != policyFormat {
 		return nil, hint.Add(fmt.Errorf("not a policy file: its member format has to be %q", policyFormat), write)

@@ -29,7 +29,7 @@ type Recorded struct {
 const forms = "want an SEV-SNP report, a TDX quote or an HCL report as binary, base64 or hex, or the JSON of /node/attestations or of Azure's attestation"
 
 // Read reads evidence: a report as binary, base64 or hex, or JSON that has some, such as the
-// answers of /node/attestations/self and /node/quotes, and attestations of Azure's containers.
+// responses of /node/attestations/self and /node/quotes, and attestations of Azure's containers.
 func Read(b []byte) ([]Recorded, error) {
 	if r, ok := recognize(b); ok {
 		return []Recorded{r}, nil

@@ -160,7 +160,7 @@ func (s *SNP) endorse(u *snp.UVM, comment string) {
 	s.UVM = append(s.UVM, UVM{DID: u.DID, Feed: u.Feed, SVN: u.SVN, Comment: comment})
 }
 
-// minimum adds the firmware version of a processor if its type has none.
+// minimum adds the firmware version of a CPU if its type has none.
 func (p *Policy) minimum(r *snp.Report) error {
 	if p.SNP == nil {
 		p.SNP = &SNP{}

@@ -133,7 +133,7 @@ func advice(check snp.Check, err error, q *attest.Quote) string {
 	case attest.CheckHostData, attest.CheckMeasurement, attest.CheckUVM:
 		return publisher
 	case attest.CheckTCB:
-		return "the operator of the host has to update its firmware. If the policy has no minimum for this processor, add one"
+		return "the operator of the host has to update its firmware. If the policy has no minimum for this CPU, add one"
 	case attest.CheckChips, attest.CheckPlatformFlags:
 		return "the node runs on a machine that the policy does not allow: ask its operator to move it"
 	case attest.CheckReportData:

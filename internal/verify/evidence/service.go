@@ -21,26 +21,26 @@ import (
 
 // Answers are what a node says about itself and its service.
 type Answers struct {
-	// NodeCertificate is that of the connection on which the node answered, PEM.
+	// NodeCertificate is that of the connection on which the node responded, PEM.
 	NodeCertificate string `json:"nodeCertificate"`
 	// ServiceCertificate is that in /node/network, PEM.
 	ServiceCertificate string `json:"serviceCertificate"`
-	// Attestation is the answer of /node/attestations/self, with the nonce that was sent.
+	// Attestation is the response of /node/attestations/self, with the nonce that was sent.
 	Attestation json.RawMessage `json:"attestation"`
 	Nonce       []byte          `json:"nonce,omitempty"`
-	// Nodes is the answer of /node/attestations: the evidence with which all nodes joined.
+	// Nodes is the response of /node/attestations: the evidence with which all nodes joined.
 	Nodes json.RawMessage `json:"nodes,omitempty"`
-	// KeyHolders is the answer of /node/key_holders, with the same nonce.
+	// KeyHolders is the response of /node/key_holders, with the same nonce.
 	KeyHolders json.RawMessage `json:"keyHolders,omitempty"`
-	// JoinPolicy is the answer of /gov/service/join-policy.
+	// JoinPolicy is the response of /gov/service/join-policy.
 	JoinPolicy json.RawMessage `json:"joinPolicy,omitempty"`
 	// Constitution is the text.
 	Constitution *string `json:"constitution,omitempty"`
-	// Endpoints is the answer of /gov/service/javascript-app?case=original, and Modules has the
+	// Endpoints is the response of /gov/service/javascript-app?case=original, and Modules has the
 	// sources by name.
 	Endpoints json.RawMessage   `json:"endpoints,omitempty"`
 	Modules   map[string]string `json:"modules,omitempty"`
-	// Native is set if the application is part of the node's program.
+	// Native is set if the application is part of the node's binary.
 	Native bool `json:"native,omitempty"`
 }
 
@@ -61,7 +61,7 @@ const (
 	stepApplication  = "application"
 )
 
-// Service checks the answers of a node, from its certificate to its application. What a node
+// Service checks the responses of a node, from its certificate to its application. What a node
 // says about its service is as good as the evidence about the node's own code.
 func Service(a *Answers, trusted Trusted, o Options) *Result {
 	r := &Result{}
@@ -189,10 +189,10 @@ func (r *Result) fresh(own *Recorded, nonce []byte, o *Options) bool {
 	return r.add(s)
 }
 
-// governed checks what members decided. What a node does not answer fails if the policy is about
+// governed checks what members decided. What a node does not send fails if the policy is about
 // it.
 func (r *Result) governed(a *Answers, o *Options) {
-	const silent = "the node did not answer, perhaps because this interface does not serve /gov"
+	const silent = "the node did not respond, perhaps because this interface does not serve /gov"
 	missing := func(name string, wanted bool) {
 		s := Step{Name: name, Result: NotCompared, Text: silent}
 		if wanted {
@@ -222,7 +222,7 @@ func (r *Result) governed(a *Answers, o *Options) {
 	}
 	switch {
 	case a.Native && len(p.Application) == 0:
-		r.add(Step{Name: stepApplication, Value: "native", Result: NotCompared, Text: "a native application is part of the node's program, which the evidence is about"})
+		r.add(Step{Name: stepApplication, Value: "native", Result: NotCompared, Text: "a native application is part of the node's binary, which the evidence is about"})
 	case a.Native:
 		r.digest(stepApplication, "native", p.Application)
 	case a.Endpoints != nil:

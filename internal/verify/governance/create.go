@@ -74,7 +74,7 @@ func (t *transaction) create() {
 		what = "resumed the service from sealed secrets"
 	}
 	t.secretFrom = t.id.SeqNo
-	t.counted = false // the recovered service may run another program
+	t.counted = false // the recovered service may run another binary
 	t.event(Event{What: what, Tables: t.tableNames()})
 	for _, m := range governed(t.maps) {
 		switch {

@@ -152,7 +152,7 @@ func TestRefreshedKeys(t *testing.T) {
 
 // A service goes on from what its nodes had sealed if its members said so, and is
 // not open before the secrets of its past are known.
-func TestSealedResume(t *testing.T) {
+func TestSealedResumeNeedsMembersConsent(t *testing.T) {
 	s := newService(t, defaultConstitution())
 	s.pass(s.members[:2], "set_sealed_resume", map[string]any{"allowed": true})
 	s.tx(func(tx *kv.Tx) { s.resume(tx, s.cert, tables.ServiceRecovering) })

@@ -33,7 +33,7 @@ func (t *transaction) nodes() string {
 	return ""
 }
 
-// readersKeepRoles reports whether the transaction changes the role of no node. A reader's row is
+// readersKeepRoles reports whether the transaction changes the role of no node. A read replica's row is
 // written when the node joins, and removed when the node's record is gone.
 func (t *transaction) readersKeepRoles() bool {
 	m := t.writes(tables.NodeReaders)

@@ -10,7 +10,7 @@ import (
 )
 
 // A node gets its role when it joins, and keeps it as long as it has a record.
-func TestRoleOfReaders(t *testing.T) {
+func TestRoleOfReadReplicas(t *testing.T) {
 	s := newService(t, defaultConstitution())
 	s.tx(func(tx *kv.Tx) {
 		s.put(tx, tables.Nodes, "new", tables.NodeInfo{Status: tables.NodePending})

@@ -134,7 +134,7 @@ func (r *replay) signature(id synod.TxID, roots roots) {
 	r.store.Compact(r.store.Tip().SeqNo)
 }
 
-// node implements the node for the governance handlers. Its answers come from the replayed
+// node implements the node for the governance handlers. Its responses come from the replayed
 // transaction.
 type node struct {
 	root    [32]byte

@@ -348,7 +348,7 @@ func (s *service) handle(m *member, raw []byte) (*kv.Tx, *app.Context) {
 }
 
 // send runs a request by the rules and orders it, after a change to what it
-// wrote. It returns the answer.
+// wrote. It returns the response.
 func (s *service) send(m *member, raw []byte, tamper func(tx *kv.Tx)) map[string]any {
 	s.t.Helper()
 	tx, c := s.handle(m, raw)
@@ -357,11 +357,11 @@ func (s *service) send(m *member, raw []byte, tamper func(tx *kv.Tx)) map[string
 		tamper(tx)
 	}
 	s.order(tx)
-	var answer map[string]any
-	if err := json.Unmarshal(c.Response().Body, &answer); err != nil {
+	var response map[string]any
+	if err := json.Unmarshal(c.Response().Body, &response); err != nil {
 		s.t.Fatal(err)
 	}
-	return answer
+	return response
 }
 
 func proposalOf(name string, args any) string {
@@ -374,8 +374,8 @@ func proposalOf(name string, args any) string {
 
 func (s *service) propose(m *member, body string, tamper func(tx *kv.Tx)) string {
 	s.t.Helper()
-	answer := s.send(m, s.request(m, cose.GovHeader{MsgType: cose.MsgProposal}, body), tamper)
-	id, _ := answer["proposalId"].(string)
+	response := s.send(m, s.request(m, cose.GovHeader{MsgType: cose.MsgProposal}, body), tamper)
+	id, _ := response["proposalId"].(string)
 	return id
 }
 
@@ -403,8 +403,8 @@ func (s *service) pass(members []*member, action string, args any) string {
 	s.t.Helper()
 	id := s.propose(members[0], proposalOf(action, args), nil)
 	for i, m := range members {
-		answer := s.vote(m, id, yes, nil)
-		if want := "Open"; i == len(members)-1 && answer["proposalState"] == want {
+		response := s.vote(m, id, yes, nil)
+		if want := "Open"; i == len(members)-1 && response["proposalState"] == want {
 			s.t.Fatalf("%s is still open", action)
 		}
 	}

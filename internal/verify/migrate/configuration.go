@@ -163,7 +163,7 @@ func (p *Plan) recoverConfiguration(found *files, h *history, hardware bool) err
 
 // fromSources plans a new service from a configuration and the files that it names.
 func (p *Plan) fromSources(ctx context.Context, found *files) error {
-	p.add(Operator, "ledger", "none was found, so no data moves. To keep the data, put the ledger and snapshot directories into the folder, or links to them")
+	p.add(Operator, "ledger", "none was found, so no data moves. To keep the data, put the ledger and snapshot directories, or links to them, into the directory")
 	node, err := p.translate(found.configs)
 	if node == nil {
 		return err

@@ -1,5 +1,5 @@
 // Package migrate prepares the move of a CCF service to Synod. It looks at the service's files,
-// reports what works, what changes and who must do what, and writes a folder from which a node
+// reports what works, what changes and who must do what, and writes a directory from which a node
 // starts.
 //
 // It only reads the original files. It needs no key and no network, so it cannot check private

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// depthMax is the number of levels of folders in which synod migrate searches.
+	// depthMax is the number of levels of directories in which synod migrate searches.
 	depthMax = 4
 	// configMax is the size of the largest file that synod migrate takes for a configuration, in bytes.
 	configMax = 1 << 20
@@ -62,7 +62,7 @@ func (f *files) search(ctx context.Context, dir string, depth int) error {
 				err = f.search(ctx, path, depth+1)
 			}
 		case !e.Type().IsRegular() && (strings.HasPrefix(name, "ledger_") || strings.HasPrefix(name, "snapshot_")):
-			err = fmt.Errorf("%s is not a regular file: copy it, or link to its folder", path)
+			err = fmt.Errorf("%s is not a regular file: copy it, or link to its directory", path)
 		case statErr == nil && info.Mode().IsRegular():
 			f.add(path, info.Size())
 		}

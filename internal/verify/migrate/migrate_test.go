@@ -15,8 +15,8 @@ import (
 
 const releases = "../../node/testdata/ccf-releases/"
 
-// folder has the content of files by their paths.
-type folder map[string]string
+// directory has the content of files by their paths.
+type directory map[string]string
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -25,9 +25,9 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func read(t *testing.T, dir string) folder {
+func read(t *testing.T, dir string) directory {
 	t.Helper()
-	f := folder{}
+	f := directory{}
 	must(t, fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
@@ -39,14 +39,14 @@ func read(t *testing.T, dir string) folder {
 	return f
 }
 
-func (f folder) remove(prefixes ...string) {
+func (f directory) remove(prefixes ...string) {
 	for _, prefix := range prefixes {
 		maps.DeleteFunc(f, func(path, _ string) bool { return strings.HasPrefix(path, prefix) })
 	}
 }
 
-// migrate returns the plan and the new folder. The originals must stay as they are.
-func (f folder) migrate(t *testing.T, o Options) (*Plan, string) {
+// migrate returns the plan and the new directory. The originals must stay as they are.
+func (f directory) migrate(t *testing.T, o Options) (*Plan, string) {
 	t.Helper()
 	dir, out := t.TempDir(), filepath.Join(t.TempDir(), "moved")
 	for path, content := range f {
@@ -75,27 +75,27 @@ func TestFindings(t *testing.T) {
 	other := read(t, releases+"5")
 	for name, x := range map[string]struct {
 		release string
-		change  func(folder)
+		change  func(directory)
 		kind    Kind
 		text    string
 	}{
-		"SGX":                 {"4", func(f folder) { f.remove("config") }, Operator, "requires AMD SEV-SNP"},
-		"COSE-only":           {"7", func(folder) {}, Changes, "COSE-only mode ends"},
-		"only Azure's share":  {"managed", func(folder) {}, Blocks, "Azure's operator does not count"},
-		"an earlier identity": {"7", func(f folder) { f.remove("snapshots/snapshot_19", "ledger/ledger_1-") }, Works, "snapshot_8_9.committed is verified, with the entries up to 4.23"},
-		"a snapshot alone":    {"7", func(f folder) { f.remove("ledger") }, Operator, "nothing was committed after 4.19"},
-		"a node that lags": {"7", func(f folder) {
+		"SGX":                 {"4", func(f directory) { f.remove("config") }, Operator, "requires AMD SEV-SNP"},
+		"COSE-only":           {"7", func(directory) {}, Changes, "COSE-only mode ends"},
+		"only Azure's share":  {"managed", func(directory) {}, Blocks, "Azure's operator does not count"},
+		"an earlier identity": {"7", func(f directory) { f.remove("snapshots/snapshot_19", "ledger/ledger_1-") }, Works, "snapshot_8_9.committed is verified, with the entries up to 4.23"},
+		"a snapshot alone":    {"7", func(f directory) { f.remove("ledger") }, Operator, "nothing was committed after 4.19"},
+		"a node that lags": {"7", func(f directory) {
 			f["a/ledger_13"] = f["ledger/ledger_13-19.committed"]
 			f.remove("ledger/ledger_20", "snapshots")
 		}, Operator, "nothing was committed after 4.19"},
-		"a gap before the snapshot": {"7", func(f folder) { f.remove("ledger/ledger_9-") }, Operator, "the data moves with the snapshot"},
-		"no certificate":            {"7", func(f folder) { f.remove("ledger", "service_cert") }, Blocks, "--service-cert"},
-		"a missing file":            {"7", func(f folder) { f.remove("snapshots", "ledger/ledger_13") }, Blocks, "13 to 19"},
-		"an old copy":               {"7", func(f folder) { f.remove("snapshots", "ledger/ledger_13", "ledger/ledger_20") }, Blocks, "does not end with the identity"},
-		"a torn end":                {"6", func(f folder) { f["ledger/ledger_9"] = f["ledger/ledger_9"][:len(f["ledger/ledger_9"])-9] }, Operator, "11 to 11 will be dropped"},
-		"a foreign snapshot":        {"6", func(f folder) { f["snapshots/snapshot_8_9.committed"] = other["snapshots/snapshot_8_9.committed"] }, Operator, "is left out"},
-		"saved on Windows":          {"6", func(f folder) { f["config.json"] = "\ufeff" + strings.ReplaceAll(f["config.json"], "\n", "\r\n") }, Changes, "$.enclave.file"},
-		"not JSON":                  {"6", func(f folder) { f["config.json"] += "," }, Blocks, "config.json"},
+		"a gap before the snapshot": {"7", func(f directory) { f.remove("ledger/ledger_9-") }, Operator, "the data moves with the snapshot"},
+		"no certificate":            {"7", func(f directory) { f.remove("ledger", "service_cert") }, Blocks, "--service-cert"},
+		"a missing file":            {"7", func(f directory) { f.remove("snapshots", "ledger/ledger_13") }, Blocks, "13 to 19"},
+		"an old copy":               {"7", func(f directory) { f.remove("snapshots", "ledger/ledger_13", "ledger/ledger_20") }, Blocks, "does not end with the identity"},
+		"a torn end":                {"6", func(f directory) { f["ledger/ledger_9"] = f["ledger/ledger_9"][:len(f["ledger/ledger_9"])-9] }, Operator, "11 to 11 will be dropped"},
+		"a foreign snapshot":        {"6", func(f directory) { f["snapshots/snapshot_8_9.committed"] = other["snapshots/snapshot_8_9.committed"] }, Operator, "is left out"},
+		"saved on Windows":          {"6", func(f directory) { f["config.json"] = "\ufeff" + strings.ReplaceAll(f["config.json"], "\n", "\r\n") }, Changes, "$.enclave.file"},
+		"not JSON":                  {"6", func(f directory) { f["config.json"] += "," }, Blocks, "config.json"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := read(t, releases+x.release)
@@ -133,7 +133,7 @@ func TestConfiguration(t *testing.T) {
 
 func TestSources(t *testing.T) {
 	all := read(t, releases)
-	f := folder{
+	f := directory{
 		"config.json": all["5/config.json"], "member0_cert.pem": all["member0_cert.pem"], "member0_enc_pubk.pem": all["member0_enc_pubk.pem"],
 		"constitution.js": all["constitution.js"],
 		"app/app.json":    `{"endpoints": {"/": {"get": {"js_module": "a.js", "js_function": "a", "mode": "readonly", "forwarding_required": "never", "authn_policies": [], "openapi": {}}}}}`,

@@ -50,12 +50,12 @@ type Plan struct {
 	Steps    []Step     `json:"steps"` // empty if the move is blocked
 
 	options Options
-	texts   map[string][]byte // files to write, by their paths in the new folder
+	texts   map[string][]byte // files to write, by their paths in the new directory
 	copies  map[string]string // originals to copy, by the same
 }
 
-// Inspect looks at the files in dir and its folders. Faults of the service's files are findings.
-// The error is for files that cannot be read, or a folder without a service.
+// Inspect looks at the files in dir and its directories. Faults of the service's files are findings.
+// The error is for files that cannot be read, or a directory without a service.
 func Inspect(ctx context.Context, dir string, o Options) (*Plan, error) {
 	found, err := find(ctx, dir)
 	if err != nil {
@@ -74,7 +74,7 @@ func Inspect(ctx context.Context, dir string, o Options) (*Plan, error) {
 	case len(found.configs) > 0:
 		steps, err = startSteps, p.fromSources(ctx, found)
 	default:
-		err = fmt.Errorf("%s has no ledger files, snapshots or node configuration, up to %d folders deep: name the folder of a node or a backup", dir, depthMax)
+		err = fmt.Errorf("%s has no ledger files, snapshots or node configuration, up to %d directories deep: name the directory of a node or a backup", dir, depthMax)
 	}
 	if err != nil {
 		return nil, err

@@ -171,9 +171,9 @@ func (p *Plan) nodes(state *kv.Tx) (hardware bool, err error) {
 
 // keepCertificates takes the certificates for a new service from the ledger.
 func (p *Plan) keepCertificates(state *kv.Tx) {
-	for folder, table := range map[string]string{"members/": tables.MemberCerts, "users/": tables.UserCerts} {
+	for directory, table := range map[string]string{"members/": tables.MemberCerts, "users/": tables.UserCerts} {
 		state.ForEach(table, func(id, pem []byte) bool {
-			p.texts[folder+url.QueryEscape(string(id))+"_cert.pem"] = []byte(strings.TrimRight(string(pem), "\x00"))
+			p.texts[directory+url.QueryEscape(string(id))+"_cert.pem"] = []byte(strings.TrimRight(string(pem), "\x00"))
 			return true
 		})
 	}

@@ -14,20 +14,20 @@ const (
 var (
 	recoverSteps = []Step{
 		{Do: "Stop CCF's nodes. If they ran after these files were copied, run synod migrate again.", WayBack: "CCF can continue by its own recovery, from the original files."},
-		{Do: "Start the node in the new folder.", Command: startNode, WayBack: "The copies are now Synod's. CCF can still recover from the originals."},
+		{Do: "Start the node in the new directory.", Command: startNode, WayBack: "The copies are now Synod's. CCF can still recover from the originals."},
 		{Do: "Members vote.", Command: "synod recovery open --previous-identity " + previousFile + asMember},
 		{Do: "Members submit their shares. The node then has the private data.", Command: "synod recovery share submit" + asMember},
 		{Do: "Check the data, and give clients the new service_cert.pem.", WayBack: "From this step on, CCF can no longer continue: it would lose everything that is written to Synod."},
 	}
 	switchClients = Step{Do: "Give clients the new service's certificate.", WayBack: "CCF's service is not changed, but it gets nothing that is written from this step on."}
 	startSteps    = []Step{
-		{Do: "Start the node in the new folder.", Command: startNode},
+		{Do: "Start the node in the new directory.", Command: startNode},
 		{Do: "Members activate themselves, deploy the application and open the service, as in CCF."},
 		switchClients,
 	}
 	newServiceSteps = []Step{
 		{Do: "Create a network (docs/operate/managed-service.md) or a service (docs/operate/nodes.md)."},
-		{Do: "Members deploy the application from the new folder.", Command: "synod app deploy " + bundleFile + asMember},
+		{Do: "Members deploy the application from the new directory.", Command: "synod app deploy " + bundleFile + asMember},
 		switchClients,
 	}
 )

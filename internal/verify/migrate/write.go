@@ -12,7 +12,7 @@ import (
 	"synod/internal/store/wholefile"
 )
 
-// The files in the new folder.
+// The files in the new directory.
 const (
 	nodeFile         = "node.json"
 	previousFile     = "previous_cert.pem"
@@ -22,13 +22,13 @@ const (
 	reportFile       = "synod-migrate.txt"
 )
 
-// Write makes the folder out, which must not exist, with the node's configuration and copies of its
+// Write makes the directory out, which must not exist, with the node's configuration and copies of its
 // files. Only the present user can read it. After an error, nothing of it is left. The plan must
 // not be blocked.
 func (p *Plan) Write(ctx context.Context, out string) error {
 	err := os.Mkdir(out, 0o700)
 	if errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%s exists already: name a new folder with --out", out)
+		return fmt.Errorf("%s exists already: name a new directory with --out", out)
 	}
 	if err != nil {
 		return err

@@ -46,7 +46,7 @@ var subjects = map[string]string{
 	tables.SNPMeasurements:              "Nodes with measurement {key}",
 	tables.SNPHostData:                  "Nodes with host data {key}",
 	tables.SNPUVMEndorsements:           "Machine images endorsed by {key}",
-	tables.SNPTCBVersions:               "Oldest firmware of processor {key}",
+	tables.SNPTCBVersions:               "Oldest firmware of CPU {key}",
 	tables.SNPChips:                     "Chip {key} in the list of allowed chips",
 	tables.SNPPlatformFlags:             "Required value of platform flag {key}",
 	tables.NodeJoinPolicy:               "Node join policy",
@@ -297,7 +297,7 @@ func inWords(field, value string) string {
 var fieldNames = map[string]string{
 	"authn_policies": "who may call", "js_module": "file", "js_function": "function", "member_data": "data", "user_data": "data", "node_data": "data", "service_data": "data",
 	"forwarding_required": "forwarding", "max_heap_bytes": "memory limit in bytes", "max_stack_bytes": "stack limit in bytes", "max_execution_time_ms": "time limit in ms",
-	"log_exception_details": "exceptions in the log", "return_exception_details": "exceptions in answers",
+	"log_exception_details": "exceptions in the log", "return_exception_details": "exceptions in responses",
 	"cose_only":                              "COSE only (a smaller ledger that does not show which node signed; nodes and tools of earlier releases cannot read it)",
 	"maximum_node_certificate_validity_days": "longest validity of node certificates in days", "maximum_service_certificate_validity_days": "longest validity of the service certificate in days",
 }

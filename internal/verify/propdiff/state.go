@@ -20,7 +20,7 @@ import (
 // State is a copy of a service's governance tables.
 type State struct {
 	store *kv.Store
-	// Partial reports that the copy comes from the answers of a running service. Then
+	// Partial reports that the copy comes from the responses of a running service. Then
 	// tables that /gov does not show are empty, and rows of nodes lack some fields.
 	Partial bool
 }
@@ -99,7 +99,7 @@ func FromService(ctx context.Context, read Reader) (*State, error) {
 	return s, s.store.Commit(ws, synod.TxID{View: 1, SeqNo: 1})
 }
 
-// copier collects rows from the answers of a service.
+// copier collects rows from the responses of a service.
 type copier struct {
 	ctx  context.Context
 	read Reader

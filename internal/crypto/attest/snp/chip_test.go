@@ -32,8 +32,8 @@ func chip(t testing.TB, r *simulated.Root, m simulated.Model) *simulated.Chip {
 	return c
 }
 
-// TestRefusedGuests: what no chip signs for Azure, signed by a simulated chip.
-func TestRefusedGuests(t *testing.T) {
+// TestUnsafeGuestsAreRefused: what no chip signs for Azure, signed by a simulated chip.
+func TestUnsafeGuestsAreRefused(t *testing.T) {
 	report, err := os.ReadFile("testdata/milan.report")
 	if err != nil {
 		t.Fatal(err)

@@ -53,8 +53,8 @@ type guestRequest struct {
 	hypervisor uint32
 }
 
-// answerSize is that of the firmware's answers, in bytes.
-const answerSize = 4000
+// responseSize is that of the firmware's responses, in bytes.
+const responseSize = 4000
 
 // Of the fields that may be mixed into a derived key, the guest's policy, its
 // measurement and its TCB. The firmware mixes in the host data always.
@@ -96,11 +96,11 @@ func (d *Device) DerivedKey(version string) (key [32]byte, err error) {
 	binary.LittleEndian.PutUint64(req[8:], fieldsOfKey)
 	binary.LittleEndian.PutUint32(req[16:], guest.VMPL)
 	copy(req[24:], tcb[:])
-	answer, err := d.ask(requestKey, req[:])
+	response, err := d.ask(requestKey, req[:])
 	if err != nil {
 		return key, fmt.Errorf("derive a key: %w", err)
 	}
-	copy(key[:], answer[32:])
+	copy(key[:], response[32:])
 	return key, nil
 }
 
@@ -115,19 +115,19 @@ func (d *Device) Report() (*Report, error) {
 }
 
 func (d *Device) ask(request uintptr, req []byte) ([]byte, error) {
-	answer := make([]byte, answerSize)
-	arg := &guestRequest{version: 1, req: unsafe.Pointer(&req[0]), resp: unsafe.Pointer(&answer[0])}
+	response := make([]byte, responseSize)
+	arg := &guestRequest{version: 1, req: unsafe.Pointer(&req[0]), resp: unsafe.Pointer(&response[0])}
 	// The kernel follows the pointers within.
 	var pins runtime.Pinner
 	defer pins.Unpin()
 	pins.Pin(&req[0])
-	pins.Pin(&answer[0])
+	pins.Pin(&response[0])
 	if err := d.ioctl(request, unsafe.Pointer(arg)); err != nil {
 		return nil, fmt.Errorf("%w (firmware error %d, hypervisor error %d)", err, arg.firmware, arg.hypervisor)
 	}
-	switch status := binary.LittleEndian.Uint32(answer); status {
+	switch status := binary.LittleEndian.Uint32(response); status {
 	case 0:
-		return answer, nil
+		return response, nil
 	case invalidParameter:
 		return nil, errParameter
 	case invalidKey:

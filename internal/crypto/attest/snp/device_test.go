@@ -12,7 +12,7 @@ import (
 	"unsafe"
 )
 
-// fakeFirmware answers as the kernel does, and keeps what it was asked.
+// fakeFirmware responds as the kernel does, and keeps what it was asked.
 func fakeFirmware(t *testing.T, status uint32, fail error) (*Device, *[]byte) {
 	t.Helper()
 	var asked []byte
@@ -25,20 +25,20 @@ func fakeFirmware(t *testing.T, status uint32, fail error) (*Device, *[]byte) {
 			arg.firmware = 22
 			return fail
 		}
-		answer := unsafe.Slice((*byte)(arg.resp), answerSize)
-		binary.LittleEndian.PutUint32(answer, status)
+		response := unsafe.Slice((*byte)(arg.resp), responseSize)
+		binary.LittleEndian.PutUint32(response, status)
 		switch request {
 		case requestKey:
 			asked = bytes.Clone(unsafe.Slice((*byte)(arg.req), 32))
-			copy(answer[32:], bytes.Repeat([]byte{0xab}, 32))
+			copy(response[32:], bytes.Repeat([]byte{0xab}, 32))
 		case requestReport:
-			copy(answer[32+0x180:], []byte{4, 0, 0, 0, 0, 0, 0x18, 0xdb})
+			copy(response[32+0x180:], []byte{4, 0, 0, 0, 0, 0, 0x18, 0xdb})
 		}
 		return nil
 	}}, &asked
 }
 
-func TestDerivedKey(t *testing.T) {
+func TestDerivedKeyDependsOnPolicyMeasurementAndTCB(t *testing.T) {
 	d, asked := fakeFirmware(t, 0, nil)
 	r, err := d.Report()
 	if err != nil || r.Reported.String() != "db18000000000004" {
@@ -86,9 +86,9 @@ func TestNoDevice(t *testing.T) {
 func launched(policy uint64, hostData byte) *Device {
 	return &Device{ioctl: func(request uintptr, p unsafe.Pointer) error {
 		arg := (*guestRequest)(p)
-		answer := unsafe.Slice((*byte)(arg.resp), answerSize)
+		response := unsafe.Slice((*byte)(arg.resp), responseSize)
 		if request == requestReport {
-			binary.LittleEndian.PutUint64(answer[32+8:], policy)
+			binary.LittleEndian.PutUint64(response[32+8:], policy)
 			return nil
 		}
 		req := unsafe.Slice((*byte)(arg.req), 32)
@@ -102,7 +102,7 @@ func launched(policy uint64, hostData byte) *Device {
 			mixed = binary.LittleEndian.AppendUint64(mixed, policy)
 		}
 		key := sha256.Sum256(mixed)
-		copy(answer[32:], key[:])
+		copy(response[32:], key[:])
 		return nil
 	}}
 }

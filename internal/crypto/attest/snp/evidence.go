@@ -18,18 +18,18 @@ func (d *Device) Evidence(data [64]byte) ([]byte, error) {
 	copy(req[:], data[:])
 	for level := uint32(0); ; level++ {
 		binary.LittleEndian.PutUint32(req[64:], level)
-		answer, err := d.ask(requestReport, req[:])
+		response, err := d.ask(requestReport, req[:])
 		if level < lastVMPL && errors.Is(err, errParameter) {
 			continue
 		}
 		if err != nil {
 			return nil, fmt.Errorf("get a report: %w", err)
 		}
-		return bytes.Clone(answer[32 : 32+ReportSize]), nil
+		return bytes.Clone(response[32 : 32+ReportSize]), nil
 	}
 }
 
-// Firmware answers the requests of a simulated guest device: a report over data, or the key
+// Firmware responds to the requests of a simulated guest device: a report over data, or the key
 // that a message of type MSG_KEY_REQ describes (document 56860).
 type Firmware interface {
 	Report(data [64]byte) ([]byte, error)
@@ -40,8 +40,8 @@ type Firmware interface {
 func SimulateDevice(f Firmware) *Device {
 	return &Device{ioctl: func(request uintptr, p unsafe.Pointer) error {
 		arg := (*guestRequest)(p)
-		status := unsafe.Slice((*byte)(arg.resp), answerSize)
-		answer := status[32:]
+		status := unsafe.Slice((*byte)(arg.resp), responseSize)
+		response := status[32:]
 		switch request {
 		case requestReport:
 			asked := unsafe.Slice((*byte)(arg.req), 96)
@@ -50,11 +50,11 @@ func SimulateDevice(f Firmware) *Device {
 				binary.LittleEndian.PutUint32(status, invalidParameter)
 				return nil
 			}
-			copy(answer, report)
+			copy(response, report)
 			return err
 		case requestKey:
 			key, err := f.Key([32]byte(unsafe.Slice((*byte)(arg.req), 32)))
-			copy(answer, key[:])
+			copy(response, key[:])
 			return err
 		default:
 			return syscall.ENOTTY

@@ -15,7 +15,7 @@ var platformBits = map[string]int{
 	"smt_enabled":               0, // two threads share a core
 	"tsme_enabled":              1, // all memory is encrypted
 	"ecc_enabled":               2, // the memory corrects errors
-	"rapl_disabled":             3, // the host cannot measure the processor's power
+	"rapl_disabled":             3, // the host cannot measure the CPU's power
 	"ciphertext_hiding_enabled": 4, // the host cannot read the guest's encrypted memory
 	"alias_check_complete":      5, // no memory has two addresses (CVE-2024-21944)
 	"tio_enabled":               7, // devices can be bound to guests

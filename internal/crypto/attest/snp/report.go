@@ -10,7 +10,7 @@ import (
 // ReportSize is the length of an attestation report, in bytes.
 const ReportSize = 0x4a0
 
-// versionMin is the first version of the report that names its processor.
+// versionMin is the first version of the report that names its CPU.
 const versionMin = 3
 
 // Span is the position of a field in a report.
@@ -98,7 +98,7 @@ func parseReport(b []byte) (*Report, error) {
 	}, nil
 }
 
-// Product is a line of processors with a root key of its own.
+// Product is a line of CPUs with a root key of its own.
 type Product string
 
 // The products that SEV-SNP runs on.
@@ -108,7 +108,7 @@ const (
 	Turin Product = "Turin"
 )
 
-// Product returns the line of the processor that the report names. Some lines share a
+// Product returns the line of the CPU that the report names. Some lines share a
 // root: Bergamo and Siena have Genoa's.
 func (r *Report) Product() (Product, error) {
 	family, model := r.CPUFamily, r.CPUModel
@@ -124,7 +124,7 @@ func (r *Report) Product() (Product, error) {
 	}
 }
 
-// CPUID returns the processor's signature as the keys of public:ccf.gov.nodes.snp.tcb_versions
+// CPUID returns the CPU's signature as the keys of public:ccf.gov.nodes.snp.tcb_versions
 // have it: register EAX of function 1, 8 hexadecimal digits.
 func (r *Report) CPUID() string {
 	const extended = 0xf // the family at which its extension begins to count

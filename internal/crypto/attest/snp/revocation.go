@@ -139,7 +139,7 @@ func trustsRoot(p Product, root *x509.Certificate, more Roots) bool {
 	return hex.EncodeToString(key[:]) == rootKeys[p] || more != nil && more.TrustsSimulatedRoot(p, key)
 }
 
-// ProductOf returns the product of a processor by its CPUID, as Report.CPUID writes it.
+// ProductOf returns the product of a CPU by its CPUID, as Report.CPUID writes it.
 func ProductOf(cpuid string) (Product, error) {
 	eax, err := strconv.ParseUint(cpuid, 16, 32)
 	if err != nil {

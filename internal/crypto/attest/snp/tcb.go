@@ -80,7 +80,7 @@ func (r *Report) LowestTCB() TCB {
 	return lowest
 }
 
-// TCBRow returns a version of the report's processor as a row that accepts this version and later
+// TCBRow returns a version of the report's CPU as a row that accepts this version and later
 // ones.
 func (r *Report) TCBRow(t TCB) (MinimumTCB, error) {
 	p, err := r.Product()
@@ -108,7 +108,7 @@ func ParseMinimumTCB(cpuid, version string) (MinimumTCB, error) {
 	return rowOf(p, t), err
 }
 
-// Version returns the row for a processor as a version in hexadecimal, as the action
+// Version returns the row for a CPU as a version in hexadecimal, as the action
 // set_snp_minimum_tcb_version_hex expects it.
 func (m MinimumTCB) Version(cpuid string) (string, error) {
 	p, err := ProductOf(cpuid)
@@ -127,7 +127,7 @@ func (m MinimumTCB) Version(cpuid string) (string, error) {
 }
 
 // Check compares each TCB of a report with the row, part by part. CCF compares only the reported
-// one. As in CCF, a row must have exactly the parts of the processor's product.
+// one. As in CCF, a row must have exactly the parts of the CPU's product.
 func (m MinimumTCB) Check(r *Report) error {
 	for _, v := range r.versions() {
 		if err := m.check(r, v); err != nil {
@@ -147,9 +147,9 @@ func (m MinimumTCB) check(r *Report, v namedTCB) error {
 		switch {
 		case lowest == nil && got == nil:
 		case lowest == nil:
-			return fmt.Errorf("the minimum TCB version for CPUID %s has no %s, but the processor reports one (%d)", r.CPUID(), name, *got)
+			return fmt.Errorf("the minimum TCB version for CPUID %s has no %s, but the CPU reports one (%d)", r.CPUID(), name, *got)
 		case got == nil:
-			return fmt.Errorf("the minimum TCB version for CPUID %s has %s %d, but the processor reports none", r.CPUID(), name, *lowest)
+			return fmt.Errorf("the minimum TCB version for CPUID %s has %s %d, but the CPU reports none", r.CPUID(), name, *lowest)
 		case *got < *lowest:
 			return fmt.Errorf("%s TCB %s is too old: %s is %d, the minimum for CPUID %s is %d: %s", v.name, v.tcb, name, *got, r.CPUID(), *lowest, v.advice)
 		}

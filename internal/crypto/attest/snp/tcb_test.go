@@ -33,7 +33,7 @@ func TestTCBRow(t *testing.T) {
 		}
 	}
 	if _, err := (&Report{CPUFamily: 0x17}).TCBRow(TCB{}); err == nil {
-		t.Error("a row for a processor without SEV-SNP")
+		t.Error("a row for a CPU without SEV-SNP")
 	}
 }
 

@@ -205,8 +205,8 @@ func largeCertificate(t *testing.T) []byte {
 	return der
 }
 
-// TestUVMSigner: what Microsoft does not sign, signed by an endorser of our own.
-func TestUVMSigner(t *testing.T) {
+// TestUVMEndorsementNeedsAValidSigner: what Microsoft does not sign, signed by an endorser of our own.
+func TestUVMEndorsementNeedsAValidSigner(t *testing.T) {
 	own, other := newUVMSigner(t), newUVMSigner(t)
 	measurement := bytes.Repeat([]byte{0xab}, 48)
 	payload := func(svn string) string {

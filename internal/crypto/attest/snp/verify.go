@@ -61,7 +61,7 @@ type Check string
 
 // The steps, in their order.
 const (
-	CheckReport      Check = "report"       // size, version and processor
+	CheckReport      Check = "report"       // size, version and CPU
 	CheckChain       Check = "chain"        // from the maker's root to the key that signs reports
 	CheckRevocation  Check = "revocation"   // against the maker's lists
 	CheckSignature   Check = "signature"    // of the report
@@ -150,14 +150,14 @@ func Unsupported(r *Report) string {
 	case r.Version < versionMin:
 		return "the operator of the host has to update its SEV firmware, and then to restart the guest"
 	default:
-		return "use a processor of the lines Milan, Genoa or Turin: this release has no root key for others, such as Venice"
+		return "use a CPU of the lines Milan, Genoa or Turin: this release has no root key for others, such as Venice"
 	}
 }
 
 // ZeroHostData is the warning about host data of zeros. That is right for a guest whose kernel
 // and initrd are measured, so it is no error.
 const ZeroHostData = "the host data is zero, so only the measurement says what runs. " +
-	"Unless it covers the node's program, as with a measured initrd, any other program has the same evidence. " +
+	"Unless it covers the node's binary, as with a measured initrd, any other binary has the same evidence. " +
 	"With Kata Containers, give the pod initdata with a restrictive policy"
 
 func (r *Report) checkEndorsedTCB(endorsed string) error {

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// Response is an answer of Intel's Provisioning Certification Service, version 4.
+// Response is a response of Intel's Provisioning Certification Service, version 4.
 type Response struct {
 	Body []byte `json:"body"`
 	// IssuerChain is the header that ends in -Issuer-Chain: certificates in PEM, URL-encoded.
 	IssuerChain string `json:"issuerChain,omitempty"`
 }
 
-// Collateral is what Intel says of one family of processors. The revocation lists are optional.
+// Collateral is what Intel says of one family of CPUs. The revocation lists are optional.
 type Collateral struct {
 	TCBInfo    Response `json:"tcbInfo"`    // /tdx/certification/v4/tcb?fmspc=FAMILY
 	QEIdentity Response `json:"qeIdentity"` // /tdx/certification/v4/qe/identity
@@ -52,12 +52,12 @@ func (c *Collateral) Issued() time.Time {
 func (c *Collateral) hasRevocations() (bool, error) {
 	pck, root := len(c.PCKCRL.Body) > 0, len(c.RootCRL.Body) > 0
 	if pck != root {
-		return false, errors.New("want both revocation lists, of Intel's root and of the authority for processors, or none")
+		return false, errors.New("want both revocation lists, of Intel's root and of the authority for CPUs, or none")
 	}
 	return pck, nil
 }
 
-// offline answers the library's requests from collateral, and never from the network.
+// offline responds to the library's requests from collateral, and never from the network.
 type offline struct{ *Collateral }
 
 var errOffline = errors.New("not in the collateral")

@@ -3,7 +3,7 @@
 //
 // It is a package of its own because the library is large, and does not build for a browser.
 // Verification uses no network: callers pass Intel's collateral. Without collateral for the
-// processor, only the signature and its chain are checked, the result says so, and no policy
+// CPU, only the signature and its chain are checked, the result says so, and no policy
 // accepts the quote.
 //
 // All input is untrusted, and its size is limited. The package starts no goroutine, and its

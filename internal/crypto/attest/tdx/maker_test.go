@@ -24,7 +24,7 @@ import (
 	"synod/internal/crypto/attest/snp"
 )
 
-// maker is what Intel is to real processors. It signs recorded quotes and collateral again, so
+// maker is what Intel is to real CPUs. It signs recorded quotes and collateral again, so
 // that tests can change them.
 type maker struct {
 	t     *testing.T
@@ -34,10 +34,10 @@ type maker struct {
 }
 
 const (
-	rootName      = "Intel SGX Root CA"
-	platformName  = "Intel SGX PCK Platform CA"
-	processorName = "Intel SGX PCK Certificate"
-	signerName    = "Intel SGX TCB Signing"
+	rootName     = "Intel SGX Root CA"
+	platformName = "Intel SGX PCK Platform CA"
+	cpuName      = "Intel SGX PCK Certificate"
+	signerName   = "Intel SGX TCB Signing"
 )
 
 func newMaker(t *testing.T) *maker {
@@ -46,7 +46,7 @@ func newMaker(t *testing.T) *maker {
 	m.issue(rootName, rootName, nil)
 	m.issue(platformName, rootName, nil)
 	m.issue(signerName, rootName, nil)
-	// The processor's certificate names its family and firmware in extensions.
+	// The CPU's certificate names its family and firmware in extensions.
 	quote, err := parse(file(t, "google-tdx_prod_quote_SPR_E4.dat"))
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func newMaker(t *testing.T) *maker {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.issue(processorName, platformName, real.Extensions)
+	m.issue(cpuName, platformName, real.Extensions)
 	return m
 }
 
@@ -73,7 +73,7 @@ func (m *maker) issue(name, issuer string, extensions []pkix.Extension) {
 	}
 	if extensions == nil {
 		c.BasicConstraintsValid, c.IsCA, c.KeyUsage = true, true, x509.KeyUsageCertSign|x509.KeyUsageCRLSign
-		c.CRLDistributionPoints = []string{"https://certificates.trustedservices.intel.com/IntelSGXRootCA.der"} // answered from Collateral
+		c.CRLDistributionPoints = []string{"https://certificates.trustedservices.intel.com/IntelSGXRootCA.der"} // served from Collateral
 	}
 	parent := m.certs[issuer]
 	if parent == nil {
@@ -123,13 +123,13 @@ func (m *maker) quote(change func(signed []byte)) []byte {
 		m.t.Fatal(err)
 	}
 	public = public[1:]
-	// The quoting enclave's report binds the key; the processor's key signs the report.
+	// The quoting enclave's report binds the key; the CPU's key signs the report.
 	report := bytes.Clone(recorded[signed+4+64+key+6:][:enclave])
 	sum := sha256.Sum256(public)
 	copy(report[enclave-64:], append(sum[:], make([]byte, 32)...))
-	chain := m.pem(processorName, platformName, rootName)
+	chain := m.pem(cpuName, platformName, rootName)
 	le := binary.LittleEndian
-	certification := append(bytes.Clone(report), m.sign(m.keys[processorName], report)...)
+	certification := append(bytes.Clone(report), m.sign(m.keys[cpuName], report)...)
 	certification = le.AppendUint16(certification, 0) // no authentication data
 	certification = le.AppendUint32(le.AppendUint16(certification, 5), uint32(len(chain)))
 	certification = append(certification, chain...)
@@ -185,7 +185,7 @@ func TestUpToDate(t *testing.T) {
 		{"good", unchanged, anyLevel, [2]string{}, ""},
 		{"old firmware", unchanged, same, [2]string{}, "no matching TCB level found"},
 		{"status", unchanged, func(s string) string { return strings.ReplaceAll(anyLevel(s), `"UpToDate"`, `"OutOfDate"`) }, [2]string{}, `TCB Status is not "UpToDate"`},
-		{"processor revoked", unchanged, anyLevel, [2]string{"", processorName}, "PCK Leaf certificate in PCK certificate chain was revoked"},
+		{"CPU revoked", unchanged, anyLevel, [2]string{"", cpuName}, "PCK Leaf certificate in PCK certificate chain was revoked"},
 		{"CA revoked", unchanged, anyLevel, [2]string{platformName, ""}, "intermediate certificate in PCK certificate chain was revoked"},
 		{"debugging", func(b []byte) { b[body+120] = 1 }, anyLevel, [2]string{}, "the guest's attributes allow debugging"},
 		{"migration", func(b []byte) { b[body+123] = 1 << 5 }, anyLevel, [2]string{}, "the guest's attributes allow migration"},

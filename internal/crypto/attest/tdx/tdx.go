@@ -28,7 +28,7 @@ var intelRoot []byte
 
 // Verifier verifies quotes. The zero value has no collateral.
 type Verifier struct {
-	// Collateral is by processor family; see Collateral.
+	// Collateral is by CPU family; see Collateral.
 	Collateral []Collateral
 
 	roots *x509.CertPool // nil is Intel's; tests of this package have their own
@@ -86,7 +86,7 @@ func (v Verifier) Explain(q attest.Quote, now time.Time) (attest.Claims, [64]byt
 		claims.TDX.UpToDate = true
 		return claims, [64]byte(body.GetReportData()), steps
 	}
-	for _, c := range v.Collateral { // a list that nobody reads might name this processor
+	for _, c := range v.Collateral { // a list that nobody reads might name this CPU
 		if lists, err := c.hasRevocations(); lists || err != nil {
 			step(snp.CheckRevocation, "", fmt.Errorf("the revocation lists cannot be checked without Intel's tcbInfo and enclaveIdentity for family %s", family))
 			return attest.Claims{}, [64]byte{}, steps
@@ -170,7 +170,7 @@ func claimsOf(body *pb.TDQuoteBody) attest.Claims {
 	return attest.Claims{Platform: attest.PlatformTDX, Measurement: t.Measurement(), HostData: [32]byte(t.ConfigID[:32]), TDX: t}
 }
 
-// familyOf returns the family of processors (FMSPC) that the quote's certificate names, in hex.
+// familyOf returns the family of CPUs (FMSPC) that the quote's certificate names, in hex.
 func familyOf(quote *pb.QuoteV4) (string, error) {
 	chain := quote.GetSignedData().GetCertificationData().GetQeReportCertificationData().GetPckCertificateChainData().GetPckCertChain()
 	block, _ := pem.Decode(chain)

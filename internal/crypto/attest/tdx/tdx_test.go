@@ -27,7 +27,7 @@ func file(t testing.TB, name string) []byte {
 	return b
 }
 
-// recorded is Intel's collateral for the processor of google-tdx_prod_quote_SPR_E4.dat, of June 2023.
+// recorded is Intel's collateral for the CPU of google-tdx_prod_quote_SPR_E4.dat, of June 2023.
 func recorded(t testing.TB) Collateral {
 	chain := string(file(t, "google-tcbinfo.chain"))
 	return Collateral{
@@ -56,7 +56,7 @@ func verifier(c ...Collateral) attest.Verifier {
 	}
 }
 
-// TestRecordedQuotes has quotes of real processors, each with the right verdict.
+// TestRecordedQuotes has quotes of real CPUs, each with the right verdict.
 func TestRecordedQuotes(t *testing.T) {
 	for name, want := range map[string]string{
 		"google-cos-113-tdx-quote.dat":     "",

@@ -33,7 +33,7 @@ const (
 // Disk is a simulated file system. Its zero value is not usable; see New.
 type Disk struct {
 	mu       sync.Mutex
-	names    map[string]*inode // as programs see them
+	names    map[string]*inode // as processes see them
 	durable  map[string]*inode // as they survive a crash
 	pending  []nameChange      // since the last SyncDir
 	dirs     map[string]bool
@@ -45,7 +45,7 @@ type Disk struct {
 }
 
 type inode struct {
-	data    []byte   // as programs see it
+	data    []byte   // as processes see it
 	durable []byte   // as it survives a crash
 	pending []change // since the last Sync
 }
@@ -294,7 +294,7 @@ func (d *Disk) SyncFiles(paths []string) error {
 	return nil
 }
 
-// forget has programs see what is on disk.
+// forget has processes see what is on disk.
 func (d *Disk) forget(path string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -303,7 +303,7 @@ func (d *Disk) forget(path string) {
 	}
 }
 
-// Evict drops cached data, as a system does when it needs memory: programs then read the
+// Evict drops cached data, as a system does when it needs memory: processes then read the
 // content on disk. Files with changes that wait for a sync keep them. File sizes stay, and
 // bytes that never reached the disk are read as zeros.
 func (d *Disk) Evict() {

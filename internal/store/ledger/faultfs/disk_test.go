@@ -17,9 +17,9 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// TestCrash: what was synced survives in every model, what was not may be lost
+// TestSyncedDataSurvivesACrash: what was synced survives in every model, what was not may be lost
 // in all but one.
-func TestCrash(t *testing.T) {
+func TestSyncedDataSurvivesACrash(t *testing.T) {
 	for _, model := range []faultfs.Model{faultfs.Ordered, faultfs.Zeroed, faultfs.Unordered, faultfs.Kept} {
 		lost := 0
 		for seed := range uint64(50) {

@@ -53,7 +53,7 @@ func (s *PolicyWatch) Run(ctx context.Context) error {
 }
 
 // WatchRevocations keeps AMD's revocation lists current, on nodes that have some. A list can revoke
-// this node's own processor.
+// this node's own CPU.
 func (s *PolicyWatch) WatchRevocations(ctx context.Context) error {
 	if s.Platform.Revoked == nil {
 		return nil

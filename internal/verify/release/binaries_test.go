@@ -12,13 +12,13 @@ import (
 	"testing"
 )
 
-// TestPrograms finds programs for Linux in both kinds of archives, and in a program itself.
-func TestPrograms(t *testing.T) {
-	program := []byte("\x7fELF and more")
+// TestBinariesAreFoundInArchivesAndAlone finds binaries for Linux in both kinds of archives, and in a binary itself.
+func TestBinariesAreFoundInArchivesAndAlone(t *testing.T) {
+	binary := []byte("\x7fELF and more")
 	files := []struct {
 		name    string
 		content []byte
-	}{{"synod-1/README.md", []byte("text")}, {"synod-1/empty", nil}, {"synod-1/bin/synod-node", program}, {"synod-1/bin/synod.exe", []byte("MZ and more")}}
+	}{{"synod-1/README.md", []byte("text")}, {"synod-1/empty", nil}, {"synod-1/bin/synod-node", binary}, {"synod-1/bin/synod.exe", []byte("MZ and more")}}
 	var packed, zipped bytes.Buffer
 	compressed := gzip.NewWriter(&packed)
 	tars, zips := tar.NewWriter(compressed), zip.NewWriter(&zipped)
@@ -42,7 +42,7 @@ func TestPrograms(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	digest := fmt.Sprintf("%x", sha256.Sum256(program))
+	digest := fmt.Sprintf("%x", sha256.Sum256(binary))
 	dir := t.TempDir()
 	for name, tc := range map[string]struct {
 		content []byte
@@ -50,7 +50,7 @@ func TestPrograms(t *testing.T) {
 	}{
 		"synod-1.tar.gz": {packed.Bytes(), "synod-1/bin/synod-node"},
 		"synod-1.zip":    {zipped.Bytes(), "synod-1/bin/synod-node"},
-		"synod-node":     {program, "synod-node"},
+		"synod-node":     {binary, "synod-node"},
 		"cut.tar.gz":     {packed.Bytes()[:packed.Len()/2], ""},
 		"cut.zip":        {zipped.Bytes()[:zipped.Len()/2], ""},
 		"synod.exe":      {[]byte("MZ and more"), ""},
@@ -61,18 +61,18 @@ func TestPrograms(t *testing.T) {
 		if err := os.WriteFile(file, tc.content, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		got, err := Programs(file)
+		got, err := Binaries(file)
 		if tc.want == "" {
 			if err == nil {
 				t.Errorf("%s: %v", name, got)
 			}
 			continue
 		}
-		if err != nil || len(got) != 1 || got[0] != (Program{tc.want, digest}) {
+		if err != nil || len(got) != 1 || got[0] != (Binary{tc.want, digest}) {
 			t.Errorf("%s: %v, %v", name, got, err)
 		}
 	}
-	if _, err := Programs(filepath.Join(dir, "missing")); !os.IsNotExist(err) {
+	if _, err := Binaries(filepath.Join(dir, "missing")); !os.IsNotExist(err) {
 		t.Errorf("a missing file: %v", err)
 	}
 }

@@ -13,15 +13,15 @@ import (
 	"synod/internal/crypto/identity"
 )
 
-// setAnew sets a member as it is already, with an encryption key.
-func (s *service) setAnew(i int, encryptionKey string) client.Action {
+// setAgain sets a member as it is already, with an encryption key.
+func (s *service) setAgain(i int, encryptionKey string) client.Action {
 	return client.Action{Name: "set_member", Args: object{"cert": s.members[i].CertPEM, "encryption_pub_key": encryptionKey}}
 }
 
-// TestAllMembersSetAnew: a proposal that sets all members once more, say with other data,
+// TestMembersWhoAreAllSetAgainCanBecomeActive: a proposal that sets all members once more, say with other data,
 // makes all of them acknowledge the service again. The first to do so finds fewer than the
 // recovery threshold, and must become active all the same: nobody else can.
-func TestAllMembersSetAnew(t *testing.T) {
+func TestMembersWhoAreAllSetAgainCanBecomeActive(t *testing.T) {
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()
@@ -32,7 +32,7 @@ func TestAllMembersSetAnew(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, s.setAnew(i, string(key)))
+		all = append(all, s.setAgain(i, string(key)))
 	}
 	s.pass(all...)
 	for i := range s.members {
@@ -66,7 +66,7 @@ func TestKeysThatEncryptNothing(t *testing.T) {
 		signing: "not RSA",
 		"-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n": "parse the encryption key",
 	} {
-		_, err := s.propose(s.setAnew(0, key))
+		_, err := s.propose(s.setAgain(0, key))
 		if refused, ok := errors.AsType[*synod.Error](err); !ok || refused.Status != 400 || !strings.Contains(refused.Message, why) {
 			t.Errorf("%v, want %s", err, why)
 		}

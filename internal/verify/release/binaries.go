@@ -17,9 +17,9 @@ import (
 	"synod/internal/base/hint"
 )
 
-// Program is a program for Linux in a release. Its SHA-256 is the host data of virtual nodes
+// Binary is an executable file for Linux in a release. Its SHA-256 is the host data of virtual nodes
 // that run it.
-type Program struct {
+type Binary struct {
 	Name   string // path in the archive, or the file's name
 	SHA256 string
 }
@@ -27,46 +27,46 @@ type Program struct {
 // packedMax is the maximum size of an archive's unpacked content, in bytes.
 const packedMax = 4 << 30
 
-// errNoProgram means that a file has no program that can run a node.
-var errNoProgram = errors.New("no program for Linux in this file")
+// errNoBinary means that a file has no binary that can run a node.
+var errNoBinary = errors.New("no binary for Linux in this file")
 
-const wantProgram = "pass an archive of a release for Linux (.tar.gz or .zip), or the program itself, such as /usr/bin/synod-node"
+const wantBinary = "pass an archive of a release for Linux (.tar.gz or .zip), or the binary itself, such as /usr/bin/synod-node"
 
-// Programs returns the programs in a release's archive, or a program itself. It does not check
+// Binaries returns the binaries in a release's archive, or a binary itself. It does not check
 // who made the file: Check does.
-func Programs(name string) ([]Program, error) {
+func Binaries(name string) ([]Binary, error) {
 	f, err := os.Open(name) //nolint:gosec // the user names the file
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	all, err := programs(f, filepath.Base(name))
+	all, err := binaries(f, filepath.Base(name))
 	if err == nil && len(all) == 0 {
-		err = errNoProgram
+		err = errNoBinary
 	}
 	if err != nil {
-		return nil, hint.Add(fmt.Errorf("%s: %w", name, err), wantProgram)
+		return nil, hint.Add(fmt.Errorf("%s: %w", name, err), wantBinary)
 	}
 	return all, nil
 }
 
-func programs(f *os.File, name string) ([]Program, error) {
+func binaries(f *os.File, name string) ([]Binary, error) {
 	r := bufio.NewReader(f)
 	begin, err := r.Peek(4)
 	if err != nil {
-		return nil, errNoProgram
+		return nil, errNoBinary
 	}
 	switch {
 	case bytes.HasPrefix(begin, []byte{0x1f, 0x8b}):
-		return tarPrograms(r)
+		return tarBinaries(r)
 	case string(begin) == "PK\x03\x04":
-		return zipPrograms(f)
+		return zipBinaries(f)
 	}
-	return addProgram(nil, name, r)
+	return addBinary(nil, name, r)
 }
 
-// addProgram hashes a file if it is a program for Linux.
-func addProgram(all []Program, name string, r io.Reader) ([]Program, error) {
+// addBinary hashes a file if it is a binary for Linux.
+func addBinary(all []Binary, name string, r io.Reader) ([]Binary, error) {
 	begin := make([]byte, 4)
 	if n, err := io.ReadFull(r, begin); err != nil {
 		if n < len(begin) && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)) {
@@ -82,10 +82,10 @@ func addProgram(all []Program, name string, r io.Reader) ([]Program, error) {
 	if _, err := io.Copy(h, r); err != nil {
 		return all, err
 	}
-	return append(all, Program{name, hex.EncodeToString(h.Sum(nil))}), nil
+	return append(all, Binary{name, hex.EncodeToString(h.Sum(nil))}), nil
 }
 
-func tarPrograms(r io.Reader) (all []Program, err error) {
+func tarBinaries(r io.Reader) (all []Binary, err error) {
 	unpacked, err := gzip.NewReader(r)
 	if err != nil {
 		return nil, err
@@ -102,13 +102,13 @@ func tarPrograms(r io.Reader) (all []Program, err error) {
 		if header.Typeflag != tar.TypeReg {
 			continue
 		}
-		if all, err = addProgram(all, header.Name, files); err != nil {
+		if all, err = addBinary(all, header.Name, files); err != nil {
 			return nil, err
 		}
 	}
 }
 
-func zipPrograms(f *os.File) (all []Program, err error) {
+func zipBinaries(f *os.File) (all []Binary, err error) {
 	info, err := f.Stat()
 	if err != nil {
 		return nil, err
@@ -122,7 +122,7 @@ func zipPrograms(f *os.File) (all []Program, err error) {
 		if err != nil {
 			return nil, err
 		}
-		all, err = addProgram(all, file.Name, io.LimitReader(r, packedMax))
+		all, err = addBinary(all, file.Name, io.LimitReader(r, packedMax))
 		if err := errors.Join(err, r.Close()); err != nil {
 			return nil, err
 		}
