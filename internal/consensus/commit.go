@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"synod"
@@ -40,7 +39,7 @@ func (r *Replica) commit(sig *tree.Signature, all []pendingSignature) {
 	r.commitTo(sig.TxID)
 	// Only signatures of this view count, except the first: its time includes the election.
 	if s := all[len(all)-1]; r.leading && s.TxID.View == r.view && s.TxID.SeqNo > r.opened {
-		r.signer.tookRound(r.cfg.Now().Sub(s.began))
+		r.cadence.commits.took(r.cfg.Now().Sub(s.began))
 	}
 }
 
@@ -139,16 +138,10 @@ type Proof struct {
 	Path      merkle.Path
 }
 
-// counters are for metrics and benchmarks.
-type counters struct {
-	signatures atomic.Int64
-	signing    atomic.Int64 // nanoseconds
-}
-
 // Signatures returns the number of signatures that this replica has made as leader since it
 // started, and their total cost.
 func (r *Replica) Signatures() (count int64, cost time.Duration) {
-	return r.counters.signatures.Load(), time.Duration(r.counters.signing.Load())
+	return r.signer.count.Load(), time.Duration(r.signer.cost.Load())
 }
 
 // Queues has the current lengths and limits of the replica's queues.

@@ -39,8 +39,8 @@ func (d *Driver) settle() {
 	for len(d.disk) > 0 {
 		d.appends = append(d.appends, <-d.disk)
 	}
-	if len(d.toSign) > 0 {
-		job := <-d.toSign
+	if len(d.signer.jobs) > 0 {
+		job := <-d.signer.jobs
 		d.job = &job
 	}
 	for len(d.toVerify) > 0 {

@@ -3,57 +3,83 @@ package consensus
 import "time"
 
 const (
-	// gatherMax is the longest time for which a signature is delayed so that more requests can
-	// share it.
+	// gatherMax is the longest time for which gather delays a signature.
 	gatherMax = 10 * time.Millisecond
-	// crowdMin is the number of waiting requests from which a signature waits longer for them. So
-	// many keep the processors busy, and each further signature delays them more than the wait does.
-	crowdMin = 12
-	// While a crowd is never whole, signatures wait longer for only crowdTries of crowdCycle commits.
-	crowdTries, crowdCycle = 3, 24
+	// longWaitMin is the number of expected requests from which gather uses its long limits. So many
+	// clients keep the CPUs busy, and a second signature would delay them more than the wait does.
+	longWaitMin = 12
+	// After longWaitTries misses in a row, gather returns to its short limits. It tries the long
+	// ones again after every longWaitCycle misses, and after any commit that is not a miss.
+	longWaitTries, longWaitCycle = 3, 24
 )
 
-// gather returns the time until which a signature is delayed, so that more of the waiting
-// requests can share it. Clients that the last commits answered may soon write again. So
-// the signature waits while fewer requests wait than at that time, new transactions still
-// arrive, and less time has passed than a commit takes. It also waits for a commit in
-// progress that answers more than twice as many requests.
-func (r *Replica) gather(waiting int64) time.Time {
-	s := &r.signer
-	pause, total := s.round/4, s.round
-	if s.patient() {
-		pause, total = min(s.round, gatherMax/2), min(3*s.round, gatherMax)
+// gather returns the time until which a signature waits, so that more requests share it. waiting is
+// the number of requests that wait for the commit of unsigned entries.
+//
+// Clients that got their responses from one commit often write again at once. Without a delay, the
+// first of them would get a signature of its own, and the others would wait for a second one. So:
+//
+//  1. If more than twice as many requests wait for a signature that is already in the log, this one
+//     waits for them to come back, until total has passed since the oldest unsigned entry.
+//  2. Otherwise, if as many requests wait as are expected, it does not wait. This is the case of a
+//     lone client.
+//  3. Otherwise it waits until no transaction has come for idle, or total has passed.
+//
+// The limits follow from the latency L of a commit. waitsLong selects them:
+//
+//	        idle                 total
+//	short   L/4                  L
+//	long    min(L, gatherMax/2)  min(3L, gatherMax)
+func (c *cadence) gather(waiting int64) time.Time {
+	latency := c.commits.latency
+	idle, total := latency/4, latency
+	if c.commits.waitsLong() {
+		idle, total = min(latency, gatherMax/2), min(3*latency, gatherMax)
 	}
-	until, most := s.lastOrdered.Add(pause), s.firstPending.Add(total)
-	switch covered := r.waiters.count.Load() - r.waiters.unsigned.Load(); {
+	until, latest := c.lastOrdered.Add(idle), c.firstUnsigned.Add(total)
+	switch covered := c.waiters.count.Load() - c.waiters.unsigned.Load(); {
 	case covered > 2*waiting:
-		return most
-	case waiting >= s.group:
+		return latest
+	case waiting >= c.commits.expected:
 		return time.Time{}
 	}
-	if most.Before(until) {
-		return most
+	if latest.Before(until) {
+		return latest
 	}
 	return until
 }
 
-// patient reports whether a signature waits for a whole crowd of clients. That helps clients that
-// write again when they have their answer. It only delays requests that arrive at their own pace.
-func (s *signState) patient() bool { return s.group >= crowdMin && s.missed%crowdCycle < crowdTries }
+// commitStats is what gather knows of recent commits.
+type commitStats struct {
+	// latency is the moving average of the time from the start of a signature to its commit. It is
+	// gatherMax at most.
+	latency time.Duration
+	// expected is the peak number of requests that waited at a commit. It falls by an eighth with
+	// each commit that wakes a request.
+	expected int64
+	// misses counts the commits in a row that left more than a sixteenth of the requests waiting.
+	// Requests then arrive independently of responses, and a long wait only adds latency.
+	misses int
+}
 
-// answers records how many requests waited when a commit answered some, and how many still do.
-func (s *signState) answers(waited, left int64) {
-	s.group = max(waited, 7*s.group/8)
-	if s.missed++; left <= waited/16 {
-		s.missed = 0
+// waitsLong reports whether gather uses its long limits.
+func (s *commitStats) waitsLong() bool {
+	return s.expected >= longWaitMin && s.misses%longWaitCycle < longWaitTries
+}
+
+// woke records a commit that woke requests: how many waited before it, and how many still do.
+func (s *commitStats) woke(waited, left int64) {
+	s.expected = max(waited, 7*s.expected/8)
+	if s.misses++; left <= waited/16 {
+		s.misses = 0
 	}
 }
 
-// tookRound records the time from the start of a signature to its commit.
-func (s *signState) tookRound(d time.Duration) {
+// took records the time from the start of a signature to its commit.
+func (s *commitStats) took(d time.Duration) {
 	d = min(d, gatherMax)
-	if s.round == 0 {
-		s.round = d
+	if s.latency == 0 {
+		s.latency = d
 	}
-	s.round = (7*s.round + d) / 8
+	s.latency = (7*s.latency + d) / 8
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"synod"
 )
 
 // outbox has the append that waits for one node. A message costs both nodes more than several
@@ -17,53 +19,66 @@ type outbox struct {
 	next time.Time   // from when entries leave at once again
 }
 
-func (r *Replica) send(m *pb.Message) {
-	switch {
-	case !r.feeds(m):
-	case m.GetType() == pb.MsgApp && r.cfg.Hold > 0:
-		r.hold(m)
-	default:
-		r.sendNow(m)
-	}
-}
-
 // entriesGap is the shortest time between two appends of entries that are not urgent, in units of
 // Config.Hold.
 const entriesGap = 3
 
-// hold sends an append, or delays it. A message that only reports a commit waits for Config.Hold,
-// or leaves with entries that wait.
-// Entries that are not urgent wait if others have just left, or if a request waits for their signature.
-func (r *Replica) hold(m *pb.Message) {
-	o := r.outboxes[m.GetTo()]
+// hold sends an append, or delays it:
+//
+//   - An append without entries only reports a commit. It waits for Config.Hold, and the next
+//     append to that node replaces it. If entries wait, it leaves with them.
+//   - Urgent entries leave at once, and so do those that wait before them.
+//   - Other entries leave at once, unless entries have left for that node within the last
+//     entriesGap·Hold. Then they wait for the rest of that time, and later ones join them.
+//   - While a request waits for the commit of unsigned entries, a signature follows soon. Entries
+//     wait for it, for entriesGap·Hold at most. Otherwise the follower would still be syncing
+//     them when the signature arrives.
+//
+// When the time of one append has come, release sends those for all nodes.
+func (c *cadence) hold(m *pb.Message) {
+	o := c.outboxes[m.GetTo()]
 	if o == nil {
 		o = &outbox{}
-		r.outboxes[m.GetTo()] = o
+		c.outboxes[m.GetTo()] = o
 	}
-	now := r.cfg.Now()
-	if len(o.held.GetEntries()) == 0 && r.waiters.unsigned.Load() > 0 {
-		// A signature follows soon. It would have to wait while the disk stores these entries.
-		o.next = now.Add(entriesGap * r.cfg.Hold)
+	now := c.cfg.Now()
+	if len(o.held.GetEntries()) == 0 && c.waiters.unsigned.Load() > 0 {
+		o.next = now.Add(entriesGap * c.cfg.Hold)
 	}
 	switch {
 	case o.held == nil:
-		o.due = now.Add(r.cfg.Hold)
+		o.due = now.Add(c.cfg.Hold)
 	case len(o.held.GetEntries()) == 0: // m reports its commit too
 	case continues(o.held, m) && !bulky(m.GetEntries()): // together they could exceed a link's limit
 		o.held.Entries, o.held.Commit = append(slices.Clip(o.held.Entries), m.GetEntries()...), m.Commit
 		m = o.held
 	default:
-		r.flush(o, now)
-		o.due = now.Add(r.cfg.Hold)
+		c.flush(o, now)
+		o.due = now.Add(c.cfg.Hold)
 	}
 	o.held = m
 	switch entries := m.GetEntries(); {
 	case len(entries) == 0:
-	case now.Before(o.next) && !r.urgent(entries):
+	case now.Before(o.next) && !c.urgent(entries):
 		o.due = o.next
 	default:
-		r.flush(o, now)
+		c.flush(o, now)
 	}
+}
+
+// urgent reports whether entries must be sent and synced without delay. They must if a signature
+// covers one of them, if one changes the configuration, or if they are bulky.
+func (c *cadence) urgent(entries []*pb.Entry) bool {
+	return bulky(entries) || slices.ContainsFunc(entries, func(e *pb.Entry) bool {
+		return synod.SeqNo(e.GetIndex()) <= c.lastSigned || e.GetType() != pb.EntryNormal
+	})
+}
+
+// bulky reports whether entries are so many or so large that a larger batch would save little. A
+// delay would only keep their memory in use, or slow down a node that catches up.
+func bulky(entries []*pb.Entry) bool {
+	const large = 16 << 10
+	return len(entries) >= openAheadMin || slices.ContainsFunc(entries, func(e *pb.Entry) bool { return len(e.GetData()) >= large })
 }
 
 // continues reports whether an append begins where another one ends.
@@ -71,18 +86,18 @@ func continues(before, m *pb.Message) bool {
 	return m.GetTerm() == before.GetTerm() && m.GetIndex() == before.GetIndex()+uint64(len(before.GetEntries()))
 }
 
-func (r *Replica) flush(o *outbox, now time.Time) {
+func (c *cadence) flush(o *outbox, now time.Time) {
 	if len(o.held.GetEntries()) > 0 {
-		o.next = now.Add(entriesGap * r.cfg.Hold)
+		o.next = now.Add(entriesGap * c.cfg.Hold)
 	}
-	r.sendNow(o.held)
+	c.send(o.held)
 	o.held = nil
 }
 
-// release sends the delayed messages whose time has come, and returns the time until the next check.
-func (r *Replica) release(now time.Time) time.Duration {
+// release sends all delayed appends if one of them is due. It returns the time until the next check.
+func (c *cadence) release(now time.Time) time.Duration {
 	wait, late := never, false
-	for _, o := range r.outboxes {
+	for _, o := range c.outboxes {
 		switch left := o.due.Sub(now); {
 		case o.held == nil:
 		case left > 0:
@@ -95,9 +110,9 @@ func (r *Replica) release(now time.Time) time.Duration {
 		return wait
 	}
 	// All leave together, and in a fixed order, so that a simulation repeats.
-	for _, to := range slices.Sorted(maps.Keys(r.outboxes)) {
-		if o := r.outboxes[to]; o.held != nil {
-			r.flush(o, now)
+	for _, to := range slices.Sorted(maps.Keys(c.outboxes)) {
+		if o := c.outboxes[to]; o.held != nil {
+			c.flush(o, now)
 		}
 	}
 	return never

@@ -19,7 +19,7 @@ type holder struct {
 
 func newHolder(t *testing.T) *holder {
 	h := &holder{t: t, now: time.Unix(1000, 0)}
-	h.Replica = &Replica{outboxes: map[uint64]*outbox{}, cfg: Config{
+	h.Replica = &Replica{cfg: Config{
 		Hold: time.Millisecond, Now: func() time.Time { return h.now },
 		Send: func(m *pb.Message) {
 			var indexes []uint64
@@ -29,6 +29,7 @@ func newHolder(t *testing.T) *holder {
 			h.sent = append(h.sent, fmt.Sprintf("to %d after %d %v commit %d", m.GetTo(), m.GetIndex(), indexes, m.GetCommit()))
 		},
 	}}
+	h.cadence = newCadence(&h.cfg, &h.waiters, h.sendNow)
 	return h
 }
 
@@ -45,7 +46,7 @@ func (h *holder) appends(to, after, n, commit uint64) {
 func (h *holder) after(d time.Duration, want string) (next time.Duration) {
 	h.t.Helper()
 	h.now = h.now.Add(d)
-	next = h.release(h.now)
+	next = h.cadence.release(h.now)
 	if got := strings.Join(h.sent, "; "); got != want {
 		h.t.Errorf("sent %q, want %q", got, want)
 	}
@@ -53,25 +54,24 @@ func (h *holder) after(d time.Duration, want string) (next time.Duration) {
 	return next
 }
 
-// A message that tells of commit alone goes with the next entries, or after a while.
-func TestHoldCommit(t *testing.T) {
+func TestCommitNoticeLeavesWithEntriesOrAfterHold(t *testing.T) {
 	h := newHolder(t)
 	h.appends(2, 9, 0, 7)
 	h.appends(3, 9, 0, 7)
 	if next := h.after(0, ""); next != time.Millisecond {
-		t.Errorf("next look in %s", next)
+		t.Errorf("got the next check in %s, want 1ms", next)
 	}
 	h.appends(2, 9, 1, 8)
 	h.after(time.Millisecond/2, "to 2 after 9 [10] commit 8")
 	h.appends(3, 9, 0, 8)
 	if next := h.after(time.Millisecond/2, "to 3 after 9 [] commit 8"); next != never {
-		t.Errorf("next look in %s", next)
+		t.Errorf("got the next check in %s, want never", next)
 	}
 	h.send(&pb.Message{Type: pb.MsgHeartbeat.Enum(), To: new(uint64(2))})
 	h.after(0, "to 2 after 0 [] commit 0")
 }
 
-func TestHoldEntries(t *testing.T) {
+func TestEntriesAreHeldUnlessUrgent(t *testing.T) {
 	h := newHolder(t)
 	h.appends(2, 0, 1, 0)
 	h.after(0, "to 2 after 0 [1] commit 0") // a lone write does not wait
@@ -83,7 +83,7 @@ func TestHoldEntries(t *testing.T) {
 	h.after(time.Millisecond, "to 2 after 1 [2 3 4] commit 1")
 
 	h.appends(2, 4, 1, 1)
-	h.signer.lastSigned = 6
+	h.cadence.lastSigned = 6
 	h.appends(2, 5, 1, 4)
 	h.after(0, "to 2 after 4 [5 6] commit 4") // with a signature
 

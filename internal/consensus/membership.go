@@ -76,7 +76,7 @@ type change struct {
 // previous change must be applied. Raft replaces a change that it does not accept by an
 // empty entry, which would have no ledger entry here.
 func (r *Replica) reconfigure() {
-	if r.cfg.Wanted == nil || !r.leading || r.signing || r.failed != nil || r.change != nil || r.applied.SeqNo < r.opened {
+	if r.cfg.Wanted == nil || !r.leading || r.signer.reserved || r.failed != nil || r.change != nil || r.applied.SeqNo < r.opened {
 		return
 	}
 	wanted := r.cfg.Wanted()
@@ -173,7 +173,7 @@ func (r *Replica) isTold(id uint64) bool {
 // happens if a new leader had an unapplied change in its log and has signed everything
 // since. A change without effect then provides the entry.
 func (r *Replica) starves() bool {
-	return r.feedFrom > r.last && r.last == r.signer.lastSigned && r.applied.SeqNo == r.last &&
+	return r.feedFrom > r.last && r.last == r.cadence.lastSigned && r.applied.SeqNo == r.last &&
 		slices.ContainsFunc(r.conf.GetLearners(), func(id uint64) bool { return !r.isReader(id) })
 }
 
@@ -363,7 +363,7 @@ func (r *Replica) orderChange(cc *pb.ConfChangeV2) error {
 	r.change = &change{seqno: id.SeqNo, entry: entry}
 	r.propose([]*pb.Entry{{Type: pb.EntryConfChangeV2.Enum(), Data: marshal(cc)}})
 	r.ordered.Store(uint64(r.last))
-	r.noteOrdered()
+	r.cadence.ordered()
 	r.cfg.Logger.LogAttrs(context.Background(), levelInfo, "Changing the configuration", attrTx(id), slog.String("after", after.String()))
 	return nil
 }

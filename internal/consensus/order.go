@@ -214,7 +214,7 @@ drain:
 	if len(taken) == 0 {
 		return
 	}
-	r.noteOrdered()
+	r.cadence.ordered()
 	r.propose(entries)
 	r.ordered.Store(uint64(r.last))
 	for _, s := range taken {
@@ -272,12 +272,12 @@ func (r *Replica) undo(seqno synod.SeqNo) {
 	for n := len(r.sigs); n > 0 && r.sigs[n-1].TxID.SeqNo > seqno; n = len(r.sigs) {
 		r.sigs = r.sigs[:n-1]
 	}
-	if r.signer.lastSigned > seqno {
-		r.signer.lastSigned = r.Committed().SeqNo
+	if r.cadence.lastSigned > seqno {
+		r.cadence.lastSigned = r.Committed().SeqNo
 		if n := len(r.sigs); n > 0 {
-			r.signer.lastSigned = r.sigs[n-1].TxID.SeqNo
+			r.cadence.lastSigned = r.sigs[n-1].TxID.SeqNo
 		}
-		r.waiters.uncovered(r.signer.lastSigned)
+		r.waiters.uncovered(r.cadence.lastSigned)
 	}
 	if r.change != nil && r.change.seqno > seqno {
 		r.change = nil

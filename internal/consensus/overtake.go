@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"time"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -124,7 +123,7 @@ func (r *Replica) restore(m *pb.Message) {
 	r.conf, r.last, r.applied = s.conf, at.SeqNo, at
 	r.tail, r.sigs, r.change = r.tail[:0], r.sigs[:0], nil
 	r.settled = r.pending
-	r.signer.lastSigned, r.signer.firstPending = at.SeqNo, time.Time{}
+	r.cadence.signedAt(at.SeqNo)
 	r.signed.skip(committed, at.SeqNo)
 	r.store.start(s.conf, &s.Start, false)
 	r.damage.Store(nil) // the log now begins after it
@@ -142,7 +141,7 @@ func (r *Replica) commitTo(at synod.TxID) {
 	r.committed.Store(&at)
 	r.moved.tell()
 	waited := r.waiters.count.Load()
-	if answered := int64(r.waiters.committed(at.SeqNo)); answered > 0 {
-		r.signer.answers(waited, waited-answered)
+	if woken := int64(r.waiters.committed(at.SeqNo)); woken > 0 {
+		r.cadence.commits.woke(waited, waited-woken)
 	}
 }

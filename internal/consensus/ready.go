@@ -58,7 +58,7 @@ func (r *Replica) append(m *pb.Message) {
 		r.onDisk++
 		r.store.give(m.GetEntries())
 		r.disk <- diskOp{entries: m.GetEntries(), responses: m.GetResponses()}
-		if r.onDisk >= diskMax/2 || r.urgent(m.GetEntries()) {
+		if r.onDisk >= diskMax/2 || r.cadence.urgent(m.GetEntries()) {
 			r.hurryStorage()
 		}
 	default:
@@ -77,6 +77,16 @@ func (r *Replica) deliver(messages []*pb.Message) {
 		if err := r.raft.Step(m); err != nil {
 			panic(fmt.Sprintf("consensus: raft refused %s: %s", m.GetType(), err))
 		}
+	}
+}
+
+func (r *Replica) send(m *pb.Message) {
+	switch {
+	case !r.feeds(m):
+	case m.GetType() == pb.MsgApp && r.cfg.Hold > 0:
+		r.cadence.hold(m)
+	default:
+		r.sendNow(m)
 	}
 }
 
@@ -114,8 +124,8 @@ func (r *Replica) roleChanged() {
 	// entries in the store must also see that this node no longer leads.
 	r.role.Store(&now)
 	if s.RaftState != raft.StateLeader && r.leading {
-		r.leading, r.signing = false, false
-		clear(r.outboxes)
+		r.leading, r.signer.reserved = false, false
+		clear(r.cadence.outboxes)
 		r.cfg.Machine.Uninstall(r.applied)
 		r.cfg.Logger.LogAttrs(context.Background(), levelInfo, "Becoming follower", attrView(view))
 	}
@@ -208,7 +218,7 @@ func (r *Replica) receiveNext(e *pb.Entry, id synod.TxID) error {
 		r.signedAt(rec.Signature)
 		r.verify(rec.Signature)
 	} else {
-		r.noteOrdered()
+		r.cadence.ordered()
 	}
 	return nil
 }
@@ -250,12 +260,12 @@ func (r *Replica) open(e *pb.Entry, id synod.TxID) {
 		return
 	}
 	e.Data = data
-	r.view, r.opened, r.feedFrom, r.leading, r.signing = id.View, id.SeqNo, id.SeqNo, true, false
+	r.view, r.opened, r.feedFrom, r.leading, r.signer.reserved = id.View, id.SeqNo, id.SeqNo, true, false
 	r.led = r.cfg.Now()
 	r.ordered.Store(uint64(r.last))
 	r.cfg.Logger.LogAttrs(context.Background(), levelInfo, "Becoming leader", attrTx(id))
-	if r.last != r.signer.lastSigned {
-		r.noteOrdered()
+	if r.last != r.cadence.lastSigned {
+		r.cadence.ordered()
 	}
 }
 

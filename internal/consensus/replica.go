@@ -49,22 +49,10 @@ const (
 	DefaultSignatureDelay = time.Second
 	// DefaultQuiet is the time without new transactions after which the replica signs.
 	DefaultQuiet = 2 * time.Millisecond
-	// crowdedGap is the shortest time from a signature to one for quiet, while several clients write.
-	// Then a short pause is often only a busy machine.
-	crowdedGap = 40 * time.Millisecond
-	// DefaultHold is how long an append that nothing waits for is held, so that it can travel with
-	// the next ones.
+	// DefaultHold is how long an append without entries waits for the next one; see cadence.hold.
 	DefaultHold = time.Millisecond
-	// signingShare is the divisor for the part of one core that signing may use: after a
-	// signature that cost d, there is none for (signingShare-1)·d.
-	signingShare = 10
-	// awaitedShare replaces signingShare while a request waits for its commit.
-	awaitedShare = 1
 	// verifyingShare is the divisor for the part of one core that verifying may use.
 	verifyingShare = 20
-	// signingBurst is the number of signatures whose cost can be saved up during idle
-	// times, so that a single client does not have to wait.
-	signingBurst = 4
 	// batchMax is the maximum number of entries in one proposal to raft.
 	batchMax = 512
 	// queueMax is the maximum number of submissions that wait to be ordered.
@@ -87,8 +75,6 @@ const (
 	// readAgain is the number of Config.MessageTimeouts after which a request for
 	// linearizable reads is repeated.
 	readAgain = 2
-	// signRetry is the pause after a failed signature.
-	signRetry = 100 * time.Millisecond
 )
 
 // Config has the settings of a Replica. Durations and counts that are zero get the defaults
@@ -215,8 +201,8 @@ type Replica struct {
 	arrived  *State                 // a fetched state that waits for the disk
 	learns   map[uint64]learning    // progress of the learners, on a leader
 	leaves   map[uint64]synod.SeqNo // last committed entry when the removal of a learner was first requested
-	signing  bool                   // a signature for the current view is being made; ordering waits
-	signer   signState
+	cadence  *cadence
+	signer   signWorker
 	sigs     []pendingSignature // ordered, but not committed, oldest first
 	pending  uint64             // size of all entries ordered since the start, without signatures
 	settled  uint64             // the committed part of pending
@@ -230,12 +216,9 @@ type Replica struct {
 	saidLimit uint64       // the last limit for views that was logged
 
 	submissions  chan *Submission
-	batching     batching
 	disk         chan diskOp
 	hurry        chan struct{} // ends the storage goroutine's pause between two syncs
 	stored       chan storedOp
-	toSign       chan signJob
-	signatures   chan signResult
 	toVerify     chan *tree.Signature
 	refused      chan error // error of an invalid signature
 	inbox        chan arrival
@@ -245,10 +228,9 @@ type Replica struct {
 	ending       chan struct{} // closed when the replica's goroutine has left its loop
 	wake         chan struct{}
 	done         chan struct{}
-	outboxes     map[uint64]*outbox // by receiver
-	waitingReads []*read            // oldest first
-	readKey      uint64             // number of the newest request for a position
-	readAsked    time.Time          // time of this request
+	waitingReads []*read   // oldest first
+	readKey      uint64    // number of the newest request for a position
+	readAsked    time.Time // time of this request
 
 	// The replica's goroutine sets these fields; any goroutine may read them.
 	committed atomic.Pointer[synod.TxID]
@@ -258,13 +240,11 @@ type Replica struct {
 	// time.
 	lostLeader atomic.Int64
 	departing  atomic.Bool            // Leave was called
-	interest   atomic.Bool            // a client asked for the status of an uncommitted transaction
 	full       atomic.Bool            // the disk is full; set by the storage goroutine
 	damage     atomic.Pointer[damage] // nil if none; its fields belong to the replica's goroutine
 	signed     signedIndex
 	moved      movement
 	waiters    waiters
-	counters   counters
 	peers      atomic.Pointer[Status]
 	joined     atomic.Bool
 }
@@ -312,11 +292,9 @@ func New(cfg Config) (*Replica, error) {
 		store:       &store{log: cfg.Log},
 		submissions: make(chan *Submission, queueMax),
 		disk:        make(chan diskOp, 2*diskMax),
-		batching:    newBatching(),
 		hurry:       make(chan struct{}, 1),
 		stored:      make(chan storedOp, 2*diskMax),
-		toSign:      make(chan signJob, 1),
-		signatures:  make(chan signResult, 1),
+		signer:      signWorker{jobs: make(chan signJob, 1), results: make(chan signResult, 1)},
 		toVerify:    make(chan *tree.Signature, 1),
 		refused:     make(chan error, 1),
 		inbox:       make(chan arrival, inboxMax),
@@ -326,12 +304,12 @@ func New(cfg Config) (*Replica, error) {
 		ending:      make(chan struct{}),
 		wake:        make(chan struct{}, 1),
 		done:        make(chan struct{}),
-		outboxes:    map[uint64]*outbox{},
 		heard:       map[uint64]time.Time{},
 		lost:        map[uint64]time.Time{},
 		learns:      map[uint64]learning{},
 		leaves:      map[uint64]synod.SeqNo{},
 	}
+	r.cadence = newCadence(&r.cfg, &r.waiters, r.sendNow)
 	r.store.old = r.oldEntries
 	r.committed.Store(&synod.TxID{})
 	r.role.Store(&Role{})
@@ -359,7 +337,7 @@ func (r *Replica) Join(begin *Start) error {
 	}
 	cfg := r.cfg
 	r.conf, r.last, r.applied = conf, begin.After.SeqNo, begin.After
-	r.signer.lastSigned = begin.After.SeqNo // it ends in a signature
+	r.cadence.signedAt(begin.After.SeqNo)
 	r.store.start(conf, begin, cfg.Recover)
 	r.signed.seqnos = begin.Signatures
 	r.signed.skip(0, begin.After.SeqNo)
@@ -430,12 +408,12 @@ func (r *Replica) Run(ctx context.Context) error {
 	// signer the keys in use. Raft, the store's tip, the tree and the waiters stay with this goroutine.
 	workers.Go(r.runStorage)
 	workers.Go(r.runSigner)
-	workers.Go(r.batching.run)
+	workers.Go(r.cadence.batching.run)
 	workers.Go(func() { r.runVerifier(ctx) })
 	defer func() {
 		close(r.ending)
-		close(r.toSign)
-		close(r.batching.pause)
+		close(r.signer.jobs)
+		close(r.cadence.batching.pause)
 		close(r.disk)
 		close(r.toVerify)
 		workers.Wait()
@@ -457,14 +435,14 @@ func (r *Replica) Run(ctx context.Context) error {
 			return nil
 		case s := <-r.accepting():
 			r.order(s)
-			r.batching.ordered(len(r.batch))
-		case <-r.batching.resume:
-			r.batching.paused = false
+			r.cadence.batching.ordered(len(r.batch))
+		case <-r.cadence.batching.resume:
+			r.cadence.batching.paused = false
 		case a := <-r.receiving():
 			r.stepAll(a)
 		case op := <-r.stored:
 			r.finishStore(op)
-		case s := <-r.signatures:
+		case s := <-r.signer.results:
 			r.finishSign(s)
 		case err := <-r.refused:
 			r.failed = err
@@ -520,7 +498,7 @@ func (r *Replica) act() time.Duration {
 	now := r.cfg.Now()
 	again := r.sign(now)
 	r.ready()
-	return min(again, r.release(now))
+	return min(again, r.cadence.release(now))
 }
 
 // tick advances the replica's clock by one Config.Tick.
@@ -544,7 +522,7 @@ func (r *Replica) receiving() chan arrival {
 
 // accepting returns the queue of submissions, or nil while they cannot be ordered.
 func (r *Replica) accepting() chan *Submission {
-	if r.signing || r.batching.paused || r.leading && r.change != nil || r.onDisk >= diskMax {
+	if r.signer.reserved || r.cadence.batching.paused || r.leading && r.change != nil || r.onDisk >= diskMax {
 		return nil
 	}
 	return r.submissions

@@ -241,7 +241,7 @@ func TestSigningKeepsToItsShare(t *testing.T) {
 		{100 * time.Microsecond, signingShare}, {time.Millisecond, signingShare}, {20 * time.Millisecond, signingShare}, {time.Millisecond, awaitedShare},
 	} {
 		cost, share := c.cost, c.share
-		var s signState
+		var s cpuBudget
 		now := time.Unix(0, 0)
 		signFor := func(d time.Duration) (spent time.Duration) {
 			for end := now.Add(d); now.Before(end); {

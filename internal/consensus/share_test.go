@@ -64,85 +64,81 @@ func TestVerifierStopsAtOnce(t *testing.T) {
 	})
 }
 
-// TestQuietInACrowd: a pause of several writers gets a signature, but not right after another one.
-func TestQuietInACrowd(t *testing.T) {
-	now := time.Unix(1000, 0)
-	r := &Replica{leading: true, last: 1, cfg: withDefaults(Config{}), signer: signState{firstPending: now, lastOrdered: now}}
+func TestQuietSignaturesKeepAGapWhileSeveralClientsWrite(t *testing.T) {
+	now, cfg := time.Unix(1000, 0), withDefaults(Config{})
+	s := &cadence{cfg: &cfg, waiters: &waiters{}, firstUnsigned: now, lastOrdered: now}
 	for _, c := range []struct {
-		crowded      int
+		singlesLeft  int
 		signed, want time.Duration
-	}{{0, 0, DefaultQuiet}, {1, 0, crowdedGap}, {1, time.Second, DefaultQuiet}} {
-		r.batching.crowded, r.signer.began = c.crowded, now.Add(-c.signed)
-		if got := r.dueIn(now, 0); got != c.want {
-			t.Errorf("%+v: due in %s", c, got)
+	}{{0, 0, DefaultQuiet}, {1, 0, concurrentGap}, {1, time.Second, DefaultQuiet}} {
+		s.batching.singlesLeft, s.began = c.singlesLeft, now.Add(-c.signed)
+		if got := s.dueIn(now, 1); got != c.want {
+			t.Errorf("%+v: got a signature in %s, want %s", c, got, c.want)
 		}
 	}
 }
 
-// TestGather holds until when a signature is put off for others to share it.
-func TestGather(t *testing.T) {
+func TestSignatureWaitsForExpectedRequests(t *testing.T) {
 	t0 := time.Unix(1000, 0)
-	const round = 4 * time.Millisecond
+	const latency = 4 * time.Millisecond
 	for _, c := range []struct {
 		name        string
 		waiting     int64
 		covered     int64 // wait for a signature that is on its way
-		group       int64
+		expected    int64
 		lastOrdered time.Duration // after the first that is unsigned
 		want        time.Time
 	}{
-		{"as many as of late wait", 16, 0, 16, 0, time.Time{}},
+		{"as many wait as expected", 16, 0, 16, 0, time.Time{}},
 		{"the first that waits at all", 1, 0, 0, 0, time.Time{}},
 		{"a lone client again", 1, 0, 1, 0, time.Time{}},
-		{"fewer than of late", 3, 0, 8, 0, t0.Add(round / 4)},
-		{"and they keep coming", 3, 0, 8, round / 2, t0.Add(3 * round / 4)},
-		{"but not for ever", 3, 0, 8, 5 * round, t0.Add(round)},
-		{"a crowd may pause for longer", 3, 0, 16, 0, t0.Add(round)},
-		{"and take longer", 3, 0, 16, 5 * round, t0.Add(gatherMax)},
-		{"most will be answered soon", 3, 13, 3, 0, t0.Add(round)},
-		{"a third will", 4, 8, 4, 0, time.Time{}},
+		{"fewer wait than expected", 3, 0, 8, 0, t0.Add(latency / 4)},
+		{"and they keep coming", 3, 0, 8, latency / 2, t0.Add(3 * latency / 4)},
+		{"but not for ever", 3, 0, 8, 5 * latency, t0.Add(latency)},
+		{"long limits: idle", 3, 0, 16, 0, t0.Add(latency)},
+		{"long limits: total", 3, 0, 16, 5 * latency, t0.Add(gatherMax)},
+		{"most wait for an earlier signature", 3, 13, 3, 0, t0.Add(latency)},
+		{"only twice as many do", 4, 8, 4, 0, time.Time{}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := &Replica{signer: signState{round: round, group: c.group, firstPending: t0, lastOrdered: t0.Add(c.lastOrdered)}}
-			r.waiters.count.Store(c.waiting + c.covered)
-			r.waiters.unsigned.Store(c.waiting)
-			if got := r.gather(c.waiting); !got.Equal(c.want) {
-				t.Errorf("%s, want %s", got, c.want)
+			s := &cadence{waiters: &waiters{}, commits: commitStats{latency: latency, expected: c.expected}, firstUnsigned: t0, lastOrdered: t0.Add(c.lastOrdered)}
+			s.waiters.count.Store(c.waiting + c.covered)
+			s.waiters.unsigned.Store(c.waiting)
+			if got := s.gather(c.waiting); !got.Equal(c.want) {
+				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})
 	}
 }
 
-// TestGroupDecays: how many have waited of late is forgotten by and by.
-func TestGroupDecays(t *testing.T) {
-	s := &signState{}
+func TestExpectedRequestsDecayByAnEighth(t *testing.T) {
+	s := &commitStats{}
 	for _, c := range []struct{ waited, want int64 }{{16, 16}, {2, 14}, {2, 12}, {20, 20}, {20, 20}} {
-		if s.answers(c.waited, 0); s.group != c.want {
-			t.Errorf("after %d: %d, want %d", c.waited, s.group, c.want)
+		if s.woke(c.waited, 0); s.expected != c.want {
+			t.Errorf("after %d waited: got %d, want %d", c.waited, s.expected, c.want)
 		}
 	}
 	for range 20 {
-		s.answers(1, 0)
+		s.woke(1, 0)
 	}
-	if s.group != 1 {
-		t.Errorf("a lone client is taken for %d", s.group)
+	if s.expected != 1 {
+		t.Errorf("got %d expected requests for a lone client, want 1", s.expected)
 	}
 }
 
-// TestPatience: requests that arrive at their own pace are rarely delayed for a crowd.
-func TestPatience(t *testing.T) {
-	s, patient := &signState{}, 0
-	for range 10 * crowdCycle {
-		if s.answers(40, 10); s.patient() {
-			patient++
+func TestLongWaitIsRareWhileCommitsMiss(t *testing.T) {
+	s, long := &commitStats{}, 0
+	for range 10 * longWaitCycle {
+		if s.woke(40, 10); s.waitsLong() {
+			long++
 		}
 	}
-	if patient != 10*crowdTries {
-		t.Errorf("patient after %d commits", patient)
+	if long != 10*longWaitTries {
+		t.Errorf("got %d long waits, want %d", long, 10*longWaitTries)
 	}
-	for i := range 2 * crowdCycle {
-		if s.answers(40, 1); !s.patient() {
-			t.Fatalf("not patient after a whole crowd, %d times", i+1)
+	for i := range 2 * longWaitCycle {
+		if s.woke(40, 1); !s.waitsLong() {
+			t.Fatalf("got a short wait after %d commits without a miss, want a long one", i+1)
 		}
 	}
 }

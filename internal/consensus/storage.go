@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"syscall"
 	"time"
 
@@ -28,29 +27,17 @@ type storedOp struct {
 	err       error
 }
 
-// The shortest time between two syncs of entries that are not urgent. A sync costs more processor time
-// than several transactions, and nothing is committed before the next signature.
+// After a sync, the storage goroutine pauses for one of these times, and then syncs all that has come.
+// Urgent entries (cadence.urgent), a half-full queue and the commit of a chunk end the pause. A sync
+// costs more CPU time than several transactions, and nothing is committed before the next signature.
 const (
-	// backupSyncGap is short, because backups show a write only when a majority has stored it.
-	backupSyncGap = 2 * time.Millisecond
-	// primarySyncGap delays that only while a backup is missing.
+	// followerSyncGap is short, because followers show a write only when a quorum has stored it.
+	followerSyncGap = 2 * time.Millisecond
+	// primarySyncGap delays that only while the quorum needs the primary's disk.
 	primarySyncGap = 20 * time.Millisecond
 )
 
-// urgent reports whether something waits for entries: a signature, a change of the configuration, a
-// node that catches up, or their memory.
-func (r *Replica) urgent(entries []*pb.Entry) bool {
-	return bulky(entries) || slices.ContainsFunc(entries, func(e *pb.Entry) bool {
-		return synod.SeqNo(e.GetIndex()) <= r.signer.lastSigned || e.GetType() != pb.EntryNormal
-	})
-}
-
-// bulky reports whether entries are too many or too large to gain from company.
-func bulky(entries []*pb.Entry) bool {
-	const large = 16 << 10
-	return len(entries) >= openAheadMin || slices.ContainsFunc(entries, func(e *pb.Entry) bool { return len(e.GetData()) >= large })
-}
-
+// hurryStorage ends the storage goroutine's pause between two syncs.
 func (r *Replica) hurryStorage() {
 	select {
 	case r.hurry <- struct{}{}:
@@ -89,7 +76,7 @@ func (r *Replica) runStorage() {
 		if r.Role().Leading {
 			gap.Reset(primarySyncGap)
 		} else {
-			gap.Reset(backupSyncGap)
+			gap.Reset(followerSyncGap)
 		}
 		done := storedOp{err: failed}
 		for _, op := range batch {

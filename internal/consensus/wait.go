@@ -181,7 +181,7 @@ func (r *Replica) WaitCommitted(ctx context.Context, id synod.TxID, wantProof bo
 
 // Interest tells the replica that a client has asked for the status of an uncommitted
 // transaction. The next signature is then made earlier.
-func (r *Replica) Interest() { r.interest.Store(true); r.poke() }
+func (r *Replica) Interest() { r.cadence.polled.Store(true); r.poke() }
 
 // poke wakes up the replica's goroutine.
 func (r *Replica) poke() {
