@@ -14,7 +14,7 @@ import (
 	"synod/internal/store/ledger"
 )
 
-// openAheadMin is the smallest number of entries in a message that are opened on several processors.
+// openAheadMin is the smallest number of entries in a message that are opened on several CPUs.
 const openAheadMin = 128
 
 // arrival is a message of another node.
@@ -109,7 +109,7 @@ func part(m *pb.Message, from, to int) *pb.Message {
 
 // drop handles an append whose first entry is invalid. If it does not continue this log, its
 // ledger secret may be unknown, and raft has to tell the leader what is missing. Otherwise there
-// is no answer, so that the leader repeats the entry only with each heartbeat.
+// is no response, so that the leader repeats the entry only with each heartbeat.
 func (r *Replica) drop(m *pb.Message, err error) {
 	after := synod.TxID{View: synod.View(m.GetLogTerm()), SeqNo: synod.SeqNo(m.GetIndex())}
 	if after != r.applied && !r.ordersAt(after) {

@@ -18,7 +18,7 @@ type cadence struct {
 	waiters *waiters
 	send    func(*pb.Message) // sends without delay
 
-	lastSigned    synod.SeqNo // newest signature in the log
+	lastSigned    synod.SeqNo // newest signature in the log; the replica also uses it to never sign twice in a row
 	firstUnsigned time.Time   // when the oldest unsigned entry was ordered; zero if there is none
 	lastOrdered   time.Time   // when the newest transaction was ordered
 	began         time.Time   // when the newest signature was started

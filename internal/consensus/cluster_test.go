@@ -315,7 +315,7 @@ func mustRoot(t *testing.T, leaves *tree.Tree, seqno synod.SeqNo) [32]byte {
 }
 
 // TestCatchUp: a node that begins with nothing takes what the others have, which
-// is opened on several processors.
+// is opened on several CPUs.
 func TestCatchUp(t *testing.T) {
 	g := newGroup(t, 1)
 	var last synod.TxID

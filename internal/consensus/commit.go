@@ -31,7 +31,7 @@ func (r *Replica) commit(sig *tree.Signature, all []pendingSignature) {
 	}
 	if chunkEnded := r.cfg.Machine.Commit(sig.TxID.SeqNo); chunkEnded {
 		r.disk <- diskOp{committed: sig.TxID.SeqNo}
-		r.hurryStorage() // tools look for the file as soon as they see the commit
+		r.requestSync() // tools look for the file as soon as they see the commit
 	}
 	for _, s := range all {
 		r.signed.add(s.TxID.SeqNo)
@@ -177,15 +177,15 @@ func (r *Replica) Role() Role { return *r.role.Load() }
 // Full reports whether the disk is full. Meanwhile, the node accepts no transactions.
 func (r *Replica) Full() bool { return r.full.Load() }
 
-// Forlorn reports whether this node has had no leader for longer than elections take.
-func (r *Replica) Forlorn() bool {
+// LeaderOverdue reports whether this node has had no leader for longer than elections take.
+func (r *Replica) LeaderOverdue() bool {
 	lost := time.Unix(0, r.lostLeader.Load())
-	return r.Role().Leader == 0 && r.cfg.Now().Sub(lost) > forlornAfter*r.cfg.ElectionTimeout
+	return r.Role().Leader == 0 && r.cfg.Now().Sub(lost) > leaderOverdueAfter*r.cfg.ElectionTimeout
 }
 
-// forlornAfter is the number of election timeouts after which a node without a leader no
+// leaderOverdueAfter is the number of election timeouts after which a node without a leader no
 // longer expects an election.
-const forlornAfter = 3
+const leaderOverdueAfter = 3
 
 // ViewOf returns the view of an entry of this node. It includes ordered entries that are
 // not on disk yet.

@@ -11,7 +11,7 @@ import (
 
 // damage is the newest place where the ledger files did not have the entries that another node
 // needed. Until they have them again, raft is told that the log begins after this place, and
-// rescue helps the nodes that need more.
+// helpLagging helps the nodes that need more.
 type damage struct {
 	span   span // the read that failed
 	reason string
@@ -61,7 +61,7 @@ func (r *Replica) retryDamaged() {
 	}
 }
 
-// mayHandOverFor reports whether rescue may hand over for a node. No node knows of the damage of
+// mayHandOverFor reports whether helpLagging may hand over for a node. No node knows of the damage of
 // another one, so two could hand over to each other forever. Each tries it once for a node.
 func (r *Replica) mayHandOverFor(id uint64) bool {
 	d := r.damage.Load()

@@ -205,8 +205,8 @@ func TestInvalidEntryIsDropped(t *testing.T) {
 		"version": 0, "flag that ends a chunk": 1, "tag": ledger.TagAt, "seqno": ledger.IVAt, "view": ledger.IVAt + 8,
 		"type": ledger.PublicAt, "value": len(leader.appendOf(3, 3).Entries[0].Data) - 10,
 	} {
-		var answers []*pb.Message
-		w := newWriter(t, 2, 1, func(c *Config) { c.Send = func(m *pb.Message) { answers = append(answers, m) } })
+		var responses []*pb.Message
+		w := newWriter(t, 2, 1, func(c *Config) { c.Send = func(m *pb.Message) { responses = append(responses, m) } })
 		deliver := func(from uint64, flip byte) {
 			m := leader.appendOf(from, 5)
 			m.Entries[3-from].Data[at] ^= flip
@@ -216,8 +216,8 @@ func TestInvalidEntryIsDropped(t *testing.T) {
 		}
 		deliver(1, 1)
 		deliver(3, 1)
-		if w.Err() != nil || w.Ordered() != 2 || len(answers) != 1 || strings.Count(w.said.String(), "invalid entry") != 1 {
-			t.Errorf("%s: %v, last entry %d, %d answers; want 2, with one answer and one line:\n%s", name, w.Err(), w.Ordered(), len(answers), &w.said)
+		if w.Err() != nil || w.Ordered() != 2 || len(responses) != 1 || strings.Count(w.said.String(), "invalid entry") != 1 {
+			t.Errorf("%s: %v, last entry %d, %d responses; want 2, with one response and one line:\n%s", name, w.Err(), w.Ordered(), len(responses), &w.said)
 		}
 		if deliver(3, 0); w.Committed().SeqNo != 5 {
 			t.Errorf("%s: committed is %s, %v; want 5", name, w.Committed(), w.Err())
@@ -242,17 +242,17 @@ func TestEntriesAfterRekeyAreTakenAtOnce(t *testing.T) {
 	}
 }
 
-// TestUnknownSecretIsAnswered: entries that a node cannot open may follow a rekey that it has
+// TestAppendUnderUnknownSecretIsRejected: entries that a node cannot open may follow a rekey that it has
 // missed. The leader has to learn where its log ends.
-func TestUnknownSecretIsAnswered(t *testing.T) {
+func TestAppendUnderUnknownSecretIsRejected(t *testing.T) {
 	leader := newWriter(t, 1, 1, nil)
 	leader.commit(3, 8)
-	var answers []*pb.Message
-	w := newWriter(t, 2, 2, func(c *Config) { c.Send = func(m *pb.Message) { answers = append(answers, m) } })
+	var responses []*pb.Message
+	w := newWriter(t, 2, 2, func(c *Config) { c.Send = func(m *pb.Message) { responses = append(responses, m) } })
 	for w.Deliver(leader.appendOf(3, 5)); w.Appends() > 0; {
 		w.Sync(w.Appends())
 	}
-	if !slices.ContainsFunc(answers, (*pb.Message).GetReject) {
-		t.Errorf("got %v, want a rejection", answers)
+	if !slices.ContainsFunc(responses, (*pb.Message).GetReject) {
+		t.Errorf("got %v, want a rejection", responses)
 	}
 }

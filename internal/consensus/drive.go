@@ -69,11 +69,11 @@ func (d *Driver) Order(p *apply.Prepared, waits bool) (synod.TxID, error) {
 	if d.accepting() == nil {
 		return synod.TxID{}, ErrDropped
 	}
-	s := &Submission{prepared: p, answer: make(chan submitted, 1), waits: waits, waiter: newWaiter()}
+	s := &Submission{prepared: p, result: make(chan submitted, 1), waits: waits, waiter: newWaiter()}
 	d.order(s)
 	a := submitted{id: s.waiter.id}
-	if len(s.answer) > 0 {
-		a = <-s.answer
+	if len(s.result) > 0 {
+		a = <-s.result
 	}
 	d.settle()
 	return a.id, a.err
@@ -126,8 +126,8 @@ func (d *Driver) Sign(took time.Duration) {
 	d.settle()
 }
 
-// Overtake does the same as Replica.Overtake, but does not return the result.
-func (d *Driver) Overtake(s *State) error {
+// InstallSnapshot does the same as Replica.InstallSnapshot, but does not return the result.
+func (d *Driver) InstallSnapshot(s *State) error {
 	err := s.read()
 	if err == nil {
 		d.arrived = s

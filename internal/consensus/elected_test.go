@@ -21,7 +21,7 @@ func checkDoesNotLead(t *testing.T, n *member, messages ...*pb.Message) {
 	}
 }
 
-// A former node can answer a join request with other voters. Only a change of the voters would show that,
+// A former node can respond to a join request with other voters. Only a change of the voters would show that,
 // and a rekey can come before the first one. The node would lead alone, under the newest secret.
 func TestNodeDoesNotLeadWithVotersOfJoinResponse(t *testing.T) {
 	g := newGroup(t, 1)

@@ -12,7 +12,7 @@ import (
 	"synod/internal/store/ledger/faultfs"
 )
 
-// A full disk ends nothing: what was answered is committed once there is room,
+// A full disk ends nothing: what was accepted is committed once there is room,
 // and until then everybody is told.
 func TestFullDisk(t *testing.T) {
 	disk := faultfs.New()
@@ -30,7 +30,7 @@ func TestFullDisk(t *testing.T) {
 		tx.Put("public:records", []byte("k"), []byte(strings.Repeat("v", 1000)))
 		return g.Submit(apply.Prepare(tx, [32]byte{}))
 	}
-	var answered []synod.TxID
+	var accepted []synod.TxID
 	deadline := time.After(time.Minute)
 	for {
 		id, err := try()
@@ -40,19 +40,19 @@ func TestFullDisk(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answered = append(answered, id)
+		accepted = append(accepted, id)
 		select {
 		case <-deadline:
 			t.Fatal("the disk never is full")
 		case <-time.After(time.Millisecond): // the disk gets its turn
 		}
 	}
-	last := answered[len(answered)-1]
+	last := accepted[len(accepted)-1]
 	if status := g.Status(last); status != synod.TxPending {
 		t.Errorf("%s is %s on a full disk", last, status)
 	}
 	disk.SetCapacity(0)
-	for _, id := range answered {
+	for _, id := range accepted {
 		g.wait(t, id)
 	}
 	g.wait(t, g.write(t, "after", "v"))

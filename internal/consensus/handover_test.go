@@ -18,7 +18,7 @@ import (
 )
 
 // The host can start a hand-over with a full disk, and make it fail by dropping a message. A request that
-// reads meanwhile answers with the ID of the store's newest entry. If another transaction got that ID
+// reads meanwhile responds with the ID of the store's newest entry. If another transaction got that ID
 // later, its commit would confirm a value that no ledger has.
 func TestFailedHandOverUsesNoIDTwice(t *testing.T) {
 	key, err := identity.NewKey("Secp384R1")
@@ -66,7 +66,7 @@ func TestFailedHandOverUsesNoIDTwice(t *testing.T) {
 				t.Fatal(err)
 			}
 			if shown[id] {
-				t.Errorf("got the ID %s, under which readers have seen a write to %s, want a new one", id, table)
+				t.Errorf("got the ID %s, under which requests have seen a write to %s, want a new one", id, table)
 			}
 		})
 	}

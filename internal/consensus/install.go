@@ -18,7 +18,7 @@ import (
 type State struct {
 	// Start defines where the log continues. After is a committed signature.
 	Start
-	// Install loads the state into the machine (apply.Overtake). The replica's goroutine
+	// Install loads the state into the machine (Machine.InstallSnapshot). The replica's goroutine
 	// calls it once, at the last step.
 	Install func()
 	// Check, if set, is called on that goroutine just before. An error drops the state.
@@ -31,11 +31,11 @@ type State struct {
 // ErrNotNeeded is returned for a state that is not newer than the replica's own log.
 var ErrNotNeeded = errors.New("the replica already has these entries")
 
-// Overtake resumes the replica from a loaded state, and drops the entries of its log.
+// InstallSnapshot resumes the replica from a loaded state, and drops the entries of its log.
 // Entries that the state does not cover were never committed. It waits until this is done.
 // The errors are ErrNotNeeded, ErrStopped, Check's and ctx's; after ctx's error the state may still
 // be installed later.
-func (r *Replica) Overtake(ctx context.Context, s *State) error {
+func (r *Replica) InstallSnapshot(ctx context.Context, s *State) error {
 	if err := s.read(); err != nil {
 		return err
 	}
@@ -75,10 +75,10 @@ func (r *Replica) offered(m *pb.Message) {
 	}
 }
 
-// overtake passes a fetched state to raft, as if the leader had sent a snapshot. Before
+// installFetched passes a fetched state to raft, as if the leader had sent a snapshot. Before
 // that, a leader that has this state must be known, and the disk must have written all
 // earlier entries.
-func (r *Replica) overtake() {
+func (r *Replica) installFetched() {
 	s, now := r.arrived, r.raft.BasicStatus()
 	if s == nil || r.onDisk > 0 || r.failed != nil || now.Lead == raft.None || now.GetTerm() < uint64(s.After.View) {
 		return

@@ -12,11 +12,11 @@ import (
 	"synod"
 )
 
-// rescue helps a node that needs entries from before this leader's log. This can happen if
+// helpLagging helps a node that needs entries from before this leader's log. This can happen if
 // the leader joined from a snapshot while the node was away, or if a ledger file is damaged.
-// A voter whose log begins earlier takes over. If there is none, or if the node is a reader,
+// A voter whose log begins earlier takes over. If there is none, or if the node is a read replica,
 // it is offered a snapshot.
-func (r *Replica) rescue() {
+func (r *Replica) helpLagging() {
 	r.store.offer = synod.TxID{}
 	if !r.leading || r.store.first == 1 || r.cfg.Begins == nil {
 		return
@@ -31,10 +31,10 @@ func (r *Replica) rescue() {
 			delete(r.lost, id)
 			continue
 		}
-		if !p.RecentActive || !r.answers(id) {
+		if !p.RecentActive || !r.available(id) {
 			continue
 		}
-		if p.State != tracker.StateSnapshot && !r.isReader(id) {
+		if p.State != tracker.StateSnapshot && !r.isReadReplica(id) {
 			to := r.successor(true, func(voter uint64) bool { return voter != id && uint64(r.cfg.Begins(voter)) < p.Next })
 			if to != 0 && r.mayHandOverFor(id) {
 				r.raft.TransferLeader(to)
@@ -82,7 +82,7 @@ const offerEvery = 2
 // reaches reports whether a voter's log begins early enough for every node that this leader
 // can help. Only available nodes count, and shortly after an election all nodes. Otherwise
 // the voter would hand the leadership back. It would do so even if a file of this leader is
-// damaged, because it cannot know that. Readers do not count.
+// damaged, because it cannot know that. Read replicas do not count.
 func (r *Replica) reaches(voter uint64) bool {
 	if r.cfg.Begins == nil {
 		return true
@@ -90,7 +90,7 @@ func (r *Replica) reaches(voter uint64) bool {
 	begin := uint64(r.cfg.Begins(voter))
 	early := r.cfg.Now().Sub(r.led) <= heardLately*r.cfg.MessageTimeout
 	for id, p := range r.progress() {
-		if id != voter && (early || r.answers(id)) && p.Match < begin && p.Next >= uint64(r.store.oldest) && !r.isReader(id) {
+		if id != voter && (early || r.available(id)) && p.Match < begin && p.Next >= uint64(r.store.oldest) && !r.isReadReplica(id) {
 			return false
 		}
 	}

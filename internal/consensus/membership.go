@@ -25,13 +25,13 @@ import (
 
 // Membership has the nodes that take part in consensus, by raft name. The value is true for
 // a voter and false for a learner. A learner gets all entries, but does not count for
-// elections and commits. Readers are learners for good; see reader.go.
+// elections and commits. Read replicas are learners for good; see read_replica.go.
 type Membership map[uint64]bool
 
 // caughtUp is the maximum number of entries that a learner may lack to become a voter.
 const caughtUp = 100
 
-// heardLately is the number of heartbeat intervals within which a node must have answered
+// heardLately is the number of heartbeat intervals within which a node must have responded
 // to count as available. This is required of learners that become voters, and of the
 // remaining nodes when others leave.
 const heardLately = 3
@@ -86,8 +86,8 @@ func (r *Replica) reconfigure() {
 	if reached(r.conf, wanted) {
 		return
 	}
-	if !maps.Equal(wanted, r.wish) {
-		r.wish, r.wishAt = maps.Clone(wanted), r.applied.SeqNo
+	if !maps.Equal(wanted, r.wanted) {
+		r.wanted, r.wantedAt = maps.Clone(wanted), r.applied.SeqNo
 	}
 	joint := len(r.conf.GetVotersOutgoing()) > 0
 	switch {
@@ -174,7 +174,7 @@ func (r *Replica) isTold(id uint64) bool {
 // since. A change without effect then provides the entry.
 func (r *Replica) starves() bool {
 	return r.feedFrom > r.last && r.last == r.cadence.lastSigned && r.applied.SeqNo == r.last &&
-		slices.ContainsFunc(r.conf.GetLearners(), func(id uint64) bool { return !r.isReader(id) })
+		slices.ContainsFunc(r.conf.GetLearners(), func(id uint64) bool { return !r.isReadReplica(id) })
 }
 
 // reached reports whether a configuration has the requested membership. This is nearly
@@ -216,13 +216,13 @@ func (r *Replica) follows(wanted Membership) func(uint64) bool {
 	}
 	// A node that has just stopped still counts as available, but lacks entries that were
 	// committed before the change was requested.
-	begin = max(begin, r.wishAt)
+	begin = max(begin, r.wantedAt)
 	progress := r.progress()
-	return func(id uint64) bool { return r.answers(id) && progress[id].Match >= uint64(begin) }
+	return func(id uint64) bool { return r.available(id) && progress[id].Match >= uint64(begin) }
 }
 
-// answers reports whether a node has answered recently. It is always true for this node.
-func (r *Replica) answers(id uint64) bool {
+// available reports whether a node has responded recently. It is always true for this node.
+func (r *Replica) available(id uint64) bool {
 	return id == r.cfg.ID || r.cfg.Now().Sub(r.heard[id]) <= heardLately*r.cfg.MessageTimeout
 }
 
@@ -232,7 +232,7 @@ func (r *Replica) answers(id uint64) bool {
 // includes this membership. RecentActive alone is not enough, because raft sets it for each
 // new node, for one election timeout.
 func (r *Replica) isCaughtUp(id uint64) bool {
-	if !r.answers(id) {
+	if !r.available(id) {
 		return false
 	}
 	p, ok := r.progress()[id]
@@ -249,7 +249,7 @@ func (r *Replica) isCaughtUp(id uint64) bool {
 // are still catching up, no node leaves if the service could then survive fewer failures
 // than now. So an exchange of nodes does not reduce the fault tolerance at any time
 // (docs/internals/decisions/004-membership.md).
-func nextChange(conf *pb.ConfState, wanted Membership, ready, answers, coming, told func(uint64) bool) *pb.ConfChangeV2 {
+func nextChange(conf *pb.ConfState, wanted Membership, ready, available, coming, told func(uint64) bool) *pb.ConfChangeV2 {
 	if len(conf.GetVotersOutgoing()) > 0 {
 		return &pb.ConfChangeV2{}
 	}
@@ -274,7 +274,7 @@ func nextChange(conf *pb.ConfState, wanted Membership, ready, answers, coming, t
 			demote = append(demote, id)
 		}
 	}
-	if s := spare(remain, answers); s < 0 || awaited && s < spare(conf.GetVoters(), answers) {
+	if s := spare(remain, available); s < 0 || awaited && s < spare(conf.GetVoters(), available) {
 		demote = nil
 	}
 	if cc := exchange(promote, demote); cc != nil {
@@ -290,10 +290,10 @@ func nextChange(conf *pb.ConfState, wanted Membership, ready, answers, coming, t
 
 // spare returns how many of the available voters can fail without the loss of the majority.
 // It is negative if there is no majority now.
-func spare(voters []uint64, answers func(uint64) bool) int {
+func spare(voters []uint64, available func(uint64) bool) int {
 	there := 0
 	for _, id := range voters {
-		if answers(id) {
+		if available(id) {
 			there++
 		}
 	}
@@ -432,11 +432,11 @@ func (r *Replica) inherit() error {
 }
 
 // feeds reports whether a message of raft may be sent. Learners get entries only when the
-// voters have committed enough; see change. Readers need not wait: no node needs their vote,
+// voters have committed enough; see change. Read replicas need not wait: no node needs their vote,
 // in any configuration.
 func (r *Replica) feeds(m *pb.Message) bool {
 	return !r.leading || m.GetType() != pb.MsgApp || len(m.GetEntries()) == 0 || r.applied.SeqNo >= r.feedFrom ||
-		!slices.Contains(r.conf.GetLearners(), m.GetTo()) || r.isReader(m.GetTo())
+		!slices.Contains(r.conf.GetLearners(), m.GetTo()) || r.isReadReplica(m.GetTo())
 }
 
 // configurationRow returns the row about a configuration change that an entry of the tail

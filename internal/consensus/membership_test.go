@@ -52,12 +52,12 @@ func TestNextChange(t *testing.T) {
 		next := nextChange(c.conf, c.wanted, ready, is(c.dead), func(id uint64) bool { return slices.Contains(c.coming, id) }, is(c.coming))
 		if what == "several leave" {
 			if next == nil || next.GetTransition() != pb.ConfChangeTransitionJointExplicit || len(next.GetChanges()) != 3 {
-				t.Errorf("%s: %s", what, next)
+				t.Errorf("%s: got %s, want an explicit joint change of 3 nodes", what, next)
 			}
 			continue
 		}
 		if (next == nil) != (c.after == nil) {
-			t.Errorf("%s: %s", what, next)
+			t.Errorf("%s: got %s, want a change to %s", what, next, c.after)
 			continue
 		}
 		if next == nil {
@@ -65,7 +65,7 @@ func TestNextChange(t *testing.T) {
 		}
 		after, err := configurationAfter(c.conf, next)
 		if err != nil || !slices.Equal(after.GetVoters(), c.after.GetVoters()) || !slices.Equal(after.GetLearners(), c.after.GetLearners()) {
-			t.Errorf("%s: %s, %v", what, after, err)
+			t.Errorf("%s: got %s, %v, want %s", what, after, err, c.after)
 		}
 	}
 	joint := &pb.ConfState{Voters: names(1, 4), VotersOutgoing: names(1, 2), LearnersNext: names(2)}

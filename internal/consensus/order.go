@@ -20,9 +20,9 @@ import (
 // Submission is an executed transaction that waits to be ordered.
 type Submission struct {
 	prepared *apply.Prepared
-	answer   chan submitted // buffer of one, so that the replica never waits
+	result   chan submitted // buffer of one, so that the replica never waits
 	id       synod.TxID     // set while raft has its batch
-	waits    bool           // the answer is sent when it is committed, through waiter
+	waits    bool           // the result is sent when it is committed, through waiter
 	waiter   waiter
 }
 
@@ -31,10 +31,10 @@ type submitted struct {
 	err error
 }
 
-func (s *Submission) reply(id synod.TxID, err error) { s.answer <- submitted{id, err} }
+func (s *Submission) reply(id synod.TxID, err error) { s.result <- submitted{id, err} }
 
 var submissionPool = sync.Pool{New: func() any {
-	return &Submission{answer: make(chan submitted, 1), waiter: newWaiter()}
+	return &Submission{result: make(chan submitted, 1), waiter: newWaiter()}
 }}
 
 // Submit orders a prepared transaction and returns its ID. It does not wait for the disk, a
@@ -48,7 +48,7 @@ func (r *Replica) Submit(p *apply.Prepared) (synod.TxID, error) {
 		return synod.TxID{}, err
 	}
 	select {
-	case a := <-s.answer:
+	case a := <-s.result:
 		s.recycle()
 		return a.id, a.err
 	case <-r.done:
@@ -68,7 +68,7 @@ func (r *Replica) SubmitAndWait(ctx context.Context, p *apply.Prepared, wantProo
 	x, ended := &s.waiter, ctx.Done()
 	for {
 		select {
-		case a := <-s.answer:
+		case a := <-s.result:
 			s.recycle()
 			return r.outcome(a)
 		case <-x.done:
@@ -80,7 +80,7 @@ func (r *Replica) SubmitAndWait(ctx context.Context, p *apply.Prepared, wantProo
 			ended = nil // it is not ordered yet, or already committed
 		case <-r.done:
 			select {
-			case <-x.done: // answered just before the end
+			case <-x.done: // woken just before the end
 				return r.waited(s)
 			default:
 				return r.outcome(s.atTheEnd())
@@ -126,27 +126,27 @@ func (r *Replica) enqueue(p *apply.Prepared, waits, wantProof bool) (*Submission
 	}
 }
 
-// recycle makes an answered submission available again.
+// recycle makes a completed submission available again.
 func (s *Submission) recycle() {
 	s.prepared, s.id = nil, synod.TxID{}
 	s.waiter = waiter{done: s.waiter.done}
 	submissionPool.Put(s)
 }
 
-// atTheEnd returns the answer after the replica has stopped. The submission may have been
+// atTheEnd returns the result after the replica has stopped. The submission may have been
 // ordered just before.
 func (s *Submission) atTheEnd() submitted {
 	select {
-	case a := <-s.answer:
+	case a := <-s.result:
 		return a
 	default:
 		return submitted{err: ErrStopped}
 	}
 }
 
-// answerOrdered answers a submission that raft has accepted, or lets it wait for its
+// replyOrdered replies to a submission that raft has accepted, or lets it wait for its
 // commit.
-func (r *Replica) answerOrdered(s *Submission) {
+func (r *Replica) replyOrdered(s *Submission) {
 	if !s.waits || !r.waiters.add(&s.waiter, s.id) {
 		s.reply(s.id, nil)
 	}
@@ -162,7 +162,7 @@ func fits(bytes uint64, ws *kv.WriteSet) bool {
 }
 
 // order orders the first submission and all others that wait. It checks their reads,
-// encrypts and hashes their entries, and passes the batch to raft. It sends the answers
+// encrypts and hashes their entries, and passes the batch to raft. It sends the results
 // when raft has accepted the batch.
 func (r *Replica) order(first *Submission) {
 	r.batch = append(r.batch[:0], first)
@@ -218,7 +218,7 @@ drain:
 	r.propose(entries)
 	r.ordered.Store(uint64(r.last))
 	for _, s := range taken {
-		r.answerOrdered(s)
+		r.replyOrdered(s)
 	}
 }
 

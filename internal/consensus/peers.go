@@ -56,7 +56,7 @@ const (
 )
 
 // stepAll passes a message and the messages behind it in the queue to raft, so that their
-// entries are stored, sent and answered together. It stops after a message that can change
+// entries are stored, sent and acknowledged together. It stops after a message that can change
 // the leader, because its consequences must be handled first.
 func (r *Replica) stepAll(a arrival) {
 	entries := 0
@@ -148,7 +148,7 @@ func (r *Replica) stepIn(m *pb.Message) {
 
 // isNudge reports whether a message only tells the sender of an old view that there is a
 // newer one. A leader of the newer view must not process it. Raft would treat it as the
-// answer of a node with an empty log, and send all entries again from the first one. A log
+// response of a node with an empty log, and send all entries again from the first one. A log
 // that begins after a snapshot does not have them.
 func isNudge(m *pb.Message) bool {
 	return m.GetType() == pb.MsgAppResp && m.GetIndex() == 0 && !m.GetReject()
@@ -253,7 +253,7 @@ func (r *Replica) successor(stays bool, allowed func(uint64) bool) uint64 {
 			active++
 		}
 		// Raft hands over when the successor has the whole log. A node that lacks entries
-		// before this log can never get there, and rescue does not help it during the
+		// before this log can never get there, and helpLagging does not help it during the
 		// attempt.
 		behind := p.Next < uint64(r.store.first)
 		if !behind && allowed(id) && (best == 0 || p.Match > match) {
@@ -332,7 +332,7 @@ func (r *Replica) askIndex() {
 	r.raft.ReadIndex(binary.BigEndian.AppendUint64(nil, r.readKey))
 }
 
-// askIndexAgain repeats the request for reads without an answer. The request or the answer
+// askIndexAgain repeats the request for reads without a response. The request or the response
 // may be lost, or the leader may have changed.
 func (r *Replica) askIndexAgain() {
 	if len(r.waitingReads) > 0 && r.Role().Leader != 0 && r.cfg.Now().Sub(r.readAsked) >= readAgain*r.cfg.MessageTimeout {
@@ -340,7 +340,7 @@ func (r *Replica) askIndexAgain() {
 	}
 }
 
-// forgetReads limits the number of reads that wait for an answer. The oldest half gets the
+// forgetReads limits the number of reads that wait for a response. The oldest half gets the
 // error ErrNoPrimary.
 func (r *Replica) forgetReads() {
 	if len(r.waitingReads) >= readsMax {
@@ -348,7 +348,7 @@ func (r *Replica) forgetReads() {
 	}
 }
 
-// readConfirmed answers all reads that began before a request was sent. The position of a
+// readConfirmed completes all reads that began before a request was sent. The position of a
 // later request covers them too.
 func (r *Replica) readConfirmed(s raft.ReadState) {
 	if len(s.RequestCtx) != 8 {

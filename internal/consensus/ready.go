@@ -15,7 +15,7 @@ import (
 
 // ready handles raft's requests until there are none left. The order follows the library's
 // rules for AsyncStorageWrites: entries go to the storage goroutine in order, and the
-// answers that depend on them return only after its fdatasync.
+// responses that depend on them return only after its fdatasync.
 func (r *Replica) ready() {
 	defer func() { r.ahead = nil }()
 	for r.failed == nil && r.raft.HasReady() {
@@ -59,7 +59,7 @@ func (r *Replica) append(m *pb.Message) {
 		r.store.give(m.GetEntries())
 		r.disk <- diskOp{entries: m.GetEntries(), responses: m.GetResponses()}
 		if r.onDisk >= diskMax/2 || r.cadence.urgent(m.GetEntries()) {
-			r.hurryStorage()
+			r.requestSync()
 		}
 	default:
 		r.deliver(m.GetResponses())
@@ -120,7 +120,7 @@ func (r *Replica) roleChanged() {
 	if now.Leader == 0 && r.Role().Leader != 0 {
 		r.lostLeader.Store(r.cfg.Now().UnixNano())
 	}
-	// Publish the role first: a reader that no longer finds this node's uncommitted
+	// Publish the role first: a request that no longer finds this node's uncommitted
 	// entries in the store must also see that this node no longer leads.
 	r.role.Store(&now)
 	if s.RaftState != raft.StateLeader && r.leading {

@@ -101,11 +101,11 @@ type Config struct {
 	// Wanted returns the membership that the committed state requests, by raft name. The
 	// leader's replica goroutine calls it.
 	Wanted func() Membership
-	// Reader means that this node is a reader. IsReader reports the same of any node, by raft
+	// ReadReplica means that this node is a read replica. IsReadReplica reports the same of any node, by raft
 	// name, from the committed state; nil means that there are none. Wanted must never request
-	// a reader as a voter.
-	Reader   bool
-	IsReader func(uint64) bool
+	// a read replica as a voter.
+	ReadReplica   bool
+	IsReadReplica func(uint64) bool
 	// Begins returns the entry after which the log of a node begins, by raft name. It is 0
 	// unless the node joined from a snapshot. If Begins is nil, all logs begin at 0.
 	Begins func(uint64) synod.SeqNo
@@ -120,7 +120,7 @@ type Config struct {
 	// nil, no snapshot is offered.
 	Offer func(fresh bool) (synod.TxID, bool)
 	// Fetch is called on the node that needs a snapshot. It fetches one from the node with the
-	// given raft name, and then calls Overtake. It must be quick, and is called again until the
+	// given raft name, and then calls InstallSnapshot. It must be quick, and is called again until the
 	// node has caught up. If it is nil, this node cannot catch up from a snapshot.
 	Fetch func(from uint64)
 
@@ -181,8 +181,8 @@ type Replica struct {
 
 	// These fields belong to the replica's goroutine.
 	raft     *raft.RawNode
-	wish     Membership // last requested membership; wishAt is the last committed entry when it was requested
-	wishAt   synod.SeqNo
+	wanted   Membership // last requested membership; wantedAt is the last committed entry when it was requested
+	wantedAt synod.SeqNo
 	conf     *pb.ConfState // after the newest applied change
 	leading  bool
 	created  bool                   // the service's first transaction was ordered
@@ -217,7 +217,7 @@ type Replica struct {
 
 	submissions  chan *Submission
 	disk         chan diskOp
-	hurry        chan struct{} // ends the storage goroutine's pause between two syncs
+	syncNow      chan struct{} // ends the storage goroutine's pause between two syncs
 	stored       chan storedOp
 	toVerify     chan *tree.Signature
 	refused      chan error // error of an invalid signature
@@ -292,7 +292,7 @@ func New(cfg Config) (*Replica, error) {
 		store:       &store{log: cfg.Log},
 		submissions: make(chan *Submission, queueMax),
 		disk:        make(chan diskOp, 2*diskMax),
-		hurry:       make(chan struct{}, 1),
+		syncNow:     make(chan struct{}, 1),
 		stored:      make(chan storedOp, 2*diskMax),
 		signer:      signWorker{jobs: make(chan signJob, 1), results: make(chan signResult, 1)},
 		toVerify:    make(chan *tree.Signature, 1),
@@ -399,7 +399,7 @@ func withDefaults(cfg Config) Config {
 
 // Run is the replica's goroutine. It elects the replica of a new service, and then works
 // until ctx ends. In this case it returns nil. It returns an error if a write fails, or the
-// entries of another node contradict its signature. When Run returns, all transactions that were answered
+// entries of another node contradict its signature. When Run returns, all transactions that were accepted
 // are on disk.
 func (r *Replica) Run(ctx context.Context) error {
 	defer close(r.done)
@@ -492,7 +492,7 @@ func (r *Replica) Do(ctx context.Context, f func()) error {
 // act handles all consequences of new input. It returns the time until the next call.
 func (r *Replica) act() time.Duration {
 	r.ready()
-	r.overtake()
+	r.installFetched()
 	r.reconfigure()
 	r.ready()
 	now := r.cfg.Now()
@@ -508,7 +508,7 @@ func (r *Replica) tick() {
 	r.askIndexAgain()
 	r.publish()
 	r.retryDamaged()
-	r.rescue()
+	r.helpLagging()
 	r.watchLearners()
 }
 
@@ -528,7 +528,7 @@ func (r *Replica) accepting() chan *Submission {
 	return r.submissions
 }
 
-// stop answers all waiting callers. Nothing is ordered any more.
+// stop wakes all waiting callers. Nothing is ordered any more.
 func (r *Replica) stop() {
 	for {
 		select {

@@ -282,7 +282,7 @@ func TestProofComesWithCommit(t *testing.T) {
 	}
 }
 
-func TestStopAnswersWaiters(t *testing.T) {
+func TestStopWakesWaiters(t *testing.T) {
 	g := newRig(t, func(c *Config) { c.Quiet, c.SignatureDelay = time.Hour, time.Hour })
 	done := make(chan error, 1)
 	go func() {

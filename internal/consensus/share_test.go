@@ -18,7 +18,7 @@ func TestVerifierKeepsToItsShare(t *testing.T) {
 		var verified []synod.SeqNo
 		r := &Replica{toVerify: make(chan *tree.Signature, 1)}
 		r.cfg.Verify = func(s *tree.Signature) error {
-			for end := threadTime() + cost; threadTime() < end; { //nolint:revive // it spends processor time, which is not the test's clock
+			for end := threadTime() + cost; threadTime() < end; { //nolint:revive // it spends CPU time, which is not the test's clock
 			}
 			verified = append(verified, s.TxID.SeqNo)
 			return nil
@@ -35,7 +35,7 @@ func TestVerifierKeepsToItsShare(t *testing.T) {
 		}
 		close(r.toVerify)
 		<-done
-		// The clock stands still while processor time is spent.
+		// The clock stands still while CPU time is spent.
 		if most := 2 + int(time.Since(start)/((verifyingShare-1)*cost)); len(verified) > most {
 			t.Errorf("%d of %d signatures were verified, want %d at most", len(verified), sent, most)
 		}

@@ -12,7 +12,7 @@ import (
 	"synod/internal/store/ledger"
 )
 
-// No tag covers the flags of an entry, so a former node can give backups a true signature with another
+// No tag covers the flags of an entry, so a former node can give followers a true signature with another
 // leaf. A snapshot's tag covers this leaf, and its IV has only the seqno. Two such tags reveal the key
 // with which GCM authenticates.
 func TestOnlyTheSignerTakesASnapshot(t *testing.T) {
@@ -68,7 +68,7 @@ func TestOnlyTheSignerTakesASnapshot(t *testing.T) {
 		}
 	}
 
-	// The backups acknowledge its ID, and do not learn of its commit.
+	// The followers acknowledge its ID, and do not learn of its commit.
 	g.lose(func(m *pb.Message) bool { return m.GetFrom() == first.id && m.GetCommit() >= uint64(signature) })
 	g.eventually("the first leader's commit", func() bool { return first.Committed().SeqNo == signature })
 	g.isolate(true, first.id)

@@ -20,7 +20,7 @@ type diskOp struct {
 	committed synod.SeqNo   // rename the chunks that end at or before it; 0: none
 }
 
-// storedOp is the storage goroutine's answer to one or more appends.
+// storedOp is the storage goroutine's response to one or more appends.
 type storedOp struct {
 	ops       int
 	responses []*pb.Message
@@ -37,10 +37,10 @@ const (
 	primarySyncGap = 20 * time.Millisecond
 )
 
-// hurryStorage ends the storage goroutine's pause between two syncs.
-func (r *Replica) hurryStorage() {
+// requestSync ends the storage goroutine's pause between two syncs.
+func (r *Replica) requestSync() {
 	select {
-	case r.hurry <- struct{}{}:
+	case r.syncNow <- struct{}{}:
 	default:
 	}
 }
@@ -54,7 +54,7 @@ func (r *Replica) runStorage() {
 	defer gap.Stop()
 	for op := range r.disk {
 		select {
-		case <-r.hurry:
+		case <-r.syncNow:
 		case <-gap.C:
 		}
 		batch := []diskOp{op}

@@ -37,9 +37,9 @@ func TestInFlight(t *testing.T) {
 	is("all are stored", "", "", "", "")
 }
 
-// TestUncovered takes signatures back: whoever waits for what they covered waits for a
+// TestWaitersAreUnsignedAgainAfterUndo takes signatures back: whoever waits for what they covered waits for a
 // signature again.
-func TestUncovered(t *testing.T) {
+func TestWaitersAreUnsignedAgainAfterUndo(t *testing.T) {
 	var w waiters
 	for _, seqno := range []synod.SeqNo{3, 5, 8} {
 		x := newWaiter()

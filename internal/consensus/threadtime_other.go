@@ -6,6 +6,6 @@ import "time"
 
 var started = time.Now()
 
-// threadTime returns the elapsed time, because only Linux reports the processor time of a
+// threadTime returns the elapsed time, because only Linux reports the CPU time of a
 // thread.
 func threadTime() time.Duration { return time.Since(started) }

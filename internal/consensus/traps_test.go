@@ -177,8 +177,8 @@ func TestElectionTimeout(t *testing.T) {
 	}
 }
 
-// TestForlorn: an election does not make a node listen to those whom it does not know.
-func TestForlorn(t *testing.T) {
+// An ordinary election must not make a node listen to unknown nodes.
+func TestLeaderIsOverdueOnlyAfterSeveralElectionTimeouts(t *testing.T) {
 	const timeout = 500 * time.Millisecond
 	now := time.Now()
 	d := newDriven(t, 2, func(c *Config) { c.ElectionTimeout, c.Now = timeout, func() time.Time { return now } })
@@ -191,8 +191,8 @@ func TestForlorn(t *testing.T) {
 	for _, lost := range []func(){func() {}, func() {
 		follow()
 		now = now.Add(time.Hour)
-		if d.Forlorn() {
-			t.Error("forlorn beside its leader")
+		if d.LeaderOverdue() {
+			t.Error("got an overdue leader while the node has one, want false")
 		}
 		for d.Role().Leader != 0 {
 			d.Tick()
@@ -200,12 +200,12 @@ func TestForlorn(t *testing.T) {
 	}} {
 		lost()
 		now = now.Add(2 * timeout)
-		if d.Forlorn() {
-			t.Error("forlorn while others elect")
+		if d.LeaderOverdue() {
+			t.Error("got an overdue leader after 2 election timeouts, want false")
 		}
 		now = now.Add(2 * timeout)
-		if !d.Forlorn() {
-			t.Error("not forlorn although nobody leads for long")
+		if !d.LeaderOverdue() {
+			t.Error("got no overdue leader after 4 election timeouts, want true")
 		}
 	}
 }
@@ -325,7 +325,7 @@ func TestRaftID(t *testing.T) {
 	for first, ok := range map[uint64]bool{1: true, 0: false, raft.LocalAppendThread: false, raft.LocalApplyThread: false, 0xab << 56: true} {
 		name, err := RaftID(node(first))
 		if (err == nil) != ok || ok && name != first {
-			t.Errorf("%x: %x, %v", first, name, err)
+			t.Errorf("%x: got %x, %v, want the same name, and valid: %v", first, name, err, ok)
 		}
 	}
 	if _, err := RaftID("n0"); err == nil {

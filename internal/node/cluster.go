@@ -77,15 +77,15 @@ func (n *Node) receive(from synod.NodeID, message []byte) {
 // newLinks returns this node's links to the other nodes.
 func (n *Node) newLinks() *peer.Links {
 	return peer.New(peer.Config{
-		Self:        n.ID.Node,
-		Reader:      n.IsReader(),
-		Certificate: func() *tls.Certificate { return n.ID.Peer.Load() },
-		Service:     func() []*x509.Certificate { return []*x509.Certificate{n.Service.Certificate()} },
-		Peer:        n.Roster.Address,
-		Addresses:   func() (node, client string) { return n.Listeners.PublishedAddresses(n.front.Accepts) },
-		Stranger:    n.peers.AdmitUnknownNode,
-		Known:       n.Roster.NoteClientAddress,
-		Message:     n.receive,
+		Self:         n.ID.Node,
+		ReadReplica:  n.IsReader(),
+		Certificate:  func() *tls.Certificate { return n.ID.Peer.Load() },
+		Service:      func() []*x509.Certificate { return []*x509.Certificate{n.Service.Certificate()} },
+		Peer:         n.Roster.Address,
+		Addresses:    func() (node, client string) { return n.Listeners.PublishedAddresses(n.front.Accepts) },
+		AdmitUnknown: n.peers.AdmitUnknownNode,
+		Known:        n.Roster.NoteClientAddress,
+		Message:      n.receive,
 		Call: func(ctx context.Context, from synod.NodeID, request []byte) ([]byte, error) {
 			return n.front.HandleForwarded(ctx, from, request), nil
 		},

@@ -192,7 +192,7 @@ func (n *Node) build() error {
 	n.Base.Replica, err = consensus.New(consensus.Config{
 		ID: name, Log: n.Ledger, Machine: n.Machine, Signer: &membership.Signer{Base: n.Base, Peers: n.peers}, Create: create, Recover: n.recovery.Previous != nil,
 		Send: n.peers.Send, Verify: n.peers.VerifySignature, Wanted: n.Roster.Membership, Begins: n.Roster.LogStart, Offer: n.catchUp.Offer, Fetch: n.catchUp.NoteOffer, RecordChange: n.membership.RecordChange, Snapshot: n.snapshotter.Pin,
-		Reader: n.IsReader(), IsReader: n.Roster.NamesReader, Prove: prove, CheckProof: checkProof,
+		ReadReplica: n.IsReader(), IsReadReplica: n.Roster.NamesReader, Prove: prove, CheckProof: checkProof,
 		Tick: raftTick(n.Config), ElectionTimeout: n.Config.Consensus.ElectionTimeout, MessageTimeout: n.Config.Consensus.MessageTimeout,
 		SignatureTxCount: int(n.Config.LedgerSignatures.TxCount), SignatureDelay: n.Config.LedgerSignatures.Delay, Hold: consensus.DefaultHold,
 		Logger: n.Log,

@@ -161,7 +161,7 @@ func (o *simOptions) run(ctx context.Context, p *command.Printer, r *simResult) 
 		return
 	}
 	for seed := o.first; seed < o.first+o.seeds && ctx.Err() == nil; seed++ {
-		cfg := sim.Config{Seed: seed, Steps: o.steps, Nodes: o.nodes, Readers: o.readers, Signed: o.signed}
+		cfg := sim.Config{Seed: seed, Steps: o.steps, Nodes: o.nodes, ReadReplicas: o.readers, Signed: o.signed}
 		if o.nodes == 0 {
 			cfg.Nodes = simSizes[seed%uint64(len(simSizes))]
 		}
@@ -171,7 +171,7 @@ func (o *simOptions) run(ctx context.Context, p *command.Printer, r *simResult) 
 		one, err := sim.Run(cfg)
 		result := &simResult{
 			Seeds: 1, Entries: uint64(one.Committed), Nodes: one.Nodes, Snapshot: one.Snapshots,
-			Writes: one.Writes, Lost: one.Lost, Reads: one.Reads, Overtaken: one.Overtaken,
+			Writes: one.Writes, Lost: one.Lost, Reads: one.Reads, Overtaken: one.CatchUps,
 		}
 		if err != nil {
 			result.Failures = []simFailure{{seed, cfg.Nodes, err.Error()}}

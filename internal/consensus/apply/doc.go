@@ -9,7 +9,7 @@
 //
 // Invariants:
 //   - The tree and the positions of chunks always match the end of the log. So does the
-//     store of a primary; a backup's store matches raft's commit.
+//     store of a primary; a follower's store matches raft's commit.
 //   - Each entry has its own initialisation vector: its view and seqno.
 //   - Entries at or before the last Commit are never undone.
 //

@@ -240,10 +240,10 @@ func (m *Machine) takeSecrets(id synod.TxID, ws *kv.WriteSet) error {
 	return nil
 }
 
-// Overtake replaces the state of the store and the tree by a loaded one. This is the state
+// InstallSnapshot replaces the state of the store and the tree by a loaded one. This is the state
 // after a committed signature that is newer than all installed entries. Entries that were
 // received but not installed are removed from the tree, with their secrets.
-func (m *Machine) Overtake(loaded *kv.Store, leaves *tree.Tree) {
+func (m *Machine) InstallSnapshot(loaded *kv.Store, leaves *tree.Tree) {
 	at := loaded.Tip().SeqNo
 	m.store.Advance(loaded)
 	m.Tree.Adopt(leaves)

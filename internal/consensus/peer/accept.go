@@ -136,7 +136,7 @@ func (l *Links) introduce(w *wire, id synod.NodeID) error {
 }
 
 // knows reports whether a node may connect to this one. An unknown node may connect if this
-// node accepts it (Config.Stranger), because the service has signed its certificate.
+// node accepts it (Config.AdmitUnknown), because the service has signed its certificate.
 func (l *Links) knows(id synod.NodeID, h hello) bool {
 	if _, ok := l.config.Peer(id); ok {
 		if l.config.Known != nil {
@@ -144,7 +144,7 @@ func (l *Links) knows(id synod.NodeID, h hello) bool {
 		}
 		return true
 	}
-	return l.config.Stranger != nil && h.node != "" && l.config.Stranger(id, h.node, h.client)
+	return l.config.AdmitUnknown != nil && h.node != "" && l.config.AdmitUnknown(id, h.node, h.client)
 }
 
 // register makes this the connection of its peer. It closes an earlier one: a peer has only

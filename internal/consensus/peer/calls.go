@@ -27,8 +27,8 @@ type call struct {
 }
 
 type outcome struct {
-	answer []byte
-	err    error
+	response []byte
+	err      error
 }
 
 // call sends a request and waits for its result.
@@ -39,7 +39,7 @@ func (k *link) call(ctx context.Context, request []byte) ([]byte, error) {
 	}
 	select {
 	case o := <-c.result:
-		return o.answer, o.err
+		return o.response, o.err
 	case <-ctx.Done():
 		return k.abandon(ctx, c)
 	}
@@ -83,7 +83,7 @@ func (k *link) abandon(ctx context.Context, c *call) ([]byte, error) {
 	defer k.mu.Unlock()
 	select {
 	case o := <-c.result: // both happened at the same time
-		return o.answer, o.err
+		return o.response, o.err
 	default:
 	}
 	if c.number == 0 {
@@ -97,18 +97,18 @@ func (k *link) abandon(ctx context.Context, c *call) ([]byte, error) {
 		k.cancels = append(k.cancels, c.number)
 		notify(k.wake)
 	}
-	return nil, fmt.Errorf("%w: %w", ErrUnanswered, context.Cause(ctx))
+	return nil, fmt.Errorf("%w: %w", ErrNoResponse, context.Cause(ctx))
 }
 
-// waiting reports whether a caller waits for the answer to a call.
+// waiting reports whether a caller waits for the response to a call.
 func (k *link) waiting(number uint64) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.calls[number] != nil
 }
 
-// answered completes a call that was sent, unless it was given up.
-func (k *link) answered(number uint64, answer []byte, err error) {
+// complete ends a call that was sent, unless it was given up.
+func (k *link) complete(number uint64, response []byte, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	c := k.calls[number]
@@ -116,9 +116,9 @@ func (k *link) answered(number uint64, answer []byte, err error) {
 		return
 	}
 	delete(k.calls, number)
-	c.result <- outcome{answer, err}
+	c.result <- outcome{response, err}
 	if len(k.calls) == 0 {
-		notify(k.wake) // a worn connection waits for the last answer
+		notify(k.wake) // a worn connection waits for the last response
 	}
 }
 
@@ -128,7 +128,7 @@ func (k *link) answered(number uint64, answer []byte, err error) {
 func (k *link) settle(err error, unsent bool) {
 	for number, c := range k.calls {
 		delete(k.calls, number)
-		c.result <- outcome{nil, fmt.Errorf("%w: %w", ErrUnanswered, err)}
+		c.result <- outcome{nil, fmt.Errorf("%w: %w", ErrNoResponse, err)}
 	}
 	k.cancels = k.cancels[:0]
 	if !unsent {

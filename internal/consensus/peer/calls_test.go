@@ -15,14 +15,14 @@ import (
 func callIn(ctx context.Context, a, b *testNode, request string) <-chan outcome {
 	done := make(chan outcome, 1)
 	go func() {
-		answer, err := a.Links.Call(ctx, b.id, []byte(request))
-		done <- outcome{answer, err}
+		response, err := a.Links.Call(ctx, b.id, []byte(request))
+		done <- outcome{response, err}
 	}()
 	return done
 }
 
 // TestCallCancelled gives up a call that is being served: its handler learns of
-// it, and what it answers all the same reaches nobody.
+// it, and its response reaches nobody.
 func TestCallCancelled(t *testing.T) {
 	noticed := make(chan struct{}, 1)
 	inBubble(t, func(b *Config) {
@@ -38,26 +38,26 @@ func TestCallCancelled(t *testing.T) {
 		defer cancel()
 		slow := callIn(ctx, a, b, "slow")
 		for range 10 {
-			if o := <-callIn(t.Context(), a, b, "quick"); string(o.answer) != "quick" {
+			if o := <-callIn(t.Context(), a, b, "quick"); string(o.response) != "quick" {
 				t.Fatalf("%+v", o)
 			}
 		}
-		if o := <-slow; !errors.Is(o.err, ErrUnanswered) || !errors.Is(o.err, context.DeadlineExceeded) {
+		if o := <-slow; !errors.Is(o.err, ErrNoResponse) || !errors.Is(o.err, context.DeadlineExceeded) {
 			t.Errorf("given up: %v", o.err)
 		}
 		<-noticed
-		if o := <-callIn(t.Context(), a, b, "quick"); string(o.answer) != "quick" {
+		if o := <-callIn(t.Context(), a, b, "quick"); string(o.response) != "quick" {
 			t.Fatalf("afterwards: %+v", o)
 		}
 		synctest.Wait()
 		if a.stat(b.id).Calls+b.stat(a.id).Serving != 0 || !a.stat(b.id).Connected {
-			t.Errorf("%+v, %+v", a.stat(b.id), b.stat(a.id))
+			t.Errorf("got %+v and %+v, want a connection without calls", a.stat(b.id), b.stat(a.id))
 		}
 	})
 }
 
-// TestLateAnswer answers a call after its caller has gone.
-func TestLateAnswer(t *testing.T) {
+// TestLateResponseIsDropped responds to a call after its caller has gone.
+func TestLateResponseIsDropped(t *testing.T) {
 	s := newService(t)
 	a, b := s.node(), s.node()
 	k := newLink(a.Links, b.id, func() {})
@@ -69,25 +69,25 @@ func TestLateAnswer(t *testing.T) {
 	k.take(&taken, false)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := k.abandon(ctx, c); !errors.Is(err, ErrUnanswered) {
+	if _, err := k.abandon(ctx, c); !errors.Is(err, ErrNoResponse) {
 		t.Errorf("abandon: %v", err)
 	}
 	if k.waiting(1) || len(k.cancels) != 1 {
 		t.Error("the call is still waited for")
 	}
-	k.answered(1, []byte("late"), nil)
+	k.complete(1, []byte("late"), nil)
 	if len(c.result) != 0 {
-		t.Error("a late answer was delivered")
+		t.Error("a late response was delivered")
 	}
-	// Answered and given up at the same time: the answer counts.
+	// Completed and given up at the same time: the response counts.
 	c = &call{result: make(chan outcome, 1)}
 	if err := k.enqueue(c); err != nil {
 		t.Fatal(err)
 	}
 	k.take(&taken, false)
-	k.answered(2, []byte("in time"), nil)
-	if answer, err := k.abandon(ctx, c); string(answer) != "in time" || err != nil {
-		t.Errorf("abandon = %q, %v", answer, err)
+	k.complete(2, []byte("in time"), nil)
+	if response, err := k.abandon(ctx, c); string(response) != "in time" || err != nil {
+		t.Errorf("abandon = %q, %v", response, err)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestCallNotSent(t *testing.T) {
 			t.Errorf("given up: %v", err)
 		}
 		if st := a.stat("hangs"); st.Calls != 0 {
-			t.Errorf("%+v", st)
+			t.Errorf("got %+v, want no calls", st)
 		}
 		b.s.set("gone", "gone")
 		if _, err := a.Links.Call(t.Context(), "gone", nil); !errors.Is(err, ErrUnreachable) || !errors.Is(err, errNobody) {
@@ -135,7 +135,7 @@ func TestPeerDies(t *testing.T) {
 		}
 		b.stop()
 		for _, c := range []<-chan outcome{one, two} {
-			if o := <-c; !errors.Is(o.err, ErrUnanswered) {
+			if o := <-c; !errors.Is(o.err, ErrNoResponse) {
 				t.Errorf("Call: %v", o.err)
 			}
 		}
@@ -148,12 +148,12 @@ func TestCallerDies(t *testing.T) {
 		call := callIn(t.Context(), a, b, "1")
 		synctest.Wait()
 		a.stop()
-		if o := <-call; !errors.Is(o.err, ErrUnanswered) {
+		if o := <-call; !errors.Is(o.err, ErrNoResponse) {
 			t.Errorf("Call: %v", o.err)
 		}
 		synctest.Wait()
 		if len(b.Stats()) != 0 {
-			t.Errorf("%+v", b.Stats())
+			t.Errorf("got %+v, want no links", b.Stats())
 		}
 	})
 }
@@ -206,7 +206,7 @@ func TestCallBytesBounded(t *testing.T) {
 			t.Errorf("Call: %v", err)
 		}
 		if st := a.stat(b.id); !st.Connected {
-			t.Errorf("%+v", st)
+			t.Errorf("got %+v, want it connected", st)
 		}
 	})
 }

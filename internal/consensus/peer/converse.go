@@ -11,7 +11,7 @@ import (
 // errWorn ends a connection that has carried as much data as its keys may encrypt.
 var errWorn = errors.New("the connection reached the limit for its keys; connecting again")
 
-// converse writes queued data to the peer and reads its answers, until the connection
+// converse writes queued data to the peer and reads its responses, until the connection
 // breaks or ctx ends. It returns the first error.
 func (k *link) converse(ctx context.Context, w *wire) error {
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -37,7 +37,7 @@ type batch struct {
 func (b *batch) empty() bool { return len(b.messages)+len(b.requests)+len(b.cancels) == 0 }
 
 // take moves queued data to an empty batch. With hold, it leaves the requests in the queue.
-// It returns the number of calls that were sent and have no answer yet.
+// It returns the number of calls that were sent and have no response yet.
 func (k *link) take(b *batch, hold bool) int {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -58,12 +58,12 @@ func (k *link) write(ctx context.Context, w *wire) error {
 	for {
 		worn := w.worn()
 		hold := worn > k.links.wearMax
-		unanswered := k.take(&b, hold)
+		inFlight := k.take(&b, hold)
 		if err := b.write(w); err != nil {
 			return err
 		}
 		switch {
-		case hold && (unanswered == 0 || worn > 2*k.links.wearMax):
+		case hold && (inFlight == 0 || worn > 2*k.links.wearMax):
 			return errors.Join(errWorn, w.w.Flush())
 		case !b.empty():
 			b.reset()
@@ -110,7 +110,7 @@ func (b *batch) reset() {
 	b.messages, b.requests, b.cancels = b.messages[:0], b.requests[:0], b.cancels[:0]
 }
 
-// read receives the peer's answers until the connection breaks.
+// read receives the peer's responses until the connection breaks.
 func (k *link) read(ctx context.Context, w *wire) error {
 	for {
 		kind, n, err := readHeader(w.r)
@@ -118,8 +118,8 @@ func (k *link) read(ctx context.Context, w *wire) error {
 			return err
 		}
 		switch kind {
-		case kindAnswer:
-			err = k.readAnswer(ctx, w, n)
+		case kindResponse:
+			err = k.readResponse(ctx, w, n)
 		case kindFailure:
 			err = k.readFailure(w, n)
 		case kindRefusal:
@@ -138,7 +138,7 @@ func (k *link) read(ctx context.Context, w *wire) error {
 	}
 }
 
-func (k *link) readAnswer(ctx context.Context, w *wire, n int) error {
+func (k *link) readResponse(ctx context.Context, w *wire, n int) error {
 	number, err := readNumber(w.r)
 	if err != nil {
 		return err
@@ -148,11 +148,11 @@ func (k *link) readAnswer(ctx context.Context, w *wire, n int) error {
 		_, err := w.r.Discard(n)
 		return err
 	}
-	answer, err := k.links.content(ctx, w.r, n)
+	response, err := k.links.content(ctx, w.r, n)
 	if err != nil {
 		return err
 	}
-	k.answered(number, answer, nil)
+	k.complete(number, response, nil)
 	return nil
 }
 
@@ -173,6 +173,6 @@ func (k *link) readFailure(w *wire, n int) error {
 	if reason == reasonBusy {
 		failure = fmt.Errorf("%w: %s", ErrBusy, words)
 	}
-	k.answered(number, nil, failure)
+	k.complete(number, nil, failure)
 	return nil
 }

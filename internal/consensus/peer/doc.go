@@ -1,5 +1,5 @@
 // Package peer connects the nodes of a service with TLS 1.3 and certificates on both sides.
-// A link carries raft's messages, which have no answers, and calls, which have answers.
+// A link carries raft's messages, which have no responses, and calls, which have responses.
 //
 // The package does not know raft, the content of requests or the table of nodes. It
 // delivers bytes to another node or loses them. It never sends anything twice.
@@ -10,7 +10,7 @@
 // which renews it. TLS sessions are not resumed; each connection makes a full handshake.
 //
 // A node dials one connection to each peer. It sends its messages and calls on this
-// connection, and receives the answers to its calls there. Messages and calls of the peer
+// connection, and receives the responses to its calls there. Messages and calls of the peer
 // arrive on the connection that the peer dialled. docs/reference/formats/peer.md describes the
 // format.
 //
@@ -24,7 +24,7 @@
 //   - An error of Call says whether the peer can have seen the request.
 //   - A connection without traffic for idleTimeout is closed.
 //
-// Goroutines: for each peer, one dials and writes, and another reads the answers while it
+// Goroutines: for each peer, one dials and writes, and another reads the responses while it
 // is connected. For each accepted connection there is one, and another that sends
 // keep-alives. Each call that is being served has one. Close stops all of them and waits.
 //

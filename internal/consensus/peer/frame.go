@@ -14,9 +14,9 @@ import (
 const (
 	versionOldest = 1
 	versionNewest = 2
-	// versionReaders is the first version whose nodes know readers. Its frames are those of
+	// versionReadReplicas is the first version whose nodes know read replicas. Its frames are those of
 	// version 1.
-	versionReaders = 2
+	versionReadReplicas = 2
 )
 
 // kind is the type of a frame. If the bit skippable is set, a release that does not know
@@ -24,12 +24,12 @@ const (
 type kind byte
 
 const (
-	kindHello   kind = 1 // supported versions, and the ID of the addressed node
-	kindRefusal kind = 2 // text: the reason why the connection is refused
-	kindMessage kind = 3 // one message
-	kindRequest kind = 4 // call number, request
-	kindAnswer  kind = 5 // call number, answer
-	kindFailure kind = 6 // call number, reason, text
+	kindHello    kind = 1 // supported versions, and the ID of the addressed node
+	kindRefusal  kind = 2 // text: the reason why the connection is refused
+	kindMessage  kind = 3 // one message
+	kindRequest  kind = 4 // call number, request
+	kindResponse kind = 5 // call number, response
+	kindFailure  kind = 6 // call number, reason, text
 
 	skippable     kind = 0x80
 	kindKeepAlive kind = skippable | 1 // empty
@@ -95,7 +95,7 @@ func sizes(k kind) (low, high int64, ok bool) {
 		return 0, textMax, true
 	case kindMessage:
 		return 0, MessageMax, true
-	case kindRequest, kindAnswer:
+	case kindRequest, kindResponse:
 		return numberSize, numberSize + MessageMax, true
 	case kindFailure:
 		return numberSize + 1, numberSize + 1 + textMax, true

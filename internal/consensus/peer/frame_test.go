@@ -56,8 +56,8 @@ func TestReadHeader(t *testing.T) {
 		{kindMessage, 1<<32 - 1, false},
 		{kindRequest, numberSize - 1, false},
 		{kindRequest, numberSize, true},
-		{kindAnswer, numberSize + MessageMax, true},
-		{kindAnswer, numberSize + MessageMax + 1, false},
+		{kindResponse, numberSize + MessageMax, true},
+		{kindResponse, numberSize + MessageMax + 1, false},
 		{kindHello, helloMin - 1, false},
 		{kindHello, helloMax, true},
 		{kindHello, helloMax + 1, false},
@@ -83,7 +83,7 @@ func TestReadHeader(t *testing.T) {
 	}
 	for b, want := range map[string]error{"": io.EOF, "\x00\x00\x00\x00": io.ErrUnexpectedEOF} {
 		if _, _, err := readHeader(bufio.NewReader(strings.NewReader(b))); !errors.Is(err, want) {
-			t.Errorf("%q: %v", b, err)
+			t.Errorf("%q: got %v, want %v", b, err, want)
 		}
 	}
 }
@@ -99,7 +99,7 @@ var streams = map[string]struct {
 	"request":          {numbered(kindRequest, 1, 'x'), "EOF", "type 4 from", 1},
 	"same call twice":  {append(numbered(kindRequest, 7), numbered(kindRequest, 7)...), "served already", "type 4 from", 1},
 	"cancel":           {append(numbered(kindCancel, 5), numbered(kindRequest, 1)...), "EOF", "type 4 from", 1},
-	"answer":           {numbered(kindAnswer, 9, 'x'), "type 5 from", "EOF", 0},
+	"response":         {numbered(kindResponse, 9, 'x'), "type 5 from", "EOF", 0},
 	"failure":          {numbered(kindFailure, 9, reasonBusy, 'n', 'o'), "type 6 from", "EOF", 0},
 	"refusal":          {frame(kindRefusal, 'n', 'o'), "type 2 from", "refused by the other node: no", 0},
 	"hello again":      {hello{oldest: 1, newest: 1, to: ""}.encode(), "type 1 from", "type 1 from", 0},
@@ -181,6 +181,6 @@ func TestClip(t *testing.T) {
 		t.Errorf("a rune is cut: %d bytes", len(got))
 	}
 	if got := clip("a\xffb"); got != "ab" {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want ab", got)
 	}
 }

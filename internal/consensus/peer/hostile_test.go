@@ -124,7 +124,7 @@ func TestHostilePeer(t *testing.T) {
 	s.set(a.id, "")
 	for name, frames := range map[string][]byte{
 		"not a frame": bytes.Repeat([]byte{0xaa}, 100),
-		"an answer":   numbered(kindAnswer, 1),
+		"a response":  numbered(kindResponse, 1),
 		"a hello":     hello{oldest: 1, newest: 1, to: string(b.id)}.encode(),
 		"huge":        appendHeader(nil, kindMessage, 1<<32-1),
 	} {
@@ -208,11 +208,11 @@ func TestWrongHello(t *testing.T) {
 			t.Fatal(err)
 		}
 		_ = tc.CloseWrite()
-		answer, _ := io.ReadAll(tc)
+		response, _ := io.ReadAll(tc)
 		conn.Close()
-		if c.want == "" && len(answer) != 0 || c.want != "" && (len(answer) < headerSize || kind(answer[4]) != kindRefusal ||
-			!strings.Contains(string(answer), c.want)) {
-			t.Errorf("%s: answer %q", name, answer)
+		if c.want == "" && len(response) != 0 || c.want != "" && (len(response) < headerSize || kind(response[4]) != kindRefusal ||
+			!strings.Contains(string(response), c.want)) {
+			t.Errorf("%s: response %q", name, response)
 		}
 	}
 	until(t, "nothing of it stays", func() bool { return len(b.Stats()) == 0 })

@@ -13,7 +13,7 @@ import (
 )
 
 // inbound is a connection that a peer dialled. It receives the peer's messages and calls,
-// and sends the answers.
+// and sends the responses.
 type inbound struct {
 	links  *Links
 	id     synod.NodeID
@@ -91,7 +91,7 @@ func (in *inbound) read() error {
 			err = in.readRequest(n)
 		case kindCancel:
 			err = in.readCancel()
-		case kindHello, kindRefusal, kindAnswer, kindFailure:
+		case kindHello, kindRefusal, kindResponse, kindFailure:
 			err = fmt.Errorf("%w: type %d from the side that dialled", errFrame, kind)
 		default:
 			_, err = in.w.r.Discard(n)
@@ -102,7 +102,7 @@ func (in *inbound) read() error {
 	}
 }
 
-// readRequest reads a request and starts to serve it, or answers that there are too many.
+// readRequest reads a request and starts to serve it, or responds that there are too many.
 func (in *inbound) readRequest(n int) error {
 	number, err := readNumber(in.w.r)
 	if err != nil {
@@ -168,21 +168,21 @@ func (in *inbound) readCancel() error {
 	return nil
 }
 
-// serve answers a request, unless the caller gives it up.
+// serve responds to a request, unless the caller gives it up.
 func (in *inbound) serve(ctx context.Context, number uint64, request []byte) {
-	answer, err := in.links.config.Call(ctx, in.id, request)
+	response, err := in.links.config.Call(ctx, in.id, request)
 	if in.links.config.Sent != nil {
-		defer in.links.config.Sent(answer)
+		defer in.links.config.Sent(response)
 	}
-	if err == nil && len(answer) > MessageMax {
-		err = fmt.Errorf("an answer of %d bytes, at most %d", len(answer), MessageMax)
+	if err == nil && len(response) > MessageMax {
+		err = fmt.Errorf("a response of %d bytes, at most %d", len(response), MessageMax)
 	}
 	switch {
 	case ctx.Err() != nil:
 	case err != nil:
 		in.fail(number, reasonFailed, err.Error())
 	default:
-		in.write(kindAnswer, binary.LittleEndian.AppendUint64(nil, number), answer)
+		in.write(kindResponse, binary.LittleEndian.AppendUint64(nil, number), response)
 	}
 }
 
@@ -191,7 +191,7 @@ func (in *inbound) fail(number uint64, reason byte, text string) {
 }
 
 // write writes a frame when it is this goroutine's turn. If another goroutine waits to
-// write, that one flushes. So answers that are ready at the same time share a TLS record.
+// write, that one flushes. So responses that are ready at the same time share a TLS record.
 func (in *inbound) write(k kind, head, body []byte) {
 	in.writers.Add(1)
 	select {

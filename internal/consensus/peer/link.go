@@ -52,7 +52,7 @@ type link struct {
 	lost         bool    // messages were dropped from the queue, but Unreachable was not called yet
 	requests     []*call // calls not sent yet
 	requestBytes int
-	calls        map[uint64]*call // calls sent and not answered
+	calls        map[uint64]*call // calls sent, without a response yet
 	number       uint64           // number of the last sent call
 	cancels      []uint64         // sent calls that were given up; the peer must be told
 

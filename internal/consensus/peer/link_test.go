@@ -79,9 +79,9 @@ func TestSilentPeer(t *testing.T) {
 	})
 }
 
-// TestSlowReader sends to a peer that stops reading: what waits is bounded, and
+// TestLinkToPeerThatStopsReadingIsGivenUp sends to a peer that stops reading: what waits is bounded, and
 // the link is given up.
-func TestSlowReader(t *testing.T) {
+func TestLinkToPeerThatStopsReadingIsGivenUp(t *testing.T) {
 	stuck := make(chan struct{})
 	inBubble(t, func(b *Config) {
 		stuck = make(chan struct{})
@@ -149,8 +149,8 @@ func TestOutage(t *testing.T) {
 	})
 }
 
-// TestWorn replaces connections, under messages and calls, without losing any.
-func TestWorn(t *testing.T) {
+// TestReplacingConnectionsLosesNothing replaces connections, under messages and calls, without losing any.
+func TestReplacingConnectionsLosesNothing(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, net *memNet, a, b *testNode) {
 		a.wearMax = 1 << 20
 		lost := 0
@@ -172,8 +172,8 @@ func TestWorn(t *testing.T) {
 	})
 }
 
-// TestNudge reaches a peer that waits before it dials again: it dials at once.
-func TestNudge(t *testing.T) {
+// TestPeerRedialsAtOnceWhenContacted reaches a peer that waits before it dials again: it dials at once.
+func TestPeerRedialsAtOnceWhenContacted(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, net *memNet, a, b *testNode) {
 		ln := net.listen("a")
 		b.Send(a.id, []byte("1"))
@@ -189,7 +189,7 @@ func TestNudge(t *testing.T) {
 		a.Send(b.id, []byte("x"))
 		time.Sleep(time.Millisecond)
 		if !b.stat(a.id).Connected || !a.stat(b.id).Connected {
-			t.Errorf("%+v, %+v", b.stat(a.id), a.stat(b.id))
+			t.Errorf("got %+v and %+v, want both connected", b.stat(a.id), a.stat(b.id))
 		}
 	})
 }
@@ -207,14 +207,14 @@ func TestCallAfterOutageReachesPeerThatHasConnected(t *testing.T) {
 		a.Send(b.id, []byte("x"))
 		synctest.Wait()
 		if _, err := b.Links.Call(t.Context(), a.id, []byte("y")); err != nil || time.Since(start) != 0 {
-			t.Errorf("got %v after %v, want an answer at once", err, time.Since(start))
+			t.Errorf("got %v after %v, want a response at once", err, time.Since(start))
 		}
 	})
 }
 
-// TestWornUnderCalls replaces connections while calls are always in flight: they
+// TestReplacingConnectionsFailsNoCall replaces connections while calls are always in flight: they
 // wait for the next connection, and none fails.
-func TestWornUnderCalls(t *testing.T) {
+func TestReplacingConnectionsFailsNoCall(t *testing.T) {
 	slow := func(b *Config) {
 		b.Call = func(_ context.Context, _ synod.NodeID, r []byte) ([]byte, error) {
 			time.Sleep(time.Duration(len(r)) * time.Microsecond)
@@ -250,7 +250,7 @@ func TestForget(t *testing.T) {
 		b.Forget("unknown")
 		time.Sleep(time.Second)
 		if len(b.Stats()) != 0 {
-			t.Errorf("%+v", b.Stats())
+			t.Errorf("got %+v, want no links", b.Stats())
 		}
 		if st := a.stat(b.id); st.Connected || !strings.Contains(st.LastError, "unknown node") {
 			t.Errorf("forgotten: %+v", st)
@@ -259,7 +259,7 @@ func TestForget(t *testing.T) {
 		a.Forget(b.id)
 		synctest.Wait()
 		if len(a.Stats()) != 0 || a.Send(b.id, nil) {
-			t.Errorf("%+v", a.Stats())
+			t.Errorf("got %+v, want no links, and nothing sent", a.Stats())
 		}
 	})
 }
@@ -274,7 +274,7 @@ func TestForgetEndsCalls(t *testing.T) {
 		}()
 		synctest.Wait()
 		a.Forget(b.id)
-		if err := <-done; !errors.Is(err, ErrUnanswered) {
+		if err := <-done; !errors.Is(err, ErrNoResponse) {
 			t.Errorf("Call: %v", err)
 		}
 	})
@@ -320,7 +320,7 @@ func TestSlowHandshake(t *testing.T) {
 	})
 }
 
-// TestDialHangs dials an address that does not answer.
+// TestDialHangs dials an address that does not respond.
 func TestDialHangs(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, net *memNet, a, b *testNode) {
 		b.s.set("hangs", "hangs")

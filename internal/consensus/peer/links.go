@@ -16,7 +16,7 @@ import (
 	"synod"
 )
 
-// MessageMax is the maximum size of one message, request or answer, in bytes. It is enough
+// MessageMax is the maximum size of one message, request or response, in bytes. It is enough
 // for the largest ledger entry, 64 MiB, with raft's additional data.
 const MessageMax = 65 << 20
 
@@ -25,9 +25,9 @@ const MessageMax = 65 << 20
 type Config struct {
 	// Self is the ID of this node.
 	Self synod.NodeID
-	// Reader means that this node must never vote. It then has no links with nodes of releases
-	// without readers: as leaders, they would make it a voter as soon as it answers.
-	Reader bool
+	// ReadReplica means that this node must never vote. It then has no links with nodes of releases
+	// without read replicas: as leaders, they would make it a voter as soon as it responds.
+	ReadReplica bool
 	// Certificate returns the node's current certificate, endorsed by the
 	// service, and its key. New connections use the current one.
 	Certificate func() *tls.Certificate
@@ -39,21 +39,21 @@ type Config struct {
 	// Addresses, if not nil, returns the addresses of this node for nodes and for clients.
 	// They are sent to nodes that may not know them.
 	Addresses func() (node, client string)
-	// Stranger, if not nil, is called for a node that the service has endorsed but that Peer
-	// does not know, with the address that it reports. If Stranger accepts the node, Peer knows
+	// AdmitUnknown, if not nil, is called for a node that the service has endorsed but that Peer
+	// does not know, with the address that it reports. If AdmitUnknown accepts the node, Peer knows
 	// it from then on.
-	Stranger func(id synod.NodeID, node, client string) bool
+	AdmitUnknown func(id synod.NodeID, node, client string) bool
 	// Known, if not nil, is called for a node that Peer knows, with the address for clients that it
 	// reports when it connects.
 	Known func(id synod.NodeID, client string)
 	// Message receives one message of a peer, and owns m from then on. It must not block.
 	Message func(from synod.NodeID, m []byte)
-	// Call answers a peer's request, on a separate goroutine. ctx ends when the caller
+	// Call responds to a peer's request, on a separate goroutine. ctx ends when the caller
 	// gives up or its connection breaks. The caller gets the text of an error.
 	Call func(ctx context.Context, from synod.NodeID, request []byte) ([]byte, error)
-	// Sent, if not nil, is called once for each answer of Call, when the answer's memory is
+	// Sent, if not nil, is called once for each response of Call, when the response's memory is
 	// free again.
-	Sent func(answer []byte)
+	Sent func(response []byte)
 	// Unreachable, if not nil, is called when messages to a peer were or may have been lost
 	// after Send accepted them. It must not block.
 	Unreachable func(to synod.NodeID)
@@ -93,8 +93,8 @@ func New(config Config) *Links {
 		oldest: versionOldest, newest: versionNewest, wearMax: wearMax,
 		links: map[synod.NodeID]*link{}, inbound: map[synod.NodeID]*inbound{},
 	}
-	if config.Reader {
-		l.oldest = versionReaders
+	if config.ReadReplica {
+		l.oldest = versionReadReplicas
 	}
 	if l.dial == nil {
 		l.dial = new(net.Dialer).DialContext
@@ -128,9 +128,9 @@ func (l *Links) Connect(to synod.NodeID) {
 var (
 	// ErrUnreachable means that the request was not sent.
 	ErrUnreachable = errors.New("peer: unreachable")
-	// ErrUnanswered means that the request was sent, at least in part, but no answer came.
+	// ErrNoResponse means that the request was sent, at least in part, but no response came.
 	// The peer may have executed it.
-	ErrUnanswered = errors.New("peer: no answer")
+	ErrNoResponse = errors.New("peer: no response")
 	// ErrBusy means that there are too many calls. The peer did not execute this one.
 	ErrBusy = errors.New("peer: too many calls in flight")
 	// ErrFailed means that the peer's Config.Call returned an error.
@@ -139,7 +139,7 @@ var (
 	ErrTooLarge = errors.New("peer: request too large")
 )
 
-// Call sends a request to a peer and returns its answer. The caller must not change the
+// Call sends a request to a peer and returns its response. The caller must not change the
 // request afterwards. Several calls can run at the same time. Call waits for the first
 // connection to a peer. If the last attempt to connect has failed, it does not wait. If ctx
 // ends first, the error also wraps ctx's.
@@ -245,7 +245,7 @@ type Stat struct {
 	Queued      int    // messages that wait to be sent
 	QueuedBytes int    // their size
 	Dropped     uint64 // messages that Send refused or that were dropped from the queue
-	Calls       int    // calls to the peer that wait for an answer
+	Calls       int    // calls to the peer that wait for a response
 	Serving     int    // calls from the peer that are being served
 	LastError   string // reason of the last failure of the connection to the peer, or ""
 }

@@ -42,9 +42,9 @@ func TestThreeNodes(t *testing.T) {
 			if a == b {
 				continue
 			}
-			answer, err := a.Links.Call(t.Context(), b.id, []byte("x"))
-			if err != nil || string(answer) != "re x" {
-				t.Fatalf("Call = %q, %v", answer, err)
+			response, err := a.Links.Call(t.Context(), b.id, []byte("x"))
+			if err != nil || string(response) != "re x" {
+				t.Fatalf("Call = %q, %v", response, err)
 			}
 			if st := a.stat(b.id); !st.Connected || !st.Accepted || st.Dropped+uint64(st.Queued+st.QueuedBytes+st.Calls) != 0 || st.LastError != "" {
 				t.Errorf("Stats: %+v", st)
@@ -87,9 +87,9 @@ func TestSizes(t *testing.T) {
 		if !bytes.Equal(r.m, m) || r.from != a.id {
 			t.Fatalf("%d bytes: %d arrived", size, len(r.m))
 		}
-		answer, err := a.Links.Call(t.Context(), b.id, m[:min(size, MessageMax-3)])
-		if err != nil || !bytes.Equal(answer[3:], m[:min(size, MessageMax-3)]) {
-			t.Fatalf("call of %d bytes: %d, %v", size, len(answer), err)
+		response, err := a.Links.Call(t.Context(), b.id, m[:min(size, MessageMax-3)])
+		if err != nil || !bytes.Equal(response[3:], m[:min(size, MessageMax-3)]) {
+			t.Fatalf("call of %d bytes: %d, %v", size, len(response), err)
 		}
 	}
 	if a.Send(b.id, make([]byte, MessageMax+1)) {
@@ -98,8 +98,8 @@ func TestSizes(t *testing.T) {
 	if _, err := a.Links.Call(t.Context(), b.id, make([]byte, MessageMax+1)); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("too large a request: %v", err)
 	}
-	if _, err := a.Links.Call(t.Context(), b.id, make([]byte, MessageMax)); !errors.Is(err, ErrFailed) { // the answer has 3 bytes more
-		t.Errorf("too large an answer: %v", err)
+	if _, err := a.Links.Call(t.Context(), b.id, make([]byte, MessageMax)); !errors.Is(err, ErrFailed) { // the response has 3 bytes more
+		t.Errorf("too large a response: %v", err)
 	}
 }
 
@@ -125,7 +125,7 @@ func TestSendRefuses(t *testing.T) {
 	}
 }
 
-// TestConcurrentCalls has many calls in flight, each with its own answer.
+// TestConcurrentCalls has many calls in flight, each with its own response.
 func TestConcurrentCalls(t *testing.T) {
 	s := newService(t)
 	a, b := s.node(), s.node().serve(nil)
@@ -134,9 +134,9 @@ func TestConcurrentCalls(t *testing.T) {
 	for i := range 500 {
 		wg.Go(func() {
 			request := fmt.Sprint(i)
-			answer, err := a.Links.Call(t.Context(), b.id, []byte(request))
-			if err != nil || string(answer) != "re "+request {
-				t.Errorf("Call(%s) = %q, %v", request, answer, err)
+			response, err := a.Links.Call(t.Context(), b.id, []byte(request))
+			if err != nil || string(response) != "re "+request {
+				t.Errorf("Call(%s) = %q, %v", request, response, err)
 			}
 		})
 	}

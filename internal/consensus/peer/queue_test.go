@@ -82,7 +82,7 @@ func TestThrottle(t *testing.T) {
 		ok     bool
 	}{{0, 0, true}, {1, 0, false}, {logInterval - 1, 0, false}, {logInterval, 2, true}, {2 * logInterval, 0, true}} {
 		if silent, ok := th.allow(now.Add(c.after)); silent != c.silent || ok != c.ok {
-			t.Errorf("%d: %d, %v", i, silent, ok)
+			t.Errorf("case %d: got %d, %v, want %d, %v", i, silent, ok, c.silent, c.ok)
 		}
 	}
 }

@@ -177,14 +177,12 @@ func TestUnknownNode(t *testing.T) {
 	})
 }
 
-// TestStranger is dialled by a node of the service that it does not know, and takes it
-// if it is willing, but none that the service has not endorsed.
-func TestStranger(t *testing.T) {
+func TestOnlyEndorsedUnknownNodeCanBeAdmitted(t *testing.T) {
 	s := newService(t)
 	a, b := s.node(), s.node()
 	a.config.Addresses = func() (string, string) { return "node:1", "client:2" }
 	willing := make(chan bool, 1)
-	b.config.Stranger = func(id synod.NodeID, node, client string) bool {
+	b.config.AdmitUnknown = func(id synod.NodeID, node, client string) bool {
 		if id != a.id || node != "node:1" || client != "client:2" {
 			t.Errorf("%s says that it is at %s and %s", id, node, client)
 		}
@@ -207,9 +205,9 @@ func TestStranger(t *testing.T) {
 	})
 }
 
-// TestLeftMeanwhile has a node leave that a link is being made for: nobody goes on
+// TestRemovedNodeIsNotDialled has a node leave that a link is being made for: nobody goes on
 // dialling it.
-func TestLeftMeanwhile(t *testing.T) {
+func TestRemovedNodeIsNotDialled(t *testing.T) {
 	s := newService(t)
 	a, b := s.node(), s.node()
 	s.set(b.id, "127.0.0.1:1")
@@ -238,17 +236,17 @@ func TestVersions(t *testing.T) {
 	}
 }
 
-// TestReaderAvoidsOldNodes lets a reader meet a node of version 1, whichever dials.
-func TestReaderAvoidsOldNodes(t *testing.T) {
+// TestReadReplicaAvoidsOldNodes lets a read replica meet a node of version 1, whichever dials.
+func TestReadReplicaAvoidsOldNodes(t *testing.T) {
 	s := newService(t)
-	reader, old, present := s.node(func(c *Config) { c.Reader = true }), s.node(), s.node()
+	readReplica, old, present := s.node(func(c *Config) { c.ReadReplica = true }), s.node(), s.node()
 	old.newest = 1
-	for _, n := range []*testNode{reader, old, present} {
+	for _, n := range []*testNode{readReplica, old, present} {
 		n.serve(nil)
 	}
 	for other, ok := range map[*testNode]bool{old: false, present: true} {
-		_, out := reader.Links.Call(t.Context(), other.id, nil)
-		_, in := other.Links.Call(t.Context(), reader.id, nil)
+		_, out := readReplica.Links.Call(t.Context(), other.id, nil)
+		_, in := other.Links.Call(t.Context(), readReplica.id, nil)
 		if (out == nil) != ok || (in == nil) != ok {
 			t.Errorf("with a node of versions up to %d: %v, and back: %v", other.newest, out, in)
 		}

@@ -16,7 +16,7 @@ func (l *Links) ReadsCOSEOnly(id synod.NodeID) bool {
 }
 
 // noteVersion records the newest version that a peer supports. It stays valid while the peer is
-// away: a node with another program has another ID.
+// away: a node with another binary has another ID.
 func (l *Links) noteVersion(id synod.NodeID, version uint16) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

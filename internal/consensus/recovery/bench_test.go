@@ -127,7 +127,7 @@ func BenchmarkReplay(b *testing.B) {
 		}
 		run := func(b *testing.B, replay func(*ledger.Log)) {
 			b.SetBytes(g.bytes)
-			began := processor(b)
+			began := cpuTime(b)
 			for b.Loop() {
 				log := open()
 				replay(log)
@@ -138,7 +138,7 @@ func BenchmarkReplay(b *testing.B) {
 			b.ReportMetric(float64(g.last)*float64(b.N)/b.Elapsed().Seconds(), "tx/s")
 			// What a machine with nothing else to do would show lies between this and
 			// its number of cores times this.
-			b.ReportMetric(float64(g.bytes)*float64(b.N)/1e6/(processor(b)-began).Seconds(), "MB/core-s")
+			b.ReportMetric(float64(g.bytes)*float64(b.N)/1e6/(cpuTime(b)-began).Seconds(), "MB/core-s")
 		}
 		b.Run(kind+"/public", func(b *testing.B) {
 			run(b, func(log *ledger.Log) {
@@ -159,8 +159,8 @@ func BenchmarkReplay(b *testing.B) {
 	}
 }
 
-// processor is the processor time that the process has spent.
-func processor(b *testing.B) time.Duration {
+// cpuTime is the CPU time that the process has spent.
+func cpuTime(b *testing.B) time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
 		b.Fatal(err)

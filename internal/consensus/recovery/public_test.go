@@ -190,7 +190,7 @@ func coseOnly(t *testing.T) *ledger.Log {
 func TestCOSEOnly(t *testing.T) {
 	out, err := recovery.Public(t.Context(), coseOnly(t), kv.New(), recovery.Begin{}, func(synod.TxID) {})
 	if err != nil || out.Last.SeqNo != 9 || out.Reason != "" {
-		t.Errorf("%+v, %v", out, err)
+		t.Errorf("got %+v, %v, want all 9 entries", out, err)
 	}
 }
 
@@ -208,7 +208,7 @@ func TestEvidenceMustBeSigned(t *testing.T) {
 		raw[0][ledger.TagAt] ^= x.flip
 		e, _ := ledger.ParseEntry(raw[0])
 		if _, err := recovery.Public(t.Context(), log, kv.New(), recovery.Begin{Evidence: e}, func(synod.TxID) {}); !errors.Is(err, x.want) {
-			t.Errorf("%+v: %v", x, err)
+			t.Errorf("%+v: got %v, want %v", x, err, x.want)
 		}
 	}
 }

@@ -58,7 +58,7 @@ func (w *world) lead(p *process, f *forger, clients string, done func() bool, me
 		Addresses:   func() (string, string) { return w.courier.row.NodeToNodeInterface.PublishedAddress, clients },
 	})
 	defer links.Close()
-	if err := p.waits(4*w.patience, p.Replica().Forlorn); err != nil { // until then it listens to no stranger
+	if err := p.waits(4*w.patience, p.Replica().LeaderOverdue); err != nil { // until then it listens to no stranger
 		return err
 	}
 	return p.waits(2*w.patience, func() bool {

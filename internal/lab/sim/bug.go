@@ -6,18 +6,18 @@ type Bug int
 
 // The mistakes.
 const (
-	NoBug             Bug = iota
-	ReuseName             // a new node gets the raft name of a crashed node
-	ForgetVote            // a node restarts without its vote and its log
-	ChangeEntry           // an entry is changed during its transfer
-	WrongRoot             // a node signs a root that is not its tree's
-	EarlySecrets          // a joining node gets the ledger secrets before the commit that makes it trusted
-	UnsignedSnapshot      // a joining node begins with a state that no committed signature covers
-	ChangedSnapshot       // a joining node begins with a state in which one row was changed
-	StaleRead             // a linearizable read is not confirmed by a majority
-	AnswerUncommitted     // a client is told that its write is committed when it is only ordered
-	UnverifiedOffer       // a node resumes from a snapshot in which one row was changed
-	UncommittedOffer      // a node resumes from a snapshot that no committed signature covers
+	NoBug              Bug = iota
+	ReuseName              // a new node gets the raft name of a crashed node
+	ForgetVote             // a node restarts without its vote and its log
+	ChangeEntry            // an entry is changed during its transfer
+	WrongRoot              // a node signs a root that is not its tree's
+	EarlySecrets           // a joining node gets the ledger secrets before the commit that makes it trusted
+	UnsignedSnapshot       // a joining node begins with a state that no committed signature covers
+	ChangedSnapshot        // a joining node begins with a state in which one row was changed
+	StaleRead              // a linearizable read is not confirmed by a majority
+	ConfirmUncommitted     // a client is told that its write is committed when it is only ordered
+	UnverifiedOffer        // a node resumes from a snapshot in which one row was changed
+	UncommittedOffer       // a node resumes from a snapshot that no committed signature covers
 )
 
 // Bugs has all mistakes by name.
@@ -30,7 +30,7 @@ var Bugs = map[string]Bug{
 	"an unsigned snapshot is accepted":  UnsignedSnapshot,
 	"a changed snapshot is accepted":    ChangedSnapshot,
 	"a read asks no majority":           StaleRead,
-	"an uncommitted write is confirmed": AnswerUncommitted,
+	"an uncommitted write is confirmed": ConfirmUncommitted,
 	"an unverified offer is taken":      UnverifiedOffer,
 	"an uncommitted offer is taken":     UncommittedOffer,
 }

@@ -52,7 +52,7 @@ func (w *world) check() error {
 		if n.Dropped() != 0 || n.Damaged() { // nothing here changes the files of a running node
 			return fmt.Errorf("node %d: invalid entry received: %d, ledger damaged: %t", n.name, n.Dropped(), n.Damaged())
 		}
-		if err := w.checkReaders(n); err != nil {
+		if err := w.checkReadReplicas(n); err != nil {
 			return err
 		}
 		if r := n.Role(); r.Leading {
@@ -71,7 +71,7 @@ func (w *world) check() error {
 	if err := w.statusNow(); err != nil {
 		return err
 	}
-	return w.answers()
+	return w.collectResults()
 }
 
 // statusNow asks every node after one of the newest writes: what is said to be

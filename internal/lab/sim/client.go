@@ -14,21 +14,21 @@ import (
 // keys, and linearizable: a write is done when it is known to be committed, a
 // read sees every write that was done before it began.
 type client struct {
-	clock    int64        // counts calls and answers
-	ordered  []synod.TxID // transactions that nodes have answered, oldest first
+	clock    int64        // counts calls and responses
+	ordered  []synod.TxID // transactions that nodes have accepted, oldest first
 	pending  []operation  // writes that may be committed, or reads that wait
 	finished []operation
 	wrote    int
 }
 
-// operation is a write or a read, by when it was called and answered.
+// operation is a write or a read, by when it was called and completed.
 type operation struct {
-	write  bool
-	key    int
-	value  int // 0: nothing there
-	call   int64
-	answer int64 // 0: not yet
-	lost   bool  // a write: it is known that it never happened
+	write    bool
+	key      int
+	value    int // 0: nothing there
+	call     int64
+	response int64 // 0: not yet
+	lost     bool  // a write: it is known that it never happened
 
 	id   synod.TxID // of a write
 	node *node      // of a read
@@ -54,7 +54,7 @@ func (w *world) write() {
 			continue
 		}
 		c.ordered = append(c.ordered, op.id)
-		if w.cfg.Bug == AnswerUncommitted && w.rng.IntN(4) == 0 {
+		if w.cfg.Bug == ConfirmUncommitted && w.rng.IntN(4) == 0 {
 			w.finish(op)
 			continue
 		}
@@ -79,8 +79,8 @@ func (w *world) read() {
 	w.client.pending = append(w.client.pending, op)
 }
 
-// answers looks which operations are done.
-func (w *world) answers() error {
+// collectResults finds the operations that are done.
+func (w *world) collectResults() error {
 	c := &w.client
 	waiting := c.pending[:0]
 	for _, op := range c.pending {
@@ -112,7 +112,7 @@ func (w *world) look(op *operation) (done bool, err error) {
 		case !done || op.node.paused:
 			return false, nil
 		case op.node.store.Compacted().SeqNo < seqno:
-			return false, fmt.Errorf("node %d answers a read at %s that must see %d", op.node.name, op.node.store.Compacted(), seqno)
+			return false, fmt.Errorf("node %d serves a read at %s that must see %d", op.node.name, op.node.store.Compacted(), seqno)
 		}
 		op.value = w.valueAt(op.node, op.key)
 		return true, nil
@@ -123,12 +123,12 @@ func (w *world) look(op *operation) (done bool, err error) {
 }
 
 func (w *world) finish(op operation) {
-	op.answer = w.client.tick()
+	op.response = w.client.tick()
 	switch {
 	case !op.write:
 		w.result.Reads++
-		if w.isReader(op.node.name) {
-			w.result.ReaderReads++
+		if w.isReadReplica(op.node.name) {
+			w.result.ReadReplicaReads++
 		}
 	case op.lost:
 		w.result.Lost++
@@ -159,12 +159,12 @@ func (w *world) valueAt(n *node, k int) int {
 // checkTime is far more than a history of one seed takes.
 const checkTime = time.Minute
 
-// linearizable sees that the answers are as if each operation had happened at
+// linearizable sees that the responses are as if each operation had happened at
 // one moment.
 func (w *world) linearizable() error {
 	var list []linearize.Operation
 	for _, op := range w.client.finished {
-		o := linearize.Operation{Write: op.write, Key: strconv.Itoa(op.key), Call: op.call, Answer: op.answer}
+		o := linearize.Operation{Write: op.write, Key: strconv.Itoa(op.key), Call: op.call, Answer: op.response}
 		if op.value != 0 {
 			o.Value = strconv.Itoa(op.value)
 		}

@@ -74,8 +74,8 @@ func (w *world) end() error {
 	if err == nil {
 		err = w.calm("the configuration matches the membership table", w.configured)
 	}
-	if err == nil && w.cfg.Readers > 0 {
-		err = w.calm("the readers have the write", func() bool { return w.readersHave(id.SeqNo) })
+	if err == nil && w.cfg.ReadReplicas > 0 {
+		err = w.calm("the read replicas have the write", func() bool { return w.readReplicasHave(id.SeqNo) })
 	}
 	if err != nil {
 		return err

@@ -37,7 +37,7 @@ var kinds = []struct {
 	{1, func(w *world, _ *node) error { w.invite(); return nil }},
 	{1, func(w *world, n *node) error { // a node that is well leaves, the leader too
 		if w.settled() && w.wants(n.name) {
-			w.askFor(wish{n.name, retired})
+			w.askFor(stateChange{n.name, retired})
 		}
 		return nil
 	}},
@@ -116,7 +116,7 @@ func (w *world) fault() error {
 func (w *world) retireLost() {
 	for _, o := range w.nodes {
 		if !o.up && w.wants(o.name) && w.settled() {
-			w.askFor(wish{o.name, retired})
+			w.askFor(stateChange{o.name, retired})
 		}
 	}
 }
@@ -125,7 +125,7 @@ func (w *world) retireLost() {
 func (w *world) release() {
 	for _, o := range w.nodes {
 		if w.idle(o) {
-			w.askFor(wish{o.name, gone})
+			w.askFor(stateChange{o.name, gone})
 			return
 		}
 	}
@@ -175,7 +175,7 @@ const nodesMax = 9
 // invite has governance trust one more node.
 func (w *world) invite() {
 	if name := w.last + 1; len(w.alive()) < nodesMax && !w.wants(name) {
-		w.askFor(wish{name, trusted})
+		w.askFor(stateChange{name, trusted})
 	}
 }
 
@@ -187,19 +187,19 @@ func (w *world) exchange() {
 	}
 	const most = 3
 	nodes := w.alive()
-	var wishes []wish
+	var changes []stateChange
 	for i := range 1 + w.rng.IntN(most) {
 		if name := w.last + 1 + uint64(i); len(nodes)+i < nodesMax && !w.wants(name) { //nolint:gosec // small
-			wishes = append(wishes, wish{name, trusted})
+			changes = append(changes, stateChange{name, trusted})
 		}
 	}
 	for _, o := range nodes {
 		if w.rng.IntN(2) == 0 && w.wants(o.name) {
-			wishes = append(wishes, wish{o.name, retired})
+			changes = append(changes, stateChange{o.name, retired})
 		}
 	}
-	if len(wishes) > 0 {
-		w.askFor(wishes...)
+	if len(changes) > 0 {
+		w.askFor(changes...)
 	}
 }
 
@@ -341,7 +341,7 @@ func (w *world) expendable(leaving *node) bool {
 }
 
 // memberships are those that a node may come to want: the committed one, and what
-// each wish after it makes of the one before, as long as the wish may yet be
+// each later change makes of the one before, as long as the change may yet be
 // committed. It need not be in the node's store: only that of who ordered it has it
 // before a majority does.
 func (w *world) memberships(n *node) []consensus.Membership {
@@ -353,13 +353,13 @@ func (w *world) memberships(n *node) []consensus.Membership {
 			continue
 		}
 		now = maps.Clone(now)
-		for _, o := range a.wishes {
+		for _, o := range a.changes {
 			switch {
 			case now == nil:
 			case o.state == gone:
 				delete(now, o.name)
 			default:
-				now[o.name] = o.state == trusted && !w.isReader(o.name)
+				now[o.name] = o.state == trusted && !w.isReadReplica(o.name)
 			}
 		}
 		list = append(list, now)

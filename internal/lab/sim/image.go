@@ -159,10 +159,10 @@ func (w *world) fetch(n *node) error {
 	if err != nil {
 		return err
 	}
-	return n.Overtake(&consensus.State{Start: i.Start, Install: func() {
+	return n.InstallSnapshot(&consensus.State{Start: i.Start, Install: func() {
 		w.cfg.Trace("%d continues after the snapshot at %s", n.name, i.After)
-		w.result.Overtaken++
-		n.machine.Overtake(loaded, tree)
+		w.result.CatchUps++
+		n.machine.InstallSnapshot(loaded, tree)
 		n.begun, n.checked, n.durable, n.image = i.After.SeqNo, i.After.SeqNo, i.After, i
 	}})
 }

@@ -82,9 +82,9 @@ func compileMutants(t *testing.T, mutants []txtar.File) (binary string) {
 		for _, at := range slices.Backward(slices.Sorted(maps.Keys(branches[path]))) {
 			source = source[:at] + branches[path][at] + source[at:]
 		}
-		folder := filepath.Dir(path)
+		pkgDir := filepath.Dir(path)
 		replace[path] = write(source)
-		replace[filepath.Join(folder, "mutant.go")] = write(fmt.Sprintf("package %s\n\nimport \"os\"\n\nvar mutant = os.Getenv(%q)\n", filepath.Base(folder), mutantVariable))
+		replace[filepath.Join(pkgDir, "mutant.go")] = write(fmt.Sprintf("package %s\n\nimport \"os\"\n\nvar mutant = os.Getenv(%q)\n", filepath.Base(pkgDir), mutantVariable))
 	}
 	overlay, err := json.Marshal(map[string]any{"Replace": replace})
 	if err != nil {

@@ -36,15 +36,15 @@ const (
 // node is one replica with what it acts on.
 type node struct {
 	*consensus.Driver
-	name     uint64
-	isReader func(uint64) bool // of any node, by name
-	store    *kv.Store
-	tree     *tree.Tree
-	log      *ledger.Log
-	disk     *faultfs.Disk
-	machine  *apply.Machine
-	begun    synod.SeqNo // of the snapshot it began with, or continued after
-	image    *image      // the newest snapshot that it has
+	name          uint64
+	isReadReplica func(uint64) bool // of any node, by name
+	store         *kv.Store
+	tree          *tree.Tree
+	log           *ledger.Log
+	disk          *faultfs.Disk
+	machine       *apply.Machine
+	begun         synod.SeqNo // of the snapshot it began with, or continued after
+	image         *image      // the newest snapshot that it has
 	// fetching is the node that it is to fetch a snapshot from, 0 if none.
 	fetching uint64
 	wanting  bool // a newer snapshot
@@ -85,12 +85,12 @@ func (w *world) add(source *node) error {
 }
 
 func (w *world) make(name uint64, source *node) error {
-	n := &node{name: name, isReader: w.isReader, store: kv.New(), tree: tree.NewTree(), disk: faultfs.New(), up: true, awaits: w.cfg.Seed%4 >= 2}
+	n := &node{name: name, isReadReplica: w.isReadReplica, store: kv.New(), tree: tree.NewTree(), disk: faultfs.New(), up: true, awaits: w.cfg.Seed%4 >= 2}
 	chain := secrets.NewChain()
 	chain.Set(1, w.secret)
 	cfg := consensus.Config{
 		ID: name, Machine: apply.New(n.store, n.tree, chain, chunkSize), Signer: w.signer(), Verify: w.verify,
-		Send: w.send, Wanted: n.wanted, Begins: w.begins, Reader: w.isReader(name), IsReader: w.isReader,
+		Send: w.send, Wanted: n.wanted, Begins: w.begins, ReadReplica: w.isReadReplica(name), IsReadReplica: w.isReadReplica,
 		Offer: n.offer, Fetch: func(from uint64) { n.fetching = from }, Snapshot: func(seqno synod.SeqNo) { w.keep(n, seqno) },
 		RecordChange: func(change, after []byte) (*apply.Prepared, error) { return w.record(n, change, after) },
 		Tick:         tick, ElectionTimeout: electionTimeout, MessageTimeout: 4 * tick,
@@ -189,7 +189,7 @@ func (n *node) wanted() consensus.Membership {
 	tx.ForEach(members, func(k, v []byte) bool {
 		name, err := strconv.ParseUint(string(k), 10, 64)
 		if err == nil && string(v) != gone {
-			m[name] = string(v) == trusted && !n.isReader(name)
+			m[name] = string(v) == trusted && !n.isReadReplica(name)
 		}
 		return true
 	})
@@ -199,7 +199,7 @@ func (n *node) wanted() consensus.Membership {
 	return m
 }
 
-// trusts reports whether the state at an entry trusts a name, as a voter or as a reader.
+// trusts reports whether the state at an entry trusts a name, as a voter or as a read replica.
 func (n *node) trusts(name uint64, seqno synod.SeqNo) bool {
 	tx, err := n.store.BeginAt(seqno)
 	if err != nil {

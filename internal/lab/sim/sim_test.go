@@ -66,7 +66,7 @@ func TestSigned(t *testing.T) {
 }
 
 // TestReplay runs seeds twice, the second time in another process on one
-// processor: the same happens, to the byte.
+// CPU: the same happens, to the byte.
 func TestReplay(t *testing.T) {
 	here := happenings(t)
 	if os.Getenv("SYNOD_SIM_AGAIN") != "" {

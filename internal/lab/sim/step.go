@@ -73,7 +73,7 @@ func (w *world) hand(m *pb.Message) {
 	}
 }
 
-// pass lets time pass for all. Clocks are not quite alike: a node may miss a
+// pass lets time pass for all. Clocks drift: a node may miss a
 // tick, or have one more.
 func (w *world) pass() {
 	const seldom = 20
@@ -140,27 +140,27 @@ func (w *world) fetchAny() error {
 	return nil
 }
 
-// wish is what governance is to make of a member.
-type wish struct {
+// stateChange is the state that governance is to give a member.
+type stateChange struct {
 	name  uint64
 	state string
 }
 
-// asked are wishes with the transaction that they are.
+// asked is a transaction of governance, with its changes.
 type asked struct {
-	id     synod.TxID
-	wishes []wish
+	id      synod.TxID
+	changes []stateChange
 }
 
 // askFor has governance set members' states in one transaction, if somebody
 // leads.
-func (w *world) askFor(wishes ...wish) bool {
+func (w *world) askFor(changes ...stateChange) bool {
 	l := w.leader()
 	if l == nil {
 		return false
 	}
 	id, err := l.order(func(tx *kv.Tx) {
-		for _, o := range wishes {
+		for _, o := range changes {
 			tx.Get(members, key(o.name))
 			tx.Put(members, key(o.name), []byte(o.state))
 		}
@@ -169,8 +169,8 @@ func (w *world) askFor(wishes ...wish) bool {
 		return false
 	}
 	w.client.ordered = append(w.client.ordered, id)
-	w.asked = append(w.asked, asked{id, wishes})
-	w.cfg.Trace("%s: %v", id, wishes)
+	w.asked = append(w.asked, asked{id, changes})
+	w.cfg.Trace("%s: %v", id, changes)
 	return true
 }
 

@@ -148,8 +148,8 @@ var commands = map[string]command{
 	// member trusted=N retired=(N,M) gone=N: one transaction of governance for
 	// each name
 	"member": func(s *script, t *testing.T, d *datadriven.TestData) error {
-		wishes, err := wishesOf(d)
-		for _, o := range wishes {
+		changes, err := changesOf(d)
+		for _, o := range changes {
 			if err == nil && !s.askFor(o) {
 				err = fmt.Errorf("nobody takes it")
 			}
@@ -158,8 +158,8 @@ var commands = map[string]command{
 	},
 	// proposal trusted=N retired=(N,M): one transaction for all
 	"proposal": func(s *script, t *testing.T, d *datadriven.TestData) error {
-		wishes, err := wishesOf(d)
-		if err == nil && !s.askFor(wishes...) {
+		changes, err := changesOf(d)
+		if err == nil && !s.askFor(changes...) {
 			err = fmt.Errorf("nobody takes it")
 		}
 		return err
@@ -221,8 +221,8 @@ var commands = map[string]command{
 		s.asked = s.node(t, d).Read()
 		return nil
 	},
-	// answer: what became of the read that began last
-	"answer": func(s *script, t *testing.T, d *datadriven.TestData) error {
+	// response: what became of the read that began last
+	"response": func(s *script, t *testing.T, d *datadriven.TestData) error {
 		s.result(s.asked)
 		return nil
 	},
@@ -238,17 +238,17 @@ var commands = map[string]command{
 	},
 }
 
-func wishesOf(d *datadriven.TestData) (wishes []wish, err error) {
+func changesOf(d *datadriven.TestData) (changes []stateChange, err error) {
 	for _, a := range d.CmdArgs {
 		for _, v := range a.Vals {
 			name, err := strconv.ParseUint(v, 10, 64)
 			if err != nil {
 				return nil, err
 			}
-			wishes = append(wishes, wish{name, a.Key})
+			changes = append(changes, stateChange{name, a.Key})
 		}
 	}
-	return wishes, nil
+	return changes, nil
 }
 
 func ends(t *testing.T, d *datadriven.TestData) (from, to uint64) {
@@ -313,7 +313,7 @@ func (s *script) result(r *consensus.Read) {
 	if seqno, done, err := r.Result(); done {
 		fmt.Fprintf(&s.out, "at %d, %v\n", seqno, err)
 	} else {
-		fmt.Fprintf(&s.out, "no answer\n")
+		fmt.Fprintf(&s.out, "no response\n")
 	}
 }
 

@@ -18,9 +18,9 @@ type Config struct {
 	Seed  uint64
 	Steps int
 	Nodes int // number of nodes at the start, 1 to 9
-	// Readers is the number of additional nodes at the start that never vote. If it is not 0, some
-	// of the nodes that join later are readers too.
-	Readers int
+	// ReadReplicas is the number of additional nodes at the start that never vote. If it is not 0, some
+	// of the nodes that join later are read replicas too.
+	ReadReplicas int
 	// Signed uses real signatures. Otherwise signatures are empty and cost no time.
 	Signed bool
 	// Trace receives a line for each event; nil discards them.
@@ -36,12 +36,12 @@ type Result struct {
 	View      synod.View
 	Nodes     int // number of nodes that ever took part
 	Snapshots int // number of nodes that began with a snapshot
-	Writes    int // number of answered writes
-	Lost      int // number of answered writes that were lost with the leader
-	Reads     int // number of answered reads
-	Overtaken int // how often a node resumed from a snapshot
-	// ReaderReads is the part of Reads that readers answered.
-	ReaderReads int
+	Writes    int // number of accepted writes
+	Lost      int // number of accepted writes that were lost with the leader
+	Reads     int // number of completed reads
+	CatchUps  int // how often a node resumed from a snapshot
+	// ReadReplicaReads is the part of Reads that read replicas served.
+	ReadReplicaReads int
 	// Digest is a checksum over all sent messages.
 	Digest uint32
 }
@@ -67,7 +67,7 @@ type world struct {
 	log      *replay // of what is committed
 	result   Result
 
-	// A script says how nodes begin, and its clocks are alike.
+	// A script says how nodes begin, and its clocks do not drift.
 	snapshot *bool
 }
 
@@ -126,10 +126,10 @@ func (w *world) begin() error {
 	if err := w.add(nil); err != nil {
 		return err
 	}
-	for range w.cfg.Nodes + w.cfg.Readers - 1 {
+	for range w.cfg.Nodes + w.cfg.ReadReplicas - 1 {
 		asked := false
 		if err := w.calm(fmt.Sprintf("node %d is trusted", w.last+1), func() bool {
-			asked = asked || w.askFor(wish{w.last + 1, trusted})
+			asked = asked || w.askFor(stateChange{w.last + 1, trusted})
 			return w.wants(w.last + 1)
 		}); err != nil {
 			return err

@@ -172,7 +172,7 @@ func (c *CatchUp) resumeFrom(ctx context.Context, client *http.Client, address s
 		slog.String("file", f.Path), slog.Uint64("seqno", uint64(f.Name.SeqNo)))
 	ctx, cancel := context.WithTimeout(ctx, installTimeout)
 	defer cancel()
-	return c.Replica.Overtake(ctx, state)
+	return c.Replica.InstallSnapshot(ctx, state)
 }
 
 func responseStatus(response *join.Response) tables.NodeStatus {
@@ -206,7 +206,7 @@ func (c *CatchUp) load(f *snapshot.File, service string, response *join.Response
 			given.Install(loaded.Proof)
 			c.History.Skip(committed, loaded.TxID.SeqNo)
 			c.resumedFrom.Store(uint64(loaded.TxID.SeqNo))
-			c.Machine.Overtake(store, loaded.Tree)
+			c.Machine.InstallSnapshot(store, loaded.Tree)
 			c.backfill.after(loaded.TxID.SeqNo, root)
 		},
 	}, nil

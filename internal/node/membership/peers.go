@@ -117,7 +117,7 @@ func (p *Peers) VerifySignature(s *tree.Signature) error {
 // election takes. Any node that was ever trusted has the service's key, and could create
 // any number of unknown nodes.
 func (p *Peers) AdmitUnknownNode(id synod.NodeID, node, client string) bool {
-	if !p.Replica.Forlorn() || !p.Roster.AddUnknownNode(id, node, client) {
+	if !p.Replica.LeaderOverdue() || !p.Roster.AddUnknownNode(id, node, client) {
 		return false
 	}
 	p.Info(context.Background(), "Accepted a connection from a node that joined while this node had no contact to the service", slog.String("node", string(id)), slog.String("address", node))

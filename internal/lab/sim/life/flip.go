@@ -143,7 +143,7 @@ func signs(raw []byte) (said, error) {
 			// Nobody reads these: they are of a protocol that CCF no longer has.
 			out.record.CommitSeqno, out.record.CommitView, out.record.HashedNonce = 0, 0, ""
 			// That this is the node's, for the key in the node table, was checked; what
-			// else is in it a receipt's reader checks.
+			// else is in it a receipt's verifier checks.
 			out.record.Cert = ""
 		case tables.COSESignatures:
 			out.cose = string(value)
