@@ -13,6 +13,15 @@
 // silence, then what was sent before, late. Clients reach every node always, so
 // that they ask those that are cut off, too.
 //
+// The checks at the end:
+//
+//   - Committed writes are there, and writes that were reported invalid or not done are not.
+//   - No transaction ID belongs to two writes, or to two contents on any disk.
+//   - Each read shows the state of the transaction that it names. Linearizable reads show all
+//     writes that were known to be committed, and are linearizable together with the writes.
+//   - No connection loses sight of its own writes, or of data that it has seen.
+//   - The ledgers of the last nodes are equal. synod and CCF's Python package verify them.
+//
 // A seed decides which faults there are, and in what order. Their timing is that
 // of real processes and does not repeat.
 //

@@ -1,5 +1,7 @@
 // Command immudb-bench is an immudb server, and a load on one by immudb's own client, for
 // synod bench to compare with. It is a module of its own, so that nothing of ours depends on immudb.
+// It stays at immudb 1.5.0, which has the Apache licence. From 1.9DOM.2 on, immudb has the Business
+// Source License.
 //
 //	immudb-bench serve --url … --dir … --cert … --key …   immudb, which syncs before it answers
 //	immudb-bench load --endpoints … …                     Set in a closed loop; see package peerload

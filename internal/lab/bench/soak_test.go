@@ -110,7 +110,8 @@ func (s *soak) must(err error) {
 // holdings is what a node holds between two rounds, in the order of gauges.
 type holdings [len(gauges)]float64
 
-// gauges has the growth that still counts as flat: a factor, and an amount beyond it.
+// gauges has the growth that still counts as flat: a factor, and an amount beyond it. It applies
+// to a node's medians of the second and the last quarter of the rounds.
 var gauges = [...]struct {
 	name           string
 	factor, amount float64

@@ -237,7 +237,8 @@ func (l *Listener) sweep(ctx context.Context) {
 
 // Drain moves clients to other nodes, and cuts off no request. From now on, each HTTP/1 response
 // has "connection: close" and ends its session. Open HTTP/2 sessions get GOAWAY. New sessions
-// are still accepted. Drain does not block.
+// are still accepted: those over HTTP/2 get GOAWAY only when the listener stops. Drain does not
+// block.
 //
 // An HTTP/1 session that is idle now ends idleGraceMax after its last response. If it stayed, the
 // client's next request would come here, and a retired node must refuse most requests.
