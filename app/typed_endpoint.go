@@ -131,8 +131,7 @@ func (in *input) read(c *Context, v any) error {
 	}
 	if checked, ok := v.(interface{ Validate() error }); ok {
 		if err := checked.Validate(); err != nil {
-			var wire *synod.Error
-			if errors.As(err, &wire) {
+			if errors.As(err, new(*synod.Error)) {
 				return err
 			}
 			return synod.Errorf(400, synod.CodeInvalidInput, "%s", err)

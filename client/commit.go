@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 )
 
 // The time between two requests for a transaction's status.
@@ -78,7 +79,7 @@ func (c *Client) WaitCommitted(ctx context.Context, id synod.TxID) error {
 		case synod.TxInvalid:
 			return fmt.Errorf("transaction %s: %w", id, ErrInvalid)
 		}
-		if err := sleep(ctx, pause); err != nil {
+		if err := ctxtime.Sleep(ctx, pause); err != nil {
 			return fmt.Errorf("wait for transaction %s, which is %s: %w", id, status, err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/textfile"
 )
 
@@ -70,7 +71,7 @@ func (c *Client) Follow(ctx context.Context, f Feed, tell func(Event) error) err
 		case errors.As(err, &wire) && wire.Status != http.StatusServiceUnavailable:
 			return err
 		}
-		if err := sleep(ctx, feedPause); err != nil {
+		if err := ctxtime.Sleep(ctx, feedPause); err != nil {
 			return err
 		}
 	}

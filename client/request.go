@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,6 +17,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 )
 
 // Headers of requests and responses.
@@ -107,7 +109,7 @@ func (c *Client) Do(ctx context.Context, r Request) (*Response, error) {
 		if !again || attempt >= c.retriesMax {
 			return resp, errorOf(resp)
 		}
-		if err := sleep(ctx, pause); err != nil {
+		if err := ctxtime.Sleep(ctx, pause); err != nil {
 			return resp, fmt.Errorf("%w (while waiting to retry after: %w)", err, errorOf(resp))
 		}
 	}
@@ -249,10 +251,7 @@ func (c *Client) attemptTimeout(method, path string) time.Duration {
 }
 
 func (c *Client) once(ctx context.Context, r Request, target string) (*Response, error) {
-	method := r.Method
-	if method == "" {
-		method = http.MethodGet
-	}
+	method := cmp.Or(r.Method, http.MethodGet)
 	ctx, cancel := context.WithTimeout(ctx, c.attemptTimeout(method, r.Path))
 	defer cancel()
 	var sent atomic.Bool // read here while the transport may still write
@@ -313,10 +312,7 @@ func errorOf(resp *Response) error {
 		return &synod.Error{Status: resp.Status, Code: body.Error.Code, Message: body.Error.Message, Details: body.Error.Details}
 	}
 	const shownMax = 200 // shown bytes of a body in an unknown format
-	text := string(bytes.ToValidUTF8(resp.Body[:min(len(resp.Body), shownMax)], nil))
-	if text == "" {
-		text = http.StatusText(resp.Status)
-	}
+	text := cmp.Or(string(bytes.ToValidUTF8(resp.Body[:min(len(resp.Body), shownMax)], nil)), http.StatusText(resp.Status))
 	return &synod.Error{Status: resp.Status, Code: "HTTP " + strconv.Itoa(resp.Status), Message: text}
 }
 
@@ -359,15 +355,4 @@ func decode(resp *Response, out any) error {
 		return fmt.Errorf("decode response: %w", err)
 	}
 	return nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -130,8 +130,7 @@ func checkFIPS(log *slog.Logger) error {
 }
 
 func exitCode(err error) int {
-	var e *node.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*node.Error](err); ok {
 		return e.Exit
 	}
 	return exitFailed
@@ -140,8 +139,7 @@ func exitCode(err error) int {
 func configFailed(stdout io.Writer, err error) int {
 	log := slog.New(logfmt.New(stdout, logfmt.Options{}))
 	log.LogAttrs(context.Background(), logfmt.LevelFatal, err.Error())
-	var faults *config.Error
-	if errors.As(err, &faults) {
+	if errors.As(err, new(*config.Error)) {
 		return exitValidation
 	}
 	return exitFile

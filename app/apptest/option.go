@@ -8,6 +8,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"time"
 
 	"synod/app"
@@ -144,9 +145,7 @@ func (s *Service) token(url string, claims map[string]any) (string, error) {
 		return "", fmt.Errorf("no issuer %s: add apptest.WithIssuer", url)
 	}
 	all := map[string]any{"iss": url, "exp": s.Now().Add(time.Hour).Unix()}
-	for name, v := range claims {
-		all[name] = v
-	}
+	maps.Copy(all, claims)
 	payload, err := json.Marshal(all)
 	if err != nil {
 		return "", err

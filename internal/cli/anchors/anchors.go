@@ -3,7 +3,6 @@ package anchors
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -99,14 +98,10 @@ func Save(getenv func(string) string, a *founding.Anchor, current *founding.Stat
 			return fmt.Errorf("the service has resumed, but %w; to accept that, remove %s", loss, file)
 		}
 	}
-	text, err := json.MarshalIndent(a, "", "  ")
-	if err != nil {
-		return err
-	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
 	}
-	return wholefile.Write(file, append(text, '\n'), 0o600)
+	return wholefile.WriteJSON(file, a)
 }
 
 // Refresh saves what the service has committed by now. A service that has no anchor is no error.

@@ -1,6 +1,7 @@
 package appcmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -43,10 +44,7 @@ have. Does not check types: use tsc --noEmit.`,
 		if err != nil {
 			return err
 		}
-		file := *out
-		if file == "" {
-			file = filepath.Join(a[0], "dist", "bundle.json")
-		}
+		file := cmp.Or(*out, filepath.Join(a[0], "dist", "bundle.json"))
 		if err := command.WriteFile(file, text); err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/script/bundle"
 	"synod/internal/verify/appdiff"
+	"synod/internal/verify/evidence"
 )
 
 // errDifferent makes the exit code 1.
@@ -69,7 +70,7 @@ difference; 1: differences.`,
 
 // printDiff shows the differences in full as JSON, or as lines that start with
 // +, -, ~ or, for what a voter must not miss, !.
-func printDiff(p *command.Printer, d *appdiff.Diff, local *appdiff.App) error {
+func printDiff(p *command.Printer, d *appdiff.Diff, local *evidence.Application) error {
 	if p.WantsJSON() {
 		return p.JSON(d)
 	}

@@ -6,12 +6,13 @@ import (
 
 	"synod/internal/cli/command"
 	"synod/internal/verify/appdiff"
+	"synod/internal/verify/evidence"
 )
 
 // A bundle's author must not hide a line from whoever votes for it.
 func TestDiffHidesNothing(t *testing.T) {
-	before := &appdiff.App{Modules: map[string]string{"a.js": "one\n", "gone.js": "x\n"}}
-	after := &appdiff.App{Modules: map[string]string{"a.js": "one\n\x1b[2Ktwo\u202e\r\n", "long.js": strings.Repeat("x", 1<<20+1)}}
+	before := &evidence.Application{Modules: map[string]string{"a.js": "one\n", "gone.js": "x\n"}}
+	after := &evidence.Application{Modules: map[string]string{"a.js": "one\n\x1b[2Ktwo\u202e\r\n", "long.js": strings.Repeat("x", 1<<20+1)}}
 	d := appdiff.Compare(before, after)
 	var out strings.Builder
 	if err := printDiff(&command.Printer{Out: &out}, d, after); err != nil {

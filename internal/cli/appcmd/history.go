@@ -26,7 +26,7 @@ type deployment struct {
 	TxID      synod.TxID `json:"transaction_id"` // that deployed it
 	Digest    string     `json:"digest"`         // of endpoints and modules; "" if the application was removed
 	SizeBytes int        `json:"size_bytes"`     // of the modules
-	app       *appdiff.App
+	app       *evidence.Application
 }
 
 // deployments reads the deployments from a service's ledger files, oldest first, up to the last
@@ -58,7 +58,7 @@ func deployments(ctx context.Context, n *command.Conn, dirs []string) ([]*deploy
 	if err != nil {
 		return nil, err
 	}
-	present := &appdiff.App{}
+	present := &evidence.Application{}
 	if len(past) > 0 {
 		present = past[len(past)-1].app
 	}
@@ -118,7 +118,7 @@ func replay(rows map[string]string, m kv.MapWrites) {
 // newDeployment copies the rows, whose texts are shared by all deployments
 // that have them.
 func newDeployment(id synod.TxID, endpoints, modules map[string]string) (*deployment, error) {
-	d := &deployment{TxID: id, app: &appdiff.App{Endpoints: map[string]map[string]string{}, Modules: map[string]string{}}}
+	d := &deployment{TxID: id, app: &evidence.Application{Endpoints: map[string]map[string]string{}, Modules: map[string]string{}}}
 	for name, row := range endpoints {
 		var properties map[string]json.RawMessage
 		if err := json.Unmarshal([]byte(row), &properties); err != nil {

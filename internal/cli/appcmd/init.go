@@ -1,6 +1,7 @@
 package appcmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -79,9 +80,7 @@ func complete(project *scaffold.Project, dir string) error {
 	if err != nil {
 		return fmt.Errorf("find directory: %w", err)
 	}
-	if project.Name == "" {
-		project.Name = strings.ToLower(filepath.Base(full))
-	}
+	project.Name = cmp.Or(project.Name, strings.ToLower(filepath.Base(full)))
 	project.Source, err = sourceOf(project.Source)
 	return err
 }

@@ -214,8 +214,3 @@ func printSteps(p *command.Printer, r *evidence.Result) {
 		}
 	}
 }
-
-func printEvidence(p *command.Printer, r *evidence.Result) error {
-	printSteps(p, r)
-	return refusal(r)
-}

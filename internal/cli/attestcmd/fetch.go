@@ -21,6 +21,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
@@ -110,9 +111,7 @@ func (n *pinnedNode) get(ctx context.Context, path string) ([]byte, error) {
 		if resp.StatusCode != http.StatusServiceUnavailable || err != nil {
 			return nil, refusedBy(resp.StatusCode, path, body)
 		}
-		select {
-		case <-time.After(time.Duration(max(wait, 1)) * time.Second):
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, time.Duration(max(wait, 1))*time.Second) != nil {
 			return nil, refusedBy(resp.StatusCode, path, body)
 		}
 	}
@@ -193,8 +192,7 @@ func (n *pinnedNode) fetchAll(ctx context.Context, nonce []byte) (*evidence.Answ
 // getEither asks for the present path, or for that of earlier releases and of CCF.
 func (n *pinnedNode) getEither(ctx context.Context, path, legacy string) ([]byte, error) {
 	body, err := n.get(ctx, "/node/"+path)
-	var refused *synod.Error
-	if errors.As(err, &refused) && refused.Status == http.StatusNotFound {
+	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == http.StatusNotFound {
 		return n.get(ctx, "/node/"+legacy)
 	}
 	return body, err

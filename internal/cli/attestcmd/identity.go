@@ -2,8 +2,6 @@ package attestcmd
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"strings"
 	"time"
@@ -11,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/sha256hex"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/identity"
@@ -30,8 +29,7 @@ func keyFingerprint(certPEM []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	sum := sha256.Sum256(cert.RawSubjectPublicKeyInfo)
-	return hex.EncodeToString(sum[:]), nil
+	return sha256hex.Sum(cert.RawSubjectPublicKeyInfo), nil
 }
 
 func newIdentityGet(env *command.Env) *cobra.Command {
@@ -166,5 +164,6 @@ func (rep *identityReport) print(p *command.Printer) error {
 		fmt.Fprintf(p.Out, "node %s belongs to the service %s (%s, %s)\n",
 			command.ShortID(rep.NodeID), command.ShortID(rep.Fingerprint), rep.ServiceStatus, command.Counted(rep.RecoveryCount, "recovery"))
 	}
-	return printEvidence(p, rep.Result)
+	printSteps(p, rep.Result)
+	return refusal(rep.Result)
 }

@@ -3,8 +3,6 @@ package attestcmd
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"path"
@@ -13,12 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/cli/constitutioncmd"
 	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/attest"
 	"synod/internal/script/bundle"
+	"synod/internal/store/founding"
 	"synod/internal/verify/appdiff"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/release"
@@ -171,8 +171,8 @@ func (s *policySources) add(cmd *cobra.Command, env *command.Env, p *evidence.Po
 		for _, f := range files {
 			names = append(names, path.Base(f.Name))
 		}
-		digest := sha256.Sum256([]byte(constitutioncmd.Join(files))) // as nodes join them
-		p.Constitution = []evidence.Value{{Value: hex.EncodeToString(digest[:]), Comment: "SHA-256 of " + strings.Join(names, ", ")}}
+		digest := founding.ConstitutionDigest(constitutioncmd.Join(files)) // as nodes join them
+		p.Constitution = []evidence.Value{{Value: digest, Comment: "SHA-256 of " + strings.Join(names, ", ")}}
 		p.ConstitutionEarlier = nil // the host may have chosen these
 	}
 	if s.app == "" {
@@ -204,6 +204,5 @@ func securityPolicyDigest(name string) (string, error) {
 	if text, ok := evidence.Decode(strings.TrimSpace(string(b))); ok && bytes.HasPrefix(bytes.TrimSpace(text), []byte("package ")) {
 		b = text
 	}
-	digest := sha256.Sum256(b)
-	return hex.EncodeToString(digest[:]), nil
+	return sha256hex.Sum(b), nil
 }

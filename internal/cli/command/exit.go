@@ -47,18 +47,14 @@ func Fail(ctx context.Context, env *Env, err error) int {
 }
 
 func exitCodeOf(err error) int {
-	var usage *UsageError
-	var bad *UnverifiedError
-	var refused *synod.Error
-	var managed *armclient.Error
 	switch {
-	case errors.As(err, &usage):
+	case errors.As(err, new(*UsageError)):
 		return ExitUsage
 	case errors.Is(err, ErrUndecided):
 		return ExitUndecided
-	case errors.As(err, &bad):
+	case errors.As(err, new(*UnverifiedError)):
 		return ExitUnverified
-	case errors.As(err, &refused), errors.As(err, &managed):
+	case errors.As(err, new(*synod.Error)), errors.As(err, new(*armclient.Error)):
 		return ExitRefused
 	case Unreachable(err):
 		return ExitUnreachable
@@ -108,9 +104,6 @@ func LedgerError(err error) error {
 
 // Unreachable reports whether err means that the service did not respond.
 func Unreachable(err error) bool {
-	var op *net.OpError
-	var dns *net.DNSError
-	var u *url.Error
-	var unanswered *client.UnansweredError
-	return errors.As(err, &unanswered) || errors.As(err, &op) || errors.As(err, &dns) || errors.As(err, &u)
+	return errors.As(err, new(*client.UnansweredError)) || errors.As(err, new(*net.OpError)) ||
+		errors.As(err, new(*net.DNSError)) || errors.As(err, new(*url.Error))
 }

@@ -21,10 +21,7 @@ func Counted[N ~int | ~int64 | ~uint64](n N, noun string) string {
 // ShortID is the beginning of an identifier, for tables.
 func ShortID(id string) string {
 	const shown = 12
-	if len(id) > shown {
-		return id[:shown]
-	}
-	return id
+	return id[:min(len(id), shown)]
 }
 
 // Beginning shortens a text for an error message.

@@ -3,7 +3,8 @@ package govcmd
 import (
 	"context"
 	"encoding/json"
-	"sort"
+	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -118,10 +119,9 @@ func newJWTList(env *command.Env) *cobra.Command {
 			}
 		}
 		rows := [][]string{}
-		for issuer, count := range keys {
-			rows = append(rows, []string{issuer, strconv.Itoa(count)})
+		for _, issuer := range slices.Sorted(maps.Keys(keys)) {
+			rows = append(rows, []string{issuer, strconv.Itoa(keys[issuer])})
 		}
-		sort.Slice(rows, func(i, j int) bool { return rows[i][0] < rows[j][0] })
 		return p.Table(trust, []string{"issuer", "keys"}, rows)
 	})
 }

@@ -137,14 +137,8 @@ func newProposalShow(env *command.Env) *cobra.Command {
 		Example: "  synod proposal show 5f3c… -o json",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
-	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	full := c.Flags().Bool("full", false, "do not shorten long texts and lists")
-	c.RunE = func(cmd *cobra.Command, a []string) error {
-		ctx, cl, done, err := n.Dial(cmd.Context())
-		if err != nil {
-			return err
-		}
-		defer done()
+	return command.NewQuery(env, c, func(ctx context.Context, cl *client.Client, p *command.Printer, a []string) error {
 		prop, err := cl.Proposal(ctx, a[0])
 		if err != nil {
 			return err
@@ -184,8 +178,7 @@ func newProposalShow(env *command.Env) *cobra.Command {
 		}
 		_, err = fmt.Fprintf(p.Out, "actions  %s\n", text)
 		return err
-	}
-	return c
+	})
 }
 
 // cut shortens every long text and list in a JSON value.
@@ -298,9 +291,6 @@ func newProposalWithdraw(env *command.Env) *cobra.Command {
 			return err
 		}
 		defer done()
-		if *as == "" {
-			return command.Usagef(cmd, "pass a member with --as")
-		}
 		members, err := propose.LoadMembers(cmd, cl, []string{*as})
 		if err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/ctxtime"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/store/tables"
@@ -104,10 +105,8 @@ func (w *proposalWatch) run(ctx context.Context, every time.Duration) error {
 		if len(w.only) > 0 && !slices.ContainsFunc(w.only, w.open) {
 			return w.outcome()
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(every):
+		if err := ctxtime.Sleep(ctx, every); err != nil {
+			return err
 		}
 	}
 }

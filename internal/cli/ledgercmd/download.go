@@ -129,7 +129,7 @@ func (d *download) run(ctx context.Context) error {
 	if err := os.Remove(parts); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return syncDir(d.dir)
+	return ledger.Disk().SyncDir(d.dir)
 }
 
 // chunk fetches the chunk that holds the next entry, part by part, each from any
@@ -174,7 +174,7 @@ func (d *download) chunk(ctx context.Context) (ledger.Name, error) {
 	if err := os.Rename(part, filepath.Join(d.dir, name.String())); err != nil {
 		return name, err
 	}
-	return name, syncDir(d.dir)
+	return name, ledger.Disk().SyncDir(d.dir)
 }
 
 // fill fetches what a file lacks.
@@ -256,6 +256,3 @@ func (d *download) verify(ctx context.Context, cert []byte) (synod.TxID, error) 
 	}
 	return result.Good, report.SameService(result, cert)
 }
-
-// syncDir makes the names in a directory survive a crash.
-func syncDir(dir string) error { return ledger.Disk().SyncDir(dir) }

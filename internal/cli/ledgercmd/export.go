@@ -84,8 +84,7 @@ func (x *exporter) run(cmd *cobra.Command, dirs []string, out io.Writer) error {
 	if errors.Is(err, errEnough) {
 		err = nil
 	}
-	var bad *ledger.CorruptError
-	if errors.As(err, &bad) && bad.Tail {
+	if bad, ok := errors.AsType[*ledger.CorruptError](err); ok && bad.Tail {
 		err = nil // an entry that was not written to its end, as a crash leaves it
 	}
 	return errors.Join(err, w.Flush())

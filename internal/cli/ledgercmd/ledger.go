@@ -40,18 +40,14 @@ func newLedgerLs(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if chunks == nil {
-			chunks = []check.Chunk{}
-		}
-		rows := make([][]string, len(chunks))
-		for i, ch := range chunks {
+		err = command.PrintList(p, chunks, []string{"file", "first", "last", "bytes", "state"}, func(ch check.Chunk) []string {
 			last := "…"
 			if ch.Last != 0 {
 				last = strconv.FormatUint(uint64(ch.Last), 10)
 			}
-			rows[i] = []string{ch.File, strconv.FormatUint(uint64(ch.First), 10), last, strconv.FormatInt(ch.SizeBytes, 10), chunkState(ch)}
-		}
-		if err := p.Table(chunks, []string{"file", "first", "last", "bytes", "state"}, rows); err != nil {
+			return []string{ch.File, strconv.FormatUint(uint64(ch.First), 10), last, strconv.FormatInt(ch.SizeBytes, 10), chunkState(ch)}
+		})
+		if err != nil {
 			return err
 		}
 		for _, s := range skipped {

@@ -61,8 +61,7 @@ against the service's certificate and prints it as JSON, or writes it to --out.`
 		}
 		v, err := cl.Receipt(ctx, id, receipt.Options{})
 		if err != nil {
-			var refused *synod.Error
-			if errors.As(err, &refused) || command.Unreachable(err) {
+			if errors.As(err, new(*synod.Error)) || command.Unreachable(err) {
 				return err
 			}
 			return hint.Add(command.Unverified(err), report.Hint(err))

@@ -2,6 +2,7 @@ package managedcmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -47,15 +48,10 @@ store, reads them back and verifies every entry, root and signature.
 	n, name := newNetworkControl(env, c)
 	to := c.Flags().String("to", "", "address of the store (default: the network's store)")
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		ctx, cl, path, done, err := name.dialAt(cmd, argv)
-		if err != nil {
-			return err
-		}
-		defer done()
+	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, _ []string) error {
 		call := armclient.Call{Method: http.MethodPost, Path: path + "/backup", In: model.BackupInput{URI: *to}}
 		return n.message(ctx, cl, call, *noWait, p)
-	}
+	})
 	return c
 }
 
@@ -70,16 +66,11 @@ func newBackupList(env *command.Env) *cobra.Command {
 	p := command.NewPrinter(env, c)
 	n := newControl(env, c)
 	in := c.Flags().String("in", "", "address of the store")
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
+	c.RunE = n.calling(func(ctx context.Context, cl *armclient.Client, argv []string) error {
 		network := ""
 		if len(argv) > 0 {
 			network = argv[0]
 		}
-		ctx, cl, done, err := n.dial(cmd.Context())
-		if err != nil {
-			return err
-		}
-		defer done()
 		var backups []model.BackupRecord
 		address := n.subscriptionPath() + "/providers/Microsoft.ConfidentialLedger/backups" + queryOf("uri", *in, "network", network)
 		if err := armclient.List(ctx, cl, address, func(b model.BackupRecord) error {
@@ -95,7 +86,7 @@ func newBackupList(env *command.Env) *cobra.Command {
 			}
 			return []string{b.Share, path.Base(b.Network), b.At.Local().Format(time.DateTime), strconv.FormatUint(b.Seqno, 10), strconv.FormatInt(b.SizeBytes, 10), kind}
 		})
-	}
+	})
 	return c
 }
 
@@ -204,12 +195,7 @@ recovery); "synod network health" shows which members it waits for.
 	nodes := f.Int("node-count", 0, "number of nodes, not with --in-place (default: as before)")
 	location := f.StringP("location", "l", "", "location of the network, a label")
 	noWait := f.Bool("no-wait", false, "do not wait for the end of the operation")
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		ctx, cl, path, done, err := name.dialAt(cmd, argv[:1])
-		if err != nil {
-			return err
-		}
-		defer done()
+	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, argv []string) error {
 		if err := n.ensureGroup(ctx, cl, cmp.Or(*location, defaultLocation)); err != nil {
 			return err
 		}
@@ -236,7 +222,7 @@ recovery); "synod network health" shows which members it waits for.
 		}
 		printNetwork(p, &net)
 		return nil
-	}
+	})
 	return c
 }
 
@@ -254,11 +240,7 @@ stays encrypted: decryption needs members' recovery shares.`,
 	n, name := newNetworkControl(env, c)
 	from := c.Flags().String("from", "", "address of the store")
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		path, err := name.path(cmd, argv[:1])
-		if err != nil {
-			return err
-		}
+	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, argv []string) error {
 		body := map[string]any{}
 		if len(argv) > 1 {
 			body["fileShareName"] = argv[1]
@@ -266,13 +248,8 @@ stays encrypted: decryption needs members' recovery shares.`,
 		if *from != "" {
 			body["uri"] = *from
 		}
-		ctx, cl, done, err := n.dial(cmd.Context())
-		if err != nil {
-			return err
-		}
-		defer done()
 		return n.message(ctx, cl, armclient.Call{Method: http.MethodPost, Path: path + "/rehearse", In: body}, *noWait, p)
-	}
+	})
 	return c
 }
 

@@ -95,10 +95,7 @@ func (n *control) address() string {
 
 // read reads the named file, or else fallback in the server's data directory.
 func (n *control) read(read func(string) ([]byte, error), name, fallback string) ([]byte, error) {
-	if name == "" {
-		name = filepath.Join(n.data, fallback)
-	}
-	return read(name)
+	return read(cmp.Or(name, filepath.Join(n.data, fallback)))
 }
 
 // networkName says which network is meant.
@@ -133,6 +130,30 @@ func (n *networkName) dialAt(c *cobra.Command, args []string) (context.Context, 
 	}
 	ctx, cl, done, err := n.dial(c.Context())
 	return ctx, cl, path, done, err
+}
+
+// calling makes the run function of a command that begins by dialling.
+func (n *control) calling(run func(ctx context.Context, cl *armclient.Client, argv []string) error) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, argv []string) error {
+		ctx, cl, done, err := n.dial(c.Context())
+		if err != nil {
+			return err
+		}
+		defer done()
+		return run(ctx, cl, argv)
+	}
+}
+
+// callingAt is calling for a command about one network.
+func (n *networkName) callingAt(run func(ctx context.Context, cl *armclient.Client, path string, argv []string) error) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, argv []string) error {
+		ctx, cl, path, done, err := n.dialAt(c, argv)
+		if err != nil {
+			return err
+		}
+		defer done()
+		return run(ctx, cl, path, argv)
+	}
 }
 
 func (n *control) subscriptionPath() string {
@@ -216,10 +237,7 @@ func (p *networkProperties) healthyReaders() (healthy, wanted int) {
 			healthy++
 		}
 	}
-	if p.Readers != nil {
-		wanted = *p.Readers
-	}
-	return healthy, wanted
+	return healthy, api.Value(p.Readers)
 }
 
 // healthyNodes counts the healthy nodes, without read replicas.

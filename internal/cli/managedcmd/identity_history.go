@@ -1,6 +1,7 @@
 package managedcmd
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -45,12 +46,7 @@ the fingerprints with a trusted source.`,
 	n := newControl(env, c)
 	out := c.Flags().String("out", "", "write all certificates to this file, PEM")
 	previous := c.Flags().String("previous", "", "write the previous certificate to this file, PEM")
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		ctx, cl, done, err := n.dial(cmd.Context())
-		if err != nil {
-			return err
-		}
-		defer done()
+	c.RunE = n.calling(func(ctx context.Context, cl *armclient.Client, argv []string) error {
 		var response api.LedgerIdentity
 		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: "/ledgerIdentity/" + url.PathEscape(argv[0])}, &response); err != nil {
 			return err
@@ -86,7 +82,7 @@ the fingerprints with a trusted source.`,
 			}
 		}
 		return p.Table(all, []string{"fingerprint", "from", "until"}, rows)
-	}
+	})
 	return c
 }
 

@@ -1,6 +1,7 @@
 package managedcmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 )
@@ -71,12 +73,7 @@ object.`,
 	level := f.String("level", "", "lowest level: trace, debug, info, fail or fatal")
 	contains := f.String("contains", "", "only lines with this text")
 	limit := f.Int("limit", 200, "number of earlier lines to print first")
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		ctx, cl, path, done, err := name.dialAt(cmd, argv)
-		if err != nil {
-			return err
-		}
-		defer done()
+	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, _ []string) error {
 		which := ""
 		if *node >= 0 {
 			which = strconv.Itoa(*node)
@@ -86,12 +83,13 @@ object.`,
 			var page logPage
 			query := queryOf("level", *level, "contains", *contains, "node", which, "limit", count, "cursor", cursor)
 			if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path + "/logs" + query}, &page); err != nil {
-				if ctx.Err() != nil && cmd.Context().Err() != nil && cursor != "" {
+				if ctx.Err() != nil && c.Context().Err() != nil && cursor != "" {
 					return nil // interrupted
 				}
 				return err
 			}
 			for _, l := range page.Value {
+				var err error
 				if p.WantsJSON() {
 					err = p.JSONLine(l)
 				} else {
@@ -105,13 +103,13 @@ object.`,
 			if !*follow {
 				return nil
 			}
-			if err := pause(ctx, followEvery); err != nil {
-				if errors.Is(cmd.Context().Err(), err) {
+			if err := ctxtime.Sleep(ctx, followEvery); err != nil {
+				if errors.Is(c.Context().Err(), err) {
 					return nil
 				}
 				return err
 			}
 		}
-	}
+	})
 	return c
 }

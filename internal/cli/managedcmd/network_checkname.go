@@ -1,6 +1,7 @@
 package managedcmd
 
 import (
+	"context"
 	"net/http"
 
 	"github.com/spf13/cobra"
@@ -20,14 +21,9 @@ func newNetworkCheckName(env *command.Env) *cobra.Command {
 	}
 	p := command.NewPrinter(env, c)
 	n := newControl(env, c)
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		ctx, cl, done, err := n.dial(cmd.Context())
-		if err != nil {
-			return err
-		}
-		defer done()
+	c.RunE = n.calling(func(ctx context.Context, cl *armclient.Client, argv []string) error {
 		var response api.NameAvailability
-		_, err = cl.Do(ctx, armclient.Call{
+		_, err := cl.Do(ctx, armclient.Call{
 			Method: http.MethodPost, Path: n.subscriptionPath() + "/providers/Microsoft.ConfidentialLedger/checkNameAvailability",
 			In: api.NameRequest{Name: &argv[0], Type: new(model.NetworkType)},
 		}, &response)
@@ -38,6 +34,6 @@ func newNetworkCheckName(env *command.Env) *cobra.Command {
 			return p.Line(response, "%s is available", argv[0])
 		}
 		return p.Line(response, "%s: %s", argv[0], response.Message)
-	}
+	})
 	return c
 }

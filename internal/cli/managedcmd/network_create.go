@@ -3,7 +3,6 @@ package managedcmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/http"
 	"strings"
 
@@ -92,8 +91,7 @@ API: location, tags, properties. Options override the file.
 func (n *control) ensureGroup(ctx context.Context, c *armclient.Client, location string) error {
 	path := n.groupPath() + "?api-version=2021-04-01"
 	_, err := c.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, nil)
-	var refused *armclient.Error
-	if !errors.As(err, &refused) || refused.Status != http.StatusNotFound {
+	if !missing(err) {
 		return err
 	}
 	_, err = c.Do(ctx, armclient.Call{Method: http.MethodPut, Path: path, In: map[string]string{"location": location}}, nil)

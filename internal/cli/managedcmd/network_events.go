@@ -1,6 +1,7 @@
 package managedcmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -36,12 +37,7 @@ nodes with time and reason, the repair, and when writes worked again.`,
 	}
 	p := command.NewPrinter(env, c)
 	_, name := newNetworkControl(env, c)
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		ctx, cl, path, done, err := name.dialAt(cmd, argv)
-		if err != nil {
-			return err
-		}
-		defer done()
+	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, _ []string) error {
 		var events []event
 		if err := armclient.List(ctx, cl, path+"/operations", func(op operationResource) error {
 			events = append(events, event{operationResource: op})
@@ -63,7 +59,7 @@ nodes with time and reason, the repair, and when writes worked again.`,
 			}
 			return []string{e.StartTime.Local().Format(time.DateTime), e.Kind, e.Status, e.took(), e.RequestedBy, last}
 		})
-	}
+	})
 	return c
 }
 

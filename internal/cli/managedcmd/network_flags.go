@@ -92,9 +92,7 @@ func (w *networkFlags) apply(c *cobra.Command, body *networkResource) error {
 		}
 		body.Tags[key] = value
 	}
-	if w.nodeCount != 0 {
-		p.NodeCount = w.nodeCount
-	}
+	p.NodeCount = cmp.Or(w.nodeCount, p.NodeCount)
 	if c.Flags().Changed("readers") {
 		p.Readers = &w.readers
 	}

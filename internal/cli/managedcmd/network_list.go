@@ -1,6 +1,7 @@
 package managedcmd
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -21,18 +22,13 @@ func newNetworkList(env *command.Env) *cobra.Command {
 	p := command.NewPrinter(env, c)
 	n := newControl(env, c)
 	c.Flags().StringVarP(&n.group, "resource-group", "g", "", "only those of this resource group")
-	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		ctx, cl, done, err := n.dial(cmd.Context())
-		if err != nil {
-			return err
-		}
-		defer done()
+	c.RunE = n.calling(func(ctx context.Context, cl *armclient.Client, _ []string) error {
 		path := n.subscriptionPath()
 		if n.group != "" {
 			path = n.groupPath()
 		}
 		var nets []networkResource
-		err = armclient.List(ctx, cl, path+"/providers/Microsoft.ConfidentialLedger/managedCCFs", func(net networkResource) error {
+		err := armclient.List(ctx, cl, path+"/providers/Microsoft.ConfidentialLedger/managedCCFs", func(net networkResource) error {
 			nets = append(nets, net)
 			return nil
 		})
@@ -43,7 +39,7 @@ func newNetworkList(env *command.Env) *cobra.Command {
 			props := &net.Properties
 			return []string{net.Name, groupOf(net.ID), props.state(), fmt.Sprintf("%d/%d", props.healthyNodes(), props.NodeCount), props.AppURI}
 		})
-	}
+	})
 	return c
 }
 

@@ -2,6 +2,7 @@ package managedcmd
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -52,12 +53,7 @@ Without --yes, the network's name must be typed on standard input.`,
 	_, name := newNetworkControl(env, c)
 	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
 	noWait := c.Flags().Bool("no-wait", false, "do not wait until the service is open")
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		ctx, cl, path, done, err := name.dialAt(cmd, argv)
-		if err != nil {
-			return err
-		}
-		defer done()
+	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, _ []string) error {
 		var net networkResource
 		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, &net); err != nil {
 			return err
@@ -95,7 +91,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		if *noWait {
 			return p.Line(r, "%s: is being recovered, as operation %s", net.Name, r.Operation)
 		}
-		op, err := cl.Wait(ctx, a.Operation, recoveryPrinter(env, &net, sameServer(cmd)))
+		op, err := cl.Wait(ctx, a.Operation, recoveryPrinter(env, &net, sameServer(c)))
 		if err != nil {
 			return operationError(err, op, a.Operation)
 		}
@@ -116,7 +112,7 @@ Without --yes, the network's name must be typed on standard input.`,
 			return p.Line(r, "%s: recovered at %s, with its previous identity", net.Name, r.Address)
 		}
 		return p.Line(r, "%s: recovered at %s\nClients need its new identity: synod identity get --url %s --out service_cert.pem", net.Name, r.Address, r.Address)
-	}
+	})
 	return c
 }
 

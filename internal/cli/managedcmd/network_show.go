@@ -32,9 +32,9 @@ func newNetworkShow(env *command.Env) *cobra.Command {
 // flags of the output and those that name the network, and has show print it.
 func newNetworkView(env *command.Env, c *cobra.Command, show func(p *command.Printer, net *networkResource) error) *cobra.Command {
 	p := command.NewPrinter(env, c)
-	n, name := newNetworkControl(env, c)
+	_, name := newNetworkControl(env, c)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		net, err := getNetwork(cmd, n, name, argv)
+		net, err := getNetwork(cmd, name, argv)
 		if err != nil {
 			return err
 		}
@@ -44,12 +44,8 @@ func newNetworkView(env *command.Env, c *cobra.Command, show func(p *command.Pri
 }
 
 // getNetwork asks for the network that arguments and flags name.
-func getNetwork(cmd *cobra.Command, n *control, name *networkName, argv []string) (*networkResource, error) {
-	path, err := name.path(cmd, argv)
-	if err != nil {
-		return nil, err
-	}
-	ctx, cl, done, err := n.dial(cmd.Context())
+func getNetwork(cmd *cobra.Command, name *networkName, argv []string) (*networkResource, error) {
+	ctx, cl, path, done, err := name.dialAt(cmd, argv)
 	if err != nil {
 		return nil, err
 	}

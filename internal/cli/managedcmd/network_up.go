@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/ctxtime"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/identity"
@@ -137,7 +138,7 @@ func (u *networkUp) open(ctx context.Context, cl *armclient.Client, net *network
 	ctx, cancel := context.WithTimeout(ctx, upWait)
 	defer cancel()
 	for net.Properties.condition(model.ConditionAvailable).Status != "True" {
-		if pause(ctx, 100*time.Millisecond) != nil {
+		if ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
 			return errors.New("the network has not opened: " + net.Properties.condition(model.ConditionWaitingForMembers).Message)
 		}
 		*net = networkResource{}

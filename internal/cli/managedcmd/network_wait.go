@@ -2,8 +2,6 @@ package managedcmd
 
 import (
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -11,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
@@ -54,8 +53,7 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 		for {
 			var net networkResource
 			_, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, &net)
-			var refused *armclient.Error
-			gone := errors.As(err, &refused) && refused.Status == http.StatusNotFound
+			gone := missing(err)
 			props := &net.Properties
 			switch {
 			case gone && *deleted:
@@ -69,7 +67,7 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 				*healthy && props.condition(model.ConditionAvailable).Status == "True" && props.healthyNodes() >= props.NodeCount):
 				return p.Line(net, "%s: %s", net.Name, props.state())
 			}
-			if err := pause(ctx, time.Duration(*interval)*time.Second); err != nil {
+			if err := ctxtime.Sleep(ctx, time.Duration(*interval)*time.Second); err != nil {
 				return fmt.Errorf("still %s: %w", cmp.Or(props.state(), "missing"), err)
 			}
 		}
@@ -88,15 +86,4 @@ func (s *seconds) Set(text string) error {
 	n, err := strconv.Atoi(text)
 	*s = seconds(time.Duration(n) * time.Second)
 	return err
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -55,14 +55,9 @@ func newOperationCommand(env *command.Env, use, short, example string, run func(
 	c := &cobra.Command{Use: use + " OPERATION", Short: short, Example: "  synod operation " + example, Args: command.Args(cobra.ExactArgs(1))}
 	p := command.NewPrinter(env, c)
 	n := newControl(env, c)
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		ctx, cl, done, err := n.dial(cmd.Context())
-		if err != nil {
-			return err
-		}
-		defer done()
+	c.RunE = n.calling(func(ctx context.Context, cl *armclient.Client, argv []string) error {
 		return run(ctx, cl, p, argv[0])
-	}
+	})
 	return c
 }
 

@@ -2,6 +2,7 @@ package managedcmd
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"net/http"
@@ -34,12 +35,7 @@ action.`,
 	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		ctx, cl, path, done, err := name.dialAt(cmd, argv[:1])
-		if err != nil {
-			return err
-		}
-		defer done()
+	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, argv []string) error {
 		call := armclient.Call{Method: http.MethodPost, Path: path + "/upgrade", In: model.UpgradeInput{Release: argv[1]}}
 		if _, err := n.operate(ctx, cl, call, *noWait, nil); err != nil {
 			return err
@@ -49,7 +45,7 @@ action.`,
 			state, text = "goes to release "+argv[1], "is being upgraded to release "+argv[1] // scripts may compare the first
 		}
 		return p.Line(map[string]string{"name": argv[0], "state": state}, "%s: %s", argv[0], text)
-	}
+	})
 	return c
 }
 

@@ -3,8 +3,6 @@ package pemfile
 import (
 	"crypto/elliptic"
 	"crypto/rsa"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -12,6 +10,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
@@ -130,6 +129,5 @@ func Fingerprint(certPEM []byte) (string, error) {
 	if block == nil || block.Type != "CERTIFICATE" {
 		return "", fmt.Errorf("not a PEM certificate")
 	}
-	sum := sha256.Sum256(block.Bytes)
-	return hex.EncodeToString(sum[:]), nil
+	return sha256hex.Sum(block.Bytes), nil
 }

@@ -139,8 +139,7 @@ func openProposal(ctx context.Context, cl *client.Client, body []byte) (*client.
 func voteFor(ctx context.Context, cl *client.Client, members []*client.Member, prop *client.Proposal) (*client.Proposal, error) {
 	for _, m := range members {
 		next, err := m.Vote(ctx, prop.ID, client.BallotFor)
-		var refused *synod.Error
-		if errors.As(err, &refused) && refused.Code == synod.CodeVoteAlreadyExists {
+		if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Code == synod.CodeVoteAlreadyExists {
 			continue
 		}
 		if err != nil {

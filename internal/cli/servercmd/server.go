@@ -78,8 +78,7 @@ files.`,
 			return err
 		}
 		if cmd.Flags().Changed("portal") || *noPortal {
-			on := *portal && !*noPortal
-			o.Config.Portal = &on
+			o.Config.Portal = new(*portal && !*noPortal)
 		}
 		if *temp {
 			if cmd.Flags().Changed("data") {

@@ -1,6 +1,7 @@
 package versioncmd
 
 import (
+	"cmp"
 	"errors"
 	"path/filepath"
 	"runtime"
@@ -56,12 +57,8 @@ func checkRelease(cmd *cobra.Command, p *command.Printer, f release.Files) error
 	if f.File == "" || f.Key == "" {
 		return command.Usagef(cmd, "--check-release needs a file, and --key with the public key of the release's makers")
 	}
-	if f.Sums == "" {
-		f.Sums = filepath.Join(filepath.Dir(f.File), "SHA256SUMS")
-	}
-	if f.Signature == "" {
-		f.Signature = f.Sums + ".sig"
-	}
+	f.Sums = cmp.Or(f.Sums, filepath.Join(filepath.Dir(f.File), "SHA256SUMS"))
+	f.Signature = cmp.Or(f.Signature, f.Sums+".sig")
 	r, err := release.Check(f)
 	if errors.As(err, new(*release.Error)) {
 		return command.Unverified(err)

@@ -3,7 +3,6 @@ package attest
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
@@ -12,6 +11,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+
+	"synod/internal/base/sha256hex"
 )
 
 // VirtualMeasurement is the measurement of every virtual node.
@@ -37,16 +38,11 @@ type virtualEvidence struct {
 // NewVirtual hashes the executable and writes ccf_virtual_attestation.<pid>.measurement
 // into dir. A node passes its own executable, working directory and process ID.
 func NewVirtual(executable, dir string, pid int) (*Virtual, error) {
-	f, err := os.Open(executable) //nolint:gosec // the node's own file
+	hostData, err := sha256hex.File(executable)
 	if err != nil {
 		return nil, fmt.Errorf("hash executable: %w", err)
 	}
-	defer f.Close()
-	h := sha256.New()
-	if _, err := io.Copy(h, f); err != nil {
-		return nil, fmt.Errorf("hash executable: %w", err)
-	}
-	v := &Virtual{dir: dir, pid: pid, hostData: hex.EncodeToString(h.Sum(nil))}
+	v := &Virtual{dir: dir, pid: pid, hostData: hostData}
 	return v, v.write("measurement", virtualEvidence{HostData: v.hostData, Measurement: VirtualMeasurement})
 }
 

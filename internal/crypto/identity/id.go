@@ -3,10 +3,9 @@ package identity
 import (
 	"bytes"
 	"crypto"
-	"crypto/sha256"
-	"encoding/hex"
 
 	"synod"
+	"synod/internal/base/sha256hex"
 )
 
 // BoundShareLabel is the OAEP label of a bound recovery share. It is no secret: it only stops
@@ -25,20 +24,15 @@ func ServiceKID(pub crypto.PublicKey) string {
 	if err != nil {
 		return ""
 	}
-	return fingerprint(der)
+	return sha256hex.Sum(der)
 }
 
 // MemberIDOf returns the ID of the member with a DER certificate: its hex
 // SHA-256.
-func MemberIDOf(der []byte) synod.MemberID { return synod.MemberID(fingerprint(der)) }
+func MemberIDOf(der []byte) synod.MemberID { return synod.MemberID(sha256hex.Sum(der)) }
 
 // UserIDOf returns the ID of the user with a DER certificate: its hex SHA-256.
-func UserIDOf(der []byte) synod.UserID { return synod.UserID(fingerprint(der)) }
-
-func fingerprint(b []byte) string {
-	sum := sha256.Sum256(b)
-	return hex.EncodeToString(sum[:])
-}
+func UserIDOf(der []byte) synod.UserID { return synod.UserID(sha256hex.Sum(der)) }
 
 // SameKey reports whether two PEM certificates are valid and have the same key. A renewal keeps the key.
 func SameKey(a, b string) bool {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/managed/api"
 )
 
@@ -90,20 +91,9 @@ func (c *Client) Wait(ctx context.Context, address string, see func(*Operation))
 		if op.Ended() {
 			return &op, op.Err()
 		}
-		if err := sleep(ctx, pause); err != nil {
+		if err := ctxtime.Sleep(ctx, pause); err != nil {
 			return &op, fmt.Errorf("stopped waiting; the operation continues on the server: %w", err)
 		}
 		pause = min(2*pause, pollMax)
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }

@@ -75,8 +75,7 @@ var targets = map[string]string{
 // ErrorOf returns the error for clients: the *Error or the *model.Error that err wraps, or nil if
 // it wraps none.
 func ErrorOf(err error) *Error {
-	var own *Error
-	if errors.As(err, &own) {
+	if own, ok := errors.AsType[*Error](err); ok {
 		return own
 	}
 	var of *model.Error

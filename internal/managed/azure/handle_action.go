@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -50,11 +51,7 @@ func (s *Server) createdNetwork(c *call) (model.Network, error) {
 	return n, err
 }
 
-func (s *Server) backup(c *call) error {
-	n, err := s.createdNetwork(c)
-	if err != nil {
-		return err
-	}
+func (s *Server) backup(c *call, n model.Network) error {
 	var in api.BackupRequest
 	if err := c.decode(&in); err != nil {
 		return err
@@ -202,11 +199,7 @@ func (s *Server) putWith(c *call, n model.Network, cond model.Precondition, kind
 }
 
 // rehearse tests a backup: it restores the backup in a temporary node, which is then removed.
-func (s *Server) rehearse(c *call) error {
-	n, err := s.createdNetwork(c)
-	if err != nil {
-		return err
-	}
+func (s *Server) rehearse(c *call, n model.Network) error {
 	var in api.RestoreRequest
 	if err := c.decode(&in); err != nil {
 		return err
@@ -228,11 +221,7 @@ func (s *Server) rehearse(c *call) error {
 	return s.startAction(c, n, model.KindRehearse, model.RestoreInput{RestoreSource: from})
 }
 
-func (s *Server) upgrade(c *call) error {
-	n, err := s.createdNetwork(c)
-	if err != nil {
-		return err
-	}
+func (s *Server) upgrade(c *call, n model.Network) error {
 	cond, err := c.precondition()
 	if err != nil {
 		return err
@@ -252,29 +241,20 @@ func (s *Server) upgrade(c *call) error {
 	if err := f.Err(); err != nil {
 		return err
 	}
-	if cond.Match == "" {
-		cond.Match = n.ETag
-	}
+	cond.Match = cmp.Or(cond.Match, n.ETag)
 	return s.startWith(c, n, cond, model.KindUpgrade, model.UpgradeInput{Release: n.Desired.Release})
 }
 
 // renew renews node and service certificates now.
-func (s *Server) renew(c *call) error {
-	n, err := s.createdNetwork(c)
-	if err != nil {
-		return err
-	}
+func (s *Server) renew(c *call, n model.Network) error {
 	return s.startAction(c, n, model.KindRenew, struct{}{})
 }
 
 // recover starts the disaster recovery of a network that has lost its majority. Members complete it
 // with their recovery shares. It replaces other operations. If a recovery is already running, it
 // returns that one.
-func (s *Server) recover(c *call) error {
-	n, err := s.createdNetwork(c)
+func (s *Server) recover(c *call, n model.Network) error {
 	switch {
-	case err != nil:
-		return err
 	case n.Status.MadeAt.IsZero():
 		return errorf(http.StatusConflict, CodeResourceNotReady, "",
 			"The network %q is still being created and has no data to recover. Cancel the operation that creates it, or delete the network.", n.ID.Name)
@@ -284,11 +264,7 @@ func (s *Server) recover(c *call) error {
 	return s.startAction(c, n, model.KindRecover, struct{}{})
 }
 
-func (s *Server) replaceNode(c *call) error {
-	n, err := s.createdNetwork(c)
-	if err != nil {
-		return err
-	}
+func (s *Server) replaceNode(c *call, n model.Network) error {
 	if lost := n.Condition(model.ConditionAvailable); lost.Status == "False" && lost.Reason == model.ReasonQuorumLost {
 		return errorf(http.StatusConflict, CodeQuorumLost, "",
 			"The network %q has lost its majority (%s). Nodes can be replaced only with a majority. If the lost nodes cannot return, recover the network: synod network recover %s.",

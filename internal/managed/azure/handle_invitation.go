@@ -67,11 +67,7 @@ func (s *Server) invite(c *call) (*api.Invitation, error) {
 	return with(c, http.StatusCreated, invitationOf(i, s.PortalURL+invitationPath+secret)), nil
 }
 
-func (s *Server) listInvitations(c *call) (*api.List[api.Invitation], error) {
-	n, err := s.network(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *Server) listInvitations(c *call, n model.Network) (*api.List[api.Invitation], error) {
 	all, err := s.Store.Invitations(c.r.Context(), n.ID.ResourceID())
 	if err != nil {
 		return nil, err

@@ -50,11 +50,7 @@ func (c *call) precondition() (model.Precondition, error) {
 	return p, nil
 }
 
-func (s *Server) getNetwork(c *call) (*api.Network, error) {
-	n, err := s.network(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *Server) getNetwork(c *call, n model.Network) (*api.Network, error) {
 	c.w.Header().Set("ETag", n.ETag)
 	return new(s.output(n, c.isOwnVersion())), nil
 }

@@ -1,9 +1,7 @@
 package azure
 
 import (
-	"crypto/sha256"
 	"crypto/subtle"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -11,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/base/sha256hex"
 	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 	"synod/internal/managed/telemetry"
@@ -22,8 +21,7 @@ const statusVersion = "2020-12-01-preview"
 // wireID returns an operation's ID in the form that clients see: a GUID, a star and 64 hex digits.
 // The digits are the SHA-256 of the network's key.
 func wireID(op model.Operation) string {
-	sum := sha256.Sum256([]byte(op.Network.Key()))
-	return op.ID + "*" + strings.ToUpper(hex.EncodeToString(sum[:]))
+	return op.ID + "*" + strings.ToUpper(sha256hex.Sum([]byte(op.Network.Key())))
 }
 
 func (c *call) operationLink(kind, location string, op model.Operation) string {
@@ -147,11 +145,7 @@ func (s *Server) cancelOperation(c *call) (*api.Operation, error) {
 // operationsMax bounds the list of a network's operations, and that of its audit entries.
 const operationsMax = 100
 
-func (s *Server) listOperations(c *call) (*api.List[api.Operation], error) {
-	n, err := s.network(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *Server) listOperations(c *call, n model.Network) (*api.List[api.Operation], error) {
 	ops, err := s.Store.Operations(c.r.Context(), n.ID, operationsMax)
 	if err != nil {
 		return nil, err
@@ -163,11 +157,7 @@ func (s *Server) listOperations(c *call) (*api.List[api.Operation], error) {
 	return out, nil
 }
 
-func (s *Server) listAudit(c *call) (*api.List[model.AuditEntry], error) {
-	n, err := s.network(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *Server) listAudit(c *call, n model.Network) (*api.List[model.AuditEntry], error) {
 	entries, err := s.Store.Audit(c.r.Context(), model.AuditFilter{Target: n.ID.ResourceID(), Limit: operationsMax})
 	if err != nil {
 		return nil, err
@@ -181,33 +171,21 @@ type LogPage struct {
 	Cursor string           `json:"cursor"` // for a request for later lines
 }
 
-func (s *Server) listLogs(c *call) (*LogPage, error) {
-	n, err := s.network(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *Server) listLogs(c *call, n model.Network) (*LogPage, error) {
 	if s.Logs == nil {
 		return &LogPage{Value: []telemetry.Line{}}, nil
 	}
 	return s.Logs(c.r.Context(), n, c.query)
 }
 
-func (s *Server) listMeasurements(c *call) (*model.MetricRange, error) {
-	n, err := s.network(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *Server) listMeasurements(c *call, n model.Network) (*model.MetricRange, error) {
 	if s.Measurements == nil {
 		return nil, errorf(http.StatusNotFound, CodeNoSuchPath, "", "This server does not record metrics.")
 	}
 	return s.Measurements(c.r.Context(), n, c.query)
 }
 
-func (s *Server) listIncidents(c *call) (*api.List[model.Incident], error) {
-	n, err := s.network(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *Server) listIncidents(c *call, n model.Network) (*api.List[model.Incident], error) {
 	all, err := s.Store.Incidents(c.r.Context(), n.ID)
 	if err != nil {
 		return nil, err

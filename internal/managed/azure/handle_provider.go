@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 
@@ -251,14 +252,7 @@ type cloud struct {
 // this server's address request them first.
 func (s *Server) endpoints(c *call) (*cloud, error) {
 	base := c.link("")
-	authority := base
-	if s.Auth.config.Issuer != "" {
-		authority = s.Auth.config.Issuer
-	}
-	audience := base
-	if s.Auth.config.Audience != "" {
-		audience = s.Auth.config.Audience
-	}
+	authority, audience := cmp.Or(s.Auth.config.Issuer, base), cmp.Or(s.Auth.config.Audience, base)
 	out := cloud{
 		Gallery: base, Graph: base, Portal: base,
 		Authentication: authentication{authority, []string{audience}, "common", "AAD"},

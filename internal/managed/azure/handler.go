@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"synod/internal/managed/api"
+	"synod/internal/managed/model"
 )
 
 // handler serves a route, and has the types and statuses for the OpenAPI document.
@@ -38,6 +39,28 @@ func with[Out any](c *call, status int, out Out) *Out {
 // noBody makes a handler that responds with one of statuses and headers.
 func noBody(h func(*Server, *call) error, statuses ...int) handler {
 	return handler{serve: h, statuses: statuses}
+}
+
+// ofNetwork makes a handler that responds with what h says about the network of the path.
+func ofNetwork[Out any](h func(*Server, *call, model.Network) (*Out, error)) handler {
+	return returns(func(s *Server, c *call) (*Out, error) {
+		n, err := s.network(c)
+		if err != nil {
+			return nil, err
+		}
+		return h(s, c, n)
+	}, http.StatusOK)
+}
+
+// networkAction makes a handler that starts an operation on the network of the path, which must have been created.
+func networkAction(h func(*Server, *call, model.Network) error) handler {
+	return noBody(func(s *Server, c *call) error {
+		n, err := s.createdNetwork(c)
+		if err != nil {
+			return err
+		}
+		return h(s, c, n)
+	}, http.StatusAccepted)
 }
 
 // prometheusText makes a handler that responds with metrics.

@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -113,15 +114,9 @@ type Server struct {
 // NewServer returns a server. It adds the default subscription to the store.
 func NewServer(ctx context.Context, c Config) (*Server, error) {
 	s := &Server{Config: c, counts: newCounts()}
-	if s.NetworksMax == 0 {
-		s.NetworksMax = DefaultNetworksMax
-	}
-	if s.WritesMax == 0 {
-		s.WritesMax = DefaultWritesMax
-	}
-	if s.PageSize == 0 {
-		s.PageSize = DefaultPageSize
-	}
+	s.NetworksMax = cmp.Or(s.NetworksMax, DefaultNetworksMax)
+	s.WritesMax = cmp.Or(s.WritesMax, DefaultWritesMax)
+	s.PageSize = cmp.Or(s.PageSize, DefaultPageSize)
 	s.throttle = throttle{max: s.WritesMax, perSecond: writesPerSecond, now: c.Now}
 	s.refusals = throttle{max: refusalsMax, perSecond: refusalsPerSecond, now: c.Now}
 	s.guesses = throttle{max: guessesMax, perSecond: guessesPerSecond, now: c.Now}
@@ -423,10 +418,7 @@ func (s *Server) fail(c *call, err error) string {
 func (c *call) link(path string) string { return "https://" + c.r.Host + path }
 
 func (c *call) auditEntry(result string) model.AuditEntry {
-	target := c.target
-	if target == "" {
-		target = scope(c.params)
-	}
+	target := cmp.Or(c.target, scope(c.params))
 	return model.AuditEntry{Principal: c.principal.Name, Action: c.route.action, Target: target, Result: result, RequestID: c.requestID}
 }
 

@@ -106,7 +106,8 @@ func (d *dirStore) Get(_ context.Context, key string) (io.ReadCloser, error) {
 
 func (d *dirStore) List(ctx context.Context, prefix string) ([]Object, error) {
 	start := d.root
-	if dir, _, ok := cutLast(prefix, "/"); ok {
+	if i := strings.LastIndex(prefix, "/"); i >= 0 {
+		dir := prefix[:i]
 		if err := checkKey(dir); err != nil {
 			return nil, err
 		}
@@ -132,7 +133,7 @@ func (d *dirStore) List(ctx context.Context, prefix string) ([]Object, error) {
 		if err != nil {
 			return err
 		}
-		found = append(found, Object{Key: key, SizeBytes: info.Size(), Modified: info.ModTime()})
+		found = append(found, Object{Key: key, SizeBytes: info.Size()})
 		return nil
 	})
 	if errors.Is(err, fs.ErrNotExist) {
@@ -158,13 +159,6 @@ func (d *dirStore) dropEmpty(dir string) {
 	for dir != d.root && os.Remove(dir) == nil {
 		dir = filepath.Dir(dir)
 	}
-}
-
-func cutLast(s, sep string) (before, after string, found bool) {
-	if i := strings.LastIndex(s, sep); i >= 0 {
-		return s[:i], s[i+len(sep):], true
-	}
-	return "", s, false
 }
 
 // contextReader returns an error once its context has ended, to stop a long copy.

@@ -211,8 +211,7 @@ func (s *Nodes) Snapshot(ctx context.Context) (found *SourceFile, err error) {
 		if head.StatusCode != http.StatusOK || head.ContentLength <= 0 {
 			return false, fmt.Errorf("snapshot %s: status %d, %d bytes", name, head.StatusCode, head.ContentLength)
 		}
-		f := s.file(path+"/", name, head.ContentLength)
-		found = &f
+		found = new(s.file(path+"/", name, head.ContentLength))
 		return true, nil
 	})
 	return found, err

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -30,9 +31,7 @@ type Policy struct {
 // without TLS, as does insecure=true. Errors never contain the address, because it may contain
 // a secret.
 func (p Policy) Open(address string) (Store, error) {
-	if address == "" {
-		address = "store:default"
-	}
+	address = cmp.Or(address, "store:default")
 	if name, ok := strings.CutPrefix(address, "store:"); ok {
 		if st, ok := p.Named[name]; ok {
 			return st, nil
@@ -125,9 +124,7 @@ func (p Policy) openS3(u *url.URL) (Store, error) {
 		cfg.Endpoint, cfg.Plain = host, true
 	}
 	cfg.Endpoint = strings.TrimSuffix(strings.TrimPrefix(cfg.Endpoint, "https://"), "/")
-	if cfg.Endpoint == "" {
-		cfg.Endpoint = "s3.amazonaws.com"
-	}
+	cfg.Endpoint = cmp.Or(cfg.Endpoint, "s3.amazonaws.com")
 	if u.User != nil {
 		cfg.AccessKey = u.User.Username()
 		cfg.SecretKey, _ = u.User.Password()

@@ -131,7 +131,7 @@ func (s *s3Store) list(ctx context.Context, prefix string) ([]Object, error) {
 		if s.cfg.Prefix != "" {
 			key = strings.TrimPrefix(key, s.cfg.Prefix+"/")
 		}
-		found = append(found, Object{Key: key, SizeBytes: o.Size, Modified: o.LastModified})
+		found = append(found, Object{Key: key, SizeBytes: o.Size})
 	}
 	return found, nil
 }

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+
+	"synod/internal/base/ctxtime"
 )
 
 const (
@@ -39,20 +42,12 @@ func passes(err error) bool {
 	if errors.As(err, &response) {
 		return response.Code == "NoSuchUpload"
 	}
-	var request *url.Error
-	return !errors.As(err, &request)
+	return !errors.As(err, new(*url.Error))
 }
 
 // rest waits before the next attempt. It returns false if ctx has ended.
 func rest(ctx context.Context, try int) bool {
-	t := time.NewTimer(triesPause << (try - 1))
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return ctxtime.Sleep(ctx, triesPause<<(try-1)) == nil
 }
 
 // s3Object is an object that is being read. If the connection breaks off or stalls, the download
@@ -134,10 +129,7 @@ func (o *s3Object) read(p []byte) (int, error) {
 			return 0, err
 		}
 	}
-	stall := o.stall
-	if stall == 0 {
-		stall = stallMax
-	}
+	stall := cmp.Or(o.stall, stallMax)
 	watch := time.AfterFunc(stall, o.cancel)
 	n, err := o.body.Read(p)
 	if !watch.Stop() && err != nil && o.ctx.Err() == nil {

@@ -62,8 +62,7 @@ func (d Dirs) Snapshot(context.Context) (*SourceFile, error) {
 	seqno := synod.SeqNo(0)
 	err := eachFile(d.Snapshots, func(path string, info fs.FileInfo) {
 		if n, ok := ledger.ParseSnapshotName(info.Name()); ok && n.Committed && n.SeqNo > seqno && info.Size() > 0 {
-			f := fileAt(path, info)
-			best, seqno = &f, n.SeqNo
+			best, seqno = new(fileAt(path, info)), n.SeqNo
 		}
 	})
 	return best, err

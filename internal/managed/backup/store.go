@@ -7,7 +7,6 @@ import (
 	"io"
 	"path"
 	"strings"
-	"time"
 )
 
 // ErrNotFound means that a store does not have the object or backup.
@@ -17,7 +16,6 @@ var ErrNotFound = errors.New("not found in the backup store")
 type Object struct {
 	Key       string // path with slashes, without a leading one
 	SizeBytes int64
-	Modified  time.Time
 }
 
 // Store keeps files by key. Its methods may be called from several goroutines.

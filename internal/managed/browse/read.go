@@ -2,11 +2,11 @@ package browse
 
 import (
 	"context"
-	"database/sql"
 	"sort"
 	"strings"
 
 	"synod"
+	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 )
 
@@ -64,7 +64,7 @@ func (x *Index) TxID(seqno synod.SeqNo) synod.TxID {
 
 // Names returns the tables that were written up to a transaction, in order.
 func (x *Index) Names(ctx context.Context, at synod.SeqNo) ([]string, error) {
-	return list(ctx, x, func(r *sql.Rows, name *string) error { return r.Scan(name) },
+	return list(ctx, x, func(r model.Scanner, name *string) error { return r.Scan(name) },
 		"SELECT name FROM names WHERE first <= ? ORDER BY name LIMIT ?", at, namesMax)
 }
 
@@ -98,26 +98,17 @@ func (x *Index) Around(ctx context.Context, table string, at synod.SeqNo) (earli
 
 // rows returns the writes that from selects as w. The first argument bounds keys and values, in bytes.
 func (x *Index) rows(ctx context.Context, from string, args ...any) ([]Row, error) {
-	return list(ctx, x, func(r *sql.Rows, row *Row) error {
+	return list(ctx, x, func(r model.Scanner, row *Row) error {
 		err := r.Scan(&row.ID, &row.Key, &row.Value, &row.SizeBytes, &row.Removed, &row.TxID.SeqNo)
 		row.TxID = x.TxID(row.TxID.SeqNo)
 		return err
 	}, "SELECT w.id, substr(w.key, 1, ?1), substr(w.value, 1, ?1), coalesce(length(w.value), 0), w.value IS NULL, w.seqno FROM "+from, args...)
 }
 
-func list[T any](ctx context.Context, x *Index, scan func(*sql.Rows, *T) error, query string, args ...any) ([]T, error) {
-	rows, err := x.db.QueryContext(ctx, query, args...)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	all := []T{}
-	for rows.Next() {
-		var one T
-		if err := scan(rows, &one); err != nil {
-			return nil, err
-		}
-		all = append(all, one)
-	}
-	return all, rows.Err()
+func list[T any](ctx context.Context, x *Index, scan func(model.Scanner, *T) error, query string, args ...any) ([]T, error) {
+	all, err := model.RowsOf(ctx, x.db, func(r model.Scanner) (one T, err error) {
+		err = scan(r, &one)
+		return one, err
+	}, query, args...)
+	return append([]T{}, all...), err
 }

@@ -3,13 +3,13 @@ package browse
 import (
 	"context"
 	"crypto/sha256"
-	"database/sql"
 	"encoding/json"
 	"fmt"
 	"strings"
 
 	"synod"
 	"synod/internal/crypto/cose"
+	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 )
 
@@ -41,7 +41,7 @@ type Bundle struct {
 
 // Versions returns the last versions of the application, newest first.
 func (x *Index) Versions(ctx context.Context) ([]Version, error) {
-	changes, err := list(ctx, x, func(r *sql.Rows, at *synod.SeqNo) error { return r.Scan(at) },
+	changes, err := list(ctx, x, func(r model.Scanner, at *synod.SeqNo) error { return r.Scan(at) },
 		"SELECT DISTINCT seqno FROM writes WHERE name IN (?, ?) ORDER BY seqno DESC", tables.Modules, tables.Endpoints)
 	if err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/cose"
+	"synod/internal/managed/model"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/verify/propdiff"
@@ -312,16 +313,11 @@ func (w *writer) names() (map[string]string, error) {
 
 // voters counts the active members who are not operator members.
 func (w *writer) voters() (n int, err error) {
-	rows, err := w.tx.QueryContext(w.ctx, "SELECT value FROM state WHERE network = ? AND name = ?", w.network, tables.Members)
+	members, err := model.RowsOf(w.ctx, w.tx, column[[]byte], "SELECT value FROM state WHERE network = ? AND name = ?", w.network, tables.Members)
 	if err != nil {
 		return 0, err
 	}
-	defer rows.Close()
-	for rows.Next() {
-		var value []byte
-		if err := rows.Scan(&value); err != nil {
-			return 0, err
-		}
+	for _, value := range members {
 		if value, err = unpack(value); err != nil {
 			return 0, err
 		}
@@ -333,7 +329,7 @@ func (w *writer) voters() (n int, err error) {
 			n++
 		}
 	}
-	return n, rows.Err()
+	return n, nil
 }
 
 func isOperator(data any) bool {

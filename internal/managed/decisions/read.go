@@ -72,7 +72,7 @@ type Page struct {
 
 const columns = "id, view, seqno, at, proposer, name, title, state, ballots, voted_for, voted_against, voters, ended_at, reason"
 
-func scan(row interface{ Scan(...any) error }) (p Proposal, err error) {
+func scan(row model.Scanner) (p Proposal, err error) {
 	err = row.Scan(&p.ID, &p.TxID.View, &p.TxID.SeqNo, &p.At, &p.ProposerID, &p.Proposer, &p.Title, &p.State, &p.Ballots, &p.For, &p.Against, &p.Voters, &p.EndedAt, &p.Reason)
 	return p, err
 }
@@ -103,19 +103,9 @@ func (s *Store) List(ctx context.Context, key string, q Query) (Page, error) {
 	if q.Before > 0 {
 		where, args = where+" AND seqno < ?", append(args, q.Before)
 	}
-	rows, err := s.read.QueryContext(ctx, "SELECT "+columns+" FROM proposals WHERE "+where+" ORDER BY seqno DESC LIMIT ?", append(args, q.Limit)...) //nolint:gosec // as above
-	if err != nil {
-		return page, err
-	}
-	defer rows.Close()
-	for rows.Next() {
-		p, err := scan(rows)
-		if err != nil {
-			return page, err
-		}
-		page.Proposals = append(page.Proposals, p)
-	}
-	return page, rows.Err()
+	found, err := model.RowsOf(ctx, s.read, scan, "SELECT "+columns+" FROM proposals WHERE "+where+" ORDER BY seqno DESC LIMIT ?", append(args, q.Limit)...)
+	page.Proposals = append(page.Proposals, found...)
+	return page, err
 }
 
 // Get returns one proposal with its events, oldest first. The error is model.ErrNotFound if there is none.
@@ -124,26 +114,19 @@ func (s *Store) Get(ctx context.Context, key, id string) (Proposal, []Event, err
 	if err != nil {
 		return p, nil, err
 	}
-	rows, err := s.read.QueryContext(ctx, `SELECT e.view, e.seqno, e.what, e.member, e.name, e.at, e.vote, e.state, e.cause, e.message, coalesce(p.certificate, '')
+	events, err := model.RowsOf(ctx, s.read, scanEvent, `SELECT e.view, e.seqno, e.what, e.member, e.name, e.at, e.vote, e.state, e.cause, e.message, coalesce(p.certificate, '')
 		FROM events e LEFT JOIN people p ON p.network = e.network AND p.id = e.member
 		WHERE e.network = (SELECT id FROM networks WHERE key = ?) AND e.proposal = ?
 		ORDER BY e.seqno, e.what = 'ended', e.what = 'voted', e.member`, key, id)
-	if err != nil {
-		return p, nil, err
+	return p, append([]Event{}, events...), err
+}
+
+func scanEvent(row model.Scanner) (e Event, err error) {
+	err = row.Scan(&e.TxID.View, &e.TxID.SeqNo, &e.What, &e.Member, &e.Name, &e.At, &e.Vote, &e.State, &e.Cause, &e.Message, &e.Certificate)
+	if err == nil {
+		e.Message, err = unpack(e.Message)
 	}
-	defer rows.Close()
-	events := []Event{}
-	for rows.Next() {
-		var e Event
-		if err := rows.Scan(&e.TxID.View, &e.TxID.SeqNo, &e.What, &e.Member, &e.Name, &e.At, &e.Vote, &e.State, &e.Cause, &e.Message, &e.Certificate); err != nil {
-			return p, nil, err
-		}
-		if e.Message, err = unpack(e.Message); err != nil {
-			return p, nil, err
-		}
-		events = append(events, e)
-	}
-	return p, events, rows.Err()
+	return e, err
 }
 
 func (s *Store) proposal(ctx context.Context, key, id string) (Proposal, error) {
@@ -156,29 +139,26 @@ func (s *Store) proposal(ctx context.Context, key, id string) (Proposal, error) 
 
 // Changes returns what an accepted proposal changed.
 func (s *Store) Changes(ctx context.Context, key, id string) ([]propdiff.Change, error) {
-	rows, err := s.read.QueryContext(ctx, `SELECT name, key, old, new FROM changes
+	return model.RowsOf(ctx, s.read, scanChange, `SELECT name, key, old, new FROM changes
 		WHERE network = (SELECT id FROM networks WHERE key = ?) AND proposal = ? ORDER BY name, key`, key, id)
-	if err != nil {
-		return nil, err
+}
+
+func scanChange(row model.Scanner) (c propdiff.Change, err error) {
+	var key []byte
+	if err := row.Scan(&c.Table, &key, &c.Old, &c.New); err != nil {
+		return c, err
 	}
-	defer rows.Close()
-	var out []propdiff.Change
-	for rows.Next() {
-		var c propdiff.Change
-		var k []byte
-		if err := rows.Scan(&c.Table, &k, &c.Old, &c.New); err != nil {
-			return nil, err
-		}
-		c.Key = string(k)
-		if c.Old, err = unpack(c.Old); err != nil {
-			return nil, err
-		}
-		if c.New, err = unpack(c.New); err != nil {
-			return nil, err
-		}
-		out = append(out, c)
+	c.Key = string(key)
+	if c.Old, err = unpack(c.Old); err == nil {
+		c.New, err = unpack(c.New)
 	}
-	return out, rows.Err()
+	return c, err
+}
+
+// column scans a row that has one column.
+func column[T any](row model.Scanner) (v T, err error) {
+	err = row.Scan(&v)
+	return v, err
 }
 
 // Names returns the names of members and users by ID, also of former ones.
@@ -186,10 +166,7 @@ func (s *Store) Names(ctx context.Context, key string) (map[string]string, error
 	return names(ctx, s.read, "SELECT id, name FROM people WHERE network = (SELECT id FROM networks WHERE key = ?)", key)
 }
 
-func names(ctx context.Context, db interface {
-	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
-}, query string, network any,
-) (map[string]string, error) {
+func names(ctx context.Context, db model.Querier, query string, network any) (map[string]string, error) {
 	rows, err := db.QueryContext(ctx, query, network)
 	if err != nil {
 		return nil, err

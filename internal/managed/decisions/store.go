@@ -10,7 +10,10 @@ import (
 	"log/slog"
 	"net/url"
 	"os"
+	"slices"
 	"sync"
+
+	"synod/internal/managed/model"
 )
 
 //go:embed schema.sql
@@ -97,25 +100,11 @@ func (s *Store) Close() error { return errors.Join(s.read.Close(), s.write.Close
 
 // Keep removes the networks that are not among the keys.
 func (s *Store) Keep(ctx context.Context, keys map[string]bool) error {
-	rows, err := s.read.QueryContext(ctx, "SELECT key FROM networks")
+	stored, err := model.RowsOf(ctx, s.read, column[string], "SELECT key FROM networks")
 	if err != nil {
 		return err
 	}
-	defer rows.Close()
-	var gone []string
-	for rows.Next() {
-		var key string
-		if err := rows.Scan(&key); err != nil {
-			return err
-		}
-		if !keys[key] {
-			gone = append(gone, key)
-		}
-	}
-	if err := rows.Err(); err != nil {
-		return err
-	}
-	for _, key := range gone {
+	for _, key := range slices.DeleteFunc(stored, func(key string) bool { return keys[key] }) {
 		if err := s.forget(ctx, key); err != nil {
 			return err
 		}

@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"database/sql"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,6 +13,7 @@ import (
 	"sync"
 
 	"synod"
+	"synod/internal/base/sha256hex"
 	"synod/internal/managed/backup"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -52,8 +51,7 @@ func (s *Store) Update(ctx context.Context, key, service string, src backup.Sour
 	if err != nil || len(files) == 0 {
 		return err
 	}
-	digest := sha256.Sum256([]byte(service))
-	service = hex.EncodeToString(digest[:])
+	service = sha256hex.Sum([]byte(service))
 	list := service
 	for _, f := range files {
 		list += fmt.Sprintf(" %s %d", f.Name, f.SizeBytes)

@@ -7,7 +7,7 @@
 //
 // Invariants:
 //
-//   - A network's file has at most FileMax bytes. With three nodes it has 1.7 MB.
+//   - A network's file has at most columnsMax columns. With three nodes it has 1.7 MB.
 //   - Each record has a checksum. A record that a crash has damaged is a gap, and no error.
 //   - A file that is no history is put aside, and a new one begins. The server never stops for it.
 //   - Values are stored with an error below 0.04 %.

@@ -136,8 +136,7 @@ func arrange(all []timed, first, step uint32, count int) []*Sample {
 	}
 	for i, p := range parts {
 		if len(p) > 0 {
-			merged := merge(p)
-			out[i] = &merged
+			out[i] = new(merge(p))
 		}
 	}
 	return out

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -47,9 +48,6 @@ var columnSize = func() (size int64) {
 	}
 	return size
 }()
-
-// FileMax is the maximum size of a network's file, in bytes.
-var FileMax = headerSize + columnsMax*columnSize
 
 // Store keeps samples in a directory.
 type Store struct {
@@ -182,12 +180,7 @@ func (s *Store) place(f *os.File, samples []Sample, at time.Time) []int {
 
 // used returns the columns in a map, sorted.
 func used(columns map[int]int) func(func(int) bool) {
-	var all []int
-	for _, c := range columns {
-		all = append(all, c)
-	}
-	slices.Sort(all)
-	return slices.Values(all)
+	return slices.Values(slices.Sorted(maps.Values(columns)))
 }
 
 // columnsOf returns the columns of the nodes that had a sample in the last minutes, after a restart.

@@ -124,7 +124,7 @@ func (s *Store) audit(ctx context.Context, where string, args ...any) ([]AuditEn
 	return list(ctx, s, "read audit log", scanAudit, `SELECT seq, at, principal, action, target, result, request_id, hash FROM audit `+where, args...)
 }
 
-func scanAudit(row scanner) (AuditEntry, error) {
+func scanAudit(row Scanner) (AuditEntry, error) {
 	var e AuditEntry
 	var at string
 	err := row.Scan(&e.Seq, &at, &e.Principal, &e.Action, &e.Target, &e.Result, &e.RequestID, &e.Hash)

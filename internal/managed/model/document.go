@@ -50,7 +50,7 @@ func (d Document) Save(value any) error {
 	return nil
 }
 
-func (d Document) get(ctx context.Context, q querier) ([]byte, error) {
+func (d Document) get(ctx context.Context, q Querier) ([]byte, error) {
 	var sealed []byte
 	if err := q.QueryRowContext(ctx, `SELECT content FROM documents WHERE name = ?`, d.name).Scan(&sealed); err != nil {
 		return nil, err

@@ -51,7 +51,7 @@ const (
 	IncidentStepsMax = 200 // the same
 )
 
-func scanIncident(row scanner) (Incident, error) {
+func scanIncident(row Scanner) (Incident, error) {
 	var i Incident
 	var text string
 	var id int64

@@ -106,7 +106,7 @@ func (s *Store) AddInvitation(ctx context.Context, i Invitation, digest [sha256.
 
 const invitationColumns = `SELECT withdrawn_at, content FROM invitations `
 
-func (s *Store) scanInvitation(row scanner) (Invitation, error) {
+func (s *Store) scanInvitation(row Scanner) (Invitation, error) {
 	var i Invitation
 	var withdrawn string
 	var content []byte
@@ -142,12 +142,8 @@ func (s *Store) InvitationOf(ctx context.Context, memberID string) (Invitation, 
 	return s.invitation(ctx, s.read, `WHERE member = ? AND member != '' ORDER BY rowid DESC LIMIT 1`, memberID)
 }
 
-func (s *Store) invitation(ctx context.Context, q querier, where string, args ...any) (Invitation, error) {
-	i, err := s.scanInvitation(q.QueryRowContext(ctx, invitationColumns+where, args...))
-	if errors.Is(err, sql.ErrNoRows) {
-		err = ErrNotFound
-	}
-	return i, err
+func (s *Store) invitation(ctx context.Context, q Querier, where string, args ...any) (Invitation, error) {
+	return orNotFound(s.scanInvitation(q.QueryRowContext(ctx, invitationColumns+where, args...)))
 }
 
 // ErrInvitationSpent means that an invitation was accepted or withdrawn, or has expired.

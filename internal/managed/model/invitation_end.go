@@ -17,15 +17,15 @@ type Inviter struct {
 // endOrphans withdraws the open invitations whose inviter could no longer make them. Each change that
 // removes a role or a token calls it, in its own transaction.
 func (s *Store) endOrphans(ctx context.Context, tx *sql.Tx) error {
-	open, err := rowsOf(ctx, tx, s.scanInvitation, invitationColumns+`WHERE accepted_at = '' AND withdrawn_at = '' AND expires_at > ?`, formatTime(s.now()))
+	open, err := RowsOf(ctx, tx, s.scanInvitation, invitationColumns+`WHERE accepted_at = '' AND withdrawn_at = '' AND expires_at > ?`, formatTime(s.now()))
 	if err != nil || len(open) == 0 {
 		return err
 	}
-	roles, err := rowsOf(ctx, tx, scanRole, roleColumns)
+	roles, err := RowsOf(ctx, tx, scanRole, roleColumns)
 	if err != nil {
 		return err
 	}
-	tokens, err := rowsOf(ctx, tx, scanToken, `SELECT used_at, content FROM access_tokens`)
+	tokens, err := RowsOf(ctx, tx, scanToken, `SELECT used_at, content FROM access_tokens`)
 	if err != nil {
 		return err
 	}

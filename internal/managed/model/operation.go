@@ -75,12 +75,7 @@ func (s OperationStep) RemovedNode() (ordinal string, ok bool) {
 
 // Ended reports whether op has ended.
 func (op Operation) Ended() bool {
-	switch op.Status {
-	case OperationSucceeded, OperationFailed, OperationCanceled:
-		return true
-	default:
-		return false
-	}
+	return op.Status == OperationSucceeded || op.Status == OperationFailed || op.Status == OperationCanceled
 }
 
 // BackupInput is the Input of KindBackup.

@@ -80,11 +80,8 @@ func (s *Store) AddRole(ctx context.Context, a RoleAssignment) error {
 	if err := a.Check(); err != nil {
 		return err
 	}
-	return s.change(ctx, func(tx *sql.Tx) error {
-		_, err := tx.ExecContext(ctx, `INSERT OR IGNORE INTO role_assignments (principal, role, scope, added_at, added_by) VALUES (?,?,?,?,?)`,
-			a.Principal, a.Role, a.Scope, formatTime(s.now()), a.AddedBy)
-		return err
-	})
+	return s.exec(ctx, `INSERT OR IGNORE INTO role_assignments (principal, role, scope, added_at, added_by) VALUES (?,?,?,?,?)`,
+		a.Principal, a.Role, a.Scope, formatTime(s.now()), a.AddedBy)
 }
 
 // RemoveRole removes an assignment, or returns ErrNotFound.
@@ -143,7 +140,7 @@ func (s *Store) RoleAssignments(ctx context.Context, principals ...string) ([]Ro
 	return list(ctx, s, "list roles", scanRole, query+` ORDER BY principal, scope, role`, args...)
 }
 
-func scanRole(row scanner) (RoleAssignment, error) {
+func scanRole(row Scanner) (RoleAssignment, error) {
 	var a RoleAssignment
 	var added string
 	err := row.Scan(&a.Principal, &a.Role, &a.Scope, &added, &a.AddedBy)

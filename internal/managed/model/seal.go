@@ -24,7 +24,7 @@ func OpenKey(path string) ([sealKeySize]byte, error) {
 	text, err := wholefile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		rand.Read(key[:]) //nolint:errcheck // never fails
-		text, err = key[:], writePrivate(path, key[:])
+		text, err = key[:], wholefile.Write(path, key[:], 0o600)
 	}
 	if err != nil {
 		return key, fmt.Errorf("key file: %w", err)
@@ -47,9 +47,6 @@ func openSeal(path string) (cipher.AEAD, error) {
 	}
 	return cipher.NewGCMWithRandomNonce(block)
 }
-
-// writePrivate writes a file completely or not at all. Only its owner can read it.
-func writePrivate(path string, data []byte) error { return wholefile.Write(path, data, 0o600) }
 
 // keepPrivate creates the file of a store before SQLite opens it, so that only its owner can read
 // it. SQLite gives its additional files the same mode. keepPrivate also removes the permissions of

@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"encoding/json"
-	"errors"
 	"time"
 )
 
@@ -44,11 +43,7 @@ func (s *Store) AddSession(ctx context.Context, session Session) error {
 
 // Session returns a session that has neither ended nor expired, or ErrNotFound.
 func (s *Store) Session(ctx context.Context, id string) (Session, error) {
-	session, err := scanSession(s.read.QueryRowContext(ctx, `SELECT content FROM sessions WHERE id = ? AND expires_at > ?`, id, formatTime(s.now())))
-	if errors.Is(err, sql.ErrNoRows) {
-		err = ErrNotFound
-	}
-	return session, err
+	return orNotFound(scanSession(s.read.QueryRowContext(ctx, `SELECT content FROM sessions WHERE id = ? AND expires_at > ?`, id, formatTime(s.now()))))
 }
 
 // Sessions returns the sessions of a principal, or of everybody if principal is "", newest first.
@@ -63,7 +58,7 @@ func (s *Store) EndSession(ctx context.Context, id string) error {
 	}, Change{Kind: ChangeSession})
 }
 
-func scanSession(row scanner) (Session, error) {
+func scanSession(row Scanner) (Session, error) {
 	var session Session
 	var content []byte
 	if err := row.Scan(&content); err != nil {

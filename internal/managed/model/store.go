@@ -130,6 +130,14 @@ func (s *Store) change(ctx context.Context, fn func(tx *sql.Tx) error, changes .
 	return s.transact(ctx, durable, fn, changes)
 }
 
+// exec is change for one statement.
+func (s *Store) exec(ctx context.Context, query string, args ...any) error {
+	return s.change(ctx, func(tx *sql.Tx) error {
+		_, err := tx.ExecContext(ctx, query, args...)
+		return err
+	})
+}
+
 // changeUnsynced does the same as change, but does not wait for the disk. It is for data that the
 // server can observe again, so that the workers of many networks do not delay requests. A power
 // failure can lose the change, a crash of this process cannot. The next call of change writes it to
@@ -184,8 +192,8 @@ func (s *Store) tryTransact(ctx context.Context, synchronous string, fn func(tx 
 	return nil
 }
 
-// querier has the common methods of a database and a transaction.
-type querier interface {
+// Querier has the common methods of a database and a transaction.
+type Querier interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
 }
@@ -193,21 +201,21 @@ type querier interface {
 // timeForm is the format of stored times. Their order as text is their order in time.
 const timeForm = "2006-01-02T15:04:05.000000000Z"
 
-// scanner is a *sql.Row or *sql.Rows.
-type scanner interface{ Scan(into ...any) error }
+// Scanner is a *sql.Row or *sql.Rows.
+type Scanner interface{ Scan(into ...any) error }
 
 // list runs a query and returns the result of scan for each row. what describes the action in
 // errors.
-func list[T any](ctx context.Context, s *Store, what string, scan func(scanner) (T, error), query string, args ...any) ([]T, error) {
-	all, err := rowsOf(ctx, s.read, scan, query, args...)
+func list[T any](ctx context.Context, s *Store, what string, scan func(Scanner) (T, error), query string, args ...any) ([]T, error) {
+	all, err := RowsOf(ctx, s.read, scan, query, args...)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", what, err)
 	}
 	return all, nil
 }
 
-// rowsOf is list for a query that can be part of a transaction.
-func rowsOf[T any](ctx context.Context, q querier, scan func(scanner) (T, error), query string, args ...any) ([]T, error) {
+// RowsOf returns what scan makes of each row of a query, which can be part of a transaction.
+func RowsOf[T any](ctx context.Context, q Querier, scan func(Scanner) (T, error), query string, args ...any) ([]T, error) {
 	rows, err := q.QueryContext(ctx, query, args...)
 	if err != nil {
 		return nil, err
@@ -222,6 +230,14 @@ func rowsOf[T any](ctx context.Context, q querier, scan func(scanner) (T, error)
 		all = append(all, one)
 	}
 	return all, rows.Err()
+}
+
+// orNotFound returns the result of scanning one row. The error is ErrNotFound if there was none.
+func orNotFound[T any](one T, err error) (T, error) {
+	if errors.Is(err, sql.ErrNoRows) {
+		err = ErrNotFound
+	}
+	return one, err
 }
 
 func formatTime(t time.Time) string {

@@ -28,15 +28,12 @@ type Subscription struct{ ID, Name string }
 
 // AddSubscription stores a subscription, unless it exists.
 func (s *Store) AddSubscription(ctx context.Context, id string) error {
-	return s.change(ctx, func(tx *sql.Tx) error {
-		_, err := tx.ExecContext(ctx, `INSERT OR IGNORE INTO subscriptions (id, name, created_at) VALUES (?, ?, ?)`, id, "Synod", formatTime(s.now()))
-		return err
-	})
+	return s.exec(ctx, `INSERT OR IGNORE INTO subscriptions (id, name, created_at) VALUES (?, ?, ?)`, id, "Synod", formatTime(s.now()))
 }
 
 // Subscriptions returns all subscriptions, oldest first.
 func (s *Store) Subscriptions(ctx context.Context) ([]Subscription, error) {
-	scan := func(row scanner) (one Subscription, err error) {
+	scan := func(row Scanner) (one Subscription, err error) {
 		err = row.Scan(&one.ID, &one.Name)
 		return one, err
 	}
@@ -84,7 +81,7 @@ func (s *Store) PutGroup(ctx context.Context, g Group) (created bool, err error)
 
 const groupQuery = `SELECT subscription, name, location, tags, deleting FROM resource_groups`
 
-func scanGroup(row scanner) (Group, error) {
+func scanGroup(row Scanner) (Group, error) {
 	var g Group
 	var tags string
 	if err := row.Scan(&g.Subscription, &g.Name, &g.Location, &tags, &g.Deleting); err != nil {
@@ -95,11 +92,7 @@ func scanGroup(row scanner) (Group, error) {
 
 // Group returns a resource group, or ErrNotFound.
 func (s *Store) Group(ctx context.Context, subscription, name string) (Group, error) {
-	g, err := scanGroup(s.read.QueryRowContext(ctx, groupQuery+` WHERE subscription = ? AND name = ?`, subscription, name))
-	if errors.Is(err, sql.ErrNoRows) {
-		return Group{}, ErrNotFound
-	}
-	return g, err
+	return orNotFound(scanGroup(s.read.QueryRowContext(ctx, groupQuery+` WHERE subscription = ? AND name = ?`, subscription, name)))
 }
 
 // Groups returns the resource groups of a subscription, by name.
@@ -128,10 +121,7 @@ func (s *Store) FlagGroup(ctx context.Context, g Group, deleting bool) error {
 
 // RemoveGroup removes the record of a group, if there is one.
 func (s *Store) RemoveGroup(ctx context.Context, subscription, name string) error {
-	return s.change(ctx, func(tx *sql.Tx) error {
-		_, err := tx.ExecContext(ctx, `DELETE FROM resource_groups WHERE subscription = ? AND name = ?`, subscription, name)
-		return err
-	})
+	return s.exec(ctx, `DELETE FROM resource_groups WHERE subscription = ? AND name = ?`, subscription, name)
 }
 
 func dropEmptyGroup(ctx context.Context, tx *sql.Tx, subscription, name string) error {
@@ -159,8 +149,5 @@ func (s *Store) Registration(ctx context.Context, subscription, name string) (st
 
 // Register sets the state of a provider or feature in a subscription.
 func (s *Store) Register(ctx context.Context, subscription, name, state string) error {
-	return s.change(ctx, func(tx *sql.Tx) error {
-		_, err := tx.ExecContext(ctx, `INSERT OR REPLACE INTO registrations (subscription, name, state) VALUES (?,?,?)`, subscription, name, state)
-		return err
-	})
+	return s.exec(ctx, `INSERT OR REPLACE INTO registrations (subscription, name, state) VALUES (?,?,?)`, subscription, name, state)
 }

@@ -55,12 +55,8 @@ func (s *Store) Network(ctx context.Context, id NetworkID) (Network, error) {
 	return s.network(ctx, s.read, id)
 }
 
-func (s *Store) network(ctx context.Context, q querier, id NetworkID) (Network, error) {
-	n, err := s.scanNetwork(q.QueryRowContext(ctx, `SELECT `+networkColumns+` FROM networks WHERE key = ?`, id.Key()))
-	if errors.Is(err, sql.ErrNoRows) {
-		return Network{}, ErrNotFound
-	}
-	return n, err
+func (s *Store) network(ctx context.Context, q Querier, id NetworkID) (Network, error) {
+	return orNotFound(s.scanNetwork(q.QueryRowContext(ctx, `SELECT `+networkColumns+` FROM networks WHERE key = ?`, id.Key())))
 }
 
 // NetworkNamed returns the network with a name, or ErrNotFound. Names are unique on a server.
@@ -75,7 +71,7 @@ func (s *Store) NetworkNamed(ctx context.Context, name string) (Network, error) 
 	return found[0], nil
 }
 
-func (s *Store) scanNetwork(row scanner) (Network, error) {
+func (s *Store) scanNetwork(row Scanner) (Network, error) {
 	var n Network
 	var tags, status, created, modified string
 	var desired []byte

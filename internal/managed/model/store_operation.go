@@ -143,7 +143,7 @@ func (s *Store) writeOperation(ctx context.Context, tx *sql.Tx, op Operation) er
 	return err
 }
 
-func (s *Store) scanOperation(row scanner) (Operation, error) {
+func (s *Store) scanOperation(row Scanner) (Operation, error) {
 	var op Operation
 	var steps, result, failure, started, updated, ended string
 	var input []byte
@@ -178,11 +178,7 @@ func (s *Store) scanOperation(row scanner) (Operation, error) {
 
 // Operation returns the operation with an ID, or ErrNotFound.
 func (s *Store) Operation(ctx context.Context, id string) (Operation, error) {
-	op, err := s.scanOperation(s.read.QueryRowContext(ctx, `SELECT `+operationColumns+` FROM operations WHERE id = ?`, id))
-	if errors.Is(err, sql.ErrNoRows) {
-		return Operation{}, ErrNotFound
-	}
-	return op, err
+	return orNotFound(s.scanOperation(s.read.QueryRowContext(ctx, `SELECT `+operationColumns+` FROM operations WHERE id = ?`, id)))
 }
 
 // RunningOperation returns the running operation of a network, or nil.

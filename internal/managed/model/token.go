@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"database/sql"
 	"encoding/json"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -104,11 +103,7 @@ func (s *Store) Tokens(ctx context.Context, owner string) ([]AccessToken, error)
 
 // TokenWith returns the token whose secret has a digest, even an expired one, or ErrNotFound.
 func (s *Store) TokenWith(ctx context.Context, digest [sha256.Size]byte) (AccessToken, error) {
-	t, err := scanToken(s.read.QueryRowContext(ctx, `SELECT used_at, content FROM access_tokens WHERE secret = ?`, digest[:]))
-	if errors.Is(err, sql.ErrNoRows) {
-		err = ErrNotFound
-	}
-	return t, err
+	return orNotFound(scanToken(s.read.QueryRowContext(ctx, `SELECT used_at, content FROM access_tokens WHERE secret = ?`, digest[:])))
 }
 
 // MarkTokenUsed sets UsedAt of a token to the present time.
@@ -129,7 +124,7 @@ func (s *Store) RevokeToken(ctx context.Context, id string) error {
 	}, Change{Kind: ChangeSession})
 }
 
-func scanToken(row scanner) (AccessToken, error) {
+func scanToken(row Scanner) (AccessToken, error) {
 	var t AccessToken
 	var used string
 	var content []byte

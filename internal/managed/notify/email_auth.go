@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -110,10 +111,7 @@ func (m *Mail) signIn(ctx context.Context, g Guard, c *smtp.Client, host string)
 
 // mailbox returns the name that signs in.
 func (m *Mail) mailbox() string {
-	if m.User != "" {
-		return m.User
-	}
-	return m.From
+	return cmp.Or(m.User, m.From)
 }
 
 // sasl is a mechanism whose responses do not depend on the text of the server's challenges.

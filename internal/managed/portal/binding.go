@@ -1,15 +1,14 @@
 package portal
 
 import (
-	"crypto/sha256"
 	"crypto/x509"
-	"encoding/hex"
 	"encoding/json"
 	"io"
 	"net/http"
 	"net/url"
 	"strings"
 
+	"synod/internal/base/sha256hex"
 	"synod/internal/managed/azure"
 )
 
@@ -24,8 +23,7 @@ const (
 )
 
 func bindingOf(server *x509.Certificate) string {
-	sum := sha256.Sum256(server.RawSubjectPublicKeyInfo)
-	return hex.EncodeToString(sum[:])
+	return sha256hex.Sum(server.RawSubjectPublicKeyInfo)
 }
 
 // boundChallenge gets a challenge from a server, and binds it to the key of this connection.

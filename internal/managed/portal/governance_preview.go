@@ -31,11 +31,7 @@ type previewView struct {
 }
 
 // previewOf responds with what an open proposal would change now.
-func (p *Portal) previewOf(_ http.ResponseWriter, r *http.Request) (*previewView, error) {
-	n, err := p.named(r.Context(), r.PathValue("name"))
-	if err != nil {
-		return nil, err
-	}
+func (p *Portal) previewOf(_ http.ResponseWriter, r *http.Request, n model.Network) (*previewView, error) {
 	return p.preview(r, n, func(ctx context.Context, c *client.Client) ([]byte, error) {
 		return c.ProposalActions(ctx, r.PathValue("id"))
 	})
@@ -49,11 +45,7 @@ type draftPreview struct {
 
 // previewDraft responds with what the proposal in the request would change. A draft can contain a
 // constitution, which then runs here. So only those who may propose get a response.
-func (p *Portal) previewDraft(w http.ResponseWriter, r *http.Request) (*draftPreview, error) {
-	n, err := p.named(r.Context(), r.PathValue("name"))
-	if err != nil {
-		return nil, err
-	}
+func (p *Portal) previewDraft(w http.ResponseWriter, r *http.Request, n model.Network) (*draftPreview, error) {
 	if err := p.allow(r.Context(), model.Govern, actionGovern, n.ID.ResourceID()); err != nil {
 		return nil, err
 	}
@@ -62,8 +54,7 @@ func (p *Portal) previewDraft(w http.ResponseWriter, r *http.Request) (*draftPre
 		return nil, &problem{http.StatusRequestEntityTooLarge, "TooLarge", "Proposal too large: the limit is 10 MB."}
 	}
 	view, err := p.preview(r, n, func(context.Context, *client.Client) ([]byte, error) { return body, nil })
-	var own *problem
-	if errors.As(err, &own) && own.code == codeNoPreview { // usual for a draft, so no error of the request
+	if own, ok := errors.AsType[*problem](err); ok && own.code == codeNoPreview { // usual for a draft, so no error of the request
 		return &draftPreview{Refused: own.message}, nil
 	}
 	return &draftPreview{previewView: view}, err

@@ -2,6 +2,7 @@ package portal
 
 import (
 	"errors"
+	"maps"
 	"net/http"
 	"strconv"
 	"time"
@@ -40,11 +41,7 @@ func (p *Portal) spend(challenge string) bool {
 	now := p.c.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for c, end := range p.spent {
-		if now.After(end) {
-			delete(p.spent, c)
-		}
-	}
+	maps.DeleteFunc(p.spent, func(_ string, end time.Time) bool { return now.After(end) })
 	if _, used := p.spent[challenge]; used || now.After(until) || len(p.spent) >= spentMax {
 		return false
 	}

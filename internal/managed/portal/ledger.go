@@ -43,11 +43,7 @@ type ledgerPage struct {
 
 // ledger lists entries, newest first, before a sequence number, and the chunks
 // that there are. It judges nothing: verification is the browser's.
-func (p *Portal) ledger(_ http.ResponseWriter, r *http.Request) (*ledgerPage, error) {
-	n, err := p.named(r.Context(), r.PathValue("name"))
-	if err != nil {
-		return nil, err
-	}
+func (p *Portal) ledger(_ http.ResponseWriter, r *http.Request, n model.Network) (*ledgerPage, error) {
 	before, _ := strconv.ParseUint(r.URL.Query().Get("before"), 10, 63) // 0 is the end
 	wanted := func(ledger.Name) bool { return false }
 	if before > 1 {
@@ -104,18 +100,12 @@ func rowsOf(f io.ReaderAt, c check.Chunk, before uint64, most int) []ledgerRow {
 			rows = rows[1:]
 		}
 	}
-	for i, j := 0, len(rows)-1; i < j; i, j = i+1, j-1 {
-		rows[i], rows[j] = rows[j], rows[i]
-	}
+	slices.Reverse(rows)
 	return rows
 }
 
 // ledgerEntry shows one entry as `synod ledger show -o json` does.
-func (p *Portal) ledgerEntry(_ http.ResponseWriter, r *http.Request) (*report.Entry, error) {
-	n, err := p.named(r.Context(), r.PathValue("name"))
-	if err != nil {
-		return nil, err
-	}
+func (p *Portal) ledgerEntry(_ http.ResponseWriter, r *http.Request, n model.Network) (*report.Entry, error) {
 	seqno, err := strconv.ParseUint(r.PathValue("seqno"), 10, 63)
 	if err != nil || seqno == 0 {
 		return nil, &problem{http.StatusBadRequest, "InvalidInput", "Invalid sequence number: " + strconv.Quote(r.PathValue("seqno")) + ". Use a number from 1."}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -56,7 +57,7 @@ func Local(upstream *url.URL, trust *tls.Config, hosts []string, log *slog.Logge
 		},
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !knows(hosts, r.Host) {
+		if !slices.ContainsFunc(hosts, func(h string) bool { return strings.EqualFold(h, r.Host) }) {
 			http.Error(w, "unknown host name: open the address that this process printed at its start", http.StatusMisdirectedRequest)
 			return
 		}
@@ -82,13 +83,4 @@ func Local(upstream *url.URL, trust *tls.Config, hosts []string, log *slog.Logge
 		}
 		own.static(w, r)
 	})
-}
-
-func knows(hosts []string, host string) bool {
-	for _, h := range hosts {
-		if strings.EqualFold(h, host) {
-			return true
-		}
-	}
-	return false
 }

@@ -6,6 +6,8 @@ import (
 	"os"
 	"strconv"
 	"strings"
+
+	"synod/internal/managed/model"
 )
 
 const (
@@ -29,15 +31,12 @@ type nodeLogs struct {
 
 // logs responds with the last lines of the nodes' logs. The parameter node selects one node. With
 // after, an offset in bytes, the response has only later lines.
-func (p *Portal) logs(_ http.ResponseWriter, r *http.Request) (*nodeLogs, error) {
-	n, err := p.named(r.Context(), r.PathValue("name"))
-	if err != nil {
-		return nil, err
-	}
+func (p *Portal) logs(_ http.ResponseWriter, r *http.Request, n model.Network) (*nodeLogs, error) {
 	q := r.URL.Query()
 	after, _ := strconv.ParseInt(q.Get("after"), 10, 64) // 0 if it is missing
 	out, files := []logLines{}, map[int]string(nil)
 	if p.c.Logs != nil {
+		var err error
 		if files, err = p.c.Logs(r.Context(), n); err != nil {
 			return nil, err
 		}

@@ -1,6 +1,7 @@
 package portal
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -149,9 +150,7 @@ func addressOf(n model.Network, which string) (string, error) {
 			primary = s.Address
 		}
 	}
-	if primary == "" {
-		primary = anyNode // it knows the primary
-	}
+	primary = cmp.Or(primary, anyNode) // it knows the primary
 	switch {
 	case which != "any" && which != "primary":
 		return "", &problem{http.StatusNotFound, "NodeNotFound", "The network has no node " + strconv.Quote(which) + "."}

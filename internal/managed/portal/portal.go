@@ -243,8 +243,7 @@ func (p *Portal) signedIn(h func(http.ResponseWriter, *http.Request) error) http
 
 // failed writes an error, and logs it if it is not for clients.
 func (p *Portal) failed(w http.ResponseWriter, r *http.Request, err error) {
-	var own *problem
-	if !errors.As(err, &own) && azure.ErrorOf(err) == nil {
+	if !errors.As(err, new(*problem)) && azure.ErrorOf(err) == nil {
 		if w.Header().Get("X-Request-Id") == "" {
 			w.Header().Set("X-Request-Id", requestID())
 		}

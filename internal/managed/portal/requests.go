@@ -28,11 +28,7 @@ type requestLists struct {
 
 // requests responds with the last requests of all nodes, for those who may read logs. The server keeps
 // none of them.
-func (p *Portal) requests(_ http.ResponseWriter, r *http.Request) (*requestLists, error) {
-	n, err := p.named(r.Context(), r.PathValue("name"))
-	if err != nil {
-		return nil, err
-	}
+func (p *Portal) requests(_ http.ResponseWriter, r *http.Request, n model.Network) (*requestLists, error) {
 	if err := p.allowRead(r.Context(), model.NetworkType+"/logs/read", n.ID.ResourceID()); err != nil {
 		return nil, err
 	}

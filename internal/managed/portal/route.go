@@ -7,6 +7,7 @@ import (
 	"reflect"
 
 	"synod/internal/managed/api"
+	"synod/internal/managed/model"
 )
 
 // handler serves a route, and has its description for the OpenAPI document.
@@ -24,6 +25,17 @@ func returns[Out any](h func(http.ResponseWriter, *http.Request) (*Out, error)) 
 		}
 		return respond(w, out)
 	}, api.Endpoint{Response: reflect.TypeFor[Out](), Statuses: []int{http.StatusOK}}}
+}
+
+// ofNetwork is returns for a route with a network's name in its path. The user must be allowed to read the network.
+func ofNetwork[Out any](p *Portal, h func(http.ResponseWriter, *http.Request, model.Network) (*Out, error)) handler {
+	return returns(func(w http.ResponseWriter, r *http.Request) (*Out, error) {
+		n, err := p.named(r.Context(), r.PathValue("name"))
+		if err != nil {
+			return nil, err
+		}
+		return h(w, r, n)
+	})
 }
 
 // streams makes a handler that writes a body of a media type itself.
@@ -75,29 +87,29 @@ func (p *Portal) sessionRoutes() map[string]handler {
 		"GET /portal/v1/events":           streams("text/event-stream", p.events),
 		"GET /portal/v1/alerts":           returns(p.alertsOf),
 
-		"GET " + network:                      returns(p.network),
-		"GET " + network + "/operations":      returns(p.operationsOf),
-		"GET " + network + "/backups":         returns(p.backups),
+		"GET " + network:                      ofNetwork(p, p.network),
+		"GET " + network + "/operations":      ofNetwork(p, p.operationsOf),
+		"GET " + network + "/backups":         ofNetwork(p, p.backups),
 		"GET " + network + "/backups/{share}": streams("application/x-tar", p.downloadBackup),
-		"GET " + network + "/ledger":          returns(p.ledger).withQuery("before"),
-		"GET " + network + "/ledger/{seqno}":  returns(p.ledgerEntry),
+		"GET " + network + "/ledger":          ofNetwork(p, p.ledger).withQuery("before"),
+		"GET " + network + "/ledger/{seqno}":  ofNetwork(p, p.ledgerEntry),
 		"GET " + network + "/chunks/{file}":   streams("application/octet-stream", p.chunk),
-		"GET " + network + "/logs":            returns(p.logs).withQuery("node", "after"),
-		"GET " + network + "/metrics":         returns(p.measurements).withQuery("from", "to", "points", "nodes"),
-		"GET " + network + "/releases":        returns(p.releases),
+		"GET " + network + "/logs":            ofNetwork(p, p.logs).withQuery("node", "after"),
+		"GET " + network + "/metrics":         ofNetwork(p, p.measurements).withQuery("from", "to", "points", "nodes"),
+		"GET " + network + "/releases":        ofNetwork(p, p.releases),
 
 		"GET " + network + "/governance":              returns(p.governance).withQuery("before", "state", "text"),
 		"GET " + network + "/governance/export":       streams("*/*", p.exportGovernance).withQuery("format", "proposal"),
 		"GET " + network + "/governance/{id}":         returns(p.proposalHistory),
-		"GET " + network + "/governance/{id}/preview": returns(p.previewOf),
-		"POST " + network + "/governance/preview":     returns(p.previewDraft).reads(json.RawMessage{}),
+		"GET " + network + "/governance/{id}/preview": ofNetwork(p, p.previewOf),
+		"POST " + network + "/governance/preview":     ofNetwork(p, p.previewDraft).reads(json.RawMessage{}),
 
 		"GET " + network + "/tables":          browsing(p, tableRows).withQuery("at", "table", "contains", "after"),
 		"GET " + network + "/tables/history":  browsing(p, rowHistory).withQuery("row"),
 		"GET " + network + "/versions":        browsing(p, versions),
 		"GET " + network + "/versions/bundle": browsing(p, bundleAt).withQuery("at"),
-		"GET " + network + "/requests":        returns(p.requests),
-		"POST " + network + "/tunnels":        returns(p.openTunnel),
+		"GET " + network + "/requests":        ofNetwork(p, p.requests),
+		"POST " + network + "/tunnels":        ofNetwork(p, p.openTunnel),
 		"POST " + network + "/tunnels/{id}":   returns(p.exchange).reads(tunnelBytes{}),
 		"DELETE " + network + "/tunnels/{id}": noContent(p.closeTunnel),
 	}

@@ -26,11 +26,7 @@ type reach struct {
 
 // browsing returns a handler that updates a network's index, and responds with a view of it.
 func browsing[Out any](p *Portal, view func(*http.Request, *browse.Index, reach) (*Out, error)) handler {
-	return returns(func(_ http.ResponseWriter, r *http.Request) (out *Out, err error) {
-		n, err := p.named(r.Context(), r.PathValue("name"))
-		if err != nil {
-			return nil, err
-		}
+	return ofNetwork(p, func(_ http.ResponseWriter, r *http.Request, n model.Network) (out *Out, err error) {
 		if p.c.Tables == nil || p.c.AskNode == nil {
 			return nil, errNoSuchPage
 		}

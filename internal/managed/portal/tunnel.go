@@ -56,11 +56,7 @@ type newTunnel struct {
 
 // openTunnel connects to the primary of a network. The reader role may not: its holders might have no other way to
 // the nodes, and an application can let anybody write.
-func (p *Portal) openTunnel(_ http.ResponseWriter, r *http.Request) (*newTunnel, error) {
-	n, err := p.named(r.Context(), r.PathValue("name"))
-	if err != nil {
-		return nil, err
-	}
+func (p *Portal) openTunnel(_ http.ResponseWriter, r *http.Request, n model.Network) (*newTunnel, error) {
 	if err := p.allow(r.Context(), model.Govern, actionGovern, n.ID.ResourceID()); err != nil {
 		return nil, err
 	}

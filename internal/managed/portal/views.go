@@ -1,6 +1,7 @@
 package portal
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -130,8 +131,7 @@ func (p *Portal) summary(_ http.ResponseWriter, r *http.Request) (*summary, erro
 		}
 		for _, op := range running {
 			if op.Network.Key() == n.ID.Key() {
-				shown := operationOf(op)
-				v.Operation = &shown
+				v.Operation = new(operationOf(op))
 			}
 		}
 		views = append(views, v)
@@ -169,19 +169,14 @@ func missing(err error) bool {
 	return errors.Is(err, model.ErrNotFound) || e != nil && e.Status == http.StatusNotFound
 }
 
-func (p *Portal) network(_ http.ResponseWriter, r *http.Request) (*networkView, error) {
-	n, err := p.named(r.Context(), r.PathValue("name"))
-	if err != nil {
-		return nil, err
-	}
+func (p *Portal) network(_ http.ResponseWriter, r *http.Request, n model.Network) (*networkView, error) {
 	v := viewOf(n)
 	ops, err := p.c.Store.Operations(r.Context(), n.ID, 1)
 	if err != nil {
 		return nil, err
 	}
 	if len(ops) > 0 && !ops[0].Ended() {
-		op := operationOf(ops[0])
-		v.Operation = &op
+		v.Operation = new(operationOf(ops[0]))
 	}
 	if v.Refused, err = p.c.ARM.Refusals(r.Context(), sessionIn(r.Context()).who, n.ID.ResourceID()); err != nil {
 		return nil, err
@@ -193,11 +188,7 @@ type operationViews struct {
 	Operations []operationView `json:"operations"`
 }
 
-func (p *Portal) operationsOf(_ http.ResponseWriter, r *http.Request) (*operationViews, error) {
-	n, err := p.named(r.Context(), r.PathValue("name"))
-	if err != nil {
-		return nil, err
-	}
+func (p *Portal) operationsOf(_ http.ResponseWriter, r *http.Request, n model.Network) (*operationViews, error) {
 	ops, err := p.c.Store.Operations(r.Context(), n.ID, operationsMax)
 	if err != nil {
 		return nil, err
@@ -224,11 +215,7 @@ type releaseList struct {
 }
 
 // releases responds with the releases that a network can run.
-func (p *Portal) releases(_ http.ResponseWriter, r *http.Request) (*releaseList, error) {
-	n, err := p.named(r.Context(), r.PathValue("name"))
-	if err != nil {
-		return nil, err
-	}
+func (p *Portal) releases(_ http.ResponseWriter, r *http.Request, n model.Network) (*releaseList, error) {
 	all := []Release{}
 	if p.c.Releases != nil {
 		all = append(all, p.c.Releases(n)...)
@@ -237,11 +224,7 @@ func (p *Portal) releases(_ http.ResponseWriter, r *http.Request) (*releaseList,
 }
 
 // measurements responds with the recorded metrics of a network.
-func (p *Portal) measurements(_ http.ResponseWriter, r *http.Request) (*model.MetricRange, error) {
-	n, err := p.named(r.Context(), r.PathValue("name"))
-	if err != nil {
-		return nil, err
-	}
+func (p *Portal) measurements(_ http.ResponseWriter, r *http.Request, n model.Network) (*model.MetricRange, error) {
 	if p.c.Measurements == nil {
 		return nil, &problem{http.StatusNotFound, "NoMetrics", "The managed service does not record metrics."}
 	}
@@ -252,15 +235,12 @@ type backupList struct {
 	Backups []model.BackupRecord `json:"backups"`
 }
 
-func (p *Portal) backups(_ http.ResponseWriter, r *http.Request) (*backupList, error) {
-	n, err := p.named(r.Context(), r.PathValue("name"))
-	if err != nil {
-		return nil, err
-	}
+func (p *Portal) backups(_ http.ResponseWriter, r *http.Request, n model.Network) (*backupList, error) {
 	all := []model.BackupRecord{}
 	if b := n.Status.LastBackup; b != nil {
 		all = append(all, *b)
 	}
+	var err error
 	if p.c.Backups != nil {
 		if all, err = p.c.Backups(r.Context(), n); err != nil {
 			return nil, err
@@ -327,10 +307,7 @@ type activity struct {
 func (p *Portal) activity(_ http.ResponseWriter, r *http.Request) (*activity, error) {
 	q := r.URL.Query()
 	before, _ := strconv.ParseInt(q.Get("before"), 10, 64) // 0 is the newest
-	scope := q.Get("target")
-	if scope == "" {
-		scope = "/"
-	}
+	scope := cmp.Or(q.Get("target"), "/")
 	if err := p.allowRead(r.Context(), actionAudit, scope); err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/plan"
@@ -181,7 +182,7 @@ func (w *worker) takeStepWhileWanted(ctx context.Context, s plan.Step) error {
 	var watching sync.WaitGroup
 	// Goroutine: watches for a cancellation, recovery or deletion until the step ends. The caller waits.
 	watching.Go(func() {
-		for nextCheck(guarded) {
+		for ctxtime.Sleep(guarded, unwantedEvery) == nil {
 			if w.m.preempted(guarded, w.id, meant) {
 				cancel(errPreempted)
 				return
@@ -217,7 +218,7 @@ func (m *Manager) preempted(ctx context.Context, id model.NetworkID, meant *mode
 // awaitCancel waits until an operation is canceled or ended by another one. It returns errUnwanted
 // or errPreempted, or nil if the context ends first.
 func (m *Manager) awaitCancel(ctx context.Context, id string) error {
-	for nextCheck(ctx) {
+	for ctxtime.Sleep(ctx, unwantedEvery) == nil {
 		op, err := m.o.Store.Operation(ctx, id)
 		switch {
 		case err != nil: // the next check may succeed
@@ -228,14 +229,4 @@ func (m *Manager) awaitCancel(ctx context.Context, id string) error {
 		}
 	}
 	return nil
-}
-
-// nextCheck waits for unwantedEvery. It returns false if the context ends first.
-func nextCheck(ctx context.Context) bool {
-	select {
-	case <-time.After(unwantedEvery):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -93,9 +94,7 @@ func New(o Options) (*Manager, error) {
 		o.Now = time.Now
 	}
 	for _, s := range []*string{&o.EndpointBind, &o.EndpointHost} {
-		if *s == "" {
-			*s = "127.0.0.1"
-		}
+		*s = cmp.Or(*s, "127.0.0.1")
 	}
 	if o.PortsFrom == 0 {
 		o.PortsFrom, o.PortsTo = 8500, 9500

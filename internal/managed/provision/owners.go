@@ -2,14 +2,13 @@ package provision
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"net/http"
 	"time"
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/sha256hex"
 	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 )
@@ -28,10 +27,7 @@ type Owners interface {
 }
 
 // shareDigest names a share in records. A share is random, so the digest reveals nothing.
-func shareDigest(plain []byte) string {
-	sum := sha256.Sum256(plain)
-	return hex.EncodeToString(sum[:])
-}
+func shareDigest(plain []byte) string { return sha256hex.Sum(plain) }
 
 // recordShare tells Owners of the operator's share in the open service, if it has one. A failure must not
 // stop repairs, so it is only logged.

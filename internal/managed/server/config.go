@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/url"
@@ -107,14 +108,8 @@ type Config struct {
 // ports returns the range of ports for networks' endpoints: from ≤ port < to. PortsTo in the
 // configuration is the last port.
 func (c *Config) ports() (from, to int) {
-	from, to = c.Endpoint.PortsFrom, c.Endpoint.PortsTo
-	if from == 0 {
-		from = 8500
-	}
-	if to == 0 {
-		to = from + 999
-	}
-	return from, to + 1
+	from = cmp.Or(c.Endpoint.PortsFrom, 8500)
+	return from, cmp.Or(c.Endpoint.PortsTo, from+999) + 1
 }
 
 // ReadConfig reads a configuration file. Unknown keys are errors. The name "" stands for an

@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"synod/internal/managed/azure"
 	"synod/internal/managed/history"
 	"synod/internal/managed/model"
 )
@@ -23,29 +21,26 @@ const rangeDefault = time.Hour
 // seconds since 1970), points is the maximum number of values in a series, and nodes=true adds the
 // series of each node.
 func (r *running) measurements(ctx context.Context, n model.Network, query url.Values) (*model.MetricRange, error) {
-	refuse := func(target, message string) error {
-		return &azure.Error{Status: http.StatusBadRequest, Code: azure.CodeInvalidParameter, Target: target, Message: message}
-	}
 	now := time.Now()
 	to, err := readTime(query.Get("to"), now)
 	if err != nil {
-		return nil, refuse("to", err.Error())
+		return nil, invalidParameter("to", err.Error())
 	}
 	from, err := readTime(query.Get("from"), to.Add(-rangeDefault))
 	if err != nil {
-		return nil, refuse("from", err.Error())
+		return nil, invalidParameter("from", err.Error())
 	}
 	if to.After(now) {
 		to = now
 	}
 	from = laterOf(from, now.Add(-model.MetricsKept))
 	if !from.Before(to) {
-		return nil, refuse("from", "The period is empty, in the future, or more than 30 days ago.")
+		return nil, invalidParameter("from", "The period is empty, in the future, or more than 30 days ago.")
 	}
 	points := history.PointsMax
 	if text := query.Get("points"); text != "" {
 		if points, err = strconv.Atoi(text); err != nil || points < 2 || points > history.PointsMax {
-			return nil, refuse("points", fmt.Sprintf("Invalid number of points. Use a number from 2 to %d.", history.PointsMax))
+			return nil, invalidParameter("points", fmt.Sprintf("Invalid number of points. Use a number from 2 to %d.", history.PointsMax))
 		}
 	}
 	out, err := r.history.Read(n, now, from, to, points, query.Get("nodes") == "true")

@@ -16,21 +16,18 @@ import (
 
 // logs responds to GET …/logs with the log lines of a network's nodes, including removed nodes.
 func (r *running) logs(ctx context.Context, n model.Network, query url.Values) (*azure.LogPage, error) {
-	refuse := func(target, message string) error {
-		return &azure.Error{Status: http.StatusBadRequest, Code: azure.CodeInvalidParameter, Target: target, Message: message}
-	}
 	q := telemetry.Query{Level: query.Get("level"), Contains: query.Get("contains")}
 	if q.Level != "" && !telemetry.IsLevel(q.Level) {
-		return nil, refuse("level", "Unknown level. Use trace, debug, info, fail or fatal.")
+		return nil, invalidParameter("level", "Unknown level. Use trace, debug, info, fail or fatal.")
 	}
 	var err error
 	if text := query.Get("limit"); text != "" {
 		if q.Limit, err = strconv.Atoi(text); err != nil || q.Limit < 1 || q.Limit > telemetry.LinesMax {
-			return nil, refuse("limit", fmt.Sprintf("Invalid limit. Use a number of lines from 1 to %d.", telemetry.LinesMax))
+			return nil, invalidParameter("limit", fmt.Sprintf("Invalid limit. Use a number of lines from 1 to %d.", telemetry.LinesMax))
 		}
 	}
 	if q.After, err = telemetry.ParseCursor(query.Get("cursor")); err != nil {
-		return nil, refuse("cursor", "Invalid cursor. Use a cursor that this server returned.")
+		return nil, invalidParameter("cursor", "Invalid cursor. Use a cursor that this server returned.")
 	}
 	files, err := r.networks.LogFiles(ctx, n)
 	if err != nil {
@@ -39,7 +36,7 @@ func (r *running) logs(ctx context.Context, n model.Network, query url.Values) (
 	if node := query.Get("node"); node != "" {
 		ordinal, err := strconv.Atoi(node)
 		if err != nil || files[ordinal] == "" {
-			return nil, refuse("node", fmt.Sprintf("Node %.20q has no log.", node))
+			return nil, invalidParameter("node", fmt.Sprintf("Node %.20q has no log.", node))
 		}
 		files = map[int]string{ordinal: files[ordinal]}
 	}
@@ -90,4 +87,9 @@ func (r *running) exportLogs(ctx context.Context) error {
 		return nil
 	}
 	return r.exporter.Run(ctx)
+}
+
+// invalidParameter refuses a request for a parameter of its query.
+func invalidParameter(name, message string) error {
+	return &azure.Error{Status: http.StatusBadRequest, Code: azure.CodeInvalidParameter, Target: name, Message: message}
 }

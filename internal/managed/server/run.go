@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -333,11 +332,7 @@ func (s *Server) info(r *running) (*armclient.Info, error) {
 		info.Portal = r.url + "/portal/"
 	}
 	// The sign-in code is only for the person at the terminal, so the file does not have it.
-	text, err := json.MarshalIndent(info, "", "  ")
-	if err != nil {
-		return nil, err
-	}
-	if err := wholefile.Write(s.path(armclient.InfoFile), append(text, '\n'), 0o600); err != nil {
+	if err := wholefile.WriteJSON(s.path(armclient.InfoFile), info); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
 	if r.portal != nil {

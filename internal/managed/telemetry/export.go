@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/store/wholefile"
 )
 
@@ -94,7 +95,7 @@ func (e *Exporter) Run(ctx context.Context) error {
 				sending.Go(func() { e.exportNetwork(ctx, to, network, sources[network], p) })
 			}
 		}
-		if sleep(ctx, exportEvery) != nil {
+		if ctxtime.Sleep(ctx, exportEvery) != nil || ctx.Err() != nil {
 			return nil
 		}
 	}
@@ -263,15 +264,4 @@ func (e *Exporter) writeState() error {
 		return err
 	}
 	return wholefile.Write(e.State, text, 0o600)
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return ctx.Err()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -2,6 +2,7 @@ package telemetry
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 )
@@ -21,22 +22,12 @@ var levels = []string{"trace", "debug", "info", "fail", "fatal"}
 
 // severity returns the rank of a level. An unknown level has the lowest.
 func severity(level string) int {
-	for i, l := range levels {
-		if l == level {
-			return i
-		}
-	}
-	return 0
+	return max(slices.Index(levels, level), 0)
 }
 
 // IsLevel reports whether level is a log level of nodes.
 func IsLevel(level string) bool {
-	for _, l := range levels {
-		if l == level {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(levels, level)
 }
 
 // Parse parses a log line in one of CCF's two formats (CCF: include/ccf/ds/logger.h):

@@ -154,8 +154,7 @@ func (r *otlpClient) post(ctx context.Context, body []byte) outcome {
 	}
 	a, err := r.client.Do(q)
 	if err != nil {
-		var at *url.Error
-		if errors.As(err, &at) {
+		if at, ok := errors.AsType[*url.Error](err); ok {
 			err = at.Err // without the address, which may contain a secret
 		}
 		return outcome{verdict: again, reason: err.Error()}

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -256,8 +257,7 @@ func (d *directory) entry(c *Chunk, at, end int64, e *ledger.Entry) error {
 	}
 	check, err := d.verifier.Add(e)
 	if err != nil {
-		var bad *Error
-		if errors.As(err, &bad) {
+		if bad, ok := errors.AsType[*Error](err); ok {
 			bad.File, bad.Offset = c.File, at
 		}
 		return err
@@ -339,12 +339,8 @@ func inFile(err error, file string) error {
 	if !errors.As(err, &bad) {
 		return fmt.Errorf("read %s: %w", file, err)
 	}
-	if bad.File == "" {
-		bad.File = file
-	}
-	if bad.Hint == "" {
-		bad.Hint = "this is not a ledger file: restore it from a backup or another node"
-	}
+	bad.File = cmp.Or(bad.File, file)
+	bad.Hint = cmp.Or(bad.Hint, "this is not a ledger file: restore it from a backup or another node")
 	return bad
 }
 
@@ -354,8 +350,7 @@ func (d *directory) summarise(err error) {
 	r.Entries, r.Signatures, r.COSESignatures = v.entries, v.signatures, v.coseSignatures
 	r.Services, r.Last = v.state.services, v.Last()
 	limit := r.Last.SeqNo
-	var bad *Error
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*Error](err); ok {
 		limit = bad.Since.SeqNo
 	}
 	for i := len(d.signed) - 1; i >= 0; i-- {

@@ -83,10 +83,6 @@ func (v *Verifier) Back(to synod.SeqNo) (*merkle.Tree, error) {
 // Last returns the last added entry.
 func (v *Verifier) Last() synod.TxID { return v.last }
 
-// LastSignature returns the last added signature. Trust it only after its Check has
-// succeeded.
-func (v *Verifier) LastSignature() synod.TxID { return v.signed }
-
 // rootsKept is the number of entries before the last signature that RootAt knows.
 const rootsKept = 1024
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/base/sha256hex"
 	"synod/internal/store/tables"
 )
 
@@ -70,8 +71,7 @@ type State interface {
 
 // ConstitutionDigest returns the name of a constitution in statements, records and policy files.
 func ConstitutionDigest(text string) string {
-	sum := sha256.Sum256([]byte(text))
-	return hex.EncodeToString(sum[:])
+	return sha256hex.Sum([]byte(text))
 }
 
 // DigestsOf returns the digests of a state. joinPolicy names the tables of the join policy.

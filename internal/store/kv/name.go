@@ -34,16 +34,6 @@ func CheckName(name string) error {
 	return nil
 }
 
-// CheckNames is CheckName for each map that the write set writes to.
-func (ws *WriteSet) CheckNames() error {
-	for i := range ws.Maps {
-		if err := CheckName(ws.Maps[i].Name); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // quotedMax is the maximum length of a name that QuoteName shows in full, in bytes.
 const quotedMax = 100
 

@@ -4,7 +4,6 @@ package tables
 const (
 	PublicPrefix     = "public:"
 	GovPrefix        = "public:ccf.gov."
-	InternalPrefix   = "public:ccf.internal."
 	SynodPrefix      = "public:synod."
 	reservedCategory = "ccf."
 )

@@ -3,7 +3,6 @@ package appdiff
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"net/url"
@@ -27,44 +26,13 @@ const (
 	Changed = "changed"
 )
 
-// manifestJSON is app.json: properties by path and method.
-type manifestJSON struct {
-	Endpoints endpointsJSON `json:"endpoints"`
-}
-
-type endpointsJSON map[string]map[string]map[string]json.RawMessage
-
-// byMethod names endpoints as the service's table does, GET /path, and modules
-// without a leading slash.
-func (m manifestJSON) byMethod() map[string]map[string]string {
-	out := map[string]map[string]string{}
-	for path, methods := range m.Endpoints {
-		for method, properties := range methods {
-			out[strings.ToUpper(method)+" "+path] = evidence.Properties(properties)
-		}
-	}
-	return out
-}
-
-// App is an application to compare: properties by endpoint, sources by
-// module, whose names have no leading slash.
-type App struct {
-	Endpoints map[string]map[string]string
-	Modules   map[string]string
-}
-
-// Digest returns the digest of endpoints and modules, or "" if there are none.
-func (v *App) Digest() (string, error) {
-	return (&evidence.Application{Endpoints: v.Endpoints, Modules: v.Modules}).Digest()
-}
-
 // FromBundle returns the application in a bundle.
-func FromBundle(b *bundle.Bundle) (*App, error) {
-	var m manifestJSON
-	if err := json.Unmarshal(b.Metadata, &m); err != nil {
-		return nil, fmt.Errorf("read endpoints: %w", err)
+func FromBundle(b *bundle.Bundle) (*evidence.Application, error) {
+	endpoints, err := evidence.ReadEndpoints(b.Metadata)
+	if err != nil {
+		return nil, err
 	}
-	v := &App{Endpoints: m.byMethod(), Modules: map[string]string{}}
+	v := &evidence.Application{Endpoints: endpoints, Modules: map[string]string{}}
 	for _, module := range b.Modules {
 		v.Modules[strings.TrimPrefix(module.Name, "/")] = module.Source
 	}
@@ -101,7 +69,7 @@ type Module struct {
 }
 
 // Compare returns what deploying after would change.
-func Compare(before, after *App) *Diff {
+func Compare(before, after *evidence.Application) *Diff {
 	d := &Diff{
 		Endpoints: []Endpoint{}, Modules: []Module{},
 	}
@@ -170,8 +138,8 @@ func compareText(name, old, new string) string {
 const ModulesMax = 100_000
 
 // FromService fetches the deployed application. governance gets a path below /gov.
-func FromService(ctx context.Context, governance func(ctx context.Context, path string, out any) error) (*App, error) {
-	var metadata manifestJSON
+func FromService(ctx context.Context, governance func(ctx context.Context, path string, out any) error) (*evidence.Application, error) {
+	var metadata evidence.Manifest
 	if err := governance(ctx, "service/javascript-app?case=original", &metadata); err != nil {
 		return nil, fmt.Errorf("fetch endpoints: %w", err)
 	}
@@ -186,7 +154,7 @@ func FromService(ctx context.Context, governance func(ctx context.Context, path 
 	if len(list.Value) > ModulesMax {
 		return nil, fmt.Errorf("the service lists %d modules, more than %d", len(list.Value), ModulesMax)
 	}
-	v := &App{Endpoints: metadata.byMethod(), Modules: map[string]string{}}
+	v := &evidence.Application{Endpoints: metadata.ByMethod(), Modules: map[string]string{}}
 	for _, m := range list.Value {
 		var source []byte
 		if err := governance(ctx, "service/javascript-modules/"+url.PathEscape(m.Name), &source); err != nil {

@@ -24,19 +24,27 @@ type Application struct {
 // ReadEndpoints reads the member endpoints of app.json, or of
 // /gov/service/javascript-app?case=original: properties by path and method.
 func ReadEndpoints(text []byte) (map[string]map[string]string, error) {
-	var manifest struct {
-		Endpoints map[string]map[string]map[string]json.RawMessage `json:"endpoints"`
-	}
+	var manifest Manifest
 	if err := json.Unmarshal(text, &manifest); err != nil {
 		return nil, fmt.Errorf("read endpoints: %w", err)
 	}
+	return manifest.ByMethod(), nil
+}
+
+// Manifest has the properties of an application's endpoints, by path and method.
+type Manifest struct {
+	Endpoints map[string]map[string]map[string]json.RawMessage `json:"endpoints"`
+}
+
+// ByMethod returns the endpoints in the form of Application.Endpoints.
+func (m Manifest) ByMethod() map[string]map[string]string {
 	out := map[string]map[string]string{}
-	for path, methods := range manifest.Endpoints {
+	for path, methods := range m.Endpoints {
 		for method, properties := range methods {
 			out[strings.ToUpper(method)+" "+path] = Properties(properties)
 		}
 	}
-	return out, nil
+	return out
 }
 
 // Properties returns the properties of an endpoint as JSON texts that can be compared.

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -43,9 +44,7 @@ func (o *Options) noPolicy() string {
 
 // Check checks evidence of one node or guest.
 func Check(r *Recorded, o Options) *Result {
-	if o.NodeID == "" {
-		o.NodeID = r.NodeID
-	}
+	o.NodeID = cmp.Or(o.NodeID, r.NodeID)
 	result := &Result{Format: string(r.Quote.Format), NodeID: o.NodeID, Note: r.Note}
 	result.evidence(r, &o)
 	result.conclude(&o)

@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -333,12 +334,7 @@ func (p *Policy) covers(join *attest.Policy) error {
 			errs = append(errs, fmt.Errorf("the service admits machines on which %s is %v, which the policy does not allow", name, !want))
 		}
 	}
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return cmp.Or(errs...)
 }
 
 func number(text string) uint64 {

@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
@@ -148,9 +149,7 @@ func search(v any, known Recorded, all []Recorded) ([]Recorded, error) {
 
 // read takes what an object says about the evidence in it.
 func (r *Recorded) read(texts map[string]string) error {
-	if id := texts["nodeid"]; id != "" {
-		r.NodeID = id
-	}
+	r.NodeID = cmp.Or(texts["nodeid"], r.NodeID)
 	for _, name := range []string{"endorsements", "platformcertificates"} {
 		text := texts[name]
 		if text == "" {
@@ -163,9 +162,7 @@ func (r *Recorded) read(texts map[string]string) error {
 		r.Quote.Endorsements = e.chain()
 		r.Quote.EndorsedTCB = e.tcb
 	}
-	if tcb := texts["endorsedtcb"]; tcb != "" {
-		r.Quote.EndorsedTCB = tcb
-	}
+	r.Quote.EndorsedTCB = cmp.Or(texts["endorsedtcb"], r.Quote.EndorsedTCB)
 	if text := texts["uvmendorsements"]; text != "" {
 		message, ok := Decode(text)
 		if !ok {

@@ -11,8 +11,10 @@ import (
 	"slices"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/sha256hex"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/store/founding"
 )
 
 // Record returns a policy that allows what a service runs now: the code of its nodes, what may
@@ -28,8 +30,7 @@ func Record(a *Answers, o Options) (*Policy, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the service's certificate: %w", err)
 	}
-	key := sha256.Sum256(service.RawSubjectPublicKeyInfo)
-	p.Service = []Value{{hex.EncodeToString(key[:]), "SHA-256 of the service's public key. A recovery changes it"}}
+	p.Service = []Value{{sha256hex.Sum(service.RawSubjectPublicKeyInfo), "SHA-256 of the service's public key. A recovery changes it"}}
 	nodes, err := Read(a.Nodes)
 	if err != nil {
 		return nil, fmt.Errorf("read the evidence of the nodes: %w", err)
@@ -41,8 +42,7 @@ func Record(a *Answers, o Options) (*Policy, error) {
 		}
 	}
 	if a.Constitution != nil {
-		digest := sha256.Sum256([]byte(*a.Constitution))
-		p.Constitution = []Value{{hex.EncodeToString(digest[:]), "SHA-256 of the constitution"}}
+		p.Constitution = []Value{{founding.ConstitutionDigest(*a.Constitution), "SHA-256 of the constitution"}}
 	}
 	if node, err := certificate([]byte(a.NodeCertificate)); err == nil {
 		if record, err := a.holders(node, service); err == nil { // otherwise no policy proves the keys' origin
@@ -109,9 +109,7 @@ func (p *Policy) allow(node *Recorded, o Options) error {
 	code := &Code{}
 	switch claims.Platform {
 	case attest.PlatformSNP:
-		if p.SNP == nil {
-			p.SNP = &SNP{}
-		}
+		p.SNP = cmp.Or(p.SNP, &SNP{})
 		code = &p.SNP.Code
 	case attest.PlatformTDX:
 		p.TDX = cmp.Or(p.TDX, code)
@@ -162,9 +160,7 @@ func (s *SNP) endorse(u *snp.UVM, comment string) {
 
 // minimum adds the firmware version of a CPU if its type has none.
 func (p *Policy) minimum(r *snp.Report) error {
-	if p.SNP == nil {
-		p.SNP = &SNP{}
-	}
+	p.SNP = cmp.Or(p.SNP, &SNP{})
 	if slices.ContainsFunc(p.SNP.TCB, func(t TCB) bool { return t.CPUID == r.CPUID() }) {
 		return nil
 	}

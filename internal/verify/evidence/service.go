@@ -2,7 +2,6 @@ package evidence
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"crypto/x509"
 	"encoding/hex"
 	"encoding/json"
@@ -13,10 +12,12 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
+	"synod/internal/store/founding"
 )
 
 // Answers are what a node says about itself and its service.
@@ -134,8 +135,7 @@ func certificate(text []byte) (*x509.Certificate, error) {
 // certificate checks that the trusted service issued the node's certificate.
 func (r *Result) certificate(node, service *x509.Certificate, trusted Trusted, o *Options) bool {
 	const other = "check that the address and the certificate are of the same service; a recovery changes a service's certificate"
-	sum := sha256.Sum256(service.RawSubjectPublicKeyInfo)
-	key := hex.EncodeToString(sum[:])
+	key := sha256hex.Sum(service.RawSubjectPublicKeyInfo)
 	s := Step{Name: stepCertificate, Value: "service key " + key, Result: OK}
 	at := o.Time
 	if at.IsZero() {
@@ -200,10 +200,7 @@ func (r *Result) governed(a *Answers, o *Options) {
 		}
 		r.add(s)
 	}
-	p := o.Policy
-	if p == nil {
-		p = &Policy{}
-	}
+	p := cmp.Or(o.Policy, &Policy{})
 	if a.JoinPolicy != nil {
 		r.joinPolicy(a.JoinPolicy, o)
 	} else {
@@ -215,8 +212,7 @@ func (r *Result) governed(a *Answers, o *Options) {
 		missing(stepNodes, p.namesCode())
 	}
 	if a.Constitution != nil {
-		digest := sha256.Sum256([]byte(*a.Constitution))
-		r.digest(stepConstitution, hex.EncodeToString(digest[:]), p.Constitution)
+		r.digest(stepConstitution, founding.ConstitutionDigest(*a.Constitution), p.Constitution)
 	} else {
 		missing(stepConstitution, len(p.Constitution) > 0)
 	}

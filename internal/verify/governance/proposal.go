@@ -3,13 +3,13 @@ package governance
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
 
 	"synod/app"
+	"synod/internal/base/sha256hex"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -71,8 +71,7 @@ func (t *transaction) boundTo(id string, signature []byte) ([32]byte, bool) {
 		if !ok {
 			break
 		}
-		sum := sha256.Sum256(append(root[:], digest[:]...))
-		if hex.EncodeToString(sum[:]) == id {
+		if sha256hex.Sum(append(root[:], digest[:]...)) == id {
 			return root, true
 		}
 	}

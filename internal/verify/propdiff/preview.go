@@ -59,8 +59,7 @@ func (s *State) Preview(ctx context.Context, body []byte) (*Preview, error) {
 			Module: tables.Constitution + "[0]", Source: source, Function: function, Args: args,
 			Access: access, Tx: tx, Effects: effects,
 		})
-		var thrown *js.Exception
-		if errors.As(err, &thrown) {
+		if thrown, ok := errors.AsType[*js.Exception](err); ok {
 			return nil, fmt.Errorf("%w: %s throws %s", ErrRefused, function, thrown.Reason)
 		}
 		return out, err

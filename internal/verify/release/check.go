@@ -8,16 +8,14 @@ import (
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/base64"
-	"encoding/hex"
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
+	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 )
 
@@ -80,7 +78,7 @@ func Check(f Files) (*Result, error) {
 			"the sums were changed, or another key signed them. Do not use the file before you know which",
 		}
 	}
-	sum, err := sumOf(f.File)
+	sum, err := sha256hex.File(f.File)
 	if err != nil {
 		return nil, err
 	}
@@ -135,21 +133,7 @@ func readKey(name string) (key *ecdsa.PublicKey, fingerprint string, err error) 
 	if !ok || key.Curve != elliptic.P256() {
 		return nil, "", fmt.Errorf("%s: want an ECDSA key on the curve P-256", name)
 	}
-	digest := sha256.Sum256(block.Bytes)
-	return key, hex.EncodeToString(digest[:]), nil
-}
-
-func sumOf(name string) (string, error) {
-	f, err := os.Open(name) //nolint:gosec // the user names the file
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	h := sha256.New()
-	if _, err := io.Copy(h, f); err != nil {
-		return "", err
-	}
-	return hex.EncodeToString(h.Sum(nil)), nil
+	return key, sha256hex.Sum(block.Bytes), nil
 }
 
 // compare searches the list of sums for the file. Each line has a digest, a space, a space

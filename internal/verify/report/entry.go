@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"unicode/utf8"
 
 	"synod"
@@ -59,8 +60,7 @@ func FindEntry(ctx context.Context, dir string, seqno synod.SeqNo) (e *ledger.En
 	if err != nil {
 		return nil, "", 0, err
 	}
-	for i := len(chunks) - 1; i >= 0; i-- {
-		c := chunks[i]
+	for _, c := range slices.Backward(chunks) {
 		if c.First > seqno || c.Last != 0 && c.Last < seqno {
 			continue
 		}
@@ -88,8 +88,7 @@ func FindIn(ctx context.Context, r io.ReaderAt, c check.Chunk, seqno synod.SeqNo
 			return e, at, nil
 		}
 	}
-	var bad *ledger.CorruptError
-	if errors.As(err, &bad) && bad.File == "" {
+	if bad, ok := errors.AsType[*ledger.CorruptError](err); ok && bad.File == "" {
 		bad.File = c.File
 	}
 	if err != nil && !errors.Is(err, io.EOF) {

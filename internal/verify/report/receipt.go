@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"synod"
 	"synod/internal/base/textfile"
@@ -182,20 +183,17 @@ func (c *checks) steps() []Step {
 }
 
 func (c *checks) expect(o receipt.Options) {
-	what := ""
+	var what []string
 	for _, e := range []struct {
 		set  bool
 		name string
 	}{{o.Entry != nil || o.WriteSetDigest != nil, "content"}, {o.Claims != nil, "claims"}, {!o.TxID.IsZero(), "transaction " + o.TxID.String()}} {
-		if e.set && what != "" {
-			what += ", "
-		}
 		if e.set {
-			what += e.name
+			what = append(what, e.name)
 		}
 	}
-	if what != "" {
-		c.plan(stepExpected, what)
+	if len(what) > 0 {
+		c.plan(stepExpected, strings.Join(what, ", "))
 	}
 }
 

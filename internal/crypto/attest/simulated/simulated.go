@@ -1,6 +1,7 @@
 package simulated
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -197,9 +198,7 @@ func (c *Chip) Report(g Guest, data [64]byte) ([]byte, error) {
 	if c.CPUFamily == 0x1a {
 		b[0] = 5
 	}
-	if g.Policy == 0 {
-		g.Policy = 0x3001f
-	}
+	g.Policy = cmp.Or(g.Policy, 0x3001f)
 	le.PutUint64(b[0x08:], g.Policy)
 	le.PutUint64(b[0x40:], c.PlatformInfo)
 	le.PutUint32(b[0x30:], g.VMPL)

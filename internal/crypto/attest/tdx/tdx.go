@@ -7,6 +7,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/google/go-tdx-guest/abi"
@@ -154,12 +155,7 @@ func checkGuest(body *pb.TDQuoteBody) error {
 }
 
 func zero(b []byte) bool {
-	for _, x := range b {
-		if x != 0 {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(b, func(x byte) bool { return x != 0 })
 }
 
 func claimsOf(body *pb.TDQuoteBody) attest.Claims {

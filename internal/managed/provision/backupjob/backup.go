@@ -11,6 +11,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/ctxtime"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 )
@@ -169,20 +170,9 @@ func awaitFile(ctx context.Context, there func() (bool, error)) error {
 		if found && err == nil {
 			return nil
 		}
-		if pause(ctx, next) != nil {
+		if ctxtime.Sleep(ctx, next) != nil {
 			return errors.Join(fmt.Errorf("timeout (%v)", rotateTimeout), err)
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/ctxtime"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
@@ -112,7 +113,7 @@ func (r *Runner) watchRehearsal(ctx context.Context, network string, ordinal int
 				return reached, nil
 			}
 		}
-		if err := pause(ctx, rehearsePause); err != nil {
+		if err := ctxtime.Sleep(ctx, rehearsePause); err != nil {
 			return synod.TxID{}, fmt.Errorf("the node has not recovered within %v", rehearseTimeout)
 		}
 	}

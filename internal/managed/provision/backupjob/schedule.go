@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 )
@@ -37,7 +38,7 @@ const (
 func (r *Runner) Run(ctx context.Context) {
 	var copying sync.WaitGroup
 	defer copying.Wait()
-	for pause(ctx, scheduleEvery) == nil {
+	for ctxtime.Sleep(ctx, scheduleEvery) == nil {
 		networks, err := r.o.Store.Networks(ctx, model.Filter{})
 		if err != nil {
 			r.o.Log.ErrorContext(ctx, "failed to read networks", "err", err.Error())
@@ -96,8 +97,7 @@ func (r *Runner) startScheduled(ctx context.Context, n model.Network) {
 	}
 	op := model.Operation{Network: n.ID, Kind: model.KindBackup, Input: input, RequestedBy: scheduler}
 	err = r.o.Store.StartOperation(ctx, &op)
-	var busy *model.Error
-	if err != nil && !errors.As(err, &busy) { // while another operation runs, the backup stays due
+	if err != nil && !errors.As(err, new(*model.Error)) { // while another operation runs, the backup stays due
 		r.o.Log.ErrorContext(ctx, "failed to start scheduled backup", "network", n.ID.Name, "err", err.Error())
 	}
 }
@@ -271,8 +271,7 @@ func (r *Runner) Report(n *model.Network) {
 	state := r.backupState(n.ID)
 	s, policy := &n.Status, n.Desired.Backup
 	if state.last.Share != "" && (s.LastBackup == nil || state.last.At.After(s.LastBackup.At)) {
-		last := state.last
-		s.LastBackup = &last
+		s.LastBackup = new(state.last)
 	}
 	if state.whole.After(s.LastWholeBackup) {
 		s.LastWholeBackup = state.whole

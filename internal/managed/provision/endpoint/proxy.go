@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/crypto/identity"
 	"synod/internal/net/transport"
 )
@@ -140,10 +141,8 @@ func (e *proxy) serve(ctx context.Context) {
 			return
 		}
 		if err != nil { // for example, no file descriptor is free
-			select {
-			case <-ctx.Done():
+			if ctxtime.Sleep(ctx, routePoll) != nil {
 				return
-			case <-time.After(routePoll):
 			}
 			continue
 		}
@@ -281,10 +280,8 @@ func (e *proxy) Leave(ctx context.Context, address string, drains bool) {
 		if left == 0 {
 			return
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, settledAfter/2) != nil {
 			return
-		case <-time.After(settledAfter / 2):
 		}
 	}
 }
@@ -333,10 +330,8 @@ func (e *proxy) dial(ctx context.Context) (conn net.Conn, address string, err er
 				e.lost()
 			}
 		}
-		select {
-		case <-ctx.Done():
-			return nil, "", fmt.Errorf("no node takes a connection: %w", ctx.Err())
-		case <-time.After(routePoll):
+		if err := ctxtime.Sleep(ctx, routePoll); err != nil {
+			return nil, "", fmt.Errorf("no node takes a connection: %w", err)
 		}
 	}
 }

@@ -104,10 +104,8 @@ func (p *planner) planMembership() bool {
 }
 
 func reasonToReplace(bad []NodeView) string {
-	for _, n := range bad {
-		if !n.Alive {
-			return "Ended"
-		}
+	if slices.ContainsFunc(bad, func(n NodeView) bool { return !n.Alive }) {
+		return "Ended"
 	}
 	return "Replaced"
 }

@@ -13,6 +13,9 @@ import (
 
 type object = map[string]any
 
+// bind is the address, without a port, that nodes listen on.
+const bind = "127.0.0.1"
+
 // joinInterface is the interface where other nodes join. "main" cannot be used for this: the
 // network's endpoint forwards clients to it, so all its connections come from this machine. The
 // name sorts before "main", because nodes tell each other the address of their first interface.
@@ -26,18 +29,18 @@ var allButJoin = []string{"/(?:app|gov)(?:/.*)?", "/node/(?:[^j]|j[^o]).*"}
 // Paths are relative to the node's directory, which is its working directory. The system chooses
 // the ports.
 func (d *Driver) config(spec driver.NodeSpec) object {
-	names := []string{"iPAddress:" + d.o.Bind, "dNSName:localhost"}
+	names := []string{"iPAddress:" + bind, "dNSName:localhost"}
 	for _, host := range spec.Hosts {
-		if host != d.o.Bind && host != "localhost" {
+		if host != bind && host != "localhost" {
 			names = append(names, identity.SANOf(host))
 		}
 	}
 	c := object{
 		"network": object{
-			"node_to_node_interface": object{"bind_address": d.o.Bind + ":0"},
+			"node_to_node_interface": object{"bind_address": bind + ":0"},
 			"rpc_interfaces": object{
 				"main": object{
-					"bind_address":       d.o.Bind + ":0",
+					"bind_address":       bind + ":0",
 					"http_configuration": object{"max_body_size": "64MB"}, // members deploy an application in one request
 					"accepted_endpoints": allButJoin,
 				},

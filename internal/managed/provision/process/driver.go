@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/store/wholefile"
@@ -36,8 +38,6 @@ type Options struct {
 	Dir string
 	// Keeper is the path of a binary that calls Keep if its first argument is KeepCommand.
 	Keeper string
-	// Bind is the address, without a port, that nodes listen on; default 127.0.0.1.
-	Bind string
 	// LogLevel is the level of the nodes' logs; default info.
 	LogLevel string
 	// ElectionTimeout is the upper limit of the nodes' random election timeouts; default 2 s.
@@ -67,21 +67,10 @@ func New(o Options) (*Driver, error) {
 		return nil, fmt.Errorf("directory of networks: %w", err)
 	}
 	o.Dir = dir
-	if o.Bind == "" {
-		o.Bind = "127.0.0.1"
-	}
-	if o.LogLevel == "" {
-		o.LogLevel = "info"
-	}
-	if o.ElectionTimeout == 0 {
-		o.ElectionTimeout = 2 * time.Second
-	}
-	if o.LogSizeMax == 0 {
-		o.LogSizeMax = 16 << 20
-	}
-	if o.LogsMax == 0 {
-		o.LogsMax = 3
-	}
+	o.LogLevel = cmp.Or(o.LogLevel, "info")
+	o.ElectionTimeout = cmp.Or(o.ElectionTimeout, 2*time.Second)
+	o.LogSizeMax = cmp.Or(o.LogSizeMax, 16<<20)
+	o.LogsMax = cmp.Or(o.LogsMax, 3)
 	if err := o.Limits.check(); err != nil {
 		return nil, err
 	}
@@ -268,10 +257,8 @@ func (d *Driver) terminate(ctx context.Context, p found) error {
 			if time.Now().After(deadline) {
 				break
 			}
-			select {
-			case <-ctx.Done():
-				return fmt.Errorf("wait for process %d to end: %w", p.PID, ctx.Err())
-			case <-time.After(pollInterval):
+			if err := ctxtime.Sleep(ctx, pollInterval); err != nil {
+				return fmt.Errorf("wait for process %d to end: %w", p.PID, err)
 			}
 		}
 		if l.err != nil {
@@ -354,11 +341,3 @@ func (d *Driver) RequestReplacement(_ context.Context, network string, ordinal i
 
 // writeFile writes a file completely or not at all. Only this user can read it.
 func writeFile(name string, content []byte) error { return wholefile.Write(name, content, 0o600) }
-
-func writeJSON(name string, v any) error {
-	text, err := json.MarshalIndent(v, "", "  ")
-	if err != nil {
-		return fmt.Errorf("encode %s: %w", filepath.Base(name), err)
-	}
-	return writeFile(name, append(text, '\n'))
-}

@@ -16,6 +16,7 @@ import (
 
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/release"
+	"synod/internal/store/wholefile"
 )
 
 // standIn is a node's process that listens nowhere: it writes what a node writes
@@ -290,14 +291,14 @@ func TestUnrelatedProcessIsNotTakenForANode(t *testing.T) {
 	}
 	self, _ := (&look{}).beginOf(os.Getpid())
 	for _, p := range []found{{PID: os.Getpid(), Began: self}, {PID: n.PID, Began: began + 1}, {PID: 1 << 30, Began: began}} {
-		if err := writeJSON(filepath.Join(home, "process.json"), p); err != nil {
+		if err := wholefile.WriteJSON(filepath.Join(home, "process.json"), p); err != nil {
 			t.Fatal(err)
 		}
 		if _, ok := (&look{}).process(home); ok {
 			t.Errorf("%+v is taken for the node", p)
 		}
 	}
-	if err := writeJSON(filepath.Join(home, "process.json"), found{PID: n.PID, Began: began}); err != nil {
+	if err := wholefile.WriteJSON(filepath.Join(home, "process.json"), found{PID: n.PID, Began: began}); err != nil {
 		t.Fatal(err)
 	}
 	if _, ok := (&look{}).process(home); !ok {

@@ -34,7 +34,7 @@ func codeOf(s *os.ProcessState) int {
 // line of its log, which need not be the cause.
 func (d *Driver) causeOfEnd(l *look, network string, ordinal int, p found) (why, said string, at time.Time) {
 	home := d.home(network, ordinal)
-	fatal, last := d.lastLogLines(network, ordinal)
+	fatal, last := driver.ParseLogTail(d.logTail(network, ordinal))
 	code, at, ok := l.exitStatus(home, p)
 	_, err := os.Stat(filepath.Join(home, stoppedFile))
 	switch {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"synod/internal/managed/provision/driver"
+	"synod/internal/store/wholefile"
 )
 
 // The log has the same last line in each case.
@@ -120,7 +121,7 @@ func TestExitIsRecordedWhileNoServerRuns(t *testing.T) {
 		kill(p.Parent.PID, syscall.SIGKILL)
 		kill(p.PID, syscall.SIGKILL)
 		tc.change(&p)
-		if err := writeJSON(file, p); err != nil {
+		if err := wholefile.WriteJSON(file, p); err != nil {
 			t.Fatal(err)
 		}
 		if n := await(t, d, ordinal, ended); n.Why != tc.why || n.Said != tc.said || !n.EndedAt.IsZero() {
@@ -144,7 +145,7 @@ func TestProcessWithAReusedPIDIsLeftAlone(t *testing.T) {
 	l := &look{}
 	p := found{PID: 1, Boot: "another", Parent: &found{PID: other.Process.Pid}}
 	p.Parent.Began, _ = l.beginOf(p.Parent.PID)
-	if err := writeJSON(filepath.Join(d.home("net-1", n.Ordinal), "process.json"), p); err != nil {
+	if err := wholefile.WriteJSON(filepath.Join(d.home("net-1", n.Ordinal), "process.json"), p); err != nil {
 		t.Fatal(err)
 	}
 	if err := d.Stop(t.Context(), "net-1", n.Ordinal, true); err != nil {

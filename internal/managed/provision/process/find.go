@@ -2,9 +2,7 @@ package process
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"crypto/x509"
-	"encoding/hex"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
@@ -17,7 +15,9 @@ import (
 	"strings"
 	"syscall"
 
+	"synod/internal/base/sha256hex"
 	"synod/internal/managed/provision/driver"
+	"synod/internal/store/wholefile"
 )
 
 // found identifies a process by its ID and its start time, in clock ticks since the start of the
@@ -151,7 +151,7 @@ func (l *look) process(home string) (found, bool) {
 				p.Parent = &found{PID: parent, Began: began}
 			}
 			// If this fails, the next call searches again.
-			_ = writeJSON(filepath.Join(home, "process.json"), p)
+			_ = wholefile.WriteJSON(filepath.Join(home, "process.json"), p)
 			return p, true
 		}
 	}
@@ -208,6 +208,5 @@ func (l *look) nodeID(file string) string {
 	if err != nil {
 		return ""
 	}
-	sum := sha256.Sum256(cert.RawSubjectPublicKeyInfo)
-	return hex.EncodeToString(sum[:])
+	return sha256hex.Sum(cert.RawSubjectPublicKeyInfo)
 }

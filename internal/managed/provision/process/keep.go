@@ -7,6 +7,8 @@ import (
 	"os/signal"
 	"path/filepath"
 	"syscall"
+
+	"synod/internal/store/wholefile"
 )
 
 // KeepCommand is the first argument of a binary that must call Keep. The second argument is home.
@@ -51,7 +53,7 @@ func startNode(home string) (*exec.Cmd, error) {
 	p.Began, _ = l.beginOf(p.PID)
 	parent.Began, _ = l.beginOf(parent.PID)
 	p.Parent = &parent
-	if err := writeJSON(filepath.Join(home, "process.json"), p); err != nil {
+	if err := wholefile.WriteJSON(filepath.Join(home, "process.json"), p); err != nil {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 		return nil, err

@@ -16,11 +16,6 @@ import (
 	"synod/internal/managed/provision/driver"
 )
 
-// lastLogLines returns the lines of a node's log that driver.ParseLogTail chooses.
-func (d *Driver) lastLogLines(network string, ordinal int) (fatal, last string) {
-	return driver.ParseLogTail(d.logTail(network, ordinal))
-}
-
 // Explain implements driver.Driver.
 func (d *Driver) Explain(_ context.Context, network string, ordinal int, problem string) string {
 	return problem + "; " + driver.DescribeLogTail(d.logTail(network, ordinal))

@@ -17,6 +17,7 @@ import (
 
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/release"
+	"synod/internal/store/wholefile"
 )
 
 // specFile is the content of spec.json: how a node was started.
@@ -59,7 +60,7 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 		return driver.Node{}, errors.Join(fmt.Errorf("prepare node %d: %w", ordinal, err), os.RemoveAll(home))
 	}
 	command := append(append([]string{spec.Release.Path}, spec.Release.Args...), "--config", configFile(home), "--log-level", d.o.LogLevel)
-	if err := writeJSON(filepath.Join(home, "spec.json"), specFile{spec.Kind, spec.Zone, spec.Release, time.Now().UTC(), command, spec.Join.Reader}); err != nil {
+	if err := wholefile.WriteJSON(filepath.Join(home, "spec.json"), specFile{spec.Kind, spec.Zone, spec.Release, time.Now().UTC(), command, spec.Join.Reader}); err != nil {
 		return driver.Node{}, err
 	}
 	if err := d.launch(home, spec, ordinal); err != nil {
@@ -166,5 +167,5 @@ func (d *Driver) prepare(ctx context.Context, home string, ordinal int, spec dri
 	if err != nil {
 		return err
 	}
-	return writeJSON(configFile(home), config)
+	return wholefile.WriteJSON(configFile(home), config)
 }

@@ -1,8 +1,7 @@
 package release
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/internal/base/sha256hex"
 	"synod/internal/managed/model"
 	"synod/internal/store/wholefile"
 )
@@ -79,13 +79,11 @@ func (r *Store) Add(name, version, path string, args ...string) (Release, error)
 // AddAllowing is like Add for a release whose nodes run on AMD SEV-SNP. allow is the code that
 // members have to allow for it.
 func (r *Store) AddAllowing(allow Code, name, version, path string, args ...string) (Release, error) {
-	digest, err := digestOf(path)
+	digest, err := sha256hex.File(path)
 	if err != nil {
 		return Release{}, fmt.Errorf("release %s: %w", name, err)
 	}
-	if name == "" {
-		name = version + "-" + digest[:digestShown]
-	}
+	name = cmp.Or(name, version+"-"+digest[:digestShown])
 	if strings.ContainsAny(name, "/\\\x00 ") || len(name) > 64 {
 		return Release{}, fmt.Errorf("invalid release name %q: use up to 64 characters without spaces and slashes", name)
 	}
@@ -105,10 +103,10 @@ func (r *Store) AddAllowing(allow Code, name, version, path string, args ...stri
 	if err := copyBinary(one.Path, path); err != nil {
 		return Release{}, fmt.Errorf("keep release %s: %w", name, err)
 	}
-	if copied, err := digestOf(one.Path); err != nil || copied != digest {
+	if copied, err := sha256hex.File(one.Path); err != nil || copied != digest {
 		return Release{}, errors.Join(fmt.Errorf("keep release %s: the binary changed while it was copied", name), err)
 	}
-	if err := writeJSON(filepath.Join(home, releaseFile), one); err != nil {
+	if err := wholefile.WriteJSON(filepath.Join(home, releaseFile), one); err != nil {
 		return Release{}, err
 	}
 	r.all[name] = one
@@ -126,9 +124,7 @@ func (r *Store) SetCurrent(name string) {
 func (r *Store) Get(name string) (Release, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if name == "" {
-		name = r.current
-	}
+	name = cmp.Or(name, r.current)
 	one, ok := r.all[name]
 	if !ok && filepath.Base(name) == name && name != "" {
 		// Another process may have added it.
@@ -154,10 +150,7 @@ func (r *Store) List() []Release {
 			r.all[one.Name] = one
 		}
 	}
-	all := []Release{}
-	for _, one := range r.all {
-		all = append(all, one)
-	}
+	all := slices.AppendSeq([]Release{}, maps.Values(r.all))
 	slices.SortFunc(all, func(a, b Release) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }
@@ -171,24 +164,11 @@ func (r *Store) SetNotes(name, notes string) error {
 		return model.ErrNotFound
 	}
 	one.Notes = notes
-	if err := writeJSON(filepath.Join(r.dir, name, releaseFile), one); err != nil {
+	if err := wholefile.WriteJSON(filepath.Join(r.dir, name, releaseFile), one); err != nil {
 		return err
 	}
 	r.all[name] = one
 	return nil
-}
-
-func digestOf(path string) (string, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	h := sha256.New()
-	if _, err := io.Copy(h, f); err != nil {
-		return "", err
-	}
-	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
 func copyBinary(to, from string) error {
@@ -229,14 +209,6 @@ func FindNode(named string) (path string, args []string, err error) {
 		return "", nil, fmt.Errorf("find synod-node: %w", err)
 	}
 	return self, []string{"node"}, nil
-}
-
-func writeJSON(name string, v any) error {
-	text, err := json.MarshalIndent(v, "", "  ")
-	if err != nil {
-		return fmt.Errorf("encode %s: %w", filepath.Base(name), err)
-	}
-	return wholefile.Write(name, append(text, '\n'), 0o600)
 }
 
 func readJSON(name string, v any) error {

@@ -5,7 +5,6 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
-	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -18,10 +17,12 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
 	"synod/internal/base/redact"
+	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/store/keyfile"
 	"synod/internal/store/wholefile"
@@ -68,7 +69,7 @@ func OpenAuthority(dir string, now func() time.Time) (*Authority, error) {
 	if err := a.renew(); err != nil {
 		return nil, fmt.Errorf("CA of the server: %w", err)
 	}
-	return a, writeShared(filepath.Join(dir, "ca.pem"), a.PEM)
+	return a, wholefile.Write(filepath.Join(dir, "ca.pem"), a.PEM, 0o644)
 }
 
 // ReadAuthority reads the authority in a directory, and changes nothing. If ca.pem does not exist,
@@ -107,9 +108,6 @@ func newKeyFile(path string) error {
 	}
 	return wholefile.Write(path, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), 0o600)
 }
-
-// writeShared writes a file completely or not at all. All users can read it.
-func writeShared(path string, data []byte) error { return wholefile.Write(path, data, 0o644) }
 
 func parseKey(text []byte) (crypto.Signer, error) {
 	block, _ := pem.Decode(text)
@@ -177,8 +175,7 @@ func (a *Authority) template(subject pkix.Name, life time.Duration) *x509.Certif
 // Fingerprint returns the SHA-256 of the CA certificate, in hex. Users compare it before they trust
 // the certificate.
 func (a *Authority) Fingerprint() string {
-	sum := sha256.Sum256(a.Certificate.Raw)
-	return hex.EncodeToString(sum[:])
+	return sha256hex.Sum(a.Certificate.Raw)
 }
 
 // Issue returns a new server certificate for hosts, which are names or IP addresses.
@@ -349,10 +346,7 @@ func OpenToken(path string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("static token: %w", err)
 	}
-	token := string(text)
-	for len(token) > 0 && (token[len(token)-1] == '\n' || token[len(token)-1] == '\r') {
-		token = token[:len(token)-1]
-	}
+	token := strings.TrimRight(string(text), "\r\n")
 	if len(token) < tokenMin {
 		return "", fmt.Errorf("static token: %s has fewer than %d characters: remove the file, and the server makes a new token", path, tokenMin)
 	}
