@@ -39,6 +39,12 @@ func (h holders) has(id synod.NodeID) bool {
 	return err == nil && GetsSecrets(&node)
 }
 
+// RekeysAfter reports whether the rekey that follows a node's retirement is still to come. The host can
+// hold it back by the primary's timeouts and clock, so the retirement must not look complete before.
+func (g *Gate) RekeysAfter(tx *kv.Tx, id synod.NodeID) bool {
+	return g.OnHardware() && (holdersOf(tx).has(id) || rekeyFollows(tx))
+}
+
 // anyLeaves reports whether a node needs the secret before a transaction, but not after it.
 func anyLeaves(before, after *kv.Tx, ws *kv.WriteSet) bool {
 	was, is := holdersOf(before), holdersOf(after)

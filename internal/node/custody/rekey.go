@@ -89,8 +89,11 @@ func (g *Gate) AwaitsRekey() bool {
 		return true
 	}
 	defer tx.Release()
-	return tx.Has(tables.RekeyDue, tables.UnitKey()) && canRekey(tx)
+	return rekeyFollows(tx)
 }
+
+// rekeyFollows reports whether a rekey is due and possible.
+func rekeyFollows(tx *kv.Tx) bool { return tx.Has(tables.RekeyDue, tables.UnitKey()) && canRekey(tx) }
 
 func canRekey(tx *kv.Tx) bool {
 	_, err := shareholdersOf(tx)
@@ -99,7 +102,7 @@ func canRekey(tx *kv.Tx) bool {
 
 // RekeyIfDue makes an empty transaction replace the ledger secret, if that is due and possible.
 func (g *Gate) RekeyIfDue(tx *kv.Tx) error {
-	if !tx.Has(tables.RekeyDue, tables.UnitKey()) || !canRekey(tx) {
+	if !rekeyFollows(tx) {
 		return nil
 	}
 	tx.Delete(tables.RekeyDue, tables.UnitKey())

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/crypto/attest/snp"
 	"synod/internal/store/kv"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
@@ -90,6 +91,26 @@ func TestRekeyNeedsRecordOfSnapshot(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The host can stop the primary's clock, so that a due rekey does not come.
+func TestRetirementIsCompleteOnlyAfterItsRekey(t *testing.T) {
+	p, n := openService(t)
+	p.node.Claims.SNP = &snp.Report{}
+	check := func(when string, want bool) {
+		t.Helper()
+		tx := p.node.Store.Begin()
+		defer tx.Release()
+		if got := p.RekeysAfter(tx, n.id); got != want {
+			t.Errorf("%s: the rekey is still to come: %v, want %v", when, got, want)
+		}
+	}
+	p.write(func(tx *kv.Tx) error {
+		return tables.PutJSON(tx, tables.Nodes, []byte(n.id), tables.NodeInfo{Status: tables.NodeRetired, RetiredCommitted: true})
+	})
+	check("after the node has left", true)
+	p.write(p.RekeyIfDue)
+	check("after the rekey", false)
 }
 
 // A constitution can log the shares that it causes, and may run while its state is replaced.

@@ -6,6 +6,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/node/nodewire"
+	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 )
 
@@ -123,7 +124,7 @@ func (n *API) deleteNode(c *app.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if info.Status != tables.NodeRetired || !info.RetiredCommitted {
+	if !n.isRemovable(committed, id, &info) {
 		return false, synod.Errorf(400, synod.CodeNodeNotRetiredCommitted, "Node is not completely retired")
 	}
 	c.Tx().Delete(tables.Nodes, []byte(id))
@@ -133,6 +134,11 @@ func (n *API) deleteNode(c *app.Context) (bool, error) {
 		c.Tx().Delete(tables.NodeReaders, []byte(id))
 	}
 	return true, nil
+}
+
+// isRemovable reports whether a node's retirement is complete. On hardware, that includes its rekey.
+func (n *API) isRemovable(committed *kv.Tx, id string, info *tables.NodeInfo) bool {
+	return info.Status == tables.NodeRetired && info.RetiredCommitted && !n.Gate.RekeysAfter(committed, synod.NodeID(id))
 }
 
 // removableNodes lists the nodes that may be stopped and removed. Only what is
@@ -151,7 +157,7 @@ func (n *API) removableNodes(c *app.Context) (*nodewire.Nodes, error) {
 		if info, _, failure = tables.GetJSON[tables.NodeInfo](committed, tables.Nodes, []byte(id)); failure != nil {
 			return false
 		}
-		if info.Status == tables.NodeRetired && info.RetiredCommitted {
+		if n.isRemovable(committed, id, &info) {
 			nodes = append(nodes, n.nodeInfo(committed, id, info))
 		}
 		return true
