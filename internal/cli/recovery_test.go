@@ -21,6 +21,7 @@ import (
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/tee"
+	"synod/internal/store/secrets"
 )
 
 // consortium is one member, and services on simulated CPUs in the working directory.
@@ -137,6 +138,8 @@ func TestShareFromHardwareNeedsACheckedRecovery(t *testing.T) {
 	}
 	stop = c.recover("virtual", "lost/ledger", tee.Virtual())
 	refused(unchecked, "on hardware, so the recovering node must prove its code")
+	c.must(os.WriteFile("unmarked", make([]byte, secrets.ShareSize), 0o600))
+	c.run(command.ExitUnverified, "recovery share submit --share unmarked"+unchecked, "the lost service ran on hardware")
 	refused(checked, "evidence of the founding statement is refused")
 	stop()
 

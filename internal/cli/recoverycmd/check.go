@@ -106,7 +106,7 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 	if err != nil {
 		return nil, hint.Add(command.Unverified(err), "send this node no share, with any tool. Compare your policy file and certificates with those of other members")
 	}
-	r.show(checked, want.Anchor)
+	r.show(checked)
 	if want.Service != previous { // a resume that is given up must not replace the anchor
 		if err := anchors.Save(r.env.Getenv, checked.Anchor(), &checked.Statement); err != nil {
 			command.Warn(r.env, "%s", anchors.NotSaved(err))
@@ -116,17 +116,14 @@ func (r *recoveryCheck) verify(ctx context.Context, cmd *cobra.Command, cl *clie
 }
 
 // show prints what members can compare with each other. Standard output stays as scripts know it.
-func (r *recoveryCheck) show(c *founding.Checked, anchor *founding.Anchor) {
+func (r *recoveryCheck) show(c *founding.Checked) {
 	line := func(name, text string) { _, _ = fmt.Fprintf(r.env.Stderr, "%-18s  %s\n", name, command.Visible(text)) }
 	line("founding statement", c.Digest)
 	line("ledger", fmt.Sprintf("up to %s, root %s", c.Previous.Last, c.Previous.Root))
 	line("snapshot", cmp.Or(c.Previous.Snapshot, "none"))
-	if anchor != nil && anchor.ServiceKey != c.Previous.ServiceKey {
-		anchor = nil // it can refuse a ledger, but vouches for none: the operator may have made that service
-	}
 	var seen founding.Digests
-	if anchor != nil {
-		seen = anchor.Tables
+	if c.Seen != nil {
+		seen = c.Seen.Tables
 	}
 	for _, d := range [][3]string{
 		{"constitution", c.Tables.Constitution, seen.Constitution},
@@ -146,7 +143,7 @@ func (r *recoveryCheck) show(c *founding.Checked, anchor *founding.Anchor) {
 			line(d[0], d[1]+" (CHANGED since you saw it last)")
 		}
 	}
-	if anchor == nil {
+	if c.Seen == nil {
 		command.Warn(r.env, "you have no anchor of the lost service, so nothing shows whether the ledger was cut: compare %s with other members' records", c.Previous.Last)
 	}
 	if !c.Hardware {
@@ -182,17 +179,23 @@ func (r *recoveryCheck) unchecked(ctx context.Context, cmd *cobra.Command, cl *c
 	return nil
 }
 
+// refuseLostHardware is for a command without --policy. The share's mark is not enough: the node
+// chooses the share, and one from a truncated ledger or of its own has none.
+func (r *recoveryCheck) refuseLostHardware() error {
+	if key, err := anchors.ServiceKeyIn(r.previous); err == nil {
+		if anchor, err := anchors.Load(r.env.Getenv, key); err == nil && anchor != nil && anchor.Hardware {
+			return needsPolicy("the lost service ran on hardware")
+		}
+	}
+	return nil
+}
+
 // beforeOpening checks a recovery before a member votes for it. next is the file with the
 // certificate in the proposal.
 func (r *recoveryCheck) beforeOpening(cmd *cobra.Command, n *command.Conn, next string, offline bool) error {
 	if r.policy == "" {
-		if key, err := anchors.ServiceKeyIn(r.previous); err == nil {
-			if anchor, err := anchors.Load(r.env.Getenv, key); err == nil && anchor != nil && anchor.Hardware {
-				return needsPolicy("the lost service ran on hardware")
-			}
-		}
-		if offline {
-			return nil
+		if err := r.refuseLostHardware(); err != nil || offline {
+			return err
 		}
 	}
 	ctx, cl, done, err := n.Dial(cmd.Context())
@@ -218,6 +221,9 @@ func (r *recoveryCheck) seal(ctx context.Context, cmd *cobra.Command, n *command
 	if r.policy == "" {
 		if share.OnHardware() {
 			return nil, needsPolicy("the share is of a service on hardware")
+		}
+		if err := r.refuseLostHardware(); err != nil {
+			return nil, err
 		}
 		return nil, r.unchecked(ctx, cmd, cl)
 	}

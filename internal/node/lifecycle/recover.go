@@ -109,7 +109,25 @@ func (r *PublicRecovery) check(out *recovery.Outcome) error {
 	if err := r.Gate.CheckSnapshot(tx); err != nil {
 		return err
 	}
+	if err := r.checkSnapshotKey(out); err != nil {
+		return err
+	}
 	return r.checkResume(tx, out)
+}
+
+// checkSnapshotKey makes sure that the key in the founding statement vouches for the snapshot too: by its
+// receipt, or by a signature over its evidence. The host could otherwise put tables under its own key and
+// secret before a true signature, and give that a new tag.
+func (r *PublicRecovery) checkSnapshotKey(out *recovery.Outcome) error {
+	if !r.Gate.OnHardware() || r.initial.File == nil || r.initial.Evidence != nil || out.Key == nil {
+		return nil
+	}
+	signer, err := KeyIDOf(r.initial.SignedBy)
+	if last := identity.ServiceKID(out.Key); err == nil && signer != last {
+		err = fmt.Errorf("the ledger is signed with another key (%s) than the snapshot (%s): "+
+			"give the last identity of the service in command.recover.previous_service_identity_file, or remove the snapshot", last, signer)
+	}
+	return err
 }
 
 // logDropped logs the end of the recovered ledger, and the dropped entries.

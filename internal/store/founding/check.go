@@ -35,6 +35,9 @@ type Checked struct {
 	Statement
 	Digest   string `json:"digest"`
 	Hardware bool   `json:"hardware"` // without it, the statement proves nothing
+	// Seen is the member's anchor, if that is of the lost service. One of another key can refuse a
+	// ledger, but vouches for none: the host may have made that service.
+	Seen *Anchor `json:"seen,omitempty"`
 }
 
 // Check checks the statement of a recovery. row is nil if the node has shown none. If nothing
@@ -74,12 +77,16 @@ func Check(row *tables.Founding, want Expected) (*Checked, error) {
 	case len(want.Constitutions) > 0 && !slices.Contains(want.Constitutions, s.Tables.Constitution):
 		return nil, fmt.Errorf("the ledger has the constitution %.64q, which the policy does not allow", s.Tables.Constitution)
 	}
+	checked := &Checked{Statement: *s, Digest: Digest(row.Statement), Hardware: hardware}
 	if want.Anchor != nil {
 		if loss := s.Previous.Lacks(want.Anchor); loss != nil && loss.Lost > want.AcceptLoss {
 			return nil, loss
 		}
+		if want.Anchor.ServiceKey == s.Previous.ServiceKey {
+			checked.Seen = want.Anchor
+		}
 	}
-	return &Checked{Statement: *s, Digest: Digest(row.Statement), Hardware: hardware}, nil
+	return checked, nil
 }
 
 // onlyOn reports whether chips allows no other chips than listed does. An empty list allows all.

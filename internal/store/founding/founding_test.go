@@ -79,6 +79,7 @@ func TestMarkedShareGoesOnlyToTheExpectedRecovery(t *testing.T) {
 		change        func(*recovery)
 	}{
 		{"as expected", "", func(*recovery) {}},
+		{"the lost service's anchor", "", func(r *recovery) { r.want.Anchor.ServiceKey = "old" }},
 		{"no policy", "names no code", func(r *recovery) { r.want.Verifier.Policy = nil }},
 		{"no statement", "no founding statement", func(r *recovery) { r.shown = func(*tables.Founding) *tables.Founding { return nil } }},
 		{"other code", "measurement", func(r *recovery) { r.guest.Measurement[0] = 1 }},
@@ -128,6 +129,9 @@ func TestMarkedShareGoesOnlyToTheExpectedRecovery(t *testing.T) {
 				t.Errorf("%s: got %v, want an error with %q", c.name, err, c.refusal)
 			}
 			continue
+		}
+		if got, want := checked != nil && checked.Seen != nil, r.want.Anchor.ServiceKey == "old"; got != want {
+			t.Errorf("%s: the anchor vouches for the tables: got %v, want %v", c.name, got, want)
 		}
 		if plain, opened := sharekey.Open(key, "member", sealed); err != nil || opened != nil || string(plain) != string(share.Bytes()) {
 			t.Errorf("%s: got %v and %v, want the share, encrypted for the statement's key", c.name, err, opened)

@@ -173,8 +173,16 @@ func (r *reader) verifyJSON(text []byte) error {
 	case rec.LeafComponents.WithoutClaims:
 		return fmt.Errorf("%w: its receipt has no claims digest", ErrEvidence)
 	}
-	r.claims, err = rec.Verify(receipt.Options{ServiceCert: r.trust.Service})
-	return err
+	if r.claims, err = rec.Verify(receipt.Options{ServiceCert: r.trust.Service}); err != nil {
+		return err
+	}
+	// A receipt also verifies through the endorsement of an earlier key, which former nodes have.
+	node, errNode := identity.ParseCertPEM([]byte(rec.Cert))
+	service, errService := identity.ParseCertPEM(r.trust.Service)
+	if errNode != nil || errService != nil || identity.NodeIDOf(node.PublicKey) != rec.NodeID || identity.EndorsedBy(node, service.PublicKey) != nil {
+		return fmt.Errorf("%w: the service's key has not certified the node that signed the snapshot", receipt.ErrWrongService)
+	}
+	return nil
 }
 
 // verifyCOSE verifies the receipt of a snapshot of CCF 7.

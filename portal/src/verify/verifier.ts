@@ -146,6 +146,7 @@ export interface Checked {
   previous: { service_key: string; last: string; snapshot?: string }
   tables: Digests
   ceiling: boolean // the keys go to no virtual node
+  seen?: Anchor // the member's anchor, if that is of the lost service
 }
 
 // Withheld says that a share needs a check with a policy, or that the ledger lacks the anchor.

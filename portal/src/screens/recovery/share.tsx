@@ -3,7 +3,6 @@
 import { useEffect, useState } from 'react'
 import * as api from '../../api/portal'
 import { Problem, type Reply } from '../../api/http'
-import { anchorFor } from '../../crypto/anchor'
 import { unbase64 } from '../../crypto/bytes'
 import * as commands from '../../commands'
 import * as db from '../../crypto/db'
@@ -47,12 +46,14 @@ async function offered(network: string) {
 }
 
 // With unproven, the member accepts that nothing shows which service the share is of.
-async function encrypt(network: string, by: Held, unproven: boolean, expected?: Expected): Promise<Ready> {
+export async function encrypt(network: string, by: Held, unproven: boolean, expected?: Expected): Promise<Ready> {
   const pin = await db.pin(network)
   if (!pin)
     throw new Error(
       'This browser has not pinned the identity of the service, so it cannot verify the key of the nodes. Open the network, compare the fingerprint, then try again.',
     )
+  // The share's mark is not enough: the node chooses the share, and one from a truncated ledger or of its own has none.
+  if (pin.anchor?.hardware && !expected) return { share: { needsPolicy: true }, pin, others: [] }
   const offer = await offered(network)
   const founding = expected && (await api.nodeOrNone(network, 'node/founding'))
   const { body } = await api.node<{ encryptedShare: string }>(network, `gov/recovery/encrypted-shares/${by.memberId}`)
@@ -187,9 +188,7 @@ export function SubmitShare({
       make={id => toSign('recovery_share', submitShare(n.status.appUri, id, share.sealed))}
     >
       <ShareExposure share={share} threshold={threshold} />
-      {share.checked && (
-        <Statement checked={share.checked} anchor={anchorFor(pin, share.checked.previous.service_key)} />
-      )}
+      {share.checked && <Statement checked={share.checked} />}
       {!share.hardware && others.length > 0 && (
         <p className="s-attention">
           You use this encryption key in another network too: {plain(others.join(', '))}. Whoever controls these virtual

@@ -2,8 +2,10 @@
 import { createElement, type ReactNode } from 'react'
 import { renderToStaticMarkup } from 'react-dom/server'
 import { expect, test, vi } from 'vitest'
-import { anchorFor, type Anchor } from '../../crypto/anchor'
+import type { Anchor, Digests } from '../../crypto/anchor'
 import type { Pin } from '../../crypto/db'
+import type { Held } from '../../crypto/keys'
+import { encrypt } from './share'
 import { CheckRecovery, Statement } from './share_check'
 import { keepAnchor } from '../../signing/message'
 
@@ -39,26 +41,21 @@ test.each(['4.11', '4.9'])('the anchor %s of a new identity is kept beside that 
   expect([state.pin.anchor, state.pin.earlierAnchors]).toEqual([at(committed, 'bb'), [at('2.10', 'aa')]])
 })
 
-test.each([
-  ['the lost service', 'aa', true],
-  ['another service', 'bb', false],
-])('only an anchor of the lost service vouches for its tables: that of %s', (_, anchored, vouches) => {
-  const tables = {
-    constitution: 'c',
-    members: 'm',
-    join_policy: 'j',
-    rules: 'r',
-    application: 'a',
-    users: 'u',
-    shares: 's',
-  }
-  const anchor = anchorFor({ anchor: { ...at('2.9', anchored), tables } }, 'aa')
-  const checked = { digest: 'd', previous: { service_key: 'aa', last: '2.9' }, tables, ceiling: true }
-  const shown = renderToStaticMarkup(createElement(Statement, { checked, anchor }))
+test.each([true, false])('only an anchor that the verifier returns vouches for the tables: %s', vouches => {
+  const groups = ['constitution', 'members', 'join_policy', 'rules', 'application', 'users', 'shares']
+  const tables = Object.fromEntries(groups.map(g => [g, g])) as unknown as Digests
+  const seen = vouches ? { ...at('2.9', 'aa'), tables } : undefined
+  const checked = { digest: 'd', previous: { service_key: 'aa', last: '2.9' }, tables, ceiling: true, seen }
+  const shown = renderToStaticMarkup(createElement(Statement, { checked }))
   expect({ vouches: shown.includes('as you saw it last'), warns: shown.includes('has no anchor') }).toEqual({
     vouches,
     warns: !vouches,
   })
+})
+
+test('after a service on hardware, no share is sent without the check, whichever the node offers', async () => {
+  state.pin = { key: 'bb', anchor: at('2.10', 'aa') } as Pin
+  expect((await encrypt('bank', {} as Held, false)).share).toEqual({ needsPolicy: true })
 })
 
 test('an answer that was delayed until the next pin gives that identity no anchor', async () => {

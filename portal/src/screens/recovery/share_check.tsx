@@ -1,6 +1,6 @@
 // The check of a recovery's founding statement, which a share of a service on hardware needs.
 import { useState } from 'react'
-import { anchorFor, type Anchor, type Digests } from '../../crypto/anchor'
+import { anchorFor, type Digests } from '../../crypto/anchor'
 import type { Pin } from '../../crypto/db'
 import { Button, Check, Dialog, Drop, Facts, Field, Hash, Mark, Notice, ProblemView, dateTime } from '../../ui/ui'
 import type { Checked, EncryptedShare, Expected, Withheld } from '../../verify/verifier'
@@ -36,8 +36,8 @@ export function CheckRecovery({
   return (
     <Dialog title="Check the recovery" open onClose={onClose}>
       <p className="prose">
-        The share is of a service on hardware. This browser sends it only to code that your policy file allows. Use your
-        own file and your own records, not those of the operator.
+        The lost service ran on hardware. This browser sends the share only to code that your policy file allows. Use
+        your own file and your own records, not those of the operator.
       </p>
       <Drop label="Policy file" onFiles={async ([f]) => setPolicy(f && (await readBase64(f)))} />
       {before.length > 1 && (
@@ -109,9 +109,8 @@ const groups: [keyof Digests, string][] = [
 ]
 
 // Statement shows what members can compare with each other.
-export function Statement({ checked, anchor: kept }: { checked: Checked; anchor?: Anchor }) {
-  // The anchor of another identity can refuse a ledger, but vouches for none: the operator may have made it.
-  const anchor = kept?.service_key === checked.previous.service_key ? kept : undefined
+export function Statement({ checked }: { checked: Checked }) {
+  const anchor = checked.seen
   return (
     <>
       <Facts

@@ -1,0 +1,157 @@
+package node_test
+
+import (
+	"bytes"
+	"crypto/ecdsa"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"synod"
+	"synod/internal/crypto/identity"
+	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
+	"synod/internal/store/secrets"
+	"synod/internal/store/snapshot"
+	"synod/internal/store/tables"
+	"synod/internal/store/tree"
+	"synod/receipt"
+)
+
+// No root covers the tag of the last signature. So a host without any key of the service can give that
+// entry a tag of its own, and put its own snapshot directly before it, with the true Merkle tree.
+// The founding statement would name the true key, transaction and root.
+func TestRecoveryRefusesSnapshotOfAnotherKeyBeforeTrueSignature(t *testing.T) {
+	t.Parallel()
+	real := openOn(t, allowedGuest(t))
+	real.record(1, "private")
+	real.allCommitted()
+	response, statement := real.founded()
+	succeeds(t, real.stop())
+	s := &service{t: t, app: real.app, dir: t.TempDir(), members: real.members, shares: real.shares, user: real.user}
+	succeeds(t, os.CopyFS(s.path("ledger"), os.DirFS(real.path("ledger"))))
+
+	secret := secrets.SecretFrom(sha256.Sum256(nil))
+	last, leaves := retagLastSignature(t, s.path("ledger"), secret)
+	at := synod.TxID{View: last.View, SeqNo: last.SeqNo - 1}
+	root, errRoot := leaves.RootAt(at.SeqNo - 1)
+	serialised, errTree := leaves.Serialise(at.SeqNo - 1)
+	leaf, errLeaf := leaves.Leaf(at.SeqNo)
+	wrapping, errKey := secrets.NewWrappingKeyOn(true, 1, 1)
+	succeeds(t, errors.Join(errRoot, errTree, errLeaf, errKey))
+	shares := tables.RecoveryShares{WrappedLatestLedgerSecret: wrapping.Wrap(secret), EncryptedShares: map[synod.MemberID]tables.Bytes{}}
+	tx := real.Store.Begin()
+	defer tx.Release()
+	tx.ForEach(tables.MemberEncryptionKeys, func(id, key []byte) bool {
+		encrypted, err := secrets.EncryptLabelled(key, wrapping.Full.Bytes(), nil)
+		succeeds(t, err)
+		shares.EncryptedShares[synod.MemberID(id)] = encrypted
+		return true
+	})
+	tx.Clear(tables.COSESignatures)
+	tx.Put(tables.Tree, tables.UnitKey(), serialised)
+	succeeds(t, errors.Join(
+		tables.PutJSON(tx, tables.Signatures, tables.UnitKey(), tables.SignatureRecord{View: at.View, Seqno: at.SeqNo, Root: hex.EncodeToString(root[:])}),
+		tables.PutJSON(tx, tables.HistoricalLedgerSecret, tables.UnitKey(), tables.EncryptedPastSecret{NextVersion: new(uint64(1))}),
+		tables.PutJSON(tx, tables.Shares, tables.UnitKey(), shares)))
+	forged := kv.New()
+	loader := forged.Load()
+	tx.EachMap(func(name string, _ synod.SeqNo, _ int) bool {
+		if strings.HasPrefix(name, tables.PublicPrefix) {
+			succeeds(t, loader.Map(name, 1))
+			tx.ForEach(name, func(key, value []byte) bool { return loader.Put(key, value, 1) == nil })
+		}
+		return true
+	})
+	loader.Finish(at)
+	chain := secrets.NewChain()
+	chain.Set(1, secret)
+	dir, err := snapshot.OpenDir(snapshot.Config{Main: s.path("snapshots"), FS: ledger.Disk()})
+	succeeds(t, err)
+	pending, err := dir.Write(t.Context(), snapshot.State{Tx: forged.Begin(), Leaf: leaf, ViewStarts: []synod.SeqNo{1, 1}, Secrets: chain})
+	succeeds(t, err)
+	s.write("previous.pem", completeWithNewKey(t, pending, last, secret))
+
+	s.on(allowedGuest(t))
+	if os.Getenv("DEMO") != "" {
+		s.recoverHere()
+		_, got := s.founded()
+		t.Logf("DEMO same key %v, lacks %v, tables %+v anchor %+v", got.Previous.ServiceKey == statement.ServiceKey, got.Previous.Lacks(response.Anchor), got.Tables, response.Anchor.Tables)
+		s.write("previous.pem", real.ServiceCertificate())
+		s.reopen()
+		t.Fatal("DEMO opened")
+	}
+	if err, want := s.tryRecover(), "the ledger is signed with another key"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("the node ended with %v, want %q", err, want)
+	}
+}
+
+// retagLastSignature puts the last signature of a ledger under another secret. It returns the
+// signature's ID, and a tree with the entries before it.
+func retagLastSignature(t *testing.T, dir string, secret *secrets.Secret) (synod.TxID, *tree.Tree) {
+	t.Helper()
+	log, err := ledger.Open(ledger.Config{Dir: dir})
+	succeeds(t, err)
+	leaves := tree.NewTree()
+	var last *ledger.Entry
+	for seqno := synod.SeqNo(1); seqno <= log.Last(); seqno++ {
+		raw, err := log.Read(seqno, seqno, 0)
+		succeeds(t, err)
+		e, err := ledger.ParseEntry(bytes.Clone(raw[0]))
+		succeeds(t, err)
+		if leaves.Append(e.Leaf()); e.IsSignature() {
+			last = e
+		}
+	}
+	succeeds(t, log.Close())
+	evidence := sha256.Sum256(secret.CommitEvidence(nil, last.TxID))
+	public := bytes.Replace(last.Public, last.Evidence[:], evidence[:], 1)
+	tag := secret.SealInPlace(last.IV, make([]byte, 0, secrets.TagSize), public)
+	files, err := filepath.Glob(filepath.Join(dir, "ledger_*"))
+	succeeds(t, err)
+	for _, f := range files {
+		changed := bytes.Replace(contentOf(t, f), last.Raw, ledger.Build(last.Flags, tag, last.IV, public, nil), 1)
+		succeeds(t, errors.Join(os.Remove(f), os.WriteFile(f, changed, 0o600)))
+	}
+	return last.TxID, leaves
+}
+
+// completeWithNewKey gives a snapshot the receipt of a service that the host has made up, and returns its certificate.
+func completeWithNewKey(t *testing.T, p *snapshot.Pending, id synod.TxID, secret *secrets.Secret) string {
+	t.Helper()
+	var keys [2]*ecdsa.PrivateKey
+	for i := range keys {
+		var err error
+		keys[i], err = identity.NewKey(identity.Secp384r1)
+		succeeds(t, err)
+	}
+	serviceKey, nodeKey := keys[0], keys[1]
+	der, err := identity.SelfSigned(serviceKey, identity.SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: time.Now(), Days: 1})
+	succeeds(t, err)
+	cert, err := identity.ParseCertPEM([]byte(identity.CertPEM(der)))
+	succeeds(t, err)
+	csr, err := identity.NewCSR(nodeKey, "CN=CCF Node", nil)
+	succeeds(t, err)
+	endorsed, err := identity.Endorse(csr, serviceKey, cert, time.Now(), 1)
+	succeeds(t, err)
+
+	ws, err := p.Record()
+	succeeds(t, err)
+	evidence := secret.CommitEvidence(nil, id)
+	public := kv.AppendDomain(ledger.AppendPublicHeader(nil, id.SeqNo, p.Digest, sha256.Sum256(evidence)), ws, true)
+	entry := ledger.Build(0, secret.SealInPlace(ledger.IV(id), make([]byte, 0, secrets.TagSize), public), ledger.IV(id), public, nil)
+	rec := receipt.New(receipt.Signature{Cert: endorsed, NodeID: identity.NodeIDOf(&nodeKey.PublicKey)},
+		receipt.LeafComponents{WriteSetDigest: sha256.Sum256(entry), CommitEvidence: string(evidence), ClaimsDigest: p.Digest}, []receipt.Step{{}})
+	rec.Signature, err = identity.SignDigest(nodeKey, rec.Root())
+	succeeds(t, err)
+	text, err := rec.MarshalJSON()
+	succeeds(t, errors.Join(err, p.Recorded(id.SeqNo)))
+	_, err = p.Complete(text)
+	succeeds(t, err)
+	return identity.CertPEM(der)
+}
