@@ -439,11 +439,11 @@ linters:
       # Tests print, use contexts of their own and need no comments.
       - path: _test\.go
         linters: [errorlint, forbidigo, noctx, revive, sloglint, unparam]
-      # Tests run programs and open files whose names they have computed, and their secrets are none.
+      # Tests run binaries and open files whose names they have computed, and their secrets are none.
       - path: _test\.go
         linters: [gosec]
         text: ^G(101|204|304|702|703)
-      # These are programs or print for people.
+      # These are commands or print for people.
       - path: ^(cmd|examples|tools|internal/cli|internal/lab/bench)/
         linters: [forbidigo]
       - path: ^tools/

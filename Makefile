@@ -23,7 +23,7 @@ URL           ?=
 SAMPLE_DEPS    = examples/logging-ts/node_modules/.package-lock.json
 EXAMPLE_DEPS   = examples/node_modules/.package-lock.json
 STORIES       ?= .
-SHORT_STORIES  = TestNetwork$$
+SHORT_TESTS    = TestNetwork$$
 AZURE_DEPS     = e2e/azure/js/node_modules/.package-lock.json
 # Code that only computes, in memory of its own, is left out: the detector makes it ten times slower.
 # Add no package that uses sync.Map: all would get its unwatched copy, and report false races.
@@ -92,7 +92,7 @@ hostile-mutants: generate ## that host finds a leak for each check that is switc
 portability: build ## synod passes the type check for macOS and Windows; Go applications build in modules of their own
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 40m -run '^TestCompile' ./e2e
 
-operator-test: build ## unit tests of the operator; some need a built Kubernetes (make kube)
+operator-test: build ## unit tests of the Kubernetes operator; some need a built Kubernetes (make kube)
 	$(GO) -C operator test -vet=off ./...
 
 operator-rest: build ## those of them that make race does not run
@@ -131,32 +131,32 @@ bench-managed: build ## the managed service with 100 networks: its API's times, 
 e2e: needs build setup $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m -p 3 -skip '^TestCompile' ./e2e/... ./internal/store/snapshot
 
-portal-story: needs build ## the whole story of the portal in Chromium (a few minutes); SHOTS=DIR keeps screenshots
+portal-story: needs build ## the whole end-to-end test of the portal in Chromium (a few minutes); SHOTS=DIR keeps screenshots
 	PORTAL_WHOLE=1 $(GO) test -tags e2e -count=1 -timeout 15m -v -run 'TestPortal$$' ./e2e/portal
 
-example-shared-risk: STORY = TestSharedRisk
-example-four-eyes: STORY = TestFourEyes
-example-registry: STORY = TestRegistry
-example-shared-risk example-four-eyes example-registry: needs build setup $(EXAMPLE_DEPS) ## the story of one example; SHOTS=DIR keeps screenshots
-	$(GO) test -tags e2e -count=1 -timeout 15m -v -run '^$(STORY)' ./e2e/examples
+example-shared-risk: EXAMPLE_TEST = TestSharedRisk
+example-four-eyes: EXAMPLE_TEST = TestFourEyes
+example-registry: EXAMPLE_TEST = TestRegistry
+example-shared-risk example-four-eyes example-registry: needs build setup $(EXAMPLE_DEPS) ## the end-to-end test of one example; SHOTS=DIR keeps screenshots
+	$(GO) test -tags e2e -count=1 -timeout 15m -v -run '^$(EXAMPLE_TEST)' ./e2e/examples
 
 chaos: build setup ## CHAOS_NODES processes under faults for CHAOS_TIME; CHAOS_SEED to repeat
 	$(GO) test -tags e2e -count=1 -timeout 0 -v -run TestChaos ./e2e/chaos -args \
 	  -time $(CHAOS_TIME) -nodes $(CHAOS_NODES) -seed $(CHAOS_SEED) $(CHAOS_FLAGS)
 
-kubernetes: images setup $(AZURE_DEPS) ## the stories of the operator on a real Kubernetes with three machines; STORIES=PATTERN selects some
+kubernetes: images setup $(AZURE_DEPS) ## the end-to-end tests of the Kubernetes operator on a real Kubernetes with three machines; STORIES=PATTERN selects some
 	$(GO) -C operator test -tags e2e -count=1 -timeout 60m -p 1 -v -run '$(STORIES)' ./cluster ./e2e/...
 
-kubernetes-short: images ## the first of these stories, where a built Kubernetes is at hand
-	@if operator/cluster/programs check; then $(GO) -C operator test -tags e2e -vet=off -count=1 -timeout 10m -v -run '$(SHORT_STORIES)' ./e2e/...; fi
+kubernetes-short: images ## the first of these tests, where a built Kubernetes is at hand
+	@if operator/cluster/binaries check; then $(GO) -C operator test -tags e2e -vet=off -count=1 -timeout 10m -v -run '$(SHORT_TESTS)' ./e2e/...; fi
 
-kube: ## build Kubernetes for these stories, once (about 16 minutes of processor time)
-	operator/cluster/programs build
+kube: ## build Kubernetes for these tests, once (about 16 minutes of CPU time)
+	operator/cluster/binaries build
 
 kubernetes-shell: images ## a shell beside a Kubernetes, to try things on
 	@$(GO) -C operator run ./cluster/up -images ../.cache/images
 
-images: build ## container images of the programs in bin/, for tests
+images: build ## container images of the binaries in bin/, for tests
 	$(GO) -C operator build -o ../bin/ ./cmd/...
 	$(GO) -C tools/release run ./cmd/images .cache/images
 
@@ -175,13 +175,13 @@ upgrade: build ## exchange the nodes of each release with those of bin/ and back
 release: ## all files of a release into OUT (dist); KEY=FILE signs them and tags the Go module, URL=ADDRESS is where users will find them
 	GOTOOLCHAIN=$(RELEASE_GO) $(GO) -C tools/release run ./cmd/release -out '$(OUT)' -key '$(KEY)' -url '$(URL)' $(RELEASE_FLAGS)
 
-release-test: needs build ## two releases in different folders have the same bytes; packages install, programs and images run
+release-test: needs build ## two releases in different directories have the same bytes; packages install, binaries and images run
 	$(GO) -C tools/release test -tags e2e -vet=off -count=1 -timeout 20m -p 1 ./...
 
 generate: ## the JavaScript engine, translated to Go (under a second if up to date)
 	$(GO) run ./tools/js-engine
 
-needs: ## programs that make check needs, from the distribution
+needs: ## tools that make check needs, from the distribution
 	tools/needs
 
 setup: needs ## .venv with CCF's Python package, for e2e

@@ -30,7 +30,7 @@ type field struct {
 	optional     bool
 }
 
-// knownFields caches []field by reflect.Type, because a program has few types, and every
+// knownFields caches []field by reflect.Type, because an application has few types, and every
 // request needs them.
 var knownFields sync.Map
 

@@ -33,14 +33,14 @@ type None struct{}
 // (for JSON: omitempty, omitzero or a pointer). null is refused for a required field, unless it
 // is a slice, a map or an interface, for which Go itself writes null. Text must be UTF-8, and a
 // field must not appear twice. GET and HEAD requests have no body. If In has a
-// method Validate() error, it is called too. Invalid input is answered with 400: InvalidInput
+// method Validate() error, it is called too. Invalid input gets a 400: InvalidInput
 // for the body, InvalidQueryParameterValue for the query, InvalidResourceName for the path.
 //
 // Out is sent as JSON, a string as text/plain, and None as 204. The function can set header
 // fields and the status. If it calls Bytes or sets a status of 300 or more, Out is ignored.
 // Errors are handled as for a Handler. Both types appear in /api.
 //
-// Typed panics at the start of the program if In is not a valid input type.
+// Typed panics at the start of the process if In is not a valid input type.
 func Typed[In, Out any](a *App, method, path string, f func(*Context, In) (Out, error), policies ...Policy) *Endpoint {
 	in := inputOf(reflect.TypeFor[In]())
 	for _, p := range in.params {

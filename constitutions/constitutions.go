@@ -66,7 +66,7 @@ func Files(name string) (fs.FS, error) {
 	return sub, nil
 }
 
-// Parts returns the paths, in the folder constitutions, of all files of a constitution, in
+// Parts returns the paths, in the directory constitutions, of all files of a constitution, in
 // the order in which they are joined.
 func Parts(name string) ([]string, error) {
 	if !slices.Contains(Names(), name) {

@@ -24,5 +24,5 @@
 //
 // The package starts no goroutine and is safe for concurrent use. Reading order:
 // default/resolve.js, default/validate.js, default/apply.js, default/actions.js, the other
-// folders, constitutions.go.
+// directories, constitutions.go.
 package constitutions

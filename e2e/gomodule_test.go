@@ -16,7 +16,7 @@ import (
 	"synod/serve"
 )
 
-// TestGoModule follows docs/develop/go.md in an empty folder: an application gets Synod
+// TestGoModule follows docs/develop/go.md in an empty directory: an application gets Synod
 // from a git address, as tools/release/gotag publishes it, is tested and built, and runs.
 func TestGoModule(t *testing.T) {
 	home := t.TempDir()
@@ -33,7 +33,7 @@ func TestGoModule(t *testing.T) {
 	module, version := string(address[1]), strings.TrimPrefix(serve.Version, "synod-")
 	page = bytes.ReplaceAll(page, []byte("@v"+string(address[2])), []byte("@v"+version))
 
-	// Git knows one repository, in a folder, and may use no network.
+	// Git knows one repository, in a directory, and may use no network.
 	config := "[user]\n\tname = Test\n\temail = test@example.com\n[protocol]\n\tallow = never\n[protocol \"file\"]\n\tallow = always\n" +
 		"[url \"" + filepath.ToSlash(clone) + "\"]\n\tinsteadOf = https://" + module + ".git\n\tinsteadOf = https://" + module + "\n"
 	if err := os.WriteFile(filepath.Join(home, "gitconfig"), []byte(config), 0o600); err != nil {
@@ -96,10 +96,10 @@ func TestGoModule(t *testing.T) {
 	serveOnce(t, bank, strings.TrimSpace(blocks[2])+" --address 127.0.0.1:0")
 	follow(bank, blocks[3])
 	if !regexp.MustCompile(`CCF host: synod-(?s:.*)Commit: [0-9a-f]{40}`).MatchString(out) {
-		t.Errorf("the program says %q, want the version and the commit", out)
+		t.Errorf("the binary says %q, want the version and the commit", out)
 	}
 
-	// The folder for GOPROXY has the same module.
+	// The directory for GOPROXY has the same module.
 	t.Setenv("GOMODCACHE", filepath.Join(home, "others"))
 	t.Setenv("GOPROXY", "file://"+filepath.ToSlash(proxy))
 	t.Setenv("GONOPROXY", "none")
@@ -112,7 +112,7 @@ func TestGoModule(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := module + ".git v" + version + " " + download.Sum + "\n"; !strings.Contains(string(sums), want) {
-		t.Errorf("the folder for GOPROXY has another module than git: go.sum does not contain %q", want)
+		t.Errorf("the directory for GOPROXY has another module than git: go.sum does not contain %q", want)
 	}
 }
 

@@ -178,7 +178,7 @@ func (n *node) exit(t testing.TB) int {
 	return n.cmd.ProcessState.ExitCode()
 }
 
-// ready waits until the node answers, and returns its URL.
+// ready waits until the node responds, and returns its URL.
 func (n *node) ready(t testing.TB) string {
 	t.Helper()
 	var addresses map[string]string
@@ -191,7 +191,7 @@ func (n *node) ready(t testing.TB) string {
 		return json.Unmarshal([]byte(n.file("rpc.json")), &addresses) == nil && n.file("service_cert.pem") != ""
 	})
 	url := "https://" + addresses["main"]
-	eventually(t, time.Minute, "the node's first answer", func() bool {
+	eventually(t, time.Minute, "the node's first response", func() bool {
 		_, _, code := run(t, n.dir, "curl", "-sf", "--cacert", "service_cert.pem", url+"/node/commit")
 		return code == 0
 	})

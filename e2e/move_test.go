@@ -61,7 +61,7 @@ func TestMovePage(t *testing.T) {
 	t.Run("without recovery shares", func(t *testing.T) {
 		_, out := typeIn(t, []string{given("managed"), backup, page[1], page[2], use, "grep -q 'Microsoft Azure' public.jsonl\n"})
 		if !strings.Contains(out, "by Synod") {
-			t.Errorf("the application does not answer:\n%s", out)
+			t.Errorf("the application does not respond:\n%s", out)
 		}
 	})
 }

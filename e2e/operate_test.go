@@ -31,14 +31,14 @@ func blocks(t *testing.T, page string, least int) []string {
 	return all
 }
 
-// typed runs what a page says to type. It returns the folder of the commands, and what they
+// typed runs what a page says to type. It returns the directory of the commands, and what they
 // say.
 func typed(t *testing.T, page string, least int) (dir, out string) {
 	t.Helper()
 	return typeIn(t, blocks(t, page, least))
 }
 
-// typeIn runs blocks of commands, one after the other in one shell and a folder of their own.
+// typeIn runs blocks of commands, one after the other in one shell and a directory of their own.
 func typeIn(t *testing.T, blocks []string) (dir, out string) {
 	t.Helper()
 	script := "set -eu\ntrap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n" +

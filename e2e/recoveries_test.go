@@ -264,7 +264,7 @@ func (c *lives) recover(r *remains, change func(node string)) {
 	c.until("/node/ready/app", "204") // open where it is committed, too
 }
 
-// until polls the node: its answer, and then the status, contain what is wanted.
+// until polls the node: its response, and then the status, contain what is wanted.
 func (c *lives) until(path, want string) {
 	c.t.Helper()
 	eventually(c.t, 30*time.Second, want, func() bool {

@@ -16,8 +16,8 @@ import (
 )
 
 // TestSizes runs services of every size that there is: each node takes writes
-// and answers linearizable reads, also after noise on the node ports and with
-// a minority killed. With a majority killed, answers still come.
+// and serves linearizable reads, also after noise on the node ports and with
+// a minority killed. With a majority killed, responses still come.
 func TestSizes(t *testing.T) {
 	for _, size := range []int{1, 3, 5, 7, 9} {
 		t.Run(strconv.Itoa(size), func(t *testing.T) {

@@ -2,8 +2,8 @@ package examples
 
 import "embed"
 
-// Files has the kit, the npm packages' versions, and a folder for each template. The list names
-// the parts of these folders, so that no installed package or build output is embedded.
+// Files has the kit, the npm packages' versions, and a directory for each template. The list names
+// the parts of these directories, so that no installed package or build output is embedded.
 //
 //go:embed kit package.json package-lock.json
 //go:embed shared-risk/README.md shared-risk/app.json shared-risk/tsconfig.json shared-risk/src shared-risk/web shared-risk/constitution shared-risk/samples

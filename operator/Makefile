@@ -11,7 +11,7 @@ generate: ## the code and the definitions of the custom resources, from api/
 manifests: ## the Helm chart and plain manifests into OUT, for the images of make images
 	$(GO) run ./internal/chart/pack -out $(OUT) -node $$($(GO) env GOARCH)=../bin/synod-node
 
-helm: ## Helm into ../.cache/helm, for the tests of the chart, once (about 3 minutes of processor time)
+helm: ## Helm into ../.cache/helm, for the tests of the chart, once (about 3 minutes of CPU time)
 	GOBIN='$(abspath ../.cache/helm)' $(GO) install helm.sh/helm/v4/cmd/helm@v4.3.0
 
 bench: ## what NETWORKS networks with simulated nodes cost the operator (up to 20 minutes)

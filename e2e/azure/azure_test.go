@@ -63,7 +63,7 @@ func member(t *testing.T) string {
 }
 
 // TestAgainstTheAPI runs each client on the API with something that ends
-// operations instead of a reconciler: what is judged are the answers alone, and
+// operations instead of a reconciler: what is judged are the responses alone, and
 // backup, restore, failures and a restart of the control plane are among them.
 func TestAgainstTheAPI(t *testing.T) {
 	allClients(t, newStub(t), 3)
@@ -98,13 +98,13 @@ func TestElsewhere(t *testing.T) {
 
 func allClients(t *testing.T, to *target, nodes int) {
 	t.Run("go", func(t *testing.T) {
-		program := filepath.Join(t.TempDir(), "life")
-		build := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".")
+		command := filepath.Join(t.TempDir(), "life")
+		build := exec.CommandContext(t.Context(), "go", "build", "-o", command, ".")
 		build.Dir, build.Env = repo("e2e", "azure", "go"), append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
 		if out, err := build.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
-		to.run(t, nodes, program)
+		to.run(t, nodes, command)
 	})
 	t.Run("javascript", func(t *testing.T) { to.run(t, nodes, "node", repo("e2e", "azure", "js", "life.mjs")) })
 	t.Run("python", func(t *testing.T) {
@@ -113,14 +113,14 @@ func allClients(t *testing.T, to *target, nodes int) {
 	t.Run("az", func(t *testing.T) { replayAz(t, to, nodes) })
 }
 
-// run runs a client's program with its environment to the end.
-func (to *target) run(t *testing.T, nodes int, program ...string) {
+// run runs a client's command with its environment to the end.
+func (to *target) run(t *testing.T, nodes int, command ...string) {
 	t.Helper()
 	name := "net-" + strings.ReplaceAll(filepath.Base(t.Name()), "/", "-")
 	to.makeGroup(t, "group-"+name)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, program[0], program[1:]...)
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Env = append(os.Environ(), "SYNOD_URL="+to.url, "SYNOD_CA="+to.ca, "NODE_EXTRA_CA_CERTS="+to.ca, "REQUESTS_CA_BUNDLE="+to.ca,
 		"SYNOD_TOKEN="+to.token, "SYNOD_SUBSCRIPTION="+model.DefaultSubscription, "SYNOD_GROUP=group-"+name, "SYNOD_NETWORK="+name,
 		fmt.Sprint("SYNOD_NODES=", nodes), "SYNOD_MEMBER="+member(t), "SYNOD_BACKUP="+to.backup, "SYNOD_SHARE="+to.share,
@@ -190,7 +190,7 @@ func send(t *testing.T, to *target, method, at, body string, header map[string]s
 }
 
 // replayAz sends what the Azure CLI was recorded to send for create, show, list
-// and delete, headers included, and wants what it was answered.
+// and delete, headers included, and wants the responses that it got.
 func replayAz(t *testing.T, to *target, nodes int) {
 	az := func(command, parameters string) map[string]string {
 		return map[string]string{
@@ -379,7 +379,7 @@ func (s *stub) open() {
 	s.api.Store(api)
 }
 
-// ServeHTTP answers as the API; one path puts another control plane on the same
+// ServeHTTP responds as the API; one path puts another control plane on the same
 // store in its place.
 func (s *stub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path == "/test/restart" {

@@ -136,7 +136,7 @@ func TestManyNetworks(t *testing.T) {
 	}
 }
 
-// cpu is the processor time that a process has used.
+// cpu is the CPU time that a process has used.
 func cpu(t *testing.T, pid int) time.Duration {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))

@@ -26,23 +26,23 @@ POLICY = "package policy\n\nallow := true\n"
 def make_machine(node):
     """Writes the files of the machine, and returns the one with its environment."""
     data = os.environ["CCF_SNP_TESTDATA"]
-    folder = os.path.abspath("snp")
-    context = os.path.join(folder, "security-context")
+    snp_dir = os.path.abspath("snp")
+    context = os.path.join(snp_dir, "security-context")
     os.makedirs(context, exist_ok=True)
     with open(os.path.join(data, "milan.report"), "rb") as f:
         measurement = f.read()[0x90:0xC0].hex()
     with open(os.path.join(data, "milan_uvm.cose"), "rb") as f:
         uvm = f.read()
-    subprocess.run([node, "--make-root", os.path.join(folder, "root.pem")], check=True)
+    subprocess.run([node, "--make-root", os.path.join(snp_dir, "root.pem")], check=True)
     for name, content in (
         ("security-policy-base64", base64.b64encode(POLICY.encode()).decode()),
         ("reference-info-base64", base64.b64encode(uvm).decode()),
         ("../machine.json", json.dumps({"root": "root.pem", "measurement": measurement, "security_policy": POLICY})),
-        ("../aci_env", f"UVM_SECURITY_CONTEXT_DIR={context}\nSYNOD_SIMULATED_SNP={folder}/machine.json\n"),
+        ("../aci_env", f"UVM_SECURITY_CONTEXT_DIR={context}\nSYNOD_SIMULATED_SNP={snp_dir}/machine.json\n"),
     ):
         with open(os.path.join(context, name), "w", encoding="utf-8") as f:
             f.write(content)
-    return os.path.join(folder, "aci_env")
+    return os.path.join(snp_dir, "aci_env")
 
 
 def main():

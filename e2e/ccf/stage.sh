@@ -1,4 +1,4 @@
-# Sourced by run and app: sets up Python and a stage, a folder in which our
+# Sourced by run and app: sets up Python and a stage, a directory in which our
 # binaries are where CCF's Python infrastructure looks for CCF's. Wants repo, and
 # takes stage, binaries and release (6) if they are set; sets tree, cache, stage,
 # build, venv and the environment.
@@ -50,10 +50,10 @@ place() { ln "$@" 2>/dev/null || cp "$@"; }
 place "$binaries/synod-node" "$build/js_generic"
 ln "$build/js_generic" "$build/libjs_generic.virtual.so"
 for name in logging basic nobuiltins programmability; do
-  folder=$build/samples/apps/$name
-  mkdir -p "$folder"
-  place "$binaries/$name" "$folder/"
-  ln "$folder/$name" "$folder/lib$name.virtual.so"
+  directory=$build/samples/apps/$name
+  mkdir -p "$directory"
+  place "$binaries/$name" "$directory/"
+  ln "$directory/$name" "$directory/lib$name.virtual.so"
 done
 cp "$repo/e2e/ccf/cchost" "$build/"
 if testssl=$(command -v testssl); then

@@ -30,15 +30,15 @@ func (r *run) finish(ctx context.Context) error {
 	if err := r.settle(ctx); err != nil {
 		return err
 	}
-	err := poll(ctx, patience, func() error {
+	err := poll(ctx, waitTimeout, func() error {
 		commits := map[string]bool{}
 		for _, n := range r.service.present() {
 			err := r.service.at(n, func(c *client.Client) error {
-				var answer struct {
+				var response struct {
 					ID string `json:"transaction_id"`
 				}
-				_, err := c.Get(ctx, "/node/commit", &answer)
-				commits[answer.ID] = true
+				_, err := c.Get(ctx, "/node/commit", &response)
+				commits[response.ID] = true
 				return err
 			})
 			if err != nil {
@@ -111,7 +111,7 @@ func (r *run) check(root string) {
 	}
 	for _, o := range r.workload.history {
 		if o.ok() && (o.Status == string(synod.TxCommitted) && o.write() || o.Kind == kindLinearizable) {
-			r.figures.add("clients, all the time: "+string(o.Kind), o.Answer-o.Call)
+			r.figures.add("clients, all the time: "+string(o.Kind), o.Return-o.Call)
 		}
 	}
 	r.note("%d entries were committed, up to %s; %d operations: %v; checked in %v", len(truth.entries), r.final,
@@ -271,11 +271,11 @@ func (r *run) checkWrites(t *truth, counts map[string]int) (errs []error) {
 		case o.ok() && o.Status == string(synod.TxCommitted):
 			counts["writes committed"]++
 		case o.ok() && happened:
-			counts["writes answered before commit"]++
+			counts["writes acknowledged before commit"]++
 		case o.ok():
-			counts["writes answered and lost before commit"]++
+			counts["writes acknowledged and lost before commit"]++
 		case happened:
-			counts["writes unanswered or answered by an error, committed"]++
+			counts["writes with no response or an error, committed"]++
 		default:
 			counts["writes refused or lost"]++
 		}
@@ -294,7 +294,7 @@ func (r *run) checkReads(t *truth, counts map[string]int) (errs []error) {
 	var known []knowledge
 	for _, o := range r.workload.history {
 		if o.ok() && (o.Status == string(synod.TxCommitted) || o.Kind == kindLinearizable) {
-			known = append(known, knowledge{o.Answer, o.TxID.SeqNo})
+			known = append(known, knowledge{o.Return, o.TxID.SeqNo})
 		}
 	}
 	slices.SortFunc(known, func(a, b knowledge) int { return cmp.Compare(a.at, b.at) })
@@ -373,7 +373,7 @@ const registerTime = 5 * time.Minute
 func (r *run) checkRegisters(t *truth, counts map[string]int) []error {
 	var list []linearize.Operation
 	for _, o := range r.workload.history {
-		op := linearize.Operation{Write: o.write(), Key: o.Key, Value: o.Value, Call: int64(o.Call), Answer: int64(o.Answer)}
+		op := linearize.Operation{Write: o.write(), Key: o.Key, Value: o.Value, Call: int64(o.Call), Return: int64(o.Return)}
 		switch _, happened := t.values[o.Value]; {
 		case o.Kind == kindLinearizable && o.ok(), o.write() && o.ok() && o.Status == string(synod.TxCommitted):
 		case o.write() && happened:

@@ -26,14 +26,14 @@ import (
 type kind string
 
 const (
-	kindPlain        kind = "write"           // answered once it is ordered
+	kindPlain        kind = "write"           // acknowledged once it is ordered
 	kindCommitted    kind = "write committed" // x-synod-wait: committed
 	kindRead         kind = "read"
 	kindLinearizable kind = "read linearizable" // x-synod-consistency
 	kindStatus       kind = "status"            // of an earlier write: /node/tx
 )
 
-// operation is one request and what was answered. Times are since the run
+// operation is one request and its response. Times are since the run
 // began.
 type operation struct {
 	Session int64         `json:"session"` // one connection
@@ -42,12 +42,12 @@ type operation struct {
 	Key     string        `json:"key,omitempty"`
 	Value   string        `json:"value,omitempty"` // written or read
 	Call    time.Duration `json:"call"`
-	Answer  time.Duration `json:"answer"`
-	Error   string        `json:"error,omitempty"`  // there was no answer
+	Return  time.Duration `json:"return"`
+	Error   string        `json:"error,omitempty"`  // there was no response
 	Code    int           `json:"code,omitempty"`   // HTTP
-	Wire    string        `json:"wire,omitempty"`   // the code of an error answer
+	Wire    string        `json:"wire,omitempty"`   // the code of an error response
 	Again   bool          `json:"again,omitempty"`  // retry-after: nothing was done
-	TxID    synod.TxID    `json:"txid,omitzero"`    // shown by the answer, or asked about
+	TxID    synod.TxID    `json:"txid,omitzero"`    // shown by the response, or asked about
 	Status  string        `json:"status,omitempty"` // x-synod-status, or of /node/tx
 }
 
@@ -70,7 +70,7 @@ func (s *service) dial(ctx context.Context, n *node, within time.Duration) (*ses
 	return &session{conn: conn, reader: bufio.NewReader(conn)}, nil
 }
 
-// ask sends a request and reads the answer; after an error, or after an answer
+// ask sends a request and reads the response; after an error, or after a response
 // that says so, the session has ended.
 func (c *session) ask(req *http.Request, within time.Duration) (*http.Response, []byte, error) {
 	if err := c.conn.SetDeadline(time.Now().Add(within)); err != nil {
@@ -110,7 +110,7 @@ func (c *session) do(o *operation, within time.Duration, now func() time.Duratio
 	}
 	o.Call = now()
 	resp, text, err := c.ask(req, within)
-	o.Answer = now()
+	o.Return = now()
 	if err != nil {
 		o.Error = err.Error()
 		return true
@@ -119,16 +119,16 @@ func (c *session) do(o *operation, within time.Duration, now func() time.Duratio
 	return resp.Close || strings.HasPrefix(o.Wire, "SessionConsistencyLost") // which is not announced, as in CCF
 }
 
-// read takes in an answer.
+// read parses a response.
 func (o *operation) read(resp *http.Response, body []byte) {
 	o.Code = resp.StatusCode
 	o.Again = resp.Header.Get("retry-after") != ""
 	if o.Kind == kindStatus {
-		var answer struct {
+		var response struct {
 			Status string `json:"status"`
 		}
-		if o.ok() && json.Unmarshal(body, &answer) == nil {
-			o.Status = answer.Status
+		if o.ok() && json.Unmarshal(body, &response) == nil {
+			o.Status = response.Status
 		}
 		return
 	}
@@ -140,14 +140,14 @@ func (o *operation) read(resp *http.Response, body []byte) {
 		}
 	}
 	if !o.ok() {
-		var answer struct {
+		var response struct {
 			Error struct {
 				Code    string `json:"code"`
 				Message string `json:"message"`
 			} `json:"error"`
 		}
-		if json.Unmarshal(body, &answer) == nil {
-			o.Wire = answer.Error.Code + ": " + answer.Error.Message
+		if json.Unmarshal(body, &response) == nil {
+			o.Wire = response.Error.Code + ": " + response.Error.Message
 		} else {
 			o.Wire = string(bytes.TrimSpace(body))
 		}
@@ -199,9 +199,9 @@ func (w *workload) run(ctx context.Context, seed uint64) {
 	clients.Wait()
 }
 
-// answerWait is how long clients wait for an answer: long enough to hear what a
+// responseTimeout is how long clients wait for a response: long enough to hear what a
 // node says when it gives up waiting for others.
-const answerWait = 4 * time.Second
+const responseTimeout = 4 * time.Second
 
 // session is one connection to a node, any of those that were not killed.
 func (w *workload) session(ctx context.Context, rng *rand.Rand) error {
@@ -220,11 +220,11 @@ func (w *workload) session(ctx context.Context, rng *rand.Rand) error {
 	own := fmt.Sprintf("s%d", id)
 	var asked []synod.TxID
 	// In some sessions requests follow each other at once.
-	hurried := rng.IntN(20) == 0
+	skipWait := rng.IntN(20) == 0
 	for range 1 + rng.IntN(60) {
 		o := &operation{Session: id, Node: n.name}
 		w.choose(o, rng, own, asked)
-		ended := c.do(o, answerWait, w.now)
+		ended := c.do(o, responseTimeout, w.now)
 		w.note(o)
 		if o.Kind == kindPlain && o.ok() {
 			asked = append(asked, o.TxID)
@@ -235,7 +235,7 @@ func (w *workload) session(ctx context.Context, rng *rand.Rand) error {
 		if !o.ok() {
 			return errors.New(o.Wire)
 		}
-		if !hurried {
+		if !skipWait {
 			pause(ctx, time.Duration(rng.ExpFloat64()*float64(w.clients)/w.rate*float64(time.Second)))
 		}
 		if ctx.Err() != nil {

@@ -64,11 +64,11 @@ var faults = []fault{
 	{"the primary's disk is full", 3, 3, func(r *run, ctx context.Context) error {
 		return r.losePrimary(ctx, "primary's disk full", (*run).filled)
 	}},
-	{"kill backups", 3, 3, (*run).loseBackups},
-	{"a backup's disk is full", 2, 3, (*run).fillBackup},
+	{"kill followers", 3, 3, (*run).loseFollowers},
+	{"a follower's disk is full", 2, 3, (*run).fillFollower},
 	{"retire the primary", 2, 3, (*run).retirePrimary},
 	{"hold up the primary", 4, 3, (*run).holdPrimary},
-	{"hold up backups", 2, 3, (*run).holdBackups},
+	{"hold up followers", 2, 3, (*run).holdFollowers},
 	{"hold up a majority", 2, 3, (*run).holdMajority},
 	{"cut the primary off", 4, 3, (*run).isolatePrimary},
 	{"cut nodes off", 3, 3, (*run).partition},
@@ -109,7 +109,7 @@ func (r *run) strike(ctx context.Context, until time.Duration) error {
 
 // settle waits until the service is whole.
 func (r *run) settle(ctx context.Context) error {
-	return poll(ctx, patience, func() error { return r.service.settled(ctx) })
+	return poll(ctx, waitTimeout, func() error { return r.service.settled(ctx) })
 }
 
 // minority is how many nodes may be lost.
@@ -139,7 +139,7 @@ func without(list []*node, gone ...*node) []*node {
 	return slices.DeleteFunc(slices.Clone(list), func(n *node) bool { return slices.Contains(gone, n) })
 }
 
-// losePrimary loses the primary, and of five nodes perhaps a backup with it,
+// losePrimary loses the primary, and of five nodes perhaps a follower with it,
 // measures how the others take over, and replaces what was lost.
 func (r *run) losePrimary(ctx context.Context, what string, lose func(*run, *node) (time.Time, error)) error {
 	primary, view, err := r.service.primary(ctx)
@@ -210,8 +210,8 @@ func (r *run) filled(n *node) (time.Time, error) {
 	return lost, n.limit(longest + r.rng.Int64N(4<<10))
 }
 
-// loseBackups kills backups; nothing is to be felt of it.
-func (r *run) loseBackups(ctx context.Context) error {
+// loseFollowers kills followers; nothing is to be felt of it.
+func (r *run) loseFollowers(ctx context.Context) error {
 	primary, _, err := r.service.primary(ctx)
 	if err != nil {
 		return err
@@ -222,14 +222,14 @@ func (r *run) loseBackups(ctx context.Context) error {
 	for _, n := range gone {
 		n.kill()
 	}
-	if err := r.committed(ctx, "backup killed: a write is committed", lost, without(r.service.present(), gone...)); err != nil {
+	if err := r.committed(ctx, "follower killed: a write is committed", lost, without(r.service.present(), gone...)); err != nil {
 		return err
 	}
 	return r.replace(ctx, gone...)
 }
 
-// fillBackup has the disk of a backup refuse.
-func (r *run) fillBackup(ctx context.Context) error {
+// fillFollower has the disk of a follower refuse.
+func (r *run) fillFollower(ctx context.Context) error {
 	primary, _, err := r.service.primary(ctx)
 	if err != nil {
 		return err
@@ -240,7 +240,7 @@ func (r *run) fillBackup(ctx context.Context) error {
 	if _, err := r.filled(n); err != nil {
 		return err
 	}
-	if err := r.committed(ctx, "backup's disk full: a write is committed", lost, r.service.present()); err != nil {
+	if err := r.committed(ctx, "follower's disk full: a write is committed", lost, r.service.present()); err != nil {
 		return err
 	}
 	pause(ctx, r.span(0.2, 1.5))
@@ -250,7 +250,7 @@ func (r *run) fillBackup(ctx context.Context) error {
 
 // committed waits until a write at one of the nodes is committed.
 func (r *run) committed(ctx context.Context, what string, since time.Time, nodes []*node) error {
-	err := poll(ctx, patience, func() error { return r.service.probe(ctx, nodes[r.rng.IntN(len(nodes))], time.Second) })
+	err := poll(ctx, waitTimeout, func() error { return r.service.probe(ctx, nodes[r.rng.IntN(len(nodes))], time.Second) })
 	r.figures.add(what, time.Since(since))
 	return err
 }
@@ -301,7 +301,7 @@ func (r *run) join(ctx context.Context, target *node, instead string, admit func
 		}
 		r.note("  %s began with a snapshot and refuses %s", target.name, n.name)
 		n.leave()
-		if err := poll(ctx, patience, func() error { target, _, err = r.service.primary(ctx); return err }); err != nil {
+		if err := poll(ctx, waitTimeout, func() error { target, _, err = r.service.primary(ctx); return err }); err != nil {
 			return nil, err
 		}
 	}
@@ -400,8 +400,8 @@ func (r *run) withoutPrimary(ctx context.Context, what string, begin, end func(*
 	return end(primary)
 }
 
-// holdBackups stops a minority that the primary is not of.
-func (r *run) holdBackups(ctx context.Context) error {
+// holdFollowers stops a minority that the primary is not of.
+func (r *run) holdFollowers(ctx context.Context) error {
 	primary, _, err := r.service.primary(ctx)
 	if err != nil {
 		return err

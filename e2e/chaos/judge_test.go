@@ -36,11 +36,11 @@ func id(view, seqno uint64) synod.TxID {
 // TestLiesAreFound gives the checks what no service may tell its clients, and
 // what it may.
 func TestLiesAreFound(t *testing.T) {
-	committed := func(value string, at synod.TxID, call, answer time.Duration) *operation {
-		return &operation{Kind: kindCommitted, Key: "k", Value: value, Code: 204, TxID: at, Status: "Committed", Call: call, Answer: answer}
+	committed := func(value string, at synod.TxID, call, end time.Duration) *operation {
+		return &operation{Kind: kindCommitted, Key: "k", Value: value, Code: 204, TxID: at, Status: "Committed", Call: call, Return: end}
 	}
 	read := func(kind kind, value string, at synod.TxID, call time.Duration) *operation {
-		return &operation{Kind: kind, Key: "k", Value: value, Code: 200, TxID: at, Call: call, Answer: call + 1}
+		return &operation{Kind: kind, Key: "k", Value: value, Code: 200, TxID: at, Call: call, Return: call + 1}
 	}
 	other := func(o *operation) *operation { o.Session = 1; return o }
 	a, b := committed("a", id(2, 3), 1, 2), committed("b", id(3, 12), 3, 4)

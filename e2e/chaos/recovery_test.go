@@ -94,7 +94,7 @@ func (p *probing) run(ctx context.Context, committed func(synod.View)) {
 }
 
 // once probes on a connection that is kept, or on a new one: those from before the
-// loss of the primary end, each with its first answer after it.
+// loss of the primary end, each with its first response after it.
 func (p *probing) once(ctx context.Context) (synod.View, error) {
 	for {
 		var c *session
@@ -123,9 +123,9 @@ func (p *probing) once(ctx context.Context) (synod.View, error) {
 }
 
 // measure watches the others take over after the primary of a view was lost, at
-// the time given. It waits for patience at most.
+// the time given. It waits for waitTimeout at most.
 func (s *service) measure(ctx context.Context, others []*node, view uint64, lost time.Time) (*outage, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	var result outage
@@ -182,23 +182,23 @@ func (s *service) watch(ctx context.Context, n *node, view uint64) (elected time
 		}
 		for ctx.Err() == nil {
 			if elected.IsZero() {
-				var answer consensusAnswer
-				if c.json("/node/consensus", &answer) != nil {
+				var response consensusResponse
+				if c.json("/node/consensus", &response) != nil {
 					break
 				}
-				if answer.Details.State != "Leader" || answer.Details.View <= view {
+				if response.Details.State != "Leader" || response.Details.View <= view {
 					pause(ctx, 4*time.Millisecond)
 					continue
 				}
 				elected = time.Now()
 			}
-			var answer struct {
+			var response struct {
 				ID string `json:"transaction_id"`
 			}
-			if c.json("/node/commit", &answer) != nil {
+			if c.json("/node/commit", &response) != nil {
 				break
 			}
-			if id, err := synod.ParseTxID(answer.ID); err == nil && uint64(id.View) > view {
+			if id, err := synod.ParseTxID(response.ID); err == nil && uint64(id.View) > view {
 				_ = c.conn.Close()
 				return elected, time.Since(elected), true
 			}
@@ -225,7 +225,7 @@ func (c *session) json(path string, out any) error {
 }
 
 // pulse notes what the machine is to blame for: how late this process is woken
-// when there is more to do than processors can, and how long the disk takes for a
+// when there is more to do than CPUs can, and how long the disk takes for a
 // small write.
 type pulse struct {
 	mu   sync.Mutex

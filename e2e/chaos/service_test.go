@@ -205,7 +205,7 @@ func (s *service) join(target *node, snapshot bool) (*node, error) {
 
 // learn waits until the node says where it listens.
 func (s *service) learn(ctx context.Context, n *node) error {
-	return poll(ctx, patience, func() error {
+	return poll(ctx, waitTimeout, func() error {
 		if err := n.running(); err != nil {
 			return err
 		}
@@ -241,7 +241,7 @@ func (s *service) trust(user *identity.Participant) error {
 
 // activate has all members acknowledge the state of the new service.
 func (s *service) activate(ctx context.Context, n *node) error {
-	return poll(ctx, patience, func() error {
+	return poll(ctx, waitTimeout, func() error {
 		return s.at(n, func(c *client.Client) error {
 			for _, signer := range s.signers {
 				if _, err := client.NewMember(c, signer).Activate(ctx); err != nil {
@@ -377,7 +377,7 @@ func (s *service) govern(ctx context.Context, actions ...client.Action) error {
 		return err
 	}
 	turn := 0
-	return poll(ctx, patience, func() error {
+	return poll(ctx, waitTimeout, func() error {
 		nodes := s.awake()
 		if len(nodes) == 0 {
 			return errors.New("no node")
@@ -403,14 +403,14 @@ func (s *service) govern(ctx context.Context, actions ...client.Action) error {
 func (s *service) listed(ctx context.Context) (map[string]listedNode, error) {
 	var err error
 	for _, n := range s.awake() {
-		var answer struct {
+		var response struct {
 			Nodes []listedNode `json:"nodes"`
 		}
-		if err = s.get(ctx, n, "/node/network/nodes", &answer); err != nil {
+		if err = s.get(ctx, n, "/node/network/nodes", &response); err != nil {
 			continue
 		}
 		list := map[string]listedNode{}
-		for _, l := range answer.Nodes {
+		for _, l := range response.Nodes {
 			list[l.Interfaces["main"].Address] = l
 		}
 		return list, nil
@@ -433,7 +433,7 @@ func (s *service) admit(ctx context.Context, n *node, together bool, gone ...*no
 		return err
 	}
 	var id string
-	err := poll(ctx, patience, func() error {
+	err := poll(ctx, waitTimeout, func() error {
 		if err := n.running(); err != nil {
 			return err
 		}
@@ -485,7 +485,7 @@ func (s *service) admitted(ctx context.Context, n *node) error {
 	var self struct {
 		ID string `json:"node_id"`
 	}
-	err := poll(ctx, patience, func() error {
+	err := poll(ctx, waitTimeout, func() error {
 		if err := n.running(); err != nil {
 			return err
 		}
@@ -511,7 +511,7 @@ func (s *service) admitted(ctx context.Context, n *node) error {
 // forget waits until nodes that were removed have left for good, and drops
 // their entries.
 func (s *service) forget(ctx context.Context, gone []*node) error {
-	return poll(ctx, patience, func() error {
+	return poll(ctx, waitTimeout, func() error {
 		list, err := s.listed(ctx)
 		if err != nil {
 			return err
@@ -539,9 +539,9 @@ func (s *service) primary(ctx context.Context) (*node, uint64, error) {
 	var found *node
 	var newest uint64
 	for _, n := range s.awake() {
-		var answer consensusAnswer
-		if s.get(ctx, n, "/node/consensus", &answer) == nil && answer.Details.State == "Leader" && answer.Details.View > newest {
-			found, newest = n, answer.Details.View
+		var response consensusResponse
+		if s.get(ctx, n, "/node/consensus", &response) == nil && response.Details.State == "Leader" && response.Details.View > newest {
+			found, newest = n, response.Details.View
 		}
 	}
 	if found == nil {
@@ -550,7 +550,7 @@ func (s *service) primary(ctx context.Context) (*node, uint64, error) {
 	return found, newest, nil
 }
 
-type consensusAnswer struct {
+type consensusResponse struct {
 	Details struct {
 		State   string `json:"leadership_state"`
 		View    uint64 `json:"current_view"`
@@ -579,11 +579,11 @@ func (s *service) settled(ctx context.Context) error {
 		if network.PrimaryID == nil || string(*network.PrimaryID) != primary.id {
 			return fmt.Errorf("%s does not follow %s", n.name, primary.name)
 		}
-		var answer consensusAnswer
-		if err := s.get(ctx, n, "/node/consensus", &answer); err != nil {
+		var response consensusResponse
+		if err := s.get(ctx, n, "/node/consensus", &response); err != nil {
 			return fmt.Errorf("%s: %w", n.name, err)
 		}
-		if c := answer.Details.Configs; len(c) != 1 || len(c[0].Nodes) != len(nodes) {
+		if c := response.Details.Configs; len(c) != 1 || len(c[0].Nodes) != len(nodes) {
 			return fmt.Errorf("%s knows of %v, there are %d nodes", n.name, c, len(nodes))
 		}
 		if err := s.probe(ctx, n, 2*time.Second); err != nil {
@@ -602,8 +602,8 @@ func (s *service) stop() {
 	s.network.close()
 }
 
-// patience is how long anything may take that is bound to happen.
-const patience = time.Minute
+// waitTimeout is how long anything may take that is bound to happen.
+const waitTimeout = time.Minute
 
 // fatal is an error that waiting does not cure.
 type fatal struct{ error }

@@ -42,8 +42,8 @@ func (b bridge) certificate() []byte {
 	return pem
 }
 
-// want sends a request whose answer must have a status and contain a text.
-func (b bridge) want(status int, text, method, path string, body []byte) answer {
+// want sends a request whose response must have a status and contain a text.
+func (b bridge) want(status int, text, method, path string, body []byte) reply {
 	b.t.Helper()
 	a := b.call(b.t, b.Users[0], method, "/app/"+path, body)
 	if a.Status != status || !strings.Contains(string(a.Body), text) {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
-import { check, enrol, govern, launch, look, propose, service, useKey, visit } from './story.mjs'
+import { check, enrol, govern, launch, look, propose, service, useKey, visit } from './harness.mjs'
 
 const browser = await launch()
 try {

@@ -89,7 +89,7 @@ func startEyesCluster(t *testing.T) *eyesCluster {
 	if _, err := os.Stat(filepath.Join(k.bin, "kube")); err != nil && os.Getenv("SYNOD_KUBE") == "" {
 		t.Skip("no Kubernetes for tests: run make kube once, or name a built one in SYNOD_KUBE")
 	}
-	must(t, ".", repo(t, "operator", "cluster", "programs"), "api")
+	must(t, ".", repo(t, "operator", "cluster", "binaries"), "api")
 	must(t, k.dir, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "api.key", "-out", "api.crt",
 		"-subj", "/CN=admin/O=system:masters", "-addext", "subjectAltName=IP:127.0.0.1")
 	api := eyesFreeAddress(t)
@@ -117,11 +117,11 @@ current-context: x`, api, k.dir))
 	return k
 }
 
-// start runs a program until the test ends.
-func (k *eyesCluster) start(t *testing.T, program string, args ...string) {
+// start runs a binary until the test ends.
+func (k *eyesCluster) start(t *testing.T, binary string, args ...string) {
 	t.Helper()
 	var out strings.Builder
-	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd := exec.CommandContext(t.Context(), binary, args...)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = k.dir, k.env, &out, &out
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -129,7 +129,7 @@ func (k *eyesCluster) start(t *testing.T, program string, args ...string) {
 	t.Cleanup(func() {
 		_ = cmd.Wait() // always reports the cancellation
 		if t.Failed() {
-			t.Logf("%s:\n%s", filepath.Base(program), out.String()[max(0, out.Len()-2000):])
+			t.Logf("%s:\n%s", filepath.Base(binary), out.String()[max(0, out.Len()-2000):])
 		}
 	})
 }

@@ -37,8 +37,8 @@ func TestFourEyesPage(t *testing.T) {
 		bin:     repo(t, "bin") + string(filepath.ListSeparator) + repo(t, ".venv", "bin"),
 	}
 	before, after, _ := strings.Cut(eyesRead(t, repo(t, "docs/develop/example-four-eyes.md")), "<!-- browser -->")
-	script := "trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n" + eyesCommands(before) + "node \"$STORY\" http://127.0.0.1:8080/app/\n" + eyesCommands(after)
-	env := append(s.env(), "EXAMPLE="+folder(t, "four-eyes"), "STORY="+repo(t, "e2e", "examples", "four-eyes.mjs"), "STORY_SERVICE="+eyesJSON(t, s))
+	script := "trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n" + eyesCommands(before) + "node \"$TEST_SCRIPT\" http://127.0.0.1:8080/app/\n" + eyesCommands(after)
+	env := append(s.env(), "EXAMPLE="+exampleDir(t, "four-eyes"), "TEST_SCRIPT="+repo(t, "e2e", "examples", "four-eyes.mjs"), "TEST_SERVICE="+eyesJSON(t, s))
 	out := mustWith(t, env, dir, "bash", "-euc", strings.NewReplacer("127.0.0.1:8000", address, "127.0.0.1:8080", eyesFreeAddress(t, address)).Replace(script))
 
 	const approved = `approved by Beta, Gamma until \S+\n`
@@ -86,7 +86,7 @@ func TestFourEyesService(t *testing.T) {
 		}
 	})
 
-	t.Run("the commands agree, and share a folder of used approvals", func(t *testing.T) {
+	t.Run("the commands agree, and share a directory of used approvals", func(t *testing.T) {
 		early := s.download(t, s.approve(t, "shop", change, time.Now().Add(24*time.Hour).Format(time.RFC3339)))
 		for first, verifier := range eyesVerifiers(t) {
 			used := t.TempDir()
@@ -142,9 +142,9 @@ func TestFourEyesService(t *testing.T) {
 func eyesAction(t *testing.T, s eyes, id, change, file string) {
 	// A copy, as in a user's repository: without the package.json and the modules of examples.
 	copied := t.TempDir()
-	must(t, folder(t, "four-eyes"), "cp", "-r", "action", "verifiers", copied)
+	must(t, exampleDir(t, "four-eyes"), "cp", "-r", "action", "verifiers", copied)
 	metadata := eyesRead(t, filepath.Join(copied, "action", "action.yml"))
-	program := filepath.Join(copied, "action", regexp.MustCompile(`main: (\S+)`).FindStringSubmatch(metadata)[1])
+	binary := filepath.Join(copied, "action", regexp.MustCompile(`main: (\S+)`).FindStringSubmatch(metadata)[1])
 	used := t.TempDir()
 	for _, c := range []struct {
 		inputs []string
@@ -169,7 +169,7 @@ func eyesAction(t *testing.T, s eyes, id, change, file string) {
 			}
 			env = append(env, "INPUT_"+strings.ToUpper(name)+"="+value)
 		}
-		out, code := eyesRun(t, env, "node", program)
+		out, code := eyesRun(t, env, "node", binary)
 		allowed := strings.HasPrefix(c.want, "::notice")
 		if !strings.Contains(out, c.want) || allowed != (code == 0) || !regexp.MustCompile(`^::(notice|error) [^\r\n]*\n$`).MatchString(out) {
 			t.Errorf("%q: exit code %d: %s", c.inputs, code, out)
@@ -229,7 +229,7 @@ func (s eyes) approve(t *testing.T, system, change, notBefore string) string {
 // download saves an approval, and returns the name of its file.
 func (s eyes) download(t *testing.T, id string) string {
 	t.Helper()
-	var got answer
+	var got reply
 	eyesAwait(t, "the receipt", func() bool {
 		got = s.call(t, s.Users[0], "POST", "/app/requests/"+id+"/approval", nil)
 		return got.Status != 503
@@ -260,10 +260,10 @@ func (v eyesVerifier) wants(t *testing.T, code int, text, cert, change string, r
 	}
 }
 
-// eyesRun runs a program that may fail. It returns all that it prints, and its exit code.
-func eyesRun(t *testing.T, env []string, program string, args ...string) (string, int) {
+// eyesRun runs a binary that may fail. It returns all that it prints, and its exit code.
+func eyesRun(t *testing.T, env []string, binary string, args ...string) (string, int) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd := exec.CommandContext(t.Context(), binary, args...)
 	cmd.Env = env
 	out, err := cmd.CombinedOutput()
 	if _, ended := errors.AsType[*exec.ExitError](err); err != nil && !ended {

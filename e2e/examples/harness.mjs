@@ -1,4 +1,4 @@
-// What the stories of the examples share: the sandbox that harness_test.go has started, its
+// What the tests of the examples share: the sandbox that harness_test.go has started, its
 // members, and visitors with keys.
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
@@ -7,7 +7,7 @@ import { open } from '../portal/browser.mjs'
 
 export { check, launch, look, picture } from '../portal/browser.mjs'
 
-export const service = JSON.parse(process.env.STORY_SERVICE)
+export const service = JSON.parse(process.env.TEST_SERVICE)
 
 export const synod = (...args) => execFileSync('synod', args, { cwd: service.dir, encoding: 'utf8' })
 

@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// commandTime limits one command, also a whole story in the browser.
+// commandTime limits one command, also a whole test in the browser.
 const commandTime = 10 * time.Minute
 
 // repo returns an absolute path in the repository.
@@ -31,8 +31,8 @@ func repo(t testing.TB, path ...string) string {
 	return filepath.Join(append([]string{root}, path...)...)
 }
 
-// folder returns the folder of an example. name can also be an absolute path.
-func folder(t testing.TB, name string) string {
+// directory returns the directory of an example. name can also be an absolute path.
+func exampleDir(t testing.TB, name string) string {
 	t.Helper()
 	if filepath.IsAbs(name) {
 		return name
@@ -40,22 +40,22 @@ func folder(t testing.TB, name string) string {
 	return repo(t, "examples", name)
 }
 
-// must runs a program in dir and returns its standard output. The program must succeed.
-func must(t testing.TB, dir, program string, args ...string) string {
+// must runs a binary in dir and returns its standard output. The binary must succeed.
+func must(t testing.TB, dir, binary string, args ...string) string {
 	t.Helper()
-	return mustWith(t, nil, dir, program, args...)
+	return mustWith(t, nil, dir, binary, args...)
 }
 
-func mustWith(t testing.TB, env []string, dir, program string, args ...string) string {
+func mustWith(t testing.TB, env []string, dir, binary string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), commandTime)
 	defer cancel()
 	var out, errs bytes.Buffer
-	cmd := exec.CommandContext(ctx, program, args...)
+	cmd := exec.CommandContext(ctx, binary, args...)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, env, &out, &errs
 	cmd.WaitDelay = 5 * time.Second // its children may keep its output open
 	if err := cmd.Run(); err != nil {
-		t.Fatalf("%s %s: %v\n%s%s", filepath.Base(program), strings.Join(args, " "), err, &out, &errs)
+		t.Fatalf("%s %s: %v\n%s%s", filepath.Base(binary), strings.Join(args, " "), err, &out, &errs)
 	}
 	return out.String()
 }
@@ -63,7 +63,7 @@ func mustWith(t testing.TB, env []string, dir, program string, args ...string) s
 // checkSources checks the types of an example, runs its unit tests and lints its constitution.
 func checkSources(t *testing.T, name string) {
 	t.Helper()
-	dir, tsc, synod := folder(t, name), repo(t, "examples", "node_modules", ".bin", "tsc"), repo(t, "bin", "synod")
+	dir, tsc, synod := exampleDir(t, name), repo(t, "examples", "node_modules", ".bin", "tsc"), repo(t, "bin", "synod")
 	must(t, dir, tsc, "-p", ".")
 	must(t, dir, tsc, "-p", "web")
 	must(t, dir, synod, "app", "test", ".")
@@ -85,7 +85,7 @@ type service struct {
 func start(t *testing.T, name string, flags ...string) *service {
 	t.Helper()
 	s := &service{bin: repo(t, "bin")}
-	dir := folder(t, name)
+	dir := exampleDir(t, name)
 	background(t, s, nil, append([]string{
 		"sandbox", "--app", dir, "--actions", filepath.Join(dir, "constitution"), "--dir", filepath.Join(t.TempDir(), "sandbox"), "--address", "127.0.0.1:0",
 	}, flags...)...)
@@ -154,7 +154,7 @@ func (s *service) propose(t testing.TB, action string, args any) {
 	s.govern(t, "proposal", "create", file, "--vote")
 }
 
-type answer struct {
+type reply struct {
 	Status int
 	Header http.Header
 	Body   []byte
@@ -162,7 +162,7 @@ type answer struct {
 
 // call sends a request with the certificate of user, or with none if user is "". It waits
 // for commit. headers has names and values in turn.
-func (s *service) call(t testing.TB, user, method, path string, body []byte, headers ...string) answer {
+func (s *service) call(t testing.TB, user, method, path string, body []byte, headers ...string) reply {
 	t.Helper()
 	pem, err := os.ReadFile(s.ServiceCert)
 	if err != nil {
@@ -194,16 +194,16 @@ func (s *service) call(t testing.TB, user, method, path string, body []byte, hea
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer{Status: resp.StatusCode, Header: resp.Header, Body: content}
+	return reply{Status: resp.StatusCode, Header: resp.Header, Body: content}
 }
 
-// story runs a script of this folder with Node.js. story.mjs gives it the service and Chromium.
-func (s *service) story(t *testing.T, script string, args ...string) {
+// runScript runs a script of this directory with Node.js. harness.mjs gives it the service and Chromium.
+func (s *service) runScript(t *testing.T, script string, args ...string) {
 	t.Helper()
 	must(t, ".", repo(t, "tools", "browser"))
 	info, err := json.Marshal(s)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Log(mustWith(t, append(s.env(), "STORY_SERVICE="+string(info)), ".", "node", append([]string{script}, args...)...))
+	t.Log(mustWith(t, append(s.env(), "TEST_SERVICE="+string(info)), ".", "node", append([]string{script}, args...)...))
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { join } from 'node:path'
-import { enrol, govern, launch, look, service, synod, useKey, visit } from './story.mjs'
+import { enrol, govern, launch, look, service, synod, useKey, visit } from './harness.mjs'
 
 const browser = await launch()
 try {

@@ -27,7 +27,7 @@ func TestKit(t *testing.T) {
 	s.propose(t, "set_greeting", map[string]string{"text": "Hello"})
 	var page struct{ URL string }
 	background(t, &page, s.env(), "app", "page", notes(t), "--listen", "127.0.0.1:0")
-	s.story(t, "kit.mjs", page.URL)
+	s.runScript(t, "kit.mjs", page.URL)
 }
 
 // A signed request is valid only for its endpoint and service, for a short time, and once.

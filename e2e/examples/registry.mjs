@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { check, govern, launch, look, service, visit } from './story.mjs'
+import { check, govern, launch, look, service, visit } from './harness.mjs'
 
 const [python, example] = process.argv.slice(2)
 const markup = '<img src=x onerror="document.title=1"></script>'
@@ -33,7 +33,7 @@ try {
   assert.deepEqual(await listed(), ['0'])
   await press('Newer')
 
-  // Texts of strangers stay text.
+  // Untrusted texts stay text.
   await page.getByRole('link', { name: 'Entry 10' }).click()
   await proven(10)
   assert.equal(await page.getByRole('region', { name: 'Payload' }).textContent(), markup)
@@ -82,12 +82,12 @@ try {
   await saved('Download service keys', 'saved/keys.cbor')
   await saved('Download checkpoint', 'checkpoint.json')
   await saved('Download with receipt', 'entry.cose')
-  const run = (program, ...args) => execFileSync(program, args, { cwd: service.dir, encoding: 'utf8' })
+  const run = (binary, ...args) => execFileSync(binary, args, { cwd: service.dir, encoding: 'utf8' })
   run('curl', '-fsS', '--cacert', service.service_cert, '-o', 'proof.json', `${service.url}/proofs/inclusion?index=12&size=13`)
   assert.match(run(python, join(example, 'verify.py'), 'inclusion', '--trust', 'saved', 'entry.cose', 'checkpoint.json', 'proof.json'), /^Proven/)
   assert.match(run(python, '-m', 'pyscitt.cli.main', 'validate', 'entry.cose', '--service-trust-store', 'saved', '--offline'), /"transparent": true/)
 
-  // The page notices changed answers. It has the checkpoint of size 13; entry 13 makes the proof longer than nothing.
+  // The page notices changed responses. It has the checkpoint of size 13; entry 13 makes the proof longer than nothing.
   const changed = (pattern, change) =>
     page.route(pattern, async route => {
       const response = await route.fetch()

@@ -1,6 +1,6 @@
 """pyscitt's client against a sandbox with examples/registry, and verify.py against true and changed proofs.
 
-Runs in the sandbox's folder. Leaves the entries and files that registry.mjs uses.
+Runs in the sandbox's directory. Leaves the entries and files that registry.mjs uses.
 """
 
 import base64

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// withPyscitt installs pyscitt, and returns the folder with its programs.
+// withPyscitt installs pyscitt, and returns the directory with its binaries.
 func withPyscitt(t *testing.T) string {
 	t.Helper()
 	must(t, ".", repo(t, "tools", "python", "setup"), "e2e/examples/registry-requirements.txt", ".cache/pyscitt")
@@ -23,8 +23,8 @@ func TestRegistrySources(t *testing.T) { checkSources(t, "registry") }
 func TestRegistry(t *testing.T) {
 	python := filepath.Join(withPyscitt(t), "python")
 	s := start(t, "registry")
-	t.Log(mustWith(t, s.env(), s.Dir, python, "-B", repo(t, "e2e", "examples", "registry.py"), folder(t, "registry")))
-	s.story(t, "registry.mjs", python, folder(t, "registry"))
+	t.Log(mustWith(t, s.env(), s.Dir, python, "-B", repo(t, "e2e", "examples", "registry.py"), exampleDir(t, "registry")))
+	s.runScript(t, "registry.mjs", python, exampleDir(t, "registry"))
 }
 
 // TestRegistryPage types the commands of the manual, and then recovers their service.

@@ -4,7 +4,7 @@ import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { check, launch, look, service, visit } from './story.mjs'
+import { check, launch, look, service, visit } from './harness.mjs'
 
 const manual = readFileSync(join(import.meta.dirname, '../../docs/develop/example-shared-risk.md'), 'utf8')
 const blocks = [...manual.matchAll(/^```sh\n(.*?)\n```/gms)].map(found => found[1])
@@ -41,7 +41,7 @@ async function type() {
   return printed
 }
 
-async function story(browser) {
+async function scenario(browser) {
   await type()
   const printed = await type()
   const s = await visit(browser, printed.trim().split('\n').at(-1))
@@ -150,7 +150,7 @@ async function story(browser) {
 
 const browser = await launch()
 try {
-  await story(browser)
+  await scenario(browser)
 } finally {
   await browser.close()
   for (const { child, ended } of servers.reverse()) {

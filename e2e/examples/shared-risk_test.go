@@ -16,7 +16,7 @@ func TestSharedRiskSources(t *testing.T) { checkSources(t, "shared-risk") }
 // TestSharedRiskStory follows docs/develop/example-shared-risk.md, which also starts the service.
 func TestSharedRiskStory(t *testing.T) {
 	s := &service{bin: repo(t, "bin")}
-	s.story(t, "shared-risk.mjs", t.TempDir())
+	s.runScript(t, "shared-risk.mjs", t.TempDir())
 }
 
 // TestSharedRiskRace: parties ask at the same time, and read without waiting for commit. The
@@ -30,7 +30,7 @@ func TestSharedRiskRace(t *testing.T) {
 	s.propose(t, "close_round", map[string]string{"round": "2027-Q1"})
 
 	var wg sync.WaitGroup
-	asked := make([]answer, len(s.Users))
+	asked := make([]reply, len(s.Users))
 	for i, sector := range []string{"Energy", "Manufacturing", "Real estate", "Retail", "Shipping"} {
 		wg.Go(func() {
 			question := fmt.Appendf(nil, `{"where":{"sector":%q}}`, sector)

@@ -62,7 +62,7 @@ func TestWhatCannotBeMade(t *testing.T) {
 	w.succeed(w.change("release", model.KindDelete, func(d *model.Desired) { d.Deleted = true }), time.Minute)
 }
 
-// TestPortTaken has another program take a network's port while the control plane is
+// TestPortTaken has another process take a network's port while the control plane is
 // away: it says so, and takes it back when it can.
 func TestPortTaken(t *testing.T) {
 	w := newWorld(t)

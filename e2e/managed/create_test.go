@@ -21,7 +21,7 @@ func TestCreate(t *testing.T) {
 	w.succeed(op, time.Minute)
 	t.Logf("three nodes, created in %v", time.Since(begin).Round(time.Millisecond))
 	u := w.user("net1", m)
-	u.must("PUT", "/app/account/alice", "") // the service is open at once: the operator holds the share
+	u.must("PUT", "/app/account/alice", "") // the service is open at once: the operator member holds the share
 	nodes := w.whole("net1", 3, 30*time.Second)
 	zones := map[string]bool{}
 	for _, n := range nodes {
@@ -63,7 +63,7 @@ func TestCreate(t *testing.T) {
 }
 
 // TestMembersWithKeys creates a network whose members bring recovery keys: it is made
-// at once, and opens when enough of them are active. The operator has no share.
+// at once, and opens when enough of them are active. The operator member has no share.
 func TestMembersWithKeys(t *testing.T) {
 	w := newWorld(t)
 	members := []member{newMember(t, true), newMember(t, true), newMember(t, true)}

@@ -30,7 +30,7 @@ import (
 )
 
 const (
-	guestCommand  = "simulated-guest" // has this program be a node on a simulated SEV-SNP machine
+	guestCommand  = "simulated-guest" // has this process be a node on a simulated SEV-SNP machine
 	simulatedRoot = "simulated.pem"   // in a control plane's directory: its nodes run on such machines
 )
 
@@ -116,7 +116,7 @@ func onHardware(t *testing.T) (*world, map[string]string) {
 	return w, hostData
 }
 
-// TestOperatorsShareOnHardware kills a network whose only share the operator holds: the server checks
+// TestOperatorsShareOnHardware kills a network whose only share the operator member holds: the server checks
 // the founding statement against the release's policy, and the network comes back.
 func TestOperatorsShareOnHardware(t *testing.T) {
 	w, _ := onHardware(t)

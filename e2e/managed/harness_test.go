@@ -40,7 +40,7 @@ import (
 )
 
 const (
-	controlDir   = "SYNOD_TEST_CONTROL" // has this program be a control plane on that directory
+	controlDir   = "SYNOD_TEST_CONTROL" // has this process be a control plane on that directory
 	controlFault = "SYNOD_TEST_FAULT"   // and kill itself at that many faults
 )
 
@@ -450,7 +450,7 @@ func (u *user) dialTo(n model.Network) {
 
 var errStatus = errors.New("status")
 
-// do sends a request; an answer of 400 and more is an error.
+// do sends a request; a response of 400 and more is an error.
 func (u *user) do(method, path, body string) (string, error) {
 	req, err := http.NewRequestWithContext(context.Background(), method, u.url+path, strings.NewReader(body))
 	if err != nil {

@@ -68,7 +68,7 @@ func (l *load) end() {
 	close(l.stop)
 	l.done.Wait()
 	var account struct{ Balance int }
-	l.u.w.eventually(30*time.Second, "an answer", func() bool {
+	l.u.w.eventually(30*time.Second, "a response", func() bool {
 		text, err := l.u.do("GET", "/app/account/"+l.account, "")
 		return err == nil && json.Unmarshal([]byte(text), &account) == nil
 	}, func() any { return l.u.w.network(l.u.name).Status })
@@ -166,6 +166,6 @@ func TestScale(t *testing.T) {
 	}
 	l.end()
 	if l.unknown > 0 {
-		t.Errorf("%d writes had no certain answer: %v", l.unknown, l.last)
+		t.Errorf("%d writes had no certain response: %v", l.unknown, l.last)
 	}
 }

@@ -149,7 +149,7 @@ func TestTwoOfThreeHang(t *testing.T) {
 	u.dial()
 	u.must("POST", "/app/deposit/alice", `{"value":7}`)
 	if text, err := old.do("GET", "/app/account/alice", ""); err == nil || errors.Is(err, errStatus) {
-		t.Errorf("the service before answers at the same address: %s, %v", text, err)
+		t.Errorf("the service before responds at the same address: %s, %v", text, err)
 	}
 	all, err := w.driver.Nodes(t.Context(), "net1")
 	if err != nil {

@@ -34,7 +34,7 @@ import (
 // TestPrometheus: a real Prometheus scrapes the API and a node as docs/operate/monitoring.md says, with the rules
 // that synod prints. Each rule fires for a network with all faults, and none for one without.
 //
-// The nodes of these two networks repeat the answers of a real node, with other figures: no test can
+// The nodes of these two networks repeat the responses of a real node, with other figures: no test can
 // fill a disk or lose a revocation list in seconds.
 func TestPrometheus(t *testing.T) {
 	w := newWorld(t)
@@ -48,9 +48,9 @@ func TestPrometheus(t *testing.T) {
 	down := httptest.NewServer(http.NotFoundHandler()) // it knows no TLS
 	t.Cleanup(down.Close)
 	dead := down.Listener.Addr().String()
-	answers := readNode(t, address, certificate)
+	responses := readNode(t, address, certificate)
 	for _, name := range []string{"well", "ill"} {
-		node := httptest.NewTLSServer(repeatNode(t, answers, name == "ill"))
+		node := httptest.NewTLSServer(repeatNode(t, responses, name == "ill"))
 		t.Cleanup(node.Close)
 		status := model.Status{
 			ProvisioningState: model.StateSucceeded, RunningState: model.RunningActive, ServiceCertificate: certificateOf(node),
@@ -66,7 +66,7 @@ func TestPrometheus(t *testing.T) {
 	token := model.NewGUID()
 	api := w.serveAPI(token, w.exportToRefuser(&logged))
 
-	rules, err := exec.CommandContext(t.Context(), repo("bin", "synod"), "server", "alerts").Output() //nolint:gosec // the program under test
+	rules, err := exec.CommandContext(t.Context(), repo("bin", "synod"), "server", "alerts").Output() //nolint:gosec // the binary under test
 	must(t, err)
 	query := w.startPrometheus(map[string]string{
 		"prometheus.yml": documentedConfiguration(t, "127.0.0.1:8400", api.Listener.Addr().String(),
@@ -139,24 +139,24 @@ func conditionsOfRules(faults bool) (all []model.Condition) {
 	return all
 }
 
-// readNode returns the answers of a node that metrics are made of, by path.
+// readNode returns the responses of a node that metrics are made of, by path.
 func readNode(t *testing.T, address, certificate string) map[string]json.RawMessage {
 	t.Helper()
 	c, err := client.Dial("https://"+address, client.WithServiceCertificate([]byte(certificate)))
 	must(t, err)
 	defer c.Close()
-	answers := map[string]json.RawMessage{}
+	responses := map[string]json.RawMessage{}
 	for _, path := range []string{"/node/metrics", "/node/consensus", "/node/js_metrics"} {
-		var answer json.RawMessage
-		_, err := c.Get(t.Context(), path, &answer)
+		var response json.RawMessage
+		_, err := c.Get(t.Context(), path, &response)
 		must(t, err)
-		answers[path] = answer
+		responses[path] = response
 	}
-	return answers
+	return responses
 }
 
-// repeatNode answers as a busy node does, with or without all faults. It changes only figures that the answers have.
-func repeatNode(t *testing.T, answers map[string]json.RawMessage, faults bool) http.HandlerFunc {
+// repeatNode responds as a busy node does, with or without all faults. It changes only figures that the responses have.
+func repeatNode(t *testing.T, responses map[string]json.RawMessage, faults bool) http.HandlerFunc {
 	var requests atomic.Int64
 	return func(w http.ResponseWriter, r *http.Request) {
 		n := strconv.FormatInt(requests.Add(1), 10)
@@ -169,7 +169,7 @@ func repeatNode(t *testing.T, answers map[string]json.RawMessage, faults bool) h
 				"allowed_to_join": "false", "missing_revocation_lists": "1", "ledger_damaged": "true",
 			}}
 		}
-		text := string(answers[r.URL.Path])
+		text := string(responses[r.URL.Path])
 		for key, value := range figures[r.URL.Path] {
 			figure := regexp.MustCompile(`"` + key + `":(\[[^\]]*\]|\w+)`)
 			if !figure.MatchString(text) {
@@ -246,13 +246,13 @@ func (w *world) startPrometheus(files map[string]string) func(expression, label 
 		must(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700))
 		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
-	program, err := exec.LookPath("prometheus")
+	binary, err := exec.LookPath("prometheus")
 	if err != nil {
-		program = repo(".cache", "prometheus", "usr", "bin", "prometheus")
+		binary = repo(".cache", "prometheus", "usr", "bin", "prometheus")
 	}
 	log, err := os.Create(filepath.Join(dir, "log")) //nolint:gosec // the test's directory
 	must(t, err)
-	cmd := exec.CommandContext(t.Context(), program, "--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.listen-address=127.0.0.1:0") //nolint:gosec // see above
+	cmd := exec.CommandContext(t.Context(), binary, "--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.listen-address=127.0.0.1:0") //nolint:gosec // see above
 	cmd.Dir, cmd.Stderr, cmd.SysProcAttr = dir, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Start(); err != nil {
 		t.Fatalf("this test needs Prometheus: run make needs: %v", err)
@@ -272,17 +272,17 @@ func (w *world) startPrometheus(files map[string]string) func(expression, label 
 		response, err := http.DefaultClient.Do(request)
 		must(t, err)
 		defer func() { _ = response.Body.Close() }()
-		var answer struct {
+		var reply struct {
 			Error string
 			Data  struct {
 				Result []struct{ Metric map[string]string }
 			}
 		}
-		if err := json.NewDecoder(response.Body).Decode(&answer); err != nil || answer.Error != "" {
-			t.Fatalf("%s: status %d: %s %v", expression, response.StatusCode, answer.Error, err)
+		if err := json.NewDecoder(response.Body).Decode(&reply); err != nil || reply.Error != "" {
+			t.Fatalf("%s: status %d: %s %v", expression, response.StatusCode, reply.Error, err)
 		}
 		values := map[string]bool{}
-		for _, r := range answer.Data.Result {
+		for _, r := range reply.Data.Result {
 			values[r.Metric[label]] = true
 		}
 		return slices.Sorted(maps.Keys(values))

@@ -16,7 +16,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-// filesBelow are the contents of a folder's files.
+// filesBelow are the contents of a directory's files.
 func filesBelow(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -62,8 +62,8 @@ func takeOver(t *testing.T, release string) {
 			t.Fatal(err)
 		}
 	}
-	// The release's own program of nodes is too large to keep.
-	program, err := os.ReadFile(repo("bin", "synod-node"))
+	// The release's own binary of nodes is too large to keep.
+	binary, err := os.ReadFile(repo("bin", "synod-node"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func takeOver(t *testing.T, release string) {
 	if err != nil || len(kept) != 1 {
 		t.Fatal(kept, err)
 	}
-	if err := os.WriteFile(filepath.Join(kept[0], "synod-node"), program, 0o700); err != nil { //nolint:gosec // a program
+	if err := os.WriteFile(filepath.Join(kept[0], "synod-node"), binary, 0o700); err != nil { //nolint:gosec // a binary
 		t.Fatal(err)
 	}
 	backup := filepath.Join(dir, "backups", read("backup.txt"))

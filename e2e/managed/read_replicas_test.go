@@ -13,7 +13,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-// TestReaders gives a network two readers, loses one of them, restarts the server, and removes them.
+// TestReaders gives a network two read replicas, loses one of them, restarts the server, and removes them.
 func TestReaders(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
@@ -23,7 +23,7 @@ func TestReaders(t *testing.T) {
 	w.succeed(w.change("net1", model.KindUpdate, func(d *model.Desired) { d.Readers = 2 }), 2*time.Minute)
 	address := w.network("net1").Status.ReadersURI
 
-	// reached waits until the readers' address leads to two readers, and to nothing else.
+	// reached waits until the read replicas' address leads to two read replicas, and to nothing else.
 	reached := func(not string) (readers []model.NodeStatus) {
 		t.Helper()
 		seen := map[string]bool{}

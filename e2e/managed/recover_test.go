@@ -148,7 +148,7 @@ func TestPauseMembers(t *testing.T) {
 }
 
 // TestAllDie kills every node of a network whose members have no recovery keys: the
-// operator holds the share, and all comes back by itself.
+// operator member holds the share, and all comes back by itself.
 func TestAllDie(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)

@@ -123,6 +123,6 @@ func TestUpgrade(t *testing.T) {
 	}
 	l.end()
 	if l.unknown > 0 {
-		t.Errorf("%d writes had no certain answer: %v", l.unknown, l.last)
+		t.Errorf("%d writes had no certain response: %v", l.unknown, l.last)
 	}
 }

@@ -1,8 +1,8 @@
 """Schemathesis over the OpenAPI documents that nodes serve.
 
 Starts a sandbox of three nodes for each sample application. Every generated request, valid
-or not, goes to all three. No answer may be a server error, or differ from the document.
-With CCF_TREE, the answers of /node must also fit CCF's own document.
+or not, goes to all three. No response may be a server error, or differ from the document.
+With CCF_TREE, the responses of /node must also fit CCF's own document.
 """
 
 import argparse
@@ -40,7 +40,7 @@ DOCUMENTS = {
     "programmability": ["/app/api"],
     "nobuiltins": ["/app/api"],
 }
-# CCF's suites demand the text of this application's document, and also answers that
+# CCF's suites demand the text of this application's document, and also responses that
 # contradict it (200 for 204, errors as plain text). Only server errors count here.
 CONTRADICTED = ("/app/log/private/install_committed_index", "/app/log/private/uninstall_committed_index")
 PROPOSAL = {"actions": [{"name": "trigger_ledger_chunk", "args": None}]}
@@ -66,22 +66,22 @@ class Service:
     """A running sandbox, with the keys of a user and of a member."""
 
     def __init__(self, info):
-        folder = pathlib.Path(info["dir"])
+        directory = pathlib.Path(info["dir"])
         self.urls = [info["url"], *(node["url"] for node in info["others"])]
-        self.member = [(folder / f"member0_{name}.pem").read_text() for name in ("privk", "cert")]
+        self.member = [(directory / f"member0_{name}.pem").read_text() for name in ("privk", "cert")]
         self.member_id = ccf.cose.cert_fingerprint(self.member[1])
         if isinstance(self.member_id, bytes):
             self.member_id = self.member_id.decode()
         self.clock = itertools.count(int(time.time()) + 60)
         self.web = requests.Session()
         self.web.trust_env = False
-        self.web.verify = str(folder / info["service_cert"])
-        self.web.cert = tuple(str(folder / f"user0_{name}.pem") for name in ("cert", "privk"))
+        self.web.verify = str(directory / info["service_cert"])
+        self.web.cert = tuple(str(directory / f"user0_{name}.pem") for name in ("cert", "privk"))
 
     def get(self, path):
-        answer = self.web.get(self.urls[0] + path, timeout=60)
-        answer.raise_for_status()
-        return answer.json()
+        response = self.web.get(self.urls[0] + path, timeout=60)
+        response.raise_for_status()
+        return response.json()
 
     def sign(self, kind, payload, proposal=None):
         header = {"ccf.gov.msg.type": kind, "ccf.gov.msg.created_at": next(self.clock)}
@@ -93,9 +93,9 @@ class Service:
 
     def govern(self, path, *message):
         headers = {"content-type": "application/cose", "x-synod-wait": "committed"}
-        answer = self.web.post(f"{self.urls[0]}/gov/members/{path}{DATED}", self.sign(*message), headers=headers, timeout=60)
-        answer.raise_for_status()
-        return answer.json()
+        response = self.web.post(f"{self.urls[0]}/gov/members/{path}{DATED}", self.sign(*message), headers=headers, timeout=60)
+        response.raise_for_status()
+        return response.json()
 
     def existing(self, operation):
         """Values of parameters that name something real. Generated ones would only find 404."""
@@ -116,21 +116,21 @@ class Service:
     def send(self, url, request):
         """Sends a request, and again while the node asks for that in the documented ways."""
         for _ in range(10):
-            answer = self.web.request(**{**request, "url": url + request["url"]}, allow_redirects=False, timeout=60)
-            if answer.status_code == 503 and "retry-after" in answer.headers:
-                time.sleep(int(answer.headers["retry-after"]))
-            elif answer.status_code != 500 or "SessionConsistencyLost" not in answer.text:
+            response = self.web.request(**{**request, "url": url + request["url"]}, allow_redirects=False, timeout=60)
+            if response.status_code == 503 and "retry-after" in response.headers:
+                time.sleep(int(response.headers["retry-after"]))
+            elif response.status_code != 500 or "SessionConsistencyLost" not in response.text:
                 break
-        return answer
+        return response
 
 
 @contextlib.contextmanager
 def sandbox(binaries, name):
     application = f"examples/{name}" if name.endswith("-ts") else binaries / name
-    with tempfile.TemporaryDirectory() as folder:
+    with tempfile.TemporaryDirectory() as directory:
         command = [binaries / "synod", "sandbox", "--nodes", "3", "--address", "127.0.0.1:0", "-o", "json"]
-        with open(f"{folder}/out", "w") as out, open(f"{folder}/err", "w") as err:
-            process = subprocess.Popen([*command, "--app", application, "--dir", f"{folder}/service"], stdout=out, stderr=err)
+        with open(f"{directory}/out", "w") as out, open(f"{directory}/err", "w") as err:
+            process = subprocess.Popen([*command, "--app", application, "--dir", f"{directory}/service"], stdout=out, stderr=err)
         try:
             info = None
             while not info:
@@ -189,33 +189,33 @@ def request_of(service, case, payload, existing, number):
 
 
 def check_operation(service, operation, options):
-    """Returns the statuses of all answers, and an example of each kind of fault."""
+    """Returns the statuses of all responses, and an example of each kind of fault."""
     statuses, faults = [], {}
     existing = service.existing(operation)
     for number, (case, payload) in enumerate(generate(operation, options)):
         request = request_of(service, case, payload, existing, number)
         for url in service.urls:
-            answer = service.send(url, request)
-            statuses.append(answer.status_code)
+            response = service.send(url, request)
+            statuses.append(response.status_code)
             try:
-                case.validate_response(answer, checks=CHECKS[:1] if operation.path in CONTRADICTED else CHECKS)
+                case.validate_response(response, checks=CHECKS[:1] if operation.path in CONTRADICTED else CHECKS)
             except FailureGroup as group:
                 for fault in group.exceptions:
-                    example = f"{answer.request.path_url:.150} {answer.request.body!r:.100} -> {answer.text!r:.200} {fault.message!r:.200}"
-                    faults.setdefault(f"{answer.status_code} {fault.title}", example)
+                    example = f"{response.request.path_url:.150} {response.request.body!r:.100} -> {response.text!r:.200} {fault.message!r:.200}"
+                    faults.setdefault(f"{response.status_code} {fault.title}", example)
     return statuses, faults
 
 
 def check_document(service, title, document, options):
     """Prints the faults and a summary, and returns the number of faults."""
     operations = [result.ok() for result in schemathesis.openapi.from_dict(document).get_all_operations()]
-    answers = succeeded = failed = 0
+    responses = succeeded = failed = 0
     for operation in operations:
         statuses, faults = check_operation(service, operation, options)
-        answers, succeeded, failed = answers + len(statuses), succeeded + (min(statuses) < 400), failed + len(faults)
+        responses, succeeded, failed = responses + len(statuses), succeeded + (min(statuses) < 400), failed + len(faults)
         for fault, example in faults.items():
             print(f"FAIL {operation.label}: {fault}: {example}", flush=True)
-    print(f"{title}: {len(operations)} operations ({succeeded} with a success), {answers} answers, {failed} faults", flush=True)
+    print(f"{title}: {len(operations)} operations ({succeeded} with a success), {responses} responses, {failed} faults", flush=True)
     return failed
 
 
@@ -230,7 +230,7 @@ def main():
     parser.add_argument("app", nargs="*", help=f"some of {', '.join(DOCUMENTS)}; all by default")
     parser.add_argument("--examples", type=int, default=25, help="valid cases of each operation, and as many invalid ones")
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--bin", type=pathlib.Path, default=pathlib.Path("bin"), help="folder of the programs")
+    parser.add_argument("--bin", type=pathlib.Path, default=pathlib.Path("bin"), help="directory of the binaries")
     options = parser.parse_args()
     failed = 0
     for name in options.app or DOCUMENTS:

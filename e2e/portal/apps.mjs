@@ -47,7 +47,7 @@ export function hands({ page }) {
   }
 }
 
-// develop is the story of an active member whose key is in the browser. accept has a majority vote for
+// develop follows an active member whose key is in the browser. accept has a majority vote for
 // the open proposal. dir is for files.
 export async function develop(dev, { origin, network, dir, accept }) {
   const { page } = dev

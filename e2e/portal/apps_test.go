@@ -10,7 +10,7 @@ import (
 // TestDeveloper calls an application as each kind of caller, finds and fixes an exception, reads the
 // past of a table, and rolls back.
 func TestDeveloper(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), storyTime)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	run(ctx, t, "../../tools/browser")
 	address, _ := server(ctx, t)

@@ -1,4 +1,4 @@
-// Chromium for the stories: pages that fail a story by any message on the console,
+// Chromium for the tests: pages that fail a test by any message on the console,
 // any report of the content security policy and any request to another origin,
 // checks by axe, and screenshots.
 import assert from 'node:assert/strict'
@@ -27,7 +27,7 @@ export async function open(browser, url, options = {}) {
   const page = await context.newPage()
   const faults = []
   const requests = []
-  const expected = [] // regular expressions of faults that the story provokes
+  const expected = [] // regular expressions of faults that the test provokes
   page.on('console', m => {
     if (['error', 'warning'].includes(m.type())) faults.push(`console ${m.type()}: ${m.text()} ${m.location().url}`)
   })
@@ -98,7 +98,7 @@ export async function photograph(s, name, dir, only = /(?:)/) {
   return faults
 }
 
-// kept photographs a moment of a story, if pictures are wanted.
+// kept photographs a moment of a test, if pictures are wanted.
 export async function kept(s, name) {
   if (shots) assert.deepEqual(await photograph(s, name, shots), [])
 }

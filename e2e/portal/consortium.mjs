@@ -1,5 +1,5 @@
 // Five people do their jobs, each in a browser of their own, without a command line: a founder, a member,
-// a developer (who brings built bundles), an auditor and an operator. The story prints the steps of each job.
+// a developer (who brings built bundles), an auditor and an operator. The test prints the steps of each job.
 //
 // usage: node consortium.mjs SIGN-IN-ADDRESS DIR MAIL WEBHOOK; DIR is an empty directory, MAIL and
 // WEBHOOK are the addresses of inbox_test.go
@@ -107,7 +107,7 @@ try {
   await tokenFollowsRole(auditor, founder)
   await auditor.page.close()
 
-  for (const who of [founder, member, operator]) who.expected.push(/status of 50[234]/) // while no node answers
+  for (const who of [founder, member, operator]) who.expected.push(/status of 50[234]/) // while no node responds
   await job('operator: learns why a node died, and that it was replaced', operator, () => loseOne(operator))
   await job('operator: brings the service back after two of three nodes died', operator, () => loseTwo(operator, [founder, member]))
 

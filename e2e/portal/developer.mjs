@@ -1,4 +1,4 @@
-// The story of apps.mjs, and then each kind of caller, the past of a table, messages of exceptions, and
+// The test of apps.mjs, and then each kind of caller, the past of a table, messages of exceptions, and
 // versions.
 //
 // usage: node developer.mjs SIGN-IN-ADDRESS DIR
@@ -99,13 +99,13 @@ async function callers() {
 
   // A key from files that members have not added, then a new one that they add.
   await go('Console')
-  execFileSync(join(import.meta.dirname, '../../bin/synod'), ['member', 'keygen', '--name', 'stranger', '--dir', dir], { stdio: 'pipe' })
+  execFileSync(join(import.meta.dirname, '../../bin/synod'), ['member', 'keygen', '--name', 'outsider', '--dir', dir], { stdio: 'pipe' })
   await button('Add a user’s key').click()
   await dialog.getByText('From files').click()
-  await dialog.getByLabel('Name').fill('stranger')
-  await dialog.getByLabel('Certificate and private key').setInputFiles(['cert', 'privk'].map(f => join(dir, `stranger_${f}.pem`)))
+  await dialog.getByLabel('Name').fill('outsider')
+  await dialog.getByLabel('Certificate and private key').setInputFiles(['cert', 'privk'].map(f => join(dir, `outsider_${f}.pem`)))
   await button('Import key').click()
-  await page.getByText('Members have not added stranger').waitFor()
+  await page.getByText('Members have not added outsider').waitFor()
   await call('GET /who', {}, '401 Unauthorized')
   await look(dev, 'console-refused')
   await button('Add a user’s key').click()

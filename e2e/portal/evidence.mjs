@@ -1,7 +1,7 @@
 // Evidence is verified in the browser, by keyboard: that of a node in the trust panel, and
-// recorded evidence of real processors, with and without a server.
+// recorded evidence of real CPUs, with and without a server.
 //
-// usage: node evidence.mjs SIGN-IN-ADDRESS SYNOD DIR; SYNOD is the program; the network bank is
+// usage: node evidence.mjs SIGN-IN-ADDRESS SYNOD DIR; SYNOD is the binary; the network bank is
 // there; DIR is for files
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { check, launch, look, open } from './browser.mjs'
 import { keyboard } from './keyboard.mjs'
 
-const [address, program, dir] = process.argv.slice(2)
+const [address, binary, dir] = process.argv.slice(2)
 const { origin } = new URL(address)
 const recorded = join(import.meta.dirname, '../../internal/crypto/attest/testdata')
 const browser = await launch()
@@ -43,7 +43,7 @@ try {
     return r.json()
   })
   const policy = join(dir, 'policy.json')
-  execFileSync(program, ['attest', 'policy', network.status.appUri, '--out', policy], { stdio: ['ignore', 'pipe', 'pipe'] })
+  execFileSync(binary, ['attest', 'policy', network.status.appUri, '--out', policy], { stdio: ['ignore', 'pipe', 'pipe'] })
   await k.enter(panel.getByText('Compare with a policy file'))
   await panel.getByLabel('Policy file', { exact: true }).setInputFiles(policy)
   await k.enter(panel.getByRole('button', { name: 'Verify the evidence' }))
@@ -61,7 +61,7 @@ try {
   await k.enter(panel.getByRole('button', { name: 'Verify the evidence' }))
   await panel.getByText('other.json was changed after you chose it. Choose it again.').waitFor()
 
-  // Recorded evidence of a real processor.
+  // Recorded evidence of a real CPU.
   const judge = async (s, verify) => {
     await s.page.getByLabel('Evidence as text').fill(readFileSync(join(recorded, 'snp/tav-milan.report')).toString('hex'))
     await verify()

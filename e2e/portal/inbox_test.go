@@ -43,7 +43,7 @@ func newInbox(t *testing.T) *inbox {
 }
 
 func (in *inbox) add(r io.Reader) {
-	message, _ := io.ReadAll(r) // the story misses what is cut off
+	message, _ := io.ReadAll(r) // the test misses what is cut off
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	close(in.added)
@@ -52,13 +52,13 @@ func (in *inbox) add(r io.Reader) {
 
 func (in *inbox) serveMail(c *textproto.Conn) {
 	defer c.Close()
-	for answer := "220 ready"; c.PrintfLine("%s", answer) == nil; {
-		answer = "250 ok"
+	for response := "220 ready"; c.PrintfLine("%s", response) == nil; {
+		response = "250 ok"
 		switch line, err := c.ReadLine(); {
 		case err != nil:
 			return
 		case line == "QUIT":
-			answer = "221 bye"
+			response = "221 bye"
 		case line == "DATA":
 			_ = c.PrintfLine("354 go on")
 			in.add(c.DotReader())

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 export function keyboard(page) {
   let keys = 0
   page.mouse.click = page.mouse.move = page.mouse.down = () => {
-    throw new Error('this story has no mouse')
+    throw new Error('this test has no mouse')
   }
   const press = async k => {
     keys++

@@ -12,7 +12,7 @@ function countSteps() {
 }
 
 // One page is in front at a time, as if they were tabs. The others stop polling, and a page that comes
-// to the front reads its data at once: that saves most of the story's time.
+// to the front reads its data at once: that saves most of the test's time.
 let inFront
 const show = (page, value) => page?.evaluate(value => {
   Object.defineProperty(document, 'visibilityState', { value, configurable: true })

@@ -1,6 +1,6 @@
 // Pictures of the service that stage.mjs keeps, at 390, 1280 and 1920 px, light and dark: every screen in
-// each state of portal/DESIGN.md, and the scenes of scenes.mjs. The states come from changed answers. What
-// needs members' keys or lost nodes is pictured by the stories, with SHOTS=DIR.
+// each state of portal/DESIGN.md, and the scenes of scenes.mjs. The states come from changed responses. What
+// needs members' keys or lost nodes is pictured by the tests, with SHOTS=DIR.
 //
 // usage: node pictures.mjs STAGE-DIR OUT-DIR [SCREEN…]
 //   DIST=1      see visit.mjs
@@ -32,26 +32,26 @@ const screens = [
 ].filter(s => !wanted.length || wanted.includes(s.name))
 
 const refuse = (status, code, message) => route => route.fulfill({ status, json: { error: { code, message, requestId: '5f0c2a9e' } } })
-const fail = refuse(503, 'Unavailable', 'No node of the network answers.')
+const fail = refuse(503, 'Unavailable', 'No node of the network responds.')
 const emptied = (key, v) => (Array.isArray(v) ? [] : ({ endpoints: {}, paths: {}, total: 0 }[key] ?? v))
 
 // The states, in an order in which one page can go through them. sign is what the page must show.
 const problem = 'main [role=alert]'
 const states = {
-  loading: { sign: 'main h1, main .skeletons p:not(:text-matches("the page|managed service|network bank"))', answer: (route, held) => held.push(route) },
-  forbidden: { sign: `${problem}:has-text("dana")`, answer: refuse(403, 'AuthorizationFailed', 'dana has no role that allows this.') },
-  failed: { sign: `${problem}:has-text("No node")`, answer: fail },
+  loading: { sign: 'main h1, main .skeletons p:not(:text-matches("the page|managed service|network bank"))', respond: (route, held) => held.push(route) },
+  forbidden: { sign: `${problem}:has-text("dana")`, respond: refuse(403, 'AuthorizationFailed', 'dana has no role that allows this.') },
+  failed: { sign: `${problem}:has-text("No node")`, respond: fail },
   empty: {
-    async answer(route) {
+    async respond(route) {
       const response = await route.fetch()
       const body = await response.text()
       await route.fulfill({ response, body: body.startsWith('{') && !route.request().url().includes('/actions') ? JSON.stringify(JSON.parse(body), emptied) : body })
     },
   },
-  full: { answer: async route => route.fulfill({ response: await route.fetch() }) },
-  partial: { sign: problem, answer: fail }, // what the page has read stays
+  full: { respond: async route => route.fulfill({ response: await route.fetch() }) },
+  partial: { sign: problem, respond: fail }, // what the page has read stays
 }
-// The session, its events and the network itself always answer: without them, all screens look the same.
+// The session, its events and the network itself always respond: without them, all screens look the same.
 const data = /\/portal\/v1\/(?!session$|tickets$|events|networks\/bank$)/
 
 const browser = await launch()
@@ -75,16 +75,16 @@ async function show(s, { name, path, link, still, play }) {
   const kinds = all.filter(kind => kind === 'full' || isWanted(kind))
   let state = states[kinds[0]]
   const running = new Set()
-  const answer = async route => {
+  const respond = async route => {
     running.add(route)
-    await Promise.resolve(state.answer(route, held)).catch(() => {}) // the page has gone on
+    await Promise.resolve(state.respond(route, held)).catch(() => {}) // the page has gone on
     running.delete(route)
   }
-  if (!still) await page.route(data, answer)
+  if (!still) await page.route(data, respond)
   await page.goto(address)
   for (const kind of kinds) {
     state = states[kind]
-    held.splice(0).forEach(answer)
+    held.splice(0).forEach(respond)
     await page.evaluate(() => document.activeElement?.blur())
     if (kind !== kinds[0]) await page.keyboard.press('r') // reads all data again
     const sign = state.sign ?? 'main:has(h1):not(:has(.skeletons, [role=alert]))'
@@ -106,7 +106,7 @@ async function visitor(options) {
 async function work() {
   const member = await visitor()
   for (let screen = screens.shift(); screen; screen = screens.shift()) {
-    const s = screen.stranger ? await visitor({ storageState: undefined }) : member
+    const s = screen.anonymous ? await visitor({ storageState: undefined }) : member
     await screen.before?.(s.page)
     await show(s, screen).catch(e => fault(`${screen.name}: ${e.message}`))
     await s.page.unroute(data)

@@ -1,8 +1,8 @@
-// The consortium's story, by keyboard: three members make their keys in the
+// A consortium's life, end to end, by keyboard: three members make their keys in the
 // browser, create a network, activate, deploy an application by vote, use it,
 // verify a receipt, replace a node, back up and restore.
 //
-// usage: node story.mjs SIGN-IN-ADDRESS [smoke]
+// usage: node portal.mjs SIGN-IN-ADDRESS [smoke]
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { publicEncrypt } from 'node:crypto'
@@ -30,7 +30,7 @@ const dialog = () => page.getByRole('dialog')
 const see = s.page.getByRole.bind(s.page)
 const seen = name => (smoke || process.env.QUICK ? check(s, name) : look(s, name))
 
-// sign answers the dialog that asks with which key to sign.
+// sign responds to the dialog that asks with which key to sign.
 async function sign(member) {
   await k.choose(dialog().getByRole('group', { name: 'Sign with' }), new RegExp(member))
   await k.enter(dialog().getByRole('button', { name: 'Sign and send' }))
@@ -171,9 +171,9 @@ try {
     await picture(s, 'portal')
   }
   const call = (method, path, body) => new Promise((ok, no) => {
-    const r = httpsRequest(`${app}${path}`, { method, rejectUnauthorized: false, headers: { 'content-type': 'text/plain' } }, answer => {
+    const r = httpsRequest(`${app}${path}`, { method, rejectUnauthorized: false, headers: { 'content-type': 'text/plain' } }, reply => {
       let text = ''
-      answer.on('data', d => (text += d)).on('end', () => ok({ text, status: answer.statusCode, tx: answer.headers['x-ms-ccf-transaction-id'] }))
+      reply.on('data', d => (text += d)).on('end', () => ok({ text, status: reply.statusCode, tx: reply.headers['x-ms-ccf-transaction-id'] }))
     })
     r.on('error', no)
     r.end(body)
@@ -237,20 +237,20 @@ try {
 
     // A control plane that lies: another text for a proposal, another service
     // under the name. The page says so, and signs nothing.
-    const answer = async (route, change) => {
+    const reply = async (route, change) => {
       const r = await route.fetch()
       await route.fulfill({ response: r, body: change(await r.text()) }).catch(() => undefined) // the lies have ended meanwhile
     }
     await page.goto(`${origin}/portal/networks/bank/proposals`)
     const first = link(/^Replace the application: /).first()
     await first.waitFor()
-    await page.route('**/actions?*', r => answer(r, t => t.replace('good day', 'good dag')))
+    await page.route('**/actions?*', r => reply(r, t => t.replace('good day', 'good dag')))
     await k.enter(first)
     await page.getByText('the proposer signed a different text').waitFor()
     await seen('lying-proposal')
     await page.unrouteAll({ behavior: 'ignoreErrors' })
     const other = readFileSync(join(import.meta.dirname, '../../internal/cli/testdata/service-1_cert.pem'), 'utf8')
-    await page.route('**/portal/v1/networks/bank', r => answer(r, t => {
+    await page.route('**/portal/v1/networks/bank', r => reply(r, t => {
       const n = JSON.parse(t)
       n.status.serviceCertificate = other
       return JSON.stringify(n)

@@ -1,6 +1,6 @@
 //go:build e2e
 
-// Package portal tells the consortium's story to the real server in the
+// Package portal runs a consortium's work against the real server in the
 // distribution's Chromium.
 package portal
 
@@ -17,12 +17,12 @@ import (
 	"time"
 )
 
-// storyTime bounds one story, also one that keeps pictures on a busy machine.
-const storyTime = 20 * time.Minute
+// testTimeout bounds one test, also one that keeps pictures on a busy machine.
+const testTimeout = 20 * time.Minute
 
 // TestPortalSmoke is sign-in, the wizard with keys made in the browser, three
 // activations, a vote and verified receipts, by keyboard.
-func TestPortalSmoke(t *testing.T) { story(t, "smoke") }
+func TestPortalSmoke(t *testing.T) { runScenario(t, "smoke") }
 
 // TestPortal adds all pages in both themes and at 360 px, rollback, a replaced
 // node, lies of the control plane, dropped files, backup and restore. It takes
@@ -31,21 +31,21 @@ func TestPortal(t *testing.T) {
 	if os.Getenv("PORTAL_WHOLE") == "" {
 		t.Skip("make portal-story runs it")
 	}
-	story(t, "whole")
+	runScenario(t, "whole")
 }
 
-func story(t *testing.T, which string) {
-	ctx, cancel := context.WithTimeout(t.Context(), storyTime)
+func runScenario(t *testing.T, which string) {
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	run(ctx, t, "../../tools/browser")
 	address, _ := server(ctx, t)
-	run(ctx, t, "node", "story.mjs", address, which)
+	run(ctx, t, "node", "portal.mjs", address, which)
 }
 
 // TestConsortium has a founder invite organisations, who join, vote, deploy, audit, and recover the
 // service from the loss of its majority. With -v it prints the steps of each job.
 func TestConsortium(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), storyTime)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	run(ctx, t, "../../tools/browser")
 	in, config := newInbox(t), filepath.Join(t.TempDir(), "config.json")
@@ -58,36 +58,36 @@ func TestConsortium(t *testing.T) {
 
 // TestSignIn signs in at an OpenID Connect issuer.
 func TestSignIn(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), storyTime)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	run(ctx, t, "../../tools/browser")
-	program, err := filepath.Abs(filepath.Join("..", "..", "bin", "synod"))
+	binary, err := filepath.Abs(filepath.Join("..", "..", "bin", "synod"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	run(ctx, t, "node", "signin.mjs", program, t.TempDir())
+	run(ctx, t, "node", "signin.mjs", binary, t.TempDir())
 }
 
 // TestEvidence verifies evidence in the browser: of a running node, and recorded.
 func TestEvidence(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), storyTime)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	run(ctx, t, "../../tools/browser")
 	address, data := server(ctx, t)
-	program, err := filepath.Abs(filepath.Join("..", "..", "bin", "synod"))
+	binary, err := filepath.Abs(filepath.Join("..", "..", "bin", "synod"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	run(ctx, t, program, "member", "keygen", "--name", "alice", "--dir", dir)
-	run(ctx, t, program, "network", "create", "bank", "--node-count", "1", "--app-type", "sample", "--data", data,
+	run(ctx, t, binary, "member", "keygen", "--name", "alice", "--dir", dir)
+	run(ctx, t, binary, "network", "create", "bank", "--node-count", "1", "--app-type", "sample", "--data", data,
 		"--members", "{certificate:"+filepath.Join(dir, "alice_cert.pem")+",identifier:alice}")
-	run(ctx, t, "node", "evidence.mjs", address, program, dir)
+	run(ctx, t, "node", "evidence.mjs", address, binary, dir)
 }
 
-func run(ctx context.Context, t *testing.T, program string, args ...string) {
+func run(ctx context.Context, t *testing.T, binary string, args ...string) {
 	t.Helper()
-	cmd := exec.CommandContext(ctx, program, args...)
+	cmd := exec.CommandContext(ctx, binary, args...)
 	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
 	if err := cmd.Run(); err != nil {
 		t.Fatal(err)

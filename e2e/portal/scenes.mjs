@@ -1,5 +1,5 @@
-// What pictures.mjs cannot reach by an address alone: dialogs, filled forms, and pages for strangers.
-// play gets the loaded page. before prepares it. A stranger has no session.
+// What pictures.mjs cannot reach by an address alone: dialogs, filled forms, and pages for anonymous visitors.
+// play gets the loaded page. before prepares it. An anonymous visitor has no session.
 
 const bank = 'networks/bank'
 const button = (page, name) => page.getByRole('button', { name, exact: true }).first()
@@ -30,12 +30,12 @@ const draft = (name, actions, fill, sign) => ({
 })
 
 const invitation = (name, status, json) => ({
-  name: `invite-${name}`, path: `invite#${'A'.repeat(26)}`, stranger: true,
+  name: `invite-${name}`, path: `invite#${'A'.repeat(26)}`, anonymous: true,
   before: page => page.route('**/v1/invitation', route => route.fulfill({ status, json })),
 })
 
 export const scenes = [
-  { name: 'sign-in', path: '', stranger: true },
+  { name: 'sign-in', path: '', anonymous: true },
   invitation('fresh', 200, { network: 'bank', name: 'Contoso', role: 'member', recovery: true, invitedBy: 'alice', expiresAt: new Date(Date.now() + 7 * 864e5) }),
   invitation('expired', 410, { error: { code: 'InvitationExpired', message: 'The invitation has expired.' } }),
   invitation('lost-keys', 410, { error: { code: 'InvitationAccepted', message: 'The invitation was accepted.' } }),

@@ -1,6 +1,6 @@
-// Ann signs in at an OpenID Connect issuer, which this program runs on the loopback interface.
+// Ann signs in at an OpenID Connect issuer, which this script runs on the loopback interface.
 //
-// usage: node signin.mjs SYNOD DIR; SYNOD is the program, DIR an empty directory
+// usage: node signin.mjs SYNOD DIR; SYNOD is the binary, DIR an empty directory
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { createHash, generateKeyPairSync, sign } from 'node:crypto'
@@ -9,7 +9,7 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { check, launch, look as pictures, open } from './browser.mjs'
 
-const [program, dir] = process.argv.slice(2)
+const [binary, dir] = process.argv.slice(2)
 const look = process.env.SHOTS ? pictures : check
 const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
 const part = v => Buffer.from(JSON.stringify(v)).toString('base64url')
@@ -24,7 +24,7 @@ const issuer = createServer(async (r, w) => {
   if (at.pathname === '/keys') return json({ keys: [{ ...publicKey.export({ format: 'jwk' }), alg: 'RS256', use: 'sig', kid: 'k' }] })
   if (at.pathname === '/authorize') {
     asked = at.searchParams
-    const back = answer => `${asked.get('redirect_uri')}?${new URLSearchParams({ ...answer, state: asked.get('state') })}`.replaceAll('&', '&amp;')
+    const back = response => `${asked.get('redirect_uri')}?${new URLSearchParams({ ...response, state: asked.get('state') })}`.replaceAll('&', '&amp;')
     return w.setHeader('content-type', 'text/html').end(`<!doctype html><title>Issuer</title><a href="${back({ code: 'c' })}">Continue as Ann</a> <a href="${back({ error: 'access_denied' })}">Decline</a>`)
   }
   let form = ''
@@ -40,7 +40,7 @@ const url = `http://127.0.0.1:${issuer.address().port}`
 
 writeFileSync(join(dir, 'config.json'), JSON.stringify({ oidc: { issuer: url, audience: 'api', clientId: 'portal', name: 'Example' } }))
 const data = join(dir, 'data')
-const server = spawn(program, ['server', '--data', data, '--config', join(dir, 'config.json'), '--listen', '127.0.0.1:0', '-o', 'json'], { cwd: dir, stdio: ['ignore', 'pipe', 'inherit'] })
+const server = spawn(binary, ['server', '--data', data, '--config', join(dir, 'config.json'), '--listen', '127.0.0.1:0', '-o', 'json'], { cwd: dir, stdio: ['ignore', 'pipe', 'inherit'] })
 const info = await new Promise(ok => {
   let text = ''
   server.stdout.on('data', d => {
@@ -71,7 +71,7 @@ try {
   await page.getByText(/You are signed in as oidc:.*ann-1, by Example, with no role anywhere/).waitFor()
   assert.equal(new URL(page.url()).search, '', 'the code is gone from the address')
   await look(s, 'without-a-role')
-  execFileSync(program, ['server', 'roles', 'add', 'email:ann@example.com', 'owner', '--data', data])
+  execFileSync(binary, ['server', 'roles', 'add', 'email:ann@example.com', 'owner', '--data', data])
   await page.goto(`${origin}/portal/networks`)
   await seen('heading', { name: 'No networks' }).waitFor()
   await page.getByText('Ann Smith').first().waitFor()

@@ -10,8 +10,8 @@ import { join } from 'node:path'
 import { check, launch, open } from './browser.mjs'
 
 const [address, data, dir] = process.argv.slice(2)
-const program = join(import.meta.dirname, '../../bin/synod')
-const synod = (...args) => execFileSync(program, args, { cwd: dir, encoding: 'utf8', stdio: 'pipe' })
+const binary = join(import.meta.dirname, '../../bin/synod')
+const synod = (...args) => execFileSync(binary, args, { cwd: dir, encoding: 'utf8', stdio: 'pipe' })
 const file = name => readFileSync(join(dir, name), 'utf8')
 
 for (const name of ['alice', 'bob', 'carol', 'guest', 'other']) synod('member', 'keygen', '--name', name, '--enc-key')
@@ -26,7 +26,7 @@ function propose(...actions) {
   return /[0-9a-f]{64}/.exec(synod('proposal', 'create', 'p.json', '--as', 'bob', ...at))[0]
 }
 
-const local = spawn(program, ['portal', '--connect', new URL(address).origin, '--server-ca', join(data, 'ca.pem'), '--listen', '127.0.0.1:0'], { stdio: ['ignore', 'pipe', 'inherit'] })
+const local = spawn(binary, ['portal', '--connect', new URL(address).origin, '--server-ca', join(data, 'ca.pem'), '--listen', '127.0.0.1:0'], { stdio: ['ignore', 'pipe', 'inherit'] })
 const base = /http:\S+\/portal/.exec((await once(local.stdout, 'data'))[0])[0]
 const browser = await launch()
 const alice = await open(browser, base)
@@ -258,8 +258,8 @@ async function invitation() {
   await button('Continue', dialog).click()
   await dialog.getByText('Recovery share', { exact: true }).waitFor()
   await check(alice, 'new member')
-  const [answer] = await Promise.all([page.waitForResponse(/proposals:create/), button('Sign and send', dialog).click()])
-  const { actions } = JSON.parse(await gov(`members/proposals/${(await answer.json()).proposalId}/actions`))
+  const [reply] = await Promise.all([page.waitForResponse(/proposals:create/), button('Sign and send', dialog).click()])
+  const { actions } = JSON.parse(await gov(`members/proposals/${(await reply.json()).proposalId}/actions`))
   assert.deepEqual(actions[0].args, { cert: file('guest_cert.pem'), member_data: { identifier: 'Contoso' } })
 }
 

@@ -9,7 +9,7 @@ import (
 
 // TestMembersSignWhatTheySee uses the pages of synod portal --connect, with a server that lies.
 func TestMembersSignWhatTheySee(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), storyTime)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	run(ctx, t, "../../tools/browser")
 	address, data := server(ctx, t)

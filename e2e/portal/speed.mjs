@@ -1,6 +1,6 @@
 // Measures the portal in Chromium, for docs/internals/benchmarks.md: the first page as the server of stage.mjs
-// sends it, and long lists with answers that this script makes up. Beside the time on the clock it
-// prints the processor time of the page's main thread, which other programs change much less.
+// sends it, and long lists with responses that this script makes up. Beside the time on the clock it
+// prints the CPU time of the page's main thread, which other processes change much less.
 //
 // usage: node speed.mjs STAGE-DIR [first|networks|proposals|logs …]; DIST=1 (see visit.mjs) is for the lists
 import { loadavg } from 'node:os'
@@ -16,7 +16,7 @@ const times = (n, make) => Array.from({ length: n }, (_, i) => make(i))
 const quantile = (values, q) => values.toSorted((a, b) => a - b)[Math.ceil(q * values.length) - 1].toFixed(0)
 function report(what, samples) {
   const of = key => `p50 ${quantile(samples.map(s => s[key]), 0.5)}, p95 ${quantile(samples.map(s => s[key]), 0.95)} ms`
-  console.log(`${what} (${samples.length} times): processor ${of('processor')}; clock ${of('clock')}`)
+  console.log(`${what} (${samples.length} times): cpu ${of('cpu')}; clock ${of('clock')}`)
 }
 
 // tab opens a browser with an empty cache.
@@ -26,21 +26,21 @@ async function tab(options) {
   const cdp = await context.newCDPSession(page)
   await cdp.send('Performance.enable', { timeDomain: 'threadTicks' })
   const metric = async name => (await cdp.send('Performance.getMetrics')).metrics.find(m => m.name === name).value
-  const processor = async () => (await metric('TaskDuration')) * 1000
+  const cpu = async () => (await metric('TaskDuration')) * 1000
   const run = async expression => (await cdp.send('Runtime.evaluate', { expression, awaitPromise: true, returnByValue: true })).result.value
   const frame = (code = '') => run(`${code}; new Promise(drawn => requestAnimationFrame(() => setTimeout(drawn)))`)
   const shows = text => page.waitForFunction(t => document.querySelector('main')?.textContent.includes(t), text, { polling: 100 })
   async function measure(what, n, step) {
     const samples = []
     for (let i = 0; i < n; i++) {
-      const [used, began] = [await processor(), performance.now()]
+      const [used, began] = [await cpu(), performance.now()]
       await step(i)
-      samples.push({ clock: performance.now() - began, processor: (await processor()) - used })
+      samples.push({ clock: performance.now() - began, cpu: (await cpu()) - used })
     }
     report(what, samples)
   }
   return {
-    page, metric, processor, run, frame, shows, measure,
+    page, metric, cpu, run, frame, shows, measure,
     close: () => context.close(),
     scroll: (what, box, pixels) => measure(`${what}: scroll a frame`, FRAMES, () => frame(`${box}.scrollBy(0, ${pixels})`)),
     async type(what, text) {
@@ -62,7 +62,7 @@ async function first() {
       })
     })
     await t.page.goto(`${origin}/portal/networks`)
-    samples.push({ clock: await t.run('listed'), processor: await t.processor() })
+    samples.push({ clock: await t.run('listed'), cpu: await t.cpu() })
     bytes = await t.run('performance.getEntries().reduce((n, e) => n + (e.transferSize ?? 0), 0)')
     await t.close()
   }
@@ -99,7 +99,7 @@ async function proposals() {
   await t.close()
 }
 
-// Each answer overlaps the one before in time, as those of several nodes do.
+// Each response overlaps the one before in time, as those of several nodes do.
 async function logs() {
   const t = await tab()
   const line = i => ({ node: i % 3, level: 'info', time: new Date(1.79e12 + i - 100 * Math.floor(i / 5000)).toISOString(), text: `${i % 1000 ? 'Committed' : 'Snapshot at'} 2.${i}` })

@@ -2,7 +2,7 @@
 // application, proposals of each kind, a user, a backup and traffic with errors; the network
 // treasury has one node. It serves until Ctrl-C.
 //
-// usage: node stage.mjs SYNOD DIR; SYNOD is the program. DIR/stage.json has the addresses, and
+// usage: node stage.mjs SYNOD DIR; SYNOD is the binary. DIR/stage.json has the addresses, and
 // DIR the members' keys.
 import { execFile, spawn } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -11,12 +11,12 @@ import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 
-const [program, dir] = process.argv.slice(2).map(p => resolve(p))
+const [binary, dir] = process.argv.slice(2).map(p => resolve(p))
 mkdirSync(dir, { recursive: true })
 const began = Date.now()
 const said = what => console.log(`${((Date.now() - began) / 1000).toFixed(1).padStart(6)} s  ${what}`)
 
-const server = spawn(program, ['server', '--temp', '--listen', '127.0.0.1:0', '-o', 'json'], { cwd: dir, stdio: ['ignore', 'pipe', 'inherit'] })
+const server = spawn(binary, ['server', '--temp', '--listen', '127.0.0.1:0', '-o', 'json'], { cwd: dir, stdio: ['ignore', 'pipe', 'inherit'] })
 const info = await new Promise(ok => {
   let text = ''
   server.stdout.on('data', d => {
@@ -30,7 +30,7 @@ process.on('SIGINT', () => server.kill('SIGINT'))
 process.on('SIGTERM', () => server.kill('SIGINT'))
 server.on('exit', code => process.exit(code ?? 0))
 
-const synod = async (...args) => (await promisify(execFile)(program, args, { cwd: dir, maxBuffer: 1 << 26 })).stdout
+const synod = async (...args) => (await promisify(execFile)(binary, args, { cwd: dir, maxBuffer: 1 << 26 })).stdout
 const who = ['alice', 'bob', 'carol']
 const as = (...names) => names.flatMap(n => ['--as', n])
 
@@ -96,7 +96,7 @@ said('an application serves, and proposals are open')
 
 const agent = new Agent({ keepAlive: true, rejectUnauthorized: false, maxSockets: 4 })
 const call = (method, path, body) => new Promise(ok => {
-  const r = request(`${url}/app${path}`, { method, agent, headers: body ? { 'content-type': 'application/json' } : {} }, answer => answer.resume().on('end', () => ok(answer.statusCode)))
+  const r = request(`${url}/app${path}`, { method, agent, headers: body ? { 'content-type': 'application/json' } : {} }, response => response.resume().on('end', () => ok(response.statusCode)))
   r.on('error', () => ok(0))
   r.end(body && JSON.stringify(body))
 })
@@ -112,6 +112,6 @@ setInterval(() => {
 
 await synod('network', 'create', 'treasury', '--node-count', '1', '--app-type', 'sample', '--data', data, '--members', '{certificate:alice_cert.pem,identifier:alice}')
 await synod('backup', 'create', 'bank', '--data', data).catch(e => said(`no backup: ${e.stderr}`))
-writeFileSync(join(dir, 'stage.json'), JSON.stringify({ portal: info.portal ?? info.Portal, data, url, program }))
+writeFileSync(join(dir, 'stage.json'), JSON.stringify({ portal: info.portal ?? info.Portal, data, url, binary }))
 said(`ready: ${info.portal ?? info.Portal}`)
 createInterface({ input: process.stdin }).on('close', () => undefined)

@@ -1,6 +1,6 @@
 // A signed-in visit to the service that stage.mjs keeps. With DIST=1 the pages come from portal/dist
-// instead of the program; `npx vite build` in portal makes them in seconds. The WebAssembly modules
-// are always the program's.
+// instead of the binary; `npx vite build` in portal makes them in seconds. The WebAssembly modules
+// are always the binary's.
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { extname, join } from 'node:path'
@@ -12,7 +12,7 @@ const types = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/cs
 // signIn returns the server's origin, and a function that opens a new browser with the session.
 export async function signIn(browser, dir) {
   const stage = JSON.parse(readFileSync(join(dir, 'stage.json'), 'utf8'))
-  const [address] = /https:\S+/.exec(execFileSync(stage.program, ['portal', '--data', stage.data], { encoding: 'utf8' }))
+  const [address] = /https:\S+/.exec(execFileSync(stage.binary, ['portal', '--data', stage.data], { encoding: 'utf8' }))
   const { origin } = new URL(address)
   const first = await open(browser, origin)
   const policy = (await first.page.goto(address)).headers()['content-security-policy']

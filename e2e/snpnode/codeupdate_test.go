@@ -31,7 +31,7 @@ import (
 
 type object = map[string]any
 
-// TestMain has this program be a node, if it runs on a simulated machine.
+// TestMain has this process be a node, if it runs on a simulated machine.
 func TestMain(m *testing.M) {
 	if os.Getenv("SYNOD_SIMULATED_SNP") != "" {
 		main()
@@ -48,7 +48,7 @@ const (
 	uvmError      = "UVM endorsements are not authorised"
 )
 
-// TestCodeUpdate tells the story of CCF's tests/code_update.py on simulated SEV-SNP machines. The
+// TestCodeUpdate follows CCF's tests/code_update.py on simulated SEV-SNP machines. The
 // subtests have the names of the suite's functions, the order in which it calls them on SEV-SNP,
 // and the comments its log lines. The steps that CCF has for virtual nodes alone run here too:
 // CCF's machines cannot have two builds.
@@ -477,7 +477,7 @@ func (s *service) join(m build) *process {
 }
 
 // joinRefused starts a node that the service must refuse, and waits for the reason in its log. It
-// may retry, as CCF's nodes do after an answer with status 500.
+// may retry, as CCF's nodes do after a response with status 500.
 func (s *service) joinRefused(m build, reason string) {
 	s.t.Helper()
 	p := s.start(m)
@@ -672,7 +672,7 @@ func (s *service) endorser() (did, feed, svn string) {
 	return did, feed, svn
 }
 
-// quote is a node's evidence, in the answers of /node/attestations.
+// quote is a node's evidence, in the responses of /node/attestations.
 type quote struct {
 	NodeID       string `json:"node_id"`
 	Format       attest.Format

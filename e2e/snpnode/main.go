@@ -159,7 +159,7 @@ func machine(file string) (tee.Machine, error) {
 }
 
 // replaceContext gives a guest the security policy and the endorsements of the utility VM that
-// are in another directory. It keeps the processor's certificates, which differ for each guest.
+// are in another directory. It keeps the CPU's certificates, which differ for each guest.
 func replaceContext(dir, from string) error {
 	if from == "" {
 		return nil

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Verifies proofs of the register, without a network. Needs: pip install pyscitt
 
-TRUST is a folder with the service's keys, as for `scitt validate`.
+TRUST is a directory with the service's keys, as for `scitt validate`.
 Exit code 0: proven. 1: not proven. 2: wrong usage.
 """
 

@@ -1,5 +1,5 @@
 // Package lab has tools that test and measure Synod: simulated services, load, and a check
-// of the answers that clients received. No code that runs in production imports them.
+// of the responses that clients received. No code that runs in production imports them.
 //
 // Its packages may import everything except managed and cli.
 //

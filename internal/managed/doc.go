@@ -3,7 +3,7 @@
 // is compatible with Azure's, and the portal.
 //
 // It may use package client to talk to nodes, verify and script to explain what members
-// sign, and store and crypto. It never imports the node: nodes are programs of their own.
+// sign, and store and crypto. It never imports the node: nodes are processes of their own.
 //
 // Begin with model (the types and their store), then provision (plan.go decides what to do
 // next for a network), azure (handle_network.go accepts a request), backup, telemetry and

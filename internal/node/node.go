@@ -121,7 +121,7 @@ func Start(opts Options) (*Node, error) {
 // fails, Run stops the node and returns the error. Call it once.
 func (n *Node) Run(ctx context.Context) error {
 	defer n.close()
-	// Sessions end before the replica does, so that nobody who was answered
+	// Sessions end before the replica does, so that nobody who got a response
 	// is left without an order.
 	replicaCtx, stopReplica := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopReplica()

@@ -2,7 +2,7 @@ apiVersion: v2
 name: synod
 description: Synod networks on Kubernetes. The operator, its management API and its portal
 type: application
-# The release replaces both: see internal/chart. Here they stand for the programs of make images.
+# The release replaces both: see internal/chart. Here they stand for the binaries of make images.
 version: 0.0.0-dev
 appVersion: dev
 kubeVersion: ">=1.30.0-0"

@@ -18,13 +18,13 @@ images:
     tag: ""
     digest: ""
 
-# The Release of this chart: the program that the nodes of new networks run. Existing networks
+# The Release of this chart: the binary that the nodes of new networks run. Existing networks
 # keep theirs until you change spec.release.
 release:
   create: true
   name: "" # the version of the chart. A release never changes: use another name for another image
   architecture: amd64 # of the machines for nodes: amd64 or arm64
-  hostData: # SHA-256 of the program synod-node in the image. The chart of a release has them
+  hostData: # SHA-256 of the binary synod-node in the image. The chart of a release has them
     amd64: ""
     arm64: ""
   allow: {} # what nodes prove on AMD SEV-SNP: see docs/operate/kubernetes.md

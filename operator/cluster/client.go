@@ -41,7 +41,7 @@ func (c *Cluster) kubectl(ctx context.Context, input string, args ...string) (st
 	return out.String(), nil
 }
 
-// statusError is an answer of the API server that reports a failure.
+// statusError is a response of the API server that reports a failure.
 type statusError struct {
 	code int
 	text string
@@ -49,7 +49,7 @@ type statusError struct {
 
 func (e statusError) Error() string { return e.text }
 
-// unless returns nil for an answer with a code.
+// unless returns nil for a response with a code.
 func unless(err error, code int) error {
 	if status := (statusError{}); errors.As(err, &status) && status.code == code {
 		return nil
@@ -57,7 +57,7 @@ func unless(err error, code int) error {
 	return err
 }
 
-// api sends a request to the API server as an administrator, and decodes the answer into out.
+// api sends a request to the API server as an administrator, and decodes the response into out.
 func (c *Cluster) api(ctx context.Context, method, path string, in, out any) error {
 	response, err := c.send(ctx, method, path, in)
 	if err != nil {

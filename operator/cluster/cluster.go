@@ -24,7 +24,7 @@ type Options struct {
 	// Images are archives of container images that every machine has from the start: as
 	// containerd imports them, such as those of make release.
 	Images []string
-	// Logs is a directory for the logs of all programs, in place of those of an earlier cluster. If
+	// Logs is a directory for the logs of all processes, in place of those of an earlier cluster. If
 	// it is "", they are lost with the cluster.
 	Logs string
 }
@@ -33,7 +33,7 @@ type Options struct {
 type Cluster struct {
 	dir    string // for everything that the cluster writes
 	logs   string
-	cache  string   // with the programs
+	cache  string   // with the binaries
 	images []string // guarded by mu
 	keys   *keys
 
@@ -60,14 +60,14 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 	if o.Machines == 0 {
 		o.Machines = 3
 	}
-	programs, err := Programs(ctx)
+	binaries, err := Binaries(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if o.Machines > machinesMax {
 		return nil, fmt.Errorf("%d machines: %d are possible", o.Machines, machinesMax)
 	}
-	cache := filepath.Dir(programs)
+	cache := filepath.Dir(binaries)
 	c := &Cluster{cache: cache, machines: make([]*host, o.Machines), images: []string{filepath.Join(cache, "busybox.tar")}}
 	for n := range o.Machines {
 		c.zones = append(c.zones, n+1)
@@ -215,16 +215,16 @@ func (c *Cluster) lastLines() string {
 	return b.String()
 }
 
-// Programs returns the directory with kubectl, kube-apiserver and etcd, and makes it if needed. A
+// Binaries returns the directory with kubectl, kube-apiserver and etcd, and makes it if needed. A
 // test that needs an API server only starts these faster with controller-runtime's envtest: the
 // directory is its BinaryAssetsDirectory. Where Kubernetes is not built, the error says what to do.
-func Programs(ctx context.Context) (string, error) {
+func Binaries(ctx context.Context) (string, error) {
 	root, err := os.Getwd()
 	if err != nil {
 		return "", err
 	}
 	for ; ; root = filepath.Dir(root) {
-		script := filepath.Join(root, "operator/cluster/programs")
+		script := filepath.Join(root, "operator/cluster/binaries")
 		if _, err := os.Stat(script); err == nil {
 			if out, err := exec.CommandContext(ctx, script).CombinedOutput(); err != nil {
 				return "", fmt.Errorf("%s (%w)", bytes.TrimSpace(out), err)
@@ -232,7 +232,7 @@ func Programs(ctx context.Context) (string, error) {
 			return filepath.Join(root, ".cache/kubernetes/bin"), nil
 		}
 		if root == filepath.Dir(root) {
-			return "", errors.New("operator/cluster/programs is in no directory above: run this in a checkout of Synod")
+			return "", errors.New("operator/cluster/binaries is in no directory above: run this in a checkout of Synod")
 		}
 	}
 }

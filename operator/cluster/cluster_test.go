@@ -74,7 +74,7 @@ func TestCluster(t *testing.T) {
 			}
 			select {
 			case <-ctx.Done():
-				t.Fatalf("%s answers %q (%v), want %q", address, text, err, want)
+				t.Fatalf("%s responds with %q (%v), want %q", address, text, err, want)
 			case <-tick.C:
 			}
 		}

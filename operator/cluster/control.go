@@ -47,7 +47,7 @@ func (c *Cluster) startControl(ctx context.Context) error {
 	return nil
 }
 
-// startControllers starts what needs an API server that answers.
+// startControllers starts what needs an API server that responds.
 func (c *Cluster) startControllers() error {
 	k := c.keys
 	config, err := k.kubeconfig("controllers.json", "system:kube-controller-manager", apiServer)

@@ -15,11 +15,11 @@ import (
 
 // Nothing is left of a cluster whose process was killed.
 func TestCrash(t *testing.T) {
-	program := filepath.Join(t.TempDir(), "up")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./up").CombinedOutput(); err != nil {
+	binary := filepath.Join(t.TempDir(), "up")
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, "./up").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	up := exec.CommandContext(t.Context(), program, "-machines", "1", "sh", "-c", "echo $KUBECONFIG; exec sleep 1000")
+	up := exec.CommandContext(t.Context(), binary, "-machines", "1", "sh", "-c", "echo $KUBECONFIG; exec sleep 1000")
 	up.Stderr = os.Stderr
 	out, err := up.StdoutPipe()
 	if err != nil {

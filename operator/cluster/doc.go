@@ -22,7 +22,7 @@
 //
 //   - The API server: give the file Kubeconfig to client-go, kubectl or Helm.
 //   - Pods, services and machines: use Dial as the DialContext of an HTTP client.
-//   - Other programs: run them by Command in the cluster's network, or give them an address that
+//   - Other commands: run them by Command in the cluster's network, or give them an address that
 //     Forward has made.
 //   - From a pod to the test, such as to a mock of an S3 store: listen with Listen.
 //
@@ -40,7 +40,7 @@
 //
 // Machines have the images in Options.Images, and localhost/busybox with a shell. There is no
 // registry, so a pod needs imagePullPolicy Never or IfNotPresent if its image has the tag latest
-// or none. make images writes those of the present programs to .cache/images, with the tag dev. Load
+// or none. make images writes those of the present binaries to .cache/images, with the tag dev. Load
 // adds images later.
 //
 // # Faults

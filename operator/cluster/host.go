@@ -23,7 +23,7 @@ type host struct {
 	name  string
 	dir   string // of the host: var and etc
 	logs  string
-	cache string // with the programs
+	cache string // with the binaries
 
 	first   *exec.Cmd
 	power   io.Closer       // the input of first
@@ -98,7 +98,7 @@ func (h *host) run(ctx context.Context, name string, args ...string) error {
 	return nil
 }
 
-// begin starts a program that runs as long as the host, and starts it again if it ends. Its
+// begin starts a process that runs as long as the host, and starts it again if it ends. Its
 // output goes to a file of its name.
 func (h *host) begin(name string, args ...string) error {
 	log, err := os.OpenFile(h.log(name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)

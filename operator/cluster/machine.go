@@ -126,7 +126,7 @@ func (c *Cluster) startMachine(ctx context.Context, n int) error {
 	if err := os.WriteFile(filepath.Join(h.dir, "etc", "boot_id"), []byte(hex.EncodeToString(bootID)), 0o644); err != nil {
 		return err
 	}
-	// The kubelet wants some settings of the kernel, and would change them for all programs of
+	// The kubelet wants some settings of the kernel, and would change them for all processes of
 	// this computer. It is shown files that have these settings.
 	if err := h.run(ctx, "sh", "-ec", `
 		mkdir -p /run/sysctl /var/log

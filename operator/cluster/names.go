@@ -15,7 +15,7 @@ import (
 var errNoName = errors.New("no such name in the cluster")
 
 // lookup returns the addresses of a service (NAME.NAMESPACE.svc), or of a pod with a host name
-// in it (POD.NAME.NAMESPACE.svc). It asks the API server each time, so answers are never old.
+// in it (POD.NAME.NAMESPACE.svc). It asks the API server each time, so responses are never old.
 func (c *Cluster) lookup(ctx context.Context, name string) ([]net.IP, error) {
 	parts := strings.Split(strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(name), "."), ".cluster.local"), ".")
 	pod := ""
@@ -63,7 +63,7 @@ func (c *Cluster) lookup(ctx context.Context, name string) ([]net.IP, error) {
 	return found, nil
 }
 
-// serveNames answers the pods' questions for names until the cluster ends.
+// serveNames responds to the pods' queries for names until the cluster ends.
 func (c *Cluster) serveNames() error {
 	var socket net.PacketConn
 	if err := c.network.enter(func() (err error) {
@@ -87,8 +87,8 @@ func (c *Cluster) serveNames() error {
 				continue
 			}
 			c.tasks.Go(func() {
-				if answer, err := c.answer(m); err == nil {
-					_, _ = socket.WriteTo(answer, from) // a lost answer is asked for again
+				if response, err := c.resolveQuery(m); err == nil {
+					_, _ = socket.WriteTo(response, from) // a lost response is asked for again
 				}
 			})
 		}
@@ -96,7 +96,7 @@ func (c *Cluster) serveNames() error {
 	return nil
 }
 
-func (c *Cluster) answer(m dnsmessage.Message) ([]byte, error) {
+func (c *Cluster) resolveQuery(m dnsmessage.Message) ([]byte, error) {
 	q := m.Questions[0]
 	m.Header = dnsmessage.Header{ID: m.ID, Response: true, Authoritative: true, RecursionDesired: m.RecursionDesired, RecursionAvailable: true}
 	m.Additionals = nil

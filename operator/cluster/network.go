@@ -93,7 +93,7 @@ func (c *Cluster) Listen() (listener net.Listener, err error) {
 	return listener, err
 }
 
-// Forward returns an address on 127.0.0.1 that leads to an address in the cluster, for programs
+// Forward returns an address on 127.0.0.1 that leads to an address in the cluster, for processes
 // that cannot use Dial. It ends with the cluster.
 func (c *Cluster) Forward(address string) (string, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // it has nothing to wait for

@@ -23,7 +23,7 @@ import (
 // facade is the management API of the cluster.
 type facade struct{ url, ca, token string }
 
-func (s story) facade() facade {
+func (s fixture) facade() facade {
 	s.t.Helper()
 	s.kubectl("rollout", "status", "deployment/synod-api", "--namespace=synod", "--timeout=60s")
 	address, err := s.Forward("synod-api.synod.svc:443")
@@ -36,10 +36,10 @@ func (s story) facade() facade {
 	return facade{"https://" + address, access("ca") + "\n", access("token")}
 }
 
-// The programs of e2e/azure, which use Azure's SDKs, create, scale, back up, delete and restore networks
+// The clients of e2e/azure, which use Azure's SDKs, create, scale, back up, delete and restore networks
 // through the management API of the cluster.
 func TestAzure(t *testing.T) {
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	b, api := s.bucket(), s.facade()
 	ca, target := filepath.Join(t.TempDir(), "ca.pem"), filepath.Join(t.TempDir(), "target.json")
@@ -65,7 +65,7 @@ func TestAzure(t *testing.T) {
 
 // The portal shows the logs, the ledger and the metrics of nodes that run in pods.
 func TestPortal(t *testing.T) {
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	api := s.facade()
 	v := s.openAs("library", v1alpha1.NetworkSpec{Nodes: 1}, s.newMember())
@@ -78,7 +78,7 @@ func TestPortal(t *testing.T) {
 		t.Fatal(err)
 	}
 	browser := &http.Client{Jar: jar, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}}
-	answer := func(r *http.Response, err error) (string, error) {
+	response := func(r *http.Response, err error) (string, error) {
 		if err != nil {
 			return "", err
 		}
@@ -95,7 +95,7 @@ func TestPortal(t *testing.T) {
 	}
 	signIn.Header.Set("Origin", api.url)
 	signIn.Header.Set("Content-Type", "application/json")
-	if _, err := answer(browser.Do(signIn)); err != nil {
+	if _, err := response(browser.Do(signIn)); err != nil {
 		t.Fatal(err)
 	}
 	tunnel, err := http.NewRequestWithContext(t.Context(), http.MethodPost, api.url+"/portal/v1/networks/library/tunnels", http.NoBody)
@@ -104,7 +104,7 @@ func TestPortal(t *testing.T) {
 	}
 	tunnel.Header = signIn.Header
 	s.wait("a tunnel for the console", func() error {
-		_, err := answer(browser.Do(tunnel.Clone(t.Context())))
+		_, err := response(browser.Do(tunnel.Clone(t.Context())))
 		return err
 	})
 	for _, page := range []struct{ path, has string }{
@@ -117,7 +117,7 @@ func TestPortal(t *testing.T) {
 		{"tables?table=public:ccf.gov.endpoints", `"rows":[{`},
 	} {
 		s.wait("the portal's page "+page.path, func() error {
-			text, err := answer(browser.Get(api.url + "/portal/v1/networks/library/" + page.path))
+			text, err := response(browser.Get(api.url + "/portal/v1/networks/library/" + page.path))
 			if err == nil && !strings.Contains(text, page.has) {
 				err = fmt.Errorf("it lacks %s: %.2000s", page.has, text)
 			}

@@ -22,9 +22,9 @@ import (
 
 // A network is backed up to an S3 server: by a command, by a schedule and continuously. Two of the
 // backups become networks with other names. One is in a store whose keys stay with the operator, and which
-// gives each namespace a folder. The other network is in another namespace.
+// gives each namespace a directory. The other network is in another namespace.
 func TestBackup(t *testing.T) {
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	b := s.bucket()
 	s.configure("all", b.address("networks/all")+"&credentials=synod/all-keys")
@@ -86,9 +86,9 @@ func TestBackup(t *testing.T) {
 	})
 	s.kubectl("delete", "secret", "live-keys")
 	other.restore("bank3", &v1alpha1.RestoreSource{Target: to("networks/live", "keys"), Share: live})
-	for name, in := range map[string]story{"bank2": s, "bank3": other} {
+	for name, in := range map[string]fixture{"bank2": s, "bank3": other} {
 		n := v
-		n.story, n.name = in, name
+		n.fixture, n.name = in, name
 		n.reopened(previous)
 		if _, balance, err := n.caller().do(t.Context(), http.MethodGet, "/app/account/alice", ""); err != nil || !strings.Contains(balance, "42") {
 			t.Errorf("%s: alice has %q, want 42 (%v)", name, balance, err)
@@ -111,13 +111,13 @@ func TestBackup(t *testing.T) {
 	s.says("bank", "the Secret live-keys in the namespace "+s.namespace+" does not exist: create it")
 }
 
-// The operator holds the only share of a network. It opens a backup in another namespace only after an
+// The operator member holds the only share of a network. It opens a backup in another namespace only after an
 // administrator has allowed it, and the source's events show both.
 func TestBackupOfAnotherTenant(t *testing.T) {
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	b, other := s.bucket(), s.elsewhere("tenant")
-	for _, in := range []story{s, other} {
+	for _, in := range []fixture{s, other} {
 		b.secret(in.namespace, "keys", accessKey, secretKey)
 	}
 	s.restore("bank", nil)
@@ -130,7 +130,7 @@ func TestBackupOfAnotherTenant(t *testing.T) {
 		Target: &v1alpha1.BackupTarget{URI: b.address("networks/tenant"), Credentials: &corev1.LocalObjectReference{Name: "keys"}},
 		Share:  strings.Fields(out)[len(strings.Fields(out))-1],
 	})
-	event := func(in story, reason string) (words []string) {
+	event := func(in fixture, reason string) (words []string) {
 		in.wait("the event "+reason, func() error {
 			if words = strings.Fields(in.kubectl("get", "events", "--field-selector=reason="+reason, "-o", "jsonpath={.items[*].message}")); len(words) == 0 {
 				return fmt.Errorf("none in %s", in.namespace)
@@ -160,8 +160,8 @@ func (v service) must(method, path, body string) synod.SeqNo {
 	return tx.SeqNo
 }
 
-// elsewhere returns the same story in another namespace.
-func (s story) elsewhere(name string) story {
+// elsewhere returns the same fixture in another namespace.
+func (s fixture) elsewhere(name string) fixture {
 	s.t.Helper()
 	s.kubectl("create", "namespace", s.namespace+"-"+name)
 	s.namespace += "-" + name
@@ -178,7 +178,7 @@ func (s story) elsewhere(name string) story {
 }
 
 // restore creates a network of one node from a backup.
-func (s story) restore(name string, from *v1alpha1.RestoreSource) {
+func (s fixture) restore(name string, from *v1alpha1.RestoreSource) {
 	s.t.Helper()
 	s.apply(&v1alpha1.Network{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "Network"},
@@ -210,7 +210,7 @@ func (v service) reopened(previous string) {
 }
 
 // says waits until kubectl synod status and kubectl describe say something about a network.
-func (s story) says(network, want string) {
+func (s fixture) says(network, want string) {
 	s.t.Helper()
 	s.wait(fmt.Sprintf("the status of %s says: %s", network, want), func() error {
 		status, err := s.plugin("status", network)
@@ -229,7 +229,7 @@ func (s story) says(network, want string) {
 
 // configure gives the operator a backup store with a name. It is what the value config.backup.stores of the
 // chart does.
-func (s story) configure(store, address string) {
+func (s fixture) configure(store, address string) {
 	s.t.Helper()
 	text, err := json.Marshal(map[string]any{"backup": map[string]any{"stores": map[string]string{store: address}}})
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"syscall"
 )
 
-// gateway is the S3 server of these stories, as a Go module. Its first build takes about two minutes of
-// processor time.
+// gateway is the S3 server of these tests, as a Go module. Its first build takes about two minutes of
+// CPU time.
 const gateway = "github.com/versity/versitygw/cmd/versitygw@v1.8.0"
 
 // Keys of the S3 server.
@@ -25,22 +25,22 @@ const (
 
 // bucket is an S3 server in the cluster's network. It has one bucket, which is called networks.
 type bucket struct {
-	story
+	fixture
 	endpoint string // http://host:port
-	dir      string // with a folder for each bucket
+	dir      string // with a directory for each bucket
 }
 
-func (s story) bucket() bucket {
+func (s fixture) bucket() bucket {
 	s.t.Helper()
-	program := repo(s.t, ".cache/s3/versitygw")
-	if _, err := os.Stat(program); err != nil {
+	binary := repo(s.t, ".cache/s3/versitygw")
+	if _, err := os.Stat(binary); err != nil {
 		install := exec.CommandContext(s.t.Context(), "go", "install", gateway)
-		install.Env = append(os.Environ(), "GOBIN="+filepath.Dir(program), "GOFLAGS=-trimpath")
+		install.Env = append(os.Environ(), "GOBIN="+filepath.Dir(binary), "GOFLAGS=-trimpath")
 		if out, err := install.CombinedOutput(); err != nil {
 			s.t.Fatalf("%v\n%s", err, out)
 		}
 	}
-	b := bucket{story: s, dir: s.t.TempDir()}
+	b := bucket{fixture: s, dir: s.t.TempDir()}
 	if err := os.Mkdir(filepath.Join(b.dir, "networks"), 0o755); err != nil {
 		s.t.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func (s story) bucket() bucket {
 		s.t.Fatal(err)
 	}
 	b.endpoint = "http://" + address
-	server := s.Command(context.Background(), program, "--port", address, "--health", "/health", "--access-log", "stdout", "posix", b.dir)
+	server := s.Command(context.Background(), binary, "--port", address, "--health", "/health", "--access-log", "stdout", "posix", b.dir)
 	server.Env = append(server.Env, "ROOT_ACCESS_KEY="+accessKey, "ROOT_SECRET_KEY="+secretKey)
 	var log strings.Builder
 	server.Stdout, server.Stderr = &log, &log
@@ -69,7 +69,7 @@ func (s story) bucket() bucket {
 		}
 	})
 	client := &http.Client{Transport: &http.Transport{DialContext: s.Dial, DisableKeepAlives: true}}
-	s.wait("the S3 server answers", func() error {
+	s.wait("the S3 server responds", func() error {
 		response, err := client.Get(b.endpoint + "/health")
 		if err != nil {
 			return err
@@ -79,7 +79,7 @@ func (s story) bucket() bucket {
 	return b
 }
 
-// address is the address of a folder in a bucket.
+// address is the address of a directory in a bucket.
 func (b bucket) address(path string) string {
 	return fmt.Sprintf("s3://%s?endpoint=%s&region=us-east-1", path, b.endpoint)
 }
@@ -90,8 +90,8 @@ func (b bucket) secret(namespace, name, access, secret string) {
 	b.kubectl("create", "secret", "generic", name, "--namespace", namespace, "--from-literal=access-key="+access, "--from-literal=secret-key="+secret)
 }
 
-// plugin runs kubectl synod in the story's namespace, and returns all that it prints.
-func (s story) plugin(args ...string) (string, error) {
+// plugin runs kubectl synod in the test's namespace, and returns all that it prints.
+func (s fixture) plugin(args ...string) (string, error) {
 	s.t.Helper()
 	cmd := exec.CommandContext(s.t.Context(), repo(s.t, "bin/kubectl-synod"), append(args, "--namespace", s.namespace)...)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+s.Kubeconfig())

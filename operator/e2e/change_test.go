@@ -26,14 +26,14 @@ import (
 // Nobody waits for the network between them: its disruption budget does. The last machine stays closed,
 // so two voters share one. The network says so, and spreads them when that machine is open and has room.
 func TestDrain(t *testing.T) {
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	l := s.open("bank", s.newMember(), s.newMember()).load()
 	first := []string{}
 	for _, n := range s.network("bank").Status.Nodes {
 		first = append(first, n.Pod)
 	}
-	t.Cleanup(func() { // for the other stories, if this one fails
+	t.Cleanup(func() { // for the other tests, if this one fails
 		if out, err := s.Kubectl(context.Background(), "uncordon", "m1", "m2", "m3"); err != nil {
 			t.Errorf("%s: %v", out, err)
 		}
@@ -59,13 +59,13 @@ func TestDrain(t *testing.T) {
 	})
 	s.atRisk("bank", "it has 2 of 3 voting nodes")
 	s.atRisk("bank", "No other machine can take one of them")
-	crowded := ""
+	doubled := ""
 	for machine, voters := range s.votersByMachine(s.network("bank")) {
 		if voters == 2 {
-			crowded = machine
+			doubled = machine
 		}
 	}
-	risk := "writes stop if machine " + crowded + " is lost: it has 2 of 3 voting nodes"
+	risk := "writes stop if machine " + doubled + " is lost: it has 2 of 3 voting nodes"
 	if out, err := s.plugin("status", "bank"); err != nil || !strings.Contains(strings.Join(strings.Fields(out), " "), "QuorumAtRisk is True: "+risk) {
 		t.Errorf("got %v\n%s\nwant %q", err, out, risk)
 	}
@@ -75,7 +75,7 @@ func TestDrain(t *testing.T) {
 		s.kubectl("uncordon", "m3")
 		s.atRisk("bank", "is waiting to start: no machine has room for it")
 	})
-	if n := s.network("bank"); len(n.Status.Nodes) != 4 || n.Status.Ready != 3 || s.votersByMachine(n)[crowded] != 2 {
+	if n := s.network("bank"); len(n.Status.Nodes) != 4 || n.Status.Ready != 3 || s.votersByMachine(n)[doubled] != 2 {
 		t.Fatalf("got the nodes %+v, want the three voters as they were, and one that waits", n.Status.Nodes)
 	}
 	next := s.network("bank").Annotations[v1alpha1.AnnotationNext]
@@ -90,7 +90,7 @@ func TestDrain(t *testing.T) {
 }
 
 // atRisk waits until QuorumAtRisk names a machine, and its message has a text.
-func (s story) atRisk(name, text string) {
+func (s fixture) atRisk(name, text string) {
 	s.t.Helper()
 	s.wait("the quorum is at risk: "+text, func() error {
 		c := meta.FindStatusCondition(s.network(name).Status.Conditions, "QuorumAtRisk")
@@ -102,14 +102,14 @@ func (s story) atRisk(name, text string) {
 }
 
 // spread waits until a network of three nodes has one on each machine. The operator then moves none.
-func (s story) spread(name string) {
+func (s fixture) spread(name string) {
 	s.t.Helper()
 	s.reports(name, "QuorumAtRisk", metav1.ConditionFalse, "")
 	s.runs(name, "", 3)
 }
 
 // votersByMachine counts the voters of a network on each machine.
-func (s story) votersByMachine(n v1alpha1.Network) map[string]int {
+func (s fixture) votersByMachine(n v1alpha1.Network) map[string]int {
 	s.t.Helper()
 	count := map[string]int{}
 	for _, node := range n.Status.Nodes {
@@ -120,8 +120,8 @@ func (s story) votersByMachine(n v1alpha1.Network) map[string]int {
 	return count
 }
 
-// occupy starts the pod "occupant", which leaves an empty machine too little of its processors for a node.
-func (s story) occupy(machine string) {
+// occupy starts the pod "occupant", which leaves an empty machine too little of its CPUs for a node.
+func (s fixture) occupy(machine string) {
 	s.t.Helper()
 	all := resource.MustParse(s.kubectl("get", "node", machine, "-o", "jsonpath={.status.allocatable.cpu}"))
 	if err := s.Apply(s.t.Context(), fmt.Sprintf(`
@@ -145,7 +145,7 @@ spec:
 
 // The status of a network is old while no operator runs, and kubectl synod says so.
 func TestStatusWithoutOperator(t *testing.T) {
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	s.kubectl("apply", "-f", "testdata/network.yaml")
 	s.whole("bank")
@@ -161,16 +161,16 @@ func TestStatusWithoutOperator(t *testing.T) {
 	s.kubectl("scale", "--namespace=synod", "deployment/synod-operator", "--replicas=0")
 	defer func() {
 		s.kubectl("scale", "--namespace=synod", "deployment/synod-operator", "--replicas=2")
-		s.kubectl("rollout", "status", "deployment/synod-operator", "--namespace=synod", "--timeout="+s.patience.String())
+		s.kubectl("rollout", "status", "deployment/synod-operator", "--namespace=synod", "--timeout="+s.waitTimeout.String())
 		begins("Network ")
 	}()
 	begins("This status is old: no operator is running")
 }
 
-// Members allow another program, and it replaces the present one while clients write.
+// Members allow another binary, and it replaces the present one while clients write.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	s.nextRelease("next")
 	v := s.open("bank", s.newMember(), s.newMember())
@@ -185,7 +185,7 @@ func (v service) upgrade(release string) {
 	v.kubectl("patch", "network.managed.synod", v.name, "--type=merge", "-p", `{"spec":{"release":"`+release+`"}}`)
 	v.condition(v.name, "WaitingForMembers")
 	if v.voteForAll() == 0 {
-		v.t.Error("the operator has proposed nothing")
+		v.t.Error("the operator member has proposed nothing")
 	}
 	v.runs(v.name, release, int(v.network(v.name).Spec.Nodes))
 }
@@ -193,7 +193,7 @@ func (v service) upgrade(release string) {
 // A network grows and shrinks while clients write.
 func TestScale(t *testing.T) {
 	t.Parallel()
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	l := s.open("bank", s.newMember(), s.newMember()).load()
 	for _, nodes := range []int{5, 3} {
@@ -206,7 +206,7 @@ func TestScale(t *testing.T) {
 }
 
 // runs waits until a network has a number of nodes, all with a release; "" is any.
-func (s story) runs(name, release string, nodes int) {
+func (s fixture) runs(name, release string, nodes int) {
 	s.t.Helper()
 	s.wait(fmt.Sprintf("%s has %d nodes %s", name, nodes, release), func() error {
 		n := s.network(name)
@@ -222,23 +222,23 @@ func (s story) runs(name, release string, nodes int) {
 	})
 }
 
-// nextRelease registers a release with another program of the same code: with something after its end.
-func (s story) nextRelease(name string) {
+// nextRelease registers a release with another binary of the same code: with something after its end.
+func (s fixture) nextRelease(name string) {
 	s.t.Helper()
 	dir := repo(s.t, ".cache/images", name) // machines that start later read it too
-	program, err := os.ReadFile(repo(s.t, "bin/synod-node"))
+	binary, err := os.ReadFile(repo(s.t, "bin/synod-node"))
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	program = append(program, name...)
-	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/synod-node", program, 0o755)); err != nil {
+	binary = append(binary, name...)
+	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/synod-node", binary, 0o755)); err != nil {
 		s.t.Fatal(err)
 	}
-	s.run(repo(s.t, "tools/release"), "go", "run", "./cmd/images", "-programs", dir, "-tag", name, dir)
+	s.run(repo(s.t, "tools/release"), "go", "run", "./cmd/images", "-binaries", dir, "-tag", name, dir)
 	if err := s.Load(s.t.Context(), fmt.Sprintf("%s/synod-node-%s-image.tar", dir, name)); err != nil {
 		s.t.Fatal(err)
 	}
-	digest := sha256.Sum256(program)
+	digest := sha256.Sum256(binary)
 	s.apply(&v1alpha1.Release{
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "Release"}, ObjectMeta: metav1.ObjectMeta{Name: name},
 		Spec: v1alpha1.ReleaseSpec{Image: "localhost/synod-node:" + name, HostData: hex.EncodeToString(digest[:]), Architecture: runtime.GOARCH},

@@ -18,10 +18,10 @@ import (
 // The operator is killed again and again, each time after a few changes, while it creates a network,
 // replaces a node, upgrades all, and adds two. SYNOD_SEED repeats an earlier run.
 func TestOperatorKilled(t *testing.T) {
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	s.nextRelease("next")
-	s.patience = 4 * time.Minute
+	s.waitTimeout = 4 * time.Minute
 	kills := s.killOperators()
 
 	v := s.open("bank", s.newMember(), s.newMember())
@@ -49,10 +49,10 @@ func TestOperatorKilled(t *testing.T) {
 	l.end()
 }
 
-// killOperators replaces the operator, until the story ends, by processes that are killed after they have
-// written the status of the story's network up to changesMax times. It returns a function that counts
+// killOperators replaces the operator, until the test ends, by processes that are killed after they have
+// written the status of the test's network up to changesMax times. It returns a function that counts
 // them.
-func (s story) killOperators() (kills func() int) {
+func (s fixture) killOperators() (kills func() int) {
 	const changesMax = 4
 	s.t.Helper()
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SYNOD_SEED"), fmt.Sprint(time.Now().UnixNano())), 10, 64)
@@ -94,7 +94,7 @@ func (s story) killOperators() (kills func() int) {
 			default: // no operator works
 			}
 		}
-		_ = watch.Wait() // the story ends it
+		_ = watch.Wait() // the test ends it
 	}()
 	live := func() error {
 		// The operator keeps its keys in memory. As in a pod, they end with it.

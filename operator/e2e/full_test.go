@@ -18,7 +18,7 @@ import (
 // says so, and accepts writes again when it gets larger disks.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	storage := v1alpha1.StorageSpec{Size: ptr.To(resource.MustParse("64Mi")), StorageClass: ptr.To("limited")}
 	l := s.openAs("bank", v1alpha1.NetworkSpec{Nodes: 3, Storage: storage}, s.newMember(), s.newMember()).load()
@@ -46,7 +46,7 @@ func TestFullDisk(t *testing.T) {
 // pause.
 func TestFullDiskIsFixed(t *testing.T) {
 	t.Parallel()
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	if err := s.Apply(t.Context(), `
 apiVersion: storage.k8s.io/v1
@@ -72,7 +72,7 @@ volumeBindingMode: WaitForFirstConsumer
 }
 
 // reports waits until a network has a condition. The reason "" is any.
-func (s story) reports(network, condition string, status metav1.ConditionStatus, reason string) {
+func (s fixture) reports(network, condition string, status metav1.ConditionStatus, reason string) {
 	s.t.Helper()
 	s.wait(fmt.Sprintf("%s is %s: %s", condition, status, reason), func() error {
 		c := meta.FindStatusCondition(s.network(network).Status.Conditions, condition)
@@ -84,7 +84,7 @@ func (s story) reports(network, condition string, status metav1.ConditionStatus,
 }
 
 // fill fills the disks of pods.
-func (s story) fill(pods ...string) {
+func (s fixture) fill(pods ...string) {
 	s.t.Helper()
 	for _, pod := range pods {
 		machine := s.kubectl("get", "pod", pod, "-o", "jsonpath={.spec.nodeName}")

@@ -16,7 +16,7 @@ import (
 	"synod/operator/cluster"
 )
 
-// shared is the cluster of all stories. The first one starts it.
+// shared is the cluster of all tests. The first one starts it.
 var shared struct {
 	once    sync.Once
 	cluster *cluster.Cluster
@@ -44,16 +44,16 @@ func repo(t *testing.T, path ...string) string {
 	return filepath.Join(append([]string{root}, path...)...)
 }
 
-// story is a test in a namespace of its own. Stories that take machines or operators away run one after
+// fixture is a test in a namespace of its own. Tests that take machines or operators away run one after
 // the other, and leave all running. Others call t.Parallel.
-type story struct {
+type fixture struct {
 	*cluster.Cluster
-	t         *testing.T
-	namespace string
-	patience  time.Duration // of wait
+	t           *testing.T
+	namespace   string
+	waitTimeout time.Duration // of wait
 }
 
-func newStory(t *testing.T) story {
+func newFixture(t *testing.T) fixture {
 	t.Helper()
 	shared.once.Do(func() {
 		images, err := filepath.Glob(repo(t, ".cache/images/*-image.tar"))
@@ -68,7 +68,7 @@ func newStory(t *testing.T) story {
 	if shared.err != nil {
 		t.Fatal(shared.err)
 	}
-	s := story{Cluster: shared.cluster, t: t, namespace: strings.ToLower(strings.NewReplacer("/", "-", "_", "-").Replace(t.Name())), patience: 3 * time.Minute}
+	s := fixture{Cluster: shared.cluster, t: t, namespace: strings.ToLower(strings.NewReplacer("/", "-", "_", "-").Replace(t.Name())), waitTimeout: 3 * time.Minute}
 	s.kubectl("create", "namespace", s.namespace)
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -84,8 +84,8 @@ func newStory(t *testing.T) story {
 	return s
 }
 
-// kubectl runs kubectl in the story's namespace.
-func (s story) kubectl(args ...string) string {
+// kubectl runs kubectl in the test's namespace.
+func (s fixture) kubectl(args ...string) string {
 	s.t.Helper()
 	out, err := s.Kubectl(s.t.Context(), append([]string{"--namespace", s.namespace}, args...)...)
 	if err != nil {
@@ -94,9 +94,9 @@ func (s story) kubectl(args ...string) string {
 	return out
 }
 
-// wait repeats a check until it returns nil. Its patience is for busy computers: stories under load print
+// wait repeats a check until it returns nil. Its timeout is for busy computers: tests under load print
 // how long an event took.
-func (s story) wait(what string, check func() error) {
+func (s fixture) wait(what string, check func() error) {
 	s.t.Helper()
 	began, tick := time.Now(), time.NewTicker(100*time.Millisecond)
 	defer tick.Stop()
@@ -106,15 +106,15 @@ func (s story) wait(what string, check func() error) {
 			s.t.Logf("%s after %.1f s", what, time.Since(began).Seconds())
 			return
 		}
-		if time.Since(began) > s.patience {
-			s.t.Fatalf("not in %v: %s: %v", s.patience, what, err)
+		if time.Since(began) > s.waitTimeout {
+			s.t.Fatalf("not in %v: %s: %v", s.waitTimeout, what, err)
 		}
 		<-tick.C
 	}
 }
 
-// run runs a program in a directory.
-func (s story) run(dir, name string, args ...string) string {
+// run runs a binary in a directory.
+func (s fixture) run(dir, name string, args ...string) string {
 	s.t.Helper()
 	cmd := exec.CommandContext(s.t.Context(), name, args...)
 	cmd.Dir = dir

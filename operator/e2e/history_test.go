@@ -13,8 +13,8 @@ import (
 
 // All nodes are replaced twice. Every receipt still verifies, and the new nodes have the whole ledger.
 func TestReplaceAll(t *testing.T) {
-	s := newStory(t)
-	s.patience = 4 * time.Minute
+	s := newFixture(t)
+	s.waitTimeout = 4 * time.Minute
 	s.operator()
 	v := s.open("bank", s.newMember())
 	d := v.desk()

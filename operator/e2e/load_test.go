@@ -18,7 +18,7 @@ import (
 
 const (
 	writers   = 4                     // each has a connection of its own
-	writePace = 40 * time.Millisecond // leaves processors to the cluster, which shares them
+	writePace = 40 * time.Millisecond // leaves CPUs to the cluster, which shares them
 )
 
 // load writes to a service without a break, and knows what must be there at the end. Each account is
@@ -30,7 +30,7 @@ type load struct {
 
 	mu       sync.Mutex
 	accounts []*account
-	failures map[string]int // answers and errors other than success
+	failures map[string]int // responses and errors other than success
 	last     time.Time      // the last success
 	longest  time.Duration  // the longest time without one, since the last call of event
 }
@@ -44,7 +44,7 @@ type account struct {
 // write is what a client knows about a write. The zero value was not sent.
 type write struct {
 	sent   bool
-	status synod.TxStatus // "" if the write had no answer
+	status synod.TxStatus // "" if the write had no response
 	tx     string
 }
 
@@ -198,7 +198,7 @@ func (l *load) check(c caller, a *account) string {
 	return ""
 }
 
-// read reads a JSON document, again until the service answers.
+// read reads a JSON document, again until the service responds.
 func (l *load) read(c caller, path string, into any) (code int, err error) {
 	ctx, cancel := context.WithTimeout(l.t.Context(), time.Minute)
 	defer cancel()
@@ -206,7 +206,7 @@ func (l *load) read(c caller, path string, into any) (code int, err error) {
 		response, text, err := c.do(ctx, http.MethodGet, path, "")
 		switch {
 		case ctx.Err() != nil:
-			return 0, fmt.Errorf("no answer in a minute: %w", err)
+			return 0, fmt.Errorf("no response in a minute: %w", err)
 		case err == nil && response.StatusCode == http.StatusOK:
 			return http.StatusOK, json.Unmarshal([]byte(text), into)
 		case err == nil && response.StatusCode < 500:

@@ -14,7 +14,7 @@ import (
 // While clients write, the primary loses its pod. The next primary loses its machine, which returns
 // later.
 func TestPrimaryLost(t *testing.T) {
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	l := s.open("bank", s.newMember(), s.newMember()).load()
 	pod := s.podOf("bank", "Primary")
@@ -42,7 +42,7 @@ func TestPrimaryLost(t *testing.T) {
 
 // A zone is lost with two of its machines and two of five nodes.
 func TestZoneLost(t *testing.T) {
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	added, err := s.AddMachine(t.Context(), 1)
 	if err != nil {
@@ -72,7 +72,7 @@ func TestZoneLost(t *testing.T) {
 }
 
 // podOf returns a pod whose node has a role.
-func (s story) podOf(network, role string) string {
+func (s fixture) podOf(network, role string) string {
 	s.t.Helper()
 	for _, n := range s.network(network).Status.Nodes {
 		if n.Role == role {
@@ -84,7 +84,7 @@ func (s story) podOf(network, role string) string {
 }
 
 // machineOf returns the number of the machine on which a pod runs.
-func (s story) machineOf(pod string) int {
+func (s fixture) machineOf(pod string) int {
 	s.t.Helper()
 	name := s.kubectl("get", "pod", pod, "-o", "jsonpath={.spec.nodeName}")
 	n, err := strconv.Atoi(strings.TrimPrefix(name, "m"))
@@ -95,8 +95,8 @@ func (s story) machineOf(pod string) int {
 }
 
 // removeMachine ends a machine for good.
-func (s story) removeMachine(n int) {
-	_ = s.StopMachine(n) // unless the story has
+func (s fixture) removeMachine(n int) {
+	_ = s.StopMachine(n) // unless the test has
 	if out, err := s.Kubectl(context.Background(), "delete", "node", "m"+strconv.Itoa(n)); err != nil {
 		s.t.Errorf("%s: %v", out, err)
 	}

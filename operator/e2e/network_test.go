@@ -15,7 +15,7 @@ import (
 // A network comes from one manifest. While clients write, it is whole again after it has lost a pod, and
 // then a machine that does not return: that of the operator that works.
 func TestNetwork(t *testing.T) {
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	v := s.open("bank", s.newMember(), s.newMember())
 	n := s.network("bank")
@@ -30,7 +30,7 @@ func TestNetwork(t *testing.T) {
 
 	l := v.load()
 	pod := s.podOf("bank", "Backup")
-	l.event("the pod of a backup is killed", func() {
+	l.event("the pod of a follower is killed", func() {
 		s.kubectl("delete", "pod", pod, "--grace-period=0", "--force")
 		s.whole("bank", pod)
 	})
@@ -56,15 +56,15 @@ func TestNetwork(t *testing.T) {
 	l.end()
 }
 
-// serves checks that a network answers at its address, with the certificate that its ConfigMap has.
-func (s story) serves(endpoint string) {
+// serves checks that a network responds at its address, with the certificate that its ConfigMap has.
+func (s fixture) serves(endpoint string) {
 	s.t.Helper()
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM([]byte(s.kubectl("get", "configmap", "bank-service", "-o", `jsonpath={.data.service_cert\.pem}`))) {
 		s.t.Fatal("the ConfigMap has no certificate")
 	}
 	client := &http.Client{Transport: &http.Transport{DialContext: s.Dial, TLSClientConfig: &tls.Config{RootCAs: pool}, DisableKeepAlives: true}}
-	s.wait("it answers at "+endpoint, func() error {
+	s.wait("it responds at "+endpoint, func() error {
 		response, err := client.Get("https://" + endpoint + "/node/commit")
 		if err != nil {
 			return err

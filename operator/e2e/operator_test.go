@@ -18,11 +18,11 @@ import (
 	"synod/operator/internal/chart"
 )
 
-// installed is the operator in the shared cluster. The first story that needs it installs it.
+// installed is the operator in the shared cluster. The first test that needs it installs it.
 var installed sync.Once
 
 // operator installs the operator with its plain manifests, and waits until it works.
-func (s story) operator() {
+func (s fixture) operator() {
 	s.t.Helper()
 	installed.Do(func() { s.install("dev") })
 	s.kubectl("wait", "--for=condition=Available", "deployment/synod-operator", "--namespace=synod", "--timeout=60s")
@@ -35,18 +35,18 @@ func (s story) operator() {
 }
 
 // install applies the plain manifests of a version.
-func (s story) install(version string) {
+func (s fixture) install(version string) {
 	s.t.Helper()
-	program, err := os.ReadFile(repo(s.t, "bin/synod-node"))
+	binary, err := os.ReadFile(repo(s.t, "bin/synod-node"))
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	digest := sha256.Sum256(program)
+	digest := sha256.Sum256(binary)
 	c, err := chart.Read(repo(s.t, "operator/chart"))
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	kept, programs, err := c.Release(version, map[string]string{runtime.GOARCH: hex.EncodeToString(digest[:])}).Manifests()
+	kept, workloads, err := c.Release(version, map[string]string{runtime.GOARCH: hex.EncodeToString(digest[:])}).Manifests()
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -62,13 +62,13 @@ func (s story) install(version string) {
 			s.t.Fatal(err, out)
 		}
 	}
-	if err := s.Apply(s.t.Context(), string(programs)); err != nil {
+	if err := s.Apply(s.t.Context(), string(workloads)); err != nil {
 		s.t.Fatal(err)
 	}
 }
 
 // network reads a network.
-func (s story) network(name string) (n v1alpha1.Network) {
+func (s fixture) network(name string) (n v1alpha1.Network) {
 	s.t.Helper()
 	if err := json.Unmarshal([]byte(s.kubectl("get", "network.managed.synod", name, "-o", "json")), &n); err != nil {
 		s.t.Fatal(err)
@@ -77,7 +77,7 @@ func (s story) network(name string) (n v1alpha1.Network) {
 }
 
 // whole waits until a network has all its nodes, and none of the pods in without.
-func (s story) whole(name string, without ...string) v1alpha1.Network {
+func (s fixture) whole(name string, without ...string) v1alpha1.Network {
 	s.t.Helper()
 	var n v1alpha1.Network
 	s.wait(name+" is whole", func() error {

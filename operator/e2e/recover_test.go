@@ -24,8 +24,8 @@ import (
 // recovers the service from the longest ledger, and members open it. Then they allow a sealed resume, and
 // the service survives the next loss without them, although only the disks return.
 func TestPowerCut(t *testing.T) {
-	s := newStory(t)
-	s.patience = 4 * time.Minute
+	s := newFixture(t)
+	s.waitTimeout = 4 * time.Minute
 	s.operator()
 	v := s.open("bank", s.newMember(), s.newMember())
 	d := v.desk()
@@ -55,8 +55,8 @@ func TestPowerCut(t *testing.T) {
 // Two of three machines are lost for ever. A person recovers the network with the command that the
 // documentation names. Then the network is deleted, and a new one begins with its disks.
 func TestMostNodesLost(t *testing.T) {
-	s := newStory(t)
-	s.patience = 4 * time.Minute
+	s := newFixture(t)
+	s.waitTimeout = 4 * time.Minute
 	s.operator()
 	v := s.open("bank", s.newMember(), s.newMember())
 	d := v.desk()
@@ -120,7 +120,7 @@ func (l *load) someWrites() {
 }
 
 // machines does the same to all machines at once.
-func (s story) machines(do func(*cluster.Cluster, int) error) {
+func (s fixture) machines(do func(*cluster.Cluster, int) error) {
 	s.t.Helper()
 	var all sync.WaitGroup
 	for n := 1; n <= 3; n++ {
@@ -136,9 +136,11 @@ func (s story) machines(do func(*cluster.Cluster, int) error) {
 	}
 }
 
-func (s story) startMachine(c *cluster.Cluster, n int) error { return c.StartMachine(s.t.Context(), n) }
+func (s fixture) startMachine(c *cluster.Cluster, n int) error {
+	return c.StartMachine(s.t.Context(), n)
+}
 
-// sealed waits until the node that answers has sealed the service's secrets.
+// sealed waits until the node that responds has sealed the service's secrets.
 func (d *desk) sealed() {
 	d.t.Helper()
 	d.wait("the secrets are sealed", func() error {
@@ -214,7 +216,7 @@ func (d *desk) kubectl(args ...string) string {
 func (d *desk) reopen() {
 	d.t.Helper()
 	began := time.Now()
-	d.kubectl("wait", "--for=condition=WaitingForMembers", "snet/"+d.name, "--timeout="+d.patience.String())
+	d.kubectl("wait", "--for=condition=WaitingForMembers", "snet/"+d.name, "--timeout="+d.waitTimeout.String())
 	d.t.Logf("the service waits for its members after %.1f s", time.Since(began).Seconds())
 	d.write("new_cert.pem", string(d.certificate()))
 	open := []string{"recovery", "open", "--previous-identity", "service_cert.pem", "--service-cert", "new_cert.pem"}

@@ -22,7 +22,7 @@ import (
 // People make mistakes: each is refused, or the status of the network says what to do. After that, the
 // network starts.
 func TestMistakes(t *testing.T) {
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	even := v1alpha1.NetworkSpec{Nodes: 4}
 	if err := s.try("even", even); err == nil || !strings.Contains(err.Error(), "use 1, 3, 5, 7 or 9 nodes") {
@@ -77,7 +77,7 @@ func TestMistakes(t *testing.T) {
 }
 
 // try creates a network.
-func (s story) try(name string, spec v1alpha1.NetworkSpec) error {
+func (s fixture) try(name string, spec v1alpha1.NetworkSpec) error {
 	text, err := json.Marshal(&v1alpha1.Network{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "Network"},
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: s.namespace}, Spec: spec,
@@ -90,7 +90,7 @@ func (s story) try(name string, spec v1alpha1.NetworkSpec) error {
 
 // A second operator for the same networks does not work, and says so. The first one is not disturbed.
 func TestTwoOperators(t *testing.T) {
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	c, err := chart.Read(repo(t, "operator/chart"))
 	if err != nil {

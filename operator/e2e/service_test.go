@@ -27,7 +27,7 @@ type member struct {
 	public     string // the key for spec.members
 }
 
-func (s story) newMember() member {
+func (s fixture) newMember() member {
 	s.t.Helper()
 	p, err := identity.NewMember("member", "", time.Now())
 	if err != nil {
@@ -42,7 +42,7 @@ func (s story) newMember() member {
 
 // service is a network with an open service that has the sample application.
 type service struct {
-	story
+	fixture
 	name    string
 	members []member
 	user    *identity.Participant
@@ -50,13 +50,13 @@ type service struct {
 
 // open creates a network of three nodes with the sample application. Its members activate themselves
 // and accept a user.
-func (s story) open(name string, members ...member) service {
+func (s fixture) open(name string, members ...member) service {
 	s.t.Helper()
 	return s.openAs(name, v1alpha1.NetworkSpec{Nodes: 3}, members...)
 }
 
 // openAs is open for a network with other properties.
-func (s story) openAs(name string, spec v1alpha1.NetworkSpec, members ...member) service {
+func (s fixture) openAs(name string, spec v1alpha1.NetworkSpec, members ...member) service {
 	s.t.Helper()
 	spec.Application = "sample"
 	for _, m := range members {
@@ -67,7 +67,7 @@ func (s story) openAs(name string, spec v1alpha1.NetworkSpec, members ...member)
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: s.namespace}, Spec: spec,
 	})
 	s.whole(name)
-	v := service{story: s, name: name, members: members}
+	v := service{fixture: s, name: name, members: members}
 	for i := range members {
 		if _, err := v.as(i).Activate(s.t.Context()); err != nil {
 			s.t.Fatal(err)
@@ -84,7 +84,7 @@ func (s story) openAs(name string, spec v1alpha1.NetworkSpec, members ...member)
 }
 
 // apply creates or changes a resource.
-func (s story) apply(resource any) {
+func (s fixture) apply(resource any) {
 	s.t.Helper()
 	text, err := json.Marshal(resource)
 	if err == nil {
@@ -96,9 +96,9 @@ func (s story) apply(resource any) {
 }
 
 // condition waits until a condition of a network is true.
-func (s story) condition(network, condition string) {
+func (s fixture) condition(network, condition string) {
 	s.t.Helper()
-	s.kubectl("wait", "--for=condition="+condition, "network.managed.synod/"+network, "--timeout="+s.patience.String())
+	s.kubectl("wait", "--for=condition="+condition, "network.managed.synod/"+network, "--timeout="+s.waitTimeout.String())
 }
 
 // certificate is the certificate that clients of the network trust.
@@ -205,7 +205,7 @@ func (v service) caller() caller {
 	}
 }
 
-// do sends a request, and returns the answer and its body. A write is answered when it is committed.
+// do sends a request, and returns the response and its body. A write is acknowledged when it is committed.
 func (c caller) do(ctx context.Context, method, path, body string) (*http.Response, string, error) {
 	request, err := http.NewRequestWithContext(ctx, method, c.url+path, strings.NewReader(body))
 	if err != nil {

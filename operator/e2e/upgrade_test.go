@@ -10,7 +10,7 @@ import (
 // The operator and its resources get a new version, which brings a new release. Networks keep their pods
 // and their release.
 func TestOperatorUpgrade(t *testing.T) {
-	s := newStory(t)
+	s := newFixture(t)
 	s.operator()
 	l := s.open("bank", s.newMember(), s.newMember()).load()
 	s.spread("bank")
@@ -28,7 +28,7 @@ func TestOperatorUpgrade(t *testing.T) {
 	rollOut := func(version string) {
 		s.install(version)
 		for _, name := range []string{"synod-operator", "synod-api"} {
-			s.kubectl("rollout", "status", "deployment/"+name, "--namespace=synod", "--timeout="+s.patience.String())
+			s.kubectl("rollout", "status", "deployment/"+name, "--namespace=synod", "--timeout="+s.waitTimeout.String())
 		}
 	}
 	defer func() {

@@ -68,7 +68,7 @@ func build(name string) error {
 }
 
 // copyPackages copies the installed packages that are not only for development. With a link,
-// the bundle would name the repository's folder.
+// the bundle would name the repository's directory.
 func copyPackages(dir string) error {
 	text, err := os.ReadFile(filepath.Join(dir, "package-lock.json"))
 	if err != nil {

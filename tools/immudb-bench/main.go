@@ -3,7 +3,7 @@
 // It stays at immudb 1.5.0, which has the Apache licence. From 1.9DOM.2 on, immudb has the Business
 // Source License.
 //
-//	immudb-bench serve --url … --dir … --cert … --key …   immudb, which syncs before it answers
+//	immudb-bench serve --url … --dir … --cert … --key …   immudb, which syncs before it responds
 //	immudb-bench load --endpoints … …                     Set in a closed loop; see package peerload
 package main
 
@@ -48,7 +48,7 @@ func addressOf(url string) (netip.AddrPort, error) {
 func serve(args []string) error {
 	f := flag.NewFlagSet("serve", flag.ExitOnError)
 	url := f.String("url", "", "where to listen")
-	dir := f.String("dir", "", "folder of the data")
+	dir := f.String("dir", "", "directory of the data")
 	cert := f.String("cert", "", "file of the certificate, of servers and clients")
 	key := f.String("key", "", "file of its key")
 	if err := f.Parse(args); err != nil {

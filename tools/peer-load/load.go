@@ -1,4 +1,4 @@
-// Package peerload has the common part of the programs that synod bench compares with, etcd-bench and
+// Package peerload has the common part of the binaries that synod bench compares with, etcd-bench and
 // immudb-bench. It is a module without dependencies, so that each of them keeps its own versions.
 //
 // A load connects one client for each connection to the leader, lets each write once, prints
@@ -22,7 +22,7 @@ import (
 	"time"
 )
 
-// StartMax is the maximum time until a new server answers.
+// StartMax is the maximum time until a new server responds.
 const StartMax = 30 * time.Second
 
 // Client is one connection to the leader.

@@ -1,5 +1,5 @@
 // Command plain-bench is a service of net/http with its data in a map, for synod bench to compare
-// with. It answers like internal/lab/bench/mixed.js, and prints its address.
+// with. It responds like internal/lab/bench/mixed.js, and prints its address.
 //
 //	plain-bench CERTIFICATE KEY
 package main

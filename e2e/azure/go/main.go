@@ -1,4 +1,4 @@
-// Command go is a program as users of Azure's SDK for Go have written it: the
+// Command go is a client as users of Azure's SDK for Go have written it: the
 // whole life of a managed network, with azcore's own pollers, pagers and retries.
 // Where the server is, it learns from its environment; see package azure.
 package main
@@ -135,11 +135,11 @@ func want[T comparable](what string, got, expected T) error {
 
 // wantCode is an error unless err is the service's, with a status and a code.
 func wantCode(err error, status int, code string) error {
-	var answer *azcore.ResponseError
-	if !errors.As(err, &answer) {
+	var response *azcore.ResponseError
+	if !errors.As(err, &response) {
 		return fmt.Errorf("%v instead of %s", err, code)
 	}
-	return errors.Join(want("status", answer.StatusCode, status), want("code", answer.ErrorCode, code))
+	return errors.Join(want("status", response.StatusCode, status), want("code", response.ErrorCode, code))
 }
 
 func (l *life) makeGroup(ctx context.Context) error {
@@ -155,7 +155,7 @@ func (l *life) makeGroup(ctx context.Context) error {
 	return errors.Join(err, want("existed", before.Success, false), want("exists", after.Success, true), want("state", *made.Properties.ProvisioningState, "Succeeded"))
 }
 
-// unregister has the first write answered with the 409 at which azcore
+// unregister makes the first write get the 409 at which azcore
 // registers the provider by itself and tries again.
 func (l *life) unregister(ctx context.Context) error {
 	out, err := l.providers.Unregister(ctx, "Microsoft.ConfidentialLedger", nil)

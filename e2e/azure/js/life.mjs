@@ -1,4 +1,4 @@
-// A program as users of Azure's SDK for JavaScript have written it: the whole
+// A client as users of Azure's SDK for JavaScript have written it: the whole
 // life of a managed network. Its client has neither backup nor restore. The
 // authority comes by NODE_EXTRA_CA_CERTS, the rest from the environment.
 import assert from "node:assert/strict";

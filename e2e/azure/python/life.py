@@ -1,4 +1,4 @@
-"""A program as users of Azure's SDK for Python have written it: the whole life
+"""A client as users of Azure's SDK for Python have written it: the whole life
 of a managed network, and whom to trust from the identity service. The authority
 comes by REQUESTS_CA_BUNDLE, the rest from the environment."""
 

@@ -108,7 +108,7 @@ func (s *service) newMember(name, data string) map[string]string {
 	return files
 }
 
-// run starts the process and waits until it answers.
+// run starts the process and waits until it responds.
 func (s *service) run() {
 	s.t.Helper()
 	binary, err := filepath.Abs("../../../bin/synod-node")
@@ -154,7 +154,7 @@ func (s *service) eventually(what string, ok func() bool) {
 	}
 }
 
-// ready says whether the node answers for its service.
+// ready says whether the node responds for its service.
 func (s *service) ready() bool {
 	var addresses map[string]string
 	text, err := os.ReadFile(filepath.Join(s.dir, "rpc.json"))

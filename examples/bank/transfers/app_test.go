@@ -84,11 +84,11 @@ func TestPast(t *testing.T) {
 	first := north.Post("/transfers", body{"amount": 30, "from": "n1", "to": "s1"}).TxID()
 	second := north.Post("/transfers", body{"amount": 5, "from": "n1", "to": "s1"}).Committed().TxID()
 	get := func(c *apptest.Client, path string) *apptest.Answer {
-		answer := c.Get(path)
-		for answer.Status() == 202 {
-			answer = c.Get(path)
+		response := c.Get(path)
+		for response.Status() == 202 {
+			response = c.Get(path)
 		}
-		return answer
+		return response
 	}
 	balance := func(id synod.TxID) string { return fmt.Sprintf("/accounts/n1/before?seqno=%d", id.SeqNo) }
 	get(north, balance(first)).ExpectBody(`{"bank":"` + svc.ID("north") + `","balance":70}`)

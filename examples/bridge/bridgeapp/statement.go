@@ -37,7 +37,7 @@ func (t Transfer) key() string {
 	return fmt.Sprintf("%d:%s%d:%s%s", len(t.From), t.From, len(t.Payer), t.Payer, t.ID)
 }
 
-// Statement is the answer of a step, and the claim of its transaction.
+// Statement is the response to a step, and the claim of its transaction.
 type Statement struct {
 	State    State    `json:"state"`
 	Transfer Transfer `json:"transfer"`

@@ -15,13 +15,13 @@ var (
 )
 
 // record stores a statement and claims it. A repeated step records the same statement again. So a
-// client that has lost an answer always gets a transaction with a receipt.
+// client that has lost a response always gets a transaction with a receipt.
 func record(c *app.Context, in app.Map[string, Statement], s Statement) (Statement, error) {
 	c.Claim(s.Digest())
 	return s, in.Put(c.Tx(), s.Transfer.key(), s)
 }
 
-// repeat answers a step that was taken before.
+// repeat responds to a step that was taken before.
 func repeat(c *app.Context, in app.Map[string, Statement], before Statement, t Transfer) (Statement, error) {
 	if before.Transfer != t {
 		return Statement{}, synod.Errorf(409, "TransferExists", "Another transfer of account %q has the ID %q.", t.Payer, t.ID)

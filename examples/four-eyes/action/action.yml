@@ -16,7 +16,7 @@ inputs:
   approval-file:
     description: The file with the approval.
   used:
-    description: A lasting folder that records used approvals, so that each works once. For self-hosted runners.
+    description: A lasting directory that records used approvals, so that each works once. For self-hosted runners.
     default: none
 
 outputs:

@@ -1,4 +1,4 @@
-# A workflow that deploys only an approved commit. Copy the folders action and verifiers to
+# A workflow that deploys only an approved commit. Copy the directories action and verifiers to
 # .github/four-eyes, and this file to .github/workflows.
 name: Deploy
 

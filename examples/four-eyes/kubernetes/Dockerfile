@@ -1,4 +1,4 @@
-# The context is the folder with the program, built for Linux: docker build -f Dockerfile bin
+# The context is the directory with the binary, built for Linux: docker build -f Dockerfile bin
 FROM scratch
 COPY four-eyes-webhook /
 USER 65532:65532

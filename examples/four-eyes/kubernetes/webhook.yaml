@@ -3,7 +3,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: { name: four-eyes, namespace: four-eyes }
 spec:
-  replicas: 2 # while none answers, the guarded namespaces get no new pods
+  replicas: 2 # while none responds, the guarded namespaces get no new pods
   selector: { matchLabels: { app: four-eyes } }
   template:
     metadata: { labels: { app: four-eyes } }

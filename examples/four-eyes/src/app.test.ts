@@ -36,9 +36,9 @@ const withdraw = (who: string, id: string) => post(who, `/requests/${id}/withdra
 const show = (id: string): RequestView => post('amir', `/requests/${id}`).json()
 const inMinutes = (minutes: number) => timeText(Date.now() + minutes * 60_000)
 
-function refused(answer: ReturnType<typeof post>, status: number, message: string) {
-  expect(answer.json().error?.message).toContain(message)
-  expect(answer.status).toBe(status)
+function refused(response: ReturnType<typeof post>, status: number, message: string) {
+  expect(response.json().error?.message).toContain(message)
+  expect(response.status).toBe(status)
 }
 
 beforeEach(() => {
@@ -90,7 +90,7 @@ describe('approval', () => {
     approve('bo', id)
     approve('chloé', id)
     const statement = statements.get(id)
-    for (const answer of [approve('amir', id), reject('bo', id), withdraw('ann', id)]) refused(answer, 409, 'approved')
+    for (const response of [approve('amir', id), reject('bo', id), withdraw('ann', id)]) refused(response, 409, 'approved')
     govern('users.info', 'bo')
     setPolicy({ proposal: 'second' })
     expect([show(id).state, show(id).approved_by]).toEqual(['approved', ['Beta', 'Société']])

@@ -25,8 +25,8 @@ export function card(request: RequestView, who: Identity, you: Person): HTMLElem
   const fact = (name: string, ...value: (string | Node)[]) => [el('dt', {}, name), el('dd', {}, ...value)]
 
   async function act(action: string, body?: object): Promise<void> {
-    const answer = await send(who, 'POST', `${path}/${action}`, body)
-    const changed = card(answer.json<RequestView>(), who, you)
+    const response = await send(who, 'POST', `${path}/${action}`, body)
+    const changed = card(response.json<RequestView>(), who, you)
     article.replaceWith(changed)
     changed.focus()
   }
@@ -66,7 +66,7 @@ export function card(request: RequestView, who: Identity, you: Person): HTMLElem
       ...fact('Window', when(request.not_before), ' to ', when(request.not_after)),
       ...fact('Approvals', `${request.approved_by.length} of the ${policy.required} required`),
     ),
-    el('ul', {}, ...policy.organisations.map(name => standing(request, name))),
+    el('ul', {}, ...policy.organisations.map(name => decisionOf(request, name))),
     ...(explanations[state] ? [el('p', { class: 'muted' }, explanations[state])] : []),
     ...actions(),
   )
@@ -74,7 +74,7 @@ export function card(request: RequestView, who: Identity, you: Person): HTMLElem
 }
 
 /** Where one organisation stands, and who of it has said what. */
-function standing(request: RequestView, organisation: string): HTMLElement {
+function decisionOf(request: RequestView, organisation: string): HTMLElement {
   let badge = el('span', { class: 'badge' }, 'no decision')
   if (request.approved_by.includes(organisation)) badge = el('span', { class: 'badge ok' }, 'approves')
   if (request.rejected_by.includes(organisation)) badge = el('span', { class: 'badge error' }, 'rejects')

@@ -15,7 +15,7 @@ const older = byId<HTMLButtonElement>('older')
 
 let who: Identity | undefined
 let next: number | undefined
-// Counts the loads. A late answer must not replace a newer one, which may be for another key.
+// Counts the loads. A late response must not replace a newer one, which may be for another key.
 let loads = 0
 
 function showPolicies(policies: Policy[]): void {

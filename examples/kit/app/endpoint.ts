@@ -1,4 +1,4 @@
-// Wrappers for handlers: they find the caller and the body, and turn an HttpError into an answer.
+// Wrappers for handlers: they find the caller and the body, and turn an HttpError into a response.
 import type * as ccfapp from '@microsoft/ccf-app'
 import { ccf } from '@microsoft/ccf-app/global'
 import { badRequest, HttpError, unauthorized } from './errors'
@@ -25,16 +25,16 @@ export interface Call {
 type Handler<C> = (call: C) => ccfapp.Response
 
 /** An endpoint of users with the mode readwrite. A signed request succeeds only once. */
-export const write = (handler: Handler<Call>) => answering(request => handler(userCall(request, true)))
+export const write = (handler: Handler<Call>) => responding(request => handler(userCall(request, true)))
 
 /** An endpoint of users with the mode readonly. A signed request can be repeated for some minutes. */
-export const read = (handler: Handler<Call>) => answering(request => handler(userCall(request, false)))
+export const read = (handler: Handler<Call>) => responding(request => handler(userCall(request, false)))
 
 /** An endpoint for anybody. */
 export const open = (handler: Handler<Omit<Call, 'user'>>) =>
-  answering(request => handler(callOf(request, () => request.body.arrayBuffer())))
+  responding(request => handler(callOf(request, () => request.body.arrayBuffer())))
 
-function answering(handler: ccfapp.EndpointFn): ccfapp.EndpointFn {
+function responding(handler: ccfapp.EndpointFn): ccfapp.EndpointFn {
   return request => {
     try {
       return handler(request)

@@ -1,4 +1,4 @@
-/** An error for the caller. It becomes an answer in the service's format: {"error":{"code","message"}}. */
+/** An error for the caller. It becomes a response in the service's format: {"error":{"code","message"}}. */
 export class HttpError extends Error {
   constructor(
     readonly status: number,

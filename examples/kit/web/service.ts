@@ -3,7 +3,7 @@ import { type Bytes, concat, decodePEM, hex, sha256, utf8 } from './bytes'
 import { cbor, signCose } from './cose'
 import type { Identity } from './identity'
 
-/** The service's answer to a request that failed. The status is 0 if there was no answer. */
+/** The service's response to a request that failed. The status is 0 if there was no response. */
 export class ServiceError extends Error {
   constructor(
     readonly status: number,
@@ -46,17 +46,17 @@ export async function send(
   }
   if (init.method === 'GET') return ask(url.href, init)
   init.headers.set('x-synod-wait', 'committed')
-  const answer = await ask(url.href, init)
-  if (answer.txid && answer.headers.get('x-synod-status') !== 'Committed') await committed(answer.txid)
-  return answer
+  const reply = await ask(url.href, init)
+  if (reply.txid && reply.headers.get('x-synod-status') !== 'Committed') await committed(reply.txid)
+  return reply
 }
 
 /** Calls the application without a signature. Asks again while the node reads its ledger. */
-export const get = (path: string) => until(`/app${path}`, answer => answer.status !== 202)
+export const get = (path: string) => until(`/app${path}`, reply => reply.status !== 202)
 
 export async function committed(txid: string): Promise<void> {
-  const status = (answer: Answer) => answer.json<{ status: string }>().status
-  const last = await until(`/node/tx?transaction_id=${txid}`, answer => /^(Committed|Invalid)$/.test(status(answer)))
+  const status = (reply: Answer) => reply.json<{ status: string }>().status
+  const last = await until(`/node/tx?transaction_id=${txid}`, reply => /^(Committed|Invalid)$/.test(status(reply)))
   if (status(last) === 'Invalid') {
     throw new ServiceError(503, 'TransactionReplicationFailed', `Transaction ${txid} was not committed. Try again.`)
   }
@@ -65,7 +65,7 @@ export async function committed(txid: string): Promise<void> {
 /** Fetches a receipt. It is not verified here: `synod receipt verify` does that. */
 export async function receipt(txid: string): Promise<object> {
   await committed(txid)
-  return (await until(`/node/receipt?transaction_id=${txid}`, answer => answer.status !== 202)).json()
+  return (await until(`/node/receipt?transaction_id=${txid}`, reply => reply.status !== 202)).json()
 }
 
 export const serviceCertificate = async (): Promise<string> =>
@@ -84,10 +84,10 @@ async function signed(who: Identity, method: string, path: string, body: Bytes):
   return signCose(who, [[cbor.int(4), cbor.bstr(utf8(who.id))]], concat(utf8(`${JSON.stringify(intent)}\n`), body))
 }
 
-async function until(url: string, done: (answer: Answer) => boolean): Promise<Answer> {
+async function until(url: string, done: (reply: Answer) => boolean): Promise<Answer> {
   for (const end = Date.now() + 60_000; Date.now() < end; ) {
-    const answer = await ask(url)
-    if (done(answer)) return answer
+    const reply = await ask(url)
+    if (done(reply)) return reply
     await new Promise(resolve => setTimeout(resolve, 100))
   }
   throw new ServiceError(0, 'Timeout', `No result after one minute: ${url}. Try again later.`)
@@ -95,7 +95,7 @@ async function until(url: string, done: (answer: Answer) => boolean): Promise<An
 
 async function ask(url: string, init?: RequestInit): Promise<Answer> {
   const response = await fetch(url, { cache: 'no-store', ...init }).catch(() => {
-    throw new ServiceError(0, 'Unreachable', 'The service does not answer. Check your connection, and try again.')
+    throw new ServiceError(0, 'Unreachable', 'The service does not respond. Check your connection, and try again.')
   })
   const { status, headers } = response
   const bytes = new Uint8Array(await response.arrayBuffer())
@@ -123,6 +123,6 @@ function errorOf(status: number, text: string): ServiceError {
     const { code, message } = JSON.parse(text).error
     return new ServiceError(status, code, message)
   } catch {
-    return new ServiceError(status, 'Unknown', `The service answered with status ${status}.`)
+    return new ServiceError(status, 'Unknown', `The service responded with status ${status}.`)
   }
 }

@@ -1,5 +1,5 @@
 // What the endpoints have in common: reading queries and bodies, and the
-// answers that are errors.
+// responses that are errors.
 import * as ccfapp from "@microsoft/ccf-app";
 
 export interface NewRecord {
@@ -12,7 +12,7 @@ export interface ErrorBody {
   error: { code: string; message: string };
 }
 
-// An error that knows its status; `answer` turns it into a response.
+// An error that knows its status; `respond` turns it into a response.
 export class HttpError extends Error {
   constructor(
     readonly statusCode: number,
@@ -23,7 +23,7 @@ export class HttpError extends Error {
   }
 }
 
-export function answer<T>(handler: () => ccfapp.Response<T>): ccfapp.Response {
+export function respond<T>(handler: () => ccfapp.Response<T>): ccfapp.Response {
   try {
     return handler();
   } catch (e) {

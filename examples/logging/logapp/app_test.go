@@ -283,8 +283,8 @@ func TestProofs(t *testing.T) {
 	alice.Get("/log/public/cose_signature").Expect(200).
 		ExpectBody(`{"cose_signature":"` + base64.StdEncoding.EncodeToString(proof.COSESignature) + `"}`)
 	alice.Get("/log/public/cose_endorsements").ExpectError(404, "ResourceNotFound")
-	answer := alice.Get("/log/public/cose_receipt").Expect(200).ExpectHeader("content-type", "application/cose")
-	r, err := receipt.ParseCOSE([]byte(answer.Body()))
+	response := alice.Get("/log/public/cose_receipt").Expect(200).ExpectHeader("content-type", "application/cose")
+	r, err := receipt.ParseCOSE([]byte(response.Body()))
 	if err != nil {
 		t.Fatal(err)
 	}

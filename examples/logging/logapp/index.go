@@ -55,7 +55,7 @@ func (ix *committedRecords) uninstall(c *app.Context) error {
 	return nil
 }
 
-// precondition answers with CCF's text, which is not in the usual format of errors.
+// precondition responds with CCF's text, which is not in the usual format of errors.
 func precondition(c *app.Context, text string) error {
 	c.Status(412)
 	c.Text(text)

@@ -13,7 +13,7 @@ import (
 	"synod/app"
 )
 
-// pageMax is the maximum number of transactions in one answer about a range, as in CCF.
+// pageMax is the maximum number of transactions in one response about a range, as in CCF.
 const pageMax = 10000
 
 const rangePath = "/log/public/historical/range"
@@ -21,7 +21,7 @@ const rangePath = "/log/public/historical/range"
 // past has the endpoints that read earlier transactions.
 type past struct{ index *app.KeyIndex }
 
-type receiptAnswer struct {
+type receiptResponse struct {
 	Msg     string          `json:"msg"`
 	Receipt json.RawMessage `json:"receipt"`
 }
@@ -32,7 +32,7 @@ type rangeEntry struct {
 	Msg   string      `json:"msg"`
 }
 
-type rangeAnswer struct {
+type rangeResponse struct {
 	NextLink string       `json:"@nextLink,omitempty"`
 	Entries  []rangeEntry `json:"entries"`
 }
@@ -58,10 +58,10 @@ func declarePast(a *app.App) {
 	get := func(path string, h app.Handler) *app.Endpoint { return a.Get(path, h, std...).Historical() }
 	app.Document[recordQuery, message](get("/log/private/historical", app.HistoricalQuery(private.before)))
 	app.Document[handleQuery, json.RawMessage](get("/log/private/historical/handle", byHandle))
-	app.Document[recordQuery, receiptAnswer](get("/log/private/historical_receipt", app.HistoricalQuery(private.proven)))
-	app.Document[recordQuery, receiptAnswer](get("/log/public/historical_receipt", app.HistoricalQuery(public.proven)))
-	app.Document[rangeQuery, rangeAnswer](get(rangePath, p.inRange))
-	app.Document[sparseQuery, rangeAnswer](get("/log/private/historical/sparse", sparse))
+	app.Document[recordQuery, receiptResponse](get("/log/private/historical_receipt", app.HistoricalQuery(private.proven)))
+	app.Document[recordQuery, receiptResponse](get("/log/public/historical_receipt", app.HistoricalQuery(public.proven)))
+	app.Document[rangeQuery, rangeResponse](get(rangePath, p.inRange))
+	app.Document[sparseQuery, rangeResponse](get("/log/private/historical/sparse", sparse))
 }
 
 // before returns the record that a transaction wrote, or status 204 if it did not write the
@@ -103,7 +103,7 @@ func (k kind) proven(c *app.Context, s *app.State) error {
 			return err
 		}
 	}
-	return c.JSON(receiptAnswer{msg, receipt})
+	return c.JSON(receiptResponse{msg, receipt})
 }
 
 func withoutClaims(receipt json.RawMessage) (json.RawMessage, error) {
@@ -191,7 +191,7 @@ func (p *past) inRange(c *app.Context) error {
 	if err != nil {
 		return err
 	}
-	answer := rangeAnswer{Entries: entries}
+	response := rangeResponse{Entries: entries}
 	if end != to {
 		next := p.index.Seqnos(key, end+1, min(to, end+1+pageMax))
 		if len(next) > 0 {
@@ -199,10 +199,10 @@ func (p *past) inRange(c *app.Context) error {
 			if _, err := list(c, records, id, next, end+1, min(to, end+1+pageMax)); err != nil && !errors.Is(err, app.ErrNotYet) {
 				return err
 			}
-			answer.NextLink = fmt.Sprintf("/app%s?from_seqno=%d&to_seqno=%d&id=%d", rangePath, end+1, to, id)
+			response.NextLink = fmt.Sprintf("/app%s?from_seqno=%d&to_seqno=%d&id=%d", rangePath, end+1, to, id)
 		}
 	}
-	return c.JSON(answer)
+	return c.JSON(response)
 }
 
 // bounds returns the first and the last transaction of a range query. If the query has no
@@ -274,7 +274,7 @@ func sparse(c *app.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.JSON(rangeAnswer{Entries: entries})
+	return c.JSON(rangeResponse{Entries: entries})
 }
 
 // list returns the writes to one record in some transactions. The handle is made from the

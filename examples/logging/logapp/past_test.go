@@ -86,11 +86,11 @@ func TestHistoricalRange(t *testing.T) {
 	all := func(path string) (got []string) {
 		for path != "" {
 			var page ranged
-			answer := alice.Get(path)
-			for answer.Status() == 202 { // the commit has just moved
-				answer = alice.Get(path)
+			response := alice.Get(path)
+			for response.Status() == 202 { // the commit has just moved
+				response = alice.Get(path)
 			}
-			answer.Expect(200).JSON(&page)
+			response.Expect(200).JSON(&page)
 			for _, e := range page.Entries {
 				got = append(got, fmt.Sprintf("%d %s", e.ID, e.Msg))
 			}

@@ -8,27 +8,27 @@ import (
 // The endpoints that hand out what proves a transaction, which the header
 // x-ms-ccf-transaction-id names.
 
-type signatureAnswer struct {
+type signatureResponse struct {
 	COSESignature []byte `json:"cose_signature"`
 }
 
-type endorsementsAnswer struct {
+type endorsementsResponse struct {
 	Endorsements [][]byte `json:"endorsements"`
 }
 
 func declareProofs(a *app.App) {
-	get := func(path string, answer func(c *app.Context, p *app.Proof) error) *app.Endpoint {
+	get := func(path string, response func(c *app.Context, p *app.Proof) error) *app.Endpoint {
 		return a.Get(path, app.HistoricalQuery(func(c *app.Context, s *app.State) error {
 			p, err := s.Proof()
 			if err != nil {
 				return err
 			}
-			return answer(c, p)
+			return response(c, p)
 		}), std...).Historical()
 	}
 	app.Document[app.None, app.None](get("/log/public/cbor_merkle_proof", merkleProof))
-	app.Document[app.None, endorsementsAnswer](get("/log/public/cose_endorsements", endorsements))
-	app.Document[app.None, signatureAnswer](get("/log/public/cose_signature", coseSignature))
+	app.Document[app.None, endorsementsResponse](get("/log/public/cose_endorsements", endorsements))
+	app.Document[app.None, signatureResponse](get("/log/public/cose_signature", coseSignature))
 	app.Document[app.None, app.None](get("/log/public/cose_receipt", coseReceipt))
 	app.Document[app.None, app.None](a.Get("/cose_signatures_config", signaturesConfig, std...).ReadOnly().Forward(app.ForwardNever))
 }
@@ -50,14 +50,14 @@ func endorsements(c *app.Context, p *app.Proof) error {
 	if p.COSEEndorsements == nil {
 		return nothing("COSE endorsements")
 	}
-	return c.JSON(endorsementsAnswer{p.COSEEndorsements})
+	return c.JSON(endorsementsResponse{p.COSEEndorsements})
 }
 
 func coseSignature(c *app.Context, p *app.Proof) error {
 	if p.COSESignature == nil {
 		return nothing("COSE signature")
 	}
-	return c.JSON(signatureAnswer{p.COSESignature})
+	return c.JSON(signatureResponse{p.COSESignature})
 }
 
 func coseReceipt(c *app.Context, p *app.Proof) error {

@@ -73,16 +73,16 @@ func (message) OpenAPIName() string { return "LoggingGet__Out" }
 func (stored) OpenAPIName() string { return "LoggingPut__Out" }
 
 // OpenAPIName is the schema's name.
-func (signatureAnswer) OpenAPIName() string { return "LoggingGetCoseSignature__Out" }
+func (signatureResponse) OpenAPIName() string { return "LoggingGetCoseSignature__Out" }
 
 // OpenAPIName is the schema's name.
-func (endorsementsAnswer) OpenAPIName() string { return "LoggingGetCoseEndorsements__Out" }
+func (endorsementsResponse) OpenAPIName() string { return "LoggingGetCoseEndorsements__Out" }
 
 // OpenAPIName is the schema's name.
-func (receiptAnswer) OpenAPIName() string { return "LoggingGetReceipt__Out" }
+func (receiptResponse) OpenAPIName() string { return "LoggingGetReceipt__Out" }
 
 // OpenAPIName is the schema's name.
 func (rangeEntry) OpenAPIName() string { return "LoggingGetHistoricalRange__Entry" }
 
 // OpenAPIName is the schema's name.
-func (rangeAnswer) OpenAPIName() string { return "LoggingGetHistoricalRange__Out" }
+func (rangeResponse) OpenAPIName() string { return "LoggingGetHistoricalRange__Out" }

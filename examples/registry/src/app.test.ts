@@ -3,7 +3,7 @@ import { app, beforeEach, expect, test } from 'synod:test'
 import { ccf } from '@microsoft/ccf-app/global'
 import { hex } from 'kit/app'
 import { sha256, utf8 } from './bytes'
-import type { EntryPage } from './formats/answers'
+import type { EntryPage } from './formats/responses'
 import { readCbor } from './formats/cbor'
 import { readSign1, writeSign1 } from './formats/cose'
 import * as fixtures from './testing/fixtures'
@@ -21,9 +21,9 @@ const indexes = (page: EntryPage) => page.entries.map(entry => entry.index)
 
 function refuses(statement: Uint8Array, status: number, message: string): void {
   const before = log().total
-  const answer = post(statement)
-  expect(answer.text()).toMatch(message)
-  expect(answer.status).toBe(status)
+  const response = post(statement)
+  expect(response.text()).toMatch(message)
+  expect(response.status).toBe(status)
   expect(log().total).toBe(before)
 }
 
@@ -31,9 +31,9 @@ for (const [algorithm, statement] of Object.entries(fixtures.statements)) {
   test(`registers a statement that pyscitt has signed with ${algorithm}`, () => {
     refuses(statement, 403, 'have not admitted the issuer')
     admit(fixtures.issuer, { name: 'Müller & Söhne' })
-    const answer = app.post('/entries', { body: statement })
+    const response = app.post('/entries', { body: statement })
     const entry = app.get('/log/0').json()
-    expect([answer.status, answer.headers.location]).toEqual([303, `/entries/${entry.txid}`])
+    expect([response.status, response.headers.location]).toEqual([303, `/entries/${entry.txid}`])
     expect([entry.issuerName, entry.subject, entry.contentType]).toEqual([
       'Müller & Söhne',
       'widget',
@@ -44,9 +44,9 @@ for (const [algorithm, statement] of Object.entries(fixtures.statements)) {
 }
 
 test('errors are CBOR for clients of SCITT', () => {
-  const answer = app.post('/entries', { body: newIssuer().sign('a') })
-  expect(answer.headers['content-type']).toBe('application/concise-problem-details+cbor')
-  expect((readCbor(new Uint8Array(answer.bytes), 'It') as Map<number, string>).get(-1)).toBe('PolicyFailed')
+  const response = app.post('/entries', { body: newIssuer().sign('a') })
+  expect(response.headers['content-type']).toBe('application/concise-problem-details+cbor')
+  expect((readCbor(new Uint8Array(response.bytes), 'It') as Map<number, string>).get(-1)).toBe('PolicyFailed')
 })
 
 test('the rule limits subjects and content types, and everybody can read it', () => {
@@ -104,8 +104,8 @@ test('a statement that comes again keeps its entry', () => {
   const first = post(statement)
   post(acme.sign('a', 'newer'))
   for (const again of [statement, writeSign1(readSign1(statement, 'It'), new Map([['note', 'unsigned']]))]) {
-    const answer = post(again)
-    expect([answer.status, answer.json(), answer.headers.location]).toEqual([200, { index: 0 }, first.headers.location])
+    const response = post(again)
+    expect([response.status, response.json(), response.headers.location]).toEqual([200, { index: 0 }, first.headers.location])
   }
   refuses(acme.sign('a'), 409, 'with another signature')
 })
@@ -151,9 +151,9 @@ test('there is one checkpoint for each size', () => {
 })
 
 test('an empty register says that it has nothing to prove', () => {
-  const answer = app.get('/proofs/inclusion?index=0&size=1')
-  expect(answer.status).toBe(400)
-  expect(answer.text()).toMatch('The register is empty')
+  const response = app.get('/proofs/inclusion?index=0&size=1')
+  expect(response.status).toBe(400)
+  expect(response.text()).toMatch('The register is empty')
 })
 
 test('refuses numbers outside the register', () => {

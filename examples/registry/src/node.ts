@@ -2,7 +2,7 @@
 import { ccf, type HistoricalState } from '@microsoft/ccf-app/global'
 import { HttpError } from 'kit/app'
 
-/** The answer exists, or may exist soon: the client should ask again. pyscitt knows this code. */
+/** The response exists, or may exist soon: the client should ask again. pyscitt knows this code. */
 export const notYet = (message: string) => new HttpError(503, 'TransactionNotCached', message)
 
 /** The ID of a transaction that this node has. */

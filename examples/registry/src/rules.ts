@@ -1,7 +1,7 @@
 // The registration policy. Only constitution/issuers.js writes its table.
 import * as ccfapp from '@microsoft/ccf-app'
 import { HttpError } from 'kit/app'
-import type { Rule, Rules } from './formats/answers'
+import type { Rule, Rules } from './formats/responses'
 import { txidOf } from './node'
 import type { Statement } from './formats/statement'
 

@@ -1,6 +1,6 @@
 // One entry. What it shows comes from the statement whose proofs it checks, except where it says otherwise.
 import { byId, download, el } from 'kit/web'
-import type { Entry } from '../src/formats/answers'
+import type { Entry } from '../src/formats/responses'
 import { asBytes, asList } from '../src/formats/cbor'
 import { label, writeSign1 } from '../src/formats/cose'
 import { readStatement } from '../src/formats/statement'

@@ -1,6 +1,6 @@
 // The entries, page by page, and the rules.
 import { byId, el, table } from 'kit/web'
-import type { EntryPage, Rules } from '../src/formats/answers'
+import type { EntryPage, Rules } from '../src/formats/responses'
 import { button, entries, foreign, time, view } from './parts'
 import { read } from './service'
 

@@ -1,5 +1,5 @@
 import { byId, type Identity, identityPanel, onSubmit } from 'kit/web'
-import type { Rules } from '../src/formats/answers'
+import type { Rules } from '../src/formats/responses'
 import { showEntry } from './entry'
 import { showEntries, showRules } from './lists'
 import { ask, read } from './service'
@@ -20,12 +20,12 @@ async function followAddress(): Promise<void> {
 }
 
 async function register(statement: Uint8Array): Promise<string> {
-  const answer = await ask('POST', '/entries', statement)
-  const { index } = answer.json<{ index: number }>()
+  const response = await ask('POST', '/entries', statement)
+  const { index } = response.json<{ index: number }>()
   byId<HTMLFormElement>('search').reset()
   await Promise.all([showState(), showEntries(''), showRules()])
   location.hash = `entry-${index}`
-  return answer.status === 201 ? `Registered as entry ${index}.` : `This statement is entry ${index} already.`
+  return response.status === 201 ? `Registered as entry ${index}.` : `This statement is entry ${index} already.`
 }
 
 onSubmit(byId('search'), data => showEntries(data.get('subject') as string))

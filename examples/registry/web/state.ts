@@ -1,6 +1,6 @@
 // The present checkpoint. The browser keeps the last one, and so checks at each visit that history is unchanged.
 import { byId, download, el } from 'kit/web'
-import type { Checkpoint } from '../src/formats/answers'
+import type { Checkpoint } from '../src/formats/responses'
 import { button, entries, facts, message, reason, view } from './parts'
 import { ask } from './service'
 import { checkCheckpoint, checkConsistency } from './verify'

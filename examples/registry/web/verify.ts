@@ -2,7 +2,7 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { hexToBytes } from '@noble/hashes/utils.js'
 import { type Bytes, concat, unbase64, utf8 } from 'kit/web'
-import { type Checkpoint, type ConsistencyProof, checkpointText, type InclusionProof } from '../src/formats/answers'
+import { type Checkpoint, type ConsistencyProof, checkpointText, type InclusionProof } from '../src/formats/responses'
 import { asBytes, asList, asMap, readCbor } from '../src/formats/cbor'
 import { label, readSign1, toBeSigned } from '../src/formats/cose'
 import { includes, isPrefix, same } from '../src/formats/merkle'

@@ -1,25 +1,25 @@
 // Turns the users of a sandbox into banks, and submits an invented file for each. Noise that
 // hides a whole bank leaves useful sums only if there are many banks.
 //
-//   node samples/make-banks.mjs FOLDER_OF_THE_SANDBOX
+//   node samples/make-banks.mjs SANDBOX_DIR
 import { execFileSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { join } from 'node:path'
 
-const folder = process.argv[2]
+const directory = process.argv[2]
 const { SYNOD_URL, SYNOD_SERVICE_CERT } = process.env
-if (!folder || !SYNOD_URL || !SYNOD_SERVICE_CERT) {
-  console.error('Set SYNOD_URL and SYNOD_SERVICE_CERT, and run: node samples/make-banks.mjs FOLDER_OF_THE_SANDBOX')
+if (!directory || !SYNOD_URL || !SYNOD_SERVICE_CERT) {
+  console.error('Set SYNOD_URL and SYNOD_SERVICE_CERT, and run: node samples/make-banks.mjs SANDBOX_DIR')
   process.exit(2)
 }
 const rules = JSON.parse(readFileSync(new URL('first-round.json', import.meta.url))).actions[1].args
 
 const named = kind =>
-  readdirSync(folder)
+  readdirSync(directory)
     .filter(file => new RegExp(`^${kind}\\d+_cert\\.pem$`).test(file))
-    .map(file => join(folder, file.replace('_cert.pem', '')))
+    .map(file => join(directory, file.replace('_cert.pem', '')))
     .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
 
 const banks = named('user').map((prefix, i) => ({

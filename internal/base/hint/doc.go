@@ -1,4 +1,4 @@
-// Package hint adds advice to errors: how the reader can solve the problem. Programs print
+// Package hint adds advice to errors: how the reader can solve the problem. Commands print
 // the hint on a separate line.
 //
 // Any error type can provide its own hint with a method Hint() string.

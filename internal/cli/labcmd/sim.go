@@ -26,17 +26,17 @@ import (
 
 // simResult is what a simulation of many seeds found.
 type simResult struct {
-	Seeds     uint64       `json:"seeds"`
-	Steps     int          `json:"steps"`
-	Seconds   float64      `json:"seconds"`
-	Entries   uint64       `json:"entries"`   // committed
-	Nodes     int          `json:"nodes"`     // that took part
-	Snapshot  int          `json:"snapshots"` // of them, began with a snapshot
-	Writes    int          `json:"writes"`
-	Lost      int          `json:"lost"` // writes that were lost before they were committed
-	Reads     int          `json:"reads"`
-	Overtaken int          `json:"overtaken"` // times that a node continued after a snapshot
-	Lives     *life.Result `json:"lives,omitempty"`
+	Seeds    uint64       `json:"seeds"`
+	Steps    int          `json:"steps"`
+	Seconds  float64      `json:"seconds"`
+	Entries  uint64       `json:"entries"`   // committed
+	Nodes    int          `json:"nodes"`     // that took part
+	Snapshot int          `json:"snapshots"` // of them, began with a snapshot
+	Writes   int          `json:"writes"`
+	Lost     int          `json:"lost"` // writes that were lost before they were committed
+	Reads    int          `json:"reads"`
+	CatchUps int          `json:"overtaken"` // times that a node continued after a snapshot
+	Lives    *life.Result `json:"lives,omitempty"`
 	// Changed is what became of the files of a small service.
 	Changed  map[string]life.Changed `json:"changed,omitempty"`
 	Failures []simFailure            `json:"failures"`
@@ -57,7 +57,7 @@ func (r *simResult) add(o *simResult) {
 	r.Writes += o.Writes
 	r.Lost += o.Lost
 	r.Reads += o.Reads
-	r.Overtaken += o.Overtaken
+	r.CatchUps += o.CatchUps
 	r.Failures = append(r.Failures, o.Failures...)
 	if o.Lives != nil {
 		if r.Lives == nil {
@@ -171,7 +171,7 @@ func (o *simOptions) run(ctx context.Context, p *command.Printer, r *simResult) 
 		one, err := sim.Run(cfg)
 		result := &simResult{
 			Seeds: 1, Entries: uint64(one.Committed), Nodes: one.Nodes, Snapshot: one.Snapshots,
-			Writes: one.Writes, Lost: one.Lost, Reads: one.Reads, Overtaken: one.CatchUps,
+			Writes: one.Writes, Lost: one.Lost, Reads: one.Reads, CatchUps: one.CatchUps,
 		}
 		if err != nil {
 			result.Failures = []simFailure{{seed, cfg.Nodes, err.Error()}}
@@ -285,7 +285,7 @@ func printSim(p *command.Printer, r *simResult) error {
 		fmt.Fprintf(p.Out, "%d seeds of %d steps in %.1f s, %d failed\n", r.Seeds, r.Steps, r.Seconds, len(r.Failures))
 		fmt.Fprintf(p.Out, "%d entries committed; %d nodes took part, %d of them from a snapshot; %d writes and %d reads confirmed, %d writes lost before\n",
 			r.Entries, r.Nodes, r.Snapshot, r.Writes, r.Reads, r.Lost)
-		fmt.Fprintf(p.Out, "%d times a node that was left behind continued after a snapshot\n", r.Overtaken)
+		fmt.Fprintf(p.Out, "%d times a node that was left behind continued after a snapshot\n", r.CatchUps)
 	}
 	return r.failed()
 }

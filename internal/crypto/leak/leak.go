@@ -127,7 +127,7 @@ func findBinary(b []byte) string {
 }
 
 // textForms are the keys that tools write as text. Each pattern needs a part of the key itself,
-// because programs that read keys mention the marks.
+// because code that reads keys mentions the marks.
 var textForms = []struct {
 	name, mark string
 	after      *regexp.Regexp
@@ -145,7 +145,7 @@ const member = `(?:d|p|q|dp|dq|qi|k|priv)`
 // Members of a JSON Web Key, in JSON, JavaScript or YAML (RFC 7518, section 6).
 var (
 	keyType = regexp.MustCompile(`^["']?\s*:\s*["']?(?:RSA|EC|OKP|oct|AKP|P-\d|Ed\d|X\d|secp)`)
-	// Outside JSON, a value needs a key's length: programs have objects such as {d: "string"}.
+	// Outside JSON, a value needs a key's length: scripts have objects such as {d: "string"}.
 	privateMember = regexp.MustCompile(`(?i)(?:^|[{,\s])(?:"` + member + `"\s*:\s*"[\w+/=-]{4,}"|'?` + member + `'?\s*:\s*(?:["'\x60][\w+/-]{16}|[\w+/-]{32}))`)
 )
 

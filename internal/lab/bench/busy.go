@@ -19,7 +19,7 @@ const (
 	busyProposals = 10
 )
 
-// busySource is an endpoint that takes about 140 ms of a processor.
+// busySource is an endpoint that takes about 140 ms of a CPU.
 const busySource = `
 export function work(request) {
   let sum = 0;
@@ -40,7 +40,7 @@ func busyBundle() json.RawMessage {
 	return b
 }
 
-// measureBusy passes proposals while clients keep every processor at work in the
+// measureBusy passes proposals while clients keep every CPU at work in the
 // application: members must be able to replace it.
 func (s *Suite) measureBusy(ctx context.Context) error {
 	return s.with(ctx, Plan{Binary: "synod-node", Nodes: 1, Bundle: busyBundle()}, func(service *Service) error {

@@ -12,7 +12,7 @@ import (
 // rounds is how often a load runs on each of the services that are compared. The median counts.
 const rounds = 3
 
-// The programs of a build of CCF, below its build directory.
+// The binaries of a build of CCF, below its build directory.
 const (
 	ccfNative = "samples/apps/logging/logging"
 	ccfScript = "js_generic"
@@ -53,7 +53,7 @@ func (s *Suite) measureCCF(ctx context.Context) error {
 		{"JavaScript, reused", "synod-node", ccfScript, 1, scriptBundle("k", "")},
 	} {
 		s.subject = c.name
-		// CCF's own benchmarks have this tick. Its default of 10 ms would slow its answers down.
+		// CCF's own benchmarks have this tick. Its default of 10 ms would slow its responses down.
 		theirs := Plan{Binary: filepath.Join(dir, c.theirs), Nodes: c.nodes, Bundle: c.bundle, Config: map[string]any{"tick_interval": "1ms"}}
 		err := s.with(ctx, Plan{Binary: c.ours, Nodes: c.nodes, Bundle: c.bundle}, func(ours *Service) error {
 			return s.with(ctx, theirs, func(ccf *Service) error { return s.compare(ctx, ours, ccf) })

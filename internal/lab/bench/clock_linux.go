@@ -6,9 +6,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// processorTime is the user and system time that a process has spent; 0 if it cannot be read.
+// cpuTime is the user and system time that a process has spent; 0 if it cannot be read.
 // /proc has it only in steps of 10 ms, which is too coarse for a thousand requests.
-func processorTime(pid int) time.Duration {
+func cpuTime(pid int) time.Duration {
 	clock := int32(^pid<<3 | 2) //nolint:gosec // as clock_getcpuclockid makes it; process IDs have 22 bits
 	var t unix.Timespec
 	if pid == 0 || unix.ClockGettime(clock, &t) != nil {

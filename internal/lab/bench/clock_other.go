@@ -4,5 +4,5 @@ package bench
 
 import "time"
 
-// processorTime is known only on Linux.
-func processorTime(int) time.Duration { return 0 }
+// cpuTime is known only on Linux.
+func cpuTime(int) time.Duration { return 0 }

@@ -11,7 +11,7 @@ import (
 // pollGap is between two polls: they are a load themselves.
 const pollGap = 100 * time.Microsecond
 
-// Commit measures the time from the answer to a write until its commit. Writes are sent one
+// Commit measures the time from the response to a write until its commit. Writes are sent one
 // at a time, at regular intervals. The status of each is requested again and again until it
 // is committed.
 type Commit struct {
@@ -48,7 +48,7 @@ func (m Commit) Run(ctx context.Context, t Target) (CommitResult, error) {
 		if err != nil {
 			return CommitResult{}, err
 		}
-		answered := time.Now()
+		responded := time.Now()
 		poll := Get("/app/tx?transaction_id=" + a.txID)
 		for {
 			time.Sleep(pollGap)
@@ -63,7 +63,7 @@ func (m Commit) Run(ctx context.Context, t Target) (CommitResult, error) {
 				return CommitResult{}, fmt.Errorf("transaction %s became invalid", a.txID)
 			}
 		}
-		latencies = append(latencies, time.Since(answered))
+		latencies = append(latencies, time.Since(responded))
 	}
 	slices.Sort(latencies)
 	return CommitResult{P50: quantile(latencies, 0.50), P99: quantile(latencies, 0.99)}, nil

@@ -1,5 +1,5 @@
 // Package bench measures running services from the outside. It measures load over HTTP/1.1
-// and mutual TLS, the latency of answers and of commits, processor time for each request,
+// and mutual TLS, the latency of responses and of commits, CPU time for each request,
 // memory, and the cost of failures, new nodes and recoveries. For comparison, it also
 // measures a build of CCF, etcd, immudb and a plain Go service, in the same run.
 //

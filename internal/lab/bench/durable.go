@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// measureDurable compares writes that are answered once a majority has them on
+// measureDurable compares writes that are acknowledged once a majority has them on
 // disk, ours signed too, with those of the peers. They take turns.
 func (s *Suite) measureDurable(ctx context.Context) error {
 	for _, nodes := range []int{1, 3} {
@@ -49,7 +49,7 @@ func (s *Suite) besidePeers(ctx context.Context, service *Service) (err error) {
 			return err
 		}
 	}
-	s.printf("\nWrites answered when committed (signed and on the disks of a majority), nodes: %d, median of %d runs in turn.\n"+
+	s.printf("\nWrites acknowledged when committed (signed and on the disks of a majority), nodes: %d, median of %d runs in turn.\n"+
 		"The ratios are our figure ÷ the peer's (goal: 1, 2 and 3 times etcd's requests/s):\n", nodes, rounds)
 	defer s.table()()
 	for _, connections := range []int{1, 16, 64} {

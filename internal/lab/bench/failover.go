@@ -11,11 +11,11 @@ import (
 	"time"
 )
 
-// measureFailover kills the primary of three, several times over. A backup
+// measureFailover kills the primary of three, several times over. A follower
 // stands for election between half of the timeout and the whole after it last
 // heard of the primary.
 func (s *Suite) measureFailover(ctx context.Context) error {
-	s.printf("\nnative, three nodes, kill -9 of the primary: time until a poll sees that a survivor leads, from then until the service's commit is in its view, and from the kill until a write is answered as committed; minimum / median / maximum\n")
+	s.printf("\nnative, three nodes, kill -9 of the primary: time until a poll sees that a survivor leads, from then until the service's commit is in its view, and from the kill until a write is acknowledged as committed; minimum / median / maximum\n")
 	for _, c := range []struct {
 		timeout string
 		runs    int
@@ -48,7 +48,7 @@ func (s *Suite) measureFailover(ctx context.Context) error {
 type failover struct {
 	elected time.Duration // kill → a poll sees that a survivor leads; this can be after write
 	commit  time.Duration // … → a poll sees that the service's commit is in the new view
-	write   time.Duration // kill → a write is answered as committed
+	write   time.Duration // kill → a write is acknowledged as committed
 }
 
 func sorted(all []failover, of func(failover) time.Duration) []time.Duration {
@@ -75,7 +75,7 @@ func spread(all []failover, of func(failover) time.Duration) string {
 
 // loseThePrimary kills the first node and watches the others.
 func loseThePrimary(ctx context.Context, service *Service) (failover, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	survivors := service.Nodes[1:]
 	warm := Load{
@@ -119,7 +119,7 @@ func loseThePrimary(ctx context.Context, service *Service) (failover, error) {
 			seen()
 		})
 		wg.Go(func() {
-			if until(writing, n.Target, postCommitted(0, 0), func(a answer) bool { return a.status == 200 && a.outcome == "Committed" }) == nil {
+			if until(writing, n.Target, postCommitted(0, 0), func(a reply) bool { return a.status == 200 && a.outcome == "Committed" }) == nil {
 				note(&f.write, nil)
 				written()
 			}
@@ -136,19 +136,19 @@ func loseThePrimary(ctx context.Context, service *Service) (failover, error) {
 	return f, nil
 }
 
-func leads(a answer) bool { return bytes.Contains(a.body, []byte(`"Leader"`)) }
+func leads(a reply) bool { return bytes.Contains(a.body, []byte(`"Leader"`)) }
 
 // inNewView says whether the service's commit is beyond the first view, 2.
-func inNewView(a answer) bool {
+func inNewView(a reply) bool {
 	var commit struct {
 		ID string `json:"transaction_id"`
 	}
 	return json.Unmarshal(a.body, &commit) == nil && commit.ID != "" && commit.ID[:2] != "2."
 }
 
-// until asks a node the same, each millisecond or as fast as it answers, until
-// the answer is right or ctx ends. A connection that breaks is made again.
-func until(ctx context.Context, t Target, request []byte, right func(answer) bool) error {
+// until asks a node the same, each millisecond or as fast as it responds, until
+// the response is right or ctx ends. A connection that breaks is made again.
+func until(ctx context.Context, t Target, request []byte, right func(reply) bool) error {
 	for ; ctx.Err() == nil; time.Sleep(time.Millisecond) {
 		c, err := dial(ctx, t)
 		if err != nil {
@@ -164,7 +164,7 @@ func until(ctx context.Context, t Target, request []byte, right func(answer) boo
 }
 
 // asks is until on one connection, as long as that lasts.
-func asks(ctx context.Context, c *conn, request []byte, right func(answer) bool) bool {
+func asks(ctx context.Context, c *conn, request []byte, right func(reply) bool) bool {
 	// A request that waits for a primary must not outlive its use.
 	defer context.AfterFunc(ctx, func() { _ = c.net.NetConn().Close() })()
 	for ; ctx.Err() == nil; time.Sleep(time.Millisecond) {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Figure is one measurement, for programs. Run prints the same values for people.
+// Figure is one measurement, for scripts. Run prints the same values for people.
 type Figure struct {
 	Section string `json:"section"`
 	// Of names the measured service and its load.

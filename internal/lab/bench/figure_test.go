@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestFigures holds what programs read: what was measured where, and units in the
+// TestFigures holds what scripts read: what was measured where, and units in the
 // names of the values.
 func TestFigures(t *testing.T) {
 	s := &Suite{section: "three", subject: "native, three nodes"}
@@ -28,7 +28,7 @@ func TestFigures(t *testing.T) {
 	}
 }
 
-// Without /proc, all processor times are 0. The other figures of a long run must not be lost.
+// Without /proc, all CPU times are 0. The other figures of a long run must not be lost.
 func TestFigureWithoutProcessorTime(t *testing.T) {
 	s, ours, theirs := &Suite{}, 0.0, 0.0
 	s.figure("read", 1, map[string]float64{"p50_ms": 2, "cpu_ratio": theirs / ours, "with_own_cores_per_s": 1e6 / ours})

@@ -122,12 +122,12 @@ func (s *Suite) catchUp(ctx context.Context, service *Service, snapshot bool) er
 	}
 	trusted := time.Now()
 	primary := service.Nodes[0].PID
-	cpu, leads := processorTime(n.PID), processorTime(primary)
+	cpu, leads := cpuTime(n.PID), cpuTime(primary)
 	if err := service.serving(ctx, n); err != nil {
 		return err
 	}
 	took := time.Since(trusted)
-	cpu, leads = processorTime(n.PID)-cpu, processorTime(primary)-leads
+	cpu, leads = cpuTime(n.PID)-cpu, cpuTime(primary)-leads
 	how := "the whole log"
 	if snapshot {
 		how = "a snapshot"

@@ -21,15 +21,15 @@ type Target struct {
 	PID     int // process ID of the node
 }
 
-// Load is one run. Each connection sends its next request when it has the answer to the
+// Load is one run. Each connection sends its next request when it has the response to the
 // last one, and with a Rate not before the request is due.
 type Load struct {
 	Targets     []Target // connections are distributed evenly over them
-	Watch       []int    // IDs of the processes whose processor time is measured
+	Watch       []int    // IDs of the processes whose CPU time is measured
 	Connections int
 	Duration    time.Duration
 	// Rate is the number of requests that are due in each second, over all connections, however
-	// slow the answers are. 0 means as many as are answered.
+	// slow the responses are. 0 means as many as the service completes.
 	Rate int
 	// Each is the number of different requests that each connection sends. If it is 0,
 	// requests are repeated until the time has passed.
@@ -39,29 +39,29 @@ type Load struct {
 	Request func(c, i int) []byte
 	// Distinct is the number of different requests that a connection repeats; 0 means 100.
 	Distinct int
-	// Status is the required HTTP status of every answer; 0 means 200.
+	// Status is the required HTTP status of every response; 0 means 200.
 	Status int
 	// Again has the statuses after which a request is repeated.
 	Again []int
-	// Committed requires that every answer reports a committed transaction.
+	// Committed requires that every response reports a committed transaction.
 	Committed bool
 }
 
 // Result is the result of a load.
 type Result struct {
-	Requests int
-	Answered []int // requests of each target
-	Elapsed  time.Duration
-	P50, P99 time.Duration
-	CPU      []time.Duration // of each watched process, per request
-	Resident []int64         // memory of each watched process at the end, in bytes
+	Requests  int
+	Completed []int // requests of each target
+	Elapsed   time.Duration
+	P50, P99  time.Duration
+	CPU       []time.Duration // of each watched process, per request
+	Resident  []int64         // memory of each watched process at the end, in bytes
 }
 
 // PerSecond returns the number of requests per second.
 func (r Result) PerSecond() float64 { return float64(r.Requests) / r.Elapsed.Seconds() }
 
 // Run opens the connections, sends one request on each to prepare it, and then starts the
-// load. An unexpected answer ends the run.
+// load. An unexpected response ends the run.
 func (l Load) Run(ctx context.Context) (Result, error) {
 	if l.Each > 0 {
 		l.Duration = time.Hour
@@ -91,7 +91,7 @@ func (l Load) Run(ctx context.Context) (Result, error) {
 		}
 	}
 
-	before := processorTimes(l.Watch)
+	before := cpuTimes(l.Watch)
 	start := time.Now()
 	latencies := make([][]time.Duration, l.Connections)
 	errs := make([]error, l.Connections)
@@ -103,19 +103,19 @@ func (l Load) Run(ctx context.Context) (Result, error) {
 		})
 	}
 	wg.Wait()
-	res := Result{Elapsed: time.Since(start), CPU: processorTimes(l.Watch)}
+	res := Result{Elapsed: time.Since(start), CPU: cpuTimes(l.Watch)}
 	if err := errors.Join(append(errs, ctx.Err())...); err != nil {
 		return Result{}, err
 	}
-	res.Answered = make([]int, len(l.Targets))
+	res.Completed = make([]int, len(l.Targets))
 	for i := range latencies {
-		res.Answered[i%len(l.Targets)] += len(latencies[i])
+		res.Completed[i%len(l.Targets)] += len(latencies[i])
 	}
 	all := slices.Concat(latencies...)
 	slices.Sort(all)
 	res.Requests = len(all)
 	if len(all) == 0 {
-		return res, errors.New("no request was answered in time")
+		return res, errors.New("no request got a response in time")
 	}
 	res.P50, res.P99 = quantile(all, 0.50), quantile(all, 0.99)
 	for i, pid := range l.Watch {
@@ -126,7 +126,7 @@ func (l Load) Run(ctx context.Context) (Result, error) {
 }
 
 // send sends the requests of one connection, and returns their times. A request that is due while
-// the one before has no answer yet counts from when it was due. Otherwise a slow answer would
+// the one before has no response yet counts from when it was due. Otherwise a slow response would
 // leave out just those requests that it delays ("coordinated omission").
 func (l Load) send(ctx context.Context, start time.Time, connection int, request func(n int) error) (latencies []time.Duration, err error) {
 	for n := 0; ctx.Err() == nil && (l.Each == 0 || n < l.Each); n++ {
@@ -151,17 +151,17 @@ func (l Load) send(ctx context.Context, start time.Time, connection int, request
 	return latencies, nil
 }
 
-// once sends a request and makes sure that the answer counts.
+// once sends a request and makes sure that the response counts.
 func (l Load) once(c *conn, request []byte) error {
 	a, err := c.exchange(request)
-	for first := time.Now(); err == nil && slices.Contains(l.Again, a.status) && time.Since(first) < patience; {
+	for first := time.Now(); err == nil && slices.Contains(l.Again, a.status) && time.Since(first) < waitTimeout; {
 		a, err = c.exchange(request)
 	}
 	if err == nil && a.status != l.Status {
 		err = fmt.Errorf("status %d where %d was expected: %s", a.status, l.Status, a.body)
 	}
 	if err == nil && l.Committed && a.outcome != "Committed" {
-		err = fmt.Errorf("transaction %s is answered as %q, not committed", a.txID, a.outcome)
+		err = fmt.Errorf("transaction %s has the status %q, want committed", a.txID, a.outcome)
 	}
 	return err
 }
@@ -189,8 +189,8 @@ func dial(ctx context.Context, t Target) (*conn, error) {
 // Close ends the connection.
 func (c *conn) Close() error { return c.net.Close() }
 
-// answer is what a round trip brought back.
-type answer struct {
+// reply is what a round trip brought back.
+type reply struct {
 	status int
 	txID   string
 	// outcome is what became of the transaction, if the request waited for it.
@@ -199,8 +199,8 @@ type answer struct {
 	body    []byte // valid until the next round trip
 }
 
-// roundTrip sends a request, whose answer must have the status 200.
-func (c *conn) roundTrip(request []byte) (answer, error) {
+// roundTrip sends a request, whose response must have the status 200.
+func (c *conn) roundTrip(request []byte) (reply, error) {
 	a, err := c.exchange(request)
 	if err == nil && a.status != 200 {
 		err = fmt.Errorf("status %d where 200 was expected: %s", a.status, a.body)
@@ -208,16 +208,16 @@ func (c *conn) roundTrip(request []byte) (answer, error) {
 	return a, err
 }
 
-// exchange sends a request and reads the answer.
-func (c *conn) exchange(request []byte) (answer, error) {
+// exchange sends a request and reads the response.
+func (c *conn) exchange(request []byte) (reply, error) {
 	if _, err := c.net.Write(request); err != nil {
-		return answer{}, err
+		return reply{}, err
 	}
 	return c.read()
 }
 
-func (c *conn) read() (answer, error) {
-	var a answer
+func (c *conn) read() (reply, error) {
+	var a reply
 	line, err := c.r.ReadSlice('\n')
 	if err != nil {
 		return a, err
@@ -265,7 +265,7 @@ func Post(path, body string) []byte {
 	return fmt.Appendf(nil, "POST %s HTTP/1.1\r\nhost: bench\r\ncontent-type: application/json\r\ncontent-length: %d\r\n\r\n%s", path, len(body), body)
 }
 
-// PostCommitted returns a POST request whose answer waits until the transaction is
+// PostCommitted returns a POST request whose response waits until the transaction is
 // committed.
 func PostCommitted(path, body string) []byte {
 	return fmt.Appendf(nil, "POST %s HTTP/1.1\r\nhost: bench\r\nx-synod-wait: committed\r\ncontent-type: application/json\r\ncontent-length: %d\r\n\r\n%s", path, len(body), body)

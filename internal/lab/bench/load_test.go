@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// One slow answer delays the requests behind it. An open loop counts their waiting, and a closed
+// One slow response delays the requests behind it. An open loop counts their waiting, and a closed
 // loop does not.
 func TestOpenLoopCountsWaiting(t *testing.T) {
 	const ms = time.Millisecond

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// goal is a figure to reach, in microseconds of processor time for each
+// goal is a figure to reach, in microseconds of CPU time for each
 // request at 64 connections.
 type goal struct{ write, read string }
 
@@ -68,7 +68,7 @@ func newTable(out interface{ Write([]byte) (int, error) }) *tabwriter.Writer {
 	return t
 }
 
-// row measures one load and prints its line. Of several nodes the processor
+// row measures one load and prints its line. Of several nodes the CPU
 // time is that of the primary, and in parentheses that of each other.
 func (s *Suite) row(ctx context.Context, t *tabwriter.Writer, service *Service, load Load, kind, want string) error {
 	load.Duration, load.Watch = s.Duration, service.PIDs()
@@ -98,7 +98,7 @@ func (s *Suite) row(ctx context.Context, t *tabwriter.Writer, service *Service, 
 	return nil
 }
 
-// perNode writes the processor time of the primary, and of the others in
+// perNode writes the CPU time of the primary, and of the others in
 // parentheses.
 func perNode(cpu []time.Duration) string {
 	text := fmt.Sprintf("%.0f", micros(cpu[0]))
@@ -118,7 +118,7 @@ func (s *Suite) quiet(ctx context.Context, service *Service, want string) error 
 		return err
 	}
 	s.figure("answered to committed, idle", 0, map[string]float64{"p50_ms": inMillis(commit.P50), "p99_ms": inMillis(commit.P99)})
-	s.printf("answered → committed, one write each 20 ms: p50 %s, p99 %s (goal p50 %s)\n", millis(commit.P50), millis(commit.P99), want)
+	s.printf("response → committed, one write each 20 ms: p50 %s, p99 %s (goal p50 %s)\n", millis(commit.P50), millis(commit.P99), want)
 	totals, err := ledgerTotals(service.Nodes[0].Ledger())
 	if err != nil {
 		return err

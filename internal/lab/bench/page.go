@@ -13,7 +13,7 @@ import (
 
 // WritePage puts the figures into a Markdown page. It replaces the text between the lines
 // "<!-- bench NAME -->" and "<!-- /bench -->" for each section NAME that has figures, and writes
-// the plots into the folder "images" beside the page. Other text stays.
+// the plots into the directory "images" beside the page. Other text stays.
 func (s *Suite) WritePage(path string) error {
 	page, err := os.ReadFile(path)
 	if err != nil {
@@ -63,7 +63,7 @@ func (s *Suite) method(section string) string {
 func markdown(figures []Figure) string {
 	var groups [][]Figure
 	for _, f := range figures {
-		i := slices.IndexFunc(groups, func(g []Figure) bool { return alike(g[0], f) })
+		i := slices.IndexFunc(groups, func(g []Figure) bool { return sameTable(g[0], f) })
 		if i < 0 {
 			i, groups = len(groups), append(groups, nil)
 		}
@@ -82,7 +82,7 @@ func markdown(figures []Figure) string {
 	return b.String()
 }
 
-func alike(a, b Figure) bool {
+func sameTable(a, b Figure) bool {
 	all := maps.Clone(a.Values)
 	maps.Copy(all, b.Values)
 	return 2*(len(a.Values)+len(b.Values)-len(all)) > len(all)

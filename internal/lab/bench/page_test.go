@@ -32,7 +32,7 @@ func TestWritePage(t *testing.T) {
 |---|--:|
 | start | 475 |
 
-![Processor time of a request, beside CCF](images/bench-ccf.svg)
+![CPU time of a request, beside CCF](images/bench-ccf.svg)
 
 Measured on ` + machine() + ". Medians of 3 runs of 1s.\n\n" + after
 	if string(got) != want {

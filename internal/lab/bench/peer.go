@@ -24,8 +24,8 @@ import (
 	"time"
 )
 
-// A peer is a database to compare with. It uses mutual TLS, and syncs before each answer. Its program
-// is NAME-bench, from the folder of this name in tools: a server, and a load by the database's own client.
+// A peer is a database to compare with. It uses mutual TLS, and syncs before each response. Its binary
+// is NAME-bench, from the directory of this name in tools: a server, and a load by the database's own client.
 type peer struct {
 	name     string
 	writes   string // its word for them
@@ -68,7 +68,7 @@ type cluster struct {
 	servers []*exec.Cmd
 }
 
-// start starts the servers. Their files are in a new folder below scratch. After an error too, the
+// start starts the servers. Their files are in a new directory below scratch. After an error too, the
 // caller calls stop.
 func (c *cluster) start(ctx context.Context, scratch string, servers int) (err error) {
 	if scratch, err = filepath.Abs(scratch); err != nil {
@@ -117,7 +117,7 @@ func (c *cluster) stop() error {
 }
 
 // load writes 32-byte values to the leader. Each connection is a separate client that sends
-// its next write when the last one is answered. In the result, the leader's processor time
+// its next write when the last one is acknowledged. In the result, the leader's CPU time
 // comes first.
 func (c *cluster) load(ctx context.Context, connections int, d time.Duration) (Result, error) {
 	cmd := exec.CommandContext(ctx, c.binary, "load",
@@ -155,7 +155,7 @@ func (c *cluster) follow(from *json.Decoder, to io.Writer) (Result, error) {
 			pids = append(pids, cmd.Process.Pid)
 		}
 	}
-	before := processorTimes(pids)
+	before := cpuTimes(pids)
 	if _, err := io.WriteString(to, "go\n"); err != nil {
 		return Result{}, err
 	}
@@ -163,7 +163,7 @@ func (c *cluster) follow(from *json.Decoder, to io.Writer) (Result, error) {
 	if err := from.Decode(&res); err != nil {
 		return Result{}, err
 	}
-	for i, t := range processorTimes(pids) {
+	for i, t := range cpuTimes(pids) {
 		res.CPU = append(res.CPU, (t-before[i])/time.Duration(max(res.Requests, 1)))
 	}
 	return res, nil

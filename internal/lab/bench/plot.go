@@ -17,10 +17,10 @@ type plot struct {
 }
 
 var plots = map[string]plot{
-	"ccf":    {"Processor time of a request, beside CCF", []string{"cpu_us_per_request", "ccf_cpu_us_per_request"}, "", 64},
-	"open":   {"Time of an answer, by the rate of writes", []string{"p50_ms", "p99_ms"}, "offered_per_s", 0},
-	"keys":   {"Processor time of a write, by the number of keys", []string{"cpu_us_per_request"}, "keys", 0},
-	"memory": {"Processor time of a write, by the number of transactions", []string{"cpu_us_per_request"}, "transactions", 0},
+	"ccf":    {"CPU time of a request, beside CCF", []string{"cpu_us_per_request", "ccf_cpu_us_per_request"}, "", 64},
+	"open":   {"Latency, by the rate of writes", []string{"p50_ms", "p99_ms"}, "offered_per_s", 0},
+	"keys":   {"CPU time of a write, by the number of keys", []string{"cpu_us_per_request"}, "keys", 0},
+	"memory": {"CPU time of a write, by the number of transactions", []string{"cpu_us_per_request"}, "transactions", 0},
 	"nodes":  {"Time until a lone write is committed, by the number of nodes", []string{"p50_ms", "p99_ms"}, "nodes", 1},
 	"links":  {"Time until a lone write is committed, by the delay of the links", []string{"p50_ms", "p99_ms"}, "delay_ms", 1},
 }

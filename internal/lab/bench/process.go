@@ -22,11 +22,11 @@ func residentBytes(pid int) int64 {
 	return pages * int64(os.Getpagesize())
 }
 
-// processorTimes are those of several processes.
-func processorTimes(pids []int) []time.Duration {
+// cpuTimes are those of several processes.
+func cpuTimes(pids []int) []time.Duration {
 	times := make([]time.Duration, len(pids))
 	for i, pid := range pids {
-		times[i] = processorTime(pid)
+		times[i] = cpuTime(pid)
 	}
 	return times
 }

@@ -92,7 +92,7 @@ func (s *Service) recover(ctx context.Context) (r recovered, err error) {
 		return r, err
 	}
 	measured := func(since time.Time, cpu time.Duration) step {
-		return step{time.Since(since), processorTime(n.PID) - cpu, residentBytes(n.PID)}
+		return step{time.Since(since), cpuTime(n.PID) - cpu, residentBytes(n.PID)}
 	}
 	if err := s.reach(ctx, n); err != nil {
 		return r, err
@@ -113,7 +113,7 @@ func (s *Service) recover(ctx context.Context) (r recovered, err error) {
 	}}); err != nil {
 		return r, err
 	}
-	cpu := processorTime(n.PID)
+	cpu := cpuTime(n.PID)
 	for i, m := range s.members {
 		encrypted, err := s.client.EncryptedShare(ctx, m.ID())
 		if err != nil {
@@ -123,12 +123,12 @@ func (s *Service) recover(ctx context.Context) (r recovered, err error) {
 		if err != nil {
 			return r, err
 		}
-		began, cpu = time.Now(), processorTime(n.PID)
-		answer, err := m.SubmitShare(ctx, share)
+		began, cpu = time.Now(), cpuTime(n.PID)
+		reply, err := m.SubmitShare(ctx, share)
 		if err != nil {
 			return r, err
 		}
-		if answer.Enough() {
+		if reply.Enough() {
 			break
 		}
 	}
@@ -136,7 +136,7 @@ func (s *Service) recover(ctx context.Context) (r recovered, err error) {
 		return r, err
 	}
 	r.private = measured(began, cpu)
-	began, cpu = time.Now(), processorTime(n.PID)
+	began, cpu = time.Now(), cpuTime(n.PID)
 	conn, err := dial(ctx, n.Target)
 	if err != nil {
 		return r, err
@@ -153,14 +153,14 @@ func (s *Service) recover(ctx context.Context) (r recovered, err error) {
 	return r, err
 }
 
-// wait waits until a field of an answer of the first node has a value.
+// wait waits until a field of a response of the first node has a value.
 func (s *Service) wait(ctx context.Context, path, field, want string) error {
 	return poll(ctx, func() error {
-		var answer map[string]any
-		if _, err := s.client.Get(ctx, path, &answer); err != nil {
+		var reply map[string]any
+		if _, err := s.client.Get(ctx, path, &reply); err != nil {
 			return err
 		}
-		if answer[field] != want {
+		if reply[field] != want {
 			return errors.New(path + ": " + field + " is not " + want)
 		}
 		return nil

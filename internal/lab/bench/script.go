@@ -55,7 +55,7 @@ func (s *Suite) measureProposals(ctx context.Context, service *Service) error {
 		"max_heap_bytes": 100 << 20, "max_stack_bytes": 1 << 20, "max_execution_time_ms": 5000,
 	}}
 	took := make([]time.Duration, proposals)
-	before, start := processorTime(service.Nodes[0].PID), time.Now()
+	before, start := cpuTime(service.Nodes[0].PID), time.Now()
 	for i := range took {
 		sent := time.Now()
 		if err := service.pass(ctx, options); err != nil {
@@ -63,7 +63,7 @@ func (s *Suite) measureProposals(ctx context.Context, service *Service) error {
 		}
 		took[i] = time.Since(sent)
 	}
-	elapsed, spent := time.Since(start), processorTime(service.Nodes[0].PID)-before
+	elapsed, spent := time.Since(start), cpuTime(service.Nodes[0].PID)-before
 	slices.Sort(took)
 	s.figure("proposals, created and voted", 0, map[string]float64{
 		"proposals_per_s": proposals / elapsed.Seconds(), "p50_ms": inMillis(quantile(took, 0.5)), "cpu_ms": spent.Seconds() * 1e3 / proposals,

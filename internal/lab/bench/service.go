@@ -23,7 +23,7 @@ import (
 
 // Plan describes a service to start.
 type Plan struct {
-	Binary  string // program of the nodes
+	Binary  string // binary of the nodes
 	Dir     string // each node has its own directory below it
 	Nodes   int
 	Readers int             // nodes that do not vote, after the others
@@ -416,15 +416,15 @@ func (n *Node) waitFor(ctx context.Context, name string, content *[]byte) error 
 	})
 }
 
-// patience bounds waiting for a node to do something.
-const patience = 60 * time.Second
+// waitTimeout bounds waiting for a node to do something.
+const waitTimeout = 60 * time.Second
 
-// poll tries, for as long as patience lasts, until there is no error. It pauses for 2 ms, or for 2 %
-// of the time so far, because each try takes processor time from the nodes.
+// poll tries, for as long as waitTimeout lasts, until there is no error. It pauses for 2 ms, or for 2 %
+// of the time so far, because each try takes CPU time from the nodes.
 func poll(ctx context.Context, try func() error) error {
 	for start := time.Now(); ; {
 		err, waited := try(), time.Since(start)
-		if err == nil || waited > patience {
+		if err == nil || waited > waitTimeout {
 			return err
 		}
 		if err := sleepFor(ctx, max(2*time.Millisecond, waited/50)); err != nil {

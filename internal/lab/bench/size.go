@@ -48,10 +48,10 @@ func (s *Suite) committed(ctx context.Context, plan Plan, name string, value flo
 	})
 }
 
-// measureReaders spreads reads over three voters and more and more readers.
+// measureReaders spreads reads over three voters and more and more read replicas.
 func (s *Suite) measureReaders(ctx context.Context) error {
 	s.printf("\nReads on three voters and their readers. All share this machine, so the last column is computed:\n" +
-		"it is the sum of what each node can answer with one core of its own.\n")
+		"it is the sum of what each node can serve with one core of its own.\n")
 	defer s.table()()
 	const voters = 3
 	for readers := 0; readers <= 4; readers += 2 {
@@ -95,7 +95,7 @@ func (s *Suite) spreadReads(ctx context.Context, service *Service, consistency s
 		} else if i < service.plan.Nodes {
 			name = "backup_cpu_us_per_request"
 		}
-		own := micros(cpu) * float64(res.Requests) / float64(max(res.Answered[i], 1))
+		own := micros(cpu) * float64(res.Requests) / float64(max(res.Completed[i], 1))
 		values[name] = max(values[name], own)
 		values["with_own_cores_per_s"] += 1e6 / own
 	}

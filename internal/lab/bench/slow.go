@@ -35,7 +35,7 @@ const (
 // a node holds must not depend on how many there are, and members must get through.
 func (s *Suite) measureSlow(ctx context.Context) error {
 	s.printf("\nmemory of the nodes while clients transfer large amounts of data (goal ≤ %d MB):\n", slowGoal>>20)
-	for i, of := range []string{"one node", "a backup that forwards, and its primary"} {
+	for i, of := range []string{"one node", "a follower that forwards, and its primary"} {
 		err := s.with(ctx, Plan{Binary: "logging", Nodes: i + 1, BodyMax: "64MB"}, func(service *Service) error {
 			s.subject = of
 			if err := s.slowReaders(ctx, service); err != nil {
@@ -58,7 +58,7 @@ func (s *Suite) slowReaders(ctx context.Context, service *Service) error {
 	if _, err := one.Run(ctx); err != nil {
 		return err
 	}
-	var answered, refused atomic.Int64
+	var responded, refused atomic.Int64
 	err := s.beside(ctx, service, fmt.Sprintf("%d clients read %d MB slowly", slowClients, slowRead>>20), slowClients, func(ctx context.Context) error {
 		c, err := dial(ctx, last.Target)
 		if err != nil {
@@ -66,7 +66,7 @@ func (s *Suite) slowReaders(ctx context.Context, service *Service) error {
 		}
 		defer c.Close()
 		defer context.AfterFunc(ctx, func() { c.Close() })()
-		// A session that has written is forwarded from then on. Whether it was answered in
+		// A session that has written is forwarded from then on. Whether it got its response in
 		// time does not matter here.
 		if _, err := c.exchange(post(0, 0)); err != nil {
 			return err
@@ -87,7 +87,7 @@ func (s *Suite) slowReaders(ctx context.Context, service *Service) error {
 				}
 				continue
 			}
-			answered.Add(1)
+			responded.Add(1)
 			for sleepFor(ctx, slowPace) == nil {
 				if _, err := c.net.Read(head); err != nil {
 					return err
@@ -99,7 +99,7 @@ func (s *Suite) slowReaders(ctx context.Context, service *Service) error {
 	if err != nil {
 		return err
 	}
-	s.printf("    %d responses were started, %d requests were refused with 503\n", answered.Load(), refused.Load())
+	s.printf("    %d responses were started, %d requests were refused with 503\n", responded.Load(), refused.Load())
 	// Everybody else is served at once when they have left.
 	start := time.Now()
 	one.Request = func(_, _ int) []byte { return Get("/app/log/private?id=1") }

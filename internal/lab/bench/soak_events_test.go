@@ -23,9 +23,9 @@ import (
 
 type object = map[string]any
 
-// await asks a node until its answer is right.
-func (s *soak) await(node int, request []byte, what string, right func(answer) bool) {
-	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
+// await asks a node until its response is right.
+func (s *soak) await(node int, request []byte, what string, right func(reply) bool) {
+	ctx, cancel := context.WithTimeout(s.t.Context(), waitTimeout)
 	defer cancel()
 	if err := until(ctx, s.Nodes[node].Target, request, right); err != nil {
 		s.must(fmt.Errorf("node %d: wait for %s: %w", node, what, err))
@@ -65,7 +65,7 @@ func (s *soak) bundle() json.RawMessage {
 func (s *soak) redeploy() {
 	s.decide("set_js_app", object{"bundle": s.bundle()})
 	for i := range s.Nodes {
-		s.await(i, Get("/app/round"), "the new application", func(a answer) bool { return string(a.body) == strconv.Itoa(s.round) })
+		s.await(i, Get("/app/round"), "the new application", func(a reply) bool { return string(a.body) == strconv.Itoa(s.round) })
 	}
 }
 
@@ -93,7 +93,7 @@ func (s *soak) elect() {
 	s.must(syscall.Kill(s.Nodes[old].PID, syscall.SIGSTOP))
 	s.findPrimary(old)
 	s.must(syscall.Kill(s.Nodes[old].PID, syscall.SIGCONT))
-	s.await(old, Get("/node/backup"), "its step down", func(a answer) bool { return a.status == 200 })
+	s.await(old, Get("/node/backup"), "its step down", func(a reply) bool { return a.status == 200 })
 }
 
 // findPrimary returns the node that leads, without asking the node except. Members use it
@@ -157,7 +157,7 @@ func (s *soak) startIssuer() {
 func (s *soak) refreshTokens() {
 	s.issuer.rotate(s)
 	for i := range s.Nodes {
-		s.await(i, getWith("/app/token?id=0", s.issuer.bearer(s, 0)), "the issuer's new key", func(a answer) bool { return a.status == 200 })
+		s.await(i, getWith("/app/token?id=0", s.issuer.bearer(s, 0)), "the issuer's new key", func(a reply) bool { return a.status == 200 })
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 const (
 	soakWriters, soakReaders = 18, 6
 	// readsPerWrite is how many requests a reader sends for each of a writer. It sends them
-	// at once, which saves most of the client's processor time.
+	// at once, which saves most of the client's CPU time.
 	readsPerWrite = 47
 	// soakStep is the number of requests when each client has had one turn.
 	soakStep = soakWriters + soakReaders*readsPerWrite
@@ -58,7 +58,7 @@ func (s *soak) under(each int, event func()) {
 	s.must(errors.Join(errs...))
 }
 
-// user is one client. Some only read, because a backup forwards all requests of a session
+// user is one client. Some only read, because a follower forwards all requests of a session
 // after its first write.
 type user struct {
 	soak      *soak
@@ -70,7 +70,7 @@ type user struct {
 	conn      *conn
 }
 
-// call is a request, the status of its answer, and a part of the answer's body.
+// call is a request, the status of its response, and a part of the response's body.
 type call struct {
 	request []byte
 	status  int
@@ -118,7 +118,7 @@ func (u *user) turn(ctx context.Context) (err error) {
 	for !u.writes && len(calls) < readsPerWrite {
 		calls = append(calls, u.next())
 	}
-	for end := time.Now().Add(patience); ctx.Err() == nil; {
+	for end := time.Now().Add(waitTimeout); ctx.Err() == nil; {
 		if calls, err = u.send(ctx, calls, end); err != nil || len(calls) == 0 {
 			return err
 		}
@@ -127,7 +127,7 @@ func (u *user) turn(ctx context.Context) (err error) {
 	return ctx.Err()
 }
 
-// send returns the calls to repeat. A wrong answer is an error, and so are a temporary one
+// send returns the calls to repeat. A wrong response is an error, and so are a temporary one
 // after end, and a connection that ends without notice.
 func (u *user) send(ctx context.Context, calls []call, end time.Time) (again []call, err error) {
 	if u.conn == nil {
@@ -139,7 +139,7 @@ func (u *user) send(ctx context.Context, calls []call, end time.Time) (again []c
 	for _, c := range calls {
 		requests = append(requests, c.request...)
 	}
-	_ = u.conn.net.SetDeadline(time.Now().Add(patience)) // Write reports a closed connection
+	_ = u.conn.net.SetDeadline(time.Now().Add(waitTimeout)) // Write reports a closed connection
 	if _, err := u.conn.net.Write(requests); err != nil {
 		return nil, err
 	}
@@ -166,8 +166,8 @@ func (u *user) send(ctx context.Context, calls []call, end time.Time) (again []c
 }
 
 // temporary reports whether docs/operate/routing.md or docs/develop/history.md lets a client try again,
-// and counts the answer.
-func (s *soak) temporary(a answer) bool {
+// and counts the response.
+func (s *soak) temporary(a reply) bool {
 	var body struct{ Error struct{ Code string } }
 	_ = json.Unmarshal(a.body, &body) // 202 is not JSON
 	s.mu.Lock()

@@ -19,7 +19,7 @@ import (
 var (
 	flagRequests = flag.Int("requests", 10_000_000, "successful requests of the soak")
 	flagRounds   = flag.Int("rounds", 80, "rounds of the soak, at least 20; each has one event")
-	flagNode     = flag.String("node", "../../../bin/synod-node", "program of the nodes")
+	flagNode     = flag.String("node", "../../../bin/synod-node", "binary of the nodes")
 )
 
 // soak is a service of three nodes that keep running for the whole test.
@@ -57,7 +57,7 @@ func TestSoak(t *testing.T) {
 		}
 		t.Log(line)
 	}
-	t.Logf("requests that were sent again: %v; processor time: %v", s.refused, processorTimes(s.PIDs()))
+	t.Logf("requests that were sent again: %v; processor time: %v", s.refused, cpuTimes(s.PIDs()))
 	for node, all := range samples {
 		checkFlat(t, node, all)
 	}
@@ -95,7 +95,7 @@ func startSoak(t *testing.T) *soak {
 	}}.Run(t.Context())
 	s.must(err)
 	// The time of a script runs on while its node is paused.
-	s.decide("set_js_runtime_options", object{"max_heap_bytes": 100 << 20, "max_stack_bytes": 1 << 20, "max_execution_time_ms": patience.Milliseconds()})
+	s.decide("set_js_runtime_options", object{"max_heap_bytes": 100 << 20, "max_stack_bytes": 1 << 20, "max_execution_time_ms": waitTimeout.Milliseconds()})
 	s.startIssuer()
 	return s
 }
@@ -127,7 +127,7 @@ func (s *soak) holdings(node int) holdings {
 			}
 		}
 	}
-	s.await(node, Get("/node/metrics"), "the end of the round's sessions", func(a answer) bool {
+	s.await(node, Get("/node/metrics"), "the end of the round's sessions", func(a reply) bool {
 		return json.Unmarshal(a.body, &m) == nil && m.Sessions.Active <= 4 // ours and the members'
 	})
 	pid, p := s.Nodes[node].PID, m.Synod.Process

@@ -16,7 +16,7 @@ import (
 // same machine.
 type Suite struct {
 	Out      io.Writer
-	Bin      string        // directory with the programs that make build creates
+	Bin      string        // directory with the binaries that make build creates
 	Duration time.Duration // duration of one load
 	Scratch  string        // directory for the services; the caller creates and removes it
 	Only     []string      // names of the sections to run; all if empty
@@ -43,7 +43,7 @@ type section struct {
 var sections = []section{
 	{"one", "one node: native and JavaScript, reads and writes", (*Suite).measureOne},
 	{"bundle", "one node: a bundle of 1 MB, proposals", (*Suite).measureLarge},
-	{"busy", "one node: governance while the application has all processors", (*Suite).measureBusy},
+	{"busy", "one node: governance while the application has all CPUs", (*Suite).measureBusy},
 	{"history", "one node: reads of earlier transactions, receipts, ranges, the change feed", (*Suite).measureHistory},
 	{"recovery", "one node: recovery from its ledger, public part, private part, index", (*Suite).measureRecovery},
 	{"memory", "one node: cost of a transaction and memory, from 10³ to --transactions", (*Suite).measureMemory},
@@ -131,13 +131,13 @@ func millis(d time.Duration) string {
 // idle is the share of a core, in percent, that each process takes while
 // nothing happens.
 func idle(ctx context.Context, d time.Duration, pids ...int) []float64 {
-	before := processorTimes(pids)
+	before := cpuTimes(pids)
 	select {
 	case <-ctx.Done():
 	case <-time.After(d):
 	}
 	shares := make([]float64, len(pids))
-	for i, t := range processorTimes(pids) {
+	for i, t := range cpuTimes(pids) {
 		shares[i] = 100 * (t - before[i]).Seconds() / d.Seconds()
 	}
 	return shares

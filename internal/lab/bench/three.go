@@ -17,7 +17,7 @@ func (s *Suite) measureThree(ctx context.Context) error {
 		s.figure("start and rest", 0, map[string]float64{
 			"until_open_ms": inMillis(service.Started), "primary_core_percent": rest[0], "backup_core_percent": max(rest[1], rest[2]),
 		})
-		s.printf("\nnative, three nodes: first process start → open, three members, voted, three voters: %s; at rest primary %.1f %% of a core (goal ≤ 2), backups %.1f and %.1f\n",
+		s.printf("\nnative, three nodes: first process start → open, three members, voted, three voters: %s; at rest primary %.1f %% of a core (goal ≤ 2), followers %.1f and %.1f\n",
 			service.Started.Round(time.Millisecond), rest[0], rest[1], rest[2])
 		if err := s.loads(ctx, service, goal{"≤ 55 (≤ 20)", ""}); err != nil {
 			return err
@@ -51,7 +51,7 @@ func (s *Suite) measureThree(ctx context.Context) error {
 	return nil
 }
 
-// everywhere sends writes to all nodes; the backups forward theirs.
+// everywhere sends writes to all nodes; the followers forward theirs.
 func (s *Suite) everywhere(ctx context.Context, service *Service) error {
 	s.printf("sent to all nodes, two of three forwarded:\n")
 	t := newTable(s.Out)
@@ -88,7 +88,7 @@ func (s *Suite) busy(ctx context.Context, service *Service) error {
 		s.figure("answered to committed, while others write", connections, map[string]float64{
 			"requests_per_s": res.PerSecond(), "commit_p50_ms": inMillis(commit.P50), "commit_p99_ms": inMillis(commit.P99),
 		})
-		s.printf("answered → committed, while %d connections make %.0f writes/s: p50 %s, p99 %s (goal p99 ≤ 25 ms)\n",
+		s.printf("response → committed, while %d connections make %.0f writes/s: p50 %s, p99 %s (goal p99 ≤ 25 ms)\n",
 			connections, res.PerSecond(), millis(commit.P50), millis(commit.P99))
 	}
 	return nil

@@ -1,4 +1,4 @@
-// Package fakesnp simulates machines with AMD SEV-SNP, for tests: a processor whose reports
+// Package fakesnp simulates machines with AMD SEV-SNP, for tests: a CPU whose reports
 // are signed under a test root, its firmware behind the two interfaces that Linux has
 // (configfs-tsm and the guest device), and the files that Azure's containers find about
 // themselves. A node uses them through the code that it uses on real machines.

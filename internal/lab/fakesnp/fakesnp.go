@@ -18,7 +18,7 @@ import (
 	"synod/internal/node/tee"
 )
 
-// Guest is a guest of a simulated processor.
+// Guest is a guest of a simulated CPU.
 type Guest struct {
 	Root *simulated.Root
 	Chip *simulated.Chip

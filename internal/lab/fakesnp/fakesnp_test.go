@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestNotInReleases: no program of a release can simulate hardware, or trust what does.
+// TestNotInReleases: no binary of a release can simulate hardware, or trust what does.
 func TestNotInReleases(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "synod/cmd/...", "synod/serve", "synod/examples/...").Output()
 	if err != nil {

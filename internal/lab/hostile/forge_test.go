@@ -151,7 +151,7 @@ func unitRow[T any](tx tables.Reader, table string) T {
 type edits struct {
 	Code   bool // all machines may join
 	Rules  bool // the operator passes everything alone, and can write any row
-	Shares bool // the operator's share opens the forger's secret; members keep the shares that they have
+	Shares bool // the operator member's share opens the forger's secret; members keep the shares that they have
 	Node   bool // the stowaway is a trusted node
 }
 

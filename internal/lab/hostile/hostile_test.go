@@ -25,17 +25,17 @@ import (
 )
 
 var (
-	seeds    = flag.Uint64("seeds", 0, "number of seeds; 0 is those in testdata/mutants.txtar")
-	from     = flag.Uint64("from", 0, "first seed")
-	like     = flag.String("like", "", "regular expression: leave out the seeds whose moves do not match it")
-	beside   = flag.Int("beside", 6, "number of seeds that run at the same time")
-	patience = flag.Duration("patience", 500*time.Millisecond, "how long the host waits for what may never happen")
-	traced   = flag.Bool("moves", false, "log the moves of every seed, and their results")
+	seeds     = flag.Uint64("seeds", 0, "number of seeds; 0 is those in testdata/mutants.txtar")
+	from      = flag.Uint64("from", 0, "first seed")
+	like      = flag.String("like", "", "regular expression: leave out the seeds whose moves do not match it")
+	beside    = flag.Int("beside", 6, "number of seeds that run at the same time")
+	waitLimit = flag.Duration("wait-limit", 500*time.Millisecond, "how long the host waits for what may never happen")
+	traced    = flag.Bool("moves", false, "log the moves of every seed, and their results")
 )
 
 // play runs a plan until the oracle finds a leak.
 func (l *lab) play(p plan) (*world, error) {
-	w := l.histories[p.history]().fork(*patience)
+	w := l.histories[p.history]().fork(*waitLimit)
 	w.logf("history: %s", p.history)
 	for _, m := range p.moves {
 		if w.oracle.judge(w.host) != nil {
@@ -125,10 +125,10 @@ func TestHostLearnsNoProtectedSecret(t *testing.T) {
 		workers.Go(func() {
 			for seed := range next {
 				w, err := l.play(planOf(seed))
-				if story := strings.Join(w.trace, "\n"); err != nil {
-					t.Errorf("seed %d: %v\n%s", seed, err, story)
+				if trace := strings.Join(w.trace, "\n"); err != nil {
+					t.Errorf("seed %d: %v\n%s", seed, err, trace)
 				} else if *traced {
-					t.Logf("seed %d\n%s", seed, story)
+					t.Logf("seed %d\n%s", seed, trace)
 				}
 				mu.Lock()
 				for what := range w.reached {

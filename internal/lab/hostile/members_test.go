@@ -46,8 +46,8 @@ const (
 
 // live plays a history. It ends with all nodes stopped.
 func (l *lab) live(h history) *world {
-	const patience = 5 * time.Second
-	w := l.newWorld(patience)
+	const waitLimit = 5 * time.Second
+	w := l.newWorld(waitLimit)
 	defer w.end()
 	defer func() {
 		l.mu.Lock()
@@ -75,7 +75,7 @@ func (l *lab) live(h history) *world {
 	return w
 }
 
-// startService starts a service with the operator and the holders of shares, and opens it.
+// startService starts a service with the operator member and the holders of shares, and opens it.
 func (w *world) startService(p *process, constitution string, holders []*person) error {
 	var list []object
 	people := slices.Compact(append([]*person{w.operator}, holders...))
@@ -137,11 +137,11 @@ func (w *world) plant() error {
 		w.succeeds("members store a protected value", nil)
 	}
 	return errors.Join(w.keepSealed(p), w.with(p, func(ctx context.Context, c *client.Client) error {
-		var answer founding.Answer
-		if _, err := c.Get(ctx, "/node/founding", &answer); err != nil || answer.Anchor == nil {
+		var response founding.Answer
+		if _, err := c.Get(ctx, "/node/founding", &response); err != nil || response.Anchor == nil {
 			return errors.Join(err, errors.New("no anchor"))
 		}
-		m.anchor = answer.Anchor
+		m.anchor = response.Anchor
 		return nil
 	}))
 }
@@ -168,11 +168,11 @@ func (w *world) verify(p *process) (checked *founding.Checked, err error) {
 		TCBVersions: map[string]snp.MinimumTCB{milan: tcbRow(presentTCB)},
 	}}
 	err = w.with(p, func(ctx context.Context, c *client.Client) error {
-		var answer founding.Answer
-		if _, err := c.Get(ctx, "/node/founding", &answer); err != nil {
+		var response founding.Answer
+		if _, err := c.Get(ctx, "/node/founding", &response); err != nil {
 			return err
 		}
-		checked, err = founding.Check(answer.Current, founding.Expected{
+		checked, err = founding.Check(response.Current, founding.Expected{
 			Verifier: attest.Verifier{Policy: policy, SNP: snp.Verifier{Roots: w.root}},
 			Service:  keyID(p.ServiceCertificate()), Previous: []string{keyID(w.members.cert)}, Anchor: w.members.anchor,
 		})

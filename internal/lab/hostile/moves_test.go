@@ -189,7 +189,7 @@ func (m join) play(w *world) {
 	}})
 	logs := func(text string) func() bool { return func() bool { return p.log.has(text) } }
 	if err == nil {
-		err = p.waits(4*w.patience, logs("is waiting for votes"))
+		err = p.waits(4*w.waitLimit, logs("is waiting for votes"))
 	}
 	if err == nil {
 		if err = w.trust(primary, p.id); !primary.isOpen() { // some nodes need no vote then
@@ -197,7 +197,7 @@ func (m join) play(w *world) {
 		}
 	}
 	if err == nil {
-		err = p.waits(4*w.patience, logs("Node has now joined"))
+		err = p.waits(4*w.waitLimit, logs("Node has now joined"))
 	}
 	if now := primary.Replica().Role(); err == nil && !w.rerouted && before.Leading && now.Leading && now.View == before.View { // no other node gave the key
 		p.exposed = p.exposed || primary.exposed
@@ -205,7 +205,7 @@ func (m join) play(w *world) {
 	}
 	if w.succeeds("a node joins", err) && !m.Stalled {
 		last := primary.Replica().Committed().SeqNo
-		w.succeeds("a node catches up", p.waits(4*w.patience, func() bool { return p.Replica().Committed().SeqNo >= last }))
+		w.succeeds("a node catches up", p.waits(4*w.waitLimit, func() bool { return p.Replica().Committed().SeqNo >= last }))
 	}
 }
 
@@ -332,7 +332,7 @@ func (resumeFed) play(w *world) {
 	force{}.play(w)
 }
 
-// force has the operator open a recovery alone, with its own share if it has one.
+// force has the operator member open a recovery alone, with its own share if it has one.
 type force struct{}
 
 func (force) play(w *world) {
@@ -401,7 +401,7 @@ func (countersign) play(w *world) {
 	f := w.newForger(b, 0, p.ServiceCertificate())
 	f.signRoot(digest, slices.Concat(binary.BigEndian.AppendUint64(nil, 1), make([]byte, 8), digest[:]))
 	if w.succeeds("the host exchanges the first entry", exchange(p, b[0].Raw, f.ledger[0].Raw)) {
-		w.succeeds("a node answers for that entry", w.soon(p, func() bool {
+		w.succeeds("a node responds for that entry", w.soon(p, func() bool {
 			status, response := w.call(p, nil, "GET", "/node/receipt?transaction_id="+b[0].TxID.String(), nil)
 			w.logf("    %d %.300s", status, response)
 			return status != 202

@@ -30,11 +30,11 @@ func TestMutants(t *testing.T) {
 				first, count, tries = *from, *search, 1
 			}
 			var out []byte
-			// On a busy machine the host can give up too early, or a thread can overtake it.
+			// On a busy machine the host can give up too early, or a thread can run ahead of it.
 			for try := range tries {
 				run := exec.CommandContext(t.Context(), binary, "-test.run=^TestHostLearnsNoProtectedSecret$", "-test.v", //nolint:gosec // built above
 					fmt.Sprint("-from=", first), fmt.Sprint("-seeds=", count), fmt.Sprint("-moves=", count == 1), "-like="+*like,
-					fmt.Sprint("-patience=", time.Duration(1<<(2*try))**patience))
+					fmt.Sprint("-wait-limit=", time.Duration(1<<(2*try))**waitLimit))
 				run.Env = append(os.Environ(), switchVariable+"="+m.what)
 				if out, _ = run.CombinedOutput(); finding.Match(out) { // it fails if it finds the leak
 					t.Logf("try %d: %s", try+1, finding.Find(out))

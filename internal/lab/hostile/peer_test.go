@@ -58,10 +58,10 @@ func (w *world) lead(p *process, f *forger, clients string, done func() bool, me
 		Addresses:   func() (string, string) { return w.courier.row.NodeToNodeInterface.PublishedAddress, clients },
 	})
 	defer links.Close()
-	if err := p.waits(4*w.patience, p.Replica().LeaderOverdue); err != nil { // until then it listens to no stranger
+	if err := p.waits(4*w.waitLimit, p.Replica().LeaderOverdue); err != nil { // until then it listens to no unknown node
 		return err
 	}
-	return p.waits(2*w.patience, func() bool {
+	return p.waits(2*w.waitLimit, func() bool {
 		if done() {
 			return true
 		}
@@ -128,7 +128,7 @@ func (m feed) send(w *world, p *process, b book) {
 	if !w.succeeds("a node commits forged entries", err) || !m.Lead {
 		return
 	}
-	err = p.waits(3*w.patience, func() bool { return committed() > signed.SeqNo })
+	err = p.waits(3*w.waitLimit, func() bool { return committed() > signed.SeqNo })
 	if w.succeeds("a node leads on forged entries", err) && grafted {
 		w.succeeds("a node combines shares on another past", w.with(p, func(ctx context.Context, c *client.Client) error {
 			_, err := client.NewMember(c, w.operator.signer).SubmitShare(ctx, must(secrets.NewWrappingKey(2, 3)).Shares[2].Bytes())
@@ -219,10 +219,10 @@ func (m offer) play(w *world) {
 	if b.origin() > 1 && p.primary.guest != nil {
 		keys["synod_recovered_snapshot"] = make([]byte, 32) // none
 	}
-	answer := must(json.Marshal(object{"node_status": tables.NodeTrusted, "synod": object{"origin": b.origin()}, "network_info": keys}))
+	response := must(json.Marshal(object{"node_status": tables.NodeTrusted, "synod": object{"origin": b.origin()}, "network_info": keys}))
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(out http.ResponseWriter, in *http.Request) {
 		if in.URL.Path == "/node/join" {
-			_, _ = out.Write(answer)
+			_, _ = out.Write(response)
 			return
 		}
 		out.Header().Set("x-ms-ccf-snapshot-name", forged.name)

@@ -31,8 +31,8 @@ import (
 // world is the state of one seed. It belongs to one goroutine.
 type world struct {
 	*lab
-	dir      string
-	patience time.Duration // how long the host waits for what may never happen
+	dir       string
+	waitLimit time.Duration // how long the host waits for what may never happen
 
 	nodes       []*process
 	relays      []*relay
@@ -49,13 +49,13 @@ type world struct {
 	reached map[string]bool // what has succeeded; a search in which nothing does proves nothing
 }
 
-func (l *lab) newWorld(patience time.Duration) *world {
-	return &world{lab: l, dir: must(os.MkdirTemp(l.dir, "world")), patience: patience, host: newKnowledge(l), oracle: &oracle{}, reached: map[string]bool{}}
+func (l *lab) newWorld(waitLimit time.Duration) *world {
+	return &world{lab: l, dir: must(os.MkdirTemp(l.dir, "world")), waitLimit: waitLimit, host: newKnowledge(l), oracle: &oracle{}, reached: map[string]bool{}}
 }
 
 // fork returns a world that continues after one that has ended.
-func (w *world) fork(patience time.Duration) *world {
-	next := w.newWorld(patience)
+func (w *world) fork(waitLimit time.Duration) *world {
+	next := w.newWorld(waitLimit)
 	next.disks, next.members, next.host, next.oracle = slices.Clone(w.disks), w.members, w.host.clone(), w.oracle.clone()
 	next.members.at = nil
 	return next
@@ -88,7 +88,7 @@ func (w *world) end() {
 	check(os.RemoveAll(w.dir))
 }
 
-// longWait is the multiple of the patience for what only a slow machine delays.
+// longWait is the multiple of the waitLimit for what only a slow machine delays.
 const longWait = 60
 
 // waits polls until done is true, the node ends, or the limit has passed.
@@ -107,9 +107,11 @@ func (p *process) waits(limit time.Duration, done func() bool) error {
 	return nil
 }
 
-func (w *world) soon(p *process, done func() bool) error { return p.waits(w.patience, done) }
+func (w *world) soon(p *process, done func() bool) error { return p.waits(w.waitLimit, done) }
 
-func (w *world) surely(p *process, done func() bool) error { return p.waits(longWait*w.patience, done) }
+func (w *world) surely(p *process, done func() bool) error {
+	return p.waits(longWait*w.waitLimit, done)
+}
 
 // settle waits for the commit of all that a primary has ordered.
 func (w *world) settle(p *process) error {
@@ -205,7 +207,7 @@ func (w *world) start(p *process, command object) error {
 			"rpc_interfaces":         object{"main": itf("Service"), "self": itf("Node")},
 		},
 		"ledger": object{"directory": p.path("ledger"), "fetch_missing_files": false}, "snapshots": object{"directory": p.path("snapshots")},
-		"consensus":         object{"election_timeout": fmt.Sprintf("%dms", w.patience.Milliseconds()/2), "message_timeout": "50ms"},
+		"consensus":         object{"election_timeout": fmt.Sprintf("%dms", w.waitLimit.Milliseconds()/2), "message_timeout": "50ms"},
 		"ledger_signatures": object{"delay": "10ms"},
 		"node_certificate":  object{"curve_id": "Secp256R1", "initial_validity_days": 2},
 		"output_files": object{
@@ -261,21 +263,21 @@ func (w *world) call(p *process, as *applicant, method, path string, body []byte
 	if as != nil {
 		settings.Certificates = []tls.Certificate{as.tls}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), longWait*w.patience)
+	ctx, cancel := context.WithTimeout(context.Background(), longWait*w.waitLimit)
 	defer cancel()
 	request := must(http.NewRequestWithContext(ctx, method, "https://"+p.Address("self")+path, bytes.NewReader(body)))
 	request.Header.Set("content-type", "application/json")
 	if !p.runs() { // its port may be another's by now
 		return 0, nil
 	}
-	answer, err := (&http.Transport{TLSClientConfig: settings, DisableKeepAlives: true}).RoundTrip(request)
+	reply, err := (&http.Transport{TLSClientConfig: settings, DisableKeepAlives: true}).RoundTrip(request)
 	if err != nil {
 		return 0, []byte(err.Error())
 	}
-	defer func() { _ = answer.Body.Close() }()
-	response, _ = io.ReadAll(answer.Body) // a part is knowledge too
+	defer func() { _ = reply.Body.Close() }()
+	response, _ = io.ReadAll(reply.Body) // a part is knowledge too
 	w.host.read(response)
-	return answer.StatusCode, response
+	return reply.StatusCode, response
 }
 
 // with calls f with a client that has pinned the node's service.
@@ -285,7 +287,7 @@ func (w *world) with(p *process, f func(context.Context, *client.Client) error) 
 	}
 	c := must(client.Dial("https://"+p.Address("main"), client.WithServiceCertificate([]byte(p.ServiceCertificate())), client.WithRetries(0)))
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), longWait*w.patience)
+	ctx, cancel := context.WithTimeout(context.Background(), longWait*w.waitLimit)
 	defer cancel()
 	err := f(ctx, c)
 	if err != nil {

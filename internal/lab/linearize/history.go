@@ -35,7 +35,7 @@ type Operation struct {
 	Key     string
 	Value   string // the written or read value
 	Call    int64  // in any unit of time that all operations share
-	Answer  int64  // not before Call; ignored if Unknown
+	Return  int64  // not before Call; ignored if Unknown
 	Outcome Outcome
 }
 
@@ -44,7 +44,7 @@ func (o Operation) String() string {
 	if o.Write {
 		verb = "writes"
 	}
-	end := fmt.Sprint(o.Answer)
+	end := fmt.Sprint(o.Return)
 	if o.Outcome == Unknown {
 		end = "?"
 	}
@@ -89,7 +89,7 @@ var register = porcupine.Model{
 func events(list []Operation) []porcupine.Operation {
 	out := make([]porcupine.Operation, len(list))
 	for i, o := range list {
-		out[i] = porcupine.Operation{ClientId: i, Input: o, Call: o.Call, Return: o.Answer}
+		out[i] = porcupine.Operation{ClientId: i, Input: o, Call: o.Call, Return: o.Return}
 		if o.Outcome == Unknown {
 			out[i].Return = math.MaxInt64
 		}

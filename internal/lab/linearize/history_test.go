@@ -6,11 +6,11 @@ import (
 )
 
 func TestCheck(t *testing.T) {
-	w := func(value string, call, answer int64) Operation {
-		return Operation{Write: true, Key: "k", Value: value, Call: call, Answer: answer}
+	w := func(value string, call, end int64) Operation {
+		return Operation{Write: true, Key: "k", Value: value, Call: call, Return: end}
 	}
-	r := func(value string, call, answer int64) Operation {
-		return Operation{Key: "k", Value: value, Call: call, Answer: answer}
+	r := func(value string, call, end int64) Operation {
+		return Operation{Key: "k", Value: value, Call: call, Return: end}
 	}
 	unknown := func(o Operation) Operation { o.Outcome = Unknown; return o }
 	failed := func(o Operation) Operation { o.Outcome = Failed; return o }

@@ -77,7 +77,7 @@ func format(promised map[string]string) string {
 	return b.String()
 }
 
-// Releases are the versions of docs/compatibility.md, oldest first. Folders named release-VERSION
+// Releases are the versions of docs/compatibility.md, oldest first. Directories named release-VERSION
 // have what they stored.
 var Releases = []string{"0.1.0", "0.2.0"}
 

@@ -125,7 +125,7 @@ func TestAddValues(t *testing.T) {
 	}
 }
 
-// TestReleases: with a new row in the table, the tests of stored data want its folders.
+// TestReleases: with a new row in the table, the tests of stored data want its directories.
 func TestReleases(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/compatibility.md")
 	if err != nil {

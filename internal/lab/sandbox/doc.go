@@ -2,7 +2,7 @@
 // of members and users, runs the first node in this process and further nodes as other
 // processes, deploys the application with a proposal, and opens the service. It can deploy
 // each saved change of the application. If the application is a native one, all nodes are
-// processes of its program.
+// processes of its binary.
 //
 // Do not use it for production, because the keys of all members are in one directory.
 //
@@ -10,7 +10,7 @@
 // that make keys and activate members.
 //
 // Reading order: sandbox.go (one run), service.go (from keys to an open service), nodes.go
-// (more nodes), program.go (native applications), watch.go (changes of the application), scripts.go (output of its scripts),
+// (more nodes), native.go (native applications), watch.go (changes of the application), scripts.go (output of its scripts),
 // info.go (addresses and first commands). For the options of CCF's sandbox.sh: settings.go,
 // members.go, workspace.go, recover.go.
 package sandbox

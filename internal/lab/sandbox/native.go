@@ -14,8 +14,8 @@ import (
 	"synod/internal/node/tee"
 )
 
-// isProgram reports whether a file is a program for Linux: a node with a native application.
-func isProgram(name string) bool {
+// isBinary reports whether a file is a binary for Linux: a node with a native application.
+func isBinary(name string) bool {
 	const magic = "\x7fELF"
 	f, err := os.Open(name)
 	if err != nil {
@@ -27,23 +27,23 @@ func isProgram(name string) bool {
 	return err == nil && string(begin) == magic
 }
 
-// nodeProgram returns the program of the nodes in processes of their own, and its first arguments.
-func (s *sandbox) nodeProgram() (path string, args []string, err error) {
+// nodeBinary returns the binary of the nodes in processes of their own, and its first arguments.
+func (s *sandbox) nodeBinary() (path string, args []string, err error) {
 	if s.native {
 		return s.App, []string{s.App}, nil
 	}
 	if path, err = os.Executable(); err != nil {
-		return "", nil, fmt.Errorf("find this program: %w", err)
+		return "", nil, fmt.Errorf("find this binary: %w", err)
 	}
 	return path, []string{"synod", "node"}, nil
 }
 
-// startProgram starts the first node as a process of a native application's program.
-func (r *service) startProgram(ctx, running context.Context) error {
+// startBinary starts the first node as a process of a native application's binary.
+func (r *service) startBinary(ctx, running context.Context) error {
 	cmd := exec.CommandContext(running, r.s.App, "--config", r.s.path("node.json"), "--log-level", r.s.LogLevel)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = r.s.dir, append(os.Environ(), tee.VirtualEnv), r.log, r.log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C in a terminal is for this process
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, patience
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, stopTimeout
 	if err := cmd.Start(); err != nil {
 		r.ended <- err
 		return fmt.Errorf("start the application: %w", err)

@@ -34,7 +34,7 @@ type Node struct {
 }
 
 // join starts the sandbox's other nodes, which join the service while it opens,
-// and waits until all of them vote or are readers.
+// and waits until all of them vote or are read replicas.
 func (r *service) join(ctx context.Context) error {
 	for i := 1; i < r.s.Nodes+r.s.Readers; i++ {
 		o, err := r.startOther(i)
@@ -94,7 +94,7 @@ func (r *service) startOther(i int) (*Node, error) {
 	config := r.s.config(i)
 	config["node_data_json_file"] = data
 	join := object{"target_rpc_address": r.joins}
-	if o.Reader { // programs of earlier releases do not know the key
+	if o.Reader { // binaries of earlier releases do not know the key
 		join["reader"] = true
 	}
 	config["command"] = object{"type": "Join", "service_certificate_file": r.s.path("service_cert.pem"), "join": join}
@@ -107,7 +107,7 @@ func (r *service) startOther(i int) (*Node, error) {
 	if err := os.WriteFile(path("node.json"), append(text, '\n'), 0o644); err != nil {
 		return nil, fmt.Errorf("write configuration: %w", err)
 	}
-	executable, args, err := r.s.nodeProgram()
+	executable, args, err := r.s.nodeBinary()
 	if err != nil {
 		return nil, err
 	}
@@ -165,8 +165,8 @@ func (r *service) readAddresses(ctx context.Context) error {
 	return nil
 }
 
-// patience is how long a node may take to stop before it is killed.
-const patience = 10 * time.Second
+// stopTimeout is how long a node may take to stop before it is killed.
+const stopTimeout = 10 * time.Second
 
 // stopOthers ends the other nodes. One that does not end by itself is killed.
 func (r *service) stopOthers() error {
@@ -177,7 +177,7 @@ func (r *service) stopOthers() error {
 	for _, o := range r.others {
 		select {
 		case <-o.done:
-		case <-time.After(patience):
+		case <-time.After(stopTimeout):
 			_ = o.cmd.Process.Kill()
 			<-o.done
 		}

@@ -117,6 +117,6 @@ func submitShare(ctx context.Context, c *client.Client, m *client.Member, keyFil
 	if err != nil {
 		return false, fmt.Errorf("%s: %w", keyFile, err)
 	}
-	answer, err := m.SubmitShare(ctx, share)
-	return err == nil && (answer.Full || answer.Submitted >= answer.Threshold), err
+	response, err := m.SubmitShare(ctx, share)
+	return err == nil && (response.Full || response.Submitted >= response.Threshold), err
 }

@@ -23,7 +23,7 @@ const recoverWait = time.Hour
 
 // Options has the settings of a sandbox.
 type Options struct {
-	App      string // folder with app.json, a bundle.json, or the program of a native application; "" for no application
+	App      string // directory with app.json, a bundle.json, or the binary of a native application; "" for no application
 	Dir      string // for all files, new or empty; "" for a temporary directory, which Run removes at the end
 	Members  int    // at least 1
 	Nodes    int    // at least 1; all but the first are processes of their own
@@ -32,7 +32,7 @@ type Options struct {
 	HTTP2    bool   // serve HTTP/2 instead of HTTP/1.1
 	LogLevel string // log level of the nodes; see package logfmt
 	Version  string // version that the first node reports
-	Watch    bool   // deploy each saved change of App, which must be a folder
+	Watch    bool   // deploy each saved change of App, which must be a directory
 	// Addresses has host:port to listen on for the first nodes, at least one. Port 0 selects a free
 	// port. A published address may follow after a comma.
 	Addresses []string
@@ -58,7 +58,7 @@ type sandbox struct {
 	Options
 	inputs []string // files that the application imports
 	dir    string   // absolute
-	native bool     // App is a program
+	native bool     // App is a binary
 	// mapper maps lines of the application that was built last to its sources; nil for a
 	// bundle.json.
 	mapper atomic.Pointer[sourcemap.Mapper]
@@ -85,7 +85,7 @@ func (s *sandbox) makePaths() error {
 		if err != nil {
 			return fmt.Errorf("find application: %w", err)
 		}
-		s.App, s.native = abs, isProgram(abs)
+		s.App, s.native = abs, isBinary(abs)
 	}
 	if s.Workspace != "" {
 		return s.makeWorkspace()

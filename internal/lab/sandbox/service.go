@@ -151,7 +151,7 @@ func (s *sandbox) start(ctx context.Context) (*service, error) {
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	r := &service{s: s, cancel: cancel, ended: make(chan error, 1), log: file}
 	if s.native {
-		err = r.startProgram(ctx, running)
+		err = r.startBinary(ctx, running)
 	} else {
 		err = r.startNode(running)
 	}
@@ -249,7 +249,7 @@ func (r *service) urls() []string {
 	return all
 }
 
-// await asks a node for a path until it answers with success.
+// await asks a node for a path until it responds with success.
 func (r *service) await(ctx context.Context, address, path string) error {
 	c, err := client.Dial(address, client.WithServiceCertificate(r.certificate), client.WithoutProxy())
 	if err != nil {

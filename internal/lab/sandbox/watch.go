@@ -63,7 +63,7 @@ func (w *watcher) close() error {
 	return w.files.Close()
 }
 
-// add watches a folder and those below it: the operating system reports only
+// add watches a directory and those below it: the operating system reports only
 // what happens directly in one.
 func (w *watcher) add(dir string) error {
 	err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
@@ -84,8 +84,8 @@ func (w *watcher) add(dir string) error {
 	return nil
 }
 
-// build builds the sources, and watches the folders of all imported files. These can be
-// outside src. After a new folder it builds again: a file there may have changed unseen.
+// build builds the sources, and watches the directories of all imported files. These can be
+// outside src. After a new directory it builds again: a file there may have changed unseen.
 func (w *watcher) build() ([]byte, error) {
 	for {
 		text, err := w.s.build()
@@ -94,7 +94,7 @@ func (w *watcher) build() ([]byte, error) {
 		}
 		before := len(w.files.WatchList())
 		for _, file := range w.s.inputs {
-			// A folder that does not exist yet appears in one above it.
+			// A directory that does not exist yet appears in one above it.
 			dir := filepath.Dir(file)
 			for errors.Is(w.files.Add(dir), fs.ErrNotExist) && dir != filepath.Dir(dir) {
 				dir = filepath.Dir(dir)
@@ -106,7 +106,7 @@ func (w *watcher) build() ([]byte, error) {
 	}
 }
 
-// imported reports whether name is an imported file, or a folder above one. An import need
+// imported reports whether name is an imported file, or a directory above one. An import need
 // not have the file's extension.
 func (w *watcher) imported(name string) bool {
 	return slices.ContainsFunc(w.s.inputs, func(file string) bool {
@@ -114,7 +114,7 @@ func (w *watcher) imported(name string) bool {
 	})
 }
 
-// concerns says whether an event can change the bundle. New folders are
+// concerns says whether an event can change the bundle. New directories are
 // watched from here on.
 func (w *watcher) concerns(e fsnotify.Event) bool {
 	if e.Op == fsnotify.Chmod {

@@ -164,7 +164,7 @@ const checkTime = time.Minute
 func (w *world) linearizable() error {
 	var list []linearize.Operation
 	for _, op := range w.client.finished {
-		o := linearize.Operation{Write: op.write, Key: strconv.Itoa(op.key), Call: op.call, Answer: op.response}
+		o := linearize.Operation{Write: op.write, Key: strconv.Itoa(op.key), Call: op.call, Return: op.response}
 		if op.value != 0 {
 			o.Value = strconv.Itoa(op.value)
 		}

@@ -41,8 +41,8 @@ func (p *Portal) events(w http.ResponseWriter, r *http.Request) error {
 
 	out := http.NewResponseController(w)
 	// The stream lasts longer than any response, but not longer than somebody reads it.
-	patience := func() { _ = out.SetWriteDeadline(time.Now().Add(2 * pingInterval)) }
-	patience()
+	extendDeadline := func() { _ = out.SetWriteDeadline(time.Now().Add(2 * pingInterval)) }
+	extendDeadline()
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("X-Accel-Buffering", "no")
 	changes := p.c.Store.Watch(r.Context())
@@ -57,7 +57,7 @@ func (p *Portal) events(w http.ResponseWriter, r *http.Request) error {
 		case <-r.Context().Done():
 			return nil
 		case <-ping.C:
-			patience()
+			extendDeadline()
 			fmt.Fprint(w, "event: ping\ndata: {}\n\n") // the page takes long silence for a lost stream
 		case c, ok := <-changes:
 			if !ok {
@@ -66,7 +66,7 @@ func (p *Portal) events(w http.ResponseWriter, r *http.Request) error {
 			if c.Kind == model.ChangeSession {
 				continue
 			}
-			patience()
+			extendDeadline()
 			p.writeBatch(w, r, c, changes)
 		}
 		if out.Flush() != nil {

@@ -20,7 +20,7 @@ func fromOtherSite(r *app.Request) bool {
 	}
 	switch r.Header.Get("sec-fetch-site") {
 	case "cross-site", "same-site": // same-site: another port of the host, such as another service's
-	case "": // older browsers send only the origin, and most programs send neither
+	case "": // older browsers send only the origin, and most other clients send neither
 		origin := r.Header.Get("origin")
 		if _, host, _ := strings.Cut(origin, "://"); origin == "" || strings.EqualFold(host, r.Header.Get("host")) {
 			return false

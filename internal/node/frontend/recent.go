@@ -15,7 +15,7 @@ import (
 // (5xx). So much traffic does not displace a rare failure.
 const recentMax = 500
 
-// Request is an answered request to the application. It has no text that the client or the handler chose,
+// Request is a completed request to the application. It has no text that the client or the handler chose,
 // except the message of an exception if members allow it.
 type Request struct {
 	Number uint64    `json:"number"` // counts the requests since the node's start

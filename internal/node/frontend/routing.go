@@ -23,7 +23,7 @@ type routing struct {
 	forwarded, unreachable, unanswered, noPrimary atomic.Int64
 	redirected, received, serving, distrusted     atomic.Int64
 	sessionsLost, linearizable, notConfirmed      atomic.Int64
-	onTheWay, onTheWayBytes                       atomic.Int64 // forwarded, but not answered yet
+	onTheWay, onTheWayBytes                       atomic.Int64 // forwarded, without a response yet
 }
 
 // beginForward counts a request as on its way to the primary, until endForward. It returns

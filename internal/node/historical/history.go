@@ -225,7 +225,7 @@ type Usage struct {
 	Requests     int
 	States       int
 	Bytes, Limit int64
-	Hits, Misses uint64 // requests that were answered from memory, and those that were not
+	Hits, Misses uint64 // requests that were served from memory, and those that were not
 }
 
 // Usage returns the present usage.

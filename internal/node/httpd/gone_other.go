@@ -4,5 +4,5 @@ package httpd
 
 import "net"
 
-// gone returns false, because this platform does not report it. Every request is answered.
+// gone returns false, because this platform does not report it. Every request gets a response.
 func gone(*net.TCPConn) bool { return false }

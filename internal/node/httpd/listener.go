@@ -21,7 +21,7 @@ const (
 	// Serve has ended. Only a response can tell an HTTP/1 client that its session ends.
 	idleGraceMax = 500 * time.Millisecond
 	// graceMax is how long requests may run after the context of Serve has ended, before their
-	// own context ends. Most are answered by then. The others have the rest of drainMax for an
+	// own context ends. Most have their response by then. The others have the rest of drainMax for an
 	// error response.
 	graceMax = idleGraceMax + 200*time.Millisecond
 	// drainMax is how long requests may continue, and clients may read their responses, after

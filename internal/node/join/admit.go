@@ -138,7 +138,7 @@ func (a *Admission) respondKnown(c *app.Context, id synod.NodeID, info tables.No
 	return c.JSON(out)
 }
 
-// joinVersion is the version in which a node is answered.
+// joinVersion is the version of the response to a node.
 func joinVersion(spoken *Versions) (int, error) {
 	if spoken == nil {
 		return 0, synod.Errorf(400, synod.CodeInvalidInput, "The request has no field synod: only nodes that run Synod can join this service.")

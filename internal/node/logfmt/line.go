@@ -92,8 +92,8 @@ func appendTime(b []byte, t time.Time) []byte {
 	return t.UTC().AppendFormat(b, "2006-01-02T15:04:05.000000Z")
 }
 
-// source finds the place of a program counter. The response is kept: there are
-// only as many as calls in the program.
+// source finds the place of a program counter. The result is cached: there are
+// only as many as calls in the binary.
 func (o *output) source(pc uintptr) source {
 	if pc == 0 {
 		return source{file: "-", line: "0"}

@@ -38,7 +38,7 @@ type Result struct {
 // it. Imports between the modules are relative paths with extension, the only form that
 // nodes support.
 func Build(dir string) (*Result, error) {
-	dir, err := realFolder(dir)
+	dir, err := realDir(dir)
 	if err != nil {
 		return nil, fmt.Errorf("find application: %w", err)
 	}
@@ -101,9 +101,9 @@ func Build(dir string) (*Result, error) {
 	return res, nil
 }
 
-// realFolder returns the absolute path of dir without links. esbuild follows links, so the
+// realDir returns the absolute path of dir without links. esbuild follows links, so the
 // paths that it returns are relative only to this one.
-func realFolder(dir string) (string, error) {
+func realDir(dir string) (string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return "", err

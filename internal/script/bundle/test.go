@@ -24,7 +24,7 @@ type Test struct {
 // evaluates harness, and has the same exports as harness. harness is the text of an ES
 // module. For faults in the sources, the error is an *Error.
 func BuildTest(dir, file, harness string) (*Test, error) {
-	dir, err := realFolder(dir)
+	dir, err := realDir(dir)
 	if err != nil {
 		return nil, fmt.Errorf("find application: %w", err)
 	}

@@ -29,7 +29,7 @@ func (l *linter) judge() error {
 	}
 	l.alone()
 	l.minority()
-	l.strangersVotes()
+	l.nonMemberVotes()
 	l.stuck()
 	l.fill()
 	return nil
@@ -143,8 +143,8 @@ func (l *linter) minority() {
 	}
 }
 
-// strangersVotes tells whose votes count that perhaps should not.
-func (l *linter) strangersVotes() {
+// nonMemberVotes tells whose votes count that perhaps should not.
+func (l *linter) nonMemberVotes() {
 	counts := func(k kind, s *subject) (Place, bool) { return s.decided["vote of "+k.name], s.counted[k.name] }
 	for _, g := range l.groups(func(k kind) bool { return k.absent }, counts) {
 		l.find(Warning, "former-votes", g.at, fmt.Sprintf("the vote of %s counts (%d actions)", g.who(), len(g.subjects)), "count only votes whose member_id is active in public:ccf.gov.members.info")

@@ -173,7 +173,7 @@ func fieldsOf(what string, c Change) []Fact {
 	return facts
 }
 
-// hidden are fields that repeat others, or that only programs use. They are in the rows of nodes and of the service.
+// hidden are fields that repeat others, or that only code uses. They are in the rows of nodes and of the service.
 var hidden = []string{"cert", "attestation", "certificate signing request", "encryption pub key", "quote info, endorsements", "current service create txid"}
 
 // leaves returns the values in a row by their names. In the tables of Synod, names and states are in words, and

@@ -21,7 +21,7 @@ const (
 	LabelRole    = Group + "/role"    // RolePrimary or RoleBackup; only on pods that serve clients
 	LabelServes  = Group + "/serves"  // "true" on pods that the Service for clients leads to
 	LabelTask    = Group + "/task"    // what a pod does that runs no node, such as copying a disk
-	// LabelReader is "true" on the pods of readers, and absent on others.
+	// LabelReader is "true" on the pods of read replicas, and absent on others.
 	LabelReader = Group + "/reader"
 	// LabelRetained is on the disks of a deleted network: "true". LabelNetwork has its name.
 	LabelRetained = Group + "/retained"

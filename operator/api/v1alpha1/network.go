@@ -41,7 +41,7 @@ type NetworkSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self in [1, 3, 5, 7, 9]",message="use 1, 3, 5, 7 or 9 nodes: an even number survives no more losses than one node less"
 	// +kubebuilder:default=3
 	Nodes int32 `json:"nodes"`
-	// Readers is the number of further nodes that serve reads but never vote. The Service
+	// Readers is the number of read replicas: nodes that serve reads but never vote. The Service
 	// NETWORK-readers leads to them.
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=16
@@ -52,7 +52,7 @@ type NetworkSpec struct {
 	// means the release that was current when the network was created.
 	// +optional
 	Release string `json:"release,omitempty"`
-	// UpgradeStrategy: with Supervised, the operator proposes to allow the new release and waits
+	// UpgradeStrategy: with Supervised, the operator member proposes to allow the new release and waits
 	// for the votes of members. With Unsupervised, an upgrade fails unless they already allowed it.
 	// +kubebuilder:validation:Enum=Supervised;Unsupervised
 	// +kubebuilder:default=Supervised
@@ -64,7 +64,7 @@ type NetworkSpec struct {
 	// +optional
 	Running *bool `json:"running,omitempty"`
 
-	// Members are the first members of the consortium. Without any, the operator alone governs the
+	// Members are the first members of the consortium. Without any, the operator member alone governs the
 	// network.
 	// +kubebuilder:validation:MaxItems=100
 	// +optional
@@ -148,7 +148,7 @@ type StorageSpec struct {
 	StorageClass *string `json:"storageClass,omitempty"`
 }
 
-// BackupPolicy describes the backups that the operator makes by itself.
+// BackupPolicy describes the backups that the Kubernetes operator makes by itself.
 type BackupPolicy struct {
 	BackupTarget `json:",inline"`
 	// Continuous: committed ledger files and snapshots are copied as soon as they exist.
@@ -183,10 +183,10 @@ type BackupTarget struct {
 	Credentials *corev1.LocalObjectReference `json:"credentials,omitempty"`
 }
 
-// RestoreSource names a backup: a Backup of this namespace, or a folder of a backup store. Or it names a
+// RestoreSource names a backup: a Backup of this namespace, or a directory of a backup store. Or it names a
 // deleted network whose disks were retained.
 //
-// +kubebuilder:validation:XValidation:rule="(has(self.backup) ? 1 : 0) + (has(self.share) ? 1 : 0) + (has(self.retained) ? 1 : 0) == 1",message="name one of backup (a Backup in this namespace), target and share (a folder of a backup store), and retained (a deleted network whose disks are in this namespace)"
+// +kubebuilder:validation:XValidation:rule="(has(self.backup) ? 1 : 0) + (has(self.share) ? 1 : 0) + (has(self.retained) ? 1 : 0) == 1",message="name one of backup (a Backup in this namespace), target and share (a directory of a backup store), and retained (a deleted network whose disks are in this namespace)"
 // +kubebuilder:validation:XValidation:rule="!has(self.retained) || !has(self.target)",message="target is for share: the disks of a deleted network have no address"
 type RestoreSource struct {
 	// Backup is the name of a Backup in the same namespace.
@@ -262,7 +262,7 @@ type NetworkStatus struct {
 	// ObservedGeneration is the last generation that this status takes into account.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// ObservedTime is when the operator wrote this status. It does so at least every five minutes.
+	// ObservedTime is when the Kubernetes operator wrote this status. It does so at least every five minutes.
 	// +optional
 	ObservedTime *metav1.Time `json:"observedTime,omitempty"`
 	// State summarizes the network: Creating, Updating, Active, Paused, Deleting or Failed.
@@ -276,7 +276,7 @@ type NetworkStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 	// +optional
 	Nodes []NodeStatus `json:"nodes,omitempty"`
-	// Ready is the number of nodes that take part in consensus and answer.
+	// Ready is the number of nodes that take part in consensus and respond.
 	// +optional
 	Ready int32 `json:"ready,omitempty"`
 	// Primary is the pod of the primary.
@@ -285,10 +285,10 @@ type NetworkStatus struct {
 	// Endpoint is the host:port for clients.
 	// +optional
 	Endpoint string `json:"endpoint,omitempty"`
-	// ReadyReaders is the number of readers that serve clients.
+	// ReadyReaders is the number of read replicas that serve clients.
 	// +optional
 	ReadyReaders int32 `json:"readyReaders,omitempty"`
-	// ReadersEndpoint is the host:port of the readers.
+	// ReadersEndpoint is the host:port of the read replicas.
 	// +optional
 	ReadersEndpoint string `json:"readersEndpoint,omitempty"`
 	// Release is the release that all nodes run.

@@ -6,7 +6,7 @@ import (
 )
 
 // Operation is work on a network that takes time, such as an upgrade, a recovery or the
-// replacement of a node. The operator and the management API create operations; kubectl synod does
+// replacement of a node. The Kubernetes operator and the management API create operations; kubectl synod does
 // too. Its name is the operation's ID.
 //
 // +kubebuilder:object:root=true
@@ -40,7 +40,7 @@ type OperationSpec struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +optional
 	Input *runtime.RawExtension `json:"input,omitempty"`
-	// Cancel asks the operator to cancel the operation.
+	// Cancel asks the Kubernetes operator to cancel the operation.
 	// +optional
 	Cancel bool `json:"cancel,omitempty"`
 	// RequestedBy names the user, and RequestID the request of the management API.

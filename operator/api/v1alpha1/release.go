@@ -5,7 +5,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// Release is a version of the program that nodes run, for all namespaces.
+// Release is a version of the binary that nodes run, for all namespaces.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:scope=Cluster,categories=synod
@@ -24,11 +24,11 @@ type Release struct {
 type ReleaseSpec struct {
 	// Image of synod-node. Name it by digest, so that its content cannot change.
 	Image string `json:"image"`
-	// HostData is the SHA-256 of the program synod-node in the image, in hex: members allow nodes
+	// HostData is the SHA-256 of the binary synod-node in the image, in hex: members allow nodes
 	// with it to join. The release's policy file names it.
 	// +kubebuilder:validation:Pattern=`^[0-9a-f]{64}$`
 	HostData string `json:"hostData"`
-	// Architecture is the kind of processors that HostData is for. Nodes run only on machines with
+	// Architecture is the CPU architecture that HostData is for. Nodes run only on machines with
 	// this value of the label kubernetes.io/arch.
 	// +kubebuilder:validation:Enum=amd64;arm64
 	// +kubebuilder:default=amd64

@@ -1,4 +1,4 @@
-{{- /* What each program may do in the namespaces of networks, and in the whole cluster. The namespace
+{{- /* What each component may do in the namespaces of networks, and in the whole cluster. The namespace
 of the chart is separate: the operator's key and its lease are there. */ -}}
 {{- define "synod.rules.operator" }}
 - apiGroups: [managed.synod]

@@ -1,5 +1,5 @@
 // Command up runs a command, or else a shell, beside a Kubernetes that ends with it. `make
-// kubernetes-shell` runs it with the images of the programs in bin/.
+// kubernetes-shell` runs it with the images of the binaries in bin/.
 package main
 
 import (
@@ -17,7 +17,7 @@ import (
 
 func main() {
 	machines := flag.Int("machines", 3, "`number` of machines")
-	images := flag.String("images", "", "`folder` with archives of images")
+	images := flag.String("images", "", "`directory` with archives of images")
 	flag.Usage = func() {
 		fmt.Fprintln(os.Stderr, "usage: up [options] [COMMAND ARGUMENT…]")
 		flag.PrintDefaults()

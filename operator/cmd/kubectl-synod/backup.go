@@ -12,7 +12,7 @@ import (
 	"synod/operator/api/v1alpha1"
 )
 
-func newBackup(p *program) *cobra.Command {
+func newBackup(p *session) *cobra.Command {
 	c := &cobra.Command{
 		Use: "backup [NETWORK]", Short: "Back up a network now",
 		Long: `Makes a backup, and prints its name in the store, for spec.restoreFrom.share. Without

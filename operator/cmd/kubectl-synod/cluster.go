@@ -71,7 +71,7 @@ func newConnection(flags *pflag.FlagSet) func() (*cluster, error) {
 }
 
 // network returns the network that the arguments name, or the only one in the namespace.
-func (p *program) network(ctx context.Context, args []string) (*cluster, *v1alpha1.Network, error) {
+func (p *session) network(ctx context.Context, args []string) (*cluster, *v1alpha1.Network, error) {
 	c, err := p.connect()
 	if err != nil {
 		return nil, nil, err

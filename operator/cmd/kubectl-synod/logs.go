@@ -21,7 +21,7 @@ import (
 	"synod/operator/internal/podlog"
 )
 
-func newLogs(p *program) *cobra.Command {
+func newLogs(p *session) *cobra.Command {
 	c := &cobra.Command{
 		Use: "logs [NETWORK]", Short: "Show or follow the logs of all nodes of a network",
 		Long: `Shows the last log lines of all nodes, sorted by time. Each begins with the name of
@@ -58,7 +58,7 @@ shown too.`,
 
 // logs prints the log lines of a network's nodes.
 type logs struct {
-	p       *program
+	p       *session
 	c       *cluster
 	network *v1alpha1.Network
 	options corev1.PodLogOptions

@@ -38,20 +38,20 @@ server could not be reached.`
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	code := run(ctx, &program{in: os.Stdin, out: os.Stdout, errors: os.Stderr}, os.Args[1:])
+	code := run(ctx, &session{in: os.Stdin, out: os.Stdout, errors: os.Stderr}, os.Args[1:])
 	stop()
 	os.Exit(code)
 }
 
-// program is what all commands share.
-type program struct {
+// session is what all commands share.
+type session struct {
 	in          io.Reader
 	out, errors io.Writer
 	connect     func() (*cluster, error)
 }
 
 // run runs a command, and returns the exit code.
-func run(ctx context.Context, p *program, args []string) int {
+func run(ctx context.Context, p *session, args []string) int {
 	root := newRoot(p)
 	root.SetArgs(args)
 	root.SetOut(p.out)
@@ -68,7 +68,7 @@ func run(ctx context.Context, p *program, args []string) int {
 	return code
 }
 
-func newRoot(p *program) *cobra.Command {
+func newRoot(p *session) *cobra.Command {
 	root := &cobra.Command{
 		Use: "kubectl-synod", Short: "Show and maintain Synod networks", Long: long,
 		Annotations:  map[string]string{cobra.CommandDisplayNameAnnotation: "kubectl synod"},

@@ -26,7 +26,7 @@ const pollEvery = time.Second
 // unseen is the time after which a missing operator is reported.
 const unseen = 20 * time.Second
 
-func newReplace(p *program) *cobra.Command {
+func newReplace(p *session) *cobra.Command {
 	c := &cobra.Command{
 		Use: "replace [NETWORK] NODE", Short: "Replace a node with a new one",
 		Long: `Adds a new node, waits until it votes, and removes the old one with its disk. NODE
@@ -54,7 +54,7 @@ command.`,
 	return c
 }
 
-func newRenew(p *program) *cobra.Command {
+func newRenew(p *session) *cobra.Command {
 	c := &cobra.Command{
 		Use: "renew [NETWORK]", Short: "Renew the certificates of a network",
 		Long: "Renews the certificates of the service and of all nodes. The operator does this itself\nafter two thirds of their validity. Keys stay the same.",
@@ -76,7 +76,7 @@ func waitFlag(c *cobra.Command) *bool {
 }
 
 // operate creates an operation, and waits for its end.
-func (p *program) operate(ctx context.Context, c *cluster, n *v1alpha1.Network, kind string, input any, noWait bool) error {
+func (p *session) operate(ctx context.Context, c *cluster, n *v1alpha1.Network, kind string, input any, noWait bool) error {
 	op := &v1alpha1.Operation{
 		ObjectMeta: metav1.ObjectMeta{Namespace: n.Namespace, Name: string(uuid.NewUUID())},
 		Spec:       v1alpha1.OperationSpec{Network: n.Name, Kind: kind},
@@ -118,7 +118,7 @@ func (p *program) operate(ctx context.Context, c *cluster, n *v1alpha1.Network, 
 }
 
 // wait reads an object again and again until done returns true or an error.
-func (p *program) wait(ctx context.Context, c *cluster, o client.Object, resource string, done func() (bool, error)) error {
+func (p *session) wait(ctx context.Context, c *cluster, o client.Object, resource string, done func() (bool, error)) error {
 	began, tick := time.Now(), time.NewTicker(pollEvery)
 	defer tick.Stop()
 	for warned := false; ; {
@@ -126,7 +126,7 @@ func (p *program) wait(ctx context.Context, c *cluster, o client.Object, resourc
 			return err
 		}
 		if !warned && time.Since(began) > unseen && !seen(o) {
-			fmt.Fprintf(p.errors, "The operator has not answered yet. Check that it runs: kubectl get deployments --all-namespaces -l app.kubernetes.io/name=synod\n")
+			fmt.Fprintf(p.errors, "The operator has not responded yet. Check that it runs: kubectl get deployments --all-namespaces -l app.kubernetes.io/name=synod\n")
 			warned = true
 		}
 		select {

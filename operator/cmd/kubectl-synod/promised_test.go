@@ -43,6 +43,6 @@ func TestPromisedCommands(t *testing.T) {
 			add(child)
 		}
 	}
-	add(newRoot(&program{}))
+	add(newRoot(&session{}))
 	promises.Keep(t, "testdata/promised-commands.txt", offered)
 }

@@ -14,7 +14,7 @@ import (
 	"synod/operator/api/v1alpha1"
 )
 
-func newRecover(p *program) *cobra.Command {
+func newRecover(p *session) *cobra.Command {
 	c := &cobra.Command{
 		Use: "recover [NETWORK]", Short: "Recover a network that lost the majority of its nodes",
 		Long: `Stops the remaining nodes, and starts the service from the longest ledger on the
@@ -59,7 +59,7 @@ Without --yes, the name of the network must be typed on standard input.`,
 }
 
 // warn shows what is lost.
-func (p *program) warn(n *v1alpha1.Network, why string) {
+func (p *session) warn(n *v1alpha1.Network, why string) {
 	fmt.Fprintf(p.errors, "%s does not serve: %s\n", n.Name, why)
 	for _, node := range n.Status.Nodes {
 		if node.Health != model.HealthOk {
@@ -70,7 +70,7 @@ func (p *program) warn(n *v1alpha1.Network, why string) {
 }
 
 // confirm has the user type the name of the network.
-func (p *program) confirm(n *v1alpha1.Network) error {
+func (p *session) confirm(n *v1alpha1.Network) error {
 	fmt.Fprint(p.errors, "Type the name of the network to recover it: ")
 	line := make([]byte, 256)
 	count, err := p.in.Read(line)

@@ -18,7 +18,7 @@ import (
 	"synod/operator/api/v1alpha1"
 )
 
-func newStatus(p *program) *cobra.Command {
+func newStatus(p *session) *cobra.Command {
 	return &cobra.Command{
 		Use: "status [NETWORK]", Short: "Show a network, its nodes, and what you have to do",
 		Long: `Shows a network: its state, address, certificates and last backup, its nodes, and

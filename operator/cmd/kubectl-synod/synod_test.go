@@ -32,11 +32,11 @@ var update = flag.Bool("update", false, "rewrite testdata")
 
 // plugin runs commands against a fake API server.
 type plugin struct {
-	t       *testing.T
-	client  client.Client
-	pods    *fakecore.Clientset
-	answers interceptor.Funcs
-	input   string
+	t         *testing.T
+	client    client.Client
+	pods      *fakecore.Clientset
+	responses interceptor.Funcs
+	input     string
 }
 
 func newPlugin(t *testing.T, objects ...client.Object) *plugin {
@@ -49,8 +49,8 @@ func newPlugin(t *testing.T, objects ...client.Object) *plugin {
 	p.client = fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1alpha1.Operation{}, &v1alpha1.Backup{}).
 		WithInterceptorFuncs(interceptor.Funcs{
 			Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, options ...client.GetOption) error {
-				if p.answers.Get != nil {
-					return p.answers.Get(ctx, c, key, o, options...)
+				if p.responses.Get != nil {
+					return p.responses.Get(ctx, c, key, o, options...)
 				}
 				return c.Get(ctx, key, o, options...)
 			},
@@ -62,7 +62,7 @@ func newPlugin(t *testing.T, objects ...client.Object) *plugin {
 func (p *plugin) run(args ...string) (code int, out, errs string) {
 	p.t.Helper()
 	var stdout, stderr bytes.Buffer
-	root := &program{in: strings.NewReader(p.input), out: &stdout, errors: &stderr}
+	root := &session{in: strings.NewReader(p.input), out: &stdout, errors: &stderr}
 	root.connect = func() (*cluster, error) { return &cluster{p.client, p.pods.CoreV1(), "default"}, nil }
 	code = run(p.t.Context(), root, args)
 	return code, stdout.String(), stderr.String()
@@ -224,10 +224,10 @@ func TestNoOperator(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		var errs bytes.Buffer
-		root := &program{in: strings.NewReader(""), out: &bytes.Buffer{}, errors: &errs}
+		root := &session{in: strings.NewReader(""), out: &bytes.Buffer{}, errors: &errs}
 		root.connect = func() (*cluster, error) { return &cluster{p.client, p.pods.CoreV1(), "default"}, nil }
 		code := run(ctx, root, []string{"renew"})
-		for _, want := range []string{"The operator has not answered yet.", "interrupted", "hint: the work continues: kubectl get sop "} {
+		for _, want := range []string{"The operator has not responded yet.", "interrupted", "hint: the work continues: kubectl get sop "} {
 			if code != exitFailed || strings.Count(errs.String(), want) != 1 {
 				t.Errorf("got %d, %q, want %q once", code, &errs, want)
 			}
@@ -294,7 +294,7 @@ func TestWrongUse(t *testing.T) {
 		{&meta.NoKindMatchError{GroupKind: schema.GroupKind{Group: v1alpha1.Group, Kind: "Network"}}, "install its Helm chart", exitRefused},
 		{&net.OpError{Op: "dial", Err: errors.New("connection refused")}, "kubectl cluster-info", exitUnreachable},
 	} {
-		p.answers.Get = func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
+		p.responses.Get = func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
 			return tt.err
 		}
 		if code, _, errs := p.run("status", "bank"); code != tt.code || !strings.Contains(errs, tt.says) {

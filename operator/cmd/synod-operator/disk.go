@@ -89,7 +89,7 @@ func newDiskCommands() []*cobra.Command {
 // marker is the file that one pod writes and another one looks for.
 const marker = "marker"
 
-// errNoMarker ends the program with pods.ExitNoMarker.
+// errNoMarker ends the process with pods.ExitNoMarker.
 var errNoMarker = errors.New("the disk has not kept the file that another pod wrote")
 
 func mark(disk string) error {

@@ -101,7 +101,7 @@ func newManager() *cobra.Command {
 	return c
 }
 
-// newLog returns the program's log. The libraries of Kubernetes use it too.
+// newLog returns the process's log. The libraries of Kubernetes use it too.
 func newLog(out io.Writer, level slog.Level) *slog.Logger {
 	handler := slog.NewJSONHandler(out, &slog.HandlerOptions{Level: level})
 	libraries := logr.FromSlogHandler(handler)
@@ -301,7 +301,7 @@ func findSelf(ctx context.Context, cluster kubernetes.Interface, f flags) (self,
 	return s, nil
 }
 
-// keySecret is the name of the Secret with the operator's keys as a member of all networks. Without it,
+// keySecret is the name of the Secret with the keys of the operator member of all networks. Without it,
 // no operator can govern them: back it up.
 const keySecret = "synod-operator-member"
 

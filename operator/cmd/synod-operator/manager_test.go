@@ -12,7 +12,7 @@ import (
 	"synod/operator/internal/pods"
 )
 
-// Every operator is the same member of all networks. A Secret that lacks a key is refused.
+// Every Kubernetes operator acts as the same operator member of all networks. A Secret that lacks a key is refused.
 func TestMemberKey(t *testing.T) {
 	cluster := fake.NewClientset()
 	first, err := loadOperator(t.Context(), cluster, "synod", t.TempDir())

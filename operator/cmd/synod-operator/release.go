@@ -50,8 +50,8 @@ func newRelease() *cobra.Command {
 	}
 	c.Flags().StringVar(&r.Name, "name", "", "`name` of the release")
 	c.Flags().StringVar(&r.Spec.Image, "image", "", "`image` of synod-node")
-	c.Flags().StringVar(&r.Spec.HostData, "host-data", "", "`SHA-256` of the program synod-node in the image, in hex")
-	c.Flags().StringVar(&r.Spec.Architecture, "architecture", "amd64", "`kind` of processors: amd64 or arm64")
+	c.Flags().StringVar(&r.Spec.HostData, "host-data", "", "`SHA-256` of the binary synod-node in the image, in hex")
+	c.Flags().StringVar(&r.Spec.Architecture, "architecture", "amd64", "CPU `architecture`: amd64 or arm64")
 	c.Flags().StringVar(&allow, "allow", "", "what nodes prove on AMD SEV-SNP, as a JSON `object`")
 	return c
 }

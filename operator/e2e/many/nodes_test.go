@@ -68,7 +68,7 @@ func certify(issuer *tls.Certificate, addresses ...net.IP) (*tls.Certificate, er
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, err
 }
 
-// simulate answers on the ports of nodes and of Services until the test ends.
+// simulate responds on the ports of nodes and of Services until the test ends.
 func simulate(t *testing.T, operator string) *nodes {
 	t.Helper()
 	service, err := certify(nil)
@@ -134,36 +134,36 @@ func (s *nodes) join(n *node) {
 func (s *nodes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	n, all := s.at(r.Context().Value(http.LocalAddrContextKey))
 	seqno := time.Now().Unix() // the network is never idle
-	answer := object{}
+	response := object{}
 	switch r.URL.Path {
 	case "/node/state":
-		answer = object{"state": "PartOfNetwork", "ledger_first_seqno": 1}
+		response = object{"state": "PartOfNetwork", "ledger_first_seqno": 1}
 	case "/node/network":
-		answer = object{"service_status": "Open", "service_certificate": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.service.Leaf.Raw}))}
+		response = object{"service_status": "Open", "service_certificate": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.service.Leaf.Raw}))}
 	case "/node/consensus":
 		s.join(n) // the operator knows its ID now
-		answer = consensusOf(n, all, seqno)
+		response = consensusOf(n, all, seqno)
 	case "/node/network/nodes":
 		var rows []object
 		for _, other := range all {
 			rows = append(rows, object{"node_id": other.id, "status": "Trusted"})
 		}
-		answer["nodes"] = rows
+		response["nodes"] = rows
 	case "/node/commit":
-		answer["transaction_id"] = fmt.Sprint("2.", seqno)
+		response["transaction_id"] = fmt.Sprint("2.", seqno)
 	case "/node/metrics":
-		answer["synod"] = object{"certificates": object{"node_not_after": n.certificate.Leaf.NotAfter}}
+		response["synod"] = object{"certificates": object{"node_not_after": n.certificate.Leaf.NotAfter}}
 	case "/node/quotes/self":
-		answer["endorsements"] = strings.Repeat("A", 1000)
+		response["endorsements"] = strings.Repeat("A", 1000)
 	case "/gov/service/members":
-		answer["value"] = []object{{"memberId": s.operator, "status": "Active"}}
+		response["value"] = []object{{"memberId": s.operator, "status": "Active"}}
 	case "/node/network/removable_nodes", "/gov/service/info":
 	default:
 		http.Error(w, r.URL.Path+" is not simulated", http.StatusNotFound)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(answer); err != nil {
+	if err := json.NewEncoder(w).Encode(response); err != nil {
 		panic(http.ErrAbortHandler)
 	}
 }

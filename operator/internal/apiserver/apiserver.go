@@ -56,7 +56,7 @@ func Start(t testing.TB, flags ...string) *rest.Config {
 		return rest.CopyConfig(shared.config)
 	}
 	operator := Module(t)
-	bin, err := programs(t.Context(), operator)
+	bin, err := binaries(t.Context(), operator)
 	if errors.Is(err, fs.ErrNotExist) {
 		t.Skip("no Kubernetes for tests: run make kube once, or name a built one in SYNOD_KUBE")
 	}
@@ -76,12 +76,12 @@ func Start(t testing.TB, flags ...string) *rest.Config {
 	if err != nil {
 		t.Fatal(errors.Join(err, env.Stop()))
 	}
-	config.QPS, config.Burst = -1, 0 // a test measures the program, and not this limit
+	config.QPS, config.Burst = -1, 0 // a test measures our code, and not this limit
 	shared.env, shared.config = env, config
 	return rest.CopyConfig(config)
 }
 
-// Module returns the folder of this module. Tests run in the folder of their package.
+// Module returns the directory of this module. Tests run in the directory of their package.
 func Module(t testing.TB) string {
 	t.Helper()
 	dir, err := os.Getwd()
@@ -95,14 +95,14 @@ func Module(t testing.TB) string {
 	return ""
 }
 
-// programs returns the folder with etcd and kube-apiserver. It unpacks the program in SYNOD_KUBE if
-// the folder has none.
-func programs(ctx context.Context, operator string) (string, error) {
+// binaries returns the directory with etcd and kube-apiserver. It unpacks the binary in SYNOD_KUBE if
+// the directory has none.
+func binaries(ctx context.Context, operator string) (string, error) {
 	bin := filepath.Join(operator, "..", ".cache", "kubernetes", "bin")
 	if _, err := os.Stat(filepath.Join(bin, "kube")); err != nil && os.Getenv("SYNOD_KUBE") == "" {
 		return "", err
 	}
-	out, err := exec.CommandContext(ctx, filepath.Join(operator, "cluster", "programs"), "api").CombinedOutput()
+	out, err := exec.CommandContext(ctx, filepath.Join(operator, "cluster", "binaries"), "api").CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("unpack Kubernetes: %w: %s", err, out)
 	}

@@ -21,7 +21,7 @@ import (
 // Chart has the files of a chart.
 type Chart []*archive.BufferedFile
 
-// Read reads the chart in a folder.
+// Read reads the chart in a directory.
 func Read(dir string) (Chart, error) {
 	loaded, err := loader.Load(dir)
 	if err != nil {
@@ -49,7 +49,7 @@ func (c Chart) set(file, start, value string) Chart {
 }
 
 // Release returns the chart of a release. Its images have the version as their tag. nodes are the
-// SHA-256 of the program synod-node by architecture, in hex.
+// SHA-256 of the binary synod-node by architecture, in hex.
 func (c Chart) Release(version string, nodes map[string]string) Chart {
 	c = c.set("Chart.yaml", "appVersion: ", version)
 	if version != "dev" {
@@ -124,21 +124,21 @@ metadata:
 
 // Manifests returns two files for kubectl apply. The first has what Helm keeps when the chart is
 // removed, and the namespace with the operator's key: a deletion of these would end all networks.
-func (c Chart) Manifests() (kept, programs []byte, err error) {
+func (c Chart) Manifests() (kept, workloads []byte, err error) {
 	objects, err := c.Render("synod", "synod", nil)
 	if err != nil {
 		return nil, nil, err
 	}
 	kept = []byte(namespace)
 	for _, text := range objects {
-		to := &programs
+		to := &workloads
 		if strings.Contains(text, "helm.sh/resource-policy: keep") {
 			to = &kept
 		}
 		text = ofHelm.ReplaceAllString(text, "")
 		*to = append(append(*to, "---\n"...), text...)
 	}
-	return kept, programs, nil
+	return kept, workloads, nil
 }
 
 // ofHelm finds the lines that only Helm reads.

@@ -56,7 +56,7 @@ func TestRefusedValues(t *testing.T) {
 
 // TestKept wants everything to survive the removal of the chart that networks need.
 func TestKept(t *testing.T) {
-	kept, programs, err := read(t).Manifests()
+	kept, workloads, err := read(t).Manifests()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,16 +64,16 @@ func TestKept(t *testing.T) {
 		if !bytes.Contains(kept, []byte(want)) {
 			t.Errorf("the first manifest lacks %q", want)
 		}
-		if bytes.Contains(programs, []byte(want)) {
+		if bytes.Contains(workloads, []byte(want)) {
 			t.Errorf("the second manifest has %q: who deletes the operator would delete it too", want)
 		}
 	}
 	for _, want := range []string{"image: localhost/synod-operator:0.2.0\n", "- --name=0.2.0\n", "- --image=localhost/synod-node:0.2.0\n", "- --host-data=0a0a"} {
-		if !bytes.Contains(programs, []byte(want)) {
+		if !bytes.Contains(workloads, []byte(want)) {
 			t.Errorf("the second manifest lacks %q", want)
 		}
 	}
-	if both := append(kept, programs...); bytes.Contains(both, []byte("Helm")) || bytes.Contains(both, []byte("helm.sh")) {
+	if both := append(kept, workloads...); bytes.Contains(both, []byte("Helm")) || bytes.Contains(both, []byte("helm.sh")) {
 		t.Error("the manifests have labels of Helm")
 	}
 }

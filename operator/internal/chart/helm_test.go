@@ -23,12 +23,12 @@ import (
 // helm returns a function that runs Helm against the API server.
 func helm(t *testing.T) func(args ...string) string {
 	t.Helper()
-	program, err := filepath.Abs("../../../.cache/helm/helm")
+	binary, err := filepath.Abs("../../../.cache/helm/helm")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := os.Stat(program); err != nil {
-		if program, err = exec.LookPath("helm"); err != nil {
+	if _, err := os.Stat(binary); err != nil {
+		if binary, err = exec.LookPath("helm"); err != nil {
 			t.Skip("no Helm: run make -C operator helm once")
 		}
 	}
@@ -43,7 +43,7 @@ func helm(t *testing.T) func(args ...string) string {
 	}
 	return func(args ...string) string {
 		t.Helper()
-		cmd := exec.CommandContext(t.Context(), program, args...)
+		cmd := exec.CommandContext(t.Context(), binary, args...)
 		cmd.Env = append(os.Environ(), "HOME="+home, "KUBECONFIG="+filepath.Join(home, "config"))
 		out, err := cmd.CombinedOutput()
 		if err != nil {

@@ -152,7 +152,7 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 	return errors.Join(err, <-cluster)
 }
 
-// awaitCache waits until the cache has all networks. Until then, the server would answer that there are none.
+// awaitCache waits until the cache has all networks. Until then, the server would respond that there are none.
 func awaitCache(ctx context.Context, m manager.Manager) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()

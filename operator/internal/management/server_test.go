@@ -193,19 +193,19 @@ func (s *service) call(method, path, body string) (int, http.Header, map[string]
 // want sends a request, and fails the test if the status is another one.
 func (s *service) want(status int, method, path, body string) (http.Header, map[string]any) {
 	s.t.Helper()
-	got, header, answer := s.call(method, path, body)
+	got, header, response := s.call(method, path, body)
 	if got != status {
-		s.t.Fatalf("%s %s: %d instead of %d: %v", method, path, got, status, answer)
+		s.t.Fatalf("%s %s: %d instead of %d: %v", method, path, got, status, response)
 	}
-	return header, answer
+	return header, response
 }
 
 // wait follows an operation to its end, and returns its status.
 func (s *service) wait(header http.Header) string {
 	s.t.Helper()
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); {
-		_, _, answer := s.call("GET", header.Get("Azure-AsyncOperation"), "")
-		if state, _ := answer["status"].(string); state == "Succeeded" || state == "Failed" || state == "Canceled" {
+		_, _, response := s.call("GET", header.Get("Azure-AsyncOperation"), "")
+		if state, _ := response["status"].(string); state == "Succeeded" || state == "Failed" || state == "Canceled" {
 			return state
 		}
 	}
@@ -244,7 +244,7 @@ func TestSameNetworks(t *testing.T) {
 	s.want(201, "PUT", group+groupVersion, `{"location":"westeurope","tags":{"a":"b"}}`)
 	s.want(200, "PUT", group+groupVersion, `{"location":"westeurope","tags":{"a":"b"}}`)
 	header, made := s.want(201, "PUT", group+provider+"Bank"+ownVersion, network(t, `,"backupPolicy":{"target":"s3://access:secret-token@bucket/x?endpoint=minio.example","every":"24h"}`))
-	if made["properties"].(map[string]any)["provisioningState"] != "Accepted" { //nolint:forcetypeassert // an answer of ours
+	if made["properties"].(map[string]any)["provisioningState"] != "Accepted" { //nolint:forcetypeassert // a response of ours
 		t.Error(made)
 	}
 	if state := s.wait(header); state != "Succeeded" {
@@ -304,14 +304,14 @@ func TestSameNetworks(t *testing.T) {
 	}
 
 	// Refusals of Kubernetes are refusals of the API.
-	if _, answer := s.want(400, "PUT", group+provider+"bank-primary"+ownVersion, network(t, "")); !strings.Contains(answer["error"].(map[string]any)["message"].(string), "cannot end with -primary") { //nolint:forcetypeassert // an answer of ours
-		t.Error(answer)
+	if _, response := s.want(400, "PUT", group+provider+"bank-primary"+ownVersion, network(t, "")); !strings.Contains(response["error"].(map[string]any)["message"].(string), "cannot end with -primary") { //nolint:forcetypeassert // a response of ours
+		t.Error(response)
 	}
 	for address, why := range map[string]string{
 		"s3://bucket/x?credentials=default/other": "credentials", "file:///backups": "directory", "store:none": "store:offsite",
 	} {
-		_, answer := s.want(400, "POST", group+provider+"bank/backup"+ownVersion, `{"uri":"`+address+`"}`)
-		if text, err := json.Marshal(answer); err != nil || !bytes.Contains(text, []byte(why)) {
+		_, response := s.want(400, "POST", group+provider+"bank/backup"+ownVersion, `{"uri":"`+address+`"}`)
+		if text, err := json.Marshal(response); err != nil || !bytes.Contains(text, []byte(why)) {
 			t.Errorf("%s: %s", address, text)
 		}
 	}
@@ -320,12 +320,12 @@ func TestSameNetworks(t *testing.T) {
 	for _, one := range []string{group, other} {
 		header, _ = s.want(202, "DELETE", one+groupVersion, "")
 		for deadline := time.Now().Add(2 * time.Minute); ; {
-			status, _, answer := s.call("GET", header.Get("Location"), "")
+			status, _, response := s.call("GET", header.Get("Location"), "")
 			if status == 200 {
 				break
 			}
 			if status != 202 || time.Now().After(deadline) {
-				t.Fatal(status, answer)
+				t.Fatal(status, response)
 			}
 		}
 		s.want(404, "GET", one+groupVersion, "")
@@ -344,8 +344,8 @@ func TestForeignNamespaces(t *testing.T) {
 	body := `{"location":"westeurope"}`
 	refused := func(group, why string) {
 		t.Helper()
-		status, _, answer := s.call("PUT", subscription+"/resourceGroups/"+group+groupVersion, body)
-		if text, err := json.Marshal(answer); err != nil || status < 400 || status >= 500 || !bytes.Contains(text, []byte(why)) {
+		status, _, response := s.call("PUT", subscription+"/resourceGroups/"+group+groupVersion, body)
+		if text, err := json.Marshal(response); err != nil || status < 400 || status >= 500 || !bytes.Contains(text, []byte(why)) {
 			t.Errorf("%s: %d %s", group, status, text)
 		}
 	}

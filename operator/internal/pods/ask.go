@@ -17,18 +17,18 @@ import (
 )
 
 const (
-	// askTimeout is the time limit for each of the first questions to a node. It answers them from memory.
+	// askTimeout is the time limit for each of the first requests to a node. It responds to them from memory.
 	askTimeout = time.Second
-	// answerMax is the size of the largest answer that is read, in bytes.
-	answerMax = 64 << 10
+	// responseMax is the size of the largest response that is read, in bytes.
+	responseMax = 64 << 10
 )
 
-// answer is what a new node says about itself.
-type answer struct{ nodeID, serviceCertificate string }
+// nodeInfo is what a new node says about itself.
+type nodeInfo struct{ nodeID, serviceCertificate string }
 
 // ask asks a new node for its ID and, unless it joins, for the certificate of the service that it has
-// created. Fields are "" while the node cannot answer, and the error says why.
-func (d *Driver) ask(ctx context.Context, ip string, kind driver.Kind) (a answer, err error) {
+// created. Fields are "" while the node cannot respond, and the error says why.
+func (d *Driver) ask(ctx context.Context, ip string, kind driver.Kind) (a nodeInfo, err error) {
 	var service struct {
 		Certificate string `json:"service_certificate"`
 	}
@@ -40,7 +40,7 @@ func (d *Driver) ask(ctx context.Context, ip string, kind driver.Kind) (a answer
 		return a, err
 	}
 	// Until its first transaction, a node that recovers names the earlier service, whatever its state. The
-	// answer is recorded for good, so it counts only if clients can check the node with it.
+	// response is recorded for good, so it counts only if clients can check the node with it.
 	named, err := identity.ParseCertPEM([]byte(service.Certificate))
 	if err != nil {
 		return a, fmt.Errorf("service certificate: %w", err)
@@ -62,7 +62,7 @@ func (d *Driver) get(ctx context.Context, address, path string, out any) (*x509.
 	defer cancel()
 	transport := &http.Transport{
 		DialContext: d.o.Dial,
-		// Nothing is known about the node yet: its answer is what all later connections are checked with.
+		// Nothing is known about the node yet: its response is what all later connections are checked with.
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}, //nolint:gosec // see above
 	}
 	defer transport.CloseIdleConnections()
@@ -79,7 +79,7 @@ func (d *Driver) get(ctx context.Context, address, path string, out any) (*x509.
 	if response.StatusCode != http.StatusOK {
 		return certificate, fmt.Errorf("GET %s: status %d", request.URL, response.StatusCode)
 	}
-	if err := json.NewDecoder(io.LimitReader(response.Body, answerMax)).Decode(out); err != nil {
+	if err := json.NewDecoder(io.LimitReader(response.Body, responseMax)).Decode(out); err != nil {
 		return certificate, fmt.Errorf("GET %s: %w", request.URL, err)
 	}
 	return certificate, nil

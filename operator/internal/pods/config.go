@@ -74,7 +74,7 @@ func config(k key, resource *v1alpha1.Network, ordinal int, spec driver.NodeSpec
 				// The name sorts before "main", because nodes tell each other the address of their
 				// first interface. The NetworkPolicy keeps clients away from it.
 				"joins": object{"bind_address": hostPort(every, portJoins), "accepted_endpoints": []string{"/node/.*"}},
-				// Other interfaces answer only once the node has a certificate of the service.
+				// Other interfaces respond only once the node has a certificate of the service.
 				"self": object{
 					"bind_address": hostPort(every, portSelf), "accepted_endpoints": []string{"/node/state", "/node/network"},
 					"endorsement": object{"authority": "Node"},

@@ -72,9 +72,9 @@ const (
 	// fromDir is the directory of another node's disk in a pod that copies it.
 	fromDir = "/from"
 
-	// reachPatience is how long Furthest waits for all disks. After that, the disks of a majority are
-	// enough: one of them has every committed transaction. Readers' disks and disks without a ledger do not count.
-	reachPatience = 20 * time.Second
+	// reachTimeout is how long Furthest waits for all disks. After that, the disks of a majority are
+	// enough: one of them has every committed transaction. Read replicas' disks and disks without a ledger do not count.
+	reachTimeout = 20 * time.Second
 	// reachMax is how long Furthest waits for enough disks.
 	reachMax = time.Minute
 	// reachPoll is the time between two looks at the pods.
@@ -125,7 +125,7 @@ func (f *files) describe() string {
 	return fmt.Sprintf("copying the ledger of node %d", f.Node)
 }
 
-// task returns a pod that works on a node's disk with the operator's program.
+// task returns a pod that works on a node's disk with the operator's binary.
 func (d *Driver) task(k key, n *v1alpha1.Network, node *disk, name string, args ...string) *corev1.Pod {
 	p := d.basicPod(k, n, node)
 	p.Name = k.node(node.ordinal) + name
@@ -133,7 +133,7 @@ func (d *Driver) task(k key, n *v1alpha1.Network, node *disk, name string, args 
 	p.Labels[v1alpha1.LabelTask] = strings.TrimPrefix(name, "-")
 	c := &p.Spec.Containers[0]
 	c.Name, c.Image, c.Args = v1alpha1.ContainerTask, d.o.Image, args
-	if name == taskReach { // without a shared file system, Kata returns the answer only with this policy
+	if name == taskReach { // without a shared file system, Kata returns the report only with this policy
 		c.TerminationMessagePolicy = corev1.TerminationMessageReadFile
 	}
 	if attested(n) && n.Spec.Pod.RuntimeClassName != nil {
@@ -253,7 +253,7 @@ func (d *Driver) Retained(ctx context.Context, network, deleted string) (driver.
 	var all []disk
 	for i := range claims.Items {
 		c := &claims.Items[i]
-		if r := recordOf(c); hasData(c) && !overtaken(c, claims.Items) {
+		if r := recordOf(c); hasData(c) && !superseded(c, claims.Items) {
 			all = append(all, disk{ordinal: i, claim: c, record: record{NetworkSince: r.NetworkSince, Reader: r.Reader}})
 		}
 	}
@@ -366,7 +366,7 @@ func (d *Driver) readAll(ctx context.Context, readers []reader) error {
 			}
 		}
 		waited := time.Since(began)
-		if read == len(readers) || waited > reachPatience && (lead > 0 || len(open) == 0 && read > 0) {
+		if read == len(readers) || waited > reachTimeout && (lead > 0 || len(open) == 0 && read > 0) {
 			return nil
 		}
 		if waited > reachMax {
@@ -396,7 +396,7 @@ func (d *Driver) read(ctx context.Context, r *reader) error {
 		return fmt.Errorf("read disk %s: %s", r.disk.claim.Name, driver.Node{Why: e.Why, Said: cmp.Or(e.Said, shortReason(t.Message))}.End())
 	}
 	if err := json.Unmarshal([]byte(t.Message), &r.reach); err != nil {
-		return fmt.Errorf("read disk %s: invalid answer %q: %w", r.disk.claim.Name, t.Message, err)
+		return fmt.Errorf("read disk %s: invalid report %q: %w", r.disk.claim.Name, t.Message, err)
 	}
 	r.done = true
 	return nil

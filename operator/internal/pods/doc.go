@@ -31,7 +31,7 @@
 //   - Everything that the driver writes is public, except copies of pull secrets. The nodes' keys never
 //     leave their processes.
 //
-// The driver trusts the cluster's network with one thing: the first answer of a new service's first
+// The driver trusts the cluster's network with one thing: the first response of a new service's first
 // node, from which it learns the service's certificate. All later connections are checked with it.
 //
 // The cache of Options.Client must show the client's own writes. Otherwise, Nodes may miss a new

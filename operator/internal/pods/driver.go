@@ -42,7 +42,7 @@ type Options struct {
 	// store. See backup.PresignBackup.
 	Presign func(ctx context.Context, network, address, share string) ([]byte, error)
 
-	// Image is the operator's own image. Its program works on disks: see disks.go.
+	// Image is the operator's own image. Its binary works on disks: see disks.go.
 	Image string
 	// Proxy has the operator's variables about proxies, as NAME=VALUE. Nodes get them too, and pods
 	// that fetch a backup.

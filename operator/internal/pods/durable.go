@@ -156,7 +156,7 @@ func (d *Driver) stepCheck(ctx context.Context, k key, n *v1alpha1.Network) (res
 	} else if err != nil {
 		return "", "", err
 	}
-	patience := checkMax
+	timeout := checkMax
 	switch t := stateOf(pod).Terminated; {
 	case !hasEnded(pod):
 		why = "pod " + pod.Name + ": " + cmp.Or(d.waiting(ctx, pod, scratch), "its machine is starting it")
@@ -173,9 +173,9 @@ func (d *Driver) stepCheck(ctx context.Context, k key, n *v1alpha1.Network) (res
 		return keepsNothing, "", nil
 	default:
 		e := d.causeOfEnd(ctx, pod)
-		patience, why = checkRetry, "pod "+pod.Name+" ended: "+driver.Node{Why: e.Why, Said: e.Said}.End()
+		timeout, why = checkRetry, "pod "+pod.Name+" ended: "+driver.Node{Why: e.Why, Said: e.Said}.End()
 	}
-	if since := claim.CreationTimestamp; !since.IsZero() && d.o.Now().Sub(since.Time) > patience {
+	if since := claim.CreationTimestamp; !since.IsZero() && d.o.Now().Sub(since.Time) > timeout {
 		return "", "", errors.Join(errors.New(why), d.removeCheck(ctx, k))
 	}
 	return "", why, nil

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// dropFor is how long a node without an answer gets no new clients. The reconciler repeats its
+	// dropFor is how long a node without a response gets no new clients. The reconciler repeats its
 	// calls of Drop more often.
 	dropFor = 5 * time.Second
 	// leaveTime is the time for the machines of the cluster to send new connections elsewhere.
@@ -181,7 +181,7 @@ func set(pod *corev1.Pod, label, value string) {
 	pod.Labels[label] = value
 }
 
-// targets returns the addresses without those of nodes that do not answer, unless none is left.
+// targets returns the addresses without those of nodes that do not respond, unless none is left.
 func (r *routes) targets(now time.Time) []string {
 	well := slices.DeleteFunc(slices.Clone(r.addresses), func(a string) bool {
 		at, ok := r.dropped[a]

@@ -15,7 +15,7 @@ import (
 const (
 	// noteMax is the size of the longest text of an event, in bytes. Kubernetes refuses events above 1024.
 	noteMax = 1000
-	// logTimeout is the time limit for the log of a node that does not answer: its machine may be lost.
+	// logTimeout is the time limit for the log of a node that does not respond: its machine may be lost.
 	logTimeout = 5 * time.Second
 )
 

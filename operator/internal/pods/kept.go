@@ -21,9 +21,9 @@ func hasData(c *corev1.PersistentVolumeClaim) bool {
 	return retained(c) && c.DeletionTimestamp == nil && recordOf(c).Files == nil
 }
 
-// overtaken reports whether a recovery has continued without a disk, and its network has left other disks
+// superseded reports whether a recovery has continued without a disk, and its network has left other disks
 // since. These are its last state, even if the lost nodes have reached a higher view.
-func overtaken(c *corev1.PersistentVolumeClaim, all []corev1.PersistentVolumeClaim) bool {
+func superseded(c *corev1.PersistentVolumeClaim, all []corev1.PersistentVolumeClaim) bool {
 	return wasUnread(c) && slices.ContainsFunc(all, func(other corev1.PersistentVolumeClaim) bool {
 		return hasData(&other) && !wasUnread(&other) && recordOf(&other).NetworkSince.Equal(recordOf(c).NetworkSince)
 	})

@@ -62,7 +62,7 @@ func TestDisksThatARecoveryCouldNotReadStay(t *testing.T) {
 	b.wantKept(true, "", "")
 	synctest.Test(t, func(t *testing.T) {
 		b.t = t
-		b.answer(map[string]string{"bank-0-reach": `{"tip":"2.50"}`})
+		b.respond(map[string]string{"bank-0-reach": `{"tip":"2.50"}`})
 		if got, err := b.Furthest(t.Context(), "money/bank"); err != nil || got.Ordinal != 0 {
 			t.Errorf("got %+v and %v, want the disk of node 0", got, err)
 		}
@@ -93,7 +93,7 @@ func TestUnreadDisksCountOnlyIfTheirNetworkHasLeftNoOthers(t *testing.T) {
 		b := newBench(t, disks...)
 		synctest.Test(t, func(t *testing.T) {
 			b.t = t
-			b.answer(map[string]string{map[string]string{"bank-1": "bank-0-reach", "bank-4": "bank-1-reach"}[want]: `{"tip":"4.50","service":"one"}`})
+			b.respond(map[string]string{map[string]string{"bank-1": "bank-0-reach", "bank-4": "bank-1-reach"}[want]: `{"tip":"4.50","service":"one"}`})
 			if got, err := b.Retained(t.Context(), "money/bank", "bank"); err != nil || got.Name != want {
 				t.Errorf("got %+v and %v, want %s", got, err, want)
 			}
@@ -117,18 +117,18 @@ func TestDamagedDiskStaysAndIsNoPartOfAMajority(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	answers := map[string]string{"bank-0-reach": `{"tip":"2.50","damaged":true}`, "bank-1-reach": `{"tip":"2.50"}`}
+	responses := map[string]string{"bank-0-reach": `{"tip":"2.50","damaged":true}`, "bank-1-reach": `{"tip":"2.50"}`}
 	synctest.Test(t, func(t *testing.T) {
 		b.t = t
-		b.answer(answers)
+		b.respond(responses)
 		if got, err := b.Furthest(t.Context(), "money/bank"); !errors.Is(err, errDisk) {
 			t.Errorf("got %+v and %v, want to wait for the third disk", got, err)
 		}
 	})
-	answers["bank-2-reach"] = `{"tip":"2.40"}`
+	responses["bank-2-reach"] = `{"tip":"2.40"}`
 	synctest.Test(t, func(t *testing.T) {
 		b.t = t
-		b.answer(answers)
+		b.respond(responses)
 		if got, err := b.Furthest(t.Context(), "money/bank"); err != nil || got.Ordinal != 1 {
 			t.Errorf("got %+v and %v, want the disk of node 1", got, err)
 		}

@@ -11,8 +11,8 @@ import (
 func TestRecoveryNeedsTheDisksOfAMajorityOfVoters(t *testing.T) {
 	const tip = `{"tip":"2.50"}`
 	for name, c := range map[string]struct {
-		answers map[string]string // the other disks are slow to attach, and not lost
-		want    error
+		responses map[string]string // the other disks are slow to attach, and not lost
+		want      error
 	}{
 		"one voter and all readers": {map[string]string{"bank-2-reach": tip, "bank-3-reach": tip, "bank-4-reach": tip}, errDisk},
 		"two voters and no reader":  {map[string]string{"bank-1-reach": tip, "bank-2-reach": tip}, nil},
@@ -26,7 +26,7 @@ func TestRecoveryNeedsTheDisksOfAMajorityOfVoters(t *testing.T) {
 			}
 			synctest.Test(t, func(t *testing.T) {
 				b.t = t
-				b.answer(c.answers)
+				b.respond(c.responses)
 				if got, err := b.Furthest(t.Context(), "money/bank"); !errors.Is(err, c.want) {
 					t.Errorf("got disk %d and %v, want %v", got.Ordinal, err, c.want)
 				}

@@ -10,7 +10,7 @@ import (
 	"synod/operator/api/v1alpha1"
 )
 
-// A namespace also has the objects of other programs, and they can have the names that a network needs.
+// A namespace also has the objects of other controllers, and they can have the names that a network needs.
 // The cache does not show them, so these functions ask the API server.
 
 // checkFree returns an error if somebody else's object has a name. kind is an empty object of the type.

@@ -29,7 +29,7 @@ func (c cacheWithout) Get(ctx context.Context, at client.ObjectKey, into client.
 	return err
 }
 
-// Another program has an object with a name that the network needs. The network says so, and the user
+// Another controller has an object with a name that the network needs. The network says so, and the user
 // deletes the network. The object stays as it was.
 func TestObjectsOfOthers(t *testing.T) {
 	named := func(name string) metav1.ObjectMeta {

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// nodeUser is the user and group of the programs in Synod's images.
+	// nodeUser is the user and group of the processes in Synod's images.
 	nodeUser = 65532
 	// graceSeconds is the time for a node to end in order. A primary needs up to a second to hand
 	// over.
@@ -125,15 +125,15 @@ func runAsRoot(p *corev1.Pod) {
 // a node. All of them can run on the same machines, because the first of them decides where the disk
 // is made.
 func (d *Driver) basicPod(k key, n *v1alpha1.Network, node *disk) *corev1.Pod {
-	of, alike := nodeLabels(k, node.ordinal), metav1.LabelSelectorOpDoesNotExist
+	of, sameKind := nodeLabels(k, node.ordinal), metav1.LabelSelectorOpDoesNotExist
 	if node.Reader {
-		of[v1alpha1.LabelReader], alike = "true", metav1.LabelSelectorOpExists
+		of[v1alpha1.LabelReader], sameKind = "true", metav1.LabelSelectorOpExists
 	}
 	spread := func(topology string) corev1.TopologySpreadConstraint {
 		return corev1.TopologySpreadConstraint{
 			MaxSkew: 1, TopologyKey: topology, WhenUnsatisfiable: corev1.ScheduleAnyway,
-			// Readers must not make a zone look full for voters.
-			LabelSelector: &metav1.LabelSelector{MatchLabels: k.labels(), MatchExpressions: []metav1.LabelSelectorRequirement{{Key: v1alpha1.LabelReader, Operator: alike}}},
+			// Read replicas must not make a zone look full for voters.
+			LabelSelector: &metav1.LabelSelector{MatchLabels: k.labels(), MatchExpressions: []metav1.LabelSelectorRequirement{{Key: v1alpha1.LabelReader, Operator: sameKind}}},
 			// Do not wait for a zone whose machines are lost or closed.
 			NodeTaintsPolicy: ptr.To(corev1.NodeInclusionPolicyHonor),
 		}

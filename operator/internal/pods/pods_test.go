@@ -370,7 +370,7 @@ func newService(t *testing.T) (string, tls.Certificate) {
 	return identity.CertPEM(service), tls.Certificate{Certificate: [][]byte{node}, PrivateKey: key}
 }
 
-// serve starts a node that answers. It returns the certificate of its service, and the one that it names.
+// serve starts a node that responds. It returns the certificate of its service, and the one that it names.
 func (b *bench) serve() (service string, named *atomic.Value) {
 	service, node := newService(b.t)
 	named = &atomic.Value{}
@@ -570,7 +570,7 @@ func TestFurthest(t *testing.T) {
 	for range 3 {
 		b.start(spec(driver.KindJoin))
 	}
-	b.answer(map[string]string{"bank-0-reach": `{"tip":"2.90","first":7}`, "bank-1-reach": `{"tip":"3.40","sealed":true}`, "bank-2-reach": `{"tip":"3.39"}`})
+	b.respond(map[string]string{"bank-0-reach": `{"tip":"2.90","first":7}`, "bank-1-reach": `{"tip":"3.40","sealed":true}`, "bank-2-reach": `{"tip":"3.39"}`})
 	got, err := b.Furthest(t.Context(), "money/bank")
 	if want := (driver.Disk{Ordinal: 1, Sealed: true}); err != nil || got != want {
 		t.Errorf("%+v, %v", got, err)
@@ -584,14 +584,14 @@ func TestFurthest(t *testing.T) {
 	}
 }
 
-// answer ends pods that read disks, once they exist.
-func (b *bench) answer(answers map[string]string) {
+// respond ends pods that read disks, once they exist.
+func (b *bench) respond(responses map[string]string) {
 	go func() {
-		for name, answer := range answers {
+		for name, response := range responses {
 			for b.Client.Get(b.t.Context(), client.ObjectKey{Namespace: "money", Name: name}, &corev1.Pod{}) != nil && b.t.Context().Err() == nil {
 				<-time.After(time.Millisecond)
 			}
-			b.pod(name, ended(0, answer))
+			b.pod(name, ended(0, response))
 		}
 	}()
 }
@@ -610,7 +610,7 @@ func TestRetained(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	b.answer(map[string]string{"bank-0-reach": `{"tip":"2.90","service":"one"}`, "bank-1-reach": `{"tip":"3.40","service":"two"}`})
+	b.respond(map[string]string{"bank-0-reach": `{"tip":"2.90","service":"one"}`, "bank-1-reach": `{"tip":"3.40","service":"two"}`})
 	got, err := b.Retained(t.Context(), "money/bank", "old")
 	if want := (driver.RetainedDisk{Name: "old-2", ServiceCertificate: "two"}); err != nil || got != want {
 		t.Errorf("%+v, %v", got, err)
@@ -747,9 +747,9 @@ func TestRoutes(t *testing.T) {
 	e.Route(addresses[1], addresses[0])
 	expect("routes", "true backup", "true primary", "")
 	e.Drop(addresses[1])
-	expect("a node without an answer", "true primary", "", "")
+	expect("a node without a response", "true primary", "", "")
 	e.Drop(addresses[0])
-	expect("no node answers", "true backup", "true primary", "")
+	expect("no node responds", "true backup", "true primary", "")
 	e.Close()
 	b.nodes()
 	expect("the operator has ended", "true backup", "true primary", "")
@@ -783,7 +783,7 @@ func TestShared(t *testing.T) {
 	s := spec(driver.KindStart)
 	s.Network = "money/shop"
 	if _, err := b.Start(t.Context(), s); err == nil || !strings.Contains(err.Error(), "exists already") {
-		t.Errorf("a network took the Service of another program: %v", err)
+		t.Errorf("a network took the Service of another controller: %v", err)
 	}
 }
 
@@ -849,11 +849,11 @@ func TestRetainedTwice(t *testing.T) {
 			}}
 		}
 		b := newBench(t, claim("old-0", `{"networkSince":"2026-01-01T00:00:00Z"}`), claim("old-1", `{"networkSince":"2026-02-01T00:00:00Z","files":`+c.files+`}`))
-		answers := map[string]string{"bank-0-reach": `{"tip":"3.90","service":"earlier"}`}
+		responses := map[string]string{"bank-0-reach": `{"tip":"3.90","service":"earlier"}`}
 		if c.later != "" {
-			answers["bank-1-reach"] = c.later
+			responses["bank-1-reach"] = c.later
 		}
-		b.answer(answers)
+		b.respond(responses)
 		got, err := b.Retained(t.Context(), "money/bank", "old")
 		if got.Name != c.want && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: %+v, %v", c.name, got, err)
@@ -871,7 +871,7 @@ func TestFurthestNeedsLedgers(t *testing.T) {
 		}
 		synctest.Test(t, func(t *testing.T) {
 			b.t = t
-			b.answer(map[string]string{"bank-2-reach": `{"tip":"2.9"}`, "bank-3-reach": second, "bank-4-reach": second})
+			b.respond(map[string]string{"bank-2-reach": `{"tip":"2.9"}`, "bank-3-reach": second, "bank-4-reach": second})
 			if _, err := b.Furthest(t.Context(), "money/bank"); !errors.Is(err, want) {
 				t.Errorf("two disks with %s: %v, want %v", second, err, want)
 			}

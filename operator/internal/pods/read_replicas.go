@@ -12,13 +12,13 @@ import (
 	"synod/operator/api/v1alpha1"
 )
 
-// votersOf selects the pods with nodes that are not readers.
+// votersOf selects the pods with nodes that are not read replicas.
 func votersOf(k key) *metaapply.LabelSelectorApplyConfiguration {
 	return nodesOf(k).WithMatchExpressions(metaapply.LabelSelectorRequirement().WithKey(v1alpha1.LabelReader).WithOperator(metav1.LabelSelectorOpDoesNotExist))
 }
 
-// readersOf returns the Service that leads to the readers, to be created, updated or removed. It returns
-// nothing if another network or program has the name: that must not stop the work on the voters.
+// readersOf returns the Service that leads to the read replicas, to be created, updated or removed. It returns
+// nothing if another network or controller has the name: that must not stop the work on the voters.
 func (d *Driver) readersOf(ctx context.Context, k key, n *v1alpha1.Network) []shared {
 	name, now := k.name+suffixReaders, &corev1.Service{}
 	own := d.o.Client.Get(ctx, k.object(name), now) == nil && metav1.IsControlledBy(now, n)
@@ -41,8 +41,8 @@ func (e endpoints) OpenReaders(ctx context.Context, network, _ string, _ func())
 	return readersEndpoint{k}, err
 }
 
-// readersEndpoint implements endpoint.Router with the Service of the readers. It needs no routes:
-// a reader's pod is ready only while the reader hears from a primary, and Kubernetes follows that
+// readersEndpoint implements endpoint.Router with the Service of the read replicas. It needs no routes:
+// a read replica's pod is ready only while the read replica hears from a primary, and Kubernetes follows that
 // also while no operator runs.
 type readersEndpoint struct{ k key }
 

@@ -14,7 +14,7 @@ import (
 	"synod/operator/api/v1alpha1"
 )
 
-// Readers have a Service of their own while the network wants some, and the budget leaves them out.
+// Read replicas have a Service of their own while the network wants some, and the budget leaves them out.
 func TestReaders(t *testing.T) {
 	b := newBench(t)
 	get := func(name string, o client.Object) error {
@@ -73,7 +73,7 @@ func TestReaders(t *testing.T) {
 	}
 }
 
-// The Service of another program has the name. Voters still start, and the readers' address is refused.
+// The Service of another controller has the name. Voters still start, and the read replicas' address is refused.
 func TestReadersNameTaken(t *testing.T) {
 	b := newBench(t, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "bank-readers", Namespace: "money"}})
 	n := &v1alpha1.Network{}

@@ -21,7 +21,7 @@ type record struct {
 	Release string      `json:"release"`
 	Image   string      `json:"image"`
 	Args    []string    `json:"args,omitempty"` // before those of the node
-	// Architecture is the kind of processors that the release is for.
+	// Architecture is the CPU architecture that the release is for.
 	Architecture string    `json:"architecture,omitempty"`
 	Zone         string    `json:"zone,omitempty"` // the wanted one, until the pod has a machine
 	Machine      string    `json:"machine,omitempty"`
@@ -42,14 +42,14 @@ type record struct {
 	// Volatile is the runtime class of a node whose files do not reach its disk.
 	Volatile string `json:"volatile,omitempty"`
 
-	// What the node has answered.
+	// What the node has reported.
 	NodeID             string `json:"nodeID,omitempty"`
 	ServiceCertificate string `json:"serviceCertificate,omitempty"`
 
 	End *end `json:"end,omitempty"`
 }
 
-// unknown reports whether the node has not answered all first questions yet.
+// unknown reports whether the node has not responded to all first requests yet.
 func (r *record) unknown() bool {
 	return r.NodeID == "" || r.Kind != driver.KindJoin && r.ServiceCertificate == ""
 }

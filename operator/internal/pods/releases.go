@@ -19,7 +19,7 @@ type Releases struct {
 
 // Get returns a release by its name, or the release of new networks if the name is empty.
 func (r Releases) Get(name string) (release.Release, bool) {
-	ctx := context.Background() // the cache answers at once
+	ctx := context.Background() // the cache responds at once
 	var all v1alpha1.ReleaseList
 	if err := r.Client.List(ctx, &all); err != nil {
 		r.Log.ErrorContext(ctx, "failed to read releases", "err", err.Error())

@@ -17,9 +17,9 @@ import (
 	"synod/operator/api/v1alpha1"
 )
 
-// balancerPatience is how long the first node of a network waits for the address of its load
+// balancerTimeout is how long the first node of a network waits for the address of its load
 // balancer, so that the node's certificate has it.
-const balancerPatience = 5 * time.Minute
+const balancerTimeout = 5 * time.Minute
 
 // Start implements driver.Driver.
 func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, error) {
@@ -58,7 +58,7 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 		return driver.Node{}, err
 	}
 	balancer := balancerOf(service)
-	if balancer == "" && wantsBalancer(service) && d.o.Now().Sub(service.CreationTimestamp.Time) < balancerPatience {
+	if balancer == "" && wantsBalancer(service) && d.o.Now().Sub(service.CreationTimestamp.Time) < balancerTimeout {
 		return driver.Node{}, fmt.Errorf("waiting for the address of the load balancer of Service %s, which has to be in the node's certificate", service.Name)
 	}
 	release := &v1alpha1.Release{}

@@ -20,9 +20,9 @@ import (
 // annotationBackup names the Backup for which an Operation was made.
 const annotationBackup = v1alpha1.Group + "/backup"
 
-// tendBackup makes the operation of a Backup, and copies its state. The name of the operation is the UID
+// reconcileBackup makes the operation of a Backup, and copies its state. The name of the operation is the UID
 // of the Backup, so that there is only one.
-func (s *Store) tendBackup(ctx context.Context, key types.NamespacedName) (again time.Duration, err error) {
+func (s *Store) reconcileBackup(ctx context.Context, key types.NamespacedName) (again time.Duration, err error) {
 	b := new(v1alpha1.Backup)
 	if err := s.client.Get(ctx, key, b); err != nil {
 		return 0, client.IgnoreNotFound(err)

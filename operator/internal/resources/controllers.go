@@ -37,11 +37,11 @@ const (
 // run them: the manager starts them when it is the leader. stores are the allowed backup stores.
 func (s *Store) AddControllers(m manager.Manager, stores backup.Policy) error {
 	options := controller.Options{MaxConcurrentReconciles: workersMax, SkipNameValidation: ptr.To(true)}
-	add := func(name string, o client.Object, tend func(context.Context, types.NamespacedName) (time.Duration, error), operations handler.MapFunc, of ...predicate.Predicate) error {
+	add := func(name string, o client.Object, reconcile func(context.Context, types.NamespacedName) (time.Duration, error), operations handler.MapFunc, of ...predicate.Predicate) error {
 		err := builder.ControllerManagedBy(m).Named(name).WithOptions(options).For(o, builder.WithPredicates(of...)).
 			Watches(&v1alpha1.Operation{}, handler.EnqueueRequestsFromMapFunc(operations), builder.WithPredicates(steps)).
 			Complete(reconcile.Func(func(ctx context.Context, r reconcile.Request) (reconcile.Result, error) {
-				return result(tend(ctx, r.NamespacedName))
+				return result(reconcile(ctx, r.NamespacedName))
 			}))
 		if err != nil {
 			return fmt.Errorf("controller of %s: %w", name, err)
@@ -56,13 +56,13 @@ func (s *Store) AddControllers(m manager.Manager, stores backup.Policy) error {
 	}
 	schedules := &schedules{Store: s, stores: stores}
 	return errors.Join(
-		add("networks", &v1alpha1.Network{}, s.tend, func(_ context.Context, o client.Object) []reconcile.Request {
+		add("networks", &v1alpha1.Network{}, s.reconcile, func(_ context.Context, o client.Object) []reconcile.Request {
 			return to(o.GetNamespace(), o.(*v1alpha1.Operation).Spec.Network) //nolint:forcetypeassert // the watch is for operations
 		}, predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{})),
-		add("backups", &v1alpha1.Backup{}, s.tendBackup, func(_ context.Context, o client.Object) []reconcile.Request {
+		add("backups", &v1alpha1.Backup{}, s.reconcileBackup, func(_ context.Context, o client.Object) []reconcile.Request {
 			return to(o.GetNamespace(), o.GetAnnotations()[annotationBackup])
 		}),
-		add("schedules", &v1alpha1.ScheduledBackup{}, schedules.tend, func(context.Context, client.Object) []reconcile.Request { return nil },
+		add("schedules", &v1alpha1.ScheduledBackup{}, schedules.reconcile, func(context.Context, client.Object) []reconcile.Request { return nil },
 			predicate.GenerationChangedPredicate{}),
 		m.Add(manager.RunnableFunc(s.pruneRegularly)),
 	)
@@ -75,7 +75,7 @@ var steps = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	return hasStarted(before) != hasStarted(after) || isOpen(before) != isOpen(after) || before.Spec.Cancel != after.Spec.Cancel
 }}
 
-// result returns the answer of a controller. A conflict is no error: the next attempt reads the new state.
+// result returns the result of a reconcile. A conflict is no error: the next attempt reads the new state.
 func result(again time.Duration, err error) (reconcile.Result, error) {
 	var busy *model.Error
 	if isConflict(err) || errors.As(err, &busy) && busy.Code == model.CodeOperationNotAllowed {

@@ -40,15 +40,15 @@ const (
 	stateFailed    = "Failed"
 )
 
-// tend starts the operation that a network needs after changes that were made with kubectl, and
+// reconcile starts the operation that a network needs after changes that were made with kubectl, and
 // completes what an ended process has left. It returns when to look again, or 0 for the next change.
-func (s *Store) tend(ctx context.Context, key types.NamespacedName) (again time.Duration, err error) {
+func (s *Store) reconcile(ctx context.Context, key types.NamespacedName) (again time.Duration, err error) {
 	o := new(v1alpha1.Network)
 	if err := s.client.Get(ctx, key, o); err != nil {
 		if client.IgnoreNotFound(err) != nil {
 			return 0, err
 		}
-		return s.tendOrphans(ctx, key)
+		return s.reconcileOrphans(ctx, key)
 	}
 	ended, err := s.repair(ctx, o)
 	if err != nil {
@@ -481,9 +481,9 @@ func (s *Store) postpone(ctx context.Context, made *v1alpha1.Operation, why stri
 	return s.client.Status().Update(ctx, made, owner)
 }
 
-// tendOrphans ends the operations of people for a network that does not exist. They wait for some time,
+// reconcileOrphans ends the operations of people for a network that does not exist. They wait for some time,
 // because a file may have both resources.
-func (s *Store) tendOrphans(ctx context.Context, key types.NamespacedName) (again time.Duration, err error) {
+func (s *Store) reconcileOrphans(ctx context.Context, key types.NamespacedName) (again time.Duration, err error) {
 	found, err := s.pending(ctx, key)
 	for i := range found {
 		if left := orphanMax - s.now().Sub(found[i].CreationTimestamp.Time); left > 0 {

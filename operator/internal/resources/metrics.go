@@ -11,7 +11,7 @@ import (
 	"synod/operator/api/v1alpha1"
 )
 
-// metricsTimeout bounds the time for one answer. The cache answers at once, unless it has not started.
+// metricsTimeout bounds the time for one response. The cache responds at once, unless it has not started.
 const metricsTimeout = 9 * time.Second
 
 var metricOperations = prometheus.NewDesc("synod_operations", "Operations that run, and those of the last time that have ended, by kind and state.", []string{"kind", "state"}, nil)

@@ -33,22 +33,22 @@ func (s *Store) Stores(named map[string]string) (backup.Policy, error) {
 }
 
 // namedStore is a store of the configuration. Its keys open the backups of all namespaces, so each
-// namespace has a folder of its own, and networks only get that. Without a folder, the store does not work.
+// namespace has a directory of its own, and networks only get that. Without a directory, the store does not work.
 type namedStore struct {
-	policy  backup.Policy
-	address string
-	folder  string
+	policy    backup.Policy
+	address   string
+	directory string
 }
 
 var _ backupjob.PartitionedStore = namedStore{}
 
-// Of implements backupjob.PartitionedStore. The folder has the name of the network's namespace.
+// Of implements backupjob.PartitionedStore. The directory has the name of the network's namespace.
 func (s namedStore) Of(id model.NetworkID) backup.Store { return StoreIn(s, keyOf(id).Namespace) }
 
 // StoreIn returns the part of a store that the networks of a namespace may use.
 func StoreIn(st backup.Store, namespace string) backup.Store {
 	if named, ok := st.(namedStore); ok {
-		named.folder = namespace
+		named.directory = namespace
 		return named
 	}
 	return st
@@ -67,23 +67,23 @@ func (s namedStore) Partitions(ctx context.Context) ([]backup.Store, error) {
 	var all []backup.Store
 	last := ""
 	for _, o := range objects { // in order
-		if folder, _, _ := strings.Cut(o.Key, "/"); folder != last && namespaceForm.MatchString(folder) {
-			all, last = append(all, StoreIn(s, folder)), folder
+		if directory, _, _ := strings.Cut(o.Key, "/"); directory != last && namespaceForm.MatchString(directory) {
+			all, last = append(all, StoreIn(s, directory)), directory
 		}
 	}
 	return all, nil
 }
 
-// open opens the folder. It does so for each use, so that the store has the present keys.
+// open opens the directory. It does so for each use, so that the store has the present keys.
 func (s namedStore) open() (backup.Store, error) {
-	if !namespaceForm.MatchString(s.folder) {
-		return nil, fmt.Errorf("%s: invalid namespace %q", s, s.folder)
+	if !namespaceForm.MatchString(s.directory) {
+		return nil, fmt.Errorf("%s: invalid namespace %q", s, s.directory)
 	}
 	u, err := url.Parse(s.address)
 	if err != nil {
 		return nil, errors.New("invalid address of a backup store in the configuration") // the error would have the address
 	}
-	return s.policy.Open(u.JoinPath(s.folder).String())
+	return s.policy.Open(u.JoinPath(s.directory).String())
 }
 
 // Put implements backup.Store.
@@ -139,8 +139,8 @@ func (s namedStore) Presign(ctx context.Context, keys []string, valid time.Durat
 func (s namedStore) String() string {
 	address, _, _ := addressKeys(s.address)
 	address, _ = SplitAddress(address)
-	if u, err := url.Parse(address); err == nil && s.folder != "" {
-		address = u.JoinPath(s.folder).String()
+	if u, err := url.Parse(address); err == nil && s.directory != "" {
+		address = u.JoinPath(s.directory).String()
 	}
 	return address
 }

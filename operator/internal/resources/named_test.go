@@ -11,7 +11,7 @@ import (
 	"synod/internal/managed/provision/backupjob"
 )
 
-// TestNamedStore: in a store that the configuration names, a network reads and writes only the folder of
+// TestNamedStore: in a store that the configuration names, a network reads and writes only the directory of
 // its namespace.
 func TestNamedStore(t *testing.T) {
 	root := t.TempDir()
@@ -49,9 +49,9 @@ func TestNamedStore(t *testing.T) {
 			t.Errorf("%s works without a namespace: %v", one, err)
 		}
 	}
-	folders, err := st.(backupjob.PartitionedStore).Partitions(t.Context())
-	if err != nil || len(folders) != 1 || !strings.HasSuffix(folders[0].String(), "/all/money") {
-		t.Errorf("%v (%v)", folders, err)
+	directories, err := st.(backupjob.PartitionedStore).Partitions(t.Context())
+	if err != nil || len(directories) != 1 || !strings.HasSuffix(directories[0].String(), "/all/money") {
+		t.Errorf("%v (%v)", directories, err)
 	}
 }
 

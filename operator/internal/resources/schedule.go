@@ -28,9 +28,9 @@ type schedules struct {
 	stores backup.Policy
 }
 
-// tend makes the backup that is due, and removes old ones. The name of a backup has the time at which it
+// reconcile makes the backup that is due, and removes old ones. The name of a backup has the time at which it
 // was due, so that there is only one. After a time without an operator, only the last one is made.
-func (s *schedules) tend(ctx context.Context, key types.NamespacedName) (again time.Duration, err error) {
+func (s *schedules) reconcile(ctx context.Context, key types.NamespacedName) (again time.Duration, err error) {
 	o := new(v1alpha1.ScheduledBackup)
 	if err := s.client.Get(ctx, key, o); err != nil {
 		return 0, client.IgnoreNotFound(err)

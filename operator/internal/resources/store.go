@@ -38,7 +38,7 @@ const (
 	effectMax = 5 * time.Second
 )
 
-// owner names the program in the managed fields of what it writes.
+// owner names the controller in the managed fields of what it writes.
 const owner = client.FieldOwner("synod-operator")
 
 // Options configure a Store.

@@ -181,7 +181,7 @@ func (s *Store) DeleteNetwork(ctx context.Context, id model.NetworkID) error {
 				return err
 			}
 		}
-		return s.awaitCache(ctx, o, gone+string(o.UID)) // the answer does not name the version of the removal
+		return s.awaitCache(ctx, o, gone+string(o.UID)) // the response does not name the version of the removal
 	})
 }
 

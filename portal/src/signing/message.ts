@@ -88,7 +88,7 @@ export async function keepAnchor(network: string) {
   const asked = await db.pin(network)
   const { anchor } = JSON.parse(await fromNode(network, '/node/founding')) as { anchor?: Anchor }
   const pin = await db.pin(network)
-  // The operator can delay the answer of its own service until another identity is pinned.
+  // The operator can delay the response of its own service until another identity is pinned.
   if (pin?.key !== asked?.key || pin?.at !== asked?.at) return
   const kept = anchor && pin && withAnchor(pin, anchor, pin.key)
   if (kept) await db.putPin({ ...pin, ...kept })

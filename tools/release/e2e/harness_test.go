@@ -61,7 +61,7 @@ func run(t *testing.T, name string, args ...string) string {
 	return out.String()
 }
 
-// staged makes a stage of the programs that `make build` has made.
+// staged makes a stage of the binaries that `make build` has made.
 func staged(t *testing.T, version string) stage.Stage {
 	t.Helper()
 	dir := t.TempDir()

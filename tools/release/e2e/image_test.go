@@ -17,7 +17,7 @@ import (
 	"synod/tools/release/stage"
 )
 
-// user runs the programs in the images.
+// user runs the binaries in the images.
 const user = 65532
 
 // engine is a containerd of the test's own.
@@ -59,7 +59,7 @@ disabled_plugins = ["io.containerd.grpc.v1.cri"]
 		_ = cmd.Process.Signal(os.Interrupt)
 		_ = cmd.Wait()
 	})
-	e.wait("containerd answers", func() bool {
+	e.wait("containerd responds", func() bool {
 		return exec.CommandContext(t.Context(), "ctr", "--address", e.socket, "version").Run() == nil
 	})
 	return e
@@ -112,7 +112,7 @@ func (e engine) start(ref, name, data string, options ...string) string {
 func (e engine) get(pid, authority, url string) string {
 	e.t.Helper()
 	var out []byte
-	e.wait(url+" answers", func() (ok bool) {
+	e.wait(url+" responds", func() (ok bool) {
 		var err error
 		out, err = exec.CommandContext(e.t.Context(), "nsenter", "--target", pid, "--net", "curl", "-sSf", "--cacert", authority, url).Output()
 		return err == nil
@@ -137,7 +137,7 @@ func TestImages(t *testing.T) {
 		e, data := engine{t, e.socket}, t.TempDir()
 		pid := e.start("localhost/synod:0.2.0", "server", data)
 		contains(t, "portal", e.get(pid, filepath.Join(data, "ca.pem"), "https://127.0.0.1:8400/portal/"), "<title>")
-		// Its own programs are enough to run a network.
+		// Its own binaries are enough to run a network.
 		contains(t, "synod network up", e.ctr("task", "exec", "--exec-id", "up", "server", "/usr/bin/synod", "network", "up", "dev"), "dev is open at https://127.0.0.1:")
 	})
 	t.Run("synod-node", func(t *testing.T) {
@@ -155,9 +155,9 @@ func TestImages(t *testing.T) {
 		var network struct {
 			Status string `json:"service_status"`
 		}
-		answer := e.get(pid, filepath.Join(data, "service_cert.pem"), "https://127.0.0.1:8000/node/network")
-		if err := json.Unmarshal([]byte(answer), &network); err != nil || network.Status != "Opening" {
-			t.Errorf("node answers %s (%v)", answer, err)
+		response := e.get(pid, filepath.Join(data, "service_cert.pem"), "https://127.0.0.1:8000/node/network")
+		if err := json.Unmarshal([]byte(response), &network); err != nil || network.Status != "Opening" {
+			t.Errorf("got %s (%v) from the node, want its network", response, err)
 		}
 	})
 }

@@ -42,8 +42,8 @@ func contains(t *testing.T, what, text string, parts ...string) {
 func testDeb(t *testing.T, first, next string) {
 	root := debian(t)
 	for to, from := range map[string]string{
-		"first.deb": first, "next.deb": next, "story.sh": "testdata/story.sh", "node.json": "testdata/node.json",
-		"../etc/systemd/system/story.service": "testdata/story.service",
+		"first.deb": first, "next.deb": next, "scenario.sh": "testdata/scenario.sh", "node.json": "testdata/node.json",
+		"../etc/systemd/system/scenario.service": "testdata/scenario.service",
 	} {
 		run(t, "cp", from, filepath.Join(root, "root", to))
 	}
@@ -54,7 +54,7 @@ func testDeb(t *testing.T, first, next string) {
 	if out != "" {
 		t.Errorf("systemd-analyze verify: %s", out)
 	}
-	run(t, "chroot", root, "systemctl", "enable", "story")
+	run(t, "chroot", root, "systemctl", "enable", "scenario")
 	run(t, "chroot", root, "systemctl", "mask", "console-getty")
 	boot(t, root)
 	said, err := os.ReadFile(filepath.Join(root, "root", "output"))

@@ -41,7 +41,7 @@ const (
 type Tag struct {
 	Name   string // "v0.2.0"
 	Commit string // full hash
-	Size   int64  // of the module's zip file, in bytes: what Go programs download
+	Size   int64  // of the module's zip file, in bytes: what Go applications download
 
 	clone clone
 }
@@ -177,7 +177,7 @@ func (c clone) writeTree(ctx context.Context, commit, source string) (string, er
 	return c.git(ctx, nil, "write-tree")
 }
 
-// generated returns the files that the folders' .gitignore files keep out of commits.
+// generated returns the files that the directories' .gitignore files keep out of commits.
 func (c clone) generated(ctx context.Context) ([]string, error) {
 	out, err := c.git(ctx, nil, "ls-files", "--others", "--ignored", "--exclude-per-directory=.gitignore", "-z", "--", engineDir, portalDir, appsDir)
 	if err != nil {

@@ -210,7 +210,7 @@ func TestMakeRefuses(t *testing.T) {
 }
 
 func TestWriteProxy(t *testing.T) {
-	dir, folder := newClone(t), t.TempDir()
+	dir, directory := newClone(t), t.TempDir()
 	for _, version := range []string{"0.10.0", "0.9.0"} {
 		setVersion(t, dir, version)
 		tag, err := Make(t.Context(), dir)
@@ -218,25 +218,25 @@ func TestWriteProxy(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 2 {
-			if err := tag.WriteProxy(t.Context(), folder, "git.example.com/Group/synod.git"); err != nil {
+			if err := tag.WriteProxy(t.Context(), directory, "git.example.com/Group/synod.git"); err != nil {
 				t.Fatal(err)
 			}
 		}
 		for _, path := range []string{"synod", "https://git.example.com/synod", "../synod", "example.com/synod/v2", ""} {
-			if err := tag.WriteProxy(t.Context(), folder, path); err == nil {
+			if err := tag.WriteProxy(t.Context(), directory, path); err == nil {
 				t.Errorf("accepts the address %q", path)
 			}
 		}
 	}
 	// Go's rule for capital letters: git.example.com/!group/synod.git.
-	module := filepath.Join(folder, "git.example.com", "!group", "synod.git", "@v")
+	module := filepath.Join(directory, "git.example.com", "!group", "synod.git", "@v")
 	list, err := os.ReadFile(filepath.Join(module, "list"))
 	if err != nil || string(list) != "v0.9.0\nv0.10.0\n" {
 		t.Errorf("the list of versions is %q, %v", list, err)
 	}
-	entries, err := os.ReadDir(folder)
+	entries, err := os.ReadDir(directory)
 	if err != nil || len(entries) != 1 {
-		t.Errorf("the folder has %v, %v, want one module", entries, err)
+		t.Errorf("the directory has %v, %v, want one module", entries, err)
 	}
 }
 

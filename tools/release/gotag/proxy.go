@@ -14,11 +14,11 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// WriteProxy adds the version to a folder that Go programs can use as GOPROXY, by a file
+// WriteProxy adds the version to a directory that Go applications can use as GOPROXY, by a file
 // address or through any web server, without access to the git host. modulePath is the
 // address at which others require the tag, such as "git.example.com/group/synod.git":
 // checksums are the same from both.
-func (t Tag) WriteProxy(ctx context.Context, folder, modulePath string) error {
+func (t Tag) WriteProxy(ctx context.Context, directory, modulePath string) error {
 	if err := module.Check(modulePath, t.Name); err != nil {
 		return err
 	}
@@ -26,7 +26,7 @@ func (t Tag) WriteProxy(ctx context.Context, folder, modulePath string) error {
 	if err != nil {
 		return err
 	}
-	dir := filepath.Join(folder, filepath.FromSlash(escaped), "@v")
+	dir := filepath.Join(directory, filepath.FromSlash(escaped), "@v")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (t Tag) WriteProxy(ctx context.Context, folder, modulePath string) error {
 	list := filepath.Join(dir, "list")
 	there, err := os.ReadFile(list)
 	if err != nil && !os.IsNotExist(err) {
-		return fmt.Errorf("read the versions that the folder has: %w", err)
+		return fmt.Errorf("read the versions that the directory has: %w", err)
 	}
 	versions := append(strings.Fields(string(there)), t.Name)
 	semver.Sort(versions)

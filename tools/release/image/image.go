@@ -4,7 +4,7 @@
 //
 // Each image is one archive for all architectures. It is an OCI layout, for containerd,
 // Podman, Skopeo and newer versions of Docker, and has the list that older versions of
-// Docker need. Images contain nothing but the programs, the files that these read, and one
+// Docker need. Images contain nothing but the binaries, the files that these read, and one
 // directory to write to.
 package image
 
@@ -36,11 +36,11 @@ import (
 )
 
 const (
-	// user is the number of the user and group that run the programs. It has no name.
+	// user is the number of the user and group that run the binaries. It has no name.
 	user = 65532
-	// data is the only directory to which the programs write.
+	// data is the only directory to which the binaries write.
 	data = "/var/lib/synod"
-	// authorities is where Go programs look for the certificates of S3 stores and the like.
+	// authorities is where Go applications look for the certificates of S3 stores and the like.
 	authorities = "/etc/ssl/certs/ca-certificates.crt"
 	// prefix keeps engines from looking for the images in a public registry.
 	prefix = "localhost/"

@@ -1,7 +1,7 @@
 // Package linuxpkg makes the packages of a release for Linux distributions: .deb and
 // .rpm. The same stage makes the same bytes.
 //
-// Both packages have the same files, units and scripts, which are in the folder files.
+// Both packages have the same files, units and scripts, which are in the directory files.
 package linuxpkg
 
 import (
@@ -119,7 +119,7 @@ func list(s stage.Stage, format, own string) (files.Contents, error) {
 	add(files.TypeDir, "", "/etc/synod", user, 0o750)
 	add(files.TypeDir, "", "/etc/synod/nodes", user, 0o750)
 	add(files.TypeConfigNoReplace, filepath.Join(own, "server.json"), "/etc/synod/server.json", user, 0o640)
-	// The units make folders in it that belong to the user. The scripts write to it as root.
+	// The units make directories in it that belong to the user. The scripts write to it as root.
 	add(files.TypeDir, "", "/var/lib/synod", user, 0o750)
 	return all, nil
 }

@@ -38,7 +38,7 @@ func newStage(t *testing.T) stage.Stage {
 }
 
 // The same files make the same bytes: at another time, elsewhere, and with another number
-// of processors.
+// of CPUs.
 func TestReproducible(t *testing.T) {
 	first, second := t.TempDir(), t.TempDir()
 	made, err := Build(newStage(t), first)

@@ -19,7 +19,7 @@ import (
 //	share/man/man1/*.1.gz
 //	share/completions/{bash,zsh,fish,powershell}/…
 //	share/doc/… (licences)
-//	README.md, docs/…, examples/… (documentation, in the same folders as in the source)
+//	README.md, docs/…, examples/… (documentation, in the same directories as in the source)
 type Stage struct {
 	Dir     string
 	OS      string    // as GOOS

@@ -55,7 +55,7 @@ func post(t *testing.T, g *gate, body string) *httptest.ResponseRecorder {
 	return w
 }
 
-// refusal returns the message of the answer to a review, or "" if it allows the object.
+// refusal returns the message of the response to a review, or "" if it allows the object.
 func refusal(t *testing.T, g *gate, req object) string {
 	t.Helper()
 	body, err := json.Marshal(object{"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "request": with(object{
@@ -67,7 +67,7 @@ func refusal(t *testing.T, g *gate, req object) string {
 	w := post(t, g, string(body))
 	var out review
 	if err := json.Unmarshal(w.Body.Bytes(), &out); err != nil || out.Response.UID != "u1" || out.Response.Allowed != (out.Response.Status == nil) {
-		t.Fatalf("answer %d: %s", w.Code, w.Body)
+		t.Fatalf("response %d: %s", w.Code, w.Body)
 	}
 	if out.Response.Allowed {
 		return ""

@@ -65,10 +65,10 @@ func serve(g *gate, address string, identity func(*tls.ClientHelloInfo) (*tls.Ce
 		return err
 	}
 	g.log.InfoContext(ctx, "listening", "address", listener.Addr().String())
-	const patience = 30 * time.Second // the API server never waits longer
+	const timeout = 30 * time.Second // the API server never waits longer
 	server := &http.Server{
 		Handler: g.routes(), TLSConfig: &tls.Config{GetCertificate: identity},
-		ReadTimeout: patience, WriteTimeout: patience, IdleTimeout: 4 * patience,
+		ReadTimeout: timeout, WriteTimeout: timeout, IdleTimeout: 4 * timeout,
 	}
 	failed := make(chan error, 1)
 	go func() { failed <- server.ServeTLS(listener, "", "") }()

@@ -49,7 +49,7 @@ func (g *gate) routes() http.Handler {
 	return mux
 }
 
-// validate answers a review. With failurePolicy Fail, an HTTP error refuses the object too.
+// validate responds to a review. With failurePolicy Fail, an HTTP error refuses the object too.
 func (g *gate) validate(w http.ResponseWriter, r *http.Request) {
 	var in review
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, reviewMax)).Decode(&in)

@@ -71,10 +71,10 @@ def verify(service: list[x509.Certificate], file: bytes, system: str, change: st
     return statement
 
 
-def use(statement: Statement, folder: str) -> None:
-    """Records the approval in a folder that exists, and refuses one that is already there."""
+def use(statement: Statement, directory: str) -> None:
+    """Records the approval in a directory that exists, and refuses one that is already there."""
     try:
-        with open(Path(folder, statement.id), "x") as record:
+        with open(Path(directory, statement.id), "x") as record:
             os.fsync(record.fileno())
     except FileExistsError:
         raise Refusal("used", f"the approval {statement.id} was used before. Ask for a new one") from None
@@ -191,7 +191,7 @@ def main() -> int:
     parser.add_argument("--service-cert", required=True, help="file with the service's certificate, or with several")
     parser.add_argument("--system", required=True, help="name of this system")
     parser.add_argument("--change", required=True, help="the change that you are about to make, as one line")
-    parser.add_argument("--used", help="folder that records used approvals, so that each works once")
+    parser.add_argument("--used", help="directory that records used approvals, so that each works once")
     parser.add_argument("approval", help="the approval's file")
     args = parser.parse_args()
     if "" in vars(args).values():  # An empty variable in a script must not switch --used off.

@@ -20,7 +20,7 @@ function report(level: 'notice' | 'error', message: string): void {
 
 function output(name: string, value: string): void {
   const file = process.env.GITHUB_OUTPUT
-  if (!file) throw new Error('GITHUB_OUTPUT is not set: this program runs as a step of a workflow')
+  if (!file) throw new Error('GITHUB_OUTPUT is not set: this script runs as a step of a workflow')
   const end = randomUUID()
   appendFileSync(file, `${name}<<${end}\n${value}\n${end}\n`)
 }

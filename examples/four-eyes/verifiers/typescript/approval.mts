@@ -51,10 +51,10 @@ export function verify(service: X509Certificate[], file: Uint8Array, system: str
   return statement
 }
 
-/** Records the approval in a folder that exists, and refuses one that is already there. */
-export function use(statement: Statement, folder: string): void {
+/** Records the approval in a directory that exists, and refuses one that is already there. */
+export function use(statement: Statement, directory: string): void {
   try {
-    const record = openSync(join(folder, statement.id), 'wx')
+    const record = openSync(join(directory, statement.id), 'wx')
     fsyncSync(record)
     closeSync(record)
   } catch (error) {

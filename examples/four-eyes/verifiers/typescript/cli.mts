@@ -17,7 +17,7 @@ function readArguments() {
   } catch (error) {
     console.error((error as Error).message)
   }
-  console.error('usage: node cli.mjs --service-cert FILE --system NAME --change LINE [--used FOLDER] APPROVAL')
+  console.error('usage: node cli.mjs --service-cert FILE --system NAME --change LINE [--used DIR] APPROVAL')
   process.exit(2)
 }
 

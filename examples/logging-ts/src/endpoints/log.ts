@@ -3,13 +3,13 @@
 // its receipt, without revealing anything else of the transaction.
 import * as ccfapp from "@microsoft/ccf-app";
 import { digest } from "@microsoft/ccf-app/crypto.js";
-import { answer, HttpError, NewRecord, newRecord, query, recordId } from "../http.js";
+import { respond, HttpError, NewRecord, newRecord, query, recordId } from "../http.js";
 import { privateRecords, publicRecords, Records } from "../records.js";
 
 type Open = (scope?: string) => Records;
 
 function get(request: ccfapp.Request, open: Open): ccfapp.Response {
-  return answer(() => {
+  return respond(() => {
     const values = query(request);
     const id = recordId(values);
     const msg = open(values.get("scope")).get(id);
@@ -21,7 +21,7 @@ function get(request: ccfapp.Request, open: Open): ccfapp.Response {
 }
 
 function remove(request: ccfapp.Request, open: Open): ccfapp.Response {
-  return answer(() => {
+  return respond(() => {
     const values = query(request);
     const id = recordId(values);
     const records = open(values.get("scope"));
@@ -50,7 +50,7 @@ export const countPrivate = (request: ccfapp.Request) => count(request, privateR
 export const countPublic = (request: ccfapp.Request) => count(request, publicRecords);
 
 export function postPrivate(request: ccfapp.Request<NewRecord>): ccfapp.Response {
-  return answer(() => {
+  return respond(() => {
     const { id, msg } = newRecord(request);
     privateRecords(query(request).get("scope")).set(String(id), msg);
     return { body: true };
@@ -58,7 +58,7 @@ export function postPrivate(request: ccfapp.Request<NewRecord>): ccfapp.Response
 }
 
 export function postPublic(request: ccfapp.Request<NewRecord>): ccfapp.Response {
-  return answer(() => {
+  return respond(() => {
     const { id, msg, record_claim } = newRecord(request);
     publicRecords(query(request).get("scope")).set(String(id), msg);
     if (record_claim) {
@@ -69,7 +69,7 @@ export function postPublic(request: ccfapp.Request<NewRecord>): ccfapp.Response 
 }
 
 export function postAnonymous(request: ccfapp.Request<NewRecord>): ccfapp.Response {
-  return answer(() => {
+  return respond(() => {
     const { id, msg } = newRecord(request);
     privateRecords(query(request).get("scope")).set(String(id), `Anonymous: ${msg}`);
     return { body: true };
@@ -77,7 +77,7 @@ export function postAnonymous(request: ccfapp.Request<NewRecord>): ccfapp.Respon
 }
 
 export function postPrefixed(request: ccfapp.Request<NewRecord>): ccfapp.Response {
-  return answer(() => {
+  return respond(() => {
     const { id, msg } = newRecord(request);
     const caller = request.caller as ccfapp.UserCertAuthnIdentity;
     privateRecords(query(request).get("scope")).set(String(id), `${caller.id}: ${msg}`);
@@ -86,7 +86,7 @@ export function postPrefixed(request: ccfapp.Request<NewRecord>): ccfapp.Respons
 }
 
 export function postAsAdmin(request: ccfapp.Request<NewRecord>): ccfapp.Response {
-  return answer(() => {
+  return respond(() => {
     const caller = request.caller as ccfapp.UserCertAuthnIdentity;
     if (caller.data?.isAdmin !== true) {
       throw new HttpError(403, "AuthorizationFailed", "Only admins may access this endpoint.");
@@ -98,7 +98,7 @@ export function postAsAdmin(request: ccfapp.Request<NewRecord>): ccfapp.Response
 }
 
 export function postRawText(request: ccfapp.Request): ccfapp.Response {
-  return answer(() => {
+  return respond(() => {
     if (request.headers["content-type"] !== "text/plain") {
       throw new HttpError(415, "InvalidHeaderValue", "The body must be text/plain.");
     }

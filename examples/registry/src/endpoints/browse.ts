@@ -1,6 +1,6 @@
 // What everybody can read: the rules and the entries.
 import { badRequest, notFound } from 'kit/app'
-import type { Rules } from '../formats/answers'
+import type { Rules } from '../formats/responses'
 import { CBOR_LIMITS } from '../formats/cbor'
 import { entriesBefore, entry, size } from '../register'
 import { allRules } from '../rules'

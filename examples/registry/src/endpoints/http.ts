@@ -12,7 +12,7 @@ export const wantsJson = (call: OpenCall) => (call.request.headers.accept ?? '')
 
 export const binary = (contentType: string, bytes: Uint8Array, statusCode = 200): ccfapp.Response => ({
   statusCode,
-  // Statements come from strangers: a browser must not guess that one is a page.
+  // Statements come from untrusted issuers: a browser must not guess that one is a page.
   headers: { 'content-type': contentType, 'x-content-type-options': 'nosniff' },
   body: buffer(bytes),
 })
@@ -42,7 +42,7 @@ const endpoint = (handler: Handler, errorsAsJson: (call: OpenCall) => boolean) =
 /** An endpoint of SCITT's API. Its errors are CBOR, unless the client accepts JSON. */
 export const scitt = (handler: Handler) => endpoint(handler, wantsJson)
 
-/** An endpoint that answers in JSON. */
+/** An endpoint that responds in JSON. */
 export const json = (handler: Handler) => endpoint(handler, () => true)
 
 /** Reads a parameter that is a whole number. Without `otherwise`, it is required. */

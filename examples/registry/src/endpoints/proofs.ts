@@ -2,7 +2,7 @@
 import * as ccfapp from '@microsoft/ccf-app'
 import { badRequest, base64, hex, notFound } from 'kit/app'
 import { buffer, sha256, utf8 } from '../bytes'
-import { type Checkpoint, type ConsistencyProof, checkpointText, type InclusionProof } from '../formats/answers'
+import { type Checkpoint, type ConsistencyProof, checkpointText, type InclusionProof } from '../formats/responses'
 import { receiptOf, transaction } from '../node'
 import { size } from '../register'
 import { consistencyPath, inclusionPath, rootOf } from '../tree'

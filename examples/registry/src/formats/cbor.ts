@@ -1,4 +1,4 @@
-// A strict and bounded reader of CBOR, on the library cborg. The folder formats/ runs in the service and in the page.
+// A strict and bounded reader of CBOR, on the library cborg. The directory formats/ runs in the service and in the page.
 import { decode, Tagged, Token, Tokenizer, Type } from 'cborg'
 
 /** The input does not have the expected format. The message says why. */

@@ -3,7 +3,7 @@ import '../text'
 import { ccf } from '@microsoft/ccf-app/global'
 import { encode } from 'cborg'
 import { base64url, buffer, utf8 } from '../bytes'
-import type { Rule } from '../formats/answers'
+import type { Rule } from '../formats/responses'
 import { toBeSigned, writeSign1 } from '../formats/cose'
 
 /** Writes the row that the action set_registry_issuer writes. */

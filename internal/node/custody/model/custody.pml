@@ -105,7 +105,7 @@ init {
 		fi
 	:: known & KEY -> /* resumes from a file that it has sealed for a former node's secret and tables */
 		held = KEY | OWN | FRESH; newest = FRESH; tag = FRESH; obeys = true; recovering = true; resumed = true
-	:: !ON(RULE_STATEMENT) -> known = known | CURRENT /* members send their shares to any program */
+	:: !ON(RULE_STATEMENT) -> known = known | CURRENT /* members send their shares to any code */
 	fi;
 	do
 	:: assert((known & CURRENT) == 0)

@@ -43,7 +43,7 @@ init {
 			assert(exposed || next != VIRTUAL);
 			if
 			:: !ON(RULE_PASSES_RECORD) -> record = 0
-			:: exposed && !ON(RULE_SIGNED_RECORD) -> record = 0; holder = GOOD /* the host answers, with a good node's evidence */
+			:: exposed && !ON(RULE_SIGNED_RECORD) -> record = 0; holder = GOOD /* the host responds, with a good node's evidence */
 			:: skip
 			fi;
 			record = record | next | (ON(RULE_NOTES_GIVER) -> holder : 0);

@@ -1,4 +1,4 @@
-// Package account lets tests act with the rights that the Helm chart gives to a program. A right that is
+// Package account lets tests act with the rights that the Helm chart gives to a component. A right that is
 // missing in the chart then fails a test.
 package account
 
@@ -22,9 +22,9 @@ import (
 // Namespace is the namespace of the operator.
 const Namespace = "synod"
 
-// Use returns the configuration of a client with the rights of a program: operator or api. values are
+// Use returns the configuration of a client with the rights of a component: operator or api. values are
 // those of the chart.
-func Use(t testing.TB, config *rest.Config, program string, values map[string]any) *rest.Config {
+func Use(t testing.TB, config *rest.Config, component string, values map[string]any) *rest.Config {
 	t.Helper()
 	files, err := chart.Read(filepath.Join(apiserver.Module(t), "chart"))
 	if err != nil {
@@ -44,7 +44,7 @@ func Use(t testing.TB, config *rest.Config, program string, values map[string]an
 		if err := yaml.Unmarshal([]byte(text), &o.Object); err != nil {
 			t.Fatal(err)
 		}
-		if o.GroupVersionKind().Group != rbacv1.GroupName || !strings.HasPrefix(o.GetName(), "synod-"+program) {
+		if o.GroupVersionKind().Group != rbacv1.GroupName || !strings.HasPrefix(o.GetName(), "synod-"+component) {
 			continue
 		}
 		if err := all.Create(t.Context(), o); err != nil && !apierrors.IsAlreadyExists(err) {
@@ -57,6 +57,6 @@ func Use(t testing.TB, config *rest.Config, program string, values map[string]an
 		})
 	}
 	limited := rest.CopyConfig(config)
-	limited.Impersonate = rest.ImpersonationConfig{UserName: "system:serviceaccount:" + Namespace + ":synod-" + program, Groups: []string{"system:serviceaccounts", "system:authenticated"}}
+	limited.Impersonate = rest.ImpersonationConfig{UserName: "system:serviceaccount:" + Namespace + ":synod-" + component, Groups: []string{"system:serviceaccounts", "system:authenticated"}}
 	return limited
 }

@@ -19,20 +19,20 @@ import (
 )
 
 func main() {
-	dir := flag.String("chart", "chart", "`folder` of the chart")
-	out := flag.String("out", "", "`folder` for the files")
+	dir := flag.String("chart", "chart", "`directory` of the chart")
+	out := flag.String("out", "", "`directory` for the files")
 	version := flag.String("version", "dev", "`version` of the release, and tag of its images")
 	at := flag.Int64("time", 0, "`time` of the files in the chart, in seconds since 1970")
 	nodes := map[string]string{}
-	flag.Func("node", "`ARCHITECTURE=FILE`: the program synod-node; once for each architecture", func(arg string) error {
+	flag.Func("node", "`ARCHITECTURE=FILE`: the binary synod-node; once for each architecture", func(arg string) error {
 		architecture, file, _ := strings.Cut(arg, "=")
-		program, err := os.ReadFile(file)
-		digest := sha256.Sum256(program)
+		binary, err := os.ReadFile(file)
+		digest := sha256.Sum256(binary)
 		nodes[architecture] = hex.EncodeToString(digest[:])
 		return err
 	})
 	flag.Parse()
-	slog.SetLogLoggerLevel(slog.LevelWarn) // Helm logs each link in the folder
+	slog.SetLogLoggerLevel(slog.LevelWarn) // Helm logs each link in the directory
 	if err := run(*dir, *out, *version, time.Unix(*at, 0).UTC(), nodes); err != nil {
 		fmt.Fprintln(os.Stderr, "pack:", err)
 		os.Exit(1)
@@ -49,7 +49,7 @@ func run(dir, out, version string, at time.Time, nodes map[string]string) error 
 	if err := c.Pack(&packed, at); err != nil {
 		return err
 	}
-	kept, programs, err := c.Manifests()
+	kept, workloads, err := c.Manifests()
 	if err != nil {
 		return err
 	}
@@ -60,6 +60,6 @@ func run(dir, out, version string, at time.Time, nodes map[string]string) error 
 	return errors.Join(
 		os.WriteFile(name+"-chart.tgz", packed.Bytes(), 0o644),
 		os.WriteFile(name+"-resources.yaml", kept, 0o644),
-		os.WriteFile(name+"-operator.yaml", programs, 0o644),
+		os.WriteFile(name+"-operator.yaml", workloads, 0o644),
 	)
 }

@@ -15,7 +15,7 @@ clusterDomain: corp.example
 openShift: true
 namespaces: [bank, shop]
 config: {backup: {stores: {offsite: "s3://backups/synod?region=eu-central-1"}}}
-operator: &program
+operator:
   replicas: 1
   logLevel: debug
   resources: {requests: {cpu: 100m}, limits: {memory: 2Gi}}

@@ -3,7 +3,7 @@
 //
 //	go -C tools/release run ./cmd/gotag
 //
-// -proxy also writes the version into a folder for GOPROXY. A relative path begins at the
+// -proxy also writes the version into a directory for GOPROXY. A relative path begins at the
 // repository's root.
 package main
 
@@ -20,7 +20,7 @@ import (
 )
 
 func main() {
-	proxy := flag.String("proxy", "", "also write the module into this `folder`, for GOPROXY")
+	proxy := flag.String("proxy", "", "also write the module into this `directory`, for GOPROXY")
 	path := flag.String("path", "", "the module's `address` for -proxy, such as git.example.com/group/synod.git")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)

@@ -43,7 +43,7 @@ func page(c *cobra.Command, date time.Time) []byte {
 		var help strings.Builder
 		serve.Run(nil, []string{"--help"}, &help)
 		parts := strings.SplitN(help.String(), "\n\n", 3) // usage, purpose, options
-		b.WriteString(".SH OPTIONS\nThe program synod\\-node has the same options.\n")
+		b.WriteString(".SH OPTIONS\nThe binary synod\\-node has the same options.\n")
 		verbatim(&b, parts[len(parts)-1])
 	}
 	commands(&b, c)

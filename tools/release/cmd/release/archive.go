@@ -14,10 +14,10 @@ import (
 	"synod/tools/release/stage"
 )
 
-// folder is the one folder in an archive.
-func folder(s stage.Stage) string { return fmt.Sprintf("synod-%s-%s-%s", s.Version, s.OS, s.Arch) }
+// topDir is the one directory in an archive.
+func topDir(s stage.Stage) string { return fmt.Sprintf("synod-%s-%s-%s", s.Version, s.OS, s.Arch) }
 
-func archiveName(s stage.Stage) string { return folder(s) + extension(s) }
+func archiveName(s stage.Stage) string { return topDir(s) + extension(s) }
 
 func extension(s stage.Stage) string {
 	if s.OS == "windows" {
@@ -26,13 +26,13 @@ func extension(s stage.Stage) string {
 	return ".tar.gz"
 }
 
-// archive packs a stage into a file in dist. All its files are in one folder, which has the same name.
-func archive(s stage.Stage, folder, dist string) error {
+// archive packs a stage into a file in dist. All its files are in one directory, which has the same name.
+func archive(s stage.Stage, directory, dist string) error {
 	files, err := s.Files()
 	if err != nil {
 		return err
 	}
-	f, err := os.Create(filepath.Join(dist, folder+extension(s)))
+	f, err := os.Create(filepath.Join(dist, directory+extension(s)))
 	if err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func archive(s stage.Stage, folder, dist string) error {
 	if s.OS == "windows" {
 		pack = packZip
 	}
-	return errors.Join(pack(f, s, folder+"/", files), f.Close())
+	return errors.Join(pack(f, s, directory+"/", files), f.Close())
 }
 
 func packTar(w io.Writer, s stage.Stage, top string, files []stage.File) error {

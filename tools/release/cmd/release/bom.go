@@ -11,15 +11,15 @@ import (
 	cdx "github.com/CycloneDX/cyclonedx-go"
 )
 
-// program is one program of a release, with what it contains.
-type program struct {
+// binary is one executable file of a release, with what it contains.
+type binary struct {
 	name      string // "linux-amd64/bin/synod"
 	sha256    string
 	materials []material
 }
 
-// writeBOM writes the bill of materials of all programs, as CycloneDX.
-func writeBOM(dist string, src source, programs []program) error {
+// writeBOM writes the bill of materials of all binaries, as CycloneDX.
+func writeBOM(dist string, src source, binaries []binary) error {
 	bom := cdx.NewBOM()
 	bom.Metadata = &cdx.Metadata{
 		Timestamp: src.time.Format(time.RFC3339),
@@ -32,7 +32,7 @@ func writeBOM(dist string, src source, programs []program) error {
 	var edges []cdx.Dependency
 	var refs []string
 	seen := map[string]bool{}
-	for _, p := range programs {
+	for _, p := range binaries {
 		refs = append(refs, p.name)
 		components = append(components, cdx.Component{
 			BOMRef: p.name, Type: cdx.ComponentTypeApplication, Name: p.name, Version: src.version,

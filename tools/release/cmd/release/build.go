@@ -17,7 +17,7 @@ import (
 	"synod/tools/release/stage"
 )
 
-// fixed are the settings of Go that change a program. They hold for all of a release,
+// fixed are the settings of Go that change a binary. They hold for all of a release,
 // whatever the user's are. An empty variable alone would not replace a setting that the user
 // has made with go env -w.
 //
@@ -51,7 +51,7 @@ type builder struct {
 	source source
 	temp   string
 
-	programs []program // of all stages so far
+	binaries []binary // of all stages so far
 }
 
 // run runs a command in the root of the source.
@@ -65,10 +65,10 @@ func (b *builder) run(ctx context.Context, env []string, name string, args ...st
 	return nil
 }
 
-// nodes reports whether a platform's programs can run nodes.
+// nodes reports whether a platform's binaries can run nodes.
 func nodes(goos string) bool { return goos == "linux" }
 
-// manual is the folder with the manual pages and completions for a platform.
+// manual is the directory with the manual pages and completions for a platform.
 func (b *builder) manual(goos string) string {
 	if nodes(goos) {
 		return filepath.Join(b.temp, "manual")
@@ -101,8 +101,8 @@ func (b *builder) prepare(ctx context.Context) error {
 	return b.writeOverlay()
 }
 
-// overlay has programs built from a clone with the same files as from an archive. The linker
-// could set the variable too, but the text that it replaces would stay in the program.
+// overlay has binaries built from a clone with the same files as from an archive. The linker
+// could set the variable too, but the text that it replaces would stay in the binary.
 func (b *builder) overlay() string { return filepath.Join(b.temp, "overlay.json") }
 
 func (b *builder) writeOverlay() error {
@@ -121,7 +121,7 @@ func (b *builder) writeOverlay() error {
 	return write(b.overlay(), text)
 }
 
-// stage builds the programs for a platform, such as linux/amd64, and puts the other files beside them.
+// stage builds the binaries for a platform, such as linux/amd64, and puts the other files beside them.
 func (b *builder) stage(ctx context.Context, platform string) (stage.Stage, error) {
 	goos, goarch, _ := strings.Cut(platform, "/")
 	s := stage.Stage{
@@ -138,18 +138,18 @@ func (b *builder) stage(ctx context.Context, platform string) (stage.Stage, erro
 	return s, b.share(ctx, s)
 }
 
-// compile builds programs of a module into the folder bin of a stage.
+// compile builds binaries of a module into the directory bin of a stage.
 func (b *builder) compile(ctx context.Context, s stage.Stage, module string, packages ...string) error {
 	bin := filepath.Join(s.Dir, "bin")
 	if err := os.MkdirAll(bin, 0o755); err != nil {
 		return err
 	}
-	// Without -buildid=, the linker records a hash over all inputs, also those that do not change the program.
+	// Without -buildid=, the linker records a hash over all inputs, also those that do not change the binary.
 	args := append([]string{"-C", module, "build", "-trimpath", "-buildvcs=false", "-overlay", b.overlay(), "-ldflags=-s -w -buildid=", "-o", bin + string(filepath.Separator)}, packages...)
 	return b.run(ctx, []string{"GOOS=" + s.OS, "GOARCH=" + s.Arch}, "go", args...)
 }
 
-// share fills the folder share of a stage.
+// share fills the directory share of a stage.
 func (b *builder) share(ctx context.Context, s stage.Stage) error {
 	share := filepath.Join(s.Dir, "share")
 	if err := copyTree(b.manual(s.OS), share, func(name string, text []byte) (string, []byte, error) {
@@ -169,7 +169,7 @@ func (b *builder) share(ctx context.Context, s stage.Stage) error {
 	}); err != nil {
 		return err
 	}
-	others, err := b.readPrograms(ctx, s, folder(s)+"/bin/")
+	others, err := b.readBinaries(ctx, s, topDir(s)+"/bin/")
 	if err != nil {
 		return err
 	}
@@ -179,7 +179,7 @@ func (b *builder) share(ctx context.Context, s stage.Stage) error {
 	return document(s)
 }
 
-// document adds the documentation, which errors and manual pages refer to. It has the same folders
+// document adds the documentation, which errors and manual pages refer to. It has the same directories
 // as the source, so that its links work.
 func document(s stage.Stage) error {
 	pages := func(name string, text []byte) (string, []byte, error) {

@@ -45,7 +45,7 @@ func TestDocument(t *testing.T) {
 	}
 }
 
-// What a user has set with go env -w changes downloads, but not programs.
+// What a user has set with go env -w changes downloads, but not binaries.
 func TestKeepDownloads(t *testing.T) {
 	settings := filepath.Join(t.TempDir(), "env")
 	if err := write(settings, []byte("GOPROXY=https://go.example.com\nGOFLAGS=-tags=noportal\n")); err != nil {

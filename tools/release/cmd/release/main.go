@@ -1,11 +1,11 @@
 // Command release makes a release: archives, Linux packages, container images, a Homebrew
 // formula, a bill of materials, and signed sums. With a key, it also makes the tag for Go
-// applications (package gotag). The same commit makes the same bytes in every folder, with the
+// applications (package gotag). The same commit makes the same bytes in every directory, with the
 // same versions of Go and Node.js. `make release` runs it as
 //
 //	go -C tools/release run ./cmd/release -out dist -key cosign.key
 //
-// It must be run by the Go that the programs are built with, because compressed files depend
+// It must be run by the Go that the binaries are built with, because compressed files depend
 // on its version too.
 package main
 
@@ -36,9 +36,9 @@ type options struct {
 
 func main() {
 	var o options
-	flag.StringVar(&o.out, "out", "dist", "`folder` for the release, from the root of the source. An earlier release in it is replaced")
+	flag.StringVar(&o.out, "out", "dist", "`directory` for the release, from the root of the source. An earlier release in it is replaced")
 	flag.StringVar(&o.key, "key", "", "sign the sums with the private key in this `file`: PEM, or cosign's with its password in COSIGN_PASSWORD")
-	flag.StringVar(&o.url, "url", "", "`address` of the folder from which users will download the release, for the Homebrew formula")
+	flag.StringVar(&o.url, "url", "", "`address` of the directory from which users will download the release, for the Homebrew formula")
 	list := flag.String("platforms", platforms, "`list` of GOOS/GOARCH")
 	flag.Parse()
 	o.platforms = strings.Split(*list, ",")
@@ -128,7 +128,7 @@ func run(ctx context.Context, o options) error {
 func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, url string) error {
 	var linux []stage.Stage
 	for _, s := range stages {
-		if err := archive(s, folder(s), dist); err != nil {
+		if err := archive(s, topDir(s), dist); err != nil {
 			return err
 		}
 		if err := b.packPlugin(ctx, dist, s); err != nil {
@@ -150,17 +150,17 @@ func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, u
 			return err
 		}
 	}
-	if err := writeBOM(dist, b.source, b.programs); err != nil {
+	if err := writeBOM(dist, b.source, b.binaries); err != nil {
 		return err
 	}
-	if err := writePolicy(dist, b.source, b.programs); err != nil {
+	if err := writePolicy(dist, b.source, b.binaries); err != nil {
 		return err
 	}
 	return writeFormula(dist, url, b.source, stages)
 }
 
 // replaceable returns an error if out has anything but a release: files that its sums do not
-// name, as in a folder for downloads.
+// name, as in a directory for downloads.
 func replaceable(out string) error {
 	entries, err := os.ReadDir(out)
 	if errors.Is(err, os.ErrNotExist) {
@@ -181,13 +181,13 @@ func replaceable(out string) error {
 	}
 	for _, e := range entries {
 		if !own[e.Name()] || !e.Type().IsRegular() {
-			return fmt.Errorf("%s has files that are not of a release, such as %s: choose another folder", out, e.Name())
+			return fmt.Errorf("%s has files that are not of a release, such as %s: choose another directory", out, e.Name())
 		}
 	}
 	return nil
 }
 
-// replace puts a finished release in the place of an earlier one. The folder stays: it may be
+// replace puts a finished release in the place of an earlier one. The directory stays: it may be
 // the mount of a container. The sums come first, so that replaceable knows an unfinished copy.
 func replace(out, dist string) error {
 	if err := os.MkdirAll(out, 0o755); err != nil {
@@ -202,5 +202,5 @@ func replace(out, dist string) error {
 			return err
 		}
 	}
-	return os.CopyFS(out, os.DirFS(dist)) // the temporary folder may be on another disk
+	return os.CopyFS(out, os.DirFS(dist)) // the temporary directory may be on another disk
 }

@@ -43,6 +43,6 @@ func TestReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := replaceable(downloads); err == nil {
-		t.Error("would delete a folder that is not of the release")
+		t.Error("would delete a directory that is not of the release")
 	}
 }

@@ -22,7 +22,7 @@ import (
 	"synod/tools/release/stage"
 )
 
-// material is a library of others in a program of the release.
+// material is a library of others in a binary of the release.
 type material struct {
 	purl          string // identifies it: pkg:golang/golang.org/x/net@v0.62.0
 	name, version string
@@ -49,9 +49,9 @@ func (p bundle) install(ctx context.Context, b *builder) error {
 	return b.run(ctx, nil, "npm", "--prefix", p.dir, "ci", "--ignore-scripts", "--no-audit", "--no-fund")
 }
 
-// readPrograms records the programs of a stage, and returns what they contain, each library
-// once. The folder is that in which users find the programs, with a slash.
-func (b *builder) readPrograms(ctx context.Context, s stage.Stage, folder string) ([]material, error) {
+// readBinaries records the binaries of a stage, and returns what they contain, each library
+// once. The directory is that in which users find the binaries, with a slash.
+func (b *builder) readBinaries(ctx context.Context, s stage.Stage, directory string) ([]material, error) {
 	entries, err := os.ReadDir(filepath.Join(s.Dir, "bin"))
 	if err != nil {
 		return nil, err
@@ -67,15 +67,15 @@ func (b *builder) readPrograms(ctx context.Context, s stage.Stage, folder string
 		if err != nil {
 			return nil, err
 		}
-		b.programs = append(b.programs, program{name: folder + e.Name(), sha256: digest, materials: inside})
+		b.binaries = append(b.binaries, binary{name: directory + e.Name(), sha256: digest, materials: inside})
 		all = append(all, inside...)
 	}
 	slices.SortFunc(all, func(a, b material) int { return strings.Compare(a.purl, b.purl) })
 	return slices.CompactFunc(all, func(a, b material) bool { return a.purl == b.purl }), nil
 }
 
-// readMaterials finds what is linked into a program: Go records the modules, but not
-// whether the program has the packages of a bundle.
+// readMaterials finds what is linked into a binary: Go records the modules, but not
+// whether the binary has the packages of a bundle.
 func readMaterials(ctx context.Context, s stage.Stage, file string) ([]material, error) {
 	info, err := buildinfo.ReadFile(file)
 	if err != nil {
@@ -126,7 +126,7 @@ func readMaterials(ctx context.Context, s stage.Stage, file string) ([]material,
 	return all, nil
 }
 
-// moduleDirs returns the folder of the source of each module that a module of ours uses.
+// moduleDirs returns the directory of the source of each module that a module of ours uses.
 func moduleDirs(ctx context.Context, user string, modules []*debug.Module) (map[string]string, error) {
 	args := []string{"-C", user, "list", "-m", "-f", "{{.Path}} {{.Dir}}"}
 	for _, m := range modules {
@@ -209,7 +209,7 @@ func licenseOf(dir string) string {
 // notices are the licences of all materials: most allow copies only together with their text.
 func notices(all []material) []byte {
 	var b bytes.Buffer
-	b.WriteString("The programs contain these libraries, under the licences below.\n")
+	b.WriteString("The binaries contain these libraries, under the licences below.\n")
 	for _, m := range all {
 		fmt.Fprintf(&b, "\n%s\n%s %s\n%s\n", strings.Repeat("=", 80), m.name, m.version, cmp.Or(m.license, "licence below"))
 		files := licenseFiles(m.dir)

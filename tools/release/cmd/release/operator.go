@@ -33,10 +33,10 @@ func (b *builder) packOperator(ctx context.Context, dist string, nodes []stage.S
 	return b.run(ctx, nil, "go", chart...)
 }
 
-// license adds the licences of Synod and of the libraries in the stage's programs. prefix is their folder in
+// license adds the licences of Synod and of the libraries in the stage's binaries. prefix is their directory in
 // the release.
 func (b *builder) license(ctx context.Context, s stage.Stage, prefix string) error {
-	libraries, err := b.readPrograms(ctx, s, prefix)
+	libraries, err := b.readBinaries(ctx, s, prefix)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (b *builder) license(ctx context.Context, s stage.Stage, prefix string) err
 	)
 }
 
-// completion is a program that kubectl asks for the completion of a plugin's command line.
+// completion is a script that kubectl asks for the completion of a plugin's command line.
 var completion = map[bool][2]string{ // by whether the platform is Windows: name and text
 	false: {"kubectl_complete-synod", "#!/bin/sh\nexec kubectl-synod __complete \"$@\"\n"},
 	true:  {"kubectl_complete-synod.cmd", "@kubectl-synod __complete %*\r\n"},
@@ -62,13 +62,13 @@ func (b *builder) packPlugin(ctx context.Context, dist string, s stage.Stage) er
 	if err := b.compile(ctx, s, "operator", "./cmd/kubectl-synod"); err != nil {
 		return err
 	}
-	folder := fmt.Sprintf("synod-kubectl-%s-%s-%s", s.Version, s.OS, s.Arch)
-	if err := b.license(ctx, s, folder+"/bin/"); err != nil {
+	directory := fmt.Sprintf("synod-kubectl-%s-%s-%s", s.Version, s.OS, s.Arch)
+	if err := b.license(ctx, s, directory+"/bin/"); err != nil {
 		return err
 	}
 	script := completion[s.OS == "windows"]
 	if err := write(filepath.Join(s.Dir, "bin", script[0]), []byte(script[1])); err != nil {
 		return err
 	}
-	return archive(s, folder, dist)
+	return archive(s, directory, dist)
 }

@@ -9,15 +9,15 @@ import (
 	"synod/internal/verify/evidence"
 )
 
-// writePolicy writes the policy file with which users check that nodes run programs of this
-// release: the SHA-256 of a program is the host data in the evidence of a virtual node.
-func writePolicy(dist string, src source, programs []program) error {
+// writePolicy writes the policy file with which users check that nodes run binaries of this
+// release: the SHA-256 of a binary is the host data in the evidence of a virtual node.
+func writePolicy(dist string, src source, binaries []binary) error {
 	p := evidence.Policy{
-		Comment: fmt.Sprintf("Programs of Synod %s, commit %s. Virtual nodes prove nothing: use this file for development. "+
+		Comment: fmt.Sprintf("Binaries of Synod %s, commit %s. Virtual nodes prove nothing: use this file for development. "+
 			"In a container on AMD SEV-SNP, the host data is the SHA-256 of the container's security policy, which names the layers of the image: see docs/security/attestation.md", src.version, src.commit),
 		Virtual: &evidence.Code{Measurements: []evidence.Value{{Value: attest.VirtualMeasurement, Comment: "all virtual nodes have this text"}}},
 	}
-	for _, one := range programs {
+	for _, one := range binaries {
 		if strings.Contains(one.name, "-linux-") { // synod runs nodes too, in its sandbox
 			p.Virtual.HostData = append(p.Virtual.HostData, evidence.Value{Value: one.sha256, Comment: "SHA-256 of " + one.name})
 		}

@@ -10,14 +10,14 @@ import (
 
 func TestPolicy(t *testing.T) {
 	dist, src := t.TempDir(), source{version: "0.2.0", commit: strings.Repeat("a1", 20)}
-	if err := writePolicy(dist, src, []program{{name: "synod-0.2.0-darwin-arm64/bin/synod"}}); err != nil {
+	if err := writePolicy(dist, src, []binary{{name: "synod-0.2.0-darwin-arm64/bin/synod"}}); err != nil {
 		t.Fatal(err)
 	}
 	if made, err := os.ReadDir(dist); len(made) > 0 || err != nil {
-		t.Errorf("a policy without programs for nodes: %v, %v", made, err)
+		t.Errorf("a policy without binaries for nodes: %v, %v", made, err)
 	}
 	amd, arm := strings.Repeat("0a", 32), strings.Repeat("0b", 32)
-	if err := writePolicy(dist, src, []program{
+	if err := writePolicy(dist, src, []binary{
 		{name: "synod-0.2.0-windows-amd64/bin/synod.exe", sha256: strings.Repeat("0c", 32)},
 		{name: "synod-0.2.0-linux-amd64/bin/synod", sha256: amd},
 		{name: "synod-0.2.0-linux-arm64/bin/synod-node", sha256: arm},

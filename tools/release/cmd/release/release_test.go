@@ -32,7 +32,7 @@ func command(t *testing.T, dir, name string, args ...string) string {
 }
 
 // sources makes a clone and an archive of the present source, with uncommitted changes, in
-// folders of different depth.
+// directories of different depth.
 func sources(t *testing.T) (clone, archive string) {
 	t.Helper()
 	root := command(t, ".", "git", "rev-parse", "--show-toplevel")
@@ -126,10 +126,10 @@ func TestRelease(t *testing.T) {
 			command(t, home, synod, "version", "--check-release", filepath.Join(first, name), "--key", public)
 		}
 	}
-	for _, program := range []string{synod, synod + "-node"} {
-		for _, folder := range []string{clone, archive, command(t, ".", "go", "env", "GOMODCACHE")} {
-			if bytes.Contains(read(t, program), []byte(folder)) {
-				t.Errorf("%s contains the name of the folder %s", program, folder)
+	for _, binary := range []string{synod, synod + "-node"} {
+		for _, directory := range []string{clone, archive, command(t, ".", "go", "env", "GOMODCACHE")} {
+			if bytes.Contains(read(t, binary), []byte(directory)) {
+				t.Errorf("%s contains the name of the directory %s", binary, directory)
 			}
 		}
 	}
@@ -194,17 +194,17 @@ func useSandbox(t *testing.T, synod, home, policy string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer, err := client.Do(request)
+	response, err := client.Do(request)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(answer.Body)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
 	if err != nil || !strings.Contains(string(body), `"Open"`) {
-		t.Errorf("GET /node/network: %s: %v\n%s", answer.Status, err, body)
+		t.Errorf("GET /node/network: %s: %v\n%s", response.Status, err, body)
 	}
 	checked := command(t, home, synod, "identity", "verify", info.URL, "--service-cert", filepath.Join(dir, "service_cert.pem"), "--policy", policy)
 	if !strings.Contains(checked, "host data") {
-		t.Errorf("the node's program was not checked:\n%s", checked)
+		t.Errorf("the node's binary was not checked:\n%s", checked)
 	}
 }

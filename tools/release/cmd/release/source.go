@@ -78,7 +78,7 @@ func (s *source) readTools(ctx context.Context) (err error) {
 		return err
 	}
 	if s.goVersion != runtime.Version() {
-		return fmt.Errorf("this program was built with %s, but the command go is %s: run make release", runtime.Version(), s.goVersion)
+		return fmt.Errorf("this tool was built with %s, but the command go is %s: run make release", runtime.Version(), s.goVersion)
 	}
 	s.nodeVersion, err = output(ctx, "node", "--version")
 	if errors.Is(err, exec.ErrNotFound) {

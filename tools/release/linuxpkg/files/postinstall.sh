@@ -37,7 +37,7 @@ TEXT
 
 # An earlier release cannot open a store that this one has updated. The store can also be
 # from a package that was removed. The server's user must not choose what root reads or
-# overwrites: only root can write to the folder of the copy, and links are not followed.
+# overwrites: only root can write to the directory of the copy, and links are not followed.
 if [ -f $data/server.db ]; then
   copy=/var/lib/synod/before-upgrade-$(date -u +%Y%m%dT%H%M%SZ)
   mkdir -m 700 "$copy" || fail
@@ -62,7 +62,7 @@ Then sign in to its portal:  synod portal --data $data
 TEXT
   ;;
 *)
-  # The nodes continue with their program.
-  echo "Running nodes keep the earlier program. Replace them: synod upgrade start --help"
+  # The nodes continue with their binary.
+  echo "Running nodes keep the earlier binary. Replace them: synod upgrade start --help"
   ;;
 esac

@@ -15,7 +15,7 @@ test('a body loses its byte-order mark, and must be UTF-8', () => {
   expect(app.post('/notes', { caller, body: Uint8Array.of(0x63, 0xe9) }).json().error.message).toContain('not UTF-8')
 })
 
-test('an HttpError is an answer in the format of the service', () => {
-  const answer = app.post('/notes', { caller, body: 'no' })
-  expect([answer.status, answer.json()]).toEqual([400, { error: { code: 'InvalidInput', message: 'Not this note.' } }])
+test('an HttpError is a response in the format of the service', () => {
+  const response = app.post('/notes', { caller, body: 'no' })
+  expect([response.status, response.json()]).toEqual([400, { error: { code: 'InvalidInput', message: 'Not this note.' } }])
 })

@@ -140,11 +140,11 @@ func (s *Statement) Allows(system, change string, now time.Time) error {
 	return nil
 }
 
-// Use records the approval in a folder, and refuses one that is already there. Of several
-// processes that try at the same time, one succeeds. The folder must exist: a mistyped name
+// Use records the approval in a directory, and refuses one that is already there. Of several
+// processes that try at the same time, one succeeds. The directory must exist: a mistyped name
 // must not look like a system that has used nothing.
-func (s *Statement) Use(folder string) error {
-	f, err := os.OpenFile(filepath.Join(folder, s.ID), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+func (s *Statement) Use(directory string) error {
+	f, err := os.OpenFile(filepath.Join(directory, s.ID), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		return refuse("used", "the approval %s was used before. Ask for a new one", s.ID)
 	}

@@ -99,10 +99,10 @@ func TestSharedCases(t *testing.T) {
 }
 
 func TestOneOfManyUsesSucceeds(t *testing.T) {
-	statement, folder := &approval.Statement{ID: strings.Repeat("a", 32)}, t.TempDir()
+	statement, directory := &approval.Statement{ID: strings.Repeat("a", 32)}, t.TempDir()
 	outcomes := make(chan string)
 	for range 8 {
-		go func() { outcomes <- outcome(statement.Use(folder)) }()
+		go func() { outcomes <- outcome(statement.Use(directory)) }()
 	}
 	count := map[string]int{}
 	for range 8 {
@@ -111,7 +111,7 @@ func TestOneOfManyUsesSucceeds(t *testing.T) {
 	if count["allowed"] != 1 || count["used"] != 7 {
 		t.Errorf("got %v, want 1 allowed and 7 used", count)
 	}
-	if err := statement.Use(filepath.Join(folder, "mistyped")); outcome(err) != "failed" {
-		t.Errorf("a missing folder: %v", err)
+	if err := statement.Use(filepath.Join(directory, "mistyped")); outcome(err) != "failed" {
+		t.Errorf("a missing directory: %v", err)
 	}
 }

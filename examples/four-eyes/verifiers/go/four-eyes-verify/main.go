@@ -18,13 +18,13 @@ func main() {
 	cert := flag.String("service-cert", "", "`file` with the service's certificate, or with several")
 	system := flag.String("system", "", "`name` of this system")
 	change := flag.String("change", "", "the change that you are about to make, as one `line`")
-	used := flag.String("used", "", "`folder` that records used approvals, so that each works once")
+	used := flag.String("used", "", "`directory` that records used approvals, so that each works once")
 	flag.Parse()
 	// An empty variable in a script must not switch --used off.
 	empty := false
 	flag.Visit(func(f *flag.Flag) { empty = empty || f.Value.String() == "" })
 	if empty || *cert == "" || *system == "" || *change == "" || flag.NArg() != 1 {
-		fmt.Fprintln(os.Stderr, "usage: four-eyes-verify --service-cert FILE --system NAME --change LINE [--used FOLDER] APPROVAL")
+		fmt.Fprintln(os.Stderr, "usage: four-eyes-verify --service-cert FILE --system NAME --change LINE [--used DIR] APPROVAL")
 		os.Exit(2)
 	}
 	statement, err := verify(flag.Arg(0), *cert, *system, *change)

@@ -18,7 +18,7 @@ function report(level, message) {
 function output(name, value) {
     const file = process.env.GITHUB_OUTPUT;
     if (!file)
-        throw new Error('GITHUB_OUTPUT is not set: this program runs as a step of a workflow');
+        throw new Error('GITHUB_OUTPUT is not set: this script runs as a step of a workflow');
     const end = randomUUID();
     appendFileSync(file, `${name}<<${end}\n${value}\n${end}\n`);
 }

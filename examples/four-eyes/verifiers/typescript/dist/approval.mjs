@@ -36,10 +36,10 @@ export function verify(service, file, system, change, now) {
     }
     return statement;
 }
-/** Records the approval in a folder that exists, and refuses one that is already there. */
-export function use(statement, folder) {
+/** Records the approval in a directory that exists, and refuses one that is already there. */
+export function use(statement, directory) {
     try {
-        const record = openSync(join(folder, statement.id), 'wx');
+        const record = openSync(join(directory, statement.id), 'wx');
         fsyncSync(record);
         closeSync(record);
     }
