@@ -12,10 +12,10 @@ import (
 	"testing"
 )
 
-// TestAttestedNodesPage types what docs/security/attestation.md says, in the service of
+// TestAttestationCommandsRun types what docs/security/attestation.md says, in the service of
 // docs/operate/nodes.md: it moves from virtual nodes to simulated SEV-SNP machines, and then to new
 // code.
-func TestAttestedNodesPage(t *testing.T) {
+func TestAttestationCommandsRun(t *testing.T) {
 	operate, page := blocks(t, "docs/operate/nodes.md", 8), blocks(t, "docs/security/attestation.md", 4)
 	allow, disallow, firmware, virtual := page[0], page[1], page[2], page[3]
 	replace := 0

@@ -141,7 +141,7 @@ func TestCompileOutsider(t *testing.T) {
 	env := offline("-mod=mod -modfile=" + filepath.Join(dir, "go.mod"))
 	binary := filepath.Join(dir, "bank")
 	var last string
-	for line := range strings.Lines(blocks(t, "docs/develop/go.md", 4)[1]) { // TestGoModule runs the others
+	for line := range strings.Lines(blocks(t, "docs/develop/go.md", 4)[1]) { // TestAppBuildsFromThePublishedModule runs the others
 		last = compile(t, bank, env, strings.Fields(strings.NewReplacer(" bank ", " "+binary+" ", "./bank", binary).Replace(line))...)
 	}
 	if want := "CCF host: synod-"; !strings.Contains(last, want) {

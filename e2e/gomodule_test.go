@@ -16,9 +16,9 @@ import (
 	"synod/serve"
 )
 
-// TestGoModule follows docs/develop/go.md in an empty directory: an application gets Synod
+// TestAppBuildsFromThePublishedModule follows docs/develop/go.md in an empty directory: an application gets Synod
 // from a git address, as tools/release/gotag publishes it, is tested and built, and runs.
-func TestGoModule(t *testing.T) {
+func TestAppBuildsFromThePublishedModule(t *testing.T) {
 	home := t.TempDir()
 	clone, bank := filepath.Join(home, "synod"), filepath.Join(home, "bank")
 	page, err := os.ReadFile(repo(t, "docs/develop/go.md"))

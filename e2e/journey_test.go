@@ -79,10 +79,10 @@ func (s *sandbox) stop(t *testing.T) {
 	}
 }
 
-// TestJourney is a newcomer's way: an open service with three members' votes,
+// TestNewcomerGetsVerifiableReceipts is a newcomer's way: an open service with three members' votes,
 // a TypeScript application over mutual TLS, receipts, and a ledger that CCF's
 // own Python package accepts.
-func TestJourney(t *testing.T) {
+func TestNewcomerGetsVerifiableReceipts(t *testing.T) {
 	s := startSandbox(t)
 	service := filepath.Join(s.Dir, "service_cert.pem")
 
@@ -92,7 +92,7 @@ func TestJourney(t *testing.T) {
 	for _, command := range s.Commands {
 		out := must(t, s.Dir, "bash", "-c", command+` --fail-with-body -w '\n%{http_code}'`)
 		if !strings.Contains(out[strings.LastIndex(out, "\n"):], "2") {
-			t.Errorf("%s\n%s", command, out)
+			t.Errorf("%s: got\n%s\nwant 2 in the last line", command, out)
 		}
 	}
 
@@ -117,7 +117,7 @@ func TestJourney(t *testing.T) {
 		must(t, s.Dir, repo(t, "bin", "synod"), "receipt", "get", m[1], "--url", s.URL, "--service-cert", service, "--as", "user0", "--out", file)
 		must(t, s.Dir, repo(t, "bin", "synod"), "receipt", "verify", file, "--service-cert", service, "--tx", m[1])
 		if says, ok := verify(t, "receipt", file, "--service", service); !ok {
-			t.Error(says)
+			t.Errorf("got %+v, want a receipt that verifies", says)
 		}
 		flipped(t, file, service)
 	}
@@ -131,7 +131,7 @@ func TestJourney(t *testing.T) {
 	must(t, s.Dir, repo(t, "bin", "synod"), "ledger", "verify", ledger)
 	says, ok := verify(t, "ledger", ledger, "--uncommitted", "--at-least", "15")
 	if !ok {
-		t.Error(says)
+		t.Errorf("got %+v, want successful verification", says)
 	}
 	t.Log(strings.TrimSpace(says))
 }
@@ -162,8 +162,8 @@ func flipped(t *testing.T, file, service string) {
 	}
 }
 
-// TestTour types docs/start/tour.md.
-func TestTour(t *testing.T) {
+// TestTourCommandsRun types docs/start/tour.md.
+func TestTourCommandsRun(t *testing.T) {
 	text, err := os.ReadFile(repo(t, "docs/start/tour.md"))
 	if err != nil {
 		t.Fatal(err)

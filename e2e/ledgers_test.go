@@ -123,7 +123,7 @@ func (c *cluster) propose(action string, args ...string) {
 		command = append(command, "--arg", a)
 	}
 	if out := c.synod(append(command, "-o", "json")...); !strings.Contains(out, "Accepted") {
-		c.t.Fatalf("%s: %s", action, out)
+		c.t.Fatalf("%s: got %s, want Accepted", action, out)
 	}
 }
 
@@ -209,11 +209,11 @@ func (c *cluster) stop(m *member) {
 	}
 }
 
-// TestLedgersOfAllNodes has nodes join from the log and from snapshots, retire,
+// TestLedgersOfAllNodesAgree has nodes join from the log and from snapshots, retire,
 // among them a primary, and die; then the ledgers of all nodes that ever
 // were are equal as far as the service committed, and CCF's package verifies each,
 // and every snapshot.
-func TestLedgersOfAllNodes(t *testing.T) {
+func TestLedgersOfAllNodesAgree(t *testing.T) {
 	c := found(t)
 	c.join()
 	c.join()
@@ -371,7 +371,7 @@ func (c *cluster) judge(m *member, h *history) (snapshots int) {
 	must(c.t, dir, repo(c.t, "bin", "synod"), "ledger", "verify", dir, "--governance", "--service-cert", filepath.Join(c.home, "service_cert.pem"))
 	says, ok := verify(c.t, "ledger", dir, "--uncommitted")
 	if !ok {
-		c.t.Errorf("%s: %s", m.name, says)
+		c.t.Errorf("%s: got %s, want successful verification", m.name, says)
 	}
 	c.t.Logf("%s: begins at %d; %s", m.name, chunks[0].Name.Start, strings.TrimSpace(says))
 	files, err := filepath.Glob(filepath.Join(m.dir, "snapshots", "snapshot_*.committed"))
@@ -380,7 +380,7 @@ func (c *cluster) judge(m *member, h *history) (snapshots int) {
 	}
 	for _, file := range files {
 		if says, ok := verify(c.t, "snapshot", file); !ok {
-			c.t.Errorf("%s: %s", m.name, says)
+			c.t.Errorf("%s: got %s, want a snapshot that verifies", m.name, says)
 		}
 	}
 	return len(files)

@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// TestMovePage types the paths of docs/ccf/migrate.md. CCF's package verifies the receipts of
+// TestMigrationCommandsRun types the paths of docs/ccf/migrate.md. CCF's package verifies the receipts of
 // the moved service.
-func TestMovePage(t *testing.T) {
+func TestMigrationCommandsRun(t *testing.T) {
 	page := blocks(t, "docs/ccf/migrate.md", 7)
 	releases := repo(t, "internal", "node", "testdata", "ccf-releases")
 	const (
@@ -53,7 +53,7 @@ func TestMovePage(t *testing.T) {
 			}
 			for file, kind := range map[string]string{"old.json": "receipt", "app.cose": "cose-receipt", "node.cose": "cose-receipt"} {
 				if says, ok := verify(t, kind, filepath.Join(dir, file), "--service", filepath.Join(dir, "moved", "service_cert.pem")); !ok {
-					t.Error(says)
+					t.Errorf("got %+v, want successful verification", says)
 				}
 			}
 		})

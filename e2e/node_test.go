@@ -18,9 +18,9 @@ func sub(cfg map[string]any, path ...string) map[string]any {
 	return cfg
 }
 
-// TestStartRefused gives a node what it must refuse: it says why on standard
+// TestNodeSaysWhyItRefusesToStart gives a node what it must refuse: it says why on standard
 // output, nothing on standard error, and exits with CCF's code.
-func TestStartRefused(t *testing.T) {
+func TestNodeSaysWhyItRefusesToStart(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(cfg map[string]any)
 		put    string // a file to put in the directory first
@@ -69,8 +69,8 @@ func TestStartRefused(t *testing.T) {
 	}
 }
 
-// TestCheckFlag validates and does nothing else.
-func TestCheckFlag(t *testing.T) {
+// TestCheckFlagOnlyValidates validates and does nothing else.
+func TestCheckFlagOnlyValidates(t *testing.T) {
 	dir := prepare(t, nil)
 	must(t, dir, repo(t, "bin", "synod-node"), "--config", "config.json", "--check")
 	if _, err := os.Stat(filepath.Join(dir, "node.pid")); err == nil {
@@ -78,9 +78,9 @@ func TestCheckFlag(t *testing.T) {
 	}
 }
 
-// TestStop ends nodes by signal: cleanly by TERM and HUP, and by KILL in such
+// TestSignalsLeaveAVerifiableLedger ends nodes by signal: cleanly by TERM and HUP, and by KILL in such
 // a way that what is on disk verifies.
-func TestStop(t *testing.T) {
+func TestSignalsLeaveAVerifiableLedger(t *testing.T) {
 	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGHUP, syscall.SIGKILL} {
 		t.Run(signal.String(), func(t *testing.T) {
 			n := start(t, prepare(t, nil))
@@ -102,7 +102,7 @@ func TestStop(t *testing.T) {
 			}
 			must(t, n.dir, repo(t, "bin", "synod"), "ledger", "verify", "ledger")
 			if says, ok := verify(t, "ledger", filepath.Join(n.dir, "ledger"), "--uncommitted"); !ok {
-				t.Error(says)
+				t.Errorf("got %+v, want a ledger that verifies", says)
 			}
 		})
 	}

@@ -74,7 +74,7 @@ func typeIn(t *testing.T, blocks []string) (dir, out string) {
 			t.Error(err)
 		}
 		if strings.Contains(string(log), "[fatal]") || code != 0 {
-			t.Errorf("%s:\n%s", file, log)
+			t.Errorf("%s: got this log, want exit code 0 and no fatal line:\n%s", file, log)
 		}
 	}
 	if code != 0 {
@@ -83,10 +83,10 @@ func typeIn(t *testing.T, blocks []string) (dir, out string) {
 	return dir, out
 }
 
-// TestOperatePage types what docs/operate/nodes.md says: three nodes from their
+// TestNodesPageCommandsRun types what docs/operate/nodes.md says: three nodes from their
 // configurations, one more, each of them replaced, one of them dead, certificates
 // renewed.
-func TestOperatePage(t *testing.T) {
+func TestNodesPageCommandsRun(t *testing.T) {
 	dir, out := typed(t, "docs/operate/nodes.md", 10)
 	for i := range 8 {
 		if _, err := os.Stat(fmt.Sprintf("%s/node%d/node.log", dir, i)); err != nil {
@@ -100,9 +100,9 @@ func TestOperatePage(t *testing.T) {
 	}
 }
 
-// TestRehearsal types the rehearsal of docs/operate/disaster-recovery.md: a sandbox that is killed
+// TestRehearsalCommandsRun types the rehearsal of docs/operate/disaster-recovery.md: a sandbox that is killed
 // comes back with its user.
-func TestRehearsal(t *testing.T) {
+func TestRehearsalCommandsRun(t *testing.T) {
 	dir, out := typed(t, "docs/operate/disaster-recovery.md", 3)
 	user := must(t, dir, "sh", "-c", "openssl x509 -in user1_cert.pem -outform DER | sha256sum | cut -c1-64")
 	for _, want := range []string{

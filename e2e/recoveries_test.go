@@ -17,11 +17,11 @@ import (
 	"synod/internal/store/tables"
 )
 
-// TestTwoRecoveries rekeys a service again and again over many chunks and
+// TestLedgerVerifiesAfterTwoRecoveries rekeys a service again and again over many chunks and
 // snapshots, loses it twice, and recovers it: from a snapshot with what is older
 // in a read-only directory, and from the ledger alone. CCF's package verifies all
 // that is left of the three lives, and the last one proves what the first did.
-func TestTwoRecoveries(t *testing.T) {
+func TestLedgerVerifiesAfterTwoRecoveries(t *testing.T) {
 	c := &lives{cluster: found(t)}
 	c.live(3)
 	first := c.lose()
@@ -57,7 +57,7 @@ func TestTwoRecoveries(t *testing.T) {
 		says, ok := verify(t, append([]string{"ledger", filepath.Join(third.dir, "ledger"), filepath.Join(third.dir, "old")}, args...)...)
 		t.Log(strings.TrimSpace(says))
 		if !ok {
-			t.Errorf("%v: %s", args, says)
+			t.Errorf("%v: got %s, want successful verification", args, says)
 		}
 	}
 	must(t, c.home, repo(t, "bin", "synod"), "ledger", "verify", "--governance", filepath.Join(third.dir, "ledger"), filepath.Join(third.dir, "old"), "--service-cert", "service_cert.pem")
@@ -71,16 +71,16 @@ func TestTwoRecoveries(t *testing.T) {
 		}
 		for _, file := range files {
 			if says, ok := verify(t, "snapshot", file); !ok {
-				t.Error(says)
+				t.Errorf("got %+v, want a snapshot that verifies", says)
 			}
 		}
 	}
 }
 
-// TestSealedResumes kills a service twice whose members allow it to come back by
+// TestSealedResumeKeepsTheIdentity kills a service twice whose members allow it to come back by
 // itself, with rekeys between. It is the same service for its clients, and CCF's
 // package verifies its ledger and what it proves of all its lives.
-func TestSealedResumes(t *testing.T) {
+func TestSealedResumeKeepsTheIdentity(t *testing.T) {
 	c := &lives{cluster: found(t)}
 	identity := c.pem("service_cert.pem")
 	c.propose("set_sealed_resume", "allowed=true")
@@ -100,14 +100,14 @@ func TestSealedResumes(t *testing.T) {
 	says, ok := verify(t, "ledger", filepath.Join(last.dir, "ledger"), "--uncommitted")
 	t.Log(strings.TrimSpace(says))
 	if !ok {
-		t.Error(says)
+		t.Errorf("got %+v, want successful verification", says)
 	}
 	must(t, c.home, repo(t, "bin", "synod"), "ledger", "verify", "--governance", filepath.Join(last.dir, "ledger"), "--service-cert", "service_cert.pem")
 }
 
-// TestCOSEOnlyLives has members choose COSE-only signatures. The service resumes by itself, is recovered,
+// TestCOSEOnlyLedgerSurvivesRestarts has members choose COSE-only signatures. The service resumes by itself, is recovered,
 // and returns to both signatures. CCF's package verifies its ledger, snapshots and receipts.
-func TestCOSEOnlyLives(t *testing.T) {
+func TestCOSEOnlyLedgerSurvivesRestarts(t *testing.T) {
 	c := &lives{cluster: found(t)}
 	c.propose("set_ledger_signatures", "cose_only=true")
 	c.propose("set_sealed_resume", "allowed=true")
@@ -134,7 +134,7 @@ func TestCOSEOnlyLives(t *testing.T) {
 		t.Errorf("the signatures, b for both and c for COSE only: %s, %v", forms, err)
 	}
 	if says, ok := verify(t, "ledger", dir, "--uncommitted"); !ok {
-		t.Error(says)
+		t.Errorf("got %+v, want a ledger that verifies", says)
 	}
 	must(t, c.home, repo(t, "bin", "synod"), "ledger", "verify", "--governance", dir, "--service-cert", "service_cert.pem")
 	files, err := filepath.Glob(filepath.Join(first.dir, "snapshots", "*.committed"))
@@ -142,7 +142,7 @@ func TestCOSEOnlyLives(t *testing.T) {
 		t.Fatalf("the snapshots: %v, %v", files, err)
 	}
 	if says, ok := verify(t, "snapshot", files[len(files)-1]); !ok {
-		t.Error(says)
+		t.Errorf("got %+v, want a snapshot that verifies", says)
 	}
 }
 

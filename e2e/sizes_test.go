@@ -15,10 +15,10 @@ import (
 	"time"
 )
 
-// TestSizes runs services of every size that there is: each node takes writes
+// TestEachSizeSurvivesLosingAMinority runs services of every size that there is: each node takes writes
 // and serves linearizable reads, also after noise on the node ports and with
 // a minority killed. With a majority killed, responses still come.
-func TestSizes(t *testing.T) {
+func TestEachSizeSurvivesLosingAMinority(t *testing.T) {
 	for _, size := range []int{1, 3, 5, 7, 9} {
 		t.Run(strconv.Itoa(size), func(t *testing.T) {
 			s := startSandbox(t, "--nodes", strconv.Itoa(size))
@@ -65,7 +65,7 @@ func TestSizes(t *testing.T) {
 			var nodes map[string]struct{ Address string }
 			config, _ := curl(s.URL + "/node/config")
 			if err := json.Unmarshal([]byte(config), &nodes); err != nil || len(nodes) != size {
-				t.Fatalf("%s: %v", config, err)
+				t.Fatalf("got %s, %v, want %d nodes", config, err, size)
 			}
 			for _, n := range nodes {
 				noise(t, n.Address)

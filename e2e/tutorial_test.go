@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestTutorial types docs/start/tutorial.md.
-func TestTutorial(t *testing.T) {
+// TestTutorialCommandsRun types docs/start/tutorial.md.
+func TestTutorialCommandsRun(t *testing.T) {
 	// Nodes outlive their server, so a failure must delete the network too.
 	const cleanup = "trap '[ $? = 0 ] || synod network delete notes --yes; kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n"
 	_, out := typeIn(t, append([]string{cleanup}, blocks(t, "docs/start/tutorial.md", 12)...))

@@ -62,15 +62,15 @@ func member(t *testing.T) string {
 	return name
 }
 
-// TestAgainstTheAPI runs each client on the API with something that ends
+// TestAzureClientsWorkWithTheAPI runs each client on the API with something that ends
 // operations instead of a reconciler: what is judged are the responses alone, and
 // backup, restore, failures and a restart of the control plane are among them.
-func TestAgainstTheAPI(t *testing.T) {
+func TestAzureClientsWorkWithTheAPI(t *testing.T) {
 	allClients(t, newStub(t), 3)
 }
 
-// TestAgainstTheServer runs each client on the real thing.
-func TestAgainstTheServer(t *testing.T) {
+// TestAzureClientsWorkWithTheServer runs each client on the real thing.
+func TestAzureClientsWorkWithTheServer(t *testing.T) {
 	allClients(t, startServer(t), 1)
 }
 
@@ -102,7 +102,7 @@ func allClients(t *testing.T, to *target, nodes int) {
 		build := exec.CommandContext(t.Context(), "go", "build", "-o", command, ".")
 		build.Dir, build.Env = repo("e2e", "azure", "go"), append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
 		if out, err := build.CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
+			t.Fatalf("go build: %v\n%s", err, out)
 		}
 		to.run(t, nodes, command)
 	})
@@ -219,7 +219,7 @@ func replayAz(t *testing.T, to *target, nodes int) {
 	create := az("create", "-n -l -g --tags --members")
 	made := send(t, to, "PUT", one, string(body), create)
 	if made.status != 201 || !strings.Contains(made.body, `"provisioningState":"Accepted"`) || made.header.Get("x-ms-async-operation-timeout") != "PT10M" {
-		t.Fatal(made)
+		t.Fatalf("got %+v, want 201, the state Accepted and a timeout of PT10M", made)
 	}
 	poll := func(at string, header map[string]string, running int) {
 		t.Helper()
@@ -230,7 +230,7 @@ func replayAz(t *testing.T, to *target, nodes int) {
 				return
 			}
 			if r.status != running || time.Now().After(deadline) {
-				t.Fatal(r)
+				t.Fatalf("got %+v, want the operation to run until it ends in time", r)
 			}
 			<-time.After(50 * time.Millisecond)
 		}
@@ -240,30 +240,30 @@ func replayAz(t *testing.T, to *target, nodes int) {
 	show := az("show", "-g -n")
 	show["Accept"] = "application/json"
 	if r := send(t, to, "GET", one, "", show); r.status != 200 || !strings.Contains(r.body, `"appUri":"https://`) {
-		t.Error(r)
+		t.Errorf("got %+v, want 200 with appUri", r)
 	}
 	list := az("list", "-g")
 	list["Accept"] = "application/json"
 	if r := send(t, to, "GET", base+version, "", list); r.status != 200 || !strings.Contains(r.body, `"name":"synth-azcli-000002"`) {
-		t.Error(r)
+		t.Errorf("got %+v, want 200 and a list with the network", r)
 	}
 	// As az resource list --tag env=nobody writes it, whose user may delete what is listed.
 	resources := "/subscriptions/" + model.DefaultSubscription + "/resources?$expand=createdTime%2CchangedTime%2CprovisioningState&api-version=2022-09-01&$filter="
 	if r := send(t, to, "GET", resources+"tagname%20eq%20%27env%27%20and%20tagvalue%20eq%20%27nobody%27", "", list); r.status != 200 || r.body != `{"value":[]}` {
-		t.Error(r)
+		t.Errorf("got %+v, want 200 and an empty list", r)
 	}
 	if r := send(t, to, "GET", resources, "", list); r.status != 200 || !strings.Contains(r.body, `"name":"synth-azcli-000002"`) {
-		t.Error(r)
+		t.Errorf("got %+v, want 200 and a list with the network", r)
 	}
 	remove := az("delete", "--resource-group --name --yes")
 	remove["Content-Length"] = "0"
 	gone := send(t, to, "DELETE", one, "", remove)
 	if gone.status != 202 || gone.body != "null" || gone.header.Get("Location") != gone.header.Get("Azure-AsyncOperation") || gone.header.Get("x-ms-async-operation-timeout") != "PT5M" {
-		t.Fatal(gone)
+		t.Fatalf("got %+v, want 202, the body null, equal addresses to poll and a timeout of PT5M", gone)
 	}
 	poll(gone.header.Get("Azure-AsyncOperation"), remove, 202)
 	if r := send(t, to, "GET", one, "", show); r.status != 404 {
-		t.Error(r)
+		t.Errorf("got %+v, want 404", r)
 	}
 }
 

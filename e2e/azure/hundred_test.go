@@ -87,13 +87,13 @@ func TestManyNetworks(t *testing.T) {
 						break
 					}
 					if strings.Contains(r.body, `"Failed"`) || time.Now().After(deadline) {
-						t.Errorf("%s: %s", name, r.body)
+						t.Errorf("%s: got %s, want success before the deadline", name, r.body)
 						return
 					}
 					<-time.After(200 * time.Millisecond)
 				}
 				if made.status != 201 {
-					t.Error(made)
+					t.Errorf("got %+v, want 201", made)
 				}
 			}
 		})
@@ -112,7 +112,7 @@ func TestManyNetworks(t *testing.T) {
 		}
 		r, d := ask(method, path, body)
 		if r.status != http.StatusOK {
-			t.Error(r)
+			t.Errorf("got %+v, want 200", r)
 		}
 		took[kind], took["all"] = append(took[kind], d), append(took["all"], d)
 		<-time.After(5 * time.Millisecond)
@@ -132,7 +132,7 @@ func TestManyNetworks(t *testing.T) {
 		r, _ = ask("GET", r.header.Get("Location"), nil)
 	}
 	if r.status != http.StatusOK {
-		t.Error(r)
+		t.Errorf("got %+v, want 200", r)
 	}
 }
 

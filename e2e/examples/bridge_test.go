@@ -76,8 +76,8 @@ func (b bridge) step(path string, body []byte, state bridgeapp.State) []byte {
 	return proof
 }
 
-// TestBridge moves money between two services, whose members decide whom to believe.
-func TestBridge(t *testing.T) {
+// TestBridgeMovesMoneyBetweenServices moves money between two services, whose members decide whom to believe.
+func TestBridgeMovesMoneyBetweenServices(t *testing.T) {
 	east, west := startBridge(t, "east"), startBridge(t, "west", "--readers", "1")
 	east.propose(t, "set_bridge_peer", map[string]any{"name": "west", "service_certificate": string(west.certificate())})
 	east.want(204, "", "PUT", "accounts/alice", nil)

@@ -82,7 +82,7 @@ func TestFourEyesService(t *testing.T) {
 		s.synod(t, "proposal", "create", "--action", "remove_approval_policy", "--arg", "system=shop", "--as", s.Members[0], "--vote")
 		s.propose(t, "remove_approval_policy", map[string]any{"system": "vault"})
 		if got := string(s.call(t, "", "GET", "/app/policies", nil).Body); !strings.Contains(got, `"shop"`) || strings.Contains(got, `"vault"`) {
-			t.Error(got)
+			t.Errorf("got %+v, want the policy shop, and not vault", got)
 		}
 	})
 
@@ -104,7 +104,7 @@ func TestFourEyesService(t *testing.T) {
 		for _, v := range eyesVerifiers(t) {
 			args := slices.Concat(v[1:], []string{"--service-cert", s.ServiceCert, "--system", "shop", "--change", change, edited})
 			if out, _ := eyesRun(t, nil, v[0], args...); !strings.Contains(out, "refused (untrusted)") || strings.Contains(out, "recovery") {
-				t.Errorf("%s: %s", v, out)
+				t.Errorf("%s: got %s, want a refusal as untrusted that names no recovery", v, out)
 			}
 		}
 	})

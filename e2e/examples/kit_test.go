@@ -21,7 +21,7 @@ import (
 
 func notes(t *testing.T) string { return repo(t, "e2e", "examples", "testdata", "notes") }
 
-func TestKit(t *testing.T) {
+func TestKitWorksInABrowser(t *testing.T) {
 	checkSources(t, notes(t))
 	s := start(t, notes(t))
 	s.propose(t, "set_greeting", map[string]string{"text": "Hello"})

@@ -13,15 +13,15 @@ import (
 
 func TestSharedRiskSources(t *testing.T) { checkSources(t, "shared-risk") }
 
-// TestSharedRiskStory follows docs/develop/example-shared-risk.md, which also starts the service.
-func TestSharedRiskStory(t *testing.T) {
+// TestSharedRiskFollowsItsPage follows docs/develop/example-shared-risk.md, which also starts the service.
+func TestSharedRiskFollowsItsPage(t *testing.T) {
 	s := &service{bin: repo(t, "bin")}
 	s.runScript(t, "shared-risk.mjs", t.TempDir())
 }
 
-// TestSharedRiskRace: parties ask at the same time, and read without waiting for commit. The
+// TestSharedRiskBudgetHoldsInARace: parties ask at the same time, and read without waiting for commit. The
 // budget holds, and no answer comes before its payment is committed.
-func TestSharedRiskRace(t *testing.T) {
+func TestSharedRiskBudgetHoldsInARace(t *testing.T) {
 	const round = "/app/rounds/2027-Q1"
 	s := start(t, "shared-risk", "--users", "5")
 	samples := repo(t, "examples", "shared-risk", "samples")

@@ -26,7 +26,7 @@ func startManaged(t *testing.T) *managed {
 
 // A project from a template stands alone, and is exactly what a managed network with this
 // application runs.
-func TestTemplates(t *testing.T) {
+func TestTemplatesMatchManagedApps(t *testing.T) {
 	server, home, synod := startManaged(t), t.TempDir(), repo(t, "bin", "synod")
 	packages := "" // of the previous project: all have the same
 	for _, template := range scaffold.Templates() {
@@ -75,8 +75,8 @@ func shippedActions(t *testing.T) string {
 	return string(text)
 }
 
-// TestWizard creates a network with an example in the portal, and opens the example's page.
-func TestWizard(t *testing.T) {
+// TestWizardDeploysAnExample creates a network with an example in the portal, and opens the example's page.
+func TestWizardDeploysAnExample(t *testing.T) {
 	must(t, ".", repo(t, "tools", "browser"))
 	server := startManaged(t)
 	must(t, ".", "node", "wizard.mjs", server.Portal, server.Data, repo(t, "bin", "synod"))

@@ -35,7 +35,7 @@ func (w *world) backup(name string) model.BackupRecord {
 	last := w.wait(op, time.Second)
 	var result model.MessageResult
 	if err := json.Unmarshal(last.Result, &result); err != nil || result.Backup == nil {
-		w.t.Fatalf("%s: %v", last.Result, err)
+		w.t.Fatalf("got %s, %v, want a result with a backup", last.Result, err)
 	}
 	w.t.Log(result.Message)
 	return *result.Backup
@@ -52,10 +52,10 @@ func (w *world) restore(name, share string, d model.Desired) *model.Operation {
 	return op
 }
 
-// TestBackupAndRestore backs a network up, restores it in place, under a new name,
+// TestBackupRestoresUnlessDamaged backs a network up, restores it in place, under a new name,
 // and under its old one after it was deleted, rehearses a restore, and refuses a
 // backup with a flipped bit before anything is touched.
-func TestBackupAndRestore(t *testing.T) {
+func TestBackupRestoresUnlessDamaged(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "bank", model.KindCreate, desired(1, m)), time.Minute)
@@ -126,7 +126,7 @@ func TestBackupAndRestore(t *testing.T) {
 	t.Run("flipped bit", func(t *testing.T) {
 		files, err := filepath.Glob(filepath.Join(w.dir, "backups", made.Share, "ledger", "*"))
 		if err != nil || len(files) == 0 {
-			t.Fatal(files, err)
+			t.Fatalf("got %+v, %+v, want at least one file", files, err)
 		}
 		text, err := os.ReadFile(files[0])
 		if err != nil {
@@ -139,7 +139,7 @@ func TestBackupAndRestore(t *testing.T) {
 		before := w.network("bank")
 		last := w.wait(w.restore("bank", made.Share, before.Desired), time.Minute)
 		if last.Status != model.OperationFailed || last.Error == nil || last.Error.Code != "BackupDamaged" || !strings.Contains(last.Error.Message, filepath.Base(files[0])) {
-			t.Errorf("%s %+v", last.Status, last.Error)
+			t.Errorf("got %s %+v, want Failed with BackupDamaged and the file's name", last.Status, last.Error)
 		}
 		after := w.network("bank").Status
 		if after.ServiceCertificate != before.Status.ServiceCertificate || after.ProvisioningState != model.StateSucceeded {
@@ -148,7 +148,7 @@ func TestBackupAndRestore(t *testing.T) {
 		balance("bank", "7")
 		last = w.wait(w.restore("bank3", made.Share, desired(1, m)), time.Minute)
 		if last.Status != model.OperationFailed {
-			t.Errorf("%s", last.Status)
+			t.Errorf("got %s, want Failed", last.Status)
 		}
 		if left, _ := filepath.Glob(filepath.Join(w.dir, "networks", "bank3", "*", "ledger")); len(left) != 0 {
 			t.Errorf("left behind: %v", left)
@@ -159,10 +159,10 @@ func TestBackupAndRestore(t *testing.T) {
 	})
 }
 
-// TestScheduledBackups has a policy keep the last backup of several, and the ledger
+// TestScheduledBackupsRestoreALostNetwork has a policy keep the last backup of several, and the ledger
 // copied as it grows; then the network's nodes are lost and it comes back from that
 // copy under another name.
-func TestScheduledBackups(t *testing.T) {
+func TestScheduledBackupsRestoreALostNetwork(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
 	d := desired(1, m)

@@ -11,9 +11,9 @@ import (
 	"synod/internal/managed/model"
 )
 
-// TestWhatCannotBeMade asks for networks that cannot be made: each says why, and
+// TestFailedCreationLeavesNoNodes asks for networks that cannot be made: each says why, and
 // leaves nothing behind; what is right about them can be made afterwards.
-func TestWhatCannotBeMade(t *testing.T) {
+func TestFailedCreationLeavesNoNodes(t *testing.T) {
 	w := newWorld(t)
 	good := newMember(t, false)
 	bad := good
@@ -46,14 +46,14 @@ func TestWhatCannotBeMade(t *testing.T) {
 		op := w.wait(put(t, w.store, tc.name, model.KindCreate, tc.d()), time.Minute)
 		t.Logf("%s: %s after %v: %v", tc.name, op.Status, time.Since(begin).Round(time.Millisecond), op.Error)
 		if op.Status != model.OperationFailed || op.Error == nil || !strings.HasPrefix(op.Error.Code, tc.code) || !strings.Contains(op.Error.Message, tc.says) {
-			t.Errorf("%s: %s %+v", tc.name, op.Status, op.Error)
+			t.Errorf("%s: got %s %+v, want Failed with %s and %q", tc.name, op.Status, op.Error, tc.code, tc.says)
 		}
 		n := w.network(tc.name)
 		if n.Status.ProvisioningState != model.StateFailed || len(n.Status.Nodes) != 0 {
-			t.Errorf("%s: %+v", tc.name, n.Status)
+			t.Errorf("%s: got %+v, want Failed without nodes", tc.name, n.Status)
 		}
 		if nodes, err := w.driver.Nodes(t.Context(), tc.name); err != nil || len(nodes) != 0 {
-			t.Errorf("%s: %+v, %v", tc.name, nodes, err)
+			t.Errorf("%s: got %+v, %v, want no nodes", tc.name, nodes, err)
 		}
 	}
 	// Put right.
@@ -62,9 +62,9 @@ func TestWhatCannotBeMade(t *testing.T) {
 	w.succeed(w.change("release", model.KindDelete, func(d *model.Desired) { d.Deleted = true }), time.Minute)
 }
 
-// TestPortTaken has another process take a network's port while the control plane is
+// TestTakenPortIsReportedAndRegained has another process take a network's port while the control plane is
 // away: it says so, and takes it back when it can.
-func TestPortTaken(t *testing.T) {
+func TestTakenPortIsReportedAndRegained(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(1, m)), time.Minute)

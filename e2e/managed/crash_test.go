@@ -16,10 +16,10 @@ import (
 	"synod/internal/managed/model"
 )
 
-// TestControlPlaneDies kills the control plane after each step of creating, growing,
+// TestControlPlaneResumesAfterEachCrash kills the control plane after each step of creating, growing,
 // healing, shrinking, upgrading and deleting a network, and before each, and has the
 // next one go on: nothing is done twice, nothing is left behind, no write is lost.
-func TestControlPlaneDies(t *testing.T) {
+func TestControlPlaneResumesAfterEachCrash(t *testing.T) {
 	w := newWorld(t)
 	w.stop()
 	m := newMember(t, false)
@@ -85,7 +85,7 @@ func TestControlPlaneDies(t *testing.T) {
 	use(func(u *user) {
 		nodes(3)
 		if got := u.must("GET", "/app/account/alice", ""); got != `{"account":"alice","balance":7}` {
-			t.Error(got)
+			t.Errorf("got %+v, want alice's balance of 7", got)
 		}
 	})
 	use(func(u *user) { u.activate() })
@@ -110,7 +110,7 @@ func TestControlPlaneDies(t *testing.T) {
 		nodes(3)
 		u.dial()
 		if got := u.must("GET", "/app/account/alice", ""); got != `{"account":"alice","balance":7}` {
-			t.Error(got)
+			t.Errorf("got %+v, want alice's balance of 7", got)
 		}
 	})
 	act("delete", model.KindDelete, func(d *model.Desired) { d.Deleted = true }, 2, "DiscardNode", "RemoveNetwork")

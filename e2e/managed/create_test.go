@@ -11,9 +11,9 @@ import (
 	"synod/internal/managed/model"
 )
 
-// TestCreate creates a network of three nodes, uses its sample application through
+// TestNetworkOutlivesControlPlaneRestart creates a network of three nodes, uses its sample application through
 // the endpoint, has the control plane stop and start, and deletes the network.
-func TestCreate(t *testing.T) {
+func TestNetworkOutlivesControlPlaneRestart(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
 	begin := time.Now()
@@ -27,7 +27,7 @@ func TestCreate(t *testing.T) {
 	for _, n := range nodes {
 		zones[n.Zone] = true
 		if n.NodeID == "" || n.Address == "" || len(n.Evidence) == 0 || n.CertificateNotAfter.Before(time.Now().Add(80*24*time.Hour)) || n.Release != "first" {
-			t.Errorf("%+v", n)
+			t.Errorf("got %+v, want an ID, an address, evidence, a certificate for 80 days and the first release", n)
 		}
 	}
 	if len(zones) != 3 {
@@ -62,15 +62,15 @@ func TestCreate(t *testing.T) {
 	}
 }
 
-// TestMembersWithKeys creates a network whose members bring recovery keys: it is made
+// TestNetworkOpensWhenMembersAreActive creates a network whose members bring recovery keys: it is made
 // at once, and opens when enough of them are active. The operator member has no share.
-func TestMembersWithKeys(t *testing.T) {
+func TestNetworkOpensWhenMembersAreActive(t *testing.T) {
 	w := newWorld(t)
 	members := []member{newMember(t, true), newMember(t, true), newMember(t, true)}
 	w.succeed(put(t, w.store, "net2", model.KindCreate, desired(1, members...)), time.Minute)
 	n := w.network("net2")
 	if n.Status.ServiceStatus != "Opening" || condition(n, model.ConditionWaitingForMembers) != "True" || condition(n, model.ConditionAvailable) != "False" {
-		t.Errorf("%+v", n.Status)
+		t.Errorf("got %+v, want Opening, waiting for members and not available", n.Status)
 	}
 	w.user("net2", members[0]).activate()
 	w.eventually(10*time.Second, "one of two", func() bool {

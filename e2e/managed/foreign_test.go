@@ -14,19 +14,19 @@ import (
 	"synod/internal/managed/provision/process"
 )
 
-// TestForeignNode has somebody else's node join a network while that waits for its
+// TestForeignNodeIsRemovedAndReported has somebody else's node join a network while that waits for its
 // members: the network's address takes none, and one that came in otherwise is removed. The
 // network tells of it until it has other keys.
-func TestForeignNode(t *testing.T) {
+func TestForeignNodeIsRemovedAndReported(t *testing.T) {
 	w := newWorld(t)
 	w.succeed(put(t, w.store, "net9", model.KindCreate, desired(1, newMember(t, true))), time.Minute)
 	n := w.network("net9")
 	if n.Status.ServiceStatus != "Opening" || condition(n, model.ConditionForeignNodes) != "" {
-		t.Errorf("%+v", n.Status)
+		t.Errorf("got %+v, want Opening without foreign nodes", n.Status)
 	}
 	own, err := w.driver.Nodes(t.Context(), "net9")
 	if err != nil || len(own) != 1 || own[0].JoinAddress == "" {
-		t.Fatalf("%+v, %v", own, err)
+		t.Fatalf("got %+v, %v, want one node with a join address", own, err)
 	}
 	theirs, err := process.New(process.Options{Dir: t.TempDir(), Keeper: repo("bin", "synod")})
 	if err != nil {
@@ -86,6 +86,6 @@ func TestForeignNode(t *testing.T) {
 	w.change("net9", model.KindUpdate, func(d *model.Desired) { d.RunningState = model.RunningActive })
 	says("False", "AllWell", "")
 	if after := w.network("net9").Status; len(after.PreviousIdentities) != 1 {
-		t.Errorf("%+v", after)
+		t.Errorf("got %+v, want one previous identity", after)
 	}
 }

@@ -351,7 +351,7 @@ func (w *world) wait(op *model.Operation, within time.Duration) model.Operation 
 func (w *world) succeed(op *model.Operation, within time.Duration) {
 	w.t.Helper()
 	if last := w.wait(op, within); last.Status != model.OperationSucceeded {
-		w.t.Fatalf("%s: %s %v\n%+v", last.Kind, last.Status, last.Error, last.Steps)
+		w.t.Fatalf("%s: got %s %v, want Succeeded\n%+v", last.Kind, last.Status, last.Error, last.Steps)
 	}
 }
 
@@ -550,7 +550,7 @@ func (w *world) ended_(op *model.Operation) bool {
 		w.t.Fatal(err)
 	}
 	if last.Ended() && last.Status != model.OperationSucceeded {
-		w.t.Fatalf("%s: %s %v\n%+v", last.Kind, last.Status, last.Error, last.Steps)
+		w.t.Fatalf("%s: got %s %v, want Succeeded\n%+v", last.Kind, last.Status, last.Error, last.Steps)
 	}
 	return last.Ended()
 }

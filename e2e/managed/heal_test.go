@@ -85,9 +85,9 @@ func (w *world) signal(name string, n model.NodeStatus, s syscall.Signal) {
 	}
 }
 
-// TestHeal kills nodes of a network of five under load, the primary too, and two at
+// TestHealingLosesNoWrite kills nodes of a network of five under load, the primary too, and two at
 // a time; each time it is whole again within a minute, and no committed write is lost.
-func TestHeal(t *testing.T) {
+func TestHealingLosesNoWrite(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(5, m)), time.Minute)
@@ -136,9 +136,9 @@ func TestHeal(t *testing.T) {
 	l.end()
 }
 
-// TestScale has a network grow and shrink under load, and a node be replaced that
+// TestScalingUnderLoadLosesNoWrite has a network grow and shrink under load, and a node be replaced that
 // somebody no longer wants: the primary.
-func TestScale(t *testing.T) {
+func TestScalingUnderLoadLosesNoWrite(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(1, m)), time.Minute)

@@ -35,14 +35,14 @@ func (w *world) endFiles(name string, m member, times int) {
 			p, err = member.Vote(w.t.Context(), p.ID, client.BallotFor)
 		}
 		if err != nil || p.State != client.ProposalAccepted {
-			w.t.Fatalf("%+v, %v", p, err)
+			w.t.Fatalf("got %+v, %v, want an accepted proposal", p, err)
 		}
 	}
 }
 
-// TestHistory replaces all nodes of a network twice. Each of the last ones then has the ledger from its
+// TestNewNodesGetTheWholeLedger replaces all nodes of a network twice. Each of the last ones then has the ledger from its
 // first entry on, and so has a backup: synod ledger verify agrees. Nothing was saved outside of the nodes.
-func TestHistory(t *testing.T) {
+func TestNewNodesGetTheWholeLedger(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "bank", model.KindCreate, desired(3, m)), time.Minute)
@@ -89,6 +89,6 @@ func TestHistory(t *testing.T) {
 	t.Logf("%s", out)
 	files, err := os.ReadDir(dir)
 	if err != nil || !slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.HasPrefix(f.Name(), "ledger_1-") }) {
-		t.Errorf("%v, %v", files, err)
+		t.Errorf("got %v, %v, want the first ledger file", files, err)
 	}
 }

@@ -59,10 +59,10 @@ func did(i model.Incident, step string) bool {
 	return false
 }
 
-// TestTwoOfThreeDie kills two nodes of three for good. What was being done cannot come to
+// TestRecoversWhenTwoOfThreeDie kills two nodes of three for good. What was being done cannot come to
 // an end; whoever asks for a recovery gets an open service, once, and what happened is on
 // record when all is well again.
-func TestTwoOfThreeDie(t *testing.T) {
+func TestRecoversWhenTwoOfThreeDie(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)
@@ -92,21 +92,21 @@ func TestTwoOfThreeDie(t *testing.T) {
 	}
 	w.succeed(recoveries[0], time.Minute)
 	if op := w.wait(stuck, time.Second); op.Status != model.OperationCanceled || op.Error == nil || !strings.Contains(op.Error.Message, recoveries[0].ID) {
-		t.Errorf("%+v, %v", op, op.Error)
+		t.Errorf("got %+v, %v, want Canceled, with the recovery's ID", op, op.Error)
 	}
 	i := w.healed(3)
 	t.Logf("writes resumed %v after the second death", i.WritesResumedAt.Sub(i.Nodes[1].At).Round(time.Millisecond))
 	u.dial()
 	if got := u.must("GET", "/app/account/alice", ""); got != `{"account":"alice","balance":7}` {
-		t.Error(got)
+		t.Errorf("got %+v, want alice's balance of 7", got)
 	}
 	after := w.network("net1").Status
 	if len(after.PreviousIdentities) != 1 || after.PreviousIdentities[0].Certificate != before.ServiceCertificate || after.AppURI != before.AppURI {
-		t.Errorf("%+v", after)
+		t.Errorf("got %+v, want the same address, and the earlier certificate as the only previous identity", after)
 	}
 	if len(i.Nodes) != 2 || i.Nodes[0].Why != "killed by SIGKILL" || i.Nodes[0].At.Before(died.Add(-time.Second)) ||
 		i.WritesStoppedAt.IsZero() || !i.WritesResumedAt.After(i.WritesStoppedAt) || !did(i, "StopNodes") || !did(i, "StartNode (Recover)") || !did(i, "ReopenService") {
-		t.Errorf("%+v", i)
+		t.Errorf("got %+v, want an incident in which nodes stop, one recovers, the service reopens and writes resume", i)
 	}
 	w.stop()
 	w.start()
@@ -118,13 +118,13 @@ func TestTwoOfThreeDie(t *testing.T) {
 	op := w.operate("net1", model.KindRecover, struct{}{})
 	w.succeed(op, time.Minute)
 	if last := w.wait(op, time.Second); !strings.Contains(string(last.Result), "nothing to recover") || w.network("net1").Status.ServiceCertificate != after.ServiceCertificate {
-		t.Errorf("%+v", last)
+		t.Errorf("got %+v, want nothing to recover, and the same certificate", last)
 	}
 }
 
-// TestTwoOfThreeHang has two nodes hang, and come back while the service recovers without
+// TestHungNodesServeNobodyAfterRecovery has two nodes hang, and come back while the service recovers without
 // them: they serve nobody any more.
-func TestTwoOfThreeHang(t *testing.T) {
+func TestHungNodesServeNobodyAfterRecovery(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)
@@ -162,9 +162,9 @@ func TestTwoOfThreeHang(t *testing.T) {
 	}
 }
 
-// TestControlPlaneDiesRecovering kills the control plane after each step of a recovery,
+// TestRecoverySurvivesControlPlaneCrash kills the control plane after each step of a recovery,
 // and before each.
-func TestControlPlaneDiesRecovering(t *testing.T) {
+func TestRecoverySurvivesControlPlaneCrash(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)
@@ -184,7 +184,7 @@ func TestControlPlaneDiesRecovering(t *testing.T) {
 		t.Logf("died at %q", w.crashing(op, fault, 2*time.Minute))
 		w.start()
 		if incident := w.healed(3); len(incident.Nodes) != 2 || incident.WritesResumedAt.IsZero() {
-			t.Errorf("%+v", incident)
+			t.Errorf("got %+v, want two nodes, and writes that resume", incident)
 		}
 		if n := len(w.network("net1").Status.PreviousIdentities); n != i+1 {
 			t.Errorf("%d recoveries, not %d", n, i+1)
@@ -196,12 +196,12 @@ func TestControlPlaneDiesRecovering(t *testing.T) {
 		}, func() any { return w.network("net1").Status })
 	}
 	if got := u.must("GET", "/app/account/alice", ""); got != `{"account":"alice","balance":2}` {
-		t.Error(got)
+		t.Errorf("got %+v, want alice's balance of 2", got)
 	}
 }
 
-// TestTwoOfFiveDie heals by itself, and is on record.
-func TestTwoOfFiveDie(t *testing.T) {
+// TestHealsWhenTwoOfFiveDie heals by itself, and is on record.
+func TestHealsWhenTwoOfFiveDie(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(5, m)), time.Minute)
@@ -213,13 +213,13 @@ func TestTwoOfFiveDie(t *testing.T) {
 	}, func() any { return nil })
 	i := w.healed(5)
 	if len(i.Nodes) != 2 || !did(i, "StartNode (Join)") || !did(i, "RetireNode") || did(i, "StopNodes") {
-		t.Errorf("%+v", i)
+		t.Errorf("got %+v, want two nodes replaced by joins, without stopping the others", i)
 	}
 }
 
-// TestMembersReopen has members take a constitution that leaves nothing to the operator
+// TestRecoveryWaitsForTheMembersVote has members take a constitution that leaves nothing to the operator
 // alone, though it holds the only recovery share: the recovery waits for their vote.
-func TestMembersReopen(t *testing.T) {
+func TestRecoveryWaitsForTheMembersVote(t *testing.T) {
 	w := newWorld(t)
 	members := []member{newMember(t, false), newMember(t, false), newMember(t, false)} // a majority with the operator
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, members...)), time.Minute)
@@ -271,17 +271,17 @@ func TestCanceledStaysCanceled(t *testing.T) {
 		w.start()
 		last := w.wait(op, time.Minute)
 		if last.Status != model.OperationCanceled || last.Error == nil {
-			t.Errorf("%s: %+v", what, last)
+			t.Errorf("%s: got %+v, want Canceled with an error", what, last)
 		} else {
 			t.Logf("%s: %s", what, last.Error.Message)
 		}
 		w.whole("net1", 3, time.Minute)
 		if n := w.network("net1"); n.Status.Release != "first" || n.Status.ProvisioningState != model.StateSucceeded {
-			t.Errorf("%s: %+v", what, n.Status)
+			t.Errorf("%s: got %+v, want Succeeded with the first release", what, n.Status)
 		}
 		u.must("POST", "/app/deposit/alice", `{"value":1}`)
 	}
 	if got := u.must("GET", "/app/account/alice", ""); got != `{"account":"alice","balance":3}` {
-		t.Error(got)
+		t.Errorf("got %+v, want alice's balance of 3", got)
 	}
 }

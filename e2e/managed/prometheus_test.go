@@ -31,12 +31,12 @@ import (
 	"synod/internal/managed/telemetry"
 )
 
-// TestPrometheus: a real Prometheus scrapes the API and a node as docs/operate/monitoring.md says, with the rules
+// TestAlertRulesFireOnlyOnFaults: a real Prometheus scrapes the API and a node as docs/operate/monitoring.md says, with the rules
 // that synod prints. Each rule fires for a network with all faults, and none for one without.
 //
 // The nodes of these two networks repeat the responses of a real node, with other figures: no test can
 // fill a disk or lose a revocation list in seconds.
-func TestPrometheus(t *testing.T) {
+func TestAlertRulesFireOnlyOnFaults(t *testing.T) {
 	w := newWorld(t)
 	w.succeed(put(t, w.store, "real", model.KindCreate, desired(1, newMember(t, false))), time.Minute)
 	address := w.whole("real", 1, time.Minute)[0].Address

@@ -69,7 +69,7 @@ func takeOver(t *testing.T, release string) {
 	}
 	kept, err := filepath.Glob(filepath.Join(dir, "releases", "*"))
 	if err != nil || len(kept) != 1 {
-		t.Fatal(kept, err)
+		t.Fatalf("got %+v, %+v, want exactly one release", kept, err)
 	}
 	if err := os.WriteFile(filepath.Join(kept[0], "synod-node"), binary, 0o700); err != nil { //nolint:gosec // a binary
 		t.Fatal(err)

@@ -32,7 +32,7 @@ func (w *world) vote(c *client.Client, action client.Action, members ...member) 
 		}
 	}
 	if p.State != client.ProposalAccepted {
-		w.t.Fatalf("%+v", p)
+		w.t.Fatalf("got %+v, want an accepted proposal", p)
 	}
 }
 
@@ -87,10 +87,10 @@ func (w *world) waitsFor(name, reason string) {
 	}, func() any { return w.network(name).Status.Conditions })
 }
 
-// TestPauseMembers pauses a network and resumes it, which its members have to help
+// TestPauseAndResumeLoseNoWrite pauses a network and resumes it, which its members have to help
 // with: nothing that was committed is lost, and the identity before is remembered.
 // Then two of three nodes die, and it recovers when somebody asks for that.
-func TestPauseMembers(t *testing.T) {
+func TestPauseAndResumeLoseNoWrite(t *testing.T) {
 	w := newWorld(t)
 	members := []member{newMember(t, true), newMember(t, true)}
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, members...)), time.Minute)
@@ -105,7 +105,7 @@ func TestPauseMembers(t *testing.T) {
 
 	w.succeed(w.change("net1", model.KindUpdate, func(d *model.Desired) { d.RunningState = model.RunningPaused }), time.Minute)
 	if s := w.network("net1").Status; s.RunningState != model.RunningPaused || s.Nodes[0].PID != 0 {
-		t.Errorf("%+v", s)
+		t.Errorf("got %+v, want Paused without a process", s)
 	}
 	op := w.change("net1", model.KindUpdate, func(d *model.Desired) { d.RunningState = model.RunningActive })
 	w.waitsFor("net1", "RecoveryVote")
@@ -113,7 +113,7 @@ func TestPauseMembers(t *testing.T) {
 	w.succeed(op, time.Minute)
 	after := w.network("net1").Status
 	if after.AppURI != before.AppURI || after.RunningState != model.RunningActive || len(after.PreviousIdentities) != 1 || after.PreviousIdentities[0].Certificate != before.ServiceCertificate {
-		t.Errorf("%+v", after)
+		t.Errorf("got %+v, want Active at the same address, with one previous identity", after)
 	}
 	w.whole("net1", 3, 30*time.Second)
 	u.dial()
@@ -140,16 +140,16 @@ func TestPauseMembers(t *testing.T) {
 	w.whole("net1", 3, 30*time.Second)
 	u.dial()
 	if got := u.must("GET", "/app/account/alice", ""); got != `{"account":"alice","balance":8}` {
-		t.Error(got)
+		t.Errorf("got %+v, want alice's balance of 8", got)
 	}
 	if n := len(w.network("net1").Status.PreviousIdentities); n != 2 {
 		t.Errorf("%d identities before", n)
 	}
 }
 
-// TestAllDie kills every node of a network whose members have no recovery keys: the
+// TestNetworkRecoversWhenAllNodesDie kills every node of a network whose members have no recovery keys: the
 // operator member holds the share, and all comes back by itself.
-func TestAllDie(t *testing.T) {
+func TestNetworkRecoversWhenAllNodesDie(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)
@@ -168,18 +168,18 @@ func TestAllDie(t *testing.T) {
 	w.eventually(time.Minute, "open", func() bool { return condition(w.network("net1"), model.ConditionAvailable) == "True" }, func() any { return w.network("net1").Status })
 	t.Logf("back after %v", time.Since(begin).Round(time.Millisecond))
 	if i := w.healed(3); len(i.Nodes) != 3 || i.WritesResumedAt.IsZero() || !did(i, "StartNode (Recover)") {
-		t.Errorf("%+v", i)
+		t.Errorf("got %+v, want a recovery of three nodes after which writes resume", i)
 	}
 	u.dial()
 	if got := u.must("GET", "/app/account/alice", ""); got != `{"account":"alice","balance":7}` {
-		t.Error(got)
+		t.Errorf("got %+v, want alice's balance of 7", got)
 	}
 }
 
-// TestSealed has members allow their nodes to seal what the service needs: when all
+// TestSealedNetworkResumesByItself has members allow their nodes to seal what the service needs: when all
 // have died, and after a pause, it goes on as itself, and nobody has to do anything.
 // When what was sealed does not fit, shares are needed after all.
-func TestSealed(t *testing.T) {
+func TestSealedNetworkResumesByItself(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, true)
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, m)), time.Minute)
@@ -203,7 +203,7 @@ func TestSealed(t *testing.T) {
 		p, err = member.Vote(t.Context(), p.ID, client.BallotFor)
 	}
 	if err != nil || p.State != client.ProposalAccepted {
-		t.Fatalf("%+v, %v", p, err)
+		t.Fatalf("got %+v, %v, want an accepted proposal", p, err)
 	}
 	u.must("POST", "/app/deposit/alice", `{"value":7}`)
 	sealed := func() []string {
@@ -231,7 +231,7 @@ func TestSealed(t *testing.T) {
 			t.Errorf("another identity: %+v", s)
 		}
 		if got := u.must("GET", "/app/account/alice", ""); got != `{"account":"alice","balance":7}` {
-			t.Error(got)
+			t.Errorf("got %+v, want alice's balance of 7", got)
 		}
 	}
 	begin := time.Now()
@@ -259,6 +259,6 @@ func TestSealed(t *testing.T) {
 	w.whole("net1", 3, time.Minute)
 	u.dial()
 	if got := u.must("GET", "/app/account/alice", ""); got != `{"account":"alice","balance":7}` {
-		t.Error(got)
+		t.Errorf("got %+v, want alice's balance of 7", got)
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"synod/internal/managed/model"
 )
 
-// TestCertificates lets thirty days pass, by the clocks of the control plane and of
+// TestCertificatesRenewBeforeTheyExpire lets thirty days pass, by the clocks of the control plane and of
 // the client, for certificates of one day: the client connects every eight hours, with
 // what the identity service tells, and never meets one that has run out.
-func TestCertificates(t *testing.T) {
+func TestCertificatesRenewBeforeTheyExpire(t *testing.T) {
 	w := newWorld(t)
 	m := newMember(t, false)
 	d := desired(3, m)
@@ -57,6 +57,6 @@ func TestCertificates(t *testing.T) {
 		}
 	}
 	if got := u.must("GET", "/app/account/alice", ""); got != `{"account":"alice","balance":90}` {
-		t.Error(got)
+		t.Errorf("got %+v, want alice's balance of 90", got)
 	}
 }

@@ -46,10 +46,10 @@ func (w *world) passOpen(name string, members ...member) string {
 	return string(text)
 }
 
-// TestUpgrade upgrades a network of three nodes to another binary under load: it waits
+// TestRollingUpgradeWaitsForTheVote upgrades a network of three nodes to another binary under load: it waits
 // for the members' vote, whatever happens meanwhile, and ends with nodes of the new
 // release that alone may join. Then back again, with a cancel in between.
-func TestUpgrade(t *testing.T) {
+func TestRollingUpgradeWaitsForTheVote(t *testing.T) {
 	w := newWorld(t)
 	members := []member{newMember(t, true), newMember(t, true), newMember(t, true)}
 	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(3, members...)), time.Minute)
@@ -65,7 +65,7 @@ func TestUpgrade(t *testing.T) {
 			return condition(w.network("net1"), model.ConditionWaitingForMembers) == "True"
 		}, func() any { return w.network("net1").Status })
 		if last, err := w.store.Operation(t.Context(), op.ID); err != nil || last.Ended() {
-			t.Fatalf("%+v, %v", last, err)
+			t.Fatalf("got %+v, %v, want an operation that still runs", last, err)
 		}
 	}
 	to := func(release string) *model.Operation {
@@ -109,17 +109,17 @@ func TestUpgrade(t *testing.T) {
 		t.Fatal(err)
 	}
 	if last := w.wait(op, 30*time.Second); last.Status != model.OperationCanceled {
-		t.Errorf("%s", last.Status)
+		t.Errorf("got %s, want Canceled", last.Status)
 	}
 	if all, err := c.Proposals(t.Context()); err != nil || all[len(all)-1].State == client.ProposalOpen {
-		t.Errorf("%+v, %v", all, err)
+		t.Errorf("got %+v, %v, want the last proposal to be closed", all, err)
 	}
 	if d := w.network("net1").Desired; d.Release != "next" {
 		t.Errorf("wanted: %s", d.Release)
 	}
 	op = to("none")
 	if last := w.wait(op, 30*time.Second); last.Status != model.OperationFailed || last.Error == nil || last.Error.Code != "ReleaseUnknown" {
-		t.Errorf("%+v", last)
+		t.Errorf("got %+v, want Failed with ReleaseUnknown", last)
 	}
 	l.end()
 	if l.unknown > 0 {

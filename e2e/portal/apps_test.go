@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestDeveloper calls an application as each kind of caller, finds and fixes an exception, reads the
+// TestDeveloperDebugsAndRollsBack calls an application as each kind of caller, finds and fixes an exception, reads the
 // past of a table, and rolls back.
-func TestDeveloper(t *testing.T) {
+func TestDeveloperDebugsAndRollsBack(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	run(ctx, t, "../../tools/browser")

@@ -1,4 +1,4 @@
-// A consortium's life, end to end, by keyboard: three members make their keys in the
+// The end-to-end test of a consortium, by keyboard: three members make their keys in the
 // browser, create a network, activate, deploy an application by vote, use it,
 // verify a receipt, replace a node, back up and restore.
 //

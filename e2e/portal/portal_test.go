@@ -56,8 +56,8 @@ func TestConsortium(t *testing.T) {
 	run(ctx, t, "node", "consortium.mjs", address, t.TempDir(), in.mail, "http://"+in.webhook)
 }
 
-// TestSignIn signs in at an OpenID Connect issuer.
-func TestSignIn(t *testing.T) {
+// TestSignInWorksWithOIDC signs in at an OpenID Connect issuer.
+func TestSignInWorksWithOIDC(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	run(ctx, t, "../../tools/browser")
@@ -68,8 +68,8 @@ func TestSignIn(t *testing.T) {
 	run(ctx, t, "node", "signin.mjs", binary, t.TempDir())
 }
 
-// TestEvidence verifies evidence in the browser: of a running node, and recorded.
-func TestEvidence(t *testing.T) {
+// TestBrowserVerifiesEvidence verifies evidence in the browser: of a running node, and recorded.
+func TestBrowserVerifiesEvidence(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	run(ctx, t, "../../tools/browser")

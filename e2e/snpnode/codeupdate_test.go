@@ -248,14 +248,14 @@ func proposalInvalidation(s *service) {
 	}
 	open, err := s.member().Propose(s.t.Context(), body)
 	if err != nil || open.State != client.ProposalOpen {
-		s.t.Fatalf("%+v, %v", open, err)
+		s.t.Fatalf("got %+v, %v, want an open proposal", open, err)
 	}
 	// Add temporary measurement
 	temporary := strings.Repeat("b", 96)
 	s.pass("add_snp_measurement", object{"measurement": temporary})
 	// Confirm open proposals are dropped
 	if p, err := s.dial(s.nodes[0]).Proposal(s.t.Context(), open.ID); err != nil || p.State != client.ProposalDropped {
-		s.t.Errorf("%+v, %v", p, err)
+		s.t.Errorf("got %+v, %v, want a dropped proposal", p, err)
 	}
 	// Remove temporary measurement
 	s.pass("remove_snp_measurement", object{"measurement": temporary})
@@ -291,7 +291,7 @@ func updateAllNodes(s *service) {
 		s.eventually("the node to be removable", func() error {
 			list, err := s.list("/node/network/removable_nodes")
 			if err == nil && !slices.ContainsFunc(list, func(r row) bool { return r.NodeID == n.id }) {
-				err = fmt.Errorf("%v", list)
+				err = fmt.Errorf("got %v, want the node in the list", list)
 			}
 			return err
 		})
@@ -299,7 +299,7 @@ func updateAllNodes(s *service) {
 		s.eventually("another primary", func() error {
 			list, err := s.list("/node/network/nodes")
 			if err == nil && !slices.ContainsFunc(list, func(r row) bool { return r.Primary && r.NodeID != n.id }) {
-				err = fmt.Errorf("%v", list)
+				err = fmt.Errorf("got %v, want another primary", list)
 			}
 			return err
 		})
@@ -580,7 +580,7 @@ func (s *service) pass(action string, args object) {
 		p, err = s.member().Vote(s.t.Context(), p.ID, client.BallotFor)
 	}
 	if err != nil || p.State != client.ProposalAccepted {
-		s.t.Fatalf("%s: %+v, %v", action, p, err)
+		s.t.Fatalf("%s: got %+v, %v, want an accepted proposal", action, p, err)
 	}
 }
 
@@ -589,7 +589,7 @@ func (s *service) notCreated(action string, args object) {
 	s.t.Helper()
 	p, err := s.propose(action, args)
 	if refused, ok := errors.AsType[*synod.Error](err); !ok || refused.Code != "ProposalFailedToValidate" {
-		s.t.Errorf("%s %v: %+v, %v", action, args, p, err)
+		s.t.Errorf("%s %v: got %+v, %v, want ProposalFailedToValidate", action, args, p, err)
 	}
 }
 

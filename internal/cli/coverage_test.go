@@ -222,7 +222,7 @@ func TestEachDocumentedCommandIsRun(t *testing.T) {
 			switch {
 			case strings.HasPrefix(line, "## "):
 				section = line
-			case strings.HasSuffix(line, "tour -->"): // e2e.TestTour types it as it is
+			case strings.HasSuffix(line, "tour -->"): // e2e.TestTourCommandsRun types it as it is
 				typed = !typed
 			case strings.HasPrefix(strings.TrimSpace(line), "```"):
 				block = strings.TrimSpace(line) == "```sh" && typedPages[name] && section != "## Check what runs" // e2e types the rest of that page

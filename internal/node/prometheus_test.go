@@ -6,7 +6,7 @@ import (
 )
 
 // TestPrometheusHasEachFigure: a number that /node/metrics gains needs a name in package series.
-// TestPrometheus in e2e/managed reads the text with Prometheus itself.
+// TestAlertRulesFireOnlyOnFaults in e2e/managed reads the text with Prometheus itself.
 func TestPrometheusHasEachFigure(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 1)

@@ -14,7 +14,7 @@ import (
 )
 
 // Nothing is left of a cluster whose process was killed.
-func TestCrash(t *testing.T) {
+func TestCrashLeavesNothing(t *testing.T) {
 	binary := filepath.Join(t.TempDir(), "up")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, "./up").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

@@ -38,7 +38,7 @@ func (s fixture) facade() facade {
 
 // The clients of e2e/azure, which use Azure's SDKs, create, scale, back up, delete and restore networks
 // through the management API of the cluster.
-func TestAzure(t *testing.T) {
+func TestAzureSDKsWork(t *testing.T) {
 	s := newFixture(t)
 	s.operator()
 	b, api := s.bucket(), s.facade()
@@ -64,7 +64,7 @@ func TestAzure(t *testing.T) {
 }
 
 // The portal shows the logs, the ledger and the metrics of nodes that run in pods.
-func TestPortal(t *testing.T) {
+func TestPortalShowsPods(t *testing.T) {
 	s := newFixture(t)
 	s.operator()
 	api := s.facade()

@@ -23,7 +23,7 @@ import (
 // A network is backed up to an S3 server: by a command, by a schedule and continuously. Two of the
 // backups become networks with other names. One is in a store whose keys stay with the operator, and which
 // gives each namespace a directory. The other network is in another namespace.
-func TestBackup(t *testing.T) {
+func TestBackupsRestore(t *testing.T) {
 	s := newFixture(t)
 	s.operator()
 	b := s.bucket()
@@ -53,7 +53,7 @@ func TestBackup(t *testing.T) {
 	} {
 		out, err := s.plugin("backup", "bank", "--to", b.address(one.path), "--credentials", one.secret)
 		if err == nil || !strings.Contains(out, one.want) {
-			t.Errorf("%s: %v\n%s", one.what, err, out)
+			t.Errorf("%s: got %v\n%s\nwant an error with %q", one.what, err, out, one.want)
 		}
 	}
 	out, err := s.plugin("backup", "bank", "--to", "store:all")

@@ -25,7 +25,7 @@ import (
 // Machines are drained one after the other while clients write, as for an upgrade of Kubernetes.
 // Nobody waits for the network between them: its disruption budget does. The last machine stays closed,
 // so two voters share one. The network says so, and spreads them when that machine is open and has room.
-func TestDrain(t *testing.T) {
+func TestDrainLosesNoWrite(t *testing.T) {
 	s := newFixture(t)
 	s.operator()
 	l := s.open("bank", s.newMember(), s.newMember()).load()
@@ -168,7 +168,7 @@ func TestStatusWithoutOperator(t *testing.T) {
 }
 
 // Members allow another binary, and it replaces the present one while clients write.
-func TestUpgrade(t *testing.T) {
+func TestUpgradeLosesNoWrite(t *testing.T) {
 	t.Parallel()
 	s := newFixture(t)
 	s.operator()
@@ -191,7 +191,7 @@ func (v service) upgrade(release string) {
 }
 
 // A network grows and shrinks while clients write.
-func TestScale(t *testing.T) {
+func TestScaleLosesNoWrite(t *testing.T) {
 	t.Parallel()
 	s := newFixture(t)
 	s.operator()

@@ -17,7 +17,7 @@ import (
 
 // The operator is killed again and again, each time after a few changes, while it creates a network,
 // replaces a node, upgrades all, and adds two. SYNOD_SEED repeats an earlier run.
-func TestOperatorKilled(t *testing.T) {
+func TestOperatorSurvivesKills(t *testing.T) {
 	s := newFixture(t)
 	s.operator()
 	s.nextRelease("next")

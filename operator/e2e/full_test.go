@@ -16,7 +16,7 @@ import (
 
 // The disk of one node is full, and clients write on. Then the disks of all nodes are full. The network
 // says so, and accepts writes again when it gets larger disks.
-func TestFullDisk(t *testing.T) {
+func TestFullDiskIsReported(t *testing.T) {
 	t.Parallel()
 	s := newFixture(t)
 	s.operator()

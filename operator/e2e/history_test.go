@@ -12,7 +12,7 @@ import (
 )
 
 // All nodes are replaced twice. Every receipt still verifies, and the new nodes have the whole ledger.
-func TestReplaceAll(t *testing.T) {
+func TestReplacingKeepsLedger(t *testing.T) {
 	s := newFixture(t)
 	s.waitTimeout = 4 * time.Minute
 	s.operator()

@@ -13,7 +13,7 @@ import (
 
 // While clients write, the primary loses its pod. The next primary loses its machine, which returns
 // later.
-func TestPrimaryLost(t *testing.T) {
+func TestPrimaryLossIsSurvived(t *testing.T) {
 	s := newFixture(t)
 	s.operator()
 	l := s.open("bank", s.newMember(), s.newMember()).load()
@@ -41,7 +41,7 @@ func TestPrimaryLost(t *testing.T) {
 }
 
 // A zone is lost with two of its machines and two of five nodes.
-func TestZoneLost(t *testing.T) {
+func TestZoneLossIsSurvived(t *testing.T) {
 	s := newFixture(t)
 	s.operator()
 	added, err := s.AddMachine(t.Context(), 1)

@@ -23,7 +23,7 @@ import (
 // A power cut stops all machines at once, under load, with the operator. When they return, the operator
 // recovers the service from the longest ledger, and members open it. Then they allow a sealed resume, and
 // the service survives the next loss without them, although only the disks return.
-func TestPowerCut(t *testing.T) {
+func TestPowerCutIsSurvived(t *testing.T) {
 	s := newFixture(t)
 	s.waitTimeout = 4 * time.Minute
 	s.operator()
@@ -54,7 +54,7 @@ func TestPowerCut(t *testing.T) {
 
 // Two of three machines are lost for ever. A person recovers the network with the command that the
 // documentation names. Then the network is deleted, and a new one begins with its disks.
-func TestMostNodesLost(t *testing.T) {
+func TestQuorumLossRecovers(t *testing.T) {
 	s := newFixture(t)
 	s.waitTimeout = 4 * time.Minute
 	s.operator()

@@ -21,7 +21,7 @@ import (
 
 // People make mistakes: each is refused, or the status of the network says what to do. After that, the
 // network starts.
-func TestMistakes(t *testing.T) {
+func TestMistakesAreExplained(t *testing.T) {
 	s := newFixture(t)
 	s.operator()
 	even := v1alpha1.NetworkSpec{Nodes: 4}
@@ -89,7 +89,7 @@ func (s fixture) try(name string, spec v1alpha1.NetworkSpec) error {
 }
 
 // A second operator for the same networks does not work, and says so. The first one is not disturbed.
-func TestTwoOperators(t *testing.T) {
+func TestSecondOperatorWaits(t *testing.T) {
 	s := newFixture(t)
 	s.operator()
 	c, err := chart.Read(repo(t, "operator/chart"))

@@ -10,7 +10,7 @@ import (
 
 // A paused network has no pods, and keeps its disks. It continues from the disk that has the most, and
 // the disks of the earlier nodes go. Those of a deleted network stay, and a new one with its name says so.
-func TestResume(t *testing.T) {
+func TestResumeUsesBestDisk(t *testing.T) {
 	s := newFixture(t)
 	s.operator()
 	s.kubectl("apply", "-f", "testdata/network.yaml")

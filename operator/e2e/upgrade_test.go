@@ -9,7 +9,7 @@ import (
 
 // The operator and its resources get a new version, which brings a new release. Networks keep their pods
 // and their release.
-func TestOperatorUpgrade(t *testing.T) {
+func TestNewOperatorKeepsPods(t *testing.T) {
 	s := newFixture(t)
 	s.operator()
 	l := s.open("bank", s.newMember(), s.newMember()).load()

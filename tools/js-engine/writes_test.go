@@ -7,7 +7,7 @@ import (
 
 // A write without a record would stay for the next request. So each statement that uses the memory
 // gets a record, or only reads, or stops the generator.
-func TestMarkWrites(t *testing.T) {
+func TestEveryWriteToMemoryIsRecorded(t *testing.T) {
 	const refused = "refused"
 	for statement, want := range map[string]string{
 		"store32(m.memory, uint64(uint32(v0))+8, uint32(v1))":       "m.lines[uint16((uint64(uint32(v0))+8)>>lineBits)] = true",

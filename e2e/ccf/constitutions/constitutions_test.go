@@ -63,8 +63,8 @@ func (s *service) removal(name string) client.Action {
 	return action("remove_member", map[string]any{"member_id": string(id)})
 }
 
-// TestDefault takes more than half of the five active members.
-func TestDefault(t *testing.T) {
+// TestDefaultNeedsAMajority takes more than half of the five active members.
+func TestDefaultNeedsAMajority(t *testing.T) {
 	s := start(t, "default")
 	s.expect("opening", "v0", s.opening(), []string{"v0", "operator", "v2"}, open, open, open, accepted)
 	s.opened()
@@ -80,8 +80,8 @@ func TestDefault(t *testing.T) {
 	}
 }
 
-// TestSandbox passes everything at once.
-func TestSandbox(t *testing.T) {
+// TestSandboxAcceptsAtOnce passes everything at once.
+func TestSandboxAcceptsAtOnce(t *testing.T) {
 	s := start(t, "sandbox")
 	s.expect("opening", "provisioner", s.opening(), nil, accepted)
 	s.opened()
@@ -90,8 +90,8 @@ func TestSandbox(t *testing.T) {
 	}
 }
 
-// TestVeto ends a proposal with the first ballot against it.
-func TestVeto(t *testing.T) {
+// TestOneVetoRejects ends a proposal with the first ballot against it.
+func TestOneVetoRejects(t *testing.T) {
 	s := start(t, "veto")
 	s.expect("opening", "v0", s.opening(), []string{"v0", "v1", "v2"}, open, open, open, accepted)
 	s.opened()
@@ -100,10 +100,10 @@ func TestVeto(t *testing.T) {
 	s.expect("no veto", "operator", snapshot, []string{"operator", "provisioner", "v1"}, open, open, open, accepted)
 }
 
-// TestOperator lets an operator add and remove operators alone. The members
+// TestOperatorMemberManagesItsKindAlone lets an operator add and remove operators alone. The members
 // with a vote are the three voters and the provisioner, whose mark says nothing
 // here.
-func TestOperator(t *testing.T) {
+func TestOperatorMemberManagesItsKindAlone(t *testing.T) {
 	s := start(t, "operator")
 	s.expect("opening", "operator", s.opening(), []string{"operator", "v0", "v1", "v2"}, open, open, open, open, accepted)
 	s.opened()
@@ -123,9 +123,9 @@ func TestOperator(t *testing.T) {
 	s.expect("its own removal", "operator", s.removal("operator"), nil, accepted)
 }
 
-// TestOperatorProvisioner runs CCF's sample as it is: its resolve names a
+// TestProvisionerSampleFailsAsOnCCF runs CCF's sample as it is: its resolve names a
 // variable that does not exist, so every proposal fails, on CCF as well.
-func TestOperatorProvisioner(t *testing.T) {
+func TestProvisionerSampleFailsAsOnCCF(t *testing.T) {
 	s := start(t, "operator_provisioner")
 	for _, by := range []string{"v0", "operator", "provisioner"} {
 		const bug = "500 Failed to resolve(): ReferenceError: "
@@ -134,8 +134,8 @@ func TestOperatorProvisioner(t *testing.T) {
 	}
 }
 
-// TestRoles adds an action to the default constitution.
-func TestRoles(t *testing.T) {
+// TestRolesAddsAnAction adds an action to the default constitution.
+func TestRolesAddsAnAction(t *testing.T) {
 	s := start(t, "roles")
 	s.expect("opening", "v0", s.opening(), []string{"v0", "v1", "v2"}, open, open, open, accepted)
 	s.opened()

@@ -28,7 +28,7 @@ func start(t *testing.T) *apptest.Service {
 	return svc
 }
 
-func TestTransfer(t *testing.T) {
+func TestTransferMovesMoneyWithAReceipt(t *testing.T) {
 	svc := start(t)
 	order := body{"amount": 30, "from": "n1", "to": "s1"}
 	done := svc.As("north").Post("/transfers", order).Expect(200).ExpectBody(`{"number":1}`)
@@ -44,7 +44,7 @@ func TestTransfer(t *testing.T) {
 	svc.Anybody().Get("/transfers?after=1").Expect(200).ExpectBody(`{"partners":1,"total":0}`)
 }
 
-func TestRefusals(t *testing.T) {
+func TestInvalidTransfersAreRefused(t *testing.T) {
 	svc := start(t)
 	north, south := svc.As("north"), svc.As("south")
 	north.Post("/transfers", body{"amount": 101, "from": "n1", "to": "s1"}).ExpectError(409, "InsufficientFunds")
@@ -61,7 +61,7 @@ func TestRefusals(t *testing.T) {
 
 // Two transfers at once must not spend the same money: the second to be
 // ordered runs again and sees what the first has left.
-func TestDoubleSpending(t *testing.T) {
+func TestMoneyIsNotSpentTwice(t *testing.T) {
 	svc := start(t)
 	accounts := app.MapOf[string, map[string]any]("accounts")
 	svc.Interrupt(1, func(tx app.Tx) {
@@ -78,7 +78,7 @@ func TestDoubleSpending(t *testing.T) {
 	svc.As("north").Post("/transfers", body{"amount": 30, "from": "n1", "to": "s1"}).ExpectError(409, "InsufficientFunds")
 }
 
-func TestPast(t *testing.T) {
+func TestPastTransfersCanBeRead(t *testing.T) {
 	svc := start(t)
 	north := svc.As("north")
 	first := north.Post("/transfers", body{"amount": 30, "from": "n1", "to": "s1"}).TxID()
@@ -102,6 +102,6 @@ func TestPast(t *testing.T) {
 	}
 	events := svc.Anybody().Get("/transfers/changes?since=start").Expect(200).Events(2)
 	if events[0] != (apptest.Event{ID: first.String(), Data: `{"transfers":1}`}) || events[1].Data != `{"transfers":2}` {
-		t.Error(events)
+		t.Errorf("got %+v, want one event for each of the two transfers", events)
 	}
 }

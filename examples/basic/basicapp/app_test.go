@@ -7,7 +7,7 @@ import (
 	"synod/examples/basic/basicapp"
 )
 
-func TestRecords(t *testing.T) {
+func TestRecordsAreStoredAndReadBack(t *testing.T) {
 	s := apptest.New(t, basicapp.New(), apptest.WithUser("alice", nil), apptest.WithMember("mo", nil))
 	alice := s.As("alice")
 	alice.Get("/app/records/a").ExpectError(404, "InvalidResourceName")

@@ -63,8 +63,8 @@ func (n *network) has(balance, locked uint64) {
 	}
 }
 
-// TestOnce takes each step twice, and the first two again at the end.
-func TestOnce(t *testing.T) {
+// TestRepeatedStepsTakeEffectOnce takes each step twice, and the first two again at the end.
+func TestRepeatedStepsTakeEffectOnce(t *testing.T) {
 	east, west := pair(t)
 	o := order{"alice", "1", "west", "bob", 30}
 	first, second := east.step("send", o, Locked), east.step("send", o, Locked)
@@ -95,7 +95,7 @@ func TestRefusalIsFinal(t *testing.T) {
 	west.step("receive", east.step("send", order{"alice", "2", "west", "bob", 30}, Locked), Refused)
 }
 
-func TestWrongOrders(t *testing.T) {
+func TestWrongOrdersAreRefused(t *testing.T) {
 	east, _ := pair(t)
 	east.user.Post("/app/send", order{"alice", "1", "west", "bob", 101}).ExpectError(409, "NotEnoughMoney")
 	east.user.Post("/app/send", order{"alice", "1", "west", "bob", 0}).Expect(400)
@@ -105,7 +105,7 @@ func TestWrongOrders(t *testing.T) {
 	east.has(100, 0)
 }
 
-func TestWrongProofs(t *testing.T) {
+func TestWrongProofsAreRefused(t *testing.T) {
 	east, west := pair(t)
 	locked := east.step("send", order{"alice", "1", "west", "bob", 30}, Locked)
 	more, empty := locked, locked
@@ -128,10 +128,10 @@ func TestWrongProofs(t *testing.T) {
 	east.has(70, 30)
 }
 
-// TestDigest has the result of: printf 'bridge-v1 6:Locked4:east5:alice1:14:west3:bob30' | sha256sum
-func TestDigest(t *testing.T) {
+// TestDigestMatchesSha256sum has the result of: printf 'bridge-v1 6:Locked4:east5:alice1:14:west3:bob30' | sha256sum
+func TestDigestMatchesSha256sum(t *testing.T) {
 	got := Statement{Locked, Transfer{"east", "alice", "1", "west", "bob", 30}}.Digest()
 	if hex.EncodeToString(got[:]) != "e559228d409e849239e65716ba56648b4bb7360f3ddef28e3717a1b87da426c3" {
-		t.Errorf("%x", got)
+		t.Errorf("got %x, want the digest that sha256sum prints", got)
 	}
 }

@@ -40,9 +40,9 @@ func tag(s string) string {
 
 type body = map[string]any
 
-// TestRecords is the rows POST, GET, DELETE, all, count and backup of
+// TestRecordEndpointsMatchCCF is the rows POST, GET, DELETE, all, count and backup of
 // /log/private and /log/public.
-func TestRecords(t *testing.T) {
+func TestRecordEndpointsMatchCCF(t *testing.T) {
 	for _, kind := range []string{"private", "public"} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
@@ -75,7 +75,7 @@ func TestRecords(t *testing.T) {
 				for _, method := range []string{"GET", "DELETE"} {
 					got := alice.Do(method, path+target, nil).ExpectError(400, "InvalidQueryParameterValue")
 					if got.Error().Message != want {
-						t.Errorf("%s: %s", target, got.Body())
+						t.Errorf("%s: got %s, want the message %q", target, got.Body(), want)
 					}
 				}
 			}
@@ -90,9 +90,9 @@ func TestRecords(t *testing.T) {
 	}
 }
 
-// TestStandardPolicies: every std row takes a token, a certificate and a
+// TestStandardPoliciesApplyInOrder: every std row takes a token, a certificate and a
 // signed body, in that order, and nobody else.
-func TestStandardPolicies(t *testing.T) {
+func TestStandardPoliciesApplyInOrder(t *testing.T) {
 	svc := start(t)
 	anybody := svc.Anybody()
 	for _, row := range []string{
@@ -117,8 +117,8 @@ func TestStandardPolicies(t *testing.T) {
 	svc.As("mo").Post("/log/private", record).ExpectError(401, "InvalidAuthenticationInfo")
 }
 
-// TestStoredBytes: the ledger of CCF's own application has these bytes.
-func TestStoredBytes(t *testing.T) {
+// TestStoredBytesMatchCCF: the ledger of CCF's own application has these bytes.
+func TestStoredBytesMatchCCF(t *testing.T) {
 	svc := start(t)
 	svc.As("alice").Post("/log/public", body{"id": 200, "msg": "public record 0"}).Expect(200)
 	svc.As("alice").Post("/log/private", body{"id": 3, "msg": "m"}).Expect(200)
@@ -132,9 +132,9 @@ func TestStoredBytes(t *testing.T) {
 	})
 }
 
-// TestClaims is record_claim of POST /log/public, and the claim of the
+// TestClaimsMatchCCF is record_claim of POST /log/public, and the claim of the
 // service's first transaction.
-func TestClaims(t *testing.T) {
+func TestClaimsMatchCCF(t *testing.T) {
 	svc := start(t)
 	alice := svc.As("alice")
 	if r := alice.Post("/log/public", body{"id": 1, "msg": "said", "record_claim": true}).Receipt(); r.ClaimsDigest != sha256.Sum256([]byte("said")) {
@@ -148,8 +148,8 @@ func TestClaims(t *testing.T) {
 	}
 }
 
-// TestAnonymous is the rows /log/private/anonymous and anonymous/v2.
-func TestAnonymous(t *testing.T) {
+// TestAnonymousEndpointsMatchCCF is the rows /log/private/anonymous and anonymous/v2.
+func TestAnonymousEndpointsMatchCCF(t *testing.T) {
 	svc := start(t)
 	svc.Anybody().Post("/log/private/anonymous", body{"id": 1, "msg": "m"}).Expect(200).ExpectBody("true")
 	svc.As("alice").Get("/log/private?id=1").ExpectBody(`{"msg":"Anonymous: m"}`)
@@ -167,14 +167,14 @@ func TestAnonymous(t *testing.T) {
 	svc.Anybody().Post(v2, body{"msg": "m"}).ExpectError(400, "InvalidInput")
 }
 
-// TestPrefixAndAdmin is the rows /log/private/prefix_cert and admin_only.
-func TestPrefixAndAdmin(t *testing.T) {
+// TestPrefixAndAdminEndpointsMatchCCF is the rows /log/private/prefix_cert and admin_only.
+func TestPrefixAndAdminEndpointsMatchCCF(t *testing.T) {
 	svc := start(t)
 	alice := svc.As("alice")
 	alice.Post("/log/private/prefix_cert", body{"id": 2, "msg": "m"}).Expect(200).ExpectBody("true")
 	alice.Get("/log/private?id=2").ExpectBody(`{"msg":"` + svc.ID("alice") + `: m"}`)
 	if got := alice.Post("/log/private/prefix_cert", body{"id": 2, "msg": ""}).ExpectError(400, "InvalidInput").Error(); got.Message != "Cannot record an empty log message" {
-		t.Error(got.Message)
+		t.Errorf("got %+v, want CCF's refusal of an empty message", got.Message)
 	}
 	record := body{"id": 3, "msg": "m"}
 	for _, name := range []string{"alice", "notquite"} {
@@ -187,22 +187,22 @@ func TestPrefixAndAdmin(t *testing.T) {
 	}
 }
 
-// TestRawText is the row /log/private/raw_text/{id}.
-func TestRawText(t *testing.T) {
+// TestRawTextEndpointMatchesCCF is the row /log/private/raw_text/{id}.
+func TestRawTextEndpointMatchesCCF(t *testing.T) {
 	alice := start(t).As("alice")
 	alice.With("content-type", "text/plain").Post("/log/private/raw_text/5", "raw").Expect(200).ExpectBody("")
 	alice.Get("/log/private?id=5").ExpectBody(`{"msg":"raw"}`)
 	for _, ct := range []string{"text/html", "text/plain; charset=utf-8", ""} {
 		got := alice.With("content-type", ct).Post("/log/private/raw_text/5", "raw").ExpectError(415, "InvalidHeaderValue").Error()
 		if got.Message != "Expected content-type 'text/plain'. Got '"+ct+"'." {
-			t.Error(got.Message)
+			t.Errorf("got %+v, want CCF's refusal of the content type", got.Message)
 		}
 	}
 	alice.With("content-type", "text/plain").Post("/log/private/raw_text/x", "raw").ExpectError(400, "InvalidInput")
 }
 
-// TestETags is if-match and if-none-match of /log/public.
-func TestETags(t *testing.T) {
+// TestETagsMatchCCF is if-match and if-none-match of /log/public.
+func TestETagsMatchCCF(t *testing.T) {
 	alice := start(t).As("alice")
 	is, other := `"`+tag("one")+`"`, `"`+tag("two")+`"`
 	record := body{"id": 1, "msg": "one"}
@@ -240,9 +240,9 @@ func TestETags(t *testing.T) {
 	alice.With("if-match", other).Post("/log/public", record).ExpectError(412, "PreconditionFailed")
 }
 
-// TestCommittedIndex is the rows install_committed_index, committed and
+// TestCommittedIndexMatchesCCF is the rows install_committed_index, committed and
 // uninstall_committed_index.
-func TestCommittedIndex(t *testing.T) {
+func TestCommittedIndexMatchesCCF(t *testing.T) {
 	svc := start(t)
 	alice, anybody := svc.As("alice"), svc.Anybody()
 	const install, uninstall = "/log/private/install_committed_index", "/log/private/uninstall_committed_index"
@@ -270,9 +270,9 @@ func TestCommittedIndex(t *testing.T) {
 	anybody.Post(install, nil).Expect(200)
 }
 
-// TestProofs is the rows cbor_merkle_proof, cose_endorsements, cose_signature
+// TestProofEndpointsMatchCCF is the rows cbor_merkle_proof, cose_endorsements, cose_signature
 // and cose_receipt of /log/public.
-func TestProofs(t *testing.T) {
+func TestProofEndpointsMatchCCF(t *testing.T) {
 	svc := start(t)
 	id := svc.As("alice").Post("/log/public", body{"id": 1, "msg": "m", "record_claim": true}).Committed().TxID()
 	of := func(id string) *apptest.Client { return svc.As("alice").With("x-ms-ccf-transaction-id", id) }
@@ -291,7 +291,7 @@ func TestProofs(t *testing.T) {
 	claims := sha256.Sum256([]byte("m"))
 	result, err := r.Verify(receipt.Options{ServiceCert: []byte(svc.Certificate()), TxID: id, Claims: &claims})
 	if err != nil || result.Issuer != "service.example.com" || result.Subject != "ledger.signature" {
-		t.Errorf("%+v, %v", result, err)
+		t.Errorf("got %+v, %v, want the issuer service.example.com and the subject ledger.signature", result, err)
 	}
 
 	for _, path := range []string{"cbor_merkle_proof", "cose_endorsements", "cose_signature", "cose_receipt"} {
@@ -307,26 +307,26 @@ func TestProofs(t *testing.T) {
 	signature.Get("/log/public/cose_receipt").ExpectError(404, "ResourceNotFound")
 }
 
-// TestSignaturesConfig is the row /cose_signatures_config.
-func TestSignaturesConfig(t *testing.T) {
+// TestSignaturesConfigMatchesCCF is the row /cose_signatures_config.
+func TestSignaturesConfigMatchesCCF(t *testing.T) {
 	start(t).As("alice").Get("/cose_signatures_config").Expect(200).ExpectBody(`{"issuer":"service.example.com","subject":"ledger.signature"}`)
 }
 
-// TestRequestQuery is the row /log/request_query.
-func TestRequestQuery(t *testing.T) {
+// TestRequestQueryMatchesCCF is the row /log/request_query.
+func TestRequestQueryMatchesCCF(t *testing.T) {
 	start(t).Anybody().Get("/log/request_query?a=%26b").Expect(200).ExpectBody("a=&b").ExpectHeader("content-type", "text/plain")
 }
 
-// TestCOSESignedContent is the row /log/cose_signed_content.
-func TestCOSESignedContent(t *testing.T) {
+// TestCOSESignedContentMatchesCCF is the row /log/cose_signed_content.
+func TestCOSESignedContentMatchesCCF(t *testing.T) {
 	svc := start(t)
 	svc.As("mo").Signed("", app.COSEHeaders{}).Post("/log/cose_signed_content", "abc").Expect(200).
 		ExpectBody("abc").ExpectHeader("content-type", "text/plain")
 	svc.As("mo").Post("/log/cose_signed_content", "abc").ExpectError(401, "InvalidAuthenticationInfo")
 }
 
-// TestMultiAuth is the row /multi_auth.
-func TestMultiAuth(t *testing.T) {
+// TestMultiAuthMatchesCCF is the row /multi_auth.
+func TestMultiAuthMatchesCCF(t *testing.T) {
 	svc := start(t)
 	alice := svc.As("alice")
 	for _, tt := range []struct {
@@ -350,12 +350,12 @@ func TestMultiAuth(t *testing.T) {
 		}
 	}
 	if got := alice.Post("/multi_auth", nil).Body(); !strings.Contains(got, `The caller's user data is: {"name":"Alice"}`) {
-		t.Error(got)
+		t.Errorf("got %+v, want the user's data", got)
 	}
 }
 
-// TestCustomAuth is the row /custom_auth.
-func TestCustomAuth(t *testing.T) {
+// TestCustomAuthMatchesCCF is the row /custom_auth.
+func TestCustomAuthMatchesCCF(t *testing.T) {
 	anybody := start(t).Anybody()
 	with := func(name, age string) *apptest.Client {
 		return anybody.With("x-custom-auth-name", name).With("x-custom-auth-age", age)
@@ -378,8 +378,8 @@ func TestCustomAuth(t *testing.T) {
 		ExpectBody(`{"error":{"code":"InternalError","message":"Boom!"}}`)
 }
 
-// TestAPI is the row /api: the document's schemas have CCF's names and form.
-func TestAPI(t *testing.T) {
+// TestOpenAPISchemasMatchCCF is the row /api: the document's schemas have CCF's names and form.
+func TestOpenAPISchemasMatchCCF(t *testing.T) {
 	var doc struct {
 		Info       map[string]string
 		Paths      map[string]map[string]json.RawMessage

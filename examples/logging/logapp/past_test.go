@@ -12,8 +12,8 @@ import (
 	"synod/receipt"
 )
 
-// TestHistorical is the rows /log/private/historical and those with receipts.
-func TestHistorical(t *testing.T) {
+// TestHistoricalEndpointsMatchCCF is the rows /log/private/historical and those with receipts.
+func TestHistoricalEndpointsMatchCCF(t *testing.T) {
 	svc := start(t)
 	alice := svc.As("alice")
 	first := alice.Post("/log/private", body{"id": 1, "msg": "one"}).TxID()
@@ -70,9 +70,9 @@ type ranged struct {
 	} `json:"entries"`
 }
 
-// TestHistoricalRange is the rows /log/public/historical/range and
+// TestHistoricalRangesMatchCCF is the rows /log/public/historical/range and
 // /log/private/historical/sparse.
-func TestHistoricalRange(t *testing.T) {
+func TestHistoricalRangesMatchCCF(t *testing.T) {
 	svc := start(t)
 	alice := svc.As("alice")
 	var seqnos []synod.SeqNo

@@ -20,7 +20,7 @@ func decode[T any](t *testing.T, text string) T {
 	return v
 }
 
-func TestNode(t *testing.T) {
+func TestEndpointsDescribeTheNodes(t *testing.T) {
 	s := apptest.New(t, nobuiltinsapp.New())
 	c := s.Anybody()
 	got := decode[struct {
@@ -42,7 +42,7 @@ func TestNode(t *testing.T) {
 	}
 }
 
-func TestTransactions(t *testing.T) {
+func TestEndpointsReportTransactions(t *testing.T) {
 	s := apptest.New(t, nobuiltinsapp.New())
 	c := s.Anybody()
 	last := decode[struct {
@@ -61,7 +61,7 @@ func TestTransactions(t *testing.T) {
 	}
 }
 
-func TestTimeAndDocument(t *testing.T) {
+func TestEndpointsServeTimeAndOpenAPI(t *testing.T) {
 	c := apptest.New(t, nobuiltinsapp.New()).Anybody()
 	text := decode[map[string]string](t, c.Get("/app/current_time").Expect(200).Body())["timestamp"]
 	if now, err := time.Parse("2006-01-02T15:04:05.999999-07:00", text); err != nil || time.Since(now).Abs() > time.Minute || len(text) != len("2024-01-02T03:04:05.123456+00:00") || !strings.HasSuffix(text, "+00:00") {

@@ -45,7 +45,7 @@ func signed(s *apptest.Service, who, kind string) *apptest.Client {
 	return s.As(who).Signed(kind, app.COSEHeaders{MsgType: "app.msg.type", CreatedAt: "app.msg.created_at"})
 }
 
-func TestInstallAndReplace(t *testing.T) {
+func TestNewBundleReplacesTheOld(t *testing.T) {
 	s := start(t)
 	admin, anybody := s.As("admin"), s.Anybody()
 	anybody.Get("/app/custom_endpoints").Expect(200).ExpectBody(`{"metadata":{"endpoints":{}},"modules":[]}`)
@@ -57,7 +57,7 @@ func TestInstallAndReplace(t *testing.T) {
 	anybody.Get("/app/custom_endpoints/modules?module_name=x").ExpectError(404, "ResourceNotFound")
 	anybody.Get("/app/custom_endpoints/modules").ExpectError(400, "InvalidQueryParameterValue")
 	if got := anybody.Get("/app/custom_endpoints").Body(); !strings.Contains(got, `"GET":{`) || !strings.Contains(got, `"name":"/main.js"`) {
-		t.Error(got)
+		t.Errorf("got %+v, want the GET endpoint and the module /main.js", got)
 	}
 	// The same function of another bundle; what was there before is gone.
 	admin.Put("/app/custom_endpoints", bundle(`export function f() { return { body: "two" } }`, object{"/{x}/y": object{"post": endpoint("main.js", "f", nil)}})).Expect(204)
@@ -65,11 +65,11 @@ func TestInstallAndReplace(t *testing.T) {
 	anybody.Post("/app/a/y", "").Expect(200).ExpectBody("two")
 	anybody.Get("/app/a/y").ExpectError(405, "UnsupportedHttpVerb")
 	if got := anybody.Get("/app/api").Body(); !strings.Contains(got, `"/app/{x}/y"`) || !strings.Contains(got, `"/app/records/{key}"`) {
-		t.Error(got)
+		t.Errorf("got %+v, want both the scripted and the native path", got)
 	}
 }
 
-func TestWhoMayInstall(t *testing.T) {
+func TestInstallNeedsAnAdmin(t *testing.T) {
 	s := start(t)
 	good := bundle(`export function f() { return {} }`, object{"/a": object{"get": endpoint("main.js", "f", nil)}})
 	for _, c := range []*apptest.Client{s.As("plain"), s.As("reader"), signed(s, "plain", "custom_endpoints")} {
@@ -80,7 +80,7 @@ func TestWhoMayInstall(t *testing.T) {
 	s.Anybody().Get("/app/a").ExpectError(404, "ResourceNotFound")
 }
 
-func TestReplay(t *testing.T) {
+func TestReplayedActionsAreRefused(t *testing.T) {
 	s := start(t)
 	at := func(after time.Duration, body string) *apptest.Answer {
 		s.Advance(after)
@@ -91,11 +91,11 @@ func TestReplay(t *testing.T) {
 	at(10*time.Second, "two").Expect(204)
 	at(10*time.Second, "three").Expect(204)
 	if got := at(-20*time.Second, "one").ExpectError(500, "InvalidInput").Error().Message; got != "Action created_at timestamp is too old" {
-		t.Error(got)
+		t.Errorf("got %+v, want a refusal as too old", got)
 	}
 	// One of a far year would have all others refused as too old.
 	if got := at(10*365*24*time.Hour, "far").ExpectError(500, "InvalidInput").Error().Message; got != "Action created_at timestamp is too far ahead" {
-		t.Error(got)
+		t.Errorf("got %+v, want a refusal as too far ahead", got)
 	}
 	s.Advance(-10 * 365 * 24 * time.Hour)
 	at(30*time.Second, "four").Expect(204)
@@ -110,7 +110,7 @@ func TestReplay(t *testing.T) {
 	new(big.Int).Sub(elliptic.P256().Params().N, new(big.Int).SetBytes(half)).FillBytes(half)
 	for _, again := range [][]byte{body, mirrored} {
 		if got := raw.Put("/app/custom_endpoints", again).ExpectError(500, "InvalidInput").Error().Message; got != "Action was already applied" {
-			t.Error(got)
+			t.Errorf("got %+v, want a refusal as already applied", got)
 		}
 	}
 	s.Anybody().Get("/app/a").Expect(200).ExpectBody("four")
@@ -124,7 +124,7 @@ func TestReplay(t *testing.T) {
 	})
 }
 
-func TestWhatScriptsMay(t *testing.T) {
+func TestScriptsReachOnlyPermittedTables(t *testing.T) {
 	s := start(t)
 	s.As("admin").Put("/app/records/k", "native").Expect(204)
 	const source = `
@@ -149,7 +149,7 @@ export function hidden() { return { body: typeof callHost + " " + my_object.hasR
 	}
 	s.Anybody().Get("/app/read?programmability.records").ExpectBody("native")
 	if got := s.Anybody().Get("/app/write?programmability.records").Body(); !strings.Contains(got, "is read-only in JS") {
-		t.Error(got)
+		t.Errorf("got %+v, want a refusal as read-only", got)
 	}
 	s.Write(func(tx app.Tx) { tx.Put("public:programmability.roles.reader", []byte(`"/role/read"`), []byte("true")) })
 	s.As("reader").Get("/app/role").Expect(200).ExpectBody("Hello world")
@@ -160,7 +160,7 @@ export function hidden() { return { body: typeof callHost + " " + my_object.hasR
 	s.Anybody().Get("/app/hidden").Expect(200).ExpectBody("undefined hasRole")
 }
 
-func TestBadBundles(t *testing.T) {
+func TestBadBundlesAreRefused(t *testing.T) {
 	s := start(t)
 	admin := s.As("admin")
 	f := endpoint("main.js", "f", nil)
@@ -190,7 +190,7 @@ func TestBadBundles(t *testing.T) {
 	s.Anybody().Put("/app/a", "").ExpectError(500, "InternalError")
 }
 
-func TestRuntimeOptions(t *testing.T) {
+func TestRuntimeOptionsLimitScripts(t *testing.T) {
 	s := start(t)
 	const defaults = `{"log_exception_details":false,"max_cached_interpreters":10,"max_execution_time_ms":1000,"max_heap_bytes":104857600,"max_stack_bytes":1048576,"return_exception_details":false}`
 	options := func() string { return s.Anybody().Get("/app/custom_endpoints/runtime_options").Expect(200).Body() }
@@ -198,7 +198,7 @@ func TestRuntimeOptions(t *testing.T) {
 	admin := s.As("admin")
 	admin.Patch("/app/custom_endpoints/runtime_options", object{"max_heap_bytes": 42}).Expect(200)
 	if got := options(); !strings.Contains(got, `"max_heap_bytes":42`) {
-		t.Error(got)
+		t.Errorf("got %+v, want max_heap_bytes of 42", got)
 	}
 	admin.Patch("/app/custom_endpoints/runtime_options", object{"max_heap_bytes": nil}).Expect(200).ExpectBody(before)
 	for _, bad := range []any{object{"max_heap_bytes": -1}, object{"max_heap_bytes": "x"}, object{"other": 1}, `[]`, `{`} {

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// TestFigures holds what scripts read: what was measured where, and units in the
+// TestFiguresNameTheirUnits holds what scripts read: what was measured where, and units in the
 // names of the values.
-func TestFigures(t *testing.T) {
+func TestFiguresNameTheirUnits(t *testing.T) {
 	s := &Suite{section: "three", subject: "native, three nodes"}
 	s.figure("write", 64, loadValues(Result{
 		Requests: 1000, Elapsed: 2 * time.Second, P50: 1500 * time.Microsecond, P99: 4 * time.Millisecond,
@@ -29,7 +29,7 @@ func TestFigures(t *testing.T) {
 }
 
 // Without /proc, all CPU times are 0. The other figures of a long run must not be lost.
-func TestFigureWithoutProcessorTime(t *testing.T) {
+func TestFigureSurvivesMissingCPUTime(t *testing.T) {
 	s, ours, theirs := &Suite{}, 0.0, 0.0
 	s.figure("read", 1, map[string]float64{"p50_ms": 2, "cpu_ratio": theirs / ours, "with_own_cores_per_s": 1e6 / ours})
 	if got, err := json.Marshal(s.Figures[0].Values); err != nil || string(got) != `{"p50_ms":2}` {

@@ -35,7 +35,7 @@ func TestOpenLoopCountsWaiting(t *testing.T) {
 }
 
 // Bytes that follow each other are each delayed once.
-func TestDelayed(t *testing.T) {
+func TestBytesAreDelayedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in, from := net.Pipe()
 		to, out := net.Pipe()

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestWritePage(t *testing.T) {
+func TestWritePageInsertsTablesAndPlots(t *testing.T) {
 	const before, after = "# Figures\n\n<!-- bench ccf -->\n", "<!-- /bench -->\nProse.\n<!-- bench open -->\nnot measured again\n<!-- /bench -->\n"
 	dir := t.TempDir()
 	path := filepath.Join(dir, "page.md")

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestCheck(t *testing.T) {
+func TestCheckAcceptsOnlyLinearizableHistories(t *testing.T) {
 	w := func(value string, call, end int64) Operation {
 		return Operation{Write: true, Key: "k", Value: value, Call: call, Return: end}
 	}
@@ -32,7 +32,7 @@ func TestCheck(t *testing.T) {
 		"an unknown read":                  {[]Operation{w("a", 1, 2), unknown(r("x", 3, 0))}, true},
 	} {
 		if err := Check(c.list, time.Second); (err == nil) != c.ok {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want linearizable: %t", name, err, c.ok)
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-func TestCompare(t *testing.T) {
+func TestCompareFindsBrokenPromises(t *testing.T) {
 	promised := map[string]string{"kept": "int", "changed": "int", "gone": "int"}
 	now := map[string]string{"kept": "int", "changed": "string", "new": "int"}
 	want := []string{`changed changed from "int" to "string"`, "gone is gone (it was: int)"}
@@ -25,8 +25,8 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// TestRecord: what is recorded is read back, and a meaning may hold the separator.
-func TestRecord(t *testing.T) {
+// TestRecordedPromisesAreReadBack: what is recorded is read back, and a meaning may hold the separator.
+func TestRecordedPromisesAreReadBack(t *testing.T) {
 	want := map[string]string{"b": "x: y", "a": ""}
 	file := filepath.Join(t.TempDir(), "record.txt")
 	if err := os.WriteFile(file, []byte(format(want)), 0o600); err != nil {
@@ -38,7 +38,7 @@ func TestRecord(t *testing.T) {
 	}
 }
 
-func TestAddType(t *testing.T) {
+func TestAddTypeListsFields(t *testing.T) {
 	type own struct {
 		More []string `json:"more"`
 	}
@@ -58,7 +58,7 @@ func TestAddType(t *testing.T) {
 	}
 }
 
-func TestAddOpenAPI(t *testing.T) {
+func TestAddOpenAPIListsOperations(t *testing.T) {
 	got := map[string]string{}
 	err := AddOpenAPI(got, []byte(`{"paths":{"/a/{b}":{"parameters":[{"in":"path","name":"b","required":true}],
   "get":{"parameters":[{"in":"query","name":"c"}],"responses":{"200":{"content":{"application/json":{"schema":{"$ref":"#/components/schemas/x"}}}},"default":{}}}}},
@@ -72,7 +72,7 @@ func TestAddOpenAPI(t *testing.T) {
 	}
 }
 
-func TestAddSourceType(t *testing.T) {
+func TestAddSourceTypeListsFields(t *testing.T) {
 	const source = `package p
 type id int
 func (id) MarshalText() ([]byte, error)
@@ -102,7 +102,7 @@ type tree struct {
 	}
 }
 
-func TestAddSchema(t *testing.T) {
+func TestAddSchemaListsProperties(t *testing.T) {
 	var schema map[string]any
 	if err := json.Unmarshal([]byte(`{"type":"object","required":["a"],"definitions":{"b":{"type":"string","enum":["x"]}},
   "properties":{"a":{"type":"integer","default":3,"maximum":9},"b":{"type":"array","items":{"$ref":"#/definitions/b"}}}}`), &schema); err != nil {
@@ -117,7 +117,7 @@ func TestAddSchema(t *testing.T) {
 	}
 }
 
-func TestAddValues(t *testing.T) {
+func TestAddValuesListsKeys(t *testing.T) {
 	want := map[string]string{".a[0]": "1", ".a[1].b": `"1"`}
 	got := map[string]string{}
 	if err := AddValues(got, "", []byte(`{"a":[1,{"b":"1"}],"c":null}`)); err != nil || !maps.Equal(got, want) {
@@ -125,8 +125,8 @@ func TestAddValues(t *testing.T) {
 	}
 }
 
-// TestReleases: with a new row in the table, the tests of stored data want its directories.
-func TestReleases(t *testing.T) {
+// TestEachReleaseNeedsStoredData: with a new row in the table, the tests of stored data want its directories.
+func TestEachReleaseNeedsStoredData(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/compatibility.md")
 	if err != nil {
 		t.Fatal(err)

@@ -18,8 +18,8 @@ func at(seed uint64, bug Bug) Config {
 	return Config{Seed: seed, Steps: 2000, Nodes: sizes[seed%uint64(len(sizes))], Bug: bug}
 }
 
-// TestSeeds runs some seeds of each size; synod sim runs many.
-func TestSeeds(t *testing.T) {
+// TestSeedsKeepInvariants runs some seeds of each size; synod sim runs many.
+func TestSeedsKeepInvariants(t *testing.T) {
 	var all Result
 	seeds := uint64(200)
 	if testing.Short() {
@@ -43,10 +43,10 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// TestSeedsThatFailed runs seeds that a longer campaign has found: in the first three
+// TestSeedsThatOnceFailedPass runs seeds that a longer campaign has found: in the first three
 // a leader that retires handed over, again and again, to the one voter that stays,
 // which lacked what was before its log; in the fourth one voter had just died when another was let go.
-func TestSeedsThatFailed(t *testing.T) {
+func TestSeedsThatOnceFailedPass(t *testing.T) {
 	for _, seed := range []uint64{226915, 235555, 238627, 420049, 37086, 37438, 1167, 4081} {
 		if _, err := Run(at(seed, NoBug)); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
@@ -54,8 +54,8 @@ func TestSeedsThatFailed(t *testing.T) {
 	}
 }
 
-// TestSigned runs a few seeds with real signatures.
-func TestSigned(t *testing.T) {
+// TestSeedsPassWithRealSignatures runs a few seeds with real signatures.
+func TestSeedsPassWithRealSignatures(t *testing.T) {
 	for seed := range uint64(4) {
 		cfg := at(seed, NoBug)
 		cfg.Signed = true
@@ -65,15 +65,15 @@ func TestSigned(t *testing.T) {
 	}
 }
 
-// TestReplay runs seeds twice, the second time in another process on one
+// TestSeedReplaysToTheByte runs seeds twice, the second time in another process on one
 // CPU: the same happens, to the byte.
-func TestReplay(t *testing.T) {
+func TestSeedReplaysToTheByte(t *testing.T) {
 	here := happenings(t)
 	if os.Getenv("SYNOD_SIM_AGAIN") != "" {
 		fmt.Print(here)
 		return
 	}
-	again := exec.Command(os.Args[0], "-test.run=^TestReplay$")
+	again := exec.Command(os.Args[0], "-test.run=^TestSeedReplaysToTheByte$")
 	again.Env = append(os.Environ(), "SYNOD_SIM_AGAIN=1", "GOMAXPROCS=1", "GOGC=10")
 	out, err := again.Output()
 	if err != nil {
@@ -112,8 +112,8 @@ func happenings(t *testing.T) string {
 	return b.String()
 }
 
-// TestBugs plants mistakes, each of which must be found within 1000 seeds.
-func TestBugs(t *testing.T) {
+// TestPlantedBugsAreFound plants mistakes, each of which must be found within 1000 seeds.
+func TestPlantedBugsAreFound(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs up to 1000 seeds for each mistake")
 	}

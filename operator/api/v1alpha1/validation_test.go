@@ -54,7 +54,7 @@ const (
 	long = "a123456789-123456789-123456789-123456789"
 )
 
-func TestNewResources(t *testing.T) {
+func TestInvalidResourcesAreRefused(t *testing.T) {
 	c := newClient(t)
 	for kind, changes := range map[string][]change{
 		"Network": {
@@ -110,8 +110,8 @@ func TestNewResources(t *testing.T) {
 	}
 }
 
-// TestChangedResources writes resources a second time. The first spec is that of the name "".
-func TestChangedResources(t *testing.T) {
+// TestForbiddenChangesAreRefused writes resources a second time. The first spec is that of the name "".
+func TestForbiddenChangesAreRefused(t *testing.T) {
 	c := newClient(t)
 	const constitution = "constitution: 'export function resolve() {}', members: [{certificate: PEM}], storage: {size: 1Gi}, nodes: 3"
 	served := map[string]any{"serviceFingerprint": "00"}

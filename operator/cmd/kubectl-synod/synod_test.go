@@ -105,8 +105,8 @@ func network(name string) *v1alpha1.Network {
 	return &v1alpha1.Network{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}, Spec: v1alpha1.NetworkSpec{Nodes: 3}}
 }
 
-// TestStatus prints the networks in testdata.
-func TestStatus(t *testing.T) {
+// TestStatusMatchesGoldenFiles prints the networks in testdata.
+func TestStatusMatchesGoldenFiles(t *testing.T) {
 	now := time.Date(2026, 12, 23, 12, 0, 0, 0, time.UTC)
 	files, err := os.ReadDir("testdata")
 	if err != nil {
@@ -146,7 +146,7 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-func TestWork(t *testing.T) {
+func TestCommandsCreateOperations(t *testing.T) {
 	running := v1alpha1.OperationStatus{State: model.OperationRunning, Step: "StartNode 3", Message: "pulling the image"}
 	for _, tt := range []struct {
 		name             string
@@ -193,7 +193,7 @@ func TestWork(t *testing.T) {
 	}
 }
 
-func TestBackup(t *testing.T) {
+func TestBackupCommandCreatesABackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPlugin(t, network("bank"))
 		go p.operate(v1alpha1.BackupStatus{State: model.OperationSucceeded, Share: "bank-1", Bytes: 2_500_000, Seqno: 42})
@@ -203,7 +203,7 @@ func TestBackup(t *testing.T) {
 		}
 		var all v1alpha1.BackupList
 		if err := p.client.List(t.Context(), &all); err != nil || len(all.Items) != 1 {
-			t.Fatal(all.Items, err)
+			t.Fatalf("got %+v, %+v, want exactly one", all.Items, err)
 		}
 		if target, _ := json.Marshal(all.Items[0].Spec.Target); string(target) != `{"uri":"s3://backups/bank","credentials":{"name":"keys"}}` {
 			t.Errorf("target %s", target)
@@ -217,8 +217,8 @@ func TestBackup(t *testing.T) {
 	})
 }
 
-// TestNoOperator interrupts a command while nobody does the work.
-func TestNoOperator(t *testing.T) {
+// TestInterruptSaysThatWorkContinues interrupts a command while nobody does the work.
+func TestInterruptSaysThatWorkContinues(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPlugin(t, network("bank"))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -235,7 +235,7 @@ func TestNoOperator(t *testing.T) {
 	})
 }
 
-func TestRecoverAsks(t *testing.T) {
+func TestRecoverAsksForConfirmation(t *testing.T) {
 	lost := network("bank")
 	lost.Status = v1alpha1.NetworkStatus{
 		Conditions: []metav1.Condition{{Type: model.ConditionAvailable, Status: "False", Reason: model.ReasonQuorumLost, Message: "1 of 3 nodes is left"}},
@@ -267,7 +267,7 @@ func TestRecoverAsks(t *testing.T) {
 	}
 }
 
-func TestWrongUse(t *testing.T) {
+func TestWrongUseIsExplained(t *testing.T) {
 	p := newPlugin(t, network("bank"), network("shop"))
 	for _, tt := range []struct {
 		args, says string
@@ -303,7 +303,7 @@ func TestWrongUse(t *testing.T) {
 	}
 }
 
-func TestLogs(t *testing.T) {
+func TestLogsPrintsTheNodesLines(t *testing.T) {
 	p := newPlugin(t, network("bank"))
 	if code, _, errs := p.run("logs"); code != exitFailed || !strings.Contains(errs, "bank has no running nodes\nhint: kubectl synod status bank") {
 		t.Errorf("got %d, %q", code, errs)

@@ -38,7 +38,7 @@ func recordAt(acquired, renewed time.Time) resourcelock.LeaderElectionRecord {
 }
 
 // The lease says in which namespaces an operator works now, whatever it was told before.
-func TestAloneAfterMove(t *testing.T) {
+func TestLeaseNamesTheCurrentNamespaces(t *testing.T) {
 	for _, c := range []struct {
 		name          string
 		before, after []string
@@ -71,7 +71,7 @@ func TestAloneAfterMove(t *testing.T) {
 }
 
 // An operator whose machine slept does not work beside the one that took over.
-func TestAloneAfterPause(t *testing.T) {
+func TestPausedOperatorYieldsToItsSuccessor(t *testing.T) {
 	cluster, now := fake.NewClientset(), time.Now()
 	began := now
 	first, second := newOperator(t, cluster, &now, "synod"), newOperator(t, cluster, &now, "other")
@@ -104,7 +104,7 @@ func TestAloneAfterPause(t *testing.T) {
 }
 
 // Of two operators for the same networks, the second does not work until the first one has ended.
-func TestAlone(t *testing.T) {
+func TestSecondOperatorWaitsForTheFirst(t *testing.T) {
 	cluster, now := fake.NewClientset(), time.Now()
 	operator := func(namespace string, namespaces ...string) *alone {
 		return newOperator(t, cluster, &now, namespace, namespaces...)

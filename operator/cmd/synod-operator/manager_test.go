@@ -13,7 +13,7 @@ import (
 )
 
 // Every Kubernetes operator acts as the same operator member of all networks. A Secret that lacks a key is refused.
-func TestMemberKey(t *testing.T) {
+func TestReplicasShareOneOperatorMember(t *testing.T) {
 	cluster := fake.NewClientset()
 	first, err := loadOperator(t.Context(), cluster, "synod", t.TempDir())
 	if err != nil {
@@ -21,7 +21,7 @@ func TestMemberKey(t *testing.T) {
 	}
 	second, err := loadOperator(t.Context(), cluster, "synod", t.TempDir())
 	if err != nil || first.ID() != second.ID() {
-		t.Errorf("%v, %v", err, second)
+		t.Errorf("got %v, %v, want the same member as before", err, second)
 	}
 	secret, err := cluster.CoreV1().Secrets("synod").Get(t.Context(), keySecret, metav1.GetOptions{})
 	if err != nil {
@@ -37,7 +37,7 @@ func TestMemberKey(t *testing.T) {
 }
 
 // A disk without a ledger is reported as such, and one that cannot be read is an error.
-func TestReach(t *testing.T) {
+func TestReachTellsEmptyFromUnreadableDisks(t *testing.T) {
 	disk, out := t.TempDir(), filepath.Join(t.TempDir(), "out")
 	if err := os.MkdirAll(filepath.Join(disk, pods.SealedDir), 0o700); err != nil {
 		t.Fatal(err)
@@ -51,7 +51,7 @@ func TestReach(t *testing.T) {
 	var r pods.Reach
 	text, err := os.ReadFile(out)
 	if err != nil || json.Unmarshal(text, &r) != nil || !r.Sealed || !r.Tip.IsZero() {
-		t.Errorf("%s, %v", text, err)
+		t.Errorf("got %s, %v, want a sealed disk without a ledger", text, err)
 	}
 	if err := os.WriteFile(filepath.Join(disk, pods.LedgerDir), nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -62,7 +62,7 @@ func TestReach(t *testing.T) {
 }
 
 // Of the ledger on a disk, a new node gets the committed files that the others lack.
-func TestCopyBefore(t *testing.T) {
+func TestCopyTakesOnlyMissingCommittedFiles(t *testing.T) {
 	from, to := t.TempDir(), t.TempDir()
 	for _, name := range []string{"ledger_1-20.committed", "ledger_21-30.committed", "ledger_31-40.committed", "ledger_21-25.committed.recovery", "ledger_41", "notes"} {
 		if err := os.WriteFile(filepath.Join(from, name), []byte(name), 0o600); err != nil {
@@ -73,15 +73,15 @@ func TestCopyBefore(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := filepath.Glob(to + "/*"); err != nil || len(got) != 2 || filepath.Base(got[1]) != "ledger_21-30.committed" {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("got %q, %v, want two files, the last ledger_21-30.committed", got, err)
 	}
 	if err := copyBefore(t.Context(), t.TempDir(), from, 20); err == nil {
 		t.Error("nothing to copy is no error")
 	}
 }
 
-func TestKeysWithLineEnds(t *testing.T) {
+func TestKeysLoseTheirLineEnds(t *testing.T) {
 	if got, err := withKeys("s3://bucket", "a\n", "b\r\n"); got != "s3://a:b@bucket" || err != nil {
-		t.Errorf("%s, %v", got, err)
+		t.Errorf("got %s, %v, want s3://a:b@bucket", got, err)
 	}
 }

@@ -25,7 +25,7 @@ func newClient(t *testing.T, failing interceptor.Funcs) client.Client {
 	return fake.NewClientBuilder().WithScheme(scheme).WithInterceptorFuncs(failing).Build()
 }
 
-func TestRegister(t *testing.T) {
+func TestRegisterKeepsTheFirstRelease(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{})
 	for _, step := range []struct{ image, says string }{
 		{"a/synod-node:1", "registered release 1.0.0: a/synod-node:1\n"},

@@ -59,7 +59,7 @@ func apply(t *testing.T, c client.Client, what, text, namespace string) *unstruc
 	return o
 }
 
-func TestChartOnServer(t *testing.T) {
+func TestAPIServerAcceptsTheChart(t *testing.T) {
 	c := server(t, "synod", "bank", "shop")
 	for name, values := range map[string]map[string]any{"default values": nil, "full values": fullValues(t)} {
 		objects, err := read(t).Render("synod", "synod", values)
@@ -87,8 +87,8 @@ func TestChartOnServer(t *testing.T) {
 	}
 }
 
-// TestExamples asks the API server about all examples, and those in the documentation.
-func TestExamples(t *testing.T) {
+// TestAPIServerAcceptsTheExamples asks the API server about all examples, and those in the documentation.
+func TestAPIServerAcceptsTheExamples(t *testing.T) {
 	c := server(t, "default")
 	examples := map[string]string{}
 	files, err := filepath.Glob("../../examples/*.yaml")
@@ -116,8 +116,8 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// TestProtection deletes a protected network as kubectl does.
-func TestProtection(t *testing.T) {
+// TestProtectionRefusesDeletion deletes a protected network as kubectl does.
+func TestProtectionRefusesDeletion(t *testing.T) {
 	c := server(t, "bank")
 	objects, err := read(t).Render("synod", "synod", nil)
 	if err != nil {

@@ -36,7 +36,7 @@ func fullValues(t *testing.T) map[string]any {
 	return values
 }
 
-func TestRefusedValues(t *testing.T) {
+func TestInvalidValuesAreRefused(t *testing.T) {
 	for _, tt := range []struct{ values, says string }{
 		{"operator: {replica: 3}", "additional properties 'replica' not allowed"},
 		{"release: {hostData: {amd64: abc}}", "does not match pattern"},
@@ -54,8 +54,8 @@ func TestRefusedValues(t *testing.T) {
 	}
 }
 
-// TestKept wants everything to survive the removal of the chart that networks need.
-func TestKept(t *testing.T) {
+// TestRemovalKeepsWhatNetworksNeed wants everything to survive the removal of the chart that networks need.
+func TestRemovalKeepsWhatNetworksNeed(t *testing.T) {
 	kept, workloads, err := read(t).Manifests()
 	if err != nil {
 		t.Fatal(err)
@@ -78,7 +78,7 @@ func TestKept(t *testing.T) {
 	}
 }
 
-func TestPackedTwice(t *testing.T) {
+func TestPackingIsReproducible(t *testing.T) {
 	var first, second bytes.Buffer
 	at := time.Unix(1_700_000_000, 0)
 	if err := read(t).Pack(&first, at); err != nil {
@@ -92,7 +92,7 @@ func TestPackedTwice(t *testing.T) {
 	}
 }
 
-func TestFullValues(t *testing.T) {
+func TestFullValuesRender(t *testing.T) {
 	objects, err := read(t).Render("ledgers", "operators", fullValues(t))
 	if err != nil {
 		t.Fatal(err)
@@ -111,8 +111,8 @@ func TestFullValues(t *testing.T) {
 	}
 }
 
-// TestPermissions wants the chart to grant what the code needs, as its markers say.
-func TestPermissions(t *testing.T) {
+// TestChartGrantsWhatTheCodeNeeds wants the chart to grant what the code needs, as its markers say.
+func TestChartGrantsWhatTheCodeNeeds(t *testing.T) {
 	granted := map[string]bool{} // by group, resource and verb
 	for _, values := range []map[string]any{nil, {"namespaces": []any{"bank"}}} {
 		objects, err := read(t).Render("synod", "synod", values)
@@ -195,7 +195,7 @@ func TestKeysOfNamedStores(t *testing.T) {
 	}
 }
 
-func TestBothProgramsKeepRecordsOfShares(t *testing.T) {
+func TestBothComponentsKeepRecordsOfShares(t *testing.T) {
 	objects, err := read(t).Render("synod", "synod", map[string]any{"namespaces": []any{"bank"}})
 	if err != nil {
 		t.Fatal(err)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestValuesAboutTheClusterReachBothPrograms(t *testing.T) {
+func TestValuesAboutTheClusterReachBothComponents(t *testing.T) {
 	type values = map[string]any
 	for _, c := range []struct {
 		values values

@@ -53,9 +53,9 @@ func helm(t *testing.T) func(args ...string) string {
 	}
 }
 
-// TestHelm installs, upgrades, removes and installs the chart. The resources follow each version, and
+// TestNetworkSurvivesHelmLifecycle installs, upgrades, removes and installs the chart. The resources follow each version, and
 // a network survives all of it.
-func TestHelm(t *testing.T) {
+func TestNetworkSurvivesHelmLifecycle(t *testing.T) {
 	run := helm(t)
 	c := server(t, "operators", "ledgers")
 	pack := func(version, field string) string {

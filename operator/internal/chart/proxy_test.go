@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestProxyReachesBothProgramsButNotTheAPIServer(t *testing.T) {
+func TestProxyReachesBothComponentsButNotTheAPIServer(t *testing.T) {
 	rendered, err := read(t).Render("synod", "synod", map[string]any{"proxy": map[string]any{"https": "http://proxy.test:3128", "except": []any{".a.test", "10.0.0.0/8"}}})
 	if err != nil {
 		t.Fatal(err)

@@ -233,8 +233,8 @@ func network(t *testing.T, more string) string {
 	return `{"location":"westeurope","tags":{"dept":"finance"},"properties":{"nodeCount":3,"memberIdentityCertificates":[{"certificate":` + string(cert) + `,"tags":{"b":1,"a":2}}]` + more + `}}`
 }
 
-// TestSameNetworks makes networks by the API and by kubectl, and finds each in the other place.
-func TestSameNetworks(t *testing.T) {
+// TestAPIAndKubectlSeeOneSet makes networks by the API and by kubectl, and finds each in the other place.
+func TestAPIAndKubectlSeeOneSet(t *testing.T) {
 	config := apiserver.Start(t)
 	kubectl := newOperator(t, config)
 	s := newService(t, account.Use(t, config, "api", nil), `{"backup":{"stores":{"offsite":"s3://bucket/prefix?endpoint=minio.example"}}}`)
@@ -245,14 +245,14 @@ func TestSameNetworks(t *testing.T) {
 	s.want(200, "PUT", group+groupVersion, `{"location":"westeurope","tags":{"a":"b"}}`)
 	header, made := s.want(201, "PUT", group+provider+"Bank"+ownVersion, network(t, `,"backupPolicy":{"target":"s3://access:secret-token@bucket/x?endpoint=minio.example","every":"24h"}`))
 	if made["properties"].(map[string]any)["provisioningState"] != "Accepted" { //nolint:forcetypeassert // a response of ours
-		t.Error(made)
+		t.Errorf("got %+v, want the state Accepted", made)
 	}
 	if state := s.wait(header); state != "Succeeded" {
-		t.Error(state)
+		t.Errorf("got %+v, want Succeeded", state)
 	}
 	_, got := s.want(200, "GET", group+provider+"bank"+ownVersion, "")
 	if got["name"] != "Bank" || got["properties"].(map[string]any)["provisioningState"] != "Succeeded" { //nolint:forcetypeassert // the same
-		t.Error(got)
+		t.Errorf("got %+v, want Bank in the state Succeeded", got)
 	}
 	o := new(v1alpha1.Network)
 	key := client.ObjectKey{Namespace: resources.Namespace(model.DefaultSubscription, "Team_A"), Name: "bank"}
@@ -267,7 +267,7 @@ func TestSameNetworks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(secret.Data[resources.KeySecret]) != "secret-token" || len(secret.OwnerReferences) != 1 || secret.OwnerReferences[0].UID != o.UID {
-		t.Errorf("%+v", secret)
+		t.Errorf("got %+v, want the token, in a Secret that the resource owns", secret)
 	}
 
 	// By kubectl, in a namespace that the API has not made.
@@ -288,7 +288,7 @@ func TestSameNetworks(t *testing.T) {
 	s.want(200, "GET", other+groupVersion, "")
 	_, groups := s.want(200, "GET", subscription+"/resourcegroups"+groupVersion, "")
 	if text, err := json.Marshal(groups); err != nil || !bytes.Contains(text, []byte(`"Team_A"`)) || !bytes.Contains(text, []byte(`"`+namespace+`"`)) {
-		t.Errorf("%s", text)
+		t.Errorf("got %s, want both groups", text)
 	}
 	s.want(200, "POST", "/portal/v1/session", `{"token":"`+s.token+`"}`)
 	_, summary := s.want(200, "GET", "/portal/v1/summary", "")
@@ -297,22 +297,22 @@ func TestSameNetworks(t *testing.T) {
 	}
 	header, _ = s.want(202, "PATCH", other+provider+"shop"+ownVersion, `{"properties":{"nodeCount":3}}`)
 	if state := s.wait(header); state != "Succeeded" {
-		t.Error(state)
+		t.Errorf("got %+v, want Succeeded", state)
 	}
 	if err := kubectl.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "shop"}, o); err != nil || o.Spec.Nodes != 3 {
-		t.Error(o.Spec, err)
+		t.Errorf("got %+v, %+v, want 3 nodes", o.Spec, err)
 	}
 
 	// Refusals of Kubernetes are refusals of the API.
 	if _, response := s.want(400, "PUT", group+provider+"bank-primary"+ownVersion, network(t, "")); !strings.Contains(response["error"].(map[string]any)["message"].(string), "cannot end with -primary") { //nolint:forcetypeassert // a response of ours
-		t.Error(response)
+		t.Errorf("got %+v, want a refusal of the suffix -primary", response)
 	}
 	for address, why := range map[string]string{
 		"s3://bucket/x?credentials=default/other": "credentials", "file:///backups": "directory", "store:none": "store:offsite",
 	} {
 		_, response := s.want(400, "POST", group+provider+"bank/backup"+ownVersion, `{"uri":"`+address+`"}`)
 		if text, err := json.Marshal(response); err != nil || !bytes.Contains(text, []byte(why)) {
-			t.Errorf("%s: %s", address, text)
+			t.Errorf("%s: got %s, want %q", address, text, why)
 		}
 	}
 
@@ -325,7 +325,7 @@ func TestSameNetworks(t *testing.T) {
 				break
 			}
 			if status != 202 || time.Now().After(deadline) {
-				t.Fatal(status, response)
+				t.Fatalf("got %+v, %+v, want a successful operation", status, response)
 			}
 		}
 		s.want(404, "GET", one+groupVersion, "")
@@ -336,8 +336,8 @@ func TestSameNetworks(t *testing.T) {
 	}
 }
 
-// TestForeignNamespaces tries groups that are namespaces of others.
-func TestForeignNamespaces(t *testing.T) {
+// TestForeignGroupsAreRefused tries groups that are namespaces of others.
+func TestForeignGroupsAreRefused(t *testing.T) {
 	config := apiserver.Start(t)
 	kubectl := newOperator(t, config)
 	s := newService(t, config, `{}`)
@@ -346,7 +346,7 @@ func TestForeignNamespaces(t *testing.T) {
 		t.Helper()
 		status, _, response := s.call("PUT", subscription+"/resourceGroups/"+group+groupVersion, body)
 		if text, err := json.Marshal(response); err != nil || status < 400 || status >= 500 || !bytes.Contains(text, []byte(why)) {
-			t.Errorf("%s: %d %s", group, status, text)
+			t.Errorf("%s: got %d %s, want 4xx with %q", group, status, text, why)
 		}
 	}
 	refused("kube-system", "kubectl label namespace kube-system managed.synod/resource-group=true")

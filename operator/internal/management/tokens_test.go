@@ -8,8 +8,8 @@ import (
 	"synod/operator/internal/apiserver/account"
 )
 
-// TestAccessTokens uses a token for one namespace, until it is revoked.
-func TestAccessTokens(t *testing.T) {
+// TestTokenWorksUntilRevoked uses a token for one namespace, until it is revoked.
+func TestTokenWorksUntilRevoked(t *testing.T) {
 	const own, group = "/providers/Microsoft.ConfidentialLedger/", subscription + "/resourceGroups/tokens"
 	s := newService(t, account.Use(t, apiserver.Start(t), "api", nil), `{}`)
 	_, made := s.want(201, "POST", own+"accessTokens"+ownVersion, `{"name":"CI","role":"owner","scope":"`+group+`"}`)

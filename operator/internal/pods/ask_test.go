@@ -34,7 +34,7 @@ func TestCertificateOfTheEarlierServiceIsNotRecorded(t *testing.T) {
 	}
 }
 
-func TestEventSaysWhyANodeDoesNotAnswer(t *testing.T) {
+func TestEventSaysWhyANodeDoesNotRespond(t *testing.T) {
 	b := newBench(t)
 	b.recovering()
 	recorder := events.NewFakeRecorder(1)

@@ -31,7 +31,7 @@ func (c cacheWithout) Get(ctx context.Context, at client.ObjectKey, into client.
 
 // Another controller has an object with a name that the network needs. The network says so, and the user
 // deletes the network. The object stays as it was.
-func TestObjectsOfOthers(t *testing.T) {
+func TestForeignObjectsStayUntouched(t *testing.T) {
 	named := func(name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{Name: name, Namespace: "money", UID: "theirs"}
 	}

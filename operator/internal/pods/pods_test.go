@@ -200,7 +200,7 @@ func ended(code int32, message string) func(*corev1.Pod) {
 }
 
 // Disks grow. Where their class does not allow it, their nodes are replaced one after the other.
-func TestLargerDisks(t *testing.T) {
+func TestDisksGrowOrNodesAreReplaced(t *testing.T) {
 	for name, grow := range map[string]error{
 		"grows": nil,
 		"fixed": apierrors.NewForbidden(corev1.Resource("persistentvolumeclaims"), "bank-0", errors.New("the storageclass that provisions the pvc must support resize")),
@@ -263,7 +263,7 @@ func TestLargerDisks(t *testing.T) {
 }
 
 // The pods of a network whose users have set everything.
-func TestPods(t *testing.T) {
+func TestPodsMatchGoldenFiles(t *testing.T) {
 	b := newBench(t)
 	n := bank()
 	n.Spec.Storage.Size = ptr.To(resource.MustParse("1Gi"))
@@ -286,7 +286,7 @@ func TestPods(t *testing.T) {
 	node.Files = &files{Disk: "old-1"}
 	kept := b.Driver.filesPod(k, bank(), node).Spec.Volumes[1].PersistentVolumeClaim.ClaimName
 	if strings.Join(lent, " ") != "copy /from /var/lib/synod --before 500" || kept != "old-1" {
-		t.Errorf("%q, %s", lent, kept)
+		t.Errorf("got %q, %s, want a copy of the files before 500 from old-1", lent, kept)
 	}
 	node.Files = &files{Target: "s3://b/p", Secret: "keys", Share: "bank-1"}
 	fetched := b.Driver.filesPod(k, bank(), node)
@@ -308,10 +308,10 @@ func TestPods(t *testing.T) {
 }
 
 // A node from its start to its end, and what is left of it.
-func TestLife(t *testing.T) {
+func TestNodeIsTrackedFromStartToEnd(t *testing.T) {
 	b := newBench(t)
 	if n := b.start(spec(driver.KindStart)); n.Ordinal != 0 || !n.Alive || n.Waiting == "" {
-		t.Errorf("%+v", n)
+		t.Errorf("got %+v, want node 0, alive and waiting", n)
 	}
 	if n := b.nodes(); len(n) != 1 || !n[0].Alive || n[0].Waiting == "" || n[0].Address != "" {
 		t.Errorf("waiting: %+v", n)
@@ -384,7 +384,7 @@ func (b *bench) serve() (service string, named *atomic.Value) {
 }
 
 // The machine of a node cannot be reached. The node may run, until the operator gives it up.
-func TestLostMachine(t *testing.T) {
+func TestNodeOnLostMachineLivesUntilGivenUp(t *testing.T) {
 	b := newBench(t)
 	b.start(spec(driver.KindStart))
 	b.pod("bank-0", running("m1"))
@@ -397,19 +397,19 @@ func TestLostMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := b.nodes()[0]; !n.Alive {
-		t.Errorf("%+v", n)
+		t.Errorf("got %+v, want a node that is alive", n)
 	}
 	if err := b.Stop(t.Context(), "money/bank", 0, true); err != nil {
 		t.Fatal(err)
 	}
 	all, err := b.disks(t.Context(), key{"money", "bank"})
 	if err != nil || len(all) != 1 || all[0].pod != nil || all[0].End == nil || !all[0].End.Lost {
-		t.Errorf("%+v, %v", all, err)
+		t.Errorf("got %+v, %v, want one lost node without a pod", all, err)
 	}
 }
 
 // Deleting a network leaves its disks, unless its user wants otherwise.
-func TestRetain(t *testing.T) {
+func TestDeletionRetainsDisksByDefault(t *testing.T) {
 	for _, policy := range []string{"", "Retain", "Delete"} {
 		b := newBench(t)
 		b.start(spec(driver.KindStart))
@@ -431,7 +431,7 @@ func TestRetain(t *testing.T) {
 			t.Fatal(err)
 		}
 		if all := b.nodes(); len(all) != 0 {
-			t.Errorf("%q: %+v", policy, all)
+			t.Errorf("%q: got %+v, want no nodes", policy, all)
 		}
 		var left corev1.PersistentVolumeClaimList
 		if err := b.List(t.Context(), &left, client.MatchingLabels{v1alpha1.LabelRetained: "true", v1alpha1.LabelNetwork: "bank"}); err != nil || (len(left.Items) == 1) != (policy != "Delete") {
@@ -451,50 +451,50 @@ func TestRetain(t *testing.T) {
 }
 
 // A node that recovers starts when its disk has the files.
-func TestRecover(t *testing.T) {
+func TestRecoveryStartsAfterTheCopy(t *testing.T) {
 	b := newBench(t)
 	b.start(spec(driver.KindStart))
 	s := spec(driver.KindRecover)
 	s.Recover = driver.Recover{Node: 0, PreviousCertificate: "before"}
 	b.start(s)
 	if n := b.nodes()[1]; !n.Alive || n.Waiting == "" {
-		t.Errorf("%+v", n)
+		t.Errorf("got %+v, want a node that is alive and waiting", n)
 	}
 	b.pod("bank-1-files", running("m0"))
 	if n := b.nodes()[1]; n.Waiting != "copying the ledger of node 0" {
-		t.Errorf("%+v", n)
+		t.Errorf("got %+v, want a node that copies the ledger of node 0", n)
 	}
 	b.pod("bank-1-files", func(p *corev1.Pod) {
 		ended(0, "")(p)
 		p.Status.Phase = corev1.PodRunning // the phase follows later
 	})
 	if n := b.nodes()[1]; !n.Alive {
-		t.Errorf("%+v", n)
+		t.Errorf("got %+v, want a node that is alive", n)
 	}
 	b.pod("bank-1", running("m0"))
 	if err := b.Client.Get(t.Context(), client.ObjectKey{Namespace: "money", Name: "bank-1-files"}, &corev1.Pod{}); client.IgnoreNotFound(err) != nil || err == nil {
 		t.Errorf("the pod that copied is still there: %v", err)
 	}
 	if n := b.nodes()[1]; !n.Alive || n.Waiting != "" {
-		t.Errorf("%+v", n)
+		t.Errorf("got %+v, want a node that is alive and not waiting", n)
 	}
 	b.start(s)
 	b.log = "copy ledger: no space left on device"
 	b.pod("bank-2-files", ended(1, ""))
 	if n := b.nodes()[2]; n.Alive || n.End() != "exit code 1; its log ends with: copy ledger: no space left on device" {
-		t.Errorf("%+v", n)
+		t.Errorf("got %+v, want a node that has ended with the copy's error", n)
 	}
 }
 
 // A node that restores a backup gets the name of the Secret, and no keys.
-func TestRestore(t *testing.T) {
+func TestRestoreGetsASecretNameAndNoKeys(t *testing.T) {
 	b := newBench(t)
 	s := spec(driver.KindRecover)
 	s.Recover = driver.Recover{Backup: &driver.BackupCopy{Target: "s3://b/p?credentials=money%2Fkeys", Share: "bank-1"}}
 	b.start(s)
 	c := b.pod("bank-0-files", nil).Spec.Containers[0]
 	if !slices.Equal(c.Args, []string{"fetch", "s3://b/p", "bank-1", "/var/lib/synod"}) || c.Env[1].ValueFrom.SecretKeyRef.Name != "keys" {
-		t.Errorf("%q %+v", c.Args, c.Env)
+		t.Errorf("got %q %+v, want a fetch with the keys of the Secret", c.Args, c.Env)
 	}
 	// The keys of a named store stay with the operator: the pod gets signed addresses.
 	for i, target := range []string{"store:main", ""} {
@@ -503,11 +503,11 @@ func TestRestore(t *testing.T) {
 		name := fmt.Sprintf("bank-%d", i+1)
 		c := b.pod(name+"-files", nil).Spec.Containers[0]
 		if !slices.Equal(c.Args, []string{"fetch", "/etc/synod/backup.presigned", "bank-1", "/var/lib/synod"}) || len(c.Env) != 0 || c.VolumeMounts[1].MountPath != "/etc/synod" {
-			t.Errorf("%q %+v %+v", c.Args, c.Env, c.VolumeMounts)
+			t.Errorf("got %q %+v %+v, want a fetch by the presigned file, without keys", c.Args, c.Env, c.VolumeMounts)
 		}
 		config, at := &corev1.ConfigMap{}, client.ObjectKey{Namespace: "money", Name: name + "-files"}
 		if err := b.Client.Get(t.Context(), at, config); err != nil || string(config.BinaryData["backup.presigned"]) != target+" bank-1" {
-			t.Errorf("%v %+v", err, config)
+			t.Errorf("got %v %+v, want the presigned address in the configuration", err, config)
 		}
 		// The addresses go as soon as they are of no use.
 		if i == 0 {
@@ -538,7 +538,7 @@ func TestRestore(t *testing.T) {
 }
 
 // A node that has not started is replaced if the settings change that may be the reason. Others stay.
-func TestChangedSettings(t *testing.T) {
+func TestNewSettingsReplaceOnlyStuckNodes(t *testing.T) {
 	b := newBench(t)
 	b.start(spec(driver.KindStart))
 	b.start(spec(driver.KindJoin))
@@ -552,7 +552,7 @@ func TestChangedSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	if nodes := b.nodes(); !nodes[0].Alive || !nodes[1].Alive {
-		t.Errorf("%+v", nodes)
+		t.Errorf("got %+v, want both nodes alive", nodes)
 	}
 	n.Spec.Pod.NodeSelector = map[string]string{"disk": "fast"}
 	if err := b.Client.Update(t.Context(), n); err != nil {
@@ -560,12 +560,12 @@ func TestChangedSettings(t *testing.T) {
 	}
 	b.nodes()
 	if nodes := b.nodes(); !nodes[0].Alive || nodes[1].Alive || !strings.Contains(nodes[1].Why, "settings") {
-		t.Errorf("%+v", nodes)
+		t.Errorf("got %+v, want only node 1 ended, because of the settings", nodes)
 	}
 }
 
 // The disk with the last signature of the highest view is chosen.
-func TestFurthest(t *testing.T) {
+func TestFurthestPicksTheLastSignature(t *testing.T) {
 	b := newBench(t)
 	for range 3 {
 		b.start(spec(driver.KindJoin))
@@ -573,7 +573,7 @@ func TestFurthest(t *testing.T) {
 	b.respond(map[string]string{"bank-0-reach": `{"tip":"2.90","first":7}`, "bank-1-reach": `{"tip":"3.40","sealed":true}`, "bank-2-reach": `{"tip":"3.39"}`})
 	got, err := b.Furthest(t.Context(), "money/bank")
 	if want := (driver.Disk{Ordinal: 1, Sealed: true}); err != nil || got != want {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 	var pods corev1.PodList
 	if err := b.List(t.Context(), &pods, client.HasLabels{v1alpha1.LabelTask}); err != nil || len(pods.Items) != 0 {
@@ -597,7 +597,7 @@ func (b *bench) respond(responses map[string]string) {
 }
 
 // A new network finds the disk with the longest ledger of a deleted one, in its own namespace.
-func TestRetained(t *testing.T) {
+func TestNewNetworkFindsTheLongestRetainedLedger(t *testing.T) {
 	b := newBench(t)
 	for _, c := range []struct{ namespace, name, network, retained string }{
 		{"money", "old-1", "old", "true"}, {"money", "old-2", "old", "true"}, {"money", "old-3", "old", ""}, {"money", "other-0", "other", "true"}, {"theirs", "old-0", "old", "true"},
@@ -613,7 +613,7 @@ func TestRetained(t *testing.T) {
 	b.respond(map[string]string{"bank-0-reach": `{"tip":"2.90","service":"one"}`, "bank-1-reach": `{"tip":"3.40","service":"two"}`})
 	got, err := b.Retained(t.Context(), "money/bank", "old")
 	if want := (driver.RetainedDisk{Name: "old-2", ServiceCertificate: "two"}); err != nil || got != want {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 	if _, err := b.Retained(t.Context(), "money/bank", "gone"); !errors.Is(err, driver.ErrNoLedger) {
 		t.Errorf("a network without disks: %v", err)
@@ -621,7 +621,7 @@ func TestRetained(t *testing.T) {
 }
 
 // A new node gets the ledger files that only the disk of a stopped node has.
-func TestLend(t *testing.T) {
+func TestNewNodeGetsFilesOfAStoppedNode(t *testing.T) {
 	b := newBench(t)
 	b.start(spec(driver.KindJoin))
 	with := spec(driver.KindJoin)
@@ -634,15 +634,15 @@ func TestLend(t *testing.T) {
 	b.start(with)
 	all := b.nodes()
 	if len(all) != 2 || all[0].Lent != 1 || !all[1].Spare || all[1].Waiting == "" {
-		t.Errorf("%+v", all)
+		t.Errorf("got %+v, want node 0 lending to node 1, a waiting spare", all)
 	}
 	b.pod("bank-1-files", ended(0, ""))
 	if n := b.nodes()[1]; !n.Spare || !n.Alive {
-		t.Errorf("%+v", n)
+		t.Errorf("got %+v, want a spare that is alive", n)
 	}
 }
 
-func TestWaiting(t *testing.T) {
+func TestWaitingNodeSaysWhy(t *testing.T) {
 	b := newBench(t)
 	claim := &corev1.PersistentVolumeClaim{Spec: corev1.PersistentVolumeClaimSpec{StorageClassName: ptr.To("fast")}}
 	unscheduled := func(message string) corev1.PodStatus {
@@ -683,7 +683,7 @@ func TestWaiting(t *testing.T) {
 	}
 }
 
-func TestCauseOfEnd(t *testing.T) {
+func TestEndedNodeReportsTheCause(t *testing.T) {
 	b := newBench(t)
 	moved := func(reason string) []corev1.PodCondition {
 		return []corev1.PodCondition{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue, Reason: reason}}
@@ -715,7 +715,7 @@ func TestCauseOfEnd(t *testing.T) {
 
 // The Services lead to the nodes that the reconciler names, and an operator without a connection
 // closes no network.
-func TestRoutes(t *testing.T) {
+func TestServicesLeadToTheRoutedNodes(t *testing.T) {
 	b := newBench(t)
 	addresses := []string{}
 	for i := range 3 {
@@ -756,12 +756,12 @@ func TestRoutes(t *testing.T) {
 }
 
 // Only networks that survive the loss of a node limit drains, and others' objects are left alone.
-func TestShared(t *testing.T) {
+func TestBudgetLimitsDrainsOnlyWithRedundancy(t *testing.T) {
 	b := newBench(t, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "shop", Namespace: "money"}, Spec: corev1.ServiceSpec{Selector: map[string]string{"app": "shop"}}})
 	b.start(spec(driver.KindStart))
 	budget := &policyv1.PodDisruptionBudget{}
 	if err := b.Client.Get(t.Context(), client.ObjectKey{Namespace: "money", Name: "bank"}, budget); err != nil || budget.Spec.MinAvailable.IntValue() != 2 {
-		t.Errorf("%v, %v", budget.Spec.MinAvailable, err)
+		t.Errorf("got %v, %v, want minAvailable of 2", budget.Spec.MinAvailable, err)
 	}
 	n := &v1alpha1.Network{}
 	if err := b.Client.Get(t.Context(), client.ObjectKey{Namespace: "money", Name: "bank"}, n); err != nil {
@@ -835,7 +835,7 @@ func TestBudgetCountsANodeFromItsStart(t *testing.T) {
 }
 
 // Two deleted networks had the same name. The length of their ledgers does not say which one the user wants.
-func TestRetainedTwice(t *testing.T) {
+func TestAmbiguousRetainedDisksAreRefused(t *testing.T) {
 	for _, c := range []struct{ name, later, files, want string }{
 		{"recovered from the earlier one", `{"tip":"5.95","service":"later"}`, "null", "old-1"},
 		{"never started", `{}`, "null", "old-0"},
@@ -856,7 +856,7 @@ func TestRetainedTwice(t *testing.T) {
 		b.respond(responses)
 		got, err := b.Retained(t.Context(), "money/bank", "old")
 		if got.Name != c.want && (err == nil || !strings.Contains(err.Error(), c.want)) {
-			t.Errorf("%s: %+v, %v", c.name, got, err)
+			t.Errorf("%s: got %+v, %v, want %q", c.name, got, err, c.want)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // Read replicas have a Service of their own while the network wants some, and the budget leaves them out.
-func TestReaders(t *testing.T) {
+func TestReadReplicasHaveTheirOwnService(t *testing.T) {
 	b := newBench(t)
 	get := func(name string, o client.Object) error {
 		return b.Client.Get(t.Context(), client.ObjectKey{Namespace: "money", Name: name}, o)
@@ -74,7 +74,7 @@ func TestReaders(t *testing.T) {
 }
 
 // The Service of another controller has the name. Voters still start, and the read replicas' address is refused.
-func TestReadersNameTaken(t *testing.T) {
+func TestVotersStartIfTheReplicaServiceIsTaken(t *testing.T) {
 	b := newBench(t, &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "bank-readers", Namespace: "money"}})
 	n := &v1alpha1.Network{}
 	if err := b.Client.Get(t.Context(), client.ObjectKey{Namespace: "money", Name: "bank"}, n); err != nil {

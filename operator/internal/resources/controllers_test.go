@@ -169,8 +169,8 @@ func bank() *v1alpha1.Network {
 	return &v1alpha1.Network{ObjectMeta: metav1.ObjectMeta{Name: "bank"}, Spec: v1alpha1.NetworkSpec{Nodes: 3}}
 }
 
-// TestLifeWithKubectl changes a network with kubectl alone.
-func TestLifeWithKubectl(t *testing.T) {
+// TestKubectlAloneChangesANetwork changes a network with kubectl alone.
+func TestKubectlAloneChangesANetwork(t *testing.T) {
 	o := newOperator(t, true, backup.Policy{})
 	close(o.hold)
 	o.release("r2", false)
@@ -221,8 +221,8 @@ func TestLifeWithKubectl(t *testing.T) {
 	})
 }
 
-// TestFailure is told in the network, where people look, until an operation succeeds.
-func TestFailure(t *testing.T) {
+// TestFailureShowsUntilASuccess is told in the network, where people look, until an operation succeeds.
+func TestFailureShowsUntilASuccess(t *testing.T) {
 	o := newOperator(t, true, backup.Policy{})
 	close(o.hold)
 	n := bank()
@@ -250,8 +250,8 @@ func TestFailure(t *testing.T) {
 	}
 }
 
-// TestDeletedNamespace deletes a network with its namespace, in which nothing new can be made then.
-func TestDeletedNamespace(t *testing.T) {
+// TestNetworkGoesWithItsNamespace deletes a network with its namespace, in which nothing new can be made then.
+func TestNetworkGoesWithItsNamespace(t *testing.T) {
 	o := newOperator(t, true, backup.Policy{})
 	close(o.hold)
 	n := bank()
@@ -269,8 +269,8 @@ func TestDeletedNamespace(t *testing.T) {
 	o.await("the network is gone", func() bool { return !o.get(n, "bank") })
 }
 
-// TestProtectedNetwork is deleted only after its protection ends.
-func TestProtectedNetwork(t *testing.T) {
+// TestProtectionDelaysDeletion is deleted only after its protection ends.
+func TestProtectionDelaysDeletion(t *testing.T) {
 	o := newOperator(t, true, backup.Policy{})
 	close(o.hold)
 	n := bank()
@@ -291,14 +291,14 @@ func TestProtectedNetwork(t *testing.T) {
 	o.await("updated", func() bool { return strings.HasSuffix(o.kinds("bank"), "update Succeeded") })
 	o.get(n, "bank")
 	if c := meta.FindStatusCondition(n.Status.Conditions, "DeletionBlocked"); c == nil || c.Status != metav1.ConditionTrue {
-		t.Errorf("%+v", n.Status.Conditions)
+		t.Errorf("got %+v, want the condition DeletionBlocked", n.Status.Conditions)
 	}
 	o.patch(n, `{"spec":{"deleteProtection":false}}`)
 	o.await("the network is gone", func() bool { return !o.get(n, "bank") })
 }
 
-// TestOperationsOfPeople creates operations with kubectl.
-func TestOperationsOfPeople(t *testing.T) {
+// TestOperationsFromKubectlRun creates operations with kubectl.
+func TestOperationsFromKubectlRun(t *testing.T) {
 	o := newOperator(t, true, backup.Policy{})
 	people := func(name, kind, input string) *v1alpha1.Operation {
 		op := &v1alpha1.Operation{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: v1alpha1.OperationSpec{Network: "bank", Kind: kind}}
@@ -340,14 +340,14 @@ func TestOperationsOfPeople(t *testing.T) {
 		t.Errorf("the operation with wrong input is not listed: %s", kinds)
 	}
 	if n, err := o.Network(t.Context(), o.id("bank")); err != nil || n.Desired.RestoreFrom == nil || n.Desired.RestoreFrom.Share != "bank-1" {
-		t.Errorf("%+v, %v", n.Desired.RestoreFrom, err)
+		t.Errorf("got %+v, %v, want a restore from bank-1", n.Desired.RestoreFrom, err)
 	}
 	state(people("delete", model.KindDelete, ""), model.OperationSucceeded, "")
 	o.await("the network is gone", func() bool { return !o.get(bank(), "bank") })
 }
 
-// TestWaitingNetwork cannot start before there are a release and its backup.
-func TestWaitingNetwork(t *testing.T) {
+// TestNetworkWaitsForReleaseAndBackup cannot start before there are a release and its backup.
+func TestNetworkWaitsForReleaseAndBackup(t *testing.T) {
 	o := newOperator(t, false, backup.Policy{})
 	close(o.hold)
 	n := bank()
@@ -378,7 +378,7 @@ func TestWaitingNetwork(t *testing.T) {
 		t.Fatal(err)
 	}
 	if from := got.Desired.RestoreFrom; from == nil || !strings.HasPrefix(from.Share, "bank-") || from.Target != "s3://bucket/a?credentials="+o.namespace+"%2Fkeys&endpoint=minio" {
-		t.Errorf("%+v", from)
+		t.Errorf("got %+v, want the backup's share and target", from)
 	}
 
 	n = &v1alpha1.Network{ObjectMeta: metav1.ObjectMeta{Name: "again"}, Spec: v1alpha1.NetworkSpec{Nodes: 1, RestoreFrom: &v1alpha1.RestoreSource{Retained: "old"}}}
@@ -393,7 +393,7 @@ func TestWaitingNetwork(t *testing.T) {
 	})
 	o.await("recovered", func() bool { return o.kinds("again") == "restore Succeeded" })
 	if got, err := o.Network(t.Context(), o.id("again")); err != nil || got.Desired.RestoreFrom == nil || got.Desired.RestoreFrom.Retained != "old" {
-		t.Errorf("%+v, %v", got.Desired.RestoreFrom, err)
+		t.Errorf("got %+v, %v, want a restore from the retained disks of old", got.Desired.RestoreFrom, err)
 	}
 
 	// While a network is being deleted, only some of its disks may be retained.
@@ -413,8 +413,8 @@ func TestWaitingNetwork(t *testing.T) {
 	o.patch(old, `{"metadata":{"finalizers":null}}`)
 }
 
-// TestBackups makes one backup, and those of a schedule.
-func TestBackups(t *testing.T) {
+// TestBackupsRunOnceAndOnSchedule makes one backup, and those of a schedule.
+func TestBackupsRunOnceAndOnSchedule(t *testing.T) {
 	dir, err := backup.OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -426,7 +426,7 @@ func TestBackups(t *testing.T) {
 	b := new(v1alpha1.Backup)
 	o.await("backup", func() bool { return o.get(b, "monday") && b.Status.State == "Succeeded" })
 	if b.Status.Share == "" || b.Status.Bytes != 100 || b.Status.Seqno != 7 || b.Status.CompletedAt == nil || b.Status.Target == nil {
-		t.Errorf("%+v", b.Status)
+		t.Errorf("got %+v, want a completed backup of 100 bytes up to 7", b.Status)
 	}
 	if kinds := o.kinds("bank"); kinds != "create Succeeded, backup Succeeded" {
 		t.Error(kinds)
@@ -483,8 +483,8 @@ func TestBackups(t *testing.T) {
 	})
 }
 
-// TestLeftBehind completes what a process has left that ended between two writes.
-func TestLeftBehind(t *testing.T) {
+// TestHalfDoneWritesAreCompleted completes what a process has left that ended between two writes.
+func TestHalfDoneWritesAreCompleted(t *testing.T) {
 	o := newOperator(t, true, backup.Policy{})
 	n := bank()
 	o.create(n)
@@ -521,9 +521,9 @@ func TestLeftBehind(t *testing.T) {
 	})
 }
 
-// TestCopiedNetwork has the annotations of a network in another namespace, as kubectl get prints them. Its
+// TestCopyGetsNoForeignSecret has the annotations of a network in another namespace, as kubectl get prints them. Its
 // operation gets no Secret of that namespace.
-func TestCopiedNetwork(t *testing.T) {
+func TestCopyGetsNoForeignSecret(t *testing.T) {
 	m := newManager(t, apiserver.Start(t))
 	s := newStore(t, m, time.Now)
 	run(t, m)
@@ -541,7 +541,7 @@ func TestCopiedNetwork(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !strings.Contains(string(op.Input), n.Namespace+"%2Fkeys") {
-			t.Errorf("%s: %s", when, op.Input)
+			t.Errorf("%s: got %s, want the Secret of the network's namespace", when, op.Input)
 		}
 	}
 	check("without a resource")
@@ -554,8 +554,8 @@ func TestCopiedNetwork(t *testing.T) {
 	check("with a resource of another kind, without input")
 }
 
-// TestFailedRestore is tried again after a change of the spec: as a restore, which fetches the backup.
-func TestFailedRestore(t *testing.T) {
+// TestFailedRestoreIsRetried is tried again after a change of the spec: as a restore, which fetches the backup.
+func TestFailedRestoreIsRetried(t *testing.T) {
 	o := newOperator(t, true, backup.Policy{})
 	close(o.hold)
 	n := bank()
@@ -569,11 +569,11 @@ func TestFailedRestore(t *testing.T) {
 	}
 }
 
-// TestKeysWithLineEnds are what kubectl create secret --from-file stores.
-func TestKeysWithLineEnds(t *testing.T) {
+// TestKeysLoseTheirLineEnds are what kubectl create secret --from-file stores.
+func TestKeysLoseTheirLineEnds(t *testing.T) {
 	o := newOperator(t, false, backup.Policy{})
 	o.create(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "keys"}, StringData: map[string]string{KeyAccess: "a\n", KeySecret: "b\r\n"}})
 	if access, secret, err := o.Keys(o.namespace + "/keys"); access != "a" || secret != "b" || err != nil {
-		t.Errorf("%q, %q, %v", access, secret, err)
+		t.Errorf("got %q, %q, %v, want a and b without line ends", access, secret, err)
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // Only the operator that works reports the networks.
-func TestMetrics(t *testing.T) {
+func TestOnlyTheLeaderReportsNetworks(t *testing.T) {
 	o := newOperator(t, true, backup.Policy{})
 	close(o.hold)
 	n := bank()

@@ -11,9 +11,9 @@ import (
 	"synod/internal/managed/provision/backupjob"
 )
 
-// TestNamedStore: in a store that the configuration names, a network reads and writes only the directory of
+// TestNamedStoreIsolatesNamespaces: in a store that the configuration names, a network reads and writes only the directory of
 // its namespace.
-func TestNamedStore(t *testing.T) {
+func TestNamedStoreIsolatesNamespaces(t *testing.T) {
 	root := t.TempDir()
 	policy := backup.Policy{Roots: []string{root}}
 	policy.Named = map[string]backup.Store{"all": namedStore{policy: policy, address: "file://" + filepath.ToSlash(root) + "/all"}}
@@ -51,7 +51,7 @@ func TestNamedStore(t *testing.T) {
 	}
 	directories, err := st.(backupjob.PartitionedStore).Partitions(t.Context())
 	if err != nil || len(directories) != 1 || !strings.HasSuffix(directories[0].String(), "/all/money") {
-		t.Errorf("%v (%v)", directories, err)
+		t.Errorf("got %v (%v), want only /all/money", directories, err)
 	}
 }
 

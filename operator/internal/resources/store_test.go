@@ -109,7 +109,7 @@ func newStore(t *testing.T, m manager.Manager, now func() time.Time) *Store {
 	return s
 }
 
-func TestStore(t *testing.T) {
+func TestStoreMeetsTheContract(t *testing.T) {
 	storetest.Run(t, func(t *testing.T, c *storetest.Clock) storetest.Store {
 		m := newManager(t, apiserver.Start(t))
 		s := newStore(t, m, c.Now)
@@ -121,8 +121,8 @@ func TestStore(t *testing.T) {
 	})
 }
 
-// TestFinalState: a client that sees a final state can begin the next operation.
-func TestFinalState(t *testing.T) {
+// TestFinalStateAllowsNextOperation: a client that sees a final state can begin the next operation.
+func TestFinalStateAllowsNextOperation(t *testing.T) {
 	c := new(storetest.Clock)
 	m := newManager(t, apiserver.Start(t))
 	s := newStore(t, m, c.Now)

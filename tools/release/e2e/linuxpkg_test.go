@@ -59,7 +59,7 @@ func testDeb(t *testing.T, first, next string) {
 	boot(t, root)
 	said, err := os.ReadFile(filepath.Join(root, "root", "output"))
 	if err != nil || !strings.HasSuffix(string(said), "\npassed\n") {
-		t.Errorf("%v\n%s", err, said)
+		t.Errorf("got %v\n%s\nwant the last line to be passed", err, said)
 	}
 }
 

@@ -83,7 +83,7 @@ func state(t *testing.T, dir string) string {
 	return git(t, dir, "status", "--porcelain", "--ignored", "--branch") + git(t, dir, "for-each-ref", "refs/heads") + string(index)
 }
 
-func TestMake(t *testing.T) {
+func TestMakeTagsWithoutChangingTheClone(t *testing.T) {
 	dir := newClone(t)
 	write(t, dir, map[string]string{"notes.txt": "not committed"})
 	git(t, dir, "status") // refreshes the index
@@ -152,7 +152,7 @@ func TestMake(t *testing.T) {
 	})
 }
 
-func TestMakeRefuses(t *testing.T) {
+func TestRefusedMakeLeavesTagsAlone(t *testing.T) {
 	for name, c := range map[string]struct {
 		prepare func(t *testing.T, dir string)
 		want    string
@@ -209,7 +209,7 @@ func TestMakeRefuses(t *testing.T) {
 	}
 }
 
-func TestWriteProxy(t *testing.T) {
+func TestWriteProxyLaysOutAGoProxy(t *testing.T) {
 	dir, directory := newClone(t), t.TempDir()
 	for _, version := range []string{"0.10.0", "0.9.0"} {
 		setVersion(t, dir, version)
@@ -240,7 +240,7 @@ func TestWriteProxy(t *testing.T) {
 	}
 }
 
-func TestTagName(t *testing.T) {
+func TestTagNameIsOneThatGoAccepts(t *testing.T) {
 	for version, want := range map[string]string{
 		"0.2.0":                             "v0.2.0",
 		"1.0.0-rc.1":                        "v1.0.0-rc.1",

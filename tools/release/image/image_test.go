@@ -41,7 +41,7 @@ func newStages(t *testing.T) []stage.Stage {
 }
 
 // The same files make the same bytes, at another time and elsewhere.
-func TestReproducible(t *testing.T) {
+func TestImagesAreReproducible(t *testing.T) {
 	all := func(t *testing.T, out string) []string {
 		made, err := Build(newStages(t), out)
 		if err != nil {
@@ -70,7 +70,7 @@ func TestReproducible(t *testing.T) {
 
 // Older versions of Docker read manifest.json, and load everything that it lists: one
 // architecture must not take the name of the other.
-func TestDockerList(t *testing.T) {
+func TestDockerManifestKeepsArchitecturesApart(t *testing.T) {
 	made, err := Build(newStages(t), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -103,7 +103,7 @@ func TestDockerList(t *testing.T) {
 	}
 }
 
-func TestRejects(t *testing.T) {
+func TestInvalidInputIsRejected(t *testing.T) {
 	other := newStages(t)
 	other[1].Version = "0.3.0"
 	windows := newStages(t)

@@ -39,7 +39,7 @@ func newStage(t *testing.T) stage.Stage {
 
 // The same files make the same bytes: at another time, elsewhere, and with another number
 // of CPUs.
-func TestReproducible(t *testing.T) {
+func TestPackagesAreReproducible(t *testing.T) {
 	first, second := t.TempDir(), t.TempDir()
 	made, err := Build(newStage(t), first)
 	if err != nil {
@@ -65,7 +65,7 @@ func TestReproducible(t *testing.T) {
 	}
 }
 
-func TestOnlyLinux(t *testing.T) {
+func TestPackagesAreOnlyForLinux(t *testing.T) {
 	s := newStage(t)
 	s.OS = "darwin"
 	if made, err := Build(s, t.TempDir()); err == nil {
@@ -73,7 +73,7 @@ func TestOnlyLinux(t *testing.T) {
 	}
 }
 
-func TestInstalled(t *testing.T) {
+func TestDebAndRPMInstallTheSameFiles(t *testing.T) {
 	for _, c := range []struct{ name, deb, rpm string }{
 		{"bin/synod-node", "/usr/bin/synod-node", "/usr/bin/synod-node"},
 		{"share/constitutions/default/apply.js", "/usr/share/synod/constitutions/default/apply.js", "/usr/share/synod/constitutions/default/apply.js"},

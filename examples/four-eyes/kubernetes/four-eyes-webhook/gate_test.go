@@ -85,7 +85,7 @@ func with(base, changes object) object {
 	return all
 }
 
-func TestReviews(t *testing.T) {
+func TestWebhookAdmitsOnlyApprovedWorkloads(t *testing.T) {
 	// pod has the container app, unless spec says otherwise.
 	pod := func(spec object, approvals ...string) object {
 		annotations := object{"other": "text"}

@@ -13,8 +13,8 @@ var (
 	nthFlag   = flag.Int("nth", 23, "every how many bytes one is changed")
 )
 
-// TestLife kills services at the steps of their disks.
-func TestLife(t *testing.T) {
+// TestServiceSurvivesACrashAtEachDiskStep kills services at the steps of their disks.
+func TestServiceSurvivesACrashAtEachDiskStep(t *testing.T) {
 	first, last := uint64(1), *seedsFlag
 	if testing.Short() {
 		last = min(last, 60)
@@ -39,7 +39,7 @@ func TestLife(t *testing.T) {
 
 // Every byte of a small ledger and of a small snapshot, changed or the last: it is
 // noticed, or what is believed is what was written. All of them with -nth 1.
-func TestChanged(t *testing.T) {
+func TestChangedBytesAreNoticed(t *testing.T) {
 	for name, change := range map[string]func(int) (life.Changed, error){"ledger": life.ChangeLedger, "snapshot": life.ChangeSnapshot} {
 		t.Run(name, func(t *testing.T) {
 			c, err := change(*nthFlag)
@@ -54,8 +54,8 @@ func TestChanged(t *testing.T) {
 	}
 }
 
-// TestBugs plants mistakes, one at a time: each is found.
-func TestBugs(t *testing.T) {
+// TestPlantedDiskBugsAreFound plants mistakes, one at a time: each is found.
+func TestPlantedDiskBugsAreFound(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs up to 1500 seeds for each mistake")
 	}

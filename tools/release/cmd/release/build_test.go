@@ -13,7 +13,7 @@ import (
 var link = regexp.MustCompile(`\]\(([\w./-]+)(#[^)]*)?\)`)
 
 // The pages of a release link only to files that it has.
-func TestDocument(t *testing.T) {
+func TestPagesLinkOnlyToShippedFiles(t *testing.T) {
 	t.Chdir("../../../..")
 	s := stage.Stage{Dir: t.TempDir(), OS: "linux"}
 	if err := document(s); err != nil {
@@ -46,7 +46,7 @@ func TestDocument(t *testing.T) {
 }
 
 // What a user has set with go env -w changes downloads, but not binaries.
-func TestKeepDownloads(t *testing.T) {
+func TestGoEnvChangesOnlyDownloads(t *testing.T) {
 	settings := filepath.Join(t.TempDir(), "env")
 	if err := write(settings, []byte("GOPROXY=https://go.example.com\nGOFLAGS=-tags=noportal\n")); err != nil {
 		t.Fatal(err)

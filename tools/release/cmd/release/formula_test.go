@@ -9,7 +9,7 @@ import (
 	"synod/tools/release/stage"
 )
 
-func TestFormula(t *testing.T) {
+func TestFormulaListsArchivesOfEachPlatform(t *testing.T) {
 	dist := t.TempDir()
 	var stages []stage.Stage
 	for _, platform := range strings.Split(platforms, ",") {
@@ -47,12 +47,12 @@ func TestFormula(t *testing.T) {
 	}
 }
 
-func TestCheckURL(t *testing.T) {
+func TestInvalidURLsAreRefused(t *testing.T) {
 	for address, ok := range map[string]bool{
 		"": true, "https://example.com/synod": true, "file:///srv/synod": true, "dist": false, "https://example.com/'; exit": false, "%zz": false,
 	} {
 		if err := checkURL(address); (err == nil) != ok {
-			t.Errorf("%q: %v", address, err)
+			t.Errorf("%q: got %v, want valid: %t", address, err, ok)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // A release replaces an earlier one, even an unfinished one, and nothing else.
-func TestReplace(t *testing.T) {
+func TestReleaseReplacesOnlyARelease(t *testing.T) {
 	dist, out := t.TempDir(), filepath.Join(t.TempDir(), "a", "dist")
 	if err := write(filepath.Join(dist, "synod.deb"), []byte("new")); err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"synod/internal/verify/evidence"
 )
 
-func TestPolicy(t *testing.T) {
+func TestPolicyListsNodeBinaries(t *testing.T) {
 	dist, src := t.TempDir(), source{version: "0.2.0", commit: strings.Repeat("a1", 20)}
 	if err := writePolicy(dist, src, []binary{{name: "synod-0.2.0-darwin-arm64/bin/synod"}}); err != nil {
 		t.Fatal(err)
@@ -31,6 +31,6 @@ func TestPolicy(t *testing.T) {
 	p, err := evidence.ParsePolicy(text)
 	if err != nil || p.Virtual == nil || len(p.Virtual.HostData) != 2 || p.Virtual.HostData[0].Value != amd || p.Virtual.HostData[1].Value != arm ||
 		p.Virtual.HostData[1].Comment != "SHA-256 of synod-0.2.0-linux-arm64/bin/synod-node" || p.SNP != nil {
-		t.Errorf("%v\n%s", err, text)
+		t.Errorf("got %v\n%s\nwant host data of both node binaries, and no SEV-SNP policy", err, text)
 	}
 }

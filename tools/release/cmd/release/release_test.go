@@ -78,9 +78,9 @@ func names(t *testing.T, dir string) []string {
 	return all
 }
 
-// TestRelease makes a release twice, from a clone and from an archive of the source, and
+// TestReleaseIsReproducible makes a release twice, from a clone and from an archive of the source, and
 // uses it as its users do.
-func TestRelease(t *testing.T) {
+func TestReleaseIsReproducible(t *testing.T) {
 	clone, archive := sources(t)
 	key, pkcs8 := newKey(t, elliptic.P256())
 	private := writePEM(t, "PRIVATE KEY", pkcs8)

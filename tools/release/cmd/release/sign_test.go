@@ -38,7 +38,7 @@ func writePEM(t *testing.T, kind string, der []byte) string {
 }
 
 // Users verify with synod what each kind of key has signed.
-func TestSign(t *testing.T) {
+func TestSignaturesOfEachKeyKindVerify(t *testing.T) {
 	key, pkcs8 := newKey(t, elliptic.P256())
 	sec1, err := x509.MarshalECPrivateKey(key)
 	if err != nil {
@@ -84,7 +84,7 @@ func TestSign(t *testing.T) {
 	}
 }
 
-func TestReadSignerRejects(t *testing.T) {
+func TestReadSignerRejectsBadKeys(t *testing.T) {
 	_, pkcs8 := newKey(t, elliptic.P256())
 	_, large := newKey(t, elliptic.P384())
 	cosign, err := encrypted.Encrypt(pkcs8, []byte("secret"))

@@ -77,7 +77,7 @@ func outcome(err error) string {
 	return "allowed"
 }
 
-func TestSharedCases(t *testing.T) {
+func TestVerifierAgreesWithSharedCases(t *testing.T) {
 	var all struct {
 		Defaults testCase
 		Cases    []json.RawMessage
