@@ -91,7 +91,7 @@ func TestEachSizeSurvivesLosingAMinority(t *testing.T) {
 				body, status := curl(u+"/app/log/private", "-X", "POST", "-H", "content-type: application/json", "-H", "x-synod-wait: committed",
 					"--data", `{"id": 1, "msg": "lost"}`)
 				if status == 0 {
-					t.Errorf("a write without a majority is not answered: %s", body)
+					t.Errorf("a write without a majority gets no response: %s", body)
 				}
 				if body, status := curl(fmt.Sprintf("%s/app/log/private?id=%d", u, 101)); status != 200 {
 					t.Errorf("a read without a majority: %d %s", status, body)

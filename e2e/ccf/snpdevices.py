@@ -1,6 +1,6 @@
 """CCF's code_update.py on simulated SEV-SNP machines.
 
-CCF runs this suite in a container of Azure, in which all nodes share one processor and one
+CCF runs this suite in a container of Azure, in which all nodes share one CPU and one
 security context directory. This makes such a directory, and replaces two values of CCF's
 infrastructure: whether the machine has the device, and the file that names the directory.
 The nodes are e2e/snpnode. No code of CCF is in here. Run it through e2e/ccf/run, row 62s.

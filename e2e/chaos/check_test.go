@@ -257,7 +257,7 @@ func (r *run) checkWrites(t *truth, counts map[string]int) (errs []error) {
 		}
 		switch {
 		case o.ok() && o.TxID.SeqNo == 0:
-			errs = append(errs, fmt.Errorf("a write was answered without a transaction ID: %s", describe(o)))
+			errs = append(errs, fmt.Errorf("a write was acknowledged without a transaction ID: %s", describe(o)))
 		case o.ok() && happened && at != o.TxID:
 			errs = append(errs, fmt.Errorf("a write is at %s, not where it was said to be: %s", at, describe(o)))
 		case o.ok() && o.Status == string(synod.TxCommitted) && !happened:

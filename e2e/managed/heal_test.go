@@ -75,7 +75,7 @@ func (l *load) end() {
 	if account.Balance < l.committed || account.Balance > l.committed+l.unknown {
 		l.u.t.Errorf("the balance is %d: %d deposits were committed, of %d more nobody knows", account.Balance, l.committed, l.unknown)
 	}
-	l.u.t.Logf("%d deposits committed, %d without a certain answer, longest gap %v", l.committed, l.unknown, l.slowest.Round(time.Millisecond))
+	l.u.t.Logf("%d deposits committed, %d without a certain response, longest gap %v", l.committed, l.unknown, l.slowest.Round(time.Millisecond))
 }
 
 func (w *world) signal(name string, n model.NodeStatus, s syscall.Signal) {

@@ -231,7 +231,7 @@ func (s fixture) nextRelease(name string) {
 		s.t.Fatal(err)
 	}
 	binary = append(binary, name...)
-	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/synod-node", binary, 0o755)); err != nil {
+	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/synod-node", binary, 0o755)); err != nil { //nolint:gosec // a binary
 		s.t.Fatal(err)
 	}
 	s.run(repo(s.t, "tools/release"), "go", "run", "./cmd/images", "-binaries", dir, "-tag", name, dir)

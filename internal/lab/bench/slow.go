@@ -35,7 +35,7 @@ const (
 // a node holds must not depend on how many there are, and members must get through.
 func (s *Suite) measureSlow(ctx context.Context) error {
 	s.printf("\nmemory of the nodes while clients transfer large amounts of data (goal ≤ %d MB):\n", slowGoal>>20)
-	for i, of := range []string{"one node", "a follower that forwards, and its primary"} {
+	for i, of := range []string{"one node", "a backup that forwards, and its primary"} {
 		err := s.with(ctx, Plan{Binary: "logging", Nodes: i + 1, BodyMax: "64MB"}, func(service *Service) error {
 			s.subject = of
 			if err := s.slowReaders(ctx, service); err != nil {

@@ -57,7 +57,7 @@ func TestSoak(t *testing.T) {
 		}
 		t.Log(line)
 	}
-	t.Logf("requests that were sent again: %v; processor time: %v", s.refused, cpuTimes(s.PIDs()))
+	t.Logf("requests that were sent again: %v; CPU time: %v", s.refused, cpuTimes(s.PIDs()))
 	for node, all := range samples {
 		checkFlat(t, node, all)
 	}

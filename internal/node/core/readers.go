@@ -52,7 +52,7 @@ func (r *roster) TrustedVoters() []synod.NodeID { return slices.DeleteFunc(r.Tru
 var errLastVoter = errors.New("no trusted node that votes would remain, and the service would end: " +
 	"start another node that is not a read replica, and trust it (transition_node_to_trusted) before or in this proposal")
 
-// keepsAVoter refuses changes of the table of nodes that remove the last trusted voter. Readers
+// keepsAVoter refuses changes of the table of nodes that remove the last trusted voter. Read replicas
 // do not count, because they cannot vote or lead.
 func keepsAVoter(store *kv.Store, changes *kv.MapWrites) error {
 	tx := store.Begin()

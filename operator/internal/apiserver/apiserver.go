@@ -102,7 +102,7 @@ func binaries(ctx context.Context, operator string) (string, error) {
 	if _, err := os.Stat(filepath.Join(bin, "kube")); err != nil && os.Getenv("SYNOD_KUBE") == "" {
 		return "", err
 	}
-	out, err := exec.CommandContext(ctx, filepath.Join(operator, "cluster", "binaries"), "api").CombinedOutput()
+	out, err := exec.CommandContext(ctx, filepath.Join(operator, "cluster", "binaries"), "api").CombinedOutput() //nolint:gosec // a script of this repository
 	if err != nil {
 		return "", fmt.Errorf("unpack Kubernetes: %w: %s", err, out)
 	}

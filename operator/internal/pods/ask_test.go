@@ -39,9 +39,9 @@ func TestEventSaysWhyANodeDoesNotRespond(t *testing.T) {
 	b.recovering()
 	recorder := events.NewFakeRecorder(1)
 	b.o.Events, b.log = recorder, "one\ntwo\nthree\n2026 [info ] recover.go:1 | Starting to read public ledger\n"
-	want := "no answer; last error: GET https://10.0.0.7:8002/node/network: use of closed network connection; " +
+	want := "no response; last error: GET https://10.0.0.7:8002/node/network: use of closed network connection; " +
 		"its pod is Running and not ready, on the machine m1; its log ends with: two / three / Starting to read public ledger"
-	if got := b.Explain(t.Context(), "money/bank", 0, "no answer"); got != want {
+	if got := b.Explain(t.Context(), "money/bank", 0, "no response"); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	close(recorder.Events)

@@ -215,7 +215,7 @@ func (c clone) commit(ctx context.Context, parent, tree, version string) (string
 	}
 	committer, _, _ = strings.Cut(committer, "\n")
 	return c.git(ctx, strings.NewReader(fmt.Sprintf("tree %s\nparent %s\nauthor %s\ncommitter %[3]s\n\n"+
-		"release: add the generated files of %s\n\nGo programs that require this version have no other way to get them.\n",
+		"release: add the generated files of %s\n\nGo applications that require this version have no other way to get them.\n",
 		tree, parent, committer, version)), "hash-object", "-t", "commit", "-w", "--stdin")
 }
 

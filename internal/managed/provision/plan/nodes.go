@@ -132,7 +132,7 @@ func (p *planner) mayJoin() bool {
 }
 
 // zone returns the zone with the fewest nodes, including those that are about to start. Voters and
-// readers are counted apart.
+// read replicas are counted apart.
 func (p *planner) zone() string {
 	if len(p.d.Zones) == 0 {
 		return ""

@@ -26,7 +26,7 @@ func main() {
 	nodes := map[string]string{}
 	flag.Func("node", "`ARCHITECTURE=FILE`: the binary synod-node; once for each architecture", func(arg string) error {
 		architecture, file, _ := strings.Cut(arg, "=")
-		binary, err := os.ReadFile(file)
+		binary, err := os.ReadFile(file) //nolint:gosec // the user names it
 		digest := sha256.Sum256(binary)
 		nodes[architecture] = hex.EncodeToString(digest[:])
 		return err
@@ -60,6 +60,6 @@ func run(dir, out, version string, at time.Time, nodes map[string]string) error 
 	return errors.Join(
 		os.WriteFile(name+"-chart.tgz", packed.Bytes(), 0o644),
 		os.WriteFile(name+"-resources.yaml", kept, 0o644),
-		os.WriteFile(name+"-operator.yaml", workloads, 0o644),
+		os.WriteFile(name+"-operator.yaml", workloads, 0o644), //nolint:gosec // a public manifest
 	)
 }

@@ -32,7 +32,7 @@ func archive(s stage.Stage, directory, dist string) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.Create(filepath.Join(dist, directory+extension(s)))
+	f, err := os.Create(filepath.Join(dist, directory+extension(s))) //nolint:gosec // a file of the release
 	if err != nil {
 		return err
 	}

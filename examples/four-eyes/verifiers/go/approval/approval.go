@@ -144,7 +144,7 @@ func (s *Statement) Allows(system, change string, now time.Time) error {
 // processes that try at the same time, one succeeds. The directory must exist: a mistyped name
 // must not look like a system that has used nothing.
 func (s *Statement) Use(directory string) error {
-	f, err := os.OpenFile(filepath.Join(directory, s.ID), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	f, err := os.OpenFile(filepath.Join(directory, s.ID), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644) //nolint:gosec // the caller names the directory, and the record is no secret
 	if errors.Is(err, fs.ErrExist) {
 		return refuse("used", "the approval %s was used before. Ask for a new one", s.ID)
 	}
