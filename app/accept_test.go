@@ -9,7 +9,7 @@ import (
 
 // The headers of CCF: tests/js-custom-authorization/custom_authorization.py,
 // test_accept_header, and entries at the edge of the grammar.
-func TestTakesJSON(t *testing.T) {
+func TestAcceptHeaderMustAllowJSON(t *testing.T) {
 	for accept, want := range map[string]int{
 		"nonsense":                        400,
 		"/json":                           400,

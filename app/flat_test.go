@@ -30,7 +30,7 @@ type oddBody struct {
 	Hides   string      `json:"Hidden" path:"hides"`
 }
 
-func TestFlatFields(t *testing.T) {
+func TestFlatDecoderTakesOnlySimpleFields(t *testing.T) {
 	flat := flatFieldsOf(reflect.TypeFor[oddBody]())
 	var names []string
 	for _, f := range flat.list {

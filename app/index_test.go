@@ -8,7 +8,7 @@ import (
 	"synod"
 )
 
-func TestSeqnoList(t *testing.T) {
+func TestSeqnoListReturnsEachSeqnoOfARangeOnce(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2)) //nolint:gosec // a test
 	var all []synod.SeqNo
 	l := &seqnoList{}

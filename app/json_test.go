@@ -10,7 +10,7 @@ import (
 var oddTexts = []string{"", "plain", `a"b`, `a\`, "<&>", "tab\t", "\x7f", "é", "\u2028", "\xff", `"`, `\"`}
 
 // The short ways give what encoding/json gives.
-func TestPlainJSON(t *testing.T) {
+func TestJSONFastPathMatchesEncodingJSON(t *testing.T) {
 	values := []any{true, false, uint64(0), ^uint64(0), -1, nil, map[string]string{"b": "<", "a": ""}}
 	for _, text := range oddTexts {
 		values = append(values, text)

@@ -60,7 +60,7 @@ func shop() *app.App {
 	return a
 }
 
-func TestTyped(t *testing.T) {
+func TestTypedEndpointBindsAndValidatesItsInput(t *testing.T) {
 	client := apptest.New(t, shop()).Anybody()
 	client.Post("/shops/a%20b?limit=7&dry=true", `{"lines":[{"item":"x"},{"item":"y","price":1}],"note":"n"}`).
 		Expect(200).ExpectBody("a b 7 true 2 n").ExpectHeader("content-type", "text/plain")
@@ -111,7 +111,7 @@ type node struct {
 	Hidden   int               `json:"-"`
 }
 
-func TestSchemas(t *testing.T) {
+func TestSchemasDescribeGoTypes(t *testing.T) {
 	s := app.NewSchemas()
 	e := app.Document[node, app.None](app.New("x").Post("/x", nil)).Summary("sums up", "")
 	op := s.Operation(e)
@@ -130,7 +130,7 @@ func TestSchemas(t *testing.T) {
 	}
 }
 
-func TestSingles(t *testing.T) {
+func TestValueAndSetReadWhatWasWritten(t *testing.T) {
 	tx := mapTx{}
 	v, set := app.ValueOf[string]("v"), app.SetOf[string]("s")
 	if _, ok, err := v.Get(tx); ok || err != nil {

@@ -71,7 +71,7 @@ func TestMapStoresTypesAsCCFDoes(t *testing.T) {
 	}
 }
 
-func TestMapOperations(t *testing.T) {
+func TestTypedMapReadsWhatWasWritten(t *testing.T) {
 	tx := mapTx{}
 	m := app.MapOf[uint64, point]("points")
 	for i := range uint64(3) {

@@ -105,7 +105,7 @@ func TestOnlyTheServiceIsTrusted(t *testing.T) {
 	}
 }
 
-func TestDialRefuses(t *testing.T) {
+func TestDialRefusesInsecureOrMalformedSettings(t *testing.T) {
 	cert := WithServiceCertificate([]byte(newService(t).cert))
 	for name, tt := range map[string]struct {
 		url  string
@@ -288,7 +288,7 @@ func TestRedirectsKeepMethodAndBody(t *testing.T) {
 	})
 }
 
-func TestWaitCommitted(t *testing.T) {
+func TestWaitCommittedPollsUntilStatusIsFinal(t *testing.T) {
 	svc := newService(t)
 	for name, tt := range map[string]struct {
 		responses []string
@@ -327,7 +327,7 @@ func TestWaitCommitted(t *testing.T) {
 	}
 }
 
-func TestWaitHeaders(t *testing.T) {
+func TestWaitIsSentAndReportedInHeaders(t *testing.T) {
 	svc := newService(t)
 	srv := svc.serve(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("x-synod-wait") != "receipt" {

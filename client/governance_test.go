@@ -40,7 +40,7 @@ type seen struct {
 	Payload           string
 }
 
-func TestGovernanceRequests(t *testing.T) {
+func TestGovernanceRequestsAreSignedByTheMember(t *testing.T) {
 	who, signer := newMember(t)
 	id := string(signer.ID())
 	proposal := strings.Repeat("ab", 32)
@@ -182,7 +182,7 @@ func TestKeyMustBelongToCertificate(t *testing.T) {
 	}
 }
 
-func TestReads(t *testing.T) {
+func TestGovernanceReadsDecodeTheResponses(t *testing.T) {
 	id := strings.Repeat("0a", 32)
 	svc := newService(t)
 	srv := svc.serve(func(w http.ResponseWriter, r *http.Request) {

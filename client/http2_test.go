@@ -25,8 +25,9 @@ func (s *service) only(protocol string, h http.HandlerFunc) *httptest.Server {
 	return srv
 }
 
-// TestProtocols has every way to ask a node speak what its interface speaks.
-func TestProtocols(t *testing.T) {
+// TestClientSpeaksTheProtocolOfTheInterface has every way to ask a node speak what its interface
+// speaks.
+func TestClientSpeaksTheProtocolOfTheInterface(t *testing.T) {
 	for protocol, version := range map[string]int{"h2": 2, "http/1.1": 1} {
 		s := newService(t)
 		srv := s.only(protocol, func(w http.ResponseWriter, r *http.Request) {
@@ -57,9 +58,9 @@ func TestProtocols(t *testing.T) {
 	}
 }
 
-// TestNotForwarded has a follower that forwards nothing, as over HTTP/2: the client asks
-// the primary.
-func TestNotForwarded(t *testing.T) {
+// TestClientAsksPrimaryWhenFollowerCannotForward has a follower that forwards nothing, as over
+// HTTP/2: the client asks the primary.
+func TestClientAsksPrimaryWhenFollowerCannotForward(t *testing.T) {
 	s := newService(t)
 	refuse := func(w http.ResponseWriter) {
 		w.WriteHeader(http.StatusNotImplemented)

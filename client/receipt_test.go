@@ -20,7 +20,7 @@ func read(t *testing.T, name string) []byte {
 	return b
 }
 
-func TestVerifyReceipt(t *testing.T) {
+func TestVerifyReceiptRefusesOtherTransactionClaimsOrService(t *testing.T) {
 	body := read(t, "receipt-2.40.json")
 	id := synod.TxID{View: 2, SeqNo: 40}
 	dial := func(cert string) *Client {

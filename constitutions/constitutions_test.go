@@ -9,9 +9,9 @@ import (
 	"synod/constitutions"
 )
 
-// TestJoined checks the shape that a node relies on: one module with the
-// three exports, once each, and the parts joined by one newline.
-func TestJoined(t *testing.T) {
+// TestJoinedConstitutionHasEachExportOnce checks the shape that a node relies on: one module with
+// the three exports, once each, and the parts joined by one newline.
+func TestJoinedConstitutionHasEachExportOnce(t *testing.T) {
 	for name, text := range map[string]string{
 		"default":              constitutions.Default(),
 		"sandbox":              constitutions.Sandbox(),
@@ -42,7 +42,7 @@ func TestJoined(t *testing.T) {
 	}
 }
 
-func TestFiles(t *testing.T) {
+func TestFilesListsThePartsOfEachConstitution(t *testing.T) {
 	want := map[string][]string{
 		"default": {"actions.js", "apply.js", "resolve.js", "validate.js"},
 		"sandbox": {"resolve.js"}, "operator": {"resolve.js"}, "operator_provisioner": {"resolve.js"},

@@ -105,9 +105,9 @@ func (c *consortium) resolve(proposer string, votes []vote, actions ...map[strin
 	return state
 }
 
-// TestManagedOperator tries every action that there is as the operator, alone: it
-// passes those of this list and no other, in every state of a service.
-func TestManagedOperator(t *testing.T) {
+// TestManagedOperatorPassesOnlyListedActionsAlone tries every action that there is as the operator,
+// alone: it passes those of this list and no other, in every state of a service.
+func TestManagedOperatorPassesOnlyListedActionsAlone(t *testing.T) {
 	always := []string{
 		"transition_node_to_trusted", "remove_node", "set_node_data", "set_node_certificate_validity",
 		"set_all_nodes_certificate_validity", "set_service_certificate_validity", "trigger_ledger_chunk", "trigger_snapshot",
@@ -180,9 +180,9 @@ func TestManagedOnlyHolder(t *testing.T) {
 	}
 }
 
-// TestManagedReleases approves one release after the other: the operator removes
-// what was replaced, and only that.
-func TestManagedReleases(t *testing.T) {
+// TestManagedOperatorRemovesOnlyReplacedReleases approves one release after the other: the operator
+// removes what was replaced, and only that.
+func TestManagedOperatorRemovesOnlyReplacedReleases(t *testing.T) {
 	c := newConsortium(t, tables.ServiceOpen)
 	host := func(list ...string) map[string]any { return map[string]any{"virtual_host_data": list} }
 	remove := func(code string) map[string]any {

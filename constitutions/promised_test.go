@@ -10,9 +10,9 @@ import (
 	"synod/internal/store/tables"
 )
 
-// TestPromisedProposals: members keep proposals and send them again, so that the
+// TestPromisedProposalsStayValid: members keep proposals and send them again, so that the
 // shipped constitution takes each that was valid in an earlier release.
-func TestPromisedProposals(t *testing.T) {
+func TestPromisedProposalsStayValid(t *testing.T) {
 	text, err := os.ReadFile("testdata/promised_proposals.json")
 	if err != nil {
 		t.Fatal(err)

@@ -11,9 +11,9 @@ import (
 	"synod"
 )
 
-// TestSavedAgain reads a receipt as editors and PowerShell save it, with a service
-// certificate that was saved likewise.
-func TestSavedAgain(t *testing.T) {
+// TestReceiptIsReadAsEditorsSaveIt reads a receipt as editors and PowerShell save it, with a
+// service certificate that was saved likewise.
+func TestReceiptIsReadAsEditorsSaveIt(t *testing.T) {
 	body, cert := read(t, "receipt-2.26.before.json"), read(t, "service-1_cert.pem")
 	utf16le := func(text []byte) []byte {
 		b := []byte{0xFF, 0xFE}
@@ -45,9 +45,9 @@ func TestSavedAgain(t *testing.T) {
 	}
 }
 
-// TestChecked is told of what was checked, in the order in which it was, and of nothing
-// else: a check that was not made is no success.
-func TestChecked(t *testing.T) {
+// TestCheckedReportsOnlyChecksThatWereMade is told of what was checked, in the order in which it
+// was, and of nothing else: a check that was not made is no success.
+func TestCheckedReportsOnlyChecksThatWereMade(t *testing.T) {
 	json, cert := read(t, "receipt-2.26.before.json"), read(t, "service-1_cert.pem")
 	id, other := synod.TxID{View: 2, SeqNo: 26}, synod.TxID{View: 2, SeqNo: 27}
 	good, err := Parse(json)

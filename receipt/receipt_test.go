@@ -16,7 +16,7 @@ import (
 	"synod/internal/crypto/merkle"
 )
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRefusesMalformedReceipts(t *testing.T) {
 	good := string(read(t, "receipt-2.26.before.json"))
 	h := strings.Repeat("0", 64)
 	swap := func(old, replacement string) string {
@@ -88,7 +88,7 @@ func TestOldLeafWithoutClaims(t *testing.T) {
 }
 
 // A receipt made of the parts of another is that other.
-func TestNew(t *testing.T) {
+func TestNewRebuildsAReceiptFromItsParts(t *testing.T) {
 	raw := read(t, "receipt-2.26.before.json")
 	r, err := Parse(raw)
 	if err != nil {

@@ -52,7 +52,7 @@ func endorsements(t testing.TB, name string) [][]byte {
 	return list.Endorsements
 }
 
-func TestJSONVectors(t *testing.T) {
+func TestJSONVectorsVerifyAndEncodeTheSame(t *testing.T) {
 	lives := []string{"before", "recovered", "recovered2"}
 	for name, v := range vectors(t, "receipt", ".json") {
 		t.Run(name, func(t *testing.T) {
@@ -87,7 +87,7 @@ func TestJSONVectors(t *testing.T) {
 	}
 }
 
-func TestCOSEVectors(t *testing.T) {
+func TestCOSEVectorsVerifyUnderTheirService(t *testing.T) {
 	for name, v := range vectors(t, "cose_receipt", ".cbor") {
 		t.Run(name, func(t *testing.T) {
 			r, err := ParseCOSE(read(t, name))
@@ -124,7 +124,7 @@ func TestCOSEVectors(t *testing.T) {
 	}
 }
 
-func TestEndorsementLists(t *testing.T) {
+func TestEndorsementsMustFormAnUnbrokenChain(t *testing.T) {
 	list := endorsements(t, "cose_endorsements-2.45.recovered2.cbor")
 	r, err := ParseCOSE(read(t, "cose_receipt-2.45.recovered2.cbor"))
 	if err != nil {
@@ -209,7 +209,7 @@ func TestFlippedBitsCOSE(t *testing.T) {
 	})
 }
 
-func TestExpectations(t *testing.T) {
+func TestVerifyRefusesUnmetExpectations(t *testing.T) {
 	r, err := Parse(read(t, "receipt-2.26.before.json"))
 	if err != nil {
 		t.Fatal(err)
@@ -254,7 +254,7 @@ func TestExpectations(t *testing.T) {
 	}
 }
 
-func TestTamperedParts(t *testing.T) {
+func TestVerifyRefusesEachTamperedPart(t *testing.T) {
 	fresh := func() *Receipt {
 		r, err := Parse(read(t, "receipt-2.26.recovered2.json"))
 		if err != nil {

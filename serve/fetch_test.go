@@ -7,7 +7,7 @@ import (
 	"synod/internal/node/config"
 )
 
-func TestFetchVariable(t *testing.T) {
+func TestFetchVariableMustBeTrueOrFalse(t *testing.T) {
 	for value, fault := range map[string]string{
 		"": "", "true": "", "false": "", "yes": `SYNOD_FETCH_MISSING_FILES is "yes", want true or false`,
 	} {

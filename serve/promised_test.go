@@ -9,9 +9,9 @@ import (
 	"synod/internal/node/logfmt"
 )
 
-// TestPromisedFlags keeps the command line of every node, native applications
+// TestPromisedFlagsKeepTheirMeaning keeps the command line of every node, native applications
 // included, and its exit codes: scripts and CCF's own tools rely on them.
-func TestPromisedFlags(t *testing.T) {
+func TestPromisedFlagsKeepTheirMeaning(t *testing.T) {
 	none := options{level: slog.LevelInfo}
 	with := func(set func(*options)) options {
 		o := none
@@ -56,8 +56,8 @@ func TestPromisedFlags(t *testing.T) {
 	}
 }
 
-// TestPromisedVariables keeps the variables of a node's environment.
-func TestPromisedVariables(t *testing.T) {
+// TestPromisedVariablesKeepTheirMeaning keeps the variables of a node's environment.
+func TestPromisedVariablesKeepTheirMeaning(t *testing.T) {
 	t.Setenv("SYNOD_PUBLISHED_HOST", "node0.example.com")
 	t.Setenv("SYNOD_FETCH_MISSING_FILES", "true")
 	want := options{config: "node.json", level: slog.LevelInfo, host: "node0.example.com", fetch: "true"}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestPublishedHost(t *testing.T) {
+func TestPublishedHostFlagOverridesTheVariable(t *testing.T) {
 	for _, c := range []struct {
 		variable string
 		args     []string

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestCommitOf(t *testing.T) {
+func TestCommitComesFromLinkerOrBuildInfo(t *testing.T) {
 	linked, built := strings.Repeat("a1", 20), strings.Repeat("b2", 20)
 	info := func(module string, settings ...debug.BuildSetting) *debug.BuildInfo {
 		return &debug.BuildInfo{Main: debug.Module{Path: module}, Settings: settings}

@@ -11,8 +11,8 @@ import (
 	"synod/app/apptest"
 )
 
-// TestNotes runs the application of the examples.
-func TestNotes(t *testing.T) {
+// TestExampleApplicationRunsWithReceipts runs the application of the examples.
+func TestExampleApplicationRunsWithReceipts(t *testing.T) {
 	svc := apptest.New(t, notes(), apptest.WithUser("alice", nil), apptest.WithUser("bob", nil))
 	done := svc.As("alice").Put("/note", map[string]string{"text": "hello"}).Expect(204)
 	if got := done.Receipt().TxID; got != done.TxID() {
@@ -49,7 +49,7 @@ func counter(attempts *int) *app.App {
 	return a
 }
 
-func TestConflicts(t *testing.T) {
+func TestInterruptedTransactionIsRetried(t *testing.T) {
 	attempts := 0
 	svc := apptest.New(t, counter(&attempts))
 	n := app.ValueOf[uint64]("n")
@@ -92,7 +92,7 @@ func whoami(policies ...app.Policy) *app.App {
 	return a
 }
 
-func TestCallers(t *testing.T) {
+func TestCallersAuthenticateByEachPolicy(t *testing.T) {
 	const issuer = "https://issuer.example"
 	headers := app.COSEHeaders{MsgType: "app.msg.type", CreatedAt: "app.msg.created_at"}
 	svc := apptest.New(t, whoami(app.MemberCert, app.JWT, app.TypedUserCOSE("order", headers), app.MemberCOSE("vote")),
@@ -115,7 +115,7 @@ func TestCallers(t *testing.T) {
 	}
 }
 
-func TestClock(t *testing.T) {
+func TestTokenExpiresWhenTheClockAdvances(t *testing.T) {
 	const issuer = "https://issuer.example"
 	svc := apptest.New(t, whoami(app.JWT), apptest.WithIssuer(issuer), apptest.WithClock(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)))
 	client := svc.Anybody().WithToken(issuer, nil)

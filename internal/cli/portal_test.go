@@ -13,10 +13,10 @@ import (
 	"synod/internal/cli/command"
 )
 
-// TestPortalCommands runs every command that a page of the portal shows, beside the files
-// that the command names. The context has ended, so that each command stops before its first
-// request: the test finds what the command line refuses, and asks no service.
-func TestPortalCommands(t *testing.T) {
+// TestCommandsShownInThePortalAreAccepted runs every command that a page of the portal shows,
+// beside the files that the command names. The context has ended, so that each command stops before
+// its first request: the test finds what the command line refuses, and asks no service.
+func TestCommandsShownInThePortalAreAccepted(t *testing.T) {
 	var lines []string
 	text, err := os.ReadFile(filepath.Join("..", "..", "portal", "src", "testdata", "commands.json"))
 	if err != nil {

@@ -37,14 +37,14 @@ var printers = map[string]int{
 // passedOn are the commands whose JSON is not their own.
 var passedOn = map[string]string{
 	"synod ledger tail": "the events of an application's feed",
-	"synod member show": "a response of /gov: see TestPromisedDocuments",
-	"synod user show":   "a response of /gov: see TestPromisedDocuments",
+	"synod member show": "a response of /gov: see TestPromisedDocumentsKeepTheirOperations",
+	"synod user show":   "a response of /gov: see TestPromisedDocumentsKeepTheirOperations",
 }
 
-// TestPromisedOutput keeps the properties that each command prints with -o json. It reads them from
-// the types in the source, so that it also has those that are printed only in rare cases. It fails
-// if it cannot tell what a command prints.
-func TestPromisedOutput(t *testing.T) {
+// TestPromisedOutputKeepsItsProperties keeps the properties that each command prints with -o json.
+// It reads them from the types in the source, so that it also has those that are printed only in
+// rare cases. It fails if it cannot tell what a command prints.
+func TestPromisedOutputKeepsItsProperties(t *testing.T) {
 	stacks := map[*cobra.Command][]string{}
 	root := newRoot(&command.Env{
 		Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" },

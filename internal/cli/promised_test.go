@@ -13,10 +13,10 @@ import (
 	"synod/internal/lab/promises"
 )
 
-// TestPromisedCommands keeps each command with its aliases, the numbers of
+// TestPromisedCommandsKeepFlagsAndExitCodes keeps each command with its aliases, the numbers of
 // arguments it takes, its flags with their defaults and variables of the
 // environment, and the exit codes.
-func TestPromisedCommands(t *testing.T) {
+func TestPromisedCommandsKeepFlagsAndExitCodes(t *testing.T) {
 	offered := map[string]string{}
 	for name, code := range map[string]int{
 		"done": command.ExitOK, "failed": command.ExitFailed, "wrong usage": command.ExitUsage, "did not verify": command.ExitUnverified,

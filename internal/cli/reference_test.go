@@ -31,8 +31,8 @@ var explained = map[string]bool{"synod attest verify": true, "synod node": true,
 
 var ownExitCodes = regexp.MustCompile(`Exit codes? \d.*?\.( |$)`)
 
-// TestReferenceCommands keeps docs/reference/cli.md equal to the command tree.
-func TestReferenceCommands(t *testing.T) {
+// TestReferenceMatchesTheCommandTree keeps docs/reference/cli.md equal to the command tree.
+func TestReferenceMatchesTheCommandTree(t *testing.T) {
 	variables := newRoot(&command.Env{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(name string) string { return "$" + name }})
 	p := commandPage{root: testRoot(), variables: variables, shared: map[string]string{}, first: map[string]string{}}
 	p.b.WriteString(`# Commands

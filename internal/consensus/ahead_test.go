@@ -9,7 +9,7 @@ import (
 )
 
 // An entry of a newer leader must not be mistaken for an opened one at the same position.
-func TestOpenedEntry(t *testing.T) {
+func TestNewerLeadersEntryIsNotTakenForAnOpenedOne(t *testing.T) {
 	r := &Replica{cfg: Config{Machine: &apply.Machine{}}}
 	m := &pb.Message{Type: pb.MsgApp.Enum()}
 	for i := range uint64(openAheadMin) {

@@ -284,7 +284,7 @@ func (g *group) all() []*member {
 	return list
 }
 
-func TestReplicate(t *testing.T) {
+func TestWritesReachEveryReplicaWithTheSameRoot(t *testing.T) {
 	for _, size := range []int{1, 3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			g := newGroup(t, size)
@@ -314,9 +314,9 @@ func mustRoot(t *testing.T, leaves *tree.Tree, seqno synod.SeqNo) [32]byte {
 	return root
 }
 
-// TestCatchUp: a node that begins with nothing takes what the others have, which
+// TestEmptyReplicaCatchesUp: a node that begins with nothing takes what the others have, which
 // is opened on several CPUs.
-func TestCatchUp(t *testing.T) {
+func TestEmptyReplicaCatchesUp(t *testing.T) {
 	g := newGroup(t, 1)
 	var last synod.TxID
 	for i := range 4 * openAheadMin {
@@ -459,8 +459,9 @@ func (g *group) leaves() (leader, leaver *member, record synod.TxID, without Mem
 	return leader, leaver, record, without
 }
 
-// TestLeave hands over from a replica that is about to stop. Its log ends with its own view.
-func TestLeave(t *testing.T) {
+// TestLeavingLeaderHandsOver hands over from a replica that is about to stop. Its log ends with its
+// own view.
+func TestLeavingLeaderHandsOver(t *testing.T) {
 	g := newGroup(t, 3)
 	g.committed(g.write("k", "v"), g.all()...)
 	old := g.leader()

@@ -14,7 +14,7 @@ import (
 
 // A full disk ends nothing: what was accepted is committed once there is room,
 // and until then everybody is told.
-func TestFullDisk(t *testing.T) {
+func TestAcceptedWritesCommitOnceAFullDiskHasRoom(t *testing.T) {
 	disk := faultfs.New()
 	g := newRig(t, func(c *Config) {
 		var err error

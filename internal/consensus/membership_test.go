@@ -7,9 +7,9 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 )
 
-// TestNextChange holds each step toward a wanted membership, and when there is
-// none.
-func TestNextChange(t *testing.T) {
+// TestNextChangeStepsTowardTheWantedMembership holds each step toward a wanted membership, and when
+// there is none.
+func TestNextChangeStepsTowardTheWantedMembership(t *testing.T) {
 	conf := func(voters, learners []uint64) *pb.ConfState {
 		return &pb.ConfState{Voters: voters, Learners: learners}
 	}

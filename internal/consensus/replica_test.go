@@ -145,7 +145,7 @@ func (g *rig) entry(t testing.TB, seqno synod.SeqNo) *ledger.Entry {
 	return e
 }
 
-func TestStatuses(t *testing.T) {
+func TestStatusGoesFromPendingToCommitted(t *testing.T) {
 	g := newRig(t, func(c *Config) { c.Quiet, c.SignatureDelay = time.Hour, time.Hour })
 	id := g.write(t, "k", "v")
 	for _, c := range []struct {
@@ -168,9 +168,9 @@ func TestStatuses(t *testing.T) {
 	}
 }
 
-// TestConcurrentWrites drives many writers and checks the order that came out:
+// TestConcurrentWritesGetDistinctSeqnos drives many writers and checks the order that came out:
 // every seqno once, no two signatures side by side, everything on disk.
-func TestConcurrentWrites(t *testing.T) {
+func TestConcurrentWritesGetDistinctSeqnos(t *testing.T) {
 	g := newRig(t, nil)
 	const writers, each = 16, 100
 	var mu sync.Mutex

@@ -143,8 +143,8 @@ func TestLongWaitIsRareWhileCommitsMiss(t *testing.T) {
 	}
 }
 
-// TestUnsignedWaiters counts who waits for what no signature covers.
-func TestUnsignedWaiters(t *testing.T) {
+// TestUnsignedWaitersAreCountedUntilSigned counts who waits for what no signature covers.
+func TestUnsignedWaitersAreCountedUntilSigned(t *testing.T) {
 	w := &waiters{}
 	want := func(when string, n int64) {
 		t.Helper()

@@ -8,9 +8,9 @@ import (
 	"synod"
 )
 
-// TestInFlight holds what can be read of entries that the disk was given and has not
-// stored: the newest at each place.
-func TestInFlight(t *testing.T) {
+// TestInFlightEntriesReadAsTheNewestAtEachIndex holds what can be read of entries that the disk was
+// given and has not stored: the newest at each place.
+func TestInFlightEntriesReadAsTheNewestAtEachIndex(t *testing.T) {
 	entry := func(view, seqno uint64, data string) *pb.Entry {
 		return &pb.Entry{Term: new(view), Index: new(seqno), Data: []byte(data)}
 	}

@@ -24,9 +24,9 @@ import (
 	"synod/internal/store/tree"
 )
 
-// TestTraps sees that each of the traps of the raft library in traps.md names
-// tests, and that all that it names are there.
-func TestTraps(t *testing.T) {
+// TestEachRaftTrapNamesExistingTests sees that each of the traps of the raft library in traps.md
+// names tests, and that all that it names are there.
+func TestEachRaftTrapNamesExistingTests(t *testing.T) {
 	text, err := os.ReadFile("traps.md")
 	if err != nil {
 		t.Fatal(err)
@@ -152,9 +152,9 @@ func write(store *kv.Store, value []byte) *apply.Prepared {
 	return apply.Prepare(tx, [32]byte{})
 }
 
-// TestElectionTimeout sees that a node that hears nobody asks for votes after
-// half the configured time to all of it, as in CCF.
-func TestElectionTimeout(t *testing.T) {
+// TestElectionStartsBetweenHalfAndFullTimeout sees that a node that hears nobody asks for votes
+// after half the configured time to all of it, as in CCF.
+func TestElectionStartsBetweenHalfAndFullTimeout(t *testing.T) {
 	const timeout, tick = 500 * time.Millisecond, 10 * time.Millisecond
 	seen := map[int]bool{}
 	for range 20 {
@@ -319,8 +319,8 @@ func TestTailIsBounded(t *testing.T) {
 	}
 }
 
-// TestRaftID: raft's names are never zero, nor those it keeps for itself.
-func TestRaftID(t *testing.T) {
+// TestRaftIDIsNeverZeroOrReserved: raft's names are never zero, nor those it keeps for itself.
+func TestRaftIDIsNeverZeroOrReserved(t *testing.T) {
 	node := func(first uint64) synod.NodeID { return synod.NodeID(fmt.Sprintf("%016x%048d", first, 7)) }
 	for first, ok := range map[uint64]bool{1: true, 0: false, raft.LocalAppendThread: false, raft.LocalApplyThread: false, 0xab << 56: true} {
 		name, err := RaftID(node(first))

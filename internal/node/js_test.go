@@ -28,7 +28,7 @@ func scriptApp(source string, exports ...string) client.Action {
 	}}}
 }
 
-func TestScriptApplication(t *testing.T) {
+func TestScriptApplicationIsDeployedAndServed(t *testing.T) {
 	t.Parallel()
 	s := start(t, nil)
 	s.open()

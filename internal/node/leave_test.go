@@ -78,9 +78,9 @@ func (s *service) retire(r *running) {
 	})
 }
 
-// TestFollowerRetires follows a follower's retirement from outside, and looks at what
+// TestRetiredFollowerCanBeRemoved follows a follower's retirement from outside, and looks at what
 // its process does afterwards.
-func TestFollowerRetires(t *testing.T) {
+func TestRetiredFollowerCanBeRemoved(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 3)
 	follower := s.followers()[0]

@@ -367,7 +367,7 @@ func (s *service) open() {
 	}
 }
 
-func TestNativeApplication(t *testing.T) {
+func TestNativeApplicationServesWritesReadsAndReceipts(t *testing.T) {
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()

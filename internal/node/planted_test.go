@@ -57,7 +57,7 @@ func base64Forms(secret []byte) (forms []string) {
 	return forms
 }
 
-func TestBase64Forms(t *testing.T) {
+func TestBase64FormsFindASecretAtAnyOffset(t *testing.T) {
 	t.Parallel()
 	p, secret := planted{}, []byte("sixteen or more bytes")
 	for before := range 4 {

@@ -112,10 +112,10 @@ func (s *service) wantUnchanged(before map[string]string) {
 	}
 }
 
-// TestPromisedLedger recovers the service of each release with its members'
+// TestPromisedLedgerOfEachReleaseRecovers recovers the service of each release with its members'
 // shares: its data, past, receipts and governance are there, and the files that were
 // committed stay as they were.
-func TestPromisedLedger(t *testing.T) {
+func TestPromisedLedgerOfEachReleaseRecovers(t *testing.T) {
 	t.Parallel()
 	promises.Stored(t)
 	for _, version := range promises.Releases {
@@ -163,9 +163,9 @@ func (r released) wantRecovered(t *testing.T, without string) {
 	s.wantUnchanged(before)
 }
 
-// TestPromisedTables finds what is new in the ledgers since 0.2.0: a reader, and signatures
-// that only the service has made.
-func TestPromisedTables(t *testing.T) {
+// TestPromisedTablesAreInReleasedLedgers finds what is new in the ledgers since 0.2.0: a reader,
+// and signatures that only the service has made.
+func TestPromisedTablesAreInReleasedLedgers(t *testing.T) {
 	t.Parallel()
 	promises.Stored(t)
 	for _, version := range promises.Since("0.2.0") {

@@ -8,9 +8,9 @@ import (
 	"synod/internal/lab/promises"
 )
 
-// TestPromisedDocuments keeps each operation under /node and /gov with its
+// TestPromisedDocumentsKeepTheirOperations keeps each operation under /node and /gov with its
 // parameters and the properties of its responses, as the OpenAPI documents say it.
-func TestPromisedDocuments(t *testing.T) {
+func TestPromisedDocumentsKeepTheirOperations(t *testing.T) {
 	t.Parallel()
 	s := start(t, nil)
 	s.open()

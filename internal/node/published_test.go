@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestPublishedHost starts a node whose address is known only at its start.
-func TestPublishedHost(t *testing.T) {
+// TestNodePublishesTheHostGivenAtStart starts a node whose address is known only at its start.
+func TestNodePublishesTheHostGivenAtStart(t *testing.T) {
 	t.Parallel()
 	s := newService(t)
 	s.published = "node-0.bank.example"

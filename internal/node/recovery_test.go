@@ -507,7 +507,7 @@ func (s *service) previousLedger() map[string][]byte {
 }
 
 // What cannot be recovered says why.
-func TestRecoveryRefuses(t *testing.T) {
+func TestRefusedRecoverySaysWhy(t *testing.T) {
 	t.Parallel()
 	s := start(t, logapp.New())
 	s.open()

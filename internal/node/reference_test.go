@@ -27,8 +27,8 @@ that a node serves at ` + "`/node/api`, `/gov/api?api-version=2024-07-01` and `/
   ` + "`application/cose`" + `. [Members](../govern/members.md) shows how to sign.
 `
 
-// TestReferenceHTTP keeps docs/reference/http.md equal to what a node serves.
-func TestReferenceHTTP(t *testing.T) {
+// TestReferenceMatchesTheServedEndpoints keeps docs/reference/http.md equal to what a node serves.
+func TestReferenceMatchesTheServedEndpoints(t *testing.T) {
 	t.Parallel()
 	s := start(t, nil)
 	s.open()

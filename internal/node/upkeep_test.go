@@ -140,7 +140,7 @@ func TestFollowerRedirectsPendingNode(t *testing.T) {
 	}
 }
 
-func TestConfiguredSizes(t *testing.T) {
+func TestConfiguredSizeLimitsAreEnforced(t *testing.T) {
 	t.Parallel()
 	s := startNodes(t, 1, func(cfg object) {
 		set(cfg, "32KB", "ledger", "max_transaction_size")

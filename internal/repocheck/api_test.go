@@ -20,8 +20,9 @@ import (
 // publicPackages may be imported by other modules: what they export only grows.
 var publicPackages = []string{"synod", "synod/app", "synod/app/apptest", "synod/client", "synod/constitutions", "synod/jsapp", "synod/receipt", "synod/serve"}
 
-// TestPromisedAPI keeps each exported name of the public packages, with its type.
-func TestPromisedAPI(t *testing.T) {
+// TestPromisedAPIKeepsItsNamesAndTypes keeps each exported name of the public packages, with its
+// type.
+func TestPromisedAPIKeepsItsNamesAndTypes(t *testing.T) {
 	offered := api{}
 	for _, p := range typesOf(t, publicPackages) {
 		offered.addPackage(p)

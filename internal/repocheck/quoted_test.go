@@ -36,9 +36,9 @@ func unindented(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// TestQuotedCode keeps the Go code in docs/ equal to that of the examples, which is
-// compiled and tested.
-func TestQuotedCode(t *testing.T) {
+// TestCodeInDocsMatchesTheExamples keeps the Go code in docs/ equal to that of the examples, which
+// is compiled and tested.
+func TestCodeInDocsMatchesTheExamples(t *testing.T) {
 	var code strings.Builder
 	for _, pattern := range []string{outsider + "/go.mod", outsider + "/*.go", outsider + "/*/*.go", "examples/logging/logapp/*.go"} {
 		names, err := fs.Glob(os.DirFS(inRepo(".")), pattern)

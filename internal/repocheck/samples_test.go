@@ -15,9 +15,9 @@ import (
 	"synod/internal/lab/promises"
 )
 
-// TestPromisedSamples keeps the operations of the sample applications, which
+// TestPromisedSamplesKeepTheirOperations keeps the operations of the sample applications, which
 // CCF's own tests and clients call.
-func TestPromisedSamples(t *testing.T) {
+func TestPromisedSamplesKeepTheirOperations(t *testing.T) {
 	offered := map[string]string{}
 	for name, a := range map[string]*app.App{
 		"basic": basicapp.New(), "logging": logapp.New(), "nobuiltins": nobuiltinsapp.New(), "programmability": programmabilityapp.New(),

@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// TestTroubleshootingPage wants every message that docs/operate/troubleshooting.md explains to
-// stand in the code. A message is a code span in the first column of a table, and … in
-// it is a value.
-func TestTroubleshootingPage(t *testing.T) {
+// TestTroubleshootingQuotesExistingMessages wants every message that
+// docs/operate/troubleshooting.md explains to stand in the code. A message is a code span in the
+// first column of a table, and … in it is a value.
+func TestTroubleshootingQuotesExistingMessages(t *testing.T) {
 	var code strings.Builder
 	sources(t, func(name, text string) {
 		if strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go") {

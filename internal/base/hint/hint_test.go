@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestHint(t *testing.T) {
+func TestHintSurvivesWrappingAndLeavesTheErrorUnchanged(t *testing.T) {
 	inner := Add(fmt.Errorf("open key: %w", fs.ErrNotExist), "make one")
 	for _, tt := range []struct {
 		err  error

@@ -31,7 +31,7 @@ func utf16be(text string) []byte {
 	return b
 }
 
-func TestDecode(t *testing.T) {
+func TestDecodeReadsUTF8AndUTF16(t *testing.T) {
 	const text = "{\"name\": \"Jörg 👩‍💻\"}\r\n"
 	for name, saved := range map[string][]byte{
 		"UTF-8":                 []byte(text),
@@ -65,7 +65,7 @@ func TestDecode(t *testing.T) {
 	}
 }
 
-func TestPEM(t *testing.T) {
+func TestPEMIsReadAsEditorsSaveIt(t *testing.T) {
 	one := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: bytes.Repeat([]byte{1}, 100)}))
 	two := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: bytes.Repeat([]byte{2}, 100)}))
 	encrypted := string(pem.EncodeToMemory(&pem.Block{
@@ -108,7 +108,7 @@ func TestPEM(t *testing.T) {
 	}
 }
 
-func TestUnmarshal(t *testing.T) {
+func TestUnmarshalErrorNamesLineAndColumn(t *testing.T) {
 	for text, want := range map[string]string{
 		"{\n  // what\n}":      "line 2, column 3: invalid character '/' looking for beginning of object key string",
 		"{\"a\": “x”}":         "line 1, column 7: invalid character '“' looking for beginning of value",
@@ -134,7 +134,7 @@ func TestUnmarshal(t *testing.T) {
 	}
 }
 
-func TestRead(t *testing.T) {
+func TestReadRefusesInputOverTheLimit(t *testing.T) {
 	dir := t.TempDir()
 	name := filepath.Join(dir, "long")
 	if err := os.WriteFile(name, nil, 0o600); err != nil {

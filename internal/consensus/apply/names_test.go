@@ -91,7 +91,7 @@ func plainOf(ws *kv.WriteSet) map[string]string {
 	return all
 }
 
-func TestPrepareRefuses(t *testing.T) {
+func TestPrepareRefusesInvalidMapNames(t *testing.T) {
 	f := newFixture()
 	for name, why := range map[string]string{
 		"\xff":                            `the map "\xff" cannot be written to: its name is not UTF-8 text`,

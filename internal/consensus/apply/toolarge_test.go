@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestTooLarge wants a transaction that does not fit into one entry to be refused with its
-// size and the limit.
-func TestTooLarge(t *testing.T) {
+// TestOversizedTransactionIsRefusedWithSizeAndLimit wants a transaction that does not fit into one
+// entry to be refused with its size and the limit.
+func TestOversizedTransactionIsRefusedWithSizeAndLimit(t *testing.T) {
 	f := newFixture()
 	for size, want := range map[int]string{
 		EntryMax - 1000: "",

@@ -21,9 +21,9 @@ func callIn(ctx context.Context, a, b *testNode, request string) <-chan outcome 
 	return done
 }
 
-// TestCallCancelled gives up a call that is being served: its handler learns of
+// TestCancelledCallCancelsItsHandler gives up a call that is being served: its handler learns of
 // it, and its response reaches nobody.
-func TestCallCancelled(t *testing.T) {
+func TestCancelledCallCancelsItsHandler(t *testing.T) {
 	noticed := make(chan struct{}, 1)
 	inBubble(t, func(b *Config) {
 		b.Call = func(ctx context.Context, _ synod.NodeID, r []byte) ([]byte, error) {
@@ -91,8 +91,8 @@ func TestLateResponseIsDropped(t *testing.T) {
 	}
 }
 
-// TestUnsentBounded has as many bytes wait to be sent as may.
-func TestUnsentBounded(t *testing.T) {
+// TestUnsentCallBytesAreBounded has as many bytes wait to be sent as may.
+func TestUnsentCallBytesAreBounded(t *testing.T) {
 	s := newService(t)
 	k := newLink(s.node().Links, "peer", func() {})
 	if err := k.enqueue(&call{request: make([]byte, callBytesMax+1)}); err != nil {
@@ -125,8 +125,8 @@ func TestCallNotSent(t *testing.T) {
 	})
 }
 
-// TestPeerDies ends a peer with calls in flight.
-func TestPeerDies(t *testing.T) {
+// TestCallsInFlightFailWhenThePeerStops ends a peer with calls in flight.
+func TestCallsInFlightFailWhenThePeerStops(t *testing.T) {
 	inBubble(t, blockedCall, func(t *testing.T, _ *memNet, a, b *testNode) {
 		one, two := callIn(t.Context(), a, b, "1"), callIn(t.Context(), a, b, "2")
 		synctest.Wait()
@@ -142,8 +142,8 @@ func TestPeerDies(t *testing.T) {
 	})
 }
 
-// TestCallerDies ends a caller: the handler's context ends.
-func TestCallerDies(t *testing.T) {
+// TestHandlerIsCancelledWhenTheCallerStops ends a caller: the handler's context ends.
+func TestHandlerIsCancelledWhenTheCallerStops(t *testing.T) {
 	inBubble(t, blockedCall, func(t *testing.T, _ *memNet, a, b *testNode) {
 		call := callIn(t.Context(), a, b, "1")
 		synctest.Wait()
@@ -158,7 +158,7 @@ func TestCallerDies(t *testing.T) {
 	})
 }
 
-func TestCallFails(t *testing.T) {
+func TestHandlerErrorReachesTheCaller(t *testing.T) {
 	inBubble(t, func(b *Config) {
 		b.Call = func(context.Context, synod.NodeID, []byte) ([]byte, error) {
 			return nil, errors.New(strings.Repeat("no ", textMax))
@@ -170,8 +170,8 @@ func TestCallFails(t *testing.T) {
 	})
 }
 
-// TestCallsBounded has as many calls in flight as may be, on both sides.
-func TestCallsBounded(t *testing.T) {
+// TestCallsInFlightAreBounded has as many calls in flight as may be, on both sides.
+func TestCallsInFlightAreBounded(t *testing.T) {
 	inBubble(t, blockedCall, func(t *testing.T, _ *memNet, a, b *testNode) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()

@@ -23,7 +23,7 @@ func numbered(k kind, number uint64, content ...byte) []byte {
 	return frame(k, append(binary.LittleEndian.AppendUint64(nil, number), content...)...)
 }
 
-func TestHello(t *testing.T) {
+func TestHelloKeepsItsWireFormat(t *testing.T) {
 	h := hello{oldest: 1, newest: 0x0203, to: "abc", node: "n:1", client: "c:22"}
 	want := "11000000" + "01" + "0100" + "0302" + "03" + "616263" + "03" + "6e3a31" + "04" + "633a3232"
 	if got := hex.EncodeToString(h.encode()); got != want {
@@ -44,7 +44,7 @@ func TestHello(t *testing.T) {
 	}
 }
 
-func TestReadHeader(t *testing.T) {
+func TestReadHeaderBoundsTheSizeOfEachFrameKind(t *testing.T) {
 	for _, c := range []struct {
 		kind kind
 		n    uint32
@@ -89,7 +89,7 @@ func TestReadHeader(t *testing.T) {
 }
 
 // streams are what one end may send: the seeds of FuzzFrames, and what the two
-// readers make of them in TestStreams.
+// readers make of them in TestReadersEndEachStreamWithItsError.
 var streams = map[string]struct {
 	bytes     []byte
 	in, out   string // what the accepting and the dialling side say at the end of it
@@ -137,7 +137,7 @@ func readers(b []byte) (delivered int, in, out error) {
 	return delivered + len(requests), in, out
 }
 
-func TestStreams(t *testing.T) {
+func TestReadersEndEachStreamWithItsError(t *testing.T) {
 	for name, c := range streams {
 		delivered, in, out := readers(c.bytes)
 		if !strings.Contains(in.Error(), c.in) || !strings.Contains(out.Error(), c.out) || delivered != c.delivered {
@@ -173,7 +173,7 @@ func FuzzFrames(f *testing.F) {
 	})
 }
 
-func TestClip(t *testing.T) {
+func TestClipBoundsTextAndKeepsValidUTF8(t *testing.T) {
 	if got := clip(strings.Repeat("ä", textMax)); len(got) != textMax {
 		t.Errorf("%d bytes", len(got))
 	}

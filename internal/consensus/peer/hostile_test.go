@@ -47,9 +47,9 @@ func ended(t *testing.T, conn io.Reader) {
 	}
 }
 
-// TestGarbage sends to the port what is no handshake. Nothing stays, little is
-// logged, and peers get through meanwhile.
-func TestGarbage(t *testing.T) {
+// TestGarbageOnThePortDoesNotDisturbPeers sends to the port what is no handshake. Nothing stays,
+// little is logged, and peers get through meanwhile.
+func TestGarbageOnThePortDoesNotDisturbPeers(t *testing.T) {
 	s := newService(t)
 	lines := make(chan string, 1000)
 	a, b := s.node(), s.node(logTo(lines)).serve(nil)
@@ -117,8 +117,9 @@ func recordHello(t *testing.T, c *tls.Config) []byte {
 	return b[:n]
 }
 
-// TestHostilePeer authenticates and then sends what no peer sends.
-func TestHostilePeer(t *testing.T) {
+// TestInvalidFramesOfAnAuthenticatedPeerAreNotDelivered authenticates and then sends what no peer
+// sends.
+func TestInvalidFramesOfAnAuthenticatedPeerAreNotDelivered(t *testing.T) {
 	s := newService(t)
 	a, b := s.node(), s.node().serve(nil)
 	s.set(a.id, "")
@@ -140,9 +141,9 @@ func TestHostilePeer(t *testing.T) {
 	}
 }
 
-// TestHugeFrame announces the largest frames on many links and sends nothing of
-// them: what is set aside is bounded.
-func TestHugeFrame(t *testing.T) {
+// TestMemoryForAnnouncedFramesIsBounded announces the largest frames on many links and sends
+// nothing of them: what is set aside is bounded.
+func TestMemoryForAnnouncedFramesIsBounded(t *testing.T) {
 	s := newService(t)
 	b := s.node().serve(nil)
 	for range largeFramesMax + 3 {
@@ -160,8 +161,8 @@ func TestHugeFrame(t *testing.T) {
 	}
 }
 
-// TestSecondConnection is made by a peer that has lost its first unnoticed.
-func TestSecondConnection(t *testing.T) {
+// TestSecondConnectionReplacesTheFirst is made by a peer that has lost its first unnoticed.
+func TestSecondConnectionReplacesTheFirst(t *testing.T) {
 	s := newService(t)
 	a, b := s.node(), s.node().serve(nil)
 	s.set(a.id, "")
@@ -185,8 +186,8 @@ func TestSecondConnection(t *testing.T) {
 	}
 }
 
-// TestWrongHello means another node, or begins with something else.
-func TestWrongHello(t *testing.T) {
+// TestWrongHelloIsRefusedWithItsReason means another node, or begins with something else.
+func TestWrongHelloIsRefusedWithItsReason(t *testing.T) {
 	s := newService(t)
 	a, b := s.node(), s.node().serve(nil)
 	s.set(a.id, "")

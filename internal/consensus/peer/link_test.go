@@ -22,7 +22,7 @@ func (n *testNode) restart(net *memNet, address string) *testNode {
 	return again.serve(net.listen(address))
 }
 
-func TestReconnect(t *testing.T) {
+func TestLinkReconnectsWithBackoff(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, net *memNet, a, b *testNode) {
 		a.Send(b.id, []byte("1"))
 		b.next(t)
@@ -56,8 +56,8 @@ func TestReconnect(t *testing.T) {
 	})
 }
 
-// TestSilentPeer loses the network under an idle link: both ends notice.
-func TestSilentPeer(t *testing.T) {
+// TestBothEndsNoticeASilentLink loses the network under an idle link: both ends notice.
+func TestBothEndsNoticeASilentLink(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, net *memNet, a, b *testNode) {
 		a.Send(b.id, []byte("1"))
 		b.next(t)
@@ -109,9 +109,9 @@ func TestLinkToPeerThatStopsReadingIsGivenUp(t *testing.T) {
 	})
 }
 
-// TestOutage queues while a peer is away: the newest messages win, and those of
-// long ago are not sent.
-func TestOutage(t *testing.T) {
+// TestOutageKeepsOnlyTheNewestMessages queues while a peer is away: the newest messages win, and
+// those of long ago are not sent.
+func TestOutageKeepsOnlyTheNewestMessages(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, net *memNet, a, b *testNode) {
 		b.stop()
 		a.Send(b.id, []byte("first"))
@@ -241,7 +241,7 @@ func TestReplacingConnectionsFailsNoCall(t *testing.T) {
 	})
 }
 
-func TestForget(t *testing.T) {
+func TestForgetClosesTheLinksOfANode(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, _ *memNet, a, b *testNode) {
 		a.Send(b.id, []byte("1"))
 		b.next(t)
@@ -287,9 +287,9 @@ func blockedCall(b *Config) {
 	}
 }
 
-// TestSlowHandshake occupies the places of connections that are not authenticated:
-// a node still gets through, and the places come free.
-func TestSlowHandshake(t *testing.T) {
+// TestSlowHandshakesDoNotLockOutPeers occupies the places of connections that are not
+// authenticated: a node still gets through, and the places come free.
+func TestSlowHandshakesDoNotLockOutPeers(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, net *memNet, a, b *testNode) {
 		for range handshakesMax + 10 {
 			conn, err := net.dial(t.Context(), "", "b")
@@ -320,8 +320,8 @@ func TestSlowHandshake(t *testing.T) {
 	})
 }
 
-// TestDialHangs dials an address that does not respond.
-func TestDialHangs(t *testing.T) {
+// TestHangingDialTimesOut dials an address that does not respond.
+func TestHangingDialTimesOut(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, net *memNet, a, b *testNode) {
 		b.s.set("hangs", "hangs")
 		net.listen("hangs") // nobody accepts

@@ -14,7 +14,7 @@ import (
 	"synod"
 )
 
-func TestThreeNodes(t *testing.T) {
+func TestMessagesArriveInOrderAmongThreeNodes(t *testing.T) {
 	s := newService(t)
 	nodes := []*testNode{s.node().serve(nil), s.node().serve(nil), s.node().serve(nil)}
 	const count = 500
@@ -76,8 +76,9 @@ func (n *testNode) deliver(t *testing.T, to *testNode, m []byte) received {
 	}
 }
 
-// TestSizes sends messages around every border of the buffers, and the largest.
-func TestSizes(t *testing.T) {
+// TestMessagesOfEachSizeArriveWhole sends messages around every border of the buffers, and the
+// largest.
+func TestMessagesOfEachSizeArriveWhole(t *testing.T) {
 	s := newService(t)
 	a, b := s.node(), s.node().serve(nil)
 	s.set(a.id, "")
@@ -103,7 +104,7 @@ func TestSizes(t *testing.T) {
 	}
 }
 
-func TestSendRefuses(t *testing.T) {
+func TestSendRefusesUnknownNodesItselfAndAfterClose(t *testing.T) {
 	s := newService(t)
 	n := s.node()
 	s.set(n.id, "")
@@ -125,8 +126,8 @@ func TestSendRefuses(t *testing.T) {
 	}
 }
 
-// TestConcurrentCalls has many calls in flight, each with its own response.
-func TestConcurrentCalls(t *testing.T) {
+// TestConcurrentCallsGetTheirOwnResponses has many calls in flight, each with its own response.
+func TestConcurrentCallsGetTheirOwnResponses(t *testing.T) {
 	s := newService(t)
 	a, b := s.node(), s.node().serve(nil)
 	s.set(a.id, "")
@@ -143,7 +144,7 @@ func TestConcurrentCalls(t *testing.T) {
 	wg.Wait()
 }
 
-func TestServeEnds(t *testing.T) {
+func TestServeEndsWithItsContextOrListener(t *testing.T) {
 	s := newService(t)
 	n := s.node()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestQueue compares the queue with a plain slice under random use.
-func TestQueue(t *testing.T) {
+// TestQueueMatchesASliceModel compares the queue with a plain slice under random use.
+func TestQueueMatchesASliceModel(t *testing.T) {
 	seed := uint64(time.Now().UnixNano()) //nolint:gosec // a seed
 	rng := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // a test's
 	var q queue
@@ -55,7 +55,7 @@ func TestQueue(t *testing.T) {
 	}
 }
 
-func TestQueueBounds(t *testing.T) {
+func TestQueueIsBoundedInSizeAndAge(t *testing.T) {
 	var q queue
 	now := time.Now()
 	if _, ok := q.push(make([]byte, MessageMax), now, false); !ok {
@@ -73,7 +73,7 @@ func TestQueueBounds(t *testing.T) {
 	}
 }
 
-func TestThrottle(t *testing.T) {
+func TestThrottleAllowsOneLogLinePerInterval(t *testing.T) {
 	var th throttle
 	now := time.Now()
 	for i, c := range []struct {

@@ -36,9 +36,9 @@ func selfSignedLeaf(t *testing.T, n *testNode) *tls.Certificate {
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: n.key}
 }
 
-// TestTrust shows certificates to a node, as the side that dials and as the side
-// that is dialled.
-func TestTrust(t *testing.T) {
+// TestOnlyEndorsedCertificatesAreTrusted shows certificates to a node, as the side that dials and
+// as the side that is dialled.
+func TestOnlyEndorsedCertificatesAreTrusted(t *testing.T) {
 	s := newService(t)
 	other := newService(t)
 	for name, c := range map[string]struct {
@@ -120,8 +120,8 @@ func mustParse(t *testing.T, c *tls.Certificate) *x509.Certificate {
 	return cert
 }
 
-// TestAuthority wants the certificate that endorses to be an authority's.
-func TestAuthority(t *testing.T) {
+// TestEndorserMustBeACertificateAuthority wants the certificate that endorses to be an authority's.
+func TestEndorserMustBeACertificateAuthority(t *testing.T) {
 	s := newService(t)
 	n := s.node()
 	leaf := mustParse(t, n.cert.Load())
@@ -149,8 +149,8 @@ func TestAuthority(t *testing.T) {
 	}
 }
 
-// TestWrongNode dials one node where another listens.
-func TestWrongNode(t *testing.T) {
+// TestDialRefusesAnotherNodeAtTheAddress dials one node where another listens.
+func TestDialRefusesAnotherNodeAtTheAddress(t *testing.T) {
 	s := newService(t)
 	a, b, c := s.node(), s.node(), s.node().serve(nil)
 	s.set(a.id, "")
@@ -162,8 +162,9 @@ func TestWrongNode(t *testing.T) {
 	}
 }
 
-// TestUnknownNode is dialled by a node of the service that it does not know yet.
-func TestUnknownNode(t *testing.T) {
+// TestUnknownNodeIsRefusedUntilItIsKnown is dialled by a node of the service that it does not know
+// yet.
+func TestUnknownNodeIsRefusedUntilItIsKnown(t *testing.T) {
 	s := newService(t)
 	a, b := s.node(), s.node().serve(nil)
 	_, err := a.Links.Call(t.Context(), b.id, nil)
@@ -216,8 +217,8 @@ func TestRemovedNodeIsNotDialled(t *testing.T) {
 	until(t, "the link is dropped", func() bool { return len(a.Stats()) == 0 })
 }
 
-// TestVersions lets releases meet.
-func TestVersions(t *testing.T) {
+// TestLinkNeedsACommonProtocolVersion lets releases meet.
+func TestLinkNeedsACommonProtocolVersion(t *testing.T) {
 	s := newService(t)
 	for _, c := range []struct {
 		oldest, newest uint16
@@ -253,9 +254,9 @@ func TestReadReplicaAvoidsOldNodes(t *testing.T) {
 	}
 }
 
-// TestRenewal replaces a node's certificate: the link stands, the next one shows
-// the new certificate.
-func TestRenewal(t *testing.T) {
+// TestRenewedCertificateIsUsedByTheNextLink replaces a node's certificate: the link stands, the
+// next one shows the new certificate.
+func TestRenewedCertificateIsUsedByTheNextLink(t *testing.T) {
 	s := newService(t)
 	a, b := s.node(), s.node().serve(nil)
 	s.set(a.id, "")
@@ -283,8 +284,9 @@ func TestRenewal(t *testing.T) {
 	})
 }
 
-// TestTLS refuses older TLS, another protocol, no certificate, and resumption.
-func TestTLS(t *testing.T) {
+// TestLinkRequiresMTLS13WithoutResumption refuses older TLS, another protocol, no certificate, and
+// resumption.
+func TestLinkRequiresMTLS13WithoutResumption(t *testing.T) {
 	s := newService(t)
 	a, b := s.node(), s.node().serve(nil)
 	s.set(a.id, "")

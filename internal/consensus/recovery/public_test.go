@@ -44,10 +44,9 @@ func ledgerOfCCF(t *testing.T) (dir string, log *ledger.Log, read func() *recove
 	return dir, log, read
 }
 
-// TestForgedNode reads a ledger to which whoever has its files added a node of
-// their own, and a signature by that: without the service's key nothing of it is
-// believed.
-func TestForgedNode(t *testing.T) {
+// TestSignatureOfAForgedNodeIsNotTrusted reads a ledger to which whoever has its files added a node
+// of their own, and a signature by that: without the service's key nothing of it is believed.
+func TestSignatureOfAForgedNodeIsNotTrusted(t *testing.T) {
 	dir, log, read := ledgerOfCCF(t)
 	want := read()
 	key, err := identity.NewKey(identity.Secp384r1)
@@ -108,9 +107,9 @@ func TestForgedNode(t *testing.T) {
 	}
 }
 
-// TestUnsignedView reads a ledger whose last entry, which no signature covers,
+// TestViewOfAnUnsignedEntryIsDropped reads a ledger whose last entry, which no signature covers,
 // claims a view that nobody has reached: it is dropped and costs nothing.
-func TestUnsignedView(t *testing.T) {
+func TestViewOfAnUnsignedEntryIsDropped(t *testing.T) {
 	_, log, read := ledgerOfCCF(t)
 	want := read()
 	next := log.Last() + 1
@@ -137,9 +136,9 @@ func TestUnsignedView(t *testing.T) {
 	}
 }
 
-// TestBadSignature changes a signature that nothing covers: the ledger ends with
+// TestLedgerEndsBeforeABadSignature changes a signature that nothing covers: the ledger ends with
 // the one before it, whatever else is looked at together with it.
-func TestBadSignature(t *testing.T) {
+func TestLedgerEndsBeforeABadSignature(t *testing.T) {
 	_, log, read := ledgerOfCCF(t)
 	want := read()
 	last := want.Signatures[len(want.Signatures)-1]
@@ -187,7 +186,7 @@ func coseOnly(t *testing.T) *ledger.Log {
 	return log
 }
 
-func TestCOSEOnly(t *testing.T) {
+func TestCOSEOnlyLedgerIsRecoveredWhole(t *testing.T) {
 	out, err := recovery.Public(t.Context(), coseOnly(t), kv.New(), recovery.Begin{}, func(synod.TxID) {})
 	if err != nil || out.Last.SeqNo != 9 || out.Reason != "" {
 		t.Errorf("got %+v, %v, want all 9 entries", out, err)

@@ -37,7 +37,7 @@ func ccfVector(t testing.TB) (Quote, ReportData) {
 	return Quote{Format: FormatVirtual, Evidence: text}, data
 }
 
-func TestVerifyCCF(t *testing.T) {
+func TestVerifyAcceptsCCFsVirtualQuote(t *testing.T) {
 	q, data := ccfVector(t)
 	claims, err := Verify(q, data)
 	if err != nil {
@@ -55,7 +55,7 @@ func TestVerifyCCF(t *testing.T) {
 	}
 }
 
-func TestVirtual(t *testing.T) {
+func TestVirtualEvidenceCarriesTheHashOfTheBinary(t *testing.T) {
 	dir := t.TempDir()
 	exe := filepath.Join(dir, "exe")
 	if err := os.WriteFile(exe, []byte("program"), 0o600); err != nil {
@@ -98,7 +98,7 @@ func TestVirtual(t *testing.T) {
 	}
 }
 
-func TestVerifyRefuses(t *testing.T) {
+func TestVerifyRefusesUnsupportedOrMalformedEvidence(t *testing.T) {
 	q, data := ccfVector(t)
 	good := string(q.Evidence)
 	for name, tc := range map[string]struct {
@@ -126,7 +126,7 @@ func TestVerifyRefuses(t *testing.T) {
 	}
 }
 
-func TestRefusing(t *testing.T) {
+func TestRefusingDriverAttestsNothing(t *testing.T) {
 	var d Driver = Refusing{}
 	if _, err := d.Attest(t.Context(), ReportData{}); !errors.Is(err, ErrRefused) {
 		t.Errorf("%v", err)

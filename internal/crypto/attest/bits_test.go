@@ -33,9 +33,9 @@ func eachBit(b []byte, n int, f func(bit int, changed []byte)) {
 	}
 }
 
-// TestEachBit changes single bits of real evidence. Each change must be noticed, by the check
-// that is about this part.
-func TestEachBit(t *testing.T) {
+// TestEachFlippedBitFailsItsOwnCheck changes single bits of real evidence. Each change must be
+// noticed, by the check that is about this part.
+func TestEachFlippedBitFailsItsOwnCheck(t *testing.T) {
 	for _, name := range []string{"cleanroom-aci-1", "tav-turin"} {
 		q, data, nonce := recorded(t, name)
 		v := attest.Verifier{Now: at("2026-12-18"), Nonce: nonce}

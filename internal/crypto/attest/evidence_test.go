@@ -40,8 +40,8 @@ func recorded(t testing.TB, name string) (attest.Quote, attest.ReportData, [32]b
 	return q, attest.ReportData(data[:32]), [32]byte(data[32:])
 }
 
-// TestRecordedEvidence has reports of real chips, each with the right verdict.
-func TestRecordedEvidence(t *testing.T) {
+// TestRecordedEvidenceGetsTheRightVerdict has reports of real chips, each with the right verdict.
+func TestRecordedEvidenceGetsTheRightVerdict(t *testing.T) {
 	const old = "SEV-SNP: Attestation version is 2 not >= expected minimum 3"
 	cases := map[string]struct {
 		cpuid string

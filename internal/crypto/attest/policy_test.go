@@ -12,9 +12,9 @@ import (
 	"synod/internal/crypto/attest/snp"
 )
 
-// TestPolicy has each way in which valid evidence fails a policy. Each has an error of its own,
-// and the first in CCF's order counts.
-func TestPolicy(t *testing.T) {
+// TestEachPolicyMismatchHasItsOwnError has each way in which valid evidence fails a policy. Each
+// has an error of its own, and the first in CCF's order counts.
+func TestEachPolicyMismatchHasItsOwnError(t *testing.T) {
 	const (
 		digest   = "73973b78d70cc68353426de188db5dfc57e5b766e399935fb73a61127ea26d20"
 		measured = "d0c9e2be22046e60779be88868cff64c2aa22047c15d3127ba495cee3fbc2854c5633f9da2096e6c64ae2b69bbff8082"
@@ -98,8 +98,9 @@ func TestPolicy(t *testing.T) {
 	}
 }
 
-// TestVirtualPolicy has virtual evidence, which rows for hardware do not let in.
-func TestVirtualPolicy(t *testing.T) {
+// TestHardwarePolicyDoesNotAdmitVirtualEvidence has virtual evidence, which rows for hardware do
+// not let in.
+func TestHardwarePolicyDoesNotAdmitVirtualEvidence(t *testing.T) {
 	evidence := file(t, "ccf_virtual_quote.json")
 	q := attest.Quote{Format: attest.FormatVirtual, Evidence: evidence}
 	var stated struct {
@@ -125,8 +126,8 @@ func TestVirtualPolicy(t *testing.T) {
 	}
 }
 
-// TestExplain lists all checks, and all that fail in the policy.
-func TestExplain(t *testing.T) {
+// TestExplainListsEveryCheckAndFailure lists all checks, and all that fail in the policy.
+func TestExplainListsEveryCheckAndFailure(t *testing.T) {
 	root, err := simulated.NewRoot()
 	if err != nil {
 		t.Fatal(err)

@@ -26,7 +26,7 @@ func virtualOf(t *testing.T, content string) *Virtual {
 	return v
 }
 
-func TestSealingKey(t *testing.T) {
+func TestSealingKeyIsStableAndBoundToTheBinary(t *testing.T) {
 	key, err := Seal(virtualOf(t, "program"), "")
 	if err != nil || key.Source != SourceDevelopment || key.TCB != "" {
 		t.Fatalf("%v, %v", key, err)

@@ -37,8 +37,8 @@ func secondOpinion(q attest.Quote) error {
 		&verify.Options{DisableCertFetching: true, Getter: noServer{}, Now: at("2026-12-18")()})
 }
 
-// TestSecondOpinion compares verdicts. Where they differ, the reason is known.
-func TestSecondOpinion(t *testing.T) {
+// TestVerdictsMatchASecondVerifier compares verdicts. Where they differ, the reason is known.
+func TestVerdictsMatchASecondVerifier(t *testing.T) {
 	for name, differs := range map[string]string{
 		"tav-milan": "", "tav-genoa": "", "cleanroom-aci-1": "", "cleanroom-cvm": "",
 		"tav-turin":       "theirs: ",                                                               // does not know Turin's certificates

@@ -41,7 +41,7 @@ func item(t *testing.T, h string) (any, error) {
 	return v, err
 }
 
-func TestValues(t *testing.T) {
+func TestCBORValuesDecodeToGoValues(t *testing.T) {
 	for h, want := range map[string]any{
 		"00":                 int64(0),
 		"17":                 int64(23),
@@ -71,7 +71,7 @@ func TestValues(t *testing.T) {
 	}
 }
 
-func TestValuesRefused(t *testing.T) {
+func TestMalformedOrNonCanonicalCBORIsRefused(t *testing.T) {
 	for name, h := range map[string]string{
 		"nothing":              "",
 		"long 0":               "1800",
@@ -126,7 +126,7 @@ func TestValuesRefused(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRefusesMalformedMessages(t *testing.T) {
 	good, err := SignGov(newKey(t, elliptic.P256()), "kid", GovHeader{MsgType: MsgAck, CreatedAt: 1}, []byte("p"))
 	if err != nil {
 		t.Fatal(err)
@@ -181,7 +181,7 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-func TestVerifyErrors(t *testing.T) {
+func TestVerifyRefusesWrongKeysAndSignatures(t *testing.T) {
 	p256, p384 := newKey(t, elliptic.P256()), newKey(t, elliptic.P384())
 	sign := func(key *ecdsa.PrivateKey) *Message {
 		b, err := SignGov(key, "kid", GovHeader{}, nil)
@@ -231,9 +231,9 @@ func TestVerifyErrors(t *testing.T) {
 	}
 }
 
-// TestGovService holds the bytes of the headers that name a service: the browser
+// TestServiceHeadersKeepTheirBytes holds the bytes of the headers that name a service: the browser
 // makes the same.
-func TestGovService(t *testing.T) {
+func TestServiceHeadersKeepTheirBytes(t *testing.T) {
 	h := GovHeader{MsgType: MsgAck, CreatedAt: 1, Service: "ab", ServiceOnly: true}
 	const want = "a6" + "0126" + "0442" + "6964" + // alg ES256, kid "id"
 		"766363662e676f762e6d73672e637265617465645f6174" + "01" +
@@ -256,7 +256,7 @@ func TestGovService(t *testing.T) {
 	}
 }
 
-func TestGovTypes(t *testing.T) {
+func TestGovernanceHeadersMustHaveTheRightTypes(t *testing.T) {
 	base := func(n int) []byte {
 		b := appendMap(nil, n)
 		b = appendInt(appendInt(b, labelAlg), AlgES384)

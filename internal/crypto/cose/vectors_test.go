@@ -75,7 +75,7 @@ func governance(t testing.TB) []string {
 	return names
 }
 
-func TestGovernanceVectors(t *testing.T) {
+func TestGovernanceVectorsVerifyAndEncodeTheSame(t *testing.T) {
 	for _, path := range governance(t) {
 		name := filepath.Base(path)
 		t.Run(name, func(t *testing.T) {
@@ -170,7 +170,7 @@ func serviceAt(v synod.View) string {
 	return map[synod.View]string{2: "service-1", 4: "service-2", 6: "service-3"}[v]
 }
 
-func TestLedgerSignatures(t *testing.T) {
+func TestLedgerSignaturesVerifyOnlyOverTheirRoot(t *testing.T) {
 	var list []struct {
 		TxID synod.TxID
 		Root string
@@ -217,7 +217,7 @@ func TestLedgerSignatures(t *testing.T) {
 	}
 }
 
-func TestApplicationVectors(t *testing.T) {
+func TestProofAndReceiptVectorsEncodeTheSame(t *testing.T) {
 	proofs, err := filepath.Glob("testdata/responses/cbor_merkle_proof-*.cbor")
 	if err != nil || len(proofs) == 0 {
 		t.Fatal(err)
@@ -263,7 +263,7 @@ func TestApplicationVectors(t *testing.T) {
 	}
 }
 
-func TestEndorsements(t *testing.T) {
+func TestEndorsementVectorsVerifyAndEncodeTheSame(t *testing.T) {
 	var rows []struct {
 		Endorsement  []byte
 		EndorsingKey []byte      `json:"endorsing_key"`

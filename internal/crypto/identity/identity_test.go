@@ -113,7 +113,7 @@ func parsedPEM(t *testing.T, text string, err error) *x509.Certificate {
 	return c
 }
 
-func TestServiceCertificate(t *testing.T) {
+func TestServiceCertificateHasCCFsShape(t *testing.T) {
 	want := certificate(t, "service-1_cert.pem")
 	der, err := SelfSigned(newKey(t), SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: want.NotBefore, Days: days(want)})
 	got := parsed(t, der, err)
@@ -126,7 +126,7 @@ func TestServiceCertificate(t *testing.T) {
 	}
 }
 
-func TestNodeCertificates(t *testing.T) {
+func TestNodeCertificatesHaveCCFsShape(t *testing.T) {
 	want := certificate(t, "node-1.pem")
 	der, err := SelfSigned(newKey(t), SelfSignedRequest{
 		Subject: "CN=CCF Node", SANs: []string{"iPAddress:127.0.0.1"}, NotBefore: want.NotBefore, Days: days(want),
@@ -156,7 +156,7 @@ func TestNodeCertificates(t *testing.T) {
 	sameShape(t, parsedPEM(t, text, err), want)
 }
 
-func TestCSR(t *testing.T) {
+func TestCSRHasCCFsShape(t *testing.T) {
 	parse := func(text []byte) *x509.CertificateRequest {
 		block, _ := pem.Decode(text)
 		r, err := x509.ParseCertificateRequest(block.Bytes)
@@ -176,7 +176,7 @@ func TestCSR(t *testing.T) {
 	}
 }
 
-func TestEndorseService(t *testing.T) {
+func TestServiceEndorsementChainsToItsNodes(t *testing.T) {
 	want := certificate(t, "service-1_endorsed.pem")
 	key := newKey(t)
 	der, err := SelfSigned(key, SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: want.NotBefore, Days: days(want)})
@@ -196,7 +196,7 @@ func TestEndorseService(t *testing.T) {
 	}
 }
 
-func TestParticipants(t *testing.T) {
+func TestMemberAndUserCertificatesHaveCCFsShape(t *testing.T) {
 	for name, tc := range map[string]struct {
 		who, cert string
 		curve     Curve
@@ -249,7 +249,7 @@ func TestKeysOfCCF(t *testing.T) {
 	}
 }
 
-func TestIdentifiers(t *testing.T) {
+func TestNodeAndMemberIDsMatchCCF(t *testing.T) {
 	node := certificate(t, "node-1.pem")
 	if id := NodeIDOf(node.PublicKey); id != "0ae2a0cc1a167e1633198b2a634e43ecb0b74e160da9e62c7b0124489ecfe616" {
 		t.Errorf("node ID %s", string(id))
@@ -263,7 +263,7 @@ func TestIdentifiers(t *testing.T) {
 	}
 }
 
-func TestPEMRefused(t *testing.T) {
+func TestPEMOfTheWrongKindIsRefused(t *testing.T) {
 	cert, key, csr := read(t, "node-1.pem"), read(t, "member0_privk.pem"), read(t, "node-1_csr.pem")
 	rsaKey, rsaPub := read(t, "member0_enc_privk.pem"), read(t, "member0_enc_pubk.pem")
 	garbage := []byte("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")
@@ -303,7 +303,7 @@ func TestPEMRefused(t *testing.T) {
 	}
 }
 
-func TestPeriods(t *testing.T) {
+func TestValidityPeriodMustBeInRange(t *testing.T) {
 	key := newKey(t)
 	now := time.Date(2026, 11, 23, 16, 24, 13, 999, time.FixedZone("", 3600))
 	for name, tc := range map[string]struct {
@@ -336,7 +336,7 @@ func TestPeriods(t *testing.T) {
 	}
 }
 
-func TestEndorseRefuses(t *testing.T) {
+func TestEndorseRefusesInvalidRequests(t *testing.T) {
 	key := newKey(t)
 	der, err := SelfSigned(key, SelfSignedRequest{Subject: "CN=x", NotBefore: time.Now(), Days: 1})
 	issuer := parsed(t, der, err)
@@ -396,7 +396,7 @@ func TestSubjectAndAlternativeNamesAreValidated(t *testing.T) {
 	}
 }
 
-func TestEncryptionKeys(t *testing.T) {
+func TestEncryptionKeysAreRSA2048Pairs(t *testing.T) {
 	private, public, err := NewEncryptionKey()
 	if err != nil {
 		t.Fatal(err)
@@ -412,7 +412,7 @@ func TestEncryptionKeys(t *testing.T) {
 	var _ *rsa.PublicKey = pub.(*rsa.PublicKey)
 }
 
-func TestDigest(t *testing.T) {
+func TestDigestSignatureVerifiesOnlyItsDigest(t *testing.T) {
 	for _, c := range []Curve{Secp256r1, Secp384r1} {
 		key, err := NewKey(c)
 		if err != nil {
@@ -429,8 +429,8 @@ func TestDigest(t *testing.T) {
 	}
 }
 
-// TestOpenSSL asks openssl, where there is one, whether the chain holds.
-func TestOpenSSL(t *testing.T) {
+// TestOpenSSLAcceptsTheChain asks openssl, where there is one, whether the chain holds.
+func TestOpenSSLAcceptsTheChain(t *testing.T) {
 	openssl, err := exec.LookPath("openssl")
 	if err != nil {
 		t.Skip("no openssl")

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestParseTime(t *testing.T) {
+func TestParseTimeReadsEachSupportedFormat(t *testing.T) {
 	for text, want := range map[string]string{
 		"251123145045Z":                    "20251123145045Z",
 		"690101000000Z":                    "19690101000000Z",

@@ -56,7 +56,7 @@ func text(t testing.TB, m map[string]string) []byte {
 	return b
 }
 
-func TestGolden(t *testing.T) {
+func TestConversionsMatchGoldenKeys(t *testing.T) {
 	for _, g := range goldens(t) {
 		t.Run(g.Name, func(t *testing.T) {
 			kid := g.PublicJWK["kid"]
@@ -93,8 +93,8 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// TestSpellings: what OpenSSL's base64 and big numbers let pass in CCF.
-func TestSpellings(t *testing.T) {
+// TestSpellingsThatCCFAcceptsAreAccepted: what OpenSSL's base64 and big numbers let pass in CCF.
+func TestSpellingsThatCCFAcceptsAreAccepted(t *testing.T) {
 	short, p384 := goldenNamed(t, "P-256 short"), goldenNamed(t, "P-384")
 	for _, tc := range []struct {
 		name          string
@@ -119,7 +119,7 @@ func TestSpellings(t *testing.T) {
 	}
 }
 
-func TestRefusedJWK(t *testing.T) {
+func TestInvalidJWKMembersAreRefused(t *testing.T) {
 	p256, p384 := goldenNamed(t, "P-256"), goldenNamed(t, "P-384")
 	rsa, other := goldenNamed(t, "RSA 2048"), goldenNamed(t, "RSA 2047")
 	ed, x := goldenNamed(t, "Ed25519"), goldenNamed(t, "X25519")
@@ -185,7 +185,7 @@ func TestRefusedJWK(t *testing.T) {
 	}
 }
 
-func TestRefusedJSON(t *testing.T) {
+func TestJSONThatIsNoJWKIsRefused(t *testing.T) {
 	for in, want := range map[string]string{
 		``: "the key is not a JSON object", `undefined`: "the key is not a JSON object", `null`: "the key is not a JSON object",
 		`[]`: "the key is not a JSON object", `"EC"`: "the key is not a JSON object",
@@ -204,7 +204,7 @@ func TestRefusedJSON(t *testing.T) {
 	}
 }
 
-func TestRefusedPEM(t *testing.T) {
+func TestInvalidPEMIsRefused(t *testing.T) {
 	p256, rsa, ed := goldenNamed(t, "P-256"), goldenNamed(t, "RSA 2048"), goldenNamed(t, "Ed25519")
 	broken := strings.Replace(p256.Private, "MIGH", "MIGI", 1)
 	large := "-----BEGIN PUBLIC KEY-----\n" + strings.Repeat(strings.Repeat("A", 64)+"\n", 1+derMax/48) + "-----END PUBLIC KEY-----\n"

@@ -55,7 +55,7 @@ func golden(t testing.TB) (v vectors, key *rsa.PrivateKey) {
 	return v, k.(*rsa.PrivateKey)
 }
 
-func TestAES(t *testing.T) {
+func TestAESKeyWrapMatchesRFC5649(t *testing.T) {
 	v, _ := golden(t)
 	// The examples of RFC 5649, section 6.
 	key := "5840df6e29b02af1ab493b705bf16ea1ae8338f4dcc176a8"
@@ -132,7 +132,7 @@ func TestAESInitialValue(t *testing.T) {
 	}
 }
 
-func TestAESRefused(t *testing.T) {
+func TestAESKeyWrapRefusesInvalidSizes(t *testing.T) {
 	key := make([]byte, 16)
 	size := func(n int) string {
 		return fmt.Sprintf("the wrapped key has %d bytes, not a multiple of 8 from 16 to 16777224", n)
@@ -166,7 +166,7 @@ func TestAESRefused(t *testing.T) {
 	}
 }
 
-func TestOAEP(t *testing.T) {
+func TestOAEPUnwrapsVectorsAndItsOwnOutput(t *testing.T) {
 	v, key := golden(t)
 	for _, e := range v.OAEP {
 		got, err := UnwrapOAEP(key, e.Wrapped, e.Label)
@@ -193,7 +193,7 @@ func TestOAEP(t *testing.T) {
 	}
 }
 
-func TestOAEPAES(t *testing.T) {
+func TestOAEPAESUnwrapsVectorsAndItsOwnOutput(t *testing.T) {
 	v, key := golden(t)
 	for _, e := range v.OAEPAES {
 		got, err := UnwrapOAEPAES(key, e.Wrapped, e.Label)

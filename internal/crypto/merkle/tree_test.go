@@ -21,7 +21,7 @@ func golden() *Tree {
 	return t
 }
 
-func TestGoldenRoots(t *testing.T) {
+func TestRootsMatchGoldenValues(t *testing.T) {
 	want := map[uint64]string{
 		0: strings.Repeat("00", 32),
 		1: "632959f31641075aa6848d91649123edb324aca48206c605ea0bbe43590dceec",
@@ -136,7 +136,7 @@ func checkTree(t *testing.T, tree *Tree, leaves []Hash) {
 	}
 }
 
-func TestAgainstDefinition(t *testing.T) {
+func TestTreeMatchesItsDefinitionAtEachSize(t *testing.T) {
 	leaves := leavesTo(40)
 	for n := range leaves {
 		tree := New()
@@ -147,7 +147,7 @@ func TestAgainstDefinition(t *testing.T) {
 	}
 }
 
-func TestRandomWalk(t *testing.T) {
+func TestTreeMatchesItsDefinitionAfterRandomOperations(t *testing.T) {
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		tree, leaves := New(), leavesTo(0)
@@ -204,7 +204,7 @@ func TestFlushKeepsMemorySmall(t *testing.T) {
 	}
 }
 
-func TestRangeErrors(t *testing.T) {
+func TestIndexesOutsideTheTreeAreRefused(t *testing.T) {
 	tree := golden()
 	tree.FlushTo(3)
 	for name, f := range map[string]func() error{
@@ -229,7 +229,7 @@ func TestRangeErrors(t *testing.T) {
 	}
 }
 
-func TestDeserialiseRefuses(t *testing.T) {
+func TestDeserialiseRefusesMalformedTrees(t *testing.T) {
 	good, err := golden().Serialise(5, 6)
 	if err != nil {
 		t.Fatal(err)

@@ -97,7 +97,7 @@ func TestAnotherServerIsRefusedWithAHint(t *testing.T) {
 	}
 }
 
-func TestDialRefuses(t *testing.T) {
+func TestDialRefusesPlainHTTPAndInvalidAuthority(t *testing.T) {
 	for _, cfg := range []Config{{URL: "http://a:1"}, {URL: "a:1"}, {URL: "https://a:1", Authority: []byte("no PEM")}} {
 		if _, err := Dial(cfg); err == nil {
 			t.Errorf("%+v was taken", cfg)

@@ -82,8 +82,8 @@ func TestFilterAcceptsAzureSyntax(t *testing.T) {
 	}
 }
 
-// TestRefusedFilters: what is not understood is not half of a response.
-func TestRefusedFilters(t *testing.T) {
+// TestUnsupportedFiltersAreRefusedWhole: what is not understood is not half of a response.
+func TestUnsupportedFiltersAreRefusedWhole(t *testing.T) {
 	for filter, why := range map[string]string{
 		"tagName eq env": `"env"`, "tagName eq 'env": `"'env"`, "tagName": "incomplete", "tagName eq": "incomplete",
 		"tagName eq 'a' tagValue eq 'b'": `"tagValue"`, "tagName eq 'a' and": "incomplete", "plan/publisher eq 'x'": `"plan/publisher"`,

@@ -95,8 +95,8 @@ func TestWritesHonourETags(t *testing.T) {
 	s.want(t, 412, "DELETE", base+"/bank"+azure, "", "If-Match", "*")
 }
 
-// TestConcurrentWrites: who asks for no ETag is never told of one.
-func TestConcurrentWrites(t *testing.T) {
+// TestConcurrentWritesWithoutETagNeverFailOnOne: who asks for no ETag is never told of one.
+func TestConcurrentWritesWithoutETagNeverFailOnOne(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	var group sync.WaitGroup

@@ -8,7 +8,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-func TestIdentityService(t *testing.T) {
+func TestIdentityServiceRespondsWithoutAuthentication(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	get := func(status int) response {

@@ -55,8 +55,8 @@ func TestOptionalPropertiesAcceptEmptyStrings(t *testing.T) {
 	}
 }
 
-// TestBadRequests is each wrong input, and what its sender is told.
-func TestBadRequests(t *testing.T) {
+// TestBadRequestsNameTheirFaultAndChangeNothing is each wrong input, and what its sender is told.
+func TestBadRequestsNameTheirFaultAndChangeNothing(t *testing.T) {
 	s := newService(t, func(c *Config) {
 		c.CheckTarget = func(address string) error {
 			if !strings.HasPrefix(address, "store:") {

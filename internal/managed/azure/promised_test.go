@@ -9,10 +9,10 @@ import (
 	"synod/internal/managed/model"
 )
 
-// TestPromisedRoutes keeps each operation of the management API and of the
-// identity service, with the api-versions and the right that it asks for, the
-// properties that are sent and answered, and the codes of errors.
-func TestPromisedRoutes(t *testing.T) {
+// TestPromisedRoutesKeepVersionsRightsAndProperties keeps each operation of the management API and
+// of the identity service, with the api-versions and the right that it asks for, the properties
+// that are sent and answered, and the codes of errors.
+func TestPromisedRoutesKeepVersionsRightsAndProperties(t *testing.T) {
 	offered := map[string]string{}
 	asks := map[versionRule]string{versionAny: "any api-version", versionNetwork: "an api-version of networks", versionOwn: "our own api-version", versionNone: "no api-version"}
 	for _, r := range routes {

@@ -29,7 +29,7 @@ func TestFullDiskIsReported(t *testing.T) {
 	s.logs.Reset()
 }
 
-func TestPaths(t *testing.T) {
+func TestPathsIgnoreCaseAndTrailingSlash(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", base+"/Bank"+azure, createBody())
@@ -79,7 +79,7 @@ func TestRequestIDs(t *testing.T) {
 	}
 }
 
-func TestMetrics(t *testing.T) {
+func TestMetricsShowNodesAndRequests(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", base+"/bank"+azure, createBody())

@@ -47,7 +47,7 @@ func (a response) bearer(t *testing.T) []string {
 	return []string{"Authorization", fmt.Sprint("Bearer ", a.field(t, "token"))}
 }
 
-func TestAccessTokens(t *testing.T) {
+func TestAccessTokensAreLimitedListedAndAudited(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	s.assign(t, "group:ops", "owner", sub)

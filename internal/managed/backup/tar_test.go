@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestWriteTar(t *testing.T) {
+func TestTarArchiveUnpacksToAValidBackup(t *testing.T) {
 	st, err := OpenDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestIncidents(t *testing.T) {
+func TestOneIncidentIsOpenAndOnlyTheNewestAreKept(t *testing.T) {
 	c := newClock()
 	s := openTestStore(t, c)
 	n := put(t, s, testNetwork("Bank"), Precondition{}, nil)

@@ -79,7 +79,7 @@ func TestInvitationIsAcceptedOnce(t *testing.T) {
 	}
 }
 
-func TestInvitationLimits(t *testing.T) {
+func TestInvitationsAreValidatedBoundedAndExpire(t *testing.T) {
 	c := newClock()
 	s, err := OpenStore(t.Context(), filepath.Join(t.TempDir(), "server.db"), c.now)
 	if err != nil {
@@ -122,8 +122,9 @@ func TestInvitationLimits(t *testing.T) {
 	}
 }
 
-// TestSessionsEnd bounds the sessions of one user, and forgets them after their time.
-func TestSessionsEnd(t *testing.T) {
+// TestSessionsAreBoundedAndExpire bounds the sessions of one user, and forgets them after their
+// time.
+func TestSessionsAreBoundedAndExpire(t *testing.T) {
 	c := newClock()
 	s, err := OpenStore(t.Context(), filepath.Join(t.TempDir(), "server.db"), c.now)
 	if err != nil {

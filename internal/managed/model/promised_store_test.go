@@ -35,9 +35,9 @@ func releasedStore(t *testing.T, version string) string {
 	return filepath.Join(dir, "server.db")
 }
 
-// TestPromisedStore opens the store of each release, twice: its networks,
+// TestPromisedStoreOfEachReleaseOpens opens the store of each release, twice: its networks,
 // operations, roles and audit log are there, and what was encrypted is readable.
-func TestPromisedStore(t *testing.T) {
+func TestPromisedStoreOfEachReleaseOpens(t *testing.T) {
 	promises.Stored(t)
 	for _, version := range promises.Releases {
 		t.Run(version, func(t *testing.T) { wantReleased(t, releasedStore(t, version)) })
@@ -130,9 +130,9 @@ func TestPromisedPeopleAndIncidents(t *testing.T) {
 	}
 }
 
-// TestPromisedMigrations: a store remembers how many migrations it has seen, so that
+// TestPromisedMigrationsStayUnchanged: a store remembers how many migrations it has seen, so that
 // a released one stays as it is and in its place.
-func TestPromisedMigrations(t *testing.T) {
+func TestPromisedMigrationsStayUnchanged(t *testing.T) {
 	sums := map[string]string{ // SHA-256
 		"001_initial.sql":        "b625048c289c64f3bc406fd00a1df506bbbd59569640ed8a0f1516e090e4397c",
 		"002_ended_sessions.sql": "0deefbcf3f9ef9689b525044479cc88e4b6ecaf4b9e313c4296dc8ae106f3d08",
@@ -164,9 +164,9 @@ func TestPromisedMigrations(t *testing.T) {
 	}
 }
 
-// TestPromisedContent keeps the properties of what the store holds as JSON: a row need
-// not have all of them.
-func TestPromisedContent(t *testing.T) {
+// TestPromisedContentKeepsItsProperties keeps the properties of what the store holds as JSON: a row
+// need not have all of them.
+func TestPromisedContentKeepsItsProperties(t *testing.T) {
 	offered := map[string]string{}
 	for name, content := range map[string]any{
 		"desired": Desired{}, "status": Status{}, "step": OperationStep{}, "result": MessageResult{}, "error": Error{}, "identity": NetworkID{},

@@ -10,7 +10,7 @@ import (
 	"synod/internal/managed/model/storetest"
 )
 
-func TestStore(t *testing.T) {
+func TestSQLiteStoreMeetsTheStoreContract(t *testing.T) {
 	storetest.Run(t, func(t *testing.T, c *storetest.Clock) storetest.Store {
 		s, err := model.OpenStore(t.Context(), filepath.Join(t.TempDir(), "server.db"), c.Now)
 		if err != nil {

@@ -134,7 +134,7 @@ func TestANewerStoreIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestPruning(t *testing.T) {
+func TestOldOperationsArePruned(t *testing.T) {
 	c := newClock()
 	s := openTestStore(t, c)
 	n := put(t, s, testNetwork("bank"), Precondition{}, nil)
@@ -171,7 +171,7 @@ func TestPruning(t *testing.T) {
 	}
 }
 
-func TestWatch(t *testing.T) {
+func TestWatchReportsChangesUntilItsContextEnds(t *testing.T) {
 	s := openTestStore(t, newClock())
 	ctx, cancel := context.WithCancel(t.Context())
 	changes := s.Watch(ctx)
@@ -269,9 +269,9 @@ func TestAuditEntryPrecedesChange(t *testing.T) {
 	}
 }
 
-// TestManyWriters is what a server does: requests, a reconciler and an audit
+// TestConcurrentWritersAllSucceed is what a server does: requests, a reconciler and an audit
 // log at once, on one file.
-func TestManyWriters(t *testing.T) {
+func TestConcurrentWritersAllSucceed(t *testing.T) {
 	s := openTestStore(t, newClock())
 	n := put(t, s, testNetwork("bank"), Precondition{}, nil)
 	var group sync.WaitGroup

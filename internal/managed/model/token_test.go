@@ -2,9 +2,9 @@ package model
 
 import "testing"
 
-// TestTokenLimit: for all roles and kinds of scopes, a token has a right exactly if both its owner and
-// its own role have it.
-func TestTokenLimit(t *testing.T) {
+// TestTokenHasOnlyRightsOfBothOwnerAndRole: for all roles and kinds of scopes, a token has a right
+// exactly if both its owner and its own role have it.
+func TestTokenHasOnlyRightsOfBothOwnerAndRole(t *testing.T) {
 	const networks = "/subscriptions/a/resourceGroups/g/providers/" + NetworkType
 	scopes := []string{"/", "/subscriptions/a", "/subscriptions/ab", "/subscriptions/A/resourcegroups/G", networks + "/bank", networks + "/bank2"}
 	var all []RoleAssignment

@@ -9,7 +9,7 @@ import (
 	"synod/internal/managed/model"
 )
 
-func TestAlerts(t *testing.T) {
+func TestAlertChangesAreAuditedAndSecretsHidden(t *testing.T) {
 	s := newService(t, nil)
 	cookie := s.signIn()
 	do := func(status int, method, path, body string) string {

@@ -21,7 +21,7 @@ func TestCSVCellIsNeverAFormula(t *testing.T) {
 	}
 }
 
-func TestIncompleteExport(t *testing.T) {
+func TestExportOfALaggingIndexIsMarkedIncomplete(t *testing.T) {
 	for _, behind := range []bool{false, true} {
 		var file strings.Builder
 		e := &csvExport{w: csv.NewWriter(&file)}

@@ -16,8 +16,8 @@ type closing struct {
 
 func (c closing) Write(b []byte) (int, error) { return len(b), c.Close() }
 
-// TestFailedExport loses the index during an export: the download must fail.
-func TestFailedExport(t *testing.T) {
+// TestDownloadFailsWhenTheIndexIsLost loses the index during an export: the download must fail.
+func TestDownloadFailsWhenTheIndexIsLost(t *testing.T) {
 	s := newService(t, nil)
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/portal/v1/networks/net-1/governance/export?format=json", nil)
 	r.Header.Set("Cookie", s.signIn())

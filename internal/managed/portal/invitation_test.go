@@ -150,8 +150,8 @@ func TestInvitedKeySeesOneNetwork(t *testing.T) {
 	s.want(http.StatusForbidden, "POST", "/portal/v1/session", body(t, in), post...)
 }
 
-// TestRefusedKeys gives signatures that prove nothing.
-func TestRefusedKeys(t *testing.T) {
+// TestInvalidKeyProofsAreRefused gives signatures that prove nothing.
+func TestInvalidKeyProofsAreRefused(t *testing.T) {
 	s := newService(t, nil)
 	key, other := newBrowserKey(t), newBrowserKey(t)
 	for name, test := range map[string]struct {

@@ -157,7 +157,7 @@ func (s *service) signIn() string {
 	return cookieOf(resp)
 }
 
-func TestSessions(t *testing.T) {
+func TestRequestsNeedAValidSession(t *testing.T) {
 	s := newService(t, nil)
 	s.want(http.StatusUnauthorized, "GET", "/portal/v1/summary", "")
 	s.want(http.StatusUnauthorized, "GET", "/portal/v1/summary", "", "Cookie", "__Host-synod=AAAA")
@@ -185,8 +185,8 @@ func TestSessions(t *testing.T) {
 	s.want(http.StatusUnauthorized, "GET", "/portal/v1/summary", "", "Cookie", cookie)
 }
 
-// TestLongToken names the limit for a token that no cookie holds.
-func TestLongToken(t *testing.T) {
+// TestOversizedTokenIsRefusedWithTheLimit names the limit for a token that no cookie holds.
+func TestOversizedTokenIsRefusedWithTheLimit(t *testing.T) {
 	s := newService(t, nil)
 	for _, size := range []int{2801, 10_000} {
 		text := s.want(http.StatusRequestEntityTooLarge, "POST", "/portal/v1/session", `{"token":"`+strings.Repeat("x", size)+`"}`,
@@ -199,7 +199,7 @@ func TestLongToken(t *testing.T) {
 
 // Who has signed out is signed out everywhere: a copy of the cookie is worth nothing,
 // here or after a restart, and an event stream that it opened ends at once.
-func TestSignOut(t *testing.T) {
+func TestSignOutEndsCookieCopiesAndStreams(t *testing.T) {
 	s := newService(t, nil)
 	cookie, other := s.signIn(), s.signIn()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second) // of the stream, should it not end
@@ -346,7 +346,7 @@ func TestNodeProxyPassesNoSessionData(t *testing.T) {
 	s.want(http.StatusBadGateway, "GET", to+"any/node/network", "", "Cookie", cookie)
 }
 
-func TestFiles(t *testing.T) {
+func TestPagesAreServedWithSecurityHeaders(t *testing.T) {
 	s := newService(t, nil)
 	resp, _ := s.ask("GET", "/portal/networks/net-1", "", "Accept", "text/html")
 	csp := resp.Header.Get("Content-Security-Policy")
@@ -375,7 +375,7 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-func TestEvents(t *testing.T) {
+func TestEventStreamReportsChanges(t *testing.T) {
 	s := newService(t, nil)
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/portal/v1/events", http.NoBody)
 	if err != nil {
@@ -409,7 +409,7 @@ func TestEvents(t *testing.T) {
 	}
 }
 
-func TestLedgerViews(t *testing.T) {
+func TestLedgerViewsShowEntriesWithoutLocalPaths(t *testing.T) {
 	s := newService(t, nil)
 	cookie := s.signIn()
 	text := s.want(http.StatusOK, "GET", "/portal/v1/networks/net-1/ledger?before=41", "", "Cookie", cookie)

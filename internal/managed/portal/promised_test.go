@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// TestPromisedRoutes keeps the routes that scripts call: in a session, the portal
+// TestPromisedRoutesKeepTheirHandlers keeps the routes that scripts call: in a session, the portal
 // answers them as it answers its own pages.
-func TestPromisedRoutes(t *testing.T) {
+func TestPromisedRoutesKeepTheirHandlers(t *testing.T) {
 	p, err := New(Config{})
 	if err != nil {
 		t.Fatal(err)

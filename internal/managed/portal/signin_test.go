@@ -182,8 +182,9 @@ func TestSignInAtIssuer(t *testing.T) {
 	}
 }
 
-// TestListedSessions: everybody ends their own sessions, and an owner those of others.
-func TestListedSessions(t *testing.T) {
+// TestOnlyOwnersEndTheSessionsOfOthers: everybody ends their own sessions, and an owner those of
+// others.
+func TestOnlyOwnersEndTheSessionsOfOthers(t *testing.T) {
 	s := newService(t, nil)
 	owner, other := s.signIn(), s.signIn()
 	secret, _ := s.invite(owner, `{"name":"Contoso"}`)

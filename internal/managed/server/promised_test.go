@@ -61,9 +61,9 @@ func releasedData(t *testing.T, version string) (dir string, then time.Time) {
 	return dir, then
 }
 
-// TestPromisedData finds the metrics and proposals of a release's network. Each of these
-// files would be replaced without an error if it could not be read.
-func TestPromisedData(t *testing.T) {
+// TestPromisedDataOfEachReleaseIsRead finds the metrics and proposals of a release's network. Each
+// of these files would be replaced without an error if it could not be read.
+func TestPromisedDataOfEachReleaseIsRead(t *testing.T) {
 	promises.Stored(t)
 	log := slog.New(slog.NewTextHandler(t.Output(), nil))
 	for _, version := range promises.Since("0.2.0") {

@@ -23,14 +23,14 @@ func pair(t *testing.T) (a, b net.Conn, err error) {
 }
 
 // Go's own suite for connections: large transfers, deadlines, Close, and calls at the same time.
-func TestDirect(t *testing.T) {
+func TestDirectMeetsTheNetConnContract(t *testing.T) {
 	nettest.TestConn(t, func() (net.Conn, net.Conn, func(), error) {
 		a, b, err := pair(t)
 		return Direct(a), Direct(b), func() { _, _ = a.Close(), b.Close() }, err
 	})
 }
 
-func TestErrors(t *testing.T) {
+func TestDirectReportsResetAndClose(t *testing.T) {
 	a, b, err := pair(t)
 	if err == nil {
 		err = errors.Join(b.(*net.TCPConn).SetLinger(0), b.Close())

@@ -146,7 +146,7 @@ func TestEndpointWithoutAuthenticationAcceptsAnyCaller(t *testing.T) {
 	}
 }
 
-func TestRefusal(t *testing.T) {
+func TestRefusalListsEachPolicyAndItsChallenge(t *testing.T) {
 	tx := newTx(t, nil)
 	cases := map[string]struct {
 		policies  []app.Policy
@@ -329,9 +329,9 @@ func BenchmarkUserCert(b *testing.B) {
 	}
 }
 
-// TestConcurrentCache shares one cache between requests that are under way at
-// once, as the streams of an HTTP/2 session may.
-func TestConcurrentCache(t *testing.T) {
+// TestSharedCacheKeepsConcurrentCallersApart shares one cache between requests that are under way
+// at once, as the streams of an HTTP/2 session may.
+func TestSharedCacheKeepsConcurrentCallersApart(t *testing.T) {
 	users := []*person{valid(t), valid(t)}
 	rows := map[string]map[string]string{tables.UserCerts: {}, tables.Users: {}}
 	for i, u := range users {

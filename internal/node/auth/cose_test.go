@@ -55,7 +55,7 @@ func newAssembly(t testing.TB) *assembly {
 	return a
 }
 
-func TestMemberCOSE(t *testing.T) {
+func TestMemberCOSEAcceptsOnlyValidMemberSignatures(t *testing.T) {
 	a := newAssembly(t)
 	outsider := valid(t)
 	ballot := cose.GovHeader{MsgType: "ballot", ProposalID: "p", CreatedAt: 12}
@@ -208,7 +208,7 @@ func detached(t testing.TB, b []byte) []byte {
 	return out
 }
 
-func TestUserCOSE(t *testing.T) {
+func TestUserCOSEAcceptsOnlyValidUserSignatures(t *testing.T) {
 	a := newAssembly(t)
 	caller, err, _ := try(t, a.tx, signed(t, a.user, a.user.ID(), cose.GovHeader{}, "hello"), app.UserCOSE)
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 	"synod/internal/store/tables"
 )
 
-// TestCurves: COSE's algorithms -9, -51 and -52, and tokens with ES256, ES384 and ES512, are
-// accepted with a key on their own curve, and with no other.
-func TestCurves(t *testing.T) {
+// TestAlgorithmsAcceptOnlyKeysOnTheirCurve: COSE's algorithms -9, -51 and -52, and tokens with
+// ES256, ES384 and ES512, are accepted with a key on their own curve, and with no other.
+func TestAlgorithmsAcceptOnlyKeysOnTheirCurve(t *testing.T) {
 	text, err := os.ReadFile("testdata/curves.json")
 	if err != nil {
 		t.Fatal(err)

@@ -2,7 +2,7 @@ package auth
 
 import "testing"
 
-func TestSplitURL(t *testing.T) {
+func TestSplitURLReturnsHostAndPath(t *testing.T) {
 	for url, want := range map[string][2]string{
 		"https://a.b/c/d?x#y":    {"a.b", "/c/d"},
 		"https://a.b:443/c":      {"a.b", "/c"},
@@ -25,7 +25,7 @@ func TestSplitURL(t *testing.T) {
 	}
 }
 
-func TestIssuerAllowed(t *testing.T) {
+func TestIssuerMustMatchTheKeysConstraint(t *testing.T) {
 	tid := func(s string) *string { return &s }
 	const multi = "https://login.microsoftonline.com/{tenantid}/v2.0"
 	for name, tc := range map[string]struct {

@@ -225,7 +225,7 @@ func TestLargeTokenKey(t *testing.T) {
 	}
 }
 
-func TestBearer(t *testing.T) {
+func TestMalformedAuthorizationHeaderIsRefused(t *testing.T) {
 	tx := newTx(t, nil)
 	for value, want := range map[string]string{
 		"Bearer":    "Authorization header only contains one field",
@@ -242,8 +242,8 @@ func TestBearer(t *testing.T) {
 	}
 }
 
-// TestTokenCache takes the key away under one session's cache.
-func TestTokenCache(t *testing.T) {
+// TestCachedTokenIsRefusedOnceItsKeyIsGone takes the key away under one session's cache.
+func TestCachedTokenIsRefusedOnceItsKeyIsGone(t *testing.T) {
 	key := rsaKey()
 	token := issue(t, key, `{"alg":"RS256","kid":"k"}`, `{"iss":"i","exp":9999999999}`)
 	cache := &auth.Cache{}

@@ -45,7 +45,7 @@ func TestParseSmallestHasDefaults(t *testing.T) {
 	}
 }
 
-func TestLoadRendered(t *testing.T) {
+func TestLoadReadsARenderedConfiguration(t *testing.T) {
 	c, err := Load("testdata/rendered_start.json", 0)
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +72,7 @@ func TestLoadRendered(t *testing.T) {
 	}
 }
 
-func TestLoadFull(t *testing.T) {
+func TestLoadReadsEveryKey(t *testing.T) {
 	c, err := Load("testdata/full.json", 0)
 	if err != nil {
 		t.Fatal(err)
@@ -99,7 +99,7 @@ func TestLoadFull(t *testing.T) {
 	}
 }
 
-func TestParseFaults(t *testing.T) {
+func TestParseReportsEveryFault(t *testing.T) {
 	replace := func(old, with string) string {
 		if !strings.Contains(smallest, old) {
 			panic("no " + old)
@@ -243,9 +243,9 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// TestSavedAgain reads a configuration, and the files that it names, as editors and
-// PowerShell save them.
-func TestSavedAgain(t *testing.T) {
+// TestConfigurationIsReadAsEditorsSaveIt reads a configuration, and the files that it names, as
+// editors and PowerShell save them.
+func TestConfigurationIsReadAsEditorsSaveIt(t *testing.T) {
 	want, err := Parse([]byte(smallest))
 	if err != nil {
 		t.Fatal(err)

@@ -70,7 +70,7 @@ func TestPrivateKeysAreLeftOut(t *testing.T) {
 	}
 }
 
-func TestRecoveryThreshold(t *testing.T) {
+func TestRecoveryThresholdFollowsTheMembersRoles(t *testing.T) {
 	participant := MemberFiles{EncryptionKeyFile: "k"}
 	owner := MemberFiles{EncryptionKeyFile: "k", RecoveryRole: RoleOwner}
 	none := MemberFiles{EncryptionKeyFile: "k", RecoveryRole: RoleNonParticipant}
@@ -102,7 +102,7 @@ func TestRecoveryThreshold(t *testing.T) {
 	}
 }
 
-func TestSplitAddress(t *testing.T) {
+func TestSplitAddressAcceptsOnlyValidHostsAndPorts(t *testing.T) {
 	for address, want := range map[string]string{
 		"127.0.0.1:80":      "127.0.0.1 80",
 		"host":              "host 0",

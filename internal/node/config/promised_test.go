@@ -20,9 +20,9 @@ var asWritten = cmp.Options{cmpopts.IgnoreFields(Config{}, "Text", "Findings"), 
 // nowDefault are keys that were required, and whose value in the files is their default today.
 var nowDefault = []string{"attestation.snp_endorsements_servers.0.url", "network.rpc_interfaces.echo.app_protocol"}
 
-// TestPromisedKeys keeps each key of a node's configuration: the files are read,
+// TestPromisedKeysKeepTheirEffect keeps each key of a node's configuration: the files are read,
 // and no key in them can be left out without a difference.
-func TestPromisedKeys(t *testing.T) {
+func TestPromisedKeysKeepTheirEffect(t *testing.T) {
 	for _, name := range []string{"start", "join", "recover"} {
 		text, err := os.ReadFile("testdata/promised_" + name + ".json")
 		if err != nil {
@@ -66,8 +66,8 @@ func eachKey(v any, at string, f func(key string)) {
 	}
 }
 
-// TestPromisedDefaults keeps what a key means that is not in the file.
-func TestPromisedDefaults(t *testing.T) {
+// TestPromisedDefaultsStayUnchanged keeps what a key means that is not in the file.
+func TestPromisedDefaultsStayUnchanged(t *testing.T) {
 	smallest, err := Load("testdata/promised_smallest.json", 0)
 	if err != nil {
 		t.Fatal(err)

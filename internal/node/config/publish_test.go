@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestPublish(t *testing.T) {
+func TestPublishedHostCompletesTheAddresses(t *testing.T) {
 	for _, c := range []struct{ bind, published, host, want string }{
 		{"0.0.0.0:8080", "", "node-0.bank.svc", "node-0.bank.svc:8080"},
 		{"10.0.0.5:8080", "", "node-0", "node-0:8080"},

@@ -7,8 +7,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestTranslate compares files of other releases with the files that must mean the same.
-func TestTranslate(t *testing.T) {
+// TestFilesOfOtherReleasesKeepTheirMeaning compares files of other releases with the files that
+// must mean the same.
+func TestFilesOfOtherReleasesKeepTheirMeaning(t *testing.T) {
 	before := func(key string) func(string) string {
 		return func(more string) string { return strings.Replace(smallest, key, more+", "+key, 1) }
 	}

@@ -146,9 +146,9 @@ func newcomer(t *testing.T, said io.Writer, missing []ledger.ChunkFile, peers ..
 	return b
 }
 
-// TestBackfillRefuses has a node that is wrong in some way asked first. Its file is refused with
-// the reason, and the next node provides it.
-func TestBackfillRefuses(t *testing.T) {
+// TestBackfillRefusesAWrongFileAndAsksTheNextNode has a node that is wrong in some way asked first.
+// Its file is refused with the reason, and the next node provides it.
+func TestBackfillRefusesAWrongFileAndAsksTheNextNode(t *testing.T) {
 	files, begun := pastFiles(t)
 	for name, x := range map[string]struct {
 		instead func(http.ResponseWriter, *http.Request, string) bool
@@ -258,9 +258,9 @@ func TestBackfillSparesDisk(t *testing.T) {
 	}
 }
 
-// TestBackfillResumes interrupts a fetch. The next attempt continues where it ended, also if the
-// part that is there was damaged.
-func TestBackfillResumes(t *testing.T) {
+// TestBackfillResumesAnInterruptedFetch interrupts a fetch. The next attempt continues where it
+// ended, also if the part that is there was damaged.
+func TestBackfillResumesAnInterruptedFetch(t *testing.T) {
 	files, begun := pastFiles(t)
 	for _, damaged := range []bool{false, true} {
 		var said bytes.Buffer
@@ -290,8 +290,9 @@ func TestBackfillResumes(t *testing.T) {
 	}
 }
 
-// TestBackfillRepairs finds a damaged file of its own on the way to a missing one, and replaces it.
-func TestBackfillRepairs(t *testing.T) {
+// TestBackfillReplacesADamagedLocalFile finds a damaged file of its own on the way to a missing
+// one, and replaces it.
+func TestBackfillReplacesADamagedLocalFile(t *testing.T) {
 	files, begun := pastFiles(t)
 	var said bytes.Buffer
 	b := newcomer(t, &said, files[2:3], newHolder(t, nil))
@@ -339,8 +340,9 @@ func TestBackfillFindsNewNode(t *testing.T) {
 	}
 }
 
-// TestBackfillWaits has no node with the file. The next attempt comes after a pause.
-func TestBackfillWaits(t *testing.T) {
+// TestBackfillPausesWhenNoNodeHasTheFile has no node with the file. The next attempt comes after a
+// pause.
+func TestBackfillPausesWhenNoNodeHasTheFile(t *testing.T) {
 	files, begun := pastFiles(t)
 	var said bytes.Buffer
 	ctx, cancel := context.WithTimeout(t.Context(), 3500*time.Millisecond)

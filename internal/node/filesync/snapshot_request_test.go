@@ -7,7 +7,7 @@ import (
 	"synod"
 )
 
-func TestSnapshotClock(t *testing.T) {
+func TestSnapshotIsDueOnTheLeaderAfterIntervalAndCount(t *testing.T) {
 	clock := snapshotClock{interval: time.Minute, countMin: 2, at: time.Unix(0, 0)}
 	for _, x := range []struct {
 		why                 string

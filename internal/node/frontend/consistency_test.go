@@ -32,10 +32,10 @@ type promise struct {
 	acked int // newest number that the session knows of
 }
 
-// TestRandomHistories: a session sees all of its writes that were answered
-// until it is told that it is lost; a linearizable read sees all that was
-// committed before, and nothing that is not.
-func TestRandomHistories(t *testing.T) {
+// TestRandomHistoriesKeepSessionAndLinearizableConsistency: a session sees all of its writes that
+// were answered until it is told that it is lost; a linearizable read sees all that was committed
+// before, and nothing that is not.
+func TestRandomHistoriesKeepSessionAndLinearizableConsistency(t *testing.T) {
 	responded := map[string]int{}
 	for seed := range uint64(300) {
 		synctest.Test(t, func(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"synod/internal/node/series"
 )
 
-func TestCounts(t *testing.T) {
+func TestResponsesAreCountedByStatusAndLatency(t *testing.T) {
 	var s Server
 	for _, a := range []struct {
 		status int

@@ -12,9 +12,9 @@ import (
 	"synod/internal/store/kv"
 )
 
-// TestRefuses asks what becomes of requests whose bodies are not there yet: what is
-// refused is refused with its body too, in the same way.
-func TestRefuses(t *testing.T) {
+// TestEarlyRefusalMatchesRefusalWithTheBody asks what becomes of requests whose bodies are not
+// there yet: what is refused is refused with its body too, in the same way.
+func TestEarlyRefusalMatchesRefusalWithTheBody(t *testing.T) {
 	known := clientCert(t)
 	for name, test := range map[string]struct {
 		at        synod.NodeID // default n1, which leads

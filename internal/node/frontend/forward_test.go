@@ -15,8 +15,8 @@ import (
 	"synod/internal/node/httpd"
 )
 
-// TestForwardingRules: which node responds when a client asks a follower.
-func TestForwardingRules(t *testing.T) {
+// TestFollowerForwardsByTheEndpointsRule: which node responds when a client asks a follower.
+func TestFollowerForwardsByTheEndpointsRule(t *testing.T) {
 	for _, prefix := range []string{"/app", "/gov", "/node", ""} {
 		s := newService(t, 3, nil)
 		c := s.dial(t, "n2")
@@ -56,8 +56,9 @@ func TestForwardingRules(t *testing.T) {
 	}
 }
 
-// TestForwardedWhole: nothing of a request or a response is lost on the way.
-func TestForwardedWhole(t *testing.T) {
+// TestForwardingLosesNothingOfRequestOrResponse: nothing of a request or a response is lost on the
+// way.
+func TestForwardingLosesNothingOfRequestOrResponse(t *testing.T) {
 	s := newService(t, 2, nil)
 	c := s.dial(t, "n2")
 	c.want(c.send("POST /app/who?a=%20b", []byte("body")), 401, synod.CodeInvalidAuthenticationInfo)
@@ -94,7 +95,7 @@ func TestForwardedIgnoresInterfaces(t *testing.T) {
 	}
 }
 
-func TestForwardingFails(t *testing.T) {
+func TestFailedForwardingTellsTheClientWhy(t *testing.T) {
 	const timedOut = "Request was forwarded to node n[n1], but no response was received after 3000ms"
 	for name, test := range map[string]struct {
 		prepare func(s *fakeService)
@@ -264,9 +265,9 @@ func TestForwardedInFlight(t *testing.T) {
 	c.want(c.do("POST /app/put?k=a&v=1"), 200, "n1 wrote 1")
 }
 
-// TestForwardedWait: a forwarded write may wait for commit, and is answered
-// before the node that forwards gives up.
-func TestForwardedWait(t *testing.T) {
+// TestForwardedWaitEndsBeforeTheForwardingTimeout: a forwarded write may wait for commit, and is
+// answered before the node that forwards gives up.
+func TestForwardedWaitEndsBeforeTheForwardingTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newService(t, 2, nil)
 		c := s.dial(t, "n2")

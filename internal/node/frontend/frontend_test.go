@@ -24,7 +24,7 @@ func routes(t *testing.T, list ...string) *router {
 	return r
 }
 
-func TestMatch(t *testing.T) {
+func TestRoutesMatchByMethodAndTemplate(t *testing.T) {
 	r := routes(t,
 		"GET /a", "POST /a", "GET /nodes/self", "GET /nodes/{id}", "DELETE /nodes/{id}",
 		"POST /members/{memberId}:ack", "GET /a/{x}/c", "GET /a/{y}/{z}",
@@ -81,7 +81,7 @@ func TestMethodNotAllowed(t *testing.T) {
 	}
 }
 
-func TestChooseApplication(t *testing.T) {
+func TestPathsWithoutAKnownPrefixGoToTheApplication(t *testing.T) {
 	s := &Server{mounts: map[string]*mount{"/app": {Mount: Mount{Prefix: "/app"}}, "/node": {Mount: Mount{Prefix: "/node"}}}}
 	for path, want := range map[string]string{
 		"/node/state": "/node /state", "/app/log": "/app /log", "/log": "/app /log", "/node": "/app /node",
@@ -94,13 +94,13 @@ func TestChooseApplication(t *testing.T) {
 	}
 }
 
-func TestOperationID(t *testing.T) {
+func TestOperationIDJoinsMethodAndPath(t *testing.T) {
 	if got, want := operationID("GET", "/app/log/private/raw_text/{id}"), "GetAppLogPrivateRawTextId"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
-func TestWaitMode(t *testing.T) {
+func TestWaitHeaderAcceptsOnlyKnownValues(t *testing.T) {
 	for value, want := range map[string]wait{"": waitNone, "committed": waitCommitted, "receipt": waitReceipt} {
 		req := &app.Request{Header: app.Header{{Name: "x-synod-wait", Value: value}}}
 		if got, err := waitMode(req); err != nil || got != want {

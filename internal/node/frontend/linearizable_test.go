@@ -12,9 +12,9 @@ import (
 
 const linearizable = "x-synod-consistency: linearizable"
 
-// TestLinearizable: a linearizable read shows what is committed, on any node,
-// and never what is not.
-func TestLinearizable(t *testing.T) {
+// TestLinearizableReadShowsOnlyCommittedState: a linearizable read shows what is committed, on any
+// node, and never what is not.
+func TestLinearizableReadShowsOnlyCommittedState(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		s := newService(t, nodes, nil)
 		w := s.dial(t, "n1")
@@ -80,7 +80,7 @@ func TestLinearizableBeforeCompaction(t *testing.T) {
 	}
 }
 
-func TestLinearizableRefused(t *testing.T) {
+func TestConsistencyHeaderIsRefusedWhereItCannotApply(t *testing.T) {
 	s := newService(t, 2, nil)
 	for _, at := range []synod.NodeID{"n1", "n2"} {
 		c := s.dial(t, at)

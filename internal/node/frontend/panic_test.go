@@ -10,9 +10,9 @@ import (
 	"synod/internal/store/kv"
 )
 
-// TestOwnPanic: a broken invariant of the node goes on through the response to an
-// application's request.
-func TestOwnPanic(t *testing.T) {
+// TestPanicOfTheNodeItselfIsNotContained: a broken invariant of the node goes on through the
+// response to an application's request.
+func TestPanicOfTheNodeItselfIsNotContained(t *testing.T) {
 	s := newService(t, 1, nil).nodes["n1"].Server
 	store := kv.New()
 	store.Load()

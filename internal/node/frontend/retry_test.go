@@ -7,9 +7,9 @@ import (
 	"synod/internal/consensus"
 )
 
-// TestRetryAfter wants every refusal for want of room to say when to try again, also one
-// that comes from the primary.
-func TestRetryAfter(t *testing.T) {
+// TestOverloadRefusalsCarryRetryAfter wants every refusal for want of room to say when to try
+// again, also one that comes from the primary.
+func TestOverloadRefusalsCarryRetryAfter(t *testing.T) {
 	for name, refuse := range map[string]func(*fakeNode){
 		"too many bytes wait": func(n *fakeNode) { n.refuses = consensus.ErrTooMuch },
 		"the disk is full":    func(n *fakeNode) { n.refuses = consensus.ErrFull },

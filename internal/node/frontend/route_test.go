@@ -9,7 +9,7 @@ import (
 	"synod/internal/node/config"
 )
 
-func TestRedirect(t *testing.T) {
+func TestRedirectsFollowTheConfiguredResolvers(t *testing.T) {
 	byRole := func(role string) *config.Resolver {
 		return &config.Resolver{Kind: config.KindNodeByRole, Role: role}
 	}
@@ -66,9 +66,9 @@ func TestRedirect(t *testing.T) {
 	}
 }
 
-// TestRedirectInterface: a redirect goes to the interface of the same name, and
-// only to nodes that have one.
-func TestRedirectInterface(t *testing.T) {
+// TestRedirectGoesToTheInterfaceOfTheSameName: a redirect goes to the interface of the same name,
+// and only to nodes that have one.
+func TestRedirectGoesToTheInterfaceOfTheSameName(t *testing.T) {
 	s := newService(t, 3, func(n *fakeNode) {
 		n.ifaces["main"] = config.Interface{Redirections: &config.Redirections{}}
 		if n.id != "n2" {
@@ -105,9 +105,9 @@ func TestRedirectInterface(t *testing.T) {
 	c.want(c.do("POST /app/put"), 503, synod.CodePrimaryNotFound)
 }
 
-// TestAcceptedEndpoints: an interface with a list serves what is on it, and nothing if
-// there is nothing on it, as in CCF.
-func TestAcceptedEndpoints(t *testing.T) {
+// TestInterfaceServesOnlyItsAcceptedEndpoints: an interface with a list serves what is on it, and
+// nothing if there is nothing on it, as in CCF.
+func TestInterfaceServesOnlyItsAcceptedEndpoints(t *testing.T) {
 	s := newService(t, 1, nil)
 	n := s.nodes["n1"]
 	for name, tc := range map[string]struct {

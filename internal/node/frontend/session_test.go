@@ -43,8 +43,8 @@ func TestSessionEndsWithItsView(t *testing.T) {
 	}
 }
 
-// TestSessionText is CCF's.
-func TestSessionText(t *testing.T) {
+// TestLostSessionMessageMatchesCCF is CCF's.
+func TestLostSessionMessageMatchesCCF(t *testing.T) {
 	s := newService(t, 2, nil)
 	c := s.dial(t, "n1")
 	c.do("GET /app/get")

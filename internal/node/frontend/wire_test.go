@@ -54,8 +54,8 @@ func TestWireRoundTrip(t *testing.T) {
 	}
 }
 
-// TestWireLayout fixes the bytes: nodes of two releases read each other.
-func TestWireLayout(t *testing.T) {
+// TestForwardedMessagesKeepTheirWireFormat fixes the bytes: nodes of two releases read each other.
+func TestForwardedMessagesKeepTheirWireFormat(t *testing.T) {
 	r := &forwardedRequest{
 		iface: "i", unsecured: true, sessionID: 1, view: 2, seen: synod.TxID{View: 3, SeqNo: 4}, timeout: 5 * time.Millisecond,
 		req: &app.Request{Method: "GET", URL: "/u", Body: []byte("b"), Header: app.Header{{Name: "n", Value: "v"}}},
@@ -74,7 +74,7 @@ func TestWireLayout(t *testing.T) {
 	}
 }
 
-func TestWireRefuses(t *testing.T) {
+func TestMalformedForwardedMessagesAreRefused(t *testing.T) {
 	for name, change := range map[string]func(*forwardedRequest){
 		"no method":            func(r *forwardedRequest) { r.req.Method = "" },
 		"lower-case method":    func(r *forwardedRequest) { r.req.Method = "get" },

@@ -15,7 +15,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-func TestAcknowledge(t *testing.T) {
+func TestAcknowledgingTheStateDigestActivatesAMember(t *testing.T) {
 	s := newService(t, plain)
 	m, plainMember := newMember(t), newMember(t)
 	s.write(func(tx *kv.Tx) {

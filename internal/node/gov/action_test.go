@@ -20,9 +20,9 @@ import (
 
 type args = map[string]any
 
-// TestActions proposes each action of the default constitution, has it
+// TestEachDefaultActionHasItsEffect proposes each action of the default constitution, has it
 // accepted and looks at what it did.
-func TestActions(t *testing.T) {
+func TestEachDefaultActionHasItsEffect(t *testing.T) {
 	someone, other := newMember(t), newMember(t)
 	_, encryptionKey, err := identity.NewEncryptionKey()
 	if err != nil {
@@ -208,9 +208,9 @@ func keyRow(t testing.TB, issuer string, m *member) string {
 	return `[{"issuer":"` + issuer + `","public_key":"` + base64.StdEncoding.EncodeToString(spki) + `"}]`
 }
 
-// TestRefusedActions are proposals that the default constitution does not let
-// in, with the words that it has for them.
-func TestRefusedActions(t *testing.T) {
+// TestInvalidActionsAreRefusedWithTheirReason are proposals that the default constitution does not
+// let in, with the words that it has for them.
+func TestInvalidActionsAreRefusedWithTheirReason(t *testing.T) {
 	s := newService(t, constitutions.Default())
 	m := s.addMembers(1)[0]
 	id := strings.Repeat("ab", 32)
@@ -308,8 +308,8 @@ func TestRefusedActions(t *testing.T) {
 	}
 }
 
-// TestMajority counts votes as the default constitution does.
-func TestMajority(t *testing.T) {
+// TestDefaultConstitutionNeedsAStrictMajority counts votes as the default constitution does.
+func TestDefaultConstitutionNeedsAStrictMajority(t *testing.T) {
 	s := newService(t, constitutions.Default())
 	m := s.addMembers(4)
 	body := action(t, "trigger_snapshot", nil)
@@ -329,8 +329,8 @@ func TestMajority(t *testing.T) {
 	}
 }
 
-// TestDrop has a change of the rules end every other open proposal.
-func TestDrop(t *testing.T) {
+// TestNewConstitutionDropsOpenProposals has a change of the rules end every other open proposal.
+func TestNewConstitutionDropsOpenProposals(t *testing.T) {
 	s := newService(t, constitutions.Default())
 	m := s.addMembers(3)
 	other, _ := s.propose(m[1], action(t, "trigger_snapshot", nil)).value(t, "proposalId").(string)
@@ -350,9 +350,9 @@ func TestDrop(t *testing.T) {
 	}
 }
 
-// TestFailedEffect is a node that cannot do what was accepted: the last ballot
-// fails and the proposal stays open.
-func TestFailedEffect(t *testing.T) {
+// TestProposalStaysOpenWhenItsEffectFails is a node that cannot do what was accepted: the last
+// ballot fails and the proposal stays open.
+func TestProposalStaysOpenWhenItsEffectFails(t *testing.T) {
 	s := newService(t, constitutions.Default())
 	m := s.addMembers(2)
 	s.node.fault = errors.New("no machinery for that")
@@ -369,10 +369,10 @@ func TestFailedEffect(t *testing.T) {
 	}
 }
 
-// TestEvaluations counts runs of the constitution's top level: one for
+// TestConstitutionIsEvaluatedOncePerCall counts runs of the constitution's top level: one for
 // validate, one for each resolve, one for apply
 // (CCF: tests/governance.py, single_node).
-func TestEvaluations(t *testing.T) {
+func TestConstitutionIsEvaluatedOncePerCall(t *testing.T) {
 	s := newService(t, constitutions.Default()+`
 console.info("top level");
 actions.set("just_log", {
@@ -393,8 +393,8 @@ actions.set("just_log", {
 	}
 }
 
-// TestIdentity checks the proposal ID against its definition.
-func TestIdentity(t *testing.T) {
+// TestProposalIDMatchesItsDefinition checks the proposal ID against its definition.
+func TestProposalIDMatchesItsDefinition(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(1)[0]
 	root := sha256.Sum256(fmt.Append(nil, s.store.Tip().SeqNo))
@@ -418,9 +418,9 @@ func TestIdentity(t *testing.T) {
 	}
 }
 
-// TestRuntimeOptions lets a service give governance more than the defaults,
-// never less.
-func TestRuntimeOptions(t *testing.T) {
+// TestRuntimeOptionsOnlyRaiseGovernanceLimits lets a service give governance more than the
+// defaults, never less.
+func TestRuntimeOptionsOnlyRaiseGovernanceLimits(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(1)[0]
 	big := parts(t, map[string]string{"valid": `{ const a = new Uint8Array(120 << 20); ({ valid: a.length > 0 }); }`})

@@ -258,10 +258,10 @@ func TestAllActionsListed(t *testing.T) {
 	}
 }
 
-// TestAgainstCCF proposes the same to CCF's own default constitution and to
+// TestDefaultConstitutionMatchesCCFs proposes the same to CCF's own default constitution and to
 // ours, and compares what is refused and every row that is written. It needs
 // CCF's tree, named by CCF_TREE.
-func TestAgainstCCF(t *testing.T) {
+func TestDefaultConstitutionMatchesCCFs(t *testing.T) {
 	tree := os.Getenv("CCF_TREE")
 	if tree == "" {
 		t.Skip("CCF_TREE does not name a checkout of CCF, whose constitution is the other side of this comparison")

@@ -36,7 +36,7 @@ func (s *service) unsigned(m *member, method, path, body string) *response {
 	return s.send(&app.Request{Method: method, Path: "/gov" + path, Body: []byte(body), ClientCert: m.CertDER})
 }
 
-func TestClassicProposal(t *testing.T) {
+func TestClassicAndDatedAPIsDecideTheSameProposal(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(3)
 	const body, throws = "{ \"actions\": [] }\n", "export function vote() { throw 1 }"
@@ -90,7 +90,7 @@ func TestClassicRefusesProposals(t *testing.T) {
 	s.send(signedRequest("/proposals?", dated.Body)).is(t, 400, "ProposalReplay")
 }
 
-func TestClassicWithdrawal(t *testing.T) {
+func TestClassicAPIWithdrawsAProposal(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(2)
 	id, _ := s.propose(m[0], "{}").value(t, "proposalId").(string)
@@ -102,7 +102,7 @@ func TestClassicWithdrawal(t *testing.T) {
 	s.classic(m[0], path, "withdrawal", id, "").is(t, 400, "ProposalNotOpen")
 }
 
-func TestClassicActivation(t *testing.T) {
+func TestClassicAPIActivatesAMember(t *testing.T) {
 	s := newService(t, plain)
 	m := newMember(t)
 	s.unsigned(m, "POST", "/ack/update_state_digest", "").is(t, 401, "InvalidAuthenticationInfo")
@@ -129,7 +129,7 @@ func TestClassicActivation(t *testing.T) {
 	s.get("/members").is(t, 200, `{%q:{"cert":%q,"member_data":null,"public_encryption_key":null,"status":"Active"}}`, m.id, m.CertPEM)
 }
 
-func TestClassicRecovery(t *testing.T) {
+func TestClassicAPITakesSharesOnlyDuringRecovery(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(2)
 	const share = `{"share":"AQ=="}`
@@ -152,7 +152,7 @@ func TestClassicRecovery(t *testing.T) {
 	s.unsigned(m[0], "POST", "/recovery_share", share).is(t, 403, "NodeAlreadyRecovering")
 }
 
-func TestClassicTables(t *testing.T) {
+func TestClassicAPIServesGovernanceTables(t *testing.T) {
 	s := newService(t, "the <rules>")
 	s.write(func(tx *kv.Tx) {
 		tx.Put(tables.Modules, []byte("/a.js"), []byte("1"))

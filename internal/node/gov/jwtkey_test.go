@@ -49,7 +49,7 @@ func keysBy(t *testing.T, tx *kv.Tx) []string {
 	return all
 }
 
-func TestSigningKeys(t *testing.T) {
+func TestSigningKeysAreStoredPerIssuer(t *testing.T) {
 	store := kv.New()
 	tx := store.Begin()
 	defer tx.Release()
@@ -146,9 +146,9 @@ func TestUnknownKeyTypes(t *testing.T) {
 	}
 }
 
-// TestRefreshEntra: one set of keys signs tokens of both versions, and names the issuer of
-// v2.0. The metadata say which tokens are meant.
-func TestRefreshEntra(t *testing.T) {
+// TestRefreshTakesTheEntraIssuerFromMetadata: one set of keys signs tokens of both versions, and
+// names the issuer of v2.0. The metadata say which tokens are meant.
+func TestRefreshTakesTheEntraIssuerFromMetadata(t *testing.T) {
 	const tenant, personal = "fa15d692-e9c7-4460-a743-29f2956fd429", "9188040d-6c67-4c5b-b112-36a304b66dad"
 	for _, tc := range []struct {
 		name, issuer, published string

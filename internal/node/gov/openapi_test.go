@@ -37,10 +37,9 @@ func api(t *testing.T, s *service, query string) (text string, responded bool, e
 	return string(c.Response().Body), responded, err
 }
 
-// TestDocuments compares the documents with the endpoints that there are: all
-// of them, no other, each with what it takes; and every reference leads
-// somewhere.
-func TestDocuments(t *testing.T) {
+// TestOpenAPIDocumentsListExactlyTheEndpoints compares the documents with the endpoints that there
+// are: all of them, no other, each with what it takes; and every reference leads somewhere.
+func TestOpenAPIDocumentsListExactlyTheEndpoints(t *testing.T) {
 	s := newService(t, plain)
 	for _, version := range []string{"2023-06-01-preview", "2024-07-01"} {
 		text, responded, err := api(t, s, "api-version="+version)
@@ -95,8 +94,8 @@ func TestDocuments(t *testing.T) {
 	}
 }
 
-// TestDocumentedShapes compares the members of real responses with the schemas.
-func TestDocumentedShapes(t *testing.T) {
+// TestResponsesMatchTheirSchemas compares the members of real responses with the schemas.
+func TestResponsesMatchTheirSchemas(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(2)
 	text, _, err := api(t, s, "api-version=2024-07-01")

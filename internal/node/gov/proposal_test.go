@@ -50,7 +50,7 @@ func parts(t testing.TB, p map[string]string) string {
 	return string(b)
 }
 
-func TestLifecycle(t *testing.T) {
+func TestProposalIsOpenUntilBallotsDecideIt(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(3)
 	majority := parts(t, map[string]string{"resolve": `yes > 1 ? "Accepted" : "Open"`, "apply": `ccf.kv["public:ccf.gov.mark"].set(ccf.strToBuf("a"), ccf.strToBuf(proposalId))`})
@@ -137,7 +137,7 @@ func votes(m map[*member]bool) string {
 	return strings.Join(all, ",")
 }
 
-func TestWithdraw(t *testing.T) {
+func TestOnlyTheProposerWithdrawsAnOpenProposal(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(2)
 	waits := parts(t, map[string]string{"resolve": `yes > 1 ? "Accepted" : "Open"`})
@@ -169,10 +169,10 @@ func TestWithdraw(t *testing.T) {
 	}
 }
 
-// TestFailures are constitutions and ballots that do not do what they should.
-// Whatever happens, nothing is left of the request, and the response is logged
+// TestFailingConstitutionWritesNothingAndIsLoggedOnce are constitutions and ballots that do not do
+// what they should. Whatever happens, nothing is left of the request, and the response is logged
 // once.
-func TestFailures(t *testing.T) {
+func TestFailingConstitutionWritesNothingAndIsLoggedOnce(t *testing.T) {
 	const timeout = "Operation took too long to complete."
 	cases := map[string]struct {
 		constitution string // "" means plain
@@ -242,8 +242,8 @@ func TestFailures(t *testing.T) {
 	}
 }
 
-// TestBallotFailures are ballots that do not vote.
-func TestBallotFailures(t *testing.T) {
+// TestFailingBallotsDoNotCount are ballots that do not vote.
+func TestFailingBallotsDoNotCount(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(3)
 	body := parts(t, map[string]string{"resolve": `yes > 0 ? "Accepted" : "Open"`})
@@ -445,8 +445,8 @@ func (s *service) len(table string) int {
 	return tx.Len(table)
 }
 
-// TestNoRoot is a node that cannot say what the state is.
-func TestNoRoot(t *testing.T) {
+// TestProposalFailsWithoutAMerkleRoot is a node that cannot say what the state is.
+func TestProposalFailsWithoutAMerkleRoot(t *testing.T) {
 	s := newService(t, plain)
 	m := s.addMembers(1)[0]
 	s.node.root = func(synod.SeqNo) ([32]byte, error) { return [32]byte{}, fmt.Errorf("flushed") }

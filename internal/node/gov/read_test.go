@@ -10,7 +10,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-func TestVersions(t *testing.T) {
+func TestUnsupportedAPIVersionIsRefused(t *testing.T) {
 	s := newService(t, plain)
 	const both, newest = "The supported api-versions are: 2023-06-01-preview, 2024-07-01, latest", "The supported api-versions are: 2024-07-01, latest"
 	for name, tc := range map[string]struct {
@@ -39,7 +39,7 @@ func TestVersions(t *testing.T) {
 	}
 }
 
-func TestReads(t *testing.T) {
+func TestReadEndpointsShowTheTables(t *testing.T) {
 	s := newService(t, plain)
 	member, user, node := strings.Repeat("aa", 32), strings.Repeat("bb", 32), strings.Repeat("cc", 32)
 	proposal := strings.Repeat("dd", 32)
@@ -153,8 +153,8 @@ func TestServiceAfterRecovery(t *testing.T) {
 	}
 }
 
-// TestBrokenTables are rows that no one should have written.
-func TestBrokenTables(t *testing.T) {
+// TestMalformedRowsCauseErrorResponses are rows that no one should have written.
+func TestMalformedRowsCauseErrorResponses(t *testing.T) {
 	s := newService(t, plain)
 	id := strings.Repeat("aa", 32)
 	s.write(func(tx *kv.Tx) {

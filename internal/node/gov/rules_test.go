@@ -66,9 +66,9 @@ func several(t *testing.T, actions ...args) string {
 
 const someKey = "-----BEGIN PUBLIC KEY-----\nAA==\n-----END PUBLIC KEY-----\n"
 
-// TestOperators says who may do what alone under the two constitutions that
-// know operators.
-func TestOperators(t *testing.T) {
+// TestOperatorMembersPassOnlyTheirOwnActionsAlone says who may do what alone under the two
+// constitutions that know operators.
+func TestOperatorMembersPassOnlyTheirOwnActionsAlone(t *testing.T) {
 	data := args{"is_operator": true}
 	set := func(cert string, more args) args {
 		a := args{"cert": cert, "member_data": data}
@@ -165,8 +165,8 @@ func TestOperators(t *testing.T) {
 	})
 }
 
-// TestCounting has voters, operators and others vote: who of them counts.
-func TestCounting(t *testing.T) {
+// TestOnlyBallotsOfVotersCount has voters, operators and others vote: who of them counts.
+func TestOnlyBallotsOfVotersCount(t *testing.T) {
 	body := func(t *testing.T) string { return action(t, "trigger_snapshot", nil) }
 	type step struct {
 		who    string // "v0", "v1", …: a voter, "o": the operator, "p": the provisioner
@@ -226,8 +226,8 @@ func TestCounting(t *testing.T) {
 	})
 }
 
-// TestRoles replaces a role's table, which an application then reads.
-func TestRoles(t *testing.T) {
+// TestRoleDefinitionReplacesTheRolesTable replaces a role's table, which an application then reads.
+func TestRoleDefinitionReplacesTheRolesTable(t *testing.T) {
 	s := newService(t, constitutions.Roles())
 	m := s.addMembers(1)
 	const table = "public:programmability.roles.admin"

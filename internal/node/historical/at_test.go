@@ -14,9 +14,9 @@ import (
 	"synod/internal/store/ledger"
 )
 
-// TestAt compares the state after every transaction of CCF's ledger, in an order
-// that goes back and forth, with what replay makes of it.
-func TestAt(t *testing.T) {
+// TestStateAtEachTransactionMatchesReplay compares the state after every transaction of CCF's
+// ledger, in an order that goes back and forth, with what replay makes of it.
+func TestStateAtEachTransactionMatchesReplay(t *testing.T) {
 	p := ccfPast(t)
 	want := map[synod.SeqNo]string{}
 	now := map[string]string{}

@@ -135,7 +135,7 @@ func (p *past) state(t testing.TB, id string) *app.State {
 	}
 }
 
-func TestCCFStates(t *testing.T) {
+func TestStatesOfCCFsLedgerAreDecrypted(t *testing.T) {
 	p := ccfPast(t)
 	records := app.MapWith("records", app.JSONCodec[uint64](), app.JSONCodec[string]())
 	for _, tc := range []struct {
@@ -177,8 +177,8 @@ func TestCCFStates(t *testing.T) {
 	}
 }
 
-// TestCCFReceipts compares what we make of CCF's ledger with what CCF made.
-func TestCCFReceipts(t *testing.T) {
+// TestReceiptsMatchThoseOfCCF compares what we make of CCF's ledger with what CCF made.
+func TestReceiptsMatchThoseOfCCF(t *testing.T) {
 	p := ccfPast(t)
 	trusted := []byte(identity.CertPEM(p.cert.Raw))
 	const dir = "../../../receipt/testdata"

@@ -12,8 +12,8 @@ import (
 	"synod/app"
 )
 
-// TestChanges follows CCF's ledger from its start, and from the middle.
-func TestChanges(t *testing.T) {
+// TestChangesFollowTheLedgerFromAnyStart follows CCF's ledger from its start, and from the middle.
+func TestChangesFollowTheLedgerFromAnyStart(t *testing.T) {
 	p := ccfPast(t)
 	only := false
 	follow := func(after synod.SeqNo, n int, maps ...string) (ids []string) {
@@ -118,7 +118,7 @@ func TestFeedsAreBounded(t *testing.T) {
 	}
 }
 
-func TestResumable(t *testing.T) {
+func TestFeedResumesOnlyAfterAvailableCommittedTransactions(t *testing.T) {
 	p := ccfPast(t)
 	delete(p.entries, 50) // pruned
 	for id, code := range map[string]string{

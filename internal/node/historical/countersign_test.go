@@ -13,7 +13,7 @@ import (
 )
 
 // A node signs a root once, and only if the present service has signed it.
-func TestCountersign(t *testing.T) {
+func TestCountersignsOnceAndOnlyRootsOfThisService(t *testing.T) {
 	below := merkle.Children{{1}}
 	root := below.Root()
 	signed := func() (*ecdsa.PrivateKey, []byte) {

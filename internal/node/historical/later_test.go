@@ -9,7 +9,7 @@ import (
 	"synod/internal/crypto/merkle"
 )
 
-func TestLongPath(t *testing.T) {
+func TestLongPathMatchesTheTreeInLogarithmicReads(t *testing.T) {
 	tree := merkle.New()
 	for last := uint64(1); last < 70; last++ {
 		tree.Append(sha256.Sum256([]byte{byte(last)}))

@@ -63,7 +63,7 @@ func TestRequestsShareAndGo(t *testing.T) {
 	}
 }
 
-func TestSoftLimit(t *testing.T) {
+func TestSoftLimitEvictsTheLeastRecentlyUsed(t *testing.T) {
 	p := ccfPast(t)
 	p.states(t, 1, 62, 71)
 	p.cfg.SoftLimit = p.Usage().Bytes * 5 / 2
@@ -89,7 +89,7 @@ func TestSoftLimit(t *testing.T) {
 	}
 }
 
-func TestRefusedRequests(t *testing.T) {
+func TestInvalidRangesAndEntriesAreRefused(t *testing.T) {
 	p := ccfPast(t)
 	for text, ask := range map[string]func() error{
 		"Invalid range for historical query: end 1 is before start 2":    func() error { _, err := p.StateRange(1, 2, 1, 0); return err },
@@ -133,9 +133,9 @@ func TestRefusedRequests(t *testing.T) {
 	}
 }
 
-// TestFollow reads four lives' worth of ledger for an index, in order and once
-// each, and goes on with what is committed.
-func TestFollow(t *testing.T) {
+// TestFollowDeliversEachWriteOnceInOrder reads four lives' worth of ledger for an index, in order
+// and once each, and goes on with what is committed.
+func TestFollowDeliversEachWriteOnceInOrder(t *testing.T) {
 	p := ccfPast(t)
 	var mu sync.Mutex
 	told := map[string][]synod.SeqNo{}
@@ -172,9 +172,9 @@ func TestFollow(t *testing.T) {
 	}
 }
 
-// TestFollowStopped tells a follower nothing once it is stopped, also by whoever was
-// about to.
-func TestFollowStopped(t *testing.T) {
+// TestFollowDeliversNothingAfterStop tells a follower nothing once it is stopped, also by whoever
+// was about to.
+func TestFollowDeliversNothingAfterStop(t *testing.T) {
 	p := ccfPast(t)
 	first, goOn := make(chan struct{}), make(chan struct{})
 	var stopped atomic.Bool
@@ -203,9 +203,9 @@ func TestFollowStopped(t *testing.T) {
 	}
 }
 
-// TestFollowHidden goes on reading the ledger for private maps while commit does
-// not tell of them.
-func TestFollowHidden(t *testing.T) {
+// TestFollowReadsTheLedgerWhilePrivateMapsAreHidden goes on reading the ledger for private maps
+// while commit does not tell of them.
+func TestFollowReadsTheLedgerWhilePrivateMapsAreHidden(t *testing.T) {
 	p := ccfPast(t)
 	var hidden atomic.Bool
 	hidden.Store(true)

@@ -26,7 +26,7 @@ func feeds() *app.App {
 	return a
 }
 
-func TestFeed(t *testing.T) {
+func TestFeedSendsChangesOfItsMapsAndResumes(t *testing.T) {
 	svc := apptest.New(t, feeds())
 	put := func(m, key, value string) synod.TxID {
 		return svc.Write(func(tx app.Tx) { tx.Put(m, []byte(key), []byte(value)) })

@@ -22,7 +22,7 @@ func node(t *testing.T) (*apptest.Service, app.Node) {
 	return svc, found
 }
 
-func TestProofs(t *testing.T) {
+func TestOnlyCommittedTransactionsHaveProofs(t *testing.T) {
 	svc, n := node(t)
 	for id, want := range map[string]string{
 		"2.99": "TransactionPendingOrUnknown: Only committed transactions can be queried. Transaction 2.99 is Unknown",
@@ -47,7 +47,7 @@ func TestProofs(t *testing.T) {
 	}
 }
 
-func TestIndexes(t *testing.T) {
+func TestIndexGetsWritesUntilUninstalled(t *testing.T) {
 	svc, n := node(t)
 	told := make(chan string, 10)
 	ix := app.Index{Name: "ix", Map: "m", Apply: func(id synod.TxID, writes []app.Write) {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestEcho(t *testing.T) {
+func TestEchoInterfaceReturnsDatagrams(t *testing.T) {
 	l, err := Listen(Interface{Name: "udp", BindAddress: "127.0.0.1:0", AppProtocol: EchoProtocol})
 	if err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func TestEchoOfEcho(t *testing.T) {
 	}
 }
 
-func TestAllowance(t *testing.T) {
+func TestEchoIsRateLimitedAndIgnoresWellKnownPorts(t *testing.T) {
 	from, other := netip.MustParseAddrPort("192.0.2.1:4433"), netip.MustParseAddrPort("192.0.2.1:53")
 	a, now := newAllowance(), time.Unix(1e9, 0)
 	if a.allows(other, now) {

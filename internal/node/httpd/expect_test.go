@@ -22,8 +22,8 @@ func (judging) Refuses(_ context.Context, s *Session, r *app.Request) *app.Respo
 	return &app.Response{Status: 401, Body: []byte("not you")}
 }
 
-// TestExpectContinue has clients wait to be told before they send a body.
-func TestExpectContinue(t *testing.T) {
+// TestContinueIsSentOnlyIfTheBodyIsWanted has clients wait to be told before they send a body.
+func TestContinueIsSentOnlyIfTheBodyIsWanted(t *testing.T) {
 	l := start(t, Interface{MaxBody: 100}, judging{echo})
 	const (
 		goOn    = "HTTP/1.1 100 Continue\r\n\r\n"
@@ -83,9 +83,9 @@ func TestExpectContinue(t *testing.T) {
 	}
 }
 
-// TestHTTP2Refuses has a client send more than fits a window: it is refused before the
-// rest, which this body would never end.
-func TestHTTP2Refuses(t *testing.T) {
+// TestHTTP2RefusesBeforeTheBodyEnds has a client send more than fits a window: it is refused before
+// the rest, which this body would never end.
+func TestHTTP2RefusesBeforeTheBodyEnds(t *testing.T) {
 	l := start(t, Interface{AppProtocol: HTTP2Protocol}, judging{echo})
 	endless, sender := io.Pipe()
 	defer sender.Close()
@@ -104,9 +104,9 @@ func TestHTTP2Refuses(t *testing.T) {
 	}
 }
 
-// TestHTTP2Hosts refuses what two readers could take for two hosts, and expectations that
-// nobody knows, as over HTTP/1.1.
-func TestHTTP2Hosts(t *testing.T) {
+// TestHTTP2RefusesAmbiguousHostsAndUnknownExpectations refuses what two readers could take for two
+// hosts, and expectations that nobody knows, as over HTTP/1.1.
+func TestHTTP2RefusesAmbiguousHostsAndUnknownExpectations(t *testing.T) {
 	l := start(t, Interface{AppProtocol: HTTP2Protocol}, handlerFunc(func(_ context.Context, _ *Session, r *app.Request) *app.Response {
 		hosts := 0
 		for _, f := range r.Header {

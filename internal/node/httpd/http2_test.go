@@ -48,7 +48,7 @@ func do(tb testing.TB, c *http.Client, l *Listener, method, path, body string, h
 	return resp, string(got)
 }
 
-func TestHTTP2(t *testing.T) {
+func TestHTTP2ServesRequestsWithStatePerStream(t *testing.T) {
 	cert := testCert(t, "client")
 	l := start(t, Interface{AppProtocol: HTTP2Protocol}, echo)
 	c := client2(t, l, cert)
@@ -77,7 +77,7 @@ func TestHTTP2(t *testing.T) {
 	do(t, c, l, "GET", "/", "")
 }
 
-func TestHTTP2Header(t *testing.T) {
+func TestHTTP2PassesHeadersBothWays(t *testing.T) {
 	var got app.Header
 	l := start(t, Interface{AppProtocol: HTTP2Protocol}, handlerFunc(func(_ context.Context, _ *Session, r *app.Request) *app.Response {
 		got = r.Header
@@ -189,7 +189,7 @@ func TestSessionCapsApplyToHTTP2(t *testing.T) {
 	do(t, served, l, "GET", "/", "")
 }
 
-func TestHTTP2Idle(t *testing.T) {
+func TestHTTP2ClosesIdleSessions(t *testing.T) {
 	l := start(t, Interface{AppProtocol: HTTP2Protocol, IdleTimeout: time.Second}, echo)
 	c := client2(t, l, nil)
 	do(t, c, l, "GET", "/", "")
@@ -198,7 +198,7 @@ func TestHTTP2Idle(t *testing.T) {
 	waiting.closed()
 }
 
-func TestHTTP2Drain(t *testing.T) {
+func TestHTTP2DrainFinishesRequestsInFlight(t *testing.T) {
 	entered, release := make(chan struct{}), make(chan struct{})
 	l, stop := startUntil(t, Interface{AppProtocol: HTTP2Protocol}, handlerFunc(func(ctx context.Context, s *Session, r *app.Request) *app.Response {
 		close(entered)
@@ -225,7 +225,7 @@ func TestHTTP2Drain(t *testing.T) {
 	}
 }
 
-func TestHTTP2Unsecured(t *testing.T) {
+func TestHTTP2IsServedWithoutTLS(t *testing.T) {
 	l := start(t, Interface{AppProtocol: HTTP2Protocol, Unsecured: true}, echo)
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)

@@ -12,9 +12,9 @@ import (
 
 const panicVariable = "HTTPD_TEST_PANIC" // the protocol whose handler is to panic
 
-// TestPanic wants a panic of the Handler to end the process over either
+// TestHandlerPanicEndsTheProcess wants a panic of the Handler to end the process over either
 // protocol. It runs itself as the process that ends.
-func TestPanic(t *testing.T) {
+func TestHandlerPanicEndsTheProcess(t *testing.T) {
 	if protocol := os.Getenv(panicVariable); protocol != "" {
 		l := start(t, Interface{AppProtocol: protocol}, handlerFunc(func(context.Context, *Session, *app.Request) *app.Response {
 			panic("a broken invariant")
@@ -28,7 +28,7 @@ func TestPanic(t *testing.T) {
 		return
 	}
 	for _, protocol := range []string{HTTP1Protocol, HTTP2Protocol} {
-		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestPanic$")
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestHandlerPanicEndsTheProcess$")
 		cmd.Env = append(os.Environ(), panicVariable+"="+protocol)
 		out, err := cmd.CombinedOutput()
 		if err == nil || !strings.Contains(string(out), "a broken invariant") || !strings.Contains(string(out), "panic_test.go") {

@@ -75,7 +75,7 @@ func parseBytes(data []byte, step int, cfg Interface) outcome {
 	}
 }
 
-func TestParse(t *testing.T) {
+func TestParserReadsRequestsHoweverTheyAreSplit(t *testing.T) {
 	head := func(h ...string) (header app.Header) {
 		for i := 0; i < len(h); i += 2 {
 			header = append(header, app.Field{Name: h[i], Value: h[i+1]})
@@ -149,7 +149,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParserRefusesAtTheFirstBadByte(t *testing.T) {
 	const get, post = "GET / HTTP/1.1\r\n", "POST / HTTP/1.1\r\n"
 	for _, test := range []struct {
 		name, in string
@@ -234,7 +234,7 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-func TestChunksRefused(t *testing.T) {
+func TestMalformedChunksAreRefused(t *testing.T) {
 	const head = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n"
 	for _, body := range []string{
 		"\r\n", " 5\r\n", "5 \r\n", "+5", "-1", "0x5", "g", ";a", "5\n", "5\rX", "00000000000000001\r\n", "5;\x00", "5;a\n",
@@ -277,7 +277,7 @@ func TestParserHandlesEveryChangedByte(t *testing.T) {
 	}
 }
 
-func TestLimits(t *testing.T) {
+func TestParserEnforcesBodyAndHeaderLimits(t *testing.T) {
 	cfg := Interface{MaxBody: 100, MaxHeader: 20, MaxHeaders: 3}
 	x := func(n int) string { return strings.Repeat("x", n) }
 	lines := func(n int) string {
@@ -329,9 +329,9 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// TestHeadLimit wants a head to be refused whose fields are each within their
+// TestTotalHeadSizeIsBounded wants a head to be refused whose fields are each within their
 // limits, at the same byte whatever the pieces, and with little memory.
-func TestHeadLimit(t *testing.T) {
+func TestTotalHeadSizeIsBounded(t *testing.T) {
 	const line = "GET / HTTP/1.1\r\n"
 	fields := func(n, size int) string { // n header lines, size bytes in all
 		var b strings.Builder
@@ -376,9 +376,9 @@ func TestHeadLimit(t *testing.T) {
 	}
 }
 
-// TestEmptyLines wants no memory for empty lines, also when each piece ends
+// TestEmptyLinesTakeNoMemory wants no memory for empty lines, also when each piece ends
 // within one.
-func TestEmptyLines(t *testing.T) {
+func TestEmptyLinesTakeNoMemory(t *testing.T) {
 	in := []byte(strings.Repeat("\r\n", 100_000) + "GET / HTTP/1.1\r\n\r\n")
 	for _, step := range []int{1, 2, 3, 1 << 14} {
 		first := &pieces{data: in, step: step}
@@ -394,8 +394,8 @@ func TestEmptyLines(t *testing.T) {
 	}
 }
 
-// TestBodyOwned wants a body that later requests do not overwrite.
-func TestBodyOwned(t *testing.T) {
+// TestLaterRequestsDoNotOverwriteABody wants a body that later requests do not overwrite.
+func TestLaterRequestsDoNotOverwriteABody(t *testing.T) {
 	in := "PUT / HTTP/1.1\r\nContent-Length: 3\r\n\r\nabcPUT / HTTP/1.1\r\nContent-Length: 3\r\n\r\ndef"
 	got := parseBytes([]byte(in), len(in), Interface{})
 	if len(got.Requests) != 2 || string(got.Requests[0].Body) != "abc" || string(got.Requests[1].Body) != "def" {
@@ -403,8 +403,8 @@ func TestBodyOwned(t *testing.T) {
 	}
 }
 
-// TestAnnouncedBody wants little memory for a body that was only announced.
-func TestAnnouncedBody(t *testing.T) {
+// TestAnnouncedBodyTakesLittleMemory wants little memory for a body that was only announced.
+func TestAnnouncedBodyTakesLittleMemory(t *testing.T) {
 	in := []byte("PUT / HTTP/1.1\r\nContent-Length: 1073741824\r\n\r\nabc")
 	allocated := testing.Benchmark(func(b *testing.B) {
 		for b.Loop() {
@@ -416,7 +416,7 @@ func TestAnnouncedBody(t *testing.T) {
 	}
 }
 
-func TestPersistence(t *testing.T) {
+func TestConnectionHeaderDecidesKeepAlive(t *testing.T) {
 	for _, test := range []struct {
 		in     string
 		closes bool

@@ -10,7 +10,7 @@ func response(status int, name, value string, body []byte) *app.Response {
 	return &app.Response{Status: status, Header: app.Header{{Name: name, Value: value}}, Body: body}
 }
 
-func TestResponse(t *testing.T) {
+func TestResponsesAreWrittenByteForByte(t *testing.T) {
 	for _, test := range []struct {
 		name       string
 		method     string

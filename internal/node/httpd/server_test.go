@@ -185,7 +185,7 @@ func eventually(tb testing.TB, what string, ok func() bool) {
 	}
 }
 
-func TestSession(t *testing.T) {
+func TestSessionServesPipelinedRequestsInOrder(t *testing.T) {
 	for _, unsecured := range []bool{false, true} {
 		t.Run(fmt.Sprintf("unsecured %v", unsecured), func(t *testing.T) {
 			l := start(t, Interface{Unsecured: unsecured}, echo)
@@ -240,9 +240,9 @@ func again(in string) string {
 	return "1"
 }
 
-// TestIllegal is CCF's test_illegal (CCF: tests/e2e_logging.py) on this
-// listener: the response comes at once, shows what was sent, and is counted once.
-func TestIllegal(t *testing.T) {
+// TestIllegalRequestIsRefusedAtOnceAndCounted is CCF's test_illegal (CCF: tests/e2e_logging.py) on
+// this listener: the response comes at once, shows what was sent, and is counted once.
+func TestIllegalRequestIsRefusedAtOnceAndCounted(t *testing.T) {
 	l := start(t, Interface{}, echo)
 	contents := []string{
 		"\x01", "\x01\x02\x03\x04", "NOTAVERB ", "POST / HTTP/42.42", `{"hello": "world"}`, "\x00A", "\x80",
@@ -277,7 +277,7 @@ func TestIllegal(t *testing.T) {
 	}
 }
 
-func TestTooLarge(t *testing.T) {
+func TestOversizedRequestsAreRefusedAndCounted(t *testing.T) {
 	l := start(t, Interface{MaxBody: 1 << 20}, echo)
 	for _, test := range []struct {
 		in, status, code string
@@ -303,7 +303,7 @@ func TestTooLarge(t *testing.T) {
 	}
 }
 
-func TestLargeBodies(t *testing.T) {
+func TestLargeBodiesArriveWhole(t *testing.T) {
 	l := start(t, Interface{MaxBody: 4 << 20}, echo)
 	c := dial(t, l, nil)
 	body := strings.Repeat("0123456789abcdef", 3<<16)
@@ -315,9 +315,9 @@ func TestLargeBodies(t *testing.T) {
 	}
 }
 
-// TestClientCertificate wants each session to carry the certificate of its own
-// handshake, also from a client that would resume.
-func TestClientCertificate(t *testing.T) {
+// TestSessionCarriesTheCertificateOfItsHandshake wants each session to carry the certificate of its
+// own handshake, also from a client that would resume.
+func TestSessionCarriesTheCertificateOfItsHandshake(t *testing.T) {
 	l := start(t, Interface{}, echo)
 	cache := tls.NewLRUClientSessionCache(10)
 	for i, name := range []string{"alice", "", "robert-with-a-longer-name"} {
@@ -384,7 +384,7 @@ func TestTLSNegotiatesOnlyAllowedParameters(t *testing.T) {
 	}
 }
 
-func TestCertificateLive(t *testing.T) {
+func TestHandshakeUsesTheCurrentCertificate(t *testing.T) {
 	var current atomic.Pointer[tls.Certificate]
 	l := start(t, Interface{GetCertificate: current.Load}, echo)
 	raw, err := net.Dial("tcp", l.Addr().String())
@@ -452,7 +452,7 @@ func TestSessionsAboveTheCapsAreRefused(t *testing.T) {
 	}
 }
 
-func TestIdle(t *testing.T) {
+func TestIdleTimeoutClosesOnlyIdleSessions(t *testing.T) {
 	const timeout = time.Second
 	release := make(chan struct{})
 	l := start(t, Interface{IdleTimeout: timeout}, handlerFunc(func(ctx context.Context, s *Session, r *app.Request) *app.Response {
@@ -487,7 +487,7 @@ func TestIdle(t *testing.T) {
 	}
 }
 
-func TestDrain(t *testing.T) {
+func TestDrainFinishesRequestsInFlight(t *testing.T) {
 	entered, release := make(chan struct{}), make(chan struct{})
 	var began time.Time
 	l, stop := startUntil(t, Interface{}, handlerFunc(func(ctx context.Context, s *Session, r *app.Request) *app.Response {
@@ -575,9 +575,9 @@ func TestDrainRespondsToWaitingRequests(t *testing.T) {
 	})
 }
 
-// TestDrainBounded wants the connection of a request to be closed that goes on
-// after its context has ended, and Serve to say so if even that does not help.
-func TestDrainBounded(t *testing.T) {
+// TestDrainDoesNotWaitForeverForAHandler wants the connection of a request to be closed that goes
+// on after its context has ended, and Serve to say so if even that does not help.
+func TestDrainDoesNotWaitForeverForAHandler(t *testing.T) {
 	entered, release := make(chan struct{}), make(chan struct{})
 	defer close(release)
 	l, stop := startUntil(t, Interface{}, handlerFunc(func(context.Context, *Session, *app.Request) *app.Response {
@@ -600,7 +600,7 @@ func TestDrainBounded(t *testing.T) {
 	}
 }
 
-func TestListenRefuses(t *testing.T) {
+func TestListenRefusesInvalidInterfaces(t *testing.T) {
 	for _, cfg := range []Interface{
 		{BindAddress: "127.0.0.1:0", Unsecured: true, AppProtocol: "HTTP3"},
 		{BindAddress: "127.0.0.1:0"},
@@ -639,8 +639,8 @@ func TestNetHTTPClient(t *testing.T) {
 	}
 }
 
-// TestIdleWriter wants a session to end whose client reads nothing.
-func TestIdleWriter(t *testing.T) {
+// TestSessionEndsWhenTheClientReadsNothing wants a session to end whose client reads nothing.
+func TestSessionEndsWhenTheClientReadsNothing(t *testing.T) {
 	l := start(t, Interface{IdleTimeout: 100 * time.Millisecond}, handlerFunc(func(context.Context, *Session, *app.Request) *app.Response {
 		return &app.Response{Status: 200, Body: make([]byte, 64<<20)}
 	}))
@@ -649,7 +649,7 @@ func TestIdleWriter(t *testing.T) {
 	eventually(t, "the end of the session", func() bool { return l.Metrics().Active == 0 })
 }
 
-func TestClose(t *testing.T) {
+func TestCloseIsIdempotent(t *testing.T) {
 	l, err := Listen(Interface{BindAddress: "127.0.0.1:0", Unsecured: true})
 	if err != nil {
 		t.Fatal(err)

@@ -41,7 +41,7 @@ func counting(next <-chan struct{}) Handler {
 	})
 }
 
-func TestStream(t *testing.T) {
+func TestStreamSendsEachPartAtOnce(t *testing.T) {
 	for _, protocol := range []string{HTTP1Protocol, HTTP2Protocol} {
 		t.Run(protocol, func(t *testing.T) {
 			next := make(chan struct{})
@@ -136,8 +136,8 @@ func TestStreamOfKnownLength(t *testing.T) {
 	}
 }
 
-// TestStreamHTTP10 ends the body with the connection.
-func TestStreamHTTP10(t *testing.T) {
+// TestStreamOverHTTP10EndsWithTheConnection ends the body with the connection.
+func TestStreamOverHTTP10EndsWithTheConnection(t *testing.T) {
 	next := make(chan struct{}, 10)
 	for range 10 {
 		next <- struct{}{}
@@ -151,8 +151,8 @@ func TestStreamHTTP10(t *testing.T) {
 	}
 }
 
-// TestStreamDrain ends streams properly when the listener is shut down.
-func TestStreamDrain(t *testing.T) {
+// TestDrainEndsStreamsCleanly ends streams properly when the listener is shut down.
+func TestDrainEndsStreamsCleanly(t *testing.T) {
 	for _, protocol := range []string{HTTP1Protocol, HTTP2Protocol} {
 		t.Run(protocol, func(t *testing.T) {
 			l, stop := startUntil(t, Interface{AppProtocol: protocol}, counting(nil))
@@ -196,8 +196,8 @@ func TestStreamDrain(t *testing.T) {
 	}
 }
 
-// TestStreamLeft ends a stream whose client has gone.
-func TestStreamLeft(t *testing.T) {
+// TestStreamEndsWhenTheClientLeaves ends a stream whose client has gone.
+func TestStreamEndsWhenTheClientLeaves(t *testing.T) {
 	ended := make(chan error, 1)
 	l := start(t, Interface{}, handlerFunc(func(context.Context, *Session, *app.Request) *app.Response {
 		return &app.Response{Status: 200, Stream: func(_ context.Context, send func([]byte) error) error {

@@ -44,9 +44,9 @@ func TestProcessesOfOtherUsersAreNotLocal(t *testing.T) {
 	}
 }
 
-// TestUnknownUsers: nobody passes for this node's user because a table cannot be read, or
-// does not know the connection.
-func TestUnknownUsers(t *testing.T) {
+// TestUnknownUserIsNotTakenForTheNodesOwn: nobody passes for this node's user because a table
+// cannot be read, or does not know the connection.
+func TestUnknownUserIsNotTakenForTheNodesOwn(t *testing.T) {
 	client, server := netip.MustParseAddrPort("127.0.0.1:34434"), netip.MustParseAddrPort("127.0.0.1:8000")
 	dir := t.TempDir()
 	if !sameUserBy(dir, client, server) {

@@ -21,7 +21,7 @@ func (secret) LogValue() slog.Value { return slog.StringValue("[redacted]") }
 
 var at = time.Date(2019, 7, 19, 20, 53, 25, 690267999, time.FixedZone("", 7200))
 
-func TestLines(t *testing.T) {
+func TestLinesKeepTheirTextAndJSONFormats(t *testing.T) {
 	base := slog.New(New(io.Discard, Options{Level: LevelTrace})).Handler()
 	for name, tc := range map[string]struct {
 		level slog.Level
@@ -89,7 +89,7 @@ func TestLines(t *testing.T) {
 	}
 }
 
-func TestSource(t *testing.T) {
+func TestLineNamesItsSourceFile(t *testing.T) {
 	var out bytes.Buffer
 	slog.New(New(&out, Options{})).InfoContext(t.Context(), "here")
 	want := regexp.MustCompile(`^\S{27}Z?        100 \[info \] node/logfmt/logfmt_test\.go:\d+ +\| here\n$`)
@@ -111,7 +111,7 @@ func TestSource(t *testing.T) {
 	}
 }
 
-func TestLevels(t *testing.T) {
+func TestParseLevelAcceptsNamesAndNumbers(t *testing.T) {
 	for s, want := range map[string]slog.Level{
 		"trace": LevelTrace, "Debug": LevelDebug, "INFO": LevelInfo, "fail": LevelFail, "Fatal": LevelFatal, "0": LevelTrace, "4": LevelFatal,
 	} {
@@ -133,9 +133,9 @@ func TestLevels(t *testing.T) {
 	}
 }
 
-// TestHandlerContract runs the standard library's checks of a handler, on the
+// TestHandlerMeetsTheSlogContract runs the standard library's checks of a handler, on the
 // attributes of the Json format's message.
-func TestHandlerContract(t *testing.T) {
+func TestHandlerMeetsTheSlogContract(t *testing.T) {
 	var out bytes.Buffer
 	slogtest.Run(t, func(*testing.T) slog.Handler {
 		out.Reset()

@@ -58,7 +58,7 @@ func asPEM(certs ...*x509.Certificate) (all []byte) {
 
 const bodyMax = 4 << 10
 
-func TestFetch(t *testing.T) {
+func TestFetchReturnsTheIssuersKeys(t *testing.T) {
 	p := newProvider(t)
 	for _, issuer := range []string{p.URL + "/tenant", p.URL + "/tenant/"} {
 		k, err := Fetch(t.Context(), issuer, p.bundle(), bodyMax)
@@ -122,7 +122,7 @@ func header(size int) http.HandlerFunc {
 }
 
 // An issuer that does not respond costs no more than the time that is allowed.
-func TestFetchEnds(t *testing.T) {
+func TestFetchEndsWithItsContext(t *testing.T) {
 	p := newProvider(t)
 	hangs := make(chan struct{})
 	p.metadata = func(http.ResponseWriter, *http.Request) { <-hangs }

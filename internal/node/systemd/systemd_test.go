@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestReady(t *testing.T) {
+func TestReadyNotifiesSystemdIfPresent(t *testing.T) {
 	t.Setenv(variable, "")
 	if err := Ready(t.Context()); err != nil {
 		t.Errorf("without systemd: %v", err)

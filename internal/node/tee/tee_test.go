@@ -147,9 +147,9 @@ func TestUnusableTEEIsAnError(t *testing.T) {
 	}
 }
 
-// TestThisMachine: on a machine without SEV-SNP, a node contacts nobody, whatever servers it
-// has.
-func TestThisMachine(t *testing.T) {
+// TestMachineWithoutSNPContactsNoServer: on a machine without SEV-SNP, a node contacts nobody,
+// whatever servers it has.
+func TestMachineWithoutSNPContactsNoServer(t *testing.T) {
 	if _, err := snp.OpenDevice(); !errors.Is(err, snp.ErrNoDevice) {
 		t.Skip("this machine has SEV-SNP")
 	}
@@ -180,9 +180,9 @@ func bare(g *fakesnp.Guest, w http.RoundTripper) tee.Machine {
 	return m
 }
 
-// TestRequests: servers are asked as CCF asks them (CCF:
+// TestEndorsementRequestsMatchCCFs: servers are asked as CCF asks them (CCF:
 // src/pal/test/snp_attestation_validation.cpp, "Quote endorsements url generation").
-func TestRequests(t *testing.T) {
+func TestEndorsementRequestsMatchCCFs(t *testing.T) {
 	const genoa = "b1e24a27bbc3a4d58090d8b89851dce3b8031544be249b9ac17132bb222b027622347ee4d0fe4f689efdfc47a68cefc686cbb448d01436506ee1e28010cab7c0"
 	read := func(name string) []byte {
 		b, err := os.ReadFile("../../crypto/attest/snp/testdata/" + name)
@@ -234,9 +234,9 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-// TestRetries: each server is asked once and then as often as configured, with pauses; then the
-// next one is.
-func TestRetries(t *testing.T) {
+// TestEachServerIsRetriedBeforeTheNext: each server is asked once and then as often as configured,
+// with pauses; then the next one is.
+func TestEachServerIsRetriedBeforeTheNext(t *testing.T) {
 	guest := simulate(t)
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -298,8 +298,9 @@ func TestRetries(t *testing.T) {
 	})
 }
 
-// TestEndorsementsFile: a file goes before all servers, if it is of the present firmware.
-func TestEndorsementsFile(t *testing.T) {
+// TestCurrentEndorsementsFileGoesBeforeServers: a file goes before all servers, if it is of the
+// present firmware.
+func TestCurrentEndorsementsFileGoesBeforeServers(t *testing.T) {
 	guest := simulate(t)
 	for name, x := range map[string]struct {
 		text  string
@@ -335,9 +336,9 @@ func TestEndorsementsFile(t *testing.T) {
 	})
 }
 
-// TestOwnFiles: a security policy or endorsements of a utility VM that do not belong to the
-// guest end the start.
-func TestOwnFiles(t *testing.T) {
+// TestFilesOfAnotherGuestEndTheStart: a security policy or endorsements of a utility VM that do not
+// belong to the guest end the start.
+func TestFilesOfAnotherGuestEndTheStart(t *testing.T) {
 	guest := simulate(t)
 	uvm, err := os.ReadFile("../../crypto/attest/snp/testdata/milan_uvm.cose")
 	if err != nil {
@@ -375,9 +376,9 @@ func TestOwnFiles(t *testing.T) {
 	}
 }
 
-// TestRealConnections: the default transport reaches a server whose certificate nobody signed,
-// and follows it nowhere.
-func TestRealConnections(t *testing.T) {
+// TestDefaultTransportFollowsNoRedirect: the default transport reaches a server whose certificate
+// nobody signed, and follows it nowhere.
+func TestDefaultTransportFollowsNoRedirect(t *testing.T) {
 	guest := simulate(t)
 	elsewhere := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("redirected to %s", r.URL) }))
 	defer elsewhere.Close()
@@ -394,8 +395,9 @@ func TestRealConnections(t *testing.T) {
 	}
 }
 
-// TestProviderKey: a node says at once why no service would accept its reports, and asks no server.
-func TestProviderKey(t *testing.T) {
+// TestProviderKeyIsRefusedBeforeAnyRequest: a node says at once why no service would accept its
+// reports, and asks no server.
+func TestProviderKeyIsRefusedBeforeAnyRequest(t *testing.T) {
 	guest := simulate(t)
 	chip, err := root().NewChip(simulated.Model{Provider: "cloud.example"})
 	if err != nil {
@@ -408,8 +410,8 @@ func TestProviderKey(t *testing.T) {
 	}
 }
 
-// TestAddresses: only addresses that the operator wrote are contacted.
-func TestAddresses(t *testing.T) {
+// TestInvalidServerAddressesAreRefused: only addresses that the operator wrote are contacted.
+func TestInvalidServerAddressesAreRefused(t *testing.T) {
 	guest := simulate(t)
 	for _, url := range []string{"https://a.invalid", "a.invalid/x", "$UNSET:443", "a.invalid:$UNSET", "a.invalid:0", "a.invalid:99999", ":443", "x@a.invalid"} {
 		_, err := find(t, bare(guest, &web{t: t}), &config.Attestation{EndorsementsServers: []config.EndorsementsServer{{Type: "Azure", URL: url}}}).Attest(t.Context(), attest.ReportData{})
@@ -419,9 +421,9 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-// TestInterfaces: both interfaces of Linux return reports over the node's data. A guest below
-// other software asks at its own level.
-func TestInterfaces(t *testing.T) {
+// TestBothKernelInterfacesReportTheNodesData: both interfaces of Linux return reports over the
+// node's data. A guest below other software asks at its own level.
+func TestBothKernelInterfacesReportTheNodesData(t *testing.T) {
 	for name, change := range map[string]func(g *fakesnp.Guest, m *tee.Machine){
 		"configfs-tsm":          func(_ *fakesnp.Guest, m *tee.Machine) { m.Device = noDevice },
 		"configfs-tsm at VMPL2": func(g *fakesnp.Guest, _ *tee.Machine) { g.Image.VMPL = 2 },

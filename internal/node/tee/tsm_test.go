@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestConfigfs: the client writes attributes that exist, and never makes files.
-func TestConfigfs(t *testing.T) {
+// TestConfigfsNeverCreatesFiles: the client writes attributes that exist, and never makes files.
+func TestConfigfsNeverCreatesFiles(t *testing.T) {
 	dir := t.TempDir()
 	c := configfs(dir)
 	if err := c.Mkdir("entry"); err != nil {
@@ -29,8 +29,8 @@ func TestConfigfs(t *testing.T) {
 	}
 }
 
-// TestExpandPath has CCF's cases (CCF: src/host/test/env.cpp).
-func TestExpandPath(t *testing.T) {
+// TestExpandPathMatchesCCF has CCF's cases (CCF: src/host/test/env.cpp).
+func TestExpandPathMatchesCCF(t *testing.T) {
 	values := map[string]string{"ONE": "one", "TWO": "two", "DIR": "/security-context"}
 	m := Machine{LookupEnv: func(name string) (string, bool) { v, ok := values[name]; return v, ok }}
 	for name, want := range map[string]string{

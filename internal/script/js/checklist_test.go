@@ -77,7 +77,7 @@ var checklist = []checkLine{
 	{"Time/random", "metrics log line regexp", here},
 	{"Governance", "validateConstitution cases of CCF: src/js/test/js.cpp", here},
 	{"Governance", "ballots in own interpreter", here},
-	{"Governance", "resolve statuses", "../../node/gov/proposal_test.go: TestFailures"},
+	{"Governance", "resolve statuses", "../../node/gov/proposal_test.go: TestFailingConstitutionWritesNothingAndIsLoggedOnce"},
 	{"Governance", "failures carry reason and trace", here},
 	{"Governance", "limits not below defaults", here},
 	{"Governance", "app-table write from apply allowed, read refused", here},

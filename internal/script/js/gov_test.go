@@ -20,7 +20,7 @@ export function resolve(proposal, proposerId, votes, proposalId) { return "Open"
 export function apply(proposal, proposalId) {}
 `
 
-func TestValidateConstitution(t *testing.T) {
+func TestValidateConstitutionChecksItsExports(t *testing.T) {
 	e := newTestEngine(t, Wasm2Go)
 	for name, tc := range map[string]struct{ source, want string }{
 		"good":                            {fmt.Sprintf("%q", goodConstitution), ""},
@@ -56,7 +56,7 @@ func TestValidateConstitution(t *testing.T) {
 	}
 }
 
-func TestGovernanceGlobals(t *testing.T) {
+func TestGovernanceContextsHaveOnlyTheirGlobals(t *testing.T) {
 	e := newTestEngine(t, Wasm2Go)
 	const list = `export function f() { return [Object.keys(ccf).sort().join(), typeof ccf.kv, typeof console, typeof ccf.rpc] }`
 	common := "bufToJsonCompatible,bufToStr,crypto,digest,enableMetricsLogging,enableUntrustedDateTime,generateAesKey,generateEcdsaKeyPair,generateRsaKeyPair,gov,isValidX509CertBundle,isValidX509CertChain,jsonCompatibleToBuf,kv,"

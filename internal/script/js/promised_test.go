@@ -7,9 +7,9 @@ import (
 	"synod/internal/lab/promises"
 )
 
-// TestPromisedMembers keeps each member of the ccf object, with the number of
+// TestPromisedMembersOfTheCCFObjectRemain keeps each member of the ccf object, with the number of
 // arguments of functions, in each context that has it.
-func TestPromisedMembers(t *testing.T) {
+func TestPromisedMembersOfTheCCFObjectRemain(t *testing.T) {
 	const look = `function look() {
   const out = [];
   const walk = (o, at) => {

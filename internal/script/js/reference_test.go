@@ -19,9 +19,9 @@ const objectIntro = "# The `ccf` object\n\n" +
 	"Functions throw an exception if an argument is not valid. [Develop](../develop/javascript.md) shows how to write and test an\n" +
 	"application.\n"
 
-// TestReferenceObject keeps docs/reference/ccf-object.md equal to the declarations of
+// TestReferenceMatchesTheCCFObject keeps docs/reference/ccf-object.md equal to the declarations of
 // the object, and these equal to the members that the engine has.
-func TestReferenceObject(t *testing.T) {
+func TestReferenceMatchesTheCCFObject(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "app")
 	if _, err := scaffold.Write(dir, scaffold.Project{Lang: scaffold.TypeScript, Name: "app"}); err != nil {
 		t.Fatal(err)

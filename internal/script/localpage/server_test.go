@@ -33,7 +33,7 @@ func serve(t *testing.T, s *Server) string {
 	}
 }
 
-func TestServer(t *testing.T) {
+func TestServerServesPageAndServiceOnLoopbackOnly(t *testing.T) {
 	service := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", "script-src *")
 		io.WriteString(w, "service "+r.URL.RequestURI()+r.Header.Get("Cookie"))

@@ -30,7 +30,7 @@ func TestReportsHoldNothingPrivate(t *testing.T) {
 	}
 }
 
-func TestLines(t *testing.T) {
+func TestLineMapSurvivesARoundTrip(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	want := make([]Place, 501)
 	for i := 1; i < len(want); i++ {

@@ -36,8 +36,9 @@ func committedChunks(t *testing.T) (names []ledger.Name, roots map[synod.SeqNo]m
 	return names, roots
 }
 
-// TestBefore verifies a ledger of CCF with two recoveries, the newest chunk first.
-func TestBefore(t *testing.T) {
+// TestBeforeVerifiesChunksNewestFirst verifies a ledger of CCF with two recoveries, the newest
+// chunk first.
+func TestBeforeVerifiesChunksNewestFirst(t *testing.T) {
 	names, roots := committedChunks(t)
 	root := roots[names[len(names)-1].End]
 	for _, name := range slices.Backward(names) {
@@ -56,8 +57,9 @@ func TestBefore(t *testing.T) {
 	}
 }
 
-// TestBeforeRefuses changes each byte of a chunk, and cuts, extends and exchanges it.
-func TestBeforeRefuses(t *testing.T) {
+// TestBeforeRefusesAnyChangedChunk changes each byte of a chunk, and cuts, extends and exchanges
+// it.
+func TestBeforeRefusesAnyChangedChunk(t *testing.T) {
 	names, roots := committedChunks(t)
 	for _, name := range []ledger.Name{names[0], names[len(names)/2]} {
 		file, err := os.ReadFile(filepath.Join(vectors, name.String()))

@@ -127,7 +127,7 @@ func TestChangedEntryIsLocated(t *testing.T) {
 	}
 }
 
-func TestTruncation(t *testing.T) {
+func TestOnlyTheOpenChunkMayBeTorn(t *testing.T) {
 	tests := map[string]struct {
 		file string
 		size int64

@@ -15,7 +15,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-func TestCOSEOnly(t *testing.T) {
+func TestCOSEOnlyLedgerVerifiesOnlyUnchanged(t *testing.T) {
 	const name = "ledger_1-9.committed"
 	r, err := Directory(t.Context(), "testdata/cose-only")
 	if err != nil || r.Good != (synod.TxID{View: 2, SeqNo: 9}) || r.Last != r.Good {

@@ -73,9 +73,9 @@ func loadedFrom(t *testing.T, s *kv.Store) *kv.Store {
 	return to
 }
 
-// TestAdvance brings stores that were left behind to a later state: all is as if
-// they had seen every transaction, and who looks at what was before goes on.
-func TestAdvance(t *testing.T) {
+// TestAdvanceEqualsApplyingEveryTransaction brings stores that were left behind to a later state:
+// all is as if they had seen every transaction, and who looks at what was before goes on.
+func TestAdvanceEqualsApplyingEveryTransaction(t *testing.T) {
 	for seed := range uint64(30) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		all, behind := kv.New(), kv.New()

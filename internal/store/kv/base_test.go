@@ -8,7 +8,7 @@ import (
 
 // A base goes under a store that has lived on its public maps: old snapshots and
 // later writes both see it, and a roll back comes back to it.
-func TestAdopt(t *testing.T) {
+func TestAdoptedBaseIsSeenByOldAndNewSnapshots(t *testing.T) {
 	write := func(name, key, value string) *WriteSet {
 		return &WriteSet{Maps: []MapWrites{{Name: name, Writes: []Write{{Key: []byte(key), Value: []byte(value)}}}}}
 	}

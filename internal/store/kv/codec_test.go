@@ -39,7 +39,7 @@ const (
 		0100000000000000 61 0100000000000000 31 0000000000000000`
 )
 
-func TestDomainExample(t *testing.T) {
+func TestDomainEncodingMatchesTheExample(t *testing.T) {
 	ws := exampleSet()
 	for public, text := range map[bool]string{true: examplePublic, false: examplePrivate} {
 		want := unhex(t, text)
@@ -136,8 +136,8 @@ func publicDomains(t testing.TB, chunk []byte) [][]byte {
 	return out
 }
 
-// TestDomainCCF decodes what CCF wrote and encodes the same bytes.
-func TestDomainCCF(t *testing.T) {
+// TestDomainsOfCCFEncodeToTheSameBytes decodes what CCF wrote and encodes the same bytes.
+func TestDomainsOfCCFEncodeToTheSameBytes(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.committed")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no chunks: %v", err)

@@ -10,10 +10,10 @@ import (
 	"synod"
 )
 
-// TestConcurrentReaders reads while the writer commits, rolls back and
+// TestConcurrentReadersSeeNoTornSnapshot reads while the writer commits, rolls back and
 // compacts. Each transaction writes the same number to every key of two maps,
 // so a snapshot in which two numbers differ is torn.
-func TestConcurrentReaders(t *testing.T) {
+func TestConcurrentReadersSeeNoTornSnapshot(t *testing.T) {
 	const keys = 200
 	rounds := 1500
 	if testing.Short() {

@@ -6,7 +6,7 @@ import (
 	"synod"
 )
 
-func TestFollow(t *testing.T) {
+func TestFollowDeliversOnlyCommittedWrites(t *testing.T) {
 	s := New()
 	put := func(seqno synod.SeqNo, name, value string) {
 		tx := s.Begin()

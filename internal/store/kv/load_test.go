@@ -9,9 +9,9 @@ import (
 	"synod/internal/store/kv"
 )
 
-// TestLoad: what is loaded reads like what was committed, versions included,
-// and the hooks are told all of it once.
-func TestLoad(t *testing.T) {
+// TestLoadedStateReadsLikeCommittedState: what is loaded reads like what was committed, versions
+// included, and the hooks are told all of it once.
+func TestLoadedStateReadsLikeCommittedState(t *testing.T) {
 	s := kv.New()
 	var told []string
 	hook := func(kind string) kv.Hook {
@@ -81,7 +81,7 @@ func TestLoad(t *testing.T) {
 	}
 }
 
-func TestLoadRefuses(t *testing.T) {
+func TestLoadRefusesDuplicateKeysAndAUsedStore(t *testing.T) {
 	s := kv.New()
 	l := s.Load()
 	if err := l.Map("m", 1); err != nil {

@@ -460,9 +460,9 @@ func newModel(t *testing.T, seed uint64) *model {
 	return m
 }
 
-// TestModel compares random transactions, roll backs and compactions with a
-// model that keeps every state whole.
-func TestModel(t *testing.T) {
+// TestStoreMatchesAModelUnderRandomOperations compares random transactions, roll backs and
+// compactions with a model that keeps every state whole.
+func TestStoreMatchesAModelUnderRandomOperations(t *testing.T) {
 	runs := 300
 	if testing.Short() {
 		runs = 40

@@ -6,7 +6,7 @@ import (
 )
 
 // A transaction without a record of its reads must never be ordered.
-func TestForgetReads(t *testing.T) {
+func TestTransactionThatForgetsReadsAlwaysConflicts(t *testing.T) {
 	s := New()
 	tx := s.Begin()
 	defer tx.Release()

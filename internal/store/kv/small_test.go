@@ -49,9 +49,9 @@ func heap() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// TestSmallMaps wants an application with a map for each of its clients to pay
-// for a map what it is worth, however many there are.
-func TestSmallMaps(t *testing.T) {
+// TestCostOfAMapDoesNotGrowWithTheirNumber wants an application with a map for each of its clients
+// to pay for a map what it is worth, however many there are.
+func TestCostOfAMapDoesNotGrowWithTheirNumber(t *testing.T) {
 	few, many := 10_000, 100_000
 	if testing.Short() {
 		few, many = 1_000, 10_000
@@ -68,8 +68,8 @@ func TestSmallMaps(t *testing.T) {
 	}
 }
 
-// TestSlabGrows wants numbers to keep their values while the slab grows.
-func TestSlabGrows(t *testing.T) {
+// TestSlabKeepsValuesAsItGrows wants numbers to keep their values while the slab grows.
+func TestSlabKeepsValuesAsItGrows(t *testing.T) {
 	var s slab[int]
 	const n = 3*slabChunk + 1
 	for i := range n {

@@ -35,7 +35,7 @@ func get(tx *Tx, mapName, key string) string {
 	return string(v)
 }
 
-func TestWriteSet(t *testing.T) {
+func TestWriteSetHoldsOnlyEffectiveWrites(t *testing.T) {
 	s := New()
 	tx := s.Begin()
 	defer tx.Release()
@@ -63,9 +63,9 @@ func TestWriteSet(t *testing.T) {
 	}
 }
 
-// TestConflicts says what does and what does not stand in the way of a
+// TestOnlyReadsOfChangedStateConflict says what does and what does not stand in the way of a
 // transaction while another one commits.
-func TestConflicts(t *testing.T) {
+func TestOnlyReadsOfChangedStateConflict(t *testing.T) {
 	b := func(s string) []byte { return []byte(s) }
 	all := func(_, _ []byte) bool { return true }
 	for name, c := range map[string]struct {
@@ -136,7 +136,7 @@ func TestCheckAfterRelease(t *testing.T) {
 	}
 }
 
-func TestBeginAt(t *testing.T) {
+func TestBeginAtReadsOnlyRetainedVersions(t *testing.T) {
 	s := New()
 	for i := range 10 {
 		put(t, s, "m", "k", fmt.Sprint(i+1))
@@ -200,7 +200,7 @@ func TestRollbackKeepsSnapshots(t *testing.T) {
 	}
 }
 
-func TestHooks(t *testing.T) {
+func TestHooksRunAtApplyAndAtCommit(t *testing.T) {
 	s := New()
 	var got []string
 	note := func(kind string) Hook {
@@ -288,7 +288,7 @@ func TestTwiceInOneSet(t *testing.T) {
 	s.Compact(1)
 }
 
-func TestEachMap(t *testing.T) {
+func TestEachMapListsTheMapsOfItsSnapshot(t *testing.T) {
 	s := New()
 	put(t, s, "b", "k", "1")
 	put(t, s, "public:a", "k", "1")
@@ -319,8 +319,9 @@ func TestEachMap(t *testing.T) {
 	}
 }
 
-// TestOrder grows and shrinks one table through several levels of its tree.
-func TestOrder(t *testing.T) {
+// TestKeysStayOrderedAsATableGrowsAndShrinks grows and shrinks one table through several levels of
+// its tree.
+func TestKeysStayOrderedAsATableGrowsAndShrinks(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 4))
 	tab := newTable("m")
 	count := 0
@@ -377,9 +378,9 @@ func rising(n int) []int {
 	return out
 }
 
-// TestHashCollisions finds keys whose 32-bit hashes are equal and takes them
+// TestKeysWithEqualHashesStayApart finds keys whose 32-bit hashes are equal and takes them
 // through a table's life in every order of removal.
-func TestHashCollisions(t *testing.T) {
+func TestKeysWithEqualHashesStayApart(t *testing.T) {
 	tab := newTable("m")
 	byHash := map[uint32]int{}
 	var pairs [][2][]byte
@@ -413,9 +414,9 @@ func TestHashCollisions(t *testing.T) {
 	}
 }
 
-// TestLongPin holds one snapshot while a few keys are overwritten many times:
-// what is kept for it follows the keys, not the writes.
-func TestLongPin(t *testing.T) {
+// TestPinnedSnapshotCostsMemoryPerKeyNotPerWrite holds one snapshot while a few keys are
+// overwritten many times: what is kept for it follows the keys, not the writes.
+func TestPinnedSnapshotCostsMemoryPerKeyNotPerWrite(t *testing.T) {
 	s := New()
 	for i := range 10 {
 		put(t, s, "m", fmt.Sprint(i), "first")

@@ -64,9 +64,9 @@ func TestEvictedAfterFailedSync(t *testing.T) {
 	}
 }
 
-// TestCopiedChunks opens a directory into which committed chunks were copied a moment
-// ago. They are on disk afterwards; if the disk cannot write them, the start ends.
-func TestCopiedChunks(t *testing.T) {
+// TestOpenMakesCopiedChunksDurable opens a directory into which committed chunks were copied a
+// moment ago. They are on disk afterwards; if the disk cannot write them, the start ends.
+func TestOpenMakesCopiedChunksDurable(t *testing.T) {
 	made := faultfs.New()
 	l := open(t, ledger.Config{FS: made})
 	must(t, l.Append(1, series(2, 1, plain, ending)))

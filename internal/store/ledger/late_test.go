@@ -18,9 +18,9 @@ import (
 	"synod/internal/store/ledger"
 )
 
-// TestLateChunks reads what is put into a read-only directory after the log was
+// TestChunksAddedAfterOpenAreRead reads what is put into a read-only directory after the log was
 // opened.
-func TestLateChunks(t *testing.T) { synctest.Test(t, lateChunks) }
+func TestChunksAddedAfterOpenAreRead(t *testing.T) { synctest.Test(t, lateChunks) }
 
 func lateChunks(t *testing.T) {
 	full, late, main := t.TempDir(), t.TempDir(), t.TempDir()
@@ -127,7 +127,7 @@ func lateChunkNotWhole(t *testing.T) {
 	}
 }
 
-func TestLogSlow(t *testing.T) {
+func TestLogSlowLogsOnlyOperationsOverTheThreshold(t *testing.T) {
 	var out bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&out, nil))
 	if disk := ledger.LogSlow(ledger.Disk(), 0, log); disk != ledger.Disk() {

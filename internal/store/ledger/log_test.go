@@ -133,8 +133,9 @@ func wantNames(t testing.TB, disk ledger.FS, want ...string) {
 	}
 }
 
-// TestRewriteVector appends every entry of CCF's ledger and expects CCF's files.
-func TestRewriteVector(t *testing.T) {
+// TestAppendingCCFsEntriesYieldsCCFsFiles appends every entry of CCF's ledger and expects CCF's
+// files.
+func TestAppendingCCFsEntriesYieldsCCFsFiles(t *testing.T) {
 	var entries [][]byte
 	must(t, ledger.Walk("testdata/ledger", ledger.WalkOptions{Uncommitted: true}, func(_ ledger.Place, e *ledger.Entry) error {
 		entries = append(entries, e.Raw)
@@ -167,7 +168,7 @@ func TestRewriteVector(t *testing.T) {
 	}
 }
 
-func TestReadVector(t *testing.T) {
+func TestLogReadsEveryEntryOfCCFsLedger(t *testing.T) {
 	// The log writes nothing: all but the last chunk are in a read-only place.
 	main := t.TempDir()
 	b, err := os.ReadFile("testdata/ledger/ledger_156")
@@ -248,7 +249,7 @@ func TestChunksAndCommit(t *testing.T) {
 	}
 }
 
-func TestAppendRefuses(t *testing.T) {
+func TestAppendRefusesInvalidEntries(t *testing.T) {
 	l := open(t, ledger.Config{FS: faultfs.New()})
 	must(t, l.Append(1, series(3, 1, plain, signature)))
 	good := makeEntry(synod.TxID{View: 3, SeqNo: 3}, plain, 257, 1)
@@ -285,8 +286,8 @@ func TestAppendRefuses(t *testing.T) {
 	must(t, l.Append(3, [][]byte{good}))
 }
 
-// TestSteps pins the cost of the usual calls in writes and syncs.
-func TestSteps(t *testing.T) {
+// TestCallsCostAFixedNumberOfWritesAndSyncs pins the cost of the usual calls in writes and syncs.
+func TestCallsCostAFixedNumberOfWritesAndSyncs(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
 	var steps []string
@@ -320,7 +321,7 @@ func TestSteps(t *testing.T) {
 	want("cut a complete chunk", "write ledger_8", "sync ledger_8", "truncate ledger_8", "sync ledger_8")
 }
 
-func TestDiskFull(t *testing.T) {
+func TestAppendToAFullDiskChangesNothing(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
 	entries := series(2, 1, plain, plain, ending, plain, plain)
@@ -349,7 +350,7 @@ func TestDiskFull(t *testing.T) {
 	}
 }
 
-func TestSyncFails(t *testing.T) {
+func TestLogStaysFailedAfterAFailedSync(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
 	entries := series(2, 1, plain, plain, plain)
@@ -379,8 +380,8 @@ func TestSyncFails(t *testing.T) {
 	}
 }
 
-// TestOpen is about what directories may hold.
-func TestOpen(t *testing.T) {
+// TestOpenAcceptsOnlyConsistentDirectories is about what directories may hold.
+func TestOpenAcceptsOnlyConsistentDirectories(t *testing.T) {
 	// The files of a ledger of 1..10 in chunks 1..4, 5..7, 8..10; the last is open.
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
@@ -508,7 +509,7 @@ func TestReopenEndsChunk(t *testing.T) {
 	}
 }
 
-func TestReadDamaged(t *testing.T) {
+func TestDamagedChunkIsReportedOnRead(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{FS: disk})
 	must(t, l.Append(1, series(2, 1, plain, plain, ending)))
@@ -568,8 +569,9 @@ func TestChunkThatHardlyBegan(t *testing.T) {
 	}
 }
 
-// TestMovedChunk: operators may move committed chunks to a read-only directory.
-func TestMovedChunk(t *testing.T) {
+// TestChunkMovedToAReadOnlyDirectoryIsRead: operators may move committed chunks to a read-only
+// directory.
+func TestChunkMovedToAReadOnlyDirectoryIsRead(t *testing.T) {
 	disk := faultfs.New()
 	must(t, disk.MkdirAll("archive"))
 	l := open(t, ledger.Config{FS: disk, ReadOnlyDirs: []string{"archive"}, CacheFiles: 1})
@@ -586,9 +588,9 @@ func TestMovedChunk(t *testing.T) {
 	}
 }
 
-// TestConcurrentReaders: readers see whole entries, of the branch they read,
+// TestConcurrentReadersSeeWholeEntries: readers see whole entries, of the branch they read,
 // while the writer appends, cuts, completes and renames.
-func TestConcurrentReaders(t *testing.T) {
+func TestConcurrentReadersSeeWholeEntries(t *testing.T) {
 	l := open(t, ledger.Config{Dir: t.TempDir(), CacheFiles: 2})
 	defer l.Close()
 	stop := make(chan struct{})

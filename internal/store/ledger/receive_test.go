@@ -41,9 +41,9 @@ func receive(l *ledger.Log, f ledger.ChunkFile) error {
 	return nil
 }
 
-// TestReceive fills a log that began after a snapshot with the earlier chunks, newest first. Two
-// of them were in its directory before.
-func TestReceive(t *testing.T) {
+// TestReceiveFillsInEarlierChunks fills a log that began after a snapshot with the earlier chunks,
+// newest first. Two of them were in its directory before.
+func TestReceiveFillsInEarlierChunks(t *testing.T) {
 	files := vectorFiles(t)
 	last := files[len(files)-1].Name.End
 	disk := faultfs.New()
@@ -100,9 +100,9 @@ func copyVectors(t *testing.T) string {
 	return to
 }
 
-// TestReceiveRefuses offers chunks that must not get into the directory: the next start would
-// refuse it.
-func TestReceiveRefuses(t *testing.T) {
+// TestReceiveRefusesChunksThatDoNotFit offers chunks that must not get into the directory: the next
+// start would refuse it.
+func TestReceiveRefusesChunksThatDoNotFit(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{Dir: dir, FS: disk, After: 100})
 	must(t, l.Append(101, series(2, 101, plain, signature)))
@@ -127,9 +127,9 @@ func TestReceiveRefuses(t *testing.T) {
 	}
 }
 
-// TestReceiveInterrupted continues with what an earlier attempt has stored, and removes what
-// belongs to other chunks.
-func TestReceiveInterrupted(t *testing.T) {
+// TestReceiveResumesAnInterruptedChunk continues with what an earlier attempt has stored, and
+// removes what belongs to other chunks.
+func TestReceiveResumesAnInterruptedChunk(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{Dir: dir, FS: disk, After: 100})
 	size := func(name ledger.Name) int64 {
@@ -162,9 +162,9 @@ func TestReceiveInterrupted(t *testing.T) {
 	}
 }
 
-// TestReceiveCrash crashes at each disk operation. The next start finds whole chunks only, and no
-// gap between them.
-func TestReceiveCrash(t *testing.T) {
+// TestCrashDuringReceiveLeavesWholeChunksWithoutGaps crashes at each disk operation. The next start
+// finds whole chunks only, and no gap between them.
+func TestCrashDuringReceiveLeavesWholeChunksWithoutGaps(t *testing.T) {
 	files := vectorFiles(t)
 	files = files[:4]
 	last := files[len(files)-1].Name.End

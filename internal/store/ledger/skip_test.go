@@ -12,9 +12,10 @@ import (
 	"synod/internal/store/ledger/faultfs"
 )
 
-// TestSkip lets a log continue after a snapshot: what it had is moved aside, all of what
-// it knew to be committed can still be read, and what comes is a ledger of its own.
-func TestSkip(t *testing.T) {
+// TestSkipContinuesAfterASnapshotAndKeepsCommittedEntries lets a log continue after a snapshot:
+// what it had is moved aside, all of what it knew to be committed can still be read, and what comes
+// is a ledger of its own.
+func TestSkipContinuesAfterASnapshotAndKeepsCommittedEntries(t *testing.T) {
 	disk := faultfs.New()
 	l := open(t, ledger.Config{Dir: dir, FS: disk})
 	old := series(2, 1, plain, ending, plain, plain, ending, plain, signature, plain, signature)

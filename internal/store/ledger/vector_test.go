@@ -110,16 +110,16 @@ func verifyRoots(t *testing.T, dir string) (entries, signatures int) {
 	return entries, signatures
 }
 
-func TestVectorRoots(t *testing.T) {
+func TestRootsOfCCFsLedgerVerify(t *testing.T) {
 	entries, signatures := verifyRoots(t, "testdata/ledger")
 	if entries != 157 || signatures != 43 {
 		t.Errorf("%d entries, %d signatures", entries, signatures)
 	}
 }
 
-// TestForeignRoots checks further ledgers, such as those of CCF's source tree:
+// TestRootsOfFurtherLedgersVerify checks further ledgers, such as those of CCF's source tree:
 // SYNOD_LEDGERS holds directories, separated as in PATH.
-func TestForeignRoots(t *testing.T) {
+func TestRootsOfFurtherLedgersVerify(t *testing.T) {
 	dirs := os.Getenv("SYNOD_LEDGERS")
 	if dirs == "" {
 		t.Skip("SYNOD_LEDGERS is not set")
@@ -132,7 +132,7 @@ func TestForeignRoots(t *testing.T) {
 	}
 }
 
-func TestVectorSnapshots(t *testing.T) {
+func TestCCFsSnapshotsMatchTheirEvidence(t *testing.T) {
 	names, err := filepath.Glob("testdata/snapshots/*")
 	if err != nil || len(names) != 7 {
 		t.Fatal(names, err)
@@ -206,7 +206,7 @@ const exampleEntry = `
 	0100000000000000 6b 0300000000000000 227622 0000000000000000
 	0cd89f10e22a306107e892509125a1c7ec23231d6954989a37fdedbba1d4e00e07dab12177ede5d8e98eb7bcccb0bd76000b3a7900393e5e7809bf`
 
-func TestExampleEntry(t *testing.T) {
+func TestExampleEntryParsesToItsDigests(t *testing.T) {
 	raw := unhex(t, exampleEntry)
 	e, err := ledger.ParseEntry(raw)
 	if err != nil {
@@ -240,7 +240,7 @@ const exampleSnapshot = `
 	0100000000000000 6b00000000000000 0a00000000000000 0500000000000000 3232000000000000
 	0100000000000000 6200000000000000 0900000000000000 0300000000000000 3100000000000000`
 
-func TestExampleSnapshot(t *testing.T) {
+func TestExampleSnapshotParsesToItsDigest(t *testing.T) {
 	s, err := ledger.ParseSnapshot(unhex(t, exampleSnapshot))
 	if err != nil {
 		t.Fatal(err)

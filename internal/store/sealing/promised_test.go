@@ -10,8 +10,9 @@ import (
 	"synod/internal/store/sealing"
 )
 
-// TestPromisedFormat opens what each release sealed, with the key of its binary.
-func TestPromisedFormat(t *testing.T) {
+// TestPromisedFormatOfEachReleaseUnseals opens what each release sealed, with the key of its
+// binary.
+func TestPromisedFormatOfEachReleaseUnseals(t *testing.T) {
 	rekeyed := map[string]synod.SeqNo{"0.1.0": 42, "0.2.0": 41}
 	for _, version := range promises.Releases {
 		t.Run(version, func(t *testing.T) { wantSealed(t, "../../node/testdata/release-"+version, rekeyed[version]) })

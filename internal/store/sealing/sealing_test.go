@@ -232,9 +232,9 @@ func TestAfterFailedSync(t *testing.T) {
 	}
 }
 
-// TestUnboundKey opens what release 0.1.0 sealed on SEV-SNP: its key is no longer asked
-// for, and the error says what to do.
-func TestUnboundKey(t *testing.T) {
+// TestUnboundKeyIsRefusedWithAdvice opens what release 0.1.0 sealed on SEV-SNP: its key is no
+// longer asked for, and the error says what to do.
+func TestUnboundKeyIsRefusedWithAdvice(t *testing.T) {
 	mine := platform(t, "program")
 	asked := 0
 	d := sealing.NewDir(dir, faultfs.New(), func(tcb string) (attest.SealingKey, error) {

@@ -8,7 +8,7 @@ import (
 )
 
 // The vector was made with libsodium and Python, for a threshold of 2.
-func TestFormerShares(t *testing.T) {
+func TestSharesOfTheFormerFormatCombine(t *testing.T) {
 	decode := func(text string) []byte {
 		b, _ := base64.StdEncoding.DecodeString(text)
 		return b

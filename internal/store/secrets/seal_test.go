@@ -14,8 +14,8 @@ import (
 	"synod"
 )
 
-// TestWorkedEntry is the worked example of an entry: tag, IV and ciphertext.
-func TestWorkedEntry(t *testing.T) {
+// TestSealingMatchesTheWorkedExample is the worked example of an entry: tag, IV and ciphertext.
+func TestSealingMatchesTheWorkedExample(t *testing.T) {
 	unhex := func(s string) []byte {
 		b, err := hex.DecodeString(strings.ReplaceAll(s, " ", ""))
 		if err != nil {
@@ -68,7 +68,7 @@ func openErr(c *Chain, id synod.TxID, snapshot bool, tag [TagSize]byte, text, aa
 	return err
 }
 
-func TestSnapshotIV(t *testing.T) {
+func TestSnapshotIVHasTheTopBitAndNoView(t *testing.T) {
 	iv := IV(synod.TxID{View: 7, SeqNo: 5}, true)
 	if got := hex.EncodeToString(iv[:]); got != "050000000000000000000080" {
 		t.Errorf("IV %s", got)
@@ -85,7 +85,7 @@ func TestSealWithoutCapacity(t *testing.T) {
 	}
 }
 
-func TestDecryptRefuses(t *testing.T) {
+func TestDecryptRefusesChangedOrCutCiphertext(t *testing.T) {
 	s := exampleSecret()
 	sealed, err := s.Encrypt([]byte("text"))
 	if err != nil {
@@ -127,7 +127,7 @@ func TestWrappingKeyIsForOneSecret(t *testing.T) {
 	w.Wrap(SecretFrom([Size]byte{1}))
 }
 
-func TestSplitRefuses(t *testing.T) {
+func TestInvalidThresholdsAndSharesAreRefused(t *testing.T) {
 	for _, kn := range [][2]int{{0, 1}, {2, 1}, {-1, 3}, {1, 0}} {
 		if _, err := NewWrappingKey(kn[0], kn[1]); err == nil {
 			t.Errorf("split %d of %d", kn[0], kn[1])
@@ -176,7 +176,7 @@ func TestSecretsAreNeverPrinted(t *testing.T) {
 	}
 }
 
-func TestChainConcurrently(t *testing.T) {
+func TestChainIsSafeForConcurrentUse(t *testing.T) {
 	c := NewChain()
 	c.Set(1, exampleSecret())
 	var wg sync.WaitGroup

@@ -22,7 +22,7 @@ func exampleSecret() *Secret {
 
 // The worked examples were computed by an independent implementation.
 
-func TestCommitEvidence(t *testing.T) {
+func TestCommitEvidenceMatchesTheExample(t *testing.T) {
 	got := string(exampleSecret().CommitEvidence(nil, synod.TxID{View: 2, SeqNo: 3}))
 	const want = "ce:2.3:7adf6a973ab5e7e2dd3ebbaf42aed7258ea53a54c12c5829a4236b416b7bb517"
 	if got != want {
@@ -173,7 +173,7 @@ func TestOpenWrappedIsBounded(t *testing.T) {
 	}
 }
 
-func TestSealOpen(t *testing.T) {
+func TestOpenNeedsThePublicDataThatWasSealed(t *testing.T) {
 	s := exampleSecret()
 	iv := IV(synod.TxID{View: 2, SeqNo: 3}, false)
 	text := append(make([]byte, 0, 64), "private"...)
@@ -190,7 +190,7 @@ func TestSealOpen(t *testing.T) {
 	}
 }
 
-func TestChain(t *testing.T) {
+func TestChainReturnsTheSecretOfEachSeqno(t *testing.T) {
 	c := NewChain()
 	a, b := exampleSecret(), SecretFrom([Size]byte{1})
 	c.Set(1, a)

@@ -132,7 +132,7 @@ func openEntry(t testing.TB, c *Chain, name string) []byte {
 	return text
 }
 
-func TestRecoveries(t *testing.T) {
+func TestRecoveriesRestoreEveryPastSecret(t *testing.T) {
 	for _, tc := range []struct {
 		n       string
 		start   synod.SeqNo
@@ -179,7 +179,7 @@ func TestRecoveries(t *testing.T) {
 
 // The share that was submitted in the first recovery is in the ledger, sealed
 // with the recovery's own secret, which the second recovery restores.
-func TestSubmittedShare(t *testing.T) {
+func TestSubmittedShareDecryptsAfterTheNextRecovery(t *testing.T) {
 	c := recovered(t, "2", 135)
 	s, err := c.At(121)
 	if err != nil {
@@ -217,7 +217,7 @@ func among(writes []Stored) func(synod.SeqNo) (tables.EncryptedPastSecret, bool,
 	}
 }
 
-func TestRestoreRefuses(t *testing.T) {
+func TestRestoreRefusesWrongSecretsAndCycles(t *testing.T) {
 	latest := recovered(t, "1", 115).All()[1].Secret
 	_, past := rowsBefore(t, 115)
 	last := past[len(past)-1]
@@ -256,7 +256,7 @@ func TestRestoreRefuses(t *testing.T) {
 	}
 }
 
-func TestMemberEncryption(t *testing.T) {
+func TestShareEncryptedToAMemberDecryptsOnlyUnchanged(t *testing.T) {
 	sealed, err := EncryptToMember(read(t, "member0_enc_pubk.pem"), []byte("share"))
 	if err != nil {
 		t.Fatal(err)

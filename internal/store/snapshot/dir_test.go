@@ -133,9 +133,9 @@ func TestExistingSnapshotIsNotReplaced(t *testing.T) {
 	}
 }
 
-// TestList has CCF's rule: the highest seqno, at a tie the read-only
+// TestListOrdersSnapshotsAsCCFDoes has CCF's rule: the highest seqno, at a tie the read-only
 // directory, empty files and foreign names left out.
-func TestList(t *testing.T) {
+func TestListOrdersSnapshotsAsCCFDoes(t *testing.T) {
 	disk := faultfs.New()
 	for _, path := range []string{
 		"main/snapshot_10_12.committed", "main/snapshot_9_10.committed", "main/snapshot_8_9.committed", "main/snapshot_8_11.committed",
@@ -184,7 +184,7 @@ func TestList(t *testing.T) {
 	}
 }
 
-func TestCollect(t *testing.T) {
+func TestCollectKeepsTheNewestAndReadOnlySnapshots(t *testing.T) {
 	disk := faultfs.New()
 	for _, path := range []string{
 		"main/snapshot_1_2.committed", "main/snapshot_3_4.committed", "main/snapshot_5_6.committed", "main/snapshot_7_8.committed",
@@ -241,7 +241,7 @@ func TestCollectBeingRead(t *testing.T) {
 	}
 }
 
-func TestReceive(t *testing.T) {
+func TestReceiveKeepsOnlyWholeVerifiedSnapshots(t *testing.T) {
 	s := newService(t, 2)
 	b, trust := s.snapshot()
 	disk := faultfs.New()
@@ -334,9 +334,9 @@ func TestCrashLeavesNoPartialSnapshot(t *testing.T) {
 	}
 }
 
-// TestDiskErrors fails each step in turn, and fills the disk: the error comes
-// out, and what is left can be used or is gone.
-func TestDiskErrors(t *testing.T) {
+// TestDiskErrorsLeaveNoUnusableSnapshot fails each step in turn, and fills the disk: the error
+// comes out, and what is left can be used or is gone.
+func TestDiskErrorsLeaveNoUnusableSnapshot(t *testing.T) {
 	injected := errors.New("injected")
 	for step := 1; ; step++ {
 		s := newService(t, 2)
@@ -383,8 +383,8 @@ func TestDiskErrors(t *testing.T) {
 	}
 }
 
-// TestInterrupted: whoever writes is told to stop.
-func TestInterrupted(t *testing.T) {
+// TestInterruptedWriteLeavesNoFile: whoever writes is told to stop.
+func TestInterruptedWriteLeavesNoFile(t *testing.T) {
 	s := newService(t, 2)
 	disk := faultfs.New()
 	d := openDir(t, readable(disk))
@@ -409,8 +409,9 @@ func readable(disk *faultfs.Disk) *faultfs.Disk {
 	return disk
 }
 
-// TestRealDisk is the whole life on the machine's own file system.
-func TestRealDisk(t *testing.T) {
+// TestSnapshotsAreWrittenAndCollectedOnARealDisk is the whole life on the machine's own file
+// system.
+func TestSnapshotsAreWrittenAndCollectedOnARealDisk(t *testing.T) {
 	s := newService(t, 2)
 	dir := filepath.Join(t.TempDir(), "a", "snapshots")
 	d, err := OpenDir(Config{Main: dir})
@@ -431,10 +432,10 @@ func TestRealDisk(t *testing.T) {
 	}
 }
 
-// TestCopiedSnapshot begins with a snapshot that was copied into the directory a moment
-// ago: it outlives a power failure, since the ledger continues after it. One that the disk
-// cannot store is refused.
-func TestCopiedSnapshot(t *testing.T) {
+// TestCopiedSnapshotIsMadeDurableOrRefused begins with a snapshot that was copied into the
+// directory a moment ago: it outlives a power failure, since the ledger continues after it. One
+// that the disk cannot store is refused.
+func TestCopiedSnapshotIsMadeDurableOrRefused(t *testing.T) {
 	const name = "main/snapshot_3_4.committed"
 	for _, broken := range []bool{false, true} {
 		disk := faultfs.New()

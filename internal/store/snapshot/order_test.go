@@ -18,9 +18,9 @@ import (
 	"synod/internal/store/secrets"
 )
 
-// TestHash has the values of /reference/siphash by an independent program (see
-// docs/reference/formats/snapshot.md).
-func TestHash(t *testing.T) {
+// TestKeyHashMatchesSipHashVectors has the values of /reference/siphash by an independent program
+// (see docs/reference/formats/snapshot.md).
+func TestKeyHashMatchesSipHashVectors(t *testing.T) {
 	for key, want := range map[string]uint64{
 		"": 0xc8e72faac5f4ecca, "a": 0x2f70f674197c4575, "b": 0x34adb122d46266e5, "k": 0xf23d4a107ff67728,
 		"\x00\x00\x00\x00\x00\x00\x00\x00": 0xe2b6aab3a6b9ff73, "hello world": 0x25f25b6ac22431da,
@@ -31,9 +31,9 @@ func TestHash(t *testing.T) {
 	}
 }
 
-// TestExample is the example of docs/reference/formats/snapshot.md: the order of two
-// keys, padding, versions, tag and digest.
-func TestExample(t *testing.T) {
+// TestWriteMatchesTheDocumentedExample is the example of docs/reference/formats/snapshot.md: the
+// order of two keys, padding, versions, tag and digest.
+func TestWriteMatchesTheDocumentedExample(t *testing.T) {
 	const want = `
 0100e50000000000 55eca92ceb49c163713165908e9a2dc8 050000000000000000000080 c100000000000000
 01 0500000000000000 0000000000000000
@@ -69,9 +69,9 @@ func TestExample(t *testing.T) {
 	}
 }
 
-// TestParts writes the same map in one part and in many; also with keys that
-// all have hashes in one corner, and with the same hash.
-func TestParts(t *testing.T) {
+// TestOutputDoesNotDependOnTheNumberOfParts writes the same map in one part and in many; also with
+// keys that all have hashes in one corner, and with the same hash.
+func TestOutputDoesNotDependOnTheNumberOfParts(t *testing.T) {
 	low := func(n int) (keys []string) {
 		for i := 0; len(keys) < n; i++ {
 			if key := fmt.Sprint(i); orderOf([]byte(key)) < hashes/512 {
@@ -142,8 +142,8 @@ func inOrder(t *testing.T, b []byte, keys int) {
 	}
 }
 
-// TestDiskChanges: what a disk gives back differs from what was written.
-func TestDiskChanges(t *testing.T) {
+// TestWriteNoticesADiskThatChangesData: what a disk gives back differs from what was written.
+func TestWriteNoticesADiskThatChangesData(t *testing.T) {
 	s := newService(t, 2)
 	st := s.state()
 	f := &forgetful{memory: newMemory()}

@@ -12,7 +12,7 @@ import (
 	"synod/receipt"
 )
 
-func TestFindOrigin(t *testing.T) {
+func TestFindOriginAcceptsOnlyGenuineSnapshots(t *testing.T) {
 	const (
 		seven = "../../node/testdata/ccf-releases/7/"
 		six   = "../../node/testdata/ccf-releases/6/"
@@ -49,7 +49,7 @@ func TestFindOrigin(t *testing.T) {
 }
 
 // A secret that was replaced cannot stand for the evidence.
-func TestSameSecret(t *testing.T) {
+func TestReplacedSecretDoesNotVouchForEvidence(t *testing.T) {
 	old, now, chain := secrets.SecretFrom([32]byte{1}), secrets.SecretFrom([32]byte{2}), secrets.NewChain()
 	chain.Set(1, old)
 	chain.Set(10, now)

@@ -19,9 +19,9 @@ func verifyPy(t *testing.T, name string, file []byte) (string, error) {
 	return string(out), err
 }
 
-// TestPython: CCF's reader takes what we write, sees the tables and the
-// transaction, and refuses it changed.
-func TestPython(t *testing.T) {
+// TestCCFsPythonReaderAcceptsOurSnapshots: CCF's reader takes what we write, sees the tables and
+// the transaction, and refuses it changed.
+func TestCCFsPythonReaderAcceptsOurSnapshots(t *testing.T) {
 	s := newService(t, 2)
 	s.set("public:app", []byte("k"), []byte("v"))
 	s.set("public:", nil, nil)

@@ -138,9 +138,9 @@ func (s *service) oldReceipt(entry []byte) []byte {
 	return must1(json.Marshal(rec))(s.t)
 }
 
-// TestEvidence: an application lets a user choose the claims of a transaction,
-// and the user chooses the digest of a forged snapshot. The entry tells.
-func TestEvidence(t *testing.T) {
+// TestUserChosenClaimsAreNoSnapshotEvidence: an application lets a user choose the claims of a
+// transaction, and the user chooses the digest of a forged snapshot. The entry tells.
+func TestUserChosenClaimsAreNoSnapshotEvidence(t *testing.T) {
 	forger := newService(t, 2)
 	forged, _ := forger.snapshot()
 	head, err := ledger.ReadSnapshotHead(bytes.NewReader(forged), int64(len(forged)))
@@ -226,8 +226,8 @@ func entryOf(key, value []byte, version uint64) []byte {
 	return append(append(b, value...), zeros[:-len(value)&7]...)
 }
 
-// TestMapBlocks has genuine receipts over maps that are wrong.
-func TestMapBlocks(t *testing.T) {
+// TestMalformedMapsAreRefusedDespiteAValidReceipt has genuine receipts over maps that are wrong.
+func TestMalformedMapsAreRefusedDespiteAValidReceipt(t *testing.T) {
 	k, v := []byte("key"), []byte("value")
 	good := entryOf(k, v, 1)
 	padded := bytes.Clone(good)
@@ -286,8 +286,9 @@ func TestMapBlocks(t *testing.T) {
 	}
 }
 
-// TestContradictions has maps that contradict the head, and wrong secrets.
-func TestContradictions(t *testing.T) {
+// TestInconsistentHeadAndWrongSecretsAreRefused has maps that contradict the head, and wrong
+// secrets.
+func TestInconsistentHeadAndWrongSecretsAreRefused(t *testing.T) {
 	s := newService(t, 2)
 	file, trust := s.crafted([]synod.SeqNo{1}, nil, nil)
 	if _, err := loadBytes(file, trust, s.chain); !errors.Is(err, ErrInconsistent) {

@@ -189,8 +189,8 @@ func (s *service) random(rng *rand.Rand, transactions int) {
 	}
 }
 
-// TestRoundTrip loads what was written of random states.
-func TestRoundTrip(t *testing.T) {
+// TestRandomStatesLoadAsWritten loads what was written of random states.
+func TestRandomStatesLoadAsWritten(t *testing.T) {
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 1))

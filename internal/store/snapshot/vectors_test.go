@@ -94,9 +94,9 @@ func evidenceIn(t testing.TB) func(synod.SeqNo) ([]byte, error) {
 	return func(seqno synod.SeqNo) ([]byte, error) { return entries[seqno], nil }
 }
 
-// TestCCFSnapshots loads what CCF wrote, writes it again and finds every byte
-// of the entry the same: order, padding, versions, ciphertext, tag.
-func TestCCFSnapshots(t *testing.T) {
+// TestCCFsSnapshotsAreRewrittenByteForByte loads what CCF wrote, writes it again and finds every
+// byte of the entry the same: order, padding, versions, ciphertext, tag.
+func TestCCFsSnapshotsAreRewrittenByteForByte(t *testing.T) {
 	chain, evidence := ccfSecrets(t), evidenceIn(t)
 	for _, v := range vectors(t) {
 		t.Run(v.name.String(), func(t *testing.T) {
@@ -197,9 +197,9 @@ func samePublic(t *testing.T, a, b *kv.Store) {
 	}
 }
 
-// TestOtherTrust loads every snapshot under every service's certificate: only
-// its own will do.
-func TestOtherTrust(t *testing.T) {
+// TestSnapshotLoadsOnlyUnderItsOwnService loads every snapshot under every service's certificate:
+// only its own will do.
+func TestSnapshotLoadsOnlyUnderItsOwnService(t *testing.T) {
 	all := vectors(t)
 	for _, v := range all {
 		for _, other := range all {

@@ -8,9 +8,9 @@ import (
 	"synod/internal/store/tables"
 )
 
-// TestProposedActions reads proposals as constitutions do: names of members count exactly,
-// and the last of two counts.
-func TestProposedActions(t *testing.T) {
+// TestProposedActionsAreReadAsConstitutionsReadThem reads proposals as constitutions do: names of
+// members count exactly, and the last of two counts.
+func TestProposedActionsAreReadAsConstitutionsReadThem(t *testing.T) {
 	for body, want := range map[string]string{
 		`{"actions":[{"name":"a","args":{}},{"name":"b"}]}`:                              "a b",
 		`{"actions":[{"name":"remove_member"}],"Actions":[{"name":"trigger_snapshot"}]}`: "remove_member",
@@ -35,8 +35,9 @@ func TestProposedActions(t *testing.T) {
 	}
 }
 
-// TestExactNames reads rows that scripts put together as those scripts have checked them.
-func TestExactNames(t *testing.T) {
+// TestPropertyNamesAreCaseSensitive reads rows that scripts put together as those scripts have
+// checked them.
+func TestPropertyNamesAreCaseSensitive(t *testing.T) {
 	var e tables.EndpointProperties
 	if err := json.Unmarshal([]byte(`{"authn_policies":["user_cert"],"Authn_policies":["no_auth"],"MODE":"readwrite","openapi":{"a":"<"}}`), &e); err != nil {
 		t.Fatal(err)

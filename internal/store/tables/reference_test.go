@@ -40,9 +40,9 @@ Each table is listed with (key → value). Both have one of three encodings:
 - *unit*: 8 zero bytes. This is the key of a table that holds one value, and the value of a table that is a set.
 `
 
-// TestReferenceTables keeps docs/reference/tables.md equal to the names and types
+// TestReferenceMatchesTheTables keeps docs/reference/tables.md equal to the names and types
 // of this package.
-func TestReferenceTables(t *testing.T) {
+func TestReferenceMatchesTheTables(t *testing.T) {
 	p := page{types: map[string]*ast.TypeSpec{}, values: map[string][]string{}, docs: map[string]string{}, shown: map[string]bool{}}
 	p.b.WriteString(tablesIntro)
 	p.parse(t)

@@ -52,8 +52,8 @@ func value(table string) any {
 	return nil
 }
 
-// TestCCFValues decodes what CCF wrote and encodes the same text.
-func TestCCFValues(t *testing.T) {
+// TestValuesOfCCFEncodeToTheSameText decodes what CCF wrote and encodes the same text.
+func TestValuesOfCCFEncodeToTheSameText(t *testing.T) {
 	b, err := os.ReadFile("testdata/values.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -86,9 +86,9 @@ func TestCCFValues(t *testing.T) {
 	}
 }
 
-// TestEncoding covers what the values of one service do not have: optional
+// TestOptionalFieldsEncodeInKeyOrder covers what the values of one service do not have: optional
 // fields, present and absent, with their keys in ascending order.
-func TestEncoding(t *testing.T) {
+func TestOptionalFieldsEncodeInKeyOrder(t *testing.T) {
 	one := uint64(1)
 	txid := synod.TxID{View: 2, SeqNo: 3}
 	for _, c := range []struct {
@@ -122,9 +122,9 @@ func TestEncoding(t *testing.T) {
 	}
 }
 
-// TestNetInterface checks that an interface comes back exactly as its
+// TestNetInterfaceEncodesAsConfigured checks that an interface comes back exactly as its
 // configuration said it.
-func TestNetInterface(t *testing.T) {
+func TestNetInterfaceEncodesAsConfigured(t *testing.T) {
 	for _, text := range []string{
 		`{"bind_address":"127.0.0.1:0"}`,
 		`{"accepted_endpoints":[],"bind_address":"a:1","http_configuration":{},"redirections":{}}`,
@@ -174,7 +174,7 @@ func TestPartialRuntimeOptions(t *testing.T) {
 	}
 }
 
-func TestBytes(t *testing.T) {
+func TestBytesDecodeFromBase64OrAnArray(t *testing.T) {
 	for text, want := range map[string]Bytes{`""`: {}, `"AQI="`: {1, 2}, `[1,2,255]`: {1, 2, 255}, `[]`: {}} {
 		var b Bytes
 		if err := json.Unmarshal([]byte(text), &b); err != nil || !bytes.Equal(b, want) {
@@ -215,7 +215,7 @@ func TestMapNameDecidesVisibilityAndCategory(t *testing.T) {
 	}
 }
 
-func TestHelpers(t *testing.T) {
+func TestRowHelpersReportAbsentAndMalformedValues(t *testing.T) {
 	tx := kv.New().Begin()
 	defer tx.Release()
 	if _, ok, err := GetJSON[ServiceInfo](tx, Service, UnitKey()); ok || err != nil {
@@ -248,7 +248,7 @@ func TestHelpers(t *testing.T) {
 	}
 }
 
-func TestSplitAddress(t *testing.T) {
+func TestSplitAddressReturnsHostAndPort(t *testing.T) {
 	for address, want := range map[string][2]string{"h:1": {"h", "1"}, "[::1]:2": {"[::1]", "2"}, "h": {"h", ""}, "": {"", ""}} {
 		if h, p := SplitAddress(address); h != want[0] || p != want[1] {
 			t.Errorf("%q: %q %q", address, h, p)

@@ -12,7 +12,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-func TestCOSEOnly(t *testing.T) {
+func TestCOSEOnlySignerWritesNoNodeSignature(t *testing.T) {
 	key, err := identity.NewKey(identity.Secp384r1)
 	if err != nil {
 		t.Fatal(err)

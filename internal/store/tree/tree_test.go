@@ -60,7 +60,7 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 }
 
-func TestSignatureVerifies(t *testing.T) {
+func TestNodeAndServiceSignaturesVerify(t *testing.T) {
 	nodeKey, err := identity.NewKey(identity.Secp384r1)
 	if err != nil {
 		t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestCheckCopy(t *testing.T) {
+func TestCheckCopyRefusesOtherContentAndAliases(t *testing.T) {
 	root := t.TempDir()
 	at := func(name string) string { return filepath.Join(root, name) }
 	if err := errors.Join(

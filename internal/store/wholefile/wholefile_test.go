@@ -25,7 +25,7 @@ func TestNothingIsLeft(t *testing.T) {
 	}
 }
 
-func TestCopyDir(t *testing.T) {
+func TestCopyDirCopiesFilesButNoLinksAndOverwritesNothing(t *testing.T) {
 	from, to := t.TempDir(), filepath.Join(t.TempDir(), "new")
 	if err := os.MkdirAll(filepath.Join(from, "a/b"), 0o755); err != nil {
 		t.Fatal(err)

@@ -64,8 +64,8 @@ func failed(r *evidence.Result) string {
 	return ""
 }
 
-// TestRecordedEvidence gives all recorded evidence to the verifier as files.
-func TestRecordedEvidence(t *testing.T) {
+// TestRecordedEvidenceGetsTheRightVerdict gives all recorded evidence to the verifier as files.
+func TestRecordedEvidenceGetsTheRightVerdict(t *testing.T) {
 	const old = "report: Attestation version is 2 not >= expected minimum 3"
 	for name, want := range map[string]string{
 		"tav-milan": "", "tav-genoa": "", "tav-turin": "", "cleanroom-aci-1": "", "cleanroom-cvm": "",
@@ -94,8 +94,9 @@ func TestRecordedEvidence(t *testing.T) {
 	}
 }
 
-// TestTDX has quotes with the responses of Intel's service, as curl writes them.
-func TestTDX(t *testing.T) {
+// TestTDXQuotesAreCheckedAgainstIntelsCollateral has quotes with the responses of Intel's service,
+// as curl writes them.
+func TestTDXQuotesAreCheckedAgainstIntelsCollateral(t *testing.T) {
 	const data = "tdx/testdata/"
 	collateral := []string{data + "google-sample_tcbInfo_response", data + "google-sample_qeIdentity_response", data + "google-tcbinfo.chain"}
 	lists := append([]string{data + "google-pckcrl", data + "google-pckcrl.chain", data + "google-rootcrl.der"}, collateral...)
@@ -128,8 +129,8 @@ func TestTDX(t *testing.T) {
 	}
 }
 
-// TestForms has one report in all forms in which people have it.
-func TestForms(t *testing.T) {
+// TestReportIsReadInEveryForm has one report in all forms in which people have it.
+func TestReportIsReadInEveryForm(t *testing.T) {
 	report, certs, uvm := file(t, "testdata/snp/cleanroom-aci-1.report"), file(t, "testdata/snp/cleanroom-aci-1.pem"), file(t, "testdata/uvm/ccf-uvm_0.2.9.cose")
 	b64 := base64.StdEncoding.EncodeToString
 	wide := []byte{0xFF, 0xFE}
@@ -194,8 +195,9 @@ func TestForms(t *testing.T) {
 	}
 }
 
-// TestEndorsementForms has the certificates of a chip as AMD's and Azure's servers return them.
-func TestEndorsementForms(t *testing.T) {
+// TestEndorsementsAreReadAsServersReturnThem has the certificates of a chip as AMD's and Azure's
+// servers return them.
+func TestEndorsementsAreReadAsServersReturnThem(t *testing.T) {
 	report, certs := file(t, "testdata/snp/tav-milan.report"), file(t, "testdata/snp/tav-milan.pem")
 	end := []byte("-----END CERTIFICATE-----\n")
 	at := bytes.Index(certs, end) + len(end)
@@ -253,8 +255,9 @@ const policy = `{
   }
 }`
 
-// TestPolicy has a mismatch of each kind. Each is refused by its own step, with advice.
-func TestPolicy(t *testing.T) {
+// TestEachPolicyMismatchFailsItsOwnStep has a mismatch of each kind. Each is refused by its own
+// step, with advice.
+func TestEachPolicyMismatchFailsItsOwnStep(t *testing.T) {
 	for _, tc := range []struct{ old, new, want string }{
 		{"", "", ""},
 		{"73973B78", "73973B79", "host data: "},
@@ -306,8 +309,9 @@ func TestPolicy(t *testing.T) {
 	}
 }
 
-// TestVirtual: virtual evidence is never verified, and accepted only on purpose.
-func TestVirtual(t *testing.T) {
+// TestVirtualEvidenceIsAcceptedOnlyOnRequest: virtual evidence is never verified, and accepted only
+// on purpose.
+func TestVirtualEvidenceIsAcceptedOnlyOnRequest(t *testing.T) {
 	b := file(t, "testdata/ccf_virtual_quote.json")
 	var stated struct {
 		HostData string `json:"host_data"`
@@ -362,9 +366,9 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// TestApplicationDigest: sources that differ have different digests, also if they are not UTF-8. A
-// member can deploy half of a surrogate pair.
-func TestApplicationDigest(t *testing.T) {
+// TestDifferentSourcesHaveDifferentDigests: sources that differ have different digests, also if
+// they are not UTF-8. A member can deploy half of a surrogate pair.
+func TestDifferentSourcesHaveDifferentDigests(t *testing.T) {
 	seen := map[string]string{}
 	for _, source := range []string{"x", "\xed\xa0\x80", "\xed\xa0\x81", "\ufffd\ufffd\ufffd", "\xff"} {
 		digest, err := (&evidence.Application{Modules: map[string]string{"a.js": source}}).Digest()

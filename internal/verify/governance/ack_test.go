@@ -10,8 +10,9 @@ import (
 	"synod/internal/store/tables"
 )
 
-// TestClassicAck: CCF's classic API stores the newest root with an acknowledgement.
-func TestClassicAck(t *testing.T) {
+// TestClassicAckMayStoreOnlyTheNewestRoot: CCF's classic API stores the newest root with an
+// acknowledgement.
+func TestClassicAckMayStoreOnlyTheNewestRoot(t *testing.T) {
 	for _, honest := range []bool{true, false} {
 		s := newService(t, defaultConstitution())
 		m := s.members[0]

@@ -42,7 +42,7 @@ func TestLedgerOfCCF(t *testing.T) {
 	}
 }
 
-func TestHonestService(t *testing.T) {
+func TestHonestServiceHasNoFindings(t *testing.T) {
 	s := newService(t, defaultConstitution())
 	user := newMember(t)
 	s.pass(s.members[:2], "set_user", map[string]any{"cert": user.CertPEM, "user_data": map[string]any{"a": 1.5, "b": nil}})
@@ -130,7 +130,7 @@ func TestWhatNodesDo(t *testing.T) {
 }
 
 // Nodes may refresh the keys of an issuer where members say so.
-func TestRefreshedKeys(t *testing.T) {
+func TestKeysMayBeRefreshedOnlyWhereMembersAllow(t *testing.T) {
 	s := newService(t, smallConstitution)
 	const issuer = "https://issuer.example"
 	s.pass(s.members[:2], "set", map[string]any{"table": tables.JWTIssuers, "key": issuer, "text": `{"auto_refresh":true}`})
@@ -176,7 +176,7 @@ func TestSealedResumeNeedsMembersConsent(t *testing.T) {
 }
 
 // Whatever the operator of a service writes without its members is found.
-func TestFrauds(t *testing.T) {
+func TestWritesWithoutTheMembersAreFound(t *testing.T) {
 	user := newMember(t)
 	setUser := proposalOf("set_user", map[string]any{"cert": user.CertPEM})
 	userID := []byte(user.id)
@@ -475,7 +475,7 @@ func TestFrauds(t *testing.T) {
 }
 
 // A constitution that asks the clock is not called a fraud.
-func TestUnpredictableConstitution(t *testing.T) {
+func TestNondeterministicConstitutionIsNoFraud(t *testing.T) {
 	s := newService(t, strings.Replace(defaultConstitution(), "export function apply(", `
 export function apply(proposal, proposalId) {
   ccf.kv["public:ccf.gov.when"].set(ccf.strToBuf("now"), ccf.strToBuf(String(Date.now())));

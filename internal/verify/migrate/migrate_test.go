@@ -71,7 +71,7 @@ func wantFinding(t *testing.T, p *Plan, kind Kind, text string) {
 	}
 }
 
-func TestFindings(t *testing.T) {
+func TestEachMigrationObstacleIsReported(t *testing.T) {
 	other := read(t, releases+"5")
 	for name, x := range map[string]struct {
 		release string
@@ -106,7 +106,7 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-func TestSeveralNodes(t *testing.T) {
+func TestLongestLedgerOfSeveralNodesIsTaken(t *testing.T) {
 	f := read(t, releases+"6")
 	tail := f["ledger/ledger_9"]
 	f["a/ledger_9"], f["b/ledger_9"], f["ledger/ledger_9"] = tail[:len(tail)-9], tail, tail[:100]
@@ -116,7 +116,7 @@ func TestSeveralNodes(t *testing.T) {
 	}
 }
 
-func TestConfiguration(t *testing.T) {
+func TestMigratedConfigurationLoads(t *testing.T) {
 	for _, virtual := range []bool{false, true} {
 		f := read(t, releases+"4")
 		f["config.json"] = `{"output_files": {"node_certificate_file": "/ccf/0.pem"},` + f["config.json"][1:]
@@ -131,7 +131,7 @@ func TestConfiguration(t *testing.T) {
 	}
 }
 
-func TestSources(t *testing.T) {
+func TestFaultsInApplicationAndConstitutionAreFound(t *testing.T) {
 	all := read(t, releases)
 	f := directory{
 		"config.json": all["5/config.json"], "member0_cert.pem": all["member0_cert.pem"], "member0_enc_pubk.pem": all["member0_enc_pubk.pem"],

@@ -9,7 +9,7 @@ import (
 	"synod/internal/store/tables"
 )
 
-func TestExpiredUsers(t *testing.T) {
+func TestExpiredUsersAreCounted(t *testing.T) {
 	now := time.Now()
 	state := kv.New().Begin()
 	defer state.Release()

@@ -8,8 +8,8 @@ import (
 	"synod/internal/store/tables"
 )
 
-// TestOwnData: voters see the data of a user as the application will.
-func TestOwnData(t *testing.T) {
+// TestFactsShowUserDataVerbatim: voters see the data of a user as the application will.
+func TestFactsShowUserDataVerbatim(t *testing.T) {
 	got := Facts([]Change{{
 		Table: tables.Users, Key: "u",
 		Old: []byte(`{"user_data":{"role":"admin","homeTown":"Basel"}}`),
@@ -47,7 +47,7 @@ func TestOwnDataHidesNoChange(t *testing.T) {
 }
 
 // Voters see what they give up with COSE-only signatures.
-func TestLedgerSignatures(t *testing.T) {
+func TestFactsWarnOfCOSEOnlySignatures(t *testing.T) {
 	got := Facts([]Change{{Table: tables.LedgerSignatures, Key: string(tables.UnitKey()), New: []byte(`{"cose_only":true}`)}}, nil)
 	if len(got) != 1 || got[0].New != "yes" || !strings.HasPrefix(got[0].What, "Ledger signatures: COSE only") || !strings.Contains(got[0].What, "cannot read it") {
 		t.Errorf("got %+v", got)

@@ -9,9 +9,9 @@ import (
 	"synod/constitutions"
 )
 
-// TestTitles reads the file that portal/src/titles.test.ts reads too, so that pages, notifications
-// and commands use the same words.
-func TestTitles(t *testing.T) {
+// TestTitlesMatchThoseOfThePortal reads the file that portal/src/titles.test.ts reads too, so that
+// pages, notifications and commands use the same words.
+func TestTitlesMatchThoseOfThePortal(t *testing.T) {
 	text, err := os.ReadFile("../../../portal/src/testdata/titles.json")
 	if err != nil {
 		t.Fatal(err)

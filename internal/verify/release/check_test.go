@@ -68,7 +68,7 @@ func write(t *testing.T, name, text string) string {
 	return path
 }
 
-func TestCheckAccepts(t *testing.T) {
+func TestCheckAcceptsEachFormOfChecksumFile(t *testing.T) {
 	for name, sums := range map[string]string{
 		"sha256sum":              "DIGEST  " + archive + "\n",
 		"sha256sum --binary":     "DIGEST *" + archive + "\n",
@@ -108,7 +108,7 @@ func TestCheckPowerShell(t *testing.T) {
 	}
 }
 
-func TestCheckRefuses(t *testing.T) {
+func TestCheckRefusesChangedFiles(t *testing.T) {
 	const sums = "DIGEST  " + archive + "\n"
 	for name, c := range map[string]struct {
 		sums   string
@@ -137,8 +137,8 @@ func TestCheckRefuses(t *testing.T) {
 	}
 }
 
-// TestCheckKey: a file that is no key says nothing about the release.
-func TestCheckKey(t *testing.T) {
+// TestInvalidKeyIsNoVerdictOnTheRelease: a file that is no key says nothing about the release.
+func TestInvalidKeyIsNoVerdictOnTheRelease(t *testing.T) {
 	for name, key := range map[string]string{
 		"private key": write(t, "key", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY"}))),
 		"other curve": writeKey(t, newKey(t, elliptic.P384())),

@@ -32,7 +32,7 @@ func TestPromisedCommands(t *testing.T) {
 		}
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			if f.Name == "output" {
-				t.Errorf("%s has --output, want a record of its properties: see TestPromisedOutput of the command synod", path)
+				t.Errorf("%s has --output, want a record of its properties: see TestPromisedOutputKeepsItsProperties of the command synod", path)
 			}
 			offered[path+" --"+f.Name] = fmt.Sprintf("%s, by default %q", f.Value.Type(), f.DefValue)
 			if f.Shorthand != "" {

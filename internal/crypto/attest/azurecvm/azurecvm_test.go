@@ -35,9 +35,9 @@ func file(t testing.TB, name string) []byte {
 
 func now() time.Time { return time.Date(2026, 12, 18, 0, 0, 0, 0, time.UTC) }
 
-// TestRecorded has the report of a real machine, up to its TPM's key. No quote by this key was
-// recorded.
-func TestRecorded(t *testing.T) {
+// TestRecordedReportVerifiesUpToTheTPMKey has the report of a real machine, up to its TPM's key. No
+// quote by this key was recorded.
+func TestRecordedReportVerifiesUpToTheTPMKey(t *testing.T) {
 	text, err := json.Marshal(Evidence{HCLReport: file(t, "cleanroom-cvm.hcl"), TPMQuote: file(t, "quote.msg"), TPMSignature: file(t, "quote.sig"), ReportData: make([]byte, 64)})
 	if err != nil {
 		t.Fatal(err)
@@ -107,7 +107,7 @@ func (m machine) hcl(t testing.TB, claims string) []byte {
 	return append(b, claims...)
 }
 
-func TestSimulated(t *testing.T) {
+func TestSimulatedEvidenceVerifiesOnlyUnchanged(t *testing.T) {
 	m := newMachine(t)
 	other := m
 	other.guest.VMPL = 2
@@ -179,8 +179,9 @@ func TestSimulated(t *testing.T) {
 	}
 }
 
-// TestEachBit changes single bits of what the TPM signed, and of its signature.
-func TestEachBit(t *testing.T) {
+// TestEachFlippedBitOfATPMQuoteIsRefused changes single bits of what the TPM signed, and of its
+// signature.
+func TestEachFlippedBitOfATPMQuoteIsRefused(t *testing.T) {
 	block, _ := pem.Decode(file(t, "ak.pem"))
 	public, err := x509.ParsePKIXPublicKey(block.Bytes)
 	if err != nil {
@@ -202,8 +203,9 @@ func TestEachBit(t *testing.T) {
 	}
 }
 
-// TestSignedStructures has what a TPM may sign with this key, and is no quote.
-func TestSignedStructures(t *testing.T) {
+// TestSignedStructuresOtherThanQuotesAreRefused has what a TPM may sign with this key, and is no
+// quote.
+func TestSignedStructuresOtherThanQuotesAreRefused(t *testing.T) {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)

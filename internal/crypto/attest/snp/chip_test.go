@@ -88,7 +88,7 @@ func TestUnsafeGuestsAreRefused(t *testing.T) {
 	}
 }
 
-func TestProviderKey(t *testing.T) {
+func TestProviderKeyIsRefusedUnlessAllowed(t *testing.T) {
 	ark := root(t)
 	c := chip(t, ark, simulated.Model{Provider: "cloud.example"})
 	report, err := c.Report(simulated.Guest{}, [64]byte{})
@@ -111,7 +111,7 @@ func TestProviderKey(t *testing.T) {
 	}
 }
 
-func TestTurin(t *testing.T) {
+func TestTurinReportMustMatchItsCertificate(t *testing.T) {
 	ark := root(t)
 	id := [64]byte{1, 2, 3, 4, 5, 6, 7, 8}
 	c := chip(t, ark, simulated.Model{CPUFamily: 0x1a, CPUModel: 0x11, TCB: snp.TCB{1, 2, 3, 4, 0, 0, 0, 5}, ID: id})
@@ -146,7 +146,7 @@ func TestTurin(t *testing.T) {
 	}
 }
 
-func TestRevocation(t *testing.T) {
+func TestRevokedChainsAndInvalidListsAreRefused(t *testing.T) {
 	ark, other := root(t), root(t)
 	c := chip(t, ark, simulated.Model{})
 	report, err := c.Report(simulated.Guest{}, [64]byte{})
@@ -197,8 +197,9 @@ func TestRevocation(t *testing.T) {
 	}
 }
 
-// TestProductOf: the CPUID of a row belongs to the product of the reports that it is for.
-func TestProductOf(t *testing.T) {
+// TestProductOfCPUIDMatchesItsReports: the CPUID of a row belongs to the product of the reports
+// that it is for.
+func TestProductOfCPUIDMatchesItsReports(t *testing.T) {
 	for _, r := range []snp.Report{
 		{CPUFamily: 0x19, CPUModel: 0x01, CPUStepping: 1},
 		{CPUFamily: 0x19, CPUModel: 0x11, CPUStepping: 1},

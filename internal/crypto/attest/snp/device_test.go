@@ -71,7 +71,7 @@ func TestDerivedKeyDependsOnPolicyMeasurementAndTCB(t *testing.T) {
 	}
 }
 
-func TestNoDevice(t *testing.T) {
+func TestMissingDeviceErrorNamesItsPath(t *testing.T) {
 	if _, err := os.Stat(DevicePath); err == nil {
 		t.Skip("this is a guest of SEV-SNP")
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestDID(t *testing.T) {
+func TestDIDMustMatchTheCertificateChain(t *testing.T) {
 	s := newUVMSigner(t)
 	certs := make([]*x509.Certificate, len(s.chain))
 	for i, der := range s.chain {

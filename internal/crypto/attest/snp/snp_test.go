@@ -22,7 +22,7 @@ func sample(t testing.TB, name string) []byte {
 	return b
 }
 
-func TestSamples(t *testing.T) {
+func TestSampleReportsVerifyOnlyUnchanged(t *testing.T) {
 	for name, want := range map[string]struct {
 		tcb, reportData, measurement string
 		firmware                     [3]uint8 // major, minor, build
@@ -66,7 +66,7 @@ func TestSamples(t *testing.T) {
 	}
 }
 
-func TestRefusedSamples(t *testing.T) {
+func TestAlteredSamplesAreRefusedWithTheirReason(t *testing.T) {
 	report, certs := sample(t, "milan.report"), string(sample(t, "milan.pem"))
 	of := strings.SplitAfter(certs, "-----END CERTIFICATE-----\n")
 	genoa := string(sample(t, "genoa.pem"))

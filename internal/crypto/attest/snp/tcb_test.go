@@ -6,8 +6,9 @@ import (
 	"testing"
 )
 
-// TestTCBRow has CCF's vectors (CCF: src/pal/test/snp_attestation_validation.cpp).
-func TestTCBRow(t *testing.T) {
+// TestTCBRowMatchesCCFsVectors has CCF's vectors (CCF:
+// src/pal/test/snp_attestation_validation.cpp).
+func TestTCBRowMatchesCCFsVectors(t *testing.T) {
 	for _, tc := range []struct {
 		family, model, stepping uint8
 		tcb, cpuid, row         string

@@ -20,7 +20,7 @@ import (
 	"synod/internal/crypto/cose"
 )
 
-func TestUVM(t *testing.T) {
+func TestUVMEndorsementVerifiesOnlyUnchanged(t *testing.T) {
 	message, report := sample(t, "milan_uvm.cose"), sample(t, "milan.report")
 	measurement := report[Measurement.From : Measurement.From+Measurement.Size]
 	want := UVM{"did:x509:0:sha256:I__iuL25oXEVFdTP_aBLx_eT1RPHbCQ_ECBQfYZpt9s::eku:1.3.6.1.4.1.311.76.59.1.2", "ContainerPlat-AMD-UVM", "101"}
@@ -149,9 +149,9 @@ func (s *uvmSigner) sign(t *testing.T, chain [][]byte, payload []byte, headers .
 	return append(body, cborBytes(signature)...)
 }
 
-// TestUVMClaims: the form of ContainerPlat 0.2.10 and later, with CWT claims in the
-// header and the measurement as payload.
-func TestUVMClaims(t *testing.T) {
+// TestUVMEndorsementIsReadFromCWTClaims: the form of ContainerPlat 0.2.10 and later, with CWT
+// claims in the header and the measurement as payload.
+func TestUVMEndorsementIsReadFromCWTClaims(t *testing.T) {
 	s := newUVMSigner(t)
 	measurement := bytes.Repeat([]byte{0xab}, 48)
 	iss, feed := slices.Concat(cborHead(0, 1), cborText(s.root.DID)), slices.Concat(cborHead(0, 2), cborText(s.root.Feed))

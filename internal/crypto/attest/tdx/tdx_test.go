@@ -56,8 +56,8 @@ func verifier(c ...Collateral) attest.Verifier {
 	}
 }
 
-// TestRecordedQuotes has quotes of real CPUs, each with the right verdict.
-func TestRecordedQuotes(t *testing.T) {
+// TestRecordedQuotesGetTheRightVerdict has quotes of real CPUs, each with the right verdict.
+func TestRecordedQuotesGetTheRightVerdict(t *testing.T) {
 	for name, want := range map[string]string{
 		"google-cos-113-tdx-quote.dat":     "",
 		"google-tdx_prod_quote_SPR_E4.dat": "",
@@ -104,8 +104,8 @@ func TestRecordedQuotes(t *testing.T) {
 	}
 }
 
-// TestCollateral has Intel's collateral for a quote of older firmware.
-func TestCollateral(t *testing.T) {
+// TestCollateralIsCheckedAgainstTheQuote has Intel's collateral for a quote of older firmware.
+func TestCollateralIsCheckedAgainstTheQuote(t *testing.T) {
 	q := attest.Quote{Format: attest.FormatTDX, Evidence: file(t, "google-tdx_prod_quote_SPR_E4.dat")}
 	data, nonce := reportData(q.Evidence)
 	for name, tc := range map[string]struct {
@@ -145,8 +145,8 @@ func TestCollateral(t *testing.T) {
 	}
 }
 
-// TestEachBit changes single bits of a quote.
-func TestEachBit(t *testing.T) {
+// TestEachFlippedBitOfAQuoteIsRefused changes single bits of a quote.
+func TestEachFlippedBitOfAQuoteIsRefused(t *testing.T) {
 	q := attest.Quote{Format: attest.FormatTDX, Evidence: file(t, "trustee-azure-td-quote.bin")}
 	const size = 632                                                                    // of header and body; then the length of what follows
 	q.Evidence = q.Evidence[:size+4+int(binary.LittleEndian.Uint32(q.Evidence[size:]))] // without the buffer's rest

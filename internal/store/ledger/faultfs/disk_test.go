@@ -57,7 +57,7 @@ func TestSyncedDataSurvivesACrash(t *testing.T) {
 	}
 }
 
-func TestFaults(t *testing.T) {
+func TestDiskInjectsFullSyncAndCrashFaults(t *testing.T) {
 	d := faultfs.New()
 	f, err := d.Create("a")
 	must(t, err)
