@@ -75,7 +75,7 @@ func TestTypedEndpointBindsAndValidatesItsInput(t *testing.T) {
 		{"?limit=1&dry=yes", `{"lines":[]}`, "InvalidQueryParameterValue", "Unable to parse value 'yes' as bool in parameter 'dry'"},
 	} {
 		if got := client.Post("/shops/s"+tt.target, tt.body).ExpectError(400, tt.code).Error(); got.Message != tt.text {
-			t.Errorf("%s %s: %s", tt.target, tt.body, got.Message)
+			t.Errorf("%s %s: got %s, want %v", tt.target, tt.body, got.Message, tt.text)
 		}
 	}
 	client.Post("/shops/s?limit=1", `{"lines":[],"note":"teapot"}`).ExpectError(418, "Teapot")
@@ -147,7 +147,7 @@ func TestValueAndSetReadWhatWasWritten(t *testing.T) {
 	}
 	var seen []string
 	if err := set.ForEach(tx, func(k string) bool { seen = append(seen, k); return true }); err != nil || cmp.Diff([]string{"b", "c"}, seen) != "" {
-		t.Errorf("%v, %v", seen, err)
+		t.Errorf("got %v, %v, want [b c]", seen, err)
 	}
 	if has, err := set.Has(tx, "b"); !has || err != nil || set.Len(tx) != 2 {
 		t.Error("b is not there")
@@ -170,7 +170,7 @@ func FuzzTyped(f *testing.F) {
 		err := e.Handler(app.NewContext(t.Context(), req, mapTx{}, e, []app.Param{{Name: "shop", Value: shop}}))
 		var refused *synod.Error
 		if err != nil && (!errors.As(err, &refused) || refused.Status < 400 || refused.Status > 499) {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want no error, or a status from 400 to 499", err)
 		}
 	})
 }

@@ -177,10 +177,10 @@ func TestErrorsAreTyped(t *testing.T) {
 		resp, err := c.Get(t.Context(), path, nil)
 		var got *synod.Error
 		if !errors.As(err, &got) || resp == nil {
-			t.Fatalf("%s: %v", path, err)
+			t.Fatalf("%s: got %v, want a response with an error of the service", path, err)
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("%s: %s", path, diff)
+			t.Errorf("%s (-want +got):\n%s", path, diff)
 		}
 	}
 	if _, err := c.Get(t.Context(), "//elsewhere/x", nil); err == nil {
@@ -252,7 +252,7 @@ func TestRedirectsKeepMethodAndBody(t *testing.T) {
 		var out string
 		resp, err := svc.dial(follower.URL).Post(t.Context(), "/app/x?y=1", 5, &out)
 		if err != nil || out != "POST /app/x?y=1 5" || resp.TxID != (synod.TxID{View: 2, SeqNo: 7}) {
-			t.Errorf("%d: %q, %v, %v", status, out, resp, err)
+			t.Errorf("%d: got %q, %v, %v, want the request echoed, as transaction 2.7", status, out, resp, err)
 		}
 	}
 	t.Run("to another service", func(t *testing.T) {
@@ -340,7 +340,7 @@ func TestWaitIsSentAndReportedInHeaders(t *testing.T) {
 	})
 	resp, err := svc.dial(srv.URL).Do(t.Context(), Request{Method: "PUT", Path: "/app/x", Wait: WaitReceipt})
 	if err != nil || resp.TxStatus != synod.TxCommitted || string(resp.Receipt) != `{"a":1}` {
-		t.Errorf("%+v, %v", resp, err)
+		t.Errorf("got %+v, %v, want a committed transaction with its receipt", resp, err)
 	}
 }
 
@@ -366,10 +366,10 @@ func TestSentRequestWithoutResponseDiffersFromUnsent(t *testing.T) {
 			_, err = c.Submit(t.Context(), "members/proposals:create", []byte("x"))
 			unanswered, ok := errors.AsType[*UnansweredError](err)
 			if ok != tc.sent || err == nil {
-				t.Fatal(err)
+				t.Fatalf("got %v (sent: %t), want an error (sent: %t)", err, ok, tc.sent)
 			}
 			if ok && (unanswered.Method != "POST" || !errors.Is(err, context.DeadlineExceeded) || !strings.HasPrefix(err.Error(), "no response in time to ")) {
-				t.Error(err)
+				t.Errorf("got %v, want a POST without a response in time", err)
 			}
 		})
 	}
@@ -393,7 +393,7 @@ func TestGovernanceRequestsGetALongerTimeout(t *testing.T) {
 			}
 			defer c.Close()
 			if c.attemptTimeout("POST", "/app/x") != tc.app || c.attemptTimeout("GET", "/gov/x") != tc.app || c.attemptTimeout("POST", "/gov/x") != tc.gov {
-				t.Errorf("%v %v %v", c.attemptTimeout("POST", "/app/x"), c.attemptTimeout("GET", "/gov/x"), c.attemptTimeout("POST", "/gov/x"))
+				t.Errorf("got %v %v %v, want %v, %v and %v", c.attemptTimeout("POST", "/app/x"), c.attemptTimeout("GET", "/gov/x"), c.attemptTimeout("POST", "/gov/x"), tc.app, tc.app, tc.gov)
 			}
 		})
 	}

@@ -81,7 +81,7 @@ func TestGovernanceRequestsAreSignedByTheMember(t *testing.T) {
 	}
 	p, err := m.Propose(t.Context(), body)
 	if err != nil || p.ID != proposal || p.State != ProposalOpen || p.BallotCount != 1 || p.TxID.SeqNo != 11 {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got %+v, %v, want the open proposal %s with 1 ballot at seqno 11", p, err, proposal)
 	}
 	if _, err := m.Vote(t.Context(), proposal, BallotFor); err != nil {
 		t.Error(err)
@@ -203,22 +203,22 @@ func TestGovernanceReadsDecodeTheResponses(t *testing.T) {
 	})
 	c := svc.dial(srv.URL)
 	if list, err := c.Proposals(t.Context()); err != nil || len(list) != 1 || list[0].ID != "p" {
-		t.Errorf("%v, %v", list, err)
+		t.Errorf("got %v, %v, want only the proposal p", list, err)
 	}
 	if p, err := c.Proposal(t.Context(), id); err != nil || p.State != ProposalRejected || !p.FinalVotes["m"] {
-		t.Errorf("%v, %v", p, err)
+		t.Errorf("got %v, %v, want a rejected proposal with the vote of m", p, err)
 	}
 	if b, err := c.ProposalActions(t.Context(), id); err != nil || string(b) != `{"actions":[]}` {
-		t.Errorf("%s, %v", b, err)
+		t.Errorf("got %s, %v, want %s", b, err, `{"actions":[]}`)
 	}
 	if _, err := c.Proposal(t.Context(), "../../node/network"); err == nil {
 		t.Error("an identifier with a path in it was taken")
 	}
 	if list, err := c.Members(t.Context()); err != nil || len(list) != 1 || list[0].Status != "Active" {
-		t.Errorf("%v, %v", list, err)
+		t.Errorf("got %v, %v, want one active member", list, err)
 	}
 	if n, err := c.Network(t.Context()); err != nil || n.ServiceStatus != "Open" || *n.CurrentView != 2 || n.PrimaryID != nil {
-		t.Errorf("%v, %v", n, err)
+		t.Errorf("got %v, %v, want an open service in view 2 without a primary", n, err)
 	}
 }
 
@@ -240,7 +240,7 @@ func TestSignedRequestIsResentAfterPrimaryChangesUnlessOrdered(t *testing.T) {
 			srv := svc.serve(func(w http.ResponseWriter, r *http.Request) {
 				body, err := io.ReadAll(r.Body)
 				if err != nil || string(body) != "signed" || r.URL.Path != "/gov/members/proposals:create" {
-					t.Errorf("%s: %q, %v", r.URL.Path, body, err)
+					t.Errorf("%s: got %q, %v, want the signed body at /gov/members/proposals:create", r.URL.Path, body, err)
 				}
 				if int(asked.Add(1)) > tt.lost {
 					io.WriteString(w, "{}")

@@ -46,7 +46,7 @@ func TestClientSpeaksTheProtocolOfTheInterface(t *testing.T) {
 		for name, opts := range map[string][]Option{"plain": nil, "with expired certificates": {WithExpiredCertificates()}} {
 			var out string
 			if _, err := s.dial(srv.URL, opts...).Get(t.Context(), "/app/x", &out); err != nil || out != "ok" {
-				t.Errorf("%s, %s: %q, %v", protocol, name, out, err)
+				t.Errorf("%s, %s: got %q, %v, want ok", protocol, name, out, err)
 			}
 		}
 		if _, err := FetchIdentity(t.Context(), srv.URL, time.Minute); err != nil {
@@ -76,7 +76,7 @@ func TestClientAsksPrimaryWhenFollowerCannotForward(t *testing.T) {
 			return
 		}
 		if err != nil || r.Method != http.MethodPost || r.URL.String() != "/app/x%2Fy?z=1" {
-			t.Errorf("%s %s: %v", r.Method, r.URL, err)
+			t.Errorf("got %s %s, %v, want POST %s", r.Method, r.URL, err, "/app/x%2Fy?z=1")
 		}
 		w.Write(body)
 	})
@@ -90,7 +90,7 @@ func TestClientAsksPrimaryWhenFollowerCannotForward(t *testing.T) {
 	})
 	var out string
 	if _, err := s.dial(follower.URL).Post(t.Context(), "/app/x%2Fy?z=1", "written", &out); err != nil || out != "written" {
-		t.Errorf("%q, %v", out, err)
+		t.Errorf("got %q, %v, want written", out, err)
 	}
 	if resp, err := s.dial(follower.URL).Post(t.Context(), "/app/never", "x", nil); err == nil || resp.Status != http.StatusNotImplemented {
 		t.Errorf("the primary's own refusal: %+v, %v", resp, err)

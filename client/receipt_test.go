@@ -33,7 +33,7 @@ func TestVerifyReceiptRefusesOtherTransactionClaimsOrService(t *testing.T) {
 	c := dial("service-1_cert.pem")
 	v, err := c.VerifyReceipt(id, body, receipt.Options{})
 	if err != nil || v.Result.TxID != id || v.Result.IsSignature || string(v.JSON) != string(body) {
-		t.Errorf("%+v, %v", v, err)
+		t.Errorf("got %+v, %v, want the receipt of %s, as it was sent", v, err, id)
 	}
 	if _, err := c.VerifyReceipt(synod.TxID{View: 2, SeqNo: 41}, body, receipt.Options{}); !errors.Is(err, receipt.ErrTxIDMismatch) {
 		t.Errorf("another transaction's receipt: %v", err)

@@ -94,7 +94,7 @@ func TestEveryNameIsFree(t *testing.T) {
 	}
 	proposal := proposalOf(t, map[string]any{"name": "set_recovery_threshold", "args": map[string]any{"recovery_threshold": 1}})
 	if got := c.ask(withFile(file), "validate("+quoted(t, proposal)+")"); got != `{"valid":true,"description":""}` {
-		t.Error(got)
+		t.Errorf("got %v, want %s", got, `{"valid":true,"description":""}`)
 	}
 }
 

@@ -56,7 +56,7 @@ func TestFilesListsThePartsOfEachConstitution(t *testing.T) {
 		}
 		got, err := fs.Glob(parts, "*")
 		if err != nil || !slices.Equal(got, want[name]) {
-			t.Errorf("%s: %v, %v", name, got, err)
+			t.Errorf("%s: got %v, %v, want %v", name, got, err, want[name])
 		}
 	}
 	for _, name := range []string{"none", "..", "default/actions.js/x"} {

@@ -36,7 +36,7 @@ func TestReceiptIsReadAsEditorsSaveIt(t *testing.T) {
 		}
 		res, err := r.Verify(Options{ServiceCert: save(slices.Clone(cert))})
 		if want := (synod.TxID{View: 2, SeqNo: 26}); err != nil || res.TxID != want {
-			t.Errorf("%s: %v, %v", name, res.TxID, err)
+			t.Errorf("%s: got %v, %v, want %v", name, res.TxID, err, want)
 		}
 	}
 	_, err := Parse([]byte("{\n \"cert\": \"J\xf6rg\"}"))

@@ -59,7 +59,7 @@ func TestParseRefusesMalformedReceipts(t *testing.T) {
 		"base64 with breaks": `{"signature":"AA\n==","node_id":"` + h + `","proof":[],"leaf":"` + h + `"}`,
 	} {
 		if _, err := Parse([]byte(text)); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ErrMalformed)
 		}
 	}
 	if _, err := Parse([]byte(swap(`{"cert"`, `{"is_signature_transaction":false,"cert"`))); err != nil {
@@ -79,7 +79,7 @@ func TestOldLeafWithoutClaims(t *testing.T) {
 	r := New(Signature{NodeID: synod.NodeID(strings.Repeat("0", 64))}, l, nil)
 	b, err := json.Marshal(r)
 	if err != nil || strings.Contains(string(b), "claims") {
-		t.Fatalf("%s, %v", b, err)
+		t.Fatalf("got %s, %v, want no %q in it", b, err, "claims")
 	}
 	again, err := Parse(b)
 	if err != nil || !again.LeafComponents.WithoutClaims {
@@ -139,7 +139,7 @@ func TestParseCOSERefuses(t *testing.T) {
 		"huge":     make([]byte, sizeMax+1),
 	} {
 		if _, err := ParseCOSE(b); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ErrMalformed)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func FuzzParse(f *testing.F) {
 		r, err := Parse(b)
 		if err != nil {
 			if !errors.Is(err, ErrMalformed) {
-				t.Fatal(err)
+				t.Fatalf("got %v, want %v", err, ErrMalformed)
 			}
 			return
 		}
@@ -207,7 +207,7 @@ func FuzzParseCOSE(f *testing.F) {
 		r, err := ParseCOSE(b)
 		if err != nil {
 			if !errors.Is(err, ErrMalformed) {
-				t.Fatal(err)
+				t.Fatalf("got %v, want %v", err, ErrMalformed)
 			}
 			return
 		}

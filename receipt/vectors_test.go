@@ -144,7 +144,7 @@ func TestEndorsementsMustFormAnUnbrokenChain(t *testing.T) {
 		"repeated":     {list[0], list[0], list[1]},
 	} {
 		if err := verify(e...); !errors.Is(err, ErrWrongService) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ErrWrongService)
 		}
 	}
 	if err := verify([]byte("?")); !errors.Is(err, ErrMalformed) {
@@ -284,7 +284,7 @@ func TestVerifyRefusesEachTamperedPart(t *testing.T) {
 		r := fresh()
 		tc.change(r)
 		if _, err := r.Verify(o); !errors.Is(err, tc.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, tc.want)
 		}
 	}
 	r := fresh()

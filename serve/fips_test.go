@@ -30,7 +30,7 @@ func TestNodeAcceptsFIPSOnAndRefusesFIPSOnly(t *testing.T) {
 		}
 		out, err := cmd.CombinedOutput()
 		if err == nil || !strings.Contains(string(out), c.want) || strings.Contains(string(out), c.not) {
-			t.Errorf("%s: %v\n%s", mode, err, out)
+			t.Errorf("%s: got %v, want output with %q and without %q:\n%s", mode, err, c.want, c.not, out)
 		}
 	}
 }

@@ -123,6 +123,6 @@ func TestTokenExpiresWhenTheClockAdvances(t *testing.T) {
 	svc.Advance(2 * time.Hour)
 	refused := client.Post("/who", nil).ExpectError(401, "InvalidAuthenticationInfo").Error()
 	if !strings.Contains(refused.Details[0].Message, "is after token's Expiration Time") {
-		t.Error(refused.Details)
+		t.Errorf("got %+v, want a refusal for the token's expiration time", refused.Details)
 	}
 }

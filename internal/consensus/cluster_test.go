@@ -246,7 +246,7 @@ func (g *group) write(key, value string) synod.TxID {
 		if id, err := g.leader().put(key, value); err == nil {
 			return id
 		} else if !errors.Is(err, ErrNotPrimary) && !errors.Is(err, ErrDropped) {
-			g.t.Fatal(err)
+			g.t.Fatalf("got %v, want ErrNotPrimary or ErrDropped", err)
 		}
 	}
 }

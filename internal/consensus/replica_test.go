@@ -98,7 +98,7 @@ func (g *rig) write(t testing.TB, key, value string) synod.TxID {
 			return id
 		}
 		if !errors.Is(err, ErrNotPrimary) {
-			t.Fatal(err)
+			t.Fatalf("got %v, want %v", err, ErrNotPrimary)
 		}
 	}
 }
@@ -109,7 +109,7 @@ func (g *rig) wait(t testing.TB, id synod.TxID) {
 	defer cancel()
 	status, _, err := g.WaitCommitted(ctx, id, false)
 	if err != nil || status != synod.TxCommitted {
-		t.Fatalf("%s: %s, %v", id, status, err)
+		t.Fatalf("%s: got %s, %v, want %v", id, status, err, synod.TxCommitted)
 	}
 }
 

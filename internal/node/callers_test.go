@@ -210,19 +210,19 @@ export function who(request) {
 			continue
 		}
 		if d := cmp.Diff(tc.want, got); d != "" {
-			t.Errorf("%s: %s", tc.name, d)
+			t.Errorf("%s (-want +got):\n%s", tc.name, d)
 		}
 	}
 	// What governance takes back counts at once.
 	s.pass(client.Action{Name: "remove_jwt_issuer", Args: map[string]any{"issuer": url}},
 		client.Action{Name: "remove_user", Args: map[string]any{"user_id": userID}})
 	if got := call("jwt", nil, ec.token(t, url, nil), nil); !strings.HasPrefix(got, "401") {
-		t.Error(got)
+		t.Errorf("got %v, want the prefix %q", got, "401")
 	}
 	if got := call("cose", nil, "", signed); !strings.HasPrefix(got, "401") {
-		t.Error(got)
+		t.Errorf("got %v, want the prefix %q", got, "401")
 	}
 	if got := call("user", s.user, "", nil); !strings.HasPrefix(got, "401") {
-		t.Error(got)
+		t.Errorf("got %v, want the prefix %q", got, "401")
 	}
 }

@@ -50,7 +50,7 @@ func TestNodesServeLedgerChunks(t *testing.T) {
 		t.Helper()
 		a := s.requestOn(r, "self", "GET", "/node/ledger_chunks", "")
 		if err := json.Unmarshal([]byte(a.body), &l); err != nil || a.status != 200 {
-			t.Fatalf("%d %s: %v", a.status, a.body, err)
+			t.Fatalf("got %d %s, %v, want 200", a.status, a.body, err)
 		}
 		return l
 	}

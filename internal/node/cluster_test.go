@@ -228,7 +228,7 @@ func (s *service) rows(path string) map[synod.NodeID]row {
 		defer c.Close() // tests ask often
 		_, err := c.Get(s.t.Context(), path, &list)
 		if refused, ok := errors.AsType[*synod.Error](err); err != nil && (!ok || refused.Code != synod.CodeSessionConsistencyLost) {
-			s.t.Fatal(err)
+			s.t.Fatalf("got %v, want no error, or SessionConsistencyLost", err)
 		}
 		return err
 	})

@@ -29,7 +29,7 @@ func (s *service) follow(p *identity.Participant, path string) <-chan string {
 		s.t.Fatal(err)
 	}
 	if resp.StatusCode != 200 {
-		s.t.Fatalf("%s: %s", path, resp.Status)
+		s.t.Fatalf("%s: got %s, want status 200", path, resp.Status)
 	}
 	lines := make(chan string, 1000)
 	go func() {
@@ -108,7 +108,7 @@ export function put() { ccf.kv["public:records"].set(ccf.strToBuf("k"), ccf.strT
 	allowed := feed("allow", "public:records")
 	write := func() {
 		if a := s.request(s.nodes[0], "POST", "/app/put", ""); a.status >= 300 {
-			t.Fatalf("%d %s", a.status, a.body)
+			t.Fatalf("got %d %s, want a status below 300", a.status, a.body)
 		}
 	}
 	told := func(lines <-chan string) {

@@ -20,7 +20,7 @@ func TestServiceRunsAndRecoversInFIPSMode(t *testing.T) {
 	out, err := cmd.CombinedOutput()
 	for _, name := range []string{"TestPlantedSecretsAppearInNoLogResponseOrFile", "TestSNPNodesWithOtherCodeAreRefused"} {
 		if err != nil || !strings.Contains(string(out), "--- PASS: "+name+" ") {
-			t.Fatalf("%s: %v\n%s", name, err, out)
+			t.Fatalf("%s: got %v, want it to pass:\n%s", name, err, out)
 		}
 	}
 }

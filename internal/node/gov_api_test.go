@@ -31,7 +31,7 @@ func TestEachGovernanceVersionHasAnOpenAPIDocument(t *testing.T) {
 			t.Fatal(err)
 		}
 		if doc.Info["title"] != title || query != "" && !strings.HasSuffix(query, doc.Info["version"]) {
-			t.Errorf("%q: %v", query, doc.Info)
+			t.Errorf("%q: got %v, want the title %q and the version of the query", query, doc.Info, title)
 		}
 		path := "/gov/service/info"
 		if query == "" {
@@ -42,7 +42,7 @@ func TestEachGovernanceVersionHasAnOpenAPIDocument(t *testing.T) {
 		}
 	}
 	if _, err := c.Do(t.Context(), client.Request{Method: http.MethodGet, Path: "/gov/api?api-version=1"}); err == nil || !strings.Contains(err.Error(), "UnsupportedApiVersionValue") {
-		t.Error(err)
+		t.Errorf("got %v, want an error with %q", err, "UnsupportedApiVersionValue")
 	}
 }
 
@@ -54,7 +54,7 @@ func TestClassicGovernanceCallsAreCounted(t *testing.T) {
 	c := s.dial(nil)
 	for path, status := range map[string]int{"/members": 200, "/proposals/1": 404, "/proposals/2": 404, "/unknown": 404} {
 		if r, err := c.Do(t.Context(), client.Request{Path: "/gov" + path}); r == nil || r.Status != status {
-			t.Errorf("%s: %v", path, err)
+			t.Errorf("%s: got %v, want the status %d", path, err, status)
 		}
 	}
 	r, err := c.Do(t.Context(), client.Request{Path: "/gov/api/metrics"})

@@ -221,7 +221,7 @@ func TestBadSignedCalls(t *testing.T) {
 		for _, kind := range []string{"", "application/json", "application/cose; x=y", "text/plain"} {
 			for _, call := range s.govCalls(open.ID) {
 				if got := s.code(t, call.path, kind, call.envelope.bytes()); got != auth {
-					t.Errorf("%s, %q: %s", call.name, kind, got)
+					t.Errorf("%s, %q: got %s, want %v", call.name, kind, got, auth)
 				}
 			}
 		}
@@ -316,7 +316,7 @@ func (s *service) badPaths(t *testing.T, proposal string) {
 			for _, id := range []any{nil, "", none} {
 				call.envelope.id = id
 				if got := s.code(t, call.path, "application/cose", call.envelope.bytes()); got != "400 InvalidResourceName" {
-					t.Errorf("%s, %v: %s", call.name, id, got)
+					t.Errorf("%s, %v: got %s, want %q", call.name, id, got, "400 InvalidResourceName")
 				}
 			}
 			call.envelope.id = 7
@@ -332,7 +332,7 @@ func (s *service) badPaths(t *testing.T, proposal string) {
 			}
 			call.envelope.kid, call.envelope.key = []byte(other), s.members[1].Key
 			if got := s.code(t, call.path, "application/cose", call.envelope.bytes()); got != "403 AuthorizationFailed" {
-				t.Error(got)
+				t.Errorf("got %v, want %q", got, "403 AuthorizationFailed")
 			}
 		}
 	})
@@ -384,7 +384,7 @@ func (s *service) badPayloads(t *testing.T, proposal string) {
 				}
 				call.envelope.payload = payload
 				if got := s.code(t, call.path, "application/cose", call.envelope.bytes()); got != "400 InvalidInput" {
-					t.Errorf("%s: %s", what, got)
+					t.Errorf("%s: got %s, want %q", what, got, "400 InvalidInput")
 				}
 			}
 		}
@@ -396,7 +396,7 @@ func (s *service) badPayloads(t *testing.T, proposal string) {
 			}
 			call.envelope.payload = []byte(`{"actions":[` + strings.Repeat(`{"name":"x"},`, 60_000) + `{"name":"x"}]}`)
 			if got := s.code(t, call.path, "application/cose", call.envelope.bytes()); got != "400 ProposalFailedToValidate" && got != "500 InternalError" {
-				t.Error(got)
+				t.Errorf("got %v, want 400 ProposalFailedToValidate or 500 InternalError", got)
 			}
 		}
 	})

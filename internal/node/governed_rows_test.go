@@ -97,7 +97,7 @@ func TestProposalCannotMakeTheLedgerUnreadable(t *testing.T) {
 			refused, _ := errors.AsType[*synod.Error](err)
 			switch {
 			case x.why == "" && (err != nil || p.State != client.ProposalAccepted):
-				t.Errorf("%+v, %v", p, err)
+				t.Errorf("got %+v, %v, want an accepted proposal", p, err)
 			case x.why != "" && (refused == nil || refused.Status != 400 || !strings.Contains(refused.Message, x.why)):
 				t.Errorf("%+v, %v, want 400 with %q", p, err, x.why)
 			}

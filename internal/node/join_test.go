@@ -88,7 +88,7 @@ func TestJoinAsksAgainWhoRedirected(t *testing.T) {
 	select {
 	case err := <-ended:
 		if err == nil || !strings.Contains(err.Error(), "asked again") {
-			t.Error(err)
+			t.Errorf("got %v, want an error with %q", err, "asked again")
 		}
 	case <-time.After(time.Minute):
 		t.Fatal("the node does not ask its target again")

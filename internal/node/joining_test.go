@@ -206,7 +206,7 @@ func TestJoinFloodNeitherBlocksNodesNorGrowsLedgerFaster(t *testing.T) {
 			s.pass(client.Action{Name: "crowd", Args: flood})
 			before, a := waiting(), newApplicant(t)
 			if got := s.apply(s.primary(), a); got.status != 200 {
-				t.Errorf("%d %s", got.status, got.body)
+				t.Errorf("got %d %s, want 200", got.status, got.body)
 			}
 			if got := waiting(); got != before {
 				t.Errorf("%d nodes wait, want %d", got, before)
@@ -229,7 +229,7 @@ func TestAddressOfAnother(t *testing.T) {
 	first, second := newApplicant(t), newApplicant(t)
 	for _, a := range []*applicant{first, second} {
 		if got := s.apply(s.primary(), a); got.status != 200 {
-			t.Fatalf("%d %s", got.status, got.body)
+			t.Fatalf("got %d %s, want 200", got.status, got.body)
 		}
 	}
 	trust := func(a *applicant) error {
@@ -377,7 +377,7 @@ func TestInvalidJoinRequestsAreRefused(t *testing.T) {
 		set(a.body, "127.0.0.1:4", "node_info_network", "node_to_node_interface", "published_address")
 		id := identity.NodeIDOf(&a.key.PublicKey)
 		if got := s.apply(primary, a); got.status != 200 {
-			t.Fatalf("%d %s", got.status, got.body)
+			t.Fatalf("got %d %s, want 200", got.status, got.body)
 		}
 		// Trusted and removed at once: it never takes part, and is not let in again.
 		s.pass(trustAction(id), removeAction(id))

@@ -163,6 +163,6 @@ func TestStatementFromBeforeRecovery(t *testing.T) {
 	next := s.recover(false)
 	next.reopen()
 	if got := next.apply(next.nodes[0], a); got.status != 200 {
-		t.Errorf("%d %s", got.status, got.body)
+		t.Errorf("got %d %s, want 200", got.status, got.body)
 	}
 }

@@ -110,7 +110,7 @@ func bytecodeStates(t *testing.T, s *service) {
 	} {
 		s.pass(step.action)
 		if m := s.metrics(); m.Used != step.cached || (m.Size > 0) != step.cached {
-			t.Errorf("%s: %+v", step.name, m)
+			t.Errorf("%s: got %+v, want cached bytecode: %t", step.name, m, step.cached)
 		}
 	}
 }
@@ -125,14 +125,14 @@ func readBack(t *testing.T, s *service) {
 		"/gov/service/javascript-modules/" + url.PathEscape("/main.js") + "?api-version=2024-07-01": source,
 	} {
 		if got := s.ask(c, "GET", path, ""); got.Status != 200 || string(got.Body) != want {
-			t.Errorf("%s: %d %s", path, got.Status, got.Body)
+			t.Errorf("%s: got %d %s, want 200 and %v", path, got.Status, got.Body, want)
 		}
 	}
 	var camel struct {
 		Endpoints map[string]map[string]map[string]any
 	}
 	if _, err := c.Get(t.Context(), "/gov/service/javascript-app?api-version=2024-07-01", &camel); err != nil || camel.Endpoints["/a/{b}"]["GET"]["jsModule"] != "/main.js" {
-		t.Error(camel, err)
+		t.Errorf("got %+v, %v, want jsModule /main.js for GET /a/{b}", camel, err)
 	}
 }
 
@@ -182,7 +182,7 @@ func TestScriptsBeforeCommonEndpoints(t *testing.T) {
 	} {
 		method, path, _ := strings.Cut(request, " ")
 		if got := s.ask(c, method, path, ""); got.Status != 200 || string(got.Body) != want {
-			t.Errorf("%s: %d %s", request, got.Status, got.Body)
+			t.Errorf("%s: got %d %s, want 200 and %v", request, got.Status, got.Body, want)
 		}
 	}
 	s.pass(client.Action{Name: "remove_js_app"})
@@ -198,7 +198,7 @@ func openToAnyone(t *testing.T, s *service) {
 	s.pass(scripts(callerScript, map[string]any{"authn_policies": []any{}}, "GET /open f"))
 	for _, c := range []*client.Client{s.dial(nil), s.dial(s.user)} {
 		if got := s.ask(c, "GET", "/app/open", ""); got.Status != 200 || string(got.Body) != `{"caller":null}` {
-			t.Errorf("%d %s", got.Status, got.Body)
+			t.Errorf("got %d %s, want 200 and %s", got.Status, got.Body, `{"caller":null}`)
 		}
 	}
 }
@@ -217,7 +217,7 @@ func redeployedAuth(t *testing.T, s *service) {
 	} {
 		s.pass(scripts(callerScript, map[string]any{"authn_policies": step.policies}, "GET /auth f"))
 		if a, b := s.ask(nobody, "GET", "/app/auth", ""), s.ask(user, "GET", "/app/auth", ""); a.Status != step.nobody || b.Status != step.user {
-			t.Errorf("%v: %d %d", step.policies, a.Status, b.Status)
+			t.Errorf("%v: got %d %d, want %v and %v", step.policies, a.Status, b.Status, step.nobody, step.user)
 		}
 	}
 }
@@ -226,14 +226,14 @@ func removedApp(t *testing.T, s *service) {
 	s.pass(scripts(callerScript, nil, "GET /gone f"))
 	c := s.dial(nil)
 	if got := s.ask(c, "GET", "/app/gone", ""); got.Status != 200 {
-		t.Fatal(got.Status)
+		t.Fatalf("got %v, want 200", got.Status)
 	}
 	s.pass(client.Action{Name: "remove_js_app"})
 	if got := s.ask(c, "GET", "/app/gone", ""); got.Status != 404 {
-		t.Errorf("%d %s", got.Status, got.Body)
+		t.Errorf("got %d %s, want 404", got.Status, got.Body)
 	}
 	if got := s.ask(c, "GET", "/gov/service/javascript-modules?api-version=2024-07-01", ""); string(got.Body) != `{"value":[]}` {
-		t.Error(string(got.Body))
+		t.Errorf("got %v, want %s", string(got.Body), `{"value":[]}`)
 	}
 	// The newest entry that touches the module removes it. A governance call
 	// is answered when it is applied, which is before its entry is on disk.
@@ -250,7 +250,7 @@ func removedApp(t *testing.T, s *service) {
 		})
 		var corrupt *ledger.CorruptError
 		if err != nil && (!errors.As(err, &corrupt) || !corrupt.Tail) {
-			t.Fatal(err)
+			t.Fatalf("got %v, want no error, or a torn tail", err)
 		}
 		if !removed {
 			return errors.New("the newest entry of the module is not its removal")
@@ -275,11 +275,11 @@ func optionsReset(t *testing.T, s *service) {
 	}{{nil, false}, {map[string]any{"return_exception_details": true}, true}, {map[string]any{"log_exception_details": true}, false}} {
 		set(step.args)
 		if got := s.ask(c, "GET", "/app/f", ""); got.Status != 500 || bytes.Contains(got.Body, []byte("why")) != step.shown {
-			t.Errorf("%v: %d %s", step.args, got.Status, got.Body)
+			t.Errorf("%v: got %d %s, want 500 with the reason shown: %t", step.args, got.Status, got.Body, step.shown)
 		}
 	}
 	if m := s.metrics(); m.Heap != 50<<20 || m.Time != 4000 {
-		t.Errorf("%+v", m)
+		t.Errorf("got %+v, want a heap of 50 MiB and 4000 ms", m)
 	}
 }
 
@@ -297,7 +297,7 @@ func userRoles(t *testing.T, s *service) {
 		}
 		s.pass(client.Action{Name: "set_user", Args: args})
 		if got := s.ask(c, "GET", "/app/role", ""); got.Status != step.status {
-			t.Errorf("%v: %d %s", step.data, got.Status, got.Body)
+			t.Errorf("%v: got %d %s, want %v", step.data, got.Status, got.Body, step.status)
 		}
 	}
 }
@@ -320,7 +320,7 @@ func claimsInReceipts(t *testing.T, s *service) {
 		} `json:"leaf_components"`
 	}
 	if err := json.Unmarshal(got.JSON, &raw); err != nil || raw.LeafComponents.ClaimsDigest != hex.EncodeToString(claims[:]) {
-		t.Errorf("%s, %v", got.JSON, err)
+		t.Errorf("got %s, %v, want the claims digest %x", got.JSON, err, claims)
 	}
 }
 

@@ -74,7 +74,7 @@ func TestDeleteNodeOnce(t *testing.T) {
 		case err == nil:
 			deleted++
 		case !errors.As(err, &refused) || refused.Status != 404:
-			t.Error(err)
+			t.Errorf("got %v, want no error, or 404", err)
 		}
 	}
 	if deleted != 1 {

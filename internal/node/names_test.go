@@ -174,7 +174,7 @@ func (w way) put(s *service, r *running, x cell, wait client.Wait) (*client.Resp
 		return nil, err
 	}
 	if p.State != client.ProposalAccepted {
-		s.t.Fatalf("%s: %+v", x, p)
+		s.t.Fatalf("%s: got %+v, want State %v", x, p, client.ProposalAccepted)
 	}
 	return &client.Response{}, nil
 }
@@ -238,13 +238,13 @@ func TestOddMapNamesSurviveReplicationAndRecovery(t *testing.T) {
 						t.Errorf("%s is accepted", x)
 					}
 				case refused == nil:
-					t.Fatalf("%s: %v", x, err)
+					t.Fatalf("%s: got %v, want a refusal by the service", x, err)
 				case !utf8.Valid(x.Map) || len(x.Map) > 1<<16:
 					if refused.Status != 400 || !strings.Contains(refused.Message, "cannot be written to: its name ") {
-						t.Errorf("%s: %v", x, err)
+						t.Errorf("%s: got %v, want 400 for the map's name", x, err)
 					}
 				case !strings.Contains(string(x.Map), "ccf.") && !strings.Contains(string(x.Map), "synod."):
-					t.Errorf("%s: %v", x, err)
+					t.Errorf("%s: got %v, want this refusal only for reserved maps", x, err)
 				}
 			}
 			if len(written) < 15 {
@@ -398,6 +398,6 @@ func (s *service) wantChange(as *identity.Participant, path, id, name, value str
 		return enough
 	})
 	if !errors.Is(err, enough) {
-		s.t.Errorf("%s: %v", path, err)
+		s.t.Errorf("%s: got %v, want %v", path, err, enough)
 	}
 }

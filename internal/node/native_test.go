@@ -41,7 +41,7 @@ func TestIndexOfAnApplication(t *testing.T) {
 	post := func(path, body string, w client.Wait) {
 		resp, err := c.Do(t.Context(), client.Request{Method: "POST", Path: "/app/log/private" + path, Body: []byte(body), Wait: w})
 		if err != nil || resp.Status != 200 {
-			t.Fatalf("%s: %+v, %v", path, resp, err)
+			t.Fatalf("%s: got %+v, %v, want status 200", path, resp, err)
 		}
 	}
 	// The sample keeps one of its public records always.
@@ -56,7 +56,7 @@ func TestIndexOfAnApplication(t *testing.T) {
 	post("", `{"id":7,"msg":"seven"}`, client.WaitCommitted)
 	var got struct{ Msg string }
 	if _, err := c.Get(t.Context(), "/app/log/private/committed?id=7", &got); err != nil || got.Msg != "seven" {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("got %+v, %v, want Msg seven", got, err)
 	}
 	post("/uninstall_committed_index", "", "")
 	if got := strategies(); got != "["+own+"]" {

@@ -217,6 +217,6 @@ func (p planted) wantCleanFiles(t *testing.T, dir string) {
 		return err
 	})
 	if err != nil || found["ledger"] == 0 {
-		t.Errorf("%v, %v", maps.Clone(found), err)
+		t.Errorf("got %v, %v, want files of the ledger among them", maps.Clone(found), err)
 	}
 }

@@ -29,12 +29,12 @@ func TestCommittedPrefixOfOpenChunkIsServed(t *testing.T) {
 	location := strings.TrimPrefix(a.header.Get("location"), "https://"+r.Address("self"))
 	name, ok := ledger.ParsePrefixName(path.Base(location))
 	if a.status != 307 || a.header.Get("cache-control") != "no-store" || !ok || name.Start != first.SeqNo || name.End <= last.SeqNo {
-		t.Fatalf("%+v", a)
+		t.Fatalf("got %+v, want 307 with no-store, to a chunk from %d to beyond %d", a, first.SeqNo, last.SeqNo)
 	}
 	whole := get(location)
 	scanner, err := ledger.NewScanner(strings.NewReader(whole.body), int64(len(whole.body)), name.Start)
 	if err != nil || !scanner.Complete() || whole.header.Get("x-ms-ccf-ledger-chunk-kind") != "committed-prefix" {
-		t.Fatalf("%d %v: %v", whole.status, whole.header, err)
+		t.Fatalf("got %d %v, %v, want a complete committed prefix", whole.status, whole.header, err)
 	}
 	for seqno := name.Start; seqno <= name.End; seqno++ {
 		want, _ := r.Replica().Entry(seqno)

@@ -178,7 +178,7 @@ func TestRoleIsFixed(t *testing.T) {
 		a := newApplicant(t)
 		a.body["synod_reader"] = reader
 		if got := s.apply(s.nodes[0], a); got.status != 200 {
-			t.Fatalf("%d %s", got.status, got.body)
+			t.Fatalf("got %d %s, want 200", got.status, got.body)
 		}
 		a.body["synod_reader"] = !reader
 		if got := s.apply(s.nodes[0], a); got.status != 400 || !strings.Contains(got.body, string(synod.CodeInvalidNodeState)) {
@@ -195,7 +195,7 @@ func TestResumeWaitsForNoReader(t *testing.T) {
 	reader := newApplicant(t)
 	reader.body["synod_reader"] = true
 	if got := s.apply(&running{Node: s.Node}, reader); got.status != 200 {
-		t.Fatalf("%d %s", got.status, got.body)
+		t.Fatalf("got %d %s, want 200", got.status, got.body)
 	}
 	s.pass(trustAction(identity.NodeIDOf(&reader.key.PublicKey)))
 	s.record(1, "of the first life")

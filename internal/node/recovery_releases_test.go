@@ -74,7 +74,7 @@ func (s *service) movedNotes() (notes []movedNote) {
 	s.t.Helper()
 	b, err := os.ReadFile(s.path("notes.json"))
 	if err != nil || json.Unmarshal(b, &notes) != nil || len(notes) < 2 {
-		s.t.Fatalf("%s: %v", b, err)
+		s.t.Fatalf("got %s, %v, want at least 2 notes", b, err)
 	}
 	return notes
 }
@@ -155,7 +155,7 @@ func (s *service) wantCOSEReceipt(id synod.TxID, exists bool) {
 			continue
 		}
 		if !exists || err != nil || response.Header.Get("content-type") != "application/cose" {
-			s.t.Fatalf("%s: %+v, %v", prefix, response, err)
+			s.t.Fatalf("%s: got %+v, %v, want a response of the type application/cose", prefix, response, err)
 		}
 		r, err := receipt.ParseCOSE(response.Body)
 		if err == nil {

@@ -246,7 +246,7 @@ func (s *service) sealedShare(i int) []byte {
 	}
 	proof, err := offer.Verify([]byte(s.ServiceCertificate()), time.Now())
 	if err != nil || proof.Hardware {
-		s.t.Fatalf("%+v, %v", proof, err)
+		s.t.Fatalf("got %+v, %v, want a proof without hardware", proof, err)
 	}
 	sealed, err := sharekey.Seal(offer.Key, s.member(i).ID(), share)
 	if err != nil {
@@ -401,7 +401,7 @@ func TestFailedRecoveryCanBeRepeated(t *testing.T) {
 			_, err = s.member(i).Vote(t.Context(), p.ID, client.BallotFor)
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", action, err)
+			t.Errorf("%s: got %v, want an error with %q", action, err, want)
 		}
 	}
 	refuse("trigger_recovery_shares_refresh", nil, "needed to recover it")
@@ -495,7 +495,7 @@ func (s *service) previousLedger() map[string][]byte {
 	s.t.Helper()
 	files, err := filepath.Glob(filepath.Join(s.dir, "ledger", "*.committed"))
 	if err != nil || len(files) == 0 {
-		s.t.Fatal(files, err)
+		s.t.Fatalf("got %+v, %v, want at least one file", files, err)
 	}
 	all := map[string][]byte{}
 	for _, name := range files {
@@ -535,7 +535,7 @@ func TestRefusedRecoverySaysWhy(t *testing.T) {
 	first := func(dir string) string {
 		files, err := filepath.Glob(filepath.Join(dir, "ledger", "ledger_1-*.committed"))
 		if err != nil || len(files) != 1 {
-			t.Fatal(files, err)
+			t.Fatalf("got %+v, %v, want length 1", files, err)
 		}
 		return files[0]
 	}
@@ -618,7 +618,7 @@ func foreignChunk(t *testing.T) []byte {
 	}
 	files, err := filepath.Glob(filepath.Join(s.dir, "ledger", "ledger_1-*.committed"))
 	if err != nil || len(files) != 1 {
-		t.Fatal(files, err)
+		t.Fatalf("got %+v, %v, want length 1", files, err)
 	}
 	b, err := os.ReadFile(files[0])
 	if err != nil {

@@ -75,7 +75,7 @@ func TestNodeOnRevokedCPUCannotJoin(t *testing.T) {
 			a := newApplicant(t)
 			a.proving(t, guest(t, build('a'), securityPolicy, presentTCB))
 			if got := s.apply(s.nodes[0], a); (got.status == 200) != (x.accepted == "") || !strings.Contains(got.body, x.accepted) {
-				t.Errorf("%d %s", got.status, got.body)
+				t.Errorf("got %d %s, want the refusal %q (empty: 200)", got.status, got.body, x.accepted)
 			}
 		})
 	}
@@ -93,6 +93,6 @@ func TestRequiredListsOnVirtualNode(t *testing.T) {
 	a := newApplicant(t)
 	a.proving(t, guest(t, build('a'), securityPolicy, presentTCB))
 	if got := s.apply(s.nodes[0], a); got.status != 401 || !strings.Contains(got.body, "none of the revocation lists is of ARK-Simulated") {
-		t.Errorf("%d %s", got.status, got.body)
+		t.Errorf("got %d %s, want 401 and %q in it", got.status, got.body, "none of the revocation lists is of ARK-Simulated")
 	}
 }

@@ -250,7 +250,7 @@ func TestSealedResumeOfSeveralNodes(t *testing.T) {
 		for _, a := range []*applicant{late, thief} {
 			a.body["startup_seqno"] = 1000
 			if response := first.applyOn(&running{Node: first.Node}, "main", a); response.status != 200 {
-				t.Errorf("%d %s", response.status, response.body)
+				t.Errorf("got %d %s, want 200", response.status, response.body)
 			}
 			first.status(identity.NodeIDOf(&a.key.PublicKey), tables.NodePending)
 		}

@@ -206,7 +206,7 @@ func TestCOSEOnlyAndEarlierRelease(t *testing.T) {
 	old.body["node_info_network"].(object)["node_to_node_interface"] = object{"published_address": silent.Addr().String()}
 	id := identity.NodeIDOf(&old.key.PublicKey)
 	if got := s.apply(primary, old); got.status != 200 {
-		t.Fatalf("%d %s", got.status, got.body)
+		t.Fatalf("got %d %s, want 200", got.status, got.body)
 	}
 	s.pass(trustAction(id), chooseSignatures(true))
 	for range 3 {

@@ -182,7 +182,7 @@ func TestSnapshotsAreTakenByCountAndOnDemand(t *testing.T) {
 		}
 		if x.says != "" {
 			if a.status != 400 || !strings.Contains(a.body, "InvalidHeaderValue") || !strings.Contains(a.body, x.says) {
-				t.Errorf("%s: %d %s", x.value, a.status, a.body)
+				t.Errorf("%s: got %d %s, want 400, %q in it and %q in it", x.value, a.status, a.body, "InvalidHeaderValue", x.says)
 			}
 			continue
 		}

@@ -79,7 +79,7 @@ func (s *service) joinPolicy() (policy attest.Policy) {
 	s.t.Helper()
 	a := s.request(s.primary(), "GET", "/gov/service/join-policy?api-version=2024-07-01", "")
 	if err := json.Unmarshal([]byte(a.body), &policy); a.status != 200 || err != nil {
-		s.t.Fatalf("%d %s: %v", a.status, a.body, err)
+		s.t.Fatalf("got %d %s, %v, want 200", a.status, a.body, err)
 	}
 	return policy
 }

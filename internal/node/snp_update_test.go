@@ -281,7 +281,7 @@ func TestRecoverOnSNP(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, ok := policy.SNP.HostData[hostDataOf(securityPolicy)]; !ok || len(policy.SNP.Measurements) != 1 || len(policy.SNP.TCBVersions) != 1 || len(policy.Virtual.HostData) != 1 {
-		t.Errorf("%+v", policy)
+		t.Errorf("got %+v, want the SNP host data, and one SNP measurement, TCB version and virtual host data", policy)
 	}
 	if err := next.stop(); err != nil {
 		t.Fatal(err)
@@ -313,10 +313,10 @@ func TestRecoveryKeepsMinimumTCBVersions(t *testing.T) {
 		}
 		policy := all.SNP
 		if v := policy.TCBVersions["00a00f11"]; len(policy.TCBVersions) != 1 || v.Hexstring == nil || *v.Hexstring != "db18000000000004" {
-			t.Errorf("%d: %+v", i, policy.TCBVersions)
+			t.Errorf("%d: got %+v, want only db18000000000004 for 00a00f11", i, policy.TCBVersions)
 		}
 		if policy.HostData[hostDataOf(securityPolicy)] != securityPolicy || len(policy.Measurements) != 2 {
-			t.Errorf("%d: %+v", i, policy)
+			t.Errorf("%d: got %+v, want the security policy and 2 measurements", i, policy)
 		}
 		s.poll("a verdict about the node itself", func() error {
 			var metrics struct {
@@ -345,7 +345,7 @@ func TestTrustAfterPolicy(t *testing.T) {
 	set(onSNP.body, "127.0.0.1:2", "node_info_network", "node_to_node_interface", "published_address")
 	for _, a := range []*applicant{virtual, onSNP} {
 		if got := s.apply(s.primary(), a); got.status != 200 {
-			t.Fatalf("%d %s", got.status, got.body)
+			t.Fatalf("got %d %s, want 200", got.status, got.body)
 		}
 	}
 	measurement := s.joinPolicy().Virtual.Measurements[0]
@@ -414,7 +414,7 @@ func TestSealedResumeOnSNP(t *testing.T) {
 	s.launch(s.startCommand(), s.directories())
 	s.open()
 	if state := s.sealing(); state.Key != attest.SourceSNP {
-		t.Errorf("%+v", state)
+		t.Errorf("got %+v, want Key %v", state, attest.SourceSNP)
 	}
 	s.record(1, "of the first life")
 	s.allowSealing(true)

@@ -37,7 +37,7 @@ func TestJoinWhileOpening(t *testing.T) {
 		t.Helper()
 		got := s.applyOn(first, itf, a)
 		if err := json.Unmarshal([]byte(got.body), &told); err != nil || got.status != 200 {
-			t.Fatalf("%d %s: %v", got.status, got.body, err)
+			t.Fatalf("got %d %s, %v, want 200", got.status, got.body, err)
 		}
 		return told
 	}

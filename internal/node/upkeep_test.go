@@ -113,7 +113,7 @@ func TestSilentPendingNodeIsRemoved(t *testing.T) {
 	r, asking, silent := s.primary(), s.join(nil), newApplicant(t)
 	s.status(s.nodeID(asking), tables.NodePending)
 	if a := s.apply(r, silent); a.status != 200 {
-		t.Fatal(a.body)
+		t.Fatalf("got %v, want status 200", a.body)
 	}
 	id := identity.NodeIDOf(&silent.key.PublicKey)
 	s.logs(r, string(id))

@@ -43,7 +43,7 @@ func TestCodeInDocsMatchesTheExamples(t *testing.T) {
 	for _, pattern := range []string{outsider + "/go.mod", outsider + "/*.go", outsider + "/*/*.go", "examples/logging/logapp/*.go"} {
 		names, err := fs.Glob(os.DirFS(inRepo(".")), pattern)
 		if err != nil || len(names) == 0 {
-			t.Fatalf("%s: %v", pattern, err)
+			t.Fatalf("%s: got %v, want at least one file", pattern, err)
 		}
 		for _, name := range names {
 			code.WriteString(unindented(readText(t, name)) + "\n")

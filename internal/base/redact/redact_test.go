@@ -27,11 +27,11 @@ func TestSecretFieldsAreNotPrinted(t *testing.T) {
 		fmt.Fprintf(&log, verb+verb, c, &c)
 	}
 	if text := log.String(); strings.Contains(text, "alice") || strings.Contains(text, "hunter2") || !strings.Contains(text, redact.Text) {
-		t.Error(text)
+		t.Errorf("got %v, want %q in place of the user and the password", text, redact.Text)
 	}
 	// What is sent and stored stays as it is.
 	text, err := json.Marshal(c)
 	if err != nil || string(text) != `{"User":"alice","Password":"hunter2"}` {
-		t.Errorf("%s, %v", text, err)
+		t.Errorf("got %s, %v, want %s", text, err, `{"User":"alice","Password":"hunter2"}`)
 	}
 }

@@ -42,7 +42,7 @@ func TestDecodeReadsUTF8AndUTF16(t *testing.T) {
 	} {
 		got, err := textfile.Decode(saved)
 		if err != nil || string(got) != text {
-			t.Errorf("%s: %q, %v", name, got, err)
+			t.Errorf("%s: got %q, %v, want %v", name, got, err, text)
 		}
 	}
 	for name, test := range map[string]struct{ saved, want string }{
@@ -93,7 +93,7 @@ func TestPEMIsReadAsEditorsSaveIt(t *testing.T) {
 	} {
 		got, err := textfile.PEM([]byte(test.saved))
 		if err != nil || string(got) != test.want {
-			t.Errorf("%s: %q, %v", name, got, err)
+			t.Errorf("%s: got %q, %v, want %v", name, got, err, test.want)
 		}
 	}
 	for name, saved := range map[string]string{

@@ -39,7 +39,7 @@ func TestCancelledCallCancelsItsHandler(t *testing.T) {
 		slow := callIn(ctx, a, b, "slow")
 		for range 10 {
 			if o := <-callIn(t.Context(), a, b, "quick"); string(o.response) != "quick" {
-				t.Fatalf("%+v", o)
+				t.Fatalf("got %+v, want the response quick", o)
 			}
 		}
 		if o := <-slow; !errors.Is(o.err, ErrNoResponse) || !errors.Is(o.err, context.DeadlineExceeded) {

@@ -144,7 +144,7 @@ func BenchmarkReplay(b *testing.B) {
 			run(b, func(log *ledger.Log) {
 				out, err := recovery.Public(b.Context(), log, kv.New(), recovery.Begin{}, func(synod.TxID) {})
 				if err != nil || out.Last.SeqNo != g.last {
-					b.Fatal(out, err)
+					b.Fatalf("got %+v, %v, want Last.SeqNo %v", out, err, g.last)
 				}
 			})
 		})

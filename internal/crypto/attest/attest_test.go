@@ -91,7 +91,7 @@ func TestVirtualEvidenceCarriesTheHashOfTheBinary(t *testing.T) {
 		t.Fatal(err)
 	}
 	if claims.HostData != hash || claims.Platform != v.Platform() || string(claims.Measurement) != VirtualMeasurement {
-		t.Errorf("%+v", claims)
+		t.Errorf("got %+v, want the virtual measurement and the host data %x", claims, hash)
 	}
 	if _, err := NewVirtual(filepath.Join(dir, "none"), dir, 1); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("missing executable: %v", err)
@@ -129,7 +129,7 @@ func TestVerifyRefusesUnsupportedOrMalformedEvidence(t *testing.T) {
 func TestRefusingDriverAttestsNothing(t *testing.T) {
 	var d Driver = Refusing{}
 	if _, err := d.Attest(t.Context(), ReportData{}); !errors.Is(err, ErrRefused) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want %v", err, ErrRefused)
 	}
 }
 
@@ -139,7 +139,7 @@ func FuzzVerify(f *testing.F) {
 	f.Fuzz(func(t *testing.T, evidence []byte) {
 		_, err := Verify(Quote{Format: FormatVirtual, Evidence: evidence}, data)
 		if err != nil && !errors.Is(err, ErrInvalid) && !errors.Is(err, ErrReportData) {
-			t.Fatal(err)
+			t.Fatalf("got %v, want no error, ErrInvalid or ErrReportData", err)
 		}
 	})
 }

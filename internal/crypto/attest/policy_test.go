@@ -77,7 +77,7 @@ func TestEachPolicyMismatchHasItsOwnError(t *testing.T) {
 			t.Errorf("%s: %v, want %v with %q", tc.name, err, tc.want, tc.text)
 		}
 		if err == nil && (hex.EncodeToString(claims.Measurement) != measured || (claims.UVM == nil) != (len(policy.SNP.Measurements) > 0)) {
-			t.Errorf("%s: %+v", tc.name, claims)
+			t.Errorf("%s: got %+v, want the measurement %s, and UVM claims only if the policy lists no measurement", tc.name, claims, measured)
 		}
 		// Report data comes last, and is checked all the same.
 		other := data

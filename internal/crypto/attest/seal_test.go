@@ -29,7 +29,7 @@ func virtualOf(t *testing.T, content string) *Virtual {
 func TestSealingKeyIsStableAndBoundToTheBinary(t *testing.T) {
 	key, err := Seal(virtualOf(t, "program"), "")
 	if err != nil || key.Source != SourceDevelopment || key.TCB != "" {
-		t.Fatalf("%v, %v", key, err)
+		t.Fatalf("got %v, %v, want Source %v and TCB %q", key, err, SourceDevelopment, "")
 	}
 	again, err := Seal(virtualOf(t, "program"), "")
 	if err != nil || again.Bytes() != key.Bytes() {
@@ -58,6 +58,6 @@ func (onSNP) Platform() Platform { return PlatformSNP }
 func TestUnusableDeviceGetsNoDevelopmentKey(t *testing.T) {
 	denied := func() (*snp.Device, error) { return nil, fs.ErrPermission }
 	if key, err := SealOn(denied, onSNP{virtualOf(t, "program")}, "db18000000000004"); !errors.Is(err, fs.ErrPermission) || key != (SealingKey{}) {
-		t.Errorf("%v, %v", key, err)
+		t.Errorf("got %v, %v, want no key and fs.ErrPermission", key, err)
 	}
 }

@@ -115,7 +115,7 @@ func TestMalformedOrNonCanonicalCBORIsRefused(t *testing.T) {
 		"nested beyond bounds": strings.Repeat("81", depthMax+1) + "00",
 	} {
 		if v, err := item(t, h); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: %#v, %v", name, v, err)
+			t.Errorf("%s: got %#v, %v, want %v", name, v, err, ErrMalformed)
 		}
 	}
 	if v, err := item(t, "c11a68000000"); err != nil || v != Date(0x68000000) {
@@ -168,7 +168,7 @@ func TestParseRefusesMalformedMessages(t *testing.T) {
 		"cut":                good[:len(good)-1],
 	} {
 		if _, err := Parse(b); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ErrMalformed)
 		}
 	}
 	// What an earlier release has taken stays readable, and the signed header counts.
@@ -214,7 +214,7 @@ func TestVerifyRefusesWrongKeysAndSignatures(t *testing.T) {
 		"zeros":           {&zero, p384, nil, ErrSignature},
 	} {
 		if err := tc.m.Verify(&tc.key.PublicKey, tc.payload); !errors.Is(err, tc.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, tc.want)
 		}
 	}
 	for _, c := range []elliptic.Curve{elliptic.P256(), elliptic.P521()} {
@@ -293,7 +293,7 @@ func TestGovernanceHeadersMustHaveTheRightTypes(t *testing.T) {
 			continue
 		}
 		if _, err := m.Gov(); (err == nil) != tc.ok || err != nil && !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want accepted: %t, or else ErrMalformed", name, err, tc.ok)
 		}
 	}
 }
@@ -302,7 +302,7 @@ func TestInclusionProofRefused(t *testing.T) {
 	good := InclusionProof{CommitEvidence: "ce:2.3:0", Path: merkle.Path{{Left: true}, {}}}
 	enc := good.Encode()
 	if p, err := ParseInclusionProof(enc); err != nil || !cmp.Equal(p, good) {
-		t.Fatalf("%+v, %v", p, err)
+		t.Fatalf("got %+v, %v, want %+v", p, err, good)
 	}
 	long, deep, bare := good, good, good
 	long.CommitEvidence = strings.Repeat("x", evidenceMax+1)
@@ -322,7 +322,7 @@ func TestInclusionProofRefused(t *testing.T) {
 		"other key":     append([]byte{0xa2, 3}, enc[2:]...),
 	} {
 		if _, err := ParseInclusionProof(b); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ErrMalformed)
 		}
 	}
 }
@@ -337,7 +337,7 @@ func TestLedgerSignatureRefused(t *testing.T) {
 	attachedRoot := appendMessage(nil, LedgerSignature{TxID: synod.TxID{View: 2, SeqNo: 2}}.encode(AlgES384), emptyMap(), []byte{1}, nil)
 	for name, b := range map[string][]byte{"governance": gov, "bad ID": noID, "attached": attachedRoot, "empty": nil} {
 		if _, _, err := ParseLedgerSignature(b); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ErrMalformed)
 		}
 		if _, err := Receipt(b, InclusionProof{}); !errors.Is(err, ErrMalformed) {
 			t.Errorf("receipt of %s: %v", name, err)
@@ -403,7 +403,7 @@ func FuzzParse(f *testing.F) {
 		m, err := Parse(b)
 		if err != nil {
 			if !errors.Is(err, ErrMalformed) {
-				t.Fatal(err)
+				t.Fatalf("got %v, want %v", err, ErrMalformed)
 			}
 			return
 		}
@@ -432,7 +432,7 @@ func FuzzInclusionProof(f *testing.F) {
 		p, err := ParseInclusionProof(b)
 		if err != nil {
 			if !errors.Is(err, ErrMalformed) {
-				t.Fatal(err)
+				t.Fatalf("got %v, want %v", err, ErrMalformed)
 			}
 			return
 		}

@@ -177,7 +177,7 @@ func TestLedgerSignaturesVerifyOnlyOverTheirRoot(t *testing.T) {
 		COSE []byte
 	}
 	if err := json.Unmarshal(read(t, "ledger_signatures.json"), &list); err != nil || len(list) != 43 {
-		t.Fatal(len(list), err)
+		t.Fatalf("got %v, %v, want 43 signatures", len(list), err)
 	}
 	for _, v := range list {
 		root, err := hex.DecodeString(v.Root)
@@ -271,7 +271,7 @@ func TestEndorsementVectorsVerifyAndEncodeTheSame(t *testing.T) {
 		End          *synod.TxID `json:"endorsement_epoch_end"`
 	}
 	if err := json.Unmarshal(read(t, "endorsements.json"), &rows); err != nil || len(rows) != 3 {
-		t.Fatal(len(rows), err)
+		t.Fatalf("got %v, %v, want 3 endorsements", len(rows), err)
 	}
 	for i, row := range rows {
 		e, m, err := ParseEndorsement(row.Endorsement)

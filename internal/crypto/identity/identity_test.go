@@ -324,7 +324,7 @@ func TestValidityPeriodMustBeInRange(t *testing.T) {
 	} {
 		der, err := SelfSigned(key, SelfSignedRequest{Subject: "CN=x", NotBefore: tc.from, Days: tc.days})
 		if tc.ok != (err == nil) || err != nil && !errors.Is(err, ErrValidity) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want accepted: %t, or else ErrValidity", name, err, tc.ok)
 			continue
 		}
 		if err == nil {
@@ -421,7 +421,7 @@ func TestDigestSignatureVerifiesOnlyItsDigest(t *testing.T) {
 		root := [32]byte{1, 2, 3}
 		sig, err := SignDigest(key, root)
 		if err != nil || !VerifyDigest(&key.PublicKey, root, sig) {
-			t.Fatalf("%s: %v", c, err)
+			t.Fatalf("%s: got %v, want a signature that verifies", c, err)
 		}
 		if root[0]++; VerifyDigest(&key.PublicKey, root, sig) || VerifyDigest("no key", root, sig) {
 			t.Errorf("%s: verifies another root", c)

@@ -40,7 +40,7 @@ func TestParseTimeReadsEachSupportedFormat(t *testing.T) {
 		"2025-11-23 14:50:45.", "-025-11-23 14:50:45", "２０２５-11-23 14:50:45", strings.Repeat("2", 1000),
 	} {
 		if got, err := ParseTime(text); !errors.Is(err, ErrTime) {
-			t.Errorf("%q = %s, %v", text, got, err)
+			t.Errorf("%q: got %s, %v, want ErrTime", text, got, err)
 		}
 	}
 }
@@ -53,12 +53,12 @@ func FuzzParseTime(f *testing.F) {
 		got, err := ParseTime(s)
 		if err != nil {
 			if !errors.Is(err, ErrTime) {
-				t.Fatal(err)
+				t.Fatalf("got %v, want %v", err, ErrTime)
 			}
 			return
 		}
 		if got.Location() != time.UTC || got.Nanosecond() != 0 {
-			t.Fatalf("%q = %s", s, got)
+			t.Fatalf("%q: got %s, want whole seconds in UTC", s, got)
 		}
 		if y := got.Year(); y < 0 || y > 9999 {
 			return // an offset may lead beyond what can be written

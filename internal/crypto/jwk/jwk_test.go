@@ -114,7 +114,7 @@ func TestSpellingsThatCCFAcceptsAreAccepted(t *testing.T) {
 		}
 		m[tc.member] = tc.value
 		if pem, err := PrivateToPEM(EC, text(t, m)); err != nil || pem != tc.key.Private {
-			t.Error(tc.name, err, pem)
+			t.Errorf("%s: got %s, %v, want %s", tc.name, pem, err, tc.key.Private)
 		}
 	}
 }
@@ -181,7 +181,7 @@ func TestInvalidJWKMembersAreRefused(t *testing.T) {
 		}
 	}
 	if _, err := PublicToPEM(EdDSA, []byte(`{"kty":"OKP","crv":"X25519","x":"AAAA"}`)); err == nil || err.Error() != "Error constructing EdDSA public key from JWK" {
-		t.Error(err)
+		t.Errorf("got %v, want CCF's error for an invalid EdDSA key", err)
 	}
 }
 

@@ -127,7 +127,7 @@ func TestAESInitialValue(t *testing.T) {
 		block.Encrypt(b, b)
 		got, err := UnwrapAES(key, b)
 		if tc.ok != (err == nil) || tc.ok && len(got) != int(tc.length) {
-			t.Errorf("%+v: %x %v", tc, got, err)
+			t.Errorf("%+v: got %x %v, want success: %t, with %d bytes", tc, got, err, tc.ok, tc.length)
 		}
 	}
 }
@@ -162,7 +162,7 @@ func TestAESKeyWrapRefusesInvalidSizes(t *testing.T) {
 	a, err := WrapAES(long, key)
 	b, err2 := WrapAES(long[:32], key)
 	if err != nil || err2 != nil || !bytes.Equal(a, b) {
-		t.Error(err, err2, "the key was not cut")
+		t.Errorf("got %x and %x (%v, %v), want equal results: the key must be cut", a, b, err, err2)
 	}
 }
 
@@ -213,14 +213,14 @@ func TestOAEPAESUnwrapsVectorsAndItsOwnOutput(t *testing.T) {
 	}
 	for _, bits := range []int{0, 127, 512, -128} {
 		if _, err := WrapOAEPAES(&key.PublicKey, bits, []byte("x"), nil); err != errKeySize {
-			t.Error(bits, err)
+			t.Errorf("%d bits: got %v, want %v", bits, err, errKeySize)
 		}
 	}
 	if _, err := WrapOAEPAES(&key.PublicKey, 128, nil, nil); err == nil {
 		t.Error("wrapped nothing")
 	}
 	if _, err := UnwrapOAEPAES(key, make([]byte, 256), nil); err == nil || err.Error() != "not enough ciphertext" {
-		t.Error(err)
+		t.Errorf("got %v, want the error: not enough ciphertext", err)
 	}
 	short, err := WrapOAEP(&key.PublicKey, make([]byte, 20), nil)
 	if err != nil {

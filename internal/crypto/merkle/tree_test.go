@@ -220,7 +220,7 @@ func TestIndexesOutsideTheTreeAreRefused(t *testing.T) {
 		"retract below":         func() error { return tree.RetractTo(2) },
 	} {
 		if err := f(); !errors.Is(err, ErrRange) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ErrRange)
 		}
 	}
 	tree.FlushTo(100)
@@ -246,7 +246,7 @@ func TestDeserialiseRefusesMalformedTrees(t *testing.T) {
 		"no leaf":      make([]byte, 16),
 	} {
 		if _, err := Deserialise(b); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ErrMalformed)
 		}
 	}
 }

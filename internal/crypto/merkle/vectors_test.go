@@ -32,7 +32,7 @@ func TestLedgerOfCCF(t *testing.T) {
 		}
 	}
 	if err := json.Unmarshal(raw, &v); err != nil || len(v.Leaves) != 157 || len(v.Signatures) != 43 {
-		t.Fatal(len(v.Leaves), len(v.Signatures), err)
+		t.Fatalf("got %d leaves, %d signatures, %v, want 157 and 43", len(v.Leaves), len(v.Signatures), err)
 	}
 	tree := New()
 	for _, s := range v.Signatures {

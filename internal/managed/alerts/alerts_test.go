@@ -164,7 +164,7 @@ func TestInvalidSettingsAreRefused(t *testing.T) {
 		}
 	}
 	if _, err := s.a.Silence(Silence{Until: s.now}, s.now); !errors.Is(err, ErrInvalid) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, ErrInvalid)
 	}
 }
 

@@ -114,7 +114,7 @@ func TestOnlyValidTokensAuthenticate(t *testing.T) {
 				return
 			}
 			if a.code(t) != test.code {
-				t.Error(a.body)
+				t.Errorf("got %v, want code %v", a.body, test.code)
 			}
 			want := fmt.Sprintf(`Bearer authorization_uri=%q, resource="synod", error="invalid_token"`, p.URL)
 			if got := a.header.Get("WWW-Authenticate"); test.status == 401 && got != want {
@@ -165,7 +165,7 @@ func TestAnIssuerThatIsDown(t *testing.T) {
 		c.Auth = auth
 	})
 	if a := s.want(t, 503, "GET", sub+azure, "", "Authorization", "Bearer a.b.c"); a.code(t) != CodeAuthenticationOffline {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v", a.body, CodeAuthenticationOffline)
 	}
 	if _, err := NewAuth(AuthConfig{Issuer: p.URL}); err == nil {
 		t.Error("an issuer without an audience is taken")
@@ -241,7 +241,7 @@ func TestRolesGrantRightsOnlyInTheirScope(t *testing.T) {
 		}
 	}
 	if a := do("nobody", "GET", base+azure, ""); a.status != 403 || !strings.Contains(a.body, "no role anywhere") {
-		t.Error(a.body)
+		t.Errorf("got %v, want status 403 and %q in it", a.body, "no role anywhere")
 	}
 	entries, err := s.Store.Audit(t.Context(), model.AuditFilter{})
 	if err != nil || len(entries) == 0 || entries[0].Principal != "cert:nobody" || entries[0].Result != "403 AuthorizationFailed" {
@@ -298,7 +298,7 @@ func TestServesTLSWithRenewalAndClientCertificates(t *testing.T) {
 		t.Fatal("another authority at the second start", err)
 	}
 	if info, err := os.Stat(filepath.Join(dir, "ca.key")); err != nil || info.Mode().Perm() != 0o600 {
-		t.Error(info.Mode(), err)
+		t.Errorf("got %v, %v, want the mode 0600", info.Mode(), err)
 	}
 	client, err := again.Issue([]string{"robot"}) // any authority does; this one is at hand
 	if err != nil {
@@ -368,12 +368,12 @@ func TestServesTLSWithRenewalAndClientCertificates(t *testing.T) {
 	}
 	robot := tls.Certificate{Certificate: [][]byte{der}, PrivateKey: client.PrivateKey}
 	if resp, body := get(robot); resp.StatusCode != 403 || !strings.Contains(body, "cert:robot") {
-		t.Error(resp.StatusCode, body)
+		t.Errorf("got %v, %v, want 403 and %q in it", resp.StatusCode, body, "cert:robot")
 	}
 	if err := s.Store.AddRole(t.Context(), model.RoleAssignment{Principal: "cert:robot", Role: "reader", Scope: "/"}); err != nil {
 		t.Fatal(err)
 	}
 	if resp, body := get(robot); resp.StatusCode != 200 {
-		t.Error(resp.StatusCode, body)
+		t.Errorf("got %v, %v, want 200", resp.StatusCode, body)
 	}
 }

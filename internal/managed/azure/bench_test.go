@@ -69,7 +69,7 @@ func BenchmarkHundredNetworks(b *testing.B) {
 			b.Fatal(err)
 		}
 		if _, err := io.Copy(io.Discard, resp.Body); err != nil || resp.Body.Close() != nil || resp.StatusCode != 200 {
-			b.Fatal(resp.StatusCode, err)
+			b.Fatalf("got %v, %v, want 200", resp.StatusCode, err)
 		}
 		took = append(took, time.Since(began))
 	}

@@ -17,7 +17,7 @@ func TestOwnVersionHasFurtherPropertiesAndActions(t *testing.T) {
 	a := s.want(t, 200, "PATCH", base+"/bank"+ownQuery,
 		`{"properties":{"deleteProtection":true,"backupPolicy":{"target":"s3://key:secret@bucket/p?endpoint=e&token=t","every":"24h","keep":7,"continuous":true}}}`)
 	if a.field(t, "properties.deleteProtection") != true || a.field(t, "properties.backupPolicy.every") != "24h0m0s" {
-		t.Error(a.body)
+		t.Errorf("got %v, want properties.deleteProtection true and properties.backupPolicy.every 24h0m0s", a.body)
 	}
 	target, _ := a.field(t, "properties.backupPolicy.target").(string)
 	if target != "s3://redacted@bucket/p?redacted" {
@@ -30,10 +30,10 @@ func TestOwnVersionHasFurtherPropertiesAndActions(t *testing.T) {
 		t.Errorf("got %+v, %v, want the secret address, and 7 backups kept", n.Desired.Backup, err)
 	}
 	if a := s.want(t, 409, "DELETE", base+"/bank"+azure, ""); a.code(t) != CodeScopeLocked {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v", a.body, CodeScopeLocked)
 	}
 	if a := s.want(t, 409, "DELETE", groupPath+"?api-version=2021-04-01", ""); a.code(t) != CodeScopeLocked {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v", a.body, CodeScopeLocked)
 	}
 
 	s.want(t, 200, "PATCH", base+"/bank"+ownQuery, `{"properties":{"deleteProtection":false}}`)
@@ -49,27 +49,27 @@ func TestOwnVersionHasFurtherPropertiesAndActions(t *testing.T) {
 	} {
 		started := s.want(t, 202, "POST", base+"/bank/"+action.path+ownQuery, action.body)
 		if a := s.want(t, 409, "POST", base+"/bank/renew"+ownQuery, ""); a.code(t) != model.CodeOperationNotAllowed {
-			t.Error(a.body)
+			t.Errorf("got %v, want code %v", a.body, model.CodeOperationNotAllowed)
 		}
 		poll := started.link(t, "Azure-AsyncOperation")
 		canceled := s.want(t, 202, "POST", strings.Replace(poll, "?", "/cancel?", 1), "")
 		if canceled.field(t, "cancelRequested") != true {
-			t.Error(canceled.body)
+			t.Errorf("got %v, want cancelRequested true", canceled.body)
 		}
 		s.finish(t)
 		if a := s.want(t, 200, "GET", poll, ""); a.field(t, "status") != "Succeeded" || a.field(t, "steps") == nil || a.field(t, "requestedBy") != "token" {
-			t.Error(a.body)
+			t.Errorf("got %v, want a succeeded operation with steps, requested by token", a.body)
 		}
 		if a := s.want(t, 409, "POST", strings.Replace(poll, "?", "/cancel?", 1), ""); a.code(t) != model.CodeOperationNotAllowed {
-			t.Error(a.body)
+			t.Errorf("got %v, want code %v", a.body, model.CodeOperationNotAllowed)
 		}
 		s.clock.move(time.Second)
 	}
 	if a := s.want(t, 200, "GET", base+"/bank/operations"+ownQuery, ""); len(a.field(t, "value").([]any)) != 9 { // with the create and the PUT
-		t.Error(a.body)
+		t.Errorf("got %v, want 9 operations", a.body)
 	}
 	if a := s.want(t, 200, "GET", base+"/bank/audit"+ownQuery, ""); len(a.field(t, "value").([]any)) < 9 {
-		t.Error(a.body)
+		t.Errorf("got %v, want at least 9 audit entries", a.body)
 	}
 	if a := s.want(t, 200, "GET", base+"/bank"+azure, ""); a.field(t, "properties.nodes") != nil || a.field(t, "properties.zones") != nil {
 		t.Errorf("Azure's version shows what it does not have: %s", a.body)

@@ -16,11 +16,11 @@ func TestResourceGroupLifecycle(t *testing.T) {
 	s.want(t, 204, "HEAD", groupPath+v, "")
 	s.want(t, 404, "HEAD", sub+"/resourcegroups/none"+v, "")
 	if a := s.want(t, 200, "PATCH", groupPath+v, `{"tags":{"c":"d"}}`); a.field(t, "tags.c") != "d" {
-		t.Error(a.body)
+		t.Errorf("got %v, want tags.c d", a.body)
 	}
 	for _, path := range []string{"/subscriptions", sub + "/resourcegroups", "/tenants", sub + "/locations", sub + "/resources", groupPath + "/resources"} {
 		if a := s.want(t, 200, "GET", path+v, ""); a.field(t, "value") == nil {
-			t.Error(a.body)
+			t.Errorf("got %v, want a list", a.body)
 		}
 	}
 	s.want(t, 201, "PUT", base+"/one"+azure, createBody())
@@ -28,11 +28,11 @@ func TestResourceGroupLifecycle(t *testing.T) {
 	result := s.want(t, 202, "DELETE", groupPath+v, "").link(t, "Location")
 	s.want(t, 202, "GET", result, "")
 	if a := s.want(t, 409, "PUT", base+"/three"+azure, createBody()); a.code(t) != model.CodeGroupBeingDeleted {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v", a.body, model.CodeGroupBeingDeleted)
 	}
 	finish(t.Context(), t, s.Store, &model.Error{Code: "Stuck", Message: "A node does not stop."})
 	if a := s.want(t, 409, "GET", result, ""); a.code(t) != "Stuck" {
-		t.Error(a.body)
+		t.Errorf("got %v, want code Stuck", a.body)
 	}
 	s.want(t, 202, "DELETE", groupPath+v, "")
 	s.finish(t)

@@ -77,6 +77,6 @@ func TestInvitationsEndWithTheirInviter(t *testing.T) {
 		t.Errorf("an accepted invitation lost its role: %v", err)
 	}
 	if list := s.want(t, 200, "GET", invitations, "").body; strings.Count(list, `"Withdrawn"`) != 2 || strings.Contains(list, `"inviter"`) {
-		t.Error(list)
+		t.Errorf("got %+v, want 2 withdrawn invitations and no inviter", list)
 	}
 }

@@ -22,23 +22,23 @@ func TestCreateIsIdempotent(t *testing.T) {
 		t.Error("the repeated request has another operation")
 	}
 	if a := s.want(t, 409, "PUT", base+"/bank"+azure, createBody(`,"nodeCount":5`)); a.code(t) != model.CodeOperationNotAllowed {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v", a.body, model.CodeOperationNotAllowed)
 	}
 	s.finish(t)
 	// Nothing to do is an operation that has succeeded, and is no work.
 	third := s.want(t, 201, "PUT", base+"/bank"+azure, createBody())
 	if running, err := s.Store.RunningOperations(t.Context()); err != nil || len(running) != 0 {
-		t.Error(running, err)
+		t.Errorf("got %+v, %v, want none", running, err)
 	}
 	if a := s.want(t, 200, "GET", third.link(t, "Azure-AsyncOperation"), ""); a.field(t, "status") != "Succeeded" {
-		t.Error(a.body)
+		t.Errorf("got %v, want status Succeeded", a.body)
 	}
 	s.want(t, 201, "PUT", base+"/bank"+azure, createBody(`,"nodeCount":5`))
 	s.finish(t)
 	// What a PUT does not say stays, tags excepted.
 	a := s.want(t, 201, "PUT", base+"/bank"+azure, `{"location":"southcentralus","properties":{}}`)
 	if a.field(t, "properties.nodeCount") != 5.0 || a.field(t, "tags") != nil {
-		t.Error(a.body)
+		t.Errorf("got %v, want properties.nodeCount %v and tags nil", a.body, 5.0)
 	}
 }
 
@@ -63,7 +63,7 @@ func TestWritesHonourETags(t *testing.T) {
 	s := newService(t)
 	s.makeGroup(t)
 	if a := s.want(t, 412, "PUT", base+"/bank"+azure, createBody(), "If-Match", "*"); a.code(t) != model.CodePreconditionFailed {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v", a.body, model.CodePreconditionFailed)
 	}
 	first := s.want(t, 201, "PUT", base+"/bank"+azure, createBody(), "If-None-Match", "*")
 	etag := first.header.Get("ETag")
@@ -103,25 +103,25 @@ func TestConcurrentWritesWithoutETagNeverFailOnOne(t *testing.T) {
 	for range 4 {
 		group.Go(func() {
 			if a := s.do(t, "PUT", base+"/bank"+azure, createBody()); a.status != 201 {
-				t.Error(a.status, a.body)
+				t.Errorf("got %v, %v, want 201", a.status, a.body)
 			}
 		})
 	}
 	group.Wait()
 	if all, err := s.Store.Operations(t.Context(), model.NetworkID{Subscription: sub[len("/subscriptions/"):], Group: "contoso", Name: "bank"}, 10); err != nil || len(all) != 1 {
-		t.Error(len(all), err)
+		t.Errorf("got %v, %v, want 1", len(all), err)
 	}
 	s.finish(t)
 	for i := range 4 {
 		group.Go(func() {
 			if a := s.do(t, "PATCH", base+"/bank"+azure, fmt.Sprintf(`{"tags":{"t%d":"x"}}`, i)); a.status != 200 {
-				t.Error(a.status, a.body)
+				t.Errorf("got %v, %v, want 200", a.status, a.body)
 			}
 		})
 	}
 	group.Wait()
 	if n, err := s.Store.NetworkNamed(t.Context(), "bank"); err != nil || len(n.Tags) != 5 {
-		t.Error(n.Tags, err)
+		t.Errorf("got %+v, %v, want length 5", n.Tags, err)
 	}
 }
 
@@ -149,7 +149,7 @@ func TestListsArePaged(t *testing.T) {
 		}
 	}
 	if a := s.want(t, 200, "GET", base+azure+"&$top=5", ""); a.field(t, "nextLink") != nil {
-		t.Error(a.body)
+		t.Errorf("got %v, want nextLink nil", a.body)
 	}
 }
 
@@ -172,7 +172,7 @@ func TestNetworkQuotaIsEnforced(t *testing.T) {
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", base+"/one"+azure, createBody())
 	if a := s.want(t, 409, "PUT", base+"/two"+azure, createBody()); a.code(t) != model.CodeQuotaExceeded {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v", a.body, model.CodeQuotaExceeded)
 	}
 	s.want(t, 201, "PUT", base+"/one"+azure, createBody())
 }

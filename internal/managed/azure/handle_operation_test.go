@@ -61,7 +61,7 @@ func TestLifecycleMatchesAzureRecording(t *testing.T) {
 	update := s.want(t, 202, "PATCH", base+"/BANK1"+azure, `{"properties":{"nodeCount":5}}`)
 	s.finish(t)
 	if got := s.want(t, 200, "GET", update.link(t, "Azure-AsyncOperation"), ""); got.field(t, "status") != "Succeeded" {
-		t.Error(got.body)
+		t.Errorf("got %v, want status Succeeded", got.body)
 	}
 
 	backup := s.want(t, 202, "POST", base+"/Bank1/backup"+azure, `{"restoreRegion":"westeurope","uri":"https://share.example/?sig=secret"}`)
@@ -71,7 +71,7 @@ func TestLifecycleMatchesAzureRecording(t *testing.T) {
 	}
 	s.finish(t)
 	if a := s.want(t, 200, "GET", result, ""); a.field(t, "message") != "backup done" {
-		t.Error(a.body)
+		t.Errorf("got %v, want message %q", a.body, "backup done")
 	}
 
 	deleted := s.want(t, 202, "DELETE", base+"/Bank1"+azure, "", "Content-Length", "0")
@@ -82,14 +82,14 @@ func TestLifecycleMatchesAzureRecording(t *testing.T) {
 		t.Error("a second delete is another operation")
 	}
 	if a := s.want(t, 202, "GET", deleted.link(t, "Azure-AsyncOperation"), ""); a.field(t, "status") != "Deleting" {
-		t.Error(a.body)
+		t.Errorf("got %v, want status Deleting", a.body)
 	}
 	if a := s.want(t, 200, "GET", base+"/Bank1"+azure, ""); a.field(t, "properties.provisioningState") != "Deleting" {
-		t.Error(a.body)
+		t.Errorf("got %v, want properties.provisioningState Deleting", a.body)
 	}
 	s.finish(t)
 	if a := s.want(t, 200, "GET", deleted.link(t, "Azure-AsyncOperation"), ""); a.field(t, "status") != "Succeeded" {
-		t.Error(a.body)
+		t.Errorf("got %v, want status Succeeded", a.body)
 	}
 	s.want(t, 404, "GET", base+"/Bank1"+azure, "")
 	s.want(t, 204, "DELETE", base+"/Bank1"+azure, "")
@@ -101,10 +101,10 @@ func TestLifecycleMatchesAzureRecording(t *testing.T) {
 	}
 	s.finish(t)
 	if a := s.want(t, 200, "GET", restore.link(t, "Location"), ""); a.field(t, "message") != "restore done" {
-		t.Error(a.body)
+		t.Errorf("got %v, want message %q", a.body, "restore done")
 	}
 	if a := s.want(t, 409, "POST", base+"/Bank1/restore"+azure, `{"fileShareName":"b","restoreRegion":"westeurope","uri":"store:default"}`); a.code(t) != model.CodeAlreadyExists {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v", a.body, model.CodeAlreadyExists)
 	}
 }
 
@@ -115,10 +115,10 @@ func TestAnOperationThatFails(t *testing.T) {
 	finish(t.Context(), t, s.Store, &model.Error{Code: "NodeStartFailed", Message: "Node 0 has ended: port 9000 is taken."})
 	a := s.want(t, 200, "GET", created.link(t, "Azure-AsyncOperation"), "")
 	if a.field(t, "status") != "Failed" || a.field(t, "error.code") != "NodeStartFailed" {
-		t.Error(a.body)
+		t.Errorf("got %v, want status Failed and error.code NodeStartFailed", a.body)
 	}
 	if a := s.want(t, 200, "GET", base+"/bank"+azure, ""); a.field(t, "properties.provisioningState") != "Failed" {
-		t.Error(a.body)
+		t.Errorf("got %v, want properties.provisioningState Failed", a.body)
 	}
 	// The same request again tries again.
 	again := s.want(t, 201, "PUT", base+"/bank"+azure, createBody())
@@ -129,7 +129,7 @@ func TestAnOperationThatFails(t *testing.T) {
 	backup := s.want(t, 202, "POST", base+"/bank/backup"+azure, `{"uri":"store:default"}`)
 	finish(t.Context(), t, s.Store, &model.Error{Code: "BackupFailed", Message: "No room."})
 	if a := s.want(t, 409, "GET", backup.link(t, "Location"), ""); a.code(t) != "BackupFailed" {
-		t.Error(a.body)
+		t.Errorf("got %v, want code BackupFailed", a.body)
 	}
 }
 
@@ -144,7 +144,7 @@ func TestCancelIsAudited(t *testing.T) {
 	}
 	ops, err := s.Store.Operations(t.Context(), n.ID, 1)
 	if err != nil || len(ops) != 1 {
-		t.Fatal(ops, err)
+		t.Fatalf("got %+v, %v, want length 1", ops, err)
 	}
 	cancel := "/providers/Microsoft.ConfidentialLedger/locations/local/operationStatuses/" + ops[0].ID + "/cancel?api-version=" + OwnVersion
 	s.want(t, 202, "POST", cancel, "")

@@ -119,7 +119,7 @@ func TestOnlyTheOwnerOfTheSourceRestores(t *testing.T) {
 	b.restore(202, "ann", twinPath, ownStore)
 	entries, err := b.Store.Audit(t.Context(), model.AuditFilter{Target: bankPath, Limit: 2})
 	if err != nil || len(entries) != 2 {
-		t.Fatal(entries, err)
+		t.Fatalf("got %+v, %v, want length 2", entries, err)
 	}
 	for i, want := range []string{"cert:ann accepted", "cert:eve 403 AuthorizationFailed"} {
 		if got := entries[i].Principal + " " + entries[i].Result; !strings.EqualFold(got, want+": backup bank-1 to "+twinPath) {

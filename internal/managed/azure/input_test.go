@@ -211,10 +211,10 @@ func TestBodiesAreBounded(t *testing.T) {
 	s.makeGroup(t)
 	a := s.want(t, 413, "PUT", base+"/bank"+azure, `{"location":"`+strings.Repeat("x", BodyMax)+`"}`)
 	if a.code(t) != CodeContentTooLarge {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v", a.body, CodeContentTooLarge)
 	}
 	if a := s.want(t, 415, "PUT", base+"/bank"+azure, "a=b", "Content-Type", "application/x-www-form-urlencoded"); a.code(t) != CodeUnsupportedMediaType {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v", a.body, CodeUnsupportedMediaType)
 	}
 }
 

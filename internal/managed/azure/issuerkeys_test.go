@@ -80,7 +80,7 @@ func TestIssuerGivesNoKeys(t *testing.T) {
 			s.keys.Store(silent)
 			a := s.ask(t, 503, nil)
 			if a.code(t) != CodeAuthenticationOffline || !strings.Contains(a.body, "does not return its keys") || strings.Contains(a.body, "secret") {
-				t.Error(a.body)
+				t.Errorf("got %v, want code %v, %q in it and no %q in it", a.body, CodeAuthenticationOffline, "does not return its keys", "secret")
 			}
 			s.keys.Store(good)
 			s.clock.move(2 * keysInterval)
@@ -134,7 +134,7 @@ func TestIssuerOfAnotherName(t *testing.T) {
 	s := newSignIn(t)
 	s.metadata.Store(text(200, `{"issuer":"https://sts.example/t/","jwks_uri":%q}`, s.URL+"/keys"))
 	if a := s.ask(t, 503, nil); !strings.Contains(a.body, "names another issuer, https://sts.example/t/. Correct oidc.issuer") {
-		t.Error(a.body)
+		t.Errorf("got %v, want the advice to correct oidc.issuer", a.body)
 	}
 }
 

@@ -19,13 +19,13 @@ func TestDeleteWhileOneIsCanceled(t *testing.T) {
 	}
 	running, err := s.Store.RunningOperations(t.Context())
 	if err != nil || len(running) != 1 {
-		t.Fatal(running, err)
+		t.Fatalf("got %+v, %v, want length 1", running, err)
 	}
 	if err := s.Store.RequestCancel(t.Context(), running[0].ID); err != nil {
 		t.Fatal(err)
 	}
 	if a := s.want(t, 409, "DELETE", base+"/bank"+azure, ""); a.code(t) != model.CodeOperationNotAllowed {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v", a.body, model.CodeOperationNotAllowed)
 	}
 }
 
@@ -34,7 +34,7 @@ func TestRecoverAndReplace(t *testing.T) {
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", base+"/bank"+azure, createBody(""))
 	if a := s.want(t, 409, "POST", base+"/bank/recover"+ownQuery, ""); a.code(t) != CodeResourceNotReady {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v", a.body, CodeResourceNotReady)
 	}
 	s.finish(t)
 	lose := func(reason string) {
@@ -51,7 +51,7 @@ func TestRecoverAndReplace(t *testing.T) {
 	// Without a majority nothing can be replaced, and the response says what can be done.
 	lose(model.ReasonQuorumLost)
 	if a := s.want(t, 409, "POST", base+"/bank/nodes/1/replace"+ownQuery, ""); a.code(t) != CodeQuorumLost || !strings.Contains(a.body, "synod network recover bank") {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v and %q in it", a.body, CodeQuorumLost, "synod network recover bank")
 	}
 	lose("NoPrimary")
 	s.want(t, 202, "POST", base+"/bank/nodes/1/replace"+ownQuery, "")
@@ -63,6 +63,6 @@ func TestRecoverAndReplace(t *testing.T) {
 	s.want(t, 202, "PATCH", base+"/bank"+azure, `{"properties":{"runningState":"Paused"}}`)
 	s.finish(t)
 	if a := s.want(t, 409, "POST", base+"/bank/recover"+ownQuery, ""); a.code(t) != model.CodeOperationNotAllowed || !strings.Contains(a.body, "when you resume it") {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v and %q in it", a.body, model.CodeOperationNotAllowed, "when you resume it")
 	}
 }

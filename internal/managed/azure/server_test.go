@@ -21,7 +21,7 @@ func TestFullDiskIsReported(t *testing.T) {
 	})
 	s.makeGroup(t)
 	if a := s.want(t, 507, "GET", sub+"/providers/Microsoft.ConfidentialLedger/backups"+ownQuery, ""); a.code(t) != CodeInsufficientStorage {
-		t.Error(a.body)
+		t.Errorf("got %v, want code %v", a.body, CodeInsufficientStorage)
 	}
 	if !strings.Contains(s.logs.String(), "disk is full") {
 		t.Errorf("logged: %s", s.logs)
@@ -38,13 +38,13 @@ func TestPathsIgnoreCaseAndTrailingSlash(t *testing.T) {
 		strings.Replace(base, "managedCCFs", "%6danagedCCFs", 1) + "/b%61nk",
 	} {
 		if a := s.want(t, 200, "GET", path+azure, ""); a.field(t, "name") != "Bank" {
-			t.Error(a.body)
+			t.Errorf("got %v, want name Bank", a.body)
 		}
 	}
 	for _, path := range []string{base, base + "/", sub + "/providers/Microsoft.ConfidentialLedger/managedCCFs/"} {
 		a := s.want(t, 200, "GET", path+azure+"&$filter=ledgerType%20eq%20%27Public%27", "")
 		if list := a.field(t, "value").([]any); len(list) != 1 {
-			t.Error(a.body)
+			t.Errorf("got %v, want one network", a.body)
 		}
 	}
 	s.want(t, 204, "HEAD", base+"/bank"+azure, "")
@@ -56,11 +56,11 @@ func TestWritesAreThrottled(t *testing.T) {
 	s.makeGroup(t)
 	s.want(t, 201, "PUT", base+"/one"+azure, createBody())
 	if a := s.want(t, 201, "PUT", base+"/one"+azure, createBody()); a.header.Get("X-Ms-Ratelimit-Remaining-Subscription-Writes") != "0" {
-		t.Error(a.header)
+		t.Errorf("got %+v, want X-Ms-Ratelimit-Remaining-Subscription-Writes 0", a.header)
 	}
 	a := s.want(t, 429, "PUT", base+"/one"+azure, createBody())
 	if a.code(t) != CodeTooManyRequests || a.header.Get("Retry-After") != "1" {
-		t.Error(a.header, a.body)
+		t.Errorf("got %+v, %v, want code %v and Retry-After 1", a.header, a.body, CodeTooManyRequests)
 	}
 	s.want(t, 200, "GET", base+"/one"+azure, "")
 	s.clock.move(time.Second)
@@ -71,11 +71,11 @@ func TestRequestIDs(t *testing.T) {
 	s := newService(t)
 	a := s.want(t, 200, "GET", "/subscriptions"+azure, "", "x-ms-client-request-id", "mine-1", "x-ms-correlation-request-id", "theirs")
 	if a.header.Get("X-Ms-Client-Request-Id") != "mine-1" || a.header.Get("X-Ms-Correlation-Request-Id") != "theirs" || len(a.header.Get("X-Ms-Request-Id")) != 36 {
-		t.Error(a.header)
+		t.Errorf("got %+v, want the client's IDs echoed, and a request ID of 36 characters", a.header)
 	}
 	a = s.want(t, 200, "GET", "/subscriptions"+azure, "", "x-ms-client-request-id", "a b", "x-ms-correlation-request-id", strings.Repeat("x", 1000))
 	if a.header.Get("X-Ms-Client-Request-Id") != "" || a.header.Get("X-Ms-Correlation-Request-Id") != a.header.Get("X-Ms-Request-Id") {
-		t.Error(a.header)
+		t.Errorf("got %+v, want no client request ID, and the request ID as correlation ID", a.header)
 	}
 }
 
@@ -130,7 +130,7 @@ func TestClientSecretsAreNeverReturned(t *testing.T) {
 	// What a reconciler says of a backup is kept and shown without the token.
 	running, err := s.Store.RunningOperations(t.Context())
 	if err != nil || len(running) != 1 {
-		t.Fatal(running, err)
+		t.Fatalf("got %+v, %v, want length 1", running, err)
 	}
 	record := model.BackupRecord{Share: "bank-1", Target: "s3://key:hush@bucket/p?sig=hush"}
 	op := running[0]
@@ -148,7 +148,7 @@ func TestClientSecretsAreNeverReturned(t *testing.T) {
 		t.Errorf("got %+v, %v, want a redacted address", n.Status.LastBackup, err)
 	}
 	if a := s.want(t, 200, "GET", out[1].link(t, "Location"), ""); strings.Contains(a.body, "hush") || !strings.Contains(a.body, "bank-1") {
-		t.Error(a.body)
+		t.Errorf("got %v, want no %q in it and %q in it", a.body, "hush", "bank-1")
 	}
 }
 

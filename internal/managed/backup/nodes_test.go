@@ -217,16 +217,16 @@ func TestBackupJoinsThePartsOfSeveralNodes(t *testing.T) {
 		t.Errorf("%d lists, %v", one.lists+two.lists-before, err)
 	}
 	if there, err := LedgerReaches(t.Context(), src, m.Last); !there || err != nil {
-		t.Error(there, err)
+		t.Errorf("got %+v, %v, want true", there, err)
 	}
 	if there, err := LedgerReaches(t.Context(), src, m.Last+1); there || err != nil {
-		t.Error(there, err)
+		t.Errorf("got %+v, %v, want false", there, err)
 	}
 	if there, err := SnapshotReaches(t.Context(), src, 20); !there || err != nil {
-		t.Error(there, err)
+		t.Errorf("got %+v, %v, want true", there, err)
 	}
 	if there, err := SnapshotReaches(t.Context(), src, 21); there || err != nil {
-		t.Error(there, err)
+		t.Errorf("got %+v, %v, want false", there, err)
 	}
 }
 
@@ -374,7 +374,7 @@ func TestHangingNodeTimesOut(t *testing.T) {
 		src.stall = 100 * time.Millisecond
 		files, err := src.Ledger(t.Context(), 1)
 		if err != nil || len(files) != 1 {
-			t.Fatal(files, err)
+			t.Fatalf("got %+v, %v, want length 1", files, err)
 		}
 		f, err := files[0].Open(t.Context())
 		if err != nil {
@@ -391,7 +391,7 @@ func TestErrorSaysWhyNoNodeWasAsked(t *testing.T) {
 	t.Parallel()
 	s := newFakeService(t)
 	if _, err := s.source().Ledger(t.Context(), 1); !errors.Is(err, ErrNoNode) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, ErrNoNode)
 	}
 	other := newFakeService(t)
 	server := other.start(&fakeNode{dir: t.TempDir()})

@@ -218,10 +218,10 @@ func TestS3DoesNotRetryPermanentErrors(t *testing.T) {
 		}
 	})
 	if err := st.Delete(t.Context(), "a"); err == nil || !strings.Contains(err.Error(), "cannot delete a (AccessDenied): its retention period has not ended") {
-		t.Error(err)
+		t.Errorf("got %v, want an error that names the retention period", err)
 	}
 	if err := st.Put(t.Context(), "a", strings.NewReader("x"), 1); err == nil || !strings.Contains(err.Error(), "rejected the credentials") {
-		t.Error(err)
+		t.Errorf("got %v, want an error with %q", err, "rejected the credentials")
 	}
 	if asked != 2 {
 		t.Errorf("asked %d times, want 2", asked)

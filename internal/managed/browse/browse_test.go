@@ -116,7 +116,7 @@ func TestFullIndexKeepsRoomForGovernance(t *testing.T) {
 		t.Errorf("the application's tables end at %s, those of governance at %s", own, gov)
 	}
 	if err := grow(2 * indexBytesMax); !errors.Is(err, ErrFull) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, ErrFull)
 	}
 }
 

@@ -14,7 +14,7 @@ func TestOneIncidentIsOpenAndOnlyTheNewestAreKept(t *testing.T) {
 	s := openTestStore(t, c)
 	n := put(t, s, testNetwork("Bank"), Precondition{}, nil)
 	if open, err := s.OpenIncident(t.Context(), n.ID); err != nil || open != nil {
-		t.Fatal(open, err)
+		t.Fatalf("got %+v, %v, want nil", open, err)
 	}
 	for i := range IncidentsKept + 3 {
 		incident := &Incident{BeganAt: c.now(), Nodes: []LostNode{{Ordinal: i, At: c.now(), Why: "killed by SIGKILL"}}}

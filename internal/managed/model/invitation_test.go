@@ -30,7 +30,7 @@ func TestInvitationIsAcceptedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := s.InvitationWith(t.Context(), sha256.Sum256([]byte("guess"))); !errors.Is(err, ErrNotFound) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, ErrNotFound)
 	}
 	var all sync.WaitGroup
 	results := make([]error, 8)
@@ -45,7 +45,7 @@ func TestInvitationIsAcceptedOnce(t *testing.T) {
 		if err == nil {
 			accepted++
 		} else if !errors.Is(err, ErrInvitationSpent) {
-			t.Error(err)
+			t.Errorf("got %v, want %v", err, ErrInvitationSpent)
 		}
 	}
 	got, err := s.InvitationWith(t.Context(), digest)
@@ -69,13 +69,13 @@ func TestInvitationIsAcceptedOnce(t *testing.T) {
 		t.Errorf("got %+v, %v, want no roles", roles, err)
 	}
 	if _, err := s.Session(t.Context(), "s"); !errors.Is(err, ErrNotFound) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, ErrNotFound)
 	}
 	if err := s.WithdrawInvitation(t.Context(), i.Network, i.ID); !errors.Is(err, ErrNotFound) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, ErrNotFound)
 	}
 	if err := s.WithdrawInvitation(t.Context(), "/other", i.ID); !errors.Is(err, ErrNotFound) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, ErrNotFound)
 	}
 }
 
@@ -111,14 +111,14 @@ func TestInvitationsAreValidatedBoundedAndExpire(t *testing.T) {
 		t.Errorf("got %+v, %v, want an expired invitation", i, err)
 	}
 	if _, err := s.AcceptInvitation(t.Context(), digest, "m", "c", ""); !errors.Is(err, ErrInvitationSpent) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, ErrInvitationSpent)
 	}
 	c.move(invitationKept + time.Second)
 	if err := s.Prune(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.InvitationWith(t.Context(), digest); !errors.Is(err, ErrNotFound) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, ErrNotFound)
 	}
 }
 
@@ -140,17 +140,17 @@ func TestSessionsAreBoundedAndExpire(t *testing.T) {
 		t.Fatal(err)
 	}
 	if all, err := s.Sessions(t.Context(), "ann"); err != nil || len(all) != sessionsMax {
-		t.Error(len(all), err)
+		t.Errorf("got %v, %v, want %v", len(all), err, sessionsMax)
 	}
 	c.move(time.Hour)
 	if all, err := s.Sessions(t.Context(), ""); err != nil || len(all) != 1 || all[0].ID != "b" {
-		t.Error(all, err)
+		t.Errorf("got %+v, %v, want only the session b", all, err)
 	}
 	if err := errors.Join(s.EndSession(t.Context(), "b")); err != nil {
 		t.Error(err)
 	}
 	if err := s.EndSession(t.Context(), "b"); !errors.Is(err, ErrNotFound) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, ErrNotFound)
 	}
 }
 

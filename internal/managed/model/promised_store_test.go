@@ -142,7 +142,7 @@ func TestPromisedMigrationsStayUnchanged(t *testing.T) {
 	}
 	names, err := fs.Glob(migrations, "migrations/*.sql")
 	if err != nil || len(names) < len(sums) {
-		t.Fatal(names, err)
+		t.Fatalf("got %+v, %v, want at least %d migrations", names, err, len(sums))
 	}
 	slices.Sort(names)
 	for i, name := range names {

@@ -23,6 +23,6 @@ func TestRoleAssignmentsAreChecked(t *testing.T) {
 		}
 	}
 	if all, err := s.RoleAssignments(t.Context()); err != nil || len(all) != 1 {
-		t.Error(all, err)
+		t.Errorf("got %+v, %v, want length 1", all, err)
 	}
 }

@@ -81,7 +81,7 @@ func TestNetworkOutlivesTheProcess(t *testing.T) {
 	}
 	running, err := s.RunningOperations(t.Context())
 	if err != nil || len(running) != 1 {
-		t.Fatal(running, err)
+		t.Fatalf("got %+v, %v, want length 1", running, err)
 	}
 	if diff := cmp.Diff(*op, running[0]); diff != "" {
 		t.Error(diff)
@@ -113,7 +113,7 @@ func TestAnotherKeyIsRefused(t *testing.T) {
 	}
 	defer s.Close()
 	if _, err := s.NetworkNamed(t.Context(), "bank"); err == nil || !strings.Contains(err.Error(), "cannot decrypt") {
-		t.Fatal(err)
+		t.Fatalf("got %v, want an error with %q", err, "cannot decrypt")
 	}
 }
 
@@ -130,7 +130,7 @@ func TestANewerStoreIsLeftAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := OpenStore(t.Context(), path, newClock().now); !errors.Is(err, ErrNewerStore) {
-		t.Fatal(err)
+		t.Fatalf("got %v, want %v", err, ErrNewerStore)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestOldOperationsArePruned(t *testing.T) {
 		t.Fatal(err)
 	}
 	if all, err := s.Operations(t.Context(), n.ID, 5000); err != nil || len(all) != operationsOfNetworkMax+1 || all[0].Kind != KindBackup {
-		t.Error(len(all), err)
+		t.Errorf("got %v, %v, want %d operations, the backup first", len(all), err, operationsOfNetworkMax+1)
 	}
 	if err := errors.Join(s.DeleteNetwork(t.Context(), n.ID), s.Prune(t.Context())); err != nil {
 		t.Fatal(err)
@@ -160,14 +160,14 @@ func TestOldOperationsArePruned(t *testing.T) {
 		t.Fatal(err)
 	}
 	if all, err := s.Operations(t.Context(), n.ID, -1); err != nil || len(all) != 1 || all[0].Ended() {
-		t.Error(len(all), err)
+		t.Errorf("got %v, %v, want only the running operation", len(all), err)
 	}
 	c.move(deletedKept + time.Hour)
 	if err := s.Prune(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if _, _, err := s.DeletedNetwork(t.Context(), n.ID); !errors.Is(err, ErrNotFound) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, ErrNotFound)
 	}
 }
 
@@ -218,7 +218,7 @@ func TestAuditIsAChain(t *testing.T) {
 	}
 	last, hash, err := s.VerifyAudit(t.Context())
 	if err != nil || last != 3 || len(hash) != 32 {
-		t.Fatal(last, hash, err)
+		t.Fatalf("got %+v, %+v, %v, want 3 and length 32", last, hash, err)
 	}
 	found, err := s.Audit(t.Context(), AuditFilter{Target: "/SUBSCRIPTIONS/s/a"})
 	if err != nil || len(found) != 2 || found[0].Seq != 2 || found[1].Seq != 1 {
@@ -282,14 +282,14 @@ func TestConcurrentWritersAllSucceed(t *testing.T) {
 					s.AppendAudit(t.Context(), AuditEntry{Principal: "p"}),
 					s.PutStatus(t.Context(), n.ID, Status{ObservedRevision: int64(100*i + j)}))
 				if _, err2 := s.Network(t.Context(), n.ID); err != nil || err2 != nil {
-					t.Error(err, err2)
+					t.Errorf("got %v, %v, want no errors", err, err2)
 				}
 			}
 		})
 	}
 	group.Wait()
 	if last, _, err := s.VerifyAudit(t.Context()); err != nil || last != 80 {
-		t.Error(last, err)
+		t.Errorf("got %+v, %v, want 80", last, err)
 	}
 }
 
@@ -340,12 +340,12 @@ func TestAFullDisk(t *testing.T) {
 		_, err = s.PutDesired(t.Context(), n, Precondition{}, &Operation{Kind: KindCreate})
 	}
 	if !errors.Is(err, ErrDiskFull) {
-		t.Fatal(err)
+		t.Fatalf("got %v, want %v", err, ErrDiskFull)
 	}
 	if _, err := s.Network(t.Context(), n.ID); !errors.Is(err, ErrNotFound) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, ErrNotFound)
 	}
 	if got, err := s.Network(t.Context(), there.ID); err != nil || got.ETag != there.ETag {
-		t.Error(got, err)
+		t.Errorf("got %v, %v, want ETag %v", got, err, there.ETag)
 	}
 }

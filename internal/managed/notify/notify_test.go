@@ -167,7 +167,7 @@ func TestPortalChannelsCannotReachThisMachine(t *testing.T) {
 		t.Error(err)
 	}
 	if err := n.RemoveChannel(named.ID); !errors.Is(err, model.ErrNotFound) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, model.ErrNotFound)
 	}
 	for text, want := range map[string]bool{"192.0.2.1": true, "2001:db8::1": true, "10.0.0.1": true, "127.0.0.1": false, "::1": false, "::ffff:127.0.0.1": false, "0.0.0.0": false, "::%1": false, "fe80::1": false, "ff02::1": false} {
 		if got := public(netip.MustParseAddr(text)); got != want && (got || !own(netip.MustParseAddr(text))) {

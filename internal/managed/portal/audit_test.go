@@ -28,7 +28,7 @@ func TestSignedMessagesAreAudited(t *testing.T) {
 	s.want(http.StatusOK, "POST", to+"primary/gov/members/proposals:create", "private words", cose...)
 	s.want(http.StatusBadRequest, "POST", to+"primary/gov/members/proposals/ab/ballots/cd:submit", "private words", cose...)
 	if text := s.want(http.StatusGatewayTimeout, "POST", to+"primary/gov/members/proposals/ab:withdraw", "private words", cose...); !strings.Contains(text, "may have processed the message") {
-		t.Error(text)
+		t.Errorf("got %v, want %q in it", text, "may have processed the message")
 	}
 	s.want(http.StatusNotFound, "POST", to+"nobody/gov/recovery/members/ab:recover", "private words", cose...)
 	s.want(http.StatusOK, "GET", to+"any/gov/service/info", "", cose...)

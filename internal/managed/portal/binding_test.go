@@ -69,11 +69,11 @@ func TestSignInIsBoundToItsServer(t *testing.T) {
 		t.Cleanup(other.Close)
 		local := connect(t, other.URL, other.Certificate())
 		if text := signIn(http.StatusForbidden, s, local.url, local.challenge()); !strings.Contains(text, "OtherServer") {
-			t.Error(text)
+			t.Errorf("got %v, want %q in it", text, "OtherServer")
 		}
 		// A response of the server must not become a page of the local origin, which has the keys.
 		if resp, _ := local.ask("GET", "/portal/v1/page", ""); !strings.HasPrefix(resp.Header.Get("Content-Security-Policy"), "default-src 'none';") {
-			t.Error(resp.Header)
+			t.Errorf("got %+v, want a content security policy that begins with default-src 'none'", resp.Header)
 		}
 	}
 	signIn(http.StatusForbidden, s, honest.url, s.challenge())

@@ -108,27 +108,27 @@ func TestInvitedKeySeesOneNetwork(t *testing.T) {
 
 	text := s.want(http.StatusOK, "POST", "/portal/v1/invitation", `{"secret":"`+secret+`"}`, post...)
 	if !strings.Contains(text, `"network":"Net-1","name":"Contoso","role":"member","recovery":true,"invitedBy":"token"`) {
-		t.Error(text)
+		t.Errorf("got %v, want the network, name, role and inviter of the invitation", text)
 	}
 	key := newBrowserKey(t)
 	in := map[string]any{"invitation": secret, "member": key.prove(t, s.url, s.challenge())}
 	resp, text := s.ask("POST", "/portal/v1/session", body(t, in), post...)
 	if resp.StatusCode != http.StatusOK || !strings.Contains(text, `"name":"Contoso"`) {
-		t.Fatal(resp.StatusCode, text)
+		t.Fatalf("got %v, %v, want %d and %#q in it", resp.StatusCode, text, http.StatusOK, `"name":"Contoso"`)
 	}
 	cookie := cookieOf(resp)
 	s.want(http.StatusOK, "GET", "/portal/v1/networks/net-1", "", "Cookie", cookie)
 	s.want(http.StatusForbidden, "GET", "/portal/v1/activity", "", "Cookie", cookie)
 	s.want(http.StatusForbidden, "POST", invitationsPath+"?api-version="+azure.OwnVersion, `{"name":"x"}`, "Cookie", cookie, "Origin", s.url, "Content-Type", "application/json")
 	if list := s.want(http.StatusOK, "GET", invitationsPath+"?api-version="+azure.OwnVersion, "", "Cookie", cookie); strings.Contains(list, secret) || !strings.Contains(list, `"state":"Accepted"`) {
-		t.Error(list)
+		t.Errorf("got %+v, want no %q in it and %#q in it", list, secret, `"state":"Accepted"`)
 	}
 
 	// The link is spent, also for the same key.
 	for _, k := range []browserKey{key, newBrowserKey(t)} {
 		in["member"] = k.prove(t, s.url, s.challenge())
 		if text := s.want(http.StatusGone, "POST", "/portal/v1/session", body(t, in), post...); !strings.Contains(text, "InvitationAccepted") {
-			t.Error(text)
+			t.Errorf("got %v, want %q in it", text, "InvitationAccepted")
 		}
 	}
 	s.want(http.StatusGone, "POST", "/portal/v1/invitation", `{"secret":"`+secret+`"}`, post...)
@@ -137,7 +137,7 @@ func TestInvitedKeySeesOneNetwork(t *testing.T) {
 	delete(in, "invitation")
 	in["member"] = key.prove(t, s.url, s.challenge())
 	if text := s.want(http.StatusOK, "POST", "/portal/v1/session", body(t, in), post...); !strings.Contains(text, `"name":"Contoso"`) {
-		t.Error(text)
+		t.Errorf("got %v, want %#q in it", text, `"name":"Contoso"`)
 	}
 	s.want(http.StatusUnauthorized, "POST", "/portal/v1/session", body(t, in), post...) // the same signature again
 	in["member"] = newBrowserKey(t).prove(t, s.url, s.challenge())

@@ -176,11 +176,11 @@ func TestRequestsNeedAValidSession(t *testing.T) {
 
 	cookie := s.signIn()
 	if text := s.want(http.StatusOK, "GET", "/portal/v1/session", "", "Cookie", cookie); !strings.Contains(text, `"until"`) {
-		t.Error(text)
+		t.Errorf("got %v, want %#q in it", text, `"until"`)
 	}
 	s.moved.Store(int64(24 * time.Hour))
 	if text := s.want(http.StatusOK, "GET", "/portal/v1/session", "", "Cookie", cookie); text != "{}\n" {
-		t.Error(text)
+		t.Errorf("got %v, want %q", text, "{}\n")
 	}
 	s.want(http.StatusUnauthorized, "GET", "/portal/v1/summary", "", "Cookie", cookie)
 }
@@ -245,7 +245,7 @@ func TestCookieWithoutItsKey(t *testing.T) {
 	post := []string{"Origin", s.url, "Content-Type", "application/json"}
 	resp, text := s.ask("POST", "/portal/v1/session", `{"token":"`+token+`","key":"`+key+`"}`, post...)
 	if resp.StatusCode != http.StatusOK || strings.Contains(text, key) {
-		t.Fatal(resp.StatusCode, text)
+		t.Fatalf("got %v, %v, want %d and no %q in it", resp.StatusCode, text, http.StatusOK, key)
 	}
 	cookie := cookieOf(resp)
 	s.want(http.StatusUnauthorized, "GET", "/portal/v1/summary", "", "Cookie", cookie)
@@ -286,7 +286,7 @@ func TestViewsHoldNoSecret(t *testing.T) {
 	s.want(http.StatusNotFound, "GET", "/portal/v1/operations/none", "", "Cookie", cookie)
 	s.want(http.StatusNotFound, "GET", "/portal/v1/nothing", "", "Cookie", cookie)
 	if text := s.want(http.StatusOK, "GET", "/portal/v1/arm/subscriptions?api-version=2020-01-01", "", "Cookie", cookie); !strings.Contains(text, model.DefaultSubscription) {
-		t.Error(text)
+		t.Errorf("got %v, want %q in it", text, model.DefaultSubscription)
 	}
 	s.want(http.StatusForbidden, "POST", "/portal/v1/arm/subscriptions/s/providers/x/register?api-version=2020-01-01", "{}", "Cookie", cookie, "Content-Type", "application/json")
 	s.want(http.StatusNotFound, "GET", "/portal/v1/arm/metrics", "", "Cookie", cookie)
@@ -311,11 +311,11 @@ func TestNodeProxyPassesNoSessionData(t *testing.T) {
 		t.Errorf("got %s %v, want the forwarded request, with the headers of transaction and node", text, resp.Header)
 	}
 	if text := s.want(http.StatusOK, "GET", to+"any/gov/service/javascript-modules/%2Fa%2Fb.js", "", "Cookie", cookie); text != "GET /gov/service/javascript-modules/%2Fa%2Fb.js " {
-		t.Error(text)
+		t.Errorf("got %v, want %q", text, "GET /gov/service/javascript-modules/%2Fa%2Fb.js ")
 	}
 	cose := []string{"Cookie", cookie, "Origin", s.url, "Content-Type", "application/cose"}
 	if text := s.want(http.StatusOK, "POST", to+"primary/gov/members/proposals:create?api-version=2024-07-01", "signed", cose...); text != "POST /gov/members/proposals:create?api-version=2024-07-01 signed" {
-		t.Error(text)
+		t.Errorf("got %v, want the request echoed with its query and body", text)
 	}
 	s.want(http.StatusOK, "GET", to+strings.Repeat("ab", 32)+"/node/consensus", "", "Cookie", cookie)
 	for _, path := range []string{"any/app/log/private", "any/node/../app/x", "any/metrics", strings.Repeat("cd", 32) + "/node/network"} {
@@ -368,10 +368,10 @@ func TestPagesAreServedWithSecurityHeaders(t *testing.T) {
 	s.want(http.StatusNotFound, "GET", "/portal/assets/none.js", "", "Accept", "*/*")
 	s.want(http.StatusNotFound, "GET", "/portal/assets/..%2f..%2fportal.go", "", "Accept", "*/*")
 	if resp, _ := s.ask("GET", "/", ""); resp.Header.Get("Location") != "/portal/" {
-		t.Error(resp.Header)
+		t.Errorf("got %+v, want Location %q", resp.Header, "/portal/")
 	}
 	if resp, _ := s.ask("GET", "/id/subscriptions/s/resourceGroups/g/providers/Microsoft.ConfidentialLedger/managedCCFs/net-1", ""); resp.Header.Get("Location") != "/portal/networks/net-1" {
-		t.Error(resp.Header)
+		t.Errorf("got %+v, want Location %q", resp.Header, "/portal/networks/net-1")
 	}
 }
 
@@ -398,14 +398,14 @@ func TestEventStreamReportsChanges(t *testing.T) {
 		return ""
 	}
 	if a, b := next(), next(); a != "event: resync" || b != "data: {}" {
-		t.Fatal(a, b)
+		t.Fatalf("got %v, %+v, want %q and %q", a, b, "event: resync", "data: {}")
 	}
 	op := &model.Operation{Network: model.NetworkID{Subscription: "s", Group: "g", Name: "Net-1"}, Kind: model.KindBackup}
 	if err := s.store.StartOperation(t.Context(), op); err != nil {
 		t.Fatal(err)
 	}
 	if got := next(); !strings.Contains(got, `"network":"Net-1"`) {
-		t.Error(got)
+		t.Errorf("got %v, want %#q in it", got, `"network":"Net-1"`)
 	}
 }
 
@@ -414,10 +414,10 @@ func TestLedgerViewsShowEntriesWithoutLocalPaths(t *testing.T) {
 	cookie := s.signIn()
 	text := s.want(http.StatusOK, "GET", "/portal/v1/networks/net-1/ledger?before=41", "", "Cookie", cookie)
 	if !strings.Contains(text, `"rows":[{"tx":"2.40",`) || strings.Contains(text, "testdata") {
-		t.Error(text[:200])
+		t.Errorf("got %v, want rows from 2.40 and no local path", text[:200])
 	}
 	if text := s.want(http.StatusOK, "GET", "/portal/v1/networks/net-1/ledger/40", "", "Cookie", cookie); !strings.Contains(text, `"transaction_id":"2.40"`) {
-		t.Error(text)
+		t.Errorf("got %v, want %#q in it", text, `"transaction_id":"2.40"`)
 	}
 	s.want(http.StatusNotFound, "GET", "/portal/v1/networks/net-1/ledger/99999", "", "Cookie", cookie)
 	s.want(http.StatusNotFound, "GET", "/portal/v1/networks/net-1/chunks/README.md", "", "Cookie", cookie)
@@ -435,6 +435,6 @@ func TestLedgerViewsShowEntriesWithoutLocalPaths(t *testing.T) {
 	}
 	s.unread = &model.Error{Code: "NoNodeRuns", Message: "Resume the network first."}
 	if text := s.want(http.StatusConflict, "GET", "/portal/v1/networks/net-1/ledger", "", "Cookie", cookie); !strings.Contains(text, "Resume the network first") {
-		t.Error(text)
+		t.Errorf("got %v, want %q in it", text, "Resume the network first")
 	}
 }

@@ -129,7 +129,7 @@ func TestSignInAtIssuer(t *testing.T) {
 	i := newIssuer(t)
 	s := withIssuer(t, i, "client secret")
 	if text := s.want(http.StatusOK, "GET", "/portal/v1/ways", ""); !strings.Contains(text, `"issuer":"Example","portal":"https://synod.example/portal/"`) {
-		t.Error(text)
+		t.Errorf("got %v, want the issuer and the portal's address", text)
 	}
 	post := []string{"Origin", s.url, "Content-Type", "application/json"}
 	signIn := func(status int, back map[string]string) (string, string) {
@@ -145,11 +145,11 @@ func TestSignInAtIssuer(t *testing.T) {
 	}
 	cookie, text := signIn(http.StatusOK, s.visit(i))
 	if !strings.Contains(text, `"name":"Ann Smith","via":"Example"`) || !strings.Contains(text, "#ann-1") {
-		t.Error(text)
+		t.Errorf("got %v, want %#q in it and %q in it", text, `"name":"Ann Smith","via":"Example"`, "#ann-1")
 	}
 	// Without a role the response is the refusal, not an empty list.
 	if text := s.want(http.StatusForbidden, "GET", "/portal/v1/summary", "", "Cookie", cookie); !strings.Contains(text, "needs the role") {
-		t.Error(text)
+		t.Errorf("got %v, want %q in it", text, "needs the role")
 	}
 	if err := s.store.AddRole(t.Context(), model.RoleAssignment{Principal: "group:ops", Role: "reader", Scope: "/"}); err != nil {
 		t.Fatal(err)
@@ -178,7 +178,7 @@ func TestSignInAtIssuer(t *testing.T) {
 		post[1] = s.url
 		return signIn(http.StatusServiceUnavailable, s.visit(i))
 	}(); !strings.Contains(text, "oidc.clientSecretFile") {
-		t.Error(text)
+		t.Errorf("got %v, want the advice to check oidc.clientSecretFile", text)
 	}
 }
 
@@ -192,7 +192,7 @@ func TestOnlyOwnersEndTheSessionsOfOthers(t *testing.T) {
 	post := []string{"Origin", s.url, "Content-Type", "application/json"}
 	resp, text := s.ask("POST", "/portal/v1/session", body(t, map[string]any{"invitation": secret, "member": key.prove(t, s.url, s.challenge())}), post...)
 	if resp.StatusCode != http.StatusOK {
-		t.Fatal(text)
+		t.Fatalf("got %d %s, want 200", resp.StatusCode, text)
 	}
 	member := cookieOf(resp)
 	type list struct {
@@ -230,10 +230,10 @@ func TestSignInByCertificate(t *testing.T) {
 	s := newService(t, nil)
 	text := s.want(http.StatusUnauthorized, "POST", "/portal/v1/session", `{"certificate":true}`, "Origin", s.url, "Content-Type", "application/json")
 	if !strings.Contains(text, "no client certificate") {
-		t.Error(text)
+		t.Errorf("got %v, want %q in it", text, "no client certificate")
 	}
 	if text := s.want(http.StatusOK, "GET", "/portal/v1/ways", ""); text != "{}\n" {
-		t.Error(text)
+		t.Errorf("got %v, want %q", text, "{}\n")
 	}
 
 	key := newBrowserKey(t)
@@ -247,7 +247,7 @@ func TestSignInByCertificate(t *testing.T) {
 	front.Client().Transport.(*http.Transport).TLSClientConfig.Certificates = []tls.Certificate{{Certificate: [][]byte{block.Bytes}, PrivateKey: key.private}} //nolint:errcheck // httptest's
 	s.url, s.client = front.URL, front.Client()
 	if text := s.want(http.StatusOK, "GET", "/portal/v1/ways", ""); text != `{"certificate":"contoso"}`+"\n" {
-		t.Error(text)
+		t.Errorf("got %v, want only the certificate contoso", text)
 	}
 	resp, text := s.ask("POST", "/portal/v1/session", `{"certificate":true}`, "Origin", s.url, "Content-Type", "application/json")
 	var session struct {

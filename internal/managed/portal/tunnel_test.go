@@ -43,7 +43,7 @@ func TestTunnelServesOnlyItsUser(t *testing.T) {
 	s.want(http.StatusBadRequest, "POST", one, `{"data":"","data":""}`, owner...)
 	// The server adds no TLS: the node responds to "GET / " with "HTTP/1.0 400".
 	if text := s.want(http.StatusOK, "POST", one, `{"data":"R0VUIC8g"}`, owner...); !strings.Contains(text, "SFRUUC8xLjAgNDAw") {
-		t.Error(text)
+		t.Errorf("got %v, want %q in it", text, "SFRUUC8xLjAgNDAw")
 	}
 	s.want(http.StatusNoContent, "DELETE", one, "", owner...)
 	s.want(http.StatusNotFound, "POST", one, "{}", owner...)

@@ -149,7 +149,7 @@ func TestProxyOfTheEnvironment(t *testing.T) {
 			_, _ = io.WriteString(conn, "HTTP/1.1 418 No\r\n\r\n")
 		})}
 		if out, err := cmd.CombinedOutput(); err != nil || !bytes.Contains(out, []byte("PASS")) {
-			t.Errorf("%v: %s", err, out)
+			t.Errorf("got %v, want the child process to pass:\n%s", err, out)
 		}
 		return
 	}

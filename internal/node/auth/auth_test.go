@@ -275,7 +275,7 @@ func TestCacheFollowsTables(t *testing.T) {
 		rows[tables.Users][user.ID()] = `{"user_data":` + data + `}`
 		caller, err, _ := tryWith(t, cache, newTx(t, rows), req, app.UserCert)
 		if err != nil || string(caller.Data) != data {
-			t.Errorf("%s: %v, %v", data, caller, err)
+			t.Errorf("%s: got %v, %v, want a caller with this data", data, caller, err)
 		}
 	}
 	if _, err, _ := tryWith(t, cache, newTx(t, nil), req, app.UserCert); err == nil {

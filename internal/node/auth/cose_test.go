@@ -227,7 +227,7 @@ func TestUserCOSEAcceptsOnlyValidUserSignatures(t *testing.T) {
 		"no kid":     {0xd2, 0x84, 0x43, 0xa1, 0x01, 0x26, 0xa0, 0x40, 0x40},
 	} {
 		if _, err, _ := try(t, a.tx, withBody(body), app.UserCOSE); err == nil || err.Status != 500 {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want status 500", name, err)
 		}
 	}
 }
@@ -243,7 +243,7 @@ func FuzzCOSE(f *testing.F) {
 		for _, p := range []app.Policy{app.MemberCOSE("ballot"), app.ActiveMemberCOSE(""), app.UserCOSE} {
 			caller, err, _ := try(t, a.tx, withBody(body), p)
 			if caller == nil && err.Status != 400 && err.Status != 401 && err.Status != 500 {
-				t.Errorf("%v", err)
+				t.Errorf("got %v, want a caller, or the status 400, 401 or 500", err)
 			}
 		}
 	})

@@ -25,7 +25,7 @@ func TestAlgorithmsAcceptOnlyKeysOnTheirCurve(t *testing.T) {
 		Misnamed []byte `json:"misnamed"`
 	}
 	if err := json.Unmarshal(text, &all); err != nil || len(all) != 3 {
-		t.Fatal(len(all), err)
+		t.Fatalf("got %v, %v, want 3", len(all), err)
 	}
 	for i, known := range all {
 		cert, err := identity.ParseCertPEM([]byte(known.Cert))

@@ -58,7 +58,7 @@ func TestIssuerMustMatchTheKeysConstraint(t *testing.T) {
 		"empty tenant":                  {"https://login.microsoftonline.com//v2.0", tid(""), multi, false},
 	} {
 		if got := issuerAllowed(tc.iss, tc.tid, tc.constraint); got != tc.want {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("%s: got %v, want %v", name, got, tc.want)
 		}
 	}
 }

@@ -282,7 +282,7 @@ func FuzzJWT(f *testing.F) {
 			t.Errorf("accepted %q", header) // the good one fails its constraint
 		}
 		if err.Status != 401 {
-			t.Errorf("%q: %v", header, err)
+			t.Errorf("%q: got %v, want status 401", header, err)
 		}
 	})
 }

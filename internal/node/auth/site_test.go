@@ -42,7 +42,7 @@ func TestCrossSitePageCannotUseClientCertificate(t *testing.T) {
 		for _, policy := range []app.Policy{app.UserCert, app.MemberCert, app.AnyCert} {
 			caller, err, _ := try(t, tx, r, policy)
 			if tc.passes != (caller != nil) || !tc.passes && !strings.Contains(strings.Join(reasons(err), ""), "another site") {
-				t.Errorf("%s, %s: %v, %v", tc.name, policy.Name(), caller, err)
+				t.Errorf("%s, %s: got %v, %v, want accepted: %t, or else a refusal for another site", tc.name, policy.Name(), caller, err, tc.passes)
 			}
 		}
 		if caller, err, _ := try(t, tx, r, app.UserCert, app.NoAuth); err != nil || !tc.passes && caller.Policy != "no_auth" {

@@ -95,7 +95,7 @@ func TestLoadReadsEveryKey(t *testing.T) {
 		t.Error(d)
 	}
 	if c.Command.Start.ServiceConfiguration.RecentProposalsWindow != 7 || c.Logging.Format != LogJSON || !c.IgnoreFirstSIGTERM {
-		t.Errorf("%+v", c)
+		t.Errorf("got %+v, want a window of 7 proposals, JSON logs and the first SIGTERM ignored", c)
 	}
 }
 
@@ -265,7 +265,7 @@ func TestConfigurationIsReadAsEditorsSaveIt(t *testing.T) {
 		}
 		c.Text = want.Text
 		if d := cmp.Diff(want, c); d != "" {
-			t.Errorf("%s: %s", name, d)
+			t.Errorf("%s (-want +got):\n%s", name, d)
 		}
 	}
 	dir := t.TempDir()
@@ -279,7 +279,7 @@ func TestConfigurationIsReadAsEditorsSaveIt(t *testing.T) {
 	}
 	members, err := s.ReadMembers()
 	if err != nil || string(members[0].Data) != "{}" {
-		t.Errorf("%+v, %v", members, err)
+		t.Errorf("got %+v, %v, want the member data {}", members, err)
 	}
 	s.ConstitutionFiles = []string{write(t, dir, "c.js", "// J\xf6rg")}
 	if _, err := s.ReadConstitution(); err == nil || !strings.Contains(err.Error(), "c.js: line 1, column 5 (byte 4): 0xF6 is not UTF-8") {

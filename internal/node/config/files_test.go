@@ -35,10 +35,10 @@ func TestReadStartFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	if m := members[0]; string(m.Certificate) != "cert" || string(m.EncryptionKey) != "key" || m.Data != nil || m.RecoveryRole != RoleOwner {
-		t.Errorf("%+v", m)
+		t.Errorf("got %+v, want a recovery owner with certificate and key, and no data", m)
 	}
 	if m := members[1]; m.EncryptionKey != nil || m.RecoveryRole != "" || string(m.Data) != ` {"a":1}` {
-		t.Errorf("%+v", m)
+		t.Errorf("got %+v, want a member with data, and no key or recovery role", m)
 	}
 	s.Members[1].DataFile = write(t, dir, "bad.json", `{"a":1,"a":2}`)
 	if _, err := s.ReadMembers(); err == nil || !strings.Contains(err.Error(), "data of member 1") {
@@ -59,11 +59,11 @@ func TestPrivateKeysAreLeftOut(t *testing.T) {
 	both, alone := write(t, dir, "both.pem", cert+key), write(t, dir, "alone.pem", key)
 	members, err := (&Start{Members: []MemberFiles{{CertificateFile: both, EncryptionKeyFile: both}}}).ReadMembers()
 	if err != nil || string(members[0].Certificate) != cert || string(members[0].EncryptionKey) != cert {
-		t.Errorf("%s, %v", members, err)
+		t.Errorf("got %s, %v, want %s as certificate and as key", members, err, cert)
 	}
 	previous, err := (&Recover{PreviousServiceIdentityFile: both}).ReadPreviousIdentity()
 	if err != nil || string(previous) != cert {
-		t.Errorf("%s, %v", previous, err)
+		t.Errorf("got %s, %v, want %v", previous, err, cert)
 	}
 	if _, err := (&Start{Members: []MemberFiles{{CertificateFile: alone}}}).ReadMembers(); err == nil || !strings.Contains(err.Error(), "alone.pem holds only a private key") {
 		t.Errorf("a private key alone: %v", err)

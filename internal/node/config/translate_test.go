@@ -81,6 +81,6 @@ func TestFilesOfOtherReleasesKeepTheirMeaning(t *testing.T) {
 func TestRawHasWholeNumbers(t *testing.T) {
 	c := mustParse(t, strings.Replace(smallest, `:8000"`, `:8000", "forwarding_timeout_ms": 5.0`, 1))
 	if got := string(c.Network.RPCInterfaces["main"].Raw); !strings.HasSuffix(got, ": 5}") {
-		t.Error(got)
+		t.Errorf("got %v, want an interface that ends with the value 5", got)
 	}
 }

@@ -18,6 +18,6 @@ func TestLogNamesItsCaller(t *testing.T) {
 	b.Info(t.Context(), "first")
 	b.LogFailure("second", synod.TxID{}, errors.New("cause"))
 	if got := out.String(); strings.Count(got, "node/core/base_test.go:") != 2 {
-		t.Error(got)
+		t.Errorf("got %v, want 2 lines from base_test.go", got)
 	}
 }

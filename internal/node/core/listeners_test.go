@@ -19,7 +19,7 @@ func TestNodeWithoutAddress(t *testing.T) {
 	}
 	n, err := bound("host.invalid:8000")
 	if err != nil || n.n2nAddr != "host.invalid:8000" {
-		t.Fatalf("%q, %v", n.n2nAddr, err)
+		t.Fatalf("got %q, %v, want host.invalid:8000", n.n2nAddr, err)
 	}
 	accepted := make(chan error, 1)
 	go func() {

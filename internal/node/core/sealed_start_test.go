@@ -33,7 +33,7 @@ func TestUnusableSealingKey(t *testing.T) {
 		})
 		var ended *Error
 		if errors.As(err, &ended) != tt.ends || tt.ends && (ended.Exit != ExitValidation || !errors.Is(err, tt.err)) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want the start ended: %t, for %v", name, err, tt.ends, tt.err)
 		}
 		want := "a test's"
 		if tt.err != nil {

@@ -309,7 +309,7 @@ func TestBackfillReplacesADamagedLocalFile(t *testing.T) {
 	defer cancel()
 	b.complete(ctx, begun)
 	if _, err := check.Directory(t.Context(), b.Config.Ledger.Directory); err != nil || !strings.Contains(said.String(), "a ledger file of this node is damaged") {
-		t.Errorf("%v:\n%s", err, &said)
+		t.Errorf("got %v, want a valid ledger and the damage in the log:\n%s", err, &said)
 	}
 	if got := b.Fetched.Files.Load(); got != 2 {
 		t.Errorf("it fetched %d files", got)

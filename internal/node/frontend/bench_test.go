@@ -24,7 +24,7 @@ func BenchmarkForward(b *testing.B) {
 				b.ReportAllocs()
 				for b.Loop() {
 					if resp := c.send(line, body, "content-type: text/plain", "accept: */*", "user-agent: bench", "x-mine: y"); resp.Status != 200 {
-						b.Fatal(resp.Status)
+						b.Fatalf("got %v, want 200", resp.Status)
 					}
 				}
 			})

@@ -31,7 +31,7 @@ func TestApplicationPanicRevealsNothing(t *testing.T) {
 	for _, v := range []any{"a secret", errors.New("a secret")} {
 		err := s.recoverPanic(t.Context(), func() error { panic(v) })
 		if e, ok := errors.AsType[*synod.Error](err); !ok || e.Status != 500 || e.Message != "The application failed on this request." {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want 500 with the general message for a failed application", err)
 		}
 	}
 }

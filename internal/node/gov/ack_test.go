@@ -54,7 +54,7 @@ func TestAcknowledgingTheStateDigestActivatesAMember(t *testing.T) {
 	}
 	for _, payload := range []string{"", "{}", "[]", `{"stateDigest":3}`, `{"stateDigest":null}`, "x"} {
 		if a := ack(m, payload); a.Status != 400 || a.code() != "InvalidInput" {
-			t.Errorf("%q: %v", payload, a)
+			t.Errorf("%q: got %v, want status 400 and code InvalidInput", payload, a)
 		}
 	}
 	// A member cannot act before it has acknowledged, nor for another.

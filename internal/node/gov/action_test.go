@@ -160,7 +160,7 @@ func TestEachDefaultActionHasItsEffect(t *testing.T) {
 				return
 			}
 			if a.Status != 200 || a.value(t, "proposalState") != "Accepted" {
-				t.Fatal(a)
+				t.Fatalf("got %v, want status 200 and proposalState Accepted", a)
 			}
 			for at, want := range tc.rows {
 				table, key, _ := strings.Cut(at, " ")
@@ -184,13 +184,13 @@ func TestVersionInHex(t *testing.T) {
 	a := s.accept(m, action(t, "set_snp_minimum_tcb_version_hex", args{"cpuid": "00a00f11", "tcb_version": "d315000000000004"}))
 	if a.Status == 400 {
 		if !strings.Contains(a.message(), "this node cannot read versions in hex") {
-			t.Error(a)
+			t.Errorf("got %v, want a refusal of versions in hex", a)
 		}
 		return
 	}
 	want := `{"boot_loader":4,"hexstring":"d315000000000004","microcode":211,"snp":21,"tee":0}`
 	if got, _ := s.read(tables.SNPTCBVersions, "00a00f11"); !sameJSON(t, want, got) {
-		t.Errorf("%v: %s", a, got)
+		t.Errorf("%v: got %s, want the row %s", a, got, want)
 	}
 }
 
@@ -291,7 +291,7 @@ func TestInvalidActionsAreRefusedWithTheirReason(t *testing.T) {
 		`{"actions":[null]}`: "undefined: no such action",
 	} {
 		if a := s.propose(m, body); a.Status != 400 || !strings.Contains(a.message(), want) {
-			t.Errorf("%s: %v", body, a)
+			t.Errorf("%s: got %v, want 400 with %q", body, a, want)
 		}
 	}
 	for body, want := range map[string]string{
@@ -303,7 +303,7 @@ func TestInvalidActionsAreRefusedWithTheirReason(t *testing.T) {
 	} {
 		a := s.propose(m, body)
 		if a.Status != 400 || a.code() != "ProposalFailedToValidate" || a.message() != "Proposal failed to validate: it is not JSON: "+want {
-			t.Errorf("%q: %v", body, a)
+			t.Errorf("%q: got %v, want 400 ProposalFailedToValidate with %q", body, a, want)
 		}
 	}
 }
@@ -335,18 +335,18 @@ func TestNewConstitutionDropsOpenProposals(t *testing.T) {
 	m := s.addMembers(3)
 	other, _ := s.propose(m[1], action(t, "trigger_snapshot", nil)).value(t, "proposalId").(string)
 	if a := s.accept(m, action(t, "set_constitution", args{"constitution": constitutions.Sandbox()})); a.value(t, "proposalState") != "Accepted" {
-		t.Fatal(a)
+		t.Fatalf("got %v, want proposalState Accepted", a)
 	}
 	a := s.get("/members/proposals/" + other)
 	if a.value(t, "proposalState") != "Dropped" {
-		t.Error(a)
+		t.Errorf("got %v, want proposalState Dropped", a)
 	}
 	if a := s.vote(m[1], other, yes); a.code() != "ProposalNotOpen" {
-		t.Error(a)
+		t.Errorf("got %v, want code ProposalNotOpen", a)
 	}
 	// The new one, of the sandbox, passes everything at once.
 	if a := s.propose(m[0], action(t, "trigger_snapshot", nil)); a.value(t, "proposalState") != "Accepted" {
-		t.Error(a)
+		t.Errorf("got %v, want proposalState Accepted", a)
 	}
 }
 
@@ -358,11 +358,11 @@ func TestProposalStaysOpenWhenItsEffectFails(t *testing.T) {
 	s.node.fault = errors.New("no machinery for that")
 	a := s.accept(m, action(t, "trigger_ledger_rekey", nil))
 	if a.Status != 500 || !strings.Contains(strings.Split(a.message(), "\n")[0], "no machinery for that") {
-		t.Fatal(a)
+		t.Fatalf("got %v, want 500 with the node's fault in the first line", a)
 	}
 	list := s.get("/members/proposals")
 	if !strings.Contains(list.Body, `"ballotCount":1`) || !strings.Contains(list.Body, `"proposalState":"Open"`) {
-		t.Error(list)
+		t.Errorf("got %+v, want an open proposal with 1 ballot", list)
 	}
 	if n := s.log.count("returning error 500: Failed to apply(): "); n != 1 {
 		t.Errorf("%d lines", n)
@@ -382,7 +382,7 @@ actions.set("just_log", {
 `)
 	m := s.addMembers(3)
 	if a := s.accept(m, action(t, "just_log", nil)); a.value(t, "proposalState") != "Accepted" {
-		t.Fatal(a)
+		t.Fatalf("got %v, want proposalState Accepted", a)
 	}
 	for line, want := range map[string]int{
 		"INFO top level": 5, "INFO in check": 1, "WARN warned in check": 1, "INFO in run": 1, "ERROR+4 fatal in run": 1, "tag=gov": 9,
@@ -440,7 +440,7 @@ func TestRuntimeOptionsOnlyRaiseGovernanceLimits(t *testing.T) {
 	}
 	s.write(func(tx *kv.Tx) { tx.Put(tables.JSRuntime, tables.UnitKey(), []byte("x")) })
 	if a := s.propose(m, "{}"); a.Status != 500 {
-		t.Error(a)
+		t.Errorf("got %v, want status 500", a)
 	}
 }
 

@@ -216,7 +216,7 @@ func TestActionsRefuseInvalidArguments(t *testing.T) {
 				a := s.propose(m[0], action(t, name, args))
 				if a.Status != 400 || a.code() != "ProposalFailedToValidate" || !strings.Contains(a.message(), want) ||
 					!strings.Contains(a.message(), name+" at position 0 failed validation: ") {
-					t.Errorf("%s: %v", what, a)
+					t.Errorf("%s: got %v, want 400 ProposalFailedToValidate at position 0 with %q", what, a, want)
 				}
 			}
 			if tc.refused != "" {
@@ -301,7 +301,7 @@ func TestDefaultConstitutionMatchesCCFs(t *testing.T) {
 			for _, s := range []*service{a, b} {
 				other, _ := s.propose(m[1], action(t, "trigger_ledger_chunk", nil)).value(t, "proposalId").(string)
 				if got := outcome(t, s.accept(m, action(t, name, good))); got != "Accepted" {
-					t.Fatal(got)
+					t.Fatalf("got %v, want Accepted", got)
 				}
 				if got := outcome(t, s.get("/members/proposals/"+other)); (got == "Dropped") != tc.drops {
 					t.Errorf("another proposal is %s", got)

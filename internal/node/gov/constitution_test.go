@@ -41,7 +41,7 @@ func TestLostConstitutionIsRefused(t *testing.T) {
 	for name, c := range lost {
 		a := s.accept(m, action(t, "set_constitution", map[string]any{"constitution": c.text}))
 		if a.Status != 400 || a.code() != "ProposalFailedToValidate" || !strings.Contains(a.message(), c.reason) {
-			t.Errorf("%s: %v", name, a)
+			t.Errorf("%s: got %v, want 400 ProposalFailedToValidate with %q", name, a, c.reason)
 		}
 	}
 }
@@ -64,7 +64,7 @@ func TestConstitutionCannotBeLost(t *testing.T) {
 		"too large":          strings.Replace(write, "%", quoted(t, large), 1),
 	} {
 		if a := s.accept(m, parts(t, map[string]string{"apply": apply})); a.Status != 500 || !strings.Contains(a.message(), "no proposal could ever be made again") {
-			t.Errorf("%s: %v", name, a)
+			t.Errorf("%s: got %v, want 500, since no proposal could be made again", name, a)
 		}
 		if got := s.get("/service/constitution"); got.Body != plain {
 			t.Fatalf("%s: the constitution is %v", name, got)
@@ -72,7 +72,7 @@ func TestConstitutionCannotBeLost(t *testing.T) {
 	}
 	// With more memory it fits; then the memory cannot be taken away.
 	if a := s.accept(m, parts(t, map[string]string{"apply": options("400 << 20") + strings.Replace(write, "%", quoted(t, large), 1)})); a.Status != 200 {
-		t.Fatal(a)
+		t.Fatalf("got %v, want status 200", a)
 	}
 	if a := s.accept(m, parts(t, map[string]string{"apply": options("100 << 20")})); a.Status != 500 || !strings.Contains(a.message(), "out of memory") {
 		t.Errorf("less memory: %v", a)
@@ -92,10 +92,10 @@ func TestBallotsHaveTheirOwnLimit(t *testing.T) {
 	})
 	id, _ := s.propose(m[0], parts(t, nil)).value(t, "proposalId").(string)
 	if a := s.vote(m[0], id, "export function vote() { for (;;); }"); a.Status != 200 || a.value(t, "proposalState") != "Open" {
-		t.Fatal(a)
+		t.Fatalf("got %v, want status 200 and proposalState Open", a)
 	}
 	if a := s.vote(m[1], id, yes); a.value(t, "proposalState") != "Accepted" {
-		t.Error(a)
+		t.Errorf("got %v, want proposalState Accepted", a)
 	}
 }
 
@@ -115,7 +115,7 @@ func TestAllMembersReplaceAConstitutionThatDoesNotLoad(t *testing.T) {
 			}
 			a = s.propose(m[0], action(t, "set_constitution", map[string]any{"constitution": constitutions.Default()}))
 			if a.Status != 200 || a.value(t, "proposalState") != "Open" {
-				t.Fatal(a)
+				t.Fatalf("got %v, want status 200 and proposalState Open", a)
 			}
 			id, _ := a.value(t, "proposalId").(string)
 			for i, voter := range m {
@@ -146,7 +146,7 @@ for (let i = 0; i < 3e6; i++);`
 	m := s.addMembers(1)
 	a := s.propose(m[0], action(t, "set_constitution", map[string]any{"constitution": constitutions.Default()}))
 	if a.Status != 400 || !strings.Contains(a.message(), "never") {
-		t.Error(a)
+		t.Errorf("got %v, want 400 with the word never", a)
 	}
 }
 

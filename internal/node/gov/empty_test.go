@@ -48,7 +48,7 @@ func TestMemberWithoutKey(t *testing.T) {
 	other := newMember(t)
 	a := s.accept(m, action(t, "set_member", args{"cert": other.CertPEM, "encryption_pub_key": "", "recovery_role": "", "member_data": ""}))
 	if got := outcome(t, a); got != "Accepted" {
-		t.Fatal(a)
+		t.Fatalf("got %v, want Accepted", a)
 	}
 	if info, _ := s.read("public:ccf.gov.members.info", other.id); info != `{"status":"Accepted"}` {
 		t.Errorf("member %s", info)
@@ -68,7 +68,7 @@ func TestEmptyInBundle(t *testing.T) {
 			"modules": []args{{"name": "a", "module": "export function f() {}"}}, "metadata": args{"endpoints": args{"/x": args{"get": endpoint}}},
 		}}))
 		if a.Status != 200 {
-			t.Fatal(a)
+			t.Fatalf("got %v, want status 200", a)
 		}
 		row, _ := s.read("public:ccf.gov.endpoints", "GET /x")
 		return row

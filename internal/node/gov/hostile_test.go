@@ -84,7 +84,7 @@ func TestHostileBallotNeverCountsInFavour(t *testing.T) {
 				}
 			}
 			if a.Status != 200 || a.value(t, "proposalState") != "Open" {
-				t.Fatalf("%.300s", fmt.Sprint(a))
+				t.Fatalf("got %.300s, want 200 and an open proposal", fmt.Sprint(a))
 			}
 			a = s.vote(m[1], id, yes)
 			if a.Status != 200 || a.value(t, "proposalState") != "Accepted" {
@@ -106,7 +106,7 @@ func TestHostileBallotNeverCountsInFavour(t *testing.T) {
 			id, _ := s.propose(m[0], parts(t, nil)).value(t, "proposalId").(string)
 			a := s.vote(m[0], id, code+"\nexport function vote() { return true; }")
 			if a.Status == 200 && a.value(t, "proposalState") != "Open" || a.Status != 200 && a.Status != 400 {
-				t.Errorf("%s: %.300s", name, fmt.Sprint(a))
+				t.Errorf("%s: got %.300s, want an open proposal or 400", name, fmt.Sprint(a))
 			}
 		}
 	})
@@ -145,12 +145,12 @@ func TestHostileConstitutionWritesNothing(t *testing.T) {
 				switch {
 				case function == "apply" && a.Status == 200:
 					if throws {
-						t.Errorf("%s: %.300s", name, fmt.Sprint(a))
+						t.Errorf("%s: got %.300s, want a failure, since it throws", name, fmt.Sprint(a))
 					}
 				case function == "validate" && a.code() == "ProposalFailedToValidate" && !throws:
 				case a.Status == 500 && a.code() == "InternalError" && s.store.Tip() == before:
 				default:
-					t.Errorf("%s: %.300s", name, fmt.Sprint(a))
+					t.Errorf("%s: got %.300s, want a refusal, or 500 with nothing written", name, fmt.Sprint(a))
 				}
 				if a := s.propose(m[0], parts(t, nil)); a.Status != 200 {
 					t.Fatalf("after %q: %.300s", name, fmt.Sprint(a))
@@ -189,6 +189,6 @@ func TestTooLargeProposals(t *testing.T) {
 	}
 	// A constitution that fills its memory by itself is its own fault.
 	if a := s.propose(m[0], parts(t, map[string]string{"valid": "const a = []; for (;;) a.push(new Uint8Array(1 << 20))"})); a.Status != 500 {
-		t.Error(a)
+		t.Errorf("got %v, want status 500", a)
 	}
 }

@@ -59,7 +59,7 @@ func TestSigningKeysAreStoredPerIssuer(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 		if diff := cmp.Diff(want, keysBy(t, tx)); diff != "" {
-			t.Errorf("%s: %s", what, diff)
+			t.Errorf("%s (-want +got):\n%s", what, diff)
 		}
 	}
 	check("two issuers", setSigningKeys(tx, "https://a", jwks(rsaJWK("1", ""), `{"kid":"2",`+point+`}`)), "1 https://a", "2 https://a")
@@ -121,7 +121,7 @@ func TestUnknownKeyTypes(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 		if diff := cmp.Diff(want, keysBy(t, tx)); diff != "" {
-			t.Errorf("%s: %s", name, diff)
+			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 		if err := put(jwks(okp)); err == nil || !strings.Contains(err.Error(), "no keys that verify tokens: JWKS kid 1: it has neither") {
 			t.Errorf("%s, nothing else: %v", name, err)
@@ -186,7 +186,7 @@ func TestRefreshTakesTheEntraIssuerFromMetadata(t *testing.T) {
 			got = append(got, strings.Replace(k, " "+tc.issuer, "", 1))
 		}
 		if diff := cmp.Diff(tc.want, got); diff != "" {
-			t.Errorf("%s: %s", tc.name, diff)
+			t.Errorf("%s (-want +got):\n%s", tc.name, diff)
 		}
 		tx.Release()
 	}
@@ -227,7 +227,7 @@ func TestSigningKeysRefused(t *testing.T) {
 	} {
 		err := setSigningKeys(tx, "https://a", json.RawMessage(tc.jwks))
 		if err == nil || !strings.Contains(err.Error(), tc.want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want an error with %q", name, err, tc.want)
 		}
 	}
 	if tx.Written() {

@@ -44,7 +44,7 @@ func TestOpenAPIDocumentsListExactlyTheEndpoints(t *testing.T) {
 	for _, version := range []string{"2023-06-01-preview", "2024-07-01"} {
 		text, responded, err := api(t, s, "api-version="+version)
 		if err != nil || !responded {
-			t.Fatal(responded, err)
+			t.Fatalf("got %+v, %v, want a document", responded, err)
 		}
 		var doc document
 		if err := json.Unmarshal([]byte(text), &doc); err != nil {
@@ -124,7 +124,7 @@ func TestResponsesMatchTheirSchemas(t *testing.T) {
 		}
 		var got map[string]any
 		if json.Unmarshal(doc.Components["schemas"][schema], &shape) != nil || json.Unmarshal([]byte(body), &got) != nil {
-			t.Fatalf("%s: %s", schema, body)
+			t.Fatalf("%s: got %s, want a schema and a response in JSON", schema, body)
 		}
 		for name := range got {
 			if shape.Properties[name] == nil {

@@ -57,7 +57,7 @@ func TestProposalIsOpenUntilBallotsDecideIt(t *testing.T) {
 
 	a := s.propose(m[0], majority)
 	if a.Status != 200 {
-		t.Fatal(a)
+		t.Fatalf("got %v, want status 200", a)
 	}
 	id, _ := a.value(t, "proposalId").(string)
 	open := fmt.Sprintf(`{"ballotCount":0,"proposalId":"%s","proposalState":"Open","proposerId":"%s"}`, id, m[0].id)
@@ -259,7 +259,7 @@ func TestFailingBallotsDoNotCount(t *testing.T) {
 	}
 	a = s.vote(m[2], id, yes)
 	if a.value(t, "proposalState") != "Accepted" {
-		t.Fatal(a)
+		t.Fatalf("got %v, want proposalState Accepted", a)
 	}
 	failures, _ := a.value(t, "voteFailures").(map[string]any)
 	failure, _ := failures[m[0].id].(map[string]any)
@@ -275,7 +275,7 @@ func TestFailingBallotsDoNotCount(t *testing.T) {
 	before := s.store.Tip()
 	for name, ballot := range map[string]string{"no JavaScript": "that is no JavaScript", "no vote": "export const x = 1"} {
 		if a := s.vote(m[0], id, ballot); a.Status != 400 || a.code() != "InvalidInput" || !strings.HasPrefix(a.message(), "Ballot cannot be evaluated: Failed to ") {
-			t.Errorf("%s: %v", name, a)
+			t.Errorf("%s: got %v, want 400 InvalidInput for a ballot that cannot be evaluated", name, a)
 		}
 	}
 	for name, payload := range map[string]string{
@@ -284,7 +284,7 @@ func TestFailingBallotsDoNotCount(t *testing.T) {
 	} {
 		a := s.post(m[0], "/members/proposals/"+id+"/ballots/"+m[0].id+":submit", cose.GovHeader{MsgType: "ballot", ProposalID: id}, payload)
 		if a.Status != 400 || a.code() != "InvalidInput" {
-			t.Errorf("%s: %v", name, a)
+			t.Errorf("%s: got %v, want status 400 and code InvalidInput", name, a)
 		}
 	}
 	if s.store.Tip() != before {
@@ -320,7 +320,7 @@ func TestWhoMayVote(t *testing.T) {
 		"unknown version":   {s.post(m[0], path+"?api-version=1", ballot(id), payload), 400, "UnsupportedApiVersionValue", ""},
 	} {
 		if tc.a.Status != tc.status || tc.a.code() != tc.code || tc.message != "" && tc.a.message() != tc.message {
-			t.Errorf("%s: %v", name, tc.a)
+			t.Errorf("%s: got %v, want %d %s %q", name, tc.a, tc.status, tc.code, tc.message)
 		}
 	}
 }
@@ -349,7 +349,7 @@ func TestReplayWindowMatchesCCF(t *testing.T) {
 		last = create(base + i)
 		a := s.send(last)
 		if a.Status != 200 {
-			t.Fatal(a)
+			t.Fatalf("got %v, want status 200", a)
 		}
 		lastID, _ = a.value(t, "proposalId").(string)
 	}
@@ -362,13 +362,13 @@ func TestReplayWindowMatchesCCF(t *testing.T) {
 		a := s.send(create(at))
 		if a.Status != 400 || a.code() != "ProposalCreatedTooLongAgo" ||
 			a.message() != fmt.Sprintf("Proposal created too long ago, created_at must be greater than %d", least) {
-			t.Errorf("%d: %v", at, a)
+			t.Errorf("%d: got %v, want 400 ProposalCreatedTooLongAgo with the bound %d", at, a, least)
 		}
 	}
 	fine := func(at uint64) {
 		t.Helper()
 		if a := s.send(create(at)); a.Status != 200 {
-			t.Errorf("%d: %v", at, a)
+			t.Errorf("%d: got %v, want status 200", at, a)
 		}
 	}
 	tooOld(base-1, base+window/2)
@@ -397,11 +397,11 @@ func TestOneMemberCannotSilenceOthers(t *testing.T) {
 	now, far := time.Now(), time.Unix(9_999_999_999, 0)
 	for _, at := range []time.Time{far, now.Add(2 * time.Hour)} {
 		if a := create(m[0], at); a.Status != 400 || a.code() != "InvalidCreatedAt" || !strings.Contains(a.message(), "ahead of this node's clock") {
-			t.Errorf("%s: %v", at, a)
+			t.Errorf("%s: got %v, want 400 InvalidCreatedAt for a time ahead of the node's clock", at, a)
 		}
 	}
 	if a := create(m[1], now); a.Status != 200 {
-		t.Error(a)
+		t.Errorf("got %v, want status 200", a)
 	}
 	s.write(func(tx *kv.Tx) { put(t, tx, tables.COSERecentProposals, "9999999999:00", "an old one") })
 	if a := create(m[1], far); a.Status != 200 {
@@ -417,22 +417,22 @@ func TestOpenProposalsOfAMemberAreLimited(t *testing.T) {
 	large := parts(t, map[string]string{"padding": strings.Repeat("x", 24<<20)})
 	for i, want := range []int{200, 200, 403} {
 		if a := s.propose(m[0], large); a.Status != want {
-			t.Errorf("%d: %d %.300s", i, a.Status, a.Body)
+			t.Errorf("%d: got %d %.300s, want %v", i, a.Status, a.Body, want)
 		}
 	}
 	first := ""
 	for i := range 250 {
 		a := s.propose(m[1], parts(t, nil))
 		if a.Status != 200 {
-			t.Fatalf("%d: %v", i, a)
+			t.Fatalf("%d: got %v, want status 200", i, a)
 		}
 		first, _ = a.value(t, "proposalId").(string)
 	}
 	if a := s.propose(m[1], parts(t, nil)); a.Status != 403 || !strings.Contains(a.message(), "Withdraw") {
-		t.Error(a)
+		t.Errorf("got %v, want 403 with the advice to withdraw", a)
 	}
 	if a := s.post(m[1], "/members/proposals/"+first+":withdraw", cose.GovHeader{MsgType: "withdrawal", ProposalID: first}, ""); a.Status != 200 {
-		t.Fatal(a)
+		t.Fatalf("got %v, want status 200", a)
 	}
 	if a := s.propose(m[1], parts(t, nil)); a.Status != 200 {
 		t.Errorf("after one is withdrawn: %v", a)
@@ -451,12 +451,12 @@ func TestProposalFailsWithoutAMerkleRoot(t *testing.T) {
 	m := s.addMembers(1)[0]
 	s.node.root = func(synod.SeqNo) ([32]byte, error) { return [32]byte{}, fmt.Errorf("flushed") }
 	if a := s.propose(m, "{}"); a.Status != 500 || a.message() != "Proposal failed to bind to state." {
-		t.Error(a)
+		t.Errorf("got %v, want status 500 and message %q", a, "Proposal failed to bind to state.")
 	}
 	s.write(func(tx *kv.Tx) { tx.Delete(tables.Constitution, tables.UnitKey()) })
 	s.node.root = func(synod.SeqNo) ([32]byte, error) { return [32]byte{}, nil }
 	if a := s.propose(m, "{}"); a.Status != 500 || a.message() != "No constitution is set - proposals cannot be evaluated" {
-		t.Error(a)
+		t.Errorf("got %v, want status 500 and message %q", a, "No constitution is set - proposals cannot be evaluated")
 	}
 }
 
@@ -472,7 +472,7 @@ func BenchmarkPropose(b *testing.B) {
 		req := s.request(m[0], "/members/proposals:create", cose.GovHeader{MsgType: cose.MsgProposal}, body)
 		b.StartTimer()
 		if a := s.send(req); a.Status != 200 {
-			b.Fatal(a)
+			b.Fatalf("got %v, want status 200", a)
 		}
 	}
 }
@@ -484,14 +484,14 @@ func BenchmarkVote(b *testing.B) {
 	id, _ := s.propose(m[0], action(b, "trigger_snapshot", nil)).value(b, "proposalId").(string)
 	for i, who := range m[:150] {
 		if a := s.vote(who, id, fmt.Sprintf("%s // %d", yes, i)); a.Status != 200 {
-			b.Fatal(a)
+			b.Fatalf("got %v, want status 200", a)
 		}
 	}
 	s.keep = false
 	req := s.ballot(m[150], id, yes)
 	for b.Loop() {
 		if a := s.send(req); a.Status != 200 {
-			b.Fatal(a)
+			b.Fatalf("got %v, want status 200", a)
 		}
 	}
 }
@@ -513,7 +513,7 @@ func TestLoopingBallotsCostBoundedTime(t *testing.T) {
 	for i, who := range m[:5] {
 		before := clock()
 		if a := s.vote(who, id, loops); a.Status != 200 || a.value(t, "proposalState") != "Open" {
-			t.Fatal(a)
+			t.Fatalf("got %v, want status 200 and proposalState Open", a)
 		}
 		if took := clock().Sub(before); took > 2*most {
 			t.Errorf("%d ballots took %v", i+1, took)
@@ -522,7 +522,7 @@ func TestLoopingBallotsCostBoundedTime(t *testing.T) {
 	s.vote(m[5], id, yes)
 	a := s.vote(m[6], id, yes)
 	if a.value(t, "proposalState") != "Accepted" {
-		t.Fatal(a)
+		t.Fatalf("got %v, want proposalState Accepted", a)
 	}
 	failures, _ := a.value(t, "voteFailures").(map[string]any)
 	for _, who := range m[:5] {

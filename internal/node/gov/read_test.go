@@ -30,10 +30,10 @@ func TestUnsupportedAPIVersionIsRefused(t *testing.T) {
 			a := s.send(&app.Request{Method: "GET", Path: "/gov" + tc.path, Query: tc.query})
 			if tc.code == "" {
 				if a.Status != 200 {
-					t.Error(a)
+					t.Errorf("got %v, want status 200", a)
 				}
 			} else if a.Status != 400 || a.code() != tc.code || a.message() != tc.message {
-				t.Error(a)
+				t.Errorf("got %v, want status 400, code %v and message %v", a, tc.code, tc.message)
 			}
 		})
 	}
@@ -137,7 +137,7 @@ func TestServiceAfterRecovery(t *testing.T) {
 	})
 	want := `{"certificate":"c","creationTransactionId":"4.9","previousServiceCreationTransactionId":"0.1","recoveryCount":1,"serviceData":{"a":2,"b":1},"status":"Recovering"}`
 	if a := s.get("/service/info"); a.Body != want {
-		t.Errorf("%s", a.Body)
+		t.Errorf("got %s, want %v", a.Body, want)
 	}
 	s.write(func(tx *kv.Tx) {
 		tx.Delete(tables.Service, tables.UnitKey())
@@ -148,7 +148,7 @@ func TestServiceAfterRecovery(t *testing.T) {
 		"/service/constitution": "Constitution not found",
 	} {
 		if a := s.get(path); a.Status != 404 || a.message() != message {
-			t.Errorf("%s: %v", path, a)
+			t.Errorf("%s: got %v, want status 404 and message %v", path, a, message)
 		}
 	}
 }
@@ -175,7 +175,7 @@ func TestMalformedRowsCauseErrorResponses(t *testing.T) {
 		"/service/javascript-app", "/service/jwk", "/service/join-policy", "/service/info", "/service/constitution", "/recovery/encrypted-shares/" + id,
 	} {
 		if a := s.get(path); a.Status != 500 || a.code() != "InternalError" {
-			t.Errorf("%s: %v", path, a)
+			t.Errorf("%s: got %v, want status 500 and code InternalError", path, a)
 		}
 	}
 }

@@ -62,6 +62,6 @@ func TestResolveSeesItsProposal(t *testing.T) {
 		const info = ccf.bufToJsonCompatible(ccf.kv["public:ccf.gov.proposals_info"].get(ccf.strToBuf(proposalId)));
 		info.ballots[proposerId] ? "Accepted" : info.state`}))
 	if a.Status != 200 || a.value(t, "proposalState") != "Accepted" || a.value(t, "ballotCount") != 1.0 {
-		t.Error(a.Body)
+		t.Errorf("got %s, want status 200, proposalState Accepted and ballotCount %v", a.Body, 1.0)
 	}
 }

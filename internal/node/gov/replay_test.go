@@ -16,7 +16,7 @@ func TestReplayWithOtherSignature(t *testing.T) {
 	m := s.addMembers(1)[0]
 	first := s.request(m, "/members/proposals:create", cose.GovHeader{MsgType: "proposal"}, parts(t, nil))
 	if a := s.send(first); a.Status != 200 {
-		t.Fatal(a)
+		t.Fatalf("got %v, want status 200", a)
 	}
 	cert, err := x509.ParseCertificate(m.CertDER)
 	if err != nil {

@@ -221,7 +221,7 @@ func TestOnlyBallotsOfVotersCount(t *testing.T) {
 	t.Run("nobody has a vote", func(t *testing.T) {
 		p := newPeople(t, constitutions.OperatorProvisioner(), 0)
 		if got := p.state(p.operator, body(t)); got != "Open" {
-			t.Error(got)
+			t.Errorf("got %v, want Open", got)
 		}
 	})
 }
@@ -234,19 +234,19 @@ func TestRoleDefinitionReplacesTheRolesTable(t *testing.T) {
 	for _, actions := range [][]string{{"/a", "/b", "/a"}, {"/c"}, {}} {
 		a := s.accept(m, action(t, "set_role_definition", args{"role": "admin", "actions": actions}))
 		if got := outcome(t, a); got != "Accepted" {
-			t.Fatal(got)
+			t.Fatalf("got %v, want Accepted", got)
 		}
 		for _, x := range []string{"/a", "/b", "/c"} {
 			want := strings.Contains(strings.Join(actions, " "), x)
 			value, ok := s.read(table, quote(x))
 			if ok != want || ok && value != strings.Repeat("\x00", 8) {
-				t.Errorf("%v: %s: %v %q", actions, x, ok, value)
+				t.Errorf("%v: got %s: %v %q, want present: %t, with 8 zero bytes", actions, x, ok, value, want)
 			}
 		}
 	}
 	for _, bad := range []any{nil, args{}, args{"role": 1, "actions": []string{}}, args{"role": "a"}, args{"role": "a", "actions": "x"}, args{"role": "a", "actions": []any{1}}} {
 		if a := s.propose(m[0], action(t, "set_role_definition", bad)); a.code() != "ProposalFailedToValidate" {
-			t.Errorf("%v: %v", bad, a)
+			t.Errorf("%v: got %v, want code ProposalFailedToValidate", bad, a)
 		}
 	}
 }
@@ -259,9 +259,9 @@ func TestMarksAreNoShield(t *testing.T) {
 		t.Errorf("by another: %v", a)
 	}
 	if got := outcome(t, p.withdraw(p.operator, id)); got != "Withdrawn" {
-		t.Error(got)
+		t.Errorf("got %v, want Withdrawn", got)
 	}
 	if a := p.post(p.voters[0], "/members/proposals:create", cose.GovHeader{MsgType: cose.MsgProposal}, `{"actions":7}`); a.Status != 400 {
-		t.Error(a)
+		t.Errorf("got %v, want status 400", a)
 	}
 }

@@ -170,7 +170,7 @@ func TestAtIsBounded(t *testing.T) {
 	}
 	p.h(func() { p.charged(t) })
 	if _, err := p.StateRange(1, 1, 3, time.Minute); !errors.Is(err, app.ErrNotYet) && !errors.Is(err, ErrTooLarge) && err != nil {
-		t.Error(err)
+		t.Errorf("got %v, want no error, ErrNotYet or ErrTooLarge", err)
 	}
 }
 
@@ -227,7 +227,7 @@ func TestAtWithoutTheStart(t *testing.T) {
 			break
 		}
 		if !errors.Is(err, app.ErrNotYet) {
-			t.Fatal(err)
+			t.Fatalf("got %v, want %v", err, app.ErrNotYet)
 		}
 	}
 }

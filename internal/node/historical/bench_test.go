@@ -33,7 +33,7 @@ func BenchmarkFetch(b *testing.B) {
 	p := ccfPast(b)
 	for b.Loop() {
 		if n, err := p.fetchRun(1, p.last.SeqNo, func(*state) error { return nil }); err != nil || n != int(p.last.SeqNo) {
-			b.Fatal(n, err)
+			b.Fatalf("got %+v, %v, want %d entries", n, err, p.last.SeqNo)
 		}
 	}
 	b.ReportMetric(float64(p.last.SeqNo)*float64(b.N)/b.Elapsed().Seconds(), "entries/s")

@@ -151,7 +151,7 @@ func TestStatesOfCCFsLedgerAreDecrypted(t *testing.T) {
 		if err := records.ForEach(s, func(key uint64, msg string) bool {
 			n++
 			if tc.msg != "" && (key != tc.key || msg != tc.msg) {
-				t.Errorf("%s: %d: %s", tc.id, key, msg)
+				t.Errorf("%s: got %d %q, want %d %q", tc.id, key, msg, tc.key, tc.msg)
 			}
 			return true
 		}); err != nil || n != 1 || records.Len(s) != 1 {
@@ -173,7 +173,7 @@ func TestStatesOfCCFsLedgerAreDecrypted(t *testing.T) {
 		break
 	}
 	if u := p.Usage(); u.States != int(p.last.SeqNo) || u.Requests != 3 || u.Bytes > u.Limit {
-		t.Errorf("%+v", u)
+		t.Errorf("got %+v, want %d states of 3 requests, within the limit", u, p.last.SeqNo)
 	}
 }
 
@@ -184,7 +184,7 @@ func TestReceiptsMatchThoseOfCCF(t *testing.T) {
 	const dir = "../../../receipt/testdata"
 	names, err := filepath.Glob(dir + "/*.recovered2.*")
 	if err != nil || len(names) < 20 {
-		t.Fatal(names, err)
+		t.Fatalf("got %+v, %v, want at least 20 files", names, err)
 	}
 	for _, name := range names {
 		base := filepath.Base(name)

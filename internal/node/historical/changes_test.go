@@ -34,19 +34,19 @@ func TestChangesFollowTheLedgerFromAnyStart(t *testing.T) {
 			return nil
 		}, nil)
 		if !errors.Is(err, enough) {
-			t.Fatal(err)
+			t.Fatalf("got %v, want %v", err, enough)
 		}
 		return ids
 	}
 	for _, only = range []bool{false, true} {
 		if got := fmt.Sprint(follow(0, 8, "public:records")); got != "[2.39 2.40 2.42 2.43 2.44 2.45 4.133 6.154]" {
-			t.Error(got)
+			t.Errorf("got %v, want %q", got, "[2.39 2.40 2.42 2.43 2.44 2.45 4.133 6.154]")
 		}
 		if got := fmt.Sprint(follow(44, 2, "public:records", "none")); got != "[2.45 4.133]" {
-			t.Error(got)
+			t.Errorf("got %v, want %q", got, "[2.45 4.133]")
 		}
 		if got := len(follow(0, 50, "records", "public:records")); got != 50 {
-			t.Error(got)
+			t.Errorf("got %v, want 50", got)
 		}
 	}
 
@@ -95,7 +95,7 @@ func TestFeedsAreBounded(t *testing.T) {
 	enter("carol", true, 1)
 	enter("", false, anonymousFeedsMax-anonymousBehindMax)
 	if u := p.Usage(); u.Feeds != anonymousFeedsMax+callerFeedsMax+callerBehindMax+1 || u.FeedsBehind != behindMax {
-		t.Errorf("%+v", u)
+		t.Errorf("got %+v, want %d feeds, %d of them behind", u, anonymousFeedsMax+callerFeedsMax+callerBehindMax+1, behindMax)
 	}
 	leave("alice", true, 1)
 	leave("alice", false, callerFeedsMax-1)

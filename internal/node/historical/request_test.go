@@ -42,7 +42,7 @@ func TestRequestsShareAndGo(t *testing.T) {
 		t.Error("two requests have a transaction twice")
 	}
 	if u := p.Usage(); u.Requests != 2 || u.States != 16 {
-		t.Errorf("%+v", u)
+		t.Errorf("got %+v, want Requests 2 and States 16", u)
 	}
 	if !p.Drop(1) || p.Drop(1) || p.Drop(3) {
 		t.Error("dropping says the wrong thing")
@@ -71,7 +71,7 @@ func TestSoftLimitEvictsTheLeastRecentlyUsed(t *testing.T) {
 		from := synod.SeqNo(62 + 10*(handle-1))
 		p.states(t, handle, from, from+9)
 		if u := p.Usage(); u.Bytes > u.Limit || u.Requests > 3 {
-			t.Errorf("%+v", u)
+			t.Errorf("got %+v, want at most 3 requests, within the limit", u)
 		}
 	}
 	if p.Drop(1) || !p.Drop(5) {
@@ -111,7 +111,7 @@ func TestInvalidRangesAndEntriesAreRefused(t *testing.T) {
 		"6.999": "TransactionPendingOrUnknown: Only committed transactions can be queried. Transaction 6.999 is Unknown",
 	} {
 		if _, err := p.State(txID(t, id)); err == nil || err.Error() != want {
-			t.Errorf("%s: %v", id, err)
+			t.Errorf("%s: got %v, want %s", id, err, want)
 		}
 	}
 	delete(p.entries, 23)
@@ -219,7 +219,7 @@ func TestFollowReadsTheLedgerWhilePrivateMapsAreHidden(t *testing.T) {
 		t.Helper()
 		for end := time.Now().Add(time.Minute); !done(); runtime.Gosched() {
 			if time.Now().After(end) {
-				t.Fatal(what)
+				t.Fatalf("timed out waiting for: %s", what)
 			}
 		}
 	}

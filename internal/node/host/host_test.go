@@ -33,7 +33,7 @@ func TestOnlyCommittedTransactionsHaveProofs(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := n.Proof(parsed); err == nil || err.Error() != want {
-			t.Errorf("%s: %v", id, err)
+			t.Errorf("%s: got %v, want %s", id, err, want)
 		}
 	}
 	id := svc.Write(func(tx app.Tx) { tx.Put("m", []byte("k"), []byte("v")) })

@@ -162,7 +162,7 @@ func BenchmarkParse(b *testing.B) {
 		for b.Loop() {
 			h.reset()
 			if done, f := h.parse(data); !done || f != nil {
-				b.Fatal(f)
+				b.Fatalf("got %+v, want a whole head without a fault", f)
 			}
 			_, scratch = h.request(data, scratch)
 		}
@@ -205,7 +205,7 @@ func BenchmarkScan(b *testing.B) {
 		h.reset()
 		for n := range data {
 			if _, f := h.parse(data[:n+1]); f != nil {
-				b.Fatal(f)
+				b.Fatalf("got %+v, want no fault", f)
 			}
 		}
 	}

@@ -138,7 +138,7 @@ func TestHTTP2RefusesAmbiguousHostsAndUnknownExpectations(t *testing.T) {
 		body, err := io.ReadAll(resp.Body)
 		resp.Body.Close()
 		if err != nil || resp.StatusCode != test.status || test.status == 200 && string(body) != "1 "+test.host {
-			t.Errorf("%+v: %d %s, %v", test, resp.StatusCode, body, err)
+			t.Errorf("%+v: got %d %s, %v, want %d", test, resp.StatusCode, body, err, test.status)
 		}
 	}
 }

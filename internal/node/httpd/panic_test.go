@@ -32,7 +32,7 @@ func TestHandlerPanicEndsTheProcess(t *testing.T) {
 		cmd.Env = append(os.Environ(), panicVariable+"="+protocol)
 		out, err := cmd.CombinedOutput()
 		if err == nil || !strings.Contains(string(out), "a broken invariant") || !strings.Contains(string(out), "panic_test.go") {
-			t.Errorf("%s: %v\n%s", protocol, err, out)
+			t.Errorf("%s: got %v, want the panic and its stack:\n%s", protocol, err, out)
 		}
 	}
 }

@@ -432,7 +432,7 @@ func TestConnectionHeaderDecidesKeepAlive(t *testing.T) {
 		h := head{sizeMax: 100, countMax: 100, totalMax: 1000}
 		h.reset()
 		if done, f := h.parse([]byte(test.in)); !done || f != nil {
-			t.Fatalf("%q: %v", test.in, f)
+			t.Fatalf("%q: got %v, want a whole head without a fault", test.in, f)
 		}
 		if h.closes() != test.closes {
 			t.Errorf("%q: closes is %v", test.in, h.closes())

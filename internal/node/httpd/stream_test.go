@@ -66,7 +66,7 @@ func TestStreamSendsEachPartAtOnce(t *testing.T) {
 			}
 			resp := get("GET", "/")
 			if resp.ContentLength != -1 || resp.Header.Get("content-type") != "text/event-stream" {
-				t.Errorf("%+v", resp)
+				t.Errorf("got %+v, want ContentLength -1 and content-type text/event-stream", resp)
 			}
 			// Each part arrives before the next is made.
 			for i := range 10 {
@@ -77,7 +77,7 @@ func TestStreamSendsEachPartAtOnce(t *testing.T) {
 				}
 			}
 			if rest, err := io.ReadAll(resp.Body); err != nil || len(rest) != 0 {
-				t.Errorf("%q, %v", rest, err)
+				t.Errorf("got %q, %v, want no more bytes", rest, err)
 			}
 			go func() {
 				for range 6 {
@@ -118,7 +118,7 @@ func TestStreamOfKnownLength(t *testing.T) {
 		c := dial(t, start(t, Interface{}, h), nil)
 		c.send("GET " + path + " HTTP/1.1\r\nhost: x\r\n\r\nGET /four HTTP/1.1\r\nhost: x\r\n\r\n")
 		if got, _ := io.ReadAll(c); string(got) != head+"\r\n"+sent {
-			t.Errorf("%s: %q", path, got)
+			t.Errorf("%s: got %q, want %q", path, got, head+"\r\n"+sent)
 		}
 	}
 	h2 := start(t, Interface{AppProtocol: HTTP2Protocol}, h)
@@ -147,7 +147,7 @@ func TestStreamOverHTTP10EndsWithTheConnection(t *testing.T) {
 	got, err := io.ReadAll(c)
 	want := "HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\nconnection: close\r\n\r\n0 1 2 3 4 5 6 7 8 9 "
 	if err != nil || string(got) != want {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("got %q, %v, want %v", got, err, want)
 	}
 }
 
@@ -187,7 +187,7 @@ func TestDrainEndsStreamsCleanly(t *testing.T) {
 				t.Error(err)
 			}
 			if protocol == HTTP1Protocol && string(got) != "0\r\n\r\n" {
-				t.Errorf("%q", got)
+				t.Errorf("got %q, want the last chunk", got)
 			}
 			if err := <-stopped; err != nil {
 				t.Error(err)

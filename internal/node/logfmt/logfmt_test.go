@@ -94,7 +94,7 @@ func TestLineNamesItsSourceFile(t *testing.T) {
 	slog.New(New(&out, Options{})).InfoContext(t.Context(), "here")
 	want := regexp.MustCompile(`^\S{27}Z?        100 \[info \] node/logfmt/logfmt_test\.go:\d+ +\| here\n$`)
 	if got := out.String(); !want.MatchString(got) || strings.IndexByte(got, '|') != 27+8+4+45 {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want a match of %s, with the bar at byte %d", got, want, 27+8+4+45)
 	}
 	l := line{at: at, level: "info", tag: "gov", source: source{strings.Repeat("d/", 40) + "file.go", "123456"}, message: "m"}
 	if got, want := string(l.appendText(nil, nil)), "2019-07-19T18:53:25.690267Z        100 [info ][gov] /d/d/d/d/d/d/d/d/file.go:123456 | m\n"; got != want {
@@ -116,7 +116,7 @@ func TestParseLevelAcceptsNamesAndNumbers(t *testing.T) {
 		"trace": LevelTrace, "Debug": LevelDebug, "INFO": LevelInfo, "fail": LevelFail, "Fatal": LevelFatal, "0": LevelTrace, "4": LevelFatal,
 	} {
 		if got, err := ParseLevel(s); err != nil || got != want {
-			t.Errorf("%s: %v, %v", s, got, err)
+			t.Errorf("%s: got %v, %v, want %v", s, got, err, want)
 		}
 	}
 	for _, s := range []string{"", "5", "warn", "error", "fai"} {

@@ -63,7 +63,7 @@ func TestFetchReturnsTheIssuersKeys(t *testing.T) {
 	for _, issuer := range []string{p.URL + "/tenant", p.URL + "/tenant/"} {
 		k, err := Fetch(t.Context(), issuer, p.bundle(), bodyMax)
 		if err != nil || string(k.Set) != `{"keys":[]}` || k.Issuer != "https://claim.example" {
-			t.Errorf("%s: %v, %v", issuer, k, err)
+			t.Errorf("%s: got %v, %v, want the empty key set of https://claim.example", issuer, k, err)
 		}
 	}
 }
@@ -190,7 +190,7 @@ func TestIssuerCertificateMustChainToTheBundle(t *testing.T) {
 		"a server that names a server": {"login.example", []*x509.Certificate{server.cert}, []*x509.Certificate{newCertificate(t, server, "login.example").cert}, 1500, false},
 	} {
 		if err := verifyServer(x.chain, x.host, x.trusted, time.Unix(x.now, 0)); (err == nil) != x.want {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want accepted: %t", name, err, x.want)
 		}
 	}
 }

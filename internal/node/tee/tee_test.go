@@ -156,7 +156,7 @@ func TestMachineWithoutSNPContactsNoServer(t *testing.T) {
 	servers := []config.EndorsementsServer{{Type: "Azure", URL: "a.invalid"}, {Type: "AMD", URL: "b.invalid"}, {Type: "THIM", URL: "c.invalid"}}
 	m := tee.Machine{Web: &web{t: t}, LookupEnv: func(string) (string, bool) { return "", false }}
 	if found, err := m.Find(&config.Attestation{EndorsementsServers: servers}, slog.New(slog.DiscardHandler)); found != nil || err != nil {
-		t.Errorf("%v, %v", found, err)
+		t.Errorf("got %v, %v, want nil", found, err)
 	}
 }
 
@@ -168,7 +168,7 @@ func find(t *testing.T, m tee.Machine, cfg *config.Attestation) *tee.Guest {
 	}
 	found, err := m.Find(cfg, slog.New(slog.NewTextHandler(t.Output(), nil)))
 	if err != nil || found == nil {
-		t.Fatalf("%v, %v", found, err)
+		t.Fatalf("got %v, %v, want a driver", found, err)
 	}
 	return found
 }
@@ -225,7 +225,7 @@ func TestEndorsementRequestsMatchCCFs(t *testing.T) {
 			g := find(t, m, &config.Attestation{EndorsementsServers: []config.EndorsementsServer{{Type: x.kind, URL: x.url}}})
 			q, err := g.Attest(t.Context(), attest.ReportData{})
 			if err != nil || string(q.Endorsements) != string(chain) && x.kind != "AMD" && x.kind != "THIM" {
-				t.Errorf("%v\n%s", err, q.Endorsements)
+				t.Errorf("got %v and these endorsements, want the chip's chain:\n%s", err, q.Endorsements)
 			}
 			if !slices.Equal(w.visited, x.want) {
 				t.Errorf("asked %q\nwant  %q", w.visited, x.want)
@@ -283,13 +283,13 @@ func TestEachServerIsRetriedBeforeTheNext(t *testing.T) {
 		}
 		files, err := filepath.Glob(dir + "/*.pem")
 		if err != nil || len(files) != 1 {
-			t.Fatalf("%v, %v", files, err)
+			t.Fatalf("got %v, %v, want length 1", files, err)
 		}
 		for _, x := range []*fakesnp.Guest{&updated, guest} {
 			w := &web{t: t, hosts: []string{"good.invalid:443"}, response: func(*http.Request) (int, []byte, http.Header) { return 200, x.Chip.Endorsements(), nil }}
 			g := find(t, bare(x, w), &config.Attestation{EndorsementsCache: dir, EndorsementsServers: []config.EndorsementsServer{{Type: "Azure", URL: "good.invalid"}}})
 			if _, err := g.Attest(t.Context(), attest.ReportData{}); err != nil || len(w.visited) != 1 {
-				t.Errorf("%v, %v", err, w.visited)
+				t.Errorf("got %v, %v, want no error and one request", err, w.visited)
 			}
 			if err := os.WriteFile(files[0], []byte("torn"), 0o600); err != nil {
 				t.Fatal(err)
@@ -331,7 +331,7 @@ func TestCurrentEndorsementsFileGoesBeforeServers(t *testing.T) {
 	t.Run("nothing has them", func(t *testing.T) {
 		_, err := find(t, bare(guest, &web{t: t}), &config.Attestation{}).Attest(t.Context(), attest.ReportData{})
 		if err == nil || !strings.Contains(err.Error(), "add a server to attestation.snp_endorsements_servers") {
-			t.Error(err)
+			t.Errorf("got %v, want an error with %q", err, "add a server to attestation.snp_endorsements_servers")
 		}
 	})
 }
@@ -406,7 +406,7 @@ func TestProviderKeyIsRefusedBeforeAnyRequest(t *testing.T) {
 	guest.Chip = chip
 	servers := []config.EndorsementsServer{{Type: "AMD", URL: "a.invalid"}}
 	if _, err := find(t, bare(guest, &web{t: t}), &config.Attestation{EndorsementsServers: servers}).Attest(t.Context(), attest.ReportData{}); err == nil || !strings.Contains(err.Error(), "on Amazon EC2 a Dedicated Host") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error with %q", err, "on Amazon EC2 a Dedicated Host")
 	}
 }
 
@@ -416,7 +416,7 @@ func TestInvalidServerAddressesAreRefused(t *testing.T) {
 	for _, url := range []string{"https://a.invalid", "a.invalid/x", "$UNSET:443", "a.invalid:$UNSET", "a.invalid:0", "a.invalid:99999", ":443", "x@a.invalid"} {
 		_, err := find(t, bare(guest, &web{t: t}), &config.Attestation{EndorsementsServers: []config.EndorsementsServer{{Type: "Azure", URL: url}}}).Attest(t.Context(), attest.ReportData{})
 		if err == nil || !strings.Contains(err.Error(), "is not HOST or HOST:PORT") {
-			t.Errorf("%s: %v", url, err)
+			t.Errorf("%s: got %v, want an error with %q", url, err, "is not HOST or HOST:PORT")
 		}
 	}
 }
@@ -444,7 +444,7 @@ func TestBothKernelInterfacesReportTheNodesData(t *testing.T) {
 			}
 			claims, err := attest.Verifier{Nonce: nonce, SNP: snp.Verifier{Roots: root()}}.Verify(q, data)
 			if err != nil || claims.SNP.VMPL != guest.Image.VMPL {
-				t.Errorf("%+v, %v", claims, err)
+				t.Errorf("got %+v, %v, want SNP.VMPL %v", claims, err, guest.Image.VMPL)
 			}
 			if _, err := attest.SealOn(guest.Machine().OpenDevice, g, claims.SNP.LowestTCB().String()); err != nil {
 				t.Errorf("sealing key: %v", err)

@@ -25,7 +25,7 @@ func TestConfigfsNeverCreatesFiles(t *testing.T) {
 		t.Error(err)
 	}
 	if b, err := c.Read("entry/inblob"); string(b) != "x" {
-		t.Errorf("%q, %v", b, err)
+		t.Errorf("got %q, %v, want x", b, err)
 	}
 }
 

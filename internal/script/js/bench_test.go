@@ -94,7 +94,7 @@ func bench(b *testing.B, on backend, path, body, props string, large bool) {
 	s.tx.Put("rows", []byte("large"), make([]byte, 1<<20))
 	a := s.do("POST", path, body)
 	if a.Status != 200 {
-		b.Fatal(a)
+		b.Fatalf("got %v, want status 200", a)
 	}
 	bare, query, _ := strings.Cut(path, "?")
 	m, err := s.app.Resolver().Resolve(s.tx, "POST", bare)
@@ -176,7 +176,7 @@ func BenchmarkFirstCall(b *testing.B) {
 					s := newService(b, Wasm2Go)
 					s.deploy(map[string]string{"main.js": module.String()}, "POST /noop main.js noop")
 					if a := s.do("POST", "/noop", ""); a.Status != 200 {
-						b.Fatal(a)
+						b.Fatalf("got %v, want status 200", a)
 					}
 				}
 			})

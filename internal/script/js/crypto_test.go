@@ -265,6 +265,6 @@ func TestLargeCertificateKeysAreRefused(t *testing.T) {
 	}
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
 	if valid, err := validChain(text, text, time.Now()); valid || err == nil {
-		t.Errorf("%t, %v", valid, err)
+		t.Errorf("got %t, %v, want false and an error", valid, err)
 	}
 }

@@ -173,7 +173,7 @@ func TestRefreshFillsBytecodeTables(t *testing.T) {
 	s.tx.Put(tables.Modules, []byte("/b.js"), []byte("export const"))
 	var x *Exception
 	if err := refresh(); !errors.As(err, &x) || !strings.HasPrefix(x.Reason, "InternalError: Failed to refresh bytecode: ") || !strings.Contains(x.Reason, "/b.js") {
-		t.Fatal(err)
+		t.Fatalf("got %v, want an exception that the bytecode of /b.js was not refreshed", err)
 	}
 }
 

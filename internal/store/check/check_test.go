@@ -211,7 +211,7 @@ func TestFilesMustFollowOneAnother(t *testing.T) {
 		}
 		r, err := Directory(t.Context(), dir, other)
 		if err != nil || r.Entries != 157 || len(r.Skipped) != 1 {
-			t.Errorf("%v, %+v", err, r)
+			t.Errorf("got %v, %+v, want no error, 157 entries and 1 skipped file", err, r)
 		}
 	})
 }

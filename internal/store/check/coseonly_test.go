@@ -19,7 +19,7 @@ func TestCOSEOnlyLedgerVerifiesOnlyUnchanged(t *testing.T) {
 	const name = "ledger_1-9.committed"
 	r, err := Directory(t.Context(), "testdata/cose-only")
 	if err != nil || r.Good != (synod.TxID{View: 2, SeqNo: 9}) || r.Last != r.Good {
-		t.Fatalf("%+v, %v", r, err)
+		t.Fatalf("got %+v, %v, want a ledger that is good up to its end at 2.9", r, err)
 	}
 	file, err := os.ReadFile(filepath.Join("testdata/cose-only", name))
 	if err != nil {

@@ -100,7 +100,7 @@ func TestDecodeDomainRefuses(t *testing.T) {
 		"trailing byte": append(bytes.Clone(good), 0),
 	} {
 		if _, err := DecodeDomain(b, true); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ErrMalformed)
 		}
 	}
 	for i := 1; i < len(good); i++ {

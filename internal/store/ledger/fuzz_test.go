@@ -28,7 +28,7 @@ func FuzzParseEntry(f *testing.F) {
 		e, err := ledger.ParseEntry(b)
 		if err != nil {
 			if !errors.Is(err, ledger.ErrMalformed) {
-				t.Error(err)
+				t.Errorf("got %v, want %v", err, ledger.ErrMalformed)
 			}
 			return
 		}
@@ -65,7 +65,7 @@ func FuzzChunk(f *testing.F) {
 		}
 		whole := err == io.EOF
 		if !whole && !errors.Is(err, ledger.ErrMalformed) {
-			t.Fatal(err)
+			t.Fatalf("got %v, want ErrMalformed", err)
 		}
 		disk := faultfs.New()
 		disk.WriteFile("ledger/ledger_5", b)
@@ -120,7 +120,7 @@ func FuzzParseSnapshot(f *testing.F) {
 		s, err := ledger.ParseSnapshot(b)
 		if err != nil {
 			if !errors.Is(err, ledger.ErrMalformed) {
-				t.Error(err)
+				t.Errorf("got %v, want %v", err, ledger.ErrMalformed)
 			}
 			return
 		}

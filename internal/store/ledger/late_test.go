@@ -73,7 +73,7 @@ func lateChunks(t *testing.T) {
 	}
 	for _, name := range []ledger.Name{{Start: 156}, {Start: 31, End: 60, Committed: true}, {Start: 31, End: 59, Committed: true, Ignored: true}} {
 		if _, _, err := l.OpenCommitted(name); !errors.Is(err, ledger.ErrNotFound) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ledger.ErrNotFound)
 		}
 	}
 }

@@ -274,7 +274,7 @@ func TestAppendRefusesInvalidEntries(t *testing.T) {
 		"not in turn": makeEntry(synod.TxID{View: 3, SeqNo: 5}, plain, 257, 1),
 	} {
 		if err := l.Append(3, [][]byte{good, bad}); !errors.Is(err, ledger.ErrMalformed) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ledger.ErrMalformed)
 		}
 		if err := l.Append(3, [][]byte{bad}); !errors.Is(err, ledger.ErrMalformed) {
 			t.Errorf("%s alone: %v", name, err)
@@ -298,7 +298,7 @@ func TestCallsCostAFixedNumberOfWritesAndSyncs(t *testing.T) {
 	want := func(what string, want ...string) {
 		t.Helper()
 		if diff := cmp.Diff(want, steps); diff != "" {
-			t.Errorf("%s: %s", what, diff)
+			t.Errorf("%s (-want +got):\n%s", what, diff)
 		}
 		steps = nil
 	}
@@ -362,7 +362,7 @@ func TestLogStaysFailedAfterAFailedSync(t *testing.T) {
 		return nil
 	})
 	if err := l.Append(3, entries[2:]); !errors.Is(err, syscall.EIO) {
-		t.Fatal(err)
+		t.Fatalf("got %v, want %v", err, syscall.EIO)
 	}
 	disk.Fail(nil)
 	for _, err := range []error{l.Append(3, entries[2:]), l.Truncate(1), l.Commit(2)} {

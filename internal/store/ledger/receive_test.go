@@ -117,7 +117,7 @@ func TestReceiveRefusesChunksThatDoNotFit(t *testing.T) {
 		{Start: 1, End: 100, Committed: true},
 	} {
 		if _, err := l.Receive(name); !errors.Is(err, ledger.ErrOverlap) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ledger.ErrOverlap)
 		}
 	}
 	for _, name := range []ledger.Name{{Start: 90}, {Start: 90, End: 95, Committed: true, Ignored: true}, {Start: 90, End: 95, Committed: true, Recovery: true}} {

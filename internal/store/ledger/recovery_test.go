@@ -72,7 +72,7 @@ func TestRecoveryKilledAtEveryStep(t *testing.T) {
 	base := lostService(t).Steps()
 	whole := lostService(t)
 	if done, err := recoverOn(whole); err != nil || done != "renamed" {
-		t.Fatalf("%s: %v", done, err)
+		t.Fatalf("got %s, %v, want renamed", done, err)
 	}
 	steps := whole.Steps() - base
 	if steps < 20 {

@@ -135,7 +135,7 @@ func TestRootsOfFurtherLedgersVerify(t *testing.T) {
 func TestCCFsSnapshotsMatchTheirEvidence(t *testing.T) {
 	names, err := filepath.Glob("testdata/snapshots/*")
 	if err != nil || len(names) != 7 {
-		t.Fatal(names, err)
+		t.Fatalf("got %+v, %v, want length 7", names, err)
 	}
 	leaves := map[synod.SeqNo][32]byte{}
 	claims := map[synod.SeqNo][32]byte{}
@@ -150,7 +150,7 @@ func TestCCFsSnapshotsMatchTheirEvidence(t *testing.T) {
 	for _, path := range names {
 		name, ok := ledger.ParseSnapshotName(filepath.Base(path))
 		if !ok || name.String() != filepath.Base(path) {
-			t.Fatal(path, name, ok)
+			t.Fatalf("%s: got %v, %t, want the name of the file", path, name, ok)
 		}
 		b, err := os.ReadFile(path)
 		if err != nil {

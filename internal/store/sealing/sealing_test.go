@@ -76,15 +76,15 @@ func TestWriteAndRead(t *testing.T) {
 	want := newServiceOf(t)
 	source, err := sealing.NewDir(dir, disk, mine).Write(want)
 	if err != nil || source != attest.SourceDevelopment {
-		t.Fatalf("%s, %v", source, err)
+		t.Fatalf("got %s, %v, want %v", source, err, attest.SourceDevelopment)
 	}
 	got, err := sealing.NewDir(dir, disk, mine).Read()
 	if err != nil || !same(got, want) {
-		t.Fatalf("%+v, %v", got, err)
+		t.Fatalf("got %+v, %v, want what was sealed", got, err)
 	}
 	secret, err := sealing.NewDir(dir, disk, mine).ReadSecret(1000)
 	if err != nil || secret.From != 40 || secret.StoredAt != 39 || !secret.Secret.Equal(want.Secrets[1].Secret) {
-		t.Errorf("%d, %v", secret.From, err)
+		t.Errorf("got %d, %v, want the second secret, from 40 and stored at 39", secret.From, err)
 	}
 	if secret, err := sealing.NewDir(dir, disk, mine).ReadSecret(39); err != nil || secret.From != 1 {
 		t.Errorf("before the rekey: %d, %v", secret.From, err)
@@ -299,7 +299,7 @@ func TestChangedSealedFileIsDetected(t *testing.T) {
 			t.Errorf("%s: it is read as another", what)
 		}
 		if err != nil && (errors.Is(err, fs.ErrNotExist) || strings.Contains(err.Error(), "PRIVATE")) {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: got %v, want an error that is not fs.ErrNotExist and shows no key", what, err)
 		}
 	}
 	for i := range whole {

@@ -58,7 +58,7 @@ func TestSealingMatchesTheWorkedExample(t *testing.T) {
 		"cut ciphertext": openErr(c, synod.TxID{View: 2, SeqNo: 3}, false, tag, text[1:], public),
 	} {
 		if !errors.Is(err, ErrAuthentication) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ErrAuthentication)
 		}
 	}
 }

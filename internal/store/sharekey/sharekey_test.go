@@ -36,7 +36,7 @@ func TestOnlyNodesOfTheServiceReadAShare(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := Open(key, alice, sealed); err != nil || !bytes.Equal(got, share) {
-		t.Errorf("%x, %v", got, err)
+		t.Errorf("got %x, %v, want %x", got, err, share)
 	}
 	if bytes.Contains(sealed, share[:8]) {
 		t.Error("the share is in the clear")
@@ -151,7 +151,7 @@ func TestKeyOfAnOfferCannotBeReplaced(t *testing.T) {
 	good := node.offer(t, key, node.virtual(t))
 	proof, err := good.Verify(service.cert, time.Now())
 	if err != nil || proof.Hardware || proof.Measurement != "" || proof.NodeID != string(identity.NodeIDOf(&node.key.PublicKey)) {
-		t.Fatalf("%+v, %v", proof, err)
+		t.Fatalf("got %+v, %v, want a proof of this node without hardware or measurement", proof, err)
 	}
 	change := func(f func(*Offer)) *Offer {
 		o := *good
@@ -208,11 +208,11 @@ func TestOfferOfHardware(t *testing.T) {
 	verified := func(tables.QuoteInfo) (report, error) { return r, nil }
 	proof, err := o.verify(service.cert, verified)
 	if err != nil || !proof.Hardware || proof.Measurement != strings.Repeat("ab", 48) || proof.HostData != strings.Repeat("cd", 32) {
-		t.Errorf("%+v, %v", proof, err)
+		t.Errorf("got %+v, %v, want a hardware proof with the node's measurement and host data", proof, err)
 	}
 	r.Bytes(snp.ReportData)[40] = 1 // something else that begins with the hash
 	if _, err := o.verify(service.cert, verified); !errors.Is(err, ErrEvidence) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want %v", err, ErrEvidence)
 	}
 }
 

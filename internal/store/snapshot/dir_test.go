@@ -95,7 +95,7 @@ func TestWriteAndOpen(t *testing.T) {
 		return err
 	})
 	if err != nil || len(refused) > 0 || f.Name != name {
-		t.Fatalf("%v, %v", err, refused)
+		t.Fatalf("got %v, refused %v, want %v and nothing refused", err, refused, name)
 	}
 	must(t, f.Close())
 	must(t, f.Close())
@@ -153,7 +153,7 @@ func TestListOrdersSnapshotsAsCCFDoes(t *testing.T) {
 	for _, f := range found {
 		got = append(got, f.Path)
 		if f.ReadOnly != strings.HasPrefix(f.Path, "read") || f.Size != 1 {
-			t.Errorf("%+v", f)
+			t.Errorf("got %+v, want 1 byte, read-only only in the directory read", f)
 		}
 	}
 	want := []string{
@@ -393,7 +393,7 @@ func TestInterruptedWriteLeavesNoFile(t *testing.T) {
 	over := errors.New("the node stops")
 	cancel(over)
 	if _, err := d.Write(ctx, st); !errors.Is(err, over) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want %v", err, over)
 	}
 	st.ViewStarts = st.ViewStarts[1:]
 	if _, err := d.Write(t.Context(), st); !errors.Is(err, ErrInconsistent) {
@@ -428,7 +428,7 @@ func TestSnapshotsAreWrittenAndCollectedOnARealDisk(t *testing.T) {
 	}
 	found, err := d.List()
 	if err != nil || len(found) != 2 || found[0].Name.SeqNo != last {
-		t.Errorf("%v, %v", found, err)
+		t.Errorf("got %v, %v, want 2 snapshots, the first at %d", found, err, last)
 	}
 }
 

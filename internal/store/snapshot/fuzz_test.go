@@ -63,7 +63,7 @@ func FuzzBlocks(f *testing.F) {
 		store, err := parse(public, private)
 		if err != nil {
 			if !errors.Is(err, ErrMalformed) {
-				t.Fatal(err)
+				t.Fatalf("got %v, want %v", err, ErrMalformed)
 			}
 			return
 		}

@@ -148,7 +148,7 @@ func TestWriteNoticesADiskThatChangesData(t *testing.T) {
 	st := s.state()
 	f := &forgetful{memory: newMemory()}
 	if _, err := write(context.Background(), f, st); err != ErrDiskChanged {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want %v", err, ErrDiskChanged)
 	}
 }
 

@@ -30,7 +30,7 @@ func TestCCFsPythonReaderAcceptsOurSnapshots(t *testing.T) {
 	file, trust := s.snapshot()
 	out, err := verifyPy(t, trust.Name.String(), file)
 	if err != nil || !strings.Contains(out, "7 public tables") {
-		t.Errorf("%v: %s", err, out)
+		t.Errorf("got %v: %s, want %q in it", err, out, "7 public tables")
 	}
 	for _, at := range []int{60, len(file) / 3, len(file) - 200} {
 		file[at] ^= 1

@@ -170,7 +170,7 @@ func TestUserChosenClaimsAreNoSnapshotEvidence(t *testing.T) {
 	} {
 		trust.Evidence = func(synod.SeqNo) ([]byte, error) { return raw, nil }
 		if _, err := loadBytes(good, trust, nil); !errors.Is(err, ErrEvidence) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, ErrEvidence)
 		}
 	}
 	lost := errors.New("lost")

@@ -47,7 +47,7 @@ func vectors(t testing.TB) []vector {
 	for _, path := range paths {
 		name, ok := ledger.ParseSnapshotName(filepath.Base(path))
 		if !ok {
-			t.Fatal(path)
+			t.Fatalf("got %s, want the name of a snapshot", path)
 		}
 		life := "1"
 		switch {

@@ -47,10 +47,10 @@ func TestPropertyNamesAreCaseSensitive(t *testing.T) {
 	}
 	var i tables.JWTIssuer
 	if err := json.Unmarshal([]byte(`{"issuer":"a","Auto_refresh":true}`), &i); err != nil || i.AutoRefresh {
-		t.Errorf("%+v, %v", i, err)
+		t.Errorf("got %+v, %v, want Auto_refresh to be ignored", i, err)
 	}
 	var o tables.JSRuntimeOptions
 	if err := json.Unmarshal([]byte(`{"max_heap_bytes":5,"MAX_HEAP_BYTES":-1}`), &o); err != nil || o.MaxHeapBytes != 5 {
-		t.Errorf("%+v, %v", o, err)
+		t.Errorf("got %+v, %v, want MaxHeapBytes 5", o, err)
 	}
 }

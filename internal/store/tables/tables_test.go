@@ -170,7 +170,7 @@ func TestPartialRuntimeOptions(t *testing.T) {
 	want := DefaultJSRuntimeOptions()
 	want.MaxHeapBytes = 1
 	if o != want {
-		t.Errorf("%+v", o)
+		t.Errorf("got %+v, want %v", o, want)
 	}
 }
 
@@ -178,7 +178,7 @@ func TestBytesDecodeFromBase64OrAnArray(t *testing.T) {
 	for text, want := range map[string]Bytes{`""`: {}, `"AQI="`: {1, 2}, `[1,2,255]`: {1, 2, 255}, `[]`: {}} {
 		var b Bytes
 		if err := json.Unmarshal([]byte(text), &b); err != nil || !bytes.Equal(b, want) {
-			t.Errorf("%s: %v %v", text, b, err)
+			t.Errorf("%s: got %v %v, want %v", text, b, err, want)
 		}
 	}
 	for _, text := range []string{`null`, `"A"`, `"AQI"`, `"AQ\nI="`, `[256]`, `[-1]`, `1`, `{}`} {
@@ -227,7 +227,7 @@ func TestRowHelpersReportAbsentAndMalformedValues(t *testing.T) {
 	}
 	got, ok, err := GetJSON[ServiceInfo](tx, Service, make([]byte, 8))
 	if diff := cmp.Diff(info, got); !ok || err != nil || diff != "" {
-		t.Errorf("%v %v %s", ok, err, diff)
+		t.Errorf("got %v, %v, want the value that was put (-want +got):\n%s", ok, err, diff)
 	}
 	for _, id := range []string{"b", "a"} {
 		if err := PutJSON(tx, Members, []byte(id), MemberInfo{Status: MemberActive}); err != nil {
@@ -237,7 +237,7 @@ func TestRowHelpersReportAbsentAndMalformedValues(t *testing.T) {
 	var ids string
 	visit := func(id string, m MemberInfo) bool { ids += id + string(m.Status) + " "; return true }
 	if err := EachJSON(tx, Members, visit); err != nil || ids != "aActive bActive " {
-		t.Errorf("%q %v", ids, err)
+		t.Errorf("got %q %v, want %q", ids, err, "aActive bActive ")
 	}
 	tx.Put(Members, []byte("c"), []byte("{"))
 	if err := EachJSON(tx, Members, visit); err == nil || !strings.Contains(err.Error(), Members) {
@@ -251,7 +251,7 @@ func TestRowHelpersReportAbsentAndMalformedValues(t *testing.T) {
 func TestSplitAddressReturnsHostAndPort(t *testing.T) {
 	for address, want := range map[string][2]string{"h:1": {"h", "1"}, "[::1]:2": {"[::1]", "2"}, "h": {"h", ""}, "": {"", ""}} {
 		if h, p := SplitAddress(address); h != want[0] || p != want[1] {
-			t.Errorf("%q: %q %q", address, h, p)
+			t.Errorf("%q: got %q %q, want %q", address, h, p, want)
 		}
 	}
 }

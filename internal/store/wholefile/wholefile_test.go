@@ -42,7 +42,7 @@ func TestCopyDirCopiesFilesButNoLinksAndOverwritesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	if text, err := os.ReadFile(filepath.Join(to, "a/b/2")); err != nil || string(text) != "two" {
-		t.Errorf("%q, %v", text, err)
+		t.Errorf("got %q, %v, want two", text, err)
 	}
 	if _, err := os.Lstat(filepath.Join(to, "link")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("a link was copied: %v", err)

@@ -156,7 +156,7 @@ func TestReportIsReadInEveryForm(t *testing.T) {
 	}
 	for name, b := range alone {
 		if got := failed(check(t, b, options(t, "testdata/snp/cleanroom-aci-1.pem", "testdata/uvm/ccf-uvm_0.2.9.cose"))); got != "" {
-			t.Errorf("%s: %s", name, got)
+			t.Errorf("%s: got %s, want no failed step", name, got)
 		}
 	}
 	whole := map[string][]byte{
@@ -175,7 +175,7 @@ func TestReportIsReadInEveryForm(t *testing.T) {
 		all[0].NodeID = ""
 		r := evidence.Check(&all[0], evidence.Options{Time: then})
 		if got := failed(r); got != "" || len(r.Steps) < 9 {
-			t.Errorf("%s: %s %+v", name, got, r)
+			t.Errorf("%s: got %s %+v, want at least 9 steps, none of them failed", name, got, r)
 		}
 	}
 	cvm := o{"report": o{"snpCvm": o{"evidence": o{"tpmQuote": "AAAA", "hclReport": file(t, "azurecvm/testdata/cleanroom-cvm.hcl")}, "platformCertificates": string(file(t, "testdata/snp/cleanroom-cvm.pem"))}}}
@@ -217,7 +217,7 @@ func TestEndorsementsAreReadAsServersReturnThem(t *testing.T) {
 			}
 		}
 		if got := failed(check(t, report, o)); got != "" {
-			t.Errorf("%s: %s", name, got)
+			t.Errorf("%s: got %s, want no failed step", name, got)
 		}
 	}
 	r := check(t, report, evidence.Options{Time: then})
@@ -305,7 +305,7 @@ func TestEachPolicyMismatchFailsItsOwnStep(t *testing.T) {
 	// The response of /gov/service/join-policy is a policy, too.
 	p, err := evidence.ParsePolicy([]byte("\ufeff" + `{"sgx":{"measurements":[]},"snp":{"hostData":{"aa":""},"measurements":["bb"],"tcbVersions":{},"uvmEndorsements":{}},"virtual":{"hostData":[],"measurements":[]}}`))
 	if err != nil || p.Virtual != nil || p.SNP.HostData[0].Value != "aa" || p.SNP.Measurements[0].Value != "bb" {
-		t.Errorf("%+v, %v", p, err)
+		t.Errorf("got %+v, %v, want only SNP, with the host data aa and the measurement bb", p, err)
 	}
 }
 
@@ -336,7 +336,7 @@ func TestVirtualEvidenceIsAcceptedOnlyOnRequest(t *testing.T) {
 	} {
 		r := check(t, b, tc.o)
 		if r.Accepted != tc.accepted || r.Hardware || !strings.HasPrefix(r.Verdict, tc.verdict) {
-			t.Errorf("%s: %+v", name, r)
+			t.Errorf("%s: got %+v, want accepted: %t, no hardware and the verdict %q", name, r, tc.accepted, tc.verdict)
 		}
 		for _, s := range r.Steps {
 			if s.Result == evidence.OK {

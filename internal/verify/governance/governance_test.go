@@ -26,7 +26,7 @@ func TestLedgerOfCCF(t *testing.T) {
 		t.Errorf("%d entries, findings %+v", integrity.Entries, r.Findings)
 	}
 	if r.Proposals != 8 || r.Accepted != 6 || r.Ballots != 14 || r.Withdrawals != 1 || r.Acks != 3 || r.Recoveries != 2 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want Proposals 8, Accepted 6, Ballots 14, Withdrawals 1, Acks 3 and Recoveries 2", r)
 	}
 	var against, rejected int
 	for _, e := range r.Events {
@@ -76,7 +76,7 @@ func TestHonestServiceHasNoFindings(t *testing.T) {
 		t.Errorf("findings %+v", r.Findings)
 	}
 	if r.Accepted != 5 || r.Withdrawals != 1 || r.Acks != 3 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want Accepted 5, Withdrawals 1 and Acks 3", r)
 	}
 }
 
@@ -524,7 +524,7 @@ func TestLedgerOfScripts(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r.Count(Violation) != 1 || r.Accepted != 2 {
-		t.Errorf("%+v", r)
+		t.Errorf("got %+v, want 1 violation and 2 accepted proposals", r)
 	}
 }
 

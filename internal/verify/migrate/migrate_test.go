@@ -112,7 +112,7 @@ func TestLongestLedgerOfSeveralNodesIsTaken(t *testing.T) {
 	f["a/ledger_9"], f["b/ledger_9"], f["ledger/ledger_9"] = tail[:len(tail)-9], tail, tail[:100]
 	p, out := f.migrate(t, Options{})
 	if r, err := check.Directory(t.Context(), filepath.Join(out, "ledger")); err != nil || r.Good != p.Last || p.Last.SeqNo != 12 {
-		t.Errorf("%+v, %v\n%s", r, err, p.Text())
+		t.Errorf("got %+v, %v, want a ledger that is good up to the plan's end at seqno 12:\n%s", r, err, p.Text())
 	}
 }
 

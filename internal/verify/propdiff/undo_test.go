@@ -105,6 +105,6 @@ actions.set("drop_keys", { validate() {}, apply() { const t = ccf.kv["public:ccf
 		t.Fatal(err)
 	}
 	if len(p.Lasting) != 1 || !strings.Contains(p.Lasting[0], "A recovery would need 2 recovery shares, but only 1 would be left") {
-		t.Errorf("%q", p.Lasting)
+		t.Errorf("got %q, want one warning that too few recovery shares would be left", p.Lasting)
 	}
 }

@@ -64,12 +64,12 @@ func TestBinariesAreFoundInArchivesAndAlone(t *testing.T) {
 		got, err := Binaries(file)
 		if tc.want == "" {
 			if err == nil {
-				t.Errorf("%s: %v", name, got)
+				t.Errorf("%s: got %v, want an error", name, got)
 			}
 			continue
 		}
 		if err != nil || len(got) != 1 || got[0] != (Binary{tc.want, digest}) {
-			t.Errorf("%s: %v, %v", name, got, err)
+			t.Errorf("%s: got %v, %v, want only %v", name, got, err, Binary{tc.want, digest})
 		}
 	}
 	if _, err := Binaries(filepath.Join(dir, "missing")); !os.IsNotExist(err) {

@@ -148,7 +148,7 @@ func TestInvalidKeyIsNoVerdictOnTheRelease(t *testing.T) {
 		f := signed(t, "DIGEST  "+archive+"\n")
 		f.Key = key
 		if _, err := Check(f); err == nil || errors.As(err, new(*Error)) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want an error that is no *Error", name, err)
 		}
 	}
 }

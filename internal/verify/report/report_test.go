@@ -103,7 +103,7 @@ func TestNothingIsAssumed(t *testing.T) {
 		"signature over the root: not reached", "node ID is the hash of the signing key: not reached",
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
@@ -131,7 +131,7 @@ func TestLedgerOfAnotherService(t *testing.T) {
 		t.Fatal(err)
 	}
 	if out, err := report.ShowEntry(e, file, offset); err != nil || out.TransactionID != "2.40" {
-		t.Errorf("%+v, %v", out, err)
+		t.Errorf("got %+v, %v, want TransactionID 2.40", out, err)
 	}
 }
 
@@ -147,6 +147,6 @@ func TestNamesThatAreNotText(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(shown.Tables) != 1 || shown.Tables[0].Name != "hex:7075626c69633aff" {
-		t.Errorf("%+v", shown.Tables)
+		t.Errorf("got %+v, want only the table hex:7075626c69633aff", shown.Tables)
 	}
 }

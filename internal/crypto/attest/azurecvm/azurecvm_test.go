@@ -46,7 +46,7 @@ func TestRecordedReportVerifiesUpToTheTPMKey(t *testing.T) {
 	steps := v.Explain(attest.Quote{Format: attest.FormatAzureCVM, Evidence: text, Endorsements: file(t, "cleanroom-cvm.pem")}, attest.ReportData{})
 	for i, s := range steps {
 		if last := i == len(steps)-1; last != (s.Err != nil) || last && (s.Check != checkQuote || !strings.HasSuffix(s.Err.Error(), "the virtual TPM's key did not sign the quote")) {
-			t.Errorf("%s: %v", s.Check, s.Err)
+			t.Errorf("%s: got %v, want only the last step to fail, for the quote's signature", s.Check, s.Err)
 		}
 	}
 	if len(steps) != 8 {
@@ -150,7 +150,7 @@ func TestSimulatedEvidenceVerifiesOnlyUnchanged(t *testing.T) {
 			t.Fatalf("%s: %v", tc.name, err)
 		}
 		if registers := file(t, "quote.msg"); got.Platform != attest.PlatformAzureCVM || !bytes.HasSuffix(registers, got.HostData[:]) || got.Measurement[0] != 5 {
-			t.Errorf("%+v", got)
+			t.Errorf("got %+v, want an Azure CVM with the guest's measurement and the quote's registers as host data", got)
 		}
 		row, err := got.SNP.TCBRow(got.SNP.LowestTCB())
 		if err != nil {

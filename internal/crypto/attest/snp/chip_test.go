@@ -214,7 +214,7 @@ func TestProductOfCPUIDMatchesItsReports(t *testing.T) {
 	}
 	for _, bad := range []string{"", "00000000", "xyz", "00a00f1100a00f11"} {
 		if got, err := snp.ProductOf(bad); err == nil {
-			t.Errorf("%q: %s", bad, got)
+			t.Errorf("%q: got %s, want an error", bad, got)
 		}
 	}
 }

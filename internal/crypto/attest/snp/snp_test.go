@@ -116,7 +116,7 @@ func FuzzVerify(f *testing.F) {
 	f.Fuzz(func(t *testing.T, report, certs []byte, tcb string) {
 		r, err := Verify(report, certs, &tcb, then)
 		if (r == nil) != (err != nil) {
-			t.Error(r, err)
+			t.Errorf("got %+v, %v, want either a report or an error", r, err)
 		}
 	})
 }

@@ -26,7 +26,7 @@ func TestUVMEndorsementVerifiesOnlyUnchanged(t *testing.T) {
 	want := UVM{"did:x509:0:sha256:I__iuL25oXEVFdTP_aBLx_eT1RPHbCQ_ECBQfYZpt9s::eku:1.3.6.1.4.1.311.76.59.1.2", "ContainerPlat-AMD-UVM", "101"}
 	got, err := VerifyUVM(message, measurement)
 	if err != nil || got != want {
-		t.Fatal(got, err)
+		t.Fatalf("got %v, %v, want %v", got, err, want)
 	}
 	m, err := cose.Parse(message)
 	if err != nil {
@@ -54,7 +54,7 @@ func TestUVMEndorsementVerifiesOnlyUnchanged(t *testing.T) {
 			change(&roots[i])
 		}
 		if _, err := VerifyUVMBy(message, measurement, roots); err == nil || !strings.HasPrefix(err.Error(), "UVM endorsements did ") {
-			t.Error(name, err)
+			t.Errorf("got %+v, %v, want an error with the prefix %q", name, err, "UVM endorsements did ")
 		}
 	}
 	if _, err := VerifyUVM(message, make([]byte, 48)); err == nil {

@@ -214,7 +214,7 @@ func TestUpToDate(t *testing.T) {
 			continue
 		}
 		if err != nil || !claims.TDX.UpToDate {
-			t.Fatalf("%s: %+v, %v", tc.name, claims, err)
+			t.Fatalf("%s: got %+v, %v, want a TCB that is up to date", tc.name, claims, err)
 		}
 		v.Policy = &attest.Policy{TDX: attest.CodePolicy{HostData: []string{strings.Repeat("0", 64)}, Measurements: []string{fmt.Sprintf("%x", claims.Measurement)}}}
 		if _, err := v.Verify(q, data); err != nil {

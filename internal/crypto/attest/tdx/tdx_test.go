@@ -79,7 +79,7 @@ func TestRecordedQuotesGetTheRightVerdict(t *testing.T) {
 			continue
 		}
 		if err != nil || claims.Platform != attest.PlatformTDX || claims.TDX.UpToDate || len(claims.Measurement) != 48 {
-			t.Errorf("%s: %+v, %v", name, claims, err)
+			t.Errorf("%s: got %+v, %v, want TDX claims with a measurement of 48 bytes, not known to be up to date", name, claims, err)
 			continue
 		}
 		steps := v.Explain(q, data)
@@ -203,7 +203,7 @@ func FuzzQuote(f *testing.F) {
 			t.Error("another quote was accepted")
 		}
 		if err != nil && !errors.Is(err, attest.ErrInvalid) && !errors.Is(err, attest.ErrReportData) {
-			t.Error(err)
+			t.Errorf("got %v, want no error, ErrInvalid or ErrReportData", err)
 		}
 	})
 }

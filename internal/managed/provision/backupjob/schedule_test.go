@@ -72,7 +72,7 @@ func TestLockedBackupDoesNotStopPruning(t *testing.T) {
 	}
 	err = prune(t.Context(), &lockedStore{dir, "n-2"}, "/n", time.Time{}, 1)
 	if err == nil || err.Error() != "1 of 2 could not be deleted: its retention has not ended" {
-		t.Error(err)
+		t.Errorf("got %v, want an error that counts 1 of 2 as retained", err)
 	}
 	left, _, err := backup.List(t.Context(), dir)
 	if err != nil || len(left) != 2 || left[0].Name != "n-3" || left[1].Name != "n-2" {

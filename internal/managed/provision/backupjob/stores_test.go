@@ -54,7 +54,7 @@ func TestNetworkUsesItsOwnDirectoryOfAStore(t *testing.T) {
 		t.Errorf("got %+v (%v), want a backup of b/bank", b, err)
 	}
 	if _, err := m.Find(t.Context(), "", "none"); !errors.Is(err, model.ErrNotFound) {
-		t.Error(err)
+		t.Errorf("got %v, want %v", err, model.ErrNotFound)
 	}
 	if _, err := m.Find(t.Context(), "", "same"); err == nil || !strings.Contains(err.Error(), "one of b/bank") {
 		t.Errorf("two backups with the name: %v", err)

@@ -172,7 +172,7 @@ func TestHandOffWaitsForASignatureUntilItsTimeout(t *testing.T) {
 	}
 	s.wait = 10 * time.Millisecond
 	if err := message(s); err == nil || !strings.Contains(err.Error(), "was not signed within") {
-		t.Error(err)
+		t.Errorf("got %v, want an error with %q", err, "was not signed within")
 	}
 }
 

@@ -41,7 +41,7 @@ func TestLogRotationKeepsOpenFileAndOlderCopies(t *testing.T) {
 	write("d")
 	for file, want := range map[string]string{name: "d", older(name, 1): strings.Repeat("c", 1000), older(name, 2): strings.Repeat("b", 1000)} {
 		if got, err := os.ReadFile(file); err != nil || string(got) != want {
-			t.Errorf("%s: %.10q, %v", filepath.Base(file), got, err)
+			t.Errorf("%s: got %.10q, %v, want %v", filepath.Base(file), got, err, want)
 		}
 	}
 	if files, err := os.ReadDir(filepath.Dir(name)); err != nil || len(files) != 3 {

@@ -39,7 +39,7 @@ func TestCodeMatchesAPolicyThatMembersChanged(t *testing.T) {
 		said = append(said, a.Name)
 	}
 	if got := strings.Join(said, " "); got != "remove_snp_host_data remove_snp_measurement remove_snp_uvm_endorsement remove_virtual_host_data remove_virtual_measurement" {
-		t.Error(got)
+		t.Errorf("got %v, want the five actions that remove SNP and virtual code", got)
 	}
 	if d := cmp.Diff(map[string]any{"did": "did:x", "feed": "old"}, replaced.Removals()[2].Args); d != "" {
 		t.Error(d)

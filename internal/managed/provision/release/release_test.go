@@ -21,7 +21,7 @@ func TestReleasesAreOrderedByVersionThenTime(t *testing.T) {
 		"absurd version": {Release{Name: "1.0.99999999999999999999"}, Release{Name: "1.0.3"}, true},
 	} {
 		if got := c.a.NewerThan(c.b); got != c.want {
-			t.Errorf("%s: %t", name, got)
+			t.Errorf("%s: got %t, want %v", name, got, c.want)
 		}
 	}
 }
