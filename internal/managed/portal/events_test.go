@@ -46,7 +46,7 @@ func TestRefusedReadsAreAudited(t *testing.T) {
 	p := &Portal{c: Config{Store: store, ARM: api}}
 	r := httptest.NewRequestWithContext(context.WithValue(t.Context(), sessionKey{}, session{who: azure.Principal{Name: "cert:bob"}, request: "r1"}), "GET", "/portal/v1/networks/bank", nil)
 	r.SetPathValue("name", "bank")
-	if _, err := p.network(httptest.NewRecorder(), r); err == nil {
+	if err := ofNetwork(p, p.network).serve(httptest.NewRecorder(), r); err == nil {
 		t.Error("he may read it")
 	}
 	all, err := store.Audit(t.Context(), model.AuditFilter{})
@@ -81,7 +81,7 @@ func TestBackupsOfOneNetwork(t *testing.T) {
 	r := httptest.NewRequestWithContext(context.WithValue(t.Context(), sessionKey{}, session{who: azure.Principal{Name: "cert:ann"}}), "GET", "/portal/v1/networks/bank/backups", nil)
 	r.SetPathValue("name", "bank")
 	w := httptest.NewRecorder()
-	if err := returns(p.backups).serve(w, r); err != nil || !strings.Contains(w.Body.String(), "bank-20260501") || strings.Contains(w.Body.String(), "bank-2026-") || strings.Contains(w.Body.String(), "secret") {
+	if err := ofNetwork(p, p.backups).serve(w, r); err != nil || !strings.Contains(w.Body.String(), "bank-20260501") || strings.Contains(w.Body.String(), "bank-2026-") || strings.Contains(w.Body.String(), "secret") {
 		t.Errorf("got %s, %v, want the network's own backups without a secret", w.Body, err)
 	}
 	if !strings.Contains(w.Body.String(), `"view":2`) || !strings.Contains(w.Body.String(), `"verifiedAt":"2026-05-01T12:00:07Z"`) {
@@ -170,7 +170,7 @@ func TestBackupsOfThePredecessor(t *testing.T) {
 			r.SetPathValue("name", "bank")
 			r.SetPathValue("share", b.Share)
 			want, list := user == "cert:admin" || b.Share == "own", httptest.NewRecorder()
-			if err := returns(p.backups).serve(list, r); err != nil || strings.Contains(list.Body.String(), `"`+b.Share+`"`) != want {
+			if err := ofNetwork(p, p.backups).serve(list, r); err != nil || strings.Contains(list.Body.String(), `"`+b.Share+`"`) != want {
 				t.Errorf("%s, %s: got %s, %v, want the backup only for those who may read it", user, b.Share, list.Body, err)
 			}
 			if err := p.downloadBackup(httptest.NewRecorder(), r); (err == nil) != want {

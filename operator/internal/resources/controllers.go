@@ -37,11 +37,11 @@ const (
 // run them: the manager starts them when it is the leader. stores are the allowed backup stores.
 func (s *Store) AddControllers(m manager.Manager, stores backup.Policy) error {
 	options := controller.Options{MaxConcurrentReconciles: workersMax, SkipNameValidation: ptr.To(true)}
-	add := func(name string, o client.Object, reconcile func(context.Context, types.NamespacedName) (time.Duration, error), operations handler.MapFunc, of ...predicate.Predicate) error {
+	add := func(name string, o client.Object, run func(context.Context, types.NamespacedName) (time.Duration, error), operations handler.MapFunc, of ...predicate.Predicate) error {
 		err := builder.ControllerManagedBy(m).Named(name).WithOptions(options).For(o, builder.WithPredicates(of...)).
 			Watches(&v1alpha1.Operation{}, handler.EnqueueRequestsFromMapFunc(operations), builder.WithPredicates(steps)).
 			Complete(reconcile.Func(func(ctx context.Context, r reconcile.Request) (reconcile.Result, error) {
-				return result(reconcile(ctx, r.NamespacedName))
+				return result(run(ctx, r.NamespacedName))
 			}))
 		if err != nil {
 			return fmt.Errorf("controller of %s: %w", name, err)
