@@ -17,13 +17,9 @@ const (
 // the number of requests that wait for the commit of unsigned entries.
 //
 // Clients that got their responses from one commit often write again at once. Without a delay, the
-// first of them would get a signature of its own, and the others would wait for a second one. So:
-//
-//  1. If more than twice as many requests wait for a signature that is already in the log, this one
-//     waits for them to come back, until total has passed since the oldest unsigned entry.
-//  2. Otherwise, if as many requests wait as are expected, it does not wait. This is the case of a
-//     lone client.
-//  3. Otherwise it waits until no transaction has come for idle, or total has passed.
+// first of them would get a signature of its own, and the others would wait for a second one. So a
+// signature waits until no transaction has come for idle, or total has passed since the oldest unsigned
+// entry. It does not wait once as many requests wait as are expected, as is the case of a lone client.
 //
 // The limits follow from the latency L of a commit. waitsLong selects them:
 //
@@ -31,18 +27,15 @@ const (
 //	short   L/4                  L
 //	long    min(L, gatherMax/2)  min(3L, gatherMax)
 func (c *cadence) gather(waiting int64) time.Time {
+	if waiting >= c.commits.expected {
+		return time.Time{}
+	}
 	latency := c.commits.latency
 	idle, total := latency/4, latency
 	if c.commits.waitsLong() {
 		idle, total = min(latency, gatherMax/2), min(3*latency, gatherMax)
 	}
 	until, latest := c.lastOrdered.Add(idle), c.firstUnsigned.Add(total)
-	switch covered := c.waiters.count.Load() - c.waiters.unsigned.Load(); {
-	case covered > 2*waiting:
-		return latest
-	case waiting >= c.commits.expected:
-		return time.Time{}
-	}
 	if latest.Before(until) {
 		return latest
 	}

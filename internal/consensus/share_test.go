@@ -84,26 +84,21 @@ func TestSignatureWaitsForExpectedRequests(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		waiting     int64
-		covered     int64 // wait for a signature that is on its way
 		expected    int64
 		lastOrdered time.Duration // after the first that is unsigned
 		want        time.Time
 	}{
-		{"as many wait as expected", 16, 0, 16, 0, time.Time{}},
-		{"the first that waits at all", 1, 0, 0, 0, time.Time{}},
-		{"a lone client again", 1, 0, 1, 0, time.Time{}},
-		{"fewer wait than expected", 3, 0, 8, 0, t0.Add(latency / 4)},
-		{"and they keep coming", 3, 0, 8, latency / 2, t0.Add(3 * latency / 4)},
-		{"but not for ever", 3, 0, 8, 5 * latency, t0.Add(latency)},
-		{"long limits: idle", 3, 0, 16, 0, t0.Add(latency)},
-		{"long limits: total", 3, 0, 16, 5 * latency, t0.Add(gatherMax)},
-		{"most wait for an earlier signature", 3, 13, 3, 0, t0.Add(latency)},
-		{"only twice as many do", 4, 8, 4, 0, time.Time{}},
+		{"as many wait as expected", 16, 16, 0, time.Time{}},
+		{"the first that waits at all", 1, 0, 0, time.Time{}},
+		{"a lone client again", 1, 1, 0, time.Time{}},
+		{"fewer wait than expected", 3, 8, 0, t0.Add(latency / 4)},
+		{"and they keep coming", 3, 8, latency / 2, t0.Add(3 * latency / 4)},
+		{"but not for ever", 3, 8, 5 * latency, t0.Add(latency)},
+		{"long limits: idle", 3, 16, 0, t0.Add(latency)},
+		{"long limits: total", 3, 16, 5 * latency, t0.Add(gatherMax)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := &cadence{waiters: &waiters{}, commits: commitStats{latency: latency, expected: c.expected}, firstUnsigned: t0, lastOrdered: t0.Add(c.lastOrdered)}
-			s.waiters.count.Store(c.waiting + c.covered)
-			s.waiters.unsigned.Store(c.waiting)
+			s := &cadence{commits: commitStats{latency: latency, expected: c.expected}, firstUnsigned: t0, lastOrdered: t0.Add(c.lastOrdered)}
 			if got := s.gather(c.waiting); !got.Equal(c.want) {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
