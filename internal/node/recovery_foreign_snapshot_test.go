@@ -5,6 +5,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -31,7 +32,6 @@ func TestRecoveryRefusesSnapshotOfAnotherKeyBeforeTrueSignature(t *testing.T) {
 	real := openOn(t, allowedGuest(t))
 	real.record(1, "private")
 	real.allCommitted()
-	response, statement := real.founded()
 	succeeds(t, real.stop())
 	s := &service{t: t, app: real.app, dir: t.TempDir(), members: real.members, shares: real.shares, user: real.user}
 	succeeds(t, os.CopyFS(s.path("ledger"), os.DirFS(real.path("ledger"))))
@@ -78,22 +78,58 @@ func TestRecoveryRefusesSnapshotOfAnotherKeyBeforeTrueSignature(t *testing.T) {
 	s.write("previous.pem", completeWithNewKey(t, pending, last, secret))
 
 	s.on(allowedGuest(t))
-	if os.Getenv("DEMO") != "" {
-		s.recoverHere()
-		_, got := s.founded()
-		t.Logf("DEMO same key %v, lacks %v, tables %+v anchor %+v", got.Previous.ServiceKey == statement.ServiceKey, got.Previous.Lacks(response.Anchor), got.Tables, response.Anchor.Tables)
-		s.write("previous.pem", real.ServiceCertificate())
-		s.reopen()
-		t.Fatal("DEMO opened")
-	}
 	if err, want := s.tryRecover(), "the ledger is signed with another key"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("the node ended with %v, want %q", err, want)
 	}
 }
 
-// retagLastSignature puts the last signature of a ledger under another secret. It returns the
-// signature's ID, and a tree with the entries before it.
-func retagLastSignature(t *testing.T, dir string, secret *secrets.Secret) (synod.TxID, *tree.Tree) {
+// The roots of a recovered service cover the earlier one's entries. So anybody can give an earlier snapshot,
+// which a former primary may have forged, a receipt that the new key has certified directly. If no
+// signature follows, the founding statement would name the new key.
+func TestRecoveryRefusesEarlierSnapshotWithReceiptOfLaterKey(t *testing.T) {
+	t.Parallel()
+	old := startSealing(t)
+	old.open()
+	file := old.firstSnapshot(old.path("snapshots"))
+	content := contentOf(t, file)
+	old.record(1, "after the snapshot")
+	old.on(allowedGuest(t))
+	succeeds(t, old.stop())
+	s := old.recover(false)
+	s.reopen()
+	s.allCommitted()
+	succeeds(t, s.stop())
+
+	head, err := ledger.ReadSnapshotHead(bytes.NewReader(content), int64(len(content)))
+	succeeds(t, err)
+	earlier, err := receipt.Parse(content[head.ReceiptAt:])
+	succeeds(t, err)
+	evidence, err := earlier.LeafComponents.TxID()
+	succeeds(t, err)
+	last, leaves := lastSignatureIn(t, s.path("ledger"))
+	path, errPath := leaves.Path(evidence.SeqNo, last.TxID.SeqNo-1)
+	writes, errWrites := kv.DecodeDomain(last.PublicMaps, true)
+	succeeds(t, errors.Join(errPath, errWrites))
+	var signed tables.SignatureRecord
+	for _, m := range writes {
+		if m.Name == tables.Signatures {
+			succeeds(t, json.Unmarshal(m.Writes[0].Value, &signed))
+		}
+	}
+	later, err := receipt.New(receipt.Signature{Sig: signed.Sig, Cert: signed.Cert, NodeID: signed.Node}, *earlier.LeafComponents, path).MarshalJSON()
+	succeeds(t, err)
+
+	next := &service{t: t, app: s.app, dir: t.TempDir(), members: s.members, shares: s.shares, user: s.user, machine: s.machine}
+	succeeds(t, os.Mkdir(next.path("snapshots"), 0o700))
+	next.write(filepath.Join("snapshots", filepath.Base(file)), string(content[:head.ReceiptAt])+string(later))
+	next.write("previous.pem", s.ServiceCertificate())
+	if err, want := next.tryRecover(), "the snapshot has the state of another service key"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("the node ended with %v, want %q", err, want)
+	}
+}
+
+// lastSignatureIn returns the last signature of a ledger, and a tree with all entries.
+func lastSignatureIn(t *testing.T, dir string) (*ledger.Entry, *tree.Tree) {
 	t.Helper()
 	log, err := ledger.Open(ledger.Config{Dir: dir})
 	succeeds(t, err)
@@ -109,6 +145,14 @@ func retagLastSignature(t *testing.T, dir string, secret *secrets.Secret) (synod
 		}
 	}
 	succeeds(t, log.Close())
+	return last, leaves
+}
+
+// retagLastSignature puts the last signature of a ledger under another secret. It returns the
+// signature's ID, and a tree with the entries before it.
+func retagLastSignature(t *testing.T, dir string, secret *secrets.Secret) (synod.TxID, *tree.Tree) {
+	t.Helper()
+	last, leaves := lastSignatureIn(t, dir)
 	evidence := sha256.Sum256(secret.CommitEvidence(nil, last.TxID))
 	public := bytes.Replace(last.Public, last.Evidence[:], evidence[:], 1)
 	tag := secret.SealInPlace(last.IV, make([]byte, 0, secrets.TagSize), public)

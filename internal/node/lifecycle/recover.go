@@ -16,6 +16,7 @@ import (
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/filesync"
+	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/store/tree"
 )
@@ -109,7 +110,7 @@ func (r *PublicRecovery) check(out *recovery.Outcome) error {
 	if err := r.Gate.CheckSnapshot(tx); err != nil {
 		return err
 	}
-	if err := r.checkSnapshotKey(out); err != nil {
+	if err := r.checkSnapshotKey(tx, out); err != nil {
 		return err
 	}
 	return r.checkResume(tx, out)
@@ -118,14 +119,26 @@ func (r *PublicRecovery) check(out *recovery.Outcome) error {
 // checkSnapshotKey makes sure that the key in the founding statement vouches for the snapshot too: by its
 // receipt, or by a signature over its evidence. The host could otherwise put tables under its own key and
 // secret before a true signature, and give that a new tag.
-func (r *PublicRecovery) checkSnapshotKey(out *recovery.Outcome) error {
-	if !r.Gate.OnHardware() || r.initial.File == nil || r.initial.Evidence != nil || out.Key == nil {
+func (r *PublicRecovery) checkSnapshotKey(tx *kv.Tx, out *recovery.Outcome) error {
+	if !r.Gate.OnHardware() || r.initial.File == nil || r.initial.Evidence != nil {
 		return nil
 	}
 	signer, err := KeyIDOf(r.initial.SignedBy)
-	if last := identity.ServiceKID(out.Key); err == nil && signer != last {
-		err = fmt.Errorf("the ledger is signed with another key (%s) than the snapshot (%s): "+
-			"give the last identity of the service in command.recover.previous_service_identity_file, or remove the snapshot", last, signer)
+	if err != nil {
+		return err
+	}
+	if out.Key != nil {
+		if last := identity.ServiceKID(out.Key); signer != last {
+			return fmt.Errorf("the ledger is signed with another key (%s) than the snapshot (%s): "+
+				"give the last identity of the service in command.recover.previous_service_identity_file, or remove the snapshot", last, signer)
+		}
+		return nil
+	}
+	// No signature follows, so the statement names the signer. Its roots also cover the records of earlier
+	// services' snapshots, but those cannot name a key that did not exist yet.
+	info, _, err := tables.GetJSON[tables.ServiceInfo](tx, tables.Service, tables.UnitKey())
+	if err == nil && !identity.SameKey(info.Cert, r.initial.SignedBy) {
+		err = fmt.Errorf("the snapshot has the state of another service key than its receipt (%s): remove the snapshot", signer)
 	}
 	return err
 }
