@@ -1,9 +1,12 @@
 package secrets
 
 import (
+	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"hash"
+	"sync"
 
 	"synod"
 )
@@ -16,34 +19,25 @@ const commitLabel = "Commit S"
 // evidencePrefix is the start of all commit evidence.
 const evidencePrefix = "ce:"
 
-// macKey computes HMAC-SHA256 of short messages with a fixed key of 32 bytes. The two
-// blocks of the key are prepared, and no other memory is allocated.
-type macKey struct {
-	inner, outer [sha256.BlockSize]byte
+// keyedMAC reuses one HMAC-SHA256, so that a transaction allocates no memory for it.
+type keyedMAC struct {
+	mu   sync.Mutex
+	hmac hash.Hash // guarded by mu
+	buf  []byte    // guarded by mu; arguments of hmac would escape to the heap
 }
 
-// macMax is the maximum size of a message, in bytes. "view.seqno" has at most 41, and a peer's proof 77.
-const macMax = 80
-
-func newMACKey(key [sha256.Size]byte) macKey {
-	var m macKey
-	copy(m.inner[:], key[:])
-	copy(m.outer[:], key[:])
-	for i := range sha256.BlockSize {
-		m.inner[i] ^= 0x36
-		m.outer[i] ^= 0x5c
-	}
-	return m
+func newMAC(key [sha256.Size]byte) *keyedMAC {
+	return &keyedMAC{hmac: hmac.New(sha256.New, key[:])}
 }
 
-func (m *macKey) sum(message []byte) [sha256.Size]byte {
-	var b [sha256.BlockSize + macMax]byte
-	copy(b[:], m.inner[:])
-	n := sha256.BlockSize + copy(b[sha256.BlockSize:], message)
-	digest := sha256.Sum256(b[:n])
-	copy(b[:], m.outer[:])
-	copy(b[sha256.BlockSize:], digest[:])
-	return sha256.Sum256(b[:sha256.BlockSize+sha256.Size])
+func (m *keyedMAC) sum(message []byte) [sha256.Size]byte {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.buf = append(m.buf[:0], message...)
+	m.hmac.Reset()
+	_, _ = m.hmac.Write(m.buf) // never fails
+	m.buf = m.hmac.Sum(m.buf[:0])
+	return [sha256.Size]byte(m.buf)
 }
 
 // CommitEvidence appends the commit evidence of a transaction, "ce:<view>.<seqno>:<hex

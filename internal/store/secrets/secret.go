@@ -40,7 +40,7 @@ var ErrAuthentication = errors.New("sealed data does not authenticate")
 type Secret struct {
 	raw  [Size]byte
 	aead cipher.AEAD
-	mac  macKey // keyed with the commit secret
+	mac  *keyedMAC // keyed with the commit secret
 
 	// ivs reuses *[IVSize]byte, because arguments of aead are always allocated.
 	ivs sync.Pool
@@ -67,8 +67,7 @@ func SecretFrom(raw [Size]byte) *Secret {
 	}
 	s := &Secret{raw: raw, aead: aead}
 	s.ivs.New = func() any { return new([IVSize]byte) }
-	base := newMACKey(raw)
-	s.mac = newMACKey(base.sum([]byte(commitLabel)))
+	s.mac = newMAC(newMAC(raw).sum([]byte(commitLabel)))
 	return s
 }
 
