@@ -132,7 +132,7 @@ export function who(request) {
 		client.Action{Name: "set_user", Args: map[string]any{"cert": s.user.CertPEM, "user_data": map[string]any{"role": "clerk"}}},
 		client.Action{Name: "set_jwt_issuer", Args: map[string]any{"issuer": url, "jwks": map[string]any{"keys": []any{ec.jwk, rs.jwk}}}},
 	)
-	outsider, err := identity.NewUser("stranger", identity.Secp384r1, time.Now())
+	outsider, err := identity.NewUser("outsider", identity.Secp384r1, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

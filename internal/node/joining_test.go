@@ -176,9 +176,9 @@ func (s *service) applyOn(r *running, itf string, a *applicant) response {
 
 // floodConstitution is the end of a constitution with an action that makes nodes wait.
 const floodConstitution = `
-export function validate(input) { return input.includes('"crowd"') ? { valid: true } : validateActions(input); }
+export function validate(input) { return input.includes('"flood"') ? { valid: true } : validateActions(input); }
 export function apply(input, id) {
-  if (!input.includes('"crowd"')) return applyActions(input, id);
+  if (!input.includes('"flood"')) return applyActions(input, id);
   const { count, size } = JSON.parse(input).actions[0].args;
   const nodes = ccf.kv["public:ccf.gov.nodes.info"];
   let info;
@@ -203,7 +203,7 @@ func TestJoinFloodNeitherBlocksNodesNorGrowsLedgerFaster(t *testing.T) {
 				}
 				return len(all.Nodes)
 			}
-			s.pass(client.Action{Name: "crowd", Args: flood})
+			s.pass(client.Action{Name: "flood", Args: flood})
 			before, a := waiting(), newApplicant(t)
 			if got := s.apply(s.primary(), a); got.status != 200 {
 				t.Errorf("got %d %s, want 200", got.status, got.body)
@@ -401,7 +401,7 @@ func TestRefusedNodeExitsAndSaysWhy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.write("stranger.pem", identity.CertPEM(outsider))
+	s.write("outsider.pem", identity.CertPEM(outsider))
 	fetch := func(on bool) change {
 		return func(cfg object) { set(cfg, on, "command", "join", "fetch_recent_snapshot") }
 	}
@@ -410,7 +410,7 @@ func TestRefusedNodeExitsAndSaysWhy(t *testing.T) {
 		says   string
 	}{
 		"a node's certificate instead of the service's": {func(cfg object) { set(cfg, s.path("self.pem"), "command", "service_certificate_file") }, "invalid cert on handshake"},
-		"another service of the same name":              {func(cfg object) { set(cfg, s.path("stranger.pem"), "command", "service_certificate_file") }, "stranger.pem"},
+		"another service of the same name":              {func(cfg object) { set(cfg, s.path("outsider.pem"), "command", "service_certificate_file") }, "outsider.pem"},
 		"no certificate":                                {func(cfg object) { set(cfg, s.path("none.pem"), "command", "service_certificate_file") }, "command.service_certificate_file"},
 		"a certificate that is none":                    {func(cfg object) { set(cfg, s.path("constitution.js"), "command", "service_certificate_file") }, "constitution.js"},
 	} {

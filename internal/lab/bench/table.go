@@ -38,7 +38,7 @@ func splitUnit(name string) (bare, unit string) {
 	return name, ""
 }
 
-var spelling = strings.NewReplacer("_", " ", "cpu", "CPU", "ccf", "CCF", "plain_go", "plain Go", "resident", "memory")
+var spelling = strings.NewReplacer("_", " ", "cpu", "CPU", "ccf", "CCF", "plain_go", "plain Go", "resident", "memory", "backup", "follower")
 
 // title returns the title of a value's column.
 func title(name string) string {

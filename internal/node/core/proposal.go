@@ -26,7 +26,7 @@ func checkProposal(store *kv.Store, ws *kv.WriteSet, origin synod.SeqNo) error {
 	defer before.Release()
 	defer after.Release()
 	after.Apply(ws)
-	return errors.Join(addsNoNode(before, ws), opensNoRecovery(before, after, ws, origin))
+	return errors.Join(addsNoNode(before, ws), checkOpening(before, after, ws, origin))
 }
 
 // writesTo returns the changes of a table, or nil.
@@ -77,10 +77,10 @@ func isAttested(row []byte) bool {
 		(node.Status == tables.NodePending || custody.GetsSecrets(&node))
 }
 
-// opensNoRecovery leaves the opening of a recovered service, and its first shares, to the node. That
+// checkOpening leaves the opening of a recovered service, and its first shares, to the node. That
 // opening cannot rekey as a new service's does: its entry must link the secret to the lost service's.
 // origin is the service's first seqno as the node knows it: a constitution can write the service's row.
-func opensNoRecovery(before, after *kv.Tx, ws *kv.WriteSet, origin synod.SeqNo) error {
+func checkOpening(before, after *kv.Tx, ws *kv.WriteSet, origin synod.SeqNo) error {
 	was, _ := Readable[tables.ServiceInfo](before, tables.Service, string(tables.UnitKey()))
 	is, _ := Readable[tables.ServiceInfo](after, tables.Service, string(tables.UnitKey()))
 	open := was.Status == tables.ServiceOpen

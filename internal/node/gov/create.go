@@ -70,7 +70,7 @@ const (
 
 // checkOpen refuses a proposal if its member has too many open ones.
 func (g *gov) checkOpen(tx app.Tx, member synod.MemberID, size int) error {
-	if g.now == nil {
+	if g.auditing() {
 		return nil
 	}
 	count, bytes := 0, 0

@@ -68,6 +68,9 @@ type gov struct {
 	onHardware bool
 }
 
+// auditing reports whether an audit replays a ledger. Earlier releases and CCF wrote it under fewer limits.
+func (g *gov) auditing() bool { return g.now == nil }
+
 // Lists has the endpoints whose responses grow with the tables; see frontend.Mount.
 var Lists = append([]string{
 	"/members/proposals", "/service/javascript-app", "/service/javascript-modules",

@@ -55,7 +55,7 @@ func (g *gov) checkReplay(tx app.Tx, createdAt uint64, signature []byte, id stri
 		return errTable(err)
 	}
 	drop := window.Expired(size, string(key))
-	if g.now == nil { // CCF and earlier releases drop them all, and an audit allows that some stay
+	if g.auditing() { // CCF and earlier releases drop them all, and an audit allows that some stay
 		drop = window.Surplus(size)
 	}
 	for _, old := range drop {
@@ -100,7 +100,7 @@ func otherForm(signature []byte) []byte {
 // one. Earlier releases accepted any time, and members must still be able to make proposals
 // after that.
 func (g *gov) checkAhead(createdAt uint64, window []string) error {
-	if g.now == nil || createdAt <= uint64(g.now().Add(aheadMax).Unix()) { //nolint:gosec // after 1970
+	if g.auditing() || createdAt <= uint64(g.now().Add(aheadMax).Unix()) { //nolint:gosec // after 1970
 		return nil
 	}
 	if len(window) > 0 {

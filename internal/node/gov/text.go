@@ -17,7 +17,7 @@ var errMarked = errors.New("the text begins with a byte-order mark, or is UTF-16
 // it later, beginning with the constitution, must see the same content. Ledgers of CCF and of
 // earlier releases can have such texts; a replay of such a ledger accepts them.
 func (g *gov) checkText(c *app.Context, code, prefix string) error {
-	if g.now == nil {
+	if g.auditing() {
 		return nil
 	}
 	signed := c.Caller.COSE.Content
