@@ -349,10 +349,12 @@ func (v *vm) importInto(run *call, module string, n int) (value, error) {
 	}
 	v.modules = &loader{find: func(name []byte) ([]byte, bool) { return run.tx.Get(run.space.Tables().Modules, name) }}
 	defer func() { v.modules = nil }()
+	run.timer.restart(compileTime) // this also compiles the module and its imports
 	stub, err := v.compileSource(fmt.Sprintf("<entry %d>", n), "import * as m from "+string(quoted)+"; export default m;")
 	if err != nil {
 		return 0, err
 	}
+	run.timer.restart(run.limits.Execution)
 	ns, err := v.evaluate(stub, module)
 	if err != nil {
 		return 0, err

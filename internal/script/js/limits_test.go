@@ -157,6 +157,58 @@ func TestCompilingIsNoTimeOfTheScript(t *testing.T) {
 	}
 }
 
+// slowGuest calls one function before it compiles a module, and another before it evaluates one.
+type slowGuest struct {
+	guest
+	compiles, evaluates func()
+}
+
+func (g *slowGuest) Eval(ctx, input, n, filename, flags int32) value {
+	g.compiles()
+	return g.guest.Eval(ctx, input, n, filename, flags)
+}
+
+func (g *slowGuest) EvalFunction(ctx int32, fn value) value {
+	g.evaluates()
+	return g.guest.EvalFunction(ctx, fn)
+}
+
+// A reused interpreter compiles each further module again. A large one takes longer than a top level may run.
+func TestReusedInterpreterHasCompileTimeForFurtherModules(t *testing.T) {
+	long := 2 * loadLimits().Execution
+	for name, c := range map[string]struct {
+		compiling, evaluating time.Duration
+		status                int
+		body                  string
+	}{
+		"slow to compile":  {long, 0, 200, "b"},
+		"slow to evaluate": {0, long, 500, messageTimeout},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newService(t, Wasm2Go)
+			now := time.Now()
+			var compiling, evaluating time.Duration
+			s.eng.now, s.eng.ownClock = func() time.Time { return now }, false
+			s.eng.newGuest = func(h hostSide) (guest, error) {
+				return &slowGuest{newTranslated(h), func() { now = now.Add(compiling) }, func() { now = now.Add(evaluating) }}, nil
+			}
+			s.deploy(map[string]string{
+				"a.js": `export function f() { return {} }`,
+				"b.js": `for (let i = 0; i < 100000; i++); export function f() { return { body: "b" } }`,
+			}, "POST /fresh b.js f", "POST /a a.js f "+reuse("k"), "POST /b b.js f "+reuse("k"))
+			for _, path := range []string{"/fresh", "/a"} {
+				if got := s.do("POST", path, ""); got.Status != 200 {
+					t.Fatalf("%s: got %d %s, want 200", path, got.Status, got.Body)
+				}
+			}
+			compiling, evaluating = c.compiling, c.evaluating
+			if got := s.do("POST", "/b", ""); got.Status != c.status || !strings.Contains(got.Body, c.body) {
+				t.Errorf("got %d %s, want %d with %q", got.Status, got.Body, c.status, c.body)
+			}
+		})
+	}
+}
+
 // TestGovernanceCountsOnlyCPUTime has a script wait for much longer than it may run, as it does for a
 // CPU that others keep busy. Members' scripts go on.
 func TestGovernanceCountsOnlyCPUTime(t *testing.T) {
