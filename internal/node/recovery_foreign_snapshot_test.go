@@ -38,44 +38,15 @@ func TestRecoveryRefusesSnapshotOfAnotherKeyBeforeTrueSignature(t *testing.T) {
 
 	secret := secrets.SecretFrom(sha256.Sum256(nil))
 	last, leaves := retagLastSignature(t, s.path("ledger"), secret)
-	at := synod.TxID{View: last.View, SeqNo: last.SeqNo - 1}
-	root, errRoot := leaves.RootAt(at.SeqNo - 1)
-	serialised, errTree := leaves.Serialise(at.SeqNo - 1)
-	leaf, errLeaf := leaves.Leaf(at.SeqNo)
-	wrapping, errKey := secrets.NewWrappingKeyOn(true, 1, 1)
-	succeeds(t, errors.Join(errRoot, errTree, errLeaf, errKey))
-	shares := tables.RecoveryShares{WrappedLatestLedgerSecret: wrapping.Wrap(secret), EncryptedShares: map[synod.MemberID]tables.Bytes{}}
 	tx := real.Store.Begin()
 	defer tx.Release()
-	tx.ForEach(tables.MemberEncryptionKeys, func(id, key []byte) bool {
-		encrypted, err := secrets.EncryptLabelled(key, wrapping.Full.Bytes(), nil)
-		succeeds(t, err)
-		shares.EncryptedShares[synod.MemberID(id)] = encrypted
-		return true
-	})
-	tx.Clear(tables.COSESignatures)
-	tx.Put(tables.Tree, tables.UnitKey(), serialised)
-	succeeds(t, errors.Join(
-		tables.PutJSON(tx, tables.Signatures, tables.UnitKey(), tables.SignatureRecord{View: at.View, Seqno: at.SeqNo, Root: hex.EncodeToString(root[:])}),
-		tables.PutJSON(tx, tables.HistoricalLedgerSecret, tables.UnitKey(), tables.EncryptedPastSecret{NextVersion: new(uint64(1))}),
-		tables.PutJSON(tx, tables.Shares, tables.UnitKey(), shares)))
-	forged := kv.New()
-	loader := forged.Load()
-	tx.EachMap(func(name string, _ synod.SeqNo, _ int) bool {
-		if strings.HasPrefix(name, tables.PublicPrefix) {
-			succeeds(t, loader.Map(name, 1))
-			tx.ForEach(name, func(key, value []byte) bool { return loader.Put(key, value, 1) == nil })
-		}
-		return true
-	})
-	loader.Finish(at)
-	chain := secrets.NewChain()
-	chain.Set(1, secret)
-	dir, err := snapshot.OpenDir(snapshot.Config{Main: s.path("snapshots"), FS: ledger.Disk()})
+	pending := snapshotBefore(t, s.path("snapshots"), tx, last, leaves, secret)
+	key, err := identity.NewKey(identity.Secp384r1)
 	succeeds(t, err)
-	pending, err := dir.Write(t.Context(), snapshot.State{Tx: forged.Begin(), Leaf: leaf, ViewStarts: []synod.SeqNo{1, 1}, Secrets: chain})
+	der, err := identity.SelfSigned(key, identity.SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: time.Now(), Days: 1})
 	succeeds(t, err)
-	s.write("previous.pem", completeWithNewKey(t, pending, last, secret))
+	completeWithKey(t, pending, last, secret, key, identity.CertPEM(der))
+	s.write("previous.pem", identity.CertPEM(der))
 
 	s.on(allowedGuest(t))
 	if err, want := s.tryRecover(), "the ledger is signed with another key"; err == nil || !strings.Contains(err.Error(), want) {
@@ -128,6 +99,75 @@ func TestRecoveryRefusesEarlierSnapshotWithReceiptOfLaterKey(t *testing.T) {
 	}
 }
 
+// A recovering node writes the new certificate before it reads the ledger. The host can stall the disk, and
+// let a former primary record a snapshot that names the new key. That key then signs a root over the record.
+// The test makes this receipt directly.
+func TestRecoveryRefusesEarlierStateThatNamesTheLaterKey(t *testing.T) {
+	t.Parallel()
+	old := openOn(t, allowedGuest(t))
+	old.record(1, "private")
+	old.allCommitted()
+	succeeds(t, old.stop())
+	last, leaves := lastSignatureIn(t, old.path("ledger"))
+	tx := old.Store.Begin()
+	defer tx.Release()
+	old.on(allowedGuest(t))
+	s := old.recover(false)
+
+	info, _, err := tables.GetJSON[tables.ServiceInfo](tx, tables.Service, tables.UnitKey())
+	info.Cert = s.ServiceCertificate()
+	succeeds(t, errors.Join(err, tables.PutJSON(tx, tables.Service, tables.UnitKey(), info)))
+	next := &service{t: t, app: s.app, dir: t.TempDir(), members: s.members, shares: s.shares, user: s.user}
+	secret := secrets.SecretFrom(sha256.Sum256(nil))
+	completeWithKey(t, snapshotBefore(t, next.path("snapshots"), tx, last.TxID, leaves, secret), last.TxID, secret, serviceKeyOf(t, s.Node), info.Cert)
+	next.write("previous.pem", info.Cert)
+	next.on(allowedGuest(t))
+	if err, want := next.tryRecover(), "has certified none of its nodes"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("the node ended with %v, want %q", err, want)
+	}
+}
+
+// snapshotBefore writes the public tables of tx as a snapshot directly before last, under another secret.
+func snapshotBefore(t *testing.T, path string, tx *kv.Tx, last synod.TxID, leaves *tree.Tree, secret *secrets.Secret) *snapshot.Pending {
+	t.Helper()
+	at := synod.TxID{View: last.View, SeqNo: last.SeqNo - 1}
+	root, errRoot := leaves.RootAt(at.SeqNo - 1)
+	serialised, errTree := leaves.Serialise(at.SeqNo - 1)
+	leaf, errLeaf := leaves.Leaf(at.SeqNo)
+	wrapping, errKey := secrets.NewWrappingKeyOn(true, 1, 1)
+	succeeds(t, errors.Join(errRoot, errTree, errLeaf, errKey))
+	shares := tables.RecoveryShares{WrappedLatestLedgerSecret: wrapping.Wrap(secret), EncryptedShares: map[synod.MemberID]tables.Bytes{}}
+	tx.ForEach(tables.MemberEncryptionKeys, func(id, key []byte) bool {
+		encrypted, err := secrets.EncryptLabelled(key, wrapping.Full.Bytes(), nil)
+		succeeds(t, err)
+		shares.EncryptedShares[synod.MemberID(id)] = encrypted
+		return true
+	})
+	tx.Clear(tables.COSESignatures)
+	tx.Put(tables.Tree, tables.UnitKey(), serialised)
+	succeeds(t, errors.Join(
+		tables.PutJSON(tx, tables.Signatures, tables.UnitKey(), tables.SignatureRecord{View: at.View, Seqno: at.SeqNo, Root: hex.EncodeToString(root[:])}),
+		tables.PutJSON(tx, tables.HistoricalLedgerSecret, tables.UnitKey(), tables.EncryptedPastSecret{NextVersion: new(uint64(1))}),
+		tables.PutJSON(tx, tables.Shares, tables.UnitKey(), shares)))
+	forged := kv.New()
+	loader := forged.Load()
+	tx.EachMap(func(name string, _ synod.SeqNo, _ int) bool {
+		if strings.HasPrefix(name, tables.PublicPrefix) {
+			succeeds(t, loader.Map(name, 1))
+			tx.ForEach(name, func(key, value []byte) bool { return loader.Put(key, value, 1) == nil })
+		}
+		return true
+	})
+	loader.Finish(at)
+	chain := secrets.NewChain()
+	chain.Set(1, secret)
+	dir, err := snapshot.OpenDir(snapshot.Config{Main: path, FS: ledger.Disk()})
+	succeeds(t, err)
+	pending, err := dir.Write(t.Context(), snapshot.State{Tx: forged.Begin(), Leaf: leaf, ViewStarts: []synod.SeqNo{1, 1}, Secrets: chain})
+	succeeds(t, err)
+	return pending
+}
+
 // lastSignatureIn returns the last signature of a ledger, and a tree with all entries.
 func lastSignatureIn(t *testing.T, dir string) (*ledger.Entry, *tree.Tree) {
 	t.Helper()
@@ -165,20 +205,12 @@ func retagLastSignature(t *testing.T, dir string, secret *secrets.Secret) (synod
 	return last.TxID, leaves
 }
 
-// completeWithNewKey gives a snapshot the receipt of a service that the host has made up, and returns its certificate.
-func completeWithNewKey(t *testing.T, p *snapshot.Pending, id synod.TxID, secret *secrets.Secret) string {
+// completeWithKey gives a snapshot the receipt of a service with this key and certificate.
+func completeWithKey(t *testing.T, p *snapshot.Pending, id synod.TxID, secret *secrets.Secret, serviceKey *ecdsa.PrivateKey, pem string) {
 	t.Helper()
-	var keys [2]*ecdsa.PrivateKey
-	for i := range keys {
-		var err error
-		keys[i], err = identity.NewKey(identity.Secp384r1)
-		succeeds(t, err)
-	}
-	serviceKey, nodeKey := keys[0], keys[1]
-	der, err := identity.SelfSigned(serviceKey, identity.SelfSignedRequest{Subject: "CN=CCF Service", NotBefore: time.Now(), Days: 1})
-	succeeds(t, err)
-	cert, err := identity.ParseCertPEM([]byte(identity.CertPEM(der)))
-	succeeds(t, err)
+	nodeKey, errKey := identity.NewKey(identity.Secp384r1)
+	cert, errCert := identity.ParseCertPEM([]byte(pem))
+	succeeds(t, errors.Join(errKey, errCert))
 	csr, err := identity.NewCSR(nodeKey, "CN=CCF Node", nil)
 	succeeds(t, err)
 	endorsed, err := identity.Endorse(csr, serviceKey, cert, time.Now(), 1)
@@ -197,5 +229,4 @@ func completeWithNewKey(t *testing.T, p *snapshot.Pending, id synod.TxID, secret
 	succeeds(t, errors.Join(err, p.Recorded(id.SeqNo)))
 	_, err = p.Complete(text)
 	succeeds(t, err)
-	return identity.CertPEM(der)
 }

@@ -294,6 +294,8 @@ func (f *forger) snapshot(e edits) file {
 	tx := store.Begin()
 	tx.Apply(writesOf(last))
 	f.edit(e)(tx)
+	// A recovery refuses tables in which the key has certified no node.
+	tx.Put(tables.NodeEndorsedCertificates, []byte(f.w.courier.id), []byte(identity.CertPEM(f.courier().Certificate[0])))
 	check(store.Commit(tx.WriteSet(), last.TxID))
 	var views []synod.SeqNo
 	for _, entry := range f.ledger {

@@ -1,7 +1,9 @@
 package lifecycle
 
 import (
+	"bytes"
 	"context"
+	"crypto"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -113,6 +115,9 @@ func (r *PublicRecovery) check(out *recovery.Outcome) error {
 	if err := r.checkSnapshotKey(tx, out); err != nil {
 		return err
 	}
+	if err := r.checkKeyInUse(tx, out); err != nil {
+		return err
+	}
 	return r.checkResume(tx, out)
 }
 
@@ -135,12 +140,38 @@ func (r *PublicRecovery) checkSnapshotKey(tx *kv.Tx, out *recovery.Outcome) erro
 		return nil
 	}
 	// No signature follows, so the statement names the signer. Its roots also cover the records of earlier
-	// services' snapshots, but those cannot name a key that did not exist yet.
+	// services' snapshots. See checkKeyInUse for those that name it.
 	info, _, err := tables.GetJSON[tables.ServiceInfo](tx, tables.Service, tables.UnitKey())
 	if err == nil && !identity.SameKey(info.Cert, r.initial.SignedBy) {
 		err = fmt.Errorf("the snapshot has the state of another service key than its receipt (%s): remove the snapshot", signer)
 	}
 	return err
+}
+
+// checkKeyInUse makes sure that the tables are not older than the key in the founding statement. A recovery
+// shows its new key before it reads the ledger, so a former primary can name that key in an entry or a
+// snapshot, for which the new nodes give receipts. But the key certifies no node until the ledger is read.
+func (r *PublicRecovery) checkKeyInUse(tx *kv.Tx, out *recovery.Outcome) error {
+	if !r.Gate.OnHardware() {
+		return nil
+	}
+	var key crypto.PublicKey = out.Key
+	if out.Key == nil {
+		signer, err := identity.ParseCertPEM([]byte(r.initial.SignedBy))
+		if err != nil {
+			return err
+		}
+		key = signer.PublicKey
+	} else if at, _ := tx.VersionOfPreviousWrite(tables.COSESignatures, tables.UnitKey()); at == out.Last.SeqNo {
+		return nil // unlike a node's key, the service's signs no root of an earlier service
+	}
+	for _, row := range rowsOf(tx, tables.NodeEndorsedCertificates) {
+		// Values written by CCF's C++ code can end with a zero byte.
+		if cert, err := identity.ParseCertPEM(bytes.TrimRight(row.Value, "\x00")); err == nil && identity.EndorsedBy(cert, key) == nil {
+			return nil
+		}
+	}
+	return fmt.Errorf("the state at %s names a service key that has certified none of its nodes: use the ledger and snapshots of another node", out.Last)
 }
 
 // logDropped logs the end of the recovered ledger, and the dropped entries.

@@ -3,9 +3,10 @@
 // TLS connection of the member's browser ends. Only the nodes can read the share.
 //
 // While a service waits for shares, all its nodes offer the same public key (Offer). The
-// private key is derived from the ledger secret that all nodes have. The ledger keeps
-// submitted shares encrypted with the same secret, so this key gives no access to further
-// data. Every node can decrypt a share that was encrypted for another node, also after an
+// private key is derived from a secret that all nodes have: on hardware a random one for this
+// recovery, otherwise the ledger secret. The ledger keeps submitted shares encrypted with the
+// same secret, so this key gives no access to further data.
+// Every node can decrypt a share that was encrypted for another node, also after an
 // election. No node stores the key.
 //
 // A receiver can verify an offer step by step: the service signed the node's certificate;
