@@ -274,6 +274,7 @@ linters:
             - github.com/minio/minio-go/v7
             - github.com/prometheus/client_golang
             - go.opentelemetry.io/proto/otlp
+            - golang.org/x/net
             - google.golang.org/protobuf
             - modernc.org/sqlite
             - synod/client

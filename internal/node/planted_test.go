@@ -16,7 +16,7 @@ import (
 
 	"synod/client"
 	"synod/examples/logging/logapp"
-	"synod/internal/crypto/identity"
+	"synod/internal/crypto/jwk"
 	"synod/internal/node/logfmt"
 )
 
@@ -106,7 +106,7 @@ func TestPlantedSecretsAppearInNoLogResponseOrFile(t *testing.T) {
 		p[fmt.Sprintf("key of participant %d", i)] = key
 	}
 	for i, text := range s.shares {
-		key, err := identity.ParseEncryptionKeyPEM([]byte(text))
+		key, err := jwk.ReadRSAPrivate(text)
 		if err != nil {
 			t.Fatal(err)
 		}

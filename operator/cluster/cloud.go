@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"synod/internal/base/ctxtime"
 )
 
 // What Kubernetes leaves to the cloud that it runs in: disks and load balancers.
@@ -45,10 +47,7 @@ func (c *Cluster) startCloud(ctx context.Context) error {
 				for c.ended.Err() == nil {
 					err := c.watch(c.ended, path, act)
 					fmt.Fprintln(log, time.Now().Format(time.TimeOnly), path, err)
-					select { // a new watch begins with all objects, so failed ones are tried again
-					case <-c.ended.Done():
-					case <-time.After(time.Second):
-					}
+					_ = ctxtime.Sleep(c.ended, time.Second) // a new watch begins with all objects, so failed ones are tried again
 				}
 			})
 		}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -57,9 +58,7 @@ type Cluster struct {
 // Start starts a cluster, and returns when all machines are ready for pods. It takes about 10 s.
 // The context limits the start only: call Stop to end the cluster.
 func Start(ctx context.Context, o Options) (*Cluster, error) {
-	if o.Machines == 0 {
-		o.Machines = 3
-	}
+	o.Machines = cmp.Or(o.Machines, 3)
 	binaries, err := Binaries(ctx)
 	if err != nil {
 		return nil, err
@@ -99,9 +98,7 @@ func (c *Cluster) start(ctx context.Context) error {
 	if err := c.startCleaner(); err != nil {
 		return err
 	}
-	if c.logs == "" {
-		c.logs = filepath.Join(c.dir, "logs")
-	}
+	c.logs = cmp.Or(c.logs, filepath.Join(c.dir, "logs"))
 	if c.keys, err = newKeys(filepath.Join(c.dir, "keys")); err != nil {
 		return err
 	}

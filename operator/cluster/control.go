@@ -33,7 +33,7 @@ func (c *Cluster) startControl(ctx context.Context) error {
 		return err
 	}
 	k := c.keys
-	if err := h.begin("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379",
+	return h.begin("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379",
 		"--bind-address=0.0.0.0", "--advertise-address="+controlAddress, "--secure-port=6443", "--service-cluster-ip-range="+services,
 		"--tls-cert-file="+k.file("apiserver.crt"), "--tls-private-key-file="+k.file("apiserver.key"),
 		"--client-ca-file="+k.file("ca.crt"), "--token-auth-file="+k.file("tokens.csv"), "--authorization-mode=Node,RBAC",
@@ -41,10 +41,7 @@ func (c *Cluster) startControl(ctx context.Context) error {
 		"--kubelet-preferred-address-types=InternalIP",
 		"--service-account-issuer=https://kubernetes.default.svc",
 		"--service-account-key-file="+k.file("accounts.crt"), "--service-account-signing-key-file="+k.file("accounts.key"),
-		"--allow-privileged=true"); err != nil {
-		return err
-	}
-	return nil
+		"--allow-privileged=true")
 }
 
 // startControllers starts what needs an API server that responds.

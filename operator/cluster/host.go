@@ -12,6 +12,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"synod/internal/base/ctxtime"
 )
 
 // host is a computer of the cluster: processes with a network, mounts and process numbers of
@@ -111,12 +113,10 @@ func (h *host) begin(name string, args ...string) error {
 			cmd := h.command(h.on, name, args...)
 			cmd.Stdout, cmd.Stderr = log, log
 			err := cmd.Run()
-			select {
-			case <-h.on.Done():
+			if ctxtime.Sleep(h.on, time.Second) != nil {
 				return
-			case <-time.After(time.Second):
-				fmt.Fprintf(log, "%s ended (%v): it starts again\n", name, err)
 			}
+			fmt.Fprintf(log, "%s ended (%v): it starts again\n", name, err)
 		}
 	})
 	return nil

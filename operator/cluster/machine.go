@@ -224,10 +224,7 @@ disabled_plugins = ["io.containerd.snapshotter.v1.devmapper", "io.containerd.sna
 	if err := h.begin("containerd", "--config", config); err != nil {
 		return err
 	}
-	if err := poll(ctx, "containerd on "+h.name, func() error { return h.run(ctx, "ctr", "version") }); err != nil {
-		return err
-	}
-	return nil
+	return poll(ctx, "containerd on "+h.name, func() error { return h.run(ctx, "ctr", "version") })
 }
 
 // load loads the images that a machine does not have yet.

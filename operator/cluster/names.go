@@ -72,10 +72,7 @@ func (c *Cluster) serveNames() error {
 	}); err != nil {
 		return err
 	}
-	c.tasks.Go(func() {
-		<-c.ended.Done()
-		_ = socket.Close()
-	})
+	context.AfterFunc(c.ended, func() { _ = socket.Close() })
 	c.tasks.Go(func() {
 		for question := make([]byte, 1500); ; {
 			n, from, err := socket.ReadFrom(question)

@@ -100,10 +100,7 @@ func (c *Cluster) Forward(address string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	c.tasks.Go(func() {
-		<-c.ended.Done()
-		_ = listener.Close()
-	})
+	context.AfterFunc(c.ended, func() { _ = listener.Close() })
 	c.tasks.Go(func() {
 		for {
 			from, err := listener.Accept()

@@ -7,6 +7,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -184,10 +185,7 @@ func framelessRecursion(source []byte) ([]string, error) {
 		}
 	}
 	var cut []string
-	out := map[string]bool{}
-	for name, f := range framed {
-		out[name] = f
-	}
+	out := maps.Clone(framed)
 	for {
 		cycle := findCycle(calls, out)
 		if cycle == "" {
@@ -247,12 +245,7 @@ func findCycle(calls map[string][]string, out map[string]bool) string {
 		state[n] = closed
 		return ""
 	}
-	names := make([]string, 0, len(calls))
-	for n := range calls {
-		names = append(names, n)
-	}
-	slices.Sort(names)
-	for _, n := range names {
+	for _, n := range slices.Sorted(maps.Keys(calls)) {
 		if state[n] == 0 && !out[n] {
 			if found := visit(n); found != "" {
 				return found

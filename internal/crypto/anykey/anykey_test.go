@@ -17,6 +17,7 @@ import (
 
 	"synod/internal/crypto/anykey"
 	"synod/internal/crypto/identity"
+	"synod/internal/crypto/jwk"
 )
 
 func must[T any](v T, err error) T {
@@ -83,7 +84,7 @@ func TestAChainGivesItsLeafInAnyOrder(t *testing.T) {
 }
 
 func TestKeysOfEachKindWorkForTLS(t *testing.T) {
-	rsaKey := must(identity.ParseEncryptionKeyPEM(must(os.ReadFile("../identity/testdata/member0_enc_privk.pem"))))
+	rsaKey := must(jwk.ReadRSAPrivate(string(must(os.ReadFile("../identity/testdata/member0_enc_privk.pem")))))
 	ec, ed := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)), ed25519.NewKeyFromSeed(make([]byte, 32))
 	for name, tc := range map[string]struct {
 		key crypto.Signer

@@ -185,12 +185,8 @@ func period(from time.Time, days int) (time.Time, time.Time, error) {
 func issue(pub crypto.PublicKey, subject, issuer []byte, key *ecdsa.PrivateKey, issuerCert *x509.Certificate,
 	from, to time.Time, exts []pkix.Extension,
 ) ([]byte, error) {
-	serial, err := newSerial(16)
-	if err != nil {
-		return nil, err
-	}
 	template := &x509.Certificate{
-		SerialNumber: serial, RawSubject: subject, NotBefore: from, NotAfter: to, ExtraExtensions: exts,
+		SerialNumber: newSerial(), RawSubject: subject, NotBefore: from, NotAfter: to, ExtraExtensions: exts,
 	}
 	parent := &x509.Certificate{RawSubject: issuer}
 	if issuerCert != nil {
@@ -203,17 +199,15 @@ func issue(pub crypto.PublicKey, subject, issuer []byte, key *ecdsa.PrivateKey, 
 	return der, nil
 }
 
-// newSerial returns a random positive serial number of n bytes at most.
-func newSerial(n int) (*big.Int, error) {
-	b := make([]byte, n)
-	if _, err := rand.Read(b); err != nil {
-		return nil, err
-	}
+// newSerial returns a random positive serial number of 16 bytes at most.
+func newSerial() *big.Int {
+	b := make([]byte, 16)
+	_, _ = rand.Read(b) // never fails
 	serial := new(big.Int).SetBytes(b)
 	if serial.Sign() == 0 {
 		serial.SetInt64(1)
 	}
-	return serial, nil
+	return serial
 }
 
 // subjectKeyID is the SHA-1 of the key's bit string (RFC 5280 §4.2.1.2).

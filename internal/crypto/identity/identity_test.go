@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"synod/internal/crypto/jwk"
 )
 
 func read(t testing.TB, name string) []byte {
@@ -51,7 +53,7 @@ func shapeOf(c *x509.Certificate) shape {
 	s := shape{
 		Version: c.Version, Subject: hex.EncodeToString(c.RawSubject), Issuer: hex.EncodeToString(c.RawIssuer),
 		Signature: c.SignatureAlgorithm.String(), PublicKeyAlgorithm: c.PublicKeyAlgorithm.String(),
-		From: FormatTime(c.NotBefore), To: FormatTime(c.NotAfter),
+		From: formatTime(c.NotBefore), To: formatTime(c.NotAfter),
 	}
 	for _, e := range c.Extensions {
 		value := hex.EncodeToString(e.Value)
@@ -236,7 +238,7 @@ func TestKeysOfCCF(t *testing.T) {
 			t.Errorf("%s: key and certificate differ", name)
 		}
 	}
-	enc, err := ParseEncryptionKeyPEM(read(t, "member0_enc_privk.pem"))
+	enc, err := jwk.ReadRSAPrivate(string(read(t, "member0_enc_privk.pem")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -281,16 +283,6 @@ func TestPEMOfTheWrongKindIsRefused(t *testing.T) {
 		if _, err := ParsePublicKeyPEM(b); err == nil {
 			t.Errorf("public key: %q", b)
 		}
-		if _, err := ParseEncryptionKeyPEM(b); err == nil {
-			t.Errorf("encryption key: %q", b)
-		}
-	}
-	p, err := NewUser("u", "", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := ParseEncryptionKeyPEM([]byte(p.KeyPEM)); !errors.Is(err, ErrKeyKind) {
-		t.Errorf("an ECDSA key for encryption: %v", err)
 	}
 	if _, err := NewKey("Secp521R1"); !errors.Is(err, ErrKeyKind) {
 		t.Errorf("unknown curve: %v", err)
@@ -401,7 +393,7 @@ func TestEncryptionKeysAreRSA2048Pairs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	key, err := ParseEncryptionKeyPEM([]byte(private))
+	key, err := jwk.ReadRSAPrivate(private)
 	if err != nil {
 		t.Fatal(err)
 	}

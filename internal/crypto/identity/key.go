@@ -6,7 +6,6 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
-	"crypto/rsa"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -93,26 +92,6 @@ func ParseKeyPEM(b []byte) (*ecdsa.PrivateKey, error) {
 	default:
 		return nil, fmt.Errorf("private key: %w: found %q", ErrNoPEM, block.Type)
 	}
-}
-
-// ParseEncryptionKeyPEM reads an RSA private key in PKCS #8 or PKCS #1.
-func ParseEncryptionKeyPEM(b []byte) (*rsa.PrivateKey, error) {
-	block, _ := pem.Decode(b)
-	if block == nil {
-		return nil, fmt.Errorf("encryption key: %w", ErrNoPEM)
-	}
-	if key, err := x509.ParsePKCS1PrivateKey(block.Bytes); err == nil {
-		return key, nil
-	}
-	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
-	if err != nil {
-		return nil, errors.New("encryption key: neither PKCS #8 nor PKCS #1")
-	}
-	r, ok := key.(*rsa.PrivateKey)
-	if !ok {
-		return nil, fmt.Errorf("encryption key: %w: %T", ErrKeyKind, key)
-	}
-	return r, nil
 }
 
 // PublicKeyDER returns the key's SubjectPublicKeyInfo. It fails for types of keys that do

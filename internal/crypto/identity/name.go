@@ -4,8 +4,9 @@ import (
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"fmt"
+	"maps"
 	"net/netip"
-	"sort"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -37,56 +38,38 @@ type attribute struct {
 	min, max int // characters (RFC 5280 appendix A.1)
 }
 
-func attributeOf(key string) (attribute, bool) {
-	dir := func(last, maxLen int) (attribute, bool) {
-		return attribute{asn1.ObjectIdentifier{2, 5, 4, last}, asn1.TagUTF8String, 1, maxLen}, true
-	}
-	switch key {
-	case "CN":
-		return dir(3, 64)
-	case "SN":
-		return dir(4, 64)
-	case "C":
-		return attribute{asn1.ObjectIdentifier{2, 5, 4, 6}, asn1.TagPrintableString, 2, 2}, true
-	case "L":
-		return dir(7, 128)
-	case "ST":
-		return dir(8, 128)
-	case "street":
-		return dir(9, 128)
-	case "O":
-		return dir(10, 64)
-	case "OU":
-		return dir(11, 64)
-	case "title":
-		return dir(12, 64)
-	case "GN":
-		return dir(42, 64)
-	case "DC":
-		return attribute{asn1.ObjectIdentifier{0, 9, 2342, 19200300, 100, 1, 25}, asn1.TagIA5String, 1, 64}, true
-	case "emailAddress":
-		return attribute{asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 1}, asn1.TagIA5String, 1, 128}, true
-	default:
-		return attribute{}, false
-	}
+var attributes = map[string]attribute{
+	"CN":           directoryString(3, 64),
+	"SN":           directoryString(4, 64),
+	"C":            {asn1.ObjectIdentifier{2, 5, 4, 6}, asn1.TagPrintableString, 2, 2},
+	"L":            directoryString(7, 128),
+	"ST":           directoryString(8, 128),
+	"street":       directoryString(9, 128),
+	"O":            directoryString(10, 64),
+	"OU":           directoryString(11, 64),
+	"title":        directoryString(12, 64),
+	"GN":           directoryString(42, 64),
+	"DC":           {asn1.ObjectIdentifier{0, 9, 2342, 19200300, 100, 1, 25}, asn1.TagIA5String, 1, 64},
+	"emailAddress": {asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 1}, asn1.TagIA5String, 1, 128},
+}
+
+func directoryString(last, maxLen int) attribute {
+	return attribute{asn1.ObjectIdentifier{2, 5, 4, last}, asn1.TagUTF8String, 1, maxLen}
 }
 
 // rawName encodes "CN=…,O=…" as a DER distinguished name. As in CCF the parts
 // are put in order of their keys and a value holds no comma.
 func rawName(s string) ([]byte, error) {
 	parts := map[string]string{}
-	var keys []string
 	for _, part := range strings.Split(s, ",") {
 		key, value, ok := strings.Cut(strings.TrimSpace(part), "=")
 		if _, dup := parts[key]; !ok || dup {
 			return nil, fmt.Errorf("subject name %q: want KEY=value, each key once, separated by commas", s)
 		}
 		parts[key] = value
-		keys = append(keys, key)
 	}
-	sort.Strings(keys)
 	var rdns []asn1.RawValue
-	for _, key := range keys {
+	for _, key := range slices.Sorted(maps.Keys(parts)) {
 		rdn, err := rawAttribute(key, parts[key])
 		if err != nil {
 			return nil, fmt.Errorf("subject name %q: %w", s, err)
@@ -97,7 +80,7 @@ func rawName(s string) ([]byte, error) {
 }
 
 func rawAttribute(key, value string) (asn1.RawValue, error) {
-	a, ok := attributeOf(key)
+	a, ok := attributes[key]
 	if !ok {
 		return asn1.RawValue{}, fmt.Errorf("unknown attribute %q", key)
 	}
@@ -105,12 +88,8 @@ func rawAttribute(key, value string) (asn1.RawValue, error) {
 	if !utf8.ValidString(value) || n < a.min || n > a.max {
 		return asn1.RawValue{}, fmt.Errorf("%s must be text of %d to %d characters", key, a.min, a.max)
 	}
-	if a.tag != asn1.TagUTF8String {
-		for _, c := range []byte(value) {
-			if c < 0x20 || c > 0x7e {
-				return asn1.RawValue{}, fmt.Errorf("%s must be ASCII", key)
-			}
-		}
+	if a.tag != asn1.TagUTF8String && strings.ContainsFunc(value, func(c rune) bool { return c < 0x20 || c > 0x7e }) {
+		return asn1.RawValue{}, fmt.Errorf("%s must be ASCII", key)
 	}
 	der, err := asn1.Marshal(struct {
 		Type  asn1.ObjectIdentifier
@@ -152,13 +131,6 @@ func sanExtension(sans []string) (ext pkix.Extension, ok bool, err error) {
 }
 
 func isHostName(s string) bool {
-	if s == "" || len(s) > 253 {
-		return false
-	}
-	for _, c := range []byte(s) {
-		if c <= 0x20 || c >= 0x7f || c == ',' || c == ':' || c == '/' {
-			return false
-		}
-	}
-	return true
+	invalid := func(c rune) bool { return c <= 0x20 || c >= 0x7f || c == ',' || c == ':' || c == '/' }
+	return s != "" && len(s) <= 253 && !strings.ContainsFunc(s, invalid)
 }

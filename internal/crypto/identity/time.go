@@ -80,6 +80,3 @@ func zone(s string) (time.Duration, bool) {
 	}
 	return d, h <= 23 && m <= 59
 }
-
-// FormatTime returns a time as YYYYMMDDhhmmssZ, like CCF.
-func FormatTime(t time.Time) string { return t.UTC().Format("20060102150405Z") }

@@ -29,8 +29,8 @@ func TestParseTimeReadsEachSupportedFormat(t *testing.T) {
 		"2024-02-29 00:00:00":              "20240229000000Z",
 	} {
 		got, err := ParseTime(text)
-		if err != nil || FormatTime(got) != want {
-			t.Errorf("%q = %s, %v; want %s", text, FormatTime(got), err, want)
+		if err != nil || formatTime(got) != want {
+			t.Errorf("%q = %s, %v; want %s", text, formatTime(got), err, want)
 		}
 	}
 	for _, text := range []string{
@@ -63,8 +63,10 @@ func FuzzParseTime(f *testing.F) {
 		if y := got.Year(); y < 0 || y > 9999 {
 			return // an offset may lead beyond what can be written
 		}
-		if again, err := ParseTime(FormatTime(got)); err != nil || !again.Equal(got) {
-			t.Fatalf("%q = %s, written %s, read %s, %v", s, got, FormatTime(got), again, err)
+		if again, err := ParseTime(formatTime(got)); err != nil || !again.Equal(got) {
+			t.Fatalf("%q = %s, written %s, read %s, %v", s, got, formatTime(got), again, err)
 		}
 	})
 }
+
+func formatTime(t time.Time) string { return t.UTC().Format("20060102150405Z") }

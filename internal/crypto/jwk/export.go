@@ -1,6 +1,7 @@
 package jwk
 
 import (
+	"crypto"
 	"crypto/ecdh"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -131,15 +132,9 @@ func okpMembers(curve string, x []byte) members {
 func privateMembers(kind Kind, key any) (members, error) {
 	var public any
 	switch k := key.(type) {
-	case *ecdsa.PrivateKey:
-		public = k.Public()
 	case *k256.PrivateKey:
 		public = k.Public()
-	case *rsa.PrivateKey:
-		public = k.Public()
-	case ed25519.PrivateKey:
-		public = k.Public()
-	case *ecdh.PrivateKey:
+	case interface{ Public() crypto.PublicKey }: // all keys of the standard library
 		public = k.Public()
 	}
 	m, err := publicMembers(kind, public)

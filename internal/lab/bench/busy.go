@@ -28,16 +28,7 @@ export function work(request) {
 }`
 
 func busyBundle() json.RawMessage {
-	b, err := json.Marshal(map[string]any{
-		"metadata": map[string]any{"endpoints": map[string]any{"/work": map[string]any{"get": map[string]any{
-			"js_module": "work.js", "js_function": "work", "mode": "readonly", "forwarding_required": "never", "authn_policies": []string{"user_cert"},
-		}}}},
-		"modules": []any{map[string]any{"name": "work.js", "module": busySource}},
-	})
-	if err != nil {
-		panic(err) // strings only: cannot fail
-	}
-	return b
+	return bundleOf(map[string]any{"/work": map[string]any{"get": endpointOf("work.js", "work", "readonly", "never", "user_cert")}}, module{busySource, "work.js"})
 }
 
 // measureBusy passes proposals while clients keep every CPU at work in the

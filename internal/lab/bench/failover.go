@@ -20,11 +20,11 @@ func (s *Suite) measureFailover(ctx context.Context) error {
 		timeout string
 		runs    int
 	}{{"5000ms", 3}, {"1000ms", 5}} {
-		var took []failover
+		var elected, commit, write []time.Duration
 		for range c.runs {
 			err := s.with(ctx, Plan{Binary: "logging", Nodes: 3, ElectionTimeout: c.timeout}, func(service *Service) error {
 				f, err := loseThePrimary(ctx, service)
-				took = append(took, f)
+				elected, commit, write = append(elected, f.elected), append(commit, f.commit), append(write, f.write)
 				return err
 			})
 			if err != nil {
@@ -32,14 +32,9 @@ func (s *Suite) measureFailover(ctx context.Context) error {
 			}
 		}
 		s.figure("election timeout "+c.timeout, 0, map[string]float64{
-			"elected_ms": inMillis(median(took, func(f failover) time.Duration { return f.elected })),
-			"commit_ms":  inMillis(median(took, func(f failover) time.Duration { return f.commit })),
-			"write_ms":   inMillis(median(took, func(f failover) time.Duration { return f.write })),
+			"elected_ms": inMillis(median(elected)), "commit_ms": inMillis(median(commit)), "write_ms": inMillis(median(write)),
 		})
-		s.printf("  election timeout %s: elected %s; commit %s; write %s\n", c.timeout,
-			spread(took, func(f failover) time.Duration { return f.elected }),
-			spread(took, func(f failover) time.Duration { return f.commit }),
-			spread(took, func(f failover) time.Duration { return f.write }))
+		s.printf("  election timeout %s: elected %s; commit %s; write %s\n", c.timeout, spread(elected), spread(commit), spread(write))
 	}
 	return nil
 }
@@ -51,26 +46,10 @@ type failover struct {
 	write   time.Duration // kill → a write is acknowledged as committed
 }
 
-func sorted(all []failover, of func(failover) time.Duration) []time.Duration {
-	v := make([]time.Duration, len(all))
-	for i, f := range all {
-		v[i] = of(f)
-	}
-	slices.Sort(v)
-	return v
-}
+func median(all []time.Duration) time.Duration { return slices.Sorted(slices.Values(all))[len(all)/2] }
 
-func median(all []failover, of func(failover) time.Duration) time.Duration {
-	return sorted(all, of)[len(all)/2]
-}
-
-func spread(all []failover, of func(failover) time.Duration) string {
-	v := sorted(all, of)
-	text := ""
-	for i, d := range []time.Duration{v[0], v[len(v)/2], v[len(v)-1]} {
-		text += []string{"", " / ", " / "}[i] + millis(d)
-	}
-	return text
+func spread(all []time.Duration) string {
+	return millis(slices.Min(all)) + " / " + millis(median(all)) + " / " + millis(slices.Max(all))
 }
 
 // loseThePrimary kills the first node and watches the others.

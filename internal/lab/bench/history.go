@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -81,9 +80,7 @@ func (s *Suite) measureHistory(ctx context.Context) error {
 // readAt reads a private record as a transaction wrote it.
 func readAt(view synod.View) func(synod.SeqNo) []byte {
 	return func(seqno synod.SeqNo) []byte {
-		request := Get("/app/log/private/historical?id=1")
-		header := fmt.Sprintf("x-ms-ccf-transaction-id: %d.%d\r\n\r\n", view, seqno)
-		return append(bytes.TrimSuffix(request, []byte("\r\n")), header...)
+		return withHeader(Get("/app/log/private/historical?id=1"), fmt.Sprintf("x-ms-ccf-transaction-id: %d.%d", view, seqno))
 	}
 }
 

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -25,10 +26,7 @@ func nextKeys(total int) int {
 func (s *Suite) measureKeys(ctx context.Context) error {
 	return s.with(ctx, Plan{Binary: "logging", Nodes: 1}, func(service *Service) error {
 		const connections = 64
-		last := s.Keys
-		if last == 0 {
-			last = DefaultKeys
-		}
+		last := cmp.Or(s.Keys, DefaultKeys)
 		s.printf("\nNew keys of 42 bytes, native, one node. Each row is the way from the row before:\n")
 		defer s.table()()
 		done, resident := 0, int64(0)

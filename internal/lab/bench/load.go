@@ -3,6 +3,7 @@ package bench
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -12,6 +13,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"synod/internal/base/ctxtime"
 )
 
 // Target is a node that receives load.
@@ -66,12 +69,8 @@ func (l Load) Run(ctx context.Context) (Result, error) {
 	if l.Each > 0 {
 		l.Duration = time.Hour
 	}
-	if l.Distinct == 0 {
-		l.Distinct = max(l.Each, 100)
-	}
-	if l.Status == 0 {
-		l.Status = 200
-	}
+	l.Distinct = cmp.Or(l.Distinct, max(l.Each, 100))
+	l.Status = cmp.Or(l.Status, 200)
 	conns := make([]*conn, l.Connections)
 	for i := range conns {
 		c, err := dial(ctx, l.Targets[i%len(l.Targets)])
@@ -138,7 +137,7 @@ func (l Load) send(ctx context.Context, start time.Time, connection int, request
 			break
 		}
 		if early := time.Until(due); l.Rate > 0 && early > 0 {
-			if err := sleepFor(ctx, early); err != nil {
+			if err := ctxtime.Sleep(ctx, early); err != nil {
 				return nil, err
 			}
 			due = time.Now() // a late timer is not the node's fault

@@ -1,8 +1,8 @@
 package bench
 
 import (
+	"cmp"
 	"context"
-	"time"
 )
 
 // DefaultTransactions is the default number of transactions in the section about memory.
@@ -12,10 +12,7 @@ const DefaultTransactions = 100_000
 // What each costs and what the node holds must not depend on how many there were.
 func (s *Suite) measureMemory(ctx context.Context) error {
 	return s.with(ctx, Plan{Binary: "logging", Nodes: 1}, func(service *Service) error {
-		last := s.Transactions
-		if last == 0 {
-			last = DefaultTransactions
-		}
+		last := cmp.Or(s.Transactions, DefaultTransactions)
 		s.printf("\nmemory, native, one node: up to %d transactions over %d keys\n", last, keys)
 		defer s.table()()
 		const connections = 64
@@ -39,12 +36,3 @@ func (s *Suite) measureMemory(ctx context.Context) error {
 // stateBytes is what one record takes as the application has it: a key of 8 bytes
 // and a value of a message as JSON.
 const stateBytes = 8 + float64(len(message)+2)
-
-func sleepFor(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}

@@ -14,7 +14,7 @@ import (
 //go:embed mixed.js
 var mixedSource string
 
-func mixedBundle() (json.RawMessage, error) {
+func mixedBundle() json.RawMessage {
 	endpoints := map[string]any{}
 	for _, e := range []struct{ method, function, mode, policy string }{
 		{"post", "transfer", "readwrite", "user_cert"},
@@ -25,14 +25,9 @@ func mixedBundle() (json.RawMessage, error) {
 		{"post", "fill", "readwrite", "user_cert"},
 		{"get", "sum", "readonly", "user_cert"},
 	} {
-		endpoints["/"+e.function] = map[string]any{e.method: map[string]any{
-			"js_module": "mixed.js", "js_function": e.function, "mode": e.mode, "forwarding_required": "sometimes", "authn_policies": []string{e.policy},
-		}}
+		endpoints["/"+e.function] = map[string]any{e.method: endpointOf("mixed.js", e.function, e.mode, "sometimes", e.policy)}
 	}
-	return json.Marshal(map[string]any{
-		"metadata": map[string]any{"endpoints": endpoints},
-		"modules":  []any{map[string]any{"name": "mixed.js", "module": mixedSource}},
-	})
+	return bundleOf(endpoints, module{mixedSource, "mixed.js"})
 }
 
 // transferAmong returns transfers between a number of accounts. Few accounts cause conflicts.
@@ -52,11 +47,7 @@ type workload struct {
 // measureMixed loads a JavaScript application with what applications really do: each type of request
 // alone, and then all in turn.
 func (s *Suite) measureMixed(ctx context.Context) error {
-	bundle, err := mixedBundle()
-	if err != nil {
-		return err
-	}
-	return s.with(ctx, Plan{Binary: "synod-node", Nodes: 1, Bundle: bundle}, func(service *Service) error {
+	return s.with(ctx, Plan{Binary: "synod-node", Nodes: 1, Bundle: mixedBundle()}, func(service *Service) error {
 		list, err := workloads(ctx, service)
 		if err != nil {
 			return err

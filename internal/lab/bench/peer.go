@@ -9,7 +9,6 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
@@ -22,6 +21,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"synod/internal/crypto/identity"
 )
 
 // A peer is a database to compare with. It uses mutual TLS, and syncs before each response. Its binary
@@ -186,13 +187,13 @@ func writeCertificate(dir string) error {
 	if err != nil {
 		return err
 	}
-	der, err := x509.MarshalPKCS8PrivateKey(key)
+	keyPEM, err := identity.KeyPEM(key)
 	if err != nil {
 		return err
 	}
 	return errors.Join(
-		os.WriteFile(filepath.Join(dir, "cert.pem"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), 0o600),
-		os.WriteFile(filepath.Join(dir, "key.pem"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), 0o600))
+		os.WriteFile(filepath.Join(dir, "cert.pem"), []byte(identity.CertPEM(cert)), 0o600),
+		os.WriteFile(filepath.Join(dir, "key.pem"), []byte(keyPEM), 0o600))
 }
 
 // freeURLs are addresses that nobody listened at a moment ago: peers want to be

@@ -90,28 +90,30 @@ func largeLibrary() string {
 // library is the source of a module that it imports, "" for none.
 func scriptBundle(reuse, library string) json.RawMessage {
 	endpoint := func(function, mode string) map[string]any {
-		e := map[string]any{
-			"js_module": "log.js", "js_function": function, "mode": mode,
-			"forwarding_required": "sometimes", "authn_policies": []string{"user_cert"},
-		}
+		e := endpointOf("log.js", function, mode, "sometimes", "user_cert")
 		if reuse != "" {
 			e["interpreter_reuse"] = map[string]any{"key": reuse}
 		}
 		return e
 	}
-	modules := []any{map[string]any{"name": "log.js", "module": scriptSource}}
+	modules := []module{{scriptSource, "log.js"}}
 	if library != "" {
-		modules = []any{
-			map[string]any{"name": "log.js", "module": `import "./library.js";` + scriptSource},
-			map[string]any{"name": "library.js", "module": library},
-		}
+		modules = []module{{`import "./library.js";` + scriptSource, "log.js"}, {library, "library.js"}}
 	}
-	b, err := json.Marshal(map[string]any{
-		"metadata": map[string]any{"endpoints": map[string]any{"/log/private": map[string]any{
-			"post": endpoint("put", "readwrite"), "get": endpoint("get", "readonly"),
-		}}},
-		"modules": modules,
-	})
+	return bundleOf(map[string]any{"/log/private": map[string]any{"post": endpoint("put", "readwrite"), "get": endpoint("get", "readonly")}}, modules...)
+}
+
+type module struct {
+	Source string `json:"module"`
+	Name   string `json:"name"`
+}
+
+func endpointOf(file, function, mode, forwarding, policy string) map[string]any {
+	return map[string]any{"js_module": file, "js_function": function, "mode": mode, "forwarding_required": forwarding, "authn_policies": []string{policy}}
+}
+
+func bundleOf(endpoints map[string]any, modules ...module) json.RawMessage {
+	b, err := json.Marshal(map[string]any{"metadata": map[string]any{"endpoints": endpoints}, "modules": modules})
 	if err != nil {
 		panic(err) // strings only: cannot fail
 	}

@@ -16,6 +16,7 @@ import (
 
 	"synod/client"
 	"synod/constitutions"
+	"synod/internal/base/ctxtime"
 	"synod/internal/crypto/identity"
 	"synod/internal/net/transport"
 	"synod/internal/node/tee"
@@ -74,11 +75,10 @@ func (n *Node) Ledger() string { return filepath.Join(n.Dir, "ledger") }
 // StartService starts the nodes and opens the service.
 func StartService(ctx context.Context, plan Plan) (s *Service, err error) {
 	s = &Service{plan: plan}
-	signers, members, err := s.prepare()
+	members, err := s.prepare()
 	if err != nil {
 		return nil, err
 	}
-	s.signers = signers
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Stop())
@@ -100,7 +100,7 @@ func StartService(ctx context.Context, plan Plan) (s *Service, err error) {
 			return s, err
 		}
 	}
-	if err := s.open(ctx, signers); err != nil {
+	if err := s.open(ctx); err != nil {
 		return s, err
 	}
 	for _, n := range s.Nodes {
@@ -154,7 +154,7 @@ func (s *Service) PIDs() []int {
 }
 
 // prepare writes keys and constitution.
-func (s *Service) prepare() (signers []*client.KeySigner, members []map[string]string, err error) {
+func (s *Service) prepare() (members []map[string]string, err error) {
 	write := func(name, content string) (string, error) {
 		path := filepath.Join(s.plan.Dir, name)
 		return path, os.WriteFile(path, []byte(content), 0o600)
@@ -162,34 +162,34 @@ func (s *Service) prepare() (signers []*client.KeySigner, members []map[string]s
 	for i := range 3 {
 		m, err := identity.NewMember(fmt.Sprintf("member%d", i), identity.Secp384r1, time.Now())
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		s.auditor = m
 		signer, err := client.NewKeySigner([]byte(m.CertPEM), []byte(m.KeyPEM))
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		private, public, err := identity.NewEncryptionKey()
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		cert, err := write(fmt.Sprintf("member%d_cert.pem", i), m.CertPEM)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		key, err := write(fmt.Sprintf("member%d_enc_pubk.pem", i), public)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		s.encryption = append(s.encryption, private)
-		signers = append(signers, signer)
+		s.signers = append(s.signers, signer)
 		members = append(members, map[string]string{"certificate_file": cert, "encryption_public_key_file": key})
 	}
 	if s.user, err = identity.NewUser("user0", identity.Secp384r1, time.Now()); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	_, err = write("constitution.js", constitutions.Default())
-	return signers, members, err
+	return members, err
 }
 
 // start starts one more node.
@@ -280,7 +280,12 @@ func (s *Service) Join(ctx context.Context, snapshot bool) (*Node, error) {
 
 // reach learns how to talk to the first node.
 func (s *Service) reach(ctx context.Context, n *Node) error {
-	if err := n.waitFor(ctx, "service_cert.pem", &s.cert); err != nil {
+	if err := poll(ctx, func() (err error) {
+		if s.cert, err = os.ReadFile(filepath.Join(n.Dir, "service_cert.pem")); err == nil && len(s.cert) == 0 {
+			err = errors.New("service_cert.pem is empty")
+		}
+		return err
+	}); err != nil {
 		return err
 	}
 	pair, err := tls.X509KeyPair([]byte(s.user.CertPEM), []byte(s.user.KeyPEM))
@@ -342,11 +347,11 @@ func (s *Service) serving(ctx context.Context, n *Node) error {
 
 // open activates the members and passes two proposals: one adds the user and
 // deploys the application, one opens the service.
-func (s *Service) open(ctx context.Context, signers []*client.KeySigner) error {
+func (s *Service) open(ctx context.Context) error {
 	if err := poll(ctx, func() error { _, err := s.client.Get(ctx, "/node/ready/gov", nil); return err }); err != nil {
 		return fmt.Errorf("governance did not open: %w", err)
 	}
-	for _, signer := range signers {
+	for _, signer := range s.signers {
 		m := client.NewMember(s.client, signer)
 		if _, err := m.Activate(ctx); err != nil {
 			return fmt.Errorf("activate a member: %w", err)
@@ -407,15 +412,6 @@ func (s *Service) pass(ctx context.Context, actions ...client.Action) error {
 	return nil
 }
 
-func (n *Node) waitFor(ctx context.Context, name string, content *[]byte) error {
-	return poll(ctx, func() (err error) {
-		if *content, err = os.ReadFile(filepath.Join(n.Dir, name)); err == nil && len(*content) == 0 {
-			err = fmt.Errorf("%s is empty", name)
-		}
-		return err
-	})
-}
-
 // waitTimeout bounds waiting for a node to do something.
 const waitTimeout = 60 * time.Second
 
@@ -427,7 +423,7 @@ func poll(ctx context.Context, try func() error) error {
 		if err == nil || waited > waitTimeout {
 			return err
 		}
-		if err := sleepFor(ctx, max(2*time.Millisecond, waited/50)); err != nil {
+		if err := ctxtime.Sleep(ctx, max(2*time.Millisecond, waited/50)); err != nil {
 			return err
 		}
 	}

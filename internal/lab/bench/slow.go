@@ -2,10 +2,10 @@ package bench
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/base/ctxtime"
 )
 
 const (
@@ -82,13 +83,13 @@ func (s *Suite) slowReaders(ctx context.Context, service *Service) error {
 			}
 			if !bytes.HasPrefix(head[:n], []byte("HTTP/1.1 200")) {
 				refused.Add(1)
-				if err := sleepFor(ctx, 3*time.Second); err != nil {
+				if err := ctxtime.Sleep(ctx, 3*time.Second); err != nil {
 					return nil
 				}
 				continue
 			}
 			responded.Add(1)
-			for sleepFor(ctx, slowPace) == nil {
+			for ctxtime.Sleep(ctx, slowPace) == nil {
 				if _, err := c.net.Read(head); err != nil {
 					return err
 				}
@@ -133,8 +134,8 @@ func (s *Suite) slowWriters(ctx context.Context, service *Service) error {
 			case err == nil && a.status != 503 && a.status != 504:
 				return fmt.Errorf("status %d: %s", a.status, a.body)
 			}
-			refused.Add(1)                   // also when it was said before all was sent, and the connection ended
-			_ = sleepFor(ctx, 3*time.Second) // the loop ends with ctx
+			refused.Add(1)                        // also when it was said before all was sent, and the connection ended
+			_ = ctxtime.Sleep(ctx, 3*time.Second) // the loop ends with ctx
 		}
 		return nil
 	})
@@ -174,11 +175,11 @@ func (s *Suite) beside(ctx context.Context, service *Service, of string, clients
 			return err
 		}
 		slowest = max(slowest, time.Since(start))
-		_ = sleepFor(loaded, time.Second)
+		_ = ctxtime.Sleep(loaded, time.Second)
 	}
 	wg.Wait()
-	if i := slices.IndexFunc(errs, func(err error) bool { return err != nil }); i >= 0 {
-		return errs[i]
+	if err := cmp.Or(errs...); err != nil {
+		return err
 	}
 	values := map[string]float64{"slowest_proposal_ms": inMillis(slowest)}
 	text := ""

@@ -122,7 +122,10 @@ func (u *user) turn(ctx context.Context) (err error) {
 		if calls, err = u.send(ctx, calls, end); err != nil || len(calls) == 0 {
 			return err
 		}
-		_ = sleepFor(ctx, 100*time.Millisecond)
+		select {
+		case <-ctx.Done():
+		case <-time.After(100 * time.Millisecond):
+		}
 	}
 	return ctx.Err()
 }

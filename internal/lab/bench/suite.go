@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"synod/internal/base/ctxtime"
 )
 
 // Suite measures services under the conditions of the project's baseline: 1000 keys,
@@ -124,18 +126,13 @@ func mb(bytes int64) float64 { return float64(bytes) / (1 << 20) }
 
 func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
 
-func millis(d time.Duration) string {
-	return fmt.Sprintf("%.2f ms", float64(d)/float64(time.Millisecond))
-}
+func millis(d time.Duration) string { return fmt.Sprintf("%.2f ms", inMillis(d)) }
 
 // idle is the share of a core, in percent, that each process takes while
 // nothing happens.
 func idle(ctx context.Context, d time.Duration, pids ...int) []float64 {
 	before := cpuTimes(pids)
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
+	_ = ctxtime.Sleep(ctx, d) // the next load reports the end of ctx
 	shares := make([]float64, len(pids))
 	for i, t := range cpuTimes(pids) {
 		shares[i] = 100 * (t - before[i]).Seconds() / d.Seconds()

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -95,24 +96,16 @@ func (s *Suite) busy(ctx context.Context, service *Service) error {
 }
 
 // during runs something beside a load.
-func during(ctx context.Context, load Load, beside func() error) (Result, error) {
-	type outcome struct {
-		res Result
-		err error
-	}
-	done := make(chan outcome, 1)
+func during(ctx context.Context, load Load, beside func() error) (res Result, err error) {
+	done := make(chan error, 1)
 	// Goroutine: runs the load for its duration. The caller waits.
 	go func() {
-		res, err := load.Run(ctx)
-		done <- outcome{res, err}
+		var err error
+		res, err = load.Run(ctx)
+		done <- err
 	}()
-	err := beside()
-	o := <-done
-	if err == nil {
-		err = o.err
-	}
-	if err != nil {
+	if err := cmp.Or(beside(), <-done); err != nil {
 		return Result{}, fmt.Errorf("under load: %w", err)
 	}
-	return o.res, nil
+	return res, nil
 }

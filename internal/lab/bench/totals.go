@@ -58,8 +58,7 @@ func readTotals(dir string) (t totals, err error) {
 		}
 		return nil
 	})
-	var corrupt *ledger.CorruptError
-	if errors.As(err, &corrupt) && corrupt.Tail {
+	if corrupt, ok := errors.AsType[*ledger.CorruptError](err); ok && corrupt.Tail {
 		err = nil // the node is writing there
 	}
 	return t, err

@@ -1,6 +1,7 @@
 package promises
 
 import (
+	"cmp"
 	"go/types" //nolint:depguard // it confuses this standard package with the allowed go.etcd.io
 	"reflect"
 	"slices"
@@ -73,9 +74,7 @@ func addSourceFields(to map[string]string, name string, t *types.Struct, above [
 				addSourceType(to, name, f.Type(), above)
 			case !f.Exported():
 			default:
-				if key == "" {
-					key = f.Name()
-				}
+				key = cmp.Or(key, f.Name())
 				addSourceType(to, name+"."+key, f.Type(), above)
 				if slices.Contains(strings.Split(options, ","), "string") {
 					to[name+"."+key] = "string"

@@ -1,6 +1,7 @@
 package promises
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -92,9 +93,7 @@ const schemaDepthMax = 8
 
 func (d openAPI) addSchema(name string, schema object, depth int) {
 	kind, _ := schema["type"].(string)
-	if kind == "" {
-		kind = "any"
-	}
+	kind = cmp.Or(kind, "any")
 	d.to[name] = kind
 	if depth == schemaDepthMax {
 		return

@@ -1,6 +1,7 @@
 package promises
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -17,9 +18,7 @@ func AddSchema(to map[string]string, name string, schema map[string]any) error {
 func (d openAPI) addPath(name string, of any) error {
 	schema := d.resolve(of)
 	kind, _ := schema["type"].(string)
-	if kind == "" {
-		kind = "any"
-	}
+	kind = cmp.Or(kind, "any")
 	meaning := []string{kind}
 	for _, word := range []string{"format", "default", "required", "x-kubernetes-int-or-string", "x-kubernetes-preserve-unknown-fields"} {
 		if value, ok := schema[word]; ok {

@@ -4,6 +4,7 @@ import (
 	"encoding"
 	"encoding/json"
 	"reflect"
+	"slices"
 	"strings"
 )
 
@@ -30,11 +31,9 @@ func addType(to map[string]string, name string, t reflect.Type, above []reflect.
 	}
 	switch t.Kind() { //nolint:exhaustive // the others are not JSON, or say nothing of it
 	case reflect.Struct:
-		for _, over := range above {
-			if over == t {
-				to[name] = "as above"
-				return
-			}
+		if slices.Contains(above, t) {
+			to[name] = "as above"
+			return
 		}
 		addFields(to, name, t, append(above, t))
 	case reflect.Slice, reflect.Array:
@@ -53,8 +52,7 @@ func addType(to map[string]string, name string, t reflect.Type, above []reflect.
 }
 
 func addFields(to map[string]string, name string, t reflect.Type, above []reflect.Type) {
-	for i := range t.NumField() {
-		f := t.Field(i)
+	for f := range t.Fields() {
 		key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		switch {
 		case key == "-":

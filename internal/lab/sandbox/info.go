@@ -3,9 +3,9 @@ package sandbox
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
-	"sort"
 	"strings"
 	"time"
 
@@ -102,11 +102,7 @@ func (i *Info) appCommands(bundleJSON []byte) []string {
 	if bundleJSON == nil || json.Unmarshal(bundleJSON, &b) != nil {
 		return nil
 	}
-	paths := make([]string, 0, len(b.Metadata.Endpoints))
-	for path := range b.Metadata.Endpoints {
-		paths = append(paths, path)
-	}
-	sort.Strings(paths)
+	paths := slices.Sorted(maps.Keys(b.Metadata.Endpoints))
 	var out []string
 	const shownMax = 8
 	for _, method := range []string{"POST", "PUT", "GET"} {

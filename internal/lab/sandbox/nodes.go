@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/node/nodewire"
 	"synod/internal/node/tee"
 )
@@ -72,12 +73,7 @@ func (r *service) pause(ctx context.Context) error {
 		default:
 		}
 	}
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(5 * time.Millisecond):
-		return nil
-	}
+	return ctxtime.Sleep(ctx, 5*time.Millisecond)
 }
 
 // startOther starts the i-th node.
@@ -87,12 +83,11 @@ func (r *service) startOther(i int) (*Node, error) {
 		return nil, fmt.Errorf("make directory: %w", err)
 	}
 	path := func(name string) string { return filepath.Join(o.Dir, name) }
-	data, err := zoneData(path("node_data.json"), o.Zone)
-	if err != nil {
+	if err := writeZone(path("node_data.json"), o.Zone); err != nil {
 		return nil, err
 	}
 	config := r.s.config(i)
-	config["node_data_json_file"] = data
+	config["node_data_json_file"] = path("node_data.json")
 	join := object{"target_rpc_address": r.joins}
 	if o.Reader { // binaries of earlier releases do not know the key
 		join["reader"] = true
@@ -100,12 +95,8 @@ func (r *service) startOther(i int) (*Node, error) {
 	config["command"] = object{"type": "Join", "service_certificate_file": r.s.path("service_cert.pem"), "join": join}
 	config["output_files"] = object{"pid_file": path("node.pid"), "rpc_addresses_file": path("rpc_addresses.json")}
 	config = r.s.complete(config)
-	text, err := json.MarshalIndent(config, "", "  ")
-	if err != nil {
-		return nil, fmt.Errorf("encode configuration: %w", err)
-	}
-	if err := os.WriteFile(path("node.json"), append(text, '\n'), 0o644); err != nil {
-		return nil, fmt.Errorf("write configuration: %w", err)
+	if err := writeConfig(path("node.json"), config); err != nil {
+		return nil, err
 	}
 	executable, args, err := r.s.nodeBinary()
 	if err != nil {
@@ -136,15 +127,15 @@ func (r *service) startOther(i int) (*Node, error) {
 	return o, nil
 }
 
-func zoneData(name, zone string) (string, error) {
+func writeZone(name, zone string) error {
 	text, err := json.Marshal(map[string]string{"zone": zone})
 	if err == nil {
 		err = os.WriteFile(name, text, 0o644)
 	}
 	if err != nil {
-		return "", fmt.Errorf("write node data: %w", err)
+		return fmt.Errorf("write node data: %w", err)
 	}
-	return name, nil
+	return nil
 }
 
 // readAddresses notes where the other nodes listen.

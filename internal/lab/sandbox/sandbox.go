@@ -195,10 +195,7 @@ func (s *sandbox) explain(err error) error {
 	if rerr != nil {
 		return err
 	}
-	if len(b) > shown {
-		b = b[len(b)-shown:]
-	}
-	fmt.Fprintf(s.Messages, "last lines of the node's log:\n%s\n", b)
+	fmt.Fprintf(s.Messages, "last lines of the node's log:\n%s\n", b[max(len(b)-shown, 0):])
 	return err
 }
 

@@ -58,17 +58,21 @@ func (s *sandbox) prepare() ([]byte, error) {
 			return nil, fmt.Errorf("write constitution and member data: %w", err)
 		}
 	}
-	if _, err := zoneData(s.path("node_data.json"), zones[0]); err != nil {
+	if err := writeZone(s.path("node_data.json"), zones[0]); err != nil {
 		return nil, err
 	}
-	text, err := json.MarshalIndent(s.complete(s.config(0)), "", "  ")
+	return bundleJSON, writeConfig(s.path("node.json"), s.complete(s.config(0)))
+}
+
+func writeConfig(name string, cfg object) error {
+	text, err := json.MarshalIndent(cfg, "", "  ")
 	if err != nil {
-		return nil, fmt.Errorf("encode configuration: %w", err)
+		return fmt.Errorf("encode configuration: %w", err)
 	}
-	if err := os.WriteFile(s.path("node.json"), append(text, '\n'), 0o644); err != nil {
-		return nil, fmt.Errorf("write configuration: %w", err)
+	if err := os.WriteFile(name, append(text, '\n'), 0o644); err != nil { //nolint:gosec // no secret
+		return fmt.Errorf("write configuration: %w", err)
 	}
-	return bundleJSON, nil
+	return nil
 }
 
 // joinInterface is the interface where the sandbox's other nodes join, wherever it
@@ -340,8 +344,7 @@ func (r *service) activate(ctx context.Context, members []*client.Member) error 
 
 // starting reports whether a request failed because the node is not ready for it yet.
 func starting(err error) bool {
-	var refused *synod.Error
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*synod.Error](err); ok {
 		return refused.Status == http.StatusInternalServerError || refused.Code == synod.CodeFrontendNotOpen
 	}
 	return errors.As(err, new(*client.UnansweredError)) || errors.As(err, new(*url.Error))

@@ -144,11 +144,9 @@ func (w *watcher) warn(err error) {
 
 // run redeploys until ctx ends or the node does.
 func (w *watcher) run(ctx context.Context, r *service) error {
-	quiet := time.NewTimer(time.Hour)
-	quiet.Stop()
 	// What changed while the service opened counts too.
 	saved := time.Now() // of the first change since the last build
-	quiet.Reset(watchQuiet)
+	quiet := time.NewTimer(watchQuiet)
 	for {
 		select {
 		case <-ctx.Done():

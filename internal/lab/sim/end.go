@@ -149,10 +149,5 @@ func (w *world) configured() bool {
 
 func (w *world) allHave(seqno synod.SeqNo) bool {
 	voters := w.voters()
-	for _, n := range voters {
-		if n.Committed().SeqNo < seqno {
-			return false
-		}
-	}
-	return len(voters) > 0
+	return len(voters) > 0 && !slices.ContainsFunc(voters, func(n *node) bool { return n.Committed().SeqNo < seqno })
 }

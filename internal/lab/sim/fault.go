@@ -419,10 +419,8 @@ func (w *world) idle(o *node) bool {
 	}
 	for _, n := range w.alive() {
 		c := n.Peers().Configuration
-		for _, name := range append(append([]uint64(nil), c.GetVoters()...), c.GetVotersOutgoing()...) {
-			if name == o.name {
-				return false
-			}
+		if slices.Contains(c.GetVoters(), o.name) || slices.Contains(c.GetVotersOutgoing(), o.name) {
+			return false
 		}
 	}
 	return true

@@ -84,10 +84,10 @@ func copyState(tx *kv.Tx, at synod.TxID, into *kv.Store, change bool) (err error
 }
 
 // load puts the state into an empty store.
-func (i *image) load(into *kv.Store) error {
+func (i *image) load(into *kv.Store, change bool) error {
 	tx := i.store.Begin()
 	defer tx.Release()
-	return copyState(tx, i.After, into, false)
+	return copyState(tx, i.After, into, change)
 }
 
 func (i *image) newTree() (*tree.Tree, error) {
@@ -150,9 +150,7 @@ func (w *world) fetch(n *node) error {
 		return err
 	}
 	loaded := kv.New()
-	tx := i.store.Begin()
-	defer tx.Release()
-	if err := copyState(tx, i.After, loaded, w.cfg.Bug == UnverifiedOffer); err != nil {
+	if err := i.load(loaded, w.cfg.Bug == UnverifiedOffer); err != nil {
 		return err
 	}
 	tree, err := i.newTree()

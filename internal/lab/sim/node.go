@@ -117,7 +117,7 @@ func (w *world) make(name uint64, source *node) error {
 			return err
 		}
 		if i != nil {
-			if err := i.load(n.store); err != nil {
+			if err := i.load(n.store, false); err != nil {
 				return err
 			}
 			leaves, err := i.newTree()

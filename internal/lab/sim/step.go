@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -49,18 +50,15 @@ func (w *world) deliver() {
 		i = w.rng.IntN(len(w.flying))
 	}
 	m := w.flying[i]
-	switch w.rng.IntN(40) {
-	case 0: // lost
-		w.drop(i)
-		return
-	case 1: // twice
-	default:
-		w.drop(i)
+	const lost, twice = 0, 1
+	fate := w.rng.IntN(40)
+	if fate != twice {
+		w.flying = slices.Delete(w.flying, i, i+1)
 	}
-	w.hand(m)
+	if fate != lost {
+		w.hand(m)
+	}
 }
-
-func (w *world) drop(i int) { w.flying = append(w.flying[:i], w.flying[i+1:]...) }
 
 func (w *world) hand(m *pb.Message) {
 	n := w.named(m.GetTo())

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -172,24 +173,12 @@ func (w *world) send(m *pb.Message) {
 
 // alive are the nodes that run, those that are held up for now included.
 func (w *world) alive() []*node {
-	var list []*node
-	for _, n := range w.nodes {
-		if n.up {
-			list = append(list, n)
-		}
-	}
-	return list
+	return slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return !n.up })
 }
 
 // awake are the nodes that run and are not held up.
 func (w *world) awake() []*node {
-	var list []*node
-	for _, n := range w.nodes {
-		if n.up && !n.paused {
-			list = append(list, n)
-		}
-	}
-	return list
+	return slices.DeleteFunc(w.alive(), func(n *node) bool { return n.paused })
 }
 
 // leader is the running node that leads the newest view, nil if none does.

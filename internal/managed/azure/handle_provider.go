@@ -48,8 +48,8 @@ type resourceType struct {
 	Capabilities string   `json:"capabilities,omitempty"`
 }
 
-func (s *Server) provider(c *call, namespace string) (providerOutput, error) {
-	out := providerOutput{Namespace: namespace, Types: []resourceType{}}
+func (s *Server) provider(c *call, namespace string) (*providerOutput, error) {
+	out := &providerOutput{Namespace: namespace, Types: []resourceType{}}
 	if namespace == model.ProviderName {
 		out.Types = []resourceType{
 			{"managedCCFs", s.locationList(), versions, versions[len(versions)-2], "SupportsTags, SupportsLocation"},
@@ -76,11 +76,7 @@ func (s *Server) getProvider(c *call) (*providerOutput, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.provider(c, namespace)
-	if err != nil {
-		return nil, err
-	}
-	return &out, nil
+	return s.provider(c, namespace)
 }
 
 func (s *Server) listProviders(c *call) (*api.List[providerOutput], error) {
@@ -90,7 +86,7 @@ func (s *Server) listProviders(c *call) (*api.List[providerOutput], error) {
 		if err != nil {
 			return nil, err
 		}
-		list.Value = append(list.Value, out)
+		list.Value = append(list.Value, *out)
 	}
 	return list, nil
 }
@@ -129,9 +125,9 @@ type featureOutput struct {
 	} `json:"properties"`
 }
 
-func (s *Server) feature(c *call, name string) (featureOutput, error) {
+func (s *Server) feature(c *call, name string) (*featureOutput, error) {
 	sub := c.params["subscription"]
-	out := featureOutput{
+	out := &featureOutput{
 		ID:   "/subscriptions/" + sub + "/providers/Microsoft.Features/providers/" + model.ProviderName + "/features/" + name,
 		Name: model.ProviderName + "/" + name, Type: "Microsoft.Features/providers/features",
 	}
@@ -157,7 +153,7 @@ func (s *Server) listFeatures(c *call) (*api.List[featureOutput], error) {
 		if err != nil {
 			return nil, err
 		}
-		list.Value = append(list.Value, out)
+		list.Value = append(list.Value, *out)
 	}
 	return list, nil
 }
@@ -180,11 +176,7 @@ func (s *Server) getFeature(c *call) (*featureOutput, error) {
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.feature(c, name)
-	if err != nil {
-		return nil, err
-	}
-	return &out, nil
+	return s.feature(c, name)
 }
 
 func (s *Server) registerFeature(c *call) (*featureOutput, error) {

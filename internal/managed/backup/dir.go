@@ -150,15 +150,10 @@ func (d *dirStore) Delete(_ context.Context, key string) error {
 	if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	d.dropEmpty(filepath.Dir(name))
-	return nil
-}
-
-// dropEmpty removes a directory, and then the directories above it, while they are empty.
-func (d *dirStore) dropEmpty(dir string) {
-	for dir != d.root && os.Remove(dir) == nil {
+	for dir := filepath.Dir(name); dir != d.root && os.Remove(dir) == nil; { // only empty directories go
 		dir = filepath.Dir(dir)
 	}
+	return nil
 }
 
 // contextReader returns an error once its context has ended, to stop a long copy.

@@ -55,15 +55,6 @@ func (m *Manifest) SizeBytes() (n int64) {
 	return n
 }
 
-func (m *Manifest) find(p string) *File {
-	for i := range m.Files {
-		if m.Files[i].Path == p {
-			return &m.Files[i]
-		}
-	}
-	return nil
-}
-
 var nameForm = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
 
 // CheckName returns an error if name is not a valid name for a backup.

@@ -116,22 +116,15 @@ func (s *s3Store) List(ctx context.Context, prefix string) (found []Object, err 
 }
 
 func (s *s3Store) list(ctx context.Context, prefix string) ([]Object, error) {
-	full := prefix
-	if s.cfg.Prefix != "" {
-		full = s.cfg.Prefix + "/" + prefix
-	}
+	dir := strings.TrimPrefix(s.cfg.Prefix+"/", "/")
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // ends the lister if an error ends the loop
 	var found []Object
-	for o := range s.client.ListObjects(ctx, s.cfg.Bucket, minio.ListObjectsOptions{Prefix: full, Recursive: true}) {
+	for o := range s.client.ListObjects(ctx, s.cfg.Bucket, minio.ListObjectsOptions{Prefix: dir + prefix, Recursive: true}) {
 		if o.Err != nil {
 			return nil, o.Err
 		}
-		key := o.Key
-		if s.cfg.Prefix != "" {
-			key = strings.TrimPrefix(key, s.cfg.Prefix+"/")
-		}
-		found = append(found, Object{Key: key, SizeBytes: o.Size})
+		found = append(found, Object{Key: strings.TrimPrefix(o.Key, dir), SizeBytes: o.Size})
 	}
 	return found, nil
 }

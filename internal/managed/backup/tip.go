@@ -49,7 +49,12 @@ func FurthestTip(tips []synod.TxID, damaged []bool) (best int, keep []bool) {
 // read; zero if there is none.
 func Tip(dir string) (tip synod.TxID) {
 	for _, n := range newestFirst(dir) {
-		if tip = lastSignature(filepath.Join(dir, n.String()), n.Start); tip.SeqNo > 0 {
+		eachEntry(filepath.Join(dir, n.String()), n.Start, func(e *ledger.Entry) {
+			if e.IsSignature() {
+				tip = e.TxID
+			}
+		})
+		if tip.SeqNo > 0 {
 			return tip
 		}
 	}
@@ -104,15 +109,6 @@ func OpenService(dir string) (certificate string) {
 		}
 	}
 	return certificate
-}
-
-func lastSignature(file string, start synod.SeqNo) (last synod.TxID) {
-	eachEntry(file, start, func(e *ledger.Entry) {
-		if e.IsSignature() {
-			last = e.TxID
-		}
-	})
-	return last
 }
 
 // eachEntry calls do for the entries of a ledger file that can be read.

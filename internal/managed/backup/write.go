@@ -72,7 +72,7 @@ func Append(ctx context.Context, st Store, name string, src Source, about About,
 		n, _ := ledger.ParseName(f.Name)
 		last = n.End
 	}
-	if snapshot != nil && seqnoOf(snapshot) <= last && m.find(snapshotDir+"/"+snapshot.Name) == nil {
+	if snapshot != nil && seqnoOf(snapshot) <= last && !slices.ContainsFunc(m.Files, func(f File) bool { return f.Path == snapshotDir+"/"+snapshot.Name }) {
 		files = append(files, item{snapshotDir + "/" + snapshot.Name, *snapshot})
 	}
 	if len(files) == 0 {

@@ -13,7 +13,6 @@ import (
 	"synod/internal/base/redact"
 	"synod/internal/base/textfile"
 	"synod/internal/managed/alerts"
-	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
 )
@@ -104,13 +103,9 @@ func changeAlerts[Out any](p *Portal, what string, do func(r *http.Request, allo
 			err = &problem{http.StatusNotFound, "NotFound", "It no longer exists."}
 		}
 		status, result := http.StatusOK, "200"
-		var own *problem
-		if refused := azure.ErrorOf(err); refused != nil {
-			status, result = refused.Status, strconv.Itoa(refused.Status)+" "+refused.Code
-		} else if errors.As(err, &own) {
+		if err != nil {
+			own := problemOf(err)
 			status, result = own.status, strconv.Itoa(own.status)+" "+own.code
-		} else if err != nil {
-			status, result = http.StatusInternalServerError, "500 InternalError"
 		}
 		p.c.ARM.RecordResult(r.Context(), status, model.AuditEntry{
 			Principal: who.who.Name, Action: model.ProviderName + "/alerts/" + what, Target: scope, Result: result, RequestID: who.request,

@@ -2,7 +2,6 @@ package portal
 
 import (
 	"context"
-	"errors"
 	"strconv"
 	"strings"
 
@@ -47,15 +46,12 @@ const resultMax = 80
 // it. Whose signature it bears, and what it says, is in the network's own ledger.
 func (p *Portal) auditSigned(ctx context.Context, n model.Network, path, result string, err error) {
 	status := 0
-	var own *problem
-	refused := azure.ErrorOf(err)
-	switch {
-	case refused != nil:
-		status, result = refused.Status, strconv.Itoa(refused.Status)+" "+refused.Code
-	case errors.As(err, &own):
+	if refused := azure.ErrorOf(err); refused != nil {
+		status = refused.Status
+	}
+	if err != nil {
+		own := problemOf(err)
 		result = strconv.Itoa(own.status) + " " + own.code
-	case err != nil:
-		result = "500 InternalError"
 	}
 	by := sessionIn(ctx)
 	p.c.ARM.RecordResult(ctx, status, model.AuditEntry{

@@ -104,9 +104,7 @@ func New(c Config) (*Portal, error) {
 		c.Now = time.Now
 	}
 	if c.Key == [32]byte{} {
-		if _, err := rand.Read(c.Key[:]); err != nil {
-			return nil, err
-		}
+		_, _ = rand.Read(c.Key[:]) // never fails
 	}
 	seal, err := newSeal(c.Key)
 	if err != nil {
@@ -208,12 +206,7 @@ type failure struct {
 
 // fail writes an error in the format of ARM and of the nodes.
 func fail(w http.ResponseWriter, err error) {
-	var own *problem
-	if refused := azure.ErrorOf(err); refused != nil {
-		own = &problem{refused.Status, refused.Code, refused.Message}
-	} else if !errors.As(err, &own) {
-		own = &problem{http.StatusInternalServerError, "InternalError", "Internal error. The log of the managed service has the cause, under the request ID."}
-	}
+	own := problemOf(err)
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(own.status)
 	var body failure
@@ -256,4 +249,15 @@ func requestID() string {
 	var b [8]byte
 	_, _ = rand.Read(b[:])
 	return hex.EncodeToString(b[:])
+}
+
+// problemOf returns what users are told about an error, which is not nil.
+func problemOf(err error) *problem {
+	if refused := azure.ErrorOf(err); refused != nil {
+		return &problem{refused.Status, refused.Code, refused.Message}
+	}
+	if own, ok := errors.AsType[*problem](err); ok {
+		return own
+	}
+	return &problem{http.StatusInternalServerError, "InternalError", "Internal error. The log of the managed service has the cause, under the request ID."}
 }

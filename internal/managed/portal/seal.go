@@ -3,7 +3,6 @@ package portal
 import (
 	"crypto/aes"
 	"crypto/cipher"
-	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
 )
@@ -13,7 +12,7 @@ func newSeal(key [32]byte) (cipher.AEAD, error) {
 	if err != nil {
 		return nil, err
 	}
-	return cipher.NewGCM(block)
+	return cipher.NewGCMWithRandomNonce(block)
 }
 
 // sealed encrypts a value that a browser keeps for the server. Only unseal with the same use opens it.
@@ -22,18 +21,15 @@ func (p *Portal) sealed(use string, v any) string {
 	if err != nil {
 		panic(err) // texts and times
 	}
-	nonce := make([]byte, p.seal.NonceSize())
-	_, _ = rand.Read(nonce) // never fails
-	return base64.RawURLEncoding.EncodeToString(p.seal.Seal(nonce, nonce, plain, []byte(use)))
+	return base64.RawURLEncoding.EncodeToString(p.seal.Seal(nil, nil, plain, []byte(use)))
 }
 
 // unseal reads a result of sealed into v, and reports whether it is one.
 func (p *Portal) unseal(use, text string, v any) bool {
 	b, err := base64.RawURLEncoding.Strict().DecodeString(text)
-	n := p.seal.NonceSize()
-	if err != nil || len(b) < n {
+	if err != nil {
 		return false
 	}
-	plain, err := p.seal.Open(nil, b[:n], b[n:], []byte(use))
+	plain, err := p.seal.Open(nil, nil, b, []byte(use))
 	return err == nil && json.Unmarshal(plain, v) == nil
 }

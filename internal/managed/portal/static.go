@@ -39,7 +39,9 @@ func (p *Portal) static(w http.ResponseWriter, r *http.Request) {
 	case name == "verify.html":
 		w.Header().Set("Content-Disposition", `attachment; filename="verify.html"`)
 		w.Header().Set("Cache-Control", "no-store")
-		p.standalone(w)
+		if err := p.standalone(w); err != nil {
+			fail(w, err)
+		}
 	default:
 		if !wantsPage(name, strings.Join(r.Header.Values("Accept"), ",")) {
 			fail(w, errNoSuchPage)
@@ -107,37 +109,33 @@ func (p *Portal) file(w http.ResponseWriter, r *http.Request, name string) {
 
 // standalone responds with the page that needs no server: it is put together from
 // the page and the verifier, which is embedded once.
-func (p *Portal) standalone(w http.ResponseWriter) {
+func (p *Portal) standalone(w http.ResponseWriter) error {
 	page, err := fs.ReadFile(p.files, "verify.html.gz")
 	if err != nil {
-		fail(w, errNoSuchPage)
-		return
+		return errNoSuchPage
 	}
 	verifiers, err := fs.Glob(p.files, "assets/verifier-*.wasm.gz")
 	if err != nil || len(verifiers) != 1 {
-		fail(w, errNoSuchPage)
-		return
+		return errNoSuchPage
 	}
 	wasm, err := fs.ReadFile(p.files, verifiers[0])
 	if err != nil {
-		fail(w, err)
-		return
+		return err
 	}
 	plain, err := gzip.NewReader(bytes.NewReader(page))
 	if err != nil {
-		fail(w, err)
-		return
+		return err
 	}
 	text, err := io.ReadAll(plain)
 	if err != nil {
-		fail(w, err)
-		return
+		return err
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	before, after, _ := bytes.Cut(text, []byte("@WASM@"))
 	_, _ = w.Write(before)
 	_, _ = io.WriteString(w, base64.StdEncoding.EncodeToString(wasm))
 	_, _ = w.Write(after)
+	return nil
 }
 
 func contentType(name string) string {

@@ -93,9 +93,7 @@ func New(o Options) (*Manager, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	for _, s := range []*string{&o.EndpointBind, &o.EndpointHost} {
-		*s = cmp.Or(*s, "127.0.0.1")
-	}
+	o.EndpointBind, o.EndpointHost = cmp.Or(o.EndpointBind, "127.0.0.1"), cmp.Or(o.EndpointHost, "127.0.0.1")
 	if o.PortsFrom == 0 {
 		o.PortsFrom, o.PortsTo = 8500, 9500
 	}

@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 
 	"synod/internal/managed/model"
@@ -66,10 +67,8 @@ func (w *worker) observe(ctx context.Context) error {
 // targetRelease returns the release that the network's nodes should run: the desired one, else the
 // one that they run, else the server's own.
 func (w *worker) targetRelease() string {
-	for _, name := range []string{w.net.Desired.Release, w.net.Status.Release} {
-		if name != "" {
-			return name
-		}
+	if name := cmp.Or(w.net.Desired.Release, w.net.Status.Release); name != "" {
+		return name
 	}
 	if rel, ok := w.m.o.Releases.Get(""); ok {
 		return rel.Name

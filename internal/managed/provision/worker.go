@@ -2,14 +2,13 @@ package provision
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
 	"time"
 
+	"synod/internal/base/sha256hex"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/endpoint"
@@ -342,17 +341,12 @@ func (w *worker) renewalStep() (plan.Step, bool) {
 		return plan.Step{}, false
 	}
 	const place = "in the place of "
-	now := place + digestText(w.seen.Service.Certificate)
+	now := place + sha256hex.Sum([]byte(w.seen.Service.Certificate))[:16]
 	s := plan.Step{Kind: plan.StepRenew, Ordinal: -1, NodeID: w.seen.Service.Primary, Reason: "Asked", Message: now}
 	done := slices.ContainsFunc(w.op.Steps, func(t model.OperationStep) bool {
 		return t.Name == string(plan.StepRenew) && strings.HasPrefix(t.Message, place) && t.Message != now
 	})
 	return s, !done
-}
-
-func digestText(text string) string {
-	sum := sha256.Sum256([]byte(text))
-	return hex.EncodeToString(sum[:8])
 }
 
 // creationFailed reports whether the creation of the network failed or was canceled. Then the

@@ -310,10 +310,7 @@ func (s *Server) checkIssuer(ctx context.Context) Finding {
 
 func (s *Server) checkBackups(context.Context) Finding {
 	for name, address := range s.Config.Backup.Stores {
-		if strings.HasPrefix(address, "file:") {
-			continue
-		}
-		if !strings.HasPrefix(address, "s3:") {
+		if !strings.HasPrefix(address, "file:") && !strings.HasPrefix(address, "s3:") {
 			return failed("addresses begin with file: or s3:", "backup store %s has an invalid address", name)
 		}
 	}

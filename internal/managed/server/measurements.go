@@ -33,7 +33,9 @@ func (r *running) measurements(ctx context.Context, n model.Network, query url.V
 	if to.After(now) {
 		to = now
 	}
-	from = laterOf(from, now.Add(-model.MetricsKept))
+	if oldest := now.Add(-model.MetricsKept); !from.After(oldest) {
+		from = oldest
+	}
 	if !from.Before(to) {
 		return nil, invalidParameter("from", "The period is empty, in the future, or more than 30 days ago.")
 	}
@@ -54,13 +56,6 @@ func (r *running) measurements(ctx context.Context, n model.Network, query url.V
 	out.Events = append(out.Events, more...)
 	slices.SortStableFunc(out.Events, func(a, b model.MetricEvent) int { return a.At.Compare(b.At) })
 	return out, nil
-}
-
-func laterOf(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }
 
 // readTime reads a time of a query.

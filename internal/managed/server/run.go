@@ -15,6 +15,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/net/netutil"
+
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/base/redact"
@@ -113,7 +115,7 @@ func (s *Server) Run(ctx context.Context, started func(*armclient.Info) error) (
 	if err := started(info); err != nil {
 		return err
 	}
-	err = s.serve(ctx, r, tls.NewListener(&boundedListener{Listener: listener, slots: make(chan struct{}, connectionsMax)}, config))
+	err = s.serve(ctx, r, tls.NewListener(netutil.LimitListener(listener, connectionsMax), config))
 	if s.Temporary {
 		err = errors.Join(err, s.clear(context.WithoutCancel(ctx), r))
 	}
@@ -429,32 +431,4 @@ func (s *Server) clear(ctx context.Context, r *running) error {
 		err = errors.Join(err, os.Remove(f))
 	}
 	return errors.Join(err, globErr, os.Remove(s.Data))
-}
-
-// boundedListener bounds the open connections to the capacity of slots.
-type boundedListener struct {
-	net.Listener
-	slots chan struct{}
-}
-
-// Accept waits for a slot and a connection.
-func (l *boundedListener) Accept() (net.Conn, error) {
-	l.slots <- struct{}{}
-	c, err := l.Listener.Accept()
-	if err != nil {
-		<-l.slots
-		return nil, err
-	}
-	return &boundedConn{Conn: c, release: sync.OnceFunc(func() { <-l.slots })}, nil
-}
-
-type boundedConn struct {
-	net.Conn
-	release func()
-}
-
-// Close closes the connection and releases its slot.
-func (c *boundedConn) Close() error {
-	defer c.release()
-	return c.Conn.Close()
 }

@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -160,10 +161,7 @@ groups:
 `)
 	text := strings.NewReplacer("{network}", "{{ $labels.network }}", "{node}", "{{ $labels.node }}")
 	for _, r := range Rules {
-		expr := strings.ReplaceAll(r.Expr, "{limit}", fmt.Sprint(r.Above))
-		if expr == "" {
-			expr = fmt.Sprintf("synod_network_condition_severity{type=%q} > 1", r.Condition)
-		}
+		expr := cmp.Or(strings.ReplaceAll(r.Expr, "{limit}", fmt.Sprint(r.Above)), fmt.Sprintf("synod_network_condition_severity{type=%q} > 1", r.Condition))
 		severity := `'{{ if gt $value 2.0 }}critical{{ else }}warning{{ end }}'`
 		if r.Severity != "" {
 			severity = map[string]string{model.SeverityWarning: "warning", model.SeverityError: "critical"}[r.Severity]

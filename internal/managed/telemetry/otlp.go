@@ -220,22 +220,16 @@ func eachField(message []byte, f func(protowire.Number, uint64, []byte)) {
 			return
 		}
 		message = message[n:]
-		switch kind {
-		case protowire.VarintType:
-			value, n := protowire.ConsumeVarint(message)
-			if n < 0 {
-				return
-			}
-			f(number, value, nil)
-		case protowire.BytesType:
-			text, n := protowire.ConsumeBytes(message)
-			if n < 0 {
-				return
-			}
-			f(number, 0, text)
-		}
 		if n = protowire.ConsumeFieldValue(number, kind, message); n < 0 {
 			return
+		}
+		switch kind {
+		case protowire.VarintType:
+			value, _ := protowire.ConsumeVarint(message)
+			f(number, value, nil)
+		case protowire.BytesType:
+			text, _ := protowire.ConsumeBytes(message)
+			f(number, 0, text)
 		}
 		message = message[n:]
 	}

@@ -54,11 +54,8 @@ func ParseCursor(s string) (Cursor, error) {
 		return nil, errInvalidCursor
 	}
 	text, err := base64.RawURLEncoding.DecodeString(s)
-	if err != nil {
-		return nil, errInvalidCursor
-	}
 	c := Cursor{}
-	if err := json.Unmarshal(text, &c); err != nil {
+	if err != nil || json.Unmarshal(text, &c) != nil {
 		return nil, errInvalidCursor
 	}
 	for _, p := range c {

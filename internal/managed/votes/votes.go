@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/base/ctxtime"
 	"synod/internal/managed/decisions"
 	"synod/internal/managed/model"
 	"synod/internal/managed/notify"
@@ -79,10 +80,8 @@ func (w *Watcher) Open(id model.NetworkID) int {
 func (w *Watcher) Run(ctx context.Context) error {
 	defer w.closeExcept(nil)
 	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(interval):
+		if ctxtime.Sleep(ctx, interval) != nil {
+			return nil //nolint:nilerr // the server stops
 		}
 		if err := w.round(ctx); err != nil && ctx.Err() == nil {
 			w.o.Log.WarnContext(ctx, "failed to follow open proposals; retrying", "err", err.Error())

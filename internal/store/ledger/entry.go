@@ -26,8 +26,7 @@ const (
 	LengthAt = IVAt + 12    // position of the public domain's length
 	PublicAt = LengthAt + 8 // position of the public domain
 
-	entryMin  = PublicAt + 1 + 8 + 8 // an entry with a public domain of type 0 and without maps
-	sizeLimit = 1 << 48
+	entryMin = PublicAt + 1 + 8 + 8 // an entry with a public domain of type 0 and without maps
 
 	formatVersion = 1
 )

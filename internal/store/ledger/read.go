@@ -298,8 +298,7 @@ func (h *handle) load(start, end synod.SeqNo) error {
 	if err == nil && uint64(len(h.positions)) != uint64(end-start+1) {
 		err = corrupt(0, 0, "%d positions for the entries %d to %d", len(h.positions), start, end)
 	}
-	var bad *CorruptError
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*CorruptError](err); ok {
 		bad = bad.in(h.path, 0)
 		bad.Hint = hintRestore
 		return bad

@@ -61,7 +61,7 @@ func ReadSnapshotHead(r io.ReaderAt, size int64) (*SnapshotHead, error) {
 	if size < int64(len(b)) {
 		return nil, corrupt(0, 0, "%d bytes are too few for a snapshot", size)
 	}
-	if err := readAt(r, b, 0); err != nil {
+	if err := readFull(r, b, 0); err != nil {
 		return nil, err
 	}
 	word := binary.LittleEndian.Uint64(b)
@@ -104,7 +104,7 @@ func (h *SnapshotHead) readPublic(r io.ReaderAt, b []byte) error {
 	copy(h.Hash[:], b[viewsAt-len(h.Hash):])
 	h.MaxConflict = binary.LittleEndian.Uint64(b[PublicAt+9:])
 	history := make([]byte, views)
-	if err := readAt(r, history, h.MapsAt); err != nil {
+	if err := readFull(r, history, h.MapsAt); err != nil {
 		return err
 	}
 	h.MapsAt += int64(views)
@@ -115,17 +115,6 @@ func (h *SnapshotHead) readPublic(r io.ReaderAt, b []byte) error {
 			return corrupt(headFixed, h.SeqNo, "view %d starts at %d", n+1, start)
 		}
 		h.ViewStarts = append(h.ViewStarts, start)
-	}
-	return nil
-}
-
-// readAt fills b. It ignores io.EOF if all bytes were read.
-func readAt(r io.ReaderAt, b []byte, at int64) error {
-	if n, err := r.ReadAt(b, at); n < len(b) {
-		if err == nil || err == io.EOF {
-			err = io.ErrUnexpectedEOF
-		}
-		return err
 	}
 	return nil
 }

@@ -115,11 +115,7 @@ func NewWrappingKeyOn(hardware bool, threshold, count int) (*WrappingKey, error)
 	coefficients := make([]uint64, threshold)
 	for limb := range limbs {
 		for i := range coefficients {
-			c, err := randomElement()
-			if err != nil {
-				return nil, err
-			}
-			coefficients[i] = c
+			coefficients[i] = randomElement()
 		}
 		if hardware && limb == limbs-1 {
 			coefficients = []uint64{hardwareMark}
@@ -134,14 +130,12 @@ func NewWrappingKeyOn(hardware bool, threshold, count int) (*WrappingKey, error)
 	return w, err
 }
 
-func randomElement() (uint64, error) {
+func randomElement() uint64 {
 	var b [8]byte
 	for {
-		if _, err := rand.Read(b[:]); err != nil {
-			return 0, fmt.Errorf("make a wrapping key: %w", err)
-		}
+		_, _ = rand.Read(b[:]) // never fails
 		if e := binary.LittleEndian.Uint64(b[:]) & prime; e != prime {
-			return e, nil
+			return e
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/podlog"
@@ -46,10 +47,8 @@ shown too.`,
 			if err := l.print(cmd.Context()); err != nil || !*follow {
 				return err
 			}
-			select {
-			case <-cmd.Context().Done():
-				return nil
-			case <-time.After(pollEvery):
+			if ctxtime.Sleep(cmd.Context(), pollEvery) != nil {
+				return nil //nolint:nilerr // an interrupt is how --follow ends
 			}
 		}
 	}

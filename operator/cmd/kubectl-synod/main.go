@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -120,8 +121,5 @@ func explain(err error) (code int, advice string) {
 	case errors.As(err, &network):
 		code, fallback = exitUnreachable, "check with kubectl cluster-info that the cluster runs, and select another one with --context"
 	}
-	if advice == "" {
-		advice = fallback
-	}
-	return code, advice
+	return code, cmp.Or(advice, fallback)
 }

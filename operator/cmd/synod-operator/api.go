@@ -14,12 +14,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes"
-	clientscheme "k8s.io/client-go/kubernetes/scheme"
-	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/cache"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/config"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	metrics "sigs.k8s.io/controller-runtime/pkg/metrics/server"
@@ -28,7 +23,6 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/member"
 	"synod/internal/managed/server"
-	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/management"
 	"synod/serve"
 )
@@ -86,21 +80,7 @@ func runAPI(ctx context.Context, f apiFlags, out io.Writer, log *slog.Logger) er
 	if err != nil {
 		return err
 	}
-	scheme := runtime.NewScheme()
-	if err := errors.Join(clientscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
-		return err
-	}
-	options := cache.Options{DefaultTransform: cache.TransformStripManagedFields()}
-	if len(f.namespaces) > 0 {
-		options.DefaultNamespaces = map[string]cache.Config{}
-		for _, namespace := range f.namespaces {
-			options.DefaultNamespaces[namespace] = cache.Config{}
-		}
-	}
-	m, err := manager.New(kube, manager.Options{
-		Scheme: scheme, Cache: options, Metrics: metrics.Options{BindAddress: f.metrics},
-		Client: client.Options{Cache: &client.CacheOptions{EnableReadYourWritesConsistency: ptr.To(true)}},
-	})
+	m, err := newControllerManager(kube, f.namespaces, manager.Options{Metrics: metrics.Options{BindAddress: f.metrics}})
 	if err != nil {
 		return err
 	}

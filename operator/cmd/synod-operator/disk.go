@@ -158,12 +158,7 @@ func reach(disk, out string, service bool) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(out, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	return errors.Join(err, f.Close())
+	return os.WriteFile(out, text, 0o600)
 }
 
 // withKeys adds the keys of a backup store to its address.

@@ -190,33 +190,20 @@ func runManager(ctx context.Context, f flags, log *slog.Logger) error {
 
 // newCluster returns the connection to Kubernetes: a cache, the lease, metrics and health.
 func newCluster(api *rest.Config, f flags, lock *alone) (manager.Manager, error) {
-	scheme := runtime.NewScheme()
-	if err := errors.Join(clientscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
-		return nil, err
-	}
 	ours, err := labels.NewRequirement(v1alpha1.LabelNetwork, selection.Exists, nil)
 	if err != nil {
 		return nil, err
 	}
 	only := cache.ByObject{Label: labels.NewSelector().Add(*ours)}
 	options := cache.Options{
-		DefaultTransform: cache.TransformStripManagedFields(),
 		ByObject: map[client.Object]cache.ByObject{
 			&corev1.Pod{}: only, &corev1.PersistentVolumeClaim{}: only, &corev1.Service{}: only, &corev1.ConfigMap{}: only,
 			&policyv1.PodDisruptionBudget{}: only, &networkingv1.NetworkPolicy{}: only,
 			&corev1.Node{}: {Transform: pods.TrimMachine},
 		},
 	}
-	if len(f.namespaces) > 0 {
-		options.DefaultNamespaces = map[string]cache.Config{}
-		for _, namespace := range f.namespaces {
-			options.DefaultNamespaces[namespace] = cache.Config{}
-		}
-	}
-	m, err := manager.New(api, manager.Options{
-		Scheme: scheme, Cache: options,
-		// The reconciler would start a node twice if it did not see the first one.
-		Client:  client.Options{Cache: &client.CacheOptions{EnableReadYourWritesConsistency: ptr.To(true)}},
+	m, err := newControllerManager(api, f.namespaces, manager.Options{
+		Cache:   options,
 		Metrics: server.Options{BindAddress: f.metrics}, HealthProbeBindAddress: f.health,
 		LeaderElection: true, LeaderElectionResourceLockInterface: lock, LeaderElectionReleaseOnCancel: true,
 	})
@@ -224,6 +211,24 @@ func newCluster(api *rest.Config, f flags, lock *alone) (manager.Manager, error)
 		return nil, err
 	}
 	return m, errors.Join(m.AddHealthzCheck("process", healthz.Ping), m.AddReadyzCheck("alone", func(*http.Request) error { return lock.ready() }))
+}
+
+// newControllerManager adds to o what the commands manager and api share. Without namespaces, it reads all.
+func newControllerManager(api *rest.Config, namespaces []string, o manager.Options) (manager.Manager, error) {
+	o.Scheme = runtime.NewScheme()
+	if err := errors.Join(clientscheme.AddToScheme(o.Scheme), v1alpha1.AddToScheme(o.Scheme)); err != nil {
+		return nil, err
+	}
+	o.Cache.DefaultTransform = cache.TransformStripManagedFields()
+	if len(namespaces) > 0 {
+		o.Cache.DefaultNamespaces = map[string]cache.Config{}
+		for _, namespace := range namespaces {
+			o.Cache.DefaultNamespaces[namespace] = cache.Config{}
+		}
+	}
+	// The reconciler would start a node twice if it did not see the first one.
+	o.Client.Cache = &client.CacheOptions{EnableReadYourWritesConsistency: ptr.To(true)}
+	return manager.New(api, o)
 }
 
 func newDriver(ctx context.Context, m manager.Manager, cluster kubernetes.Interface, f flags, self self, stores backup.Policy, log *slog.Logger) (*pods.Driver, error) {

@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"fmt"
 	"io"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -97,11 +98,7 @@ func (c Chart) Render(name, namespace string, values map[string]any) ([]string, 
 	if err != nil {
 		return nil, err
 	}
-	for file := range files {
-		if strings.HasSuffix(file, "NOTES.txt") {
-			delete(files, file)
-		}
-	}
+	maps.DeleteFunc(files, func(file, _ string) bool { return strings.HasSuffix(file, "NOTES.txt") })
 	_, sorted, err := releaseutil.SortManifests(files, nil, releaseutil.InstallOrder)
 	if err != nil {
 		return nil, err

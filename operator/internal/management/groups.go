@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 
@@ -30,7 +29,6 @@ type groups struct {
 	own                *model.Store
 	networks           *resources.Store
 	namespaces         client.Client
-	log                *slog.Logger
 }
 
 // PutGroup implements azure.AccountStore. It creates the namespace.

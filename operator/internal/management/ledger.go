@@ -3,7 +3,6 @@ package management
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"sync"
 
 	"synod/internal/managed/provision/backupjob"
@@ -24,13 +23,6 @@ type files struct {
 	mu       sync.Mutex
 	ledgers  *backupjob.Runner // guarded by mu: nil until somebody reads a ledger
 	operator *member.Operator  // guarded by mu: set with ledgers
-}
-
-func newFiles(store *resources.Store, stores backup.Policy, scratch string, log *slog.Logger) backupjob.Options {
-	return backupjob.Options{
-		Store: store, Driver: running{store: store}, Log: log,
-		Key: resources.Key, Stores: stores, Scratch: scratch,
-	}
 }
 
 // ledger returns the source of a network's ledger files: its running nodes.

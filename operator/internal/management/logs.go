@@ -97,7 +97,8 @@ func (l *logs) files(ctx context.Context, n model.Network) (map[int]string, erro
 	}
 	files := map[int]string{}
 	for ordinal := range all.nodes {
-		if name := logFile(dir, ordinal); exists(name) {
+		name := logFile(dir, ordinal)
+		if _, err := os.Stat(name); err == nil {
 			files[ordinal] = name
 		}
 	}
@@ -105,11 +106,6 @@ func (l *logs) files(ctx context.Context, n model.Network) (map[int]string, erro
 }
 
 func logFile(dir string, ordinal int) string { return filepath.Join(dir, strconv.Itoa(ordinal)+".log") }
-
-func exists(name string) bool {
-	_, err := os.Stat(name)
-	return err == nil
-}
 
 // fetch appends the new lines of a node to its file. A node whose pod is gone keeps its file.
 func (l *logs) fetch(ctx context.Context, key string, ordinal int, c *nodeCopy, name string) error {

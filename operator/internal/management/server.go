@@ -93,9 +93,7 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 	if name, namespace, ok := strings.Cut(o.Service, "."); ok {
 		short := name + "." + namespace
 		config.Hosts = append(config.Hosts, name, short, short+".svc", short+".svc."+cmp.Or(o.ClusterDomain, "cluster.local"))
-		if config.PublicURL == "" {
-			config.PublicURL = fmt.Sprintf("https://%s.svc:%d", short, o.Port)
-		}
+		config.PublicURL = cmp.Or(config.PublicURL, fmt.Sprintf("https://%s.svc:%d", short, o.Port))
 	}
 	config.PublicURL = strings.TrimSuffix(config.PublicURL, ":443")
 	store, err := resources.New(ctx, o.Cluster, resources.Options{Log: o.Logger})
@@ -110,7 +108,9 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 	if err := errors.Join(os.RemoveAll(copies), os.MkdirAll(scratch, 0o700)); err != nil {
 		return fmt.Errorf("data directory: %w", err)
 	}
-	f := &files{options: newFiles(store, stores, scratch, o.Logger), member: o.Operator}
+	f := &files{member: o.Operator, options: backupjob.Options{
+		Store: store, Driver: running{store: store}, Log: o.Logger, Key: resources.Key, Stores: stores, Scratch: scratch,
+	}}
 	backups := backupjob.New(f.options)
 	l := &logs{dir: copies, pods: o.Pods, networks: map[string]*networkLogs{}}
 	// Clients put keys into the address. They must not name Secrets, which may be of other networks.
@@ -122,7 +122,7 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 			Store: networks, Releases: store.Releases(), Stores: given,
 			Accounts: func(own *model.Store) azure.AccountStore {
 				networks.own = own
-				return &groups{AccountStore: own, own: own, networks: store, namespaces: o.Cluster.GetClient(), log: o.Logger}
+				return &groups{AccountStore: own, own: own, networks: store, namespaces: o.Cluster.GetClient()}
 			},
 			ListBackups: backups.List, FindBackup: backups.Find, Ledger: f.ledger, AskNode: f.askNode, Polling: f.polling, LogFiles: l.files, Run: l.tidy,
 			MetricLabels: resources.MetricLabels,

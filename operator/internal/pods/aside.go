@@ -15,13 +15,9 @@ import (
 // SetAside implements driver.Driver. The disk becomes a retained one, from which users can create a
 // network if the restore fails.
 func (d *Driver) SetAside(ctx context.Context, network string, ordinal int) error {
-	k, err := keyOf(network)
+	k, resource, err := d.existing(ctx, network)
 	if err != nil {
 		return err
-	}
-	resource, err := d.resource(ctx, k)
-	if resource == nil {
-		return errors.Join(err, fmt.Errorf("network %s does not exist", k))
 	}
 	all, err := d.disks(ctx, k)
 	i := slices.IndexFunc(all, func(n disk) bool { return n.ordinal == ordinal })

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod"
+	"synod/internal/base/ctxtime"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
@@ -206,13 +207,9 @@ var errDisk = errors.New("wait for the machines to return. If a disk is lost for
 
 // Furthest implements driver.Driver.
 func (d *Driver) Furthest(ctx context.Context, network string) (driver.Disk, error) {
-	k, err := keyOf(network)
+	k, resource, err := d.existing(ctx, network)
 	if err != nil {
 		return driver.Disk{}, err
-	}
-	resource, err := d.resource(ctx, k)
-	if resource == nil {
-		return driver.Disk{}, errors.Join(err, fmt.Errorf("network %s does not exist", k))
 	}
 	all, err := d.disks(ctx, k)
 	if err != nil {
@@ -236,13 +233,9 @@ func (d *Driver) Furthest(ctx context.Context, network string) (driver.Disk, err
 
 // Retained implements driver.Retaining.
 func (d *Driver) Retained(ctx context.Context, network, deleted string) (driver.RetainedDisk, error) {
-	k, err := keyOf(network)
+	k, resource, err := d.existing(ctx, network)
 	if err != nil {
 		return driver.RetainedDisk{}, err
-	}
-	resource, err := d.resource(ctx, k)
-	if resource == nil {
-		return driver.RetainedDisk{}, errors.Join(err, fmt.Errorf("network %s does not exist", k))
 	}
 	var claims corev1.PersistentVolumeClaimList
 	if err := d.o.Client.List(ctx, &claims, client.InNamespace(k.namespace), client.MatchingFields{indexNetwork: deleted}); err != nil {
@@ -372,10 +365,8 @@ func (d *Driver) readAll(ctx context.Context, readers []reader) error {
 		if waited > reachMax {
 			return fmt.Errorf("%d of %d disks can be read (%s): %w", read, len(readers), strings.Join(open, "; "), errDisk)
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for disks: %w", ctx.Err())
-		case <-time.After(reachPoll):
+		if err := ctxtime.Sleep(ctx, reachPoll); err != nil {
+			return fmt.Errorf("wait for disks: %w", err)
 		}
 	}
 }

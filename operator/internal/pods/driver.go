@@ -1,7 +1,9 @@
 package pods
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -92,12 +94,8 @@ func New(o Options) *Driver {
 	if o.Direct == nil {
 		o.Direct = o.Client
 	}
-	if o.ClusterDomain == "" {
-		o.ClusterDomain = "cluster.local"
-	}
-	if o.LogLevel == "" {
-		o.LogLevel = "info"
-	}
+	o.ClusterDomain = cmp.Or(o.ClusterDomain, "cluster.local")
+	o.LogLevel = cmp.Or(o.LogLevel, "info")
 	if o.Dial == nil {
 		o.Dial = (&net.Dialer{}).DialContext
 	}
@@ -168,6 +166,19 @@ func (d *Driver) resource(ctx context.Context, k key) (*v1alpha1.Network, error)
 		return nil, fmt.Errorf("read network %s: %w", k.of(), err)
 	}
 	return n, nil
+}
+
+// existing returns the key and the Network of a network that has to exist.
+func (d *Driver) existing(ctx context.Context, network string) (key, *v1alpha1.Network, error) {
+	k, err := keyOf(network)
+	if err != nil {
+		return k, nil, err
+	}
+	resource, err := d.resource(ctx, k)
+	if resource == nil {
+		return k, nil, errors.Join(err, fmt.Errorf("network %s does not exist", k))
+	}
+	return k, resource, nil
 }
 
 // Networks implements driver.Driver.

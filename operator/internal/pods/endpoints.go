@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/provision/endpoint"
 	"synod/internal/net/transport"
@@ -98,10 +99,7 @@ func (e *serviceEndpoint) Leave(ctx context.Context, address string, _ bool) {
 	e.change(func(r *routes) {
 		r.addresses = slices.DeleteFunc(slices.Clone(r.addresses), func(a string) bool { return a == address })
 	})
-	select {
-	case <-ctx.Done():
-	case <-time.After(leaveTime):
-	}
+	_ = ctxtime.Sleep(ctx, leaveTime)
 }
 
 // Close implements endpoint.Endpoint. The Services stay.

@@ -21,11 +21,7 @@ const (
 
 // Explain implements driver.Driver. The event outlives the pod and its log.
 func (d *Driver) Explain(ctx context.Context, network string, ordinal int, problem string) string {
-	k, err := keyOf(network)
-	if err != nil {
-		return problem
-	}
-	all, err := d.disks(ctx, k)
+	k, all, err := d.disksOf(ctx, network)
 	i := slices.IndexFunc(all, func(n disk) bool { return n.ordinal == ordinal && n.pod != nil })
 	if err != nil || i < 0 {
 		return problem
@@ -38,7 +34,7 @@ func (d *Driver) Explain(ctx context.Context, network string, ordinal int, probl
 		}
 	}
 	state := "not ready"
-	if slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue }) {
+	if ready(pod) {
 		state = "ready"
 	}
 	parts = append(parts, fmt.Sprintf("its pod is %s and %s, on the machine %s", pod.Status.Phase, state, pod.Spec.NodeName))

@@ -1,6 +1,7 @@
 package pods
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -118,12 +119,8 @@ func place(a *corev1.Affinity, to *driver.Placement) *corev1.Affinity {
 	if to == nil {
 		return a
 	}
-	if a == nil {
-		a = &corev1.Affinity{}
-	}
-	if a.NodeAffinity == nil {
-		a.NodeAffinity = &corev1.NodeAffinity{}
-	}
+	a = cmp.Or(a, &corev1.Affinity{})
+	a.NodeAffinity = cmp.Or(a.NodeAffinity, &corev1.NodeAffinity{})
 	users := []corev1.NodeSelectorTerm{{}}
 	if required := a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution; required != nil {
 		users = slices.DeleteFunc(required.NodeSelectorTerms, isEmpty)

@@ -28,11 +28,7 @@ const (
 // has begun: it starts nodes whose disks are ready, repairs the shared objects of the network, and
 // records why nodes ended.
 func (d *Driver) Nodes(ctx context.Context, network string) ([]driver.Node, error) {
-	k, err := keyOf(network)
-	if err != nil {
-		return nil, err
-	}
-	all, err := d.disks(ctx, k)
+	k, all, err := d.disksOf(ctx, network)
 	if err != nil {
 		return nil, err
 	}

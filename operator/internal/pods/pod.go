@@ -1,17 +1,20 @@
 package pods
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
 
 	"synod/operator/api/v1alpha1"
@@ -43,10 +46,7 @@ func nodeLabels(k key, ordinal int) map[string]string {
 
 // claim returns the disk of a node. It has no owner, so it outlives the Network.
 func (d *Driver) claim(k key, n *v1alpha1.Network, ordinal int) *corev1.PersistentVolumeClaim {
-	size := diskSize
-	if n.Spec.Storage.Size != nil {
-		size = *n.Spec.Storage.Size
-	}
+	size := ptr.Deref(n.Spec.Storage.Size, diskSize)
 	return &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{Name: k.node(ordinal), Namespace: k.namespace, Labels: nodeLabels(k, ordinal)},
 		Spec: corev1.PersistentVolumeClaimSpec{
@@ -85,7 +85,7 @@ func (d *Driver) pod(k key, n *v1alpha1.Network, node *disk) *corev1.Pod {
 	// A node serves governance as soon as it takes part in the service, and the application once
 	// members have opened it. Members need the address before.
 	c.ReadinessProbe = &corev1.Probe{
-		ProbeHandler:  corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Scheme: corev1.URISchemeHTTPS, Port: intOrName("clients"), Path: "/node/ready/gov"}},
+		ProbeHandler:  corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Scheme: corev1.URISchemeHTTPS, Port: intstr.FromString("clients"), Path: "/node/ready/gov"}},
 		PeriodSeconds: 2, TimeoutSeconds: 2, FailureThreshold: 2,
 	}
 	c.Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: preStopSeconds}}}
@@ -228,12 +228,8 @@ func affinity(n *v1alpha1.Network, zone string) *corev1.Affinity {
 	if zone == "" {
 		return a
 	}
-	if a == nil {
-		a = &corev1.Affinity{}
-	}
-	if a.NodeAffinity == nil {
-		a.NodeAffinity = &corev1.NodeAffinity{}
-	}
+	a = cmp.Or(a, &corev1.Affinity{})
+	a.NodeAffinity = cmp.Or(a.NodeAffinity, &corev1.NodeAffinity{})
 	a.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution = append(a.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution, corev1.PreferredSchedulingTerm{
 		Weight: 100, Preference: corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{
 			{Key: corev1.LabelTopologyZone, Operator: corev1.NodeSelectorOpIn, Values: []string{zone}},
@@ -247,11 +243,7 @@ func affinity(n *v1alpha1.Network, zone string) *corev1.Affinity {
 func tolerations(users []corev1.Toleration) []corev1.Toleration {
 	all := append([]corev1.Toleration{}, users...)
 	for _, taint := range []string{corev1.TaintNodeUnreachable, corev1.TaintNodeNotReady} {
-		set := false
-		for _, t := range users {
-			set = set || t.Key == taint
-		}
-		if !set {
+		if !slices.ContainsFunc(users, func(t corev1.Toleration) bool { return t.Key == taint }) {
 			all = append(all, corev1.Toleration{
 				Key: taint, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoExecute, TolerationSeconds: ptr.To(int64(lostSeconds)),
 			})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/managed/provision/driver"
@@ -90,6 +91,16 @@ type disk struct {
 // retained reports whether a disk is kept without a node, such as that of a deleted network.
 func retained(c *corev1.PersistentVolumeClaim) bool { return c.Labels[v1alpha1.LabelRetained] != "" }
 
+// disksOf returns the key and the disks of a network.
+func (d *Driver) disksOf(ctx context.Context, network string) (key, []disk, error) {
+	k, err := keyOf(network)
+	if err != nil {
+		return k, nil, err
+	}
+	all, err := d.disks(ctx, k)
+	return k, all, err
+}
+
 // disks lists the nodes of a network by their ordinals, without those that are being removed.
 func (d *Driver) disks(ctx context.Context, k key) ([]disk, error) {
 	var claims corev1.PersistentVolumeClaimList
@@ -137,10 +148,7 @@ func (d *Driver) save(ctx context.Context, n *disk) error {
 		return err
 	}
 	before := n.claim.DeepCopy()
-	if n.claim.Annotations == nil {
-		n.claim.Annotations = map[string]string{}
-	}
-	n.claim.Annotations[v1alpha1.AnnotationNode] = string(text)
+	metav1.SetMetaDataAnnotation(&n.claim.ObjectMeta, v1alpha1.AnnotationNode, string(text))
 	if err := d.o.Client.Patch(ctx, n.claim, client.MergeFrom(before)); err != nil {
 		return fmt.Errorf("record the state of node %d: %w", n.ordinal, err)
 	}

@@ -29,8 +29,7 @@ func Reports(cluster kubernetes.Interface) (logs func(context.Context, *corev1.P
 			return nil, err
 		}
 		defer stream.Close()
-		text, err := io.ReadAll(io.LimitReader(stream, logLines*driver.LogTailMax)) // lines can be long
-		return text, err
+		return io.ReadAll(io.LimitReader(stream, logLines*driver.LogTailMax)) // lines can be long
 	}
 	warnings = func(ctx context.Context, about client.Object) ([]corev1.Event, error) {
 		found, err := cluster.CoreV1().Events(about.GetNamespace()).List(ctx, metav1.ListOptions{

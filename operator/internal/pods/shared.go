@@ -1,6 +1,7 @@
 package pods
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -35,8 +36,6 @@ const (
 	// certificateFile is the key of the service certificate in its ConfigMap.
 	certificateFile = "service_cert.pem"
 )
-
-func intOrName(name string) intstr.IntOrString { return intstr.FromString(name) }
 
 // furnish creates and updates the objects that all nodes of a network share, and enlarges its disks.
 func (d *Driver) furnish(ctx context.Context, k key, n *v1alpha1.Network, all []disk) error {
@@ -143,10 +142,7 @@ func (d *Driver) replaceSmall(ctx context.Context, k key, n *v1alpha1.Network, a
 	}
 	d.o.Events.Eventf(n, nil, corev1.EventTypeNormal, "DiskTooSmall", "Enlarge", "replacing node %s, because its disk cannot grow: %s", all[small].claim.Name, shortReason(why))
 	before := all[small].pod.DeepCopy()
-	if all[small].pod.Annotations == nil {
-		all[small].pod.Annotations = map[string]string{}
-	}
-	all[small].pod.Annotations[v1alpha1.AnnotationReplace] = "true"
+	metav1.SetMetaDataAnnotation(&all[small].pod.ObjectMeta, v1alpha1.AnnotationReplace, "true")
 	return d.o.Client.Patch(ctx, all[small].pod, client.MergeFrom(before))
 }
 
@@ -171,10 +167,7 @@ func nodesOf(k key) *metaapply.LabelSelectorApplyConfiguration {
 // serviceOf is the Service for clients. It leads to all nodes that take part in the network.
 func serviceOf(k key, n *v1alpha1.Network) shared {
 	s := n.Spec.Service
-	spec := clientsOf(k, v1alpha1.LabelServes, "true").WithType(s.Type)
-	if s.Type == "" {
-		spec.WithType(corev1.ServiceTypeClusterIP)
-	}
+	spec := clientsOf(k, v1alpha1.LabelServes, "true").WithType(cmp.Or(s.Type, corev1.ServiceTypeClusterIP))
 	if s.Type == corev1.ServiceTypeLoadBalancer {
 		spec.WithLoadBalancerSourceRanges(s.LoadBalancerSourceRanges...)
 		spec.LoadBalancerClass = s.LoadBalancerClass
@@ -193,7 +186,7 @@ func primaryOf(k key, n *v1alpha1.Network) shared {
 // clientsOf is a Service for the nodes with a label.
 func clientsOf(k key, label, value string) *coreapply.ServiceSpecApplyConfiguration {
 	return coreapply.ServiceSpec().WithSelector(k.labels()).WithSelector(map[string]string{label: value}).
-		WithPorts(coreapply.ServicePort().WithName("https").WithProtocol(corev1.ProtocolTCP).WithPort(portService).WithTargetPort(intOrName("clients")))
+		WithPorts(coreapply.ServicePort().WithName("https").WithProtocol(corev1.ProtocolTCP).WithPort(portService).WithTargetPort(intstr.FromString("clients")))
 }
 
 // budgetOf lets drains take one voter at a time. Pods without a ReplicaSet or the like need a number.
@@ -262,11 +255,8 @@ func balancerOf(s *corev1.Service) string {
 		return ""
 	}
 	for _, ingress := range s.Status.LoadBalancer.Ingress {
-		if ingress.Hostname != "" {
-			return ingress.Hostname
-		}
-		if ingress.IP != "" {
-			return ingress.IP
+		if address := cmp.Or(ingress.Hostname, ingress.IP); address != "" {
+			return address
 		}
 	}
 	return ""

@@ -158,10 +158,7 @@ func (d *Driver) noteOrdinal(ctx context.Context, k key, resource *v1alpha1.Netw
 		return nil
 	}
 	before := resource.DeepCopy()
-	if resource.Annotations == nil {
-		resource.Annotations = map[string]string{}
-	}
-	resource.Annotations[v1alpha1.AnnotationNext] = strconv.Itoa(next)
+	metav1.SetMetaDataAnnotation(&resource.ObjectMeta, v1alpha1.AnnotationNext, strconv.Itoa(next))
 	if err := d.o.Client.Patch(ctx, resource, client.MergeFrom(before)); err != nil {
 		return fmt.Errorf("store the number of the next node: %w", err)
 	}
@@ -171,13 +168,12 @@ func (d *Driver) noteOrdinal(ctx context.Context, k key, resource *v1alpha1.Netw
 // makeConfig creates the ConfigMap of a node. Presigned addresses get one of their own, which goes once the
 // files are copied: with the addresses, everybody who may read ConfigMaps can fetch the backup.
 func (d *Driver) makeConfig(ctx context.Context, k key, resource *v1alpha1.Network, n *disk, files map[string]string) error {
-	immutable := true
 	create := func(name string, data map[string]string, binary map[string][]byte) error {
 		return d.o.Client.Create(ctx, &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{
 				Name: name, Namespace: k.namespace, Labels: nodeLabels(k, n.ordinal), OwnerReferences: []metav1.OwnerReference{owner(resource)},
 			},
-			Immutable: &immutable, Data: data, BinaryData: binary,
+			Immutable: new(true), Data: data, BinaryData: binary,
 		})
 	}
 	if n.Files != nil && n.Files.list != nil {

@@ -10,8 +10,10 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"synod/internal/base/ctxtime"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -24,11 +26,7 @@ const (
 
 // Stop implements driver.Driver.
 func (d *Driver) Stop(ctx context.Context, network string, ordinal int, keepData bool) error {
-	k, err := keyOf(network)
-	if err != nil {
-		return err
-	}
-	all, err := d.disks(ctx, k)
+	k, all, err := d.disksOf(ctx, network)
 	if err != nil {
 		return err
 	}
@@ -140,10 +138,8 @@ func (d *Driver) endPod(ctx context.Context, pod *corev1.Pod) (lost bool, err er
 		if !there || time.Now().After(deadline) {
 			return !there, d.remove(ctx, pod, same, client.GracePeriodSeconds(0))
 		}
-		select {
-		case <-ctx.Done():
-			return false, fmt.Errorf("wait for the end of pod %s: %w", pod.Name, ctx.Err())
-		case <-time.After(endPoll):
+		if err := ctxtime.Sleep(ctx, endPoll); err != nil {
+			return false, fmt.Errorf("wait for the end of pod %s: %w", pod.Name, err)
 		}
 	}
 }
@@ -159,12 +155,9 @@ func (d *Driver) RequestReplacement(ctx context.Context, network string, ordinal
 		return fmt.Errorf("node %d of %s: %w", ordinal, network, err)
 	}
 	before := pod.DeepCopy()
-	if pod.Annotations == nil {
-		pod.Annotations = map[string]string{}
-	}
 	delete(pod.Annotations, v1alpha1.AnnotationReplace)
 	if wanted {
-		pod.Annotations[v1alpha1.AnnotationReplace] = "true"
+		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha1.AnnotationReplace, "true")
 	}
 	return d.o.Client.Patch(ctx, pod, client.MergeFrom(before))
 }
@@ -176,11 +169,7 @@ func (d *Driver) DropKept(context.Context, string) error { return nil }
 // Remove implements driver.Driver. Kubernetes removes most objects with the Network. This removes
 // those of temporary networks, and disks that nothing else removes.
 func (d *Driver) Remove(ctx context.Context, network string) error {
-	k, err := keyOf(network)
-	if err != nil {
-		return err
-	}
-	all, err := d.disks(ctx, k)
+	k, all, err := d.disksOf(ctx, network)
 	if err != nil {
 		return err
 	}

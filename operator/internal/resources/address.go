@@ -1,6 +1,7 @@
 package resources
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/url"
@@ -79,11 +80,7 @@ func targetOf(address string) v1alpha1.BackupTarget {
 // localAddress returns an address from a resource. It names no Secret of another namespace.
 func localAddress(namespace, address string) string {
 	uri, secret := SplitAddress(address)
-	name := secret.Name
-	if name == "" {
-		name = secret.Namespace // people write the name alone
-	}
-	return joinAddress(uri, namespace, name)
+	return joinAddress(uri, namespace, cmp.Or(secret.Name, secret.Namespace)) // people write the name alone
 }
 
 // localInput applies localAddress to the input of an operation.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -86,10 +87,7 @@ func (s *Store) PutIncident(ctx context.Context, id model.NetworkID, i *model.In
 			put.ID++
 			o.Status.Incidents = append([]v1alpha1.Incident{{}}, o.Status.Incidents...)
 		} else {
-			for at < len(all) && all[at].ID != put.ID {
-				at++
-			}
-			if at == len(all) {
+			if at = slices.IndexFunc(all, func(one model.Incident) bool { return one.ID == put.ID }); at < 0 {
 				return model.ErrNotFound
 			}
 		}

@@ -1,6 +1,7 @@
 package resources
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -60,11 +61,7 @@ func (s *Store) collectOperations(ctx context.Context, to chan<- prometheus.Metr
 	count := map[[2]string]int{}
 	for i := range all.Items {
 		o := &all.Items[i]
-		state := o.Status.State
-		if state == "" {
-			state = statePending
-		}
-		count[[2]string{o.Spec.Kind, state}]++
+		count[[2]string{o.Spec.Kind, cmp.Or(o.Status.State, statePending)}]++
 	}
 	for labels, n := range count {
 		to <- prometheus.MustNewConstMetric(metricOperations, prometheus.GaugeValue, float64(n), labels[0], labels[1])

@@ -1,6 +1,7 @@
 package resources
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -38,17 +39,10 @@ func isDeleted(o *v1alpha1.Network) bool {
 // toModel returns a network without its status: see Store.network.
 func toModel(o *v1alpha1.Network) (model.Network, error) {
 	n := model.Network{
-		ID: identify(&o.ObjectMeta, o.Name), Location: o.Annotations[v1alpha1.AnnotationLocation], ETag: etag(o), Revision: o.Generation,
-		CreatedAt: o.CreationTimestamp.UTC(), CreatedBy: o.Annotations[v1alpha1.AnnotationCreatedBy], ModifiedBy: o.Annotations[v1alpha1.AnnotationModifiedBy],
-	}
-	if n.Location == "" {
-		n.Location = defaultLocation
-	}
-	if n.CreatedBy == "" {
-		n.CreatedBy = byKubectl
-	}
-	if n.ModifiedBy == "" {
-		n.ModifiedBy = byKubectl
+		ID: identify(&o.ObjectMeta, o.Name), ETag: etag(o), Revision: o.Generation, CreatedAt: o.CreationTimestamp.UTC(),
+		Location:   cmp.Or(o.Annotations[v1alpha1.AnnotationLocation], defaultLocation),
+		CreatedBy:  cmp.Or(o.Annotations[v1alpha1.AnnotationCreatedBy], byKubectl),
+		ModifiedBy: cmp.Or(o.Annotations[v1alpha1.AnnotationModifiedBy], byKubectl),
 	}
 	n.ModifiedAt = n.CreatedAt
 	if at, err := time.Parse(time.RFC3339Nano, o.Annotations[v1alpha1.AnnotationModifiedAt]); err == nil {

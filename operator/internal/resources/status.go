@@ -2,10 +2,9 @@ package resources
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"crypto/sha256"
 	"crypto/x509"
-	"encoding/hex"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
@@ -21,6 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
+	"synod/internal/base/sha256hex"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
@@ -247,8 +247,7 @@ func describe(o *v1alpha1.Network, s model.Status, now time.Time) {
 		}
 	}
 	if block, _ := pem.Decode([]byte(s.ServiceCertificate)); block != nil {
-		sum := sha256.Sum256(block.Bytes)
-		to.ServiceFingerprint = hex.EncodeToString(sum[:])
+		to.ServiceFingerprint = sha256hex.Sum(block.Bytes)
 		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
 			first(cert.NotAfter)
 		}
@@ -285,9 +284,7 @@ func describe(o *v1alpha1.Network, s model.Status, now time.Time) {
 	}
 	to.Conditions = nil
 	for _, c := range append([]model.Condition{isReady}, s.Conditions...) {
-		if c.Reason == "" { // Kubernetes wants one
-			c.Reason = "Unspecified"
-		}
+		c.Reason = cmp.Or(c.Reason, "Unspecified") // Kubernetes wants one
 		to.Conditions = append(to.Conditions, metav1.Condition{
 			Type: c.Type, Status: metav1.ConditionStatus(c.Status), Reason: c.Reason, Message: c.Message,
 			LastTransitionTime: metav1.NewTime(c.Since), ObservedGeneration: s.ObservedRevision,
@@ -319,7 +316,7 @@ func summary(s model.Status) string {
 
 // ready returns the condition for tools that wait until a resource is as its spec says.
 func ready(s model.Status) model.Condition {
-	c := model.Condition{Type: conditionReady, Status: "False", Reason: summary(s)}
+	c := model.Condition{Type: conditionReady, Status: "False", Reason: cmp.Or(summary(s), model.RunningUnknown)}
 	for _, one := range s.Conditions {
 		if one.Type == model.ConditionAvailable {
 			if one.Reason == model.ReasonPaused {
@@ -330,9 +327,6 @@ func ready(s model.Status) model.Condition {
 	}
 	if s.ProvisioningState != model.StateSucceeded {
 		c.Status = "False"
-	}
-	if c.Reason == "" {
-		c.Reason = model.RunningUnknown
 	}
 	return c
 }

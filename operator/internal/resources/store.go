@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/pods"
@@ -191,10 +192,8 @@ func (s *Store) retry(ctx context.Context, write func(live bool) error) error {
 		if !isConflict(err) || n == writesMax {
 			return explain("write resource", err)
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(rand.N(writePause << min(n, 6))): //nolint:gosec // no secret
+		if err := ctxtime.Sleep(ctx, rand.N(writePause<<min(n, 6))); err != nil { //nolint:gosec // no secret
+			return err
 		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"time"
 
 	"synod"
 	"synod/internal/consensus/recovery"
@@ -19,8 +18,6 @@ import (
 	"synod/internal/store/tree"
 	"synod/receipt"
 )
-
-func nowFunc() time.Time { return now }
 
 // comeBack recovers the service from the node's disk: from what is sealed, if it is
 // and members allow that, else by shares, which are always at hand here.

@@ -173,8 +173,8 @@ func believe(files map[string][]byte) (believed, error) {
 	for name, b := range ledgerFiles(files) {
 		disk.WriteFile(name, b)
 	}
-	heard := &heard{}
-	log, err := ledger.Open(ledger.Config{Dir: ledgerDir, FS: disk, Recover: true, Log: slog.New(slog.NewTextHandler(heard, nil))})
+	var heard bytes.Buffer
+	log, err := ledger.Open(ledger.Config{Dir: ledgerDir, FS: disk, Recover: true, Log: slog.New(slog.NewTextHandler(&heard, nil))})
 	if err != nil {
 		return believed{}, err
 	}
@@ -183,15 +183,7 @@ func believe(files map[string][]byte) (believed, error) {
 		return believed{}, errors.Join(err, log.Close())
 	}
 	entries, err := log.Read(1, out.Last.SeqNo, 0)
-	return believed{entries, out.Reason, heard.n > 0}, errors.Join(err, log.Close())
-}
-
-// heard counts what is logged.
-type heard struct{ n int }
-
-func (h *heard) Write(b []byte) (int, error) {
-	h.n++
-	return len(b), nil
+	return believed{entries, out.Reason, heard.Len() > 0}, errors.Join(err, log.Close())
 }
 
 // ChangeSnapshot does the same as ChangeLedger, for the snapshot.

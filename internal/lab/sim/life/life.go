@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"syscall"
 	"time"
 
@@ -95,12 +96,7 @@ func Run(cfg Config) (Result, error) {
 		}
 		w.upset(w.disk)
 		err := w.live()
-		if !w.ended() {
-			if err != nil {
-				return w.result, err
-			}
-		}
-		if errors.Is(err, errLost) {
+		if err != nil && !w.ended() || errors.Is(err, errLost) {
 			return w.result, err
 		}
 		w.result.Kills++
@@ -191,15 +187,7 @@ func (w *world) sealedDir() *sealing.Dir { return sealing.NewDir(sealedDir, w.fs
 
 // holds says whether a log's entries are the beginning of what was written.
 func holds(got, written [][]byte) bool {
-	if len(got) > len(written) {
-		return false
-	}
-	for i := range got {
-		if !bytes.Equal(got[i], written[i]) {
-			return false
-		}
-	}
-	return true
+	return len(got) <= len(written) && slices.EqualFunc(got, written[:len(got)], bytes.Equal)
 }
 
 func newRand(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 1)) } //nolint:gosec // a simulation

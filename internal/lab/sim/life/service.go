@@ -5,10 +5,12 @@ import (
 	"context"
 	"crypto/ecdsa"
 	"crypto/sha256"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"log/slog"
 	"slices"
+	"time"
 
 	"synod"
 	"synod/internal/consensus/apply"
@@ -81,7 +83,7 @@ func (s *service) become(key, node *ecdsa.PrivateKey, cert string) error {
 	s.key, s.cert = key, cert
 	s.signer = &tree.Signer{
 		NodeID: identity.NodeIDOf(&node.PublicKey), NodeKey: node, NodeCert: func() string { return endorsed },
-		ServiceKey: key, ServiceKID: identity.ServiceKID(&key.PublicKey), Now: nowFunc,
+		ServiceKey: key, ServiceKID: identity.ServiceKID(&key.PublicKey), Now: func() time.Time { return now },
 	}
 	return nil
 }
@@ -384,9 +386,7 @@ func (s *service) close() error {
 
 func secretOf(n uint64) *secrets.Secret {
 	raw := [secrets.Size]byte{1}
-	for i := range 8 {
-		raw[i+1] = byte(n >> (8 * i))
-	}
+	binary.LittleEndian.PutUint64(raw[1:], n)
 	return secrets.SecretFrom(raw)
 }
 

@@ -9,6 +9,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -82,12 +83,9 @@ func (r *Runner) due(ctx context.Context, n model.Network) bool {
 		r.o.Log.ErrorContext(ctx, "failed to read operations", "network", n.ID.Name, "err", err.Error())
 		return false
 	}
-	for _, op := range operations {
-		if op.Kind == model.KindBackup && op.RequestedBy == scheduler && r.o.Now().Sub(op.StartedAt) < min(every, retryAfter) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(operations, func(op model.Operation) bool {
+		return op.Kind == model.KindBackup && op.RequestedBy == scheduler && r.o.Now().Sub(op.StartedAt) < min(every, retryAfter)
+	})
 }
 
 func (r *Runner) startScheduled(ctx context.Context, n model.Network) {
@@ -104,13 +102,8 @@ func (r *Runner) startScheduled(ctx context.Context, n model.Network) {
 
 // setCopying records whether a continuous backup of a network is running. It reports whether this
 // is a change.
-func (r *Runner) setCopying(id model.NetworkID, now bool) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	state := r.backups[id.Key()]
-	news := state.copying != now
-	state.copying = now
-	r.backups[id.Key()] = state
+func (r *Runner) setCopying(id model.NetworkID, now bool) (news bool) {
+	r.changeState(id, func(s *backupState) { news, s.copying = s.copying != now, now })
 	return news
 }
 
@@ -130,7 +123,7 @@ func (r *Runner) copyLive(ctx context.Context, n model.Network) {
 			err = cause
 		}
 		r.o.Log.WarnContext(ctx, "continuous backup failed; retrying", "network", n.ID.Name, "err", err.Error())
-		r.recordBackupFailure(n.ID, err)
+		r.changeState(n.ID, func(s *backupState) { s.why = err.Error() })
 		return
 	}
 	r.recordBackup(n.ID, record)
@@ -149,7 +142,7 @@ func (r *Runner) appendLive(ctx context.Context, n model.Network, progress backu
 		if err := r.rotate(ctx, n); err != nil {
 			return model.BackupRecord{}, err
 		}
-		r.recordRotation(n.ID)
+		r.changeState(n.ID, func(s *backupState) { s.rotated = time.Now() })
 	}
 	src, err := r.Files(ctx, n)
 	if err != nil {
@@ -167,7 +160,8 @@ func (r *Runner) appendLive(ctx context.Context, n model.Network, progress backu
 	}
 	record := recordOf(manifest, n.Desired.Backup.Target)
 	if record.Seqno == state.last.Seqno {
-		r.recordIdle(n.ID, last)
+		// The backup has all committed files. Until last changes, the nodes are asked less often.
+		r.changeState(n.ID, func(s *backupState) { s.idleAt, s.idleSince = last, time.Now() })
 	}
 	return record, nil
 }
@@ -199,31 +193,19 @@ func liveName(n model.Network) (string, error) {
 
 // recordBackup stores a successful backup for the worker, which adds it to the network's status.
 func (r *Runner) recordBackup(id model.NetworkID, record model.BackupRecord) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	state := r.backups[id.Key()]
-	state.last, state.why = record, ""
-	if !record.Continual {
-		state.whole = record.At
-	}
-	r.backups[id.Key()] = state
+	r.changeState(id, func(s *backupState) {
+		s.last, s.why = record, ""
+		if !record.Continual {
+			s.whole = record.At
+		}
+	})
 }
 
-func (r *Runner) recordRotation(id model.NetworkID) {
+func (r *Runner) changeState(id model.NetworkID, change func(*backupState)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	state := r.backups[id.Key()]
-	state.rotated = time.Now()
-	r.backups[id.Key()] = state
-}
-
-// recordIdle records that the continuous backup has all committed files of a network whose last
-// sequence number is last. Until this changes, the nodes are asked less often.
-func (r *Runner) recordIdle(id model.NetworkID, last uint64) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	state := r.backups[id.Key()]
-	state.idleAt, state.idleSince = last, time.Now()
+	change(&state)
 	r.backups[id.Key()] = state
 }
 
@@ -236,14 +218,6 @@ func (r *Runner) Forget(id model.NetworkID) {
 		known.nodes.Close()
 		delete(r.files, id.Key())
 	}
-}
-
-func (r *Runner) recordBackupFailure(id model.NetworkID, err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	state := r.backups[id.Key()]
-	state.why = err.Error()
-	r.backups[id.Key()] = state
 }
 
 func (r *Runner) backupState(id model.NetworkID) backupState {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -28,10 +29,7 @@ func page(c *cobra.Command, date time.Time) []byte {
 	}
 	verbatim(&b, synopsis)
 	b.WriteString(".SH DESCRIPTION\n")
-	description := c.Long
-	if description == "" {
-		description = c.Short + "."
-	}
+	description := cmp.Or(c.Long, c.Short+".")
 	for paragraph := range strings.SplitSeq(strings.TrimSpace(description), "\n\n") {
 		if strings.HasPrefix(paragraph, "  ") {
 			verbatim(&b, paragraph)

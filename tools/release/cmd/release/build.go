@@ -161,12 +161,7 @@ func (b *builder) share(ctx context.Context, s stage.Stage) error {
 	}); err != nil {
 		return err
 	}
-	if err := copyTree("constitutions", filepath.Join(share, "constitutions"), func(name string, text []byte) (string, []byte, error) {
-		if path.Ext(name) != ".js" {
-			return "", nil, nil
-		}
-		return name, text, nil
-	}); err != nil {
+	if err := copyTree("constitutions", filepath.Join(share, "constitutions"), only(".js")); err != nil {
 		return err
 	}
 	others, err := b.readBinaries(ctx, s, topDir(s)+"/bin/")
@@ -182,12 +177,7 @@ func (b *builder) share(ctx context.Context, s stage.Stage) error {
 // document adds the documentation, which errors and manual pages refer to. It has the same directories
 // as the source, so that its links work.
 func document(s stage.Stage) error {
-	pages := func(name string, text []byte) (string, []byte, error) {
-		if !slices.Contains([]string{".md", ".png", ".svg"}, path.Ext(name)) {
-			return "", nil, nil // a source, or git ignores it
-		}
-		return name, text, nil
-	}
+	pages := only(".md", ".png", ".svg") // other files are sources, or git ignores them
 	for _, dir := range []string{"docs", "examples/bridge", "examples/four-eyes", "examples/kit", "examples/registry", "examples/shared-risk"} {
 		if err := copyTree(dir, filepath.Join(s.Dir, filepath.FromSlash(dir)), pages); err != nil {
 			return err
@@ -208,6 +198,16 @@ func document(s stage.Stage) error {
 		}
 	}
 	return nil
+}
+
+// only is a change for copyTree that leaves out files with other extensions.
+func only(extensions ...string) func(string, []byte) (string, []byte, error) {
+	return func(name string, text []byte) (string, []byte, error) {
+		if !slices.Contains(extensions, path.Ext(name)) {
+			return "", nil, nil
+		}
+		return name, text, nil
+	}
 }
 
 // copyTree copies files, changed by change. Those without a name are left out.

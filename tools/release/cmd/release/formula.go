@@ -9,6 +9,7 @@ import (
 	"strings"
 	"text/template"
 
+	"synod/internal/base/sha256hex"
 	"synod/tools/release/stage"
 )
 
@@ -39,7 +40,7 @@ func writeFormula(dist, address string, src source, stages []stage.Stage) error 
 			continue
 		}
 		name := archiveName(s)
-		digest, err := digestOf(filepath.Join(dist, name))
+		digest, err := sha256hex.File(filepath.Join(dist, name))
 		if err != nil {
 			return err
 		}

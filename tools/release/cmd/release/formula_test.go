@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/base/sha256hex"
 	"synod/tools/release/stage"
 )
 
@@ -27,7 +28,7 @@ func TestFormulaListsArchivesOfEachPlatform(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	digest, err := digestOf(filepath.Join(dist, "synod-0.2.0-darwin-arm64.tar.gz"))
+	digest, err := sha256hex.File(filepath.Join(dist, "synod-0.2.0-darwin-arm64.tar.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}

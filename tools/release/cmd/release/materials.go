@@ -19,6 +19,7 @@ import (
 
 	"github.com/google/licensecheck"
 
+	"synod/internal/base/sha256hex"
 	"synod/tools/release/stage"
 )
 
@@ -63,7 +64,7 @@ func (b *builder) readBinaries(ctx context.Context, s stage.Stage, directory str
 		if err != nil {
 			return nil, err
 		}
-		digest, err := digestOf(file)
+		digest, err := sha256hex.File(file)
 		if err != nil {
 			return nil, err
 		}

@@ -9,13 +9,13 @@ import (
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/pem"
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 
 	"github.com/secure-systems-lab/go-securesystemslib/encrypted"
+
+	"synod/internal/base/sha256hex"
 )
 
 const sumsName = "SHA256SUMS"
@@ -66,7 +66,7 @@ func sum(dist string, s *signer) error {
 	}
 	var sums bytes.Buffer
 	for _, e := range entries {
-		digest, err := digestOf(filepath.Join(dist, e.Name()))
+		digest, err := sha256hex.File(filepath.Join(dist, e.Name()))
 		if err != nil {
 			return err
 		}
@@ -81,15 +81,4 @@ func sum(dist string, s *signer) error {
 		return err
 	}
 	return write(filepath.Join(dist, sumsName+".sig"), []byte(base64.StdEncoding.EncodeToString(signature)))
-}
-
-func digestOf(name string) (string, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	h := sha256.New()
-	_, err = io.Copy(h, f)
-	return fmt.Sprintf("%x", h.Sum(nil)), errors.Join(err)
 }
