@@ -164,8 +164,8 @@ func newProposalShow(env *command.Env) *cobra.Command {
 			fmt.Fprintf(p.Out, "ballot   %s failed: %s\n", member, failure.Reason)
 		}
 		var out []any
-		if json.Unmarshal(actionsOf(actions), &out) != nil {
-			return nil
+		if err := json.Unmarshal(actionsOf(actions), &out); err != nil {
+			return fmt.Errorf("the proposal's actions are no list (%w): read them with -o json", err)
 		}
 		for i := range out { // every action is shown
 			if !*full {

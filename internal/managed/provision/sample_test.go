@@ -12,9 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"synod/internal/crypto/identity"
-
 	"synod/client"
+	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/member"
 	"synod/internal/script/js"

@@ -184,9 +184,11 @@ func (i *interpreted) RuntimePtr() int32       { return int32(uint32(i.call("qjs
 func (i *interpreted) ContextPtr() int32       { return int32(uint32(i.call("qjs_get_context_ptr"))) }
 func (i *interpreted) Malloc(size int32) int32 { return int32(uint32(i.call("wasm_malloc", u(size)))) }
 func (i *interpreted) Free(ptr int32)          { i.call("wasm_free", u(ptr)) }
+
 func (i *interpreted) NewHostFunction(ctx, name, length, magic int32) value {
 	return value(i.call("JS_NewCFunctionData2", u(ctx), u(i.hostCall), u(name), u(length), u(magic), 0, 0))
 }
+
 func (i *interpreted) SetInterruptHandler(on int32)   { i.call("qjs_set_interrupt_handler", u(on)) }
 func (i *interpreted) SetModuleLoader(on int32)       { i.call("qjs_set_module_loader", u(on)) }
 func (i *interpreted) SetMemoryLimit(bytes int32)     { i.call("qjs_set_memory_limit", u(bytes)) }
@@ -204,7 +206,9 @@ func (i *interpreted) NewStringLen(ctx, ptr, n int32) value {
 func (i *interpreted) ToCStringLen(ctx, outLen int32, v value) int32 {
 	return int32(uint32(i.call("JS_ToCStringLen2", u(ctx), u(outLen), u(v), 0)))
 }
+
 func (i *interpreted) FreeCString(ctx, ptr int32) { i.call("JS_FreeCString", u(ctx), u(ptr)) }
+
 func (i *interpreted) NewAtomLen(ctx, ptr, n int32) int32 {
 	return int32(uint32(i.call("JS_NewAtomLen", u(ctx), u(ptr), u(n))))
 }
@@ -224,7 +228,9 @@ func (i *interpreted) GetArrayBuffer(ctx, outLen int32, v value) int32 {
 func (i *interpreted) DefinePropertyGetSet(ctx int32, obj value, atom int32, get, set value, flags int32) int32 {
 	return int32(uint32(i.call("JS_DefinePropertyGetSet", u(ctx), u(obj), u(atom), u(get), u(set), u(flags))))
 }
+
 func (i *interpreted) NewObject(ctx int32) value { return value(i.call("JS_NewObject", u(ctx))) }
+
 func (i *interpreted) ValueToAtom(ctx int32, v value) int32 {
 	return int32(uint32(i.call("JS_ValueToAtom", u(ctx), u(v))))
 }
@@ -268,7 +274,9 @@ func (i *interpreted) GetProperty(ctx int32, obj value, atom int32) value {
 func (i *interpreted) HasProperty(ctx int32, obj value, atom int32) int32 {
 	return int32(uint32(i.call("JS_HasProperty", u(ctx), u(obj), u(atom))))
 }
+
 func (i *interpreted) FreeAtom(ctx, atom int32) { i.call("JS_FreeAtom", u(ctx), u(atom)) }
+
 func (i *interpreted) SetPropertyUint32(ctx int32, obj value, index int32, v value) int32 {
 	return int32(uint32(i.call("JS_SetPropertyUint32", u(ctx), u(obj), u(index), u(v))))
 }
@@ -284,11 +292,15 @@ func (i *interpreted) FreePropertyEnum(ctx, tab, n int32) {
 func (i *interpreted) AtomToString(ctx, atom int32) value {
 	return value(i.call("JS_AtomToString", u(ctx), u(atom)))
 }
+
 func (i *interpreted) NewArray(ctx int32) value { return value(i.call("JS_NewArray", u(ctx))) }
+
 func (i *interpreted) Call(ctx int32, fn, this value, argc, argv int32) value {
 	return value(i.call("JS_Call", u(ctx), u(fn), u(this), u(argc), u(argv)))
 }
+
 func (i *interpreted) FreeValue(ctx int32, v value) { i.call("JS_FreeValue", u(ctx), u(v)) }
+
 func (i *interpreted) DupValue(ctx int32, v value) value {
 	return value(i.call("JS_DupValue", u(ctx), u(v)))
 }
@@ -296,7 +308,9 @@ func (i *interpreted) DupValue(ctx int32, v value) value {
 func (i *interpreted) IsFunction(ctx int32, v value) int32 {
 	return int32(uint32(i.call("JS_IsFunction", u(ctx), u(v))))
 }
+
 func (i *interpreted) IsError(v value) int32 { return int32(uint32(i.call("JS_IsError", u(v)))) }
+
 func (i *interpreted) ToBool(ctx int32, v value) int32 {
 	return int32(uint32(i.call("JS_ToBool", u(ctx), u(v))))
 }
@@ -304,7 +318,9 @@ func (i *interpreted) ToBool(ctx int32, v value) int32 {
 func (i *interpreted) ToFloat64(ctx, out int32, v value) int32 {
 	return int32(uint32(i.call("JS_ToFloat64", u(ctx), u(out), u(v))))
 }
+
 func (i *interpreted) GetException(ctx int32) value { return value(i.call("JS_GetException", u(ctx))) }
+
 func (i *interpreted) ThrowTypeError(ctx, format, args int32) value {
 	return value(i.call("JS_ThrowTypeError", u(ctx), u(format), u(args)))
 }
