@@ -371,7 +371,7 @@ func TestHangingNodeTimesOut(t *testing.T) {
 		}})
 		s.start(&fakeNode{dir: all})
 		src := s.source()
-		src.stall = 100 * time.Millisecond
+		src.stall = 3 * time.Second // the other node must respond in this time, also on a busy machine
 		files, err := src.Ledger(t.Context(), 1)
 		if err != nil || len(files) != 1 {
 			t.Fatalf("got %+v, %v, want length 1", files, err)

@@ -186,8 +186,9 @@ func document(s stage.Stage) error {
 	for to, from := range map[string]string{
 		"README.md": "README.md", "ARCHITECTURE.md": "ARCHITECTURE.md", "CHANGELOG.md": "CHANGELOG.md",
 		"SECURITY.md": "SECURITY.md", "CONTRIBUTING.md": "CONTRIBUTING.md",
-		"docs/azure-container.json": "docs/azure-container.json",
-		"LICENSE":                   "LICENSE", "share/doc/LICENSE": "LICENSE", // packages and images have the second
+		"docs/azure-container.json":          "docs/azure-container.json",
+		"docs/reference/management-api.json": "docs/reference/management-api.json",
+		"LICENSE":                            "LICENSE", "share/doc/LICENSE": "LICENSE", // packages and images have the second
 	} {
 		text, err := os.ReadFile(from)
 		if err != nil {
