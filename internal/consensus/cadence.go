@@ -88,7 +88,7 @@ func (c *cadence) dueIn(now time.Time, last synod.SeqNo) time.Duration {
 	if wait := c.notBefore.Sub(now); wait > 0 {
 		return wait
 	}
-	unsigned := int(last - c.lastSigned)
+	unsigned := int(last - c.lastSigned) //nolint:gosec // unsigned entries are in memory
 	deadline := c.firstUnsigned.Add(c.cfg.SignatureDelay).Sub(now)
 	if unsigned >= c.cfg.SignatureTxCount || deadline <= 0 {
 		return 0

@@ -410,7 +410,7 @@ func (s *Server) fail(c *call, err error) string {
 		c.w.Header().Set("WWW-Authenticate", s.challenge(c))
 	}
 	c.w.Header().Set("x-ms-error-code", e.Code)
-	c.respond(e.Status, api.ErrorResponse{Error: e}) //nolint:errcheck // an Error is JSON
+	_ = c.respond(e.Status, api.ErrorResponse{Error: e}) // an Error is JSON
 	return e.Code
 }
 

@@ -39,7 +39,7 @@ func TestRandomHistoriesKeepSessionAndLinearizableConsistency(t *testing.T) {
 	responded := map[string]int{}
 	for seed := range uint64(300) {
 		synctest.Test(t, func(t *testing.T) {
-			h := &history{t: t, rng: rand.New(rand.NewPCG(seed, 1)), service: newService(t, 3, nil), ids: []synod.NodeID{"n1", "n2", "n3"}, responded: responded}
+			h := &history{t: t, rng: rand.New(rand.NewPCG(seed, 1)), service: newService(t, 3, nil), ids: []synod.NodeID{"n1", "n2", "n3"}, responded: responded} //nolint:gosec // a seeded test
 			for range 4 {
 				h.sessions = append(h.sessions, h.connect())
 			}

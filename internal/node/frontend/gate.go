@@ -25,7 +25,7 @@ type gate struct {
 }
 
 func newGate() *gate {
-	return &gate{places: int32(2*runtime.GOMAXPROCS(0) + 2), free: make(chan struct{}), busy: cpusBusy}
+	return &gate{places: int32(2*runtime.GOMAXPROCS(0) + 2), free: make(chan struct{}), busy: cpusBusy} //nolint:gosec // a number of CPUs
 }
 
 // enter waits until a handler may run. waited reports whether it had to wait. After

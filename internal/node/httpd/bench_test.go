@@ -63,7 +63,7 @@ var benchServers = []struct {
 			Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				w.Header().Set("content-type", "application/json")
 				w.Header().Set("x-ms-ccf-transaction-id", "2.42")
-				w.Write(benchResponse)
+				_, _ = w.Write(benchResponse)
 			}),
 		}
 		ln := benchListen(b, cert)

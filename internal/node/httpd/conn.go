@@ -111,7 +111,7 @@ func (c *conn) write(b []byte, limited bool) error {
 		n, err := c.rw.Write(b[:min(len(b), writeStep)])
 		c.touch()
 		if err == nil && !due.IsZero() {
-			c.raw.SetWriteDeadline(time.Time{}) // later responses have their own time limit
+			_ = c.raw.SetWriteDeadline(time.Time{}) // later responses have their own time limit
 		}
 		if err != nil {
 			return err

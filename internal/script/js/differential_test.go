@@ -35,7 +35,7 @@ var differentialScripts = map[string]string{
 }
 
 // memoryHash is the SHA-256 of the linear memory above the unused stack.
-func (v *vm) memoryHash() [32]byte { return sha256.Sum256(v.g.Memory()[uint32(v.g.StackPointer()):]) }
+func (v *vm) memoryHash() [32]byte { return sha256.Sum256(v.g.Memory()[uint32(v.g.StackPointer()):]) } //nolint:gosec // addresses are unsigned
 
 type outcome struct {
 	result string

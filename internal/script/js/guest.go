@@ -107,11 +107,11 @@ const (
 	maxPages    = 16384 // 1 GiB of linear memory, as tools/js-engine sets for the translated engine
 )
 
-func putUint64(mem []byte, at int32, v uint64) { binary.LittleEndian.PutUint64(mem[uint32(at):], v) }
+func putUint64(mem []byte, at int32, v uint64) { binary.LittleEndian.PutUint64(mem[uint32(at):], v) } //nolint:gosec // addresses are unsigned
 
-func getUint32(mem []byte, at int32) uint32 { return binary.LittleEndian.Uint32(mem[uint32(at):]) }
+func getUint32(mem []byte, at int32) uint32 { return binary.LittleEndian.Uint32(mem[uint32(at):]) } //nolint:gosec // addresses are unsigned
 
-func getUint64(mem []byte, at int32) uint64 { return binary.LittleEndian.Uint64(mem[uint32(at):]) }
+func getUint64(mem []byte, at int32) uint64 { return binary.LittleEndian.Uint64(mem[uint32(at):]) } //nolint:gosec // addresses are unsigned
 
 func (v *vm) word(at int32) int32 { return int32(getUint32(v.g.Memory(), at)) } //nolint:gosec // WebAssembly's integers have no sign
 

@@ -123,7 +123,7 @@ func (w *wazeroRuntime) newGuest(ctx context.Context, h hostSide) (guest, error)
 		i.Close()
 		return nil, fmt.Errorf("javascript engine: %w", err)
 	}
-	i.hostCall = int32(uint32(slot[0]))
+	i.hostCall = api.DecodeI32(slot[0])
 	i.sp = mod.ExportedGlobal("__stack_pointer").(api.MutableGlobal)
 	return i, nil
 }
@@ -178,15 +178,23 @@ func (i *interpreted) ResetGuard()              {}
 func (i *interpreted) Kill()                    {}
 func (i *interpreted) Close()                   { _, _ = i.link.Close(i.ctx), i.mod.Close(i.ctx) }
 
+func (i *interpreted) int(name string, args ...uint64) int32 {
+	return api.DecodeI32(i.call(name, args...))
+}
+
+func (i *interpreted) value(name string, args ...uint64) value {
+	return value(i.call(name, args...)) //nolint:gosec // the same 64 bits
+}
+
 func (i *interpreted) Initialize()             { i.call("_initialize") }
-func (i *interpreted) Init() int32             { return int32(uint32(i.call("qjs_init"))) }
-func (i *interpreted) RuntimePtr() int32       { return int32(uint32(i.call("qjs_get_runtime_ptr"))) }
-func (i *interpreted) ContextPtr() int32       { return int32(uint32(i.call("qjs_get_context_ptr"))) }
-func (i *interpreted) Malloc(size int32) int32 { return int32(uint32(i.call("wasm_malloc", u(size)))) }
+func (i *interpreted) Init() int32             { return i.int("qjs_init") }
+func (i *interpreted) RuntimePtr() int32       { return i.int("qjs_get_runtime_ptr") }
+func (i *interpreted) ContextPtr() int32       { return i.int("qjs_get_context_ptr") }
+func (i *interpreted) Malloc(size int32) int32 { return i.int("wasm_malloc", u(size)) }
 func (i *interpreted) Free(ptr int32)          { i.call("wasm_free", u(ptr)) }
 
 func (i *interpreted) NewHostFunction(ctx, name, length, magic int32) value {
-	return value(i.call("JS_NewCFunctionData2", u(ctx), u(i.hostCall), u(name), u(length), u(magic), 0, 0))
+	return i.value("JS_NewCFunctionData2", u(ctx), u(i.hostCall), u(name), u(length), u(magic), 0, 0)
 }
 
 func (i *interpreted) SetInterruptHandler(on int32)   { i.call("qjs_set_interrupt_handler", u(on)) }
@@ -200,89 +208,89 @@ func (i *interpreted) ComputeMemoryUsage(rt, out int32) {
 }
 
 func (i *interpreted) NewStringLen(ctx, ptr, n int32) value {
-	return value(i.call("JS_NewStringLen", u(ctx), u(ptr), u(n)))
+	return i.value("JS_NewStringLen", u(ctx), u(ptr), u(n))
 }
 
 func (i *interpreted) ToCStringLen(ctx, outLen int32, v value) int32 {
-	return int32(uint32(i.call("JS_ToCStringLen2", u(ctx), u(outLen), u(v), 0)))
+	return i.int("JS_ToCStringLen2", u(ctx), u(outLen), u(v), 0)
 }
 
 func (i *interpreted) FreeCString(ctx, ptr int32) { i.call("JS_FreeCString", u(ctx), u(ptr)) }
 
 func (i *interpreted) NewAtomLen(ctx, ptr, n int32) int32 {
-	return int32(uint32(i.call("JS_NewAtomLen", u(ctx), u(ptr), u(n))))
+	return i.int("JS_NewAtomLen", u(ctx), u(ptr), u(n))
 }
 
 func (i *interpreted) NewArrayBufferCopy(ctx, ptr, n int32) value {
-	return value(i.call("JS_NewArrayBufferCopy", u(ctx), u(ptr), u(n)))
+	return i.value("JS_NewArrayBufferCopy", u(ctx), u(ptr), u(n))
 }
 
 func (i *interpreted) IsArrayBuffer(v value) int32 {
-	return int32(uint32(i.call("JS_IsArrayBuffer", u(v))))
+	return i.int("JS_IsArrayBuffer", u(v))
 }
 
 func (i *interpreted) GetArrayBuffer(ctx, outLen int32, v value) int32 {
-	return int32(uint32(i.call("JS_GetArrayBuffer", u(ctx), u(outLen), u(v))))
+	return i.int("JS_GetArrayBuffer", u(ctx), u(outLen), u(v))
 }
 
 func (i *interpreted) DefinePropertyGetSet(ctx int32, obj value, atom int32, get, set value, flags int32) int32 {
-	return int32(uint32(i.call("JS_DefinePropertyGetSet", u(ctx), u(obj), u(atom), u(get), u(set), u(flags))))
+	return i.int("JS_DefinePropertyGetSet", u(ctx), u(obj), u(atom), u(get), u(set), u(flags))
 }
 
-func (i *interpreted) NewObject(ctx int32) value { return value(i.call("JS_NewObject", u(ctx))) }
+func (i *interpreted) NewObject(ctx int32) value { return i.value("JS_NewObject", u(ctx)) }
 
 func (i *interpreted) ValueToAtom(ctx int32, v value) int32 {
-	return int32(uint32(i.call("JS_ValueToAtom", u(ctx), u(v))))
+	return i.int("JS_ValueToAtom", u(ctx), u(v))
 }
 
 func (i *interpreted) DefinePropertyValue(ctx int32, obj value, atom int32, v value, flags int32) int32 {
-	return int32(uint32(i.call("JS_DefinePropertyValue", u(ctx), u(obj), u(atom), u(v), u(flags))))
+	return i.int("JS_DefinePropertyValue", u(ctx), u(obj), u(atom), u(v), u(flags))
 }
 
 func (i *interpreted) TypedArrayType(v value) int32 {
-	return int32(uint32(i.call("JS_GetTypedArrayType", u(v))))
+	return i.int("JS_GetTypedArrayType", u(v))
 }
 
 func (i *interpreted) GetTypedArrayBuffer(ctx int32, v value, outOffset, outLen, outSize int32) value {
-	return value(i.call("JS_GetTypedArrayBuffer", u(ctx), u(v), u(outOffset), u(outLen), u(outSize)))
+	return i.value("JS_GetTypedArrayBuffer", u(ctx), u(v), u(outOffset), u(outLen), u(outSize))
 }
 
 func (i *interpreted) ParseJSON(ctx, ptr, n, filename int32) value {
-	return value(i.call("JS_ParseJSON", u(ctx), u(ptr), u(n), u(filename)))
+	return i.value("JS_ParseJSON", u(ctx), u(ptr), u(n), u(filename))
 }
 
 func (i *interpreted) JSONStringify(ctx int32, v, replacer, space value) value {
-	return value(i.call("JS_JSONStringify", u(ctx), u(v), u(replacer), u(space)))
+	return i.value("JS_JSONStringify", u(ctx), u(v), u(replacer), u(space))
 }
 
 func (i *interpreted) Eval(ctx, input, n, filename, flags int32) value {
-	return value(i.call("JS_Eval", u(ctx), u(input), u(n), u(filename), u(flags)))
+	return i.value("JS_Eval", u(ctx), u(input), u(n), u(filename), u(flags))
 }
 
 func (i *interpreted) EvalFunction(ctx int32, fn value) value {
-	return value(i.call("JS_EvalFunction", u(ctx), u(fn)))
+	return i.value("JS_EvalFunction", u(ctx), u(fn))
 }
 
 func (i *interpreted) ModuleNamespace(ctx, module int32) value {
-	return value(i.call("JS_GetModuleNamespace", u(ctx), u(module)))
+	return i.value("JS_GetModuleNamespace", u(ctx), u(module))
 }
 
 func (i *interpreted) GetProperty(ctx int32, obj value, atom int32) value {
-	return value(i.call("JS_GetProperty", u(ctx), u(obj), u(atom)))
+	return i.value("JS_GetProperty", u(ctx), u(obj), u(atom))
 }
 
 func (i *interpreted) HasProperty(ctx int32, obj value, atom int32) int32 {
-	return int32(uint32(i.call("JS_HasProperty", u(ctx), u(obj), u(atom))))
+	return i.int("JS_HasProperty", u(ctx), u(obj), u(atom))
 }
 
 func (i *interpreted) FreeAtom(ctx, atom int32) { i.call("JS_FreeAtom", u(ctx), u(atom)) }
 
 func (i *interpreted) SetPropertyUint32(ctx int32, obj value, index int32, v value) int32 {
-	return int32(uint32(i.call("JS_SetPropertyUint32", u(ctx), u(obj), u(index), u(v))))
+	return i.int("JS_SetPropertyUint32", u(ctx), u(obj), u(index), u(v))
 }
 
 func (i *interpreted) GetOwnPropertyNames(ctx, outTab, outLen int32, obj value, flags int32) int32 {
-	return int32(uint32(i.call("JS_GetOwnPropertyNames", u(ctx), u(outTab), u(outLen), u(obj), u(flags))))
+	return i.int("JS_GetOwnPropertyNames", u(ctx), u(outTab), u(outLen), u(obj), u(flags))
 }
 
 func (i *interpreted) FreePropertyEnum(ctx, tab, n int32) {
@@ -290,69 +298,69 @@ func (i *interpreted) FreePropertyEnum(ctx, tab, n int32) {
 }
 
 func (i *interpreted) AtomToString(ctx, atom int32) value {
-	return value(i.call("JS_AtomToString", u(ctx), u(atom)))
+	return i.value("JS_AtomToString", u(ctx), u(atom))
 }
 
-func (i *interpreted) NewArray(ctx int32) value { return value(i.call("JS_NewArray", u(ctx))) }
+func (i *interpreted) NewArray(ctx int32) value { return i.value("JS_NewArray", u(ctx)) }
 
 func (i *interpreted) Call(ctx int32, fn, this value, argc, argv int32) value {
-	return value(i.call("JS_Call", u(ctx), u(fn), u(this), u(argc), u(argv)))
+	return i.value("JS_Call", u(ctx), u(fn), u(this), u(argc), u(argv))
 }
 
 func (i *interpreted) FreeValue(ctx int32, v value) { i.call("JS_FreeValue", u(ctx), u(v)) }
 
 func (i *interpreted) DupValue(ctx int32, v value) value {
-	return value(i.call("JS_DupValue", u(ctx), u(v)))
+	return i.value("JS_DupValue", u(ctx), u(v))
 }
 
 func (i *interpreted) IsFunction(ctx int32, v value) int32 {
-	return int32(uint32(i.call("JS_IsFunction", u(ctx), u(v))))
+	return i.int("JS_IsFunction", u(ctx), u(v))
 }
 
-func (i *interpreted) IsError(v value) int32 { return int32(uint32(i.call("JS_IsError", u(v)))) }
+func (i *interpreted) IsError(v value) int32 { return i.int("JS_IsError", u(v)) }
 
 func (i *interpreted) ToBool(ctx int32, v value) int32 {
-	return int32(uint32(i.call("JS_ToBool", u(ctx), u(v))))
+	return i.int("JS_ToBool", u(ctx), u(v))
 }
 
 func (i *interpreted) ToFloat64(ctx, out int32, v value) int32 {
-	return int32(uint32(i.call("JS_ToFloat64", u(ctx), u(out), u(v))))
+	return i.int("JS_ToFloat64", u(ctx), u(out), u(v))
 }
 
-func (i *interpreted) GetException(ctx int32) value { return value(i.call("JS_GetException", u(ctx))) }
+func (i *interpreted) GetException(ctx int32) value { return i.value("JS_GetException", u(ctx)) }
 
 func (i *interpreted) ThrowTypeError(ctx, format, args int32) value {
-	return value(i.call("JS_ThrowTypeError", u(ctx), u(format), u(args)))
+	return i.value("JS_ThrowTypeError", u(ctx), u(format), u(args))
 }
 
 func (i *interpreted) ThrowRangeError(ctx, format, args int32) value {
-	return value(i.call("JS_ThrowRangeError", u(ctx), u(format), u(args)))
+	return i.value("JS_ThrowRangeError", u(ctx), u(format), u(args))
 }
 
 func (i *interpreted) ThrowSyntaxError(ctx, format, args int32) value {
-	return value(i.call("JS_ThrowSyntaxError", u(ctx), u(format), u(args)))
+	return i.value("JS_ThrowSyntaxError", u(ctx), u(format), u(args))
 }
 
 func (i *interpreted) ThrowReferenceError(ctx, format, args int32) value {
-	return value(i.call("JS_ThrowReferenceError", u(ctx), u(format), u(args)))
+	return i.value("JS_ThrowReferenceError", u(ctx), u(format), u(args))
 }
 
 func (i *interpreted) ThrowInternalError(ctx, format, args int32) value {
-	return value(i.call("JS_ThrowInternalError", u(ctx), u(format), u(args)))
+	return i.value("JS_ThrowInternalError", u(ctx), u(format), u(args))
 }
 
 func (i *interpreted) PromiseState(ctx int32, v value) int32 {
-	return int32(uint32(i.call("JS_PromiseState", u(ctx), u(v))))
+	return i.int("JS_PromiseState", u(ctx), u(v))
 }
 
 func (i *interpreted) PromiseResult(ctx int32, v value) value {
-	return value(i.call("JS_PromiseResult", u(ctx), u(v)))
+	return i.value("JS_PromiseResult", u(ctx), u(v))
 }
 
 func (i *interpreted) IsJobPending(rt int32) int32 {
-	return int32(uint32(i.call("JS_IsJobPending", u(rt))))
+	return i.int("JS_IsJobPending", u(rt))
 }
 
 func (i *interpreted) ExecutePendingJob(rt, outCtx int32) int32 {
-	return int32(uint32(i.call("JS_ExecutePendingJob", u(rt), u(outCtx))))
+	return i.int("JS_ExecutePendingJob", u(rt), u(outCtx))
 }

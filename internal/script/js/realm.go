@@ -121,7 +121,7 @@ func (v *vm) runPrelude(kind realmKind) error {
 	functions := v.g.NewArray(v.ctx)
 	for i, op := range v.eng.ops {
 		name := v.alloc(op.name)
-		f := v.g.NewHostFunction(v.ctx, name, int32(op.length), int32(i))
+		f := v.g.NewHostFunction(v.ctx, name, int32(op.length), int32(i)) //nolint:gosec // small constants
 		v.g.Free(name)
 		if isException(f) {
 			return v.takeException()

@@ -52,7 +52,7 @@ func (v *vm) heapUsed() int64 {
 		return 0
 	}
 	v.g.ComputeMemoryUsage(v.rt, p)
-	n := int64(getUint64(v.g.Memory(), p))
+	n := int64(getUint64(v.g.Memory(), p)) //nolint:gosec // the field is signed
 	v.g.Free(p)
 	return n
 }

@@ -8,7 +8,7 @@ import (
 // value is a JSValue: NaN-boxed, its tag in the upper half.
 type value = int64
 
-func tagOf(v value) int32 { return int32(v >> 32) }
+func tagOf(v value) int32 { return int32(v >> 32) } //nolint:gosec // the upper half fits
 
 func isObject(v value) bool { return tagOf(v) == tagObject }
 

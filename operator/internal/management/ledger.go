@@ -5,11 +5,10 @@ import (
 	"fmt"
 	"sync"
 
-	"synod/internal/managed/provision/backupjob"
-
 	"synod/client"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/member"
 	"synod/operator/internal/resources"

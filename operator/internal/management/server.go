@@ -13,8 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"synod/internal/managed/provision/backupjob"
-
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
@@ -22,6 +20,7 @@ import (
 	"synod/internal/managed/azure"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/member"
 	"synod/internal/managed/server"
 	"synod/operator/internal/resources"

@@ -116,7 +116,7 @@ func (d *Device) Report() (*Report, error) {
 
 func (d *Device) ask(request uintptr, req []byte) ([]byte, error) {
 	response := make([]byte, responseSize)
-	arg := &guestRequest{version: 1, req: unsafe.Pointer(&req[0]), resp: unsafe.Pointer(&response[0])}
+	arg := &guestRequest{version: 1, req: unsafe.Pointer(&req[0]), resp: unsafe.Pointer(&response[0])} //nolint:gosec // the kernel's structure has pointers
 	// The kernel follows the pointers within.
 	var pins runtime.Pinner
 	defer pins.Unpin()

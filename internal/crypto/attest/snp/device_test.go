@@ -25,7 +25,7 @@ func fakeFirmware(t *testing.T, status uint32, fail error) (*Device, *[]byte) {
 			arg.firmware = 22
 			return fail
 		}
-		response := unsafe.Slice((*byte)(arg.resp), responseSize)
+		response := unsafe.Slice((*byte)(arg.resp), responseSize) //nolint:gosec // the caller's buffer has this size
 		binary.LittleEndian.PutUint32(response, status)
 		switch request {
 		case requestKey:
@@ -86,7 +86,7 @@ func TestMissingDeviceErrorNamesItsPath(t *testing.T) {
 func launched(policy uint64, hostData byte) *Device {
 	return &Device{ioctl: func(request uintptr, p unsafe.Pointer) error {
 		arg := (*guestRequest)(p)
-		response := unsafe.Slice((*byte)(arg.resp), responseSize)
+		response := unsafe.Slice((*byte)(arg.resp), responseSize) //nolint:gosec // the caller's buffer has this size
 		if request == requestReport {
 			binary.LittleEndian.PutUint64(response[32+8:], policy)
 			return nil

@@ -40,7 +40,7 @@ type Firmware interface {
 func SimulateDevice(f Firmware) *Device {
 	return &Device{ioctl: func(request uintptr, p unsafe.Pointer) error {
 		arg := (*guestRequest)(p)
-		status := unsafe.Slice((*byte)(arg.resp), responseSize)
+		status := unsafe.Slice((*byte)(arg.resp), responseSize) //nolint:gosec // the caller's buffer has this size
 		response := status[32:]
 		switch request {
 		case requestReport:

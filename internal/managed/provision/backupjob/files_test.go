@@ -119,7 +119,7 @@ func TestLedgerNowHasTheNewestEntriesOfRemoteNodes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f.Close()
+		_ = f.Close()
 	}
 }
 

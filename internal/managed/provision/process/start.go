@@ -126,7 +126,7 @@ func (d *Driver) launch(home string, spec driver.NodeSpec, ordinal int) error {
 		err = cmd.Start()
 		release()
 	}
-	resultWriter.Close()
+	_ = resultWriter.Close()
 	if err != nil {
 		return err
 	}

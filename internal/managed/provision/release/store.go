@@ -212,7 +212,7 @@ func FindNode(named string) (path string, args []string, err error) {
 }
 
 func readJSON(name string, v any) error {
-	text, err := os.ReadFile(name)
+	text, err := os.ReadFile(name) //nolint:gosec // a file in the server's own directory
 	if err != nil {
 		return fmt.Errorf("read %s: %w", filepath.Base(name), err)
 	}

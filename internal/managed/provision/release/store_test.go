@@ -12,7 +12,7 @@ func TestBinaryOfAReleaseNeverChanges(t *testing.T) {
 	dir := t.TempDir()
 	binary := filepath.Join(dir, "node")
 	write := func(text string) {
-		if err := os.WriteFile(binary, []byte(text), 0o700); err != nil {
+		if err := os.WriteFile(binary, []byte(text), 0o700); err != nil { //nolint:gosec // it must be executable
 			t.Fatal(err)
 		}
 	}
