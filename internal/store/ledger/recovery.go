@@ -65,7 +65,8 @@ func (l *Log) finishRecovery(files []string, elsewhere []Name) ([]string, error)
 		return files, err
 	}
 	for next := named[len(named)-1]; ; {
-		i := slices.IndexFunc(named, func(e extent) bool { return e.end+1 == next.start })
+		// A chunk without entries would continue itself.
+		i := slices.IndexFunc(named, func(e extent) bool { return e.end+1 == next.start && e.start < next.start })
 		if i >= 0 {
 			next = named[i]
 			continue

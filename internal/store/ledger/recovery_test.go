@@ -318,3 +318,17 @@ func TestRecoveryOfOthersLeft(t *testing.T) {
 		must(t, l.Close())
 	})
 }
+
+// The search for an interrupted renaming must end at a chunk without entries.
+func TestRecoveryOpensBesideAnEmptyChunk(t *testing.T) {
+	disk := faultfs.New()
+	l := open(t, ledger.Config{FS: disk})
+	must(t, l.Append(1, series(2, 1, plain, ending)))
+	must(t, l.Commit(2))
+	must(t, l.Close())
+	disk.WriteFile(dir+"/ledger_7.recovery", nil)
+	disk.WriteFile(dir+"/ledger_9", nil)
+	if got := open(t, ledger.Config{FS: disk, Recover: true}).Last(); got != 2 {
+		t.Errorf("the log ends at %d, want 2", got)
+	}
+}
