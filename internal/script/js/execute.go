@@ -78,10 +78,7 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 	}
 	var metrics bool
 	if e.props.InterpreterReuse != nil {
-		marker := flushMarker{view: tx.ReadVersion().View, seqno: seqno}
-		if own, ok := tx.(storeTx); ok {
-			marker.epoch = own.Epoch()
-		}
+		marker := flushMarker{view: tx.ReadVersion().View, seqno: seqno, epoch: epochOf(tx)}
 		metrics, err = s.callReused(run, p, e, marker, opts)
 	} else {
 		metrics, err = s.callFresh(run, p, e)

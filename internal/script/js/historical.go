@@ -104,6 +104,14 @@ type storeTx interface {
 	Undone() bool
 }
 
+// epochOf returns the epoch of a node's own transaction, and 0 for others.
+func epochOf(tx app.Tx) uint64 {
+	if own, ok := tx.(storeTx); ok {
+		return own.Epoch()
+	}
+	return 0
+}
+
 // undone reports whether the state of tx was replaced. Its scripts may have been forged, and can write
 // to the log. So they must not see the entries that have come since. Ask after fetching these.
 func undone(tx any) bool {

@@ -30,9 +30,15 @@ type programEntry struct {
 
 	mu       sync.Mutex // held while loading, so that it happens once
 	versions []*program
-	// checkedAt is the transaction at which the first version was found
+	// checkedAt is the state in which the first version was found
 	// unchanged: the same snapshot need not be compared again.
-	checkedAt synod.TxID
+	checkedAt stateID
+}
+
+// stateID identifies a state of the store. A transaction's ID does not: forged entries can have the true IDs.
+type stateID struct {
+	id    synod.TxID
+	epoch uint64
 }
 
 func (c *programCache) entry(module string) *programEntry {
@@ -78,8 +84,8 @@ func (s *scriptApp) program(ctx context.Context, tx app.Tx, module string) (*pro
 	e := s.programs.entry(module)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	at := tx.ReadVersion()
-	if len(e.versions) > 0 && at == e.checkedAt && !at.IsZero() {
+	at := stateID{tx.ReadVersion(), epochOf(tx)}
+	if len(e.versions) > 0 && at == e.checkedAt && !at.id.IsZero() {
 		return e.versions[0], nil
 	}
 	for i, p := range e.versions {

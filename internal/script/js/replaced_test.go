@@ -6,6 +6,7 @@ import (
 
 	"synod/app"
 	"synod/internal/store/kv"
+	"synod/internal/store/tables"
 )
 
 // replacedTx is a transaction of a store whose state can be replaced.
@@ -44,6 +45,31 @@ func TestInterpreterEndsWithItsEpoch(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The host can stall a node at the true transaction that has the ID of a forged one.
+func TestForgedModuleDoesNotRunOnTrueTables(t *testing.T) {
+	for name, props := range map[string]string{"fresh": "{}", "reused": reuse("a")} {
+		t.Run(name, func(t *testing.T) {
+			onBackends(t, func(t *testing.T, s *service) {
+				s.deploy(map[string]string{"m.js": `export function f() { return {body: "true"} }`}, "POST /x m.js f "+props)
+				forged := s.tx.copied()
+				forged.Put(tables.Modules, []byte("/m.js"), []byte(`export function f() {
+					const value = ccf.kv.secrets.get(ccf.strToBuf("k"));
+					return {body: value ? ccf.bufToStr(value) : "forged"} }`))
+				s.tx.Put("secrets", []byte("k"), []byte("written after the rekey"))
+				// A request on the forged state may also end after the rollback.
+				for range 2 {
+					if got, err := (replacedTx{fakeTx: forged}).post(s); err != nil || got != "forged" {
+						t.Errorf("on the forged state: got %q, %v, want %q", got, err, "forged")
+					}
+					if got, err := (replacedTx{fakeTx: s.tx, epoch: 1}).post(s); err != nil || got != "true" {
+						t.Errorf("on the true state with the same ID: got %q, %v, want %q", got, err, "true")
+					}
+				}
+			})
+		})
+	}
 }
 
 // A forged script may still run when the node has the true entries, and can log them.
