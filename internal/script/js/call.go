@@ -120,12 +120,17 @@ func (v *vm) timed(c *call, f func() error) error {
 		}
 	}()
 	err := f()
-	if !t.stop() {
+	if !t.stop() || c.timedOut && !isTimeout(err) { // some functions of Promise let a script go on
 		v.broken = true
 		return &Exception{Reason: reasonInterrupted, Timeout: true}
 	}
 	c.timer = nil
 	return err
+}
+
+func isTimeout(err error) bool {
+	x, ok := errors.AsType[*Exception](err)
+	return ok && x.Timeout
 }
 
 // called notes that a function begins, and gives it its own time.

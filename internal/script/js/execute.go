@@ -282,8 +282,9 @@ func (s *scriptApp) callReused(run *call, p *program, e *scriptEndpoint, marker 
 		if !v.broken {
 			v.unlimit()
 			v.free(f)
-			// A job left over would act on the next request's transaction.
-			v.broken = v.g.IsJobPending(v.rt) != 0
+			// A job left over would act on the next request's transaction. And an interrupt can leave
+			// the globals half changed.
+			v.broken = run.timedOut || v.g.IsJobPending(v.rt) != 0
 		}
 		return err
 	})
@@ -380,6 +381,7 @@ func (s *scriptApp) failure(c *app.Context, opts tables.JSRuntimeOptions, err er
 	switch {
 	case x.Timeout:
 		message = messageTimeout
+		c.SetApplyWrites(false) // the host's clock has chosen where the script ended
 	case wrong != nil:
 		message = wrong.message
 	}

@@ -1,0 +1,57 @@
+package js
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"synod/app"
+)
+
+// interruptAfter sets the time limit of scripts.
+func (s *service) interruptAfter(ms int) {
+	s.options(fmt.Sprintf(`{"max_heap_bytes":104857600,"max_stack_bytes":1048576,"max_execution_time_ms":%d,"max_cached_interpreters":10}`, ms))
+}
+
+// The host's clock decides when a script is interrupted. Some built-in functions turn that into a rejected
+// promise, or drop it. The call must still fail, or the host would choose which of its writes are applied.
+func TestInterruptedCallNeverSucceeds(t *testing.T) {
+	for name, code := range map[string]string{
+		"executor":        `new Promise(work)`,
+		"awaited":         `try { await new Promise(work) } catch {}`,
+		"async function":  `(async () => work())()`,
+		"async generator": `try { await (async function* () { work() })().next() } catch {}`,
+		"reaction":        `await Promise.resolve().then(work).catch(() => {})`,
+		"thenable":        `await Promise.allSettled([{ then: work }])`,
+		"Promise.try":     `Promise.try(work)`,
+		"iterator":        `Promise.all({ [Symbol.iterator]: work })`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newService(t, Wasm2Go)
+			s.deploy(map[string]string{"m.js": `function work() { for (;;); }
+				export async function f() { ` + code + `; return {body: "done"} }`}, "POST /x m.js f")
+			s.interruptAfter(20)
+			if got := s.do("POST", "/x", ""); got.Status != 500 || !strings.Contains(got.Body, messageTimeout) {
+				t.Errorf("got %d %s, want 500 and %q", got.Status, got.Body, messageTimeout)
+			}
+		})
+	}
+}
+
+func TestInterruptedCallLeavesNothing(t *testing.T) {
+	s := newService(t, Wasm2Go)
+	s.deploy(map[string]string{"m.js": `let state = "whole";
+		export function change() { ccf.rpc.setApplyWrites(true); state = "half"; for (;;); }
+		export function show() { return {body: state} }`},
+		"POST /change m.js change "+reuse("a"), "POST /show m.js show "+reuse("a"))
+	s.interruptAfter(20)
+	var c *app.Context
+	s.do("POST", "/change", "", func(own *app.Context) { c = own })
+	if keep := c.ForcedWrites(); keep != nil && *keep {
+		t.Error("got writes that are applied despite the timeout, want them dropped")
+	}
+	s.interruptAfter(60_000)
+	if got := s.do("POST", "/show", ""); got.Body != "whole" {
+		t.Errorf("the next call got the global %q, want %q", got.Body, "whole")
+	}
+}
