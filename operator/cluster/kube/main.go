@@ -1,6 +1,6 @@
-// Command kube is a whole Kubernetes in one binary, for tests. It runs the component whose
+// Command kube is a whole Kubernetes in one program, for tests. It runs the component whose
 // name it is called by, through a symbolic link: etcd, kube-apiserver,
-// kube-controller-manager, kube-scheduler, kube-proxy, kubelet or kubectl. One binary links
+// kube-controller-manager, kube-scheduler, kube-proxy, kubelet or kubectl. One program links
 // faster than seven, and takes less room.
 package main
 
