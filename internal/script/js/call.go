@@ -10,6 +10,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/script/js/engine"
 )
 
 var errNoMemory = errors.New("out of linear memory")
@@ -131,6 +132,14 @@ func (v *vm) timed(c *call, f func() error) error {
 func isTimeout(err error) bool {
 	x, ok := errors.AsType[*Exception](err)
 	return ok && x.Timeout
+}
+
+// endAfterTimeout ends a call that may write if err is the timeout of a step with its own time limit.
+// The script could catch an exception, and the host would choose which of its writes are applied.
+func (c *call) endAfterTimeout(err error) {
+	if (c.access == AppReadWrite || c.access == GovReadWrite) && isTimeout(asException(err)) {
+		panic(engine.ErrKilled)
+	}
 }
 
 // called notes that a function begins, and gives it its own time.

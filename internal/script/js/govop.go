@@ -33,6 +33,7 @@ var govOps = []hostOp{
 			return v.throw(typeError, "constitution is empty")
 		}
 		if err := v.eng.checkProposed(c, source); err != nil {
+			c.endAfterTimeout(err)
 			return v.throw(typeError, "%s", err)
 		}
 		return valTrue, true
@@ -48,6 +49,7 @@ var applyOps = []hostOp{
 			return valExc, false
 		}
 		if err := c.timer.without(func() error { return v.eng.refreshBytecode(c) }); err != nil {
+			c.endAfterTimeout(err)
 			return v.throw(internalError, "Failed to refresh bytecode: %s", err)
 		}
 		return valUndef, true

@@ -3,7 +3,9 @@ package js
 import (
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"synod/app"
 )
@@ -53,5 +55,48 @@ func TestInterruptedCallLeavesNothing(t *testing.T) {
 	s.interruptAfter(60_000)
 	if got := s.do("POST", "/show", ""); got.Body != "whole" {
 		t.Errorf("the next call got the global %q, want %q", got.Body, "whole")
+	}
+}
+
+// A script goes on for a while after a promise has caught the interrupt, with its work half done.
+func TestInterruptedScriptLogsNothingMore(t *testing.T) {
+	s := newService(t, Wasm2Go)
+	s.deploy(map[string]string{"m.js": `export function f(request) {
+		const record = {owner: request.body.text()};
+		new Promise(() => { for (;;); delete record.owner });
+		console.log(record);
+		return {} }`}, "POST /x m.js f")
+	s.interruptAfter(20)
+	s.do("POST", "/x", "private-name")
+	if got := strings.Join(s.log.lines(), "\n"); strings.Contains(got, "private-name") {
+		t.Errorf("got the log %q, want it without the owner", got)
+	}
+}
+
+// No script can catch an interrupt, so the host could learn which branch private data has chosen.
+func TestTimeoutLogsNoPlace(t *testing.T) {
+	s := newService(t, Wasm2Go)
+	s.deploy(map[string]string{"branch.js": `export function f(request) {
+		if (request.body.text() === "yes") for (;;) Math.abs(1);
+		else for (;;) Math.abs(2) }`}, "POST /x branch.js f")
+	s.interruptAfter(20)
+	s.do("POST", "/x", "yes")
+	if got := strings.Join(s.log.lines(), "\n"); !strings.Contains(got, "Time limit") || strings.Contains(got, "branch.js") {
+		t.Errorf("got the log %q, want the time limit without a place", got)
+	}
+}
+
+// The check of a constitution has a shorter time limit than its caller.
+func TestScriptThatWritesCannotCatchTheTimeoutOfACheck(t *testing.T) {
+	s := newService(t, Wasm2Go)
+	var ticks atomic.Int64
+	s.eng.ownClock = false
+	s.eng.now = func() time.Time { return time.Unix(0, ticks.Add(int64(DefaultLimits().Execution/100))) }
+	const source = `export function f() { try { ccf.gov.validateConstitution("for (;;);") } catch { return "caught" } }`
+	for access, wantTimeout := range map[Access]bool{GovReadOnly: false, GovReadWrite: true} {
+		out, err := s.eng.CallGov(t.Context(), GovCall{Module: "m", Source: source, Function: "f", Access: access, Tx: s.tx})
+		if isTimeout(err) != wantTimeout {
+			t.Errorf("access %v: got %s, %v, want a timeout: %t", access, out, err, wantTimeout)
+		}
 	}
 }

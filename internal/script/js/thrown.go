@@ -21,6 +21,9 @@ func (s *scriptApp) reportThrown(c *app.Context, x *Exception, details bool) *th
 	switch {
 	case x.Timeout:
 		e.Type = "Time limit"
+		if !details {
+			e.Stack = nil // the host can interrupt any call, and would learn which branch it has taken
+		}
 	case x.Reason == ReasonOutOfMemory:
 		e.Type = "Memory limit"
 	}

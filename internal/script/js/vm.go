@@ -397,8 +397,12 @@ func (v *vm) hostRandom(ptr, n int32) {
 }
 
 // effect notes that a script did what a snapshot must not keep: while a
-// program is loaded for one, that ends the attempt.
+// program is loaded for one, that ends the attempt. It also ends a script that goes on
+// after an interrupt: the log could get data that the interrupted code would have removed.
 func (v *vm) effect() {
+	if v.call != nil && v.call.timedOut {
+		panic(engine.ErrKilled)
+	}
 	if v.call != nil && v.call.recording {
 		panic(errImpure)
 	}
