@@ -50,6 +50,7 @@ func logAt(level slog.Level) func(*vm, *call, args) (value, bool) {
 			}
 			b.WriteString(s)
 		}
+		v.effect() // again: the conversions may have been interrupted
 		if c.quiet {
 			return valUndef, true
 		}

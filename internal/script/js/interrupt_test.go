@@ -59,17 +59,28 @@ func TestInterruptedCallLeavesNothing(t *testing.T) {
 }
 
 // A script goes on for a while after a promise has caught the interrupt, with its work half done.
-func TestInterruptedScriptLogsNothingMore(t *testing.T) {
-	s := newService(t, Wasm2Go)
-	s.deploy(map[string]string{"m.js": `export function f(request) {
-		const record = {owner: request.body.text()};
-		new Promise(() => { for (;;); delete record.owner });
-		console.log(record);
-		return {} }`}, "POST /x m.js f")
-	s.interruptAfter(20)
-	s.do("POST", "/x", "private-name")
-	if got := strings.Join(s.log.lines(), "\n"); strings.Contains(got, "private-name") {
-		t.Errorf("got the log %q, want it without the owner", got)
+func TestInterruptedScriptRevealsNothingMore(t *testing.T) {
+	for name, code := range map[string]string{
+		"log":           `console.log(redacted()); return {}`,
+		"log's toJSON":  `console.log({toJSON: redacted}); return {}`,
+		"header":        `return {headers: redacted()}`,
+		"header getter": `return {headers: {get record() { return JSON.stringify(redacted()) }}}`,
+		"exception":     `throw new Error(JSON.stringify(redacted()))`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newService(t, Wasm2Go)
+			s.deploy(map[string]string{"m.js": `export function f(request) {
+				const record = {owner: request.body.text()};
+				function redacted() { new Promise(() => { for (;;); delete record.owner }); return record }
+				` + code + ` }`}, "POST /x m.js f")
+			s.options(`{"max_heap_bytes":104857600,"max_stack_bytes":1048576,"max_execution_time_ms":20,"log_exception_details":true}`)
+			var c *app.Context
+			s.do("POST", "/x", "private-name", func(own *app.Context) { c = own })
+			// An error response keeps the headers.
+			if got := fmt.Sprint(s.log.lines(), c.Response().Header); strings.Contains(got, "private-name") {
+				t.Errorf("got the log and headers %s, want them without the owner", got)
+			}
+		})
 	}
 }
 

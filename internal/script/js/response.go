@@ -163,6 +163,7 @@ func (v *vm) respondHeaders(c *app.Context, r value) error {
 		if !ok {
 			return v.conversionError("header value type")
 		}
+		v.effect() // the error response after an interrupt would keep the header
 		c.SetHeader(name, val)
 	}
 	return nil

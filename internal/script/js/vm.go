@@ -281,7 +281,8 @@ func (v *vm) describe(x value) *Exception {
 		v.free(stack)
 	}
 	// Describing runs the script's code too, and may be what took too long.
-	if e.Timeout = v.call != nil && v.call.timedOut; e.Timeout && e.Reason == "" {
+	// What a script throws after an interrupt may have data that it has not finished removing.
+	if e.Timeout = v.call != nil && v.call.timedOut; e.Timeout {
 		e.Reason = reasonInterrupted
 	}
 	if e.Reason == "RangeError: Maximum call stack size exceeded" {
@@ -398,7 +399,7 @@ func (v *vm) hostRandom(ptr, n int32) {
 
 // effect notes that a script did what a snapshot must not keep: while a
 // program is loaded for one, that ends the attempt. It also ends a script that goes on
-// after an interrupt: the log could get data that the interrupted code would have removed.
+// after an interrupt: log or response could get data that the interrupted code would have removed.
 func (v *vm) effect() {
 	if v.call != nil && v.call.timedOut {
 		panic(engine.ErrKilled)
