@@ -21,7 +21,7 @@ func (p *Portal) sealed(use string, v any) string {
 	if err != nil {
 		panic(err) // texts and times
 	}
-	return base64.RawURLEncoding.EncodeToString(p.seal.Seal(nil, nil, plain, []byte(use)))
+	return base64.RawURLEncoding.EncodeToString(p.seal.Seal(nil, nil, plain, []byte(use))) //nolint:gosec // this AEAD makes a random nonce itself
 }
 
 // unseal reads a result of sealed into v, and reports whether it is one.

@@ -62,7 +62,7 @@ func newWazeroRuntime(ctx context.Context) (*wazeroRuntime, error) {
 	}
 	wasi := rt.NewHostModuleBuilder("wasi_snapshot_preview1")
 	wasi.NewFunctionBuilder().WithFunc(func(ctx context.Context, m api.Module, _ int32, _ int64, out int32) int32 {
-		m.Memory().WriteUint64Le(uint32(out), uint64(host(ctx).hostClock()))
+		m.Memory().WriteUint64Le(uint32(out), uint64(host(ctx).hostClock())) //nolint:gosec // the same bits
 		return 0
 	}).Export("clock_time_get")
 	wasi.NewFunctionBuilder().WithFunc(func(context.Context, int32) int32 { return wasiBadFile }).Export("fd_close")
@@ -130,7 +130,7 @@ func (w *wazeroRuntime) newGuest(ctx context.Context, h hostSide) (guest, error)
 
 func u[T int32 | int64](v T) uint64 {
 	if w, ok := any(v).(int32); ok {
-		return uint64(uint32(w))
+		return api.EncodeI32(w)
 	}
 	return uint64(v)
 }
@@ -156,7 +156,7 @@ func (i *interpreted) Memory() []byte {
 	return b
 }
 
-func (i *interpreted) Writable(at int32, n int) []byte { return i.Memory()[uint32(at):][:n] }
+func (i *interpreted) Writable(at int32, n int) []byte { return i.Memory()[u(at):][:n] }
 
 // Written knows of no writes, so it visits all memory.
 func (i *interpreted) Written(size int, visit func(from, to int)) { visit(0, size) }
@@ -168,12 +168,12 @@ func (i *interpreted) Resize(size int) bool {
 	if n <= 0 {
 		return n == 0
 	}
-	_, ok := m.Grow(uint32(n >> 16))
+	_, ok := m.Grow(uint32(n >> 16)) //nolint:gosec // at most 1 GiB
 	return ok
 }
 
-func (i *interpreted) StackPointer() int32      { return int32(uint32(i.sp.Get())) }
-func (i *interpreted) SetStackPointer(sp int32) { i.sp.Set(uint64(uint32(sp))) }
+func (i *interpreted) StackPointer() int32      { return api.DecodeI32(i.sp.Get()) }
+func (i *interpreted) SetStackPointer(sp int32) { i.sp.Set(u(sp)) }
 func (i *interpreted) ResetGuard()              {}
 func (i *interpreted) Kill()                    {}
 func (i *interpreted) Close()                   { _, _ = i.link.Close(i.ctx), i.mod.Close(i.ctx) }
