@@ -83,6 +83,9 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 	} else {
 		metrics, err = s.callFresh(run, p, e)
 	}
+	if err != nil && run.timedOut && !isTimeout(err) { // a trap after a promise has caught the interrupt
+		err = &Exception{Reason: reasonInterrupted, Timeout: true}
+	}
 	if err != nil {
 		return s.failure(c, opts, err, run.written)
 	}

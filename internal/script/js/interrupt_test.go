@@ -2,6 +2,7 @@ package js
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -66,6 +67,7 @@ func TestInterruptedScriptRevealsNothingMore(t *testing.T) {
 		"header":        `return {headers: redacted()}`,
 		"header getter": `return {headers: {get record() { return JSON.stringify(redacted()) }}}`,
 		"exception":     `throw new Error(JSON.stringify(redacted()))`,
+		"stack":         `const e = new Error("failed"); e.stack += JSON.stringify(redacted()); throw e`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newService(t, Wasm2Go)
@@ -109,5 +111,32 @@ func TestScriptThatWritesCannotCatchTheTimeoutOfACheck(t *testing.T) {
 		if isTimeout(err) != wantTimeout {
 			t.Errorf("access %v: got %s, %v, want a timeout: %t", access, out, err, wantTimeout)
 		}
+	}
+}
+
+// A trap after a caught interrupt must not hide the timeout, which alone overrides setApplyWrites.
+func TestTrapAfterInterruptKeepsNoWrites(t *testing.T) {
+	s := newService(t, Wasm2Go)
+	i := slices.IndexFunc(s.eng.ops, func(op hostOp) bool { return op.name == "ccf.strToBuf" })
+	s.eng.ops[i].run = func(*vm, *call, args) (value, bool) { panic(errNoMemory) }
+	s.deploy(map[string]string{"m.js": `export function f() {
+		ccf.rpc.setApplyWrites(true); new Promise(() => { for (;;); }); ccf.strToBuf("") }`}, "POST /x m.js f")
+	s.interruptAfter(20)
+	var c *app.Context
+	s.do("POST", "/x", "", func(own *app.Context) { c = own })
+	if keep := c.ForcedWrites(); keep != nil && *keep {
+		t.Error("got writes that are applied despite the timeout, want them dropped")
+	}
+}
+
+func TestTimeoutShowsItsPlaceWithDetails(t *testing.T) {
+	s := newService(t, Wasm2Go)
+	var ticks atomic.Int64
+	s.eng.now = func() time.Time { return time.Unix(ticks.Add(1), 0) }
+	s.deploy(map[string]string{"m.js": "\nexport function f() { for (;;) Math.abs(1) }"}, "POST /x m.js f")
+	s.options(`{"max_heap_bytes":104857600,"max_stack_bytes":1048576,"max_execution_time_ms":60000,"log_exception_details":true,"return_exception_details":true}`)
+	body := s.do("POST", "/x", "").Body
+	if log := fmt.Sprint(s.log.lines()); !strings.Contains(body, "m.js:2") || !strings.Contains(log, "m.js:2") {
+		t.Errorf("got the response %s and the log %s, want m.js:2 in both", body, log)
 	}
 }

@@ -11,6 +11,7 @@ import (
 )
 
 // reportThrown describes an uncaught exception and logs it. Without details, nothing of it is private.
+// After a timeout, it replaces the trace of x.
 func (s *scriptApp) reportThrown(c *app.Context, x *Exception, details bool) *thrown.Exception {
 	e := thrown.Describe(x.Reason, x.Trace, details, func(name string) ([]byte, bool) {
 		if !strings.HasPrefix(s.tables.Modules, "public:") {
@@ -21,6 +22,8 @@ func (s *scriptApp) reportThrown(c *app.Context, x *Exception, details bool) *th
 	switch {
 	case x.Timeout:
 		e.Type = "Time limit"
+		// A script can add data to a trace after the interrupt. So log and response get only the places.
+		x.Trace = traceOf(e.Stack)
 		if !details {
 			e.Stack = nil // the host can interrupt any call, and would learn which branch it has taken
 		}
@@ -37,6 +40,15 @@ func (s *scriptApp) reportThrown(c *app.Context, x *Exception, details bool) *th
 	}
 	s.log.LogAttrs(c.Context(), slog.LevelWarn, x.Reason+": "+trace, slog.String("tag", "app"))
 	return e
+}
+
+// traceOf returns a stack trace without the names of functions.
+func traceOf(stack []thrown.Place) string {
+	var b strings.Builder
+	for _, p := range stack {
+		fmt.Fprintf(&b, "    at (%s:%d)\n", p.File, p.Line)
+	}
+	return b.String()
 }
 
 // faultOf returns the error for a failure of a script that has no stack trace.
