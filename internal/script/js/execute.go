@@ -83,9 +83,6 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 	} else {
 		metrics, err = s.callFresh(run, p, e)
 	}
-	if err != nil && run.timedOut && !isTimeout(err) { // a trap after a promise has caught the interrupt
-		err = &Exception{Reason: reasonInterrupted, Timeout: true}
-	}
 	if err != nil {
 		return s.failure(c, opts, err, run.written)
 	}
@@ -285,9 +282,8 @@ func (s *scriptApp) callReused(run *call, p *program, e *scriptEndpoint, marker 
 		if !v.broken {
 			v.unlimit()
 			v.free(f)
-			// A job left over would act on the next request's transaction. And an interrupt can leave
-			// the globals half changed.
-			v.broken = run.timedOut || v.g.IsJobPending(v.rt) != 0
+			// A job left over would act on the next request's transaction.
+			v.broken = v.g.IsJobPending(v.rt) != 0
 		}
 		return err
 	})

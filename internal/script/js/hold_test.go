@@ -17,12 +17,10 @@ func TestNothingRunsWithoutALimit(t *testing.T) {
 			"past.js": `Object.defineProperty(ccf, "historicalState", { set() { ` + forever + ` } }); export function f() { return { body: "done" } }`,
 		}, "GET /kept kept.js f", "GET /reused kept.js f "+reuse("k"),
 			`GET /past past.js f {"mode":"historical"}`, `GET /past/reused past.js f {"mode":"historical","interpreter_reuse":{"key":"p"}}`)
-		for _, path := range []string{"/kept", "/reused", "/reused"} {
-			if a := s.do("GET", path, ""); a.Body != "done" {
-				t.Errorf("%v: got %v; want body \"done\"", path, a)
-			}
+		if a := s.do("GET", "/kept", ""); a.Body != "done" {
+			t.Errorf("/kept: got %v; want body \"done\"", a)
 		}
-		for _, path := range []string{"/past", "/past/reused"} {
+		for _, path := range []string{"/reused", "/reused", "/past", "/past/reused"} {
 			if a := s.do("GET", path, ""); a.Status != 500 || !strings.Contains(a.Body, messageTimeout) {
 				t.Errorf("%v: got %v; want status 500, %q in the body", path, a, messageTimeout)
 			}

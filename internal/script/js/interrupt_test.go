@@ -140,3 +140,19 @@ func TestTimeoutShowsItsPlaceWithDetails(t *testing.T) {
 		t.Errorf("got the response %s and the log %s, want m.js:2 in both", body, log)
 	}
 }
+
+// The node reads a request that the script has kept after the handler has returned, which can run getters.
+func TestInterruptedGetterAfterTheHandlerFailsTheCall(t *testing.T) {
+	s := newService(t, Wasm2Go)
+	s.deploy(map[string]string{"m.js": `export function f(r) {
+		globalThis.kept = r;
+		const half = ccf.strToBuf("half");
+		Object.defineProperty(Object.prototype, "cose", {get() { ccf.kv.t.set(half, half); for (;;); }});
+		return {body: "done"} }`}, "POST /x m.js f "+reuse("a"))
+	s.interruptAfter(20)
+	var c *app.Context
+	got := s.do("POST", "/x", "", func(own *app.Context) { c = own })
+	if keep := c.ForcedWrites(); got.Status != 500 || keep == nil || *keep {
+		t.Errorf("got %d %s, want 500 and the writes dropped", got.Status, got.Body)
+	}
+}

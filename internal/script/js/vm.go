@@ -94,7 +94,19 @@ var errImpure = errors.New("module has effects when it is evaluated")
 
 // protect runs f and turns what stopped the engine inside it into a *trap.
 // A panic of what host functions call outside this package goes on.
+//
+// A run that was interrupted anywhere ends as a timeout and loses its instance, whatever f has made
+// of it: the host's clock has chosen how much of the work is done.
 func (v *vm) protect(f func() error) (err error) {
+	defer func() {
+		if v.call == nil || !v.call.timedOut {
+			return
+		}
+		v.broken = true
+		if !isTimeout(err) {
+			err = &Exception{Reason: reasonInterrupted, Timeout: true}
+		}
+	}()
 	defer func() {
 		r := recover()
 		if r == nil {
