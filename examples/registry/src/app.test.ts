@@ -105,7 +105,11 @@ test('a statement that comes again keeps its entry', () => {
   post(acme.sign('a', 'newer'))
   for (const again of [statement, writeSign1(readSign1(statement, 'It'), new Map([['note', 'unsigned']]))]) {
     const response = post(again)
-    expect([response.status, response.json(), response.headers.location]).toEqual([200, { index: 0 }, first.headers.location])
+    expect([response.status, response.json(), response.headers.location]).toEqual([
+      200,
+      { index: 0 },
+      first.headers.location,
+    ])
   }
   refuses(acme.sign('a'), 409, 'with another signature')
 })
