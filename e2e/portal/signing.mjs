@@ -48,7 +48,11 @@ const lie = (on, pattern, change) => on.route(pattern, async route => {
     await route.fulfill({ response, body: change(await response.text()) })
   } catch {} // the page has left meanwhile
 })
-const honest = () => page.unrouteAll({ behavior: 'ignoreErrors' })
+// The page is left first. It reads again at each event, and would ask the honest server for what a lie has named.
+async function honest() {
+  await page.goto(`${base}/keys`)
+  await page.unrouteAll({ behavior: 'ignoreErrors' })
+}
 
 async function importKey(on, name) {
   const form = on.getByRole('dialog')
