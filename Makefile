@@ -30,7 +30,7 @@ AZURE_DEPS     = e2e/azure/js/node_modules/.package-lock.json
 UNWATCHED      = synod/internal/script/js/engine modernc.org/sqlite/lib crypto/internal/fips140/nistec/fiat crypto/internal/fips140/bigmod
 RACE           = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -short -vet=off -timeout 30m $(UNWATCHED:%='-gcflags=%=-dwarf=false -race=false')
 
-.PHONY: help build portal examples portal-story example-shared-risk example-four-eyes example-registry run sandbox test check types vet unit unit-portal unit-node lifecycle race lint model engine-check linked long mutants hostile hostile-mutants portability operator-test operator-rest fmt fuzz bench benchmarks bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images ccf-suites schemathesis soak upgrade release release-test generate sample needs setup tidy promises clean
+.PHONY: help build portal examples portal-story example-shared-risk example-four-eyes example-registry run sandbox test check types vet unit unit-portal unit-node lifecycle race lint model engine-check linked long mutants hostile hostile-mutants portability operator-test operator-rest fmt fuzz bench benchmarks bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images image-parts image image-test ccf-suites schemathesis soak upgrade release release-test generate sample needs setup tidy promises clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## / { n = split($$1, names, " "); for (i = 1; i <= n; i++) printf "%-21s%s\n", names[i], $$2 }' Makefile
@@ -159,6 +159,17 @@ kubernetes-shell: images ## a shell beside a Kubernetes, to try things on
 images: build ## container images of the binaries in bin/, for tests
 	$(GO) -C operator build -o ../bin/ ./cmd/...
 	$(GO) -C tools/release run ./cmd/images .cache/images
+
+image-parts: ## kernel, firmware and UKI stub of the measured image, from Debian's pinned packages, once
+	tools/image/parts
+
+image: build image-parts ## the measured image of bin/synod-node, into .cache/image/synod
+	rm -rf .cache/image/synod
+	bin/synod image build --parts .cache/image/parts --out .cache/image/synod
+
+image-test: image ## that image in QEMU's emulation: boots, hostile disks, the TPM's registers, a managed network; STORIES=PATTERN selects some
+	tools/needs image
+	$(GO) test -tags e2e,image -vet=off -count=1 -timeout 60m -v -run '$(STORIES)' ./e2e/image
 
 ccf-suites: build ## CCF's own suites on our binaries; needs CCF_TREE=<a checkout of CCF>
 	e2e/ccf/run
