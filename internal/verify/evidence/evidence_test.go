@@ -123,7 +123,7 @@ func TestTDXQuotesAreCheckedAgainstIntelsCollateral(t *testing.T) {
 	}
 	// No policy accepts a quote without collateral.
 	o := options(t)
-	o.Policy = &evidence.Policy{TDX: &evidence.Code{}}
+	o.Policy = &evidence.Policy{TDX: &evidence.TDX{}}
 	if r := check(t, file(t, data+"google-cos-113-tdx-quote.dat"), o); r.Accepted {
 		t.Errorf("an empty policy accepts a quote: %+v", r)
 	}

@@ -33,10 +33,10 @@ type Policy struct {
 	SNP     *SNP    `json:"snp,omitempty"`
 	// SNPEarlier is what may have had the service's key besides SNP, but may no longer run or join.
 	// Its platform flags replace those of SNP.
-	SNPEarlier *SNP  `json:"snp_earlier,omitempty"`
-	TDX        *Code `json:"tdx,omitempty"`
+	SNPEarlier *SNP `json:"snp_earlier,omitempty"`
+	TDX        *TDX `json:"tdx,omitempty"`
 	// AzureCVM uses the firmware versions of SNP.
-	AzureCVM *Code `json:"azure_cvm,omitempty"`
+	AzureCVM *AzureCVM `json:"azure_cvm,omitempty"`
 	// Virtual accepts virtual nodes, which prove nothing.
 	Virtual *Code `json:"virtual,omitempty"`
 	// NodeJoinPolicy has the SHA-256 of scripts that may admit more host data.
@@ -154,7 +154,7 @@ func (p *Policy) check() error {
 	for _, c := range []struct {
 		name string
 		code *Code
-	}{{"tdx", p.TDX}, {"azure_cvm", p.AzureCVM}} {
+	}{{"tdx", p.TDX.code()}, {"azure_cvm", p.AzureCVM.code()}} {
 		if c.code != nil {
 			lists = append(lists, list{c.name + ".host_data", c.code.HostData, sha256Digits}, list{c.name + ".measurements", c.code.Measurements, sha384Digits})
 		}
@@ -241,7 +241,7 @@ func (c *Code) attest() attest.CodePolicy {
 
 // attest returns the policy as the verifier of evidence wants it.
 func (p *Policy) attest() *attest.Policy {
-	out := &attest.Policy{Virtual: p.Virtual.attest(), TDX: p.TDX.attest(), AzureCVM: p.AzureCVM.attest()}
+	out := &attest.Policy{Virtual: p.Virtual.attest(), TDX: p.TDX.code().attest(), AzureCVM: p.AzureCVM.code().attest()}
 	if p.SNP == nil {
 		return out
 	}

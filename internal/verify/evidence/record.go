@@ -106,19 +106,19 @@ func (p *Policy) allow(node *Recorded, o Options) error {
 		return err
 	}
 	runs := fmt.Sprintf("runs on node %.12s", node.NodeID)
-	code := &Code{}
+	var code *Code
 	switch claims.Platform {
 	case attest.PlatformSNP:
 		p.SNP = cmp.Or(p.SNP, &SNP{})
 		code = &p.SNP.Code
 	case attest.PlatformTDX:
-		p.TDX = cmp.Or(p.TDX, code)
-		code = p.TDX
+		p.TDX = cmp.Or(p.TDX, &TDX{})
+		code = &p.TDX.Code
 	case attest.PlatformAzureCVM:
-		p.AzureCVM = cmp.Or(p.AzureCVM, code)
-		code = p.AzureCVM
+		p.AzureCVM = cmp.Or(p.AzureCVM, &AzureCVM{})
+		code = &p.AzureCVM.Code
 	default:
-		p.Virtual = cmp.Or(p.Virtual, code)
+		p.Virtual = cmp.Or(p.Virtual, &Code{})
 		code = p.Virtual
 	}
 	code.HostData = with(code.HostData, hex.EncodeToString(claims.HostData[:]), runs)
