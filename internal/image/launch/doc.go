@@ -1,0 +1,18 @@
+// Package launch defines what the host gives a machine of the measured image, and what it gets back.
+//
+// A node's configuration has three owners there:
+//   - The launch document is equal for all nodes. The evidence has its digest, so members approve it.
+//   - The node's values differ between nodes. Nothing covers them, so only listed keys are accepted.
+//   - The init chooses all paths.
+//
+// Split divides a configuration, and Merge puts one together.
+//
+// Invariants:
+//   - Each key has one owner. The values cannot replace a key of the document.
+//   - A configuration that Merge returns has passed config.Parse without findings. All its paths
+//     are below DataDir, InputDir or OutputDir.
+//
+// The package does no I/O and starts no goroutine.
+//
+// Reading order: launch.go, keys.go, merge.go, split.go, ip.go.
+package launch
