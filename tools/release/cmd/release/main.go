@@ -146,6 +146,9 @@ func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, u
 		if _, err := image.Build(linux, dist); err != nil {
 			return err
 		}
+		if err := writeInitdata(dist, b.source.version); err != nil {
+			return err
+		}
 		if err := b.packOperator(ctx, dist, linux); err != nil {
 			return err
 		}
