@@ -98,6 +98,9 @@ const (
 	// AnnotationDiskCheck is on a Network with a runtime class: whether what its pods write reaches their
 	// disks. Without it, the operator checks again.
 	AnnotationDiskCheck = Group + "/disk-check"
+	// AnnotationNoInitdata is on a Network since a node with evidence has started without initdata, until
+	// one starts with it.
+	AnnotationNoInitdata = Group + "/no-initdata"
 	// AnnotationPinned is on a pod that the operator has asked autoscalers to leave alone.
 	AnnotationPinned = Group + "/pinned"
 	// AnnotationServesSince is on a pod with LabelServes: when it got the label, RFC 3339.

@@ -21,6 +21,8 @@ type Release struct {
 // ReleaseSpec says what to run, and what its nodes prove.
 //
 // +kubebuilder:validation:XValidation:rule="self.image == oldSelf.image && self.hostData == oldSelf.hostData && self.architecture == oldSelf.architecture",message="a release never changes: create another one"
+// +kubebuilder:validation:XValidation:rule="has(self.initdata) == has(oldSelf.initdata) && (!has(self.initdata) || self.initdata == oldSelf.initdata)",message="the initdata of a release never changes: create another release"
+// +kubebuilder:validation:XValidation:rule="!has(self.initdata) || self.image.contains('@sha256:')",message="initdata allows an image by its digest: write the image as NAME@sha256:DIGEST"
 type ReleaseSpec struct {
 	// Image of synod-node. Name it by digest, so that its content cannot change.
 	Image string `json:"image"`
@@ -39,6 +41,11 @@ type ReleaseSpec struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +optional
 	Allow *runtime.RawExtension `json:"allow,omitempty"`
+	// Initdata is the text of the release's file synod-VERSION-initdata.toml, for nodes in Kata
+	// Containers on AMD SEV-SNP. Its SHA-256 is their host data, which Allow must name.
+	// +kubebuilder:validation:MaxLength=65536
+	// +optional
+	Initdata string `json:"initdata,omitempty"`
 	// Current: new networks run this release. If several are current, the newest counts.
 	// +optional
 	Current bool `json:"current,omitempty"`

@@ -77,6 +77,12 @@ spec:
                 description: Image of synod-node. Name it by digest, so that its content
                   cannot change.
                 type: string
+              initdata:
+                description: |-
+                  Initdata is the text of the release's file synod-VERSION-initdata.toml, for nodes in Kata
+                  Containers on AMD SEV-SNP. Its SHA-256 is their host data, which Allow must name.
+                maxLength: 65536
+                type: string
             required:
             - hostData
             - image
@@ -85,6 +91,10 @@ spec:
             - message: 'a release never changes: create another one'
               rule: self.image == oldSelf.image && self.hostData == oldSelf.hostData
                 && self.architecture == oldSelf.architecture
+            - message: 'the initdata of a release never changes: create another release'
+              rule: has(self.initdata) == has(oldSelf.initdata) && (!has(self.initdata) || self.initdata == oldSelf.initdata)
+            - message: 'initdata allows an image by its digest: write the image as NAME@sha256:DIGEST'
+              rule: '!has(self.initdata) || self.image.contains(''@sha256:'')'
         required:
         - spec
         type: object

@@ -137,7 +137,8 @@ func (d *Driver) task(k key, n *v1alpha1.Network, node *disk, name string, args 
 	if name == taskReach { // without a shared file system, Kata returns the report only with this policy
 		c.TerminationMessagePolicy = corev1.TerminationMessageReadFile
 	}
-	if attested(n) && n.Spec.Pod.RuntimeClassName != nil {
+	if confidential(n) {
+		giveInitdata(p, encodeInitdata(taskInitdata))
 		runAsRoot(p) // as the nodes, whose files it reads
 	}
 	return p

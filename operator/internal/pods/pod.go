@@ -90,8 +90,9 @@ func (d *Driver) pod(k key, n *v1alpha1.Network, node *disk) *corev1.Pod {
 	}
 	c.Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: preStopSeconds}}}
 	mountConfig(p, p.Name)
-	if attested(n) && n.Spec.Pod.RuntimeClassName != nil {
+	if confidential(n) {
 		offerDevice(p)
+		giveInitdata(p, node.Initdata)
 	}
 	return p
 }

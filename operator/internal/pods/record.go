@@ -22,6 +22,8 @@ type record struct {
 	Release string      `json:"release"`
 	Image   string      `json:"image"`
 	Args    []string    `json:"args,omitempty"` // before those of the node
+	// Initdata is that of the release, encoded for Kata.
+	Initdata string `json:"initdata,omitempty"`
 	// Architecture is the CPU architecture that the release is for.
 	Architecture string    `json:"architecture,omitempty"`
 	Zone         string    `json:"zone,omitempty"` // the wanted one, until the pod has a machine

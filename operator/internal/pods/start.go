@@ -70,6 +70,9 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 		StartedAt: d.o.Now().UTC(), Files: prepare, Architecture: release.Spec.Architecture, Spare: spec.Join.History != nil,
 		NetworkSince: resource.CreationTimestamp.UTC(), Reader: spec.Join.Reader, Placement: spec.Placement,
 	}}
+	if n.Initdata, err = d.initdataOf(ctx, k, resource, release); err != nil {
+		return driver.Node{}, err
+	}
 	if h := spec.Join.History; h != nil {
 		if err := d.lend(ctx, all, h.Node); err != nil {
 			return driver.Node{}, err

@@ -290,6 +290,7 @@ func describe(o *v1alpha1.Network, s model.Status, now time.Time) {
 			LastTransitionTime: metav1.NewTime(c.Since), ObservedGeneration: s.ObservedRevision,
 		})
 	}
+	to.Conditions = append(to.Conditions, noInitdata(o)...)
 	if !o.DeletionTimestamp.IsZero() && !isDeleted(o) {
 		to.Conditions = append(to.Conditions, blocked(o))
 	}

@@ -1,0 +1,81 @@
+package pods
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"encoding/base64"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"synod/operator/api/v1alpha1"
+)
+
+// annotationInitdata gives Kata a document with the policy for the guest's agent. The document's
+// digest becomes the host data.
+const annotationInitdata = "io.katacontainers.config.hypervisor.cc_init_data"
+
+// taskInitdata is for the pods that work on disks. They handle only files that the host has anyway, so
+// their policy refuses nothing that they need. It exists so that they never have a node's host data,
+// and also start in a guest that refuses everything by default. Members must never allow its digest.
+const taskInitdata = `version = "0.1.0"
+algorithm = "sha256"
+
+[data]
+"policy.rego" = '''
+# For pods that copy and read disks. Never allow this host data in a join policy.
+package agent_policy
+
+default AllowRequestsFailingPolicy := true
+'''
+`
+
+// confidential reports whether a network's nodes prove what they run from virtual machines of their own.
+func confidential(n *v1alpha1.Network) bool {
+	return attested(n) && n.Spec.Pod.RuntimeClassName != nil
+}
+
+// encodeInitdata returns the value of the annotation for a document, "" for none.
+func encodeInitdata(document string) string {
+	if document == "" {
+		return ""
+	}
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, _ = w.Write([]byte(document)) // a buffer takes everything
+	_ = w.Close()
+	return base64.StdEncoding.EncodeToString(packed.Bytes())
+}
+
+// giveInitdata puts encoded initdata on a pod, unless the user has chosen some for all pods.
+func giveInitdata(p *corev1.Pod, encoded string) {
+	if encoded != "" && p.Annotations[annotationInitdata] == "" {
+		p.Annotations[annotationInitdata] = encoded
+	}
+}
+
+// initdataOf returns the encoded initdata that a new node gets from its release. It notes on the
+// Network whether the node has none at all, for the condition NoInitdata.
+func (d *Driver) initdataOf(ctx context.Context, k key, n *v1alpha1.Network, release *v1alpha1.Release) (string, error) {
+	encoded, lacks := "", false
+	if confidential(n) && n.Spec.Pod.Annotations[annotationInitdata] == "" {
+		encoded = encodeInitdata(release.Spec.Initdata)
+		lacks = encoded == ""
+	}
+	if k != k.of() || lacks == metav1.HasAnnotation(n.ObjectMeta, v1alpha1.AnnotationNoInitdata) {
+		return encoded, nil
+	}
+	before := n.DeepCopy()
+	delete(n.Annotations, v1alpha1.AnnotationNoInitdata)
+	if lacks {
+		metav1.SetMetaDataAnnotation(&n.ObjectMeta, v1alpha1.AnnotationNoInitdata, d.o.Now().UTC().Format(time.RFC3339))
+	}
+	if err := d.o.Client.Patch(ctx, n, client.MergeFrom(before)); err != nil {
+		return "", fmt.Errorf("note whether the node has initdata: %w", err)
+	}
+	return encoded, nil
+}

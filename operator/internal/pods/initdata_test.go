@@ -1,0 +1,76 @@
+package pods
+
+import (
+	"compress/gzip"
+	"encoding/base64"
+	"io"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"synod/operator/api/v1alpha1"
+)
+
+// initdataOn reads a pod's initdata as Kata does.
+func initdataOn(t *testing.T, p *corev1.Pod) string {
+	t.Helper()
+	encoded := p.Annotations[annotationInitdata]
+	if encoded == "" {
+		return ""
+	}
+	r, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(encoded)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := io.ReadAll(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestOnlyNodesGetTheInitdataOfTheirRelease(t *testing.T) {
+	b, k := newBench(t), key{"money", "bank"}
+	for _, c := range []struct {
+		name, release, own, node, task string
+		attested, warned               bool
+	}{
+		{name: "none", attested: true, task: taskInitdata, warned: true},
+		{name: "of the release", attested: true, release: "r\n", node: "r\n", task: taskInitdata},
+		{name: "of the user", attested: true, release: "r\n", own: "u", node: "u", task: "u"},
+		{name: "virtual", release: "r\n"},
+	} {
+		b.editSpec(func(s *v1alpha1.NetworkSpec) {
+			useKata(s)
+			s.Pod.Annotations, s.Pod.Attestation = map[string]string{annotationInitdata: encodeInitdata(c.own)}, nil
+			if c.attested {
+				s.Pod.Attestation = &runtime.RawExtension{Raw: []byte(`{"require_hardware":true}`)}
+			}
+		})
+		stored := func() *v1alpha1.Network {
+			n := &v1alpha1.Network{}
+			if err := b.Client.Get(t.Context(), client.ObjectKey{Namespace: "money", Name: "bank"}, n); err != nil {
+				t.Fatal(err)
+			}
+			return n
+		}
+		encoded, err := b.initdataOf(t.Context(), k, stored(), &v1alpha1.Release{Spec: v1alpha1.ReleaseSpec{Initdata: c.release}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		n := stored()
+		node := &disk{claim: b.claim(k, n, 0), record: record{Initdata: encoded}}
+		if got := initdataOn(t, b.Driver.pod(k, n, node)); got != c.node {
+			t.Errorf("%s: the node has %q, want %q", c.name, got, c.node)
+		}
+		if got := initdataOn(t, b.task(k, n, node, taskReach)); got != c.task {
+			t.Errorf("%s: a task has %q, want %q", c.name, got, c.task)
+		}
+		if warned := n.Annotations[v1alpha1.AnnotationNoInitdata] != ""; warned != c.warned {
+			t.Errorf("%s: warned is %t", c.name, warned)
+		}
+	}
+}
