@@ -171,6 +171,9 @@ func (b *builder) share(ctx context.Context, s stage.Stage) error {
 	if err := write(filepath.Join(share, "doc", "THIRD-PARTY-LICENSES.txt"), notices(others)); err != nil {
 		return err
 	}
+	if err := addDeploy(s); err != nil {
+		return err
+	}
 	return document(s)
 }
 
@@ -186,7 +189,6 @@ func document(s stage.Stage) error {
 	for to, from := range map[string]string{
 		"README.md": "README.md", "ARCHITECTURE.md": "ARCHITECTURE.md", "CHANGELOG.md": "CHANGELOG.md",
 		"SECURITY.md": "SECURITY.md", "CONTRIBUTING.md": "CONTRIBUTING.md",
-		"docs/azure-container.json":          "docs/azure-container.json",
 		"docs/reference/management-api.json": "docs/reference/management-api.json",
 		"LICENSE":                            "LICENSE", "share/doc/LICENSE": "LICENSE", // packages and images have the second
 	} {

@@ -1,0 +1,49 @@
+#!/usr/bin/env bash
+# Starts three nodes on Azure's confidential container instances. See ../README.md.
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/../common.sh"
+need GROUP ARCHIVE IMAGE -- az docker
+
+location=$(az group show --name "$GROUP" --query location --output tsv)
+outside=("$NAME-"{0,1,2}".$location.azurecontainer.io")
+inside=("${outside[@]}")
+
+# write_parameters POLICY NODE...
+write_parameters() {
+  local policy=$1 node file
+  shift
+  for node; do
+    for file in "$work/node$node"/*; do
+      jq -Rs --arg node "node$node" --arg name "${file##*/}" '{($node): {($name): @base64}}' "$file"
+    done
+  done | jq -s --arg name "$NAME" --arg image "$IMAGE" --rawfile policy "$policy" '{contentVersion: "1.0.0.0", parameters: ({
+    name: $name, image: $image, policy: ($policy | @base64), nodes: $ARGS.positional, files: (reduce .[] as $f ({}; . * $f))
+  } | map_values({value: .}))}' --jsonargs "$@" >"$work/parameters.json"
+}
+
+create() {
+  local node
+  for node; do
+    write_values "$node" /etc/synod/
+    jq -s '.[0] * .[1]' "$here/node.json" "$work/node$node/values.json" >"$work/node$node/node.json"
+    rm "$work/node$node/values.json"
+  done
+  write_parameters "$work/policy.rego" "$@"
+  az deployment group create --resource-group "$GROUP" --name "$NAME" --template-file "$here/template.json" --parameters "@$work/parameters.json" --output none
+}
+
+if [ ! -e "$work/policy.rego" ]; then
+  # confcom reads an archive only if it has the template's name of the image. Otherwise it asks the registry.
+  loaded=$(docker load --input "$ARCHIVE" | sed -n 's/^Loaded image: //p' | grep -v -e '-arm64$')
+  docker tag "$loaded" "$IMAGE"
+  docker push "$IMAGE"
+  docker save --output "$work/image.tar" "$IMAGE"
+  write_parameters /dev/null
+  jq '(.resources[].properties.confidentialComputeProperties | objects).ccePolicy = ""' "$here/template.json" >"$work/template.json"
+  az confcom acipolicygen --template-file "$work/template.json" --parameters "$work/parameters.json" --tar "$work/image.tar" \
+    --outraw --save-to-file "$work/unchecked.rego" 2>&1 | tee "$work/confcom.log"
+  grep -q 'read from local tar file' "$work/confcom.log" || fail "confcom has not read $ARCHIVE, so its policy may describe another image"
+  mv "$work/unchecked.rego" "$work/policy.rego"
+fi
+write_policy snp --security-policy "$work/policy.rego"
+start_service

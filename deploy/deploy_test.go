@@ -1,0 +1,119 @@
+//go:build linux
+
+package deploy
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"synod/internal/node/config"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func read(path ...string) string { return string(must(os.ReadFile(filepath.Join(path...)))) }
+
+func put(t *testing.T, name, text string) {
+	t.Helper()
+	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// script returns a function that runs a cloud's script in dir. No program that reaches a cloud is real.
+func script(t *testing.T, cloud, dir string) func() (string, error) {
+	t.Helper()
+	for _, program := range []string{"jq", "mke2fs"} {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skipf("the scripts need %s", program)
+		}
+	}
+	bin := t.TempDir()
+	for _, program := range []string{"az", "gcloud", "terraform", "docker", "curl", "qemu-img", "synod"} {
+		if err := os.Symlink(must(filepath.Abs("testdata/fake")), filepath.Join(bin, program)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, name := range []string{"a b_cert.pem", "a b_enc_pubk.pem", "a b_privk.pem", "boot.raw", "launch.json"} {
+		put(t, filepath.Join(dir, name), name)
+	}
+	put(t, filepath.Join(dir, "policy.json"), `{"snp": {}, "tdx": {}, "azure_cvm": {}, "virtual": {}}`)
+	return func() (string, error) {
+		cmd := exec.CommandContext(t.Context(), "bash", must(filepath.Abs(cloud+"/up.sh")))
+		cmd.Dir, cmd.Env = dir, []string{
+			"PATH=" + bin + ":" + os.Getenv("PATH"), "NAME=bank", "MEMBERS=.", "POLICY=policy.json", "IMAGE=.", "ARCHIVE=image.tar",
+			"CONSTITUTION=" + must(filepath.Abs("../constitutions/default")), "GROUP=g", "PROJECT=p", "ZONE=z-a", "CLIENTS=192.0.2.0/24", "DISK_GIB=1",
+		}
+		out, err := cmd.CombinedOutput()
+		return string(out), err
+	}
+}
+
+func TestNodesJoinOnlyAVerifiedService(t *testing.T) {
+	for cloud, template := range map[string]string{"azure-containers": "template.json", "azure-vms": "template.json", "google-tdx": "main.tf"} {
+		t.Run(cloud, func(t *testing.T) {
+			dir := t.TempDir()
+			run, work := script(t, cloud, dir), filepath.Join(dir, "bank")
+			if out, err := run(); err == nil || !strings.Contains(out, "the first node is not verified") {
+				t.Fatalf("got %v, want a refusal:\n%s", err, out)
+			}
+			if early := append(must(filepath.Glob(work+"/node[12]")), must(filepath.Glob(work+"/service_cert.pem"))...); len(early) > 0 {
+				t.Fatalf("%v exist before the first node is verified", early)
+			}
+			if policy := read(work, "policy.json"); strings.Contains(policy, "virtual") || !strings.Contains(policy, "constitution") {
+				t.Errorf("want a policy with the constitution and without virtual code:\n%s", policy)
+			}
+
+			put(t, filepath.Join(dir, "trusted"), "")
+			put(t, filepath.Join(work, "node0", "unchanged"), "")
+			if out, err := run(); err != nil {
+				t.Fatalf("%v:\n%s", err, out)
+			}
+			read(work, "node0", "unchanged") // the second run must not make the first node again
+			if n := strings.Count(read(dir, "calls"), "synod identity verify"); n != 4 {
+				t.Errorf("got %d verifications, want the refused one, and one for each node", n)
+			}
+			if secret := must(filepath.Glob(work + "/node0/*privk*")); len(secret) > 0 {
+				t.Errorf("the node gets %v", secret)
+			}
+			for i := range 3 {
+				checkNode(t, filepath.Join(work, fmt.Sprint("node", i)), i, read(cloud, template))
+			}
+		})
+	}
+}
+
+// checkNode compares a node's configuration with the ports and addresses of a template.
+func checkNode(t *testing.T, dir string, i int, template string) {
+	t.Helper()
+	file := filepath.Join(dir, "node.json")
+	if _, err := os.Stat(file); err != nil { // a VM, whose launch document has the rest
+		merged := must(exec.CommandContext(t.Context(), "jq", "-s", ".[0] * .[1]", "azure-containers/node.json", filepath.Join(dir, "values.json")).Output())
+		put(t, file, string(merged))
+	}
+	c, err := config.Load(file, 0)
+	if err != nil {
+		t.Fatalf("node %d: %v", i, err)
+	}
+	nodes, clients := c.Network.NodeToNode.PublishedAddress, c.Network.RPCInterfaces["main"].PublishedAddress
+	host, nodePort, _ := strings.Cut(nodes, ":")
+	_, clientPort, _ := strings.Cut(clients, ":")
+	if nodePort != "8001" || clientPort != "8000" || !strings.Contains(template, nodePort) || !strings.Contains(template, clientPort) {
+		t.Errorf("node %d publishes %s and %s, which the template does not open", i, nodes, clients)
+	}
+	if host != fmt.Sprintf("bank-%d.westeurope.azurecontainer.io", i) && !strings.Contains(template, `"`+host+`"`) {
+		t.Errorf("the template does not give node %d the address %s", i, host)
+	}
+	if i > 0 && read(dir, "service_cert.pem") != "certificate" {
+		t.Errorf("node %d lacks the verified certificate", i)
+	}
+}

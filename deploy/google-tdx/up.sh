@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# Starts three nodes on Google's machines with Intel TDX. See ../README.md.
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/../common.sh"
+need PROJECT ZONE IMAGE CLIENTS -- terraform mke2fs truncate tar
+
+# apply COUNT has Terraform create what all nodes share, and the first COUNT nodes.
+apply() {
+  jq -n --arg name "$NAME" --arg project "$PROJECT" --arg zone "$ZONE" --arg clients "$CLIENTS" --argjson nodes "$1" \
+    '$ARGS.named' >"$work/terraform.tfvars.json"
+  terraform -chdir="$work" apply -input=false -auto-approve
+}
+
+# pack NAME packs the file disk.raw in the only format that Google takes.
+pack() {
+  tar --format=oldgnu --sparse -czf "$work/$1.tar.gz" -C "$work" disk.raw
+  rm "$work/disk.raw"
+}
+
+create() {
+  local node
+  for node; do
+    if [ "$node" = 0 ]; then
+      write_boot_disk "$work/disk.raw"
+      pack boot
+    fi
+    write_disk "$node" "$work/disk.raw"
+    pack "data$node"
+  done
+  apply $((node + 1))
+}
+
+write_policy tdx
+cp "$here/main.tf" "$work"
+terraform -chdir="$work" init -input=false
+[ -e "$work/boot.tar.gz" ] || apply 0 # the disks need the addresses
+outputs=$(terraform -chdir="$work" output -json)
+read -ra outside <<<"$(jq -r '.outside.value | join(" ")' <<<"$outputs")"
+read -ra inside <<<"$(jq -r '.inside.value | join(" ")' <<<"$outputs")"
+start_service
