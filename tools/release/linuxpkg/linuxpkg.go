@@ -148,7 +148,7 @@ func installed(name, format string) string {
 		return "/usr/share/licenses/synod/LICENSE"
 	case strings.HasPrefix(name, "share/doc/"):
 		return "/usr/share/doc/synod/" + strings.TrimPrefix(name, "share/doc/")
-	case dir == "", strings.HasPrefix(name, "docs/"), strings.HasPrefix(name, "examples/"):
+	case dir == "", strings.HasPrefix(name, "docs/"), strings.HasPrefix(name, "deploy/"), strings.HasPrefix(name, "examples/"):
 		return "/usr/share/doc/synod/" + name
 	}
 	return "" // completions of PowerShell
