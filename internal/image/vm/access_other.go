@@ -1,0 +1,7 @@
+//go:build !linux
+
+package vm
+
+import "io/fs"
+
+func access(string) error { return fs.ErrNotExist }

@@ -1,0 +1,97 @@
+package vm
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"synod/internal/base/hint"
+	"synod/internal/image/launch"
+)
+
+// DiskMin is the size of the smallest data disk, in bytes.
+const DiskMin = 32 << 20
+
+// features are those of the file system. They are listed because the defaults differ between hosts.
+const features = "none,has_journal,ext_attr,dir_index,filetype,extent,64bit,flex_bg,sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum"
+
+// MakeDisk creates the file disk: a data disk of size bytes with the content of dir. The file is sparse,
+// and must not exist.
+func MakeDisk(ctx context.Context, disk, dir string, size int64) error {
+	if size < DiskMin {
+		return fmt.Errorf("a data disk cannot have %d bytes: use at least %d", size, DiskMin)
+	}
+	f, err := os.OpenFile(disk, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600) //nolint:gosec // the caller's own path
+	if err != nil {
+		return fmt.Errorf("make data disk: %w", err)
+	}
+	if err = f.Truncate(size &^ 4095); err == nil {
+		// A new file reads as zeros, so nothing has to be cleared.
+		err = runTool(ctx, f, io.Discard, "mke2fs", "-q", "-F", "-t", "ext4", "-O", features, "-b", "4096", "-I", "256", "-m", "0",
+			"-E", "lazy_journal_init=1,root_owner=0:0", "-L", launch.DiskLabel, "-d", dir)
+	}
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return errors.Join(fmt.Errorf("make data disk of %d MiB: %w", size>>20, err), os.Remove(disk))
+	}
+	return nil
+}
+
+// findTool finds a program of e2fsprogs. The PATH of ordinary users lacks their directories.
+func findTool(lookPath func(string) (string, error), name string) (string, error) {
+	for _, dir := range []string{"", "/usr/sbin", "/sbin"} {
+		if path, err := lookPath(filepath.Join(dir, name)); err == nil {
+			return path, nil
+		}
+	}
+	return "", hint.Add(fmt.Errorf("%s is not installed", name), "install the package e2fsprogs")
+}
+
+// runTool runs a program of e2fsprogs on a disk. It passes the open file, because these programs give ? and =
+// in a path a meaning.
+func runTool(ctx context.Context, disk *os.File, out io.Writer, name string, args ...string) error {
+	path, err := findTool(exec.LookPath, name)
+	if err != nil {
+		return err
+	}
+	var said firstBytes
+	cmd := exec.CommandContext(ctx, path, append(args, "/dev/fd/3")...) //nolint:gosec // no argument comes from a guest, except numbers
+	cmd.Env, cmd.ExtraFiles, cmd.Stdout, cmd.Stderr = []string{"LC_ALL=C"}, []*os.File{disk}, out, &said
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		return fmt.Errorf("%s: %w", name, err)
+	} else if err != nil {
+		return &toolError{name, cmd.ProcessState.ExitCode(), said.String()}
+	}
+	// debugfs prints its version, then its errors, and exits with 0.
+	if _, errs, _ := strings.Cut(said.String(), "\n"); name == "debugfs" && errs != "" {
+		return &toolError{name, 0, errs}
+	}
+	return nil
+}
+
+// toolError is the failure of a program that has run.
+type toolError struct {
+	name string
+	code int
+	said string
+}
+
+func (e *toolError) Error() string {
+	return fmt.Sprintf("%s failed (exit code %d): %q", e.name, e.code, e.said)
+}
+
+// firstBytes keeps the beginning of a program's messages.
+type firstBytes struct{ text []byte }
+
+func (b *firstBytes) Write(p []byte) (int, error) {
+	const most = 400
+	b.text = append(b.text, p[:min(len(p), most-len(b.text))]...)
+	return len(p), nil
+}
+
+func (b *firstBytes) String() string { return string(bytes.TrimSpace(b.text)) }

@@ -1,0 +1,107 @@
+package vm
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"sync"
+	"syscall"
+)
+
+// Limits of a line of a serial port, in bytes. Longer lines arrive in pieces.
+const (
+	logLineMax    = 64 << 10
+	statusLineMax = 256 << 10
+)
+
+// Options say where the output of a machine goes.
+type Options struct {
+	// Log gets the lines of the first serial port, and QEMU's own messages. It must be safe for
+	// concurrent use.
+	Log io.Writer
+	// Status is called with each line of the second serial port: a launch.Status, if the guest is honest.
+	// The line is valid only during the call.
+	Status func(line []byte)
+	// Process has the attributes of QEMU's process; may be nil.
+	Process *syscall.SysProcAttr
+}
+
+// Running is a machine that was started.
+type Running struct {
+	Process *os.Process // of QEMU. To kill it is like a power failure
+
+	cmd     *exec.Cmd
+	monitor io.Writer
+	readers sync.WaitGroup
+}
+
+// Start starts a machine. The caller must call Wait.
+func Start(m Machine, o Options) (*Running, error) {
+	args, err := m.Args()
+	if err != nil {
+		return nil, err
+	}
+	r := &Running{cmd: &exec.Cmd{Path: m.QEMU, Args: append([]string{m.QEMU}, args...), Stderr: o.Log, SysProcAttr: o.Process}}
+	for _, port := range []struct {
+		lineMax int
+		take    func([]byte)
+	}{
+		{logLineMax, func(line []byte) { _, _ = fmt.Fprintf(o.Log, "%s\n", line) }}, // a full disk must not block the guest
+		{statusLineMax, o.Status},
+	} {
+		from, to, err := os.Pipe()
+		if err != nil {
+			return nil, err
+		}
+		defer to.Close() //nolint:errcheck // QEMU has its own copy
+		r.cmd.ExtraFiles = append(r.cmd.ExtraFiles, to)
+		// Goroutine: ends when QEMU has ended, or did not start. Wait waits for it.
+		r.readers.Go(func() {
+			readLines(from, port.lineMax, port.take)
+			_ = from.Close()
+		})
+	}
+	if r.monitor, err = r.cmd.StdinPipe(); err != nil {
+		return nil, err
+	}
+	if err := r.cmd.Start(); err != nil {
+		return nil, fmt.Errorf("start QEMU: %w", err)
+	}
+	r.Process = r.cmd.Process
+	_ = r.execute("qmp_capabilities") // if QEMU has already ended, Wait says why
+	return r, nil
+}
+
+// readLines passes on the lines that are not empty, without the line end of a terminal.
+func readLines(from io.Reader, lineMax int, take func([]byte)) {
+	lines := bufio.NewReaderSize(from, lineMax)
+	for {
+		line, err := lines.ReadSlice('\n')
+		if line = bytes.TrimRight(line, "\r\n"); len(line) > 0 && take != nil {
+			take(line)
+		}
+		if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
+			return
+		}
+	}
+}
+
+func (r *Running) execute(command string) error {
+	_, err := fmt.Fprintf(r.monitor, "{\"execute\":%q}\n", command)
+	return err
+}
+
+// PressPowerButton asks the guest to stop. A guest that is still booting does not notice it.
+func (r *Running) PressPowerButton() error { return r.execute("system_powerdown") }
+
+// Wait waits for the end of QEMU and of its output. QEMU's exit code is 0 whenever the guest has powered
+// off or reset: only the status lines say how the node ended.
+func (r *Running) Wait() *os.ProcessState {
+	_ = r.cmd.Wait() // only the state matters
+	r.readers.Wait()
+	return r.cmd.ProcessState
+}
