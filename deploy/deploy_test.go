@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/image/launch"
 	"synod/internal/node/config"
 )
 
@@ -95,20 +96,27 @@ func TestNodesJoinOnlyAVerifiedService(t *testing.T) {
 // checkNode compares a node's configuration with the ports and addresses of a template.
 func checkNode(t *testing.T, dir string, i int, template string) {
 	t.Helper()
-	file := filepath.Join(dir, "node.json")
-	if _, err := os.Stat(file); err != nil { // a VM, whose launch document has the rest
-		merged := must(exec.CommandContext(t.Context(), "jq", "-s", ".[0] * .[1]", "azure-containers/node.json", filepath.Join(dir, "values.json")).Output())
-		put(t, file, string(merged))
+	text, err := os.ReadFile(filepath.Join(dir, "node.json"))
+	if err != nil { // a VM, whose init makes the configuration
+		n, err := launch.Merge(launch.Default(), []byte(read(dir, launch.ValuesFile)), launch.Options{})
+		if err != nil {
+			t.Fatalf("node %d: %v", i, err)
+		}
+		for _, name := range append(n.Files, launch.DocumentFile) {
+			read(dir, name)
+		}
+		text = n.Config
 	}
-	c, err := config.Load(file, 0)
+	c, err := config.Parse(text)
 	if err != nil {
 		t.Fatalf("node %d: %v", i, err)
 	}
 	nodes, clients := c.Network.NodeToNode.PublishedAddress, c.Network.RPCInterfaces["main"].PublishedAddress
 	host, nodePort, _ := strings.Cut(nodes, ":")
 	_, clientPort, _ := strings.Cut(clients, ":")
-	if nodePort != "8001" || clientPort != "8000" || !strings.Contains(template, nodePort) || !strings.Contains(template, clientPort) {
-		t.Errorf("node %d publishes %s and %s, which the template does not open", i, nodes, clients)
+	if c.Network.NodeToNode.BindAddress != "0.0.0.0:"+nodePort || c.Network.RPCInterfaces["main"].BindAddress != "0.0.0.0:"+clientPort ||
+		!strings.Contains(template, nodePort) || !strings.Contains(template, clientPort) {
+		t.Errorf("node %d publishes %s and %s, which it does not bind or the template does not open", i, nodes, clients)
 	}
 	if host != fmt.Sprintf("bank-%d.westeurope.azurecontainer.io", i) && !strings.Contains(template, `"`+host+`"`) {
 		t.Errorf("the template does not give node %d the address %s", i, host)

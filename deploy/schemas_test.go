@@ -1,10 +1,11 @@
-//go:build e2e && image
+//go:build linux && e2e && image
 
 package deploy
 
 import (
 	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 )
 
@@ -18,4 +19,20 @@ func TestTemplatesFitAzuresSchemas(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	t.Logf("%s", out)
+}
+
+func TestTemplateFitsGooglesProvider(t *testing.T) {
+	plugins := os.Getenv("TERRAFORM_PLUGINS")
+	if plugins == "" {
+		t.Skip("install terraform, and set TERRAFORM_PLUGINS to a directory of plugins with hashicorp/google")
+	}
+	dir := t.TempDir()
+	put(t, filepath.Join(dir, "main.tf"), read("google-tdx/main.tf"))
+	for _, args := range [][]string{{"init", "-plugin-dir=" + plugins}, {"validate"}} { // neither asks a server
+		cmd := exec.CommandContext(t.Context(), "terraform", args...)
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "CHECKPOINT_DISABLE=1")
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+	}
 }
