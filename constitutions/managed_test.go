@@ -280,6 +280,47 @@ func TestManagedHardwareReleases(t *testing.T) {
 	}
 }
 
+// TestManagedReleasesOnOtherPlatforms: as on SEV-SNP, the operator allows no code, and removes only what is replaced.
+func TestManagedReleasesOnOtherPlatforms(t *testing.T) {
+	c := newConsortium(t, tables.ServiceOpen)
+	type args = map[string]any
+	lists := []struct {
+		what, arg, table string
+		bytes            int
+	}{
+		{"tdx_measurement", "measurement", tables.TDXMeasurements, 48}, {"tdx_host_data", "host_data", tables.TDXHostData, 32},
+		{"azure_cvm_measurement", "measurement", tables.AzureCVMMeasurements, 48}, {"azure_cvm_host_data", "host_data", tables.AzureCVMHostData, 32},
+	}
+	allow, disallow := args{"tdx_minimum_tcb_evaluation": []any{"17"}}, args{}
+	for _, l := range lists {
+		allow[l.what], disallow[l.what] = []any{strings.Repeat("ab", l.bytes)}, []any{strings.Repeat("cd", l.bytes)}
+	}
+	c.write(func(tx *kv.Tx) {
+		c.call(tx, js.GovReadWrite, nil, "apply", proposalOf(t, args{"name": "approve_release", "args": args{"release": "r", "allow": allow, "disallow": disallow}}), "id")
+	})
+	tx := c.store.Begin()
+	defer tx.Release()
+	alone := func(name string, a args, want string) {
+		t.Helper()
+		if got := c.resolve("operator", nil, args{"name": name, "args": a}); got != want {
+			t.Errorf("%s %v: got %s, want %s", name, a, got, want)
+		}
+	}
+	for _, l := range lists {
+		now, replaced := strings.Repeat("ab", l.bytes), strings.Repeat("cd", l.bytes)
+		if !tx.Has(l.table, []byte(now)) {
+			t.Errorf("%s lacks the release", l.table)
+		}
+		alone("add_"+l.what, args{l.arg: replaced}, "Open")
+		alone("remove_"+l.what, args{l.arg: now}, "Open")
+		alone("remove_"+l.what, args{l.arg: replaced}, "Accepted")
+	}
+	if got, _ := tx.Get(tables.TDXMinimumTCB, tables.UnitKey()); string(got) != "17" {
+		t.Errorf("got the minimum %q, want 17", got)
+	}
+	alone("set_tdx_minimum_tcb_evaluation", args{"number": 1}, "Open")
+}
+
 // TestWithdrawnReleaseSharesCode withdraws a release. The code that another approved release needs stays.
 // Without it, the nodes of the other release could not join.
 func TestWithdrawnReleaseSharesCode(t *testing.T) {

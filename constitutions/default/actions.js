@@ -283,6 +283,10 @@ const actions = new Map();
   const snpMeasurement = allowList("measurement", kind.string, "nodes.snp.measurements", measured, lowerCase);
   const virtualMeasurement = allowList("measurement", kind.string, "nodes.virtual.measurements", measured);
   const virtualHostData = allowList("host_data", kind.string, "nodes.virtual.host_data", () => IN_SET, lowerCase);
+  const tdxMeasurement = allowList("measurement", kind.hex(96), "synod.tdx_measurements", measured, lowerCase);
+  const tdxHostData = allowList("host_data", kind.id, "synod.tdx_host_data", measured, lowerCase);
+  const azureCvmMeasurement = allowList("measurement", kind.hex(96), "synod.azure_cvm_measurements", measured, lowerCase);
+  const azureCvmHostData = allowList("host_data", kind.id, "synod.azure_cvm_host_data", measured, lowerCase);
 
   // JSON web keys ----------------------------------------------------------------
 
@@ -849,6 +853,27 @@ const actions = new Map();
         dropOtherProposals(proposalId);
       },
     },
+
+    add_tdx_measurement: tdxMeasurement.add,
+    remove_tdx_measurement: tdxMeasurement.remove,
+    add_tdx_host_data: tdxHostData.add,
+    remove_tdx_host_data: tdxHostData.remove,
+
+    // The host chooses Intel's collateral and the clock. Only this number keeps it from showing an old
+    // evaluation, in which broken firmware is still up to date.
+    set_tdx_minimum_tcb_evaluation: {
+      check: wants({ number: kind.between(1, 0xffffffff) }),
+      run(args, proposalId) {
+        row.put("synod.tdx_minimum_tcb_evaluation", args.number);
+        dropOtherProposals(proposalId);
+      },
+    },
+
+    // The firmware, chips and flags of these machines are those of the actions for SEV-SNP.
+    add_azure_cvm_measurement: azureCvmMeasurement.add,
+    remove_azure_cvm_measurement: azureCvmMeasurement.remove,
+    add_azure_cvm_host_data: azureCvmHostData.add,
+    remove_azure_cvm_host_data: azureCvmHostData.remove,
 
     // The policy is a module. Its function apply can admit host data that is not listed.
     set_node_join_policy: {

@@ -20,12 +20,18 @@ const JOINERS = {
   snp_measurement: { add: "add_snp_measurement", remove: "remove_snp_measurement", args: ["measurement"], names: 1 },
   snp_uvm_endorsement: { add: "add_snp_uvm_endorsement", remove: "remove_snp_uvm_endorsement", args: ["did", "feed", "svn"], names: 2 },
   snp_minimum_tcb: { add: "set_snp_minimum_tcb_version_hex", args: ["cpuid", "tcb_version"], names: 1 },
+  tdx_measurement: { add: "add_tdx_measurement", remove: "remove_tdx_measurement", args: ["measurement"], names: 1 },
+  tdx_host_data: { add: "add_tdx_host_data", remove: "remove_tdx_host_data", args: ["host_data"], names: 1 },
+  azure_cvm_measurement: { add: "add_azure_cvm_measurement", remove: "remove_azure_cvm_measurement", args: ["measurement"], names: 1 },
+  azure_cvm_host_data: { add: "add_azure_cvm_host_data", remove: "remove_azure_cvm_host_data", args: ["host_data"], names: 1 },
+  tdx_minimum_tcb_evaluation: { add: "set_tdx_minimum_tcb_evaluation", args: ["number"], names: 1, parse: Number },
 };
 
 // wordsOf splits a code into its arguments. Code with a single argument may contain spaces.
 const wordsOf = ({ args }, code) => (args.length === 1 ? [code] : code.split(" "));
 const nameOf = (joiner, code) => wordsOf(joiner, code).slice(0, joiner.names).join(" ");
-const argsOf = (joiner, code) => Object.fromEntries(wordsOf(joiner, code).map((word, i) => [joiner.args[i], word]));
+const argsOf = (joiner, code) =>
+  Object.fromEntries(wordsOf(joiner, code).map((word, i) => [joiner.args[i], (joiner.parse ?? String)(word)]));
 
 function allowCode(what, code, proposalId) {
   const joiner = JOINERS[what];

@@ -137,6 +137,16 @@ func TestEachDefaultActionHasItsEffect(t *testing.T) {
 		"set_snp_chips, any":                   {before: map[string]string{"synod.snp_chips old": `"AllowedToJoin"`}, name: "set_snp_chips", args: args{"chip_ids": "any"}, rows: map[string]string{"synod.snp_chips old": ""}},
 		"set_snp_platform_flags":               {before: map[string]string{"synod.snp_platform_flags ecc_enabled": "true"}, name: "set_snp_platform_flags", args: args{"flags": args{"smt_enabled": false}}, rows: map[string]string{"synod.snp_platform_flags ecc_enabled": "", "synod.snp_platform_flags smt_enabled": "false"}},
 		"remove_snp_minimum_tcb_version, none": {name: "remove_snp_minimum_tcb_version", args: args{"cpuid": "00a00f11"}, fails: "Failed to apply(): Error: CPUID 00a00f11 not found"},
+
+		"set_tdx_minimum_tcb_evaluation": {name: "set_tdx_minimum_tcb_evaluation", args: args{"number": 17}, rows: map[string]string{"synod.tdx_minimum_tcb_evaluation ": "17"}},
+		"add_tdx_measurement":            {name: "add_tdx_measurement", args: args{"measurement": strings.Repeat("AB", 48)}, rows: map[string]string{"synod.tdx_measurements " + strings.Repeat("ab", 48): `"AllowedToJoin"`}},
+		"remove_tdx_measurement":         {before: map[string]string{"synod.tdx_measurements " + strings.Repeat("ab", 48): `"AllowedToJoin"`}, name: "remove_tdx_measurement", args: args{"measurement": strings.Repeat("AB", 48)}, rows: map[string]string{"synod.tdx_measurements " + strings.Repeat("ab", 48): ""}},
+		"add_tdx_host_data":              {name: "add_tdx_host_data", args: args{"host_data": strings.Repeat("AB", 32)}, rows: map[string]string{"synod.tdx_host_data " + strings.Repeat("ab", 32): `"AllowedToJoin"`}},
+		"remove_tdx_host_data":           {before: map[string]string{"synod.tdx_host_data " + strings.Repeat("ab", 32): `"AllowedToJoin"`}, name: "remove_tdx_host_data", args: args{"host_data": strings.Repeat("AB", 32)}, rows: map[string]string{"synod.tdx_host_data " + strings.Repeat("ab", 32): ""}},
+		"add_azure_cvm_measurement":      {name: "add_azure_cvm_measurement", args: args{"measurement": strings.Repeat("AB", 48)}, rows: map[string]string{"synod.azure_cvm_measurements " + strings.Repeat("ab", 48): `"AllowedToJoin"`}},
+		"remove_azure_cvm_measurement":   {before: map[string]string{"synod.azure_cvm_measurements " + strings.Repeat("ab", 48): `"AllowedToJoin"`}, name: "remove_azure_cvm_measurement", args: args{"measurement": strings.Repeat("AB", 48)}, rows: map[string]string{"synod.azure_cvm_measurements " + strings.Repeat("ab", 48): ""}},
+		"add_azure_cvm_host_data":        {name: "add_azure_cvm_host_data", args: args{"host_data": strings.Repeat("AB", 32)}, rows: map[string]string{"synod.azure_cvm_host_data " + strings.Repeat("ab", 32): `"AllowedToJoin"`}},
+		"remove_azure_cvm_host_data":     {before: map[string]string{"synod.azure_cvm_host_data " + strings.Repeat("ab", 32): `"AllowedToJoin"`}, name: "remove_azure_cvm_host_data", args: args{"host_data": strings.Repeat("AB", 32)}, rows: map[string]string{"synod.azure_cvm_host_data " + strings.Repeat("ab", 32): ""}},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {

@@ -95,6 +95,16 @@ func actionCases(t testing.TB) map[string]actionCase {
 		"assert_service_identity":    {before: map[string]string{"service.info ": `{"status":"Open","cert":` + quote(someone.CertPEM) + `}`}, good: args{"service_identity": someone.CertPEM}, bad: map[string][]any{"service_identity": append([]any{newMember(t).CertPEM}, badCert...)}, omit: []string{"service_identity"}},
 		"set_recovery_threshold":     {good: args{"recovery_threshold": 2}, bad: map[string][]any{"recovery_threshold": {nil, 0, -1, 255, 1.5, "2", true, args{}}}, omit: []string{"recovery_threshold"}},
 		"set_ledger_signatures":      {good: args{"cose_only": true}, bad: map[string][]any{"cose_only": {nil, 0, 1, "", "true", args{}, []any{true}}}, omit: []string{"cose_only"}},
+
+		"add_tdx_measurement":            {drops: true, good: args{"measurement": strings.Repeat("AB", 48)}, omit: []string{"measurement"}, bad: map[string][]any{"measurement": {nil, 1, "", "ab", strings.Repeat("xy", 48)}}},
+		"remove_tdx_measurement":         {good: args{"measurement": strings.Repeat("AB", 48)}, omit: []string{"measurement"}, bad: map[string][]any{"measurement": {nil, 1}}},
+		"add_tdx_host_data":              {drops: true, good: args{"host_data": strings.Repeat("AB", 32)}, omit: []string{"host_data"}, bad: map[string][]any{"host_data": {nil, 1, "", "ab", strings.Repeat("xy", 32)}}},
+		"remove_tdx_host_data":           {good: args{"host_data": strings.Repeat("AB", 32)}, omit: []string{"host_data"}, bad: map[string][]any{"host_data": {nil, 1}}},
+		"add_azure_cvm_measurement":      {drops: true, good: args{"measurement": strings.Repeat("AB", 48)}, omit: []string{"measurement"}, bad: map[string][]any{"measurement": {nil, 1, "", "ab", strings.Repeat("xy", 48)}}},
+		"remove_azure_cvm_measurement":   {good: args{"measurement": strings.Repeat("AB", 48)}, omit: []string{"measurement"}, bad: map[string][]any{"measurement": {nil, 1}}},
+		"add_azure_cvm_host_data":        {drops: true, good: args{"host_data": strings.Repeat("AB", 32)}, omit: []string{"host_data"}, bad: map[string][]any{"host_data": {nil, 1, "", "ab", strings.Repeat("xy", 32)}}},
+		"remove_azure_cvm_host_data":     {good: args{"host_data": strings.Repeat("AB", 32)}, omit: []string{"host_data"}, bad: map[string][]any{"host_data": {nil, 1}}},
+		"set_tdx_minimum_tcb_evaluation": {drops: true, good: args{"number": 17}, omit: []string{"number"}, bad: map[string][]any{"number": {nil, 0, -1, 1.5, "17", int64(1) << 32}}},
 		"set_snp_chips": {drops: true, good: args{"chip_ids": []any{strings.Repeat("ab", 64), "59790FB1C39F35C1"}}, omit: []string{"chip_ids"}, bad: map[string][]any{"chip_ids": {
 			nil, "", "all", []any{}, []any{1}, []any{"ab"}, []any{strings.Repeat("0", 128)}, []any{"59790fb1c39f35c1" + strings.Repeat("0", 112)},
 		}}},

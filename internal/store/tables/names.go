@@ -106,3 +106,14 @@ const (
 	SNPChips         = "public:ccf.gov.synod.snp_chips"          // chip ID, 128 or 16 hex digits raw → "AllowedToJoin" json; the only SEV-SNP chips that may join; without rows, all may
 	SNPPlatformFlags = "public:ccf.gov.synod.snp_platform_flags" // name of a flag raw → true or false json; the value that a flag of an SEV-SNP machine must have to join
 )
+
+// Synod's own: what may join on platforms that CCF does not have
+//
+// The firmware of Azure's confidential VMs is judged by the tables of SEV-SNP.
+const (
+	TDXMeasurements      = "public:ccf.gov.synod.tdx_measurements"           // 96 hex digits raw → "AllowedToJoin" json; Intel TDX measurements that may join: SHA-384 of MRTD and the four RTMRs
+	TDXHostData          = "public:ccf.gov.synod.tdx_host_data"              // 64 hex digits raw → "AllowedToJoin" json; Intel TDX host data that may join: the first 32 bytes of MRCONFIGID
+	TDXMinimumTCB        = "public:ccf.gov.synod.tdx_minimum_tcb_evaluation" // unit → number json; lowest tcbEvaluationDataNumber of Intel's collateral; without a row, no node on TDX may join
+	AzureCVMMeasurements = "public:ccf.gov.synod.azure_cvm_measurements"     // 96 hex digits raw → "AllowedToJoin" json; measurements of Azure's confidential VMs that may join: SHA-384 of the launch measurement and PCRs 4, 9 and 11
+	AzureCVMHostData     = "public:ccf.gov.synod.azure_cvm_host_data"        // 64 hex digits raw → "AllowedToJoin" json; launch documents of Azure's confidential VMs that may join, by digest
+)

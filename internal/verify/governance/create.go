@@ -47,11 +47,13 @@ var (
 	createTables = []string{
 		tables.Service, tables.Nodes, tables.NodeEndorsedCertificates, tables.NodeCodeIDs, tables.VirtualMeasurements,
 		tables.VirtualHostData, tables.SNPMeasurements, tables.SNPHostData, tables.SNPUVMEndorsements, tables.SNPTCBVersions,
+		tables.TDXMeasurements, tables.TDXHostData, tables.TDXMinimumTCB, tables.AzureCVMMeasurements, tables.AzureCVMHostData,
 		tables.Raft, tables.CCFSigningIdentities, tables.Foundings,
 	}
 	ownTables = []string{ // part of createTables: here, the first node adds rows about its own code
 		tables.NodeEndorsedCertificates, tables.NodeCodeIDs, tables.VirtualMeasurements, tables.VirtualHostData,
 		tables.SNPMeasurements, tables.SNPHostData, tables.SNPUVMEndorsements, tables.SNPTCBVersions, tables.Foundings,
+		tables.TDXMeasurements, tables.TDXHostData, tables.TDXMinimumTCB, tables.AzureCVMMeasurements, tables.AzureCVMHostData,
 	}
 	genesisTables = []string{
 		"public:ccf.internal.values", // of services before 2.0

@@ -169,21 +169,35 @@ func (c *copier) service() error {
 }
 
 // machines copies the rows that restrict where nodes run. Their actions replace all rows, so a
-// preview without them would not show what a proposal gives up.
+// preview without them would not show what a proposal gives up. It also copies the code of the
+// platforms that CCF does not have.
 func (c *copier) machines() error {
 	var policy struct {
 		SNP struct {
 			Chips []string        `json:"chipIds"`
 			Flags map[string]bool `json:"platformFlags"`
 		} `json:"snp"`
+		TDX, AzureCVM struct {
+			HostData, Measurements []string
+			Minimum                json.RawMessage `json:"minimumTcbEvaluationDataNumber"`
+		}
 	}
 	if err := c.read(c.ctx, "service/join-policy", &policy); err != nil {
 		return err
 	}
-	for _, chip := range policy.SNP.Chips {
-		if err := c.json(tables.SNPChips, chip, tables.AllowedToJoin); err != nil {
-			return err
+	for table, keys := range map[string][]string{
+		tables.SNPChips:    policy.SNP.Chips,
+		tables.TDXHostData: policy.TDX.HostData, tables.TDXMeasurements: policy.TDX.Measurements,
+		tables.AzureCVMHostData: policy.AzureCVM.HostData, tables.AzureCVMMeasurements: policy.AzureCVM.Measurements,
+	} {
+		for _, key := range keys {
+			if err := c.json(table, key, tables.AllowedToJoin); err != nil {
+				return err
+			}
 		}
+	}
+	if minimum := policy.TDX.Minimum; minimum != nil {
+		c.raw(tables.TDXMinimumTCB, string(tables.UnitKey()), minimum)
 	}
 	for name, value := range policy.SNP.Flags {
 		if err := c.json(tables.SNPPlatformFlags, name, value); err != nil {

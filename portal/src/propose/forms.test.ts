@@ -134,3 +134,11 @@ test('platform flags keep the present ones, and require the safer value', () => 
     flags: { ecc_enabled: true, smt_enabled: false },
   })
 })
+
+test('code is a digest of the right length', () => {
+  expect(fill('add_tdx_measurement', { digest: ` ${'AB'.repeat(48)} ` }).actions).toEqual([
+    { name: 'add_tdx_measurement', args: { measurement: 'ab'.repeat(48) } },
+  ])
+  expect(fill('add_azure_cvm_host_data', { digest: 'ab'.repeat(48) }).errors.digest).toContain('64 hexadecimal')
+  expect(fill('set_tdx_minimum_tcb_evaluation', { number: '17' }).actions[0]?.args).toEqual({ number: 17 })
+})

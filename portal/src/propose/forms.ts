@@ -88,6 +88,24 @@ function chipsIn(text: string): string[] {
   return ids
 }
 
+const codeForm = (title: string, about: string, arg: string, label: string, digits: number): Form => ({
+  group: 'Code of nodes',
+  title,
+  about,
+  fields: [{ kind: 'text', name: 'digest', label, hint: `${digits} hexadecimal digits, from synod image measure` }],
+  args: r => ({
+    [arg]: r.required('digest', text => {
+      const digest = text.trim().toLowerCase()
+      if (digest.length !== digits || /[^0-9a-f]/.test(digest)) throw new Error(`Use ${digits} hexadecimal digits.`)
+      return digest
+    }),
+  }),
+})
+const allowing = 'A node needs an allowed measurement and allowed host data. This drops all other open proposals.'
+const disallowing = 'Such nodes can no longer join. Nodes that have joined continue to run.'
+const measurement = (title: string, about: string) => codeForm(title, about, 'measurement', 'Measurement', 96)
+const hostData = (title: string, about: string) => codeForm(title, about, 'host_data', 'Host data', 64)
+
 const removal = (group: string, of: 'members' | 'users' | 'issuers', label: string, arg: string, about: string) =>
   ({
     group,
@@ -402,6 +420,22 @@ export const forms = {
     ],
     actions: r => r.required('json', actionsIn) ?? [],
   },
+
+  add_tdx_measurement: measurement('Allow an image on Intel TDX', allowing),
+  remove_tdx_measurement: measurement('Remove an image on Intel TDX', disallowing),
+  add_tdx_host_data: hostData('Allow host data on Intel TDX', allowing),
+  remove_tdx_host_data: hostData('Remove host data on Intel TDX', disallowing),
+  set_tdx_minimum_tcb_evaluation: {
+    group: 'Code of nodes',
+    title: 'Require newer firmware on Intel TDX',
+    about: 'Nodes can join only if this evaluation by Intel, or a later one, has their firmware as up to date.',
+    fields: [{ kind: 'text', name: 'number', label: 'TCB evaluation data number' }],
+    args: r => ({ number: r.whole('number', 1, 2 ** 32 - 1) }),
+  },
+  add_azure_cvm_measurement: measurement('Allow an image on Azure’s VMs', allowing),
+  remove_azure_cvm_measurement: measurement('Remove an image on Azure’s VMs', disallowing),
+  add_azure_cvm_host_data: hostData('Allow host data on Azure’s VMs', allowing),
+  remove_azure_cvm_host_data: hostData('Remove host data on Azure’s VMs', disallowing),
 } satisfies Record<string, Form>
 
 export type FormName = keyof typeof forms
