@@ -77,18 +77,15 @@ write_values() {
       subject_alt_names: [[$outside, $inside] | unique[] | (if test("^[0-9.]+$") then "iPAddress:" else "dNSName:" end) + .]}}' >"$dir/values.json"
 }
 
-# write_disk NODE FILE makes a node's data disk.
-write_disk() {
+# write_disks NODE FORMAT SUFFIX makes the disk dataNODE, and with the first node the disk boot.
+write_disks() {
+  if [ "$1" = 0 ]; then
+    rm -f "$work/boot$3"
+    synod image disk boot "$IMAGE" --format "$2" --out "$work/boot$3"
+  fi
   write_values "$1" ""
-  cp "$IMAGE/launch.json" "$work/node$1"
-  rm -f "$2"
-  mke2fs -q -t ext4 -L synod-data -d "$work/node$1" "$2" "${DISK_GIB:-16}G"
-}
-
-# write_boot_disk FILE copies the boot disk. Clouds want whole GiB.
-write_boot_disk() {
-  cp "$IMAGE/boot.raw" "$1"
-  truncate -s %1G "$1"
+  rm -f "$work/data$1$3"
+  synod image disk data --launch "$IMAGE/launch.json" --values "$work/node$1/values.json" --size "${DISK_GIB:-16}" --format "$2" --out "$work/data$1$3"
 }
 
 # get NODE PATH FLAG... waits until a node responds.

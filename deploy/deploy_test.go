@@ -33,18 +33,16 @@ func put(t *testing.T, name, text string) {
 // script returns a function that runs a cloud's script in dir. No program that reaches a cloud is real.
 func script(t *testing.T, cloud, dir string) func() (string, error) {
 	t.Helper()
-	for _, program := range []string{"jq", "mke2fs"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("the scripts need %s", program)
-		}
+	if _, err := exec.LookPath("jq"); err != nil {
+		t.Skip("the scripts need jq")
 	}
 	bin := t.TempDir()
-	for _, program := range []string{"az", "gcloud", "terraform", "docker", "curl", "qemu-img", "synod"} {
+	for _, program := range []string{"az", "gcloud", "terraform", "docker", "curl", "mke2fs", "synod"} {
 		if err := os.Symlink(must(filepath.Abs("testdata/fake")), filepath.Join(bin, program)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for _, name := range []string{"a b_cert.pem", "a b_enc_pubk.pem", "a b_privk.pem", "boot.raw", "launch.json"} {
+	for _, name := range []string{"a b_cert.pem", "a b_enc_pubk.pem", "a b_privk.pem"} {
 		put(t, filepath.Join(dir, name), name)
 	}
 	put(t, filepath.Join(dir, "policy.json"), `{"snp": {}, "tdx": {}, "azure_cvm": {}, "virtual": {}}`)
@@ -102,7 +100,7 @@ func checkNode(t *testing.T, dir string, i int, template string) {
 		if err != nil {
 			t.Fatalf("node %d: %v", i, err)
 		}
-		for _, name := range append(n.Files, launch.DocumentFile) {
+		for _, name := range n.Files {
 			read(dir, name)
 		}
 		text = n.Config

@@ -2,7 +2,7 @@
 # Starts three nodes on Azure's confidential VMs. See ../README.md.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
-need GROUP IMAGE CLIENTS -- az qemu-img mke2fs truncate
+need GROUP IMAGE CLIENTS -- az mke2fs
 
 # deploy NODE... creates what all nodes share, and these nodes. It prints the template's outputs.
 deploy() {
@@ -10,23 +10,18 @@ deploy() {
     --parameters "name=$NAME" "clients=$CLIENTS" "nodes=$(jq -cn '$ARGS.positional' --jsonargs "$@")" --query properties.outputs --output json
 }
 
-# upload NAME uploads the file disk.raw in the only format that Azure takes.
 upload() {
-  qemu-img convert -f raw -O vpc -o subformat=fixed,force_size "$work/disk.raw" "$work/disk.vhd"
   az storage blob upload --account-name "$(jq -r .storage.value "$work/outputs.json")" --auth-mode key --container-name disks \
-    --type page --name "$1.vhd" --file "$work/disk.vhd" --overwrite --output none
-  rm "$work/disk.raw" "$work/disk.vhd"
+    --type page --name "$1" --file "$work/$1" --overwrite --output none
+  rm "$work/$1"
 }
 
 create() {
   local node
   for node; do
-    if [ "$node" = 0 ]; then
-      write_boot_disk "$work/disk.raw"
-      upload boot
-    fi
-    write_disk "$node" "$work/disk.raw"
-    upload "data$node"
+    write_disks "$node" azure .vhd
+    [ "$node" != 0 ] || upload boot.vhd
+    upload "data$node.vhd"
   done
   deploy "$@" >/dev/null
 }

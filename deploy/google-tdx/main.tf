@@ -127,7 +127,7 @@ resource "google_compute_instance" "node" {
     initialize_params {
       image = google_compute_image.disk["boot"].self_link
       type  = "pd-balanced"
-      size  = 10
+      size  = 10 # the measured partition table is for this size
     }
   }
   attached_disk {

@@ -2,7 +2,7 @@
 # Starts three nodes on Google's machines with Intel TDX. See ../README.md.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
-need PROJECT ZONE IMAGE CLIENTS -- terraform mke2fs truncate tar
+need PROJECT ZONE IMAGE CLIENTS -- terraform mke2fs
 
 # apply COUNT has Terraform create what all nodes share, and the first COUNT nodes.
 apply() {
@@ -11,22 +11,9 @@ apply() {
   terraform -chdir="$work" apply -input=false -auto-approve
 }
 
-# pack NAME packs the file disk.raw in the only format that Google takes.
-pack() {
-  tar --format=oldgnu --sparse -czf "$work/$1.tar.gz" -C "$work" disk.raw
-  rm "$work/disk.raw"
-}
-
 create() {
   local node
-  for node; do
-    if [ "$node" = 0 ]; then
-      write_boot_disk "$work/disk.raw"
-      pack boot
-    fi
-    write_disk "$node" "$work/disk.raw"
-    pack "data$node"
-  done
+  for node; do write_disks "$node" google .tar.gz; done
   apply $((node + 1))
 }
 
