@@ -1,0 +1,95 @@
+//go:build e2e && image
+
+package image
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/internal/image/launch"
+	"synod/internal/image/pack"
+	"synod/internal/image/vm"
+)
+
+func TestImageIsUnder40MB(t *testing.T) {
+	for _, packing := range [][]string{{pack.KernelFile, pack.InitrdFile, pack.FirmwareFile}, {pack.UKIFile}} {
+		var size int64
+		for _, name := range packing {
+			info, err := os.Stat(filepath.Join(builtImage, name))
+			succeed(t, err)
+			size += info.Size()
+		}
+		if t.Logf("%v: %d bytes", packing, size); size >= 40e6 {
+			t.Errorf("%v have %d bytes", packing, size)
+		}
+	}
+}
+
+func TestNodeRunsIn256MBAndKeepsItsLedger(t *testing.T) {
+	for name, c := range map[string]struct{ values, line string }{
+		"DHCP":   {"", "address 10.0.2.15/24 dhcp=true"},
+		"static": {`, "ip": {"address": "10.0.2.15/32", "gateway": "10.0.2.2", "dns": ["10.0.2.3"], "mtu": 1460}`, "address 10.0.2.15/32 dhcp=false"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := startFiles(t)
+			succeed(t, os.WriteFile(filepath.Join(dir, launch.ValuesFile), startValues(c.values), 0o600))
+			disk := dataDisk(t, dir, "mkdir ledger", "set_inode_field ledger mode 040000", "set_inode_field ledger uid 7")
+			succeed(t, os.Truncate(disk, 128<<20))
+			g := bootGuest(t, directBoot(launch.CommandLine), disk)
+			awaitCommit(t, g, g.output(t, launch.ServiceCertificateFile))
+			g.pressPowerButton(t)
+			if s := g.end(t); s.Exit == nil || *s.Exit != 0 {
+				t.Fatalf("the machine ended with %+v", s)
+			}
+			for _, want := range []string{c.line, "this machine is virtual", "node stopped"} {
+				if !strings.Contains(g.console(t), want) {
+					t.Errorf("the console lacks %q", want)
+				}
+			}
+			super := debugfs(t, disk, "stats -h")
+			if strings.Contains(super, "needs_recovery") || !regexp.MustCompile(`(?s)Block count: +(131072\n.*Block size: +1024|32768\n.*Block size: +4096)`).MatchString(super) {
+				t.Errorf("the file system is not unmounted, or does not fill the disk:\n%s", super)
+			}
+			to := t.TempDir()
+			succeed(t, vm.ExtractDisk(t.Context(), disk, to, launch.LedgerDir))
+			if files, _ := filepath.Glob(filepath.Join(to, launch.LedgerDir, "ledger_1*")); len(files) == 0 {
+				t.Error("the disk has no ledger")
+			}
+		})
+	}
+}
+
+// awaitCommit waits until the node, with the service's certificate, says that it has committed.
+func awaitCommit(t *testing.T, g *guest, service []byte) {
+	t.Helper()
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(service)
+	client := &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{
+		TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}, DisableKeepAlives: true,
+	}}
+	committed := regexp.MustCompile(`"transaction_id": ?"[1-9]\d*\.[1-9]`)
+	for end, tick := time.Now().Add(time.Minute), time.Tick(200*time.Millisecond); ; <-tick {
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+g.address+"/node/commit", nil)
+		succeed(t, err)
+		var body []byte
+		response, err := client.Do(request)
+		if err == nil {
+			body, err = io.ReadAll(response.Body)
+			_ = response.Body.Close()
+		}
+		if committed.Match(body) {
+			return
+		}
+		if time.Now().After(end) {
+			t.Fatalf("the node has committed nothing: %s, %v", body, err)
+		}
+	}
+}

@@ -1,0 +1,52 @@
+//go:build e2e && image
+
+package image
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"synod/internal/image/launch"
+)
+
+func TestHostileInputStopsTheMachineWithItsReason(t *testing.T) {
+	for name, c := range map[string]struct {
+		edits        []string // commands of debugfs
+		values, line string   // more values, more of the command line
+		moreDisks    int
+		want         string
+	}{
+		"link to proc":      {edits: []string{"rm member.pem", "symlink member.pem /proc/self/environ"}, want: `"member.pem": it is a symbolic link`},
+		"link to dev":       {edits: []string{"symlink ledger /dev"}, want: `"ledger": it is not a directory`},
+		"link to binary":    {edits: []string{"mkdir kept", "symlink kept/ledger_1 /synod-node"}, want: `"kept/ledger_1": it is a symbolic link`},
+		"device file":       {edits: []string{"rm launch.json", "mknod launch.json c 1 5"}, want: `"launch.json": it is a device file`},
+		"damaged directory": {edits: []string{"mkdir snapshots", "zap_block -f snapshots -p 85 0"}, want: `"snapshots": the file system is damaged`},
+		"damaged root":      {edits: []string{"clri <2>"}, want: "the data disk is damaged"},
+		"mount options":     {edits: []string{"ssv mount_opts errors=panic"}, want: "mount options of its own"},
+		"no disk":           {moreDisks: -1, want: "no data disk"},
+		"two disks":         {moreDisks: 1, want: "two disks have the label"},
+		"unknown key":       {values: `, "attestation": {"allow_virtual_nodes": true}`, want: `"attestation" is not one of a node's values`},
+		"environment":       {values: `, "env": {"GODEBUG": "http2debug=2"}`, want: `"env" is not one of a node's values`},
+		"command line":      {line: " CCF_PLATFORM_OVERRIDE=Virtual", want: "command line is not the image's"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := startFiles(t)
+			succeed(t, os.WriteFile(filepath.Join(dir, launch.ValuesFile), startValues(c.values), 0o600))
+			var disks []string
+			for range 1 + c.moreDisks {
+				disks = append(disks, dataDisk(t, dir, c.edits...))
+			}
+			g := bootGuest(t, directBoot(launch.CommandLine+c.line), disks...)
+			s := g.end(t)
+			if !strings.Contains(s.Error, c.want) {
+				t.Fatalf("the machine ended with %+v, want the error %q", s, c.want)
+			}
+			before, fatal, _ := strings.Cut(g.console(t), "[fatal]")
+			if !strings.Contains(fatal, s.Error) || strings.Contains(before, "CCF version") {
+				t.Error("the console lacks the fatal line, or the node has started")
+			}
+		})
+	}
+}
