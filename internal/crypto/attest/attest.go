@@ -4,26 +4,47 @@ import (
 	"context"
 	"crypto"
 	"crypto/sha256"
-	"crypto/sha512"
 	"crypto/x509"
 	"errors"
 	"fmt"
 
+	"synod/internal/crypto/attest/azurecvm"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/attest/tdx"
 )
 
 // Format is the name of an evidence format, as in the table of nodes.
 type Format string
 
 // The formats. OE_SGX_v1 occurs only in old ledgers and is always refused. CCF does not have the
-// last two.
+// last three.
 const (
-	FormatVirtual  Format = "Insecure_Virtual"
-	FormatSNP      Format = "AMD_SEV_SNP_v1"
-	FormatSGX      Format = "OE_SGX_v1"
-	FormatTDX      Format = "INTEL_TDX_v1"         // see package attest/tdx
-	FormatAzureCVM Format = "AZURE_CVM_SEV_SNP_v1" // see package attest/azurecvm
+	FormatVirtual    Format = "Insecure_Virtual"
+	FormatSNP        Format = "AMD_SEV_SNP_v1"
+	FormatSGX        Format = "OE_SGX_v1"
+	FormatTDX        Format = "INTEL_TDX_v1"         // see package attest/tdx
+	FormatAzureCVM   Format = "AZURE_CVM_SEV_SNP_v1" // recorded evidence only; see Verifier.AzureV1
+	FormatAzureCVMv2 Format = "AZURE_CVM_SEV_SNP_v2" // see package attest/azurecvm
 )
+
+// IsHardware reports whether nodes on hardware make evidence in this format.
+func (f Format) IsHardware() bool { return f == FormatSNP || f == FormatTDX || f == FormatAzureCVMv2 }
+
+// Platform returns the platform of a format, or "" if it has none that this binary knows.
+func (f Format) Platform() Platform {
+	switch f {
+	case FormatVirtual:
+		return PlatformVirtual
+	case FormatSNP:
+		return PlatformSNP
+	case FormatTDX:
+		return PlatformTDX
+	case FormatAzureCVM, FormatAzureCVMv2:
+		return PlatformAzureCVM
+	default:
+		return ""
+	}
+}
 
 // Platform is the name of a platform in logs and responses.
 type Platform string
@@ -35,6 +56,11 @@ const (
 	PlatformTDX      Platform = "TDX"
 	PlatformAzureCVM Platform = "AzureCVM"
 )
+
+// IsHardware reports whether the platform's evidence comes from a TEE.
+func (p Platform) IsHardware() bool {
+	return p == PlatformSNP || p == PlatformTDX || p == PlatformAzureCVM
+}
 
 // ReportData is the value that evidence binds to the code.
 type ReportData [sha256.Size]byte
@@ -51,41 +77,32 @@ type Quote struct {
 // Claims has the facts in verified evidence.
 type Claims struct {
 	Platform Platform
-	// Measurement identifies the code. On SEV-SNP it is the launch digest. For virtual
-	// evidence it has the bytes of a fixed text. Its lower-case hex is a node's code_digest.
+	// Measurement identifies the code. On SEV-SNP it is the launch digest; see also TDX and
+	// AzureCVM. For virtual evidence it has the bytes of a fixed text. Its lower-case hex is a
+	// node's code_digest.
 	Measurement []byte
 	// HostData is the value that the host has set at the start. On SEV-SNP it is the SHA-256
 	// of the security policy, on TDX the first 32 bytes of MRCONFIGID, in Azure's confidential
-	// virtual machines the digest of the TPM's registers, for virtual evidence the SHA-256 of
-	// the executable.
+	// virtual machines that of the launch document (in version 1, of the TPM's registers), for
+	// virtual evidence that of the executable.
 	HostData [sha256.Size]byte
 	// SNP is the verified report: TCB, CPU, chip, guest policy, VMPL. It is nil
-	// without SEV-SNP.
+	// without SEV-SNP. Azure's confidential virtual machines have one too.
 	SNP *snp.Report
 	// UVM identifies the endorsement of the utility VM. It is nil if the evidence has none.
 	UVM *snp.UVM
 	// TDX has the registers of an Intel TDX guest. It is nil on other platforms.
 	TDX *TDX
+	// Azure has the registers of an Azure confidential virtual machine. It is nil on other
+	// platforms, and in version 1.
+	Azure *AzureCVM
 }
 
-// TDX has the measurements of an Intel TDX guest.
-type TDX struct {
-	MRTD     [48]byte    // the initial memory: the guest's firmware
-	RTMR     [4][48]byte // extended at run time: settings, kernel, command line, application
-	ConfigID [48]byte    // MRCONFIGID, which the host sets at the start
-	// UpToDate is set if Intel's collateral has this firmware as up to date.
-	UpToDate bool
-}
+// TDX has the measurements of an Intel TDX guest, and what Intel says of its firmware.
+type TDX = tdx.Claims
 
-// Measurement returns the SHA-384 of MRTD and the four RTMRs, in this order.
-func (t *TDX) Measurement() []byte {
-	h := sha512.New384()
-	h.Write(t.MRTD[:])
-	for _, r := range t.RTMR {
-		h.Write(r[:])
-	}
-	return h.Sum(nil)
-}
+// AzureCVM has the measurements of an Azure confidential virtual machine.
+type AzureCVM = azurecvm.Claims
 
 // Driver makes evidence on one platform.
 type Driver interface {
@@ -114,7 +131,7 @@ var (
 	// ErrMeasurement means that the policy does not list the measurement.
 	ErrMeasurement = errors.New("measurement is not in the policy")
 	// ErrTCB means that the firmware is older than the policy's minimum, or that the policy
-	// has no minimum for the CPU.
+	// has no minimum for the CPU. On TDX, the collateral is missing or older than the minimum.
 	ErrTCB = errors.New("TCB version is not accepted")
 	// ErrChip means that the policy lists chips, and not this one.
 	ErrChip = errors.New("chip is not in the policy")

@@ -17,10 +17,17 @@ type Policy struct {
 	Virtual CodePolicy `json:"virtual"`
 	// NodeJoinPolicy is the script that can admit more host data, or "". A Verifier does not run it.
 	NodeJoinPolicy string `json:"nodeJoinPolicy,omitempty"`
-	// TDX and AzureCVM are not in the response: services have no tables for them, and admit no such
-	// nodes. Only policy files of users have them. SNP has the TCB versions for AzureCVM too.
-	TDX      CodePolicy `json:"tdx,omitzero"`
+	// CCF has neither TDX nor AzureCVM. The TCB versions, chips and flags of SNP hold for AzureCVM too.
+	TDX      TDXPolicy  `json:"tdx,omitzero"`
 	AzureCVM CodePolicy `json:"azureCvm,omitzero"`
+}
+
+// TDXPolicy has the rows of the tables public:ccf.gov.synod.tdx_*.
+type TDXPolicy struct {
+	CodePolicy
+	// MinimumEvaluation is the lowest tcbEvaluationDataNumber of Intel's collateral. The host chooses
+	// the collateral and the clock, and old collateral has old firmware as up to date.
+	MinimumEvaluation uint32 `json:"minimumTcbEvaluationDataNumber,omitempty"`
 }
 
 // SNPPolicy has the rows of the tables public:ccf.gov.nodes.snp.* and public:ccf.gov.synod.snp_*.
@@ -100,6 +107,16 @@ func (p *Policy) checkTCB(r *snp.Report) error {
 	}
 	if err := row.Check(r); err != nil {
 		return fmt.Errorf("%w: %w", ErrTCB, err)
+	}
+	return nil
+}
+
+func (p *TDXPolicy) checkTCB(t *TDX) error {
+	switch {
+	case !t.UpToDate:
+		return fmt.Errorf("%w: no collateral for this CPU, so its firmware version is unknown", ErrTCB)
+	case t.Evaluation < p.MinimumEvaluation:
+		return fmt.Errorf("%w: Intel's collateral has the TCB evaluation data number %d, the policy's minimum is %d: give the node newer collateral", ErrTCB, t.Evaluation, p.MinimumEvaluation)
 	}
 	return nil
 }

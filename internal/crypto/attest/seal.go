@@ -47,6 +47,8 @@ const SourceSNPUnbound = "derived by the SEV-SNP firmware from its chip, the mea
 var (
 	// ErrOtherPlatform means that data was sealed on another type of platform.
 	ErrOtherPlatform = errors.New("it was sealed on another type of platform")
+	// ErrNoSealingKey means that the platform derives no keys.
+	ErrNoSealingKey = errors.New("only AMD SEV-SNP derives sealing keys for a guest, not Intel TDX or Azure's confidential virtual machines: run the node without sealed files, and recover with the members' shares")
 	// ErrDebugGuest means that a guest that allows debugging gets no key.
 	ErrDebugGuest = snp.ErrDebugGuest
 )
@@ -55,12 +57,16 @@ var (
 func Seal(d Driver, tcb string) (SealingKey, error) { return SealOn(snp.OpenDevice, d, tcb) }
 
 // SealOn returns the sealing key of a node whose evidence comes from d. On SEV-SNP, the guest
-// device derives it for the TCB version tcb. Other platforms have no versions, and tcb is "".
+// device derives it for the TCB version tcb. The virtual platform has no versions, and tcb
+// is "". Other hardware has no key.
 //
 // A virtual node never gets the device's key. The host chooses the platform, and would else open
 // the secrets of an attested node in a process that follows the rules for development.
 func SealOn(open func() (*snp.Device, error), d Driver, tcb string) (SealingKey, error) {
 	if d.Platform() != PlatformSNP {
+		if d.Platform().IsHardware() {
+			return SealingKey{}, ErrNoSealingKey
+		}
 		if tcb != "" {
 			return SealingKey{}, fmt.Errorf("%w: SEV-SNP, but this node's platform is %s", ErrOtherPlatform, d.Platform())
 		}

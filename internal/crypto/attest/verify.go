@@ -10,7 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/crypto/attest/azurecvm"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/attest/tdx"
 )
 
 // Verifier verifies evidence. The zero value trusts the makers' roots only, and has no policy:
@@ -23,18 +25,16 @@ type Verifier struct {
 	// Nonce is what hardware evidence must have in the second 32 bytes of its report data.
 	// They are zero in the evidence with which a node joins.
 	Nonce [32]byte
-	// SNP has the settings for reports of SEV-SNP.
+	// SNP has the settings for reports of SEV-SNP, also in Azure's confidential virtual machines.
+	// Its Roots hold for TDX too.
 	SNP snp.Verifier
-	// Others verify further formats; see packages attest/tdx and attest/azurecvm.
-	Others []Other
-}
-
-// Other verifies evidence in a format that this package does not know.
-type Other interface {
-	Format() Format
-	// Explain checks the evidence, but neither policy nor report data, which it returns. The
-	// list of steps has at least one element and ends with the first that fails.
-	Explain(q Quote, now time.Time) (Claims, [64]byte, []Step)
+	// Collateral is a user's own for TDX, in place of that in the endorsements.
+	Collateral *tdx.Collateral
+	// Stored checks Intel's collateral as of its own date. It expires after 30 days, and the
+	// ledger keeps that of a node's start. SNP.AllowExpired implies it.
+	Stored bool
+	// AzureV1 also accepts FormatAzureCVM. No node makes it, and its two values mean other things.
+	AzureV1 bool
 }
 
 // Step is the result of one check.
@@ -48,7 +48,7 @@ const (
 	CheckMeasurement   snp.Check = "measurement"
 	CheckTCB           snp.Check = "TCB version"
 	CheckChips         snp.Check = "allowed chips"  // only if the policy lists some
-	CheckPlatformFlags snp.Check = "platform flags" // only if the policy requires some
+	CheckPlatformFlags snp.Check = "platform flags" // only if the policy requires some, or one of TDX is wrong
 	CheckReportData    snp.Check = "report data"
 )
 
@@ -76,29 +76,21 @@ func (v Verifier) Explain(q Quote, want ReportData) []Step {
 
 func (v Verifier) run(q Quote, want ReportData) (claims Claims, steps []Step) {
 	data := make([]byte, 64)
-	switch q.Format {
-	case FormatVirtual:
+	switch {
+	case q.Format == FormatVirtual:
 		c, bound, err := parseVirtual(q.Evidence)
 		steps = append(steps, Step{Check: CheckFormat, Detail: "virtual evidence: it proves nothing about the machine or the code", Err: err})
 		claims = c
 		copy(data, bound[:])
 		copy(data[len(bound):], v.Nonce[:]) // it has no room for a nonce, and proves nothing with it
-	case FormatSNP:
-		claims, steps = v.snp(q)
-		if claims.SNP != nil {
-			data = claims.SNP.Bytes(snp.ReportData)
-		}
+	case q.Format == FormatSNP:
+		claims, data, steps = v.snp(q)
+	case q.Format == FormatTDX:
+		claims, data, steps = v.tdx(q)
+	case q.Format == FormatAzureCVMv2, q.Format == FormatAzureCVM && v.AzureV1:
+		claims, data, steps = v.azure(q)
 	default:
-		at := slices.IndexFunc(v.Others, func(o Other) bool { return o.Format() == q.Format })
-		if at < 0 {
-			return claims, []Step{{Check: CheckFormat, Err: fmt.Errorf("%w: %.40q", ErrUnsupported, q.Format)}}
-		}
-		var bound [64]byte
-		claims, bound, steps = v.Others[at].Explain(q, v.now())
-		if last := &steps[len(steps)-1]; last.Err != nil {
-			last.Err = fmt.Errorf("%w: %w", ErrInvalid, last.Err)
-		}
-		data = bound[:]
+		return claims, []Step{{Check: CheckFormat, Err: fmt.Errorf("%w: %.40q", ErrUnsupported, q.Format)}}
 	}
 	if steps[len(steps)-1].Err != nil {
 		return claims, steps
@@ -114,20 +106,49 @@ func (v Verifier) now() time.Time {
 	return time.Now()
 }
 
-// snp verifies a report as such.
-func (v Verifier) snp(q Quote) (Claims, []Step) {
-	var tcb *string
-	if q.EndorsedTCB != "" {
-		tcb = &q.EndorsedTCB
+func (q *Quote) endorsedTCB() *string {
+	if q.EndorsedTCB == "" {
+		return nil
 	}
-	report, steps := v.SNP.Explain(q.Evidence, q.Endorsements, tcb, v.now())
-	if last := &steps[len(steps)-1]; last.Err != nil {
+	return &q.EndorsedTCB
+}
+
+// invalid reports whether the last step has failed, and then makes its error an ErrInvalid.
+func invalid(steps []Step) bool {
+	last := &steps[len(steps)-1]
+	if last.Err != nil {
 		last.Err = fmt.Errorf("%w: %w", ErrInvalid, last.Err)
-		return Claims{}, steps
+	}
+	return last.Err != nil
+}
+
+// snp verifies a report as such, and also returns its report data. So do the next two.
+func (v Verifier) snp(q Quote) (Claims, []byte, []Step) {
+	report, steps := v.SNP.Explain(q.Evidence, q.Endorsements, q.endorsedTCB(), v.now())
+	if invalid(steps) {
+		return Claims{}, nil, steps
 	}
 	c := Claims{Platform: PlatformSNP, Measurement: bytes.Clone(report.Bytes(snp.Measurement)), SNP: report}
 	copy(c.HostData[:], report.Bytes(snp.HostData))
-	return c, steps
+	return c, report.Bytes(snp.ReportData), steps
+}
+
+func (v Verifier) tdx(q Quote) (Claims, []byte, []Step) {
+	verifier := tdx.Verifier{Roots: v.SNP.Roots, Collateral: v.Collateral, Stored: v.Stored || v.SNP.AllowExpired}
+	t, data, steps := verifier.Explain(q.Evidence, q.Endorsements, v.now())
+	if invalid(steps) {
+		return Claims{}, nil, steps
+	}
+	return Claims{Platform: PlatformTDX, Measurement: t.Measurement(), HostData: [32]byte(t.ConfigID[:]), TDX: t}, data[:], steps
+}
+
+func (v Verifier) azure(q Quote) (Claims, []byte, []Step) {
+	verifier := azurecvm.Verifier{SNP: v.SNP, V1: q.Format == FormatAzureCVM}
+	r, steps := verifier.Explain(q.Evidence, q.Endorsements, q.endorsedTCB(), v.now())
+	if invalid(steps) {
+		return Claims{}, nil, steps
+	}
+	return Claims{Platform: PlatformAzureCVM, Measurement: r.Measurement, HostData: r.HostData, SNP: r.Report, Azure: r.Claims}, r.ReportData[:], steps
 }
 
 // judge checks verified claims against the policy, and adds who endorsed the utility VM.
@@ -165,11 +186,10 @@ func (v Verifier) judge(q Quote, c *Claims) (steps []Step) {
 	}
 	switch {
 	case c.TDX != nil && v.Policy != nil:
-		var err error
-		if !c.TDX.UpToDate {
-			err = fmt.Errorf("%w: no collateral for this CPU, so its firmware version is unknown", ErrTCB)
+		step(CheckTCB, "up to date by Intel's collateral", v.Policy.TDX.checkTCB(c.TDX))
+		if !c.TDX.SEPTVEDisabled {
+			step(CheckPlatformFlags, "SEPT_VE_DISABLE", fmt.Errorf("%w: SEPT_VE_DISABLE is off, so the host can raise exceptions in the guest's kernel: start the guest with it", ErrPlatformFlags))
 		}
-		step(CheckTCB, "up to date by Intel's collateral", err)
 	case c.SNP == nil:
 	case v.Policy != nil:
 		step(CheckTCB, c.SNP.LowestTCB().String(), v.Policy.checkTCB(c.SNP))

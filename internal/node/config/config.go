@@ -88,13 +88,13 @@ type NodeCertificate struct {
 }
 
 // Attestation describes the node's evidence: proof of the code that it runs. A node uses the
-// SEV-SNP hardware of its machine if there is any. In file names, each part can be a variable,
+// TEE of its machine if there is one. In file names, each part can be a variable,
 // such as `$UVM_SECURITY_CONTEXT_DIR/security-policy-base64`.
 type Attestation struct {
-	// Refuse to start on a machine without SEV-SNP. Without this key, the node starts there on
+	// Refuse to start on a machine without a TEE. Without this key, the node starts there on
 	// the virtual platform, which proves nothing. Not in CCF.
 	RequireHardware bool
-	// For the first node of a start or a recovery on SEV-SNP: let members trust virtual nodes, which
+	// For the first node of a start or a recovery on hardware: let members trust virtual nodes, which
 	// then have the service's keys. Without this key, no vote can. The founding statement shows the
 	// choice, and only a recovery changes it. Not in CCF.
 	AllowVirtualNodes bool
@@ -107,7 +107,7 @@ type Attestation struct {
 	// Endorsements of the CPU, base64 of JSON. Without this key:
 	// `host-amd-cert-base64` in `$UVM_SECURITY_CONTEXT_DIR`, if that is set.
 	EndorsementsFile string
-	// Directory in which the node keeps endorsements of the CPU that it has fetched.
+	// Directory in which the node keeps endorsements of the CPU that it has fetched, also Intel's.
 	// Not in CCF.
 	EndorsementsCache   string
 	EndorsementsServers []EndorsementsServer
@@ -115,6 +115,40 @@ type Attestation struct {
 	// CPU. Otherwise it then only logs a warning. The lists come from the servers of type
 	// AMD in snp_endorsements_servers. Not in CCF.
 	RequireRevocationLists bool
+	// Intel's collateral for a node on TDX: base64 of the endorsements of another node with the
+	// same type of CPU. It expires after 30 days. Not in CCF.
+	TDXCollateralFile    string
+	TDXCollateralServers []CollateralServer
+	// SHA-256 of the launch document, in hex. The init of the measured image sets it. Only with
+	// it does a node use the TPM of an Azure confidential virtual machine. Not in CCF.
+	LaunchDocumentSHA256 string
+}
+
+// CollateralServer is a server with Intel's collateral for TDX: Intel's own (PCS), or a cache
+// (PCCS). The node asks the servers in their order, once a day. Not in CCF.
+type CollateralServer struct {
+	// Address of the server, host or host:port. Intel's is `api.trustedservices.intel.com`. Each
+	// part can be a variable.
+	URL string
+	// Where the revocation list of Intel's root is. Intel's server needs
+	// `https://certificates.trustedservices.intel.com/IntelSGXRootCA.der`. Without this key: the
+	// route of a PCCS.
+	RootCRLURL string
+	// Which collateral to get. `early` has firmware as out of date as soon as Intel publishes a fix,
+	// `standard` about a year later.
+	Update string
+	// Attempts after a failure.
+	RetriesMax int64
+}
+
+// Values of CollateralServer.Update.
+const (
+	CollateralStandard = "standard"
+	CollateralEarly    = "early"
+)
+
+func defaultCollateralServer() CollateralServer {
+	return CollateralServer{Update: CollateralStandard, RetriesMax: DefaultEndorsementsRetries}
 }
 
 // EndorsementsServer is a server with endorsements of AMD CPUs. The node asks the

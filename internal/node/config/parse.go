@@ -1,6 +1,11 @@
 package config
 
-import "synod/internal/base/textfile"
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"net/url"
+	"synod/internal/base/textfile"
+)
 
 // Parse reads the text of a configuration file. The error is an *Error with all faults of
 // the text.
@@ -107,6 +112,23 @@ func readAttestation(f *fields, a *Attestation) {
 		v.close()
 		a.EndorsementsServers = append(a.EndorsementsServers, s)
 	})
+	f.str("tdx_collateral_file", &a.TDXCollateralFile, nullable)
+	f.objects("tdx_collateral_servers", optional, func(v *fields) {
+		s := defaultCollateralServer()
+		v.str("url", &s.URL, required)
+		v.str("root_crl_url", &s.RootCRLURL, nullable)
+		if u, err := url.Parse(s.RootCRLURL); s.RootCRLURL != "" && (err != nil || u.Scheme != "https" || u.Host == "") {
+			v.fault("root_crl_url", "is not a URL that begins with https://")
+		}
+		v.enum("update", &s.Update, optional, CollateralStandard, CollateralEarly)
+		v.integer("max_retries_count", &s.RetriesMax, 0)
+		v.close()
+		a.TDXCollateralServers = append(a.TDXCollateralServers, s)
+	})
+	f.str("launch_document_sha256", &a.LaunchDocumentSHA256, nullable)
+	if digest, err := hex.DecodeString(a.LaunchDocumentSHA256); a.LaunchDocumentSHA256 != "" && (err != nil || len(digest) != sha256.Size) {
+		f.fault("launch_document_sha256", "is not 64 hex digits")
+	}
 	f.close()
 }
 

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"synod/internal/crypto/attest"
-	"synod/internal/crypto/attest/azurecvm"
 	"synod/internal/crypto/attest/snp"
 )
 
@@ -74,24 +73,17 @@ func (o *Options) verifier(r *Recorded) (attest.Verifier, attest.Quote, error) {
 	}
 	switch q.Format {
 	case attest.FormatTDX:
-		other, issued, err := tdxVerifier(&o.Endorsements)
-		if err != nil {
-			return v, q, err
+		if v.Collateral = o.Endorsements.collateral(); v.Collateral != nil && at.IsZero() {
+			v.Stored = true
 		}
-		if other != nil {
-			v.Others = []attest.Other{other}
-		}
-		if at.IsZero() {
-			at = issued
-		}
-	case attest.FormatSNP, attest.FormatAzureCVM:
+	case attest.FormatSNP, attest.FormatAzureCVM, attest.FormatAzureCVMv2:
 		if certs := o.Endorsements.chain(); certs != nil {
 			q.Endorsements = certs
 		}
 		if o.Endorsements.uvm != nil {
 			q.UVMEndorsements = o.Endorsements.uvm
 		}
-		v.Others = []attest.Other{azurecvm.Verifier{SNP: settings}}
+		v.AzureV1 = true
 	}
 	v.SNP = settings
 	if !at.IsZero() {

@@ -1,28 +1,31 @@
-//go:build !js
-
 package evidence
 
 import (
-	"bytes"
 	"crypto/x509"
-	"encoding/pem"
-	"net/url"
+	"strings"
+
+	"synod/internal/crypto/attest/tdx"
 )
 
-// issuers returns the issuers of Intel's collateral as a header has them: those of revocation
-// lists are authorities, those of other responses are not.
-func (e *Endorsements) issuers(authorities bool) string {
-	var signer, root []byte
-	for _, c := range e.certs {
-		text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})
-		switch {
-		case bytes.Equal(c.RawIssuer, c.RawSubject):
-			root = text
-		case c.IsCA == authorities:
-			signer = text
+// collateral returns the parts that are Intel's, or nil if there are none.
+func (e *Endorsements) collateral() *tdx.Collateral {
+	if len(e.tcbInfo)+len(e.qeIdentity)+len(e.lists) == 0 {
+		return nil
+	}
+	c := &tdx.Collateral{TCBInfo: e.tcbInfo, QEIdentity: e.qeIdentity}
+	for _, cert := range e.certs {
+		if strings.HasSuffix(cert.Subject.CommonName, "TCB Signing") {
+			c.Signer = cert.Raw
 		}
 	}
-	return url.QueryEscape(string(signer) + string(root))
+	for _, list := range e.lists {
+		if isRootList(list) {
+			c.RootCRL = list
+		} else {
+			c.PCKCRL = list
+		}
+	}
+	return c
 }
 
 // isRootList reports whether a revocation list is of Intel's root.

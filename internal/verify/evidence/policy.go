@@ -241,7 +241,7 @@ func (c *Code) attest() attest.CodePolicy {
 
 // attest returns the policy as the verifier of evidence wants it.
 func (p *Policy) attest() *attest.Policy {
-	out := &attest.Policy{Virtual: p.Virtual.attest(), TDX: p.TDX.code().attest(), AzureCVM: p.AzureCVM.code().attest()}
+	out := &attest.Policy{Virtual: p.Virtual.attest(), TDX: attest.TDXPolicy{CodePolicy: p.TDX.code().attest()}, AzureCVM: p.AzureCVM.code().attest()}
 	if p.SNP == nil {
 		return out
 	}

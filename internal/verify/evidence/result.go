@@ -113,7 +113,7 @@ func advice(check snp.Check, err error, q *attest.Quote) string {
 	switch check {
 	case attest.CheckFormat:
 		if errors.Is(err, attest.ErrUnsupported) {
-			return unsupportedHint
+			return "use a newer release of synod, or the verifier of this platform's maker"
 		}
 		return "fetch the evidence again"
 	case snp.CheckReport:

@@ -1,5 +1,4 @@
 // Package azurecvm verifies the evidence of Azure's confidential virtual machines on AMD SEV-SNP.
-// Add a Verifier to the field Others of attest.Verifier.
 //
 // There, the SEV-SNP report is about Azure's firmware (the paravisor), which runs beside the
 // operating system at VMPL 0 and has a virtual TPM. Four links lead from AMD to the node's key:
@@ -9,9 +8,13 @@
 //  3. This key signs a TPM quote over the platform configuration registers.
 //  4. The quote's qualifying data is the digest of the node's report data.
 //
-// Measurement is that of Azure's firmware. HostData is the quote's digest of the registers PCRs:
-// boot loader, kernel, command line. Azure's firmware has to be trusted to run the TPM.
+// In version 2, which nodes make, the measurement covers Azure's firmware and the image, and the
+// host data is the digest of the launch document. In version 1, the measurement is that of the
+// firmware, and the host data is the quote's digest of all registers. Azure's firmware has to be
+// trusted to run the TPM.
 //
 // All input is untrusted, and its size is limited. The package starts no goroutine, and its
 // functions are safe for concurrent use.
+//
+// Reading order: azurecvm.go, hcl.go, registers.go.
 package azurecvm

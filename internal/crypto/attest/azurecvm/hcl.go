@@ -50,10 +50,17 @@ func parseHCL(b []byte) (hclReport, error) {
 	return hclReport{report: b[hclReportAt:hclDataAt], claims: b[hclClaimsAt:][:size]}, nil
 }
 
-// attestationKey returns the TPM's key from the claims, if the verified report binds them.
-func (h hclReport) attestationKey(report *snp.Report) (*rsa.PublicKey, error) {
+// SNPReport returns the hardware's report in an HCL report, unverified.
+func SNPReport(hcl []byte) ([]byte, error) {
+	h, err := parseHCL(hcl)
+	return h.report, err
+}
+
+// attestationKey returns the TPM's key from the claims, if the verified report binds them, and
+// whether the TPM's state is stored. Older firmware does not say so, and stores it.
+func (h hclReport) attestationKey(report *snp.Report) (key *rsa.PublicKey, persisted bool, err error) {
 	if bound := append(digest(h.claims), make([]byte, 32)...); !bytes.Equal(report.Bytes(snp.ReportData), bound) {
-		return nil, errors.New("the report does not bind the runtime claims")
+		return nil, false, errors.New("the report does not bind the runtime claims")
 	}
 	var claims struct {
 		Keys []struct {
@@ -62,9 +69,13 @@ func (h hclReport) attestationKey(report *snp.Report) (*rsa.PublicKey, error) {
 			E    string `json:"e"`
 			N    string `json:"n"`
 		} `json:"keys"`
+		Machine struct {
+			Persisted bool `json:"tpm-persisted"`
+		} `json:"vm-configuration"`
 	}
+	claims.Machine.Persisted = true
 	if err := json.Unmarshal(h.claims, &claims); err != nil {
-		return nil, fmt.Errorf("read the runtime claims: %w", err)
+		return nil, false, fmt.Errorf("read the runtime claims: %w", err)
 	}
 	for _, k := range claims.Keys {
 		if k.ID != attestationKey || k.Type != "RSA" {
@@ -73,9 +84,9 @@ func (h hclReport) attestationKey(report *snp.Report) (*rsa.PublicKey, error) {
 		n, errN := base64.RawURLEncoding.DecodeString(k.N)
 		e, errE := base64.RawURLEncoding.DecodeString(k.E)
 		if errN != nil || errE != nil || len(n) > modulusBytesMax || len(e) > 4 || len(e) == 0 {
-			return nil, fmt.Errorf("the runtime claims have a malformed key %s", attestationKey)
+			return nil, false, fmt.Errorf("the runtime claims have a malformed key %s", attestationKey)
 		}
-		return &rsa.PublicKey{N: new(big.Int).SetBytes(n), E: int(new(big.Int).SetBytes(e).Int64())}, nil
+		return &rsa.PublicKey{N: new(big.Int).SetBytes(n), E: int(new(big.Int).SetBytes(e).Int64())}, claims.Machine.Persisted, nil
 	}
-	return nil, fmt.Errorf("the runtime claims have no RSA key %s", attestationKey)
+	return nil, false, fmt.Errorf("the runtime claims have no RSA key %s", attestationKey)
 }

@@ -1,11 +1,18 @@
-// Package tdx verifies quotes of Intel TDX, version 4, with github.com/google/go-tdx-guest. That
-// library does not support version 5. Add a Verifier to the field Others of attest.Verifier.
+// Package tdx verifies quotes of Intel TDX, of version 4 and 5, with the standard library.
 //
-// It is a package of its own because the library is large, and does not build for a browser.
-// Verification uses no network: callers pass Intel's collateral. Without collateral for the
-// CPU, only the signature and its chain are checked, the result says so, and no policy
-// accepts the quote.
+// Three links lead from Intel to a guest (a trust domain, TD):
+//
+//  1. Intel's root signs the certificate of the CPU's key (PCK), through an intermediate.
+//  2. The PCK signs the report of the quoting enclave (QE), which binds the attestation key.
+//  3. The attestation key signs the guest's report.
+//
+// Intel's collateral says which quoting enclaves are its own, which firmware is up to date, and
+// which certificates are revoked. Callers pass it: verification uses no network. Without it, only
+// the three links are checked, the result says so, and no policy accepts the quote. Sources: Intel
+// TDX DCAP Quoting Library API, appendix 3; Intel's SGX-TDX-DCAP-QuoteVerificationLibrary.
 //
 // All input is untrusted, and its size is limited. The package starts no goroutine, and its
 // functions are safe for concurrent use.
+//
+// Reading order: verify.go, quote.go, pck.go, collateral.go, tcb.go.
 package tdx
