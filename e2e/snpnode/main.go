@@ -20,6 +20,9 @@
 //
 // If UVM_SECURITY_CONTEXT_DIR is set, the node finds the security policy and the endorsements
 // of the utility VM that this directory has, or none. The host data stays that of the file.
+//
+// Without SYNOD_SIMULATED_SNP, as in a measured image, the node uses the machine that it runs on. It
+// then trusts the root whose Fingerprints were given at the build: -ldflags "-X main.trusted=…".
 package main
 
 import (
@@ -45,6 +48,9 @@ import (
 	"synod/internal/node/logfmt"
 	"synod/internal/node/tee"
 )
+
+// trusted is a simulated.Trusted. The linker sets it.
+var trusted string
 
 func main() {
 	file := flag.String("config", "", "configuration of the node")
@@ -105,6 +111,9 @@ type description struct {
 
 // machine returns the machine that a file describes.
 func machine(file string) (tee.Machine, error) {
+	if file == "" {
+		return tee.Machine{Roots: simulated.Trusted(trusted)}, nil
+	}
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return tee.Machine{}, err

@@ -68,7 +68,7 @@ func (g *Guest) WriteFiles() error {
 // guest's files.
 func (g *Guest) Machine() tee.Machine {
 	return tee.Machine{
-		TSM:    &tsm{guest: g},
+		TSM:    &tsm{provider: "sev_guest", report: g.Report, level: &g.Image.VMPL},
 		Device: func() (*snp.Device, error) { return snp.SimulateDevice(g), nil },
 		LookupEnv: func(name string) (string, bool) {
 			if name != "UVM_SECURITY_CONTEXT_DIR" {

@@ -10,7 +10,9 @@ import (
 
 // tsm behaves as the kernel's directory (linux: drivers/virt/coco/tsm.c).
 type tsm struct {
-	guest *Guest
+	provider string // "": there is no TEE
+	report   func(data [64]byte) ([]byte, error)
+	level    *uint32 // the guest's VMPL; nil without SEV-SNP
 
 	mu      sync.Mutex
 	entries map[string]*entry
@@ -25,6 +27,9 @@ type entry struct {
 func (t *tsm) Mkdir(name string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if t.provider == "" {
+		return syscall.ENXIO
+	}
 	if t.entries[name] != nil {
 		return fs.ErrExist
 	}
@@ -60,15 +65,15 @@ func (t *tsm) Read(name string) ([]byte, error) {
 	case e == nil:
 		return nil, fs.ErrNotExist
 	case attribute == "provider":
-		return []byte("sev_guest\n"), nil
+		return []byte(t.provider + "\n"), nil
 	case attribute == "generation":
 		return []byte(strconv.Itoa(e.writes) + "\n"), nil
-	case attribute == "privlevel_floor":
-		return []byte(strconv.Itoa(int(t.guest.Image.VMPL)) + "\n"), nil
+	case attribute == "privlevel_floor" && t.level != nil:
+		return []byte(strconv.Itoa(int(*t.level)) + "\n"), nil
 	case attribute == "outblob" && e.in == nil:
 		return nil, syscall.EINVAL
 	case attribute == "outblob":
-		return t.guest.Report([64]byte(e.in))
+		return t.report([64]byte(e.in))
 	}
 	return nil, fs.ErrNotExist
 }
@@ -81,7 +86,7 @@ func (t *tsm) Write(name string, data []byte) error {
 	switch {
 	case e == nil:
 		return fs.ErrNotExist
-	case attribute == "privlevel" && string(data) == strconv.Itoa(int(t.guest.Image.VMPL)):
+	case attribute == "privlevel" && t.level != nil && string(data) == strconv.Itoa(int(*t.level)):
 	case attribute == "inblob" && len(data) == 64:
 		e.in = append([]byte(nil), data...)
 	default:

@@ -112,10 +112,10 @@ func (g *Guest) cacheFile(r *snp.Report) string {
 }
 
 // keep writes endorsements to the cache. A node works without it.
-func (g *Guest) keep(ctx context.Context, file string, pem []byte) {
+func (g *Guest) keep(ctx context.Context, file string, content []byte) {
 	err := ledger.Disk().MkdirAll(filepath.Dir(file))
 	if err == nil {
-		err = wholefile.Write(file, pem, 0o644)
+		err = wholefile.Write(file, content, 0o644)
 	}
 	if err != nil {
 		g.log.LogAttrs(ctx, slog.LevelWarn, "cannot keep the endorsements of the CPU; the next start fetches them again",

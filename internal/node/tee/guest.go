@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"time"
 	"unicode/utf8"
 
 	"synod/internal/crypto/attest"
@@ -20,20 +21,22 @@ import (
 // added, and may be empty.
 type reporter func(data [64]byte) (report, table []byte, err error)
 
-// Guest is the SEV-SNP guest that this process runs in. It is an attest.Driver.
+// Guest is the confidential guest that this process runs in. It is an attest.Driver.
 type Guest struct {
-	machine Machine
-	cfg     *config.Attestation
-	log     *slog.Logger
+	machine  Machine
+	cfg      *config.Attestation
+	log      *slog.Logger
+	platform attest.Platform
 
 	policy *securityPolicy // nil: not known
 	uvm    []byte          // endorsements of the utility VM; nil: none
 
 	warned sync.Once // about host data that is zero
 
-	firmware sync.Mutex // guards request and last
-	request  reporter
-	last     []byte // the newest endorsements of the CPU, PEM
+	firmware sync.Mutex // guards the fields below, and the TPM
+	request  reporter   // nil on Azure
+	last     []byte     // the newest endorsements of the CPU: PEM, or Intel's collateral
+	renew    time.Time  // when to look for newer collateral
 }
 
 // securityPolicy is what the host was to run, as the operator or the cloud says. The report
@@ -45,8 +48,11 @@ type securityPolicy struct {
 
 // newGuest reads the files that belong to the evidence. As in CCF, an unreadable file is
 // only logged: the check that needs it fails later.
-func newGuest(m Machine, cfg *config.Attestation, log *slog.Logger, request reporter) (*Guest, error) {
-	g := &Guest{machine: m, cfg: cfg, log: log, request: request}
+func newGuest(m Machine, cfg *config.Attestation, log *slog.Logger, platform attest.Platform, request reporter) (*Guest, error) {
+	g := &Guest{machine: m, cfg: cfg, log: log, platform: platform, request: request}
+	if platform != attest.PlatformSNP {
+		return g, nil
+	}
 	if text, file := g.read("snp_security_policy_file", cfg.SecurityPolicyFile, "security-policy-base64"); text != nil {
 		if !utf8.Valid(text) {
 			return nil, fmt.Errorf("attestation.snp_security_policy_file: the decoded policy in %s is not UTF-8 text", file)
@@ -57,11 +63,14 @@ func newGuest(m Machine, cfg *config.Attestation, log *slog.Logger, request repo
 	return g, nil
 }
 
-// Platform is attest.PlatformSNP.
-func (g *Guest) Platform() attest.Platform { return attest.PlatformSNP }
+// Platform returns the platform that Find has found.
+func (g *Guest) Platform() attest.Platform { return g.platform }
 
-// SealingKey returns an error: attest.Seal gets the key from the guest device.
+// SealingKey returns an error: on SEV-SNP, attest.Seal gets the key from the guest device.
 func (g *Guest) SealingKey() (attest.SealingKey, error) {
+	if g.platform != attest.PlatformSNP {
+		return attest.SealingKey{}, attest.ErrNoSealingKey
+	}
 	return attest.SealingKey{}, fmt.Errorf("SEV-SNP derives sealing keys through %s only: give the node this device", snp.DevicePath)
 }
 
@@ -78,7 +87,19 @@ func (g *Guest) AttestFresh(ctx context.Context, data attest.ReportData, nonce [
 	var both [64]byte
 	copy(both[:], data[:])
 	copy(both[len(data):], nonce[:])
-	report, table, err := g.request(both)
+	switch g.platform {
+	case attest.PlatformTDX:
+		return g.attestTDX(ctx, both)
+	case attest.PlatformAzureCVM:
+		return g.attestAzure(ctx, both)
+	default:
+		return g.attestSNP(ctx, both)
+	}
+}
+
+// attestSNP returns a report with its endorsements. The firmware mutex is held.
+func (g *Guest) attestSNP(ctx context.Context, data [64]byte) (attest.Quote, error) {
+	report, table, err := g.request(data)
 	if err != nil {
 		return attest.Quote{}, fmt.Errorf("request a report from the SEV-SNP firmware: %w", err)
 	}
@@ -107,7 +128,10 @@ func (g *Guest) Check(q attest.Quote, data attest.ReportData) (Proof, error) {
 	if err != nil {
 		return Proof{}, err
 	}
-	if claims.HostData == [32]byte{} {
+	if claims.TDX != nil && !claims.TDX.UpToDate {
+		return Proof{}, fmt.Errorf("%w: the evidence lacks Intel's collateral", attest.ErrTCB)
+	}
+	if claims.Platform == attest.PlatformSNP && claims.HostData == [32]byte{} {
 		g.warned.Do(func() { g.log.LogAttrs(context.Background(), slog.LevelWarn, snp.ZeroHostData) })
 	}
 	p := Proof{Claims: claims}
@@ -129,14 +153,14 @@ func (g *Guest) Check(q attest.Quote, data attest.ReportData) (Proof, error) {
 }
 
 // read returns the decoded content of a file with base64. If the configuration does not name
-// it, it is the file that Azure's confidential containers have. It returns nil if there is
-// none, or if it cannot be read.
+// it, it is the file that Azure's confidential containers have, if they have one. It returns nil
+// if there is none, or if it cannot be read.
 func (g *Guest) read(key, name, azure string) (content []byte, file string) {
 	dir, inAzure := g.machine.lookupEnv(azureDirectory)
 	switch {
 	case name != "":
 		file = g.machine.expandPath(name)
-	case inAzure && dir != "":
+	case inAzure && dir != "" && azure != "":
 		file = dir + "/" + azure
 	default:
 		return nil, ""

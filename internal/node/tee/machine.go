@@ -1,8 +1,10 @@
 package tee
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"os"
@@ -22,6 +24,10 @@ type Machine struct {
 	Device func() (*snp.Device, error)
 	// IsGuest reports whether the kernel knows that it runs on SEV-SNP; nil is snp.IsGuest.
 	IsGuest func() bool
+	// IsTDXGuest is the same for TDX; nil asks the kernel.
+	IsTDXGuest func() bool
+	// TPM opens the TPM; nil is tpm.Open.
+	TPM func() (io.ReadWriteCloser, error)
 	// LookupEnv reads the environment; nil is os.LookupEnv.
 	LookupEnv func(name string) (string, bool)
 	// Web sends requests to endorsements servers; nil is the network.
@@ -92,9 +98,12 @@ func (m Machine) Find(cfg *config.Attestation, log *slog.Logger) (*Guest, error)
 		}
 		return nil, nil
 	default:
-		return nil, fmt.Errorf("%s is %q: nodes run on the platforms %s and %s", overrideVariable, override, overrideSNP, overrideVirtual)
+		return nil, fmt.Errorf("%s is %q: it can select only %s or %s. Remove it, and the node finds its platform", overrideVariable, override, overrideSNP, overrideVirtual)
 	}
-	request, err := m.firmware()
+	platform, request, err := m.firmware()
+	if errors.Is(err, errAbsent) {
+		platform, err = m.withoutFirmware(cfg, log, err)
+	}
 	switch {
 	case err != nil && !errors.Is(err, errAbsent):
 		return nil, fmt.Errorf("%w. To run without hardware evidence, set %s=%s", err, overrideVariable, overrideVirtual)
@@ -104,13 +113,36 @@ func (m Machine) Find(cfg *config.Attestation, log *slog.Logger) (*Guest, error)
 		return nil, fmt.Errorf("%w, but %s is %s: %w", ErrNoHardware, overrideVariable, override, err)
 	case err != nil:
 		return nil, nil //nolint:nilerr // there is no TEE, and nobody wants one
+	case override != "" && platform != attest.PlatformSNP:
+		return nil, fmt.Errorf("%s is %s, but this machine's platform is %s: remove the variable", overrideVariable, override, platform)
 	}
 	if m.Protect != nil {
 		if err := m.Protect(); err != nil {
 			return nil, err
 		}
 	}
-	return newGuest(m, cfg, log, request)
+	return newGuest(m, cfg, log, platform, request)
+}
+
+// withoutFirmware returns the platform of a process that cannot ask the CPU for reports. Outside
+// the measured image there is none, as in release 0.2.0: nothing has bound a launch document to the
+// TPM. A host gains nothing by that: the node's evidence then says that it is virtual.
+func (m Machine) withoutFirmware(cfg *config.Attestation, log *slog.Logger, absent error) (attest.Platform, error) {
+	const hidden = "this machine has Intel TDX, but this process cannot use " + TSMPath + ": mount configfs, and let the node's user make directories there"
+	switch inImage := cfg.LaunchDocumentSHA256 != ""; {
+	case m.isTDXGuest() && inImage:
+		return "", errors.New(hidden)
+	case m.isTDXGuest():
+		log.LogAttrs(context.Background(), slog.LevelWarn, hidden)
+		return "", absent
+	case !inImage:
+		return "", absent
+	}
+	err := m.probeAzure()
+	if errors.Is(err, errAbsent) {
+		return "", errors.Join(absent, err)
+	}
+	return attest.PlatformAzureCVM, err
 }
 
 // Platform returns the platform on which nodes run here, or "Unknown" if there is a TEE that
@@ -130,40 +162,40 @@ func (m Machine) Platform() attest.Platform {
 // errAbsent says that an interface to the firmware does not exist.
 var errAbsent = errors.New("not found")
 
-// firmware returns what asks for reports: configfs-tsm if it works, else the guest device.
-// The error wraps errAbsent only if neither exists, and this is no guest of SEV-SNP: a container
-// has both only if it was given them.
-func (m Machine) firmware() (reporter, error) {
+// firmware returns the platform and what asks for reports: configfs-tsm if it works, else the
+// guest device. The error wraps errAbsent only if neither exists, and this is no guest of SEV-SNP:
+// a container has both only if it was given them.
+func (m Machine) firmware() (attest.Platform, reporter, error) {
 	tsm := m.TSM
 	if tsm == nil {
 		tsm = configfs(TSMPath)
 	}
-	tsmErr := probe(tsm)
+	platform, tsmErr := probe(tsm)
 	if tsmErr == nil {
-		return func(data [64]byte) ([]byte, []byte, error) { return request(tsm, data) }, nil
+		return platform, func(data [64]byte) ([]byte, []byte, error) { return request(tsm, platform, data) }, nil
 	}
 	device, err := m.OpenDevice()
 	switch {
 	case err == nil:
 		// No extended request for the host's table: if the host fails it, Linux refuses all
 		// further requests of this guest.
-		return func(data [64]byte) ([]byte, []byte, error) {
+		return attest.PlatformSNP, func(data [64]byte) ([]byte, []byte, error) {
 			report, err := device.Evidence(data)
 			return report, nil, err
 		}, nil
 	case !errors.Is(err, snp.ErrNoDevice):
-		return nil, errors.Join(present(tsmErr), err)
+		return "", nil, errors.Join(present(tsmErr), err)
 	case !errors.Is(tsmErr, errAbsent):
-		return nil, tsmErr
+		return "", nil, tsmErr
 	}
 	isGuest := m.IsGuest
 	if isGuest == nil {
 		isGuest = snp.IsGuest
 	}
 	if isGuest() {
-		return nil, fmt.Errorf("this machine has AMD SEV-SNP, but this process has neither %s nor %s: give the container the device, or load the kernel module sev-guest", TSMPath, snp.DevicePath)
+		return "", nil, fmt.Errorf("this machine has AMD SEV-SNP, but this process has neither %s nor %s: give the container the device, or load the kernel module sev-guest", TSMPath, snp.DevicePath)
 	}
-	return nil, errors.Join(tsmErr, err)
+	return "", nil, errors.Join(tsmErr, err)
 }
 
 // present drops an error which says that something is absent.

@@ -170,7 +170,7 @@ func (r *Revocations) ask(ctx context.Context, s config.EndorsementsServer, p sn
 	var parts [2][]byte
 	for i, name := range []string{"crl", "cert_chain"} {
 		from := &url.URL{Scheme: scheme, Host: host, Path: "/vcek/v1/" + string(p) + "/" + name}
-		if parts[i], err = get(ctx, client, from, s.Type); err != nil {
+		if parts[i], _, err = get(ctx, client, from, s.Type); err != nil {
 			return l, err
 		}
 	}
@@ -197,7 +197,7 @@ func (m Machine) client() *http.Client {
 	}
 	if c.Transport == nil {
 		// As in CCF, the server's certificate is not verified: it learns no secret, and
-		// what it sends is signed by AMD.
+		// what it sends is signed by AMD or Intel.
 		web := transport.New(&tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true}) //nolint:gosec // see above
 		// Only THIM has no TLS. It responds for the machine that asks, so it gets no proxy.
 		plain := transport.Direct(web.TLSClientConfig)

@@ -83,25 +83,31 @@ func parts(kind string, r *snp.Report) ([]part, error) {
 	return []part{{base + fmt.Sprintf("%x", r.VCEKChipID()), levels, derToPEM}, {base + "cert_chain", nil, asPEM}}, nil
 }
 
-// address returns a server's scheme, host and port. Both parts of HOST:PORT can be
-// variables.
+// address returns a server's scheme, host and port.
 func (m Machine) address(s config.EndorsementsServer) (scheme, host string, err error) {
 	scheme, port := "https", "443"
 	if s.Type == config.EndorsementsTHIM {
 		scheme, port = "http", "80"
 	}
-	host = m.expand(s.URL)
-	if name, given, ok := strings.Cut(s.URL, ":"); ok && !strings.Contains(given, ":") {
+	host, err = m.hostPort("snp_endorsements_servers", s.URL, port)
+	return scheme, host, err
+}
+
+// hostPort returns an address of the configuration's key with a port. Both parts of HOST:PORT can
+// be variables.
+func (m Machine) hostPort(key, address, port string) (host string, err error) {
+	host = m.expand(address)
+	if name, given, ok := strings.Cut(address, ":"); ok && !strings.Contains(given, ":") {
 		host, port = m.expand(name), m.expand(given)
 	} else if ok { // an IPv6 address
-		if host, port, err = net.SplitHostPort(s.URL); err != nil {
-			return "", "", err
+		if host, port, err = net.SplitHostPort(address); err != nil {
+			return "", err
 		}
 	}
 	if number, err := strconv.ParseUint(port, 10, 16); err != nil || number == 0 || host == "" || strings.ContainsAny(host, "/$@?# ") {
-		return "", "", fmt.Errorf("attestation.snp_endorsements_servers: url %q is not HOST or HOST:PORT, or names a variable that is not set", s.URL)
+		return "", fmt.Errorf("attestation.%s: url %q is not HOST or HOST:PORT, or names a variable that is not set", key, address)
 	}
-	return scheme, net.JoinHostPort(strings.Trim(host, "[]"), port), nil
+	return net.JoinHostPort(strings.Trim(host, "[]"), port), nil
 }
 
 // errAgain says that a request can be repeated after a pause.
@@ -120,14 +126,36 @@ func (g *Guest) ask(ctx context.Context, s config.EndorsementsServer, r *snp.Rep
 	if err != nil {
 		return nil, err
 	}
+	var chain []byte
+	var downloads []download
+	for _, p := range todo {
+		downloads = append(downloads, download{&url.URL{Scheme: scheme, Host: host, Path: p.path, RawQuery: p.query.Encode()}, func(body []byte, _ http.Header) error {
+			text, err := p.decode(body)
+			chain = append(chain, text...)
+			return err
+		}})
+	}
+	if err := g.getAll(ctx, s.Type, s.RetriesMax, downloads); err != nil {
+		return nil, err
+	}
+	return chain, nil
+}
+
+// download is one request, and what takes its response.
+type download struct {
+	from *url.URL
+	take func(body []byte, header http.Header) error
+}
+
+// getAll makes requests in their order. retriesMax limits the failures of all together.
+func (g *Guest) getAll(ctx context.Context, kind string, retriesMax int64, todo []download) error {
 	client := g.machine.client()
 	defer client.CloseIdleConnections()
-	var chain []byte
 	for failures := int64(0); len(todo) > 0; {
-		text, err := get(ctx, client, &url.URL{Scheme: scheme, Host: host, Path: todo[0].path, RawQuery: todo[0].query.Encode()}, s.Type)
+		body, header, err := get(ctx, client, todo[0].from, kind)
 		if err == nil {
-			if text, err = todo[0].decode(text); err == nil {
-				chain, todo = append(chain, text...), todo[1:]
+			if err = todo[0].take(body, header); err == nil {
+				todo = todo[1:]
 				continue
 			}
 		}
@@ -135,43 +163,44 @@ func (g *Guest) ask(ctx context.Context, s config.EndorsementsServer, r *snp.Rep
 		if again, ok := errors.AsType[errAgain](err); ok {
 			pause, err = again.after, fmt.Errorf("%w: if many nodes share an IP address, raise the server's max_retries_count", err)
 		}
-		if failures++; failures > s.RetriesMax || ctx.Err() != nil {
-			return nil, err
+		if failures++; failures > retriesMax || ctx.Err() != nil {
+			return err
 		}
 		g.log.LogAttrs(ctx, slog.LevelWarn, "cannot fetch the endorsements of the CPU; retrying",
-			slog.String("server", host), slog.Duration("after", pause), slog.String("err", err.Error()))
+			slog.String("server", todo[0].from.Host), slog.Duration("after", pause), slog.String("err", err.Error()))
 		select {
 		case <-ctx.Done():
-			return nil, ctx.Err()
+			return ctx.Err()
 		case <-time.After(pause):
 		}
 	}
-	return chain, nil
+	return nil
 }
 
-func get(ctx context.Context, client *http.Client, from *url.URL, kind string) ([]byte, error) {
+func get(ctx context.Context, client *http.Client, from *url.URL, kind string) ([]byte, http.Header, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, from.String(), nil)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if kind == config.EndorsementsTHIM {
 		req.Header.Set("metadata", "true")
 	}
 	resp, err := client.Do(req)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
 		err := fmt.Errorf("status %s", resp.Status)
 		if resp.StatusCode != http.StatusTooManyRequests {
-			return nil, err
+			return nil, nil, err
 		}
 		pause := retryLimited
 		if seconds, no := strconv.ParseUint(resp.Header.Get("retry-after"), 10, 16); no == nil {
 			pause = min(time.Duration(seconds)*time.Second, retryAfterMax)
 		}
-		return nil, errAgain{err, pause}
+		return nil, nil, errAgain{err, pause}
 	}
-	return textfile.ReadAll(resp.Body, collateralMax)
+	body, err := textfile.ReadAll(resp.Body, collateralMax)
+	return body, resp.Header, err
 }

@@ -123,8 +123,8 @@ func TestUnusableTEEIsAnError(t *testing.T) {
 		"virtual is chosen and forbidden":      {tsm: g.Machine().TSM, device: device, override: "Virtual", require: true, err: "CCF_PLATFORM_OVERRIDE is Virtual, but attestation.require_hardware is true: remove one of them"},
 		"a device of root's":                   {tsm: none, device: closed, err: "open /dev/sev-guest: permission denied. To run without hardware evidence, set CCF_PLATFORM_OVERRIDE=Virtual"},
 		"a failing tree":                       {tsm: tree{mkdir: syscall.EIO}, device: noDevice, err: "cannot use the TEE at /sys/kernel/config/tsm/report: input/output error"},
-		"another TEE":                          {tsm: tree{provider: "tdx_guest"}, device: noDevice, err: `its provider is "tdx_guest": nodes produce evidence of AMD SEV-SNP only`},
-		"SGX is chosen":                        {tsm: none, device: noDevice, override: "SGX", err: `CCF_PLATFORM_OVERRIDE is "SGX": nodes run on the platforms SNP and Virtual`},
+		"another TEE":                          {tsm: tree{provider: "arm_cca_guest"}, device: noDevice, err: `its provider is "arm_cca_guest": nodes produce evidence of AMD SEV-SNP and Intel TDX only`},
+		"SGX is chosen":                        {tsm: none, device: noDevice, override: "SGX", err: `CCF_PLATFORM_OVERRIDE is "SGX": it can select only SNP or Virtual`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := tee.Machine{TSM: x.tsm, Device: x.device, IsGuest: func() bool { return x.guest }, Web: &web{t: t}, LookupEnv: func(name string) (string, bool) {

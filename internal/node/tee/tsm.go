@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 
+	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
 )
 
@@ -46,22 +47,24 @@ func (c configfs) Write(name string, data []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// tsmProvider is the kernel's driver for SEV-SNP.
-const tsmProvider = "sev_guest"
+// providers has the platform of each of the kernel's drivers.
+var providers = map[string]attest.Platform{"sev_guest": attest.PlatformSNP, "tdx_guest": attest.PlatformTDX}
 
-// probe returns nil if reports of SEV-SNP can be requested. The error wraps errAbsent if the
+// probe returns the platform of which reports can be requested. The error wraps errAbsent if the
 // kernel has no TEE to offer.
-func probe(t TSM) error {
-	return withEntry(t, func(entry string) error {
+func probe(t TSM) (p attest.Platform, err error) {
+	err = withEntry(t, func(entry string) error {
 		provider, err := t.Read(entry + "/provider")
 		if err != nil {
 			return err
 		}
-		if name := strings.TrimSpace(string(provider)); name != tsmProvider {
-			return fmt.Errorf("its provider is %.40q: nodes produce evidence of AMD SEV-SNP only", name)
+		name := strings.TrimSpace(string(provider))
+		if p = providers[name]; p == "" {
+			return fmt.Errorf("its provider is %.40q: nodes produce evidence of AMD SEV-SNP and Intel TDX only", name)
 		}
 		return nil
 	})
+	return p, err
 }
 
 // withEntry calls f with a new entry, which only this call uses.
@@ -82,8 +85,8 @@ func withEntry(t TSM, f func(entry string) error) error {
 	return nil
 }
 
-// request returns a new report over data, and the host's table of certificates.
-func request(t TSM, data [64]byte) (report, table []byte, err error) {
+// request returns a new report or quote over data, and the host's table of certificates.
+func request(t TSM, p attest.Platform, data [64]byte) (report, table []byte, err error) {
 	err = withEntry(t, func(entry string) error {
 		writes := 1
 		// A guest above which other software runs may request reports only at its own level.
@@ -113,6 +116,9 @@ func request(t TSM, data [64]byte) (report, table []byte, err error) {
 	})
 	if err != nil {
 		return nil, nil, err
+	}
+	if p == attest.PlatformTDX {
+		return report, nil, nil
 	}
 	if len(report) < snp.ReportSize {
 		return nil, nil, fmt.Errorf("the TEE at %s returned %d bytes, a report has %d", TSMPath, len(report), snp.ReportSize)

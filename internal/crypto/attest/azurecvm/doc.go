@@ -1,4 +1,5 @@
-// Package azurecvm verifies the evidence of Azure's confidential virtual machines on AMD SEV-SNP.
+// Package azurecvm collects and verifies the evidence of Azure's confidential virtual machines on
+// AMD SEV-SNP.
 //
 // There, the SEV-SNP report is about Azure's firmware (the paravisor), which runs beside the
 // operating system at VMPL 0 and has a virtual TPM. Four links lead from AMD to the node's key:
@@ -16,5 +17,5 @@
 // All input is untrusted, and its size is limited. The package starts no goroutine, and its
 // functions are safe for concurrent use.
 //
-// Reading order: azurecvm.go, hcl.go, registers.go.
+// Reading order: azurecvm.go, hcl.go, registers.go, collect.go.
 package azurecvm

@@ -13,22 +13,25 @@ import (
 	"crypto/x509/pkix"
 	"encoding/asn1"
 	"encoding/binary"
+	"encoding/hex"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"math/big"
 	"slices"
+	"strings"
 	"time"
 
 	"synod/internal/crypto/attest/snp"
 )
 
-// Root is what AMD's root key (ARK) is to real chips.
+// Root is what AMD's root key (ARK) and Intel's are to real chips.
 type Root struct {
 	key    *rsa.PrivateKey
 	ark    *x509.Certificate
 	ask    *x509.Certificate
 	askKey *rsa.PrivateKey
+	intel  intel
 }
 
 const rsaBits = 2048 // AMD's have 4096; these take a twentieth of the time
@@ -67,6 +70,9 @@ func rootOf(key *rsa.PrivateKey) (*Root, error) {
 	if r.askKey, err = rsa.GenerateKey(rand.Reader, rsaBits); err != nil {
 		return nil, fmt.Errorf("make a simulated root: %w", err)
 	}
+	if r.intel, err = newIntel(x509.MarshalPKCS1PrivateKey(key)); err != nil {
+		return nil, err
+	}
 	ca := func(name string, serial int64) *x509.Certificate {
 		c := template(name, serial)
 		c.BasicConstraintsValid, c.IsCA, c.KeyUsage = true, true, x509.KeyUsageCertSign|x509.KeyUsageCRLSign
@@ -81,8 +87,22 @@ func rootOf(key *rsa.PrivateKey) (*Root, error) {
 }
 
 // TrustsSimulatedRoot reports whether a key is this root's. It makes Root a snp.Roots.
-func (r *Root) TrustsSimulatedRoot(_ snp.Product, key [sha256.Size]byte) bool {
-	return key == sha256.Sum256(r.ark.RawSubjectPublicKeyInfo)
+func (r *Root) TrustsSimulatedRoot(p snp.Product, key [sha256.Size]byte) bool {
+	return Trusted(r.Fingerprints()).TrustsSimulatedRoot(p, key)
+}
+
+// Fingerprints returns the text of a Trusted for this root.
+func (r *Root) Fingerprints() string {
+	return fmt.Sprintf("%x,%x", sha256.Sum256(r.ark.RawSubjectPublicKeyInfo), sha256.Sum256(r.intel.root.cert.RawSubjectPublicKeyInfo))
+}
+
+// Trusted is a snp.Roots without private keys: the SHA-256 of public ones, in hex, with commas
+// between them.
+type Trusted string
+
+// TrustsSimulatedRoot reports whether the list has a key.
+func (t Trusted) TrustsSimulatedRoot(_ snp.Product, key [sha256.Size]byte) bool {
+	return slices.Contains(strings.Split(string(t), ","), hex.EncodeToString(key[:]))
 }
 
 // RevocationList returns a list in DER, current from one hour ago until next. It revokes the

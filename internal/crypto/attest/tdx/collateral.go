@@ -26,8 +26,12 @@ const CollateralMax = 256 << 10
 // collateralMagic begins encoded collateral. Its last byte is the version.
 const collateralMagic = "TDX\x01"
 
-// ErrExpired means that Intel has promised newer collateral for the time of the check.
-var ErrExpired = errors.New("the collateral has expired")
+var (
+	// ErrExpired means that Intel has promised newer collateral for the time of the check.
+	ErrExpired = errors.New("the collateral has expired")
+	// ErrRejected means that Intel's collateral has the machine as revoked, or as not up to date.
+	ErrRejected = errors.New("the collateral rejects this machine")
+)
 
 func (c *Collateral) parts() []*[]byte {
 	return []*[]byte{&c.TCBInfo, &c.QEIdentity, &c.Signer, &c.PCKCRL, &c.RootCRL}
@@ -181,7 +185,7 @@ func checkList(der []byte, issuer *x509.Certificate, certs ...*x509.Certificate)
 	for _, entry := range list.RevokedCertificateEntries {
 		for _, c := range certs {
 			if entry.SerialNumber.Cmp(c.SerialNumber) == 0 {
-				return time.Time{}, fmt.Errorf("the certificate %s (serial number %x) was revoked on %s", c.Subject.CommonName, c.SerialNumber, date(entry.RevocationTime))
+				return time.Time{}, fmt.Errorf("%w: the certificate %s (serial number %x) was revoked on %s", ErrRejected, c.Subject.CommonName, c.SerialNumber, date(entry.RevocationTime))
 			}
 		}
 	}

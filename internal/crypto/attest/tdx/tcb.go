@@ -82,7 +82,7 @@ func checkLevel(what string, levels []level, reached func(level) bool) error {
 	const advice = "the host's operator has to update it, and then to restart the guest"
 	at := slices.IndexFunc(levels, reached)
 	if at < 0 {
-		return fmt.Errorf("no matching TCB level found: %s is older than all that Intel lists: %s", what, advice)
+		return fmt.Errorf("%w: no matching TCB level found: %s is older than all that Intel lists: %s", ErrRejected, what, advice)
 	}
 	l := levels[at]
 	if l.Status == "UpToDate" {
@@ -91,7 +91,7 @@ func checkLevel(what string, levels []level, reached func(level) bool) error {
 	if len(l.Advisories) > 0 {
 		l.Status += " (" + strings.Join(l.Advisories, ", ") + ")"
 	}
-	return fmt.Errorf("%s has the TCB status %s, not UpToDate: %s", what, l.Status, advice)
+	return fmt.Errorf("%w: %s has the TCB status %s, not UpToDate: %s", ErrRejected, what, l.Status, advice)
 }
 
 // masked reports whether the bits of a value that a mask selects are as wanted.
