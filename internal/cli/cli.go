@@ -12,6 +12,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/constitutioncmd"
 	"synod/internal/cli/govcmd"
+	"synod/internal/cli/imagecmd"
 	"synod/internal/cli/ledgercmd"
 	"synod/internal/cli/managedcmd"
 	"synod/internal/cli/migratecmd"
@@ -78,7 +79,7 @@ func newRoot(env *command.Env) *cobra.Command {
 		attestcmd.NewAttest(env), identity, ledgercmd.NewLedger(env), ledgercmd.NewReceipt(env),
 		managedcmd.NewNetwork(env), managedcmd.NewOperation(env), managedcmd.NewBackup(env),
 		managedcmd.NewUpgrade(env), managedcmd.NewLogs(env), managedcmd.NewPortal(env),
-		migratecmd.New(env), versioncmd.New(env),
+		imagecmd.New(env), migratecmd.New(env), versioncmd.New(env),
 	)
 	root.AddCommand(newLinuxCommands(env)...)
 	summarize(root.Commands())

@@ -32,10 +32,10 @@ func archive(init, node []byte) (b []byte, nodeOffset int) {
 		b = pad(append(b, content...), 4)
 		return offset
 	}
-	add("dev", modeDirectory, 0, 0, nil)
+	for _, dir := range []string{"data", "dev", "proc", "run", "sys"} {
+		add(dir, modeDirectory, 0, 0, nil)
+	}
 	add("dev/console", modeDevice, 5, 1, nil) // the kernel opens it before the init mounts /dev
-	add("proc", modeDirectory, 0, 0, nil)
-	add("sys", modeDirectory, 0, 0, nil)
 	add("init", modeProgram, 0, 0, init)
 	nodeOffset = add(nodeName, modeProgram, 0, 0, node)
 	add("TRAILER!!!", 0, 0, 0, nil)
