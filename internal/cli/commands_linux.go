@@ -11,6 +11,7 @@ import (
 	"synod/internal/cli/sandboxcmd"
 	"synod/internal/cli/servercmd"
 	"synod/internal/managed/provision/process"
+	"synod/internal/managed/provision/qemu"
 	"synod/serve"
 )
 
@@ -37,6 +38,8 @@ func runNode(env *command.Env, args []string) (code int, ran bool) {
 		return serve.Run(nil, nodeArgs(args), env.Stdout), true
 	case len(args) == 2 && args[0] == process.KeepCommand:
 		return process.Keep(args[1]), true
+	case len(args) == 2 && args[0] == qemu.RunCommand:
+		return qemu.Run(args[1]), true
 	}
 	return 0, false
 }

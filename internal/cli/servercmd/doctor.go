@@ -16,7 +16,10 @@ func newServerDoctor(env *command.Env) *cobra.Command {
 		Use: "doctor", Short: "Check that a managed service can run on this machine",
 		Long: `Checks the data directory, disk, ports, node binary, keys, certificates, store,
 token issuer and clock, and prints each problem with its solution. Changes
-nothing, and can run while the server is running.`,
+nothing, and can run while the server is running.
+
+With the driver qemu, it also checks QEMU, e2fsprogs, KVM, SEV-SNP, the memory
+and the image.`,
 		Example: "  synod server doctor --data managed", Args: command.Args(cobra.NoArgs),
 	}
 	p := command.NewPrinter(env, c)

@@ -4,11 +4,14 @@ package servercmd
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/leak"
@@ -31,7 +34,11 @@ binary. "synod upgrade start" upgrades a network to it. The server can keep
 running.
 
 On AMD SEV-SNP, nodes prove more than the binary. Pass a policy file with the
-code and the firmware of the release: members are asked to allow all of it.`,
+code and the firmware of the release: members are asked to allow all of it.
+
+If the server has the driver qemu, pass an image directory as BINARY. The release
+keeps the launch document and the CPUs of the server's last start, and its code
+for AMD SEV-SNP is computed.`,
 		Example: `  synod server releases add next ./synod-node --data managed
   synod server releases add next ./synod-node --policy policy.json --data managed`,
 		Args: command.Args(cobra.ExactArgs(2)),
@@ -46,11 +53,7 @@ code and the firmware of the release: members are asked to allow all of it.`,
 		if err != nil {
 			return err
 		}
-		allow, err := releaseCode(*policy)
-		if err != nil {
-			return err
-		}
-		added, err := releases.AddAllowing(allow, a[0], a[0], a[1], *nodeArgs...)
+		added, err := addRelease(releases, *data, a[0], a[1], *policy, *nodeArgs)
 		if err != nil {
 			return err
 		}
@@ -70,6 +73,33 @@ code and the firmware of the release: members are asked to allow all of it.`,
 		return p.Line(added, "release %s: SHA-256 %s", added.Name, added.HostData)
 	}
 	return c
+}
+
+// addRelease adds a binary or an image, whichever the server of the data directory runs.
+func addRelease(releases *release.Store, data, name, path, policy string, args []string) (release.Release, error) {
+	template, err := server.MachineTemplate(data)
+	if err != nil {
+		return release.Release{}, err
+	}
+	info, err := os.Stat(path)
+	switch {
+	case err != nil: // reported below
+	case template == nil && info.IsDir():
+		return release.Release{}, hint.Add(fmt.Errorf("%s is a directory, and the nodes of %s are processes", path, data), "pass a node binary, or first start the server with --driver qemu")
+	case template != nil && !info.IsDir():
+		return release.Release{}, hint.Add(fmt.Errorf("%s is a file, and the nodes of %s are machines", path, data), "pack the binary with synod image build --node, and pass that directory")
+	}
+	if template != nil {
+		if policy != "" || len(args) > 0 {
+			return release.Release{}, errors.New("an image takes neither --policy nor --arg: its code is computed, and its init starts the node")
+		}
+		return template.AddRelease(releases, name, name, path)
+	}
+	allow, err := releaseCode(policy)
+	if err != nil {
+		return release.Release{}, err
+	}
+	return releases.AddAllowing(allow, name, name, path, args...)
 }
 
 // notesMax bounds the notes of a release, in bytes.
@@ -132,6 +162,9 @@ func newReleasesList(env *command.Env) *cobra.Command {
 			return err
 		}
 		return command.PrintList(p, releases.List(), []string{"release", "sha-256", "binary"}, func(r release.Release) []string {
+			if r.Machine != nil {
+				return []string{r.Name, r.HostData, "image (" + r.Platform() + ")"}
+			}
 			return []string{r.Name, r.HostData, filepath.Base(r.Path)}
 		})
 	}

@@ -21,7 +21,7 @@ import (
 
 // serverFlags are the flags of a server and its doctor.
 type serverFlags struct {
-	data, config, listen, nodeBinary string
+	data, config, listen, nodeBinary, driver, nodeImage string
 }
 
 func (f *serverFlags) add(env *command.Env, c *cobra.Command) {
@@ -29,6 +29,8 @@ func (f *serverFlags) add(env *command.Env, c *cobra.Command) {
 	c.Flags().StringVar(&f.config, "config", "", "configuration file, JSON; docs/operate/managed-service.md lists its keys")
 	c.Flags().StringVar(&f.listen, "listen", "", "address to listen on, host:port; port 0: any free port (default "+armclient.DefaultListen+")")
 	c.Flags().StringVar(&f.nodeBinary, "node-binary", "", "the nodes' binary (default: synod-node beside this binary, else this binary)")
+	c.Flags().StringVar(&f.driver, "driver", "", "how nodes run: process (default), or qemu for virtual machines of a measured image")
+	c.Flags().StringVar(&f.nodeImage, "node-image", "", "the nodes' image directory, for the driver qemu")
 }
 
 // options reads the configuration file. Flags override it.
@@ -39,6 +41,7 @@ func (f *serverFlags) options(env *command.Env, c *cobra.Command) (server.Option
 	}
 	config.Listen = cmp.Or(f.listen, config.Listen, armclient.DefaultListen)
 	config.NodeBinary = cmp.Or(f.nodeBinary, config.NodeBinary)
+	config.Nodes.Driver, config.Nodes.Image = cmp.Or(f.driver, config.Nodes.Driver), cmp.Or(f.nodeImage, config.Nodes.Image)
 	if _, _, err := net.SplitHostPort(config.Listen); err != nil {
 		return server.Options{}, command.Usagef(c, "--listen: %w", err)
 	}
@@ -53,14 +56,15 @@ func New(env *command.Env) *cobra.Command {
 		Long: `Serves, on one address, the API of Azure Managed CCF (which Azure's own SDKs
 call), the identity service and the portal, and manages networks: it starts
 their nodes as processes on this machine, replaces failed nodes, renews
-certificates, upgrades and makes backups.
+certificates, upgrades and makes backups. With --driver qemu, each node is a
+virtual machine of a measured image, and confidential if this machine has AMD SEV-SNP.
 
 The first start creates a certificate authority (ca.pem), an administrator token
 (token) and the operator member's key in the data directory. Ctrl-C stops the server;
 the nodes keep running, and the next start manages them again. With --temp, all
 files are in a temporary directory, and Ctrl-C stops the nodes and removes the
 files.`,
-		Example: "  synod server --data managed",
+		Example: "  synod server --data managed\n  synod server --data managed --driver qemu --node-image image",
 		Args:    cobra.ArbitraryArgs,
 	}
 	p := command.NewPrinter(env, c)

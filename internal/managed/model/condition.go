@@ -31,6 +31,9 @@ const (
 	ConditionDisksDurable = "DisksDurable"
 	// ConditionDisksKept exists, and is True, while kept disks may have data that the network lacks.
 	ConditionDisksKept = "DisksKept"
+	// ConditionConfidential exists if the nodes are machines of a measured image. It is False while one of
+	// them is virtual.
+	ConditionConfidential = "Confidential"
 )
 
 // Reasons of ConditionDisksKept.
@@ -117,6 +120,7 @@ var notable = map[string]struct{ status, severity string }{
 	ConditionLogsExported:      {"False", SeverityWarning},
 	ConditionNodesAllowed:      {"False", SeverityWarning},
 	ConditionWaitingForMembers: {"True", SeverityWarning},
+	ConditionConfidential:      {"False", SeverityInfo},
 	ConditionProgressing:       {"True", SeverityInfo},
 	ConditionUpgradeAvailable:  {"True", SeverityInfo},
 }

@@ -20,6 +20,8 @@ import (
 	"syscall"
 	"time"
 
+	"synod/internal/base/hint"
+	"synod/internal/image/vm"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/release"
 	"synod/internal/managed/server/credentials"
@@ -60,6 +62,7 @@ func failed(hint, format string, a ...any) Finding {
 // be running.
 func (s *Server) Check(ctx context.Context) []Finding {
 	var found []Finding
+	machines := s.Config.Nodes.Driver == driverQEMU
 	for _, c := range []struct {
 		name string
 		run  func(context.Context) Finding
@@ -77,11 +80,22 @@ func (s *Server) Check(ctx context.Context) []Finding {
 		{"backup stores", s.checkBackups},
 		{"clock", s.checkClock},
 	} {
+		if machines && (c.name == "node binary" || c.name == "evidence") {
+			continue
+		}
 		checking, cancel := context.WithTimeout(ctx, checkTimeout)
 		f := c.run(checking)
 		cancel()
 		f.Check = c.name
 		found = append(found, f)
+	}
+	if err := s.checkDriver(); err != nil {
+		found = append(found, Finding{Check: "driver", Result: "failed", What: err.Error(), Hint: hint.Of(err)})
+	}
+	if machines {
+		checking, cancel := context.WithTimeout(ctx, checkTimeout)
+		defer cancel()
+		found = append(found, s.checkMachines(vm.Probe(checking, "/", s.Config.Nodes.Machine.QEMU))...)
 	}
 	return found
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"synod/internal/base/textfile"
+	"synod/internal/managed/provision/qemu"
 )
 
 // Config is the configuration file of a managed service, JSON. docs/operate/managed-service.md
@@ -56,14 +57,19 @@ type Config struct {
 		Command []string `json:"command"`
 		HandOff string   `json:"handOff"`
 	} `json:"operator"`
-	// Nodes has the limits and the log level of each node.
+	// Nodes has the driver, the limits and the log level of each node.
 	Nodes struct {
+		// Driver is process (the default) or qemu. Image and Machine are for qemu.
+		Driver  string      `json:"driver"`
+		Image   string      `json:"image"` // the directory of the server's own release
+		Machine qemu.Config `json:"machine"`
+
 		Cgroup      string  `json:"cgroup"`
 		MemoryBytes int64   `json:"memoryBytes"`
 		CPUs        float64 `json:"cpus"`
 		LogLevel    string  `json:"logLevel"`
 		// Attestation is the part "attestation" of the nodes' configuration. With it, nodes need a
-		// machine with AMD SEV-SNP; without it, they are virtual on all machines.
+		// machine with AMD SEV-SNP; without it, processes are virtual on all machines.
 		Attestation json.RawMessage `json:"attestation"`
 	} `json:"nodes"`
 	// Logs has the receiver to which nodes' log lines are exported.

@@ -176,7 +176,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 		return nil, err
 	}
 	if r.networks = s.Networks; r.networks == nil {
-		if r.networks, err = s.openProvision(r); err != nil {
+		if r.networks, err = s.openProvision(ctx, r); err != nil {
 			return nil, err
 		}
 	}
@@ -213,7 +213,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 }
 
 // openProvision creates the parts that run nodes.
-func (s *Server) openProvision(r *running) (*Networks, error) {
+func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, error) {
 	stores, err := s.backupPolicy()
 	if err != nil {
 		return nil, err
@@ -231,29 +231,14 @@ func (s *Server) openProvision(r *running) (*Networks, error) {
 	if err != nil {
 		return nil, err
 	}
-	binary, args, err := release.FindNode(s.Config.NodeBinary)
+	nodes, err := s.openDriver(ctx, r, releases)
 	if err != nil {
 		return nil, err
-	}
-	own, err := releases.Add("", s.Version, binary, args...)
-	if err != nil {
-		return nil, hint.Add(err, "pass the node binary with --node-binary")
-	}
-	releases.SetCurrent(own.Name)
-	r.driver, err = process.New(process.Options{
-		Dir: s.path("networks"), Keeper: "/proc/self/exe", LogLevel: s.Config.Nodes.LogLevel, Attestation: s.Config.Nodes.Attestation,
-		Limits: process.Limits{Cgroup: s.Config.Nodes.Cgroup, MemoryBytes: s.Config.Nodes.MemoryBytes, CPUs: s.Config.Nodes.CPUs},
-	})
-	if err != nil {
-		return nil, err
-	}
-	if f := s.checkEvidence(context.Background()); f.Result != "ok" {
-		s.log.LogAttrs(context.Background(), slog.LevelWarn, f.What, slog.String("hint", f.Hint))
 	}
 	at := s.Config.Endpoint
 	portsFrom, portsTo := s.Config.ports()
 	options := provision.Options{
-		Store: r.store, Driver: r.driver, Operator: operator, Releases: releases, Log: s.log,
+		Store: r.store, Driver: nodes, Operator: operator, Releases: releases, Log: s.log,
 		EndpointBind: at.Bind, EndpointHost: at.Host, PortsFrom: portsFrom, PortsTo: portsTo,
 		Stores: stores, Scratch: s.path("scratch"),
 		IdentityURI: func(id model.NetworkID) string { return r.url + "/ledgerIdentity/" + id.Name },

@@ -25,10 +25,13 @@ func (r *Runner) Files(ctx context.Context, n model.Network) (backup.Source, err
 	}
 	runs := slices.ContainsFunc(nodes, func(n driver.Node) bool { return n.Alive })
 	drv, local := r.o.Driver.(driver.Local)
+	disks, enclosed := drv.(driver.Enclosed)
 	switch {
 	case runs && r.o.Operator.TLS() != nil:
 		return r.nodeFiles(n)
-	case local:
+	case enclosed && !runs:
+		return drv.Files(name, withFiles(n, nodes)), disks.UnpackStopped(ctx, name)
+	case local && !enclosed:
 		return drv.Files(name, withFiles(n, nodes)), nil
 	case runs:
 		return nil, errByHand
@@ -43,7 +46,8 @@ func (r *Runner) Files(ctx context.Context, n model.Network) (backup.Source, err
 func (r *Runner) LedgerNow(ctx context.Context, n model.Network) (backup.Source, error) {
 	src, err := r.Files(ctx, n)
 	drv, local := r.o.Driver.(driver.Local)
-	if nodes, ok := src.(*backup.Nodes); ok && err == nil && !local {
+	_, enclosed := drv.(driver.Enclosed)
+	if nodes, ok := src.(*backup.Nodes); ok && err == nil && (!local || enclosed) {
 		return nodes.WithPrefix(), nil
 	}
 	if err != nil || !local {

@@ -71,6 +71,13 @@ type Local interface {
 	SaveLedger(ctx context.Context, network string, ordinal int) error
 }
 
+// Enclosed is a Local whose nodes have disks of their own. The server cannot read the disk of a running node.
+type Enclosed interface {
+	Local
+	// UnpackStopped copies the files of a network's stopped nodes to where Files finds them.
+	UnpackStopped(ctx context.Context, network string) error
+}
+
 // Retaining is a driver that can keep the disks of deleted networks.
 type Retaining interface {
 	Driver

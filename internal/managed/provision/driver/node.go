@@ -92,6 +92,8 @@ type Node struct {
 	Zone    string
 	Release string
 	Reader  bool // it never votes
+	// Platform is that of its release: see release.Release.Platform.
+	Platform string
 	// Machine is where it runs; "" until it has one, or if the driver is no Spreading. Placement is
 	// that of its NodeSpec.
 	Machine   string

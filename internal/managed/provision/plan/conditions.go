@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/release"
 	"synod/internal/store/tables"
 )
 
@@ -87,6 +88,9 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	if c, ok := durableDisks(old, o); ok {
 		all = append(all, c)
 	}
+	if c, ok := confidential(o); ok {
+		all = append(all, c)
+	}
 	if o.KeptReason != "" {
 		all = append(all, model.Condition{Type: model.ConditionDisksKept, Status: "True", Reason: o.KeptReason, Message: o.KeptMessage})
 	} else {
@@ -105,6 +109,23 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 		}
 	}
 	return keepSince(old, all, o.Now)
+}
+
+// confidential returns the condition Confidential, if the nodes are machines. It tells how this server has
+// started them: only their evidence proves it.
+func confidential(o Observed) (c model.Condition, ok bool) {
+	for _, n := range o.Nodes {
+		switch n.Platform {
+		case release.PlatformVirtual:
+			return model.Condition{
+				Type: model.ConditionConfidential, Status: "False", Reason: n.Platform,
+				Message: "nodes run in virtual machines without SEV-SNP: the host can read and change them",
+			}, true
+		case release.PlatformSNP:
+			c, ok = model.Condition{Type: model.ConditionConfidential, Status: "True", Reason: n.Platform}, true
+		}
+	}
+	return c, ok
 }
 
 func availability(d model.Desired, o Observed, living int) string {

@@ -29,6 +29,9 @@ func (d *Driver) SetAside(ctx context.Context, network string, ordinal int) erro
 		return err
 	}
 	d.o.Limits.remove(network, ordinal)
+	if err := d.unpack(ctx, network, ordinal); err != nil {
+		return err
+	}
 	// The restore removes the saved ledger files, which may be the only ones with early entries.
 	if err := linkCommitted(filepath.Join(home, "ledger"), d.kept(network)); err != nil {
 		return fmt.Errorf("keep the files of node %d: %w", ordinal, err)

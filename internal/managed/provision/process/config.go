@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -25,10 +26,10 @@ const joinInterface = "joins"
 // endpoint.
 var allButJoin = []string{"/(?:app|gov)(?:/.*)?", "/node/(?:[^j]|j[^o]).*"}
 
-// config returns the configuration of a node, without the part for the first node (prepareStart).
+// NodeConfig returns the configuration of a node, without the part for the first node (prepareStart).
 // Paths are relative to the node's directory, which is its working directory. The system chooses
 // the ports.
-func (d *Driver) config(spec driver.NodeSpec) object {
+func (o Options) NodeConfig(spec driver.NodeSpec) map[string]any {
 	names := []string{"iPAddress:" + bind, "dNSName:localhost"}
 	for _, host := range spec.Hosts {
 		if host != bind && host != "localhost" {
@@ -49,18 +50,18 @@ func (d *Driver) config(spec driver.NodeSpec) object {
 		},
 		"node_data_json_file": "node_data.json",
 		"node_certificate":    object{"initial_validity_days": spec.CertificateDays, "subject_alt_names": names},
-		"consensus":           object{"election_timeout": fmt.Sprintf("%dms", d.o.ElectionTimeout/time.Millisecond)},
+		"consensus":           object{"election_timeout": fmt.Sprintf("%dms", cmp.Or(o.ElectionTimeout, 2*time.Second)/time.Millisecond)},
 		"ledger":              object{"directory": "ledger", "read_only_directories": []string{filepath.Join("..", "..", keptDir)}},
 		"snapshots":           object{"directory": "snapshots"},
 		"files_cleanup":       object{"max_snapshots": 5},
 		"output_files": object{
 			"node_certificate_file": "node_cert.pem", "pid_file": "node.pid",
-			"rpc_addresses_file": "rpc_addresses.json", "node_to_node_address_file": "node_address.json",
+			"rpc_addresses_file": AddressesFile, "node_to_node_address_file": "node_address.json",
 			"sealed_ledger_secret_location": "sealed", // stays empty unless members allow sealing
 		},
 	}
-	if d.o.Attestation != nil {
-		c["attestation"] = d.o.Attestation
+	if o.Attestation != nil {
+		c["attestation"] = o.Attestation
 	}
 	command := object{"type": spec.Kind, "service_certificate_file": "service_cert.pem"}
 	switch spec.Kind {

@@ -31,11 +31,13 @@
 //   - Files are written completely or not at all.
 //   - After a crash at any point, Nodes lists every node that exists, and Stop removes it.
 //
+// With a [Launcher], a node's process stands for something else. Package qemu runs machines in this way.
+//
 // The package needs /proc, so it runs on Linux only.
 //
 // What it is not: it does not decide which nodes should run (package provision does).
 //
 // Goroutines: one for each keeper that this process started. It waits for the keeper's end.
 //
-// Reading order: driver.go, start.go, keep.go, config.go, find.go, end.go, log.go, limits.go.
+// Reading order: driver.go, start.go, keep.go, config.go, find.go, end.go, log.go, limits.go, launcher.go.
 package process

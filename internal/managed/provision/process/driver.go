@@ -51,6 +51,8 @@ type Options struct {
 	// without SEV-SNP, unless its require_hardware is false.
 	Attestation json.RawMessage
 	Limits      Limits
+	// Launcher is nil if the binary of a release is the node's process.
+	Launcher Launcher
 }
 
 // Driver runs nodes as processes. It implements driver.Driver.
@@ -68,7 +70,6 @@ func New(o Options) (*Driver, error) {
 	}
 	o.Dir = dir
 	o.LogLevel = cmp.Or(o.LogLevel, "info")
-	o.ElectionTimeout = cmp.Or(o.ElectionTimeout, 2*time.Second)
 	o.LogSizeMax = cmp.Or(o.LogSizeMax, 16<<20)
 	o.LogsMax = cmp.Or(o.LogsMax, 3)
 	if err := o.Limits.check(); err != nil {
@@ -116,7 +117,10 @@ func (d *Driver) Files(network string, ordinals []int) backup.Dirs {
 const sealedService = "service.sealed.json"
 
 // Furthest implements driver.Driver.
-func (d *Driver) Furthest(_ context.Context, network string) (driver.Disk, error) {
+func (d *Driver) Furthest(ctx context.Context, network string) (driver.Disk, error) {
+	if err := d.Unpack(ctx, network); err != nil {
+		return driver.Disk{}, err
+	}
 	all, err := d.ordinals(network)
 	if err != nil {
 		return driver.Disk{}, err

@@ -20,6 +20,9 @@ import (
 	"synod/internal/store/wholefile"
 )
 
+// ProcessFile is the file in a node's directory that identifies its process, once that has started.
+const ProcessFile = "process.json"
+
 // found identifies a process by its ID and its start time, in clock ticks since the start of the
 // machine. No other process has the same pair until the machine restarts.
 type found struct {
@@ -121,7 +124,7 @@ func (l *look) isNode(pid int, config string) bool {
 // node's configuration file.
 func (l *look) process(home string) (found, bool) {
 	var p found
-	if l.json(filepath.Join(home, "process.json"), &p) {
+	if l.json(filepath.Join(home, ProcessFile), &p) {
 		if p.Boot != "" && p.Boot != l.boot() {
 			p.Parent = nil // another process may have this ID now
 			return p, false
@@ -151,7 +154,7 @@ func (l *look) process(home string) (found, bool) {
 				p.Parent = &found{PID: parent, Began: began}
 			}
 			// If this fails, the next call searches again.
-			_ = wholefile.WriteJSON(filepath.Join(home, "process.json"), p)
+			_ = wholefile.WriteJSON(filepath.Join(home, ProcessFile), p)
 			return p, true
 		}
 	}
@@ -166,7 +169,7 @@ func (d *Driver) node(network string, ordinal int) (driver.Node, error) {
 	var spec specFile
 	if l.json(filepath.Join(home, "spec.json"), &spec) {
 		n.Kind, n.Zone, n.Release, n.StartedAt = spec.Kind, spec.Zone, spec.Release.Name, spec.StartedAt
-		n.Reader = spec.Reader
+		n.Reader, n.Platform = spec.Reader, spec.Release.Platform()
 	}
 	p, alive := l.process(home)
 	n.PID, n.Alive = p.PID, alive
@@ -174,8 +177,11 @@ func (d *Driver) node(network string, ordinal int) (driver.Node, error) {
 		n.Why, n.Said, n.EndedAt = d.causeOfEnd(l, network, ordinal, p)
 	}
 	var addresses map[string]string
-	if l.json(filepath.Join(home, "rpc_addresses.json"), &addresses) {
+	if l.json(filepath.Join(home, AddressesFile), &addresses) {
 		n.Address, n.JoinAddress = addresses["main"], addresses[joinInterface]
+	}
+	if d.o.Launcher != nil {
+		noteBoot(&n, home)
 	}
 	n.NodeID = l.nodeID(filepath.Join(home, "node_cert.pem"))
 	if n.Kind != driver.KindJoin {

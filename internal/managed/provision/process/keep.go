@@ -53,7 +53,7 @@ func startNode(home string) (*exec.Cmd, error) {
 	p.Began, _ = l.beginOf(p.PID)
 	parent.Began, _ = l.beginOf(parent.PID)
 	p.Parent = &parent
-	if err := wholefile.WriteJSON(filepath.Join(home, "process.json"), p); err != nil {
+	if err := wholefile.WriteJSON(filepath.Join(home, ProcessFile), p); err != nil {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 		return nil, err

@@ -30,8 +30,11 @@ func (d *Driver) DropKept(_ context.Context, network string) error {
 
 // SaveLedger implements driver.Local. It skips files that are already saved, because they are
 // the same on all nodes.
-func (d *Driver) SaveLedger(_ context.Context, network string, ordinal int) error {
+func (d *Driver) SaveLedger(ctx context.Context, network string, ordinal int) error {
 	if _, err := d.network(network); err != nil {
+		return err
+	}
+	if err := d.unpack(ctx, network, ordinal); err != nil {
 		return err
 	}
 	if wasUnread(d.home(network, ordinal)) {

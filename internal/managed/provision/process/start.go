@@ -56,10 +56,10 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 	if err := d.dropOldLogs(spec.Network); err != nil {
 		return driver.Node{}, fmt.Errorf("drop old logs: %w", err)
 	}
-	if err := d.prepare(ctx, home, ordinal, spec); err != nil {
+	command, err := d.prepare(ctx, home, ordinal, spec)
+	if err != nil {
 		return driver.Node{}, errors.Join(fmt.Errorf("prepare node %d: %w", ordinal, err), os.RemoveAll(home))
 	}
-	command := append(append([]string{spec.Release.Path}, spec.Release.Args...), "--config", configFile(home), "--log-level", d.o.LogLevel)
 	if err := wholefile.WriteJSON(filepath.Join(home, "spec.json"), specFile{spec.Kind, spec.Zone, spec.Release, time.Now().UTC(), command, spec.Join.Reader}); err != nil {
 		return driver.Node{}, err
 	}
@@ -141,17 +141,17 @@ func (d *Driver) launch(home string, spec driver.NodeSpec, ordinal int) error {
 
 func configFile(home string) string { return filepath.Join(home, "node.json") }
 
-// prepare writes the configuration of a node, and the files that it names.
-func (d *Driver) prepare(ctx context.Context, home string, ordinal int, spec driver.NodeSpec) error {
+// prepare writes the configuration of a node, and the files that it names. It returns the node's command.
+func (d *Driver) prepare(ctx context.Context, home string, ordinal int, spec driver.NodeSpec) (command []string, err error) {
 	put := func(name string, content []byte) error { return writeFile(filepath.Join(home, name), content) }
 	data, err := json.Marshal(map[string]any{"zone": spec.Zone, "ordinal": ordinal, "release": spec.Release.Name, "network": spec.Network})
 	if err != nil {
-		return fmt.Errorf("encode node data: %w", err)
+		return nil, fmt.Errorf("encode node data: %w", err)
 	}
 	if err := put("node_data.json", data); err != nil {
-		return err
+		return nil, err
 	}
-	config := d.config(spec)
+	config := d.o.NodeConfig(spec)
 	switch spec.Kind {
 	case driver.KindStart:
 		err = d.prepareStart(config, put, spec)
@@ -164,8 +164,12 @@ func (d *Driver) prepare(ctx context.Context, home string, ordinal int, spec dri
 	default:
 		err = fmt.Errorf("unknown kind of start: %q", spec.Kind)
 	}
-	if err != nil {
-		return err
+	command = append(append([]string{spec.Release.Path}, spec.Release.Args...), "--config", configFile(home), "--log-level", d.o.LogLevel)
+	if err == nil && d.o.Launcher != nil {
+		command, err = d.o.Launcher.Prepare(ctx, Launch{spec, ordinal, home, d.kept(spec.Network), config, configFile(home)})
 	}
-	return wholefile.WriteJSON(configFile(home), config)
+	if err != nil {
+		return nil, err
+	}
+	return command, wholefile.WriteJSON(configFile(home), config)
 }

@@ -25,9 +25,37 @@ type Release struct {
 	// Allow is the code that members allow for this release, if its nodes run on AMD SEV-SNP. Nil:
 	// they are virtual, and HostData is enough.
 	Allow Code `json:"allow,omitempty"`
+	// Machine is nil unless the release is a measured image. Then Path is its initrd, beside its other files.
+	Machine *Machine `json:"machine,omitempty"`
 	// AddedAt is when the server got the release. Notes say what changes with it.
 	AddedAt time.Time `json:"addedAt,omitzero"`
 	Notes   string    `json:"notes,omitempty"`
+}
+
+// Machine is how the image of a release runs. It is part of what members allow, so it never changes.
+type Machine struct {
+	Confidential bool   `json:"confidential"` // on AMD SEV-SNP
+	CPUs         int    `json:"cpus"`
+	CPUType      string `json:"cpuType,omitempty"`
+	CommandLine  string `json:"commandLine,omitempty"`
+	Digest       string `json:"digest,omitempty"` // SHA-256 of all this and of the files, in hex
+}
+
+// The platforms of machines.
+const (
+	PlatformVirtual = "Virtual"
+	PlatformSNP     = "SevSnp"
+)
+
+// Platform returns the platform of the release's machines, or "" if it is no measured image.
+func (r Release) Platform() string {
+	switch {
+	case r.Machine == nil:
+		return ""
+	case r.Machine.Confidential:
+		return PlatformSNP
+	}
+	return PlatformVirtual
 }
 
 var versionForm = regexp.MustCompile(`(\d+)\.(\d+)\.(\d+)`)

@@ -84,8 +84,8 @@ func (r *Store) AddAllowing(allow Code, name, version, path string, args ...stri
 		return Release{}, fmt.Errorf("release %s: %w", name, err)
 	}
 	name = cmp.Or(name, version+"-"+digest[:digestShown])
-	if strings.ContainsAny(name, "/\\\x00 ") || len(name) > 64 {
-		return Release{}, fmt.Errorf("invalid release name %q: use up to 64 characters without spaces and slashes", name)
+	if err := checkName(name); err != nil {
+		return Release{}, err
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -110,6 +110,40 @@ func (r *Store) AddAllowing(allow Code, name, version, path string, args ...stri
 		return Release{}, err
 	}
 	r.all[name] = one
+	return one, nil
+}
+
+func checkName(name string) error {
+	if strings.ContainsAny(name, "/\\\x00 ") || len(name) > 64 || name == "." || name == ".." {
+		return fmt.Errorf("invalid release name %q: use up to 64 characters without spaces and slashes", name)
+	}
+	return nil
+}
+
+// AddMachine is like Add for a measured image. It stores files by their names, of which one.Path is one.
+func (r *Store) AddMachine(one Release, version string, files map[string][]byte) (Release, error) {
+	one.Name = cmp.Or(one.Name, version+"-"+one.Machine.Digest[:digestShown])
+	if err := checkName(one.Name); err != nil {
+		return Release{}, err
+	}
+	if known, ok := r.Get(one.Name); ok {
+		if known.Machine == nil || *known.Machine != *one.Machine {
+			return Release{}, fmt.Errorf("release name %s already belongs to another image, or to other settings: choose another name", one.Name)
+		}
+		return known, nil
+	}
+	home := filepath.Join(r.dir, one.Name)
+	one.Path, one.AddedAt = filepath.Join(home, one.Path), time.Now().UTC()
+	err := os.MkdirAll(home, 0o700)
+	for name, content := range files {
+		err = cmp.Or(err, wholefile.Write(filepath.Join(home, name), content, 0o600))
+	}
+	if err == nil {
+		err = wholefile.WriteJSON(filepath.Join(home, releaseFile), one)
+	}
+	if err != nil {
+		return Release{}, fmt.Errorf("keep release %s: %w", one.Name, err)
+	}
 	return one, nil
 }
 
