@@ -97,6 +97,7 @@ func TestInvalidResourcesAreRefused(t *testing.T) {
 		"Release": {
 			{"r1", "image: synod-node, hostData: " + strings.Repeat("a1", 32), ""},
 			{"r2", "image: synod-node, hostData: abc", "should match"},
+			{"r3", "initdata: x, image: synod-node, hostData: " + strings.Repeat("a1", 32), "NAME@sha256:DIGEST"},
 		},
 	} {
 		namespace := apiserver.Namespace(t, c)
@@ -145,6 +146,9 @@ func TestForbiddenChangesAreRefused(t *testing.T) {
 		{"ScheduledBackup", "network: bank, schedule: '0 3 * * *'", nil, []change{{"schedule", "network: bank, schedule: '0 4 * * *', suspend: true", ""}}},
 		{"Operation", "network: bank, kind: renew", nil, []change{{"kind", "network: bank, kind: backup", "cancel it (spec.cancel)"}, {"cancel", "network: bank, kind: renew, cancel: true", ""}}},
 		{"Operation", "network: bank, kind: renew, cancel: true", nil, []change{{"continue", "network: bank, kind: renew", "cannot be continued"}}},
+		{"Release", "initdata: x, image: a@sha256:00, hostData: " + strings.Repeat("a0", 32), nil, []change{
+			{"initdata", "initdata: z, image: a@sha256:00, hostData: " + strings.Repeat("a0", 32), "never changes"},
+		}},
 		{"Release", "image: a, hostData: " + strings.Repeat("a0", 32), nil, []change{
 			{"current", "current: true, image: a, hostData: " + strings.Repeat("a0", 32), ""}, {"image", "image: b, hostData: " + strings.Repeat("a0", 32), "a release never changes"},
 		}},
@@ -152,6 +156,7 @@ func TestForbiddenChangesAreRefused(t *testing.T) {
 		for i, one := range test.changes {
 			o := object(t, test.kind, apiserver.Namespace(t, c), fmt.Sprint("bank", i), test.before)
 			if test.kind == "Release" {
+				o.SetName(o.GetNamespace()) // releases of all rows share the cluster
 				o.SetNamespace("")
 			}
 			if err := c.Create(t.Context(), o); err != nil {

@@ -58,6 +58,17 @@ func giveInitdata(p *corev1.Pod, encoded string) {
 	}
 }
 
+// projectConfig makes a pod's ConfigMap a projected volume. For a plain one on a shared file system, Kata
+// has the agent copy files to a path that the host controls, which a release's policy refuses.
+func projectConfig(p *corev1.Pod) {
+	for i := range p.Spec.Volumes {
+		if v := &p.Spec.Volumes[i]; v.ConfigMap != nil {
+			source := corev1.VolumeProjection{ConfigMap: &corev1.ConfigMapProjection{LocalObjectReference: v.ConfigMap.LocalObjectReference}}
+			v.VolumeSource = corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: []corev1.VolumeProjection{source}}}
+		}
+	}
+}
+
 // initdataOf returns the encoded initdata that a new node gets from its release. It notes on the
 // Network whether the node has none at all, for the condition NoInitdata.
 func (d *Driver) initdataOf(ctx context.Context, k key, n *v1alpha1.Network, release *v1alpha1.Release) (string, error) {

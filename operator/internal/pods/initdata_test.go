@@ -4,6 +4,8 @@ import (
 	"compress/gzip"
 	"encoding/base64"
 	"io"
+	"os"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -72,5 +74,36 @@ func TestOnlyNodesGetTheInitdataOfTheirRelease(t *testing.T) {
 		if warned := n.Annotations[v1alpha1.AnnotationNoInitdata] != ""; warned != c.warned {
 			t.Errorf("%s: warned is %t", c.name, warned)
 		}
+	}
+}
+
+// The release's own test evaluates its policy. This one notices if the pod gets something that it lacks.
+func TestTheReleasesPolicyNamesWhatANodesPodHas(t *testing.T) {
+	policy, err := os.ReadFile("../../../tools/release/initdata/policy.rego")
+	if err != nil {
+		t.Fatal(err)
+	}
+	d, k, n := newBench(t).Driver, key{"money", "bank"}, bank()
+	useKata(&n.Spec)
+	n.Spec.Pod.Attestation = &runtime.RawExtension{Raw: []byte(`{}`)}
+	p := d.pod(k, n, &disk{claim: d.claim(k, n, 0), record: record{Initdata: "x"}})
+	c := p.Spec.Containers[0]
+	var words []string
+	for _, arg := range c.Args {
+		words = append(words, strconv.Quote(arg))
+	}
+	for _, m := range c.VolumeMounts {
+		words = append(words, strconv.Quote(m.MountPath))
+	}
+	for _, e := range c.Env {
+		words = append(words, "|"+e.Name+"|")
+	}
+	for _, word := range words {
+		if !strings.Contains(string(policy), word) {
+			t.Errorf("the policy lacks %s", word)
+		}
+	}
+	if v := p.Spec.Volumes[1]; v.ConfigMap != nil || v.Projected.Sources[0].ConfigMap.Name != p.Name {
+		t.Errorf("got %v, want the node's ConfigMap as a projected volume", v)
 	}
 }

@@ -92,7 +92,10 @@ func (d *Driver) pod(k key, n *v1alpha1.Network, node *disk) *corev1.Pod {
 	mountConfig(p, p.Name)
 	if confidential(n) {
 		offerDevice(p)
+	}
+	if node.Initdata != "" {
 		giveInitdata(p, node.Initdata)
+		projectConfig(p)
 	}
 	return p
 }

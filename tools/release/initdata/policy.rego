@@ -194,7 +194,8 @@ confined if {
 	own.Type in {"mount", "mnt"}
 }
 
-# The guest pulls the root itself, and mounts no other storage.
+# The guest pulls the root itself, and mounts no other storage. Not even a watched ConfigMap: the agent
+# would copy the host's files to a path in which the host can put a link to the image.
 pulled if {
 	count(input.storages) == 1
 	s := input.storages[0]

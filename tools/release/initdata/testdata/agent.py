@@ -116,6 +116,7 @@ for name, good, changes in (
         ("storages 0 driver", "blk"),
         ("storages 0 driver_options", pull("sandbox")),
         ("storages +", storage("blk", "01", "ext4", "/run/x")),
+        ("storages +", storage("watchable-bind", VOLUME + "synod", "bind", SHARED + "watchable/x")),
         ("sandbox_pidns", True),
         ("OCI Root Path", VOLUME + "synod"),
         ("OCI Root Readonly", False),
