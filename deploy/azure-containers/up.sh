@@ -39,7 +39,10 @@ if [ ! -e "$work/policy.rego" ]; then
   docker push "$IMAGE"
   docker save --output "$work/image.tar" "$IMAGE"
   write_parameters /dev/null
-  jq '(.resources[].properties.confidentialComputeProperties | objects).ccePolicy = ""' "$here/template.json" >"$work/template.json"
+  # confcom knows no loops or functions. It gets one node, without the values that no policy covers.
+  jq 'del(.variables) | .resources |= map(select(.properties.containers) | del(.copy, .dependsOn, .properties.ipAddress)
+    | .name = "node" | .properties.confidentialComputeProperties.ccePolicy = ""
+    | .properties.volumes[0].secret = {} | .properties.volumes[1].azureFile[] = "none")' "$here/template.json" >"$work/template.json"
   az confcom acipolicygen --template-file "$work/template.json" --parameters "$work/parameters.json" --tar "$work/image.tar" \
     --outraw --save-to-file "$work/unchecked.rego" 2>&1 | tee "$work/confcom.log"
   grep -q 'read from local tar file' "$work/confcom.log" || fail "confcom has not read $ARCHIVE, so its policy may describe another image"
