@@ -79,7 +79,7 @@ func TestOnlyTwinsJoinBeforeTheProof(t *testing.T) {
 	between.on(allowedGuest(t))
 	s := between.recover(false)
 	s.governed()
-	for name, g := range map[string]*fakesnp.Guest{"it does not run on SEV-SNP": nil, "its measurement is": guest(t, build('b'), securityPolicy, presentTCB)} {
+	for name, g := range map[string]*fakesnp.Guest{"it does not run on confidential hardware": nil, "its measurement is": guest(t, build('b'), securityPolicy, presentTCB)} {
 		if s.machine = tee.Virtual(); g != nil {
 			s.on(g)
 		}

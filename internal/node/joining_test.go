@@ -275,8 +275,8 @@ func TestInvalidJoinRequestsAreRefused(t *testing.T) {
 		{"evidence of another platform", func(a *applicant) { set(a.body, "AMD_SEV_SNP_v1", "quote_info", "format") }, 401, "InvalidQuote", "Quote could not be verified"},
 		{"a simulated CPU", func(a *applicant) { a.proving(t, guest(t, build('a'), securityPolicy, presentTCB)) }, 401, "InvalidQuote", "The root of trust public key for this attestation was not the expected one"},
 		{"SGX", func(a *applicant) { set(a.body, "OE_SGX_v1", "quote_info", "format") }, 401, "InvalidQuote", "Quote could not be verified"},
-		{"Intel TDX", func(a *applicant) { set(a.body, "INTEL_TDX_v1", "quote_info", "format") }, 401, "InvalidQuote", `Quote could not be verified: evidence format is not supported: "INTEL_TDX_v1": the join policy has rules for nodes on AMD SEV-SNP and for virtual nodes only`},
-		{"an Azure confidential virtual machine", func(a *applicant) { set(a.body, "AZURE_CVM_SEV_SNP_v1", "quote_info", "format") }, 401, "InvalidQuote", "the join policy has rules for nodes on AMD SEV-SNP and for virtual nodes only"},
+		{"Intel TDX", func(a *applicant) { set(a.body, "INTEL_TDX_v1", "quote_info", "format") }, 401, "InvalidQuote", "Quote could not be verified: evidence is invalid"},
+		{"an Azure confidential virtual machine", func(a *applicant) { set(a.body, "AZURE_CVM_SEV_SNP_v1", "quote_info", "format") }, 401, "InvalidQuote", `evidence format is not supported: "AZURE_CVM_SEV_SNP_v1": nodes join on`},
 		{"no evidence", func(a *applicant) { set(a.body, "", "quote_info", "quote") }, 401, "InvalidQuote", "Quote could not be verified"},
 		{"neither evidence nor an address", func(a *applicant) {
 			set(a.body, "", "quote_info", "quote")

@@ -126,7 +126,7 @@ func TestSNPNodesWithOtherCodeAreRefused(t *testing.T) {
 		{"old firmware", guest(t, build('a'), securityPolicy, old), nil, 500, "Unknown quote verification error: TCB version is not accepted: reported TCB db17000000000004 is too old: snp is 23, the minimum for CPUID 00a00f11 is 24"},
 		{"a debug guest", guest(t, debug, securityPolicy, presentTCB), nil, 401, "Quote could not be verified: evidence is invalid: SEV-SNP: SNP attestation report guest policy debugging must not be enabled"},
 		{"replayed evidence", first, func(a *applicant) { a.body["quote_info"] = replayed }, 401, "Quote report data does not contain node's public key hash"},
-		{"virtual evidence", first, func(a *applicant) { a.body["quote_info"] = newApplicant(t).body["quote_info"] }, 401, "the node is virtual, and the service admits only nodes that prove their code: run it on a machine with AMD SEV-SNP"},
+		{"virtual evidence", first, func(a *applicant) { a.body["quote_info"] = newApplicant(t).body["quote_info"] }, 401, "the node is virtual, and the service admits only nodes that prove their code: run it on confidential hardware"},
 		{"a CPU of nobody's", first, func(a *applicant) {
 			set(a.body, readFile(t, "../crypto/attest/snp/testdata/milan.pem"), "quote_info", "endorsements")
 		}, 401, "did not sign this attestation"},

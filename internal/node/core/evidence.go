@@ -26,6 +26,9 @@ func (b *Base) CheckEvidence(ctx context.Context, tx tables.Reader, key any, q t
 	claims, err = b.Platform.checkBound(tx, data, q, nil)
 	if errors.Is(err, attest.ErrHostData) && len(shown) > 0 {
 		unlisted := err
+		if q.OnHardware() && attest.Format(q.Format) != attest.FormatSNP { // a statement names no platform
+			return claims, nil, refuse(fmt.Errorf("%w, and transparent statements admit no nodes with evidence %s", unlisted, q.Format))
+		}
 		if accepted, err = b.judgeStatement(ctx, tx, shown); err != nil {
 			return claims, nil, refuse(fmt.Errorf("%w, and the transparent statement is refused: %w", unlisted, err))
 		}

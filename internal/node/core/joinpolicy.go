@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/attest"
+	"synod/internal/crypto/attest/snp"
 	"synod/internal/node/custody"
 	"synod/internal/node/gov"
 	"synod/internal/node/tee"
@@ -30,9 +31,21 @@ import (
 // measurement, and no endorser. Members of a new service read the whole policy before they open it.
 func AllowSelf(tx *kv.Tx, own *tee.Proof, recovering bool) error {
 	hostData := []byte(hex.EncodeToString(own.HostData[:]))
-	if own.SNP == nil {
+	measurement := []byte(hex.EncodeToString(own.Measurement))
+	allow := func(hostDataTable, measurementTable string) error {
+		return errors.Join(tables.PutJSON(tx, hostDataTable, hostData, tables.AllowedToJoin), tables.PutJSON(tx, measurementTable, measurement, tables.AllowedToJoin))
+	}
+	switch own.Platform {
+	case attest.PlatformVirtual:
 		tx.Put(tables.VirtualHostData, hostData, tables.UnitKey())
 		return tables.PutJSON(tx, tables.VirtualMeasurements, own.Measurement, tables.AllowedToJoin)
+	case attest.PlatformTDX:
+		return errors.Join(allow(tables.TDXHostData, tables.TDXMeasurements), allowEvaluation(tx, own.TDX))
+	case attest.PlatformAzureCVM:
+		return errors.Join(allow(tables.AzureCVMHostData, tables.AzureCVMMeasurements), allowTCB(tx, own.SNP))
+	case attest.PlatformSNP:
+	default:
+		return fmt.Errorf("the join policy has no tables for the platform %q", own.Platform)
 	}
 	// A row without the policy's text stays too: members would see a changed digest of the join policy.
 	if _, ok := Readable[string](tx, tables.SNPHostData, string(hostData)); !ok {
@@ -40,16 +53,9 @@ func AllowSelf(tx *kv.Tx, own *tee.Proof, recovering bool) error {
 			return err
 		}
 	}
-	if _, ok := Readable[tables.TCBVersion](tx, tables.SNPTCBVersions, own.SNP.CPUID()); !ok {
-		minimum, err := own.SNP.TCBRow(own.SNP.LowestTCB())
-		if err != nil {
-			return err
-		}
-		if err := tables.PutJSON(tx, tables.SNPTCBVersions, []byte(own.SNP.CPUID()), tables.TCBVersion(minimum)); err != nil {
-			return err
-		}
+	if err := allowTCB(tx, own.SNP); err != nil {
+		return err
 	}
-	measurement := []byte(hex.EncodeToString(own.Measurement))
 	if own.UVM == nil {
 		return tables.PutJSON(tx, tables.SNPMeasurements, measurement, tables.AllowedToJoin)
 	}
@@ -67,6 +73,26 @@ func AllowSelf(tx *kv.Tx, own *tee.Proof, recovering bool) error {
 	}
 	feeds[own.UVM.Feed] = tables.UVMEndorsement{SVN: own.UVM.SVN}
 	return tables.PutJSON(tx, tables.SNPUVMEndorsements, []byte(own.UVM.DID), feeds)
+}
+
+// allowTCB makes a report's firmware the minimum for its CPU, unless members have set one.
+func allowTCB(tx *kv.Tx, own *snp.Report) error {
+	if _, ok := Readable[tables.TCBVersion](tx, tables.SNPTCBVersions, own.CPUID()); ok {
+		return nil
+	}
+	minimum, err := own.TCBRow(own.LowestTCB())
+	if err != nil {
+		return err
+	}
+	return tables.PutJSON(tx, tables.SNPTCBVersions, []byte(own.CPUID()), tables.TCBVersion(minimum))
+}
+
+// allowEvaluation is like allowTCB, for Intel's collateral.
+func allowEvaluation(tx *kv.Tx, own *attest.TDX) error {
+	if minimum, _ := Readable[uint32](tx, tables.TDXMinimumTCB, string(tables.UnitKey())); minimum > 0 {
+		return nil
+	}
+	return tables.PutJSON(tx, tables.TDXMinimumTCB, tables.UnitKey(), own.Evaluation)
 }
 
 // Readable returns a row. A row that cannot be read counts as missing, or it would prevent a
@@ -118,6 +144,10 @@ func WithExactText(refusal error) error {
 // The host data of an accepted statement counts as listed, while the same node join policy is in
 // force. accepted may be nil.
 func (p *platform) checkBound(tx tables.Reader, data attest.ReportData, q tables.QuoteInfo, accepted *tables.NodeStatement) (attest.Claims, error) {
+	if !q.OfNode() {
+		return attest.Claims{}, fmt.Errorf("%w: %.40q: nodes join on AMD SEV-SNP, Intel TDX, Azure's confidential VMs (format 2) and the virtual platform",
+			attest.ErrUnsupported, q.Format)
+	}
 	policy, err := gov.JoinPolicy(tx)
 	if err != nil { // a row that cannot be read allows nobody to join, and keeps nobody else out
 		p.log.LogAttrs(context.Background(), slog.LevelWarn, "cannot read a row of the join policy", slog.String("err", err.Error()))
@@ -128,15 +158,14 @@ func (p *platform) checkBound(tx tables.Reader, data attest.ReportData, q tables
 			policy.Virtual.HostData = append(policy.Virtual.HostData, accepted.HostData)
 		}
 	}
-	claims, err := p.Verifier(policy).Verify(attest.Quote{
-		Format: attest.Format(q.Format), Evidence: q.Quote, Endorsements: q.Endorsements,
-		UVMEndorsements: q.UVMEndorsements, EndorsedTCB: q.EndorsedTCB,
-	}, data)
-	if errors.Is(err, attest.ErrUnsupported) { // Intel TDX, Azure's confidential virtual machines, SGX
-		err = fmt.Errorf("%w: the join policy has rules for nodes on AMD SEV-SNP and for virtual nodes only", err)
+	v := p.Verifier(policy)
+	_, v.Stored = tx.Get(tables.Nodes, hex.AppendEncode(nil, data[:])) // only a new node needs current collateral
+	claims, err := v.Verify(q.ForVerifier(), data)
+	if err == nil && claims.TDX != nil && policy.TDX.MinimumEvaluation == 0 { // the host could show any collateral
+		return attest.Claims{}, fmt.Errorf("%w: the policy has no minimum for Intel TDX: members set one with set_tdx_minimum_tcb_evaluation", attest.ErrTCB)
 	}
-	if err != nil && q.Format == string(attest.FormatVirtual) && len(policy.SNP.HostData) > 0 && len(policy.Virtual.HostData) == 0 {
-		err = fmt.Errorf("%w: the node is virtual, and the service admits only nodes that prove their code: run it on a machine with AMD SEV-SNP", err)
+	if err != nil && !q.OnHardware() && len(policy.SNP.HostData)+len(policy.TDX.HostData)+len(policy.AzureCVM.HostData) > 0 && len(policy.Virtual.HostData) == 0 {
+		err = fmt.Errorf("%w: the node is virtual, and the service admits only nodes that prove their code: run it on confidential hardware", err)
 	}
 	return claims, err
 }
@@ -200,4 +229,5 @@ var PolicyTables = []string{
 	tables.VirtualMeasurements, tables.VirtualHostData,
 	tables.SNPMeasurements, tables.SNPHostData, tables.SNPUVMEndorsements, tables.SNPTCBVersions,
 	tables.SNPChips, tables.SNPPlatformFlags, tables.NodeJoinPolicy,
+	tables.TDXMeasurements, tables.TDXHostData, tables.TDXMinimumTCB, tables.AzureCVMMeasurements, tables.AzureCVMHostData,
 }

@@ -194,7 +194,7 @@ func (l *listeners) NodeInfo() (tables.NodeInfo, error) {
 		QuoteInfo:                 l.Platform.Evidence.Quote,
 		RPCInterfaces:             interfaces,
 
-		WillLocallySealLedgerSecrets: l.Config.OutputFiles.SealedLedgerSecretLocation != "",
+		WillLocallySealLedgerSecrets: l.Config.OutputFiles.SealedLedgerSecretLocation != "" && l.Platform.CanSeal(),
 	}, nil
 }
 

@@ -92,13 +92,17 @@ func (p *platform) Attest(key *ecdsa.PublicKey) error {
 	}
 	p.Evidence = attestation{QuoteInfo(quote), claims}
 	begin := "Initial node attestation (" + string(p.driver.Platform()) + "): "
-	if claims.SNP == nil {
+	code := []slog.Attr{slog.String("measurement", hex.EncodeToString(claims.Measurement)), slog.String("host_data", hex.EncodeToString(claims.HostData[:]))}
+	switch {
+	case claims.TDX != nil:
+		p.log.LogAttrs(context.Background(), slog.LevelInfo, begin+"the quote of Intel TDX is valid",
+			append(code, slog.Uint64("tcb_evaluation", uint64(claims.TDX.Evaluation)), slog.Bool("up_to_date", claims.TDX.UpToDate))...)
+	case claims.SNP != nil:
+		p.log.LogAttrs(context.Background(), slog.LevelInfo, begin+"the report of the SEV-SNP firmware is valid",
+			append(code, slog.String("cpuid", claims.SNP.CPUID()), slog.String("tcb", claims.SNP.LowestTCB().String()), slog.String("chip_id", claims.SNP.Chip()))...)
+	default:
 		p.log.LogAttrs(context.Background(), slog.LevelInfo, begin+"virtual evidence is for development and proves nothing")
-		return nil
 	}
-	p.log.LogAttrs(context.Background(), slog.LevelInfo, begin+"the report of the SEV-SNP firmware is valid",
-		slog.String("measurement", hex.EncodeToString(claims.Measurement)), slog.String("host_data", hex.EncodeToString(claims.HostData[:])),
-		slog.String("cpuid", claims.SNP.CPUID()), slog.String("tcb", claims.SNP.LowestTCB().String()), slog.String("chip_id", claims.SNP.Chip()))
 	return nil
 }
 
@@ -128,6 +132,9 @@ func (p *platform) MissingRevocationLists() int {
 	return len(p.Revoked.Missing())
 }
 
+// CanSeal reports whether the platform has sealing keys at all.
+func (p *platform) CanSeal() bool { return !errors.Is(p.sealingErr, attest.ErrNoSealingKey) }
+
 // SealingKey is what seals on this machine, for this node's code. A new key is for the TCB of the
 // node's evidence, which the join policy judges. A later report does not count: the host can lower
 // the reported TCB of a running guest, to a version whose keys are known.
@@ -140,11 +147,15 @@ func (p *platform) SealingKey(tcb string) (attest.SealingKey, error) {
 
 // checkSealing looks at the platform's key. It ends the start of a node that is configured
 // to seal, or to come back from what is sealed, if it cannot have that. A guest that can be
-// debugged may run: it seals nothing.
+// debugged may run: it seals nothing. So may one on a platform without such keys, unless it is to resume:
+// an image names the same directories on all platforms.
 func (p *platform) checkSealing(platform sealing.Platform) error {
 	key, err := platform("")
 	p.sealingName, p.sealingErr = key.Source, err
-	if p.cfg.OutputFiles.SealedLedgerSecretLocation == "" && p.cfg.Command.Recover.PreviousSealedSecretLocation == "" {
+	if !p.CanSeal() && p.cfg.Command.Recover.SealedResume {
+		return &Error{ExitValidation, fmt.Errorf("command.recover.sealed_resume is true: %w", err)}
+	}
+	if !p.CanSeal() || p.cfg.OutputFiles.SealedLedgerSecretLocation == "" && p.cfg.Command.Recover.PreviousSealedSecretLocation == "" {
 		return nil
 	}
 	if errors.Is(err, attest.ErrDebugGuest) {
@@ -182,29 +193,34 @@ func (p *platform) AttestStatement(ctx context.Context, data attest.ReportData) 
 	if err != nil {
 		return quote, err
 	}
-	return quote, sameMachine(p.Evidence.Claims.SNP, now.SNP)
+	return quote, sameMachine(&p.Evidence.Claims.Claims, &now.Claims)
 }
 
 // sameMachine returns an error if two reports of this guest differ in what policies judge. Members check
 // the statement's report, but the node's first one decides on twins, sealing and a new minimum TCB. The
-// host can lower the reported TCB for the first alone.
-func sameMachine(first, now *snp.Report) error {
-	facts := [][3]string{
-		{"TCB", first.LowestTCB().String(), now.LowestTCB().String()},
-		{"CPUID", first.CPUID(), now.CPUID()},
-		{"chip", first.Chip(), now.Chip()},
-	}
-	for _, name := range snp.PlatformFlags() {
-		was, _ := first.PlatformFlag(name)
-		is, _ := now.PlatformFlag(name)
-		facts = append(facts, [3]string{"flag " + name, strconv.FormatBool(was), strconv.FormatBool(is)})
-	}
-	for _, f := range facts {
-		if f[1] != f[2] {
-			return fmt.Errorf("the %s has changed from %s to %s since the node's first report", f[0], f[1], f[2])
+// host can lower the reported TCB, or show older collateral, for the first alone.
+func sameMachine(first, now *attest.Claims) error {
+	was, is := judged(first), judged(now)
+	for i, f := range was {
+		if f != is[i] {
+			return fmt.Errorf("the %s has changed from %s to %s since the node's first report", f[0], f[1], is[i][1])
 		}
 	}
 	return nil
+}
+
+// judged returns the names and values of what policies judge. The platform is first, and decides the rest of the list.
+func judged(c *attest.Claims) [][2]string {
+	facts := [][2]string{{"platform", string(c.Platform)}, {"measurement", hex.EncodeToString(c.Measurement)}, {"host data", hex.EncodeToString(c.HostData[:])}}
+	if t := c.TDX; t != nil {
+		return append(facts, [2]string{"TCB evaluation", fmt.Sprint(t.Evaluation)}, [2]string{"status up to date", strconv.FormatBool(t.UpToDate)})
+	}
+	facts = append(facts, [2]string{"TCB", c.SNP.LowestTCB().String()}, [2]string{"CPUID", c.SNP.CPUID()}, [2]string{"chip", c.SNP.Chip()})
+	for _, name := range snp.PlatformFlags() {
+		set, _ := c.SNP.PlatformFlag(name)
+		facts = append(facts, [2]string{"flag " + name, strconv.FormatBool(set)})
+	}
+	return facts
 }
 
 // FreshInterval is the shortest time between two requests to the firmware for callers. Hosts

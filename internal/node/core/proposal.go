@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"synod"
-	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
 	"synod/internal/node/custody"
 	"synod/internal/store/kv"
@@ -46,7 +45,7 @@ func addsNoNode(before *kv.Tx, ws *kv.WriteSet) error {
 	}
 	for _, w := range nodes.Writes {
 		if was, _ := before.Get(tables.Nodes, w.Key); isAttested(w.Value) && !isAttested(was) {
-			return fmt.Errorf("node %.80q can join with SEV-SNP evidence only by its own request: start a new node", w.Key)
+			return fmt.Errorf("node %.80q can join with hardware evidence only by its own request: start a new node", w.Key)
 		}
 	}
 	return nil
@@ -64,16 +63,16 @@ func (b *Base) CertifyForProposal(tx tables.Reader, request string, from time.Ti
 	defer stored.Release()
 	was, _ := stored.Get(tables.Nodes, []byte(id))
 	is, _ := Readable[tables.NodeInfo](tx, tables.Nodes, string(id))
-	if b.Gate.OnHardware() && attest.Format(is.QuoteInfo.Format) == attest.FormatSNP && !isAttested(was) {
+	if b.Gate.OnHardware() && is.QuoteInfo.OnHardware() && !isAttested(was) {
 		return "", fmt.Errorf("node %s has not asked to join this service, or has left it: start a new node", id)
 	}
 	return b.Gate.Certify(tx, request, from, days)
 }
 
-// isAttested reports whether a row is of a node with SEV-SNP evidence that gets secrets, or waits for them.
+// isAttested reports whether a row is of a node with hardware evidence that gets secrets, or waits for them.
 func isAttested(row []byte) bool {
 	var node tables.NodeInfo
-	return json.Unmarshal(row, &node) == nil && attest.Format(node.QuoteInfo.Format) == attest.FormatSNP &&
+	return json.Unmarshal(row, &node) == nil && node.QuoteInfo.OnHardware() &&
 		(node.Status == tables.NodePending || custody.GetsSecrets(&node))
 }
 

@@ -1,7 +1,6 @@
 package custody
 
 import (
-	"errors"
 	"fmt"
 
 	"synod"
@@ -15,7 +14,7 @@ import (
 )
 
 // SetCeiling decides whether the key of the service whose first transaction is tx can go to nodes
-// without SEV-SNP evidence. It returns the value for the founding statement. A resume keeps the key,
+// without hardware evidence. It returns the value for the founding statement. A resume keeps the key,
 // and so its ceiling, whatever the host wants.
 func (g *Gate) SetCeiling(tx *kv.Tx, want bool) (bool, error) {
 	if !g.OnHardware() {
@@ -53,25 +52,25 @@ func (g *Gate) hasCeiling(tx tables.Reader) bool {
 
 // checkCeiling returns an error if the ceiling keeps keys, secrets and certificates from a node.
 func (g *Gate) checkCeiling(tx tables.Reader, id synod.NodeID, q tables.QuoteInfo) error {
-	if !g.OnHardware() || claimsSNP(q) && (id == g.id || g.record.has(id)) {
+	// Only a join request adds a row with a format of hardware. Any other can be a constitution's,
+	// with the ID of a known node and the host's encryption key.
+	if !g.OnHardware() || q.OnHardware() && (id == g.id || g.record.has(id)) {
 		return nil
 	}
-	if _, err := g.onSNP(id, q); err != nil && g.hasCeiling(tx) {
-		return fmt.Errorf("only a recovery with attestation.allow_virtual_nodes lets this service's key leave AMD SEV-SNP: "+
+	if _, err := g.attested(id, q); err != nil && g.hasCeiling(tx) {
+		return fmt.Errorf("only a recovery with attestation.allow_virtual_nodes lets this service's key leave confidential hardware: "+
 			"remove node %s: %w", id, err)
 	}
 	return nil
 }
 
-// claimsSNP reports whether a row has the format of SEV-SNP. Only a join request adds such a row. Any other
-// can be a constitution's, with the ID of a known node and the host's encryption key.
-func claimsSNP(q tables.QuoteInfo) bool { return attest.Format(q.Format) == attest.FormatSNP }
-
-// onSNP returns what a node's SEV-SNP evidence proves. The join policy has judged it when the node
+// attested returns what a node's hardware evidence proves. The join policy has judged it when the node
 // joined. Neither the host's clock nor a missing revocation list may cut a running node off later.
-func (g *Gate) onSNP(id synod.NodeID, q tables.QuoteInfo) (attest.Claims, error) {
-	if !claimsSNP(q) {
-		return attest.Claims{}, errors.New("it has no report of SEV-SNP")
+func (g *Gate) attested(id synod.NodeID, q tables.QuoteInfo) (attest.Claims, error) {
+	if !q.OnHardware() {
+		return attest.Claims{}, errVirtual
 	}
-	return verify(attest.Verifier{SNP: snp.Verifier{Roots: g.node.Verifier().SNP.Roots, AllowExpired: true}}, id, q)
+	v := g.node.Verifier()
+	v.SNP = snp.Verifier{Roots: v.SNP.Roots, AllowExpired: true}
+	return verify(v, id, q)
 }

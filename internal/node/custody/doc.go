@@ -31,7 +31,7 @@
 // The ways in are Found, Accept, Continue (not on hardware), TakeRekey, Recover, RecoverUnsealed
 // and Unseal.
 //
-// On hardware, a ceiling keeps keys, rekeys and node certificates from nodes without SEV-SNP evidence,
+// On hardware, a ceiling keeps keys, rekeys and node certificates from nodes without hardware evidence,
 // whatever the tables say (ceiling.go). And the gate keeps a record of all code that has had the
 // service key, which goes with the key, and which SignRecord shows to anybody (record.go).
 //

@@ -95,7 +95,7 @@ func (g *Gate) Attach(n Node) {
 }
 
 // OnHardware reports whether this node runs in a TEE. No table can change that.
-func (g *Gate) OnHardware() bool { return g.node.Claims.SNP != nil }
+func (g *Gate) OnHardware() bool { return g.node.Claims.Platform.IsHardware() }
 
 // LedgerSecrets returns the secrets for the code that encrypts and decrypts entries and snapshots.
 func (g *Gate) LedgerSecrets() *secrets.Chain { return g.chain }

@@ -134,7 +134,7 @@ type Continuation struct {
 // ErrNoCatchUp is returned on hardware in place of a Continuation. The node's committed state may be
 // a former node's forgery, and no entries connect it to the snapshot. Indexes, caches and an
 // application's memory would carry it on to the next secret.
-var ErrNoCatchUp = errors.New("no node still has the transactions that this node missed, and on SEV-SNP " +
+var ErrNoCatchUp = errors.New("no node still has the transactions that this node missed, and on confidential hardware " +
 	"a running node cannot skip them: retire this node, and join a new one")
 
 // Continue checks the secrets for the snapshot at seqno. Every former node has the service key, so

@@ -213,7 +213,7 @@ func (g *Gate) Admits(id synod.NodeID, evidence tables.QuoteInfo) error {
 	if err == nil {
 		err = twins(&g.node.Claims, &claims)
 	}
-	if err == nil && r != nil && len(r.chips) > 0 && !slices.Contains(r.chips, claims.SNP.Chip()) {
+	if err == nil && r != nil && claims.SNP != nil && len(r.chips) > 0 && !slices.Contains(r.chips, claims.SNP.Chip()) {
 		err = fmt.Errorf("its chip %s is not in the founding statement", claims.SNP.Chip())
 	}
 	if err != nil {
@@ -222,15 +222,20 @@ func (g *Gate) Admits(id synod.NodeID, evidence tables.QuoteInfo) error {
 	return nil
 }
 
-// verify returns what a node's evidence proves. No table takes part.
+var errVirtual = errors.New("it does not run on confidential hardware")
+
+// verify returns what a node's hardware evidence proves. No table takes part.
 func verify(v attest.Verifier, id synod.NodeID, q tables.QuoteInfo) (attest.Claims, error) {
+	if !q.OnHardware() {
+		return attest.Claims{}, errVirtual
+	}
 	data, err := hex.DecodeString(string(id))
 	if err != nil || len(data) != len(attest.ReportData{}) {
 		return attest.Claims{}, errors.New("its ID is not a SHA-256 in hexadecimal")
 	}
-	return v.Verify(attest.Quote{
-		Format: attest.Format(q.Format), Evidence: q.Quote, Endorsements: q.Endorsements, EndorsedTCB: q.EndorsedTCB,
-	}, attest.ReportData(data))
+	q.UVMEndorsements = nil // only a policy says who may endorse
+	v.Stored = true         // a node outlives the collateral in its row
+	return v.Verify(q.ForVerifier(), attest.ReportData(data))
 }
 
 // guestPolicy is the field POLICY of a report.
@@ -239,12 +244,14 @@ var guestPolicy = snp.Span{From: 8, Size: 8}
 // twins returns nil if whoever accepts the evidence of own has to accept that of other, but for its chip.
 func twins(own, other *attest.Claims) error {
 	switch {
-	case other.SNP == nil:
-		return errors.New("it does not run on SEV-SNP")
+	case own.Platform != other.Platform:
+		return fmt.Errorf("its platform is %s, not %s", other.Platform, own.Platform)
 	case !bytes.Equal(own.Measurement, other.Measurement):
 		return fmt.Errorf("its measurement is %x, not %x", other.Measurement, own.Measurement)
 	case own.HostData != other.HostData:
 		return fmt.Errorf("its host data is %x, not %x", other.HostData, own.HostData)
+	case own.TDX != nil:
+		return twinsOnTDX(own.TDX, other.TDX)
 	case !bytes.Equal(own.SNP.Bytes(guestPolicy), other.SNP.Bytes(guestPolicy)):
 		return fmt.Errorf("its guest policy is %x, not %x", other.SNP.Bytes(guestPolicy), own.SNP.Bytes(guestPolicy))
 	case own.SNP.CPUID() != other.SNP.CPUID():
@@ -261,4 +268,19 @@ func twins(own, other *attest.Claims) error {
 		return err
 	}
 	return minimum.Check(other.SNP)
+}
+
+// twinsOnTDX compares what a policy judges besides the code.
+func twinsOnTDX(own, other *attest.TDX) error {
+	switch {
+	case own.ConfigID != other.ConfigID:
+		return fmt.Errorf("its MRCONFIGID is %x, not %x", other.ConfigID, own.ConfigID)
+	case own.SEPTVEDisabled != other.SEPTVEDisabled:
+		return fmt.Errorf("its attribute SEPT_VE_DISABLE is %v, not %v", other.SEPTVEDisabled, own.SEPTVEDisabled)
+	case !other.UpToDate:
+		return errors.New("its firmware is not up to date by Intel's collateral")
+	case other.Evaluation < own.Evaluation:
+		return fmt.Errorf("its collateral has TCB evaluation %d, which is older than %d", other.Evaluation, own.Evaluation)
+	}
+	return nil
 }

@@ -84,10 +84,10 @@ func (g *Gate) noteRow(id, row []byte) {
 
 // note records what the evidence of a node proves.
 func (g *Gate) note(id synod.NodeID, q tables.QuoteInfo) {
-	if claimsSNP(q) && g.record.has(id) {
+	if q.OnHardware() && g.record.has(id) {
 		return
 	}
-	claims, err := g.onSNP(id, q)
+	claims, err := g.attested(id, q)
 	if err != nil {
 		g.record.add(founding.Record{Virtual: true})
 		return
@@ -100,8 +100,13 @@ func (g *Gate) note(id synod.NodeID, q tables.QuoteInfo) {
 
 func recordOf(c *attest.Claims, uvm []byte) founding.Record {
 	code := founding.Code{HostData: hex.EncodeToString(c.HostData[:]), Measurement: hex.EncodeToString(c.Measurement)}
-	if u, err := snp.DescribeUVM(uvm, c.Measurement); err == nil { // the reader's policy judges the endorser
+	if c.Platform != attest.PlatformSNP {
+		code.Platform = c.Platform
+	} else if u, err := snp.DescribeUVM(uvm, c.Measurement); err == nil { // the reader's policy judges the endorser
 		code.DID, code.Feed, code.SVN = u.DID, u.Feed, u.SVN
+	}
+	if c.TDX != nil {
+		return founding.Record{Code: []founding.Code{code}, Firmware: []founding.Firmware{founding.FirmwareOfTDX(c.TDX)}}
 	}
 	return founding.Record{Code: []founding.Code{code}, Firmware: []founding.Firmware{founding.FirmwareOf(c.SNP)}, Chips: []string{c.SNP.Chip()}}
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"synod"
-	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/attest"
 	"synod/internal/store/kv"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
@@ -96,7 +96,7 @@ func TestRekeyNeedsRecordOfSnapshot(t *testing.T) {
 // The host can stop the primary's clock, so that a due rekey does not come.
 func TestRetirementIsCompleteOnlyAfterItsRekey(t *testing.T) {
 	p, n := openService(t)
-	p.node.Claims.SNP = &snp.Report{}
+	p.node.Claims.Platform = attest.PlatformSNP
 	check := func(when string, want bool) {
 		t.Helper()
 		tx := p.node.Store.Begin()

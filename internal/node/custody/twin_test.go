@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"synod"
-	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/attest"
 	"synod/internal/store/secrets"
 	"synod/internal/store/snapshot"
 )
@@ -76,7 +76,7 @@ func TestTwinNeedsTheUnrecordedSnapshot(t *testing.T) {
 		s.recorded.Store(recorded)
 		succeeds(t, first.BeginsFrom(s))
 		joinRecoveryOf(t, first, twin)
-		twin.node.Claims.SNP = &snp.Report{}
+		twin.node.Claims.Platform = attest.PlatformSNP
 		if err := twin.BeginsFrom(nil); (err == nil) != recorded {
 			t.Errorf("the ledger records the snapshot: %v: got %v, want an error: %v", recorded, err, !recorded)
 		}

@@ -23,6 +23,13 @@ func (g *gov) joinPolicy(c *app.Context) error {
 		return errTable(p.err)
 	}
 	response := map[string]any{"sgx": sgx, "virtual": policy.Virtual, "snp": policy.SNP}
+	// CCF does not have these platforms, so a service without their rows responds as CCF does.
+	if t := policy.TDX; len(t.HostData)+len(t.Measurements) > 0 || t.MinimumEvaluation > 0 {
+		response["tdx"] = t
+	}
+	if a := policy.AzureCVM; len(a.HostData)+len(a.Measurements) > 0 {
+		response["azureCvm"] = a
+	}
 	if script, ok := c.Tx().Get(tables.NodeJoinPolicy, tables.UnitKey()); ok {
 		response["nodeJoinPolicy"] = string(script) // without it, clients would take the lists as complete
 	}
@@ -42,6 +49,9 @@ func JoinPolicy(tx tables.Reader) (*attest.Policy, error) {
 			UVMEndorsements: rows[map[string]attest.UVMMinimum](&p, tables.SNPUVMEndorsements),
 		},
 	}
+	policy.AzureCVM.HostData, policy.AzureCVM.Measurements = p.measurements(tables.AzureCVMHostData), p.measurements(tables.AzureCVMMeasurements)
+	policy.TDX.HostData, policy.TDX.Measurements = p.measurements(tables.TDXHostData), p.measurements(tables.TDXMeasurements)
+	policy.TDX.MinimumEvaluation = rows[uint32](&p, tables.TDXMinimumTCB)[string(tables.UnitKey())]
 	tx.ForEach(tables.VirtualHostData, func(key, _ []byte) bool {
 		policy.Virtual.HostData = append(policy.Virtual.HostData, string(key))
 		return true

@@ -174,7 +174,7 @@ func (j *Client) PreviousIdentity(ctx context.Context) (string, bool) {
 // service can resume without them. Otherwise proveKey returns nil.
 func (j *Client) ProveKey(ctx context.Context) []byte {
 	path := j.Config.OutputFiles.SealedLedgerSecretLocation
-	if path == "" {
+	if path == "" || !j.Platform.CanSeal() {
 		return nil
 	}
 	var proof []byte

@@ -89,7 +89,7 @@ func (f *Founder) statement(tx *kv.Tx) (*founding.Statement, error) {
 	if s.ShareKey, err = f.Gate.ShareKey(); err != nil {
 		return nil, err
 	}
-	if hardware {
+	if f.Platform.Evidence.Claims.SNP != nil { // twins are on this node's platform, and only AMD's chips are listed
 		s.TwinChips = core.AllowedChips(tx)
 		f.Gate.LimitTwins(s.TwinChips)
 	}

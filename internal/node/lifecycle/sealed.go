@@ -71,6 +71,9 @@ const settleEvery = 100 * time.Millisecond
 // members have decided. It changes nothing before the service is open, because a failed resume
 // may need the old files again.
 func (s *Sealer) Run(ctx context.Context) error {
+	if !s.Platform.CanSeal() {
+		return s.warnOfPermission(ctx)
+	}
 	path := s.Config.OutputFiles.SealedLedgerSecretLocation
 	if path == "" {
 		return nil
@@ -107,6 +110,27 @@ func (s *Sealer) Run(ctx context.Context) error {
 		logged = ""
 		if last := s.last.Load(); last != nil && !last.settled() {
 			again = time.After(settleEvery)
+		}
+	}
+}
+
+// warnOfPermission tells the operator each time that members allow what this platform cannot do.
+func (s *Sealer) warnOfPermission(ctx context.Context) error {
+	var warned synod.SeqNo
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-s.changed:
+		}
+		tx := s.Store.Begin()
+		allowed, err := sealing.Allowed(tx)
+		tx.Release()
+		if err == nil && allowed > warned {
+			warned = allowed
+			_, reason := s.Platform.SealingSource()
+			s.Log.LogAttrs(ctx, slog.LevelWarn, "Members allow sealed resume, but this node seals nothing: a recovery here needs members' shares",
+				slog.String("reason", reason.Error()))
 		}
 	}
 }
@@ -179,10 +203,10 @@ func (s *Sealer) Status(c *app.Context) (*nodewire.Sealing, error) {
 	source, keyErr := s.Platform.SealingSource()
 	directory := s.Config.OutputFiles.SealedLedgerSecretLocation
 	member := c.Caller.Policy == app.MemberCert.Name()
-	switch {
-	case member && keyErr != nil:
+	if member && keyErr != nil || !s.Platform.CanSeal() { // the platform is public
 		source += ": " + keyErr.Error()
-	case !member && directory != "":
+	}
+	if !member && directory != "" {
 		directory = sealingDirectoryKey
 	}
 	out := &nodewire.Sealing{Allowed: allowed != 0, AllowedSince: allowed, SealingKey: source, Directory: directory}

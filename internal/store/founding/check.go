@@ -49,10 +49,12 @@ func Check(row *tables.Founding, want Expected) (*Checked, error) {
 	if row == nil {
 		return nil, errors.New("the node shows no founding statement: recover with a release that is newer than 0.2.0")
 	}
+	if !row.Evidence.OfNode() {
+		return nil, fmt.Errorf("the evidence of the founding statement is refused: %w: no node makes %.40q", attest.ErrUnsupported, row.Evidence.Format)
+	}
+	want.Verifier.Stored = true // the statement keeps the collateral of its day
 	e := row.Evidence
-	claims, err := want.Verifier.Verify(attest.Quote{
-		Format: attest.Format(e.Format), Evidence: e.Quote, Endorsements: e.Endorsements, UVMEndorsements: e.UVMEndorsements, EndorsedTCB: e.EndorsedTCB,
-	}, ReportData(row.Statement))
+	claims, err := want.Verifier.Verify(e.ForVerifier(), ReportData(row.Statement))
 	if err != nil {
 		return nil, fmt.Errorf("the evidence of the founding statement is refused: %w", err)
 	}
@@ -60,7 +62,7 @@ func Check(row *tables.Founding, want Expected) (*Checked, error) {
 	if err != nil {
 		return nil, err
 	}
-	hardware := claims.Platform == attest.PlatformSNP
+	hardware := e.OnHardware()
 	switch {
 	case s.Previous == nil:
 		return nil, errors.New("the founding statement is that of a new service, not of a recovery")
@@ -71,7 +73,7 @@ func Check(row *tables.Founding, want Expected) (*Checked, error) {
 			s.Previous.ServiceKey, strings.Join(want.Previous, ", "))
 	case hardware && !s.TwinsOnly:
 		return nil, errors.New("the founding statement lets nodes with other code join before the ledger is proven")
-	case hardware && !onlyOn(s.TwinChips, want.Verifier.Policy.SNP.Chips):
+	case claims.SNP != nil && !onlyOn(s.TwinChips, want.Verifier.Policy.SNP.Chips): // twins of a node on TDX have no chips of AMD
 		return nil, errors.New("the ledger's join policy allows chips that your policy does not list, and nodes on them could read your share: " +
 			"compare the chips in both")
 	case len(want.Constitutions) > 0 && !slices.Contains(want.Constitutions, s.Tables.Constitution):
@@ -100,7 +102,7 @@ func (c *Checked) Seal(member synod.MemberID, share secrets.Share) ([]byte, erro
 		return nil, fmt.Errorf("the founding statement is that of a %.16s, not of a recovery: a resume takes no shares", c.Kind)
 	}
 	if share.OnHardware() && !c.Hardware {
-		return nil, errors.New("the share is of a service on hardware, but the recovering node is virtual, and proves nothing: recover on AMD SEV-SNP")
+		return nil, errors.New("the share is of a service on hardware, but the recovering node is virtual, and proves nothing: recover on confidential hardware")
 	}
 	plain := share.Bytes()
 	defer clear(plain)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
@@ -27,7 +28,7 @@ type Record struct {
 	Ceiling bool `json:"ceiling"`
 	// Sealing is set if members have ever allowed sealing. The host can then resume with an old record.
 	Sealing bool `json:"sealing"`
-	// Virtual is set if a node without valid SEV-SNP evidence was trusted.
+	// Virtual is set if a node without valid hardware evidence was trusted.
 	Virtual bool `json:"virtual"`
 	// Incomplete is set if a node that keeps no record has had the key, if a resume may have
 	// missed a constitution, or if a list but Chips is full.
@@ -35,25 +36,39 @@ type Record struct {
 
 	Code     []Code     `json:"code"`
 	Firmware []Firmware `json:"firmware"`
-	Chips    []string   `json:"chips"` // a full list may lack some
+	Chips    []string   `json:"chips"` // of AMD; a full list may lack some
 	// Constitutions has the digests of all that were in force. Like code, they decide who gets a secret.
 	Constitutions []string `json:"constitutions"`
 }
 
-// Code is a binary on SEV-SNP, with the endorser of its utility VM if it has one.
+// Code is a binary on one platform, with the endorser of its utility VM if it has one.
 type Code struct {
-	HostData    string `json:"host_data"`
-	Measurement string `json:"measurement"`
-	DID         string `json:"did,omitempty"`
-	Feed        string `json:"feed,omitempty"`
-	SVN         string `json:"svn,omitempty"`
+	Platform    attest.Platform `json:"platform,omitempty"` // "" is SEV-SNP
+	HostData    string          `json:"host_data"`
+	Measurement string          `json:"measurement"`
+	DID         string          `json:"did,omitempty"`
+	Feed        string          `json:"feed,omitempty"`
+	SVN         string          `json:"svn,omitempty"`
 }
 
-// Firmware is the version and the settings of a machine.
+// Firmware is the version and the settings of a machine. On Intel TDX, it has only the last two fields.
 type Firmware struct {
 	CPUID string `json:"cpuid"`
 	TCB   string `json:"tcb"`            // the lowest in the report, in hexadecimal
 	Flags string `json:"platform_flags"` // those that are set, with spaces between them
+
+	Platform attest.Platform `json:"platform,omitempty"` // "" is SEV-SNP, also in Azure's confidential VMs
+	// Evaluation is the tcbEvaluationDataNumber of the collateral by which the firmware was up to date. It is 0
+	// if no policy accepts the machine: without collateral, or without SEPT_VE_DISABLE.
+	Evaluation uint32 `json:"tcb_evaluation,omitempty"`
+}
+
+// FirmwareOfTDX returns the firmware in a verified quote.
+func FirmwareOfTDX(t *attest.TDX) Firmware {
+	if !t.UpToDate || !t.SEPTVEDisabled {
+		return Firmware{Platform: attest.PlatformTDX}
+	}
+	return Firmware{Platform: attest.PlatformTDX, Evaluation: t.Evaluation}
 }
 
 // FirmwareOf returns the firmware in a verified report.

@@ -48,7 +48,7 @@ type Statement struct {
 	TwinChips []string `json:"twin_chips,omitempty"`
 	// Rekeys says that a change of the service's rules changes the ledger secret.
 	Rekeys bool `json:"rekeys"`
-	// Ceiling says that the service's key goes to no node without SEV-SNP evidence.
+	// Ceiling says that the service's key goes to no node without hardware evidence.
 	Ceiling bool `json:"ceiling"`
 }
 

@@ -17,7 +17,6 @@ import (
 
 	"synod"
 	"synod/internal/crypto/attest"
-	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
 )
@@ -92,9 +91,10 @@ type Proof struct {
 	// Hardware reports whether the hardware proves which binary has the node's key: the
 	// binary with this measurement and host data, in hex. Members must know which
 	// measurements to accept. Without this proof, any binary could have the key.
-	Hardware    bool   `json:"hardware"`
-	Measurement string `json:"measurement,omitempty"`
-	HostData    string `json:"hostData,omitempty"`
+	Hardware    bool            `json:"hardware"`
+	Platform    attest.Platform `json:"platform,omitempty"`
+	Measurement string          `json:"measurement,omitempty"`
+	HostData    string          `json:"hostData,omitempty"`
 }
 
 // The errors of Verify. After any of them, the key must not be used.
@@ -110,17 +110,8 @@ var ErrOtherShare = errors.New("it is not the share that this service has for th
 // Verify checks an offer at the time now. service is the PEM certificate of the service
 // that the receiver trusts.
 func (o *Offer) Verify(service []byte, now time.Time) (*Proof, error) {
-	return o.verify(service, func(e tables.QuoteInfo) (report, error) {
-		var tcb *string
-		if e.EndorsedTCB != "" {
-			tcb = &e.EndorsedTCB
-		}
-		return snp.Verify(e.Quote, e.Endorsements, tcb, now)
-	})
+	return o.verify(service, attest.Verifier{Now: func() time.Time { return now }, Stored: true})
 }
-
-// report is a verified one of SEV-SNP.
-type report interface{ Bytes(what snp.Span) []byte }
 
 // signer returns the key of the node that has signed the offer, if that is a node of the service.
 func (o *Offer) signer(service []byte) (*ecdsa.PublicKey, error) {
@@ -142,7 +133,7 @@ func (o *Offer) signer(service []byte) (*ecdsa.PublicKey, error) {
 	return public, nil
 }
 
-func (o *Offer) verify(service []byte, verifySNP func(tables.QuoteInfo) (report, error)) (*Proof, error) {
+func (o *Offer) verify(service []byte, v attest.Verifier) (*Proof, error) {
 	public, err := o.signer(service)
 	if err != nil {
 		return nil, err
@@ -151,29 +142,23 @@ func (o *Offer) verify(service []byte, verifySNP func(tables.QuoteInfo) (report,
 	if err != nil {
 		return nil, err
 	}
-	proof := &Proof{NodeID: hex.EncodeToString(want[:])}
-	switch e := o.Evidence; attest.Format(e.Format) {
-	case attest.FormatVirtual:
-		if _, err := attest.Verify(attest.Quote{Format: attest.FormatVirtual, Evidence: e.Quote}, want); err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrEvidence, err)
-		}
-		return proof, nil
-	case attest.FormatSNP:
-		report, err := verifySNP(e)
-		if err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrEvidence, err)
-		}
-		var data [64]byte // the platform has room for more than the key's hash
-		copy(data[:], want[:])
-		if !bytes.Equal(report.Bytes(snp.ReportData), data[:]) {
-			return nil, fmt.Errorf("%w: it is for another key", ErrEvidence)
-		}
-		proof.Hardware = true
-		proof.Measurement, proof.HostData = hex.EncodeToString(report.Bytes(snp.Measurement)), hex.EncodeToString(report.Bytes(snp.HostData))
-		return proof, nil
-	default:
+	e := o.Evidence
+	if !e.OfNode() {
 		return nil, fmt.Errorf("%w: unknown format %.40q", ErrEvidence, e.Format)
 	}
+	e.UVMEndorsements = nil // only a policy says who may endorse
+	claims, err := v.Verify(e.ForVerifier(), want)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrEvidence, err)
+	}
+	if claims.TDX != nil && !claims.TDX.UpToDate {
+		return nil, fmt.Errorf("%w: it lacks Intel's collateral, so its firmware version is unknown", ErrEvidence)
+	}
+	proof := &Proof{NodeID: hex.EncodeToString(want[:]), Hardware: e.OnHardware()}
+	if proof.Hardware {
+		proof.Platform, proof.Measurement, proof.HostData = claims.Platform, hex.EncodeToString(claims.Measurement), hex.EncodeToString(claims.HostData[:])
+	}
+	return proof, nil
 }
 
 func certificate(text []byte) (*x509.Certificate, error) {

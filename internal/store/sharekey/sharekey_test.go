@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/attest"
+	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
@@ -189,29 +190,36 @@ func TestKeyOfAnOfferCannotBeReplaced(t *testing.T) {
 	}
 }
 
-// fakeReport stands for one that the platform has signed.
-type fakeReport [snp.ReportSize]byte
-
-func (r *fakeReport) Bytes(s snp.Span) []byte { return r[s.From : s.From+s.Size] }
-
 // A report binds the key if it has the hash of the node's key, and says then which
 // binary has it.
 func TestOfferOfHardware(t *testing.T) {
 	service := newService(t)
 	node := service.node(t)
-	o := node.offer(t, bytes.Repeat([]byte{4}, 97), tables.QuoteInfo{Format: string(attest.FormatSNP)})
-	r := new(fakeReport)
-	data := node.reportData(t)
-	copy(r.Bytes(snp.ReportData), data[:])
-	copy(r.Bytes(snp.Measurement), bytes.Repeat([]byte{0xab}, 48))
-	copy(r.Bytes(snp.HostData), bytes.Repeat([]byte{0xcd}, 32))
-	verified := func(tables.QuoteInfo) (report, error) { return r, nil }
-	proof, err := o.verify(service.cert, verified)
+	root, err := simulated.NewRoot()
+	if err != nil {
+		t.Fatal(err)
+	}
+	chip, err := root.NewChip(simulated.Model{ID: [64]byte{1}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	guest := simulated.Guest{Measurement: [48]byte(bytes.Repeat([]byte{0xab}, 48)), HostData: [32]byte(bytes.Repeat([]byte{0xcd}, 32))}
+	offer := func(data [64]byte) *Offer {
+		report, err := chip.Report(guest, data)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return node.offer(t, bytes.Repeat([]byte{4}, 97), tables.QuoteInfo{Format: string(attest.FormatSNP), Quote: report, Endorsements: chip.Endorsements()})
+	}
+	var data [64]byte
+	key, verifier := node.reportData(t), attest.Verifier{SNP: snp.Verifier{Roots: root}}
+	copy(data[:], key[:])
+	proof, err := offer(data).verify(service.cert, verifier)
 	if err != nil || !proof.Hardware || proof.Measurement != strings.Repeat("ab", 48) || proof.HostData != strings.Repeat("cd", 32) {
 		t.Errorf("got %+v, %v, want a hardware proof with the node's measurement and host data", proof, err)
 	}
-	r.Bytes(snp.ReportData)[40] = 1 // something else that begins with the hash
-	if _, err := o.verify(service.cert, verified); !errors.Is(err, ErrEvidence) {
+	data[40] = 1 // something else that begins with the hash
+	if _, err := offer(data).verify(service.cert, verifier); !errors.Is(err, ErrEvidence) {
 		t.Errorf("got %v, want %v", err, ErrEvidence)
 	}
 }

@@ -159,11 +159,10 @@ type RedirectionResolver struct {
 }
 
 // QuoteInfo is a node's attestation (CCF: include/ccf/ds/quote_info.h).
-// Format is AMD_SEV_SNP_v1, Insecure_Virtual or OE_SGX_v1.
 type QuoteInfo struct {
 	EndorsedTCB     string `json:"endorsed_tcb,omitempty"` // hex
 	Endorsements    Bytes  `json:"endorsements"`
-	Format          string `json:"format"` // AMD_SEV_SNP_v1, Insecure_Virtual or OE_SGX_v1
+	Format          string `json:"format"` // AMD_SEV_SNP_v1, INTEL_TDX_v1, AZURE_CVM_SEV_SNP_v2, Insecure_Virtual or OE_SGX_v1
 	Quote           Bytes  `json:"quote"`  // attestation report
 	UVMEndorsements Bytes  `json:"uvm_endorsements,omitempty"`
 }
