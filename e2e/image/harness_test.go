@@ -31,7 +31,7 @@ import (
 const builtImage = "../../.cache/image/synod"
 
 // bootWait limits the life of a machine. Emulation is slow on a busy computer.
-const bootWait = 5 * time.Minute
+const bootWait = 10 * time.Minute
 
 func succeed(t *testing.T, err error) {
 	t.Helper()

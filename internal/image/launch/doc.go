@@ -3,7 +3,7 @@
 // A node's configuration has three owners there:
 //   - The launch document is equal for all nodes. The evidence has its digest, so members approve it.
 //   - The node's values differ between nodes. Nothing covers them, so only listed keys are accepted.
-//   - The init chooses all paths.
+//   - The init chooses all paths, and sets the document's digest.
 //
 // Split divides a configuration, and Merge puts one together.
 //

@@ -23,7 +23,11 @@ const (
 	ofInit
 )
 
-const previouslySealedKey = "command.recover.previous_sealed_ledger_secret_location"
+const (
+	previouslySealedKey = "command.recover.previous_sealed_ledger_secret_location"
+	// digestKey tells a node that it runs in the image, and which document the init has bound.
+	digestKey = "attestation.launch_document_sha256"
+)
 
 // owners has all keys that are not the document's. * stands for any key, [] for a list's elements.
 var owners = map[string]owner{
@@ -65,6 +69,9 @@ var owners = map[string]owner{
 	"command.recover.sealed_resume_wait":                        ofValues,
 	previouslySealedKey:                                         ofValues, // only PreviouslySealedDir
 
+	digestKey: ofInit,
+
+	"attestation.tdx_collateral_file":              ofInit,
 	"attestation.snp_security_policy_file":         ofInit,
 	"attestation.snp_uvm_endorsements_file":        ofInit,
 	"attestation.snp_endorsements_file":            ofInit,

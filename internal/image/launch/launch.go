@@ -1,8 +1,9 @@
 package launch
 
 // CommandLine is the kernel's command line. The init refuses any other. The kernel takes no
-// randomness from the host's boot loader, and ends at its first internal error.
-const CommandLine = "console=ttyS0,115200 quiet panic=-1 oops=panic random.trust_cpu=on random.trust_bootloader=off"
+// randomness from the host's boot loader, and ends at its first internal error. It does not
+// test the timer's interrupt: on a busy host that test fails, and the kernel panics.
+const CommandLine = "console=ttyS0,115200 quiet no_timer_check panic=-1 oops=panic random.trust_cpu=on random.trust_bootloader=off"
 
 // DiskLabel is the label of the data disk: ext4 on a whole disk, without partitions.
 const DiskLabel = "synod-data"
@@ -71,7 +72,11 @@ func Default() []byte {
   "node": {
     "attestation": {
       "require_hardware": true,
-      "snp_endorsements_servers": [{"type": "AMD"}, {"type": "Azure"}]
+      "snp_endorsements_servers": [{"type": "AMD"}, {"type": "Azure"}],
+      "tdx_collateral_servers": [{
+        "url": "api.trustedservices.intel.com",
+        "root_crl_url": "https://certificates.trustedservices.intel.com/IntelSGXRootCA.der"
+      }]
     },
     "files_cleanup": {"max_snapshots": 5},
     "ledger": {"fetch_missing_files": true},

@@ -2,6 +2,8 @@ package launch
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -53,8 +55,28 @@ func TestDefaultRequiresHardwareAndFilesMayHaveABOM(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c, err := config.Parse(n.Config); err != nil || !c.Attestation.RequireHardware || c.Command.ServiceCertificateFile != FilesDir+"/service_cert.pem" {
+	if c, err := config.Parse(n.Config); err != nil || !c.Attestation.RequireHardware || len(c.Attestation.TDXCollateralServers) == 0 || c.Command.ServiceCertificateFile != FilesDir+"/service_cert.pem" {
 		t.Errorf("%v: %s", err, n.Config)
+	}
+}
+
+// On Azure, a node's evidence has this digest.
+func TestOnlyTheInitSetsTheDocumentsDigest(t *testing.T) {
+	values := []byte("{" + joinCommand + "}")
+	document := append([]byte("\ufeff"), Default()...)
+	n, err := Merge(document, values, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c, err := config.Parse(n.Config); err != nil || c.Attestation.LaunchDocumentSHA256 != fmt.Sprintf("%x", sha256.Sum256(document)) {
+		t.Errorf("%v: %s", err, n.Config)
+	}
+	forged := `"attestation": {"launch_document_sha256": "` + strings.Repeat("0", 64) + `"`
+	if _, err := Merge(bytes.Replace(document, []byte(`"attestation": {`), []byte(forged+","), 1), values, Options{}); err == nil || !strings.Contains(err.Error(), "the image computes") {
+		t.Errorf("in the document: %v", err)
+	}
+	if _, err := Merge(document, []byte("{"+joinCommand+","+forged+"}}"), Options{}); err == nil || !strings.Contains(err.Error(), "not one of a node's values") {
+		t.Errorf("in the values: %v", err)
 	}
 }
 

@@ -1,10 +1,12 @@
 package launch
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"synod/internal/node/config"
@@ -44,6 +46,7 @@ func Merge(document, values []byte, o Options) (*Node, error) {
 	set(root, "output_files.node_certificate_file", OutputDir+"/"+NodeCertificateFile)
 	set(root, "output_files.pid_file", OutputDir+"/node.pid")
 	set(root, "output_files.sealed_ledger_secret_location", DataDir+"/"+SealedDir)
+	set(root, digestKey, fmt.Sprintf("%x", sha256.Sum256(document)))
 	if o.SecurityPolicy {
 		set(root, "attestation.snp_security_policy_file", PolicyFile)
 	}
@@ -97,6 +100,8 @@ func checkDocument(o object, in place) error {
 		switch {
 		case who == ofValues, who == ofValuesFile, p[0] == "command":
 			return fmt.Errorf("the key %s differs between nodes: move it to %s", p, ValuesFile)
+		case strings.Join(p, ".") == digestKey:
+			return fmt.Errorf("the image computes the key %s: remove it", p)
 		case who == ofInit, !isObject && !isSwitch && pathKey.MatchString(key):
 			return fmt.Errorf("the key %s names a path, and the image chooses all paths: remove it", p)
 		case isObject:
