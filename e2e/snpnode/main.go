@@ -55,6 +55,7 @@ var trusted string
 func main() {
 	file := flag.String("config", "", "configuration of the node")
 	level := flag.String("log-level", "info", "trace, debug, info, fail or fatal")
+	host := flag.String("published-host", "", "of addresses without published_address")
 	makeRoot := flag.String("make-root", "", "write a test root to this file, and exit")
 	flag.Parse()
 	if *makeRoot != "" {
@@ -68,13 +69,13 @@ func main() {
 		}
 		return
 	}
-	if err := run(*file, *level); err != nil {
+	if err := run(*file, *level, *host); err != nil {
 		slog.New(logfmt.New(os.Stdout, logfmt.Options{})).LogAttrs(context.Background(), logfmt.LevelFatal, err.Error())
 		os.Exit(1)
 	}
 }
 
-func run(file, level string) error {
+func run(file, level, host string) error {
 	least, err := logfmt.ParseLevel(level)
 	if err != nil {
 		return err
@@ -82,6 +83,9 @@ func run(file, level string) error {
 	cfg, err := config.Load(file, 0)
 	if err != nil {
 		return err
+	}
+	if host != "" {
+		cfg.Publish(host)
 	}
 	m, err := machine(os.Getenv("SYNOD_SIMULATED_SNP"))
 	if err != nil {

@@ -37,4 +37,7 @@ func TestReleasesTrustNoSimulatedRoot(t *testing.T) {
 	if slices.Contains(linked, "synod/internal/crypto/attest/simulated") {
 		t.Error("a release links simulated chips")
 	}
+	if slices.Contains(linked, "github.com/google/go-tdx-guest/verify") {
+		t.Error("a release links the second verifier of TDX, which is for tests")
+	}
 }

@@ -1,4 +1,4 @@
-package azurecvm
+package azurecvm_test
 
 import (
 	"bytes"
@@ -20,8 +20,10 @@ import (
 	"time"
 
 	"synod/internal/crypto/attest"
+	"synod/internal/crypto/attest/azurecvm"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/attest/tpm"
 )
 
 func file(t testing.TB, name string) []byte {
@@ -38,14 +40,14 @@ func now() time.Time { return time.Date(2026, 12, 18, 0, 0, 0, 0, time.UTC) }
 // TestRecordedReportVerifiesUpToTheTPMKey has the report of a real machine, up to its TPM's key. No
 // quote by this key was recorded.
 func TestRecordedReportVerifiesUpToTheTPMKey(t *testing.T) {
-	text, err := json.Marshal(Evidence{HCLReport: file(t, "cleanroom-cvm.hcl"), TPMQuote: file(t, "quote.msg"), TPMSignature: file(t, "quote.sig"), ReportData: make([]byte, 64)})
+	text, err := json.Marshal(azurecvm.Evidence{HCLReport: file(t, "cleanroom-cvm.hcl"), TPMQuote: file(t, "quote.msg"), TPMSignature: file(t, "quote.sig"), ReportData: make([]byte, 64)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := attest.Verifier{Now: now, Others: []attest.Other{Verifier{}}}
+	v := attest.Verifier{Now: now, AzureV1: true}
 	steps := v.Explain(attest.Quote{Format: attest.FormatAzureCVM, Evidence: text, Endorsements: file(t, "cleanroom-cvm.pem")}, attest.ReportData{})
 	for i, s := range steps {
-		if last := i == len(steps)-1; last != (s.Err != nil) || last && (s.Check != checkQuote || !strings.HasSuffix(s.Err.Error(), "the virtual TPM's key did not sign the quote")) {
+		if last := i == len(steps)-1; last != (s.Err != nil) || last && (s.Check != azurecvm.CheckQuote || !strings.HasSuffix(s.Err.Error(), "the virtual TPM's key did not sign the quote")) {
 			t.Errorf("%s: got %v, want only the last step to fail, for the quote's signature", s.Check, s.Err)
 		}
 	}
@@ -101,7 +103,7 @@ func (m machine) hcl(t testing.TB, claims string) []byte {
 	}
 	b := append([]byte("HCLA"), make([]byte, 28)...)
 	b = append(b, report...)
-	for _, n := range []int{20 + len(claims), 1, hclTypeSNP, hclHashSHA256, len(claims)} {
+	for _, n := range []int{20 + len(claims), 1, 2, 1, len(claims)} {
 		b = binary.LittleEndian.AppendUint32(b, uint32(n)) //nolint:gosec // small
 	}
 	return append(b, claims...)
@@ -113,32 +115,34 @@ func TestSimulatedEvidenceVerifiesOnlyUnchanged(t *testing.T) {
 	other.guest.VMPL = 2
 	for _, tc := range []struct {
 		name   string
-		change func(*Evidence)
+		change func(*azurecvm.Evidence)
 		want   string
 	}{
-		{"good", func(*Evidence) {}, ""},
-		{"registers that can be reset", func(e *Evidence) { e.TPMQuote, e.TPMSignature = file(t, "other.msg"), file(t, "other.sig") }, "the quote must cover exactly the registers [4 7 8 9 11 12 13 14]"},
-		{"other signature", func(e *Evidence) { e.TPMSignature = file(t, "other.sig") }, "the virtual TPM's key did not sign the quote"},
-		{"no signature", func(e *Evidence) { e.TPMSignature = nil }, "tpmSignature is not a TPMT_SIGNATURE"},
-		{"scheme", func(e *Evidence) { e.TPMSignature[1] = 0x18 }, "tpmSignature has the unknown scheme 0x18"},
-		{"other data", func(e *Evidence) { e.ReportData[0] ^= 1 }, "the quote binds other data"},
-		{"short data", func(e *Evidence) { e.ReportData = e.ReportData[:32] }, "reportData has 32 bytes, not 64"},
-		{"other claims", func(e *Evidence) { e.HCLReport[len(e.HCLReport)-1] ^= 1 }, "the report does not bind the runtime claims"},
-		{"claims without a key", func(e *Evidence) { e.HCLReport = m.hcl(t, `{}`) }, "the runtime claims have no RSA key HCLAkPub"},
-		{"claims with a malformed key", func(e *Evidence) { e.HCLReport = m.hcl(t, `{"keys":[{"kid":"HCLAkPub","kty":"RSA","n":"="}]}`) }, "the runtime claims have a malformed key"},
-		{"requested by the operating system", func(e *Evidence) { e.HCLReport = other.hcl(t, claims(t)) }, "the report was requested at VMPL 2"},
-		{"TDX", func(e *Evidence) { e.HCLReport[hclDataAt+8] = 4 }, "hardware of type 4; only SEV-SNP (2) is supported"},
-		{"cut", func(e *Evidence) { e.HCLReport = e.HCLReport[:len(e.HCLReport)-1] }, "bytes of claims, but ends after"},
-		{"no report", func(e *Evidence) { e.HCLReport = nil }, "hclReport is not an HCL report"},
+		{"good", func(*azurecvm.Evidence) {}, ""},
+		{"registers that can be reset", func(e *azurecvm.Evidence) { e.TPMQuote, e.TPMSignature = file(t, "other.msg"), file(t, "other.sig") }, "the quote must cover exactly the registers [4 7 8 9 11 12 13 14]"},
+		{"other signature", func(e *azurecvm.Evidence) { e.TPMSignature = file(t, "other.sig") }, "the virtual TPM's key did not sign the quote"},
+		{"no signature", func(e *azurecvm.Evidence) { e.TPMSignature = nil }, "tpmSignature is not a TPMT_SIGNATURE"},
+		{"scheme", func(e *azurecvm.Evidence) { e.TPMSignature[1] = 0x18 }, "tpmSignature has the unknown scheme 0x18"},
+		{"other data", func(e *azurecvm.Evidence) { e.ReportData[0] ^= 1 }, "the quote binds other data"},
+		{"short data", func(e *azurecvm.Evidence) { e.ReportData = e.ReportData[:32] }, "reportData has 32 bytes, not 64"},
+		{"other claims", func(e *azurecvm.Evidence) { e.HCLReport[len(e.HCLReport)-1] ^= 1 }, "the report does not bind the runtime claims"},
+		{"claims without a key", func(e *azurecvm.Evidence) { e.HCLReport = m.hcl(t, `{}`) }, "the runtime claims have no RSA key HCLAkPub"},
+		{"claims with a malformed key", func(e *azurecvm.Evidence) {
+			e.HCLReport = m.hcl(t, `{"keys":[{"kid":"HCLAkPub","kty":"RSA","n":"="}]}`)
+		}, "the runtime claims have a malformed key"},
+		{"requested by the operating system", func(e *azurecvm.Evidence) { e.HCLReport = other.hcl(t, claims(t)) }, "the report was requested at VMPL 2"},
+		{"TDX", func(e *azurecvm.Evidence) { e.HCLReport[32+snp.ReportSize+8] = 4 }, "hardware of type 4; only SEV-SNP (2) is supported"},
+		{"cut", func(e *azurecvm.Evidence) { e.HCLReport = e.HCLReport[:len(e.HCLReport)-1] }, "bytes of claims, but ends after"},
+		{"no report", func(e *azurecvm.Evidence) { e.HCLReport = nil }, "hclReport is not an HCL report"},
 	} {
-		e := Evidence{HCLReport: m.hcl(t, claims(t)), TPMQuote: file(t, "quote.msg"), TPMSignature: file(t, "quote.sig"), ReportData: bytes.Clone(m.data[:])}
+		e := azurecvm.Evidence{HCLReport: m.hcl(t, claims(t)), TPMQuote: file(t, "quote.msg"), TPMSignature: file(t, "quote.sig"), ReportData: bytes.Clone(m.data[:])}
 		tc.change(&e)
 		text, err := json.Marshal(e)
 		if err != nil {
 			t.Fatal(err)
 		}
 		q := attest.Quote{Format: attest.FormatAzureCVM, Evidence: text, Endorsements: m.chip.Endorsements()}
-		v := attest.Verifier{Now: now, Nonce: [32]byte(m.data[32:]), Others: []attest.Other{Verifier{snp.Verifier{Roots: m.root}}}}
+		v := attest.Verifier{Now: now, Nonce: [32]byte(m.data[32:]), AzureV1: true, SNP: snp.Verifier{Roots: m.root}}
 		got, err := v.Verify(q, attest.ReportData(m.data[:32]))
 		if tc.want != "" {
 			if !errors.Is(err, attest.ErrInvalid) || !strings.Contains(err.Error(), tc.want) {
@@ -179,6 +183,11 @@ func TestSimulatedEvidenceVerifiesOnlyUnchanged(t *testing.T) {
 	}
 }
 
+// verifyQuote expects the registers of version 1.
+func verifyQuote(key *rsa.PublicKey, quote, signature []byte) (tpm.Quote, error) {
+	return tpm.VerifyQuote(key, quote, signature, []int{4, 7, 8, 9, 11, 12, 13, 14})
+}
+
 // TestEachFlippedBitOfATPMQuoteIsRefused changes single bits of what the TPM signed, and of its
 // signature.
 func TestEachFlippedBitOfATPMQuoteIsRefused(t *testing.T) {
@@ -213,11 +222,12 @@ func TestSignedStructuresOtherThanQuotesAreRefused(t *testing.T) {
 	quote := file(t, "quote.msg")
 	sign := func(b []byte) []byte {
 		t.Helper()
-		s, err := rsa.SignPKCS1v15(nil, key, crypto.SHA256, digest(b))
+		digest := sha256.Sum256(b)
+		s, err := rsa.SignPKCS1v15(nil, key, crypto.SHA256, digest[:])
 		if err != nil {
 			t.Fatal(err)
 		}
-		return append([]byte{0, tpmRSASSA, 0, tpmSHA256, 1, 0}, s...)
+		return append([]byte{0, 0x14, 0, 0x0b, 1, 0}, s...)
 	}
 	if _, err := verifyQuote(&key.PublicKey, quote, sign(quote)); err != nil {
 		t.Fatal(err)
@@ -241,15 +251,14 @@ func TestSignedStructuresOtherThanQuotesAreRefused(t *testing.T) {
 
 func FuzzEvidence(f *testing.F) {
 	m := newMachine(f)
-	text, err := json.Marshal(Evidence{HCLReport: m.hcl(f, claims(f)), TPMQuote: file(f, "quote.msg"), TPMSignature: file(f, "quote.sig"), ReportData: m.data[:]})
+	text, err := json.Marshal(azurecvm.Evidence{HCLReport: m.hcl(f, claims(f)), TPMQuote: file(f, "quote.msg"), TPMSignature: file(f, "quote.sig"), ReportData: m.data[:]})
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Add(text)
-	v := Verifier{snp.Verifier{Roots: m.root}}
+	v := azurecvm.Verifier{SNP: snp.Verifier{Roots: m.root}, V1: true}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		_, data, steps := v.Explain(attest.Quote{Evidence: b, Endorsements: m.chip.Endorsements()}, now())
-		if steps[len(steps)-1].Err == nil && data != m.data {
+		if r, _ := v.Explain(b, m.chip.Endorsements(), nil, now()); r != nil && r.ReportData != m.data {
 			t.Error("other data was accepted")
 		}
 	})

@@ -35,8 +35,9 @@ type Claims struct {
 	// Firmware is the launch measurement in the report: Azure's paravisor and UEFI.
 	Firmware          [48]byte
 	PCR4, PCR9, PCR11 [sha256.Size]byte
-	// TPMPersisted is set unless the firmware says that the TPM's secrets end with the machine.
-	// Whoever can decrypt the machine's stored state then has the TPM's key.
+	// TPMPersisted is the claim tpm-persisted, or set if there is none. Whoever can decrypt the
+	// machine's stored state then has the TPM's key. Without it, newer firmware may still store
+	// that state, under a key from the chip.
 	TPMPersisted bool
 }
 
