@@ -7,7 +7,8 @@
 // The policy of a service is in its tables. Sources: CCF: src/pal/quote_generation.h, src/pal/attestation.cpp,
 // include/ccf/ds/quote_info.h.
 //
-// There are two drivers. Virtual is for development, and its evidence proves nothing.
+// Packages snp, tdx and azurecvm verify the evidence of each platform, and package node/tee makes
+// it. This package has two drivers. Virtual is for development, and its evidence proves nothing.
 // Refusing makes no evidence; tests use it for a machine without the hardware. Verify
 // uses the clock, but neither files nor the network.
 //

@@ -162,6 +162,18 @@ func TestCollateralIsCheckedAgainstTheQuote(t *testing.T) {
 	}
 }
 
+// TestRecordedFirmwareIsOutOfDate has a CPU whose PCESVN is 11, where Intel wants 13. The collateral
+// has the family in upper case, and levels for TDX modules.
+func TestRecordedFirmwareIsOutOfDate(t *testing.T) {
+	q := attest.Quote{Format: attest.FormatTDX, Evidence: file(t, "trustee-tdx_quote_6.dat")}
+	v, data := verifier(q.Evidence)
+	v.Collateral = &tdx.Collateral{TCBInfo: file(t, "trustee-tcbInfo.json"), QEIdentity: file(t, "trustee-enclaveIdentity.json"), Signer: signer(t)}
+	v.Now = at(time.Date(2025, 5, 20, 0, 0, 0, 0, time.UTC)) // the recorded certificate of the signer ends a day later
+	if _, err := v.Verify(q, data); !errors.Is(err, tdx.ErrRejected) || !strings.Contains(err.Error(), "the CPU's firmware has the TCB status OutOfDate") {
+		t.Errorf("got %v, want firmware that is out of date", err)
+	}
+}
+
 // TestUsersCollateralOfAnotherFamilyProvesNothing has Intel's collateral of October 2025.
 func TestUsersCollateralOfAnotherFamilyProvesNothing(t *testing.T) {
 	q := attest.Quote{Format: attest.FormatTDX, Evidence: file(t, "google-tdx_prod_quote_SPR_E4.dat")}
