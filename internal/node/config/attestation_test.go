@@ -1,19 +1,14 @@
 package config
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
 )
 
 func TestKeysOfTDXAndAzure(t *testing.T) {
-	smallest, err := os.ReadFile("testdata/promised_smallest.json")
-	if err != nil {
-		t.Fatal(err)
-	}
 	parse := func(keys string) (*Config, error) {
-		return Parse([]byte(strings.Replace(string(smallest), "{", `{"attestation": {`+keys+`},`, 1)))
+		return Parse([]byte(strings.Replace(smallest, "{", `{"attestation": {`+keys+`},`, 1)))
 	}
 	digest := strings.Repeat("aB", 32)
 	c, err := parse(`"launch_document_sha256": "` + digest + `", "tdx_collateral_file": "intel", "tdx_collateral_servers": [{"url": "pccs.invalid:8081"},
