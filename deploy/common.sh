@@ -30,16 +30,16 @@ scripts=(actions.js validate.js resolve.js apply.js)
 work=$PWD/$NAME
 mkdir -p "$work"
 
-# write_policy SECTION [FLAG...] writes the policy with which the first node is verified: the user's code
-# for this platform alone, so that no virtual node passes, and the values that these flags add.
+# write_policy SECTION [FLAG...] writes the policy with which the first node is verified: the user's, but
+# without virtual code, and with the constitution and the values of these flags.
 write_policy() {
   local section=$1 script flags=()
   shift
   jq -e --arg s "$section" '.[$s]' "$POLICY" >/dev/null || fail "$POLICY has no section $section"
   for script in "${scripts[@]}"; do flags+=(--constitution "$CONSTITUTION/$script"); done
   synod attest policy "${flags[@]}" "$@" >"$work/computed.json"
-  jq --arg s "$section" --slurpfile ours "$work/computed.json" '
-    {format, ($s): .[$s], constitution: $ours[0].constitution}
+  jq --slurpfile ours "$work/computed.json" '
+    del(.virtual) | .constitution = $ours[0].constitution
     | if $ours[0].snp then .snp.host_data = $ours[0].snp.host_data else . end' "$POLICY" >"$work/policy.json"
 }
 

@@ -45,7 +45,7 @@ func script(t *testing.T, cloud, dir string) func() (string, error) {
 	for _, name := range []string{"a b_cert.pem", "a b_enc_pubk.pem", "a b_privk.pem"} {
 		put(t, filepath.Join(dir, name), name)
 	}
-	put(t, filepath.Join(dir, "policy.json"), `{"snp": {}, "tdx": {}, "azure_cvm": {}, "virtual": {}}`)
+	put(t, filepath.Join(dir, "policy.json"), `{"snp": {"minimum_tcb": []}, "tdx": {}, "azure_cvm": {}, "virtual": {}}`)
 	return func() (string, error) {
 		cmd := exec.CommandContext(t.Context(), "bash", must(filepath.Abs(cloud+"/up.sh")))
 		cmd.Dir, cmd.Env = dir, []string{
@@ -68,8 +68,8 @@ func TestNodesJoinOnlyAVerifiedService(t *testing.T) {
 			if early := append(must(filepath.Glob(work+"/node[12]")), must(filepath.Glob(work+"/service_cert.pem"))...); len(early) > 0 {
 				t.Fatalf("%v exist before the first node is verified", early)
 			}
-			if policy := read(work, "policy.json"); strings.Contains(policy, "virtual") || !strings.Contains(policy, "constitution") {
-				t.Errorf("want a policy with the constitution and without virtual code:\n%s", policy)
+			if policy := read(work, "policy.json"); strings.Contains(policy, "virtual") || !strings.Contains(policy, "constitution") || !strings.Contains(policy, "minimum_tcb") {
+				t.Errorf("want the user's policy with the constitution and without virtual code:\n%s", policy)
 			}
 
 			put(t, filepath.Join(dir, "trusted"), "")
