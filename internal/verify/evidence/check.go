@@ -112,6 +112,7 @@ func (r *Result) evidence(from *Recorded, o *Options) bool {
 		v.Nonce = attest.BindNonce(o.Nonce)
 	}
 	steps := v.Explain(q, want)
+	r.Claims = claimsOf(v, q, steps)
 	valid := true
 	for _, s := range steps {
 		step := Step{Name: string(s.Check), Value: s.Detail, Result: OK}
@@ -137,8 +138,13 @@ func (r *Result) evidence(from *Recorded, o *Options) bool {
 		if s.Check == attest.CheckFormat && q.Format == attest.FormatVirtual {
 			step.Value, step.Text = string(q.Format), nothing
 		}
-		if s.Check == attest.CheckHostData && q.Format == attest.FormatSNP && s.Detail == zeroHostData {
-			r.Warning = snp.ZeroHostData
+		if s.Check == attest.CheckHostData && q.Format != attest.FormatVirtual && s.Detail == zeroHostData {
+			r.Warning = o.Policy.zeroWarning(hex.EncodeToString(r.Claims.Measurement))
+		}
+		if errors.Is(s.Err, attest.ErrMeasurement) {
+			if text, advice := o.Policy.mismatch(&r.Claims); text != "" {
+				step.Text, step.Hint = text, advice
+			}
 		}
 		r.add(step)
 	}
@@ -146,8 +152,17 @@ func (r *Result) evidence(from *Recorded, o *Options) bool {
 	return valid
 }
 
-// zeroHostData is what a guest on SEV-SNP has if its host sets no host data, in hexadecimal.
-var zeroHostData = strings.Repeat("00", snp.HostData.Size)
+// claimsOf returns what valid evidence says, whatever the policy allows and whichever key it binds.
+func claimsOf(v attest.Verifier, q attest.Quote, steps []attest.Step) attest.Claims {
+	last := steps[len(steps)-1]
+	data, err := hex.DecodeString(last.Detail)
+	if last.Check != attest.CheckReportData || err != nil || len(data) != snp.ReportData.Size {
+		return attest.Claims{}
+	}
+	v.Policy, v.Nonce, q.UVMEndorsements = nil, [32]byte(data[32:]), nil
+	claims, _ := v.Verify(q, attest.ReportData(data)) // the steps have the errors
+	return claims
+}
 
 // compares are the checks that compare a value of the evidence.
 var compares = []snp.Check{attest.CheckHostData, attest.CheckMeasurement, attest.CheckTCB, attest.CheckReportData}

@@ -24,7 +24,7 @@ const (
 )
 
 // newKeys is the way out if others may have the service's key.
-const newKeys = "recover the service on AMD SEV-SNP with members' shares, which makes new keys"
+const newKeys = "recover the service on confidential hardware with members' shares, which makes new keys"
 
 // holders returns the node's record of the nodes that have had the key of service.
 func (a *Answers) holders(node, service *x509.Certificate) (founding.Record, error) {
@@ -48,7 +48,7 @@ func (r *Result) origin(a *Answers, node, service *x509.Certificate, o *Options)
 	case err != nil:
 		s.Text = err.Error()
 	case record.Virtual:
-		s.Text = "a node without SEV-SNP evidence has had the service's key"
+		s.Text = "a node without hardware evidence has had the service's key"
 	case record.Incomplete:
 		s.Text = "a node that keeps no record has had the service's key: a virtual one, or one of 0.1.0 or 0.2.0. " +
 			"Or the service has resumed from files that were sealed before its constitution was set"

@@ -44,19 +44,3 @@ type AzureImage struct {
 	PCR11   string `json:"pcr11"`
 	Comment string `json:"comment,omitempty"`
 }
-
-// code returns the lists that all platforms have. t may be nil.
-func (t *TDX) code() *Code {
-	if t == nil {
-		return nil
-	}
-	return &t.Code
-}
-
-// code returns the lists that all platforms have. a may be nil.
-func (a *AzureCVM) code() *Code {
-	if a == nil {
-		return nil
-	}
-	return &a.Code
-}

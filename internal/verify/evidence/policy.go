@@ -2,13 +2,10 @@ package evidence
 
 import (
 	"bytes"
-	"cmp"
-	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,6 +34,9 @@ type Policy struct {
 	TDX        *TDX `json:"tdx,omitempty"`
 	// AzureCVM uses the firmware versions of SNP.
 	AzureCVM *AzureCVM `json:"azure_cvm,omitempty"`
+	// TDXEarlier and AzureCVMEarlier are like SNPEarlier. Their images and firmware combine with the present ones.
+	TDXEarlier      *TDX      `json:"tdx_earlier,omitempty"`
+	AzureCVMEarlier *AzureCVM `json:"azure_cvm_earlier,omitempty"`
 	// Virtual accepts virtual nodes, which prove nothing.
 	Virtual *Code `json:"virtual,omitempty"`
 	// NodeJoinPolicy has the SHA-256 of scripts that may admit more host data.
@@ -151,12 +151,14 @@ func (p *Policy) check() error {
 	}
 	lists := []list{{"service_keys", p.Service, sha256Digits}, {"constitution", p.Constitution, sha256Digits}, {"application", p.Application, sha256Digits}}
 	lists = append(lists, list{"node_join_policy", p.NodeJoinPolicy, sha256Digits}, list{"constitution_earlier", p.ConstitutionEarlier, sha256Digits})
-	for _, c := range []struct {
-		name string
-		code *Code
-	}{{"tdx", p.TDX.code()}, {"azure_cvm", p.AzureCVM.code()}} {
-		if c.code != nil {
-			lists = append(lists, list{c.name + ".host_data", c.code.HostData, sha256Digits}, list{c.name + ".measurements", c.code.Measurements, sha384Digits})
+	for i, c := range []parts{p.TDX.parts(), p.TDXEarlier.parts(), p.AzureCVM.parts(), p.AzureCVMEarlier.parts()} {
+		if c.code == nil {
+			continue
+		}
+		name := []string{"tdx", "tdx_earlier", "azure_cvm", "azure_cvm_earlier"}[i]
+		lists = append(lists, list{name + ".host_data", c.code.HostData, sha256Digits}, list{name + ".measurements", c.code.Measurements, sha384Digits})
+		if err := c.check(); err != nil {
+			return fmt.Errorf("%s.%w", name, err)
 		}
 	}
 	for i, s := range []*SNP{p.SNP, p.SNPEarlier} {
@@ -178,13 +180,19 @@ func (p *Policy) check() error {
 			if l.name == "application" && *v == noApplication {
 				continue
 			}
-			*v = strings.ToLower(strings.Join(strings.Fields(strings.ReplaceAll(*v, ":", "")), ""))
-			if b, err := hex.DecodeString(*v); err != nil || 2*len(b) != l.digits {
+			if !normalize(v, l.digits) {
 				return fmt.Errorf("%s[%d]: the value is %.100q, want %d hex digits", l.name, i, *v, l.digits)
 			}
 		}
 	}
 	return nil
+}
+
+// normalize brings a digest into the form in which it is compared, and reports whether it is one.
+func normalize(v *string, digits int) bool {
+	*v = strings.ToLower(strings.Join(strings.Fields(strings.ReplaceAll(*v, ":", "")), ""))
+	b, err := hex.DecodeString(*v)
+	return err == nil && 2*len(b) == digits
 }
 
 // check is the part of Policy.check for endorsers, firmware and machines.
@@ -241,7 +249,10 @@ func (c *Code) attest() attest.CodePolicy {
 
 // attest returns the policy as the verifier of evidence wants it.
 func (p *Policy) attest() *attest.Policy {
-	out := &attest.Policy{Virtual: p.Virtual.attest(), TDX: attest.TDXPolicy{CodePolicy: p.TDX.code().attest()}, AzureCVM: p.AzureCVM.code().attest()}
+	out := &attest.Policy{Virtual: p.Virtual.attest(), AzureCVM: p.AzureCVM.parts().attest()}
+	if p.TDX != nil {
+		out.TDX = attest.TDXPolicy{CodePolicy: p.TDX.parts().attest(), MinimumEvaluation: p.TDX.MinimumTCBEvaluation}
+	}
 	if p.SNP == nil {
 		return out
 	}
@@ -263,94 +274,4 @@ func (p *Policy) attest() *attest.Policy {
 		out.SNP.UVMEndorsements[u.DID][u.Feed] = attest.UVMMinimum{SVN: u.SVN}
 	}
 	return out
-}
-
-// admitsVirtual reports whether virtual nodes can join a service.
-func admitsVirtual(join *attest.Policy) bool {
-	return (len(join.Virtual.HostData) > 0 || join.NodeJoinPolicy != "") && len(join.Virtual.Measurements) > 0
-}
-
-func nodeJoinPolicyDigest(join *attest.Policy) string {
-	return fmt.Sprintf("%x", sha256.Sum256([]byte(join.NodeJoinPolicy)))
-}
-
-// errVirtualJoin means that hardware evidence of a service's nodes is worth nothing.
-var errVirtualJoin = errors.New("virtual nodes may join: anyone who can reach a node can get the service's keys and data")
-
-// covers checks that a service admits only what the policy allows.
-func (p *Policy) covers(join *attest.Policy) error {
-	if admitsVirtual(join) && p.Virtual == nil {
-		return errVirtualJoin
-	}
-	script := nodeJoinPolicyDigest(join)
-	if join.NodeJoinPolicy != "" && !slices.ContainsFunc(p.NodeJoinPolicy, func(v Value) bool { return v.Value == script }) {
-		return fmt.Errorf("the service admits host data by the node join policy with the SHA-256 %s, which the policy does not allow", script)
-	}
-	own := p.attest()
-	missing := func(what string, allowed, admitted []string) error {
-		for _, v := range admitted {
-			if !slices.Contains(allowed, v) {
-				return fmt.Errorf("the service admits %s %.100s, which the policy does not allow", what, v)
-			}
-		}
-		return nil
-	}
-	errs := []error{
-		missing("virtual host data", own.Virtual.HostData, join.Virtual.HostData),
-		missing("virtual measurement", own.Virtual.Measurements, join.Virtual.Measurements),
-		missing("measurement", own.SNP.Measurements, join.SNP.Measurements),
-	}
-	if !admitsVirtual(join) {
-		errs = errs[2:]
-	}
-	for _, digest := range slices.Sorted(maps.Keys(join.SNP.HostData)) {
-		if _, ok := own.SNP.HostData[digest]; !ok {
-			errs = append(errs, fmt.Errorf("the service admits host data %.100s, which the policy does not allow", digest))
-		}
-	}
-	for did, feeds := range join.SNP.UVMEndorsements {
-		for feed, minimum := range feeds {
-			least, ok := own.SNP.UVMEndorsements[did][feed]
-			if !ok || number(minimum.SVN) < number(least.SVN) {
-				errs = append(errs, fmt.Errorf("the service admits utility VMs of feed %.60s from security version %.20s, which the policy does not allow", feed, minimum.SVN))
-			}
-		}
-	}
-	for cpuid, minimum := range join.SNP.TCBVersions {
-		least, ok := own.SNP.TCBVersions[cpuid]
-		if !ok || older(&minimum, &least) {
-			errs = append(errs, fmt.Errorf("the service admits firmware for CPUID %.20s that is older than the policy allows", cpuid))
-		}
-	}
-	if len(own.SNP.Chips) > 0 && len(join.SNP.TCBVersions) > 0 { // without a TCB version, no chip can join
-		if len(join.SNP.Chips) == 0 {
-			errs = append(errs, errors.New("the service admits all chips, but the policy lists the allowed ones"))
-		}
-		errs = append(errs, missing("chip", own.SNP.Chips, join.SNP.Chips))
-	}
-	for _, name := range slices.Sorted(maps.Keys(own.SNP.PlatformFlags)) {
-		want := own.SNP.PlatformFlags[name]
-		if got, required := join.SNP.PlatformFlags[name]; len(join.SNP.TCBVersions) > 0 && (!required || got != want) {
-			errs = append(errs, fmt.Errorf("the service admits machines on which %s is %v, which the policy does not allow", name, !want))
-		}
-	}
-	return cmp.Or(errs...)
-}
-
-func number(text string) uint64 {
-	n, err := strconv.ParseUint(text, 10, 64)
-	if err != nil {
-		return 0
-	}
-	return n
-}
-
-// older reports whether a minimum admits firmware that another one does not.
-func older(a, b *snp.MinimumTCB) bool {
-	for _, part := range [][2]*uint32{{a.BootLoader, b.BootLoader}, {a.FMC, b.FMC}, {a.Microcode, b.Microcode}, {a.SNP, b.SNP}, {a.TEE, b.TEE}} {
-		if (part[0] == nil) != (part[1] == nil) || part[0] != nil && *part[0] < *part[1] {
-			return true
-		}
-	}
-	return false
 }

@@ -69,8 +69,8 @@ func Record(a *Answers, o Options) (*Policy, error) {
 
 // Warning says why evidence that the policy allows may prove little, or is "".
 func (p *Policy) Warning() string {
-	if p.SNP != nil && slices.Contains(values(p.SNP.HostData), zeroHostData) {
-		return "the policy file allows nodes on which " + snp.ZeroHostData
+	if zero := p.zeroWarningOf(p.attest()); zero != "" {
+		return "the policy file allows nodes on which " + zero
 	}
 	return ""
 }
@@ -191,8 +191,14 @@ func fromJoinPolicy(join *attest.Policy, comment string) *Policy {
 	if join.NodeJoinPolicy != "" {
 		p.NodeJoinPolicy = list([]string{nodeJoinPolicyDigest(join)})
 	}
-	if len(join.SNP.HostData) == 0 && (join.NodeJoinPolicy == "" || len(join.SNP.TCBVersions) == 0) {
-		return p // nobody can join
+	if t := join.TDX; len(t.HostData)+len(t.Measurements) > 0 {
+		p.TDX = &TDX{Code: Code{HostData: list(t.HostData), Measurements: list(t.Measurements)}}
+	}
+	if a := join.AzureCVM; len(a.HostData)+len(a.Measurements) > 0 {
+		p.AzureCVM = &AzureCVM{Code: Code{HostData: list(a.HostData), Measurements: list(a.Measurements)}}
+	}
+	if len(join.SNP.HostData) == 0 && p.AzureCVM == nil && (join.NodeJoinPolicy == "" || len(join.SNP.TCBVersions) == 0) {
+		return p // nobody can join on AMD's CPUs
 	}
 	p.SNP = &SNP{Code: Code{HostData: list(slices.Collect(maps.Keys(join.SNP.HostData))), Measurements: list(join.SNP.Measurements)}}
 	p.SNP.Chips = list(join.SNP.Chips)

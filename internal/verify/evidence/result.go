@@ -46,6 +46,8 @@ type Result struct {
 	Note     string `json:"note,omitempty"`
 	Warning  string `json:"warning,omitempty"` // why the evidence may prove less than the verdict suggests
 	Steps    []Step `json:"steps"`
+	// Claims is what the evidence says, also if the policy refuses it. It is zero for invalid evidence.
+	Claims attest.Claims `json:"-"`
 }
 
 // Results are the results for the nodes in one input.

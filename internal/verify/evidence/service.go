@@ -15,7 +15,6 @@ import (
 	"synod/internal/base/sha256hex"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest"
-	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/founding"
 )
@@ -263,8 +262,8 @@ func (r *Result) joinPolicy(text json.RawMessage, o *Options) {
 		r.add(Step{Name: stepJoinPolicy, Result: Failed, Text: "the node returned no join policy: " + err.Error()})
 		return
 	}
-	if _, zero := join.SNP.HostData[zeroHostData]; zero && r.Warning == "" {
-		r.Warning = "the join policy admits nodes on which " + snp.ZeroHostData
+	if zero := o.Policy.zeroWarningOf(&join); zero != "" && r.Warning == "" {
+		r.Warning = "the join policy admits nodes on which " + zero
 	}
 	var admitted []string
 	if admitsVirtual(&join) {
@@ -273,6 +272,12 @@ func (r *Result) joinPolicy(text json.RawMessage, o *Options) {
 	if len(join.SNP.HostData) > 0 {
 		admitted = append(admitted, fmt.Sprintf("AMD SEV-SNP with %d host data, %d measurements, %d endorsers of utility VMs",
 			len(join.SNP.HostData), len(join.SNP.Measurements), len(join.SNP.UVMEndorsements)))
+	}
+	if t := join.TDX; len(t.HostData) > 0 {
+		admitted = append(admitted, fmt.Sprintf("Intel TDX with %d host data, %d measurements", len(t.HostData), len(t.Measurements)))
+	}
+	if a := join.AzureCVM; len(a.HostData) > 0 {
+		admitted = append(admitted, fmt.Sprintf("Azure's confidential VMs with %d host data, %d measurements", len(a.HostData), len(a.Measurements)))
 	}
 	value := cmp.Or(strings.Join(admitted, "; "), "no node")
 	const remove = "members remove code from the join policy by proposal, for instance remove_virtual_host_data and remove_snp_host_data"
@@ -299,6 +304,9 @@ func (r *Result) nodes(text json.RawMessage, o *Options) {
 		options.Nonce, options.NodeID = nil, ""
 		options.AllowVirtual = o.AllowVirtual || !r.Hardware
 		one := Check(&all[i], options)
+		if one.Warning != "" && r.Warning == "" {
+			r.Warning = fmt.Sprintf("on node %.12s, %s", all[i].NodeID, one.Warning)
+		}
 		if !one.Accepted {
 			r.compared(stepNodes, fmt.Sprintf("%d nodes", len(all)), fmt.Errorf("node %.12s: %s", all[i].NodeID, one.Verdict), "retire this node, or allow its code in the policy file")
 			return
