@@ -69,7 +69,7 @@ REPORT contains it. Without collateral, only the signature of a TDX quote is
 checked, and no policy accepts it.
 
 Certificates must be valid now, or at --time. For a TDX quote with collateral,
-the default is the date of the collateral.
+the default is the date of the collateral, except with --nonce.
 
 Each step is "ok", "failed", "not compared" (nothing to compare with) or
 "unproven" (virtual evidence). Exit code 0: accepted; 3: refused.`,

@@ -22,7 +22,7 @@ type Options struct {
 	// Roots are for simulated chips in tests; nil elsewhere.
 	Roots snp.Roots
 	// Time is when certificates must be valid. The zero value is the present, and for quotes of
-	// Intel TDX the date of the collateral, if there is some.
+	// Intel TDX without Nonce the date of the collateral, if there is some.
 	Time time.Time
 	// Endorsements has what makers say about the machine, besides what comes with the evidence.
 	Endorsements Endorsements
@@ -31,6 +31,8 @@ type Options struct {
 	NodeID string
 	// Nonce is what fresh evidence must contain.
 	Nonce []byte
+
+	ofNode bool // the evidence is that of a service's node, which makes only some formats
 }
 
 // noPolicy says why code is not compared.
@@ -66,16 +68,15 @@ func (o *Options) verifier(r *Recorded) (attest.Verifier, attest.Quote, error) {
 	q := r.Quote
 	at := o.Time
 	settings := snp.Verifier{Roots: o.Roots, RevocationLists: o.Endorsements.lists}
-	v := attest.Verifier{}
+	// Evidence without a nonce is as old as its node, and so is Intel's collateral in it.
+	v := attest.Verifier{Stored: at.IsZero() && len(o.Nonce) == 0}
 	if o.Policy.namesCode() {
 		v.Policy = o.Policy.attest()
 		settings.VLEK = o.Policy.SNP != nil && o.Policy.SNP.AllowVLEK
 	}
 	switch q.Format {
 	case attest.FormatTDX:
-		if v.Collateral = o.Endorsements.collateral(); v.Collateral != nil && at.IsZero() {
-			v.Stored = true
-		}
+		v.Collateral = o.Endorsements.collateral()
 	case attest.FormatSNP, attest.FormatAzureCVM, attest.FormatAzureCVMv2:
 		if certs := o.Endorsements.chain(); certs != nil {
 			q.Endorsements = certs
@@ -83,7 +84,7 @@ func (o *Options) verifier(r *Recorded) (attest.Verifier, attest.Quote, error) {
 		if o.Endorsements.uvm != nil {
 			q.UVMEndorsements = o.Endorsements.uvm
 		}
-		v.AzureV1 = true
+		v.AzureV1 = !o.ofNode
 	}
 	v.SNP = settings
 	if !at.IsZero() {
@@ -141,10 +142,8 @@ func (r *Result) evidence(from *Recorded, o *Options) bool {
 		if s.Check == attest.CheckHostData && q.Format != attest.FormatVirtual && s.Detail == zeroHostData {
 			r.Warning = o.Policy.zeroWarning(hex.EncodeToString(r.Claims.Measurement))
 		}
-		if errors.Is(s.Err, attest.ErrMeasurement) {
-			if text, advice := o.Policy.mismatch(&r.Claims); text != "" {
-				step.Text, step.Hint = text, advice
-			}
+		if text, advice := o.Policy.mismatch(&r.Claims, s.Err); text != "" {
+			step.Text, step.Hint = text, advice
 		}
 		r.add(step)
 	}

@@ -6,6 +6,6 @@
 // network. All input is untrusted, and its size is limited. The package starts no goroutine and
 // is safe for concurrent use.
 //
-// Reading order: result.go, check.go, service.go, holders.go, policy.go, images.go, registers.go,
+// Reading order: result.go, check.go, service.go, holders.go, earlier.go, policy.go, images.go, registers.go,
 // joinpolicy.go, record.go, read.go, endorsements.go, application.go, founding.go.
 package evidence

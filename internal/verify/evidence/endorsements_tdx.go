@@ -33,3 +33,9 @@ func isRootList(der []byte) bool {
 	list, err := x509.ParseRevocationList(der)
 	return err == nil && list.Issuer.CommonName == "Intel SGX Root CA"
 }
+
+// isCollateral reports whether b is collateral in the form that nodes keep it in.
+func isCollateral(b []byte) bool {
+	_, err := tdx.ParseCollateral(b)
+	return err == nil
+}

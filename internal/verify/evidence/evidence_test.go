@@ -107,13 +107,14 @@ func TestTDXQuotesAreCheckedAgainstIntelsCollateral(t *testing.T) {
 	}{
 		{"google-cos-113-tdx-quote.dat", nil, ""},
 		{"google-tdx_prod_quote_SPR_E4.dat", nil, ""},
-		{"google-tdx_prod_quote_SPR_E4.dat", collateral, "chip: TDX TCB info reported by Intel PCS failed TCB status check: no matching TCB level found"},
-		{"google-tdx_prod_quote_SPR_E4.dat", lists, "chip: TDX TCB info reported by Intel PCS failed TCB status check: no matching TCB level found"},
+		{"google-tdx_prod_quote_SPR_E4.dat", collateral, "chip: the collateral rejects this machine: no matching TCB level found"},
+		{"google-tdx_prod_quote_SPR_E4.dat", lists, "chip: the collateral rejects this machine: no matching TCB level found"},
 		{"google-tdx_prod_quote_SPR_E4.dat", lists[:1], "revocation: the revocation lists cannot be checked without Intel's tcbInfo and enclaveIdentity for family "},
 		{"google-tdx_prod_quote_SPR_E4.dat", lists[1:], "chip: want both revocation lists"},
 		{"trustee-azure-td-quote.bin", []string{data + "trustee-tcbInfo.json", data + "trustee-enclaveIdentity.json", data + "google-tcbinfo.chain"}, ""},
 		{"trustee-tdx_quote_4.dat", nil, "guest policy: the guest's attributes allow debugging, so the host can read its memory"},
-		{"trustee-tdx_quote_5.dat", nil, "report: the quote has version 5, only version 4 is supported"},
+		{"trustee-tdx_quote_5.dat", nil, "guest policy: a service TD is bound to the guest"},
+		{"google-quote_v5_sample.dat", nil, ""},
 	} {
 		o := options(t, tc.files...)
 		o.Time = time.Time{} // the date of the collateral, or the present

@@ -1,6 +1,10 @@
 package evidence
 
 import (
+	"errors"
+	"fmt"
+
+	"synod/internal/crypto/attest"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 )
@@ -15,5 +19,12 @@ func Founding(row *tables.Founding, want founding.Expected, o Options) (*foundin
 	if o.Policy != nil {
 		want.Constitutions = values(o.Policy.Constitution)
 	}
-	return founding.Check(row, want)
+	checked, err := founding.Check(row, want)
+	if errors.Is(err, attest.ErrMeasurement) || errors.Is(err, attest.ErrHostData) {
+		claims := Check(&Recorded{Quote: row.Evidence.ForVerifier()}, o).Claims
+		if text, _ := o.Policy.mismatch(&claims, err); text != "" {
+			err = fmt.Errorf("%w: %s", err, text)
+		}
+	}
+	return checked, err
 }

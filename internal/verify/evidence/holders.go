@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/founding"
@@ -57,11 +58,12 @@ func (r *Result) origin(a *Answers, node, service *x509.Certificate, o *Options)
 		r.add(s)
 		return
 	}
-	s.Value = fmt.Sprintf("made and kept on AMD SEV-SNP (binaries: %d, chips: %d)", len(record.Code), len(record.Chips))
+	platforms, earlier := platformsIn(&record)
+	s.Value = fmt.Sprintf("made and kept on %s (binaries: %d, chips: %d)", platforms, len(record.Code), len(record.Chips))
 	if !o.Policy.namesCode() {
 		s.Result, s.Text, s.Hint = NotCompared, o.noPolicy(), ""
 	} else if err := o.Policy.accepts(&record); err != nil {
-		s.Text, s.Hint = err.Error(), "if you still trust it, add it to snp_earlier in the policy file. Otherwise "+newKeys
+		s.Text, s.Hint = err.Error(), "if you still trust it, add it to "+earlier+" in the policy file. Otherwise "+newKeys
 	} else if other := o.Policy.otherConstitutions(&record); len(other) > 0 {
 		s.Text = fmt.Sprintf("the constitution %.64s has been in force under the service's key", other[0])
 		s.Hint = "if you trust it, add it to constitution_earlier in the policy file. Otherwise start a new service, or audit the ledger and " + newKeys
@@ -84,18 +86,28 @@ func (r *Result) origin(a *Answers, node, service *x509.Certificate, o *Options)
 	}
 }
 
-// accepts returns an error for the first value in a record that neither snp nor snp_earlier has.
+// accepts returns an error for the first value in a record that the policy has neither as present nor as earlier.
 func (p *Policy) accepts(record *founding.Record) error {
 	s := p.everAccepted()
 	for _, c := range record.Code {
+		hostData, image := p.hasHad(&c)
 		switch {
-		case !slices.Contains(values(s.HostData), c.HostData):
+		case !hostData:
 			return fmt.Errorf("a node with host data %.64s has had the service's key", c.HostData)
-		case !s.hasImage(&c):
+		case !image:
 			return fmt.Errorf("a node with measurement %.96s has had the service's key", c.Measurement)
 		}
 	}
 	for _, f := range record.Firmware {
+		if f.Platform == attest.PlatformTDX {
+			if f.Evaluation == 0 {
+				return errors.New("a node on Intel TDX whose firmware was not known to be up to date has had the service's key")
+			}
+			if f.Evaluation < p.leastEvaluation() {
+				return fmt.Errorf("a node on Intel TDX with TCB evaluation %d has had the service's key", f.Evaluation)
+			}
+			continue
+		}
 		if !s.hasTCB(f) {
 			return fmt.Errorf("a node with CPUID %.8s and TCB version %.16s has had the service's key", f.CPUID, f.TCB)
 		}
@@ -159,7 +171,7 @@ func (s *SNP) hasTCB(f founding.Firmware) bool {
 	return err == nil && slices.ContainsFunc(s.TCB, func(t TCB) bool { return t.CPUID == f.CPUID && !older(&has, &t.MinimumTCB) })
 }
 
-// allowEarlier adds to snp_earlier what a record has, and the policy lacks.
+// allowEarlier adds to snp_earlier and its likes what a record has, and the policy lacks.
 func (p *Policy) allowEarlier(record *founding.Record) error {
 	if p.accepts(record) == nil {
 		return nil
@@ -168,15 +180,26 @@ func (p *Policy) allowEarlier(record *founding.Record) error {
 	e := &SNP{Code: Code{HostData: []Value{}, Measurements: []Value{}}, TCB: []TCB{}}
 	p.SNPEarlier = e
 	for _, c := range record.Code {
-		s := p.everAccepted()
-		if !slices.Contains(values(s.HostData), c.HostData) {
-			e.HostData = append(e.HostData, Value{c.HostData, comment})
+		hostData, image := p.hasHad(&c)
+		if hostData && image {
+			continue
 		}
-		if !s.hasImage(&c) {
-			e.Measurements = append(e.Measurements, Value{c.Measurement, comment})
+		code := p.earlier(c.Platform)
+		if !hostData {
+			code.HostData = append(code.HostData, Value{c.HostData, comment})
+		}
+		if !image {
+			code.Measurements = append(code.Measurements, Value{c.Measurement, comment})
 		}
 	}
 	for _, f := range record.Firmware {
+		if f.Platform == attest.PlatformTDX {
+			if f.Evaluation > 0 && f.Evaluation < p.leastEvaluation() {
+				p.earlier(f.Platform)
+				p.TDXEarlier.MinimumTCBEvaluation = f.Evaluation
+			}
+			continue
+		}
 		s := p.everAccepted()
 		if !s.hasTCB(f) {
 			row, err := snp.ParseMinimumTCB(f.CPUID, f.TCB)
@@ -195,6 +218,9 @@ func (p *Policy) allowEarlier(record *founding.Record) error {
 		if listed := values(p.everAccepted().Chips); len(listed) > 0 && !slices.Contains(listed, chip) {
 			e.Chips = append(e.Chips, Value{chip, comment})
 		}
+	}
+	if len(e.HostData)+len(e.Measurements)+len(e.TCB)+len(e.Chips) == 0 && e.PlatformFlags == nil {
+		p.SNPEarlier = nil
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/crypto/attest"
 	"synod/internal/store/founding"
 )
 
@@ -74,5 +75,44 @@ func TestFullRecordIsIncomplete(t *testing.T) {
 	}
 	if !r.Incomplete {
 		t.Error("a record that has dropped a program is complete, want incomplete")
+	}
+}
+
+func TestEachPlatformHasItsOwnEarlierCode(t *testing.T) {
+	hostData, measurement, other := strings.Repeat("a", 64), strings.Repeat("b", 96), strings.Repeat("c", 96)
+	onTDX := func(evaluation uint32) []founding.Firmware {
+		return []founding.Firmware{{Platform: attest.PlatformTDX, Evaluation: evaluation}}
+	}
+	code := func(p attest.Platform, measurement string) []founding.Code {
+		return []founding.Code{{Platform: p, HostData: hostData, Measurement: measurement}}
+	}
+	for _, c := range []struct {
+		record        founding.Record
+		want, earlier string // earlier is the member that allows it; "": none can
+	}{
+		{founding.Record{Code: code(attest.PlatformTDX, other)}, "measurement cccc", "tdx_earlier"},
+		{founding.Record{Code: code(attest.PlatformAzureCVM, measurement)}, "host data aaaa", "azure_cvm_earlier"},
+		{founding.Record{Code: code("", measurement)}, "host data aaaa", "snp_earlier"},
+		{founding.Record{Code: code("Later", measurement)}, "host data aaaa", ""},
+		{founding.Record{Code: code(attest.PlatformTDX, measurement), Firmware: onTDX(17)}, "TCB evaluation 17", "tdx_earlier"},
+		{founding.Record{Firmware: onTDX(0)}, "not known to be up to date", ""},
+	} {
+		p := &Policy{TDX: &TDX{Code: Code{HostData: []Value{{Value: hostData}}, Measurements: []Value{{Value: measurement}}}, MinimumTCBEvaluation: 18}}
+		if got := fmt.Sprint(p.accepts(&c.record)); !strings.Contains(got, c.want) {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+		if err := p.allowEarlier(&c.record); err != nil {
+			t.Fatal(err)
+		}
+		file, err := p.Encode()
+		if err == nil {
+			p, err = ParsePolicy(file)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := p.accepts(&c.record); (err == nil) != (c.earlier != "") || !strings.Contains(string(file), c.earlier) || strings.Count(string(file), "_earlier") > 1 {
+			t.Errorf("%s: got %v with\n%s\nwant only %q", c.want, err, file, c.earlier)
+		}
 	}
 }

@@ -56,6 +56,9 @@ func (p *Policy) covers(join *attest.Policy) error {
 		missing("on Intel TDX measurement", own.TDX.Measurements, join.TDX.Measurements),
 		missing("on Azure's confidential VMs host data", own.AzureCVM.HostData, join.AzureCVM.HostData),
 		missing("on Azure's confidential VMs measurement", own.AzureCVM.Measurements, join.AzureCVM.Measurements))
+	if least := join.TDX.MinimumEvaluation; least > 0 && least < own.TDX.MinimumEvaluation { // without one, no node joins on TDX
+		errs = append(errs, fmt.Errorf("the service admits Intel's collateral from TCB evaluation %d, the policy from %d", least, own.TDX.MinimumEvaluation))
+	}
 	for _, digest := range slices.Sorted(maps.Keys(join.SNP.HostData)) {
 		if _, ok := own.SNP.HostData[digest]; !ok {
 			errs = append(errs, fmt.Errorf("the service admits host data %.100s, which the policy does not allow", digest))

@@ -63,3 +63,25 @@ func TestPolicyFileRefusesWrongMachines(t *testing.T) {
 		}
 	}
 }
+
+func TestServiceMustLimitTDXAndAzureAsThePolicyDoes(t *testing.T) {
+	join := func(change func(*attest.Policy)) *attest.Policy {
+		code := attest.CodePolicy{HostData: []string{"aa"}, Measurements: []string{"bb"}}
+		p := &attest.Policy{TDX: attest.TDXPolicy{CodePolicy: code, MinimumEvaluation: 18}, AzureCVM: code}
+		change(p)
+		return p
+	}
+	p := fromJoinPolicy(join(func(*attest.Policy) {}), "")
+	for want, change := range map[string]func(*attest.Policy){
+		"<nil>":              func(j *attest.Policy) { j.TDX.MinimumEvaluation = 19 },
+		"TCB evaluation 17":  func(j *attest.Policy) { j.TDX.MinimumEvaluation = 17 },
+		"TDX host data cc":   func(j *attest.Policy) { j.TDX.HostData = []string{"cc"} },
+		"TDX measurement cc": func(j *attest.Policy) { j.TDX.Measurements = []string{"cc"} },
+		"VMs host data cc":   func(j *attest.Policy) { j.AzureCVM.HostData = []string{"cc"} },
+		"VMs measurement cc": func(j *attest.Policy) { j.AzureCVM.Measurements = []string{"cc"} },
+	} {
+		if got := fmt.Sprint(p.covers(join(change))); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

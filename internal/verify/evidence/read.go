@@ -155,6 +155,10 @@ func (r *Recorded) read(texts map[string]string) error {
 		if text == "" {
 			continue
 		}
+		if b, _ := Decode(text); isCollateral(b) {
+			r.Quote.Endorsements = b
+			continue
+		}
 		var e Endorsements
 		if err := e.Add([]byte(text)); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
@@ -187,6 +191,8 @@ func (r Recorded) with(text, format string) (Recorded, bool) {
 	var members map[string]json.RawMessage
 	if format == "" && json.Unmarshal(b, &members) == nil {
 		switch {
+		case members["hclReport"] != nil && members["pcrs"] != nil:
+			format = string(attest.FormatAzureCVMv2)
 		case members["hclReport"] != nil:
 			format = string(attest.FormatAzureCVM)
 		case members["measurement"] != nil && members["host_data"] != nil:

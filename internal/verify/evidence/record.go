@@ -35,7 +35,7 @@ func Record(a *Answers, o Options) (*Policy, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the evidence of the nodes: %w", err)
 	}
-	o.Policy, o.Nonce = nil, nil
+	o.Policy, o.Nonce, o.ofNode = nil, nil, true
 	for i := range nodes {
 		if err := p.allow(&nodes[i], o); err != nil {
 			return nil, err
@@ -113,6 +113,7 @@ func (p *Policy) allow(node *Recorded, o Options) error {
 		code = &p.SNP.Code
 	case attest.PlatformTDX:
 		p.TDX = cmp.Or(p.TDX, &TDX{})
+		p.TDX.MinimumTCBEvaluation = cmp.Or(p.TDX.MinimumTCBEvaluation, claims.TDX.Evaluation)
 		code = &p.TDX.Code
 	case attest.PlatformAzureCVM:
 		p.AzureCVM = cmp.Or(p.AzureCVM, &AzureCVM{})
@@ -192,7 +193,7 @@ func fromJoinPolicy(join *attest.Policy, comment string) *Policy {
 		p.NodeJoinPolicy = list([]string{nodeJoinPolicyDigest(join)})
 	}
 	if t := join.TDX; len(t.HostData)+len(t.Measurements) > 0 {
-		p.TDX = &TDX{Code: Code{HostData: list(t.HostData), Measurements: list(t.Measurements)}}
+		p.TDX = &TDX{Code: Code{HostData: list(t.HostData), Measurements: list(t.Measurements)}, MinimumTCBEvaluation: t.MinimumEvaluation}
 	}
 	if a := join.AzureCVM; len(a.HostData)+len(a.Measurements) > 0 {
 		p.AzureCVM = &AzureCVM{Code: Code{HostData: list(a.HostData), Measurements: list(a.Measurements)}}

@@ -3,6 +3,7 @@ package evidence
 import (
 	"crypto/sha512"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -130,6 +131,12 @@ func RegistersOf(c *attest.Claims) *Policy {
 			Images:   []TDXImage{{RTMR1: text(t.RTMR[1][:]), RTMR2: text(t.RTMR[2][:]), RTMR3: text(t.RTMR[3][:])}},
 		}
 	}
+	if a := c.Azure; a != nil {
+		p.AzureCVM = &AzureCVM{
+			Firmware: []Value{{Value: text(a.Firmware[:])}},
+			Images:   []AzureImage{{PCR4: text(a.PCR4[:]), PCR9: text(a.PCR9[:]), PCR11: text(a.PCR11[:])}},
+		}
+	}
 	return p
 }
 
@@ -142,9 +149,12 @@ func described(registers []register) string {
 	return "{" + strings.Join(members, ", ") + "}"
 }
 
-// mismatch says which part of a refused measurement the policy lacks, and what to do. It returns ""
-// if the policy does not list the parts.
-func (p *Policy) mismatch(c *attest.Claims) (text, advice string) {
+// mismatch says which part of the code the policy lacks, and what to do. err is why the policy
+// refuses the claims. It returns "" for other errors, and if the policy does not list the parts.
+func (p *Policy) mismatch(c *attest.Claims, err error) (text, advice string) {
+	if !errors.Is(err, attest.ErrMeasurement) && !errors.Is(err, attest.ErrHostData) {
+		return "", ""
+	}
 	allowed, found := p.partsOf(c)
 	if len(allowed.images)+len(allowed.firmware) == 0 {
 		return "", ""
@@ -154,7 +164,12 @@ func (p *Policy) mismatch(c *attest.Claims) (text, advice string) {
 	}
 	image, firmware := found.images[0], found.firmware[0]
 	const compute = "synod image measure computes the values of an image and a launch document. Only if you trust these, add them to images in the policy file"
-	switch {
+	switch document := hex.EncodeToString(c.HostData[:]); {
+	case errors.Is(err, attest.ErrHostData):
+		if document == zeroHostData || slices.Contains(values(allowed.code.HostData), document) {
+			return "", ""
+		}
+		return "another launch document: its SHA-256 is " + document, "read the node's launch.json. Only if you trust it, add its SHA-256 to host_data in the policy file"
 	case has(allowed.images, image):
 		return "other firmware: " + described(firmware), "compare it with the values that the machine's provider publishes. Only if it is right, add it to firmware in the policy file"
 	case c.TDX != nil && has(allowed.images, image[:2]):

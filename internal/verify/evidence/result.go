@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"synod/internal/crypto/attest"
+	"synod/internal/crypto/attest/azurecvm"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/attest/tdx"
 )
 
 // Outcome is the result of a step.
@@ -112,6 +114,18 @@ func (r *Result) conclude(o *Options) {
 // advice returns what to do about a failed check of evidence.
 func advice(check snp.Check, err error, q *attest.Quote) string {
 	const publisher = "compare it with the value of the code's publisher. Only if it is right, add it to the policy file"
+	switch {
+	case errors.Is(err, azurecvm.ErrOutsideInput):
+		return "start the machine from the image's boot disk alone, without a command line, add-ons or drivers of its own"
+	case errors.Is(err, azurecvm.ErrDocument):
+		return "do not trust this machine: its TPM has measured another launch document than the evidence names"
+	case errors.Is(err, tdx.ErrExpired):
+		return "the node cannot renew Intel's collateral: see its log. For older evidence, set --time"
+	case errors.Is(err, tdx.ErrRejected):
+		return "the operator of the host has to update its firmware"
+	case check == attest.CheckTCB && q.Format == attest.FormatTDX:
+		return "the evidence needs current collateral of Intel: restart the node, or pass it with --endorsements"
+	}
 	switch check {
 	case attest.CheckFormat:
 		if errors.Is(err, attest.ErrUnsupported) {

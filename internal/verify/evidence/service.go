@@ -65,6 +65,7 @@ const (
 // says about its service is as good as the evidence about the node's own code.
 func Service(a *Answers, trusted Trusted, o Options) *Result {
 	r := &Result{}
+	o.ofNode = true
 	r.service(a, trusted, &o)
 	r.conclude(&o)
 	return r
