@@ -1,0 +1,169 @@
+package selftestcmd
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/internal/base/sha256hex"
+	"synod/internal/crypto/attest/simulated"
+	"synod/internal/crypto/attest/snp"
+	"synod/internal/image/measure"
+	"synod/internal/lab/fakesnp"
+	"synod/internal/node"
+	"synod/internal/node/config"
+	"synod/internal/node/tee"
+)
+
+func must[T any](v T, err error) func(*testing.T) T {
+	return func(t *testing.T) T {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return v
+	}
+}
+
+// runOn takes all steps with nodes in this process. boot returns the machine of each. It returns the test's directory.
+func runOn(t *testing.T, s *selftest, boot func(*config.Attestation) tee.Machine) string {
+	t.Helper()
+	dir := t.TempDir()
+	t.Chdir(dir)
+	m := &local{attestation: object{}, run: func(ctx context.Context, dir string) error {
+		if err := os.Chdir(dir); err != nil { //nolint:usetesting // not the test's goroutine; t.Chdir above undoes it
+			return err
+		}
+		cfg, err := config.Load(configFile, 0)
+		if err != nil {
+			return err
+		}
+		n, err := node.Start(node.Options{Machine: boot(&cfg.Attestation), Config: cfg, Logger: slog.New(slog.DiscardHandler), Version: "test"})
+		if err != nil {
+			return err
+		}
+		return n.Run(ctx)
+	}}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	s.report = newReport("test")
+	s.run(ctx, m, filepath.Join(dir, "node"))
+	s.conclude()
+	return dir
+}
+
+func TestSimulatedSNP(t *testing.T) {
+	root := must(simulated.NewRoot())(t)
+	const policy = "package policy\n"
+	id := [64]byte([]byte(strings.Repeat("this chip's ID. ", 4)))
+	guest := func(id [64]byte) *fakesnp.Guest {
+		chip := must(root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: id}))(t)
+		return must(fakesnp.New(root, chip, simulated.Guest{Measurement: [48]byte{0xaa}}, policy, t.TempDir()))(t)
+	}
+	first, other := guest(id), guest([64]byte{2})
+	measurement, hostData := hex.EncodeToString(first.Image.Measurement[:]), sha256hex.Sum([]byte(policy))
+	for name, c := range map[string]struct {
+		test   selftest
+		second *fakesnp.Guest // runs the resume
+		want   string
+	}{
+		"as computed":         {selftest{roots: root, compare: given(measurement, hostData)}, first, "passed on SNP\n"},
+		"with evidence":       {selftest{roots: root, compare: given("", hostData), withEvidence: true}, first, "passed on SNP, without these steps: measurement\n"},
+		"another measurement": {selftest{roots: root, compare: given("ab"+measurement[2:], hostData)}, first, "failed: measurement: expected ab00"},
+		"an unknown root":     {selftest{compare: given(measurement, hostData)}, first, "failed: chain: "},
+		"another sealing key": {selftest{roots: root, compare: given(measurement, hostData)}, other, "failed: sealed resume: "},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, next := &c.test, first
+			dir := runOn(t, s, func(*config.Attestation) tee.Machine {
+				m := next.Machine()
+				next = c.second
+				return m
+			})
+			if !strings.HasPrefix(s.Verdict+"\n", c.want) || s.Passed != strings.HasPrefix(c.want, "passed") || (s.Evidence != nil) != s.withEvidence {
+				t.Errorf("got %d bytes of evidence and\n%swant %s", len(s.Evidence), s.text(), c.want)
+			}
+			s.Evidence = nil
+			all := s.text() + string(must(json.Marshal(s.report))(t))
+			for _, secret := range append(keysIn(t, dir), "PRIVATE", hex.EncodeToString(id[:8]), base64.StdEncoding.EncodeToString(id[:9])) {
+				if strings.Contains(all, secret) {
+					t.Errorf("the report has %s:\n%s", secret, all)
+				}
+			}
+		})
+	}
+}
+
+func TestSimulatedPlatformsWithoutSealing(t *testing.T) {
+	root := must(simulated.NewRoot())(t)
+	image := &measured{document: []byte("{}"), rtmr: [2][48]byte{{1}, {2}}, pcr: [3][32]byte{{4}, {9}, {11}}}
+	digest := measure.HostData(image.document)
+	td := func(change func(*simulated.TD)) platform {
+		guest := simulated.TD{RTMR: [4][48]byte{{7}, {1}, {2}, measure.RTMR3(image.document)}, Version: 5}
+		change(&guest)
+		return must(fakesnp.NewTDX(root, guest))(t)
+	}
+	azure := func(pcr4 byte) platform {
+		chip := must(root.NewChip(simulated.Model{TCB: snp.TCB{4, 0, 0, 0, 0, 0, 0x18, 0xdb}, ID: [64]byte{1}}))(t)
+		return must(fakesnp.NewAzure(root, chip, simulated.Guest{}, simulated.Boot{PCR4: [32]byte{pcr4}, PCR9: [32]byte{9}, PCR11: [32]byte{11}, Document: digest}))(t)
+	}
+	const without = ", without these steps: firmware, seal, sealed resume"
+	for _, c := range []struct {
+		on   platform
+		want string
+	}{
+		{td(func(*simulated.TD) {}), "passed on TDX" + without},
+		{td(func(g *simulated.TD) { g.RTMR[3] = [48]byte{}; copy(g.ConfigID[:], digest[:]) }), "passed on TDX" + without},
+		{td(func(g *simulated.TD) { g.RTMR[3] = [48]byte{} }), "failed: RTMR3: "},
+		{azure(4), "passed on AzureCVM" + without},
+		{azure(5), "failed: PCR 4: expected 0400"},
+	} {
+		s := &selftest{roots: root, compare: image.compare}
+		runOn(t, s, func(cfg *config.Attestation) tee.Machine {
+			c.on.Configure(cfg)
+			return c.on.Machine()
+		})
+		if !strings.HasPrefix(s.Verdict, c.want) || !strings.Contains(s.text(), "has no sealing key") || s.Evidence != nil || s.Passed && s.Warning != "" {
+			t.Errorf("got\n%swant %s", s.text(), c.want)
+		}
+	}
+}
+
+type platform interface {
+	Machine() tee.Machine
+	Configure(*config.Attestation)
+}
+
+// keysIn returns the long lines of the private keys below a directory.
+func keysIn(t *testing.T, dir string) (lines []string) {
+	t.Helper()
+	files := os.DirFS(dir)
+	for _, name := range must(fs.Glob(files, "*/*_privk.pem"))(t) {
+		for line := range strings.FieldsSeq(string(must(fs.ReadFile(files, name))(t))) {
+			if len(line) == 64 {
+				lines = append(lines, line)
+			}
+		}
+	}
+	if len(lines) == 0 {
+		t.Fatal("got no private key, want the member's")
+	}
+	return lines
+}
+
+func TestErrorsLoseTheChipsID(t *testing.T) {
+	r := &report{}
+	r.note(stepStart, "", "failed", "GET https://example.com/vcek/v1/Turin/59790fb1c39f35c1?blSPL=1: 429", "chip "+strings.Repeat("5d", 64))
+	r.conclude()
+	if text := r.text(); strings.Contains(text, "59790f") || strings.Contains(text, "5d5d") || !strings.Contains(text, "429") {
+		t.Errorf("got %s, want the error without the IDs", text)
+	}
+}
