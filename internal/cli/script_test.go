@@ -18,6 +18,7 @@ import (
 	"synod/client"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/identity"
+	"synod/internal/image/pack/packtest"
 	"synod/internal/lab/sandbox"
 	"synod/serve"
 )
@@ -91,6 +92,7 @@ func scriptParams(dir string) testscript.Params {
 			"served":   cmdServed,
 			"entity":   cmdEntity,
 			"await":    cmdAwait,
+			"parts":    cmdParts,
 		},
 	}
 }
@@ -107,6 +109,11 @@ func cmdStatus(ts *testscript.TestScript, _ bool, args []string) {
 	if got != args[0] {
 		ts.Fatalf("exit status %s, want %s", got, args[0])
 	}
+}
+
+// parts DIR writes stand-ins for the parts of an image into a directory.
+func cmdParts(ts *testscript.TestScript, _ bool, args []string) {
+	ts.Check(packtest.Write(ts.MkAbs(args[0])))
 }
 
 // flip FILE OFFSET flips a bit of the byte there.

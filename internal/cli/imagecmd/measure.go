@@ -1,7 +1,6 @@
 package imagecmd
 
 import (
-	"crypto/sha512"
 	"encoding/hex"
 	"fmt"
 
@@ -79,8 +78,8 @@ that sets MRCONFIGID to the host data. On Google, the host data is zero.`,
 		}
 		if azure != "" {
 			policy.AzureCVM.Firmware = []evidence.Value{{Value: string(azure)}}
-			sum := sha512.Sum384(unhex(string(azure) + m.PCR4 + m.PCR9 + m.PCR11))
-			m.AzureCVMMeasurement = hex.EncodeToString(sum[:])
+			claims := attest.AzureCVM{Firmware: [48]byte(unhex(string(azure))), PCR4: [32]byte(unhex(m.PCR4)), PCR9: [32]byte(unhex(m.PCR9)), PCR11: [32]byte(unhex(m.PCR11))}
+			m.AzureCVMMeasurement = hex.EncodeToString(claims.Measurement())
 		}
 		if policyOut != "" {
 			encoded, err := policy.Encode()

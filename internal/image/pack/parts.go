@@ -1,7 +1,7 @@
 package pack
 
 import (
-	"embed"
+	_ "embed" // for parts.sha256
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -14,8 +14,8 @@ import (
 
 // pinned has the digests of the parts that tools/image/parts makes, as sha256sum prints them.
 //
-//go:embed parts.*
-var pinned embed.FS
+//go:embed parts.sha256
+var pinned string
 
 func readParts(dir string, own bool) (map[string][]byte, error) {
 	files := map[string][]byte{}
@@ -35,8 +35,7 @@ func readParts(dir string, own bool) (map[string][]byte, error) {
 }
 
 func isPinned(name, sum string) bool {
-	sums, _ := pinned.ReadFile("parts.sha256")
-	for line := range strings.Lines(string(sums)) {
+	for line := range strings.Lines(pinned) {
 		if slices.Equal(strings.Fields(line), []string{sum, name}) {
 			return true
 		}
