@@ -178,6 +178,10 @@ func (s *Server) checkMachines(h vm.Host) (found []Finding) {
 			"add memory, or lower nodes.machine.memoryBytes")
 	}
 	add("memory", scarce, false, fmt.Sprintf("%d MiB are available", h.MemoryBytes>>20))
+	if s.Config.Operator.HandOff != "" {
+		add("operator", hint.Add(errors.New("with operator.handOff the server cannot read the ledger of running machines: only paused networks can be backed up"),
+			"let a command sign (operator.command)"), false, "")
+	}
 	f := machineEvidence(settings)
 	f.Check = "evidence"
 	return append(found, f)

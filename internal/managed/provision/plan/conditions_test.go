@@ -96,3 +96,20 @@ func TestOneFullDiskStopsWritesAfterANodeIsLost(t *testing.T) {
 		}
 	}
 }
+
+func TestOneVirtualMachineMakesANetworkNotConfidential(t *testing.T) {
+	for platforms, want := range map[[2]string]string{
+		{"", ""}: "", {"SevSnp", "SevSnp"}: "True SevSnp", {"SevSnp", "Virtual"}: "False Virtual", {"Virtual", "SevSnp"}: "False Virtual",
+	} {
+		o, got := provisiontest.Scene("0 vtP", "1 vt"), ""
+		o.Nodes[0].Platform, o.Nodes[1].Platform = platforms[0], platforms[1]
+		for _, c := range plan.Conditions(nil, model.Desired{NodeCount: 3}, o, nil, "") {
+			if c.Type == model.ConditionConfidential {
+				got = c.Status + " " + c.Reason
+			}
+		}
+		if got != want {
+			t.Errorf("%q: got %q, want %q", platforms, got, want)
+		}
+	}
+}
