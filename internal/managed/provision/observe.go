@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/plan"
 )
 
@@ -38,7 +39,8 @@ func (w *worker) observe(ctx context.Context) error {
 		o.Staged = ok && s.Operation == w.op.ID
 	}
 	o.Upgrading = w.op != nil && w.op.Kind == model.KindUpgrade && !w.keepPolicy
-	o.Local = !w.m.backups.RemoteDisks()
+	_, enclosed := w.m.o.Driver.(driver.Enclosed)
+	o.Local = !enclosed && !w.m.backups.RemoteDisks()
 	if err := w.watcher.ReadMachines(ctx, w.m.o.Driver, w.name, o); err != nil {
 		w.logError(ctx, "failed to list machines", err)
 	}

@@ -71,7 +71,8 @@ type Local interface {
 	SaveLedger(ctx context.Context, network string, ordinal int) error
 }
 
-// Enclosed is a Local whose nodes have disks of their own. The server cannot read the disk of a running node.
+// Enclosed is a Local whose nodes have disks of their own. The server cannot read the disk of a running node,
+// and the nodes cannot read saved files: it honours Join.History instead.
 type Enclosed interface {
 	Local
 	// UnpackStopped copies the files of a network's stopped nodes to where Files finds them.

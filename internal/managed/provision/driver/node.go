@@ -42,7 +42,7 @@ type Join struct {
 	// Reader: the node joins as a read replica.
 	Reader bool
 	// History names the disk with earlier ledger files that the new node brings; nil for none. Only
-	// drivers whose nodes run on other machines get it.
+	// drivers whose nodes have disks of their own get it.
 	History *History
 }
 
@@ -94,6 +94,8 @@ type Node struct {
 	Reader  bool // it never votes
 	// Platform is that of its release: see release.Release.Platform.
 	Platform string
+	// Emulated: its processor is emulated, so it responds many times more slowly.
+	Emulated bool
 	// Machine is where it runs; "" until it has one, or if the driver is no Spreading. Placement is
 	// that of its NodeSpec.
 	Machine   string

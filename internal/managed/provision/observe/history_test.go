@@ -24,7 +24,7 @@ func TestWatcherFollowsTheStartOfEachLedger(t *testing.T) {
 	})
 	w := NewWatcher("bank", &member.Operator{})
 	defer w.Close()
-	if _, err := w.client(address, service); err != nil {
+	if _, err := w.client(address, service, requestTimeout); err != nil {
 		t.Fatal(err)
 	}
 	look := func() plan.NodeView {

@@ -21,6 +21,8 @@ const (
 	requestTimeout = 2 * time.Second
 	// retryTimeout is the timeout for a node that did not respond to the last request.
 	retryTimeout = 200 * time.Millisecond
+	// emulatedTimeout replaces both for an emulated node, whose TLS handshake alone can take longer.
+	emulatedTimeout = 10 * time.Second
 	// IdleInterval is the time between two observations of a network in its desired state.
 	IdleInterval = 2 * time.Second
 	// machinesEvery is the time between two requests for the list of machines.
@@ -75,7 +77,7 @@ func (w *Watcher) Close() {
 }
 
 // client returns a client for a node of the service with this certificate.
-func (w *Watcher) client(address, certificate string) (*client.Client, error) {
+func (w *Watcher) client(address, certificate string, timeout time.Duration) (*client.Client, error) {
 	if w.trusted != certificate {
 		w.Close()
 		w.trusted = certificate
@@ -83,7 +85,7 @@ func (w *Watcher) client(address, certificate string) (*client.Client, error) {
 	if c := w.clients[address]; c != nil {
 		return c, nil
 	}
-	c, err := w.op.Dial(address, certificate, client.WithTimeout(requestTimeout), client.WithRetries(0))
+	c, err := w.op.Dial(address, certificate, client.WithTimeout(timeout), client.WithRetries(0))
 	if err != nil {
 		return nil, err
 	}
@@ -201,14 +203,17 @@ func (w *Watcher) askAll(ctx context.Context, nodes []driver.Node, certificate s
 		if !n.Alive || n.Address == "" {
 			continue
 		}
-		c, err := w.client(n.Address, certificate)
+		timeout, retry := requestTimeout, retryTimeout
+		if n.Emulated {
+			timeout, retry = emulatedTimeout, emulatedTimeout
+		}
+		c, err := w.client(n.Address, certificate, timeout)
 		if err != nil {
 			continue
 		}
 		mu.Lock()
-		timeout := requestTimeout
 		if w.missed[n.Ordinal] > 0 {
-			timeout = retryTimeout // it must not delay the others
+			timeout = retry // it must not delay the others
 		}
 		mu.Unlock()
 		// Goroutines: one request to each node, with a timeout. The caller waits.

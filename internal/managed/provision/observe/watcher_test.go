@@ -147,3 +147,20 @@ func TestReadReplicaWithoutPrimaryGetsNoClients(t *testing.T) {
 		t.Errorf("clients go to %v: %+v", got, o.Nodes)
 	}
 }
+
+// With the short timeout after a missed request, an emulated node would never be heard again.
+func TestEmulatedNodeMayRespondSlowly(t *testing.T) {
+	t.Parallel()
+	address, service := provisiontest.NewNode(t, func(w http.ResponseWriter, _ *http.Request) {
+		<-time.After(2 * retryTimeout)
+		_, _ = w.Write([]byte("{}"))
+	})
+	for _, emulated := range []bool{false, true} {
+		w := NewWatcher("bank", &member.Operator{})
+		w.missed[0] = 1
+		_, heard := w.askAll(t.Context(), []driver.Node{{Alive: true, Address: address, Emulated: emulated}}, service)[0]
+		if w.Close(); heard != emulated {
+			t.Errorf("emulated %v: heard %v", emulated, heard)
+		}
+	}
+}

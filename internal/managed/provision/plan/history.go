@@ -13,7 +13,7 @@ import (
 // A node that joins from a snapshot fetches the earlier ledger files from the other nodes. Until all
 // voting nodes have the whole ledger, the disk of a removed node can have the only copy of a file.
 //
-// On one machine, the driver saves such files where all nodes read them. Elsewhere, an additional node
+// For processes, the driver saves such files where all nodes read them. Otherwise, an additional node
 // starts with a copy of them. The other nodes fetch them from it, and verify them as always. Then the
 // additional node leaves, and the disk is removed.
 
@@ -82,7 +82,7 @@ func (p *planner) lacking(n NodeView) (nodes []NodeView, fetching bool) {
 
 // remove plans to remove a node with its disk. If the disk can have ledger entries that voting nodes
 // lack, it stays until they have fetched them. If they cannot, the entries are saved for them, where
-// the nodes are on this machine.
+// the nodes share a directory.
 func (p *planner) remove(kind StepKind, n NodeView, reason, message string) {
 	s := nodeStep(kind, n, reason, message)
 	lacking, fetching := p.lacking(n)

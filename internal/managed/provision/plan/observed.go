@@ -150,7 +150,7 @@ type Observed struct {
 	Now time.Time
 	// Fresh: the create has not succeeded yet, so the network has no data to keep.
 	Fresh bool
-	// Local: the nodes' disks are on this machine.
+	// Local: the nodes share a directory, in which the driver can save ledger files.
 	Local bool
 	Nodes []NodeView // those of the driver, by ordinal
 	// Machines are those of a driver.Spreading.

@@ -169,12 +169,13 @@ func (d *Driver) node(network string, ordinal int) (driver.Node, error) {
 	var spec specFile
 	if l.json(filepath.Join(home, "spec.json"), &spec) {
 		n.Kind, n.Zone, n.Release, n.StartedAt = spec.Kind, spec.Zone, spec.Release.Name, spec.StartedAt
-		n.Reader, n.Platform = spec.Reader, spec.Release.Platform()
+		n.Reader, n.Spare, n.Platform = spec.Reader, spec.Spare, spec.Release.Platform()
 	}
 	p, alive := l.process(home)
 	n.PID, n.Alive = p.PID, alive
 	if !alive {
 		n.Why, n.Said, n.EndedAt = d.causeOfEnd(l, network, ordinal, p)
+		l.json(filepath.Join(home, lentFile), &n.Lent)
 	}
 	var addresses map[string]string
 	if l.json(filepath.Join(home, AddressesFile), &addresses) {

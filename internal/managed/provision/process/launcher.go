@@ -2,15 +2,21 @@ package process
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 
 	"synod/internal/managed/provision/driver"
+	"synod/internal/store/ledger"
+	"synod/internal/store/wholefile"
 )
 
 // AddressesFile is the file in a node's directory with the address of each interface, once the node listens.
 const AddressesFile = "rpc_addresses.json"
+
+// lentFile is the file in a stopped node's directory with driver.Node.Lent.
+const lentFile = "lent"
 
 // Launcher runs nodes inside something else, such as a virtual machine. The Driver treats the launcher's
 // command as the node: it has to write the node's certificates and AddressesFile into the node's directory,
@@ -27,8 +33,8 @@ type Launcher interface {
 type Launch struct {
 	Spec    driver.NodeSpec
 	Ordinal int
-	// Home has the files that Config names, and nothing else. Kept has the network's saved ledger files.
-	Home, Kept string
+	// Home has the files that Config names, those of the ledger, and nothing else.
+	Home string
 	// Config is the result of Options.NodeConfig, with the command. Prepare may change it. The Driver then
 	// writes it to ConfigFile.
 	Config     map[string]any
@@ -61,6 +67,26 @@ func (d *Driver) unpack(ctx context.Context, network string, ordinal int) error 
 		return fmt.Errorf("read the disk of node %d: %w", ordinal, err)
 	}
 	return nil
+}
+
+// lend copies the earlier ledger files of a stopped node into the directory of a new one. Later files can differ
+// after a recovery. An attempt counts even if it fails, so that the attempts end.
+func (d *Driver) lend(ctx context.Context, home, network string, h driver.History) error {
+	from, l, lent := d.home(network, h.Node), &look{}, 0
+	if l.json(filepath.Join(from, lentFile), &lent); l.err != nil {
+		return l.err
+	}
+	if err := errors.Join(wholefile.WriteJSON(filepath.Join(from, lentFile), lent+1), d.unpack(ctx, network, h.Node)); err != nil {
+		return err
+	}
+	copied, err := wholefile.CopySome(ctx, filepath.Join(home, "ledger"), filepath.Join(from, "ledger"), func(name string) bool {
+		n, ok := ledger.ParseName(name)
+		return ok && n.Committed && !n.Recovery && !n.Ignored && uint64(n.End) < h.Before
+	})
+	if err == nil && copied == 0 {
+		err = fmt.Errorf("the disk of node %d has no ledger file before entry %d", h.Node, h.Before)
+	}
+	return err
 }
 
 // noteBoot keeps the time that a launcher needs from counting against the node.

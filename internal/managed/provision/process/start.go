@@ -28,6 +28,7 @@ type specFile struct {
 	StartedAt time.Time       `json:"startedAt"`
 	Command   []string        `json:"command,omitempty"`
 	Reader    bool            `json:"reader,omitempty"`
+	Spare     bool            `json:"spare,omitempty"`
 }
 
 // Start implements driver.Driver.
@@ -60,7 +61,7 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 	if err != nil {
 		return driver.Node{}, errors.Join(fmt.Errorf("prepare node %d: %w", ordinal, err), os.RemoveAll(home))
 	}
-	if err := wholefile.WriteJSON(filepath.Join(home, "spec.json"), specFile{spec.Kind, spec.Zone, spec.Release, time.Now().UTC(), command, spec.Join.Reader}); err != nil {
+	if err := wholefile.WriteJSON(filepath.Join(home, "spec.json"), specFile{spec.Kind, spec.Zone, spec.Release, time.Now().UTC(), command, spec.Join.Reader, spec.Join.History != nil}); err != nil {
 		return driver.Node{}, err
 	}
 	if err := d.launch(home, spec, ordinal); err != nil {
@@ -156,7 +157,9 @@ func (d *Driver) prepare(ctx context.Context, home string, ordinal int, spec dri
 	case driver.KindStart:
 		err = d.prepareStart(config, put, spec)
 	case driver.KindJoin:
-		err = put("service_cert.pem", []byte(spec.Join.ServiceCertificate))
+		if err = put("service_cert.pem", []byte(spec.Join.ServiceCertificate)); err == nil && spec.Join.History != nil {
+			err = d.lend(ctx, home, spec.Network, *spec.Join.History)
+		}
 	case driver.KindRecover:
 		if err = put("previous_cert.pem", []byte(spec.Recover.PreviousCertificate)); err == nil {
 			err = d.copyRecovered(ctx, home, spec.Network, spec.Recover)
@@ -166,7 +169,7 @@ func (d *Driver) prepare(ctx context.Context, home string, ordinal int, spec dri
 	}
 	command = append(append([]string{spec.Release.Path}, spec.Release.Args...), "--config", configFile(home), "--log-level", d.o.LogLevel)
 	if err == nil && d.o.Launcher != nil {
-		command, err = d.o.Launcher.Prepare(ctx, Launch{spec, ordinal, home, d.kept(spec.Network), config, configFile(home)})
+		command, err = d.o.Launcher.Prepare(ctx, Launch{spec, ordinal, home, config, configFile(home)})
 	}
 	if err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"synod/internal/image/measure"
 	"synod/internal/image/pack"
 	"synod/internal/image/vm"
+	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/process"
 	"synod/internal/store/wholefile"
 )
@@ -25,14 +26,26 @@ const (
 )
 
 // Driver runs nodes as machines. It implements driver.Enclosed.
-type Driver struct{ *process.Driver }
+type Driver struct {
+	*process.Driver
+	emulated bool
+}
 
 // New returns a Driver. o.Keeper must also call Run if its first argument is RunCommand.
 func New(o process.Options, s Settings) (Driver, error) {
 	// The attestation is in the launch document. No variable of the host reaches a machine.
 	o.Attestation, o.Launcher = nil, &launcher{settings: s, binary: o.Keeper}
 	d, err := process.New(o)
-	return Driver{d}, err
+	return Driver{d, s.Accelerator == vm.TCG}, err
+}
+
+// Nodes implements driver.Driver.
+func (d Driver) Nodes(ctx context.Context, network string) ([]driver.Node, error) {
+	nodes, err := d.Driver.Nodes(ctx, network)
+	for i := range nodes {
+		nodes[i].Emulated = d.emulated
+	}
+	return nodes, err
 }
 
 // UnpackStopped implements driver.Enclosed.
@@ -113,8 +126,8 @@ func (l *launcher) makeDisk(ctx context.Context, n process.Launch, document, val
 		return err
 	}
 	stage := filepath.Join(n.Home, stageDir)
-	if err := wholefile.CopyDir(ctx, filepath.Join(stage, launch.KeptDir), n.Kept); err != nil {
-		return fmt.Errorf("copy the saved ledger files: %w", err)
+	if err := os.Mkdir(stage, 0o700); err != nil {
+		return err
 	}
 	for _, e := range entries {
 		err = errors.Join(err, os.Rename(filepath.Join(n.Home, e.Name()), filepath.Join(stage, e.Name())))

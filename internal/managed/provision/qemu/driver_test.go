@@ -1,0 +1,159 @@
+package qemu
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"synod/internal/image/launch"
+	"synod/internal/image/vm"
+	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/process"
+)
+
+// TestMain has this binary keep nodes and run machines, as the server's does.
+func TestMain(m *testing.M) {
+	switch {
+	case len(os.Args) == 3 && os.Args[1] == process.KeepCommand:
+		os.Exit(process.Keep(os.Args[2]))
+	case len(os.Args) == 3 && os.Args[1] == RunCommand:
+		os.Exit(Run(os.Args[2]))
+	}
+	os.Exit(m.Run())
+}
+
+// obedient stands for QEMU with a guest that boots, and stops at the power button.
+const obedient = `echo '{"file":"../escaped","content":"YQ=="}' >&4
+echo '{"file":"node_cert.pem","content":"YQ=="}' >&4
+while read -r command; do
+	case $command in *system_powerdown*) echo '{"exit":0}' >&4; exit;; esac
+done`
+
+// rig is a driver whose QEMU is a script.
+type rig struct {
+	Driver
+	t    *testing.T
+	dir  string
+	spec driver.NodeSpec
+}
+
+func newRig(t *testing.T) *rig {
+	t.Helper()
+	r, host := &rig{t: t, dir: t.TempDir()}, plainHost
+	host.QEMU = filepath.Join(r.dir, "qemu")
+	if err := vm.Probe(t.Context(), "/", host.QEMU).NoE2fsprogs; err != nil {
+		t.Skip(err)
+	}
+	o := process.Options{Dir: filepath.Join(r.dir, "networks"), Keeper: "/proc/self/exe"}
+	s := choose(t, Config{DiskBytes: vm.DiskMin}, host, o)
+	image, store := standInImage(t)
+	first, err := s.Template.AddRelease(store, "first", "", image.Dir)
+	succeed(t, err)
+	r.spec = driver.NodeSpec{Network: "bank", Release: first, Kind: driver.KindJoin, CertificateDays: 7, Join: driver.Join{Target: vm.HostAddress + ":1"}}
+	r.Driver, err = New(o, s)
+	succeed(t, err)
+	t.Cleanup(func() { succeed(t, r.StopAll(context.WithoutCancel(t.Context()))) })
+	return r
+}
+
+// start starts a machine, and waits until it has booted or ended.
+func (r *rig) start(script string) driver.Node {
+	r.t.Helper()
+	succeed(r.t, os.WriteFile(filepath.Join(r.dir, "qemu"), []byte("#!/bin/sh\n"+script+"\n"), 0o700)) //nolint:gosec // a program
+	_, err := r.Start(r.t.Context(), r.spec)
+	succeed(r.t, err)
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); <-time.After(5 * time.Millisecond) {
+		if all := r.nodes(); all[len(all)-1].Waiting == "" {
+			return all[len(all)-1]
+		}
+	}
+	r.t.Fatal("the machine has neither booted nor ended")
+	return driver.Node{}
+}
+
+func (r *rig) nodes() []driver.Node {
+	r.t.Helper()
+	all, err := r.Nodes(r.t.Context(), "bank")
+	succeed(r.t, err)
+	return all
+}
+
+func (r *rig) file(ordinal, name string) string {
+	return filepath.Join(r.dir, "networks", "bank", "nodes", ordinal, name)
+}
+
+func TestMachineBootsAndStopsAtThePowerButton(t *testing.T) {
+	r := newRig(t)
+	n := r.start(obedient)
+	if !n.Alive || !n.Emulated || n.Platform != "Virtual" || !strings.HasPrefix(n.Address, "127.0.0.1:") || !strings.HasPrefix(n.JoinAddress, vm.HostAddress+":") {
+		t.Errorf("got %+v, want a virtual node with addresses for the host and for guests", n)
+	}
+	succeed(t, r.UnpackStopped(t.Context(), "bank"))
+	for _, name := range []string{"../escaped", unpackedFile} {
+		if _, err := os.Stat(r.file("0", name)); err == nil {
+			t.Errorf("the file %s exists", name)
+		}
+	}
+	succeed(t, r.Stop(t.Context(), "bank", 0, true))
+	if code, err := os.ReadFile(r.file("0", "end")); string(code) != "0\n" {
+		t.Errorf("got the exit code %q (%v), want 0", code, err)
+	}
+}
+
+func TestEndOfAMachineHasItsCause(t *testing.T) {
+	r := newRig(t)
+	for script, want := range map[string]string{
+		`echo 'now [fatal] | no room' >&3; echo '{"exit":3}' >&4`: "exit code 3: no room",
+		`printf '%s\n' '{"error":"no data\u001b disk"}' >&4`:      "exit code 1: no data  disk",
+		`echo '{"exit":999}' >&4; echo garbage >&4`:               "exit code 1: the machine stopped before its node",
+		`echo 'qemu: no such CPU' >&2; exit 1`:                    "exit code 1; its log ends with: qemu: no such CPU",
+		`kill -KILL $$`:                                           "killed by SIGKILL",
+	} {
+		if n := r.start(script); n.Alive || !strings.HasPrefix(n.End(), want) {
+			t.Errorf("got %q, want %q", n.End(), want)
+		}
+	}
+}
+
+func TestSpareGetsTheEarlierLedgerFilesOfAStoppedMachine(t *testing.T) {
+	r := newRig(t)
+	r.start("exit")
+	written := filepath.Join(t.TempDir(), launch.LedgerDir)
+	succeed(t, os.Mkdir(written, 0o700))
+	for _, name := range []string{"ledger_1-9.committed", "ledger_10-19.committed", "ledger_20"} {
+		succeed(t, os.WriteFile(filepath.Join(written, name), []byte(name), 0o600))
+	}
+	succeed(t, os.Remove(r.file("0", diskFile)))
+	succeed(t, vm.MakeDisk(t.Context(), r.file("0", diskFile), filepath.Dir(written), vm.DiskMin))
+
+	r.spec.Join.History = &driver.History{Node: 0, Before: 10}
+	spare := r.start("exit")
+	succeed(t, r.UnpackStopped(t.Context(), "bank"))
+	if got, _ := filepath.Glob(r.file("1", "ledger/*")); !spare.Spare || len(got) != 1 || filepath.Base(got[0]) != "ledger_1-9.committed" {
+		t.Errorf("got %+v with %q, want a spare with the first file", spare, got)
+	}
+	r.spec.Join.History.Before = 5
+	_, err := r.Start(t.Context(), r.spec)
+	wantError(t, err, "no ledger file before entry 5")
+	if all := r.nodes(); len(all) != 2 || all[0].Lent != 2 {
+		t.Errorf("got %+v, want two attempts with the first disk", all)
+	}
+}
+
+func TestDamagedDiskIsKept(t *testing.T) {
+	r := newRig(t)
+	r.start("exit")
+	succeed(t, os.Truncate(r.file("0", diskFile), 1000))
+	if _, err := r.Furthest(t.Context(), "bank"); !errors.Is(err, driver.ErrNoLedger) {
+		t.Errorf("got %v, want ErrNoLedger", err)
+	}
+	succeed(t, r.Stop(t.Context(), "bank", 0, false))
+	if reason, _, err := r.KeptDisks(t.Context(), "bank", false); reason != model.ReasonNotRead {
+		t.Errorf("got %q (%v), want %s", reason, err, model.ReasonNotRead)
+	}
+}
