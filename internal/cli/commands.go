@@ -4,9 +4,10 @@ package cli
 // each of them runs. They work on Linux only. A build with the tag nonodes is without them on
 // Linux too, as on macOS and Windows.
 var linuxCommands = map[string]string{
-	"bench":   "nodes",
-	"node":    "a node",
-	"sandbox": "nodes",
-	"server":  "a managed service",
-	"sim":     "simulated nodes",
+	"bench":    "nodes",
+	"node":     "a node",
+	"sandbox":  "nodes",
+	"selftest": "a node",
+	"server":   "a managed service",
+	"sim":      "simulated nodes",
 }

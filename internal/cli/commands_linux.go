@@ -9,6 +9,7 @@ import (
 	"synod/internal/cli/labcmd"
 	"synod/internal/cli/managedcmd"
 	"synod/internal/cli/sandboxcmd"
+	"synod/internal/cli/selftestcmd"
 	"synod/internal/cli/servercmd"
 	"synod/internal/managed/provision/process"
 	"synod/internal/managed/provision/qemu"
@@ -27,7 +28,7 @@ line: synod --config node.json --log-level info`
 func newLinuxCommands(env *command.Env) []*cobra.Command {
 	server := servercmd.New(env)
 	server.AddCommand(managedcmd.NewTokens(env))
-	return []*cobra.Command{labcmd.NewBench(env), newNode(), sandboxcmd.New(env), server, labcmd.NewSim(env)}
+	return []*cobra.Command{labcmd.NewBench(env), newNode(), sandboxcmd.New(env), selftestcmd.New(env), server, labcmd.NewSim(env)}
 }
 
 // runNode runs a node, or the process that keeps a node for the managed service. It returns
