@@ -29,6 +29,8 @@ type consortium struct {
 	t    *testing.T
 	root *simulated.Root
 	env  map[string]string
+	// configure changes the settings of the next nodes; may be nil.
+	configure func(*config.Attestation)
 }
 
 func (c *consortium) must(err error) {
@@ -90,6 +92,9 @@ func (c *consortium) node(dir, command string, machine tee.Machine) (stop func()
   "command": {"service_certificate_file": "%[1]s/cert.pem", %[2]s},
   "ledger": {"directory": "%[1]s/ledger"}, "snapshots": {"directory": "%[1]s/snapshots"}, "output_files": {"pid_file": "%[1]s/pid"}}`, dir, command))
 	c.must(err)
+	if c.configure != nil {
+		c.configure(&cfg.Attestation)
+	}
 	n, err := node.Start(node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler), Version: "test", Machine: machine})
 	c.must(err)
 	ctx, cancel := context.WithCancel(c.t.Context())
