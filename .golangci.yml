@@ -55,7 +55,6 @@ linters:
             - $gostd
             - synod$
             - github.com/decred/dcrd/dcrec/secp256k1/v4
-            - github.com/google/go-tdx-guest
             - synod/internal/base
             - synod/internal/crypto
         internal-net:
@@ -236,6 +235,31 @@ linters:
             - synod/internal/script
             - synod/internal/store
             - synod/receipt
+        internal-image:
+          list-mode: strict
+          files: ["**/internal/image/**", "!**/internal/image/pack/**", "!$test"]
+          allow:
+            - $gostd
+            - synod$
+            - github.com/insomniacslk/dhcp
+            - golang.org/x/sys
+            - synod/internal/base
+            - synod/internal/crypto
+            - synod/internal/image
+            - synod/internal/node/config
+            - synod/internal/node/logfmt
+        internal-image-pack:
+          list-mode: strict
+          files: ["**/internal/image/pack/**", "!$test"]
+          allow:
+            - $gostd
+            - synod$
+            - github.com/diskfs/go-diskfs
+            - synod/internal/base
+            - synod/internal/image/launch
+            - synod/internal/image/measure
+            - synod/internal/image/pack
+            - synod/internal/verify/evidence
         internal-managed-model:
           list-mode: strict
           files: ["**/internal/managed/model/**", "!$test"]
@@ -256,6 +280,7 @@ linters:
             - synod/constitutions
             - synod/internal/base
             - synod/internal/crypto
+            - synod/internal/image
             - synod/internal/managed/backup
             - synod/internal/managed/model
             - synod/internal/managed/provision
@@ -281,6 +306,7 @@ linters:
             - synod/constitutions
             - synod/internal/base
             - synod/internal/crypto
+            - synod/internal/image
             - synod/internal/managed
             - synod/internal/net
             - synod/internal/node/nodewire
@@ -305,6 +331,7 @@ linters:
             - synod/internal/cli
             - synod/internal/consensus
             - synod/internal/crypto
+            - synod/internal/image
             - synod/internal/lab
             - synod/internal/managed
             - synod/internal/net
@@ -357,6 +384,15 @@ linters:
             - synod/cmd/synod-node
             - synod/internal/base
             - synod/serve
+        cmd-synod-init:
+          list-mode: strict
+          files: ["**/cmd/synod-init/**", "!$test"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/cmd/synod-init
+            - synod/internal/base
+            - synod/internal/image/guest
         examples:
           list-mode: strict
           files: ["**/examples/**", "!**/examples/bridge/**", "!**/examples/four-eyes/**", "!$test"]
