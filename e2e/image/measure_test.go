@@ -1,0 +1,66 @@
+//go:build e2e && image
+
+package image
+
+import (
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"synod/internal/image/measure"
+	"synod/internal/image/pack"
+)
+
+func loadImage(t *testing.T) *pack.Contents {
+	t.Helper()
+	image, err := pack.Load(builtImage)
+	succeed(t, err)
+	return image
+}
+
+// outputOf runs a program that must succeed.
+func outputOf(t *testing.T, name string, args ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), name, args...)
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v: %s", cmd, err, out)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+func TestSNPMeasurementEqualsThatOfSevSnpMeasure(t *testing.T) {
+	const venv = ".cache/image/venv"
+	outputOf(t, "../../tools/python/setup", "e2e/image/requirements.txt", venv)
+	image := loadImage(t)
+	values, err := image.Measure(image.Document(), measure.CPUTypes(), []int{1, 2, 16})
+	succeed(t, err)
+	if len(values.SNP) < 9 {
+		t.Fatalf("got %d measurements, want three counts of at least three types", len(values.SNP))
+	}
+	for _, s := range values.SNP {
+		want := outputOf(t, "../../"+venv+"/bin/sev-snp-measure", "--mode", "snp", "--vcpu-type", s.CPUType, "--vcpus", strconv.Itoa(s.CPUs),
+			"--ovmf", image.Path(pack.FirmwareFile), "--kernel", image.Path(pack.KernelFile), "--initrd", image.Path(pack.InitrdFile), "--append", image.CommandLine)
+		if s.Measurement != want {
+			t.Errorf("%d of %s: got %s, want %s", s.CPUs, s.CPUType, s.Measurement, want)
+		}
+	}
+}
+
+func TestImageIsBuiltAgainWithTheSameBytes(t *testing.T) {
+	image, dir := loadImage(t), t.TempDir()
+	defer syscall.Umask(syscall.Umask(0o077))
+	node := filepath.Join(dir, "another-name")
+	outputOf(t, "cp", "../../bin/synod-node", node)
+	again, err := pack.Build(pack.Options{Parts: builtImage, Node: node, Out: filepath.Join(dir, "image")})
+	succeed(t, err)
+	if !maps.Equal(again.Files, image.Files) {
+		t.Errorf("one build has\n%v\nand the other\n%v", image.Files, again.Files)
+	}
+}
