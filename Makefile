@@ -183,7 +183,7 @@ soak: build ## ten million mixed requests on three nodes: memory, descriptors an
 upgrade: build ## exchange the nodes of each release with those of bin/ and back; RELEASE=VERSION or COMMIT selects one
 	e2e/upgrade/run $(RELEASE)
 
-release: ## all files of a release into OUT (dist); KEY=FILE signs them and tags the Go module, URL=ADDRESS is where users will find them
+release: image-parts ## all files of a release into OUT (dist); KEY=FILE signs them and tags the Go module, URL=ADDRESS is where users will find them
 	GOTOOLCHAIN=$(RELEASE_GO) $(GO) -C tools/release run ./cmd/release -out '$(OUT)' -key '$(KEY)' -url '$(URL)' $(RELEASE_FLAGS)
 
 release-test: needs build ## two releases in different directories have the same bytes; packages install, binaries and images run

@@ -50,6 +50,7 @@ func keepDownloads(ctx context.Context) error {
 type builder struct {
 	source source
 	temp   string
+	parts  imageParts
 
 	binaries []binary // of all stages so far
 }

@@ -1,5 +1,5 @@
-// Command release makes a release: archives, Linux packages, container images, a Homebrew
-// formula, a bill of materials, and signed sums. With a key, it also makes the tag for Go
+// Command release makes a release: archives, Linux packages, container images, the measured
+// image, a Homebrew formula, a bill of materials, and signed sums. With a key, it also makes the tag for Go
 // applications (package gotag). The same commit makes the same bytes in every directory, with the
 // same versions of Go and Node.js. `make release` runs it as
 //
@@ -20,6 +20,7 @@ import (
 	"strings"
 	"syscall"
 
+	"synod/internal/image/pack"
 	"synod/tools/release/gotag"
 	"synod/tools/release/image"
 	"synod/tools/release/linuxpkg"
@@ -31,6 +32,7 @@ const platforms = "linux/amd64,linux/arm64,darwin/amd64,darwin/arm64,windows/amd
 
 type options struct {
 	out, key, url string
+	image         imageParts
 	platforms     []string
 }
 
@@ -39,6 +41,8 @@ func main() {
 	flag.StringVar(&o.out, "out", "dist", "`directory` for the release, from the root of the source. An earlier release in it is replaced")
 	flag.StringVar(&o.key, "key", "", "sign the sums with the private key in this `file`: PEM, or cosign's with its password in COSIGN_PASSWORD")
 	flag.StringVar(&o.url, "url", "", "`address` of the directory from which users will download the release, for the Homebrew formula")
+	flag.StringVar(&o.image.dir, "parts", ".cache/image/parts", "`directory` with the parts of the measured image, from make image-parts")
+	flag.BoolVar(&o.image.own, "own-parts", false, "accept other parts than the pinned ones, for a trial")
 	list := flag.String("platforms", platforms, "`list` of GOOS/GOARCH")
 	flag.Parse()
 	o.platforms = strings.Split(*list, ",")
@@ -79,7 +83,7 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	b := builder{source: src, temp: temp}
+	b := builder{source: src, temp: temp, parts: o.image}
 	if err := b.prepare(ctx); err != nil {
 		return err
 	}
@@ -127,6 +131,7 @@ func run(ctx context.Context, o options) error {
 // pack writes all files of a release except its sums.
 func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, url string) error {
 	var linux []stage.Stage
+	var values *pack.Values
 	for _, s := range stages {
 		if err := archive(s, topDir(s), dist); err != nil {
 			return err
@@ -138,6 +143,12 @@ func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, u
 			continue
 		}
 		linux = append(linux, s)
+		if s.Arch == "amd64" {
+			var err error
+			if values, err = b.packVMImage(ctx, dist, s); err != nil {
+				return err
+			}
+		}
 		if _, err := linuxpkg.Build(s, dist); err != nil {
 			return err
 		}
@@ -156,7 +167,7 @@ func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, u
 	if err := writeBOM(dist, b.source, b.binaries); err != nil {
 		return err
 	}
-	if err := writePolicy(dist, b.source, b.binaries); err != nil {
+	if err := writePolicy(dist, b.source, b.binaries, values); err != nil {
 		return err
 	}
 	return writeFormula(dist, url, b.source, stages)

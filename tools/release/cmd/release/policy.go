@@ -6,12 +6,14 @@ import (
 	"strings"
 
 	"synod/internal/crypto/attest"
+	"synod/internal/image/pack"
 	"synod/internal/verify/evidence"
 )
 
 // writePolicy writes the policy file with which users check that nodes run binaries of this
-// release: the SHA-256 of a binary is the host data in the evidence of a virtual node.
-func writePolicy(dist string, src source, binaries []binary) error {
+// release: the SHA-256 of a binary is the host data in the evidence of a virtual node. image is nil
+// if the release has no measured image.
+func writePolicy(dist string, src source, binaries []binary, image *pack.Values) error {
 	p := evidence.Policy{
 		Comment: fmt.Sprintf("Binaries of Synod %s, commit %s. Virtual nodes prove nothing: use this file for development. "+
 			"In a container on AMD SEV-SNP, the host data is the SHA-256 of the container's security policy, which names the layers of the image: see docs/security/attestation.md", src.version, src.commit),
@@ -24,6 +26,11 @@ func writePolicy(dist string, src source, binaries []binary) error {
 	}
 	if len(p.Virtual.HostData) == 0 {
 		return nil // a release without nodes
+	}
+	if image != nil {
+		hardware := image.Policy()
+		p.SNP, p.TDX, p.AzureCVM = hardware.SNP, hardware.TDX, hardware.AzureCVM
+		p.Comment += ". To accept only the measured image on hardware, remove the member virtual, or use policy.json from the image's archive. " + hardware.Comment
 	}
 	text, err := p.Encode()
 	if err != nil {

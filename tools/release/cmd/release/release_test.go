@@ -18,6 +18,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"synod/internal/image/pack/packtest"
 )
 
 func command(t *testing.T, dir, name string, args ...string) string {
@@ -93,12 +95,16 @@ func TestReleaseIsReproducible(t *testing.T) {
 	if err := os.WriteFile(settings, []byte("GOFLAGS=-tags=noportal\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	parts := t.TempDir() // a kernel takes too long to build
+	if err := packtest.Write(parts); err != nil {
+		t.Fatal(err)
+	}
 	for _, dir := range []string{clone, archive} {
 		if dir == archive {
 			t.Setenv("GOENV", settings)
 		}
 		start := time.Now()
-		t.Log(command(t, dir, "make", "release", "RELEASE_GO=local", "KEY="+private, "RELEASE_FLAGS=-platforms linux/amd64"))
+		t.Log(command(t, dir, "make", "--assume-old=image-parts", "release", "RELEASE_GO=local", "KEY="+private, "RELEASE_FLAGS=-platforms linux/amd64 -own-parts -parts "+parts))
 		t.Logf("%s: %v", dir, time.Since(start).Round(time.Second))
 	}
 	if tagged, head := command(t, clone, "git", "rev-parse", "v"+version(t, clone)+"^"), command(t, clone, "git", "rev-parse", "HEAD"); tagged != head {
@@ -137,6 +143,11 @@ func TestReleaseIsReproducible(t *testing.T) {
 	command(t, home, "tar", "xzf", filepath.Join(first, plugin+".tar.gz"))
 	if found := command(t, home, "sh", "-c", `PATH=$PWD/$0/bin:$PATH kubectl_complete-synod sta`, plugin); !strings.HasPrefix(found, "status\t") {
 		t.Errorf("kubectl synod sta is completed with %q, want status", found)
+	}
+	image := "synod-" + version(t, clone) + "-vm-image"
+	command(t, home, "tar", "xzf", filepath.Join(first, image+".tar.gz"))
+	if got, want := command(t, home, synod, "image", "measure", image, "-o", "json"), read(t, filepath.Join(home, image, "measurements.json")); strings.TrimSpace(got) != string(bytes.TrimSpace(want)) {
+		t.Errorf("the image has the values\n%s\nand the release says\n%s", got, want)
 	}
 	useSandbox(t, synod, home, filepath.Join(first, "synod-"+version(t, clone)+"-policy.json"))
 }
