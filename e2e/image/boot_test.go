@@ -5,11 +5,14 @@ package image
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -34,16 +37,22 @@ func TestImageIsUnder40MB(t *testing.T) {
 }
 
 func TestNodeRunsIn256MBAndKeepsItsLedger(t *testing.T) {
-	for name, c := range map[string]struct{ values, line string }{
-		"DHCP":   {"", "address 10.0.2.15/24 dhcp=true"},
-		"static": {`, "ip": {"address": "10.0.2.15/32", "gateway": "10.0.2.2", "dns": ["10.0.2.3"], "mtu": 1460}`, "address 10.0.2.15/32 dhcp=false"},
+	const dhcp = "address 10.0.2.15/24 dhcp=true"
+	for name, c := range map[string]struct{ devices, values, line string }{
+		"virtio": {"-device virtio-blk-pci,drive=data", "", dhcp},
+		"SCSI":   {"-device virtio-scsi-pci -device scsi-hd,drive=data", "", dhcp},
+		"NVMe and a static address": {
+			"-smp 2 -device nvme,serial=1,drive=data",
+			`, "ip": {"address": "10.0.2.15/32", "gateway": "10.0.2.2", "dns": ["10.0.2.3"], "mtu": 1460}`, "address 10.0.2.15/32 dhcp=false",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := startFiles(t)
 			succeed(t, os.WriteFile(filepath.Join(dir, launch.ValuesFile), startValues(c.values), 0o600))
 			disk := dataDisk(t, dir, "mkdir ledger", "set_inode_field ledger mode 040000", "set_inode_field ledger uid 7")
-			succeed(t, os.Truncate(disk, 128<<20))
-			g := bootGuest(t, directBoot(launch.CommandLine), disk)
+			const size = 9 << 30 // above 8 GiB, ext4 needs a second block of group descriptors
+			succeed(t, os.Truncate(disk, size))
+			g := bootGuest(t, slices.Concat(directBoot(launch.CommandLine), drive(disk, "if=none,id=data"), strings.Fields(c.devices)))
 			awaitCommit(t, g, g.output(t, launch.ServiceCertificateFile))
 			g.pressPowerButton(t)
 			if s := g.end(t); s.Exit == nil || *s.Exit != 0 {
@@ -55,8 +64,11 @@ func TestNodeRunsIn256MBAndKeepsItsLedger(t *testing.T) {
 				}
 			}
 			super := debugfs(t, disk, "stats -h")
-			if strings.Contains(super, "needs_recovery") || !regexp.MustCompile(`(?s)Block count: +(131072\n.*Block size: +1024|32768\n.*Block size: +4096)`).MatchString(super) {
+			if strings.Contains(super, "needs_recovery") || !regexp.MustCompile(fmt.Sprintf(`Block count: +%d\n`, size/4096)).MatchString(super) {
 				t.Errorf("the file system is not unmounted, or does not fill the disk:\n%s", super)
+			}
+			if out, err := exec.CommandContext(t.Context(), "/sbin/e2fsck", "-fn", disk).CombinedOutput(); err != nil { //nolint:gosec // the test's own file
+				t.Errorf("e2fsck: %v: %s", err, out)
 			}
 			to := t.TempDir()
 			succeed(t, vm.ExtractDisk(t.Context(), disk, to, launch.LedgerDir))
@@ -72,11 +84,11 @@ func awaitCommit(t *testing.T, g *guest, service []byte) {
 	t.Helper()
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(service)
-	client := &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{
+	client := &http.Client{Timeout: time.Minute, Transport: &http.Transport{
 		TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}, DisableKeepAlives: true,
 	}}
 	committed := regexp.MustCompile(`"transaction_id": ?"[1-9]\d*\.[1-9]`)
-	for end, tick := time.Now().Add(time.Minute), time.Tick(200*time.Millisecond); ; <-tick {
+	for end, tick := time.Now().Add(bootWait/2), time.Tick(200*time.Millisecond); ; <-tick {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+g.address+"/node/commit", nil)
 		succeed(t, err)
 		var body []byte

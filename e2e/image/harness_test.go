@@ -18,6 +18,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -109,6 +110,11 @@ func directBoot(commandLine string) []string {
 	return []string{"-kernel", filepath.Join(builtImage, pack.KernelFile), "-initrd", filepath.Join(builtImage, pack.InitrdFile), "-append", commandLine}
 }
 
+// drive returns QEMU's arguments for a disk.
+func drive(disk, options string) []string {
+	return []string{"-drive", options + ",format=raw,file=" + strings.ReplaceAll(disk, ",", ",,")}
+}
+
 // guest is a running machine with 256 MB. It can reach nothing.
 type guest struct {
 	address string // on the host, of the guest's port 8000
@@ -118,21 +124,24 @@ type guest struct {
 	wait    func() error
 }
 
-// bootGuest starts a machine. boot has QEMU's arguments that say what it boots.
+// bootGuest starts a machine. boot has QEMU's arguments that say what it boots. They can replace
+// the network with another -netdev, whose id is net.
 func bootGuest(t *testing.T, boot []string, disks ...string) *guest {
 	t.Helper()
 	port, err := vm.ReservePort()
 	succeed(t, err)
 	succeed(t, port.Release(t.Context()))
 	g := &guest{address: fmt.Sprintf("127.0.0.1:%d", port.Number), log: filepath.Join(t.TempDir(), "console")}
-	option := strings.NewReplacer(",", ",,").Replace
 	args := append([]string{
 		"-nodefaults", "-no-reboot", "-display", "none", "-machine", "q35", "-accel", "tcg", "-cpu", "max", "-m", "256", "-qmp", "stdio",
 		"-serial", "file:" + g.log, "-serial", "file:/dev/fd/3",
-		"-netdev", "user,id=net,restrict=on,hostfwd=tcp:" + g.address + "-:8000", "-device", "virtio-net-pci,netdev=net,romfile=",
+		"-device", "virtio-net-pci,netdev=net,romfile=",
 	}, boot...)
+	if !slices.Contains(boot, "-netdev") {
+		args = append(args, "-netdev", "user,id=net,restrict=on,hostfwd=tcp:"+g.address+"-:8000")
+	}
 	for _, disk := range disks {
-		args = append(args, "-drive", "if=virtio,format=raw,file="+option(disk))
+		args = append(args, drive(disk, "if=virtio")...)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), bootWait)
 	cmd := exec.CommandContext(ctx, "qemu-system-x86_64", args...) //nolint:gosec // the test's own arguments
@@ -146,6 +155,7 @@ func bootGuest(t *testing.T, boot []string, disks ...string) *guest {
 	t.Cleanup(func() {
 		cancel()
 		_, _ = cmd.Wait(), r.Close()
+		t.Logf("QEMU took %v of CPU time", cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
 		if t.Failed() {
 			t.Log(g.console(t))
 		}

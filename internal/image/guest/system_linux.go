@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
@@ -128,20 +127,9 @@ func control(f *os.File, do func(fd int) error) error {
 	return errors.Join(err, result)
 }
 
-// watchPowerButton calls pressed when the host presses the ACPI power button. Linux has two drivers
-// for it: one sends a signal to the first process, the other is an input device.
+// watchPowerButton calls pressed when the host presses the ACPI power button, an input device.
 func watchPowerButton(pressed func()) {
-	const (
-		buttonSignal = unix.Signal(38) // the default of ACPI_TINY_POWER_BUTTON_SIGNAL
-		keyPower     = 116
-	)
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, buttonSignal)
-	// Goroutine: waits for the signal until the machine stops.
-	go func() {
-		<-signals
-		pressed()
-	}()
+	const keyPower = 116
 	paths, _ := filepath.Glob("/dev/input/event*") // the pattern is valid
 	for _, path := range paths {
 		f, err := os.Open(path) //nolint:gosec // a device of the kernel
