@@ -159,6 +159,9 @@ const (
 	attributesServiceTD = 1 << 17
 	attributesNoVE      = 1 << 28 // SEPT_VE_DISABLE
 	attributesMigration = 1 << 29
+	// attributesHarmless are features for the guest's own use: ICSSD, LASS, PKS, Key Locker and
+	// performance counters. No measurement covers the attributes, and a later bit may open the guest.
+	attributesHarmless = attributesNoVE | 1<<16 | 1<<27 | 1<<30 | 1<<31 | 1<<63
 )
 
 // check refuses guests that others can look into or copy, and TDX modules that Intel has not
@@ -171,6 +174,8 @@ func (b body) check() error {
 		return errors.New("the guest's attributes allow migration, so another guest can receive its memory")
 	case attributes&attributesServiceTD != 0 || !zero(b.serviceTD()):
 		return errors.New("a service TD is bound to the guest, so another guest can read and change its settings")
+	case attributes&^attributesHarmless != 0:
+		return fmt.Errorf("the guest's attributes have the unknown bits %#x: start the guest without them", attributes&^attributesHarmless)
 	case !zero(b.moduleSigner()) || !zero(b.moduleAttributes()):
 		return errors.New("the TDX module is not Intel's production module")
 	}

@@ -98,6 +98,8 @@ var machines = map[string]machine{
 	"debugging":                {body: map[int]byte{120: 1}, want: "allow debugging"},
 	"profiling":                {body: map[int]byte{120: 1 << 5}, want: "allow debugging"},
 	"migration":                {body: map[int]byte{123: 1 << 5}, want: "allow migration"},
+	"unknown attribute":        {body: map[int]byte{124: 1}, want: "the unknown bits 0x100000000"},
+	"harmless attributes":      {body: map[int]byte{123: 0xd8, 127: 0x80}},
 	"service TD":               {version: 5, body: map[int]byte{647: 1}, want: "a service TD is bound"},
 }
 
@@ -166,6 +168,33 @@ func TestHostCannotChooseThePartsOfCollateral(t *testing.T) {
 				t.Errorf("%s, stored %t: %v, want %s", name, stored, err, tc.want)
 			}
 		}
+	}
+}
+
+// TestOldClockRevivesNoRevocationList: a node's clock is the host's, and only the two parts in
+// JSON have an evaluation number.
+func TestOldClockRevivesNoRevocationList(t *testing.T) {
+	then := time.Now().AddDate(-1, 0, 0)
+	old := must(cpu().Collateral(simulated.Collateral{Issued: then}))
+	for name, says := range map[string]simulated.Collateral{"CPU": {Revoked: true}, "issuer": {IssuerRevoked: true}} {
+		q := machine{says: says}.evidence()
+		c := must(tdx.ParseCollateral(q.Endorsements))
+		if says.Revoked {
+			c.PCKCRL = old.PCKCRL
+		} else {
+			c.RootCRL = old.RootCRL
+		}
+		q.Endorsements = c.Encode()
+		v := trusting()
+		v.Now = at(then)
+		if _, err := v.Verify(q, key); !errors.Is(err, tdx.ErrExpired) {
+			t.Errorf("revoked %s: %v, want ErrExpired", name, err)
+		}
+	}
+	v := trusting()
+	v.Now = at(then)
+	if _, err := v.Verify(machine{}.evidence(), key); err != nil {
+		t.Errorf("all parts are newer than the clock: %v", err)
 	}
 }
 

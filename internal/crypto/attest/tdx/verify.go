@@ -127,6 +127,11 @@ func (v Verifier) checkChip(q *quote, certs chain, c *Collateral, at time.Time, 
 			Detail: "signature and chain only: no collateral for family " + cpu.family + ", so firmware version and revocation are unknown",
 		}
 	}
+	// A node's clock is the host's, and revocation lists have no evaluation number. So none may have
+	// ended before the newest part began.
+	if v.Collateral == nil {
+		at = later(at, c.Issued())
+	}
 	intel, err := c.verify(certs, at)
 	if err == nil {
 		err = intel.info.check(cpu, q.body)
