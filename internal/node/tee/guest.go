@@ -131,7 +131,9 @@ func (g *Guest) Check(q attest.Quote, data attest.ReportData) (Proof, error) {
 	if claims.TDX != nil && !claims.TDX.UpToDate {
 		return Proof{}, fmt.Errorf("%w: the evidence lacks Intel's collateral", attest.ErrTCB)
 	}
-	if claims.Platform == attest.PlatformSNP && claims.HostData == [32]byte{} {
+	// In clouds the host data of TDX is zero, and the image's init extends RTMR3 in its place.
+	unbound := claims.Platform == attest.PlatformSNP || claims.TDX != nil && claims.TDX.RTMR[3] == [48]byte{}
+	if unbound && claims.HostData == [32]byte{} {
 		g.warned.Do(func() { g.log.LogAttrs(context.Background(), slog.LevelWarn, snp.ZeroHostData) })
 	}
 	p := Proof{Claims: claims}

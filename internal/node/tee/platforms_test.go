@@ -81,6 +81,19 @@ func TestEachPlatformMakesEvidenceAndHasNoSealingKey(t *testing.T) {
 	}
 }
 
+func TestLogWarnsOfTDXWithNeitherConfigIDNorRTMR3(t *testing.T) {
+	for td, want := range map[simulated.TD]int{{}: 1, {ConfigID: [48]byte{1}}: 0, {RTMR: [4][48]byte{3: {1}}}: 0} {
+		vm, cfg := must(fakesnp.NewTDX(root(), td)), &config.Attestation{EndorsementsCache: t.TempDir()}
+		vm.Configure(cfg)
+		var log bytes.Buffer
+		g := must(vm.Machine().Find(cfg, slog.New(slog.NewTextHandler(&log, nil))))
+		must(g.Check(must(g.Attest(t.Context(), attest.ReportData{})), attest.ReportData{}))
+		if got := strings.Count(log.String(), `level=WARN msg="the host data is zero`); got != want {
+			t.Errorf("MRCONFIGID %.1x, RTMR3 %.1x: got %d warnings, want %d", td.ConfigID, td.RTMR[3], got, want)
+		}
+	}
+}
+
 func TestOnlyTheImageUsesATPM(t *testing.T) {
 	with := func(device *simulated.TPM, err error) tee.Machine {
 		m := simulateAzure().Machine()
