@@ -67,10 +67,25 @@ try {
     await verify()
     await s.page.getByText('Refused: chain: Expected 3 endorsement certificates but got 0').waitFor({ timeout: 60000 })
     await s.page.locator('details', { hasText: 'Certificates of the CPU' }).evaluate(e => { e.open = true })
-    await s.page.getByLabel('Certificates of the CPU, PEM or DER').setInputFiles(join(recorded, 'snp/tav-milan.pem'))
+    await s.page.getByLabel("Certificates of the CPU, or Intel's collateral").setInputFiles(join(recorded, 'snp/tav-milan.pem'))
     await verify()
     await s.page.getByRole('heading', { name: 'Accepted' }).waitFor()
     assert.equal((await steps(s.page)).signature, 'ok')
+
+    const tdx = name => `../tdx/testdata/${name}`
+    const collateral = ['trustee-tcbInfo.json', 'trustee-enclaveIdentity.json', 'google-tcbinfo.chain'].map(tdx)
+    for (const [evidence, endorsements, shown] of [
+      [tdx('trustee-azure-td-quote.bin'), collateral, /Warning: the host data is zero/],
+      [tdx('trustee-tdx_quote_4.dat'), [], /Refused: guest policy: .*debugging/],
+      [tdx('google-quote_v5_sample.dat'), [], /version 5/],
+      ['../azurecvm/testdata/cleanroom-cvm.hcl', ['snp/cleanroom-cvm.pem'], /binds the key of the virtual TPM/],
+    ]) {
+      await s.page.getByLabel('Evidence as text').fill(readFileSync(join(recorded, evidence)).toString('base64'))
+      await s.page.getByLabel("Certificates of the CPU, or Intel's collateral").setInputFiles(endorsements.map(f => join(recorded, f)))
+      await verify()
+      await s.page.getByText(shown).first().waitFor()
+      assert.equal((await steps(s.page)).signature, 'ok', evidence)
+    }
   }
   await page.goto(`${origin}/portal/verify/evidence`)
   await page.getByRole('heading', { name: 'Verify evidence of a node' }).waitFor()

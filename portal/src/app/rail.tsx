@@ -112,12 +112,12 @@ export function Rail({
 // Switch names the network and its kind, and leads to another one.
 function Switch({ network, pick }: { network: string; pick: () => void }) {
   const { data } = useQuery({
-    queryKey: ['network', network.toLowerCase(), 'version'],
-    queryFn: () => api.node<{ platform?: string }>(network, 'node/version'),
+    queryKey: ['network', network.toLowerCase(), 'evidence format'],
+    queryFn: () => api.node<{ format?: string }>(network, 'node/quotes/self'),
     staleTime: 60e3,
     retry: false,
   })
-  const virtual = data && (data.body.platform ?? 'virtual') === 'virtual'
+  const virtual = data && data.body.format === 'Insecure_Virtual'
   return (
     <button type="button" className="switch" onClick={pick} aria-haspopup="dialog">
       <span className="name">

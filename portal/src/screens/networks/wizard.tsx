@@ -278,7 +278,8 @@ export function Wizard() {
               ]}
             />
             <p className="small muted">
-              <b>Virtual nodes</b>, for development only: the operator of the machine can read their data.
+              <b>Virtual nodes</b> are for development only: the operator of the machine can read their data. Nodes are
+              virtual unless this server runs them on confidential hardware.
             </p>
             {error !== undefined && <ProblemView error={error} />}
             <Button kind="primary" type="submit" form="create" disabled={busy || !!missing}>

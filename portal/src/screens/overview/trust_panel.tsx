@@ -131,15 +131,23 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
   )
 }
 
-// listed returns what a part of the policy allows: a list, or an object by value.
+// listed returns what a part of the policy allows: a list, an object by value, or a minimum.
 const listed = (v: unknown): string[] =>
   Array.isArray(v)
     ? v.map(x => (typeof x === 'string' ? x : JSON.stringify(x)))
     : v && typeof v === 'object'
       ? Object.entries(v).map(([key, value]) => (typeof value === 'boolean' ? `${key}=${value}` : key))
-      : []
+      : typeof v === 'number'
+        ? [String(v)]
+        : []
 
-const platforms: Record<string, string> = { snp: 'AMD SEV-SNP', sgx: 'Intel SGX', virtual: 'virtual nodes' }
+const platforms: Record<string, string> = {
+  snp: 'AMD SEV-SNP',
+  tdx: 'Intel TDX',
+  azureCvm: "Azure's confidential VMs",
+  sgx: 'Intel SGX',
+  virtual: 'virtual nodes',
+}
 
 // Policy says which code may join as a node.
 function Policy({ policy }: { policy: JoinPolicy }) {

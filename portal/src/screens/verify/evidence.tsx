@@ -80,7 +80,7 @@ export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
           <details key={round}>
             <summary>Endorsements that the evidence does not contain</summary>
             <div className="stack">
-              <Drop label="Certificates of the CPU, PEM or DER" multiple onFiles={setEndorsements} />
+              <Drop label="Certificates of the CPU, or Intel's collateral" multiple onFiles={setEndorsements} />
               <Drop label="Endorsements of the utility VM" onFiles={([f]) => setUVM(f)} />
             </div>
           </details>
@@ -92,9 +92,7 @@ export function VerifyEvidence({ links }: { links?: React.ReactNode }) {
               {busy ? 'Verifying…' : 'Verify'}
             </Button>
           </div>
-          <p className="small muted">
-            A browser verifies evidence of AMD SEV-SNP. For Intel TDX, use the command line.
-          </p>
+          <p className="small muted">The evidence can be of AMD SEV-SNP, Intel TDX or an Azure confidential VM.</p>
         </Panel>
         <div ref={result} tabIndex={-1} aria-live="polite" className="stack">
           {problem && (
