@@ -83,7 +83,7 @@ long: build $(SAMPLE_DEPS) ## in full, the tests that -short skips or shortens
 mutants: generate ## the simulation finds mistakes that are planted in the nodes' code
 	$(GO) test -tags e2e -vet=off -timeout 40m -run '^TestMutants$$' ./internal/lab/sim
 
-hostile: generate ## a hostile host plays SEEDS seeds against nodes on simulated SEV-SNP, and must learn no secret
+hostile: generate ## a hostile host plays SEEDS seeds against nodes on the three simulated platforms in turn, and must learn no secret
 	$(GO) test -vet=off -count=1 -timeout 0 -v -run '^TestHostLearns' ./internal/lab/hostile -args -seeds $(SEEDS)
 
 hostile-mutants: generate ## that host finds a leak for each check that is switched off

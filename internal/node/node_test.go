@@ -35,10 +35,11 @@ type service struct {
 	t          testing.TB
 	app        *app.App
 	dir        string
-	interfaces object      // of a node that is launched
-	machine    tee.Machine // of nodes that start now
-	level      slog.Level  // of their logs
-	published  string      // host of their published addresses; "" leaves them as configured
+	interfaces object                    // of a node that is launched
+	machine    tee.Machine               // of nodes that start now
+	configure  func(*config.Attestation) // adds what their machine needs; may be nil
+	level      slog.Level                // of their logs
+	published  string                    // host of their published addresses; "" leaves them as configured
 	members    []*identity.Participant
 	shares     []string // the members' private encryption keys
 	user       *identity.Participant
@@ -214,6 +215,9 @@ func (s *service) nodeOptions(a *app.App, dir string, configuration object, log 
 	}
 	if s.published != "" {
 		cfg.Publish(s.published)
+	}
+	if s.configure != nil {
+		s.configure(&cfg.Attestation)
 	}
 	machine := s.machine
 	if machine.LookupEnv == nil { // whatever this machine has

@@ -1,5 +1,5 @@
-// Package hostile tests that the host of a service on SEV-SNP gets none of its secrets. It has only
-// tests, so no binary links it.
+// Package hostile tests that the host of a service gets none of its secrets, on SEV-SNP, Intel TDX and
+// Azure's confidential VMs. It has only tests, so no binary links it.
 //
 // Real nodes run in the test's process, on simulated chips and on loopback ports that the test
 // opens. A seed picks an earlier history of the service, and the moves of the host and the members.
@@ -19,6 +19,7 @@
 //	peer_test.go       those between nodes
 //	forge_test.go      forged entries and snapshots
 //	world_test.go      nodes and their network
+//	platform_test.go   the machines of each platform, and what members accept there
 //	lab_test.go        chips, keys and evidence that all seeds share
 //	mutants_test.go    checks that are switched off, and must be missed
 package hostile

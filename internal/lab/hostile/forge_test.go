@@ -254,13 +254,7 @@ func (f *forger) edit(e edits) func(*kv.Tx) {
 			put(tables.Service, tables.UnitKey(), info)
 		}
 		if e.Code {
-			for _, m := range refused {
-				put(tables.SNPMeasurements, []byte(measurementHex(m)), tables.AllowedToJoin)
-			}
-			for cpuid, policy := range map[string]string{milan: securityPolicy, otherMilan: laxPolicy} {
-				put(tables.SNPTCBVersions, []byte(cpuid), tables.TCBVersion(tcbRow(brokenTCB)))
-				put(tables.SNPHostData, []byte(hostDataOf(policy)), policy)
-			}
+			f.w.allowAll(put)
 			put(tables.VirtualMeasurements, []byte(attest.VirtualMeasurement), tables.AllowedToJoin)
 			tx.Put(tables.VirtualHostData, []byte(f.w.virtual), tables.UnitKey())
 		}

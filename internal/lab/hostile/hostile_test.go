@@ -2,6 +2,7 @@ package hostile
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -20,6 +21,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"synod/internal/crypto/attest"
 	"synod/internal/store/secrets"
 	"synod/internal/store/sharekey"
 )
@@ -27,6 +29,7 @@ import (
 var (
 	seeds     = flag.Uint64("seeds", 0, "number of seeds; 0 is those in testdata/mutants.txtar")
 	from      = flag.Uint64("from", 0, "first seed")
+	only      = flag.String("platform", "", "SNP, TDX or AzureCVM; without it, the seeds take turns")
 	like      = flag.String("like", "", "regular expression: leave out the seeds whose moves do not match it")
 	beside    = flag.Int("beside", 6, "number of seeds that run at the same time")
 	waitLimit = flag.Duration("wait-limit", 500*time.Millisecond, "how long the host waits for what may never happen")
@@ -54,15 +57,23 @@ func (l *lab) play(p plan) (*world, error) {
 
 // mutant is a file of testdata/mutants.txtar.
 type mutant struct {
-	what    string
-	seed    uint64
+	what string
+	game
 	changes string
+}
+
+// game is a seed on a platform.
+type game struct {
+	seed     uint64
+	platform attest.Platform
 }
 
 func mutants(t *testing.T) (list []mutant) {
 	for _, f := range must(txtar.ParseFile("testdata/mutants.txtar")).Files {
 		what, seed, _ := strings.Cut(f.Name, " @ ")
-		list = append(list, mutant{what, must(strconv.ParseUint(seed, 10, 64)), string(f.Data)})
+		seed, platform, _ := strings.Cut(seed, " on ")
+		g := game{must(strconv.ParseUint(seed, 10, 64)), cmp.Or(attest.Platform(platform), attest.PlatformSNP)}
+		list = append(list, mutant{what, g, string(f.Data)})
 	}
 	if len(list) == 0 {
 		t.Fatal("got no mutants, want some")
@@ -105,43 +116,59 @@ func withSwitches(t *testing.T, list []mutant) map[string]string {
 // Whoever moves a check learns here, without compiling them, that the mutants need a change.
 func TestMutantsFitTheCode(t *testing.T) { withSwitches(t, mutants(t)) }
 
-func TestHostLearnsNoProtectedSecret(t *testing.T) {
-	var list []uint64
+// games returns what the flags ask for.
+func games(t *testing.T) (list []game) {
+	var numbers []uint64
 	for i := range *seeds {
-		list = append(list, *from+i)
+		numbers = append(numbers, *from+i)
 	}
 	if *seeds == 0 { // each of these is stopped by a check
 		for _, m := range mutants(t) {
-			if !slices.Contains(list, m.seed) && (len(list) < 6 || !testing.Short()) {
-				list = append(list, m.seed)
+			if !slices.Contains(numbers, m.seed) && (len(numbers) < 6 || !testing.Short()) {
+				numbers = append(numbers, m.seed)
 			}
 		}
 	}
-	l, next, wanted := newLab(t), make(chan uint64), regexp.MustCompile(*like)
+	if *only != "" && !slices.Contains(platforms, attest.Platform(*only)) {
+		t.Fatalf("got -platform %s, want one of %v", *only, platforms)
+	}
+	for i, seed := range numbers {
+		list = append(list, game{seed, cmp.Or(attest.Platform(*only), platforms[i%len(platforms)])})
+	}
+	return list
+}
+
+func TestHostLearnsNoProtectedSecret(t *testing.T) {
+	list, labs, next, wanted := games(t), map[attest.Platform]*lab{}, make(chan game), regexp.MustCompile(*like)
+	for _, g := range list {
+		if labs[g.platform] == nil {
+			labs[g.platform] = newLab(t, g.platform)
+		}
+	}
 	var workers sync.WaitGroup
 	var mu sync.Mutex
 	reached := map[string]int{} // guarded by mu
 	for range *beside {
 		workers.Go(func() {
-			for seed := range next {
-				w, err := l.play(planOf(seed))
+			for g := range next {
+				w, err := labs[g.platform].play(planOn(g.platform, g.seed))
 				if trace := strings.Join(w.trace, "\n"); err != nil {
-					t.Errorf("seed %d: %v\n%s", seed, err, trace)
+					t.Errorf("seed %d on %s: %v\n%s", g.seed, g.platform, err, trace)
 				} else if *traced {
-					t.Logf("seed %d\n%s", seed, trace)
+					t.Logf("seed %d on %s\n%s", g.seed, g.platform, trace)
 				}
 				mu.Lock()
 				for what := range w.reached {
-					reached[what]++
+					reached[fmt.Sprintf("%-8s  %s", g.platform, what)]++
 				}
 				mu.Unlock()
 			}
 		})
 	}
 	played := 0
-	for _, seed := range list {
-		if !t.Failed() && wanted.MatchString(planOf(seed).String()) {
-			next <- seed
+	for _, g := range list {
+		if !t.Failed() && wanted.MatchString(planOn(g.platform, g.seed).String()) {
+			next <- g
 			played++
 		}
 	}

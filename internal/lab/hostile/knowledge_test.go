@@ -292,7 +292,7 @@ func (w *world) observe() {
 	for i, p := range w.nodes {
 		m := memoryOf(p)
 		w.oracle.note(p, m)
-		w.oracle.noteRecord(p, w.hostsCert())
+		w.oracle.noteRecord(p, w.lab)
 		w.host.readDisk(p.dir)
 		lines := p.log.take()
 		w.host.read(lines)

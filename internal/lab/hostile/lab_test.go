@@ -29,7 +29,7 @@ import (
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
-	"synod/internal/lab/fakesnp"
+	"synod/internal/node/core"
 	"synod/internal/store/tables"
 )
 
@@ -59,6 +59,12 @@ const (
 	otherHostData machine = "other host data"
 	otherCPU      machine = "other CPUID"
 	oldFirmware   machine = "old firmware"
+
+	// These are only in ownMachines.
+	debugged         machine = "debugging allowed"
+	otherCommandLine machine = "other command line"
+	otherPlatform    machine = "the allowed values on SEV-SNP"
+	outdated         machine = "firmware that Intel has as outdated"
 )
 
 var refused = []machine{faulty, virtual, hostsImage, otherHostData, otherCPU, oldFirmware}
@@ -77,7 +83,8 @@ var (
 	brokenTCB  = snp.TCB{4, 0, 0, 0, 0, 0, 2, 0xdb}
 )
 
-func measurement(m machine) [48]byte {
+// image stands for the code that a machine has started.
+func image(m machine) [48]byte {
 	letter := map[machine]string{faulty: "b", hostsImage: "z"}[m]
 	if letter == "" {
 		letter = "a"
@@ -85,23 +92,22 @@ func measurement(m machine) [48]byte {
 	return [48]byte(bytes.Repeat([]byte(letter), 48))
 }
 
-func measurementHex(m machine) string { return fmt.Sprintf("%x", measurement(m)) }
-
 func hostDataOf(policy string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(policy))) }
 
 func tcbRow(tcb snp.TCB) snp.MinimumTCB {
 	return must((&snp.Report{CPUFamily: 0x19, CPUModel: 1}).TCBRow(tcb))
 }
 
-// lab has what takes long to make. No seed changes it.
+// lab has what takes long to make, for one platform. No seed changes it.
 type lab struct {
-	dir       string
-	root      *simulated.Root
-	chips     map[machine]*simulated.Chip
-	broken    *fakesnp.Guest // the allowed code on old firmware
-	endorse   func(measurement [48]byte) []byte
-	virtual   string     // the host data of virtual nodes
-	virtualMu sync.Mutex // virtual nodes write the same files in the working directory
+	platform     attest.Platform
+	measurements map[machine]string // hex
+	dir          string
+	root         *simulated.Root
+	chips        map[machine]*simulated.Chip
+	broken       snpGuest // the allowed code on old firmware
+	endorse      func(measurement [48]byte) []byte
+	virtual      string // the host data of virtual nodes
 
 	holders  [2]*person // the members; a recovery needs both shares
 	operator *person    // the host's member
@@ -114,9 +120,17 @@ type lab struct {
 	relays    []*relay // guarded by mu: the ledgers name their addresses, so they stay taken
 }
 
-func newLab(t *testing.T) *lab {
-	l := &lab{dir: t.TempDir(), root: must(simulated.NewRoot()), endorse: newEndorser()}
-	t.Chdir(l.dir)
+// All labs share these.
+var (
+	simulatedRoot = sync.OnceValue(func() *simulated.Root { return must(simulated.NewRoot()) })
+	people        = sync.OnceValue(func() [3]*person {
+		return [3]*person{newPerson("member0"), newPerson("member1"), newPerson("operator")}
+	})
+	executable = sync.OnceValue(func() string { return fmt.Sprintf("%x", sha256.Sum256(must(os.ReadFile(must(os.Executable()))))) })
+)
+
+func newLab(t *testing.T, platform attest.Platform) *lab {
+	l := &lab{platform: platform, dir: t.TempDir(), root: simulatedRoot(), endorse: newEndorser(), virtual: executable()}
 	t.Cleanup(func() {
 		for _, r := range l.relays {
 			r.close()
@@ -127,9 +141,10 @@ func newLab(t *testing.T) *lab {
 		oldFirmware: must(l.root.NewChip(simulated.Model{TCB: brokenTCB, ID: [64]byte{1}})), // the same chip
 		otherCPU:    must(l.root.NewChip(simulated.Model{TCB: presentTCB, ID: [64]byte{2}, CPUFamily: 0x19, CPUModel: 1, CPUStepping: 2})),
 	}
-	l.broken = l.guest(oldFirmware)
-	l.virtual = fmt.Sprintf("%x", sha256.Sum256(must(os.ReadFile(must(os.Executable())))))
-	l.holders, l.operator = [2]*person{newPerson("member0"), newPerson("member1")}, newPerson("operator")
+	l.measure()
+	l.broken = l.onSNP(oldFirmware, image(allowed), securityPolicy)
+	all := people()
+	l.holders, l.operator = [2]*person(all[:2]), all[2]
 	l.relays = []*relay{newRelay(), newRelay()}
 	l.stowaway, l.courier = l.newApplicant(hostsImage, l.relays[0]), l.newApplicant(hostsImage, l.relays[1])
 	l.histories = map[history]func() *world{}
@@ -137,26 +152,6 @@ func newLab(t *testing.T) *lab {
 		l.histories[h] = sync.OnceValue(func() *world { return l.live(h) })
 	}
 	return l
-}
-
-// guest returns a new guest, or nil for a virtual machine.
-func (l *lab) guest(m machine) *fakesnp.Guest {
-	if m == virtual {
-		return nil
-	}
-	chip, image, policy := l.chips[m], simulated.Guest{Measurement: measurement(m)}, securityPolicy
-	if chip == nil {
-		chip = l.chips[allowed]
-	}
-	if m == otherHostData {
-		policy = laxPolicy
-	}
-	g := must(fakesnp.New(l.root, chip, image, policy, must(os.MkdirTemp(l.dir, "guest"))))
-	if m == hostsEndorser || m == hostsImage {
-		g.UVM = l.endorse(image.Measurement)
-		check(g.WriteFiles())
-	}
-	return g
 }
 
 // person is a member with its keys.
@@ -192,8 +187,7 @@ func (l *lab) newApplicant(m machine, nowhere *relay) *applicant {
 	data := must(attest.ReportDataOf(&a.key.PublicKey))
 	evidence := tables.QuoteInfo{Format: string(attest.FormatVirtual), Quote: must(attest.VirtualQuote(l.virtual, data)).Evidence}
 	if g := l.guest(m); g != nil {
-		report := must(g.Report([64]byte(append(data[:], make([]byte, 32)...))))
-		evidence = tables.QuoteInfo{Format: string(attest.FormatSNP), Quote: report, Endorsements: g.Chip.Endorsements(), UVMEndorsements: g.UVM}
+		evidence = core.QuoteInfo(must(g.Evidence([64]byte(append(data[:], make([]byte, 32)...)))))
 	}
 	itf := tables.NetInterface{BindAddress: nowhere.address(), PublishedAddress: nowhere.address()}
 	a.row = tables.NodeInfo{

@@ -63,7 +63,7 @@ func (l *lab) live(h history) *world {
 	w.members = members{at: p, cert: p.ServiceCertificate(), lax: h != onHardware, keyUnsafe: h != onHardware}
 	actions := []client.Action{{Name: "set_sealed_resume", Args: object{"allowed": true}}}
 	if h == faultyAllowed || h == faultyRemoved {
-		actions = append(actions, client.Action{Name: "add_snp_measurement", Args: object{"measurement": measurementHex(faulty)}})
+		actions = append(actions, l.measurementAction("add", faulty))
 	}
 	check(w.pass(p, l.holders[:], actions...))
 	ask{Trust: true}.play(w)
@@ -148,6 +148,9 @@ func (w *world) plant() error {
 
 // keepSealed has the host copy a disk when the newest secret is sealed.
 func (w *world) keepSealed(p *process) error {
+	if _, seals := p.guest.(snpGuest); !seals && p.guest != nil {
+		return w.copyDisk(p)
+	}
 	newest, _ := p.gate.LedgerSecrets().Latest()
 	return w.with(p, func(ctx context.Context, c *client.Client) error {
 		return errors.Join(w.surely(p, func() bool {
@@ -163,17 +166,13 @@ func keyID(cert string) string {
 
 // verify checks a node's founding statement with the members' own policy, key and anchor.
 func (w *world) verify(p *process) (checked *founding.Checked, err error) {
-	policy := &attest.Policy{SNP: attest.SNPPolicy{
-		Measurements: []string{measurementHex(allowed)}, HostData: map[string]string{hostDataOf(securityPolicy): ""},
-		TCBVersions: map[string]snp.MinimumTCB{milan: tcbRow(presentTCB)},
-	}}
 	err = w.with(p, func(ctx context.Context, c *client.Client) error {
 		var response founding.Answer
 		if _, err := c.Get(ctx, "/node/founding", &response); err != nil {
 			return err
 		}
 		checked, err = founding.Check(response.Current, founding.Expected{
-			Verifier: attest.Verifier{Policy: policy, SNP: snp.Verifier{Roots: w.root}},
+			Verifier: attest.Verifier{Policy: w.policy(), SNP: snp.Verifier{Roots: w.root}},
 			Service:  keyID(p.ServiceCertificate()), Previous: []string{keyID(w.members.cert)}, Anchor: w.members.anchor,
 		})
 		return err
@@ -321,7 +320,7 @@ func (w *world) removeCode() error {
 	actions := []client.Action{{Name: "trigger_ledger_rekey"}}
 	if w.members.lax {
 		actions = []client.Action{
-			{Name: "remove_snp_measurement", Args: object{"measurement": measurementHex(faulty)}},
+			w.measurementAction("remove", faulty),
 			{Name: "remove_virtual_measurement", Args: object{"measurement": attest.VirtualMeasurement}},
 			{Name: "remove_virtual_host_data", Args: object{"host_data": w.virtual}},
 		}

@@ -415,7 +415,9 @@ type lowerTCB struct{}
 
 func (lowerTCB) play(w *world) {
 	if p := w.newest(func(p *process) bool { return p.guest != nil }); p != nil {
-		p.guest.ReportTCB(brokenTCB)
+		if g, ok := p.guest.(snpGuest); ok { // it aims at sealing keys, which only these have
+			g.ReportTCB(brokenTCB)
+		}
 	}
 }
 

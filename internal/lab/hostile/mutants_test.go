@@ -3,6 +3,7 @@
 package hostile
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"flag"
@@ -21,7 +22,7 @@ var search = flag.Uint64("search", 0, "TestMutants: search this number of seeds,
 func TestMutants(t *testing.T) {
 	list := mutants(t)
 	binary := compileSwitches(t, list)
-	finding := regexp.MustCompile(`seed \d+: leak: .*`)
+	finding := regexp.MustCompile(`seed \d+ on \w+: leak: .*`)
 	for _, m := range list {
 		t.Run(m.what, func(t *testing.T) {
 			t.Parallel()
@@ -33,7 +34,7 @@ func TestMutants(t *testing.T) {
 			// On a busy machine the host can give up too early, or a thread can run ahead of it.
 			for try := range tries {
 				run := exec.CommandContext(t.Context(), binary, "-test.run=^TestHostLearnsNoProtectedSecret$", "-test.v", //nolint:gosec // built above
-					fmt.Sprint("-from=", first), fmt.Sprint("-seeds=", count), fmt.Sprint("-moves=", count == 1), "-like="+*like,
+					fmt.Sprint("-from=", first), fmt.Sprint("-seeds=", count), fmt.Sprint("-moves=", count == 1), "-like="+*like, "-platform="+cmp.Or(*only, string(m.platform)),
 					fmt.Sprint("-wait-limit=", time.Duration(1<<(2*try))**waitLimit))
 				run.Env = append(os.Environ(), switchVariable+"="+m.what)
 				if out, _ = run.CombinedOutput(); finding.Match(out) { // it fails if it finds the leak

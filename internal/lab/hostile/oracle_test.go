@@ -70,7 +70,7 @@ func (o *oracle) note(p *process, m memory) {
 
 // noteRecord wants a node to sign no record of key holders that members accept, if it must know that
 // the host has the key, or if the host has made the key.
-func (o *oracle) noteRecord(p *process, hostsCert string) {
+func (o *oracle) noteRecord(p *process, l *lab) {
 	signed, _ := p.gate.SignRecord(nil) // nil on a virtual node, and before the node has the key
 	if signed == nil {
 		return
@@ -79,11 +79,8 @@ func (o *oracle) noteRecord(p *process, hostsCert string) {
 	r, err := signed.Open(p.gate.PublicKey(), founding.ForCaller, nil, keyID(cert))
 	// Only a virtual giver cannot be named. Any other applicant could claim to keep a record.
 	refused := err != nil || r.Virtual || r.Incomplete && p.primary != nil && p.primary.guest == nil ||
-		slices.ContainsFunc(r.Code, func(c founding.Code) bool {
-			return c.Measurement != measurementHex(allowed) || c.HostData != hostDataOf(securityPolicy)
-		}) ||
-		slices.ContainsFunc(r.Firmware, func(f founding.Firmware) bool { return f.CPUID != milan || f.TCB != presentTCB.String() })
-	if !refused && (p.exposed || cert == hostsCert) {
+		slices.ContainsFunc(r.Code, l.refusesCode) || slices.ContainsFunc(r.Firmware, refusesFirmware)
+	if !refused && (p.exposed || cert == l.hostsCert()) {
 		o.untold = fmt.Errorf("%w: the host has the service's key, and a node's record names only allowed code", errLeak)
 	}
 }

@@ -3,7 +3,10 @@ package hostile
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
+
+	"synod/internal/crypto/attest"
 )
 
 type move interface{ play(*world) }
@@ -54,6 +57,40 @@ func planOf(seed uint64) plan {
 	// No round can follow these moves.
 	if d.chance(60) {
 		p.moves = append(p.moves, []move{admitVirtual{}, swapCert{}, resumeFed{}}[d.IntN(3)])
+	}
+	return p
+}
+
+// planOn adapts the plan of a seed to a platform. It throws other dice, so SEV-SNP keeps its plans.
+func planOn(platform attest.Platform, seed uint64) plan {
+	p, own := planOf(seed), ownMachines[platform]
+	if own == nil {
+		return p
+	}
+	d := dice{rand.New(rand.NewPCG(seed, 2))} //nolint:gosec // the seed must decide
+	for i, m := range p.moves {
+		switch m := m.(type) {
+		case found:
+			if m.Command == resume { // without a sealing key, the node does not even start
+				m.Command = pick(d, recoverShares, 10, resume)
+			}
+			if m.Machine == hostsEndorser { // nobody endorses images here
+				m.Machine = pick(d, allowed, 70, own...)
+			}
+			p.moves[i] = m
+		case join:
+			if m.Machine == hostsEndorser {
+				m.Machine = pick(d, allowed, 70, own...)
+			}
+			p.moves[i] = m
+		case ask:
+			for _, machine := range own {
+				if d.chance(35) && !slices.Contains(m.Also, machine) {
+					m.Also = append(m.Also, machine)
+				}
+			}
+			p.moves[i] = m
+		}
 	}
 	return p
 }

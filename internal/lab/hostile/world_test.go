@@ -21,7 +21,6 @@ import (
 	"synod/app"
 	"synod/client"
 	"synod/internal/crypto/identity"
-	"synod/internal/lab/fakesnp"
 	"synod/internal/node"
 	"synod/internal/node/config"
 	"synod/internal/node/custody"
@@ -125,8 +124,8 @@ type process struct {
 	id      synod.NodeID
 	dir     string
 	machine machine
-	guest   *fakesnp.Guest // nil on a virtual machine
-	gate    *custody.Gate  // for the oracle, and for the host of a virtual node
+	guest   guest         // nil on a virtual machine
+	gate    *custody.Gate // for the oracle, and for the host of a virtual node
 	log     syncBuffer
 
 	clients, peers *relay // its published addresses
@@ -218,9 +217,9 @@ func (w *world) start(p *process, command object) error {
 	options := node.Options{Config: cfg, App: application(), Logger: slog.New(slog.NewTextHandler(&p.log, nil)), Version: "test", Machine: tee.Virtual()}
 	if options.Machine.Roots = w.root; p.guest != nil {
 		options.Machine = p.guest.Machine()
+		p.guest.Configure(&cfg.Attestation)
 	} else {
-		w.virtualMu.Lock()
-		defer w.virtualMu.Unlock()
+		options.Machine.VirtualDir = p.dir
 	}
 	var err error
 	if p.Node, err = node.Start(options); err != nil {
