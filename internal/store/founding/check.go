@@ -8,6 +8,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/attest"
+	"synod/internal/crypto/attest/tdx"
 	"synod/internal/store/secrets"
 	"synod/internal/store/sharekey"
 	"synod/internal/store/tables"
@@ -52,9 +53,12 @@ func Check(row *tables.Founding, want Expected) (*Checked, error) {
 	if !row.Evidence.OfNode() {
 		return nil, fmt.Errorf("the evidence of the founding statement is refused: %w: no node makes %.40q", attest.ErrUnsupported, row.Evidence.Format)
 	}
-	want.Verifier.Stored = true // the statement keeps the collateral of its day
+	// Intel's collateral must be current. A member has its own clock, and its policy may have no minimum.
 	e := row.Evidence
 	claims, err := want.Verifier.Verify(e.ForVerifier(), ReportData(row.Statement))
+	if errors.Is(err, tdx.ErrExpired) {
+		err = fmt.Errorf("%w: the operator must start the recovery again", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("the evidence of the founding statement is refused: %w", err)
 	}

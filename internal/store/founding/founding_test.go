@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
 	"synod"
 	"synod/internal/crypto/attest"
@@ -136,5 +137,29 @@ func TestMarkedShareGoesOnlyToTheExpectedRecovery(t *testing.T) {
 		if plain, opened := sharekey.Open(key, "member", sealed); err != nil || opened != nil || string(plain) != string(share.Bytes()) {
 			t.Errorf("%s: got %v and %v, want the share, encrypted for the statement's key", c.name, err, opened)
 		}
+	}
+}
+
+// Old collateral has broken firmware as up to date, and a release's policy has no minimum evaluation.
+func TestMembersWantCurrentCollateral(t *testing.T) {
+	root := must(simulated.NewRoot())
+	cpu := must(root.NewTDXCPU())
+	previous := &Previous{ServiceKey: "old", Last: synod.TxID{View: 2, SeqNo: 10}}
+	text := must(json.Marshal(Statement{Version: Version, Kind: Recovery, ServiceKey: "new", TwinsOnly: true, Previous: previous}))
+	data := ReportData(text)
+	quote := must(cpu.Quote(simulated.TD{}, [64]byte(append(data[:], make([]byte, 32)...))))
+	policy := &attest.Policy{TDX: attest.TDXPolicy{CodePolicy: attest.CodePolicy{
+		HostData: []string{hex.EncodeToString(make([]byte, 32))}, Measurements: []string{hex.EncodeToString(new(attest.TDX).Measurement())},
+	}}}
+	want := Expected{Verifier: attest.Verifier{Policy: policy, SNP: snp.Verifier{Roots: root}}, Service: "new", Previous: []string{"old"}}
+	check := func(days int) (*Checked, error) {
+		collateral := must(cpu.Collateral(simulated.Collateral{Issued: time.Now().AddDate(0, 0, -days)}))
+		return Check(&tables.Founding{Statement: text, Evidence: tables.QuoteInfo{Format: string(attest.FormatTDX), Quote: quote, Endorsements: collateral.Encode()}}, want)
+	}
+	if checked, err := check(29); err != nil || !checked.Hardware {
+		t.Errorf("after 29 days: got %+v, %v, want a statement of hardware", checked, err)
+	}
+	if _, err := check(31); err == nil || !strings.Contains(err.Error(), "start the recovery again") {
+		t.Errorf("after 31 days: got %v, want a refusal of the collateral", err)
 	}
 }
