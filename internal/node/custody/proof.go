@@ -252,6 +252,8 @@ func twins(own, other *attest.Claims) error {
 		return fmt.Errorf("its host data is %x, not %x", other.HostData, own.HostData)
 	case own.TDX != nil:
 		return twinsOnTDX(own.TDX, other.TDX)
+	case own.Azure != nil && other.Azure.TPMPersisted && !own.Azure.TPMPersisted: // whoever can read that state can forge its quotes
+		return errors.New("it stores the state of its TPM")
 	case !bytes.Equal(own.SNP.Bytes(guestPolicy), other.SNP.Bytes(guestPolicy)):
 		return fmt.Errorf("its guest policy is %x, not %x", other.SNP.Bytes(guestPolicy), own.SNP.Bytes(guestPolicy))
 	case own.SNP.CPUID() != other.SNP.CPUID():
@@ -278,9 +280,9 @@ func twinsOnTDX(own, other *attest.TDX) error {
 	case own.SEPTVEDisabled != other.SEPTVEDisabled:
 		return fmt.Errorf("its attribute SEPT_VE_DISABLE is %v, not %v", other.SEPTVEDisabled, own.SEPTVEDisabled)
 	case !other.UpToDate:
-		return errors.New("its firmware is not up to date by Intel's collateral")
+		return errors.New("its evidence lacks Intel's collateral")
 	case other.Evaluation < own.Evaluation:
-		return fmt.Errorf("its collateral has TCB evaluation %d, which is older than %d", other.Evaluation, own.Evaluation)
+		return fmt.Errorf("its TCB evaluation is %d, older than %d", other.Evaluation, own.Evaluation)
 	}
 	return nil
 }

@@ -3,7 +3,7 @@
  *
  * Can a virtual node get the key from a node with good code? Can the outsider accept a node whose
  * key has come through the host's hands? Holders off that way can stay hidden: see the threat model. */
-#define RULE_CEILING 0       /* checkCeiling: no keys without evidence of SEV-SNP */
+#define RULE_CEILING 0       /* checkCeiling: no keys without hardware evidence */
 #define RULE_KEEPS_CEILING 1 /* SetCeiling: a resume keeps the ceiling, whatever the host wants */
 #define RULE_PASSES_RECORD 2 /* inherit: the record goes with the key, and is in no table */
 #define RULE_NOTES_GIVER 3   /* inherit: a recipient adds the code of its giver */

@@ -1,0 +1,63 @@
+package custody
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"synod"
+	"synod/internal/crypto/attest"
+	"synod/internal/crypto/attest/simulated"
+	"synod/internal/crypto/attest/snp"
+	"synod/internal/store/tables"
+)
+
+// A twin's row can be older than Intel's collateral is valid.
+func TestTwinsOnTDX(t *testing.T) {
+	root, err := simulated.NewRoot()
+	succeeds(t, err)
+	cpu, err := root.NewTDXCPU()
+	succeeds(t, err)
+	quote, err := cpu.Quote(simulated.TD{}, [64]byte{})
+	succeeds(t, err)
+	expired, err := cpu.Collateral(simulated.Collateral{Evaluation: 18, Issued: time.Now().AddDate(0, -3, 0)})
+	succeeds(t, err)
+	own, err := verify(attest.Verifier{SNP: snp.Verifier{Roots: root}}, synod.NodeID(strings.Repeat("0", 64)),
+		tables.QuoteInfo{Format: string(attest.FormatTDX), Quote: quote, Endorsements: expired.Encode()})
+	succeeds(t, err)
+	for refusal, change := range map[string]func(*attest.Claims){
+		"":                func(c *attest.Claims) { c.TDX.Evaluation++ },
+		"older than 18":   func(c *attest.Claims) { c.TDX.Evaluation-- },
+		"lacks Intel":     func(c *attest.Claims) { c.TDX.UpToDate = false },
+		"MRCONFIGID":      func(c *attest.Claims) { c.TDX.ConfigID[47]++ },
+		"SEPT_VE_DISABLE": func(c *attest.Claims) { c.TDX.SEPTVEDisabled = false },
+		"its platform":    func(c *attest.Claims) { c.Platform, c.TDX = attest.PlatformSNP, nil },
+	} {
+		other := own
+		other.TDX = new(*own.TDX)
+		change(&other)
+		if err := twins(&own, &other); (err == nil) != (refusal == "") || err != nil && !strings.Contains(err.Error(), refusal) {
+			t.Errorf("got %v, want the refusal %q", err, refusal)
+		}
+	}
+}
+
+func TestTwinOnAzureStoresItsTPMOnlyIfTheFirstNodeDoes(t *testing.T) {
+	root, err := simulated.NewRoot()
+	succeeds(t, err)
+	chip, err := root.NewChip(simulated.Model{ID: [64]byte{1}})
+	succeeds(t, err)
+	report, err := chip.Report(simulated.Guest{}, [64]byte{})
+	succeeds(t, err)
+	firmware, err := attest.Verifier{SNP: snp.Verifier{Roots: root}}.Verify(
+		attest.Quote{Format: attest.FormatSNP, Evidence: report, Endorsements: chip.Endorsements()}, attest.ReportData{})
+	succeeds(t, err)
+	machine := func(stored bool) *attest.Claims {
+		return &attest.Claims{Platform: attest.PlatformAzureCVM, SNP: firmware.SNP, Azure: &attest.AzureCVM{TPMPersisted: stored}}
+	}
+	for _, c := range []struct{ first, other, twin bool }{{false, false, true}, {false, true, false}, {true, false, true}, {true, true, true}} {
+		if err := twins(machine(c.first), machine(c.other)); (err == nil) != c.twin {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
