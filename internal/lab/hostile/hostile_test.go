@@ -29,7 +29,7 @@ import (
 var (
 	seeds     = flag.Uint64("seeds", 0, "number of seeds; 0 is those in testdata/mutants.txtar")
 	from      = flag.Uint64("from", 0, "first seed")
-	only      = flag.String("platform", "", "SNP, TDX or AzureCVM; without it, the seeds take turns")
+	only      = flag.String("platform", "", "SNP, TDX or AzureCVM; without it, -seeds take turns")
 	like      = flag.String("like", "", "regular expression: leave out the seeds whose moves do not match it")
 	beside    = flag.Int("beside", 6, "number of seeds that run at the same time")
 	waitLimit = flag.Duration("wait-limit", 500*time.Millisecond, "how long the host waits for what may never happen")
@@ -116,30 +116,30 @@ func withSwitches(t *testing.T, list []mutant) map[string]string {
 // Whoever moves a check learns here, without compiling them, that the mutants need a change.
 func TestMutantsFitTheCode(t *testing.T) { withSwitches(t, mutants(t)) }
 
-// games returns what the flags ask for.
-func games(t *testing.T) (list []game) {
-	var numbers []uint64
-	for i := range *seeds {
-		numbers = append(numbers, *from+i)
-	}
-	if *seeds == 0 { // each of these is stopped by a check
-		for _, m := range mutants(t) {
-			if !slices.Contains(numbers, m.seed) && (len(numbers) < 6 || !testing.Short()) {
-				numbers = append(numbers, m.seed)
-			}
-		}
-	}
+// games returns what the flags ask for. A short run has fewer on the later platforms, because each
+// platform plays its own histories first.
+func games(t *testing.T, short bool) (list []game) {
 	if *only != "" && !slices.Contains(platforms, attest.Platform(*only)) {
 		t.Fatalf("got -platform %s, want one of %v", *only, platforms)
 	}
-	for i, seed := range numbers {
-		list = append(list, game{seed, cmp.Or(attest.Platform(*only), platforms[i%len(platforms)])})
+	for seed := *from; seed < *from+*seeds; seed++ {
+		list = append(list, game{seed, cmp.Or(attest.Platform(*only), platforms[seed%uint64(len(platforms))])})
+	}
+	if *seeds == 0 { // each of these is stopped by a check
+		left := map[attest.Platform]int{attest.PlatformSNP: 3, attest.PlatformTDX: 1, attest.PlatformAzureCVM: 1}
+		for _, m := range mutants(t) {
+			g := game{m.seed, cmp.Or(attest.Platform(*only), m.platform)}
+			if !slices.Contains(list, g) && (left[m.platform] > 0 || !short) {
+				list = append(list, g)
+				left[m.platform]--
+			}
+		}
 	}
 	return list
 }
 
 func TestHostLearnsNoProtectedSecret(t *testing.T) {
-	list, labs, next, wanted := games(t), map[attest.Platform]*lab{}, make(chan game), regexp.MustCompile(*like)
+	list, labs, next, wanted := games(t, testing.Short()), map[attest.Platform]*lab{}, make(chan game), regexp.MustCompile(*like)
 	for _, g := range list {
 		if labs[g.platform] == nil {
 			labs[g.platform] = newLab(t, g.platform)

@@ -200,7 +200,7 @@ func (w *world) start(p *process, command object) error {
 	command = maps.Clone(command)
 	command["service_certificate_file"] = p.path("service.pem")
 	cfg := must(config.Parse(must(json.Marshal(object{
-		"command": command, "attestation": object{"allow_virtual_nodes": p.resumes},
+		"command": command, "attestation": object{"allow_virtual_nodes": p.resumes, "snp_endorsements_cache_directory": p.path("endorsements")},
 		"network": object{
 			"node_to_node_interface": object{"bind_address": "127.0.0.1:0", "published_address": p.peers.address()},
 			"rpc_interfaces":         object{"main": itf("Service"), "self": itf("Node")},
