@@ -16,14 +16,13 @@ import (
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/tee"
-	"synod/internal/store/tables"
 )
 
 // confidentialVM is a simulated machine of Intel TDX or of Azure.
 type confidentialVM interface {
 	Machine() tee.Machine
 	Configure(*config.Attestation)
-	Evidence(data [64]byte) (attest.Quote, error)
+	attester
 	Measurement() []byte
 	HostData() [32]byte
 }
@@ -52,8 +51,20 @@ func azureVM(t *testing.T, tcbBelow byte, change func(*simulated.Guest, *simulat
 	return vm
 }
 
+// attester makes evidence, also if it is invalid.
+type attester interface {
+	Evidence(data [64]byte) (attest.Quote, error)
+}
+
+type onSNP struct{ *fakesnp.Guest }
+
+func (g onSNP) Evidence(data [64]byte) (attest.Quote, error) {
+	report, err := g.Report(data)
+	return attest.Quote{Format: attest.FormatSNP, Evidence: report, Endorsements: g.Chip.Endorsements()}, err
+}
+
 // applicantOn returns a join request with the evidence of a machine.
-func applicantOn(t *testing.T, vm confidentialVM) *applicant {
+func applicantOn(t *testing.T, vm attester) *applicant {
 	t.Helper()
 	a := newApplicant(t)
 	data, err := attest.ReportDataOf(&a.key.PublicKey)
@@ -79,12 +90,13 @@ func TestServiceOnTDX(t *testing.T) {
 	)
 	home := tdxVM(t, func(*td, *collateral) {}) // as in a cloud: its host data is zero
 	old := tdxVM(t, func(_ *td, c *collateral) { c.Evaluation = 17 })
-	livesOn(t, "tdx", home, old, "TCB evaluation 17, which is older than 18", map[string]confidentialVM{
+	livesOn(t, "tdx", home, old, "its TCB evaluation is 17, older than 18", map[string]confidentialVM{
 		"TCB version is not accepted":      old,
 		"measurement is not in the policy": tdxVM(t, func(v *td, _ *collateral) { v.RTMR[3][0]++ }),
 		"host data is not in the policy":   tdxVM(t, func(v *td, _ *collateral) { v.ConfigID[0]++ }),
 		"debug":                            tdxVM(t, func(v *td, _ *collateral) { v.Debug = true }),
 		"expired":                          tdxVM(t, func(_ *td, c *collateral) { c.Issued = time.Now().AddDate(0, -3, 0) }),
+		"revoked":                          tdxVM(t, func(_ *td, c *collateral) { c.Revoked = true }),
 		"OutOfDate":                        tdxVM(t, func(_ *td, c *collateral) { c.Status = "OutOfDate" }),
 	}, client.Action{Name: "set_tdx_minimum_tcb_evaluation", Args: object{"number": 17}})
 }
@@ -119,13 +131,15 @@ func livesOn(t *testing.T, platform string, home, old confidentialVM, noTwin str
 	for reason, vm := range refused {
 		s.wantResponse(applicantOn(t, vm), reason)
 	}
-	s.wantRefused(nil, "the node is virtual")
+	virtual := newApplicant(t)
+	virtual.body["startup_seqno"] = 1_000_000
+	s.wantResponse(virtual, "the node is virtual")
 
 	// The lists of one platform admit no other one, and the policy is checked again when members trust a node.
 	hostData := home.HostData()
 	double := guest(t, simulated.Guest{Measurement: [48]byte(home.Measurement())}, "", presentTCB)
 	double.Image.HostData = hostData
-	s.wantRefused(double, "host data is not in the policy")
+	s.wantResponse(applicantOn(t, onSNP{double}), "host data is not in the policy")
 	waiting := applicantOn(t, home)
 	s.wantResponse(waiting, "Pending")
 	code := object{"measurement": hex.EncodeToString(home.Measurement())}
@@ -158,11 +172,14 @@ func livesOn(t *testing.T, platform string, home, old confidentialVM, noTwin str
 	if _, err := next.propose(trustAction(identity.NodeIDOf(&early.key.PublicKey))); err == nil || !strings.Contains(err.Error(), noTwin) {
 		t.Errorf("trusting older firmware before the shares: got %v, want %q", err, noTwin)
 	}
+	twin := next.join(nil)
+	next.logs(twin, "Node has now joined")
 	next.reopen()
-	next.wantRecord(1, "private")
-	second := next.join(nil)
-	next.trust(second)
-	next.status(next.nodeID(second), tables.NodeTrusted)
-	next.shows(second, 1, "private")
+	next.shows(twin, 1, "private")
+
+	next.onVM(old)
+	later := next.join(func(cfg object) { cfg["attestation"] = object{"snp_endorsements_cache_directory": t.TempDir()} })
+	next.trust(later)
+	next.shows(later, 1, "private")
 	next.auditPasses(next.nodes[0])
 }
