@@ -112,11 +112,15 @@ func (m Machine) Args() ([]string, error) {
 			"-object", fmt.Sprintf("sev-snp-guest,id=snp,policy=%#x,cbitpos=%d,reduced-phys-bits=1,kernel-hashes=on,host-data=%s",
 				snpPolicy, cBit, base64.StdEncoding.EncodeToString(m.SNP.HostData[:])))
 	}
+	cpu := "max"
+	if m.Accelerator == TCG { // SHA-256 takes half the time without emulated AVX
+		cpu += ",avx=off,avx2=off"
+	}
 	if m.Name != "" {
 		args = append(args, "-name", "guest="+escape(m.Name))
 	}
 	return append(args,
-		"-machine", machine, "-accel", m.Accelerator, "-cpu", cmp.Or(m.CPUType, "max"), "-smp", strconv.Itoa(m.CPUs), "-m", memory,
+		"-machine", machine, "-accel", m.Accelerator, "-cpu", cmp.Or(m.CPUType, cpu), "-smp", strconv.Itoa(m.CPUs), "-m", memory,
 		"-sandbox", "on,obsolete=deny,elevateprivileges=deny,spawn=deny",
 		"-kernel", m.Kernel, "-initrd", m.Initrd, "-append", m.CommandLine,
 		// By default, QEMU pauses a machine when the host's disk is full. The node has to see the error.

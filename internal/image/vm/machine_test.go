@@ -43,7 +43,7 @@ func TestCommasStayText(t *testing.T) {
 	got := options(t, m)
 	wantOptions(t, got, map[string][]string{
 		"-name": {"guest=a,,debug-threads=on"}, "-kernel": {m.Kernel}, "-initrd": {m.Initrd}, "-append": {m.CommandLine},
-		"-netdev": {"user,id=net,ipv6=off,hostfwd=tcp:127.0.0.1:4711-:8000"}, "-accel": {TCG}, "-cpu": {"max"}, "-bios": nil, "-object": nil,
+		"-netdev": {"user,id=net,ipv6=off,hostfwd=tcp:127.0.0.1:4711-:8000"}, "-accel": {TCG}, "-cpu": {"max,avx=off,avx2=off"}, "-bios": nil, "-object": nil,
 	})
 	var disk struct{ Driver, Filename string }
 	if succeed(t, json.Unmarshal([]byte(got["-blockdev"][0]), &disk)); disk.Driver != "file" || disk.Filename != m.Disk {
