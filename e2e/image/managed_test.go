@@ -76,6 +76,10 @@ func TestManagedServiceRunsANetworkOfMachines(t *testing.T) {
 		nodes := s.network().Status.Nodes
 		lost := nodes[slices.IndexFunc(nodes, func(n model.NodeStatus) bool { return n.Role == model.RolePrimary })].Ordinal
 		succeed(t, s.driver.Signal(bank.Name, lost, syscall.SIGKILL))
+		s.until("another primary", func(n model.Network) bool {
+			return slices.ContainsFunc(n.Status.Nodes, func(n model.NodeStatus) bool { return n.Role == model.RolePrimary && n.Ordinal != lost })
+		})
+		s.deposit()
 		s.until("the node is gone", func(n model.Network) bool {
 			return !slices.ContainsFunc(n.Status.Nodes, func(n model.NodeStatus) bool { return n.Ordinal == lost })
 		})
@@ -92,12 +96,11 @@ func TestManagedServiceRunsANetworkOfMachines(t *testing.T) {
 	})
 	var made model.MessageResult
 	saved := s.balance
-	step("back up", 3, func() {
-		op := &model.Operation{Kind: model.KindBackup, Network: bank, Input: json.RawMessage(`{}`)}
-		succeed(t, s.store.StartOperation(t.Context(), op))
-		succeed(t, json.Unmarshal(s.await(op).Result, &made))
-	})
+	step("back up", 3, func() { made = s.operate(model.KindBackup, model.BackupInput{}) })
 	step("scale in", 1, func() { s.await(s.change(model.KindUpdate, func(d *model.Desired) { d.NodeCount = 1 })) })
+	step("rehearse", 1, func() {
+		s.operate(model.KindRehearse, model.RestoreInput{RestoreSource: model.RestoreSource{Share: made.Backup.Share}})
+	})
 	step("lose all and recover", 1, func() {
 		s.cutPower()
 		s.until("a new identity", func(n model.Network) bool { return len(n.Status.PreviousIdentities) == 1 })
@@ -116,6 +119,7 @@ func TestManagedServiceRunsANetworkOfMachines(t *testing.T) {
 		s.deposit()
 		before := s.network().Status.ServiceCertificate
 		s.await(s.change(model.KindUpdate, func(d *model.Desired) { d.RunningState = model.RunningPaused }))
+		s.operate(model.KindBackup, model.BackupInput{}) // from the disk
 		s.await(s.change(model.KindUpdate, func(d *model.Desired) { d.RunningState = model.RunningActive }))
 		if s.network().Status.ServiceCertificate != before {
 			t.Error("the service has resumed with another identity")
@@ -247,6 +251,17 @@ func (s *managedService) change(kind string, change func(*model.Desired)) *model
 	d := s.network().Desired
 	change(&d)
 	return s.put(kind, d)
+}
+
+// operate runs an operation that changes no desired state.
+func (s *managedService) operate(kind string, input any) (result model.MessageResult) {
+	s.t.Helper()
+	text, err := json.Marshal(input)
+	succeed(s.t, err)
+	op := &model.Operation{Kind: kind, Network: bank, Input: text}
+	succeed(s.t, s.store.StartOperation(s.t.Context(), op))
+	succeed(s.t, json.Unmarshal(s.await(op).Result, &result))
+	return result
 }
 
 func (s *managedService) until(what string, ok func(model.Network) bool) {
