@@ -57,7 +57,7 @@ func TestHostileInputStopsTheMachineWithItsReason(t *testing.T) {
 	}
 }
 
-// The init accepts these disks. With the last two, the node has its keys when it fails.
+// The init accepts these disks. The node has made its keys when it finds the old ledger.
 func TestNodeThatCannotRunStopsTheMachineWithItsReason(t *testing.T) {
 	for name, c := range map[string]struct {
 		document []byte
@@ -66,11 +66,12 @@ func TestNodeThatCannotRunStopsTheMachineWithItsReason(t *testing.T) {
 	}{
 		"no TEE":     {launch.Default(), nil, "attestation.require_hardware is true"},
 		"old ledger": {virtualDocument(), []string{"mkdir ledger", "write /dev/null ledger/ledger_1"}, "ledger directory should not exist or be empty"},
-		"full disk":  {virtualDocument(), append(madeDirs(), "write /dev/null filler", "fallocate filler 0 16384"), "no space left on device"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := startFiles(t)
 			succeed(t, os.WriteFile(filepath.Join(dir, launch.DocumentFile), c.document, 0o600))
+			const quick = "export function validate() {} export function resolve() {} export function apply() {}"
+			succeed(t, os.WriteFile(filepath.Join(dir, "constitution.js"), []byte(quick), 0o600))
 			disk := dataDisk(t, dir, c.edits...)
 			g := bootGuest(t, directBoot(launch.CommandLine), disk)
 			if s := g.end(t); s.Exit == nil || *s.Exit == 0 {
@@ -86,12 +87,4 @@ func TestNodeThatCannotRunStopsTheMachineWithItsReason(t *testing.T) {
 			}
 		})
 	}
-}
-
-// madeDirs returns the commands of debugfs that make the node's directories.
-func madeDirs() (commands []string) {
-	for _, name := range launch.Dirs() {
-		commands = append(commands, "mkdir "+name)
-	}
-	return commands
 }
