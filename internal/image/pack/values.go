@@ -78,14 +78,14 @@ func (c *Contents) Measure(document []byte, cpuTypes []string, cpuCounts []int) 
 func hexOf[T [32]byte | [48]byte](digest T) string { return fmt.Sprintf("%x", digest) }
 
 // Policy returns a policy that allows the image on hardware. The lists that the image does not
-// determine are empty: the minimum TCB, and the firmware of TDX and of Azure.
+// determine are empty: the minimum TCBs, and the firmware of TDX and of Azure.
 func (v *Values) Policy() *evidence.Policy {
 	name := fmt.Sprintf("image with the node %.12s", v.NodeSHA256)
 	code := func() evidence.Code {
 		return evidence.Code{HostData: []evidence.Value{{Value: v.HostData, Comment: "SHA-256 of the launch document"}}, Measurements: []evidence.Value{}}
 	}
 	p := &evidence.Policy{
-		Comment: "A measured image of Synod. Fill in snp.minimum_tcb, and on Intel TDX and on Azure the firmware that you trust.",
+		Comment: "A measured image of Synod. Fill in snp.minimum_tcb. On Intel TDX, add tdx.minimum_tcb_evaluation. There and on Azure, fill in the firmware that you trust.",
 		SNP:     &evidence.SNP{Code: code(), TCB: []evidence.TCB{}},
 		TDX: &evidence.TDX{Code: code(), Firmware: []evidence.TDXFirmware{}, Images: []evidence.TDXImage{
 			{RTMR1: v.RTMR1, RTMR2: v.RTMR2, RTMR3: hexOf([48]byte{}), Comment: name + ", from " + BootDiskFile + " with MRCONFIGID"},

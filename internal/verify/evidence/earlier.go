@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
@@ -55,10 +56,18 @@ func (p *Policy) hasHad(c *founding.Code) (hostData, image bool) {
 		slices.Contains(slices.Concat(a.Measurements, b.Measurements), c.Measurement) || slices.Contains(both.pairs(), c.Measurement)
 }
 
-// leastEvaluation returns the oldest of Intel's evaluations with which a node may have had the service's key.
+// errNoEvaluation is for nodes whose collateral was not checked by the user's clock. Their hosts
+// chose it, and by old collateral broken firmware is up to date.
+var errNoEvaluation = errors.New("the policy has no tdx.minimum_tcb_evaluation, so Intel's collateral of any age would pass")
+
+// setEvaluation is the hint for errNoEvaluation.
+const setEvaluation = "set tdx.minimum_tcb_evaluation in the policy file to the oldest of Intel's TCB evaluation data numbers that you trust"
+
+// leastEvaluation returns the oldest of Intel's evaluations with which a node may have had the
+// service's key, or 0 if the policy names none.
 func (p *Policy) leastEvaluation() uint32 {
 	now, earlier := cmp.Or(p.TDX, &TDX{}).MinimumTCBEvaluation, cmp.Or(p.TDXEarlier, &TDX{}).MinimumTCBEvaluation
-	if p.TDX == nil || earlier > 0 && earlier < now {
+	if now == 0 || earlier > 0 && earlier < now {
 		return earlier
 	}
 	return now

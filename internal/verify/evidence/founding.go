@@ -12,16 +12,22 @@ import (
 // Founding checks the founding statement of a recovery against the policy in o, and against
 // the rest of what a member expects.
 func Founding(row *tables.Founding, want founding.Expected, o Options) (*founding.Checked, error) {
+	o.ofNode = true
+	var own Recorded
+	if row != nil {
+		own.Quote = row.Evidence.ForVerifier()
+	}
 	var err error
-	if want.Verifier, _, err = o.verifier(&Recorded{}); err != nil {
+	if want.Verifier, _, err = o.verifier(&own); err != nil {
 		return nil, err
 	}
+	want.Verifier.Stored = false // a share goes only to firmware that is up to date today
 	if o.Policy != nil {
 		want.Constitutions = values(o.Policy.Constitution)
 	}
 	checked, err := founding.Check(row, want)
 	if errors.Is(err, attest.ErrMeasurement) || errors.Is(err, attest.ErrHostData) {
-		claims := Check(&Recorded{Quote: row.Evidence.ForVerifier()}, o).Claims
+		claims := Check(&own, o).Claims
 		if text, _ := o.Policy.mismatch(&claims, err); text != "" {
 			err = fmt.Errorf("%w: %s", err, text)
 		}

@@ -62,7 +62,9 @@ func (r *Result) origin(a *Answers, node, service *x509.Certificate, o *Options)
 	s.Value = fmt.Sprintf("made and kept on %s (binaries: %d, chips: %d)", platforms, len(record.Code), len(record.Chips))
 	if !o.Policy.namesCode() {
 		s.Result, s.Text, s.Hint = NotCompared, o.noPolicy(), ""
-	} else if err := o.Policy.accepts(&record); err != nil {
+	} else if err := o.Policy.accepts(&record); errors.Is(err, errNoEvaluation) {
+		s.Text, s.Hint = err.Error(), setEvaluation
+	} else if err != nil {
 		s.Text, s.Hint = err.Error(), "if you still trust it, add it to "+earlier+" in the policy file. Otherwise "+newKeys
 	} else if other := o.Policy.otherConstitutions(&record); len(other) > 0 {
 		s.Text = fmt.Sprintf("the constitution %.64s has been in force under the service's key", other[0])
@@ -102,6 +104,9 @@ func (p *Policy) accepts(record *founding.Record) error {
 		if f.Platform == attest.PlatformTDX {
 			if f.Evaluation == 0 {
 				return errors.New("a node on Intel TDX whose firmware was not known to be up to date has had the service's key")
+			}
+			if p.leastEvaluation() == 0 {
+				return errNoEvaluation
 			}
 			if f.Evaluation < p.leastEvaluation() {
 				return fmt.Errorf("a node on Intel TDX with TCB evaluation %d has had the service's key", f.Evaluation)
@@ -194,7 +199,7 @@ func (p *Policy) allowEarlier(record *founding.Record) error {
 	}
 	for _, f := range record.Firmware {
 		if f.Platform == attest.PlatformTDX {
-			if f.Evaluation > 0 && f.Evaluation < p.leastEvaluation() {
+			if least := p.leastEvaluation(); f.Evaluation > 0 && (least == 0 || f.Evaluation < least) {
 				p.earlier(f.Platform)
 				p.TDXEarlier.MinimumTCBEvaluation = f.Evaluation
 			}

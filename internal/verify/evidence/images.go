@@ -7,7 +7,8 @@ type TDX struct {
 	Code
 	Images   []TDXImage    `json:"images,omitempty"`
 	Firmware []TDXFirmware `json:"firmware,omitzero"`
-	// MinimumTCBEvaluation is the lowest tcbEvaluationDataNumber of Intel's collateral.
+	// MinimumTCBEvaluation is the lowest tcbEvaluationDataNumber of Intel's collateral. Without
+	// it, single quotes pass, but no service does.
 	MinimumTCBEvaluation uint32 `json:"minimum_tcb_evaluation,omitempty"`
 }
 

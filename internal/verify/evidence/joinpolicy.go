@@ -59,6 +59,9 @@ func (p *Policy) covers(join *attest.Policy) error {
 	if least := join.TDX.MinimumEvaluation; least > 0 && least < own.TDX.MinimumEvaluation { // without one, no node joins on TDX
 		errs = append(errs, fmt.Errorf("the service admits Intel's collateral from TCB evaluation %d, the policy from %d", least, own.TDX.MinimumEvaluation))
 	}
+	if join.TDX.MinimumEvaluation > 0 && len(join.TDX.Measurements) > 0 && own.TDX.MinimumEvaluation == 0 {
+		errs = append(errs, errNoEvaluation)
+	}
 	for _, digest := range slices.Sorted(maps.Keys(join.SNP.HostData)) {
 		if _, ok := own.SNP.HostData[digest]; !ok {
 			errs = append(errs, fmt.Errorf("the service admits host data %.100s, which the policy does not allow", digest))

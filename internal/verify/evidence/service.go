@@ -284,7 +284,11 @@ func (r *Result) joinPolicy(text json.RawMessage, o *Options) {
 	const remove = "members remove code from the join policy by proposal, for instance remove_virtual_host_data and remove_snp_host_data"
 	switch {
 	case o.Policy.namesCode():
-		r.compared(stepJoinPolicy, value, o.Policy.covers(&join), remove)
+		err, advice := o.Policy.covers(&join), remove
+		if errors.Is(err, errNoEvaluation) {
+			advice = setEvaluation
+		}
+		r.compared(stepJoinPolicy, value, err, advice)
 	case admitsVirtual(&join) && r.Hardware && !o.AllowVirtual:
 		r.compared(stepJoinPolicy, value, errVirtualJoin, remove)
 	default:
@@ -310,6 +314,10 @@ func (r *Result) nodes(text json.RawMessage, o *Options) {
 		}
 		if !one.Accepted {
 			r.compared(stepNodes, fmt.Sprintf("%d nodes", len(all)), fmt.Errorf("node %.12s: %s", all[i].NodeID, one.Verdict), "retire this node, or allow its code in the policy file")
+			return
+		}
+		if one.Claims.TDX != nil && o.Policy.namesCode() && cmp.Or(o.Policy.TDX, &TDX{}).MinimumTCBEvaluation == 0 {
+			r.compared(stepNodes, fmt.Sprintf("%d nodes", len(all)), errNoEvaluation, setEvaluation)
 			return
 		}
 	}
