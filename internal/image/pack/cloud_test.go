@@ -4,9 +4,11 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 )
 
@@ -25,6 +27,15 @@ func TestSparseTarHasTheDisk(t *testing.T) {
 	succeed(t, err)
 	if got, err := io.ReadAll(r); err != nil || !bytes.Equal(got, disk) {
 		t.Errorf("got %d other bytes, %v", len(got), err)
+	}
+}
+
+// RTMR1 covers the GPT, which is for one size of disk. Google's GB are GiB.
+func TestGooglesTemplateHasTheMeasuredDiskSize(t *testing.T) {
+	template, err := os.ReadFile("../../../deploy/google-tdx/main.tf")
+	succeed(t, err)
+	if want := fmt.Sprintf(`boot_disk \{[^}]*\ssize += %d\s`, googleBootSize/gibibyte); !regexp.MustCompile(want).Match(template) {
+		t.Errorf("the template does not match %s", want)
 	}
 }
 
