@@ -13,14 +13,20 @@ import (
 
 var le = binary.LittleEndian
 
-// Write writes the parts into a directory, and the programs synod-init and synod-node.
+// Write writes the parts into a directory, a licence, and the programs synod-init and synod-node.
 func Write(dir string) error {
+	const licenses = "share/doc/licenses"
+	if err := os.MkdirAll(filepath.Join(dir, licenses), 0o700); err != nil {
+		return err
+	}
 	for name, content := range map[string][]byte{
 		"vmlinuz":     EFI(".text", "a kernel"),
 		"stub.efi":    EFI(".text", "a stub", ".sbat", "sbat,1\n", ".sdmagic", "#### LoaderInfo: systemd-stub 257 ####"),
 		"firmware.fd": Firmware(),
 		"synod-init":  Program(elf.EM_X86_64, elf.PT_LOAD, "an init"),
 		"synod-node":  Program(elf.EM_X86_64, elf.PT_LOAD, "a node"),
+
+		licenses + "/linux.copyright": []byte("a notice"),
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
 			return err

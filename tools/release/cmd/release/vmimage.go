@@ -26,6 +26,9 @@ type imageParts struct {
 // recipeDir has the script, the pins, the configuration and the patches that make the parts.
 const recipeDir = "tools/image"
 
+// licensesDir has the licences of the parts, both among them and in the image's archive.
+const licensesDir = "share/doc/licenses"
+
 // partsByName has the file and the licence for each name in the recipe's list of packages.
 var partsByName = map[string]struct{ file, license string }{
 	"linux": {pack.KernelFile, "GPL-2.0-only"},
@@ -64,7 +67,7 @@ func (b *builder) packVMImage(ctx context.Context, dist string, s stage.Stage) (
 	return values, archive(s, directory, dist)
 }
 
-// buildVMImage makes an image directory with its values, its policy and the recipe of its parts.
+// buildVMImage makes an image directory with its values, its policy, and the recipe and licences of its parts.
 // It also returns the parts for the bill of materials, with prefix before their names.
 func buildVMImage(o pack.Options, recipe, prefix string) (*pack.Values, []binary, error) {
 	if _, err := pack.Build(o); err != nil {
@@ -90,6 +93,9 @@ func buildVMImage(o pack.Options, recipe, prefix string) (*pack.Values, []binary
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := os.CopyFS(image.Path(licensesDir), os.DirFS(filepath.Join(o.Parts, licensesDir))); err != nil {
+		return nil, nil, fmt.Errorf("copy %s of the parts in %s, which make image-parts writes when it builds them: %w", licensesDir, o.Parts, err)
+	}
 	return values, parts, errors.Join(
 		write(image.Path("measurements.json"), append(listed, '\n')),
 		write(image.Path("policy.json"), policy),
@@ -105,8 +111,9 @@ func describeParts(manifest pack.Manifest, recipe, prefix string) (parts []binar
 		return nil, "", err
 	}
 	notice = `Kernel, firmware and stub come from these packages of Debian. Debian's archive, and its
-snapshot archive, have them with their sources and licences. The kernel's complete source is
-its package with the patches, the configuration and the script in share/source.
+snapshot archive, have them with their sources. Their notices and licences are in
+share/doc/licenses. The kernel's complete source is its package with the patches, the
+configuration and the script in share/source.
 `
 	for line := range strings.Lines(string(list)) {
 		fields := strings.Fields(line)

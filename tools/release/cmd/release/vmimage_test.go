@@ -21,7 +21,7 @@ func TestMeasuredImageShipsWithValuesAndSource(t *testing.T) {
 	if err != nil || len(listed) != len(partsByName) {
 		t.Fatalf("got the parts %v, %v, want all three", listed, err)
 	}
-	for _, name := range []string{"measurements.json", "share/doc/PARTS.txt", "share/source/confine-acpi.patch", "share/source/kernel.config"} {
+	for _, name := range []string{"measurements.json", "share/doc/PARTS.txt", "share/doc/licenses/linux.copyright", "share/source/confine-acpi.patch", "share/source/kernel.config"} {
 		if _, err := os.Stat(filepath.Join(o.Out, name)); err != nil {
 			t.Error(err)
 		}
@@ -39,5 +39,15 @@ func TestMeasuredImageShipsWithValuesAndSource(t *testing.T) {
 			p.TDX.Images[1].RTMR1 != values.RTMR1Google || p.AzureCVM.Images[0].PCR4 != values.PCR4 {
 			t.Errorf("%s: got %v\n%s\nwant the image's values, and virtual nodes: %t", name, err, text, virtual)
 		}
+		if !strings.Contains(string(text), "tdx.minimum_tcb_evaluation") {
+			t.Errorf("%s does not ask for tdx.minimum_tcb_evaluation", name)
+		}
+	}
+	if err := os.RemoveAll(filepath.Join(parts, licensesDir)); err != nil {
+		t.Fatal(err)
+	}
+	o.Out = t.TempDir()
+	if _, _, err := buildVMImage(o, "../../../../"+recipeDir, "image/"); err == nil || !strings.Contains(err.Error(), licensesDir) {
+		t.Errorf("parts without licences: got %v, want a refusal", err)
 	}
 }
