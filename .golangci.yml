@@ -48,6 +48,14 @@ linters:
             - synod$
             - synod/internal/base
             - synod/internal/repocheck
+        deploy:
+          list-mode: strict
+          files: ["**/deploy/**", "!$test"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/deploy
+            - synod/internal/base
         internal-crypto:
           list-mode: strict
           files: ["**/internal/crypto/**", "!$test"]
