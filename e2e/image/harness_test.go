@@ -132,6 +132,7 @@ func bootGuest(t *testing.T, boot []string, disks ...string) *guest {
 	succeed(t, err)
 	succeed(t, port.Release(t.Context()))
 	g := &guest{address: fmt.Sprintf("127.0.0.1:%d", port.Number), log: filepath.Join(t.TempDir(), "console")}
+	succeed(t, os.WriteFile(g.log, nil, 0o600)) // console may read it before QEMU has started
 	args := append([]string{
 		"-nodefaults", "-no-reboot", "-display", "none", "-machine", "q35", "-accel", "tcg", "-cpu", "max", "-m", "256", "-qmp", "stdio",
 		"-serial", "file:" + g.log, "-serial", "file:/dev/fd/3",

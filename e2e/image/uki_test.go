@@ -50,13 +50,19 @@ func startTPM(t *testing.T) softwareTPM {
 func bootUKI(t *testing.T, bootDisk, data string, more ...string) (*guest, softwareTPM) {
 	t.Helper()
 	tpm := startTPM(t)
+	return tpm.boot(t, bootDisk, data, more...), tpm
+}
+
+// boot is bootUKI with this TPM.
+func (tpm softwareTPM) boot(t *testing.T, bootDisk, data string, more ...string) *guest {
+	t.Helper()
 	option := strings.NewReplacer(",", ",,").Replace
 	return bootGuest(t, append([]string{
 		"-drive", "if=pflash,format=raw,readonly=on,file=/usr/share/OVMF/OVMF_CODE_4M.fd",
 		"-drive", "if=pflash,format=raw,snapshot=on,file=/usr/share/OVMF/OVMF_VARS_4M.fd",
 		"-chardev", "socket,id=tpm,path=" + option(tpm.socket), "-tpmdev", "emulator,id=tpm,chardev=tpm", "-device", "tpm-crb,tpmdev=tpm",
 		"-drive", "if=none,id=boot,format=raw,snapshot=on,file=" + option(bootDisk), "-device", "virtio-blk-pci,drive=boot,bootindex=0",
-	}, more...), data), tpm
+	}, more...), data)
 }
 
 // loggedPCRs returns the registers that the init has logged, in hex.
