@@ -29,7 +29,11 @@ func newBuild(env *command.Env) *cobra.Command {
 The same inputs and the same synod give the same bytes.
 
 The parts are kernel, firmware and EFI stub. The image of a release has them, and
-make image-parts builds them from source. The node can be a Go application.`,
+make image-parts builds them from source. The node can be a Go application.
+
+On SEV-SNP, the firmware must start nothing but the hashed kernel. A stock AmdSev
+build of OVMF also starts programs of the host, with the image's measurement.
+For --own-parts, pass it through tools/image/trim-firmware first.`,
 		Example: "  synod image build --parts release-image --node my-node --out my-image",
 		Args:    command.Args(cobra.NoArgs),
 	}

@@ -10,6 +10,9 @@ import (
 	"strings"
 )
 
+// useOurs ends the errors for firmware of another kind.
+const useOurs = "; use firmware.fd of a release's image: a stock AmdSev build of OVMF also starts programs that are not measured"
+
 // Types of sections in OVMF's SEV metadata (OvmfPkg/ResetVector/X64/OvmfSevMetadata.asm).
 const (
 	sectionMemory       = 1
@@ -38,7 +41,7 @@ func parseOVMF(firmware []byte) (*ovmf, error) {
 	// The table ends before the reset vector. It is itself an entry, whose content is entries.
 	id, table, _ := lastEntry(firmware[:len(firmware)-32])
 	if !bytes.Equal(id, guid("96b582de-1fb2-45f7-baea-a366c55a082d")) {
-		return nil, errors.New("it does not end with OVMF's table; use OVMF's AmdSev build")
+		return nil, errors.New("it does not end with OVMF's table" + useOurs)
 	}
 	info := &ovmf{
 		otherCPUsStart: lookUp(table, "00f771de-1a7e-4fcb-890e-68c77e2fb44e"),
@@ -46,7 +49,7 @@ func parseOVMF(firmware []byte) (*ovmf, error) {
 	}
 	fromEnd := int64(lookUp(table, "dc886566-984a-4798-a75e-5585a7bf67cc"))
 	if info.otherCPUsStart == 0 || fromEnd < 16 || fromEnd > int64(len(firmware)) {
-		return nil, errors.New("it has no metadata for SEV-SNP; use OVMF's AmdSev build")
+		return nil, errors.New("it has no metadata for SEV-SNP" + useOurs)
 	}
 	metadata := firmware[int64(len(firmware))-fromEnd:]
 	count := le.Uint32(metadata[12:])

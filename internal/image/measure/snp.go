@@ -103,7 +103,7 @@ func (d *launchDigest) addSections(info *ovmf, hashes []byte) error {
 		}
 	}
 	if !covered {
-		return errors.New("it has no page for kernel hashes, so the measurement would not cover the kernel; use OVMF's AmdSev build")
+		return errors.New("it has no page for kernel hashes, so the measurement would not cover the kernel" + useOurs)
 	}
 	return nil
 }

@@ -27,7 +27,8 @@ func readParts(dir string, own bool) (map[string][]byte, error) {
 		}
 		if sum := sha256hex.Sum(content); !own && !isPinned(name, sum) {
 			return nil, hint.Add(fmt.Errorf("%s has the SHA-256 %s, and is not the file that this version of Synod pins", path, sum),
-				"use the image of this version's release as parts; for parts that you have made yourself, add --own-parts")
+				"use the image of this version's release as parts; for parts that you have made yourself, add --own-parts. "+
+					"Firmware of your own must start nothing but the hashed kernel, and a stock AmdSev build of OVMF starts more: see tools/image/trim-firmware")
 		}
 		files[name] = content
 	}

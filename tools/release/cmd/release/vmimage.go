@@ -113,7 +113,7 @@ func describeParts(manifest pack.Manifest, recipe, prefix string) (parts []binar
 	notice = `Kernel, firmware and stub come from these packages of Debian. Debian's archive, and its
 snapshot archive, have them with their sources. Their notices and licences are in
 share/doc/licenses. The kernel's complete source is its package with the patches, the
-configuration and the script in share/source.
+configuration and the script in share/source. The firmware is changed by trim-firmware there.
 `
 	for line := range strings.Lines(string(list)) {
 		fields := strings.Fields(line)
