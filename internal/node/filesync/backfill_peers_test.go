@@ -345,14 +345,23 @@ func TestBackfillFindsNewNode(t *testing.T) {
 func TestBackfillPausesWhenNoNodeHasTheFile(t *testing.T) {
 	files, begun := pastFiles(t)
 	var said bytes.Buffer
-	ctx, cancel := context.WithTimeout(t.Context(), 3500*time.Millisecond)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+	asked := make(chan time.Time, 3)
 	p := newHolder(t, func(w http.ResponseWriter, _ *http.Request, _ string) bool {
+		if asked <- time.Now(); len(asked) == cap(asked) {
+			cancel()
+		}
 		http.Error(w, "", http.StatusNotFound)
 		return true
 	})
 	newcomer(t, &said, files[2:3], p).complete(ctx, begun)
-	if len(p.asked) != 3 || strings.Count(said.String(), "earlier ledger files are missing; retrying") != 1 {
-		t.Errorf("in 3.5 seconds it asked %d times, want 3:\n%s", len(p.asked), &said)
+	if len(asked) != 3 || strings.Count(said.String(), "earlier ledger files are missing; retrying") != 1 {
+		t.Fatalf("it asked %d times, want 3 and one warning:\n%s", len(asked), &said)
+	}
+	// A busy machine makes the pauses longer, never shorter.
+	first, second, third := <-asked, <-asked, <-asked
+	if second.Sub(first) < backfillPauseMin || third.Sub(second) < 2*backfillPauseMin {
+		t.Errorf("it paused for %v and %v, want at least %v and twice that", second.Sub(first), third.Sub(second), backfillPauseMin)
 	}
 }
