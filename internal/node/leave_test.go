@@ -242,6 +242,8 @@ func TestServiceSurvivesReplacementOfAllNodes(t *testing.T) {
 		s.voting(3)
 		s.put(s.nodes[i], 10+i, "during")
 	}
+	// Only a primary writes snapshots, and those who wrote the earlier ones may all have left.
+	s.snapshotAfter(s.primary(), func() { s.pass(client.Action{Name: "trigger_snapshot"}) })
 	old := append([]*running{}, s.nodes...)
 	var fresh []*running
 	actions := []client.Action{}
