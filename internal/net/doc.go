@@ -1,3 +1,3 @@
 // Package net has the network code that clients and nodes share: HTTP over TLS for all clients
-// (transport), and the TCP connection below a node's TLS (socket).
+// (transport), the TCP connection below a node's TLS (socket), and help for local proxies (forward).
 package net

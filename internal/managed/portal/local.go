@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"synod/client"
+	"synod/internal/net/forward"
 	"synod/internal/net/transport"
 )
 
@@ -42,6 +43,7 @@ func Local(upstream *url.URL, trust *tls.Config, hosts []string, log *slog.Logge
 		FlushInterval: -1, // events
 		ErrorLog:      slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 		Rewrite: func(r *httputil.ProxyRequest) {
+			forward.BufferBody(r.Out)
 			r.SetURL(upstream)
 			r.Out.Host = upstream.Host
 			if r.In.Header.Get("Origin") == "http://"+r.In.Host {

@@ -12,6 +12,7 @@ import (
 	"net/textproto"
 	"net/url"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -65,5 +66,30 @@ func TestLocalPassesListedHeadersOnly(t *testing.T) {
 	}
 	if !maps.EqualFunc(resp.Header, want, slices.Equal) {
 		t.Errorf("got %v, want %v", resp.Header, want)
+	}
+}
+
+// The server may respond without reading the body, and net/http then closes the browser's body.
+func TestLocalReadsTheBodyBeforeItConnects(t *testing.T) {
+	up := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		_ = respond(w, len(body))
+	}))
+	defer up.Close()
+	upstream, err := url.Parse(up.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pool := x509.NewCertPool()
+	pool.AddCert(up.Certificate())
+	body, unread := strings.NewReader("{}"), -1
+	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GetConn: func(string) { unread = body.Len() }})
+	r := httptest.NewRequestWithContext(ctx, http.MethodPost, "http://localhost:1/portal/v1/networks/bank/tunnels", body)
+	r.Header.Set("Origin", "http://localhost:1")
+	r.Header.Set("Content-Type", "application/json")
+	w := httptest.NewRecorder()
+	Local(upstream, &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, []string{r.Host}, slog.New(slog.DiscardHandler)).ServeHTTP(w, r)
+	if w.Body.String() != "2\n" || unread != 0 {
+		t.Errorf("the server got %q bytes, and %d were unread at the start; want 2 and 0", w.Body, unread)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"synod"
 	"synod/internal/base/hint"
 	"synod/internal/crypto/identity"
+	"synod/internal/net/forward"
 	"synod/internal/net/transport"
 )
 
@@ -70,6 +71,7 @@ func (s *Server) handler(at *net.TCPAddr, trust *tls.Config) http.Handler {
 		Transport: transport.New(trust),
 		ErrorLog:  log.New(io.Discard, "", 0),
 		Rewrite: func(r *httputil.ProxyRequest) {
+			forward.BufferBody(r.Out)
 			r.SetURL(s.Service)
 			r.Out.Header.Del("Cookie") // browsers share cookies between the ports of a host
 			r.Out.Header.Del("Origin")
