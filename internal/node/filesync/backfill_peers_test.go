@@ -17,6 +17,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"synod/internal/crypto/merkle"
@@ -340,28 +341,33 @@ func TestBackfillFindsNewNode(t *testing.T) {
 	}
 }
 
-// TestBackfillPausesWhenNoNodeHasTheFile has no node with the file. The next attempt comes after a
-// pause.
+// notFound is a transport to nodes without files. It calls itself at each request.
+type notFound func()
+
+func (asked notFound) RoundTrip(*http.Request) (*http.Response, error) {
+	asked()
+	return &http.Response{StatusCode: http.StatusNotFound, Body: http.NoBody}, nil
+}
+
 func TestBackfillPausesWhenNoNodeHasTheFile(t *testing.T) {
 	files, begun := pastFiles(t)
 	var said bytes.Buffer
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	asked := make(chan time.Time, 3)
-	p := newHolder(t, func(w http.ResponseWriter, _ *http.Request, _ string) bool {
-		if asked <- time.Now(); len(asked) == cap(asked) {
-			cancel()
+	b := newcomer(t, &said, files[2:3], newHolder(t, nil))
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		var asked []time.Time
+		b.web.Transport = notFound(func() {
+			if asked = append(asked, time.Now()); len(asked) == 3 {
+				cancel()
+			}
+		})
+		b.complete(ctx, begun)
+		if len(asked) != 3 || strings.Count(said.String(), "earlier ledger files are missing; retrying") != 1 {
+			t.Fatalf("it asked %d times, want 3 and one warning:\n%s", len(asked), &said)
 		}
-		http.Error(w, "", http.StatusNotFound)
-		return true
+		if first, second := asked[1].Sub(asked[0]), asked[2].Sub(asked[1]); first != backfillPauseMin || second != 2*first {
+			t.Errorf("it paused for %v and %v, want %v and twice that", first, second, backfillPauseMin)
+		}
 	})
-	newcomer(t, &said, files[2:3], p).complete(ctx, begun)
-	if len(asked) != 3 || strings.Count(said.String(), "earlier ledger files are missing; retrying") != 1 {
-		t.Fatalf("it asked %d times, want 3 and one warning:\n%s", len(asked), &said)
-	}
-	// A busy machine makes the pauses longer, never shorter.
-	first, second, third := <-asked, <-asked, <-asked
-	if second.Sub(first) < backfillPauseMin || third.Sub(second) < 2*backfillPauseMin {
-		t.Errorf("it paused for %v and %v, want at least %v and twice that", second.Sub(first), third.Sub(second), backfillPauseMin)
-	}
 }
