@@ -107,8 +107,9 @@ engine-check: generate ## the JavaScript engine is translated to the same bytes 
 linked: generate ## the table of what synod-node links: our lines, generated ones, and those of each module
 	@GO='$(GO)' tools/linked
 
-lint: generate ## the rules of .golangci.yml and portal/biome.json; errcheck and gosec on new code
+lint: generate ## the rules of .golangci.yml and portal/biome.json; errcheck, gosec, ShellCheck, Ruff and mypy on new code
 	GOLANGCI_LINT='$(GOLANGCI_LINT)' tools/lint
+	tools/lint-scripts
 	@if command -v node >/dev/null; then node portal/lint.mjs; else echo "no Node.js: the portal is left out" >&2; fi
 
 fmt: ## format the code as lint wants it

@@ -1,3 +1,4 @@
+# shellcheck shell=bash disable=SC2154 # the script of each cloud sets inside and outside
 # What the scripts of all clouds share. Each defines `create NODE...`, which starts these nodes,
 # and the arrays `outside` and `inside`: each node's host for clients, and for other nodes.
 set -euo pipefail

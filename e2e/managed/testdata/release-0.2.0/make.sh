@@ -52,7 +52,7 @@ portal POST alerts/silences "{\"rule\": \"SynodSlowRequests\", \"until\": \"$(da
 export SYNOD_URL=$url SYNOD_SERVICE_CERT=service_cert.pem
 synod member activate --as member0
 synod proposal create --action set_recovery_threshold --arg recovery_threshold=1 --as member0 || [ $? = 6 ]
-until grep -qs '"kind":"vote"' data/notifications.json && grep -qs bank data/votes.json && grep -qs SynodDiskNearlyFull.*beganAt data/alerts.json; do sleep 1; done
+until grep -qs '"kind":"vote"' data/notifications.json && grep -qs bank data/votes.json && grep -qs 'SynodDiskNearlyFull.*beganAt' data/alerts.json; do sleep 1; done
 portal GET networks/bank/governance
 date -u +%FT%TZ > time.txt
 
