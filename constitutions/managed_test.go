@@ -288,8 +288,10 @@ func TestManagedReleasesOnOtherPlatforms(t *testing.T) {
 		what, arg, table string
 		bytes            int
 	}{
-		{"tdx_measurement", "measurement", tables.TDXMeasurements, 48}, {"tdx_host_data", "host_data", tables.TDXHostData, 32},
-		{"azure_cvm_measurement", "measurement", tables.AzureCVMMeasurements, 48}, {"azure_cvm_host_data", "host_data", tables.AzureCVMHostData, 32},
+		{"tdx_measurement", "measurement", tables.TDXMeasurements, 48},
+		{"tdx_host_data", "host_data", tables.TDXHostData, 32},
+		{"azure_cvm_measurement", "measurement", tables.AzureCVMMeasurements, 48},
+		{"azure_cvm_host_data", "host_data", tables.AzureCVMHostData, 32},
 	}
 	allow, disallow := args{"tdx_minimum_tcb_evaluation": []any{"17"}}, args{}
 	for _, l := range lists {

@@ -101,9 +101,17 @@ func (m *measured) rows() [][]string {
 		rows = append(rows, []string{fmt.Sprintf("snp %s %d", s.CPUType, s.CPUs), s.Measurement})
 	}
 	for _, row := range [][]string{
-		{"pcr4", m.PCR4}, {"pcr9", m.PCR9}, {"pcr11", m.PCR11}, {"pcr14", m.PCR14},
-		{"rtmr1", m.RTMR1}, {"rtmr1_google", m.RTMR1Google}, {"rtmr2", m.RTMR2}, {"rtmr3", m.RTMR3},
-		{"tdx_measurement", m.TDXMeasurement}, {"tdx_measurement_google", m.TDXMeasurementGoogle}, {"azure_cvm_measurement", m.AzureCVMMeasurement},
+		{"pcr4", m.PCR4},
+		{"pcr9", m.PCR9},
+		{"pcr11", m.PCR11},
+		{"pcr14", m.PCR14},
+		{"rtmr1", m.RTMR1},
+		{"rtmr1_google", m.RTMR1Google},
+		{"rtmr2", m.RTMR2},
+		{"rtmr3", m.RTMR3},
+		{"tdx_measurement", m.TDXMeasurement},
+		{"tdx_measurement_google", m.TDXMeasurementGoogle},
+		{"azure_cvm_measurement", m.AzureCVMMeasurement},
 	} {
 		if row[1] != "" {
 			rows = append(rows, row)

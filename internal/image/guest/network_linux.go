@@ -58,7 +58,7 @@ func (m *machine) startNetwork(ctx context.Context, ip *launch.IP, stop func(err
 func findDevice() (*net.Interface, error) {
 	devices, err := net.Interfaces()
 	for _, d := range devices {
-		if _, noMaster := os.Lstat("/sys/class/net/" + d.Name + "/master"); len(d.HardwareAddr) == 6 && noMaster != nil {
+		if _, err := os.Lstat("/sys/class/net/" + d.Name + "/master"); len(d.HardwareAddr) == 6 && errors.Is(err, os.ErrNotExist) {
 			return &d, nil
 		}
 	}

@@ -64,7 +64,7 @@ func CheckAll(all []Recorded, o Options) *Results {
 }
 
 // verifier returns the verifier for evidence, and the evidence with its endorsements.
-func (o *Options) verifier(r *Recorded) (attest.Verifier, attest.Quote, error) {
+func (o *Options) verifier(r *Recorded) (attest.Verifier, attest.Quote) {
 	q := r.Quote
 	at := o.Time
 	settings := snp.Verifier{Roots: o.Roots, RevocationLists: o.Endorsements.lists}
@@ -90,16 +90,13 @@ func (o *Options) verifier(r *Recorded) (attest.Verifier, attest.Quote, error) {
 	if !at.IsZero() {
 		v.Now = func() time.Time { return at }
 	}
-	return v, q, nil
+	return v, q
 }
 
 // evidence adds the steps of the evidence itself, and returns whether it is valid and binds the
 // node's key.
 func (r *Result) evidence(from *Recorded, o *Options) bool {
-	v, q, err := o.verifier(from)
-	if err != nil {
-		return r.add(Step{Name: string(snp.CheckChain), Result: Failed, Text: err.Error(), Hint: "pass the files of one machine only"})
-	}
+	v, q := o.verifier(from)
 	var want attest.ReportData
 	known := o.NodeID != ""
 	if known {

@@ -17,10 +17,7 @@ func Founding(row *tables.Founding, want founding.Expected, o Options) (*foundin
 	if row != nil {
 		own.Quote = row.Evidence.ForVerifier()
 	}
-	var err error
-	if want.Verifier, _, err = o.verifier(&own); err != nil {
-		return nil, err
-	}
+	want.Verifier, _ = o.verifier(&own)
 	want.Verifier.Stored = false // a share goes only to firmware that is up to date today
 	if o.Policy != nil {
 		want.Constitutions = values(o.Policy.Constitution)

@@ -93,10 +93,7 @@ func (p *Policy) allow(node *Recorded, o Options) error {
 	if result := Check(node, o); !result.Accepted {
 		return &NodeError{node.NodeID, result}
 	}
-	v, q, err := o.verifier(node)
-	if err != nil {
-		return err
-	}
+	v, q := o.verifier(node)
 	id, err := hex.DecodeString(node.NodeID)
 	if err != nil || len(id) != sha256.Size {
 		return hint.Add(errors.New("the evidence names no node"), "use the address of a node")
