@@ -9,7 +9,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 
 	"synod/internal/base/hint"
 	"synod/internal/image/launch"
@@ -33,7 +35,7 @@ func MakeDisk(ctx context.Context, disk, dir string, size int64) error {
 	}
 	if err = f.Truncate(size &^ 4095); err == nil {
 		// A new file reads as zeros, so nothing has to be cleared.
-		err = runTool(ctx, f, io.Discard, "mke2fs", "-q", "-F", "-t", "ext4", "-O", features, "-b", "4096", "-I", "256", "-m", "0",
+		err = runTool(ctx, f, nil, "mke2fs", "-q", "-F", "-t", "ext4", "-O", features, "-b", "4096", "-I", "256", "-m", "0",
 			"-E", "lazy_journal_init=1,root_owner=0:0", "-L", launch.DiskLabel, "-d", dir)
 	}
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
@@ -53,23 +55,26 @@ func findTool(lookPath func(string) (string, error), name string) (string, error
 }
 
 // runTool runs a program of e2fsprogs on a disk. It passes the open file, because these programs give ? and =
-// in a path a meaning.
+// in a path a meaning. If out is nil, the standard output is part of the messages.
 func runTool(ctx context.Context, disk *os.File, out io.Writer, name string, args ...string) error {
 	path, err := findTool(exec.LookPath, name)
 	if err != nil {
 		return err
 	}
 	var said firstBytes
+	if out == nil {
+		out = &said
+	}
 	cmd := exec.CommandContext(ctx, path, append(args, "/dev/fd/3")...) //nolint:gosec // no argument comes from a guest, except numbers
 	cmd.Env, cmd.ExtraFiles, cmd.Stdout, cmd.Stderr = []string{"LC_ALL=C"}, []*os.File{disk}, out, &said
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		return fmt.Errorf("%s: %w", name, err)
 	} else if err != nil {
-		return &toolError{name, cmd.ProcessState.ExitCode(), said.String()}
+		return &toolError{name, cmd.ProcessState, said.String()}
 	}
 	// debugfs prints its version, then its errors, and exits with 0.
 	if _, errs, _ := strings.Cut(said.String(), "\n"); name == "debugfs" && errs != "" {
-		return &toolError{name, 0, errs}
+		return &toolError{name, cmd.ProcessState, errs}
 	}
 	return nil
 }
@@ -77,12 +82,21 @@ func runTool(ctx context.Context, disk *os.File, out io.Writer, name string, arg
 // toolError is the failure of a program that has run.
 type toolError struct {
 	name string
-	code int
+	end  *os.ProcessState
 	said string
 }
 
-func (e *toolError) Error() string {
-	return fmt.Sprintf("%s failed (exit code %d): %q", e.name, e.code, e.said)
+func (e *toolError) Error() string { return fmt.Sprintf("%s failed (%v): %q", e.name, e.end, e.said) }
+
+// byHost reports whether the program was interrupted from outside, or the host's disk is full. A sparse disk
+// needs room for the replay of its journal.
+func (e *toolError) byHost() bool {
+	const canceled = 32 // e2fsck catches SIGINT and SIGTERM
+	if status, _ := e.end.Sys().(syscall.WaitStatus); status.Signaled() {
+		return slices.Contains([]syscall.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGKILL, syscall.SIGTERM}, status.Signal())
+	}
+	said := strings.ToLower(e.said)
+	return e.end.ExitCode()&canceled != 0 || strings.Contains(said, "no space left on device") || strings.Contains(said, "quota exceeded")
 }
 
 // firstBytes keeps the beginning of a program's messages.

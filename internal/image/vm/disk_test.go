@@ -48,3 +48,32 @@ func TestExtractDiskCopiesOnlyPlainFilesThatFitTheDisk(t *testing.T) {
 		t.Errorf("no file system: got %v, want ErrDamaged", err)
 	}
 }
+
+// A disk that counts as damaged is left out of a recovery, although it may have commits that no other has.
+func TestFailuresOfTheHostAreNoDamage(t *testing.T) {
+	super := make([]byte, 2048)
+	super[1024+0x38], super[1024+0x39], super[1024+0xe0] = 0x53, 0xef, 8 // ext4, with a journal
+	disk := filepath.Join(t.TempDir(), "disk")
+	succeed(t, os.WriteFile(disk, super, 0o600))
+	for _, tc := range []struct {
+		e2fsck, debugfs string
+		damaged         bool
+	}{
+		{"echo 'Error writing block 7000 (No space left on device).'; exit 4", "", false},
+		{"echo 'Error writing block 7000 (Disk quota exceeded).'; exit 4", "", false},
+		{"exit 32", "", false}, // Ctrl-C in the server's terminal
+		{"kill -KILL $$", "", false},
+		{"", "kill -TERM $$", false},
+		{"echo 'Journal superblock is corrupt.'; exit 4", "", true},
+		{"", "ulimit -c 0; kill -SEGV $$", true},
+	} {
+		tools := t.TempDir()
+		t.Setenv("PATH", tools)
+		for name, script := range map[string]string{"e2fsck": tc.e2fsck, "debugfs": tc.debugfs} {
+			succeed(t, os.WriteFile(filepath.Join(tools, name), []byte("#!/bin/sh\n"+script+"\n"), 0o700)) //nolint:gosec // a program
+		}
+		if err := ExtractDisk(t.Context(), disk, t.TempDir(), "ledger"); err == nil || errors.Is(err, ErrDamaged) != tc.damaged {
+			t.Errorf("%+v: got %v", tc, err)
+		}
+	}
+}

@@ -107,11 +107,16 @@ func replayJournal(ctx context.Context, disk *os.File) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, toolTimeout)
 	defer cancel()
-	err := runTool(limited, disk, io.Discard, "e2fsck", "-p", "-E", "journal_only")
-	if failure, ran := errors.AsType[*toolError](err); ran && ctx.Err() == nil {
-		if failure.code == 1 { // errors were corrected
-			return nil
-		}
+	err := runTool(limited, disk, nil, "e2fsck", "-p", "-E", "journal_only")
+	if failure, ran := errors.AsType[*toolError](err); ran && failure.end.ExitCode() == 1 { // errors were corrected
+		return nil
+	}
+	return blame(ctx, limited, err)
+}
+
+// blame wraps the error of a program in ErrDamaged if the disk has caused it. limited is ctx with toolTimeout.
+func blame(ctx, limited context.Context, err error) error {
+	if failure, ran := errors.AsType[*toolError](err); ran && ctx.Err() == nil && (limited.Err() != nil || !failure.byHost()) {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	return err
@@ -143,10 +148,7 @@ func debugfs(ctx context.Context, disk *os.File, request string, out io.Writer, 
 	defer cancel()
 	w := &boundedWriter{to: out, left: most, stop: cancel}
 	err := runTool(limited, disk, w, "debugfs", "-R", request)
-	if _, ran := errors.AsType[*toolError](err); w.err == nil && ran && ctx.Err() == nil {
-		err = fmt.Errorf("%w: %w", ErrDamaged, err)
-	}
-	return most - w.left, cmp.Or(w.err, err)
+	return most - w.left, cmp.Or(w.err, blame(ctx, limited, err))
 }
 
 // boundedWriter stops a program at the first error, or when it writes too much.

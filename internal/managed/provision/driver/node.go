@@ -1,9 +1,13 @@
 package driver
 
 import (
+	"context"
+	"fmt"
 	"time"
 
 	"synod/internal/managed/provision/release"
+	"synod/internal/store/ledger"
+	"synod/internal/store/wholefile"
 )
 
 // Kind is the way in which a node starts.
@@ -59,6 +63,18 @@ func (j Join) Config() map[string]any {
 type History struct {
 	Node   int    // ordinal of the stopped node
 	Before uint64 // the running nodes have the ledger from this entry on
+}
+
+// Copy copies these files from the stopped node's ledger directory. Later files can differ after a recovery.
+func (h History) Copy(ctx context.Context, to, from string) error {
+	copied, err := wholefile.CopySome(ctx, to, from, func(name string) bool {
+		n, ok := ledger.ParseName(name)
+		return ok && n.Committed && !n.Recovery && !n.Ignored && uint64(n.End) < h.Before
+	})
+	if err == nil && copied == 0 {
+		err = fmt.Errorf("the disk has no ledger file before entry %d", h.Before)
+	}
+	return err
 }
 
 // Recover names the files from which a service is recovered: those of a stopped node, or a backup.

@@ -52,7 +52,7 @@ func (d *Driver) moveTo(subdir, network string, ordinal int) error {
 	if err != nil {
 		return fmt.Errorf("keep the files of node %d: %w", ordinal, err)
 	}
-	return errors.Join(syncDir(to), syncDir(dir), syncDir(filepath.Dir(home)))
+	return errors.Join(SyncDir(to), SyncDir(dir), SyncDir(filepath.Dir(home)))
 }
 
 // DropSetAside implements driver.Driver.

@@ -131,7 +131,7 @@ func (d *Driver) Furthest(ctx context.Context, network string) (driver.Disk, err
 	}
 	best, keep := backup.Furthest(ledgers)
 	if best < 0 {
-		return driver.Disk{}, driver.ErrNoLedger
+		return driver.Disk{}, d.noLedger(network, all)
 	}
 	for i, ordinal := range all {
 		if keep[i] {

@@ -64,15 +64,15 @@ func linkCommitted(to, from string) error {
 			return err
 		}
 	}
-	if err := syncDir(to); err != nil {
+	if err := SyncDir(to); err != nil {
 		return fmt.Errorf("sync %s: %w", filepath.Base(to), err)
 	}
 	return nil
 }
 
-// syncDir syncs a directory, so that its file names survive a power failure. The originals of
+// SyncDir syncs a directory, so that its file names survive a power failure. The originals of
 // linked files are removed later.
-func syncDir(name string) error {
+func SyncDir(name string) error {
 	dir, err := os.Open(name)
 	if err != nil {
 		return err

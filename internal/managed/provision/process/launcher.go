@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 
 	"synod/internal/managed/provision/driver"
-	"synod/internal/store/ledger"
 	"synod/internal/store/wholefile"
 )
 
@@ -25,8 +24,8 @@ type Launcher interface {
 	// Prepare returns the command of a node. One of its arguments must be l.ConfigFile.
 	Prepare(ctx context.Context, l Launch) (command []string, err error)
 	// Unpack puts the ledger, snapshots and sealed secrets of a node that has ended into its directory. It is
-	// safe to repeat. readable is false if they are damaged.
-	Unpack(ctx context.Context, home string) (readable bool, err error)
+	// safe to repeat. damage is "", or says why they cannot be read. Errors are those of this machine.
+	Unpack(ctx context.Context, home string) (damage string, err error)
 }
 
 // Launch is a node that has not started yet.
@@ -59,9 +58,9 @@ func (d *Driver) unpack(ctx context.Context, network string, ordinal int) error 
 	if _, runs := l.process(home); runs || l.err != nil {
 		return l.err
 	}
-	readable, err := d.o.Launcher.Unpack(ctx, home)
-	if err == nil && !readable { // the disk may have commits that no other has
-		err = writeFile(filepath.Join(home, unreadFile), nil)
+	damage, err := d.o.Launcher.Unpack(ctx, home)
+	if err == nil && damage != "" { // the disk may have commits that no other has
+		err = writeFile(filepath.Join(home, unreadFile), []byte(damage))
 	}
 	if err != nil {
 		return fmt.Errorf("read the disk of node %d: %w", ordinal, err)
@@ -69,8 +68,8 @@ func (d *Driver) unpack(ctx context.Context, network string, ordinal int) error 
 	return nil
 }
 
-// lend copies the earlier ledger files of a stopped node into the directory of a new one. Later files can differ
-// after a recovery. An attempt counts even if it fails, so that the attempts end.
+// lend copies the earlier ledger files of a stopped node into the directory of a new one. An attempt counts
+// even if it fails, so that the attempts end.
 func (d *Driver) lend(ctx context.Context, home, network string, h driver.History) error {
 	from, l, lent := d.home(network, h.Node), &look{}, 0
 	if l.json(filepath.Join(from, lentFile), &lent); l.err != nil {
@@ -79,14 +78,7 @@ func (d *Driver) lend(ctx context.Context, home, network string, h driver.Histor
 	if err := errors.Join(wholefile.WriteJSON(filepath.Join(from, lentFile), lent+1), d.unpack(ctx, network, h.Node)); err != nil {
 		return err
 	}
-	copied, err := wholefile.CopySome(ctx, filepath.Join(home, "ledger"), filepath.Join(from, "ledger"), func(name string) bool {
-		n, ok := ledger.ParseName(name)
-		return ok && n.Committed && !n.Recovery && !n.Ignored && uint64(n.End) < h.Before
-	})
-	if err == nil && copied == 0 {
-		err = fmt.Errorf("the disk of node %d has no ledger file before entry %d", h.Node, h.Before)
-	}
-	return err
+	return h.Copy(ctx, filepath.Join(home, "ledger"), filepath.Join(from, "ledger"))
 }
 
 // noteBoot keeps the time that a launcher needs from counting against the node.

@@ -57,8 +57,8 @@ func (d Driver) UnpackStopped(ctx context.Context, network string) error {
 type launcher struct {
 	settings Settings
 	binary   string
-	// unpacking lets one goroutine at a time read disks: backups run beside a network's worker.
-	unpacking sync.Mutex
+	// unpacking has the directories of the nodes whose disks are being read: backups run beside a network's worker.
+	unpacking sync.Map
 }
 
 // machineSpec is the content of machineFile.

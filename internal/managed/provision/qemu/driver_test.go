@@ -87,6 +87,18 @@ func (r *rig) file(ordinal, name string) string {
 	return filepath.Join(r.dir, "networks", "bank", "nodes", ordinal, name)
 }
 
+// putLedger gives a stopped machine a disk with these ledger files.
+func (r *rig) putLedger(ordinal string, names ...string) {
+	r.t.Helper()
+	written := filepath.Join(r.t.TempDir(), launch.LedgerDir)
+	succeed(r.t, os.Mkdir(written, 0o700))
+	for _, name := range names {
+		succeed(r.t, os.WriteFile(filepath.Join(written, name), []byte(name), 0o600))
+	}
+	succeed(r.t, os.Remove(r.file(ordinal, diskFile)))
+	succeed(r.t, vm.MakeDisk(r.t.Context(), r.file(ordinal, diskFile), filepath.Dir(written), vm.DiskMin))
+}
+
 func TestMachineBootsAndStopsAtThePowerButton(t *testing.T) {
 	r := newRig(t)
 	n := r.start(obedient)
@@ -123,13 +135,7 @@ func TestEndOfAMachineHasItsCause(t *testing.T) {
 func TestSpareGetsTheEarlierLedgerFilesOfAStoppedMachine(t *testing.T) {
 	r := newRig(t)
 	r.start("exit")
-	written := filepath.Join(t.TempDir(), launch.LedgerDir)
-	succeed(t, os.Mkdir(written, 0o700))
-	for _, name := range []string{"ledger_1-9.committed", "ledger_10-19.committed", "ledger_20"} {
-		succeed(t, os.WriteFile(filepath.Join(written, name), []byte(name), 0o600))
-	}
-	succeed(t, os.Remove(r.file("0", diskFile)))
-	succeed(t, vm.MakeDisk(t.Context(), r.file("0", diskFile), filepath.Dir(written), vm.DiskMin))
+	r.putLedger("0", "ledger_1-9.committed", "ledger_10-19.committed", "ledger_20")
 
 	r.spec.Join.History = &driver.History{Node: 0, Before: 10}
 	spare := r.start("exit")
@@ -155,5 +161,47 @@ func TestDamagedDiskIsKept(t *testing.T) {
 	succeed(t, r.Stop(t.Context(), "bank", 0, false))
 	if reason, _, err := r.KeptDisks(t.Context(), "bank", false); reason != model.ReasonNotRead {
 		t.Errorf("got %q (%v), want %s", reason, err, model.ReasonNotRead)
+	}
+}
+
+func TestRepairedDiskIsReadAgain(t *testing.T) {
+	r := newRig(t)
+	r.start("exit")
+	succeed(t, os.Truncate(r.file("0", diskFile), 1000))
+	_, err := r.Furthest(t.Context(), "bank")
+	wantError(t, err, "node 0: the data disk is damaged: it has no ext4 file system")
+	r.putLedger("0", "ledger_1")
+	succeed(t, r.UnpackStopped(t.Context(), "bank"))
+	_, err = os.Stat(r.file("0", "ledger/ledger_1"))
+	succeed(t, err)
+}
+
+// The usual cause is a full disk of the host, which other networks need too.
+func TestFailedUnpackingLeavesNoFiles(t *testing.T) {
+	r := newRig(t)
+	r.start("exit")
+	succeed(t, os.WriteFile(filepath.Join(r.dir, "debugfs"), []byte("no program"), 0o700)) //nolint:gosec // it has to be found
+	t.Setenv("PATH", r.dir)
+	_, err := r.Furthest(t.Context(), "bank")
+	wantError(t, err, "read the disk of node 0: debugfs")
+	for _, name := range []string{stageDir, unpackedFile, "unread"} {
+		if _, err := os.Stat(r.file("0", name)); err == nil {
+			t.Errorf("the file %s exists", name)
+		}
+	}
+}
+
+func TestDiskInUseHoldsUpNoOther(t *testing.T) {
+	r := newRig(t)
+	r.start("exit")
+	r.start("exit")
+	l := &launcher{}
+	l.unpacking.Store(r.file("0", ""), nil)
+	_, err := l.Unpack(t.Context(), r.file("1", ""))
+	succeed(t, err)
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := l.Unpack(ended, r.file("0", "")); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want that the wait for the disk ends", err)
 	}
 }
