@@ -12,7 +12,7 @@
 //
 // What it is not: it knows nothing of a node's configuration (package launch does), and restarts nothing.
 //
-// Goroutines: two for each running machine, which read its serial ports.
+// Goroutines: three for each running machine. Two read its serial ports, and one waits for its end.
 //
 // Reading order: machine.go, start.go, ports.go, disk.go, extract.go, probe.go.
 package vm

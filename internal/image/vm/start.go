@@ -8,8 +8,8 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"runtime"
 	"sync"
-	"syscall"
 )
 
 // Limits of a line of a serial port, in bytes. Longer lines arrive in pieces.
@@ -26,8 +26,6 @@ type Options struct {
 	// Status is called with each line of the second serial port: a launch.Status, if the guest is honest.
 	// The line is valid only during the call.
 	Status func(line []byte)
-	// Process has the attributes of QEMU's process; may be nil.
-	Process *syscall.SysProcAttr
 }
 
 // Running is a machine that was started.
@@ -36,16 +34,16 @@ type Running struct {
 
 	cmd     *exec.Cmd
 	monitor io.Writer
-	readers sync.WaitGroup
+	running sync.WaitGroup
 }
 
-// Start starts a machine. The caller must call Wait.
+// Start starts a machine. On Linux, it ends with this process. The caller must call Wait.
 func Start(m Machine, o Options) (*Running, error) {
 	args, err := m.Args()
 	if err != nil {
 		return nil, err
 	}
-	r := &Running{cmd: &exec.Cmd{Path: m.QEMU, Args: append([]string{m.QEMU}, args...), Stderr: o.Log, SysProcAttr: o.Process}}
+	r := &Running{cmd: &exec.Cmd{Path: m.QEMU, Args: append([]string{m.QEMU}, args...), Stderr: o.Log, SysProcAttr: endWithThread()}}
 	for _, port := range []struct {
 		lineMax int
 		take    func([]byte)
@@ -60,7 +58,7 @@ func Start(m Machine, o Options) (*Running, error) {
 		defer to.Close() //nolint:errcheck // QEMU has its own copy
 		r.cmd.ExtraFiles = append(r.cmd.ExtraFiles, to)
 		// Goroutine: ends when QEMU has ended, or did not start. Wait waits for it.
-		r.readers.Go(func() {
+		r.running.Go(func() {
 			readLines(from, port.lineMax, port.take)
 			_ = from.Close()
 		})
@@ -68,7 +66,15 @@ func Start(m Machine, o Options) (*Running, error) {
 	if r.monitor, err = r.cmd.StdinPipe(); err != nil {
 		return nil, err
 	}
-	if err := r.cmd.Start(); err != nil {
+	started := make(chan error, 1)
+	// Goroutine: keeps the thread that has started QEMU until QEMU has ended. Wait waits for it.
+	r.running.Go(func() {
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		started <- r.cmd.Start()
+		_ = r.cmd.Wait() // only the state matters
+	})
+	if err := <-started; err != nil {
 		return nil, fmt.Errorf("start QEMU: %w", err)
 	}
 	r.Process = r.cmd.Process
@@ -101,7 +107,6 @@ func (r *Running) PressPowerButton() error { return r.execute("system_powerdown"
 // Wait waits for the end of QEMU and of its output. QEMU's exit code is 0 whenever the guest has powered
 // off or reset: only the status lines say how the node ended.
 func (r *Running) Wait() *os.ProcessState {
-	_ = r.cmd.Wait() // only the state matters
-	r.readers.Wait()
+	r.running.Wait()
 	return r.cmd.ProcessState
 }

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -53,8 +52,7 @@ func run(home string) (code int, err error) {
 	if err != nil {
 		return 1, err
 	}
-	runtime.LockOSThread() // Pdeathsig is about the thread that starts QEMU
-	m, err := vm.Start(g.spec.Machine, vm.Options{Log: os.Stdout, Status: g.take, Process: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}})
+	m, err := vm.Start(g.spec.Machine, vm.Options{Log: os.Stdout, Status: g.take})
 	if err != nil {
 		return 1, err
 	}
@@ -74,7 +72,7 @@ func run(home string) (code int, err error) {
 			if !g.booted.Load() {
 				_ = m.Process.Kill()
 				<-ended
-				return 1, fmt.Errorf("the machine did not boot within %v", bootTimeout)
+				return 1, cmp.Or(g.err, fmt.Errorf("the machine did not boot within %v", bootTimeout))
 			}
 		case state := <-ended:
 			return g.end(state)

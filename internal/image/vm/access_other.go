@@ -1,7 +1,0 @@
-//go:build !linux
-
-package vm
-
-import "io/fs"
-
-func access(string) error { return fs.ErrNotExist }
