@@ -1,8 +1,10 @@
 package imagecmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -16,6 +18,7 @@ import (
 	"synod/internal/image/launch"
 	"synod/internal/image/pack"
 	"synod/internal/image/vm"
+	"synod/internal/store/wholefile"
 )
 
 // sizeMax is the size of the largest VHD, in GiB.
@@ -84,6 +87,8 @@ func newDataDisk(env *command.Env) *cobra.Command {
 		Short: "Make the data disk of a node",
 		Long: `Checks a launch document and a node's values, and puts both on a new ext4 disk,
 with the files that the values name. The node keeps its ledger there. Needs mke2fs.
+For the command Recover, it adds the directories ledger, snapshots and
+previously_sealed from beside these files.
 
 ` + formatsHelp,
 		Example: "  synod image disk data --launch launch.json --values values.json --size 1 --out data.raw",
@@ -108,7 +113,7 @@ with the files that the values name. The node keeps its ledger there. Needs mke2
 		if dir == "" {
 			dir = filepath.Dir(values)
 		}
-		files, err := readFiles(document, values, dir)
+		files, recovers, err := readFiles(document, values, dir)
 		if err != nil {
 			return err
 		}
@@ -121,6 +126,11 @@ with the files that the values name. The node keeps its ledger there. Needs mke2
 		root, raw := filepath.Join(temp, "root"), filepath.Join(temp, "disk")
 		for name, content := range files {
 			if err := command.WriteFile(filepath.Join(root, name), content); err != nil {
+				return err
+			}
+		}
+		if recovers {
+			if err := copyLedger(c.Context(), root, dir); err != nil {
 				return err
 			}
 		}
@@ -137,33 +147,48 @@ with the files that the values name. The node keeps its ledger there. Needs mke2
 }
 
 // readFiles returns the files of a data disk by their names, if the init would accept them.
-func readFiles(document, values, dir string) (_ map[string][]byte, err error) {
+func readFiles(document, values, dir string) (_ map[string][]byte, recovers bool, err error) {
 	files := map[string][]byte{}
 	if files[launch.DocumentFile], err = textfile.ReadBytes(document, launch.DocumentSizeMax); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	if files[launch.ValuesFile], err = textfile.ReadBytes(values, launch.ValuesSizeMax); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	node, err := launch.Merge(files[launch.DocumentFile], files[launch.ValuesFile], launch.Options{})
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	total := 0
 	for _, name := range node.Files {
 		content, err := textfile.ReadBytes(filepath.Join(dir, name), launch.FilesSizeMax)
 		if err != nil {
-			return nil, hint.Add(fmt.Errorf("a file that %s names: %w", values, err), "--files names the directory of these files")
+			return nil, false, hint.Add(fmt.Errorf("a file that %s names: %w", values, err), "--files names the directory of these files")
 		}
 		if total += len(content); total > launch.FilesSizeMax {
-			return nil, fmt.Errorf("the files that %s names have more than %d bytes together", values, launch.FilesSizeMax)
+			return nil, false, fmt.Errorf("the files that %s names have more than %d bytes together", values, launch.FilesSizeMax)
 		}
 		if err := leak.Check(name, content); err != nil { // the host can read the disk
-			return nil, err
+			return nil, false, err
 		}
 		files[name] = content
 	}
-	return files, nil
+	return files, node.Recovers, nil
+}
+
+// copyLedger copies the directories from which a node recovers a service.
+func copyLedger(ctx context.Context, to, from string) error {
+	if entries, err := os.ReadDir(filepath.Join(from, launch.LedgerDir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	} else if len(entries) == 0 {
+		return hint.Add(fmt.Errorf("the node is to recover a service, but %s has no ledger files", filepath.Join(from, launch.LedgerDir)), "copy them there, or name their parent directory with --files")
+	}
+	for _, name := range []string{launch.LedgerDir, launch.SnapshotsDir, launch.PreviouslySealedDir} {
+		if err := wholefile.CopyDir(ctx, filepath.Join(to, name), filepath.Join(from, name)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // diskFormat is the value of --format.

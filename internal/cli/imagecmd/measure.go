@@ -65,6 +65,9 @@ that sets MRCONFIGID to the host data. On Google, the host data is zero.`,
 			if text, err = textfile.ReadBytes(document, launch.DocumentSizeMax); err != nil {
 				return err
 			}
+			if err := launch.CheckDocument(text); err != nil {
+				return fmt.Errorf("no machine starts with %s: %w", document, err)
+			}
 		}
 		values, err := image.Measure(text, cpuTypes, cpus)
 		if err != nil {

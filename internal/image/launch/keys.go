@@ -86,6 +86,9 @@ var owners = map[string]owner{
 // pathKey matches the names of keys with paths. So a new one does not become the document's by default.
 var pathKey = regexp.MustCompile(`(^|_)(file|files|directory|directories|dir|path|location)$`)
 
+// NamesPath reports whether the name of a key is that of a key with paths.
+func NamesPath(key string) bool { return pathKey.MatchString(key) }
+
 // place is the path of a JSON value. It is a list, because keys can have dots.
 type place []string
 
@@ -133,10 +136,10 @@ func decode(text []byte, most int) (object, error) {
 	return root, nil
 }
 
-// encode writes keys in sorted order, so equal objects have equal bytes.
+// encode does not indent: a few kilobytes of nested lists would fill the machine's memory.
 func encode(o object) []byte {
-	text, _ := json.MarshalIndent(o, "", "  ") // cannot fail for decoded values
-	return append(text, '\n')
+	text, _ := json.Marshal(o) // cannot fail for decoded values
+	return text
 }
 
 // parent returns the object that has, or would have, the last key of a path with dots. It is nil

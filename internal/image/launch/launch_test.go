@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -100,6 +101,17 @@ func TestHostileValuesAreRefused(t *testing.T) {
 		if _, err := Merge(Default(), []byte("{"+joinCommand+","+more+"}"), Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.80s: %v, want %q", more, err, want)
 		}
+	}
+}
+
+func TestNestedValuesTakeLittleMemory(t *testing.T) {
+	nested := strings.Repeat("[", 9000) + strings.Repeat("]", 9000)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, err := Merge(Default(), []byte("{"+joinCommand+`, "node_certificate": {"subject_alt_names": `+nested+"}}"), Options{})
+	runtime.ReadMemStats(&after)
+	if took := (after.TotalAlloc - before.TotalAlloc) >> 20; err == nil || took > 32 {
+		t.Errorf("got %.80v after %d MiB, want a refusal within 32 MiB", err, took)
 	}
 }
 

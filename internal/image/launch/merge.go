@@ -27,6 +27,7 @@ type Node struct {
 	LogFormat string   // logging.format
 	Files     []string // names in the disk's root, sorted; Config expects copies in FilesDir
 	IP        *IP      // nil: DHCP
+	Recovers  bool     // from the ledger on the disk
 }
 
 // Merge makes a node's configuration from a launch document and the node's values. Both can be hostile.
@@ -59,8 +60,14 @@ func Merge(document, values []byte, o Options) (*Node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s do not make a valid configuration: %w", DocumentFile, ValuesFile, err)
 	}
-	n.LogFormat = c.Logging.Format
+	n.LogFormat, n.Recovers = c.Logging.Format, c.Command.Type == config.CommandRecover
 	return n, nil
+}
+
+// CheckDocument returns an error if no machine starts with a launch document.
+func CheckDocument(document []byte) error {
+	_, err := Merge(document, []byte(`{"command": {"type": "Join", "join": {"target_rpc_address": "192.0.2.1:8000"}}}`), Options{})
+	return errors.Unwrap(err) // the values are not the cause
 }
 
 // readDocument returns the document's part of the configuration.

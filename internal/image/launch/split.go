@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"encoding/json"
 	"fmt"
 
 	"synod/internal/node/config"
@@ -28,11 +29,17 @@ func Split(configuration []byte, logLevel string) (document, values []byte, err 
 	if logLevel == "" {
 		logLevel = "Info"
 	}
-	document, values = encode(object{"log_level": logLevel, "node": root}), encode(own)
+	document, values = indent(object{"log_level": logLevel, "node": root}), indent(own)
 	if _, err := Merge(document, values, Options{}); err != nil {
 		return nil, nil, err
 	}
 	return document, values, nil
+}
+
+// indent writes keys in sorted order, so equal objects have equal bytes.
+func indent(o object) []byte {
+	text, _ := json.MarshalIndent(o, "", "  ") // cannot fail for decoded values
+	return append(text, '\n')
 }
 
 // takeValues leaves the document's keys in o, and returns the node's values.
