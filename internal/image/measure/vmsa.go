@@ -24,6 +24,12 @@ var typeVersion = regexp.MustCompile(`-v[1-9]$`)
 // CPUTypes returns a name for each of QEMU's processor types with which machines on SEV-SNP are started.
 func CPUTypes() []string { return []string{"EPYC-Milan", "EPYC-Genoa", "EPYC-Turin", "EPYC-v4"} }
 
+// CheckCPUType returns an error unless SNP knows a processor type.
+func CheckCPUType(cpuType string) error {
+	_, err := cpuSignature(cpuType)
+	return err
+}
+
 func cpuSignature(cpuType string) (uint32, error) {
 	signature, ok := signatures[typeVersion.ReplaceAllString(cpuType, "")]
 	if !ok {

@@ -64,6 +64,10 @@ type Options struct {
 	// as backups. They add to the Manager's own handlers or replace them.
 	Handlers map[string]Handler
 
+	// MinimumTCB stands in where a release has no release.SNPMinimumTCB, as images have none. Without either, the
+	// operator sends no recovery share to hardware.
+	MinimumTCB string
+
 	// Roots are trusted for simulated hardware, in tests; see snp.Roots. No release sets them.
 	Roots snp.Roots
 

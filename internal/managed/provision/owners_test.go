@@ -64,7 +64,12 @@ func TestShareIsRecordedAndSentOnlyToItsOwner(t *testing.T) {
 	var sent atomic.Int32
 	node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, ":recover") {
-			sent.Add(1)
+			if sent.Add(1) > 1 {
+				w.Header().Set("content-type", "application/json")
+				w.WriteHeader(http.StatusForbidden)
+				_, _ = w.Write([]byte(`{"error":{"code":"ServiceNotWaitingForRecoveryShares","message":"It is open."}}`))
+				return
+			}
 		}
 		_ = json.NewEncoder(w).Encode(map[string]any{"previous_service_identity": service, "service_certificate": service, "encryptedShare": encrypted})
 	}))
@@ -99,5 +104,8 @@ func TestShareIsRecordedAndSentOnlyToItsOwner(t *testing.T) {
 	owners.refusal = nil
 	if err := w.submitShare(t.Context(), c); sent.Load() != 1 {
 		t.Errorf("got %v and %d shares at the owner's node, want 1", err, sent.Load())
+	}
+	if err := w.submitShare(t.Context(), c); err != nil || sent.Load() != 2 {
+		t.Errorf("a service that has opened meanwhile: got %v, want no error", err)
 	}
 }

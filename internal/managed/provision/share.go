@@ -3,9 +3,11 @@ package provision
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
+	"synod"
 	"synod/client"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
@@ -17,6 +19,14 @@ import (
 // submitShare decrypts and submits the operator's recovery share. That of a service on hardware
 // goes only to code that the network's release names.
 func (w *worker) submitShare(ctx context.Context, c *client.Client) error {
+	err := w.sendShare(ctx, c)
+	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Code == "ServiceNotWaitingForRecoveryShares" {
+		return nil // it has opened since it was observed
+	}
+	return err
+}
+
+func (w *worker) sendShare(ctx context.Context, c *client.Client) error {
 	service, err := w.recoveredService(ctx, c)
 	if err != nil {
 		return err
@@ -51,7 +61,11 @@ func (w *worker) submitShare(ctx context.Context, c *client.Client) error {
 	}
 	checked, err := w.checkRecovery(ctx, c, rel)
 	if err != nil {
-		return fmt.Errorf("the operator's share was not sent: %w; the policy file of release %s must name the nodes' code and minimum_tcb", err, rel)
+		advice := "the policy file of release " + rel + " must name the nodes' code and minimum_tcb"
+		if known, _ := w.m.o.Releases.Get(rel); known.Machine != nil {
+			advice = "nodes.machine.minimumTCB must name the host's CPUID and the oldest firmware that you trust"
+		}
+		return fmt.Errorf("the operator's share was not sent: %w; %s", err, advice)
 	}
 	sealed, err := checked.Seal(op.ID(), share)
 	if err != nil {
@@ -68,7 +82,7 @@ func (w *worker) checkRecovery(ctx context.Context, c *client.Client, rel string
 	if !ok {
 		return nil, fmt.Errorf("this server has no release %q", rel)
 	}
-	policy, err := known.Code().Policy()
+	policy, err := known.Code().OrMinimumTCB(w.m.o.MinimumTCB).Policy()
 	if err != nil {
 		return nil, err
 	}

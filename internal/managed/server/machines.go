@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"synod/internal/base/hint"
+	"synod/internal/image/pack"
 	"synod/internal/image/vm"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/process"
@@ -110,7 +111,7 @@ func (s *Server) openMachines(ctx context.Context, r *running, releases *release
 	if err != nil {
 		return nil, err
 	}
-	if _, err := qemu.OpenImage(s.Config.Nodes.Image); err != nil { // before the directory is tied to the driver
+	if _, err := pack.Load(s.Config.Nodes.Image); err != nil { // before the directory is tied to the driver
 		return nil, err
 	}
 	if err := wholefile.WriteJSON(s.path(machinesFile), settings.Template); err != nil {
@@ -134,6 +135,10 @@ func (s *Server) openMachines(ctx context.Context, r *running, releases *release
 func machineEvidence(s qemu.Settings) Finding {
 	if lack := s.NotConfidential(); lack != nil {
 		return warning(hint.Of(lack), "the machines are virtual, and prove nothing: %v", lack)
+	}
+	if s.MinimumTCB == "" {
+		return warning(`set nodes.machine.minimumTCB to the CPUID and the TCB version that synod selftest shows, such as "00a00f11 db18000000000004"`,
+			"the machines are confidential, on AMD SEV-SNP, but without a minimum for their firmware the operator sends them no recovery share")
 	}
 	return ok("the machines are confidential, on AMD SEV-SNP: %d CPUs of type %s", s.CPUs, s.CPUType)
 }
@@ -161,7 +166,7 @@ func (s *Server) checkMachines(h vm.Host) (found []Finding) {
 		add("sev-snp", nil, false, strings.TrimSpace(h.CPU))
 	}
 	if s.Config.Nodes.Image != "" {
-		_, err := qemu.OpenImage(s.Config.Nodes.Image)
+		_, err := pack.Load(s.Config.Nodes.Image)
 		add("image", err, true, s.Config.Nodes.Image)
 	}
 	if h.NoQEMU != nil || h.NoE2fsprogs != nil {

@@ -60,4 +60,9 @@ func TestDoctorFailsWithoutSEVSNPOnlyIfItIsDemanded(t *testing.T) {
 	want("kvm warning", "sev-snp warning", "sev-snp warning", "operator warning", "evidence warning")
 	s.Config.Nodes.Attestation = json.RawMessage("{}")
 	want("kvm failed", "sev-snp failed", "sev-snp failed", "machines failed")
+
+	host, s.Config.Operator.HandOff = vm.Host{MemoryBytes: 8 << 30, CPUType: "EPYC-Milan"}, ""
+	want("evidence warning")
+	s.Config.Nodes.Machine.MinimumTCB = "00a00f11 db18000000000004"
+	want()
 }

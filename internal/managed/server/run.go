@@ -240,7 +240,7 @@ func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, erro
 	options := provision.Options{
 		Store: r.store, Driver: nodes, Operator: operator, Releases: releases, Log: s.log,
 		EndpointBind: at.Bind, EndpointHost: at.Host, PortsFrom: portsFrom, PortsTo: portsTo,
-		Stores: stores, Scratch: s.path("scratch"),
+		Stores: stores, Scratch: s.path("scratch"), MinimumTCB: s.Config.Nodes.Machine.MinimumTCB,
 		IdentityURI: func(id model.NetworkID) string { return r.url + "/ledgerIdentity/" + id.Name },
 	}
 	if otlp := s.Config.Logs.OTLP; otlp.Endpoint != "" {

@@ -51,7 +51,9 @@ func (w *Watcher) ReadMembers(ctx context.Context, c *client.Client, o *plan.Obs
 	if err != nil {
 		return err
 	}
-	o.Service.ShareSent, o.Service.Resumes = recovery.Members[w.op.ID()], recovery.Resumed
+	// Sealed secrets can stand in for the shares. And a service that has opened meanwhile has forgotten them.
+	enough := recovery.NodeState == "ReadingPrivateLedger" || recovery.Status == string(tables.ServiceOpen)
+	o.Service.ShareSent, o.Service.Resumes = enough || recovery.Members[w.op.ID()], recovery.Resumed
 	return nil
 }
 

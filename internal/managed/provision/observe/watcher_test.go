@@ -164,3 +164,28 @@ func TestEmulatedNodeMayRespondSlowly(t *testing.T) {
 		}
 	}
 }
+
+func TestNoShareIsDueOnceTheServiceHasItsSecrets(t *testing.T) {
+	t.Parallel()
+	op, err := member.Load(member.Options{Dir: t.TempDir()}, time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for response, want := range map[string]bool{
+		`{"service_status":"WaitingForRecoveryShares","node_state":"PartOfPublicNetwork"}`:  false,
+		`{"service_status":"WaitingForRecoveryShares","node_state":"ReadingPrivateLedger"}`: true,
+		`{"service_status":"Open","node_state":"PartOfNetwork"}`:                            true,
+	} {
+		node := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(response)) }))
+		t.Cleanup(node.Close)
+		c, err := client.Dial(node.URL, client.WithServiceCertificate(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: node.Certificate().Raw})))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { c.Close() })
+		o := &plan.Observed{Service: plan.Service{Status: "WaitingForRecoveryShares"}}
+		if err := NewWatcher("bank", op).ReadMembers(t.Context(), c, o); err != nil || o.Service.ShareSent != want {
+			t.Errorf("%s: got %+v (%v), want ShareSent=%t", response, o.Service, err, want)
+		}
+	}
+}

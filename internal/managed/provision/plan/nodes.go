@@ -230,9 +230,13 @@ func (p *planner) planUpgrade(healthy []NodeView) bool {
 	case !p.o.TargetKnown:
 		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeReleaseUnknown, Message: fmt.Sprintf("this server has no release %q", p.o.Target)})
 	case p.o.Service.Allowed.HardwareOnly() && len(p.o.TargetCode[release.SNPHostData]) == 0:
+		lack := "was added without a policy file: add the binary under a new name with synod server releases add --policy"
+		if healthy[0].Platform != "" {
+			lack = "has virtual machines: start the server with SEV-SNP, and add the image under a new name"
+		}
 		p.add(Step{
 			Kind: StepFail, Ordinal: -1, Release: p.o.Target, Reason: model.CodeReleaseWithoutPolicy,
-			Message: fmt.Sprintf("the network's nodes prove their code on AMD SEV-SNP, but release %s was added without a policy file: add the binary under a new name with synod server releases add --policy", p.o.Target),
+			Message: fmt.Sprintf("the network's nodes prove their code on AMD SEV-SNP, but release %s %s", p.o.Target, lack),
 		})
 	case p.mayJoin():
 		p.start("Upgrade")

@@ -9,6 +9,7 @@ import (
 
 	"synod/internal/base/hint"
 	"synod/internal/image/launch"
+	"synod/internal/image/measure"
 	"synod/internal/image/vm"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/process"
@@ -23,6 +24,9 @@ type Config struct {
 	CPUType     string `json:"cpuType"`     // default: the host's on SEV-SNP, else all that QEMU offers
 	MemoryBytes int64  `json:"memoryBytes"` // default 1 GiB
 	DiskBytes   int64  `json:"diskBytes"`   // default 16 GiB; the file grows as it is used
+	// MinimumTCB is the oldest firmware of SEV-SNP that gets the operator's recovery share, as release.SNPMinimumTCB
+	// has it. It is no part of a release, so it can still be set after a disaster.
+	MinimumTCB string `json:"minimumTCB"`
 }
 
 // emulatedElection is the election timeout of emulated machines, which are many times slower.
@@ -68,10 +72,18 @@ func Choose(c Config, h vm.Host, o process.Options) (Settings, error) {
 		return s, fmt.Errorf("nodes.machine: %w", err)
 	case c.DiskBytes < vm.DiskMin:
 		return s, fmt.Errorf("nodes.machine.diskBytes is %d: use at least %d", c.DiskBytes, vm.DiskMin)
+	case o.Limits.MemoryBytes != 0 && o.Limits.MemoryBytes <= c.MemoryBytes:
+		return s, fmt.Errorf("nodes.memoryBytes is %d, so the kernel would kill a machine that uses its %d: raise it, or lower nodes.machine.memoryBytes", o.Limits.MemoryBytes, c.MemoryBytes)
 	case c.Accelerator == vm.KVM && h.NoKVM != nil:
 		return s, fmt.Errorf("nodes.machine.accelerator is kvm, but: %w", h.NoKVM)
 	case s.Demanded && !confidential:
 		return s, fmt.Errorf("nodes.attestation demands SEV-SNP, but: %w", s.NotConfidential())
+	}
+	if err := measure.CheckCPUType(s.CPUType); confidential && err != nil {
+		return s, fmt.Errorf("nodes.machine.cpuType: %w", err)
+	}
+	if _, err := (release.Code{}).OrMinimumTCB(c.MinimumTCB).Policy(); err != nil {
+		return s, fmt.Errorf(`nodes.machine.minimumTCB is %q, want a CPUID and a version, such as "00a00f11 db18000000000004": %w`, c.MinimumTCB, err)
 	}
 	document, err := s.document(o)
 	s.Template.Document = string(document)
@@ -111,6 +123,11 @@ func (s Settings) document(o process.Options) ([]byte, error) {
 		}
 		if attestation["require_hardware"] != true {
 			return nil, errors.New("nodes.attestation.require_hardware must be true for machines: remove the key")
+		}
+		for key := range attestation { // launch.Split would drop it
+			if launch.NamesPath(key) {
+				return nil, fmt.Errorf("nodes.attestation.%s names a path, and a machine reads no file of its host: remove the key", key)
+			}
 		}
 		config["attestation"] = attestation
 	}

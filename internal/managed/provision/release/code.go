@@ -89,6 +89,17 @@ func (c Code) Policy() (*attest.Policy, error) {
 	return &attest.Policy{SNP: p}, nil
 }
 
+// OrMinimumTCB returns c with a minimum version of firmware, unless c has its own or minimum is "".
+func (c Code) OrMinimumTCB(minimum string) Code {
+	if minimum == "" || len(c[SNPMinimumTCB]) > 0 {
+		return c
+	}
+	with := Code{}
+	maps.Copy(with, c)
+	with[SNPMinimumTCB] = []string{strings.ToLower(minimum)}
+	return with
+}
+
 // Has reports whether the policy c allows all code of a release.
 func (c Code) Has(release Code) bool {
 	for kind, list := range release {
