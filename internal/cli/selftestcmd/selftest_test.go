@@ -14,9 +14,12 @@ import (
 	"time"
 
 	"synod/internal/base/sha256hex"
+	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/attest/snp"
 	"synod/internal/image/measure"
+	"synod/internal/image/pack"
+	"synod/internal/image/pack/packtest"
 	"synod/internal/lab/fakesnp"
 	"synod/internal/node"
 	"synod/internal/node/config"
@@ -104,7 +107,10 @@ func TestSimulatedSNP(t *testing.T) {
 
 func TestSimulatedPlatformsWithoutSealing(t *testing.T) {
 	root := must(simulated.NewRoot())(t)
-	image := &measured{document: []byte("{}"), rtmr: [2][48]byte{{1}, {2}}, pcr: [3][32]byte{{4}, {9}, {11}}}
+	register := func(first string, size int) string { return first + strings.Repeat("00", size-1) }
+	image := &measured{document: []byte("{}"), values: &pack.Values{
+		RTMR1: register("01", 48), RTMR2: register("02", 48), PCR4: register("04", 32), PCR9: register("09", 32), PCR11: register("0b", 32),
+	}}
 	digest := measure.HostData(image.document)
 	td := func(change func(*simulated.TD)) platform {
 		guest := simulated.TD{RTMR: [4][48]byte{{7}, {1}, {2}, measure.RTMR3(image.document)}, Version: 5}
@@ -135,6 +141,48 @@ func TestSimulatedPlatformsWithoutSealing(t *testing.T) {
 			t.Errorf("got\n%swant %s", s.text(), c.want)
 		}
 	}
+}
+
+// Google's boot disk has another partition table than the image's own, and so another RTMR1.
+func TestImageIsKnownOnBothBootDisks(t *testing.T) {
+	image := standInImage(t)
+	v := image.values
+	for rtmr1, want := range map[string]bool{v.RTMR1: true, v.RTMR1Google: true, v.RTMR2: false} {
+		td := &attest.TDX{}
+		for i, value := range []string{rtmr1, v.RTMR2, v.RTMR3} {
+			td.RTMR[i+1] = [48]byte(must(hex.DecodeString(value))(t))
+		}
+		r := &report{Platform: attest.PlatformTDX, Warning: "zero host data"}
+		image.compare(r, &attest.Claims{Platform: attest.PlatformTDX, TDX: td})
+		if r.conclude(); r.Passed != want || (r.Warning == "") != want {
+			t.Errorf("got\n%swant passed=%t", r.text(), want)
+		}
+	}
+}
+
+func TestImageIsKnownOnSNPByItsCPUs(t *testing.T) {
+	image := standInImage(t)
+	sum := must(measure.SNP(image.File(pack.FirmwareFile), image.File(pack.KernelFile), image.File(pack.InitrdFile), image.CommandLine, "EPYC-Genoa", 2))(t)
+	for cpuType, want := range map[string]string{
+		"EPYC-Genoa": "passed on SNP", "EPYC-Milan": "failed: measurement: expected", "host": "failed: measurement: unknown processor", "": "failed: measurement: it depends",
+	} {
+		r := &report{Platform: attest.PlatformSNP}
+		image.cpuType, image.cpus = cpuType, 2
+		image.compare(r, &attest.Claims{Platform: attest.PlatformSNP, Measurement: sum[:], HostData: measure.HostData(image.document)})
+		if r.conclude(); !strings.HasPrefix(r.Verdict, want) {
+			t.Errorf("%q: got %s, want %s", cpuType, r.Verdict, want)
+		}
+	}
+}
+
+func standInImage(t *testing.T) *measured {
+	t.Helper()
+	parts := t.TempDir()
+	if err := packtest.Write(parts); err != nil {
+		t.Fatal(err)
+	}
+	image := must(pack.Build(pack.Options{Parts: parts, Node: filepath.Join(parts, "synod-node"), Out: t.TempDir(), OwnParts: true}))(t)
+	return must(loadImage(&options{image: image.Dir}))(t)
 }
 
 type platform interface {

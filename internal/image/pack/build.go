@@ -66,8 +66,12 @@ func Build(o Options) (*Image, error) {
 		return nil, err
 	}
 	// The manifest comes last: a directory without it is no image.
-	for _, name := range append(slices.Clone(fileNames), ManifestFile) {
+	names := append(slices.Clone(fileNames), ManifestFile)
+	for i, name := range names {
 		if err := os.WriteFile(image.Path(name), files[name], 0o644); err != nil { //nolint:gosec // an image is public
+			for _, written := range names[:i+1] {
+				_ = os.Remove(image.Path(written)) // so that the build can be repeated
+			}
 			return nil, err
 		}
 	}
@@ -82,8 +86,11 @@ func readProgram(path string) ([]byte, error) {
 		return nil, err
 	}
 	f, err := elf.NewFile(bytes.NewReader(content))
+	beyond := func(p *elf.Prog) bool { return p.Off+p.Filesz > uint64(len(content)) }
 	switch {
-	case err != nil, f.Type != elf.ET_EXEC && f.Type != elf.ET_DYN, f.OSABI != elf.ELFOSABI_NONE && f.OSABI != elf.ELFOSABI_LINUX:
+	case err != nil && bytes.HasPrefix(content, []byte(elf.ELFMAG)), err == nil && slices.ContainsFunc(f.Progs, beyond):
+		return nil, hint.Add(fmt.Errorf("%s is cut off or damaged", path), "copy or build it again")
+	case err != nil, f.Type != elf.ET_EXEC && f.Type != elf.ET_DYN, f.Entry == 0, f.OSABI != elf.ELFOSABI_NONE && f.OSABI != elf.ELFOSABI_LINUX:
 		return nil, hint.Add(fmt.Errorf("%s is not a program for Linux", path), advice)
 	case f.Machine != elf.EM_X86_64 || f.Class != elf.ELFCLASS64:
 		return nil, hint.Add(fmt.Errorf("%s is for %s, and the image is for x86-64", path, f.Machine), advice)

@@ -54,20 +54,6 @@ type Image struct {
 // Path returns the path of one of the image's files.
 func (i *Image) Path(name string) string { return filepath.Join(i.Dir, name) }
 
-// Open reads the manifest of an image, and checks the digests of the files. Load checks more.
-func Open(dir string) (*Image, error) {
-	image, err := readManifest(dir)
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range fileNames {
-		if _, err := image.read(name); err != nil {
-			return nil, err
-		}
-	}
-	return image, nil
-}
-
 func readManifest(dir string) (*Image, error) {
 	image := &Image{Dir: dir}
 	path := image.Path(ManifestFile)
@@ -103,7 +89,7 @@ type Contents struct {
 	files map[string][]byte
 }
 
-// Load is Open for those who do not trust the manifest. It also checks that the initrd has only
+// Load reads an image, and checks the digests of its files. It also checks that the initrd has only
 // the init and the named node, and that UKI and boot disk are made of the loose files and nothing else.
 func Load(dir string) (*Contents, error) {
 	image, err := readManifest(dir)
@@ -134,6 +120,9 @@ func Load(dir string) (*Contents, error) {
 	}
 	return &Contents{*image, files}, nil
 }
+
+// File returns the content of one of the image's files.
+func (c *Contents) File(name string) []byte { return c.files[name] }
 
 // packings returns the UKI and the boot disk of the loose files.
 func packings(files map[string][]byte, commandLine string) (uki, disk []byte, err error) {

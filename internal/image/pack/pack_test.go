@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -58,6 +59,10 @@ func TestLayoutStaysThatOfTheFormat(t *testing.T) {
 }
 
 func TestBuildRefusesWhatCannotRun(t *testing.T) {
+	program := packtest.Program(elf.EM_X86_64, elf.PT_LOAD, "a node")
+	library := bytes.Clone(program)
+	library[16] = byte(elf.ET_DYN)
+	clear(library[24:32]) // no entry point
 	for _, tt := range []struct {
 		file    string
 		content []byte
@@ -65,6 +70,9 @@ func TestBuildRefusesWhatCannotRun(t *testing.T) {
 	}{
 		{"synod-node", []byte("#!/bin/sh\n"), "not a program for Linux"},
 		{"synod-node", packtest.Program(elf.EM_AARCH64, elf.PT_LOAD, ""), "is for EM_AARCH64"},
+		{"synod-node", program[:len(program)-1], "is cut off"},
+		{"synod-node", program[:70], "is cut off"},
+		{"synod-node", library, "not a program for Linux"},
 		{InitFile, packtest.Program(elf.EM_X86_64, elf.PT_INTERP, ""), "linked dynamically"},
 		{KernelFile, nil, "not an EFI program"},
 		{StubFile, packtest.EFI(".text", "stub")[:1100], "cut off"},
@@ -80,6 +88,24 @@ func TestBuildRefusesWhatCannotRun(t *testing.T) {
 	o.OwnParts = false
 	if _, err := Build(o); !strings.Contains(hint.Of(err), "--own-parts") {
 		t.Errorf("parts that are not pinned: got %v, want a refusal", err)
+	}
+}
+
+func TestFailedBuildCanBeRepeated(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the limit of paths is Linux's")
+	}
+	// Only the first files have names that are short enough for this directory.
+	o, length := standIns(t), 4095-len("/"+KernelFile)
+	for len(o.Out) < length-200 {
+		o.Out += "/" + strings.Repeat("d", 100)
+	}
+	o.Out += "/" + strings.Repeat("d", length-len(o.Out)-1)
+	if _, err := Build(o); err == nil || !strings.Contains(err.Error(), FirmwareFile) {
+		t.Fatalf("got %v, want an error for %s", err, FirmwareFile)
+	}
+	if left, _ := os.ReadDir(o.Out); len(left) > 0 {
+		t.Errorf("got %v, want no files", left)
 	}
 }
 
@@ -100,7 +126,7 @@ func TestLoadRefusesChangesAlsoWithAFittingManifest(t *testing.T) {
 		changed[len(changed)-1] ^= 1
 		succeed(t, os.WriteFile(c.Path(name), changed, 0o600))
 		describe(c.Manifest)
-		_, err := Open(c.Dir)
+		_, err := Load(c.Dir)
 		refused(name, err)
 		m := c.Manifest
 		m.Files = maps.Clone(m.Files)

@@ -72,9 +72,9 @@ func Program(machine elf.Machine, segment elf.ProgType, content string) []byte {
 	return encode(
 		elf.Header64{
 			Ident: [16]byte{0x7f, 'E', 'L', 'F', 2, 1, 1}, Type: uint16(elf.ET_EXEC), Machine: uint16(machine), Version: 1,
-			Phoff: 64, Ehsize: 64, Phentsize: 56, Phnum: 1,
+			Entry: 120, Phoff: 64, Ehsize: 64, Phentsize: 56, Phnum: 1,
 		},
-		elf.Prog64{Type: uint32(segment)}, []byte(content)) //nolint:gosec // a constant of package elf
+		elf.Prog64{Type: uint32(segment), Off: 120, Filesz: uint64(len(content))}, []byte(content)) //nolint:gosec // a constant of package elf
 }
 
 // Firmware returns two pages with OVMF's tables. Its SEV metadata is at the beginning.

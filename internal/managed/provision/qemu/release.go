@@ -4,7 +4,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"os"
 
 	"synod/internal/base/sha256hex"
 	"synod/internal/image/launch"
@@ -13,35 +12,17 @@ import (
 	"synod/internal/managed/provision/release"
 )
 
-// OpenImage checks that a directory has an image that this server can run.
-func OpenImage(dir string) (*pack.Image, error) {
-	contents, err := pack.Load(dir)
-	if err != nil {
-		return nil, err
-	}
-	return &contents.Image, nil
-}
-
 // AddRelease copies what QEMU needs of the image in dir into a store. An empty name stands for the version and
 // a digest of image and template.
 func (t Template) AddRelease(store *release.Store, name, version, dir string) (release.Release, error) {
-	image, err := OpenImage(dir)
+	image, err := pack.Load(dir)
 	if err != nil {
 		return release.Release{}, err
 	}
 	files := map[string][]byte{launch.DocumentFile: []byte(t.Document)}
 	for _, file := range []string{pack.KernelFile, pack.InitrdFile, pack.FirmwareFile} {
-		if files[file], err = os.ReadFile(image.Path(file)); err != nil {
-			return release.Release{}, err
-		}
-		if sha256hex.Sum(files[file]) != image.Files[file] {
-			return release.Release{}, fmt.Errorf("%s changed while it was copied", image.Path(file))
-		}
+		files[file] = image.File(file)
 	}
-	return t.add(store, name, version, image.Manifest, files)
-}
-
-func (t Template) add(store *release.Store, name, version string, image pack.Manifest, files map[string][]byte) (release.Release, error) {
 	t.CommandLine = image.CommandLine
 	all, err := json.Marshal([]any{t, image.Files[pack.KernelFile], image.Files[pack.InitrdFile], image.Files[pack.FirmwareFile]})
 	if err != nil {
