@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,10 +18,13 @@ import (
 	"synod/internal/lab/refpage"
 )
 
+// outputGroup is not linked from each command, because nearly all have it.
+const outputGroup = "Output"
+
 // sharedFlags are described once. A command has them if it has the same flags as
 // the command of.
 var sharedFlags = []struct{ title, of, intro string }{
-	{"Output", "synod ledger ls", ""},
+	{outputGroup, "synod ledger ls", "All commands, except `" + strings.Join(slices.Sorted(maps.Keys(withoutFormat)), "`, `") + "`."},
 	{"Service", "synod user list", "Commands that send requests to a service."},
 	{"Managed service", "synod operation show", "Commands that send requests to a managed service."},
 	{"Network", "synod network show", "Commands that act on one network of a managed service."},
@@ -30,6 +35,9 @@ var sharedFlags = []struct{ title, of, intro string }{
 var explained = map[string]bool{"synod attest verify": true, "synod node": true, "synod proposal submit": true}
 
 var ownExitCodes = regexp.MustCompile(`Exit codes? \d.*?\.( |$)`)
+
+// usualExitCode matches the sentences that only repeat the table of exit codes.
+var usualExitCode = regexp.MustCompile(`^Exit code (\d): (it failed|verification failed|the proposal is submitted and needs votes of other members)\.$`)
 
 // TestReferenceMatchesTheCommandTree keeps docs/reference/cli.md equal to the command tree.
 func TestReferenceMatchesTheCommandTree(t *testing.T) {
@@ -145,7 +153,8 @@ func (p *commandPage) command(c *cobra.Command) {
 		case i == 0: // the short description
 		case !explained[name]:
 			for _, sentence := range ownExitCodes.FindAllString(prose(paragraph), -1) {
-				p.b.WriteString("\n" + strings.TrimSpace(sentence) + "\n")
+				sentence = usualExitCode.ReplaceAllString(strings.TrimSpace(sentence), "Can exit with [$1](#exit-codes).")
+				p.b.WriteString("\n" + sentence + "\n")
 			}
 		case strings.HasPrefix(paragraph, "  "):
 			p.b.WriteString("\n```\n" + paragraph + "\n```\n")
@@ -165,10 +174,12 @@ func (p *commandPage) command(c *cobra.Command) {
 // options writes the options of a command, and links to those that it shares.
 func (p *commandPage) options(c *cobra.Command) {
 	var own []*pflag.Flag
-	var repeated []string
+	var repeated, ofCCF []string
 	groups := map[string]bool{}
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if group := p.shared[flagKey(f)]; group != "" {
+		if f.Usage == "sandbox.sh: " { // it has no text of its own
+			ofCCF = append(ofCCF, refpage.Code(strings.ReplaceAll(flagName(f), ", ", "/")))
+		} else if group := p.shared[flagKey(f)]; group != "" {
 			groups[group] = true
 		} else if first := p.first[flagKey(f)]; first != "" {
 			repeated = append(repeated, "[`--"+f.Name+"`](#"+anchor(first)+")")
@@ -181,9 +192,12 @@ func (p *commandPage) options(c *cobra.Command) {
 		p.b.WriteString("\n")
 		p.flags(c, own)
 	}
+	if ofCCF != nil {
+		p.b.WriteString("\nFurther [options of CCF's sandbox.sh](../develop/javascript.md#scripts-for-ccfs-sandbox): " + strings.Join(ofCCF, ", ") + ".\n")
+	}
 	var links []string
 	for _, group := range sharedFlags {
-		if groups[group.title] {
+		if groups[group.title] && group.title != outputGroup {
 			links = append(links, "["+group.title+"](#"+anchor(group.title)+")")
 		}
 	}
@@ -198,19 +212,26 @@ func (p *commandPage) flags(c *cobra.Command, flags []*pflag.Flag) {
 		panic(err) // both trees have the same commands
 	}
 	for _, f := range flags {
-		name := "--" + f.Name
-		if f.Shorthand != "" {
-			name = "-" + f.Shorthand + ", " + name
-		}
+		name := flagName(f)
+		argument, usage := pflag.UnquoteUsage(f)
 		if kind := f.Value.Type(); strings.Contains(kind, "|") {
 			name += " " + kind
+		} else if usage != f.Usage && !strings.HasSuffix(kind, "Slice") { // the text names the argument
+			name += " " + strings.ToUpper(argument)
 		} else if kind != "bool" {
 			name += " " + argumentOf(kind)
 		}
 		_, variable, _ := strings.Cut(same.Flags().Lookup(f.Name).DefValue, "$")
-		meaning := strings.TrimSuffix(f.Usage, " ("+variable+")")
+		meaning := strings.TrimSuffix(usage, " ("+variable+")")
 		refpage.Item(&p.b, refpage.Code(name), prose(meaning), refpage.Code(defaultOf(f)), refpage.Code(variable))
 	}
+}
+
+func flagName(f *pflag.Flag) string {
+	if f.Shorthand != "" {
+		return "-" + f.Shorthand + ", --" + f.Name
+	}
+	return "--" + f.Name
 }
 
 func argumentOf(kind string) string {
@@ -219,6 +240,10 @@ func argumentOf(kind string) string {
 		return "TEXT"
 	case "stringSlice":
 		return "TEXT,…"
+	case "intSlice":
+		return "N,…"
+	case "hex":
+		return "HEX"
 	case "duration":
 		return "TIME"
 	default:
