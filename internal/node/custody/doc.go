@@ -40,7 +40,8 @@
 //
 // The packages that encrypt and decrypt entries get the ledger secrets from LedgerSecrets.
 // TestKeysStayInCustody keeps the functions that export a key or sign a digest out of the rest of a node.
-// docs/internals/decisions/015-key-custody.md has the reasons, and model/ a Spin model.
+// docs/internals/decisions/015-key-custody.md has the rules, reasons.md the reason for each check,
+// and model/ a Spin model.
 //
 // The package starts no goroutine. A Gate is safe for concurrent use once the replica runs.
 // Reading order: gate.go, proof.go, join.go, rekey.go, recover.go, then the rest.
