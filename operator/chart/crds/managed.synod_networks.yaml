@@ -161,7 +161,7 @@ spec:
                 type: string
               members:
                 description: |-
-                  Members are the first members of the consortium. Without any, the operator alone governs the
+                  Members are the first members of the consortium. Without any, the operator member alone governs the
                   network.
                 items:
                   description: Member is one of the first members.
@@ -1260,7 +1260,7 @@ spec:
                 type: object
               readers:
                 description: |-
-                  Readers is the number of further nodes that serve reads but never vote. The Service
+                  Readers is the number of read replicas: nodes that serve reads but never vote. The Service
                   NETWORK-readers leads to them.
                 format: int32
                 maximum: 16
@@ -1329,7 +1329,7 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - message: name one of backup (a Backup in this namespace), target
-                    and share (a folder of a backup store), and retained (a deleted
+                    and share (a directory of a backup store), and retained (a deleted
                     network whose disks are in this namespace)
                   rule: '(has(self.backup) ? 1 : 0) + (has(self.share) ? 1 : 0) +
                     (has(self.retained) ? 1 : 0) == 1'
@@ -1397,7 +1397,7 @@ spec:
               upgradeStrategy:
                 default: Supervised
                 description: |-
-                  UpgradeStrategy: with Supervised, the operator proposes to allow the new release and waits
+                  UpgradeStrategy: with Supervised, the operator member proposes to allow the new release and waits
                   for the votes of members. With Unsupervised, an upgrade fails unless they already allowed it.
                 enum:
                 - Supervised
@@ -1565,23 +1565,24 @@ spec:
                 format: int64
                 type: integer
               observedTime:
-                description: ObservedTime is when the operator wrote this status.
-                  It does so at least every five minutes.
+                description: ObservedTime is when the Kubernetes operator wrote this
+                  status. It does so at least every five minutes.
                 format: date-time
                 type: string
               primary:
                 description: Primary is the pod of the primary.
                 type: string
               readersEndpoint:
-                description: ReadersEndpoint is the host:port of the readers.
+                description: ReadersEndpoint is the host:port of the read replicas.
                 type: string
               ready:
                 description: Ready is the number of nodes that take part in consensus
-                  and answer.
+                  and respond.
                 format: int32
                 type: integer
               readyReaders:
-                description: ReadyReaders is the number of readers that serve clients.
+                description: ReadyReaders is the number of read replicas that serve
+                  clients.
                 format: int32
                 type: integer
               record:

@@ -39,7 +39,7 @@ spec:
       openAPIV3Schema:
         description: |-
           Operation is work on a network that takes time, such as an upgrade, a recovery or the
-          replacement of a node. The operator and the management API create operations; kubectl synod does
+          replacement of a node. The Kubernetes operator and the management API create operations; kubectl synod does
           too. Its name is the operation's ID.
         properties:
           apiVersion:
@@ -63,7 +63,7 @@ spec:
             description: OperationSpec says what to do.
             properties:
               cancel:
-                description: Cancel asks the operator to cancel the operation.
+                description: Cancel asks the Kubernetes operator to cancel the operation.
                 type: boolean
               input:
                 description: Input depends on the kind. It contains no secrets.

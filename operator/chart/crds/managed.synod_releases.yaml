@@ -26,7 +26,7 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: Release is a version of the program that nodes run, for all namespaces.
+        description: Release is a version of the binary that nodes run, for all namespaces.
         properties:
           apiVersion:
             description: |-
@@ -57,7 +57,7 @@ spec:
               architecture:
                 default: amd64
                 description: |-
-                  Architecture is the kind of processors that HostData is for. Nodes run only on machines with
+                  Architecture is the CPU architecture that HostData is for. Nodes run only on machines with
                   this value of the label kubernetes.io/arch.
                 enum:
                 - amd64
@@ -69,7 +69,7 @@ spec:
                 type: boolean
               hostData:
                 description: |-
-                  HostData is the SHA-256 of the program synod-node in the image, in hex: members allow nodes
+                  HostData is the SHA-256 of the binary synod-node in the image, in hex: members allow nodes
                   with it to join. The release's policy file names it.
                 pattern: ^[0-9a-f]{64}$
                 type: string
@@ -92,8 +92,10 @@ spec:
               rule: self.image == oldSelf.image && self.hostData == oldSelf.hostData
                 && self.architecture == oldSelf.architecture
             - message: 'the initdata of a release never changes: create another release'
-              rule: has(self.initdata) == has(oldSelf.initdata) && (!has(self.initdata) || self.initdata == oldSelf.initdata)
-            - message: 'initdata allows an image by its digest: write the image as NAME@sha256:DIGEST'
+              rule: has(self.initdata) == has(oldSelf.initdata) && (!has(self.initdata)
+                || self.initdata == oldSelf.initdata)
+            - message: 'initdata allows an image by its digest: write the image as
+                NAME@sha256:DIGEST'
               rule: '!has(self.initdata) || self.image.contains(''@sha256:'')'
         required:
         - spec
