@@ -1,10 +1,13 @@
 # shellcheck shell=bash disable=SC2154 # the script of each cloud sets inside and outside
-# What the scripts of all clouds share. Each defines `create NODE...`, which starts these nodes,
+# What the scripts of all clouds share. Each calls `stay_in`, and defines `create NODE...`, which starts these nodes,
 # and the arrays `outside` and `inside`: each node's host for clients, and for other nodes.
 set -euo pipefail
 
 client_port=8000
 node_port=8001
+tries=90
+pause=10 # seconds
+PATH=$PATH:/usr/sbin:/sbin # where synod finds mke2fs too
 
 fail() {
   echo "up.sh: $*" >&2
@@ -31,16 +34,23 @@ scripts=(actions.js validate.js resolve.js apply.js)
 work=$PWD/$NAME
 mkdir -p "$work"
 
+# stay_in PLACE refuses to continue what an earlier run has begun elsewhere.
+stay_in() {
+  place=$1
+  [ ! -e "$work/place" ] || [ "$(cat "$work/place")" = "$place" ] ||
+    fail "$work belongs to $(cat "$work/place"), not to $place: choose another NAME"
+}
+
 # write_policy SECTION [FLAG...] writes the policy with which the first node is verified: the user's, but
-# without virtual code, and with the constitution and the values of these flags.
+# without virtual code and what a new service cannot have, and with the constitution and the values of these flags.
 write_policy() {
   local section=$1 script flags=()
   shift
-  jq -e --arg s "$section" '.[$s]' "$POLICY" >/dev/null || fail "$POLICY has no section $section"
+  jq -e --arg s "$section" '.[$s]' "$POLICY" >/dev/null || fail "$POLICY must be JSON in UTF-8, with the section $section"
   for script in "${scripts[@]}"; do flags+=(--constitution "$CONSTITUTION/$script"); done
   synod attest policy "${flags[@]}" "$@" >"$work/computed.json"
   jq --slurpfile ours "$work/computed.json" '
-    del(.virtual) | .constitution = $ours[0].constitution
+    del(.virtual, .service_keys, .application) | .constitution = $ours[0].constitution
     | if $ours[0].snp then .snp.host_data = $ours[0].snp.host_data else . end' "$POLICY" >"$work/policy.json"
 }
 
@@ -78,40 +88,97 @@ write_values() {
       subject_alt_names: [[$outside, $inside] | unique[] | (if test("^[0-9.]+$") then "iPAddress:" else "dNSName:" end) + .]}}' >"$dir/values.json"
 }
 
+# write_disk FILE ARGUMENT... makes a disk, unless an earlier run has. A second one would have other bytes,
+# and Terraform would want to replace the disk that has the ledger.
+write_disk() {
+  [ ! -e "$work/$1" ] || return 0
+  rm -f "$work/unfinished"
+  synod image disk "${@:2}" --out "$work/unfinished"
+  mv "$work/unfinished" "$work/$1"
+}
+
 # write_disks NODE FORMAT SUFFIX makes the disk dataNODE, and with the first node the disk boot.
 write_disks() {
-  if [ "$1" = 0 ]; then
-    rm -f "$work/boot$3"
-    synod image disk boot "$IMAGE" --format "$2" --out "$work/boot$3"
-  fi
+  [ "$1" != 0 ] || write_disk "boot$3" boot "$IMAGE" --format "$2"
   write_values "$1" ""
-  rm -f "$work/data$1$3"
-  synod image disk data --launch "$IMAGE/launch.json" --values "$work/node$1/values.json" --size "${DISK_GIB:-16}" --format "$2" --out "$work/data$1$3"
+  write_disk "data$1$3" data --launch "$IMAGE/launch.json" --values "$work/node$1/values.json" --size "${DISK_GIB:-16}" --format "$2"
 }
 
 # get NODE PATH FLAG... waits until a node responds.
 get() {
-  curl --silent --show-error --fail --max-time 10 --retry 90 --retry-delay 10 --retry-all-errors "${@:3}" "https://${outside[$1]}:$client_port$2"
+  curl --silent --show-error --fail --max-time 10 --retry "$tries" --retry-delay "$pause" --retry-all-errors "${@:3}" "https://${outside[$1]}:$client_port$2"
+}
+
+# verify NODE CERTIFICATE
+verify() {
+  synod identity verify "https://${outside[$1]}:$client_port" --service-cert "$2" --policy "$work/policy.json"
+}
+
+# check_members CERTIFICATE compares the service's members with ours. No evidence covers a node's values, so
+# the host could have added a member of its own, who could then recover the ledger, or vote to hide that.
+check_members() {
+  local path key
+  for path in service/members service/info members/proposals; do
+    get 0 "/gov/$path?api-version=2024-07-01" --cacert "$1"
+  done >"$work/governance.json"
+  for key in "${members[@]}"; do
+    jq -n --rawfile cert "${key%_enc_pubk.pem}_cert.pem" --rawfile key "$key" '{certificate: $cert, publicEncryptionKey: $key, recoveryRole: "Participant"}'
+  done | jq -se --slurpfile got "$work/governance.json" '
+    def pem: (. // "") | gsub("[^A-Za-z0-9+/]"; "") | sub("^.*?BEGIN"; "");
+    def listed: map([(.certificate | pem), (.publicEncryptionKey | pem), .recoveryRole]) | sort;
+    listed == ($got[0].value | listed) and $got[0].nextLink == null and $got[2].value == []
+      and $got[1].recoveryCount == 0 and $got[1].configuration.recoveryThreshold == (length / 2 | floor + 1)' >/dev/null ||
+    fail "the first node has other members, another recovery threshold, or proposals: see $work/governance.json. Delete this node, and start again with another NAME"
+}
+
+# await_joins writes the IDs of the nodes that members must still trust to the file pending.
+await_joins() {
+  local try
+  for ((try = 0; try < tries; try++)); do
+    get 0 /node/network/nodes --cacert "$work/service_cert.pem" |
+      jq --arg one "${outside[1]}:$client_port" --arg two "${outside[2]}:$client_port" \
+        '[.nodes[] | select(.status != "Retired") | .at = .rpc_interfaces.main.published_address | select(.at == $one or .at == $two)]' >"$work/joined.json"
+    if jq -e 'unique_by(.at) | length == 2' "$work/joined.json" >/dev/null; then
+      jq -r 'group_by(.at)[] | select(all(.status == "Pending"))[].node_id' "$work/joined.json" >"$work/pending"
+      return
+    fi
+    sleep "$pause"
+  done
+  fail "the other nodes have not both asked to join: read their logs, and run this again"
 }
 
 # start_service starts the first node, verifies it, and lets the others join. Run again, it continues.
 start_service() {
+  local node
+  echo "$place" >"$work/place"
   if [ ! -e "$work/first-created" ]; then
     create 0
     touch "$work/first-created"
   fi
-  # Nothing authenticates this response. The certificate counts only once the evidence vouches for it.
-  get 0 /node/network --insecure | jq -je .service_certificate >"$work/unverified.pem"
-  synod identity verify "https://${outside[0]}:$client_port" --service-cert "$work/unverified.pem" --policy "$work/policy.json" ||
-    fail "the first node is not verified, so no other has started. If you trust the values above, add them to $POLICY and run this again"
-  mv "$work/unverified.pem" "$work/service_cert.pem"
+  if [ -e "$work/service_cert.pem" ]; then
+    verify 0 "$work/service_cert.pem"
+  else
+    # Nothing authenticates this response. The certificate counts only once the evidence vouches for it.
+    get 0 /node/network --insecure | jq -je .service_certificate >"$work/unverified.pem"
+    verify 0 "$work/unverified.pem" ||
+      fail "the first node is not verified, so no other has started. If you trust the values above, add them to $POLICY and run this again"
+    check_members "$work/unverified.pem"
+    mv "$work/unverified.pem" "$work/service_cert.pem"
+  fi
   if [ ! -e "$work/others-created" ]; then
     create 1 2
     touch "$work/others-created"
   fi
+  await_joins
+  if [ -s "$work/pending" ]; then
+    echo "The service is at https://${outside[0]}:$client_port, with $work/service_cert.pem. These nodes are Pending:"
+    cat "$work/pending"
+    echo "Members compare each ID with the node's log, and vote for transition_node_to_trusted (see deploy/README.md). Then run this again."
+    exit 6 # as synod does when votes are missing
+  fi
   for node in 1 2; do
     get "$node" /node/ready/gov --cacert "$work/service_cert.pem"
-    synod identity verify "https://${outside[$node]}:$client_port" --service-cert "$work/service_cert.pem" --policy "$work/policy.json"
+    verify "$node" "$work/service_cert.pem"
   done
   echo "Three nodes run. Members can now open the service at https://${outside[0]}:$client_port, with $work/service_cert.pem"
 }

@@ -3,6 +3,7 @@
 package deploy
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -31,10 +32,13 @@ func put(t *testing.T, name, text string) {
 }
 
 // script returns a function that runs a cloud's script in dir. No program that reaches a cloud is real.
-func script(t *testing.T, cloud, dir string) func() (string, error) {
+func script(t *testing.T, cloud, dir string) func(env ...string) (string, error) {
 	t.Helper()
 	if _, err := exec.LookPath("jq"); err != nil {
 		t.Skip("the scripts need jq")
+	}
+	for _, name := range []string{"common.sh", cloud + "/up.sh", "testdata/fake"} {
+		read(name) // or Go would keep a result after the file has changed
 	}
 	bin := t.TempDir()
 	for _, program := range []string{"az", "gcloud", "terraform", "docker", "curl", "mke2fs", "synod"} {
@@ -46,12 +50,13 @@ func script(t *testing.T, cloud, dir string) func() (string, error) {
 		put(t, filepath.Join(dir, name), name)
 	}
 	put(t, filepath.Join(dir, "policy.json"), `{"snp": {"minimum_tcb": []}, "tdx": {}, "azure_cvm": {}, "virtual": {}}`)
-	return func() (string, error) {
+	return func(env ...string) (string, error) {
 		cmd := exec.CommandContext(t.Context(), "bash", must(filepath.Abs(cloud+"/up.sh")))
 		cmd.Dir, cmd.Env = dir, []string{
 			"PATH=" + bin + ":" + os.Getenv("PATH"), "NAME=bank", "MEMBERS=.", "POLICY=policy.json", "IMAGE=.", "ARCHIVE=image.tar",
 			"CONSTITUTION=" + must(filepath.Abs("../constitutions/default")), "GROUP=g", "PROJECT=p", "ZONE=z-a", "CLIENTS=192.0.2.0/24", "DISK_GIB=1",
 		}
+		cmd.Env = append(cmd.Env, env...)
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
@@ -60,7 +65,11 @@ func script(t *testing.T, cloud, dir string) func() (string, error) {
 func TestNodesJoinOnlyAVerifiedService(t *testing.T) {
 	for cloud, template := range map[string]string{"azure-containers": "template.json", "azure-vms": "template.json", "google-tdx": "main.tf"} {
 		t.Run(cloud, func(t *testing.T) {
-			dir := t.TempDir()
+			t.Parallel()
+			dir := filepath.Join(t.TempDir(), `it's "a" $dir`)
+			if err := os.Mkdir(dir, 0o700); err != nil {
+				t.Fatal(err)
+			}
 			run, work := script(t, cloud, dir), filepath.Join(dir, "bank")
 			if out, err := run(); err == nil || !strings.Contains(out, "the first node is not verified") {
 				t.Fatalf("got %v, want a refusal:\n%s", err, out)
@@ -74,12 +83,23 @@ func TestNodesJoinOnlyAVerifiedService(t *testing.T) {
 
 			put(t, filepath.Join(dir, "trusted"), "")
 			put(t, filepath.Join(work, "node0", "unchanged"), "")
+			var exit *exec.ExitError
+			if out, err := run(); !errors.As(err, &exit) || exit.ExitCode() != 6 || !strings.Contains(out, "Pending:\nID\nID\n") {
+				t.Fatalf("got %v, want the code 6 and the nodes that need votes:\n%s", err, out)
+			}
+			put(t, filepath.Join(dir, "voted"), "")
 			if out, err := run(); err != nil {
 				t.Fatalf("%v:\n%s", err, out)
 			}
 			read(work, "node0", "unchanged") // the second run must not make the first node again
-			if n := strings.Count(read(dir, "calls"), "synod identity verify"); n != 4 {
-				t.Errorf("got %d verifications, want the refused one, and one for each node", n)
+			if n := strings.Count(read(dir, "calls"), "synod identity verify"); n != 5 {
+				t.Errorf("got %d verifications, want one of the first node in each run, and one of each other", n)
+			}
+			if n := strings.Count(read(dir, "calls"), "--insecure"); n != 2 {
+				t.Errorf("the service's certificate was fetched %d times, want no more once it is verified", n)
+			}
+			if out, err := run("GROUP=other", "ZONE=other"); err == nil || !strings.Contains(out, "choose another NAME") {
+				t.Errorf("in another place: got %v, want a refusal:\n%s", err, out)
 			}
 			if secret := must(filepath.Glob(work + "/node0/*privk*")); len(secret) > 0 {
 				t.Errorf("the node gets %v", secret)
@@ -88,6 +108,20 @@ func TestNodesJoinOnlyAVerifiedService(t *testing.T) {
 				checkNode(t, filepath.Join(work, fmt.Sprint("node", i)), i, read(cloud, template))
 			}
 		})
+	}
+}
+
+func TestASecondRunKeepsTheDisksThatTerraformKnows(t *testing.T) {
+	dir := t.TempDir()
+	run := script(t, "google-tdx", dir)
+	put(t, filepath.Join(dir, "quota"), "") // Terraform fails when it comes to the first node
+	for range 2 {
+		if out, err := run(); err == nil {
+			t.Fatalf("want Terraform's failure:\n%s", out)
+		}
+	}
+	if calls := read(dir, "calls"); strings.Count(calls, "synod image disk") != 2 || strings.Count(calls, " apply ") != 3 {
+		t.Errorf("want each disk once, the addresses once, and the node twice:\n%s", calls)
 	}
 }
 

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Starts three nodes on Azure's confidential container instances. See ../README.md.
-here=$(cd "$(dirname "$0")" && pwd)
+here=$(CDPATH= cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
 need GROUP ARCHIVE IMAGE -- az docker
+stay_in "containers in the group $GROUP"
 
 location=$(az group show --name "$GROUP" --query location --output tsv)
 outside=("$NAME-"{0,1,2}".$location.azurecontainer.io")
@@ -32,7 +33,7 @@ create() {
   az deployment group create --resource-group "$GROUP" --name "$NAME" --template-file "$here/template.json" --parameters "@$work/parameters.json" --output none
 }
 
-if [ ! -e "$work/policy.rego" ]; then
+if [ ! -e "$work/first-created" ]; then # until then, ARCHIVE and IMAGE can be corrected
   # confcom reads an archive only if it has the template's name of the image. Otherwise it asks the registry.
   loaded=$(docker load --input "$ARCHIVE" | sed -n 's/^Loaded image: //p' | grep -v -e '-arm64$')
   docker tag "$loaded" "$IMAGE"

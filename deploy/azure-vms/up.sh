@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Starts three nodes on Azure's confidential VMs. See ../README.md.
-here=$(cd "$(dirname "$0")" && pwd)
+here=$(CDPATH= cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
 need GROUP IMAGE CLIENTS -- az mke2fs
+stay_in "VMs in the group $GROUP"
 
 # deploy NODE... creates what all nodes share, and these nodes. It prints the template's outputs.
 deploy() {

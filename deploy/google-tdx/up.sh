@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Starts three nodes on Google's machines with Intel TDX. See ../README.md.
-here=$(cd "$(dirname "$0")" && pwd)
+here=$(CDPATH= cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
 need PROJECT ZONE IMAGE CLIENTS -- terraform mke2fs
+stay_in "the project $PROJECT in $ZONE"
 
 # apply COUNT has Terraform create what all nodes share, and the first COUNT nodes.
 apply() {

@@ -1,0 +1,43 @@
+//go:build linux && e2e && image
+
+package deploy
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// The stand-ins of the other tests say yes to everything. Here, nodes and synod are those of bin/.
+func TestScriptsStartARealService(t *testing.T) {
+	const foreign = "has other members, another recovery threshold, or proposals"
+	for name, c := range map[string]struct{ edit, want string }{
+		"honest host":            {".", "Three nodes run"},
+		"lower threshold":        {".command.start.service_configuration.recovery_threshold = 1", foreign},
+		"fewer members":          {".command.start.members |= .[:2]", foreign},
+		"another encryption key": {`.command.start.members[0].encryption_public_key_file = "member1_enc_pubk.pem"`, foreign},
+	} {
+		t.Run(name, func(t *testing.T) {
+			// The nodes end with the first process of their namespace.
+			cmd := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--net", "--pid", "--kill-child", //nolint:gosec // the test's own script
+				"bash", must(filepath.Abs("testdata/local.sh")))
+			cmd.Dir = filepath.Join(t.TempDir(), `it's "a" $dir`)
+			if err := os.Mkdir(cmd.Dir, 0o700); err != nil {
+				t.Fatal(err)
+			}
+			cmd.Env = []string{
+				"PATH=" + must(filepath.Abs("../bin")) + ":" + os.Getenv("PATH") + ":/usr/sbin:/sbin", "HOME=" + cmd.Dir, "HOST_EDIT=" + c.edit,
+				"NAME=bank", "MEMBERS=" + cmd.Dir, "POLICY=policy.json", "CONSTITUTION=" + must(filepath.Abs("../constitutions/default")),
+			}
+			out, err := cmd.CombinedOutput()
+			if err != nil || !strings.Contains(string(out), c.want) {
+				t.Fatalf("got %v, want %q:\n%s", err, c.want, out)
+			}
+			if others := must(filepath.Glob(cmd.Dir + "/bank/node[12]")); c.want == foreign && len(others) > 0 {
+				t.Errorf("%v have started", others)
+			}
+		})
+	}
+}
