@@ -168,9 +168,9 @@ image: build image-parts ## the measured image of bin/synod-node, into .cache/im
 	rm -rf .cache/image/synod
 	bin/synod image build --parts .cache/image/parts --out .cache/image/synod
 
-image-test: image ## that image in QEMU's emulation: boots, hostile disks, the TPM's registers, a managed network; STORIES=PATTERN selects some
+image-test: image ## that image in QEMU's emulation: boots, hostile disks, the TPM's registers, a managed network, the clouds' templates; STORIES=PATTERN selects some
 	tools/needs image
-	$(GO) test -tags e2e,image -vet=off -count=1 -timeout 60m -v -run '$(STORIES)' ./e2e/image
+	$(GO) test -tags e2e,image -vet=off -count=1 -timeout 60m -v -run '$(STORIES)' ./e2e/image ./deploy
 
 ccf-suites: build ## CCF's own suites on our binaries; needs CCF_TREE=<a checkout of CCF>
 	e2e/ccf/run
@@ -187,7 +187,7 @@ upgrade: build ## exchange the nodes of each release with those of bin/ and back
 release: image-parts ## all files of a release into OUT (dist); KEY=FILE signs them and tags the Go module, URL=ADDRESS is where users will find them
 	GOTOOLCHAIN=$(RELEASE_GO) $(GO) -C tools/release run ./cmd/release -out '$(OUT)' -key '$(KEY)' -url '$(URL)' $(RELEASE_FLAGS)
 
-release-test: needs build ## two releases in different directories have the same bytes; packages install, binaries and images run
+release-test: needs setup build ## two releases in different directories have the same bytes; packages install, binaries and images run
 	$(GO) -C tools/release test -tags e2e -vet=off -count=1 -timeout 20m -p 1 ./...
 
 generate: ## the JavaScript engine, translated to Go (under a second if up to date)
