@@ -22,7 +22,9 @@ type sysfsRegisters string
 
 const tdxDir sysfsRegisters = "/sys/devices/virtual/misc/tdx_guest/measurements/"
 
-func (dir sysfsRegisters) Read(name string) ([]byte, error) { return os.ReadFile(string(dir) + name) }
+func (dir sysfsRegisters) Read(name string) ([]byte, error) {
+	return os.ReadFile(string(dir) + name) //nolint:gosec // the init's own names of registers
+}
 
 func (dir sysfsRegisters) Extend(name string, digest [sha512.Size384]byte) error {
 	return writeSetting(string(dir)+name, string(digest[:]))
