@@ -1,11 +1,10 @@
 package launch
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/netip"
-
-	"synod/internal/base/textfile"
 )
 
 // IP is the key ip of the node's values. It replaces DHCP. All addresses are IPv4.
@@ -28,14 +27,19 @@ func readIP(v any) (*IP, error) {
 	if !ok {
 		return nil, errors.New("want an object with address, gateway, dns and mtu")
 	}
-	for _, key := range keysOf(o) { // encoding/json would ignore their case
-		if key != "address" && key != "gateway" && key != "dns" && key != "mtu" {
+	ip := &IP{}
+	fields := map[string]struct {
+		to      any
+		example string
+	}{"address": {&ip.Address, `"10.0.0.4/24"`}, "gateway": {&ip.Gateway, `"10.0.0.1"`}, "dns": {&ip.DNS, `["10.0.0.1"]`}, "mtu": {&ip.MTU, "1460"}}
+	for _, key := range keysOf(o) {
+		field, known := fields[key]
+		if !known {
 			return nil, fmt.Errorf("unknown key %s: want address, gateway, dns or mtu", place{key})
 		}
-	}
-	ip := &IP{}
-	if err := textfile.Unmarshal(encode(o), ip); err != nil {
-		return nil, err
+		if text := encode(o[key]); json.Unmarshal(text, field.to) != nil {
+			return nil, fmt.Errorf("%s is %.80s, want a value such as %s", key, text, field.example)
+		}
 	}
 	switch {
 	case !Usable(ip.Address.Addr()):

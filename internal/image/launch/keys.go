@@ -137,8 +137,8 @@ func decode(text []byte, most int) (object, error) {
 }
 
 // encode does not indent: a few kilobytes of nested lists would fill the machine's memory.
-func encode(o object) []byte {
-	text, _ := json.Marshal(o) // cannot fail for decoded values
+func encode(v any) []byte {
+	text, _ := json.Marshal(v) // cannot fail for decoded values
 	return text
 }
 

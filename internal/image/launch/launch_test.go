@@ -96,6 +96,8 @@ func TestHostileValuesAreRefused(t *testing.T) {
 		`"node_data_json_file": "launch.json"`:                     "in the disk's root",
 		`"ip": {"Address": "10.0.0.1/8"}`:                          "unknown key",
 		`"ip": {"address": "127.0.0.1/8"}`:                         "must be an IPv4 address",
+		`"ip": {"address": "10.0.0.4"}`:                            `address is "10.0.0.4", want a value such as "10.0.0.4/24"`,
+		`"ip": {"address": "10.0.0.4/8", "mtu": "1460"}`:           `mtu is "1460", want a value such as 1460`,
 		`"ip": "` + strings.Repeat("a", ValuesSizeMax) + `"`:       "more than",
 	} {
 		if _, err := Merge(Default(), []byte("{"+joinCommand+","+more+"}"), Options{}); err == nil || !strings.Contains(err.Error(), want) {
