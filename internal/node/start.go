@@ -45,7 +45,7 @@ func (n *Node) start() error {
 	if err := n.Platform.Find(); err != nil {
 		return err
 	}
-	if err := n.newIdentities(time.Now()); err != nil {
+	if err := n.newIdentities(time.Now().Add(-backdated)); err != nil {
 		return err
 	}
 	if err := n.openSnapshots(); err != nil {
@@ -259,10 +259,14 @@ func (n *Node) openSnapshots() error {
 	return nil
 }
 
+// backdated is how long before the start a node's first certificates become valid: other nodes and
+// clients check them at once, and their clocks may be slower.
+const backdated = 5 * time.Minute
+
 // newIdentities makes the node's keys and, for a new or recovered service, the service's
-// keys.
-func (n *Node) newIdentities(now time.Time) error {
-	if err := n.NewNodeIdentity(now); err != nil {
+// keys. Their certificates are valid from the given time.
+func (n *Node) newIdentities(from time.Time) error {
+	if err := n.NewNodeIdentity(from); err != nil {
 		return err
 	}
 	if n.Config.Command.Type == config.CommandJoin {
@@ -272,7 +276,7 @@ func (n *Node) newIdentities(now time.Time) error {
 		return n.recovery.UnsealService()
 	}
 	start := n.Config.Command.Start
-	request := identity.SelfSignedRequest{Subject: start.ServiceSubjectName, NotBefore: now, Days: int(start.InitialValidityDays)}
+	request := identity.SelfSignedRequest{Subject: start.ServiceSubjectName, NotBefore: from, Days: int(start.InitialValidityDays)}
 	if n.recovery.Previous != nil {
 		request.RawSubject, request.Days = n.recovery.Previous.Subject, int(n.Config.Command.Recover.InitialValidityDays)
 	}

@@ -50,7 +50,7 @@ func (a *attempt) clientCert(missing string) (*certificate, *refusal) {
 	if len(der) == 0 {
 		return nil, refuse("%s", missing)
 	}
-	if fromOtherSite(a.c.Request) {
+	if FromOtherSite(a.c.Request) {
 		return nil, refuse("A web page of another site sent this request with the user's certificate")
 	}
 	cert, err := a.cache.certificate(der)

@@ -6,7 +6,7 @@ import (
 	"synod/app"
 )
 
-// fromOtherSite reports whether a browser sends a changing request for a page of another
+// FromOtherSite reports whether a browser sends a changing request for a page of another
 // site, without asking the application first. The browser then presents its user's
 // certificate, although the user does not know about the request.
 //
@@ -14,7 +14,7 @@ import (
 // request-header"). For other content types, and for methods other than POST, the browser
 // first asks the application with OPTIONS. An application that responds to this request makes
 // its own decision.
-func fromOtherSite(r *app.Request) bool {
+func FromOtherSite(r *app.Request) bool {
 	if r.Method != "POST" {
 		return false
 	}

@@ -122,7 +122,7 @@ func (b *Base) UsePeerCertificate(pem string) error {
 }
 
 // NewNodeIdentity makes the node's keys and its first certificate.
-func (b *Base) NewNodeIdentity(now time.Time) error {
+func (b *Base) NewNodeIdentity(from time.Time) error {
 	var err error
 	if b.Gate, err = custody.New(identity.Curve(b.Config.NodeCertificate.CurveID), b.Service); err != nil {
 		return err
@@ -135,5 +135,5 @@ func (b *Base) NewNodeIdentity(now time.Time) error {
 		return fmt.Errorf("make the node's certificate request: %w", err)
 	}
 	b.ID = id
-	return b.RenewSelfSigned(now, int(b.Config.NodeCertificate.InitialValidityDays))
+	return b.RenewSelfSigned(from, int(b.Config.NodeCertificate.InitialValidityDays))
 }

@@ -15,6 +15,7 @@ import (
 	"synod/app"
 	"synod/internal/consensus"
 	"synod/internal/crypto/identity"
+	"synod/internal/node/auth"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
 	"synod/internal/store/tables"
@@ -40,7 +41,13 @@ func NewAdmission(b *core.Base, logStart func() synod.SeqNo, pending *PendingNod
 // the service is not open yet, trustsAtOnce says who need not wait. Unlike CCF, the
 // service's secrets are handed out only once the node's being Trusted is
 // committed: until then the node is told that it is Pending.
+//
+// The node is known by the key of its certificate. As in CCF, the dates are not checked: the node
+// chose them by its own clock, and asks again to catch up, also after they have passed.
 func (a *Admission) ServeJoin(c *app.Context) error {
+	if len(c.Request.ClientCert) == 0 || auth.FromOtherSite(c.Request) {
+		return synod.Errorf(401, synod.CodeInvalidAuthenticationInfo, "Only a node that presents its certificate may ask to join.")
+	}
 	var in joinRequest
 	if err := c.Decode(&in); err != nil {
 		return err
@@ -48,7 +55,7 @@ func (a *Admission) ServeJoin(c *app.Context) error {
 	if !slices.Contains(core.TakesPart, *a.Ready.State.Load()) {
 		return synod.Errorf(500, synod.CodeInternalError, "Target node should be part of network to accept new nodes.")
 	}
-	cert, err := x509.ParseCertificate(c.Caller.Cert)
+	cert, err := x509.ParseCertificate(c.Request.ClientCert)
 	if err != nil {
 		return synod.Errorf(400, synod.CodeInvalidInput, "The client's certificate cannot be read: %s", err)
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/net/transport"
@@ -61,7 +62,8 @@ func (j *Client) TLSConfig() *tls.Config {
 			invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
 			switch {
 			case ok && invalid.Reason == x509.Expired:
-				return err // until it is renewed
+				// Not ErrForeign: the node asks again until the certificate is valid.
+				return fmt.Errorf("%w: %s", err, hint.Certificate(err, time.Now(), "let members set new dates; a new service certificate also belongs in command.service_certificate_file"))
 			case err != nil:
 				return fmt.Errorf("%w: the target is not a node of the service whose certificate is in command.service_certificate_file (%s): %w",
 					ErrForeign, j.Config.Command.ServiceCertificateFile, err)

@@ -53,7 +53,7 @@ func (n *API) Endpoints() *app.App {
 	n.fileRoutes(a)
 
 	// Only nodes call these.
-	a.Post("/join", n.Admission.ServeJoin, app.AnyCert).Forward(app.ForwardNever).Hide()
+	a.Post("/join", n.Admission.ServeJoin, app.NoAuth).Forward(app.ForwardNever).Hide()
 	a.Post("/create", refuseCreate).Hide()
 	a.Post("/jwt_keys/refresh", refuseInternal).NoTx().Hide()
 	a.Post("/network/nodes/set_retired_committed", refuseInternal).NoTx().Hide()
