@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"synod/app"
 )
@@ -42,17 +43,28 @@ func (e *Engine) loads(ctx context.Context, source string, tx app.Tx, limits Lim
 			err = p.failed
 		}
 		if err != nil {
-			return asException(err)
+			return withLimit(asException(err), "compiling it", DefaultLimits().Execution)
 		}
 		run := &call{ctx: ctx, tx: tx, access: r.access, effects: &Effects{}, limits: limits, quiet: true}
 		// A top level that acts on the tables only in apply cannot be tried.
 		run.recording = r.access == GovReadWrite
 		err = e.exports(p, run, r.functions)
 		if err != nil && !(run.recording && errors.Is(err, errImpure)) {
-			return asException(err)
+			return withLimit(asException(err), "its top level", limits.Execution)
 		}
 	}
 	return nil
+}
+
+// withLimit adds to a timeout which limit ran out. A virtual machine can count as CPU time
+// how long it waits for its host, so there a good constitution can be too slow.
+func withLimit(err error, step string, limit time.Duration) error {
+	if !isTimeout(err) {
+		return err
+	}
+	return &Exception{Timeout: true, Reason: fmt.Sprintf(
+		"%s: %s took more than the limit of %v of CPU time: if the machine is busy or emulated, give it more CPU and try again; otherwise simplify the constitution",
+		reasonInterrupted, step, limit)}
 }
 
 // exports evaluates a program and looks for functions.

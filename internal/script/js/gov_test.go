@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -53,6 +54,16 @@ func TestValidateConstitutionChecksItsExports(t *testing.T) {
 				t.Fatalf("got %s, %v; want true or the exception %q", out, err, tc.want)
 			}
 		})
+	}
+}
+
+func TestConstitutionOnASlowMachineNamesTheLimit(t *testing.T) {
+	var seconds atomic.Int64
+	e := newEngineOn(t, Wasm2Go, Config{Now: func() time.Time { return time.Unix(seconds.Add(1), 0) }})
+	err := e.CheckConstitution(t.Context(), "for (let i = 0; i < 1e6; i++);"+goodConstitution, newFakeTx(), DefaultLimits())
+	const want = "InternalError: interrupted: its top level took more than the limit of 2.5s of CPU time: if the machine is busy or emulated"
+	if !isTimeout(err) || !strings.HasPrefix(err.Error(), want) {
+		t.Errorf("got %v, want a timeout that begins with %q", err, want)
 	}
 }
 
