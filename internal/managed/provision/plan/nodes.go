@@ -236,7 +236,7 @@ func (p *planner) planUpgrade(healthy []NodeView) bool {
 		}
 		p.add(Step{
 			Kind: StepFail, Ordinal: -1, Release: p.o.Target, Reason: model.CodeReleaseWithoutPolicy,
-			Message: fmt.Sprintf("the network's nodes prove their code on AMD SEV-SNP, but release %s %s", p.o.Target, lack),
+			Message: fmt.Sprintf("the network admits only nodes on confidential hardware, but release %s %s", p.o.Target, lack),
 		})
 	case p.mayJoin():
 		p.start("Upgrade")

@@ -22,6 +22,10 @@ const (
 	SNPMeasurement     = "snp_measurement"
 	SNPEndorsement     = "snp_uvm_endorsement" // "DID FEED SVN"
 	SNPMinimumTCB      = "snp_minimum_tcb"     // "CPUID VERSION", the version in 16 hex digits
+
+	// No release has these, and none replaces them. Members allow them for nodes of their own.
+	tdxHostData      = "tdx_host_data"
+	azureCVMHostData = "azure_cvm_host_data"
 )
 
 // removal has the action that removes code of a type, and its arguments. They are the first words of
@@ -52,6 +56,7 @@ func CodeOf(p *attest.Policy) Code {
 	c := Code{
 		VirtualHostData: p.Virtual.HostData, VirtualMeasurement: p.Virtual.Measurements,
 		SNPMeasurement: p.SNP.Measurements, SNPHostData: slices.Sorted(maps.Keys(p.SNP.HostData)), SNPMinimumTCB: slices.Sorted(maps.Keys(p.SNP.TCBVersions)),
+		tdxHostData: p.TDX.HostData, azureCVMHostData: p.AzureCVM.HostData,
 	}
 	for _, did := range slices.Sorted(maps.Keys(p.SNP.UVMEndorsements)) {
 		for _, feed := range slices.Sorted(maps.Keys(p.SNP.UVMEndorsements[did])) {
@@ -112,9 +117,10 @@ func (c Code) Has(release Code) bool {
 	return true
 }
 
-// HardwareOnly reports whether the policy c admits nodes on AMD SEV-SNP, and no virtual ones.
+// HardwareOnly reports whether the policy c admits nodes on confidential hardware, and no virtual ones.
 func (c Code) HardwareOnly() bool {
-	return len(c[SNPHostData]) > 0 && (len(c[VirtualHostData]) == 0 || len(c[VirtualMeasurement]) == 0)
+	hardware := len(c[SNPHostData])+len(c[tdxHostData])+len(c[azureCVMHostData]) > 0
+	return hardware && (len(c[VirtualHostData]) == 0 || len(c[VirtualMeasurement]) == 0)
 }
 
 // Without returns the code in the policy c that a release replaces. A minimum version of firmware

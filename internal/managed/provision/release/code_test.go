@@ -49,3 +49,22 @@ func TestCodeMatchesAPolicyThatMembersChanged(t *testing.T) {
 		t.Error(d)
 	}
 }
+
+// TestEachPlatformCountsAsHardware: the operator must not ask such a network to admit virtual nodes.
+func TestEachPlatformCountsAsHardware(t *testing.T) {
+	code := attest.CodePolicy{HostData: []string{"h"}, Measurements: []string{"m"}}
+	for name, p := range map[string]attest.Policy{
+		"SEV-SNP": {SNP: attest.SNPPolicy{HostData: map[string]string{"h": ""}}}, "TDX": {TDX: attest.TDXPolicy{CodePolicy: code}}, "Azure": {AzureCVM: code},
+	} {
+		if !CodeOf(&p).HardwareOnly() {
+			t.Errorf("%s alone is not hardware only", name)
+		}
+		if p.Virtual = code; CodeOf(&p).HardwareOnly() {
+			t.Errorf("%s with virtual nodes is hardware only", name)
+		}
+	}
+	// No release has code for these two, so none replaces what members have allowed.
+	if got := CodeOf(&attest.Policy{TDX: attest.TDXPolicy{CodePolicy: code}, AzureCVM: code}).Without(Code{SNPHostData: {"new"}}); len(got) != 0 {
+		t.Errorf("a release replaces %v", got)
+	}
+}
