@@ -14,6 +14,18 @@
 // firmware, and the host data is the quote's digest of all registers. Azure's firmware has to be
 // trusted to run the TPM.
 //
+// Evidence of the format AZURE_CVM_SEV_SNP_v2 is a JSON object of at most 64 KB. It has exactly these
+// members, with bytes in base64:
+//
+//	hclReport             the TPM's NV index with the SEV-SNP report and the runtime claims
+//	tpmQuote              TPMS_ATTEST
+//	tpmSignature          TPMT_SIGNATURE
+//	reportData            64 bytes
+//	pcrs                  an object with "2", "4", "9", "11", "12", "13" and "14", 32 bytes each
+//	launchDocumentSha256  32 bytes
+//
+// Version 1 lacks the last two. The endorsements are the chip's certificates, as on SEV-SNP.
+//
 // All input is untrusted, and its size is limited. The package starts no goroutine, and its
 // functions are safe for concurrent use.
 //

@@ -36,8 +36,9 @@ type Claims struct {
 	Firmware          [48]byte
 	PCR4, PCR9, PCR11 [sha256.Size]byte
 	// TPMPersisted is the claim tpm-persisted, or set if there is none. Whoever can decrypt the
-	// machine's stored state then has the TPM's key. Without it, newer firmware may still store
-	// that state, under a key from the chip.
+	// machine's stored state then has the TPM's key. False proves little, so no policy
+	// demands it: the claim means only that the firmware asks Azure for the key of that state.
+	// Otherwise it may still store the state, under a key from the chip (openvmm: tpm_persisted).
 	TPMPersisted bool
 }
 

@@ -11,6 +11,11 @@
 // the three links are checked, the result says so, and no policy accepts the quote. Sources: Intel
 // TDX DCAP Quoting Library API, appendix 3; Intel's SGX-TDX-DCAP-QuoteVerificationLibrary.
 //
+// A node's endorsements are that collateral: "TDX", the byte 1, and five parts, each after its length
+// in 4 bytes, little-endian. The parts are the responses with tcbInfo and enclaveIdentity (JSON), the
+// certificate of their signer, and the revocation lists of the PCK's issuer and of the root (DER).
+// None may be empty. Endorsements have at most 256 KB, and a quote 64 KB.
+//
 // All input is untrusted, and its size is limited. The package starts no goroutine, and its
 // functions are safe for concurrent use.
 //
