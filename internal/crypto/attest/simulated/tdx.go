@@ -135,6 +135,8 @@ type TD struct {
 	Debug bool
 	// Version is that of the quote: 4, which is also the default, or 5 with a report of TDX 1.5.
 	Version int
+	// Extended adds the extension of TDX 1.5 (body type 4) to a quote of version 5.
+	Extended bool
 }
 
 // Quote returns a signed quote.
@@ -163,7 +165,11 @@ func (c *TDXCPU) EditedQuote(td TD, data [64]byte, edit func(body, enclave []byt
 	case 0, 4:
 	case 5:
 		header[0] = 5
-		header, body = le.AppendUint32(le.AppendUint16(header, 3), 648), slices.Concat(body, body[:16], make([]byte, 48))
+		kind, size := uint16(3), uint32(648)
+		if td.Extended {
+			kind, size = 4, 885
+		}
+		header, body = le.AppendUint32(le.AppendUint16(header, kind), size), slices.Concat(body, body[:16], make([]byte, size-600))
 	default:
 		return nil, fmt.Errorf("a simulated quote has version 4 or 5, not %d", td.Version)
 	}

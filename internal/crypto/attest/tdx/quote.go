@@ -18,8 +18,9 @@ const (
 	teeTDX      = 0x81
 	intelVendor = "939a7233f79c4ca9940a0db3957f0607"
 
-	bodyTDX10 = 2
-	bodyTDX15 = 3
+	bodyTDX10    = 2
+	bodyTDX15    = 3
+	bodyExtended = 4
 
 	certificationChain   = 5
 	certificationEnclave = 6
@@ -29,6 +30,7 @@ const (
 const (
 	body10Size    = 584
 	body15Size    = 648
+	extendedSize  = 885
 	enclaveSize   = 384
 	signatureSize = 64 // r and s; a public key has as many
 )
@@ -46,7 +48,8 @@ type quote struct {
 	chain            []byte // PEM
 }
 
-// body is the guest's report, of TDX 1.0 or 1.5.
+// body is the guest's report: of TDX 1.0, of 1.5, or the extended one of 1.5. Each begins like the
+// one before (Intel: sgx_quote_5.h).
 type body []byte
 
 func (b body) moduleSigner() []byte     { return b[64:112] }
@@ -57,13 +60,17 @@ func (b body) configID() [48]byte       { return [48]byte(b[184:]) }
 func (b body) rtmr(i int) [48]byte      { return [48]byte(b[328+48*i:]) }
 func (b body) reportData() [64]byte     { return [64]byte(b[520:]) }
 
-// serviceTD is empty in reports of TDX 1.0.
-func (b body) serviceTD() []byte { return b[min(600, len(b)):] }
+// These are empty in reports that end before them. Between the last two is a random ID of the guest.
+func (b body) serviceTD() []byte         { return b.part(600, body15Size) }
+func (b body) vmID() []byte              { return b.part(body15Size, 649) }
+func (b body) devicesAndHistory() []byte { return b.part(681, extendedSize) }
+
+func (b body) part(from, to int) []byte { return b[min(from, len(b)):min(to, len(b))] }
 
 // versions returns TEE_TCB_SVN of the guest's start. In TDX 1.5, the present one follows: the host
 // can update the TDX module while guests run.
 func (b body) versions() [][16]byte {
-	if len(b) == body15Size {
+	if len(b) >= body15Size {
 		return [][16]byte{[16]byte(b), [16]byte(b[body10Size:])}
 	}
 	return [][16]byte{[16]byte(b)}
@@ -129,7 +136,9 @@ func parseQuote(b []byte) (*quote, error) {
 	size := uint32(body10Size)
 	if q.version == 5 {
 		kind := r.u16()
-		if size = r.u32(); (kind != bodyTDX10 || size != body10Size) && (kind != bodyTDX15 || size != body15Size) {
+		size = r.u32()
+		known := kind == bodyTDX10 && size == body10Size || kind == bodyTDX15 && size == body15Size || kind == bodyExtended && size == extendedSize
+		if !known {
 			return nil, fmt.Errorf("the quote has a body of type %d with %d bytes, only reports of TDX 1.0 and 1.5 are supported", kind, size)
 		}
 	}
@@ -174,6 +183,10 @@ func (b body) check() error {
 		return errors.New("the guest's attributes allow migration, so another guest can receive its memory")
 	case attributes&attributesServiceTD != 0 || !zero(b.serviceTD()):
 		return errors.New("a service TD is bound to the guest, so another guest can read and change its settings")
+	case !zero(b.vmID()):
+		return errors.New("the guest is nested in a partitioned TD, so the software above it can read its memory")
+	case !zero(b.devicesAndHistory()): // Intel's quoting enclave leaves these zero
+		return errors.New("the guest has devices or the history of a service TD in its report: start it without them")
 	case attributes&^attributesHarmless != 0:
 		return fmt.Errorf("the guest's attributes have the unknown bits %#x: start the guest without them", attributes&^attributesHarmless)
 	case !zero(b.moduleSigner()) || !zero(b.moduleAttributes()):

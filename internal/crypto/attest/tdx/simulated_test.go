@@ -35,6 +35,7 @@ func trusting() attest.Verifier { return attest.Verifier{SNP: snp.Verifier{Roots
 // machine is a simulated one with what differs from a good one.
 type machine struct {
 	version       int
+	extended      bool
 	body, enclave map[int]byte
 	says          simulated.Collateral
 	from, to      string // in the collateral, before it is signed
@@ -43,7 +44,7 @@ type machine struct {
 
 func (m machine) evidence() attest.Quote {
 	td := guest
-	td.Version = m.version
+	td.Version, td.Extended = m.version, m.extended
 	quote := must(cpu().EditedQuote(td, [64]byte{7}, func(body, enclave []byte) {
 		for at, b := range m.body {
 			body[at] = b
@@ -101,6 +102,14 @@ var machines = map[string]machine{
 	"unknown attribute":        {body: map[int]byte{124: 1}, want: "the unknown bits 0x100000000"},
 	"harmless attributes":      {body: map[int]byte{123: 0xd8, 127: 0x80}},
 	"service TD":               {version: 5, body: map[int]byte{647: 1}, want: "a service TD is bound"},
+
+	"extended":               {version: 5, extended: true},
+	"extended, with an ID":   {version: 5, extended: true, body: map[int]byte{649: 1, 680: 1}},
+	"extended, lowered":      {version: 5, extended: true, body: map[int]byte{584: 5}, want: "the TDX module (TDX_01, version 5) has the TCB status OutOfDate"},
+	"extended, service TD":   {version: 5, extended: true, body: map[int]byte{647: 1}, want: "a service TD is bound"},
+	"extended, partitioned":  {version: 5, extended: true, body: map[int]byte{648: 1}, want: "nested in a partitioned TD"},
+	"extended, with devices": {version: 5, extended: true, body: map[int]byte{681: 1}, want: "has devices or the history of a service TD"},
+	"extended, with history": {version: 5, extended: true, body: map[int]byte{884: 1}, want: "has devices or the history of a service TD"},
 }
 
 func TestOnlyGoodMachinesAreUpToDate(t *testing.T) {
