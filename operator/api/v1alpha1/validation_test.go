@@ -52,6 +52,8 @@ func check(t *testing.T, what string, err error, refused string) {
 
 const (
 	long = "a123456789-123456789-123456789-123456789"
+	// pinned is the spec of a release that may have initdata.
+	pinned = "image: a@sha256:00, hostData: a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0a0"
 )
 
 func TestInvalidResourcesAreRefused(t *testing.T) {
@@ -98,6 +100,8 @@ func TestInvalidResourcesAreRefused(t *testing.T) {
 			{"r1", "image: synod-node, hostData: " + strings.Repeat("a1", 32), ""},
 			{"r2", "image: synod-node, hostData: abc", "should match"},
 			{"r3", "initdata: x, image: synod-node, hostData: " + strings.Repeat("a1", 32), "NAME@sha256:DIGEST"},
+			{"r4", "initdata: x, " + pinned, ""},
+			{"r5", "initdata: " + strings.Repeat("x", 65537) + ", " + pinned, "Too long"},
 		},
 	} {
 		namespace := apiserver.Namespace(t, c)
@@ -146,9 +150,12 @@ func TestForbiddenChangesAreRefused(t *testing.T) {
 		{"ScheduledBackup", "network: bank, schedule: '0 3 * * *'", nil, []change{{"schedule", "network: bank, schedule: '0 4 * * *', suspend: true", ""}}},
 		{"Operation", "network: bank, kind: renew", nil, []change{{"kind", "network: bank, kind: backup", "cancel it (spec.cancel)"}, {"cancel", "network: bank, kind: renew, cancel: true", ""}}},
 		{"Operation", "network: bank, kind: renew, cancel: true", nil, []change{{"continue", "network: bank, kind: renew", "cannot be continued"}}},
-		{"Release", "initdata: x, image: a@sha256:00, hostData: " + strings.Repeat("a0", 32), nil, []change{
-			{"initdata", "initdata: z, image: a@sha256:00, hostData: " + strings.Repeat("a0", 32), "never changes"},
+		{"Release", "initdata: x, " + pinned, nil, []change{
+			{"current", "current: true, initdata: x, " + pinned, ""},
+			{"other initdata", "initdata: z, " + pinned, "the initdata of a release never changes"},
+			{"no initdata", pinned, "the initdata of a release never changes"},
 		}},
+		{"Release", pinned, nil, []change{{"late initdata", "initdata: x, " + pinned, "the initdata of a release never changes"}}},
 		{"Release", "image: a, hostData: " + strings.Repeat("a0", 32), nil, []change{
 			{"current", "current: true, image: a, hostData: " + strings.Repeat("a0", 32), ""}, {"image", "image: b, hostData: " + strings.Repeat("a0", 32), "a release never changes"},
 		}},

@@ -138,8 +138,10 @@ func (d *Driver) task(k key, n *v1alpha1.Network, node *disk, name string, args 
 		c.TerminationMessagePolicy = corev1.TerminationMessageReadFile
 	}
 	if confidential(n) {
-		giveInitdata(p, encodeInitdata(taskInitdata))
-		runAsRoot(p) // as the nodes, whose files it reads
+		runAsRoot(p)             // as the nodes, whose files it reads
+		if node.Initdata != "" { // Kata refuses a pod with an annotation that its configuration does not enable
+			giveInitdata(p, encodeInitdata(taskInitdata))
+		}
 	}
 	return p
 }

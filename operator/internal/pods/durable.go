@@ -149,6 +149,13 @@ func (d *Driver) stepCheck(ctx context.Context, k key, n *v1alpha1.Network) (res
 	}
 	pod := &corev1.Pod{}
 	if err := d.o.Client.Get(ctx, k.object(claim.Name+task), pod); apierrors.IsNotFound(err) {
+		release, err := findRelease(ctx, d.o.Client, n.Spec.Release)
+		if err != nil {
+			return "", "", err
+		}
+		if release != nil {
+			scratch.Initdata = encodeInitdata(release.Spec.Initdata)
+		}
 		pod = d.task(k, n, scratch, task, command, dataDir)
 		pod.Name = claim.Name + task
 		delete(pod.Labels, v1alpha1.LabelOrdinal)

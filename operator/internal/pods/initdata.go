@@ -19,9 +19,9 @@ import (
 // digest becomes the host data.
 const annotationInitdata = "io.katacontainers.config.hypervisor.cc_init_data"
 
-// taskInitdata is for the pods that work on disks. They handle only files that the host has anyway, so
-// their policy refuses nothing that they need. It exists so that they never have a node's host data,
-// and also start in a guest that refuses everything by default. Members must never allow its digest.
+// taskInitdata is for the pods that work on the disks of nodes with initdata. They handle only files that the host
+// has anyway, so their policy refuses nothing. It exists so that they never have a node's host data, and also
+// start in a guest that refuses everything by default. Members must never allow its digest.
 const taskInitdata = `version = "0.1.0"
 algorithm = "sha256"
 

@@ -40,7 +40,7 @@ func TestOnlyNodesGetTheInitdataOfTheirRelease(t *testing.T) {
 		name, release, own, node, task string
 		attested, warned               bool
 	}{
-		{name: "none", attested: true, task: taskInitdata, warned: true},
+		{name: "none", attested: true, warned: true}, // its runtime may refuse the annotation
 		{name: "of the release", attested: true, release: "r\n", node: "r\n", task: taskInitdata},
 		{name: "of the user", attested: true, release: "r\n", own: "u", node: "u", task: "u"},
 		{name: "virtual", release: "r\n"},
@@ -105,5 +105,28 @@ func TestTheReleasesPolicyNamesWhatANodesPodHas(t *testing.T) {
 	}
 	if v := p.Spec.Volumes[1]; v.ConfigMap != nil || v.Projected.Sources[0].ConfigMap.Name != p.Name {
 		t.Errorf("got %v, want the node's ConfigMap as a projected volume", v)
+	}
+}
+
+func TestTheCheckOfDisksGetsInitdataOnlyWithARelease(t *testing.T) {
+	for document, want := range map[string]string{"": "", "r\n": taskInitdata} {
+		b, k, n := newBench(t), key{"money", "bank"}, bank()
+		release := &v1alpha1.Release{Spec: v1alpha1.ReleaseSpec{Image: "a@sha256:00", HostData: strings.Repeat("a0", 32), Initdata: document}}
+		release.Name = "confidential"
+		if err := b.Client.Create(t.Context(), release); err != nil {
+			t.Fatal(err)
+		}
+		useKata(&n.Spec)
+		n.Spec.Release, n.Spec.Pod.Attestation = release.Name, &runtime.RawExtension{Raw: []byte(`{}`)}
+		if _, _, err := b.stepCheck(t.Context(), k, n); err != nil {
+			t.Fatal(err)
+		}
+		p := &corev1.Pod{}
+		if err := b.Client.Get(t.Context(), k.object(k.name+suffixCheck+taskWrite), p); err != nil {
+			t.Fatal(err)
+		}
+		if got := initdataOn(t, p); got != want {
+			t.Errorf("with the release's initdata %q, the pod has %q, want %q", document, got, want)
+		}
 	}
 }

@@ -20,17 +20,9 @@ type Releases struct {
 // Get returns a release by its name, or the release of new networks if the name is empty.
 func (r Releases) Get(name string) (release.Release, bool) {
 	ctx := context.Background() // the cache responds at once
-	var all v1alpha1.ReleaseList
-	if err := r.Client.List(ctx, &all); err != nil {
+	found, err := findRelease(ctx, r.Client, name)
+	if err != nil {
 		r.Log.ErrorContext(ctx, "failed to read releases", "err", err.Error())
-		return release.Release{}, false
-	}
-	var found *v1alpha1.Release
-	for i := range all.Items {
-		one := &all.Items[i]
-		if one.Name == name || name == "" && one.Spec.Current && (found == nil || found.CreationTimestamp.Before(&one.CreationTimestamp)) {
-			found = one
-		}
 	}
 	if found == nil {
 		return release.Release{}, false
@@ -43,4 +35,19 @@ func (r Releases) Get(name string) (release.Release, bool) {
 		}
 	}
 	return result, true
+}
+
+// findRelease returns the resource of the release that Get means, nil if there is none.
+func findRelease(ctx context.Context, c client.Reader, name string) (found *v1alpha1.Release, err error) {
+	var all v1alpha1.ReleaseList
+	if err := c.List(ctx, &all); err != nil {
+		return nil, err
+	}
+	for i := range all.Items {
+		one := &all.Items[i]
+		if one.Name == name || name == "" && one.Spec.Current && (found == nil || found.CreationTimestamp.Before(&one.CreationTimestamp)) {
+			found = one
+		}
+	}
+	return found, nil
 }

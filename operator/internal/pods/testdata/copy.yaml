@@ -1,7 +1,6 @@
 metadata:
   annotations:
     cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
-    io.katacontainers.config.hypervisor.cc_init_data: H4sIAAAAAAAA/yzOMUvEQBDF8X4+xSMW6cIpaCGksLlSxFZEhuy4O966E3cmJ/ftJWr75/HjnaW7WsOM4TBdT4eBuGbrGuVzb1745vZuIHpJHPxKw2pVl8vUJduAGeM40hWO1rFackThwGLrBdwSunBCUj/5hEc5SwfXat+Ioo5iHthRaAPjw7ThH6eVlxNnAWdp8fZXiZK881YDDzvyLF+bePiRtWrLT78b3M+Ivgntt34CAAD//6TMdK/aAAAA
     karpenter.sh/do-not-disrupt: "true"
     managed.synod/pinned: "true"
     managed.synod/settings: 3e82888592b7743c
