@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,9 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod"
 	"synod/internal/managed/backup"
-	"synod/internal/store/ledger"
+	"synod/internal/managed/provision/driver"
 	"synod/internal/store/wholefile"
 	"synod/operator/internal/pods"
 )
@@ -28,7 +26,7 @@ func newDiskCommands() []*cobra.Command {
 		Args: cobra.ExactArgs(2), Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if before != 0 {
-				return copyBefore(cmd.Context(), filepath.Join(args[1], pods.LedgerDir), filepath.Join(args[0], pods.LedgerDir), synod.SeqNo(before))
+				return driver.History{Before: before}.Copy(cmd.Context(), filepath.Join(args[1], pods.LedgerDir), filepath.Join(args[0], pods.LedgerDir))
 			}
 			dirs := map[string]string{pods.LedgerDir: pods.LedgerDir, pods.SnapshotsDir: pods.SnapshotsDir}
 			if sealed {
@@ -123,22 +121,6 @@ func openTarget(target string) (backup.Store, error) {
 		return nil, err
 	}
 	return backup.Policy{S3: true}.Open(address)
-}
-
-// copyBefore copies the committed ledger files with entries before the given one. The others are newer
-// on the nodes that have them, and can differ after a recovery.
-func copyBefore(ctx context.Context, to, from string, before synod.SeqNo) error {
-	copied, err := wholefile.CopySome(ctx, to, from, func(name string) bool {
-		n, ok := ledger.ParseName(name)
-		return ok && n.Committed && !n.Recovery && !n.Ignored && n.End < before
-	})
-	if err != nil {
-		return err
-	}
-	if copied == 0 {
-		return fmt.Errorf("the disk has no ledger file before entry %d", before)
-	}
-	return nil
 }
 
 // reach writes how far the ledger on a disk goes, and whose it is.

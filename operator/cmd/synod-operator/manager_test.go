@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/fake"
 
+	"synod/internal/managed/provision/driver"
 	"synod/operator/internal/pods"
 )
 
@@ -69,13 +70,13 @@ func TestCopyTakesOnlyMissingCommittedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := copyBefore(t.Context(), to, from, 31); err != nil {
+	if err := (driver.History{Before: 31}).Copy(t.Context(), to, from); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := filepath.Glob(to + "/*"); err != nil || len(got) != 2 || filepath.Base(got[1]) != "ledger_21-30.committed" {
 		t.Errorf("got %q, %v, want two files, the last ledger_21-30.committed", got, err)
 	}
-	if err := copyBefore(t.Context(), t.TempDir(), from, 20); err == nil {
+	if err := (driver.History{Before: 20}).Copy(t.Context(), t.TempDir(), from); err == nil {
 		t.Error("nothing to copy is no error")
 	}
 }
