@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/constitutions"
+	"synod/internal/base/glob"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/script/conlint"
@@ -67,7 +68,7 @@ func shippedConstitution(name string) ([]conlint.File, error) {
 // constitutionDir is a directory's files in the order in which the default
 // constitution's are joined.
 func constitutionDir(cmd *cobra.Command, dir string) ([]conlint.File, error) {
-	found, err := filepath.Glob(filepath.Join(dir, "*.js"))
+	found, err := glob.In(dir, "*.js")
 	if err != nil || len(found) == 0 {
 		return nil, command.Usagef(cmd, "directory has no *.js file: %s", dir)
 	}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"synod/internal/base/glob"
 	"synod/internal/managed/azure"
 	"synod/internal/managed/model"
 	"synod/internal/managed/telemetry"
@@ -52,7 +53,7 @@ func (r *running) logs(ctx context.Context, n model.Network, query url.Values) (
 
 // logFiles returns the newest log file of each node of a network, by ordinal.
 func (r *running) logFiles(network string) (map[int]string, error) {
-	names, err := filepath.Glob(filepath.Join(filepath.Dir(r.driver.LogFile(network, 0)), "*.log"))
+	names, err := glob.In(filepath.Dir(r.driver.LogFile(network, 0)), "*.log")
 	if err != nil {
 		return nil, err
 	}

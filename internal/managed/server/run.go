@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"golang.org/x/net/netutil"
 
 	"synod/client"
+	"synod/internal/base/glob"
 	"synod/internal/base/hint"
 	"synod/internal/base/redact"
 	"synod/internal/base/textfile"
@@ -411,7 +411,7 @@ func (s *Server) clear(ctx context.Context, r *running) error {
 	for _, name := range []string{"networks", "releases", "operator", "backups", "scratch", "metrics", "tables"} {
 		err = errors.Join(err, os.RemoveAll(s.path(name)))
 	}
-	files, globErr := filepath.Glob(s.path("*"))
+	files, globErr := glob.In(s.Data, "*")
 	for _, f := range files {
 		err = errors.Join(err, os.Remove(f))
 	}

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"synod/internal/base/glob"
 	"synod/internal/managed/provision/driver"
 )
 
@@ -98,7 +99,7 @@ const goneLogsMax = 32
 
 // dropOldLogs removes the logs of the oldest removed nodes, beyond goneLogsMax.
 func (d *Driver) dropOldLogs(network string) error {
-	files, err := filepath.Glob(filepath.Join(filepath.Dir(d.LogFile(network, 0)), "*.log*"))
+	files, err := glob.In(filepath.Dir(d.LogFile(network, 0)), "*.log*")
 	if err != nil {
 		return err
 	}

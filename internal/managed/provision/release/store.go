@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"synod/internal/base/glob"
 	"synod/internal/base/sha256hex"
 	"synod/internal/managed/model"
 	"synod/internal/store/wholefile"
@@ -42,7 +43,7 @@ func Open(dir string) (*Store, error) {
 		return nil, fmt.Errorf("directory of releases: %w", err)
 	}
 	r := &Store{dir: dir, all: map[string]Release{}}
-	files, err := filepath.Glob(filepath.Join(dir, "*", releaseFile))
+	files, err := glob.In(dir, "*/"+releaseFile)
 	if err != nil {
 		return nil, fmt.Errorf("list releases: %w", err)
 	}
@@ -175,7 +176,7 @@ func (r *Store) Get(name string) (Release, bool) {
 func (r *Store) List() []Release {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	files, err := filepath.Glob(filepath.Join(r.dir, "*", releaseFile))
+	files, err := glob.In(r.dir, "*/"+releaseFile)
 	if err != nil {
 		panic(err) // the pattern is ours
 	}
