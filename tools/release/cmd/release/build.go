@@ -172,9 +172,6 @@ func (b *builder) share(ctx context.Context, s stage.Stage) error {
 	if err := write(filepath.Join(share, "doc", "THIRD-PARTY-LICENSES.txt"), notices(others)); err != nil {
 		return err
 	}
-	if err := addDeploy(s); err != nil {
-		return err
-	}
 	return document(s)
 }
 
@@ -186,6 +183,9 @@ func document(s stage.Stage) error {
 		if err := copyTree(dir, filepath.Join(s.Dir, filepath.FromSlash(dir)), pages); err != nil {
 			return err
 		}
+	}
+	if err := addDeploy(s); err != nil {
+		return err
 	}
 	for to, from := range map[string]string{
 		"README.md": "README.md", "ARCHITECTURE.md": "ARCHITECTURE.md", "CHANGELOG.md": "CHANGELOG.md",

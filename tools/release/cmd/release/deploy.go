@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"path/filepath"
 
 	"synod/tools/release/stage"
@@ -8,5 +9,9 @@ import (
 
 // addDeploy adds the templates and scripts for clouds, without their tests.
 func addDeploy(s stage.Stage) error {
-	return copyTree("deploy", filepath.Join(s.Dir, "deploy"), only(".md", ".sh", ".json", ".tf"))
+	to := filepath.Join(s.Dir, "deploy")
+	if err := copyTree("deploy", to, only(".md", ".sh", ".json", ".tf")); err != nil {
+		return err
+	}
+	return os.RemoveAll(filepath.Join(to, "testdata"))
 }
