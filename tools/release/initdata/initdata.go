@@ -17,8 +17,8 @@ import (
 //go:embed policy.rego
 var rules string
 
-// Policy returns the agent's policy for a node's image with one of these digests.
-func Policy(digests ...v1.Hash) string {
+// policy returns the agent's policy for a node's image with one of these digests.
+func policy(digests ...v1.Hash) string {
 	quoted := make([]string, len(digests))
 	for i, d := range digests {
 		quoted[i] = strconv.Quote(d.String())
@@ -45,7 +45,7 @@ func Document(archive string) ([]byte, error) {
 		if p.Platform != nil && p.Platform.Architecture == "amd64" {
 			// With sha256, the host data is the whole digest, and members can store the document beside it.
 			const form = "version = \"0.1.0\"\nalgorithm = \"sha256\"\n\n[data]\n\"policy.rego\" = '''\n%s'''\n"
-			return fmt.Appendf(nil, form, Policy(index, p.Digest)), nil
+			return fmt.Appendf(nil, form, policy(index, p.Digest)), nil
 		}
 	}
 	return nil, nil

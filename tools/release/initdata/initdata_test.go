@@ -2,13 +2,10 @@ package initdata
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
-
-	v1 "github.com/google/go-containerregistry/pkg/v1"
 
 	"synod/tools/release/image"
 	"synod/tools/release/stage"
@@ -51,17 +48,4 @@ func TestDocumentDependsOnTheImageAlone(t *testing.T) {
 	if text, _ := document(t, "arm64", "one"); text != nil {
 		t.Error("an image without amd64 has initdata")
 	}
-}
-
-func TestPolicyAllowsTheNodeAlone(t *testing.T) {
-	if exec.CommandContext(t.Context(), "python3", "-c", "import regopy").Run() != nil {
-		t.Skip("no evaluator for Rego: pip install regopy==1.5.2")
-	}
-	cmd := exec.CommandContext(t.Context(), "python3", "testdata/agent.py")
-	cmd.Stdin = strings.NewReader(Policy(v1.Hash{Algorithm: "sha256", Hex: strings.Repeat("d", 64)}))
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	t.Logf("%s", out)
 }

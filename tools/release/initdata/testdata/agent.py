@@ -1,14 +1,15 @@
-"""Evaluates the policy on standard input as Kata's agent does, for the pod of a node and for changed ones."""
+"""agent.py DIGEST: evaluates the initdata on standard input as Kata's agent does, for the pod of a node with this image and for changed ones."""
 
 import copy
 import json
 import sys
+import tomllib
 from typing import Any
 
 import regopy
 
 Json = dict[str, Any]
-POLICY = sys.stdin.read()
+POLICY = tomllib.load(sys.stdin.buffer)["data"]["policy.rego"]
 PAUSE, NODE = "a" * 64, "b" * 64
 SHARED = "/run/kata-containers/shared/containers/"
 SHM = "/run/kata-containers/sandbox/shm"
@@ -96,7 +97,7 @@ guest = {
 }
 pause = container(PAUSE, "sandbox", "pause", ["/pause"], "/", [], [])
 node = container(
-    NODE, "container", "registry.example/synod-node@sha256:" + "d" * 64, ARGS, "/var/lib/synod",
+    NODE, "container", "registry.example/synod-node@" + sys.argv[1], ARGS, "/var/lib/synod",
     ["HOSTNAME=bank-4", "SYNOD_PUBLISHED_HOST=10.0.0.4", "GOMEMLIMIT=900000000", "KUBERNETES_SERVICE_PORT=443"],
     [mount("/var/lib/synod", VOLUME + "synod"), mount("/etc/synod", VOLUME + "synod", options="rbind rprivate ro"),
      mount("/dev/sev-guest", "/dev/sev-guest"), mount("/dev/termination-log", VOLUME + "termination-log")],
