@@ -71,7 +71,7 @@ partition table is measured.`,
 		if err := image.WriteBootDisk(d.File, pack.DiskFormat(d.Format)); err != nil {
 			return err
 		}
-		return p.Line(d, "%s is the boot disk", d.File)
+		return p.Line(d, "%s is the boot disk, in the format %s", d.File, d.Format)
 	}
 	return c
 }
@@ -141,7 +141,7 @@ previously_sealed from beside these files.
 			return err
 		}
 		d.HostData = sha256hex.Sum(files[launch.DocumentFile])
-		return p.Line(d, "%s is the data disk. Its launch document has the SHA-256 %s", d.File, d.HostData)
+		return p.Line(d, "%s is the data disk, in the format %s. Its launch document has the SHA-256 %s", d.File, d.Format, d.HostData)
 	}
 	return c
 }
@@ -149,7 +149,7 @@ previously_sealed from beside these files.
 // readFiles returns the files of a data disk by their names, if the init would accept them.
 func readFiles(document, values, dir string) (_ map[string][]byte, recovers bool, err error) {
 	files := map[string][]byte{}
-	if files[launch.DocumentFile], err = textfile.ReadBytes(document, launch.DocumentSizeMax); err != nil {
+	if files[launch.DocumentFile], err = readDocument(document); err != nil {
 		return nil, false, err
 	}
 	if files[launch.ValuesFile], err = textfile.ReadBytes(values, launch.ValuesSizeMax); err != nil {
@@ -157,7 +157,8 @@ func readFiles(document, values, dir string) (_ map[string][]byte, recovers bool
 	}
 	node, err := launch.Merge(files[launch.DocumentFile], files[launch.ValuesFile], launch.Options{})
 	if err != nil {
-		return nil, false, err
+		// Merge calls the files by their names on the disk.
+		return nil, false, fmt.Errorf("no machine starts with %s: %w", values, errors.Unwrap(err))
 	}
 	total := 0
 	for _, name := range node.Files {
@@ -174,6 +175,18 @@ func readFiles(document, values, dir string) (_ map[string][]byte, recovers bool
 		files[name] = content
 	}
 	return files, node.Recovers, nil
+}
+
+// readDocument returns a launch document, if the init would accept it.
+func readDocument(path string) ([]byte, error) {
+	text, err := textfile.ReadBytes(path, launch.DocumentSizeMax)
+	if err != nil {
+		return nil, err
+	}
+	if err := launch.CheckDocument(text); err != nil {
+		return nil, fmt.Errorf("no machine starts with %s: %w", path, err)
+	}
+	return text, nil
 }
 
 // copyLedger copies the directories from which a node recovers a service.

@@ -15,14 +15,17 @@ import (
 )
 
 // run runs synod image in the present directory. want is a part of its error, or "" for none.
-func run(t *testing.T, line, want string) {
+// It returns the output.
+func run(t *testing.T, line, want string) string {
 	t.Helper()
-	c := New(&command.Env{Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" }})
+	var out strings.Builder
+	c := New(&command.Env{Stdout: &out, Stderr: io.Discard, Getenv: func(string) string { return "" }})
 	c.SilenceUsage, c.SilenceErrors = true, true
 	c.SetArgs(strings.Fields(line))
 	if err := c.ExecuteContext(t.Context()); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 		t.Errorf("%s: got %v, want %q", line, err, want)
 	}
+	return out.String()
 }
 
 func write(t *testing.T, name, content string) {
@@ -48,6 +51,22 @@ func TestMeasureRefusesADocumentThatTheInitRefuses(t *testing.T) {
 	} {
 		write(t, "mine.json", text)
 		run(t, "measure image --cpus 1 --launch mine.json", want)
+	}
+}
+
+func TestMessagesNameTheMistake(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := packtest.Write("."); err != nil {
+		t.Fatal(err)
+	}
+	run(t, "build --parts . --own-parts --node synod-node --out image", "")
+	run(t, "measure image/boot.raw", "image/boot.raw is a file, and an image is a directory")
+	write(t, "node1.json", `{"comand": {}}`)
+	run(t, "disk data --launch node1.json --values image/launch.json --out data.raw", `with node1.json: unknown key "comand"`)
+	run(t, "disk data --launch image/launch.json --values node1.json --out data.raw", `with node1.json: the key "comand"`)
+	// The name's ending does not choose the format.
+	if got := run(t, "disk boot image --out boot.vhd", ""); !strings.Contains(got, "in the format raw") {
+		t.Errorf("got %q, want the format", got)
 	}
 }
 

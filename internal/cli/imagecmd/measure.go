@@ -6,10 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest"
-	"synod/internal/image/launch"
 	"synod/internal/image/measure"
 	"synod/internal/image/pack"
 	"synod/internal/verify/evidence"
@@ -62,11 +60,8 @@ that sets MRCONFIGID to the host data. On Google, the host data is zero.`,
 		}
 		text := image.Document()
 		if document != "" {
-			if text, err = textfile.ReadBytes(document, launch.DocumentSizeMax); err != nil {
+			if text, err = readDocument(document); err != nil {
 				return err
-			}
-			if err := launch.CheckDocument(text); err != nil {
-				return fmt.Errorf("no machine starts with %s: %w", document, err)
 			}
 		}
 		values, err := image.Measure(text, cpuTypes, cpus)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 
 	"synod/internal/base/hint"
@@ -57,6 +58,9 @@ func (i *Image) Path(name string) string { return filepath.Join(i.Dir, name) }
 func readManifest(dir string) (*Image, error) {
 	image := &Image{Dir: dir}
 	path := image.Path(ManifestFile)
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
+		return nil, hint.Add(fmt.Errorf("%s is a file, and an image is a directory", dir), "name the directory with "+ManifestFile+"; unpack an archive first")
+	}
 	text, err := textfile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, hint.Add(fmt.Errorf("%s is not an image: %w", dir, err), "unpack the image of a release, or make one with synod image build")
