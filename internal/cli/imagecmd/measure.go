@@ -42,8 +42,8 @@ that sets MRCONFIGID to the host data. On Google, the host data is zero.`,
 		Args: command.Args(cobra.ExactArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
-	c.Flags().StringSliceVar(&cpuTypes, "cpu-type", measure.CPUTypes(), "QEMU's `types` of processors, for SEV-SNP")
-	c.Flags().IntSliceVar(&cpus, "cpus", pack.CPUCounts(), "`numbers` of processors, for SEV-SNP")
+	c.Flags().StringSliceVar(&cpuTypes, "cpu-type", measure.CPUTypes(), "QEMU's CPU `types`, for SEV-SNP")
+	c.Flags().IntSliceVar(&cpus, "cpus", pack.CPUCounts(), "`numbers` of CPUs, for SEV-SNP")
 	c.Flags().StringVar(&document, "launch", "", "the launch document, as a `file` (default: that of the image)")
 	c.Flags().StringVar(&policyOut, "policy-out", "", "write a policy for synod identity verify into this `file`")
 	var mrtd, rtmr0, azure register

@@ -164,7 +164,7 @@ func TestImageIsKnownOnSNPByItsCPUs(t *testing.T) {
 	image := standInImage(t)
 	sum := must(measure.SNP(image.File(pack.FirmwareFile), image.File(pack.KernelFile), image.File(pack.InitrdFile), image.CommandLine, "EPYC-Genoa", 2))(t)
 	for cpuType, want := range map[string]string{
-		"EPYC-Genoa": "passed on SNP", "EPYC-Milan": "failed: measurement: expected", "host": "failed: measurement: unknown processor", "": "failed: measurement: it depends",
+		"EPYC-Genoa": "passed on SNP", "EPYC-Milan": "failed: measurement: expected", "host": "failed: measurement: unknown CPU", "": "failed: measurement: it depends",
 	} {
 		r := &report{Platform: attest.PlatformSNP}
 		image.cpuType, image.cpus = cpuType, 2

@@ -50,7 +50,7 @@ func TestSNPRefusesWhatItCannotMeasure(t *testing.T) {
 	}
 	for _, cpus := range []int{0, CPUsMax + 1} {
 		if _, err := SNP(packtest.Firmware(), nil, nil, "", "EPYC-Milan", cpus); err == nil {
-			t.Errorf("%d processors were accepted", cpus)
+			t.Errorf("%d CPUs were accepted", cpus)
 		}
 	}
 }

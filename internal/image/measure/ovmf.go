@@ -27,7 +27,7 @@ const sectionsMax, sectionSizeMax = 64, 64 << 20
 
 // ovmf is what the firmware tells the host about its launch.
 type ovmf struct {
-	otherCPUsStart uint32 // where all processors but the first begin
+	otherCPUsStart uint32 // where all CPUs but the first begin
 	hashTable      uint32 // the address of the kernel hashes
 	sections       []ovmfSection
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// CPUsMax is the largest number of virtual processors that SNP accepts.
+// CPUsMax is the largest number of virtual CPUs that SNP accepts.
 const CPUsMax = 512
 
 const pageSize = 4096
@@ -23,7 +23,7 @@ const (
 	pageCPUID   = 6
 )
 
-// vmsaAddress is the address under which KVM adds the state of each processor.
+// vmsaAddress is the address under which KVM adds the state of each CPU.
 const vmsaAddress = 0xffff_ffff_f000
 
 var le = binary.LittleEndian
@@ -37,7 +37,7 @@ func SNP(firmware, kernel, initrd []byte, commandLine string, cpuType string, cp
 		return d, err
 	}
 	if cpus < 1 || cpus > CPUsMax {
-		return d, fmt.Errorf("%d processors: the number must be from 1 to %d", cpus, CPUsMax)
+		return d, fmt.Errorf("%d CPUs: the number must be from 1 to %d", cpus, CPUsMax)
 	}
 	info, err := parseOVMF(firmware)
 	if err != nil {

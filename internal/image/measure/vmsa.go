@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// resetVector is where the first processor begins.
+// resetVector is where the first CPU begins.
 const resetVector = 0xffff_fff0
 
-// signatures has family, model and stepping of QEMU's processor types, as CPUID 1 returns them in EAX.
+// signatures has family, model and stepping of QEMU's CPU types, as CPUID 1 returns them in EAX.
 var signatures = map[string]uint32{
 	"EPYC":       0x80_0f12,
 	"EPYC-Rome":  0x83_0f10,
@@ -21,10 +21,10 @@ var signatures = map[string]uint32{
 // The versions of a type differ in features, which are not measured.
 var typeVersion = regexp.MustCompile(`-v[1-9]$`)
 
-// CPUTypes returns a name for each of QEMU's processor types with which machines on SEV-SNP are started.
+// CPUTypes returns a name for each of QEMU's CPU types with which machines on SEV-SNP are started.
 func CPUTypes() []string { return []string{"EPYC-Milan", "EPYC-Genoa", "EPYC-Turin", "EPYC-v4"} }
 
-// CheckCPUType returns an error unless SNP knows a processor type.
+// CheckCPUType returns an error unless SNP knows a CPU type.
 func CheckCPUType(cpuType string) error {
 	_, err := cpuSignature(cpuType)
 	return err
@@ -33,12 +33,12 @@ func CheckCPUType(cpuType string) error {
 func cpuSignature(cpuType string) (uint32, error) {
 	signature, ok := signatures[typeVersion.ReplaceAllString(cpuType, "")]
 	if !ok {
-		return 0, fmt.Errorf("unknown processor type %q: use one of %s", cpuType, strings.Join(CPUTypes(), ", "))
+		return 0, fmt.Errorf("unknown CPU type %q: use one of %s", cpuType, strings.Join(CPUTypes(), ", "))
 	}
 	return signature, nil
 }
 
-// vmsa returns the state of a processor after a reset, as KVM sets it up. The layout is in AMD's
+// vmsa returns the state of a CPU after a reset, as KVM sets it up. The layout is in AMD's
 // Architecture Programmer's Manual, volume 2, table B-4.
 func vmsa(start, signature uint32) []byte {
 	page := make([]byte, pageSize)

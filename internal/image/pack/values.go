@@ -9,7 +9,7 @@ import (
 	"synod/internal/verify/evidence"
 )
 
-// CPUCounts returns the numbers of processors for which a release lists measurements.
+// CPUCounts returns the numbers of CPUs for which a release lists measurements.
 func CPUCounts() []int { return []int{1, 2, 4, 8, 16} }
 
 // Values is what evidence must show of an image and a launch document, in hex.
@@ -40,7 +40,7 @@ type SNPValue struct {
 // Document returns the image's default launch document.
 func (c *Contents) Document() []byte { return c.files[LaunchFile] }
 
-// Measure computes the values, on SEV-SNP for each type of processor with each count.
+// Measure computes the values, on SEV-SNP for each type of CPU with each count.
 func (c *Contents) Measure(document []byte, cpuTypes []string, cpuCounts []int) (*Values, error) {
 	boot, err := measure.ParseUKI(c.files[UKIFile])
 	if err != nil {

@@ -31,7 +31,7 @@ const (
 	// debugging nor a migration agent (SEV-SNP firmware ABI, "Guest Policy").
 	snpPolicy = 0x30000
 	// cBit is the bit of a page table entry that marks a private page, on Milan, Genoa and Turin. QEMU
-	// compares it with the processor's.
+	// compares it with the CPU's.
 	cBit = 51
 )
 
@@ -66,7 +66,7 @@ type Forward struct{ Host, Guest int }
 // cpuTypeForm has no comma, which would begin a list of features.
 var cpuTypeForm = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
-// Check refuses processors, memory and accelerators with which no machine starts.
+// Check refuses CPUs, memory and accelerators with which no machine starts.
 func (m Machine) Check() error {
 	switch {
 	case m.Accelerator != KVM && m.Accelerator != TCG:

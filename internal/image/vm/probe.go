@@ -22,8 +22,8 @@ import (
 // hint (package hint).
 type Host struct {
 	QEMU, Version string // path and version of qemu-system-x86_64
-	CPU           string // the processor's name
-	// CPUType is QEMU's name for the processor; "" if it has no SEV-SNP.
+	CPU           string // the CPU's name
+	// CPUType is QEMU's name for the CPU; "" if it has no SEV-SNP.
 	CPUType string
 	// MemoryBytes is the available memory; 0 if it is unknown.
 	MemoryBytes int64
@@ -75,14 +75,14 @@ func Probe(ctx context.Context, root, qemu string) Host {
 	}
 	h.NoKVM = device(root, "/dev/kvm", "turn on virtualization in the computer's firmware, and load the module kvm_amd or kvm_intel")
 	if root == "/" && runtime.GOARCH != "amd64" {
-		h.NoKVM = hint.Add(fmt.Errorf("KVM on %s cannot run the image", runtime.GOARCH), "use a computer with an x86-64 processor")
+		h.NoKVM = hint.Add(fmt.Errorf("KVM on %s cannot run the image", runtime.GOARCH), "use a computer with an x86-64 CPU")
 	}
 
 	cpu := read("proc/cpuinfo")
 	h.CPU, h.CPUType = cmp.Or(field(cpu, "model name"), "unknown"), cpuType(cpu, version)
 	lacks := func(what, todo string) { h.NoSNP = append(h.NoSNP, hint.Add(errors.New(what), todo)) }
 	if h.CPUType == "" {
-		lacks("the processor ("+h.CPU+") has no SEV-SNP", "use a computer with AMD EPYC 7003 (Milan) or later, and no virtual machine")
+		lacks("the CPU ("+h.CPU+") has no SEV-SNP", "use a computer with AMD EPYC 7003 (Milan) or later, and no virtual machine")
 	}
 	if on := strings.TrimSpace(read("sys/module/kvm_amd/parameters/sev_snp")); on == "" {
 		lacks("the module kvm_amd is not loaded, or has no parameter sev_snp", "use Linux 6.11 or later, with CONFIG_KVM_AMD_SEV")
@@ -131,7 +131,7 @@ func device(root, name, create string) error {
 	return nil
 }
 
-// cpuType returns QEMU's name for a processor with SEV-SNP, or "".
+// cpuType returns QEMU's name for a CPU with SEV-SNP, or "".
 func cpuType(cpuinfo string, qemu []int) string {
 	family, model := number(field(cpuinfo, "cpu family")), number(field(cpuinfo, "model"))
 	switch {

@@ -42,7 +42,7 @@ func TestDataDirectoryKeepsItsDriver(t *testing.T) {
 }
 
 func TestDoctorFailsWithoutSEVSNPOnlyIfItIsDemanded(t *testing.T) {
-	host := vm.Host{MemoryBytes: 8 << 30, NoKVM: errors.New("no KVM"), NoSNP: []error{errors.New("no processor"), errors.New("no module")}}
+	host := vm.Host{MemoryBytes: 8 << 30, NoKVM: errors.New("no KVM"), NoSNP: []error{errors.New("no CPU"), errors.New("no module")}}
 	s := &Server{}
 	want := func(want ...string) {
 		t.Helper()

@@ -110,7 +110,7 @@ type Node struct {
 	Reader  bool // it never votes
 	// Platform is that of its release: see release.Release.Platform.
 	Platform string
-	// Emulated: its processor is emulated, so it responds many times more slowly.
+	// Emulated: its CPU is emulated, so it responds many times more slowly.
 	Emulated bool
 	// Machine is where it runs; "" until it has one, or if the driver is no Spreading. Placement is
 	// that of its NodeSpec.

@@ -14,7 +14,7 @@
 //
 // Invariants:
 //
-//   - A release keeps the launch document and the processors with which it was added: members vote on their
+//   - A release keeps the launch document and the CPUs with which it was added: members vote on their
 //     digests. A confidential release never runs on a virtual machine.
 //   - Nothing reads a disk while its machine runs.
 //   - A recovery leaves a disk out only because of what is on it, and not because this computer has failed to read it.

@@ -76,7 +76,7 @@ func TestChooseDoesNotFallBack(t *testing.T) {
 		"the machines are emulated":          {Config{Accelerator: vm.TCG}, snpHost, demand},
 		"is kvm, but: no /dev/kvm":           {Config{Accelerator: vm.KVM}, plainHost, process.Options{}},
 		"diskBytes is 16":                    {Config{DiskBytes: 16}, snpHost, demand},
-		`unknown processor type "host"`:      {Config{CPUType: "host"}, snpHost, process.Options{}},
+		`unknown CPU type "host"`:            {Config{CPUType: "host"}, snpHost, process.Options{}},
 		"snp_endorsements_file names a path": {Config{}, snpHost, process.Options{Attestation: json.RawMessage(`{"snp_endorsements_file":"vcek.pem"}`)}},
 		"nodes.memoryBytes is 1073741824":    {Config{}, kvmHost, process.Options{Limits: process.Limits{MemoryBytes: 1 << 30}}},
 		`minimumTCB is "db18000000000004"`:   {Config{MinimumTCB: "db18000000000004"}, snpHost, demand},
