@@ -92,7 +92,7 @@ const codeForm = (title: string, about: string, arg: string, label: string, digi
   group: 'Code of nodes',
   title,
   about,
-  fields: [{ kind: 'text', name: 'digest', label, hint: `${digits} hexadecimal digits, from synod image measure` }],
+  fields: [{ kind: 'text', name: 'digest', label, hint: `${digits} hexadecimal digits, computed from the image` }],
   args: r => ({
     [arg]: r.required('digest', text => {
       const digest = text.trim().toLowerCase()
