@@ -2,6 +2,7 @@ package observe
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"synod/client"
@@ -64,10 +65,16 @@ func (w *Watcher) ReadPolicy(ctx context.Context, c *client.Client, o *plan.Obse
 		return nil
 	}
 	var policy attest.Policy
-	if err := c.Governance(ctx, "service/join-policy", &policy); err != nil {
-		return err
+	resp, err := c.Get(ctx, "/gov/service/join-policy?api-version=2024-07-01", &policy)
+	if err != nil {
+		return fmt.Errorf("read the join policy: %w", err)
 	}
 	if o.Service.Allowed = release.CodeOf(&policy); o.Service.Allowed.Has(o.TargetCode) {
+		if !other { // this policy may end the upgrade, and an election can still undo it
+			ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+			defer cancel()
+			o.Service.AllowedPending = c.WaitCommitted(ctx, resp.TxID) != nil
+		}
 		return nil
 	}
 	id, err := w.op.OpenApproval(ctx, c, o.Target)

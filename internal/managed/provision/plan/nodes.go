@@ -258,9 +258,15 @@ func (p *planner) planUpgrade(healthy []NodeView) bool {
 
 // planEndOfUpgrade ends an upgrade: nodes of the replaced release can no longer join.
 func (p *planner) planEndOfUpgrade() bool {
-	if !p.o.Upgrading || len(p.o.Service.Allowed.Without(p.o.TargetCode)) == 0 {
+	switch {
+	case !p.o.Upgrading:
+		return false
+	case len(p.o.Service.Allowed.Without(p.o.TargetCode)) > 0:
+		p.add(Step{Kind: StepDisallow, Ordinal: -1, NodeID: p.o.Service.Primary, Release: p.o.Target, Reason: "Upgrade"})
+	case p.o.Service.AllowedPending:
+		p.wait("Upgrade", "the join policy without the replaced release is not committed yet")
+	default:
 		return false
 	}
-	p.add(Step{Kind: StepDisallow, Ordinal: -1, NodeID: p.o.Service.Primary, Release: p.o.Target, Reason: "Upgrade"})
 	return true
 }

@@ -104,6 +104,8 @@ type Service struct {
 	Readers []string
 	// Allowed is the code that may join; empty if the join policy was not read.
 	Allowed release.Code
+	// AllowedPending: at the end of an upgrade, that policy is not known to be committed.
+	AllowedPending bool
 	// Holders is the number of members with a recovery key, ActiveHolders the number
 	// of active ones. The service opens when ActiveHolders reaches Threshold.
 	Holders, ActiveHolders, Threshold int

@@ -189,6 +189,11 @@ func TestNextStepsLeadToTheDesiredState(t *testing.T) {
 			nodes: []string{"3 vtzn", "4 vtn", "5 Pvtn"}, change: func(o *plan.Observed) { upgrade("f", "n")(o); o.Upgrading = true },
 			want: []string{"DisallowOldRelease Upgrade"},
 		},
+		"the removal is not committed": {
+			nodes:  []string{"3 vtzn", "4 vtn", "5 Pvtn"},
+			change: func(o *plan.Observed) { upgrade("n")(o); o.Upgrading, o.Service.AllowedPending = true, true },
+			want:   []string{"Wait Upgrade"},
+		},
 		"upgraded": {nodes: []string{"3 vtzn", "4 vtn", "5 Pvtn"}, change: func(o *plan.Observed) { upgrade("n")(o); o.Upgrading = true }},
 
 		// Certificates.
