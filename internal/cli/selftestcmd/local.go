@@ -123,7 +123,7 @@ func (l *local) boot(ctx context.Context, dir string, command object) (*running,
 func started(dir string) error {
 	certificate, _ := os.ReadFile(filepath.Join(dir, serviceFile)) //nolint:gosec // in the command's own directory
 	if !bytes.Contains(certificate, []byte("-----END CERTIFICATE-----")) {
-		return errors.New("the node has not started: it may wait for the certificates of its CPU")
+		return errors.New("the node has not started: the machine may be too busy, or on hardware the node may wait for the certificates of its CPU")
 	}
 	return nil
 }
