@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Starts three nodes on Azure's confidential container instances. See ../README.md.
-here=$(CDPATH= cd "$(dirname "$0")" && pwd)
+here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
 need GROUP ARCHIVE IMAGE -- az docker
 stay_in "containers in the group $GROUP"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Starts three nodes on Azure's confidential VMs. See ../README.md.
-here=$(CDPATH= cd "$(dirname "$0")" && pwd)
+here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
 need GROUP IMAGE CLIENTS -- az mke2fs
 stay_in "VMs in the group $GROUP"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Starts three nodes on Google's machines with Intel TDX. See ../README.md.
-here=$(CDPATH= cd "$(dirname "$0")" && pwd)
+here=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 . "$here/../common.sh"
 need PROJECT ZONE IMAGE CLIENTS -- terraform mke2fs
 stay_in "the project $PROJECT in $ZONE"
