@@ -112,7 +112,7 @@ func TestCompileWithoutNodes(t *testing.T) {
 		}
 		return names
 	}
-	linux, linuxOnly := repo(t, "bin", "synod"), []string{"bench", "node", "sandbox", "server", "sim"}
+	linux, linuxOnly := repo(t, "bin", "synod"), []string{"bench", "node", "sandbox", "selftest", "server", "sim"}
 	want := slices.DeleteFunc(commands(linux), func(name string) bool { return slices.Contains(linuxOnly, name) })
 	if got := commands(other); len(got) == 0 || !slices.Equal(got, want) {
 		t.Errorf("commands: got %v, want %v", got, want)
