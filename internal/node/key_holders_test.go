@@ -95,7 +95,7 @@ func TestKeysOfVirtualNodeAreNotVerified(t *testing.T) {
 	s := admittingHardware(t)
 	s.replaceNodes(&load{}, allowedGuest(t))
 	s.removeVirtual()
-	wantUnprovenOrigin(t, verdictOn(t, s.outsideResponses(s.nodes[0]), nil), "a node without SEV-SNP evidence")
+	wantUnprovenOrigin(t, verdictOn(t, s.outsideResponses(s.nodes[0]), nil), "a node without hardware evidence")
 }
 
 func TestRecoveryOnHardwareProvesNewKeys(t *testing.T) {
@@ -262,7 +262,7 @@ func TestFounderDeclinesCeilingVisibly(t *testing.T) {
 	s.trust(s.pendingVirtualNode())
 	s.replaceNodes(&load{}, allowedGuest(t))
 	s.removeVirtual()
-	wantUnprovenOrigin(t, verdictOn(t, s.outsideResponses(s.nodes[0]), nil), "a node without SEV-SNP evidence")
+	wantUnprovenOrigin(t, verdictOn(t, s.outsideResponses(s.nodes[0]), nil), "a node without hardware evidence")
 }
 
 // The portal and CCF's tools check nothing at the vote. Without shares, nobody would see that the ceiling is gone.
