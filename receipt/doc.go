@@ -7,6 +7,9 @@
 // Both formats are identical to CCF's (CCF: include/ccf/receipt.h,
 // python/src/ccf/receipt.py, python/src/ccf/cose.py).
 //
+// A [SignedRoot] stands for the whole ledger up to one signature. [Consistent] checks that one
+// root extends another, and a [Fork] proves that it does not.
+//
 // The package sends no requests and does not read the clock. It ignores the validity dates
 // of certificates, because a receipt stays valid after they expire.
 //
@@ -19,5 +22,5 @@
 //
 // The package starts no goroutine. A parsed receipt is safe for concurrent use.
 //
-// Reading order: receipt.go, json.go, verify.go, chain.go, cose.go.
+// Reading order: receipt.go, json.go, verify.go, chain.go, cose.go, root.go, consistency.go.
 package receipt

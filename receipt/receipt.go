@@ -9,7 +9,7 @@ import (
 	"synod/internal/crypto/merkle"
 )
 
-// The faults of a receipt. Every error of this package wraps exactly one of them.
+// The faults of a receipt, a signed root or a proof. Every error of this package wraps exactly one of them.
 var (
 	ErrMalformed        = errors.New("receipt: malformed")
 	ErrBadSignature     = errors.New("receipt: the signature does not match the root")
@@ -20,6 +20,9 @@ var (
 	ErrWriteSetMismatch = errors.New("receipt: the transaction's content differs from the expected one")
 	ErrTxIDMismatch     = errors.New("receipt: the transaction ID differs from the expected one")
 	ErrTrust            = errors.New("receipt: invalid service certificate")
+	ErrBadProof         = errors.New("receipt: invalid consistency proof")
+	ErrFork             = errors.New("receipt: two different histories")
+	ErrNoFork           = errors.New("receipt: not a fork: both roots belong to one history")
 )
 
 // Step is one step of a proof: a sibling's hash and its side.

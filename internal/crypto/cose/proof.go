@@ -208,3 +208,8 @@ func (m *Message) InclusionProofs() ([]InclusionProof, error) {
 	}
 	return out, nil
 }
+
+// WithoutProofs returns the ledger signature that a receipt was made from.
+func (m *Message) WithoutProofs() []byte {
+	return appendMessage(nil, m.Protected, emptyMap(), nil, m.Signature)
+}
