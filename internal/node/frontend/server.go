@@ -26,7 +26,7 @@ const attemptsMax = 30
 const governancePrefix = "/gov"
 
 // Config has the parts and settings of a Server. All fields are required except Cluster,
-// Interfaces, Accepted, Unsecured, Budget and UnknownTokenKey.
+// Interfaces, Accepted, Unsecured, Budget, Proofs and UnknownTokenKey.
 type Config struct {
 	Replica Replica
 	Store   *kv.Store
@@ -44,6 +44,9 @@ type Config struct {
 	TransactionSizeMax int
 	// Receipt makes the JSON receipt of a committed transaction.
 	Receipt func(id synod.TxID, proof *consensus.Proof) ([]byte, error)
+	// Proofs makes the COSE receipt of a committed transaction, and the consistency proof between
+	// its root and the size since. It leaves out what it would have to read from the ledger.
+	Proofs func(id synod.TxID, proof *consensus.Proof, since synod.SeqNo) (receipt []byte, consistency [][32]byte, err error)
 	// Node is the node as handlers see it.
 	Node app.Node
 	// Accepted has the accepted endpoints by interface name. An empty list accepts none;
@@ -213,6 +216,9 @@ func (x *execution) checkHeaders() *app.Response {
 	}
 	var err error
 	if x.wait, err = waitMode(x.req); err != nil {
+		return failure(err)
+	}
+	if _, _, err = sinceWanted(x.req); err != nil {
 		return failure(err)
 	}
 	if x.linearizable, err = linearizableWanted(x.req); err != nil {
