@@ -18,6 +18,7 @@ type App struct {
 	genesis   func(Tx) ([32]byte, error)
 	onStart   []func(*slog.Logger)
 	indexes   []Index
+	origins   []string
 }
 
 // Resolver finds endpoints that are not declared in Go, such as those of a JavaScript

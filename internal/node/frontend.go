@@ -14,6 +14,7 @@ import (
 	"synod/internal/crypto/merkle"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
+	"synod/internal/node/cors"
 	"synod/internal/node/frontend"
 	"synod/internal/node/gov"
 	"synod/internal/node/historical"
@@ -67,6 +68,7 @@ func (n *Node) buildFrontend() error {
 		},
 	})
 	n.front, n.api.Front = front, front
+	n.handler = &cors.Handler{Front: front, App: application, Store: n.Store}
 	return err
 }
 

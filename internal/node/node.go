@@ -14,6 +14,7 @@ import (
 	"synod/internal/consensus"
 	"synod/internal/node/config"
 	"synod/internal/node/core"
+	"synod/internal/node/cors"
 	"synod/internal/node/filesync"
 	"synod/internal/node/frontend"
 	"synod/internal/node/join"
@@ -42,8 +43,9 @@ type Node struct {
 	disproven chan error // buffer of one: the node began from a snapshot that is not its service's
 
 	// What Start makes and nobody changes later.
-	front *frontend.Server
-	api   *nodeapi.API
+	front   *frontend.Server
+	handler *cors.Handler // front, as the listeners see it
+	api     *nodeapi.API
 
 	peers *membership.Peers
 
@@ -134,7 +136,7 @@ func (n *Node) Run(ctx context.Context) error {
 	for name, l := range n.Listeners.Clients {
 		group.Go(func() error {
 			defer func() { served <- struct{}{} }()
-			if err := l.Serve(ctx, n.front); err != nil {
+			if err := l.Serve(ctx, n.handler); err != nil {
 				return fmt.Errorf("serve interface %s: %w", name, err)
 			}
 			return nil

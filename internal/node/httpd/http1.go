@@ -55,7 +55,7 @@ func (c *conn) serveHTTP1(ctx context.Context, h Handler) {
 	for {
 		req, f, err := s.next()
 		if errors.Is(err, errNoRoom) {
-			s.refuse(ctx, methods[s.head.method], NoMemoryResponse())
+			s.refuse(ctx, methods[s.head.method], finish(h, req, NoMemoryResponse()))
 			return
 		}
 		if err != nil {
@@ -68,13 +68,14 @@ func (c *conn) serveHTTP1(ctx context.Context, h Handler) {
 			case malformed:
 				s.refuse(ctx, "", unparsable(f, s.buf[s.r:s.w]))
 			case unwanted:
-				s.refuse(ctx, methods[s.head.method], s.in.refused)
+				s.refuse(ctx, methods[s.head.method], finish(h, req, s.in.refused))
 			default:
-				s.refuse(ctx, methods[s.head.method], faultResponse(f))
+				s.refuse(ctx, methods[s.head.method], finish(h, req, faultResponse(f)))
 			}
 			return
 		}
 		resp, held := c.serve(ctx, h, &c.session, req, s.in.taken)
+		resp = finish(h, req, resp)
 		if streamed(resp) {
 			c.busy.Add(1)
 			err := s.stream(ctx, req.Method, resp)

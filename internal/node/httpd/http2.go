@@ -146,23 +146,24 @@ func (s *streams) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.c.account.Release(in.taken)
 	}
 	if errors.Is(err, errNoRoom) {
-		s.send(w, r.Method, NoMemoryResponse())
+		s.send(w, r.Method, finish(s.h, req, NoMemoryResponse()))
 		return
 	}
 	if err != nil {
 		return // the stream or the session ended
 	}
 	if in.refused != nil {
-		s.send(w, r.Method, in.refused)
+		s.send(w, r.Method, finish(s.h, req, in.refused))
 		return
 	}
 	if f != nil {
 		s.c.l.countFault(f.kind)
-		s.send(w, r.Method, faultResponse(f))
+		s.send(w, r.Method, finish(s.h, req, faultResponse(f)))
 		return
 	}
 	resp, held := s.c.serve(r.Context(), s.h, &session, req, in.taken)
 	defer s.c.account.Release(held)
+	resp = finish(s.h, req, resp)
 	if !streamed(resp) {
 		s.send(w, r.Method, resp)
 		return
@@ -231,7 +232,7 @@ func (s *streams) request(w http.ResponseWriter, r *http.Request, session *Sessi
 		return nil, &fault{kind: headerTooLarge, reason: headTooLargeReason}, nil
 	}
 	if r.ContentLength > s.c.l.cfg.MaxBody {
-		return nil, &fault{kind: bodyTooLarge, reason: bodyTooLargeReason}, nil
+		return req, &fault{kind: bodyTooLarge, reason: bodyTooLargeReason}, nil
 	}
 	in.begin(req.Path)
 	if err := in.reserve(size+streamCost, 0); err != nil || r.Body == http.NoBody {
@@ -242,15 +243,15 @@ func (s *streams) request(w http.ResponseWriter, r *http.Request, session *Sessi
 	// one window so far.
 	if judge, ok := s.h.(Judge); ok && r.ContentLength > int64(s.c.l.cfg.HTTP2.InitialWindow) {
 		if in.refused = judge.Refuses(r.Context(), session, req); in.refused != nil {
-			return nil, &fault{kind: unwanted}, nil
+			return req, &fault{kind: unwanted}, nil
 		}
 	}
 	body, err := in.readAll(&timedBody{r.Body, http.NewResponseController(w), s.c}, r.ContentLength, s.c.l.cfg.MaxBody)
 	if err != nil {
-		return nil, nil, err
+		return req, nil, err
 	}
 	if int64(len(body)) > s.c.l.cfg.MaxBody {
-		return nil, &fault{kind: bodyTooLarge, reason: bodyTooLargeReason}, nil
+		return req, &fault{kind: bodyTooLarge, reason: bodyTooLargeReason}, nil
 	}
 	if len(body) > 0 {
 		req.Body = body

@@ -156,6 +156,20 @@ type Judge interface {
 	Refuses(ctx context.Context, s *Session, r *app.Request) *app.Response
 }
 
+// Finisher is a Handler that has the last word on the response to each request whose head is
+// known, also on the Listener's own refusals. Finish must not change resp, but can return a copy.
+type Finisher interface {
+	Finish(r *app.Request, resp *app.Response) *app.Response
+}
+
+// finish applies h if it is a Finisher. r is nil if the head was refused.
+func finish(h Handler, r *app.Request, resp *app.Response) *app.Response {
+	if f, ok := h.(Finisher); ok && r != nil {
+		return f.Finish(r, resp)
+	}
+	return resp
+}
+
 // Metrics are the counters of one Listener, as /node/metrics shows them
 // (CCF: src/node/session_metrics.h).
 type Metrics struct {

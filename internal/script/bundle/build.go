@@ -87,6 +87,9 @@ func Build(dir string) (*Result, error) {
 	if metadata, err = b.renameModules(metadata, name); err != nil {
 		return nil, err
 	}
+	if metadata, err = spreadCORS(metadata); err != nil {
+		return nil, err
+	}
 	var modules []Module
 	if res.Packed {
 		modules, err = b.pack()
@@ -417,30 +420,12 @@ func (b *builder) renameModules(metadata []byte, name func(file string) string) 
 	if !changed {
 		return metadata, nil
 	}
-	var top map[string]json.RawMessage
-	var endpoints map[string]map[string]map[string]json.RawMessage
-	if err := json.Unmarshal(metadata, &top); err != nil {
-		return nil, fmt.Errorf("rename modules: %w", err)
-	}
-	if err := json.Unmarshal(top["endpoints"], &endpoints); err != nil {
-		return nil, fmt.Errorf("rename modules: %w", err)
-	}
-	for _, byMethod := range endpoints {
-		for _, props := range byMethod {
-			var module string
-			if err := json.Unmarshal(props["js_module"], &module); err != nil {
-				return nil, fmt.Errorf("rename modules: %w", err)
-			}
-			text, err := json.Marshal(name(b.entries[module]))
-			if err != nil {
-				return nil, fmt.Errorf("rename modules: %w", err)
-			}
-			props["js_module"] = text
+	return editEndpoints(metadata, "", func(properties map[string]json.RawMessage) (err error) {
+		var module string
+		if err := json.Unmarshal(properties["js_module"], &module); err != nil {
+			return err
 		}
-	}
-	var err error
-	if top["endpoints"], err = json.Marshal(endpoints); err != nil {
-		return nil, fmt.Errorf("rename modules: %w", err)
-	}
-	return json.Marshal(top)
+		properties["js_module"], err = json.Marshal(name(b.entries[module]))
+		return err
+	})
 }

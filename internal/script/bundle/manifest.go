@@ -10,6 +10,7 @@ import (
 	"sort"
 	"strings"
 
+	"synod/internal/base/origins"
 	"synod/internal/base/textfile"
 )
 
@@ -37,6 +38,7 @@ type properties struct {
 // manifestKeys has the keys that app.json may have.
 type manifestKeys struct {
 	Endpoints map[string]map[string]properties `json:"endpoints"`
+	CORS      *origins.Setting                 `json:"cors"`
 }
 
 var (
@@ -55,6 +57,7 @@ func parseManifest(b []byte, file string, fs *faults) []endpoint {
 	}
 	var top struct {
 		Endpoints map[string]map[string]json.RawMessage `json:"endpoints"`
+		CORS      json.RawMessage                       `json:"cors"`
 	}
 	_, err := textfile.CheckKeys(b, new(manifestKeys))
 	if twice, ok := errors.AsType[*textfile.KeyError](err); ok {
@@ -73,6 +76,7 @@ func parseManifest(b []byte, file string, fs *faults) []endpoint {
 		fault("endpoints", "is missing", `list the application's endpoints by path and method`)
 		return nil
 	}
+	checkCORS(top.CORS, fault)
 	var out []endpoint
 	for _, path := range sortedKeys(top.Endpoints) {
 		if !strings.HasPrefix(path, "/") {
@@ -178,6 +182,29 @@ func checkPolicy(raw json.RawMessage, where string, fault func(where, text, hint
 			fault(where+".all_of", fmt.Sprintf("%q is not known", name), known)
 		}
 	}
+}
+
+// editEndpoints returns checked metadata without the key drop, after edit has changed each endpoint.
+func editEndpoints(metadata []byte, drop string, edit func(properties map[string]json.RawMessage) error) ([]byte, error) {
+	var top map[string]json.RawMessage
+	var endpoints map[string]map[string]map[string]json.RawMessage
+	err := json.Unmarshal(metadata, &top)
+	err = errors.Join(err, json.Unmarshal(top["endpoints"], &endpoints))
+	for _, byMethod := range endpoints {
+		for _, properties := range byMethod {
+			err = errors.Join(err, edit(properties))
+		}
+	}
+	if err == nil {
+		top["endpoints"], err = json.Marshal(endpoints)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("rewrite the endpoints of app.json: %w", err)
+	}
+	if drop != "" {
+		delete(top, drop)
+	}
+	return json.Marshal(top)
 }
 
 func decodeOne(b []byte, v any) error {

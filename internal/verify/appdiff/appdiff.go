@@ -11,6 +11,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/diff"
 
+	"synod/internal/base/origins"
 	"synod/internal/script/bundle"
 	"synod/internal/script/thrown"
 	"synod/internal/verify/evidence"
@@ -120,7 +121,8 @@ func compareProperties(old, new map[string]string) []Property {
 	var out []Property
 	for _, name := range names(old, new) {
 		if old[name] != new[name] {
-			out = append(out, Property{name, cmp.Or(old[name], "none"), cmp.Or(new[name], "none"), slices.Contains(important, name)})
+			callers := name == "openapi" && !slices.Equal(origins.Of([]byte(old[name])), origins.Of([]byte(new[name])))
+			out = append(out, Property{name, cmp.Or(old[name], "none"), cmp.Or(new[name], "none"), callers || slices.Contains(important, name)})
 		}
 	}
 	return out

@@ -50,3 +50,9 @@ test('a change of forwarding is a change, and a name that nodes ignore is no pol
   expect(endpointChanges(one({}), one({ forwarding_required: 'never' }))[0]!.after).toContain('"never"')
   expect(one({ authnPolicies: ['user_cert'] }).endpoints['GET /a']!.open).toBe(true)
 })
+
+test('voters see a new origin', () => {
+  const one = (openapi: unknown) => proposedApp({ metadata: { endpoints: { '/a': { get: { openapi } } } } })
+  const [change] = endpointChanges(one(null), one({ 'x-synod-cors': { origins: ['https://a.example'] } }))
+  expect(change!.after).toContain('https://a.example')
+})

@@ -55,6 +55,12 @@ const othersOf = (e: Record<string, unknown>) =>
     .map(([name, value]) => (e[name] && e[name] !== value ? `; ${name} ${JSON.stringify(e[name])}` : ''))
     .join('')
 
+// The web origins that one endpoint names may call all endpoints.
+function pagesOf(e: Record<string, unknown>): string {
+  const cors = (e.openapi as Record<string, unknown> | null | undefined)?.['x-synod-cors']
+  return cors ? `; opens the application to pages of ${JSON.stringify(cors)}` : ''
+}
+
 export function endpointsOf(given: Record<string, Methods> | undefined): Record<string, Endpoint> {
   const out: Record<string, Endpoint> = {}
   for (const [path, methods] of Object.entries(given ?? {})) {
@@ -64,7 +70,7 @@ export function endpointsOf(given: Record<string, Methods> | undefined): Record<
       out[`${method.toUpperCase()} ${path}`] = {
         who: policies.map(policy).join(' or ') || 'anybody',
         open: !policies.length || policies.some(forAnybody),
-        does: `${modes[mode] ?? mode}, ${String(e.js_function ?? '')} in ${bare(String(e.js_module ?? ''))}${othersOf(e)}`,
+        does: `${modes[mode] ?? mode}, ${String(e.js_function ?? '')} in ${bare(String(e.js_module ?? ''))}${othersOf(e)}${pagesOf(e)}`,
       }
     }
   }
