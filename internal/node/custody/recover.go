@@ -63,6 +63,12 @@ func (g *Gate) CheckSnapshot(tx *kv.Tx) error {
 	return nil
 }
 
+// SnapshotRecorded reports whether the ledger up to the signature last records the snapshot from which the node began.
+func (g *Gate) SnapshotRecorded(last synod.SeqNo) bool {
+	s := g.snapshot.Load()
+	return s != nil && s.recordedUpTo(last)
+}
+
 // FoundRecovered is Found for a service that recovers a ledger up to the signature last. The tree
 // must end there.
 func (g *Gate) FoundRecovered(last synod.SeqNo) error {

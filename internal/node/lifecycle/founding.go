@@ -101,7 +101,7 @@ func (f *Founder) statement(tx *kv.Tx) (*founding.Statement, error) {
 		return nil, err
 	}
 	if digest := f.recovery.initial.Digest; digest != [32]byte{} {
-		s.Previous.Snapshot = hex.EncodeToString(digest[:])
+		s.Previous.Snapshot, s.Previous.SnapshotRecorded = hex.EncodeToString(digest[:]), f.Gate.SnapshotRecorded(out.Last.SeqNo)
 	}
 	s.Previous.Statements, err = founding.Earlier(tx)
 	return s, err

@@ -11,7 +11,10 @@ import (
 )
 
 func (n *API) foundingRoutes(a *app.App) {
-	local(get(a, "/founding", n.founding, text{summary: "Founding statement of this service, with its evidence"})).Hide()
+	local(get(a, "/founding", n.founding, text{
+		summary: "Founding statement of this service, with its evidence",
+		query:   []parameter{{"earlier", "true: also those of earlier recoveries"}},
+	})).Hide()
 }
 
 func (n *API) founding(c *app.Context) (*founding.Answer, error) {
@@ -29,6 +32,11 @@ func (n *API) founding(c *app.Context) (*founding.Answer, error) {
 	}
 	if out.Origin != nil && current != nil && bytes.Equal(out.Origin.Statement, current.Statement) {
 		out.Origin = nil
+	}
+	if earlier, _ := c.Query("earlier"); earlier == "true" {
+		if out.Earlier, err = founding.Recoveries(c.Tx(), current); err != nil {
+			return nil, err
+		}
 	}
 	if out.Anchor, err = n.anchor(c.Tx(), key, current); err != nil {
 		return nil, err

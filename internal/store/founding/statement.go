@@ -60,6 +60,8 @@ type Previous struct {
 	ViewStarts []synod.SeqNo `json:"view_starts"`        // first seqnos of the views 1, 2, …
 	Statements []string      `json:"statements"`         // digests of earlier statements, oldest first
 	Snapshot   string        `json:"snapshot,omitempty"` // digest of the snapshot that the node loaded
+	// SnapshotRecorded says that an entry up to Last has this digest, so that ServiceKey vouches for the snapshot.
+	SnapshotRecorded bool `json:"snapshot_recorded,omitempty"`
 }
 
 // Digests has a digest for each group of tables that decides who can do what.

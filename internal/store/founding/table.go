@@ -1,6 +1,7 @@
 package founding
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
@@ -19,6 +20,8 @@ type Answer struct {
 	Current *tables.Founding `json:"current,omitempty"`
 	// Origin is the first statement that names the service's key, if a resume followed it.
 	Origin *tables.Founding `json:"origin,omitempty"`
+	// Earlier has the statements of the last EarlierMax recoveries but Current, oldest first, if the caller asks for them.
+	Earlier []*tables.Founding `json:"earlier,omitempty"`
 	// Anchor is for members to keep. Only an open service has one.
 	Anchor *Anchor `json:"anchor,omitempty"`
 }
@@ -61,6 +64,18 @@ func Origin(tx tables.Reader, serviceKey string) (*tables.Founding, error) {
 		return first == nil
 	})
 	return first, err
+}
+
+// Recoveries returns the value of Answer.Earlier.
+func Recoveries(tx tables.Reader, current *tables.Founding) ([]*tables.Founding, error) {
+	var rows []*tables.Founding
+	err := tables.EachJSON(tx, tables.Foundings, func(_ string, row tables.Founding) bool {
+		if s, err := Parse(row.Statement); err == nil && s.Kind == Recovery && (current == nil || !bytes.Equal(row.Statement, current.Statement)) {
+			rows = append(rows, &row)
+		}
+		return true
+	})
+	return rows[max(len(rows)-EarlierMax, 0):], err
 }
 
 // State is a state of the tables that can list them.
