@@ -31,6 +31,9 @@ type Options struct {
 	NodeID string
 	// Nonce is what fresh evidence must contain.
 	Nonce []byte
+	// Stored says that the evidence is as old as its node or its founding statement. It has no nonce, and
+	// Intel's collateral is checked as of its own date, whatever Time is.
+	Stored bool
 
 	ofNode bool // the evidence is that of a service's node, which makes only some formats
 }
@@ -69,8 +72,8 @@ func (o *Options) verifier(r *Recorded) (attest.Verifier, attest.Quote) {
 	at := o.Time
 	settings := snp.Verifier{Roots: o.Roots, RevocationLists: o.Endorsements.lists}
 	// Evidence without a nonce is as old as its node, and so is Intel's collateral in it.
-	v := attest.Verifier{Stored: at.IsZero() && len(o.Nonce) == 0}
-	if o.Policy.namesCode() {
+	v := attest.Verifier{Stored: (at.IsZero() || o.Stored) && len(o.Nonce) == 0}
+	if o.Policy.NamesCode() {
 		v.Policy = o.Policy.attest()
 		settings.VLEK = o.Policy.SNP != nil && o.Policy.SNP.AllowVLEK
 	}

@@ -56,6 +56,13 @@ func (p *Policy) hasHad(c *founding.Code) (hostData, image bool) {
 		slices.Contains(slices.Concat(a.Measurements, b.Measurements), c.Measurement) || slices.Contains(both.pairs(), c.Measurement)
 }
 
+// WithoutEarlier returns a copy that accepts only what may run today.
+func (p *Policy) WithoutEarlier() *Policy {
+	now := *p
+	now.SNPEarlier, now.TDXEarlier, now.AzureCVMEarlier, now.ConstitutionEarlier = nil, nil, nil, nil
+	return &now
+}
+
 // errNoEvaluation is for nodes whose collateral was not checked by the user's clock. Their hosts
 // chose it, and by old collateral broken firmware is up to date.
 var errNoEvaluation = errors.New("the policy has no tdx.minimum_tcb_evaluation, so Intel's collateral of any age would pass")

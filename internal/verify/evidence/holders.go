@@ -60,7 +60,7 @@ func (r *Result) origin(a *Answers, node, service *x509.Certificate, o *Options)
 	}
 	platforms, earlier := platformsIn(&record)
 	s.Value = fmt.Sprintf("made and kept on %s (binaries: %d, chips: %d)", platforms, len(record.Code), len(record.Chips))
-	if !o.Policy.namesCode() {
+	if !o.Policy.NamesCode() {
 		s.Result, s.Text, s.Hint = NotCompared, o.noPolicy(), ""
 	} else if err := o.Policy.accepts(&record); errors.Is(err, errNoEvaluation) {
 		s.Text, s.Hint = err.Error(), setEvaluation
@@ -75,7 +75,7 @@ func (r *Result) origin(a *Answers, node, service *x509.Certificate, o *Options)
 	r.add(s)
 	// The portal gets the text from the managed service. Only the record is signed.
 	other := func(c string) bool { return a.Constitution == nil || c != founding.ConstitutionDigest(*a.Constitution) }
-	if (!o.Policy.namesCode() || o.Policy.constitutions() == nil) && slices.ContainsFunc(record.Constitutions, other) {
+	if (!o.Policy.NamesCode() || o.Policy.constitutions() == nil) && slices.ContainsFunc(record.Constitutions, other) {
 		r.add(Step{Name: stepEarlier, Value: strings.Join(record.Constitutions, ", "), Result: NotCompared, Text: "these have been in force: to compare them, name code and constitution in a policy file"})
 	}
 	if record.Ceiling {

@@ -227,8 +227,8 @@ func (s *SNP) check() error {
 	return nil
 }
 
-// namesCode reports whether the policy has code for any platform.
-func (p *Policy) namesCode() bool {
+// NamesCode reports whether the policy has code for any platform. p may be nil.
+func (p *Policy) NamesCode() bool {
 	return p != nil && (p.SNP != nil || p.TDX != nil || p.AzureCVM != nil || p.Virtual != nil)
 }
 

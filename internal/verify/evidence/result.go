@@ -92,7 +92,7 @@ func (r *Result) conclude(o *Options) {
 	switch {
 	case origin >= 0:
 		// Whoever accepts virtual nodes, or names no code, has not asked who has the keys.
-		r.Accepted, r.Hardware = o.AllowVirtual || !o.Policy.namesCode() || o.Policy.Virtual != nil, false
+		r.Accepted, r.Hardware = o.AllowVirtual || !o.Policy.NamesCode() || o.Policy.Virtual != nil, false
 		r.Verdict, r.Hint = "not verified: the origin of the keys is unproven: "+r.Steps[origin].Text, r.Steps[origin].Hint
 	case virtual && o.Policy != nil && o.Policy.Virtual != nil:
 		r.Accepted, r.Verdict = true, "not verified: "+nothing+"; accepted because the policy names this virtual code"
@@ -100,7 +100,7 @@ func (r *Result) conclude(o *Options) {
 		r.Accepted, r.Verdict = true, "not verified: "+nothing+"; accepted as requested"
 	case virtual:
 		r.Verdict, r.Hint = "not verified: "+nothing, "for development, accept virtual evidence explicitly (--allow-virtual), or use a policy that names the virtual code"
-	case !o.Policy.namesCode():
+	case !o.Policy.NamesCode():
 		r.Accepted, r.Verdict = true, "the hardware proves these values; no policy says whether the code is right"
 	default:
 		r.Accepted, r.Verdict = true, "verified: the hardware proves code that the policy allows"

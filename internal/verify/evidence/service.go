@@ -164,6 +164,9 @@ func outside(c *x509.Certificate, at time.Time) bool {
 // fresh checks the evidence. Nodes of CCF and of earlier releases ignore the nonce, and return
 // the evidence with which they joined: that fails only if the caller demanded a nonce.
 func (r *Result) fresh(own *Recorded, nonce []byte, o *Options) bool {
+	if o.Stored {
+		return r.evidence(own, o)
+	}
 	demanded := len(o.Nonce) > 0
 	o.Nonce = nonce
 	before := len(r.Steps)
@@ -204,12 +207,12 @@ func (r *Result) governed(a *Answers, o *Options) {
 	if a.JoinPolicy != nil {
 		r.joinPolicy(a.JoinPolicy, o)
 	} else {
-		missing(stepJoinPolicy, p.namesCode())
+		missing(stepJoinPolicy, p.NamesCode())
 	}
 	if a.Nodes != nil {
 		r.nodes(a.Nodes, o)
 	} else {
-		missing(stepNodes, p.namesCode())
+		missing(stepNodes, p.NamesCode())
 	}
 	if a.Constitution != nil {
 		r.digest(stepConstitution, founding.ConstitutionDigest(*a.Constitution), p.Constitution)
@@ -283,7 +286,7 @@ func (r *Result) joinPolicy(text json.RawMessage, o *Options) {
 	value := cmp.Or(strings.Join(admitted, "; "), "no node")
 	const remove = "members remove code from the join policy by proposal, for instance remove_virtual_host_data and remove_snp_host_data"
 	switch {
-	case o.Policy.namesCode():
+	case o.Policy.NamesCode():
 		err, advice := o.Policy.covers(&join), remove
 		if errors.Is(err, errNoEvaluation) {
 			advice = setEvaluation
@@ -316,7 +319,7 @@ func (r *Result) nodes(text json.RawMessage, o *Options) {
 			r.compared(stepNodes, fmt.Sprintf("%d nodes", len(all)), fmt.Errorf("node %.12s: %s", all[i].NodeID, one.Verdict), "retire this node, or allow its code in the policy file")
 			return
 		}
-		if one.Claims.TDX != nil && o.Policy.namesCode() && cmp.Or(o.Policy.TDX, &TDX{}).MinimumTCBEvaluation == 0 {
+		if one.Claims.TDX != nil && o.Policy.NamesCode() && cmp.Or(o.Policy.TDX, &TDX{}).MinimumTCBEvaluation == 0 {
 			r.compared(stepNodes, fmt.Sprintf("%d nodes", len(all)), errNoEvaluation, setEvaluation)
 			return
 		}
