@@ -1,0 +1,196 @@
+package trust
+
+import (
+	"crypto/x509"
+	"encoding/hex"
+	"encoding/json"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"synod/internal/crypto/attest"
+	"synod/internal/store/tables"
+	"synod/internal/verify/evidence"
+)
+
+// Check returns a verdict about a service, or the requests that it needs for one.
+func Check(in Input) Output {
+	c := &check{in: &in, node: evidence.Gatherer{Responses: in.Responses}}
+	trusted, err := c.run()
+	switch {
+	case err != nil:
+		return Output{Error: err}
+	case trusted == nil:
+		return Output{Need: c.node.Need}
+	}
+	return Output{Trusted: trusted}
+}
+
+// check is one round. Its methods return neither a result nor an error while they lack responses.
+type check struct {
+	*known
+	in      *Input
+	nonce   []byte
+	node    evidence.Gatherer
+	service *x509.Certificate // as the node shows it
+	key     string            // its fingerprint
+	status  tables.ServiceStatus
+}
+
+func (c *check) waits() bool { return len(c.node.Need) > 0 }
+
+func (c *check) run() (*Trusted, *Error) {
+	if err := c.readInput(); err != nil {
+		return nil, err
+	}
+	if err := c.readNetwork(); err != nil || c.waits() {
+		return nil, err
+	}
+	t := &Trusted{ServiceCertificate: encode(c.service), Fingerprint: c.key, Previous: append([]string{}, c.previous...)}
+	t.Recovered = len(c.keys) > 0 && !slices.Contains(c.keys, c.key)
+	if t.Recovered {
+		left, err := c.follow()
+		if err != nil || c.waits() {
+			return nil, err
+		}
+		t.Previous = append(t.Previous, left...)
+	}
+	if len(c.keys) == 0 && c.status != tables.ServiceOpen && c.status != tables.ServiceOpening {
+		return nil, c.notOpen() // members can give it up, and the caller would remember its key
+	}
+	listed := func(key string) bool { return slices.Contains(c.listed, key) }
+	if len(c.listed) > 0 && !listed(c.key) && !slices.ContainsFunc(t.Previous, listed) {
+		return nil, refuse(StageIdentity, ReasonOtherService, "the service is %s, but the policy names other keys in service_keys", c.key)
+	}
+	result, err := c.evidence()
+	if err != nil && err.Stage == StageEvidence && t.Recovered {
+		err = c.changed(err.Message)
+	}
+	if result == nil {
+		return nil, err
+	}
+	t.Hardware, t.Steps = result.Hardware, result.Steps
+	return t, nil
+}
+
+func (c *check) readInput() (refusal *Error) {
+	var err error
+	if c.nonce, err = hex.DecodeString(c.in.Nonce); err != nil || len(c.nonce) < attest.NonceMin || len(c.nonce) > attest.NonceMax {
+		return refuse(StagePolicy, ReasonMalformed, "the nonce has to be %d to %d bytes in hex", attest.NonceMin, attest.NonceMax)
+	}
+	if c.in.Time.IsZero() {
+		return refuse(StagePolicy, ReasonMalformed, "the time is missing")
+	}
+	c.known, refusal = readKnown(c.in)
+	return refusal
+}
+
+func (c *check) readNetwork() *Error {
+	body, err := c.node.Get(evidence.PathNetwork)
+	if c.waits() {
+		return nil
+	}
+	var network struct {
+		Status      tables.ServiceStatus `json:"service_status"`
+		Certificate string               `json:"service_certificate"`
+	}
+	if err == nil {
+		err = json.Unmarshal(body, &network)
+	}
+	if err == nil {
+		c.service, err = parseCertificate(network.Certificate)
+	}
+	if err != nil {
+		return refuse(StageIdentity, ReasonMalformed, "this is not a node of a service: %s: %v", evidence.PathNetwork, err)
+	}
+	c.key, c.status = fingerprint(c.service), network.Status
+	// Anybody can put the right key into a certificate with other dates.
+	if err := c.service.CheckSignature(c.service.SignatureAlgorithm, c.service.RawTBSCertificate, c.service.Signature); err != nil {
+		return refuse(StageIdentity, ReasonCertificate, "the certificate of the service %s is not signed by its own key", c.key)
+	}
+	return nil
+}
+
+func (c *check) options() evidence.Options {
+	return evidence.Options{Policy: c.policy, AllowVirtual: c.policy == nil, Roots: c.in.Roots, Time: c.in.Time, Stored: true}
+}
+
+// evidence checks the node, and through it the service.
+func (c *check) evidence() (*evidence.Result, *Error) {
+	application := c.policy != nil && len(c.policy.Application) > 0
+	a, err := c.node.Answers(evidence.Wanted{Nonce: c.nonce, Application: application})
+	if err != nil {
+		return nil, refuse(StageEvidence, ReasonMalformed, "%v", err)
+	}
+	a.ServiceCertificate, a.NodeCertificate = encode(c.service), c.in.NodeCertificate
+	if a.NodeCertificate == "" && a.Attestation != nil {
+		if a.NodeCertificate, err = c.endorsedCertificate(a.Attestation); err != nil {
+			return nil, refuse(StageEvidence, ReasonMalformed, "the node's certificate: %v", err)
+		}
+	}
+	if c.waits() {
+		return nil, nil
+	}
+	if err := c.validNow(a.NodeCertificate); err != nil {
+		return nil, err
+	}
+	r := evidence.Service(a, evidence.Trusted{ServiceCertificate: []byte(a.ServiceCertificate)}, c.options())
+	if !r.Accepted {
+		return nil, refusalOf(r)
+	}
+	if c.hardware && !r.Hardware {
+		return nil, refuse(StageEvidence, ReasonDowngrade, "hardware has proven this service before, but now it is %s", r.Verdict)
+	}
+	if !application { // the step would say that the node has not responded
+		r.Steps = slices.DeleteFunc(r.Steps, func(s evidence.Step) bool { return s.Name == "application" })
+	}
+	return r, nil
+}
+
+// endorsedCertificate returns what the service has issued for the node with this evidence. It stands in
+// for the certificate of the connection, and gets the same checks.
+func (c *check) endorsedCertificate(attestation []byte) (string, error) {
+	var node struct {
+		ID          string `json:"node_id"`
+		Certificate string `json:"certificate"`
+	}
+	if err := json.Unmarshal(attestation, &node); err != nil {
+		return "", err
+	}
+	body, err := c.node.Get(evidence.GovernancePath("nodes/" + url.PathEscape(node.ID)))
+	if body == nil {
+		return "", err
+	}
+	err = json.Unmarshal(body, &node)
+	return node.Certificate, err
+}
+
+// validNow gives wrong dates a reason of their own, because they rarely mean an attack.
+func (c *check) validNow(nodeCertificate string) *Error {
+	node, err := parseCertificate(nodeCertificate)
+	if err != nil {
+		return refuse(StageIdentity, ReasonCertificate, "the node's certificate: %v", err)
+	}
+	for i, cert := range []*x509.Certificate{c.service, node} {
+		if now := c.in.Time; now.Before(cert.NotBefore) || now.After(cert.NotAfter) {
+			return refuse(StageIdentity, ReasonExpired, "the %s's certificate is valid from %s to %s, and it is %s: check the clock, or ask members to renew it",
+				[]string{"service", "node"}[i], cert.NotBefore.Format(time.RFC3339), cert.NotAfter.Format(time.RFC3339), now.UTC().Format(time.RFC3339))
+		}
+	}
+	return nil
+}
+
+// refusalOf names a result that is not accepted after its first failed step.
+func refusalOf(r *evidence.Result) *Error {
+	i := slices.IndexFunc(r.Steps, func(s evidence.Step) bool { return s.Result == evidence.Failed })
+	switch {
+	case i < 0 && r.Format == string(attest.FormatVirtual):
+		return refuse(StageEvidence, ReasonVirtual, "%s (for development, use a policy that names the virtual code, or only a pinned certificate)", r.Verdict)
+	case i < 0:
+		return refuse(StageEvidence, ReasonKeyOrigin, "%s", withHint(r.Verdict, r.Hint))
+	case r.Steps[i].Name == ReasonCertificate:
+		return refuse(StageIdentity, ReasonCertificate, "%s", withHint(r.Verdict, r.Hint))
+	}
+	return refuse(StageEvidence, strings.ToLower(strings.ReplaceAll(r.Steps[i].Name, " ", "_")), "%s", withHint(r.Verdict, r.Hint))
+}

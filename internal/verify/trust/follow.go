@@ -1,0 +1,109 @@
+package trust
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"synod/internal/store/founding"
+	"synod/internal/store/tables"
+	"synod/internal/verify/evidence"
+)
+
+const pathFounding = "/node/founding?earlier=true"
+
+// follow checks that recoveries lead from a known key to the node's. It returns the keys that they have
+// replaced, oldest first.
+//
+// An endorsement of the old key proves nothing: anybody can make one. A founding statement proves that
+// accepted code has made the new key, and has read a ledger that the old key signed. The host can have
+// that done at any time. But the code opens the service only if the members in that ledger agree.
+func (c *check) follow() ([]string, *Error) {
+	switch {
+	case slices.Contains(c.previous, c.key):
+		return nil, c.changed("a recovery has replaced this key: the address leads to a node of the lost service")
+	case !c.policy.NamesCode():
+		return nil, c.changed("only a policy that names the code can verify a recovery")
+	}
+	// The host can start retired code today, take the key that it makes, and hand it to accepted code.
+	c.policy = c.policy.WithoutEarlier()
+	body, err := c.node.Get(pathFounding)
+	if c.waits() {
+		return nil, nil
+	}
+	var answer founding.Answer
+	if err == nil {
+		err = json.Unmarshal(body, &answer)
+	}
+	if err != nil {
+		return nil, c.changed(fmt.Sprintf("the node shows no founding statement: %v", err))
+	}
+	left, err := c.leadBack(&answer)
+	if err != nil {
+		return nil, c.changed(err.Error())
+	}
+	// A node has an anchor once the service is open and its first transaction is committed.
+	if c.status != tables.ServiceOpen || answer.Anchor == nil {
+		return nil, c.notOpen()
+	}
+	return left, nil
+}
+
+// leadBack checks the statement that made each key, from the node's key to a known one.
+func (c *check) leadBack(answer *founding.Answer) ([]string, error) {
+	if len(answer.Earlier) > founding.EarlierMax {
+		return nil, fmt.Errorf("the node shows %d founding statements, more than %d", len(answer.Earlier), founding.EarlierMax)
+	}
+	type recovery struct {
+		row  *tables.Founding
+		from string
+	}
+	byKey := map[string]recovery{}
+	for _, row := range append(answer.Earlier, answer.Current) {
+		if row == nil {
+			continue
+		}
+		if s, err := founding.Parse(row.Statement); err == nil && s.Kind == founding.Recovery && s.Previous != nil {
+			byKey[s.ServiceKey] = recovery{row, s.Previous.ServiceKey}
+		}
+	}
+	var left []string
+	for key := c.key; !slices.Contains(c.keys, key); {
+		r, ok := byKey[key]
+		if !ok {
+			return nil, fmt.Errorf("no founding statement says that a recovery has made the key %.64q", key)
+		}
+		delete(byKey, key) // statements may form a circle
+		if err := c.recovered(r.row, key, r.from); err != nil {
+			return nil, fmt.Errorf("the recovery that made the key %.64q: %w", key, err)
+		}
+		key, left = r.from, append(left, r.from)
+	}
+	slices.Reverse(left)
+	return left, nil
+}
+
+// recovered checks one recovery.
+func (c *check) recovered(row *tables.Founding, key, from string) error {
+	checked, err := evidence.Founding(row, founding.Expected{Service: key, Previous: []string{from}}, c.options())
+	switch {
+	case err != nil:
+		return err
+	case c.hardware && !checked.Hardware:
+		return errors.New("its node was virtual, but hardware has proven this service before")
+	case checked.Hardware && checked.Previous.Snapshot != "" && !checked.Previous.SnapshotRecorded:
+		// A user who may choose claims can get a receipt for a snapshot with other members.
+		return errors.New("it began from a snapshot that the ledger does not record, so only members can tell whether its tables are true")
+	}
+	return nil
+}
+
+func (c *check) changed(why string) *Error {
+	return refuse(StageIdentity, ReasonChanged, "the service at this address is %s, not %s: %s. If members confirm the new fingerprint, pin the new certificate and begin a new state",
+		c.key, c.keys[0], why)
+}
+
+func (c *check) notOpen() *Error {
+	return refuse(StageIdentity, ReasonNotOpen, "the service %s is being recovered, and members have not opened it yet: try again later", c.key)
+}
