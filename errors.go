@@ -109,3 +109,11 @@ const (
 	CodeMissingAPIVersionParameter   = "MissingApiVersionParameter"
 	CodeUnsupportedAPIVersionValue   = "UnsupportedApiVersionValue"
 )
+
+// The error codes for a request with the header Idempotency-Key.
+const (
+	CodeIdempotencyKeyReused   = "IdempotencyKeyReused"   // the key was used for another request
+	CodeIdempotencyKeyExpired  = "IdempotencyKeyExpired"  // the service may have forgotten the first attempt
+	CodeIdempotencyKeyTooShort = "IdempotencyKeyTooShort" // a repeat of an anonymous caller whose key can be guessed
+	CodeResponseNotKept        = "ResponseNotKept"        // the first attempt was executed, but its response is gone
+)

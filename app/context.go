@@ -157,6 +157,9 @@ func (c *Context) ForcedWrites() *bool { return c.applyWrites }
 // include/ccf/endpoint_registry.h, locally committed functions).
 func (c *Context) OnOrdered(f func(id synod.TxID) error) { c.ordered = f }
 
+// AwaitsID reports whether a function is registered with OnOrdered. It is for front ends.
+func (c *Context) AwaitsID() bool { return c.ordered != nil }
+
 // Ordered runs the function registered with OnOrdered. It is for front ends.
 func (c *Context) Ordered(id synod.TxID) {
 	const header = "x-ms-ccf-transaction-id"

@@ -109,12 +109,15 @@ func (s *Service) start(a *app.App, o *setup) error {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
-	// Goroutines: the replica and its history. The test's cleanup ends them, and waits.
+	// Goroutines: the replica, its history and the front end's upkeep. The test's cleanup ends them, and waits.
 	go func() { done <- s.replica.Run(ctx) }()
 	read := make(chan error, 1)
 	go func() { read <- past.Run(ctx) }()
+	forgot := make(chan struct{})
+	go func() { s.front.ForgetKeys(ctx); close(forgot) }()
 	s.t.Cleanup(func() {
 		cancel()
+		<-forgot
 		if err := errors.Join(<-done, <-read); err != nil {
 			s.t.Errorf("apptest: %s", err)
 		}

@@ -158,7 +158,9 @@ func (r *Replica) replyOrdered(s *Submission) {
 // join.
 func fits(bytes uint64, ws *kv.WriteSet) bool {
 	return bytes <= uncommittedBytesMax || bytes <= uncommittedBytesMax+apply.EntryMax &&
-		slices.ContainsFunc(ws.Maps, func(m kv.MapWrites) bool { return tables.Access(m.Name).Category != tables.Application })
+		slices.ContainsFunc(ws.Maps, func(m kv.MapWrites) bool {
+			return m.Name != tables.Idempotency && tables.Access(m.Name).Category != tables.Application
+		})
 }
 
 // order orders the first submission and all others that wait. It checks their reads,

@@ -156,6 +156,7 @@ func (n *Node) Run(ctx context.Context) error {
 	group.Go(func() error { return n.files.RunSnapshotClock(ctx) })
 	group.Go(func() error { return n.files.CleanChunks(ctx) })
 	group.Go(func() error { return n.History.Run(ctx) })
+	group.Go(func() error { n.front.ForgetKeys(ctx); return nil })
 	group.Go(func() error { n.stepDown(ctx, served); return nil })
 	err := group.Wait()
 	stopReplica()

@@ -1,7 +1,6 @@
 package frontend
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +13,7 @@ import (
 	"synod/internal/consensus/apply"
 	"synod/internal/node/auth"
 	"synod/internal/node/httpd"
+	"synod/internal/node/idempotency"
 	"synod/internal/script/thrown"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
@@ -39,6 +39,9 @@ type execution struct {
 	snapshot     *kv.Tx       // the transaction to use, if it is not nil
 	place        *gate        // the gate at which the request has a place
 	trace        trace
+
+	key     *idempotency.Key // the request's key, if the service has no record of it
+	repeats bool             // the service has a record of its guessable key, so it must not write
 }
 
 // run responds to the request. If it returns kv.ErrConflict, the caller runs it again. Any
@@ -103,17 +106,24 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 	if tx != nil && e.Mode != app.ReadWrite {
 		tx.ForgetReads() // finish refuses its writes
 	}
-	c := app.NewContext(ctx, x.req, appTx(tx), e, match.Params)
-	c.Prefix = x.mount.Prefix
-	c.Attach(x.server.cfg.Node)
+	c := x.newContext(ctx, match, tx)
 	if len(e.Policies) > 0 {
 		caller, err := auth.Authenticate(c, e.Policies, x.server.cfg.Now(), x.sess.cache)
 		if err != nil {
-			return cmp.Or(x.refuseRetired(tx), respondError(c, x.server.publicError(ctx, err))), nil
+			if resp := x.refuseRetired(tx); resp != nil {
+				return resp, nil
+			}
+			return x.respondUnwritten(ctx, respondError(c, x.server.publicError(ctx, err)), tx), nil
 		}
 		c.Caller = caller
 	}
-	err := e.Handler(c)
+	first, err := x.findFirst(c, tx)
+	if isExpired(err) {
+		return nil, err
+	}
+	if first == nil && err == nil {
+		err = e.Handler(c)
+	}
 	x.freeSlot() // the rest of the request waits, but does not compute
 	if resp := x.refuseRetired(tx); resp != nil {
 		return resp, nil
@@ -136,8 +146,22 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 		x.trace.exception, _ = errors.AsType[*thrown.Exception](err)
 		return x.handlerFailed(c, tx, err)
 	}
+	if first != nil {
+		return x.replay(ctx, first, tx), nil
+	}
 	x.guardFeed(c, tx)
 	return x.finish(ctx, c, tx)
+}
+
+// newContext returns the context for policies and a handler. tx may be nil.
+func (x *execution) newContext(ctx context.Context, match *app.Match, tx *kv.Tx) *app.Context {
+	if tx != nil {
+		tx.Hide(tables.Idempotency) // a native application may let a user name the map to read
+	}
+	c := app.NewContext(ctx, x.req, appTx(tx), match.Endpoint, match.Params)
+	c.Prefix = x.mount.Prefix
+	c.Attach(x.server.cfg.Node)
+	return c
 }
 
 // waitForSlot waits until a handler of an application may run. waited reports whether it
@@ -230,7 +254,7 @@ func (x *execution) handlerFailed(c *app.Context, tx *kv.Tx, err error) (*app.Re
 	}
 	err = x.server.publicError(c.Context(), err)
 	if keep := c.ForcedWrites(); keep == nil || !*keep {
-		return respondError(c, err), nil
+		return x.respondUnwritten(c.Context(), respondError(c, err), tx), nil
 	}
 	c.Fail(asError(err))
 	return x.finish(c.Context(), c, tx)
@@ -243,44 +267,48 @@ func respondError(c *app.Context, err error) *app.Response {
 
 // finish submits the handler's writes and completes the response.
 func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app.Response, error) {
-	resp := c.Response()
 	if tx == nil || !tx.Touched() || !c.AppliesWrites() {
-		return withStatus(c), nil
+		return x.respondUnwritten(ctx, withStatus(c), tx), nil
 	}
-	id := tx.ReadVersion()
-	wrote := tx.Written()
-	var outcome outcome
-	if wrote {
-		if c.Endpoint.Mode != app.ReadWrite {
-			return nil, fmt.Errorf("endpoint %s %s is %s and must not write", c.Endpoint.Method, c.Endpoint.Path, c.Endpoint.Mode)
-		}
-		var err error
-		prepared := apply.Prepare(tx, c.Claims())
-		if err := x.mount.mayWrite(prepared.WriteSet()); err != nil {
-			return nil, err
-		}
-		if most := x.server.cfg.TransactionSizeMax; most > 0 && prepared.Size() > most && !x.mount.node {
-			return nil, synod.Errorf(413, synod.CodeTransactionTooLarge,
-				"Nothing was written: the transaction writes %d bytes; the maximum is %d (ledger.max_transaction_size).", prepared.Size(), most)
-		}
-		if x.wait != waitNone && !x.session.Hold(int64(len(resp.Body)), httpd.Vital(x.req.Path)) {
-			return httpd.NoMemoryResponse(), nil
-		}
-		if id, outcome, err = x.submit(ctx, prepared); err != nil {
-			return nil, submitError(err)
-		}
-		if id.View != x.sess.view {
-			// The transaction was ordered, but after an election that the session did not
-			// see.
-			resp := x.inconsistentResponse(id.View)
-			resp.Header.Set(txHeader, id.String())
-			return resp, nil
-		}
+	if !tx.Written() {
+		c.Ordered(tx.ReadVersion())
+		return x.respondUnwritten(ctx, withStatus(c), tx), nil
+	}
+	if c.Endpoint.Mode != app.ReadWrite {
+		return nil, fmt.Errorf("endpoint %s %s is %s and must not write", c.Endpoint.Method, c.Endpoint.Path, c.Endpoint.Mode)
+	}
+	recorded, err := x.remember(c, tx)
+	if err != nil {
+		return nil, err
+	}
+	prepared := apply.Prepare(tx, c.Claims())
+	if err := x.mount.mayWrite(prepared.WriteSet(), x.key); err != nil {
+		return nil, err
+	}
+	if most := x.server.cfg.TransactionSizeMax; most > 0 && prepared.Size() > most && !x.mount.node {
+		return nil, synod.Errorf(413, synod.CodeTransactionTooLarge,
+			"Nothing was written: the transaction writes %d bytes; the maximum is %d (ledger.max_transaction_size).", prepared.Size(), most)
+	}
+	if x.wait != waitNone && !x.session.Hold(int64(len(c.Response().Body)), httpd.Vital(x.req.Path)) {
+		return httpd.NoMemoryResponse(), nil
+	}
+	id, outcome, err := x.submit(ctx, prepared)
+	if err != nil {
+		return nil, submitError(err)
+	}
+	x.server.records.add(recorded)
+	if id.View != x.sess.view {
+		// The transaction was ordered, but after an election that the session did not
+		// see.
+		resp := x.inconsistentResponse(id.View)
+		resp.Header.Set(txHeader, id.String())
+		return resp, nil
 	}
 	c.Ordered(id)
 	x.sess.noteSeen(id)
-	withStatus(c)
-	if x.wait != waitNone && wrote {
+	resp := withStatus(c)
+	x.rememberFinal(c, id)
+	if x.wait != waitNone {
 		return x.respondCommitted(ctx, resp, id, outcome), nil
 	}
 	return resp, nil
@@ -289,13 +317,13 @@ func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app
 // mayWrite allows an application to write only to its own maps. Scripts get an error at the
 // write itself. A native application may have let a user choose the name of the map. The
 // service's own maps decide about permissions and must be valid on all nodes.
-func (m *mount) mayWrite(ws *kv.WriteSet) error {
+func (m *mount) mayWrite(ws *kv.WriteSet, key *idempotency.Key) error {
 	if m.node || m.governs {
 		return nil
 	}
 	for i := range ws.Maps {
 		name := ws.Maps[i].Name
-		if kind := tables.Access(name); kind.Category != tables.Application {
+		if kind := tables.Access(name); kind.Category != tables.Application && !key.IsRecord(&ws.Maps[i]) {
 			return synod.Errorf(403, synod.CodeAuthorizationFailed,
 				"Nothing was written: the map %s belongs to the service (%s), and applications can only read it.", kv.QuoteName(name), kind.Category)
 		}

@@ -114,7 +114,7 @@ func (g *guard) checkAccess(ctx context.Context, part []byte) error {
 	if len(g.policy) > 0 {
 		tx := s.cfg.Store.Begin()
 		defer tx.Release()
-		c := g.context(ctx, &app.Match{Endpoint: g.caller.Endpoint, Params: g.caller.Params()}, tx)
+		c := g.x.newContext(ctx, &app.Match{Endpoint: g.caller.Endpoint, Params: g.caller.Params()}, tx)
 		if _, err := auth.Authenticate(c, g.policy, now, g.x.sess.cache); err != nil {
 			return s.publicError(ctx, err)
 		}
@@ -136,13 +136,6 @@ func (g *guard) checkAccess(ctx context.Context, part []byte) error {
 	return err
 }
 
-func (g *guard) context(ctx context.Context, m *app.Match, tx *kv.Tx) *app.Context {
-	c := app.NewContext(ctx, g.x.req, tx, m.Endpoint, m.Params)
-	c.Prefix = g.x.mount.Prefix
-	c.Attach(g.x.server.cfg.Node)
-	return c
-}
-
 // rerunHandler runs the current handler of a feed again. It checks whether the handler
 // still lets the caller follow the same maps.
 func (g *guard) rerunHandler(ctx context.Context, now time.Time) error {
@@ -157,7 +150,7 @@ func (g *guard) rerunHandler(ctx context.Context, now time.Time) error {
 	if match == nil || match.Endpoint == nil {
 		return synod.Errorf(404, synod.CodeResourceNotFound, "Unknown path: %s.", g.x.path)
 	}
-	c := g.context(ctx, match, tx)
+	c := g.x.newContext(ctx, match, tx)
 	c.AskOnly()
 	if c.Caller, err = auth.Authenticate(c, match.Endpoint.Policies, now, g.x.sess.cache); err == nil {
 		err = match.Endpoint.Handler(c)

@@ -86,6 +86,7 @@ type Server struct {
 	mounts  map[string]*mount
 	routing routing
 	writes  writes
+	records records
 	gate    *gate // for applications
 	lists   *gate // for the paths in Mount.Lists
 
@@ -111,7 +112,7 @@ var _ httpd.Handler = (*Server)(nil)
 func New(cfg Config) (*Server, error) {
 	s := &Server{
 		cfg: cfg, mounts: map[string]*mount{}, gate: newGate(), lists: newGate(),
-		responses: cfg.Budget.Account(forwardedFree),
+		responses: cfg.Budget.Account(forwardedFree), records: records{wake: make(chan struct{}, 1)},
 	}
 	for _, m := range cfg.Mounts {
 		mm := &mount{Mount: m, node: m.Prefix == "/node", governs: m.Prefix == governancePrefix}

@@ -10,10 +10,18 @@ import (
 	"synod/app"
 	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
+	"synod/internal/node/httpd"
+	"synod/internal/store/kv"
 )
 
 // waitMax is the longest time for which a response waits until its transaction is committed.
 const waitMax = 10 * time.Second
+
+// The headers of a response that has waited.
+const (
+	statusHeader = "x-synod-status" // of the transaction that the request wrote, or else read
+	wroteHeader  = "x-synod-wrote"  // "nothing"; absent after a write
+)
 
 // wait is the value of the header x-synod-wait.
 type wait int
@@ -55,14 +63,75 @@ func (x *execution) submit(ctx context.Context, p *apply.Prepared) (synod.TxID, 
 		id, err := x.server.cfg.Replica.Submit(p)
 		return id, outcome{}, err
 	}
+	ctx, cancel := x.withWaitLimit(ctx)
+	defer cancel()
+	id, status, proof, err := x.server.cfg.Replica.SubmitAndWait(ctx, p, x.needsProof())
+	return id, outcome{status, proof}, err
+}
+
+func (x *execution) needsProof() bool { return x.wait == waitReceipt || x.wantsProofs() }
+
+func (x *execution) withWaitLimit(ctx context.Context) (context.Context, context.CancelFunc) {
 	limit := waitMax
 	if x.waitLimit != 0 {
 		limit = min(limit, x.waitLimit)
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	return context.WithTimeout(ctx, limit)
+}
+
+// await waits for the commit of another request's transaction. If the node has no memory to keep
+// resp meanwhile, it returns a refusal.
+func (x *execution) await(ctx context.Context, resp *app.Response, id synod.TxID, wantProof bool) (o outcome, refusal *app.Response) {
+	replica := x.server.cfg.Replica
+	if replica.Status(id) == synod.TxCommitted {
+		return outcome{status: synod.TxCommitted}, nil
+	}
+	x.freeSlot()
+	if !x.session.Hold(int64(len(resp.Body)), httpd.Vital(x.req.Path)) {
+		return outcome{}, httpd.NoMemoryResponse()
+	}
+	ctx, cancel := x.withWaitLimit(ctx)
 	defer cancel()
-	id, status, proof, err := x.server.cfg.Replica.SubmitAndWait(ctx, p, x.wait == waitReceipt)
-	return id, outcome{status, proof}, err
+	status, proof, err := replica.WaitCommitted(ctx, id, wantProof)
+	if err != nil {
+		status = replica.Status(id)
+	}
+	return outcome{status, proof}, nil
+}
+
+// respondUnwritten completes the response to a request that wrote nothing. If the request asks to
+// wait, it waits for the commit of the state that was read. tx may be nil, and is not used any more.
+func (x *execution) respondUnwritten(ctx context.Context, resp *app.Response, tx *kv.Tx) *app.Response {
+	if x.wait == waitNone || tx == nil && x.mount.node { // a command of the node can write by other means
+		return resp
+	}
+	status := synod.TxCommitted // nothing that was read can be undone
+	if tx != nil && tx.Touched() {
+		id := tx.ReadVersion()
+		tx.Release()
+		o, refusal := x.await(ctx, resp, id, false)
+		if refusal != nil {
+			return refusal
+		}
+		if status = o.status; status == synod.TxInvalid {
+			resp = notCommitted(id)
+		}
+		if !resp.Header.Has(txHeader) {
+			resp.Header.Set(txHeader, id.String())
+		}
+	}
+	resp.Header.Set(statusHeader, string(status))
+	resp.Header.Set(wroteHeader, "nothing")
+	return resp
+}
+
+// notCommitted returns the response to a request whose transaction, written or read, was undone.
+func notCommitted(id synod.TxID) *app.Response {
+	resp := failure(synod.Errorf(503, synod.CodeTransactionReplicationFailed,
+		"The transaction %s was not committed: the service elected another primary. Retry it.", id))
+	resp.Header.Set(txHeader, id.String())
+	resp.Header.Set(statusHeader, string(synod.TxInvalid))
+	return resp
 }
 
 // respondCommitted completes a response that has waited for the commit of its transaction, or
@@ -71,13 +140,12 @@ func (x *execution) submit(ctx context.Context, p *apply.Prepared) (synod.TxID, 
 // handler's.
 func (x *execution) respondCommitted(ctx context.Context, resp *app.Response, id synod.TxID, o outcome) *app.Response {
 	s := x.server
-	resp.Header.Set("x-synod-status", string(o.status))
 	if o.status == synod.TxInvalid {
-		fail := failure(synod.Errorf(503, synod.CodeTransactionReplicationFailed,
-			"The transaction %s was not committed: the service elected another primary. Retry it.", id))
-		fail.Header = append(fail.Header, app.Field{Name: txHeader, Value: id.String()},
-			app.Field{Name: "x-synod-status", Value: string(o.status)})
-		return fail
+		return notCommitted(id)
+	}
+	resp.Header.Set(statusHeader, string(o.status))
+	if o.status == synod.TxCommitted {
+		x.addProofs(ctx, resp, id, o.proof)
 	}
 	if o.status == synod.TxCommitted && x.wait == waitReceipt {
 		receipt, err := s.cfg.Receipt(id, o.proof)

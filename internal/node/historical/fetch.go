@@ -5,11 +5,14 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 
 	"synod"
 	"synod/internal/consensus/apply"
+	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
+	"synod/internal/store/tables"
 )
 
 // runBytes is the number of bytes that are read from the ledger at once.
@@ -119,7 +122,8 @@ func openWith(secret *secrets.Secret, e *ledger.Entry) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.maps = written.Maps
+	// Queries, feeds and indexes must not show the responses to other callers.
+	s.maps = slices.DeleteFunc(written.Maps, func(m kv.MapWrites) bool { return m.Name == tables.Idempotency })
 	return s, nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/store/kv"
+	"synod/internal/store/tables"
 )
 
 // indexesMax is the maximum number of indexes on a node, because each of them adds work to
@@ -34,6 +35,9 @@ func (h *Host) InstallIndexes(a *app.App) error {
 
 // InstallIndex installs an index, which then receives all committed writes. See app.Node.
 func (h *Host) InstallIndex(ix app.Index) error {
+	if ix.Map == tables.Idempotency {
+		return fmt.Errorf("index %q: only the node reads the map %s", ix.Name, ix.Map)
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if _, there := h.indexes[ix.Name]; there {

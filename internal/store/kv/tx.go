@@ -33,6 +33,8 @@ type Tx struct {
 	wrote bool
 	blind bool // its reads are not recorded
 
+	hidden string // see Hide
+
 	maps  []txMap
 	maps1 [4]txMap // memory for the first maps: those of a caller, and of a small handler
 
@@ -72,7 +74,11 @@ func (tx *Tx) use(name string) *txMap {
 	if tx.maps == nil {
 		tx.maps = tx.maps1[:0]
 	}
-	tx.maps = append(tx.maps, txMap{name: name, table: tx.store.table(name), place: uint32(len(tx.maps))})
+	m := txMap{name: name, place: uint32(len(tx.maps))}
+	if name != tx.hidden || name == "" {
+		m.table = tx.store.table(name)
+	}
+	tx.maps = append(tx.maps, m)
 	return &tx.maps[len(tx.maps)-1]
 }
 
@@ -87,6 +93,21 @@ func (tx *Tx) Written() bool { return tx.wrote }
 
 // ForgetReads saves the record of the reads of a transaction that will not be ordered. Check refuses it.
 func (tx *Tx) ForgetReads() { tx.blind = true }
+
+// Hide makes one map look empty to the transaction, except to Peek. Its reads still conflict with
+// later writes. Call it before the map's first use.
+func (tx *Tx) Hide(mapName string) { tx.hidden = mapName }
+
+// Peek returns a key's value in the snapshot, and the transaction that wrote it. The transaction's
+// own writes are not included, and nothing is recorded as read.
+func (tx *Tx) Peek(mapName string, key []byte) (value []byte, version synod.SeqNo, ok bool) {
+	t := tx.store.table(mapName)
+	if t == nil {
+		return nil, 0, false
+	}
+	cell, value, seqno := t.get(tx.place.stamp, key)
+	return value, synod.SeqNo(seqno), cell != 0
+}
 
 // Apply makes the writes of another transaction.
 func (tx *Tx) Apply(ws *WriteSet) {

@@ -107,6 +107,13 @@ const (
 	SNPPlatformFlags = "public:ccf.gov.synod.snp_platform_flags" // name of a flag raw → true or false json; the value that a flag of an SEV-SNP machine must have to join
 )
 
+// Synod's own: private
+//
+// Only the node reads and writes it. Its prefix hides it from the scripts of earlier releases too.
+const (
+	Idempotency = "ccf.internal.synod.idempotency" // digest of caller and key, 32 bytes raw → record raw; responses to recent writes with an `Idempotency-Key`; a key of 2 bytes has the newest forgotten seqno
+)
+
 // Synod's own: what may join on platforms that CCF does not have
 //
 // The firmware of Azure's confidential VMs is judged by the tables of SEV-SNP.

@@ -1,0 +1,86 @@
+package auth
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+
+	"synod/app"
+)
+
+// Identity says who a caller is, across connections, tokens and signatures.
+type Identity struct {
+	// Name is equal in all requests of one caller. It is "" for an anonymous caller.
+	Name string
+	// Unique reports that no other caller has this name.
+	Unique bool
+	// Admitted reports a unique name that members, an issuer or the application have given out.
+	Admitted bool
+	// Detail is the result of a custom policy that is not a name. It may change between requests.
+	Detail string
+	// Signed is the caller's signed message, or nil.
+	Signed *app.COSEIdentity
+}
+
+// Identify returns the identity of a caller, which may be nil.
+func Identify(c *app.Caller) Identity {
+	switch {
+	case c == nil:
+		return Identity{}
+	case c.AllOf != nil:
+		return identifyAll(c.AllOf)
+	case c.ID != "":
+		return Identity{Name: c.ID, Unique: true, Admitted: true, Signed: c.COSE}
+	case c.JWT != nil:
+		return identifyToken(c.JWT)
+	case c.Cert != nil:
+		id := sha256.Sum256(c.Cert)
+		return Identity{Name: "cert " + hex.EncodeToString(id[:]), Unique: true}
+	case c.Custom != nil:
+		return identifyCustom(c)
+	}
+	return Identity{}
+}
+
+func identifyAll(parts map[string]*app.Caller) (all Identity) {
+	for _, policy := range slices.Sorted(maps.Keys(parts)) {
+		part := Identify(parts[policy])
+		all.Name += strconv.Quote(part.Name)
+		all.Detail += strconv.Quote(part.Detail)
+		all.Unique, all.Admitted = all.Unique || part.Unique, all.Admitted || part.Admitted
+		if part.Signed != nil {
+			all.Signed = part.Signed
+		}
+	}
+	return all
+}
+
+// identifyToken names issuer and subject, which a refreshed token keeps. Tokens without a subject
+// share their issuer's name.
+func identifyToken(t *app.JWTIdentity) Identity {
+	claims, _ := object(t.Payload) // it was parsed before
+	var issuer, subject string
+	if iss, _ := optionalString(claims, "iss"); iss != nil {
+		issuer = *iss
+	}
+	if sub, _ := optionalString(claims, "sub"); sub != nil {
+		subject = *sub
+	}
+	return Identity{Name: fmt.Sprintf("jwt %q %q", issuer, subject), Unique: subject != "", Admitted: subject != ""}
+}
+
+// identifyCustom takes a text or an integer as a name. Another value may have parts that differ
+// between a caller's requests, or hide those that differ between callers.
+func identifyCustom(c *app.Caller) Identity {
+	name := "custom " + strconv.Quote(c.Policy)
+	if v := reflect.ValueOf(c.Custom); (v.Kind() == reflect.String || v.CanInt() || v.CanUint()) && !v.IsZero() {
+		return Identity{Name: fmt.Sprintf("%s %#v", name, c.Custom), Unique: true, Admitted: true}
+	}
+	detail, _ := json.Marshal(c.Custom) // a value without JSON has no detail
+	return Identity{Name: name, Detail: string(detail)}
+}

@@ -1,0 +1,150 @@
+package idempotency
+
+import (
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"synod"
+	"synod/app"
+	"synod/internal/store/kv"
+	"synod/internal/store/tables"
+)
+
+// ResponseMax is the size of the largest response that is kept, in bytes of body and header.
+const ResponseMax = 1 << 20
+
+// State says whether a record has its response.
+type State byte
+
+// The states. They are stored.
+const (
+	Kept       State = iota // the record has the response
+	NotKept                 // the response was too large, a stream, or for a guessable key
+	Unfinished              // the response depends on the transaction's ID: see Key.Finish
+)
+
+// Record is what a service remembers of a write.
+type Record struct {
+	SeqNo    synod.SeqNo // of the write
+	Time     time.Time   // by the clock of its primary
+	State    State
+	Response *app.Response // only the status, unless State is Kept
+
+	request [32]byte
+}
+
+// The layout of a record. Numbers are little-endian. After the fixed part come the number of header
+// fields, each name and value after its length (all unsigned varints), and the body.
+const (
+	format    = 1 // the first byte
+	stateAt   = 1
+	statusAt  = 2  // 2 bytes
+	timeAt    = 4  // 8 bytes: seconds since the epoch
+	seqnoAt   = 12 // 8 bytes; 0 means the transaction that wrote the row
+	requestAt = 20 // 32 bytes
+	fieldsAt  = 52
+)
+
+var errUnreadable = errors.New("the record of this Idempotency-Key has an unknown format, so the request was not executed again")
+
+// Put adds the key's record to a transaction in which Find has found none. final is false if the
+// response will still change. Put returns the record's weight in bytes.
+func (k *Key) Put(tx *kv.Tx, resp *app.Response, final bool, now time.Time) int {
+	k.depend(tx)
+	r := Record{Time: now, State: k.stateFor(resp), Response: resp, request: k.request}
+	if !final && !k.Guessable {
+		r.State = Unfinished
+	}
+	return k.put(tx, &r)
+}
+
+// Finish adds the response to the unfinished record that the write with this seqno has left. It
+// returns the record's weight, or 0 if there is no such record.
+func (k *Key) Finish(tx *kv.Tx, seqno synod.SeqNo, resp *app.Response) int {
+	r, err := k.Find(tx)
+	if err != nil || r == nil || r.State != Unfinished || r.SeqNo != seqno {
+		return 0
+	}
+	r.State, r.Response = k.stateFor(resp), resp
+	return k.put(tx, r)
+}
+
+func (k *Key) stateFor(resp *app.Response) State {
+	size := len(resp.Body)
+	for _, f := range resp.Header {
+		size += len(f.Name) + len(f.Value)
+	}
+	if k.Guessable || resp.Stream != nil || size > ResponseMax {
+		return NotKept
+	}
+	return Kept
+}
+
+func (k *Key) put(tx *kv.Tx, r *Record) int {
+	value := r.encode()
+	tx.Put(tables.Idempotency, k.row[:], value)
+	return weight(value)
+}
+
+func (r *Record) encode() []byte {
+	var header app.Header
+	var body []byte
+	if r.State == Kept {
+		header, body = r.Response.Header, r.Response.Body
+	}
+	b := append(make([]byte, 0, fieldsAt+64+len(body)), format, byte(r.State))
+	b = binary.LittleEndian.AppendUint16(b, uint16(r.Response.Status)) //nolint:gosec // three digits
+	b = binary.LittleEndian.AppendUint64(b, uint64(r.Time.Unix()))     //nolint:gosec // timeOf converts it back
+	b = binary.LittleEndian.AppendUint64(b, uint64(r.SeqNo))
+	b = append(b, r.request[:]...)
+	b = binary.AppendUvarint(b, uint64(len(header)))
+	for _, f := range header {
+		b = append(binary.AppendUvarint(b, uint64(len(f.Name))), f.Name...)
+		b = append(binary.AppendUvarint(b, uint64(len(f.Value))), f.Value...)
+	}
+	return append(b, body...)
+}
+
+// timeOf returns the time of an encoded record, in seconds since the epoch.
+func timeOf(value []byte) int64 {
+	if len(value) < fieldsAt {
+		return 0
+	}
+	return int64(binary.LittleEndian.Uint64(value[timeAt:])) //nolint:gosec // see encode
+}
+
+// decode reads the row that a transaction has written. The body shares memory with value.
+func decode(value []byte, written synod.SeqNo) (*Record, error) {
+	if len(value) < fieldsAt || value[0] != format || State(value[stateAt]) > Unfinished {
+		return nil, errUnreadable
+	}
+	resp := &app.Response{Status: int(binary.LittleEndian.Uint16(value[statusAt:]))}
+	r := &Record{
+		SeqNo: synod.SeqNo(binary.LittleEndian.Uint64(value[seqnoAt:])), Time: time.Unix(timeOf(value), 0),
+		State: State(value[stateAt]), Response: resp, request: [32]byte(value[requestAt:fieldsAt]),
+	}
+	if r.SeqNo == 0 {
+		r.SeqNo = written
+	}
+	fields, n := binary.Uvarint(value[fieldsAt:])
+	if n <= 0 {
+		return nil, errUnreadable
+	}
+	rest := value[fieldsAt+n:]
+	for range fields {
+		var f app.Field
+		for _, text := range []*string{&f.Name, &f.Value} {
+			size, n := binary.Uvarint(rest)
+			if n <= 0 || size > uint64(len(rest[n:])) {
+				return nil, errUnreadable
+			}
+			*text, rest = string(rest[n:][:size]), rest[n:][size:]
+		}
+		resp.Header = append(resp.Header, f)
+	}
+	if len(rest) > 0 {
+		resp.Body = rest[:len(rest):len(rest)]
+	}
+	return r, nil
+}
