@@ -1,0 +1,273 @@
+// One call: its retries, its commit and its receipt.
+import { type Bytes, bytesOf, hex, randomHex, unbase64, utf8 } from './bytes.js'
+import { type CoseHeaders, coseSigner, type Sign, type Signer } from './cose.js'
+import { CommitError, HistoryError, parsing, ReceiptError, RequestError, SynodError } from './errors.js'
+import { isTransient, later, type Outgoing, Reply } from './http.js'
+import {
+  checkExpected,
+  type ExpectedClaims,
+  parseCoseReceipt,
+  type Receipt,
+  type ReceiptOptions,
+  verifyCoseReceipt,
+} from './receipt.js'
+import { Again } from './retry.js'
+import { parseProof, sizeOf } from './root.js'
+import { type Attempt, type Hint, type Limits, type Session, unreachable } from './session.js'
+import { parseTxID } from './txid.js'
+
+export interface RequestOptions {
+  headers?: Record<string, string>
+  /** Signs this request, in place of the client's signer. */
+  signer?: Signer
+  coseHeaders?: CoseHeaders
+}
+
+export interface CallOptions extends RequestOptions, ExpectedClaims, Limits {
+  /** 1 to 255 visible ASCII characters. The default is random. */
+  idempotencyKey?: string
+  /** Marks a repetition. Take it from an error's `retry`. */
+  retrySince?: string
+}
+
+export interface Call extends CallOptions {
+  /** The default is POST. */
+  method?: string
+  /** With the query, such as /app/log?id=1. */
+  path: string
+  /** Bytes and text are sent as they are, and anything else as JSON. */
+  body?: unknown
+}
+
+/** The response to a call. Whatever the call has read or written is committed. */
+export class Result extends Reply {
+  /** Of the write, or else of the state that was read. */
+  readonly transactionId?: string
+  readonly wrote: boolean
+  /** The request had run before, and this is its first response. */
+  readonly replayed: boolean
+
+  constructor(
+    reply: Reply,
+    /** Verified. Undefined if the call wrote nothing. */
+    readonly receipt?: Receipt,
+  ) {
+    super(reply.status, reply.headers, reply.body)
+    this.transactionId = reply.headers.get(header.transaction) ?? undefined
+    this.wrote = receipt !== undefined
+    this.replayed = reply.headers.get('x-synod-replayed') === 'true'
+  }
+}
+
+export interface Caller {
+  session: Session
+  token?: string | (() => string | Promise<string>)
+  sign?: Sign
+  /** Verifies a JSON receipt: only those carry the endorsements of an earlier identity. */
+  verifyEarlier?(bytes: Bytes, options: ReceiptOptions): Promise<Receipt>
+}
+
+const header = {
+  transaction: 'x-ms-ccf-transaction-id',
+  status: 'x-synod-status',
+  wrote: 'x-synod-wrote',
+  receipt: 'x-synod-cose-receipt',
+  proof: 'x-synod-consistency-proof',
+}
+
+/** Encodes and signs a request. It is done once, so that each attempt has the same payload. */
+export async function prepare(caller: Caller, c: Call): Promise<Required<Omit<Outgoing, 'body'>> & Outgoing> {
+  if (!c.path.startsWith('/')) throw new TypeError(`path ${JSON.stringify(c.path)}: it must begin with /`)
+  const method = (c.method ?? 'POST').toUpperCase()
+  if (!/^[A-Z]+$/.test(method)) throw new TypeError(`method ${JSON.stringify(c.method)}: want letters`)
+  const headers = Object.fromEntries(new Headers(c.headers))
+  const [body, type] = encodeBody(c.body)
+  const sign = c.signer ? await coseSigner(c.signer) : caller.sign
+  if (sign) {
+    return {
+      method,
+      headers: { ...headers, 'content-type': 'application/cose' },
+      body: await sign(body ?? utf8(''), c.coseHeaders),
+    }
+  }
+  return { method, headers: type ? { 'content-type': type, ...headers } : headers, body }
+}
+
+function encodeBody(body: unknown): [Bytes?, string?] {
+  if (body === undefined) return []
+  if (typeof body === 'string') return [utf8(body), 'text/plain; charset=utf-8']
+  if (body instanceof ArrayBuffer) return encodeBody(new Uint8Array(body))
+  if (body instanceof Uint8Array) return [bytesOf(body), 'application/octet-stream']
+  return [utf8(JSON.stringify(body)), 'application/json']
+}
+
+/** Asks for the token at each attempt: it may have expired since the last. */
+export async function authorization({ token }: Caller): Promise<Record<string, string>> {
+  if (token === undefined) return {}
+  const text = (typeof token === 'function' ? await token() : token).trim()
+  if (!/^[!-~]+$/.test(text)) throw new TypeError('the token is empty, or has a character that is not visible ASCII')
+  return { authorization: `Bearer ${text}` }
+}
+
+function keyOf(c: Call, reads: boolean): string | undefined {
+  if (!reads && /^\/(gov|node)\//.test(new URL(`https://node${c.path}`).pathname)) {
+    throw new TypeError(`path ${c.path}: only writes to the application can be repeated safely`)
+  }
+  const key = c.idempotencyKey ?? (reads ? undefined : randomHex(16))
+  if (key !== undefined && !/^[!-~]{1,255}$/.test(key))
+    throw new TypeError('idempotencyKey: want 1 to 255 visible ASCII characters')
+  if (c.retrySince !== undefined && !/^\d+$/.test(c.retrySince))
+    throw new TypeError("retrySince: take it from an error's retry")
+  return key
+}
+
+export async function call(caller: Caller, c: Call): Promise<Result> {
+  const { session } = caller
+  const request = await prepare(caller, c)
+  const reads = request.method === 'GET' || request.method === 'HEAD'
+  const key = keyOf(c, reads)
+  let first = c.retrySince // the size of the newest root when the request may first have run
+  let done: { reply: Reply; since: bigint } | undefined
+
+  const send = async (attempt: Attempt) => {
+    const since = sizeOf(session.state.root)
+    const headers: Record<string, string> = { ...(await authorization(caller)), ...request.headers }
+    Object.assign(headers, { 'x-synod-wait': 'committed', 'x-synod-since': `${since}` })
+    const before = first
+    if (key) {
+      first ??= `${since}`
+      // Also in the first attempt: the network could hold it back until the service has forgotten the key.
+      Object.assign(headers, { 'idempotency-key': key, 'x-synod-retry': first })
+    }
+    try {
+      const reply = await session.send(c.path, { ...request, headers }, attempt)
+      checkFinal(reply, reads, before !== undefined)
+      return { reply, since }
+    } catch (error) {
+      if (error instanceof Again && error.details.sent === false) first = before
+      throw error
+    }
+  }
+  const giveUp = (last: Again) => {
+    const options = { cause: last.cause }
+    if (done)
+      return new ReceiptError('unavailable', `the write is committed, but not verified: ${last.message}`, options)
+    if (first) return new CommitError('unknown', `the request may or may not be committed: ${last.message}`, options)
+    return unreachable(last)
+  }
+
+  let result: Result
+  try {
+    result = await session.retrying(
+      c,
+      async attempt => {
+        await session.ready(attempt.signal)
+        done ??= await send(attempt)
+        return new Result(done.reply, await receiptOf(caller, c, done.reply, done.since, reads, attempt))
+      },
+      giveUp,
+    )
+  } catch (error) {
+    // A history error is shared by all calls.
+    if (error instanceof SynodError && !(error instanceof HistoryError) && key && first) {
+      error.retry = { idempotencyKey: key, retrySince: first }
+    }
+    throw error
+  }
+  if (result.status >= 400) throw new RequestError(result)
+  if (!result.wrote && (c.claims !== undefined || c.claimsDigest !== undefined)) {
+    throw new ReceiptError('claims', 'the request wrote nothing, so no receipt has the expected claims')
+  }
+  return result
+}
+
+const wrote = ({ headers }: Reply) => headers.has(header.status) && headers.get(header.wrote) !== 'nothing'
+
+/** Throws unless a response tells the outcome of the request. */
+function checkFinal(reply: Reply, reads: boolean, mayHaveRun: boolean): void {
+  const status = reply.headers.get(header.status)
+  if (status === 'Committed' && wrote(reply)) return
+  if (isTransient(reply) || (reads && reply.status === 202)) {
+    const refused = reply.status === 503 && reply.headers.has('retry-after') && !wrote(reply)
+    throw later(reply, { sent: !refused && reply.headers.get(header.wrote) !== 'nothing' })
+  }
+  if (status !== null && status !== 'Committed') {
+    throw new Again(`transaction ${reply.headers.get(header.transaction)} is ${status}`, {
+      answered: true,
+      sent: wrote(reply),
+    })
+  }
+  if (reply.status < 400) return
+  const cause = new RequestError(reply)
+  if (cause.code === 'IdempotencyKeyExpired') {
+    if (!mayHaveRun) throw later(reply, { sent: false }) // the client's root was too old
+    throw new CommitError('expired', 'the service no longer knows whether the request has run. Look at its state', {
+      cause,
+    })
+  }
+  // The node has refused the repetition, perhaps for an expired token, before it looked for the first attempt.
+  if (mayHaveRun && (status === null || reply.status === 401)) {
+    throw new CommitError(
+      'unknown',
+      `the request may or may not be committed. Its retry was refused: ${cause.message}`,
+      { cause },
+    )
+  }
+}
+
+async function receiptOf(caller: Caller, c: Call, reply: Reply, since: bigint, reads: boolean, attempt: Attempt) {
+  const { headers } = reply
+  const transaction = () => parsing('the response', () => parseTxID(headers.get(header.transaction)))
+  if (!wrote(reply)) {
+    if (!reads && reply.status < 400 && headers.get(header.wrote) !== 'nothing') {
+      throw new ReceiptError('unavailable', 'the response does not say whether the request has written anything')
+    }
+    if (headers.has(header.status) && headers.has(header.transaction)) caller.session.sawView(transaction().view)
+    return undefined
+  }
+  const [receipt, proof] = [header.receipt, header.proof].map(name =>
+    headers.has(name) ? parsing(name, () => unbase64(headers.get(name))) : undefined,
+  )
+  const hashes =
+    proof && Array.from({ length: Math.ceil(proof.length / 32) }, (_, i) => hex(proof.subarray(32 * i, 32 * i + 32)))
+  // The proof belongs to the receipt in the header, not to one that is fetched.
+  const hint = { since, proof: receipt && hashes && parseProof(hashes) }
+  try {
+    return await verifiedReceipt(caller, transaction().text, reply.status < 400 ? c : {}, attempt, receipt, hint)
+  } catch (cause) {
+    if (!(cause instanceof RequestError)) throw cause
+    throw new ReceiptError('unavailable', `the write has no receipt: ${cause.message}`, { cause })
+  }
+}
+
+/** Verifies the receipt of a transaction, and its place in the known history. It fetches the receipt if none is given. */
+export async function verifiedReceipt(
+  { session, verifyEarlier }: Caller,
+  transactionId: string,
+  { claims, claimsDigest }: ExpectedClaims,
+  attempt: Attempt,
+  given?: Bytes,
+  hint: Hint = { since: 0n },
+): Promise<Receipt> {
+  const { channel } = session
+  const options = { serviceCertificate: channel.certificate, transactionId, claims, claimsDigest }
+  const bytes = given ?? (await session.fetch(`/node/receipt/cose?transaction_id=${transactionId}`, attempt)).body
+  const { kid, id } = parseCoseReceipt(bytes).signature
+  if (verifyEarlier && kid !== channel.certificate.key.fingerprint && id.seqno < sizeOf(session.state.root)) {
+    const { body } = await session.fetch(`/node/receipt?transaction_id=${transactionId}`, attempt)
+    const receipt = await verifyEarlier(body, options)
+    // No trusted key has signed the old root. The proof that the current ledger extends it does as much.
+    await session.accept(channel, rootOf(bytes, receipt), hint, attempt)
+    return receipt
+  }
+  const receipt = await verifyCoseReceipt(bytes, options)
+  await session.accept(channel, receipt.root, hint, attempt)
+  return receipt
+}
+
+/** Returns the root of a COSE receipt that is for the same transaction as a verified one. */
+function rootOf(bytes: Bytes, { transactionId, claimsDigest }: Receipt) {
+  const { leaves, root } = parseCoseReceipt(bytes)
+  checkExpected(leaves, { transactionId, claimsDigest })
+  return root
+}

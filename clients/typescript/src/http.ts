@@ -1,0 +1,122 @@
+// What the client needs from HTTP. Node.js and browsers each have their own transport.
+import { type Bytes, concat } from './bytes.js'
+import { Again } from './retry.js'
+import { ConnectionError, RequestError } from './errors.js'
+
+/** The largest body of a response, and the longest line of a feed, in bytes. */
+export const bodyMax = 64 << 20
+
+// A node waits ten seconds for a commit.
+const attemptTime = 20_000
+
+export interface Outgoing {
+  method?: string
+  headers?: Record<string, string>
+  body?: Bytes
+}
+
+export interface Stream {
+  status: number
+  headers: Headers
+  chunks: AsyncIterable<Uint8Array>
+}
+
+export interface Transport {
+  /** Does not follow redirects. Throws Again if there is no response. */
+  send(url: URL, request: Outgoing, signal: AbortSignal): Promise<Stream>
+  close(): void
+}
+
+/** A transport that has no credentials and trusts no certificate, but notices when it changes. */
+export interface Probe extends Transport {
+  /** PEM of the node's TLS certificate, after the first response. Browsers do not show it. */
+  peer?: string
+}
+
+/** A response of the service. */
+export class Reply {
+  constructor(
+    readonly status: number,
+    readonly headers: Headers,
+    readonly body: Bytes,
+  ) {}
+
+  text(): string {
+    return new TextDecoder().decode(this.body)
+  }
+
+  json<T = unknown>(): T {
+    return JSON.parse(this.text())
+  }
+}
+
+export async function collect({ status, headers, chunks }: Stream): Promise<Reply> {
+  const parts: Uint8Array[] = []
+  let size = 0
+  for await (const chunk of chunks) {
+    size += chunk.length
+    if (size > bodyMax) throw new ConnectionError('too_large', `the response has more than ${bodyMax} bytes`)
+    parts.push(chunk)
+  }
+  return new Reply(status, headers, concat(parts))
+}
+
+/** A signal that fires after some time, or with its parent. */
+export class Deadline {
+  readonly #controller = new AbortController()
+  readonly #abort = () => this.#controller.abort(this.parent?.reason)
+  #timer?: ReturnType<typeof setTimeout>
+  readonly signal = this.#controller.signal
+
+  constructor(
+    ms: number,
+    private readonly parent?: AbortSignal,
+  ) {
+    if (parent?.aborted) this.#abort()
+    parent?.addEventListener('abort', this.#abort)
+    this.restart(ms)
+  }
+
+  restart(ms: number): void {
+    clearTimeout(this.#timer)
+    const late = () => this.#controller.abort(new Error(`no response within ${ms} ms`))
+    if (ms < 2 ** 31) this.#timer = setTimeout(late, ms)
+  }
+
+  release(): void {
+    clearTimeout(this.#timer)
+    this.parent?.removeEventListener('abort', this.#abort)
+  }
+}
+
+/** Sends one request, and reads the whole response. */
+export async function exchange(transport: Transport, url: URL, request: Outgoing, signal: AbortSignal): Promise<Reply> {
+  const deadline = new Deadline(attemptTime, signal)
+  try {
+    return await collect(await transport.send(url, request, deadline.signal))
+  } finally {
+    deadline.release()
+  }
+}
+
+/** Returns where a node sends a request, if it does. The transport checks that node's certificate as any other. */
+export function redirectOf({ status, headers }: Pick<Stream, 'status' | 'headers'>, from: URL): URL | undefined {
+  const location = headers.get('location')
+  if ((status !== 307 && status !== 308) || !location) return undefined
+  const to = URL.canParse(location, from.href) ? new URL(location, from) : undefined
+  if (to?.protocol !== 'https:')
+    throw new Again(`${from.origin} redirects to an address that is not https`, { sent: false })
+  return to
+}
+
+/** Returns the error for a response that may be different later, or from another node. */
+export function later(reply: Reply, options: { sent?: boolean } = {}): Again {
+  const cause = new RequestError(reply)
+  const seconds = Number(reply.headers.get('retry-after'))
+  return new Again(`${cause.code}: ${cause.message}`, { ...options, cause, answered: true, pause: seconds * 1000 })
+}
+
+export function isTransient(reply: Reply): boolean {
+  if (reply.status === 500) return new RequestError(reply).code === 'SessionConsistencyLost'
+  return reply.status === 502 || reply.status === 503 || reply.status === 504
+}

@@ -1,0 +1,93 @@
+// The transports of Node.js.
+import { X509Certificate } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
+import { Agent, type AgentOptions, request } from 'node:https'
+import { checkServerIdentity, createSecureContext, type TLSSocket } from 'node:tls'
+import { messageOf } from './errors.js'
+import type { Probe, Transport } from './http.js'
+import { Again } from './retry.js'
+import type { Certificate } from './x509.js'
+
+/** Accepts only a node whose certificate the service has signed directly, for the host in the URL. */
+export function pinnedTransport(service: Certificate, credentials?: { cert: string; key: string }): Transport {
+  const issuer = new X509Certificate(service.der)
+  return transport({
+    secureContext: createSecureContext({ ...credentials, ca: service.pem, minVersion: 'TLSv1.2' }),
+    rejectUnauthorized: true, // whatever NODE_TLS_REJECT_UNAUTHORIZED says
+    checkServerIdentity(host, peer) {
+      const node = new X509Certificate(peer.raw)
+      const endorsed = node.raw.equals(issuer.raw) || (!node.ca && node.verify(issuer.publicKey))
+      return endorsed ? checkServerIdentity(host, peer) : new Error('the service has not endorsed the certificate')
+    },
+  })
+}
+
+/** The verdict of the trust check is about this connection, so nothing can be verified before it. */
+export function probeTransport(): Probe {
+  const probe: Probe = transport({ rejectUnauthorized: false, maxSockets: 1, minVersion: 'TLSv1.2' }, socket => {
+    const peer = new X509Certificate(socket.getPeerCertificate().raw).toString()
+    probe.peer ??= peer
+    if (probe.peer !== peer) throw new Error('another node has responded during the trust check')
+  })
+  return probe
+}
+
+function transport(options: AgentOptions, inspect?: (socket: TLSSocket) => void): Transport {
+  // A resumed TLS session shows no certificate. Idle connections end before a node ends them.
+  const agent = new Agent({ ...options, keepAlive: true, maxCachedSessions: 0, timeout: 30_000 })
+  return {
+    close: () => agent.destroy(),
+    send: (url, { method, headers, body }, signal) =>
+      new Promise((resolve, reject) => {
+        const length = body && { 'content-length': body.length }
+        const outgoing = request(url, {
+          agent,
+          method,
+          headers: { ...headers, ...length },
+          signal,
+          maxHeaderSize: 1 << 20,
+        })
+        let socket: TLSSocket | undefined
+        const fail = (cause: unknown) => {
+          // Nothing is sent before the handshake has succeeded.
+          const details = {
+            cause,
+            sent: socket?.authorized === true,
+            untrusted: !inspect && !!socket?.authorizationError,
+          }
+          reject(new Again(`${url.origin}: ${messageOf(signal.aborted ? signal.reason : cause)}`, details))
+        }
+        outgoing.on('socket', assigned => {
+          socket = assigned as TLSSocket
+        })
+        outgoing.on('error', fail)
+        const closed = () => fail(new Error('the connection was closed'))
+        outgoing.on('close', closed)
+        outgoing.on('response', response => {
+          outgoing.off('close', closed)
+          try {
+            inspect?.(response.socket as TLSSocket)
+            resolve({ status: response.statusCode ?? 0, headers: headersOf(response), chunks: chunksOf(response) })
+          } catch (cause) {
+            fail(cause)
+            outgoing.destroy()
+          }
+        })
+        outgoing.end(body)
+      }),
+  }
+}
+
+function headersOf({ rawHeaders }: IncomingMessage): Headers {
+  const headers = new Headers()
+  for (let i = 0; i < rawHeaders.length; i += 2) headers.append(rawHeaders[i], rawHeaders[i + 1])
+  return headers
+}
+
+async function* chunksOf(response: IncomingMessage): AsyncGenerator<Uint8Array> {
+  try {
+    yield* response
+  } catch (cause) {
+    throw new Again('the response was cut off', { cause })
+  }
+}

@@ -1,0 +1,318 @@
+// The trusted identity, the newest root, and the node in use. Every request passes through here.
+import { ConnectionError, HistoryError, IdentityError, ReceiptError, RequestError } from './errors.js'
+import {
+  Deadline,
+  exchange,
+  isTransient,
+  later,
+  type Outgoing,
+  type Reply,
+  redirectOf,
+  type Transport,
+} from './http.js'
+import { parseProof, parseRoot, type SignedRoot, signerOf, sizeOf, verifyConsistency, verifyRoot } from './root.js'
+import { Again, backOff, join } from './retry.js'
+import type { Identity, State } from './state.js'
+import { parseTxID } from './txid.js'
+import { Certificate } from './x509.js'
+
+const trustAge = 600_000
+const syncAge = 60_000
+const prefixesKept = 256
+export const redirectsMax = 10
+export const defaultTimeout = 60_000
+
+export interface Setup {
+  nodes: URL[]
+  /** Milliseconds. */
+  timeout: number
+  state?: State
+  save?(state: State): Promise<void>
+  checkTrust(node: URL, state: State | undefined, signal: AbortSignal): Promise<Identity>
+  /** Returns a transport that accepts only nodes of this service. */
+  dial(service: Certificate): Transport
+}
+
+/** A way to the nodes of one identity of the service. */
+export interface Channel {
+  certificate: Certificate
+  transport: Transport
+}
+
+/** A proof that came with a root, for the size that the request has named. */
+export interface Hint {
+  since: bigint
+  proof?: string[]
+}
+
+export interface Limits {
+  /** Milliseconds for all attempts together. */
+  timeout?: number
+  signal?: AbortSignal
+}
+
+/** One attempt's view of the session. */
+export interface Attempt {
+  node: URL
+  signal: AbortSignal
+}
+
+export class Session {
+  // Both are set by the first refresh. Until then the session is not handed out.
+  state!: State
+  channel!: Channel
+  readonly #closing = new AbortController()
+  readonly #prefixes = new Set<string>() // recent roots that the newest is known to extend
+  #ended?: Error
+  #node = 0
+  #refreshing?: Promise<void>
+  #trusted?: { at: number; view: bigint }
+  #syncedAt?: number
+  #failures = 0
+
+  constructor(private readonly setup: Setup) {
+    if (setup.state) this.state = setup.state
+  }
+
+  get node(): URL {
+    return this.setup.nodes[this.#node]
+  }
+
+  /** Connects. An address that does not respond at all is more likely wrong than busy, so this gives up early. */
+  async open(limits: Limits): Promise<void> {
+    let silent = 0
+    const enough = (failure: Again) => !failure.details.answered && ++silent >= 5 * this.setup.nodes.length
+    try {
+      await this.retrying(limits, ({ signal }) => this.ready(signal), unreachable, enough)
+    } catch (error) {
+      this.close()
+      throw error
+    }
+  }
+
+  close(): void {
+    this.#ended ??= new ConnectionError('closed', 'the client is closed')
+    this.#closing.abort()
+    this.channel?.transport.close()
+  }
+
+  /** Throws after a history error, and after close. */
+  check(): void {
+    if (this.#ended) throw this.#ended
+  }
+
+  /** Runs attempts, at one node after the other, until one does not throw Again or the time is over. */
+  async retrying<T>(
+    limits: Limits,
+    attempt: (a: Attempt) => Promise<T>,
+    giveUp: (last: Again) => Error,
+    enough?: (last: Again) => boolean,
+  ): Promise<T> {
+    const deadline = new Deadline(limits.timeout ?? this.setup.timeout, limits.signal)
+    const { signal } = deadline
+    let last: Again | undefined
+    try {
+      for (let failures = 0; ; failures++) {
+        this.check()
+        const node = this.node
+        try {
+          return await attempt({ node, signal })
+        } catch (error) {
+          if (!(error instanceof Again)) throw error
+          if (!signal.aborted || !last) last = error // the deadline is not the cause
+          this.failed(node, error)
+          await backOff(failures, error, signal)
+          if (signal.aborted || enough?.(error)) throw giveUp(last)
+        }
+      }
+    } finally {
+      deadline.release()
+    }
+  }
+
+  /** After a failure, the next request may reach another service. So it has to sync first. */
+  failed(node: URL, failure: Again): void {
+    this.#failures++
+    this.#syncedAt = undefined
+    if (failure.details.untrusted) this.#trusted = undefined
+    if (node === this.node) this.#node = (this.#node + 1) % this.setup.nodes.length
+  }
+
+  /** Code changes only with the view, so the evidence is checked again in each. */
+  sawView(view: bigint): void {
+    if (this.#trusted && view > this.#trusted.view) this.#trusted = undefined
+  }
+
+  /** Checks the trust and syncs, if that is due. With `fresh`, it syncs in any case. */
+  async ready(signal: AbortSignal, fresh = false): Promise<void> {
+    if (fresh && this.#refreshing) await join(this.#refreshing, signal)
+    if (fresh || this.#refreshing || !this.#isTrusted() || !isRecent(this.#syncedAt, syncAge)) {
+      this.#refreshing ??= this.#refresh().finally(() => {
+        this.#refreshing = undefined
+      })
+      await join(this.#refreshing, signal)
+    }
+    this.check()
+  }
+
+  #isTrusted(): boolean {
+    return isRecent(this.#trusted?.at, trustAge)
+  }
+
+  async #refresh(): Promise<void> {
+    const attempt = { node: this.node, signal: this.#closing.signal }
+    const failures = this.#failures
+    try {
+      if (this.#isTrusted()) await this.#sync(this.channel, this.state, attempt)
+      if (!this.#isTrusted()) await this.#identify(attempt) // also if that sync has shown a new view
+    } catch (error) {
+      if (error instanceof Again) this.failed(attempt.node, error)
+      throw this.#noted(error)
+    }
+    if (failures === this.#failures) this.#syncedAt = Date.now()
+  }
+
+  /** Takes over a node's identity only together with a root that extends the known one. */
+  async #identify(attempt: Attempt): Promise<void> {
+    const identity = await this.setup.checkTrust(attempt.node, this.state, attempt.signal)
+    const old: Channel | undefined = this.channel
+    const certificate = Certificate.fromPEM(identity.service_certificate)
+    const channel =
+      old?.certificate.pem === certificate.pem ? old : { certificate, transport: this.setup.dial(certificate) }
+    try {
+      const root = await this.#sync(channel, identity, attempt)
+      this.#trusted = { at: Date.now(), view: parseTxID(root.transaction_id).view }
+    } finally {
+      for (const unused of [old, channel]) if (unused !== this.channel || this.#ended) unused?.transport.close()
+    }
+  }
+
+  async #sync(channel: Channel, identity: Identity, attempt: Attempt): Promise<SignedRoot> {
+    const known: SignedRoot | undefined = this.state?.root
+    const since = known ? sizeOf(known) : 0n
+    let shown = await this.#newest(channel, since, attempt)
+    if (known && sizeOf(shown.root) < since) {
+      // A follower may only be behind. After a linearizable read, that is no excuse.
+      shown = await this.#newest(channel, since, attempt, { 'x-synod-consistency': 'linearizable' })
+      if (sizeOf(shown.root) < since) throw new HistoryError('rollback', known, shown.root)
+    }
+    await this.#extend(channel, shown.root, { since, proof: shown.proof }, attempt, identity)
+    return shown.root
+  }
+
+  async #newest(channel: Channel, since: bigint, attempt: Attempt, headers?: Record<string, string>) {
+    const reply = await this.send(`/node/root${since ? `?since=${since}` : ''}`, { headers }, attempt, channel)
+    if (reply.status === 404 && !headers) {
+      throw new ConnectionError(
+        'unsupported',
+        `${attempt.node.origin} has no /node/root. The service must run a newer Synod than 0.2.0`,
+      )
+    }
+    if (reply.status !== 200) throw later(reply)
+    const { root, proof } = objectOf(reply)
+    const parsed = parseRoot(root)
+    await verifyRoot(parsed, { serviceCertificate: channel.certificate })
+    return { root: parsed, proof: proof == null ? undefined : parseProof(proof) }
+  }
+
+  /** Checks that the root of a verified receipt is consistent with the newest root, and keeps the newer one. */
+  async accept(channel: Channel, root: SignedRoot, hint: Hint, attempt: Attempt): Promise<void> {
+    try {
+      await this.#extend(channel, root, hint, attempt)
+    } catch (error) {
+      if (error instanceof HistoryError && error.kind === 'bad_proof' && sizeOf(root) < sizeOf(error.known)) {
+        // A node with another history cannot prove anything about our root. Its own newest root shows why.
+        await this.#sync(channel, this.state, attempt).catch(cause => this.#noted(cause))
+      }
+      throw this.#noted(error)
+    }
+  }
+
+  async #extend(channel: Channel, seen: SignedRoot, hint: Hint, attempt: Attempt, identity?: Identity): Promise<void> {
+    let known: SignedRoot | undefined
+    // Another call can bring a newer root while this one waits for a proof.
+    while (known !== this.state?.root && !this.#prefixes.has(nameOf(seen))) {
+      known = this.state.root
+      const proof = await this.#proof(channel, known, seen, hint, attempt)
+      try {
+        verifyConsistency(known, seen, proof)
+      } catch (error) {
+        // A recovery from a shorter ledger: no one key has signed both roots.
+        const recovered = error instanceof HistoryError && error.fork && signerOf(known) !== signerOf(seen)
+        throw recovered ? new HistoryError('rollback', known, seen) : error
+      }
+      if (sizeOf(seen) <= sizeOf(known)) break
+    }
+    this.check()
+    const isNewer = !this.state || sizeOf(seen) > sizeOf(this.state.root)
+    if (identity) this.channel = channel
+    else if (isNewer && channel.certificate.key.fingerprint !== this.channel.certificate.key.fingerprint) {
+      throw new ReceiptError('wrong_service', 'an earlier identity of the service has signed a root after its end')
+    }
+    const { service_certificate, previous, hardware } = identity ?? this.state
+    this.state = { version: 1, service_certificate, previous, hardware, root: isNewer ? seen : this.state.root }
+    this.#prefixes.add(nameOf(seen))
+    if (this.#prefixes.size > prefixesKept) this.#prefixes.delete(this.#prefixes.values().next().value!)
+    this.sawView(parseTxID(seen.transaction_id).view)
+    await this.setup.save?.(this.state)
+  }
+
+  async #proof(channel: Channel, known: SignedRoot, seen: SignedRoot, hint: Hint, attempt: Attempt): Promise<string[]> {
+    const [a, b] = [sizeOf(known), sizeOf(seen)]
+    if (a === b) return []
+    if (hint.proof && hint.since === a) return hint.proof
+    const reply = await this.send(`/node/consistency?from=${a < b ? a : b}&to=${a < b ? b : a}`, {}, attempt, channel)
+    if (reply.status !== 200) throw later(reply)
+    return parseProof(objectOf(reply).proof)
+  }
+
+  /** The first history error is the answer to everything from then on. */
+  #noted(error: unknown): unknown {
+    if (!(error instanceof HistoryError)) return error
+    this.#ended ??= error
+    return this.#ended
+  }
+
+  /** Sends a request to a node of the service, and follows its redirects. */
+  async send(path: string, request: Outgoing, { node, signal }: Attempt, channel = this.channel): Promise<Reply> {
+    let url = new URL(node.origin + path)
+    for (let i = 0; i <= redirectsMax; i++) {
+      const reply = await exchange(channel.transport, url, request, signal)
+      const next = redirectOf(reply, url)
+      if (!next) return reply
+      url = next
+    }
+    throw new Again(`more than ${redirectsMax} redirects`, { sent: false })
+  }
+
+  /** Gets something that the node may have to read from its ledger first. */
+  async fetch(path: string, attempt: Attempt): Promise<Reply> {
+    for (let waits = 0; ; waits++) {
+      const reply = await this.send(path, {}, attempt)
+      if (reply.status === 200) return reply
+      const { code } = new RequestError(reply)
+      if (isTransient(reply) || code === 'TransactionPendingOrUnknown') throw later(reply)
+      if (reply.status !== 202) throw new RequestError(reply)
+      if (waits === 8) throw later(reply)
+      await backOff(waits, later(reply), attempt.signal)
+    }
+  }
+}
+
+const nameOf = (root: SignedRoot) => `${sizeOf(root)} ${root.root}`
+
+// The wall clock also counts the time in which the machine sleeps. If it is set back, the check is due.
+const isRecent = (at: number | undefined, age: number) => at !== undefined && at <= Date.now() && Date.now() - at < age
+
+function objectOf(reply: Reply): Record<string, unknown> {
+  try {
+    return { ...reply.json<object>() }
+  } catch (cause) {
+    throw new ReceiptError('malformed', "the node's root or proof is not JSON", { cause })
+  }
+}
+
+export const unreachable = (last: Again) =>
+  last.cause instanceof IdentityError
+    ? last.cause
+    : new ConnectionError('unreachable', `the service cannot be used: ${last.message}`, { cause: last.cause })

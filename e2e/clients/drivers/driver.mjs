@@ -1,0 +1,82 @@
+// Drives the TypeScript client for the tests: one JSON command per line in, one JSON line out.
+import { readFileSync } from 'node:fs'
+import { Agent, request } from 'node:https'
+import { createInterface } from 'node:readline'
+import { buffer } from 'node:stream/consumers'
+import { connect, SynodError } from 'synod-client'
+
+let service
+let settings
+
+const file = name => (name ? readFileSync(name) : undefined)
+const bodyOf = result => (result.body.length > 0 ? result.json() : null)
+const median = times => times.sort((a, b) => a - b)[times.length >> 1]
+
+async function timed(work) {
+  const start = performance.now()
+  await work()
+  return performance.now() - start
+}
+
+// plainWrite waits for the commit, and verifies nothing but TLS.
+function plainWrite(agent, { path, body }) {
+  const headers = { 'content-type': 'application/json', 'x-synod-wait': 'committed' }
+  if (settings.token) headers.authorization = `Bearer ${settings.token}`
+  return new Promise((resolve, reject) => {
+    const done = response => (response.statusCode < 300 ? resolve(buffer(response)) : reject(new Error(`status ${response.statusCode}`)))
+    request(new URL(path, settings.urls[0]), { agent, method: 'POST', headers }, done).on('error', reject).end(JSON.stringify(body))
+  })
+}
+
+const operations = {
+  async connect(c) {
+    service?.close()
+    settings = c
+    const user = c.cert ? { certificate: file(c.cert), key: file(c.key) } : undefined
+    service = await connect(c.urls, {
+      serviceCertificate: file(c.service_certificate),
+      policy: file(c.policy),
+      state: c.state || undefined,
+      token: c.token || undefined,
+      timeout: c.timeout_ms || undefined,
+      [c.cose ? 'signer' : 'clientCertificate']: user,
+    })
+    return { fingerprint: service.fingerprint }
+  },
+  async write({ path, body }) {
+    const result = await service.write(path, body === undefined ? undefined : JSON.stringify(body), { headers: { 'content-type': 'application/json' } })
+    const { status, wrote, replayed, transactionId, receipt } = result
+    const bytes = receipt && Buffer.from(receipt.bytes).toString('base64')
+    return { status, body: bodyOf(result), transaction_id: transactionId, wrote, replayed, receipt: bytes }
+  },
+  async read({ path }) {
+    const result = await service.read(path)
+    return { status: result.status, body: bodyOf(result) }
+  },
+  sync: async () => ({ root: await service.sync() }),
+  async follow({ path, since, count }) {
+    const ids = []
+    for await (const event of service.follow(path, { since: since || undefined })) if (ids.push(event.id) >= count) break
+    return { ids }
+  },
+  async bench(c) {
+    const agent = new Agent({ keepAlive: true, ca: service.state.service_certificate, cert: file(settings.cert), key: file(settings.key) })
+    const [plain, verified] = [[], []]
+    for (let i = 0; i < c.count; i++) {
+      plain.push(await timed(() => plainWrite(agent, c)))
+      verified.push(await timed(() => service.write(c.path, c.body)))
+    }
+    agent.destroy()
+    return { plain_ms: median(plain), verified_ms: median(verified) }
+  },
+}
+
+for await (const line of createInterface({ input: process.stdin })) {
+  const command = JSON.parse(line)
+  const reply = await operations[command.op](command).catch(error => {
+    const [stage, message] = error instanceof SynodError ? [error.stage, error.message] : ['driver', error.stack]
+    return { error: { stage, kind: error.kind, message } }
+  })
+  console.log(JSON.stringify(reply))
+}
+service?.close()
