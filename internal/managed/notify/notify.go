@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"synod/internal/base/ctxtime"
 	"synod/internal/base/redact"
-	"synod/internal/managed/model"
 )
 
 // Notification tells people about one matter. Its text must have no private data.
@@ -77,11 +77,17 @@ const (
 	checkEvery = time.Second
 )
 
+// Document stores one value as JSON. If it was never saved, Load changes nothing.
+type Document interface {
+	Load(ctx context.Context, into any) error
+	Save(value any) error
+}
+
 // Options configure a Notifier.
 type Options struct {
 	redact.Struct
 
-	Document model.Document // stores the State
+	Document Document // stores the State
 	// Mail is the server for e-mail, and Channels are the channels, of the configuration file. Pages
 	// show them, and cannot change them.
 	Mail     Mail
@@ -215,6 +221,33 @@ func (n *Notifier) Run(ctx context.Context) error {
 			return nil
 		}
 	}
+}
+
+// Drain is Run for a process that is about to end. It returns when nothing waits that is due before
+// ctx ends. What still waits stays stored.
+func (n *Notifier) Drain(ctx context.Context) {
+	for ctx.Err() == nil {
+		due := n.due()
+		for _, c := range due {
+			n.deliver(ctx, c)
+		}
+		if len(due) == 0 && (!n.dueWithin(ctx) || ctxtime.Sleep(ctx, checkEvery) != nil) {
+			return
+		}
+	}
+}
+
+// dueWithin reports whether a delivery is due before the deadline of ctx.
+func (n *Notifier) dueWithin(ctx context.Context) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	deadline, ends := ctx.Deadline()
+	for _, queue := range n.state.Waiting {
+		if len(queue) > 0 && (!ends || queue[0].Due.Before(deadline)) {
+			return true
+		}
+	}
+	return false
 }
 
 // due marks and returns the channels whose next delivery is due. It drops the deliveries of removed

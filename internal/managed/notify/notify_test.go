@@ -99,6 +99,29 @@ func during(t *testing.T, n *Notifier, d time.Duration) {
 	}
 }
 
+func TestDrainRetriesOnlyWithinItsDeadline(t *testing.T) {
+	r := &receiver{fails: 2}
+	web := httptest.NewServer(r)
+	defer web.Close()
+	synctest.Test(t, func(t *testing.T) {
+		n := open(t, Options{Document: newDocument(t), Channels: []Channel{{URL: web.URL, Secret: testSecret}}})
+		if err := n.Send(Notification{ID: "a", State: Began, Kind: KindAlert}); err != nil {
+			t.Fatal(err)
+		}
+		for _, step := range []struct {
+			limit   time.Duration
+			waiting int
+		}{{2 * retryAfter, 1}, {time.Hour, 0}} {
+			ctx, cancel := context.WithTimeout(t.Context(), step.limit)
+			if n.Drain(ctx); ctx.Err() != nil || n.Channels()[0].Waiting != step.waiting {
+				t.Errorf("within %s: got %+v and %v, want %d waiting before the deadline", step.limit, n.Channels()[0], ctx.Err(), step.waiting)
+			}
+			cancel()
+		}
+	})
+	r.wants(t, "a began")
+}
+
 // TestEachStateIsDeliveredOnce delivers each state once, through failures and restarts.
 func TestEachStateIsDeliveredOnce(t *testing.T) {
 	r := &receiver{fails: 2}
