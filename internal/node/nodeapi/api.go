@@ -49,6 +49,7 @@ func (n *API) Endpoints() *app.App {
 	n.metricRoutes(a)
 	n.changeRoutes(a)
 	n.foundingRoutes(a)
+	n.watchRoutes(a)
 	n.recoveryRoutes(a)
 	n.fileRoutes(a)
 

@@ -89,12 +89,16 @@ func ConstitutionDigest(text string) string {
 	return sha256hex.Sum([]byte(text))
 }
 
+var (
+	memberTables      = []string{tables.MemberCerts, tables.MemberEncryptionKeys, tables.Members}
+	applicationTables = []string{tables.Modules, tables.Endpoints, tables.JSRuntime}
+)
+
 // DigestsOf returns the digests of a state. joinPolicy names the tables of the join policy.
 func DigestsOf(tx State, joinPolicy []string) (Digests, error) {
 	text, _, err := tables.GetJSON[string](tx, tables.Constitution, tables.UnitKey())
-	members := []string{tables.MemberCerts, tables.MemberEncryptionKeys, tables.Members}
 	// A recovery replaces the service's identity. EachMap lacks the configuration that a first transaction writes.
-	others := slices.Concat(members, joinPolicy, []string{
+	others := slices.Concat(memberTables, joinPolicy, []string{
 		tables.Constitution, tables.Service, tables.PreviousServiceIdentity, tables.CCFSigningIdentities, tables.ServiceConfiguration,
 	})
 	rules := []string{tables.ServiceConfiguration}
@@ -106,10 +110,10 @@ func DigestsOf(tx State, joinPolicy []string) (Digests, error) {
 	})
 	return Digests{
 		Constitution: ConstitutionDigest(text),
-		Members:      digestOf(tx, members...),
+		Members:      digestOf(tx, memberTables...),
 		JoinPolicy:   digestOf(tx, joinPolicy...),
 		Rules:        digestOf(tx, rules...),
-		Application:  digestOf(tx, tables.Modules, tables.Endpoints, tables.JSRuntime),
+		Application:  digestOf(tx, applicationTables...),
 		Users: digestOf(tx, tables.UserCerts, tables.Users, tables.JWTIssuers, tables.CACertBundles,
 			tables.JWTSigningKeys, tables.JWTSigningCerts, tables.JWTSigningKeyV1, tables.JWTSigningKeyIssuer),
 		Shares: digestOf(tx, tables.Shares),

@@ -1,0 +1,74 @@
+package nodeapi
+
+import (
+	"errors"
+
+	"synod"
+	"synod/app"
+	"synod/internal/node/core"
+	"synod/internal/node/lifecycle"
+	"synod/internal/store/founding"
+	"synod/internal/store/kv"
+	"synod/internal/store/tables"
+	"synod/internal/store/tree"
+	"synod/receipt"
+)
+
+func (n *API) watchRoutes(a *app.App) {
+	get(a, "/watch", n.watch, text{summary: "Committed anchor with its signed root, and the last writes to rules and nodes"}).NoTx().Hide()
+}
+
+// watch describes the committed state to a member's monitor. Its cost does not depend on the number
+// of transactions.
+func (n *API) watch(*app.Context) (*founding.Watch, error) {
+	for {
+		state, err := n.Store.BeginAt(n.Store.Compacted().SeqNo)
+		if errors.Is(err, kv.ErrCompacted) {
+			continue // the commit has advanced between the two calls
+		}
+		if err != nil {
+			return nil, err
+		}
+		w, err := n.watchOf(state)
+		state.Release()
+		return w, err
+	}
+}
+
+func (n *API) watchOf(state *kv.Tx) (*founding.Watch, error) {
+	info, _, err := tables.GetJSON[tables.ServiceInfo](state, tables.Service, tables.UnitKey())
+	if err != nil {
+		return nil, err
+	}
+	notOpen := synod.Errorf(503, synod.CodeInvalidNodeState, "The service is not open: members have to open it first.")
+	if info.Status != tables.ServiceOpen {
+		return nil, notOpen
+	}
+	at := state.ReadVersion()
+	a := founding.Anchor{Version: founding.AnchorVersion, Committed: at, Hardware: n.Platform.Guest != nil}
+	if a.ServiceKey, err = lifecycle.KeyIDOf(info.Cert); err != nil {
+		return nil, err
+	}
+	// A node that recovers or catches up can still have the state of the lost service.
+	if own, err := lifecycle.KeyIDOf(n.Service.PEM()); err != nil || own != a.ServiceKey {
+		return nil, notOpen
+	}
+	current, err := founding.Current(state)
+	if err != nil {
+		return nil, err
+	}
+	if current != nil {
+		a.Statement, a.Since = founding.Digest(current.Statement), info.CurrentServiceCreateTxID.SeqNo
+	}
+	if a.Tables, err = founding.DigestsOf(state, core.PolicyTables); err != nil {
+		return nil, err
+	}
+	root := &receipt.SignedRoot{TxID: at}
+	if root.Root, err = tree.SignedRoot(state); err != nil {
+		return nil, err
+	}
+	if root.Signature, _, err = tables.GetJSON[tables.Bytes](state, tables.COSESignatures, tables.UnitKey()); err != nil {
+		return nil, err
+	}
+	return &founding.Watch{Root: root, Anchor: a, Written: founding.WrittenOf(state, core.PolicyTables)}, nil
+}
