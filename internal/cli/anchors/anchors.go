@@ -23,9 +23,9 @@ const FoundingPath = "/node/founding"
 // anchorTimeout bounds the request for an anchor, which follows a member's command.
 const anchorTimeout = 2 * time.Second
 
-// anchorFile returns the file with the anchor of the service that has a key, or "" if the user
+// File returns the file with the anchor of the service that has a key, or "" if the user
 // has no directory for it. Each key has its own file, so no service replaces another's anchor.
-func anchorFile(getenv func(string) string, key string) string {
+func File(getenv func(string) string, key string) string {
 	state := cmp.Or(getenv("XDG_STATE_HOME"), getenv("LOCALAPPDATA"))
 	if state == "" {
 		home := getenv("HOME")
@@ -71,7 +71,7 @@ func Read(file string) (*founding.Anchor, error) {
 
 // Load returns the anchor of the service that has a key, or nil if there is none.
 func Load(getenv func(string) string, key string) (*founding.Anchor, error) {
-	file := anchorFile(getenv, key)
+	file := File(getenv, key)
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -81,7 +81,7 @@ func Load(getenv func(string) string, key string) (*founding.Anchor, error) {
 // Save saves an anchor, unless the saved one is newer, or is lost by the service. current
 // is the statement that the anchor names.
 func Save(getenv func(string) string, a *founding.Anchor, current *founding.Statement) error {
-	file := anchorFile(getenv, a.ServiceKey)
+	file := File(getenv, a.ServiceKey)
 	old, err := Load(getenv, a.ServiceKey)
 	switch {
 	case err != nil || file == "":
@@ -98,6 +98,15 @@ func Save(getenv func(string) string, a *founding.Anchor, current *founding.Stat
 			return fmt.Errorf("the service has resumed, but %w; to accept that, remove %s", loss, file)
 		}
 	}
+	return Replace(getenv, a)
+}
+
+// Replace saves an anchor, whatever the saved one says. It is for a member who has accepted a loss.
+func Replace(getenv func(string) string, a *founding.Anchor) error {
+	file := File(getenv, a.ServiceKey)
+	if file == "" {
+		return nil
+	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
 	}
@@ -107,7 +116,7 @@ func Save(getenv func(string) string, a *founding.Anchor, current *founding.Stat
 // Refresh saves what the service has committed by now. A service that has no anchor is no error.
 func Refresh(ctx context.Context, getenv func(string) string, cl *client.Client, serviceCert string) error {
 	key, err := ServiceKeyIn(serviceCert)
-	if err != nil || anchorFile(getenv, key) == "" {
+	if err != nil || File(getenv, key) == "" {
 		return nil //nolint:nilerr // there is nowhere to save it
 	}
 	ctx, cancel := context.WithTimeout(ctx, anchorTimeout)
