@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -53,8 +54,9 @@ type Client struct {
 	base          *url.URL
 	http          *http.Client
 	serviceCert   []byte
-	timeout       time.Duration // for one attempt
-	govTimeout    time.Duration // for one attempt to submit a governance message
+	token         func(context.Context) (string, error) // nil without WithToken
+	timeout       time.Duration                         // for one attempt
+	govTimeout    time.Duration                         // for one attempt to submit a governance message
 	retriesMax    int
 	retryAfterMax time.Duration
 	// primaryAt is the host and port of the primary. It is set after a node did not forward
@@ -62,7 +64,7 @@ type Client struct {
 	primaryAt atomic.Pointer[string]
 }
 
-// Option changes a Client made by Dial.
+// Option changes a Client made by Dial, or a Service made by Connect.
 type Option func(*options) error
 
 type options struct {
@@ -76,11 +78,21 @@ type options struct {
 	direct        bool // see WithoutProxy
 	retriesMax    int
 	retryAfterMax time.Duration
+	token         func(context.Context) (string, error)
+
+	// Only for Connect:
+	needsConnect string // the name of an option that has set one of these
+	policy       []byte
+	signer       Signer
+	state        *State
+	stateFile    string
+	nodes        []*url.URL
+	callTimeout  time.Duration
 }
 
 // WithServiceCertificate sets the PEM certificate of the service. Nodes must present a
 // certificate that it signed directly, for the host in the URL: intermediate CAs are
-// refused. This option is required.
+// refused. Dial requires this option.
 func WithServiceCertificate(certPEM []byte) Option {
 	return func(o *options) error {
 		certPEM, err := textfile.PEM(certPEM)
@@ -163,6 +175,25 @@ func WithRetries(retriesMax int) Option {
 // Dial returns a client for the service at an https URL such as https://127.0.0.1:8000. It
 // does not open a connection yet.
 func Dial(rawURL string, opts ...Option) (*Client, error) {
+	base, err := parseNode(rawURL)
+	if err != nil {
+		return nil, err
+	}
+	o, err := newOptions(opts)
+	if err != nil {
+		return nil, err
+	}
+	if o.needsConnect != "" {
+		return nil, fmt.Errorf("the option %s has no effect on Dial: use Connect", o.needsConnect)
+	}
+	if o.service == nil {
+		return nil, ErrNoServiceCertificate
+	}
+	return o.client(base, o.serviceCert, o.pinned(o.service)), nil
+}
+
+// parseNode reads the URL of a node.
+func parseNode(rawURL string) (*url.URL, error) {
 	base, err := url.Parse(rawURL)
 	if err != nil {
 		return nil, fmt.Errorf("service URL: %w", err)
@@ -173,22 +204,27 @@ func Dial(rawURL string, opts ...Option) (*Client, error) {
 	if strings.Trim(base.Path, "/") != "" || base.RawQuery != "" || base.User != nil {
 		return nil, fmt.Errorf("service URL %q: want scheme, host and port only", rawURL)
 	}
-	o := options{
+	return &url.URL{Scheme: base.Scheme, Host: base.Host}, nil
+}
+
+func newOptions(opts []Option) (*options, error) {
+	o := &options{
 		timeout:       DefaultTimeout,
 		govTimeout:    GovernanceTimeout,
+		callTimeout:   DefaultCallTimeout,
 		retriesMax:    DefaultRetriesMax,
 		retryAfterMax: DefaultRetryAfterMax,
 	}
 	for _, opt := range opts {
-		if err := opt(&o); err != nil {
+		if err := opt(o); err != nil {
 			return nil, err
 		}
 	}
-	if o.service == nil {
-		return nil, ErrNoServiceCertificate
-	}
-	config := transport.Pinned(o.service)
-	config.Certificates = o.own
+	return o, nil
+}
+
+// transport returns a transport with the proxy and the time limits of o.
+func (o *options) transport(config *tls.Config) *http.Transport {
 	web := transport.New(config)
 	if web.DialContext = (transport.Dialer{Timeout: o.timeout}).DialContext; o.direct {
 		web.DialContext = (&net.Dialer{Timeout: o.timeout}).DialContext
@@ -197,22 +233,35 @@ func Dial(rawURL string, opts ...Option) (*Client, error) {
 	web.DisableCompression = true
 	web.MaxIdleConnsPerHost = 16
 	web.IdleConnTimeout = 30 * time.Second
+	return web
+}
+
+// pinned returns a transport that connects only to nodes of a service.
+func (o *options) pinned(service *x509.Certificate) *http.Transport {
+	config := transport.Pinned(service)
+	config.Certificates = o.own
+	web := o.transport(config)
 	if o.expired {
 		transport.IgnoreDates(web)
 	}
+	return web
+}
+
+func (o *options) client(base *url.URL, serviceCert []byte, web *http.Transport) *Client {
 	return &Client{
-		base:        &url.URL{Scheme: base.Scheme, Host: base.Host},
-		serviceCert: o.serviceCert,
+		base:        base,
+		serviceCert: serviceCert,
 		http: &http.Client{
 			Transport: web,
 			// Redirects are handled in follow, because a POST must keep its body.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
+		token:         o.token,
 		timeout:       o.timeout,
 		govTimeout:    o.govTimeout,
 		retriesMax:    o.retriesMax,
 		retryAfterMax: o.retryAfterMax,
-	}, nil
+	}
 }
 
 // URL returns the address that was passed to Dial.

@@ -1,17 +1,26 @@
-// Package client is an HTTPS client for the users, members and operators of one service. It
-// trusts only the service's certificate, returns errors as *synod.Error, repeats requests
-// when that is safe, waits for commit, fetches and verifies receipts, and signs governance
-// requests with a key file or an external key.
+// Package client calls a service, and verifies what it says.
 //
-// It imports no server code, stores no credentials on disk, and does not analyse
-// constitutions or proposals.
+// Applications use [Connect]. Its [Service] checks the service's identity and evidence against a
+// policy or a pinned certificate. It makes each write take effect once, also through a change of
+// primary, waits for commit, and verifies the receipt. It keeps the newest signed root, and stops
+// with a [HistoryError] if the service does not extend it. [StageOf] lists its errors.
 //
-// Invariants: a request with a body is repeated only if the service reported that it had no
-// effect (503 with retry-after, or a redirect). Every loop is limited by a count, a time or
-// the context.
+// Members and operators use [Dial]. Its [Client] only pins the service's certificate, so it also
+// works with CCF and with a service that is not open. A [Member] signs governance requests with a
+// key file or an external key.
 //
-// A [Client] and a [Member] are safe for concurrent use. The package starts no goroutine of
-// its own.
+// The package imports no server code, and stores no credentials on disk.
 //
-// Reading order: client.go, request.go, commit.go, receipt.go, signer.go, governance.go.
+// Invariants:
+//   - Credentials go only to nodes whose certificate the trusted service has signed.
+//   - A Client repeats a request with a body only if the service reported that it had no effect.
+//     A Service also repeats it with the same idempotency key.
+//   - A Service's root only grows, and each one is proven to extend the one before. A refused root
+//     or identity never changes its [State].
+//   - Every loop is limited by a count, a time or the context.
+//
+// Service, Client and Member are safe for concurrent use. The package starts no goroutine of its own.
+//
+// Reading order: client.go, request.go; for Connect service.go, trust.go, history.go, call.go,
+// proof.go; for members signer.go, governance.go.
 package client

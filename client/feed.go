@@ -106,6 +106,9 @@ func (c *Client) followOnce(ctx context.Context, f *Feed, tell func(Event) error
 	if !f.Since.IsZero() {
 		req.Header.Set("last-event-id", f.Since.String())
 	}
+	if err := c.authorize(req); err != nil {
+		return &tellError{err}
+	}
 	resp, err := c.http.Transport.RoundTrip(req) // not http.Client, because its timeout applies to the whole response
 	if err != nil {
 		return err

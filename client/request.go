@@ -22,10 +22,12 @@ import (
 
 // Headers of requests and responses.
 const (
-	headerTxID    = "x-ms-ccf-transaction-id"
-	headerWait    = "x-synod-wait"
-	headerStatus  = "x-synod-status"
-	headerReceipt = "x-synod-receipt"
+	headerTxID     = "x-ms-ccf-transaction-id"
+	headerWait     = "x-synod-wait"
+	headerStatus   = "x-synod-status"
+	headerReceipt  = "x-synod-receipt"
+	headerWrote    = "x-synod-wrote"
+	headerReplayed = "x-synod-replayed"
 )
 
 // Wait selects when the service sends its response.
@@ -59,6 +61,12 @@ type Response struct {
 	TxStatus synod.TxStatus
 	// Receipt is the receipt's JSON when it was asked for, or nil.
 	Receipt []byte
+	// WroteNothing reports that a request that waited has changed nothing. TxID and TxStatus
+	// then describe the state that it read.
+	WroteNothing bool
+	// Replayed reports that this is the response to an earlier request with the same
+	// Idempotency-Key.
+	Replayed bool
 }
 
 // ErrTooManyRedirects is the error for a request that was redirected too often.
@@ -133,14 +141,23 @@ func (c *Client) retryAfter(resp *Response) (time.Duration, bool) {
 	return time.Duration(seconds) * time.Second, true
 }
 
+// resolve returns the URL of a path at a node.
+func resolve(node *url.URL, path string) (*url.URL, error) {
+	target, err := node.Parse(path)
+	if err != nil {
+		return nil, fmt.Errorf("request path %q: %w", path, err)
+	}
+	if target.Host != node.Host || target.Scheme != node.Scheme {
+		return nil, fmt.Errorf("request path %q: names another host", path)
+	}
+	return target, nil
+}
+
 // follow sends a request and follows redirects.
 func (c *Client) follow(ctx context.Context, r Request) (*Response, error) {
-	target, err := c.base.Parse(r.Path)
+	target, err := resolve(c.base, r.Path)
 	if err != nil {
-		return nil, fmt.Errorf("request path %q: %w", r.Path, err)
-	}
-	if target.Host != c.base.Host || target.Scheme != c.base.Scheme {
-		return nil, fmt.Errorf("request path %q: names another host", r.Path)
+		return nil, err
 	}
 	first := target
 	moved := c.primaryAt.Load()
@@ -266,6 +283,9 @@ func (c *Client) once(ctx context.Context, r Request, target string) (*Response,
 	if r.Wait != WaitNone {
 		req.Header.Set(headerWait, string(r.Wait))
 	}
+	if err := c.authorize(req); err != nil {
+		return nil, err
+	}
 	response, err := c.http.Do(req)
 	if err != nil && sent.Load() {
 		return nil, &UnansweredError{Method: method, URL: target, Err: err}
@@ -283,7 +303,9 @@ func (c *Client) once(ctx context.Context, r Request, target string) (*Response,
 	}
 	resp := &Response{
 		Status: response.StatusCode, Header: response.Header, Body: body,
-		TxStatus: synod.TxStatus(response.Header.Get(headerStatus)),
+		TxStatus:     synod.TxStatus(response.Header.Get(headerStatus)),
+		WroteNothing: response.Header.Get(headerWrote) == "nothing",
+		Replayed:     response.Header.Get(headerReplayed) == "true",
 	}
 	if text := response.Header.Get(headerTxID); text != "" {
 		if resp.TxID, err = synod.ParseTxID(text); err != nil {
@@ -329,19 +351,27 @@ func (c *Client) Get(ctx context.Context, path string, out any) (*Response, erro
 // Post sends in as JSON and decodes the JSON of a 2xx response into out. If in is nil, no
 // body is sent. If out is nil, the response is ignored.
 func (c *Client) Post(ctx context.Context, path string, in, out any) (*Response, error) {
-	r := Request{Method: http.MethodPost, Path: path}
-	if in != nil {
-		body, err := json.Marshal(in)
-		if err != nil {
-			return nil, fmt.Errorf("encode request: %w", err)
-		}
-		r.Body, r.Header = body, http.Header{"Content-Type": {"application/json"}}
+	r, err := postJSON(path, in)
+	if err != nil {
+		return nil, err
 	}
 	resp, err := c.Do(ctx, r)
 	if err != nil {
 		return resp, err
 	}
 	return resp, decode(resp, out)
+}
+
+func postJSON(path string, in any) (Request, error) {
+	r := Request{Method: http.MethodPost, Path: path}
+	if in != nil {
+		body, err := json.Marshal(in)
+		if err != nil {
+			return r, fmt.Errorf("encode request: %w", err)
+		}
+		r.Body, r.Header = body, http.Header{"Content-Type": {"application/json"}}
+	}
+	return r, nil
 }
 
 func decode(resp *Response, out any) error {

@@ -1,0 +1,170 @@
+package client
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"synod/internal/base/textfile"
+	"synod/receipt"
+)
+
+// stateVersion is the version of a State's JSON.
+const stateVersion = 1
+
+// State is what a client remembers of a service. It has no secrets. The clients in all languages
+// share its JSON.
+type State struct {
+	ServiceCertificate string              `json:"service_certificate"` // PEM
+	Previous           []string            `json:"previous"`            // fingerprints of earlier identities
+	Hardware           bool                `json:"hardware"`            // if set, virtual evidence is refused
+	Root               *receipt.SignedRoot `json:"root,omitempty"`      // the newest; signed by the certificate's key
+}
+
+type stateFields State // without its methods
+
+type stateJSON struct {
+	Version int `json:"version"`
+	stateFields
+}
+
+// MarshalJSON writes the state with its version.
+func (s State) MarshalJSON() ([]byte, error) {
+	if s.Previous == nil {
+		s.Previous = []string{}
+	}
+	return json.Marshal(stateJSON{stateVersion, stateFields(s)})
+}
+
+// UnmarshalJSON reads a state. It verifies no signature; Connect does.
+func (s *State) UnmarshalJSON(b []byte) error {
+	var in stateJSON
+	if err := textfile.UnmarshalUnique(b, &in); err != nil {
+		return err
+	}
+	if in.Version != stateVersion {
+		return fmt.Errorf("version %d, but this release reads version %d", in.Version, stateVersion)
+	}
+	*s = State(in.stateFields)
+	return nil
+}
+
+// State returns a copy of what the client has verified so far.
+func (s *Service) State() State { return s.known.Load().state() }
+
+func (k *knowledge) state() State {
+	return State{
+		ServiceCertificate: string(k.id.pem), Previous: slices.Clone(k.id.previous),
+		Hardware: k.id.hardware, Root: cloneRoot(k.root),
+	}
+}
+
+func cloneRoot(r *receipt.SignedRoot) *receipt.SignedRoot {
+	if r == nil {
+		return nil
+	}
+	return &receipt.SignedRoot{TxID: r.TxID, Root: r.Root, Signature: bytes.Clone(r.Signature)}
+}
+
+// restore begins with the state that the options name, if there is one.
+func (s *Service) restore() error {
+	state, name := s.o.state, "the state"
+	if s.o.stateFile != "" {
+		content, err := textfile.ReadBytes(s.o.stateFile, fileMax)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		name = "the state in " + s.o.stateFile
+		if err == nil {
+			state, err = parseState(content)
+		}
+		if err != nil {
+			return damaged(name, err)
+		}
+	}
+	if state == nil {
+		return nil
+	}
+	id, err := s.newIdentity([]byte(state.ServiceCertificate), state.Previous, state.Hardware)
+	if err == nil && state.Root != nil {
+		err = id.verify(state.Root)
+	}
+	if err != nil {
+		return damaged(name, err)
+	}
+	if s.o.service != nil {
+		if pin := fingerprint(s.o.service); pin != id.fingerprint && !slices.Contains(id.previous, pin) {
+			return &IdentityError{Reason: ReasonOtherService, Message: fmt.Sprintf(
+				"%s belongs to the service with the fingerprint %s, but the pinned certificate has %s. Use one state for each service",
+				name, id.fingerprint, pin)}
+		}
+	}
+	s.known.Store(&knowledge{id, cloneRoot(state.Root)})
+	return nil
+}
+
+func parseState(content []byte) (*State, error) {
+	text, err := textfile.Decode(content)
+	if err != nil {
+		return nil, err
+	}
+	state := &State{}
+	if err := json.Unmarshal(text, state); err != nil {
+		return nil, err
+	}
+	if state.Root == nil {
+		return nil, errors.New("it has no root")
+	}
+	return state, nil
+}
+
+func damaged(name string, err error) error {
+	return &IdentityError{Reason: ReasonState, Message: fmt.Sprintf(
+		"%s cannot be used: %s. Restore it from a copy: without it, a rollback goes unnoticed", name, err)}
+}
+
+// save brings the state file up to date. Concurrent calls share one write.
+func (s *Service) save() error {
+	if s.o.stateFile == "" {
+		return nil
+	}
+	s.saving.Lock()
+	defer s.saving.Unlock()
+	now := s.known.Load()
+	if now == s.saved {
+		return nil
+	}
+	text, err := json.Marshal(now.state())
+	if err == nil {
+		// A write must not wait for the disk, so only a new identity is synced.
+		err = replaceFile(s.o.stateFile, append(text, '\n'), s.saved == nil || s.saved.id != now.id)
+	}
+	if err != nil {
+		return fmt.Errorf("save the state in %s: %w", s.o.stateFile, err)
+	}
+	s.saved = now
+	return nil
+}
+
+// replaceFile writes a file so that readers see either its old or its new content.
+func replaceFile(name string, content []byte, sync bool) error {
+	f, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".*.tmp")
+	if err != nil {
+		return err
+	}
+	if _, err = f.Write(content); err == nil && sync {
+		err = f.Sync()
+	}
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = os.Rename(f.Name(), name)
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(f.Name()))
+	}
+	return nil
+}

@@ -1,0 +1,253 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"crypto/ecdsa"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"synod"
+	"synod/internal/base/ctxtime"
+	"synod/internal/base/sha256hex"
+	"synod/internal/crypto/cose"
+	"synod/internal/crypto/identity"
+	"synod/internal/verify/evidence"
+	"synod/internal/verify/trust"
+	"synod/receipt"
+)
+
+const (
+	// evidenceMax is the maximum size of all responses for one trust check, in bytes. They can
+	// include an application's modules.
+	evidenceMax = 2 * DefaultBodyMax
+	// evidencePause is the pause before a busy node is asked for its evidence again.
+	evidencePause = 250 * time.Millisecond
+	// idleMax is the number of idle connections that a Service keeps to a node. Each one that it
+	// closes costs a sync.
+	idleMax = 256
+)
+
+// serviceIdentity is one identity of the service, with the connections that trust it.
+type serviceIdentity struct {
+	pem         []byte
+	key         *ecdsa.PublicKey
+	fingerprint string
+	previous    []string
+	hardware    bool
+
+	web     *http.Transport
+	clients []*Client // for each of the Service's nodes
+
+	verified atomic.Pointer[receipt.SignedRoot] // the last root that verify has accepted
+}
+
+func fingerprint(cert *x509.Certificate) string { return sha256hex.Sum(cert.RawSubjectPublicKeyInfo) }
+
+func (s *Service) newIdentity(certPEM []byte, previous []string, hardware bool) (*serviceIdentity, error) {
+	var o options
+	if err := WithServiceCertificate(certPEM)(&o); err != nil {
+		return nil, err
+	}
+	key, ok := o.service.PublicKey.(*ecdsa.PublicKey)
+	if !ok {
+		return nil, fmt.Errorf("service certificate: its key is %s, not ECDSA", o.service.PublicKeyAlgorithm)
+	}
+	id := &serviceIdentity{
+		pem: o.serviceCert, key: key, fingerprint: fingerprint(o.service),
+		previous: slices.Clone(previous), hardware: hardware, web: s.o.pinned(o.service),
+	}
+	id.web.MaxIdleConnsPerHost = idleMax
+	dial := id.web.DialContext
+	id.web.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return &watchedConn{conn, sync.OnceFunc(func() { s.doubts.Add(1) })}, nil
+	}
+	for _, node := range s.nodes {
+		id.clients = append(id.clients, s.o.client(node, id.pem, id.web))
+	}
+	return id, nil
+}
+
+// watchedConn reports its end. net/http replaces a lost idle connection silently, but the node may
+// have started again from an old disk.
+type watchedConn struct {
+	net.Conn
+	closed func()
+}
+
+// Close implements net.Conn.
+func (c *watchedConn) Close() error {
+	c.closed()
+	return c.Conn.Close()
+}
+
+// errEarlierKey means that a root names another key than the service's present one.
+var errEarlierKey = fmt.Errorf("%w: another key than its present one has signed", receipt.ErrWrongService)
+
+// verify does the same as receipt.SignedRoot.Verify, with a key that is parsed already. It skips
+// the root that it has just verified, because concurrent writes share signatures.
+func (id *serviceIdentity) verify(root *receipt.SignedRoot) error {
+	last := id.verified.Load()
+	if last != nil && last.TxID == root.TxID && last.Root == root.Root && bytes.Equal(last.Signature, root.Signature) {
+		return nil
+	}
+	signed, message, err := cose.ParseLedgerSignature(root.Signature)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: %w", receipt.ErrMalformed, err)
+	case signed.TxID != root.TxID:
+		return fmt.Errorf("%w: the root of %s has the signature of %s", receipt.ErrMalformed, root.TxID, signed.TxID)
+	case signed.KID != id.fingerprint:
+		return errEarlierKey
+	}
+	if err := message.Verify(id.key, root.Root[:]); err != nil {
+		return fmt.Errorf("%w: %w", receipt.ErrBadSignature, err)
+	}
+	id.verified.Store(cloneRoot(root))
+	return nil
+}
+
+// checkTrust asks a node for its evidence, and returns the identity that this proves. It changes no state.
+func (s *Service) checkTrust(ctx context.Context, node *url.URL) (*serviceIdentity, error) {
+	nonce := make([]byte, 32)
+	_, _ = rand.Read(nonce) // never fails
+	in := trust.Input{
+		Nonce: hex.EncodeToString(nonce), Policy: s.o.policy, Pinned: string(s.o.serviceCert),
+		Responses: map[string]trust.Response{},
+	}
+	known := s.known.Load().id
+	if known != nil {
+		in.State = &trust.State{
+			Version: trust.StateVersion, ServiceCertificate: string(known.pem), Previous: known.previous, Hardware: known.hardware,
+		}
+	}
+	stranger := s.newStranger(node)
+	defer stranger.Close()
+	for range trust.RoundsMax {
+		in.Time = time.Now()
+		out := trust.Check(in)
+		if out.Error != nil {
+			return nil, refusal(out.Error, in.Responses[evidence.PathNetwork].Body)
+		}
+		if t := out.Trusted; t != nil {
+			if known != nil && t.ServiceCertificate == string(known.pem) && t.Hardware == known.hardware && slices.Equal(t.Previous, known.previous) {
+				return known, nil
+			}
+			id, err := s.newIdentity([]byte(t.ServiceCertificate), t.Previous, t.Hardware)
+			if err != nil {
+				return nil, &IdentityError{Reason: trust.ReasonCertificate, Message: err.Error()}
+			}
+			return id, nil
+		}
+		for _, path := range out.Need {
+			resp, err := stranger.get(ctx, path)
+			if err != nil {
+				return nil, err
+			}
+			in.Responses[path] = trust.Response{Status: resp.Status, Body: resp.Body}
+		}
+		if peer := stranger.peer.Load(); peer != nil {
+			in.NodeCertificate = identity.CertPEM(peer.Raw)
+		}
+	}
+	return nil, &EvidenceError{Reason: trust.ReasonMalformed, Message: fmt.Sprintf("it is incomplete after %d rounds of requests", trust.RoundsMax)}
+}
+
+// refusal returns the error for a verdict. network is the node's response to GET /node/network.
+func refusal(e *trust.Error, network []byte) error {
+	var shown Network
+	var o options
+	if json.Unmarshal(network, &shown) == nil {
+		_ = WithServiceCertificate([]byte(shown.ServiceCertificate))(&o) // without one, the error has none
+	}
+	if e.Stage != trust.StageIdentity {
+		return &EvidenceError{Reason: e.Reason, Message: e.Message, Unusable: e.Stage == trust.StagePolicy, Certificate: o.serviceCert}
+	}
+	err := &IdentityError{Reason: e.Reason, Message: e.Message, Certificate: o.serviceCert}
+	if e.Reason == trust.ReasonNotOpen {
+		return &ConnectionError{err} // members may finish the recovery in time
+	}
+	return err
+}
+
+// stranger is a client for a node that is not verified yet. It has no credentials, and talks to
+// only one certificate, because the verdict is about that one.
+type stranger struct {
+	*Client
+	peer atomic.Pointer[x509.Certificate]
+	size int // of all responses so far
+}
+
+func (s *Service) newStranger(node *url.URL) *stranger {
+	st := &stranger{}
+	st.Client = s.o.client(node, nil, s.o.transport(&tls.Config{
+		MinVersion:         tls.VersionTLS12,
+		InsecureSkipVerify: true, //nolint:gosec // trust.Check judges the certificate
+		VerifyConnection: func(state tls.ConnectionState) error {
+			st.peer.CompareAndSwap(nil, state.PeerCertificates[0])
+			if !st.peer.Load().Equal(state.PeerCertificates[0]) {
+				return errors.New("another node took over the address during the check of its evidence")
+			}
+			return nil
+		},
+	}))
+	st.token = nil
+	return st
+}
+
+// get returns the node's final response. It follows no redirect.
+func (st *stranger) get(ctx context.Context, path string) (*Response, error) {
+	target, err := resolve(st.base, path)
+	if err != nil {
+		return nil, &EvidenceError{Reason: trust.ReasonMalformed, Message: err.Error()}
+	}
+	for start := time.Now(); ; {
+		resp, err := st.once(ctx, Request{Path: path}, target.String())
+		if err == nil {
+			st.size += len(resp.Body)
+		}
+		if errors.Is(err, ErrTooLarge) || st.size > evidenceMax {
+			return nil, &EvidenceError{Reason: trust.ReasonMalformed, Message: fmt.Sprintf(
+				"it is too large: a response may have %d bytes, and all together %d", DefaultBodyMax, evidenceMax)}
+		}
+		if err != nil {
+			return nil, &ConnectionError{err}
+		}
+		err = errorOf(resp)
+		if resp.Status == http.StatusAccepted {
+			err = notReady(resp)
+		}
+		wire, _ := errors.AsType[*synod.Error](err)
+		switch {
+		case wire == nil:
+			return resp, nil
+		case path == evidence.PathNetwork && (wire.Status >= http.StatusInternalServerError || wire.Code == synod.CodeFrontendNotOpen):
+			return nil, &ConnectionError{err} // the node has not joined yet
+		case wire.Status == http.StatusAccepted || wire.Status == http.StatusServiceUnavailable:
+			// A node makes fresh evidence only once in a second.
+			if time.Since(start) > st.timeout || ctxtime.Sleep(ctx, evidencePause) != nil {
+				return nil, &ConnectionError{err}
+			}
+		case is[*ConnectionError](retriable(err)):
+			return nil, &ConnectionError{err}
+		default:
+			return resp, nil
+		}
+	}
+}
