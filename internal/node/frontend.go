@@ -54,13 +54,13 @@ func (n *Node) buildFrontend() error {
 	start := &n.Config.Command.Start // of a node that joins, the service says
 	n.History = n.newHistory()
 	n.Host = &host.Host{
-		Replica: n.Base.Replica, Store: n.Store, Secrets: n.Gate.LedgerSecrets(), Past: n.History,
+		Replica: n.Base.Replica, Store: n.Store, Tree: n.Tree, Secrets: n.Gate.LedgerSecrets(), Past: n.History,
 		Issuer: start.COSEIssuer, Subject: start.COSESubject, NodeID: n.ID.Node, Logger: n.Log,
 	}
 	front, err := frontend.New(frontend.Config{
 		Replica: n.Base.Replica, Store: n.Store, Cluster: cluster{n}, Interfaces: n.Config.Network.RPCInterfaces, UncommittedMax: int(n.Config.Consensus.UncommittedTxMax),
 		Receipt: n.Host.Receipt, Node: n.Host, Accepted: accepted, Unsecured: unsecured, Logger: n.Log, Now: time.Now, Budget: n.Listeners.Budget,
-		TransactionSizeMax: int(n.Config.Ledger.TransactionSizeMax), UnknownTokenKey: n.tokens.onUnknownKey,
+		TransactionSizeMax: int(n.Config.Ledger.TransactionSizeMax), UnknownTokenKey: n.tokens.onUnknownKey, Proofs: n.Host.Proofs,
 		Mounts: []frontend.Mount{
 			{Prefix: "/app", App: application, Open: n.Ready.AppOpen.Load},
 			{Prefix: "/gov", App: government, Open: n.Ready.GovOpen.Load, Audit: true, Documented: documented, Lists: gov.Lists},

@@ -14,7 +14,7 @@ import (
 func TestOldRootIsAConflict(t *testing.T) {
 	t.Parallel()
 	n := &Node{Base: &core.Base{Tree: tree.NewTree()}}
-	const entries = 1 << 14
+	const entries = 1 << 16
 	for range entries {
 		n.Tree.Append([32]byte{})
 	}

@@ -25,10 +25,10 @@ func linearizableWanted(req *app.Request) (bool, error) {
 
 // readsOnly refuses linearizable reads where they have no meaning. An endpoint that can
 // write uses the newest state anyway. A historical one reads the transactions in the
-// request, and a command reads no state. Endpoints of governance and the node are not
-// supported.
+// request, and a command reads no state. Of the endpoints of governance and the node, only
+// /node/root is supported: it reads the commit itself.
 func (x *execution) readsOnly(e *app.Endpoint) error {
-	if x.mount.Prefix == "/app" && e.Mode == app.ReadOnly && !e.Command {
+	if x.mount.Prefix == "/app" && e.Mode == app.ReadOnly && !e.Command || x.mount.node && e.Path == "/root" {
 		return nil
 	}
 	return synod.Errorf(400, synod.CodeInvalidHeaderValue,

@@ -1,5 +1,6 @@
 // Package historical reads past transactions from the ledger. It decrypts and verifies them,
-// and returns them with a proof that the present service certificate can verify.
+// and returns them with a proof that the present service certificate can verify. It also serves the
+// newest signed root, and consistency proofs, which it checks against that root.
 //
 // It only reads. Package host gives handlers access to it.
 //
@@ -25,6 +26,6 @@
 // for concurrent use.
 //
 // Reading order: history.go, request.go, fetch.go, signature.go, confirm.go, secret.go,
-// state.go, proof.go, later.go, service.go; scan.go and follow.go for indexes; at.go,
-// checkpoint.go, changes.go, public.go.
+// state.go, proof.go, later.go, service.go, root.go; scan.go and follow.go for indexes;
+// at.go, checkpoint.go, changes.go, public.go.
 package historical

@@ -57,7 +57,7 @@ type Config struct {
 	Hidden func() bool
 	// OnHardware reports whether the node runs in a TEE, and so distrusts the tags on its disk. nil means no.
 	OnHardware func() bool
-	// Tree is the node's own Merkle tree. It is needed only on hardware.
+	// Tree is the node's own Merkle tree. It is needed only on hardware, and for Consistency.
 	Tree *tree.Tree
 	// Secrets are the ledger secrets of the node. Older ones are found in the ledger.
 	Secrets *secrets.Chain
@@ -81,6 +81,7 @@ type History struct {
 	signatures    *signatureCache
 	services      services
 	countersigned countersigned
+	roots         roots
 	queue         chan func(context.Context) // jobs for the workers
 	scan          chan struct{}              // signals that some followers have not caught up
 	stopped       chan struct{}              // closed when Run ends
@@ -127,7 +128,7 @@ func New(cfg Config) *History {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	return &History{
-		cfg: cfg, older: &olderSecrets{chain: secrets.NewChain()}, signatures: newSignatureCache(),
+		cfg: cfg, older: &olderSecrets{chain: secrets.NewChain()}, signatures: newSignatureCache(), roots: roots{reading: make(chan struct{}, 1)},
 		queue: make(chan func(context.Context), queueMax), scan: make(chan struct{}, 1), stopped: make(chan struct{}),
 		checkpointEvery: checkpointEvery, requests: map[uint64]*request{}, recent: list.New(), states: map[synod.SeqNo]*shared{},
 	}

@@ -13,6 +13,7 @@ import (
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
 	"synod/internal/crypto/merkle"
+	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
 
@@ -161,6 +162,22 @@ func (h *History) signedAfter(seqno synod.SeqNo) (*signed, error) {
 	if known := h.signatures.covering(seqno); known != nil {
 		return known, nil
 	}
+	e, err := h.signatureEntryAfter(seqno)
+	if err != nil {
+		return nil, err
+	}
+	s, err := h.open(e)
+	if err == nil && !s.signature {
+		err = errors.New("the signature transaction has changed since it was read")
+	}
+	if err != nil {
+		return nil, notBelieved(e.TxID.SeqNo, err)
+	}
+	return h.signed(s)
+}
+
+// signatureEntryAfter reads the first signature transaction after an entry, without verifying it.
+func (h *History) signatureEntryAfter(seqno synod.SeqNo) (*ledger.Entry, error) {
 	at, ok := h.cfg.SignatureAfter(seqno)
 	if !ok {
 		var err error
@@ -172,14 +189,7 @@ func (h *History) signedAfter(seqno synod.SeqNo) (*signed, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := h.open(entries[0])
-	if err == nil && !s.signature {
-		err = errors.New("the signature transaction has changed since it was read")
-	}
-	if err != nil {
-		return nil, notBelieved(at, err)
-	}
-	return h.signed(s)
+	return entries[0], nil
 }
 
 // confirmed takes the results of signed or signedAfter, and confirms the signature. Entries are

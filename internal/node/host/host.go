@@ -12,12 +12,14 @@ import (
 	"synod/internal/store/kv"
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
+	"synod/internal/store/tree"
 )
 
 // Host is a node as its applications see it. Set the fields before use.
 type Host struct {
 	Replica *consensus.Replica
 	Store   *kv.Store
+	Tree    *tree.Tree
 	Secrets *secrets.Chain
 	Past    *historical.History
 	// Issuer and Subject count until the ledger has a signature of the service; see SignedAs.

@@ -7,6 +7,9 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/consensus"
+	"synod/internal/crypto/cose"
+	"synod/internal/crypto/merkle"
+	"synod/internal/node/historical"
 	"synod/internal/store/ledger"
 	"synod/receipt"
 )
@@ -65,4 +68,42 @@ func (h *Host) leaf(id synod.TxID) (receipt.LeafComponents, error) {
 		CommitEvidence: string(secret.CommitEvidence(nil, id)),
 		ClaimsDigest:   entry.Claims,
 	}, nil
+}
+
+// Proofs returns the COSE receipt of a committed transaction, and the consistency proof between its
+// root and the size since. It signs nothing, and leaves out what the Merkle tree in memory does not
+// cover. If proof is nil, the receipt is for the newest root.
+func (h *Host) Proofs(id synod.TxID, proof *consensus.Proof, since synod.SeqNo) (coseReceipt []byte, consistency [][32]byte, err error) {
+	root, path := h.pathOf(id, proof)
+	if len(path) == 0 {
+		return nil, nil, nil
+	}
+	leaf, err := h.leaf(id)
+	if err != nil {
+		return nil, nil, err
+	}
+	if path.Root(leaf.Digest()) != root.Root {
+		return nil, nil, fmt.Errorf("%w (entry %d)", historical.ErrNotBelieved, id.SeqNo)
+	}
+	coseReceipt, err = cose.Receipt(root.Signature, cose.InclusionProof{
+		WriteSetDigest: leaf.WriteSetDigest, CommitEvidence: leaf.CommitEvidence, ClaimsDigest: leaf.ClaimsDigest, Path: path,
+	})
+	if size := root.TxID.SeqNo; since <= h.Replica.Committed().SeqNo {
+		consistency = h.Tree.Consistency(min(since, size), max(since, size))
+	}
+	return coseReceipt, consistency, err
+}
+
+// pathOf returns the path from a committed transaction to a signed root, or none.
+func (h *Host) pathOf(id synod.TxID, proof *consensus.Proof) (*receipt.SignedRoot, merkle.Path) {
+	if proof != nil {
+		sig := proof.Signature
+		return &receipt.SignedRoot{TxID: sig.TxID, Root: sig.Root, Signature: sig.COSE}, proof.Path
+	}
+	root, err := h.Past.Root()
+	if err != nil {
+		return nil, nil
+	}
+	path, _ := h.Tree.Path(id.SeqNo, root.TxID.SeqNo-1) // fails for a flushed leaf
+	return root, path
 }

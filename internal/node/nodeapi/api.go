@@ -50,6 +50,7 @@ func (n *API) Endpoints() *app.App {
 	n.changeRoutes(a)
 	n.foundingRoutes(a)
 	n.watchRoutes(a)
+	n.rootRoutes(a)
 	n.recoveryRoutes(a)
 	n.fileRoutes(a)
 

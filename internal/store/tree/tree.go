@@ -17,8 +17,9 @@ type Tree struct {
 }
 
 // kept is the number of leaves before the last commit that stay in memory. A request that
-// read an earlier state may still need the root at that point.
-const kept = 1 << 13
+// read an earlier state may still need the root at that point. And a client that asks every
+// second gets its consistency proof from memory, even at 30,000 transactions a second.
+const kept = 1 << 15
 
 // NewTree returns the tree of an empty ledger, which has only leaf 0.
 func NewTree() *Tree { return &Tree{t: merkle.New()} }
@@ -128,4 +129,19 @@ func (t *Tree) Retract(seqno synod.SeqNo) error {
 		return fmt.Errorf("retract the tree to %d: %d is committed", seqno, t.from)
 	}
 	return t.t.RetractTo(uint64(seqno))
+}
+
+// Subtree returns the hash of a complete subtree, unless it is flushed or not added yet.
+func (t *Tree) Subtree(s merkle.Subtree) ([32]byte, bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.t.Subtree(s)
+}
+
+// Consistency returns the proof between two sizes. It is nil unless 0 < m < n and the tree has the hashes.
+func (t *Tree) Consistency(m, n synod.SeqNo) merkle.Consistency {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	proof, _ := t.t.Consistency(uint64(m), uint64(n))
+	return proof
 }

@@ -1,0 +1,230 @@
+package historical
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"synod"
+	"synod/app"
+	"synod/internal/crypto/cose"
+	"synod/internal/crypto/merkle"
+	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
+	"synod/internal/store/tables"
+	"synod/receipt"
+)
+
+// proofWaitMax is how long a consistency proof waits for the commit of its newer size, and then
+// for its turn to read the ledger.
+const proofWaitMax = time.Second
+
+// head is the newest committed signature. It comes from the store, which the host cannot change.
+// It never changes.
+type head struct {
+	at   synod.TxID // the commit
+	root *receipt.SignedRoot
+	tree *merkle.Tree // only for Subtree, which does not write
+}
+
+// roots has what signed roots and their proofs need.
+type roots struct {
+	mu   sync.Mutex
+	head *head // guarded by mu
+	// reading has a buffer of one. Anybody may ask for a proof, so only one at a time reads the ledger.
+	reading chan struct{}
+}
+
+// Root returns the newest committed signed root, which callers must not change. The error wraps
+// app.ErrNotYet while the present identity of the service has committed none on this node.
+func (h *History) Root() (*receipt.SignedRoot, error) {
+	newest, err := h.head()
+	if err != nil {
+		return nil, err
+	}
+	return newest.root, nil
+}
+
+// laterError says why a root or a proof is not available yet. It wraps app.ErrNotYet.
+type laterError string
+
+func (e laterError) Error() string { return string(e) }
+
+func (laterError) Unwrap() error { return app.ErrNotYet }
+
+func (h *History) head() (*head, error) {
+	h.roots.mu.Lock()
+	defer h.roots.mu.Unlock()
+	for {
+		at := h.cfg.Store.Compacted()
+		if known := h.roots.head; known != nil && known.at == at {
+			return known, nil
+		}
+		tx, err := h.cfg.Store.BeginAt(at.SeqNo)
+		if errors.Is(err, kv.ErrCompacted) {
+			continue // the commit has advanced between the two calls
+		}
+		if err != nil {
+			return nil, err
+		}
+		h.roots.head, err = h.readHead(tx)
+		tx.Release()
+		return h.roots.head, err
+	}
+}
+
+func (h *History) readHead(tx *kv.Tx) (*head, error) {
+	envelope, ok, err := tables.GetJSON[tables.Bytes](tx, tables.COSESignatures, tables.UnitKey())
+	if err != nil {
+		return nil, fmt.Errorf("table %s: %w", tables.COSESignatures, err)
+	}
+	// A recovery begins with the last signature on its disk, which may never have been committed.
+	if !ok || !h.byPresentService(&seal{cose: envelope}) {
+		return nil, laterError("this node has no committed signature of the present service yet")
+	}
+	sig, _, err := cose.ParseLedgerSignature(envelope)
+	if err != nil {
+		return nil, fmt.Errorf("table %s: %w", tables.COSESignatures, err)
+	}
+	serialised, _ := tx.Get(tables.Tree, tables.UnitKey())
+	tree, err := merkle.Deserialise(serialised)
+	if err != nil {
+		return nil, fmt.Errorf("table %s: %w", tables.Tree, err)
+	}
+	return &head{at: tx.ReadVersion(), tree: tree, root: &receipt.SignedRoot{TxID: sig.TxID, Root: tree.Root(), Signature: envelope}}, nil
+}
+
+// Consistency returns the proof between the committed sizes from and to, where 0 < from <= to. For
+// an old size it reads at most two signature transactions for each level of the tree. The error
+// wraps app.ErrNotYet if the node is behind, is busy, or lacks a ledger file.
+func (h *History) Consistency(ctx context.Context, from, to synod.SeqNo) (receipt.ConsistencyProof, error) {
+	newest, err := h.headFrom(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+	if from == to {
+		return receipt.ConsistencyProof{}, nil
+	}
+	source := subtrees{h: h, trees: []*merkle.Tree{newest.tree}}
+	defer source.release()
+	// Nothing has authenticated what is read from the ledger. So each proof must lead to a known root.
+	root := newest.root.Root
+	prove := func(m, n synod.SeqNo) (merkle.Consistency, error) {
+		proof, err := merkle.ProveConsistency(uint64(m), uint64(n), func(s merkle.Subtree) (merkle.Hash, error) { return source.get(ctx, s) })
+		if err != nil {
+			return nil, err
+		}
+		older, newer, _ := proof.Roots(uint64(m), uint64(n))
+		if newer != root {
+			return nil, fmt.Errorf("%w (the signatures from entry %d on do not match this node's Merkle tree)", ErrNotBelieved, m)
+		}
+		root = older
+		return proof, nil
+	}
+	if size := newest.root.TxID.SeqNo; to < size {
+		if _, err := prove(to, size); err != nil {
+			return nil, err
+		}
+	}
+	proof, err := prove(from, to)
+	return receipt.ConsistencyProof(proof), err
+}
+
+// headFrom returns a head of at least this size. It waits a little, because a follower learns of a
+// commit later than the client whose write it has forwarded.
+func (h *History) headFrom(ctx context.Context, size synod.SeqNo) (*head, error) {
+	late := time.NewTimer(proofWaitMax)
+	defer late.Stop()
+	for {
+		moved := h.cfg.Moved() // read it first, so that no commit is missed
+		newest, err := h.head()
+		if err != nil || size <= newest.root.TxID.SeqNo {
+			return newest, err
+		}
+		select {
+		case <-moved:
+		case <-late.C:
+			return nil, laterError(fmt.Sprintf("the newest root of this node is %s, before %d", newest.root.TxID, size))
+		case <-ctx.Done():
+			return nil, laterError("the request has ended")
+		}
+	}
+}
+
+// subtrees finds the hashes for one request: in memory, or else in old signature transactions.
+type subtrees struct {
+	h       *History
+	trees   []*merkle.Tree
+	reading bool // it has the turn of roots.reading
+}
+
+func (s *subtrees) get(ctx context.Context, want merkle.Subtree) (merkle.Hash, error) {
+	if hash, ok := s.h.cfg.Tree.Subtree(want); ok {
+		return hash, nil
+	}
+	for _, tree := range s.trees {
+		if hash, ok := tree.Subtree(want); ok {
+			return hash, nil
+		}
+	}
+	if err := s.waitForTurn(ctx); err != nil {
+		return merkle.Hash{}, err
+	}
+	last := synod.SeqNo(want.Last())
+	tree, err := s.h.treeAfter(last)
+	if errors.Is(err, ledger.ErrNotFound) {
+		err = laterError(fmt.Sprintf("this node lacks the ledger file with the signature after entry %d: "+
+			"ask another node, or put the file into one of its ledger.read_only_directories", last))
+	}
+	if err != nil {
+		return merkle.Hash{}, err
+	}
+	s.trees = append(s.trees, tree)
+	hash, ok := tree.Subtree(want)
+	if !ok {
+		return hash, notBelieved(last, errors.New("the signature after it does not cover it"))
+	}
+	return hash, nil
+}
+
+func (s *subtrees) waitForTurn(ctx context.Context) error {
+	if s.reading {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, proofWaitMax)
+	defer cancel()
+	select {
+	case s.h.roots.reading <- struct{}{}:
+		s.reading = true
+		return nil
+	case <-ctx.Done():
+		return laterError("this node is busy with other proofs")
+	}
+}
+
+func (s *subtrees) release() {
+	if s.reading {
+		<-s.h.roots.reading
+	}
+}
+
+// treeAfter returns the tree in the first signature after an entry, unverified. It is public, so a
+// service that waits for its recovery shares can read it too.
+func (h *History) treeAfter(seqno synod.SeqNo) (*merkle.Tree, error) {
+	e, err := h.signatureEntryAfter(seqno)
+	if err != nil {
+		return nil, err
+	}
+	maps, err := kv.DecodeDomain(e.PublicMaps, true)
+	if err != nil {
+		return nil, notBelieved(e.TxID.SeqNo, fmt.Errorf("public domain: %w", err))
+	}
+	serialised, _ := (&state{maps: maps}).Get(tables.Tree, tables.UnitKey())
+	tree, err := merkle.Deserialise(serialised)
+	if err != nil {
+		return nil, notBelieved(e.TxID.SeqNo, fmt.Errorf("its tree: %w", err))
+	}
+	return tree, nil
+}
