@@ -21,7 +21,8 @@ export function ResponseView({
   const { status, body } = response
   const { 'x-synod-receipt': receipt, ...headers } = response.headers
   const tx = headers['x-ms-ccf-transaction-id'] ?? ''
-  const state = headers['x-synod-status'] // only after a write
+  const state = headers['x-synod-status']
+  const wrote = Boolean(state) && headers['x-synod-wrote'] !== 'nothing' // earlier releases send neither after a read
   const [tone, name] = statusOf(status)
   const long = body.length > SHOWN_MAX
   return (
@@ -57,12 +58,12 @@ export function ResponseView({
           <summary>Headers</summary>
           <Facts rows={Object.entries(headers).map(([k, v]) => [plain(k), plain(v)])} />
         </details>
-        {!state && tx && (
+        {!wrote && tx && (
           <p className="small muted">Read at transaction {plain(tx)}. Nothing was written, so there is no receipt.</p>
         )}
       </Panel>
       {receipt && tx && <Receipt n={n} trust={trust} tx={tx} receipt={receipt} />}
-      {state && state !== 'Invalid' && !receipt && (
+      {wrote && state !== 'Invalid' && !receipt && (
         <Notice tone="attention">
           <p>
             Transaction {plain(tx)} has no receipt yet. Look for it{' '}
