@@ -122,9 +122,14 @@ func openWith(secret *secrets.Secret, e *ledger.Entry) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Queries, feeds and indexes must not show the responses to other callers.
-	s.maps = slices.DeleteFunc(written.Maps, func(m kv.MapWrites) bool { return m.Name == tables.Idempotency })
+	s.maps = forApplications(written.Maps)
 	return s, nil
+}
+
+// forApplications removes the map with the responses to all callers, which no query, feed or index
+// may show.
+func forApplications(maps []kv.MapWrites) []kv.MapWrites {
+	return slices.DeleteFunc(maps, func(m kv.MapWrites) bool { return m.Name == tables.Idempotency })
 }
 
 // findSignatures finds the signature that covers each of the adjacent transactions, and

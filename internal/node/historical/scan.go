@@ -142,5 +142,6 @@ func (s *scanner) private(e *ledger.Entry) ([]kv.MapWrites, error) {
 	if err != nil {
 		return nil, err
 	}
-	return kv.DecodeDomain(text, false)
+	maps, err := kv.DecodeDomain(text, false)
+	return forApplications(maps), err
 }
