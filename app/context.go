@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/url"
+	"strings"
 	"unicode/utf8"
 
 	"synod"
@@ -29,6 +30,7 @@ type Context struct {
 	claims      [32]byte
 	applyWrites *bool
 	ordered     func(synod.TxID) error
+	final       Header   // see SetFinalHeader
 	feed        []string // maps of the change feed, if the response is one
 	asksOnly    bool     // see AskOnly
 }
@@ -157,13 +159,23 @@ func (c *Context) ForcedWrites() *bool { return c.applyWrites }
 // include/ccf/endpoint_registry.h, locally committed functions).
 func (c *Context) OnOrdered(f func(id synod.TxID) error) { c.ordered = f }
 
+// SetFinalHeader sets a response header when the transaction has its ID, which replaces each {txid}
+// in value. Like OnOrdered, it has an effect only if the handler's writes are kept.
+func (c *Context) SetFinalHeader(name, value string) { c.final.Set(name, value) }
+
+// FinalHeaders returns the fields set with SetFinalHeader. It is for front ends.
+func (c *Context) FinalHeaders() Header { return c.final }
+
 // AwaitsID reports whether a function is registered with OnOrdered. It is for front ends.
 func (c *Context) AwaitsID() bool { return c.ordered != nil }
 
-// Ordered runs the function registered with OnOrdered. It is for front ends.
+// Ordered sets the final headers, and runs the function registered with OnOrdered. It is for front ends.
 func (c *Context) Ordered(id synod.TxID) {
 	const header = "x-ms-ccf-transaction-id"
-	c.SetHeader(header, id.String()) // the function may name another transaction
+	c.SetHeader(header, id.String()) // the handler may name another transaction
+	for _, f := range c.final {
+		c.SetHeader(f.Name, strings.ReplaceAll(f.Value, "{txid}", id.String()))
+	}
 	if c.ordered == nil {
 		return
 	}

@@ -103,7 +103,7 @@ func (n *fakeNode) serve(t testing.TB, cluster bool) {
 	open := func() bool { return true }
 	cfg := Config{
 		Replica: n, Store: n.store, Interfaces: n.ifaces, Unsecured: map[string]bool{},
-		Logger: slog.New(slog.DiscardHandler), Now: time.Now,
+		Logger: slog.New(slog.DiscardHandler), Now: time.Now, Node: fakeHost{node: n},
 		Mounts: []Mount{
 			{Prefix: "/app", App: testApp(n), Open: open},
 			{Prefix: "/gov", App: testApp(n), Open: open, Audit: true, Lists: []string{"/get"}},

@@ -147,7 +147,7 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 		return x.handlerFailed(c, tx, err)
 	}
 	if first != nil {
-		return x.replay(ctx, first, tx), nil
+		return x.replay(c, first, tx), nil
 	}
 	x.guardFeed(c, tx)
 	return x.finish(ctx, c, tx)
@@ -292,7 +292,9 @@ func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app
 	if x.wait != waitNone && !x.session.Hold(int64(len(c.Response().Body)), httpd.Vital(x.req.Path)) {
 		return httpd.NoMemoryResponse(), nil
 	}
-	id, outcome, err := x.submit(ctx, prepared)
+	// The rest of a record should be committed with its write, so it must not wait for that.
+	twoSteps := x.key != nil && c.AwaitsID()
+	id, outcome, err := x.submit(ctx, prepared, x.wait != waitNone && !twoSteps)
 	if err != nil {
 		return nil, submitError(err)
 	}
@@ -307,7 +309,10 @@ func (x *execution) finish(ctx context.Context, c *app.Context, tx *kv.Tx) (*app
 	c.Ordered(id)
 	x.sess.noteSeen(id)
 	resp := withStatus(c)
-	x.rememberFinal(c, id)
+	if twoSteps {
+		x.rememberFinal(c, id)
+		return x.respondWritten(ctx, resp, id), nil
+	}
 	if x.wait != waitNone {
 		return x.respondCommitted(ctx, resp, id, outcome), nil
 	}

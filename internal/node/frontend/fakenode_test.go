@@ -5,9 +5,25 @@ import (
 	"errors"
 
 	"synod"
+	"synod/app"
 	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
 )
+
+// fakeHost is the part of app.Node that the front end itself uses.
+type fakeHost struct {
+	app.Node
+	node *fakeNode
+}
+
+func (h fakeHost) ViewOf(seqno synod.SeqNo) (synod.View, bool) {
+	h.node.service.mu.Lock()
+	defer h.node.service.mu.Unlock()
+	if seqno == 0 || seqno > synod.SeqNo(len(h.node.ids)) {
+		return 0, false
+	}
+	return h.node.ids[seqno-1].View, true
+}
 
 func (n *fakeNode) Role() consensus.Role {
 	n.mu.Lock()

@@ -1,8 +1,8 @@
 package frontend
 
 import (
-	"context"
 	"errors"
+	"time"
 
 	"synod"
 	"synod/app"
@@ -14,7 +14,7 @@ import (
 const replayedHeader = "x-synod-replayed"
 
 // finishWithin is how long after its write an unfinished record may still get its response.
-const finishWithin = waitMax + waitMax/2
+const finishWithin = 5 * time.Second
 
 // findFirst looks up the idempotency key of an authenticated request. It returns the record of the
 // first request with this key, or nil if the handler must run.
@@ -57,18 +57,15 @@ func (x *execution) remember(c *app.Context, tx *kv.Tx) (int, error) {
 	case x.server.records.full():
 		return 0, tooManyPending()
 	}
-	if c.AwaitsID() {
-		return x.key.Put(tx, c.Response(), false, x.server.cfg.Now()), nil
+	if !c.AwaitsID() {
+		withStatus(c)
 	}
-	return x.key.Put(tx, withStatus(c), true, x.server.cfg.Now()), nil
+	return x.key.Put(tx, c, x.server.cfg.Now()), nil
 }
 
 // rememberFinal stores a response that was completed after its transaction was ordered. If this
 // fails, a repeat learns that the write was executed, but not its response.
 func (x *execution) rememberFinal(c *app.Context, id synod.TxID) {
-	if x.key == nil || !c.AwaitsID() {
-		return
-	}
 	s := x.server
 	tx := s.cfg.Store.Begin()
 	defer tx.Release()
@@ -91,7 +88,7 @@ func (s *Server) viewOf(tx *kv.Tx, seqno synod.SeqNo) (synod.View, bool) {
 }
 
 // replay responds to a repeated write with the response and the transaction ID of the first one.
-func (x *execution) replay(ctx context.Context, first *idempotency.Record, tx *kv.Tx) *app.Response {
+func (x *execution) replay(c *app.Context, first *idempotency.Record, tx *kv.Tx) *app.Response {
 	view, ok := x.server.viewOf(tx, first.SeqNo)
 	finishing := first.State == idempotency.Unfinished && view == x.sess.view && x.server.cfg.Now().Sub(first.Time).Abs() < finishWithin
 	if !ok || finishing {
@@ -100,22 +97,19 @@ func (x *execution) replay(ctx context.Context, first *idempotency.Record, tx *k
 		return resp
 	}
 	tx.Release()
-	id, resp := synod.TxID{View: view, SeqNo: first.SeqNo}, first.Response
+	id, resp := synod.TxID{View: view, SeqNo: first.SeqNo}, c.Response()
+	*resp = *first.Response
 	if first.State != idempotency.Kept {
-		resp = failure(synod.Errorf(409, synod.CodeResponseNotKept,
+		c.Fail(synod.Errorf(409, synod.CodeResponseNotKept,
 			"The request was executed as transaction %s. Its response was not kept: it was a stream, had more than %d bytes, or was lost with its primary.",
 			id, idempotency.ResponseMax))
 	}
-	if first.State != idempotency.Kept || !resp.Header.Has(txHeader) {
-		resp.Header.Set(txHeader, id.String())
+	if !first.Ordered {
+		for _, f := range first.Final {
+			c.SetFinalHeader(f.Name, f.Value)
+		}
+		c.Ordered(id)
 	}
 	resp.Header.Set(replayedHeader, "true")
-	if x.wait == waitNone {
-		return resp
-	}
-	o, refusal := x.await(ctx, resp, id, x.needsProof())
-	if refusal != nil {
-		return refusal
-	}
-	return x.respondCommitted(ctx, resp, id, o)
+	return x.respondWritten(c.Context(), resp, id)
 }

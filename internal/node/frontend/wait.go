@@ -52,14 +52,13 @@ type outcome struct {
 	proof  *consensus.Proof
 }
 
-// submit orders a transaction. If the request asks for it, submit also waits for the
-// commit.
-func (x *execution) submit(ctx context.Context, p *apply.Prepared) (synod.TxID, outcome, error) {
+// submit orders a transaction, and may also wait for its commit.
+func (x *execution) submit(ctx context.Context, p *apply.Prepared, waits bool) (synod.TxID, outcome, error) {
 	if !x.server.writes.begin() {
 		return synod.TxID{}, outcome{}, consensus.ErrStopped
 	}
 	defer x.server.writes.end()
-	if x.wait == waitNone {
+	if !waits {
 		id, err := x.server.cfg.Replica.Submit(p)
 		return id, outcome{}, err
 	}
@@ -79,7 +78,7 @@ func (x *execution) withWaitLimit(ctx context.Context) (context.Context, context
 	return context.WithTimeout(ctx, limit)
 }
 
-// await waits for the commit of another request's transaction. If the node has no memory to keep
+// await waits for the commit of a transaction that is ordered. If the node has no memory to keep
 // resp meanwhile, it returns a refusal.
 func (x *execution) await(ctx context.Context, resp *app.Response, id synod.TxID, wantProof bool) (o outcome, refusal *app.Response) {
 	replica := x.server.cfg.Replica
@@ -97,6 +96,19 @@ func (x *execution) await(ctx context.Context, resp *app.Response, id synod.TxID
 		status = replica.Status(id)
 	}
 	return outcome{status, proof}, nil
+}
+
+// respondWritten completes the response to a write that is ordered. If the request asks for it, it
+// waits for the commit.
+func (x *execution) respondWritten(ctx context.Context, resp *app.Response, id synod.TxID) *app.Response {
+	if x.wait == waitNone {
+		return resp
+	}
+	o, refusal := x.await(ctx, resp, id, x.needsProof())
+	if refusal != nil {
+		return refusal
+	}
+	return x.respondCommitted(ctx, resp, id, o)
 }
 
 // respondUnwritten completes the response to a request that wrote nothing. If the request asks to

@@ -3,6 +3,7 @@ package idempotency
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 	"time"
 
 	"synod"
@@ -30,12 +31,15 @@ type Record struct {
 	Time     time.Time   // by the clock of its primary
 	State    State
 	Response *app.Response // only the status, unless State is Kept
+	Final    app.Header    // the fields of app.Context.SetFinalHeader, unless Ordered
+	Ordered  bool          // Response is the one after app.Context.Ordered
 
 	request [32]byte
 }
 
-// The layout of a record. Numbers are little-endian. After the fixed part come the number of header
-// fields, each name and value after its length (all unsigned varints), and the body.
+// The layout of a record. Numbers are little-endian. After the fixed part come the header, the final
+// header and the body. A header is its number of fields, and each name and value after its length,
+// all as unsigned varints.
 const (
 	format    = 1 // the first byte
 	stateAt   = 1
@@ -48,12 +52,12 @@ const (
 
 var errUnreadable = errors.New("the record of this Idempotency-Key has an unknown format, so the request was not executed again")
 
-// Put adds the key's record to a transaction in which Find has found none. final is false if the
-// response will still change. Put returns the record's weight in bytes.
-func (k *Key) Put(tx *kv.Tx, resp *app.Response, final bool, now time.Time) int {
+// Put adds the record of a handler's response to a transaction in which Find has found none. It
+// returns the record's weight in bytes.
+func (k *Key) Put(tx *kv.Tx, c *app.Context, now time.Time) int {
 	k.depend(tx)
-	r := Record{Time: now, State: k.stateFor(resp), Response: resp, request: k.request}
-	if !final && !k.Guessable {
+	r := Record{Time: now, State: k.stateFor(c.Response()), Response: c.Response(), Final: c.FinalHeaders(), request: k.request}
+	if c.AwaitsID() && !k.Guessable {
 		r.State = Unfinished
 	}
 	return k.put(tx, &r)
@@ -88,22 +92,26 @@ func (k *Key) put(tx *kv.Tx, r *Record) int {
 }
 
 func (r *Record) encode() []byte {
-	var header app.Header
+	var header, final app.Header
 	var body []byte
 	if r.State == Kept {
-		header, body = r.Response.Header, r.Response.Body
+		header, final, body = r.Response.Header, r.Final, r.Response.Body
 	}
 	b := append(make([]byte, 0, fieldsAt+64+len(body)), format, byte(r.State))
 	b = binary.LittleEndian.AppendUint16(b, uint16(r.Response.Status)) //nolint:gosec // three digits
 	b = binary.LittleEndian.AppendUint64(b, uint64(r.Time.Unix()))     //nolint:gosec // timeOf converts it back
 	b = binary.LittleEndian.AppendUint64(b, uint64(r.SeqNo))
 	b = append(b, r.request[:]...)
+	return append(appendHeader(appendHeader(b, header), final), body...)
+}
+
+func appendHeader(b []byte, header app.Header) []byte {
 	b = binary.AppendUvarint(b, uint64(len(header)))
 	for _, f := range header {
 		b = append(binary.AppendUvarint(b, uint64(len(f.Name))), f.Name...)
 		b = append(binary.AppendUvarint(b, uint64(len(f.Value))), f.Value...)
 	}
-	return append(b, body...)
+	return b
 }
 
 // timeOf returns the time of an encoded record, in seconds since the epoch.
@@ -124,27 +132,39 @@ func decode(value []byte, written synod.SeqNo) (*Record, error) {
 		SeqNo: synod.SeqNo(binary.LittleEndian.Uint64(value[seqnoAt:])), Time: time.Unix(timeOf(value), 0),
 		State: State(value[stateAt]), Response: resp, request: [32]byte(value[requestAt:fieldsAt]),
 	}
+	r.Ordered = r.SeqNo != 0 && r.State == Kept
 	if r.SeqNo == 0 {
 		r.SeqNo = written
 	}
-	fields, n := binary.Uvarint(value[fieldsAt:])
-	if n <= 0 {
-		return nil, errUnreadable
+	rest := value[fieldsAt:]
+	for _, header := range []*app.Header{&resp.Header, &r.Final} {
+		var ok bool
+		if *header, rest, ok = cutHeader(rest); !ok {
+			return nil, errUnreadable
+		}
 	}
-	rest := value[fieldsAt+n:]
+	if len(rest) > 0 {
+		resp.Body = slices.Clip(rest)
+	}
+	return r, nil
+}
+
+func cutHeader(b []byte) (header app.Header, rest []byte, ok bool) {
+	fields, n := binary.Uvarint(b)
+	if n <= 0 {
+		return nil, nil, false
+	}
+	rest = b[n:]
 	for range fields {
 		var f app.Field
 		for _, text := range []*string{&f.Name, &f.Value} {
 			size, n := binary.Uvarint(rest)
 			if n <= 0 || size > uint64(len(rest[n:])) {
-				return nil, errUnreadable
+				return nil, nil, false
 			}
 			*text, rest = string(rest[n:][:size]), rest[n:][size:]
 		}
-		resp.Header = append(resp.Header, f)
+		header = append(header, f)
 	}
-	if len(rest) > 0 {
-		resp.Body = rest[:len(rest):len(rest)]
-	}
-	return r, nil
+	return header, rest, true
 }

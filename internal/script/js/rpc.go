@@ -1,11 +1,6 @@
 package js
 
-import (
-	"strings"
-
-	"synod"
-	"synod/app"
-)
+import "synod"
 
 // rpcOps are ccf.rpc and ccf.consensus
 // (CCF: src/js/extensions/ccf/rpc.cpp, consensus.cpp).
@@ -46,11 +41,11 @@ var rpcOps = []hostOp{
 		if !ok {
 			return valExc, false
 		}
-		if len(c.finalHeaders) == finalHeadersMax || len(name)+len(text) > finalHeaderSizeMax {
+		if c.finalHeaders == finalHeadersMax || len(name)+len(text) > finalHeaderSizeMax {
 			return v.throw(rangeError, "A call can set %d final headers, each of at most %d bytes", finalHeadersMax, finalHeaderSizeMax)
 		}
-		c.finalHeaders = append(c.finalHeaders, app.Field{Name: name, Value: text})
-		c.app.OnOrdered(headerSetter(c.app, c.finalHeaders))
+		c.finalHeaders++
+		c.app.SetFinalHeader(name, text)
 		return valUndef, true
 	}},
 	{"consensus.getLastCommittedTxId", 0, func(v *vm, c *call, a args) (value, bool) {
@@ -111,14 +106,3 @@ const (
 	// finalHeaderSizeMax bounds the bytes of such a header, which are outside the script's heap.
 	finalHeaderSizeMax = 8192
 )
-
-// headerSetter returns the function that sets headers when the transaction has its ID. The script
-// has ended by then, so it cannot do this itself.
-func headerSetter(c *app.Context, headers []app.Field) func(synod.TxID) error {
-	return func(id synod.TxID) error {
-		for _, f := range headers {
-			c.SetHeader(f.Name, strings.ReplaceAll(f.Value, "{txid}", id.String()))
-		}
-		return nil
-	}
-}

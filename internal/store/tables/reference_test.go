@@ -27,6 +27,7 @@ The prefix of a name decides who can read and write the table:
 |---|---|---|
 | ` + "`public:ccf.gov.`" + ` | plain text | governance: the actions of accepted proposals, and nodes |
 | ` + "`public:ccf.internal.`, `public:synod.`" + ` | plain text | nodes only |
+| ` + "`ccf.internal.`" + ` | encrypted | nodes only |
 | any other ` + "`public:ccf.`" + ` or ` + "`ccf.`" + ` | – | nobody: reserved |
 | any other ` + "`public:`" + ` | plain text | the application |
 | none of these | encrypted | the application |
