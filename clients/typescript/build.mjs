@@ -4,7 +4,7 @@
 //        node build.mjs prepare    the same, but keeps a verifier.wasm that is there, as in a release's tag
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -21,6 +21,8 @@ if (process.argv[2] !== 'prepare' || !existsSync(join(here, 'verifier.wasm'))) {
     process.exit(1)
   }
 }
+
+copyFileSync(join(here, '../../LICENSE'), join(here, 'LICENSE'))
 
 // The compiler takes seconds, so it runs only if its input has changed.
 const inputs = ['tsconfig.json', 'package-lock.json', ...readdirSync(join(here, 'src')).map(name => `src/${name}`)]

@@ -1,7 +1,7 @@
 // One call: its retries, its commit and its receipt.
 import { type Bytes, bytesOf, hex, randomHex, unbase64, utf8 } from './bytes.js'
 import { type CoseHeaders, coseSigner, type Sign, type Signer } from './cose.js'
-import { CommitError, HistoryError, parsing, ReceiptError, RequestError, SynodError } from './errors.js'
+import { CommitError, ConnectionError, HistoryError, parsing, ReceiptError, RequestError, SynodError } from './errors.js'
 import { isTransient, later, type Outgoing, Reply } from './http.js'
 import {
   checkExpected,
@@ -167,7 +167,9 @@ export async function call(caller: Caller, c: Call): Promise<Result> {
       },
       giveUp,
     )
-  } catch (error) {
+  } catch (cause) {
+    // A connection error would say that nothing has run.
+    const error = first && cause instanceof ConnectionError ? giveUp(new Again(cause.message, { cause })) : cause
     // A history error is shared by all calls.
     if (error instanceof SynodError && !(error instanceof HistoryError) && key && first) {
       error.retry = { idempotencyKey: key, retrySince: first }

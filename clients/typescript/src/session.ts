@@ -145,6 +145,7 @@ export class Session {
 
   /** Checks the trust and syncs, if that is due. With `fresh`, it syncs in any case. */
   async ready(signal: AbortSignal, fresh = false): Promise<void> {
+    this.check()
     if (fresh && this.#refreshing) await join(this.#refreshing, signal)
     if (fresh || this.#refreshing || !this.#isTrusted() || !isRecent(this.#syncedAt, syncAge)) {
       this.#refreshing ??= this.#refresh().finally(() => {
@@ -261,7 +262,8 @@ export class Session {
     const [a, b] = [sizeOf(known), sizeOf(seen)]
     if (a === b) return []
     if (hint.proof && hint.since === a) return hint.proof
-    const reply = await this.send(`/node/consistency?from=${a < b ? a : b}&to=${a < b ? b : a}`, {}, attempt, channel)
+    const [from, to] = a < b ? [a, b] : [b, a]
+    const reply = await this.send(`/node/consistency?from=${from}&to=${to}`, {}, attempt, channel)
     if (reply.status !== 200) throw later(reply)
     return parseProof(objectOf(reply).proof)
   }

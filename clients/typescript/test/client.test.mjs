@@ -1,0 +1,311 @@
+// The client against a service that fails and lies.
+import assert from 'node:assert/strict'
+import { verify, X509Certificate } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { decode, encode } from 'cborg'
+import { connect, verifyCoseReceipt, verifyFork } from 'synod-client'
+import { directory, failure, identity, inTurn, Ledger, node, service, sha256, start, withHeaders } from './mock.mjs'
+
+const trust = { serviceCertificate: service.cert }
+const stranger = identity('stranger')
+const strangeNode = identity('strange-node', { issuer: stranger })
+const stateFile = () => join(directory, `${crypto.randomUUID()}.json`)
+const drop = (_, truth) => void truth()
+const utf16 = text => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')
+
+async function open(t, options, mock) {
+  mock ??= await start(t)
+  const client = await connect(mock.url, { ...trust, ...options })
+  t.after(() => client.close())
+  return { mock, client }
+}
+
+/** Returns a signal, and a lie that fires it at the second request: the deadline without a clock. */
+function untilRetry(lie) {
+  const deadline = new AbortController()
+  return [{ signal: deadline.signal }, inTurn(lie, () => deadline.abort())]
+}
+
+test('a write returns a verified receipt, and needs one request', async t => {
+  const { mock, client } = await open(t)
+  mock.requests.length = 0
+  const result = await client.write('/app/write', 'hello', { claims: 'hello' })
+  assert.deepEqual([result.json(), result.wrote, result.replayed], [{ writes: 1 }, true, false])
+  assert.equal(result.receipt.claimsDigest, sha256('hello').toString('hex'))
+  assert.equal((await verifyCoseReceipt(result.receipt.bytes, trust)).transactionId, result.transactionId)
+  assert.equal(client.state.root.root, mock.ledger.root().root)
+  assert.equal(client.fingerprint, service.fingerprint)
+  assert.equal(mock.requests.length, 1)
+})
+
+test('receipt and proof are fetched if the response lacks them', async t => {
+  const { mock, client } = await open(t)
+  mock.lies['/app/write'] = withHeaders({ 'x-synod-cose-receipt': undefined, 'x-synod-consistency-proof': undefined })
+  mock.lies['/node/receipt/cose'] = inTurn(() => ({ status: 202 }), drop)
+  const { receipt } = await client.write('/app/write')
+  assert.equal((await client.receipt(receipt.transactionId)).claimsDigest, receipt.claimsDigest)
+  assert.equal(mock.sent('/app/write').length, 1)
+})
+
+test('concurrent writes end at the newest root', async t => {
+  const { mock, client } = await open(t, { state: stateFile() })
+  await Promise.all(Array.from({ length: 30 }, () => client.write('/app/write')))
+  assert.equal(client.state.root.transaction_id, '2.35')
+  assert.equal(mock.ledger.keys.size, 30)
+})
+
+test('a request that wrote nothing has no receipt, and waits for what it read', async t => {
+  const { mock, client } = await open(t)
+  mock.lies['/app/read'] = inTurn(withHeaders({ 'x-synod-status': 'Pending' }))
+  const result = await client.write('/app/read')
+  assert.deepEqual([result.wrote, result.receipt, mock.sent('/app/read').length], [false, undefined, 2])
+  await assert.rejects(client.write('/app/read', 'a', { claims: 'a' }), { stage: 'receipt', kind: 'claims' })
+})
+
+for (const [name, lie] of Object.entries({
+  'a lost response': drop,
+  503: () => failure(503, 'PrimaryNotFound', { 'retry-after': '1' }),
+  504: () => failure(504, 'GatewayTimeout'),
+  'a lost session': () => failure(500, 'SessionConsistencyLost'),
+  'a pending transaction': withHeaders({ 'x-synod-status': 'Pending' }),
+  'an invalid transaction': () => failure(503, 'TransactionReplicationFailed', { 'x-synod-status': 'Invalid' }),
+  'a root too old for the key': () => failure(410, 'IdempotencyKeyExpired'),
+})) {
+  test(`after ${name}, the client syncs and repeats the write with its key`, async t => {
+    const { mock, client } = await open(t)
+    mock.requests.length = 0
+    mock.lies['/app/write'] = inTurn(lie)
+    assert.deepEqual((await client.write('/app/write')).json(), { writes: 1 })
+    const [first, sync, second] = mock.requests
+    assert.equal(sync.path, '/node/root')
+    assert.match(first.headers['idempotency-key'], /^[0-9a-f]{32}$/)
+    assert.equal(second.headers['idempotency-key'], first.headers['idempotency-key'])
+    assert.equal(second.headers['x-synod-retry'], '5')
+  })
+}
+
+test('the client moves to the next node, and follows redirects only within the service', async t => {
+  const ledger = new Ledger()
+  const [a, b, c] = await Promise.all([node, node, node].map(tls => start(t, { ledger, tls })))
+  const wrong = await start(t, { tls: strangeNode })
+  const client = await connect([a.url, b.url], { ...trust, token: 'secret' })
+  t.after(() => client.close())
+  a.stop()
+  const to = url => () => ({ status: 307, headers: { location: `${url}/app/write` } })
+  b.lies['/app/write'] = inTurn(to(wrong.url), to(c.url.replace('https', 'http')), to(c.url))
+  await client.write('/app/write')
+  assert.deepEqual([wrong.requests.length, c.sent('/app/write').length], [0, 1])
+})
+
+test('an unknown outcome is a commit error, with which the write can be repeated', async t => {
+  const { mock, client } = await open(t)
+  const [limits, lie] = untilRetry(drop)
+  mock.lies['/app/write'] = lie
+  const error = await client.write('/app/write', 'a', limits).catch(error => error)
+  assert.deepEqual([error.stage, error.idempotencyKey], ['commit', [...mock.ledger.keys.keys()][0]])
+  assert.equal((await client.write('/app/write', 'a', error.retry)).replayed, true)
+
+  mock.lies['/app/write'] = inTurn(drop, () => failure(410, 'IdempotencyKeyExpired'))
+  await assert.rejects(client.write('/app/write'), { stage: 'commit', kind: 'expired' })
+  mock.lies['/app/write'] = inTurn(drop, () => failure(401, 'Expired', { 'x-synod-wrote': 'nothing', 'x-synod-status': 'Committed' }))
+  await assert.rejects(client.write('/app/write'), { stage: 'commit', kind: 'unknown' })
+})
+
+test('errors of the service, and of a service that is gone', async t => {
+  const { mock, client } = await open(t)
+  await assert.rejects(client.write('/app/other'), { stage: 'request', status: 404, code: 'ResourceNotFound' })
+  await assert.rejects(client.write('/gov/anything'), TypeError)
+  mock.lies['/node/root'] = () => failure(404, 'ResourceNotFound')
+  await assert.rejects(connect(mock.url, trust), { stage: 'connection', kind: 'unsupported' })
+  mock.stop()
+  await assert.rejects(connect(mock.url, trust), { stage: 'connection', kind: 'unreachable' })
+  await assert.rejects(client.write('/app/write', {}, { timeout: 50 }), { stage: 'connection', retry: undefined })
+})
+
+const receiptOf = ledger => withHeaders({ 'x-synod-cose-receipt': ledger.receipt(ledger.append('')).toString('base64') })
+
+for (const [name, lie, expected, options] of [
+  ['another transaction', withHeaders({ 'x-ms-ccf-transaction-id': '2.4' }), 'receipt/transaction'],
+  ['other claims', withHeaders({}), 'receipt/claims', { claims: 'other' }],
+  ['another key', receiptOf(Object.assign(new Ledger(), { signer: { ...service, key: stranger.key } })), 'receipt/bad_signature'],
+  ['another service', receiptOf(Object.assign(new Ledger(), { signer: stranger })), 'receipt/wrong_service'],
+  ['no CBOR', withHeaders({ 'x-synod-cose-receipt': 'AAAA' }), 'receipt/malformed'],
+  ['no status', withHeaders({ 'x-synod-status': undefined }), 'receipt/unavailable'],
+  ['a wrong proof', withHeaders({ 'x-synod-consistency-proof': sha256('').toString('base64') }), 'history/bad_proof'],
+]) {
+  test(`a write's response with ${name} is refused, and changes no state`, async t => {
+    const { mock, client } = await open(t)
+    const before = client.state
+    mock.lies['/app/write'] = lie
+    const error = await client.write('/app/write', '', options).catch(error => error)
+    assert.equal(`${error.stage}/${error.kind}`, expected)
+    assert.deepEqual(client.state, before)
+  })
+}
+
+test('a fork yields a file that anybody can verify, and ends the client', async t => {
+  const state = stateFile()
+  const { mock, client } = await open(t, { state })
+  const other = mock.ledger.copy()
+  await client.write('/app/write')
+  const saved = readFileSync(state, 'utf8')
+  for (const length of [6, 9]) {
+    while (other.size < length) other.append('')
+    const error = await connect((await start(t, { ledger: other })).url, { ...trust, state }).catch(error => error)
+    assert.equal(error.kind, 'fork')
+    await verifyFork(JSON.stringify(error.fork), trust)
+  }
+  const first = mock.ledger
+  mock.ledger = other
+  await assert.rejects(client.write('/app/write'), { stage: 'history', kind: 'fork' })
+  mock.ledger = first
+  mock.requests.length = 0
+  for (const next of [client.read('/app/read'), client.sync(), client.follow('/app/feed').next()]) {
+    await assert.rejects(next, { kind: 'fork' })
+  }
+  assert.deepEqual([mock.requests, readFileSync(state, 'utf8')], [[], saved])
+})
+
+test('a follower that is behind is no rollback, but a service that is behind is one', async t => {
+  const { mock, client } = await open(t)
+  const old = mock.ledger.copy(3)
+  const behind = linearizable => (request, truth) =>
+    request.headers['x-synod-consistency'] ? linearizable(request, truth) : { body: { root: old.root() } }
+  mock.lies['/node/root'] = behind((_, truth) => truth())
+  assert.equal((await client.sync()).transaction_id, '2.5')
+  const [limits, lie] = untilRetry(() => failure(503, 'InternalError'))
+  mock.lies['/node/root'] = behind(lie)
+  await assert.rejects(client.sync(limits), { stage: 'connection' })
+  Object.assign(mock, { ledger: old, lies: {} })
+  await assert.rejects(client.write('/app/write'), { stage: 'history', kind: 'rollback' })
+  assert.deepEqual(mock.sent('/app/write'), [])
+})
+
+test('sync and trust check run again when they are old, and in a new view', async t => {
+  t.mock.timers.enable({ apis: ['Date'], now: Date.now() })
+  const { mock, client } = await open(t)
+  const before = async () => {
+    mock.requests.length = 0
+    await client.read('/app/read')
+    return mock.requests.slice(0, -1).map(request => request.path)
+  }
+  const check = ['/node/network', '/node/quotes/self', '/node/root']
+  assert.deepEqual(await before(), [])
+  t.mock.timers.tick(61_000)
+  assert.deepEqual(await before(), ['/node/root'])
+  t.mock.timers.tick(600_000)
+  assert.deepEqual(await before(), check)
+  mock.ledger.view++
+  await client.write('/app/write')
+  assert.deepEqual(await before(), check)
+})
+
+test('another service gets no credentials, at the start or later', async t => {
+  const state = stateFile()
+  const { mock, client } = await open(t, { token: 'secret', state })
+  const saved = readFileSync(state, 'utf8')
+  mock.server.setSecureContext(strangeNode)
+  mock.server.closeAllConnections()
+  mock.requests.length = 0
+  await assert.rejects(client.read('/app/read'), { stage: /identity|evidence/ }, 'it shows the true certificate')
+  mock.ledger.signer = stranger
+  await assert.rejects(connect(mock.url, { ...trust, clientCertificate: { certificate: node.cert, key: node.key } }), { stage: 'identity' })
+  assert.deepEqual(mock.requests.filter(r => r.user || r.headers.authorization || !r.path.startsWith('/node/')), [])
+  assert.equal(readFileSync(state, 'utf8'), saved)
+})
+
+test('a node must have its certificate directly from the service, for its address', async t => {
+  const authority = identity('authority', { issuer: service, ca: true })
+  const indirect = identity('indirect', { issuer: authority })
+  const { mock, client } = await open(t)
+  for (const tls of [authority, { ...indirect, cert: indirect.cert + authority.cert }, identity('elsewhere', { issuer: service, host: '127.0.0.2' })]) {
+    const wrong = await start(t, { tls })
+    mock.lies['/app/read'] = inTurn(() => ({ status: 308, headers: { location: `${wrong.url}/app/read` } }))
+    await client.read('/app/read')
+    assert.deepEqual(wrong.requests, [])
+  }
+})
+
+test('a damaged or foreign state is never a fresh start', async t => {
+  const state = stateFile()
+  const { mock } = await open(t, { state })
+  const saved = readFileSync(state, 'utf8')
+  await assert.rejects(connect(mock.url, { serviceCertificate: stranger.cert, state }), { stage: 'identity', kind: 'state' })
+  const { root } = JSON.parse(saved).root
+  for (const text of ['', '{}', saved.slice(0, -9), saved.replace(root, '0'.repeat(64)), saved.replace('"version":1', '"version":2')]) {
+    writeFileSync(state, text)
+    await assert.rejects(connect(mock.url, { ...trust, state }), { stage: 'identity', kind: 'state' })
+    assert.equal(readFileSync(state, 'utf8'), text)
+  }
+  writeFileSync(state, utf16(saved))
+  await open(t, { state, serviceCertificate: utf16(service.cert) }, mock)
+  await assert.rejects(connect(mock.url, { ...trust, state: join(state, 'below') }), { kind: 'state' })
+})
+
+test('the verifier is loaded unless the pinned service is virtual and always was', async t => {
+  const missing = { verifier: join(directory, 'missing.wasm') }
+  const { mock, client } = await open(t, missing)
+  const state = { load: () => JSON.stringify({ ...client.state, hardware: true }), save: assert.fail }
+  for (const options of [{ policy: '{}' }, { state }]) {
+    await assert.rejects(connect(mock.url, { ...trust, ...missing, ...options }), { stage: 'evidence', kind: 'verifier' })
+  }
+  mock.lies['/node/quotes/self'] = () => ({ body: { format: 'AMD_SEV_SNP_v1' } })
+  await assert.rejects(connect(mock.url, { ...trust, ...missing }), { stage: 'evidence', kind: 'verifier' })
+})
+
+test('callers authenticate by certificate, token or signature', async t => {
+  const mock = await start(t)
+  const user = { certificate: stranger.cert, key: stranger.key }
+  const write = async (options, more) => {
+    await (await open(t, options, mock)).client.write('/app/write', { a: 1 }, more)
+    return mock.requests.at(-1)
+  }
+  assert.equal((await write({ clientCertificate: user })).user, 'stranger')
+  assert.equal((await write({ token: async () => 'abc\n' })).headers.authorization, 'Bearer abc')
+  const { body } = await write({ signer: user }, { coseHeaders: { 'app.type': 'note' } })
+  const [header, , payload, signature] = decode(body.subarray(1), { useMaps: true })
+  const fields = decode(header, { useMaps: true })
+  const certificate = new X509Certificate(stranger.cert)
+  assert.equal(Buffer.from(fields.get(4)).toString(), sha256(certificate.raw).toString('hex'))
+  assert.deepEqual([fields.get(1), fields.get('app.type'), Buffer.from(payload).toString()], [-35, 'note', '{"a":1}'])
+  const signed = encode(['Signature1', header, new Uint8Array(), payload])
+  assert.ok(verify('sha384', signed, { key: certificate.publicKey, dsaEncoding: 'ieee-p1363' }, signature))
+})
+
+test('wrong options are refused before any request', async t => {
+  const mock = await start(t)
+  const mismatched = { certificate: stranger.cert, key: node.key }
+  for (const [options, message] of [
+    [{}, /whom to trust/],
+    [{ ...trust, polcy: '{}' }, /unknown option polcy/],
+    [{ ...trust, policy: '' }, /policy is empty/],
+    [{ serviceCertificate: 'service_cert.pem' }, /content of the PEM file/],
+    [{ ...trust, signer: mismatched }, /does not match/],
+    [{ ...trust, clientCertificate: mismatched }, /does not match/],
+    [{ ...trust, token: 'a', signer: mismatched }, /only one/],
+  ]) {
+    await assert.rejects(connect(mock.url, options), { name: 'TypeError', message })
+  }
+  for (const url of [mock.url.replace('https', 'http'), `${mock.url}/app`, []]) await assert.rejects(connect(url, trust), TypeError)
+  assert.deepEqual(mock.requests, [])
+})
+
+test('a feed resumes at its position, and tells each event once', async t => {
+  const { mock, client } = await open(t)
+  const stream = body => () => ({ headers: { 'content-type': 'text/event-stream' }, body })
+  mock.lies['/app/feed'] = inTurn(
+    stream('id: 2.6\ndata: a\n\n: comment\n\nid: 2.8\n\nid: 2.9\ndata: cut'),
+    () => failure(503, 'Busy'),
+    stream('id: 2.6\ndata: a\n\nid: 2.9\r\ndata: b\r\ndata: é\r\n\r\n'),
+  )
+  const events = []
+  const reading = async () => {
+    for await (const event of client.follow('/app/feed', { since: '2.5' })) events.push(event)
+  }
+  await assert.rejects(reading, { stage: 'request', status: 404 })
+  assert.deepEqual(events, [{ id: '2.6', data: 'a' }, { id: '2.9', data: 'b\né' }])
+  assert.deepEqual(mock.sent('/app/feed').map(r => r.headers['last-event-id']), ['2.5', '2.8', '2.8', '2.9'])
+  assert.equal(mock.sent('/node/root').length, 5)
+})
