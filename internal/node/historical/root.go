@@ -38,7 +38,7 @@ type roots struct {
 }
 
 // Root returns the newest committed signed root, which callers must not change. The error wraps
-// app.ErrNotYet while the present identity of the service has committed none on this node.
+// app.ErrNotYet during a recovery, and until this node has one of the present identity.
 func (h *History) Root() (*receipt.SignedRoot, error) {
 	newest, err := h.head()
 	if err != nil {
@@ -55,6 +55,11 @@ func (e laterError) Error() string { return string(e) }
 func (laterError) Unwrap() error { return app.ErrNotYet }
 
 func (h *History) head() (*head, error) {
+	// A recovery begins with the last signature on its disk, which may never have been committed, and it
+	// can be given up. After a sealed resume, such a root would look like a fork.
+	if h.cfg.Hidden() {
+		return nil, laterError("the service is being recovered")
+	}
 	h.roots.mu.Lock()
 	defer h.roots.mu.Unlock()
 	for {
@@ -80,7 +85,6 @@ func (h *History) readHead(tx *kv.Tx) (*head, error) {
 	if err != nil {
 		return nil, fmt.Errorf("table %s: %w", tables.COSESignatures, err)
 	}
-	// A recovery begins with the last signature on its disk, which may never have been committed.
 	if !ok || !h.byPresentService(&seal{cose: envelope}) {
 		return nil, laterError("this node has no committed signature of the present service yet")
 	}
@@ -210,8 +214,8 @@ func (s *subtrees) release() {
 	}
 }
 
-// treeAfter returns the tree in the first signature after an entry, unverified. It is public, so a
-// service that waits for its recovery shares can read it too.
+// treeAfter returns the tree in the first signature after an entry, unverified. It is public, so
+// no old ledger secret is needed.
 func (h *History) treeAfter(seqno synod.SeqNo) (*merkle.Tree, error) {
 	e, err := h.signatureEntryAfter(seqno)
 	if err != nil {
