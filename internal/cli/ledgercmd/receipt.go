@@ -27,7 +27,7 @@ import (
 // NewReceipt makes the command synod receipt.
 func NewReceipt(env *command.Env) *cobra.Command {
 	return command.NewGroup("receipt", "Fetch receipts, and verify them offline",
-		newReceiptGet(env), newReceiptVerify(env))
+		newReceiptGet(env), newReceiptVerify(env), newVerifyRoot(env), newVerifyFork(env))
 }
 
 func newReceiptGet(env *command.Env) *cobra.Command {
@@ -98,7 +98,7 @@ failed.`,
 	}
 	p := command.NewPrinter(env, c)
 	f := c.Flags()
-	cert := f.String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, or all its certificates before and after recoveries, PEM (SYNOD_SERVICE_CERT)")
+	cert := serviceCertFlag(env, c)
 	claim := f.String("claim", "", "text whose SHA-256 the application claimed")
 	claimFile := f.String("claim-file", "", "file whose SHA-256 the application claimed")
 	claimDigest := f.String("claim-digest", "", "claims digest, 64 hex digits")
@@ -151,13 +151,22 @@ failed.`,
 	return c
 }
 
+func serviceCertFlag(env *command.Env, c *cobra.Command) *string {
+	return c.Flags().String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, or all its certificates before and after recoveries, PEM (SYNOD_SERVICE_CERT)")
+}
+
+// certificatesIn splits PEM text into its blocks.
+func certificatesIn(text []byte) (certs [][]byte) {
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		certs = append(certs, pem.EncodeToMemory(block))
+	}
+	return certs
+}
+
 // verifyByAny verifies a receipt against each certificate of opts.ServiceCert, the
 // last one first, until one vouches for it. If none does, the verdict is of the last.
 func verifyByAny(body []byte, opts receipt.Options) (verified *report.Receipt, err error) {
-	var certs [][]byte
-	for block, rest := pem.Decode(opts.ServiceCert); block != nil; block, rest = pem.Decode(rest) {
-		certs = append(certs, pem.EncodeToMemory(block))
-	}
+	certs := certificatesIn(opts.ServiceCert)
 	if len(certs) < 2 {
 		return report.VerifyReceipt(body, opts)
 	}
