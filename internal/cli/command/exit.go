@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -46,14 +47,19 @@ func Fail(ctx context.Context, env *Env, err error) int {
 	return exitCodeOf(err)
 }
 
+// unverifiedStages are those at which a client.Service refuses what a service shows.
+var unverifiedStages = []client.Stage{client.StageIdentity, client.StageEvidence, client.StageReceipt, client.StageHistory}
+
 func exitCodeOf(err error) int {
 	switch {
 	case errors.As(err, new(*UsageError)):
 		return ExitUsage
 	case errors.Is(err, ErrUndecided):
 		return ExitUndecided
-	case errors.As(err, new(*UnverifiedError)):
+	case errors.As(err, new(*UnverifiedError)), slices.Contains(unverifiedStages, client.StageOf(err)):
 		return ExitUnverified
+	case client.StageOf(err) == client.StageConnection: // it may wrap a node's 503
+		return ExitUnreachable
 	case errors.As(err, new(*synod.Error)), errors.As(err, new(*armclient.Error)):
 		return ExitRefused
 	case Unreachable(err):
