@@ -1,0 +1,69 @@
+package monitorcmd
+
+import (
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"synod/internal/cli/command"
+)
+
+// The kinds of alerts.
+const (
+	kindRollback     = "rollback"
+	kindFork         = "fork"
+	kindIdentity     = "identity"
+	kindEvidence     = "evidence" // a node's evidence is invalid, or the policy refuses it
+	kindCode         = "code"
+	kindConstitution = "constitution"
+	kindMembers      = "members"
+	kindUnproven     = "unproven" // no node has proven the history for too long
+)
+
+var kinds = []string{kindRollback, kindFork, kindIdentity, kindEvidence, kindCode, kindConstitution, kindMembers, kindUnproven}
+
+// Limits of the stored alerts. A service chooses some of their text.
+const (
+	alertsOfKindMax = 100 // the oldest are dropped first
+	alertTextMax    = 2000
+)
+
+// alert is something that the member has to look at.
+type alert struct {
+	ID   string    `json:"id"`
+	Kind string    `json:"kind"`
+	At   time.Time `json:"at"`
+	Text string    `json:"text"`
+	// Cause names what is still the case at the next poll, so that it raises no second alert.
+	Cause string `json:"cause"`
+}
+
+func (a alert) String() string {
+	return fmt.Sprintf("%s %s: %s", a.At.Format(time.RFC3339), a.Kind, a.Text)
+}
+
+// raise adds an alert, unless one of that kind has the same cause.
+func (r *record) raise(kind, cause, format string, args ...any) {
+	ofKind := func(a alert) bool { return a.Kind == kind }
+	count := 0
+	for _, a := range r.Alerts {
+		if ofKind(a) {
+			if count++; a.Cause == cause {
+				return
+			}
+		}
+	}
+	if count >= alertsOfKindMax {
+		oldest := slices.IndexFunc(r.Alerts, ofKind)
+		r.Alerts = slices.Delete(r.Alerts, oldest, oldest+1)
+	}
+	text := command.Visible(strings.ReplaceAll(fmt.Sprintf("%.*s", alertTextMax, fmt.Sprintf(format, args...)), "\n", " "))
+	r.Alerts = append(r.Alerts, alert{ID: rand.Text(), Kind: kind, At: time.Now().UTC().Truncate(time.Second), Text: text, Cause: cause})
+}
+
+// has reports whether an alert of one of these kinds waits.
+func (r *record) has(kinds ...string) bool {
+	return slices.ContainsFunc(r.Alerts, func(a alert) bool { return slices.Contains(kinds, a.Kind) })
+}

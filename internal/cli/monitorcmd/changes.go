@@ -1,0 +1,196 @@
+package monitorcmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"synod"
+	"synod/client"
+	"synod/internal/cli/command"
+	"synod/internal/node/nodewire"
+	"synod/internal/store/founding"
+	"synod/internal/store/tables"
+	"synod/internal/verify/evidence"
+)
+
+// rule is a group of tables whose change raises an alert.
+type rule struct {
+	group, kind, name string
+	digest            func(founding.Digests) string
+}
+
+var rules = []rule{
+	{founding.GroupConstitution, kindConstitution, "the constitution", func(d founding.Digests) string { return d.Constitution }},
+	{founding.GroupMembers, kindMembers, "the list of members", func(d founding.Digests) string { return d.Members }},
+	{founding.GroupJoinPolicy, kindCode, "the join policy", func(d founding.Digests) string { return d.JoinPolicy }},
+	{founding.GroupApplication, kindCode, "the application", func(d founding.Digests) string { return d.Application }},
+}
+
+// sight is what one poll has found. It counts only once its root is known to extend the history.
+type sight struct {
+	seen
+	watch *founding.Watch
+	// The rest is about the transactions since the last poll.
+	writes map[string][]synod.SeqNo // by group: the first two that wrote to it
+	joined []string                 // code of the nodes that they made trusted
+	unread error                    // why they could not be read
+}
+
+// look finds what a service's rules and code are, and what has happened to them since before,
+// which may be nil.
+func (s *service) look(ctx context.Context, cl *client.Client, before *seen) (*sight, error) {
+	limited, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	w, err := watch(limited, cl)
+	if err != nil {
+		return nil, err
+	}
+	now := &sight{seen: seen{Anchor: w.Anchor}, watch: w, writes: map[string][]synod.SeqNo{}}
+	if before != nil && now.lastWrite(founding.GroupNodes) <= before.Anchor.Committed.SeqNo {
+		now.Code = before.Code
+	} else if now.Code, err = s.runningCode(limited, cl); err != nil {
+		return nil, err
+	}
+	if before != nil {
+		now.unread = s.replay(ctx, cl, before, now)
+	}
+	return now, nil
+}
+
+func (now *sight) lastWrite(group string) (last synod.SeqNo) {
+	for _, seqno := range now.watch.Written[group] {
+		last = max(last, seqno)
+	}
+	return last
+}
+
+func (s *service) runningCode(ctx context.Context, cl *client.Client) ([]string, error) {
+	var nodes nodewire.Quotes
+	if _, err := cl.Get(ctx, "/node/quotes", &nodes); err != nil {
+		return nil, err
+	}
+	var code []string
+	for _, n := range nodes.Quotes {
+		code = append(code, s.codeOf(tables.QuoteInfo{Format: n.Format, Quote: n.Raw, Endorsements: n.Endorsements, UVMEndorsements: n.UVMEndorsements}))
+	}
+	return sorted(code), nil
+}
+
+func sorted(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
+
+// codeOf names the code in a node's evidence.
+func (s *service) codeOf(q tables.QuoteInfo) string {
+	c := evidence.Check(&evidence.Recorded{Quote: q.ForVerifier()}, evidence.Options{Roots: s.env.Roots, AllowVirtual: true}).Claims
+	switch {
+	case c.Measurement == nil:
+		return fmt.Sprintf("%.40s evidence that does not verify", q.Format)
+	case !q.OnHardware():
+		return fmt.Sprintf("virtual, host data %x", c.HostData)
+	}
+	return fmt.Sprintf("%s, host data %x, measurement %x", c.Platform, c.HostData, c.Measurement)
+}
+
+// unclear returns the groups that were written since before, and whose digest does not tell
+// what happened.
+func (now *sight) unclear(before *seen) []string {
+	groups := []string{founding.GroupNodes}
+	for _, r := range rules {
+		if r.digest(before.Anchor.Tables) == r.digest(now.Anchor.Tables) {
+			groups = append(groups, r.group)
+		}
+	}
+	return slices.DeleteFunc(groups, func(group string) bool { return now.lastWrite(group) <= before.Anchor.Committed.SeqNo })
+}
+
+var errCaughtUp = errors.New("the feed has reached the last write")
+
+// replay reads the writes to the unclear groups from the change feed. Most polls have none, so the
+// node rarely reads its ledger.
+func (s *service) replay(ctx context.Context, cl *client.Client, before *seen, now *sight) error {
+	groupOf, last := map[string]string{}, synod.SeqNo(0)
+	for _, group := range now.unclear(before) {
+		last = max(last, now.lastWrite(group))
+		for table := range now.watch.Written[group] {
+			groupOf[table] = group
+		}
+	}
+	if last == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	path := "/node/changes?maps=" + url.QueryEscape(strings.Join(slices.Sorted(maps.Keys(groupOf)), ","))
+	err := cl.Follow(ctx, client.Feed{Path: path, Since: before.Anchor.Committed}, func(e client.Event) error {
+		var change client.Change
+		if err := json.Unmarshal(e.Data, &change); err != nil {
+			return err
+		}
+		for _, w := range change.Writes {
+			if err := s.note(now, groupOf[w.Map], e.ID.SeqNo, w); err != nil {
+				return err
+			}
+		}
+		if e.ID.SeqNo >= last {
+			return errCaughtUp
+		}
+		return nil
+	})
+	if errors.Is(err, errCaughtUp) {
+		return nil
+	}
+	return err
+}
+
+func (s *service) note(now *sight, group string, seqno synod.SeqNo, w client.ChangedValue) error {
+	if writes := now.writes[group]; len(writes) < 2 && !slices.Contains(writes, seqno) {
+		now.writes[group] = append(writes, seqno)
+	}
+	if group != founding.GroupNodes || w.Deleted {
+		return nil
+	}
+	var node tables.NodeInfo
+	if err := json.Unmarshal(w.Value, &node); err != nil {
+		return fmt.Errorf("a node's row in transaction %d: %w", seqno, err)
+	}
+	if node.Status == tables.NodeTrusted {
+		now.joined = sorted(append(now.joined, s.codeOf(node.QuoteInfo)))
+	}
+	return nil
+}
+
+// compare raises an alert for each difference between two polls.
+func (r *record) compare(before *seen, now *sight) {
+	for _, rule := range rules {
+		last := now.lastWrite(rule.group)
+		cause := fmt.Sprintf("%s %d", rule.group, last)
+		was, is := rule.digest(before.Anchor.Tables), rule.digest(now.Anchor.Tables)
+		// One write that leaves the digest has changed nothing. A recovery makes such a write.
+		if writes := now.writes[rule.group]; was != is {
+			r.raise(rule.kind, cause, "%s has changed, last in transaction %d: its digest was %s, and is %s", rule.name, last, command.ShortID(was), command.ShortID(is))
+		} else if len(writes) > 1 {
+			r.raise(rule.kind, cause, "%s is as before, but transactions %d and %d wrote to it: a change may have been undone", rule.name, writes[0], last)
+		}
+	}
+	for _, code := range sorted(slices.Concat(now.Code, now.joined)) {
+		if !slices.Contains(before.Code, code) {
+			r.raise(kindCode, code, "a node with other code became trusted: %s", code)
+		}
+	}
+	if now.unread == nil {
+		return
+	}
+	for _, group := range now.unclear(before) {
+		kind, last := kindCode, now.lastWrite(group)
+		if i := slices.IndexFunc(rules, func(r rule) bool { return r.group == group }); i >= 0 {
+			kind = rules[i].kind
+		}
+		r.raise(kind, fmt.Sprintf("%s %d", group, last), "transaction %d wrote to the tables of %s, and the node does not show whether a change was undone since %s: %s",
+			last, strings.ReplaceAll(group, "_", " "), before.Anchor.Committed, now.unread)
+	}
+}

@@ -1,0 +1,140 @@
+package monitorcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"synod/client"
+	"synod/internal/base/ctxtime"
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
+	"synod/internal/crypto/identity"
+	"synod/internal/store/founding"
+	"synod/internal/store/wholefile"
+)
+
+// The files of a monitor's directory.
+const (
+	stateFile   = "state.json"   // identity and newest root, in the format of the clients
+	recordFile  = "monitor.json" // a record
+	webhookFile = "webhook.json" // what the webhook has not taken yet
+	runLock     = "run.lock"     // held by the monitor
+	pollLock    = "poll.lock"    // held while somebody changes the files
+)
+
+const (
+	recordVersion = 1
+	lockRetry     = 10 * time.Millisecond
+)
+
+var errLocked = errors.New("another process holds the lock")
+
+// record is what a monitor knows besides its state.
+type record struct {
+	Version int     `json:"version"`
+	Alerts  []alert `json:"alerts"`
+	Seen    *seen   `json:"seen,omitempty"`
+	// Proven is the time of the last complete poll, and Failing that of the first failed one since.
+	Proven  time.Time `json:"proven,omitzero"`
+	Failing time.Time `json:"failing,omitzero"`
+}
+
+// seen is what the last complete poll has found.
+type seen struct {
+	Anchor founding.Anchor `json:"anchor"`
+	Code   []string        `json:"code"` // of the trusted nodes
+}
+
+// memory is the content of a directory.
+type memory struct {
+	record
+	state *client.State // nil before the first contact
+}
+
+// directory is the path of a monitor's files.
+type directory string
+
+func (d directory) path(name string) string { return filepath.Join(string(d), name) }
+
+// lock waits until no other process changes the files.
+func (d directory) lock(ctx context.Context) (*os.File, error) {
+	for {
+		f, err := tryLock(d.path(pollLock))
+		if !errors.Is(err, errLocked) {
+			return f, err
+		}
+		if err := ctxtime.Sleep(ctx, lockRetry); err != nil {
+			return nil, err
+		}
+	}
+}
+
+func (d directory) load() (*memory, error) {
+	m := &memory{}
+	err := readJSON(d.path(recordFile), &m.record)
+	fresh := errors.Is(err, fs.ErrNotExist)
+	switch {
+	case fresh:
+		m.record = record{Version: recordVersion, Alerts: []alert{}}
+	case err != nil:
+		return nil, damaged(err)
+	case m.Version != recordVersion:
+		return nil, damaged(fmt.Errorf("%s has version %d, want %d", d.path(recordFile), m.Version, recordVersion))
+	}
+	if m.state, err = readState(d.path(stateFile)); err != nil && (!fresh || !errors.Is(err, fs.ErrNotExist)) {
+		return nil, damaged(err)
+	}
+	return m, nil
+}
+
+func damaged(err error) error {
+	return hint.Add(err, "restore the directory from a backup. A new directory works too, but forgets the history")
+}
+
+// save writes the alerts first: after a crash, the older state only shows their cause again.
+func (d directory) save(m *memory) error {
+	if err := wholefile.WriteJSON(d.path(recordFile), m.record); err != nil {
+		return err
+	}
+	return wholefile.WriteJSON(d.path(stateFile), m.state)
+}
+
+func readJSON(name string, into any) error {
+	text, err := textfile.Read(name)
+	if err != nil {
+		return err
+	}
+	if err := textfile.UnmarshalUnique(text, into); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	return nil
+}
+
+// readState reads the state file of a monitor, a client or the proxy, and verifies its root.
+func readState(name string) (*client.State, error) {
+	s := &client.State{}
+	if err := readJSON(name, s); err != nil {
+		return nil, err
+	}
+	if s.Root == nil {
+		return nil, fmt.Errorf("%s has no signed root: use the state file of a monitor, a client or the proxy", name)
+	}
+	if err := s.Root.Verify(trusting(s)); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return s, nil
+}
+
+// fingerprintOf returns that of a certificate that has verified something.
+func fingerprintOf(certPEM []byte) string {
+	cert, err := identity.ParseCertPEM(certPEM)
+	if err != nil {
+		return ""
+	}
+	return identity.ServiceKID(cert.PublicKey)
+}

@@ -1,0 +1,27 @@
+package monitorcmd
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"syscall"
+)
+
+// errSharingViolation is Windows's ERROR_SHARING_VIOLATION.
+const errSharingViolation = syscall.Errno(32)
+
+// tryLock locks a file until it is closed, or the process ends: it shares the file with nobody.
+func tryLock(name string) (*os.File, error) {
+	wide, err := syscall.UTF16PtrFromString(name)
+	if err != nil {
+		return nil, err
+	}
+	file, err := syscall.CreateFile(wide, syscall.GENERIC_WRITE, 0, nil, syscall.OPEN_ALWAYS, syscall.FILE_ATTRIBUTE_NORMAL, 0)
+	if errors.Is(err, errSharingViolation) {
+		return nil, errLocked
+	}
+	if err != nil {
+		return nil, fmt.Errorf("lock %s: %w", name, err)
+	}
+	return os.NewFile(uintptr(file), name), nil
+}

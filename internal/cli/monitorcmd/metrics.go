@@ -1,0 +1,64 @@
+package monitorcmd
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"synod/internal/node/series"
+)
+
+// scrapeTimeout bounds a request of Prometheus.
+const scrapeTimeout = 10 * time.Second
+
+// metrics has the last poll, which nobody changes any more.
+type metrics struct{ last atomic.Pointer[outcome] }
+
+// serveMetrics serves until ctx ends, if the monitor has an address.
+func (m *monitor) serveMetrics(ctx context.Context, helpers *sync.WaitGroup) error {
+	if m.address == "" {
+		return nil
+	}
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", m.address)
+	if err != nil {
+		return fmt.Errorf("--metrics: %w", err)
+	}
+	routes := http.NewServeMux()
+	routes.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
+		o := m.metrics.last.Load()
+		if o == nil { // zeros would say that there is no alert
+			http.Error(w, "the first poll has not ended", http.StatusServiceUnavailable)
+			return
+		}
+		w.Header().Set("Content-Type", series.ContentType)
+		_, _ = w.Write(series.Text(o.samples(m.hook.waiting())))
+	})
+	server := &http.Server{Handler: routes, ReadTimeout: scrapeTimeout, WriteTimeout: scrapeTimeout}
+	context.AfterFunc(ctx, func() { _ = server.Close() })
+	// Goroutine: serves until ctx ends. The caller waits.
+	helpers.Go(func() { _ = server.Serve(listener) })
+	_, _ = fmt.Fprintf(m.env.Stderr, "metrics at http://%s/metrics\n", listener.Addr())
+	return nil
+}
+
+func (o *outcome) samples(undelivered int) []series.Sample {
+	count := map[string]float64{}
+	for _, a := range o.Alerts {
+		count[a.Kind]++
+	}
+	var all []series.Sample
+	for _, kind := range kinds {
+		all = append(all, series.Sample{
+			Name: "synod_monitor_alerts", Help: "Alerts that the member has not accepted.", Labels: []series.Label{{Name: "kind", Value: kind}}, Value: count[kind],
+		})
+	}
+	return append(all,
+		series.Sample{Name: "synod_monitor_seqno", Help: "Sequence number of the newest verified root.", Value: float64(o.state.Root.TxID.SeqNo)},
+		series.Sample{Name: "synod_monitor_proven_timestamp_seconds", Help: "Time of the last complete poll.", Value: float64(max(o.Proven.Unix(), 0))},
+		series.Sample{Name: "synod_monitor_webhook_waiting", Help: "Alerts that the webhook has not taken yet.", Value: float64(undelivered)},
+	)
+}

@@ -1,0 +1,209 @@
+package monitorcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"synod"
+	"synod/internal/base/ctxtime"
+	"synod/internal/base/hint"
+	"synod/internal/cli/anchors"
+	"synod/internal/cli/command"
+)
+
+const (
+	intervalDefault      = 5 * time.Second
+	intervalMin          = 100 * time.Millisecond
+	unprovenAfterDefault = 5 * time.Minute
+)
+
+const monitorHelp = `Verifies that each new signed root extends the last one, and keeps the anchor
+that synod recovery demands. Run it on your own machine.
+
+Raises an alert at a rollback, a fork, a new identity, refused evidence, a change
+of code, constitution or members, and if no node proves the history for
+--unproven-after. An alert stays in --dir until synod monitor accept. Until then,
+the anchor does not move.
+
+With --once or --exit-on-alert, exit code 3 means that there is an alert.`
+
+// monitor is the command that follows a service.
+type monitor struct {
+	poller
+	printer           *command.Printer
+	interval          time.Duration
+	once, exitOnAlert bool
+	address, hookFile string
+
+	metrics metrics
+	hook    *webhook // nil without one
+}
+
+// status is the result of --once.
+type status struct {
+	Fingerprint   string     `json:"fingerprint"`
+	TransactionID synod.TxID `json:"transaction_id"` // of the newest verified root
+	Proven        bool       `json:"proven"`         // whether this poll was complete
+	Alerts        []alert    `json:"alerts"`
+}
+
+// New makes synod monitor.
+func New(env *command.Env) *cobra.Command {
+	c := newMonitor(env)
+	c.AddCommand(newAccept(env), newCompare(env))
+	return c
+}
+
+func newMonitor(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use: "monitor --dir DIR", Short: "Follow a service, and raise an alert if its history or its rules change", Long: monitorHelp,
+		Example: "  synod monitor --dir monitor --policy policy.json --once", Args: command.Args(cobra.NoArgs),
+	}
+	m := &monitor{poller: poller{service: newService(env, c)}, printer: command.NewPrinter(env, c)}
+	f := c.Flags()
+	f.StringVar((*string)(&m.dir), "dir", "", "directory for what the monitor remembers; one for each service")
+	f.DurationVar(&m.interval, "interval", intervalDefault, "pause between two polls")
+	f.DurationVar(&m.unprovenAfter, "unproven-after", unprovenAfterDefault, "raise an alert if polls fail for this time")
+	f.BoolVar(&m.once, "once", false, "poll once, and end")
+	f.BoolVar(&m.exitOnAlert, "exit-on-alert", false, "end as soon as there is an alert")
+	f.StringVar(&m.address, "metrics", "", "serve /metrics for Prometheus at this host:port, without TLS")
+	f.StringVar(&m.hookFile, "webhook", "", `JSON file with "url" and "secret" of a webhook that gets the alerts`)
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		if err := m.checkFlags(cmd); err != nil {
+			return err
+		}
+		return m.run(cmd.Context())
+	}
+	return c
+}
+
+func (m *monitor) checkFlags(c *cobra.Command) error {
+	switch {
+	case m.dir == "":
+		return command.Usagef(c, "pass --dir, a directory in which the monitor remembers the service")
+	case m.interval < intervalMin:
+		return command.Usagef(c, "--interval is %s, want at least %s", m.interval, intervalMin)
+	case m.once && m.address != "":
+		return command.Usagef(c, "--metrics needs a monitor that keeps running: remove --once")
+	}
+	if err := m.check(c); err != nil {
+		return err
+	}
+	if anchors.File(m.env.Getenv, "") == "" {
+		return hint.Add(errors.New("there is no home directory for the anchor"), "set XDG_STATE_HOME to the directory that your recovery commands use")
+	}
+	return nil
+}
+
+func (m *monitor) run(ctx context.Context) error {
+	if err := os.MkdirAll(string(m.dir), 0o700); err != nil {
+		return err
+	}
+	lock, err := tryLock(m.dir.path(runLock))
+	if errors.Is(err, errLocked) {
+		return hint.Add(fmt.Errorf("another monitor uses %s", m.dir), "end it, or pass another --dir")
+	}
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	defer m.close()
+	if m.hook, err = openWebhook(ctx, m.env, m.hookFile, m.dir); err != nil {
+		return err
+	}
+	if m.once {
+		err = m.runOnce(ctx)
+	} else {
+		err = m.runOn(ctx)
+	}
+	m.hook.drain(ctx, m.timeout)
+	return err
+}
+
+func (m *monitor) runOnce(ctx context.Context) error {
+	o, err := m.poll(ctx)
+	if err != nil {
+		return err
+	}
+	s := status{Fingerprint: fingerprint(o.state), TransactionID: o.state.Root.TxID, Proven: o.failure == nil, Alerts: o.Alerts}
+	text := fmt.Sprintf("service %s: verified up to %s", s.Fingerprint, s.TransactionID)
+	for _, a := range o.Alerts {
+		text += "\n" + a.String()
+	}
+	if err := errors.Join(m.hook.send(o.memory), m.printer.Line(s, "%s", text)); err != nil {
+		return err
+	}
+	if len(o.Alerts) > 0 {
+		return m.alarm(o)
+	}
+	return o.failure
+}
+
+func (m *monitor) alarm(o outcome) error {
+	return hint.Add(command.Unverified(fmt.Errorf("%s in %s", command.Counted(len(o.Alerts), "alert"), m.dir)),
+		"find the cause, with the other members. If it is harmless, run synod monitor accept")
+}
+
+// runOn polls until ctx ends, which is no error.
+func (m *monitor) runOn(ctx context.Context) error {
+	var helpers sync.WaitGroup
+	defer helpers.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if err := m.serveMetrics(ctx, &helpers); err != nil {
+		return err
+	}
+	// Goroutine: delivers until ctx ends. runOn waits.
+	helpers.Go(func() { m.hook.run(ctx) })
+	var last outcome
+	for {
+		o, err := m.poll(ctx)
+		if ctx.Err() != nil {
+			return nil //nolint:nilerr // the user has ended it
+		}
+		if err != nil {
+			return err
+		}
+		m.metrics.last.Store(&o)
+		if err := errors.Join(m.hook.send(o.memory), m.report(last, o)); err != nil {
+			return err
+		}
+		if last = o; m.exitOnAlert && len(o.Alerts) > 0 {
+			return m.alarm(o)
+		}
+		if ctxtime.Sleep(ctx, m.interval) != nil {
+			return nil //nolint:nilerr // the user has ended it
+		}
+	}
+}
+
+// report prints what is new since the last poll. Standard output has only alerts.
+func (m *monitor) report(last, o outcome) error {
+	switch first := last.memory == nil; {
+	case o.failure != nil && (first || last.failure == nil):
+		command.Warn(m.env, "%s", o.failure)
+	case o.failure == nil && (first || last.failure != nil):
+		_, _ = fmt.Fprintf(m.env.Stderr, "following service %s from %s\n", fingerprint(o.state), o.state.Root.TxID)
+	}
+	for _, a := range o.Alerts {
+		var err error
+		switch {
+		case last.memory != nil && slices.ContainsFunc(last.Alerts, func(old alert) bool { return old.ID == a.ID }):
+		case m.printer.WantsJSON():
+			err = m.printer.JSONLine(a)
+		default:
+			_, err = fmt.Fprintln(m.printer.Out, a)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,204 @@
+package monitorcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"synod/client"
+	"synod/internal/cli/anchors"
+	"synod/internal/store/founding"
+	"synod/internal/store/wholefile"
+	"synod/receipt"
+)
+
+// roundEvery is the number of polls after which the monitor checks all nodes again, with their
+// evidence. A node's firmware gives fresh evidence only once a second, to all clients together.
+const roundEvery = 10
+
+// poller polls one service.
+type poller struct {
+	*service
+	dir           directory
+	unprovenAfter time.Duration
+
+	node  *client.Service // the last node that has proven the history, or nil
+	polls int
+}
+
+// outcome is the result of a poll.
+type outcome struct {
+	*memory
+	failure error // why no node has proven the history
+}
+
+// poll asks the service once, and stores what it finds. An error ends the monitor.
+func (p *poller) poll(ctx context.Context) (outcome, error) {
+	lock, err := p.dir.lock(ctx)
+	if err != nil {
+		return outcome{}, err
+	}
+	defer lock.Close()
+	m, err := p.dir.load() // accept may have changed it
+	if err != nil {
+		return outcome{}, err
+	}
+	failure := p.ask(ctx, m)
+	if m.state == nil { // a first contact that fails is a wrong address or file, not an alert
+		return outcome{}, failure
+	}
+	if now := time.Now().UTC(); failure == nil {
+		m.Proven, m.Failing = now, time.Time{}
+	} else if ctx.Err() == nil {
+		if m.Failing.IsZero() {
+			m.Failing = now
+		}
+		if now.Sub(m.Failing) >= p.unprovenAfter {
+			m.raise(kindUnproven, "", "no node has proven the history since %s: %s", m.Failing.Format(time.RFC3339), failure)
+		}
+	}
+	return outcome{m, failure}, p.dir.save(m)
+}
+
+// ask returns nil if a node has proven the history.
+func (p *poller) ask(ctx context.Context, m *memory) error {
+	p.polls++
+	if p.node == nil || p.polls%roundEvery == 0 || !same(new(p.node.State()), m.state) || p.follow(ctx, p.node, m) != nil {
+		if err := p.round(ctx, m); err != nil {
+			return err
+		}
+	}
+	if len(m.Alerts) > 0 {
+		return nil
+	}
+	return p.keepAnchor(ctx, &m.Seen.Anchor)
+}
+
+// round checks each node against the same history, so that it finds a fork behind one address.
+func (p *poller) round(ctx context.Context, m *memory) error {
+	p.close()
+	var failures []error
+	for _, url := range p.urls {
+		known := m.state
+		node, err := p.connect(ctx, url, known)
+		switch {
+		case err != nil && known != nil:
+			err = p.judge(m, url, err)
+		case err != nil:
+		case known == nil:
+			m.state = new(node.State())
+			err = wholefile.WriteJSON(p.dir.path(stateFile), m.state) // a record without a state counts as damage
+		}
+		if err == nil {
+			err = p.follow(ctx, node, m)
+		}
+		if err == nil {
+			p.close()
+			p.node = node
+			continue
+		}
+		if failures = append(failures, fmt.Errorf("%s: %w", url, err)); node != nil {
+			node.Close()
+		}
+	}
+	if p.node != nil {
+		return nil
+	}
+	return errors.Join(failures...)
+}
+
+func (p *poller) close() {
+	if p.node != nil {
+		p.node.Close()
+		p.node = nil
+	}
+}
+
+// follow moves the memory to what a node has committed.
+func (p *poller) follow(ctx context.Context, node *client.Service, m *memory) error {
+	cl := node.Client()
+	now, unseen := p.look(ctx, cl, m.Seen)
+	ctx, cancel := context.WithTimeout(ctx, p.timeout)
+	defer cancel()
+	if unseen == nil { // else the caller connects again, which shows a rollback too
+		if _, err := node.Sync(ctx); err != nil {
+			return p.judge(m, cl.URL(), err)
+		}
+	}
+	state := new(node.State())
+	if was, is := fingerprint(m.state), fingerprint(state); was != is {
+		m.raise(kindIdentity, is, "the service was recovered, as your policy allows and without a loss up to %s: its fingerprint was %s, and is %s", m.state.Root.TxID, was, is)
+	}
+	if m.state = state; unseen != nil {
+		return unseen
+	}
+	// The host can send each request to another node.
+	if state.Root.TxID.SeqNo < now.watch.Root.TxID.SeqNo {
+		return fmt.Errorf("the node is behind transaction %s", now.watch.Root.TxID)
+	}
+	fork, err := relate(ctx, cl, now.watch.Root, state.Root)
+	if err != nil {
+		return err
+	}
+	if fork != nil {
+		return errors.Join(receipt.ErrFork, p.raiseFork(m, cl.URL(), fork))
+	}
+	if m.Seen != nil {
+		if last := m.Seen.Anchor.Committed; now.Anchor.Committed.SeqNo < last.SeqNo {
+			return fmt.Errorf("the node is behind transaction %s", last)
+		}
+		m.compare(m.Seen, now)
+	}
+	m.Seen = &now.seen
+	return nil
+}
+
+// judge raises the alert that a client's error calls for, if any, and returns the error.
+func (p *poller) judge(m *memory, url string, err error) error {
+	history, broken := errors.AsType[*client.HistoryError](err)
+	identity, stranger := errors.AsType[*client.IdentityError](err)
+	evidence, refused := errors.AsType[*client.EvidenceError](err)
+	switch { // the member's own wrong files make a poll fail, and say nothing about the service
+	case broken && history.Fork != nil:
+		return errors.Join(err, p.raiseFork(m, url, history.Fork))
+	case broken && history.Kind == client.Rollback:
+		m.raise(kindRollback, "", "%s has lost committed transactions: its root at %s does not extend the verified one at %s", url, history.Seen.TxID, history.Known.TxID)
+	case broken:
+		m.raise(kindRollback, string(history.Kind), "%s gives a wrong proof that its root at %s extends the verified one at %s", url, history.Seen.TxID, history.Known.TxID)
+	case stranger && identity.Reason != client.ReasonOtherService:
+		m.raise(kindIdentity, "", "%s does not prove the identity %s: %s", url, fingerprint(m.state), identity.Message)
+	case refused && !evidence.Unusable:
+		m.raise(kindEvidence, evidence.Reason, "%s: %s", url, evidence)
+	}
+	return err
+}
+
+// raiseFork writes the fork file. Each alert has its own, so that none replaces evidence.
+func (p *poller) raiseFork(m *memory, url string, fork *receipt.Fork) error {
+	if m.has(kindFork) {
+		return nil
+	}
+	file := p.dir.path(fmt.Sprintf("fork-%s-%x.json", fork.Newer.TxID, fork.Newer.Root[:4]))
+	m.raise(kindFork, "", "%s shows another history: the service has signed %s and %s, which contradict each other. The evidence is in %s",
+		url, fork.Older.TxID, fork.Newer.TxID, file)
+	return wholefile.WriteJSON(file, fork)
+}
+
+// keepAnchor saves the anchor for the recovery commands.
+func (p *poller) keepAnchor(ctx context.Context, a *founding.Anchor) error {
+	ctx, cancel := context.WithTimeout(ctx, p.timeout)
+	defer cancel()
+	var current *founding.Statement
+	old, err := anchors.Load(p.env.Getenv, a.ServiceKey)
+	if err == nil && old != nil && old.Statement != a.Statement {
+		current, err = statementOf(ctx, p.node.Client(), a)
+	}
+	if err == nil {
+		err = anchors.Save(p.env.Getenv, a, current)
+	}
+	if err != nil {
+		return errors.New(anchors.NotSaved(err))
+	}
+	return nil
+}

@@ -1,0 +1,110 @@
+package monitorcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"time"
+
+	"synod/internal/base/redact"
+	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/managed/notify"
+	"synod/internal/store/wholefile"
+)
+
+// webhook delivers alerts, also across restarts. A nil webhook does nothing.
+type webhook struct {
+	env      *command.Env
+	notifier *notify.Notifier
+}
+
+// openWebhook reads the URL from a file, because other users can see a command line.
+func openWebhook(ctx context.Context, env *command.Env, file string, dir directory) (*webhook, error) {
+	if file == "" {
+		return nil, nil
+	}
+	var settings struct {
+		redact.Struct
+
+		URL    string `json:"url"`
+		Secret string `json:"secret"`
+	}
+	// The errors would quote the file's name or text, and either may be the URL.
+	text, err := textfile.Read(file)
+	if cause, ok := errors.AsType[*fs.PathError](err); ok {
+		return nil, fmt.Errorf(`--webhook needs a file with "url" and "secret": %w`, cause.Err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if textfile.UnmarshalStrict(text, &settings) != nil || settings.URL == "" {
+		return nil, fmt.Errorf(`%s: want JSON such as {"url": "https://hooks.example.com/synod", "secret": "whsec_…"}`, file)
+	}
+	notifier, err := notify.New(ctx, notify.Options{
+		Document: document(dir.path(webhookFile)), Channels: []notify.Channel{{Name: "webhook", URL: settings.URL, Secret: settings.Secret}},
+		Log: slog.New(slog.NewTextHandler(env.Stderr, nil)),
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return &webhook{env, notifier}, nil
+}
+
+// send queues the alerts. The notifier takes each only once.
+func (w *webhook) send(m *memory) error {
+	if w == nil {
+		return nil
+	}
+	for _, a := range m.Alerts {
+		err := w.notifier.Send(notify.Notification{
+			ID: a.ID, State: notify.Began, Kind: notify.KindAlert, At: a.At, Severity: "Error",
+			Network: command.ShortID(fingerprint(m.state)), Title: a.Kind, Text: a.Text,
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *webhook) run(ctx context.Context) {
+	if w != nil {
+		_ = w.notifier.Run(ctx) // it only ends with ctx
+	}
+}
+
+// drain delivers what it can before the process ends.
+func (w *webhook) drain(ctx context.Context, limit time.Duration) {
+	if w == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	if w.notifier.Drain(ctx); w.waiting() > 0 {
+		command.Warn(w.env, "the webhook has not taken %s: the next run tries again", command.Counted(w.waiting(), "alert"))
+	}
+}
+
+func (w *webhook) waiting() int {
+	if w == nil {
+		return 0
+	}
+	return w.notifier.Channels()[0].Waiting
+}
+
+// document is a file with the notifier's state.
+type document string
+
+// Load implements notify.Document.
+func (d document) Load(_ context.Context, into any) error {
+	if err := readJSON(string(d), into); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// Save implements notify.Document.
+func (d document) Save(value any) error { return wholefile.WriteJSON(string(d), value) }
