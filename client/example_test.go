@@ -39,3 +39,23 @@ func ExampleDial() {
 	fmt.Println(resp.TxID, resp.TxStatus)
 	// Output: first start a service, for instance with synod sandbox
 }
+
+// The first verified write.
+func ExampleConnect() {
+	ctx := context.Background()
+	service, err := client.Connect(ctx, "https://127.0.0.1:8000",
+		client.WithServiceCertificateFile("service_cert.pem"),
+		client.WithClientCertificateFiles("user0_cert.pem", "user0_privk.pem"))
+	if err != nil {
+		fmt.Println("first start a service, for instance with synod sandbox")
+		return
+	}
+	defer service.Close()
+	result, err := service.Write(ctx, "/app/log/public", map[string]any{"id": 1, "msg": "Hello"}, nil)
+	if err != nil {
+		fmt.Println(client.StageOf(err), err)
+		return
+	}
+	fmt.Println(result.TxID, "is committed under the root of", result.Receipt.Root.TxID)
+	// Output: first start a service, for instance with synod sandbox
+}

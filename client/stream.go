@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"time"
 
 	"synod"
 	"synod/internal/base/ctxtime"
@@ -26,10 +27,18 @@ func (s *Service) Follow(ctx context.Context, f Feed, tell func(Event) error) er
 		}
 		return tell(e)
 	}
+	var ahead time.Time // since when nodes have not known f.Since
 	for {
 		s.doubts.Add(1)
 		err := s.persist(ctx, 0, func(_ context.Context, l link) error {
 			err := l.followOnce(ctx, &f, checked) // a feed outlasts the time limit of a call
+			if !hasCode(err, synod.CodeTransactionPendingOrUnknown) {
+				ahead = time.Time{}
+			} else if ahead.IsZero() {
+				ahead = time.Now()
+			} else if time.Since(ahead) > s.o.callTimeout {
+				return err // no follower is that far behind
+			}
 			switch {
 			case is[*tellError](err), errors.Is(err, bufio.ErrTooLong):
 				return err

@@ -1,0 +1,266 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"synod"
+	"synod/internal/crypto/identity"
+)
+
+func readState(t *testing.T, file string) State {
+	t.Helper()
+	var state State
+	if err := json.Unmarshal(sure(os.ReadFile(file)), &state); err != nil {
+		t.Fatal(err)
+	}
+	return state
+}
+
+func TestUnverifiedNodeGetsNoCredentials(t *testing.T) {
+	t.Parallel()
+	user := newMockIdentity(nil)
+	credentials := []Option{WithToken("secret"), WithClientCertificate([]byte(user.cert), []byte(sure(identity.KeyPEM(user.key))))}
+	genuine := newMockLedger()
+	pin := WithServiceCertificate([]byte(genuine.id.cert))
+	relay := newMockLedger()
+	relay.id.evidence = genuine.id.evidence
+	for name, tc := range map[string]struct {
+		ledger *mockLedger
+		trust  Option
+		stage  Stage
+	}{
+		"another service":       {newMockLedger(), pin, StageIdentity},
+		"copied evidence":       {relay, pin, StageIdentity},
+		"other code":            {genuine, mockPolicy(strings.Repeat("b", 64)), StageEvidence},
+		"a policy that is none": {genuine, WithPolicy([]byte("{")), StageEvidence},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n, file := newMockNode(t, tc.ledger), filepath.Join(t.TempDir(), "state.json")
+			_, err := Connect(t.Context(), n.URL, append([]Option{tc.trust, WithStateFile(file)}, credentials...)...)
+			wantStage(t, err, tc.stage)
+			for _, r := range n.seen("/") {
+				if r.Header.Get("Authorization") != "" || len(r.TLS.PeerCertificates) > 0 {
+					t.Errorf("%s has credentials", r.URL)
+				}
+			}
+			if _, err := os.Stat(file); err == nil {
+				t.Error("a state was saved")
+			}
+		})
+	}
+	n := newMockNode(t, genuine)
+	mustWrite(t, n.connect(t, credentials...))
+	if r := n.seen("/app/")[0]; r.Header.Get("Authorization") != "Bearer secret" || len(r.TLS.PeerCertificates) != 1 {
+		t.Error("a verified node gets no credentials")
+	}
+}
+
+func TestEvidenceMustComeFromOneNode(t *testing.T) {
+	t.Parallel()
+	genuine := newMockLedger()
+	relay := newMockLedger()
+	relay.id.evidence = genuine.id.evidence
+	n := newMockNode(t, genuine)
+	n.lieInTurn("/node/network", editing(func(h http.Header, _ *mockLedger) { h.Set("Connection", "close"); n.swap(relay) }))
+	_, err := Connect(t.Context(), n.URL, n.pin())
+	wantStage(t, err, StageIdentity)
+}
+
+func TestConnectExplainsWhatItCannotUse(t *testing.T) {
+	t.Parallel()
+	n := newMockNode(t, newMockLedger())
+	n.lieInTurn("/node/network", refusing(404, synod.CodeFrontendNotOpen))
+	n.lieInTurn("/node/attestations/self", refusing(503, synod.CodeNodeBusy))
+	n.lie("/node/root", refusing(404, synod.CodeResourceNotFound))
+	if _, err := Connect(t.Context(), n.URL, n.pin()); !errors.Is(err, ErrNoRoots) {
+		t.Errorf("an older release: %v", err)
+	}
+	if _, err := Connect(t.Context(), n.URL); !errors.Is(err, ErrNoServiceCertificate) {
+		t.Errorf("nothing to trust: %v", err)
+	}
+	if _, err := Connect(t.Context(), n.URL, WithPolicyFile(filepath.Join(t.TempDir(), "none"))); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("a missing file: %v", err)
+	}
+	if _, err := Dial(n.URL, n.pin(), mockPolicy(mockCode)); err == nil {
+		t.Error("Dial takes a policy that it does not check")
+	}
+	n.lie("/node/network", endless)
+	_, err := Connect(t.Context(), n.URL, n.pin())
+	wantStage(t, err, StageEvidence)
+	n.Close()
+	_, err = Connect(t.Context(), n.URL, n.pin(), WithRetries(1))
+	if wantStage(t, err, StageConnection); errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("a closed port takes the whole time limit: %v", err)
+	}
+}
+
+func TestRecoveryIsFollowedOnlyWithPolicyAndWithoutLoss(t *testing.T) {
+	t.Parallel()
+	l := newMockLedger()
+	cut := l.copy()
+	l.grow(3)
+	start := func(opts ...Option) (*mockNode, *Service, State) {
+		n := newMockNode(t, l)
+		s := n.connect(t, opts...)
+		return n, s, s.State()
+	}
+	next := l.recovered()
+
+	n, s, before := start()
+	n.restart(next)
+	e, ok := errors.AsType[*IdentityError](tryWrite(t, s))
+	if !ok || e.Reason != ReasonChanged || string(e.Certificate) != next.id.cert || s.State().ServiceCertificate != before.ServiceCertificate {
+		t.Errorf("with a pin alone: %+v", e)
+	}
+
+	for _, writes := range []int{0, 2, 5} {
+		n, s, before = start(mockPolicy(mockCode))
+		lossy := cut.recovered().grow(writes)
+		n.restart(lossy)
+		if e := wantHistory(t, s, n, before, tryWrite(t, s), Rollback); string(e.Certificate) != lossy.id.cert || lossy.calls() != 0 {
+			t.Errorf("after a loss: %+v, %d writes", e, lossy.calls())
+		}
+	}
+
+	file := filepath.Join(t.TempDir(), "state.json")
+	n, s, _ = start(mockPolicy(mockCode), WithStateFile(file))
+	n.restart(next)
+	mustWrite(t, s)
+	if saved := readState(t, file); s.Fingerprint() != next.id.fingerprint() || saved.ServiceCertificate != next.id.cert || !slices.Equal(saved.Previous, []string{l.id.fingerprint()}) {
+		t.Errorf("got %+v", saved)
+	}
+	// The old pin still fits the state, and does not lead back to the old service.
+	opts := []Option{WithServiceCertificate([]byte(l.id.cert)), WithStateFile(file)}
+	n.connect(t, opts...)
+	n.restart(l)
+	_, err := Connect(t.Context(), n.URL, opts...)
+	wantStage(t, err, StageIdentity)
+}
+
+func TestStateOutlivesTheProcess(t *testing.T) {
+	t.Parallel()
+	l := newMockLedger()
+	old, n, file := l.copy(), newMockNode(t, l), filepath.Join(t.TempDir(), "state.json")
+	mustWrite(t, n.connect(t, WithStateFile(file)))
+	good := sure(os.ReadFile(file))
+	connect := func(content []byte, pin Option) error {
+		if err := os.WriteFile(file, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		s, err := Connect(t.Context(), n.URL, pin, WithStateFile(file))
+		if err == nil {
+			s.Close()
+		} else if !bytes.Equal(sure(os.ReadFile(file)), content) {
+			t.Errorf("the file has changed after %v", err)
+		}
+		return err
+	}
+	if err := connect(slices.Concat([]byte("\ufeff"), good, []byte("\r\n")), n.pin()); err != nil {
+		t.Errorf("as an editor saves it: %v", err)
+	}
+	state := readState(t, file)
+	forged, rootless := state, state
+	forged.Root, rootless.Root = cloneRoot(state.Root), nil
+	forged.Root.Root[0] ^= 1
+	for _, content := range [][]byte{
+		nil, []byte("null"), good[:len(good)/2], sure(json.Marshal(forged)), sure(json.Marshal(rootless)),
+		bytes.Replace(good, []byte(`"version":1`), []byte(`"version":2`), 1), bytes.Repeat([]byte(" "), 2*fileMax),
+	} {
+		if e, ok := errors.AsType[*IdentityError](connect(content, n.pin())); !ok || e.Reason != ReasonState {
+			t.Errorf("%.40q: got %v", content, e)
+		}
+	}
+	wantStage(t, connect(good, WithServiceCertificate([]byte(newMockIdentity(nil).cert))), StageIdentity)
+	wantStage(t, connect(bytes.Replace(good, []byte(`"hardware":false`), []byte(`"hardware":true`), 1), n.pin()), StageEvidence)
+
+	n.restart(old)
+	wantStage(t, connect(good, n.pin()), StageHistory)
+	_, err := Connect(t.Context(), n.URL, WithState(state))
+	wantStage(t, err, StageHistory)
+}
+
+func TestWriteIsReportedEvenIfTheStateCannotBeSaved(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := newMockNode(t, newMockLedger()).connect(t, WithStateFile(filepath.Join(dir, "state.json")))
+	if err := os.RemoveAll(dir); err != nil {
+		t.Fatal(err)
+	}
+	if res, err := s.Write(t.Context(), "/app/write", 1, nil); !errors.Is(err, os.ErrNotExist) || res == nil || !res.Wrote {
+		t.Errorf("got %+v, %v", res, err)
+	}
+}
+
+func TestFeedResumesAndSyncsAtEachConnection(t *testing.T) {
+	t.Parallel()
+	l := newMockLedger()
+	old := l.copy()
+	a, b := newMockNode(t, l.grow(2)), newMockNode(t, l)
+	s := a.connect(t, WithNodes(b.URL))
+	event := func(since, id string) lie {
+		return func(w http.ResponseWriter, r *http.Request, _ *mockLedger) {
+			if got := r.Header.Get("last-event-id"); got != since {
+				t.Errorf("resumed after %q, want %q", got, since)
+			}
+			reply(w, 200, fmt.Sprintf("id: %s\ndata: {}\n\nid: 2.99\ndata: {", id))
+		}
+	}
+	a.lieInTurn("/app/feed", event("2.1", "2.3"), event("2.3", "2.5"))
+	b.lieInTurn("/app/feed", refusing(404, synod.CodeTransactionPendingOrUnknown))
+	var got []string
+	err := s.Follow(t.Context(), Feed{Path: "/app/feed", Since: synod.TxID{View: 2, SeqNo: 1}}, func(e Event) error {
+		if got = append(got, e.ID.String()); len(got) == 2 {
+			b.swap(old)
+		}
+		return nil
+	})
+	if wantStage(t, err, StageHistory); !slices.Equal(got, []string{"2.3", "2.5"}) {
+		t.Errorf("got %v", got)
+	}
+	wantStage(t, a.connect(t).Follow(t.Context(), Feed{Path: "/app/unknown"}, nil), StageRequest)
+
+	a.lie("/app/feed", refusing(404, synod.CodeTransactionPendingOrUnknown))
+	s = a.connect(t)
+	s.o.callTimeout = 200 * time.Millisecond
+	wantStage(t, s.Follow(t.Context(), Feed{Path: "/app/feed", Since: synod.TxID{View: 9, SeqNo: 99}}, nil), StageRequest)
+}
+
+func TestStreamReturnsBeforeTheBodyEnds(t *testing.T) {
+	t.Parallel()
+	n := newMockNode(t, newMockLedger())
+	s := n.connect(t)
+	returned := make(chan struct{})
+	n.lieInTurn("/app/feed", refusing(503, synod.CodeNodeBusy), func(w http.ResponseWriter, r *http.Request, _ *mockLedger) {
+		_ = http.NewResponseController(w).Flush()
+		select {
+		case <-returned:
+			_, _ = io.WriteString(w, r.Header.Get("Accept"))
+		case <-r.Context().Done():
+		}
+	})
+	for i, want := range []string{"text/event-stream", synod.CodeResourceNotFound} {
+		resp, err := s.Stream(t.Context(), "/app/feed", http.Header{"Accept": {"text/event-stream"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if i == 0 {
+			close(returned)
+		}
+		body, err := io.ReadAll(resp.Body)
+		if err = errors.Join(err, resp.Body.Close()); err != nil || !strings.Contains(string(body), want) {
+			t.Errorf("got %q, %v, want %s", body, err, want)
+		}
+	}
+}
