@@ -83,7 +83,7 @@ func TestEveryNodeProvesItsRoots(t *testing.T) {
 	}
 	write(follower, "idempotency-key", "once")
 	write(primary)
-	write(follower, "idempotency-key", "once")
+	write(follower, "idempotency-key", "once") // a repeat has no proof from the replica
 	s.pass(chooseSignatures(true))
 	s.untilCOSEOnly(primary)
 	write(follower)

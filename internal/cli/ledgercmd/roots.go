@@ -2,6 +2,7 @@ package ledgercmd
 
 import (
 	"cmp"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +16,22 @@ import (
 	"synod/internal/cli/command"
 	"synod/receipt"
 )
+
+// rootVerdict is the JSON of verify-root and verify-fork.
+type rootVerdict struct {
+	Verified bool         `json:"verified"`
+	Root     rootSummary  `json:"root"`
+	Older    *rootSummary `json:"older,omitempty"`
+}
+
+type rootSummary struct {
+	TransactionID string `json:"transaction_id"`
+	Root          string `json:"root"`
+}
+
+func shownRoot(r *receipt.SignedRoot) rootSummary {
+	return rootSummary{TransactionID: r.TxID.String(), Root: hex.EncodeToString(r.Root[:])}
+}
 
 func newVerifyRoot(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
@@ -48,7 +65,7 @@ certificate file needs both certificates. Exit code 3: verification failed.`,
 		slices.SortFunc(roots, func(a, b *rootFile) int { return cmp.Compare(a.Root.TxID.SeqNo, b.Root.TxID.SeqNo) })
 		older, newer := roots[0].Root, roots[len(roots)-1]
 		if len(roots) == 1 {
-			return p.Line(map[string]any{"verified": true, "root": older}, "verified: root %x of %s", older.Root, older.TxID)
+			return p.Line(rootVerdict{Verified: true, Root: shownRoot(older)}, "verified: root %x of %s", older.Root, older.TxID)
 		}
 		proof, err := proofBetween(env, *proofFile, older, newer)
 		if err != nil {
@@ -57,7 +74,8 @@ certificate file needs both certificates. Exit code 3: verification failed.`,
 		if err := receipt.Consistent(older, newer.Root, proof); err != nil {
 			return hint.Add(command.Unverified(err), consistencyHint(err, older, newer.Root))
 		}
-		return p.Line(map[string]any{"verified": true, "older": older, "newer": newer.Root}, "verified: %s extends %s", newer.Root.TxID, older.TxID)
+		return p.Line(rootVerdict{Verified: true, Root: shownRoot(newer.Root), Older: new(shownRoot(older))},
+			"verified: %s extends %s", newer.Root.TxID, older.TxID)
 	}
 	return c
 }
@@ -86,7 +104,7 @@ does not.`,
 		if err := signedByAny(*cert, a[0], fork.Verify); err != nil {
 			return err
 		}
-		return p.Line(map[string]any{"verified": true, "older": fork.Older, "newer": fork.Newer},
+		return p.Line(rootVerdict{Verified: true, Root: shownRoot(fork.Newer), Older: new(shownRoot(fork.Older))},
 			"verified: the service has signed two histories\n%s has root %x\n%s has root %x, which does not extend it",
 			fork.Older.TxID, fork.Older.Root, fork.Newer.TxID, fork.Newer.Root)
 	}
