@@ -10,7 +10,6 @@ import (
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
-	"synod/internal/store/tree"
 	"synod/receipt"
 )
 
@@ -20,38 +19,36 @@ func (n *API) watchRoutes(a *app.App) {
 
 // watch describes the committed state to a member's monitor. Its cost does not depend on the number
 // of transactions.
-func (n *API) watch(*app.Context) (*founding.Watch, error) {
+func (n *API) watch(c *app.Context) (*founding.Watch, error) {
 	for {
-		state, err := n.Store.BeginAt(n.Store.Compacted().SeqNo)
-		if errors.Is(err, kv.ErrCompacted) {
+		root, err := n.History.Root()
+		if err != nil {
+			return nil, notYet(c, err)
+		}
+		state, err := n.Store.BeginAt(root.TxID.SeqNo)
+		if errors.Is(err, kv.ErrCompacted) && c.Context().Err() == nil {
 			continue // the commit has advanced between the two calls
 		}
 		if err != nil {
 			return nil, err
 		}
-		w, err := n.watchOf(state)
+		w, err := n.watchOf(state, root)
 		state.Release()
 		return w, err
 	}
 }
 
-func (n *API) watchOf(state *kv.Tx) (*founding.Watch, error) {
+func (n *API) watchOf(state *kv.Tx, root *receipt.SignedRoot) (*founding.Watch, error) {
 	info, _, err := tables.GetJSON[tables.ServiceInfo](state, tables.Service, tables.UnitKey())
 	if err != nil {
 		return nil, err
 	}
-	notOpen := synod.Errorf(503, synod.CodeInvalidNodeState, "The service is not open: members have to open it first.")
 	if info.Status != tables.ServiceOpen {
-		return nil, notOpen
+		return nil, synod.Errorf(503, synod.CodeInvalidNodeState, "The service is not open: members have to open it first.")
 	}
-	at := state.ReadVersion()
-	a := founding.Anchor{Version: founding.AnchorVersion, Committed: at, Hardware: n.Platform.Guest != nil}
+	a := founding.Anchor{Version: founding.AnchorVersion, Committed: root.TxID, Hardware: n.Platform.Guest != nil}
 	if a.ServiceKey, err = lifecycle.KeyIDOf(info.Cert); err != nil {
 		return nil, err
-	}
-	// A node that recovers or catches up can still have the state of the lost service.
-	if own, err := lifecycle.KeyIDOf(n.Service.PEM()); err != nil || own != a.ServiceKey {
-		return nil, notOpen
 	}
 	current, err := founding.Current(state)
 	if err != nil {
@@ -61,13 +58,6 @@ func (n *API) watchOf(state *kv.Tx) (*founding.Watch, error) {
 		a.Statement, a.Since = founding.Digest(current.Statement), info.CurrentServiceCreateTxID.SeqNo
 	}
 	if a.Tables, err = founding.DigestsOf(state, core.PolicyTables); err != nil {
-		return nil, err
-	}
-	root := &receipt.SignedRoot{TxID: at}
-	if root.Root, err = tree.SignedRoot(state); err != nil {
-		return nil, err
-	}
-	if root.Signature, _, err = tables.GetJSON[tables.Bytes](state, tables.COSESignatures, tables.UnitKey()); err != nil {
 		return nil, err
 	}
 	return &founding.Watch{Root: root, Anchor: a, Written: founding.WrittenOf(state, core.PolicyTables)}, nil
