@@ -1,0 +1,52 @@
+"""A client for Synod services that verifies evidence, receipts and history.
+
+Reading order: service.py (calls), _session.py (checks before a request, and retries), _trust.py
+(whom to trust), _history.py (the newest root), receipts.py and roots.py (offline verification).
+"""
+
+from .auth import ClientCertificate, Signer, Token
+from .errors import (
+    CommitError,
+    ConnectError,
+    Error,
+    EvidenceError,
+    HistoryError,
+    IdentityError,
+    ReceiptError,
+    RequestError,
+    StateError,
+)
+from .feed import Event
+from .receipts import Receipt, verify_cose_receipt, verify_json_receipt
+from .result import Result
+from .roots import Fork, SignedRoot, verify_consistency
+from .service import Service, connect
+from .state import State
+from .txid import TxID
+
+__all__ = [
+    "ClientCertificate",
+    "CommitError",
+    "ConnectError",
+    "Error",
+    "Event",
+    "EvidenceError",
+    "Fork",
+    "HistoryError",
+    "IdentityError",
+    "Receipt",
+    "ReceiptError",
+    "RequestError",
+    "Result",
+    "Service",
+    "SignedRoot",
+    "Signer",
+    "State",
+    "StateError",
+    "Token",
+    "TxID",
+    "connect",
+    "verify_consistency",
+    "verify_cose_receipt",
+    "verify_json_receipt",
+]

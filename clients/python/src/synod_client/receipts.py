@@ -1,0 +1,197 @@
+"""Verifies COSE and JSON receipts. Nothing here uses the network."""
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+from hashlib import sha256
+from itertools import pairwise
+from typing import Any
+
+from cryptography import x509
+from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec, utils
+
+from . import _cose, _parse, _x509
+from ._signature import Signature
+from .errors import ReceiptError
+from .roots import SignedRoot
+from .txid import TxID
+
+_STEPS_MAX = 64
+_ENDORSEMENTS_MAX = 1000
+_EVIDENCE_MAX = 1024
+_INCLUSION_PROOFS = -1
+_NO_CLAIMS = bytes(32)
+
+_Path = list[tuple[bool, bytes]]  # whether the sibling is on the left, and its hash
+
+
+@dataclass(frozen=True)
+class Receipt:
+    """What a verified receipt proves."""
+
+    #: The receipt as it was received. Keep this.
+    data: bytes
+    #: None only for JSON receipts of signatures, and those of CCF before 2.0.
+    transaction_id: TxID | None
+    #: Zeros if the application made no claims.
+    claims_digest: bytes
+    #: None for JSON receipts, which a node signs.
+    root: SignedRoot | None
+
+
+@dataclass(frozen=True)
+class _Proof:
+    transaction_id: TxID | None
+    claims_digest: bytes
+    root: bytes
+
+
+def _climb(node: bytes, path: _Path) -> bytes:
+    for left, sibling in path:
+        node = sha256(sibling + node if left else node + sibling).digest()
+    return node
+
+
+def _proof(write_set: bytes, evidence: str, claims: bytes | None, path: _Path) -> _Proof:
+    match = re.match("ce:([^:]*):", evidence)
+    if not match or len(evidence.encode()) > _EVIDENCE_MAX:
+        raise ValueError("the commit evidence is not ce:<view>.<seqno>:<hex>")
+    leaf = sha256(write_set + sha256(evidence.encode()).digest() + (claims or b"")).digest()
+    return _Proof(TxID.parse(match[1]), claims or _NO_CLAIMS, _climb(leaf, path))
+
+
+def expected_digest(claims: bytes | None, claims_digest: bytes | None) -> bytes | None:
+    """Returns the digest that one of the two arguments stands for."""
+    if claims is not None and claims_digest is not None:
+        raise ValueError("pass claims or claims_digest, not both")
+    if claims_digest is not None and len(claims_digest) != 32:
+        raise ValueError(f"claims_digest has {len(claims_digest)} bytes, want the 32 of SHA-256")
+    return claims_digest if claims is None else sha256(claims).digest()
+
+
+def _expect(proofs: Sequence[_Proof], transaction_id: TxID | str | None, digest: bytes | None) -> None:
+    if digest is not None and any(proof.claims_digest != digest for proof in proofs):
+        raise ReceiptError("the receipt's claims differ from the expected ones", "claims")
+    if transaction_id is not None and proofs[0].transaction_id != TxID.parse(transaction_id):
+        raise ReceiptError(f"the receipt is for transaction {proofs[0].transaction_id}, not {transaction_id}", "transaction")
+
+
+def _cose_proof(data: object) -> _Proof:
+    match _cose.decode(_parse.typed(data, bytes, "an inclusion proof")):
+        case {1: [bytes(write_set), str(evidence), bytes(claims)], 2: list(steps)} as whole if list(whole) == [1, 2]:
+            path: _Path = []
+            for step in _parse.array(steps, _STEPS_MAX, "the path"):
+                match step:
+                    case [bool(left), bytes(sibling)] if len(sibling) == 32:
+                        path.append((left, sibling))
+            if steps and len(path) == len(steps) and len(write_set) == len(claims) == 32:
+                return _proof(write_set, evidence, claims, path)
+    raise ValueError("an inclusion proof is not a leaf and a path")
+
+
+def verify_cose_receipt(
+    receipt: bytes,
+    service_certificate: bytes | str,
+    *,
+    endorsements: Sequence[bytes] = (),
+    transaction_id: TxID | str | None = None,
+    claims: bytes | None = None,
+    claims_digest: bytes | None = None,
+) -> Receipt:
+    """Verifies a COSE receipt with the service's certificate in PEM, or raises ReceiptError.
+
+    A receipt from before a recovery needs `endorsements`, newest first. The other arguments are expected values.
+    """
+    digest = expected_digest(claims, claims_digest)
+    with _parse.malformed("the receipt"):
+        signature = Signature.parse(receipt)
+        listed = _parse.field(_parse.field(signature.message.unprotected, _cose.VDP, dict), _INCLUSION_PROOFS, list)
+        proofs = [_cose_proof(item) for item in listed]
+        if not proofs:
+            raise ValueError("it has no inclusion proof")
+    covered = [proof.transaction_id for proof in proofs if proof.transaction_id]
+    signature.verify([proof.root for proof in proofs], covered, service_certificate, endorsements)
+    _expect(proofs, transaction_id, digest)
+    root = SignedRoot(signature.transaction_id, proofs[0].root, signature.message.without_unprotected())
+    return Receipt(receipt, proofs[0].transaction_id, proofs[0].claims_digest, root)
+
+
+def _json_proof(found: dict[str, Any]) -> _Proof:
+    path: _Path = []
+    for step in _parse.array(found["proof"], _STEPS_MAX, "the proof"):
+        if len(_parse.fields(step, (), ("left", "right"))) != 1:
+            raise ValueError("a step must have either left or right")
+        path.extend((side == "left", _parse.digest(sibling)) for side, sibling in step.items())
+    if ("leaf" in found) == ("leaf_components" in found):
+        raise ValueError("it must have either leaf or leaf_components")
+    if _parse.typed(found.get("is_signature_transaction", False), bool, "is_signature_transaction") and (path or "leaf" not in found):
+        raise ValueError("a receipt for a signature transaction cannot have a proof")
+    if "leaf" in found:
+        return _Proof(None, _NO_CLAIMS, _climb(_parse.digest(found["leaf"]), path))
+    leaf = _parse.fields(found["leaf_components"], ("write_set_digest", "commit_evidence"), ("claims_digest",))
+    claims = _parse.digest(leaf["claims_digest"]) if "claims_digest" in leaf else None
+    return _proof(_parse.digest(leaf["write_set_digest"]), _parse.field(leaf, "commit_evidence", str), claims, path)
+
+
+def _certificate(value: object) -> x509.Certificate:
+    cert = _x509.load(_parse.typed(value, str, "a certificate"))
+    if _x509.pem(cert) != value:
+        raise ValueError("a certificate is not the PEM text of one certificate")
+    return cert
+
+
+def _check_epoch(cert: x509.Certificate, tx: TxID | None) -> None:
+    """The endorsement of an earlier key names the transactions that this key may sign."""
+    for names in (e.value for e in cert.extensions if isinstance(e.value, x509.SubjectAlternativeName)):
+        for uri in names.get_values_for_type(x509.UniformResourceIdentifier):
+            if not uri.lower().startswith("synod:epoch:"):
+                continue
+            epoch = re.fullmatch("(?i:synod):epoch:([0-9]{1,20})-([0-9]{1,20})", uri)
+            if not epoch or max(int(epoch[1]), int(epoch[2])) >= 2**64:
+                raise ReceiptError(f"the epoch of an endorsement is {uri[:60]!r}, not <first>-<last>", "malformed")
+            if tx is None or not int(epoch[1]) <= tx.seqno <= int(epoch[2]):
+                raise ReceiptError(f"transaction {tx} is outside the epoch of the signing key, {epoch[1]} to {epoch[2]}", "wrong_service")
+
+
+def verify_json_receipt(
+    receipt: bytes | str,
+    service_certificate: bytes | str,
+    *,
+    node_certificate: bytes | str | None = None,
+    transaction_id: TxID | str | None = None,
+    claims: bytes | None = None,
+    claims_digest: bytes | None = None,
+) -> Receipt:
+    """Verifies a JSON receipt with the service's certificate in PEM, or raises ReceiptError.
+
+    `node_certificate` is for receipts that include none. The other arguments are expected values.
+    """
+    digest, trusted = expected_digest(claims, claims_digest), _x509.service(service_certificate)
+    with _parse.malformed("the receipt"):
+        optional = ("cert", "leaf", "leaf_components", "service_endorsements", "is_signature_transaction")
+        found = _parse.fields(_parse.document(receipt), ("signature", "node_id", "proof"), optional)
+        proof, signature, node_id = _json_proof(found), _parse.from_base64(found["signature"]), _parse.digest(found["node_id"])
+        endorsements = [_certificate(c) for c in _parse.array(found.get("service_endorsements", []), _ENDORSEMENTS_MAX, "the endorsements")]
+        if found.get("cert", "") != "":
+            node = _certificate(found["cert"])
+        elif node_certificate:
+            node = _x509.load(node_certificate)
+        else:
+            raise ReceiptError("the receipt has no certificate of its node: pass node_certificate", "no_certificate")
+        key = _x509.key(node)
+    try:
+        key.verify(signature, proof.root, ec.ECDSA(utils.Prehashed(hashes.SHA256())))
+    except InvalidSignature:
+        raise ReceiptError("the signature does not match the root", "bad_signature") from None
+    if _x509.fingerprint(node) != node_id.hex():
+        raise ReceiptError("the certificate does not belong to the node that signed", "wrong_node")
+    chain = [node, *endorsements, trusted]
+    for cert, issuer in pairwise(chain):
+        if not _x509.may_endorse(issuer) or not _x509.signed_by(cert, issuer):
+            raise ReceiptError("the receipt is not signed on behalf of the trusted service", "wrong_service")
+        if "leaf" not in found or found["proof"]:  # the receipt of a signature proves no transaction
+            _check_epoch(cert, proof.transaction_id)
+    _expect([proof], transaction_id, digest)
+    return Receipt(receipt.encode() if isinstance(receipt, str) else receipt, proof.transaction_id, proof.claims_digest, None)

@@ -1,0 +1,68 @@
+"""What a client remembers of a service. The JSON is the same in all languages."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass
+from functools import cached_property
+from pathlib import Path
+
+from . import _files, _parse, _x509
+from .errors import ReceiptError, StateError
+from .roots import SignedRoot
+
+
+@dataclass(frozen=True)
+class State:
+    """The trusted identity, and the newest signed root."""
+
+    service_certificate: str
+    #: The fingerprints of earlier identities.
+    previous: tuple[str, ...] = ()
+    #: Whether the service has shown hardware evidence. It must then always do so.
+    hardware: bool = False
+    root: SignedRoot | None = None
+
+    @cached_property
+    def fingerprint(self) -> str:
+        """The SHA-256 of the service's public key, in hex."""
+        return _x509.fingerprint(_x509.service(self.service_certificate))
+
+    @classmethod
+    def parse(cls, text: bytes | str) -> State:
+        """Reads JSON, or raises StateError."""
+        try:
+            found = _parse.fields(_parse.document(text), ("version", "service_certificate"), ("previous", "hardware", "root"))
+            listed = [] if found.get("previous") is None else _parse.field(found, "previous", list)
+            state = cls(
+                _x509.pem(_x509.service(_parse.field(found, "service_certificate", str))),
+                tuple(_parse.digest(item).hex() for item in listed),
+                _parse.typed(found.get("hardware", False), bool, "field hardware"),
+                SignedRoot.from_dict(found.get("root")),
+            )
+            if state.root and state.root.signer not in state.previous:
+                state.root.verify(state.service_certificate)
+        except (ValueError, ReceiptError) as error:
+            raise StateError(f"the state is damaged: {error}", "state") from None
+        return state
+
+    def to_json(self) -> str:
+        value = {"version": 1, "service_certificate": self.service_certificate, "previous": self.previous, "hardware": self.hardware}
+        return json.dumps(value | ({"root": self.root.to_dict()} if self.root else {}))
+
+
+def load(file: Path) -> State | None:
+    """Returns None only if there is no such file."""
+    try:
+        return State.parse(_parse.read(file))
+    except FileNotFoundError:
+        return None
+    except (OSError, ValueError, StateError) as error:
+        raise StateError(f"{file}: {error}. Restore the file: without it, a rollback goes unnoticed", "state") from None
+
+
+def save(file: Path, state: State) -> None:
+    try:
+        _files.replace(file, state.to_json().encode() + b"\n")
+    except OSError as error:
+        raise StateError(f"the state cannot be saved in {file}: {error}", "state") from None

@@ -1,0 +1,380 @@
+"""The client against a service that fails and lies."""
+
+import base64
+import json
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from itertools import islice
+from pathlib import Path
+from typing import Any, TypeVar
+from unittest import mock
+
+from liar import Identity, Liar, Lie, Request, Response, refusal
+
+import synod_client
+from synod_client import CommitError, ConnectError, HistoryError, IdentityError, ReceiptError, RequestError, StateError, _cose, _http, _x509
+
+E = TypeVar("E", bound=synod_client.Error)
+Honest = Callable[[], Response]
+
+
+def first(*lies: Lie) -> Lie:
+    """Tells each lie once, and then the truth."""
+    left = list(lies)
+    return lambda request, honest: left.pop(0)(request, honest) if left else honest()
+
+
+def lost(_: Request, honest: Honest) -> None:
+    honest()
+
+
+def says(response: Response) -> Lie:
+    return lambda _, honest: response
+
+
+def with_headers(changes: dict[str, str | None]) -> Lie:
+    def lie(_: Request, honest: Honest) -> Response:
+        response = honest()
+        return replace(response, headers={name: value for name, value in (response.headers | changes).items() if value is not None})
+
+    return lie
+
+
+class Case(unittest.TestCase):
+    def setUp(self) -> None:
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.directory = Path(directory.name)
+        self.file = self.directory / "state.json"
+        self.liar = self.another()
+
+    def another(self) -> Liar:
+        liar = Liar(self.directory)
+        self.addCleanup(liar.close)
+        return liar
+
+    def connect(self, *urls: str, **options: Any) -> synod_client.Service:
+        service = synod_client.connect(
+            urls or self.liar.url, **{"service_certificate": self.liar.identity.pem, "state": self.file, **options}
+        )
+        self.addCleanup(service.close)
+        return service
+
+    def fails(self, error: type[E], kind: str, call: Callable[..., object], *args: Any, **options: Any) -> E:
+        with self.assertRaises(error) as caught:
+            call(*args, **options)
+        self.assertEqual(caught.exception.kind, kind, caught.exception)
+        return caught.exception
+
+    def expires_after(self, path: str, requests: int) -> Any:
+        """Ends the deadline by a count of requests, however slow the machine is."""
+        return mock.patch.object(_http.Deadline, "left", lambda _: 60 if len(self.liar.seen(path)) < requests else 0)
+
+
+class Writes(Case):
+    def test_a_write_needs_one_request(self) -> None:
+        service = self.connect()
+        self.liar.requests.clear()
+        result = service.write("/app/write", [1], claims=b"[1]")
+        assert result.receipt
+        self.assertEqual((result.json(), str(result.transaction_id), result.wrote, result.replayed), (5, "2.5", True, False))
+        self.assertEqual([request.path for request in self.liar.requests], ["/app/write"])
+        self.assertEqual(synod_client.State.parse(self.file.read_bytes()).root, result.receipt.root)
+        self.assertEqual(service.receipt("2.5").claims_digest, result.receipt.claims_digest)
+
+    def test_retries_keep_the_key_and_the_first_size(self) -> None:
+        self.liar.lies["/app/write"] = first(
+            lost,
+            says(refusal(503, "PrimaryNotFound")),
+            says(refusal(504, "GatewayTimeout")),
+            says(refusal(500, "SessionConsistencyLost")),
+            with_headers({"x-synod-status": "Pending"}),
+            with_headers({"x-synod-status": "Invalid"}),
+        )
+        self.assertTrue(self.connect().write("/app/write").replayed)
+        sent = [(request.headers["idempotency-key"], request.headers["x-synod-retry"]) for request in self.liar.seen("/app/write")]
+        self.assertEqual(sent, [(*self.liar.keys, "5")] * 7)
+
+    def test_an_unknown_outcome_can_be_resumed(self) -> None:
+        service = self.connect()
+        self.liar.lies["/app/write"] = first(lost, lost)
+        with self.expires_after("/app/write", 2):
+            error = self.fails(CommitError, "timeout", service.write, "/app/write")
+        self.assertTrue(service.write("/app/write", resume=error).replayed)
+        self.assertEqual((list(self.liar.keys), self.liar.requests[-1].headers["x-synod-retry"]), ([error.idempotency_key], "5"))
+
+    def test_a_refusal_after_a_lost_response_is_no_outcome(self) -> None:
+        service = self.connect()
+        for status, code in (410, "IdempotencyKeyExpired"), (401, "InvalidAuthenticationInfo"):
+            self.liar.lies["/app/write"] = first(lost, says(refusal(status, code)))
+            self.fails(CommitError, code, service.write, "/app/write")
+        self.liar.lies["/app/write"] = first(says(refusal(410, "IdempotencyKeyExpired")))
+        self.assertFalse(service.write("/app/write").replayed)
+
+    def test_no_node(self) -> None:
+        self.liar.close()
+        self.fails(ConnectError, "timeout", self.connect, timeout=0.1)
+
+    def test_the_next_url_serves(self) -> None:
+        dead, stranger = self.another(), self.another()
+        dead.close()
+        with mock.patch("synod_client._trust.Trust._ask_verifier", side_effect=IdentityError("no")):
+            self.assertTrue(self.connect(dead.url, stranger.url, self.liar.url).write("/app/write").wrote)
+
+    def test_errors_and_reads_have_no_receipt(self) -> None:
+        service = self.connect()
+        self.assertEqual(self.fails(RequestError, "ResourceNotFound", service.write, "/app/other").status, 404)
+        self.assertFalse(service.write("/app/read").wrote)
+        self.assertEqual(service.read("/app/read").json(), 5)
+        self.fails(ReceiptError, "claims", service.write, "/app/read", claims=b"")
+
+    def test_missing_proofs_are_fetched(self) -> None:
+        self.liar.lies["/app/write"] = with_headers({"x-synod-cose-receipt": None, "x-synod-consistency-proof": None})
+        self.liar.lies["/node/receipt/cose"] = first(says(Response(202)))
+        self.assertTrue(self.connect().write("/app/write").wrote)
+        self.assertEqual(len(self.liar.seen("/app/write")), 1)
+
+    def test_false_receipts(self) -> None:
+        service, stranger = self.connect(), self.another()
+        stranger.grow(20)
+        good = self.liar.receipt(3)
+        receipts = [
+            ("transaction", good),
+            ("bad_signature", good[:-1] + bytes([good[-1] ^ 1])),
+            ("malformed", good + b"\0"),
+            ("wrong_service", stranger.receipt(9)),
+        ]
+        for kind, receipt in receipts:
+            self.liar.lies["/app/write"] = with_headers({"x-synod-cose-receipt": base64.b64encode(receipt).decode()})
+            self.fails(ReceiptError, kind, service.write, "/app/write")
+        self.liar.lies["/app/write"] = with_headers({"x-synod-status": None})
+        self.fails(ReceiptError, "malformed", service.write, "/app/write")
+        self.liar.lies.clear()
+        self.fails(ReceiptError, "claims", service.write, "/app/write", 1, claims=b"2")
+        self.assertEqual(service.state.root and service.state.root.size, 5)
+
+    def test_threads_share_a_client(self) -> None:
+        service = self.connect()
+        with ThreadPoolExecutor(8) as pool:
+            seqnos = list(pool.map(lambda _: service.write("/app/write").json(), range(48)))
+        self.assertEqual(sorted(seqnos), list(range(5, 53)))
+        self.assertEqual(synod_client.State.parse(self.file.read_bytes()), service.state)
+        self.assertEqual(service.state.root and service.state.root.size, 53)
+
+    def test_a_large_response_is_refused_once(self) -> None:
+        service = self.connect()
+        self.liar.lies["/app/read"] = says(Response(200, bytes(10_000)))
+        with mock.patch.object(_http, "BODY_MAX", 5000):
+            self.fails(ConnectError, "too_large", service.read, "/app/read")
+        self.assertEqual(len(self.liar.seen("/app/read")), 1)
+
+    def test_wrong_arguments_send_nothing(self) -> None:
+        service = self.connect()
+        self.liar.requests.clear()
+        for path in "app/write", "//127.0.0.1/app/write", "/gov/x", "/app/../node/x", "/app/x\n":
+            self.assertRaises(ValueError, service.write, path)
+        self.assertRaises(ValueError, service.write, "/app/write", idempotency_key="a b")
+        self.assertRaises(ValueError, service.write, "/app/write", headers={"X-Synod-Wait": "receipt"})
+        self.assertRaises(ValueError, self.connect, self.liar.url.replace("https", "http"))
+        self.assertRaises(ValueError, self.connect, service_certificate=None)
+        service.close()
+        self.fails(ConnectError, "closed", service.read, "/app/read")
+        self.assertEqual(self.liar.requests, [])
+
+
+class Histories(Case):
+    def caught(self, kind: str, service: synod_client.Service, call: Callable[..., object], *args: Any) -> HistoryError:
+        before = self.file.read_bytes()
+        error = self.fails(HistoryError, kind, call, *args)
+        self.liar.requests.clear()
+        self.fails(HistoryError, kind, service.write, "/app/write")
+        self.assertEqual((self.file.read_bytes(), self.liar.requests), (before, []))
+        return error
+
+    def test_rollback(self) -> None:
+        service = self.connect()
+        del self.liar.entries[3:]
+        self.caught("rollback", service, service.sync)
+        self.fails(HistoryError, "rollback", self.connect)
+
+    def test_a_write_finds_a_rollback(self) -> None:
+        service = self.connect()
+        del self.liar.entries[2:]
+        self.caught("rollback", service, service.write, "/app/write")
+
+    def test_nothing_is_written_after_a_quiet_restart(self) -> None:
+        service = self.connect()
+        self.liar.lies["/app/read"] = lambda _, honest: replace(honest(), close=True)
+        service.read("/app/read")
+        del self.liar.entries[3:]
+        self.caught("rollback", service, service.write, "/app/write")
+        self.assertEqual(self.liar.keys, {})
+
+    def test_forks_are_evidence(self) -> None:
+        for grown, call in (2, "sync"), (9, "sync"), (9, "write"), (1, "write"):
+            with self.subTest(grown=grown, call=call):
+                self.liar, self.file = self.another(), self.directory / f"{grown}{call}"
+                service = self.connect()
+                del self.liar.entries[3:]
+                self.liar.grow(grown)
+                fork = self.caught("fork", service, getattr(service, call), *["/app/write"] * (call == "write")).fork
+                assert fork
+                synod_client.Fork.parse(fork.to_json()).verify(self.liar.identity.pem)
+
+    def test_bad_proof(self) -> None:
+        service = self.connect()
+        self.liar.grow(3)
+        self.liar.lies["/node/root"] = says(Response(200, {"root": self.liar.root(8), "proof": ["00" * 32] * 4}))
+        self.caught("bad_proof", service, service.sync)
+
+    def test_a_forged_root_is_no_alarm(self) -> None:
+        service = self.connect()
+        self.liar.lies["/node/root"] = first(says(Response(200, {"root": self.liar.root(5) | {"root": "00" * 32}})))
+        self.fails(ReceiptError, "bad_signature", service.sync)
+        self.assertEqual(service.sync().size, 5)
+
+    def test_a_lagging_node_is_no_alarm(self) -> None:
+        service, old = self.connect(), Response(200, {"root": self.liar.root(3)})
+        self.liar.requests.clear()
+        self.liar.lies["/node/root"] = lambda request, _: (
+            refusal(503, "PrimaryNotFound") if "x-synod-consistency" in request.headers else old
+        )
+        with self.expires_after("/node/root", 4):
+            self.fails(ConnectError, "timeout", service.sync)
+        self.liar.lies["/node/root"] = lambda request, honest: honest() if "x-synod-consistency" in request.headers else old
+        self.assertEqual(service.sync().size, 5)
+
+    def test_an_older_release(self) -> None:
+        self.liar.lies["/node/root"] = says(refusal(404, "ResourceNotFound"))
+        self.fails(ConnectError, "unsupported", self.connect)
+
+    def test_checks_come_again(self) -> None:
+        service, began = self.connect(), time.time()
+
+        def checks_of_a_write(seconds: float) -> tuple[int, int]:
+            self.liar.requests.clear()
+            with mock.patch("synod_client._session.time") as clock:
+                clock.time.return_value = began + seconds
+                service.write("/app/write")
+            return len(self.liar.seen("/node/network")), min(len(self.liar.seen("/node/root")), 1)
+
+        self.assertEqual(checks_of_a_write(61), (0, 1))
+        self.assertEqual(checks_of_a_write(601), (1, 1))
+        self.assertEqual(checks_of_a_write(601), (0, 0))
+        self.liar.view += 1
+        self.assertEqual(checks_of_a_write(601), (1, 1))
+
+    def test_a_recovery_must_extend_the_history(self) -> None:
+        self.connect()
+        old, self.liar.identity, self.liar.view = self.liar.identity, Identity(), 4
+        self.liar.present(Identity(self.liar.identity, ca=False))
+        trusted = synod_client.State(self.liar.identity.pem.decode(), (old.fingerprint,))
+        whole, before = list(self.liar.entries), self.file.read_bytes()
+        with mock.patch("synod_client._trust.Trust.check", return_value=trusted):
+            del self.liar.entries[4:]
+            self.liar.grow(3)
+            self.assertIsNone(self.fails(HistoryError, "rollback", self.connect, service_certificate=old.pem).fork)
+            self.assertEqual(self.file.read_bytes(), before)
+            self.liar.entries = whole
+            self.liar.grow(3)
+            self.assertEqual(self.connect(service_certificate=old.pem).state.fingerprint, self.liar.identity.fingerprint)
+
+    def test_state_files(self) -> None:
+        self.connect()
+        good = self.file.read_text()
+        for encoding in "utf-8-sig", "utf-16":
+            self.file.write_text(good.replace("\n", "\r\n"), encoding)
+            self.connect()
+        self.fails(StateError, "state", self.connect, service_certificate=Identity().pem)
+        state = json.loads(good)
+        for bad in "", good[:-9], json.dumps(state | {"version": 2}), json.dumps(state | {"root": state["root"] | {"root": "00" * 32}}):
+            self.file.write_text(bad)
+            self.fails(StateError, "state", self.connect)
+            self.assertEqual(self.file.read_text(), bad)
+        self.fails(StateError, "state", self.connect, state=self.directory / "missing" / "state.json")
+
+
+class Identities(Case):
+    def test_another_service_gets_no_credential(self) -> None:
+        with self.assertRaises(IdentityError):
+            self.connect(service_certificate=Identity().pem, auth=synod_client.Token("secret"))
+        self.assertFalse(any("authorization" in request.headers for request in self.liar.requests))
+        self.assertFalse(self.file.exists())
+
+    def test_a_node_needs_a_certificate_for_its_address(self) -> None:
+        self.liar.present(Identity(self.liar.identity, ca=False, address="127.0.0.2"))
+        self.fails(IdentityError, "tls", self.connect)
+
+    def test_redirects_reach_only_nodes(self) -> None:
+        service, other = self.connect(auth=synod_client.Token(lambda: "secret")), self.another()
+        earlier = Identity(self.liar.identity)  # as after a recovery
+        for node, chain in (Identity(ca=False), b""), (earlier, b""), (Identity(earlier, ca=False), earlier.pem):
+            other.present(node, chain)
+            for url in other.url, other.url.replace("https", "http"):
+                self.liar.lies["/app/read"] = first(says(Response(307, b"", {"location": url + "/app/read"})))
+                service.read("/app/read")
+        self.assertEqual(other.requests, [])
+        other.present(Identity(self.liar.identity, ca=False))
+        self.liar.lies["/app/read"] = says(Response(307, b"", {"location": other.url + "/app/read"}))
+        service.read("/app/read")
+        self.assertEqual(other.requests[0].headers["authorization"], "Bearer secret")
+
+    def test_hardware_is_not_forgotten(self) -> None:
+        state = replace(self.connect().state, hardware=True)
+        with self.assertRaises((IdentityError, synod_client.EvidenceError)):
+            self.connect(state=state)
+
+    def test_a_pin_needs_no_webassembly(self) -> None:
+        (self.directory / "service.pem").write_text(self.liar.identity.pem.decode(), "utf-16", newline="\r\n")
+        program = (
+            "import sys, synod_client; synod_client.connect(sys.argv[1], service_certificate=sys.argv[2]); print('wasmtime' in sys.modules)"
+        )
+        self.assertEqual(
+            subprocess.check_output([sys.executable, "-c", program, self.liar.url, self.directory / "service.pem"]), b"False\n"
+        )
+
+    def test_signed_bodies(self) -> None:
+        user = Identity()
+        self.connect(auth=synod_client.Signer(user.pem, user.key_pem, headers={"a": 1})).write("/app/write", [], cose_headers={"b": "2"})
+        message = _cose.Message.parse(self.liar.seen("/app/write")[0].body)
+        self.assertEqual((message.header["a"], message.header["b"], message.payload), (1, "2", b"[]"))
+        self.assertTrue(message.verifies(_x509.spki(_x509.load(user.pem)), b"[]"))
+        self.assertRaisesRegex(ValueError, "does not belong", synod_client.Signer, user.pem, Identity().key_pem)
+
+    def test_errors_show_no_secret(self) -> None:
+        user = Identity()
+        for call in lambda: synod_client.Signer(user.pem, user.key_pem.decode()), synod_client.Token("PRIVATE\nKEY").header:
+            with self.assertRaises(ValueError) as caught:
+                call()
+            self.assertNotIn("PRIVATE", str(caught.exception))
+
+
+class Feeds(Case):
+    def test_each_event_comes_once(self) -> None:
+        def stream(text: bytes) -> Lie:
+            return says(Response(200, text, {"content-type": "text/event-stream"}))
+
+        self.liar.lies["/app/feed"] = first(
+            stream(b"id: 2.2\ndata: 2\n\n: comment\nid: 2.3\n\nid: 2.4\ndata: cut"),
+            says(refusal(404, "TransactionPendingOrUnknown")),
+            stream(b"id: 2.2\ndata: 2\n\nid: 2.4\r\ndata: [4,\r\ndata: 5]\r\n\r\n"),
+            says(refusal(403, "Forbidden")),
+        )
+        events = self.connect().follow("/app/feed", "2.1")
+        self.assertEqual([(str(event.id), event.json()) for event in islice(events, 2)], [("2.2", 2), ("2.4", [4, 5])])
+        self.fails(RequestError, "Forbidden", next, events)
+        self.assertEqual([request.headers["last-event-id"] for request in self.liar.seen("/app/feed")], ["2.1", "2.3", "2.3", "2.4"])
+
+    def test_a_reconnect_finds_a_rollback(self) -> None:
+        self.liar.lies["/app/feed"] = says(Response(200, b"id: 2.4\ndata: 4\n\n", {"content-type": "text/event-stream"}))
+        events = self.connect().follow("/app/feed", "start")
+        next(events)
+        del self.liar.entries[3:]
+        self.fails(HistoryError, "rollback", next, events)
+        self.assertEqual([request.query for request in self.liar.seen("/app/feed")], [{"since": "start"}])

@@ -1,0 +1,95 @@
+"""The vectors that hold the clients of all languages to the same verdicts."""
+
+import base64
+import json
+import tempfile
+import unittest
+from pathlib import Path
+from typing import Any
+from unittest import mock
+
+import wasmtime
+
+import synod_client
+from synod_client import _verifier
+from synod_client.roots import parse_proof
+
+REPOSITORY = Path(__file__).parents[3]
+
+
+def cases(file: str) -> list[dict[str, Any]]:
+    found: list[dict[str, Any]] = json.loads((REPOSITORY / file).read_bytes())["cases"]
+    assert len(found) > 20
+    return found
+
+
+def verify(case: dict[str, Any]) -> None:
+    certificate, endorsements = case.get("service_certificate", ""), [base64.b64decode(e) for e in case.get("endorsements", [])]
+    expected: dict[str, Any] = {"transaction_id": case.get("transaction_id")}
+    if "claims_digest" in case:
+        expected["claims_digest"] = bytes.fromhex(case["claims_digest"])
+
+    def root(name: str) -> synod_client.SignedRoot:
+        return synod_client.SignedRoot.parse(json.dumps(case[name]))
+
+    match case["kind"]:
+        case "cose_receipt":
+            synod_client.verify_cose_receipt(base64.b64decode(case.get("receipt", "")), certificate, endorsements=endorsements, **expected)
+        case "json_receipt":
+            synod_client.verify_json_receipt(case.get("receipt", ""), certificate, **expected)
+        case "root":
+            root("root").verify(certificate, endorsements)
+        case "consistency":
+            synod_client.verify_consistency(root("older"), root("newer"), parse_proof(case["proof"]))
+        case "fork":
+            synod_client.Fork.parse(json.dumps(case["fork"])).verify(certificate, endorsements)
+        case kind:
+            raise AssertionError(kind)
+
+
+def verdict(case: dict[str, Any]) -> str:
+    try:
+        verify(case)
+    except synod_client.ReceiptError as error:
+        return error.kind
+    return "ok"
+
+
+class Vectors(unittest.TestCase):
+    def test_receipts_and_roots(self) -> None:
+        for case in cases("receipt/testdata/clients/vectors.json"):
+            with self.subTest(case["name"]):
+                self.assertEqual(verdict(case), case["verdict"])
+
+    def test_no_changed_or_cut_receipt_verifies(self) -> None:
+        case = next(c for c in cases("receipt/testdata/clients/vectors.json") if c["kind"] == "cose_receipt" and c["verdict"] == "ok")
+        good = base64.b64decode(case["receipt"])
+        for at in range(len(good)):
+            for bad in good[:at], good[:at] + bytes([good[at] ^ 1 << at % 8]) + good[at + 1 :]:
+                self.assertNotEqual(verdict(case | {"receipt": base64.b64encode(bad)}), "ok", at)
+
+    def test_trust(self) -> None:
+        for case in cases("internal/verify/trust/testdata/vectors.json"):
+            with self.subTest(case["name"]):
+                answer = _verifier.run(case["input"])
+                self.assertEqual("ok" if answer.get("trusted") else "{stage}/{reason}".format(**answer["error"]), case["verdict"])
+
+
+class Cache(unittest.TestCase):
+    def test_only_private_and_whole_files_are_loaded(self) -> None:
+        with tempfile.TemporaryDirectory() as home, mock.patch.dict("os.environ", XDG_CACHE_HOME=home):
+            directory = Path(home, "synod-client")
+
+            def loaded() -> bool:
+                with mock.patch.object(wasmtime.Module, "deserialize", wraps=wasmtime.Module.deserialize) as deserialize:
+                    _verifier.compile_cached(wasmtime.Engine(), b"\0asm\1\0\0\0")
+                return deserialize.called
+
+            self.assertEqual([loaded(), loaded()], [False, True])
+            (file,) = directory.iterdir()
+            file.write_bytes(file.read_bytes() + b"!")
+            self.assertEqual([loaded(), loaded()], [False, True])
+            file.chmod(0o666)
+            self.assertEqual([loaded(), loaded()], [False, True])
+            directory.chmod(0o777)
+            self.assertEqual([loaded(), loaded()], [False, False])
