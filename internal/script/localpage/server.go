@@ -3,7 +3,6 @@ package localpage
 import (
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -16,7 +15,6 @@ import (
 	"time"
 
 	"synod"
-	"synod/internal/base/hint"
 	"synod/internal/crypto/identity"
 	"synod/internal/net/forward"
 	"synod/internal/net/transport"
@@ -29,7 +27,7 @@ const pagePath = "/app/"
 const headerTimeout = 10 * time.Second
 
 // ErrNotLoopback means that other machines could reach the address.
-var ErrNotLoopback = errors.New("the address is not a loopback address: requests would cross the network without TLS")
+var ErrNotLoopback = forward.ErrNotLoopback
 
 // Server serves one page for one service.
 type Server struct {
@@ -46,15 +44,12 @@ func (s *Server) Run(ctx context.Context, listen string, started func(address st
 	if err != nil {
 		return errors.New("the service's certificate is not PEM")
 	}
-	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", listen)
+	listener, err := forward.Listen(ctx, listen)
 	if err != nil {
-		return hint.Add(fmt.Errorf("listen: %w", err), "pass another address with --listen")
+		return err
 	}
 	defer listener.Close()
-	at, ok := listener.Addr().(*net.TCPAddr)
-	if !ok || !at.IP.IsLoopback() {
-		return ErrNotLoopback
-	}
+	at := listener.Addr()
 	if err := started("http://" + at.String() + pagePath); err != nil {
 		return err
 	}
@@ -66,7 +61,7 @@ func (s *Server) Run(ctx context.Context, listen string, started func(address st
 	return nil
 }
 
-func (s *Server) handler(at *net.TCPAddr, trust *tls.Config) http.Handler {
+func (s *Server) handler(at net.Addr, trust *tls.Config) http.Handler {
 	proxy := &httputil.ReverseProxy{
 		Transport: transport.New(trust),
 		ErrorLog:  log.New(io.Discard, "", 0),
@@ -77,21 +72,18 @@ func (s *Server) handler(at *net.TCPAddr, trust *tls.Config) http.Handler {
 			r.Out.Header.Del("Origin")
 		},
 		ModifyResponse: func(resp *http.Response) error {
-			// The responses have the page's origin, so they must never run as code.
-			resp.Header.Set("Content-Security-Policy", "sandbox; default-src 'none'")
-			resp.Header.Set("X-Content-Type-Options", "nosniff")
-			resp.Header.Del("Set-Cookie")
+			forward.Confine(resp.Header)
 			return nil
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
-			refuse(w, http.StatusBadGateway, "ServiceUnreachable", "Cannot reach the service at "+s.Service.Host+": "+err.Error()+". Check --url and --service-cert.")
+			forward.Refuse(w, http.StatusBadGateway, "ServiceUnreachable", "Cannot reach the service at "+s.Service.Host+": "+err.Error()+". Check --url and --service-cert.")
 		},
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		origin := r.Header.Get("Origin")
 		switch {
-		case r.Host != at.String() && r.Host != fmt.Sprintf("localhost:%d", at.Port), origin != "" && origin != "http://"+r.Host:
-			refuse(w, http.StatusForbidden, synod.CodeAuthorizationFailed, "The request is from another site. Open the address that synod app page printed.")
+		case !forward.Addressed(r, at), origin != "" && origin != "http://"+r.Host:
+			forward.Refuse(w, http.StatusForbidden, synod.CodeAuthorizationFailed, "The request is from another site. Open the address that synod app page printed.")
 		case r.URL.Path == pagePath && r.Method == http.MethodGet:
 			for name, value := range s.Header {
 				w.Header().Set(name, value)
@@ -102,14 +94,7 @@ func (s *Server) handler(at *net.TCPAddr, trust *tls.Config) http.Handler {
 		case strings.HasPrefix(r.URL.Path, pagePath), strings.HasPrefix(r.URL.Path, "/node/"):
 			proxy.ServeHTTP(w, r)
 		default:
-			refuse(w, http.StatusNotFound, synod.CodeResourceNotFound, "Only /app and /node are forwarded to the service.")
+			forward.Refuse(w, http.StatusNotFound, synod.CodeResourceNotFound, "Only /app and /node are forwarded to the service.")
 		}
 	})
-}
-
-// refuse responds in the service's format, which pages can show.
-func refuse(w http.ResponseWriter, status int, code, message string) {
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(map[string]any{"error": map[string]string{"code": code, "message": message}}) //nolint:errchkjson // fails only if the browser has left
 }

@@ -1,0 +1,169 @@
+package proxycmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"synod/client"
+	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
+	"synod/internal/net/forward"
+)
+
+const (
+	// headerTimeout limits the time in which a caller sends the headers of a request.
+	headerTimeout = 10 * time.Second
+	// endTimeout is how long interrupted requests have to tell their callers so.
+	endTimeout = 2 * time.Second
+)
+
+const long = `Checks the service's identity and evidence, and then serves plain HTTP on a
+loopback address until Ctrl-C. It gives each request an idempotency key, repeats
+it through failures, and waits for commit. It verifies the receipt, and that the
+service continues the history in the state file.
+
+The response to a write has the transaction ID in x-ms-ccf-transaction-id, the
+receipt in x-synod-cose-receipt (base64), and x-synod-claims-digest. If a check
+fails, the response is an error in JSON, and x-synod-stage names the check. If
+the outcome is unknown, repeat the request with that response's headers
+idempotency-key and x-synod-retry.
+
+For a feed, send "Accept: text/event-stream". If it breaks off, ask again with
+Last-Event-ID. With --cose, "x-synod-cose-header: LABEL=TEXT" adds a protected
+header.
+
+Every program on this machine can use your credentials through the proxy. Web
+pages cannot.`
+
+type flags struct {
+	urls                                              []string
+	listen, policy, serviceCert, as, tokenFile, state string
+	cose                                              bool
+	timeout                                           time.Duration
+}
+
+// New makes the command synod proxy.
+func New(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "proxy [--policy FILE] [--service-cert FILE]",
+		Short: "Verify a service for any HTTP client on this machine",
+		Long:  long,
+		Example: `  synod proxy --url https://127.0.0.1:8000 --policy policy.json --as keys/user0
+  synod proxy --service-cert service_cert.pem --listen 127.0.0.1:8100`,
+		Args: command.Args(cobra.NoArgs),
+	}
+	p, f, set := command.NewPrinter(env, c), &flags{}, c.Flags()
+	set.StringArrayVar(&f.urls, "url", []string{cmp.Or(env.Getenv("SYNOD_URL"), command.DefaultURL)}, "address of a node; may be repeated (SYNOD_URL)")
+	set.StringVar(&f.serviceCert, "service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, PEM (SYNOD_SERVICE_CERT)")
+	set.StringVar(&f.policy, "policy", "", "file that says what the service may run; with it, the proxy follows recoveries")
+	set.StringVar(&f.listen, "listen", "127.0.0.1:8100", "loopback address to listen on")
+	set.StringVar(&f.as, "as", "", "use the client certificate NAME_cert.pem with NAME_privk.pem")
+	set.BoolVar(&f.cose, "cose", false, "also sign request bodies with the key of --as")
+	set.StringVar(&f.tokenFile, "token-file", "", "file with a bearer token, read for each request")
+	set.StringVar(&f.state, "state", "", "file with the service's identity and newest root (default: in synod/proxy, below XDG_STATE_HOME or ~/.local/state)")
+	set.DurationVar(&f.timeout, "timeout", client.DefaultCallTimeout, "time limit of a request, with all its retries")
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		switch {
+		case f.policy == "" && f.serviceCert == "":
+			return command.Usagef(cmd, "nothing says which service to trust: pass --policy, --service-cert or both")
+		case f.cose && f.as == "":
+			return command.Usagef(cmd, "--cose needs a key: pass --as")
+		case f.timeout <= 0:
+			return command.Usagef(cmd, "--timeout is %s, want more than 0", f.timeout)
+		}
+		err := f.run(cmd.Context(), env, p)
+		if errors.Is(err, forward.ErrNotLoopback) {
+			return command.Usagef(cmd, "--listen: %w", err)
+		}
+		return err
+	}
+	return c
+}
+
+func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) error {
+	listener, err := forward.Listen(ctx, f.listen)
+	if err != nil {
+		return err
+	}
+	defer listener.Close()
+	opts, err := f.trust(env)
+	if err != nil {
+		return err
+	}
+	credentials, err := f.credentials()
+	if err != nil {
+		return err
+	}
+	h := &handler{env: env, at: listener.Addr(), state: f.state}
+	opts = append(opts, client.WithNodes(f.urls[1:]...), client.WithCallTimeout(f.timeout))
+	if h.service, err = client.Connect(ctx, f.urls[0], append(opts, credentials...)...); err != nil {
+		return h.notStarted(err)
+	}
+	defer h.service.Close()
+	address, fingerprint, hardware := "http://"+h.at.String(), h.service.Fingerprint(), h.service.State().Hardware
+	if !hardware {
+		command.Warn(env, "no hardware proves which code this service runs")
+	}
+	started := map[string]any{"url": address, "fingerprint": fingerprint, "hardware": hardware, "state": f.state}
+	if err := p.Line(started, "%s\nfingerprint %s\nstate %s", address, fingerprint, f.state); err != nil {
+		return err
+	}
+	return serve(ctx, listener, h)
+}
+
+func (f *flags) credentials() ([]client.Option, error) {
+	opts, err := pemfile.ReadClientCertificate(f.as)
+	if err != nil {
+		return nil, err
+	}
+	if f.cose {
+		signer, err := pemfile.ReadSigner(f.as)
+		if err != nil {
+			return nil, err
+		}
+		opts = append(opts, client.WithSigner(signer))
+	}
+	if f.tokenFile == "" {
+		return opts, nil
+	}
+	_, err = f.token()
+	return append(opts, client.WithTokenFunc(func(context.Context) (string, error) { return f.token() })), err
+}
+
+func (f *flags) token() (string, error) {
+	text, err := textfile.Read(f.tokenFile)
+	if err != nil {
+		return "", fmt.Errorf("--token-file: %w", err)
+	}
+	return strings.TrimSpace(string(text)), nil
+}
+
+// serve serves until ctx ends, which also ends all requests.
+func serve(ctx context.Context, listener net.Listener, h http.Handler) error {
+	web := &http.Server{
+		Handler: h, ReadHeaderTimeout: headerTimeout, ErrorLog: log.New(io.Discard, "", 0),
+		BaseContext: func(net.Listener) context.Context { return ctx },
+	}
+	defer context.AfterFunc(ctx, func() { _ = listener.Close() })() // Serve returns
+	err := web.Serve(listener)
+	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
+	defer cancel()
+	if web.Shutdown(ending) != nil {
+		_ = web.Close() // the process ends
+	}
+	if ctx.Err() == nil {
+		return fmt.Errorf("serve: %w", err)
+	}
+	return nil
+}

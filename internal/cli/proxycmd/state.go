@@ -1,0 +1,54 @@
+package proxycmd
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"synod/client"
+	"synod/internal/base/hint"
+	"synod/internal/base/sha256hex"
+	"synod/internal/cli/anchors"
+	"synod/internal/cli/command"
+	"synod/internal/verify/evidence"
+)
+
+// trust returns the options that say whom to trust, and sets f.state.
+//
+// The default state file is named after the key that the user has named, so it outlasts recoveries and
+// new addresses. No node has a say in the name, or it could ask for a fresh start.
+func (f *flags) trust(env *command.Env) ([]client.Option, error) {
+	var opts []client.Option
+	name := "url-" + sha256hex.Sum([]byte(strings.ToLower(strings.TrimRight(f.urls[0], "/"))))
+	if f.policy != "" {
+		text, err := command.ReadInput(env, f.policy)
+		if err != nil {
+			return nil, fmt.Errorf("read policy: %w", err)
+		}
+		policy, err := evidence.ParsePolicy(text)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", command.InputName(f.policy), err)
+		}
+		if len(policy.Service) > 0 {
+			name = policy.Service[0].Value
+		}
+		opts = append(opts, client.WithPolicy(text))
+	}
+	if f.serviceCert != "" {
+		var err error
+		if name, err = anchors.ServiceKeyIn(f.serviceCert); err != nil {
+			return nil, fmt.Errorf("read service certificate: %w", err)
+		}
+		opts = append(opts, client.WithServiceCertificateFile(f.serviceCert))
+	}
+	if f.state == "" {
+		dir := anchors.StateDir(env.Getenv)
+		if dir == "" {
+			return nil, hint.Add(errors.New("there is no home directory for the state"), "pass --state, or set XDG_STATE_HOME")
+		}
+		f.state = filepath.Join(dir, "proxy", name+".json")
+	}
+	return append(opts, client.WithStateFile(f.state)), os.MkdirAll(filepath.Dir(f.state), 0o700)
+}
