@@ -17,6 +17,7 @@ import (
 	"synod/internal/cli/managedcmd"
 	"synod/internal/cli/migratecmd"
 	"synod/internal/cli/monitorcmd"
+	"synod/internal/cli/proxycmd"
 	"synod/internal/cli/recoverycmd"
 	"synod/internal/cli/versioncmd"
 )
@@ -80,7 +81,7 @@ func newRoot(env *command.Env) *cobra.Command {
 		attestcmd.NewAttest(env), identity, ledgercmd.NewLedger(env), ledgercmd.NewReceipt(env),
 		managedcmd.NewNetwork(env), managedcmd.NewOperation(env), managedcmd.NewBackup(env),
 		managedcmd.NewUpgrade(env), managedcmd.NewLogs(env), managedcmd.NewPortal(env),
-		imagecmd.New(env), migratecmd.New(env), monitorcmd.New(env), versioncmd.New(env),
+		imagecmd.New(env), migratecmd.New(env), monitorcmd.New(env), proxycmd.New(env), versioncmd.New(env),
 	)
 	root.AddCommand(newLinuxCommands(env)...)
 	summarize(root.Commands())

@@ -26,6 +26,15 @@ const anchorTimeout = 2 * time.Second
 // File returns the file with the anchor of the service that has a key, or "" if the user
 // has no directory for it. Each key has its own file, so no service replaces another's anchor.
 func File(getenv func(string) string, key string) string {
+	dir := StateDir(getenv)
+	if dir == "" {
+		return ""
+	}
+	return filepath.Join(dir, "anchors", key+".json")
+}
+
+// StateDir returns the directory in which commands remember services, or "" if the user has none.
+func StateDir(getenv func(string) string) string {
 	state := cmp.Or(getenv("XDG_STATE_HOME"), getenv("LOCALAPPDATA"))
 	if state == "" {
 		home := getenv("HOME")
@@ -34,7 +43,7 @@ func File(getenv func(string) string, key string) string {
 		}
 		state = filepath.Join(home, ".local", "state")
 	}
-	return filepath.Join(state, "synod", "anchors", key+".json")
+	return filepath.Join(state, "synod")
 }
 
 // ServiceKeyIn returns the name of the key in a file with a service's certificate.

@@ -111,11 +111,11 @@ func (h *handler) call(w http.ResponseWriter, r *http.Request, request client.Re
 	}
 	copyHeader(w, res.Header)
 	if receipt := res.Receipt; receipt != nil {
-		name := headerCOSEReceipt
-		if receipt.JSON {
-			name = headerJSONReceipt
+		if receipt.JSON { // of a write from before a recovery; net/http turns its line ends into spaces
+			w.Header().Set(headerJSONReceipt, string(receipt.Bytes))
+		} else {
+			w.Header().Set(headerCOSEReceipt, base64.StdEncoding.EncodeToString(receipt.Bytes))
 		}
-		w.Header().Set(name, base64.StdEncoding.EncodeToString(receipt.Bytes))
 		w.Header().Set(headerClaims, hex.EncodeToString(receipt.ClaimsDigest[:]))
 	}
 	w.WriteHeader(res.Status)

@@ -113,7 +113,11 @@ func (f *flags) run(ctx context.Context, env *command.Env, p *command.Printer) e
 	defer h.service.Close()
 	address, fingerprint, hardware := "http://"+h.at.String(), h.service.Fingerprint(), h.service.State().Hardware
 	if !hardware {
-		command.Warn(env, "no hardware proves which code this service runs")
+		warning := "no hardware proves which code this service runs"
+		if f.policy != "" {
+			warning += ". If the policy accepts virtual nodes, an impostor can claim a recovery: --service-cert alone follows none"
+		}
+		command.Warn(env, "%s", warning)
 	}
 	started := map[string]any{"url": address, "fingerprint": fingerprint, "hardware": hardware, "state": f.state}
 	if err := p.Line(started, "%s\nfingerprint %s\nstate %s", address, fingerprint, f.state); err != nil {
