@@ -3,7 +3,6 @@ package attestcmd
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,24 +12,21 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/identity"
+	"synod/internal/verify/audit"
 	"synod/internal/verify/evidence"
 )
 
 // NewIdentity makes the command synod identity.
 func NewIdentity(env *command.Env) *cobra.Command {
 	return command.NewGroup("identity", "The identity of a service: its certificate",
-		newIdentityGet(env), newIdentityVerify(env))
+		newIdentityGet(env), newIdentityVerify(env), newIdentityAudit(env))
 }
 
-// keyFingerprint is the SHA-256 of a certificate's key in hex: it outlives the
-// certificate's renewal, and is what the portal pins.
-func keyFingerprint(certPEM []byte) (string, error) {
-	cert, err := identity.ParseCertPEM(certPEM)
-	if err != nil {
-		return "", err
-	}
-	return sha256hex.Sum(cert.RawSubjectPublicKeyInfo), nil
-}
+// jsonFingerprint explains a field that has kept its meaning of 0.1.0.
+const jsonFingerprint = `In JSON, the fingerprint is "key_fingerprint". The older field "fingerprint" is
+the SHA-256 of the certificate.`
+
+const fingerprintUsage = "fingerprint that the service must have, in hex; its certificate's SHA-256 works too"
 
 func newIdentityGet(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
@@ -39,8 +35,10 @@ func newIdentityGet(env *command.Env) *cobra.Command {
 		Long: `Fetches the service's certificate from a node and checks that it signed the
 node's own certificate. This does not prove which service it is: an impostor can
 respond at the address. Compare the fingerprint with one from another source,
-such as a member, or pass it with --fingerprint. The fingerprint of the key,
-which the portal shows, stays the same when the certificate is renewed.`,
+such as a member, or pass it with --fingerprint. It is the SHA-256 of the
+service's public key, and stays the same when the certificate is renewed.
+
+` + jsonFingerprint,
 		Example: "  synod identity get --url https://127.0.0.1:8000 --out service_cert.pem",
 		Args:    command.Args(cobra.NoArgs),
 	}
@@ -49,25 +47,22 @@ which the portal shows, stays the same when the certificate is renewed.`,
 	address := f.String("url", cmp.Or(env.Getenv("SYNOD_URL"), command.DefaultURL), "address of a node (SYNOD_URL)")
 	timeout := f.Duration("timeout", 30*time.Second, "time limit")
 	out := f.String("out", "", "where to write the certificate (default standard output)")
-	want := f.String("fingerprint", "", "SHA-256 that the certificate, or its key, must have, in hex")
+	want := f.String("fingerprint", "", fingerprintUsage)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		id, err := client.FetchIdentity(cmd.Context(), cmp.Or(*address, command.DefaultURL), *timeout)
 		if err != nil {
 			return err
 		}
-		sum, err := pemfile.Fingerprint(id.ServiceCertificate)
+		cert, err := identity.ParseCertPEM(id.ServiceCertificate)
 		if err != nil {
 			return err
 		}
-		key, err := keyFingerprint(id.ServiceCertificate)
-		if err != nil {
-			return err
-		}
-		if named := strings.ToLower(strings.ReplaceAll(*want, ":", "")); named != "" && named != sum && named != key {
-			return command.Unverified(fmt.Errorf("wrong service at %s: its fingerprint is %s (key: %s), want %s", *address, sum, key, *want))
+		fingerprint := sha256hex.Sum(cert.RawSubjectPublicKeyInfo)
+		if *want != "" && !audit.Names(*want, cert) {
+			return command.Unverified(fmt.Errorf("wrong service at %s: its fingerprint is %s, want %s", *address, fingerprint, *want))
 		}
 		if *out == "" && !p.WantsJSON() {
-			fmt.Fprintf(env.Stderr, "fingerprint %s\nkey fingerprint %s\n", sum, key)
+			fmt.Fprintf(env.Stderr, "fingerprint %s\n", fingerprint)
 			_, err := p.Out.Write(id.ServiceCertificate)
 			return err
 		}
@@ -77,18 +72,19 @@ which the portal shows, stays the same when the certificate is renewed.`,
 			}
 		}
 		return p.Line(map[string]any{
-			"fingerprint": sum, "key_fingerprint": key, "file": *out, "certificate": string(id.ServiceCertificate),
+			"fingerprint": sha256hex.Sum(cert.Raw), "key_fingerprint": fingerprint, "file": *out, "certificate": string(id.ServiceCertificate),
 			"service_status": id.ServiceStatus, "recovery_count": id.RecoveryCount,
-		}, "wrote %s: fingerprint %s (%s)\nkey fingerprint %s", *out, sum, id.ServiceStatus, key)
+		}, "wrote %s: fingerprint %s (%s)", *out, fingerprint, id.ServiceStatus)
 	}
 	return c
 }
 
 // identityReport is the result of identity verify.
 type identityReport struct {
-	Fingerprint   string `json:"fingerprint"`
-	ServiceStatus string `json:"service_status"`
-	RecoveryCount int    `json:"recovery_count"`
+	Fingerprint       string `json:"key_fingerprint"`
+	CertificateDigest string `json:"fingerprint"`
+	ServiceStatus     string `json:"service_status"`
+	RecoveryCount     int    `json:"recovery_count"`
 	*evidence.Result
 }
 
@@ -114,7 +110,9 @@ a virtual node, an earlier release, or code that the policy lacks has had them.
 --allow-virtual accepts that too.
 
 Each step is "ok", "failed", "not compared" (nothing to compare with) or
-"unproven" (no hardware proves it). Exit code 3: verification failed.`,
+"unproven" (no hardware proves it). Exit code 3: verification failed.
+
+` + jsonFingerprint,
 		Example: `  synod attest policy https://127.0.0.1:8000 --out policy.json
   synod identity verify https://127.0.0.1:8000 --policy policy.json
   synod identity verify --service-cert service_cert.pem`,
@@ -146,6 +144,9 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 		}
 		rep := &identityReport{ServiceStatus: network.ServiceStatus, RecoveryCount: network.RecoveryCount, Result: evidence.Service(responses, trusted, o)}
 		if rep.Fingerprint, err = pemfile.Fingerprint([]byte(network.ServiceCertificate)); err != nil {
+			return err
+		}
+		if rep.CertificateDigest, err = pemfile.CertificateDigest([]byte(network.ServiceCertificate)); err != nil {
 			return err
 		}
 		return rep.print(p)

@@ -32,7 +32,7 @@ func newUserAdd(env *command.Env) *cobra.Command {
 			if err != nil {
 				return client.Action{}, "", err
 			}
-			id, err := pemfile.Fingerprint([]byte(cert))
+			id, err := pemfile.CertificateDigest([]byte(cert))
 			if err != nil {
 				return client.Action{}, "", err
 			}

@@ -19,11 +19,12 @@ import (
 
 // pastIdentity is one line of a network's identity history.
 type pastIdentity struct {
-	Fingerprint string    `json:"fingerprint"` // SHA-256 of the certificate, hex
-	Present     bool      `json:"present"`
-	From        time.Time `json:"from,omitzero"`
-	Until       time.Time `json:"until,omitzero"`
-	Certificate string    `json:"certificate"` // PEM
+	Fingerprint       string    `json:"key_fingerprint"`
+	CertificateDigest string    `json:"fingerprint"` // as in 0.1.0
+	Present           bool      `json:"present"`
+	From              time.Time `json:"from,omitzero"`
+	Until             time.Time `json:"until,omitzero"`
+	Certificate       string    `json:"certificate"` // PEM
 }
 
 // NewIdentityHistory makes the command synod identity history.
@@ -38,7 +39,8 @@ age. --previous writes the previous certificate, which members need to open a
 recovered service (synod recovery open --previous-identity).
 
 The identity service could return the certificates of another network: compare
-the fingerprints with a trusted source.`,
+the fingerprints with a trusted source. In JSON, they are "key_fingerprint". The
+older field "fingerprint" is the SHA-256 of the certificate.`,
 		Example: "  synod identity history bank --out identities.pem",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
@@ -59,7 +61,11 @@ the fingerprints with a trusted source.`,
 			if err != nil {
 				return err
 			}
-			all = append(all, pastIdentity{Fingerprint: sum, From: id.From, Until: id.Until, Certificate: id.Certificate})
+			digest, err := pemfile.CertificateDigest([]byte(id.Certificate))
+			if err != nil {
+				return err
+			}
+			all = append(all, pastIdentity{Fingerprint: sum, CertificateDigest: digest, From: id.From, Until: id.Until, Certificate: id.Certificate})
 			rows = append(rows, []string{sum, momentOf(id.From), momentOf(id.Until)})
 			pems.WriteString(strings.TrimSpace(id.Certificate) + "\n")
 		}

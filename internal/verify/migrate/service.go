@@ -61,7 +61,7 @@ func (p *Plan) identity(service tables.ServiceInfo, trusted string) {
 	}
 	// Members must name the certificate as the ledger has it, which can be a renewed one.
 	p.texts[previousFile] = []byte(service.Cert)
-	p.add(Members, "identity", "compare %s with your own copy of the service's certificate. It is from the ledger, and its SHA-256 fingerprint is %x", previousFile, sha256.Sum256(cert.Raw))
+	p.add(Members, "identity", "compare %s with your own copy of the service's certificate. It is from the ledger, and its fingerprint, the SHA-256 of its public key, is %x", previousFile, sha256.Sum256(cert.RawSubjectPublicKeyInfo))
 	p.add(Changes, "identity", "the service gets a new key, so clients need its new certificate")
 	p.add(Works, "receipts", "those that CCF has issued stay valid with the certificate of their time")
 }

@@ -206,7 +206,7 @@ func anchor(o receipt.Options, endorsements int) string {
 			key = fmt.Sprintf("%x", sha256.Sum256(cert.RawSubjectPublicKeyInfo))
 		}
 	}
-	s := "service key " + key
+	s := "fingerprint " + key
 	if endorsements > 0 {
 		s += fmt.Sprintf(", over %d recoveries", endorsements)
 	}

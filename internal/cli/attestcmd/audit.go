@@ -1,0 +1,190 @@
+package attestcmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
+	"synod/internal/verify/audit"
+)
+
+func newIdentityAudit(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "audit [URL] [--fingerprint HEX] [--policy FILE] [--receipt FILE]",
+		Short: "Show a service's identities, its code, and who voted for it",
+		Long: `Needs only the address of a node, and no account. Shows the identities that the
+service has had, the evidence of its nodes, its join policy, constitution and
+application, and the proposals and votes that introduced them. It uses what the
+node serves to everyone, and says what is missing or only the service's word.
+
+The node reads its whole ledger for this: a long one needs a higher --timeout.
+Without --policy, virtual nodes are accepted. Exit code 3: a check failed.`,
+		Example: `  synod identity audit https://127.0.0.1:8000
+  synod identity audit https://127.0.0.1:8000 --receipt receipt.json --record audit.json`,
+		Args: command.Args(cobra.MaximumNArgs(1)),
+	}
+	p, n, f := command.NewPrinter(env, c), command.NewConn(env, c), c.Flags()
+	fingerprint := f.String("fingerprint", "", fingerprintUsage)
+	policy := f.String("policy", "", "file with the values that you accept; see synod attest policy")
+	receipt := f.String("receipt", "", "receipt to verify, JSON or COSE, also from before a recovery")
+	record := f.String("record", "", "write the node's responses to this file, for the verifier page")
+	c.RunE = func(cmd *cobra.Command, a []string) (err error) {
+		o := audit.Options{Fingerprint: *fingerprint, Live: true, AllowExpired: n.AllowExpired}
+		o.Evidence.Roots = env.Roots
+		if o.Evidence.Policy, err = command.ReadPolicy(env, *policy); err != nil {
+			return err
+		}
+		if o.Fingerprint == "" && n.ServiceCert != "" {
+			if o.Fingerprint, err = pemfile.Read(n.ServiceCert, pemfile.Fingerprint); err != nil {
+				return err
+			}
+		}
+		if *receipt != "" {
+			if o.Receipt, err = command.ReadInput(env, *receipt); err != nil {
+				return fmt.Errorf("read receipt: %w", err)
+			}
+			o.Receipt = append([]byte{}, o.Receipt...) // an empty file is a bad receipt, not none
+		}
+		if len(a) > 0 {
+			n.URL = a[0]
+		}
+		rec, err := collect(cmd.Context(), n, *record)
+		if err != nil {
+			return err
+		}
+		rep, err := audit.Check(rec, o)
+		if err != nil {
+			return err
+		}
+		if p.WantsJSON() {
+			err = p.JSON(rep)
+		} else {
+			printAudit(p, rep)
+		}
+		if err == nil && !rep.Accepted {
+			err = command.Unverified(errors.New(strings.Join(rep.Problems, "\n")))
+		}
+		return err
+	}
+	return c
+}
+
+// collect asks the node of n, and writes the record to a file if one is named.
+func collect(ctx context.Context, n *command.Conn, file string) (*audit.Record, error) {
+	ctx, cancel := command.WithTimeout(ctx, n.Timeout)
+	defer cancel()
+	node, err := newPinnedNode(cmp.Or(n.URL, command.DefaultURL))
+	if err != nil {
+		return nil, err
+	}
+	defer node.http.CloseIdleConnections()
+	rec, err := audit.Collect(ctx, node, node.base)
+	if err != nil || file == "" {
+		return rec, err
+	}
+	text, err := json.Marshal(rec)
+	if err != nil {
+		return nil, fmt.Errorf("record the responses: %w", err)
+	}
+	return rec, command.WriteFile(file, text)
+}
+
+// Open sends a GET request. See audit.Node.
+func (n *pinnedNode) Open(ctx context.Context, path string) (int, io.ReadCloser, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.base+path, http.NoBody)
+	if err != nil {
+		return 0, nil, err
+	}
+	resp, err := n.http.Do(req)
+	if err != nil {
+		return 0, nil, err
+	}
+	return resp.StatusCode, resp.Body, nil
+}
+
+// Certificate returns the pinned certificate. See audit.Node.
+func (n *pinnedNode) Certificate() []byte {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.peer.Raw
+}
+
+func printAudit(p *command.Printer, r *audit.Report) {
+	w := p.Out
+	compared := "not compared"
+	if r.Compared {
+		compared = "as expected"
+	}
+	fmt.Fprintf(w, "service at %s (%s)\nfingerprint %s (%s)\n\nIdentities, oldest first\n", r.Address, r.Status, r.Fingerprint, compared)
+	for _, id := range r.Identities {
+		fmt.Fprintf(w, "%s  %s\n", id.Fingerprint, describeIdentity(id))
+	}
+	fmt.Fprintln(w, "\nEvidence")
+	printSteps(p, r.Evidence)
+	fmt.Fprintln(w, "\nCode")
+	for _, c := range r.Code {
+		fmt.Fprintf(w, "%-12s  %s\n", c.Kind, c.Value)
+		if c.Detail != "" {
+			fmt.Fprintf(w, "%-12s  %s\n", "", c.Detail)
+		}
+		fmt.Fprintf(w, "%-12s  %s\n", "", c.Origin)
+	}
+	for _, proposal := range r.Proposals {
+		printProposal(w, proposal)
+	}
+	if r.ReceiptBy != "" {
+		what := "transaction " + r.Receipt.TransactionID.String()
+		if r.Receipt.TransactionID.IsZero() {
+			what = "a root of the ledger"
+		}
+		fmt.Fprintf(w, "\nReceipt\nverified: %s, by identity %s\n", what, r.ReceiptBy)
+	}
+	fmt.Fprintln(w)
+	for _, note := range r.Notes {
+		fmt.Fprintf(w, "note: %s\n", note)
+	}
+}
+
+func describeIdentity(id audit.Identity) string {
+	switch {
+	case id.Present && id.First.IsZero():
+		return "present"
+	case id.Present:
+		return fmt.Sprintf("present, since %s", id.First)
+	case id.Endorsed:
+		return fmt.Sprintf("%s to %s, endorsement verified", id.First, id.Last)
+	}
+	return "not endorsed: only the service's word"
+}
+
+func printProposal(w io.Writer, p audit.Proposal) {
+	who := func(m audit.Member) string {
+		if m.Name == "" {
+			return command.ShortID(m.ID)
+		}
+		return fmt.Sprintf("%s %q", command.ShortID(m.ID), m.Name)
+	}
+	fmt.Fprintf(w, "\nProposal %s\n%-12s  %s\n%-12s  %s\n", p.ID, "actions", strings.Join(p.Actions, ", "), "proposed by", who(p.Proposer))
+	if len(p.Votes) == 0 {
+		fmt.Fprintln(w, "the constitution accepted it without votes")
+	}
+	for _, v := range p.Votes {
+		side, proof := "against", "the service's word"
+		if v.For {
+			side = "for"
+		}
+		if v.Signed {
+			proof = "ballot's signature verified"
+		}
+		fmt.Fprintf(w, "%-12s  %s (%s)\n", side, who(v.Member), proof)
+	}
+}
