@@ -294,8 +294,11 @@ type NetworkStatus struct {
 	// Release is the release that all nodes run.
 	// +optional
 	Release string `json:"release,omitempty"`
-	// ServiceFingerprint is the SHA-256 of the service's certificate, in hex. The ConfigMap
-	// NETWORK-service has the certificate.
+	// Fingerprint is the SHA-256 of the service's public key, in hex: the value that people compare.
+	// +optional
+	Fingerprint string `json:"fingerprint,omitempty"`
+	// ServiceFingerprint is the SHA-256 of the service's certificate, in hex, which a renewal changes.
+	// Compare fingerprint instead. The ConfigMap NETWORK-service has the certificate.
 	// +optional
 	ServiceFingerprint string `json:"serviceFingerprint,omitempty"`
 	// CertificatesNotAfter is when the first certificate that clients see expires.

@@ -1496,6 +1496,10 @@ spec:
               endpoint:
                 description: Endpoint is the host:port for clients.
                 type: string
+              fingerprint:
+                description: 'Fingerprint is the SHA-256 of the service''s public
+                  key, in hex: the value that people compare.'
+                type: string
               incidents:
                 description: Incidents are the last periods in which nodes were lost,
                   newest first.
@@ -1594,8 +1598,8 @@ spec:
                 type: string
               serviceFingerprint:
                 description: |-
-                  ServiceFingerprint is the SHA-256 of the service's certificate, in hex. The ConfigMap
-                  NETWORK-service has the certificate.
+                  ServiceFingerprint is the SHA-256 of the service's certificate, in hex, which a renewal changes.
+                  Compare fingerprint instead. The ConfigMap NETWORK-service has the certificate.
                 type: string
               state:
                 description: 'State summarizes the network: Creating, Updating, Active,

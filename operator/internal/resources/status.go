@@ -240,7 +240,7 @@ func describe(o *v1alpha1.Network, s model.Status, now time.Time) {
 	to.Endpoint = strings.TrimPrefix(s.AppURI, "https://")
 	to.Nodes, to.Ready, to.Primary = nil, 0, ""
 	to.ReadyReaders, to.ReadersEndpoint = 0, strings.TrimPrefix(s.ReadersURI, "https://")
-	to.ServiceFingerprint, to.CertificatesNotAfter = "", nil
+	to.Fingerprint, to.ServiceFingerprint, to.CertificatesNotAfter = "", "", nil
 	first := func(at time.Time) {
 		if !at.IsZero() && (to.CertificatesNotAfter == nil || at.Before(to.CertificatesNotAfter.Time)) {
 			to.CertificatesNotAfter = ptr.To(metav1.NewTime(at))
@@ -249,6 +249,7 @@ func describe(o *v1alpha1.Network, s model.Status, now time.Time) {
 	if block, _ := pem.Decode([]byte(s.ServiceCertificate)); block != nil {
 		to.ServiceFingerprint = sha256hex.Sum(block.Bytes)
 		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
+			to.Fingerprint = sha256hex.Sum(cert.RawSubjectPublicKeyInfo)
 			first(cert.NotAfter)
 		}
 	}
