@@ -1,10 +1,11 @@
 // Evidence is verified in the browser, by keyboard: that of a node in the trust panel, and
-// recorded evidence of real CPUs, with and without a server.
+// recorded evidence of real CPUs, with and without a server. Then an outsider audits the network.
 //
 // usage: node evidence.mjs SIGN-IN-ADDRESS SYNOD DIR; SYNOD is the binary; the network bank is
 // there; DIR is for files
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
+import { X509Certificate } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { check, launch, look, open } from './browser.mjs'
@@ -99,6 +100,32 @@ try {
   await alone.page.goto(`file://${join(dir, 'verify.html')}`)
   await alone.page.getByRole('button', { name: 'Evidence of a node' }).click()
   await judge(alone, () => alone.page.getByRole('button', { name: 'Verify', exact: true }).click())
+  await check(alone, 'verify.html')
+
+  // An outsider audits the network: by its address, and offline from a record.
+  const outsider = await open(browser, origin)
+  const audit = async ({ page }, title) => {
+    await page.getByRole('button', { name: 'Audit', exact: true }).click()
+    await page.getByRole('heading', { name: title }).waitFor()
+  }
+  await outsider.page.goto(`${origin}/portal/verify/service`)
+  await outsider.page.getByLabel('Address').fill(network.status.appUri)
+  await outsider.page.getByLabel('Fingerprint (optional)').fill('00'.repeat(32))
+  await audit(outsider, 'A check failed')
+  await outsider.page.getByLabel('Fingerprint (optional)').fill(new X509Certificate(network.status.serviceCertificate).fingerprint256)
+  await audit(outsider, 'No check failed')
+  await outsider.page.getByText('as expected').waitFor()
+  await outsider.page.getByText(/set_js_app/).waitFor()
+  await look(outsider, 'audit')
+
+  const [record, receipt] = [join(dir, 'audit.json'), join(dir, 'receipt.json')]
+  execFileSync(binary, ['identity', 'audit', network.status.appUri, '--record', record])
+  writeFileSync(join(dir, 'service.pem'), network.status.serviceCertificate)
+  execFileSync(binary, ['receipt', 'get', '2.3', '--url', network.status.appUri, '--service-cert', join(dir, 'service.pem'), '--out', receipt])
+  await alone.page.getByRole('button', { name: 'A service' }).click()
+  await alone.page.getByLabel('Record of any service').setInputFiles(record)
+  await alone.page.getByLabel('Receipt, also from before a recovery').setInputFiles(receipt)
+  await audit(alone, 'Receipt verified')
   await check(alone, 'verify.html')
   assert.deepEqual(s.faults(), [])
 } catch (e) {

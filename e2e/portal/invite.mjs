@@ -44,15 +44,15 @@ export async function follow(who, link) {
   await who.entry('Proposals').waitFor()
 }
 
-// propose has the founder compare the fingerprint that somebody reads out, and propose them as a member.
+// propose has the founder compare the check code that somebody reads out, and propose them as a member.
 export async function propose(founder, who) {
   const { button, dialog } = founder
-  const heard = await who.front().locator('.fingerprint').filter({ hasText: /\w{4}/ }).innerText()
+  const heard = await who.front().locator('.check-code').filter({ hasText: /\w{4}/ }).innerText()
   if (who.name === 'Contoso') await who.kept('invite-waiting')
   await button('Propose to add', founder.row(who.name)).click()
   await dialog.getByText(heard, { exact: true }).waitFor()
   if (who.name === 'Contoso') await founder.seen('invite-compare')
-  await dialog.getByLabel('The fingerprint is the same').check()
+  await dialog.getByLabel('The check code is the same').check()
   await button('Continue', dialog).click()
   await founder.sign()
 }

@@ -1,5 +1,6 @@
 // Steps of consortium.mjs: nodes die, and people bring the service back.
 import assert from 'node:assert/strict'
+import { X509Certificate } from 'node:crypto'
 import { refused } from './access.mjs'
 
 const status = who => who.page.evaluate(async () => {
@@ -58,7 +59,9 @@ export async function loseTwo(operator, [first, second]) {
   await operator.kept('new-identity')
   const fingerprint = await operator.page.locator('dd.hash').last().textContent()
   await first.go('Recovery')
-  for (const who of [operator, first, second]) await pin(who, fingerprint)
+  for (const who of [operator, first]) await pin(who, fingerprint)
+  // What 0.2.0 printed is the digest of the certificate.
+  await pin(second, new X509Certificate((await status(operator)).serviceCertificate).fingerprint256)
   await refused(operator, 'Propose to open the service', 'member')
   await first.button('Propose to open the service').click()
   await first.sign()

@@ -27,7 +27,7 @@ const screens = [
   { name: 'preferences', path: 'settings' },
   { name: 'wizard', path: 'networks/new', still: true },
   { name: 'proposals-new', path: 'networks/bank/proposals/new', still: true },
-  ...['verify', 'verify/ledger', 'verify/evidence', 'keys', 'invite', 'docs', 'docs/operate/backup'].map(path => ({ name: path.replaceAll('/', '-'), path, still: true })),
+  ...['verify', 'verify/ledger', 'verify/evidence', 'verify/service', 'keys', 'invite', 'docs', 'docs/operate/backup'].map(path => ({ name: path.replaceAll('/', '-'), path, still: true })),
   ...scenes.map(scene => ({ ...scene, still: true })),
 ].filter(s => !wanted.length || wanted.includes(s.name))
 

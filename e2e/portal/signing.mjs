@@ -229,14 +229,14 @@ async function time() {
   await honest()
 }
 
-// invited returns the fingerprints that the guest and alice see, while the server changes its record for both.
+// invited returns the check codes that the guest and alice see, while the server changes its record for both.
 async function invited(guest, change) {
   await honest()
   await guest.unrouteAll({ behavior: 'ignoreErrors' })
   for (const on of [page, guest]) await lie(on, /\/invitations\?/, t => JSON.stringify({ value: JSON.parse(t).value.map(i => ({ ...i, ...change })) }))
   await Promise.all([guest.reload(), go('members')])
   await button('Propose to add').click()
-  return Promise.all([guest, dialog].map(on => on.locator('.fingerprint').filter({ hasText: /\w{4}/ }).innerText()))
+  return Promise.all([guest, dialog].map(on => on.locator('.check-code').filter({ hasText: /\w{4}/ }).innerText()))
 }
 
 async function invitation() {
@@ -250,15 +250,15 @@ async function invitation() {
   await guest.goto(`${base}/invite${new URL(link).hash}`)
   await button('Import the key file', guest).click()
   await importKey(guest, 'guest')
-  await guest.locator('.fingerprint').waitFor()
+  await guest.locator('.check-code').waitFor()
   for (const change of [{ certificate: file('other_cert.pem'), memberId: 'ab'.repeat(32) }, { recovery: true }])
-    assert.notEqual(...(await invited(guest, change)), `the fingerprints hide a change of ${Object.keys(change)}`)
+    assert.notEqual(...(await invited(guest, change)), `the check codes hide a change of ${Object.keys(change)}`)
   // The server added a share. Whatever the guest reads out, alice has to want it.
   await dialog.getByLabel('I want Contoso to hold a recovery share').check()
   await button('Continue', dialog).click()
   await dialog.getByText('yes: the proposal has an encryption key').waitFor()
   assert.equal(...(await invited(guest, { certificate: file('guest_cert.pem') + file('other_cert.pem') })))
-  await dialog.getByLabel('The fingerprint is the same, and I want Contoso to hold no recovery share').check()
+  await dialog.getByLabel('The check code is the same, and I want Contoso to hold no recovery share').check()
   await button('Continue', dialog).click()
   await dialog.getByText('Recovery share', { exact: true }).waitFor()
   await check(alice, 'new member')

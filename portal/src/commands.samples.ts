@@ -69,7 +69,7 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   verifyIdentity: [[url]],
   verifyEvidence: [[]],
   writePolicy: [[url]],
-  fingerprint: [[url]],
+  auditService: [[]],
   showService: [[url]],
   verifyReceipt: [[]],
   verifyLedger: [[]],

@@ -126,11 +126,7 @@ export const getIdentity = (url?: string) => command(`synod identity get --url $
 export const verifyIdentity = (url?: string) => command(`synod identity verify ${service(url)} --policy policy.json`)
 export const verifyEvidence = () => command('synod attest verify report.json --policy policy.json')
 export const writePolicy = (url?: string) => command(`synod attest policy ${address(url)} --out policy.json`)
-export const fingerprint = (url?: string) =>
-  command(
-    getIdentity(url),
-    'openssl x509 -in service_cert.pem -pubkey -noout | openssl pkey -pubin -outform DER | sha256sum',
-  )
+export const auditService = () => command(`synod identity audit ${address(undefined)} --record audit.json`)
 export const showService = (url?: string) =>
   command(getIdentity(url), `curl --cacert service_cert.pem ${address(url)}/node/network`)
 export const verifyReceipt = () => command('synod receipt verify receipt.json --service-cert service_cert.pem')

@@ -65,9 +65,9 @@ test('the timeline does not verify a proposer by the signature of another text',
   expect(await checkStep(step, 'id', await digestOf('B'))).toMatchObject({ ok: false })
 })
 
-test('an argument cannot pose as the fingerprint of a new member', async () => {
-  const args = { Fingerprint: (await readKeys(alice.certificate)).fingerprint, cert: ` ${other.certificate}` }
-  const rows = (await itemsOf({ actions: [{ name: 'set_member', args }] })).filter(i => i.name === 'Fingerprint')
+test('an argument cannot pose as the check code of a new member', async () => {
+  const args = { 'Check code': (await readKeys(alice.certificate)).checkCode, cert: ` ${other.certificate}` }
+  const rows = (await itemsOf({ actions: [{ name: 'set_member', args }] })).filter(i => i.name === 'Check code')
   expect(rows.map(i => i.value)).toEqual([expect.stringMatching(/^none/)])
 })
 

@@ -4,12 +4,13 @@ import { createRoot } from 'react-dom/client'
 import { Redirect, Route, Router, Switch, useLocation } from 'wouter'
 import './styles.css'
 import './verify/served'
-import { Problem } from './api/http'
+import { Problem, get } from './api/http'
 import * as api from './api/portal'
 import { applyAppearance } from './app/appearance'
 import { stopListening, listen, queries } from './api/live'
 import { lazyPage } from './app/lazy'
 import { Shell } from './app/shell'
+import { base64, utf8 } from './crypto/bytes'
 import { SignIn } from './screens/access/sign_in'
 import { Loading, ProblemView, Title } from './ui/ui'
 
@@ -27,8 +28,9 @@ const DocsPage = lazyPage(() => import('./screens/docs'), 'DocsPage')
 const VerifyReceipt = lazyPage(() => import('./screens/verify/receipt'), 'VerifyReceipt')
 const VerifyLedger = lazyPage(() => import('./screens/verify/ledger_files'), 'VerifyLedger')
 const VerifyEvidence = lazyPage(() => import('./screens/verify/evidence'), 'VerifyEvidence')
+const VerifyService = lazyPage(() => import('./screens/verify/service'), 'VerifyService')
 
-const open = ['/verify', '/verify/ledger', '/verify/evidence', '/keys', '/settings'] // without a session
+const open = ['/verify', '/verify/ledger', '/verify/evidence', '/verify/service', '/keys', '/settings'] // without a session
 
 applyAppearance()
 
@@ -137,6 +139,9 @@ function App() {
           <Route path="/verify/evidence">
             <VerifyEvidence links={<VerifyLinks />} />
           </Route>
+          <Route path="/verify/service">
+            <VerifyService links={<VerifyLinks />} recordOf={recordOf} />
+          </Route>
           <Route path="/docs/*?">{p => <DocsPage page={decodeURIComponent(p['*'] ?? '')} />}</Route>
           <Route path="/keys">
             <Keys />
@@ -156,17 +161,21 @@ function App() {
   )
 }
 
+const recordOf = async (address: string) =>
+  base64(utf8(JSON.stringify(await get(`/portal/v1/audit-record?address=${encodeURIComponent(address)}`))))
+
 function VerifyLinks() {
   const [path] = useLocation()
-  const [one, other] = [
+  const [one, other, third] = [
     ['', 'a receipt'],
     ['/ledger', 'a ledger'],
     ['/evidence', 'evidence of a node'],
+    ['/service', 'a service'],
   ].filter(([at]) => path !== `/verify${at}`)
   return (
     <>
-      Verify <a href={`/portal/verify${one![0]}`}>{one![1]}</a> or{' '}
-      <a href={`/portal/verify${other![0]}`}>{other![1]}</a> instead. To verify offline, download{' '}
+      Verify <a href={`/portal/verify${one![0]}`}>{one![1]}</a>, <a href={`/portal/verify${other![0]}`}>{other![1]}</a>{' '}
+      or <a href={`/portal/verify${third![0]}`}>{third![1]}</a> instead. To verify offline, download{' '}
       <a href="/portal/verify.html" download>
         verify.html
       </a>

@@ -43,24 +43,24 @@ const shown = async (proposal: string) => {
   return [...read.actions.flatMap(a => a.items), ...read.rest].map(i => `${i.name}: ${i.value}`).join('\n')
 }
 
-test('the fingerprint covers both keys, and the proposal has those keys only', async () => {
+test('the check code covers both keys, and the proposal has those keys only', async () => {
   const own = await readKeys(alice.certificate, alice.encryptionKey)
   for (const [certificate, key] of [
     [other.certificate, alice.encryptionKey],
     [alice.certificate, other.encryptionKey],
     [alice.certificate, undefined],
   ])
-    expect((await readKeys(certificate!, key)).fingerprint).not.toBe(own.fingerprint)
+    expect((await readKeys(certificate!, key)).checkCode).not.toBe(own.checkCode)
   expect(await readKeys(alice.certificate + other.certificate, alice.encryptionKey! + other.encryptionKey)).toEqual(own)
-  expect(await shown(textOf(addMember(own, 'a')))).toContain(`Fingerprint: ${own.fingerprint}\nRecovery share: yes`)
+  expect(await shown(textOf(addMember(own, 'a')))).toContain(`Check code: ${own.checkCode}\nRecovery share: yes`)
   expect(await shown(textOf(addMember(await readKeys(alice.certificate), 'a')))).toContain('Recovery share: no')
 })
 
-test('a certificate with anything beside it is shown as text, without a fingerprint', async () => {
+test('a certificate with anything beside it is shown as text, without a check code', async () => {
   const cert = ` ${alice.certificate}${other.certificate}`
   const got = await shown(textOf({ name: 'set_member', args: { cert } }))
   expect(got).toContain(cert)
-  expect(got.match(/Fingerprint: \w+/g)).toEqual(['Fingerprint: none'])
+  expect(got.match(/Check code: \w+/g)).toEqual(['Check code: none'])
 })
 
 test('every value of a proposal is shown whole, as it is written', async () => {

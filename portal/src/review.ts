@@ -20,10 +20,10 @@ export interface MemberKeys {
   memberId: string
   certificate: string
   encryptionKey?: string
-  fingerprint: string // what two people compare before they trust the keys
+  checkCode: string // what two people compare before they trust the keys
 }
 
-// readKeys returns a member's keys with their fingerprint. Sign these keys, not the given texts: there,
+// readKeys returns a member's keys with their check code. Sign these keys, not the given texts: there,
 // a node could find other keys.
 export async function readKeys(certificate: string, encryptionKey?: string): Promise<MemberKeys> {
   const { der } = parseCertificate(decodeOne(certificate, 'CERTIFICATE'))
@@ -34,7 +34,7 @@ export async function readKeys(certificate: string, encryptionKey?: string): Pro
     memberId,
     certificate: encodePEM('CERTIFICATE', der),
     encryptionKey: key,
-    fingerprint: digest.slice(0, 32).replace(/(....)(?!$)/g, '$1 '),
+    checkCode: digest.slice(0, 32).replace(/(....)(?!$)/g, '$1 '),
   }
 }
 
@@ -106,7 +106,7 @@ async function itemsOfAction({ name, args, ...rest }: Action, known: Known): Pro
   if (key && fields(args).recovery_role === 'Owner')
     share.value = 'the whole key: this member alone can decrypt all data'
   return [
-    { name: 'Fingerprint', value: keys?.fingerprint ?? 'none: the keys are damaged or have other text beside them' },
+    { name: 'Check code', value: keys?.checkCode ?? 'none: the keys are damaged or have other text beside them' },
     share,
     ...items,
   ]

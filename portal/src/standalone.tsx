@@ -1,10 +1,11 @@
-// verify.html: the verifier's three pages in one file that works offline.
+// verify.html: the verifier's pages in one file that works offline.
 import { StrictMode, useState } from 'react'
 import { createRoot } from 'react-dom/client'
 import './styles.css'
 import { VerifyReceipt } from './screens/verify/receipt'
 import { VerifyLedger } from './screens/verify/ledger_files'
 import { VerifyEvidence } from './screens/verify/evidence'
+import { VerifyService } from './screens/verify/service'
 import { Button } from './ui/ui'
 import { unbase64 } from './crypto/bytes'
 import { setSource } from './verify/verifier'
@@ -19,22 +20,25 @@ setSource({
   },
 })
 
+const pages = {
+  'A receipt': <VerifyReceipt />,
+  'A ledger': <VerifyLedger />,
+  'Evidence of a node': <VerifyEvidence />,
+  'A service': <VerifyService />,
+}
+
 function Page() {
-  const [what, set] = useState<'receipt' | 'ledger' | 'evidence'>('receipt')
+  const [what, set] = useState<keyof typeof pages>('A receipt')
   return (
     <main className="page">
       <div className="row" role="group" aria-label="Type of input">
-        <Button kind={what === 'receipt' ? 'primary' : undefined} onPress={() => set('receipt')}>
-          A receipt
-        </Button>
-        <Button kind={what === 'ledger' ? 'primary' : undefined} onPress={() => set('ledger')}>
-          A ledger
-        </Button>
-        <Button kind={what === 'evidence' ? 'primary' : undefined} onPress={() => set('evidence')}>
-          Evidence of a node
-        </Button>
+        {(Object.keys(pages) as (keyof typeof pages)[]).map(name => (
+          <Button key={name} kind={what === name ? 'primary' : undefined} onPress={() => set(name)}>
+            {name}
+          </Button>
+        ))}
       </div>
-      {what === 'receipt' ? <VerifyReceipt /> : what === 'ledger' ? <VerifyLedger /> : <VerifyEvidence />}
+      {pages[what]}
       <p className="small muted">
         This file works offline. Compare its SHA-256 with the value published with the release.
       </p>

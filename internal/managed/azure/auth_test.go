@@ -294,7 +294,7 @@ func TestServesTLSWithRenewalAndClientCertificates(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, err := credentials.OpenAuthority(dir, s.clock.now)
-	if err != nil || again.Fingerprint() != authority.Fingerprint() {
+	if err != nil || again.Digest() != authority.Digest() {
 		t.Fatal("another authority at the second start", err)
 	}
 	if info, err := os.Stat(filepath.Join(dir, "ca.key")); err != nil || info.Mode().Perm() != 0o600 {

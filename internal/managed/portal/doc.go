@@ -25,6 +25,6 @@
 // Goroutines: one per open event stream, the request's own; a LocalServer starts one that serves.
 //
 // Reading order: portal.go, route.go, body.go, session.go, ticket.go, static.go, views.go, node.go, events.go,
-// ledger.go, files.go, logs.go, tables.go, requests.go;
+// ledger.go, files.go, logs.go, tables.go, requests.go, outsider.go;
 // local.go, local_server.go and binding.go for a server elsewhere.
 package portal

@@ -73,6 +73,8 @@ type Config struct {
 	// Backups lists the backups of a network, newest first; nil: only the last backup
 	// is known.
 	Backups func(ctx context.Context, n model.Network) ([]model.BackupRecord, error)
+	// PublicAudits lets people without a session get what the address of a network serves to everyone.
+	PublicAudits bool
 	// Version is the release that pages show.
 	Version string
 	// Now is the clock; nil: time.Now.
@@ -89,6 +91,7 @@ type Portal struct {
 
 	ledgers  ledgerFiles
 	tunnels  tunnels
+	records  records
 	previews chan struct{} // has one value for each preview that is being calculated
 
 	mu      sync.Mutex
@@ -111,6 +114,7 @@ func New(c Config) (*Portal, error) {
 		return nil, err
 	}
 	p := &Portal{c: c, seal: seal, files: files(), mux: http.NewServeMux(), codes: map[[32]byte]time.Time{}, spent: map[string]time.Time{}, conns: map[string]*conn{}, streams: map[string]int{}, previews: make(chan struct{}, previewsMax)}
+	p.records.kept = map[string]record{}
 	p.addRoutes()
 	return p, nil
 }

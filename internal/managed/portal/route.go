@@ -63,14 +63,15 @@ func (h handler) withQuery(names ...string) handler {
 // openRoutes need no session.
 func (p *Portal) openRoutes() map[string]handler {
 	return map[string]handler{
-		"GET /portal/v1/session":     returns(p.session),
-		"POST /portal/v1/session":    returns(p.signIn).reads(credentials{}),
-		"DELETE /portal/v1/session":  noContent(p.signOut),
-		"POST /portal/v1/codes":      returns(p.makeCode),
-		"GET " + challengePath:       returns(p.challenge),
-		"POST /portal/v1/invitation": returns(p.invitation).reads(invitationSecret{}),
-		"GET /portal/v1/ways":        returns(p.ways),
-		"POST /portal/v1/attempts":   returns(p.attempt),
+		"GET /portal/v1/session":      returns(p.session),
+		"POST /portal/v1/session":     returns(p.signIn).reads(credentials{}),
+		"DELETE /portal/v1/session":   noContent(p.signOut),
+		"POST /portal/v1/codes":       returns(p.makeCode),
+		"GET " + challengePath:        returns(p.challenge),
+		"POST /portal/v1/invitation":  returns(p.invitation).reads(invitationSecret{}),
+		"GET /portal/v1/ways":         returns(p.ways),
+		"POST /portal/v1/attempts":    returns(p.attempt),
+		"GET /portal/v1/audit-record": streams("application/json", p.auditRecord).withQuery("address"),
 	}
 }
 

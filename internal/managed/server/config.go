@@ -23,6 +23,8 @@ type Config struct {
 	Portal     *bool  `json:"portal"`
 	LogLevel   string `json:"logLevel"` // debug, info, warn or error
 
+	// PublicAudits lets the portal show the public part of every network to people without a session.
+	PublicAudits bool `json:"publicAudits"`
 	// StaticToken lets the holder of the token in the data directory do everything.
 	StaticToken *bool `json:"staticToken"`
 	TLS         struct {

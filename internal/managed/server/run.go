@@ -288,7 +288,7 @@ func (s *Server) openPortal(r *running, config *tls.Config) error {
 		return err
 	}
 	r.portal, err = portal.New(portal.Config{
-		Store: r.networks.portalStore(r.store), ARM: r.api, Token: r.token, Key: key, Version: s.Version, Logger: s.log,
+		Store: r.networks.portalStore(r.store), ARM: r.api, Token: r.token, Key: key, Version: s.Version, Logger: s.log, PublicAudits: s.Config.PublicAudits,
 		Certificate: func() *x509.Certificate { return credentials.Served(config) },
 		Ledger:      r.networks.Ledger, Logs: r.networks.LogFiles, Measurements: r.measurements, AskNode: r.networks.AskNode, Polling: r.networks.Polling, Tables: r.tables,
 		BackupStore: func(n model.Network) (backup.Store, error) {
@@ -310,7 +310,7 @@ func (s *Server) openPortal(r *running, config *tls.Config) error {
 func (s *Server) info(r *running) (*armclient.Info, error) {
 	info := &armclient.Info{URL: r.url, Data: s.Data, Subscription: model.DefaultSubscription}
 	if r.authority != nil {
-		info.CA, info.Fingerprint = s.path("ca.pem"), r.authority.Fingerprint()
+		info.CA, info.Fingerprint = s.path("ca.pem"), r.authority.Digest()
 	}
 	if r.token != "" {
 		info.TokenFile = s.path("token")

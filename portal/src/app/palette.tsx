@@ -64,6 +64,7 @@ export function Palette({
     to('Verify a receipt', 'no sign-in', '/verify'),
     to('Verify a ledger', 'local files', '/verify/ledger'),
     to('Verify evidence of a node', 'no sign-in', '/verify/evidence'),
+    to('Audit a service', 'no sign-in', '/verify/service'),
     to('Keys', 'in this browser', '/keys'),
     to('Settings', 'appearance', '/settings'),
   )

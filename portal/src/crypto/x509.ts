@@ -101,6 +101,9 @@ export const memberID = async (der: Uint8Array) => hex(await sha256(der))
 // keyFingerprint is what pins compare: it survives a renewed certificate.
 export const keyFingerprint = async (c: Certificate) => hex(await sha256(c.spki))
 
+// certificateDigest is what 0.1.0 and 0.2.0 printed as the fingerprint. It identifies a service just as well.
+export const certificateDigest = async (c: Certificate) => hex(await sha256(c.der))
+
 export async function publicKeyOf(c: Certificate): Promise<CryptoKey> {
   return crypto.subtle.importKey('spki', c.spki, { name: 'ECDSA', namedCurve: c.algorithm }, true, ['verify'])
 }

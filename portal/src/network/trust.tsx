@@ -3,15 +3,16 @@ import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import type { Network } from '../api/portal'
 import { queries } from '../api/live'
-import { fingerprint } from '../commands'
+import { getIdentity } from '../commands'
 import * as db from '../crypto/db'
 import { decodeOne, encodePEM } from '../crypto/pem'
-import { keyFingerprint, parsePEMCertificate } from '../crypto/x509'
+import { certificateDigest, keyFingerprint, parsePEMCertificate } from '../crypto/x509'
 import { Button, Cli, Field, Panel } from '../ui/ui'
 
 export interface Trust {
   pin?: db.Pin
   current?: string // SHA-256 of the key that the managed service reports
+  digests?: { current: string; pinned: string } // of the certificates, if the identity has changed
   state: 'unknown' | 'none' | 'pinned' | 'changed'
 }
 
@@ -51,7 +52,9 @@ export function useTrust(n: Network | undefined): Trust {
         if (pin.certificate !== cert) await db.putPin({ ...pin, certificate: cert }) // renewed: same key
         return { pin, current, state: 'pinned' }
       }
-      return { pin, current, state: 'changed' }
+      const digestOf = (pem: string) => certificateDigest(parsePEMCertificate(pem))
+      const digests = { current: await digestOf(cert), pinned: await digestOf(pin.certificate).catch(() => '') }
+      return { pin, current, digests, state: 'changed' }
     },
   })
   useEffect(() => db.onChange(() => void queries.invalidateQueries({ queryKey: ['pin', name] })), [name])
@@ -64,6 +67,7 @@ export function IdentityChanged({ n, trust }: { n: Network; trust: Trust }) {
   const [typed, setTyped] = useState('')
   const clean = typed.replace(/[\s:]/g, '').toLowerCase()
   const pinned = trust.pin!
+  const matches = clean === trust.current || clean === trust.digests?.current
   return (
     <Panel tone="red" title="The identity of the service has changed">
       <div role="alert" className="stack">
@@ -81,32 +85,31 @@ export function IdentityChanged({ n, trust }: { n: Network; trust: Trust }) {
         <p className="prose">
           Ask another member or the operator for the new fingerprint, by phone or in person. They can print it with:
         </p>
-        <Cli line={fingerprint(n.status.appUri)} />
+        <Cli line={getIdentity(n.status.appUri)} />
         <Field
           label="Fingerprint of the new identity, 64 hex digits"
           value={typed}
           onChange={setTyped}
-          error={
-            clean.length === 64 && clean !== trust.current
-              ? 'This fingerprint differs from the reported one.'
-              : undefined
-          }
+          error={clean.length === 64 && !matches ? 'This fingerprint differs from the reported one.' : undefined}
         />
         <div className="row">
           <Button
             danger
-            disabled={clean !== trust.current}
+            disabled={!matches}
             onPress={() =>
               void db.putPin({
                 network: n.name,
-                key: clean,
+                key: trust.current!,
                 certificate: n.status.serviceCertificate!,
                 how: 'by you',
                 at: Date.now(),
                 code: pinned.code,
                 anchor: pinned.anchor,
                 earlierAnchors: pinned.earlierAnchors,
-                before: [...(pinned.before ?? []), { key: pinned.key, until: Date.now() }],
+                before: [
+                  ...(pinned.before ?? []),
+                  { key: pinned.key, certificateDigest: trust.digests?.pinned, until: Date.now() },
+                ],
               })
             }
           >

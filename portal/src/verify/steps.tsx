@@ -47,4 +47,4 @@ export function Verdict({ v }: { v: EvidenceVerdict }) {
   )
 }
 
-const sentence = (s: string) => `${s.charAt(0).toUpperCase()}${s.slice(1)}.`
+export const sentence = (s: string) => `${s.charAt(0).toUpperCase()}${s.slice(1)}.`

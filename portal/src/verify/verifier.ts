@@ -6,7 +6,7 @@ export type WorkerRequest =
   | { id: number; kind: 'receipt'; body: Uint8Array; options: string }
   | { id: number; kind: 'ledger'; files: { name: string; blob: Blob }[]; options: string }
   | { id: number; kind: 'entry'; seqno: number }
-  | { id: number; kind: 'evidence' | 'service'; input: string }
+  | { id: number; kind: 'evidence' | 'service' | 'audit'; input: string }
   | { id: number; kind: 'share' | 'ownShare'; share: Uint8Array; options: string }
 
 export interface WorkerResponse {
@@ -73,6 +73,29 @@ export interface NodeResponses {
   endpoints?: unknown
   modules?: Record<string, string>
   native: boolean
+}
+
+// AuditReport is audit.Report of the Go code.
+export interface AuditReport {
+  accepted: boolean
+  problems: string[]
+  address: string
+  time: string
+  fingerprint: string
+  compared: boolean
+  service_status: string
+  identities: { fingerprint: string; present: boolean; endorsed: boolean; first?: string; last?: string }[]
+  evidence: EvidenceVerdict
+  code: { kind: string; value: string; detail?: string; origin: string }[]
+  proposals: {
+    id: string
+    actions: string[]
+    proposer: { id: string; name?: string }
+    votes: { id: string; name?: string; for: boolean; signed: boolean }[]
+  }[]
+  receipt?: ReceiptVerdict
+  receipt_by?: string
+  notes: string[]
 }
 
 export interface Row {
@@ -233,7 +256,12 @@ export class Verifier {
     return this.judge('service', input)
   }
 
-  private async judge<T>(kind: 'evidence' | 'service', input: unknown): Promise<T> {
+  // The files are in base64.
+  audit(input: { record: string; fingerprint: string; receipt?: string; policy?: string }): Promise<AuditReport> {
+    return this.judge('audit', input)
+  }
+
+  private async judge<T>(kind: 'evidence' | 'service' | 'audit', input: unknown): Promise<T> {
     await this.ready
     const out = JSON.parse(await this.ask({ id: 0, kind, input: JSON.stringify(input) })) as T & {
       error?: string

@@ -9,6 +9,7 @@ interface Verifier {
   entry(dir: string, seqno: number): Promise<string>
   evidence(input: string): string
   service(input: string): string
+  audit(input: string): string
   share(share: Uint8Array, options: string): string
   ownShare(encrypted: Uint8Array, options: string): string
 }
@@ -37,7 +38,8 @@ addEventListener('message', async (e: MessageEvent<WorkerRequest>) => {
     }
     const v = await ready!
     if (q.kind === 'receipt') post({ id: q.id, done: v.receipt(q.body, q.options) })
-    if (q.kind === 'evidence' || q.kind === 'service') post({ id: q.id, done: v[q.kind](q.input) })
+    if (q.kind === 'evidence' || q.kind === 'service' || q.kind === 'audit')
+      post({ id: q.id, done: v[q.kind](q.input) })
     if (q.kind === 'share' || q.kind === 'ownShare') {
       const done = v[q.kind](q.share, q.options)
       q.share.fill(0)

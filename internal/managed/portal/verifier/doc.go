@@ -10,6 +10,7 @@
 //	entry(dir, seqno) → JSON of report.Entry, or {"error"}
 //	evidence(input JSON) → JSON of evidence.Results, or {"error", "hint"}
 //	service(input JSON) → JSON of evidence.Result, or {"error", "hint"}
+//	audit(input JSON) → JSON of audit.Report, or {"error", "hint"}
 //	ownShare(encrypted Uint8Array, options JSON) → {} or {"error"}
 //	share(share Uint8Array, options JSON) → JSON of sharekey.Proof and the encrypted share; with a policy
 //	    of founding.Checked and that share; or {"needsPolicy", "lost", "loss"}, or {"error"}

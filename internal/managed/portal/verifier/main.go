@@ -25,6 +25,7 @@ func main() {
 		"entry":    js.FuncOf(showEntry),
 		"evidence": js.FuncOf(verifyEvidence),
 		"service":  js.FuncOf(verifyService),
+		"audit":    js.FuncOf(auditService),
 		"share":    js.FuncOf(encryptShare),
 		"ownShare": js.FuncOf(checkShare),
 	})

@@ -172,9 +172,9 @@ func (a *Authority) template(subject pkix.Name, life time.Duration) *x509.Certif
 	return &x509.Certificate{SerialNumber: serial, Subject: subject, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(life)}
 }
 
-// Fingerprint returns the SHA-256 of the CA certificate, in hex. Users compare it before they trust
+// Digest returns the SHA-256 of the CA certificate, in hex. Users compare it before they trust
 // the certificate.
-func (a *Authority) Fingerprint() string {
+func (a *Authority) Digest() string {
 	return sha256hex.Sum(a.Certificate.Raw)
 }
 

@@ -140,7 +140,7 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
               </li>
               <li>
                 <Icon name="people" />
-                <div className="body">You read its fingerprint to the person who invited you.</div>
+                <div className="body">You read its check code to the person who invited you.</div>
               </li>
               <li>
                 <Icon name="proposals" />

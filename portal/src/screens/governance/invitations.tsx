@@ -61,15 +61,15 @@ function useProposed(n: api.Network, enabled: boolean): Record<string, string> {
   )
 }
 
-// Fingerprint is for comparing aloud.
-const Fingerprint = ({ of }: { of?: MemberKeys }) => <span className="fingerprint">{of?.fingerprint ?? '…'}</span>
+// CheckCode is for comparing aloud.
+const CheckCode = ({ of }: { of?: MemberKeys }) => <span className="check-code">{of?.checkCode ?? '…'}</span>
 
-// OwnFingerprint is that of keys in this browser, whatever the managed service says that it has received.
-function OwnFingerprint({ certificate, encryptionKey }: { certificate: string; encryptionKey?: string }) {
+// OwnCheckCode is that of keys in this browser, whatever the managed service says that it has received.
+function OwnCheckCode({ certificate, encryptionKey }: { certificate: string; encryptionKey?: string }) {
   const keys = useDerived(() => readKeys(certificate, encryptionKey), [certificate, encryptionKey])
   return (
     <>
-      <Fingerprint of={keys.value} />
+      <CheckCode of={keys.value} />
       <p className="small">{encryptionKey ? 'With' : 'Without'} an encryption key for a recovery share.</p>
     </>
   )
@@ -146,10 +146,10 @@ export function Invitations({
             </b>{' '}
             {proposalOf(i)
               ? 'When they have accepted, activate your membership on this page.'
-              : 'Read this fingerprint to the person who invited you, on the phone for example. They then propose to add you.'}
+              : 'Read this check code to the person who invited you, on the phone for example. They then propose to add you.'}
           </p>
           {!proposalOf(i) && (
-            <OwnFingerprint certificate={i.certificate} encryptionKey={i.recovery ? i.k.encryptionKey : undefined} />
+            <OwnCheckCode certificate={i.certificate} encryptionKey={i.recovery ? i.k.encryptionKey : undefined} />
           )}
         </Notice>
       ))}
@@ -250,7 +250,7 @@ export function Invitations({
 }
 
 // AddInvited proposes a member whose keys came through the managed service: somebody has to compare
-// their fingerprint first.
+// their check code first.
 function AddInvited({
   n,
   invitation: i,
@@ -286,16 +286,16 @@ function AddInvited({
   return (
     <Dialog title={`Is this the key of ${name}?`} open onClose={onClose}>
       <p className="prose">
-        Call {name}, and let them read the fingerprint that their page shows. If it differs, or if you chose otherwise
+        Call {name}, and let them read the check code that their page shows. If it differs, or if you chose otherwise
         about the recovery share, withdraw the invitation.
       </p>
-      <Fingerprint of={keys} />
+      <CheckCode of={keys} />
       {error !== undefined && <Notice tone="failed">The keys of {name} are damaged. Withdraw the invitation.</Notice>}
       {i.recovery && !i.encryptionKey && (
         <Notice tone="attention">{name} has sent no encryption key, and would hold no recovery share.</Notice>
       )}
       <Check value={compared} onChange={setCompared}>
-        The fingerprint is the same, and I want {name} to hold <b>{keys?.encryptionKey ? 'a' : 'no'} recovery share</b>
+        The check code is the same, and I want {name} to hold <b>{keys?.encryptionKey ? 'a' : 'no'} recovery share</b>
       </Check>
       <div className="row end">
         <Button onPress={onClose}>Cancel</Button>

@@ -25,7 +25,8 @@ export function CheckRecovery({
   const [accepted, setAccepted] = useState(0)
   const [error, setError] = useState<unknown>()
   const [busy, setBusy] = useState(false)
-  const key = previous.replace(/[\s:]/g, '').toLowerCase()
+  const typed = previous.replace(/[\s:]/g, '').toLowerCase()
+  const key = before.find(b => b.certificateDigest === typed)?.key ?? typed
   const { lost } = withheld
   const go = async () => {
     setError(undefined)

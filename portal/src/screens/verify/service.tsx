@@ -1,0 +1,202 @@
+import { useRef, useState } from 'react'
+import { auditService as cliLine } from '../../commands'
+import { Button, Cli, Drop, Facts, Field, Hash, Panel, Title, download } from '../../ui/ui'
+import { FileChanged, readBase64 } from '../../verify/chosen_file'
+import { Steps, Verdict, sentence } from '../../verify/steps'
+import { Verifier, type AuditReport } from '../../verify/verifier'
+
+// VerifyService audits a service. recordOf gets the record for an address, in base64: a browser cannot reach a node.
+export function VerifyService({
+  links,
+  recordOf,
+}: {
+  links?: React.ReactNode
+  recordOf?: (address: string) => Promise<string>
+}) {
+  const [address, setAddress] = useState('')
+  const [fingerprint, setFingerprint] = useState('')
+  const [files, setFiles] = useState<{ record?: File; receipt?: File; policy?: File }>({})
+  const [round, setRound] = useState(0) // of the inputs
+  const [report, setReport] = useState<AuditReport>()
+  const [problem, setProblem] = useState('')
+  const [busy, setBusy] = useState(false)
+  const verifier = useRef<Verifier>(undefined)
+  const result = useRef<HTMLDivElement>(null)
+
+  const audit = async () => {
+    setProblem('')
+    setReport(undefined)
+    setBusy(true)
+    try {
+      const record = address.trim() ? await recordOf?.(address) : files.record && (await readBase64(files.record))
+      if (!record) throw new Error(recordOf ? 'Enter an address, or choose a record.' : 'Choose a record.')
+      verifier.current ??= new Verifier()
+      setReport(
+        await verifier.current.audit({
+          record,
+          fingerprint: fingerprint.trim(),
+          receipt: files.receipt && (await readBase64(files.receipt)),
+          policy: files.policy && (await readBase64(files.policy)),
+        }),
+      )
+    } catch (e) {
+      setProblem(e instanceof Error ? e.message : String(e))
+      if (e instanceof FileChanged) {
+        setFiles({})
+        setRound(round + 1)
+      }
+    }
+    setBusy(false)
+    setTimeout(() => result.current?.focus(), 0)
+  }
+  const drop = (name: keyof typeof files, label: string) => (
+    <Drop
+      key={name + round}
+      label={label}
+      onFiles={([f]) => {
+        setFiles(old => ({ ...old, [name]: f }))
+        if (name === 'record') setAddress('')
+      }}
+    />
+  )
+
+  return (
+    <>
+      <Title>Audit a service</Title>
+      <p className="prose">
+        Shows the identities of a service, its code, and who voted for it. This page checks the signatures itself, and
+        needs no sign-in. {links}
+      </p>
+      <div className="cols">
+        <Panel title="Input">
+          {recordOf && (
+            <Field
+              label="Address"
+              value={address}
+              onChange={setAddress}
+              hint="https://HOST:PORT of a network of this managed service"
+            />
+          )}
+          {drop('record', 'Record of any service, from the command below')}
+          <Cli line={cliLine()} />
+          <Field
+            label="Fingerprint (optional)"
+            value={fingerprint}
+            onChange={setFingerprint}
+            hint="from a source that you trust"
+          />
+          {drop('receipt', 'Receipt, also from before a recovery (optional)')}
+          {drop('policy', 'Policy file (optional)')}
+          <div className="row">
+            <Button kind="primary" onPress={audit} disabled={busy}>
+              {busy ? 'Auditing…' : 'Audit'}
+            </Button>
+          </div>
+        </Panel>
+        <div ref={result} tabIndex={-1} aria-live="polite" className="stack">
+          {report ? (
+            <Report r={report} />
+          ) : (
+            <Panel tone={problem ? 'red' : undefined} title={problem ? 'Cannot audit the service' : 'Result'}>
+              <p>{problem || "The result says what is verified, and what is only the service's word."}</p>
+            </Panel>
+          )}
+        </div>
+      </div>
+    </>
+  )
+}
+
+type Member = AuditReport['proposals'][number]['proposer']
+const who = (m: Member) => m.id.slice(0, 12) + (m.name ? ` ${JSON.stringify(m.name)}` : '')
+
+function Report({ r }: { r: AuditReport }) {
+  return (
+    <>
+      <Panel
+        title={r.accepted ? 'No check failed' : 'A check failed'}
+        tone={!r.accepted ? 'red' : r.compared && r.evidence.hardware ? undefined : 'amber'}
+        actions={
+          <Button onPress={() => download('report.json', JSON.stringify(r, null, 2), 'application/json')}>
+            Download
+          </Button>
+        }
+      >
+        {r.problems.map(text => (
+          <p key={text} className="error">
+            {sentence(text)}
+          </p>
+        ))}
+        <Facts
+          rows={[
+            ['Service', `${r.address} (${r.service_status}), recorded ${r.time}`],
+            [
+              'Fingerprint',
+              <>
+                <Hash value={r.fingerprint} whole /> {r.compared ? 'as expected' : 'not compared'}
+              </>,
+            ],
+          ]}
+        />
+        {r.notes.map(text => (
+          <p key={text} className="small muted">
+            {sentence(text)}
+          </p>
+        ))}
+      </Panel>
+      {r.receipt && (
+        <Panel title={r.receipt.verified ? 'Receipt verified' : 'Receipt not verified'}>
+          {r.receipt_by && (
+            <p>
+              {r.receipt.transaction_id ? `Transaction ${r.receipt.transaction_id}` : 'A root of the ledger'}, by
+              identity <Hash value={r.receipt_by} />
+            </p>
+          )}
+          <Steps steps={r.receipt.steps} />
+        </Panel>
+      )}
+      <Panel title="Identities, oldest first">
+        <Facts
+          rows={r.identities.map(id => [
+            <Hash value={id.fingerprint} />,
+            id.present
+              ? `present${id.first ? `, since ${id.first}` : ''}`
+              : id.endorsed
+                ? `${id.first} to ${id.last}, endorsement verified`
+                : "not endorsed: only the service's word",
+          ])}
+        />
+      </Panel>
+      <Panel title="Code">
+        <Facts
+          rows={r.code.map(c => [
+            c.kind,
+            <>
+              <div className="hash">{c.value}</div>
+              <div className="hash muted">{c.detail}</div>
+              {c.origin}
+            </>,
+          ])}
+        />
+      </Panel>
+      {r.proposals.map(p => (
+        <Panel key={p.id} title={`Proposal ${p.id.slice(0, 12)}`}>
+          <Facts
+            rows={[
+              ['Actions', p.actions.join(', ')],
+              ['Proposed by', who(p.proposer)],
+              ...p.votes.map((v): [string, string] => [
+                v.for ? 'For' : 'Against',
+                `${who(v)} (${v.signed ? "ballot's signature verified" : "the service's word"})`,
+              ]),
+            ]}
+          />
+          {!p.votes.length && <p>The constitution accepted it without votes.</p>}
+        </Panel>
+      ))}
+      <Panel title="Evidence">
+        <Verdict v={r.evidence} />
+      </Panel>
+    </>
+  )
+}
