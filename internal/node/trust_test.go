@@ -1,128 +1,108 @@
 package node_test
 
 import (
-	"crypto/tls"
-	"slices"
+	"encoding/json"
+	"errors"
+	"net"
+	"net/netip"
 	"testing"
-	"time"
 
-	"synod/client"
+	"synod"
 	"synod/examples/logging/logapp"
-	"synod/internal/crypto/attest/simulated"
 	"synod/internal/crypto/identity"
-	"synod/internal/store/founding"
-	"synod/internal/verify/evidence"
-	"synod/internal/verify/trust"
+	"synod/internal/node"
+	"synod/internal/store/tables"
 )
 
-// clientVerdict returns what a client with a policy and a state makes of the service. A browser does not
-// know the node's certificate.
-func (s *service) clientVerdict(policy []byte, state *trust.State, browser bool) trust.Output {
-	s.t.Helper()
+// TestJoinWhileOpening asks a service that is not open yet to take nodes: outsiders wait
+// for members' votes, and learn nothing until then.
+func TestJoinWhileOpening(t *testing.T) {
+	t.Parallel()
+	s := setup{app: logapp.New(), interfaces: object{
+		"public": object{"bind_address": "127.0.0.1:0", "published_address": "0.0.0.0:0"},
+		"self":   object{"bind_address": "127.0.0.1:0", "endorsement": object{"authority": "Node"}},
+	}}.start(t)
 	s.governed()
-	in := trust.Input{Time: time.Now(), Nonce: "3132333435363738", Policy: policy, State: state, Roots: snpRoot(), Responses: map[string]trust.Response{}}
-	if !browser {
-		conn, err := (&tls.Dialer{Config: s.tls()}).DialContext(s.t.Context(), "tcp", s.nodes[0].Address("main"))
-		if err != nil {
-			s.t.Fatal(err)
+	first := s.nodes[0]
+	apply := func(itf string, a *applicant) (told struct {
+		Status  tables.NodeStatus `json:"node_status"`
+		Network *struct {
+			Identity struct {
+				Key string `json:"priv_key"`
+			}
+			Secrets json.RawMessage `json:"ledger_secrets"`
+		} `json:"network_info"`
+	},
+	) {
+		t.Helper()
+		got := s.applyOn(first, itf, a)
+		if err := json.Unmarshal([]byte(got.body), &told); err != nil || got.status != 200 {
+			t.Fatalf("got %d %s, %v, want 200", got.status, got.body, err)
 		}
-		in.NodeCertificate = identity.CertPEM(conn.(*tls.Conn).ConnectionState().PeerCertificates[0].Raw)
-		_ = conn.Close() // it was only for the certificate
+		return told
 	}
-	for range trust.RoundsMax {
-		out := trust.Check(in)
-		if out.Need == nil {
-			return out
+	listens := func(a *applicant, at string) *applicant {
+		set(a.body, at, "node_info_network", "node_to_node_interface", "published_address")
+		return a
+	}
+	kept := func(a *applicant) synod.NodeID { return identity.NodeIDOf(&a.key.PublicKey) }
+
+	outsider := listens(newApplicant(t), "127.0.0.1:2")
+	apply("public", outsider)
+	s.status(kept(outsider), tables.NodePending)
+	if told := apply("public", outsider); told.Status != tables.NodePending || told.Network != nil {
+		t.Errorf("an outsider is %s and told %v", told.Status, told.Network != nil)
+	}
+
+	// On the machine itself it is as with CCF.
+	neighbour := listens(newApplicant(t), "127.0.0.1:3")
+	apply("main", neighbour)
+	s.status(kept(neighbour), tables.NodeTrusted)
+	s.poll("the neighbour to be told the service's key", func() error {
+		if told := apply("main", neighbour); told.Network == nil || told.Network.Identity.Key == "" || len(told.Network.Secrets) < 4 {
+			return errors.New("not yet")
 		}
-		for _, path := range out.Need {
-			r := s.request(s.nodes[0], "GET", path, "")
-			in.Responses[path] = trust.Response{Status: r.status, Body: []byte(r.body)}
+		return nil
+	})
+
+	// Members can name a node before the service opens.
+	for i := range s.members {
+		if _, err := s.member(i).Activate(t.Context()); err != nil {
+			t.Fatal(err)
 		}
 	}
-	s.t.Fatalf("no verdict after %d rounds", trust.RoundsMax)
-	return trust.Output{}
+	s.pass(removeAction(kept(neighbour)), removeAction(kept(outsider)))
+	r := s.join(func(cfg object) { set(cfg, first.Address("public"), "command", "join", "target_rpc_address") })
+	s.status(s.nodeID(r), tables.NodePending)
+	s.pass(trustAction(s.nodeID(r)))
+	s.voting(2)
 }
 
-// firstClient returns the policy that synod attest policy writes, and the state of a client that has used it.
-func (s *service) firstClient() ([]byte, *trust.State) {
-	s.t.Helper()
-	p, err := evidence.Record(s.outsideResponses(s.nodes[0]), evidence.Options{Roots: snpRoot()})
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	policy, err := p.Encode()
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	s.wantTrusted(policy, nil)
-	return policy, &trust.State{Version: trust.StateVersion, ServiceCertificate: s.ServiceCertificate(), Hardware: true}
-}
-
-func (s *service) wantTrusted(policy []byte, state *trust.State, previous ...*service) {
-	s.t.Helper()
-	var want []string
-	for _, p := range previous {
-		want = append(want, s.foundedKey(p.ServiceCertificate()))
-	}
-	s.allCommitted()
-	for _, browser := range []bool{false, true} {
-		out := s.clientVerdict(policy, state, browser)
-		if got := out.Trusted; got == nil || !got.Hardware || got.Fingerprint != s.foundedKey(s.ServiceCertificate()) || !slices.Equal(got.Previous, want) {
-			s.t.Fatalf("in a browser %t: got %+v, %v, want trust by hardware, after the keys %v", browser, got, out.Error, want)
-		}
-	}
-}
-
-func TestClientFollowsRecoveriesOnceMembersOpenThem(t *testing.T) {
+// TestOnlyLoopbackRequestsCountAsLocal says of interfaces whether others can reach them.
+func TestOnlyLoopbackRequestsCountAsLocal(t *testing.T) {
 	t.Parallel()
-	first := newService(t)
-	first.app = logapp.New()
-	first.on(allowedGuest(t))
-	first.launch(first.startCommand(), first.directories())
-	first.open()
-	policy, state := first.firstClient()
-	first.snapshotAfter(first.nodes[0], func() { first.pass(client.Action{Name: "trigger_snapshot"}) })
-
-	second := first.recover(true) // the host needs nobody for this
-	if _, statement := second.founded(); statement.Previous.Snapshot == "" || !statement.Previous.SnapshotRecorded {
-		t.Errorf("got %+v, want a snapshot that the ledger records", statement.Previous)
-	}
-	if out := second.clientVerdict(policy, state, false); out.Error == nil || out.Error.Reason != trust.ReasonNotOpen {
-		t.Errorf("without members: got %+v, want %s", out, trust.ReasonNotOpen)
-	}
-	second.reopen()
-	second.wantTrusted(policy, state, first)
-
-	third := second.recover(false)
-	third.reopen()
-	third.wantTrusted(policy, state, first, second)
-}
-
-func TestClientFollowsRecoveryOnOtherPlatforms(t *testing.T) {
-	t.Parallel()
-	for name, vm := range map[string]confidentialVM{
-		"TDX":   tdxVM(t, func(*simulated.TD, *simulated.Collateral) {}),
-		"Azure": azureVM(t, 0, func(*simulated.Guest, *simulated.Boot) {}),
+	for _, x := range []struct {
+		bound, published, remote string
+		want                     bool
+	}{
+		{"127.0.0.1:8000", "", "127.0.0.1", true},
+		{"127.0.0.2:8000", "127.0.0.2:8000", "127.0.0.3", true}, // CCF's suites
+		{"127.0.0.1:8000", "localhost:8000", "127.0.0.1", true},
+		{"127.0.0.1:8000", "LocalHost.:8000", "127.0.0.1", true},
+		{"[::1]:8000", "[::1]:8000", "::1", true},
+		{"127.0.0.1:8000", "", "::ffff:127.0.0.1", true},
+		{"0.0.0.0:8000", "", "127.0.0.1", false},
+		{"0.0.0.0:8000", "127.0.0.1:8000", "127.0.0.1", false},
+		{"[::]:8000", "", "127.0.0.1", false},
+		{"10.0.0.1:8000", "", "10.0.0.1", false},
+		{"127.0.0.1:8000", "node0.example:443", "127.0.0.1", false}, // a proxy stands before it
+		{"127.0.0.1:8000", "10.0.0.1:8000", "127.0.0.1", false},
+		{"127.0.0.1:8000", "localhost.example:8000", "127.0.0.1", false},
+		{"127.0.0.1:8000", "", "10.0.0.2", false}, // route_localnet
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			first := newService(t)
-			first.app = logapp.New()
-			first.onVM(vm)
-			first.launch(first.startCommand(), first.directories())
-			first.open()
-			policy, state := first.firstClient()
-			second := first.recover(false)
-			second.reopen()
-			second.wantTrusted(policy, state, first)
-
-			// A client may return after Intel's collateral in the statement has expired.
-			answer, statement := second.founded()
-			p, err := evidence.ParsePolicy(policy)
-			succeeds(t, err)
-			later := evidence.Options{Policy: p, Roots: snpRoot(), Time: time.Now().AddDate(0, 2, 0), Stored: true}
-			_, err = evidence.Founding(answer.Current, founding.Expected{Service: statement.ServiceKey, Previous: []string{statement.Previous.ServiceKey}}, later)
-			succeeds(t, err)
-		})
+		bound := net.TCPAddrFromAddrPort(netip.MustParseAddrPort(x.bound))
+		if got := node.OnlyHere(bound, x.published, netip.MustParseAddr(x.remote)); got != x.want {
+			t.Errorf("bound to %s, published as %q, asked by %s: %v", x.bound, x.published, x.remote, got)
+		}
 	}
 }
