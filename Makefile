@@ -190,8 +190,9 @@ release: image-parts ## all files of a release into OUT (dist); KEY=FILE signs t
 release-test: needs setup build ## two releases in different directories have the same bytes; packages install, binaries and images run
 	$(GO) -C tools/release test -tags e2e -vet=off -count=1 -timeout 20m -p 1 ./...
 
-generate: ## the JavaScript engine, translated to Go (under a second if up to date)
+generate: ## the JavaScript engine, translated to Go, and the web's API for bundles (a second if up to date)
 	$(GO) run ./tools/js-engine
+	$(GO) run ./tools/web-api
 
 needs: ## tools that make check needs, from the distribution
 	tools/needs

@@ -67,7 +67,7 @@ func Build(dir string) (*Result, error) {
 		}
 		return nil, err
 	}
-	built, meta := b.run()
+	built, meta := run(b.options())
 	b.checkBuild(built, meta, endpoints, &found)
 	if err, failed := errors.AsType[*Error](found.err()); failed {
 		err.Inputs = sortedKeys(b.inputs.files)
@@ -101,6 +101,14 @@ func Build(dir string) (*Result, error) {
 	}
 	res.Bundle = &Bundle{Metadata: metadata, Modules: modules}
 	res.addLines()
+	needs, entries := findNeeds(b.options(), meta), map[string]bool{}
+	for _, file := range b.entries {
+		entries[name(file)] = true
+	}
+	res.Warnings = append(res.Warnings, needs.warnings...)
+	if res.Bundle.Modules, err = needs.addTo(res.Bundle.Modules, entries); err != nil {
+		return nil, err
+	}
 	return res, nil
 }
 
@@ -167,7 +175,8 @@ func sourceNames(name string) []string {
 // moduleName is the name that esbuild's output for a source file gets.
 func moduleName(file string) string { return strings.TrimSuffix(file, path.Ext(file)) + ".js" }
 
-func (b *builder) run() (api.BuildResult, metafile) {
+// options returns those of the application's build.
+func (b *builder) options() api.BuildOptions {
 	files := map[string]bool{}
 	var points []api.EntryPoint
 	for _, module := range sortedKeys(b.entries) {
@@ -181,27 +190,15 @@ func (b *builder) run() (api.BuildResult, metafile) {
 			OutputPath: strings.TrimSuffix(file, path.Ext(file)),
 		})
 	}
-	result := api.Build(api.BuildOptions{
-		AbsWorkingDir:       b.dir,
-		EntryPointsAdvanced: points,
-		Outdir:              "out",
-		Bundle:              true,
-		Splitting:           true,
-		Format:              api.FormatESModule,
-		Platform:            api.PlatformNeutral,
-		MainFields:          []string{"module", "main"},
-		Target:              api.ES2020,
-		Charset:             api.CharsetUTF8,
-		ChunkNames:          "shared/[name]-[hash]",
-		Sourcemap:           api.SourceMapExternal,
-		SourcesContent:      api.SourcesContentExclude,
-		TreeShaking:         api.TreeShakingTrue,
-		Metafile:            true,
-		LogLevel:            api.LogLevelSilent,
-		LogLimit:            50,
-		Plugins:             []api.Plugin{b.inputs.plugin(), browserScripts(b.dir, &b.inputs), {Name: "tables", Setup: b.resolveLikeTables}, asSaved},
-		Loader:              textLoaders,
-	})
+	o := forNodes(b.dir)
+	o.EntryPointsAdvanced, o.Outdir, o.ChunkNames = points, "out", "shared/[name]-[hash]"
+	o.Splitting = len(points) > 1 // else import() needs no module that each request would compile
+	o.Plugins = []api.Plugin{b.inputs.plugin(), browserScripts(b.dir, &b.inputs), {Name: "tables", Setup: b.resolveLikeTables}, asSaved}
+	return o
+}
+
+func run(options api.BuildOptions) (api.BuildResult, metafile) {
+	result := api.Build(options)
 	var meta metafile
 	if result.Metafile != "" {
 		// The text is esbuild's own; if it ever is not JSON, the checks below

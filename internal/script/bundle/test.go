@@ -29,29 +29,25 @@ func BuildTest(dir, file, harness string) (*Test, error) {
 		return nil, fmt.Errorf("find application: %w", err)
 	}
 	entry := fmt.Sprintf("export * from %q;\nimport %q;\n", testAPI, "./"+filepath.ToSlash(file))
-	built := api.Build(api.BuildOptions{
-		AbsWorkingDir:  dir,
-		Stdin:          &api.StdinOptions{Contents: entry, ResolveDir: dir, Sourcefile: "tests"},
-		Outfile:        "out/test.js",
-		Bundle:         true,
-		Format:         api.FormatESModule,
-		Platform:       api.PlatformNeutral,
-		MainFields:     []string{"module", "main"},
-		Target:         api.ES2020,
-		Charset:        api.CharsetUTF8,
-		Sourcemap:      api.SourceMapExternal,
-		SourcesContent: api.SourcesContentExclude,
-		Loader:         textLoaders,
-		LogLevel:       api.LogLevelSilent,
-		Plugins: []api.Plugin{{Name: "harness", Setup: func(b api.PluginBuild) {
-			b.OnResolve(api.OnResolveOptions{Filter: "^" + testAPI + "$"}, func(api.OnResolveArgs) (api.OnResolveResult, error) {
-				return api.OnResolveResult{Path: testAPI, Namespace: "harness"}, nil
-			})
-			b.OnLoad(api.OnLoadOptions{Filter: ".", Namespace: "harness"}, func(api.OnLoadArgs) (api.OnLoadResult, error) {
-				return api.OnLoadResult{Contents: &harness}, nil
-			})
-		}}, browserScripts(dir, &inputs{}), asSaved},
-	})
+	o := forNodes(dir)
+	o.Stdin, o.Outfile = &api.StdinOptions{Contents: entry, ResolveDir: dir, Sourcefile: "tests"}, "out/test.js"
+	o.Plugins = []api.Plugin{{Name: "harness", Setup: func(b api.PluginBuild) {
+		b.OnResolve(api.OnResolveOptions{Filter: "^" + testAPI + "$"}, func(api.OnResolveArgs) (api.OnResolveResult, error) {
+			return api.OnResolveResult{Path: testAPI, Namespace: "harness"}, nil
+		})
+		b.OnLoad(api.OnLoadOptions{Filter: ".", Namespace: "harness"}, func(api.OnLoadArgs) (api.OnLoadResult, error) {
+			return api.OnLoadResult{Contents: &harness}, nil
+		})
+	}}, browserScripts(dir, &inputs{}), asSaved}
+	built, meta := run(o)
+	if needs := findNeeds(o, meta); len(needs.features) > 0 { // a test is one module, so they go into it
+		web, err := needs.plugin()
+		if err != nil {
+			return nil, err
+		}
+		o.Stdin.Contents, o.Plugins = needs.imports("/")+entry, append([]api.Plugin{web}, o.Plugins...)
+		built, _ = run(o)
+	}
 	var found faults
 	for _, m := range built.Errors {
 		found.add(messageFault(m))

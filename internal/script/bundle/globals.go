@@ -1,0 +1,186 @@
+package bundle
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/evanw/esbuild/pkg/api"
+
+	"synod/internal/script/webapi"
+)
+
+const (
+	noTimers  = "a request has no timers"
+	noNetwork = "a node makes no requests for an application"
+	noDOM     = "a node is no browser"
+	noNodeJS  = "a node is not Node.js"
+)
+
+// lacking has the globals of browsers and of Node.js that nodes lack, each with the reason. Those that a
+// feature of webapi installs do not count.
+var lacking = map[string]string{
+	"setTimeout": noTimers, "setInterval": noTimers, "setImmediate": noTimers, "requestAnimationFrame": noTimers, "performance": noTimers,
+	"fetch": noNetwork, "XMLHttpRequest": noNetwork, "WebSocket": noNetwork, "EventSource": noNetwork,
+	"window": noDOM, "document": noDOM, "navigator": noDOM, "location": noDOM, "localStorage": noDOM, "indexedDB": noDOM, "DOMParser": noDOM,
+	"FileReader": noDOM, "Worker": noDOM, "MessageChannel": noDOM, "BroadcastChannel": noDOM, "caches": noDOM,
+	"process": noNodeJS, "__dirname": noNodeJS, "__filename": noNodeJS,
+	"Buffer":      "use Uint8Array, or install the package buffer and set globalThis.Buffer first",
+	"WebAssembly": "the engine runs only JavaScript", "WeakRef": "garbage collection must not show", "FinalizationRegistry": "garbage collection must not show",
+	"CompressionStream": "use a package such as fflate", "DecompressionStream": "use a package such as fflate",
+	"URLPattern": "use the package urlpattern-polyfill", "Temporal": "use the package temporal-polyfill",
+}
+
+// freeMark precedes a name that no scope declares, in the build that looks for such names.
+const freeMark = "__synod_free_"
+
+var (
+	globalUse = regexp.MustCompile(`(typeof )?(?:` + freeMark + `(?:(?:self|global|window)\??\.)?|\bglobalThis\??\.)(\w+)`)
+	fileStart = regexp.MustCompile(`(?m)^// (.+)$`) // esbuild names each file before its code
+)
+
+// needs is what a bundle wants of its surroundings.
+type needs struct {
+	features []webapi.Feature
+	warnings []string
+}
+
+// findNeeds builds again, with a mark on each global of interest. So it sees only code that the bundle
+// keeps, and no local variable of the same name.
+func findNeeds(options api.BuildOptions, meta metafile) needs {
+	provider := map[string]string{}
+	for _, f := range webapi.Features() {
+		for _, name := range f.Globals {
+			provider[name] = f.Name
+		}
+	}
+	options.Sourcemap, options.Define = api.SourceMapNone, maps.Clone(options.Define)
+	for _, name := range slices.Concat(sortedKeys(provider), sortedKeys(lacking)) {
+		options.Define[name] = freeMark + name
+	}
+	var all strings.Builder
+	for _, f := range api.Build(options).OutputFiles {
+		all.Write(f.Contents)
+	}
+	used, users := map[string]bool{}, map[string][]string{}
+	for file, code := range byFile(all.String(), meta) {
+		for name, unchecked := range globalsIn(code) {
+			if feature, ok := provider[name]; ok {
+				used[feature] = true
+			} else if unchecked && lacking[name] != "" && !slices.Contains(users[name], ownerOf(file)) {
+				users[name] = append(users[name], ownerOf(file))
+			}
+		}
+	}
+	var n needs
+	unmarked := strings.ReplaceAll(all.String(), freeMark, "")
+	for _, f := range webapi.Features() {
+		if used[f.Name] || f.Matches(unmarked) {
+			n.features = append(n.features, f)
+		}
+	}
+	for _, name := range sortedKeys(users) {
+		slices.Sort(users[name])
+		n.warnings = append(n.warnings, fmt.Sprintf("%s: uses the global %s, which a node lacks (%s). A call that reaches it fails",
+			strings.Join(users[name], ", "), name, lacking[name]))
+	}
+	return n
+}
+
+// byFile splits esbuild's output by source file.
+func byFile(output string, meta metafile) map[string]string {
+	code := map[string]string{}
+	file, from := "", 0
+	for _, at := range fileStart.FindAllStringSubmatchIndex(output, -1) {
+		if _, ok := meta.Inputs[output[at[2]:at[3]]]; ok {
+			code[file] += output[from:at[0]]
+			file, from = output[at[2]:at[3]], at[1]
+		}
+	}
+	code[file] += output[from:]
+	return code
+}
+
+// globalsIn returns the globals that marked code names. The value is true if the code would fail
+// without one: it never asks for it with typeof, or as a property of the global object.
+func globalsIn(code string) map[string]bool {
+	unchecked := map[string]bool{}
+	note := func(name string, checks bool) {
+		before, seen := unchecked[name]
+		unchecked[name] = !checks && (before || !seen)
+	}
+	for _, m := range globalUse.FindAllStringSubmatch(code, -1) {
+		holder, _, isProperty := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(m[0], m[1]), freeMark), ".")
+		if isProperty {
+			note(strings.TrimSuffix(holder, "?"), false)
+		}
+		note(m[2], m[1] != "" || isProperty)
+	}
+	return unchecked
+}
+
+// ownerOf returns the package that a file belongs to, or else the file.
+func ownerOf(file string) string {
+	i := strings.LastIndex(file, "node_modules/")
+	if i < 0 {
+		return file
+	}
+	parts := strings.Split(file[i+len("node_modules/"):], "/")
+	if strings.HasPrefix(parts[0], "@") && len(parts) > 1 {
+		return "package " + parts[0] + "/" + parts[1]
+	}
+	return "package " + parts[0]
+}
+
+// imports returns the statements that load the features, from a directory that has webapi.Dir at dir.
+func (n needs) imports(dir string) string {
+	var b strings.Builder
+	for _, f := range n.features {
+		fmt.Fprintf(&b, "import %q; ", dir+path.Join(webapi.Dir, f.Module()))
+	}
+	return b.String()
+}
+
+// addTo returns the modules with those of the features. Each entry imports them before all else. The
+// imports share its first line, so that lines keep their numbers.
+func (n needs) addTo(modules []Module, entries map[string]bool) ([]Module, error) {
+	added, err := webapi.Modules(n.features)
+	if err != nil || len(added) == 0 {
+		return modules, err
+	}
+	for i, m := range modules {
+		if strings.HasPrefix(m.Name, webapi.Dir+"/") {
+			return nil, &Error{Faults: []Fault{{File: "src/" + m.Name, Text: "the build needs the directory " + webapi.Dir + " for the web's API", Hint: "move the file"}}}
+		}
+		if !entries[m.Name] {
+			continue
+		}
+		if rest, ok := strings.CutPrefix(m.Source, "#!"); ok { // valid only at the very start
+			m.Source = "//" + rest
+		}
+		modules[i].Source = n.imports("./"+strings.Repeat("../", strings.Count(m.Name, "/"))) + m.Source
+	}
+	for _, name := range sortedKeys(added) {
+		modules = append(modules, Module{Name: path.Join(webapi.Dir, name), Source: added[name]})
+	}
+	return modules, nil
+}
+
+// plugin lets a build include the features' modules, under the names of imports("/").
+func (n needs) plugin() (api.Plugin, error) {
+	const namespace = "web"
+	sources, err := webapi.Modules(n.features)
+	return api.Plugin{Name: namespace, Setup: func(b api.PluginBuild) {
+		resolve := func(args api.OnResolveArgs) (api.OnResolveResult, error) {
+			return api.OnResolveResult{Path: path.Base(args.Path), Namespace: namespace}, nil
+		}
+		b.OnResolve(api.OnResolveOptions{Filter: "^/" + webapi.Dir + "/"}, resolve)
+		b.OnResolve(api.OnResolveOptions{Filter: ".", Namespace: namespace}, resolve)
+		b.OnLoad(api.OnLoadOptions{Filter: ".", Namespace: namespace}, func(args api.OnLoadArgs) (api.OnLoadResult, error) {
+			return api.OnLoadResult{Contents: new(sources[args.Path])}, nil
+		})
+	}}, err
+}

@@ -1,0 +1,3 @@
+import { install } from './lib/install'
+
+install({ self: globalThis, global: globalThis })
