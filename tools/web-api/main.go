@@ -98,6 +98,10 @@ func build() (map[string][]byte, error) {
 		AbsWorkingDir: dir, EntryPoints: []string{"src/*.ts"}, Outdir: "out", ChunkNames: "shared-[hash]",
 		Bundle: true, Splitting: true, Format: api.FormatESModule, Target: api.ES2020, Charset: api.CharsetUTF8,
 		Platform: api.PlatformNeutral, MainFields: []string{"module", "main"}, // files for browsers would use the API itself
+		// whatwg-url needs the tables of Asian encodings only for HTML documents.
+		Alias: map[string]string{"@exodus/bytes/encoding.js": "@exodus/bytes/encoding-lite.js"},
+		// core-js draws a number for its private names. A module that does so is evaluated again for each request.
+		Define:           map[string]string{"Math.random": "Number"},
 		MinifyWhitespace: true, MinifySyntax: true, LineLimit: 400, Metafile: true, LogLevel: api.LogLevelWarning,
 	})
 	var meta metafile

@@ -1,0 +1,2 @@
+import 'core-js/stable/atob'
+import 'core-js/stable/btoa'

@@ -1,0 +1,2 @@
+import './exception'
+import 'core-js/modules/web.structured-clone'

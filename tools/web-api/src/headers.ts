@@ -1,0 +1,4 @@
+import { Headers } from 'headers-polyfill'
+import { install } from './lib/install'
+
+install({ Headers })
