@@ -48,7 +48,8 @@ type call struct {
 	permit permission // what access gives for table
 	stored []byte     // the last large value that the script has read
 
-	finalHeaders int // calls of setFinalHeader
+	finalHeaders int  // calls of setFinalHeader
+	notJSON      bool // request.body.json() has thrown
 
 	loaded  bool          // the function that is called has been found
 	calling time.Duration // its own time limit, if the module's is another; else 0

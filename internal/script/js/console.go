@@ -1,6 +1,7 @@
 package js
 
 import (
+	"cmp"
 	"encoding/binary"
 	"log/slog"
 	"strconv"
@@ -39,7 +40,7 @@ func logAt(level slog.Level) func(*vm, *call, args) (value, bool) {
 			}
 			x := a.at(i)
 			if isObject(x) && v.g.IsError(x) == 0 {
-				if x = v.stringify(x); isException(x) {
+				if x = v.g.JSONStringify(v.ctx, x, cmp.Or(v.showBigInt, valUndef), valUndef); isException(x) {
 					return x, false
 				}
 				defer v.free(x)

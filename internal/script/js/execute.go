@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"time"
 
 	"synod"
@@ -82,6 +83,9 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 		metrics, err = s.callReused(run, p, e, marker, opts)
 	} else {
 		metrics, err = s.callFresh(run, p, e)
+	}
+	if x, ok := errors.AsType[*Exception](err); ok && run.notJSON && isOfBody(x) {
+		return synod.Errorf(400, synod.CodeInvalidInput, "The request's body is not JSON: %s.", strings.TrimPrefix(x.Reason, syntaxErrorPrefix))
 	}
 	if err != nil {
 		return s.failure(c, opts, err, run.written)
@@ -366,7 +370,9 @@ func (s *scriptApp) failure(c *app.Context, opts tables.JSRuntimeOptions, err er
 	var x *Exception
 	var t *trap
 	switch {
-	case errors.As(err, &load):
+	case errors.As(err, &load) && load.thrown != nil && load.thrown.Trace != "":
+		return &synod.Error{Status: 500, Code: synod.CodeInternalError, Message: load.message, Cause: s.reportThrown(c, load.thrown, opts.LogExceptionDetails)}
+	case load != nil:
 		return faultOf("Module not loaded", load.message, opts.LogExceptionDetails)
 	case errors.As(err, &wrong) && wrong.cause == nil:
 		return faultOf("Invalid return value", wrong.message, opts.LogExceptionDetails)

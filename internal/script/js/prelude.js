@@ -284,5 +284,8 @@
   for (let n = 1; n <= lazy.length; n++) {
     shapes.push(lazy.slice(0, n).reduce((r, name) => defineProperty(r, name, descriptors[name]), {}));
   }
-  return { descriptors, watch, deref, settle, setState, shapes };
+  const showBigInt = (_, v) => (typeof v === 'bigint' ? `${v}n` : v);
+  const { stringify } = JSON;
+  const textList = (x) => stringify((isArray(x) ? [...x] : [x]).map((one) => `${one}`));
+  return { descriptors, watch, deref, settle, setState, showBigInt, textList, shapes };
 });

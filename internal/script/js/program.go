@@ -54,7 +54,10 @@ type program struct {
 }
 
 // loadError is a failure of a program that does not depend on the call.
-type loadError struct{ message string }
+type loadError struct {
+	message string
+	thrown  *Exception // or nil
+}
 
 func (l *loadError) Error() string { return l.message }
 
@@ -96,6 +99,8 @@ func (v *vm) hostModuleLoad(name, outLen int32) int32 {
 		if v.modules.find != nil {
 			source, ok = v.modules.lookup(module)
 		}
+	} else if c := v.call; c != nil && c.app != nil && c.unit == nil { // import() during a request
+		v.outsideDo(func() { source, ok = c.tx.Get(c.space.Tables().Modules, []byte(module)) })
 	}
 	if !ok {
 		v.throw(referenceError, "could not load module '%s'", module)
@@ -221,7 +226,7 @@ func (p *program) loaded(v *vm, err error) (*program, error) {
 func (v *vm) compile(name string) (value, error) {
 	source, ok := v.modules.lookup(name)
 	if !ok {
-		return 0, &loadError{fmt.Sprintf("Module '%s' could not be loaded", name)}
+		return 0, &loadError{message: fmt.Sprintf("Module '%s' could not be loaded", name)}
 	}
 	return v.compileSource(name, bytesAsString(source))
 }
@@ -248,7 +253,7 @@ func asLoadError(x *Exception, format string, args ...any) error {
 	if x.Timeout {
 		return x
 	}
-	return &loadError{fmt.Sprintf(format, args...) + ": " + x.Reason}
+	return &loadError{message: fmt.Sprintf(format, args...) + ": " + x.Reason, thrown: x}
 }
 
 // evaluate runs the bodies of a compiled module and of what it imports, and
@@ -264,7 +269,7 @@ func (v *vm) evaluate(module value, name string) (value, error) {
 		return 0, err
 	}
 	if isObject(done) && v.g.PromiseState(v.ctx, done) == promisePending {
-		return 0, &loadError{fmt.Sprintf("Failed to execute %s: its top-level await never ends", name)}
+		return 0, &loadError{message: fmt.Sprintf("Failed to execute %s: its top-level await never ends", name)}
 	}
 	v.free(done)
 	ns := v.g.ModuleNamespace(v.ctx, int32(module))
@@ -285,13 +290,13 @@ func (v *vm) export(namespace value, function, module string) (value, error) {
 func (v *vm) exportAt(namespace value, atom int32, function, module string) (value, error) {
 	f := v.g.GetProperty(v.ctx, namespace, atom)
 	if f == valUndef && v.g.HasProperty(v.ctx, namespace, atom) == 0 {
-		return 0, &loadError{fmt.Sprintf("Failed to find export '%s' in module '%s'", function, module)}
+		return 0, &loadError{message: fmt.Sprintf("Failed to find export '%s' in module '%s'", function, module)}
 	}
 	if isException(f) {
 		v.free(v.g.GetException(v.ctx))
 	}
 	if v.g.IsFunction(v.ctx, f) == 0 {
-		return 0, &loadError{fmt.Sprintf("Export '%s' of module '%s' is not a function", function, module)}
+		return 0, &loadError{message: fmt.Sprintf("Export '%s' of module '%s' is not a function", function, module)}
 	}
 	return f, nil
 }

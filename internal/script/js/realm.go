@@ -144,7 +144,7 @@ func (v *vm) runPrelude(kind realmKind) error {
 	}
 	// The result is never freed: it also keeps shapes alive.
 	v.watch, v.deref, v.settle = v.element(result, "watch"), v.element(result, "deref"), v.element(result, "settle")
-	v.setState = v.element(result, "setState")
+	v.setState, v.showBigInt, v.textList = v.element(result, "setState"), v.element(result, "showBigInt"), v.element(result, "textList")
 	descriptors := v.element(result, "descriptors")
 	list, n, ok := v.ownNames(descriptors)
 	if !ok {

@@ -39,7 +39,11 @@ var requestOps = []hostOp{
 		return owned(v.newBuffer(who.COSE.Content))
 	}},
 	bodyOp("text", func(v *vm, body []byte) value { return v.newString(bytesAsString(body)) }),
-	bodyOp("json", func(v *vm, body []byte) value { return v.parseJSON(bytesAsString(body), v.body) }),
+	bodyOp("json", func(v *vm, body []byte) value {
+		parsed := v.parseJSON(bytesAsString(body), v.body)
+		v.call.notJSON = isException(parsed)
+		return parsed
+	}),
 	bodyOp("arrayBuffer", func(v *vm, body []byte) value { return v.newBuffer(body) }),
 }
 
@@ -75,6 +79,14 @@ func (v *vm) newRequest() value {
 		}
 	}
 	return r
+}
+
+const syntaxErrorPrefix = "SyntaxError: "
+
+// isOfBody reports whether an exception is the one of request.body.json(), and not one that a handler has
+// thrown in its place.
+func isOfBody(x *Exception) bool {
+	return !x.Timeout && strings.HasPrefix(x.Reason, syntaxErrorPrefix) && strings.HasPrefix(x.Trace, "    at <body>")
 }
 
 func bodyOp(name string, read func(*vm, []byte) value) hostOp {

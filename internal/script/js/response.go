@@ -2,7 +2,9 @@ package js
 
 import (
 	"bytes"
+	"encoding/json"
 	"slices"
+	"strings"
 
 	"synod/app"
 )
@@ -158,6 +160,15 @@ func (v *vm) respondHeaders(c *app.Context, r value) error {
 		if isException(x) {
 			return v.conversionError("header value type")
 		}
+		if isObject(x) && strings.EqualFold(name, "set-cookie") {
+			cookies, err := v.cookies(x)
+			if err != nil {
+				return err
+			}
+			v.effect()
+			c.Response().Header = append(c.Response().Header, cookies...)
+			continue
+		}
 		val, ok := v.text(x)
 		v.free(x)
 		if !ok {
@@ -167,6 +178,30 @@ func (v *vm) respondHeaders(c *app.Context, r value) error {
 		c.SetHeader(name, val)
 	}
 	return nil
+}
+
+// cookies frees an object, and returns a field for each element if it is an array. Unlike the values of other
+// headers, cookies cannot be joined by commas (RFC 9110 §5.3).
+func (v *vm) cookies(x value) ([]app.Field, error) {
+	list := v.invoke(v.textList, x)
+	v.free(x)
+	if isException(list) {
+		return nil, v.conversionError("header value type")
+	}
+	text, ok := v.textBytes(list)
+	v.free(list)
+	if !ok {
+		return nil, v.conversionError("header value type")
+	}
+	var values []string
+	if json.Unmarshal(text, &values) != nil || len(values) > propertyEnumMax {
+		return nil, invalidResponse("too many headers")
+	}
+	fields := make([]app.Field, len(values))
+	for i, cookie := range values {
+		fields[i] = app.Field{Name: "set-cookie", Value: cookie}
+	}
+	return fields, nil
 }
 
 // ownNames lists the enumerable properties of an object that have strings as names; false means that it threw.

@@ -34,6 +34,10 @@ type refs struct {
 	watch, deref, settle value
 	// setState is a function of the prelude: sets ccf.historicalState.
 	setState value
+	// showBigInt is the prelude's replacer for JSON in logs, or 0.
+	showBigInt value
+	// textList is a function of the prelude: the JSON of an array's elements as strings, or of a list of one.
+	textList value
 	spare    value // a request object made beforehand, or 0
 	atoms    [atomCount]int32
 }
