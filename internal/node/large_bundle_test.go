@@ -12,14 +12,14 @@ import (
 )
 
 // TestLargeBundleIsDeployedAtomically deploys 10 MB in 10^4 modules by votes. The default interface
-// takes no such body; a fault in one of the modules undoes all of it.
+// takes such a proposal, and one with a limit of its own does not. A fault in one of the modules undoes all of it.
 func TestLargeBundleIsDeployedAtomically(t *testing.T) {
 	// Not parallel: its scripts must finish within their time limit.
 	if testing.Short() {
 		t.Skip("10 MB through every ballot")
 	}
 	s := setup{interfaces: map[string]any{
-		"large": map[string]any{"bind_address": "127.0.0.1:0", "http_configuration": map[string]any{"max_body_size": "64MB"}},
+		"small": map[string]any{"bind_address": "127.0.0.1:0", "http_configuration": map[string]any{"max_body_size": "2MB"}},
 	}}.start(t)
 	s.open()
 	const modules = 10_000
@@ -54,19 +54,22 @@ func TestLargeBundleIsDeployedAtomically(t *testing.T) {
 			t.Errorf("got %.300v, want %d %s %s", err, status, code, text)
 		}
 	}
-	_, err := s.member(0).Propose(t.Context(), body(""))
-	refused(err, 413, synod.CodeRequestBodyTooLarge, "")
-	members := make([]*client.Member, len(s.members))
-	for i := range members {
+	member := func(i int, itf string) *client.Member {
 		signer, err := client.NewKeySigner([]byte(s.members[i].CertPEM), []byte(s.members[i].KeyPEM))
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, err := client.Dial("https://"+s.Address("large"), client.WithServiceCertificate([]byte(s.ServiceCertificate())), client.WithTimeout(5*time.Minute))
+		c, err := client.Dial("https://"+s.Address(itf), client.WithServiceCertificate([]byte(s.ServiceCertificate())), client.WithTimeout(5*time.Minute))
 		if err != nil {
 			t.Fatal(err)
 		}
-		members[i] = client.NewMember(c, signer)
+		return client.NewMember(c, signer)
+	}
+	_, err := member(0, "small").Propose(t.Context(), body(""))
+	refused(err, 413, synod.CodeRequestBodyTooLarge, "")
+	members := make([]*client.Member, len(s.members))
+	for i := range members {
+		members[i] = member(i, "main")
 	}
 	deploy := func(fault string) error {
 		p, err := members[0].Propose(t.Context(), body(fault))

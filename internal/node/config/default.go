@@ -23,6 +23,7 @@ const (
 	// DefaultBodySizeMax and the next constants limit the memory that one client can use
 	// before its authentication.
 	DefaultBodySizeMax          = 1 << 20
+	DefaultProposalSizeMax      = 16 << 20
 	DefaultHeaderSizeMax        = 16 << 10
 	DefaultHeadersCountMax      = 256
 	DefaultStreamsMax           = 100

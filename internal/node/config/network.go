@@ -67,7 +67,7 @@ type Interface struct {
 
 // HTTP limits the requests of one interface.
 type HTTP struct {
-	// Largest request body. Larger ones get status 413.
+	// Largest request body. Larger ones get status 413. With the default, a proposal may have 16MB.
 	BodySizeMax int64
 	// Largest request header. Larger ones get status 431.
 	HeaderSizeMax int64
@@ -82,6 +82,15 @@ type HTTP struct {
 	// Largest path with its query. Larger ones get status 414. Without this key: 64 KB, or
 	// max_header_size if that is more.
 	TargetSizeMax int64
+}
+
+// ProposalSizeMax returns the largest body of a proposal. An application is deployed in one request, and a
+// few npm packages exceed the default of other requests. Raising that limit means replacing the nodes.
+func (h HTTP) ProposalSizeMax() int64 {
+	if h.BodySizeMax == DefaultBodySizeMax {
+		return DefaultProposalSizeMax
+	}
+	return h.BodySizeMax
 }
 
 // Redirections redirects requests that another node must serve. Without it, the node

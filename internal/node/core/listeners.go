@@ -40,7 +40,7 @@ func (l *listeners) Bind() error {
 	for name, itf := range l.Config.Network.RPCInterfaces {
 		listener, err := httpd.Listen(httpd.Interface{
 			Name: name, BindAddress: itf.BindAddress, AppProtocol: itf.AppProtocol,
-			MaxBody: itf.HTTP.BodySizeMax, MaxHeader: itf.HTTP.HeaderSizeMax, MaxHeaders: int(itf.HTTP.HeadersCountMax),
+			MaxBody: itf.HTTP.BodySizeMax, MaxProposal: itf.HTTP.ProposalSizeMax(), MaxHeader: itf.HTTP.HeaderSizeMax, MaxHeaders: int(itf.HTTP.HeadersCountMax),
 			MaxTarget: int(itf.HTTP.TargetSizeMax),
 			SoftCap:   int(itf.SessionsSoft), HardCap: int(itf.SessionsHard),
 			Unsecured: itf.Authority == config.AuthorityUnsecured,

@@ -175,12 +175,12 @@ func (s *http1) next() (*app.Request, *fault, error) {
 	var f *fault
 	var err error
 	switch {
-	case s.head.length > s.l.cfg.MaxBody:
+	case s.head.length > s.l.cfg.bodyMax(req.Path):
 		f = &fault{bodyTooLarge, bodyTooLargeReason, s.head.pos}
 	case s.unwanted(req):
 		f = &fault{unwanted, "", s.head.pos}
 	case s.head.chunked:
-		req.Body, f, err = s.chunkedBody()
+		req.Body, f, err = s.chunkedBody(s.l.cfg.bodyMax(req.Path))
 	case s.head.length > 0:
 		req.Body, err = s.sizedBody(s.head.length)
 	default:
@@ -290,8 +290,8 @@ func (s *http1) sizedBody(n int64) ([]byte, error) {
 
 // chunkedBody reads a chunked body. The received bytes stay in the buffer while there is
 // room, because an error response shows them if the body is malformed.
-func (s *http1) chunkedBody() ([]byte, *fault, error) {
-	d := chunked{bodyMax: s.l.cfg.MaxBody, extraMax: s.l.cfg.MaxHeader}
+func (s *http1) chunkedBody(most int64) ([]byte, *fault, error) {
+	d := chunked{bodyMax: most, extraMax: s.l.cfg.MaxHeader}
 	at := s.r + s.head.pos
 	for {
 		before := cap(d.body)

@@ -231,7 +231,8 @@ func (s *streams) request(w http.ResponseWriter, r *http.Request, session *Sessi
 	if size > s.c.l.cfg.headMax() {
 		return nil, &fault{kind: headerTooLarge, reason: headTooLargeReason}, nil
 	}
-	if r.ContentLength > s.c.l.cfg.MaxBody {
+	most := s.c.l.cfg.bodyMax(req.Path)
+	if r.ContentLength > most {
 		return req, &fault{kind: bodyTooLarge, reason: bodyTooLargeReason}, nil
 	}
 	in.begin(req.Path)
@@ -246,11 +247,11 @@ func (s *streams) request(w http.ResponseWriter, r *http.Request, session *Sessi
 			return req, &fault{kind: unwanted}, nil
 		}
 	}
-	body, err := in.readAll(&timedBody{r.Body, http.NewResponseController(w), s.c}, r.ContentLength, s.c.l.cfg.MaxBody)
+	body, err := in.readAll(&timedBody{r.Body, http.NewResponseController(w), s.c}, r.ContentLength, most)
 	if err != nil {
 		return req, nil, err
 	}
-	if int64(len(body)) > s.c.l.cfg.MaxBody {
+	if int64(len(body)) > most {
 		return req, &fault{kind: bodyTooLarge, reason: bodyTooLargeReason}, nil
 	}
 	if len(body) > 0 {

@@ -50,6 +50,8 @@ type Interface struct {
 	// can have 1 MiB, or twice MaxHeader if that is more.
 	MaxBody, MaxHeader int64
 	MaxHeaders         int
+	// MaxProposal replaces MaxBody for proposals, if it is larger.
+	MaxProposal int64
 	// SoftCap is the number of open sessions after which new sessions get status 503.
 	// HardCap is the number after which new connections are closed at once.
 	SoftCap, HardCap int
@@ -201,6 +203,14 @@ func (i Interface) withDefaults() Interface {
 		i.Log = slog.New(slog.DiscardHandler)
 	}
 	return i
+}
+
+// bodyMax returns the maximum size of the body of a request to a path, in bytes.
+func (i *Interface) bodyMax(path string) int64 {
+	if path == "/gov/members/proposals:create" || path == "/gov/proposals" {
+		return max(i.MaxBody, i.MaxProposal)
+	}
+	return i.MaxBody
 }
 
 // headMax returns the maximum size of a whole head, in bytes. Twice this value fits into 32
