@@ -24,6 +24,8 @@ type Feature struct {
 	Globals []string
 	// Patterns are regular expressions for other code that needs it, such as the name of a method.
 	Patterns []string
+	// Warning is for a feature that throws where the web's API has a result.
+	Warning string
 
 	patterns []*regexp.Regexp
 }

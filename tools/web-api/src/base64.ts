@@ -1,2 +1,3 @@
+import './exception'
 import 'core-js/stable/atob'
 import 'core-js/stable/btoa'

@@ -13,7 +13,10 @@ class CustomEvent extends Event {
 
 const reasons = new WeakMap<AbortSignal, unknown>()
 
-function abort(signal: AbortSignal, reason: unknown = new DOMException('This operation was aborted', 'AbortError')): void {
+function abort(
+  signal: AbortSignal,
+  reason: unknown = new DOMException('This operation was aborted', 'AbortError'),
+): void {
   if (signal.aborted) return
   reasons.set(signal, reason)
   signal.dispatchEvent(new Event('abort'))

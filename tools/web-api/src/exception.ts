@@ -1,1 +1,2 @@
+import './lib/native'
 import 'core-js/stable/dom-exception'

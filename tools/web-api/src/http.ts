@@ -44,7 +44,8 @@ class Response extends Body {
     super(body, init?.headers)
     this.status = Math.trunc(init?.status ?? 200)
     this.statusText = init?.statusText ?? ''
-    if (!(this.status >= 200 && this.status <= 599)) throw new RangeError(`the status ${init?.status} is not from 200 to 599`)
+    if (!(this.status >= 200 && this.status <= 599))
+      throw new RangeError(`the status ${init?.status} is not from 200 to 599`)
     if (body !== undefined && body !== null && [204, 205, 304].includes(this.status)) {
       throw new TypeError(`a response with the status ${this.status} cannot have a body`)
     }

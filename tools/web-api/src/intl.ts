@@ -1,15 +1,19 @@
 // Intl without locale data. Packages often make a formatter that they never use, or only ask it for the
 // default locale. So a constructor never throws, but a method does, unless it knows the right value.
 import { install } from './lib/install'
-import { compare, day, decimal, isPlain, lacks } from './locale'
+import { compare, day, decimal, isPlain, lacks, noCollation } from './locale'
 
 type Methods = Record<string, ((...values: never[]) => unknown) | undefined>
 
 // service returns a constructor. methods has those that work for en-US without options; the others are undefined.
 function service(name: string, methods: Methods): unknown {
-  const refuse = (): never => lacks(`Intl.${name}`, `@formatjs/intl-${name.toLowerCase()}`)
+  const refuse = (): never =>
+    name === 'Collator' ? noCollation() : lacks(`Intl.${name}`, `@formatjs/intl-${name.toLowerCase()}`)
   function Service(locales?: unknown, options?: object): object {
-    const all: Methods = { resolvedOptions: () => ({ locale: 'en-US', numberingSystem: 'latn', calendar: 'gregory', timeZone: 'UTC' }), ...methods }
+    const all: Methods = {
+      resolvedOptions: () => ({ locale: 'en-US', numberingSystem: 'latn', calendar: 'gregory', timeZone: 'UTC' }),
+      ...methods,
+    }
     const made = Object.create(Service.prototype)
     for (const [method, plain] of Object.entries(all)) made[method] = (isPlain(locales, options) && plain) || refuse
     return made
@@ -28,7 +32,10 @@ const unknown = { format: undefined, formatToParts: undefined, formatRange: unde
 install({
   Intl: {
     DateTimeFormat: service('DateTimeFormat', { ...unknown, format: date }),
-    NumberFormat: service('NumberFormat', { ...unknown, format: (n: unknown) => decimal(typeof n === 'bigint' ? n : Number(n)) }),
+    NumberFormat: service('NumberFormat', {
+      ...unknown,
+      format: (n: unknown) => decimal(typeof n === 'bigint' ? n : Number(n)),
+    }),
     Collator: service('Collator', { compare: (a: unknown, b: unknown) => compare(String(a), String(b)) }),
     PluralRules: service('PluralRules', { select: (n: number) => (decimal(Math.abs(n)) === '1' ? 'one' : 'other') }),
     RelativeTimeFormat: service('RelativeTimeFormat', unknown),

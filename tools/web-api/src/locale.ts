@@ -2,14 +2,23 @@
 // the right value for en-US in UTC without options, and otherwise throw an error that says what to add.
 
 export function lacks(what: string, packages: string): never {
-  throw new RangeError(`${what} needs locale data, which a node lacks: install ${packages}, and import its polyfill-force.js and locale data first`)
+  throw new RangeError(
+    `${what} needs locale data, which a node lacks: install ${packages}, and import its polyfill-force.js and locale data first`,
+  )
+}
+
+export function noCollation(): never {
+  throw new RangeError(
+    'a node collates only ASCII and accented Latin letters, for en-US without options: compare with < instead, or add a package for collation',
+  )
 }
 
 const isEnglish = (locales: unknown): boolean => ['en', 'en-US'].includes(String([locales ?? []].flat()[0] ?? 'en'))
 
 // isPlain reports whether a call asks for nothing but the defaults.
 export function isPlain(locales: unknown, options: object | undefined): boolean {
-  const isDefault = ([name, value]: [string, unknown]): boolean => value === undefined || (name === 'timeZone' && value === 'UTC')
+  const isDefault = ([name, value]: [string, unknown]): boolean =>
+    value === undefined || (name === 'timeZone' && value === 'UTC')
   return isEnglish(locales) && Object.entries(options ?? {}).every(isDefault)
 }
 
@@ -22,11 +31,16 @@ export const day = (d: Date): string => `${d.getUTCMonth() + 1}/${d.getUTCDate()
 const time = (d: Date): string =>
   `${d.getUTCHours() % 12 || 12}:${two(d.getUTCMinutes())}:${two(d.getUTCSeconds())} ${d.getUTCHours() < 12 ? 'AM' : 'PM'}`
 
-const formats = { toLocaleDateString: day, toLocaleTimeString: time, toLocaleString: (d: Date) => `${day(d)}, ${time(d)}` }
+const formats = {
+  toLocaleDateString: day,
+  toLocaleTimeString: time,
+  toLocaleString: (d: Date) => `${day(d)}, ${time(d)}`,
+}
 for (const [name, format] of Object.entries(formats)) {
   replace(Date.prototype, name, function (this: Date, locales?: unknown, options?: object) {
     if (Number.isNaN(this.getTime())) return 'Invalid Date'
-    if (!isPlain(locales, options) || this.getUTCFullYear() < 1) lacks(`Date's ${name}`, '@formatjs/intl-datetimeformat')
+    if (!isPlain(locales, options) || this.getUTCFullYear() < 1)
+      lacks(`Date's ${name}`, '@formatjs/intl-datetimeformat')
     return format(this)
   })
 }
@@ -34,7 +48,7 @@ for (const [name, format] of Object.entries(formats)) {
 // decimal has at most three digits after the point. It rounds the shortest decimal form of a number, as ICU does.
 export function decimal(n: number | bigint): string {
   if (typeof n === 'number' && !Number.isFinite(n)) return String(n).replace('Infinity', '∞')
-  const [digits, exponent = '0'] = String(n).replace('-', '').split('e')
+  const [digits, exponent = '0'] = String(n).replace(/^-/, '').split('e')
   const [whole, fraction = ''] = digits.split('.')
   const shift = Number(exponent) - fraction.length + 3
   const scale = 10n ** BigInt(Math.abs(shift))
@@ -45,7 +59,9 @@ export function decimal(n: number | bigint): string {
 
 for (const { name, prototype } of [Number, BigInt]) {
   replace(prototype, 'toLocaleString', function (this: number | bigint, locales?: unknown, options?: object) {
-    return isPlain(locales, options) ? decimal(this.valueOf()) : lacks(`${name}'s toLocaleString`, '@formatjs/intl-numberformat')
+    return isPlain(locales, options)
+      ? decimal(this.valueOf())
+      : lacks(`${name}'s toLocaleString`, '@formatjs/intl-numberformat')
   })
 }
 
@@ -58,7 +74,7 @@ function levels(text: string): number[][] {
   const weights: number[][] = [[], [], []]
   for (const c of text.normalize('NFD')) {
     const [letter, accent] = [order.indexOf(c.toLowerCase()), accents.indexOf(c)]
-    if (letter < 0 && accent < 0) lacks('localeCompare beyond Latin letters', '@formatjs/intl-collator')
+    if (letter < 0 && accent < 0) noCollation()
     if (letter >= 0) weights[0].push(letter)
     weights[1].push(accent + 1)
     weights[2].push(c === c.toLowerCase() ? 0 : 1)
@@ -79,15 +95,15 @@ export function compare(a: string, b: string): number {
 }
 
 replace(String.prototype, 'localeCompare', function (this: string, other: unknown, locales?: string, options?: object) {
-  if (typeof Intl !== 'undefined' && Intl.Collator) return new Intl.Collator(locales, options).compare(String(this), String(other))
-  return isPlain(locales, options) ? compare(String(this), String(other)) : lacks('localeCompare', '@formatjs/intl-collator')
+  return isPlain(locales, options) ? compare(String(this), String(other)) : noCollation()
 })
 
 // Only these languages have other rules for case.
 for (const name of ['Lower', 'Upper'] as const) {
   replace(String.prototype, `toLocale${name}Case`, function (this: string, locales?: unknown) {
     const language = String([locales ?? []].flat()[0])
-    if (/^(az|el|hy|lt|tr)\b/i.test(language)) throw new RangeError(`a node lacks the rules of ${language} for case: replace the letters yourself`)
+    if (/^(az|el|hy|lt|tr)\b/i.test(language))
+      throw new RangeError(`a node lacks the rules of ${language} for case: replace the letters yourself`)
     return String(this)[`to${name}Case`]()
   })
 }

@@ -11,7 +11,18 @@ import { sha256, sha384, sha512 } from '@noble/hashes/sha2.js'
 import type { CHash } from '@noble/hashes/utils.js'
 import { type Bytes, copyOf } from './lib/bytes'
 import { install } from './lib/install'
-import { CryptoKey, exportKey, fail, failsAs, families, importKey, makeKey, type Parameters, usagesOf, use } from './lib/keys'
+import {
+  CryptoKey,
+  exportKey,
+  fail,
+  failsAs,
+  families,
+  importKey,
+  makeKey,
+  type Parameters,
+  usagesOf,
+  use,
+} from './lib/keys'
 
 type Algorithm = string | { name: string; hash?: Algorithm }
 
@@ -22,7 +33,10 @@ function nameIn(known: object, algorithm: Algorithm): string {
   const names = Object.keys(known)
   return (
     names.find(name => name.toUpperCase() === given.toUpperCase()) ??
-    fail('NotSupportedError', `crypto.subtle has no ${given} on a node, only ${names.join(', ')}: use a package such as @noble/curves`)
+    fail(
+      'NotSupportedError',
+      `crypto.subtle has no ${given} on a node, only ${names.join(', ')}: use a package such as @noble/curves`,
+    )
   )
 }
 
@@ -42,14 +56,23 @@ function signing(p: Parameters, key: CryptoKey): SigningAlgorithm {
 }
 
 // crypt encrypts or decrypts. usage is what the key must be for.
-function crypt(direction: 'encrypt' | 'decrypt', usage: string, algorithm: Algorithm, key: CryptoKey, data: unknown): ArrayBuffer {
+function crypt(
+  direction: 'encrypt' | 'decrypt',
+  usage: string,
+  algorithm: Algorithm,
+  key: CryptoKey,
+  data: unknown,
+): ArrayBuffer {
   const p = parametersOf(algorithm)
   const [material, bytes] = [use(key, p, usage), copyOf(data)]
   return failsAs('OperationError', () => {
     if (typeof material === 'string') {
       if (key.algorithm.hash?.name !== 'SHA-256') fail('NotSupportedError', 'RSA-OAEP needs SHA-256 on a node')
       const run = direction === 'encrypt' ? ccf.crypto.wrapKey : ccf.crypto.unwrapKey
-      return run(bytes.buffer, ccf.strToBuf(material), { name: p.name, label: p.label ? copyOf(p.label).buffer : undefined })
+      return run(bytes.buffer, ccf.strToBuf(material), {
+        name: p.name,
+        label: p.label ? copyOf(p.label).buffer : undefined,
+      })
     }
     if ((p.tagLength ?? 128) !== 128) fail('NotSupportedError', 'AES-GCM needs a tagLength of 128 on a node')
     const cipher =
@@ -75,16 +98,23 @@ function derive(usage: string, algorithm: Algorithm, key: CryptoKey, bits: numbe
 // bitsOf returns the length of a new secret key.
 function bitsOf(p: Parameters): number {
   const bits = (p.length as number | undefined) ?? (p.name === 'HMAC' ? 8 * hashOf(p.hash).blockLen : 0)
-  return bits > 0 && bits % 8 === 0 ? bits : fail('OperationError', `a new key for ${p.name} cannot have the length ${p.length}`)
+  return bits > 0 && bits % 8 === 0
+    ? bits
+    : fail('OperationError', `a new key for ${p.name} cannot have the length ${p.length}`)
 }
 
 function generatePair(p: Parameters): PemPair {
   if (p.name === 'Ed25519') return ccf.crypto.generateEddsaKeyPair('curve25519')
   if (p.name !== 'ECDSA') {
-    return ccf.crypto.generateRsaKeyPair(p.modulusLength as number, copyOf(p.publicExponent).reduce((n, b) => 256 * n + b, 0))
+    return ccf.crypto.generateRsaKeyPair(
+      p.modulusLength as number,
+      copyOf(p.publicExponent).reduce((n, b) => 256 * n + b, 0),
+    )
   }
   const curve = { 'P-256': 'secp256r1', 'P-384': 'secp384r1' }[p.namedCurve as string]
-  return ccf.crypto.generateEcdsaKeyPair(curve ?? fail('NotSupportedError', `a node makes keys on P-256 and P-384, not ${p.namedCurve}`))
+  return ccf.crypto.generateEcdsaKeyPair(
+    curve ?? fail('NotSupportedError', `a node makes keys on P-256 and P-384, not ${p.namedCurve}`),
+  )
 }
 
 const subtle = {
@@ -105,7 +135,8 @@ const subtle = {
   async verify(algorithm: Algorithm, key: CryptoKey, signature: unknown, data: unknown): Promise<boolean> {
     const p = parametersOf(algorithm)
     const [material, claimed, bytes] = [use(key, p, 'verify'), copyOf(signature), copyOf(data)]
-    if (typeof material !== 'string') return equalBytes(hmac(hashOf(key.algorithm.hash?.name), material, bytes), claimed)
+    if (typeof material !== 'string')
+      return equalBytes(hmac(hashOf(key.algorithm.hash?.name), material, bytes), claimed)
     // ccf.crypto would accept r and s with leading zeros.
     const { namedCurve } = key.algorithm as { namedCurve?: string }
     if (namedCurve && claimed.length !== 2 * Math.ceil(Number(namedCurve.slice(2)) / 8)) return false
@@ -113,8 +144,10 @@ const subtle = {
     return failsAs('OperationError', () => ccf.crypto.verifySignature(how, material, claimed.buffer, bytes.buffer))
   },
 
-  encrypt: async (algorithm: Algorithm, key: CryptoKey, data: unknown) => crypt('encrypt', 'encrypt', algorithm, key, data),
-  decrypt: async (algorithm: Algorithm, key: CryptoKey, data: unknown) => crypt('decrypt', 'decrypt', algorithm, key, data),
+  encrypt: async (algorithm: Algorithm, key: CryptoKey, data: unknown) =>
+    crypt('encrypt', 'encrypt', algorithm, key, data),
+  decrypt: async (algorithm: Algorithm, key: CryptoKey, data: unknown) =>
+    crypt('decrypt', 'decrypt', algorithm, key, data),
   deriveBits: async (algorithm: Algorithm, key: CryptoKey, bits: number) => derive('deriveBits', algorithm, key, bits),
   exportKey: async (format: string, key: CryptoKey) => exportKey(format, key),
 
@@ -144,9 +177,18 @@ const subtle = {
     return crypt('encrypt', 'wrapKey', algorithm, wrapping, data)
   },
 
-  async unwrapKey(format: string, data: unknown, wrapping: CryptoKey, algorithm: Algorithm, wanted: Algorithm, extractable: boolean, usages: string[]) {
+  async unwrapKey(
+    format: string,
+    data: unknown,
+    wrapping: CryptoKey,
+    algorithm: Algorithm,
+    wanted: Algorithm,
+    extractable: boolean,
+    usages: string[],
+  ) {
     const plain = crypt('decrypt', 'unwrapKey', algorithm, wrapping, data)
-    const key: unknown = format === 'jwk' ? failsAs('DataError', () => JSON.parse(new TextDecoder().decode(plain))) : plain
+    const key: unknown =
+      format === 'jwk' ? failsAs('DataError', () => JSON.parse(new TextDecoder().decode(plain))) : plain
     return importKey(format, key, parametersOf(wanted), extractable, usages)
   },
 }

@@ -14,7 +14,11 @@ function multipart(form: FormData): Blob {
   const parts = [...form].flatMap(([name, value]) => {
     const head = `--${boundary}\r\nContent-Disposition: form-data; name=${quoted(crlf(name))}`
     if (typeof value === 'string') return [`${head}\r\n\r\n${crlf(value)}\r\n`]
-    return [`${head}; filename=${quoted(value.name)}\r\nContent-Type: ${value.type || 'application/octet-stream'}\r\n\r\n`, value, '\r\n']
+    return [
+      `${head}; filename=${quoted(value.name)}\r\nContent-Type: ${value.type || 'application/octet-stream'}\r\n\r\n`,
+      value,
+      '\r\n',
+    ]
   })
   return new Blob([...parts, `--${boundary}--\r\n`], { type: `multipart/form-data; boundary=${boundary}` })
 }
@@ -97,7 +101,8 @@ export class Body {
     if (!boundary) throw new TypeError('the content type is not that of a form')
     const bytes = await this.bytes()
     for (const part of parseMultipart(bytes, { boundary, maxFileSize: bytes.length, maxTotalSize: bytes.length })) {
-      const value = part.filename === undefined ? part.text : new File(part.content, part.filename, { type: part.mediaType })
+      const value =
+        part.filename === undefined ? part.text : new File(part.content, part.filename, { type: part.mediaType })
       form.append(part.name ?? '', value)
     }
     return form

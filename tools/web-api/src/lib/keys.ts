@@ -79,7 +79,11 @@ export function use(key: CryptoKey, p: Parameters, usage: string): Material {
 }
 
 // The functions of ccf.crypto that convert a key have these beginnings: private, public.
-const converters: Record<string, [string, string]> = { EC: ['', 'pub'], RSA: ['rsa', 'pubRsa'], OKP: ['eddsa', 'pubEddsa'] }
+const converters: Record<string, [string, string]> = {
+  EC: ['', 'pub'],
+  RSA: ['rsa', 'pubRsa'],
+  OKP: ['eddsa', 'pubEddsa'],
+}
 
 function toJwk(kty: string, type: KeyType, pem: string): JsonWebKey {
   const prefix = converters[kty][type === 'public' ? 1 : 0]
@@ -107,7 +111,10 @@ function describe(p: Parameters, type: KeyType, material: Material): CryptoKey['
   const jwk = toJwk(kty, type, material)
   if (kty === 'RSA') {
     const n = fromBase64url(jwk.n as string)
-    return { ...named, ...{ modulusLength: 8 * n.length + 24 - Math.clz32(n[0]), publicExponent: fromBase64url(jwk.e as string) } }
+    return {
+      ...named,
+      ...{ modulusLength: 8 * n.length + 24 - Math.clz32(n[0]), publicExponent: fromBase64url(jwk.e as string) },
+    }
   }
   if (jwk.crv !== (kty === 'EC' ? p.namedCurve : p.name)) fail('DataError', `the key has the curve ${jwk.crv}`)
   return kty === 'EC' ? { ...named, ...{ namedCurve: jwk.crv } } : named
@@ -117,12 +124,19 @@ function describe(p: Parameters, type: KeyType, material: Material): CryptoKey['
 export const usagesOf = (type: KeyType, usages: string[]): string[] =>
   usages.filter(usage => type === 'secret' || ofPublicKeys.includes(usage) === (type === 'public'))
 
-export function makeKey(p: Parameters, type: KeyType, material: Material, extractable: boolean, usages: string[]): CryptoKey {
+export function makeKey(
+  p: Parameters,
+  type: KeyType,
+  material: Material,
+  extractable: boolean,
+  usages: string[],
+): CryptoKey {
   const possible = usagesOf(type, families[p.name].usages)
   if (usages.some(usage => !possible.includes(usage)) || (!usages.length && type !== 'public')) {
     fail('SyntaxError', `a ${type} key for ${p.name} has the usages ${possible}, not "${usages}"`)
   }
-  if (extractable && families[p.name].usages === derives) fail('SyntaxError', `a key for ${p.name} cannot be extractable`)
+  if (extractable && families[p.name].usages === derives)
+    fail('SyntaxError', `a key for ${p.name} cannot be extractable`)
   const key = new CryptoKey(type, Boolean(extractable), describe(p, type, material), [...new Set(usages)])
   materials.set(key, material)
   return key
@@ -147,8 +161,15 @@ function importJwk(p: Parameters, jwk: JsonWebKey, extractable: boolean, usages:
     fail('DataError', `the JWK is not for ${usages}`)
   }
   const type = kty === 'oct' ? 'secret' : jwk.d === undefined ? 'public' : 'private'
-  const key = makeKey(p, type, type === 'secret' ? copyOf(fromBase64url(jwk.k as string)) : toPem(type, jwk), extractable, usages)
-  if (jwk.alg !== undefined && jwk.alg !== (algOf(key) ?? jwk.alg)) fail('DataError', `the JWK is for ${jwk.alg}, not ${algOf(key)}`)
+  const key = makeKey(
+    p,
+    type,
+    type === 'secret' ? copyOf(fromBase64url(jwk.k as string)) : toPem(type, jwk),
+    extractable,
+    usages,
+  )
+  if (jwk.alg !== undefined && jwk.alg !== (algOf(key) ?? jwk.alg))
+    fail('DataError', `the JWK is for ${jwk.alg}, not ${algOf(key)}`)
   return key
 }
 
@@ -157,10 +178,21 @@ function pointOf(p: Parameters, raw: Bytes): JsonWebKey {
   if (p.name === 'Ed25519') return { kty: 'OKP', crv: p.name, x: toBase64url(raw) }
   if (raw[0] !== 4) fail('NotSupportedError', 'the point must be uncompressed')
   const half = (raw.length + 1) / 2
-  return { kty: 'EC', crv: p.namedCurve as string, x: toBase64url(raw.subarray(1, half)), y: toBase64url(raw.subarray(half)) }
+  return {
+    kty: 'EC',
+    crv: p.namedCurve as string,
+    x: toBase64url(raw.subarray(1, half)),
+    y: toBase64url(raw.subarray(half)),
+  }
 }
 
-export function importKey(format: string, data: unknown, p: Parameters, extractable: boolean, usages: string[]): CryptoKey {
+export function importKey(
+  format: string,
+  data: unknown,
+  p: Parameters,
+  extractable: boolean,
+  usages: string[],
+): CryptoKey {
   const { kty, hashed } = families[p.name]
   if (hashed && !p.hash) throw new TypeError(`${p.name} needs a hash`)
   if (format === 'jwk') return failsAs('DataError', () => importJwk(p, data as JsonWebKey, extractable, usages))
