@@ -79,7 +79,7 @@ func Build(dir string) (*Result, error) {
 		res.Warnings = append(res.Warnings, messageFault(w).String())
 	}
 	res.Warnings = append(res.Warnings, b.unknownCalls(meta)...)
-	res.Warnings = append(res.Warnings, unknown...)
+	res.Warnings = slices.Concat(res.Warnings, unknown, unhonouredSettings(dir))
 	name := moduleName
 	if res.Packed {
 		name = func(file string) string { return file }
@@ -193,7 +193,7 @@ func (b *builder) options() api.BuildOptions {
 	o := forNodes(b.dir)
 	o.EntryPointsAdvanced, o.Outdir, o.ChunkNames = points, "out", "shared/[name]-[hash]"
 	o.Splitting = len(points) > 1 // else import() needs no module that each request would compile
-	o.Plugins = []api.Plugin{b.inputs.plugin(), browserScripts(b.dir, &b.inputs), {Name: "tables", Setup: b.resolveLikeTables}, asSaved}
+	o.Plugins = []api.Plugin{builtIn(fetchAPI, fetchSource), b.inputs.plugin(), browserScripts(b.dir, &b.inputs), {Name: "tables", Setup: b.resolveLikeTables}, asSaved}
 	return o
 }
 
@@ -296,6 +296,10 @@ func (b *builder) checkBuild(built api.BuildResult, meta metafile, endpoints []e
 	for _, m := range built.Errors {
 		f := messageFault(m)
 		f.Hint = b.hint(m)
+		if name := nodeModule(m); name != "" {
+			f.Text = fmt.Sprintf("%s needs the Node.js module %q, which a node lacks", ownerOf(f.File), name)
+			f.Hint = "a node has no Node.js modules: use the web's API, the ccf object, or a package that also runs in browsers"
+		}
 		found.add(f)
 	}
 	if len(built.Errors) > 0 {
@@ -332,9 +336,15 @@ func messageFault(m api.Message) Fault {
 	return f
 }
 
-var nodeModules = []string{
-	"assert", "buffer", "child_process", "crypto", "events", "fs", "http", "https", "net", "os",
-	"path", "process", "stream", "tls", "url", "util", "worker_threads", "zlib",
+// nodeModule returns the module of Node.js that a message is about, or "". esbuild knows their names.
+func nodeModule(m api.Message) string {
+	rest, unresolved := strings.CutPrefix(m.Text, `Could not resolve "`)
+	name, _, _ := strings.Cut(rest, `"`)
+	builtIntoNode := func(n api.Note) bool { return strings.Contains(n.Text, "is built into node") }
+	if unresolved && (strings.HasPrefix(name, "node:") || slices.ContainsFunc(m.Notes, builtIntoNode)) {
+		return name
+	}
+	return ""
 }
 
 func (b *builder) hint(m api.Message) string {
@@ -342,12 +352,8 @@ func (b *builder) hint(m api.Message) string {
 	if !ok {
 		return ""
 	}
-	spec, _, _ := strings.Cut(rest, `"`)
-	switch {
-	case strings.HasPrefix(spec, "."):
+	if strings.HasPrefix(rest, ".") {
 		return "file not found; the path is relative to the importing file"
-	case strings.HasPrefix(spec, "node:"), slices.Contains(nodeModules, spec):
-		return "the runtime has no Node.js modules; see the ccf object"
 	}
 	if _, err := os.Stat(filepath.Join(b.dir, "node_modules")); err != nil {
 		return "the npm packages are not installed: run npm ci in " + b.dir

@@ -23,7 +23,7 @@ const (
 // lacking has the globals of browsers and of Node.js that nodes lack, each with the reason. Those that a
 // feature of webapi installs do not count.
 var lacking = map[string]string{
-	"setTimeout": noTimers, "setInterval": noTimers, "setImmediate": noTimers, "requestAnimationFrame": noTimers, "performance": noTimers,
+	"setTimeout": noTimers, "setInterval": noTimers, "requestAnimationFrame": noTimers, "performance": noTimers,
 	"fetch": noNetwork, "XMLHttpRequest": noNetwork, "WebSocket": noNetwork, "EventSource": noNetwork,
 	"window": noDOM, "document": noDOM, "navigator": noDOM, "location": noDOM, "localStorage": noDOM, "indexedDB": noDOM, "DOMParser": noDOM,
 	"FileReader": noDOM, "Worker": noDOM, "MessageChannel": noDOM, "BroadcastChannel": noDOM, "caches": noDOM,
@@ -38,7 +38,7 @@ var lacking = map[string]string{
 const freeMark = "__synod_free_"
 
 var (
-	globalUse = regexp.MustCompile(`(typeof )?(?:` + freeMark + `(?:(?:self|global|window)\??\.)?|\bglobalThis\??\.)(\w+)`)
+	globalUse = regexp.MustCompile(`(typeof )?(?:` + freeMark + `(?:(?:self|global|window)\??\.)?|\bglobalThis\??\.)(\w+)([.(]?)`)
 	fileStart = regexp.MustCompile(`(?m)^// (.+)$`) // esbuild names each file before its code
 )
 
@@ -65,27 +65,41 @@ func findNeeds(options api.BuildOptions, meta metafile) needs {
 	for _, f := range api.Build(options).OutputFiles {
 		all.Write(f.Contents)
 	}
-	used, users := map[string]bool{}, map[string][]string{}
+	// By feature, and by lacking global: the files and packages that use it.
+	used, users := map[string]map[string]bool{}, map[string]map[string]bool{}
+	note := func(in map[string]map[string]bool, name, file string) {
+		if in[name] == nil {
+			in[name] = map[string]bool{}
+		}
+		in[name][ownerOf(file)] = true
+	}
 	for file, code := range byFile(all.String(), meta) {
 		for name, unchecked := range globalsIn(code) {
 			if feature, ok := provider[name]; ok {
-				used[feature] = true
-			} else if unchecked && lacking[name] != "" && !slices.Contains(users[name], ownerOf(file)) {
-				users[name] = append(users[name], ownerOf(file))
+				note(used, feature, file)
+			} else if unchecked && lacking[name] != "" {
+				note(users, name, file)
+			}
+		}
+		code = strings.ReplaceAll(code, freeMark, "")
+		for _, f := range webapi.Features() {
+			if f.Matches(code) {
+				note(used, f.Name, file)
 			}
 		}
 	}
 	var n needs
-	unmarked := strings.ReplaceAll(all.String(), freeMark, "")
 	for _, f := range webapi.Features() {
-		if used[f.Name] || f.Matches(unmarked) {
-			n.features = append(n.features, f)
+		if used[f.Name] == nil {
+			continue
+		}
+		if n.features = append(n.features, f); f.Warning != "" {
+			n.warnings = append(n.warnings, strings.Join(sortedKeys(used[f.Name]), ", ")+": "+f.Warning)
 		}
 	}
 	for _, name := range sortedKeys(users) {
-		slices.Sort(users[name])
 		n.warnings = append(n.warnings, fmt.Sprintf("%s: uses the global %s, which a node lacks (%s). A call that reaches it fails",
-			strings.Join(users[name], ", "), name, lacking[name]))
+			strings.Join(sortedKeys(users[name]), ", "), name, lacking[name]))
 	}
 	return n
 }
@@ -105,7 +119,7 @@ func byFile(output string, meta metafile) map[string]string {
 }
 
 // globalsIn returns the globals that marked code names. The value is true if the code would fail
-// without one: it never asks for it with typeof, or as a property of the global object.
+// without one: it never asks for it with typeof, or by reading it as a property of the global object.
 func globalsIn(code string) map[string]bool {
 	unchecked := map[string]bool{}
 	note := func(name string, checks bool) {
@@ -113,11 +127,11 @@ func globalsIn(code string) map[string]bool {
 		unchecked[name] = !checks && (before || !seen)
 	}
 	for _, m := range globalUse.FindAllStringSubmatch(code, -1) {
-		holder, _, isProperty := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(m[0], m[1]), freeMark), ".")
+		holder, _, isProperty := strings.Cut(strings.TrimPrefix(m[0][len(m[1]):len(m[0])-len(m[3])], freeMark), ".")
 		if isProperty {
 			note(strings.TrimSuffix(holder, "?"), false)
 		}
-		note(m[2], m[1] != "" || isProperty)
+		note(m[2], m[1] != "" || isProperty && m[3] == "")
 	}
 	return unchecked
 }

@@ -31,14 +31,7 @@ func BuildTest(dir, file, harness string) (*Test, error) {
 	entry := fmt.Sprintf("export * from %q;\nimport %q;\n", testAPI, "./"+filepath.ToSlash(file))
 	o := forNodes(dir)
 	o.Stdin, o.Outfile = &api.StdinOptions{Contents: entry, ResolveDir: dir, Sourcefile: "tests"}, "out/test.js"
-	o.Plugins = []api.Plugin{{Name: "harness", Setup: func(b api.PluginBuild) {
-		b.OnResolve(api.OnResolveOptions{Filter: "^" + testAPI + "$"}, func(api.OnResolveArgs) (api.OnResolveResult, error) {
-			return api.OnResolveResult{Path: testAPI, Namespace: "harness"}, nil
-		})
-		b.OnLoad(api.OnLoadOptions{Filter: ".", Namespace: "harness"}, func(api.OnLoadArgs) (api.OnLoadResult, error) {
-			return api.OnLoadResult{Contents: &harness}, nil
-		})
-	}}, browserScripts(dir, &inputs{}), asSaved}
+	o.Plugins = []api.Plugin{builtIn(testAPI, harness), builtIn(fetchAPI, fetchSource), browserScripts(dir, &inputs{}), asSaved}
 	built, meta := run(o)
 	if needs := findNeeds(o, meta); len(needs.features) > 0 { // a test is one module, so they go into it
 		web, err := needs.plugin()
