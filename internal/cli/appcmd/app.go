@@ -17,6 +17,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/script/bundle"
+	"synod/internal/script/unittest"
 )
 
 // New makes the command synod app.
@@ -31,16 +32,21 @@ func newAppBuild(env *command.Env) *cobra.Command {
 		Short: "Make a bundle of the application in a directory",
 		Long: `Checks app.json and the sources under src, bundles TypeScript and npm packages,
 and writes bundle.json, the argument of a set_js_app action. Plain JavaScript is
-packed unchanged. Warns about calls of functions that the ccf object does not
-have. Does not check types: use tsc --noEmit.`,
+packed unchanged. Adds the parts of the web's API that the code uses, and loads
+each module. Warns about globals and functions of the ccf object that a node
+lacks. Does not check types: use tsc --noEmit.`,
 		Example: "  npm ci && synod app build . --out dist/bundle.json",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
 	out := c.Flags().String("out", "", "where to write the bundle (default DIR/dist/bundle.json)")
 	maps := c.Flags().String("source-maps", "", "directory for source maps, which are not part of the bundle")
-	c.RunE = func(_ *cobra.Command, a []string) error {
+	load := newLoadCheck(env, c)
+	c.RunE = func(cmd *cobra.Command, a []string) error {
 		text, res, err := buildApp(env.Stderr, a[0])
+		if err == nil {
+			err = load(cmd.Context(), text)
+		}
 		if err != nil {
 			return err
 		}
@@ -59,6 +65,25 @@ have. Does not check types: use tsc --noEmit.`,
 			"wrote %s: %s, %d bytes", file, command.Counted(len(res.Bundle.Modules), "module"), len(text))
 	}
 	return c
+}
+
+// newLoadCheck adds --no-load to a command, and returns the check that this flag skips.
+func newLoadCheck(env *command.Env, c *cobra.Command) func(ctx context.Context, bundleJSON []byte) error {
+	skip := c.Flags().Bool("no-load", false, "do not load the modules to see whether they throw")
+	return func(ctx context.Context, bundleJSON []byte) error {
+		if *skip {
+			return nil
+		}
+		b, err := bundle.Parse(bundleJSON)
+		if err != nil {
+			return err
+		}
+		warnings, err := unittest.Load(ctx, b)
+		for _, w := range warnings {
+			fmt.Fprintf(env.Stderr, "warning: %s\n", w)
+		}
+		return err
+	}
 }
 
 // buildApp builds the application in dir; warnings go to warn.
@@ -80,7 +105,8 @@ as the first member named, votes for it as every member named until the proposal
 is decided, and waits for its commit. Exit code 6: the proposal is submitted and
 needs votes of other members.
 
-Fails if the nodes run a native application: they cannot run a deployed one.
+Fails if a module throws while it loads, or if the nodes run a native
+application: they cannot run a deployed one.
 
 If the key is kept elsewhere, --cert and --digest-out write a request to be
 signed; see synod proposal submit.`,
@@ -90,8 +116,12 @@ signed; see synod proposal submit.`,
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated to cast several votes")
 	off := propose.NewOffline(c)
+	load := newLoadCheck(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		text, err := bundleFrom(env.Stderr, a[0])
+		if err == nil {
+			err = load(cmd.Context(), text)
+		}
 		if err != nil {
 			return err
 		}

@@ -138,7 +138,7 @@ func (s *sandbox) remove() error {
 // run opens the service, calls opened and keeps the service until ctx ends.
 func (s *sandbox) run(ctx context.Context, opened func(*Info) error) error {
 	began := time.Now()
-	bundleJSON, err := s.prepare()
+	bundleJSON, err := s.prepare(ctx)
 	if err != nil {
 		return err
 	}

@@ -7,9 +7,11 @@ import (
 	"log/slog"
 	"strings"
 
+	"synod/internal/node/config"
 	"synod/internal/node/logfmt"
 	"synod/internal/script/bundle"
 	"synod/internal/script/sourcemap"
+	"synod/internal/script/unittest"
 )
 
 // build builds the sandbox's application, or reads its bundle, and remembers
@@ -30,12 +32,28 @@ func (s *sandbox) build() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(text) > config.DefaultProposalSizeMax {
+		fmt.Fprintf(s.Messages, "warning: the bundle has %d bytes. The sandbox takes it, but other nodes need a larger max_body_size\n", len(text))
+	}
 	mapper, err := sourcemap.New(built.Bundle.Texts(), built.SourceMaps)
 	if err != nil {
 		return nil, err
 	}
 	s.mapper.Store(mapper)
 	return text, nil
+}
+
+// load returns what keeps the modules of a bundle from loading.
+func (s *sandbox) load(ctx context.Context, bundleJSON []byte) error {
+	b, err := bundle.Parse(bundleJSON)
+	if err != nil {
+		return err
+	}
+	warnings, err := unittest.Load(ctx, b)
+	for _, w := range warnings {
+		fmt.Fprintf(s.Messages, "warning: %s\n", w)
+	}
+	return err
 }
 
 // scriptLog passes records on, and shows what the application's scripts print

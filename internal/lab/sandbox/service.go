@@ -33,13 +33,20 @@ func userName(i int) string { return fmt.Sprintf("user%d", i) }
 
 // prepare builds the application and makes the keys and files that the node
 // needs, side by side. It returns the bundle, or nil.
-func (s *sandbox) prepare() ([]byte, error) {
+func (s *sandbox) prepare(ctx context.Context) ([]byte, error) {
 	var tasks sync.WaitGroup
 	errs := make([]error, 1+s.Members+s.Users)
 	var bundleJSON []byte
 	if s.App != "" && !s.native {
 		// Goroutines: one for the bundle, one for each key pair. The caller waits.
-		tasks.Go(func() { bundleJSON, errs[0] = s.build() })
+		tasks.Go(func() {
+			if bundleJSON, errs[0] = s.build(); errs[0] != nil {
+				return
+			}
+			if err := s.load(ctx, bundleJSON); err != nil { // it replaces nothing, and its author can mend it while it runs
+				fmt.Fprintf(s.Messages, "warning: %s\n", err)
+			}
+		})
 	}
 	if curve := cmp.Or(s.Curve, identity.Secp384r1); s.Recover == nil {
 		for i := range s.Members {

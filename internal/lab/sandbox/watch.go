@@ -188,6 +188,9 @@ func (w *watcher) redeploy(ctx context.Context, saved time.Time) error {
 		}
 		return nil
 	}
+	if err := w.s.load(ctx, text); err != nil {
+		return err
+	}
 	body, err := client.ProposalBody(deployment(text))
 	if err != nil {
 		return err

@@ -27,7 +27,8 @@ const codeNoPreview = "NoPreview"
 type previewView struct {
 	Changes []propdiff.Fact `json:"changes"`
 	Effects []string        `json:"effects"`
-	Lasting []string        `json:"lasting"` // what members could no longer undo
+	Lasting []string        `json:"lasting"`          // what members could no longer undo
+	Faults  []string        `json:"faults,omitempty"` // why the proposed application would not run
 }
 
 // previewOf responds with what an open proposal would change now.
@@ -96,6 +97,7 @@ func (p *Portal) preview(r *http.Request, n model.Network, proposal func(context
 		}
 	}
 	out := previewView{Changes: propdiff.Facts(preview.Changes, state.Names()), Effects: append([]string{}, preview.Effects...), Lasting: append([]string{}, preview.Lasting...)}
+	out.Faults = loadFaults(ctx, body)
 	return &out, nil
 }
 

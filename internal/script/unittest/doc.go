@@ -8,5 +8,7 @@
 // Each test has its own store. Calls of the application use its endpoints and policies,
 // each in its own transaction. ccf.kv in a test sees the committed writes.
 //
-// Reading order: run.go, service.go, harness.js.
+// Load uses the same parts to check that a bundle's modules load.
+//
+// Reading order: run.go, service.go, harness.js, load.go, probe.js, routes.go.
 package unittest

@@ -285,6 +285,19 @@ export function Consequences({ n, id, actions }: { n: api.Network; id: string; a
   return <Outcome actions={actions} preview={q.data} error={q.error} />
 }
 
+// LoadFaults shows why a proposed application would not run. The managed service has loaded its modules.
+export function LoadFaults({ faults }: { faults?: string[] }) {
+  if (!faults?.length) return null
+  return (
+    <Notice tone="failed">
+      <b>This application would not run</b>
+      {faults.map(text => (
+        <p key={text}>{plain(text)}</p>
+      ))}
+    </Notice>
+  )
+}
+
 // Outcome shows the result of that calculation, also for a draft.
 export function Outcome({ actions, preview, error }: { actions: Action[]; preview?: Preview; error: Error | null }) {
   if (error)
@@ -300,6 +313,7 @@ export function Outcome({ actions, preview, error }: { actions: Action[]; previe
   const facts = preview.changes.filter(f => !compared(f))
   return (
     <>
+      <LoadFaults faults={preview.faults} />
       {preview.lasting.length > 0 && (
         <Notice tone="failed">
           <b>Members could not undo this</b>

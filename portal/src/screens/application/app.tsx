@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useLocation } from 'wouter'
+import { previewDraft } from '../../api/governance'
 import * as api from '../../api/portal'
 import { readText } from '../../crypto/textfile'
 import * as commands from '../../commands'
@@ -20,7 +21,7 @@ import {
   plain,
 } from '../../ui/ui'
 import { checkBundle, currentBundle, endpointsOf, modulesOf } from '../../changes/bundle'
-import { AppDiff, FullText } from '../../changes/changes'
+import { AppDiff, FullText, LoadFaults } from '../../changes/changes'
 import { Crumb, type PageProps } from '../../network/page'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
@@ -40,9 +41,20 @@ export function AppPage({ n }: PageProps) {
   const faults = bundle ? checkBundle(bundle, application) : []
   const bad = faults.length > 0
   const actions = [{ name: 'set_js_app', args: { bundle } }]
+  const [files, setFiles] = useState(0) // counts them, since a bundle is too large for a key
+  const loaded = useQuery({
+    queryKey: ['draft', n.name.toLowerCase(), 'bundle', files],
+    queryFn: () => previewDraft(n.name, actions),
+    enabled: bundle !== undefined && !bad && !n.refused?.govern,
+    gcTime: 0,
+    retry: false,
+  })
+  const loadFaults = loaded.data && 'faults' in loaded.data ? loaded.data.faults : undefined
+  const unloaded = loaded.data && 'refused' in loaded.data ? loaded.data.refused : loaded.error?.message
   const read = async (f: File | undefined) => {
     setProblem('')
     setBundle(undefined)
+    setFiles(count => count + 1)
     if (!f) return
     try {
       const parsed = JSON.parse(await readText(f)) as { actions?: { args?: { bundle?: unknown } }[] }
@@ -123,6 +135,8 @@ export function AppPage({ n }: PageProps) {
                   </li>
                 ))}
               </ul>
+              <LoadFaults faults={loadFaults} />
+              {unloaded && <p className="hint">The modules were not loaded for a check: {plain(unloaded)}</p>}
               {!bad && (
                 <>
                   <h3>Changes</h3>
@@ -132,7 +146,12 @@ export function AppPage({ n }: PageProps) {
             </>
           )}
           <div className="row">
-            <Button kind="primary" disabled={!bundle || bad} why={n.refused?.govern} onPress={() => setSigning(true)}>
+            <Button
+              kind="primary"
+              disabled={!bundle || bad || loaded.isLoading || !!loadFaults}
+              why={n.refused?.govern}
+              onPress={() => setSigning(true)}
+            >
               Propose this version
             </Button>
           </div>

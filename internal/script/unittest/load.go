@@ -1,0 +1,143 @@
+package unittest
+
+import (
+	"context"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"synod"
+	"synod/app"
+	"synod/internal/script/bundle"
+	"synod/internal/script/js"
+	"synod/internal/script/thrown"
+	"synod/internal/store/tables"
+)
+
+//go:embed probe.js
+var probeSource string
+
+// probeName is the module, and the path, of the endpoint in probe.js.
+const probeName = "/synod/probe.js"
+
+// declared is an endpoint of app.json.
+type declared struct {
+	method, path string
+	tables.EndpointProperties
+}
+
+// loaded is the response of probe.js.
+type loaded struct {
+	Done, UsedStore bool
+	Reason, Trace   string
+	Exports         map[string]export
+}
+
+type export struct {
+	Callable bool
+	Fetch    bool // made by synod:fetch
+	Routes   []route
+}
+
+// Load loads each module that has an endpoint, with all that it imports, as a node does for the first
+// request. The store is empty, so an exception of a module that has used it is only a warning.
+// For faults of the bundle, the error is a *bundle.Error.
+func Load(ctx context.Context, b *bundle.Bundle) (warnings []string, err error) {
+	var metadata js.BundleMetadata
+	if err := json.Unmarshal(b.Metadata, &metadata); err != nil {
+		return nil, fmt.Errorf("app.json: %w", err)
+	}
+	byModule := map[string]map[string][]declared{}
+	for _, path := range slices.Sorted(maps.Keys(metadata.Endpoints)) {
+		for _, method := range slices.Sorted(maps.Keys(metadata.Endpoints[path])) {
+			e := declared{strings.ToUpper(method), path, metadata.Endpoints[path][method]}
+			module := strings.TrimPrefix(e.JSModule, "/")
+			if byModule[module] == nil {
+				byModule[module] = map[string][]declared{}
+			}
+			byModule[module][e.JSFunction] = append(byModule[module][e.JSFunction], e)
+		}
+	}
+	engine, err := js.NewEngine(js.Config{})
+	if err != nil {
+		return nil, err
+	}
+	defer engine.Close()
+	var s *service
+	if s, err = newService(ctx, js.NewApp(engine, host{&s}, nil), b); err != nil {
+		return nil, err
+	}
+	defer s.close()
+	var faults []bundle.Fault
+	for _, module := range slices.Sorted(maps.Keys(byModule)) {
+		functions := slices.Sorted(maps.Keys(byModule[module]))
+		got, err := s.probe(module, functions)
+		if err != nil {
+			return nil, err
+		}
+		if got.Reason != "" {
+			if f := s.faultOf(module, got); got.UsedStore {
+				warnings = append(warnings, f.String()+" (with an empty store)")
+			} else if !slices.Contains(faults, f) { // several modules import the same one
+				faults = append(faults, f)
+			}
+			continue
+		}
+		for _, name := range functions {
+			wrong, unused := got.Exports[name].check(module, name, byModule[module][name], metadata)
+			faults, warnings = append(faults, wrong...), append(warnings, unused...)
+		}
+	}
+	if len(faults) > 0 {
+		return warnings, &bundle.Error{Faults: faults}
+	}
+	return warnings, nil
+}
+
+// probe loads a module. Nothing is committed.
+func (s *service) probe(module string, functions []string) (*loaded, error) {
+	tx := s.store.Begin()
+	defer tx.Release()
+	tx.Put(tables.Modules, []byte(probeName), []byte(probeSource))
+	tx.Put(tables.Endpoints, []byte("POST "+probeName), []byte(`{"js_module":"`+probeName+`","js_function":"probe","authn_policies":[]}`))
+	// Here, compilation counts toward the limit. A busy machine must not fail a good bundle.
+	tx.Put(tables.JSRuntime, tables.UnitKey(), []byte(`{"max_heap_bytes":536870912,"max_stack_bytes":1048576,"max_execution_time_ms":20000}`))
+	body, err := json.Marshal(map[string]any{"module": "/" + module, "functions": functions})
+	if err != nil {
+		return nil, err
+	}
+	req := &app.Request{Method: "POST", Path: prefix + probeName, Body: body}
+	c := app.NewContext(s.ctx, req, tx, nil, nil)
+	got := &loaded{}
+	err = s.dispatch(c, req, tx, nil)
+	if refused, ok := errors.AsType[*synod.Error](err); ok { // a limit
+		got.Reason = refused.Message
+	} else if err != nil {
+		return nil, err
+	} else if json.Unmarshal(c.Response().Body, got) != nil || !got.Done {
+		got.Reason = "its top-level await never ends"
+	}
+	return got, s.ctx.Err()
+}
+
+// faultOf names the innermost place of an exception, and the first one outside packages.
+func (s *service) faultOf(module string, got *loaded) bundle.Fault {
+	e := thrown.Describe(got.Reason, got.Trace, true, func(name string) ([]byte, bool) {
+		return s.tx.Get(tables.Modules, []byte("/"+strings.TrimPrefix(name, "/")))
+	})
+	f := bundle.Fault{
+		File: module, Text: "the module does not load: " + e.Message,
+		Hint: "each request to its endpoints would fail. If it needs globals of a native application, pass --no-load",
+	}
+	if len(e.Stack) > 0 {
+		f.File, f.Line = e.Stack[0].File, e.Stack[0].Line
+	}
+	if i := slices.IndexFunc(e.Stack, func(p thrown.Place) bool { return strings.HasPrefix(p.File, "src/") }); i > 0 {
+		f.Text += fmt.Sprintf(" (from %s:%d)", e.Stack[i].File, e.Stack[i].Line)
+	}
+	return f
+}
