@@ -26,6 +26,7 @@ import (
 const (
 	engineDir = "internal/script/js/engine"
 	portalDir = "internal/managed/portal/dist"
+	webDir    = "internal/script/webapi/built"
 	appsDir   = "internal/managed/provision/built"
 
 	// versionFile names the version. It has a mark that git replaces in archives, but Go
@@ -179,11 +180,11 @@ func (c clone) writeTree(ctx context.Context, commit, source string) (string, er
 
 // generated returns the files that the directories' .gitignore files keep out of commits.
 func (c clone) generated(ctx context.Context) ([]string, error) {
-	out, err := c.git(ctx, nil, "ls-files", "--others", "--ignored", "--exclude-per-directory=.gitignore", "-z", "--", engineDir, portalDir, appsDir)
+	out, err := c.git(ctx, nil, "ls-files", "--others", "--ignored", "--exclude-per-directory=.gitignore", "-z", "--", engineDir, webDir, portalDir, appsDir)
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range []string{engineDir + "/embed_gen.go", portalDir + "/index.html.gz", appsDir + "/registry.json"} {
+	for _, name := range []string{engineDir + "/embed_gen.go", webDir + "/imports.json", portalDir + "/index.html.gz", appsDir + "/registry.json"} {
 		if !strings.Contains("\x00"+out, "\x00"+name+"\x00") {
 			return nil, fmt.Errorf("%s is missing: run make generate portal examples", name)
 		}

@@ -15,6 +15,7 @@ var sources = map[string]string{
 	versionFile:               "package serve\n\nconst Version = \"synod-0.2.0\"\n\nvar source = \"" + versionMark + "\"\n",
 	engineDir + "/.gitignore": "/*_gen.go\n/quickjs.wasm\n",
 	portalDir + "/.gitignore": "/*\n!/.gitignore\n!/missing.html\n",
+	webDir + "/.gitignore":    "/*\n!/.gitignore\n",
 	appsDir + "/.gitignore":   "/*\n!/.gitignore\n",
 	".gitattributes":          versionFile + " export-subst\nsynod.go export-ignore\n",
 }
@@ -24,6 +25,7 @@ var generatedFiles = map[string]string{
 	engineDir + "/quickjs.wasm":         "\x00asm\r\n",
 	portalDir + "/index.html.gz":        "\x1f\x8b",
 	portalDir + "/assets/index-A.js.gz": "\x1f\x8b",
+	webDir + "/imports.json":            "{}",
 	appsDir + "/registry.json":          "{}",
 }
 

@@ -79,8 +79,10 @@ func (b *builder) manual(goos string) string {
 
 // prepare makes what all platforms share.
 func (b *builder) prepare(ctx context.Context) error {
-	if err := b.run(ctx, nil, "go", "run", "./tools/js-engine"); err != nil {
-		return err
+	for _, tool := range []string{"./tools/js-engine", "./tools/web-api"} {
+		if err := b.run(ctx, nil, "go", "run", tool); err != nil {
+			return err
+		}
 	}
 	if err := b.run(ctx, nil, "node", "portal/build.mjs"); err != nil {
 		return err

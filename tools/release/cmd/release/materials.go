@@ -39,6 +39,7 @@ var bundles = []bundle{
 	{"portal", "synod/internal/managed/portal"},
 	{"examples", "synod/internal/managed/provision"},
 	{"tools/js-engine", "synod/internal/script/js/engine"},
+	{"tools/web-api", "synod/internal/script/webapi"},
 }
 
 // install brings the packages of a bundle if they are missing: the build skips that when
