@@ -24,6 +24,7 @@ SAMPLE_DEPS    = examples/logging-ts/node_modules/.package-lock.json
 EXAMPLE_DEPS   = examples/node_modules/.package-lock.json
 STORIES       ?= .
 SHORT_TESTS    = TestNetwork$$
+PACKAGES_DEPS  = e2e/packages/testdata/node_modules/.package-lock.json
 AZURE_DEPS     = e2e/azure/js/node_modules/.package-lock.json
 # Code that only computes, in memory of its own, is left out: the detector makes it ten times slower.
 # Add no package that uses sync.Map: all would get its unwatched copy, and report false races.
@@ -59,8 +60,8 @@ check: ## the rest of CI: lint, race detector, browser, Kubernetes, packages, lo
 vet: build ## go vet, also of the end-to-end tests
 	$(GO) vet -tags e2e ./...
 
-types: portal $(SAMPLE_DEPS) $(EXAMPLE_DEPS) ## type checks of the portal and the examples
-	for project in examples/*/tsconfig.json examples/*/web/tsconfig.json; do examples/node_modules/.bin/tsc --noEmit -p $$project || exit; done
+types: generate portal $(SAMPLE_DEPS) $(EXAMPLE_DEPS) ## type checks of the portal and the examples
+	for project in examples/*/tsconfig.json examples/*/web/tsconfig.json tools/web-api/tsconfig.json; do examples/node_modules/.bin/tsc --noEmit -p $$project || exit; done
 
 unit: build $(SAMPLE_DEPS) ## unit tests of Go with -short, except those of unit-node
 	all=$$($(GO) list ./...) && $(GO) test -short -vet=off -timeout 20m $$(echo "$$all" | grep -vx synod/internal/node)
@@ -129,7 +130,7 @@ bench-managed: build ## the managed service with 100 networks: its API's times, 
 	$(GO) test ./internal/managed/azure -run '^$$' -bench HundredNetworks -benchtime 5000x
 	$(GO) test -tags e2e -count=1 -timeout 30m -v -run TestManyNetworks ./e2e/azure -args -networks 100
 
-e2e: needs build setup $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
+e2e: needs build setup $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) $(PACKAGES_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m -p 3 -skip '^TestCompile' ./e2e/... ./internal/store/snapshot
 
 portal-story: needs build ## the whole end-to-end test of the portal in Chromium (a few minutes); SHOTS=DIR keeps screenshots
@@ -207,6 +208,9 @@ $(SAMPLE_DEPS): examples/logging-ts/package-lock.json
 
 $(EXAMPLE_DEPS): examples/package-lock.json
 	npm --prefix examples ci --no-audit --no-fund
+
+$(PACKAGES_DEPS): e2e/packages/testdata/package-lock.json
+	npm --prefix e2e/packages/testdata ci --ignore-scripts
 
 $(AZURE_DEPS): e2e/azure/js/package-lock.json
 	npm --prefix e2e/azure/js ci --no-audit --no-fund
