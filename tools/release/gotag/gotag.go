@@ -28,6 +28,8 @@ const (
 	portalDir = "internal/managed/portal/dist"
 	webDir    = "internal/script/webapi/built"
 	appsDir   = "internal/managed/provision/built"
+	// verifiers let the clients install from the tag without Go.
+	verifiers = "clients/*/verifier.wasm"
 
 	// versionFile names the version. It has a mark that git replaces in archives, but Go
 	// does not in modules.
@@ -180,7 +182,7 @@ func (c clone) writeTree(ctx context.Context, commit, source string) (string, er
 
 // generated returns the files that the directories' .gitignore files keep out of commits.
 func (c clone) generated(ctx context.Context) ([]string, error) {
-	out, err := c.git(ctx, nil, "ls-files", "--others", "--ignored", "--exclude-per-directory=.gitignore", "-z", "--", engineDir, webDir, portalDir, appsDir)
+	out, err := c.git(ctx, nil, "ls-files", "--others", "--ignored", "--exclude-per-directory=.gitignore", "-z", "--", engineDir, webDir, portalDir, appsDir, verifiers)
 	if err != nil {
 		return nil, err
 	}

@@ -36,7 +36,7 @@ func run(ctx context.Context, proxy, path string) error {
 		return fmt.Errorf("-proxy and -path need each other")
 	}
 	const root = "../.."
-	for _, args := range [][]string{{"go", "run", "./tools/js-engine"}, {"go", "run", "./tools/web-api"}, {"node", "portal/build.mjs"}} {
+	for _, args := range [][]string{{"go", "run", "./tools/js-engine"}, {"go", "run", "./tools/web-api"}, {"go", "run", "./tools/client-wasm"}, {"node", "portal/build.mjs"}} {
 		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 		cmd.Dir, cmd.Stdout, cmd.Stderr = root, os.Stderr, os.Stderr
 		if err := cmd.Run(); err != nil {

@@ -98,6 +98,12 @@ func (b *builder) prepare(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := (bundle{dir: "clients/typescript"}).install(ctx, b); err != nil {
+		return err
+	}
+	if err := b.run(ctx, nil, "node", "clients/typescript/build.mjs"); err != nil {
+		return err
+	}
 	if err := b.run(ctx, nil, "go", "run", "./tools/example-bundles"); err != nil {
 		return err
 	}
@@ -192,6 +198,7 @@ func document(s stage.Stage) error {
 	for to, from := range map[string]string{
 		"README.md": "README.md", "ARCHITECTURE.md": "ARCHITECTURE.md", "CHANGELOG.md": "CHANGELOG.md",
 		"SECURITY.md": "SECURITY.md", "CONTRIBUTING.md": "CONTRIBUTING.md",
+		"clients/python/README.md": "clients/python/README.md", "clients/typescript/README.md": "clients/typescript/README.md",
 		"docs/reference/management-api.json": "docs/reference/management-api.json",
 		"LICENSE":                            "LICENSE", "share/doc/LICENSE": "LICENSE", // packages and images have the second
 	} {

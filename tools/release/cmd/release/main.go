@@ -164,6 +164,9 @@ func (b *builder) pack(ctx context.Context, dist string, stages []stage.Stage, u
 			return err
 		}
 	}
+	if err := b.packClients(ctx, dist); err != nil {
+		return err
+	}
 	if err := writeBOM(dist, b.source, b.binaries); err != nil {
 		return err
 	}

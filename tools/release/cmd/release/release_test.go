@@ -149,6 +149,18 @@ func TestReleaseIsReproducible(t *testing.T) {
 	if got, want := command(t, home, synod, "image", "measure", image, "-o", "json"), read(t, filepath.Join(home, image, "measurements.json")); strings.TrimSpace(got) != string(bytes.TrimSpace(want)) {
 		t.Errorf("the image has the values\n%s\nand the release says\n%s", got, want)
 	}
+	for file, want := range map[string]string{
+		"synod-client-" + version(t, clone) + ".tgz":              "package/verifier.wasm",
+		"synod_client-" + version(t, clone) + "-py3-none-any.whl": "synod_client/verifier.wasm",
+	} {
+		list := `case $1 in *.tgz) tar tzf "$1" ;; *) python3 -m zipfile -l "$1" ;; esac`
+		if got := command(t, first, "sh", "-c", list, "-", file); !strings.Contains(got, want) {
+			t.Errorf("%s lacks %s:\n%s", file, want, got)
+		}
+	}
+	if tagged := command(t, clone, "git", "ls-tree", "-r", "--name-only", "v"+version(t, clone), "clients"); strings.Count(tagged, "verifier.wasm") != 2 {
+		t.Errorf("the tag has these files of the clients, want a verifier for each:\n%s", tagged)
+	}
 	useSandbox(t, synod, home, filepath.Join(first, "synod-"+version(t, clone)+"-policy.json"))
 }
 
