@@ -25,13 +25,14 @@ EXAMPLE_DEPS   = examples/node_modules/.package-lock.json
 STORIES       ?= .
 SHORT_TESTS    = TestNetwork$$
 PACKAGES_DEPS  = e2e/packages/testdata/node_modules/.package-lock.json
+CLIENT_DEPS    = clients/typescript/node_modules/.package-lock.json
 AZURE_DEPS     = e2e/azure/js/node_modules/.package-lock.json
 # Code that only computes, in memory of its own, is left out: the detector makes it ten times slower.
 # Add no package that uses sync.Map: all would get its unwatched copy, and report false races.
 UNWATCHED      = synod/internal/script/js/engine modernc.org/sqlite/lib crypto/internal/fips140/nistec/fiat crypto/internal/fips140/bigmod
 RACE           = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -short -vet=off -timeout 30m $(UNWATCHED:%='-gcflags=%=-dwarf=false -race=false')
 
-.PHONY: help build portal examples portal-story example-shared-risk example-four-eyes example-registry run sandbox test check types vet unit unit-portal unit-node lifecycle race lint model engine-check linked long mutants hostile hostile-mutants portability operator-test operator-rest fmt fuzz bench benchmarks bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images image-parts image image-test ccf-suites schemathesis soak upgrade release release-test generate sample needs setup tidy promises clean
+.PHONY: help build portal examples clients portal-story example-shared-risk example-four-eyes example-registry run sandbox test check types vet unit unit-portal unit-clients unit-node lifecycle race lint model engine-check linked long mutants hostile hostile-mutants portability operator-test operator-rest fmt fuzz bench benchmarks bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images image-parts image image-test ccf-suites schemathesis soak upgrade release release-test generate sample needs setup tidy promises clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## / { n = split($$1, names, " "); for (i = 1; i <= n; i++) printf "%-21s%s\n", names[i], $$2 }' Makefile
@@ -44,6 +45,9 @@ portal: ## the browser portal into internal/managed/portal/dist (nothing to do i
 
 examples: generate ## the example applications that the managed service offers; without Node.js they are left out
 	@if command -v npm >/dev/null; then $(MAKE) -s $(EXAMPLE_DEPS) && $(GO) run ./tools/example-bundles; else echo "no Node.js: the example applications are left out" >&2; fi
+
+clients: $(CLIENT_DEPS) ## the TypeScript client, and the verifier that it shares with the Python client
+	npm --prefix clients/typescript run -s build
 
 run: build ## a managed service with its portal, gone again with Ctrl-C
 	bin/synod server --temp
@@ -68,6 +72,10 @@ unit: build $(SAMPLE_DEPS) ## unit tests of Go with -short, except those of unit
 
 unit-portal: portal ## unit tests of the portal
 	npm --prefix portal test
+
+unit-clients: clients ## type checks and unit tests of the TypeScript and Python clients
+	npm --prefix clients/typescript test
+	tools/python/client test
 
 unit-node: generate ## the tests of internal/node, which start whole services; make check runs them with the race detector
 	$(GO) test -short -vet=off -timeout 20m -parallel 3 ./internal/node
@@ -120,7 +128,7 @@ fmt: ## format the code as lint wants it
 fuzz: generate ## every fuzz target for FUZZTIME
 	tools/fuzz $(FUZZTIME)
 
-bench: build ## figures beside their goals; CCF_BIN=DIR compares with a build of CCF, BENCH_FLAGS go to synod bench
+bench: build clients setup $(PACKAGES_DEPS) ## figures beside their goals; CCF_BIN=DIR compares with a build of CCF, BENCH_FLAGS go to synod bench
 	tools/bench $(if $(CCF_BIN),--ccf-bin '$(CCF_BIN)') $(BENCH_FLAGS)
 
 benchmarks: ## the same, and write the figures and plots into docs/internals/benchmarks.md
@@ -130,7 +138,7 @@ bench-managed: build ## the managed service with 100 networks: its API's times, 
 	$(GO) test ./internal/managed/azure -run '^$$' -bench HundredNetworks -benchtime 5000x
 	$(GO) test -tags e2e -count=1 -timeout 30m -v -run TestManyNetworks ./e2e/azure -args -networks 100
 
-e2e: needs build setup $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) $(PACKAGES_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
+e2e: needs build clients setup $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) $(PACKAGES_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m -p 3 -skip '^TestCompile' ./e2e/... ./internal/store/snapshot
 
 portal-story: needs build ## the whole end-to-end test of the portal in Chromium (a few minutes); SHOTS=DIR keeps screenshots
@@ -211,6 +219,9 @@ $(EXAMPLE_DEPS): examples/package-lock.json
 
 $(PACKAGES_DEPS): e2e/packages/testdata/package-lock.json
 	npm --prefix e2e/packages/testdata ci --ignore-scripts
+
+$(CLIENT_DEPS): clients/typescript/package-lock.json
+	npm --prefix clients/typescript ci --ignore-scripts --no-audit --no-fund
 
 $(AZURE_DEPS): e2e/azure/js/package-lock.json
 	npm --prefix e2e/azure/js ci --no-audit --no-fund
