@@ -184,6 +184,8 @@ linters:
             - synod/internal/base
             - synod/internal/crypto
             - synod/internal/net
+            - synod/internal/verify/evidence
+            - synod/internal/verify/trust
             - synod/receipt
         constitutions:
           list-mode: strict

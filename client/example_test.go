@@ -2,7 +2,9 @@ package client_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"time"
 
@@ -42,20 +44,25 @@ func ExampleDial() {
 
 // The first verified write.
 func ExampleConnect() {
-	ctx := context.Background()
-	service, err := client.Connect(ctx, "https://127.0.0.1:8000",
-		client.WithServiceCertificateFile("service_cert.pem"),
-		client.WithClientCertificateFiles("user0_cert.pem", "user0_privk.pem"))
-	if err != nil {
+	result, err := firstWrite(context.Background())
+	if errors.Is(err, fs.ErrNotExist) {
 		fmt.Println("first start a service, for instance with synod sandbox")
 		return
 	}
-	defer service.Close()
-	result, err := service.Write(ctx, "/app/log/public", map[string]any{"id": 1, "msg": "Hello"}, nil)
 	if err != nil {
 		fmt.Println(client.StageOf(err), err)
 		return
 	}
 	fmt.Println(result.TxID, "is committed under the root of", result.Receipt.Root.TxID)
 	// Output: first start a service, for instance with synod sandbox
+}
+
+func firstWrite(ctx context.Context) (*client.Result, error) {
+	service, err := client.Connect(ctx, "https://127.0.0.1:8000", client.WithServiceCertificateFile("sb/service_cert.pem"),
+		client.WithClientCertificateFiles("sb/user0_cert.pem", "sb/user0_privk.pem"), client.WithStateFile("state.json"))
+	if err != nil {
+		return nil, err
+	}
+	defer service.Close()
+	return service.Write(ctx, "/app/log/public", map[string]any{"id": 1, "msg": "Hello"}, nil)
 }
