@@ -291,23 +291,23 @@ func TestRedirectsKeepMethodAndBody(t *testing.T) {
 func TestWaitCommittedPollsUntilStatusIsFinal(t *testing.T) {
 	svc := newService(t)
 	for name, tt := range map[string]struct {
+		prefix    string
 		responses []string
 		want      error
 	}{
-		"committed after a while": {[]string{"Unknown", "Pending", "Pending", "Committed"}, nil},
-		"invalid":                 {[]string{"Pending", "Invalid"}, ErrInvalid},
-		"over a change of view":   {[]string{"Pending", "", "", "Committed"}, nil},
+		"committed after a while": {"/node", []string{"Unknown", "Pending", "Pending", "Committed"}, nil},
+		"invalid":                 {"/node", []string{"Pending", "Invalid"}, ErrInvalid},
+		"over a change of view":   {"/node", []string{"Pending", "", "", "Committed"}, nil},
+		"an interface for /app":   {"/app", []string{"Pending", "", "Committed"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var i atomic.Int32
 			srv := svc.serve(func(w http.ResponseWriter, r *http.Request) {
-				if r.URL.Path == "/app/tx" {
-					w.WriteHeader(404) // as before the service is open, then as an application without /tx
-					code := []string{"FrontendNotOpen", "ResourceNotFound"}[min(i.Load(), 1)]
-					io.WriteString(w, `{"error":{"code":"`+code+`","message":"No."}}`)
+				if r.URL.Path == "/node/tx" && tt.prefix == "/app" {
+					w.WriteHeader(503) // as an interface that does not accept the endpoint
 					return
 				}
-				if r.URL.RequestURI() != "/node/tx?transaction_id=2.9" {
+				if r.URL.RequestURI() != tt.prefix+"/tx?transaction_id=2.9" {
 					t.Errorf("asked for %s", r.URL.RequestURI())
 				}
 				status := tt.responses[i.Add(1)-1]

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"time"
 
 	"synod"
@@ -25,12 +26,7 @@ func (c *Client) Status(ctx context.Context, id synod.TxID) (synod.TxStatus, err
 	var out struct {
 		Status synod.TxStatus `json:"status"`
 	}
-	err := c.getAcrossSessions(ctx, "/app/tx?transaction_id="+id.String(), &out)
-	if refused, ok := errors.AsType[*synod.Error](err); ok && (refused.Code == synod.CodeFrontendNotOpen || refused.Code == synod.CodeResourceNotFound) {
-		// The service is not open yet, or its application has no common endpoints.
-		err = c.getAcrossSessions(ctx, "/node/tx?transaction_id="+id.String(), &out)
-	}
-	if err != nil {
+	if _, err := c.getCommon(ctx, "/tx?transaction_id="+id.String(), &out); err != nil {
 		return "", fmt.Errorf("status of transaction %s: %w", id, err)
 	}
 	switch out.Status {
@@ -40,10 +36,14 @@ func (c *Client) Status(ctx context.Context, id synod.TxID) (synod.TxStatus, err
 	return "", fmt.Errorf("status of transaction %s: the service said %q", id, out.Status)
 }
 
-// getAcrossSessions does the same as Get, for requests that do not depend on the session.
-func (c *Client) getAcrossSessions(ctx context.Context, path string, out any) error {
-	_, err := c.resend(func() (*Response, error) { return c.Get(ctx, path, out) })
-	return err
+// getCommon reads an endpoint that both /node and /app have. It prefers /node, because an application's
+// template, such as /{name}, hides its twin. But an interface may serve /app alone.
+func (c *Client) getCommon(ctx context.Context, path string, out any) (*Response, error) {
+	resp, err := c.resend(func() (*Response, error) { return c.Get(ctx, "/node"+path, out) })
+	if resp != nil && resp.Status == http.StatusServiceUnavailable && len(resp.Body) == 0 {
+		return c.resend(func() (*Response, error) { return c.Get(ctx, "/app"+path, out) })
+	}
+	return resp, err
 }
 
 // resend sends a request that does not depend on the session. If the node closes the

@@ -24,7 +24,7 @@ type VerifiedReceipt struct {
 // The receipt of a signature transaction does not contain its ID: check
 // Result.IsSignature before you rely on the ID.
 func (c *Client) Receipt(ctx context.Context, id synod.TxID, opts receipt.Options) (*VerifiedReceipt, error) {
-	resp, err := c.Do(ctx, Request{Path: "/app/receipt?transaction_id=" + id.String()})
+	resp, err := c.getCommon(ctx, "/receipt?transaction_id="+id.String(), nil)
 	if err != nil {
 		return nil, fmt.Errorf("receipt of transaction %s: %w", id, err)
 	}

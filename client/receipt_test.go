@@ -52,7 +52,7 @@ func TestReceiptIsWaitedForAndVerified(t *testing.T) {
 	svc := newService(t)
 	var count atomic.Int32
 	srv := svc.serve(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.RequestURI() != "/app/receipt?transaction_id=2.40" {
+		if r.URL.RequestURI() != "/node/receipt?transaction_id=2.40" {
 			t.Errorf("asked for %s", r.URL.RequestURI())
 		}
 		if count.Add(1) < 3 {
