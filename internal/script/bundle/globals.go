@@ -38,7 +38,7 @@ var lacking = map[string]string{
 const freeMark = "__synod_free_"
 
 var (
-	globalUse = regexp.MustCompile(`(typeof )?(?:` + freeMark + `(?:(?:self|global|window)\??\.)?|\bglobal(?:This)?\??\.)(\w+)([.(]?)`)
+	globalUse = regexp.MustCompile(`(typeof )?(?:` + freeMark + `(?:(?:self|global|window)\??\.)?|\bglobal(?:This|\d*)\??\.)(\w+)([.(]?)`)
 	fileStart = regexp.MustCompile(`(?m)^// (.+)$`) // esbuild names each file before its code
 )
 

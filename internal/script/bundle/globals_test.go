@@ -55,7 +55,7 @@ func TestBuildNamesWhatANodeLacks(t *testing.T) {
 		{use, pack(`{}`, `process.exit()`), "package @a/b: uses the global process"},
 		{use, pack(`{}`, `global.Buffer.from("")`), "package @a/b: uses the global Buffer"},
 		{use, pack(`{}`, `console.log(process.env.NODE_ENV, globalThis.Buffer)`), "warnings []"},
-		{use, pack(`{}`, `require("querystring")`), "package @a/b needs the Node.js module querystring"},
+		{use, pack(`{}`, `require("querystring")`), `package @a/b needs the Node.js module "querystring"`},
 		{use, pack(`{"browser": {"fs": false}}`, `require("fs")`), "warnings []"},
 		{use, pack(`{"exports": {"node": "./index.js", "worker": "./web.js", "default": "./index.js"}}`, `require("fs")`), "warnings []"},
 		{``, "-- tsconfig.json --\n" + fmt.Sprintf(decorators, true), "tsconfig.json: emitDecoratorMetadata has no effect"},
