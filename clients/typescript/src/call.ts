@@ -1,7 +1,15 @@
 // One call: its retries, its commit and its receipt.
 import { type Bytes, bytesOf, hex, randomHex, unbase64, utf8 } from './bytes.js'
 import { type CoseHeaders, coseSigner, type Sign, type Signer } from './cose.js'
-import { CommitError, ConnectionError, HistoryError, parsing, ReceiptError, RequestError, SynodError } from './errors.js'
+import {
+  CommitError,
+  ConnectionError,
+  HistoryError,
+  parsing,
+  ReceiptError,
+  RequestError,
+  SynodError,
+} from './errors.js'
 import { isTransient, later, type Outgoing, Reply } from './http.js'
 import {
   checkExpected,
@@ -93,7 +101,8 @@ export async function prepare(caller: Caller, c: Call): Promise<Required<Omit<Ou
   return { method, headers: type ? { 'content-type': type, ...headers } : headers, body }
 }
 
-function encodeBody(body: unknown): [Bytes?, string?] {
+/** Returns the bytes of a body, and their content type. */
+export function encodeBody(body: unknown): [Bytes?, string?] {
   if (body === undefined) return []
   if (typeof body === 'string') return [utf8(body), 'text/plain; charset=utf-8']
   if (body instanceof ArrayBuffer) return encodeBody(new Uint8Array(body))

@@ -25,6 +25,8 @@ export interface Transport {
   /** Does not follow redirects. Throws Again if there is no response. */
   send(url: URL, request: Outgoing, signal: AbortSignal): Promise<Stream>
   close(): void
+  /** How many connections have ended. Browsers do not tell. */
+  ended?(): number
 }
 
 /** A transport that has no credentials and trusts no certificate, but notices when it changes. */

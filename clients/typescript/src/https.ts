@@ -35,7 +35,10 @@ export function probeTransport(): Probe {
 function transport(options: AgentOptions, inspect?: (socket: TLSSocket) => void): Transport {
   // A resumed TLS session shows no certificate. Idle connections end before a node ends them.
   const agent = new Agent({ ...options, keepAlive: true, maxCachedSessions: 0, timeout: 30_000 })
+  const watched = new WeakSet<TLSSocket>()
+  let ended = 0
   return {
+    ended: () => ended,
     close: () => agent.destroy(),
     send: (url, { method, headers, body }, signal) =>
       new Promise((resolve, reject) => {
@@ -59,6 +62,7 @@ function transport(options: AgentOptions, inspect?: (socket: TLSSocket) => void)
         }
         outgoing.on('socket', assigned => {
           socket = assigned as TLSSocket
+          if (!watched.has(socket)) watched.add(socket.once('close', () => ended++))
         })
         outgoing.on('error', fail)
         const closed = () => fail(new Error('the connection was closed'))

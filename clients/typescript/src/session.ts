@@ -69,6 +69,8 @@ export class Session {
   #trusted?: { at: number; view: bigint }
   #syncedAt?: number
   #failures = 0
+  #endedAtSync?: number
+  #proving?: Promise<unknown>
 
   constructor(private readonly setup: Setup) {
     if (setup.state) this.state = setup.state
@@ -147,13 +149,18 @@ export class Session {
   async ready(signal: AbortSignal, fresh = false): Promise<void> {
     this.check()
     if (fresh && this.#refreshing) await join(this.#refreshing, signal)
-    if (fresh || this.#refreshing || !this.#isTrusted() || !isRecent(this.#syncedAt, syncAge)) {
+    if (fresh || this.#refreshing || !this.#isTrusted() || !this.#isSynced()) {
       this.#refreshing ??= this.#refresh().finally(() => {
         this.#refreshing = undefined
       })
       await join(this.#refreshing, signal)
     }
     this.check()
+  }
+
+  /** A pool replaces a closed connection without a failure. That would hide a restart from an old disk. */
+  #isSynced(): boolean {
+    return isRecent(this.#syncedAt, syncAge) && this.#endedAtSync === this.channel.transport.ended?.()
   }
 
   #isTrusted(): boolean {
@@ -170,6 +177,7 @@ export class Session {
       if (error instanceof Again) this.failed(attempt.node, error)
       throw this.#noted(error)
     }
+    this.#endedAtSync = this.channel.transport.ended?.()
     if (failures === this.#failures) this.#syncedAt = Date.now()
   }
 
@@ -233,8 +241,19 @@ export class Session {
     let known: SignedRoot | undefined
     // Another call can bring a newer root while this one waits for a proof.
     while (known !== this.state?.root && !this.#prefixes.has(nameOf(seen))) {
+      const advances = sizeOf(seen) > sizeOf(this.state.root)
+      if (advances && this.#proving) {
+        // One at a time: only the first of several proofs from the same root would be of use.
+        await join(this.#proving, attempt.signal)
+        continue
+      }
       known = this.state.root
-      const proof = await this.#proof(channel, known, seen, hint, attempt)
+      const fetching = this.#proof(channel, known, seen, hint, attempt)
+      const done = () => {
+        this.#proving = undefined
+      }
+      if (advances) this.#proving = fetching.then(done, done)
+      const proof = await fetching
       try {
         verifyConsistency(known, seen, proof)
       } catch (error) {

@@ -43,8 +43,13 @@ export function parseLedgerSignature(bytes: Uint8Array): LedgerSignature {
 const verified = new WeakMap<PublicKey, { what: string; valid: Promise<boolean> }>()
 
 /** Checks that the trusted service has signed each root, with a key from the time of all `transactions`. */
-export async function checkSignature(s: LedgerSignature, roots: Bytes[], transactions: TxID[], trust: Trust) {
-  const { key, epoch } = await signerOf(trust)
+export async function checkSignature(
+  s: LedgerSignature,
+  roots: Bytes[],
+  transactions: TxID[],
+  trust: Trust | PublicKey,
+) {
+  const { key, epoch } = trust instanceof PublicKey ? { key: trust } : await signerOf(trust)
   if (key.fingerprint !== s.kid) {
     const keys = `${JSON.stringify(s.kid.slice(0, 16))}…, not ${key.fingerprint.slice(0, 16)}…`
     throw wrongService(`signed with the key ${keys}`)

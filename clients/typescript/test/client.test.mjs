@@ -109,7 +109,9 @@ test('an unknown outcome is a commit error, with which the write can be repeated
 
   mock.lies['/app/write'] = inTurn(drop, () => failure(410, 'IdempotencyKeyExpired'))
   await assert.rejects(client.write('/app/write'), { stage: 'commit', kind: 'expired' })
-  mock.lies['/app/write'] = inTurn(drop, () => failure(401, 'Expired', { 'x-synod-wrote': 'nothing', 'x-synod-status': 'Committed' }))
+  mock.lies['/app/write'] = inTurn(drop, () =>
+    failure(401, 'Expired', { 'x-synod-wrote': 'nothing', 'x-synod-status': 'Committed' }),
+  )
   await assert.rejects(client.write('/app/write'), { stage: 'commit', kind: 'unknown' })
 })
 
@@ -124,12 +126,17 @@ test('errors of the service, and of a service that is gone', async t => {
   await assert.rejects(client.write('/app/write', {}, { timeout: 50 }), { stage: 'connection', retry: undefined })
 })
 
-const receiptOf = ledger => withHeaders({ 'x-synod-cose-receipt': ledger.receipt(ledger.append('')).toString('base64') })
+const receiptOf = ledger =>
+  withHeaders({ 'x-synod-cose-receipt': ledger.receipt(ledger.append('')).toString('base64') })
 
 for (const [name, lie, expected, options] of [
   ['another transaction', withHeaders({ 'x-ms-ccf-transaction-id': '2.4' }), 'receipt/transaction'],
   ['other claims', withHeaders({}), 'receipt/claims', { claims: 'other' }],
-  ['another key', receiptOf(Object.assign(new Ledger(), { signer: { ...service, key: stranger.key } })), 'receipt/bad_signature'],
+  [
+    'another key',
+    receiptOf(Object.assign(new Ledger(), { signer: { ...service, key: stranger.key } })),
+    'receipt/bad_signature',
+  ],
   ['another service', receiptOf(Object.assign(new Ledger(), { signer: stranger })), 'receipt/wrong_service'],
   ['no CBOR', withHeaders({ 'x-synod-cose-receipt': 'AAAA' }), 'receipt/malformed'],
   ['no status', withHeaders({ 'x-synod-status': undefined }), 'receipt/unavailable'],
@@ -183,6 +190,18 @@ test('a follower that is behind is no rollback, but a service that is behind is 
   assert.deepEqual(mock.sent('/app/write'), [])
 })
 
+test('after a connection has ended, nothing is written before a sync', async t => {
+  const { mock, client } = await open(t)
+  mock.lies['/app/read'] = withHeaders({ connection: 'close' })
+  const closed = new Promise(resolve => mock.server.once('request', request => request.socket.once('close', resolve)))
+  await client.read('/app/read')
+  await closed
+  await new Promise(setImmediate)
+  mock.ledger = mock.ledger.copy(3)
+  await assert.rejects(client.write('/app/write'), { kind: 'rollback' })
+  assert.deepEqual(mock.sent('/app/write'), [])
+})
+
 test('sync and trust check run again when they are old, and in a new view', async t => {
   t.mock.timers.enable({ apis: ['Date'], now: Date.now() })
   const { mock, client } = await open(t)
@@ -211,8 +230,13 @@ test('another service gets no credentials, at the start or later', async t => {
   mock.requests.length = 0
   await assert.rejects(client.read('/app/read'), { stage: /identity|evidence/ }, 'it shows the true certificate')
   mock.ledger.signer = stranger
-  await assert.rejects(connect(mock.url, { ...trust, clientCertificate: { certificate: node.cert, key: node.key } }), { stage: 'identity' })
-  assert.deepEqual(mock.requests.filter(r => r.user || r.headers.authorization || !r.path.startsWith('/node/')), [])
+  await assert.rejects(connect(mock.url, { ...trust, clientCertificate: { certificate: node.cert, key: node.key } }), {
+    stage: 'identity',
+  })
+  assert.deepEqual(
+    mock.requests.filter(r => r.user || r.headers.authorization || r.path.startsWith('/app/')),
+    [],
+  )
   assert.equal(readFileSync(state, 'utf8'), saved)
 })
 
@@ -220,7 +244,11 @@ test('a node must have its certificate directly from the service, for its addres
   const authority = identity('authority', { issuer: service, ca: true })
   const indirect = identity('indirect', { issuer: authority })
   const { mock, client } = await open(t)
-  for (const tls of [authority, { ...indirect, cert: indirect.cert + authority.cert }, identity('elsewhere', { issuer: service, host: '127.0.0.2' })]) {
+  for (const tls of [
+    authority,
+    { ...indirect, cert: indirect.cert + authority.cert },
+    identity('elsewhere', { issuer: service, host: '127.0.0.2' }),
+  ]) {
     const wrong = await start(t, { tls })
     mock.lies['/app/read'] = inTurn(() => ({ status: 308, headers: { location: `${wrong.url}/app/read` } }))
     await client.read('/app/read')
@@ -232,9 +260,18 @@ test('a damaged or foreign state is never a fresh start', async t => {
   const state = stateFile()
   const { mock } = await open(t, { state })
   const saved = readFileSync(state, 'utf8')
-  await assert.rejects(connect(mock.url, { serviceCertificate: stranger.cert, state }), { stage: 'identity', kind: 'state' })
+  await assert.rejects(connect(mock.url, { serviceCertificate: stranger.cert, state }), {
+    stage: 'identity',
+    kind: 'state',
+  })
   const { root } = JSON.parse(saved).root
-  for (const text of ['', '{}', saved.slice(0, -9), saved.replace(root, '0'.repeat(64)), saved.replace('"version":1', '"version":2')]) {
+  for (const text of [
+    '',
+    '{}',
+    saved.slice(0, -9),
+    saved.replace(root, '0'.repeat(64)),
+    saved.replace('"version":1', '"version":2'),
+  ]) {
     writeFileSync(state, text)
     await assert.rejects(connect(mock.url, { ...trust, state }), { stage: 'identity', kind: 'state' })
     assert.equal(readFileSync(state, 'utf8'), text)
@@ -249,7 +286,10 @@ test('the verifier is loaded unless the pinned service is virtual and always was
   const { mock, client } = await open(t, missing)
   const state = { load: () => JSON.stringify({ ...client.state, hardware: true }), save: assert.fail }
   for (const options of [{ policy: '{}' }, { state }]) {
-    await assert.rejects(connect(mock.url, { ...trust, ...missing, ...options }), { stage: 'evidence', kind: 'verifier' })
+    await assert.rejects(connect(mock.url, { ...trust, ...missing, ...options }), {
+      stage: 'evidence',
+      kind: 'verifier',
+    })
   }
   mock.lies['/node/quotes/self'] = () => ({ body: { format: 'AMD_SEV_SNP_v1' } })
   await assert.rejects(connect(mock.url, { ...trust, ...missing }), { stage: 'evidence', kind: 'verifier' })
@@ -288,7 +328,8 @@ test('wrong options are refused before any request', async t => {
   ]) {
     await assert.rejects(connect(mock.url, options), { name: 'TypeError', message })
   }
-  for (const url of [mock.url.replace('https', 'http'), `${mock.url}/app`, []]) await assert.rejects(connect(url, trust), TypeError)
+  for (const url of [mock.url.replace('https', 'http'), `${mock.url}/app`, []])
+    await assert.rejects(connect(url, trust), TypeError)
   assert.deepEqual(mock.requests, [])
 })
 
@@ -305,7 +346,13 @@ test('a feed resumes at its position, and tells each event once', async t => {
     for await (const event of client.follow('/app/feed', { since: '2.5' })) events.push(event)
   }
   await assert.rejects(reading, { stage: 'request', status: 404 })
-  assert.deepEqual(events, [{ id: '2.6', data: 'a' }, { id: '2.9', data: 'b\né' }])
-  assert.deepEqual(mock.sent('/app/feed').map(r => r.headers['last-event-id']), ['2.5', '2.8', '2.8', '2.9'])
+  assert.deepEqual(events, [
+    { id: '2.6', data: 'a' },
+    { id: '2.9', data: 'b\né' },
+  ])
+  assert.deepEqual(
+    mock.sent('/app/feed').map(r => r.headers['last-event-id']),
+    ['2.5', '2.8', '2.8', '2.9'],
+  )
   assert.equal(mock.sent('/node/root').length, 5)
 })

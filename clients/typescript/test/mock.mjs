@@ -141,7 +141,10 @@ function honest(ledger, request) {
       return write(ledger, request)
     case '/app/read': {
       const id = `${ledger.view}.${ledger.size - 1}`
-      return { body: {}, headers: { 'x-synod-wrote': 'nothing', 'x-synod-status': 'Committed', 'x-ms-ccf-transaction-id': id } }
+      return {
+        body: {},
+        headers: { 'x-synod-wrote': 'nothing', 'x-synod-status': 'Committed', 'x-ms-ccf-transaction-id': id },
+      }
     }
     default:
       return failure(404, 'ResourceNotFound')

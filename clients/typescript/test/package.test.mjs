@@ -11,5 +11,6 @@ test("the package.json at the repository's root describes the same package", () 
     assert.deepEqual(root[field], own[field], field)
   }
   // These would change how Node.js and bundlers read the other scripts of the repository.
-  for (const field of ['type', 'sideEffects', 'browser', 'imports', 'workspaces']) assert.equal(root[field], undefined, field)
+  for (const field of ['type', 'sideEffects', 'browser', 'imports', 'workspaces'])
+    assert.equal(root[field], undefined, field)
 })

@@ -1,0 +1,9 @@
+package typescript
+
+import "embed"
+
+// Page has src/page.ts, and all files that it imports.
+//
+//go:embed src/page.ts src/bytes.ts src/call.ts src/cbor.ts src/cose.ts src/errors.ts src/feed.ts src/fetch.ts src/http.ts src/json.ts
+//go:embed src/receipt.ts src/retry.ts src/root.ts src/service.ts src/session.ts src/signature.ts src/state.ts src/txid.ts src/x509.ts
+var Page embed.FS
