@@ -29,8 +29,8 @@ try {
   await look(s, 'kit-notes')
 
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Receipt' }).click()])
-  await download.saveAs(join(service.dir, 'receipt.json'))
-  synod('receipt', 'verify', 'receipt.json', '--service-cert', service.service_cert)
+  await download.saveAs(join(service.dir, 'receipt.cose'))
+  synod('receipt', 'verify', 'receipt.cose', '--service-cert', service.service_cert)
 
   const id = await useKey(s, service.users[0])
   await save('two')

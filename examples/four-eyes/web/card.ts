@@ -1,5 +1,5 @@
 // One request, with what this person can do about it.
-import { download, el, type Identity, onSubmit, ServiceError, send } from 'kit/web'
+import { download, el, type Identity, onSubmit, send } from 'kit/web'
 import type { Person, RequestView, State } from '../src/model'
 
 const badges: Record<State, string> = {
@@ -97,14 +97,7 @@ function form(submit: (data: FormData) => Promise<void>, ...children: HTMLElemen
   return element
 }
 
-/** The approval's file. The node may need a moment to read the receipt from its ledger. */
+/** The approval's file. */
 async function approval(who: Identity, path: string): Promise<string> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return (await send(who, 'POST', `${path}/approval`)).text()
-    } catch (error) {
-      if (!(error instanceof ServiceError && error.code === 'ReceiptNotReady') || attempt === 60) throw error
-      await new Promise(resolve => setTimeout(resolve, 500))
-    }
-  }
+  return (await send(who, 'POST', `${path}/approval`)).text()
 }

@@ -1,10 +1,14 @@
 // Self-signed X.509 certificates (RFC 5280), which browsers cannot make by themselves.
-import { type Bytes, bigEndian, concat, utf8 } from './bytes'
+import { type Bytes, concat, utf8 } from './client'
+
+function bigEndian(n: number): Bytes {
+  return n < 256 ? Uint8Array.of(n) : Uint8Array.of(...bigEndian(n >> 8), n & 255)
+}
 
 function der(tag: number, ...parts: Uint8Array[]): Bytes {
-  const content = concat(...parts)
+  const content = concat(parts)
   const size = bigEndian(content.length)
-  return concat(Uint8Array.of(tag), content.length < 128 ? size : Uint8Array.of(128 | size.length, ...size), content)
+  return concat([Uint8Array.of(tag), content.length < 128 ? size : Uint8Array.of(128 | size.length, ...size), content])
 }
 
 const sequence = (...parts: Uint8Array[]) => der(0x30, ...parts)
@@ -47,16 +51,16 @@ function split(bytes: Bytes): [content: Bytes, rest: Bytes] {
   return [bytes.subarray(start, start + size), bytes.subarray(start + size)]
 }
 
-/** Returns the subject's common name and public key (SPKI). The name is '' if there is none. */
-export function subjectOf(certificate: Bytes): { name: string; spki: Bytes } {
+/** Returns the subject's common name, or '' if there is none. */
+export function nameOf(certificate: Bytes): string {
   let [fields] = split(split(certificate)[0])
   // Version (optional), serial number, algorithm, issuer and validity come first.
   for (let skip = fields[0] === 0xa0 ? 5 : 4; skip > 0; skip--) fields = split(fields)[1]
-  const [subject, after] = split(fields)
+  const [subject] = split(fields)
   let name = ''
   for (let rest = subject; rest.length > 0; rest = split(rest)[1]) {
     const [type, value] = split(split(split(rest)[0])[0])
     if (type.join() === '85,4,3') name = new TextDecoder().decode(split(value)[0])
   }
-  return { name, spki: after.subarray(0, after.length - split(after)[1].length) }
+  return name
 }

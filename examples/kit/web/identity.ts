@@ -1,7 +1,6 @@
 // Users' keys. They are kept in IndexedDB, in a form that can sign but cannot be exported.
-import { type Bytes, decodePEM, encodePEM, hex, sha256 } from './bytes'
-import { selfSigned, subjectOf } from './certificate'
-import { curves } from './cose'
+import { nameOf, selfSigned } from './certificate'
+import { type Bytes, Certificate, coseSigner, decodePEM, encodePEM, hex, sha256 } from './client'
 
 export interface Identity {
   /** The user's ID in the service: SHA-256 of the certificate. */
@@ -28,19 +27,24 @@ export async function importIdentity(pem: string): Promise<Identity> {
   if (!certificate || !pkcs8) {
     throw new Error(`The ${certificate ? 'key' : 'certificate'} is missing. Select NAME_cert.pem and NAME_privk.pem.`)
   }
-  const { name, spki } = subjectOf(certificate)
-  for (const [namedCurve, { hash }] of Object.entries(curves)) {
-    const algorithm = { name: 'ECDSA', namedCurve, hash }
-    const publicKey = await crypto.subtle.importKey('spki', spki, algorithm, false, ['verify']).catch(() => undefined)
-    if (!publicKey) continue
-    const key = await crypto.subtle.importKey('pkcs8', pkcs8, algorithm, false, ['sign']).catch(() => undefined)
-    const trial = key && (await crypto.subtle.sign(algorithm, key, spki))
-    if (trial && (await crypto.subtle.verify(algorithm, publicKey, trial, spki))) {
-      return keep(name || 'Imported key', certificate, key)
-    }
+  const curve = curveOf(certificate)
+  if (!curve) throw new Error('The certificate is damaged, or its key is not on P-256, P-384 or P-521.')
+  let key: CryptoKey
+  try {
+    key = await crypto.subtle.importKey('pkcs8', pkcs8, { name: 'ECDSA', namedCurve: curve }, false, ['sign'])
+    await coseSigner({ certificate: pem, key })
+  } catch {
     throw new Error('The key does not match the certificate. Select both files of the same user.')
   }
-  throw new Error('The certificate is damaged, or its key is not on P-256, P-384 or P-521.')
+  return keep(nameOf(certificate) || 'Imported key', certificate, key)
+}
+
+function curveOf(certificate: Bytes): string | undefined {
+  try {
+    return new Certificate(certificate).key.curve?.namedCurve
+  } catch {
+    return undefined
+  }
 }
 
 export const identities = () => stored<Identity[]>('readonly', store => store.getAll())
@@ -48,7 +52,7 @@ export const identities = () => stored<Identity[]>('readonly', store => store.ge
 export const forgetIdentity = (id: string) => stored<void>('readwrite', store => store.delete(id))
 
 async function keep(name: string, certificate: Bytes, key: CryptoKey): Promise<Identity> {
-  const who = { id: hex(await sha256(certificate)), name, certificate: encodePEM('CERTIFICATE', certificate), key }
+  const who = { id: hex(sha256(certificate)), name, certificate: encodePEM('CERTIFICATE', certificate), key }
   await stored('readwrite', store => store.put(who))
   void navigator.storage?.persist?.()
   return who
@@ -71,6 +75,6 @@ function stored<T>(mode: IDBTransactionMode, use: (store: IDBObjectStore) => IDB
 }
 
 export function publicKeyOf(who: Identity): Promise<CryptoKey> {
-  const { spki } = subjectOf(decodePEM('CERTIFICATE', who.certificate)!)
+  const { spki } = Certificate.fromPEM(who.certificate).key
   return crypto.subtle.importKey('spki', spki, who.key.algorithm, true, ['verify'])
 }

@@ -30,7 +30,7 @@ function preview(payload: Uint8Array): HTMLElement {
 
 export const showEntry = view(byId('entry'), async (index: number) => {
   const entry = await read<Entry>(`/log/${index}`)
-  const transparent = (await ask('GET', `/entries/${entry.txid}/statement`)).bytes
+  const transparent = (await ask('GET', `/entries/${entry.txid}/statement`)).body
   const statement = readStatement(transparent)
   const registered = writeSign1(statement)
   const checks = await Promise.all([

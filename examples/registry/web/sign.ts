@@ -1,5 +1,5 @@
 // Statements that a key in the browser signs. The key is the issuer: its identifier is a did:jwk.
-import { base64, cbor, el, type Identity, publicKeyOf, signCose, utf8 } from 'kit/web'
+import { base64, coseSigner, el, type Identity, publicKeyOf, utf8 } from 'kit/web'
 import { claim, label } from '../src/formats/cose'
 
 async function issuerOf(who: Identity): Promise<string> {
@@ -9,20 +9,17 @@ async function issuerOf(who: Identity): Promise<string> {
 }
 
 export async function signText(who: Identity, subject: string, text: string): Promise<Uint8Array> {
-  const { int, map, tstr } = cbor
-  const claims = map(
-    [int(claim.issuer), tstr(await issuerOf(who))],
-    [int(claim.subject), tstr(subject)],
-    [int(claim.issuedAt), int(Math.floor(Date.now() / 1000))],
-  )
-  return signCose(
-    who,
-    [
-      [int(label.contentType), tstr('text/plain')],
-      [int(label.claims), claims],
-    ],
-    utf8(text),
-  )
+  const claims = new Map<number, unknown>([
+    [claim.issuer, await issuerOf(who)],
+    [claim.subject, subject],
+    [claim.issuedAt, Math.floor(Date.now() / 1000)],
+  ])
+  const headers = new Map<number, unknown>([
+    [label.contentType, 'text/plain'],
+    [label.kid, undefined], // the issuer is the key
+    [label.claims, claims],
+  ])
+  return (await coseSigner(who))(utf8(text), headers)
 }
 
 /** Tells the owner of a key how members admit it. */

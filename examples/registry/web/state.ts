@@ -2,13 +2,14 @@
 import { byId, download, el } from 'kit/web'
 import type { Checkpoint } from '../src/formats/responses'
 import { button, entries, facts, message, reason, view } from './parts'
-import { ask } from './service'
+import { ask, read } from './service'
 import { checkCheckpoint, checkConsistency } from './verify'
 
 const KEPT = 'registry.checkpoint'
 
 export async function signedState(): Promise<Checkpoint> {
-  const checkpoint = (await ask('POST', '/checkpoints')).json<Checkpoint>()
+  const { size } = (await ask('POST', '/checkpoints?redirect=false')).json<{ size: number }>()
+  const checkpoint = await read<Checkpoint>(`/checkpoints/${size}`)
   await checkCheckpoint(checkpoint)
   return checkpoint
 }
@@ -20,7 +21,7 @@ export const showState = view(byId('state'), async () => {
   const actions = [
     button('Download checkpoint', () => download(`checkpoint-${now.size}.json`, JSON.stringify(now))),
     button('Download service keys', async () =>
-      download('keys.cbor', (await ask('GET', '/.well-known/scitt-keys')).bytes),
+      download('keys.cbor', (await ask('GET', '/.well-known/scitt-keys')).body),
     ),
   ]
   let result = message('info', 'This browser keeps the checkpoint, and compares it at your next visit.')

@@ -1,5 +1,5 @@
 // What the parts of the page share: calls with the user's key, and ways to show values.
-import { type Answer, download, el, type Identity, notice, ServiceError, send } from 'kit/web'
+import { download, el, type Identity, notice, RequestError, type Result, send } from 'kit/web'
 import type { Overview } from '../src/api'
 
 export interface Session {
@@ -11,12 +11,12 @@ export interface Session {
 }
 
 /** Asks again while the node does not know yet that a payment or an opening is committed. */
-export async function post(who: Identity, path: string, body?: unknown, headers = {}): Promise<Answer> {
+export async function post(who: Identity, path: string, body?: unknown, headers = {}): Promise<Result> {
   for (let tries = 1; ; tries++) {
     try {
       return await send(who, 'POST', path, body, headers)
     } catch (error) {
-      if (!(error instanceof ServiceError && error.code === 'NotCommitted') || tries === 50) throw error
+      if (!(error instanceof RequestError && error.code === 'NotCommitted') || tries === 50) throw error
       await new Promise(resolve => setTimeout(resolve, 200))
     }
   }
@@ -38,7 +38,7 @@ export const button = (text: string, onclick: () => unknown) =>
 
 export function csvButton(who: Identity, path: string, fileName: string): HTMLElement {
   const result = el('div', { class: 'result' })
-  const save = () => attempt(result, async () => download(fileName, (await post(who, `${path}?format=csv`)).bytes))
+  const save = () => attempt(result, async () => download(fileName, (await post(who, `${path}?format=csv`)).body))
   return el('div', { class: 'row spaced' }, button('Download as CSV', save), result)
 }
 

@@ -6,6 +6,7 @@ import (
 	"path"
 	"strings"
 
+	"synod/clients/typescript"
 	"synod/examples"
 )
 
@@ -41,7 +42,7 @@ const scripts = `"scripts": {
   `
 
 // exampleFiles returns the files of a project that starts from a template, by name. In the
-// repository, the kit and the npm packages are beside the examples. The project has them inside.
+// repository, the kit, the client and the npm packages are outside an example. The project has them inside.
 func exampleFiles(p Project) (map[string]string, error) {
 	ignore, err := templates.ReadFile("templates/ts/gitignore.tmpl")
 	if err != nil {
@@ -58,6 +59,8 @@ func exampleFiles(p Project) (map[string]string, error) {
 		switch {
 		case own && path.Base(name) == "tsconfig.json":
 			text = strings.NewReplacer(`"../kit/`, `"./kit/`, `../../kit/`, `../kit/`).Replace(text)
+		case name == "kit/web/client.ts":
+			text = strings.Replace(text, "../../../clients/typescript/src/", "../client/", 1)
 		case name == "package.json":
 			text = strings.Replace(text, `"dependencies"`, scripts+`"dependencies"`, 1)
 			fallthrough
@@ -67,8 +70,23 @@ func exampleFiles(p Project) (map[string]string, error) {
 		files[name] = text
 		return err
 	})
+	if err == nil {
+		err = addClient(files)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read template: %w", err)
 	}
 	return files, nil
+}
+
+// addClient adds the sources of the TypeScript client, whose package is in no registry.
+func addClient(files map[string]string) error {
+	return fs.WalkDir(typescript.Page, "src", func(file string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		content, err := typescript.Page.ReadFile(file)
+		files["kit/client/"+d.Name()] = string(content)
+		return err
+	})
 }

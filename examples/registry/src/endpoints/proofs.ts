@@ -15,7 +15,7 @@ const checkpoints = () => ccfapp.typedKv('public:registry.checkpoints', ccfapp.j
  * Has the service sign the present state. A transaction has one claim, and that of a registration is its statement.
  * So a checkpoint is a transaction of its own. Anybody may ask: there is at most one for each size.
  */
-export const postCheckpoint = json(() => {
+export const postCheckpoint = json(({ query }) => {
   const now = size()
   if (!checkpoints().has(now)) {
     const root = hex(rootOf(now))
@@ -23,6 +23,8 @@ export const postCheckpoint = json(() => {
     ccfapp.setClaimsDigest(buffer(sha256(utf8(checkpointText(now, root)))))
     ccfapp.setApplyWrites(true)
   }
+  // A page cannot read a redirect, and so would miss the receipt of this transaction.
+  if (query.get('redirect') === 'false') return { body: { size: now } }
   return { statusCode: 303, headers: { location: `/app/checkpoints/${now}` } }
 })
 

@@ -1,0 +1,2 @@
+// Synod's client for TypeScript. The rest of the kit imports it from here.
+export * from '../../../clients/typescript/src/page'
