@@ -1,0 +1,56 @@
+//go:build e2e
+
+package clients
+
+import (
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/evanw/esbuild/pkg/api"
+)
+
+// TestBrowserOnAnotherOrigin runs the packed TypeScript client in Chromium. browser.mjs has the steps.
+func TestBrowserOnAnotherOrigin(t *testing.T) {
+	must(t, ".", repo(t, "tools", "browser"))
+	site := http.FileServer(http.Dir(bundleForBrowser(t)))
+	listed, other := httptest.NewServer(site), httptest.NewServer(site)
+	defer listed.Close()
+	defer other.Close()
+	s := startService(t, counterApp(t, object{"cors": object{"origins": []string{listed.URL}}}), 1)
+	block, _ := pem.Decode(readFile(t, s.ServiceCert))
+	certificate, err := x509.ParseCertificate(block.Bytes)
+	check(t, err)
+	settings, err := json.Marshal(object{
+		"url": s.URL, "listed": listed.URL, "other": other.URL, "token": token(t, "alice"),
+		"policy": s.synod(t, "attest", "policy", "--allow-virtual"), "serviceKey": certificate.RawSubjectPublicKeyInfo,
+		"signer": object{
+			"certificate": string(readFile(t, s.Users[0]+"_cert.pem")), "key": string(readFile(t, s.Users[0]+"_privk.pem")),
+		},
+	})
+	check(t, err)
+	must(t, ".", "node", "browser.mjs", writeJSON(t, filepath.Join(t.TempDir(), "settings.json"), json.RawMessage(settings)))
+}
+
+// bundleForBrowser returns a directory with a page, the installed package as one script, and its verifier.
+func bundleForBrowser(t *testing.T) string {
+	t.Helper()
+	project, dir := installed(t, "typescript"), t.TempDir()
+	built := api.Build(api.BuildOptions{
+		Stdin:  &api.StdinOptions{Contents: `import * as synod from 'synod-client'; window.synod = synod`, ResolveDir: project},
+		Bundle: true, Platform: api.PlatformBrowser, Format: api.FormatESModule, Outfile: filepath.Join(dir, "js", "main.js"), Write: true,
+	})
+	if len(built.Errors) > 0 {
+		t.Fatal(built.Errors)
+	}
+	verifier := readFile(t, filepath.Join(project, "node_modules", "synod-client", "verifier.wasm"))
+	check(t, os.WriteFile(filepath.Join(dir, "verifier.wasm"), verifier, 0o600))
+	const page = `<!doctype html><title>Client</title><link rel="icon" href="data:,"><script type="module" src="js/main.js"></script>`
+	check(t, os.WriteFile(filepath.Join(dir, "index.html"), []byte(page), 0o600))
+	return dir
+}
