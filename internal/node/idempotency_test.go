@@ -1,10 +1,12 @@
 package node_test
 
 import (
+	"bytes"
+	"crypto/tls"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -118,18 +120,10 @@ func BenchmarkIdempotencyKey(b *testing.B) {
 			var sessions sync.WaitGroup
 			b.ResetTimer()
 			for range 8 {
-				c := s.dial(s.user)
 				// Goroutine: it ends after b.N writes, and the benchmark waits.
 				sessions.Go(func() {
-					for i := next.Add(1); i <= int64(b.N); i = next.Add(1) {
-						req := client.Request{Method: "POST", Path: "/app/put", Body: strconv.AppendInt(nil, i%1000, 10)}
-						if name == "with" {
-							req.Header = map[string][]string{"Idempotency-Key": {strconv.FormatInt(i, 10)}}
-						}
-						if _, err := c.Do(b.Context(), req); err != nil {
-							b.Error(err)
-							return
-						}
+					if err := s.writeRaw(&next, int64(b.N), name == "with"); err != nil {
+						b.Error(err)
 					}
 				})
 			}
@@ -137,4 +131,31 @@ func BenchmarkIdempotencyKey(b *testing.B) {
 			b.StopTimer()
 		})
 	}
+}
+
+// writeRaw writes on one connection until next has passed last. An HTTP client would cost more than
+// the node does, and hide the difference.
+func (s *service) writeRaw(next *atomic.Int64, last int64, keys bool) error {
+	dialer := tls.Dialer{Config: s.tls()}
+	dialer.Config.Certificates = []tls.Certificate{{Certificate: [][]byte{s.user.CertDER}, PrivateKey: s.user.Key}}
+	conn, err := dialer.DialContext(s.t.Context(), "tcp", s.Address("main"))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }()
+	request, response := []byte{}, make([]byte, 4096)
+	for i := next.Add(1); i <= last; i = next.Add(1) {
+		request = append(request[:0], "POST /app/put HTTP/1.1\r\nhost: bench\r\ncontent-length: 3\r\n"...)
+		if keys {
+			request = fmt.Appendf(request, "idempotency-key: %032x\r\n", i)
+		}
+		if _, err := conn.Write(fmt.Appendf(request, "\r\n%03d", i%1000)); err != nil {
+			return err
+		}
+		n, err := conn.Read(response) // one TLS record
+		if err != nil || !bytes.HasPrefix(response, []byte("HTTP/1.1 200")) || !bytes.HasSuffix(response[:n], []byte("true")) {
+			return errors.Join(err, fmt.Errorf("write %d: %q", i, response[:n]))
+		}
+	}
+	return nil
 }
