@@ -246,7 +246,7 @@ func TestStreamReturnsBeforeTheBodyEnds(t *testing.T) {
 		_ = http.NewResponseController(w).Flush()
 		select {
 		case <-returned:
-			_, _ = io.WriteString(w, r.Header.Get("Accept"))
+			_, _ = io.WriteString(w, r.Header.Get("Accept")) //nolint:gosec // no browser reads it
 		case <-r.Context().Done():
 		}
 	})

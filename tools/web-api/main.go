@@ -73,7 +73,7 @@ func wantedStamp() (string, error) {
 	})
 	var all []byte
 	for _, name := range names {
-		text, readErr := os.ReadFile(name)
+		text, readErr := os.ReadFile(name) //nolint:gosec // the tool's own sources
 		all, err = fmt.Appendf(all, "%s %x\n", name, sha256.Sum256(text)), errors.Join(err, readErr)
 	}
 	return fmt.Sprintf("%x\n", sha256.Sum256(all)), err
@@ -140,7 +140,7 @@ func banner(inputs map[string]struct{}) (string, error) {
 			name += "/" + parts[1]
 		}
 		var p struct{ Version, License string }
-		text, err := os.ReadFile(filepath.Join(toolDir, input[:i], name, "package.json"))
+		text, err := os.ReadFile(filepath.Join(toolDir, input[:i], name, "package.json")) //nolint:gosec // a package of the lock file
 		if err = errors.Join(err, json.Unmarshal(text, &p)); err != nil {
 			return "", fmt.Errorf("package %s: %w", name, err)
 		}

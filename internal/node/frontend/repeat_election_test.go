@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,9 +18,9 @@ const (
 
 func wantFields(t *testing.T, resp *app.Response, fields ...string) {
 	t.Helper()
-	for i := 0; i < len(fields); i += 2 {
-		if got := resp.Header.Get(fields[i]); got != fields[i+1] {
-			t.Errorf("%s is %q, want %q", fields[i], got, fields[i+1])
+	for field := range slices.Chunk(fields, 2) {
+		if got := resp.Header.Get(field[0]); got != field[1] {
+			t.Errorf("%s is %q, want %q", field[0], got, field[1])
 		}
 	}
 }

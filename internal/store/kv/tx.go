@@ -74,7 +74,7 @@ func (tx *Tx) use(name string) *txMap {
 	if tx.maps == nil {
 		tx.maps = tx.maps1[:0]
 	}
-	m := txMap{name: name, place: uint32(len(tx.maps))}
+	m := txMap{name: name, place: uint32(len(tx.maps))} //nolint:gosec // memory ends long before
 	if name != tx.hidden || name == "" {
 		m.table = tx.store.table(name)
 	}

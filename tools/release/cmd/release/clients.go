@@ -18,7 +18,7 @@ func (b *builder) packClients(ctx context.Context, dist string) error {
 		return err
 	}
 	for _, name := range []string{"package.json", "README.md", "LICENSE", "verifier.wasm"} {
-		text, err := os.ReadFile(filepath.Join("clients/typescript", name))
+		text, err := os.ReadFile(filepath.Join("clients/typescript", name)) //nolint:gosec // the names above
 		if err != nil {
 			return err
 		}
