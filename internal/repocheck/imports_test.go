@@ -22,7 +22,7 @@ func modulePath(name string) string {
 	switch first, _, _ := strings.Cut(name, "/"); first {
 	case "synod":
 		return name
-	case "app", "receipt", "client", "serve", "constitutions", "jsapp", "cmd", "examples", "deploy", "e2e":
+	case "app", "receipt", "client", "serve", "constitutions", "jsapp", "cmd", "examples", "clients", "deploy", "e2e":
 		return "synod/" + name
 	default:
 		return "synod/internal/" + name
