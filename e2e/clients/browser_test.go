@@ -28,7 +28,7 @@ func TestBrowserOnAnotherOrigin(t *testing.T) {
 	check(t, err)
 	settings, err := json.Marshal(object{
 		"url": s.URL, "listed": listed.URL, "other": other.URL, "token": token(t, "alice"),
-		"policy": s.synod(t, "attest", "policy", "--allow-virtual"), "serviceKey": certificate.RawSubjectPublicKeyInfo,
+		"policy": string(readFile(t, policyFor(t, s))), "serviceKey": certificate.RawSubjectPublicKeyInfo,
 		"signer": object{
 			"certificate": string(readFile(t, s.Users[0]+"_cert.pem")), "key": string(readFile(t, s.Users[0]+"_privk.pem")),
 		},

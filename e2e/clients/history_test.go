@@ -197,6 +197,12 @@ func (l *lostService) recoverWhole(t *testing.T) {
 	if _, err := recovered.Receipt(t.Context(), id); err != nil {
 		t.Errorf("the receipt of %s, from before the recovery: %v", id, err)
 	}
+
+	// Without a policy, the fingerprint is enough, because nothing is lost.
+	w = l.witnesses(t, object{"service_certificate": l.cert})
+	w.wantAlerts(t, s.URL, "identity")
+	w.wantExit(t, 0, "goes on", slices.Concat([]string{"monitor", "accept", "--dir", "monitor", "--fingerprint", fingerprintIn(t, s.ServiceCert)}, w.flags(s.URL))...)
+	w.wantAlerts(t, s.URL)
 }
 
 func failOver(t *testing.T, drivers []*driver) {

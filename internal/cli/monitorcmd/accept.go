@@ -181,7 +181,7 @@ func (a *acceptance) moveOn(cmd *cobra.Command, m *memory) (*lost, error) {
 		if err := a.takeIdentity(ctx, &known, err); err != nil {
 			return nil, err
 		}
-		node, err = a.connect(ctx, a.urls[0], &known)
+		node, err = a.connectToSuccessor(ctx, known)
 	}
 	broken := errors.As(err, new(*client.HistoryError))
 	if broken {
@@ -205,6 +205,31 @@ func (a *acceptance) moveOn(cmd *cobra.Command, m *memory) (*lost, error) {
 	}
 	m.state = state
 	return loss, nil
+}
+
+// connectToSuccessor connects to a new identity, which has not signed the root of the state. The error
+// is a *client.HistoryError if its history lacks that root.
+func (a *acceptance) connectToSuccessor(ctx context.Context, s client.State) (*client.Service, error) {
+	old := s.Root
+	s.Root = nil
+	node, err := a.connect(ctx, a.urls[0], &s)
+	if err != nil {
+		return nil, err
+	}
+	limited, cancel := context.WithTimeout(ctx, a.timeout)
+	defer cancel()
+	if root := node.State().Root; root.TxID.SeqNo >= old.TxID.SeqNo {
+		fork, err := relate(limited, node.Client(), old, root)
+		if err != nil {
+			node.Close()
+			return nil, err
+		}
+		if fork == nil {
+			return node, nil
+		}
+	}
+	node.Close()
+	return nil, &client.HistoryError{Kind: client.Rollback, Known: old, Seen: node.State().Root}
 }
 
 func otherFingerprint(url, shown string) error {
