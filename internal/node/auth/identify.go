@@ -21,7 +21,7 @@ type Identity struct {
 	Unique bool
 	// Admitted reports a unique name that members, an issuer or the application have given out.
 	Admitted bool
-	// Detail is the result of a custom policy that is not a name. It may change between requests.
+	// Detail may tell callers of one name apart, but may also change between a caller's requests.
 	Detail string
 	// Signed is the caller's signed message, or nil.
 	Signed *app.COSEIdentity
@@ -61,26 +61,34 @@ func identifyAll(parts map[string]*app.Caller) (all Identity) {
 }
 
 // identifyToken names issuer and subject, which a refreshed token keeps. Tokens without a subject
-// share their issuer's name.
+// share their issuer's name. A key without a constraint can sign for any issuer, so its own is the detail.
 func identifyToken(t *app.JWTIdentity) Identity {
 	claims, _ := object(t.Payload) // it was parsed before
-	var issuer, subject string
+	issuer, subject := t.KeyIssuer, ""
 	if iss, _ := optionalString(claims, "iss"); iss != nil {
 		issuer = *iss
 	}
 	if sub, _ := optionalString(claims, "sub"); sub != nil {
 		subject = *sub
 	}
-	return Identity{Name: fmt.Sprintf("jwt %q %q", issuer, subject), Unique: subject != "", Admitted: subject != ""}
+	return Identity{Name: fmt.Sprintf("jwt %q %q", issuer, subject), Unique: subject != "", Admitted: subject != "", Detail: t.KeyIssuer}
 }
 
 // identifyCustom takes a text or an integer as a name. Another value may have parts that differ
 // between a caller's requests, or hide those that differ between callers.
 func identifyCustom(c *app.Caller) Identity {
 	name := "custom " + strconv.Quote(c.Policy)
-	if v := reflect.ValueOf(c.Custom); (v.Kind() == reflect.String || v.CanInt() || v.CanUint()) && !v.IsZero() {
-		return Identity{Name: fmt.Sprintf("%s %#v", name, c.Custom), Unique: true, Admitted: true}
+	// Not fmt, because the type of a secret may print all its values alike.
+	switch v := reflect.ValueOf(c.Custom); {
+	case v.Kind() == reflect.String && !v.IsZero():
+		name += " " + strconv.Quote(v.String())
+	case v.CanInt() && !v.IsZero():
+		name += " " + strconv.FormatInt(v.Int(), 10)
+	case v.CanUint() && !v.IsZero():
+		name += " " + strconv.FormatUint(v.Uint(), 10)
+	default:
+		detail, _ := json.Marshal(c.Custom) // a value without JSON has no detail
+		return Identity{Name: name, Detail: string(detail)}
 	}
-	detail, _ := json.Marshal(c.Custom) // a value without JSON has no detail
-	return Identity{Name: name, Detail: string(detail)}
+	return Identity{Name: name, Unique: true, Admitted: true}
 }

@@ -51,7 +51,7 @@ func (x *execution) remember(c *app.Context, tx *kv.Tx) (int, error) {
 	case x.repeats:
 		return 0, synod.Errorf(409, synod.CodeIdempotencyKeyTooShort,
 			"Nothing was written: a request with this content and Idempotency-Key was executed before, perhaps for somebody else. "+
-				"A caller without an identity gets the first response only with a random key of 16 or more characters.")
+				"A caller without an identity, or with a signed message, gets the first response only with a random key of 16 or more characters.")
 	case x.key == nil:
 		return 0, nil
 	case x.server.records.full():

@@ -251,3 +251,44 @@ func TestCallerWhoHoldsMostLosesItsKeys(t *testing.T) {
 	retry.Post("/add", nil).ExpectError(410, synod.CodeIdempotencyKeyExpired)
 	ann.With(keyHeader, "0").Post("/add", nil).ExpectBody("1")
 }
+
+// A repeat does not reach the handler, which may be the one that authenticates.
+func TestRepeatNeedsTheCredentialsThatTheHandlerSaw(t *testing.T) {
+	const issuer = "https://issuer.example"
+	type account struct{ name string }
+	a := app.New("counter")
+	a.Post("/open", increment)
+	a.Post("/opaque", increment, app.Custom("opaque", func(c *app.Context) (any, error) { return account{c.Request.Header.Get("authorization")}, nil }))
+	a.Post("/token", increment, app.JWT)
+	s := apptest.New(t, a, apptest.WithIssuer(issuer))
+	with := func(name, value string) *apptest.Client { return s.Anybody().With(name, value) }
+	token := func(id string) *apptest.Client {
+		return s.Anybody().WithToken(issuer, map[string]any{"sub": "", "client_id": id})
+	}
+	for i, x := range []struct {
+		path         string
+		first, other *apptest.Client
+	}{
+		{"/open", with("authorization", "Basic ann"), with("authorization", "Basic eve")},
+		{"/open", with("x-api-key", "ann"), s.Anybody()},
+		{"/open", with("cookie", "id=ann"), with("cookie", "id=eve")},
+		{"/open", s.Stranger(), s.Stranger()},
+		{"/opaque", with("authorization", "ann"), with("authorization", "eve")},
+		{"/token", token("ann"), token("eve")},
+	} {
+		key, want := fmt.Sprint("order-2026-0000-", i), strconv.Itoa(i+1)
+		x.first.With(keyHeader, key).Post(x.path, "a").ExpectBody(want)
+		x.other.With(keyHeader, key).Post(x.path, "a").ExpectError(422, synod.CodeIdempotencyKeyReused)
+		x.first.With(keyHeader, `"`+key+`"`).With("traceparent", "new").Post(x.path, "a").ExpectBody(want)
+	}
+}
+
+// Applications publish signed messages, and anybody can send one again.
+func TestSignedMessageDoesNotProtectAShortKey(t *testing.T) {
+	a := app.New("counter")
+	a.Post("/add", increment, app.UserCOSE)
+	s := apptest.New(t, a, apptest.WithUser("ann", nil))
+	c := s.As("ann").Signed("add", app.COSEHeaders{MsgType: "ccf.msg.type", CreatedAt: "ccf.msg.created_at"}).With(keyHeader, "1")
+	c.Post("/add", "a").ExpectBody("1")
+	c.Post("/add", "a").ExpectError(409, synod.CodeIdempotencyKeyTooShort)
+}

@@ -109,3 +109,33 @@ func TestSurplusIsFair(t *testing.T) {
 		tx.Release()
 	}
 }
+
+// secret is a name that does not print.
+type secret string
+
+func (secret) GoString() string { return "***" }
+
+func TestOtherCallersFindNoRecord(t *testing.T) {
+	token := func(keyIssuer, claims string) *app.Caller {
+		return &app.Caller{JWT: &app.JWTIdentity{KeyIssuer: keyIssuer, Payload: []byte(claims)}}
+	}
+	for name, x := range map[string]struct {
+		first, other *app.Caller
+		refused      bool
+	}{
+		// A key without a constraint signs any iss.
+		"an issuer names another":   {token("a", `{"iss":"a","sub":"ann"}`), token("b", `{"iss":"a","sub":"ann"}`), true},
+		"issuers name nobody":       {token("a", `{"sub":"ann"}`), token("b", `{"sub":"ann"}`), false},
+		"names that print the same": {&app.Caller{Custom: secret("ann")}, &app.Caller{Custom: secret("eve")}, false},
+	} {
+		s := kv.New()
+		first, c := request(t, x.first, "1")
+		write(t, s, func(tx *kv.Tx) { first.Put(tx, c, now) })
+		other, _ := request(t, x.other, "1")
+		tx := s.Begin()
+		if r, err := other.Find(tx); r != nil || (err != nil) != x.refused {
+			t.Errorf("%s: got %+v, %v", name, r, err)
+		}
+		tx.Release()
+	}
+}

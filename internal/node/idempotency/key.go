@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
+	"encoding/json"
+	"slices"
 	"strconv"
+	"strings"
 
 	"synod"
 	"synod/app"
@@ -16,8 +19,8 @@ import (
 const (
 	// Header has the key of a request.
 	Header = "idempotency-key"
-	// retryHeader has a seqno that was committed before the request was first sent.
-	retryHeader = "x-synod-retry"
+	// RetryHeader has a seqno that was committed before the request was first sent.
+	RetryHeader = "x-synod-retry"
 	// secretMin is the length from which a key counts as a secret.
 	secretMin = 16
 	// ownerSize is the length of the part of a row's name that says whose share of the table it uses.
@@ -28,8 +31,9 @@ const (
 
 // Key is the idempotency key of one request.
 type Key struct {
-	// Guessable reports a short key of a caller without an identity. Anybody could send it, so it
-	// applies only to an equal request, and no response is kept for it.
+	// Guessable reports a short key of a caller without an identity, or with a signed message, which
+	// others may have seen. Anybody could send it, so it applies only to an equal request, and no
+	// response is kept for it.
 	Guessable bool
 
 	row     [rowSize]byte
@@ -50,12 +54,12 @@ func KeyOf(c *app.Context, path string) (*Key, error) {
 		return nil, nil
 	}
 	who := auth.Identify(c.Caller)
-	k := &Key{Guessable: !who.Unique && len(text) < secretMin}
-	if v := req.Header.Get(retryHeader); v != "" {
+	k := &Key{Guessable: (!who.Unique || who.Signed != nil) && len(text) < secretMin}
+	if v := req.Header.Get(RetryHeader); v != "" {
 		since, err := strconv.ParseUint(v, 10, 64)
 		if err != nil {
 			return nil, synod.Errorf(400, synod.CodeInvalidHeaderValue,
-				"The header %s is %.40q: use a seqno that was committed before the first attempt.", retryHeader, v)
+				"The header %s is %.40q: use a seqno that was committed before the first attempt.", RetryHeader, v)
 		}
 		k.retry, k.since = true, synod.SeqNo(since)
 	}
@@ -71,6 +75,8 @@ func KeyOf(c *app.Context, path string) (*Key, error) {
 	bound := ""
 	if k.Guessable {
 		bound = string(k.request[:])
+	} else if !who.Unique {
+		k.request = digest(append(credentials(c), string(k.request[:]))...)
 	}
 	k.row = digest(who.Name, text, bound)
 	// Identities that anybody can make have one share together.
@@ -80,6 +86,32 @@ func KeyOf(c *app.Context, path string) (*Key, error) {
 	}
 	copy(k.row[:ownerSize], owner[:])
 	return k, nil
+}
+
+// credentialWords are in the names of the headers that usually have a credential.
+var credentialWords = []string{"auth", "cookie", "key", "password", "secret", "session", "token"}
+
+// credentials returns what a handler may know a caller by, if no policy has named it. A repeat does
+// not reach the handler, so it must have the same.
+func credentials(c *app.Context) []string {
+	var token []byte
+	if c.Caller != nil && c.Caller.JWT != nil {
+		var claims map[string]json.RawMessage
+		_ = json.Unmarshal(c.Caller.JWT.Payload, &claims) // it was parsed before
+		for _, renewed := range []string{"exp", "iat", "jti", "nbf"} {
+			delete(claims, renewed)
+		}
+		token, _ = json.Marshal(claims)
+	}
+	var fields []string
+	for _, f := range c.Request.Header {
+		named := slices.ContainsFunc(credentialWords, func(word string) bool { return strings.Contains(f.Name, word) })
+		if named && f.Name != Header && (token == nil || f.Name != "authorization") {
+			fields = append(fields, f.Name+":"+f.Value)
+		}
+	}
+	slices.Sort(fields)
+	return append(fields, string(token), string(c.Request.ClientCert))
 }
 
 // digest hashes texts with their lengths.
@@ -106,7 +138,7 @@ func (k *Key) Find(tx *kv.Tx) (*Record, error) {
 	r, err := decode(value, written)
 	if err == nil && r.request != k.request {
 		return nil, synod.Errorf(422, synod.CodeIdempotencyKeyReused,
-			"Nothing was written: this Idempotency-Key was used for another method, path, query or body. Use a new key for each request.")
+			"Nothing was written: this Idempotency-Key was used with another method, path, query, body or credential. Use a new key for each request.")
 	}
 	return r, err
 }
