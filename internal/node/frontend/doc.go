@@ -17,5 +17,5 @@
 //
 // Reading order: server.go, router.go, execute.go, wait.go, early.go,
 // common.go, openapi.go, poller.go; then, for several nodes, cluster.go, route.go, session.go,
-// forward.go, wire.go, decode.go, linearizable.go, routing.go, stop.go.
+// forward.go, once.go, wire.go, decode.go, linearizable.go, routing.go, stop.go.
 package frontend

@@ -150,6 +150,11 @@ func (n *fakeNode) Forward(ctx context.Context, to synod.NodeID, request []byte)
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
+	if r, err := parseRequest(request); err == nil && l == linkToOlder {
+		if _, err := waitMode(r.req); err != nil {
+			return encodeResponse(&forwardedResponse{resp: failure(err)}), nil
+		}
+	}
 	response := n.service.nodes[to].HandleForwarded(context.Background(), n.id, request)
 	if err := ctx.Err(); err != nil {
 		return nil, err

@@ -118,6 +118,7 @@ func (s *Server) HandleForwarded(ctx context.Context, from synod.NodeID, request
 		return s.holdResponse(&forwardedResponse{resp: refusal}, "GET", true)
 	}
 	defer s.routing.serving.Add(-1)
+	unmarkOnce(r.req)
 	vital := httpd.Vital(r.req.Path)
 	work, ok := s.cfg.Budget.Begin(ctx, int64(len(request)), vital)
 	if !ok {

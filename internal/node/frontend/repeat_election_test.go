@@ -8,6 +8,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/node/httpd"
 	"synod/internal/node/idempotency"
 )
 
@@ -122,4 +123,42 @@ func TestKeysAreRefusedWhileNoneAreRemoved(t *testing.T) {
 	c := s.dial(t, "n1")
 	c.want(c.do("POST /app/put?k=a&v=1", withKey), 503, synod.CodeTooManyPendingTransactions)
 	c.want(c.do("POST /app/put?k=a&v=1"), 200, "n1 wrote 1")
+}
+
+// Such a primary keeps no record, so the retry after its failure would write again.
+func TestOlderPrimaryGetsNoWriteThatMustRunOnce(t *testing.T) {
+	const put, retry = "POST /app/put?k=a&v=1", "x-synod-retry: 1"
+	s := newService(t, 2, nil)
+	s.nodes["n2"].set(func(n *fakeNode) { n.link = linkToOlder })
+	c := s.dial(t, "n2")
+	for _, fields := range [][]string{{withKey, retry}, {withKey, retry, withWait}} {
+		resp := c.do(put, fields...)
+		if c.want(resp, 503, "older release"); !resp.Header.Has("retry-after") {
+			t.Error("the response does not say that nothing ran")
+		}
+	}
+	c.want(c.do("GET /app/get/always?k=a", withKey, retry), 200, "n1 has")
+	wantFields(t, c.do(put, withKey), txHeader, "2.2") // as for programs that were written for that release
+}
+
+// 503 with retry-after would say that nothing was written.
+func TestWriteWithoutMemoryToWaitReportsItsStatus(t *testing.T) {
+	const put = "POST /app/put?k=a&v=1"
+	s := newService(t, 2, nil)
+	c := s.dial(t, "n1")
+	c.do(put, withKey)
+	full := httpd.NewBudget(1)
+	full.Account(0).Add(1)
+	c.hs.Account = full.Account(0)
+	wantFields(t, c.do(put, withKey, withWait), txHeader, "2.2", statusHeader, "Pending", "retry-after", "")
+}
+
+// Without x-synod-wrote, a client takes the transaction that was read for its own write.
+func TestDroppedResponseStillSaysWhatWasWritten(t *testing.T) {
+	s := newService(t, 1, nil)
+	c := s.dial(t, "n1")
+	c.do("POST /app/put?k=a&v=1", withKey)
+	s.commit()
+	wantFields(t, httpd.DroppedResponse("POST", c.do("POST /app/put/fails", withWait)), statusHeader, "Committed", wroteHeader, "nothing")
+	wantFields(t, httpd.DroppedResponse("POST", c.do("POST /app/put?k=a&v=1", withKey, withWait)), replayedHeader, "true")
 }

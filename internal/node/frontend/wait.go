@@ -23,6 +23,9 @@ const (
 	wroteHeader  = "x-synod-wrote"  // "nothing"; absent after a write
 )
 
+// waitHeader asks a response to wait.
+const waitHeader = "x-synod-wait"
+
 // wait is the value of the header x-synod-wait.
 type wait int
 
@@ -33,7 +36,7 @@ const (
 )
 
 func waitMode(req *app.Request) (wait, error) {
-	switch v := req.Header.Get("x-synod-wait"); v {
+	switch v := req.Header.Get(waitHeader); v {
 	case "":
 		return waitNone, nil
 	case "committed":
@@ -105,8 +108,8 @@ func (x *execution) respondWritten(ctx context.Context, resp *app.Response, id s
 		return resp
 	}
 	o, refusal := x.await(ctx, resp, id, x.needsProof())
-	if refusal != nil {
-		return refusal
+	if refusal != nil { // it would say that nothing was written
+		o.status = x.server.cfg.Replica.Status(id)
 	}
 	return x.respondCommitted(ctx, resp, id, o)
 }

@@ -133,7 +133,7 @@ func DroppedResponse(method string, resp *app.Response) *app.Response {
 	instead := failure(synod.Errorf(500, synod.CodeInternalError,
 		"The request was executed. Its response of %d bytes was dropped: the memory for clients is full (client_memory_limit).", len(resp.Body)))
 	instead.Close = resp.Close
-	for _, name := range []string{"x-ms-ccf-transaction-id", "x-synod-status"} {
+	for _, name := range []string{"x-ms-ccf-transaction-id", "x-synod-status", "x-synod-wrote", "x-synod-replayed"} {
 		if value := resp.Header.Get(name); value != "" {
 			instead.Header.Set(name, value)
 		}
