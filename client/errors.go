@@ -69,7 +69,7 @@ func (e *ConnectionError) Unwrap() error { return e.Err }
 // Reasons of an IdentityError. The check of a node can give others.
 const (
 	ReasonChanged      = "changed"       // the service has another key, and nothing proves a recovery
-	ReasonNotOpen      = "not_open"      // members have not finished a recovery in time
+	ReasonNotOpen      = "not_open"      // a node has not started, or members have not finished a recovery, in time
 	ReasonState        = "state"         // the State is damaged
 	ReasonOtherService = "other_service" // state, pin and policy name different services
 )

@@ -113,20 +113,24 @@ func TestRecoveryIsFollowedOnlyWithPolicyAndWithoutLoss(t *testing.T) {
 	l.grow(3)
 	start := func(opts ...Option) (*mockNode, *Service, State) {
 		n := newMockNode(t, l)
-		s := n.connect(t, opts...)
+		s := sure(Connect(t.Context(), n.URL, opts...))
+		t.Cleanup(s.Close)
 		return n, s, s.State()
 	}
 	next := l.recovered()
 
-	n, s, before := start()
-	n.restart(next)
-	e, ok := errors.AsType[*IdentityError](tryWrite(t, s))
-	if !ok || e.Reason != ReasonChanged || string(e.Certificate) != next.id.cert || s.State().ServiceCertificate != before.ServiceCertificate {
-		t.Errorf("with a pin alone: %+v", e)
+	pin := WithServiceCertificate([]byte(l.id.cert))
+	for _, opts := range [][]Option{{pin}, {pin, mockPolicy(mockCode)}} { // anybody can make virtual evidence
+		n, s, before := start(opts...)
+		n.restart(next)
+		e, ok := errors.AsType[*IdentityError](tryWrite(t, s))
+		if !ok || e.Reason != ReasonChanged || string(e.Certificate) != next.id.cert || s.State().ServiceCertificate != before.ServiceCertificate {
+			t.Errorf("with a pin, and %d options: %+v", len(opts), e)
+		}
 	}
 
 	for _, writes := range []int{0, 2, 5} {
-		n, s, before = start(mockPolicy(mockCode))
+		n, s, before := start(mockPolicy(mockCode))
 		lossy := cut.recovered().grow(writes)
 		n.restart(lossy)
 		if e := wantHistory(t, s, n, before, tryWrite(t, s), Rollback); string(e.Certificate) != lossy.id.cert || lossy.calls() != 0 {
@@ -135,14 +139,14 @@ func TestRecoveryIsFollowedOnlyWithPolicyAndWithoutLoss(t *testing.T) {
 	}
 
 	file := filepath.Join(t.TempDir(), "state.json")
-	n, s, _ = start(mockPolicy(mockCode), WithStateFile(file))
+	n, s, _ := start(mockPolicy(mockCode), WithStateFile(file))
 	n.restart(next)
 	mustWrite(t, s)
 	if saved := readState(t, file); s.Fingerprint() != next.id.fingerprint() || saved.ServiceCertificate != next.id.cert || !slices.Equal(saved.Previous, []string{l.id.fingerprint()}) {
 		t.Errorf("got %+v", saved)
 	}
 	// The old pin still fits the state, and does not lead back to the old service.
-	opts := []Option{WithServiceCertificate([]byte(l.id.cert)), WithStateFile(file)}
+	opts := []Option{pin, WithStateFile(file)}
 	n.connect(t, opts...)
 	n.restart(l)
 	_, err := Connect(t.Context(), n.URL, opts...)

@@ -4,11 +4,13 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
+	"synod"
 	"synod/internal/crypto/attest"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
@@ -64,6 +66,9 @@ func (c *check) run() (*Trusted, *Error) {
 		return nil, refuse(StageIdentity, ReasonOtherService, "the service is %s, but the policy names other keys in service_keys", c.key)
 	}
 	result, err := c.evidence()
+	if err != nil && c.starting() {
+		return nil, refuse(StageIdentity, ReasonNotOpen, "this node of the service %s is still starting: try again later", c.key)
+	}
 	if err != nil && err.Stage == StageEvidence && t.Recovered {
 		err = c.changed(err.Message)
 	}
@@ -72,6 +77,17 @@ func (c *check) run() (*Trusted, *Error) {
 	}
 	t.Hardware, t.Steps = result.Hardware, result.Steps
 	return t, nil
+}
+
+// starting reports whether the node has refused a request that it will serve later.
+func (c *check) starting() bool {
+	for path := range c.in.Responses {
+		_, err := c.node.Get(path)
+		if refusal, ok := errors.AsType[*synod.Error](err); ok && refusal.Code == synod.CodeFrontendNotOpen {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *check) readInput() (refusal *Error) {

@@ -93,6 +93,9 @@ func TestHardware(t *testing.T) {
 		{"retired code has had the new key", "identity/changed", s.recovered().with(holders(otherCode)), []caller{p, knows(s, true)}},
 		{"retired code has made a key between", "identity/changed", s.recoveredOn(simulatedSNP(otherCode)).recovered(), []caller{p, knows(s, true)}},
 		{"virtual node has made a key between", "identity/changed", s.recoveredOn(virtual(goodCode)).recovered(), []caller{both, knows(s, true)}},
+		{"recovery after the pin", "ok", s.recovered(), []caller{both, pin(s)}},
+		{"virtual node has made a key after the pin", "identity/changed", s.recoveredOn(virtual(goodCode)).recovered(), []caller{both, pin(s)}},
+		{"virtual node has made a key before hardware was seen", "identity/changed", s.recoveredOn(virtual(goodCode)).recovered(), []caller{both, knows(s, false)}},
 		{"recorded snapshot", "ok", s.recovered(snapshot(true)), []caller{p, knows(s, true)}},
 		{"unrecorded snapshot", "identity/changed", s.recovered(snapshot(false)), []caller{p, knows(s, true)}},
 	} {

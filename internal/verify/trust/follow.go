@@ -92,6 +92,9 @@ func (c *check) recovered(row *tables.Founding, key, from string) error {
 		return err
 	case c.hardware && !checked.Hardware:
 		return errors.New("its node was virtual, but hardware has proven this service before")
+	case !checked.Hardware && (c.in.Pinned != "" || c.policy.SNP != nil || c.policy.TDX != nil || c.policy.AzureCVM != nil):
+		// Anybody on the network can make such a statement. A policy must not undo a pin, or hardware that it names.
+		return errors.New("its node was virtual, which proves nothing: only a policy for virtual nodes alone follows that, without a pinned certificate")
 	case checked.Hardware && checked.Previous.Snapshot != "" && !checked.Previous.SnapshotRecorded:
 		// A user who may choose claims can get a receipt for a snapshot with other members.
 		return errors.New("it began from a snapshot that the ledger does not record, so only members can tell whether its tables are true")

@@ -90,7 +90,7 @@ const (
 	ReasonCertificate  = "certificate"   // identity: the service's key has not signed a certificate
 	ReasonExpired      = "expired"       // identity: a certificate is not valid at this time
 	ReasonChanged      = "changed"       // identity: another key, and no proof of a recovery
-	ReasonNotOpen      = "not_open"      // identity: members have not finished the recovery; ask again later
+	ReasonNotOpen      = "not_open"      // identity: the node is starting, or members have not finished the recovery; ask again later
 
 	ReasonVirtual   = "virtual"    // evidence: the policy accepts no virtual nodes
 	ReasonKeyOrigin = "key_origin" // evidence: others may have the service's key
