@@ -149,7 +149,8 @@ type call struct {
 
 	since   synod.SeqNo // size of the known root at the last attempt
 	first   synod.SeqNo // and at the first one
-	unknown bool        // an attempt may have taken effect
+	ran     bool        // an attempt may have run. Even a GET can write
+	unknown bool        // and is likely to have taken effect
 	txID    synod.TxID  // of the last response that had one
 	resp    *Response   // the final response, once there is one
 	receipt *Receipt
@@ -183,7 +184,7 @@ func (s *Service) newCall(r Request, o callOptions) (*call, error) {
 		if err != nil {
 			return nil, fmt.Errorf("the header %s is %.40q: want a seqno", headerRetry, c.retry)
 		}
-		c.first, c.unknown = synod.SeqNo(first), true
+		c.first, c.ran, c.unknown = synod.SeqNo(first), true, true
 	}
 	if c.signed != nil || s.o.signer != nil && !c.safe && !builtIn && r.Header.Get("Content-Type") != "application/cose" {
 		if c.r.Body, err = signBody(s.o.signer, c.signed, r.Body); err != nil {
@@ -269,7 +270,7 @@ func wrote(resp *Response) bool { return resp.TxStatus == synod.TxCommitted && !
 func (c *call) send(ctx context.Context, l link) error {
 	c.since = c.s.known.Load().size()
 	c.r.Header.Set(headerSince, formatSeqNo(c.since))
-	if !c.unknown {
+	if !c.ran {
 		c.first = c.since
 	}
 	if c.key != "" { // on the first attempt too, which the host could hold back until the key is forgotten
@@ -291,7 +292,8 @@ func (c *call) send(ctx context.Context, l link) error {
 			return nil
 		}
 	}
-	c.unknown = c.unknown || effect && !c.safe
+	c.ran = c.ran || effect
+	c.unknown = c.unknown || effect && !c.safe || c.ran && hasCode(err, synod.CodeIdempotencyKeyExpired)
 	if c.unknown && c.key == "" {
 		return fmt.Errorf("it has no idempotency key, so it is not repeated: %w", err)
 	}
@@ -315,8 +317,10 @@ func (c *call) judge(resp *Response) (effect bool, err error) {
 		return false, &ConnectionError{notReady(resp)}
 	case is[*ConnectionError](retriable(refusal)):
 		return !resp.WroteNothing && (!later || resp.Status != http.StatusServiceUnavailable), &ConnectionError{refusal}
-	case hasCode(refusal, synod.CodeIdempotencyKeyExpired) && !c.unknown:
+	case hasCode(refusal, synod.CodeIdempotencyKeyExpired) && !c.ran:
 		return false, &ConnectionError{refusal} // the known root is too old, and a sync renews it
+	case hasCode(refusal, synod.CodeIdempotencyKeyExpired):
+		return false, refusal
 	case refusal != nil && c.unknown && beforeHandler(resp, refusal):
 		return false, refusal // this says nothing about the earlier attempt
 	case refusal == nil && resp.TxStatus == "" && !resp.TxID.IsZero():
@@ -328,7 +332,7 @@ func (c *call) judge(resp *Response) (effect bool, err error) {
 // beforeHandler reports whether a node has refused a request without finding that its key is new.
 func beforeHandler(resp *Response, refusal error) bool {
 	return resp.TxStatus == "" || resp.TxID.IsZero() || resp.Status == http.StatusUnauthorized ||
-		hasCode(refusal, synod.CodeIdempotencyKeyExpired) || hasCode(refusal, synod.CodeIdempotencyKeyTooShort)
+		hasCode(refusal, synod.CodeIdempotencyKeyReused) || hasCode(refusal, synod.CodeIdempotencyKeyTooShort)
 }
 
 func hasCode(err error, code string) bool {

@@ -152,11 +152,12 @@ func TestUnknownOutcomeCanBeResumed(t *testing.T) {
 	t.Parallel()
 	read := []string{headerStatus, "Committed", headerWrote, "nothing", headerTxID, "2.4"}
 	for name, lies := range map[string][]lie{
-		"forgotten key": {after(hangUp), refusing(410, synod.CodeIdempotencyKeyExpired, read...)},
-		"expired token": {after(hangUp), refusing(401, synod.CodeInvalidAuthenticationInfo, read...)},
-		"huge body":     {after(endless)},
-		"older release": {editing(func(h http.Header, _ *mockLedger) { h.Del(headerStatus) })},
-		"no ID":         {editing(func(h http.Header, _ *mockLedger) { h.Del(headerTxID) })},
+		"forgotten key":     {after(hangUp), refusing(410, synod.CodeIdempotencyKeyExpired, read...)},
+		"expired token":     {after(hangUp), refusing(401, synod.CodeInvalidAuthenticationInfo, read...)},
+		"other credentials": {after(hangUp), refusing(422, synod.CodeIdempotencyKeyReused, read...)},
+		"huge body":         {after(endless)},
+		"older release":     {editing(func(h http.Header, _ *mockLedger) { h.Del(headerStatus) })},
+		"no ID":             {editing(func(h http.Header, _ *mockLedger) { h.Del(headerTxID) })},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newMockNode(t, newMockLedger())
@@ -172,6 +173,19 @@ func TestUnknownOutcomeCanBeResumed(t *testing.T) {
 				t.Errorf("got %+v after %d writes, since %d", res, n.ledger.calls(), unknown.Since)
 			}
 		})
+	}
+}
+
+// The endpoint decides whether a request writes, not its method.
+func TestRepeatedGetNamesItsFirstRoot(t *testing.T) {
+	t.Parallel()
+	n := newMockNode(t, newMockLedger())
+	s := n.connect(t)
+	n.lieInTurn("/app/write", after(refusing(504, "")), refusing(410, synod.CodeIdempotencyKeyExpired))
+	_, err := s.Read(t.Context(), "/app/write", nil)
+	wantStage(t, err, StageCommit)
+	if got := n.seen("/app/write")[1].Header.Get(headerRetry); got != "4" {
+		t.Errorf("the retry names the size %q, want that before the first attempt", got)
 	}
 }
 
