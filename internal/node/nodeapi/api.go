@@ -12,6 +12,7 @@ import (
 	"synod/internal/node/lifecycle"
 	"synod/internal/node/membership"
 	"synod/internal/node/nodewire"
+	"synod/internal/store/founding"
 )
 
 // API serves the endpoints under /node. It reads the other parts of a node.
@@ -35,6 +36,7 @@ type API struct {
 	// AppEndpoints and AppModules identify the JavaScript application, for metrics.
 	AppEndpoints, AppModules atomic.Uint32
 	usage                    usage
+	digests                  founding.DigestCache
 }
 
 // Endpoints are the endpoints under /node (CCF: src/node/rpc/node_frontend.h).
