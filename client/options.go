@@ -31,6 +31,7 @@ func WithClientCertificateFiles(certFile, keyFile string) Option {
 
 // WithPolicy sets what the service may run: the content of a file for
 // synod identity verify --policy. With a policy, a Service follows the recoveries that satisfy it.
+// It follows one on a virtual node only if no certificate is pinned, and the policy names no hardware.
 func WithPolicy(policy []byte) Option {
 	return forConnect("WithPolicy", func(o *options) error {
 		if len(policy) == 0 {
