@@ -118,7 +118,7 @@ func TestLocalesThatANodeLacksThrow(t *testing.T) {
 	said, err := s.deploy(t, application(t, program("f.js", `export default () => [
 		() => new Date(0).toLocaleDateString("de-DE"), () => new Date(0).toLocaleString("en-US", { timeZone: "Europe/Berlin" }),
 		() => new Intl.DateTimeFormat("en", { month: "long" }).format(0), () => (1.5).toLocaleString("en", { style: "percent" }),
-		() => "ä".localeCompare("z", "sv"), () => "ß".localeCompare("t"), () => "i".toLocaleUpperCase("tr"),
+		() => "ä".localeCompare("z", "sv"), () => "山".localeCompare("川"), () => "i".toLocaleUpperCase("tr"),
 	].map((f) => { try { return f(); } catch (e) { return e.message; } })`)))
 	if err != nil || !strings.Contains(said, "src/f.js: uses Intl") {
 		t.Fatalf("deploy: %v, want a warning\n%s", err, said)

@@ -19,6 +19,9 @@ const rest = {
   groupCollapsed: log,
   groupEnd: nothing,
   clear: nothing,
+  profile: nothing,
+  profileEnd: nothing,
+  timeStamp: nothing,
   trace: (...values: unknown[]) => log('Trace:', ...values, `\n${new Error().stack}`),
   assert(holds: unknown, ...values: unknown[]): void {
     if (!holds) console.warn(values.length ? 'Assertion failed:' : 'Assertion failed', ...values)

@@ -17,7 +17,11 @@ class Headers {
 
   constructor(init?: Iterable<string[]> | Record<string, string>) {
     if (init === undefined) return
-    for (const [name, value] of Symbol.iterator in init ? init : Object.entries(init)) this.append(name, value)
+    for (const pair of Symbol.iterator in init ? init : Object.entries(init)) {
+      const parts = typeof pair === 'string' ? [] : [...pair]
+      if (parts.length !== 2) throw new TypeError('a header needs a name and a value')
+      this.append(parts[0], parts[1])
+    }
   }
 
   get [Symbol.toStringTag](): string {

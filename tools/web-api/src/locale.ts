@@ -1,15 +1,10 @@
 // The engine ignores locales, options and time zones, and so returns wrong values. These functions return
 // the right value for en-US in UTC without options, and otherwise throw an error that says what to add.
+import { collator } from './lib/collation'
 
 export function lacks(what: string, packages: string): never {
   throw new RangeError(
     `${what} needs locale data, which a node lacks: install ${packages}, and import its polyfill-force.js and locale data first`,
-  )
-}
-
-export function noCollation(): never {
-  throw new RangeError(
-    'a node collates only ASCII and accented Latin letters, for en-US without options: compare with < instead, or add a package for collation',
   )
 }
 
@@ -46,7 +41,8 @@ for (const [name, format] of Object.entries(formats)) {
 }
 
 // decimal has at most three digits after the point. It rounds the shortest decimal form of a number, as ICU does.
-export function decimal(n: number | bigint): string {
+// A string must be a decimal number.
+export function decimal(n: number | bigint | string): string {
   if (typeof n === 'number' && !Number.isFinite(n)) return String(n).replace('Infinity', '∞')
   const [digits, exponent = '0'] = String(n).replace(/^-/, '').split('e')
   const [whole, fraction = ''] = digits.split('.')
@@ -54,7 +50,8 @@ export function decimal(n: number | bigint): string {
   const scale = 10n ** BigInt(Math.abs(shift))
   const thousandths = shift >= 0 ? BigInt(whole + fraction) * scale : (BigInt(whole + fraction) + scale / 2n) / scale
   const rest = `.${String(thousandths % 1000n).padStart(3, '0')}`.replace(/\.?0*$/, '')
-  return (n < 0 || Object.is(n, -0) ? '-' : '') + String(thousandths / 1000n).replace(/\B(?=(\d{3})+$)/g, ',') + rest
+  const sign = String(n).startsWith('-') || Object.is(n, -0) ? '-' : ''
+  return sign + String(thousandths / 1000n).replace(/\B(?=(\d{3})+$)/g, ',') + rest
 }
 
 for (const { name, prototype } of [Number, BigInt]) {
@@ -65,37 +62,8 @@ for (const { name, prototype } of [Number, BigInt]) {
   })
 }
 
-// The order of Unicode's root collation: of ASCII, and of the accents of Latin letters.
-const order = '\t\n\v\f\r _-,;:!?.\'"()[]{}@*/\\&#%`^+<=>|~$0123456789abcdefghijklmnopqrstuvwxyz'
-const accents = '\u0301\u0300\u0306\u0302\u030c\u030a\u0308\u030b\u0303\u0307\u0327\u0328\u0304'
-
-// levels returns the weights of a text: by letter, then by accent, then by case.
-function levels(text: string): number[][] {
-  const weights: number[][] = [[], [], []]
-  for (const c of text.normalize('NFD')) {
-    const [letter, accent] = [order.indexOf(c.toLowerCase()), accents.indexOf(c)]
-    if (letter < 0 && accent < 0) noCollation()
-    if (letter >= 0) weights[0].push(letter)
-    weights[1].push(accent + 1)
-    weights[2].push(c === c.toLowerCase() ? 0 : 1)
-  }
-  return weights
-}
-
-export function compare(a: string, b: string): number {
-  if (a === b) return 0
-  const [x, y] = [levels(a), levels(b)]
-  for (const [level, left] of x.entries()) {
-    const right = y[level]
-    const at = left.findIndex((weight, i) => weight !== right[i])
-    const difference = at < 0 || at >= right.length ? left.length - right.length : left[at] - right[at]
-    if (difference) return Math.sign(difference)
-  }
-  return 0
-}
-
 replace(String.prototype, 'localeCompare', function (this: string, other: unknown, locales?: string, options?: object) {
-  return isPlain(locales, options) ? compare(String(this), String(other)) : noCollation()
+  return collator(locales, options)(this, other)
 })
 
 // Only these languages have other rules for case.
