@@ -74,16 +74,21 @@ func newLoadCheck(env *command.Env, c *cobra.Command) func(ctx context.Context, 
 		if *skip {
 			return nil
 		}
-		b, err := bundle.Parse(bundleJSON)
-		if err != nil {
-			return err
-		}
-		warnings, err := unittest.Load(ctx, b)
-		for _, w := range warnings {
-			fmt.Fprintf(env.Stderr, "warning: %s\n", w)
-		}
+		return loadModules(ctx, env.Stderr, bundleJSON)
+	}
+}
+
+// loadModules returns what keeps the modules of a bundle from loading. Warnings go to warn.
+func loadModules(ctx context.Context, warn io.Writer, bundleJSON []byte) error {
+	b, err := bundle.Parse(bundleJSON)
+	if err != nil {
 		return err
 	}
+	warnings, err := unittest.Load(ctx, b)
+	for _, w := range warnings {
+		fmt.Fprintf(warn, "warning: %s\n", w)
+	}
+	return err
 }
 
 // buildApp builds the application in dir; warnings go to warn.

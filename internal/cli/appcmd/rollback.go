@@ -74,6 +74,9 @@ proposal submit.`,
 			return p.Line(map[string]any{"file": *out, "deployed_at": chosen.TxID.String(), "size_bytes": len(text)},
 				"wrote %s: the application of %s, %d bytes", *out, chosen.TxID, len(text))
 		}
+		if err := loadModules(cmd.Context(), env.Stderr, text); err != nil { // the way back must stay open
+			fmt.Fprintf(env.Stderr, "warning: %s\n", err)
+		}
 		return deploy(cmd, n, p, off, *as, text, "rolled back to the application of "+chosen.TxID.String())
 	}
 	return c

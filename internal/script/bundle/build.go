@@ -101,7 +101,11 @@ func Build(dir string) (*Result, error) {
 	}
 	res.Bundle = &Bundle{Metadata: metadata, Modules: modules}
 	res.addLines()
-	needs, entries := findNeeds(b.options(), meta), map[string]bool{}
+	asRun := b.options()
+	if res.Packed { // no name is replaced, and no call is dropped
+		asRun.Define, asRun.IgnoreAnnotations = map[string]string{}, true
+	}
+	needs, entries := findNeeds(asRun, meta), map[string]bool{}
 	for _, file := range b.entries {
 		entries[name(file)] = true
 	}
@@ -223,7 +227,7 @@ func (b *builder) resolveLikeTables(build api.PluginBuild) {
 		}
 		info, err := os.Stat(target)
 		exact := err == nil && info.Mode().IsRegular()
-		if !exact {
+		if !exact || args.Kind == api.ResolveJSRequireCall {
 			b.inexact = true
 		}
 		if exact && !relative && !strings.Contains(filepath.ToSlash(args.ResolveDir), "/node_modules/") {

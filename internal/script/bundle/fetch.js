@@ -15,17 +15,41 @@ export function handler(application) {
       return { statusCode: 400, body: { error: { code: "InvalidInput", message: "The host or the path is not in its normal form." } } };
     }
     const web = new Request(url, { method, headers, body: body.byteLength && !["GET", "HEAD"].includes(method) ? body : null });
-    const response = await respond(web, { caller, request });
-    const content = await response.arrayBuffer();
-    if (web.bodyUsed && isUnhandled(response, content) && /\bjson\b/i.test(headers["content-type"])) {
-      request.body.json(); // if this throws, the node responds with 400
+    const { response, notJSON } = await watchingJSON(body, () => respond(web, { caller, request }));
+    const content = await response?.arrayBuffer();
+    if (notJSON && method !== "GET" && (!response || isUnhandled(response, content))) {
+      return { statusCode: 400, body: { error: { code: "InvalidInput", message: `The request's body is not JSON: ${notJSON.message}.` } } };
     }
+    if (!response) throw notJSON ?? new TypeError("the handler returned no Response");
     const fields = Object.fromEntries(response.headers);
     if (fields["set-cookie"]) fields["set-cookie"] = response.headers.getSetCookie();
     return { statusCode: response.status, headers: fields, body: content.byteLength ? content : undefined };
   };
   // synod app build compares these with app.json.
   return Object.defineProperty(endpoint, "fetchRoutes", { get: () => application.routes ?? null });
+}
+
+// watchingJSON returns the response, and the exception of JSON.parse if that has failed for the body. Frameworks
+// call JSON.parse themselves, and hide what it throws. There is no response if nothing has caught that exception.
+async function watchingJSON(body, respond) {
+  const { parse } = JSON;
+  let notJSON;
+  JSON.parse = (text, reviver) => {
+    try {
+      return parse(text, reviver);
+    } catch (e) {
+      if (e instanceof SyntaxError && text === new TextDecoder().decode(body)) notJSON = e;
+      throw e;
+    }
+  };
+  try {
+    return { response: await respond(), notJSON };
+  } catch (e) {
+    if (!notJSON || e !== notJSON) throw e;
+    return { notJSON };
+  } finally {
+    JSON.parse = parse;
+  }
 }
 
 const needlessEscape = /%(2[de]|3\d|[46][1-9a-f]|[57][\da]|5f|7e)/i; // of a letter, a digit, or one of -._~

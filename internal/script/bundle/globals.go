@@ -24,9 +24,12 @@ const (
 // feature of webapi installs do not count.
 var lacking = map[string]string{
 	"setTimeout": noTimers, "setInterval": noTimers, "requestAnimationFrame": noTimers, "performance": noTimers,
+	"clearTimeout": noTimers, "clearInterval": noTimers,
 	"fetch": noNetwork, "XMLHttpRequest": noNetwork, "WebSocket": noNetwork, "EventSource": noNetwork,
 	"window": noDOM, "document": noDOM, "navigator": noDOM, "location": noDOM, "localStorage": noDOM, "indexedDB": noDOM, "DOMParser": noDOM,
 	"FileReader": noDOM, "Worker": noDOM, "MessageChannel": noDOM, "BroadcastChannel": noDOM, "caches": noDOM,
+	"MessagePort": noDOM, "MessageEvent": noDOM, "ErrorEvent": noDOM, "reportError": noDOM, "addEventListener": noDOM, "sessionStorage": noDOM,
+	"TextEncoderStream": "use TextEncoder", "TextDecoderStream": "use TextDecoder", "Crypto": "use crypto", "SubtleCrypto": "use crypto.subtle",
 	"process": noNodeJS, "__dirname": noNodeJS, "__filename": noNodeJS,
 	"Buffer":      "use Uint8Array, or install the package buffer and set globalThis.Buffer first",
 	"WebAssembly": "the engine runs only JavaScript", "WeakRef": "garbage collection must not show", "FinalizationRegistry": "garbage collection must not show",
@@ -39,7 +42,12 @@ const freeMark = "__synod_free_"
 
 var (
 	globalUse = regexp.MustCompile(`(typeof )?(?:` + freeMark + `(?:(?:self|global|window)\??\.)?|\bglobal(?:This|\d*)\??\.)(\w+)([.(]?)`)
-	fileStart = regexp.MustCompile(`(?m)^// (.+)$`) // esbuild names each file before its code
+	// globalTaken finds the names in {a, b} = globalThis, and in globalThis["a"].
+	globalTaken = regexp.MustCompile(`\{([\w\s,:]+)\} = (?:globalThis|` + freeMark + `(?:self|global))[;,\n]|\bglobalThis\["(\w+)"\]`)
+	word        = regexp.MustCompile(`\w+`)
+	// intlFallback finds a test for Intl, with the lines that it guards.
+	intlFallback = regexp.MustCompile(`(?:typeof (?:` + freeMark + `|globalThis\.)Intl\b|!(?:globalThis|` + freeMark + `global)\.Intl\b[^.])(?:.*\n){1,6}`)
+	fileStart    = regexp.MustCompile(`(?m)^// (.+)$`) // esbuild names each file before its code
 )
 
 // needs is what a bundle wants of its surroundings.
@@ -74,8 +82,10 @@ func findNeeds(options api.BuildOptions, meta metafile) needs {
 		in[name][ownerOf(file)] = true
 	}
 	for file, code := range byFile(all.String(), meta) {
+		// Most of Intl throws. Code that can do without it is better off with its own way.
+		_, needsIntl := globalsIn(intlFallback.ReplaceAllString(code, ""))["Intl"]
 		for name, unchecked := range globalsIn(code) {
-			if feature, ok := provider[name]; ok {
+			if feature, ok := provider[name]; ok && (name != "Intl" || needsIntl) {
 				note(used, feature, file)
 			} else if unchecked && lacking[name] != "" {
 				note(users, name, file)
@@ -132,6 +142,13 @@ func globalsIn(code string) map[string]bool {
 			note(strings.TrimSuffix(holder, "?"), false)
 		}
 		note(m[2], m[1] != "" || isProperty && m[3] == "")
+	}
+	for _, m := range globalTaken.FindAllStringSubmatch(code, -1) {
+		for _, name := range word.FindAllString(m[1]+m[2], -1) {
+			if _, seen := unchecked[name]; !seen {
+				note(name, true)
+			}
+		}
 	}
 	return unchecked
 }

@@ -15,14 +15,20 @@ func buildWith(t *testing.T, code, moreFiles string) (*Result, error) {
 
 func TestBundleGetsOnlyThePartsOfTheWebAPIThatItUses(t *testing.T) {
 	for code, want := range map[string][]string{
-		`console.log("URL")`:                             nil,
-		`const URL = () => 1; URL()`:                     nil,
-		`function unused() { return new URL("a:b") }`:    nil,
-		`new URL("a:b")`:                                 {"url"},
-		`globalThis.structuredClone(btoa(""))`:           {"base64", "clone"},
-		`const { subtle } = globalThis.crypto; subtle.x`: {"random", "subtle"},
-		`self.queueMicrotask(f)`:                         {"self", "microtask"},
-		"#!/bin/x\nconsole.table([])":                    {"console"},
+		`console.log("URL")`:                                        nil,
+		`const URL = () => 1; URL()`:                                nil,
+		`function unused() { return new URL("a:b") }`:               nil,
+		`console.log("quiet, subtle", console.log.bind(console))`:   nil,
+		`f(typeof Intl === "object" ? Intl.NumberFormat("de") : 1)`: nil,
+		`f(Intl.NumberFormat())`:                                    {"intl"},
+		`const { URL } = globalThis; f(URL, globalThis["Headers"])`: {"url", "headers"},
+		`const log = console; log.debug(1)`:                         {"console"},
+		`f(console)`:                                                {"console"},
+		`new URL("a:b")`:                                            {"url"},
+		`globalThis.structuredClone(btoa(""))`:                      {"base64", "clone"},
+		`const { subtle } = globalThis.crypto; subtle.x`:            {"random", "subtle"},
+		`self.queueMicrotask(f)`:                                    {"self", "microtask"},
+		"#!/bin/x\nconsole.table([])":                               {"console"},
 	} {
 		res, err := buildWith(t, code, "")
 		if err != nil {
@@ -51,6 +57,8 @@ func TestBuildNamesWhatANodeLacks(t *testing.T) {
 	decorators := `{"compilerOptions": {"emitDecoratorMetadata": %v, "paths": {"a/*": ["./*"]} /* */,},}` + "\n"
 	for _, c := range []struct{ code, files, want string }{
 		{`setTimeout(f)`, "", "src/main.js: uses the global setTimeout"},
+		{`f(process.env.NODE_ENV)`, "", "src/main.js: uses the global process"},
+		{`f(new TextDecoderStream())`, "", "uses the global TextDecoderStream"},
 		{`if (typeof Buffer !== "undefined") Buffer.from("")`, "", "warnings []"},
 		{use, pack(`{}`, `process.exit()`), "package @a/b: uses the global process"},
 		{use, pack(`{}`, `global.Buffer.from("")`), "package @a/b: uses the global Buffer"},
@@ -71,5 +79,12 @@ func TestBuildNamesWhatANodeLacks(t *testing.T) {
 		if !strings.Contains(got, c.want) {
 			t.Errorf("%s with\n%s: got %s, want %s", c.code, c.files, got, c.want)
 		}
+	}
+}
+
+func TestRequireIsBundled(t *testing.T) {
+	res, err := buildWith(t, `export const g = () => require("./b.js")`, "-- src/b.js --\nexports.b = 1\n")
+	if err != nil || res.Packed {
+		t.Errorf("got %v, want a bundle without require, which a node lacks", err)
 	}
 }

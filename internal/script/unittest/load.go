@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -23,6 +25,9 @@ var probeSource string
 
 // probeName is the module, and the path, of the endpoint in probe.js.
 const probeName = "/synod/probe.js"
+
+// probeHeapMax bounds the heap of a module that needs more than the default.
+const probeHeapMax = 512 << 20
 
 // declared is an endpoint of app.json.
 type declared struct {
@@ -44,7 +49,7 @@ type export struct {
 }
 
 // Load loads each module that has an endpoint, with all that it imports, as a node does for the first
-// request. The store is empty, so an exception of a module that has used it is only a warning.
+// request. The store is empty, so an exception of a module that has read it is only a warning.
 // For faults of the bundle, the error is a *bundle.Error.
 func Load(ctx context.Context, b *bundle.Bundle) (warnings []string, err error) {
 	var metadata js.BundleMetadata
@@ -52,9 +57,9 @@ func Load(ctx context.Context, b *bundle.Bundle) (warnings []string, err error) 
 		return nil, fmt.Errorf("app.json: %w", err)
 	}
 	byModule := map[string]map[string][]declared{}
-	for _, path := range slices.Sorted(maps.Keys(metadata.Endpoints)) {
-		for _, method := range slices.Sorted(maps.Keys(metadata.Endpoints[path])) {
-			e := declared{strings.ToUpper(method), path, metadata.Endpoints[path][method]}
+	for _, template := range slices.Sorted(maps.Keys(metadata.Endpoints)) {
+		for _, method := range slices.Sorted(maps.Keys(metadata.Endpoints[template])) {
+			e := declared{strings.ToUpper(method), template, metadata.Endpoints[template][method]}
 			module := strings.TrimPrefix(e.JSModule, "/")
 			if byModule[module] == nil {
 				byModule[module] = map[string][]declared{}
@@ -75,7 +80,11 @@ func Load(ctx context.Context, b *bundle.Bundle) (warnings []string, err error) 
 	var faults []bundle.Fault
 	for _, module := range slices.Sorted(maps.Keys(byModule)) {
 		functions := slices.Sorted(maps.Keys(byModule[module]))
-		got, err := s.probe(module, functions)
+		got, err := s.probe(module, functions, js.DefaultLimits().HeapBytes)
+		if err == nil && strings.Contains(got.Reason, js.ReasonOutOfMemory) { // members may have raised the limit
+			warnings = append(warnings, module+": it needs more memory to load than a default node allows. Raise max_heap_bytes, or each request fails")
+			got, err = s.probe(module, functions, probeHeapMax)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -95,17 +104,48 @@ func Load(ctx context.Context, b *bundle.Bundle) (warnings []string, err error) 
 	if len(faults) > 0 {
 		return warnings, &bundle.Error{Faults: faults}
 	}
+	late, err := s.loadLate(b)
+	return append(warnings, late...), err
+}
+
+var dynamicImport = regexp.MustCompile(`\bimport\(\s*["']([^"']+)["']\s*\)`)
+
+// loadLate loads the modules that import() names. Their exceptions are warnings: the importer may catch
+// them, or may first set what they need.
+func (s *service) loadLate(b *bundle.Bundle) (warnings []string, err error) {
+	waiting := b.Texts()
+	for _, m := range b.Modules {
+		for _, found := range dynamicImport.FindAllStringSubmatch(m.Source, -1) {
+			module := strings.TrimPrefix(found[1], "/")
+			if strings.HasPrefix(module, ".") {
+				module = path.Join(path.Dir(m.Name), module)
+			}
+			if _, ok := waiting[module]; !ok {
+				continue
+			}
+			delete(waiting, module)
+			got, err := s.probe(module, []string{}, probeHeapMax)
+			if err != nil {
+				return nil, err
+			}
+			if got.Reason != "" {
+				f := s.faultOf(module, got)
+				f.Hint = "import() of it would fail"
+				warnings = append(warnings, f.String())
+			}
+		}
+	}
 	return warnings, nil
 }
 
 // probe loads a module. Nothing is committed.
-func (s *service) probe(module string, functions []string) (*loaded, error) {
+func (s *service) probe(module string, functions []string, heapBytes int64) (*loaded, error) {
 	tx := s.store.Begin()
 	defer tx.Release()
 	tx.Put(tables.Modules, []byte(probeName), []byte(probeSource))
 	tx.Put(tables.Endpoints, []byte("POST "+probeName), []byte(`{"js_module":"`+probeName+`","js_function":"probe","authn_policies":[]}`))
 	// Here, compilation counts toward the limit. A busy machine must not fail a good bundle.
-	tx.Put(tables.JSRuntime, tables.UnitKey(), []byte(`{"max_heap_bytes":536870912,"max_stack_bytes":1048576,"max_execution_time_ms":20000}`))
+	tx.Put(tables.JSRuntime, tables.UnitKey(), fmt.Appendf(nil, `{"max_heap_bytes":%d,"max_stack_bytes":1048576,"max_execution_time_ms":20000}`, heapBytes))
 	body, err := json.Marshal(map[string]any{"module": "/" + module, "functions": functions})
 	if err != nil {
 		return nil, err

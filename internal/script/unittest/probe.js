@@ -1,10 +1,20 @@
 // The endpoint with which load.go loads one module of a bundle, and looks at its exports.
 export async function probe(request) {
   const { module, functions } = request.body.json();
-  const { kv } = ccf;
   const { stringify } = JSON;
   const found = { done: true, exports: {} };
-  ccf.kv = new Proxy({}, { get: (_, name) => ((found.usedStore = true), kv[name]) });
+  // Only a read depends on the store. Many modules take their tables' handles while they load.
+  const handles = Object.getPrototypeOf(ccf.kv.any);
+  for (const name of ["get", "has", "forEach", "getVersionOfPreviousWrite", "size"]) {
+    const property = Object.getOwnPropertyDescriptor(handles, name);
+    const part = property.get ? "get" : "value";
+    const read = property[part];
+    property[part] = function (...values) {
+      found.usedStore = true;
+      return read.apply(this, values);
+    };
+    Object.defineProperty(handles, name, property);
+  }
   try {
     const exports = await import(module);
     for (const name of functions) {
