@@ -56,6 +56,14 @@ linters:
             - synod$
             - synod/deploy
             - synod/internal/base
+        clients:
+          list-mode: strict
+          files: ["**/clients/**", "!$test"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/clients
+            - synod/internal/base
         internal-crypto:
           list-mode: strict
           files: ["**/internal/crypto/**", "!$test"]
@@ -141,6 +149,7 @@ linters:
           allow:
             - $gostd
             - synod$
+            - synod/clients
             - synod/examples
             - synod/internal/base
             - synod/internal/script/scaffold
