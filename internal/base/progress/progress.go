@@ -1,0 +1,129 @@
+// Package progress tells how far long work has come, and ends work that no longer advances.
+//
+// The work makes a [Meter] for each step. Whoever has started the work listens through the context,
+// so the functions between the two need no parameter for it.
+package progress
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+)
+
+// Status is how far one step has come.
+type Status struct {
+	Step  string        // such as "verifying the ledger"
+	Done  int64         // in bytes
+	Total int64         // in bytes; 0 if unknown
+	Left  time.Duration // estimated; 0 if unknown
+}
+
+// String returns a line such as "verifying the ledger: 40 % of 439.0 MB, about 12s left".
+func (s Status) String() string {
+	if s.Total <= 0 {
+		return fmt.Sprintf("%s: %s", s.Step, size(s.Done))
+	}
+	line := fmt.Sprintf("%s: %d %% of %s", s.Step, min(s.Done, s.Total)*100/s.Total, size(s.Total))
+	if s.Left > 0 {
+		line += fmt.Sprintf(", about %s left", max(s.Left.Round(time.Second), time.Second))
+	}
+	return line
+}
+
+func size(bytes int64) string {
+	if bytes >= 1e9 {
+		return fmt.Sprintf("%.1f GB", float64(bytes)/1e9)
+	}
+	return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
+}
+
+// Estimate returns the time for the rest of total, if done took elapsed. It is 0 if unknown.
+func Estimate(done, total int64, elapsed time.Duration) time.Duration {
+	if done <= 0 || done >= total {
+		return 0
+	}
+	const longest = 1000 * time.Hour // the product could overflow
+	return time.Duration(min(float64(elapsed)*float64(total-done)/float64(done), float64(longest)))
+}
+
+type key struct{}
+
+func listener(ctx context.Context) func(Status) {
+	listen, _ := ctx.Value(key{}).(func(Status))
+	return listen
+}
+
+// Listen returns a context whose meters call listen, and then the listeners that ctx already has.
+// Meters call it from the goroutine that does the work, so it must be quick.
+func Listen(ctx context.Context, listen func(Status)) context.Context {
+	outer := listener(ctx)
+	return context.WithValue(ctx, key{}, func(s Status) {
+		listen(s)
+		if outer != nil {
+			outer(s)
+		}
+	})
+}
+
+// ErrStalled is the cause with which Watch ends a context.
+var ErrStalled = errors.New("no progress")
+
+// Watch returns a context that ends when none of its meters has begun or advanced for limit.
+// context.Cause then wraps ErrStalled.
+func Watch(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(limit, func() { cancel(fmt.Errorf("%w for %s", ErrStalled, limit)) })
+	return Listen(ctx, func(Status) { timer.Reset(limit) }), func() {
+		timer.Stop()
+		cancel(nil)
+	}
+}
+
+// interval is the least time between two reports of a meter.
+const interval = 100 * time.Millisecond
+
+// Meter counts the bytes of one step. It is safe for concurrent use.
+type Meter struct {
+	listen func(Status) // nil if nobody listens
+	began  time.Time
+
+	mu     sync.Mutex
+	status Status    // guarded by mu
+	told   time.Time // guarded by mu
+}
+
+// Begin starts a step of total bytes; 0 if the total is unknown.
+func Begin(ctx context.Context, step string, total int64) *Meter {
+	m := &Meter{listen: listener(ctx), began: time.Now(), status: Status{Step: step, Total: total}}
+	if m.told = m.began; m.listen != nil {
+		m.listen(m.status)
+	}
+	return m
+}
+
+// Add counts bytes that are done.
+func (m *Meter) Add(bytes int64) {
+	if m.listen == nil || bytes <= 0 {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.status.Done += bytes
+	if now := time.Now(); now.Sub(m.told) >= interval || m.status.Done == m.status.Total {
+		m.told, m.status.Left = now, Estimate(m.status.Done, m.status.Total, now.Sub(m.began))
+		m.listen(m.status)
+	}
+}
+
+// Reader returns a reader that counts what is read from r.
+func (m *Meter) Reader(r io.Reader) io.Reader { return io.TeeReader(r, counter{m}) }
+
+type counter struct{ *Meter }
+
+func (c counter) Write(p []byte) (int, error) {
+	c.Add(int64(len(p)))
+	return len(p), nil
+}

@@ -1,0 +1,52 @@
+package progress
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestMeterReportsShareAndEstimate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var lines []string
+		m := Begin(Listen(t.Context(), func(s Status) { lines = append(lines, s.String()) }), "copying", 4e6)
+		<-time.After(3 * time.Second)
+		m.Add(1e6)
+		m.Add(1e6) // too soon for another report
+		if _, err := io.Copy(io.Discard, m.Reader(strings.NewReader(strings.Repeat("x", 2e6)))); err != nil {
+			t.Fatal(err)
+		}
+		want := []string{"copying: 0 % of 4.0 MB", "copying: 25 % of 4.0 MB, about 9s left", "copying: 100 % of 4.0 MB"}
+		if !slices.Equal(lines, want) {
+			t.Errorf("got %q, want %q", lines, want)
+		}
+	})
+}
+
+func TestWatchEndsOnlyWorkThatStands(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		heard := 0
+		ctx, cancel := Watch(Listen(t.Context(), func(Status) { heard++ }), time.Minute)
+		defer cancel()
+		m := Begin(ctx, "copying", 0)
+		for range 100 {
+			<-time.After(59 * time.Second)
+			m.Add(1)
+		}
+		if ctx.Err() != nil || heard != 101 {
+			t.Fatalf("after slow work: %v, and %d reports", context.Cause(ctx), heard)
+		}
+		stood := time.Now()
+		<-time.After(30 * time.Second)
+		m.Add(0)
+		<-ctx.Done()
+		if time.Since(stood) != time.Minute || !errors.Is(context.Cause(ctx), ErrStalled) {
+			t.Errorf("ended after %s with %v", time.Since(stood), context.Cause(ctx))
+		}
+	})
+}
