@@ -8,11 +8,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"runtime"
 	"sort"
-	"sync"
 
 	"synod"
+	"synod/internal/base/progress"
 	"synod/internal/store/hostfile"
 	"synod/internal/store/ledger"
 )
@@ -44,6 +43,8 @@ type Report struct {
 	// Check.Vouched). All entries before it are valid too.
 	Good synod.TxID `json:"good"`
 	Torn *Torn      `json:"torn,omitempty"`
+	// After is the last entry that a checkpoint has stood in for. Chunks has only the later files.
+	After synod.TxID `json:"after,omitzero"`
 }
 
 // Torn is an entry that was written only in part, for example because of a crash.
@@ -94,7 +95,20 @@ func List(dirs ...string) (chunks []Chunk, skipped []string, err error) {
 // fails verification, a *ledger.CorruptError for bytes that are not in the format, or a
 // read error.
 func Directory(ctx context.Context, dirs ...string) (*Report, error) {
-	return Replay(ctx, func(*ledger.Entry, *Verifier) error { return nil }, dirs...)
+	return Replay(ctx, nil, dirs...)
+}
+
+// Sparse gives the same report as Directory in a twentieth of the time, if each write has a signature.
+// It compares every signed root with the entries, but verifies only the last signature of each
+// identity of the service. That signature covers all earlier entries, and so the earlier signatures.
+// It does not notice an invalid signature that the service itself has signed over. If anything is
+// wrong, Sparse returns what Directory returns.
+func Sparse(ctx context.Context, dirs ...string) (*Report, error) {
+	d := directory{signatures: signatures{sparse: true}}
+	if r, err := d.run(ctx, dirs); ctx.Err() != nil || err == nil && !d.signatures.doubt {
+		return r, err
+	}
+	return Directory(ctx, dirs...)
 }
 
 // Replay does the same as Directory, and calls visit for each entry in order, just before
@@ -102,6 +116,23 @@ func Directory(ctx context.Context, dirs ...string) (*Report, error) {
 // entries. Trust a visited entry only if it is not after the report's Good. If visit
 // returns an error, Replay stops and returns it.
 func Replay(ctx context.Context, visit func(*ledger.Entry, *Verifier) error, dirs ...string) (*Report, error) {
+	return (&directory{visit: visit}).run(ctx, dirs)
+}
+
+// directory is one run over the files of a ledger.
+type directory struct {
+	visit      func(*ledger.Entry, *Verifier) error // may be nil
+	signatures signatures
+	from       *Checkpoint // nil: from the first entry
+	next       *Checkpoint // receives the new checkpoint; nil if none is wanted
+
+	ctx      context.Context
+	report   *Report
+	verifier *Verifier
+	meter    *progress.Meter
+}
+
+func (d *directory) run(ctx context.Context, dirs []string) (*Report, error) {
 	chunks, skipped, err := List(dirs...)
 	if err != nil {
 		return nil, err
@@ -110,79 +141,26 @@ func Replay(ctx context.Context, visit func(*ledger.Entry, *Verifier) error, dir
 	if len(chunks) == 0 {
 		return r, fmt.Errorf("no ledger files in %s", dirs[0])
 	}
-	d := directory{ctx: ctx, visit: visit, report: r, verifier: NewVerifier()}
-	d.start()
+	d.ctx, d.report, d.verifier = ctx, r, NewVerifier()
+	if d.from != nil {
+		if err := d.resume(); err != nil {
+			return nil, err
+		}
+	}
+	var total int64
+	for _, c := range r.Chunks {
+		total += c.SizeBytes
+	}
+	d.meter = progress.Begin(ctx, "verifying the ledger", total)
+	d.signatures.start()
 	err = d.chunks()
-	if sigErr := d.finish(); sigErr != nil {
-		err = sigErr // this fault comes earlier in the ledger
+	if bad := d.signatures.finish(); bad != nil {
+		err = bad // this fault comes earlier in the ledger
 	}
-	d.summarise(err)
+	v := d.verifier
+	r.Entries, r.Signatures, r.COSESignatures = v.entries, v.signatures, v.coseSignatures
+	r.Services, r.Last, r.Good = v.state.services, v.Last(), d.signatures.good
 	return r, err
-}
-
-// directory is one run of Directory.
-type directory struct {
-	ctx      context.Context
-	visit    func(*ledger.Entry, *Verifier) error
-	report   *Report
-	verifier *Verifier
-
-	signed []*signed // every signature, in order; owned by the reading goroutine
-
-	jobs    chan job
-	workers sync.WaitGroup
-	mu      sync.Mutex
-	first   *Error // guarded by mu: the failure with the lowest seqno
-}
-
-// signed is a signature entry.
-type signed struct {
-	id      synod.TxID
-	vouched bool // confirmed by the service's key; set by a worker before finish reads it
-}
-
-type job struct {
-	check  *Check
-	signed *signed
-	file   string
-	offset int64
-}
-
-func (d *directory) start() {
-	n := runtime.GOMAXPROCS(0)
-	d.jobs = make(chan job, 4*n)
-	for range n {
-		// Goroutines: verify signatures until their queue closes after the last chunk. The caller waits.
-		d.workers.Go(func() {
-			for j := range d.jobs {
-				err := j.check.Run()
-				j.signed.vouched = err == nil && j.check.Vouched()
-				d.fail(j, err)
-			}
-		})
-	}
-}
-
-func (d *directory) fail(j job, err error) {
-	var e *Error
-	if !errors.As(err, &e) {
-		return
-	}
-	e.File, e.Offset = j.file, j.offset
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.first == nil || e.TxID.SeqNo < d.first.TxID.SeqNo {
-		d.first = e
-	}
-}
-
-func (d *directory) finish() error {
-	close(d.jobs)
-	d.workers.Wait()
-	if d.first == nil {
-		return nil
-	}
-	return d.first
 }
 
 func (d *directory) chunks() error {
@@ -201,7 +179,11 @@ func (d *directory) chunks() error {
 				Hint: "these files are from different nodes or times: verify each copy on its own",
 			}
 		}
-		if err := d.chunk(c, last); err != nil {
+		read := d.chunk
+		if d.next != nil && c.Committed && (last || !d.report.Chunks[i+1].Committed) {
+			read = d.lastCommitted
+		}
+		if err := read(c, last); err != nil {
 			return err
 		}
 	}
@@ -252,8 +234,10 @@ func (d *directory) entry(c *Chunk, at, end int64, e *ledger.Entry) error {
 	if err := d.ctx.Err(); err != nil {
 		return err
 	}
-	if err := d.visit(e, d.verifier); err != nil {
-		return err
+	if d.visit != nil {
+		if err := d.visit(e, d.verifier); err != nil {
+			return err
+		}
 	}
 	check, err := d.verifier.Add(e)
 	if err != nil {
@@ -263,12 +247,11 @@ func (d *directory) entry(c *Chunk, at, end int64, e *ledger.Entry) error {
 		return err
 	}
 	d.report.SizeBytes += end - at
+	d.meter.Add(end - at)
 	if check != nil {
-		s := &signed{id: e.TxID}
-		d.signed = append(d.signed, s)
-		d.jobs <- job{check, s, c.File, at}
+		d.signatures.add(&job{check: check, file: c.File, offset: at})
 	}
-	return nil
+	return d.from.agrees(d.verifier, c.File, at)
 }
 
 func (d *directory) endOfChunk(c *Chunk) error {
@@ -342,21 +325,4 @@ func inFile(err error, file string) error {
 	bad.File = cmp.Or(bad.File, file)
 	bad.Hint = cmp.Or(bad.Hint, "this is not a ledger file: restore it from a backup or another node")
 	return bad
-}
-
-// summarise sets the fields of the report that are known only at the end.
-func (d *directory) summarise(err error) {
-	r, v := d.report, d.verifier
-	r.Entries, r.Signatures, r.COSESignatures = v.entries, v.signatures, v.coseSignatures
-	r.Services, r.Last = v.state.services, v.Last()
-	limit := r.Last.SeqNo
-	if bad, ok := errors.AsType[*Error](err); ok {
-		limit = bad.Since.SeqNo
-	}
-	for i := len(d.signed) - 1; i >= 0; i-- {
-		if s := d.signed[i]; s.id.SeqNo <= limit && s.vouched {
-			r.Good = s.id
-			return
-		}
-	}
 }

@@ -25,5 +25,6 @@
 // of it. [Directory] starts at most GOMAXPROCS goroutines for signatures, which end before
 // it returns.
 //
-// Reading order: decode.go, verifier.go, state.go, signature.go, directory.go, backward.go, accept.go.
+// Reading order: decode.go, verifier.go, state.go, signature.go, directory.go, workers.go, checkpoint.go,
+// backward.go, accept.go.
 package check

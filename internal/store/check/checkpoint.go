@@ -1,0 +1,136 @@
+package check
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"synod"
+	"synod/internal/crypto/merkle"
+	"synod/internal/store/tables"
+)
+
+// checkpointVersion is the format of a Checkpoint (docs/compatibility.md).
+const checkpointVersion = 1
+
+// Checkpoint is the result of a verification, from which a later one continues. Nothing authenticates
+// it: whoever can change it decides what counts as verified.
+//
+// It has the verifier's state before the last committed file. So the next run reads that file again, and
+// notices another ledger even if no entry was added.
+type Checkpoint struct {
+	Version int        `json:"version"`
+	Through synod.TxID `json:"through"` // the last entry of the last committed file
+	Root    []byte     `json:"root"`    // of the tree with that entry
+
+	After          synod.TxID                         `json:"after"` // the last entry before that file
+	Signed         synod.TxID                         `json:"signed"`
+	Tree           []byte                             `json:"tree"`
+	NodeStatus     map[synod.NodeID]tables.NodeStatus `json:"node_status"`
+	NodeKeys       map[synod.NodeID][]byte            `json:"node_keys"` // DER
+	Services       []Service                          `json:"services"`
+	SizeBytes      int64                              `json:"size_bytes"`
+	Signatures     uint64                             `json:"signatures"`
+	COSESignatures uint64                             `json:"cose_signatures"`
+}
+
+// Continue does the same as Directory, but does not read the files that from covers. They need not
+// exist. from may be nil. Continue also returns the checkpoint for the next run: nil after an error,
+// or if no file is committed yet.
+func Continue(ctx context.Context, from *Checkpoint, dirs ...string) (*Report, *Checkpoint, error) {
+	d := directory{from: from, next: &Checkpoint{}}
+	r, err := d.run(ctx, dirs)
+	switch {
+	case err != nil:
+		return r, nil, err
+	case from != nil && r.Last.SeqNo < from.Through.SeqNo:
+		return r, nil, &Error{TxID: r.Last, Since: r.Good, Reason: fmt.Sprintf("the ledger ends here, but it went on to %s at the checkpoint", from.Through)}
+	case d.next.Through.IsZero() || d.next.Through.SeqNo > r.Good.SeqNo:
+		return r, from, nil
+	}
+	return r, d.next, nil
+}
+
+// lastCommitted reads the last committed file, and records the checkpoint around it.
+func (d *directory) lastCommitted(c *Chunk, last bool) error {
+	v := d.verifier
+	tree, err := v.tree.Serialise(uint64(v.last.SeqNo), uint64(v.last.SeqNo))
+	if err != nil {
+		return err
+	}
+	*d.next = Checkpoint{
+		Version: checkpointVersion, After: v.last, Signed: v.signed, Tree: tree,
+		NodeStatus: maps.Clone(v.state.nodeStatus), NodeKeys: map[synod.NodeID][]byte{}, Services: slices.Clone(v.state.services),
+		SizeBytes: d.report.SizeBytes, Signatures: v.signatures, COSESignatures: v.coseSignatures,
+	}
+	for id, key := range v.state.nodeKey {
+		if d.next.NodeKeys[id], err = x509.MarshalPKIXPublicKey(key); err != nil {
+			return err
+		}
+	}
+	if err := d.chunk(c, last); err != nil {
+		return err
+	}
+	root := v.tree.Root()
+	d.next.Through, d.next.Root = v.last, root[:]
+	return nil
+}
+
+// resume replaces the run's verifier with that of its checkpoint, and drops the files before it.
+func (d *directory) resume() (err error) {
+	if d.verifier, err = d.from.verifier(); err != nil {
+		return fmt.Errorf("the checkpoint is unusable: %w", err)
+	}
+	r := d.report
+	i := slices.IndexFunc(r.Chunks, func(c Chunk) bool { return c.First == d.from.After.SeqNo+1 })
+	if i < 0 {
+		return fmt.Errorf("the checkpoint continues with entry %d, and no file begins there: a file is missing, or this is another ledger", d.from.After.SeqNo+1)
+	}
+	r.Chunks, r.After, r.SizeBytes = r.Chunks[i:], d.from.After, d.from.SizeBytes
+	return nil
+}
+
+func (c *Checkpoint) verifier() (*Verifier, error) {
+	if c.Version != checkpointVersion {
+		return nil, fmt.Errorf("its version is %d, want %d", c.Version, checkpointVersion)
+	}
+	tree, err := merkle.Deserialise(c.Tree)
+	if err != nil {
+		return nil, err
+	}
+	if tree.MaxIndex() != uint64(c.After.SeqNo) || c.Through.SeqNo <= c.After.SeqNo {
+		return nil, errors.New("its tree and its transactions do not agree")
+	}
+	v := &Verifier{
+		tree: tree, last: c.After, signed: c.Signed, state: newState(),
+		entries: uint64(c.After.SeqNo), signatures: c.Signatures, coseSignatures: c.COSESignatures,
+	}
+	maps.Copy(v.state.nodeStatus, c.NodeStatus)
+	for id, der := range c.NodeKeys {
+		key, err := x509.ParsePKIXPublicKey(der)
+		if v.state.nodeKey[id], _ = key.(*ecdsa.PublicKey); err != nil || v.state.nodeKey[id] == nil {
+			return nil, fmt.Errorf("node %s has no ECDSA key", id)
+		}
+	}
+	if v.state.services = slices.Clone(c.Services); len(c.Services) > 0 {
+		current := c.Services[len(c.Services)-1]
+		v.state.status = current.Status
+		v.state.serviceKey, err = certificateKey([]byte(current.Certificate))
+	}
+	return v, err
+}
+
+// agrees returns an error if the verifier has come to the checkpoint's end with other entries.
+func (c *Checkpoint) agrees(v *Verifier, file string, offset int64) error {
+	if c == nil || v.last.SeqNo != c.Through.SeqNo {
+		return nil
+	}
+	if root := v.tree.Root(); !slices.Equal(root[:], c.Root) {
+		return &Error{TxID: v.last, Since: c.After, File: file, Offset: offset, Reason: "these are not the entries that the checkpoint has verified"}
+	}
+	return nil
+}
