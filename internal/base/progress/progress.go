@@ -68,6 +68,13 @@ func Listen(ctx context.Context, listen func(Status)) context.Context {
 	})
 }
 
+// Report passes on the status of work that runs elsewhere, such as in a node. To [Watch], each call is progress.
+func Report(ctx context.Context, s Status) {
+	if listen := listener(ctx); listen != nil {
+		listen(s)
+	}
+}
+
 // ErrStalled is the cause with which Watch ends a context.
 var ErrStalled = errors.New("no progress")
 
