@@ -31,6 +31,8 @@ func Run(ctx context.Context, env command.Env, args []string) int {
 	if code, ok := runNode(&env, args); ok {
 		return code
 	}
+	ctx, end := command.ShowProgress(ctx, &env)
+	defer end()
 	root := newRoot(&env)
 	root.SetArgs(args)
 	root.SetIn(env.Stdin)

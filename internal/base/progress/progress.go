@@ -68,6 +68,9 @@ func Listen(ctx context.Context, listen func(Status)) context.Context {
 	})
 }
 
+// Unheard returns a context without the listeners of ctx: for a server, whose work is not its caller's.
+func Unheard(ctx context.Context) context.Context { return context.WithValue(ctx, key{}, nil) }
+
 // Report passes on the status of work that runs elsewhere, such as in a node. To [Watch], each call is progress.
 func Report(ctx context.Context, s Status) {
 	if listen := listener(ctx); listen != nil {

@@ -1,5 +1,5 @@
 // Package command has what all commands of synod share: their environment (command.go), results and
-// warnings (output.go, text.go), files and standard input (input.go), the connection to a node
+// warnings (output.go, text.go), progress (progress.go), files and standard input (input.go), the connection to a node
 // (conn.go), and errors with exit codes and hints (exit.go, hints.go).
 //
 // The package starts no goroutine.

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/progress"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
@@ -68,7 +69,7 @@ func (n *control) servePortal(cmd *cobra.Command, p *command.Printer, listen str
 		return hint.Add(fmt.Errorf("read the server's CA certificate: %w", err), "pass it with --server-ca")
 	}
 	pages := portal.LocalServer{Listen: listen, Server: upstream, Authority: authority, Log: n.env.Stderr}
-	err = pages.Run(cmd.Context(), func(address string) error {
+	err = pages.Run(progress.Unheard(cmd.Context()), func(address string) error {
 		return p.Line(map[string]string{"url": address}, "%s", address)
 	})
 	if errors.Is(err, portal.ErrNotLoopback) {

@@ -6,8 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -312,7 +310,7 @@ func (a *acceptance) confirm(ctx context.Context, m *memory, loss *lost) error {
 	}
 	refusal := hint.Add(command.Unverified(errors.New(command.Visible(loss.String()))),
 		fmt.Sprintf("ask the operator for a longer ledger. A shorter one can bring back removed members and code. To accept the loss, pass --accept-loss %d", loss.Count))
-	if a.loss > 0 || !isTerminal(a.env.Stdin) {
+	if a.loss > 0 || !command.IsTerminal(a.env.Stdin) {
 		return refusal
 	}
 	_, _ = fmt.Fprintf(a.env.Stderr, "%s.\nTo accept that, type %d: ", command.Visible(loss.String()), loss.Count)
@@ -331,18 +329,4 @@ func (a *acceptance) confirm(ctx context.Context, m *memory, loss *lost) error {
 		}
 		return nil
 	}
-}
-
-// isTerminal reports whether a person can type into a stream.
-func isTerminal(in io.Reader) bool {
-	f, ok := in.(interface{ Stat() (os.FileInfo, error) })
-	if !ok {
-		return false
-	}
-	info, err := f.Stat()
-	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
-		return false
-	}
-	null, err := os.Stat(os.DevNull)
-	return err != nil || !os.SameFile(info, null)
 }

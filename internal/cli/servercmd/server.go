@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/progress"
 	"synod/internal/cli/command"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/server"
@@ -98,7 +99,7 @@ files.`,
 			return err
 		}
 		ran := false
-		err = s.Run(cmd.Context(), func(info *armclient.Info) error {
+		err = s.Run(progress.Unheard(cmd.Context()), func(info *armclient.Info) error {
 			ran = true
 			if err := systemd.Ready(cmd.Context()); err != nil {
 				fmt.Fprintln(env.Stderr, "synod:", err)
