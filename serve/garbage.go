@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"sync"
+	"time"
 )
 
 const (
@@ -14,12 +15,15 @@ const (
 	// garbagePercent is the garbage that a larger node may have, in percent of its live memory. Most
 	// of a node's memory is tables. With Go's usual 100 %, half of a machine would hold no data.
 	garbagePercent = 25
+	// A node is at rest if it allocates less than restBytes in restTime.
+	restTime, restBytes = 10 * time.Second, 8 << 20
 )
 
 // tuneMemory sets how much garbage the process may have, unless GOGC does.
 var tuneMemory = sync.OnceFunc(func() {
 	if os.Getenv("GOGC") == "" {
 		pace(0)
+		rest(0, 0)
 	}
 })
 
@@ -40,4 +44,24 @@ func pace(was int) {
 func percentFor(live uint64) int {
 	const heapMin = 4 << 20                                            // Go reckons with at least this
 	return max(garbagePercent, int(100*garbageMin/max(live, heapMin))) //nolint:gosec // at most 600
+}
+
+// rest returns memory to the system when the node has come to rest, now and from now on. Go alone would
+// keep room for the garbage of the last load. before and freed are the bytes that had been allocated
+// at the last call, and when memory was last returned.
+func rest(before, freed uint64) {
+	heap := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}}
+	metrics.Read(heap)
+	now := heap[0].Value.Uint64()
+	if worthFreeing(now-before, now-freed, heap[1].Value.Uint64()) {
+		debug.FreeOSMemory()
+		freed = now
+	}
+	time.AfterFunc(restTime, func() { rest(now, freed) })
+}
+
+// worthFreeing takes the bytes allocated in the last restTime, and since memory was returned. A
+// collection reads all live memory, so it waits for garbage in proportion.
+func worthFreeing(lately, since, live uint64) bool {
+	return lately < restBytes && since > max(garbageMin, live/8)
 }
