@@ -43,7 +43,8 @@ a plain Go service run beside. Sections for --only:
 	bin := f.String("bin", "", "directory of the binaries logging and synod-node (default: where this binary is)")
 	duration := f.Duration("duration", 3*time.Second, "duration of each load, 100ms to 10m")
 	only := f.StringSlice("only", nil, "sections to run, separated by commas (default: all)")
-	transactions := f.Int("transactions", bench.DefaultTransactions, "number of transactions in the section memory, 1000 to 100000000")
+	transactions := f.Int("transactions", bench.DefaultTransactions, "number of transactions in the sections memory and age, 1000 to 100000000")
+	lone := f.Int("lone-transactions", bench.DefaultLone, "number of writes with a signature each in the section age, 1000 to 100000000")
 	keys := f.Int("keys", bench.DefaultKeys, "number of keys in the section keys, 1000 to 100000000")
 	rates := f.IntSlice("rate", nil, "requests a second in the section open, 1 to 1000000, separated by commas (default: 10 to 110 % of what the node can do)")
 	ccfBin := f.String("ccf-bin", "", "build directory of CCF 7, with js_generic and samples/apps/logging/logging, for the section ccf")
@@ -52,11 +53,10 @@ a plain Go service run beside. Sections for --only:
 		if *duration < 100*time.Millisecond || *duration > 10*time.Minute {
 			return command.Usagef(cmd, "--duration %s: want 100ms to 10m", *duration)
 		}
-		if *transactions < 1000 || *transactions > 100_000_000 {
-			return command.Usagef(cmd, "--transactions %d: want 1000 to 100000000", *transactions)
-		}
-		if *keys < 1000 || *keys > 100_000_000 {
-			return command.Usagef(cmd, "--keys %d: want 1000 to 100000000", *keys)
+		for name, n := range map[string]int{"transactions": *transactions, "lone-transactions": *lone, "keys": *keys} {
+			if n < 1000 || n > 100_000_000 {
+				return command.Usagef(cmd, "--%s %d: want 1000 to 100000000", name, n)
+			}
 		}
 		for _, rate := range *rates {
 			if rate < 1 || rate > 1_000_000 {
@@ -88,7 +88,7 @@ a plain Go service run beside. Sections for --only:
 		defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 		s := &bench.Suite{
 			Out: env.Stdout, Bin: *bin, Duration: *duration, Scratch: scratch, Only: *only,
-			Transactions: *transactions, Keys: *keys, Rates: *rates, CCFBin: *ccfBin,
+			Transactions: *transactions, Lone: *lone, Keys: *keys, Rates: *rates, CCFBin: *ccfBin,
 		}
 		if p.WantsJSON() {
 			s.Out = env.Stderr

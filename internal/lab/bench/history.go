@@ -3,7 +3,6 @@ package bench
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"synod"
-	"synod/client"
 )
 
 // pastWrites is how many public records the section about the past writes, over
@@ -153,24 +151,11 @@ func (s *Suite) scan(ctx context.Context, service *Service) error {
 
 // follow reads the feed of everything that was written, from the start.
 func (s *Suite) follow(ctx context.Context, service *Service, want int) error {
-	auditor, err := client.Dial("https://"+service.Nodes[0].Address, client.WithServiceCertificate(service.cert),
-		client.WithClientCertificate([]byte(service.auditor.CertPEM), []byte(service.auditor.KeyPEM)))
-	if err != nil {
+	began := time.Now()
+	if err := service.readFeed(ctx, want); err != nil {
 		return err
 	}
-	defer auditor.Close()
-	enough := errors.New("enough")
-	events, began := 0, time.Now()
-	err = auditor.Follow(ctx, client.Feed{Path: "/node/changes?maps=public:records", FromStart: true}, func(client.Event) error {
-		if events++; events == want {
-			return enough
-		}
-		return nil
-	})
-	if !errors.Is(err, enough) {
-		return err
-	}
-	s.printf("change feed, from the start: %d events, %.0f/s\n", events, float64(events)/time.Since(began).Seconds())
+	s.printf("change feed, from the start: %d events, %.0f/s\n", want, float64(want)/time.Since(began).Seconds())
 	return nil
 }
 

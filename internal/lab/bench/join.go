@@ -148,7 +148,7 @@ func (s *Suite) catchUp(ctx context.Context, service *Service, snapshot bool) er
 // trust has members vote for the node that waits.
 func (s *Service) trust(ctx context.Context) error {
 	var pending []string
-	err := poll(ctx, func() (err error) {
+	err := s.poll(ctx, func() (err error) {
 		pending, err = s.nodes(ctx, "Pending")
 		if err == nil && len(pending) == 0 {
 			err = errors.New("no node asks to join")

@@ -136,26 +136,13 @@ func (s *Service) recover(ctx context.Context) (r recovered, err error) {
 		return r, err
 	}
 	r.private = measured(began, cpu)
-	began, cpu = time.Now(), cpuTime(n.PID)
-	conn, err := dial(ctx, n.Target)
-	if err != nil {
-		return r, err
-	}
-	defer conn.Close()
-	err = poll(ctx, func() error {
-		a, err := conn.exchange(Get("/app/log/public/historical/range?id=1"))
-		if err == nil && a.status != 200 {
-			err = fmt.Errorf("status %d: %s", a.status, a.body)
-		}
-		return err
-	})
-	r.index = measured(began, cpu)
+	r.index, err = timed(n.PID, func() error { return s.indexed(ctx, n) })
 	return r, err
 }
 
 // wait waits until a field of a response of the first node has a value.
 func (s *Service) wait(ctx context.Context, path, field, want string) error {
-	return poll(ctx, func() error {
+	return s.poll(ctx, func() error {
 		var reply map[string]any
 		if _, err := s.client.Get(ctx, path, &reply); err != nil {
 			return err

@@ -38,6 +38,8 @@ type Plan struct {
 	// BodyMax is the maximum body size of the nodes. If it is empty, it is enough for a
 	// large bundle.
 	BodyMax string
+	// Patience is how long to wait for work that depends on the ledger's size; 0 means waitTimeout.
+	Patience time.Duration
 	// Config has more top-level keys of the nodes' configuration.
 	Config map[string]any
 }
@@ -280,7 +282,7 @@ func (s *Service) Join(ctx context.Context, snapshot bool) (*Node, error) {
 
 // reach learns how to talk to the first node.
 func (s *Service) reach(ctx context.Context, n *Node) error {
-	if err := poll(ctx, func() (err error) {
+	if err := s.poll(ctx, func() (err error) {
 		if s.cert, err = os.ReadFile(filepath.Join(n.Dir, "service_cert.pem")); err == nil && len(s.cert) == 0 {
 			err = errors.New("service_cert.pem is empty")
 		}
@@ -339,7 +341,7 @@ func (s *Service) serving(ctx context.Context, n *Node) error {
 		return err
 	}
 	defer c.Close()
-	if err := poll(ctx, func() error { _, err := c.Get(ctx, "/node/ready/app", nil); return err }); err != nil {
+	if err := s.poll(ctx, func() error { _, err := c.Get(ctx, "/node/ready/app", nil); return err }); err != nil {
 		return fmt.Errorf("%s does not serve: %w", n.Dir, err)
 	}
 	return nil
@@ -415,12 +417,18 @@ func (s *Service) pass(ctx context.Context, actions ...client.Action) error {
 // waitTimeout bounds waiting for a node to do something.
 const waitTimeout = 60 * time.Second
 
-// poll tries, for as long as waitTimeout lasts, until there is no error. It pauses for 2 ms, or for 2 %
-// of the time so far, because each try takes CPU time from the nodes.
-func poll(ctx context.Context, try func() error) error {
+func poll(ctx context.Context, try func() error) error { return pollFor(ctx, waitTimeout, try) }
+
+func (s *Service) poll(ctx context.Context, try func() error) error {
+	return pollFor(ctx, cmp.Or(s.plan.Patience, waitTimeout), try)
+}
+
+// pollFor tries, for some time, until there is no error. It pauses for 2 ms, or for 2 % of the time
+// so far, because each try takes CPU time from the nodes.
+func pollFor(ctx context.Context, limit time.Duration, try func() error) error {
 	for start := time.Now(); ; {
 		err, waited := try(), time.Since(start)
-		if err == nil || waited > waitTimeout {
+		if err == nil || waited > limit {
 			return err
 		}
 		if err := ctxtime.Sleep(ctx, max(2*time.Millisecond, waited/50)); err != nil {

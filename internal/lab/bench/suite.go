@@ -22,9 +22,10 @@ type Suite struct {
 	Duration time.Duration // duration of one load
 	Scratch  string        // directory for the services; the caller creates and removes it
 	Only     []string      // names of the sections to run; all if empty
-	// Transactions is the number of transactions in the section about memory; 0 means
+	// Transactions is the number of transactions in the sections about memory and age; 0 means
 	// DefaultTransactions.
 	Transactions int
+	Lone         int    // writes with a signature each, in the section about age; 0 means DefaultLone
 	Keys         int    // in the section about keys; 0 means DefaultKeys
 	Rates        []int  // requests a second of the open loop; if empty, shares of what the node can do
 	CCFBin       string // build directory of CCF, to compare with; "" for none
@@ -62,6 +63,7 @@ var sections = []section{
 	{"links", "three nodes: committed writes over links with a delay of 1, 10 and 50 ms", (*Suite).measureLinks},
 	{"readers", "three voters and 0, 2 and 4 readers: stale and linearizable reads", (*Suite).measureReaders},
 	{"signatures", "one node: ledger bytes of a lone write, with both signatures and COSE only", (*Suite).measureSignatures},
+	{"age", "one node, and a managed network: routine work, from 10⁵ to --transactions", (*Suite).measureAge},
 }
 
 // Sections returns the names of the suite's sections, and a description of each.
