@@ -1,7 +1,6 @@
 package ledgercmd
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -9,19 +8,9 @@ import (
 
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
-	"synod/internal/store/check"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/report"
 )
-
-// verifyLedger is check.Directory, with the history of governance if wanted.
-func verifyLedger(ctx context.Context, governed bool, dirs []string) (*check.Report, *governance.Report, error) {
-	if governed {
-		return governance.Directory(ctx, dirs...)
-	}
-	report, err := check.Directory(ctx, dirs...)
-	return report, nil, err
-}
 
 // governanceError returns the error for the findings, or nil if there are none.
 func governanceError(r *governance.Report) error {

@@ -79,6 +79,9 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 			}
 			tried++
 			r, err := Directory(t.Context(), dir)
+			if sparse, sparseErr := Sparse(t.Context(), dir); (err == nil) != (sparseErr == nil) || sparse.Good != r.Good {
+				t.Errorf("%s: a flipped bit at %d: Sparse says %v, and Directory %v", filepath.Base(name), at, sparseErr, err)
+			}
 			// Nothing signs the last signature itself, which starts here.
 			unsigned := filepath.Base(name) == "ledger_156" && at >= 323
 			if err == nil && r.Torn == nil && !unsigned {

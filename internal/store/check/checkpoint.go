@@ -27,8 +27,8 @@ type Checkpoint struct {
 	Through synod.TxID `json:"through"` // the last entry of the last committed file
 	Root    []byte     `json:"root"`    // of the tree with that entry
 
-	After          synod.TxID                         `json:"after"` // the last entry before that file
-	Signed         synod.TxID                         `json:"signed"`
+	After          synod.TxID                         `json:"after,omitzero"` // the last entry before that file
+	Signed         synod.TxID                         `json:"signed,omitzero"`
 	Tree           []byte                             `json:"tree"`
 	NodeStatus     map[synod.NodeID]tables.NodeStatus `json:"node_status"`
 	NodeKeys       map[synod.NodeID][]byte            `json:"node_keys"` // DER

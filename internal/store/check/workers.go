@@ -13,9 +13,10 @@ import (
 type signatures struct {
 	sparse bool // verify only the last signature of each identity
 
-	good  synod.TxID // the last vouched signature before the first failure
-	first *Error     // the first failure
-	doubt bool       // a verified signature is not vouched for
+	good     synod.TxID // the last vouched signature before the first failure
+	first    *Error     // the first failure
+	verified int
+	doubt    bool // a verified signature is not vouched for
 
 	held    *job   // if sparse: the newest signature
 	running []*job // oldest first
@@ -73,6 +74,7 @@ func (s *signatures) takeOldest() {
 	j := s.running[0]
 	s.running = s.running[1:]
 	<-j.done
+	s.verified++
 	switch bad, failed := errors.AsType[*Error](j.err); {
 	case s.first != nil:
 	case failed:
