@@ -187,7 +187,6 @@ func (a *age) join(ctx context.Context) error {
 		if err := n.Kill(); err != nil {
 			return err
 		}
-		a.service.Nodes = a.service.Nodes[:1]
 	}
 	return nil
 }

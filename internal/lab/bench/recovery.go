@@ -81,7 +81,6 @@ func (s *Service) recover(ctx context.Context) (r recovered, err error) {
 		return r, err
 	}
 	s.Nodes = s.Nodes[:0]
-	s.lives++
 	s.ledger = old.Ledger()
 	began := time.Now()
 	n, err := s.start(ctx, map[string]any{

@@ -59,7 +59,7 @@ type Service struct {
 
 	signers    []*client.KeySigner // of the members
 	encryption []string            // their encryption keys, PEM
-	lives      int                 // how often it was recovered
+	starts     int                 // number of nodes that were started
 	links      []*link             // one before each node, if the plan has a delay
 	ledger     string              // directory of the nodes' ledger, if not in theirs
 }
@@ -196,7 +196,8 @@ func (s *Service) prepare() (members []map[string]string, err error) {
 
 // start starts one more node.
 func (s *Service) start(ctx context.Context, command map[string]any) (*Node, error) {
-	n := &Node{Dir: filepath.Join(s.plan.Dir, fmt.Sprintf("node%d.%d", s.lives, len(s.Nodes)))}
+	n := &Node{Dir: filepath.Join(s.plan.Dir, fmt.Sprintf("node%d", s.starts))}
+	s.starts++
 	if err := os.Mkdir(n.Dir, 0o755); err != nil {
 		return nil, err
 	}
