@@ -32,7 +32,7 @@ type Backfill struct {
 	web     chunkClient
 	space   func(dir string) (free, size int64, ok bool)
 	begun   chan provenRoot // buffer of one: where the missing entries end; replaced by newer ones
-	next    time.Time       // when the next bytes may be read; belongs to run
+	pacer   pacer           // belongs to run
 	last    string          // address of the node that provided the last file; belongs to run
 	said    map[string]string
 	Fetched struct{ Files, Bytes atomic.Int64 }
@@ -58,10 +58,7 @@ type peerAddress struct {
 }
 
 const (
-	// backfillRateMax is the maximum number of bytes of earlier ledger files that a node reads in
-	// a second. This is a seventh of a network of 1 Gbit/s, and less than a tenth of a CPU.
-	backfillRateMax = 16 << 20
-	// backfillFileMin is the number of bytes that a file counts at least for backfillRateMax,
+	// backfillFileMin is the number of bytes that a file counts at least for backfillRateBusy,
 	// because each file also needs syncs of the disk.
 	backfillFileMin = 512 << 10
 	// backfillPauseMin is the first pause after no node could provide a missing ledger file. The
@@ -304,14 +301,9 @@ func (b *Backfill) spare(more int64) error {
 	return nil
 }
 
-// pace waits so long that the bytes read so far fit backfillRateMax.
+// pace waits after some bytes were read, if the node is busy.
 func (b *Backfill) pace(ctx context.Context, bytes int64) error {
-	now := time.Now()
-	if b.next.Before(now) {
-		b.next = now
-	}
-	b.next = b.next.Add(time.Duration(bytes) * time.Second / backfillRateMax)
-	core.Sleep(ctx, b.next.Sub(now))
+	core.Sleep(ctx, b.pacer.pause(time.Now(), b.Ledger.Last(), bytes))
 	return ctx.Err()
 }
 
