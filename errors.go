@@ -103,8 +103,9 @@ const (
 	CodeProposalCreatedTooLongAgo    = "ProposalCreatedTooLongAgo"
 	CodeInvalidCreatedAt             = "InvalidCreatedAt"
 	CodeJSException                  = "JSException"
-	CodeTooManyFeeds                 = "TooManyFeeds" // Synod's own
-	CodeNodeBusy                     = "NodeBusy"     // Synod's own
+	CodeTooManyFeeds                 = "TooManyFeeds"    // Synod's own
+	CodeNodeBusy                     = "NodeBusy"        // Synod's own
+	CodeHistoryNotReady              = "HistoryNotReady" // Synod's own
 	CodeTooManyPendingTransactions   = "TooManyPendingTransactions"
 	CodeMissingAPIVersionParameter   = "MissingApiVersionParameter"
 	CodeUnsupportedAPIVersionValue   = "UnsupportedApiVersionValue"

@@ -1,11 +1,10 @@
 package app
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"slices"
-	"sync"
+	"math"
+	"sync/atomic"
 
 	"synod"
 )
@@ -22,6 +21,8 @@ type Index struct {
 	// because it can run on the goroutine that commits. It must not keep or change the
 	// slices. If it panics, it continues with the next transaction.
 	Apply func(id synod.TxID, writes []Write)
+	// Attach receives an empty KeyStore before the first call of Apply. It is for KeyIndex.
+	Attach func(KeyStore)
 }
 
 // Write is one change of a map.
@@ -31,20 +32,26 @@ type Write struct {
 	Deleted bool
 }
 
-// KeyIndex lists for each key of a map the transactions that wrote it since the service began.
-// It needs a few bytes for each write. It is safe for concurrent use, and belongs to one node.
-type KeyIndex struct {
-	name, mapName string
-	extract       func(Write) [][]byte
-
-	mu    sync.RWMutex
-	keys  map[string]*seqnoList // guarded by mu
-	bytes int64                 // guarded by mu; approximate size of keys
-	full  bool                  // guarded by mu
+// KeyStore holds the content of a KeyIndex. Nodes implement it.
+type KeyStore interface {
+	// Add records that a transaction concerns a key. Sequence numbers must not fall.
+	Add(key []byte, seqno synod.SeqNo)
+	// Find returns the first limit transactions from..to of a key, in ascending order.
+	Find(key []byte, from, to synod.SeqNo, limit int) ([]synod.SeqNo, error)
+	// Keys returns the number of keys.
+	Keys() (int, error)
+	// Err returns the reason why the store has failed, or nil.
+	Err() error
 }
 
-// indexBytesMax is the approximate maximum memory of one KeyIndex, in bytes.
-const indexBytesMax = 1 << 30
+// KeyIndex lists for each key of a map the transactions that wrote it since the service began.
+// The node keeps it in encrypted files, with 24 bytes for each write. It is safe for concurrent
+// use, and belongs to one node.
+type KeyIndex struct {
+	name    string
+	extract func(Write) [][]byte
+	store   atomic.Pointer[KeyStore] // nil until the node installs the index
+}
 
 // IndexKeys declares an index of the transactions that wrote or deleted each key of a map.
 // Every node of the application keeps it (CCF: src/indexing/strategies/
@@ -56,125 +63,86 @@ func (a *App) IndexKeys(mapName string) *KeyIndex {
 // IndexBy declares an index like IndexKeys, with keys that extract returns for each write, for
 // example a field of the value. extract must not keep the slices.
 func (a *App) IndexBy(name, mapName string, extract func(Write) [][]byte) *KeyIndex {
-	ix := &KeyIndex{name: name, mapName: mapName, extract: extract, keys: map[string]*seqnoList{}}
-	a.indexes = append(a.indexes, Index{Name: name, Map: mapName, FromStart: true, Apply: ix.apply})
+	ix := &KeyIndex{name: name, extract: extract}
+	a.indexes = append(a.indexes, Index{
+		Name: name, Map: mapName, FromStart: true, Apply: ix.apply, Attach: func(s KeyStore) { ix.store.Store(&s) },
+	})
 	return ix
 }
 
 // Indexes returns the indexes declared with IndexKeys and IndexBy. It is for nodes.
 func (a *App) Indexes() []Index { return a.indexes }
 
-// ErrIndexFull means that an index has reached its memory limit. Later transactions are
-// missing in it.
+func (ix *KeyIndex) apply(id synod.TxID, writes []Write) {
+	store := *ix.store.Load()
+	for _, w := range writes {
+		for _, key := range ix.extract(w) {
+			store.Add(key, id.SeqNo)
+		}
+	}
+}
+
+// ErrIndexFull is never returned: indexes have no limit after release 0.2.0.
 var ErrIndexFull = errors.New("the index is full")
+
+// Find returns the transactions from..to that wrote a key, in ascending order. If limit is above
+// zero, it returns only so many: continue after the last one.
+//
+// Find leaves nothing out. While the index has not reached to, the error wraps ErrNotYet. A handler
+// that returns it responds 503 HistoryNotReady, with retry-after and the progress.
+func (ix *KeyIndex) Find(c *Context, key []byte, from, to synod.SeqNo, limit int) ([]synod.SeqNo, error) {
+	upTo, why := c.Node().Indexed(ix.name)
+	store := ix.store.Load()
+	if store != nil && (*store).Err() != nil {
+		return nil, (*store).Err()
+	}
+	if store == nil || upTo < to {
+		text := fmt.Sprintf("The index %q of this node has reached transaction %d of %d", ix.name, upTo, to)
+		if why != nil {
+			text += ": " + why.Error()
+		}
+		c.SetHeader("retry-after", retryAfter)
+		return nil, &synod.Error{Status: 503, Code: synod.CodeHistoryNotReady, Message: text + ". Retry later, or use another node.", Cause: ErrNotYet}
+	}
+	if limit <= 0 {
+		limit = math.MaxInt
+	}
+	return (*store).Find(key, from, to, limit)
+}
 
 // UpTo returns the last transaction that the index of a node covers. The error is the reason
 // if the index cannot continue.
 func (ix *KeyIndex) UpTo(n Node) (synod.SeqNo, error) {
 	upTo, err := n.Indexed(ix.name)
-	ix.mu.RLock()
-	defer ix.mu.RUnlock()
-	if ix.full {
-		return 0, fmt.Errorf("index %s: %w", ix.name, ErrIndexFull)
+	if store := ix.store.Load(); store != nil && (*store).Err() != nil {
+		return 0, (*store).Err()
 	}
 	return upTo, err
 }
 
-// Seqnos returns the transactions from..to that wrote a key, in ascending order. Call UpTo
-// first: transactions above its result are not in the index yet.
+// Seqnos is like Find, which new code should use. It leaves out the transactions above UpTo. If
+// the disk fails, it panics, so that the request fails and gets no wrong result.
 func (ix *KeyIndex) Seqnos(key []byte, from, to synod.SeqNo) []synod.SeqNo {
-	ix.mu.RLock()
-	defer ix.mu.RUnlock()
-	list := ix.keys[string(key)]
-	if list == nil {
+	store := ix.store.Load()
+	if store == nil {
 		return nil
 	}
-	return list.between(from, to)
-}
-
-// Keys returns the number of keys in the index.
-func (ix *KeyIndex) Keys() int {
-	ix.mu.RLock()
-	defer ix.mu.RUnlock()
-	return len(ix.keys)
-}
-
-// keyOverhead is the approximate memory of a key in addition to its bytes.
-const keyOverhead = 160
-
-func (ix *KeyIndex) apply(id synod.TxID, writes []Write) {
-	ix.mu.Lock()
-	defer ix.mu.Unlock()
-	for _, w := range writes {
-		for _, key := range ix.extract(w) {
-			if ix.full {
-				return
-			}
-			list := ix.keys[string(key)]
-			if list == nil {
-				list = &seqnoList{}
-				ix.keys[string(key)] = list
-				ix.bytes += int64(len(key)) + keyOverhead
-			}
-			before := cap(list.deltas)
-			list.add(id.SeqNo)
-			ix.bytes += int64(cap(list.deltas) - before)
-			ix.full = ix.bytes > indexBytesMax
-		}
-	}
-}
-
-// seqnoList is a list of increasing numbers. Most of them need one or two bytes.
-type seqnoList struct {
-	deltas []byte // uvarints
-	last   synod.SeqNo
-	count  int
-	marks  []mark // every marksEvery numbers
-}
-
-// mark is a position in a list at which reading can start.
-type mark struct {
-	after synod.SeqNo // the previous number
-	at    int         // position of the next delta
-}
-
-const marksEvery = 256
-
-// add appends a number, unless it is already the last one.
-func (l *seqnoList) add(seqno synod.SeqNo) {
-	if l.count > 0 && seqno <= l.last {
-		return
-	}
-	if l.count%marksEvery == 0 {
-		l.marks = append(l.marks, mark{l.last, len(l.deltas)})
-	}
-	l.deltas = binary.AppendUvarint(l.deltas, uint64(seqno-l.last))
-	l.last = seqno
-	l.count++
-}
-
-// between returns the numbers from..to.
-func (l *seqnoList) between(from, to synod.SeqNo) []synod.SeqNo {
-	i, _ := slices.BinarySearchFunc(l.marks, max(from, 1), func(m mark, from synod.SeqNo) int {
-		if m.after < from {
-			return -1
-		}
-		return 1
-	})
-	if i == 0 {
-		return nil
-	}
-	seqno, rest := l.marks[i-1].after, l.deltas[l.marks[i-1].at:]
-	var found []synod.SeqNo
-	for len(rest) > 0 {
-		delta, n := binary.Uvarint(rest)
-		rest = rest[n:]
-		if seqno += synod.SeqNo(delta); seqno > to {
-			break
-		}
-		if seqno >= from {
-			found = append(found, seqno)
-		}
+	found, err := (*store).Find(key, from, to, math.MaxInt)
+	if err != nil {
+		panic(err)
 	}
 	return found
+}
+
+// Keys returns the number of keys in the index. It reads the whole index, and panics like Seqnos.
+func (ix *KeyIndex) Keys() int {
+	store := ix.store.Load()
+	if store == nil {
+		return 0
+	}
+	n, err := (*store).Keys()
+	if err != nil {
+		panic(err)
+	}
+	return n
 }

@@ -95,8 +95,9 @@ func (s *Service) start(a *app.App, o *setup) error {
 	})
 	s.host = &host.Host{
 		Replica: s.replica, Store: s.store, Secrets: chain, Past: past,
-		Issuer: o.issuer, Subject: o.subject, NodeID: signer.NodeID, Logger: log,
+		Issuer: o.issuer, Subject: o.subject, NodeID: signer.NodeID, IndexDir: s.t.TempDir(), Logger: log,
 	}
+	s.t.Cleanup(s.host.Close)
 	s.front, err = frontend.New(frontend.Config{
 		Replica: s.replica, Store: s.store, Receipt: s.host.Receipt, Node: s.host, Logger: log, Now: s.Now,
 		Mounts: []frontend.Mount{{Prefix: "/app", App: s.interruptible(a), Open: func() bool { return true }}},

@@ -55,7 +55,7 @@ func (n *Node) buildFrontend() error {
 	n.History = n.newHistory()
 	n.Host = &host.Host{
 		Replica: n.Base.Replica, Store: n.Store, Tree: n.Tree, Secrets: n.Gate.LedgerSecrets(), Past: n.History,
-		Issuer: start.COSEIssuer, Subject: start.COSESubject, NodeID: n.ID.Node, Logger: n.Log,
+		Issuer: start.COSEIssuer, Subject: start.COSESubject, NodeID: n.ID.Node, IndexDir: n.Config.Ledger.Directory, Logger: n.Log,
 	}
 	front, err := frontend.New(frontend.Config{
 		Replica: n.Base.Replica, Store: n.Store, Cluster: cluster{n}, Interfaces: n.Config.Network.RPCInterfaces, UncommittedMax: int(n.Config.Consensus.UncommittedTxMax),

@@ -178,6 +178,9 @@ func (n *Node) close() {
 	if n.Listeners.NodeToNode != nil {
 		_ = n.Listeners.NodeToNode.Close()
 	}
+	if n.Host != nil {
+		n.Host.Close()
+	}
 	if n.Ledger != nil {
 		if err := n.Ledger.Close(); err != nil {
 			n.Log.LogAttrs(context.Background(), slog.LevelWarn, "failed to close the ledger", slog.String("err", err.Error()))

@@ -35,7 +35,6 @@ var limitConstants = map[string]string{
 	"Change feeds of one caller":                                     "node/historical.callerFeedsMax",
 	"Maps in one change feed":                                        "node/nodeapi.changedMapsMax",
 	"Indexes on a node":                                              "node/host.indexesMax",
-	"Memory of one key index, approximately":                         "app.indexBytesMax",
 	"Largest heap that members can allow":                            "script/js.heapMax",
 	"Largest stack that members can allow":                           "script/js.stackMax",
 	"Data that one call writes":                                      "script/js.writtenMax",

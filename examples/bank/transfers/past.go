@@ -71,12 +71,14 @@ func (p *payments) list(c *app.Context, in accountPath) ([]order, error) {
 	if _, err := owned(c, in.Account); err != nil {
 		return nil, err
 	}
-	to := c.Node().Committed().SeqNo
-	upTo, err := p.byAccount.UpTo(c.Node())
+	seqnos, err := p.byAccount.Find(c, []byte(in.Account), 1, c.Node().Committed().SeqNo, 0)
+	if errors.Is(err, app.ErrNotYet) {
+		c.Retry(err.Error())
+		return nil, nil
+	}
 	if err != nil {
 		return nil, err
 	}
-	seqnos := p.byAccount.Seqnos([]byte(in.Account), 1, min(to, upTo))
 	orders := []order{}
 	if len(seqnos) == 0 {
 		return orders, nil

@@ -26,7 +26,9 @@ type Host struct {
 	Issuer, Subject string
 	// NodeID identifies the node.
 	NodeID synod.NodeID
-	// Logger reports indexes that panic. nil discards the reports.
+	// IndexDir is where key indexes make their files.
+	IndexDir string
+	// Logger reports indexes that panic or fail. nil discards the reports.
 	Logger *slog.Logger
 
 	mu      sync.Mutex

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -9,7 +10,9 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/store/keyindex"
 	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
 
@@ -21,6 +24,7 @@ const indexesMax = 64
 type index struct {
 	stop func()
 	upTo func() (synod.SeqNo, error)
+	keys *keyindex.Index // nil if the application has the content
 }
 
 // InstallIndexes installs the indexes that an application has declared.
@@ -49,16 +53,20 @@ func (h *Host) InstallIndex(ix app.Index) error {
 	if h.indexes == nil {
 		h.indexes = map[string]index{}
 	}
+	var installed index
+	if ix.Attach != nil {
+		installed.keys = keyindex.New(ledger.Disk(), h.IndexDir, cmp.Or(h.Logger, slog.New(slog.DiscardHandler)).With(slog.String("index", ix.Name)))
+		ix.Attach(installed.keys)
+	}
 	apply := func(id synod.TxID, w kv.MapWrites) { h.notifyIndex(ix, id, w) }
 	if ix.FromStart {
 		f := h.Past.Follow(ix.Map, apply)
-		h.indexes[ix.Name] = index{f.Stop, f.UpTo}
-		return nil
+		installed.stop, installed.upTo = f.Stop, f.UpTo
+	} else {
+		installed.stop = h.Store.Follow(ix.Map, apply)
+		installed.upTo = func() (synod.SeqNo, error) { return h.Committed().SeqNo, nil }
 	}
-	h.indexes[ix.Name] = index{
-		stop: h.Store.Follow(ix.Map, apply),
-		upTo: func() (synod.SeqNo, error) { return h.Committed().SeqNo, nil },
-	}
+	h.indexes[ix.Name] = installed
 	return nil
 }
 
@@ -106,8 +114,18 @@ func (h *Host) UninstallIndex(name string) bool {
 		return false
 	}
 	ix.stop()
+	if ix.keys != nil {
+		ix.keys.Close()
+	}
 	delete(h.indexes, name)
 	return true
+}
+
+// Close removes all indexes, with their files.
+func (h *Host) Close() {
+	for _, name := range h.Indexes() {
+		h.UninstallIndex(name)
+	}
 }
 
 // Indexes returns the sorted names of the installed indexes.
