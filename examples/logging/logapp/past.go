@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,7 +14,7 @@ import (
 	"synod/app"
 )
 
-// pageMax is the maximum number of transactions in one response about a range, as in CCF.
+// pageMax is the maximum number of transactions that one response about a range reads.
 const pageMax = 10000
 
 const rangePath = "/log/public/historical/range"
@@ -172,37 +173,45 @@ func (p *past) inRange(c *app.Context) error {
 	if err != nil {
 		return err
 	}
-	// As in CCF, the records of a scope are not indexed.
-	if upTo, err := p.index.UpTo(c.Node()); upTo < to {
-		text := fmt.Sprintf("Still constructing index for public records on key %d - indexed to %d/%d", id, upTo, to)
-		if err != nil {
-			text += ": " + err.Error()
-		}
-		c.Retry(text)
+	seqnos, err := p.twoPages(c, id, from, to)
+	if errors.Is(err, app.ErrNotYet) {
+		c.Retry(fmt.Sprintf("Still constructing index for public records on key %d - %s", id, err))
 		return nil
 	}
-	key := []byte(strconv.FormatUint(id, 10))
-	end := min(to, from+pageMax)
-	entries, err := list(c, records, id, p.index.Seqnos(key, from, end), from, end)
+	if err != nil {
+		return err
+	}
+	n := min(len(seqnos), pageMax)
+	page, next := seqnos[:n], seqnos[n:]
+	entries, err := list(c, records, id, page)
 	if errors.Is(err, app.ErrNotYet) {
-		c.Retry(fmt.Sprintf("Historical transactions from %d to %d are not yet available, fetching now", from, end))
+		c.Retry(fmt.Sprintf("Historical transactions from %d to %d are not yet available, fetching now", from, page[n-1]))
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	response := rangeResponse{Entries: entries}
-	if end != to {
-		next := p.index.Seqnos(key, end+1, min(to, end+1+pageMax))
-		if len(next) > 0 {
-			// Fetch the data of the next page in advance.
-			if _, err := list(c, records, id, next, end+1, min(to, end+1+pageMax)); err != nil && !errors.Is(err, app.ErrNotYet) {
-				return err
-			}
-			response.NextLink = fmt.Sprintf("/app%s?from_seqno=%d&to_seqno=%d&id=%d", rangePath, end+1, to, id)
+	if len(next) > 0 {
+		_, _ = list(c, records, id, next) // fetches the next page in advance; its own request gets the error
+		response.NextLink = fmt.Sprintf("/app%s?from_seqno=%d&to_seqno=%d&id=%d", rangePath, next[0], to, id)
+		if scope, ok := c.Query("scope"); ok {
+			response.NextLink += "&scope=" + url.QueryEscape(scope)
 		}
 	}
 	return c.JSON(response)
+}
+
+// twoPages returns the transactions from..to that can have written a record, for this page and the next.
+func (p *past) twoPages(c *app.Context, id uint64, from, to synod.SeqNo) ([]synod.SeqNo, error) {
+	if _, scoped := c.Query("scope"); !scoped {
+		return p.index.Find(c, []byte(strconv.FormatUint(id, 10)), from, to, 2*pageMax)
+	}
+	var all []synod.SeqNo // a scope has no index
+	for seqno := max(from, 1); seqno <= to && len(all) < 2*pageMax; seqno++ {
+		all = append(all, seqno)
+	}
+	return all, nil
 }
 
 // bounds returns the first and the last transaction of a range query. If the query has no
@@ -266,7 +275,7 @@ func sparse(c *app.Context) error {
 	if err := committed(c, seqnos[len(seqnos)-1]); err != nil {
 		return err
 	}
-	entries, err := list(c, private.records(c), id, seqnos, seqnos...)
+	entries, err := list(c, private.records(c), id, seqnos)
 	if errors.Is(err, app.ErrNotYet) {
 		c.Retry("Historical transactions are not yet available, fetching now")
 		return nil
@@ -279,13 +288,13 @@ func sparse(c *app.Context) error {
 
 // list returns the writes to one record in some transactions. The handle is made from the
 // content of the request, so that equal requests share the fetched data.
-func list(c *app.Context, records recordMap, id uint64, seqnos []synod.SeqNo, about ...synod.SeqNo) ([]rangeEntry, error) {
+func list(c *app.Context, records recordMap, id uint64, seqnos []synod.SeqNo) ([]rangeEntry, error) {
 	entries := []rangeEntry{}
 	if len(seqnos) == 0 {
 		return entries, nil
 	}
 	h := fnv.New64a()
-	fmt.Fprintln(h, records.Name(), id, about)
+	fmt.Fprintln(h, seqnos)
 	states, err := c.Node().History().States(h.Sum64(), seqnos, app.DefaultExpiry)
 	if err != nil {
 		return nil, err

@@ -4,10 +4,12 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"synod"
+	"synod/app"
 	"synod/app/apptest"
 	"synod/receipt"
 )
@@ -70,6 +72,51 @@ type ranged struct {
 	} `json:"entries"`
 }
 
+// allPages follows the links of a range, and returns its entries.
+func allPages(c *apptest.Client, path string) (got []string) {
+	for path != "" {
+		var page ranged
+		response := c.Get(path)
+		for response.Status() == 202 {
+			response = c.Get(path)
+		}
+		response.Expect(200).JSON(&page)
+		for _, e := range page.Entries {
+			got = append(got, fmt.Sprintf("%d %s", e.ID, e.Msg))
+		}
+		path = strings.TrimPrefix(page.NextLink, "/app")
+	}
+	return got
+}
+
+// TestRangeOmitsNoWrite has writes that are more than two pages apart. The index has a file by then.
+func TestRangeOmitsNoWrite(t *testing.T) {
+	const between = 20_100
+	svc := start(t)
+	alice := svc.As("alice")
+	alice.Post("/log/public", body{"id": 1, "msg": "early"}).Expect(200)
+	alice.Post("/log/public?scope=a%26b", body{"id": 1, "msg": "early in scope"}).Expect(200)
+	var often []string
+	for i := range between {
+		often = append(often, fmt.Sprint("3 ", i))
+		svc.Write(func(tx app.Tx) {
+			tx.Put("public:records", []byte("3"), fmt.Appendf(nil, `"%d"`, i))
+			tx.Put("public:records", fmt.Append(nil, 100+i), []byte(`"once"`))
+		})
+	}
+	alice.Post("/log/public", body{"id": 1, "msg": "late"}).Expect(200)
+	alice.Post("/log/public?scope=a%26b", body{"id": 1, "msg": "late in scope"}).Expect(200)
+	alice.Post("/log/public", body{"id": 2, "msg": "late"}).Committed()
+	for query, want := range map[string][]string{
+		"id=1": {"1 early", "1 late"}, "id=2": {"2 late"}, "id=3": often, "id=100": {"100 once"},
+		"id=1&scope=a%26b": {"1 early in scope", "1 late in scope"},
+	} {
+		if got := allPages(alice, "/log/public/historical/range?"+query); !slices.Equal(got, want) {
+			t.Errorf("%s: got %d entries %.40s, want %d", query, len(got), fmt.Sprint(got), len(want))
+		}
+	}
+}
+
 // TestHistoricalRangesMatchCCF is the rows /log/public/historical/range and
 // /log/private/historical/sparse.
 func TestHistoricalRangesMatchCCF(t *testing.T) {
@@ -83,21 +130,6 @@ func TestHistoricalRangesMatchCCF(t *testing.T) {
 		seqnos = append(seqnos, last.SeqNo)
 	}
 	alice.Delete("/log/public?id=1").Committed()
-	all := func(path string) (got []string) {
-		for path != "" {
-			var page ranged
-			response := alice.Get(path)
-			for response.Status() == 202 { // the commit has just moved
-				response = alice.Get(path)
-			}
-			response.Expect(200).JSON(&page)
-			for _, e := range page.Entries {
-				got = append(got, fmt.Sprintf("%d %s", e.ID, e.Msg))
-			}
-			path = strings.TrimPrefix(page.NextLink, "/app")
-		}
-		return got
-	}
 	for path, want := range map[string]string{
 		"/log/public/historical/range?id=0":                                                                 "[0 public 0 0 public 2 0 public 4]",
 		"/log/public/historical/range?id=1":                                                                 "[1 public 1 1 public 3 1 public 5]",
@@ -106,7 +138,7 @@ func TestHistoricalRangesMatchCCF(t *testing.T) {
 		fmt.Sprintf("/log/public/historical/range?id=0&to_seqno=%d", seqnos[2]):                             "[0 public 0 0 public 2]",
 		fmt.Sprintf("/log/private/historical/sparse?id=0&seqnos=%d,%d,%d", seqnos[4], seqnos[0], seqnos[1]): "[0 private 0 0 private 4]",
 	} {
-		if got := fmt.Sprint(all(path)); got != want {
+		if got := fmt.Sprint(allPages(alice, path)); got != want {
 			t.Errorf("%s: %s, want %s", path, got, want)
 		}
 	}
