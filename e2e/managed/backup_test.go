@@ -78,6 +78,11 @@ func TestBackupRestoresUnlessDamaged(t *testing.T) {
 		t.Errorf("left of the rehearsal: %v", left)
 	}
 
+	second := w.backup("bank")
+	if files, _ := filepath.Glob(filepath.Join(w.dir, "backups", "_shared", "*", "snapshots", "*")); len(files) != 1 || second.Seqno <= made.Seqno {
+		t.Errorf("after a second backup up to %d: got the snapshots %v, want the one of the first", second.Seqno, files)
+	}
+
 	balance := func(name, want string) {
 		t.Helper()
 		u := w.user(name, m)
@@ -86,6 +91,10 @@ func TestBackupRestoresUnlessDamaged(t *testing.T) {
 			return err == nil && got == `{"account":"alice","balance":`+want+`}`
 		}, func() any { return w.network(name).Status })
 	}
+	t.Run("with shared files", func(t *testing.T) {
+		w.succeed(w.restore("later", second.Share, desired(1, m)), time.Minute)
+		balance("later", "12")
+	})
 	t.Run("in place", func(t *testing.T) {
 		d := w.network("bank").Desired
 		w.succeed(w.restore("bank", made.Share, d), time.Minute)
@@ -124,7 +133,7 @@ func TestBackupRestoresUnlessDamaged(t *testing.T) {
 		balance("bank", "7")
 	})
 	t.Run("flipped bit", func(t *testing.T) {
-		files, err := filepath.Glob(filepath.Join(w.dir, "backups", made.Share, "ledger", "*"))
+		files, err := filepath.Glob(filepath.Join(w.dir, "backups", "_shared", "*", "ledger", "*"))
 		if err != nil || len(files) == 0 {
 			t.Fatalf("got %+v, %+v, want at least one file", files, err)
 		}

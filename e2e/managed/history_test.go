@@ -77,7 +77,11 @@ func TestNewNodesGetTheWholeLedger(t *testing.T) {
 	if last.Seqno <= first.Seqno {
 		t.Errorf("the last backup ends at %d, the first at %d", last.Seqno, first.Seqno)
 	}
-	dir := filepath.Join(w.dir, "backups", last.Share, "ledger")
+	fetched := t.TempDir()
+	if out, err := exec.Command(repo("bin", "synod"), "backup", "verify", "file://"+filepath.Join(w.dir, "backups"), last.Share, "--to", fetched).CombinedOutput(); err != nil {
+		t.Fatalf("synod backup verify: %v: %s", err, out)
+	}
+	dir := filepath.Join(fetched, "ledger")
 	cert := filepath.Join(t.TempDir(), "service_cert.pem")
 	if err := os.WriteFile(cert, []byte(w.network("bank").Status.ServiceCertificate), 0o600); err != nil {
 		t.Fatal(err)

@@ -18,6 +18,7 @@ import (
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
+	"synod/internal/store/check"
 )
 
 // NewBackup makes the command synod backup.
@@ -260,7 +261,7 @@ func newBackupVerify(env *command.Env) *cobra.Command {
 		Long: `Fetches a backup from a store, file:///DIRECTORY or s3://…, and verifies every
 file against the manifest and every entry, root and signature of its ledger.
 Exit code 3: the backup is damaged. --to keeps the files: a node can recover
-from them, and CCF's tools can read them.`,
+from them, and CCF's tools can read them. After an interruption, it continues.`,
 		Example: "  synod backup verify file:///srv/backups bank-20260501-120000",
 		Args:    command.Args(cobra.ExactArgs(2)),
 	}
@@ -272,16 +273,16 @@ from them, and CCF's tools can read them.`,
 		if err != nil {
 			return command.Usagef(cmd, "%w", err)
 		}
-		var check *backup.Check
+		var found *backup.Check
 		if *to != "" {
-			check, err = backup.Fetch(cmd.Context(), st, argv[1], *to, nil)
+			found, err = backup.Fetch(cmd.Context(), st, argv[1], *to, check.Directory)
 		} else {
-			check, err = backup.Verify(cmd.Context(), st, argv[1], "", nil)
+			found, err = backup.Verify(cmd.Context(), st, argv[1], "", check.Directory)
 		}
 		if err != nil {
 			return backupError(err)
 		}
-		return p.Line(check, "verified: %d files, %d bytes, %d entries, signed up to %s", check.Files, check.Bytes, check.Entries, check.Good)
+		return p.Line(found, "verified: %d files, %d bytes, %d entries, signed up to %s", found.Files, found.Bytes, found.Entries, found.Good)
 	}
 	return c
 }
@@ -290,7 +291,7 @@ func newBackupDelete(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "delete ADDRESS BACKUP",
 		Short:   "Delete a backup from a store",
-		Long:    "Deletes a backup. This cannot be undone. A bucket with versioning hides the files and\nkeeps them until its own rules remove them.\n\n" + storeHelp,
+		Long:    "Deletes a backup, and the files that no other backup shares. This cannot be undone.\nA bucket with versioning hides the files and keeps them until its own rules\nremove them.\n\n" + storeHelp,
 		Example: "  synod backup delete file:///srv/backups bank-20260501-120000 --yes",
 		Args:    command.Args(cobra.ExactArgs(2)),
 	}

@@ -18,6 +18,9 @@ import (
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
+	"synod/internal/base/progress"
+	"synod/internal/base/sha256hex"
+	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 )
 
@@ -107,6 +110,9 @@ func TestStoresKeepListAndDeleteObjects(t *testing.T) {
 			if err != nil || len(found) != 2 || found[0].Key != "b/1" || found[1].SizeBytes != 3 {
 				t.Errorf("list: %v, %v", found, err)
 			}
+			if dirs, err := st.Dirs(ctx); err != nil || !slices.Equal(dirs, []string{"b", "bc"}) {
+				t.Errorf("directories: %v, %v", dirs, err)
+			}
 			for _, key := range []string{"", "/etc/passwd", "../../x", "a/../../x", "a//b", `a\b`} {
 				if err := st.Put(ctx, key, strings.NewReader(""), 0); err == nil {
 					t.Errorf("key %q was taken", key)
@@ -138,7 +144,7 @@ func TestExtendedBackupVerifies(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
 			src := source(t, names[:3]...)
-			m, err := Append(ctx, st, "bank-1", src, about, nil)
+			m, err := Append(ctx, st, "bank-1", src, about)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -147,23 +153,24 @@ func TestExtendedBackupVerifies(t *testing.T) {
 			}
 			counted := &counting{Store: st}
 			var done, total int64
-			grown, err := Append(ctx, counted, "bank-1", source(t, names...), about, func(d, n int64) { done, total = d, n })
+			listening := progress.Listen(ctx, func(s progress.Status) { done, total = s.Done, s.Total })
+			grown, err := Append(listening, counted, "bank-1", source(t, names...), about)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if want := len(names) - 3 + 1; counted.puts != want {
 				t.Errorf("%d files were sent, want %d: the new ones and the manifest", counted.puts, want)
 			}
-			if done != total || total == 0 {
+			if done < total || total == 0 {
 				t.Errorf("progress ended at %d of %d", done, total)
 			}
 			dir := t.TempDir()
-			check, err := Fetch(ctx, st, "bank-1", dir, nil)
+			found, err := Fetch(ctx, st, "bank-1", dir, check.Sparse)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if uint64(check.Manifest.Last) != check.Entries || check.Good.SeqNo == 0 || check.Good.SeqNo > grown.Last {
-				t.Errorf("check: %+v", check)
+			if uint64(found.Manifest.Last) != found.Entries || found.Good.SeqNo == 0 || found.Good.SeqNo > grown.Last {
+				t.Errorf("check: %+v", found)
 			}
 			for _, n := range names {
 				want, _ := os.ReadFile(filepath.Join(ccfLedger, n))
@@ -196,7 +203,7 @@ func TestDamagedOrMissingFileIsDetected(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx := t.Context()
-	m, err := Append(ctx, st, "b", source(t, committedNames(t)...), about, nil)
+	m, err := Append(ctx, st, "b", source(t, committedNames(t)...), about)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -218,13 +225,9 @@ func TestDamagedOrMissingFileIsDetected(t *testing.T) {
 	bad := get(t, st, "b/"+f.Path)
 	bad[len(bad)/2] ^= 4
 	store(t, st, "b/"+f.Path, bad)
-	h, _, err := hashOf(ctx, st, "b/"+f.Path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	text := strings.Replace(string(get(t, st, "b/manifest.json")), f.SHA256, fmt.Sprintf("%x", h.Sum(nil)), 1)
+	text := strings.Replace(string(get(t, st, "b/manifest.json")), f.SHA256, sha256hex.Sum(bad), 1)
 	store(t, st, "b/manifest.json", []byte(text))
-	if _, err := Verify(ctx, st, "b", t.TempDir(), nil); !errors.Is(err, ErrDamaged) {
+	if _, err := Verify(ctx, st, "b", t.TempDir(), check.Sparse); !errors.Is(err, ErrDamaged) {
 		t.Errorf("changed file under a changed manifest: %v", err)
 	}
 }
@@ -234,7 +237,7 @@ func TestABackupUnderAnotherNameIsDamaged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{"noise": "{", "renamed": `{"format":1,"name":"b"}`, "later": `{"format":2,"name":"later"}`} {
+	for name, text := range map[string]string{"noise": "{", "renamed": `{"format":1,"name":"b"}`, "later": `{"format":3,"name":"later"}`} {
 		store(t, st, name+"/manifest.json", []byte(text))
 		if _, err := Read(t.Context(), st, name); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: got %v, want ErrDamaged with the name", name, err)
@@ -245,7 +248,7 @@ func TestABackupUnderAnotherNameIsDamaged(t *testing.T) {
 func expectDamage(t *testing.T, st Store, file string) {
 	t.Helper()
 	dir := t.TempDir()
-	_, err := Fetch(t.Context(), st, "b", dir, nil)
+	_, err := Fetch(t.Context(), st, "b", dir, check.Sparse)
 	if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), file) {
 		t.Errorf("damage of %s: %v", file, err)
 	}
@@ -284,12 +287,12 @@ func TestInvalidManifestsAreRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	store(t, st, "b/manifest.json", []byte(`{"format":2,"name":"b"}`))
-	if _, err := Read(t.Context(), st, "b"); err == nil || !strings.Contains(err.Error(), "format 2") {
+	store(t, st, "b/manifest.json", []byte(`{"format":3,"name":"b"}`))
+	if _, err := Read(t.Context(), st, "b"); err == nil || !strings.Contains(err.Error(), "format 3") {
 		t.Errorf("format: %v", err)
 	}
 	for _, name := range []string{"", "..", "a/b", ".hidden", strings.Repeat("x", 200)} {
-		if _, err := Append(t.Context(), st, name, source(t), about, nil); err == nil {
+		if _, err := Append(t.Context(), st, name, source(t), about); err == nil {
 			t.Errorf("name %q was taken", name)
 		}
 	}
@@ -301,17 +304,17 @@ func TestIncompleteSourceIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Append(t.Context(), st, "b", source(t), about, nil); !errors.Is(err, ErrNothing) {
+	if _, err := Append(t.Context(), st, "b", source(t), about); !errors.Is(err, ErrNothing) {
 		t.Errorf("empty source: %v", err)
 	}
 	gap := source(t, slices.Delete(slices.Clone(names), 2, 3)...)
-	if _, err := Append(t.Context(), st, "b", gap, about, nil); err == nil || !strings.Contains(err.Error(), "is missing in the nodes' committed ledger files") {
+	if _, err := Append(t.Context(), st, "b", gap, about); err == nil || !strings.Contains(err.Error(), "is missing in the nodes' committed ledger files") {
 		t.Errorf("gap: %v", err)
 	}
 	// Two nodes that each lack something hold all of it together.
 	both := source(t, names[:3]...)
 	both.Ledgers = append(both.Ledgers, source(t, names[2:]...).Ledgers...)
-	if _, err := Append(t.Context(), st, "b", both, about, nil); err != nil {
+	if _, err := Append(t.Context(), st, "b", both, about); err != nil {
 		t.Error(err)
 	}
 }
@@ -324,29 +327,29 @@ func TestFaultyStoreLeavesTheBackupUnchanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx := t.Context()
-	before, err := Append(ctx, good, "b", source(t, names[:2]...), about, nil)
+	before, err := Append(ctx, good, "b", source(t, names[:2]...), about)
 	if err != nil {
 		t.Fatal(err)
 	}
 	src := source(t, names...)
 	for at := range len(names) - 2 {
 		for _, lie := range []bool{false, true} {
-			if _, err := Append(ctx, &faulty{Store: good, at: at, lie: lie}, "b", src, about, nil); err == nil {
+			if _, err := Append(ctx, &faulty{Store: good, at: at, lie: lie}, "b", src, about); err == nil {
 				t.Fatalf("fault at write %d (lie %v) went unseen", at, lie)
 			}
 			m, err := Read(ctx, good, "b")
 			if err != nil || m.Last != before.Last {
 				t.Fatalf("after a fault at write %d: %+v, %v", at, m, err)
 			}
-			if _, err := Verify(ctx, good, "b", t.TempDir(), nil); err != nil {
+			if _, err := Verify(ctx, good, "b", t.TempDir(), check.Sparse); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	if _, err := Append(ctx, good, "b", src, about, nil); err != nil {
+	if _, err := Append(ctx, good, "b", src, about); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Verify(ctx, good, "b", t.TempDir(), nil); err != nil {
+	if _, err := Verify(ctx, good, "b", t.TempDir(), check.Sparse); err != nil {
 		t.Error(err)
 	}
 }
@@ -498,10 +501,10 @@ func TestCOSEOnlyBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	src := Dirs{Ledgers: []string{"../../store/check/testdata/cose-only"}, Snapshots: []string{t.TempDir()}}
-	if _, err := Append(t.Context(), st, "b", src, about, nil); err != nil {
+	if _, err := Append(t.Context(), st, "b", src, about); err != nil {
 		t.Fatal(err)
 	}
-	if c, err := Verify(t.Context(), st, "b", t.TempDir(), nil); err != nil || c.Good.SeqNo != 9 {
+	if c, err := Verify(t.Context(), st, "b", t.TempDir(), check.Sparse); err != nil || c.Good.SeqNo != 9 {
 		t.Errorf("verified: %v", err)
 	}
 }

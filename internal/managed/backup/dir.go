@@ -37,10 +37,7 @@ func (d *dirStore) Put(ctx context.Context, key string, r io.ReaderAt, size int6
 		return err
 	}
 	name := filepath.Join(d.root, filepath.FromSlash(key))
-	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
-		return err
-	}
-	f, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".*"+temporary)
+	f, err := createPartial(name)
 	if err != nil {
 		return err
 	}
@@ -67,6 +64,19 @@ func (d *dirStore) Put(ctx context.Context, key string, r io.ReaderAt, size int6
 		return err
 	}
 	return syncUpTo(filepath.Dir(name), d.root)
+}
+
+// createPartial creates the temporary file for a name. It retries, because Delete removes empty directories.
+func createPartial(name string) (f *os.File, err error) {
+	for range triesMax {
+		if err = os.MkdirAll(filepath.Dir(name), 0o700); err == nil {
+			f, err = os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".*"+temporary)
+		}
+		if !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+	}
+	return f, err
 }
 
 // syncUpTo syncs dir and the directories above it, up to root, so that their file names survive a
@@ -115,6 +125,10 @@ func (d *dirStore) List(ctx context.Context, prefix string) ([]Object, error) {
 	}
 	var found []Object
 	err := filepath.WalkDir(start, func(name string, e fs.DirEntry, err error) error {
+		// What was deleted meanwhile must not hide the rest: an empty list lets Delete remove shared files.
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
 		if err != nil || ctx.Err() != nil {
 			return errors.Join(err, ctx.Err())
 		}
@@ -130,16 +144,29 @@ func (d *dirStore) List(ctx context.Context, prefix string) ([]Object, error) {
 			return nil
 		}
 		info, err := e.Info()
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
 		if err != nil {
 			return err
 		}
 		found = append(found, Object{Key: key, SizeBytes: info.Size()})
 		return nil
 	})
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
 	return found, err
+}
+
+func (d *dirStore) Dirs(context.Context) (names []string, err error) {
+	entries, err := os.ReadDir(d.root)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for _, e := range entries {
+		if e.IsDir() {
+			names = append(names, e.Name())
+		}
+	}
+	return names, nil
 }
 
 func (d *dirStore) Delete(_ context.Context, key string) error {

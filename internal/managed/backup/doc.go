@@ -6,16 +6,18 @@
 // (package provision does). It does not decrypt private data. A backup is as public,
 // and as encrypted, as the disk of a node.
 //
-// A backup is a directory of a store:
+// A store has:
 //
-//	<backup>/ledger/ledger_<first>-<last>.committed
-//	<backup>/snapshots/snapshot_<seqno>_<evidence>.committed
 //	<backup>/manifest.json
+//	_shared/claims/<series>.<backup>
+//	_shared/<series>/ledger/ledger_<first>-<last>.committed
+//	_shared/<series>/snapshots/snapshot_<seqno>_<evidence>.committed
+//	_shared/<series>/lists/<sha256>.json
 //
 // The files are copies of a node's files, so a node can recover from them and CCF's tools can
-// read them. The manifest lists each file with its size and its SHA-256. It is written last: a
-// directory without a manifest is not a backup. [Append] extends a backup: it stores the new
-// files first, and then the manifest that lists them.
+// read them. The manifest and its lists have the size and SHA-256 of each. The manifest is written last:
+// without it, there is no backup. [Create] makes a backup that shares the files of the previous one, in
+// a series. [Append] makes and extends one that has its files beside the manifest, as in format 1.
 //
 // Invariants:
 //
@@ -26,13 +28,15 @@
 //   - The ledger files of a backup begin with the first entry and have no gaps.
 //   - Stores are not trusted, because an attacker who can change the files can also change
 //     the manifest. So [Fetch] and [Verify] check each file against the manifest, and then
-//     verify the ledger with package check.
+//     verify the ledger with package check. [Create] shares only the files of a [Base].
+//   - Deleting a backup never harms another, even one that is being made: see series.go.
 //   - Each file name in a manifest is parsed before use, so a hostile name cannot lead out of
 //     the directory.
 //
 // The package starts no goroutine of its own.
 //
 // Reading order: store.go, dir.go, s3.go, s3retry.go, s3body.go, presign.go, open.go (the stores);
-// source.go, nodes.go, nodes_prefix.go (the nodes' files); manifest.go, write.go, read.go, tar.go (the
-// backups); tip.go, damaged.go (the ledger to recover from).
+// source.go, nodes.go, nodes_prefix.go (the nodes' files); manifest.go, lists.go, write.go, create.go,
+// series.go, lock.go, read.go, download.go, tar.go (the backups); tip.go, damaged.go (the ledger to
+// recover from).
 package backup

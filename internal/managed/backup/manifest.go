@@ -21,12 +21,12 @@ const (
 	manifestLimit = 64 << 20 // bytes; about 400,000 files
 	ledgerDir     = "ledger"
 	snapshotDir   = "snapshots"
-	formatVersion = 1
+	formatVersion = 2
 )
 
 // Manifest describes a backup and lists its files.
 type Manifest struct {
-	Format    int         `json:"format"` // 1
+	Format    int         `json:"format"` // 1 or 2
 	Name      string      `json:"name"`
 	Network   string      `json:"network"`
 	CreatedAt time.Time   `json:"created_at"`
@@ -37,7 +37,14 @@ type Manifest struct {
 	Release   string      `json:"release,omitempty"`   // release of the nodes
 	Continual bool        `json:"continual,omitempty"` // a continuous backup, which grows with the ledger
 	Scheduled bool        `json:"scheduled,omitempty"` // made by the network's backup policy, which also deletes old ones
-	Files     []File      `json:"files"`
+	Files     []File      `json:"files"`               // those that Earlier does not lead to
+
+	// Format 1 has none of the following.
+
+	Series  string   `json:"series,omitempty"` // has the files; "" if they are beside the manifest
+	Earlier *Earlier `json:"earlier,omitempty"`
+	// GrownBytes is the size of the ledger files that were added after the snapshot.
+	GrownBytes int64 `json:"grown_bytes,omitempty"`
 }
 
 // File is one file of a backup.
@@ -47,12 +54,53 @@ type File struct {
 	SHA256    string `json:"sha256"` // hex
 }
 
-// SizeBytes returns the total size of the files, in bytes.
-func (m *Manifest) SizeBytes() (n int64) {
-	for _, f := range m.Files {
+// SizeBytes returns the total size of the files, in bytes. It includes those that other backups share.
+func (m *Manifest) SizeBytes() int64 { return sizeOf(m.Earlier, m.Files) }
+
+func sizeOf(earlier *Earlier, files []File) (n int64) {
+	if earlier != nil {
+		n = earlier.SizeBytes
+	}
+	for _, f := range files {
 		n += f.SizeBytes
 	}
 	return n
+}
+
+// key returns where the store has a file of the backup.
+func (m *Manifest) key(file string) string {
+	if m.Series != "" {
+		return seriesDir(m.Series) + file
+	}
+	return m.Name + "/" + file
+}
+
+// snapshot returns the newest snapshot of the backup and its sequence number, which is 0 if there is none.
+func (m *Manifest) snapshot() (newest File, seqno synod.SeqNo) {
+	for _, f := range m.Files {
+		if at := snapshotAt(f.Path); at > seqno {
+			newest, seqno = f, at
+		}
+	}
+	return newest, seqno
+}
+
+// snapshotAt returns the sequence number in the path of a snapshot, or 0 for any other file.
+func snapshotAt(file string) synod.SeqNo {
+	if n, ok := ledger.ParseSnapshotName(path.Base(file)); ok {
+		return n.SeqNo
+	}
+	return 0
+}
+
+func isSnapshot(f File) bool { return path.Dir(f.Path) == snapshotDir }
+
+// SnapshotDue reports whether the next backup should have a newer snapshot: the ledger has grown by the
+// size of this one. So all snapshots but the newest take no more space than the ledger's growth, and a
+// recovery replays about as much as it loads.
+func (m *Manifest) SnapshotDue() bool {
+	f, _ := m.snapshot()
+	return m.GrownBytes >= f.SizeBytes
 }
 
 var nameForm = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
@@ -65,24 +113,47 @@ func CheckName(name string) error {
 	return nil
 }
 
-// parseManifest decodes and checks a manifest, which may be hostile. Each file must be a
-// committed ledger file or snapshot and be listed once. The ledger files must have no gaps.
+// parseManifest decodes and checks a manifest, which may be hostile.
 func parseManifest(b []byte, name string) (*Manifest, error) {
 	var m Manifest
 	if err := json.Unmarshal(b, &m); err != nil {
 		return nil, fmt.Errorf("cannot read its manifest: %w", err)
 	}
-	if m.Format != formatVersion {
-		return nil, fmt.Errorf("its manifest has format %d, but this release reads format %d", m.Format, formatVersion)
+	if m.Format < 1 || m.Format > formatVersion {
+		return nil, fmt.Errorf("its manifest has format %d, but this release reads formats 1 to %d", m.Format, formatVersion)
 	}
 	if m.Name != name {
 		return nil, fmt.Errorf("its manifest belongs to backup %q", m.Name)
 	}
-	next := synod.SeqNo(1)
+	// The manifest's network decides who may download the backup.
+	if m.Series != "" && (!seriesForm.MatchString(m.Series) || !strings.HasPrefix(m.Series, seriesPrefix(m.Network))) {
+		return nil, fmt.Errorf("its manifest names the shared files %.100q, which are not those of its network", m.Series)
+	}
+	last, err := checkFiles(m.Earlier, m.Files)
+	if err != nil {
+		return nil, err
+	}
+	if m.Last != last {
+		return nil, fmt.Errorf("its manifest names entry %d as the last, but its ledger files end at %d", m.Last, last)
+	}
+	return &m, nil
+}
+
+var digestForm = regexp.MustCompile(`^[0-9a-f]{64}$`)
+
+// checkFiles checks the files of a manifest or a list, and returns their last entry. Each must be a
+// committed ledger file or snapshot and be listed once. The ledger files must have no gaps.
+func checkFiles(earlier *Earlier, files []File) (last synod.SeqNo, err error) {
+	if earlier != nil {
+		if !digestForm.MatchString(earlier.SHA256) {
+			return 0, fmt.Errorf("its manifest names a list with the invalid digest %.100q", earlier.SHA256)
+		}
+		last = earlier.Last
+	}
 	seen := map[string]bool{}
-	for _, f := range m.Files {
+	for _, f := range files {
 		if seen[f.Path] || f.SizeBytes < 0 || len(f.SHA256) != 64 {
-			return nil, fmt.Errorf("its manifest has an invalid or duplicate entry for %q", f.Path)
+			return 0, fmt.Errorf("its manifest has an invalid or duplicate entry for %q", f.Path)
 		}
 		seen[f.Path] = true
 		dir, base := path.Split(f.Path)
@@ -90,25 +161,22 @@ func parseManifest(b []byte, name string) (*Manifest, error) {
 		case ledgerDir + "/":
 			n, ok := committedChunk(base)
 			if !ok {
-				return nil, fmt.Errorf("%q is not a committed ledger file", f.Path)
+				return 0, fmt.Errorf("%q is not a committed ledger file", f.Path)
 			}
-			if n.Start != next {
-				return nil, fmt.Errorf("ledger file %q begins at entry %d instead of %d", f.Path, n.Start, next)
+			if n.Start != last+1 {
+				return 0, fmt.Errorf("ledger file %q begins at entry %d instead of %d", f.Path, n.Start, last+1)
 			}
-			next = n.End + 1
+			last = n.End
 		case snapshotDir + "/":
 			n, ok := ledger.ParseSnapshotName(base)
 			if !ok || !n.Committed {
-				return nil, fmt.Errorf("%q is not a committed snapshot", f.Path)
+				return 0, fmt.Errorf("%q is not a committed snapshot", f.Path)
 			}
 		default:
-			return nil, fmt.Errorf("%q does not belong in a backup", f.Path)
+			return 0, fmt.Errorf("%q does not belong in a backup", f.Path)
 		}
 	}
-	if m.Last != next-1 {
-		return nil, fmt.Errorf("its manifest names entry %d as the last, but its ledger files end at %d", m.Last, next-1)
-	}
-	return &m, nil
+	return last, nil
 }
 
 // Read returns the manifest of a backup. The error wraps ErrNotFound if the backup does not
@@ -139,18 +207,17 @@ func Read(ctx context.Context, st Store, name string) (*Manifest, error) {
 // List returns the manifests of all backups in a store, newest first. broken has an error for
 // each backup whose manifest cannot be read.
 func List(ctx context.Context, st Store) (backups []*Manifest, broken []error, err error) {
-	objects, err := st.List(ctx, "")
+	names, err := st.Dirs(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, o := range objects {
-		name, rest, _ := strings.Cut(o.Key, "/")
-		if rest != manifestName {
+	for _, name := range names {
+		if CheckName(name) != nil {
 			continue
 		}
 		m, err := Read(ctx, st, name)
 		switch {
-		case errors.Is(err, ErrNotFound): // deleted meanwhile
+		case errors.Is(err, ErrNotFound): // not complete yet, or deleted meanwhile
 		case err != nil:
 			broken = append(broken, err)
 		default:
@@ -159,28 +226,4 @@ func List(ctx context.Context, st Store) (backups []*Manifest, broken []error, e
 	}
 	slices.SortStableFunc(backups, func(a, b *Manifest) int { return b.CreatedAt.Compare(a.CreatedAt) })
 	return backups, broken, nil
-}
-
-// Delete removes a backup. It removes the manifest first, so that an interrupted Delete leaves
-// no backup that looks complete.
-func Delete(ctx context.Context, st Store, name string) error {
-	if err := CheckName(name); err != nil {
-		return err
-	}
-	objects, err := st.List(ctx, name+"/")
-	if err != nil {
-		return err
-	}
-	if len(objects) == 0 {
-		return fmt.Errorf("backup %s: %w", name, ErrNotFound)
-	}
-	if err := st.Delete(ctx, name+"/"+manifestName); err != nil {
-		return err
-	}
-	for _, o := range objects {
-		if err := st.Delete(ctx, o.Key); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -30,11 +30,12 @@ const (
 	nodeTimeout = 5 * time.Second
 	// nodeSignMax bounds a TLS handshake, with the time for the operator's signature.
 	nodeSignMax = 15 * time.Second
-	// nodeResponseMax bounds the time in which a node must begin to respond. It first reads the whole
-	// file for its digest.
+	// nodeResponseMax bounds the time in which a node must begin to send a file. It first reads the whole
+	// file for its digest, and shows no progress. So it gets a second more for each nodeReadMin bytes.
 	nodeResponseMax = time.Minute
-	// nodeStallMax is how long a node may send nothing in the middle of a file, and how long it may
-	// take for a list, before the next node is asked.
+	nodeReadMin     = 5 << 20
+	// nodeStallMax is how long a node may send nothing in the middle of a file, or of a list, before the
+	// next node is asked.
 	nodeStallMax = 15 * time.Second
 	// nodeListMax bounds the list of a node's ledger files, in bytes; about 500,000 files.
 	nodeListMax = 64 << 20
@@ -74,7 +75,6 @@ func NewNodes(o NodesOptions) (*Nodes, error) {
 	config := transport.Pinned(service)
 	config.Certificates = []tls.Certificate{o.Member}
 	web := transport.Direct(config)
-	web.ResponseHeaderTimeout = nodeResponseMax
 	web.DisableCompression = true
 	web.DialContext, web.TLSHandshakeTimeout = (&net.Dialer{Timeout: nodeTimeout}).DialContext, nodeSignMax
 	transport.IgnoreDates(web)
@@ -89,6 +89,9 @@ func (s *Nodes) Close() { s.web.CloseIdleConnections() }
 
 // errAbsent means that a node does not have a file.
 var errAbsent = errors.New("file not found")
+
+// errSilent means that a node has not begun to respond.
+var errSilent = errors.New("timeout awaiting the response")
 
 // ErrNoNode means that no running node of a network is known.
 var ErrNoNode = errors.New("no node of the network responds")
@@ -154,13 +157,18 @@ func (s *Nodes) ends(ctx context.Context, address string, entry synod.SeqNo) boo
 
 // chunks returns the committed ledger files of one node with entries from the sequence number from on.
 func (s *Nodes) chunks(ctx context.Context, address string, from synod.SeqNo) ([]SourceFile, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.stall)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	waiting := time.AfterFunc(s.stall, cancel)
 	resp, err := s.get(ctx, http.MethodGet, address, "/node/ledger_chunks", nil)
+	if !waiting.Stop() && err != nil {
+		return nil, errSilent
+	}
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
+	resp.Body = io.NopCloser(&stallReader{resp.Body, s.stall, cancel})
 	if resp.StatusCode != http.StatusOK {
 		return nil, refusalOf(resp)
 	}
@@ -218,7 +226,7 @@ func (s *Nodes) Snapshot(ctx context.Context) (found *SourceFile, err error) {
 }
 
 func (s *Nodes) file(base, name string, size int64) SourceFile {
-	return SourceFile{Name: name, SizeBytes: size, open: func(ctx context.Context) (*os.File, error) {
+	return SourceFile{Name: name, SizeBytes: size, open: func(ctx context.Context, received io.Writer) (*os.File, error) {
 		f, err := os.CreateTemp(s.o.Scratch, "node-file-")
 		if err != nil {
 			return nil, err
@@ -226,7 +234,7 @@ func (s *Nodes) file(base, name string, size int64) SourceFile {
 		// Without a name, the copy disappears with this process at the latest.
 		err = os.Remove(f.Name())
 		if err == nil {
-			err = (&transfer{nodes: s, path: base + name, size: size, to: f}).run(ctx)
+			err = (&transfer{nodes: s, path: base + name, size: size, to: f, received: received}).run(ctx)
 		}
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("fetch %s: %w", name, err), f.Close())
@@ -237,12 +245,13 @@ func (s *Nodes) file(base, name string, size int64) SourceFile {
 
 // transfer copies a file from running nodes.
 type transfer struct {
-	nodes  *Nodes
-	path   string
-	size   int64
-	to     *os.File
-	at     int64  // bytes copied
-	digest string // of the whole file, as the first node has sent it
+	nodes    *Nodes
+	path     string
+	size     int64
+	to       *os.File
+	received io.Writer
+	at       int64  // bytes copied
+	digest   string // of the whole file, as the first node has sent it
 }
 
 // run copies the file. After an error it continues with the next node. It gives up after triesMax
@@ -271,7 +280,11 @@ func (t *transfer) from(ctx context.Context, address string) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	waiting := time.AfterFunc(nodeResponseMax+time.Duration(t.size/nodeReadMin)*time.Second, cancel)
 	resp, err := t.nodes.get(ctx, http.MethodGet, address, t.path, header)
+	if !waiting.Stop() && err != nil {
+		return errSilent
+	}
 	if err != nil {
 		return err
 	}
@@ -287,7 +300,7 @@ func (t *transfer) from(ctx context.Context, address string) error {
 		return fmt.Errorf("the file differs from that of another node: %d bytes, digest %.100q", resp.ContentLength, digest)
 	}
 	t.digest = digest
-	n, err := io.Copy(io.NewOffsetWriter(t.to, t.at), &stallReader{resp.Body, t.nodes.stall, cancel})
+	n, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(t.to, t.at), t.received), &stallReader{resp.Body, t.nodes.stall, cancel})
 	if t.at += n; err != nil {
 		return err
 	}

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 )
 
@@ -198,14 +199,14 @@ func TestBackupJoinsThePartsOfSeveralNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	src := s.source()
-	m, err := Append(t.Context(), st, "b", src, about, nil)
+	m, err := Append(t.Context(), st, "b", src, about)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(m.Files) != len(names)+1 || m.Files[len(names)].Path != "snapshots/snapshot_20_21.committed" {
 		t.Errorf("got %+v, want the ledger files and snapshot_20_21", m.Files)
 	}
-	if _, err := Verify(t.Context(), st, "b", t.TempDir(), nil); err != nil {
+	if _, err := Verify(t.Context(), st, "b", t.TempDir(), check.Sparse); err != nil {
 		t.Error(err)
 	}
 	if left, err := os.ReadDir(s.scratch); err != nil || len(left) != 0 {
@@ -213,7 +214,7 @@ func TestBackupJoinsThePartsOfSeveralNodes(t *testing.T) {
 	}
 	// Without new files, no node has to list its files.
 	before := one.lists + two.lists
-	if _, err := Append(t.Context(), st, "b", src, about, nil); err != nil || one.lists+two.lists != before {
+	if _, err := Append(t.Context(), st, "b", src, about); err != nil || one.lists+two.lists != before {
 		t.Errorf("%d lists, %v", one.lists+two.lists-before, err)
 	}
 	if there, err := LedgerReaches(t.Context(), src, m.Last); !there || err != nil {
@@ -238,7 +239,7 @@ func TestEntriesThatNoNodeHasAreReported(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Append(t.Context(), st, "b", source(t, names[:2]...), about, nil); err != nil {
+	if _, err := Append(t.Context(), st, "b", source(t, names[:2]...), about); err != nil {
 		t.Fatal(err)
 	}
 	for _, nodes := range []int{1, 2} {
@@ -247,7 +248,7 @@ func TestEntriesThatNoNodeHasAreReported(t *testing.T) {
 			s.start(&fakeNode{dir: source(t, names[4:]...).Ledgers[0]})
 		}
 		for _, name := range []string{"b", "new"} {
-			if _, err := Append(t.Context(), st, name, s.source(), about, nil); err == nil || !strings.Contains(err.Error(), "is missing in the nodes' committed ledger files") {
+			if _, err := Append(t.Context(), st, name, s.source(), about); err == nil || !strings.Contains(err.Error(), "is missing in the nodes' committed ledger files") {
 				t.Errorf("%d nodes, backup %s: %v", nodes, name, err)
 			}
 		}
@@ -283,10 +284,10 @@ func TestAnotherNodeContinuesAnInterruptedFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Append(t.Context(), st, "b", s.source(), about, nil); err != nil {
+	if _, err := Append(t.Context(), st, "b", s.source(), about); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Verify(t.Context(), st, "b", t.TempDir(), nil); err != nil {
+	if _, err := Verify(t.Context(), st, "b", t.TempDir(), check.Sparse); err != nil {
 		t.Error(err)
 	}
 	if len(second.fetched) == 0 || second.fetched[0] != names[2]+fmt.Sprintf("bytes=%d-", sent) {
@@ -341,11 +342,11 @@ func TestBadNodeIsSkipped(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			m, err := Append(t.Context(), st, "b", s.source(), about, nil)
+			m, err := Append(t.Context(), st, "b", s.source(), about)
 			if err != nil || len(m.Files) != 2 {
 				t.Fatalf("got %+v, %v, want 2 files", m, err)
 			}
-			if _, err := Verify(t.Context(), st, "b", t.TempDir(), nil); err != nil {
+			if _, err := Verify(t.Context(), st, "b", t.TempDir(), check.Sparse); err != nil {
 				t.Error(err)
 			}
 		})

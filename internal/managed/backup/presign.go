@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 )
@@ -44,9 +45,13 @@ func PresignBackup(ctx context.Context, st Store, name string, valid time.Durati
 	if err != nil {
 		return nil, err
 	}
+	files, lists, err := m.contents(ctx, st, 1)
+	if err != nil {
+		return nil, err
+	}
 	keys := []string{name + "/" + manifestName}
-	for _, f := range m.Files {
-		keys = append(keys, name+"/"+f.Path)
+	for _, f := range slices.Concat(lists, files) {
+		keys = append(keys, m.key(f.Path))
 	}
 	return p.Presign(ctx, keys, valid)
 }

@@ -56,80 +56,104 @@ func (c *Check) PreviousCertificates() []string {
 	return all
 }
 
-// Fetch copies a backup to dir/ledger and dir/snapshots, which must be empty or missing, and
-// verifies it: each file against the manifest, then each entry, root and signature of the ledger.
+// Verifier verifies a ledger. It is check.Sparse or check.Directory.
+type Verifier func(ctx context.Context, dirs ...string) (*check.Report, error)
+
+// Fetch copies a backup to dir/ledger and dir/snapshots, and verifies it: each file against the manifest,
+// then the ledger. The two directories must be empty, missing, or those of an [Interrupted] Fetch, which
+// then continues.
+//
 // The error wraps ErrNotFound if the backup does not exist, ErrDamaged if it does not verify, and
-// both if a file is missing. After an error, Fetch removes the copied files.
-func Fetch(ctx context.Context, st Store, name, dir string, progress Progress) (found *Check, err error) {
+// both if a file is missing. After ErrDamaged, Fetch removes the copied files.
+func Fetch(ctx context.Context, st Store, name, dir string, verify Verifier) (found *Check, err error) {
 	m, err := Read(ctx, st, name)
 	if err != nil {
 		return nil, err
 	}
-	for _, sub := range []string{ledgerDir, snapshotDir} {
-		d := filepath.Join(dir, sub)
-		if err := os.MkdirAll(d, 0o700); err != nil {
-			return nil, err
-		}
-		if entries, err := os.ReadDir(d); err != nil || len(entries) > 0 {
-			return nil, errors.Join(err, fmt.Errorf("%s is not empty: use an empty directory for the backup", d))
-		}
-	}
-	defer func() {
-		if err != nil {
-			os.RemoveAll(filepath.Join(dir, ledgerDir))
-			os.RemoveAll(filepath.Join(dir, snapshotDir))
-		}
-	}()
-	var done int64
-	total := m.SizeBytes()
-	for _, f := range m.Files {
-		if err := fetchFile(ctx, st, name, f, dir); err != nil {
-			return nil, err
-		}
-		done += f.SizeBytes
-		if progress != nil {
-			progress(done, total)
-		}
-	}
-	report, err := check.Directory(ctx, filepath.Join(dir, ledgerDir))
+	files, _, err := m.contents(ctx, st, 1)
 	if err != nil {
-		return nil, fmt.Errorf("backup %s: %w: %w", name, ErrDamaged, err)
+		return nil, err
 	}
-	return &Check{Manifest: m, Files: len(m.Files), Bytes: total, Entries: report.Entries, Good: report.Good, Services: report.Services}, nil
+	if err := beginDownload(dir, files); err != nil {
+		return nil, err
+	}
+	var report *check.Report
+	if err = m.download(ctx, st, files, dir); err == nil {
+		report, err = verify(ctx, filepath.Join(dir, ledgerDir))
+		err = m.ledgerError(ctx, err)
+	}
+	switch {
+	case errors.Is(err, ErrDamaged):
+		return nil, errors.Join(err, dropDownload(dir))
+	case err != nil:
+		return nil, err
+	}
+	whole := *m
+	whole.Files, whole.Earlier = files, nil
+	return checkOf(&whole, len(files), report), endDownload(dir)
 }
 
-func fetchFile(ctx context.Context, st Store, name string, f File, dir string) error {
-	r, err := st.Get(ctx, name+"/"+f.Path)
-	if errors.Is(err, ErrNotFound) {
-		return fmt.Errorf("backup %s: %w: %s is missing: %w", name, ErrDamaged, f.Path, err)
+func checkOf(m *Manifest, files int, r *check.Report) *Check {
+	return &Check{Manifest: m, Files: files, Bytes: m.SizeBytes(), Entries: r.Entries, Good: r.Good, Services: r.Services}
+}
+
+// ledgerError explains an error of package check. An interruption says nothing about the backup.
+func (m *Manifest) ledgerError(ctx context.Context, err error) error {
+	if err == nil || ctx.Err() != nil {
+		return err
 	}
+	return fmt.Errorf("backup %s: %w: %w", m.Name, ErrDamaged, err)
+}
+
+// open opens a file of the backup.
+func (m *Manifest) open(ctx context.Context, st Store, file string) (io.ReadCloser, error) {
+	r, err := st.Get(ctx, m.key(file))
+	if errors.Is(err, ErrNotFound) {
+		return nil, fmt.Errorf("backup %s: %w: %s is missing: %w", m.Name, ErrDamaged, file, err)
+	}
+	return r, err
+}
+
+// copyFile writes a file of the backup to w, and checks it against the manifest.
+func (m *Manifest) copyFile(ctx context.Context, st Store, f File, w io.Writer) error {
+	r, err := m.open(ctx, st, f.Path)
 	if err != nil {
 		return err
 	}
 	defer r.Close()
-	out, err := os.OpenFile(filepath.Join(dir, filepath.FromSlash(f.Path)), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	defer out.Close()
-	h := sha256.New()
-	n, err := io.Copy(io.MultiWriter(out, h), io.LimitReader(&contextReader{ctx, r}, f.SizeBytes+1))
+	return m.checkFile(ctx, f, r, w)
+}
+
+// checkFile copies r to w, and returns an error if this was not the file f.
+func (m *Manifest) checkFile(ctx context.Context, f File, r io.Reader, w io.Writer) error {
+	same, err := f.matches(ctx, r, w)
 	if err != nil {
 		return fmt.Errorf("fetch %s: %w", f.Path, err)
 	}
-	if n != f.SizeBytes || hex.EncodeToString(h.Sum(nil)) != f.SHA256 {
-		return fmt.Errorf("backup %s: %w: the size or SHA-256 of %s is wrong (SHA-256 in the manifest: %s)", name, ErrDamaged, f.Path, f.SHA256)
+	if !same {
+		return fmt.Errorf("backup %s: %w: the size or SHA-256 of %s is wrong (SHA-256 in the manifest: %s)", m.Name, ErrDamaged, f.Path, f.SHA256)
 	}
-	return out.Sync()
+	return nil
+}
+
+// matches copies at most the file's size from r to w, and reports whether r was this file.
+func (f File) matches(ctx context.Context, r io.Reader, w io.Writer) (bool, error) {
+	h := sha256.New()
+	n, err := io.Copy(io.MultiWriter(w, h), io.LimitReader(&contextReader{ctx, r}, f.SizeBytes))
+	if err != nil {
+		return false, err
+	}
+	more, err := io.Copy(io.Discard, io.LimitReader(r, 1))
+	return n == f.SizeBytes && more == 0 && hex.EncodeToString(h.Sum(nil)) == f.SHA256, err
 }
 
 // Verify verifies a backup as Fetch does, in a temporary directory below scratch, and removes the
 // copy. A scratch of "" stands for the system's directory for temporary files.
-func Verify(ctx context.Context, st Store, name, scratch string, progress Progress) (*Check, error) {
+func Verify(ctx context.Context, st Store, name, scratch string, verify Verifier) (*Check, error) {
 	dir, err := os.MkdirTemp(scratch, "synod-verify-")
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	return Fetch(ctx, st, name, dir, progress)
+	return Fetch(ctx, st, name, dir, verify)
 }

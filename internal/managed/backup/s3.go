@@ -109,24 +109,38 @@ func (s *s3Store) Get(ctx context.Context, key string) (io.ReadCloser, error) {
 
 func (s *s3Store) List(ctx context.Context, prefix string) (found []Object, err error) {
 	err = again(ctx, func() error {
-		found, err = s.list(ctx, prefix)
+		found, err = s.list(ctx, prefix, true)
 		return err
 	})
 	return found, s.explain(prefix, err)
 }
 
-func (s *s3Store) list(ctx context.Context, prefix string) ([]Object, error) {
+func (s *s3Store) Dirs(ctx context.Context) (names []string, err error) {
+	var found []Object
+	err = again(ctx, func() error {
+		found, err = s.list(ctx, "", false)
+		return err
+	})
+	for _, o := range found {
+		if name, ok := strings.CutSuffix(o.Key, "/"); ok {
+			names = append(names, name)
+		}
+	}
+	return names, s.explain("", err)
+}
+
+func (s *s3Store) list(ctx context.Context, prefix string, recursive bool) ([]Object, error) {
 	dir := strings.TrimPrefix(s.cfg.Prefix+"/", "/")
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // ends the lister if an error ends the loop
 	var found []Object
-	for o := range s.client.ListObjects(ctx, s.cfg.Bucket, minio.ListObjectsOptions{Prefix: dir + prefix, Recursive: true}) {
+	for o := range s.client.ListObjects(ctx, s.cfg.Bucket, minio.ListObjectsOptions{Prefix: dir + prefix, Recursive: recursive}) {
 		if o.Err != nil {
 			return nil, o.Err
 		}
 		found = append(found, Object{Key: strings.TrimPrefix(o.Key, dir), SizeBytes: o.Size})
 	}
-	return found, nil
+	return found, ctx.Err() // the lister may end without an error when the context does
 }
 
 func (s *s3Store) Delete(ctx context.Context, key string) error {

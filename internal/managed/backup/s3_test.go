@@ -17,6 +17,8 @@ import (
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
+
+	"synod/internal/store/check"
 )
 
 // bucket is a store in a bucket whose requests go through a handler of the test's.
@@ -101,15 +103,15 @@ func TestS3RetriesEachKindOfRequest(t *testing.T) {
 				}
 			})
 			ctx := t.Context()
-			made, err := Append(ctx, st, "b", source(t, committedNames(t)[:1]...), about, nil)
+			made, err := Append(ctx, st, "b", source(t, committedNames(t)[:1]...), about)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if list, broken, err := List(ctx, st); err != nil || len(list) != 1 || len(broken) > 0 {
 				t.Errorf("list: %v, %v, %v", list, broken, err)
 			}
-			if check, err := Verify(ctx, st, "b", t.TempDir(), nil); err != nil || check.Manifest.Last != made.Last {
-				t.Errorf("verify: %v, %v", check, err)
+			if found, err := Verify(ctx, st, "b", t.TempDir(), check.Sparse); err != nil || found.Manifest.Last != made.Last {
+				t.Errorf("verify: %v, %v", found, err)
 			}
 			if err := Delete(ctx, st, "b"); err != nil {
 				t.Error(err)
@@ -244,11 +246,9 @@ func TestPresignedURLsReadOnlyOneBackup(t *testing.T) {
 			inner.ServeHTTP(w, r)
 		}
 	})
-	for _, name := range []string{"one", "other"} {
-		if _, err := Append(t.Context(), st, name, source(t, committedNames(t)[:2]...), about, nil); err != nil {
-			t.Fatal(err)
-		}
-	}
+	src := newEntryFiles(t)
+	first := src.grow(59, 10).mustCreate(st, "other", nil) // with a list
+	src.grow(61, 10).mustCreate(st, "one", first)
 	list, err := PresignBackup(t.Context(), st, "one", time.Hour)
 	if err != nil {
 		t.Fatal(err)
@@ -257,10 +257,10 @@ func TestPresignedURLsReadOnlyOneBackup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Fetch(t.Context(), lent, "one", t.TempDir(), nil); err != nil {
+	if _, err := Fetch(t.Context(), lent, "one", t.TempDir(), check.Sparse); err != nil {
 		t.Error(err)
 	}
-	if _, err := Fetch(t.Context(), lent, "other", t.TempDir(), nil); err == nil || !strings.Contains(err.Error(), "rejected the credentials") {
+	if _, err := Fetch(t.Context(), lent, "other", t.TempDir(), check.Sparse); err == nil || !strings.Contains(err.Error(), "rejected the credentials") {
 		t.Errorf("another backup: %v", err)
 	}
 	if err := lent.Delete(t.Context(), "one/manifest.json"); err == nil {

@@ -138,6 +138,16 @@ func (o *s3Object) read(p []byte) (int, error) {
 	return n, err
 }
 
+// Seek implements io.Seeker, for positions from the start.
+func (o *s3Object) Seek(offset int64, whence int) (int64, error) {
+	if whence != io.SeekStart || offset < 0 {
+		return o.at, errors.ErrUnsupported
+	}
+	o.drop()
+	o.at = offset
+	return offset, nil
+}
+
 // Close implements io.Closer.
 func (o *s3Object) Close() error {
 	o.drop()

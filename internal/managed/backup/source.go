@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -27,12 +28,12 @@ type Source interface {
 type SourceFile struct {
 	Name      string // without a directory
 	SizeBytes int64
-	open      func(ctx context.Context) (*os.File, error)
+	open      func(ctx context.Context, received io.Writer) (*os.File, error) // received gets what a node sends
 }
 
 // Open opens the file for reading. The caller closes it. The file of a running node is first copied
 // to the scratch directory of its source. The copy disappears when it is closed.
-func (f *SourceFile) Open(ctx context.Context) (*os.File, error) { return f.open(ctx) }
+func (f *SourceFile) Open(ctx context.Context) (*os.File, error) { return f.open(ctx, io.Discard) }
 
 // Dirs reads files from directories. Several directories may contain the same file. A missing
 // directory counts as empty.
@@ -69,7 +70,7 @@ func (d Dirs) Snapshot(context.Context) (*SourceFile, error) {
 }
 
 func fileAt(path string, info fs.FileInfo) SourceFile {
-	return SourceFile{Name: info.Name(), SizeBytes: info.Size(), open: func(context.Context) (*os.File, error) { return os.Open(path) }}
+	return SourceFile{Name: info.Name(), SizeBytes: info.Size(), open: func(context.Context, io.Writer) (*os.File, error) { return os.Open(path) }}
 }
 
 // eachFile calls visit for each regular file of the directories. It skips missing directories, and

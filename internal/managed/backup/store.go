@@ -23,10 +23,14 @@ type Store interface {
 	// Put stores the first size bytes of r under key, and replaces an existing object. It
 	// stores all bytes or none. It may read them more than once.
 	Put(ctx context.Context, key string, r io.ReaderAt, size int64) error
-	// Get opens an object. The error wraps ErrNotFound if it does not exist.
+	// Get opens an object. The error wraps ErrNotFound if it does not exist. If the reader is an
+	// io.Seeker, downloads resume in the middle of an object.
 	Get(ctx context.Context, key string) (io.ReadCloser, error)
 	// List returns the objects whose keys begin with the prefix, in order.
 	List(ctx context.Context, prefix string) ([]Object, error)
+	// Dirs returns the first parts of all keys that have a slash, each once and in order. Its cost does
+	// not grow with the number of objects.
+	Dirs(ctx context.Context) ([]string, error)
 	// Delete removes an object. It returns no error if the object does not exist.
 	Delete(ctx context.Context, key string) error
 	// String returns the location of the store, without credentials.

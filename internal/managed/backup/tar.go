@@ -3,19 +3,23 @@ package backup
 import (
 	"archive/tar"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"io"
+	"slices"
 )
 
-// WriteTar writes a backup as a tar archive: its directory, with the manifest first. It reads each file
-// once, and returns an error that wraps ErrDamaged if one does not match the manifest. The archive is
-// not complete then.
+// WriteTar writes a backup as a tar archive: a directory that shares no file, with the manifest first. It
+// returns an error that wraps ErrDamaged if a file does not match the manifest. The archive is not
+// complete then.
 func WriteTar(ctx context.Context, st Store, m *Manifest, w io.Writer) error {
+	files, lists, err := m.contents(ctx, st, 1)
+	if err != nil {
+		return err
+	}
+	alone := *m
+	alone.Series = ""
 	out := tar.NewWriter(w)
-	text, err := json.MarshalIndent(m, "", "  ")
+	text, err := json.MarshalIndent(alone, "", "  ")
 	if err != nil {
 		return err
 	}
@@ -28,30 +32,13 @@ func WriteTar(ctx context.Context, st Store, m *Manifest, w io.Writer) error {
 	if _, err := out.Write(text); err != nil {
 		return err
 	}
-	for _, f := range m.Files {
+	for _, f := range slices.Concat(lists, files) {
 		if err := header(f.Path, f.SizeBytes); err != nil {
 			return err
 		}
-		if err := writeFile(ctx, st, m.Name, f, out); err != nil {
+		if err := m.copyFile(ctx, st, f, out); err != nil {
 			return err
 		}
 	}
 	return out.Close()
-}
-
-func writeFile(ctx context.Context, st Store, name string, f File, w io.Writer) error {
-	r, err := st.Get(ctx, name+"/"+f.Path)
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	sum := sha256.New()
-	n, err := io.Copy(io.MultiWriter(w, sum), io.LimitReader(r, f.SizeBytes))
-	if err != nil {
-		return err
-	}
-	if n != f.SizeBytes || hex.EncodeToString(sum.Sum(nil)) != f.SHA256 {
-		return fmt.Errorf("%w: %s does not match the manifest", ErrDamaged, f.Path)
-	}
-	return nil
 }

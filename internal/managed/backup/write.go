@@ -8,13 +8,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash"
 	"io"
-	"path"
 	"slices"
 	"time"
 
 	"synod"
+	"synod/internal/base/progress"
 	"synod/internal/store/ledger"
 )
 
@@ -29,27 +28,83 @@ type About struct {
 	Now       time.Time
 }
 
-// Progress receives the number of copied bytes, and their total.
-type Progress func(done, total int64)
-
 // ErrNothing means that a network has no committed ledger file yet. Append does not copy an
 // open file, because its last entries can still be undone.
 var ErrNothing = errors.New("no committed ledger file yet: trigger a ledger chunk first (trigger_ledger_chunk)")
 
-// Append creates a backup or extends it. It copies the committed ledger files and the newest
-// committed snapshot of the source, except files that the backup already has. It writes the
-// manifest after all files were stored and read back. After an error, the backup is as before.
-func Append(ctx context.Context, st Store, name string, src Source, about About, progress Progress) (*Manifest, error) {
-	if err := CheckName(name); err != nil {
-		return nil, err
-	}
+// Append creates a backup that shares no file, or extends it. It copies the committed ledger files that
+// the backup lacks, and the source's newest snapshot if one is due. It writes the manifest after all files
+// were stored and read back. After an error, the backup is as before.
+func Append(ctx context.Context, st Store, name string, src Source, about About) (*Manifest, error) {
 	m, err := Read(ctx, st, name)
 	if errors.Is(err, ErrNotFound) {
-		m, err = &Manifest{Format: formatVersion, Name: name, CreatedAt: about.Now.UTC()}, nil
+		m, err = &Manifest{Name: name, CreatedAt: about.Now.UTC()}, nil
 	}
 	if err != nil {
 		return nil, err
 	}
+	if m.Series != "" {
+		return nil, fmt.Errorf("backup %s shares its files, and cannot be extended: delete it", name)
+	}
+	added, err := m.extend(ctx, st, src)
+	if err == nil && added > 0 {
+		err = m.write(ctx, st, about)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+// write stores the manifest.
+func (m *Manifest) write(ctx context.Context, st Store, about About) error {
+	m.Format, m.UpdatedAt, m.Scheduled = formatVersion, about.Now.UTC(), about.Scheduled
+	m.Network, m.Service, m.Region, m.Release, m.Continual = about.Network, about.Service, about.Region, about.Release, about.Continual
+	b, err := json.MarshalIndent(m, "", "  ")
+	if err != nil {
+		return err
+	}
+	return st.Put(ctx, m.Name+"/"+manifestName, bytes.NewReader(b), int64(len(b)))
+}
+
+// extend stores the new files of a source, and adds them to m, but not to the manifest in the store. It
+// returns their size in bytes. After an error, m is unusable.
+func (m *Manifest) extend(ctx context.Context, st Store, src Source) (added int64, err error) {
+	news, err := m.plan(ctx, src)
+	if err != nil || len(news) == 0 {
+		return 0, err
+	}
+	for _, f := range news {
+		added += f.SizeBytes
+	}
+	meter := progress.Begin(ctx, "copying the files", added)
+	chunks := slices.DeleteFunc(slices.Clone(m.Files), isSnapshot)
+	snapshot, at := m.snapshot()
+	known := len(chunks)
+	for _, f := range news {
+		sum, err := put(ctx, st, m.key(f.path), f.SourceFile, meter)
+		if err != nil {
+			return 0, fmt.Errorf("copy %s: %w", f.path, err)
+		}
+		if file := (File{Path: f.path, SizeBytes: f.SizeBytes, SHA256: sum}); isSnapshot(file) {
+			snapshot, at = file, snapshotAt(file.Path)
+		} else {
+			chunks = append(chunks, file)
+		}
+	}
+	if len(chunks) > known { // Lock looks for new lists only with new ledger files
+		if chunks, err = m.fold(ctx, st, chunks); err != nil {
+			return 0, err
+		}
+	}
+	if m.Files = chunks; at > 0 {
+		m.Files = append(m.Files, snapshot)
+	}
+	return added, nil
+}
+
+// plan returns the files of a source that the backup needs. It sets Last and GrownBytes as if it had them.
+func (m *Manifest) plan(ctx context.Context, src Source) (news []item, err error) {
 	all, err := src.Ledger(ctx, m.Last+1)
 	if err != nil {
 		return nil, fmt.Errorf("list the nodes' ledger files: %w", err)
@@ -61,42 +116,28 @@ func Append(ctx context.Context, st Store, name string, src Source, about About,
 	case m.Last == 0 && len(chunks) == 0:
 		return nil, ErrNothing
 	}
+	for _, f := range chunks {
+		news = append(news, item{ledgerDir + "/" + f.Name, f})
+		n, _ := ledger.ParseName(f.Name)
+		m.Last, m.GrownBytes = n.End, m.GrownBytes+f.SizeBytes
+	}
+	if !m.SnapshotDue() {
+		return news, nil
+	}
 	snapshot, err := src.Snapshot(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("find the newest snapshot: %w", err)
 	}
-	files := make([]item, 0, len(chunks)+1)
-	last := m.Last
-	for _, f := range chunks {
-		files = append(files, item{ledgerDir + "/" + f.Name, f})
-		n, _ := ledger.ParseName(f.Name)
-		last = n.End
+	if _, at := m.snapshot(); seqnoOf(snapshot) > at && seqnoOf(snapshot) <= m.Last {
+		// It comes first: the nodes remove old snapshots, but no ledger files.
+		news, m.GrownBytes = slices.Insert(news, 0, item{snapshotDir + "/" + snapshot.Name, *snapshot}), 0
 	}
-	if snapshot != nil && seqnoOf(snapshot) <= last && !slices.ContainsFunc(m.Files, func(f File) bool { return f.Path == snapshotDir+"/"+snapshot.Name }) {
-		files = append(files, item{snapshotDir + "/" + snapshot.Name, *snapshot})
-	}
-	if len(files) == 0 {
-		return m, nil
-	}
-	if err := copyAll(ctx, st, m, files, progress); err != nil {
-		return nil, err
-	}
-	m.Last, m.UpdatedAt = last, about.Now.UTC()
-	m.Network, m.Service, m.Region, m.Release, m.Continual = about.Network, about.Service, about.Region, about.Release, about.Continual
-	m.Scheduled = about.Scheduled
-	b, err := json.MarshalIndent(m, "", "  ")
-	if err != nil {
-		return nil, err
-	}
-	if err := st.Put(ctx, name+"/"+manifestName, bytes.NewReader(b), int64(len(b))); err != nil {
-		return nil, err
-	}
-	return m, nil
+	return news, nil
 }
 
 // item is a file to copy.
 type item struct {
-	key string // relative to the backup
+	path string // as in File
 	SourceFile
 }
 
@@ -105,8 +146,7 @@ func seqnoOf(snapshot *SourceFile) synod.SeqNo {
 	if snapshot == nil {
 		return 0
 	}
-	n, _ := ledger.ParseSnapshotName(snapshot.Name)
-	return n.SeqNo
+	return snapshotAt(snapshot.Name)
 }
 
 // committedChunk parses a file name. It returns false if this is not a committed ledger file.
@@ -115,62 +155,39 @@ func committedChunk(name string) (ledger.Name, bool) {
 	return n, ok && n.Committed && !n.Recovery && !n.Ignored
 }
 
-// copyAll stores the files and adds them to the manifest. After an error, the manifest is
-// unchanged.
-func copyAll(ctx context.Context, st Store, m *Manifest, files []item, progress Progress) error {
-	var done, total int64
-	for _, f := range files {
-		total += f.SizeBytes
-	}
-	added := make([]File, 0, len(files))
-	for _, f := range files {
-		sum, err := put(ctx, st, path.Join(m.Name, f.key), f.SourceFile)
-		if err != nil {
-			return fmt.Errorf("copy %s: %w", f.key, err)
-		}
-		added = append(added, File{Path: f.key, SizeBytes: f.SizeBytes, SHA256: sum})
-		done += f.SizeBytes
-		if progress != nil {
-			progress(done, total)
-		}
-	}
-	m.Files = slices.Concat(m.Files, added)
-	return nil
-}
-
 // put stores a file, reads it back and compares. It returns the SHA-256 in hex.
-func put(ctx context.Context, st Store, key string, file SourceFile) (sum string, err error) {
-	f, err := file.Open(ctx)
+func put(ctx context.Context, st Store, key string, file SourceFile, meter *progress.Meter) (sum string, err error) {
+	trips := &trips{meter: meter, size: file.SizeBytes}
+	f, err := file.open(ctx, trips)
 	if err != nil {
 		return "", err
 	}
 	defer f.Close()
+	trips.ended(1)
 	sent := sha256.New()
 	if _, err := io.Copy(sent, &contextReader{ctx, io.NewSectionReader(f, 0, file.SizeBytes)}); err != nil {
 		return "", err
 	}
-	if err := st.Put(ctx, key, f, file.SizeBytes); err != nil {
-		return "", err
-	}
-	back, n, err := hashOf(ctx, st, key)
-	if err != nil {
-		return "", err
-	}
-	if n != file.SizeBytes || !bytes.Equal(back.Sum(nil), sent.Sum(nil)) {
-		return "", fmt.Errorf("%s returned different data than it was sent: check its disk and the connection", st)
-	}
-	return hex.EncodeToString(sent.Sum(nil)), nil
+	sum = hex.EncodeToString(sent.Sum(nil))
+	return sum, putChecked(ctx, st, key, f, File{SizeBytes: file.SizeBytes, SHA256: sum}, trips)
 }
 
-func hashOf(ctx context.Context, st Store, key string) (hash.Hash, int64, error) {
-	r, err := st.Get(ctx, key)
-	if err != nil {
-		return nil, 0, err
+// putChecked stores r, which has the size and digest of want, and reads it back. moved gets the bytes
+// of both directions.
+func putChecked(ctx context.Context, st Store, key string, r io.ReaderAt, want File, moved io.Writer) error {
+	if err := st.Put(ctx, key, teeReaderAt{r, moved}, want.SizeBytes); err != nil {
+		return err
 	}
-	defer r.Close()
-	h := sha256.New()
-	n, err := io.Copy(h, &contextReader{ctx, r})
-	return h, n, err
+	back, err := st.Get(ctx, key)
+	if err != nil {
+		return err
+	}
+	defer back.Close()
+	same, err := want.matches(ctx, back, moved)
+	if err == nil && !same {
+		err = fmt.Errorf("%s returned different data than it was sent: check its disk and the connection", st)
+	}
+	return err
 }
 
 // LedgerReaches reports whether a committed ledger file of a source has the entry seqno.

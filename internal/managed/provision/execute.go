@@ -236,7 +236,7 @@ func (w *worker) takeDown(ctx context.Context) error {
 	if err := w.m.o.Driver.Remove(ctx, w.name); err != nil {
 		return err
 	}
-	w.m.backups.Forget(w.id)
+	w.m.backups.Forget(ctx, w.id)
 	err := w.m.o.Store.DeleteNetwork(ctx, w.id)
 	if errors.Is(err, model.ErrNotFound) {
 		return nil

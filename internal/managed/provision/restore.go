@@ -11,7 +11,6 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
-	"synod/internal/managed/provision/plan"
 	"synod/internal/node/nodewire"
 )
 
@@ -35,14 +34,9 @@ func (w *worker) fetchBackup(ctx context.Context) error {
 	}
 	id := w.op.ID
 	var s backupjob.Stage
-	err := w.runAlongside(ctx, w.refreshStatus, func(tell func(func())) error {
-		return w.m.whileWanted(ctx, id, func(ctx context.Context, touch func()) (err error) {
-			s, err = w.m.backups.Fetch(ctx, w.id, *from, func(done, total int64) {
-				touch()
-				tell(func() {
-					w.recordStep(ctx, plan.Step{Kind: plan.StepFetch, Ordinal: -1}, model.OperationRunning, fmt.Sprintf("%d of %d bytes", done, total))
-				})
-			})
+	err := w.runAlongside(ctx, w.refreshStatus, func(func(func())) error {
+		return w.m.whileWanted(ctx, id, func(ctx context.Context, _ func()) (err error) {
+			s, err = w.m.backups.Fetch(ctx, w.id, *from)
 			return err
 		})
 	})

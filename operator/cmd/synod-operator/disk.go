@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,8 +14,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
+	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
+	"synod/internal/store/check"
 	"synod/internal/store/wholefile"
 	"synod/operator/internal/pods"
 )
@@ -68,16 +73,18 @@ func newDiskCommands() []*cobra.Command {
 					return err
 				}
 				said := time.Now()
-				check, err := backup.Fetch(cmd.Context(), store, args[1], args[2], func(done, total int64) {
+				ctx, cancel := progress.Watch(progress.Listen(cmd.Context(), func(s progress.Status) {
 					if time.Since(said) > 10*time.Second {
 						said = time.Now()
-						fmt.Fprintf(cmd.OutOrStdout(), "%d of %d bytes\n", done, total)
+						fmt.Fprintln(cmd.OutOrStdout(), s)
 					}
-				})
+				}), backupjob.StalledAfter)
+				defer cancel()
+				found, err := backup.Fetch(ctx, store, args[1], args[2], check.Sparse)
 				if err != nil {
-					return err
+					return cmp.Or(context.Cause(ctx), err)
 				}
-				fmt.Fprintf(cmd.OutOrStdout(), "%d entries, verified up to %s\n", check.Entries, check.Good)
+				fmt.Fprintf(cmd.OutOrStdout(), "%d entries, verified up to %s\n", found.Entries, found.Good)
 				return nil
 			},
 		},

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"strings"
 	"time"
 
 	"synod/internal/managed/backup"
@@ -40,7 +39,10 @@ type namedStore struct {
 	directory string
 }
 
-var _ backupjob.PartitionedStore = namedStore{}
+var (
+	_ backupjob.PartitionedStore = namedStore{}
+	_ backup.Locker              = namedStore{}
+)
 
 // Of implements backupjob.PartitionedStore. The directory has the name of the network's namespace.
 func (s namedStore) Of(id model.NetworkID) backup.Store { return StoreIn(s, keyOf(id).Namespace) }
@@ -60,15 +62,14 @@ func (s namedStore) Partitions(ctx context.Context) ([]backup.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	objects, err := st.List(ctx, "")
+	directories, err := st.Dirs(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var all []backup.Store
-	last := ""
-	for _, o := range objects { // in order
-		if directory, _, _ := strings.Cut(o.Key, "/"); directory != last && namespaceForm.MatchString(directory) {
-			all, last = append(all, StoreIn(s, directory)), directory
+	for _, directory := range directories {
+		if namespaceForm.MatchString(directory) {
+			all = append(all, StoreIn(s, directory))
 		}
 	}
 	return all, nil
@@ -113,6 +114,15 @@ func (s namedStore) List(ctx context.Context, prefix string) ([]backup.Object, e
 	return st.List(ctx, prefix)
 }
 
+// Dirs implements backup.Store.
+func (s namedStore) Dirs(ctx context.Context) ([]string, error) {
+	st, err := s.open()
+	if err != nil {
+		return nil, err
+	}
+	return st.Dirs(ctx)
+}
+
 // Delete implements backup.Store.
 func (s namedStore) Delete(ctx context.Context, key string) error {
 	st, err := s.open()
@@ -133,6 +143,28 @@ func (s namedStore) Presign(ctx context.Context, keys []string, valid time.Durat
 		return nil, fmt.Errorf("%s gives no access to single files", s)
 	}
 	return p.Presign(ctx, keys, valid)
+}
+
+// Retention implements backup.Locker.
+func (s namedStore) Retention(ctx context.Context, key string) (backup.Retention, error) {
+	st, err := s.open()
+	if l, ok := st.(backup.Locker); ok && err == nil {
+		return l.Retention(ctx, key)
+	}
+	return backup.Retention{}, err
+}
+
+// Retain implements backup.Locker.
+func (s namedStore) Retain(ctx context.Context, key string, r backup.Retention) error {
+	st, err := s.open()
+	if err != nil {
+		return err
+	}
+	l, ok := st.(backup.Locker)
+	if !ok {
+		return fmt.Errorf("%s has no Object Lock", s)
+	}
+	return l.Retain(ctx, key, r)
 }
 
 // String implements backup.Store.

@@ -15,12 +15,13 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	meters "synod/internal/base/progress"
 	"synod/internal/managed/backup"
 	"synod/operator/api/v1alpha1"
 )
 
-// deleteTimeout bounds the time for removing one backup from its store.
-const deleteTimeout = 2 * time.Minute
+// deleteStalled is how long the removal of a backup may make no progress.
+const deleteStalled = 2 * time.Minute
 
 // schedules makes the backups of ScheduledBackups.
 type schedules struct {
@@ -180,7 +181,7 @@ func (s *schedules) prune(ctx context.Context, o *v1alpha1.ScheduledBackup, made
 
 // remove removes the files of a backup from its store.
 func (s *schedules) remove(ctx context.Context, b *v1alpha1.Backup) error {
-	ctx, cancel := context.WithTimeout(ctx, deleteTimeout)
+	ctx, cancel := meters.Watch(ctx, deleteStalled)
 	defer cancel()
 	st, err := s.stores.Open(targetAddress(b.Namespace, b.Status.Target))
 	if err != nil {

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// rotateTimeout bounds the time in which a network must end its ledger file and write a
-	// snapshot.
+	// rotateTimeout bounds the time in which a network must end its ledger file. It is also how long a backup
+	// waits for a new snapshot. A later one is for the next backup.
 	rotateTimeout = 30 * time.Second
 	// rotatePauseMin and rotatePauseMax bound the time between two checks of the nodes' files. It
 	// doubles, because the list of a long ledger is large.
@@ -26,8 +26,9 @@ const (
 	rotatePauseMax = time.Second
 )
 
-// Backup copies the committed files of a network to a store, and verifies the copy. The backup's
-// name depends only on the operation, so an interrupted backup is continued and not started again.
+// Backup copies the committed files of a network to a store, and verifies the copy. It shares the files of
+// the previous backup in that store. The backup's name depends only on the operation, so an interrupted
+// backup is replaced.
 func (r *Runner) Backup(ctx context.Context, n model.Network, op model.Operation, report func(name, status, message string)) (json.RawMessage, error) {
 	var in model.BackupInput
 	if err := json.Unmarshal(op.Input, &in); err != nil {
@@ -38,47 +39,81 @@ func (r *Runner) Backup(ctx context.Context, n model.Network, op model.Operation
 	if err != nil {
 		return nil, err
 	}
-	name := Name(n, op)
-	report("RotateLedger", model.OperationRunning, "the network ends its ledger file and takes a snapshot")
-	if err := r.rotate(ctx, n); err != nil {
+	base := r.loadBase(ctx, n.ID, st)
+	report("RotateLedger", model.OperationRunning, "the network ends its ledger file")
+	if err := r.rotate(ctx, n, base == nil || base.Manifest.SnapshotDue()); err != nil {
 		return nil, fmt.Errorf("cannot end the ledger file: %w", err)
-	}
-	src, err := r.Files(ctx, n)
-	if err != nil {
-		return nil, err
 	}
 	report("CopyFiles", model.OperationRunning, "to "+st.String())
 	about := r.describeBackup(n)
 	about.Region, about.Scheduled = in.RestoreRegion, in.Scheduled
-	manifest, err := backup.Append(ctx, st, name, src, about, func(done, total int64) {
-		report("CopyFiles", model.OperationRunning, fmt.Sprintf("%d of %d bytes", done, total))
-	})
+	made, err := r.create(ctx, n, st, Name(n, op), about, base)
 	if err != nil {
 		return nil, err
 	}
-	report("CopyFiles", model.OperationSucceeded, fmt.Sprintf("%d files, %d bytes", len(manifest.Files), manifest.SizeBytes()))
-	report("VerifyBackup", model.OperationRunning, "")
-	check, err := backup.Verify(ctx, st, name, r.o.Scratch, func(done, total int64) {
-		report("VerifyBackup", model.OperationRunning, fmt.Sprintf("%d of %d bytes", done, total))
-	})
-	if err != nil {
-		return nil, fmt.Errorf("cannot verify the new backup: %w", err)
-	}
+	check := made.Check
+	report("CopyFiles", model.OperationSucceeded, fmt.Sprintf("%d files, %d bytes, of which %d are new", check.Files, check.Bytes, made.AddedBytes))
 	report("VerifyBackup", model.OperationSucceeded, fmt.Sprintf("%d entries, signed up to %s", check.Entries, check.Good))
-	left := ""
+	left, err := r.protect(ctx, n.ID, st, made)
+	if err != nil {
+		return nil, err
+	}
 	if in.Scheduled && n.Desired.Backup.Keep > 0 {
 		if err := prune(ctx, st, n.ID.ResourceID(), n.CreatedAt, n.Desired.Backup.Keep); err != nil {
 			r.o.Log.WarnContext(ctx, "failed to delete old backups", "network", n.ID.Name, "err", err.Error())
-			left = ". Old backups stay: " + err.Error()
+			left += ". Old backups stay: " + err.Error()
 		}
 	}
-	record := recordOf(manifest, address)
+	record := recordOf(made.Manifest, address)
 	record.View, record.VerifiedAt = uint64(check.Good.View), r.o.Now().UTC()
 	r.recordBackup(n.ID, record)
 	return json.Marshal(model.MessageResult{
-		Message: fmt.Sprintf("backup %s: %d entries in %d bytes, verified up to %s", name, check.Entries, check.Bytes, check.Good) + left,
+		Message: fmt.Sprintf("backup %s: %d entries in %d bytes (%d new), verified up to %s", record.Share, check.Entries, check.Bytes, made.AddedBytes, check.Good) + left,
 		Backup:  &record,
 	})
+}
+
+// create makes a backup. After an error, it removes the copied files.
+func (r *Runner) create(ctx context.Context, n model.Network, st backup.Store, name string, about backup.About, base *backup.Base) (*backup.Created, error) {
+	src, err := r.Files(ctx, n)
+	if err != nil {
+		return nil, err
+	}
+	if err := backup.DropPartial(ctx, st, name); err != nil { // of a server that was stopped
+		return nil, err
+	}
+	made, err := backup.Create(ctx, st, name, src, about, base, r.o.Scratch)
+	if err == nil || ctx.Err() != nil { // see Undo
+		return made, err
+	}
+	if errors.Is(err, backup.ErrDamaged) {
+		r.dropBase(ctx, n.ID, st)
+	}
+	if err := backup.DropPartial(ctx, st, name); err != nil {
+		r.o.Log.WarnContext(ctx, "failed to remove partial backup", "network", n.ID.Name, "backup", name, "err", err.Error())
+	}
+	return nil, err
+}
+
+// protect extends the retention of a new backup's files, and makes it the base of the next one. It returns
+// sentences for the user.
+func (r *Runner) protect(ctx context.Context, id model.NetworkID, st backup.Store, made *backup.Created) (note string, err error) {
+	if made.Unshared != nil {
+		r.o.Log.WarnContext(ctx, "cannot share the files of the previous backup", "network", id.Name, "err", made.Unshared.Error())
+		note = ". All files were copied again: " + made.Unshared.Error()
+	}
+	if made.Locked, err = backup.Lock(ctx, st, made.Manifest, made.Locked); err != nil {
+		r.dropBase(ctx, id, st)
+		if made.AddedBytes < made.Check.Bytes {
+			return "", err
+		}
+		// All its files are new, so the bucket's own retention covers them.
+		return note + ". The next backup will copy all files again: " + err.Error(), nil
+	}
+	if until := made.Locked.Until; !until.IsZero() {
+		note += ". Object Lock protects its files until " + until.UTC().Format(time.RFC3339)
+	}
+	return note, r.saveBase(id, st, made.Base)
 }
 
 // Name returns the name of the backup that an operation makes.
@@ -120,9 +155,9 @@ func prune(ctx context.Context, st backup.Store, network string, created time.Ti
 	return nil
 }
 
-// rotate makes a running network write a snapshot and end its ledger file. It waits until both
-// files are committed. It does nothing for a network without a primary.
-func (r *Runner) rotate(ctx context.Context, n model.Network) error {
+// rotate makes a running network end its ledger file, and waits until it is committed. It may ask for a
+// snapshot first. It does nothing for a network without a primary.
+func (r *Runner) rotate(ctx context.Context, n model.Network, snapshot bool) error {
 	c, err := r.dialPrimary(n)
 	if c == nil {
 		return err
@@ -132,25 +167,27 @@ func (r *Runner) rotate(ctx context.Context, n model.Network) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, rotateTimeout)
-	defer cancel()
-	for _, part := range []struct {
-		action, file string
-		reaches      func(context.Context, backup.Source, synod.SeqNo) (bool, error)
-	}{
-		{"trigger_snapshot", "a snapshot", backup.SnapshotReaches},
-		{"trigger_ledger_chunk", "the end of the ledger file", backup.LedgerReaches},
-	} {
-		tx, err := r.o.Operator.ActAndReport(ctx, c, client.Action{Name: part.action})
+	trigger := func(action string, reaches func(context.Context, backup.Source, synod.SeqNo) (bool, error)) error {
+		ctx, cancel := context.WithTimeout(ctx, rotateTimeout)
+		defer cancel()
+		tx, err := r.o.Operator.ActAndReport(ctx, c, client.Action{Name: action})
 		if err != nil {
 			return err
 		}
-		if err := awaitFile(ctx, func() (bool, error) { return part.reaches(ctx, src, tx.SeqNo) }); err != nil {
-			return fmt.Errorf("wait for %s: %w", part.file, err)
+		return awaitFile(ctx, func() (bool, error) { return reaches(ctx, src, tx.SeqNo) })
+	}
+	if snapshot {
+		// A large state takes longer. The ledger has all data, so a snapshot only shortens a restore.
+		if err := trigger("trigger_snapshot", backup.SnapshotReaches); errors.Is(err, errNoFile) && ctx.Err() == nil {
+			r.o.Log.InfoContext(ctx, "the snapshot is not ready; the backup continues without it", "network", n.ID.Name, "err", err.Error())
+		} else if err != nil {
+			return err
 		}
 	}
-	return nil
+	return trigger("trigger_ledger_chunk", backup.LedgerReaches)
 }
+
+var errNoFile = fmt.Errorf("the nodes have not committed the file within %v", rotateTimeout)
 
 // dialPrimary connects to the network's primary. It returns nil if there is none.
 func (r *Runner) dialPrimary(n model.Network) (*client.Client, error) {
@@ -171,7 +208,7 @@ func awaitFile(ctx context.Context, there func() (bool, error)) error {
 			return nil
 		}
 		if ctxtime.Sleep(ctx, next) != nil {
-			return errors.Join(fmt.Errorf("timeout (%v)", rotateTimeout), err)
+			return errors.Join(errNoFile, err)
 		}
 	}
 }
@@ -197,5 +234,6 @@ func (r *Runner) Undo(ctx context.Context, n model.Network, op model.Operation) 
 	return "The copied files were removed.", nil
 }
 
-// undoBackupMax bounds the time for removing the files of a canceled backup.
+// undoBackupMax bounds the time for removing the files of a canceled backup, however many they are: a
+// recovery may be waiting. backup.Delete removes the rest later.
 const undoBackupMax = 10 * time.Second

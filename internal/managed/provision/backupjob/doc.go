@@ -5,10 +5,11 @@
 // ledger file, reading from its nodes, and reporting in its status.
 //
 // Invariants:
-//   - The name of a backup depends only on its operation, so an interrupted backup is continued.
+//   - The name of a backup depends only on its operation, so an interrupted backup leaves no second one.
+//   - A backup shares only files that this server has verified and recorded on its own disk.
 //   - A restore gets only a backup that was copied and verified completely.
 //
 // Goroutines: [Runner.Run] has one for each continuous backup. Several goroutines may use a Runner.
 //
-// Reading order: runner.go, backup.go, files.go, schedule.go, stores.go, stage.go, rehearse.go.
+// Reading order: runner.go, backup.go, base.go, files.go, schedule.go, stores.go, stage.go, rehearse.go.
 package backupjob

@@ -11,7 +11,6 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/ctxtime"
-	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/node/nodewire"
@@ -57,9 +56,7 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	check, err := backup.Fetch(ctx, st, in.Share, dir, func(done, total int64) {
-		report("FetchBackup", model.OperationRunning, fmt.Sprintf("%d of %d bytes", done, total))
-	})
+	check, err := r.fetch(ctx, n.ID, st, in.Share, dir)
 	if err != nil {
 		return nil, restoreError(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 )
@@ -109,9 +110,9 @@ func (r *Runner) setCopying(id model.NetworkID, now bool) (news bool) {
 
 // copyLive adds the new committed files to the continuous backup of a network.
 func (r *Runner) copyLive(ctx context.Context, n model.Network) {
-	guarded, touch, cancel := WithStallTimeout(ctx, StalledAfter)
-	defer cancel(nil)
-	record, err := r.appendLive(guarded, n, func(int64, int64) { touch() })
+	guarded, cancel := progress.Watch(ctx, StalledAfter)
+	defer cancel()
+	err := r.appendLive(guarded, n)
 	if ctx.Err() != nil || errors.Is(err, backup.ErrNothing) {
 		return
 	}
@@ -124,46 +125,83 @@ func (r *Runner) copyLive(ctx context.Context, n model.Network) {
 		}
 		r.o.Log.WarnContext(ctx, "continuous backup failed; retrying", "network", n.ID.Name, "err", err.Error())
 		r.changeState(n.ID, func(s *backupState) { s.why = err.Error() })
-		return
 	}
-	r.recordBackup(n.ID, record)
 }
 
-func (r *Runner) appendLive(ctx context.Context, n model.Network, progress backup.Progress) (model.BackupRecord, error) {
+func (r *Runner) appendLive(ctx context.Context, n model.Network) error {
 	st, err := r.storeOf(n.ID, n.Desired.Backup.Target)
 	if err != nil {
-		return model.BackupRecord{}, err
+		return err
+	}
+	name, err := liveName(n)
+	if err != nil {
+		return err
 	}
 	state, last := r.backupState(n.ID), lastSeqno(n)
 	switch due := time.Since(state.rotated) >= liveEvery && last > state.last.Seqno+liveEntries; {
 	case !due && last != 0 && last == state.idleAt && time.Since(state.idleSince) < liveEvery:
-		return model.BackupRecord{}, backup.ErrNothing
+		return backup.ErrNothing
 	case due:
-		if err := r.rotate(ctx, n); err != nil {
-			return model.BackupRecord{}, err
+		m, err := backup.Read(ctx, st, name)
+		if err != nil && !errors.Is(err, backup.ErrNotFound) {
+			return err
+		}
+		if err := r.rotate(ctx, n, m == nil || m.SnapshotDue()); err != nil {
+			return err
 		}
 		r.changeState(n.ID, func(s *backupState) { s.rotated = time.Now() })
 	}
 	src, err := r.Files(ctx, n)
 	if err != nil {
-		return model.BackupRecord{}, err
-	}
-	name, err := liveName(n)
-	if err != nil {
-		return model.BackupRecord{}, err
+		return err
 	}
 	about := r.describeBackup(n)
 	about.Continual = true
-	manifest, err := backup.Append(ctx, st, name, src, about, progress)
+	manifest, err := backup.Append(ctx, st, name, src, about)
 	if err != nil {
-		return model.BackupRecord{}, err
+		return err
 	}
 	record := recordOf(manifest, n.Desired.Backup.Target)
 	if record.Seqno == state.last.Seqno {
 		// The backup has all committed files. Until last changes, the nodes are asked less often.
 		r.changeState(n.ID, func(s *backupState) { s.idleAt, s.idleSince = last, time.Now() })
 	}
-	return record, nil
+	err = r.tendLive(ctx, n.ID, st, manifest)
+	r.changeState(n.ID, func(s *backupState) {
+		if s.last = record; err == nil {
+			s.why = ""
+		}
+	})
+	return err
+}
+
+// tended is the version of a continuous backup that tendLive has last seen.
+type tended struct {
+	store, name      string
+	created, updated time.Time
+	locked           backup.Locked
+}
+
+// tendLive removes the old snapshots of a continuous backup that has changed, and extends the retention of its files.
+func (r *Runner) tendLive(ctx context.Context, id model.NetworkID, st backup.Store, m *backup.Manifest) (err error) {
+	was := r.backupState(id).tended
+	if was.store != st.String() || was.name != m.Name || !was.created.Equal(m.CreatedAt) {
+		was = tended{store: st.String(), name: m.Name, created: m.CreatedAt}
+	}
+	if was.updated.Equal(m.UpdatedAt) {
+		return nil
+	}
+	if m.GrownBytes == 0 { // the snapshot is new
+		if err := backup.DropSnapshots(ctx, st, m); err != nil {
+			r.o.Log.WarnContext(ctx, "failed to delete old snapshots", "network", id.Name, "err", err.Error())
+		}
+	}
+	if was.locked, err = backup.Lock(ctx, st, m, was.locked); err != nil {
+		return err
+	}
+	was.updated = m.UpdatedAt
+	r.changeState(id, func(s *backupState) { s.tended = was })
+	return nil
 }
 
 // lastSeqno returns the last known sequence number of a network's primary.
@@ -210,7 +248,8 @@ func (r *Runner) changeState(id model.NetworkID, change func(*backupState)) {
 }
 
 // Forget removes the records of a deleted network. Another network may get its name.
-func (r *Runner) Forget(id model.NetworkID) {
+func (r *Runner) Forget(ctx context.Context, id model.NetworkID) {
+	r.removeBases(ctx, id, r.baseDir(id))
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.backups[id.Key()] = backupState{copying: r.backups[id.Key()].copying}
@@ -234,6 +273,7 @@ type backupState struct {
 
 	rotated time.Time // when the network last ended its ledger file for the continuous backup
 	copying bool      // a continuous backup is running
+	tended  tended
 
 	idleAt    uint64    // the network's last sequence number when there was nothing new to copy
 	idleSince time.Time // when this was

@@ -13,6 +13,7 @@ import (
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
+	"synod/internal/store/check"
 	"synod/internal/store/wholefile"
 )
 
@@ -43,7 +44,7 @@ func (r *Runner) stageDir(id model.NetworkID) string {
 }
 
 // CleanScratch removes the temporary copies of backups that a killed server left behind. It keeps
-// the stages of existing networks.
+// the stages and bases of existing networks.
 func (r *Runner) CleanScratch(ctx context.Context) error {
 	entries, err := os.ReadDir(r.o.Scratch)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -59,7 +60,7 @@ func (r *Runner) CleanScratch(ctx context.Context) error {
 	var failed error
 	for _, e := range entries {
 		dir := filepath.Join(r.o.Scratch, e.Name())
-		if slices.ContainsFunc(networks, func(n model.Network) bool { return r.stageDir(n.ID) == dir }) {
+		if slices.ContainsFunc(networks, func(n model.Network) bool { return r.stageDir(n.ID) == dir || r.baseDir(n.ID) == dir }) {
 			continue
 		}
 		failed = errors.Join(failed, os.RemoveAll(dir))
@@ -88,19 +89,22 @@ func (r *Runner) StagedCopy(id model.NetworkID) *driver.BackupCopy {
 
 // Fetch copies a backup to the stage of a network, and verifies it. The stage is complete when the caller
 // has set Operation in the result, and passed it to PutStage. After an error, there is no stage.
-func (r *Runner) Fetch(ctx context.Context, id model.NetworkID, from model.RestoreSource, progress backup.Progress) (Stage, error) {
+// If the context has ended, the copied files stay for the next Fetch, or until DropStage.
+func (r *Runner) Fetch(ctx context.Context, id model.NetworkID, from model.RestoreSource) (Stage, error) {
 	st, err := r.storeOf(id, from.Target)
 	if err != nil {
 		return Stage{}, err
 	}
 	dir := r.stageDir(id)
-	if err := os.RemoveAll(dir); err != nil {
+	if !backup.Interrupted(dir) {
+		if err := os.RemoveAll(dir); err != nil {
+			return Stage{}, err
+		}
+	}
+	check, err := r.fetch(ctx, id, st, from.Share, dir)
+	if err != nil && ctx.Err() != nil {
 		return Stage{}, err
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return Stage{}, err
-	}
-	check, err := backup.Fetch(ctx, st, from.Share, dir, progress)
 	if err == nil && len(from.Services) > 0 && !slices.Contains(from.Services, check.SignedBy()) {
 		err = ErrOtherService
 	}
@@ -113,6 +117,15 @@ func (r *Runner) Fetch(ctx context.Context, id model.NetworkID, from model.Resto
 		}
 	}
 	return Stage{Service: check.ServiceCertificate(), Previous: check.PreviousCertificates(), Entries: check.Entries}, nil
+}
+
+// fetch copies and verifies a backup. If it is damaged, the network's next backup shares no file.
+func (r *Runner) fetch(ctx context.Context, id model.NetworkID, st backup.Store, name, dir string) (*backup.Check, error) {
+	found, err := backup.Fetch(ctx, st, name, dir, check.Sparse)
+	if errors.Is(err, backup.ErrDamaged) {
+		r.dropBase(ctx, id, st)
+	}
+	return found, err
 }
 
 // PutStage completes the stage of a network.

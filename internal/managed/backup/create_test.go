@@ -1,0 +1,414 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"synod"
+	"synod/internal/store/check"
+)
+
+// memory is a store that counts bytes. It calls before, if set, ahead of each request.
+type memory struct {
+	objects       map[string][]byte
+	read, written int
+	before        func() error
+}
+
+func newMemory() *memory { return &memory{objects: map[string][]byte{}} }
+
+func (s *memory) String() string { return "memory" }
+
+func (s *memory) ask() error {
+	if s.before == nil {
+		return nil
+	}
+	return s.before()
+}
+
+func (s *memory) Put(_ context.Context, key string, r io.ReaderAt, size int64) error {
+	b, err := io.ReadAll(io.NewSectionReader(r, 0, size))
+	if err := errors.Join(err, s.ask()); err != nil {
+		return err
+	}
+	s.objects[key], s.written = b, s.written+len(b)
+	return nil
+}
+
+func (s *memory) Get(_ context.Context, key string) (io.ReadCloser, error) {
+	if err := s.ask(); err != nil {
+		return nil, err
+	}
+	b, ok := s.objects[key]
+	if !ok {
+		return nil, ErrNotFound
+	}
+	s.read += len(b)
+	return io.NopCloser(bytes.NewReader(b)), nil
+}
+
+func (s *memory) List(_ context.Context, prefix string) (found []Object, err error) {
+	err = s.ask()
+	for _, key := range s.keys(prefix) {
+		if strings.HasPrefix(key, prefix) {
+			found = append(found, Object{key, int64(len(s.objects[key]))})
+		}
+	}
+	return found, err
+}
+
+func (s *memory) Dirs(context.Context) (names []string, err error) {
+	err = s.ask()
+	for _, key := range s.keys("/") {
+		name, _, _ := strings.Cut(key, "/")
+		names = append(names, name)
+	}
+	return slices.Compact(names), err
+}
+
+func (s *memory) Delete(_ context.Context, key string) error {
+	if err := s.ask(); err != nil {
+		return err
+	}
+	delete(s.objects, key)
+	return nil
+}
+
+// keys returns the keys that contain a text.
+func (s *memory) keys(part string) (found []string) {
+	for key := range s.objects {
+		if strings.Contains(key, part) {
+			found = append(found, key)
+		}
+	}
+	slices.Sort(found)
+	return found
+}
+
+// at makes the store call do ahead of the request with a number. The result reports whether it has.
+func (s *memory) at(request int, do func() error) (reached func() bool) {
+	s.before = func() error {
+		if request--; request >= 0 {
+			return nil
+		}
+		s.before = nil
+		return do()
+	}
+	return func() bool {
+		s.before = nil
+		return request < 0
+	}
+}
+
+// entryFiles is a source with CCF's ledger in one file for each entry, up to last. Its snapshots are only bytes.
+type entryFiles struct {
+	t        *testing.T
+	dir      string
+	entries  [][]byte
+	about    About
+	last     int
+	snapshot *SourceFile
+}
+
+func newEntryFiles(t *testing.T) *entryFiles {
+	t.Helper()
+	s := &entryFiles{t: t, dir: t.TempDir(), about: about}
+	for _, name := range committedNames(t) {
+		b, err := os.ReadFile(filepath.Join(ccfLedger, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for b = b[8:binary.LittleEndian.Uint64(b)]; len(b) > 0; {
+			size := 8 + binary.LittleEndian.Uint64(b)>>16
+			s.entries, b = append(s.entries, b[:size]), b[size:]
+		}
+	}
+	r, err := check.Sparse(t.Context(), source(t, committedNames(t)[0]).Ledgers...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.about.Service = r.Services[0].Certificate
+	return s
+}
+
+func (s *entryFiles) file(name string, content []byte) SourceFile {
+	return SourceFile{Name: name, SizeBytes: int64(len(content)), open: func(context.Context, io.Writer) (*os.File, error) {
+		if err := os.WriteFile(filepath.Join(s.dir, name), content, 0o600); err != nil {
+			return nil, err
+		}
+		return os.Open(filepath.Join(s.dir, name))
+	}}
+}
+
+func (s *entryFiles) Ledger(_ context.Context, from synod.SeqNo) (files []SourceFile, _ error) {
+	for i, e := range s.entries[:s.last][from-1:] {
+		b := append(binary.LittleEndian.AppendUint64(nil, uint64(len(e))+8), e...)
+		files = append(files, s.file(fmt.Sprintf("ledger_%d-%[1]d.committed", from+synod.SeqNo(i)), binary.LittleEndian.AppendUint32(b, 8)))
+	}
+	return files, nil
+}
+
+func (s *entryFiles) Snapshot(context.Context) (*SourceFile, error) { return s.snapshot, nil }
+
+// grow lets the ledger go on to an entry, with a snapshot of a size just before it.
+func (s *entryFiles) grow(last, snapshotBytes int) *entryFiles {
+	s.last, s.snapshot = last, new(s.file(fmt.Sprintf("snapshot_%d_%d.committed", last-1, last), make([]byte, snapshotBytes)))
+	return s
+}
+
+// create makes a backup. Its base is that of from, which may be nil, after a round through JSON.
+func (s *entryFiles) create(st Store, name string, from *Created) (*Created, error) {
+	var base *Base
+	if from != nil {
+		text, err := json.Marshal(from.Base)
+		if err := errors.Join(err, json.Unmarshal(text, &base)); err != nil {
+			return nil, err
+		}
+	}
+	return Create(s.t.Context(), st, name, s, s.about, base, s.dir)
+}
+
+func (s *entryFiles) mustCreate(st Store, name string, from *Created) *Created {
+	s.t.Helper()
+	made, err := s.create(st, name, from)
+	if err != nil {
+		s.t.Fatalf("backup %s: %v", name, err)
+	}
+	return made
+}
+
+// intact fails unless all files of the backups have their digests.
+func intact(t *testing.T, st Store, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		m, err := Read(t.Context(), st, name)
+		if err == nil {
+			err = WriteTar(t.Context(), st, m, io.Discard)
+		}
+		if err != nil {
+			t.Fatalf("backup %s: %v", name, err)
+		}
+	}
+}
+
+func mustDelete(t *testing.T, st Store, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		if err := Delete(t.Context(), st, name); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestSecondBackupCostsWhatIsNew(t *testing.T) {
+	t.Parallel()
+	st, src := newMemory(), newEntryFiles(t)
+	first := src.grow(145, 100_000).mustCreate(st, "one", nil)
+	st.read, st.written = 0, 0
+	second := src.grow(155, 100_000).mustCreate(st, "two", first)
+	if second.AddedBytes > 9_000 || st.written > 15_000 || st.read > 90_000 || second.Unshared != nil {
+		t.Errorf("for 8 kB of entries in %d bytes: %d added, %d written, %d read; %v", second.Check.Bytes, second.AddedBytes, st.written, st.read, second.Unshared)
+	}
+	mustDelete(t, st, "one")
+	whole, err := Verify(t.Context(), st, "two", t.TempDir(), check.Sparse)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := second.Check; got.Good != whole.Good || got.Entries != 155 || got.Files != len(whole.Manifest.Files) || got.Bytes != sizeOf(nil, whole.Manifest.Files) {
+		t.Errorf("the backup reports %+v, and its verification %+v", got, whole)
+	}
+	unpacked := unpack(t, st, second.Manifest)
+	mustDelete(t, st, "two")
+	if left := st.keys(""); len(left) > 0 {
+		t.Errorf("left after the last backup: %v", left)
+	}
+	intact(t, unpacked, "two")
+}
+
+func TestNewEntriesMustContinueTheBase(t *testing.T) {
+	t.Parallel()
+	st, src := newMemory(), newEntryFiles(t)
+	first := src.grow(11, 10).mustCreate(st, "one", nil)
+	src.entries[11][10] ^= 1
+	if _, err := src.grow(20, 10).create(st, "two", first); !errors.Is(err, ErrDamaged) {
+		t.Errorf("got %v, want ErrDamaged", err)
+	}
+	if err := errors.Join(DropPartial(t.Context(), st, "two"), DropPartial(t.Context(), st, "one")); err != nil || len(st.keys("two")) > 0 {
+		t.Errorf("left: %v, %v", st.keys("two"), err)
+	}
+	intact(t, st, "one")
+}
+
+func TestDamagedBaseIsNotShared(t *testing.T) {
+	t.Parallel()
+	remove := func(part string) func(*memory, *entryFiles) {
+		return func(st *memory, _ *entryFiles) { delete(st.objects, st.keys(part)[0]) }
+	}
+	flip := func(part string, later time.Duration) func(*memory, *entryFiles) {
+		return func(st *memory, src *entryFiles) {
+			st.objects[st.keys(part)[0]][20] ^= 1
+			src.about.Now = src.about.Now.Add(later)
+		}
+	}
+	src := newEntryFiles(t)
+	clean := newMemory()
+	first := src.grow(59, 100_000).mustCreate(clean, "one", nil)
+	for name, damage := range map[string]func(*memory, *entryFiles){
+		"no manifest": remove("manifest"), "no ledger file": remove("ledger_3-"), "no snapshot": remove("snapshot_"), "no list": remove("lists/"),
+		"changed list": flip("lists/", 0), "changed last file": flip("ledger_59-", 0), "changed snapshot": flip("snapshot_", rereadAfter),
+	} {
+		st := newMemory()
+		for key, b := range clean.objects {
+			st.objects[key] = bytes.Clone(b)
+		}
+		src.about.Now = about.Now
+		damage(st, src)
+		if second := src.grow(11, 10).mustCreate(st, "two", first); second.Unshared == nil || second.Manifest.Series == first.Manifest.Series {
+			t.Errorf("%s: the files are shared", name)
+		}
+		intact(t, st, "two")
+	}
+}
+
+func TestManifestInTheStoreDoesNotDecideWhatIsShared(t *testing.T) {
+	t.Parallel()
+	st, src := newMemory(), newEntryFiles(t)
+	first := src.grow(11, 100_000).mustCreate(st, "one", nil)
+	snapshot, _ := first.Manifest.snapshot()
+	st.objects["one/manifest.json"] = bytes.Replace(st.objects["one/manifest.json"], []byte(snapshot.SHA256), bytes.Repeat([]byte("0"), 64), 1)
+	if got, _ := src.grow(20, 10).mustCreate(st, "two", first).Manifest.snapshot(); got != snapshot {
+		t.Errorf("got %+v, want %+v", got, snapshot)
+	}
+	st.objects["two/manifest.json"] = bytes.Replace(st.objects["two/manifest.json"], []byte(about.Network), []byte("/networks/shop"), 1)
+	if _, err := Read(t.Context(), st, "two"); !errors.Is(err, ErrDamaged) {
+		t.Errorf("the files of another network: got %v, want ErrDamaged", err)
+	}
+	src.about.Service = newFakeService(t).source().o.Service
+	if src.mustCreate(st, "three", first).Manifest.Series == first.Manifest.Series {
+		t.Error("another service shares the files")
+	}
+}
+
+// TestDeleteNeverHarmsARunningBackup deletes the only other backup at each request of a new one, and the reverse.
+func TestDeleteNeverHarmsARunningBackup(t *testing.T) {
+	t.Parallel()
+	src, clean := newEntryFiles(t), newMemory()
+	first := src.grow(2, 100_000).mustCreate(clean, "one", nil)
+	src.grow(4, 100_000)
+	for _, deleteInside := range []bool{true, false} {
+		for request := 0; ; request++ {
+			st := &memory{objects: maps.Clone(clean.objects)}
+			outer := func() error { return Delete(t.Context(), st, "one") }
+			inner := func() error { _, err := src.create(st, "two", first); return err }
+			if deleteInside {
+				outer, inner = inner, outer
+			}
+			reached := st.at(request, inner)
+			if err := outer(); err != nil {
+				t.Fatalf("request %d: %v", request, err)
+			}
+			if !reached() {
+				break
+			}
+			intact(t, st, "two")
+			if mustDelete(t, st, "two"); len(st.objects) > 0 {
+				t.Fatalf("request %d: left %v", request, st.keys(""))
+			}
+		}
+	}
+}
+
+// TestDeleteFreesWhatNobodyNeeds also interrupts Delete at each request, and runs two at a time.
+func TestDeleteFreesWhatNobodyNeeds(t *testing.T) {
+	t.Parallel()
+	src, clean := newEntryFiles(t), newMemory()
+	first := src.grow(2, 10).mustCreate(clean, "one", nil)
+	if err := (claim{first.Manifest.Series, "failed"}).put(t.Context(), clean); err != nil {
+		t.Fatal(err)
+	}
+	src.grow(4, 10).mustCreate(clean, "two", first)
+	for request := 0; ; request++ {
+		st := &memory{objects: maps.Clone(clean.objects)}
+		reached := st.at(request, func() error { return Delete(t.Context(), st, "two") })
+		if mustDelete(t, st, "one"); !reached() {
+			break
+		}
+		if len(st.objects) > 0 {
+			t.Errorf("request %d: two at a time left %v", request, st.keys(""))
+		}
+		st = &memory{objects: maps.Clone(clean.objects)}
+		st.at(request, func() error { return errors.New("connection lost") })
+		if Delete(t.Context(), st, "one") == nil {
+			t.Errorf("request %d: no error", request)
+		}
+		if err := Delete(t.Context(), st, "one"); err != nil && !errors.Is(err, ErrNotFound) {
+			t.Fatal(err)
+		}
+		if intact(t, st, "two"); len(st.keys("snapshot_")) != 1 {
+			t.Errorf("request %d: got the snapshots %v, want one", request, st.keys("snapshot_"))
+		}
+	}
+}
+
+// TestContinuousBackupGrowsWithTheLedger offers a new snapshot with each file.
+func TestContinuousBackupGrowsWithTheLedger(t *testing.T) {
+	t.Parallel()
+	const snapshotBytes = 30_000
+	st, src := newMemory(), newEntryFiles(t)
+	var m *Manifest
+	for last := 2; last <= 155; last++ {
+		var err error
+		if m, err = Append(t.Context(), st, "live", src.grow(last, snapshotBytes), about); err != nil {
+			t.Fatal(err)
+		}
+		if size := len(st.objects["live/manifest.json"]); size > 7_000 {
+			t.Fatalf("the manifest of %d files has %d bytes", last, size)
+		}
+	}
+	if taken, grown := len(st.keys("snapshot_")), int(m.SizeBytes())-snapshotBytes; taken < 3 || (taken-1)*snapshotBytes > grown {
+		t.Errorf("%d snapshots for a ledger of %d bytes", taken, grown)
+	}
+	if err := DropSnapshots(t.Context(), st, m); err != nil || len(st.keys("snapshot_")) != 2 {
+		t.Errorf("got %v, %v, want two snapshots", st.keys("snapshot_"), err)
+	}
+	if found, err := Verify(t.Context(), st, "live", t.TempDir(), check.Sparse); err != nil || found.Entries != 155 {
+		t.Errorf("got %+v, %v, want 155 entries", found, err)
+	}
+}
+
+func TestBackupsOfReleasesAreFetchedAndExtended(t *testing.T) {
+	t.Parallel()
+	for _, release := range []string{"0.1.0", "0.2.0"} {
+		root := t.TempDir()
+		err := os.CopyFS(root, os.DirFS("../../../e2e/managed/testdata/release-"+release+"/data/backups"))
+		st, openErr := OpenDir(root)
+		if err := errors.Join(err, openErr); err != nil {
+			t.Fatal(err)
+		}
+		all, _, err := List(t.Context(), st)
+		if err != nil || len(all) != 1 || all[0].Format != 1 {
+			t.Fatalf("%s: got %v, %v, want one backup of format 1", release, all, err)
+		}
+		m := all[0]
+		if found, err := Fetch(t.Context(), st, m.Name, t.TempDir(), check.Sparse); err != nil || found.Good.SeqNo != m.Last || found.SignedBy() == "" {
+			t.Errorf("%s: got %+v, %v", release, found, err)
+		}
+		grown, err := Append(t.Context(), st, m.Name, newEntryFiles(t).grow(int(m.Last)+1, 10), about)
+		if err != nil || grown.Last != m.Last+1 || len(grown.Files) != len(m.Files)+1 {
+			t.Fatalf("%s: got %+v, %v, want one more file", release, grown, err)
+		}
+		intact(t, st, m.Name)
+	}
+}

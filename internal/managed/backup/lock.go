@@ -1,0 +1,115 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"synod"
+	"synod/internal/base/progress"
+)
+
+// lockAheadMax bounds how much longer than a manifest its files are retained.
+const lockAheadMax = 30 * 24 * time.Hour
+
+// Retention says how long a store refuses to remove an object. It is zero if the store does not.
+type Retention struct {
+	Mode  string // GOVERNANCE or COMPLIANCE
+	Until time.Time
+}
+
+// Locker is a store that may have Object Lock.
+type Locker interface {
+	// Retention returns the retention of an object.
+	Retention(ctx context.Context, key string) (Retention, error)
+	// Retain sets it.
+	Retain(ctx context.Context, key string, r Retention) error
+}
+
+// Locked says that the files of a backup up to the entry Last are retained until a time. Like a [Base], it
+// must not be kept in the store.
+type Locked struct {
+	Until time.Time   `json:"until"`
+	Last  synod.SeqNo `json:"last"`
+}
+
+// Lock makes the store retain all files of a backup at least as long as its manifest. A bucket counts the
+// retention from the upload, so it would end first for the files that earlier backups have stored.
+//
+// was is the result for the previous backup, or zero. Lock retains files for up to one more period, so
+// that most calls change only the new ones. The result is zero if the store does not retain the manifest.
+func Lock(ctx context.Context, st Store, m *Manifest, was Locked) (Locked, error) {
+	locker, ok := st.(Locker)
+	if !ok {
+		return Locked{}, nil
+	}
+	want, err := locker.Retention(ctx, m.Name+"/"+manifestName)
+	if err != nil || want.Until.IsZero() {
+		return Locked{}, err
+	}
+	if was.Until.Before(want.Until) {
+		ahead := min(max(want.Until.Sub(m.UpdatedAt), 0), lockAheadMax)
+		was = Locked{Until: want.Until.Add(ahead + time.Second).Truncate(time.Second)} // S3 takes whole seconds
+	}
+	want.Until = was.Until
+	// From the last old file on: a new list may end with it.
+	files, lists, err := m.contents(ctx, st, was.Last)
+	if err != nil {
+		return Locked{}, err
+	}
+	files = slices.Concat(files, lists)
+	meter := progress.Begin(ctx, "extending the retention", sizeOf(nil, files))
+	for _, f := range files {
+		has, err := locker.Retention(ctx, m.key(f.Path))
+		if err == nil && has.Until.Before(want.Until) {
+			err = locker.Retain(ctx, m.key(f.Path), Retention{stricter(has.Mode, want.Mode), want.Until})
+		}
+		if err != nil {
+			return Locked{}, fmt.Errorf("backup %s is complete, but Object Lock does not protect all its files until %s: %w", m.Name, want.Until.UTC().Format(time.RFC3339), err)
+		}
+		meter.Add(f.SizeBytes)
+	}
+	return Locked{Until: want.Until, Last: m.Last}, nil
+}
+
+// stricter returns the mode for a file that has one. A store refuses to weaken it.
+func stricter(has, want string) string {
+	if has == string(minio.Compliance) {
+		return has
+	}
+	return want
+}
+
+// Retention implements Locker. It does not use GetObjectRetention, which fails in other buckets if the
+// credentials lack this permission.
+func (s *s3Store) Retention(ctx context.Context, key string) (r Retention, err error) {
+	if err := checkKey(key); err != nil {
+		return r, err
+	}
+	info, err := s.client.StatObject(ctx, s.cfg.Bucket, s.key(key), minio.StatObjectOptions{})
+	until := info.Metadata.Get("X-Amz-Object-Lock-Retain-Until-Date")
+	if err != nil || until == "" {
+		return r, s.explain(key, err)
+	}
+	r.Mode = info.Metadata.Get("X-Amz-Object-Lock-Mode")
+	if r.Until, err = time.Parse(time.RFC3339, until); err != nil {
+		return r, fmt.Errorf("%s: %s has the invalid retention %.100q", s, key, until)
+	}
+	return r, nil
+}
+
+// Retain implements Locker.
+func (s *s3Store) Retain(ctx context.Context, key string, r Retention) error {
+	if err := checkKey(key); err != nil {
+		return err
+	}
+	err := s.client.PutObjectRetention(ctx, s.cfg.Bucket, s.key(key), minio.PutObjectRetentionOptions{Mode: new(minio.RetentionMode(r.Mode)), RetainUntilDate: &r.Until})
+	if response, ok := errors.AsType[minio.ErrorResponse](err); ok && response.Code == minio.AccessDenied {
+		return fmt.Errorf("%s: cannot extend the retention of %s: give the credentials the permission s3:PutObjectRetention", s, key)
+	}
+	return s.explain(key, err)
+}

@@ -1,0 +1,100 @@
+package backup
+
+import (
+	"encoding/xml"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+// lockingBucket adds Object Lock with a default retention to a bucket.
+type lockingBucket struct {
+	mu       sync.Mutex
+	now      time.Time
+	until    map[string]time.Time // by path
+	extended int
+	refuse   bool
+}
+
+const retention = 10 * 24 * time.Hour
+
+func (b *lockingBucket) serve(inner http.Handler) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		var asked struct {
+			Mode            string
+			RetainUntilDate time.Time
+		}
+		switch {
+		case r.URL.Query().Has("retention"):
+			if xml.NewDecoder(r.Body).Decode(&asked) != nil || b.refuse || asked.Mode != "COMPLIANCE" || asked.RetainUntilDate.Before(b.until[r.URL.Path]) {
+				refuseS3(w, 403, "AccessDenied")
+				return
+			}
+			b.until[r.URL.Path] = asked.RetainUntilDate
+			b.extended++
+			return
+		case r.Method == http.MethodPut:
+			b.until[r.URL.Path] = b.now.Add(retention)
+		case r.Method == http.MethodHead:
+			w.Header().Set("X-Amz-Object-Lock-Mode", "COMPLIANCE")
+			w.Header().Set("X-Amz-Object-Lock-Retain-Until-Date", b.until[r.URL.Path].Format("2006-01-02T15:04:05.000Z"))
+		}
+		inner.ServeHTTP(w, r)
+	}
+}
+
+func (b *lockingBucket) with(do func()) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	do()
+}
+
+func TestSharedFilesAreRetainedAsLongAsTheNewestBackup(t *testing.T) {
+	t.Parallel()
+	b := &lockingBucket{until: map[string]time.Time{}}
+	st, src := bucket(t, b.serve), newEntryFiles(t)
+	var made *Created
+	for _, step := range []struct {
+		name                string
+		day, last, extended int
+	}{
+		{"first", 0, 30, 31},  // with the snapshot
+		{"second", 9, 59, 30}, // only the new files, and a list
+		{"third", 11, 61, 63}, // all
+	} {
+		src.about.Now = about.Now.AddDate(0, 0, step.day)
+		b.with(func() { b.now, b.extended = src.about.Now, 0 })
+		made = src.grow(step.last, 100_000).mustCreate(st, step.name, made)
+		var err error
+		if made.Locked, err = Lock(t.Context(), st, made.Manifest, made.Locked); err != nil {
+			t.Fatal(err)
+		}
+		b.with(func() {
+			for path, until := range b.until {
+				if left := until.Sub(b.now); strings.Contains(path, made.Manifest.Series+"/") && (left < retention || left > 2*retention+time.Second) {
+					t.Errorf("%s: %s is retained for %v", step.name, path, left)
+				}
+			}
+			if b.extended != step.extended {
+				t.Errorf("%s: %d files were extended, want %d", step.name, b.extended, step.extended)
+			}
+		})
+	}
+	b.with(func() { b.refuse, b.until["/networks/third/manifest.json"] = true, b.now.Add(3*retention) })
+	if _, err := Lock(t.Context(), st, made.Manifest, made.Locked); err == nil || !strings.Contains(err.Error(), "s3:PutObjectRetention") {
+		t.Errorf("got %v, want an error that names the permission", err)
+	}
+}
+
+func TestLockIgnoresOtherBuckets(t *testing.T) {
+	t.Parallel()
+	st := stores(t)["s3"]
+	made := newEntryFiles(t).grow(2, 10).mustCreate(st, "one", nil)
+	if got, err := Lock(t.Context(), st, made.Manifest, Locked{}); err != nil || got != (Locked{}) {
+		t.Errorf("got %+v, %v, want nothing", got, err)
+	}
+}
