@@ -36,43 +36,59 @@ func appendTable(dst []byte, positions []uint32) []byte {
 // file that is too short for a header is an error. CCF's test suites search for some of the
 // error texts.
 func readTable(r io.ReaderAt, size int64) (int64, []uint32, error) {
+	offset, count, err := findTable(r, size)
+	if err != nil || count == 0 {
+		return offset, nil, err
+	}
+	positions, err := readPositions(r, offset, 0, count)
+	if err != nil {
+		return 0, nil, err
+	}
+	return offset, positions, nil
+}
+
+// findTable is like readTable, but returns only the number of positions.
+func findTable(r io.ReaderAt, size int64) (table, count int64, err error) {
 	var header [chunkHeader]byte
 	if size < chunkHeader {
-		return 0, nil, corrupt(0, 0, "Failed to read positions offset from ledger file: %d bytes are too few for a chunk", size)
+		return 0, 0, corrupt(0, 0, "Failed to read positions offset from ledger file: %d bytes are too few for a chunk", size)
 	}
 	if err := readFull(r, header[:], 0); err != nil {
-		return 0, nil, err
+		return 0, 0, err
 	}
 	offset := binary.LittleEndian.Uint64(header[:])
 	if offset == 0 {
-		return size, nil, nil
+		return size, 0, nil
 	}
 	if offset > uint64(size) {
-		return 0, nil, corrupt(0, 0, "Invalid table offset %d greater than total file size %d", offset, size)
+		return 0, 0, corrupt(0, 0, "Invalid table offset %d greater than total file size %d", offset, size)
 	}
 	if offset < chunkHeader {
-		return 0, nil, corrupt(0, 0, "positions table at %d in a file of %d bytes", offset, size)
+		return 0, 0, corrupt(0, 0, "positions table at %d in a file of %d bytes", offset, size)
 	}
 	length := size - int64(offset)
 	if length == 0 || length%positionSize != 0 || length/positionSize > int64(offset)/entryMin {
-		return 0, nil, corrupt(int64(offset), 0, "positions table of %d bytes", length)
+		return 0, 0, corrupt(int64(offset), 0, "positions table of %d bytes", length)
 	}
-	b := make([]byte, length)
-	if err := readFull(r, b, int64(offset)); err != nil {
-		return 0, nil, err
+	return int64(offset), length / positionSize, nil
+}
+
+// readPositions reads count positions from an index on. It checks that they ascend, and are before the table.
+func readPositions(r io.ReaderAt, table, first, count int64) ([]uint32, error) {
+	b := make([]byte, count*positionSize)
+	if err := readFull(r, b, table+first*positionSize); err != nil {
+		return nil, err
 	}
-	positions := make([]uint32, length/positionSize)
-	for i := range positions {
+	positions, low := make([]uint32, count), int64(chunkHeader)
+	for i := range count {
 		positions[i] = binary.LittleEndian.Uint32(b[i*positionSize:])
-		low := uint64(chunkHeader)
-		if i > 0 {
-			low = uint64(positions[i-1]) + entryMin
+		at := int64(positions[i])
+		if at < low || at+entryMin > table || first+i == 0 && at != chunkHeader {
+			return nil, corrupt(table+(first+i)*positionSize, 0, "position %d of entry %d", at, first+i)
 		}
-		if uint64(positions[i]) < low || uint64(positions[i])+entryMin > offset || i == 0 && positions[0] != chunkHeader {
-			return 0, nil, corrupt(int64(offset)+int64(i)*positionSize, 0, "position %d of entry %d", positions[i], i)
-		}
+		low = at + entryMin
 	}
-	return int64(offset), positions, nil
+	return positions, nil
 }
 
 func readFull(r io.ReaderAt, b []byte, off int64) error {

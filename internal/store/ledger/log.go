@@ -12,7 +12,7 @@ import (
 )
 
 // DefaultCacheFiles is the number of completed chunks whose files stay open for reading.
-// CCF keeps five. Each file costs a descriptor and the memory of its positions table.
+// CCF keeps five. Each file costs a descriptor.
 const DefaultCacheFiles = 8
 
 // Config has the settings of a Log. Only Dir is required.
@@ -154,7 +154,7 @@ func (l *Log) fail(op, file string, err error) error {
 type handle struct {
 	file      File
 	path      string
-	positions []uint32 // positions of a completed chunk
+	positions []uint32 // positions of a completed chunk; nil if they are only in the file
 	end       int64    // end of the entries
 	refs      atomic.Int32
 }

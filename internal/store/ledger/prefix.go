@@ -32,7 +32,7 @@ func (p PrefixName) String() string { return Name{Start: p.Start, End: p.End}.St
 // an unfinished recovery, which can start again with other entries.
 func (l *Log) PrefixFrom(start, committed synod.SeqNo) (PrefixName, error) {
 	p := PrefixName{Start: start}
-	err := l.at(start, func(s span) error {
+	err := l.at(start, start, func(s span) error {
 		if p.End = min(s.last, committed); p.End < start || strings.HasSuffix(s.path, suffixRecovery) {
 			return fmt.Errorf("committed entry %d: %w", start, ErrNotFound)
 		}
@@ -61,7 +61,7 @@ func (l *Log) OpenPrefix(name PrefixName, committed synod.SeqNo) (*Prefix, error
 		return nil, fmt.Errorf("%s: %w", name, ErrNotFound)
 	}
 	p := &Prefix{log: l, start: name.Start}
-	return p, l.at(name.Start, func(s span) error {
+	return p, l.at(name.Start, name.End, func(s span) error {
 		p.from = s.offset(name.Start)
 		p.size = s.offset(name.End+1) - p.from
 		p.header, p.table = binary.LittleEndian.AppendUint64(nil, uint64(chunkHeader+p.size)), nil
@@ -77,7 +77,7 @@ func (p *Prefix) Size() int64 { return chunkHeader + p.size + int64(len(p.table)
 
 // ReadAt implements io.ReaderAt.
 func (p *Prefix) ReadAt(b []byte, off int64) (n int, err error) {
-	err = p.log.at(p.start, func(s span) error {
+	err = p.log.at(p.start, p.start, func(s span) error {
 		skipped := min(max(off-chunkHeader, 0), p.size)
 		n, err = io.ReadFull(io.MultiReader(
 			bytes.NewReader(p.header[min(off, chunkHeader):]),

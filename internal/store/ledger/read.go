@@ -50,7 +50,7 @@ func (l *Log) Read(from, to synod.SeqNo, maxBytes int) ([][]byte, error) {
 // View returns the view of an entry, read from its initialisation vector.
 func (l *Log) View(seqno synod.SeqNo) (synod.View, error) {
 	var view synod.View
-	err := l.at(seqno, func(s span) error {
+	err := l.at(seqno, seqno, func(s span) error {
 		b, err := s.read(seqno, seqno, entryMin)
 		if err != nil {
 			return err
@@ -65,7 +65,7 @@ func (l *Log) View(seqno synod.SeqNo) (synod.View, error) {
 // Path returns the file of an entry, for messages. If there is none, it returns the main directory.
 func (l *Log) Path(seqno synod.SeqNo) string {
 	path := l.cfg.Dir
-	_ = l.at(seqno, func(s span) error { // the caller already has an error
+	_ = l.at(seqno, seqno, func(s span) error { // the caller already has an error
 		// The open file can be in a read-only directory, or have a newer name.
 		path = filepath.Join(filepath.Dir(s.h.path), filepath.Base(s.path))
 		return nil
@@ -75,7 +75,7 @@ func (l *Log) Path(seqno synod.SeqNo) string {
 
 // EndOf returns the offset at which an entry ends in its file.
 func (l *Log) EndOf(seqno synod.SeqNo) (offset int64, err error) {
-	err = l.at(seqno, func(s span) error {
+	err = l.at(seqno, seqno, func(s span) error {
 		offset = s.offset(seqno + 1)
 		return nil
 	})
@@ -103,7 +103,10 @@ func (l *Log) viewBefore(seqno synod.SeqNo) (synod.View, error) {
 // readPart reads at least one entry from one chunk.
 func (l *Log) readPart(from, to synod.SeqNo, maxBytes int) ([][]byte, error) {
 	var entries [][]byte
-	err := l.at(from, func(s span) error {
+	if maxBytes > 0 {
+		to = min(to, from+synod.SeqNo(maxBytes/entryMin)) // more cannot fit
+	}
+	err := l.at(from, to, func(s span) error {
 		to := min(to, s.last)
 		if maxBytes > 0 {
 			over := sort.Search(int(to-from), func(i int) bool {
@@ -134,7 +137,7 @@ func (l *Log) readPart(from, to synod.SeqNo, maxBytes int) ([][]byte, error) {
 type span struct {
 	h         *handle
 	path      string
-	start     synod.SeqNo
+	start     synod.SeqNo // the entry of positions[0]
 	last      synod.SeqNo // last readable entry
 	positions []uint32
 	end       int64 // end of the entries
@@ -146,6 +149,21 @@ func (s *span) offset(seqno synod.SeqNo) int64 {
 		return int64(s.positions[i])
 	}
 	return s.end
+}
+
+// locate reads the positions of the entries from..to, if the span has none. The whole table would
+// cost more than the entry that a receipt needs.
+func (s *span) locate(from, to synod.SeqNo) error {
+	if s.positions != nil {
+		return nil
+	}
+	to = min(to, s.last)
+	positions, err := readPositions(s.h.file, s.end, int64(from-s.start), int64(min(to+1, s.last)-from)+1) //nolint:gosec // load has compared the numbers with the file's size
+	if err != nil {
+		return s.h.unreadable(err)
+	}
+	s.start, s.positions = from, positions
+	return nil
 }
 
 // read reads the entries from..to. If limit is not zero, it reads only the first limit
@@ -181,9 +199,9 @@ func (s *span) head(b []byte, seqno synod.SeqNo) (head, error) {
 	return h, e
 }
 
-// at calls fn with the chunk that has the entry seqno. It calls fn again if the log was
-// truncated in the meantime.
-func (l *Log) at(seqno synod.SeqNo, fn func(span) error) error {
+// at calls fn with the chunk that has the entry seqno. fn may use the offsets of the entries
+// seqno..to only. at calls fn again if the log was truncated in the meantime.
+func (l *Log) at(seqno, to synod.SeqNo, fn func(span) error) error {
 	for {
 		l.mu.RLock()
 		if l.closed {
@@ -211,7 +229,17 @@ func (l *Log) at(seqno synod.SeqNo, fn func(span) error) error {
 			s = span{path: c.path(), start: c.start, last: c.end, late: true}
 		}
 
-		err := l.use(c, &s, epoch, fn)
+		err := l.use(c, &s, epoch, func(s span) error {
+			err := s.locate(seqno, to)
+			if err == nil {
+				return fn(s)
+			}
+			l.cache.drop(c) // the operator may replace the file
+			if s.late {
+				return l.notWhole(c, err)
+			}
+			return err
+		})
 
 		l.mu.RLock()
 		same := epoch == l.epoch
@@ -284,20 +312,26 @@ func (l *Log) openChunk(dir string, s *span) (*handle, error) {
 	return nil, ioError("open", s.path, fs.ErrNotExist)
 }
 
-// load reads the positions of a completed chunk. It checks that their number matches the
+// load finds the positions of a completed chunk. It checks that their number matches the
 // number of entries.
 func (h *handle) load(start, end synod.SeqNo) error {
 	size, err := h.file.Size()
 	if err != nil {
 		return ioError("stat", h.path, err)
 	}
-	h.end, h.positions, err = readTable(h.file, size)
-	if err == nil && h.positions == nil {
+	var count int64
+	h.end, count, err = findTable(h.file, size)
+	if err == nil && count == 0 {
 		err = corrupt(0, 0, "a committed ledger file cannot be read: invalid table offset (0)")
 	}
-	if err == nil && uint64(len(h.positions)) != uint64(end-start+1) {
-		err = corrupt(0, 0, "%d positions for the entries %d to %d", len(h.positions), start, end)
+	if err == nil && synod.SeqNo(count) != end-start+1 { //nolint:gosec // a count is not negative
+		err = corrupt(0, 0, "%d positions for the entries %d to %d", count, start, end)
 	}
+	return h.unreadable(err)
+}
+
+// unreadable adds the file and advice to an error from its positions table.
+func (h *handle) unreadable(err error) error {
 	if bad, ok := errors.AsType[*CorruptError](err); ok {
 		bad = bad.in(h.path, 0)
 		bad.Hint = hintRestore
