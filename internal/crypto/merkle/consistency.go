@@ -47,19 +47,33 @@ func ProveConsistency(m, n uint64, get func(Subtree) (Hash, error)) (Consistency
 	if err != nil {
 		return nil, err
 	}
-	proof := append(make(Consistency, 0, bits.Len64(n)+1), hash)
-	for _, s := range siblings(first, n) {
+	path, err := ProvePath(first, n, get)
+	if err != nil {
+		return nil, err
+	}
+	proof := append(make(Consistency, 0, len(path)+1), hash)
+	for _, step := range path {
+		proof = append(proof, step.Hash)
+	}
+	return proof, nil
+}
+
+// ProvePath returns the path from a subtree, such as a leaf, to the root of n leaves that include it. It calls
+// get at most twice for each level, and passes on its error.
+func ProvePath(of Subtree, n uint64, get func(Subtree) (Hash, error)) (path Path, err error) {
+	for _, s := range siblings(of, n) {
+		step := Step{Left: s.Index&1 == 0}
 		if s.Index < n>>s.Level {
-			hash, err = get(s)
+			step.Hash, err = get(s)
 		} else {
-			hash, err = rightEdge(n, s.Level, get)
+			step.Hash, err = rightEdge(n, s.Level, get)
 		}
 		if err != nil {
 			return nil, err
 		}
-		proof = append(proof, hash)
+		path = append(path, step)
 	}
-	return proof, nil
+	return path, nil
 }
 
 // Roots returns the roots of the sizes m and n that the proof yields. ok is false unless
@@ -121,7 +135,7 @@ func (t *Tree) Consistency(m, n uint64) (Consistency, error) {
 	return ProveConsistency(m, n, func(s Subtree) (Hash, error) {
 		hash, ok := t.Subtree(s)
 		if !ok {
-			return hash, fmt.Errorf("%w: %d is not in %d..%d", ErrRange, s.Last(), t.min, t.MaxIndex())
+			return hash, rangeError(s.Last(), t.min, t.MaxIndex())
 		}
 		return hash, nil
 	})

@@ -13,5 +13,5 @@
 //
 // The package starts no goroutine. A Tree belongs to one goroutine at a time.
 //
-// Reading order: path.go, tree.go, level.go, serialise.go, consistency.go.
+// Reading order: path.go, tree.go, level.go, serialise.go, consistency.go, outline.go.
 package merkle

@@ -69,18 +69,27 @@ func Deserialise(b []byte) (*Tree, error) {
 	case from >= 1<<63:
 		return nil, fmt.Errorf("%w: %d leaves from index %d", ErrMalformed, count, from)
 	}
-	t := &Tree{count: from, min: from}
-	extra := b[count*uint64(hashSize):]
-	for k := 0; from>>k != 0; k++ {
-		l := level{first: from >> k &^ 1}
-		if from>>k&1 == 1 {
+	end := count * uint64(hashSize)
+	return build(from, b[:end], b[end:]), nil
+}
+
+// build returns the tree with these leaves from an index on. extra begins with a hash for each
+// set bit of from, as in Serialise.
+func build(from uint64, leaves, extra []byte) *Tree {
+	count := len(leaves) / hashSize
+	t := &Tree{count: from, min: from, levels: make([]level, bits.Len64(from+uint64(count)))}
+	room := make([]Hash, 2*count+2*len(t.levels)) // one allocation for all levels
+	for k := range t.levels {
+		size := count>>k + 2
+		l := level{first: from >> k &^ 1, hashes: room[:0:size]}
+		if room = room[size:]; from>>k&1 == 1 {
 			l.hashes = append(l.hashes, Hash(extra[:hashSize]))
 			extra = extra[hashSize:]
 		}
-		t.levels = append(t.levels, l)
+		t.levels[k] = l
 	}
-	for i := uint64(0); i < count; i++ {
-		t.Append(Hash(b[i*uint64(hashSize):][:hashSize]))
+	for ; len(leaves) > 0; leaves = leaves[hashSize:] {
+		t.Append(Hash(leaves[:hashSize]))
 	}
-	return t, nil
+	return t
 }

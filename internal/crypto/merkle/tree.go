@@ -97,9 +97,13 @@ func (t *Tree) RootAt(i uint64) (Hash, error) {
 
 func (t *Tree) check(i uint64) error {
 	if i < t.min || i >= t.count {
-		return fmt.Errorf("%w: %d is not in %d..%d", ErrRange, i, t.min, t.MaxIndex())
+		return rangeError(i, t.min, t.MaxIndex())
 	}
 	return nil
+}
+
+func rangeError(i, first, last uint64) error {
+	return fmt.Errorf("%w: %d is not in %d..%d", ErrRange, i, first, last)
 }
 
 // fold computes the root over the first n leaves from the complete subtrees
@@ -143,8 +147,11 @@ func (t *Tree) Path(i, last uint64) (Path, error) {
 	if last < i || last > t.MaxIndex() {
 		return nil, fmt.Errorf("%w: path of leaf %d in the tree over 0..%d of 0..%d", ErrRange, i, last, t.MaxIndex())
 	}
+	if last == 0 {
+		return nil, nil
+	}
 	n := last + 1
-	var path Path
+	path := make(Path, 0, bits.Len64(last))
 	var right Hash // the incomplete node at the end of the level, if any
 	incomplete := false
 	for k := 0; (n-1)>>k != 0; k++ {

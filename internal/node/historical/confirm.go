@@ -36,7 +36,7 @@ func (h *History) inOwnTree(seqno synod.SeqNo, leaf [32]byte) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	path, err := longPath(uint64(seqno), uint64(last), h.edgeAt)
+	path, err := h.longPath(seqno, last)
 	return err == nil && path.Root(leaf) == root, err
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // countersignedMax is the maximum number of roots whose signature by this node is remembered.
-const countersignedMax = 256
+const countersignedMax = signaturesMax
 
 // countersigned has this node's signatures of roots. Transactions that were committed together
 // share one.

@@ -9,8 +9,8 @@
 //   - its view is the one that consensus has for its sequence number,
 //   - it can be decrypted with the ledger secret for its number, and its tag and commit
 //     evidence are right,
-//   - it is covered by the next signature transaction, whose own bytes, Merkle tree and node
-//     signature are verified too, and
+//   - it is covered by the next signature transaction, whose own tag and Merkle tree are
+//     verified too, and
 //   - on hardware, the Merkle tree in the node's memory covers that signature.
 //
 // So a host that changes ledger files can cause errors, but no wrong responses. If the node does
@@ -25,7 +25,7 @@
 // the whole ledger for indexes. All other functions run on the caller's goroutine and are safe
 // for concurrent use.
 //
-// Reading order: history.go, request.go, fetch.go, signature.go, confirm.go, secret.go,
+// Reading order: history.go, request.go, fetch.go, signature.go, signature_cache.go, confirm.go, secret.go,
 // state.go, proof.go, later.go, service.go, root.go; scan.go and follow.go for indexes;
 // at.go, checkpoint.go, changes.go, public.go.
 package historical

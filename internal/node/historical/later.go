@@ -2,7 +2,6 @@ package historical
 
 import (
 	"errors"
-	"math/bits"
 
 	"synod"
 	"synod/internal/crypto/merkle"
@@ -25,10 +24,10 @@ func (h *History) laterReceipt(s *state) (*receipt.Receipt, error) {
 	for err == nil && !sig.coseOnly() && sig.record.Cert == "" {
 		sig, err = h.signedAfter(sig.id.SeqNo)
 	}
-	if err != nil {
+	if sig, err = h.confirmed(sig, err); err != nil {
 		return nil, err
 	}
-	path, err := longPath(uint64(s.id.SeqNo), uint64(sig.id.SeqNo-1), h.edgeAt)
+	path, err := h.longPath(s.id.SeqNo, sig.id.SeqNo-1, sig)
 	if err != nil {
 		return nil, err
 	}
@@ -42,48 +41,45 @@ func (h *History) laterReceipt(s *state) (*receipt.Receipt, error) {
 	return receipt.New(byNode, s.components, path), nil
 }
 
-// edge is the right edge of a tree: its last leaf, and the path of this leaf. All steps are to
-// the left.
-type edge struct {
-	leaf merkle.Hash
-	path merkle.Path
-}
-
-// edgeAt returns the edge of the tree over 0..last, from the next signature.
-func (h *History) edgeAt(last uint64) (e edge, err error) {
-	sig, err := h.signedAfter(synod.SeqNo(last))
-	if err != nil {
-		return e, err
-	}
-	sig.mu.Lock()
-	defer sig.mu.Unlock()
-	if e.leaf, err = sig.tree.Leaf(last); err == nil {
-		e.path, err = sig.tree.Path(last, last)
-	}
-	return e, err
-}
-
-// longPath returns the path of leaf i in the tree over 0..last. It needs one edge for each level
-// at most, not the leaves in between: the left siblings are on the edge at i, and each right
-// sibling is on the edge at its own last leaf.
-func longPath(i, last uint64, edgeAt func(last uint64) (edge, error)) (merkle.Path, error) {
-	own, err := edgeAt(i)
+// longPath returns the path of an entry in the tree over 0..last. It needs one signature for each level at
+// most, not the leaves in between: the first signature after a subtree has its hash. The caller compares
+// the root with one that it trusts.
+func (h *History) longPath(seqno, last synod.SeqNo, have ...*signed) (merkle.Path, error) {
+	own, err := h.signedAfter(seqno) // it has all siblings to the left
 	if err != nil {
 		return nil, err
 	}
-	var path merkle.Path
-	for level := range bits.Len64(last) {
-		switch first := (i>>level ^ 1) << level; {
-		case first < i:
-			path, own.path = append(path, own.path[0]), own.path[1:]
-		case first <= last:
-			end := min(first+1<<level-1, last)
-			e, err := edgeAt(end)
-			if err != nil {
-				return nil, err
+	have = append(have, own)
+	return merkle.ProvePath(merkle.Subtree{Index: uint64(seqno)}, uint64(last)+1, func(want merkle.Subtree) (merkle.Hash, error) {
+		if h.cfg.Tree != nil {
+			if hash, ok := h.cfg.Tree.Subtree(want); ok {
+				return hash, nil
 			}
-			path = append(path, merkle.Step{Hash: e.path[:bits.OnesCount64(end-first)].Root(e.leaf)})
 		}
+		for _, sig := range have {
+			if hash, ok, err := sig.tree.Subtree(want); ok || err != nil {
+				return hash, h.inTreeOf(sig, err)
+			}
+		}
+		end := synod.SeqNo(want.Last())
+		sig, err := h.signedAfter(end)
+		if err != nil {
+			return merkle.Hash{}, err
+		}
+		have = append(have, sig)
+		hash, ok, err := sig.tree.Subtree(want)
+		if !ok && err == nil {
+			err = notBelieved(end, errors.New("the signature after it does not cover it"))
+		}
+		return hash, h.inTreeOf(sig, err)
+	})
+}
+
+// inTreeOf explains an error from the tree of a remembered signature.
+func (h *History) inTreeOf(sig *signed, err error) error {
+	if !errors.Is(err, merkle.ErrOtherTree) {
+		return err
 	}
-	return path, nil
+	h.signatures.clear() // the file may be the true one, and the remembered signature forged
+	return notBelieved(sig.id.SeqNo, err)
 }

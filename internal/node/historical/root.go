@@ -221,11 +221,10 @@ func (h *History) treeAfter(seqno synod.SeqNo) (*merkle.Tree, error) {
 	if err != nil {
 		return nil, err
 	}
-	maps, err := kv.DecodeDomain(e.PublicMaps, true)
+	serialised, err := treeIn(e)
 	if err != nil {
-		return nil, notBelieved(e.TxID.SeqNo, fmt.Errorf("public domain: %w", err))
+		return nil, err
 	}
-	serialised, _ := (&state{maps: maps}).Get(tables.Tree, tables.UnitKey())
 	tree, err := merkle.Deserialise(serialised)
 	if err != nil {
 		return nil, notBelieved(e.TxID.SeqNo, fmt.Errorf("its tree: %w", err))

@@ -23,7 +23,7 @@ type services struct {
 	past     []pastService            // guarded by mu; newest first
 	endorsed map[string]string        // guarded by mu; PEM, by the current certificate and the older one's first transaction
 	cose     []tables.COSEEndorsement // guarded by mu; newest first
-	nodes    map[string]bool          // guarded by mu; PEM of node certificates, and whether the current service endorsed them
+	nodes    map[nodeOfService]bool   // guarded by mu; whether the service has endorsed the node
 	next     *synod.SeqNo             // guarded by mu; position of the next older identity, nil if unknown
 	nextLast synod.SeqNo              // guarded by mu; its last transaction
 }
@@ -59,25 +59,21 @@ type pastService struct {
 // current service (CCF: src/node/historical_queries_utils.cpp,
 // populate_service_endorsements).
 func (h *History) endorsedSince(nodeCert string, seqno synod.SeqNo) ([]string, error) {
-	key, present := h.serviceKey(), h.cfg.Service()
-	if nodeCert == "" || key == nil {
+	present := h.cfg.Service()
+	if nodeCert == "" || present == nil {
 		return nil, nil
-	}
-	node, err := identity.ParseCertPEM([]byte(nodeCert))
-	if err != nil {
-		return nil, fmt.Errorf("certificate of the signing node: %w", err)
 	}
 	h.services.mu.Lock()
 	defer h.services.mu.Unlock()
-	if h.services.endorsedByPresent(nodeCert, node, key) {
-		return nil, nil
+	if ours, err := h.services.endorsedBy(nodeCert, present); ours || err != nil {
+		return nil, err
 	}
 	old, err := h.serviceAt(seqno)
 	if err != nil || old == nil {
 		return nil, err
 	}
-	if public, ok := old.cert.PublicKey.(*ecdsa.PublicKey); !ok || identity.EndorsedBy(node, public) != nil {
-		return nil, errors.New("the signing node did not belong to the service at that time")
+	if theirs, err := h.services.endorsedBy(nodeCert, old.cert); !theirs {
+		return nil, errors.Join(errors.New("the signing node did not belong to the service at that time"), err)
 	}
 	name := fmt.Sprintf("%s %d", present.Raw, old.since)
 	pem, ok := h.services.endorsed[name]
@@ -103,22 +99,28 @@ func (h *History) serviceKey() *ecdsa.PublicKey {
 	return key
 }
 
-// nodesMax is the maximum number of node certificates for which the result is remembered.
+// nodeOfService has a node's certificate as PEM, and the public key of a service.
+type nodeOfService struct{ node, service string }
+
+// nodesMax is the maximum number of pairs of node and service for which the result is remembered.
 const nodesMax = 1024
 
-// endorsedByPresent reports whether the current service endorsed a node's certificate. Only
-// the first call for a certificate verifies a signature. The caller holds mu.
-func (s *services) endorsedByPresent(text string, cert *x509.Certificate, key *ecdsa.PublicKey) bool {
-	ours, known := s.nodes[text]
-	if known {
-		return ours
+// endorsedBy reports whether a service endorsed a node's certificate. Only the first call for the
+// two verifies a signature. The caller holds mu.
+func (s *services) endorsedBy(nodeCert string, service *x509.Certificate) (bool, error) {
+	pair := nodeOfService{nodeCert, string(service.RawSubjectPublicKeyInfo)}
+	if endorsed, known := s.nodes[pair]; known {
+		return endorsed, nil
 	}
-	ours = identity.EndorsedBy(cert, key) == nil
+	node, err := identity.ParseCertPEM([]byte(nodeCert))
+	if err != nil {
+		return false, fmt.Errorf("certificate of the signing node: %w", err)
+	}
 	if s.nodes == nil || len(s.nodes) >= nodesMax {
-		s.nodes = map[string]bool{}
+		s.nodes = map[nodeOfService]bool{}
 	}
-	s.nodes[text] = ours
-	return ours
+	s.nodes[pair] = identity.EndorsedBy(node, service.PublicKey) == nil
+	return s.nodes[pair], nil
 }
 
 // serviceAt returns the earlier identity under which an entry was signed, or nil if the

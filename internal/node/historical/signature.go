@@ -1,18 +1,15 @@
 package historical
 
 import (
-	"bytes"
-	"crypto/ecdsa"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"sync"
 
 	"synod"
 	"synod/internal/crypto/cose"
-	"synod/internal/crypto/identity"
 	"synod/internal/crypto/merkle"
+	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
@@ -27,27 +24,29 @@ type seal struct {
 	cose   []byte // nil in ledgers from before COSE signatures
 }
 
-// signed is a seal with its Merkle tree. The tree is large, so states keep only the seal.
-type signed struct {
+// outlined is a seal with the outline of its Merkle tree. States keep only the seal. It never changes.
+type outlined struct {
 	*seal
-
-	mu   sync.Mutex
-	tree *merkle.Tree // guarded by mu
-	min  synod.SeqNo  // first leaf in tree
+	outline *merkle.Outline
+	min     synod.SeqNo // first leaf of the tree
 }
 
 // covers reports whether the tree still has the leaf of an entry.
-func (s *signed) covers(seqno synod.SeqNo) bool { return seqno >= s.min && seqno < s.id.SeqNo }
+func (s *outlined) covers(seqno synod.SeqNo) bool { return seqno >= s.min && seqno < s.id.SeqNo }
 
 // leaves returns the number of leaves in the tree.
-func (s *signed) leaves() int { return int(s.id.SeqNo - s.min) }
+func (s *outlined) leaves() uint64 { return uint64(s.id.SeqNo - s.min) }
+
+// signed is a seal with its whole Merkle tree. It belongs to one goroutine.
+type signed struct {
+	*outlined
+	tree *merkle.Filled
+}
 
 // path returns the path from an entry's leaf to the signed root. It fails if the leaf
 // differs from the signed one.
 func (s *signed) path(seqno synod.SeqNo, leaf [32]byte) (merkle.Path, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	path, err := s.tree.Path(uint64(seqno), uint64(s.id.SeqNo-1))
+	path, err := s.tree.Path(uint64(seqno))
 	if err != nil {
 		return nil, err
 	}
@@ -58,58 +57,45 @@ func (s *signed) path(seqno synod.SeqNo, leaf [32]byte) (merkle.Path, error) {
 }
 
 // leaf returns one of the signed leaves.
-func (s *signed) leaf(seqno synod.SeqNo) ([32]byte, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.tree.Leaf(uint64(seqno))
-}
+func (s *signed) leaf(seqno synod.SeqNo) ([32]byte, error) { return s.tree.Leaf(uint64(seqno)) }
 
 // signed decodes and verifies a signature transaction, unless this was already done.
 func (h *History) signed(s *state) (*signed, error) {
-	if known := h.signatures.get(s.id.SeqNo); known != nil && known.own == s.leaf {
-		return known, nil
+	serialised, _ := s.Get(tables.Tree, tables.UnitKey())
+	sig := h.signatures.after(s.id.SeqNo - 1)
+	if sig == nil || sig.own != s.leaf {
+		var err error
+		if sig, err = readSigned(s, serialised); err != nil {
+			return nil, notBelieved(s.id.SeqNo, err)
+		}
+		h.signatures.put(sig)
 	}
-	sig, err := readSigned(s)
-	if err != nil {
-		return nil, notBelieved(s.id.SeqNo, err)
-	}
-	h.signatures.put(sig)
-	return sig, nil
+	return &signed{sig, sig.outline.Fill(func() ([]byte, error) { return serialised, nil })}, nil
 }
 
-func readSigned(s *state) (*signed, error) {
-	sig := &signed{seal: &seal{id: s.id, own: s.leaf}}
-	var tree []byte
-	for _, m := range s.maps {
-		for _, w := range m.Writes {
-			if !bytes.Equal(w.Key, tables.UnitKey()) {
-				continue
-			}
-			var err error
-			switch m.Name {
-			case tables.Signatures:
-				err = json.Unmarshal(w.Value, &sig.record)
-			case tables.COSESignatures:
-				err = json.Unmarshal(w.Value, &sig.cose)
-			case tables.Tree:
-				tree = w.Value
-			}
-			if err != nil {
-				return nil, fmt.Errorf("table %s: %w", m.Name, err)
+// readSigned decodes a signature transaction whose tag is right.
+//
+// It does not verify the node's signature, which would cost more than all else in a receipt. The tag
+// covers each byte of it, and whoever can forge the tag can also put in a certificate and a signature
+// of their own. Against them, see confirm.
+func readSigned(s *state, serialised []byte) (*outlined, error) {
+	tree, err := merkle.Deserialise(serialised)
+	if err != nil {
+		return nil, fmt.Errorf("its tree: %w", err)
+	}
+	sig := &outlined{&seal{id: s.id, own: s.leaf, root: tree.Root()}, tree.Outline(), synod.SeqNo(tree.MinIndex())}
+	for table, row := range map[string]any{tables.Signatures: &sig.record, tables.COSESignatures: &sig.cose} {
+		if value, ok := s.Get(table, tables.UnitKey()); ok {
+			if err := json.Unmarshal(value, row); err != nil {
+				return nil, fmt.Errorf("table %s: %w", table, err)
 			}
 		}
 	}
-	var err error
-	if sig.tree, err = merkle.Deserialise(tree); err != nil {
-		return nil, fmt.Errorf("its tree: %w", err)
-	}
-	sig.min = synod.SeqNo(sig.tree.MinIndex())
-	sig.root = sig.tree.Root()
 	var ok bool
-	switch sig.below, ok = sig.tree.Children(); {
+	switch sig.below, ok = tree.Children(); {
 	case !ok:
 		return nil, errors.New("its Merkle tree has no entry")
-	case synod.SeqNo(sig.tree.MaxIndex())+1 != s.id.SeqNo:
+	case synod.SeqNo(tree.MaxIndex())+1 != s.id.SeqNo:
 		return nil, errors.New("its Merkle tree does not end at the entry before it")
 	case sig.coseOnly():
 		return sig, sig.checkCOSE()
@@ -118,7 +104,7 @@ func readSigned(s *state) (*signed, error) {
 	case sig.record.Root != hex.EncodeToString(sig.root[:]):
 		return nil, errors.New("the signed root does not match its Merkle tree")
 	}
-	return sig, sig.verify()
+	return sig, nil
 }
 
 // coseOnly reports whether no node has signed, as in the COSE-only mode of CCF 7.
@@ -137,30 +123,10 @@ func (s *seal) checkCOSE() error {
 	return nil
 }
 
-// verify checks the node's signature with the certificate in the transaction. Early
-// signatures have no certificate, because the node had none yet; they are not checked.
-func (s *seal) verify() error {
-	if s.record.Cert == "" {
-		return nil
-	}
-	cert, err := identity.ParseCertPEM([]byte(s.record.Cert))
-	if err != nil {
-		return fmt.Errorf("the certificate in the signature: %w", err)
-	}
-	key, ok := cert.PublicKey.(*ecdsa.PublicKey)
-	if !ok || identity.NodeIDOf(key) != s.record.Node {
-		return errors.New("the certificate in the signature belongs to another node")
-	}
-	if !identity.VerifyDigest(key, s.root, s.record.Sig) {
-		return errors.New("the node's signature does not verify")
-	}
-	return nil
-}
-
 // signedAfter returns the first signature after an entry.
 func (h *History) signedAfter(seqno synod.SeqNo) (*signed, error) {
-	if known := h.signatures.covering(seqno); known != nil {
-		return known, nil
+	if known := h.signatures.after(seqno); known != nil && known.covers(seqno) {
+		return h.reread(known), nil
 	}
 	e, err := h.signatureEntryAfter(seqno)
 	if err != nil {
@@ -174,6 +140,28 @@ func (h *History) signedAfter(seqno synod.SeqNo) (*signed, error) {
 		return nil, notBelieved(e.TxID.SeqNo, err)
 	}
 	return h.signed(s)
+}
+
+// reread returns a remembered signature. Its leaves are read from the ledger when needed, and the
+// outline authenticates them.
+func (h *History) reread(known *outlined) *signed {
+	return &signed{known, known.outline.Fill(func() ([]byte, error) {
+		entries, err := h.entries(known.id.SeqNo, known.id.SeqNo)
+		if err != nil {
+			return nil, err
+		}
+		return treeIn(entries[0])
+	})}
+}
+
+// treeIn returns the serialised tree of a signature transaction, unverified.
+func treeIn(e *ledger.Entry) ([]byte, error) {
+	maps, err := kv.DecodeDomain(e.PublicMaps, true)
+	if err != nil {
+		return nil, notBelieved(e.TxID.SeqNo, fmt.Errorf("public domain: %w", err))
+	}
+	serialised, _ := (&state{maps: maps}).Get(tables.Tree, tables.UnitKey())
+	return serialised, nil
 }
 
 // signatureEntryAfter reads the first signature transaction after an entry, without verifying it.
@@ -201,10 +189,12 @@ func (h *History) confirmed(sig *signed, err error) (*signed, error) {
 	return sig, h.confirm(sig.id.SeqNo, sig.own)
 }
 
-// findSignature searches the ledger for the first signature from an entry on.
+// findSignature searches the ledger for the first signature from an entry on. Each read is longer than
+// the one before, so that the cost follows the distance.
 func (h *History) findSignature(from synod.SeqNo) (synod.SeqNo, error) {
-	for last := h.cfg.Committed().SeqNo; from <= last; {
-		entries, err := h.entries(from, last)
+	const firstRead = 4 // entries
+	for start, last := from, h.cfg.Committed().SeqNo; from <= last; {
+		entries, err := h.entries(from, min(last, from+firstRead-1+(from-start)/2))
 		if err != nil {
 			return 0, err
 		}
@@ -216,60 +206,4 @@ func (h *History) findSignature(from synod.SeqNo) (synod.SeqNo, error) {
 		from += synod.SeqNo(len(entries))
 	}
 	return 0, fmt.Errorf("no committed signature covers entry %d", from)
-}
-
-const (
-	// signaturesMax and leavesMax limit the number of remembered signatures, and of the
-	// leaves in their trees. Each leaf needs 64 bytes.
-	signaturesMax = 4096
-	leavesMax     = 1 << 20
-)
-
-// signatureCache has the recently verified signatures, because requests often need
-// transactions that are near each other. It is safe for concurrent use.
-type signatureCache struct {
-	mu     sync.Mutex
-	all    []*signed // guarded by mu; most recently used last
-	leaves int       // guarded by mu; number of leaves of all signatures
-}
-
-func newSignatureCache() *signatureCache { return &signatureCache{} }
-
-func (c *signatureCache) get(seqno synod.SeqNo) *signed {
-	return c.find(func(s *signed) bool { return s.id.SeqNo == seqno })
-}
-
-func (c *signatureCache) covering(seqno synod.SeqNo) *signed {
-	return c.find(func(s *signed) bool { return s.covers(seqno) })
-}
-
-func (c *signatureCache) find(want func(*signed) bool) *signed {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for i := len(c.all) - 1; i >= 0; i-- {
-		if s := c.all[i]; want(s) {
-			copy(c.all[i:], c.all[i+1:])
-			c.all[len(c.all)-1] = s
-			return s
-		}
-	}
-	return nil
-}
-
-func (c *signatureCache) clear() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.all, c.leaves = nil, 0
-}
-
-func (c *signatureCache) put(s *signed) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.all = append(c.all, s)
-	c.leaves += s.leaves()
-	drop := 0
-	for ; drop < len(c.all)-1 && (len(c.all)-drop > signaturesMax || c.leaves > leavesMax); drop++ {
-		c.leaves -= c.all[drop].leaves()
-	}
-	c.all = append(c.all[:0], c.all[drop:]...)
 }
