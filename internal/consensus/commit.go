@@ -70,12 +70,17 @@ func (r *Replica) CommitMoved() <-chan struct{} {
 	return m.ch
 }
 
-// signedIndex has the positions of the committed signatures, 8 bytes each, so that a
+// signedMax is the maximum number of signatures in a signedIndex. A ledger has more only if they
+// are close to each other, and then a search is short.
+const signedMax = 1 << 18
+
+// signedIndex has the positions of the newest committed signatures, 8 bytes each, so that a
 // receipt needs no search in the ledger.
 type signedIndex struct {
 	mu     sync.RWMutex
 	seqnos []synod.SeqNo // guarded by mu, ascending
 	holes  []hole        // guarded by mu, ascending: ranges whose signatures are unknown
+	oldest synod.SeqNo   // guarded by mu: signatures up to this one are forgotten
 }
 
 // hole is the range between two transactions.
@@ -90,6 +95,10 @@ func (x *signedIndex) skip(after, upTo synod.SeqNo) {
 
 func (x *signedIndex) add(seqno synod.SeqNo) {
 	x.mu.Lock()
+	if len(x.seqnos) >= signedMax {
+		drop := len(x.seqnos) - signedMax/2
+		x.oldest, x.seqnos = x.seqnos[drop-1], slices.Clone(x.seqnos[drop:])
+	}
 	x.seqnos = append(x.seqnos, seqno)
 	x.mu.Unlock()
 }
@@ -97,6 +106,7 @@ func (x *signedIndex) add(seqno synod.SeqNo) {
 // SignatureAfter returns the first committed signature after seqno. It returns false if
 // there is none, or if this replica never had the entries around seqno. These are the
 // entries before its log begins, and those that it skipped when it resumed from a snapshot.
+// It also returns false for very old entries; see signedMax.
 func (r *Replica) SignatureAfter(seqno synod.SeqNo) (synod.SeqNo, bool) {
 	r.signed.mu.RLock()
 	defer r.signed.mu.RUnlock()
@@ -109,7 +119,7 @@ func (r *Replica) SignatureAfter(seqno synod.SeqNo) (synod.SeqNo, bool) {
 	if exact {
 		i++
 	}
-	if i == len(r.signed.seqnos) {
+	if i == len(r.signed.seqnos) || seqno < r.signed.oldest {
 		return 0, false
 	}
 	return r.signed.seqnos[i], true
