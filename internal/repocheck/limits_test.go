@@ -65,6 +65,8 @@ var limitConstants = map[string]string{
 	"Tags of a resource":                                             "managed/azure.tagsMax",
 	"Shortest interval of scheduled backups":                         "managed/azure.backupEveryMin",
 	"Finished operations that are kept for a network":                "managed/model.operationsOfNetworkMax",
+	"Networks whose public tables the portal keeps indexed":          "managed/browse.indexesMax",
+	"History of tables in the portal, without governance":            "managed/browse.historyBytesMax",
 	"Open invitations of a network":                                  "managed/model.invitationsMax",
 	"Validity of an invitation":                                      "managed/model.InvitationLifeMax",
 	"Access tokens of one user":                                      "managed/model.tokensMax",

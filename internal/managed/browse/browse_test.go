@@ -1,13 +1,16 @@
 package browse
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -30,14 +33,14 @@ func recordedTail(_ context.Context, since synod.SeqNo) ([]byte, error) {
 	return os.ReadFile(filepath.Join(recorded, "ledger_156"))
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-func newIndex(t *testing.T) (*Index, []backup.SourceFile) {
+func newIndex(t testing.TB) (*Index, []backup.SourceFile) {
 	t.Helper()
 	x := &Index{file: filepath.Join(t.TempDir(), "index")}
 	must(t, x.reset(t.Context(), "service"))
@@ -104,19 +107,125 @@ func TestGapInTheLedgerIsAnError(t *testing.T) {
 	}
 }
 
-func TestFullIndexKeepsRoomForGovernance(t *testing.T) {
+func TestLargeIndexStopsOnlyOnAFullDisk(t *testing.T) {
 	x, files := newIndex(t)
-	grow := func(size int64) error {
-		must(t, os.Truncate(x.file, size))
+	free := int64(0)
+	x.space = func(string) (int64, int64, bool) { return free, 1 << 30, true }
+	next := func() error {
 		_, err := x.Update(t.Context(), files, recordedTail, time.Time{}) // one file
 		return err
 	}
-	must(t, errors.Join(grow(1<<20), grow(indexBytesMax+4096)))
-	if own, gov := x.End("public:records"), x.End("public:ccf.gov.modules"); own.SeqNo != 11 || gov.SeqNo != 20 {
-		t.Errorf("the application's tables end at %s, those of governance at %s", own, gov)
+	must(t, errors.Join(next(), os.Truncate(x.file, 2*smallBytes)))
+	if err := next(); !errors.Is(err, ErrFull) || x.last.SeqNo != 11 {
+		t.Errorf("got %v at %s, want %v at 11", err, x.last, ErrFull)
 	}
-	if err := grow(2 * indexBytesMax); !errors.Is(err, ErrFull) {
-		t.Errorf("got %v, want %v", err, ErrFull)
+	free = 1 << 29
+	if must(t, next()); x.last.SeqNo != 20 {
+		t.Errorf("with room again, the index ends at %s", x.last)
+	}
+}
+
+func TestProgressCountsTheFilesThatWereRead(t *testing.T) {
+	x, files := newIndex(t)
+	done, complete := int64(0), files[:len(files)-1]
+	for i, f := range complete {
+		_, err := x.Update(t.Context(), files, recordedTail, time.Time{})
+		must(t, err)
+		done += f.SizeBytes
+		if got, end := x.Progress(), i == len(complete)-1; got.Done != done || (got.Total == done) != end || end && got.Left != 0 {
+			t.Errorf("after %s: got %+v, want %d bytes done", f.Name, got, done)
+		}
+	}
+}
+
+// addWrites adds an entry for each element to the index.
+func addWrites(t testing.TB, x *Index, writes []kv.MapWrites) {
+	t.Helper()
+	file := make([]byte, 8)
+	for i, m := range writes {
+		id := synod.TxID{View: 2, SeqNo: x.last.SeqNo + 1 + synod.SeqNo(i)}
+		public := kv.AppendDomain(ledger.AppendPublicHeader(nil, id.SeqNo, [32]byte{}, [32]byte{}), &kv.WriteSet{Maps: []kv.MapWrites{m}}, true)
+		file = append(file, ledger.Build(0, [16]byte{}, ledger.IV(id), public, nil)...)
+	}
+	must(t, x.add(t.Context(), bytes.NewReader(file), int64(len(file)), x.last.SeqNo+1))
+}
+
+// TestOldHistoryGoesAndPresentRowsStay writes a row once, and then many others again and again.
+func TestOldHistoryGoesAndPresentRowsStay(t *testing.T) {
+	const own, gov = "public:t", "public:ccf.gov.t"
+	x, _ := newIndex(t)
+	x.historyMax = 10_000
+	random, state := rand.New(rand.NewPCG(1, 2)), map[string]map[string]string{own: {}, gov: {}}
+	states := []map[string]map[string]string{nil} // by seqno
+	for round := range 60 {
+		var writes []kv.MapWrites
+		for i := range 20 {
+			m, key := kv.MapWrites{Name: []string{own, own, own, gov}[i%4]}, strconv.Itoa(random.IntN(8))
+			if round == 0 || i == 1 || i == 2 { // only written once; after the first round, also removed
+				key = fmt.Sprint(round, "-", i/3)
+			}
+			state = map[string]map[string]string{own: maps.Clone(state[own]), gov: maps.Clone(state[gov])}
+			if round > 0 && i != 1 && (i == 2 || random.IntN(3) == 0) {
+				m.Removes = [][]byte{[]byte(key)}
+				delete(state[m.Name], key)
+			} else {
+				state[m.Name][key] = strconv.Itoa(len(states))
+				m.Writes = []kv.Write{{Key: []byte(key), Value: []byte(state[m.Name][key])}}
+			}
+			writes, states = append(writes, m), append(states, state)
+		}
+		addWrites(t, x, writes)
+		for table, first := range map[string]synod.SeqNo{own: max(x.Since(own), 1), gov: 4} {
+			for _, at := range []synod.SeqNo{first, (first + x.last.SeqNo) / 2, x.last.SeqNo} {
+				rows, _, err := x.Rows(t.Context(), Query{Table: table, At: at})
+				must(t, err)
+				got := map[string]string{}
+				for _, r := range rows {
+					got[string(r.Key)] = string(r.Value)
+				}
+				if !maps.Equal(got, states[at][table]) {
+					t.Fatalf("%s at %d of %s: got %v, want %v", table, at, x.last, got, states[at][table])
+				}
+			}
+		}
+	}
+	var writes, keys int
+	must(t, x.db.QueryRowContext(t.Context(), "SELECT (SELECT count(*) FROM writes WHERE name = ?1), (SELECT count(*) FROM keys WHERE name = ?1)", own).Scan(&writes, &keys))
+	earlier, _, err := x.Around(t.Context(), own, x.Since(own))
+	if must(t, err); writes > 120 || keys > 25 || x.Since(own) < 1000 || x.Since(own) > 1150 || x.Since(gov) != 0 || earlier != 0 {
+		t.Errorf("got %d writes to %d keys, history since %d, and an earlier change at %d", writes, keys, x.Since(own), earlier)
+	}
+}
+
+func TestTableThatOnlyGrowsKeepsItsHistory(t *testing.T) {
+	x, _ := newIndex(t)
+	x.historyMax = 1
+	for i := range byte(5) {
+		addWrites(t, x, []kv.MapWrites{{Name: "public:t", Writes: []kv.Write{{Key: []byte{i}}}}})
+	}
+	if since := x.Since("public:t"); since != 0 || x.prunedRow != 4 {
+		t.Errorf("got history since %d after %d writes were pruned, want all after 4", since, x.prunedRow)
+	}
+}
+
+// BenchmarkAdd is the cost of one write of 200 bytes, to a new key or to one of a few.
+func BenchmarkAdd(b *testing.B) {
+	for _, keys := range []int{1 << 40, 1000} {
+		b.Run(fmt.Sprint("keys=", keys), func(b *testing.B) {
+			x, _ := newIndex(b)
+			x.historyMax = 8 << 20
+			writes := make([]kv.MapWrites, 10_000)
+			for b.Loop() {
+				for i := range writes {
+					writes[i] = kv.MapWrites{Name: "public:records", Writes: []kv.Write{{Key: fmt.Append(nil, rand.IntN(keys)), Value: make([]byte, 200)}}}
+				}
+				addWrites(b, x, writes)
+			}
+			info, err := os.Stat(x.file)
+			must(b, err)
+			b.ReportMetric(float64(info.Size())/1e6, "MB")
+			b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(x.last.SeqNo), "µs/write")
+		})
 	}
 }
 

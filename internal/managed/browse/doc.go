@@ -3,12 +3,14 @@
 //
 // Invariants:
 //
-//   - A network has an index only after somebody asked for its tables. The number and size of indexes are
-//     bounded, and none outlasts the process.
-//   - An index has only committed entries of one service, without a gap. So nothing in it ever changes.
+//   - A network has an index only after somebody asked for its tables. The number of indexes is bounded, and
+//     none outlasts the process.
+//   - An index has only committed entries of one service, without a gap. So a state in it never changes.
+//   - An index has all present rows, and all history of governance. Of other history it has the newest part,
+//     whose size is bounded.
 //   - Signature transactions are left out: they would be most of an index.
 //
 // Goroutines: none of its own. Several goroutines may use a [Store].
 //
-// Reading order: store.go, update.go, read.go, versions.go.
+// Reading order: store.go, update.go, prune.go, read.go, versions.go.
 package browse

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"synod"
+	"synod/internal/base/progress"
 	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 )
@@ -45,12 +46,18 @@ func (x *Index) Range() (first, last synod.TxID) {
 	return first, x.last
 }
 
-// End returns the last entry up to which a table is known. If that is before the end of Range, the reason is ErrFull.
-func (x *Index) End(table string) synod.TxID {
-	if x.full.SeqNo != 0 && !strings.HasPrefix(table, tables.GovPrefix) {
-		return x.full
+// Since returns the first entry after which the state of a table is still known. It is 0 if nothing was forgotten.
+func (x *Index) Since(table string) synod.SeqNo {
+	if strings.HasPrefix(table, tables.GovPrefix) {
+		return 0
 	}
-	return x.last
+	return x.since
+}
+
+// Progress returns how much of the complete ledger files was read.
+func (x *Index) Progress() progress.Status {
+	left := progress.Estimate(x.readBytes, x.readBytes+x.totalBytes-x.doneBytes, x.readTime)
+	return progress.Status{Step: "reading the ledger", Done: x.doneBytes, Total: x.totalBytes, Left: left}
 }
 
 // TxID returns the ID of an entry, or zero if the index does not have it.
@@ -93,6 +100,9 @@ func (x *Index) Around(ctx context.Context, table string, at synod.SeqNo) (earli
 	err = x.db.QueryRowContext(ctx, `SELECT
 		coalesce((SELECT max(seqno) FROM writes WHERE name = ?1 AND seqno < (SELECT max(seqno) FROM writes WHERE name = ?1 AND seqno <= ?2)), 0),
 		coalesce((SELECT min(seqno) FROM writes WHERE name = ?1 AND seqno > ?2), 0)`, table, at).Scan(&earlier, &later)
+	if earlier < x.Since(table) {
+		earlier = 0
+	}
 	return earlier, later, err
 }
 

@@ -10,17 +10,14 @@ import (
 	"path/filepath"
 	"strconv"
 	"sync"
+	"time"
 
 	"synod"
+	"synod/internal/store/ledger"
 )
 
-const (
-	// indexesMax is how many networks have an index. The one that was not used for the longest time gives way.
-	indexesMax = 4
-	// indexBytesMax is the size from which an index takes only the tables of governance, in bytes. With a
-	// quarter more, it takes nothing.
-	indexBytesMax = 128 << 20
-)
+// indexesMax is how many networks have an index. The one that was not used for the longest time gives way.
+const indexesMax = 4
 
 // In writes, the value of a removal is NULL.
 const schema = `
@@ -53,8 +50,20 @@ type Index struct {
 	db       *sql.DB      // nil: there is no file
 	views    []synod.TxID // the first entry of each view
 	last     synod.TxID
-	full     synod.TxID // after this entry, there are only the tables of governance; zero: none
 	versions map[synod.SeqNo]Version
+
+	history      []stretch   // oldest first
+	historyBytes int64       // their sum
+	prunedRow    int64       // ID of the last write before history
+	since        synod.SeqNo // see Since
+
+	doneBytes, totalBytes int64         // of the complete ledger files
+	readBytes             int64         // of the files that were read
+	readTime              time.Duration // for readBytes
+
+	// These are historyBytesMax and ledger.Space, except in tests.
+	historyMax int64
+	space      func(dir string) (free, size int64, ok bool)
 }
 
 // New returns a store that keeps its files in dir, which it creates when needed. The caller closes the
@@ -132,5 +141,6 @@ func (x *Index) reset(ctx context.Context, service string) error {
 		return err
 	}
 	x.service, x.versions = service, map[synod.SeqNo]Version{}
+	x.historyMax, x.space = historyBytesMax, ledger.Space
 	return nil
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"time"
 
@@ -28,6 +27,7 @@ type Tail func(ctx context.Context, since synod.SeqNo) ([]byte, error)
 // Update reads what is new in a ledger: complete files, and then the tail. It begins no further file after
 // the time until, and then reports that there is more. After an error, the index is still valid.
 func (x *Index) Update(ctx context.Context, files []backup.SourceFile, tail Tail, until time.Time) (more bool, err error) {
+	defer x.count(files)
 	for _, f := range files {
 		name, _ := ledger.ParseName(f.Name)
 		if first, _ := x.Range(); name.Start < first.SeqNo { // the nodes have fetched earlier files
@@ -41,6 +41,7 @@ func (x *Index) Update(ctx context.Context, files []backup.SourceFile, tail Tail
 		if name.End <= x.last.SeqNo {
 			continue
 		}
+		began := time.Now()
 		file, err := f.Open(ctx)
 		if err != nil {
 			return false, err
@@ -48,11 +49,24 @@ func (x *Index) Update(ctx context.Context, files []backup.SourceFile, tail Tail
 		if err := errors.Join(x.add(ctx, file, f.SizeBytes, name.Start), file.Close()); err != nil {
 			return false, err
 		}
+		x.readBytes, x.readTime = x.readBytes+f.SizeBytes, x.readTime+time.Since(began)
 		if time.Now().After(until) {
 			return true, nil
 		}
 	}
 	return x.follow(ctx, tail, until)
+}
+
+// count notes for Progress how much of the files is in the index.
+func (x *Index) count(files []backup.SourceFile) {
+	x.doneBytes, x.totalBytes = 0, 0
+	for _, f := range files {
+		if name, _ := ledger.ParseName(f.Name); name.Committed && !name.Recovery {
+			if x.totalBytes += f.SizeBytes; name.End <= x.last.SeqNo {
+				x.doneBytes += f.SizeBytes
+			}
+		}
+	}
 }
 
 // follow reads the tail. One short response can also mean that a very large entry is next, so it takes two.
@@ -75,27 +89,9 @@ func (x *Index) follow(ctx context.Context, tail Tail, until time.Time) (more bo
 	return false, nil
 }
 
-// ErrFull means that an index lacks later transactions because of its size.
-var ErrFull = fmt.Errorf("the index has reached its limit of %d MiB: download the ledger to read them", indexBytesMax>>20)
-
-// checkSize keeps room for governance, so that much data of an application does not hide its versions.
-func (x *Index) checkSize() error {
-	info, err := os.Stat(x.file)
-	if err != nil {
-		return err
-	}
-	if info.Size() > indexBytesMax+indexBytesMax/4 {
-		return ErrFull
-	}
-	if info.Size() > indexBytesMax && x.full.SeqNo == 0 {
-		x.full = x.last
-	}
-	return nil
-}
-
 // add adds all new entries of a file, or none.
 func (x *Index) add(ctx context.Context, file io.ReaderAt, size int64, start synod.SeqNo) error {
-	if err := x.checkSize(); err != nil {
+	if err := x.checkSpace(); err != nil {
 		return err
 	}
 	scanner, err := ledger.NewScanner(file, size, start)
@@ -112,7 +108,6 @@ func (x *Index) add(ctx context.Context, file io.ReaderAt, size int64, start syn
 	if err != nil {
 		return err
 	}
-	w.full = x.full.SeqNo != 0
 	last, views := x.last, x.views
 	for e, err := scanner.Next(); !errors.Is(err, io.EOF); e, err = scanner.Next() {
 		if err != nil {
@@ -129,20 +124,27 @@ func (x *Index) add(ctx context.Context, file io.ReaderAt, size int64, start syn
 			return fmt.Errorf("entry %s: %w", e.TxID, err)
 		}
 	}
+	added := stretch{end: last.SeqNo, bytes: w.bytes}
+	if err := tx.QueryRowContext(ctx, "SELECT coalesce(max(id), 0) FROM writes").Scan(&added.row); err != nil {
+		return err
+	}
 	if err := tx.Commit(); err != nil {
 		return err
 	}
 	x.last, x.views = last, views
-	return nil
+	x.remember(added)
+	return x.prune(ctx)
 }
 
 // writer has the statements of one transaction, which closes them.
 type writer struct {
 	name, key, write *sql.Stmt
-	full             bool // only the tables of governance are written
+	named            map[string]bool // tables that are in names
+	bytes            int64           // see stretch
 }
 
-func newWriter(ctx context.Context, tx *sql.Tx) (w writer, err error) {
+func newWriter(ctx context.Context, tx *sql.Tx) (*writer, error) {
+	w := &writer{named: map[string]bool{}}
 	var errs [3]error
 	w.name, errs[0] = tx.PrepareContext(ctx, "INSERT OR IGNORE INTO names VALUES (?, ?)")
 	w.key, errs[1] = tx.PrepareContext(ctx, "INSERT OR IGNORE INTO keys VALUES (?, coalesce(?, x''))")
@@ -150,7 +152,7 @@ func newWriter(ctx context.Context, tx *sql.Tx) (w writer, err error) {
 	return w, errors.Join(errs[:]...)
 }
 
-func (w writer) entry(ctx context.Context, e *ledger.Entry) error {
+func (w *writer) entry(ctx context.Context, e *ledger.Entry) error {
 	if e.IsSignature() {
 		return nil
 	}
@@ -161,23 +163,29 @@ func (w writer) entry(ctx context.Context, e *ledger.Entry) error {
 	return w.maps(ctx, e.TxID.SeqNo, maps)
 }
 
-func (w writer) maps(ctx context.Context, at synod.SeqNo, maps []kv.MapWrites) (err error) {
+func (w *writer) maps(ctx context.Context, at synod.SeqNo, maps []kv.MapWrites) (err error) {
 	run := func(s *sql.Stmt, args ...any) {
 		if err == nil {
 			_, err = s.ExecContext(ctx, args...)
 		}
 	}
 	for _, m := range maps {
-		if w.full && !strings.HasPrefix(m.Name, tables.GovPrefix) {
-			continue
+		if !w.named[m.Name] {
+			w.named[m.Name] = true
+			run(w.name, m.Name, at)
 		}
-		run(w.name, m.Name, at)
+		size := (len(m.Removes) + len(m.Writes)) * (rowOverhead + 3*len(m.Name))
 		for _, key := range m.Removes {
 			run(w.write, m.Name, key, at, true, nil)
+			size += 2 * len(key)
 		}
 		for _, row := range m.Writes {
 			run(w.key, m.Name, row.Key)
 			run(w.write, m.Name, row.Key, at, false, row.Value)
+			size += 2*len(row.Key) + len(row.Value)
+		}
+		if !strings.HasPrefix(m.Name, tables.GovPrefix) {
+			w.bytes += int64(size)
 		}
 	}
 	return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
+	"math"
 	"net/http"
 	"strconv"
 	"strings"
@@ -22,6 +23,11 @@ type reach struct {
 	At      synod.TxID  `json:"at"` // the response shows the state after this transaction
 	Reading bool        `json:"reading"`
 	Stopped string      `json:"stopped,omitempty"` // why later transactions are missing
+
+	// While it is Reading: the bytes of the complete ledger files, and an estimate. They are 0 if unknown.
+	DoneBytes   int64 `json:"doneBytes,omitempty"`
+	TotalBytes  int64 `json:"totalBytes,omitempty"`
+	SecondsLeft int64 `json:"secondsLeft,omitempty"`
 }
 
 // browsing returns a handler that updates a network's index, and responds with a view of it.
@@ -37,6 +43,9 @@ func browsing[Out any](p *Portal, view func(*http.Request, *browse.Index, reach)
 				return unreadable(err)
 			}
 			known := reach{First: first.SeqNo, Last: last, Reading: more}
+			if s := x.Progress(); more && s.Done < s.Total {
+				known.DoneBytes, known.TotalBytes, known.SecondsLeft = s.Done, s.Total, int64(math.Ceil(s.Left.Seconds()))
+			}
 			if err != nil { // what was read before is still true
 				known.Stopped = err.Error()
 			}
@@ -97,12 +106,14 @@ type tablePage struct {
 	More    bool         `json:"more"`
 	Earlier synod.SeqNo  `json:"earlier"` // the change of the table before this state; 0: none
 	Later   synod.SeqNo  `json:"later"`
+	Since   synod.SeqNo  `json:"since,omitempty"` // earlier states of the table are forgotten, so At is not before it
 }
 
 func tableRows(r *http.Request, x *browse.Index, known reach) (out *tablePage, err error) {
 	q := r.URL.Query()
-	if end := x.End(q.Get("table")); end.SeqNo < known.At.SeqNo {
-		known.At, known.Last, known.Stopped = end, end, browse.ErrFull.Error()
+	since := x.Since(q.Get("table"))
+	if known.At.SeqNo < since {
+		known.At = x.TxID(since)
 	}
 	query := browse.Query{Table: q.Get("table"), At: known.At.SeqNo, Contains: []byte(q.Get("contains"))}
 	query.After, _ = strconv.ParseInt(q.Get("after"), 10, 64) // 0 is the beginning
@@ -111,7 +122,7 @@ func tableRows(r *http.Request, x *browse.Index, known reach) (out *tablePage, e
 			query.Contains = b
 		}
 	}
-	out = &tablePage{reach: known}
+	out = &tablePage{reach: known, Since: since}
 	if out.Tables, err = x.Names(r.Context(), query.At); err != nil {
 		return nil, err
 	}

@@ -23,7 +23,7 @@ export interface Served {
 export type NodeRequests = schema.NodeRequests & { answer?: { requests: Served[]; log_exception_details: boolean } }
 
 // Reach says how much of the ledger a response knows.
-export type Reach = Pick<TablePage, 'first' | 'last' | 'at' | 'reading' | 'stopped'>
+export type Reach = Omit<schema.RowWrites, 'rows'>
 
 // Row is one write. Key and value are in base64, and null if they are empty.
 export type Row = schema.BrowseRow

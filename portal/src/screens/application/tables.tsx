@@ -23,6 +23,7 @@ import {
   Title,
   bytes,
   count,
+  duration,
   plain,
 } from '../../ui/ui'
 import { Crumb, type PageProps } from '../../network/page'
@@ -44,7 +45,9 @@ export function LedgerGaps({ reach }: { reach: api.Reach }) {
     <>
       {reach.reading && (
         <Notice tone="working">
-          The managed service is reading the ledger. It has reached transaction {reach.last}.
+          The managed service is reading the ledger. It has reached transaction {reach.last}
+          {!!reach.totalBytes && `, at ${bytes(reach.doneBytes ?? 0)} of ${bytes(reach.totalBytes)}`}.
+          {!!reach.secondsLeft && ` That takes about ${duration(reach.secondsLeft)} more, while this page is open.`}
         </Notice>
       )}
       {reach.stopped && (
@@ -91,6 +94,11 @@ export function Tables({ n }: PageProps) {
       {q.isLoading && <Loading what="the ledger" />}
       {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
       {page && <LedgerGaps reach={page} />}
+      {!!page?.since && page.at !== page.last && (
+        <Notice tone="attention">
+          This table's history is kept from entry {page.since} on. For earlier states, download the ledger.
+        </Notice>
+      )}
       {page && (
         <div className="browser">
           <Picker
