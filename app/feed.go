@@ -75,8 +75,9 @@ func shownName(name string) string {
 // parameter since. Without them it begins with the next commit. since=start begins with the
 // first transaction of the service. If the transaction is not committed, the response is 404
 // TransactionPendingOrUnknown or TransactionInvalid. If the node's ledger lacks the
-// transactions after it, the response is 404 ResourceNotFound. Without changes, the feed
-// sends only an ID every ten seconds. Clients resume from the last ID that they received.
+// transactions after it, the response is 404 ResourceNotFound, or 503 HistoryNotReady
+// while the node fetches them. Every ten seconds, the feed sends an ID without an event.
+// Clients resume from the last ID that they received.
 //
 // The node regularly checks that the caller may still follow the feed. If not, the feed
 // ends with a comment that gives the reason.
@@ -99,6 +100,9 @@ func ServeChanges(c *Context, f Feed) error {
 	}
 	h := c.Node().History()
 	after, err := resumeAfter(c, h)
+	if wire, ok := errors.AsType[*synod.Error](err); ok && wire.Code == synod.CodeHistoryNotReady {
+		c.SetHeader("retry-after", retryAfter)
+	}
 	if err != nil {
 		return err
 	}

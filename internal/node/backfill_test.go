@@ -91,3 +91,34 @@ func TestHistoryOutlivesNodes(t *testing.T) {
 		t.Errorf("the ledger of a new node: %+v, %v", report, err)
 	}
 }
+
+// TestNewNodeSaysThatItsHistoryIsNotReady withholds the first ledger file from a node for a while.
+func TestNewNodeSaysThatItsHistoryIsNotReady(t *testing.T) {
+	t.Parallel()
+	s := startNodes(t, 1, snapshotEvery(1_000_000))
+	write := client.Request{Method: "POST", Path: "/app/log/public", Wait: client.WaitCommitted, Body: []byte(`{"id":1,"msg":"old"}`)}
+	if _, err := s.at(s.primary().Node, s.user).Do(t.Context(), write); err != nil {
+		t.Fatal(err)
+	}
+	s.snapshotAfter(s.primary(), func() { s.pass(client.Action{Name: "trigger_snapshot"}) })
+	_, restore := s.damageFirstFile(s.primary(), -1)
+	r := s.join(nil)
+	s.trust(r)
+	wantRange := func(status int, text string) {
+		t.Helper()
+		s.poll("the range", func() error {
+			if a := s.request(r, "GET", "/app/log/public/historical/range?id=1", ""); a.status != status || !strings.Contains(a.body, text) {
+				return fmt.Errorf("got %d %s, want %d with %q", a.status, a.body, status, text)
+			}
+			return nil
+		})
+	}
+	const progress = "is fetching earlier ledger files"
+	wantRange(202, progress)
+	a := s.request(r, "GET", "/node/changes?since=start&maps=public:ccf.gov.nodes.info", "")
+	if a.status != 503 || a.header.Get("retry-after") == "" || !strings.Contains(a.body, progress) {
+		t.Errorf("a feed: got %d %s, want 503 with retry-after and the progress", a.status, a.body)
+	}
+	restore()
+	wantRange(200, `"msg":"old"`)
+}

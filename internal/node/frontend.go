@@ -175,10 +175,14 @@ func (n *Node) effects(t app.Tx) *js.Effects {
 
 // newHistory returns a reader of past transactions in this node's ledger directories.
 func (n *Node) newHistory() *historical.History {
+	var fetched func() synod.SeqNo
+	if n.Config.Ledger.FetchMissingFiles {
+		fetched = func() synod.SeqNo { return n.Ledger.Oldest() }
+	}
 	return historical.New(historical.Config{
 		Entries: n.Base.Replica.Entries, SignatureAfter: n.Base.Replica.SignatureAfter, ViewOf: n.Base.Replica.ViewOf,
 		Status: n.Base.Replica.Status, Committed: n.Base.Replica.Committed, Moved: n.Base.Replica.CommitMoved,
-		Store: n.Store, Hidden: n.Ready.Hidden.Load, OnHardware: n.Gate.OnHardware, Tree: n.Tree, Secrets: n.Gate.LedgerSecrets(),
+		Store: n.Store, Fetched: fetched, Hidden: n.Ready.Hidden.Load, OnHardware: n.Gate.OnHardware, Tree: n.Tree, Secrets: n.Gate.LedgerSecrets(),
 		Service: n.Service.Certificate, Endorse: n.Gate.EndorseFormer, SignRoot: n.SignRoot, SoftLimit: n.Config.HistoricalCacheSoftLimit, Logger: n.Log,
 	})
 }

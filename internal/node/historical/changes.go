@@ -3,6 +3,7 @@ package historical
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -31,7 +32,7 @@ const (
 	// behindBy is the number of missing transactions from which a feed counts as far
 	// behind.
 	behindBy = 1 << 12
-	// aliveEvery is the time after which a feed without changes reports its position.
+	// aliveEvery is the time after which a feed reports its position again.
 	aliveEvery = 10 * time.Second
 )
 
@@ -123,21 +124,17 @@ func (h *History) Changes(ctx context.Context, q app.FeedQuery, tell func(*app.S
 		return app.ErrTooManyFeeds
 	}
 	defer func() { h.feeds.leave(q.Caller, behind) }()
-	f := feed{h: h, next: q.After + 1, maps: q.Maps, tell: tell, fetch: h.fetchRun}
-	if q.MapsOnly && !slices.ContainsFunc(q.Maps, func(m string) bool { return !isPublic(m) }) {
-		f.fetch = h.fetchPublic
-	}
-	due := time.NewTimer(aliveEvery)
+	f := feed{h: h, next: q.After + 1, maps: q.Maps, tell: tell}
+	f.private = !q.MapsOnly || slices.ContainsFunc(q.Maps, func(m string) bool { return !isPublic(m) })
+	due := time.NewTicker(aliveEvery)
 	defer due.Stop()
 	for {
 		moved := h.cfg.Moved() // read it first, so that no commit is missed
-		for f.next <= h.cfg.Committed().SeqNo {
-			if err := f.read(ctx, h.cfg.Committed().SeqNo); err != nil {
+		if last := h.cfg.Committed().SeqNo; f.next <= last {
+			if err := f.read(ctx, last); err != nil {
 				return err
 			}
-			if f.told {
-				due.Reset(aliveEvery)
-			}
+			moved = atOnce
 			if behind && !h.farBehind(f.next) {
 				behind = false
 				h.feeds.caughtUp(q.Caller)
@@ -147,14 +144,20 @@ func (h *History) Changes(ctx context.Context, q app.FeedQuery, tell func(*app.S
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-moved:
-		case <-due.C:
-			due.Reset(aliveEvery)
+		case <-due.C: // also between reads: a client gives up on a long stretch without events, and would never pass it
 			if err := alive(h.upTo(f.next - 1)); err != nil {
 				return err
 			}
 		}
 	}
 }
+
+// atOnce is a closed channel.
+var atOnce = func() <-chan struct{} {
+	c := make(chan struct{})
+	close(c)
+	return c
+}()
 
 func isPublic(mapName string) bool { return strings.HasPrefix(mapName, "public:") }
 
@@ -171,38 +174,53 @@ type feed struct {
 	next synod.SeqNo // next transaction to read
 	maps []string
 	tell func(*app.State) error
-	told bool // whether the last read had events
-
-	fetch func(from, to synod.SeqNo, pass func(*state) error) (int, error)
+	// private is false if the reader sees only public maps. Nothing is decrypted then.
+	private bool
 }
 
 // read reads some of the transactions up to last. It calls tell for those that wrote to the
 // maps.
 func (f *feed) read(ctx context.Context, last synod.SeqNo) error {
-	f.told = false
-	n, err := f.fetch(f.next, last, func(s *state) error {
+	states, err := f.h.fetchChanges(f.next, last, f.private)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return f.h.missing(f.next)
+	}
+	if err != nil {
+		return err
+	}
+	for _, s := range states {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		f.next = s.id.SeqNo + 1
-		for _, name := range f.maps {
-			if m := s.find(name); len(m.Writes)+len(m.Removes) > 0 {
-				f.told = true
-				return f.tell(s.shown)
+		if slices.ContainsFunc(f.maps, func(name string) bool { m := s.find(name); return len(m.Writes)+len(m.Removes) > 0 }) {
+			if err := f.tell(s.shown); err != nil {
+				return err
 			}
 		}
-		return nil
-	})
-	if errors.Is(err, ledger.ErrNotFound) && n == 0 {
-		return missing(f.h.upTo(f.next))
 	}
-	return err
+	return nil
 }
 
 // missing returns the error for a transaction that the node's ledger does not have.
-func missing(id synod.TxID) error {
+func (h *History) missing(seqno synod.SeqNo) error {
+	if why := h.stillFetching(seqno); why != nil {
+		return synod.Errorf(503, synod.CodeHistoryNotReady,
+			"The feed cannot continue with transaction %d yet: %s. Retry later, or use another node.", seqno, why)
+	}
 	return synod.Errorf(404, synod.CodeResourceNotFound,
-		"The feed cannot continue with transaction %s: this node's ledger does not have it. Use another node, or copy the chunk into one of the directories in ledger.read_only_directories.", id)
+		"The feed cannot continue with transaction %s: this node's ledger does not have it. Use another node, or copy the chunk into one of the directories in ledger.read_only_directories.", h.upTo(seqno))
+}
+
+// stillFetching returns how far the node is, if it has yet to fetch the file of a transaction. Otherwise it returns nil.
+func (h *History) stillFetching(seqno synod.SeqNo) error {
+	if h.cfg.Fetched == nil {
+		return nil
+	}
+	if oldest := h.cfg.Fetched(); seqno < oldest {
+		return fmt.Errorf("this node is fetching earlier ledger files, and has those from transaction %d on", oldest)
+	}
+	return nil
 }
 
 // Resumable returns an error if a feed cannot resume after a transaction, or begin with the
@@ -230,7 +248,7 @@ func (h *History) checkHeld(seqno synod.SeqNo) error {
 		return nil
 	}
 	if _, err := h.cfg.Entries(seqno, seqno, 1); errors.Is(err, ledger.ErrNotFound) {
-		return missing(h.upTo(seqno))
+		return h.missing(seqno)
 	}
 	return nil
 }

@@ -5,11 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"synod"
 	"synod/app"
+	"synod/internal/store/kv"
 )
 
 // TestChangesFollowTheLedgerFromAnyStart follows CCF's ledger from its start, and from the middle.
@@ -142,5 +147,83 @@ func TestFeedResumesOnlyAfterAvailableCommittedTransactions(t *testing.T) {
 	err := p.Changes(t.Context(), app.FeedQuery{After: 48, Maps: []string{"records"}}, func(*app.State) error { return nil }, nil)
 	if wire := (*synod.Error)(nil); !errors.As(err, &wire) || wire.Code != synod.CodeResourceNotFound {
 		t.Errorf("over a hole: %v", err)
+	}
+}
+
+func TestNodeThatFetchesFilesSaysHowFarItIs(t *testing.T) {
+	p := ccfPast(t)
+	delete(p.entries, 1)
+	p.cfg.Fetched = func() synod.SeqNo { return 26 }
+	const progress = "from transaction 26 on"
+	err := p.Resumable(synod.TxID{})
+	if wire, ok := errors.AsType[*synod.Error](err); !ok || wire.Status != 503 || !strings.Contains(wire.Message, progress) {
+		t.Errorf("a feed: got %v, want 503 with the progress", err)
+	}
+	f := p.Follow("records", func(synod.TxID, kv.MapWrites) {})
+	var upTo synod.SeqNo
+	for err = nil; err == nil && upTo == 0; runtime.Gosched() {
+		upTo, err = f.UpTo()
+	}
+	if upTo != 0 || !strings.Contains(err.Error(), progress) {
+		t.Errorf("an index: got %d and %v, want 0 and the progress", upTo, err)
+	}
+}
+
+func TestFeedReportsItsPositionOnALongStretchWithoutEvents(t *testing.T) {
+	p := ccfPast(t)
+	all, enough := p.cfg.Entries, errors.New("enough")
+	synctest.Test(t, func(t *testing.T) {
+		p.cfg.Entries = func(from, to synod.SeqNo, _ int) ([][]byte, error) {
+			<-time.After(aliveEvery / 4)
+			return all(from, to, 1)
+		}
+		var at synod.TxID
+		err := p.Changes(t.Context(), app.FeedQuery{Maps: []string{"public:none"}, MapsOnly: true}, nil, func(upTo synod.TxID) error {
+			at = upTo
+			return enough
+		})
+		if !errors.Is(err, enough) || at.SeqNo == 0 || at.SeqNo >= p.last.SeqNo {
+			t.Errorf("got %v at %s, want a position before %s", err, at, p.last)
+		}
+	})
+}
+
+// TestFeedReadsTheLedgerOnce counts the work of a feed from the start, at two sizes.
+func TestFeedReadsTheLedgerOnce(t *testing.T) {
+	for _, signatures := range []int{40, 400} {
+		l := newLongLedger(t, signatures, 100, true)
+		size := 0
+		for _, e := range must(l.log.Read(1, l.last.SeqNo, 0)) {
+			size += len(e)
+		}
+		for _, hardware := range []bool{false, true} {
+			h, read := l.history(reader{joined: true, hardware: hardware}), 0
+			h.cfg.Entries = func(from, to synod.SeqNo, most int) ([][]byte, error) {
+				entries, err := l.log.Read(from, to, most)
+				for _, e := range entries {
+					read += len(e)
+				}
+				return entries, err
+			}
+			followAll(t, h)
+			if read > size*5/4 {
+				t.Errorf("%d signatures, hardware %t: read %d bytes, want little more than the ledger's %d", signatures, hardware, read, size)
+			}
+		}
+	}
+}
+
+// followAll follows a longLedger from its start to its last write.
+func followAll(t testing.TB, h *History) {
+	t.Helper()
+	enough, last := errors.New("enough"), h.cfg.Committed().SeqNo-1
+	err := h.Changes(t.Context(), app.FeedQuery{Maps: []string{"records"}, MapsOnly: true}, func(s *app.State) error {
+		if s.ID().SeqNo == last {
+			return enough
+		}
+		return nil
+	}, func(synod.TxID) error { return nil })
+	if !errors.Is(err, enough) {
+		t.Fatal(err)
 	}
 }

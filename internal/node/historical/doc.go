@@ -27,5 +27,5 @@
 //
 // Reading order: history.go, request.go, fetch.go, signature.go, signature_cache.go, confirm.go, secret.go,
 // state.go, proof.go, later.go, service.go, root.go; scan.go and follow.go for indexes;
-// at.go, checkpoint.go, changes.go, public.go.
+// at.go, checkpoint.go, changes.go, cover.go.
 package historical

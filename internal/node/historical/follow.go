@@ -1,6 +1,7 @@
 package historical
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -11,6 +12,7 @@ import (
 
 	"synod"
 	"synod/internal/store/kv"
+	"synod/internal/store/ledger"
 	"synod/internal/store/secrets"
 )
 
@@ -95,16 +97,23 @@ func (f *Follower) committed(id synod.TxID, w kv.MapWrites) {
 	}
 }
 
+// errGap is why a Follower cannot continue on a node that does not fetch missing files.
+var errGap = errors.New("this node lacks earlier ledger files: set ledger.fetch_missing_files, or copy them into one of ledger.read_only_directories")
+
 // UpTo returns the last transaction up to which the follower has received all writes. The
 // error is the reason if the follower cannot continue at present.
 func (f *Follower) UpTo() (synod.SeqNo, error) {
 	committed := f.h.cfg.Committed().SeqNo // read it first, because hooks run before a commit becomes visible
 	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.live {
+	live, upTo, err := f.live, f.upTo, f.err
+	f.mu.Unlock()
+	if live {
 		return committed, nil
 	}
-	return f.upTo, f.err
+	if errors.Is(err, ledger.ErrNotFound) {
+		err = cmp.Or(f.h.stillFetching(upTo+1), errGap)
+	}
+	return upTo, err
 }
 
 // Stop ends the Follower. After it returns, apply is not called any more.

@@ -52,6 +52,9 @@ type Config struct {
 	// Moved returns a channel that is closed at the next commit.
 	Moved func() <-chan struct{}
 	Store *kv.Store
+	// Fetched returns the transaction from which on the ledger has no gap. It is nil if the node does not
+	// fetch the earlier ones.
+	Fetched func() synod.SeqNo
 	// Hidden reports whether Store lacks the private maps, because the service is being
 	// recovered. nil means never.
 	Hidden func() bool

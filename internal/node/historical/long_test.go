@@ -231,7 +231,7 @@ func TestChangedLeavesOfRememberedSignatureAreRefused(t *testing.T) {
 	was, genuine := must(p.readOne(23)), maps.Clone(p.entries)
 	leaf := p.rewrite(t, 23, []byte("private record 0"), []byte("forged, record 0"))
 	p.rewrite(t, 25, was.leaf[:], leaf[:])
-	_, err := p.fetchPublic(23, 23, func(*state) error { return nil })
+	_, err := p.fetchChanges(23, 23, false)
 	if _, err2 := p.readOne(23); !errors.Is(err, ErrNotBelieved) || !errors.Is(err2, ErrNotBelieved) {
 		t.Errorf("got %v and %v, want ErrNotBelieved", err, err2)
 	}
