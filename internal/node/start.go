@@ -75,6 +75,8 @@ func (n *Node) start() error {
 
 // chooseSnapshot selects the snapshot from which a joining or recovering node begins.
 func (n *Node) chooseSnapshot(ctx context.Context) error {
+	ctx, done := n.ShowProgress(ctx)
+	defer done()
 	switch n.Config.Command.Type {
 	case config.CommandJoin:
 		return n.initial.ChooseToJoin(ctx)

@@ -15,25 +15,41 @@ type Status struct {
 	Done  int64         // in bytes
 	Total int64         // in bytes; 0 if unknown
 	Left  time.Duration // estimated; 0 if unknown
+	// Entries: Done and Total count entries of a ledger instead of bytes.
+	Entries bool
 }
 
 // String returns a line such as "verifying the ledger: 40 % of 439.0 MB, about 12s left".
 func (s Status) String() string {
 	if s.Total <= 0 {
-		return fmt.Sprintf("%s: %s", s.Step, size(s.Done))
+		return fmt.Sprintf("%s: %s", s.Step, s.amount(s.Done))
 	}
-	line := fmt.Sprintf("%s: %d %% of %s", s.Step, min(s.Done, s.Total)*100/s.Total, size(s.Total))
+	line := fmt.Sprintf("%s: %d %% of %s", s.Step, s.Percent(), s.amount(s.Total))
 	if s.Left > 0 {
 		line += fmt.Sprintf(", about %s left", max(s.Left.Round(time.Second), time.Second))
 	}
 	return line
 }
 
-func size(bytes int64) string {
-	if bytes >= 1e9 {
-		return fmt.Sprintf("%.1f GB", float64(bytes)/1e9)
+// Percent returns the share that is done, from 0 to 100. It is 0 if the total is unknown.
+func (s Status) Percent() int {
+	if s.Total <= 0 {
+		return 0
 	}
-	return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
+	return int(float64(min(s.Done, s.Total)) * 100 / float64(s.Total))
+}
+
+// Complete reports whether the step has reached its total.
+func (s Status) Complete() bool { return s.Total > 0 && s.Done >= s.Total }
+
+func (s Status) amount(n int64) string {
+	switch {
+	case s.Entries:
+		return fmt.Sprintf("%d entries", n)
+	case n >= 1e9:
+		return fmt.Sprintf("%.1f GB", float64(n)/1e9)
+	}
+	return fmt.Sprintf("%.1f MB", float64(n)/1e6)
 }
 
 // Estimate returns the time for the rest of total, if done took elapsed. It is 0 if unknown.
@@ -126,6 +142,20 @@ func (m *Meter) Add(bytes int64) {
 
 // Reader returns a reader that counts what is read from r.
 func (m *Meter) Reader(r io.Reader) io.Reader { return io.TeeReader(r, counter{m}) }
+
+// ReaderAt returns a reader that counts what is read from r.
+func (m *Meter) ReaderAt(r io.ReaderAt) io.ReaderAt { return readerAt{m, r} }
+
+type readerAt struct {
+	meter *Meter
+	file  io.ReaderAt
+}
+
+func (r readerAt) ReadAt(p []byte, at int64) (int, error) {
+	n, err := r.file.ReadAt(p, at)
+	r.meter.Add(int64(n))
+	return n, err
+}
 
 type counter struct{ *Meter }
 

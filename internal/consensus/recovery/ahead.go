@@ -4,8 +4,10 @@ import (
 	"context"
 	"runtime"
 	"sync"
+	"time"
 
 	"synod"
+	"synod/internal/base/progress"
 	"synod/internal/store/ledger"
 )
 
@@ -23,8 +25,9 @@ type segment[T any] struct {
 // ahead reads the entries from..to of a log and passes them on in order. Other goroutines
 // prepare the entries in advance, so that the receiver only does the work that depends on
 // earlier entries. A few segments are in memory at a time. ahead returns the first error of
-// reading, preparing or receiving, after all earlier entries were received.
-func ahead[T any](ctx context.Context, log *ledger.Log, from, to synod.SeqNo, prepare func(raw []byte) (T, error), take func([]T) error) error {
+// reading, preparing or receiving, after all earlier entries were received. step names the work in
+// reports of its progress.
+func ahead[T any](ctx context.Context, step string, log *ledger.Log, from, to synod.SeqNo, prepare func(raw []byte) (T, error), take func([]T) error) error {
 	ctx, stop := context.WithCancel(ctx)
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -61,6 +64,7 @@ func ahead[T any](ctx context.Context, log *ledger.Log, from, to synod.SeqNo, pr
 			jobs <- s
 		}
 	})
+	began, status := time.Now(), progress.Status{Step: step, Total: int64(to - from + 1), Entries: true} //nolint:gosec // only shown
 	for s := range ordered {
 		<-s.done
 		if err := take(s.prepared); err != nil {
@@ -69,6 +73,9 @@ func ahead[T any](ctx context.Context, log *ledger.Log, from, to synod.SeqNo, pr
 		if s.err != nil {
 			return s.err
 		}
+		status.Done += int64(len(s.prepared))
+		status.Left = progress.Estimate(status.Done, status.Total, time.Since(began))
+		progress.Report(ctx, status)
 		if err := ctx.Err(); err != nil {
 			return err
 		}

@@ -44,7 +44,7 @@ func (p *Private) Run(ctx context.Context, to synod.SeqNo) error {
 	if p.At() >= to {
 		return ctx.Err()
 	}
-	return ahead(ctx, p.log, p.At()+1, to, p.open, func(entries []opened) error {
+	return ahead(ctx, "reading the private ledger", p.log, p.At()+1, to, p.open, func(entries []opened) error {
 		for _, o := range entries {
 			if want := p.At() + 1; o.id.SeqNo != want {
 				return fmt.Errorf("%w: found entry %s, want %d", ErrDiffers, o.id, want)

@@ -153,7 +153,7 @@ func (p *public) entries() error {
 	if next > p.out.Present {
 		return nil
 	}
-	err := ahead(p.ctx, p.log, next, p.out.Present, decode, func(entries []*check.Decoded) error {
+	err := ahead(p.ctx, "reading the public ledger", p.log, next, p.out.Present, decode, func(entries []*check.Decoded) error {
 		for _, e := range entries {
 			if err := p.entry(e); err != nil {
 				return err

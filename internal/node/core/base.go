@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/progress"
 	"synod/internal/consensus"
 	"synod/internal/consensus/apply"
 	"synod/internal/node/config"
@@ -53,6 +54,8 @@ type Base struct {
 	Engine    *js.Engine
 
 	Origin atomic.Uint64 // first transaction of the service; noOrigin until it is known
+
+	work atomic.Pointer[progress.Status] // see ShowProgress
 }
 
 // NewBase returns what a node has before it starts.

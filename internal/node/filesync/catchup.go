@@ -129,6 +129,8 @@ func (c *CatchUp) resume(ctx context.Context, from uint64) error {
 	if len(addresses) == 0 {
 		return fmt.Errorf("the node that offers the snapshot (raft ID %d) has no address for clients", from)
 	}
+	ctx, done := c.ShowProgress(ctx)
+	defer done()
 	client := c.client.Open()
 	defer client.CloseIdleConnections()
 	var failed error
@@ -148,7 +150,7 @@ func (c *CatchUp) resumeFrom(ctx context.Context, client *http.Client, address s
 	if sizeMax == 0 {
 		sizeMax = config.DefaultFetchSnapshotSizeMax
 	}
-	name, err := c.client.Fetch(ctx, client, "https://"+address+"/node/snapshot", join.FetchLimit{Bytes: sizeMax, Key: join.LimitKey}, func(in *snapshot.Incoming) error { return keepOwn(c.Base, in) })
+	name, err := c.client.Fetch(ctx, client, "https://"+address+"/node/snapshot", join.FetchLimit{Bytes: sizeMax, Key: join.LimitKey}, func(in *snapshot.Incoming) error { return keepOwn(ctx, c.Base, in) })
 	if err != nil {
 		return err
 	}
@@ -164,7 +166,7 @@ func (c *CatchUp) resumeFrom(ctx context.Context, client *http.Client, address s
 	case next != "" || response.NetworkInfo == nil || response.Synod == nil:
 		return fmt.Errorf("%s did not hand out the service's secrets: this node has status %s", address, responseStatus(response))
 	}
-	state, err := c.load(f, service, response)
+	state, err := c.load(ctx, f, service, response)
 	if err != nil {
 		return fmt.Errorf("load %s: %w", f.Path, err)
 	}
@@ -183,13 +185,13 @@ func responseStatus(response *join.Response) tables.NodeStatus {
 }
 
 // load loads a snapshot into a separate store, with the secrets that the service sent.
-func (c *CatchUp) load(f *snapshot.File, service string, response *join.Response) (*consensus.State, error) {
+func (c *CatchUp) load(ctx context.Context, f *snapshot.File, service string, response *join.Response) (*consensus.State, error) {
 	given, err := c.Gate.Continue(&response.NetworkInfo.Keys, response.Synod.Origin, f.Name.SeqNo)
 	if err != nil {
 		return nil, err
 	}
 	store := kv.New()
-	loaded, err := snapshot.Load(f, f.Size, snapshot.Trust{Service: []byte(service), Name: f.Name}, given.LedgerSecrets(), store)
+	loaded, err := snapshot.Load(metered(ctx, "loading the snapshot", f), f.Size, snapshot.Trust{Service: []byte(service), Name: f.Name}, given.LedgerSecrets(), store)
 	if err != nil {
 		return nil, err
 	}

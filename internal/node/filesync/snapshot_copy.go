@@ -83,7 +83,7 @@ func (s *SnapshotCopier) fetch(ctx context.Context, seqno synod.SeqNo) error {
 	for _, name := range names {
 		// One less, because since is exclusive on some interfaces.
 		target := fmt.Sprintf("https://%s/node/snapshot?since=%d", info.RPCInterfaces[name].PublishedAddress, seqno-1)
-		file, err := s.client.Fetch(ctx, s.web, target, join.FetchLimit{Bytes: cfg.SizeMax, Key: "snapshots.backup_fetch.max_size"}, func(in *snapshot.Incoming) error { return keepOwn(s.Base, in) })
+		file, err := s.client.Fetch(ctx, s.web, target, join.FetchLimit{Bytes: cfg.SizeMax, Key: "snapshots.backup_fetch.max_size"}, func(in *snapshot.Incoming) error { return keepOwn(ctx, s.Base, in) })
 		if err == nil {
 			s.Info(ctx, "Fetched the primary's snapshot", slog.String("file", file.String()))
 			return nil
@@ -94,7 +94,7 @@ func (s *SnapshotCopier) fetch(ctx context.Context, seqno synod.SeqNo) error {
 }
 
 // keepOwn keeps a fetched snapshot if it is a valid one of this service.
-func keepOwn(b *core.Base, in *snapshot.Incoming) error {
-	_, err := in.Keep(snapshot.Trust{Service: []byte(b.Service.PEM())})
+func keepOwn(ctx context.Context, b *core.Base, in *snapshot.Incoming) error {
+	_, err := in.Keep(ctx, snapshot.Trust{Service: []byte(b.Service.PEM())})
 	return err
 }

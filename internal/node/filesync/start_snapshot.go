@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"time"
 
 	"synod"
+	"synod/internal/base/progress"
 	"synod/internal/consensus"
 	"synod/internal/node/core"
 	"synod/internal/node/custody"
@@ -54,7 +56,7 @@ func (s *StartSnapshot) ChooseToJoin(ctx context.Context) error {
 	var digest [32]byte
 	f, refused, err := s.Snapshots.Newest(func(f *snapshot.File) error {
 		return s.tryServices(ctx, func(service string) error {
-			proof, err := snapshot.Verify(f, f.Size, snapshot.Trust{Service: []byte(service), Name: f.Name})
+			proof, err := snapshot.Verify(metered(ctx, "verifying the snapshot", f), f.Size, snapshot.Trust{Service: []byte(service), Name: f.Name})
 			if err == nil { // a snapshot from after the join request could skip what the giver's record lacks
 				digest = proof.Digest
 			}
@@ -81,7 +83,7 @@ func (s *StartSnapshot) ChooseToRecover(ctx context.Context, previous string) er
 	var foreign error
 	var replay bool
 	f, refused, err := s.Snapshots.Newest(func(f *snapshot.File) error {
-		origin, err := snapshot.FindOrigin(f, f.Size, f.Name, previous, dirs)
+		origin, err := snapshot.FindOrigin(metered(ctx, "verifying the snapshot", f), f.Size, f.Name, previous, dirs)
 		s.SignedBy, s.Evidence, replay = origin.Service, origin.Evidence, origin.WholeLedger
 		if errors.Is(err, receipt.ErrWrongService) && foreign == nil {
 			// The first words are CCF's (CCF: src/node/snapshot_serdes.h).
@@ -110,6 +112,11 @@ func (s *StartSnapshot) ChooseToRecover(ctx context.Context, previous string) er
 	s.File, s.Seqno = f, f.Name.SeqNo
 	s.Info(ctx, "Recovering from snapshot", slog.String("file", f.Path), slog.Uint64("seqno", uint64(f.Name.SeqNo)))
 	return nil
+}
+
+// metered returns a reader of a snapshot that reports its progress.
+func metered(ctx context.Context, step string, f *snapshot.File) io.ReaderAt {
+	return progress.Begin(ctx, step, f.Size).ReaderAt(f)
 }
 
 func ignoreNotFound(err error) error {
@@ -181,9 +188,9 @@ func (s *StartSnapshot) TrustWithLedger(f *snapshot.File) snapshot.Trust {
 
 // LoadInto loads the chosen snapshot, which must still have its Digest. A recovery loads it twice, and
 // can check its evidence and its tag only the second time.
-func (s *StartSnapshot) LoadInto(store *kv.Store, trust snapshot.Trust, chain *secrets.Chain) (*snapshot.Loaded, error) {
+func (s *StartSnapshot) LoadInto(ctx context.Context, store *kv.Store, trust snapshot.Trust, chain *secrets.Chain) (*snapshot.Loaded, error) {
 	trust.Digest = s.Digest
-	loaded, err := snapshot.Load(s.File, s.File.Size, trust, chain, store)
+	loaded, err := snapshot.Load(metered(ctx, "loading the snapshot", s.File), s.File.Size, trust, chain, store)
 	if err != nil {
 		return nil, fmt.Errorf("load %s: %w", s.File.Path, err)
 	}
@@ -224,7 +231,7 @@ func (s *StartSnapshot) SecretsOf(f *snapshot.File) *secrets.Chain {
 
 // Load loads the chosen snapshot into store and tree, and returns the point from which
 // consensus continues. While the service is being recovered, only the public part is loaded.
-func (s *StartSnapshot) Load(start *join.Start) (*consensus.Start, error) {
+func (s *StartSnapshot) Load(ctx context.Context, start *join.Start) (*consensus.Start, error) {
 	if s.File == nil {
 		return &consensus.Start{Configuration: start.Configuration, Origin: start.Origin}, s.Gate.BeginsFrom(nil)
 	}
@@ -233,7 +240,7 @@ func (s *StartSnapshot) Load(start *join.Start) (*consensus.Start, error) {
 	if s.Ready.Hidden.Load() {
 		chain = nil
 	}
-	loaded, err := s.LoadInto(s.Store, s.Trust(f), chain)
+	loaded, err := s.LoadInto(ctx, s.Store, s.Trust(f), chain)
 	if err != nil {
 		return nil, err
 	}
@@ -265,7 +272,7 @@ func (s *StartSnapshot) fetch(ctx context.Context) error {
 	defer client.CloseIdleConnections()
 	keep := func(in *snapshot.Incoming) error {
 		return s.tryServices(ctx, func(service string) error {
-			_, err := in.Keep(snapshot.Trust{Service: []byte(service)})
+			_, err := in.Keep(ctx, snapshot.Trust{Service: []byte(service)})
 			return err
 		})
 	}

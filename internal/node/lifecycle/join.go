@@ -56,7 +56,7 @@ func (j *Joiner) Join(ctx context.Context) error {
 			j.Info(ctx, "Target node redirected to "+next)
 			target = next
 		case response.NetworkInfo != nil:
-			return j.becomeReplica(response)
+			return j.becomeReplica(ctx, response)
 		case !waiting:
 			waiting = true
 			j.Info(ctx, fmt.Sprintf("Node %s is waiting for votes of members to be trusted", j.ID.Node))
@@ -72,7 +72,9 @@ func (j *Joiner) Join(ctx context.Context) error {
 
 // becomeReplica uses the service's response to make this node a replica, after the node was
 // trusted.
-func (j *Joiner) becomeReplica(response *join.Response) error {
+func (j *Joiner) becomeReplica(ctx context.Context, response *join.Response) error {
+	ctx, done := j.ShowProgress(ctx)
+	defer done()
 	network, start := response.NetworkInfo, response.Synod
 	if start == nil || start.Origin == 0 {
 		return fmt.Errorf("%w: the service does not run Synod", join.ErrRefused)
@@ -97,7 +99,7 @@ func (j *Joiner) becomeReplica(response *join.Response) error {
 	if start.Origin > 1 && network.ServiceStatus != string(tables.ServiceOpen) {
 		j.Ready.AwaitOpening(start.Origin - 1)
 	}
-	begin, err := j.initial.Load(start)
+	begin, err := j.initial.Load(ctx, start)
 	if err != nil {
 		return err
 	}
@@ -109,6 +111,6 @@ func (j *Joiner) becomeReplica(response *join.Response) error {
 	} else {
 		j.Ready.SetState(core.StatePartOfNetwork)
 	}
-	j.Info(context.Background(), "Node has now joined the network as node "+string(j.ID.Node))
+	j.Info(ctx, "Node has now joined the network as node "+string(j.ID.Node))
 	return nil
 }

@@ -94,7 +94,9 @@ const readEvery = 2 * time.Millisecond
 // the private maps to the store.
 func (r *PrivateRecovery) read(ctx context.Context, target synod.SeqNo) error {
 	r.Info(ctx, "Beginning private recovery", slog.Uint64("seqno", uint64(target)))
-	p, err := r.begin(target)
+	ctx, end := r.ShowProgress(ctx)
+	defer end()
+	p, err := r.begin(ctx, target)
 	if err != nil {
 		return err
 	}
@@ -128,14 +130,14 @@ func (r *PrivateRecovery) read(ctx context.Context, target synod.SeqNo) error {
 
 // begin starts at the same point as the public part: after the snapshot, or at the
 // beginning.
-func (r *PrivateRecovery) begin(target synod.SeqNo) (*privateReader, error) {
+func (r *PrivateRecovery) begin(ctx context.Context, target synod.SeqNo) (*privateReader, error) {
 	f := r.initial.File
 	if f == nil {
 		p := recovery.NewPrivate(r.Ledger, r.Gate.LedgerSecrets(), kv.NewBase(), merkle.New(), 0)
 		return &privateReader{p, target}, nil
 	}
 	store := kv.New()
-	loaded, err := r.initial.LoadInto(store, r.initial.TrustWithLedger(f), r.initial.SecretsOf(f))
+	loaded, err := r.initial.LoadInto(ctx, store, r.initial.TrustWithLedger(f), r.initial.SecretsOf(f))
 	if err != nil {
 		return nil, err
 	}

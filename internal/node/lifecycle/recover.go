@@ -75,9 +75,11 @@ func ReadPreviousService(cfg *config.Config) (*previousService, error) {
 // node the first of the recovered service
 // (CCF: src/node/node_state.h, recover_public_ledger_end).
 func (r *PublicRecovery) run(ctx context.Context) error {
+	ctx, done := r.ShowProgress(ctx)
+	defer done()
 	begin := recovery.Begin{}
 	if f := r.initial.File; f != nil {
-		loaded, err := r.initial.LoadInto(r.Store, r.initial.Trust(f), nil)
+		loaded, err := r.initial.LoadInto(ctx, r.Store, r.initial.Trust(f), nil)
 		if err != nil {
 			return err
 		}

@@ -14,7 +14,8 @@ func (n *API) stateRoutes(a *app.App) {
 	local(get(a, "/state", n.state, text{
 		summary: "State of this node",
 		description: "`state`: `Pending`, `PartOfNetwork`, `ReadingPublicLedger`, …; `node_id`, `last_signed_seqno`, `startup_seqno`, `stop_notice`; " +
-			"`ledger_first_seqno`: the transaction from which on the ledger of this node has no gap, 1 if it is whole.",
+			"`ledger_first_seqno`: the transaction from which on the ledger of this node has no gap, 1 if it is whole; " +
+			"`progress`: a text with an estimate, while the node loads a snapshot or reads a ledger.",
 	}))
 	get(a, "/version", n.version, text{summary: "Version of this node, and kind of its application"}).NoTx()
 	get(a, "/self_signed_certificate", n.selfSigned, text{summary: "Self-signed certificate of this node"}).NoTx()
@@ -36,7 +37,7 @@ func (n *API) state(c *app.Context) (*nodewire.NodeState, error) {
 	}
 	out := &nodewire.NodeState{
 		NodeID: string(n.ID.Node), State: string(*n.Ready.State.Load()), StopNotice: n.Ready.StopNotice.Load(),
-		LastSignedSeqno: signed, StartupSeqno: n.Initial.Seqno, LedgerFirstSeqno: n.Ledger.Oldest(),
+		LastSignedSeqno: signed, StartupSeqno: n.Initial.Seqno, LedgerFirstSeqno: n.Ledger.Oldest(), Progress: n.Progress(),
 	}
 	out.LastRecoveredSeqno, out.RecoveryTargetSeqno = n.privateProgress()
 	return out, nil

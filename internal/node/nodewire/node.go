@@ -13,6 +13,7 @@ type NodeState struct {
 	LastSignedSeqno     synod.SeqNo  `json:"last_signed_seqno"`
 	LedgerFirstSeqno    synod.SeqNo  `json:"ledger_first_seqno"` // from here on, the node's ledger has no gap
 	NodeID              string       `json:"node_id"`
+	Progress            string       `json:"progress,omitempty"`              // for people, while the node loads a snapshot or reads a ledger
 	RecoveryTargetSeqno *synod.SeqNo `json:"recovery_target_seqno,omitempty"` // only with LastRecoveredSeqno
 	StartupSeqno        synod.SeqNo  `json:"startup_seqno"`
 	State               string       `json:"state"` // a core.StartupState

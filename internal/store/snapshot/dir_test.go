@@ -256,7 +256,7 @@ func TestReceiveKeepsOnlyWholeVerifiedSnapshots(t *testing.T) {
 		_, err := in.WriteAt(b[off:min(off+1000, len(b))], int64(off))
 		must(t, err)
 	}
-	if _, err := in.Keep(trust); err == nil {
+	if _, err := in.Keep(t.Context(), trust); err == nil {
 		t.Error("kept with a hole")
 	}
 	_, err = in.WriteAt(b[2000:3000], 2000)
@@ -266,10 +266,10 @@ func TestReceiveKeepsOnlyWholeVerifiedSnapshots(t *testing.T) {
 			t.Errorf("a byte at %d", off)
 		}
 	}
-	if _, err := in.Keep(Trust{Service: newService(t, 2).cert}); err == nil {
+	if _, err := in.Keep(t.Context(), Trust{Service: newService(t, 2).cert}); err == nil {
 		t.Error("kept what another service signed")
 	}
-	proof, err := in.Keep(trust)
+	proof, err := in.Keep(t.Context(), trust)
 	must(t, err)
 	if path := "main/" + trust.Name.String(); !slices.Equal(files(disk), []string{path, "read/x"}) || !bytes.Equal(disk.Files()[path], b) || proof.SeqNo != trust.Name.SeqNo {
 		t.Errorf("files %q", files(disk))
@@ -277,7 +277,7 @@ func TestReceiveKeepsOnlyWholeVerifiedSnapshots(t *testing.T) {
 
 	in, err = d.Receive(ledger.SnapshotName{SeqNo: 5, Evidence: 6, Committed: true}, 10)
 	must(t, err)
-	if _, err := in.Keep(trust); !errors.Is(err, io.ErrUnexpectedEOF) {
+	if _, err := in.Keep(t.Context(), trust); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("kept before it was there: %v", err)
 	}
 	must(t, in.Discard())

@@ -1,10 +1,12 @@
 package snapshot
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 
+	"synod/internal/base/progress"
 	"synod/internal/store/ledger"
 )
 
@@ -52,12 +54,12 @@ func (in *Incoming) WriteAt(p []byte, off int64) (int, error) {
 // Keep verifies the file and gives it its final name. An existing file with that name is
 // replaced. Keep sets trust.Name to the name of the file. After an error, the caller must
 // still call Discard.
-func (in *Incoming) Keep(trust Trust) (*Proof, error) {
+func (in *Incoming) Keep(ctx context.Context, trust Trust) (*Proof, error) {
 	trust.Name = in.name
 	if size, err := in.file.Size(); err != nil || size != in.size {
 		return nil, errors.Join(err, fmt.Errorf("%s: %d bytes of %d: %w", in.name, size, in.size, io.ErrUnexpectedEOF))
 	}
-	proof, err := Verify(in.file, in.size, trust)
+	proof, err := Verify(progress.Begin(ctx, "verifying the snapshot", in.size).ReaderAt(in.file), in.size, trust)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", in.name, err)
 	}

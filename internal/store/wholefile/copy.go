@@ -7,12 +7,34 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"synod/internal/base/progress"
 )
 
 // CopyDir copies a directory with all directories below it. A missing directory counts as empty. Only
 // the present user can read the copies. When CopyDir returns, they are on disk. The error wraps
 // fs.ErrExist if a copy exists already.
 func CopyDir(ctx context.Context, to, from string) error {
+	return copyDir(ctx, to, from, progress.Begin(ctx, "copying files", sizeOf(from, func(fs.DirEntry) bool { return true })))
+}
+
+// sizeOf returns the size of the wanted files in and below a directory. It is only for a meter, so it
+// leaves errors to the copying.
+func sizeOf(dir string, wanted func(fs.DirEntry) bool) (size int64) {
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		switch info, err := e.Info(); {
+		case err != nil || !wanted(e):
+		case e.IsDir():
+			size += sizeOf(filepath.Join(dir, e.Name()), wanted)
+		default:
+			size += info.Size()
+		}
+	}
+	return size
+}
+
+func copyDir(ctx context.Context, to, from string, meter *progress.Meter) error {
 	if err := os.MkdirAll(to, 0o700); err != nil {
 		return err
 	}
@@ -27,9 +49,9 @@ func CopyDir(ctx context.Context, to, from string) error {
 		source, target := filepath.Join(from, e.Name()), filepath.Join(to, e.Name())
 		switch {
 		case e.IsDir():
-			err = CopyDir(ctx, target, source)
+			err = copyDir(ctx, target, source, meter)
 		case e.Type().IsRegular():
-			err = copyFile(target, source)
+			err = copyFile(target, source, meter)
 		}
 		if err != nil {
 			return err
@@ -48,14 +70,16 @@ func CopySome(ctx context.Context, to, from string, wanted func(name string) boo
 	if err != nil {
 		return 0, err
 	}
+	copies := func(e fs.DirEntry) bool { return e.Type().IsRegular() && wanted(e.Name()) }
+	meter := progress.Begin(ctx, "copying files", sizeOf(from, copies))
 	for _, e := range entries {
 		if err := ctx.Err(); err != nil {
 			return copied, err
 		}
-		if !e.Type().IsRegular() || !wanted(e.Name()) {
+		if !copies(e) {
 			continue
 		}
-		if err := copyFile(filepath.Join(to, e.Name()), filepath.Join(from, e.Name())); err != nil {
+		if err := copyFile(filepath.Join(to, e.Name()), filepath.Join(from, e.Name()), meter); err != nil {
 			return copied, err
 		}
 		copied++
@@ -63,7 +87,11 @@ func CopySome(ctx context.Context, to, from string, wanted func(name string) boo
 	return copied, syncDir(to)
 }
 
-func copyFile(to, from string) error {
+// copyStep is the number of bytes that are copied at once. A reader that counts would keep the kernel from
+// doing the work.
+const copyStep = 8 << 20
+
+func copyFile(to, from string, meter *progress.Meter) error {
 	in, err := os.Open(from)
 	if err != nil {
 		return err
@@ -73,7 +101,12 @@ func copyFile(to, from string) error {
 	if err != nil {
 		return err
 	}
-	if _, err = io.Copy(out, in); err == nil {
+	for err == nil {
+		var n int64
+		n, err = io.CopyN(out, in, copyStep)
+		meter.Add(n)
+	}
+	if errors.Is(err, io.EOF) {
 		err = out.Sync()
 	}
 	return errors.Join(err, out.Close())
