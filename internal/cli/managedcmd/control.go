@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/progress"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/managed/api"
@@ -29,21 +30,28 @@ type control struct {
 	data, url, ca, tokenFile string
 	subscription, group      string
 	timeout                  time.Duration
+	timeoutGiven             func() bool
 }
+
+// defaultTimeout is the time limit without --timeout. It begins again whenever an operation advances.
+const defaultTimeout = 10 * time.Minute
+
+// limitKey is the key of the timer that ends a context after defaultTimeout.
+type limitKey struct{}
 
 // defaultGroup is the default resource group.
 const defaultGroup = "default"
 
 // newControl adds the flags that name a managed service.
 func newControl(env *command.Env, c *cobra.Command) *control {
-	n := &control{env: env}
 	f := c.Flags()
+	n := &control{env: env, timeoutGiven: func() bool { return f.Changed("timeout") }}
 	f.StringVar(&n.data, "data", command.ServerData(env), "the server's data directory, with the CA certificate and token that are used by default (SYNOD_SERVER_DATA)")
 	f.StringVar(&n.url, "server", env.Getenv("SYNOD_SERVER"), "address of the managed service (default: the server of --data) (SYNOD_SERVER)")
 	f.StringVar(&n.ca, "server-ca", env.Getenv("SYNOD_SERVER_CA"), "CA certificate of the server, PEM (SYNOD_SERVER_CA)")
 	f.StringVar(&n.tokenFile, "token-file", "", "file with the token to sign in with, or the token itself in SYNOD_TOKEN")
 	f.StringVar(&n.subscription, "subscription", cmp.Or(env.Getenv("SYNOD_SUBSCRIPTION"), model.DefaultSubscription), "subscription (SYNOD_SUBSCRIPTION)")
-	f.DurationVar(&n.timeout, "timeout", 10*time.Minute, "time limit; the operation itself continues")
+	f.DurationVar(&n.timeout, "timeout", defaultTimeout, "time limit, by default without progress; the operation itself continues")
 	return n
 }
 
@@ -77,8 +85,18 @@ func (n *control) dial(ctx context.Context) (context.Context, *armclient.Client,
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	ctx, cancel := command.WithTimeout(ctx, n.timeout)
+	ctx, cancel := n.limit(ctx)
 	return ctx, c, func() { cancel(); c.Close() }, nil
+}
+
+// limit returns a context that ends with the command's time limit.
+func (n *control) limit(ctx context.Context) (context.Context, context.CancelFunc) {
+	if n.timeout != defaultTimeout || n.timeoutGiven() {
+		return command.WithTimeout(ctx, n.timeout)
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(defaultTimeout, func() { cancel(context.DeadlineExceeded) })
+	return context.WithValue(ctx, limitKey{}, timer), func() { timer.Stop(); cancel(nil) }
 }
 
 // address is where the server is: what a flag says, or the server that runs on the
@@ -262,7 +280,7 @@ func (n *control) operate(ctx context.Context, c *armclient.Client, call armclie
 		fmt.Fprintf(n.env.Stderr, "continues as operation %s\n", operationName(a.Operation))
 		return nil, nil
 	}
-	op, err := c.Wait(ctx, a.Operation, stepPrinter(n.env))
+	op, err := c.Wait(ctx, a.Operation, stepPrinter(ctx, n.env))
 	if err != nil {
 		return nil, operationError(err, op, a.Operation)
 	}
@@ -319,9 +337,15 @@ func operationError(err error, op *armclient.Operation, address string) error {
 }
 
 // stepPrinter prints each step of an operation once it begins, with what it
-// took once it ends.
-func stepPrinter(env *command.Env) func(*armclient.Operation) {
+// took once it ends. It passes on the progress of the running step.
+func stepPrinter(ctx context.Context, env *command.Env) func(*armclient.Operation) {
 	begun, ended := map[int]string{}, map[int]bool{}
+	var shown model.Progress
+	advanced := func() {
+		if timer, ok := ctx.Value(limitKey{}).(*time.Timer); ok {
+			timer.Reset(defaultTimeout)
+		}
+	}
 	return func(op *armclient.Operation) {
 		for i, s := range op.Steps {
 			if begun[i] != s.Name+s.Message && s.EndedAt.IsZero() {
@@ -330,7 +354,13 @@ func stepPrinter(env *command.Env) func(*armclient.Operation) {
 			}
 			if !s.EndedAt.IsZero() && !ended[i] {
 				ended[i] = true
+				advanced()
 				fmt.Fprintf(env.Stderr, "%s: %s after %s\n", s.Name, strings.ToLower(s.Status), s.EndedAt.Sub(s.StartedAt).Round(time.Millisecond))
+			}
+			if s.Progress != nil && *s.Progress != shown {
+				shown = *s.Progress
+				advanced()
+				progress.Report(ctx, shown.Status())
 			}
 		}
 	}

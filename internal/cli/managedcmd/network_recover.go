@@ -91,7 +91,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		if *noWait {
 			return p.Line(r, "%s: is being recovered, as operation %s", net.Name, r.Operation)
 		}
-		op, err := cl.Wait(ctx, a.Operation, recoveryPrinter(env, &net, sameServer(c)))
+		op, err := cl.Wait(ctx, a.Operation, recoveryPrinter(ctx, env, &net, sameServer(c)))
 		if err != nil {
 			return operationError(err, op, a.Operation)
 		}
@@ -150,8 +150,8 @@ func shareholders(net *networkResource) (count int) {
 
 // recoveryPrinter is stepPrinter, and says what members are to do once it is their turn.
 // server is how the managed service is named on the command line.
-func recoveryPrinter(env *command.Env, net *networkResource, server string) func(*armclient.Operation) {
-	printSteps, told := stepPrinter(env), false
+func recoveryPrinter(ctx context.Context, env *command.Env, net *networkResource, server string) func(*armclient.Operation) {
+	printSteps, told := stepPrinter(ctx, env), false
 	return func(op *armclient.Operation) {
 		printSteps(op)
 		waits := slices.ContainsFunc(op.Steps, func(s armclient.Step) bool { return strings.HasPrefix(s.Name, "WaitForMembers") && s.EndedAt.IsZero() })

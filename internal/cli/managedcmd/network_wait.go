@@ -30,6 +30,7 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 	n, name := newNetworkControl(env, c)
 	f := c.Flags()
 	f.Lookup("timeout").DefValue, n.timeout = "1h0m0s", time.Hour
+	f.Lookup("timeout").Usage = "time limit; the operation itself continues"
 	f.Var((*seconds)(&n.timeout), "timeout-seconds", "time limit in seconds")
 	interval := f.Int("interval", 1, "seconds between two checks")
 	created := f.Bool("created", false, "wait until its state is Succeeded")

@@ -79,6 +79,9 @@ func showOperation(ctx context.Context, cl *armclient.Client, p *command.Printer
 	fmt.Fprintf(p.Out, "%s %s: %s, %s\n", op.Kind, op.ResourceID, op.Status, op.took())
 	for _, s := range op.Steps {
 		fmt.Fprintf(p.Out, "  %-10s %8s  %s%s\n", s.Status, took(s.StartedAt, s.EndedAt), s.Name, command.Prefixed(": ", s.Message))
+		if s.Progress != nil {
+			fmt.Fprintf(p.Out, "  %-19s  %s\n", "", s.Progress.Text)
+		}
 	}
 	if op.Error != nil {
 		fmt.Fprintf(p.Out, "  %s\n", op.Error.Error())
@@ -89,7 +92,7 @@ func showOperation(ctx context.Context, cl *armclient.Client, p *command.Printer
 func newOperationWait(env *command.Env) *cobra.Command {
 	return newOperationCommand(env, "wait", "Wait for the end of an operation", "wait "+exampleOperation+" --timeout 5m",
 		func(ctx context.Context, cl *armclient.Client, p *command.Printer, name string) error {
-			op, err := cl.Wait(ctx, operationPath(name), stepPrinter(env))
+			op, err := cl.Wait(ctx, operationPath(name), stepPrinter(ctx, env))
 			if err != nil {
 				return operationError(err, op, operationPath(name))
 			}

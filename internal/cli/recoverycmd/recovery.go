@@ -19,6 +19,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
+	"synod/internal/node/nodewire"
 	"synod/internal/store/keyfile"
 	"synod/internal/store/wholefile"
 )
@@ -49,12 +50,21 @@ func newRecoveryStatus(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		next := nextStep(r)
+		next, lines := nextStep(r), progress(r)
+		if r.NodeState == "ReadingPrivateLedger" {
+			var state nodewire.NodeState
+			if _, err := cl.Get(ctx, "/node/state", &state); err != nil {
+				return err
+			}
+			if state.Progress != "" {
+				lines = append(lines, state.Progress)
+			}
+		}
 		return p.Line(struct {
 			*client.Recovery
 			Sealing *client.Sealing `json:"sealing"`
 			Next    string          `json:"next"`
-		}{r, sealing, next}, "%s\n%s\n%s\nnext: %s", strings.Join(progress(r), "\n"), dropped(r), sealingText(sealing), next)
+		}{r, sealing, next}, "%s\n%s\n%s\nnext: %s", strings.Join(lines, "\n"), dropped(r), sealingText(sealing), next)
 	})
 }
 

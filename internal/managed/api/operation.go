@@ -34,6 +34,8 @@ type Operation struct {
 	EndTime    Time            `json:"endTime,omitzero"`
 	Properties json.RawMessage `json:"properties"` // the result, if it succeeded
 	Error      *Error          `json:"error,omitempty"`
+	// PercentComplete is that of the present work, if its size is known. It begins again with the next work.
+	PercentComplete *int `json:"percentComplete,omitempty"`
 
 	// Only Synod's own api-version has these.
 	Kind            string                `json:"kind,omitempty"`

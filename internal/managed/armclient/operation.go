@@ -10,6 +10,7 @@ import (
 
 	"synod/internal/base/ctxtime"
 	"synod/internal/managed/api"
+	"synod/internal/managed/model"
 )
 
 // Operation is the status of work that continues after the response to a request. It is not an
@@ -45,6 +46,8 @@ type Step struct {
 	Message   string    `json:"message"`
 	StartedAt time.Time `json:"startedAt"`
 	EndedAt   time.Time `json:"endedAt"`
+
+	Progress *model.Progress `json:"progress,omitempty"`
 }
 
 // Ended reports whether the operation has ended.
@@ -92,7 +95,7 @@ func (c *Client) Wait(ctx context.Context, address string, see func(*Operation))
 			return &op, op.Err()
 		}
 		if err := ctxtime.Sleep(ctx, pause); err != nil {
-			return &op, fmt.Errorf("stopped waiting; the operation continues on the server: %w", err)
+			return &op, fmt.Errorf("stopped waiting; the operation continues on the server: %w", context.Cause(ctx))
 		}
 		pause = min(2*pause, pollMax)
 	}

@@ -74,6 +74,9 @@ func (c *call) operationOf(op model.Operation, location string) api.Operation {
 	if op.Ended() {
 		out.EndTime = armTime(op.EndedAt)
 	}
+	if p := op.Progress(); p != nil && p.Total > 0 {
+		out.PercentComplete = new(p.Status().Percent())
+	}
 	if c.isOwnVersion() {
 		out.Kind, out.Steps = op.Kind, append([]model.OperationStep{}, op.Steps...)
 		out.RequestedBy, out.RequestID, out.CancelRequested = &op.RequestedBy, &op.RequestID, &op.CancelRequested

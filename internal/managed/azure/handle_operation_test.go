@@ -178,3 +178,16 @@ func TestOperationStatusAcceptsAnyLocation(t *testing.T) {
 		t.Errorf("got %d %s, want 200", w.Code, w.Body)
 	}
 }
+
+func TestRunningOperationShowsItsProgress(t *testing.T) {
+	t.Parallel()
+	op := model.Operation{Status: model.OperationRunning, Steps: []model.OperationStep{{Progress: &model.Progress{Done: 2, Total: 5}}}}
+	c := &call{}
+	if got := c.operationOf(op, "local").PercentComplete; got == nil || *got != 40 {
+		t.Errorf("got %v, want 40", got)
+	}
+	op.Steps[0].Progress.Total = 0
+	if got := c.operationOf(op, "local").PercentComplete; got != nil {
+		t.Errorf("got %d for work of unknown size, want none", *got)
+	}
+}

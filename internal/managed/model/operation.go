@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"time"
+
+	"synod/internal/base/progress"
 )
 
 // Kinds of operations.
@@ -59,6 +61,45 @@ type OperationStep struct {
 	Message   string    `json:"message,omitempty"`
 	StartedAt time.Time `json:"startedAt"`
 	EndedAt   time.Time `json:"endedAt,omitzero"`
+	// Progress is nil unless the step is running, and its work is known to advance.
+	Progress *Progress `json:"progress,omitempty"`
+}
+
+// Progress is how far the present work of a step has come. A step can have several kinds of work, one
+// after the other.
+type Progress struct {
+	Text        string `json:"text"` // the other fields, for people
+	Work        string `json:"work"` // such as "fetching the snapshot"
+	Done        int64  `json:"done"`
+	Total       int64  `json:"total"`             // 0 if unknown
+	Entries     bool   `json:"entries,omitempty"` // Done and Total count entries of the ledger instead of bytes
+	SecondsLeft int64  `json:"secondsLeft"`       // estimated; 0 if unknown
+}
+
+// ProgressOf returns the Progress for a status, or nil if the work is complete.
+func ProgressOf(s progress.Status) *Progress {
+	if s.Complete() {
+		return nil
+	}
+	return &Progress{Text: s.String(), Work: s.Step, Done: s.Done, Total: s.Total, Entries: s.Entries, SecondsLeft: int64((s.Left + time.Second - 1) / time.Second)}
+}
+
+// Status is the inverse of ProgressOf.
+func (p *Progress) Status() progress.Status {
+	return progress.Status{Step: p.Work, Done: p.Done, Total: p.Total, Entries: p.Entries, Left: time.Duration(p.SecondsLeft) * time.Second}
+}
+
+// End records the end of a step.
+func (s *OperationStep) End(status string, at time.Time) {
+	s.Status, s.EndedAt, s.Progress = status, at, nil
+}
+
+// Progress returns that of the running step, or nil.
+func (op Operation) Progress() *Progress {
+	if len(op.Steps) == 0 {
+		return nil
+	}
+	return op.Steps[len(op.Steps)-1].Progress
 }
 
 // Beginnings of the names of steps that remove a node: with its files, or without them.

@@ -94,7 +94,7 @@ func (op *Operation) Preempt(other *Operation, now time.Time) error {
 		other.Error.Message = fmt.Sprintf("A recovery of the network replaced this operation (operation %s). %s", op.ID, effectOfRecovery(other.Kind))
 	}
 	if n := len(other.Steps); n > 0 && other.Steps[n-1].EndedAt.IsZero() {
-		other.Steps[n-1].Status, other.Steps[n-1].EndedAt = OperationCanceled, other.EndedAt
+		other.Steps[n-1].End(OperationCanceled, other.EndedAt)
 	}
 	return nil
 }

@@ -142,7 +142,12 @@ func (w *worker) startNode(ctx context.Context, s plan.Step) error {
 		}
 		spec.Recover = from
 	}
-	n, err := w.m.o.Driver.Start(ctx, spec)
+	var n driver.Node
+	idle := func(context.Context) time.Duration { return idlePause } // the driver takes one call at a time
+	err := w.runAlongside(ctx, idle, func(ctx context.Context, _ func(func())) (err error) {
+		n, err = w.m.o.Driver.Start(ctx, spec) // it may copy a ledger
+		return err
+	})
 	if err == nil {
 		w.m.o.Log.InfoContext(ctx, "started node", "network", w.name, "node", n.Ordinal, "kind", string(s.NodeKind), "reason", s.Reason)
 	}

@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/progress"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/plan"
@@ -41,7 +43,7 @@ func (w *worker) handler() Handler {
 func (w *worker) runHandler(ctx context.Context, h Handler) time.Duration {
 	var result json.RawMessage
 	op, net, asked := w.op, w.net, *w.op
-	err := w.runAlongside(ctx, w.keepHealthy, func(tell func(func())) error {
+	err := w.runAlongside(ctx, w.keepHealthy, func(ctx context.Context, tell func(func())) error {
 		return w.m.whileWanted(ctx, asked.ID, func(ctx context.Context, touch func()) (err error) {
 			result, err = h(ctx, net, asked, func(name, status, message string) {
 				touch()
@@ -98,13 +100,14 @@ func (w *worker) runHandler(ctx context.Context, h Handler) time.Duration {
 
 // runAlongside runs do, which may take long, in another goroutine, and meanwhile keeps calling next
 // for the network. next returns the pause until its next call. Functions that do passes to tell run
-// on the worker's goroutine, as next does.
-func (w *worker) runAlongside(ctx context.Context, next func(context.Context) time.Duration, do func(tell func(func())) error) error {
+// on the worker's goroutine, as next does. The meters of do show in the running step.
+func (w *worker) runAlongside(ctx context.Context, next func(context.Context) time.Duration, do func(ctx context.Context, tell func(func())) error) error {
+	var latest atomic.Pointer[progress.Status]
 	calls, ended := make(chan func()), make(chan error, 1)
 	until, stop := context.WithCancelCause(ctx)
 	// Goroutine: does the long work, such as a backup. The caller waits.
 	go func() {
-		err := do(func(f func()) {
+		err := do(progress.Listen(ctx, func(s progress.Status) { latest.Store(&s) }), func(f func()) {
 			heard := make(chan struct{})
 			calls <- func() { f(); close(heard) }
 			<-heard
@@ -114,12 +117,21 @@ func (w *worker) runAlongside(ctx context.Context, next func(context.Context) ti
 	}()
 	timer := time.NewTimer(idlePause)
 	defer timer.Stop()
+	show := time.NewTicker(progressEvery / 4)
+	defer show.Stop()
 	for {
 		select {
 		case err := <-ended:
 			return err
 		case f := <-calls:
 			f()
+		case <-show.C:
+			if time.Since(w.shown) < progressEvery {
+				continue // latest stays for a later tick
+			}
+			if s := latest.Swap(nil); s != nil {
+				w.showProgress(ctx, model.ProgressOf(*s))
+			}
 		case <-timer.C:
 			timer.Reset(next(until))
 		}
@@ -157,13 +169,13 @@ var (
 
 // whileWanted runs do for an operation. It stops do if the operation is canceled, replaced by
 // another one, or without progress for backupjob.StalledAfter; then it returns errUnwanted, errPreempted or
-// a timeout. do calls touch to report progress.
+// a timeout. do reports progress with meters, or calls touch.
 func (m *Manager) whileWanted(ctx context.Context, id string, do func(ctx context.Context, touch func()) error) error {
 	guarded, touch, cancel := backupjob.WithStallTimeout(ctx, backupjob.StalledAfter)
 	var watching sync.WaitGroup
 	// Goroutine: watches for a cancellation until the work ends. The caller waits.
 	watching.Go(func() { cancel(m.awaitCancel(guarded, id)) })
-	err := do(guarded, touch)
+	err := do(progress.Listen(guarded, func(progress.Status) { touch() }), touch)
 	cause := context.Cause(guarded)
 	cancel(nil)
 	watching.Wait()

@@ -15,6 +15,7 @@ import (
 
 	_ "modernc.org/sqlite" // the store's driver
 
+	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/backupjob"
@@ -97,6 +98,10 @@ func (d *fakeDriver) Explain(_ context.Context, _ string, _ int, problem string)
 	defer d.mu.Unlock()
 	d.explained++
 	return problem + "; its log is empty"
+}
+
+func (d *fakeDriver) Progress(context.Context, string, int) (progress.Status, bool) {
+	return progress.Status{}, false
 }
 
 func (d *fakeDriver) KeptDisks(_ context.Context, _ string, startedEmpty bool) (reason, message string, err error) {

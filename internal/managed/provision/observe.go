@@ -23,7 +23,7 @@ func (w *worker) observe(ctx context.Context) error {
 	if o.KeptReason, o.KeptMessage, err = w.m.o.Driver.KeptDisks(ctx, w.name, startedEmpty); err != nil {
 		return err
 	}
-	o.OpenRefused, o.SetAside = w.openRefused, w.net.Status.SetAside
+	o.OpenRefused, o.SetAside, o.NotJoined = w.openRefused, w.net.Status.SetAside, w.notJoined
 	if w.m.o.LogExport != nil {
 		o.ExportsLogs, o.LogsError = true, w.m.o.LogExport(w.id.Name)
 	}
@@ -52,6 +52,7 @@ func (w *worker) observe(ctx context.Context) error {
 	}
 	c := w.watcher.Observe(ctx, nodes, known, o)
 	w.routing.Update(ctx, o) // first, because clients may be waiting
+	w.watcher.ReadProgress(ctx, w.m.o.Driver, w.name, o)
 	if c != nil && o.Service.Primary != "" {
 		w.watcher.ReadCertificates(ctx, o)
 		w.watcher.ReadHistory(ctx, o)

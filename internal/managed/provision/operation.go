@@ -29,12 +29,12 @@ func (w *worker) recordStep(ctx context.Context, s plan.Step, status, message st
 			}
 			last.Status, last.Message = status, message
 			if status != model.OperationRunning {
-				last.EndedAt = now
+				last.End(status, now)
 			}
 			w.storeOperation(ctx)
 			return
 		}
-		last.Status, last.EndedAt = model.OperationSucceeded, now // a wait is over
+		last.End(model.OperationSucceeded, now) // a wait is over
 	}
 	step := model.OperationStep{Name: name, Status: status, Message: message, StartedAt: now}
 	if status != model.OperationRunning {
@@ -47,6 +47,23 @@ func (w *worker) recordStep(ctx context.Context, s plan.Step, status, message st
 	if w.op.Status == model.OperationAccepted {
 		w.op.Status = model.OperationRunning
 	}
+	w.storeOperation(ctx)
+}
+
+// showProgress records in the running step how far its work has come; now is nil if nothing advances. It
+// writes to the store at most once in progressEvery.
+func (w *worker) showProgress(ctx context.Context, now *model.Progress) {
+	if now != nil && w.restarts < plan.FirstTries { // nodes that fail again and again are no progress
+		w.progress = time.Now()
+	}
+	if w.op == nil || len(w.op.Steps) == 0 || time.Since(w.shown) < progressEvery {
+		return
+	}
+	last := &w.op.Steps[len(w.op.Steps)-1]
+	if !last.EndedAt.IsZero() || now == last.Progress || now != nil && last.Progress != nil && *now == *last.Progress {
+		return
+	}
+	last.Progress, w.shown = now, time.Now()
 	w.storeOperation(ctx)
 }
 
@@ -112,8 +129,7 @@ func didRecover(steps []model.OperationStep) bool {
 func (w *worker) endOperation(ctx context.Context, status string, why *model.Error) error {
 	w.op.Status, w.op.Error = status, why
 	if n := len(w.op.Steps); n > 0 && w.op.Steps[n-1].EndedAt.IsZero() {
-		last := &w.op.Steps[n-1]
-		last.EndedAt, last.Status = w.m.o.Now().UTC(), status
+		w.op.Steps[n-1].End(status, w.m.o.Now().UTC())
 	}
 	err := w.m.o.Store.UpdateOperation(ctx, *w.op)
 	w.op = nil

@@ -34,7 +34,7 @@ func (w *worker) fetchBackup(ctx context.Context) error {
 	}
 	id := w.op.ID
 	var s backupjob.Stage
-	err := w.runAlongside(ctx, w.refreshStatus, func(func(func())) error {
+	err := w.runAlongside(ctx, w.refreshStatus, func(ctx context.Context, _ func(func())) error {
 		return w.m.whileWanted(ctx, id, func(ctx context.Context, _ func()) (err error) {
 			s, err = w.m.backups.Fetch(ctx, w.id, *from)
 			return err

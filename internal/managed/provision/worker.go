@@ -32,6 +32,8 @@ const (
 	// stuckAfter is how long an operation may make no progress before it fails. Waiting for members
 	// does not count.
 	stuckAfter = 10 * time.Minute
+	// progressEvery is the least time between two writes of an operation's progress.
+	progressEvery = 2 * time.Second
 )
 
 // worker manages one network. In each round it observes the network, plans, takes steps
@@ -59,7 +61,10 @@ type worker struct {
 	startAfter   time.Time
 	startPause   time.Duration
 	readerFailed bool      // startAfter is due to a read replica, so voters do not wait for it
-	progress     time.Time // when a step was taken last
+	progress     time.Time // when a step was taken last, or work has advanced
+	shown        time.Time // when showProgress wrote last
+	restarts     int       // calls of delayRestarts that have delayed, since a step made progress
+	notJoined    int       // see plan.Observed.NotJoined
 	recorded     time.Time // when recordShare read the share last
 
 	explained map[string]string // messages of the last plan's steps that explain has written, by step
@@ -150,7 +155,7 @@ func (w *worker) readDesired(ctx context.Context) error {
 		return err
 	}
 	if w.op = op; w.op != nil && w.opID != w.op.ID {
-		w.opID, w.progress = w.op.ID, time.Now()
+		w.opID, w.progress, w.restarts = w.op.ID, time.Now(), 0
 	}
 	if gone {
 		// The record of the network is removed last. Only the operation has to be ended.
@@ -218,6 +223,7 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 				continue
 			}
 			w.recordStep(ctx, s, model.OperationRunning, s.Message)
+			w.showProgress(ctx, w.seen.Work())
 			if s.Kind == plan.StepWait {
 				if pause = waitPause; s.Reason == plan.ReasonHistory { // it ends when nothing is fetched any more
 					w.progress = time.Now()
@@ -253,7 +259,7 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 		w.m.callFault("after", s)
 		w.failures = 0
 		if s.Kind != plan.StepStart && s.Kind != plan.StepDiscard { // a node that fails at each start is no progress
-			w.progress = time.Now()
+			w.progress, w.restarts = time.Now(), 0
 		}
 		w.recordStep(ctx, s, model.OperationSucceeded, s.Message)
 		w.recordInIncident(ctx, s, began)
@@ -273,7 +279,7 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 		if err := w.completeOperation(ctx); err != nil {
 			w.logError(ctx, "failed to end operation", err)
 		}
-		w.startPause, w.failures = 0, 0
+		w.startPause, w.failures, w.notJoined = 0, 0, 0
 	}
 	if w.watcher.AnyUnresponsive() {
 		pause = min(pause, recheckPause)
@@ -296,13 +302,18 @@ func (w *worker) replacementStep() (plan.Step, bool) {
 	return s, there
 }
 
-// delayRestarts increases the pause before the next start when nodes fail at their start.
+// delayRestarts increases the pause before the next start when nodes fail at their start, and the time
+// that the next node has to join.
 func (w *worker) delayRestarts(s plan.Step) {
 	// The files of failed recoveries are kept, so there is no plan.StepDiscard for them.
 	again := s.Kind == plan.StepStart && s.NodeKind == driver.KindRecover
 	if again || s.Kind == plan.StepDiscard && (s.Reason == "Ended" || s.Reason == plan.ReasonNotJoined) {
 		w.startPause = min(max(2*w.startPause, backoffMin), backoffMax)
 		w.startAfter, w.readerFailed = time.Now().Add(w.startPause), s.Reader
+		w.restarts++
+	}
+	if s.Reason == plan.ReasonNotJoined {
+		w.notJoined++
 	}
 }
 

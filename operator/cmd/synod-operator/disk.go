@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -30,15 +29,16 @@ func newDiskCommands() []*cobra.Command {
 		Use: pods.CommandCopy + " FROM TO", Short: "Copy the ledger of a stopped node to the disk of a new one",
 		Args: cobra.ExactArgs(2), Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx := logProgress(cmd)
 			if before != 0 {
-				return driver.History{Before: before}.Copy(cmd.Context(), filepath.Join(args[1], pods.LedgerDir), filepath.Join(args[0], pods.LedgerDir))
+				return driver.History{Before: before}.Copy(ctx, filepath.Join(args[1], pods.LedgerDir), filepath.Join(args[0], pods.LedgerDir))
 			}
 			dirs := map[string]string{pods.LedgerDir: pods.LedgerDir, pods.SnapshotsDir: pods.SnapshotsDir}
 			if sealed {
 				dirs[pods.SealedDir] = pods.PreviouslySealedDir
 			}
 			for from, to := range dirs {
-				if err := wholefile.CopyDir(cmd.Context(), filepath.Join(args[1], to), filepath.Join(args[0], from)); err != nil {
+				if err := wholefile.CopyDir(ctx, filepath.Join(args[1], to), filepath.Join(args[0], from)); err != nil {
 					return fmt.Errorf("copy %s: %w", from, err)
 				}
 			}
@@ -72,13 +72,7 @@ func newDiskCommands() []*cobra.Command {
 				if err != nil {
 					return err
 				}
-				said := time.Now()
-				ctx, cancel := progress.Watch(progress.Listen(cmd.Context(), func(s progress.Status) {
-					if time.Since(said) > 10*time.Second {
-						said = time.Now()
-						fmt.Fprintln(cmd.OutOrStdout(), s)
-					}
-				}), backupjob.StalledAfter)
+				ctx, cancel := progress.Watch(logProgress(cmd), backupjob.StalledAfter)
 				defer cancel()
 				found, err := backup.Fetch(ctx, store, args[1], args[2], check.Sparse)
 				if err != nil {
@@ -89,6 +83,11 @@ func newDiskCommands() []*cobra.Command {
 			},
 		},
 	}
+}
+
+// logProgress returns a context whose meters write to the pod's log, where the operator reads them.
+func logProgress(cmd *cobra.Command) context.Context {
+	return progress.Log(cmd.Context(), func(line string) { fmt.Fprintln(cmd.OutOrStdout(), line) })
 }
 
 // marker is the file that one pod writes and another one looks for.

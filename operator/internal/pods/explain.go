@@ -1,6 +1,7 @@
 package pods
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"synod/internal/base/progress"
 	"synod/internal/managed/provision/driver"
 )
 
@@ -51,4 +53,19 @@ func (d *Driver) Explain(ctx context.Context, network string, ordinal int, probl
 		d.o.Events.Eventf(resource, pod, corev1.EventTypeWarning, "NodeStuck", "Observe", "%s", strings.ToValidUTF8(note[:min(len(note), noteMax)], ""))
 	}
 	return text
+}
+
+// Progress implements driver.Driver.
+func (d *Driver) Progress(ctx context.Context, network string, ordinal int) (progress.Status, bool) {
+	_, all, err := d.disksOf(ctx, network)
+	i := slices.IndexFunc(all, func(n disk) bool { return n.ordinal == ordinal })
+	if err != nil || i < 0 {
+		return progress.Status{}, false
+	}
+	pod := cmp.Or(all[i].pod, all[i].files)
+	if pod == nil || startOf(pod).IsZero() {
+		return progress.Status{}, false
+	}
+	tail, _ := d.o.Logs(ctx, pod) // Explain reports a lasting error
+	return progress.LastIn(tail)
 }

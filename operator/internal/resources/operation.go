@@ -390,6 +390,9 @@ func (s *Store) writeOperationStatus(ctx context.Context, o *v1alpha1.Operation,
 	if n := len(op.Steps); n > 0 {
 		o.Status.Step, o.Status.Message = op.Steps[n-1].Name, op.Steps[n-1].Message
 	}
+	if p := op.Progress(); p != nil {
+		o.Status.Message = p.Text
+	}
 	if op.Error != nil {
 		o.Status.Message = op.Error.Message
 	}

@@ -41,6 +41,14 @@ export function OperationSteps({ op }: { op: api.Operation }) {
             <div className="body">
               <b>{stepWords(s.name)}</b>
               {s.message && !outdated && <div className={failed ? 'error' : 'muted'}>{plain(s.message)}</div>}
+              {s.progress && (
+                <div aria-live="off">
+                  {s.progress.total > 0 && (
+                    <progress max={s.progress.total} value={s.progress.done} aria-label={s.progress.work} />
+                  )}
+                  <div className="small muted">{s.progress.text}</div>
+                </div>
+              )}
             </div>
             <span className="muted small">{ended ? took : `running for ${took}`}</span>
           </li>

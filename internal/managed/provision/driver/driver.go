@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
 )
 
@@ -46,6 +47,10 @@ type Driver interface {
 	// the end of its log. problem is what this server has seen, and begins the result. A driver with events
 	// records one.
 	Explain(ctx context.Context, network string, ordinal int, problem string) string
+	// Progress returns the last progress in the log of a running node, or of the work that prepares its disk.
+	// ok is false if there is none, as with releases 0.1.0 and 0.2.0, or if the log cannot be read. Several
+	// goroutines may call it for the same network.
+	Progress(ctx context.Context, network string, ordinal int) (s progress.Status, ok bool)
 	// Remove removes all files of a network. Its nodes must be stopped.
 	Remove(ctx context.Context, network string) error
 }

@@ -75,6 +75,8 @@ func (w *Watcher) nodeStatus(o *plan.Observed, n plan.NodeView) model.NodeStatus
 	switch {
 	case !n.Alive:
 		s.Health, s.Reason, s.PID = model.HealthReplacement, "ended: "+n.End(), 0
+	case n.Work != nil && !votes && !n.Replace:
+		s.Health, s.Reason = model.HealthUnknown, n.Work.Text
 	case n.Silent:
 		s.Health, s.Reason = model.HealthReplacement, "does not respond"
 	case n.Replace:

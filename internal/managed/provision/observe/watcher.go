@@ -48,6 +48,7 @@ type Watcher struct {
 	lastError   map[int]string         // of the last of these requests
 	led         time.Time              // when a primary was last seen; at first, the start of the watcher
 	observed    time.Time              // when the last observation ended
+	work        map[int]*work          // of nodes that do not serve yet, by ordinal
 	ledgers     map[string]ledgerStart // by node ID
 	// ledgerFrom is the entry from which on the running nodes together have the ledger; 0 if unknown.
 	ledgerFrom     uint64
@@ -64,7 +65,7 @@ func NewWatcher(network string, op *member.Operator) *Watcher {
 		network: network, op: op, led: time.Now(),
 		clients: map[string]*client.Client{}, notAfter: map[string]time.Time{}, refused: map[string]bool{}, ledgers: map[string]ledgerStart{},
 		evidence: map[string]json.RawMessage{}, missed: map[int]int{}, drains: map[int]bool{}, kept: map[string]bool{},
-		missedSince: map[int]time.Time{}, lastError: map[int]string{},
+		missedSince: map[int]time.Time{}, lastError: map[int]string{}, work: map[int]*work{},
 	}
 }
 
@@ -127,6 +128,7 @@ func (w *Watcher) Observe(ctx context.Context, nodes []driver.Node, known string
 	for _, n := range nodes {
 		view := plan.NodeView{Node: n, CertificateNotAfter: w.notAfter[n.NodeID], Refused: w.refused[n.NodeID]}
 		w.describeLedger(&view)
+		w.describeWork(&view, o.Now)
 		o.Nodes = append(o.Nodes, view)
 	}
 	w.closeUnused(nodes)
@@ -138,7 +140,7 @@ func (w *Watcher) Observe(ctx context.Context, nodes []driver.Node, known string
 	defer func() { w.observed = time.Now() }()
 	responses := w.askAll(ctx, nodes, certificate)
 	for i, n := range nodes {
-		o.Nodes[i].Unresponsive, o.Nodes[i].DiskFull = w.unresponsiveFor(n, o.Now), responses[n.Ordinal].Details.DiskFull
+		o.Nodes[i].Unresponsive, o.Nodes[i].DiskFull = w.unresponsiveFor(o.Nodes[i], o.Now), responses[n.Ordinal].Details.DiskFull
 		o.Nodes[i].Drains, o.Nodes[i].LastError, o.Nodes[i].Missed = w.drains[n.Ordinal], w.lastError[n.Ordinal], w.missed[n.Ordinal]
 	}
 	ask, primary := w.choosePrimary(nodes, responses)
@@ -239,19 +241,21 @@ func (w *Watcher) askAll(ctx context.Context, nodes []driver.Node, certificate s
 	return responses
 }
 
-// unresponsiveFor returns for how long a running node has not responded.
-func (w *Watcher) unresponsiveFor(n driver.Node, now time.Time) time.Duration {
+// unresponsiveFor returns for how long a running node has neither responded nor shown progress.
+func (w *Watcher) unresponsiveFor(n plan.NodeView, now time.Time) time.Duration {
 	switch {
 	case !n.Alive, n.Waiting != "":
 		return 0
 	case n.Kind == driver.KindRecover && n.ServiceCertificate == "": // it is still reading the ledger
-		return max(now.Sub(n.StartedAt)-plan.RecoverGrace, 0)
+		return max(n.Quiet(now)-plan.RecoverGrace, 0)
 	case n.Address == "":
-		return now.Sub(n.StartedAt)
-	case w.missed[n.Ordinal] > 0:
+		return n.Quiet(now)
+	case w.missed[n.Ordinal] == 0:
+		return 0
+	case n.ProgressAt.IsZero():
 		return time.Since(w.missedSince[n.Ordinal])
 	}
-	return 0
+	return min(time.Since(w.missedSince[n.Ordinal]), n.Quiet(now))
 }
 
 // AnyUnresponsive reports whether a running node did not respond to the last request.

@@ -22,10 +22,15 @@ type census struct {
 }
 
 // mayStillJoin reports whether a running node that is not in the network yet has time left to join.
-// The time begins with its process.
-func (n NodeView) mayStillJoin(now time.Time) bool {
-	return n.Waiting != "" || now.Sub(n.StartedAt) <= joinGrace
+func (p *planner) mayStillJoin(n NodeView) bool {
+	return n.Waiting != "" || n.Quiet(p.o.Now) <= p.joinGrace()
 }
+
+func (p *planner) joinGrace() time.Duration { return joinGrace << min(p.o.NotJoined, joinDoublings) }
+
+// hangs reports whether a node that has joined, but has never served, is lost. It cannot respond while
+// it loads its snapshot.
+func (p *planner) hangs(n NodeView) bool { return n.Silent && n.Quiet(p.o.Now) > RecoverGrace }
 
 // takeCensus groups the nodes that vote, or will vote.
 func (p *planner) takeCensus() census {
@@ -37,10 +42,10 @@ func (p *planner) takeCensus() census {
 		case n.isWaitingSpare(), n.isWaitingToMove(), n.Reader:
 		case n.Status == tables.NodeRetired:
 			c.leaving = c.leaving || !n.Removable
-		case n.Status == "" && n.Alive && n.mayStillJoin(p.o.Now):
+		case n.Status == "" && n.Alive && p.mayStillJoin(n):
 			c.joining = append(c.joining, n)
 		case n.Status == "":
-		case lost || !n.Alive || n.Replace || votes && n.Silent:
+		case lost || !n.Alive || n.Replace || votes && n.Silent || p.hangs(n):
 			c.bad = append(c.bad, n)
 		case n.Status == tables.NodePending:
 			c.pending, c.joining = append(c.pending, n), append(c.joining, n)

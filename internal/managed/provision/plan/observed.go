@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/release"
 	"synod/internal/store/tables"
@@ -88,7 +89,8 @@ const (
 	// SilentAfter is how long a node may respond to neither this server nor the primary before it
 	// counts as lost.
 	SilentAfter = 10 * time.Second
-	// RecoverGrace is how long a recovering node may read its ledger before its silence counts.
+	// RecoverGrace is how long a node that reads its ledger or loads its snapshot may show no progress
+	// before its silence counts.
 	RecoverGrace = 10 * time.Minute
 )
 
@@ -145,6 +147,18 @@ type NodeView struct {
 	// node may still get earlier entries from other nodes.
 	LedgerFrom uint64
 	Fetching   bool
+	// ProgressAt is when a node that does not serve yet has last shown progress; zero if never. Work is what
+	// it does now; nil if it is not known to advance.
+	ProgressAt time.Time
+	Work       *model.Progress
+}
+
+// Quiet returns for how long a node has shown no progress. The time begins with its process.
+func (n NodeView) Quiet(now time.Time) time.Duration {
+	if n.ProgressAt.After(n.StartedAt) {
+		return now.Sub(n.ProgressAt)
+	}
+	return now.Sub(n.StartedAt)
 }
 
 // Observed is the observed state of a network.
@@ -203,6 +217,19 @@ type Observed struct {
 	KeptReason, KeptMessage string
 	// Upgrading: an upgrade is running. It ends when only its release may join.
 	Upgrading bool
+	// NotJoined is the number of nodes that were discarded with ReasonNotJoined since the network was last
+	// in its desired state.
+	NotJoined int
+}
+
+// Work returns the work of the node that needs longest; nil if no node is known to advance.
+func (o *Observed) Work() (longest *model.Progress) {
+	for _, n := range o.Nodes {
+		if n.Work != nil && (longest == nil || n.Work.SecondsLeft > longest.SecondsLeft) {
+			longest = n.Work
+		}
+	}
+	return longest
 }
 
 // AnyAlive reports whether a node runs.

@@ -13,9 +13,11 @@ import (
 const (
 	// FirstTries is the number of attempts to start the first node of a new network.
 	FirstTries = 3
-	// joinGrace is how long a node may take to join the network after its start.
-	joinGrace = 45 * time.Second
-	// firstGrace is how long the first node may take to respond. A node that recovers gets more time.
+	// joinGrace is how long a new node may show no progress before it is in the network. It doubles for each
+	// node that has not joined, at most joinDoublings times: releases 0.1.0 and 0.2.0 never show progress.
+	joinGrace     = 45 * time.Second
+	joinDoublings = 7
+	// firstGrace is how long the first node may neither respond nor show progress. A node that recovers gets more time.
 	firstGrace = 60 * time.Second
 )
 
@@ -117,7 +119,7 @@ func (p *planner) planFirstNode() {
 			p.wait("FirstNode", "node %d is waiting to start: %s", n.Ordinal, n.Waiting)
 			return
 		}
-		switch late := p.o.Now.Sub(n.StartedAt) >= firstGrace; {
+		switch late := n.Quiet(p.o.Now) >= firstGrace; {
 		case late && n.Kind == driver.KindRecover: // another node would read the same ledger from its beginning
 			p.add(nodeStep(StepWait, n, ReasonNoResponse, fmt.Sprintf("has not responded for %v, and may still be reading the ledger", firstGrace)))
 		case late && p.o.Fresh:
@@ -265,8 +267,8 @@ func (p *planner) planCleanUp() {
 			// Keep it: the node that responds may be out of date, and this one may already vote.
 		case !n.Alive:
 			p.remove(StepDiscard, n, "Ended", n.End())
-		case !n.mayStillJoin(p.o.Now):
-			p.add(nodeStep(StepDiscard, n, ReasonNotJoined, fmt.Sprintf("did not join within %v", joinGrace)))
+		case !p.mayStillJoin(n):
+			p.add(nodeStep(StepDiscard, n, ReasonNotJoined, fmt.Sprintf("did not join, and showed no progress for %v", p.joinGrace())))
 		}
 	}
 	for _, n := range p.o.Lost {

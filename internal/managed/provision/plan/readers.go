@@ -22,12 +22,12 @@ func (p *planner) countReaders() census {
 	var c census
 	for _, n := range slices.Concat(p.o.Nodes, p.o.Lost) {
 		// A read replica responds only once it has caught up. Its certificate is read then.
-		silent := n.Silent && (!n.CertificateNotAfter.IsZero() || p.o.Now.Sub(n.StartedAt) > RecoverGrace)
+		silent := n.Silent && !n.CertificateNotAfter.IsZero() || p.hangs(n)
 		switch {
 		case !n.Reader:
 		case n.Status == tables.NodeRetired:
 			c.leaving = c.leaving || !n.Removable
-		case n.Status == "" && n.Alive && n.mayStillJoin(p.o.Now):
+		case n.Status == "" && n.Alive && p.mayStillJoin(n):
 			c.joining = append(c.joining, n)
 		case n.Status == "":
 		case !n.Alive || n.Replace || silent:

@@ -14,12 +14,18 @@ import (
 	"strings"
 
 	"synod/internal/base/glob"
+	"synod/internal/base/progress"
 	"synod/internal/managed/provision/driver"
 )
 
 // Explain implements driver.Driver.
 func (d *Driver) Explain(_ context.Context, network string, ordinal int, problem string) string {
 	return problem + "; " + driver.DescribeLogTail(d.logTail(network, ordinal))
+}
+
+// Progress implements driver.Driver.
+func (d *Driver) Progress(_ context.Context, network string, ordinal int) (progress.Status, bool) {
+	return progress.LastIn(d.logTail(network, ordinal))
 }
 
 // logTail returns the end of a node's log, nil if it cannot be read.

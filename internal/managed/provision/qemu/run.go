@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"synod/internal/base/progress"
 	"synod/internal/image/launch"
 	"synod/internal/image/vm"
 	"synod/internal/managed/provision/driver"
@@ -24,7 +26,7 @@ import (
 const RunCommand = "run-machine"
 
 const (
-	// bootTimeout is how long a machine may take until its node has a certificate.
+	// bootTimeout is how long a machine may show no progress until its node has a certificate.
 	bootTimeout = 5 * time.Minute
 	// certificateMax bounds a certificate from a guest, in bytes.
 	certificateMax = 64 << 10
@@ -52,14 +54,15 @@ func run(home string) (code int, err error) {
 	if err != nil {
 		return 1, err
 	}
-	m, err := vm.Start(g.spec.Machine, vm.Options{Log: os.Stdout, Status: g.take})
+	late := time.NewTimer(bootTimeout)
+	defer late.Stop()
+	m, err := vm.Start(g.spec.Machine, vm.Options{Log: bootLog{os.Stdout, late}, Status: g.take})
 	if err != nil {
 		return 1, err
 	}
 	ended := make(chan *os.ProcessState, 1)
 	// Goroutine: ends with QEMU, for which the loop below waits.
 	go func() { ended <- m.Wait() }()
-	late := time.After(bootTimeout)
 	var again <-chan time.Time
 	for {
 		select {
@@ -68,7 +71,7 @@ func run(home string) (code int, err error) {
 		case <-again: // a guest that is booting misses the button
 			_ = m.PressPowerButton() // QEMU may have ended
 			again = time.After(2 * time.Second)
-		case <-late:
+		case <-late.C:
 			if !g.booted.Load() {
 				_ = m.Process.Kill()
 				<-ended
@@ -78,6 +81,20 @@ func run(home string) (code int, err error) {
 			return g.end(state)
 		}
 	}
+}
+
+// bootLog gives a machine more time for each line about progress: a node fetches and verifies its snapshot
+// before it writes its certificate.
+type bootLog struct {
+	to   io.Writer
+	late *time.Timer
+}
+
+func (l bootLog) Write(line []byte) (int, error) {
+	if _, ok := progress.LastIn(line); ok {
+		l.late.Reset(bootTimeout)
+	}
+	return l.to.Write(line)
 }
 
 // guest has what a machine has said on its status port. All of it may be lies.

@@ -1,0 +1,82 @@
+package provision
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"synod/internal/base/progress"
+	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
+)
+
+// writesOf is a store that records the progress of each write of an operation.
+type writesOf struct {
+	Store
+	progress []*model.Progress
+}
+
+func (s *writesOf) UpdateOperation(_ context.Context, op model.Operation) error {
+	s.progress = append(s.progress, op.Progress())
+	return nil
+}
+func (s *writesOf) PutStatus(context.Context, model.NetworkID, model.Status) error { return nil }
+func (s *writesOf) Operation(context.Context, string) (model.Operation, error) {
+	return model.Operation{}, nil
+}
+
+func workerWith(store Store) *worker {
+	m := &Manager{o: Options{Store: store, Now: time.Now, Log: slog.New(slog.DiscardHandler)}}
+	return &worker{m: m, op: &model.Operation{}, progress: time.Now(), net: model.Network{Status: model.Status{MadeAt: time.Now()}}}
+}
+
+func TestMetersShowInTheStepAndKeepItAlive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := &writesOf{}
+		w, step, began := workerWith(store), plan.Step{Kind: plan.StepFetch, Ordinal: -1}, time.Now()
+		w.recordStep(t.Context(), step, model.OperationRunning, "")
+		err := w.runAlongside(t.Context(), func(context.Context) time.Duration { return time.Hour }, func(ctx context.Context, _ func(func())) error {
+			return w.m.whileWanted(ctx, "", func(ctx context.Context, _ func()) error {
+				for m := progress.Begin(ctx, "copying", 1e9); time.Since(began) < time.Hour && ctx.Err() == nil; m.Add(5e4) {
+					<-time.After(time.Second)
+				}
+				return ctx.Err()
+			})
+		})
+		text, _ := json.Marshal(w.op.Progress())
+		if p := w.op.Progress(); err != nil || p == nil || p.Status().Percent() != 17 || p.SecondsLeft == 0 {
+			t.Errorf("got %v and %s after an hour, want 17 %% and an estimate", err, text)
+		}
+		if n, most := len(store.progress), int(time.Hour/progressEvery)+2; n > most || n < most/2 {
+			t.Errorf("%d writes in an hour, want about %d", n, most)
+		}
+		if w.recordStep(t.Context(), step, model.OperationSucceeded, ""); w.op.Progress() != nil {
+			t.Error("a step that has ended shows progress")
+		}
+	})
+}
+
+func TestOperationFailsOnlyWithoutProgress(t *testing.T) {
+	const works = time.Hour
+	for failed, want := range map[int]time.Duration{0: works + stuckAfter + time.Minute, plan.FirstTries: stuckAfter + time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			w, wait, began := workerWith(&writesOf{}), plan.Step{Kind: plan.StepWait, Ordinal: -1}, time.Now()
+			for range failed {
+				w.delayRestarts(plan.Step{Kind: plan.StepDiscard, Reason: plan.ReasonNotJoined})
+			}
+			for w.op != nil && time.Since(began) < 2*works {
+				<-time.After(time.Minute)
+				if time.Since(began) <= works {
+					w.showProgress(t.Context(), &model.Progress{Done: 1})
+				}
+				w.failIfStuck(t.Context(), wait)
+			}
+			if took := time.Since(began); took != want || w.notJoined != failed {
+				t.Errorf("after %d nodes that failed: ended after %v, want %v; %d are counted", failed, took, want, w.notJoined)
+			}
+		})
+	}
+}
