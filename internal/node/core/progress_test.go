@@ -1,0 +1,31 @@
+package core
+
+import (
+	"bytes"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"synod/internal/base/progress"
+	"synod/internal/node/logfmt"
+)
+
+// A managed service reads these lines, whatever level its nodes have.
+func TestProgressShowsInTheStateAndInEveryLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log bytes.Buffer
+		b := &Base{Log: slog.New(logfmt.New(&log, logfmt.Options{Level: slog.LevelError}))}
+		ctx, done := b.ShowProgress(t.Context())
+		m := progress.Begin(ctx, "loading the snapshot", 4e6)
+		<-time.After(3 * time.Second)
+		m.Add(1e6)
+		want := progress.Status{Step: "loading the snapshot", Done: 1e6, Total: 4e6, Left: 9 * time.Second}
+		if got, _ := progress.LastIn(log.Bytes()); got != want || b.Progress() != want.String() {
+			t.Errorf("the log has %q and the state %q, want %q", &log, b.Progress(), want)
+		}
+		if done(); b.Progress() != "" {
+			t.Errorf("after the work, the state has %q", b.Progress())
+		}
+	})
+}
