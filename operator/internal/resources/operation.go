@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -22,12 +21,6 @@ import (
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
-
-// progressPause is the shortest time between two writes of an operation in which only the number of
-// copied bytes has changed.
-const progressPause = 2 * time.Second
-
-var progress = regexp.MustCompile(`^\d+ of \d+ bytes$`)
 
 // Indexes of operations in the cache.
 const (
@@ -374,9 +367,6 @@ func (s *Store) writeOperation(ctx context.Context, op model.Operation) error {
 		if started && (model.Operation{Status: before.Status}).Ended() {
 			return model.ErrOperationEnded
 		}
-		if started && onlyProgress(before, op) && op.UpdatedAt.Sub(before.UpdatedAt) < progressPause {
-			return nil
-		}
 		return s.writeOperationStatus(ctx, o, op)
 	})
 }
@@ -405,17 +395,6 @@ func (s *Store) writeOperationStatus(ctx context.Context, o *v1alpha1.Operation,
 		}
 	}
 	return s.client.Status().Update(ctx, o, owner)
-}
-
-// onlyProgress reports whether an operation differs from its stored record only in a number of copied
-// bytes.
-func onlyProgress(before operationRecord, op model.Operation) bool {
-	n := len(op.Steps)
-	if n == 0 || n != len(before.Steps) || before.Status != op.Status {
-		return false
-	}
-	a, b := before.Steps[n-1], op.Steps[n-1]
-	return a.Name == b.Name && a.Status == b.Status && progress.MatchString(a.Message) && progress.MatchString(b.Message)
 }
 
 // RequestCancel implements azure.NetworkStore.
