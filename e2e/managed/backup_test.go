@@ -78,6 +78,7 @@ func TestBackupRestoresUnlessDamaged(t *testing.T) {
 		t.Errorf("left of the rehearsal: %v", left)
 	}
 
+	w.eventually(5*time.Second, "the next backup gets another name", func() bool { return time.Since(made.At) > time.Second }, func() any { return made })
 	second := w.backup("bank")
 	if files, _ := filepath.Glob(filepath.Join(w.dir, "backups", "_shared", "*", "snapshots", "*")); len(files) != 1 || second.Seqno <= made.Seqno {
 		t.Errorf("after a second backup up to %d: got the snapshots %v, want the one of the first", second.Seqno, files)

@@ -11,6 +11,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/progress"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/node/nodewire"
@@ -20,8 +21,9 @@ const (
 	// Rehearsal is the prefix of the temporary networks that test a restore. Names of other
 	// networks begin with a letter.
 	Rehearsal = "0-rehearsal-"
-	// rehearseTimeout bounds the time in which a node must recover from a backup.
-	rehearseTimeout = 10 * time.Minute
+	// rehearseStalled is how long a node that recovers from a backup may show no progress. Nodes of 0.1.0
+	// and 0.2.0 show none.
+	rehearseStalled = 10 * time.Minute
 	// rehearsePause is the time between two requests to this node, and requestTimeout bounds each.
 	rehearsePause  = 150 * time.Millisecond
 	requestTimeout = 2 * time.Second
@@ -87,9 +89,17 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 // watchRehearsal waits until a node has recovered the public part of a ledger. It returns the last
 // committed transaction, which must not be before want.
 func (r *Runner) watchRehearsal(ctx context.Context, network string, ordinal int, want synod.TxID) (synod.TxID, error) {
-	ctx, cancel := context.WithTimeout(ctx, rehearseTimeout)
+	ctx, cancel := progress.Watch(ctx, rehearseStalled)
 	defer cancel()
-	for {
+	var logged progress.Status
+	for asked := time.Now(); ; {
+		if time.Since(asked) >= progress.LogEvery {
+			asked = time.Now()
+			if s, ok := r.o.Driver.Progress(ctx, network, ordinal); ok && s != logged {
+				logged = s
+				progress.Report(ctx, s)
+			}
+		}
 		nodes, err := r.o.Driver.Nodes(ctx, network)
 		if err != nil {
 			return synod.TxID{}, err
@@ -111,7 +121,7 @@ func (r *Runner) watchRehearsal(ctx context.Context, network string, ordinal int
 			}
 		}
 		if err := ctxtime.Sleep(ctx, rehearsePause); err != nil {
-			return synod.TxID{}, fmt.Errorf("the node has not recovered within %v", rehearseTimeout)
+			return synod.TxID{}, fmt.Errorf("the node has not recovered: %w", context.Cause(ctx))
 		}
 	}
 }
