@@ -87,7 +87,7 @@ func withOldFiles(t *testing.T, secret byte) *writer {
 	w.commit(1, 8)
 	w.commit(2, 8)
 	w.commit(2, 8)
-	w.commit(9000, tailBytes/8000)
+	w.commit(tree.Kept+100, tailBytes/tree.Kept)
 	if _, err := w.cfg.Machine.Tree.Leaf(9); err == nil || !strings.HasSuffix(w.cfg.Log.Path(4), "ledger_4-6.committed") {
 		t.Fatalf("entry 4 is in %s, and the tree says %v", w.cfg.Log.Path(4), err)
 	}

@@ -29,7 +29,7 @@ func TestOldSignatureVouchesForNoLaterEntry(t *testing.T) {
 	must(t, err)
 	w.commit(2, 8)
 	w.commit(2, 8)
-	w.commit(9000, tailBytes/8000)
+	w.commit(tree.Kept+100, tailBytes/tree.Kept)
 	genuine, err := w.cfg.Log.Read(1, later, 0)
 	must(t, err)
 

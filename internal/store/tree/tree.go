@@ -16,10 +16,10 @@ type Tree struct {
 	from synod.SeqNo  // guarded by mu: the last service commit, at which serialised trees begin
 }
 
-// kept is the number of leaves before the last commit that stay in memory. A request that
+// Kept is the number of leaves before the last commit that stay in memory. A request that
 // read an earlier state may still need the root at that point. And a client that asks every
 // second gets its consistency proof from memory, even at 30,000 transactions a second.
-const kept = 1 << 15
+const Kept = 1 << 15
 
 // NewTree returns the tree of an empty ledger, which has only leaf 0.
 func NewTree() *Tree { return &Tree{t: merkle.New()} }
@@ -116,8 +116,8 @@ func (t *Tree) Flush(seqno synod.SeqNo) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.from = seqno
-	if seqno > kept {
-		t.t.FlushTo(uint64(seqno - kept))
+	if seqno > Kept {
+		t.t.FlushTo(uint64(seqno - Kept))
 	}
 }
 

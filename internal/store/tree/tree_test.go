@@ -50,12 +50,12 @@ func TestRootsOfThePast(t *testing.T) {
 }
 
 func TestMemoryIsBounded(t *testing.T) {
-	tree := grown(3 * kept)
-	tree.Flush(3 * kept)
-	if _, err := tree.RootAt(2*kept - 1); err == nil {
+	tree := grown(3 * Kept)
+	tree.Flush(3 * Kept)
+	if _, err := tree.RootAt(2*Kept - 1); err == nil {
 		t.Error("a leaf older than the bound is still there")
 	}
-	if _, err := tree.RootAt(2 * kept); err != nil {
+	if _, err := tree.RootAt(2 * Kept); err != nil {
 		t.Errorf("a leaf within the bound: %v", err)
 	}
 }
