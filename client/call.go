@@ -144,8 +144,9 @@ func (s *Service) Call(ctx context.Context, r Request, opts ...CallOption) (*Res
 type call struct {
 	s *Service
 	callOptions
-	r    Request
-	safe bool // its method is for reading
+	r      Request
+	safe   bool // its method is for reading
+	ownKey bool // its key is random, so no write before the first attempt can have had it
 
 	since   synod.SeqNo // size of the known root at the last attempt
 	first   synod.SeqNo // and at the first one
@@ -176,6 +177,7 @@ func (s *Service) newCall(r Request, o callOptions) (*call, error) {
 	case c.key != "" && (!isVisible(c.key) || len(strings.Trim(c.key, `"`)) > keyMax):
 		return nil, fmt.Errorf("idempotency key of %d bytes: want 1 to %d visible ASCII characters", len(c.key), keyMax)
 	case !builtIn:
+		c.ownKey = c.key == "" && c.retry == ""
 		c.key = cmp.Or(c.key, rand.Text())
 		r.Header[headerKey] = []string{c.key}
 	}
@@ -258,7 +260,7 @@ func (c *call) attempt(ctx context.Context, l link) (err error) {
 	if c.receipt, err = c.s.prove(ctx, l, c.resp, c.since, c.claims); err != nil {
 		return err
 	}
-	if !c.resp.Replayed && c.resp.TxID.SeqNo <= c.since {
+	if seqno := c.resp.TxID.SeqNo; !c.resp.Replayed && seqno <= c.since || c.ownKey && seqno <= c.first {
 		return &ReceiptError{c.resp.TxID, fmt.Errorf("%w: it was committed before the request was sent", receipt.ErrTxIDMismatch)}
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -83,6 +84,13 @@ func TestFalseReceiptsAreRefused(t *testing.T) {
 		},
 		"an old transaction with its ID": {
 			lie: editing(func(h http.Header, l *mockLedger) { receiptOf(h, l, 1); h.Set(headerTxID, "2.1") }), want: receipt.ErrTxIDMismatch,
+		},
+		"an old transaction as a replay": {
+			lie: editing(func(h http.Header, l *mockLedger) {
+				receiptOf(h, l, 1)
+				h.Set(headerTxID, "2.1")
+				h.Set(headerReplayed, "true")
+			}), want: receipt.ErrTxIDMismatch,
 		},
 		"a false leaf below the signature that was just verified": {
 			lie: editing(func(h http.Header, l *mockLedger) {
@@ -249,6 +257,22 @@ func TestRedirectLeadsOnlyToNodesOfTheService(t *testing.T) {
 	got := primary.seen("/app/")
 	if len(impostor.seen("/")) != 0 || len(got) != 2 || got[0].Header.Get("Authorization") != "Bearer secret" || got[1].Header.Get("Authorization") != "Bearer secret" {
 		t.Errorf("the impostor got %d requests, and the primary %v", len(impostor.seen("/")), got)
+	}
+}
+
+func TestRedirectOfHandlerThatWroteIsTheResult(t *testing.T) {
+	t.Parallel()
+	l := newMockLedger()
+	n := newMockNode(t, l)
+	n.lie("/app/write", func(w http.ResponseWriter, r *http.Request, honest *mockLedger) {
+		written := httptest.NewRecorder()
+		honest.ServeHTTP(written, r)
+		maps.Copy(w.Header(), written.Header())
+		http.Redirect(w, r, "/app/read", http.StatusTemporaryRedirect)
+	})
+	res, err := n.connect(t).Call(t.Context(), Request{Method: http.MethodPost, Path: "/app/write"})
+	if err != nil || !res.Wrote || res.Status != http.StatusTemporaryRedirect || len(n.seen("/app/read")) != 0 {
+		t.Errorf("got %+v, %v", res, err)
 	}
 }
 

@@ -193,6 +193,9 @@ func (c *Client) follow(ctx context.Context, r Request) (*Response, error) {
 		if location == "" || resp.Status != http.StatusTemporaryRedirect && resp.Status != http.StatusPermanentRedirect {
 			return resp, nil
 		}
+		if resp.TxStatus != "" && !resp.WroteNothing {
+			return resp, nil // a handler has written, and its response is a redirect
+		}
 		// The target must be another node of the service: its certificate must be signed by
 		// the same service.
 		if target, err = target.Parse(location); err != nil {

@@ -105,6 +105,8 @@ export async function exchange(transport: Transport, url: URL, request: Outgoing
 export function redirectOf({ status, headers }: Pick<Stream, 'status' | 'headers'>, from: URL): URL | undefined {
   const location = headers.get('location')
   if ((status !== 307 && status !== 308) || !location) return undefined
+  // A handler that has written can also respond 307.
+  if (headers.has('x-synod-status') && !headers.has('x-synod-wrote')) return undefined
   const to = URL.canParse(location, from.href) ? new URL(location, from) : undefined
   if (to?.protocol !== 'https:')
     throw new Again(`${from.origin} redirects to an address that is not https`, { sent: false })

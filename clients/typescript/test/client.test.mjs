@@ -99,6 +99,16 @@ test('the client moves to the next node, and follows redirects only within the s
   assert.deepEqual([wrong.requests.length, c.sent('/app/write').length], [0, 1])
 })
 
+test('a redirect of a handler that has written is the result', async t => {
+  const { mock, client } = await open(t)
+  mock.lies['/app/write'] = (request, truth) => ({
+    ...withHeaders({ location: '/app/read' })(request, truth),
+    status: 307,
+  })
+  const { status } = await client.write('/app/write')
+  assert.deepEqual([status, mock.sent('/app/read').length], [307, 0])
+})
+
 test('an unknown outcome is a commit error, with which the write can be repeated', async t => {
   const { mock, client } = await open(t)
   const [limits, lie] = untilRetry(drop)
