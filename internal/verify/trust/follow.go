@@ -103,7 +103,7 @@ func (c *check) recovered(row *tables.Founding, key, from string) error {
 }
 
 func (c *check) changed(why string) *Error {
-	return refuse(StageIdentity, ReasonChanged, "the service at this address is %s, not %s: %s. If members confirm the new fingerprint, pin the new certificate and begin a new state",
+	return refuse(StageIdentity, ReasonChanged, "the service at this address is %s, not %s: %s. If members confirm the new fingerprint, pin the new certificate, and move a state file on with synod monitor accept --state",
 		c.key, c.keys[0], why)
 }
 

@@ -4,7 +4,7 @@ import { collator } from './lib/collation'
 
 export function lacks(what: string, packages: string): never {
   throw new RangeError(
-    `${what} needs locale data, which a node lacks: install ${packages}, and import its polyfill-force.js and locale data first`,
+    `${what} needs locale data, which a node lacks: install ${packages} and the polyfills that it requires, and import their polyfill-force.js and locale data first`,
   )
 }
 
