@@ -29,20 +29,20 @@ linters:
         # begin: made by `make tidy` from the tables in ARCHITECTURE.md
         root:
           list-mode: strict
-          files: ["*.go", "!$test"]
+          files: ["*.go", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
         internal-base:
           list-mode: strict
-          files: ["**/internal/base/**", "!$test"]
+          files: ["**/internal/base/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
             - synod/internal/base
         internal-repocheck:
           list-mode: strict
-          files: ["**/internal/repocheck/**", "!$test"]
+          files: ["**/internal/repocheck/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -50,7 +50,7 @@ linters:
             - synod/internal/repocheck
         deploy:
           list-mode: strict
-          files: ["**/deploy/**", "!$test"]
+          files: ["**/deploy/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -58,7 +58,7 @@ linters:
             - synod/internal/base
         clients:
           list-mode: strict
-          files: ["**/clients/**", "!$test"]
+          files: ["**/clients/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -66,7 +66,7 @@ linters:
             - synod/internal/base
         internal-crypto:
           list-mode: strict
-          files: ["**/internal/crypto/**", "!$test"]
+          files: ["**/internal/crypto/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -75,7 +75,7 @@ linters:
             - synod/internal/crypto
         internal-net:
           list-mode: strict
-          files: ["**/internal/net/**", "!$test"]
+          files: ["**/internal/net/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -85,7 +85,7 @@ linters:
             - synod/internal/net
         receipt:
           list-mode: strict
-          files: ["**/receipt/**", "!$test"]
+          files: ["**/receipt/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -95,7 +95,7 @@ linters:
             - synod/receipt
         internal-store:
           list-mode: strict
-          files: ["**/internal/store/**", "!$test"]
+          files: ["**/internal/store/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -108,7 +108,7 @@ linters:
             - synod/receipt
         internal-consensus:
           list-mode: strict
-          files: ["**/internal/consensus/**", "!$test"]
+          files: ["**/internal/consensus/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -121,7 +121,7 @@ linters:
             - synod/internal/store
         app:
           list-mode: strict
-          files: ["**/app/**", "!**/app/apptest/**", "!$test"]
+          files: ["**/app/**", "!**/app/apptest/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -129,7 +129,7 @@ linters:
             - synod/internal/base
         internal-script:
           list-mode: strict
-          files: ["**/internal/script/**", "!**/internal/script/scaffold/**", "!$test"]
+          files: ["**/internal/script/**", "!**/internal/script/scaffold/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -145,7 +145,7 @@ linters:
             - synod/internal/store
         internal-script-scaffold:
           list-mode: strict
-          files: ["**/internal/script/scaffold/**", "!$test"]
+          files: ["**/internal/script/scaffold/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -155,7 +155,7 @@ linters:
             - synod/internal/script/scaffold
         internal-node:
           list-mode: strict
-          files: ["**/internal/node/**", "!$test"]
+          files: ["**/internal/node/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -175,7 +175,7 @@ linters:
             - synod/receipt
         serve:
           list-mode: strict
-          files: ["**/serve/**", "!$test"]
+          files: ["**/serve/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -185,7 +185,7 @@ linters:
             - synod/serve
         client:
           list-mode: strict
-          files: ["**/client/**", "!$test"]
+          files: ["**/client/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -198,7 +198,7 @@ linters:
             - synod/receipt
         constitutions:
           list-mode: strict
-          files: ["**/constitutions/**", "!$test"]
+          files: ["**/constitutions/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -206,7 +206,7 @@ linters:
             - synod/internal/base
         internal-verify:
           list-mode: strict
-          files: ["**/internal/verify/**", "!**/internal/verify/migrate/**", "!$test"]
+          files: ["**/internal/verify/**", "!**/internal/verify/migrate/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -221,7 +221,7 @@ linters:
             - synod/receipt
         internal-verify-migrate:
           list-mode: strict
-          files: ["**/internal/verify/migrate/**", "!$test"]
+          files: ["**/internal/verify/migrate/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -234,7 +234,7 @@ linters:
             - synod/internal/verify/migrate
         internal-lab:
           list-mode: strict
-          files: ["**/internal/lab/**", "!$test"]
+          files: ["**/internal/lab/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -256,7 +256,7 @@ linters:
             - synod/receipt
         internal-image:
           list-mode: strict
-          files: ["**/internal/image/**", "!**/internal/image/pack/**", "!$test"]
+          files: ["**/internal/image/**", "!**/internal/image/pack/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -269,7 +269,7 @@ linters:
             - synod/internal/node/logfmt
         internal-image-pack:
           list-mode: strict
-          files: ["**/internal/image/pack/**", "!$test"]
+          files: ["**/internal/image/pack/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -281,7 +281,7 @@ linters:
             - synod/internal/verify/evidence
         internal-managed-model:
           list-mode: strict
-          files: ["**/internal/managed/model/**", "!$test"]
+          files: ["**/internal/managed/model/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -291,7 +291,7 @@ linters:
             - synod/internal/store
         internal-managed-provision:
           list-mode: strict
-          files: ["**/internal/managed/provision/**", "!$test"]
+          files: ["**/internal/managed/provision/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -310,7 +310,7 @@ linters:
             - synod/receipt
         internal-managed:
           list-mode: strict
-          files: ["**/internal/managed/**", "!**/internal/managed/model/**", "!**/internal/managed/provision/**", "!$test"]
+          files: ["**/internal/managed/**", "!**/internal/managed/model/**", "!**/internal/managed/provision/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -336,7 +336,7 @@ linters:
             - synod/receipt
         internal-cli:
           list-mode: strict
-          files: ["**/internal/cli/**", "!$test"]
+          files: ["**/internal/cli/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -362,7 +362,7 @@ linters:
             - synod/serve
         app-apptest:
           list-mode: strict
-          files: ["**/app/apptest/**", "!$test"]
+          files: ["**/app/apptest/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -375,7 +375,7 @@ linters:
             - synod/receipt
         jsapp:
           list-mode: strict
-          files: ["**/jsapp/**", "!$test"]
+          files: ["**/jsapp/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -387,7 +387,7 @@ linters:
             - synod/jsapp
         cmd-synod:
           list-mode: strict
-          files: ["**/cmd/synod/**", "!$test"]
+          files: ["**/cmd/synod/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -396,7 +396,7 @@ linters:
             - synod/internal/cli
         cmd-synod-node:
           list-mode: strict
-          files: ["**/cmd/synod-node/**", "!$test"]
+          files: ["**/cmd/synod-node/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -405,7 +405,7 @@ linters:
             - synod/serve
         cmd-synod-init:
           list-mode: strict
-          files: ["**/cmd/synod-init/**", "!$test"]
+          files: ["**/cmd/synod-init/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -414,7 +414,7 @@ linters:
             - synod/internal/image/guest
         examples:
           list-mode: strict
-          files: ["**/examples/**", "!**/examples/bridge/**", "!**/examples/four-eyes/**", "!$test"]
+          files: ["**/examples/**", "!**/examples/bridge/**", "!**/examples/four-eyes/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -425,7 +425,7 @@ linters:
             - synod/serve
         examples-bridge:
           list-mode: strict
-          files: ["**/examples/bridge/**", "!$test"]
+          files: ["**/examples/bridge/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$
@@ -436,7 +436,7 @@ linters:
             - synod/serve
         examples-four-eyes:
           list-mode: strict
-          files: ["**/examples/four-eyes/**", "!$test"]
+          files: ["**/examples/four-eyes/**", "!$test", "!**/e2e/**"]
           allow:
             - $gostd
             - synod$

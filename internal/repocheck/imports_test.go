@@ -158,7 +158,7 @@ func TestDepguardRulesMatchArchitecture(t *testing.T) {
 				files += `", "!**/` + strings.TrimPrefix(below.path, "synod/") + "/**"
 			}
 		}
-		fmt.Fprintf(&b, "        %s:\n          list-mode: strict\n          files: [\"%s\", \"!$test\"]\n          allow:\n            - $gostd\n            - synod$\n",
+		fmt.Fprintf(&b, "        %s:\n          list-mode: strict\n          files: [\"%s\", \"!$test\", \"!**/e2e/**\"]\n          allow:\n            - $gostd\n            - synod$\n",
 			strings.ReplaceAll(dir, "/", "-"), files)
 		allowed := slices.Clone(r.imports)
 		if r.path != "synod" {
