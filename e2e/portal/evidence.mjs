@@ -115,7 +115,7 @@ try {
   await outsider.page.getByLabel('Fingerprint (optional)').fill(new X509Certificate(network.status.serviceCertificate).fingerprint256)
   await audit(outsider, 'No check failed')
   await outsider.page.getByText('as expected').waitFor()
-  await outsider.page.getByText(/set_js_app/).waitFor()
+  await outsider.page.getByText(/install_sample_application/).waitFor()
   await look(outsider, 'audit')
 
   const [record, receipt] = [join(dir, 'audit.json'), join(dir, 'receipt.json')]
