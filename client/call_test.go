@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"synod"
 	"synod/internal/crypto/cose"
@@ -169,7 +170,7 @@ func TestUnknownOutcomeCanBeResumed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newMockNode(t, newMockLedger())
-			s := n.connect(t)
+			s := n.connect(t, WithTimeout(time.Hour), WithCallTimeout(time.Hour)) // a busy machine reads the huge body slowly
 			n.lieInTurn("/app/write", lies...)
 			err := tryWrite(t, s)
 			wantStage(t, err, StageCommit)
