@@ -97,7 +97,7 @@ func TestConnectExplainsWhatItCannotUse(t *testing.T) {
 		t.Error("Dial takes a policy that it does not check")
 	}
 	n.lie("/node/network", endless)
-	_, err := Connect(t.Context(), n.URL, n.pin())
+	_, err := Connect(t.Context(), n.URL, n.pin(), WithTimeout(time.Hour), WithCallTimeout(time.Hour))
 	wantStage(t, err, StageEvidence)
 	n.Close()
 	_, err = Connect(t.Context(), n.URL, n.pin(), WithRetries(1))
