@@ -105,7 +105,7 @@ func TestMakeTagsWithoutChangingTheClone(t *testing.T) {
 		t.Errorf("the parent is %s, want %s", got, head)
 	}
 	want := "A\t" + portalDir + "/assets/index-A.js.gz\nA\t" + portalDir + "/index.html.gz\n" + "A\t" + appsDir + "/registry.json\n" +
-		"A\t" + engineDir + "/embed_gen.go\nA\t" + engineDir + "/quickjs.wasm\nM\t" + versionFile
+		"A\t" + engineDir + "/embed_gen.go\nA\t" + engineDir + "/quickjs.wasm\nA\tinternal/script/webapi/built/imports.json\nM\t" + versionFile
 	if got := git(t, dir, "diff", "--name-status", "HEAD", "v0.2.0"); got != want {
 		t.Errorf("the tag changes\n%s\nwant\n%s", got, want)
 	}
