@@ -161,7 +161,7 @@ func TestExtendedBackupVerifies(t *testing.T) {
 			if want := len(names) - 3 + 1; counted.puts != want {
 				t.Errorf("%d files were sent, want %d: the new ones and the manifest", counted.puts, want)
 			}
-			if done < total || total == 0 {
+			if done != total || total == 0 {
 				t.Errorf("progress ended at %d of %d", done, total)
 			}
 			dir := t.TempDir()

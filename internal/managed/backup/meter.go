@@ -34,8 +34,9 @@ func (t *trips) ended(count int64) {
 	t.advance(max(t.moved, count*t.size))
 }
 
-// advance counts repeated bytes too, even beyond the total: they show that the work is alive.
+// advance counts no more than the file's size, although a store may read the file several times.
 func (t *trips) advance(to int64) {
+	to = min(to, tripsPerFile*t.size)
 	t.meter.Add(to/tripsPerFile - t.moved/tripsPerFile)
 	t.moved = to
 }
