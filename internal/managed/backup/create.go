@@ -152,7 +152,7 @@ func (c *Created) verify(ctx context.Context, st Store, scratch string) (err err
 	if err := m.download(ctx, st, files, dir); err != nil {
 		return err
 	}
-	report, next, err := check.Continue(ctx, c.Checkpoint, filepath.Join(dir, ledgerDir))
+	report, next, err := check.ContinueSparse(ctx, c.Checkpoint, filepath.Join(dir, ledgerDir))
 	if err != nil {
 		return m.ledgerError(ctx, err)
 	}

@@ -43,6 +43,20 @@ type Checkpoint struct {
 // or if no file is committed yet.
 func Continue(ctx context.Context, from *Checkpoint, dirs ...string) (*Report, *Checkpoint, error) {
 	d := directory{from: from, next: &Checkpoint{}}
+	return d.continued(ctx, dirs)
+}
+
+// ContinueSparse is to Continue what Sparse is to Directory.
+func ContinueSparse(ctx context.Context, from *Checkpoint, dirs ...string) (*Report, *Checkpoint, error) {
+	d := directory{from: from, next: &Checkpoint{}, signatures: signatures{sparse: true}}
+	if r, next, err := d.continued(ctx, dirs); ctx.Err() != nil || err == nil && !d.signatures.doubt {
+		return r, next, err
+	}
+	return Continue(ctx, from, dirs...)
+}
+
+func (d *directory) continued(ctx context.Context, dirs []string) (*Report, *Checkpoint, error) {
+	from := d.from
 	r, err := d.run(ctx, dirs)
 	switch {
 	case err != nil:

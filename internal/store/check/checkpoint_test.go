@@ -40,7 +40,11 @@ func TestContinueGivesTheReportOfAWholeRun(t *testing.T) {
 	}
 	chunks, last := want.Chunks, checkpointOf(t, want.Chunks)
 	for n := 1; n < len(chunks); n++ {
-		got, next, err := Continue(t.Context(), checkpointOf(t, chunks[:n]), part(t, chunks[n-1:]))
+		run := Continue
+		if n%2 == 0 {
+			run = ContinueSparse
+		}
+		got, next, err := run(t.Context(), checkpointOf(t, chunks[:n]), part(t, chunks[n-1:]))
 		if err != nil || got.After.SeqNo != chunks[n-1].First-1 || len(got.Chunks) != len(chunks)-n+1 {
 			t.Fatalf("after %d files: %+v, %v", n, got, err)
 		}
@@ -68,7 +72,7 @@ func TestContinueRefusesAnotherLedger(t *testing.T) {
 	} {
 		from := checkpointOf(t, chunks[:5])
 		tc.change(from)
-		if _, next, err := Continue(t.Context(), from, part(t, tc.files)); err == nil || next != nil {
+		if _, next, err := ContinueSparse(t.Context(), from, part(t, tc.files)); err == nil || next != nil {
 			t.Errorf("%s is accepted", name)
 		}
 	}
