@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"synod"
@@ -44,7 +46,7 @@ func Create(ctx context.Context, st Store, name string, src Source, about About,
 	if err := CheckName(name); err != nil {
 		return nil, err
 	}
-	c, err := begin(ctx, st, name, about, base)
+	c, err := begin(ctx, st, name, src, about, base)
 	if err != nil {
 		return nil, err
 	}
@@ -56,11 +58,34 @@ func Create(ctx context.Context, st Store, name string, src Source, about About,
 	if err := c.verify(ctx, st, scratch); err != nil {
 		return nil, fmt.Errorf("cannot verify the new backup: %w", err)
 	}
+	if err := m.ownsName(ctx, st, about.Network); err != nil {
+		return nil, err
+	}
 	return c, m.write(ctx, st, about)
 }
 
+// ownsName returns an error if something else has used the name of a new backup. Networks of two servers or
+// namespaces may have the same name, store and schedule.
+func (m *Manifest) ownsName(ctx context.Context, st Store, network string) error {
+	const advice = "give networks with the same name different directories in the store"
+	switch other, err := Read(ctx, st, m.Name); {
+	case err == nil && !strings.EqualFold(other.Network, network):
+		return fmt.Errorf("another network has a backup %s: %s", m.Name, advice)
+	case err != nil && !errors.Is(err, ErrNotFound):
+		return err
+	}
+	r, err := st.Get(ctx, claim{m.Series, m.Name}.key())
+	if errors.Is(err, ErrNotFound) {
+		return fmt.Errorf("backup %s was deleted while it was being made: %s", m.Name, advice)
+	}
+	if err != nil {
+		return err
+	}
+	return r.Close()
+}
+
 // begin claims the series of base, or a new one. It returns the backup without its new files.
-func begin(ctx context.Context, st Store, name string, about About, base *Base) (*Created, error) {
+func begin(ctx context.Context, st Store, name string, src Source, about About, base *Base) (*Created, error) {
 	var c Created
 	// A recovery may have dropped entries that the base has.
 	if base != nil && base.Manifest.Network == about.Network && identity.SameKey(base.Manifest.Service, about.Service) {
@@ -70,17 +95,45 @@ func begin(ctx context.Context, st Store, name string, about About, base *Base) 
 		if err := joined.put(ctx, st); err != nil {
 			return nil, err
 		}
-		err := c.inspect(ctx, st, about.Now)
+		err := c.continuesIn(ctx, src)
+		if err == nil {
+			err = c.inspect(ctx, st, about.Now)
+		}
 		switch {
 		case err == nil:
 			return &c, joined.dropStale(ctx, st)
-		case !errors.Is(err, ErrNotFound) && !errors.Is(err, ErrDamaged):
+		case !errors.Is(err, ErrNotFound) && !errors.Is(err, ErrDamaged) && !errors.Is(err, errCut):
 			return nil, err
 		}
 		c = Created{Unshared: errors.Join(err, joined.release(ctx, st))}
 	}
 	c.Manifest, c.ReadAt = &Manifest{Series: newSeries(about.Network)}, about.Now.UTC()
 	return &c, claim{c.Manifest.Series, name}.put(ctx, st)
+}
+
+var errCut = errors.New("the nodes' ledger does not continue the previous backup")
+
+// continuesIn returns errCut if a source has another file in place of the backup's last one, or ends before it.
+// A sealed resume keeps the service's key, and may drop entries.
+func (b *Base) continuesIn(ctx context.Context, src Source) error {
+	chunks := slices.DeleteFunc(slices.Clone(b.Manifest.Files), isSnapshot)
+	if len(chunks) == 0 {
+		return errCut
+	}
+	f := chunks[len(chunks)-1]
+	last, _ := committedChunk(path.Base(f.Path))
+	files, err := src.Ledger(ctx, last.Start)
+	if err != nil {
+		return fmt.Errorf("list the nodes' ledger files: %w", err)
+	}
+	if len(files) == 0 {
+		return errCut
+	}
+	// If the nodes have only later files, the verification compares them with the checkpoint.
+	if first, _ := committedChunk(files[0].Name); first == last && files[0].SizeBytes == f.SizeBytes || first.Start > last.End {
+		return nil
+	}
+	return errCut
 }
 
 // inspect returns an error if the store no longer has the backup. It compares the sizes of all files, and

@@ -153,7 +153,7 @@ func (s *entryFiles) file(name string, content []byte) SourceFile {
 }
 
 func (s *entryFiles) Ledger(_ context.Context, from synod.SeqNo) (files []SourceFile, _ error) {
-	for i, e := range s.entries[:s.last][from-1:] {
+	for i, e := range s.entries[:s.last][min(int(from)-1, s.last):] {
 		b := append(binary.LittleEndian.AppendUint64(nil, uint64(len(e))+8), e...)
 		files = append(files, s.file(fmt.Sprintf("ledger_%d-%[1]d.committed", from+synod.SeqNo(i)), binary.LittleEndian.AppendUint32(b, 8)))
 	}
@@ -251,6 +251,37 @@ func TestNewEntriesMustContinueTheBase(t *testing.T) {
 	intact(t, st, "one")
 }
 
+// A sealed resume keeps the service's key, and may drop committed entries.
+func TestBaseOfACutLedgerIsNotShared(t *testing.T) {
+	t.Parallel()
+	src := newEntryFiles(t)
+	other := source(t, committedNames(t)...)
+	for name, now := range map[string]Source{"shorter": newEntryFiles(t).grow(4, 10), "other files": other} {
+		st := newMemory()
+		first := src.grow(20, 10).mustCreate(st, "one", nil)
+		second, err := Create(t.Context(), st, "two", now, src.about, &first.Base, t.TempDir())
+		if err != nil || second.Unshared == nil || second.Manifest.Last == first.Manifest.Last {
+			t.Fatalf("%s: got %+v, %v, want a backup of the present ledger", name, second, err)
+		}
+		intact(t, st, "one", "two")
+	}
+}
+
+// Networks of two servers or namespaces may have one name, one store and one schedule.
+func TestBackupsWithOneNameDoNotReplaceEachOther(t *testing.T) {
+	t.Parallel()
+	st, src, twin := newMemory(), newEntryFiles(t).grow(4, 10), newEntryFiles(t).grow(2, 10)
+	twin.about.Network += "-elsewhere"
+	first := src.mustCreate(st, "one", nil)
+	if _, err := twin.create(st, "one", nil); err == nil {
+		t.Error("a backup has replaced that of another network")
+	}
+	st.at(1, func() error { return DropPartial(t.Context(), st, "two") }) // just after the claim
+	if _, err := src.create(st, "two", first); err == nil {
+		t.Error("a backup is complete without its claim")
+	}
+}
+
 func TestDamagedBaseIsNotShared(t *testing.T) {
 	t.Parallel()
 	remove := func(part string) func(*memory, *entryFiles) {
@@ -275,7 +306,7 @@ func TestDamagedBaseIsNotShared(t *testing.T) {
 		}
 		src.about.Now = about.Now
 		damage(st, src)
-		if second := src.grow(11, 10).mustCreate(st, "two", first); second.Unshared == nil || second.Manifest.Series == first.Manifest.Series {
+		if second := src.grow(59, 10).mustCreate(st, "two", first); second.Unshared == nil || second.Manifest.Series == first.Manifest.Series {
 			t.Errorf("%s: the files are shared", name)
 		}
 		intact(t, st, "two")
