@@ -80,7 +80,7 @@ func showOperation(ctx context.Context, cl *armclient.Client, p *command.Printer
 	for _, s := range op.Steps {
 		fmt.Fprintf(p.Out, "  %-10s %8s  %s%s\n", s.Status, took(s.StartedAt, s.EndedAt), s.Name, command.Prefixed(": ", s.Message))
 		if s.Progress != nil {
-			fmt.Fprintf(p.Out, "  %-19s  %s\n", "", s.Progress.Text)
+			fmt.Fprintf(p.Out, "  %-19s  %s\n", "", command.Visible(s.Progress.Text))
 		}
 	}
 	if op.Error != nil {

@@ -57,7 +57,7 @@ func newRecoveryStatus(env *command.Env) *cobra.Command {
 				return err
 			}
 			if state.Progress != "" {
-				lines = append(lines, state.Progress)
+				lines = append(lines, command.Visible(state.Progress))
 			}
 		}
 		return p.Line(struct {
