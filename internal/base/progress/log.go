@@ -54,3 +54,24 @@ func LastIn(log []byte) (s Status, ok bool) {
 }
 
 var compiledLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(logLine) })
+
+// beginningsMax is how often a process may begin a step. A start of a node has fewer than ten steps.
+const beginningsMax = 32
+
+// Follower tells whether a process advances, from the statuses in its log. The zero value is ready.
+type Follower struct {
+	last       Status
+	beginnings int
+}
+
+// Advanced reports whether s is further than the previous status. A process that fails and begins again for
+// ever does not advance.
+func (f *Follower) Advanced(s Status) bool {
+	began := s.Step != f.last.Step || s.Done < f.last.Done
+	if began {
+		f.beginnings++
+	}
+	further := began || s.Done > f.last.Done
+	f.last = s
+	return further && f.beginnings <= beginningsMax
+}

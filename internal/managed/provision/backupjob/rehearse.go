@@ -91,12 +91,11 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 func (r *Runner) watchRehearsal(ctx context.Context, network string, ordinal int, want synod.TxID) (synod.TxID, error) {
 	ctx, cancel := progress.Watch(ctx, rehearseStalled)
 	defer cancel()
-	var logged progress.Status
+	var log progress.Follower
 	for asked := time.Now(); ; {
 		if time.Since(asked) >= progress.LogEvery {
 			asked = time.Now()
-			if s, ok := r.o.Driver.Progress(ctx, network, ordinal); ok && s != logged {
-				logged = s
+			if s, ok := r.o.Driver.Progress(ctx, network, ordinal); ok && log.Advanced(s) {
 				progress.Report(ctx, s)
 			}
 		}

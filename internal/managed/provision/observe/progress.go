@@ -25,8 +25,8 @@ const (
 // work is the progress of a node that does not serve yet. It decides only how long this server waits, so
 // the node need not prove it.
 type work struct {
-	logged         progress.Status // the last one in its log
-	status         progress.Status // that, or how far it has caught up
+	log            progress.Follower
+	status         progress.Status // the last one in its log, or how far it has caught up
 	asked, changed time.Time
 
 	first, last uint64    // entries that it has acknowledged
@@ -72,8 +72,8 @@ func (w *Watcher) ReadProgress(ctx context.Context, d driver.Driver, network str
 		}
 		// Goroutines: one request to the driver for each node, with a timeout. The caller waits.
 		asking.Go(func() {
-			if s, ok := d.Progress(ctx, network, n.Ordinal); ok && s != k.logged {
-				k.logged, k.status, k.changed = s, s, o.Now
+			if s, ok := d.Progress(ctx, network, n.Ordinal); ok && k.log.Advanced(s) {
+				k.status, k.changed = s, o.Now
 			}
 		})
 	}

@@ -64,3 +64,20 @@ func TestNewNodeIsGivenUpOnlyWithoutProgress(t *testing.T) {
 		}
 	}
 }
+
+func TestNewNodeThatBeginsAgainAndAgainIsGivenUp(t *testing.T) {
+	t.Parallel()
+	w, d := NewWatcher("bank", nil), &logged{}
+	for age := time.Second; age < time.Hour; age += time.Second {
+		o := provisiontest.Scene("0 Pvt", "1 vt", "2 vt", "3 ")
+		o.Now, d.done = o.Nodes[3].StartedAt.Add(age), 1+int64(age.Seconds())%7
+		w.ReadProgress(t.Context(), d, "bank", &o)
+		if slices.ContainsFunc(plan.Next(model.Desired{NodeCount: 4, CertificateDays: 90}, o), func(s plan.Step) bool { return s.Reason == plan.ReasonNotJoined }) {
+			if age < 5*time.Minute {
+				t.Errorf("given up after %v, want more attempts", age)
+			}
+			return
+		}
+	}
+	t.Error("after an hour, the server still waits for the node")
+}
