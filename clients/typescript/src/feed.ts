@@ -29,6 +29,7 @@ export async function* follow(caller: Caller, path: string, options: FollowOptio
   const { session } = caller
   const request = await prepare(caller, { ...options, method: 'GET', path })
   let since = options.since === undefined ? undefined : parseTxID(options.since)
+  let ahead: number | undefined // since when nodes have not known `since`
   for (let failures = 0; !options.signal?.aborted; failures++) {
     const node = session.node
     const silence = new Deadline(silenceMax, options.signal)
@@ -40,6 +41,7 @@ export async function* follow(caller: Caller, path: string, options: FollowOptio
       const resumed = since ? { ...headers, 'last-event-id': since.text } : headers
       for await (const { id, data } of eventsOf(await open(caller, url, { ...request, headers: resumed }, silence))) {
         failures = 0
+        ahead = undefined
         silence.restart(Infinity) // the caller may take its time
         session.check()
         if (id && (!since || id.seqno > since.seqno)) {
@@ -50,7 +52,11 @@ export async function* follow(caller: Caller, path: string, options: FollowOptio
         silence.restart(silenceMax)
       }
       throw new Again('the feed has ended')
-    } catch (error) {
+    } catch (thrown) {
+      // A follower may lag, but not for longer than a call may take.
+      const lags = thrown instanceof RequestError && thrown.code === 'TransactionPendingOrUnknown'
+      ahead = lags ? (ahead ?? Date.now()) : undefined
+      const error = lags && Date.now() - (ahead ?? 0) < session.setup.timeout ? new Again(thrown.message) : thrown
       if (!(error instanceof Again)) throw error
       session.failed(node, error)
       await backOff(failures + 3, error, options.signal ?? new AbortController().signal)

@@ -72,7 +72,7 @@ export class Session {
   #endedAtSync?: number
   #proving?: Promise<unknown>
 
-  constructor(private readonly setup: Setup) {
+  constructor(readonly setup: Setup) {
     if (setup.state) this.state = setup.state
   }
 

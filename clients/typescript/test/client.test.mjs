@@ -349,6 +349,7 @@ test('a feed resumes at its position, and tells each event once', async t => {
   mock.lies['/app/feed'] = inTurn(
     stream('id: 2.6\ndata: a\n\n: comment\n\nid: 2.8\n\nid: 2.9\ndata: cut'),
     () => failure(503, 'Busy'),
+    () => failure(404, 'TransactionPendingOrUnknown'),
     stream('id: 2.6\ndata: a\n\nid: 2.9\r\ndata: b\r\ndata: é\r\n\r\n'),
   )
   const events = []
@@ -362,7 +363,7 @@ test('a feed resumes at its position, and tells each event once', async t => {
   ])
   assert.deepEqual(
     mock.sent('/app/feed').map(r => r.headers['last-event-id']),
-    ['2.5', '2.8', '2.8', '2.9'],
+    ['2.5', '2.8', '2.8', '2.8', '2.9'],
   )
-  assert.equal(mock.sent('/node/root').length, 5)
+  assert.equal(mock.sent('/node/root').length, 6)
 })
