@@ -15,6 +15,7 @@ import (
 	"synod"
 	"synod/app"
 	"synod/internal/store/kv"
+	"synod/internal/store/secrets"
 )
 
 // TestChangesFollowTheLedgerFromAnyStart follows CCF's ledger from its start, and from the middle.
@@ -225,5 +226,23 @@ func followAll(t testing.TB, h *History) {
 	}, func(synod.TxID) error { return nil })
 	if !errors.Is(err, enough) {
 		t.Fatal(err)
+	}
+}
+
+// A recovery continues whatever ledger the host gave it, so its signatures cover that ledger too. Only the
+// lost service's secret authenticates it.
+func TestFeedShowsNoLostLedgerBeforeItsSecret(t *testing.T) {
+	const batch, lost = 10, 20
+	l := newLongLedger(t, 4, batch, false)
+	for _, hardware := range []bool{false, true} {
+		h := l.history(reader{hardware: hardware})
+		h.cfg.Hidden, h.cfg.Secrets = func() bool { return true }, secrets.NewChain()
+		h.cfg.Secrets.Set(lost+1, l.secret)
+		if states, err := h.fetchChanges(1, l.last.SeqNo, false); len(states) != 0 || !errors.Is(err, secrets.ErrNoSecret) {
+			t.Errorf("hardware %t, the lost service: got %d entries and %v, want none and ErrNoSecret", hardware, len(states), err)
+		}
+		if states, err := h.fetchChanges(lost+1, l.last.SeqNo, false); len(states) != 2*batch || err != nil {
+			t.Errorf("hardware %t, the new service: got %d entries and %v, want %d", hardware, len(states), err, 2*batch)
+		}
 	}
 }

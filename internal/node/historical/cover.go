@@ -51,15 +51,18 @@ func (h *History) fetchChanges(from, to synod.SeqNo, private bool) ([]*state, er
 // cover verifies adjacent entries, from the last to the first. The tree in a signature has the leaves of the
 // entries before it, back to an earlier signature. A leaf is a digest of the whole entry, so that earlier signature
 // is then genuine too, with its tree. Only an entry whose leaf is in no such tree needs a confirmed signature.
+//
+// During a recovery, each signature needs its tag. The new service has signed whatever ledger the host gave it.
 func (h *History) cover(entries []*ledger.Entry) error {
 	var later *merkle.Tree // of the nearest later signature, which is genuine
 	var beyond *signed     // the signature of entries that later lacks
+	recovering := h.cfg.Hidden()
 	for _, e := range slices.Backward(entries) {
 		seqno := e.TxID.SeqNo
 		var leaf [32]byte
 		var err error
 		switch {
-		case later != nil && uint64(seqno) >= later.MinIndex():
+		case later != nil && uint64(seqno) >= later.MinIndex() && (!recovering || !e.IsSignature()):
 			leaf, err = later.Leaf(uint64(seqno))
 		case e.IsSignature():
 			if leaf, err = h.confirmedLeaf(e); err != nil {
