@@ -18,6 +18,7 @@ import (
 	"synod/client"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
+	"synod/internal/node/config"
 )
 
 // envelope is a signed request (RFC 9052 §4.2), of which every part can be
@@ -207,7 +208,7 @@ func TestBadSignedCalls(t *testing.T) {
 		{"cut off", func(e envelope) []byte { b := e.bytes(); return b[:len(b)-1] }, unread},
 		{"nothing", func(envelope) []byte { return nil }, unread},
 		{"nested without end", func(envelope) []byte { return []byte(strings.Repeat("\x81", 100_000)) }, unread},
-		{"more than the limit", change(func(e *envelope) { e.payload = make([]byte, 1<<20) }), "413 RequestBodyTooLarge"},
+		{"more than the limit", change(func(e *envelope) { e.payload = make([]byte, config.DefaultProposalSizeMax) }), "413 RequestBodyTooLarge"},
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			for _, call := range s.govCalls(open.ID) {

@@ -96,6 +96,7 @@ var afterRecovery = map[string]string{
 	tables.ServiceEndorsement:       "it names keys for receipts before the recovery, which a former primary can sign anyway",
 	tables.RekeyDue:                 "a row only causes a rekey",
 	tables.Foundings:                "the recovery writes the only row that can name the new key",
+	tables.Idempotency:              "it is private, and a row only replays a response to its own caller",
 	tables.CCFSnapshotStatus:        "only CCF's nodes use it",
 	tables.CCFSnapshotCreate:        "only CCF's nodes use it",
 	tables.CCFSealedShares:          "only CCF's nodes use it",
