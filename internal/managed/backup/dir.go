@@ -162,11 +162,17 @@ func (d *dirStore) Dirs(context.Context) (names []string, err error) {
 		return nil, err
 	}
 	for _, e := range entries {
-		if e.IsDir() {
+		// A bucket has no empty directories. One that cannot be read is listed, so that its use reports why.
+		if e.IsDir() && !isEmpty(filepath.Join(d.root, e.Name())) {
 			names = append(names, e.Name())
 		}
 	}
 	return names, nil
+}
+
+func isEmpty(dir string) bool {
+	entries, err := os.ReadDir(dir)
+	return err == nil && len(entries) == 0
 }
 
 func (d *dirStore) Delete(_ context.Context, key string) error {
