@@ -436,7 +436,7 @@ func TestBackupsOfReleasesAreFetchedAndExtended(t *testing.T) {
 		if found, err := Fetch(t.Context(), st, m.Name, t.TempDir(), check.Sparse); err != nil || found.Good.SeqNo != m.Last || found.SignedBy() == "" {
 			t.Errorf("%s: got %+v, %v", release, found, err)
 		}
-		grown, err := Append(t.Context(), st, m.Name, newEntryFiles(t).grow(int(m.Last)+1, 10), about)
+		grown, err := Append(t.Context(), st, m.Name, newEntryFiles(t).grow(int(m.Last)+1, 10), about) //nolint:gosec // a few entries
 		if err != nil || grown.Last != m.Last+1 || len(grown.Files) != len(m.Files)+1 {
 			t.Fatalf("%s: got %+v, %v, want one more file", release, grown, err)
 		}

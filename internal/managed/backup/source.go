@@ -70,7 +70,7 @@ func (d Dirs) Snapshot(context.Context) (*SourceFile, error) {
 }
 
 func fileAt(path string, info fs.FileInfo) SourceFile {
-	return SourceFile{Name: info.Name(), SizeBytes: info.Size(), open: func(context.Context, io.Writer) (*os.File, error) { return os.Open(path) }}
+	return SourceFile{Name: info.Name(), SizeBytes: info.Size(), open: func(context.Context, io.Writer) (*os.File, error) { return os.Open(path) }} //nolint:gosec // the caller names its own files
 }
 
 // eachFile calls visit for each regular file of the directories. It skips missing directories, and

@@ -155,8 +155,8 @@ func TestOldHistoryGoesAndPresentRowsStay(t *testing.T) {
 	const own, gov = "public:t", "public:ccf.gov.t"
 	x, _ := newIndex(t)
 	x.historyMax = 10_000
-	random, state := rand.New(rand.NewPCG(1, 2)), map[string]map[string]string{own: {}, gov: {}}
-	states := []map[string]map[string]string{nil} // by seqno
+	random, state := rand.New(rand.NewPCG(1, 2)), map[string]map[string]string{own: {}, gov: {}} //nolint:gosec // a seeded test
+	states := []map[string]map[string]string{nil}                                                // by seqno
 	for round := range 60 {
 		var writes []kv.MapWrites
 		for i := range 20 {
@@ -217,7 +217,7 @@ func BenchmarkAdd(b *testing.B) {
 			writes := make([]kv.MapWrites, 10_000)
 			for b.Loop() {
 				for i := range writes {
-					writes[i] = kv.MapWrites{Name: "public:records", Writes: []kv.Write{{Key: fmt.Append(nil, rand.IntN(keys)), Value: make([]byte, 200)}}}
+					writes[i] = kv.MapWrites{Name: "public:records", Writes: []kv.Write{{Key: fmt.Append(nil, rand.IntN(keys)), Value: make([]byte, 200)}}} //nolint:gosec // keys of a benchmark
 				}
 				addWrites(b, x, writes)
 			}

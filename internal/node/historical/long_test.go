@@ -186,7 +186,7 @@ func BenchmarkReceipt(b *testing.B) {
 					continue // needs a signature of the present service
 				}
 				b.Run(r.name, func(b *testing.B) {
-					h, random := l.history(r.reader), rand.New(rand.NewPCG(1, 2))
+					h, random := l.history(r.reader), rand.New(rand.NewPCG(1, 2)) //nolint:gosec // a seeded benchmark
 					for b.Loop() {
 						must(receiptAt(h, 1+synod.SeqNo(random.Uint64N(uint64(l.last.SeqNo)))))
 					}
@@ -250,7 +250,7 @@ func TestSignatureCacheIsBounded(t *testing.T) {
 				c.put(&outlined{seal: &seal{id: synod.TxID{SeqNo: last}}, min: last - leaves})
 			}
 		}
-		if want := min(signaturesMax, int(leavesMax/leaves)); len(c.all) != want || len(c.added) != want || c.leaves != uint64(want)*uint64(leaves) {
+		if want := min(signaturesMax, int(leavesMax/leaves)); len(c.all) != want || len(c.added) != want || c.leaves != uint64(want)*uint64(leaves) { //nolint:gosec // a small constant
 			t.Errorf("signatures of %d leaves: got %d with %d leaves, want %d", leaves, len(c.all), c.leaves, want)
 		}
 	}

@@ -68,9 +68,9 @@ func findTable(r io.ReaderAt, size int64) (table, count int64, err error) {
 	}
 	length := size - int64(offset)
 	if length == 0 || length%positionSize != 0 || length/positionSize > int64(offset)/entryMin {
-		return 0, 0, corrupt(int64(offset), 0, "positions table of %d bytes", length)
+		return 0, 0, corrupt(int64(offset), 0, "positions table of %d bytes", length) //nolint:gosec // offset is at most size
 	}
-	return int64(offset), length / positionSize, nil
+	return int64(offset), length / positionSize, nil //nolint:gosec // offset is at most size
 }
 
 // readPositions reads count positions from an index on. It checks that they ascend, and are before the table.
