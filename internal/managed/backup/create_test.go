@@ -153,7 +153,7 @@ func (s *entryFiles) file(name string, content []byte) SourceFile {
 }
 
 func (s *entryFiles) Ledger(_ context.Context, from synod.SeqNo) (files []SourceFile, _ error) {
-	for i, e := range s.entries[:s.last][min(int(from)-1, s.last):] {
+	for i, e := range s.entries[:s.last][min(int(from)-1, s.last):] { //nolint:gosec // a few entries
 		b := append(binary.LittleEndian.AppendUint64(nil, uint64(len(e))+8), e...)
 		files = append(files, s.file(fmt.Sprintf("ledger_%d-%[1]d.committed", from+synod.SeqNo(i)), binary.LittleEndian.AppendUint32(b, 8)))
 	}
