@@ -42,16 +42,29 @@ func (o *Outline) MinIndex() uint64 { return o.min }
 // Filled is an Outline with a source for its lowest levels. It hashes one block at a time, and checks
 // it against the outline. So the source needs no trust. It is not safe for concurrent use.
 type Filled struct {
-	outline    *Outline
-	load       func() ([]byte, error)
-	serialised []byte // nil until load has returned it
-	block      *Tree  // the last block that was needed, as a tree of its own
-	index      uint64 // of block
+	outline *Outline
+	source  Source
+	block   *Tree  // the last block that was needed, as a tree of its own
+	index   uint64 // of block
 }
 
-// Fill returns the whole tree. load returns it serialised from MinIndex on, and is called only when
-// a leaf is needed. The methods of Filled pass on its error.
-func (o *Outline) Fill(load func() ([]byte, error)) *Filled { return &Filled{outline: o, load: load} }
+// Source fills b with the bytes of a serialised tree from an offset on.
+type Source func(b []byte, offset int64) error
+
+// SourceOf returns the Source for a serialised tree in memory.
+func SourceOf(serialised []byte) Source {
+	return func(b []byte, offset int64) error {
+		if offset+int64(len(b)) > int64(len(serialised)) {
+			return ErrOtherTree
+		}
+		copy(b, serialised[offset:])
+		return nil
+	}
+}
+
+// Fill returns the whole tree. source has it serialised from MinIndex on, and is asked only for the
+// blocks that are needed. The methods of Filled pass on its error.
+func (o *Outline) Fill(source Source) *Filled { return &Filled{outline: o, source: source} }
 
 // blockOf returns the block with leaf i.
 func (f *Filled) blockOf(i uint64) (*Tree, error) {
@@ -62,19 +75,17 @@ func (f *Filled) blockOf(i uint64) (*Tree, error) {
 	if f.block != nil && f.index == i>>blockLevel {
 		return f.block, nil
 	}
-	if f.serialised == nil {
-		b, err := f.load()
-		if err != nil {
-			return nil, err
-		}
-		f.serialised = b
-	}
-	at := func(i uint64) uint64 { return headerSize + (i-o.min)*uint64(hashSize) }
-	if size := uint64(len(f.serialised)); size < at(o.count) || len(f.serialised[at(o.count):]) != bits.OnesCount64(o.min)*hashSize {
-		return nil, ErrOtherTree
-	}
+	at := func(i uint64) int64 { return headerSize + int64(i-o.min)*int64(hashSize) } //nolint:gosec // these leaves were in memory
 	from, end := max(i&^blockMask, o.min), min(i|blockMask, o.count-1)+1
-	block := build(from&blockMask, f.serialised[at(from):at(end)], f.serialised[at(o.count):])
+	leaves, extra := make([]byte, at(end)-at(from)), make([]byte, bits.OnesCount64(from&blockMask)*hashSize)
+	err := f.source(leaves, at(from))
+	if err == nil && len(extra) > 0 {
+		err = f.source(extra, at(o.count))
+	}
+	if err != nil {
+		return nil, err
+	}
+	block := build(from&blockMask, leaves, extra)
 	if block.Root() != *o.blocks.levels[0].at(i >> blockLevel) {
 		return nil, ErrOtherTree
 	}

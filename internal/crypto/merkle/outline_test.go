@@ -32,7 +32,7 @@ func TestFilledOutlineEqualsItsTree(t *testing.T) {
 	for n, from := range edges {
 		for _, last := range edges[n:] {
 			tree, b := outlined(t, from, last)
-			filled := tree.Outline().Fill(func() ([]byte, error) { return b, nil })
+			filled := tree.Outline().Fill(SourceOf(b))
 			for i := range last + 3 {
 				leaf, err := filled.Leaf(i)
 				path, err2 := filled.Path(i)
@@ -55,14 +55,14 @@ func TestFilledOutlineEqualsItsTree(t *testing.T) {
 func TestOutlineAcceptsNoOtherLeaves(t *testing.T) {
 	const from, last = 37, 200
 	tree, b := outlined(t, from, last)
-	outline, others := tree.Outline(), [][]byte{{}, b[:len(b)-hashSize], append(bytes.Clone(b), make([]byte, hashSize)...)}
+	outline, others := tree.Outline(), [][]byte{{}, b[:len(b)-hashSize], append(make([]byte, hashSize), b...)}
 	for at := headerSize; at < len(b); at += hashSize {
 		changed := bytes.Clone(b)
 		changed[at] ^= 1
 		others = append(others, changed)
 	}
 	for n, other := range others {
-		filled, refused := outline.Fill(func() ([]byte, error) { return other, nil }), false
+		filled, refused := outline.Fill(SourceOf(other)), false
 		for i := uint64(from); i <= last; i++ {
 			got, err := filled.Leaf(i)
 			if want, _ := tree.Leaf(i); errors.Is(err, ErrOtherTree) {

@@ -12,7 +12,8 @@ import (
 // too little, even one of the present secret: the host can keep a rekey from this node, and give it a past
 // that a former node or member wrote. Indexes and cached states would keep that past after the rekey.
 //
-// For an old signature, confirm reads one later signature for each level of the tree, at most.
+// For an old signature, confirm reads one later signature at most for each level of the tree, up to a subtree
+// that an earlier call has proved.
 func (h *History) confirm(seqno synod.SeqNo, leaf [32]byte) error {
 	if !h.cfg.OnHardware() {
 		return nil
@@ -32,12 +33,30 @@ func (h *History) inOwnTree(seqno synod.SeqNo, leaf [32]byte) (bool, error) {
 	if own, err := h.cfg.Tree.Leaf(seqno); err == nil {
 		return own == leaf, nil
 	}
-	last, root, err := h.committedRoot(seqno)
+	skipped := h.skipped.Load() // read it before the root
+	above, root, known := h.proven.above(skipped, seqno)
+	if known && above.Level == 0 {
+		return root == leaf, nil
+	}
+	last := synod.SeqNo(above.Last())
+	if !known {
+		var err error
+		if last, root, err = h.committedRoot(seqno); err != nil {
+			return false, err
+		}
+	}
+	path, err := h.longPath(seqno, last)
 	if err != nil {
 		return false, err
 	}
-	path, err := h.longPath(seqno, last)
-	return err == nil && path.Root(leaf) == root, err
+	if known {
+		path = path[:above.Level]
+	}
+	if path.Root(leaf) != root {
+		return false, nil
+	}
+	h.proven.add(skipped, seqno, last, leaf, path)
+	return true, nil
 }
 
 // committedRoot returns the root that the newest committed signature has signed, and its last entry, which

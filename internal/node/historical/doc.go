@@ -25,7 +25,7 @@
 // the whole ledger for indexes. All other functions run on the caller's goroutine and are safe
 // for concurrent use.
 //
-// Reading order: history.go, request.go, fetch.go, signature.go, signature_cache.go, confirm.go, secret.go,
+// Reading order: history.go, request.go, fetch.go, signature.go, signature_cache.go, confirm.go, proven.go, secret.go,
 // state.go, proof.go, later.go, service.go, root.go; scan.go and follow.go for indexes;
 // at.go, checkpoint.go, changes.go, cover.go.
 package historical

@@ -107,8 +107,11 @@ func (h *History) open(e *ledger.Entry) (*state, error) {
 }
 
 func openWith(secret *secrets.Secret, e *ledger.Entry) (*state, error) {
-	s := &state{id: e.TxID, leaf: e.Leaf(), signature: e.IsSignature(), size: stateSize(e)}
-	s.components.WriteSetDigest = e.WriteSetDigest()
+	s := &state{id: e.TxID, signature: e.IsSignature(), size: stateSize(e)}
+	if s.signature {
+		s.raw = e.Raw
+	}
+	s.components.WriteSetDigest, s.leaf = e.Digests()
 	s.components.ClaimsDigest = e.Claims
 	s.components.WithoutClaims = !e.Type.HasClaims()
 	if e.Type.HasEvidence() {

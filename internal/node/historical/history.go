@@ -43,6 +43,8 @@ type Config struct {
 	// Entries reads the bytes of the entries from..to. It returns fewer entries if they
 	// exceed maxBytes, but at least one.
 	Entries func(from, to synod.SeqNo, maxBytes int) ([][]byte, error)
+	// Files has the entries that are on disk. With it, a receipt reads only the bytes that it needs. It may be nil.
+	Files *ledger.Log
 	// SignatureAfter returns the first committed signature above seqno, or false if it has
 	// to be found in the ledger.
 	SignatureAfter func(seqno synod.SeqNo) (synod.SeqNo, bool)
@@ -82,6 +84,7 @@ type History struct {
 	cfg           Config
 	older         *olderSecrets
 	signatures    *signatureCache
+	proven        proven
 	services      services
 	countersigned countersigned
 	roots         roots

@@ -27,7 +27,7 @@ func (h *History) laterReceipt(s *state) (*receipt.Receipt, error) {
 	if sig, err = h.confirmed(sig, err); err != nil {
 		return nil, err
 	}
-	path, err := h.longPath(s.id.SeqNo, sig.id.SeqNo-1, sig)
+	path, err := h.longPath(s.id.SeqNo, sig.id.SeqNo-1, h.hashesOf(sig))
 	if err != nil {
 		return nil, err
 	}
@@ -44,8 +44,8 @@ func (h *History) laterReceipt(s *state) (*receipt.Receipt, error) {
 // longPath returns the path of an entry in the tree over 0..last. It needs one signature for each level at
 // most, not the leaves in between: the first signature after a subtree has its hash. The caller compares
 // the root with one that it trusts.
-func (h *History) longPath(seqno, last synod.SeqNo, have ...*signed) (merkle.Path, error) {
-	own, err := h.signedAfter(seqno) // it has all siblings to the left
+func (h *History) longPath(seqno, last synod.SeqNo, have ...hashes) (merkle.Path, error) {
+	own, err := h.hashesAfter(seqno) // it has all siblings to the left
 	if err != nil {
 		return nil, err
 	}
@@ -56,30 +56,62 @@ func (h *History) longPath(seqno, last synod.SeqNo, have ...*signed) (merkle.Pat
 				return hash, nil
 			}
 		}
-		for _, sig := range have {
-			if hash, ok, err := sig.tree.Subtree(want); ok || err != nil {
-				return hash, h.inTreeOf(sig, err)
+		for _, from := range have {
+			if hash, ok, err := from(want); ok || err != nil {
+				return hash, err
 			}
 		}
 		end := synod.SeqNo(want.Last())
-		sig, err := h.signedAfter(end)
+		from, err := h.hashesAfter(end)
 		if err != nil {
 			return merkle.Hash{}, err
 		}
-		have = append(have, sig)
-		hash, ok, err := sig.tree.Subtree(want)
+		have = append(have, from)
+		hash, ok, err := from(want)
 		if !ok && err == nil {
 			err = notBelieved(end, errors.New("the signature after it does not cover it"))
 		}
-		return hash, h.inTreeOf(sig, err)
+		return hash, err
 	})
 }
 
-// inTreeOf explains an error from the tree of a remembered signature.
-func (h *History) inTreeOf(sig *signed, err error) error {
-	if !errors.Is(err, merkle.ErrOtherTree) {
-		return err
+// hashes returns the hash of a subtree, if the tree of one signature has it.
+type hashes func(merkle.Subtree) (hash merkle.Hash, ok bool, err error)
+
+// smallSignature is the size in bytes up to which it costs less to hash a signature's tree again than to
+// verify and remember the signature.
+const smallSignature = 8 << 10
+
+// hashesAfter returns the hashes in the first signature after an entry. Nothing may have authenticated them.
+func (h *History) hashesAfter(seqno synod.SeqNo) (hashes, error) {
+	if known := h.signatures.after(seqno); known != nil && known.covers(seqno) {
+		return h.hashesOf(h.reread(known)), nil
 	}
-	h.signatures.clear() // the file may be the true one, and the remembered signature forged
-	return notBelieved(sig.id.SeqNo, err)
+	e, err := h.signatureEntryAfter(seqno)
+	if err != nil {
+		return nil, err
+	}
+	if len(e.Raw) > smallSignature {
+		sig, err := h.signedIn(e)
+		return h.hashesOf(sig), err
+	}
+	tree, err := decodeTree(e)
+	if err != nil {
+		return nil, notBelieved(e.TxID.SeqNo, err)
+	}
+	return func(want merkle.Subtree) (merkle.Hash, bool, error) {
+		hash, ok := tree.Subtree(want)
+		return hash, ok, nil
+	}, nil
+}
+
+func (h *History) hashesOf(sig *signed) hashes {
+	return func(want merkle.Subtree) (merkle.Hash, bool, error) {
+		hash, ok, err := sig.tree.Subtree(want)
+		if errors.Is(err, merkle.ErrOtherTree) {
+			h.signatures.clear() // the file may be the true one, and the remembered signature forged
+			err = notBelieved(sig.id.SeqNo, err)
+		}
+		return hash, ok, err
+	}
 }

@@ -129,6 +129,7 @@ func (l *longLedger) history(r reader) *History {
 	}
 	return New(Config{
 		Entries:        l.log.Read,
+		Files:          l.log,
 		SignatureAfter: func(s synod.SeqNo) (synod.SeqNo, bool) { return (s/l.batch + 1) * l.batch, !r.joined },
 		ViewOf:         func(synod.SeqNo) (synod.View, bool) { return 2, true },
 		Committed:      func() synod.TxID { return l.last },
@@ -252,6 +253,77 @@ func TestSignatureCacheIsBounded(t *testing.T) {
 		}
 		if want := min(signaturesMax, int(leavesMax/leaves)); len(c.all) != want || len(c.added) != want || c.leaves != uint64(want)*uint64(leaves) { //nolint:gosec // a small constant
 			t.Errorf("signatures of %d leaves: got %d with %d leaves, want %d", leaves, len(c.all), c.leaves, want)
+		}
+	}
+}
+
+// countReads counts the entries that a History reads as a whole.
+func countReads(h *History) *int {
+	read, all := 0, h.cfg.Entries
+	h.cfg.Entries = func(from, to synod.SeqNo, most int) ([][]byte, error) {
+		entries, err := all(from, to, most)
+		read += len(entries)
+		return entries, err
+	}
+	return &read
+}
+
+func TestReceiptsReadEachSignatureOnce(t *testing.T) {
+	const signatures = 8
+	l := newLongLedger(t, signatures, 300, false)
+	for _, hardware := range []bool{false, true} {
+		h := l.history(reader{joined: true, hardware: hardware})
+		read, want := countReads(h), signatures
+		for seqno := synod.SeqNo(1); seqno < l.last.SeqNo; seqno += 14 {
+			must(receiptAt(h, seqno))
+			want++
+		}
+		if *read != want {
+			t.Errorf("hardware %t: read %d entries, want %d", hardware, *read, want)
+		}
+	}
+}
+
+func TestProvenSubtreesConfirmOnlyGenuineLeaves(t *testing.T) {
+	const entries = 150
+	l := newLongLedger(t, entries/2, 2, true)
+	h := l.history(reader{joined: true, hardware: true})
+	read, genuine := countReads(h), 0
+	for i := range synod.SeqNo(2 * entries) {
+		seqno := 1 + i*37%entries
+		if err := h.confirm(seqno, [32]byte{1}); !errors.Is(err, ErrNotBelieved) {
+			t.Fatalf("another leaf for entry %d: got %v, want ErrNotBelieved", seqno, err)
+		}
+		*read = 0
+		must(0, h.confirm(seqno, must(l.tree.Leaf(seqno))))
+		genuine += *read
+	}
+	if genuine > entries {
+		t.Errorf("read %d signatures, want at most %d", genuine, entries)
+	}
+	for s, got := range h.proven.hashes {
+		if want, ok := l.tree.Subtree(s); !ok || got != want {
+			t.Errorf("%+v: got %x, want %x", s, got, want)
+		}
+	}
+	h.Skip(1, entries)
+	if s, _, ok := h.proven.above(h.skipped.Load(), 2); ok {
+		t.Errorf("after a catch-up: got %+v, want no subtree", s)
+	}
+}
+
+func TestFilesFindEachSignatureOfCCF(t *testing.T) {
+	p, files := ccfPast(t), must(ledger.Open(ledger.Config{Dir: t.TempDir()}))
+	t.Cleanup(func() { _ = files.Close() })
+	var all [][]byte
+	for seqno := range p.last.SeqNo {
+		all = append(all, p.entries[seqno+1])
+	}
+	must(0, files.Append(1, all))
+	for seqno := range p.last.SeqNo {
+		want := must(p.findSignature(seqno + 1))
+		if got, err := files.SignatureAfter(seqno, p.last.SeqNo); got != want || err != nil {
+			t.Errorf("after entry %d: got %d and %v, want %d", seqno, got, err, want)
 		}
 	}
 }

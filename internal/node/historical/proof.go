@@ -1,7 +1,6 @@
 package historical
 
 import (
-	"encoding/json"
 	"fmt"
 
 	"synod/app"
@@ -28,7 +27,7 @@ func (h *History) proofOf(s *state) (*app.Proof, error) {
 		return nil, err
 	}
 	p := &app.Proof{COSESignature: s.signed.cose}
-	if p.Receipt, err = json.Marshal(r); err != nil {
+	if p.Receipt, err = r.MarshalJSON(); err != nil {
 		return nil, err
 	}
 	if p.COSEEndorsements, err = h.COSEEndorsedSince(s.id.SeqNo); err != nil {

@@ -1,6 +1,7 @@
 package historical
 
 import (
+	"bytes"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -29,6 +30,7 @@ type outlined struct {
 	*seal
 	outline *merkle.Outline
 	min     synod.SeqNo // first leaf of the tree
+	treeAt  int64       // offset of the serialised tree in the entry
 }
 
 // covers reports whether the tree still has the leaf of an entry.
@@ -70,7 +72,7 @@ func (h *History) signed(s *state) (*signed, error) {
 		}
 		h.signatures.put(sig)
 	}
-	return &signed{sig, sig.outline.Fill(func() ([]byte, error) { return serialised, nil })}, nil
+	return &signed{sig, sig.outline.Fill(merkle.SourceOf(serialised))}, nil
 }
 
 // readSigned decodes a signature transaction whose tag is right.
@@ -83,7 +85,9 @@ func readSigned(s *state, serialised []byte) (*outlined, error) {
 	if err != nil {
 		return nil, fmt.Errorf("its tree: %w", err)
 	}
-	sig := &outlined{&seal{id: s.id, own: s.leaf, root: tree.Root()}, tree.Outline(), synod.SeqNo(tree.MinIndex())}
+	const treeStart = 48 // bytes of the header and the first leaf, which every tree has
+	treeAt := int64(bytes.Index(s.raw, serialised[:treeStart]))
+	sig := &outlined{&seal{id: s.id, own: s.leaf, root: tree.Root()}, tree.Outline(), synod.SeqNo(tree.MinIndex()), treeAt}
 	for table, row := range map[string]any{tables.Signatures: &sig.record, tables.COSESignatures: &sig.cose} {
 		if value, ok := s.Get(table, tables.UnitKey()); ok {
 			if err := json.Unmarshal(value, row); err != nil {
@@ -132,6 +136,11 @@ func (h *History) signedAfter(seqno synod.SeqNo) (*signed, error) {
 	if err != nil {
 		return nil, err
 	}
+	return h.signedIn(e)
+}
+
+// signedIn verifies a signature transaction.
+func (h *History) signedIn(e *ledger.Entry) (*signed, error) {
 	s, err := h.open(e)
 	if err == nil && !s.signature {
 		err = errors.New("the signature transaction has changed since it was read")
@@ -145,12 +154,22 @@ func (h *History) signedAfter(seqno synod.SeqNo) (*signed, error) {
 // reread returns a remembered signature. Its leaves are read from the ledger when needed, and the
 // outline authenticates them.
 func (h *History) reread(known *outlined) *signed {
-	return &signed{known, known.outline.Fill(func() ([]byte, error) {
-		entries, err := h.entries(known.id.SeqNo, known.id.SeqNo)
-		if err != nil {
-			return nil, err
+	var whole merkle.Source
+	return &signed{known, known.outline.Fill(func(b []byte, offset int64) error {
+		if h.cfg.Files != nil && whole == nil {
+			// A committed entry may be only in memory yet.
+			if err := h.cfg.Files.ReadWithin(known.id, b, known.treeAt+offset); !errors.Is(err, ledger.ErrNotFound) {
+				return err
+			}
 		}
-		return treeIn(entries[0])
+		if whole == nil {
+			entries, err := h.entries(known.id.SeqNo, known.id.SeqNo)
+			if err != nil {
+				return err
+			}
+			whole = merkle.SourceOf(entries[0].Raw)
+		}
+		return whole(b, known.treeAt+offset)
 	})}
 }
 
@@ -192,6 +211,12 @@ func (h *History) confirmed(sig *signed, err error) (*signed, error) {
 // findSignature searches the ledger for the first signature from an entry on. Each read is longer than
 // the one before, so that the cost follows the distance.
 func (h *History) findSignature(from synod.SeqNo) (synod.SeqNo, error) {
+	if h.cfg.Files != nil {
+		// A committed entry may be only in memory yet.
+		if at, err := h.cfg.Files.SignatureAfter(from-1, h.cfg.Committed().SeqNo); !errors.Is(err, ledger.ErrNotFound) {
+			return at, err
+		}
+	}
 	const firstRead = 4 // entries
 	for start, last := from, h.cfg.Committed().SeqNo; from <= last; {
 		entries, err := h.entries(from, min(last, from+firstRead-1+(from-start)/2))
