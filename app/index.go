@@ -1,6 +1,7 @@
 package app
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"math"
@@ -51,6 +52,10 @@ type KeyIndex struct {
 	name    string
 	extract func(Write) [][]byte
 	store   atomic.Pointer[KeyStore] // nil until the node installs the index
+	// gaps is the key under which the store lists the transactions for which extract has panicked. It is
+	// random, so that no write has it.
+	gaps    []byte
+	hasGaps atomic.Bool
 }
 
 // IndexKeys declares an index of the transactions that wrote or deleted each key of a map.
@@ -61,9 +66,10 @@ func (a *App) IndexKeys(mapName string) *KeyIndex {
 }
 
 // IndexBy declares an index like IndexKeys, with keys that extract returns for each write, for
-// example a field of the value. extract must not keep the slices.
+// example a field of the value. extract must not keep the slices. If it panics, Find fails for
+// each range with that transaction.
 func (a *App) IndexBy(name, mapName string, extract func(Write) [][]byte) *KeyIndex {
-	ix := &KeyIndex{name: name, extract: extract}
+	ix := &KeyIndex{name: name, extract: extract, gaps: []byte(rand.Text())}
 	a.indexes = append(a.indexes, Index{
 		Name: name, Map: mapName, FromStart: true, Apply: ix.apply, Attach: func(s KeyStore) { ix.store.Store(&s) },
 	})
@@ -74,12 +80,19 @@ func (a *App) IndexBy(name, mapName string, extract func(Write) [][]byte) *KeyIn
 func (a *App) Indexes() []Index { return a.indexes }
 
 func (ix *KeyIndex) apply(id synod.TxID, writes []Write) {
-	store := *ix.store.Load()
+	store, complete := *ix.store.Load(), false
+	defer func() {
+		if !complete { // the node recovers from the panic, and logs it
+			store.Add(ix.gaps, id.SeqNo)
+			ix.hasGaps.Store(true)
+		}
+	}()
 	for _, w := range writes {
 		for _, key := range ix.extract(w) {
 			store.Add(key, id.SeqNo)
 		}
 	}
+	complete = true
 }
 
 // ErrIndexFull is never returned: indexes have no limit after release 0.2.0.
@@ -107,7 +120,22 @@ func (ix *KeyIndex) Find(c *Context, key []byte, from, to synod.SeqNo, limit int
 	if limit <= 0 {
 		limit = math.MaxInt
 	}
-	return (*store).Find(key, from, to, limit)
+	found, err := (*store).Find(key, from, to, limit)
+	if err != nil || !ix.hasGaps.Load() {
+		return found, err
+	}
+	if len(found) == limit {
+		to = found[limit-1]
+	}
+	gaps, err := (*store).Find(ix.gaps, from, to, 1)
+	if err != nil {
+		return nil, err
+	}
+	if len(gaps) > 0 {
+		return nil, synod.Errorf(500, synod.CodeInternalError,
+			"The index %q lacks transaction %d, because the application panicked on it. Ask for the transactions before and after it, or fix the application.", ix.name, gaps[0])
+	}
+	return found, nil
 }
 
 // UpTo returns the last transaction that the index of a node covers. The error is the reason
@@ -120,8 +148,8 @@ func (ix *KeyIndex) UpTo(n Node) (synod.SeqNo, error) {
 	return upTo, err
 }
 
-// Seqnos is like Find, which new code should use. It leaves out the transactions above UpTo. If
-// the disk fails, it panics, so that the request fails and gets no wrong result.
+// Seqnos is like Find, which new code should use. It leaves out the transactions above UpTo, and those for which
+// extract has panicked. If the disk fails, it panics, so that the request fails and gets no wrong result.
 func (ix *KeyIndex) Seqnos(key []byte, from, to synod.SeqNo) []synod.SeqNo {
 	store := ix.store.Load()
 	if store == nil {
@@ -140,9 +168,13 @@ func (ix *KeyIndex) Keys() int {
 	if store == nil {
 		return 0
 	}
+	hasGaps := ix.hasGaps.Load()
 	n, err := (*store).Keys()
 	if err != nil {
 		panic(err)
+	}
+	if hasGaps {
+		n--
 	}
 	return n
 }

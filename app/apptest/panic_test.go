@@ -2,6 +2,9 @@ package apptest_test
 
 import (
 	"encoding/binary"
+	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"synod"
@@ -46,5 +49,41 @@ func TestPanicFailsOnlyItsRequest(t *testing.T) {
 	c.Get("/visit").Expect(204)
 	if n := <-told; n != 7 {
 		t.Errorf("the index was told of %d", n)
+	}
+}
+
+func TestFindNamesTheTransactionThatPanicked(t *testing.T) {
+	a := app.New("careless")
+	ix := a.IndexBy("second bytes", "records", func(w app.Write) [][]byte { return [][]byte{{w.Value[1]}} })
+	a.Post("/put", func(c *app.Context) error {
+		c.Tx().Put("records", []byte("k"), c.Request.Body)
+		return nil
+	})
+	var first, bad, last synod.SeqNo
+	a.Get("/find", func(c *app.Context) error {
+		got, err := ix.Find(c, []byte("b"), 1, last, 0)
+		if errors.Is(err, app.ErrNotYet) {
+			return err
+		}
+		if want := fmt.Sprintf("lacks transaction %d,", bad); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v and %v, want %q", got, err, want)
+		}
+		for from, want := range map[synod.SeqNo]synod.SeqNo{1: first, bad + 1: last} {
+			if got, err := ix.Find(c, []byte("b"), from, last, 1); err != nil || len(got) != 1 || got[0] != want {
+				t.Errorf("a page from %d: got %v and %v, want %d", from, got, err, want)
+			}
+		}
+		return nil
+	}).ReadOnly()
+	c := apptest.New(t, a).Anybody()
+	put := func(value string) synod.SeqNo { return c.Post("/put", value).Committed().TxID().SeqNo }
+	first, bad, last = put("ab"), put("x"), put("ab")
+	response := c.Get("/find")
+	for response.Status() == 503 {
+		response = c.Get("/find")
+	}
+	response.Expect(204)
+	if got := ix.Keys(); got != 1 {
+		t.Errorf("got %d keys, want 1", got)
 	}
 }
