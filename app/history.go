@@ -58,6 +58,9 @@ func (s *State) Deleted(visit func(mapName string, key []byte) bool) { s.deleted
 // same handle.
 var ErrNotYet = errors.New("not fetched from the ledger yet")
 
+// ErrTooLarge means that one request for history needs more memory than all requests may use together.
+var ErrTooLarge = errors.New("the requested transactions need more memory than historical_cache_soft_limit allows: request fewer at a time")
+
 // DefaultExpiry is the default time after which a request for states is dropped if it is not
 // repeated.
 const DefaultExpiry = 30 * time.Minute
@@ -75,7 +78,7 @@ type History interface {
 	// TransactionPendingOrUnknown or TransactionInvalid.
 	State(id synod.TxID) (*State, error)
 	// States returns the transactions with the given numbers, which must be committed, in
-	// ascending order and without repetition. The error is ErrNotYet, or it describes what
+	// ascending order and without repetition. The error is ErrNotYet or ErrTooLarge, or it describes what
 	// is wrong with the request or with the ledger.
 	States(handle uint64, seqnos []synod.SeqNo, expiry time.Duration) ([]*State, error)
 	// StateRange is States for from..to.

@@ -14,8 +14,14 @@ import (
 	"synod/app"
 )
 
-// pageMax is the maximum number of transactions that one response about a range reads.
-const pageMax = 10000
+const (
+	// pageMax is the maximum number of transactions that one response about a range reads.
+	pageMax = 10000
+	// pageBytes is the size of its messages from which a page takes no further part.
+	pageBytes = 8 << 20
+	// partMax is the maximum number of transactions that are fetched at once.
+	partMax = 128
+)
 
 const rangePath = "/log/public/historical/range"
 
@@ -173,7 +179,7 @@ func (p *past) inRange(c *app.Context) error {
 	if err != nil {
 		return err
 	}
-	seqnos, err := p.twoPages(c, id, from, to)
+	seqnos, err := p.candidates(c, id, from, to)
 	if errors.Is(err, app.ErrNotYet) {
 		c.Retry(fmt.Sprintf("Still constructing index for public records on key %d - %s", id, err))
 		return nil
@@ -181,20 +187,18 @@ func (p *past) inRange(c *app.Context) error {
 	if err != nil {
 		return err
 	}
-	n := min(len(seqnos), pageMax)
-	page, next := seqnos[:n], seqnos[n:]
-	entries, err := list(c, records, id, page)
+	page := seqnos[:min(len(seqnos), pageMax)]
+	entries, n, err := fill(page, func(part []synod.SeqNo) ([]rangeEntry, error) { return list(c, records, id, part) })
 	if errors.Is(err, app.ErrNotYet) {
-		c.Retry(fmt.Sprintf("Historical transactions from %d to %d are not yet available, fetching now", from, page[n-1]))
+		c.Retry(fmt.Sprintf("Historical transactions from %d to %d are not yet available, fetching now", from, page[len(page)-1]))
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	response := rangeResponse{Entries: entries}
-	if len(next) > 0 {
-		_, _ = list(c, records, id, next) // fetches the next page in advance; its own request gets the error
-		response.NextLink = fmt.Sprintf("/app%s?from_seqno=%d&to_seqno=%d&id=%d", rangePath, next[0], to, id)
+	if n < len(seqnos) {
+		response.NextLink = fmt.Sprintf("/app%s?from_seqno=%d&to_seqno=%d&id=%d", rangePath, seqnos[n], to, id)
 		if scope, ok := c.Query("scope"); ok {
 			response.NextLink += "&scope=" + url.QueryEscape(scope)
 		}
@@ -202,13 +206,37 @@ func (p *past) inRange(c *app.Context) error {
 	return c.JSON(response)
 }
 
-// twoPages returns the transactions from..to that can have written a record, for this page and the next.
-func (p *past) twoPages(c *app.Context, id uint64, from, to synod.SeqNo) ([]synod.SeqNo, error) {
+// fill returns the entries of a page's first n transactions. It reads them in parts, because large records
+// do not fit into the node's cache together.
+func fill(page []synod.SeqNo, read func([]synod.SeqNo) ([]rangeEntry, error)) (entries []rangeEntry, n int, err error) {
+	entries = []rangeEntry{}
+	for part, size := partMax, 0; n < len(page) && size < pageBytes; {
+		part = min(part, len(page)-n)
+		more, err := read(page[n : n+part])
+		switch {
+		case errors.Is(err, app.ErrTooLarge) && part > 1:
+			part /= 2
+			continue
+		case errors.Is(err, app.ErrNotYet) && n > 0:
+			return entries, n, nil // the next page begins with this part
+		case err != nil:
+			return nil, 0, err
+		}
+		for _, e := range more {
+			size += len(e.Msg)
+		}
+		entries, n = append(entries, more...), n+part
+	}
+	return entries, n, nil
+}
+
+// candidates returns the transactions from..to that can have written a record: a page, and one more.
+func (p *past) candidates(c *app.Context, id uint64, from, to synod.SeqNo) ([]synod.SeqNo, error) {
 	if _, scoped := c.Query("scope"); !scoped {
-		return p.index.Find(c, []byte(strconv.FormatUint(id, 10)), from, to, 2*pageMax)
+		return p.index.Find(c, []byte(strconv.FormatUint(id, 10)), from, to, pageMax+1)
 	}
 	var all []synod.SeqNo // a scope has no index
-	for seqno := max(from, 1); seqno <= to && len(all) < 2*pageMax; seqno++ {
+	for seqno := max(from, 1); seqno <= to && len(all) <= pageMax; seqno++ {
 		all = append(all, seqno)
 	}
 	return all, nil

@@ -35,7 +35,10 @@ type shared struct {
 }
 
 // ErrTooLarge means that one request needs more memory than all requests may use together.
-var ErrTooLarge = errors.New("the requested transactions need more memory than historical_cache_soft_limit allows: request fewer at a time")
+var ErrTooLarge = app.ErrTooLarge
+
+// failureKept is how long a failed request waits for its caller to ask again.
+const failureKept = time.Minute
 
 // seqnosMax returns the maximum number of transactions in one request. It follows from the
 // memory limit and the smallest possible state. So a request that can never succeed is
@@ -70,12 +73,26 @@ func (h *History) States(handle uint64, seqnos []synod.SeqNo, expiry time.Durati
 	defer timer.Stop()
 	select {
 	case <-r.done:
+		h.reported(r)
 		if errors.Is(r.err, ledger.ErrNotFound) {
 			return nil, notHeld(r.err)
 		}
 		return r.states, r.err
 	case <-timer.C:
 		return nil, app.ErrNotYet
+	}
+}
+
+// reported removes a failed request whose caller has the error, so that the next attempt reads again. One
+// that is too large stays so. Reading it again would only evict the smaller requests that replace it.
+func (h *History) reported(r *request) {
+	if r.err == nil || errors.Is(r.err, ErrTooLarge) {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if r.place != nil {
+		h.drop(r)
 	}
 }
 
@@ -103,7 +120,9 @@ func (h *History) request(handle uint64, seqnos []synod.SeqNo, expiry time.Durat
 	expires := h.cfg.Now().Add(expiry)
 	if r := h.requests[handle]; r != nil && slices.Equal(r.seqnos, seqnos) {
 		h.recent.MoveToFront(r.place)
-		r.expires = expires
+		if r.err == nil {
+			r.expires = expires
+		}
 		select {
 		case <-r.done:
 			h.counts.hits++
@@ -185,10 +204,13 @@ func (h *History) runWorker(ctx context.Context) {
 // serveRequest fetches the missing transactions of a request and completes it.
 func (h *History) serveRequest(ctx context.Context, r *request) {
 	have, lacking := h.heldStates(r)
-	var taken int64
+	var taken, own int64
+	for _, s := range have {
+		own += s.size
+	}
 	err := h.fetch(ctx, lacking, func(s *state) error {
 		switch {
-		case taken+s.size > h.cfg.SoftLimit:
+		case own+taken+s.size > h.cfg.SoftLimit:
 			return ErrTooLarge
 		case !h.reserve(r, s.size):
 			return app.ErrNotYet // other requests use all memory at the moment
@@ -285,11 +307,11 @@ func (h *History) heldStates(r *request) (map[synod.SeqNo]*state, []synod.SeqNo)
 	return have, lacking
 }
 
-// failRequest completes a request with an error and removes it, so that the next attempt is
-// a new request. The caller holds mu.
+// failRequest completes a request with an error. The request stays, because its caller may have stopped
+// waiting, and would be told to retry for ever. The caller holds mu.
 func (h *History) failRequest(r *request, err error) {
-	r.err = err
-	if r.place != nil {
+	r.err, r.expires = err, h.cfg.Now().Add(failureKept)
+	if r.place != nil && errors.Is(err, app.ErrNotYet) {
 		h.drop(r)
 	}
 	close(r.done)

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"synod"
@@ -266,5 +267,33 @@ func TestFollowChangedLedger(t *testing.T) {
 	s = p.newScanner(s.upTo)
 	if err := scan(); err != nil || n != 8 || s.upTo != p.last.SeqNo {
 		t.Errorf("%d records up to %d: %v", n, s.upTo, err)
+	}
+}
+
+func TestSlowRequestReportsItsFailure(t *testing.T) {
+	p, broken := ccfPast(t), errors.New("broken disk")
+	for want, reads := range map[error]uint64{ErrTooLarge: 1, broken: 2} {
+		synctest.Test(t, func(t *testing.T) {
+			cfg, goOn := p.cfg, make(chan struct{})
+			cfg.SoftLimit = 10 * stateOverhead
+			cfg.Entries = func(from, to synod.SeqNo, most int) ([][]byte, error) {
+				if <-goOn; errors.Is(want, broken) {
+					return nil, broken
+				}
+				return p.cfg.Entries(from, to, most)
+			}
+			h := New(cfg)
+			go h.runWorker(t.Context())
+			if _, err := h.StateRange(1, 1, 10, time.Minute); !errors.Is(err, app.ErrNotYet) {
+				t.Errorf("while it reads: got %v, want ErrNotYet", err)
+			}
+			close(goOn)
+			synctest.Wait()
+			for _, reads := range []uint64{1, reads} {
+				if _, err := h.StateRange(1, 1, 10, time.Minute); !errors.Is(err, want) || h.Usage().Misses != reads {
+					t.Errorf("got %v after %d reads, want %v after %d", err, h.Usage().Misses, want, reads)
+				}
+			}
+		})
 	}
 }
