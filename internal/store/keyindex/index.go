@@ -32,6 +32,7 @@ type Index struct {
 	fs        ledger.FS
 	dir       string
 	log       *slog.Logger
+	space     func(dir string) (free, size int64, ok bool)
 	recentMax int // the constant with this name, except in tests
 
 	merges  sync.WaitGroup
@@ -49,7 +50,7 @@ type Index struct {
 
 // New returns an empty Index. It makes its files in dir, but they have no name there.
 func New(fs ledger.FS, dir string, log *slog.Logger) *Index {
-	ix := &Index{fs: fs, dir: dir, log: log, recentMax: recentMax, mac: hmac.New(sha256.New, randomKey()), merging: map[int]bool{}}
+	ix := &Index{fs: fs, dir: dir, log: log, space: ledger.Space, recentMax: recentMax, mac: hmac.New(sha256.New, randomKey()), merging: map[int]bool{}}
 	ix.changed.L = &ix.mu
 	return ix
 }
@@ -184,6 +185,11 @@ func (ix *Index) end(err error) bool {
 func (ix *Index) Close() {
 	ix.end(errClosed)
 	ix.merges.Wait()
+	ix.discard()
+}
+
+// discard releases the runs of an index that has ended.
+func (ix *Index) discard() {
 	ix.mu.Lock()
 	runs := ix.runs
 	ix.runs, ix.recent = nil, nil

@@ -224,3 +224,20 @@ func BenchmarkIndex(b *testing.B) {
 	b.ReportMetric(float64(memory.HeapAlloc)/1e6, "MB-heap")
 	b.ReportMetric(float64(disk.reads.Load())/searches, "reads/search")
 }
+
+func TestIndexLeavesRoomForTheLedger(t *testing.T) {
+	const keys = fanIn * blockEntries
+	ix, disk := newIndex(t, blockEntries)
+	var spare atomic.Int64 // blocks
+	ix.space = func(string) (free, size int64, ok bool) { return spareMax + spare.Load()*blockSize, 1 << 40, true }
+	last := synod.SeqNo(0)
+	for _, c := range []struct{ spare, files int64 }{{fanIn / 2, fanIn}, {2 * fanIn, 2}, {0, 0}} {
+		spare.Store(c.spare)
+		addKeys(ix, last+1, last+keys)
+		last += keys
+		got, err := ix.Find(keyOf(1), 1, last, 1)
+		if full := c.spare == 0; errors.Is(err, errNoRoom) != full || (len(got) == 0) != full || disk.open.Load() != c.files {
+			t.Errorf("room for %d blocks: got %v, %v and %d files, want %d files", c.spare, got, err, disk.open.Load(), c.files)
+		}
+	}
+}

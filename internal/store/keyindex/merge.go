@@ -1,9 +1,26 @@
 package keyindex
 
-import "slices"
+import (
+	"errors"
+	"slices"
+)
 
 // fanIn is the number of files that are merged at once. A search reads fewer than this of each level.
 const fanIn = 8
+
+// spareMax is the number of bytes that an index leaves free for the ledger, or a twentieth of the disk if that is less.
+const spareMax = 1 << 30
+
+var errNoRoom = errors.New("the disk is nearly full, and the ledger needs the rest")
+
+// room returns errNoRoom unless the disk can spare the bytes of more entries.
+func (ix *Index) room(entries int) error {
+	free, size, ok := ix.space(ix.dir)
+	if ok && free-int64(entries/blockEntries+1)*blockSize < min(size/20, spareMax) {
+		return errNoRoom
+	}
+	return nil
+}
 
 // startMerges starts a merge for each level that has enough runs. Levels do not wait for each other, because
 // the highest can take minutes. The caller holds mu.
@@ -26,15 +43,21 @@ func (ix *Index) startMerges() {
 // replace replaces the oldest runs of a level by one of the next.
 func (ix *Index) replace(inputs []*run) {
 	merged := &run{level: inputs[0].level + 1, oldest: inputs[0].oldest, newest: inputs[len(inputs)-1].newest}
-	if err := ix.fill(merged, inputs); err != nil {
-		merged.close(ix.fs)
+	err := ix.fill(merged, inputs)
+	// Without a merge of files, searches only read more. The next new file starts it again.
+	if later := errors.Is(err, errNoRoom) && inputs[0].level > 0; err != nil && !later {
 		_ = ix.fail(err) // later calls report it
-		return
+		ix.discard()
 	}
 	ix.mu.Lock()
+	ix.merging[inputs[0].level] = false
+	if err != nil || ix.err != nil {
+		ix.mu.Unlock()
+		merged.close(ix.fs)
+		return
+	}
 	i := slices.Index(ix.runs, inputs[0])
 	ix.runs = slices.Concat(ix.runs[:i], []*run{merged}, ix.runs[i+len(inputs):])
-	ix.merging[inputs[0].level] = false
 	ix.startMerges()
 	ix.changed.Broadcast()
 	ix.mu.Unlock()
@@ -43,6 +66,13 @@ func (ix *Index) replace(inputs []*run) {
 
 // fill writes the entries of some runs to a new one.
 func (ix *Index) fill(merged *run, inputs []*run) error {
+	total := 0
+	for _, r := range inputs {
+		total += r.count + len(r.unsorted)
+	}
+	if err := ix.room(total); err != nil {
+		return err
+	}
 	if err := merged.create(ix.fs, ix.dir); err != nil {
 		return err
 	}
@@ -50,7 +80,8 @@ func (ix *Index) fill(merged *run, inputs []*run) error {
 	block := buf.entries[:0]
 	err := inOrder(inputs, func(e entry) error {
 		if len(block) == blockEntries {
-			if err := ix.Err(); err != nil {
+			// The ledger and other merges write meanwhile.
+			if err := errors.Join(ix.Err(), ix.room(total-merged.count)); err != nil {
 				return err
 			}
 			if err := merged.write(block, &buf); err != nil {
