@@ -7,15 +7,16 @@ import (
 )
 
 const (
-	// backfillRateBusy is the maximum number of bytes of earlier ledger files that a busy node reads in
-	// a second. This is a seventh of a network of 1 Gbit/s, and less than a tenth of a CPU.
+	// backfillRateBusy limits the pauses of a busy node to a second for so many bytes. A slower read has
+	// waited for another node, and has used little of this one.
 	backfillRateBusy = 16 << 20
 	// A node is busy if its ledger has grown by more than busyEntries in the last busyPeriod.
 	busyEntries = 50
 	busyPeriod  = 250 * time.Millisecond
 )
 
-// pacer leaves disk and network to new entries, when there are many.
+// pacer leaves disk and network to new entries, when there are many: it pauses as long as the work
+// has taken. So the rate follows what the machine can do.
 type pacer struct {
 	looked time.Time   // the beginning of the present period
 	last   synod.SeqNo // the ledger's last entry at that time
@@ -29,12 +30,13 @@ func (p *pacer) pause(now time.Time, last synod.SeqNo, bytes int64) time.Duratio
 		p.busy = float64(last)-float64(p.last) > busyEntries*float64(passed)/float64(busyPeriod)
 		p.looked, p.last = now, last
 	}
-	if !p.busy {
-		return 0
+	if bytes == 0 {
+		return 0 // the time counts for the next bytes
 	}
-	if p.next.Before(now) {
-		p.next = now
+	var pause time.Duration
+	if p.busy {
+		pause = min(now.Sub(p.next), time.Duration(bytes)*time.Second/backfillRateBusy)
 	}
-	p.next = p.next.Add(time.Duration(bytes) * time.Second / backfillRateBusy)
-	return p.next.Sub(now)
+	p.next = now.Add(pause)
+	return pause
 }

@@ -11,7 +11,7 @@ func TestBackfillIsSlowedOnlyWhileTheLedgerGrowsFast(t *testing.T) {
 	const read = 2 * time.Millisecond // of one part, so 500 MB/s
 	var p pacer
 	now, last := time.Now(), 1e6
-	for _, x := range []struct{ writes, least, most float64 }{{0, 499, 501}, {1000, 14, 17}, {100, 499, 501}, {300, 14, 17}} {
+	for _, x := range []struct{ writes, least, most float64 }{{0, 499, 501}, {1000, 249, 251}, {100, 499, 501}, {300, 249, 251}} {
 		parts := 0.0
 		for range 2 { // the change takes effect in the first second
 			parts = 0
