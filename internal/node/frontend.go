@@ -182,7 +182,8 @@ func (n *Node) newHistory() *historical.History {
 	return historical.New(historical.Config{
 		Entries: n.Base.Replica.Entries, SignatureAfter: n.Base.Replica.SignatureAfter, ViewOf: n.Base.Replica.ViewOf,
 		Status: n.Base.Replica.Status, Committed: n.Base.Replica.Committed, Moved: n.Base.Replica.CommitMoved,
-		Files: n.Ledger, Store: n.Store, Fetched: fetched, Hidden: n.Ready.Hidden.Load, OnHardware: n.Gate.OnHardware, Tree: n.Tree, Secrets: n.Gate.LedgerSecrets(),
+		Files: n.Ledger, Fetched: fetched, Stuck: n.backfill.Stuck,
+		Store: n.Store, Hidden: n.Ready.Hidden.Load, OnHardware: n.Gate.OnHardware, Tree: n.Tree, Secrets: n.Gate.LedgerSecrets(),
 		Service: n.Service.Certificate, Endorse: n.Gate.EndorseFormer, SignRoot: n.SignRoot, SoftLimit: n.Config.HistoricalCacheSoftLimit, Logger: n.Log,
 	})
 }

@@ -35,6 +35,7 @@ type Backfill struct {
 	pacer   pacer           // belongs to run
 	last    string          // address of the node that provided the last file; belongs to run
 	said    map[string]string
+	stuck   atomic.Pointer[stuck] // nil while it makes progress
 	Fetched struct{ Files, Bytes atomic.Int64 }
 }
 
@@ -43,6 +44,35 @@ func NewBackfill(b *core.Base, client *join.Client) *Backfill {
 	f := &Backfill{Base: b, begun: make(chan provenRoot, 1), space: ledger.Space}
 	f.nodes, f.web = f.otherNodes, f.open(client.TLSConfig())
 	return f
+}
+
+// stuck has the results of Stuck.
+type stuck struct {
+	why  string
+	lost bool
+}
+
+// Stuck returns why several attempts in a row have fetched nothing, or "". Clients may see the text. lost
+// means that all other nodes have responded, and none has the file.
+func (b *Backfill) Stuck() (why string, lost bool) {
+	if s := b.stuck.Load(); s != nil {
+		return s.why, s.lost
+	}
+	return "", false
+}
+
+// errNobodyHas means that each other node has said that it lacks a file.
+var errNobodyHas = errors.New("no other node has it")
+
+// stuckBy leaves out the paths and addresses in an error.
+func stuckBy(err error) *stuck {
+	switch {
+	case errors.Is(err, errNobodyHas):
+		return &stuck{errNobodyHas.Error(), true}
+	case errors.Is(err, errDiskFull):
+		return &stuck{"its disk is nearly full", false}
+	}
+	return &stuck{"its log has the reason", false}
 }
 
 // provenRoot is the root of the Merkle tree over all entries up to seqno.
@@ -65,6 +95,9 @@ const (
 	// pause doubles up to backfillPauseMax. It ends when there is another node to ask.
 	backfillPauseMin = time.Second
 	backfillPauseMax = time.Minute
+	// backfillPauseStuck is the pause from which clients learn of the failure. Before, another node may be
+	// about to complete the file.
+	backfillPauseStuck = 16 * time.Second
 	// backfillSpareMax is the size that remains free on the disk for new entries, in bytes, or a
 	// twentieth of the disk if that is less.
 	backfillSpareMax = 10 << 30
@@ -105,6 +138,7 @@ func (b *Backfill) Run(ctx context.Context) error {
 func (b *Backfill) complete(ctx context.Context, at provenRoot) {
 	began, pause := time.Now(), backfillPauseMin
 	b.said = map[string]string{}
+	defer b.stuck.Store(nil)
 	defer b.web.CloseIdleConnections()
 	for len(b.begun) == 0 && ctx.Err() == nil {
 		if !b.Ready.HasRole.Load() {
@@ -120,7 +154,11 @@ func (b *Backfill) complete(ctx context.Context, at provenRoot) {
 		before, err := b.step(ctx, at, from, to)
 		if err == nil {
 			at, pause = before, backfillPauseMin
+			b.stuck.Store(nil)
 			continue
+		}
+		if pause >= backfillPauseStuck {
+			b.stuck.Store(stuckBy(err))
 		}
 		if ctx.Err() == nil {
 			b.sayOnce(ctx, "", "earlier ledger files are missing; retrying", err, slog.Uint64("from", uint64(from)), slog.Uint64("to", uint64(to)))
@@ -200,7 +238,7 @@ func proven(name ledger.Name, at provenRoot) func([32]byte, error) (provenRoot, 
 // before from. The error is that of the last node, or one of this node's disk.
 func (b *Backfill) fetch(ctx context.Context, at provenRoot, from synod.SeqNo) (provenRoot, error) {
 	failed := errors.New("there is no other node to ask")
-	nodes := b.nodes()
+	nodes, lacks := b.nodes(), map[synod.NodeID]bool{}
 	// Others may not respond at all, which takes long each time.
 	if i := slices.IndexFunc(nodes, func(p peerAddress) bool { return p.address == b.last }); i > 0 {
 		nodes[0], nodes[i] = nodes[i], nodes[0]
@@ -213,11 +251,15 @@ func (b *Backfill) fetch(ctx context.Context, at provenRoot, from synod.SeqNo) (
 		if err == nil || ctx.Err() != nil || localFault(err) {
 			return before, err
 		}
+		lacks[p.node] = lacks[p.node] || errors.Is(err, errNoChunk) // one of its interfaces is enough
 		failed = fmt.Errorf("%s: %w", p.address, err)
 		if unreachable := errors.As(err, new(*url.Error)); !unreachable && !errors.Is(err, errNoChunk) {
 			b.sayOnce(ctx, p.address, "a node did not provide an earlier ledger file; asking the next one", err,
 				slog.String("node", string(p.node)), slog.String("address", p.address))
 		}
+	}
+	if !slices.ContainsFunc(nodes, func(p peerAddress) bool { return !lacks[p.node] }) {
+		failed = fmt.Errorf("%w (%w)", failed, errNobodyHas)
 	}
 	return at, failed
 }

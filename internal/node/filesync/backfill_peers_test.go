@@ -371,3 +371,25 @@ func TestBackfillPausesWhenNoNodeHasTheFile(t *testing.T) {
 		}
 	})
 }
+
+func TestBackfillSaysWhenNoNodeHasTheFile(t *testing.T) {
+	files, begun := pastFiles(t)
+	for other, wantLost := range map[string]bool{"b": true, "not an address": false} {
+		b := newcomer(t, io.Discard, files[2:3])
+		b.nodes = func() []peerAddress { return []peerAddress{{"b", other}, {"a", "a"}} }
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), backfillPauseMax)
+			defer cancel()
+			var whys []string
+			var lost bool
+			b.web.Transport = notFound(func() {
+				why, now := b.Stuck()
+				whys, lost = append(whys, why), now
+			})
+			b.complete(ctx, begun)
+			if whys[2] != "" || whys[len(whys)-1] == "" || lost != wantLost {
+				t.Errorf("with %q: got %q and lost %t, want a reason after some attempts, and %t", other, whys, lost, wantLost)
+			}
+		})
+	}
+}

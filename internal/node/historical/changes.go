@@ -204,7 +204,11 @@ func (f *feed) read(ctx context.Context, last synod.SeqNo) error {
 
 // missing returns the error for a transaction that the node's ledger does not have.
 func (h *History) missing(seqno synod.SeqNo) error {
-	if why := h.stillFetching(seqno); why != nil {
+	lost, why := h.stillFetching(seqno)
+	if lost {
+		return synod.Errorf(404, synod.CodeResourceNotFound, "The feed cannot continue with transaction %d: %s. Or begin the feed after that file.", seqno, why)
+	}
+	if why != nil {
 		return synod.Errorf(503, synod.CodeHistoryNotReady,
 			"The feed cannot continue with transaction %d yet: %s. Retry later, or use another node.", seqno, why)
 	}
@@ -213,14 +217,22 @@ func (h *History) missing(seqno synod.SeqNo) error {
 }
 
 // stillFetching returns how far the node is, if it has yet to fetch the file of a transaction. Otherwise it returns nil.
-func (h *History) stillFetching(seqno synod.SeqNo) error {
+// lost means that waiting does not help.
+func (h *History) stillFetching(seqno synod.SeqNo) (lost bool, err error) {
 	if h.cfg.Fetched == nil {
-		return nil
+		return false, nil
 	}
-	if oldest := h.cfg.Fetched(); seqno < oldest {
-		return fmt.Errorf("this node is fetching earlier ledger files, and has those from transaction %d on", oldest)
+	oldest := h.cfg.Fetched()
+	if seqno >= oldest {
+		return false, nil
 	}
-	return nil
+	if h.cfg.Stuck != nil {
+		if why, lost := h.cfg.Stuck(); why != "" {
+			return lost, fmt.Errorf("this node cannot fetch the ledger file with transaction %d (%s). "+
+				"An operator can copy it from a backup into one of ledger.read_only_directories", oldest-1, why)
+		}
+	}
+	return false, fmt.Errorf("this node is fetching earlier ledger files, and has those from transaction %d on", oldest)
 }
 
 // Resumable returns an error if a feed cannot resume after a transaction, or begin with the

@@ -168,6 +168,14 @@ func TestNodeThatFetchesFilesSaysHowFarItIs(t *testing.T) {
 	if upTo != 0 || !strings.Contains(err.Error(), progress) {
 		t.Errorf("an index: got %d and %v, want 0 and the progress", upTo, err)
 	}
+	for lost, status := range map[bool]int{false: 503, true: 404} {
+		const advice = "transaction 25 (why). An operator can copy it"
+		p.cfg.Stuck = func() (string, bool) { return "why", lost }
+		wire, _ := errors.AsType[*synod.Error](p.Resumable(synod.TxID{}))
+		if _, err := f.UpTo(); wire.Status != status || !strings.Contains(wire.Message, advice) || !strings.Contains(err.Error(), advice) {
+			t.Errorf("got %v and %v, want %d and advice", wire, err, status)
+		}
+	}
 }
 
 func TestFeedReportsItsPositionOnALongStretchWithoutEvents(t *testing.T) {

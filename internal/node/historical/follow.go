@@ -111,7 +111,8 @@ func (f *Follower) UpTo() (synod.SeqNo, error) {
 		return committed, nil
 	}
 	if errors.Is(err, ledger.ErrNotFound) {
-		err = cmp.Or(f.h.stillFetching(upTo+1), errGap)
+		_, why := f.h.stillFetching(upTo + 1)
+		err = cmp.Or(why, errGap)
 	}
 	return upTo, err
 }

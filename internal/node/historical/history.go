@@ -57,6 +57,8 @@ type Config struct {
 	// Fetched returns the transaction from which on the ledger has no gap. It is nil if the node does not
 	// fetch the earlier ones.
 	Fetched func() synod.SeqNo
+	// Stuck returns why the node cannot fetch the next file, or "". lost means that no node has it. It may be nil.
+	Stuck func() (why string, lost bool)
 	// Hidden reports whether Store lacks the private maps, because the service is being
 	// recovered. nil means never.
 	Hidden func() bool
