@@ -193,6 +193,9 @@ func (h *History) build(t *timeline, seqno synod.SeqNo) error {
 	defer timer.Stop()
 	select {
 	case err := <-done:
+		if errors.Is(err, ErrNotBelieved) {
+			t.forget() // not before a caller has the error, or each retry would begin again
+		}
 		if errors.Is(err, ledger.ErrNotFound) {
 			return fmt.Errorf("%w: past states of maps need the ledger from its first entry, and this node's ledger has gaps. "+
 				"Use another node, or copy the missing chunks into one of the directories in ledger.read_only_directories (%w)", app.ErrNotYet, err)
@@ -223,7 +226,7 @@ func (t *timeline) advance(ctx context.Context, seqno synod.SeqNo) error {
 		more, err := t.scanner.advance(ctx, t.want, func(s scanned) { t.install(s, seqno) })
 		if err != nil {
 			if errors.Is(err, ErrNotBelieved) {
-				t.forget()
+				t.failed = err
 			}
 			return err
 		}

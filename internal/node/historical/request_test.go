@@ -297,3 +297,25 @@ func TestSlowRequestReportsItsFailure(t *testing.T) {
 		})
 	}
 }
+
+func TestSlowReplayReportsAChangedEntry(t *testing.T) {
+	p := ccfPast(t)
+	p.entries[23][len(p.entries[23])-1] ^= 1
+	synctest.Test(t, func(t *testing.T) {
+		cfg, goOn := p.cfg, make(chan struct{})
+		cfg.Entries = func(from, to synod.SeqNo, most int) ([][]byte, error) {
+			<-goOn
+			return p.cfg.Entries(from, to, most)
+		}
+		h := New(cfg)
+		go h.runWorker(t.Context())
+		at := func() error { return h.At(40, []string{"records"}, func(app.Reader) error { return nil }) }
+		first := at()
+		close(goOn)
+		synctest.Wait()
+		p.entries[23][len(p.entries[23])-1] ^= 1
+		if second, third := at(), at(); !errors.Is(first, app.ErrNotYet) || !errors.Is(second, ErrNotBelieved) || third != nil {
+			t.Errorf("got %v, %v and %v, want ErrNotYet, ErrNotBelieved and no error", first, second, third)
+		}
+	})
+}
