@@ -94,7 +94,8 @@ type History struct {
 	scan          chan struct{}              // signals that some followers have not caught up
 	stopped       chan struct{}              // closed when Run ends
 	feeds         feeds
-	skipped       atomic.Uint64 // seqno of the snapshot of the last catch-up
+	service       atomic.Pointer[serviceRow] // the last one that was decoded
+	skipped       atomic.Uint64              // seqno of the snapshot of the last catch-up
 
 	mu        sync.Mutex
 	requests  map[uint64]*request           // guarded by mu; by handle
@@ -250,13 +251,25 @@ func (h *History) Usage() Usage {
 	}
 }
 
-// serviceNow returns the current row of the service.
+// serviceRow is a decoded row of the service. It never changes.
+type serviceRow struct {
+	raw  string
+	info tables.ServiceInfo
+}
+
+// serviceNow returns the current row of the service, which callers must not change. Each receipt needs it twice.
 func (h *History) serviceNow() (tables.ServiceInfo, bool, error) {
 	tx := h.cfg.Store.Begin()
 	defer tx.Release()
+	raw, ok := tx.Get(tables.Service, tables.UnitKey())
+	if known := h.service.Load(); ok && known != nil && known.raw == string(raw) {
+		return known.info, true, nil
+	}
 	info, ok, err := tables.GetJSON[tables.ServiceInfo](tx, tables.Service, tables.UnitKey())
 	if err != nil {
 		err = fmt.Errorf("the service's record: %w", err)
+	} else if ok {
+		h.service.Store(&serviceRow{string(raw), info})
 	}
 	return info, ok, err
 }
