@@ -279,28 +279,32 @@ func (r *Receipt) MarshalJSON() ([]byte, error) {
 		CommitEvidence string `json:"commit_evidence"`
 		WriteSetDigest string `json:"write_set_digest"`
 	}
+	type step struct {
+		Left  string `json:"left,omitempty"`
+		Right string `json:"right,omitempty"`
+	}
 	type wire struct {
-		Cert                string              `json:"cert,omitempty"`
-		Leaf                string              `json:"leaf,omitempty"`
-		LeafComponents      *components         `json:"leaf_components,omitempty"`
-		NodeID              synod.NodeID        `json:"node_id"`
-		Proof               []map[string]string `json:"proof"`
-		ServiceEndorsements []string            `json:"service_endorsements,omitempty"`
-		Signature           []byte              `json:"signature"`
+		Cert                string       `json:"cert,omitempty"`
+		Leaf                string       `json:"leaf,omitempty"`
+		LeafComponents      *components  `json:"leaf_components,omitempty"`
+		NodeID              synod.NodeID `json:"node_id"`
+		Proof               []step       `json:"proof"`
+		ServiceEndorsements []string     `json:"service_endorsements,omitempty"`
+		Signature           []byte       `json:"signature"`
 	}
 	w := wire{
 		Cert: r.Cert, NodeID: r.NodeID, Signature: r.Signature,
-		ServiceEndorsements: r.ServiceEndorsements, Proof: make([]map[string]string, len(r.Proof)),
+		ServiceEndorsements: r.ServiceEndorsements, Proof: make([]step, len(r.Proof)),
 	}
 	if w.Signature == nil {
 		w.Signature = []byte{}
 	}
 	for i, s := range r.Proof {
-		side := "right"
+		side := &w.Proof[i].Right
 		if s.Left {
-			side = "left"
+			side = &w.Proof[i].Left
 		}
-		w.Proof[i] = map[string]string{side: hex.EncodeToString(s.Hash[:])}
+		*side = hex.EncodeToString(s.Hash[:])
 	}
 	if l := r.LeafComponents; l != nil {
 		w.LeafComponents = &components{
