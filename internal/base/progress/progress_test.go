@@ -50,3 +50,18 @@ func TestWatchEndsOnlyWorkThatStands(t *testing.T) {
 		}
 	})
 }
+
+func TestPaceEndsOnlyATrickle(t *testing.T) {
+	for rate, want := range map[int64]time.Duration{1: lagMax, RateMin / 2: 2 * lagMax, RateMin: time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			var p Pace
+			began := time.Now()
+			for err := errors.Join(p.Add(0), p.Add(1e10)); err == nil && time.Since(began) < time.Hour; err = p.Add(rate) {
+				<-time.After(time.Second)
+			}
+			if took := time.Since(began).Truncate(time.Minute); took != want {
+				t.Errorf("%d bytes a second: ended after %v, want %v", rate, took, want)
+			}
+		})
+	}
+}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"synod"
+	"synod/internal/base/progress"
 	"synod/internal/base/redact"
 	"synod/internal/crypto/identity"
 	"synod/internal/net/transport"
@@ -157,23 +158,12 @@ func (s *Nodes) ends(ctx context.Context, address string, entry synod.SeqNo) boo
 
 // chunks returns the committed ledger files of one node with entries from the sequence number from on.
 func (s *Nodes) chunks(ctx context.Context, address string, from synod.SeqNo) ([]SourceFile, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	waiting := time.AfterFunc(s.stall, cancel)
-	resp, err := s.get(ctx, http.MethodGet, address, "/node/ledger_chunks", nil)
-	if !waiting.Stop() && err != nil {
-		return nil, errSilent
-	}
+	body, err := s.read(ctx, address, "/node/ledger_chunks", nodeListMax)
 	if err != nil {
 		return nil, err
 	}
-	defer resp.Body.Close()
-	resp.Body = io.NopCloser(&stallReader{resp.Body, s.stall, cancel})
-	if resp.StatusCode != http.StatusOK {
-		return nil, refusalOf(resp)
-	}
 	var list nodewire.LedgerChunks
-	if err := json.NewDecoder(io.LimitReader(resp.Body, nodeListMax)).Decode(&list); err != nil {
+	if err := json.Unmarshal(body, &list); err != nil {
 		return nil, fmt.Errorf("list of ledger files: %w", err)
 	}
 	var found []SourceFile
@@ -258,13 +248,17 @@ type transfer struct {
 // rounds without progress.
 func (t *transfer) run(ctx context.Context) error {
 	most := int64(0)
+	var pace progress.Pace // a few bytes in each round are no progress
 	for failed := 1; ; failed++ {
 		err := t.nodes.each(ctx, func(address string, _ bool) (bool, error) {
 			err := t.from(ctx, address)
 			return err == nil, err
 		})
 		if t.at > most {
-			most, failed = t.at, 1
+			if pace.Add(t.at-most) == nil {
+				failed = 1
+			}
+			most = t.at
 		}
 		if err == nil || ctx.Err() != nil || failed >= triesMax || !rest(ctx, failed) {
 			return err
@@ -300,7 +294,7 @@ func (t *transfer) from(ctx context.Context, address string) error {
 		return fmt.Errorf("the file differs from that of another node: %d bytes, digest %.100q", resp.ContentLength, digest)
 	}
 	t.digest = digest
-	n, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(t.to, t.at), t.received), &stallReader{resp.Body, t.nodes.stall, cancel})
+	n, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(t.to, t.at), t.received), &stallReader{r: resp.Body, most: t.nodes.stall, cancel: cancel})
 	if t.at += n; err != nil {
 		return err
 	}
@@ -315,18 +309,23 @@ func (t *transfer) from(ctx context.Context, address string) error {
 	return nil
 }
 
-// stallReader ends a download that receives no data for a time.
+// stallReader ends a download that receives no data for a time, or too little.
 type stallReader struct {
 	r      io.Reader
 	most   time.Duration
 	cancel context.CancelFunc
+	pace   progress.Pace
 }
 
 // Read implements io.Reader.
 func (s *stallReader) Read(p []byte) (int, error) {
 	watch := time.AfterFunc(s.most, s.cancel)
 	defer watch.Stop()
-	return s.r.Read(p)
+	n, err := s.r.Read(p)
+	if err == nil {
+		err = s.pace.Add(int64(n))
+	}
+	return n, err
 }
 
 func (s *Nodes) get(ctx context.Context, method, address, path string, header http.Header) (*http.Response, error) {

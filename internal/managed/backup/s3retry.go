@@ -12,6 +12,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/progress"
 )
 
 const (
@@ -63,6 +64,7 @@ type s3Object struct {
 	etag   string
 	at     int64 // bytes read
 	failed int   // consecutive connections without data
+	pace   progress.Pace
 }
 
 // open requests the bytes that have not been read yet.
@@ -109,6 +111,9 @@ func (o *s3Object) Read(p []byte) (int, error) {
 		o.at += int64(n)
 		if n > 0 {
 			o.failed = 0
+			if err := o.pace.Add(int64(n)); err != nil {
+				return n, o.store.explain(o.key, err)
+			}
 		}
 		if err == nil || errors.Is(err, io.EOF) && o.body != nil { // without a body, the connection ended before the response's header was complete
 			return n, err

@@ -45,8 +45,8 @@ type FetchLimit struct {
 }
 
 // Fetch fetches a snapshot from a target and saves it, if keep accepts it. It takes as long as bytes
-// arrive, and resumes after a broken connection. Nothing vouches for the bytes until keep has verified
-// the whole file.
+// arrive at progress.RateMin, and resumes after a broken connection. Nothing vouches for the bytes until
+// keep has verified the whole file.
 func (j *Client) Fetch(ctx context.Context, client *http.Client, target string, limit FetchLimit, keep func(*snapshot.Incoming) error) (ledger.SnapshotName, error) {
 	patient := *client
 	patient.Timeout = 0 // it would limit the whole response
@@ -78,6 +78,7 @@ type download struct {
 	first  *part
 	to     io.WriterAt
 	meter  *progress.Meter
+	pace   progress.Pace
 	at     int64 // number of bytes that are written
 }
 
@@ -126,6 +127,9 @@ func (d *download) receive(p *part) error {
 		n, err := p.body.Read(buf)
 		if n > 0 {
 			if _, err := d.to.WriteAt(buf[:n], d.at); err != nil {
+				return err
+			}
+			if err := d.pace.Add(int64(n)); err != nil {
 				return err
 			}
 			d.at += int64(n)

@@ -21,13 +21,16 @@ import (
 	"synod/internal/store/snapshot"
 )
 
-// slowLink serves a snapshot at 100 bytes in 20 seconds.
+// unit is the number of bytes in which a slowLink counts positions.
+const unit = 500
+
+// slowLink serves a snapshot at 100 units in 4 seconds, just above the least rate.
 type slowLink struct {
 	file []byte
-	// fault returns what happens to a request at a byte; nil for nothing.
+	// fault returns what happens to a request at a position; nil for nothing.
 	fault func(ctx context.Context, request, at int) error
 	gone  bool  // only the first request finds the file
-	asked []int // first byte of each request
+	asked []int // first position of each request
 }
 
 func (l *slowLink) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -35,7 +38,7 @@ func (l *slowLink) RoundTrip(r *http.Request) (*http.Response, error) {
 	if _, err := fmt.Sscanf(r.Header.Get("range"), "bytes=%d-", &at); err != nil {
 		return nil, err
 	}
-	l.asked = append(l.asked, at)
+	l.asked = append(l.asked, at/unit)
 	request := len(l.asked)
 	if l.gone && request > 1 {
 		return &http.Response{StatusCode: http.StatusNotFound, Body: http.NoBody}, nil
@@ -47,16 +50,16 @@ func (l *slowLink) RoundTrip(r *http.Request) (*http.Response, error) {
 		if at == len(l.file) {
 			return 0, io.EOF
 		}
-		if err := l.fault(r.Context(), request, at); err != nil {
+		if err := l.fault(r.Context(), request, at/unit); err != nil {
 			return 0, err
 		}
 		select {
 		case <-r.Context().Done():
 			return 0, context.Cause(r.Context())
-		case <-time.After(20 * time.Second):
+		case <-time.After(4 * time.Second):
 		}
-		at += 100
-		return copy(p, l.file[at-100:at]), nil
+		at += 100 * unit
+		return copy(p, l.file[at-100*unit:at]), nil
 	}))}, nil
 }
 
@@ -93,12 +96,16 @@ func TestDownloadEndsOnlyWithoutProgress(t *testing.T) {
 			}
 			return nil
 		}}, asked: []int{0, 500, 500, 500, 500, 500}, fails: true},
+		"trickles": {link: slowLink{fault: func(context.Context, int, int) error {
+			<-time.After(FetchTimeout / 2)
+			return nil
+		}}, asked: []int{0}, fails: true},
 		"removed meanwhile": {link: slowLink{gone: true, fault: func(context.Context, int, int) error { return io.ErrUnexpectedEOF }}, asked: []int{0, 0}, fails: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dir, link := t.TempDir(), &x.link
-				link.file = make([]byte, 10_000)
+				link.file = make([]byte, 10_000*unit)
 				_, _ = rand.Read(link.file)
 				snapshots, err := snapshot.OpenDir(snapshot.Config{Main: dir, FS: ledger.Disk()})
 				if err != nil {
@@ -108,7 +115,7 @@ func TestDownloadEndsOnlyWithoutProgress(t *testing.T) {
 				var kept []byte
 				ctx := progress.Listen(t.Context(), func(s progress.Status) { last = s })
 				j := &Client{Base: &core.Base{Snapshots: snapshots}}
-				_, err = j.Fetch(ctx, &http.Client{Transport: link, Timeout: FetchTimeout}, "https://node/snapshot", FetchLimit{Bytes: 1e6}, func(*snapshot.Incoming) error {
+				_, err = j.Fetch(ctx, &http.Client{Transport: link, Timeout: FetchTimeout}, "https://node/snapshot", FetchLimit{Bytes: 1e7}, func(*snapshot.Incoming) error {
 					files, err := os.ReadDir(dir)
 					if err == nil {
 						kept, err = os.ReadFile(filepath.Join(dir, files[0].Name()))
