@@ -1,10 +1,12 @@
 package filesync
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net/http"
 	"sync/atomic"
 	"time"
@@ -144,13 +146,18 @@ func (c *CatchUp) resume(ctx context.Context, from uint64) error {
 	return failed
 }
 
+// catchUpLimit returns the largest snapshot to resume from. A node that has started or recovered its service
+// has no limit: it ignores command.join, so nobody could raise one.
+func catchUpLimit(c *config.Command) join.FetchLimit {
+	if c.Type != config.CommandJoin {
+		return join.FetchLimit{Bytes: math.MaxInt64}
+	}
+	return join.FetchLimit{Bytes: cmp.Or(c.Join.FetchSnapshotSizeMax, config.DefaultFetchSnapshotSizeMax), Key: join.LimitKey}
+}
+
 func (c *CatchUp) resumeFrom(ctx context.Context, client *http.Client, address string) error {
 	service := c.Service.PEM()
-	sizeMax := c.Config.Command.Join.FetchSnapshotSizeMax
-	if sizeMax == 0 {
-		sizeMax = config.DefaultFetchSnapshotSizeMax
-	}
-	name, err := c.client.Fetch(ctx, client, "https://"+address+"/node/snapshot", join.FetchLimit{Bytes: sizeMax, Key: join.LimitKey}, func(in *snapshot.Incoming) error { return keepOwn(ctx, c.Base, in) })
+	name, err := c.client.Fetch(ctx, client, "https://"+address+"/node/snapshot", catchUpLimit(&c.Config.Command), func(in *snapshot.Incoming) error { return keepOwn(ctx, c.Base, in) })
 	if err != nil {
 		return err
 	}

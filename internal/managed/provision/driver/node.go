@@ -52,7 +52,8 @@ type Join struct {
 
 // Config returns command.join of a node's configuration.
 func (j Join) Config() map[string]any {
-	c := map[string]any{"target_rpc_address": j.Target, "retry_timeout": "200ms"}
+	// Only the disk limits the snapshot: users cannot set this key, and a network must heal at any size.
+	c := map[string]any{"target_rpc_address": j.Target, "retry_timeout": "200ms", "fetch_snapshot_max_size": "1PB"}
 	if j.Reader { // earlier releases refuse the key
 		c["reader"] = true
 	}
