@@ -173,6 +173,6 @@ func (p *Portal) chunk(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
-	_, _ = io.Copy(w, io.NewSectionReader(f, 0, info.Size()))
+	_, _ = io.Copy(deadlineWriter{w, http.NewResponseController(w)}, io.NewSectionReader(f, 0, info.Size())) //nolint:errcheck // the client has left
 	return nil
 }

@@ -136,15 +136,16 @@ func (w *worker) startNode(ctx context.Context, s plan.Step) error {
 	case driver.KindJoin:
 		spec.Join = driver.Join{Target: w.seen.JoinAddress(), ServiceCertificate: w.seen.Service.Certificate, History: s.History, Reader: s.Reader}
 	case driver.KindRecover:
-		from, err := w.recoverFrom(ctx)
+		err := w.withProgress(ctx, func(ctx context.Context) (err error) {
+			spec.Recover, err = w.recoverFrom(ctx)
+			return err
+		})
 		if err != nil {
 			return err
 		}
-		spec.Recover = from
 	}
 	var n driver.Node
-	idle := func(context.Context) time.Duration { return idlePause } // the driver takes one call at a time
-	err := w.runAlongside(ctx, idle, func(ctx context.Context, _ func(func())) (err error) {
+	err := w.withProgress(ctx, func(ctx context.Context) (err error) {
 		n, err = w.m.o.Driver.Start(ctx, spec) // it may copy a ledger
 		return err
 	})
@@ -178,16 +179,16 @@ func (w *worker) forgetNode(ctx context.Context, s plan.Step) error {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, actTimeout)
+	acting, cancel := context.WithTimeout(ctx, actTimeout) // not for removeNode, which may unpack a disk
 	defer cancel()
-	resp, err := c.Do(ctx, client.Request{Method: http.MethodDelete, Path: "/node/network/nodes/" + s.NodeID})
+	resp, err := c.Do(acting, client.Request{Method: http.MethodDelete, Path: "/node/network/nodes/" + s.NodeID})
 	var refused *synod.Error
 	switch {
 	case errors.As(err, &refused) && refused.Status == http.StatusNotFound:
 	case err != nil:
 		return err
 	default:
-		if err := c.WaitCommitted(ctx, resp.TxID); err != nil {
+		if err := c.WaitCommitted(acting, resp.TxID); err != nil {
 			return err
 		}
 	}

@@ -138,6 +138,13 @@ func (w *worker) runAlongside(ctx context.Context, next func(context.Context) ti
 	}
 }
 
+// withProgress makes a call of the driver that reads or copies a ledger, and shows its meters in the running
+// step. do must not use w.op.
+func (w *worker) withProgress(ctx context.Context, do func(context.Context) error) error {
+	idle := func(context.Context) time.Duration { return idlePause } // the driver takes one call at a time
+	return w.runAlongside(ctx, idle, func(ctx context.Context, _ func(func())) error { return do(ctx) })
+}
+
 // keepHealthy keeps the network in its desired state during an operation that does not change this
 // state, such as a backup.
 func (w *worker) keepHealthy(ctx context.Context) time.Duration {

@@ -4,13 +4,18 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"net/http"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"synod/internal/base/progress"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/member"
+	"synod/internal/managed/provision/observe"
 	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/provisiontest"
 )
 
 // writesOf is a store that records the progress of each write of an operation.
@@ -78,5 +83,28 @@ func TestOperationFailsOnlyWithoutProgress(t *testing.T) {
 				t.Errorf("after %d nodes that failed: ended after %v, want %v; %d are counted", failed, took, want, w.notJoined)
 			}
 		})
+	}
+}
+
+// savingDriver fails if it has only some time for a ledger.
+type savingDriver struct{ driver.Local }
+
+func (savingDriver) Stop(context.Context, string, int, bool) error { return nil }
+
+func (savingDriver) SaveLedger(ctx context.Context, _ string, _ int) error {
+	if _, limited := ctx.Deadline(); limited {
+		return context.DeadlineExceeded
+	}
+	return nil
+}
+
+func TestLedgerOfARetiredNodeIsSavedWithoutDeadline(t *testing.T) {
+	t.Parallel()
+	w, o := workerWith(&writesOf{}), provisiontest.Scene("0 Pvt", "1 t")
+	o.Nodes[0].Address, o.Service.Certificate = provisiontest.NewNode(t, http.NotFound)
+	o.Nodes[1].Alive = false
+	w.seen, w.watcher, w.m.o.Driver, w.m.o.Operator = &o, observe.NewWatcher("bank", nil), savingDriver{}, &member.Operator{}
+	if err := w.forgetNode(t.Context(), plan.Step{Ordinal: 1, NodeID: o.Nodes[1].NodeID, Save: true}); err != nil {
+		t.Error(err)
 	}
 }

@@ -25,14 +25,18 @@ func (w *worker) fetchBackup(ctx context.Context) error {
 	if from == nil {
 		return errors.New("backup name missing")
 	}
+	id := w.op.ID
 	if from.Retained != "" {
-		disk, err := w.retainedDisk(ctx, from.Retained)
+		var disk driver.RetainedDisk
+		err := w.withProgress(ctx, func(ctx context.Context) (err error) {
+			disk, err = w.retainedDisk(ctx, from.Retained)
+			return err
+		})
 		if err != nil {
 			return err
 		}
-		return w.m.backups.PutStage(w.id, backupjob.Stage{Operation: w.op.ID, Service: disk.ServiceCertificate})
+		return w.m.backups.PutStage(w.id, backupjob.Stage{Operation: id, Service: disk.ServiceCertificate})
 	}
-	id := w.op.ID
 	var s backupjob.Stage
 	err := w.runAlongside(ctx, w.refreshStatus, func(ctx context.Context, _ func(func())) error {
 		return w.m.whileWanted(ctx, id, func(ctx context.Context, _ func()) (err error) {

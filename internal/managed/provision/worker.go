@@ -223,7 +223,11 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 				continue
 			}
 			w.recordStep(ctx, s, model.OperationRunning, s.Message)
-			w.showProgress(ctx, w.seen.Work())
+			work := w.seen.Work()
+			if s.Reason == plan.ReasonHistory {
+				work = w.watcher.HistoryWork(w.seen)
+			}
+			w.showProgress(ctx, work)
 			if s.Kind == plan.StepWait {
 				if pause = waitPause; s.Reason == plan.ReasonHistory { // it ends when nothing is fetched any more
 					w.progress = time.Now()

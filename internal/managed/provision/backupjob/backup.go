@@ -168,13 +168,14 @@ func (r *Runner) rotate(ctx context.Context, n model.Network, snapshot bool) err
 		return err
 	}
 	trigger := func(action string, reaches func(context.Context, backup.Source, synod.SeqNo) (bool, error)) error {
-		ctx, cancel := context.WithTimeout(ctx, rotateTimeout)
+		acting, cancel := context.WithTimeout(ctx, rotateTimeout)
 		defer cancel()
-		tx, err := r.o.Operator.ActAndReport(ctx, c, client.Action{Name: action})
+		tx, err := r.o.Operator.ActAndReport(acting, c, client.Action{Name: action})
 		if err != nil {
 			return err
 		}
-		return awaitFile(ctx, func() (bool, error) { return reaches(ctx, src, tx.SeqNo) })
+		// The list of a long ledger may take longer to arrive.
+		return awaitFile(acting, func() (bool, error) { return reaches(ctx, src, tx.SeqNo) })
 	}
 	if snapshot {
 		// A large state takes longer. The ledger has all data, so a snapshot only shortens a restore.

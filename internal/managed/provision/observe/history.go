@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"synod/internal/base/progress"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/plan"
 	"synod/internal/node/nodewire"
@@ -53,6 +54,20 @@ func (w *Watcher) describeLedger(n *plan.NodeView) {
 		n.LedgerFrom = n.DiskFrom
 	}
 	n.Fetching = n.Alive && (!known || l.entry > 1 && time.Since(l.changed) < historyStall)
+}
+
+// HistoryWork returns how far the nodes have come that fetch earlier ledger files; nil if none does.
+func (w *Watcher) HistoryWork(o *plan.Observed) *model.Progress {
+	var done, total uint64
+	for _, n := range o.Nodes {
+		if l := w.ledgers[n.NodeID]; n.Fetching && l.entry > 1 {
+			done, total = done+l.stored-l.entry, total+l.stored-1
+		}
+	}
+	if total == 0 {
+		return nil
+	}
+	return model.ProgressOf(progress.Status{Step: "fetching earlier ledger files", Done: int64(done), Total: int64(total), Entries: true}) //nolint:gosec // only shown
 }
 
 // ReadHistory asks the voters and the read replicas which part of the ledger they have.

@@ -81,3 +81,18 @@ func TestNewNodeThatBeginsAgainAndAgainIsGivenUp(t *testing.T) {
 	}
 	t.Error("after an hour, the server still waits for the node")
 }
+
+func TestFetchingOfEarlierFilesShowsItsProgress(t *testing.T) {
+	t.Parallel()
+	w, o := NewWatcher("bank", nil), provisiontest.Scene("0 Pvt", "1 vt")
+	var l ledgerStart
+	at := func(entry uint64) *model.Progress {
+		l.set(entry)
+		w.ledgers[o.Nodes[1].NodeID] = l
+		w.describeLedger(&o.Nodes[1])
+		return w.HistoryWork(&o)
+	}
+	if first, later, end := at(1001), at(601), at(1); first.Done != 0 || later.Status().Percent() != 40 || end != nil {
+		t.Errorf("got %+v, %+v and %+v, want 0 %%, 40 %% and nothing", first, later, end)
+	}
+}
