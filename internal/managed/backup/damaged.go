@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"path/filepath"
 
 	"synod"
+	"synod/internal/base/progress"
 	"synod/internal/store/ledger"
 )
 
@@ -20,14 +22,14 @@ const inspectMax = 64 << 20
 // one of the newest is not in the format. A last entry that a crash has cut off is no damage. Nor is a
 // missing directory, because a node may end before it makes one. A link to nothing may be a disk that is
 // not mounted.
-func Damaged(dir string) bool {
+func Damaged(ctx context.Context, dir string) bool {
 	if _, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) {
 		return false
 	}
 	if _, err := os.ReadDir(dir); err != nil {
 		return true
 	}
-	left := int64(inspectMax)
+	left, meter := int64(inspectMax), progress.Begin(ctx, "looking for damage", 0)
 	for _, n := range newestFirst(dir) {
 		f, err := os.Open(filepath.Clean(filepath.Join(dir, n.String())))
 		if err != nil {
@@ -39,6 +41,7 @@ func Damaged(dir string) bool {
 			return true
 		}
 		left -= info.Size()
+		meter.Add(info.Size())
 	}
 	return false
 }

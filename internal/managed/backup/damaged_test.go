@@ -41,7 +41,7 @@ func TestDamageIsNotTakenForTheEndOfALedger(t *testing.T) {
 		if err := os.WriteFile(path, c.change(text), 0o600); err != nil { //nolint:gosec // the test's directory
 			t.Fatal(err)
 		}
-		if got := Damaged(dir); got != c.want {
+		if got := Damaged(t.Context(), dir); got != c.want {
 			t.Errorf("%s: got damaged: %t, want %t", name, got, c.want)
 		}
 	}

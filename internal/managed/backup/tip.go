@@ -3,22 +3,24 @@ package backup
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"synod"
+	"synod/internal/base/progress"
 	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
 
 // Furthest is FurthestTip for ledger directories. It verifies no signature.
-func Furthest(dirs []string) (best int, keep []bool) {
+func Furthest(ctx context.Context, dirs []string) (best int, keep []bool) {
 	tips, damaged := make([]synod.TxID, len(dirs)), make([]bool, len(dirs))
 	for i, dir := range dirs {
-		tips[i], damaged[i] = Tip(dir), Damaged(dir)
+		tips[i], damaged[i] = Tip(ctx, dir), Damaged(ctx, dir)
 	}
 	return FurthestTip(tips, damaged)
 }
@@ -46,10 +48,11 @@ func FurthestTip(tips []synod.TxID, damaged []bool) (best int, keep []bool) {
 }
 
 // Tip returns the ID of the last signature in a ledger directory, as far as its files can be
-// read; zero if there is none.
-func Tip(dir string) (tip synod.TxID) {
+// read; zero if there is none. ctx only gets the progress: a partial result could choose the wrong ledger.
+func Tip(ctx context.Context, dir string) (tip synod.TxID) {
+	meter := progress.Begin(ctx, "finding the last signature", 0)
 	for _, n := range newestFirst(dir) {
-		eachEntry(filepath.Join(dir, n.String()), n.Start, func(e *ledger.Entry) {
+		eachEntry(filepath.Join(dir, n.String()), n.Start, meter, func(e *ledger.Entry) {
 			if e.IsSignature() {
 				tip = e.TxID
 			}
@@ -91,9 +94,10 @@ func newestFirst(dir string) []ledger.Name {
 
 // OpenService returns the certificate of the last service that was open in a ledger directory, PEM; "" if
 // there is none. It reads the newest files first, as far as they can be read, and verifies nothing.
-func OpenService(dir string) (certificate string) {
+func OpenService(ctx context.Context, dir string) (certificate string) {
+	meter := progress.Begin(ctx, "finding the service", 0)
 	for _, n := range newestFirst(dir) {
-		eachEntry(filepath.Join(dir, n.String()), n.Start, func(e *ledger.Entry) {
+		eachEntry(filepath.Join(dir, n.String()), n.Start, meter, func(e *ledger.Entry) {
 			if !bytes.Contains(e.PublicMaps, []byte(tables.Service)) {
 				return
 			}
@@ -112,7 +116,7 @@ func OpenService(dir string) (certificate string) {
 }
 
 // eachEntry calls do for the entries of a ledger file that can be read.
-func eachEntry(file string, start synod.SeqNo, do func(*ledger.Entry)) {
+func eachEntry(file string, start synod.SeqNo, meter *progress.Meter, do func(*ledger.Entry)) {
 	f, err := os.Open(file)
 	if err != nil {
 		return
@@ -122,7 +126,7 @@ func eachEntry(file string, start synod.SeqNo, do func(*ledger.Entry)) {
 	if err != nil {
 		return
 	}
-	s, err := ledger.NewScanner(f, info.Size(), start)
+	s, err := ledger.NewScanner(meter.ReaderAt(f), info.Size(), start)
 	if err != nil {
 		return
 	}

@@ -69,7 +69,7 @@ func TestFurthestChoosesTheLedgerToRecover(t *testing.T) {
 		"a later view, though less": {[]string{deposed, newest, none}, 1},
 		"torn":                      {[]string{torn, newest}, 1},
 	} {
-		if got, _ := Furthest(c.dirs); got != c.want {
+		if got, _ := Furthest(t.Context(), c.dirs); got != c.want {
 			t.Errorf("%s: %d, want %d", what, got, c.want)
 		}
 	}
@@ -77,7 +77,7 @@ func TestFurthestChoosesTheLedgerToRecover(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if tip := Tip(ccfLedger); tip != report.Good || strings.TrimLeft(tip.String(), "0.") == "" {
+	if tip := Tip(t.Context(), ccfLedger); tip != report.Good || strings.TrimLeft(tip.String(), "0.") == "" {
 		t.Errorf("CCF's ledger ends at %s, its last good signature is %s", tip, report.Good)
 	}
 }
@@ -108,10 +108,10 @@ func TestOpenServiceIsFoundAfterTwoRecoveries(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if last := report.Services[len(report.Services)-1]; OpenService(ccfLedger) != last.Certificate || last.Status != "Open" {
-		t.Errorf("got %q, want %+v", OpenService(ccfLedger), last)
+	if last := report.Services[len(report.Services)-1]; OpenService(t.Context(), ccfLedger) != last.Certificate || last.Status != "Open" {
+		t.Errorf("got %q, want %+v", OpenService(t.Context(), ccfLedger), last)
 	}
-	if got := OpenService(t.TempDir()); got != "" {
+	if got := OpenService(t.Context(), t.TempDir()); got != "" {
 		t.Errorf("an empty directory has the service %q", got)
 	}
 }

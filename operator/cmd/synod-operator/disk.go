@@ -50,7 +50,9 @@ func newDiskCommands() []*cobra.Command {
 	reading := &cobra.Command{
 		Use: pods.CommandReach + " DISK OUT", Short: "Write to the file OUT how far the ledger on a disk goes",
 		Args: cobra.ExactArgs(2), Hidden: true,
-		RunE: func(_ *cobra.Command, args []string) error { return reach(args[0], args[1], service) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return reach(logProgress(cmd), args[0], args[1], service)
+		},
 	}
 	reading.Flags().BoolVar(&service, strings.TrimPrefix(pods.Service, "--"), false, "read the service's certificate too")
 	return []*cobra.Command{
@@ -130,15 +132,15 @@ func openTarget(target string) (backup.Store, error) {
 }
 
 // reach writes how far the ledger on a disk goes, and whose it is.
-func reach(disk, out string, service bool) error {
+func reach(ctx context.Context, disk, out string, service bool) error {
 	// A ledger that cannot be read must not count as missing: another one would be used.
 	if _, err := os.ReadDir(filepath.Join(disk, pods.LedgerDir)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	dir := filepath.Join(disk, pods.LedgerDir)
-	r := pods.Reach{Tip: backup.Tip(dir), First: backup.First(dir), Damaged: backup.Damaged(dir)}
+	r := pods.Reach{Tip: backup.Tip(ctx, dir), First: backup.First(dir), Damaged: backup.Damaged(ctx, dir)}
 	if service {
-		r.Service = backup.OpenService(dir)
+		r.Service = backup.OpenService(ctx, dir)
 	}
 	_, err := os.Stat(filepath.Join(disk, pods.SealedDir, pods.SealedService))
 	r.Sealed = err == nil

@@ -29,7 +29,7 @@ func TestOnlyAMissingMarkerHasItsExitCode(t *testing.T) {
 func TestReachReportsDamage(t *testing.T) {
 	disk := t.TempDir()
 	dir, out := filepath.Join(disk, pods.LedgerDir), filepath.Join(disk, "out")
-	err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, "ledger_1"), []byte("opens, but is damaged"), 0o600), reach(disk, out, false))
+	err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, "ledger_1"), []byte("opens, but is damaged"), 0o600), reach(t.Context(), disk, out, false))
 	if got, _ := os.ReadFile(filepath.Clean(out)); err != nil || !strings.Contains(string(got), `"damaged":true`) {
 		t.Errorf("got %s and %v, want a damaged ledger", got, err)
 	}

@@ -46,7 +46,7 @@ func TestReachTellsEmptyFromUnreadableDisks(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(disk, pods.SealedDir, pods.SealedService), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := reach(disk, out, true); err != nil {
+	if err := reach(t.Context(), disk, out, true); err != nil {
 		t.Fatal(err)
 	}
 	var r pods.Reach
@@ -57,7 +57,7 @@ func TestReachTellsEmptyFromUnreadableDisks(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(disk, pods.LedgerDir), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := reach(disk, out, true); err == nil {
+	if err := reach(t.Context(), disk, out, true); err == nil {
 		t.Error("a damaged disk counts as one without a ledger")
 	}
 }

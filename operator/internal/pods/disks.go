@@ -16,6 +16,7 @@ import (
 
 	"synod"
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
@@ -76,7 +77,7 @@ const (
 	// reachTimeout is how long Furthest waits for all disks. After that, the disks of a majority are
 	// enough: one of them has every committed transaction. Read replicas' disks and disks without a ledger do not count.
 	reachTimeout = 20 * time.Second
-	// reachMax is how long Furthest waits for enough disks.
+	// reachMax is how long Furthest waits for enough disks while none shows progress.
 	reachMax = time.Minute
 	// reachPoll is the time between two looks at the pods.
 	reachPoll = 100 * time.Millisecond
@@ -136,6 +137,8 @@ func (d *Driver) task(k key, n *v1alpha1.Network, node *disk, name string, args 
 	c.Name, c.Image, c.Args = v1alpha1.ContainerTask, d.o.Image, args
 	if name == taskReach { // without a shared file system, Kata returns the report only with this policy
 		c.TerminationMessagePolicy = corev1.TerminationMessageReadFile
+		// Otherwise the machine first visits every file, and shows no progress.
+		p.Spec.SecurityContext.FSGroupChangePolicy = new(corev1.FSGroupChangeOnRootMismatch)
 	}
 	if confidential(n) {
 		runAsRoot(p)             // as the nodes, whose files it reads
@@ -329,6 +332,9 @@ type reader struct {
 	done  bool
 	reach Reach
 	why   string // it is not done
+
+	log             progress.Follower
+	asked, advanced time.Time // when its log was read last, and when it showed progress
 }
 
 // readAll reads all disks, or enough of them.
@@ -340,6 +346,7 @@ func (d *Driver) readAll(ctx context.Context, readers []reader) error {
 	}
 	for began := time.Now(); ; {
 		read, open := 0, []string{}
+		quiet := time.Since(began)
 		lead := 0 // voters whose ledger was read, minus voters that were not read
 		for i := range readers {
 			r := &readers[i]
@@ -348,6 +355,7 @@ func (d *Driver) readAll(ctx context.Context, readers []reader) error {
 					return err
 				}
 			}
+			quiet = min(quiet, time.Since(r.advanced))
 			switch {
 			case r.disk.Reader: // a commit does not wait for it
 			case !r.done || r.reach.Damaged:
@@ -361,11 +369,10 @@ func (d *Driver) readAll(ctx context.Context, readers []reader) error {
 				open = append(open, r.disk.claim.Name+": "+r.why)
 			}
 		}
-		waited := time.Since(began)
-		if read == len(readers) || waited > reachTimeout && (lead > 0 || len(open) == 0 && read > 0) {
+		if read == len(readers) || time.Since(began) > reachTimeout && lead > 0 || quiet > reachTimeout && len(open) == 0 && read > 0 {
 			return nil
 		}
-		if waited > reachMax {
+		if quiet > reachMax {
 			return fmt.Errorf("%d of %d disks can be read (%s): %w", read, len(readers), strings.Join(open, "; "), errDisk)
 		}
 		if err := ctxtime.Sleep(ctx, reachPoll); err != nil {
@@ -383,6 +390,9 @@ func (d *Driver) read(ctx context.Context, r *reader) error {
 	r.why = cmp.Or(d.waiting(ctx, pod, r.disk), "its machine is starting the pod")
 	t := stateOf(pod).Terminated
 	if t == nil {
+		if !startOf(pod).IsZero() {
+			d.followReader(ctx, r, pod)
+		}
 		return nil
 	}
 	if t.ExitCode != 0 {
@@ -394,4 +404,19 @@ func (d *Driver) read(ctx context.Context, r *reader) error {
 	}
 	r.done = true
 	return nil
+}
+
+// followReader looks for progress in the log of a reader's running pod.
+func (d *Driver) followReader(ctx context.Context, r *reader, pod *corev1.Pod) {
+	if r.why = "its pod runs, but shows no progress"; time.Since(r.asked) < progress.LogEvery {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, logTimeout)
+	defer cancel()
+	tail, err := d.o.Logs(ctx, pod)
+	r.asked = time.Now()
+	if s, ok := progress.LastIn(tail); err == nil && ok && r.log.Advanced(s) {
+		r.advanced = r.asked
+		progress.Report(ctx, s)
+	}
 }

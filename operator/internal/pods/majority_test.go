@@ -1,9 +1,15 @@
 package pods
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"testing/synctest"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"synod/internal/managed/provision/driver"
 )
@@ -33,4 +39,24 @@ func TestRecoveryNeedsTheDisksOfAMajorityOfVoters(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDiskIsReadAsLongAsItsPodAdvances(t *testing.T) {
+	const works = 2 * reachMax
+	b := newBench(t)
+	b.start(spec(driver.KindJoin))
+	if err := b.Create(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "money", Name: "bank-0-reach"}}); err != nil {
+		t.Fatal(err)
+	}
+	b.pod("bank-0-reach", running("m0"))
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		b.t, b.o.Logs = t, func(context.Context, *corev1.Pod) ([]byte, error) {
+			return fmt.Appendf(nil, "Progress: finding the service: 1.0 MB (%d/0)", min(time.Since(began), works).Milliseconds()), nil
+		}
+		_, err := b.Furthest(t.Context(), "money/bank")
+		if took := time.Since(began).Truncate(time.Minute); !errors.Is(err, errDisk) || took != works+reachMax {
+			t.Errorf("got %v after %v, want errDisk after %v", err, took, works+reachMax)
+		}
+	})
 }

@@ -129,7 +129,7 @@ func (d *Driver) Furthest(ctx context.Context, network string) (driver.Disk, err
 	for i, ordinal := range all {
 		ledgers[i] = filepath.Join(d.home(network, ordinal), "ledger")
 	}
-	best, keep := backup.Furthest(ledgers)
+	best, keep := backup.Furthest(ctx, ledgers)
 	if best < 0 {
 		return driver.Disk{}, d.noLedger(network, all)
 	}
