@@ -10,8 +10,11 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -84,46 +87,73 @@ func (s *s3Store) Presign(ctx context.Context, keys []string, valid time.Duratio
 	return text.Bytes(), nil
 }
 
-// OpenPresigned returns the store with the objects of a list from Presign. They can only be read.
-func OpenPresigned(text []byte) (Store, error) {
+// OpenPresigned returns the store with the objects of a list from Presign, which is in a file. They can only
+// be read. A later list may replace the file before the addresses expire.
+func OpenPresigned(file string) (Store, error) {
 	shared, err := s3Transport()
 	if err != nil {
 		return nil, err
 	}
-	return openPresigned(text, shared)
+	return openPresigned(file, shared)
 }
 
-func openPresigned(text []byte, transport http.RoundTripper) (Store, error) {
-	r, err := gzip.NewReader(bytes.NewReader(text))
-	if err != nil {
+func openPresigned(file string, transport http.RoundTripper) (Store, error) {
+	s := &signer{next: transport, file: file, urls: map[string]*url.URL{}}
+	if err := s.load(); err != nil {
 		return nil, fmt.Errorf("presigned addresses: %w", err)
 	}
-	var list presigned
-	if err := json.NewDecoder(io.LimitReader(r, presignedMax)).Decode(&list); err != nil {
-		return nil, fmt.Errorf("presigned addresses: %w", err)
-	}
-	t := signer{transport, map[string]*url.URL{}}
-	for _, text := range list.URLs {
-		u, err := url.Parse(text)
-		if err != nil {
-			return nil, errors.New("presigned addresses: one of them is invalid") // the error would have a signature
-		}
-		t.urls[u.Path] = u
-	}
-	return OpenS3(S3{Endpoint: list.Endpoint, Plain: list.Plain, Bucket: list.Bucket, Prefix: list.Prefix, Region: list.Region, Transport: t})
+	list := s.list
+	return OpenS3(S3{Endpoint: list.Endpoint, Plain: list.Plain, Bucket: list.Bucket, Prefix: list.Prefix, Region: list.Region, Transport: s})
 }
 
 // signer adds the signatures of a list to requests, which have none.
 type signer struct {
-	http.RoundTripper
-	urls map[string]*url.URL // by path
+	next http.RoundTripper
+	file string
+
+	mu   sync.Mutex
+	text []byte              // of the file; guarded by mu
+	list presigned           // guarded by mu
+	urls map[string]*url.URL // by path; guarded by mu
+}
+
+// load adds the addresses in the file, if it has changed. Earlier ones stay: a continuous backup may have
+// replaced the snapshot that is being read.
+func (s *signer) load() error {
+	text, err := os.ReadFile(filepath.Clean(s.file))
+	if err != nil || s.text != nil && bytes.Equal(text, s.text) {
+		return err
+	}
+	r, err := gzip.NewReader(bytes.NewReader(text))
+	if err != nil {
+		return err
+	}
+	if err := json.NewDecoder(io.LimitReader(r, presignedMax)).Decode(&s.list); err != nil {
+		return err
+	}
+	for _, address := range s.list.URLs {
+		u, err := url.Parse(address)
+		if err != nil {
+			return errors.New("one of them is invalid") // the error would have a signature
+		}
+		s.urls[u.Path] = u
+	}
+	s.text = text
+	return nil
 }
 
 // RoundTrip implements http.RoundTripper.
-func (s signer) RoundTrip(r *http.Request) (*http.Response, error) {
-	if u := s.urls[r.URL.Path]; u != nil && r.Method == http.MethodGet {
+func (s *signer) RoundTrip(r *http.Request) (*http.Response, error) {
+	s.mu.Lock()
+	err := s.load()
+	u := s.urls[r.URL.Path]
+	s.mu.Unlock()
+	if err != nil {
+		return nil, fmt.Errorf("presigned addresses: %w", err)
+	}
+	if u != nil && r.Method == http.MethodGet {
 		r = r.Clone(r.Context())
 		r.URL, r.Host = u, u.Host
 	}
-	return s.RoundTripper.RoundTrip(r)
+	return s.next.RoundTrip(r)
 }

@@ -9,6 +9,8 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -239,7 +241,8 @@ func TestS3DoesNotRetryPermanentErrors(t *testing.T) {
 func TestPresignedURLsReadOnlyOneBackup(t *testing.T) {
 	st := bucket(t, func(inner http.Handler) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
-			if r.Header.Get("Authorization") == "" && r.URL.Query().Get("X-Amz-Signature") == "" {
+			expired := r.URL.Query().Get("X-Amz-Expires") == "1"
+			if expired || r.Header.Get("Authorization") == "" && r.URL.Query().Get("X-Amz-Signature") == "" {
 				refuseS3(w, 403, "AccessDenied")
 				return
 			}
@@ -249,14 +252,22 @@ func TestPresignedURLsReadOnlyOneBackup(t *testing.T) {
 	src := newEntryFiles(t)
 	first := src.grow(59, 10).mustCreate(st, "other", nil) // with a list
 	src.grow(61, 10).mustCreate(st, "one", first)
-	list, err := PresignBackup(t.Context(), st, "one", time.Hour)
+	file := filepath.Join(t.TempDir(), "list")
+	presign := func(valid time.Duration) {
+		list, err := PresignBackup(t.Context(), st, "one", valid)
+		if err := errors.Join(err, os.WriteFile(file, list, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	presign(time.Second)
+	lent, err := openPresigned(file, st.cfg.Transport)
 	if err != nil {
 		t.Fatal(err)
 	}
-	lent, err := openPresigned(list, st.cfg.Transport)
-	if err != nil {
-		t.Fatal(err)
+	if _, err := Read(t.Context(), lent, "one"); err == nil {
+		t.Error("an expired address works")
 	}
+	presign(time.Hour)
 	if _, err := Fetch(t.Context(), lent, "one", t.TempDir(), check.Sparse); err != nil {
 		t.Error(err)
 	}
@@ -277,7 +288,10 @@ func TestPresignedURLsReadOnlyOneBackup(t *testing.T) {
 		t.Errorf("a missing backup: %v", err)
 	}
 	for _, text := range []string{"", "no list"} {
-		if _, err := OpenPresigned([]byte(text)); err == nil {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := OpenPresigned(file); err == nil {
 			t.Errorf("opened %q", text)
 		}
 	}

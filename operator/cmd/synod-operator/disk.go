@@ -118,11 +118,7 @@ func findMark(disk string) error {
 // file.
 func openTarget(target string) (backup.Store, error) {
 	if filepath.IsAbs(target) {
-		list, err := os.ReadFile(target)
-		if err != nil {
-			return nil, err
-		}
-		return backup.OpenPresigned(list)
+		return backup.OpenPresigned(target)
 	}
 	address, err := withKeys(target, os.Getenv(pods.AccessKey), os.Getenv(pods.SecretKey))
 	if err != nil {

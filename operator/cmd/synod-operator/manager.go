@@ -52,7 +52,7 @@ import (
 // lease is the name of the lease that the working operator holds.
 const lease = v1alpha1.Lease
 
-// presignedFor is how long a new node can read its backup, if the keys of the store stay with the operator.
+// presignedFor is how long the signed addresses of a backup are valid. Package pods renews them.
 const presignedFor = 12 * time.Hour
 
 // errLeaseLost is the error of controller-runtime for a lease that another operator has taken.

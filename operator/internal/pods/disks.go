@@ -70,6 +70,10 @@ const (
 	// size in bytes: a ConfigMap has at most 1 MiB. That is enough for about 15,000 files.
 	presignedFile = "backup.presigned"
 	presignedMax  = 900 << 10
+	// renewEvery is the time between two renewals of these addresses. Several may fail before they expire.
+	renewEvery = time.Hour
+	// renewStalled is how long a renewal may make no progress.
+	renewStalled = 30 * time.Second
 
 	// fromDir is the directory of another node's disk in a pod that copies it.
 	fromDir = "/from"
@@ -101,7 +105,7 @@ func (d *Driver) filesOf(ctx context.Context, spec driver.NodeSpec) (*files, err
 	}
 	// The keys of a store that the operator's configuration names open the backups of all networks. So
 	// they never leave the operator's namespace. The pod gets signed addresses of the files of this one
-	// backup, which end after some time. followFiles removes them before.
+	// backup, which end after some time. followFiles renews them, and removes them at the end.
 	list, err := d.o.Presign(ctx, spec.Network, b.Target, b.Share)
 	if err != nil {
 		return nil, fmt.Errorf("give the node access to backup %s: %w", b.Share, err)
@@ -112,7 +116,29 @@ func (d *Driver) filesOf(ctx context.Context, spec driver.NodeSpec) (*files, err
 			Message: fmt.Sprintf("The backup %s has too many files for the store %s, whose keys stay with the operator. Name the store as s3://BUCKET/PREFIX, with a Secret in the namespace of the network.", b.Share, address),
 		}
 	}
-	return &files{Target: configDir + "/" + presignedFile, Share: b.Share, list: list}, nil
+	return &files{Target: configDir + "/" + presignedFile, Share: b.Share, Store: b.Target, RenewAt: d.o.Now().Add(renewEvery).UTC(), list: list}, nil
+}
+
+// renew replaces the presigned addresses in the ConfigMap of a pod that fetches a backup.
+func (d *Driver) renew(ctx context.Context, k key, n *disk) error {
+	f := n.Files
+	// Tenants can change the record, and another address could name the keys of another namespace.
+	if f.Store != "" && !strings.HasPrefix(f.Store, "store:") {
+		return fmt.Errorf("the annotation of disk %s names no store of the operator: restore again", n.claim.Name)
+	}
+	ctx, cancel := progress.Watch(progress.Unheard(ctx), renewStalled)
+	defer cancel()
+	list, err := d.o.Presign(ctx, k.String(), f.Store, f.Share)
+	if err != nil {
+		return err
+	}
+	config := &corev1.ConfigMap{}
+	if err := d.o.Client.Get(ctx, k.object(k.node(n.ordinal)+taskFiles), config); err != nil {
+		return err
+	}
+	before := config.DeepCopy()
+	config.BinaryData = map[string][]byte{presignedFile: list}
+	return d.o.Client.Patch(ctx, config, client.MergeFrom(before))
 }
 
 func (f *files) describe() string {
@@ -186,6 +212,13 @@ var errNoPod = errors.New("its pod cannot be created")
 
 // followFiles starts a node once its disk has the files that it needs.
 func (d *Driver) followFiles(ctx context.Context, k key, resource *v1alpha1.Network, n *disk) error {
+	if f := n.Files; n.files != nil && !hasEnded(n.files) && !f.RenewAt.IsZero() && d.o.Now().After(f.RenewAt) {
+		if err := d.renew(ctx, k, n); err != nil {
+			d.o.Log.WarnContext(ctx, "failed to renew the signed addresses of a backup; retrying", "pod", n.files.Name, "err", err.Error())
+		}
+		f.RenewAt = d.o.Now().Add(renewEvery).UTC()
+		return d.save(ctx, n)
+	}
 	if n.pod == nil {
 		if n.files == nil || !hasSucceeded(n.files) || resource == nil || resource.DeletionTimestamp != nil {
 			return nil

@@ -486,6 +486,39 @@ func TestRecoveryStartsAfterTheCopy(t *testing.T) {
 	}
 }
 
+func TestPresignedAddressesAreRenewed(t *testing.T) {
+	b, s, now, lists := newBench(t), spec(driver.KindRecover), time.Now(), 0
+	b.o.Now = func() time.Time { return now }
+	b.o.Presign = func(_ context.Context, network, address, share string) ([]byte, error) {
+		lists++
+		return fmt.Appendf(nil, "%s %s %s %d", network, address, share, lists), nil
+	}
+	s.Recover = driver.Recover{Backup: &driver.BackupCopy{Target: "store:main", Share: "one"}}
+	b.start(s)
+	b.pod("bank-0-files", running("m0"))
+	later := func(want string) {
+		t.Helper()
+		now = now.Add(renewEvery + time.Second)
+		b.nodes()
+		b.nodes()
+		config := &corev1.ConfigMap{}
+		err := b.Client.Get(t.Context(), client.ObjectKey{Namespace: "money", Name: "bank-0-files"}, config)
+		if got := string(config.BinaryData[presignedFile]); err != nil || got != want || *config.Immutable {
+			t.Errorf("got %q and %v, want %q in a ConfigMap that can change", got, err, want)
+		}
+	}
+	later("money/bank store:main one 2")
+	_, all, err := b.disksOf(t.Context(), "money/bank")
+	if err != nil {
+		t.Fatal(err)
+	}
+	all[0].Files.Store = "s3://b/p?credentials=theirs%2Fkeys"
+	if err := b.save(t.Context(), &all[0]); err != nil {
+		t.Fatal(err)
+	}
+	later("money/bank store:main one 2")
+}
+
 // A node that restores a backup gets the name of the Secret, and no keys.
 func TestRestoreGetsASecretNameAndNoKeys(t *testing.T) {
 	b := newBench(t)

@@ -67,6 +67,10 @@ type files struct {
 	Target string `json:"target,omitempty"` // of a backup; without keys
 	Secret string `json:"secret,omitempty"` // with the keys
 	Share  string `json:"share,omitempty"`
+	// Store is the address of a store whose keys stay with the operator, and RenewAt when the pod gets new
+	// presigned addresses.
+	Store   string    `json:"store,omitempty"`
+	RenewAt time.Time `json:"renewAt,omitzero"`
 
 	list []byte // of Presign, if the keys stay with the operator
 }

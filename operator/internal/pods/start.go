@@ -176,7 +176,7 @@ func (d *Driver) makeConfig(ctx context.Context, k key, resource *v1alpha1.Netwo
 			ObjectMeta: metav1.ObjectMeta{
 				Name: name, Namespace: k.namespace, Labels: nodeLabels(k, n.ordinal), OwnerReferences: []metav1.OwnerReference{owner(resource)},
 			},
-			Immutable: new(true), Data: data, BinaryData: binary,
+			Immutable: new(binary == nil), Data: data, BinaryData: binary, // addresses are renewed
 		})
 	}
 	if n.Files != nil && n.Files.list != nil {
