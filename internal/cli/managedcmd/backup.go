@@ -279,6 +279,9 @@ from them, and CCF's tools can read them. After an interruption, it continues.`,
 		} else {
 			found, err = backup.Verify(cmd.Context(), st, argv[1], "", check.Directory)
 		}
+		if errors.Is(err, backup.ErrDamaged) {
+			err = errors.Join(err, backup.Unshare(cmd.Context(), st, argv[1]))
+		}
 		if err != nil {
 			return backupError(err)
 		}

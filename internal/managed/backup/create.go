@@ -2,6 +2,8 @@ package backup
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"os"
@@ -17,16 +19,17 @@ import (
 	"synod/internal/store/check"
 )
 
-// rereadAfter is how long Create takes shared files of the right size for intact.
+// rereadAfter is how long Create takes shared files with the same size and stamp for intact.
 const rereadAfter = 30 * 24 * time.Hour
 
 // Base is what Create has verified of a backup. The next backup builds on it, and on nothing that the store
-// says. Nothing authenticates it, so it must not be kept in the store.
+// says. Whoever keeps it in the store must authenticate it.
 type Base struct {
 	Manifest   *Manifest         `json:"manifest"`
 	Checkpoint *check.Checkpoint `json:"checkpoint"`
 	ReadAt     time.Time         `json:"read_at"` // when all files were last read from the store
 	Locked     Locked            `json:"locked,omitzero"`
+	Stamps     string            `json:"stamps,omitempty"` // digest of the files' stamps; "" if unknown
 }
 
 // Created is the result of Create.
@@ -50,10 +53,19 @@ func Create(ctx context.Context, st Store, name string, src Source, about About,
 	if err != nil {
 		return nil, err
 	}
-	m := c.Manifest
+	m, shared := c.Manifest, *c.Manifest
 	m.Name, m.CreatedAt = name, about.Now.UTC()
 	if c.AddedBytes, err = m.extend(ctx, st, src); err != nil {
 		return nil, err
+	}
+	objects, err := st.List(ctx, seriesDir(m.Series))
+	if err != nil {
+		return nil, err
+	}
+	if shared.Last == 0 || shared.stamps(objects) == c.Stamps {
+		c.Stamps = m.stamps(objects)
+	} else {
+		c.Stamps = "" // a file has changed since inspect: the next backup reads all
 	}
 	if err := c.verify(ctx, st, scratch); err != nil {
 		return nil, fmt.Errorf("cannot verify the new backup: %w", err)
@@ -95,14 +107,14 @@ func begin(ctx context.Context, st Store, name string, src Source, about About, 
 		if err := joined.put(ctx, st); err != nil {
 			return nil, err
 		}
-		err := c.continuesIn(ctx, src)
+		err := c.Manifest.ContinuesIn(ctx, st, src)
 		if err == nil {
 			err = c.inspect(ctx, st, about.Now)
 		}
 		switch {
 		case err == nil:
 			return &c, joined.dropStale(ctx, st)
-		case !errors.Is(err, ErrNotFound) && !errors.Is(err, ErrDamaged) && !errors.Is(err, errCut):
+		case !errors.Is(err, ErrNotFound) && !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrCut) && !errors.Is(err, ErrBehind):
 			return nil, err
 		}
 		c = Created{Unshared: errors.Join(err, joined.release(ctx, st))}
@@ -111,33 +123,48 @@ func begin(ctx context.Context, st Store, name string, src Source, about About, 
 	return &c, claim{c.Manifest.Series, name}.put(ctx, st)
 }
 
-var errCut = errors.New("the nodes' ledger does not continue the previous backup")
+var (
+	// ErrCut means that the nodes have other files than a backup. A sealed resume keeps the service's key,
+	// and may drop entries.
+	ErrCut = errors.New("the nodes' ledger does not continue the previous backup")
+	// ErrBehind means that the ledger was cut, or that a node lags. Its next file shows which.
+	ErrBehind = errors.New("the nodes' committed ledger files end before the previous backup")
+)
 
-// continuesIn returns errCut if a source has another file in place of the backup's last one, or ends before it.
-// A sealed resume keeps the service's key, and may drop entries.
-func (b *Base) continuesIn(ctx context.Context, src Source) error {
-	chunks := slices.DeleteFunc(slices.Clone(b.Manifest.Files), isSnapshot)
-	if len(chunks) == 0 {
-		return errCut
+// ContinuesIn returns ErrCut or ErrBehind, unless a source has the backup's last ledger file or only later ones.
+func (m *Manifest) ContinuesIn(ctx context.Context, st Store, src Source) error {
+	files, err := src.Ledger(ctx, m.Last)
+	if err == nil && len(files) == 0 {
+		files, err = src.Ledger(ctx, 1)
 	}
-	f := chunks[len(chunks)-1]
-	last, _ := committedChunk(path.Base(f.Path))
-	files, err := src.Ledger(ctx, last.Start)
 	if err != nil {
 		return fmt.Errorf("list the nodes' ledger files: %w", err)
 	}
-	if len(files) == 0 {
-		return errCut
-	}
-	// If the nodes have only later files, the verification compares them with the checkpoint.
-	if first, _ := committedChunk(files[0].Name); first == last && files[0].SizeBytes == f.SizeBytes || first.Start > last.End {
+	for _, f := range slices.Backward(files) {
+		n, ok := committedChunk(f.Name)
+		if !ok || n.Start > m.Last {
+			continue
+		}
+		own, _, err := m.contents(ctx, st, n.Start)
+		switch {
+		case err != nil:
+			return err
+		case !slices.ContainsFunc(own, func(o File) bool { return path.Base(o.Path) == f.Name && o.SizeBytes == f.SizeBytes }):
+			return ErrCut
+		case n.End < m.Last:
+			return ErrBehind
+		}
 		return nil
 	}
-	return errCut
+	if len(files) == 0 {
+		return ErrBehind
+	}
+	return nil
 }
 
 // inspect returns an error if the store no longer has the backup. It compares the sizes of all files, and
-// the digests of those that the next backup reads anyway. After rereadAfter, it compares all digests.
+// the digests of those that the next backup reads anyway. It compares all digests if a stamp has changed, and
+// after rereadAfter.
 func (b *Base) inspect(ctx context.Context, st Store, now time.Time) error {
 	m := b.Manifest
 	stored, err := Read(ctx, st, m.Name)
@@ -155,15 +182,18 @@ func (b *Base) inspect(ctx context.Context, st Store, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	there := make(map[Object]bool, len(objects))
+	sizes := make(map[string]int64, len(objects))
 	for _, o := range objects {
-		there[o] = true
+		sizes[o.Key] = o.SizeBytes
 	}
-	if i := slices.IndexFunc(files, func(f File) bool { return !there[Object{m.key(f.Path), f.SizeBytes}] }); i >= 0 {
+	if _, marked := sizes[m.key(unsharedName)]; marked {
+		return fmt.Errorf("backup %s: %w: a backup with its files has failed a verification or a test", m.Name, ErrDamaged)
+	}
+	if i := slices.IndexFunc(files, func(f File) bool { return sizes[m.key(f.Path)] != f.SizeBytes }); i >= 0 {
 		return fmt.Errorf("backup %s: %w: %s is missing, or has the wrong size", m.Name, ErrDamaged, files[i].Path)
 	}
-	if now.Sub(b.ReadAt) >= rereadAfter {
-		b.ReadAt = now.UTC()
+	if stamps := m.stamps(objects); stamps != b.Stamps || now.Sub(b.ReadAt) >= rereadAfter {
+		b.ReadAt, b.Stamps = now.UTC(), stamps
 	} else if files, err = b.unverified(ctx, st); err != nil {
 		return err
 	}
@@ -174,6 +204,18 @@ func (b *Base) inspect(ctx context.Context, st Store, now time.Time) error {
 		}
 	}
 	return nil
+}
+
+// stamps returns a digest of the stamps of the backup's ledger files and snapshot. objects are those of its series.
+func (m *Manifest) stamps(objects []Object) string {
+	snapshot, _ := m.snapshot()
+	h := sha256.New()
+	for _, o := range objects {
+		if n, ok := committedChunk(path.Base(o.Key)); ok && n.End <= m.Last || o.Key == m.key(snapshot.Path) {
+			h.Write(fmt.Appendf(nil, "%q %q\n", o.Key, o.Stamp))
+		}
+	}
+	return hex.EncodeToString(h.Sum(nil))
 }
 
 // unverified returns the ledger files that a verification from the checkpoint reads.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -63,7 +64,7 @@ func (s *memory) List(_ context.Context, prefix string) (found []Object, err err
 	err = s.ask()
 	for _, key := range s.keys(prefix) {
 		if strings.HasPrefix(key, prefix) {
-			found = append(found, Object{key, int64(len(s.objects[key]))})
+			found = append(found, Object{Key: key, SizeBytes: int64(len(s.objects[key]))})
 		}
 	}
 	return found, err
@@ -299,6 +300,11 @@ func TestDamagedBaseIsNotShared(t *testing.T) {
 	for name, damage := range map[string]func(*memory, *entryFiles){
 		"no manifest": remove("manifest"), "no ledger file": remove("ledger_3-"), "no snapshot": remove("snapshot_"), "no list": remove("lists/"),
 		"changed list": flip("lists/", 0), "changed last file": flip("ledger_59-", 0), "changed snapshot": flip("snapshot_", rereadAfter),
+		"failed check": func(st *memory, _ *entryFiles) {
+			if err := Unshare(t.Context(), st, "one"); err != nil {
+				t.Error(err)
+			}
+		},
 	} {
 		st := newMemory()
 		for key, b := range clean.objects {
@@ -310,6 +316,35 @@ func TestDamagedBaseIsNotShared(t *testing.T) {
 			t.Errorf("%s: the files are shared", name)
 		}
 		intact(t, st, "two")
+	}
+}
+
+func TestFileThatWasWrittenIsReadAgain(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	dir, err := OpenDir(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, st := range []Store{dir, bucket(t, func(inner http.Handler) http.HandlerFunc { return inner.ServeHTTP })} {
+		src := newEntryFiles(t)
+		first := src.grow(2, 100_000).mustCreate(st, "one", nil)
+		src.about.Now = src.about.Now.Add(time.Hour)
+		second := src.grow(4, 10).mustCreate(st, "two", first)
+		if second.Unshared != nil || !second.ReadAt.Equal(first.ReadAt) {
+			t.Errorf("%s: unchanged files were read at %v: %v", st, second.ReadAt, second.Unshared)
+		}
+		f := first.Manifest.Files[0]
+		key := first.Manifest.key(f.Path)
+		err := st.Put(t.Context(), key, bytes.NewReader(make([]byte, f.SizeBytes)), f.SizeBytes)
+		if err == nil && st == dir { // the clock of a file system is coarse
+			err = os.Chtimes(filepath.Join(root, key), time.Time{}, time.Now().Add(time.Hour))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		src.mustCreate(st, "three", second)
+		intact(t, st, "three")
 	}
 }
 

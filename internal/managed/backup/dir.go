@@ -150,7 +150,7 @@ func (d *dirStore) List(ctx context.Context, prefix string) ([]Object, error) {
 		if err != nil {
 			return err
 		}
-		found = append(found, Object{Key: key, SizeBytes: info.Size()})
+		found = append(found, Object{Key: key, SizeBytes: info.Size(), Stamp: fmt.Sprint(info.ModTime().UnixNano())})
 		return nil
 	})
 	return found, err

@@ -9,10 +9,12 @@
 // A store has:
 //
 //	<backup>/manifest.json
+//	_shared/bases/<network>
 //	_shared/claims/<series>.<backup>
 //	_shared/<series>/ledger/ledger_<first>-<last>.committed
 //	_shared/<series>/snapshots/snapshot_<seqno>_<evidence>.committed
 //	_shared/<series>/lists/<sha256>.json
+//	_shared/<series>/unshared
 //
 // The files are copies of a node's files, so a node can recover from them and CCF's tools can
 // read them. The manifest and its lists have the size and SHA-256 of each. The manifest is written last:

@@ -31,7 +31,7 @@ type Locker interface {
 }
 
 // Locked says that the files of a backup up to the entry Last are retained until a time. Like a [Base], it
-// must not be kept in the store.
+// must not rest on the store's word.
 type Locked struct {
 	Until time.Time   `json:"until"`
 	Last  synod.SeqNo `json:"last"`

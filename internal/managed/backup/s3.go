@@ -138,7 +138,7 @@ func (s *s3Store) list(ctx context.Context, prefix string, recursive bool) ([]Ob
 		if o.Err != nil {
 			return nil, o.Err
 		}
-		found = append(found, Object{Key: strings.TrimPrefix(o.Key, dir), SizeBytes: o.Size})
+		found = append(found, Object{Key: strings.TrimPrefix(o.Key, dir), SizeBytes: o.Size, Stamp: fmt.Sprint(o.ETag, " ", o.LastModified.Unix())})
 	}
 	return found, ctx.Err() // the lister may end without an error when the context does
 }

@@ -30,6 +30,8 @@ const (
 	sharedDir = "_shared/"
 	// claimDir has the claims of all series, <series>.<backup>.
 	claimDir = sharedDir + "claims/"
+	// unsharedName marks a series that no further backup may join.
+	unsharedName = "unshared"
 )
 
 var seriesForm = regexp.MustCompile(`^[0-9a-f]{32}-[0-9a-f]{16}$`)
@@ -45,6 +47,31 @@ func newSeries(network string) string {
 	var id [8]byte
 	rand.Read(id[:])
 	return seriesPrefix(network) + hex.EncodeToString(id[:])
+}
+
+// BaseKey returns where a store may have the [Base] of a network. It goes with the network's last series.
+func BaseKey(network string) string { return baseKey(seriesPrefix(network)) }
+
+func baseKey(series string) string {
+	network, _, _ := strings.Cut(series, "-")
+	return sharedDir + "bases/" + network
+}
+
+// Unshare keeps later backups from sharing the files of one that has failed a check. The mark is in the store,
+// because the check may run anywhere. A forged one only costs a copy.
+func Unshare(ctx context.Context, st Store, name string) error {
+	m, err := Read(ctx, st, name)
+	switch {
+	case errors.Is(err, ErrNotFound), errors.Is(err, ErrDamaged), err == nil && m.Series == "":
+		return nil // this says nothing about shared files
+	case err == nil:
+		text := strings.NewReader(name + " has failed a check\n")
+		err = st.Put(ctx, m.key(unsharedName), text, text.Size())
+	}
+	if err != nil {
+		return fmt.Errorf("the next backup may share the files of %s; run synod backup test on it: %w", name, err)
+	}
+	return nil
 }
 
 // claim says that a backup uses the files of a series.
@@ -158,6 +185,13 @@ func (c claim) release(ctx context.Context, st Store) error {
 		return err
 	}
 	if err := deleteAll(ctx, st, objects); err != nil {
+		return err
+	}
+	others, err = claims(ctx, st, func(o claim) bool { return o != c && baseKey(o.series) == baseKey(c.series) })
+	if err == nil && len(others) == 0 {
+		err = st.Delete(ctx, baseKey(c.series))
+	}
+	if err != nil {
 		return err
 	}
 	return st.Delete(ctx, c.key())

@@ -16,6 +16,8 @@ var ErrNotFound = errors.New("not found in the backup store")
 type Object struct {
 	Key       string // path with slashes, without a leading one
 	SizeBytes int64
+	// Stamp changes when the object is written. It is the store's word, so it only shows accidents.
+	Stamp string
 }
 
 // Store keeps files by key. Its methods may be called from several goroutines.

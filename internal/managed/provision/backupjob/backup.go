@@ -113,7 +113,7 @@ func (r *Runner) protect(ctx context.Context, id model.NetworkID, st backup.Stor
 	if until := made.Locked.Until; !until.IsZero() {
 		note += ". Object Lock protects its files until " + until.UTC().Format(time.RFC3339)
 	}
-	return note, r.saveBase(id, st, made.Base)
+	return note, r.saveBase(ctx, id, st, made.Base)
 }
 
 // Name returns the name of the backup that an operation makes.

@@ -1,10 +1,14 @@
 package backupjob
 
 import (
+	"bytes"
 	"context"
+	"crypto/hmac"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -17,7 +21,9 @@ import (
 )
 
 // The base of a network's next backup is on this server's disk, where whoever writes to the store cannot
-// change it. Without a base, a backup copies and verifies everything.
+// change it. A pod keeps no disk, so there the base is in the store, after a MAC by the operator. The store can
+// then only withhold it, or return an earlier one, which was verified too.
+// Without a base, a backup copies and verifies everything.
 
 // baseVersion is the format of a baseFile (docs/compatibility.md).
 const baseVersion = 1
@@ -35,11 +41,51 @@ func (r *Runner) basePath(id model.NetworkID, st backup.Store) string {
 	return filepath.Join(r.baseDir(id), sha256hex.Sum([]byte(st.String()))+".json")
 }
 
+// baseMax bounds a base in a store, in bytes.
+const baseMax = 16 << 20
+
+func (r *Runner) baseInStore() bool { return r.RemoteDisks() && r.o.Operator != nil }
+
+// baseMAC binds a base to its network and its store.
+func (r *Runner) baseMAC(id model.NetworkID, st backup.Store, text []byte) ([]byte, error) {
+	return r.o.Operator.MAC(fmt.Sprintf("synod backup base %q %q", r.o.Key(id), st.String()), text)
+}
+
+func (r *Runner) readBase(ctx context.Context, id model.NetworkID, st backup.Store) ([]byte, error) {
+	if !r.baseInStore() {
+		return os.ReadFile(r.basePath(id, st))
+	}
+	object, err := st.Get(ctx, backup.BaseKey(id.ResourceID()))
+	if err != nil {
+		return nil, err
+	}
+	stored, err := io.ReadAll(io.LimitReader(object, baseMax))
+	if err := errors.Join(err, object.Close()); err != nil {
+		return nil, err
+	}
+	if len(stored) < sha256.Size { // see dropBase
+		return nil, backup.ErrNotFound
+	}
+	text := stored[sha256.Size:]
+	mac, err := r.baseMAC(id, st, text)
+	if err != nil {
+		return nil, err
+	}
+	if !hmac.Equal(mac, stored[:sha256.Size]) {
+		return nil, fmt.Errorf("%s in %s was changed, or is another operator's", backup.BaseKey(id.ResourceID()), st)
+	}
+	return text, nil
+}
+
+func putBase(ctx context.Context, id model.NetworkID, st backup.Store, stored []byte) error {
+	return st.Put(ctx, backup.BaseKey(id.ResourceID()), bytes.NewReader(stored), int64(len(stored)))
+}
+
 // loadBase returns the base for a network's next backup in a store, or nil.
 func (r *Runner) loadBase(ctx context.Context, id model.NetworkID, st backup.Store) *backup.Base {
 	var f baseFile
-	text, err := os.ReadFile(r.basePath(id, st))
-	if errors.Is(err, fs.ErrNotExist) {
+	text, err := r.readBase(ctx, id, st)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, backup.ErrNotFound) {
 		return nil
 	}
 	if err == nil {
@@ -55,10 +101,17 @@ func (r *Runner) loadBase(ctx context.Context, id model.NetworkID, st backup.Sto
 	return &f.Base
 }
 
-func (r *Runner) saveBase(id model.NetworkID, st backup.Store, b backup.Base) error {
+func (r *Runner) saveBase(ctx context.Context, id model.NetworkID, st backup.Store, b backup.Base) error {
 	text, err := json.Marshal(baseFile{baseVersion, b})
 	if err != nil {
 		return err
+	}
+	if r.baseInStore() {
+		mac, err := r.baseMAC(id, st, text)
+		if err != nil {
+			return err
+		}
+		return putBase(ctx, id, st, append(mac, text...))
 	}
 	if err := os.MkdirAll(r.baseDir(id), 0o700); err != nil {
 		return err
@@ -68,7 +121,25 @@ func (r *Runner) saveBase(id model.NetworkID, st backup.Store, b backup.Base) er
 
 // dropBase makes the next backup of a network in a store begin a new series.
 func (r *Runner) dropBase(ctx context.Context, id model.NetworkID, st backup.Store) {
-	r.removeBases(ctx, id, r.basePath(id, st))
+	if !r.baseInStore() {
+		r.removeBases(ctx, id, r.basePath(id, st))
+		return
+	}
+	if _, err := r.readBase(ctx, id, st); errors.Is(err, backup.ErrNotFound) {
+		return
+	}
+	// The credentials may not allow deletion.
+	if err := putBase(ctx, id, st, []byte("none\n")); err != nil {
+		r.o.Log.WarnContext(ctx, "failed to remove the record of the previous backup", "network", id.Name, "err", err.Error())
+	}
+}
+
+// unshare ends the sharing of the files of a backup that has failed a check. It may be another network's.
+func (r *Runner) unshare(ctx context.Context, id model.NetworkID, st backup.Store, name string) {
+	r.dropBase(ctx, id, st)
+	if err := backup.Unshare(ctx, st, name); err != nil {
+		r.o.Log.WarnContext(ctx, "failed to mark the files of a damaged backup", "network", id.Name, "err", err.Error())
+	}
 }
 
 func (r *Runner) removeBases(ctx context.Context, id model.NetworkID, path string) {

@@ -1,13 +1,21 @@
 package backupjob
 
 import (
+	"bytes"
+	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/member"
+	"synod/internal/managed/provision/release"
 )
 
 func TestBaseIsKeptUntilItsBackupIsDamaged(t *testing.T) {
@@ -18,8 +26,7 @@ func TestBaseIsKeptUntilItsBackupIsDamaged(t *testing.T) {
 	}
 	ctx := t.Context()
 	o := Options{Key: keyByName, Scratch: t.TempDir(), Log: slog.New(slog.DiscardHandler), Stores: backup.Policy{Named: map[string]backup.Store{"default": st}}}
-	src := backup.Dirs{Ledgers: []string{"../../../store/check/testdata/cose-only"}}
-	made, err := backup.Create(ctx, st, "one", src, backup.About{}, nil, o.Scratch)
+	made, err := backup.Create(ctx, st, "one", oneFile, backup.About{}, nil, o.Scratch)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,5 +47,85 @@ func TestBaseIsKeptUntilItsBackupIsDamaged(t *testing.T) {
 	r.Forget(ctx, testID)
 	if left, err := os.ReadDir(o.Scratch); err != nil || len(left) > 0 {
 		t.Errorf("left: %v, %v", left, err)
+	}
+}
+
+// backedUp returns the options of a pod, whose store has the backup "one" of oneFile.
+func backedUp(t *testing.T) (Options, backup.Store, *backup.Created) {
+	t.Helper()
+	st, err := backup.OpenDir(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := Options{
+		Operator: loadOperator(t, member.Options{Dir: t.TempDir()}), Key: keyByName, Scratch: t.TempDir(), Log: slog.New(slog.DiscardHandler),
+		Stores: backup.Policy{Named: map[string]backup.Store{"default": st}},
+	}
+	made, err := backup.Create(t.Context(), st, "one", oneFile, backup.About{Network: testID.ResourceID()}, nil, o.Scratch)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := New(o).protect(t.Context(), testID, st, made); err != nil {
+		t.Fatal(err)
+	}
+	return o, st, made
+}
+
+var oneFile = backup.Dirs{Ledgers: []string{"../../../store/check/testdata/cose-only"}}
+
+func TestNewPodTakesOnlyItsOwnBaseFromTheStore(t *testing.T) {
+	o, st, made := backedUp(t)
+	o.Scratch = t.TempDir()
+	ctx, r := t.Context(), New(o)
+	if base := r.loadBase(ctx, testID, st); base == nil || base.Checkpoint.Through != made.Check.Good {
+		t.Fatalf("got %+v, want the base", base)
+	}
+	stored, err := os.ReadFile(filepath.Join(strings.TrimPrefix(st.String(), "file://"), backup.BaseKey(testID.ResourceID())))
+	elsewhere, openErr := backup.OpenDir(t.TempDir())
+	if err := errors.Join(err, openErr); err != nil {
+		t.Fatal(err)
+	}
+	refused := func(what string, id model.NetworkID, st backup.Store, stored []byte) {
+		if err := putBase(ctx, id, st, stored); err != nil || r.loadBase(ctx, id, st) != nil {
+			t.Errorf("%s: got %v, or a base", what, err)
+		}
+	}
+	other := testID
+	other.Name += "2"
+	refused("another store", testID, elsewhere, stored)
+	refused("changed", testID, st, bytes.Replace(stored, []byte(`"one"`), []byte(`"two"`), 1))
+	err = backup.Delete(ctx, st, "one")
+	if left, listErr := st.List(ctx, ""); err != nil || listErr != nil || len(left) > 0 {
+		t.Errorf("left after the last backup: %v, %v, %v", left, err, listErr)
+	}
+	refused("another network", other, st, stored)
+}
+
+// failing is a driver whose nodes end at once.
+type failing struct{ driver.Driver }
+
+func (failing) Nodes(context.Context, string) ([]driver.Node, error) { return nil, nil }
+
+func (failing) Remove(context.Context, string) error { return nil }
+
+func (failing) Start(context.Context, driver.NodeSpec) (driver.Node, error) {
+	return driver.Node{}, nil
+}
+
+type anyRelease struct{ release.Source }
+
+func (anyRelease) Get(string) (release.Release, bool) { return release.Release{}, true }
+
+func TestFailedRehearsalEndsTheSharing(t *testing.T) {
+	o, st, _ := backedUp(t)
+	o.Driver, o.Releases = failing{}, anyRelease{}
+	input, err := json.Marshal(model.RestoreSource{Share: "one"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := New(o)
+	_, err = r.Rehearse(t.Context(), model.Network{ID: testID}, model.Operation{Input: input}, func(_, _, _ string) {})
+	if failed, ok := errors.AsType[*model.Error](err); !ok || failed.Code != model.CodeRehearsalFailed || r.loadBase(t.Context(), testID, st) != nil {
+		t.Errorf("got %v, want a failed rehearsal, and no base", err)
 	}
 }

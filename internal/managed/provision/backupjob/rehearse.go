@@ -77,6 +77,9 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 	}
 	reached, err := r.watchRehearsal(ctx, name, node.Ordinal, check.Good)
 	if err != nil {
+		if ctx.Err() == nil { // a snapshot may have its digest, and still be unusable
+			r.unshare(ctx, n.ID, st, in.Share)
+		}
 		return nil, &model.Error{Code: model.CodeRehearsalFailed, Message: err.Error()}
 	}
 	took := time.Since(began).Round(time.Millisecond)

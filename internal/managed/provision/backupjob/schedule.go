@@ -124,7 +124,7 @@ func (r *Runner) copyLive(ctx context.Context, n model.Network) {
 			err = cause
 		}
 		r.o.Log.WarnContext(ctx, "continuous backup failed; retrying", "network", n.ID.Name, "err", err.Error())
-		r.changeState(n.ID, func(s *backupState) { s.why = err.Error() })
+		r.changeState(n.ID, func(s *backupState) { s.why, s.chain = err.Error(), chain{} })
 	}
 }
 
@@ -133,7 +133,7 @@ func (r *Runner) appendLive(ctx context.Context, n model.Network) error {
 	if err != nil {
 		return err
 	}
-	name, err := liveName(n)
+	name, err := r.liveChain(ctx, n, st)
 	if err != nil {
 		return err
 	}
@@ -274,6 +274,7 @@ type backupState struct {
 	rotated time.Time // when the network last ended its ledger file for the continuous backup
 	copying bool      // a continuous backup is running
 	tended  tended
+	chain   chain
 
 	idleAt    uint64    // the network's last sequence number when there was nothing new to copy
 	idleSince time.Time // when this was

@@ -119,11 +119,11 @@ func (r *Runner) Fetch(ctx context.Context, id model.NetworkID, from model.Resto
 	return Stage{Service: check.ServiceCertificate(), Previous: check.PreviousCertificates(), Entries: check.Entries}, nil
 }
 
-// fetch copies and verifies a backup. If it is damaged, the network's next backup shares no file.
+// fetch copies and verifies a backup. If it is damaged, no later backup shares its files.
 func (r *Runner) fetch(ctx context.Context, id model.NetworkID, st backup.Store, name, dir string) (*backup.Check, error) {
 	found, err := backup.Fetch(ctx, st, name, dir, check.Sparse)
 	if errors.Is(err, backup.ErrDamaged) {
-		r.dropBase(ctx, id, st)
+		r.unshare(ctx, id, st, name)
 	}
 	return found, err
 }

@@ -1,6 +1,9 @@
 package member
 
 import (
+	"crypto/hkdf"
+	"crypto/hmac"
+	"crypto/sha256"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
@@ -138,6 +141,25 @@ func (op *Operator) WarnUnlessPolling(log *slog.Logger) {
 // TLS returns the certificate with which the operator member authenticates to nodes by mTLS. It is nil if
 // people sign by hand-off.
 func (op *Operator) TLS() *tls.Certificate { return op.tls }
+
+// MAC returns the HMAC-SHA-256 of a record that this server keeps in a place that others can write. Each
+// purpose has its own key. It derives from the encryption key, because the signing key may be elsewhere.
+func (op *Operator) MAC(purpose string, record []byte) ([]byte, error) {
+	secret, err := readPrivate(op.encryptionKeyFile)
+	if err != nil {
+		return nil, err
+	}
+	if len(secret) < sha256.Size {
+		return nil, fmt.Errorf("%s has only %d bytes: restore the operator's keys", op.encryptionKeyFile, len(secret))
+	}
+	key, err := hkdf.Key(sha256.New, secret, nil, purpose, sha256.Size)
+	if err != nil {
+		return nil, err
+	}
+	h := hmac.New(sha256.New, key)
+	h.Write(record)
+	return h.Sum(nil), nil
+}
 
 // makeOperator creates missing files. It writes the certificate last: without a certificate, the
 // next start creates a new key too.
