@@ -58,7 +58,7 @@ enabled_operator_features.`,
 			return err
 		}
 		defer done()
-		d := &download{client: cl, dir: a[0], next: synod.SeqNo(*from)}
+		d := &download{client: cl, dir: a[0], next: synod.SeqNo(*from), part: partBytes}
 		if err := d.run(ctx); err != nil {
 			return err
 		}
@@ -76,8 +76,12 @@ enabled_operator_features.`,
 	return c
 }
 
-// partBytes is how much of a file is asked for at once.
-const partBytes = 8 << 20
+// partBytes is how much of a file is asked for at once. A request has a time limit, so the part shrinks on a
+// slow link, down to partBytesMin. That still arrives at progress.RateMin.
+const (
+	partBytes    = 8 << 20
+	partBytesMin = 128 << 10
+)
 
 // chunkMax bounds a chunk that is fetched, in bytes: positions in it are 32 bits.
 const chunkMax = 8 << 30
@@ -91,6 +95,7 @@ type download struct {
 	first   synod.SeqNo // of the directory
 	fetched []string
 	bytes   int64
+	part    int64 // see partBytes
 }
 
 const partsDir = ".download"
@@ -189,9 +194,12 @@ func (d *download) fill(ctx context.Context, f *os.File, path string, name ledge
 	}
 	for at < size {
 		resp, err := d.client.Do(ctx, client.Request{Path: path, Header: http.Header{
-			"Range": {fmt.Sprintf("bytes=%d-%d", at, min(at+partBytes, size)-1)},
+			"Range": {fmt.Sprintf("bytes=%d-%d", at, min(at+d.part, size)-1)},
 		}})
 		switch {
+		case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil && d.part > partBytesMin:
+			d.part /= 8
+			continue
 		case err != nil:
 			return err
 		case resp.Status != http.StatusPartialContent || len(resp.Body) == 0 || resp.Header.Get("x-ms-ccf-ledger-chunk-name") != name.String() ||

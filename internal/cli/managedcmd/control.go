@@ -36,7 +36,7 @@ type control struct {
 // defaultTimeout is the time limit without --timeout. It begins again whenever an operation advances.
 const defaultTimeout = 10 * time.Minute
 
-// limitKey is the key of the timer that ends a context after defaultTimeout.
+// limitKey is the key of the function that lets a default time limit begin again.
 type limitKey struct{}
 
 // defaultGroup is the default resource group.
@@ -45,7 +45,7 @@ const defaultGroup = "default"
 // newControl adds the flags that name a managed service.
 func newControl(env *command.Env, c *cobra.Command) *control {
 	f := c.Flags()
-	n := &control{env: env, timeoutGiven: func() bool { return f.Changed("timeout") }}
+	n := &control{env: env, timeoutGiven: func() bool { return f.Changed("timeout") || f.Changed("timeout-seconds") }}
 	f.StringVar(&n.data, "data", command.ServerData(env), "the server's data directory, with the CA certificate and token that are used by default (SYNOD_SERVER_DATA)")
 	f.StringVar(&n.url, "server", env.Getenv("SYNOD_SERVER"), "address of the managed service (default: the server of --data) (SYNOD_SERVER)")
 	f.StringVar(&n.ca, "server-ca", env.Getenv("SYNOD_SERVER_CA"), "CA certificate of the server, PEM (SYNOD_SERVER_CA)")
@@ -91,12 +91,19 @@ func (n *control) dial(ctx context.Context) (context.Context, *armclient.Client,
 
 // limit returns a context that ends with the command's time limit.
 func (n *control) limit(ctx context.Context) (context.Context, context.CancelFunc) {
-	if n.timeout != defaultTimeout || n.timeoutGiven() {
+	if n.timeout == 0 || n.timeoutGiven() {
 		return command.WithTimeout(ctx, n.timeout)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(defaultTimeout, func() { cancel(context.DeadlineExceeded) })
-	return context.WithValue(ctx, limitKey{}, timer), func() { timer.Stop(); cancel(nil) }
+	timer := time.AfterFunc(n.timeout, func() { cancel(context.DeadlineExceeded) })
+	return context.WithValue(ctx, limitKey{}, func() { timer.Reset(n.timeout) }), func() { timer.Stop(); cancel(nil) }
+}
+
+// advanced lets the time limit begin again, unless the user has set it.
+func advanced(ctx context.Context) {
+	if again, ok := ctx.Value(limitKey{}).(func()); ok {
+		again()
+	}
 }
 
 // address is where the server is: what a flag says, or the server that runs on the
@@ -341,11 +348,6 @@ func operationError(err error, op *armclient.Operation, address string) error {
 func stepPrinter(ctx context.Context, env *command.Env) func(*armclient.Operation) {
 	begun, ended := map[int]string{}, map[int]bool{}
 	var shown model.Progress
-	advanced := func() {
-		if timer, ok := ctx.Value(limitKey{}).(*time.Timer); ok {
-			timer.Reset(defaultTimeout)
-		}
-	}
 	return func(op *armclient.Operation) {
 		for i, s := range op.Steps {
 			if begun[i] != s.Name+s.Message && s.EndedAt.IsZero() {
@@ -354,12 +356,12 @@ func stepPrinter(ctx context.Context, env *command.Env) func(*armclient.Operatio
 			}
 			if !s.EndedAt.IsZero() && !ended[i] {
 				ended[i] = true
-				advanced()
+				advanced(ctx)
 				fmt.Fprintf(env.Stderr, "%s: %s after %s\n", s.Name, strings.ToLower(s.Status), s.EndedAt.Sub(s.StartedAt).Round(time.Millisecond))
 			}
 			if s.Progress != nil && *s.Progress != shown {
 				shown = *s.Progress
-				advanced()
+				advanced(ctx)
 				progress.Report(ctx, shown.Status())
 			}
 		}

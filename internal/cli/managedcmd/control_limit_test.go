@@ -42,3 +42,35 @@ func TestOnlyAGivenTimeoutEndsTheWaitForWorkThatAdvances(t *testing.T) {
 		})
 	}
 }
+
+func TestNetworkWaitLastsWhileWorkAdvances(t *testing.T) {
+	const works = 99 * time.Minute
+	for _, kind := range []string{model.KindRestore, "healing", model.KindBackup} {
+		synctest.Test(t, func(t *testing.T) {
+			n := newControl(&command.Env{Getenv: func(string) string { return "" }}, &cobra.Command{})
+			n.timeout = time.Hour
+			ctx, cancel := n.limit(t.Context())
+			defer cancel()
+			began, work := time.Now(), workSeen{}
+			for minute := int64(0); ctx.Err() == nil && minute < 1000; minute++ {
+				p := model.ProgressOf(progress.Status{Step: "fetching", Done: minute % 100, Total: 100}) // then it begins again
+				props, ops := &networkProperties{}, []operationResource{{Kind: kind, Steps: []model.OperationStep{{Progress: p}}}}
+				if kind == "healing" {
+					props.Nodes, ops = []model.NodeStatus{{Reason: p.Text}}, nil
+				}
+				if work.advanced(props, ops) {
+					advanced(ctx)
+				}
+				<-time.After(time.Minute)
+				synctest.Wait()
+			}
+			want := works + time.Hour
+			if kind == model.KindBackup {
+				want = time.Hour
+			}
+			if took := time.Since(began); took != want {
+				t.Errorf("%s: ended after %v, want %v", kind, took, want)
+			}
+		})
+	}
+}

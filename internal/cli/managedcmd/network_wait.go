@@ -2,15 +2,18 @@ package managedcmd
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"synod/internal/base/ctxtime"
 	"synod/internal/cli/command"
+	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
 )
@@ -30,7 +33,6 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 	n, name := newNetworkControl(env, c)
 	f := c.Flags()
 	f.Lookup("timeout").DefValue, n.timeout = "1h0m0s", time.Hour
-	f.Lookup("timeout").Usage = "time limit; the operation itself continues"
 	f.Var((*seconds)(&n.timeout), "timeout-seconds", "time limit in seconds")
 	interval := f.Int("interval", 1, "seconds between two checks")
 	created := f.Bool("created", false, "wait until its state is Succeeded")
@@ -51,7 +53,8 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 			return err
 		}
 		defer done()
-		for {
+		work := workSeen{}
+		for asked := time.Now(); ; {
 			var net networkResource
 			_, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, &net)
 			gone := missing(err)
@@ -68,12 +71,46 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 				*healthy && props.condition(model.ConditionAvailable).Status == "True" && props.healthyNodes() >= props.NodeCount):
 				return p.Line(net, "%s: %s", net.Name, props.state())
 			}
+			if !gone && time.Since(asked) >= workEvery {
+				asked = time.Now()
+				var ops api.List[operationResource]
+				if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path + "/operations"}, &ops); err != nil && !missing(err) {
+					return err
+				}
+				if work.advanced(props, ops.Value) {
+					advanced(ctx)
+				}
+			}
 			if err := ctxtime.Sleep(ctx, time.Duration(*interval)*time.Second); err != nil {
-				return fmt.Errorf("still %s: %w", cmp.Or(props.state(), "missing"), err)
+				return fmt.Errorf("still %s: %w", cmp.Or(props.state(), "missing"), context.Cause(ctx))
 			}
 		}
 	}
 	return c
+}
+
+// workEvery is the time between two looks for progress.
+const workEvery = time.Minute
+
+// workSeen has the states of a network's work that a wait has seen.
+type workSeen map[string]bool
+
+// advanced reports whether an operation or a new node has reached a new state. Scheduled backups do not
+// count, nor do new nodes that fail at the same point: both can go on for ever.
+func (w workSeen) advanced(props *networkProperties, ops []operationResource) bool {
+	before := len(w)
+	for _, op := range ops {
+		if n := len(op.Steps); n > 0 && op.EndTime.IsZero() && op.Kind != model.KindBackup && op.Steps[n-1].Progress != nil {
+			p := op.Steps[n-1].Progress
+			w[fmt.Sprint(op.Name, n, p.Work, p.Done)] = true
+		}
+	}
+	for _, n := range props.Nodes { // healing is no operation
+		if share, _, ok := strings.Cut(n.Reason, " % of "); ok {
+			w[fmt.Sprint(props.healthyNodes(), share)] = true
+		}
+	}
+	return len(w) > before
 }
 
 // seconds is a duration that is given in seconds, as the Azure CLI does.

@@ -1,0 +1,38 @@
+package ledgercmd
+
+import (
+	"bytes"
+	"errors"
+	"net/http"
+	"os"
+	"testing"
+	"time"
+
+	"synod/client"
+	"synod/internal/managed/provision/provisiontest"
+	"synod/internal/store/ledger"
+)
+
+func TestDownloadAsksForLessOnASlowLink(t *testing.T) {
+	t.Parallel()
+	const size = 2 << 20
+	name := ledger.Name{Start: 1, End: 2, Committed: true}
+	address, service := provisiontest.NewNode(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Range") == "bytes=0-2097151" { // the whole file
+			<-r.Context().Done()
+			panic(http.ErrAbortHandler)
+		}
+		w.Header().Set("x-ms-ccf-ledger-chunk-name", name.String())
+		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(make([]byte, size)))
+	})
+	cl, err := client.Dial("https://"+address, client.WithServiceCertificate([]byte(service)), client.WithoutProxy(), client.WithTimeout(5*time.Second))
+	f, createErr := os.CreateTemp(t.TempDir(), "")
+	if err := errors.Join(err, createErr); err != nil {
+		t.Fatal(err)
+	}
+	defer cl.Close()
+	d := &download{client: cl, part: partBytes}
+	if err := errors.Join(d.fill(t.Context(), f, "/", name, size), f.Close()); err != nil || d.bytes != size {
+		t.Errorf("got %d bytes and %v, want %d", d.bytes, err, size)
+	}
+}
