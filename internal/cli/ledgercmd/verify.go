@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -103,7 +104,11 @@ host cannot change it.`,
 func printReport(ctx context.Context, p *command.Printer, dirs []string, r *check.Report, history *governance.Report, err error) error {
 	var cut *recovery.Cut
 	var refusal error
-	if r.After.IsZero() { // a recovery reads the files before a checkpoint too
+	switch {
+	case !r.After.IsZero(): // a recovery reads the files before a checkpoint too
+	case err == nil && len(dirs) == 1 && keptWhole(r):
+		cut = &recovery.Cut{After: r.Good, File: r.Chunks[len(r.Chunks)-1].File, Offset: r.End}
+	default:
 		cut, refusal = recovery.Forecast(ctx, dirs...)
 	}
 	if ctx.Err() != nil {
@@ -157,6 +162,13 @@ func printReport(ctx context.Context, p *command.Printer, dirs []string, r *chec
 		fmt.Fprintf(w, "torn      %s at offset %d: %d bytes of an incomplete entry\n", r.Torn.File, r.Torn.Offset, r.Torn.SizeBytes)
 	}
 	return nil
+}
+
+// keptWhole reports whether a recovery has nothing to decide about a verified ledger. Only otherwise does the
+// forecast have to read it again.
+func keptWhole(r *check.Report) bool {
+	return r.Good == r.Last && r.Torn == nil && len(r.Skipped) == 0 &&
+		!slices.ContainsFunc(r.Chunks, func(c check.Chunk) bool { return c.Recovery || c.Last == 0 })
 }
 
 // verifyLedger also returns the history of governance, or the next checkpoint, if one is wanted.

@@ -40,7 +40,7 @@ type Checkpoint struct {
 
 // Continue does the same as Directory, but does not read the files that from covers. They need not
 // exist. from may be nil. Continue also returns the checkpoint for the next run: nil after an error,
-// or if no file is committed yet.
+// and from itself if no file is committed, or if no valid signature covers the last committed one.
 func Continue(ctx context.Context, from *Checkpoint, dirs ...string) (*Report, *Checkpoint, error) {
 	d := directory{from: from, next: &Checkpoint{}}
 	return d.continued(ctx, dirs)

@@ -45,6 +45,8 @@ type Report struct {
 	Torn *Torn      `json:"torn,omitempty"`
 	// After is the last entry that a checkpoint has stood in for. Chunks has only the later files.
 	After synod.TxID `json:"after,omitzero"`
+	// End is the offset at which Last ends in its file.
+	End int64 `json:"-"`
 }
 
 // Torn is an entry that was written only in part, for example because of a crash.
@@ -98,17 +100,14 @@ func Directory(ctx context.Context, dirs ...string) (*Report, error) {
 	return Replay(ctx, nil, dirs...)
 }
 
-// Sparse gives the same report as Directory in a twentieth of the time, if each write has a signature.
+// Sparse gives the same report as Directory, and is faster on a ledger with many signatures.
 // It compares every signed root with the entries, but verifies only the last signature of each
 // identity of the service. That signature covers all earlier entries, and so the earlier signatures.
 // It does not notice an invalid signature that the service itself has signed over. If anything is
 // wrong, Sparse returns what Directory returns.
 func Sparse(ctx context.Context, dirs ...string) (*Report, error) {
-	d := directory{signatures: signatures{sparse: true}}
-	if r, err := d.run(ctx, dirs); ctx.Err() != nil || err == nil && !d.signatures.doubt {
-		return r, err
-	}
-	return Directory(ctx, dirs...)
+	r, _, err := ContinueSparse(ctx, nil, dirs...)
+	return r, err
 }
 
 // Replay does the same as Directory, and calls visit for each entry in order, just before
@@ -247,6 +246,7 @@ func (d *directory) entry(c *Chunk, at, end int64, e *ledger.Entry) error {
 		return err
 	}
 	d.report.SizeBytes += end - at
+	d.report.End = end
 	d.meter.Add(end - at)
 	if check != nil {
 		d.signatures.add(&job{check: check, file: c.File, offset: at})

@@ -1,4 +1,4 @@
-// The verifier of the TypeScript and Python clients, a WASI command. It reads a trust.Input from
+// Command verifier is the WASI module of the TypeScript and Python clients. It reads a trust.Input from
 // standard input, and writes the trust.Output to standard output, both as JSON.
 package main
 
