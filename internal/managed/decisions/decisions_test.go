@@ -279,3 +279,21 @@ func TestTimeoutKeepsWhatWasRead(t *testing.T) {
 		t.Errorf("kept a part of a file: %t; the same index: %t", within, same)
 	}
 }
+
+func TestIndexAdvancesIfEachFileTakesTooLong(t *testing.T) {
+	s := newStore(t, filepath.Join(t.TempDir(), "index"))
+	var last synod.SeqNo
+	for range 3 {
+		err := s.Update(&late{context.WithoutCancel(t.Context())}, "bank", "", backup.Dirs{Ledgers: []string{recorded}})
+		c, readErr := s.cursor(t.Context(), "bank")
+		if err == nil || readErr != nil || c.id.SeqNo <= last {
+			t.Fatalf("got %v and %v at entry %d, want an interruption after entry %d", err, readErr, c.id.SeqNo, last)
+		}
+		last = c.id.SeqNo
+	}
+}
+
+// late is a context whose time is over whenever the indexer asks.
+type late struct{ context.Context }
+
+func (*late) Err() error { return context.DeadlineExceeded }

@@ -98,6 +98,9 @@ func (s *Store) follow(ctx context.Context, key, service string, files []backup.
 		r.cursor.first = first.Start
 	}
 	defer r.abort()
+	// A call reads the cursor's file and the next one, however long they take. Otherwise the index would never
+	// advance over a slow link.
+	least := 2
 	for _, f := range files {
 		name, _ := ledger.ParseName(f.Name)
 		if name.End != 0 && name.End < r.next {
@@ -106,11 +109,15 @@ func (s *Store) follow(ctx context.Context, key, service string, files []backup.
 		if name.Start > r.next {
 			break // the file between is missing for now
 		}
-		err := r.file(ctx, f, name)
+		limited := ctx
+		if least--; least >= 0 {
+			limited = r.ctx
+		}
+		err := r.file(limited, f, name)
 		if err == nil && r.found { // the next call continues here; and opening the next file can take long
 			err = r.commit()
 		}
-		if err := cmp.Or(err, ctx.Err()); err != nil {
+		if err := cmp.Or(err, limited.Err()); err != nil {
 			return err
 		}
 	}
