@@ -30,17 +30,19 @@ func (h *History) confirm(seqno synod.SeqNo, leaf [32]byte) error {
 }
 
 func (h *History) inOwnTree(seqno synod.SeqNo, leaf [32]byte) (bool, error) {
+	skipped, err := h.caughtUp()
+	if err != nil {
+		return false, err
+	}
 	if own, err := h.cfg.Tree.Leaf(seqno); err == nil {
 		return own == leaf, nil
 	}
-	skipped := h.skipped.Load() // read it before the root
 	above, root, known := h.proven.above(skipped, seqno)
 	if known && above.Level == 0 {
 		return root == leaf, nil
 	}
 	last := synod.SeqNo(above.Last())
 	if !known {
-		var err error
 		if last, root, err = h.committedRoot(seqno); err != nil {
 			return false, err
 		}
@@ -57,6 +59,22 @@ func (h *History) inOwnTree(seqno synod.SeqNo, leaf [32]byte) (bool, error) {
 	}
 	h.proven.add(skipped, seqno, last, leaf, path)
 	return true, nil
+}
+
+// caughtUp returns the snapshot of the last catch-up, once it is committed. Until then, the tree may still be
+// one that a former node has fed.
+func (h *History) caughtUp() (skipped uint64, err error) {
+	for {
+		moved := h.cfg.Moved() // read it first, so that no commit is missed
+		if skipped = h.skipped.Load(); skipped <= uint64(h.cfg.Committed().SeqNo) {
+			return skipped, nil
+		}
+		select {
+		case <-moved:
+		case <-h.stopped:
+			return 0, app.ErrNotYet
+		}
+	}
 }
 
 // committedRoot returns the root that the newest committed signature has signed, and its last entry, which

@@ -12,6 +12,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"synod"
@@ -326,4 +327,26 @@ func TestFilesFindEachSignatureOfCCF(t *testing.T) {
 			t.Errorf("after entry %d: got %d and %v, want %d", seqno, got, err, want)
 		}
 	}
+}
+
+// A catch-up calls Skip, then replaces the tree, and then commits. Indexes begin to read at once.
+func TestTreeBeforeACatchUpProvesNothingAfterIt(t *testing.T) {
+	forged, genuine := newLongLedger(t, 4, 2, true), newLongLedger(t, 8, 2, true)
+	synctest.Test(t, func(t *testing.T) {
+		h, after := forged.history(reader{joined: true, hardware: true}), genuine.history(reader{joined: true})
+		leaf, moved, during := must(forged.tree.Leaf(2)), make(chan struct{}), make(chan error, 1)
+		h.cfg.Moved = func() <-chan struct{} { return moved }
+		h.Skip(forged.last.SeqNo, genuine.last.SeqNo)
+		go func() { during <- h.confirm(2, leaf) }()
+		synctest.Wait()
+		h.cfg.Tree.Adopt(after.cfg.Tree)
+		h.cfg.Committed, h.cfg.Entries, h.cfg.Files = after.cfg.Committed, after.cfg.Entries, after.cfg.Files
+		close(moved)
+		if first, second := <-during, h.confirm(2, leaf); !errors.Is(first, ErrNotBelieved) || !errors.Is(second, ErrNotBelieved) {
+			t.Errorf("a forged signature: got %v during the catch-up and %v after it, want ErrNotBelieved", first, second)
+		}
+		if err := h.confirm(2, must(genuine.tree.Leaf(2))); err != nil {
+			t.Errorf("the genuine signature: %v", err)
+		}
+	})
 }
