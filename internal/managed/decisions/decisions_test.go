@@ -3,6 +3,7 @@ package decisions
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -297,3 +298,25 @@ func TestIndexAdvancesIfEachFileTakesTooLong(t *testing.T) {
 type late struct{ context.Context }
 
 func (*late) Err() error { return context.DeadlineExceeded }
+
+// busySource calls meanwhile in the middle of an update.
+type busySource struct {
+	backup.Dirs
+	meanwhile func()
+}
+
+func (s busySource) Ledger(context.Context, synod.SeqNo) ([]backup.SourceFile, error) {
+	s.meanwhile()
+	return nil, nil
+}
+
+func TestUpdateDoesNotOutwaitItsContextForAnother(t *testing.T) {
+	s := newStore(t, filepath.Join(t.TempDir(), "index"))
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	var second error
+	first := s.Update(t.Context(), "bank", "", busySource{meanwhile: func() { second = s.Update(ended, "bank", "", backup.Dirs{}) }})
+	if first != nil || !errors.Is(second, context.Canceled) {
+		t.Errorf("got %v and %v, want only the second update canceled", first, second)
+	}
+}

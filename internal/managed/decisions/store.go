@@ -31,8 +31,8 @@ type Store struct {
 	read  *sql.DB
 
 	mu   sync.Mutex
-	seen map[string]string      // guarded by mu: the ledger files at the last update, by network
-	busy map[string]*sync.Mutex // guarded by mu: held during an update, by network
+	seen map[string]string        // guarded by mu: the ledger files at the last update, by network
+	busy map[string]chan struct{} // guarded by mu: full during an update, by network
 }
 
 // Open opens the index in a file, or creates it. The caller closes it. A file that it cannot use is
@@ -62,7 +62,7 @@ func open(ctx context.Context, path string) (*Store, error) {
 	file := "file:" + (&url.URL{Path: path}).EscapedPath() + "?" + url.Values{"_pragma": {
 		fmt.Sprintf("busy_timeout(%d)", busyTimeout), "journal_mode(WAL)", "synchronous(NORMAL)",
 	}}.Encode()
-	s := &Store{seen: map[string]string{}, busy: map[string]*sync.Mutex{}}
+	s := &Store{seen: map[string]string{}, busy: map[string]chan struct{}{}}
 	if s.write, err = sql.Open("sqlite", file+"&_txlock=immediate"); err != nil {
 		return nil, fmt.Errorf("index of proposals: %w", err)
 	}

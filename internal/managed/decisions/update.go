@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
-	"sync"
 
 	"synod"
 	"synod/internal/base/sha256hex"
@@ -40,12 +39,16 @@ func (s *Store) Update(ctx context.Context, key, service string, src backup.Sour
 	s.mu.Lock()
 	one := s.busy[key]
 	if one == nil {
-		one = &sync.Mutex{}
+		one = make(chan struct{}, 1)
 		s.busy[key] = one
 	}
 	s.mu.Unlock()
-	one.Lock()
-	defer one.Unlock()
+	select {
+	case one <- struct{}{}:
+		defer func() { <-one }()
+	case <-ctx.Done(): // the other update lasts as long as a node takes to send its files
+		return ctx.Err()
+	}
 
 	files, err := src.Ledger(ctx, 1)
 	if err != nil || len(files) == 0 {
