@@ -40,6 +40,8 @@ const (
 	nodeStallMax = 15 * time.Second
 	// nodeListMax bounds the list of a node's ledger files, in bytes; about 500,000 files.
 	nodeListMax = 64 << 20
+	// nodeWalkMax bounds the files for which a node is asked one by one: two weeks of a continuous backup.
+	nodeWalkMax = 20_000
 	// nodeChunkMax bounds a ledger file of a node, in bytes: positions in it have 32 bits.
 	nodeChunkMax = 8 << 30
 )
@@ -128,8 +130,11 @@ func (s *Nodes) each(ctx context.Context, ask func(address string, alone bool) (
 func (s *Nodes) Ledger(ctx context.Context, from synod.SeqNo) ([]SourceFile, error) {
 	var all []SourceFile
 	err := s.each(ctx, func(address string, alone bool) (bool, error) {
-		if !alone && from > 1 && s.ends(ctx, address, from) {
-			return true, nil
+		if from > 1 {
+			if found, ok := s.walk(ctx, address, from, alone); ok {
+				all = mergeLedgers(append(all, found...))
+				return true, nil
+			}
 		}
 		found, err := s.chunks(ctx, address, from)
 		if err != nil {
@@ -142,18 +147,56 @@ func (s *Nodes) Ledger(ctx context.Context, from synod.SeqNo) ([]SourceFile, err
 	return all, err
 }
 
-// ends reports whether the committed ledger files of a node end before an entry. The node responds to this
-// faster than a list of its files, which has thousands in a long ledger. A node that has the entry, or
-// that lacks it between others, responds with a redirect. A node without other nodes cannot do the latter.
-func (s *Nodes) ends(ctx context.Context, address string, entry synod.SeqNo) bool {
+// walk asks a node for its committed ledger files from an entry on, one by one. For a list, the node would open every
+// file of the ledger. ok is false unless these are all: then only the list shows what the node has.
+func (s *Nodes) walk(ctx context.Context, address string, from synod.SeqNo, alone bool) (found []SourceFile, ok bool) {
+	const base = "/node/ledger_chunk/"
+	for range nodeWalkMax {
+		status, name, _ := s.peek(ctx, http.MethodGet, address, fmt.Sprintf("/node/ledger_chunk?since=%d", from))
+		if status == http.StatusNotFound { // at a gap, a node redirects to another one, if there is one
+			return found, !alone || s.unfinished(ctx, address, from)
+		}
+		n, ok := committedChunk(name)
+		if !ok || n.Start > from || n.End < from {
+			break
+		}
+		status, _, size := s.peek(ctx, http.MethodHead, address, base+name)
+		if status != http.StatusOK || size <= 0 || size > nodeChunkMax {
+			break
+		}
+		found, from = append(found, s.file(base, name, size)), n.End+1
+	}
+	return nil, false
+}
+
+// unfinished reports whether an entry is not committed yet, or is in the file that a node is still writing.
+func (s *Nodes) unfinished(ctx context.Context, address string, entry synod.SeqNo) bool {
+	var commit struct {
+		ID *synod.TxID `json:"transaction_id"`
+	}
+	body, err := s.read(ctx, address, "/node/commit", 1<<10)
+	if err == nil && json.Unmarshal(body, &commit) == nil && commit.ID != nil && commit.ID.SeqNo < entry {
+		return true
+	}
+	_, name, _ := s.peek(ctx, http.MethodGet, address, fmt.Sprintf("/node/ledger_chunk?since=%d&include_committed_prefix=true", entry))
+	_, ok := ledger.ParsePrefixName(name)
+	return ok
+}
+
+// peek returns the status of a response, the file to which it redirects, and its size. Without a response, the status is 0.
+func (s *Nodes) peek(ctx context.Context, method, address, path string) (status int, name string, size int64) {
 	ctx, cancel := context.WithTimeout(ctx, s.stall)
 	defer cancel()
-	resp, err := s.get(ctx, http.MethodGet, address, "/node/ledger_chunk?since="+strconv.FormatUint(uint64(entry), 10), nil)
+	resp, err := s.get(ctx, method, address, path, nil)
 	if err != nil {
-		return false
+		return 0, "", 0
 	}
 	defer resp.Body.Close()
-	return resp.StatusCode == http.StatusNotFound
+	if _, err := io.Copy(io.Discard, io.LimitReader(resp.Body, 4<<10)); err != nil { // keeps the connection
+		return 0, "", 0
+	}
+	name = resp.Header.Get("location")
+	return resp.StatusCode, name[strings.LastIndex(name, "/")+1:], resp.ContentLength
 }
 
 // chunks returns the committed ledger files of one node with entries from the sequence number from on.

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -64,6 +65,7 @@ type fakeNode struct {
 	dir     string                                            // of its ledger and its snapshots
 	backup  bool                                              // it refers to another node for snapshots
 	before  func(w http.ResponseWriter, r *http.Request) bool // reports whether it has responded
+	alone   bool                                              // it has no other node to redirect to
 	lists   int
 	fetched []string // files, with the requested range
 }
@@ -133,7 +135,7 @@ func (n *fakeNode) serve(w http.ResponseWriter, r *http.Request) {
 			}
 			later = later || uint64(c.Start) > since
 		}
-		if later {
+		if later && !n.alone && w.Header().Get("Location") == "" {
 			w.Header().Set("Location", "https://elsewhere.example/node/ledger_chunk?asked=1&since="+fmt.Sprint(since))
 		}
 		if w.Header().Get("Location") == "" {
@@ -245,7 +247,7 @@ func TestEntriesThatNoNodeHasAreReported(t *testing.T) {
 	for _, nodes := range []int{1, 2} {
 		s := newFakeService(t)
 		for range nodes {
-			s.start(&fakeNode{dir: source(t, names[4:]...).Ledgers[0]})
+			s.start(&fakeNode{dir: source(t, names[4:]...).Ledgers[0], alone: nodes == 1})
 		}
 		for _, name := range []string{"b", "new"} {
 			if _, err := Append(t.Context(), st, name, s.source(), about); err == nil || !strings.Contains(err.Error(), "is missing in the nodes' committed ledger files") {
@@ -406,5 +408,57 @@ func TestErrorSaysWhyNoNodeWasAsked(t *testing.T) {
 	server.Close()
 	if _, err := other.source().Ledger(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "refused") {
 		t.Errorf("a node that has ended: %v", err)
+	}
+}
+
+func TestRoundOfALongBackupCostsWhatIsNew(t *testing.T) {
+	t.Parallel()
+	long := newMemory()
+	longBackup(t, long, 100_000)
+	for _, tc := range []struct {
+		nodes          int
+		commit, prefix string
+		gap            bool
+	}{
+		{nodes: 2},
+		{nodes: 2, gap: true},
+		{nodes: 1, commit: "2.100020"},
+		{nodes: 1, commit: "2.100025", prefix: "ledger_100021-100025.committed_prefix"},
+		{nodes: 1, commit: "2.100040", gap: true},
+	} {
+		s, dir := newFakeService(t), with(t, with(t, t.TempDir(), "ledger_100001-100010.committed"), "ledger_100011-100020.committed")
+		if tc.gap {
+			with(t, dir, "ledger_100031-100040.committed")
+		}
+		for range tc.nodes {
+			s.start(&fakeNode{dir: dir, alone: tc.nodes == 1, before: func(w http.ResponseWriter, r *http.Request) bool {
+				switch {
+				case r.URL.Path == "/node/ledger_chunks" && !tc.gap:
+					t.Errorf("%+v: a node had to list its files", tc)
+				case r.URL.Path == "/node/commit":
+					fmt.Fprintf(w, `{"transaction_id":%q}`, tc.commit)
+				case r.URL.Query().Has("include_committed_prefix") && tc.prefix != "":
+					http.Redirect(w, r, "/node/ledger_chunk/committed_prefix/"+tc.prefix, http.StatusTemporaryRedirect)
+				default:
+					return false
+				}
+				return true
+			}})
+		}
+		st := &memory{objects: maps.Clone(long.objects)}
+		st.at(6, func() error { return errors.New("more than six requests") })
+		m, err := Append(t.Context(), st, "live", s.source(), about)
+		if tc.gap {
+			if err == nil || !strings.Contains(err.Error(), "entry 100021 is missing") {
+				t.Errorf("%+v: got %v, want the gap", tc, err)
+			}
+			continue
+		}
+		if err != nil || m.Last != 100_020 || st.read+st.written > 2_000 {
+			t.Fatalf("%+v: got %+v, %v, with %d bytes read and %d written", tc, m, err, st.read, st.written)
+		}
+		if err := m.ContinuesIn(t.Context(), st, s.source()); err != nil {
+			t.Error(err)
+		}
 	}
 }
