@@ -28,6 +28,9 @@ const (
 	// few entries.
 	liveEvery   = time.Minute
 	liveEntries = 20
+	// snapshotGrace is how long a replaced snapshot stays at least. A restore may begin with an earlier
+	// manifest: that of a pod is renewed each hour.
+	snapshotGrace = 2 * time.Hour
 	// scheduler is the caller in the records of scheduled backups. retryAfter is the longest pause
 	// after a failed one. operationsSeen is the number of operations that are searched for it.
 	scheduler      = "schedule"
@@ -180,22 +183,25 @@ type tended struct {
 	store, name      string
 	created, updated time.Time
 	locked           backup.Locked
+	aging            *backup.Manifest // the snapshots that it has replaced go after snapshotGrace
 }
 
 // tendLive removes the old snapshots of a continuous backup that has changed, and extends the retention of its files.
 func (r *Runner) tendLive(ctx context.Context, id model.NetworkID, st backup.Store, m *backup.Manifest) (err error) {
 	was := r.backupState(id).tended
 	if was.store != st.String() || was.name != m.Name || !was.created.Equal(m.CreatedAt) {
-		was = tended{store: st.String(), name: m.Name, created: m.CreatedAt}
+		was = tended{store: st.String(), name: m.Name, created: m.CreatedAt, aging: m}
 	}
 	if was.updated.Equal(m.UpdatedAt) {
 		return nil
 	}
-	if m.GrownBytes == 0 { // the snapshot is new
-		if err := backup.DropSnapshots(ctx, st, m); err != nil {
+	if m.UpdatedAt.Sub(was.aging.UpdatedAt) >= snapshotGrace {
+		if err := backup.DropSnapshots(ctx, st, was.aging); err != nil {
 			r.o.Log.WarnContext(ctx, "failed to delete old snapshots", "network", id.Name, "err", err.Error())
 		}
+		was.aging = m
 	}
+	r.changeState(id, func(s *backupState) { s.tended = was }) // also if Lock fails
 	if was.locked, err = backup.Lock(ctx, st, m, was.locked); err != nil {
 		return err
 	}

@@ -86,3 +86,25 @@ func TestLockedBackupDoesNotStopPruning(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestReplacedSnapshotsStayForARestore(t *testing.T) {
+	t.Parallel()
+	st, err := backup.OpenDir(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, now := New(Options{Key: keyByName}), time.Now()
+	for i, want := range []int{1, 2, 3, 4, 4, 5, 4} {
+		now = now.Add(snapshotGrace / 2)
+		file := fmt.Sprintf("snapshots/snapshot_%d_%d.committed", i+1, i+2)
+		if err := st.Put(t.Context(), "live/"+file, strings.NewReader("a"), 1); err != nil {
+			t.Fatal(err)
+		}
+		if err := r.tendLive(t.Context(), testID, st, &backup.Manifest{Name: "live", UpdatedAt: now, Files: []backup.File{{Path: file}}}); err != nil {
+			t.Fatal(err)
+		}
+		if left, err := st.List(t.Context(), "live/"); err != nil || len(left) != want {
+			t.Errorf("round %d: got %v, %v, want %d snapshots", i, left, err, want)
+		}
+	}
+}
