@@ -9,6 +9,7 @@
 // A store has:
 //
 //	<backup>/manifest.json
+//	<backup>/signed/<digest>
 //	_shared/bases/<network>
 //	_shared/claims/<series>.<backup>
 //	_shared/<series>/ledger/ledger_<first>-<last>.committed
@@ -37,7 +38,7 @@
 //
 // The package starts no goroutine of its own.
 //
-// Reading order: store.go, dir.go, s3.go, s3retry.go, s3body.go, presign.go, open.go (the stores);
+// Reading order: store.go, dir.go, s3.go, s3retry.go, s3body.go, presign.go, presign_read.go, open.go (the stores);
 // source.go, nodes.go, nodes_prefix.go (the nodes' files); manifest.go, lists.go, write.go, create.go,
 // series.go, lock.go, read.go, download.go, tar.go (the backups); tip.go, damaged.go (the ledger to
 // recover from).

@@ -8,18 +8,22 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
+
+	"synod/internal/base/progress"
+	"synod/internal/base/sha256hex"
 )
 
-// presignedMax bounds a decoded list of presigned addresses, in bytes.
-const presignedMax = 256 << 20
+const (
+	// presignedMax bounds a decoded list of presigned addresses, in bytes.
+	presignedMax = 32 << 20
+	// pageFiles is the number of addresses in a page.
+	pageFiles = 5000
+	// signedDir is beside the manifest, and has what is too large for a list. It goes with the backup.
+	signedDir = "/signed/"
+)
 
 // Presigner is a store that can give others access to single objects.
 type Presigner interface {
@@ -36,10 +40,37 @@ type presigned struct {
 	Prefix   string   `json:"prefix,omitempty"`
 	Region   string   `json:"region,omitempty"`
 	URLs     []string `json:"urls"` // with a signature each
+
+	// Pages are the keys of lists with further addresses.
+	Pages []string `json:"pages,omitempty"`
+	// Backup may have grown since the signing. So the list has its Manifest of that time, or the key of a copy.
+	Backup      string          `json:"backup,omitempty"`
+	Manifest    json.RawMessage `json:"manifest,omitempty"`
+	ManifestKey string          `json:"manifest_key,omitempty"`
 }
 
-// PresignBackup returns a list with which OpenPresigned reads one backup of a store, and nothing else.
+func (l *presigned) encode() ([]byte, error) {
+	var text bytes.Buffer
+	w := gzip.NewWriter(&text)
+	err := errors.Join(json.NewEncoder(w).Encode(l), w.Close())
+	return text.Bytes(), err
+}
+
+func (l *presigned) decode(from io.Reader) error {
+	r, err := gzip.NewReader(io.LimitReader(from, presignedMax))
+	if err != nil {
+		return err
+	}
+	return json.NewDecoder(io.LimitReader(r, presignedMax)).Decode(l)
+}
+
+// PresignBackup returns a list with which OpenPresigned reads one backup of a store as it is now, and nothing
+// else. The list stays small: most addresses of a large backup are written to the store, in pages.
 func PresignBackup(ctx context.Context, st Store, name string, valid time.Duration) ([]byte, error) {
+	return presignBackup(ctx, st, name, valid, pageFiles)
+}
+
+func presignBackup(ctx context.Context, st Store, name string, valid time.Duration, perPage int) ([]byte, error) {
 	p, ok := st.(Presigner)
 	if !ok {
 		return nil, fmt.Errorf("%s: only S3 stores can give access to a single backup", st)
@@ -48,15 +79,81 @@ func PresignBackup(ctx context.Context, st Store, name string, valid time.Durati
 	if err != nil {
 		return nil, err
 	}
-	files, lists, err := m.contents(ctx, st, 1)
+	var list presigned
+	sign := func(keys []string) error {
+		text, err := p.Presign(ctx, keys, valid)
+		if err != nil {
+			return err
+		}
+		return list.decode(bytes.NewReader(text))
+	}
+	keys := []string{name + "/" + manifestName}
+	if err := sign(keys); err != nil {
+		return nil, err
+	}
+	if len(list.URLs) == 0 { // everybody can read the bucket
+		return list.encode()
+	}
+	pages, rest, err := m.pages(ctx, st, perPage)
 	if err != nil {
 		return nil, err
 	}
-	keys := []string{name + "/" + manifestName}
-	for _, f := range slices.Concat(lists, files) {
-		keys = append(keys, m.key(f.Path))
+	meter := progress.Begin(ctx, "signing the addresses of the files", 0)
+	leave := func(key string, text []byte) error {
+		keys = append(keys, key)
+		if err := st.Put(ctx, key, meter.ReaderAt(bytes.NewReader(text)), int64(len(text))); err != nil {
+			return fmt.Errorf("a backup of %d files or more needs write access to %s; allow it, or restore from s3://BUCKET/PREFIX with credentials: %w", perPage, name+signedDir, err)
+		}
+		return nil
 	}
-	return p.Presign(ctx, keys, valid)
+	for _, page := range pages {
+		text, err := p.Presign(ctx, page, valid)
+		if err != nil {
+			return nil, err
+		}
+		// A renewal or another restore replaces a page only by one for the same files.
+		key := name + signedDir + sha256hex.Sum([]byte(strings.Join(page, "\n")))[:32]
+		if err := leave(key, text); err != nil {
+			return nil, err
+		}
+		list.Pages = append(list.Pages, key)
+	}
+	text, err := json.Marshal(m)
+	if err != nil {
+		return nil, err
+	}
+	if list.Backup = name; len(m.Files) < perPage {
+		list.Manifest = text
+	} else { // format 1 has all files in the manifest
+		list.ManifestKey = name + signedDir + sha256hex.Sum(text)
+		if err := leave(list.ManifestKey, text); err != nil {
+			return nil, err
+		}
+	}
+	if err := sign(append(keys, rest...)); err != nil {
+		return nil, err
+	}
+	return list.encode()
+}
+
+// pages divides the keys of the backup's files and lists into full pages, and the rest. A page stays the same while
+// the backup grows. The pages are in the order in which Fetch needs them.
+func (m *Manifest) pages(ctx context.Context, st Store, perPage int) (pages [][]string, rest []string, err error) {
+	files, lists, err := m.contents(ctx, st, 1)
+	slices.Reverse(lists)
+	for _, kind := range [][]File{files, lists} {
+		var page []string
+		for _, f := range kind {
+			if isSnapshot(f) {
+				rest = append(rest, m.key(f.Path))
+			} else if page = append(page, m.key(f.Path)); len(page) == perPage {
+				pages, page = append(pages, page), nil
+			}
+		}
+		rest = append(rest, page...)
+	}
+	slices.Reverse(pages)
+	return pages, rest, err
 }
 
 // Presign implements Presigner.
@@ -79,81 +176,5 @@ func (s *s3Store) Presign(ctx context.Context, keys []string, valid time.Duratio
 		}
 		list.URLs = append(list.URLs, u.String())
 	}
-	var text bytes.Buffer
-	w := gzip.NewWriter(&text)
-	if err := errors.Join(json.NewEncoder(w).Encode(list), w.Close()); err != nil {
-		return nil, err
-	}
-	return text.Bytes(), nil
-}
-
-// OpenPresigned returns the store with the objects of a list from Presign, which is in a file. They can only
-// be read. A later list may replace the file before the addresses expire.
-func OpenPresigned(file string) (Store, error) {
-	shared, err := s3Transport()
-	if err != nil {
-		return nil, err
-	}
-	return openPresigned(file, shared)
-}
-
-func openPresigned(file string, transport http.RoundTripper) (Store, error) {
-	s := &signer{next: transport, file: file, urls: map[string]*url.URL{}}
-	if err := s.load(); err != nil {
-		return nil, fmt.Errorf("presigned addresses: %w", err)
-	}
-	list := s.list
-	return OpenS3(S3{Endpoint: list.Endpoint, Plain: list.Plain, Bucket: list.Bucket, Prefix: list.Prefix, Region: list.Region, Transport: s})
-}
-
-// signer adds the signatures of a list to requests, which have none.
-type signer struct {
-	next http.RoundTripper
-	file string
-
-	mu   sync.Mutex
-	text []byte              // of the file; guarded by mu
-	list presigned           // guarded by mu
-	urls map[string]*url.URL // by path; guarded by mu
-}
-
-// load adds the addresses in the file, if it has changed. Earlier ones stay: a continuous backup may have
-// replaced the snapshot that is being read.
-func (s *signer) load() error {
-	text, err := os.ReadFile(filepath.Clean(s.file))
-	if err != nil || s.text != nil && bytes.Equal(text, s.text) {
-		return err
-	}
-	r, err := gzip.NewReader(bytes.NewReader(text))
-	if err != nil {
-		return err
-	}
-	if err := json.NewDecoder(io.LimitReader(r, presignedMax)).Decode(&s.list); err != nil {
-		return err
-	}
-	for _, address := range s.list.URLs {
-		u, err := url.Parse(address)
-		if err != nil {
-			return errors.New("one of them is invalid") // the error would have a signature
-		}
-		s.urls[u.Path] = u
-	}
-	s.text = text
-	return nil
-}
-
-// RoundTrip implements http.RoundTripper.
-func (s *signer) RoundTrip(r *http.Request) (*http.Response, error) {
-	s.mu.Lock()
-	err := s.load()
-	u := s.urls[r.URL.Path]
-	s.mu.Unlock()
-	if err != nil {
-		return nil, fmt.Errorf("presigned addresses: %w", err)
-	}
-	if u != nil && r.Method == http.MethodGet {
-		r = r.Clone(r.Context())
-		r.URL, r.Host = u, u.Host
-	}
-	return s.next.RoundTrip(r)
+	return list.encode()
 }

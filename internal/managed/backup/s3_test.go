@@ -237,9 +237,10 @@ func TestS3DoesNotRetryPermanentErrors(t *testing.T) {
 	}
 }
 
-// TestPresignedURLsReadOnlyOneBackup: a client without keys reads one backup, and nothing else.
-func TestPresignedURLsReadOnlyOneBackup(t *testing.T) {
-	st := bucket(t, func(inner http.Handler) http.HandlerFunc {
+// privateBucket refuses requests without a signature. An address for one second counts as expired.
+func privateBucket(t *testing.T) *s3Store {
+	t.Helper()
+	return bucket(t, func(inner http.Handler) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
 			expired := r.URL.Query().Get("X-Amz-Expires") == "1"
 			if expired || r.Header.Get("Authorization") == "" && r.URL.Query().Get("X-Amz-Signature") == "" {
@@ -249,7 +250,11 @@ func TestPresignedURLsReadOnlyOneBackup(t *testing.T) {
 			inner.ServeHTTP(w, r)
 		}
 	})
-	src := newEntryFiles(t)
+}
+
+// TestPresignedURLsReadOnlyOneBackup: a client without keys reads one backup, and nothing else.
+func TestPresignedURLsReadOnlyOneBackup(t *testing.T) {
+	st, src := privateBucket(t), newEntryFiles(t)
 	first := src.grow(59, 10).mustCreate(st, "other", nil) // with a list
 	src.grow(61, 10).mustCreate(st, "one", first)
 	file := filepath.Join(t.TempDir(), "list")
@@ -264,7 +269,7 @@ func TestPresignedURLsReadOnlyOneBackup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Read(t.Context(), lent, "one"); err == nil {
+	if _, err := Fetch(t.Context(), lent, "one", t.TempDir(), check.Sparse); err == nil {
 		t.Error("an expired address works")
 	}
 	presign(time.Hour)

@@ -67,7 +67,7 @@ const (
 	taskReach = "-reach" // ends the name of the pod that reads how far a ledger goes
 
 	// presignedFile is the file with presigned addresses, and presignedMax its largest
-	// size in bytes: a ConfigMap has at most 1 MiB. That is enough for about 15,000 files.
+	// size in bytes: a ConfigMap has at most 1 MiB. Most addresses of a large backup are in its store.
 	presignedFile = "backup.presigned"
 	presignedMax  = 900 << 10
 	// renewEvery is the time between two renewals of these addresses. Several may fail before they expire.
