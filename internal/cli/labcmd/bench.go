@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -44,16 +45,18 @@ a plain Go service run beside. Sections for --only:
 	duration := f.Duration("duration", 3*time.Second, "duration of each load, 100ms to 10m")
 	only := f.StringSlice("only", nil, "sections to run, separated by commas (default: all)")
 	transactions := f.Int("transactions", bench.DefaultTransactions, "number of transactions in the sections memory and age, 1000 to 100000000")
-	lone := f.Int("lone-transactions", bench.DefaultLone, "number of writes with a signature each in the section age, 1000 to 100000000")
+	age := f.StringSlice("age", nil, "services of the section age, each KIND=WRITES, separated by commas; kinds: "+strings.Join(bench.AgeKinds, ", ")+" (default: all, up to --transactions)")
+	valueBytes := f.Int("value-bytes", bench.DefaultValueBytes, "size of a value in the section age, 1 to 4096")
+	linkRate := f.Int("link-rate", 0, "Mbit/s that all connections share while the section age heals, upgrades and restores a second time; needs a network namespace of its own")
 	keys := f.Int("keys", bench.DefaultKeys, "number of keys in the section keys, 1000 to 100000000")
 	rates := f.IntSlice("rate", nil, "requests a second in the section open, 1 to 1000000, separated by commas (default: 10 to 110 % of what the node can do)")
-	ccfBin := f.String("ccf-bin", "", "build directory of CCF 7, with js_generic and samples/apps/logging/logging, for the section ccf")
+	ccfBin := f.String("ccf-bin", "", "build directory of CCF 7, with js_generic and samples/apps/logging/logging, for the sections ccf and age")
 	page := f.String("page", "", "Markdown file whose marked parts get the figures and plots, such as docs/internals/benchmarks.md")
 	c.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if *duration < 100*time.Millisecond || *duration > 10*time.Minute {
 			return command.Usagef(cmd, "--duration %s: want 100ms to 10m", *duration)
 		}
-		for name, n := range map[string]int{"transactions": *transactions, "lone-transactions": *lone, "keys": *keys} {
+		for name, n := range map[string]int{"transactions": *transactions, "keys": *keys} {
 			if n < 1000 || n > 100_000_000 {
 				return command.Usagef(cmd, "--%s %d: want 1000 to 100000000", name, n)
 			}
@@ -63,7 +66,17 @@ a plain Go service run beside. Sections for --only:
 				return command.Usagef(cmd, "--rate %d: want 1 to 1000000", rate)
 			}
 		}
-		if err := bench.CheckCCF(*ccfBin); err != nil {
+		if *valueBytes < 1 || *valueBytes > 4096 {
+			return command.Usagef(cmd, "--value-bytes %d: want 1 to 4096", *valueBytes)
+		}
+		cases, err := ageCases(*age, *ccfBin)
+		if err != nil {
+			return command.Usagef(cmd, "--age %s", err)
+		}
+		if err := bench.CheckThrottle(*linkRate); err != nil {
+			return command.Usagef(cmd, "--link-rate %d: %s", *linkRate, err)
+		}
+		if err := bench.CheckCCF(*ccfBin, *only); err != nil {
 			return command.Usagef(cmd, "--ccf-bin %s: %s", *ccfBin, err)
 		}
 		if _, err := os.Stat(*page); *page != "" && err != nil {
@@ -88,7 +101,7 @@ a plain Go service run beside. Sections for --only:
 		defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 		s := &bench.Suite{
 			Out: env.Stdout, Bin: *bin, Duration: *duration, Scratch: scratch, Only: *only,
-			Transactions: *transactions, Lone: *lone, Keys: *keys, Rates: *rates, CCFBin: *ccfBin,
+			Transactions: *transactions, Age: cases, ValueBytes: *valueBytes, LinkRate: *linkRate, Keys: *keys, Rates: *rates, CCFBin: *ccfBin,
 		}
 		if p.WantsJSON() {
 			s.Out = env.Stderr
@@ -102,6 +115,22 @@ a plain Go service run beside. Sections for --only:
 		return p.JSON(benchResult{duration.Seconds(), s.Figures})
 	}
 	return c
+}
+
+// ageCases reads the values of --age.
+func ageCases(values []string, ccfBin string) (cases []bench.AgeCase, err error) {
+	for _, value := range values {
+		kind, number, _ := strings.Cut(value, "=")
+		writes, err := strconv.Atoi(number)
+		if err != nil || writes < 1000 || writes > 100_000_000 || !slices.Contains(bench.AgeKinds, kind) {
+			return nil, fmt.Errorf("%s: want KIND=WRITES, with one of %s, and 1000 to 100000000 writes", value, strings.Join(bench.AgeKinds, ", "))
+		}
+		if kind == "ccf" && ccfBin == "" {
+			return nil, fmt.Errorf("%s: name a build of CCF with --ccf-bin", value)
+		}
+		cases = append(cases, bench.AgeCase{Kind: kind, Writes: writes})
+	}
+	return cases, nil
 }
 
 // benchResult is the JSON of synod bench.

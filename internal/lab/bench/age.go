@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -15,60 +16,131 @@ import (
 	"synod/internal/base/ctxtime"
 )
 
-// DefaultLone is the default number of writes with a signature each, in the section about age.
-const DefaultLone = 10_000
-
 const (
-	// agedValueBytes makes a record of about 240 bytes.
-	agedValueBytes = 224
-	agedStateBytes = 8 + agedValueBytes + 2 // see stateBytes
+	agedPath = "/app/log/public"
+	// DefaultValueBytes makes a record of about 240 bytes.
+	DefaultValueBytes = 224
+	// agedKeyBytes is what a record has beside its value; see stateBytes.
+	agedKeyBytes = 8 + 2
 	// restFor is how long a node is left alone before its memory is read.
 	restFor = 25 * time.Second
 	// agedReceipts is the number of receipts that are each fetched once.
 	agedReceipts = 8000
 )
 
-// measureAge measures routine work on services that have more and more transactions, each with a new
-// key. A row's cost must follow from what has changed, or grow no faster than the ledger.
-func (s *Suite) measureAge(ctx context.Context) error {
+// An AgeCase is one service of the section about age.
+type AgeCase struct {
+	Kind   string // one of AgeKinds
+	Writes int
+}
+
+// AgeKinds are one node whose writes share signatures, one with a signature for each write, a node of
+// CCF, and a managed network.
+var AgeKinds = []string{"batches", "lone", "ccf", "managed"}
+
+// ageCases returns the services to measure: by default of each kind, ten times larger each time.
+func (s *Suite) ageCases() (cases []AgeCase) {
+	if len(s.Age) > 0 {
+		return s.Age
+	}
 	last := cmp.Or(s.Transactions, DefaultTransactions)
 	for n := min(DefaultTransactions, last); ; n = min(10*n, last) {
-		if err := errors.Join(s.aged(ctx, n, false), s.agedNetwork(ctx, n)); err != nil {
-			return fmt.Errorf("%d transactions: %w", n, err)
+		cases = append(cases, AgeCase{"batches", n})
+		if s.CCFBin != "" {
+			cases = append(cases, AgeCase{"ccf", n})
 		}
-		if n == last {
-			return s.aged(ctx, cmp.Or(s.Lone, DefaultLone), true)
+		if cases = append(cases, AgeCase{"lone", n}, AgeCase{"managed", n}); n == last {
+			return cases
 		}
 	}
 }
 
-// fillAged writes n new public keys, beginning with first. Lone writes each wait for their own signature.
-func fillAged(ctx context.Context, to Target, first, n int, lone bool) (written int, err error) {
-	const piece = 256_000 // a load makes all its requests first
-	connections, request := 64, Post
-	if lone {
-		connections, request = 1, PostCommitted
+// measureAge measures routine work on services that have many transactions, each with a new key. A
+// row's cost must follow from what has changed, or grow no faster than the ledger.
+func (s *Suite) measureAge(ctx context.Context) error {
+	var errs []error
+	for _, c := range s.ageCases() {
+		if err := s.aged(ctx, c); err != nil {
+			errs = append(errs, fmt.Errorf("%s=%d: %w", c.Kind, c.Writes, err))
+		}
+		if ctx.Err() != nil {
+			break
+		}
 	}
-	value := strings.Repeat("v", agedValueBytes)
+	return errors.Join(errs...)
+}
+
+// rows measures one row after the other, and prints the table. A row can take minutes, so each is
+// reported at once. One that fails does not end the others, because the service took long to fill.
+func (s *Suite) rows(ctx context.Context, rows ...func(context.Context) error) error {
+	defer s.table()()
+	var errs []error
+	for _, row := range rows {
+		from := len(s.Figures)
+		err := row(ctx)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		for _, f := range s.Figures[from:] {
+			s.printf("  %s measured: %s\n", time.Now().Format(time.TimeOnly), f.Of)
+		}
+		if err != nil {
+			errs = append(errs, err)
+			s.printf("  failed: %s\n", err)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (s *Suite) agedRecord(id int) string {
+	return fmt.Sprintf(`{"id":%d,"msg":"%s"}`, id, strings.Repeat("v", s.ValueBytes))
+}
+
+// fillAged writes at least n public records, with keys from 0. Lone writes each wait for their own signature.
+func (s *Suite) fillAged(ctx context.Context, to Target, n int, lone bool) (written int, err error) {
+	const piece = 256_000 // a load makes all its requests first
+	connections, depth, request := 50, 20, Post
+	if lone {
+		connections, depth, request = 1, 1, PostCommitted
+	}
 	for written < n {
-		each := (min(n-written, piece) + connections - 1) / connections
-		fill := Load{Targets: []Target{to}, Connections: connections, Each: each, Request: func(c, i int) []byte {
-			return request("/app/log/public", fmt.Sprintf(`{"id":%d,"msg":"%s"}`, first+written+c*each+i, value))
-		}}
+		each := (min(n-written, piece)-1)/(connections*depth) + 1
+		fill := Load{Targets: []Target{to}, Connections: connections, Each: each, Distinct: each, Pipeline: depth, Again: []int{503}}
+		fill.Request = func(c, i int) (all []byte) {
+			for j := range depth {
+				all = append(all, request(agedPath, s.agedRecord(written+(c*each+i)*depth+j))...)
+			}
+			return all
+		}
 		res, err := fill.Run(ctx)
 		if err != nil {
 			return written, err
 		}
-		written += res.Requests
+		written += res.Requests * depth
 	}
 	return written, nil
 }
 
-// aged measures one node with n transactions.
-func (s *Suite) aged(ctx context.Context, n int, lone bool) error {
-	plan := Plan{Binary: "logging", Nodes: 1, Patience: patienceFor(n)}
+// aged fills a service and measures it.
+func (s *Suite) aged(ctx context.Context, c AgeCase) error {
+	plan := Plan{Binary: "logging", Nodes: 1, Patience: patienceFor(c.Writes), Config: map[string]any{"ledger": map[string]any{"fetch_missing_files": true}}}
+	s.subject = fmt.Sprintf("%d writes in batches", c.Writes)
+	switch c.Kind {
+	case "managed":
+		return s.agedNetwork(ctx, c.Writes)
+	case "lone":
+		s.subject, plan.Patience = fmt.Sprintf("%d writes with a signature each", c.Writes), patienceFor(30*c.Writes)
+	case "ccf":
+		binary, err := filepath.Abs(filepath.Join(s.CCFBin, ccfNative))
+		if err != nil {
+			return err
+		}
+		// By default CCF would write all keys after each 10,000 transactions.
+		plan.Binary, plan.Config, plan.SnapshotEvery = binary, ccfConfig, c.Writes
+		s.subject = "CCF, " + s.subject
+	}
 	return s.with(ctx, plan, func(service *Service) error {
-		written, err := fillAged(ctx, service.primary(), 0, n, lone)
+		written, err := s.fillAged(ctx, service.primary(), c.Writes, c.Kind == "lone")
 		if err != nil {
 			return err
 		}
@@ -80,19 +152,13 @@ func (s *Suite) aged(ctx context.Context, n int, lone bool) error {
 		if err != nil {
 			return err
 		}
-		s.subject = fmt.Sprintf("%d writes in batches", n)
-		if lone {
-			s.subject = fmt.Sprintf("%d writes with a signature each", n)
-		}
 		s.printf("\nAge, one native node: %s, ledger of %.0f MB\n", s.subject, mb(size))
 		a := &age{s, service, written, last, mb(size)}
-		defer s.table()()
-		for _, row := range []func(context.Context) error{a.rest, a.receipts, a.feed, a.verify, a.join, a.recover} {
-			if err := row(ctx); err != nil {
-				return err
-			}
+		if c.Kind == "ccf" { // it has no feed, and no readers
+			return s.rows(ctx, a.rest, a.receipts, a.join, a.recover)
 		}
-		return nil
+		service.plan.Readers = 1
+		return s.rows(ctx, a.rest, a.receipts, a.feed, a.verify, a.join, a.recover)
 	})
 }
 
@@ -127,7 +193,7 @@ func timed(pid int, work func() error) (step, error) {
 func (a *age) rest(ctx context.Context) error {
 	err := ctxtime.Sleep(ctx, restFor)
 	a.figure("at rest", 0, map[string]float64{
-		"resident_mb": mb(residentBytes(a.service.Nodes[0].PID)), "state_mb": mb(int64(a.written) * agedStateBytes),
+		"resident_mb": mb(residentBytes(a.service.Nodes[0].PID)), "state_mb": mb(int64(a.written) * int64(agedKeyBytes+a.ValueBytes)),
 	})
 	return err
 }
@@ -140,7 +206,7 @@ func (a *age) receiptsAs(ctx context.Context, name string) error {
 		return receiptAt(a.last.View)(spreadOver(c*each+i, a.last.SeqNo))
 	}}, a.service)
 	if err == nil {
-		a.figure(name, 0, map[string]float64{"requests_per_s": res.PerSecond(), "resident_mb": mb(res.Resident[0])})
+		a.figure(name, 0, map[string]float64{"requests_per_s": res.PerSecond(), "cpu_us_per_request": micros(res.CPU[0]), "resident_mb": mb(res.Resident[0])})
 	}
 	return err
 }
@@ -162,33 +228,45 @@ func (a *age) verify(ctx context.Context) error {
 	return nil
 }
 
-// join adds a node from the log, and one from a snapshot. They are readers, so the first node needs neither.
+// join adds a node from the log, and one from a new snapshot.
 func (a *age) join(ctx context.Context) error {
-	a.service.plan.Readers = 1
-	for _, from := range []string{"the log", "a snapshot"} {
-		n, err := a.service.Join(ctx, from == "a snapshot")
-		if err != nil {
-			return err
-		}
-		d, err := timed(n.PID, func() error {
-			if err := a.service.trust(ctx); err != nil {
-				return err
-			}
-			return a.service.serving(ctx, n)
-		})
-		if err != nil {
-			return err
-		}
-		a.pass("join from "+from, d)
-		if d, err = timed(n.PID, func() error { return a.service.indexed(ctx, n) }); err != nil {
-			return err
-		}
-		a.pass("then its index", d)
-		if err := n.Kill(); err != nil {
-			return err
-		}
+	if err := a.joinFrom(ctx, "the log", false); err != nil {
+		return err
 	}
-	return nil
+	d, err := timed(a.service.Nodes[0].PID, func() error { return a.service.snapshot(ctx) })
+	if err != nil {
+		return err
+	}
+	a.pass("snapshot", d)
+	return a.joinFrom(ctx, "a snapshot", true)
+}
+
+func (a *age) joinFrom(ctx context.Context, source string, snapshot bool) error {
+	n, err := a.service.Join(ctx, snapshot)
+	if err != nil {
+		return err
+	}
+	d, err := timed(n.PID, func() error {
+		if err := a.service.trust(ctx); err != nil {
+			return err
+		}
+		if err := a.service.serving(ctx, n); err != nil {
+			return err
+		}
+		return a.service.responds(ctx, n, fmt.Sprintf("%s?id=%d", agedPath, a.written-1))
+	})
+	if err != nil {
+		return err
+	}
+	a.pass("join from "+source, d)
+	if a.service.plan.Readers == 0 { // CCF: the quorum needs this node, and it fetches no old files
+		return nil
+	}
+	if d, err = timed(n.PID, func() error { return a.service.indexed(ctx, n) }); err != nil {
+		return err
+	}
+	a.pass("then its index", d)
+	return errors.Join(n.Kill(), os.RemoveAll(n.Dir))
 }
 
 func (a *age) recover(ctx context.Context) error {
@@ -198,6 +276,22 @@ func (a *age) recover(ctx context.Context) error {
 	}
 	a.pass("recovery, public part", r.public)
 	a.pass("recovery, private part", r.private)
+	if n := a.service.Nodes[0]; a.service.plan.Readers > 0 {
+		d, err := timed(n.PID, func() error { return a.service.indexed(ctx, n) })
+		if err != nil {
+			return err
+		}
+		a.pass("then its index", d)
+	}
+	// A recovered node first writes a snapshot, which is not the receipts' cost.
+	if err := a.service.poll(ctx, func() error {
+		if share := idle(ctx, time.Second, a.service.Nodes[0].PID)[0]; share > 20 {
+			return fmt.Errorf("the recovered node still uses %.0f %% of a core", share)
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
 	return a.receiptsAs(ctx, "receipts after a recovery")
 }
 
@@ -224,16 +318,18 @@ func (s *Service) readFeed(ctx context.Context, events int) error {
 
 // indexed waits until a node's index has the public record 1.
 func (s *Service) indexed(ctx context.Context, n *Node) error {
+	return s.responds(ctx, n, agedPath+"/historical/range?id=1")
+}
+
+// responds waits until a node responds with 200.
+func (s *Service) responds(ctx context.Context, n *Node, path string) error {
 	conn, err := dial(ctx, n.Target)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	return s.poll(ctx, func() error {
-		a, err := conn.exchange(Get("/app/log/public/historical/range?id=1"))
-		if err == nil && a.status != 200 {
-			err = fmt.Errorf("status %d: %s", a.status, a.body)
-		}
+		_, err := conn.roundTrip(Get(path))
 		return err
 	})
 }

@@ -18,9 +18,16 @@ const (
 	ccfScript = "js_generic"
 )
 
-// CheckCCF returns an error if dir is neither "" nor a build directory of CCF.
-func CheckCCF(dir string) error {
-	for _, name := range []string{ccfScript, ccfNative} {
+// ccfConfig has the tick of CCF's own benchmarks. Its default of 10 ms would slow its responses down.
+var ccfConfig = map[string]any{"tick_interval": "1ms"}
+
+// CheckCCF returns an error if dir is neither "" nor a build directory of CCF with what the sections need.
+func CheckCCF(dir string, only []string) error {
+	names := []string{ccfScript, ccfNative}
+	if len(only) > 0 && !slices.Contains(only, "ccf") {
+		names = []string{ccfNative}
+	}
+	for _, name := range names {
 		if _, err := os.Stat(filepath.Join(dir, name)); dir != "" && err != nil {
 			return fmt.Errorf("it lacks %s: build CCF's targets js_generic and logging there", name)
 		}
@@ -53,8 +60,7 @@ func (s *Suite) measureCCF(ctx context.Context) error {
 		{"JavaScript, reused", "synod-node", ccfScript, 1, scriptBundle("k", "")},
 	} {
 		s.subject = c.name
-		// CCF's own benchmarks have this tick. Its default of 10 ms would slow its responses down.
-		theirs := Plan{Binary: filepath.Join(dir, c.theirs), Nodes: c.nodes, Bundle: c.bundle, Config: map[string]any{"tick_interval": "1ms"}}
+		theirs := Plan{Binary: filepath.Join(dir, c.theirs), Nodes: c.nodes, Bundle: c.bundle, Config: ccfConfig}
 		err := s.with(ctx, Plan{Binary: c.ours, Nodes: c.nodes, Bundle: c.bundle}, func(ours *Service) error {
 			return s.with(ctx, theirs, func(ccf *Service) error { return s.compare(ctx, ours, ccf) })
 		})

@@ -9,6 +9,6 @@
 // It starts one goroutine for each connection, and a few others. All of them end before the
 // call that started them.
 //
-// Reading order: load.go, process.go, commit.go, service.go, delay.go, peer.go, plain.go, suite.go,
-// then one file for each section. table.go, page.go and plot.go show the figures.
+// Reading order: load.go, process.go, commit.go, service.go, network.go, delay.go, throttle.go, peer.go,
+// plain.go, suite.go, then one file for each section. table.go, page.go and plot.go show the figures.
 package bench

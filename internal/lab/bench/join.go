@@ -96,7 +96,7 @@ func (s *Service) snapshot(ctx context.Context) error {
 	if err := s.pass(ctx, client.Action{Name: "trigger_snapshot"}); err != nil {
 		return err
 	}
-	return poll(ctx, func() error {
+	return s.poll(ctx, func() error {
 		now, err := s.snapshots()
 		if err == nil && now == before {
 			err = errors.New("no snapshot was written")

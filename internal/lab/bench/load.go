@@ -40,6 +40,8 @@ type Load struct {
 	// Request returns request i of connection c, as bytes to send. Requests are made before
 	// the measurement starts, and then repeated.
 	Request func(c, i int) []byte
+	// Pipeline is the number of HTTP requests in the bytes of one Request; 0 means 1. They count as one.
+	Pipeline int
 	// Distinct is the number of different requests that a connection repeats; 0 means 100.
 	Distinct int
 	// Status is the required HTTP status of every response; 0 means 200.
@@ -152,9 +154,9 @@ func (l Load) send(ctx context.Context, start time.Time, connection int, request
 
 // once sends a request and makes sure that the response counts.
 func (l Load) once(c *conn, request []byte) error {
-	a, err := c.exchange(request)
+	a, err := l.exchange(c, request)
 	for first := time.Now(); err == nil && slices.Contains(l.Again, a.status) && time.Since(first) < waitTimeout; {
-		a, err = c.exchange(request)
+		a, err = l.exchange(c, request)
 	}
 	if err == nil && a.status != l.Status {
 		err = fmt.Errorf("status %d where %d was expected: %s", a.status, l.Status, a.body)
@@ -163,6 +165,20 @@ func (l Load) once(c *conn, request []byte) error {
 		err = fmt.Errorf("transaction %s has the status %q, want committed", a.txID, a.outcome)
 	}
 	return err
+}
+
+// exchange sends a request. Of a pipeline it returns the first unexpected response, or the last one.
+func (l Load) exchange(c *conn, request []byte) (reply, error) {
+	a, err := c.exchange(request)
+	for i := 1; i < l.Pipeline && err == nil; i++ {
+		if a.status == l.Status {
+			a, err = c.read()
+			continue
+		}
+		a.body = bytes.Clone(a.body)
+		_, err = c.read()
+	}
+	return a, err
 }
 
 func quantile(sorted []time.Duration, q float64) time.Duration {

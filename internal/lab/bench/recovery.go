@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"synod/client"
@@ -41,6 +40,10 @@ func (s *Suite) measureRecovery(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		index, err := timed(0, func() error { return service.indexed(ctx, service.Nodes[0]) })
+		if err != nil {
+			return err
+		}
 		row := func(what string, d step) {
 			s.figure(what, 0, map[string]float64{
 				"took_ms": inMillis(d.took), "cpu_ms": inMillis(d.cpu), "ledger_mb": mb(totals.bytes),
@@ -51,8 +54,8 @@ func (s *Suite) measureRecovery(ctx context.Context) error {
 		}
 		row("process start → public part read", r.public)
 		row("last share → private part read and open", r.private)
-		s.figure("open → index of public records built", 0, map[string]float64{"took_ms": inMillis(r.index.took)})
-		s.printf("  open → index of public records built: %s, %.0f MB/s\n", r.index.took.Round(time.Millisecond), mb(totals.bytes)/r.index.took.Seconds())
+		s.figure("open → index of public records built", 0, map[string]float64{"took_ms": inMillis(index.took)})
+		s.printf("  open → index of public records built: %s, %.0f MB/s\n", index.took.Round(time.Millisecond), mb(totals.bytes)/index.took.Seconds())
 		return nil
 	})
 }
@@ -64,15 +67,12 @@ type step struct {
 }
 
 // recovered is how long the parts of a recovery take.
-type recovered struct{ public, private, index step }
+type recovered struct{ public, private step }
 
 // recover stops the node and recovers the service from its ledger.
 func (s *Service) recover(ctx context.Context) (r recovered, err error) {
 	old := s.Nodes[0]
-	if err := old.cmd.Process.Signal(syscall.SIGTERM); err != nil {
-		return r, err
-	}
-	if err := old.cmd.Wait(); err != nil {
+	if err := s.Stop(); err != nil {
 		return r, err
 	}
 	previous := s.cert
@@ -135,8 +135,7 @@ func (s *Service) recover(ctx context.Context) (r recovered, err error) {
 		return r, err
 	}
 	r.private = measured(began, cpu)
-	r.index, err = timed(n.PID, func() error { return s.indexed(ctx, n) })
-	return r, err
+	return r, nil
 }
 
 // wait waits until a field of a response of the first node has a value.

@@ -216,6 +216,7 @@ func (s *Service) start(ctx context.Context, command map[string]any) (*Node, err
 		"command":      command,
 		"output_files": map[string]any{"pid_file": "node.pid", "rpc_addresses_file": "addresses.json", "node_to_node_address_file": "peer.json"},
 	}
+	maps.Copy(all, s.plan.Config)
 	if s.plan.ElectionTimeout != "" {
 		all["consensus"] = map[string]any{"election_timeout": s.plan.ElectionTimeout}
 	}
@@ -225,7 +226,6 @@ func (s *Service) start(ctx context.Context, command map[string]any) (*Node, err
 	if s.plan.SnapshotEvery != 0 {
 		all["snapshots"] = map[string]any{"tx_count": s.plan.SnapshotEvery}
 	}
-	maps.Copy(all, s.plan.Config)
 	text, err := json.Marshal(all)
 	if err != nil {
 		return nil, err

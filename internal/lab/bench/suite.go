@@ -25,10 +25,12 @@ type Suite struct {
 	// Transactions is the number of transactions in the sections about memory and age; 0 means
 	// DefaultTransactions.
 	Transactions int
-	Lone         int    // writes with a signature each, in the section about age; 0 means DefaultLone
-	Keys         int    // in the section about keys; 0 means DefaultKeys
-	Rates        []int  // requests a second of the open loop; if empty, shares of what the node can do
-	CCFBin       string // build directory of CCF, to compare with; "" for none
+	Age          []AgeCase // the services of the section about age; if empty, they follow from Transactions
+	ValueBytes   int       // of its records
+	LinkRate     int       // in Mbit/s, for a second pass over its managed networks; 0 for none. See CheckThrottle
+	Keys         int       // in the section about keys; 0 means DefaultKeys
+	Rates        []int     // requests a second of the open loop; if empty, shares of what the node can do
+	CCFBin       string    // build directory of CCF, to compare with; "" for none
 
 	// Figures has the results of Run, in order.
 	Figures []Figure
