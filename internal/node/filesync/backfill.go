@@ -202,17 +202,16 @@ func (b *Backfill) step(ctx context.Context, at provenRoot, from, to synod.SeqNo
 		return b.fetch(ctx, at, from)
 	}
 	// There are older files of this node below a missing one. They have to prove its root.
-	chunks := b.Ledger.CommittedChunks()
-	i := slices.IndexFunc(chunks, func(n ledger.Name) bool { return n.End == at.seqno })
-	if i < 0 {
+	name, ok := b.Ledger.CommittedChunk(at.seqno)
+	if !ok || name.End != at.seqno {
 		return at, fmt.Errorf("no committed ledger file ends with entry %d", at.seqno)
 	}
-	before, err := b.verifyOwn(ctx, chunks[i], at)
+	before, err := b.verifyOwn(ctx, name, at)
 	if err == nil || ctx.Err() != nil {
 		return before, err
 	}
-	b.sayOnce(ctx, chunks[i].String(), "a ledger file of this node is damaged; replacing it by the copy of another node", err)
-	return b.fetch(ctx, at, chunks[i].Start)
+	b.sayOnce(ctx, name.String(), "a ledger file of this node is damaged; replacing it by the copy of another node", err)
+	return b.fetch(ctx, at, name.Start)
 }
 
 func (b *Backfill) verifyOwn(ctx context.Context, name ledger.Name, at provenRoot) (provenRoot, error) {

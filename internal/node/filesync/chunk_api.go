@@ -80,12 +80,10 @@ func (s *FileServer) ServeFindChunk(c *app.Context) error {
 	if strings.HasPrefix(c.Request.Path, "/node/ledger-chunk") {
 		base = "/node/ledger-chunk"
 	}
-	chunks := s.Ledger.CommittedChunks()
-	for _, name := range chunks {
-		if name.Start <= synod.SeqNo(since) && synod.SeqNo(since) <= name.End {
-			return s.redirectToSelf(c, base+"/"+name.String())
-		}
+	if name, ok := s.Ledger.CommittedChunk(synod.SeqNo(since)); ok {
+		return s.redirectToSelf(c, base+"/"+name.String())
 	}
+	chunks := s.Ledger.CommittedChunks()
 	// Count the nodes that lack the chunk, so that a client is not redirected forever.
 	path := fmt.Sprintf("%s?since=%d&asked=%d", base, since, asked+1)
 	before := len(chunks) > 0 && synod.SeqNo(since) < chunks[len(chunks)-1].Start || synod.SeqNo(since) <= s.catchUp.LogStart()

@@ -142,15 +142,30 @@ func (l *Log) CommittedChunks() []Name {
 	return slices.Compact(names)
 }
 
+// CommittedChunk returns the name of the committed chunk with an entry. It does not list all chunks,
+// so it suits callers that ask for one after the other.
+func (l *Log) CommittedChunk(seqno synod.SeqNo) (Name, bool) {
+	var name Name
+	l.mu.RLock()
+	if i, found := slices.BinarySearchFunc(l.chunks, seqno, holds); found {
+		name = l.chunks[i].name
+	}
+	l.mu.RUnlock()
+	if name == (Name{}) {
+		if c := l.missing(seqno); c != nil {
+			name = c.name
+		}
+	}
+	return name, name.Committed
+}
+
 // committedIn returns the directories that can have a committed chunk.
 func (l *Log) committedIn(name Name) []string {
 	dirs := append([]string{l.cfg.Dir}, l.cfg.ReadOnlyDirs...)
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	for _, c := range l.chunks {
-		if c.name == name && !slices.Contains(dirs, c.dir) {
-			dirs = append(dirs, c.dir) // a directory that Skip has made
-		}
+	if i, found := slices.BinarySearchFunc(l.chunks, name.Start, holds); found && !slices.Contains(dirs, l.chunks[i].dir) {
+		dirs = append(dirs, l.chunks[i].dir) // a directory that Skip has made
 	}
 	return dirs
 }

@@ -39,9 +39,18 @@ func lateChunks(t *testing.T) {
 	if got := len(l.CommittedChunks()); got != len(whole.CommittedChunks())-1 {
 		t.Errorf("%d committed chunks", got)
 	}
+	if name, ok := l.CommittedChunk(40); ok {
+		t.Errorf("a hole is in %s", name)
+	}
 	must(t, os.WriteFile(filepath.Join(late, "notes"), nil, 0o600))
 	must(t, os.Rename(filepath.Join(full, chunk), filepath.Join(late, chunk)))
 	time.Sleep(time.Second) // a directory is looked at now and then
+	for _, want := range whole.CommittedChunks() {
+		first, _ := l.CommittedChunk(want.Start)
+		if last, ok := l.CommittedChunk(want.End); !ok || first != want || last != want {
+			t.Errorf("the ends of %s are in %s and %s", want, first, last)
+		}
+	}
 	if _, err := l.Read(40, 40, 0); err != nil {
 		t.Error(err)
 	}
