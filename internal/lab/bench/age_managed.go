@@ -127,9 +127,11 @@ func (m *network) hasRecords(ctx context.Context, least, most int) error {
 		if err != nil {
 			return err
 		}
-		if m.written, err = strconv.Atoi(string(a.body)); err != nil || m.written < least || m.written > most {
+		n, err := strconv.Atoi(string(a.body))
+		if err != nil || n < least || n > most {
 			return fmt.Errorf("the network has %s records, want %d to %d", a.body, least, most)
 		}
+		m.written = n
 		return nil
 	})
 }
@@ -166,7 +168,7 @@ func (m *network) tables(ctx context.Context) error {
 	}
 	defer web.CloseIdleConnections()
 	show := func() error {
-		for {
+		for began := time.Now(); time.Since(began) < m.patience; {
 			var page struct {
 				Reading bool
 				Stopped string
@@ -181,6 +183,7 @@ func (m *network) tables(ctx context.Context) error {
 				return nil
 			}
 		}
+		return fmt.Errorf("the page is still reading after %s", m.patience)
 	}
 	return errors.Join(m.row("the portal's tables, first visit", show), m.row("the portal's tables, again", show))
 }

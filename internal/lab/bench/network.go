@@ -140,8 +140,11 @@ func (m *network) until(ctx context.Context, wanted func(managedNode) bool) erro
 		var shown struct {
 			Properties struct{ Conditions []condition }
 		}
+		if err := ctxtime.Sleep(ctx, time.Second); err != nil { // each try starts a process
+			return err
+		}
 		nodes, err := m.nodes(ctx)
-		if err := errors.Join(err, ctxtime.Sleep(ctx, time.Second)); err != nil { // each try starts a process
+		if err != nil {
 			return err
 		}
 		if len(nodes) != 3 || slices.ContainsFunc(nodes, func(n managedNode) bool { return n.Health != "Ok" || !wanted(n) }) {

@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"os/exec"
 	"strings"
 )
+
+var errSharedNetwork = errors.New("it needs a network namespace of its own: run unshare -rn sh -c 'ip link set lo up && synod bench …'")
 
 // CheckThrottle refuses a rate unless loopback is the only interface that is up, as in a network
 // namespace that was made for this run. Elsewhere a limit on loopback would slow other programs down.
@@ -24,8 +27,13 @@ func CheckThrottle(mbitPerSecond int) error {
 	}
 	for _, i := range all {
 		if i.Flags&(net.FlagLoopback|net.FlagUp) == net.FlagUp {
-			return fmt.Errorf("it needs a network namespace of its own, but %s is up: run unshare -rn sh -c 'ip link set lo up && synod bench …'", i.Name)
+			return errSharedNetwork
 		}
+	}
+	// A machine without a network also has only loopback. From a new namespace, the second link cannot be read.
+	own, err := os.Readlink("/proc/self/ns/net")
+	if first, _ := os.Readlink("/proc/1/ns/net"); err == nil && own == first {
+		return errSharedNetwork
 	}
 	if _, err := exec.LookPath("tc"); err != nil {
 		return errors.New("it needs the command tc: install iproute2")
