@@ -37,6 +37,8 @@ type Load struct {
 	// Each is the number of different requests that each connection sends. If it is 0,
 	// requests are repeated until the time has passed.
 	Each int
+	// Within is the time after which the rest of Each is left out; 0 means an hour.
+	Within time.Duration
 	// Request returns request i of connection c, as bytes to send. Requests are made before
 	// the measurement starts, and then repeated.
 	Request func(c, i int) []byte
@@ -69,7 +71,7 @@ func (r Result) PerSecond() float64 { return float64(r.Requests) / r.Elapsed.Sec
 // load. An unexpected response ends the run.
 func (l Load) Run(ctx context.Context) (Result, error) {
 	if l.Each > 0 {
-		l.Duration = time.Hour
+		l.Duration = cmp.Or(l.Within, time.Hour)
 	}
 	l.Distinct = cmp.Or(l.Distinct, max(l.Each, 100))
 	l.Status = cmp.Or(l.Status, 200)
