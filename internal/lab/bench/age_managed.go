@@ -16,7 +16,7 @@ import (
 
 const (
 	// continuousFor is how long continuous backup is watched. It copies once a minute.
-	continuousFor = 70 * time.Second
+	continuousFor = 130 * time.Second
 	// A client writes with these pauses: during continuous backup, and while nodes change.
 	quietPause, busyPause = 500 * time.Millisecond, 50 * time.Millisecond
 )
