@@ -203,6 +203,9 @@ func (a *age) receipts(ctx context.Context) error { return a.receiptsAs(ctx, "re
 func (a *age) receiptsAs(ctx context.Context, name string) error {
 	each := max(min(agedReceipts, a.written/2)/pastConnections, 1)
 	res, err := a.run(ctx, Load{Connections: pastConnections, Each: each, Within: 10 * time.Second, Again: []int{202}, Request: func(c, i int) []byte {
+		if i == 0 { // connections are prepared in turn, and CCF closes them if that takes a minute
+			c = 0
+		}
 		return receiptAt(a.last.View)(spreadOver(c*each+i, a.last.SeqNo))
 	}}, a.service)
 	if err == nil {

@@ -158,6 +158,7 @@ func (l Load) send(ctx context.Context, start time.Time, connection int, request
 func (l Load) once(c *conn, request []byte) error {
 	a, err := l.exchange(c, request)
 	for first := time.Now(); err == nil && slices.Contains(l.Again, a.status) && time.Since(first) < waitTimeout; {
+		time.Sleep(time.Since(first) / 10) // asking takes CPU time from the work that is awaited
 		a, err = l.exchange(c, request)
 	}
 	if err == nil && a.status != l.Status {
