@@ -203,7 +203,7 @@ func (s *StartSnapshot) TellGate(loaded *snapshot.Loaded) error {
 	f, trust := s.File, s.Trust(s.File)
 	trust.Digest = loaded.Digest
 	err := s.Gate.BeginsFrom(&custody.Snapshot{Proof: loaded.Proof, Open: func(chain *secrets.Chain) error {
-		_, err := snapshot.Load(f, f.Size, trust, chain, kv.New())
+		_, err := snapshot.Load(f, f.Size, trust, chain, kv.NewForBase())
 		return err
 	}})
 	if err != nil {

@@ -136,7 +136,7 @@ func (r *PrivateRecovery) begin(ctx context.Context, target synod.SeqNo) (*priva
 		p := recovery.NewPrivate(r.Ledger, r.Gate.LedgerSecrets(), kv.NewBase(), merkle.New(), 0)
 		return &privateReader{p, target}, nil
 	}
-	store := kv.New()
+	store := kv.NewForBase()
 	loaded, err := r.initial.LoadInto(ctx, store, r.initial.TrustWithLedger(f), r.initial.SecretsOf(f))
 	if err != nil {
 		return nil, err

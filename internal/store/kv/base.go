@@ -16,6 +16,14 @@ type Base struct {
 // NewBase returns a base without maps.
 func NewBase() *Base { return &Base{tables: map[string]*table{}} }
 
+// NewForBase returns a store for BaseOf. Its Loader leaves out the keys of public maps: a recovery
+// has them already, and would need their memory twice.
+func NewForBase() *Store {
+	s := New()
+	s.forBase = true
+	return s
+}
+
 // BaseOf moves the private maps out of a store that was loaded and not written to since.
 // The store cannot be used afterwards.
 func BaseOf(loaded *Store) *Base {

@@ -1,6 +1,7 @@
 package kv
 
 import (
+	"errors"
 	"testing"
 
 	"synod"
@@ -56,4 +57,21 @@ func TestAdoptedBaseIsSeenByOldAndNewSnapshots(t *testing.T) {
 	tx = s.Begin()
 	defer tx.Release()
 	want(tx, "3", 1)
+}
+
+func TestStoreForABaseLoadsOnlyPrivateKeys(t *testing.T) {
+	s := NewForBase()
+	l := s.Load()
+	want := map[string]uint32{"public:records": 0, "records": 1}
+	for name := range want {
+		if err := errors.Join(l.Map(name, 3), l.Put([]byte("key"), []byte("value"), 3)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	l.Finish(synod.TxID{View: 2, SeqNo: 4})
+	for name, keys := range want {
+		if got := s.table(name).cells.used; got != keys {
+			t.Errorf("%s has %d keys in memory, want %d", name, got, keys)
+		}
+	}
 }

@@ -54,6 +54,9 @@ func (l *Loader) Map(name string, version synod.SeqNo) error {
 // slices are copied. The error means that the key occurred before, or is too large.
 func (l *Loader) Put(key, value []byte, version synod.SeqNo) error {
 	t := l.table
+	if l.store.forBase && isPublic(t.name) {
+		return nil
+	}
 	if uint64(len(key))+uint64(len(value)) > math.MaxUint32 {
 		return errors.New("a key and its value have 4 GiB or more")
 	}

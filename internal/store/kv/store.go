@@ -39,6 +39,8 @@ type Store struct {
 	floor   place        // the compacted one; guarded by mu
 	pins    pinList      // guarded by mu
 	epoch   uint64       // number of rollbacks and calls of Advance; guarded by mu
+
+	forBase bool // see NewForBase
 }
 
 // A place is a state of the store: the last transaction in it, and its stamp.

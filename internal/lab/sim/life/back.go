@@ -232,7 +232,7 @@ func (s *service) reveal(f *snapshot.File, latest *secrets.Secret) error {
 	s.w.secrets = s.chain.All()
 	base, tree, after := kv.NewBase(), merkle.New(), synod.SeqNo(0)
 	if f != nil {
-		store := kv.New()
+		store := kv.NewForBase()
 		loaded, err := snapshot.Load(f, f.Size, snapshot.Trust{Service: s.voucher(f), Name: f.Name}, past, store)
 		if err != nil {
 			return s.w.refused("load the private part of a snapshot", err)
