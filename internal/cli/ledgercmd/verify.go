@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -105,6 +107,7 @@ func printReport(ctx context.Context, p *command.Printer, dirs []string, r *chec
 	var cut *recovery.Cut
 	var refusal error
 	switch {
+	case ctx.Err() != nil:
 	case !r.After.IsZero(): // a recovery reads the files before a checkpoint too
 	case err == nil && len(dirs) == 1 && keptWhole(r):
 		cut = &recovery.Cut{After: r.Good, File: r.Chunks[len(r.Chunks)-1].File, Offset: r.End}
@@ -187,6 +190,9 @@ func verifyLedger(ctx context.Context, governed bool, checkpoint string, dirs []
 // verifyFrom verifies a ledger from the checkpoint in a file, or from its start if the file does not exist.
 // It returns the next checkpoint, or nil.
 func verifyFrom(ctx context.Context, file string, dirs []string) (*check.Report, *check.Checkpoint, error) {
+	if _, err := os.Stat(filepath.Dir(file)); err != nil { // not only after hours of work
+		return nil, nil, fmt.Errorf("--checkpoint %s needs an existing directory: %w", file, err)
+	}
 	var from *check.Checkpoint
 	text, err := textfile.Read(file)
 	if err == nil {
@@ -198,8 +204,14 @@ func verifyFrom(ctx context.Context, file string, dirs []string) (*check.Report,
 		return nil, nil, hint.Add(fmt.Errorf("read the checkpoint %s: %w", file, err), advice)
 	}
 	result, next, err := check.Continue(ctx, from, dirs...)
-	if result == nil && from != nil {
+	switch {
+	case err == nil || from == nil || ctx.Err() != nil:
+	case errors.Is(err, check.ErrNotContinued):
+		err = hint.Add(command.Unverified(err), fmt.Sprintf("keep %s, which shows that the ledger had reached %s, and try another copy of the ledger", file, from.Through))
+	case result == nil:
 		err = hint.Add(err, advice)
+	case result.Good.SeqNo <= from.Through.SeqNo: // no later signature confirms the checkpoint, so it may be at fault
+		err = hint.Add(err, "change nothing yet, and run again without --checkpoint: if the ledger is valid, it was rolled back or replaced, or the checkpoint is damaged")
 	}
 	return result, next, err
 }

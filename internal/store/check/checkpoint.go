@@ -94,6 +94,9 @@ func (d *directory) lastCommitted(c *Chunk, last bool) error {
 	return nil
 }
 
+// ErrNotContinued means that a ledger lacks the file with which a checkpoint continues.
+var ErrNotContinued = errors.New("a file is missing, or the ledger was rolled back or replaced")
+
 // resume replaces the run's verifier with that of its checkpoint, and drops the files before it.
 func (d *directory) resume() (err error) {
 	if d.verifier, err = d.from.verifier(); err != nil {
@@ -102,7 +105,7 @@ func (d *directory) resume() (err error) {
 	r := d.report
 	i := slices.IndexFunc(r.Chunks, func(c Chunk) bool { return c.First == d.from.After.SeqNo+1 })
 	if i < 0 {
-		return fmt.Errorf("the checkpoint continues with entry %d, and no file begins there: a file is missing, or this is another ledger", d.from.After.SeqNo+1)
+		return fmt.Errorf("the checkpoint continues with entry %d, and no file begins there: %w", d.from.After.SeqNo+1, ErrNotContinued)
 	}
 	r.Chunks, r.After, r.SizeBytes = r.Chunks[i:], d.from.After, d.from.SizeBytes
 	return nil
