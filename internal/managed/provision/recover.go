@@ -22,14 +22,19 @@ func (w *worker) recoverFrom(ctx context.Context) (driver.Recover, error) {
 		r.Retained = disk.Name
 		return r, err
 	}
-	status := w.net.Status
-	previous := status.ServiceCertificate
-	if s := tables.ServiceStatus(status.ServiceStatus); (s == tables.ServiceRecovering || s == tables.ServiceWaitingForRecoveryShares) && len(status.PreviousIdentities) > 0 {
-		// The last recovery did not end, so the service before it has to be recovered.
-		previous = status.PreviousIdentities[len(status.PreviousIdentities)-1].Certificate
-	}
+	previous := w.identityToRecover()
 	disk, err := w.m.o.Driver.Furthest(ctx, w.name)
 	return driver.Recover{Node: disk.Ordinal, Sealed: disk.Sealed && !triedSealed(w.seen.Nodes), PreviousCertificate: previous}, err
+}
+
+// identityToRecover returns the certificate of the service that the next recovery continues.
+func (w *worker) identityToRecover() string {
+	status := w.net.Status
+	if s := tables.ServiceStatus(status.ServiceStatus); (s == tables.ServiceRecovering || s == tables.ServiceWaitingForRecoveryShares) && len(status.PreviousIdentities) > 0 {
+		// The last recovery did not end, so the service before it has to be recovered.
+		return status.PreviousIdentities[len(status.PreviousIdentities)-1].Certificate
+	}
+	return status.ServiceCertificate
 }
 
 // triedSealed reports whether a node has already failed to resume from sealed secrets. Then

@@ -75,6 +75,12 @@ func (w *Watcher) readNetwork(ctx context.Context, c *client.Client, o *plan.Obs
 	if err != nil {
 		return err
 	}
+	var previous nodewire.PreviousIdentity
+	if s := tables.ServiceStatus(network.ServiceStatus); s == tables.ServiceRecovering || s == tables.ServiceWaitingForRecoveryShares {
+		if _, err := c.Get(ctx, "/node/service/previous_identity", &previous); err != nil {
+			return err
+		}
+	}
 	all, err := readNodeRows(ctx, c, "/node/network/nodes")
 	if err != nil {
 		return err
@@ -88,6 +94,7 @@ func (w *Watcher) readNetwork(ctx context.Context, c *client.Client, o *plan.Obs
 		return err
 	}
 	o.Service.Known, o.Service.Status, o.Service.Certificate, o.Service.NotAfter = true, tables.ServiceStatus(network.ServiceStatus), network.ServiceCertificate, notAfter
+	o.Service.Recovers = previous.PreviousServiceIdentity
 	matchNodes(o, w.network, all, removable)
 	for i, f := range o.Foreign {
 		o.Foreign[i].Kept = w.kept[f.ID]

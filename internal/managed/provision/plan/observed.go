@@ -102,6 +102,8 @@ type Service struct {
 	NotAfter    time.Time
 	Primary     string   // node ID, "" while there is none
 	Voters      []string // node IDs
+	// Recovers is the certificate of the last service in the ledger, PEM; "" unless a recovery is under way.
+	Recovers string
 	// Readers are the IDs of the read replicas that get the ledger; nil if the release has no read replicas.
 	Readers []string
 	// Allowed is the code that may join; empty if the join policy was not read.
