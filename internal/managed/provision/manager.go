@@ -109,7 +109,7 @@ func New(o Options) (*Manager, error) {
 	}
 	if o.Endpoints == nil {
 		o.Hosts = append([]string{o.EndpointHost}, o.Hosts...)
-		o.Endpoints = &endpoint.Proxies{Bind: o.EndpointBind, Host: o.EndpointHost, From: o.PortsFrom, To: o.PortsTo}
+		o.Endpoints = &endpoint.Proxies{Bind: o.EndpointBind, Host: o.EndpointHost, From: o.PortsFrom, To: o.PortsTo, Assigned: assignedURIs(o.Store)}
 	}
 	o.Operator.WarnUnlessPolling(o.Log)
 	m := &Manager{o: o, workers: map[string]*worker{}, backups: backupjob.New(backupjob.Options{
@@ -119,6 +119,18 @@ func New(o Options) (*Manager, error) {
 	m.o.Handlers = map[string]Handler{model.KindBackup: m.backups.Backup, model.KindRehearse: m.backups.Rehearse}
 	maps.Copy(m.o.Handlers, o.Handlers)
 	return m, nil
+}
+
+// assignedURIs returns a function that lists the addresses of all networks in a store.
+func assignedURIs(store Store) func(context.Context) ([]string, error) {
+	return func(ctx context.Context) ([]string, error) {
+		networks, err := store.Networks(ctx, model.Filter{})
+		uris := make([]string, 0, 2*len(networks))
+		for _, n := range networks {
+			uris = append(uris, n.Status.AppURI, n.Status.ReadersURI)
+		}
+		return uris, err
+	}
 }
 
 // Backups returns the runner of the networks' backups.

@@ -408,3 +408,29 @@ func TestStatusDoesNotGoBack(t *testing.T) {
 		}
 	}
 }
+
+func TestNewNetworkDoesNotTakeThePortsOfOneThatIsDown(t *testing.T) {
+	t.Parallel()
+	m := newManaged(t, nil)
+	o := m.manager.o
+	o.Store = listedStore{status: model.Status{AppURI: "https://127.0.0.1:18401", ReadersURI: "https://127.0.0.1:18402"}}
+	o.Endpoints, o.PortsFrom, o.PortsTo = nil, 18401, 18403
+	restarted, err := New(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if e, err := restarted.o.Endpoints.Open(t.Context(), "new", "", func() {}); err == nil {
+		t.Errorf("got %s, want no free port", e.Address())
+		e.Close()
+	}
+}
+
+// listedStore lists one network.
+type listedStore struct {
+	Store
+	status model.Status
+}
+
+func (s listedStore) Networks(context.Context, model.Filter) ([]model.Network, error) {
+	return []model.Network{{Status: s.status}}, nil
+}

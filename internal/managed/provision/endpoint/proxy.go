@@ -9,6 +9,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -44,6 +45,10 @@ type Proxies struct {
 	Bind, Host string // of all endpoints
 	From, To   int    // range of ports: From ≤ port < To
 	next       atomic.Int64
+
+	// Assigned returns the URIs of all networks. A network that is down may not listen, but keeps its
+	// ports. It may be nil.
+	Assigned func(context.Context) ([]string, error)
 }
 
 // Open implements Provider.
@@ -59,7 +64,13 @@ func (p *Proxies) OpenReaders(ctx context.Context, _, before string, lost func()
 func (p *Proxies) open(ctx context.Context, before string, spreads bool, lost func()) (Endpoint, error) {
 	_, port, err := net.SplitHostPort(before)
 	if err != nil {
-		free, err := freePort(ctx, p.Bind, p.From, p.To, int(p.next.Add(1)))
+		var assigned []string
+		if p.Assigned != nil {
+			if assigned, err = p.Assigned(ctx); err != nil {
+				return nil, fmt.Errorf("list the addresses of networks: %w", err)
+			}
+		}
+		free, err := freePort(ctx, p.Bind, p.From, p.To, int(p.next.Add(1)), assigned...)
 		if err != nil {
 			return nil, err
 		}
@@ -368,9 +379,14 @@ func (e *proxy) Serves(ctx context.Context, certificate string, now time.Time) b
 }
 
 // freePort returns a free port from the range from ≤ port < to. It begins the search at from+first.
-func freePort(ctx context.Context, bind string, from, to, first int) (int, error) {
+// It skips the ports of the assigned URIs.
+func freePort(ctx context.Context, bind string, from, to, first int, assigned ...string) (int, error) {
 	for i := range to - from {
 		port := from + (first+i)%(to-from)
+		suffix := ":" + strconv.Itoa(port)
+		if slices.ContainsFunc(assigned, func(uri string) bool { return strings.HasSuffix(uri, suffix) }) {
+			continue
+		}
 		l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(bind, strconv.Itoa(port)))
 		if err == nil {
 			return port, l.Close()
