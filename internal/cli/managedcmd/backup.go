@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"path"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -268,8 +269,7 @@ from them, and CCF's tools can read them. After an interruption, it continues.`,
 	p := command.NewPrinter(env, c)
 	to := c.Flags().String("to", "", "new directory for the files")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		policy := backup.Policy{Roots: []string{"/"}, S3: true}
-		st, err := policy.Open(argv[0])
+		st, err := openStore(argv[0])
 		if err != nil {
 			return command.Usagef(cmd, "%w", err)
 		}
@@ -294,15 +294,14 @@ func newBackupDelete(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "delete ADDRESS BACKUP",
 		Short:   "Delete a backup from a store",
-		Long:    "Deletes a backup, and the files that no other backup shares. This cannot be undone.\nA bucket with versioning hides the files and keeps them until its own rules\nremove them.\n\n" + storeHelp,
+		Long:    "Deletes a backup, and the files that no other backup shares. This cannot be undone.\nA bucket with versioning hides the files and keeps them until its own rules\nremove them.\n\nADDRESS is file:///DIRECTORY or s3://KEY:SECRET@BUCKET/PREFIX?endpoint=HOST.\nThe default store is backups/ in the server's data directory.",
 		Example: "  synod backup delete file:///srv/backups bank-20260501-120000 --yes",
 		Args:    command.Args(cobra.ExactArgs(2)),
 	}
 	p := command.NewPrinter(env, c)
 	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		policy := backup.Policy{Roots: []string{"/"}, S3: true}
-		st, err := policy.Open(argv[0])
+		st, err := openStore(argv[0])
 		if err != nil {
 			return command.Usagef(cmd, "%w", err)
 		}
@@ -317,6 +316,14 @@ func newBackupDelete(env *command.Env) *cobra.Command {
 		return p.Line(map[string]string{"name": argv[1], "state": "deleted"}, "%s: deleted", argv[1])
 	}
 	return c
+}
+
+// openStore opens an existing store without the server, which alone knows the names of stores.
+func openStore(address string) (backup.Store, error) {
+	if strings.HasPrefix(address, "store:") {
+		return nil, errors.New("only the server knows stores by name: use a file: or s3: address; store:default is file:///DATA/backups, where DATA is the server's data directory")
+	}
+	return backup.Policy{Roots: []string{"/"}, S3: true, MustExist: true}.Open(address)
 }
 
 // backupError gives a damaged backup its exit code.

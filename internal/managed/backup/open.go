@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +16,9 @@ type Policy struct {
 	Named map[string]Store // stores with the address "store:<name>"
 	Roots []string         // file: addresses must be below one of these directories; empty: none allowed
 	S3    bool             // allows any s3: address
+
+	// MustExist refuses a file: address whose directory is missing, instead of creating it.
+	MustExist bool
 
 	// Keys returns the keys that an s3: address names with the parameter credentials, where keys are
 	// kept apart from addresses. Nil: no address may have this parameter.
@@ -80,9 +84,15 @@ func (p Policy) openFile(u *url.URL) (Store, error) {
 		if root == "/" {
 			root = filepath.VolumeName(dir) + root
 		}
-		if within(dir, root) {
-			return OpenDir(dir)
+		if !within(dir, root) {
+			continue
 		}
+		if p.MustExist {
+			if _, err := os.Stat(dir); err != nil {
+				return nil, fmt.Errorf("backup directory: %w", err)
+			}
+		}
+		return OpenDir(dir)
 	}
 	return nil, errors.New("this directory is not allowed for backups: use a directory below one of backup.roots in the server's configuration")
 }
