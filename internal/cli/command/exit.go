@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,10 +101,10 @@ func (e *UnverifiedError) Unwrap() error { return e.error }
 // Unverified marks err as a failed verification.
 func Unverified(err error) error { return &UnverifiedError{err} }
 
-// LedgerError gives the error of a damaged ledger its exit code and its hint.
+// LedgerError gives the error of a damaged ledger its exit code, and a hint unless it has one.
 func LedgerError(err error) error {
 	if advice, ok := report.LedgerHint(err); ok {
-		return hint.Add(Unverified(err), advice)
+		return hint.Add(Unverified(err), cmp.Or(hint.Of(err), advice))
 	}
 	return err
 }
