@@ -88,7 +88,7 @@ func (p Policy) openFile(u *url.URL) (Store, error) {
 			continue
 		}
 		if p.MustExist {
-			if _, err := os.Stat(dir); err != nil {
+			if _, err := os.Stat(dir); err != nil { //nolint:gosec // it is below an allowed root
 				return nil, fmt.Errorf("backup directory: %w", err)
 			}
 		}
