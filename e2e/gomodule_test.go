@@ -56,7 +56,7 @@ func TestAppBuildsFromThePublishedModule(t *testing.T) {
 	must(t, clone, "git", "--git-dir=.git", "--work-tree="+repo(t), "add", "-A")
 	must(t, clone, "git", "commit", "-q", "-m", "all")
 	must(t, clone, "git", "reset", "-q", "--hard")
-	for _, dir := range []string{"internal/script/js/engine", "internal/managed/portal/dist", "internal/managed/provision/built"} {
+	for _, dir := range []string{"internal/script/js/engine", "internal/script/webapi/built", "internal/managed/portal/dist", "internal/managed/provision/built"} {
 		to := filepath.Join(clone, filepath.FromSlash(dir))
 		if err := os.RemoveAll(to); err != nil {
 			t.Fatal(err)
