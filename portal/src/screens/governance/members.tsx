@@ -12,7 +12,8 @@ import { SignDialog } from '../../signing/dialog'
 import { curveOf, prepare, signHere, toSign } from '../../signing/message'
 import { LowThreshold } from './threshold'
 import { ImportKey } from '../../signing/make_key'
-import { Invitations, InviteDialog } from './invitations'
+import { Invitations } from './invitations'
+import { InviteDialog } from './invite_dialog'
 
 const recoveryRoles: Record<string, string> = {
   Participant: 'Holds a share',

@@ -1,0 +1,25 @@
+// What the parts of the wizard edit.
+import * as api from '../../api/portal'
+import type { NewNetwork } from '../../intents'
+
+export const fresh: NewNetwork = {
+  subscription: api.SUBSCRIPTION,
+  group: 'default',
+  name: '',
+  location: 'local',
+  nodeCount: 3,
+  zones: [],
+  app: 'sample',
+  constitution: '',
+  members: [],
+  backupTarget: '',
+  backupEvery: '24h',
+  deleteProtection: false,
+}
+
+export type Member = NewNetwork['members'][number]
+
+export interface Part {
+  n: NewNetwork
+  set: (p: Partial<NewNetwork>) => void
+}

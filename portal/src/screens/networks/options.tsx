@@ -1,0 +1,118 @@
+import type { ReactNode } from 'react'
+import { lintConstitution } from '../../commands'
+import { readText } from '../../crypto/textfile'
+import { applications } from '../../network/applications'
+import { Check, Choices, Cli, Drop, Field } from '../../ui/ui'
+import { constitutionMissing, wantsOwnConstitution } from './constitution'
+import type { Part } from './draft'
+
+const Group = ({ title, children }: { title: string; children: ReactNode }) => (
+  <section className="stack">
+    <h3>{title}</h3>
+    {children}
+  </section>
+)
+
+// Options has a default for each of its fields.
+export function Options({ n, set }: Part) {
+  return (
+    <div className="stack wide">
+      <Choices label="Application" value={n.app} onChange={app => set({ app })} options={applications} />
+      {n.app !== 'sample' && n.app !== 'customImage' && (
+        <p className="hint">
+          Users open its page at the network’s address, under /app/. Members first add users and vote for rules:{' '}
+          <a href={`/portal/docs/develop/example-${n.app}`} target="_blank" rel="noreferrer">
+            how to use it
+          </a>
+          .
+        </p>
+      )}
+      <ConstitutionStep n={n} set={set} />
+      <Choices
+        label="Backups"
+        value={n.backupEvery}
+        onChange={backupEvery => set({ backupEvery })}
+        options={[
+          { value: '24h', name: 'Every day' },
+          { value: '1h', name: 'Every hour' },
+          { value: '', name: 'On request' },
+        ]}
+      />
+      <Field
+        label="Backup store"
+        value={n.backupTarget}
+        onChange={backupTarget => set({ backupTarget })}
+        hint="Address that begins with file: or s3:. Empty: default of the managed service"
+      />
+      <Group title="Placement">
+        <Field
+          label="Zones"
+          value={n.zones.join(', ')}
+          onChange={v =>
+            set({
+              zones: v
+                .split(',')
+                .map(s => s.trim())
+                .filter(Boolean),
+            })
+          }
+          hint="Labels, separated by commas. Nodes are distributed over the zones"
+        />
+        <Field label="Resource group" value={n.group} onChange={group => set({ group })} />
+        <Field
+          label="Location"
+          value={n.location}
+          onChange={location => set({ location })}
+          hint="A label. All nodes run on the machine of the managed service"
+        />
+        <Check value={n.deleteProtection} onChange={deleteProtection => set({ deleteProtection })}>
+          Protect the network from deletion
+        </Check>
+      </Group>
+    </div>
+  )
+}
+
+function ConstitutionStep({ n, set }: Part) {
+  const own = wantsOwnConstitution(n)
+  return (
+    <>
+      <Choices
+        label="Constitution"
+        value={own ? 'own' : 'shipped'}
+        onChange={v => set(v === 'own' ? { ownConstitution: true } : { ownConstitution: false, constitution: '' })}
+        options={[
+          {
+            value: 'shipped',
+            name: 'Default',
+            text: 'A majority of members decides. The operator member alone can only run nodes: add and replace them, renew certificates, create snapshots',
+          },
+          {
+            value: 'own',
+            name: 'Your own',
+            text: 'JavaScript with the same functions. It must allow the operator member to run nodes',
+          },
+        ]}
+      />
+      {own && (
+        <>
+          <Drop
+            label="Constitution file"
+            onFiles={async ([f]) => {
+              set({ ownConstitution: true, constitution: '' }) // so that the step waits if the file is refused
+              if (f) set({ constitution: await readText(f) })
+            }}
+          />
+          <Field
+            label="Text"
+            rows={10}
+            value={n.constitution}
+            onChange={constitution => set({ ownConstitution: true, constitution })}
+            hint={constitutionMissing(n)}
+          />
+          <Cli line={lintConstitution()} />
+        </>
+      )}
+    </>
+  )
+}
