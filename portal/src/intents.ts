@@ -27,7 +27,7 @@ export interface NewNetwork extends NetworkRef {
   app: 'sample' | 'shared-risk' | 'four-eyes' | 'registry' | 'customImage'
   constitution: string // '' is the default
   ownConstitution?: boolean // the user wants another one, and may still have to give it
-  members: { name: string; certificate: string; encryptionKey?: string }[]
+  members: { name: string; certificate: string; encryptionKey?: string; madeHere?: boolean }[]
   backupTarget: string
   backupEvery: string // '' is none
   deleteProtection: boolean

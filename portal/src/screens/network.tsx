@@ -6,6 +6,7 @@ import * as api from '../api/portal'
 import { Problem } from '../api/http'
 import { lazyPage } from '../app/lazy'
 import type { PageProps } from '../network/page'
+import { Activation } from '../signing/activation'
 import { Loading, ProblemView, Title } from '../ui/ui'
 import { Overview } from './overview/overview'
 import { IdentityChanged, useTrust } from '../network/trust'
@@ -70,6 +71,7 @@ export function NetworkPages({ name }: { name: string }) {
   return (
     <Suspense fallback={<Loading what="the page" />}>
       {q.error ? <ProblemView error={q.error} retry={() => void q.refetch()} /> : null}
+      <Activation key={n.name} {...p} />
       <Switch>
         <Route path={at}>
           <Overview {...p} />

@@ -21,6 +21,7 @@ import {
   plain,
 } from '../../ui/ui'
 import { useBrowserKeys } from '../../network/members'
+import { allowActivation } from '../../signing/activate'
 import { ImportKey, MakeKey } from '../../signing/make_key'
 import { KeyList } from './sign_in'
 
@@ -52,13 +53,14 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
     retry: false,
     staleTime: Number.POSITIVE_INFINITY,
   })
-  const join = async (memberId: string) => {
+  const join = async (memberId: string, madeHere = false) => {
     setError(undefined)
     try {
       const key = (await db.keys()).find(k => k.memberId === memberId)!
       await people.signInWithKey(key, secret)
       const { network, name, role, recovery } = q.data!
       if (role === 'member') await db.putDraft(acceptedAt(network), { memberId, name, recovery } satisfies Accepted)
+      if (role === 'member' && madeHere) await allowActivation(network, [memberId])
       sessionStorage.removeItem(STORE)
       onDone()
       go(`/networks/${q.data!.network}${q.data!.role === 'member' ? '/members' : ''}`)
@@ -102,7 +104,7 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
             name={i.name}
             recovery={i.recovery}
             done="Accept the invitation"
-            onDone={m => void join(m.memberId)}
+            onDone={m => void join(m.memberId, true)}
           />
           <p className="small muted">
             Do you already have a key?{' '}
@@ -144,7 +146,9 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
               </li>
               <li>
                 <Icon name="proposals" />
-                <div className="body">The members vote to add you. Then you activate your membership.</div>
+                <div className="body">
+                  The members vote to add you. A key that you create here then activates your membership by itself.
+                </div>
               </li>
             </ol>
           )}

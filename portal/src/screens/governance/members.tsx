@@ -1,6 +1,5 @@
 import { useState } from 'react'
-import { Link } from 'wouter'
-import type { Reply } from '../../api/http'
+import { Link, useSearch } from 'wouter'
 import type * as api from '../../api/portal'
 import { certificateEnd } from '../../crypto/x509'
 import { activate, askState, propose } from '../../intents'
@@ -8,6 +7,7 @@ import { Button, Dialog, EmptyState, Loading, Mark, Notice, Panel, ProblemView, 
 import { ActionDialog } from '../../propose/dialog'
 import { Crumb, type PageProps } from '../../network/page'
 import { isOperator, memberName, useMembers } from '../../network/members'
+import { stateDigestOf } from '../../signing/activate'
 import { SignDialog } from '../../signing/dialog'
 import { curveOf, prepare, signHere, toSign } from '../../signing/message'
 import { LowThreshold } from './threshold'
@@ -25,7 +25,7 @@ export function Members({ n }: PageProps) {
   const { held, members, loaded, loading, error, retry } = useMembers(n.name)
   const [acting, setActing] = useState<api.Member>()
   const [adding, setAdding] = useState(false)
-  const [inviting, setInviting] = useState(false)
+  const [inviting, setInviting] = useState(new URLSearchParams(useSearch()).has('invite') && !n.refused?.grant)
   const [importing, setImporting] = useState(false)
   const [removing, setRemoving] = useState<api.Member>()
   const [done, setDone] = useState('')
@@ -158,7 +158,7 @@ export function Members({ n }: PageProps) {
         </Panel>
       )}
       {acting && (
-        <Activation
+        <ActivateDialog
           n={n}
           member={acting}
           onClose={() => setActing(undefined)}
@@ -228,15 +228,8 @@ export function Members({ n }: PageProps) {
   )
 }
 
-function stateDigestOf(r: Reply<unknown>): string {
-  const digest = (r.body as { stateDigest?: unknown } | undefined)?.stateDigest
-  if (typeof digest !== 'string' || !/^[0-9a-f]+$/.test(digest))
-    throw new Error('The response has no state digest. Try again in a moment.')
-  return digest
-}
-
-// Activation requests the digest of the service's state, which the member then signs.
-function Activation({
+// ActivateDialog requests the digest of the service's state, which the member then signs.
+function ActivateDialog({
   n,
   member,
   onClose,

@@ -1,7 +1,6 @@
 import type { ReactNode } from 'react'
 import { lintConstitution } from '../../commands'
 import { readText } from '../../crypto/textfile'
-import { applications } from '../../network/applications'
 import { Check, Choices, Cli, Drop, Field } from '../../ui/ui'
 import { constitutionMissing, wantsOwnConstitution } from './constitution'
 import type { Part } from './draft'
@@ -17,16 +16,6 @@ const Group = ({ title, children }: { title: string; children: ReactNode }) => (
 export function Options({ n, set }: Part) {
   return (
     <div className="stack wide">
-      <Choices label="Application" value={n.app} onChange={app => set({ app })} options={applications} />
-      {n.app !== 'sample' && n.app !== 'customImage' && (
-        <p className="hint">
-          Users open its page at the network’s address, under /app/. Members first add users and vote for rules:{' '}
-          <a href={`/portal/docs/develop/example-${n.app}`} target="_blank" rel="noreferrer">
-            how to use it
-          </a>
-          .
-        </p>
-      )}
       <ConstitutionStep n={n} set={set} />
       <Choices
         label="Backups"

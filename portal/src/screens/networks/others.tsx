@@ -29,7 +29,7 @@ export function Others({ n, set }: Part) {
         </>
       }
     >
-      {!n.members.length && <p className="muted">None yet. You can also add members when the network runs.</p>}
+      {!n.members.length && <p className="muted">None yet. You can invite organisations when the network runs.</p>}
       {n.members.length > 0 && (
         <ul className="steps">
           {n.members.map((m, i) => (
@@ -50,7 +50,9 @@ export function Others({ n, set }: Part) {
       <Dialog title="Create a key for a member" open={adding === 'make'} onClose={() => setAdding('')}>
         <MakeKey
           network={n.name.toLowerCase()}
-          onDone={(m, who) => add({ name: who, certificate: m.certificate, encryptionKey: m.encryptionKey })}
+          onDone={(m, who) =>
+            add({ name: who, certificate: m.certificate, encryptionKey: m.encryptionKey, madeHere: true })
+          }
         />
         {error && (
           <p className="error" role="alert">

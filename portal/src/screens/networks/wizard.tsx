@@ -5,9 +5,23 @@ import * as api from '../../api/portal'
 import * as db from '../../crypto/db'
 import { hold, keyFile, makeMember, openKeyFile } from '../../crypto/keys'
 import { createNetwork, type NewNetwork } from '../../intents'
-import { Button, Check, Cli, Facts, Field, Panel, ProblemView, Segments, Title, count, download } from '../../ui/ui'
+import {
+  Button,
+  Check,
+  Choices,
+  Cli,
+  Facts,
+  Field,
+  Panel,
+  ProblemView,
+  Segments,
+  Title,
+  count,
+  download,
+} from '../../ui/ui'
 import { Request, run } from '../../network/act'
 import { applications } from '../../network/applications'
+import { allowActivation } from '../../signing/activate'
 import { fresh, type Member } from './draft'
 import { Options } from './options'
 import { Others } from './others'
@@ -45,7 +59,7 @@ async function makeFounder(f: Founder, network: string): Promise<Member> {
   }
   const { certificate, encryptionKey } = keys
   await db.putKey(await hold(keys, network.toLowerCase(), name, !f.noCopy))
-  return { name, certificate, encryptionKey }
+  return { name, certificate, encryptionKey, madeHere: true }
 }
 
 // Wizard creates a network on one page: a name, a founder, and defaults for all else.
@@ -114,14 +128,20 @@ export function Wizard() {
         set({ members }) // a second attempt does not make another key
         setFounder({ name: '', passphrase: '', again: '', noCopy: false })
       }
-      for (const k of await db.keys()) {
+      const keys = await db.keys()
+      for (const k of keys) {
         for (const m of members)
           if (m.certificate === k.certificate && k.network !== n.name.toLowerCase())
             await db.putKey({ ...k, network: n.name.toLowerCase() })
       }
       await db.dropPin(n.name) // of a network that had the name before
       await db.putDraft(createdAt(n.name), Date.now())
-      await run(createNetwork({ ...n, members }), go)
+      const made = keys.filter(k => members.some(m => m.madeHere && m.certificate === k.certificate))
+      await allowActivation(
+        n.name,
+        made.map(k => k.memberId),
+      )
+      await run(createNetwork({ ...n, members }), operation => go(`${operation}?continue`))
       await db.dropDraft('network')
     } catch (e) {
       setError(e)
@@ -134,7 +154,7 @@ export function Wizard() {
     <>
       <Title
         crumb={<Link href="/networks">Networks</Link>}
-        lead="A name and a first member are enough. Everything else has a default."
+        lead="Start from an example, or deploy your own application later."
       >
         Create a network
       </Title>
@@ -148,6 +168,18 @@ export function Wizard() {
               void create()
             }}
           >
+            <Panel>
+              <Choices label="Application" value={n.app} onChange={app => set({ app })} options={applications} />
+              {n.app !== 'sample' && n.app !== 'customImage' && (
+                <p className="hint">
+                  This example has a page for its users.{' '}
+                  <a href={`/portal/docs/develop/example-${n.app}`} target="_blank" rel="noreferrer">
+                    Read how it works
+                  </a>
+                  .
+                </p>
+              )}
+            </Panel>
             <Panel title="Network">
               <Field
                 label="Name"
@@ -155,7 +187,6 @@ export function Wizard() {
                 onChange={name => set({ name })}
                 error={nameError}
                 hint="Part of the network's address, and unique in this managed service"
-                autoFocus
               />
               <div className="field">
                 <span className="label" aria-hidden="true">
@@ -179,7 +210,8 @@ export function Wizard() {
             <Panel title={n.members.length ? 'You' : 'You, the first member'}>
               <p className="prose muted">
                 Members govern the network: they vote on its code, members and rules. Your key is created in this
-                browser when you press <i>Create network</i>. Only its certificate leaves the browser.
+                browser when you press <i>Create network</i>, and activates your membership when the network runs. Only
+                its certificate leaves the browser.
               </p>
               <Field
                 label="Your name"
@@ -216,7 +248,7 @@ export function Wizard() {
           </form>
           <Others n={n} set={set} />
           <details className="panel more">
-            <summary>More options: application, constitution, backups</summary>
+            <summary>More options: constitution, backups, placement</summary>
             <Options n={n} set={set} />
           </details>
         </div>

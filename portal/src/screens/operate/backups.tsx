@@ -248,7 +248,7 @@ function Restore({ n, b, busy, onClose }: { n: api.Network; b: api.Backup; busy?
           danger={place}
           why={place ? busy : undefined}
           disabled={place ? typed !== n.name : !name}
-          onPress={() => void run(intent, go).then(onClose, setError)}
+          onPress={() => void run(intent, operation => go(`${operation}?continue`)).then(onClose, setError)}
         >
           {place ? `Restore ${n.name}` : 'Restore to a new network'}
         </Button>

@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import { Link } from 'wouter'
+import { Link, Redirect, useSearch } from 'wouter'
 import { nameOf } from '../../api/people'
 import * as api from '../../api/portal'
 import * as commands from '../../commands'
@@ -43,6 +43,13 @@ const states: Record<string, [Tone, string]> = {
   Canceled: ['stopped', 'Cancelled'],
 }
 
+// nextPage is where the user who has started a creation or a restore has something to do, if it is time.
+function nextPage(op: api.Operation, n: api.Network): string | undefined {
+  const waits = n.status.conditions?.find(c => c.type === 'WaitingForMembers' && c.status === 'True')
+  if (op.status !== 'Succeeded' && !waits?.reason?.startsWith('Recovery')) return undefined
+  return `/networks/${n.name}${op.kind === 'restore' ? '/recovery' : ''}`
+}
+
 export function OperationPage({ id }: { id: string }) {
   const q = useQuery({
     queryKey: ['operation', id],
@@ -58,6 +65,7 @@ export function OperationPage({ id }: { id: string }) {
     refetchInterval: 5000,
   })
   const [problem, setProblem] = useState<unknown>()
+  const leadsOn = new URLSearchParams(useSearch()).has('continue')
   if (q.isLoading) return <Loading what="the operation" />
   if (!q.data)
     return (
@@ -67,6 +75,9 @@ export function OperationPage({ id }: { id: string }) {
       </>
     )
   const op = q.data
+  // Cached data can be of a deleted network with this name, whose identity the next page would pin.
+  const next = leadsOn && network.isFetchedAfterMount && network.isSuccess && nextPage(op, network.data)
+  if (next) return <Redirect to={next} replace />
   const [tone, text] = op.ended
     ? (states[op.status] ?? ['failed', op.status])
     : ['working' as Tone, op.cancelRequested ? 'Cancelling' : 'Running']

@@ -1,7 +1,7 @@
 // Disaster recovery: from a lost quorum to the open service, and who has to do what on the way.
 import { useQuery } from '@tanstack/react-query'
-import { useState } from 'react'
-import { Link, useLocation } from 'wouter'
+import { useEffect, useState } from 'react'
+import { Link, useLocation, useSearch } from 'wouter'
 import * as api from '../../api/portal'
 import type { Held } from '../../crypto/keys'
 import * as commands from '../../commands'
@@ -45,7 +45,7 @@ export function Recovery({ n, trust }: PageProps) {
   const [share, setShare] = useState<Held>()
   const [done, setDone] = useState('')
   const [proposing, setProposing] = useState<Intent>() // kept: the server’s responses change
-  const [, go] = useLocation()
+  const [path, go] = useLocation()
   const info = useQuery({
     queryKey: [...key, 'info'],
     queryFn: () => api.node<{ configuration?: { recoveryThreshold: number } }>(n.name, 'gov/service/info'),
@@ -87,6 +87,14 @@ export function Recovery({ n, trust }: PageProps) {
     .filter(m => q.data?.members?.[m.memberId] === false)
     .map(m => held.find(k => k.memberId === m.memberId && k.decrypter))
     .find(k => k)
+  // A link can open the dialog, with all its checks. Only the member's signature sends the share.
+  const asked = new URLSearchParams(useSearch()).has('share')
+  const due = next?.act === 'share' && trust.state === 'pinned' && !n.refused?.govern ? mine : undefined
+  useEffect(() => {
+    if (!asked || !due) return
+    setShare(due)
+    go(path, { replace: true })
+  }, [asked, due, go, path])
   return (
     <>
       <Title

@@ -1,0 +1,50 @@
+import { useMutation } from '@tanstack/react-query'
+import { useEffect, useState } from 'react'
+import { useLocation } from 'wouter'
+import { queries } from '../api/live'
+import type { Held } from '../crypto/keys'
+import { useMembers } from '../network/members'
+import type { PageProps } from '../network/page'
+import { useDerived } from '../ui/derived'
+import { Button, Notice, plain } from '../ui/ui'
+import { activateKey, consentFor, endConsent } from './activate'
+import { keepAnchor } from './message'
+
+// Activation activates the keys that were created here for this network, as soon as they are members.
+export function Activation({ n, trust }: PageProps) {
+  const ids = useDerived(() => consentFor(n.name), [n.name, trust.pin?.key]).value?.memberIds
+  if (!ids?.length || trust.state !== 'pinned' || n.refused?.govern) return null
+  return ids.map(id => <OfMember key={id} network={n.name} id={id} />)
+}
+
+function OfMember({ network, id }: { network: string; id: string }) {
+  const { held, members } = useMembers(network)
+  const key = held.find(k => k.memberId === id)
+  const status = members.find(m => m.memberId === id)?.status
+  const [path] = useLocation()
+  const [doneAt, setDoneAt] = useState('') // the page that shows the success
+  const { mutate, isIdle, isPending, error } = useMutation({
+    // The lock is for other tabs: a second request would replace the digest that the first one signs.
+    mutationFn: (k: Held) => navigator.locks.request('activation', () => activateKey(network, k)),
+    onSuccess: () => {
+      setDoneAt(path)
+      void keepAnchor(network).catch(() => undefined) // the member is active all the same
+      void queries.invalidateQueries({ queryKey: ['network', network.toLowerCase()] })
+    },
+  })
+  useEffect(() => {
+    if (key && isIdle && status === 'Accepted') mutate(key)
+    if (status === 'Active') void navigator.locks.request('activation', () => endConsent(network, id))
+  }, [key, isIdle, status, mutate, network, id])
+  if (doneAt && doneAt !== path) setDoneAt('')
+  if (!key) return null
+  const name = plain(key.label)
+  if (error && status !== 'Active')
+    return (
+      <Notice tone="failed" actions={<Button onPress={() => mutate(key)}>Try again</Button>}>
+        Cannot activate {name}. {plain(error.message)}
+      </Notice>
+    )
+  if (isPending) return <Notice tone="info">Activating {name} with the key in this browser…</Notice>
+  return doneAt ? <Notice tone="healthy">{name} is active.</Notice> : null
+}
