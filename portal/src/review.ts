@@ -5,6 +5,7 @@ import * as cose from './crypto/cose'
 import { decodeOne, decodePEM, encodePEM } from './crypto/pem'
 import { keyFingerprint, memberID, parseCertificate } from './crypto/x509'
 import { acceptBallot, type Action } from './intents'
+import { readReason, splitComment, type Reason } from './reason'
 
 export interface Message extends Omit<cose.Parsed, 'signature'> {
   text: string // the payload
@@ -45,6 +46,7 @@ export const addMember = (k: MemberKeys, name: string): Action => ({
 
 export interface Ballot {
   script: string
+  comment?: string
   vote?: 'for' | 'against' // undefined: only the script knows
   only?: string // the SHA-256 of the one text that it accepts
 }
@@ -52,11 +54,12 @@ export interface Ballot {
 export function readBallot(payload: string): Ballot | undefined {
   const script = fields(parse(payload)).ballot
   if (typeof script !== 'string') return undefined
-  const only = /"([0-9a-f]{64})"/.exec(script)?.[1]
-  if (only && script === acceptBallot(only)) return { script, vote: 'for', only }
+  const { comment, code } = splitComment(script)
+  const only = /"([0-9a-f]{64})"/.exec(code)?.[1]
+  if (only && code === acceptBallot(only)) return { script, comment, vote: 'for', only }
   // No line break after return: that would end the statement.
-  const fixed = /^export function vote *\([\w, ]*\) *\{\s*return +(true|false);?\s*\}\s*$/.exec(script)?.[1]
-  return { script, vote: fixed ? (fixed === 'true' ? 'for' : 'against') : undefined }
+  const fixed = /^export function vote *\([\w, ]*\) *\{\s*return +(true|false);?\s*\}\s*$/.exec(code)?.[1]
+  return { script, comment, vote: fixed ? (fixed === 'true' ? 'for' : 'against') : undefined }
 }
 
 // Item is a value in a proposal. A long one is a text of its own, the others are JSON or words.
@@ -69,7 +72,8 @@ export interface Item {
 export interface Proposal {
   digest: string // of the text
   actions: { action: Action; items: Item[] }[]
-  rest: Item[] // what the text has beside its actions; all of it, if it has none
+  reason?: Reason
+  rest: Item[] // what else the text has; all of it, if it has no actions
 }
 
 // Known says what this browser knows about IDs and fingerprints from its own records.
@@ -80,10 +84,12 @@ export async function readProposal(text: string, known: Known = new Map()): Prom
   const { actions, ...rest } = fields(parse(text))
   if (!Array.isArray(actions) || !actions.length || actions.some(a => typeof fields(a).name !== 'string'))
     return { digest, actions: [], rest: [{ name: 'Text', value: text, long: true }] }
+  const reason = readReason(rest.reason)
   return {
     digest,
+    reason,
     actions: await Promise.all(actions.map(async action => ({ action, items: await itemsOfAction(action, known) }))),
-    rest: await itemsOfFields('', rest, known),
+    rest: await itemsOfFields('', reason ? without(rest, 'reason') : rest, known),
   }
 }
 

@@ -14,7 +14,8 @@ export const canonical = (v: unknown) =>
         : x,
   )
 
-const digest = async (v: unknown) => hex(await sha256(utf8(canonical(v))))
+// Members can want the same for different reasons.
+const digest = async (v: unknown) => hex(await sha256(utf8(canonical({ ...(v as object), reason: undefined }))))
 const digests = new Map<string, string>() // of proposals' texts, which never change
 
 // findDuplicate finds the open proposal of the same actions: of several the one with most votes,

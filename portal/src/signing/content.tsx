@@ -1,13 +1,15 @@
 // The content of a message that is about to be signed, as review.ts reads it, and reasons to hesitate.
-import { useQuery } from '@tanstack/react-query'
-import type { ReactNode } from 'react'
+import { keepPreviousData, useQuery } from '@tanstack/react-query'
+import { useCallback, useMemo, type ReactNode } from 'react'
 import { Link } from 'wouter'
+import { splitReason } from '../reason'
 import { readBallot, type Ballot } from '../review'
 import { Cli, Facts, Hash, Mark, dateTime, plain } from '../ui/ui'
 import { kinds } from '../words'
 import { ActionList, FullText } from '../changes/changes'
 import { clockWarning } from './clock'
 import type { Prepared } from './message'
+import { Quoted } from './reason'
 import type { Subject } from './subject'
 import { findDuplicate } from '../network/votes'
 
@@ -32,9 +34,14 @@ export function SignContent({
   onShown: (text: string) => void // the actions of this proposal are on the screen
 }) {
   const m = prepared.message
+  // Without the reason, the list of actions stays as it is while the member types.
+  const proposal = useMemo(() => (m.kind === 'proposal' ? splitReason(m.text) : undefined), [m])
+  const shown = useCallback(() => onShown(m.text), [onShown, m])
   const duplicate = useQuery({
     queryKey: ['network', network.toLowerCase(), 'duplicate', m.digest],
     enabled: m.kind === 'proposal',
+    meta: { signed: true },
+    placeholderData: keepPreviousData,
     queryFn: async () => (await findDuplicate(network, JSON.parse(m.text))) ?? null,
   })
   const ballot = m.kind === 'ballot' ? readBallot(m.text) : undefined
@@ -43,6 +50,8 @@ export function SignContent({
     ['Proposal', m.proposalId && (subject?.title ?? '…')],
     ['Proposal ID', m.proposalId && <Hash value={m.proposalId} label="the proposal ID" />],
     ['Vote', ballot && voteOf(ballot)],
+    ['Comment', ballot?.comment && <Quoted description={ballot.comment} />],
+    ['Reason', proposal?.reason && <Quoted {...proposal.reason} />],
     [
       'State digest',
       m.kind === 'ack' && (
@@ -58,7 +67,7 @@ export function SignContent({
   ]
   return (
     <>
-      {m.kind === 'proposal' && <ActionList network={network} text={m.text} names={names} open onShown={onShown} />}
+      {proposal && <ActionList network={network} text={proposal.rest} names={names} open onShown={shown} />}
       <Facts rows={rows.filter(([, value]) => value)} />
       <details>
         <summary>Content, and the same on the command line</summary>

@@ -1,19 +1,20 @@
 // The dialog in which a member signs a governance message. It joins the choice of a key
-// (signer.tsx), the content (content.tsx), the hand-off to a hardware module
-// (elsewhere.tsx) and the result.
+// (signer.tsx), the reason (reason.tsx), the content (content.tsx), the hand-off to a
+// hardware module (elsewhere.tsx) and the result.
 import { useEffect, useState, type ReactNode } from 'react'
 import * as api from '../api/portal'
 import type { Reply } from '../api/http'
 import { queries, useLostAt } from '../api/live'
 import type { Bytes } from '../crypto/bytes'
 import { useDerived } from '../ui/derived'
-import { Button, Dialog, ProblemView, dateTime } from '../ui/ui'
+import { Button, Dialog, Notice, ProblemView, dateTime } from '../ui/ui'
 import { timeNeeded } from './clock'
 import { useRefused } from '../network/rights'
 import { SignContent } from './content'
 import { Elsewhere } from './elsewhere'
 import { SignerChoice, useSigner } from './signer'
-import { keepAnchor, prepare, sendSigned, signHere, type Prepared, type ToSign } from './message'
+import { acceptOwn, keepAnchor, prepare, sendSigned, signHere, type Prepared, type ToSign } from './message'
+import { useReason } from './reason'
 import { useSubject } from './subject'
 
 interface Props {
@@ -26,6 +27,7 @@ interface Props {
   // server that arrive while the dialog is open: they could change the message just before the click.
   make: (memberId: string) => ToSign
   onDone: (r: Reply<unknown>, memberId: string) => void
+  disabled?: boolean // the member has yet to confirm something in children
   only?: string // the one member who can sign it
   anyStatus?: boolean // also members who are not active yet
   names?: Record<string, string> // of users and members by ID, as the server reports them
@@ -39,6 +41,14 @@ export const SignDialog = (props: Props) => (
   </Dialog>
 )
 
+async function committed(network: string, r: Reply<unknown>) {
+  if (r.txid && (await api.waitCommitted(network, r.txid)) !== 'Committed')
+    throw new Error(
+      `Transaction ${r.txid} was lost when the primary changed. Nothing was changed. Send the message again.`,
+    )
+  return r
+}
+
 function Signing({
   network,
   make,
@@ -46,6 +56,7 @@ function Signing({
   onClose,
   onDone,
   children,
+  disabled,
   only,
   anyStatus,
   names,
@@ -59,14 +70,15 @@ function Signing({
   const [error, setError] = useState<unknown>()
   const [busy, setBusy] = useState('')
   const [shown, setShown] = useState<string>()
+  const [unvoted, setUnvoted] = useState<Reply<unknown>>() // the proposal, if only its ballot has failed
   const lost = useLostAt()
   const refused = useRefused().govern
-  const what = open && memberId ? make(memberId) : undefined
+  const { what, complete, fields } = useReason(open && memberId ? make(memberId) : undefined)
   const prepared = useDerived(
     async () => what && prepare(network, memberId, curve, what),
     [network, memberId, curve, what?.kind, what?.path, what?.proposalId, what?.text, tries],
   )
-  const ready = prepared.value
+  const ready = complete && !disabled ? prepared.value : undefined
   const signature = made && made.of === ready ? made.signature : undefined
   const about = useSubject(network, prepared.last?.message, subject)
   const confirmed = about.value?.confirmed
@@ -76,22 +88,27 @@ function Signing({
   const unseen = ready?.message.kind === 'proposal' && shown !== ready.message.text
   const problem = prepared.error ?? about.error ?? error
 
-  const send = async (p: Prepared) => {
+  const finish = (r: Reply<unknown>) => {
+    void keepAnchor(network).catch(() => undefined) // the message is accepted all the same
+    void queries.invalidateQueries({ queryKey: ['network', network.toLowerCase()] })
+    onDone(r, memberId)
+  }
+
+  const send = async (p: Prepared, accept: boolean) => {
+    let proposed: Reply<unknown> | undefined
     setError(undefined)
     setBusy('Sending…')
     try {
       const r = key ? await signHere(network, key, p) : await sendSigned(network, p, signature!, certificate)
-      if (r.txid) {
-        setBusy('Waiting for commit…')
-        if ((await api.waitCommitted(network, r.txid)) !== 'Committed')
-          throw new Error(
-            `Transaction ${r.txid} was lost when the primary changed. Nothing was changed. Send the message again.`,
-          )
-      }
-      void keepAnchor(network).catch(() => undefined) // the message is accepted all the same
-      void queries.invalidateQueries({ queryKey: ['network', network.toLowerCase()] })
-      onDone(r, memberId)
+      setBusy('Waiting for commit…')
+      const state = (await committed(network, r)).body as api.Proposal
+      if (accept && state.proposalState === 'Open') {
+        proposed = r
+        setBusy('Voting…')
+        finish(await committed(network, await acceptOwn(network, key!, p.message, state.proposalId)))
+      } else finish(r)
     } catch (e) {
+      setUnvoted(proposed)
       const at = timeNeeded(e, p.message.createdAt!)
       if (at) setTries(tries + 1)
       setError(
@@ -105,9 +122,27 @@ function Signing({
     setBusy('')
   }
 
+  // Signing again would make a second proposal.
+  if (unvoted)
+    return (
+      <>
+        <Notice tone="attention">The proposal is submitted, but your vote is not confirmed. Vote on its page.</Notice>
+        <ProblemView error={error} />
+        <div className="row end">
+          <Button kind="primary" onPress={() => finish(unvoted)}>
+            Continue
+          </Button>
+        </div>
+      </>
+    )
+
+  const canAccept = !!key && what?.kind === 'proposal'
+  const blocked = !ready || unseen || !about.settled || !!busy || (!key && !signature)
+  const why = refused ?? (lost ? 'Not now: the data shown may be outdated.' : undefined)
   return (
     <>
       {children}
+      {fields}
       <SignerChoice by={by} only={!!only} />
       {!key && (
         <Elsewhere
@@ -131,13 +166,13 @@ function Signing({
       {problem !== undefined && <ProblemView error={problem} />}
       <div className="row end">
         <Button onPress={onClose}>Cancel</Button>
-        <Button
-          kind="primary"
-          disabled={!ready || unseen || !about.settled || !!busy || (!key && !signature)}
-          why={refused ?? (lost ? 'Not now: the data shown may be outdated.' : undefined)}
-          onPress={() => void send(ready!)}
-        >
-          {busy || 'Sign and send'}
+        {canAccept && (
+          <Button disabled={blocked || !!why} onPress={() => void send(ready!, false)}>
+            Propose only
+          </Button>
+        )}
+        <Button kind="primary" disabled={blocked} why={why} onPress={() => void send(ready!, canAccept)}>
+          {busy || (canAccept ? 'Propose and accept' : 'Sign and send')}
         </Button>
       </div>
     </>

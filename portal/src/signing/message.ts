@@ -9,8 +9,8 @@ import { utf8, type Bytes } from '../crypto/bytes'
 import { signedBy, type Held } from '../crypto/keys'
 import { ownPin } from '../crypto/pin'
 import { refusePrivateKeys } from '../crypto/private'
-import type { Intent } from '../intents'
-import { readKeys, readMessage, type Message } from '../review'
+import { acceptBallot, vote, type Intent } from '../intents'
+import { digestOf, readKeys, readMessage, type Message } from '../review'
 import { sendWithTimeRetry, now } from './clock'
 import { fromNode } from './subject'
 
@@ -114,6 +114,14 @@ export async function signHere(network: string, key: Held, first: Prepared): Pro
     : sign(first.message.createdAt!))
   void db.putKey({ ...key, usedAt: Date.now() })
   return r
+}
+
+// acceptOwn votes for the proposal that the key has just made. The ID is the server's word, so the ballot
+// accepts only the text that was signed, and only for the same service.
+export async function acceptOwn(network: string, key: Held, proposed: Message, id: string): Promise<Reply<unknown>> {
+  if (!/^[0-9a-f]{64}$/.test(id)) throw new Error('The response has no valid proposal ID.')
+  const what = toSign('ballot', vote(undefined, id, key.memberId, acceptBallot(await digestOf(proposed.text))), id)
+  return signHere(network, key, await layOut(proposed.service!, key.memberId, curveOf(key), what, now()))
 }
 
 // sendSigned sends a message with a signature made elsewhere, after verifying the signature.

@@ -1,12 +1,14 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import { Link } from 'wouter'
+import { Link, useLocation } from 'wouter'
 import { decision, type Decision } from '../../api/governance'
 import { Problem, sessionHeader } from '../../api/http'
 import * as api from '../../api/portal'
 import * as commands from '../../commands'
 import { text as decode } from '../../crypto/bytes'
+import type { Action } from '../../intents'
 import { readProposal } from '../../review'
+import { Quoted } from '../../signing/reason'
 import { titleOf } from '../../titles'
 import { useDerived } from '../../ui/derived'
 import {
@@ -81,6 +83,9 @@ function useProposal({ n, trust }: PageProps, id: string) {
   return { live, history, steps, check, raw, read }
 }
 
+const opensRecovered = (a: Action) =>
+  a.name === 'transition_service_to_open' && !!(a.args as Record<string, unknown> | null)?.previous_service_identity
+
 export const ProposalPage = (props: PageProps & { id: string }) => (
   <Proposal key={`${props.n.name} ${props.id}`} {...props} />
 )
@@ -94,6 +99,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
   const digest = read?.digest
   const { held, members } = useMembers(n.name)
   const [done, setDone] = useState('')
+  const [, go] = useLocation()
   const crumb = (
     <>
       <Crumb n={n} /> / <Link href={`/networks/${n.name}/proposals`}>Proposals</Link>
@@ -119,7 +125,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
   const names = Object.fromEntries(members.map(m => [m.memberId, memberName(m, m.memberId)]))
   const state = p?.proposalState ?? known!.state
   const proposer = p?.proposerId ?? known!.proposerId
-  const reason = p?.failure?.reason ?? known?.reason
+  const failure = p?.failure?.reason ?? known?.reason
   return (
     <>
       <Title
@@ -148,65 +154,71 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
           <p>This browser cannot verify the proposal: {check.why}.</p>
         </Notice>
       )}
-      {reason && (
+      {failure && (
         <Notice tone="failed">
           <b>The proposal failed, and nothing was changed</b>
-          <p>{plain(reason)}</p>
+          <p>{plain(failure)}</p>
         </Notice>
       )}
-      <div className="cols wide-left">
-        <div className="stack wide">
-          <Panel
-            title={state === 'Open' ? 'What would change' : 'Actions'}
-            actions={check && <Mark kind={check.ok ? 'verified' : 'reported'} text={check.why} />}
-          >
-            {raw && <ActionList network={n.name} text={raw} names={names} open={state === 'Open'} />}
-            <details>
-              <summary>Full text, as it was signed</summary>
-              <div className="stack">
-                <Facts
-                  rows={[
-                    ['SHA-256', <Identifier value={digest} label="the SHA-256 of the text" />],
-                    ['Proposal ID', <Identifier value={id} label="the proposal ID" />],
-                  ]}
-                />
-                <FullText text={raw} />
-              </div>
-            </details>
-          </Panel>
-          {p && state === 'Open' && <Consequences n={n} id={id} actions={actions} />}
-          {!!history.data?.changes.length && <Changed title="What changed" facts={history.data.changes} />}
-        </div>
-        <div className="stack wide">
-          {p && state === 'Open' && (
-            <Votes
-              n={n}
-              id={id}
-              p={p}
-              text={raw}
-              members={members}
-              held={held}
-              digest={digest}
-              check={signed}
-              onConfirmed={setConfirmed}
-              onDone={text => {
-                setDone(text)
-                void live.refetch()
-                void history.refetch()
-              }}
+      {read?.reason && (
+        <Panel title="Reason">
+          <Quoted {...read.reason} />
+          <p className="small muted">
+            These are the proposer’s words. Only the actions below say what the proposal does.
+          </p>
+        </Panel>
+      )}
+      <Panel
+        title={state === 'Open' ? 'What would change' : 'Actions'}
+        actions={check && <Mark kind={check.ok ? 'verified' : 'reported'} text={check.why} />}
+      >
+        {raw && <ActionList network={n.name} text={raw} names={names} open={state === 'Open'} />}
+        <details>
+          <summary>Full text, as it was signed</summary>
+          <div className="stack">
+            <Facts
+              rows={[
+                ['SHA-256', <Identifier value={digest} label="the SHA-256 of the text" />],
+                ['Proposal ID', <Identifier value={id} label="the proposal ID" />],
+              ]}
             />
+            <FullText text={raw} />
+          </div>
+        </details>
+      </Panel>
+      {p && state === 'Open' && <Consequences n={n} id={id} actions={actions} />}
+      {!!history.data?.changes.length && <Changed title="What changed" facts={history.data.changes} />}
+      <div className="cols">
+        {p && state === 'Open' && (
+          <Votes
+            n={n}
+            id={id}
+            p={p}
+            text={raw}
+            members={members}
+            held={held}
+            digest={digest}
+            check={signed}
+            onConfirmed={setConfirmed}
+            onDone={(text, now) => {
+              if (actions.some(opensRecovered)) go(`/networks/${n.name}/recovery${now === 'Accepted' ? '?share' : ''}`)
+              scrollTo(0, 0) // to the result
+              setDone(text)
+              void live.refetch()
+              void history.refetch()
+            }}
+          />
+        )}
+        <Panel title="Timeline" actions={<Export network={n.name} id={id} disabled={!known} />}>
+          {steps.length > 0 && <Timeline network={n.name} id={id} steps={steps} digest={digest} doubt={doubt} />}
+          {!steps.length && (
+            <p className="muted">
+              {history.error instanceof Problem && history.error.status !== 404
+                ? history.error.message
+                : 'The ledger files that the managed service has do not contain this proposal yet. The votes above are from a node.'}
+            </p>
           )}
-          <Panel title="Timeline" actions={<Export network={n.name} id={id} disabled={!known} />}>
-            {steps.length > 0 && <Timeline network={n.name} id={id} steps={steps} digest={digest} doubt={doubt} />}
-            {!steps.length && (
-              <p className="muted">
-                {history.error instanceof Problem && history.error.status !== 404
-                  ? history.error.message
-                  : 'The ledger files that the managed service has do not contain this proposal yet. The votes above are from a node.'}
-              </p>
-            )}
-          </Panel>
-        </div>
+        </Panel>
       </div>
       <details className="how">
         <summary>On the command line</summary>

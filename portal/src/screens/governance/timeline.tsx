@@ -5,6 +5,7 @@ import { hex, sha256, text, unbase64 } from '../../crypto/bytes'
 import * as cose from '../../crypto/cose'
 import { memberID, parsePEMCertificate } from '../../crypto/x509'
 import { readBallot } from '../../review'
+import { Quoted } from '../../signing/reason'
 import { useDerived } from '../../ui/derived'
 import { DateTime, Glyph, Icon, Identifier, Mark, plain, shorten, type Tone } from '../../ui/ui'
 
@@ -102,7 +103,7 @@ export function Timeline({
     <ol className="steps" aria-label="Timeline">
       {steps.map((s, i) => {
         const c = checks?.[i]
-        const ballot = s.what === 'voted' ? readBallot(c?.payload ?? '')?.script : undefined
+        const ballot = s.what === 'voted' ? readBallot(c?.payload ?? '') : undefined
         const vote = s.what === 'voted' ? voteOf(c, digest) : undefined
         const [tone, what] = words(s, vote ?? s.vote)
         const signed = s.what !== 'ended' || s.state === 'Withdrawn'
@@ -122,6 +123,7 @@ export function Timeline({
               {vote && s.vote && s.vote !== vote && (
                 <span className="s-attention">The managed service reports another result: {plain(s.vote)}.</span>
               )}
+              {ballot?.comment && <Quoted description={ballot.comment} />}
               {s.cause && (
                 <span>
                   Because <Link href={`/networks/${network}/proposals/${s.cause}`}>another proposal</Link> was accepted.
@@ -135,7 +137,7 @@ export function Timeline({
               {ballot && (
                 <details>
                   <summary>Ballot</summary>
-                  <pre>{plain(ballot)}</pre>
+                  <pre>{plain(ballot.script)}</pre>
                 </details>
               )}
             </div>

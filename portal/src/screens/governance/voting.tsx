@@ -41,7 +41,7 @@ export function Votes({
   digest?: string // of the text
   check?: Checked
   onConfirmed: (yes: boolean) => void
-  onDone: (text: string) => void
+  onDone: (text: string, state?: string) => void
 }) {
   const voters = members.filter(m => m.status === 'Active' && !isOperator(m))
   const votes = useQuery({
@@ -122,6 +122,7 @@ export function Votes({
             voting === 'withdraw'
               ? 'The proposal is withdrawn.'
               : `The vote of ${nameOf(member)} is in the ledger${r.txid ? ` at ${r.txid}` : ''}. The proposal is ${now?.proposalState ?? 'counted'}.`,
+            now?.proposalState,
           )
         }}
       >
