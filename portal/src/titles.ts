@@ -2,21 +2,19 @@
 // file testdata/titles.json tests both.
 import sentences from '../../internal/verify/propdiff/titles.json'
 import { parsePEMCertificate } from './crypto/x509'
+import { fields, own, requiredOf, type Description, type Descriptions } from './descriptions'
 import type { Action } from './intents'
 import { plain } from './ui/format'
 
 const VALUE_MAX = 60 // characters
 
-type Fields = Record<string, unknown>
-const fields = (v: unknown): Fields => (v && typeof v === 'object' && !Array.isArray(v) ? (v as Fields) : {})
-const own = (v: unknown, name: string): unknown => (Object.hasOwn(fields(v), name) ? fields(v)[name] : undefined)
-
 // titleOf names the actions of a proposal. names has the names of members and users by ID.
-export function titleOf(actions: Action[], names: Record<string, string> = {}): string {
+export function titleOf(actions: Action[], names: Record<string, string> = {}, described?: Descriptions): string {
   if (!actions.length) return 'Unreadable proposal'
   const title = sentenceOf(
     actions.reduce((first, a) => (weight(a) > weight(first) ? a : first)),
     names,
+    described,
   )
   const more = actions.length - 1
   return more ? `${title}, and ${more} more change${more === 1 ? '' : 's'}` : title
@@ -37,8 +35,8 @@ const weight = (a: Action) => (isKnown(a.name) ? weights.indexOf(a.name) + 1 : w
 // isKnown reports whether there is a sentence for an action.
 export const isKnown = (name: unknown) => typeof name === 'string' && Object.hasOwn(sentences, name)
 
-export function sentenceOf(a: Action, names: Record<string, string> = {}): string {
-  if (!isKnown(a.name)) return `Unknown action ${shown(typeof a.name === 'string' ? a.name : '', {})}`
+export function sentenceOf(a: Action, names: Record<string, string> = {}, described?: Descriptions): string {
+  if (!isKnown(a.name)) return ownSentence(a, described?.get(a.name))
   return (sentences as Record<string, string>)[a.name]!.replace(/\{([a-z_]+)\}/g, (_, name: string) => {
     const value = own(a.args, name)
     if (name === 'cert') {
@@ -53,6 +51,14 @@ export function sentenceOf(a: Action, names: Record<string, string> = {}): strin
     // The names are the server's word: for other values, it could make 1 read as 3.
     return shown(value, name === 'member_id' || name === 'user_id' ? names : {})
   })
+}
+
+// ownSentence is for an action that is not built in: its title, its first required argument, and its real name.
+function ownSentence(a: Action, description?: Description): string {
+  if (!description) return `Unknown action ${shown(typeof a.name === 'string' ? a.name : '', {})}`
+  const [first] = requiredOf(description)
+  const value = shown(first === undefined ? undefined : own(a.args, first), {})
+  return `${visible(description.title)}${value && value !== '?' ? `: ${value}` : ''} (${a.name})`
 }
 
 // nameOf returns the name of a member or user: the one in its data, or else in its certificate.
@@ -74,8 +80,14 @@ function shown(v: unknown, names: Record<string, string>): string {
   const text = String(v)
   if (Object.hasOwn(names, text) && names[text]) return shown(names[text], {})
   if (/^[0-9a-f]{64,128}$/.test(text)) return `${text.slice(0, 8)}…${text.slice(-4)}`
-  const runes = [...text]
-  return visible(runes.length > VALUE_MAX ? `${runes.slice(0, VALUE_MAX).join('')}…` : text)
+  return lineOf(text)
+}
+
+// lineOf makes one short line of a text of others. It is empty for what is no text.
+export function lineOf(text: unknown, most = VALUE_MAX): string {
+  if (typeof text !== 'string') return ''
+  const runes = [...text.slice(0, 2 * most + 1)]
+  return visible(runes.length > most ? `${runes.slice(0, most).join('')}…` : text)
 }
 
 // visible replaces control characters and invisible characters by their code points.

@@ -1,6 +1,7 @@
 package propdiff
 
 import (
+	"context"
 	_ "embed" // titles.json
 	"encoding/json"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"unicode"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/script/actiondesc"
 	"synod/internal/store/tables"
 )
 
@@ -32,9 +34,45 @@ var titles = sync.OnceValue(func() map[string]string {
 // valueMax is how much of an argument a title shows, in characters.
 const valueMax = 60
 
+// Described has a constitution's descriptions of its own actions, by name. It may be nil.
+type Described map[string]actiondesc.Description
+
+// DescribedIn reads the descriptions in a constitution. Of two for one action, the last counts.
+func DescribedIn(constitution string) Described {
+	all, _ := actiondesc.Read(constitution) // the lint reports faults
+	described := Described{}
+	for _, d := range all {
+		described[d.Name] = d
+	}
+	return described
+}
+
+// DescribedBy reads the descriptions in the constitution of a service.
+func DescribedBy(ctx context.Context, read Reader) (Described, error) {
+	var text []byte
+	if err := read(ctx, "service/constitution", &text); err != nil {
+		return nil, err
+	}
+	return DescribedIn(string(text)), nil
+}
+
+// Title says in one line what a proposal does, with the copy's names and constitution.
+func (s *State) Title(body []byte) string {
+	tx := s.store.Begin()
+	defer tx.Release()
+	row, _ := tx.Get(tables.Constitution, tables.UnitKey())
+	return DescribedInRow(row).Title(body, s.Names())
+}
+
+// DescribedInRow is DescribedIn for the value in the constitution's table.
+func DescribedInRow(row []byte) Described { return DescribedIn(textOf(row)) }
+
+// Title is Described.Title without descriptions.
+func Title(body []byte, names map[string]string) string { return Described{}.Title(body, names) }
+
 // Title says in one line what a proposal does. names has the names of members and users by ID; a nil
 // map is allowed. The title has no line breaks and no invisible characters.
-func Title(body []byte, names map[string]string) string {
+func (d Described) Title(body []byte, names map[string]string) string {
 	actions, err := tables.ProposedActions(body)
 	if err != nil || len(actions) == 0 {
 		return "Unreadable proposal"
@@ -45,7 +83,7 @@ func Title(body []byte, names map[string]string) string {
 			first = i
 		}
 	}
-	title := sentence(actions[first], names)
+	title := d.sentence(actions[first], names)
 	switch more := len(actions) - 1; more {
 	case 0:
 		return title
@@ -69,13 +107,13 @@ func weight(action string) int {
 
 var placeholder = regexp.MustCompile(`\{[a-z_]+\}`)
 
-func sentence(a tables.ProposedAction, names map[string]string) string {
-	pattern, ok := titles()[a.Name]
-	if !ok {
-		return "Unknown action " + shown(a.Name, names)
-	}
+func (d Described) sentence(a tables.ProposedAction, names map[string]string) string {
 	var args map[string]any
 	_ = json.Unmarshal(a.Args, &args) // the service refuses others
+	pattern, ok := titles()[a.Name]
+	if !ok {
+		return d.ownSentence(a.Name, args)
+	}
 	return placeholder.ReplaceAllStringFunc(pattern, func(p string) string {
 		switch name := p[1 : len(p)-1]; name {
 		case "cert":
@@ -94,6 +132,22 @@ func sentence(a tables.ProposedAction, names map[string]string) string {
 			return shown(args[name], names)
 		}
 	})
+}
+
+// ownSentence is for an action that is not built in: its title, its first required argument, and its
+// real name.
+func (d Described) ownSentence(action string, args map[string]any) string {
+	description, ok := d[action]
+	if !ok {
+		return "Unknown action " + shown(action, nil)
+	}
+	title := Visible(description.Title)
+	if required := description.Required(); len(required) > 0 {
+		if value := shown(args[required[0]], nil); value != "" && value != "?" {
+			title += ": " + value
+		}
+	}
+	return title + " (" + action + ")"
 }
 
 // NameOf returns the name of a member or user: the one in its data, or else in its certificate, PEM.

@@ -58,12 +58,13 @@ const readers: { [P in Part]: (n: string) => Promise<Present[P]> } = {
   },
 }
 
+export const partQuery = <P extends Part>(n: string, part: P) => ({
+  queryKey: ['network', n.toLowerCase(), 'present', part],
+  queryFn: (): Promise<Present[P]> => readers[part](n),
+})
+
 const usePart = <P extends Part>(n: string, part: P, wanted: Part[]) =>
-  useQuery({
-    queryKey: ['network', n.toLowerCase(), 'present', part],
-    queryFn: () => readers[part](n),
-    enabled: wanted.includes(part),
-  })
+  useQuery({ ...partQuery(n, part), enabled: wanted.includes(part) })
 
 // usePresent reads some parts. Each is read on its own, so that one failure does not hide the others.
 export function usePresent(n: api.Network, wanted: Part[]) {

@@ -1,0 +1,82 @@
+// Actions in the words of the constitution. The managed service reports that text, and could make it up.
+// So these words are marked, and only ever stand beside the real names of an action and its arguments.
+import { useQuery } from '@tanstack/react-query'
+import { own, readDescriptions, type Descriptions } from '../descriptions'
+import type { Action } from '../intents'
+import { partQuery } from '../propose/present'
+import { isKnown, lineOf, sentenceOf, titleOf } from '../titles'
+import { Mark, plain } from '../ui/ui'
+
+const select = (constitution = ''): Descriptions =>
+  new Map([...readDescriptions(constitution)].filter(([name]) => !isKnown(name)))
+
+// useDescriptions reads those of the present constitution. Built-in actions have none.
+export const useDescriptions = (network: string, enabled = true) =>
+  useQuery({ ...partQuery(network, 'constitution'), select, enabled, staleTime: 10e3 })
+
+export const DescribedMark = () => <Mark kind="reported" text="the present constitution’s description" />
+
+interface Named {
+  network: string
+  names?: Record<string, string>
+}
+
+// ActionsTitle is titleOf, with the constitution's titles.
+export function ActionsTitle({ network, actions, names }: Named & { actions: Action[] }) {
+  const { data } = useDescriptions(network, !actions.every(a => isKnown(a.name)))
+  const title = titleOf(actions, names, data)
+  return title === titleOf(actions, names) ? (
+    title
+  ) : (
+    <>
+      {title} <DescribedMark />
+    </>
+  )
+}
+
+// ActionHeading says what one action does.
+export function ActionHeading({ network, action, names }: Named & { action: Action }) {
+  const known = isKnown(action.name)
+  const { data, isPending } = useDescriptions(network, !known)
+  const description = data?.get(action.name)
+  const sentence = sentenceOf(action, names, data)
+  if (known)
+    return (
+      <span>
+        <b>{sentence}</b> {sentence !== sentenceOf(action) && <Mark kind="reported" text="the name for the ID below" />}
+      </span>
+    )
+  if (!description)
+    return (
+      <>
+        <b className={isPending ? '' : 'error'}>{sentence}</b>
+        <p className="muted">The portal does not know this action. The constitution decides what it does.</p>
+      </>
+    )
+  const about = lineOf(description.description, 300)
+  return (
+    <>
+      <span className="described">
+        <b>{sentence}</b> <DescribedMark />
+      </span>
+      {about && <p className="described">“{about}”</p>}
+      <p className="hint">
+        The managed service reports this description. The constitution’s code decides what <code>{action.name}</code>{' '}
+        does.
+      </p>
+    </>
+  )
+}
+
+// ArgumentName shows the name of an item of review.ts, and below it the title that the constitution gives it.
+export function ArgumentName({ network, action, name }: { network: string; action: string; name: string }) {
+  const description = useDescriptions(network, !isKnown(action)).data?.get(action)
+  const schema = name.split('.').reduce<unknown>((outer, key) => own(own(outer, 'properties'), key), description)
+  const title = lineOf(own(schema, 'title'))
+  return (
+    <>
+      {plain(name)}
+      {title && title.toLowerCase() !== name.replaceAll('_', ' ') && <span className="hint described">“{title}”</span>}
+    </>
+  )
+}
