@@ -7,6 +7,22 @@ const bridgeName = (name, field) => {
   }
 };
 
+/* @action set_bridge_name
+{
+  "title": "Name this network",
+  "description": "Other networks send transfers to this name. It can never change.",
+  "required": ["name"],
+  "properties": {
+    "name": {
+      "title": "Name",
+      "description": "Lower-case letters, digits and hyphens",
+      "type": "string",
+      "maxLength": 40,
+      "examples": ["north"]
+    }
+  }
+}
+*/
 actions.set("set_bridge_name", {
   check: wants({ name: bridgeName }),
   run(args) {
@@ -17,6 +33,28 @@ actions.set("set_bridge_name", {
   },
 });
 
+/* @action set_bridge_peer
+{
+  "title": "Trust another network",
+  "description": "This network accepts its receipts as proof of transfers.",
+  "required": ["name", "service_certificate"],
+  "properties": {
+    "name": {
+      "title": "Name",
+      "description": "Lower-case letters, digits and hyphens",
+      "type": "string",
+      "maxLength": 40,
+      "examples": ["south"]
+    },
+    "service_certificate": {
+      "title": "Service certificate",
+      "description": "Get it from the members of that network",
+      "type": "string",
+      "format": "certificate"
+    }
+  }
+}
+*/
 actions.set("set_bridge_peer", {
   check: wants({ name: bridgeName, service_certificate: kind.certificate }),
   run(args) {
@@ -24,6 +62,22 @@ actions.set("set_bridge_peer", {
   },
 });
 
+/* @action remove_bridge_peer
+{
+  "title": "Stop trusting a network",
+  "description": "This network no longer accepts its receipts.",
+  "required": ["name"],
+  "properties": {
+    "name": {
+      "title": "Name",
+      "description": "Lower-case letters, digits and hyphens",
+      "type": "string",
+      "maxLength": 40,
+      "examples": ["south"]
+    }
+  }
+}
+*/
 actions.set("remove_bridge_peer", {
   check: wants({ name: bridgeName }),
   run(args) {

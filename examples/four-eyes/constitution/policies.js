@@ -30,6 +30,35 @@
     }
   }
 
+  /* @action set_approval_policy
+  {
+    "title": "Set an approval policy",
+    "description": "Says who must approve changes to a system. It replaces the system's present policy.",
+    "required": ["system", "organisations", "required", "max_window_minutes"],
+    "properties": {
+      "system": { "title": "System", "type": "string", "maxLength": 63, "examples": ["payments"] },
+      "organisations": {
+        "title": "Organisations",
+        "description": "Those whose people may approve",
+        "type": "array",
+        "items": { "type": "string", "maxLength": 64 },
+        "minItems": 2,
+        "maxItems": 32,
+        "uniqueItems": true,
+        "examples": [["Bank", "Auditor"]]
+      },
+      "required": { "title": "Approvals needed", "type": "integer", "minimum": 2, "maximum": 32, "default": 2 },
+      "max_window_minutes": {
+        "title": "Longest window",
+        "description": "In minutes",
+        "type": "integer",
+        "minimum": 1,
+        "maximum": 43200,
+        "default": 60
+      }
+    }
+  }
+  */
   actions.set('set_approval_policy', {
     check: wants(
       {
@@ -46,6 +75,14 @@
     },
   })
 
+  /* @action remove_approval_policy
+  {
+    "title": "Remove an approval policy",
+    "description": "No change to the system can be approved without one.",
+    "required": ["system"],
+    "properties": { "system": { "title": "System", "type": "string", "maxLength": 63, "examples": ["payments"] } }
+  }
+  */
   actions.set('remove_approval_policy', {
     check: wants({ system: systemName }),
     run({ system }) {

@@ -44,7 +44,39 @@
       if (other !== undefined) throw new Error(`${other} is not an argument: use ${known.join(", ")}`);
     });
 
-  // Admits an issuer, or replaces its rule.
+  /* @action set_registry_issuer
+  {
+    "title": "Admit an issuer",
+    "description": "It may register statements. This replaces the issuer's present rule.",
+    "required": ["name", "issuer"],
+    "properties": {
+      "name": { "title": "Name", "type": "string", "maxLength": 100 },
+      "issuer": {
+        "title": "Issuer",
+        "description": "A did:x509 or did:jwk identifier",
+        "type": "string",
+        "maxLength": 1024,
+        "examples": ["did:jwk:KEY"]
+      },
+      "subjects": {
+        "title": "Subjects",
+        "description": "A * at the end matches any text. Without a list, all are allowed",
+        "type": "array",
+        "items": { "type": "string", "maxLength": 512 },
+        "minItems": 1,
+        "maxItems": 64
+      },
+      "content_types": {
+        "title": "Content types",
+        "description": "A * at the end matches any text. Without a list, all are allowed",
+        "type": "array",
+        "items": { "type": "string", "maxLength": 512 },
+        "minItems": 1,
+        "maxItems": 64
+      }
+    }
+  }
+  */
   actions.set("set_registry_issuer", {
     check: wantsOnly({ issuer: did, name: textUpTo(100), subjects: patterns, content_types: patterns }),
     run({ issuer, name, subjects, content_types }) {
@@ -53,7 +85,22 @@
     },
   });
 
-  // The issuer's earlier statements stay in the register.
+  /* @action remove_registry_issuer
+  {
+    "title": "Remove an issuer",
+    "description": "Its earlier statements stay in the register.",
+    "required": ["issuer"],
+    "properties": {
+      "issuer": {
+        "title": "Issuer",
+        "description": "A did:x509 or did:jwk identifier",
+        "type": "string",
+        "maxLength": 1024,
+        "examples": ["did:jwk:KEY"]
+      }
+    }
+  }
+  */
   actions.set("remove_registry_issuer", {
     check: wantsOnly({ issuer: did }),
     run({ issuer }) {

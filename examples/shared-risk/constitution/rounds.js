@@ -78,6 +78,84 @@
   // Rules never change and a round never opens again, so an answer stays true for its round.
   const isNew = (name) => need(!stored(name), `the round ${name} exists already: choose another name`)
 
+  /* @action open_round
+  {
+    "title": "Open a round",
+    "description": "Banks can submit their rows under these rules. The rules of a round never change.",
+    "required": [
+      "round", "currency", "cap_per_bank", "groups_per_bank", "minimum_banks", "epsilon_per_question",
+      "questions_per_party", "columns"
+    ],
+    "properties": {
+      "round": { "title": "Round", "type": "string", "maxLength": 40, "examples": ["2027-Q1"] },
+      "currency": { "title": "Currency", "type": "string", "minLength": 3, "maxLength": 3, "default": "EUR" },
+      "cap_per_bank": {
+        "title": "Cap per bank",
+        "description": "The most that one bank adds to an answer",
+        "type": "integer",
+        "minimum": 1,
+        "maximum": 10000000000000,
+        "default": 50000000
+      },
+      "groups_per_bank": {
+        "title": "Groups per bank",
+        "description": "In how many groups of an answer a bank counts fully",
+        "type": "integer",
+        "minimum": 1,
+        "maximum": 1000,
+        "default": 4
+      },
+      "minimum_banks": {
+        "title": "Minimum banks",
+        "description": "The minimum group size",
+        "type": "integer",
+        "minimum": 2,
+        "maximum": 500,
+        "default": 5
+      },
+      "epsilon_per_question": {
+        "title": "Epsilon per question",
+        "description": "The price of a new question. A lower price means more noise",
+        "type": "number",
+        "minimum": 0.01,
+        "maximum": 1000,
+        "default": 2
+      },
+      "questions_per_party": {
+        "title": "Questions per party",
+        "description": "New questions of each party in the round",
+        "type": "integer",
+        "minimum": 1,
+        "maximum": 1000,
+        "default": 3
+      },
+      "sample": {
+        "title": "Sample round",
+        "description": "Only sample banks submit, and questions cost no budget",
+        "type": "boolean"
+      },
+      "columns": {
+        "title": "Columns",
+        "description": "What answers can be grouped by, with at most 1,000 combinations of values",
+        "type": "object",
+        "minProperties": 1,
+        "maxProperties": 6,
+        "additionalProperties": {
+          "title": "Values",
+          "type": "array",
+          "items": { "type": "string", "maxLength": 60 },
+          "minItems": 2,
+          "uniqueItems": true
+        },
+        "default": {
+          "sector": ["Energy", "Manufacturing", "Real estate", "Retail", "Shipping"],
+          "country": ["Deutschland", "España", "Österreich"],
+          "rating": ["A", "B", "C"]
+        }
+      }
+    }
+  }
+  */
   actions.set('open_round', {
     check(args) {
       exactly(args, [
@@ -109,6 +187,14 @@
     },
   })
 
+  /* @action close_round
+  {
+    "title": "Close a round",
+    "description": "Submissions end, and questions can be asked. A round never opens again.",
+    "required": ["round"],
+    "properties": { "round": { "title": "Round", "type": "string", "maxLength": 40, "examples": ["2027-Q1"] } }
+  }
+  */
   actions.set('close_round', {
     check(args) {
       exactly(args, ['round'])
@@ -118,6 +204,23 @@
     run: (args) => store({ ...stored(args.round), state: 'closed' }),
   })
 
+  /* @action set_privacy_budget
+  {
+    "title": "Set the privacy budget",
+    "description": "The total for all parties and all rounds. What was spent is never reset.",
+    "required": ["epsilon"],
+    "properties": {
+      "epsilon": {
+        "title": "Epsilon",
+        "description": "More allows more questions, and reveals more about each bank",
+        "type": "number",
+        "minimum": 0,
+        "maximum": 100000,
+        "examples": [4]
+      }
+    }
+  }
+  */
   // The budget is the total for all rounds. What was spent is in a table of the application,
   // which no action can reach.
   actions.set('set_privacy_budget', {
