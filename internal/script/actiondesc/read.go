@@ -103,8 +103,10 @@ func depth(v any) (n int) {
 }
 
 // Required returns the names of the required arguments, in their order.
-func (d Description) Required() (names []string) {
-	list, _ := d.Schema["required"].([]any)
+func (d Description) Required() []string { return required(d.Schema) }
+
+func required(schema map[string]any) (names []string) {
+	list, _ := schema["required"].([]any)
 	for _, v := range list {
 		if name, ok := v.(string); ok {
 			names = append(names, name)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dop251/goja/ast"
 
+	"synod/internal/script/actiondesc"
 	"synod/internal/script/ccfcalls"
 	"synod/internal/store/kv"
 )
@@ -52,6 +53,8 @@ type linter struct {
 	odd      map[string]*oddThrow
 	report   *Report
 	seen     map[string]bool // findings, so that one is told once
+
+	described map[string]actiondesc.Description // by action
 }
 
 // errStop ends a lint whose findings say why.
@@ -93,7 +96,7 @@ func (l *linter) lint(ctx context.Context) error {
 	if l.base, err = l.world(l.svc.members(3)); err != nil {
 		return err
 	}
-	for _, step := range []func() error{l.load, l.contract, l.words, l.validate, l.resolve, l.apply, l.judge} {
+	for _, step := range []func() error{l.descriptions, l.load, l.contract, l.words, l.validate, l.describedActions, l.resolve, l.apply, l.judge} {
 		if err = step(); err != nil {
 			break
 		}

@@ -140,6 +140,9 @@ func (l *linter) candidates() []string {
 	for name := range l.svc.known() {
 		all[name] = true
 	}
+	for name := range l.described {
+		all[name] = true
+	}
 	return slices.Sorted(maps.Keys(all))
 }
 
@@ -152,7 +155,11 @@ func (l *linter) study(name string) error {
 		at = l.src.at(offset)
 	}
 	given, isKnown := l.svc.known()[name]
-	first := &subject{request: request{name: name, args: given}, at: at}
+	description, isDescribed := l.described[name]
+	if isDescribed {
+		given = description.Example(l.svc.cert)
+	}
+	first := &subject{request: request{name: name, args: given}, at: at, guessed: isDescribed}
 	ask := func(a any) (string, error) {
 		v, err := l.validity(proposal(request{name: name, args: a}))
 		if v.valid {
@@ -165,7 +172,11 @@ func (l *linter) study(name string) error {
 		return err
 	}
 	first.valid = first.refused == ""
-	if !first.valid || !isKnown {
+	if first.valid && isDescribed {
+		if err := l.optional(description, given, ask); err != nil {
+			return err
+		}
+	} else if !first.valid || !isKnown {
 		if a, ok, err := l.svc.guess(l.names.fields, ask); err != nil {
 			return err
 		} else if ok {
