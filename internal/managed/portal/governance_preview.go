@@ -87,6 +87,11 @@ func (p *Portal) preview(r *http.Request, n model.Network, proposal func(context
 	if err != nil {
 		return nil, &problem{http.StatusBadGateway, "NodeUnreachable", "Cannot read the proposal and the tables from a node: " + err.Error() + "."}
 	}
+	if propdiff.HasOwnAction(body) {
+		if err := p.addOwnTables(r, state); err != nil {
+			return nil, err
+		}
+	}
 	preview, err := state.Preview(ctx, body)
 	if err != nil {
 		return nil, &problem{http.StatusUnprocessableEntity, codeNoPreview, "Cannot calculate the changes: " + propdiff.Visible(err.Error()) + "."}
@@ -99,6 +104,22 @@ func (p *Portal) preview(r *http.Request, n model.Network, proposal func(context
 	out := previewView{Changes: propdiff.Facts(preview.Changes, state.Names()), Effects: append([]string{}, preview.Effects...), Lasting: append([]string{}, preview.Lasting...)}
 	out.Faults = loadFaults(ctx, body)
 	return &out, nil
+}
+
+// addOwnTables adds the constitution's own tables from the ledger, because /gov does not show them.
+func (p *Portal) addOwnTables(r *http.Request, state *propdiff.State) error {
+	if p.c.Decisions == nil || p.c.Ledger == nil {
+		return nil
+	}
+	n, _, err := p.indexed(r)
+	if err != nil {
+		return err
+	}
+	own, err := p.c.Decisions.OwnTables(r.Context(), n.Instance())
+	if err != nil {
+		return err
+	}
+	return state.Add(own)
 }
 
 // runtimeOptions returns the options of the application from the ledger, because /gov does not show them.
