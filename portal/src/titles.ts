@@ -12,7 +12,7 @@ const VALUE_MAX = 60 // characters
 export function titleOf(actions: Action[], names: Record<string, string> = {}, described?: Descriptions): string {
   if (!actions.length) return 'Unreadable proposal'
   const title = sentenceOf(
-    actions.reduce((first, a) => (weight(a) > weight(first) ? a : first)),
+    actions.reduce((first, a) => (weight(a, described) > weight(first, described) ? a : first)),
     names,
     described,
   )
@@ -30,7 +30,11 @@ const weights = [
   'set_js_app',
   'set_constitution',
 ]
-const weight = (a: Action) => (isKnown(a.name) ? weights.indexOf(a.name) + 1 : weights.length)
+
+function weight({ name }: Action, described?: Descriptions): number {
+  if (isKnown(name)) return weights.includes(name) ? weights.indexOf(name) + 1 : -1
+  return described?.has(name) ? 0 : weights.length // a friendly title must not hide one of those
+}
 
 // isKnown reports whether there is a sentence for an action.
 export const isKnown = (name: unknown) => typeof name === 'string' && Object.hasOwn(sentences, name)

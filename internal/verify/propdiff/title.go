@@ -79,7 +79,7 @@ func (d Described) Title(body []byte, names map[string]string) string {
 	}
 	first := 0
 	for i, a := range actions {
-		if weight(a.Name) > weight(actions[first].Name) {
+		if d.weight(a.Name) > d.weight(actions[first].Name) {
 			first = i
 		}
 	}
@@ -98,11 +98,17 @@ func (d Described) Title(body []byte, names map[string]string) string {
 // could hide them.
 var weights = []string{"set_recovery_threshold", "set_member", "remove_member", "remove_js_app", "set_js_app", "set_constitution"}
 
-func weight(action string) int {
-	if _, ok := titles()[action]; !ok {
-		return len(weights) // as much as the weightiest
+func (d Described) weight(action string) int {
+	if i := slices.Index(weights, action); i >= 0 {
+		return i + 1
 	}
-	return slices.Index(weights, action) + 1
+	if _, ok := titles()[action]; ok {
+		return -1
+	}
+	if _, ok := d[action]; ok {
+		return 0 // a friendly title must not hide one of weights
+	}
+	return len(weights) // as much as the weightiest
 }
 
 var placeholder = regexp.MustCompile(`\{[a-z_]+\}`)

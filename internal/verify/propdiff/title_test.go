@@ -47,3 +47,24 @@ func TestEveryActionHasATitle(t *testing.T) {
 		}
 	}
 }
+
+// TestDescribedTitlesMatchThoseOfThePortal reads the file that portal/src/descriptions.test.ts reads too.
+func TestDescribedTitlesMatchThoseOfThePortal(t *testing.T) {
+	text, err := os.ReadFile("../../../portal/src/testdata/descriptions.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var cases []struct {
+		Why, Constitution, Title string
+		Actions                  json.RawMessage
+	}
+	if err := json.Unmarshal(text, &cases); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range cases {
+		body := `{"actions":` + string(c.Actions) + `}`
+		if got := DescribedIn(c.Constitution).Title([]byte(body), map[string]string{"Bob": "Eve"}); got != c.Title {
+			t.Errorf("%s: got %q, want %q", c.Why, got, c.Title)
+		}
+	}
+}

@@ -1,8 +1,9 @@
 // The fields of an action's form.
-import { useId } from 'react'
+import { useId, useRef, type ReactNode } from 'react'
+import { flushSync } from 'react-dom'
 import { Select } from '../ui/form'
 import { Button, Check, Choices, Drop, Field as TextField, Icon, plain, shorten } from '../ui/ui'
-import { forms, type Field, type Filled, type Form, type FormName } from './forms'
+import { forms, type Field, type Filled, type Form, isForm } from './forms'
 import type { Present } from './present'
 import type { Entry, Values } from './values'
 
@@ -14,8 +15,8 @@ interface Props {
   focused?: string // the field that gets the focus
 }
 
-export function Fields({ name, ...props }: Props & { name: FormName }) {
-  const form: Form = forms[name]
+export function Fields({ name, ...props }: Props & { name: string }) {
+  const form: Partial<Form> = isForm(name) ? forms[name] : {}
   return (
     <div className="fields">
       {form.start && form.needs && (
@@ -23,11 +24,9 @@ export function Fields({ name, ...props }: Props & { name: FormName }) {
           This form begins with what the managed service reports. You sign all of it, not only your changes.
         </p>
       )}
-      {form.fields
-        ?.filter(f => f.when?.(props.filled.values) ?? true)
-        .map(f => (
-          <One key={f.kind + f.name} field={f} {...props} />
-        ))}
+      {props.filled.fields.map(f => (
+        <One key={f.kind + f.name} field={f} {...props} />
+      ))}
     </div>
   )
 }
@@ -67,6 +66,16 @@ function One({ field: f, filled, now, sent, onChange, focused }: Props & { field
       )
     case 'choice':
       return <Choices label={f.label} value={text} onChange={set} options={f.options} />
+    case 'select':
+      return (
+        <div className="tight">
+          <Select label={f.label} value={text} onChange={set} options={f.options} />
+          {f.hint && <p className="hint">{f.hint}</p>}
+          {fault}
+        </div>
+      )
+    case 'group':
+      return <Group field={f} fault={fault} filled={filled} sent={sent} onChange={onChange} />
     case 'file':
       return (
         <Drop
@@ -110,6 +119,37 @@ function One({ field: f, filled, now, sent, onChange, focused }: Props & { field
         </fieldset>
       )
   }
+}
+
+function Group({ field: f, fault, ...props }: Props & { field: Field & { kind: 'group' }; fault: ReactNode }) {
+  const inner = useRef<HTMLDivElement>(null)
+  const add = () => {
+    flushSync(() => props.onChange(f.add!))
+    inner.current?.lastElementChild?.querySelector<HTMLElement>('input, select, textarea')?.focus()
+  }
+  const remove = () => {
+    inner.current?.parentElement?.parentElement?.closest('fieldset')?.focus() // the list: this button goes
+    props.onChange(f.remove!)
+  }
+  return (
+    <fieldset className={f.add ? 'tight' : 'tight nested'} tabIndex={-1}>
+      <legend>{f.label}</legend>
+      {f.hint && <p className="hint">{f.hint}</p>}
+      <div className="fields" ref={inner}>
+        {f.fields.map(field => (
+          <One key={field.kind + field.name} field={field} {...props} />
+        ))}
+      </div>
+      {fault}
+      {(f.add || f.remove) && (
+        <div className="row">
+          <Button kind="quiet" onPress={f.add ? add : remove}>
+            <Icon name={f.add ? 'add' : 'close'} /> {f.add ? 'Add to' : 'Remove'} {f.label}
+          </Button>
+        </div>
+      )}
+    </fieldset>
+  )
 }
 
 const kinds: Record<Entry['kind'], string> = { text: 'Text', number: 'Number', yes: 'Yes or no', json: 'JSON' }

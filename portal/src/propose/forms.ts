@@ -12,6 +12,9 @@ export type Field = { name: string; label: string; hint?: string; when?: (v: Val
   | { kind: 'lines'; rows: number }
   | { kind: 'one'; of: 'members' | 'users' | 'issuers'; resets?: string }
   | { kind: 'choice'; options: { value: string; name: string; text: string }[] }
+  | { kind: 'select'; options: { value: string; name: string }[] }
+  // add and remove are what the buttons of a list and of its items change.
+  | { kind: 'group'; fields: Field[]; add?: Values; remove?: Values }
   // A file fills the field with its name, and maybe others. It is hidden if no other field shows that value.
   | { kind: 'file'; multiple?: boolean; hidden?: boolean; read: (files: File[]) => Promise<Values> }
 )
@@ -413,7 +416,7 @@ export const forms = {
   json: {
     group: 'Service',
     title: 'Other actions, as JSON',
-    about: 'For all other actions, such as those of your own constitution.',
+    about: 'For all other actions, such as those that your constitution does not describe.',
     fields: [
       textFile('json', 'Proposal file'),
       { kind: 'lines', name: 'json', label: 'JSON', rows: 12, hint: '{"actions": [{"name": "…", "args": {…}}]}' },
@@ -442,6 +445,7 @@ export type FormName = keyof typeof forms
 export const isForm = (name: string): name is FormName => Object.hasOwn(forms, name)
 
 export interface Filled {
+  fields: Field[]
   values: Values
   errors: Record<string, string> // by field
   actions: Action[] // none if there are errors
@@ -454,5 +458,6 @@ export function fill(name: FormName, typed: Values, now: Present = {}): Filled {
   for (const [field, v] of Object.entries(typed)) if (v !== undefined) values[field] = v
   const r = new Reader(values)
   const actions = form.actions?.(r, values) ?? [{ name, ...(form.args && { args: form.args(r, now) }) }]
-  return { values, errors: r.errors, actions: Object.keys(r.errors).length ? [] : actions }
+  const fields = form.fields?.filter(f => f.when?.(values) ?? true) ?? []
+  return { fields, values, errors: r.errors, actions: Object.keys(r.errors).length ? [] : actions }
 }

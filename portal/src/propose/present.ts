@@ -61,6 +61,7 @@ const readers: { [P in Part]: (n: string) => Promise<Present[P]> } = {
 export const partQuery = <P extends Part>(n: string, part: P) => ({
   queryKey: ['network', n.toLowerCase(), 'present', part],
   queryFn: (): Promise<Present[P]> => readers[part](n),
+  meta: { signed: true },
 })
 
 const usePart = <P extends Part>(n: string, part: P, wanted: Part[]) =>

@@ -5,7 +5,7 @@ import { previewDraft } from '../api/governance'
 import type * as api from '../api/portal'
 import type { Action } from '../intents'
 import { ActionList, Outcome } from '../changes/changes'
-import { titleOf } from '../titles'
+import { ActionsTitle } from '../network/described'
 import { EmptyState, Notice, Panel } from '../ui/ui'
 
 const WRAPPING = /^.*?refuses the proposal: (\w+ throws )?(Error: )?/ // of the constitution's own words
@@ -35,6 +35,7 @@ export function Preview({
     queryFn: () => previewDraft(n.name, shown),
     enabled: asked && text === latest,
     gcTime: 0,
+    meta: { signed: true },
     retry: false,
   })
   return (
@@ -42,7 +43,11 @@ export function Preview({
       <Panel title="What voters will see">
         {shown.length > 0 ? (
           <>
-            {shown.length > 1 && <h3 className="prose">{titleOf(shown, names)}</h3>}
+            {shown.length > 1 && (
+              <h3 className="prose">
+                <ActionsTitle network={n.name} actions={shown} names={names} />
+              </h3>
+            )}
             <ActionList network={n.name} text={`{"actions":${text}}`} names={names} open />
             {!complete && <p className="muted">Actions whose forms are not complete are missing here.</p>}
           </>

@@ -41,7 +41,8 @@ export class Reader {
 
   data = (field: string) => this.attempt(field, () => dataOf((this.values[field] ?? []) as Entry[]))
 
-  private attempt<T>(field: string, convert: () => T, text?: string): T | undefined {
+  // attempt notes what convert throws as the error of a field.
+  attempt<T>(field: string, convert: () => T, text?: string): T | undefined {
     try {
       const value = convert()
       refusePrivateKeys(text ?? JSON.stringify(value))
@@ -52,7 +53,7 @@ export class Reader {
   }
 }
 
-function numberIn(text: string): number {
+export function numberIn(text: string): number {
   if (!/^-?\d+(\.\d+)?(e[+-]?\d+)?$/i.test(text.trim())) throw new Error('Not a number. Write it like 1200 or 0.5.')
   return exact(Number(text))
 }

@@ -2,12 +2,16 @@
 import { useEffect, useRef, useState } from 'react'
 import { Link, useLocation, useSearch } from 'wouter'
 import type * as api from '../../api/portal'
+import type { Descriptions } from '../../descriptions'
 import { propose, type Intent } from '../../intents'
+import { DescribedMark, useDescriptions } from '../../network/described'
+import { fillDescribed } from '../../propose/described'
 import { Fields } from '../../propose/fields'
-import { fill, forms, isForm, type Form, type FormName } from '../../propose/forms'
+import { fill, forms, isForm, type Form } from '../../propose/forms'
 import { usePresent } from '../../propose/present'
 import { Preview } from '../../propose/preview'
 import type { Values } from '../../propose/values'
+import { lineOf } from '../../titles'
 import { Button, Cli, Dialog, Icon, Loading, Panel, ProblemView, Title, download } from '../../ui/ui'
 import { Crumb, type PageProps } from '../../network/page'
 import { SignDialog } from '../../signing/dialog'
@@ -15,18 +19,30 @@ import { toSign } from '../../signing/message'
 
 interface Draft {
   id: number
-  name: FormName
+  name: string
   typed: Values
 }
 
 let lastID = 0
-const draftOf = (name: FormName, typed: Values = {}): Draft => ({ id: ++lastID, name, typed })
-const formOf = (name: FormName): Form => forms[name]
+const draftOf = (name: string, typed: Values = {}): Draft => ({ id: ++lastID, name, typed })
 const aboutOf = ({ about }: Form, now = {}) => (typeof about === 'string' ? about : about(now))
+
+const OWN = 'Actions of this constitution'
+
+function formOf(name: string, described?: Descriptions): Form {
+  if (isForm(name)) return forms[name]
+  const d = described?.get(name)
+  return {
+    group: OWN,
+    title: d ? `${lineOf(d.title)} (${name})` : lineOf(name),
+    about: d || !described ? lineOf(d?.description, 300) : 'The constitution does not describe this action.',
+    needs: ['constitution'],
+  }
+}
 
 export function NewProposal({ n }: PageProps) {
   const [, go] = useLocation()
-  const asked = new URLSearchParams(useSearch()).getAll('action').filter(isForm)
+  const asked = new URLSearchParams(useSearch()).getAll('action')
   const [drafts, setDrafts] = useState(() => asked.map(name => draftOf(name)))
   const [choosing, setChoosing] = useState(false)
   const [sent, setSent] = useState(0) // tries
@@ -35,7 +51,10 @@ export function NewProposal({ n }: PageProps) {
   const { present, reads } = usePresent(n, ['members', ...drafts.flatMap(d => formOf(d.name).needs ?? [])])
   const readsOf = (d: Draft) => (formOf(d.name).needs ?? []).map(part => reads[part])
   const waits = (d: Draft) => readsOf(d).some(q => q.isPending)
-  const filled = drafts.map(d => fill(d.name, d.typed, present))
+  const described = useDescriptions(n.name).data
+  const filled = drafts.map(({ name, typed }) =>
+    isForm(name) ? fill(name, typed, present) : fillDescribed(name, described?.get(name) ?? { title: name }, typed),
+  )
   const actions = filled.flatMap((f, i) => (waits(drafts[i]!) ? [] : f.actions))
   const complete = filled.every(f => f.actions.length > 0) && !drafts.some(waits)
   const names = Object.fromEntries([...(present.users ?? []), ...(present.members ?? [])].map(p => [p.id, p.name]))
@@ -55,7 +74,7 @@ export function NewProposal({ n }: PageProps) {
     if (sent) list.current?.querySelector('[aria-invalid=true], .error')?.scrollIntoView({ block: 'center' })
   }, [sent])
 
-  const add = (name: FormName) => {
+  const add = (name: string) => {
     setDrafts([...drafts, draftOf(name)])
     setChoosing(false)
     setSent(0)
@@ -78,12 +97,12 @@ export function NewProposal({ n }: PageProps) {
       >
         New proposal
       </Title>
-      {!drafts.length && <Catalogue onChoose={add} />}
+      {!drafts.length && <Catalogue network={n.name} onChoose={add} />}
       {drafts.length > 0 && (
         <div className="cols">
           <div className="stack wide" ref={list}>
             {drafts.map((d, i) => {
-              const form = formOf(d.name)
+              const form = formOf(d.name, described)
               const failed = readsOf(d).find(q => q.error)
               return (
                 <div key={d.id} role="group" aria-label={form.title} tabIndex={-1} data-action>
@@ -95,7 +114,9 @@ export function NewProposal({ n }: PageProps) {
                       </Button>
                     }
                   >
-                    <p className="prose muted">{aboutOf(form, present)}</p>
+                    <p className="prose muted">
+                      {aboutOf(form, present)} {described?.has(d.name) && <DescribedMark />}
+                    </p>
                     {failed && <ProblemView error={failed.error} retry={() => void failed.refetch()} />}
                     {waits(d) ? (
                       <Loading what="the present values" />
@@ -152,7 +173,7 @@ export function NewProposal({ n }: PageProps) {
         </div>
       )}
       <Dialog title="Add an action" open={choosing} onClose={() => setChoosing(false)}>
-        <Catalogue onChoose={add} brief />
+        <Catalogue network={n.name} onChoose={add} brief />
       </Dialog>
       {signing && (
         <SignDialog
@@ -170,22 +191,43 @@ export function NewProposal({ n }: PageProps) {
 }
 
 // Catalogue offers all forms. In a dialog it is brief: without what they do.
-function Catalogue({ onChoose, brief }: { onChoose: (name: FormName) => void; brief?: boolean }) {
-  const all = Object.keys(forms).filter(isForm)
+function Catalogue({
+  network,
+  onChoose,
+  brief,
+}: {
+  network: string
+  onChoose: (name: string) => void
+  brief?: boolean
+}) {
+  const described = useDescriptions(network)
+  // They come first, so they would move the others under the pointer.
+  if (described.isPending && !described.failureCount) return <Loading what="the constitution" />
+  const all = [...(described.data?.keys() ?? [])]
+    .filter(name => !isForm(name))
+    .concat(Object.keys(forms))
+    .map(name => ({ name, ...formOf(name, described.data) }))
   const Heading = brief ? 'h3' : 'h2'
-  return [...new Set(all.map(name => forms[name].group))].map(group => (
-    <section key={group} className="catalogue">
-      <Heading>{group}</Heading>
-      <div>
-        {all
-          .filter(name => forms[name].group === group)
-          .map(name => (
-            <button key={name} type="button" onClick={() => onChoose(name)}>
-              {forms[name].title}
-              {!brief && <span className="hint">{aboutOf(forms[name]).replace(/\. .*/, '.')}</span>}
-            </button>
-          ))}
-      </div>
-    </section>
-  ))
+  return (
+    <>
+      {described.error && <ProblemView error={described.error} retry={() => void described.refetch()} />}
+      {[...new Set(all.map(form => form.group))].map(group => (
+        <section key={group} className="catalogue">
+          <Heading>
+            {group} {group === OWN && <DescribedMark />}
+          </Heading>
+          <div>
+            {all
+              .filter(form => form.group === group)
+              .map(form => (
+                <button key={form.name} type="button" onClick={() => onChoose(form.name)}>
+                  {form.title}
+                  {!brief && <span className="hint">{aboutOf(form).replace(/\. .*/, '.')}</span>}
+                </button>
+              ))}
+          </div>
+        </section>
+      ))}
+    </>
+  )
 }
