@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -238,4 +239,41 @@ func TestRecorderTurnsCountsIntoRates(t *testing.T) {
 			t.Errorf("got %g requests, %v, want 200", back.Network.Requests[i], err)
 		}
 	})
+}
+
+// TestSingleRequestHasLatency finds one request in each range, also if it came before the first
+// measurement, or before one that failed.
+func TestSingleRequestHasLatency(t *testing.T) {
+	for _, sent := range []time.Duration{time.Second, 45 * time.Second, 125 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			s, _ := open(t, t.TempDir())
+			n := network(0)
+			n.CreatedAt = time.Now()
+			r := &Recorder{Store: s, Log: slog.New(slog.DiscardHandler), Networks: func(context.Context) ([]model.Network, error) {
+				return []model.Network{n}, nil
+			}}
+			r.count = func(context.Context, string, string) (telemetry.Counts, error) {
+				c, passed := telemetry.Counts{Requests: &telemetry.RequestCounts{}}, time.Since(n.CreatedAt)
+				if passed == 130*time.Second {
+					return c, errors.New("no response")
+				}
+				if passed > sent {
+					c.Requests.Succeeded, c.Requests.Latency[4] = 1, 1 // 2.5 to 5 ms
+				}
+				return c, nil
+			}
+			ctx, stop := context.WithTimeout(t.Context(), 4*time.Minute)
+			defer stop()
+			if err := r.Run(ctx); err != nil {
+				t.Fatal(err)
+			}
+			for span, step := range map[time.Duration]int{5 * time.Minute: 10, 15 * time.Minute: 10, 24 * time.Hour: 300, model.MetricsKept: 7200} {
+				got := read(t, s, n, time.Now(), time.Now().Add(-span), time.Now(), PointsMax)
+				values := slices.DeleteFunc(got.Network.Latency50, math.IsNaN)
+				if got.Step != step || len(values) != 1 || !near(values[0], 3.75) {
+					t.Errorf("request at %v, range %v: got %v at steps of %d s, want 3.75 ms once", sent, span, values, got.Step)
+				}
+			}
+		})
+	}
 }

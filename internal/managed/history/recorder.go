@@ -17,6 +17,10 @@ import (
 // askingMax is the number of networks that are measured at the same time.
 const askingMax = 64
 
+// gapMax is the longest time between two counts that still gives a rate. Without it, a missed
+// measurement would hide the requests around it, which tend to be the slow ones.
+const gapMax = time.Minute
+
 // Recorder measures all networks, and stores the result.
 type Recorder struct {
 	Store    *Store
@@ -36,7 +40,7 @@ type nodeState struct {
 	client *client.Client
 	opened string // address and certificate of client
 	counts telemetry.Counts
-	at     time.Time // of counts; zero if the node did not respond
+	at     time.Time // of counts; zero before the first response
 	seen   time.Time // when the node was last part of the network
 }
 
@@ -154,11 +158,15 @@ func (r *Recorder) measureNode(ctx context.Context, n model.Network, node model.
 	counts, err := r.ask(ctx, state, node.Address, n.Status.ServiceCertificate)
 	now := time.Now()
 	if err != nil {
-		s.Values[Up], state.at = 0, time.Time{}
+		s.Values[Up] = 0
 		return s, telemetry.Counts{}
 	}
 	s.Values[Up] = 1
-	s.fill(counts, state.counts, now.Sub(state.at), !state.at.IsZero())
+	if state.at.IsZero() { // a new network counts from 0, so that its first requests appear
+		state.counts, state.at = telemetry.Counts{Requests: &telemetry.RequestCounts{}}, n.CreatedAt
+	}
+	passed := now.Sub(state.at)
+	s.fill(counts, state.counts, passed, passed <= gapMax)
 	state.counts, state.at = counts, now
 	return s, counts
 }

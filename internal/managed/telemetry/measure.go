@@ -13,23 +13,26 @@ const LatencyBuckets = len(series.LatencyBounds) + 1
 // Counts are the measurements of a node since its start. Nodes of early releases lack Requests and
 // Process.
 type Counts struct {
-	CommittedSeqno uint64 `json:"committed_seqno"`
-	AppChecksum    uint32 `json:"app_checksum"` // identifies the JavaScript application; 0 without one
-	Signatures     uint64 `json:"signatures"`
-	Requests       *struct {
-		Succeeded float64                 `json:"succeeded"`
-		Rejected  float64                 `json:"rejected"`
-		Refused   float64                 `json:"refused"`
-		Failed    float64                 `json:"failed"`
-		Latency   [LatencyBuckets]float64 `json:"latency"`
-	} `json:"requests"`
-	Process *struct {
+	CommittedSeqno uint64         `json:"committed_seqno"`
+	AppChecksum    uint32         `json:"app_checksum"` // identifies the JavaScript application; 0 without one
+	Signatures     uint64         `json:"signatures"`
+	Requests       *RequestCounts `json:"requests"`
+	Process        *struct {
 		CPUSeconds  float64 `json:"cpu_seconds"`
 		MemoryBytes float64 `json:"memory_bytes"`
 		LedgerBytes float64 `json:"ledger_bytes"`
 		DiskFree    float64 `json:"disk_free_bytes"`
 		DiskSize    float64 `json:"disk_size_bytes"`
 	} `json:"process"`
+}
+
+// RequestCounts are the numbers of a node's responses, by result and by duration.
+type RequestCounts struct {
+	Succeeded float64                 `json:"succeeded"`
+	Rejected  float64                 `json:"rejected"`
+	Refused   float64                 `json:"refused"`
+	Failed    float64                 `json:"failed"`
+	Latency   [LatencyBuckets]float64 `json:"latency"`
 }
 
 // Dial returns a client for reading a node's metrics again and again.
