@@ -28,12 +28,13 @@ type logPage struct {
 
 // logLine is one line of a node's log.
 type logLine struct {
-	Node   int       `json:"node"` // ordinal
-	Time   time.Time `json:"time"`
-	Level  string    `json:"level"`
-	Tag    string    `json:"tag,omitempty"`
-	Source string    `json:"source,omitempty"`
-	Text   string    `json:"text"`
+	Node      int       `json:"node"` // ordinal
+	Time      time.Time `json:"time"`
+	Level     string    `json:"level"`
+	Tag       string    `json:"tag,omitempty"`
+	Source    string    `json:"source,omitempty"`
+	Text      string    `json:"text"`
+	Exception bool      `json:"exception,omitempty"`
 }
 
 // String formats a line for a terminal. It replaces control characters, because an application
@@ -60,7 +61,7 @@ func NewLogs(env *command.Env) *cobra.Command {
 		Long: `Shows the last log lines of all nodes, sorted by time, with node number, level,
 tag and text. Logs contain no private data. With -o json, each line is a JSON
 object.`,
-		Example: "  synod logs bank --level fail\n  synod logs bank --follow --node 0",
+		Example: "  synod logs bank --level fail\n  synod logs bank --tag app\n  synod logs bank --follow --node 0",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
@@ -71,6 +72,7 @@ object.`,
 	follow := f.BoolP("follow", "f", false, "print new lines as they arrive, until interrupted")
 	node := f.Int("node", -1, "only this node")
 	level := f.String("level", "", "lowest level: trace, debug, info, fail or fatal")
+	tag := f.String("tag", "", "only lines with this tag: app is the application's output and exceptions")
 	contains := f.String("contains", "", "only lines with this text")
 	limit := f.Int("limit", 200, "number of earlier lines to print first")
 	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, _ []string) error {
@@ -81,7 +83,7 @@ object.`,
 		cursor, count := "", strconv.Itoa(*limit)
 		for {
 			var page logPage
-			query := queryOf("level", *level, "contains", *contains, "node", which, "limit", count, "cursor", cursor)
+			query := queryOf("level", *level, "tag", *tag, "contains", *contains, "node", which, "limit", count, "cursor", cursor)
 			if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path + "/logs" + query}, &page); err != nil {
 				if ctx.Err() != nil && c.Context().Err() != nil && cursor != "" {
 					return nil // interrupted

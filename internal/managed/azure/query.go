@@ -16,7 +16,7 @@ var queries = map[string][]string{
 	"subscriptions/{subscription}/providers/microsoft.confidentialledger/managedccfs":                        {"$filter", "$top", "$skiptoken"},
 	"subscriptions/{subscription}/resourcegroups/{group}/providers/microsoft.confidentialledger/managedccfs": {"$filter", "$top", "$skiptoken"},
 	"subscriptions/{subscription}/providers/microsoft.confidentialledger/backups":                            {"uri", "network"},
-	networkPath + "/logs":                                {"level", "contains", "node", "limit", "cursor"},
+	networkPath + "/logs":                                {"level", "tag", "contains", "node", "limit", "cursor"},
 	networkPath + "/metrics/history":                     {"from", "to", "points", "nodes"},
 	"subscriptions/{subscription}/providers":             {"$expand"}, // metadata and aliases, which do not exist here
 	"subscriptions/{subscription}/providers/{namespace}": {"$expand"},

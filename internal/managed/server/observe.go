@@ -17,7 +17,7 @@ import (
 
 // logs responds to GET …/logs with the log lines of a network's nodes, including removed nodes.
 func (r *running) logs(ctx context.Context, n model.Network, query url.Values) (*azure.LogPage, error) {
-	q := telemetry.Query{Level: query.Get("level"), Contains: query.Get("contains")}
+	q := telemetry.Query{Level: query.Get("level"), Tag: query.Get("tag"), Contains: query.Get("contains")}
 	if q.Level != "" && !telemetry.IsLevel(q.Level) {
 		return nil, invalidParameter("level", "Unknown level. Use trace, debug, info, fail or fatal.")
 	}

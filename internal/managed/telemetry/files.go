@@ -21,6 +21,7 @@ type nodeLog struct {
 	name    string // of the newest file; older ones have .1, .2 … added
 	lines   []found
 	next    Position // where the next read begins
+	atEnd   bool     // the last read reached the end of the newest file
 }
 
 // found is a line and its position.
@@ -170,6 +171,7 @@ func (l *nodeLog) follow(at Position, known bool) error {
 func (l *nodeLog) read(p *piece, age int, from int64) error {
 	for left := int64(readMax); p != nil; {
 		done := l.addLines(p, from, false)
+		l.atEnd = age == 0 && p.end() == p.size
 		if left -= done - from; left <= 0 || age == 0 || p.end() < p.size {
 			return nil
 		}
@@ -222,7 +224,7 @@ func (l *nodeLog) addLines(p *piece, from int64, finished bool) int64 {
 		}
 		if s := string(bytes.TrimSuffix(text[:n], []byte("\n"))); s != "" {
 			line := Parse(s)
-			line.Node = l.ordinal
+			line.Node, line.Exception = l.ordinal, line.reportsException()
 			if before := len(l.lines) - 1; line.Time.IsZero() && before >= 0 { // it continues the previous line
 				line.Time, line.Level = l.lines[before].Time, l.lines[before].Level
 			}

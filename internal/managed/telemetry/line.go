@@ -2,6 +2,7 @@ package telemetry
 
 import (
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +16,8 @@ type Line struct {
 	Tag    string    `json:"tag,omitempty"` // app, js, gov, …
 	Source string    `json:"source,omitempty"`
 	Text   string    `json:"text"`
+	// Exception is set if the line reports an exception that the application did not catch.
+	Exception bool `json:"exception,omitempty"`
 }
 
 // levels are the log levels of a node, least severe first (CCF: include/ccf/ds/logger_level.h).
@@ -28,6 +31,21 @@ func severity(level string) int {
 // IsLevel reports whether level is a log level of nodes.
 func IsLevel(level string) bool {
 	return slices.Contains(levels, level)
+}
+
+// appTag is the tag of what an application logs.
+const appTag = "app"
+
+// trace matches an exception that is logged with its details, as in CCF: the reason, then the stack.
+var trace = regexp.MustCompile(`: (    at |<no trace>$)`)
+
+// reportsException recognises the forms in which nodes log an uncaught exception, or the panic of a Go
+// application.
+func (l Line) reportsException() bool {
+	if l.Tag == "" {
+		return strings.HasPrefix(l.Text, "the application panicked") || strings.HasPrefix(l.Text, "an application index panicked")
+	}
+	return l.Tag == appTag && (strings.HasPrefix(l.Text, "Uncaught exception in ") || l.Level == "fail" && trace.MatchString(l.Text))
 }
 
 // Parse parses a log line in one of CCF's two formats (CCF: include/ccf/ds/logger.h):

@@ -69,6 +69,7 @@ func ParseCursor(s string) (Cursor, error) {
 // Query selects log lines.
 type Query struct {
 	Level    string // lines of this level or a more severe one; "" for all
+	Tag      string // lines with this tag, such as app; "" for all
 	Contains string // lines with this text in their text or source, in any case
 	Limit    int    // maximum number of lines; 0 is LinesMax
 	Bytes    int    // maximum size: the texts, and lineExtra for each line. One longer line is still returned. 0 is no limit
@@ -92,14 +93,14 @@ func Read(files map[int]string, q Query) ([]Line, Cursor, error) {
 		l := &nodeLog{ordinal: ordinal, name: name, next: from}
 		var err error
 		if q.After == nil {
-			err = l.tail()
+			err = l.last(&q)
 		} else {
 			err = l.follow(from, known)
+			l.filter(&q)
 		}
 		if err != nil {
 			return nil, nil, fmt.Errorf("log of node %d: %w", ordinal, err)
 		}
-		l.lines = slices.DeleteFunc(l.lines, func(f found) bool { return !q.wants(f.Line) })
 		logs = append(logs, l)
 	}
 	slices.SortFunc(logs, func(a, b *nodeLog) int { return a.ordinal - b.ordinal })
@@ -110,6 +111,42 @@ func Read(files map[int]string, q Query) ([]Line, Cursor, error) {
 		}
 	}
 	return lines, next, nil
+}
+
+// last reads the last lines that q selects. If a filter leaves too few at the end of the log, it
+// searches all files, with one piece in memory at a time.
+func (l *nodeLog) last(q *Query) error {
+	err := l.tail()
+	l.filter(q)
+	if err != nil || len(l.lines) >= q.Limit || q.Level+q.Tag+q.Contains == "" {
+		return err
+	}
+	var kept []found
+	size := 0
+	for l.next, l.atEnd = (Position{}), false; !l.atEnd; {
+		from := l.next
+		l.lines = l.lines[:0]
+		if err := l.follow(from, from != Position{}); err != nil {
+			return err
+		}
+		if l.next == from {
+			break
+		}
+		l.filter(q)
+		for _, f := range l.lines {
+			kept, size = append(kept, found{Line: f.Line}), size+len(f.Text)
+		}
+		for len(kept) > q.Limit || len(kept) > 1 && size > readMax {
+			size -= len(kept[0].Text)
+			kept = kept[1:]
+		}
+	}
+	l.lines = kept
+	return nil
+}
+
+func (l *nodeLog) filter(q *Query) {
+	l.lines = slices.DeleteFunc(l.lines, func(f found) bool { return !q.wants(f.Line) })
 }
 
 // merge merges the lines of several logs by time. It keeps the order within each log.
@@ -142,6 +179,9 @@ func merge(logs []*nodeLog, q *Query) []Line {
 }
 
 func (q *Query) wants(l Line) bool {
+	if q.Tag != "" && l.Tag != q.Tag && (q.Tag != appTag || !l.Exception) { // a panic has no tag
+		return false
+	}
 	if q.Level != "" && severity(l.Level) < severity(q.Level) {
 		return false
 	}
