@@ -49,7 +49,7 @@ const states = {
     },
   },
   full: { respond: async route => route.fulfill({ response: await route.fetch() }) },
-  partial: { sign: problem, respond: fail }, // what the page has read stays
+  partial: { sign: 'main .old', respond: fail }, // what the page has read stays
 }
 // The session, its events and the network itself always respond: without them, all screens look the same.
 const data = /\/portal\/v1\/(?!session$|tickets$|events|networks\/bank$)/
@@ -87,7 +87,7 @@ async function show(s, { name, path, link, still, play }) {
     held.splice(0).forEach(respond)
     await page.evaluate(() => document.activeElement?.blur())
     if (kind !== kinds[0]) await page.keyboard.press('r') // reads all data again
-    const sign = state.sign ?? 'main:has(h1):not(:has(.skeletons, [role=alert]))'
+    const sign = state.sign ?? 'main:has(h1):not(:has(.skeletons, [role=alert], .old))'
     await page.locator(sign).first().waitFor({ timeout: 30_000 }).catch(() => fault(`${name}, ${kind}: the page has no ${sign}`))
     do await page.waitForTimeout(800)
     while (running.size)

@@ -36,7 +36,7 @@ const invitation = (name, status, json) => ({
 
 export const scenes = [
   { name: 'sign-in', path: '', anonymous: true },
-  invitation('fresh', 200, { network: 'bank', name: 'Contoso', role: 'member', recovery: true, invitedBy: 'alice', expiresAt: new Date(Date.now() + 7 * 864e5) }),
+  invitation('fresh', 200, { network: 'bank', name: 'Contoso', role: 'member', recovery: true, invitedBy: 'alice', application: 'shared-risk', members: ['alice', 'Fabrikam'], nodes: 'virtual', expiresAt: new Date(Date.now() + 7 * 864e5) }),
   invitation('expired', 410, { error: { code: 'InvitationExpired', message: 'The invitation has expired.' } }),
   invitation('lost-keys', 410, { error: { code: 'InvitationAccepted', message: 'The invitation was accepted.' } }),
 
@@ -78,6 +78,13 @@ export const scenes = [
   dialog('token', 'people', 'Create a token'),
   dialog('create-key', 'keys', 'Create a key'),
   dialog('import-key', 'keys', 'Import a key'),
+  {
+    name: 'menu', path: `${bank}/nodes`,
+    async play(page) {
+      await page.locator('.rail .menu').dispatchEvent('click') // unfolds the side bar of narrow windows
+      await button(page, /^Signed in as/).click()
+    },
+  },
   dialog('search', bank, page => page.keyboard.press('Control+k')),
   dialog('shortcuts', bank, page => page.keyboard.press('?')),
 ]

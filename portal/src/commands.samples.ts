@@ -35,7 +35,7 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   startUpgrade: [[bank, '1.1']],
   showOperation: [['6f9619ff']],
   cancelOperation: [['6f9619ff']],
-  followLogs: [[bank]],
+  followLogs: [[bank], [bank, 'app']],
   scheduleBackups: [
     [bank, { every: '24h', keep: 7, continuous: true }],
     [bank, { every: '', keep: 0, continuous: false }],

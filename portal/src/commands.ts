@@ -62,7 +62,8 @@ export const startUpgrade = (n: Ref, release: string) =>
   command(`synod upgrade start ${quote(n.name)} ${quote(release)} ${group(n)}`)
 export const showOperation = (id: string) => command(`synod operation show ${quote(id)}`)
 export const cancelOperation = (id: string) => command(`synod operation cancel ${quote(id)}`)
-export const followLogs = (n: Ref) => command(`synod logs ${network(n)} --follow`)
+export const followLogs = (n: Ref, tag = '') =>
+  command(`synod logs ${network(n)} --follow${tag && ` --tag ${quote(tag)}`}`)
 export const networkMetrics = (n: Ref, range: string) =>
   command(`synod network metrics ${network(n)} --range ${quote(range)}`)
 export const signIn = () => command('synod portal')

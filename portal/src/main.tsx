@@ -59,7 +59,10 @@ function App() {
     if (!signedIn) return
     sessionStorage.setItem('session', 'yes')
     listen()
-    return stopListening
+    return () => {
+      stopListening()
+      queries.removeQueries({ type: 'inactive', predicate: q => q.queryKey[0] !== 'session' }) // somebody else may sign in next
+    }
   }, [signedIn])
 
   if (path === '/invite') {

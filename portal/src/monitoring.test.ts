@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest'
 import { Problem } from './api/http'
-import type { Backup, Incident, Network } from './api/portal'
+import type { Backup, Incident, MetricRange, Network } from './api/portal'
 import { lossOf } from './screens/operate/backups'
 import { timelineOf, writes } from './screens/monitor/incidents'
 import { type LogLine, matches, merge } from './screens/monitor/logs'
 import { fetchAll } from './screens/verify/whole_ledger'
+import { tilesOf } from './screens/overview/numbers'
+import { number } from './ui/format'
+import { isolated, measured } from './ui/series'
 
 const at = (s: number) => new Date(Date.UTC(2026, 11, 1, 12, 0, s)).toISOString()
 
@@ -98,4 +101,31 @@ test('late log lines are put in order, and say from where to search again', () =
   expect(merge(list, lines(6))).toBe(3)
   expect(merge(list, lines(3, 7))).toBe(2)
   expect(list).toEqual(lines(1, 2, 3, 5, 6, 7))
+})
+
+test('an exception is an error at any level', () => {
+  const line = { node: 0, time: at(0), level: 'info', text: 'a' }
+  const errors = { text: '', level: 'fail', node: '' }
+  expect([line, { ...line, exception: true }].map(l => matches(l, errors))).toEqual([false, true])
+})
+
+test('a single request is visible', () => {
+  const values = [3, null, 1, 2, 3, null, 0, 4, null]
+  expect(isolated(values, 1)).toEqual([0])
+  expect(isolated(values, 2)).toEqual([0, 6, 7])
+  expect(measured([...values.keys()], [{ values }, { values: [] }]).at(-1)).toBe(7)
+  expect(number(1 / 3600, '/s')).toBe('0.00028 /s')
+})
+
+test('the tiles show no earlier value as the present one', () => {
+  const shown = (status: string, writes: (number | null)[], runningState = 'Active') => {
+    const n = { createdAt: at(0), status: { runningState, conditions: [{ type: 'Available', status }] } } as Network
+    const network = { available: [1], writes, failed: [0], refused: [0], ledgerBytes: [9] }
+    return tilesOf(n, { from: at(9), times: [1], network } as MetricRange).map(t => t.value ?? '–')
+  }
+  expect(shown('True', [5, null])).toEqual([100, 5, 0, 9])
+  expect(shown('True', [5, null, null])).toEqual([100, '–', 0, 9])
+  expect(shown('False', [5])).toEqual(['Down', '–', '–', 9])
+  expect(shown('False', [5], 'Paused')).toEqual(['Paused', '–', '–', 9])
+  expect(shown('Unknown', [5])[0]).toBe('Unknown')
 })

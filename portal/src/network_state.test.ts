@@ -98,7 +98,7 @@ test('a wait for members links to the page where they act', () => {
       status: { conditions: [{ type: 'WaitingForMembers', status: 'True', severity: 'Warning', reason, since }] },
     } as unknown as Network)[0]!.to
   expect(['RecoveryVote', 'RecoveryShares', 'ReleaseApproval', 'MembersToOpen', 'MembersToActivate'].map(to)).toEqual(
-    ['recovery', 'recovery', 'proposals', 'proposals', 'members'].map(x => `/networks/bank/${x}`),
+    ['recovery', 'recovery?share', 'proposals', 'proposals', 'members'].map(x => `/networks/bank/${x}`),
   )
   const recovering = (status: string) =>
     stateOf({

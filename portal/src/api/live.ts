@@ -1,8 +1,10 @@
 // The event stream of this tab. Each event makes the page reload the data that changed.
-import { QueryClient } from '@tanstack/react-query'
+import { QueryClient, notifyManager } from '@tanstack/react-query'
 import { useSyncExternalStore } from 'react'
 import { Problem, ticketFor } from './http'
-import { keepErrors, reload } from './reads'
+import { dropOldData, keepErrors, oldestData, reload } from './reads'
+
+const mayPass = (e: Error) => e instanceof Problem && [0, 502, 503, 504].includes(e.status)
 
 export const queries = new QueryClient({
   defaultOptions: {
@@ -10,10 +12,17 @@ export const queries = new QueryClient({
       staleTime: 2000,
       retry: (n, e) => n < 2 && !(e instanceof Problem && e.status >= 400 && e.status < 500),
       refetchOnWindowFocus: true,
+      refetchInterval: q => (q.state.error && (q.state.data !== undefined || mayPass(q.state.error)) ? 5000 : false),
+      networkMode: 'always', // else a browser that is offline stops reading, and nothing marks the data as old
     },
   },
 })
-keepErrors(queries.getQueryCache())
+const cache = queries.getQueryCache()
+dropOldData(cache) // first: keepErrors looks at the data that is left
+keepErrors(cache)
+
+const watchCache = (changed: () => void) => cache.subscribe(notifyManager.batchCalls(changed))
+export const useOldestData = () => useSyncExternalStore(watchCache, () => oldestData(cache))
 
 let lostAt = 0 // when the stream was lost; 0 while it is there
 let heardAt = Date.now()

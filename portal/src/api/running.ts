@@ -17,7 +17,8 @@ export const metrics = (n: string, from: number, to: number, points = 600, nodes
 
 // span is a range of the range picker, in seconds.
 export const span = (range: string): number =>
-  ({ '1h': 3600, '6h': 6 * 3600, '24h': 86400, '7d': 7 * 86400, '30d': 30 * 86400 })[range] ?? 3600
+  ({ '5m': 300, '15m': 900, '1h': 3600, '6h': 6 * 3600, '24h': 86400, '7d': 7 * 86400, '30d': 30 * 86400 })[range] ??
+  3600
 
 // recent returns the metrics from a time ago until now.
 export const recent = (n: string, seconds: number, points = 600, nodes = false) => {

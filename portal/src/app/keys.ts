@@ -37,7 +37,7 @@ export function useKeys(act: (keys: string, e: KeyboardEvent) => void) {
         e.ctrlKey ||
         e.metaKey ||
         e.altKey ||
-        t.closest('input, textarea, select, [contenteditable], [role=dialog]') ||
+        t.closest('input, textarea, select, [contenteditable], [role=dialog], [role=menu]') ||
         !lettersOn()
       )
         return

@@ -27,6 +27,7 @@ export function useOpenVotes(n: api.Network | undefined): number {
     enabled: !!n && ready(n) > 0 && !quorumLost(n),
     refetchInterval: 10e3,
     retry: false,
+    meta: { aside: true },
   })
   return q.data ?? 0
 }

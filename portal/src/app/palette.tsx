@@ -66,7 +66,7 @@ export function Palette({
     to('Verify evidence of a node', 'no sign-in', '/verify/evidence'),
     to('Audit a service', 'no sign-in', '/verify/service'),
     to('Keys', 'in this browser', '/keys'),
-    to('Settings', 'appearance', '/settings'),
+    to('Preferences', 'appearance, sessions', '/settings'),
   )
   const match = items
     .filter(i => !only || i.hint === 'network' || i.name === 'Networks' || i.name === 'Create a network')

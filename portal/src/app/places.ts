@@ -62,7 +62,6 @@ export const places: (Place & { open?: boolean })[] = [
   { at: '/activity', name: 'Activity', icon: 'activity', doc: 'operate/managed-service' },
   { at: '/verify', name: 'Verify', icon: 'verify', doc: 'govern/audit', open: true },
   { at: '/keys', name: 'Keys', icon: 'keys', doc: 'operate/portal', open: true },
-  { at: '/settings', name: 'Settings', icon: 'settings', doc: 'operate/portal', open: true },
 ]
 
 export const addressOf = (network: string, at: string) => `/networks/${encodeURIComponent(network)}${at && `/${at}`}`

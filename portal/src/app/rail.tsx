@@ -5,9 +5,12 @@ import { Link, useLocation } from 'wouter'
 import { nameOf } from '../api/people'
 import * as api from '../api/portal'
 import { attention } from '../network/state'
+import { plain } from '../ui/format'
 import { Icon, Logo } from '../ui/icons'
+import { Menu } from '../ui/menu'
 import { useOpenVotes } from './open_votes'
 import { addressOf, groups, places, type Place } from './places'
+import { signOut } from './sign_out'
 
 export function Rail({
   network,
@@ -23,7 +26,6 @@ export function Rail({
   const [path] = useLocation()
   const [open, setOpen] = useState(false)
   useEffect(() => setOpen(false), [path])
-  const session = useQuery({ queryKey: ['session'], queryFn: api.session, enabled: false }).data // from the page's cache: this sends no request
   const elsewhere = places.filter(p => signedIn || p.open)
   const at = path.toLowerCase()
   const entry = (p: Place, href: string, exact?: boolean) => (
@@ -75,36 +77,44 @@ export function Rail({
           <ul>{elsewhere.map(p => entry(p, p.at))}</ul>
         )}
       </nav>
-      <div className="foot small">
-        {session?.who && (
-          <p className="who">
-            <Icon name="people" />
-            <Link href="/settings" className="clip" title={`Signed in as ${session.who}`}>
-              <span className="sr">Signed in as </span>
-              {session.name ?? nameOf(session.who)}
-            </Link>
-          </p>
-        )}
-        <nav className="links" aria-label="Elsewhere">
-          {network &&
-            signedIn &&
-            elsewhere
-              .filter(p => p.at !== '/networks')
-              .map(p => (
-                <Link key={p.at} href={p.at}>
-                  {p.name}
-                </Link>
-              ))}
-          <Link href={`/docs${doc ? `/${doc}` : ''}`}>Documentation</Link>
-        </nav>
-        {session?.version && (
-          <p className="links muted">
-            <span className="clip" title={session.version}>
-              {session.version}
-            </span>
-          </p>
-        )}
-      </div>
+      <Account signedIn={signedIn} elsewhere={network && signedIn ? elsewhere : []} doc={doc} />
+    </div>
+  )
+}
+
+// Account is the menu at the foot: the places that the side bar does not list, and what belongs to the user.
+function Account({ signedIn, elsewhere, doc }: { signedIn: boolean; elsewhere: Place[]; doc?: string }) {
+  const session = useQuery({ queryKey: ['session'], queryFn: api.session, enabled: false }).data // from the page's cache: this sends no request
+  const [error, setError] = useState<Error>()
+  return (
+    <div className="foot">
+      {error && (
+        <p className="small error" role="alert">
+          You are still signed in. {error.message}
+        </p>
+      )}
+      <Menu
+        groups={[
+          elsewhere,
+          [
+            { at: '/settings', name: 'Preferences', icon: 'preferences' },
+            { at: `/docs${doc ? `/${doc}` : ''}`, name: 'Documentation', icon: 'docs' },
+          ],
+          signedIn ? [{ name: 'Sign out', icon: 'signOut', act: () => void signOut().catch(setError) }] : [],
+        ]}
+      >
+        <Icon name="people" />
+        <span className="name">
+          {session?.who && <span className="sr">Signed in as </span>}
+          <b className="clip" title={session?.who}>
+            {session?.who ? plain(session.name || nameOf(session.who)) : 'More'}
+          </b>
+          <span className="small muted clip" title={session?.version}>
+            {session?.version}
+          </span>
+        </span>
+        <Icon name="switch" />
+      </Menu>
     </div>
   )
 }
@@ -115,6 +125,7 @@ function Switch({ network, pick }: { network: string; pick: () => void }) {
     queryKey: ['network', network.toLowerCase(), 'evidence format'],
     queryFn: () => api.node<{ format?: string }>(network, 'node/quotes/self'),
     staleTime: 60e3,
+    meta: { aside: true },
     retry: false,
   })
   const virtual = data && data.body.format === 'Insecure_Virtual'
@@ -145,7 +156,8 @@ function Entry({ place, href, here, network }: { place: Place; href: string; her
     enabled: !!network && place.at !== '',
   })
   const at = `/networks/${data?.name}/${place.at}`
-  const tasks = data && place.at ? attention(data).filter(a => a.tone !== 'stopped' && a.to === at).length : 0
+  const tasks =
+    data && place.at ? attention(data).filter(a => a.tone !== 'stopped' && a.to?.split('?')[0] === at).length : 0
   const n = Math.max(tasks, useOpenVotes(place.at === 'proposals' ? data : undefined))
   return (
     <li>

@@ -2,13 +2,12 @@ import { useEffect, useRef, useState, type ReactNode } from 'react'
 import { useLocation } from 'wouter'
 import { Button, Dialog, dateTime } from '../ui/ui'
 import { moveRow, shortcuts, useKeys } from './keys'
-import { queries, useLostAt } from '../api/live'
+import { queries, useLostAt, useOldestData } from '../api/live'
 import { Palette } from './palette'
 import { Rail } from './rail'
 
 export function Shell({ children, signedIn, shown }: { children: ReactNode; signedIn: boolean; shown?: boolean }) {
   const [path, go] = useLocation()
-  const lost = useLostAt()
   const [palette, setPalette] = useState<'' | 'all' | 'networks'>('')
   const [help, setHelp] = useState(false)
   const main = useRef<HTMLElement>(null)
@@ -76,11 +75,7 @@ export function Shell({ children, signedIn, shown }: { children: ReactNode; sign
         pick={() => setPalette('networks')}
       />
       <div>
-        {lost > 0 && signedIn && (
-          <div className="bar" role="status">
-            Connection lost at {dateTime(lost, 'time')}, reconnecting. The data shown may be outdated.
-          </div>
-        )}
+        {signedIn && <OldDataBar />}
         <main id="main" className="page" ref={main} tabIndex={-1}>
           {children}
         </main>
@@ -94,11 +89,25 @@ export function Shell({ children, signedIn, shown }: { children: ReactNode; sign
             <Shortcut key={k} k={k} what={what} />
           ))}
         </dl>
-        <p className="small muted">To turn off single-letter shortcuts, open Settings.</p>
+        <p className="small muted">To turn off single-letter shortcuts, open Preferences.</p>
         <div className="row end">
           <Button onPress={() => setHelp(false)}>Close</Button>
         </div>
       </Dialog>
+    </div>
+  )
+}
+
+// OldDataBar covers every read of the page, also those that have no panel of their own.
+function OldDataBar() {
+  const lost = useLostAt()
+  const oldest = useOldestData()
+  if (!lost && !oldest) return null
+  return (
+    <div className={`bar ${lost ? 'lost' : ''}`} role="status">
+      {lost
+        ? `Connection lost at ${dateTime(lost, 'time')}, reconnecting. The data shown may be old.`
+        : `Some data on this page is old, from ${dateTime(oldest, 'time')}. The page keeps trying.`}
     </div>
   )
 }

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'wouter'
 import * as api from '../api/portal'
-import { Badge, EmptyState, Notice, Panel, Table } from '../ui/ui'
+import { Badge, EmptyState, Notice, Panel, ReadState, Table } from '../ui/ui'
 import { quorumLost } from './state'
 
 // QuorumLostNotice leads to the page that says what to do while nothing can be committed.
@@ -36,6 +36,7 @@ export function RecentIncidents({ n }: { n: api.Network }) {
   const at = `/networks/${n.name}/incidents`
   return (
     <Panel flush title="Incidents" actions={<Link href={at}>All incidents</Link>}>
+      {q.data && <ReadState q={q} />}
       <Table
         label="Incidents"
         rows={(q.data ?? []).slice(0, 3)}
@@ -43,7 +44,7 @@ export function RecentIncidents({ n }: { n: api.Network }) {
         href={i => `${at}/${i.id}`}
         empty={
           <EmptyState slim>
-            {q.error
+            {q.error && !q.data
               ? 'The incidents cannot be read.'
               : q.data
                 ? 'This network has never lost a node.'

@@ -25,6 +25,15 @@ export function quorumLost(n: Network): string {
     : ''
 }
 
+// outage returns the condition Available of a network that should serve, and does not.
+export const outage = (n: Network) =>
+  n.status.conditions?.find(c => c.type === 'Available' && c.status === 'False' && c.severity !== 'Info')
+
+export const paused = (n: Network) => n.status.runningState === 'Paused' || n.runningState === 'Paused'
+
+// silence returns why no node can be asked, or ''.
+export const silence = (n: Network) => (ready(n) ? '' : paused(n) ? 'The network is paused.' : 'No node responds.')
+
 export function certificateDays(n: Network): number | undefined {
   const all = (n.status.nodes ?? [])
     .filter(s => s.role !== 'Retired')
@@ -44,11 +53,13 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
   Available: c => (c.severity === 'Info' ? ['Not available', '', 'Overview'] : ['Not available', 'nodes', 'Nodes']),
   WaitingForMembers: c => [
     'Waiting for members',
-    ...((c.reason?.startsWith('Recovery')
-      ? ['recovery', 'Recovery']
-      : c.reason !== 'MembersToActivate'
-        ? ['proposals', 'Proposals']
-        : ['members', 'Members']) as [string, string]),
+    ...((c.reason === 'RecoveryShares'
+      ? ['recovery?share', 'Submit your share']
+      : c.reason?.startsWith('Recovery')
+        ? ['recovery', 'Recovery']
+        : c.reason !== 'MembersToActivate'
+          ? ['proposals', 'Proposals']
+          : ['members', 'Members']) as [string, string]),
   ],
   UpgradeAvailable: () => ['New release available', 'upgrades', 'Upgrades'],
   ForeignNodes: c =>
@@ -143,7 +154,7 @@ export function stateOf(n: Network): [Tone, string] {
     const verb = kinds[n.operation.kind]?.[0] ?? 'Working'
     return ['working', steps.length ? `${verb}, step ${Math.min(done + 1, steps.length)}` : verb]
   }
-  if (n.status.runningState === 'Paused' || n.runningState === 'Paused') return ['stopped', 'Paused']
+  if (paused(n)) return ['stopped', 'Paused']
   const worst = attention(n).find(x => x.tone !== 'stopped') // information needs no action
   if (n.status.provisioningState === 'Failed') return ['failed', 'Failed']
   if (!worst)

@@ -74,7 +74,7 @@ export function NetworkPages({ name }: { name: string }) {
       <Activation key={n.name} {...p} />
       <Switch>
         <Route path={at}>
-          <Overview {...p} />
+          <Overview {...p} old={!!q.error} />
         </Route>
         <Route path={`${at}/nodes`}>
           <Nodes {...p} />

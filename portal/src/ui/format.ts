@@ -60,6 +60,7 @@ export function number(v: number | null | undefined, unit = ''): string {
   if (unit === 'bytes/s') return `${bytes(v)}/s`
   if (unit === 's') return duration(v)
   if (unit === 'ms') return duration(v / 1000)
+  if (unit === '/s' && v > 0 && v < 0.01) return `${Number(v.toPrecision(2))} /s` // a single request is not 0
   return unit ? `${plainNumber(v)} ${unit}` : plainNumber(v)
 }
 
@@ -69,7 +70,7 @@ export const count = (n: number, what: string, many = `${what}s`) => `${plainNum
 const missing = (at: unknown) => !at || String(at).startsWith('0001')
 export const timeOf = (at?: string | number | Date): Date | undefined => (missing(at) ? undefined : new Date(at!))
 
-// dateTime writes "18 Dec 2026, 14:05", in UTC if that is chosen in Settings.
+// dateTime writes "18 Dec 2026, 14:05", in UTC if that is chosen in Preferences.
 export function dateTime(at: string | number | Date, only?: 'date' | 'time'): string {
   const t = new Date(at)
   if (Number.isNaN(t.getTime())) return '–'

@@ -117,7 +117,7 @@ export function Sparkline({ points: all, tone }: { points: Points; tone?: 'faile
     `${((i / Math.max(points.length - 1, 1)) * 100).toFixed(2)} ${(38 - (max > 0 ? v / max : 0) * 34).toFixed(2)}`
   const runs: string[][] = [[]]
   points.forEach((v, i) => (v === null ? runs.push([]) : runs.at(-1)!.push(at(v, i))))
-  const lines = runs.filter(r => r.length > 1)
+  const lines = runs.filter(r => r.length > 0)
   return (
     <svg
       className={`spark ${tone ? `s-${tone}` : ''}`}
@@ -128,7 +128,7 @@ export function Sparkline({ points: all, tone }: { points: Points; tone?: 'faile
       {lines.map((r, i) => (
         <g key={i}>
           <path className="area" d={`M${r[0]!.split(' ')[0]} 40L${r.join('L')}L${r.at(-1)!.split(' ')[0]} 40z`} />
-          <path className="line" d={`M${r.join('L')}`} />
+          <path className={r.length > 1 ? 'line' : 'line dot'} d={`M${r.join('L')}h0`} />
         </g>
       ))}
     </svg>
@@ -162,7 +162,7 @@ export function Stat({
         <span>{label}</span>
         {children}
       </span>
-      <span className="value">
+      <span className={`value ${typeof value === 'string' && tone === 'failed' ? 's-failed' : ''}`}>
         {shown}
         {small && <small> {small}</small>}
       </span>

@@ -4,6 +4,7 @@ import uPlot from 'uplot'
 import { useEffect, useRef, useState, type ReactNode } from 'react'
 import { Segments } from './controls'
 import { dateTime, formats, number } from './format'
+import { isolated, measured } from './series'
 
 // Okabe and Ito's palette, which people with any colour vision can tell apart;
 // lines differ by dash as well.
@@ -16,6 +17,8 @@ const colours = [
 ]
 const dashes = [[], [6, 3], [2, 2], [8, 3, 2, 3], [1, 3]]
 
+const DOT = 6 // pixels: a shorter line is drawn as dots
+
 export interface Series {
   name: string
   values: (number | null)[]
@@ -25,9 +28,11 @@ export interface PlotEvent {
   text: string
 } // at is in seconds
 
-export const ranges = ['1h', '6h', '24h', '7d', '30d'] as const
+export const ranges = ['5m', '15m', '1h', '6h', '24h', '7d', '30d'] as const
 export type Range = (typeof ranges)[number]
 const rangeNames: Record<Range, string> = {
+  '5m': '5 min',
+  '15m': '15 min',
   '1h': '1 hour',
   '6h': '6 hours',
   '24h': '24 hours',
@@ -116,7 +121,7 @@ export function Plot({
             y: { range: (_u, min, max) => [Math.min(0, min ?? 0), (max ?? 0) > 0 ? max! * 1.1 : 1] },
           },
           axes: [
-            { ...axis, values: ticks, size: 28 },
+            { ...axis, values: ticks, size: 28, space: 64 },
             { ...axis, size: 64, values: (_u, splits) => splits.map(v => number(v, unit)) },
           ],
           series: [
@@ -126,7 +131,13 @@ export function Plot({
               stroke: colours[i % 5]![night ? 1 : 0],
               dash: dashes[i % 5],
               width: 1.5,
-              points: { show: false },
+              points: {
+                show: false,
+                size: i ? 5 : 7,
+                fill: colours[i % 5]![night ? 1 : 0],
+                filter: (u: uPlot) =>
+                  isolated(u.data[i + 1] as Series['values'], Math.ceil((DOT * u.data[0].length) / u.width)),
+              },
               fill: i === 0 && !names.includes('\n') ? `${colours[0]![night ? 1 : 0]}1f` : undefined,
             })),
           ],
@@ -189,7 +200,9 @@ export function Plot({
   }, [names, unit, height])
   useEffect(() => plot.current?.setData(latest.current.data), [times.length, times[0], times.at(-1), from, to])
 
-  const i = at !== undefined && at < times.length ? at : times.length - 1
+  const rows = measured(times, series).slice(-20)
+  const pointed = at !== undefined && at < times.length
+  const i = pointed ? at : (rows.at(-1) ?? -1)
   return (
     <figure className="panel">
       <figcaption className="plot-head">
@@ -197,6 +210,7 @@ export function Plot({
         {actions}
         <div className="plot-legend">
           <span>
+            {!pointed && i >= 0 && i < times.length - 2 && 'last value at '}
             {times[i] === undefined
               ? 'no data'
               : dateTime(times[i] * 1000, times.at(-1)! - times[0]! > 86400 ? undefined : 'time')}
@@ -223,7 +237,7 @@ export function Plot({
         className="plot"
         ref={box}
         role="img"
-        aria-label={`${title}: ${series.map(s => `${s.name} ${number(s.values.at(-1), unit)}`).join(', ')}`}
+        aria-label={`${title}: ${series.map(s => `${s.name} ${number(s.values[i], unit)}`).join(', ')}`}
       />
       <details>
         <summary>As a table</summary>
@@ -240,12 +254,14 @@ export function Plot({
               </tr>
             </thead>
             <tbody>
-              {times.slice(-20).map((t, i) => (
-                <tr key={t}>
-                  <td>{dateTime(t * 1000)}</td>
+              {rows.map(row => (
+                <tr key={row}>
+                  <td>
+                    {dateTime(times[row]! * 1000, 'date')}, {dateTime(times[row]! * 1000, 'time')}
+                  </td>
                   {series.map(s => (
                     <td key={s.name} className="num">
-                      {number(s.values.slice(-20)[i], unit)}
+                      {number(s.values[row], unit)}
                     </td>
                   ))}
                 </tr>

@@ -1,4 +1,5 @@
 // What a screen shows when it has no data: it waits, there is none, one may not see it, it failed.
+import type { UseQueryResult } from '@tanstack/react-query'
 import { useEffect, useState, type ReactNode } from 'react'
 import { Link } from 'wouter'
 import { Problem } from '../api/http'
@@ -6,7 +7,7 @@ import { lastResponse } from '../api/reads'
 import type { Command } from '../commands'
 import { Button, Cli } from './controls'
 import { Icon, type IconName } from './icons'
-import { Glyph, Time, type Tone } from './values'
+import { DateTime, Glyph, type Tone } from './values'
 
 // Notice is one sentence that matters more than the page, with at most one action.
 export function Notice({ tone, children, actions }: { tone: Tone | 'info'; children: ReactNode; actions?: ReactNode }) {
@@ -36,21 +37,55 @@ export function Forbidden({ error, help }: { error: Problem; help?: ReactNode })
   )
 }
 
+// OldData marks the data beside it as that of an earlier read. Nothing beside it stays green.
+export function OldData({ at, why, retry }: { at: number; why: ReactNode; retry?: () => void }) {
+  return (
+    <div className="old" role="status">
+      <Icon name="activity" />
+      <p>
+        <b>
+          Old data from{' '}
+          <span aria-live="off">
+            <DateTime at={at} only="time" />
+          </span>
+          .
+        </b>{' '}
+        {why}
+      </p>
+      {retry && (
+        <Button kind="quiet" onPress={retry}>
+          Try again
+        </Button>
+      )}
+    </div>
+  )
+}
+
+// ReadState says why a query's data is old or missing. off is the reason while the query is disabled.
+export function ReadState({ q, off }: { q: UseQueryResult; off?: string | false }) {
+  if (off) return q.data === undefined ? null : <OldData at={q.dataUpdatedAt} why={off} />
+  return q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />
+}
+
+// ProblemView shows a failure. That of a query which still has data becomes OldData.
 export function ProblemView({ error, retry }: { error: unknown; retry?: () => void }) {
   const p =
     error instanceof Problem ? error : new Problem(0, 'Failed', error instanceof Error ? error.message : String(error))
   if (p.status === 403) return <Forbidden error={p} />
   const since = lastResponse(error)
+  if (since !== undefined)
+    return (
+      <OldData
+        at={since}
+        why={<span title={p.requestId && `Request ${p.requestId}`}>{p.message}</span>}
+        retry={retry}
+      />
+    )
   return (
     <Notice tone="failed" actions={retry && <Button onPress={retry}>Try again</Button>}>
       <p>
         <b>{p.message}</b>
       </p>
-      {since !== undefined && (
-        <p>
-          Last response: <Time at={since} />. Later changes are not shown.
-        </p>
-      )}
       <p className="small muted">
         {[p.code, p.status ? `status ${p.status}` : '', p.requestId ? `request ${p.requestId}` : '']
           .filter(Boolean)
@@ -58,7 +93,7 @@ export function ProblemView({ error, retry }: { error: unknown; retry?: () => vo
       </p>
       {p.status === 401 && (
         <p>
-          <Link href="/">Sign in again</Link>. To keep your input, sign in in another tab.
+          <Link href="/">Sign in again</Link>.
         </p>
       )}
     </Notice>

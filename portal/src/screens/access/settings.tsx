@@ -3,7 +3,7 @@ import { Suspense, lazy, useState } from 'react'
 import { nameOf } from '../../api/people'
 import * as api from '../../api/portal'
 import { applyAppearance } from '../../app/appearance'
-import { stopListening, queries } from '../../api/live'
+import { signOut } from '../../app/sign_out'
 import { Button, Check, Choices, DateTime, Facts, Panel, Title, dateTime, plain } from '../../ui/ui'
 
 const Sessions = lazy(async () => ({ default: (await import('./sessions')).Sessions }))
@@ -26,7 +26,7 @@ export function Settings({ signedIn }: { signedIn?: boolean }) {
   }
   return (
     <>
-      <Title lead="Of this browser. The settings of a network are on its own page.">Settings</Title>
+      <Title lead="Of this browser. The settings of a network are on its own page.">Preferences</Title>
       <div className="cols">
         <Panel title="Appearance">
           <Choices
@@ -73,22 +73,7 @@ export function Settings({ signedIn }: { signedIn?: boolean }) {
         <div className="stack wide">
           <Panel
             title="Session"
-            actions={
-              signedIn !== false && (
-                <Button
-                  onPress={() =>
-                    void api.signOut().then(() => {
-                      stopListening()
-                      sessionStorage.removeItem('session')
-                      queries.clear()
-                      location.assign('/portal/')
-                    })
-                  }
-                >
-                  Sign out
-                </Button>
-              )
-            }
+            actions={signedIn !== false && <Button onPress={() => void signOut()}>Sign out</Button>}
           >
             {signedIn === false ? (
               <p className="muted">You are not signed in.</p>

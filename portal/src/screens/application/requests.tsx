@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { Link } from 'wouter'
-import { requests, type Served } from '../../api/application'
+import { requests, type Served, type NodeRequests } from '../../api/application'
 import { useParameters } from '../../ui/picker'
 import {
   Button,
@@ -13,6 +13,7 @@ import {
   Facts,
   Loading,
   Notice,
+  OldData,
   Panel,
   ProblemView,
   Search,
@@ -68,6 +69,15 @@ function errorOf(r: Row): string {
 const timeOf = (r: Row) =>
   dateTime(r.time, dateTime(r.time, 'date') === dateTime(Date.now(), 'date') ? 'time' : undefined)
 
+type Read = NodeRequests & { at: number }
+
+// keepLast gives each node that does not respond the requests that it reported last.
+const keepLast = (nodes: NodeRequests[], before: Read[] = []): Read[] =>
+  nodes.map(node => {
+    const last = node.error && before.find(b => b.ordinal === node.ordinal)
+    return last ? { ...last, error: node.error } : { ...node, at: Date.now() }
+  })
+
 export function Requests({ n }: PageProps) {
   const { now, href, set } = useParameters()
   const { q: filter = '', show = '' } = now
@@ -75,7 +85,7 @@ export function Requests({ n }: PageProps) {
   const [cleared, setCleared] = useState(0)
   const q = useQuery({
     queryKey: ['requests', n.name],
-    queryFn: () => requests(n.name),
+    queryFn: async ({ client, queryKey }) => keepLast(await requests(n.name), client.getQueryData(queryKey)),
     refetchInterval: follows && !now.request && 3000,
     refetchOnWindowFocus: false,
     gcTime: 0,
@@ -109,11 +119,15 @@ export function Requests({ n }: PageProps) {
       {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
       {q.data
         ?.filter(node => node.error)
-        .map(node => (
-          <Notice key={node.ordinal} tone="attention">
-            The requests of node {node.ordinal} are missing: {plain(node.error!)}.
-          </Notice>
-        ))}
+        .map(node =>
+          node.answer ? (
+            <OldData key={node.ordinal} at={node.at} why={`Node ${node.ordinal}: ${plain(node.error!)}.`} />
+          ) : (
+            <Notice key={node.ordinal} tone="attention">
+              The requests of node {node.ordinal} are missing: {plain(node.error!)}.
+            </Notice>
+          ),
+        )}
       {q.data && (
         <>
           <Exceptions rows={all} href={r => href({ request: idOf(r) })} />

@@ -2,7 +2,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'wouter'
 import * as api from '../../api/portal'
-import { Problem } from '../../api/http'
 import {
   Badge,
   EmptyState,
@@ -11,6 +10,7 @@ import {
   Loading,
   Panel,
   ProblemView,
+  ReadState,
   Table,
   Time,
   Title,
@@ -58,18 +58,13 @@ export function Incidents({ n }: PageProps) {
         Incidents
       </Title>
       <QuorumLostNotice n={n} />
-      {q.isLoading ? (
-        <Loading what="the incidents" />
-      ) : q.error ? (
-        <ProblemView
-          error={q.error}
-          retry={q.error instanceof Problem && q.error.status === 403 ? undefined : () => void q.refetch()}
-        />
-      ) : (
+      {q.isLoading && <Loading what="the incidents" />}
+      <ReadState q={q} />
+      {q.data && (
         <Panel flush>
           <Table
             label="Incidents"
-            rows={q.data ?? []}
+            rows={q.data}
             id={i => String(i.id)}
             href={i => `/networks/${n.name}/incidents/${i.id}`}
             empty={

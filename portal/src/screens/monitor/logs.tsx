@@ -2,6 +2,7 @@
 import { useDeferredValue, useEffect, useLayoutEffect, useRef, useState } from 'react'
 import { useLocation, useSearch } from 'wouter'
 import * as api from '../../api/portal'
+import { withdrawn } from '../../api/reads'
 import * as commands from '../../commands'
 import {
   Button,
@@ -10,8 +11,10 @@ import {
   Dialog,
   EmptyState,
   Facts,
+  OldData,
   ProblemView,
   Search,
+  Segments,
   Title,
   dateTime,
   download,
@@ -28,6 +31,7 @@ export interface LogLine {
   tag?: string
   source?: string
   text: string
+  exception?: boolean
 }
 interface Page {
   value: LogLine[]
@@ -47,7 +51,9 @@ const levels: Record<string, [rank: number, name: string, tone: Tone]> = {
   fail: [3, 'error', 'failed'],
   fatal: [4, 'fatal', 'failed'],
 }
-const rankOf = (l: LogLine) => levels[l.level]?.[0] ?? 3 // a panic's lines have no level
+// Nodes log most exceptions as info. A panic's lines have no level.
+const levelOf = (l: LogLine): (typeof levels)[string] =>
+  l.exception ? [3, 'exception', 'failed'] : (levels[l.level] ?? [3, '', 'failed'])
 
 export interface Filter {
   text: string
@@ -56,7 +62,7 @@ export interface Filter {
 }
 export const matches = (l: LogLine, f: Filter) =>
   (!f.node || String(l.node) === f.node) &&
-  (!f.level || rankOf(l) >= levels[f.level]![0]) &&
+  (!f.level || levelOf(l)[0] >= levels[f.level]![0]) &&
   (!f.text || l.text.toLowerCase().includes(f.text) || !!l.source?.toLowerCase().includes(f.text))
 
 const timeText = (l: LogLine) =>
@@ -76,13 +82,14 @@ export function merge(list: LogLine[], more: LogLine[]): number {
   return from
 }
 
-// useLines reads the last lines, then the new ones, or all from the oldest on.
-function useLines(n: api.Network, all: boolean) {
+// useLines reads the last lines, then the new ones, or all from the oldest on. The server selects those with a tag.
+function useLines(n: api.Network, all: boolean, tag: string) {
   const lines = useRef<LogLine[]>([])
   const moved = useRef(Infinity) // lines from here on have moved since the last search
   const [version, setVersion] = useState(0)
   const [reading, setReading] = useState(true)
   const [error, setError] = useState<unknown>()
+  const readAt = useRef(0)
   const path = api.armPath(n)
   useEffect(() => {
     let live = true
@@ -90,12 +97,16 @@ function useLines(n: api.Network, all: boolean) {
     lines.current = []
     setVersion(v => v + 1)
     setReading(true)
+    const start = all ? FROM_OLDEST : ''
     const ask = async (cursor: string) => {
       let next = cursor
       try {
-        const { value, cursor: got } = (await api.arm<Page>('GET', `${path}/logs?limit=5000&cursor=${cursor}`)).body
+        const { value, cursor: got } = (
+          await api.arm<Page>('GET', `${path}/logs?limit=5000${tag && `&tag=${tag}`}&cursor=${cursor}`)
+        ).body
         if (!live) return
         next = got
+        readAt.current = Date.now()
         if (value.length) {
           const list = lines.current
           moved.current = Math.min(moved.current, merge(list, value))
@@ -103,24 +114,28 @@ function useLines(n: api.Network, all: boolean) {
           setVersion(v => v + 1)
         }
         setError(undefined)
-        if (value.length > 0 && next !== cursor) {
+        if ((all || value.length > 0) && next !== cursor) {
           timer = setTimeout(() => void ask(next), all ? 0 : 1000)
           return
         }
       } catch (e) {
         if (!live) return
+        if (withdrawn(e)) {
+          lines.current = []
+          next = start
+        }
         setError(e)
       }
       setReading(false)
       timer = setTimeout(() => void ask(next), 2000)
     }
-    void ask(all ? FROM_OLDEST : '')
+    void ask(start)
     return () => {
       live = false
       clearTimeout(timer)
     }
-  }, [path, all])
-  return { lines, moved, version, reading, error }
+  }, [path, all, tag])
+  return { lines, moved, version, reading, error, readAt }
 }
 
 // useMatches returns the positions of the lines that a filter selects. It searches in slices, so
@@ -156,7 +171,8 @@ export function Logs({ n }: PageProps) {
   const [all, setAll] = useState(false)
   const [follow, setFollow] = useState(true)
   const [open, setOpen] = useState<LogLine>()
-  const { lines, moved, version, reading, error } = useLines(n, all)
+  const tag = params.get('tag') === 'app' ? 'app' : ''
+  const { lines, moved, version, reading, error, readAt } = useLines(n, all, tag)
   const filter = {
     text: useDeferredValue(params.get('q') ?? '').toLowerCase(),
     level: params.get('level') ?? '',
@@ -177,13 +193,27 @@ export function Logs({ n }: PageProps) {
   return (
     <>
       <Title crumb={<Crumb n={n} />}>Logs</Title>
-      {error !== undefined && <ProblemView error={error} />}
+      {error !== undefined &&
+        (lines.current.length ? (
+          <OldData at={readAt.current} why={(error as Error).message} />
+        ) : (
+          <ProblemView error={error} />
+        ))}
       <div className="row">
         <Search label="Search" value={params.get('q') ?? ''} onChange={v => set('q', v)} />
+        <Segments
+          label="Lines"
+          value={tag}
+          onChange={v => set('tag', v)}
+          options={[
+            { value: '', name: 'All lines' },
+            { value: 'app', name: 'Application' },
+          ]}
+        />
         <select aria-label="Level" className="fit" value={filter.level} onChange={e => set('level', e.target.value)}>
           <option value="">All levels</option>
           <option value="info">Info and above</option>
-          <option value="fail">Errors</option>
+          <option value="fail">Errors and exceptions</option>
         </select>
         <select aria-label="Node" className="fit" value={filter.node} onChange={e => set('node', e.target.value)}>
           <option value="">All nodes</option>
@@ -223,7 +253,9 @@ export function Logs({ n }: PageProps) {
           </EmptyState>
         ) : (
           <EmptyState icon="logs" title="No lines">
-            The nodes have logged nothing, or their logs are not on the machine of the managed service.
+            {tag
+              ? 'The application has logged nothing. Its console output and its exceptions appear here.'
+              : 'The nodes have logged nothing, or their logs are not on the machine of the managed service.'}
           </EmptyState>
         )}
       </Lines>
@@ -234,17 +266,17 @@ export function Logs({ n }: PageProps) {
         {reading && all ? ', reading more…' : ''}
       </p>
       {open && (
-        <Dialog title="Log line" open onClose={() => setOpen(undefined)}>
+        <Dialog title={open.exception ? 'Exception' : 'Log line'} open onClose={() => setOpen(undefined)}>
           <Facts
             rows={[
               ['Time', open.time.startsWith('0001') ? '–' : open.time],
               ['Node', open.node],
               ['Level', levels[open.level]?.[1] ?? '–'],
-              ['Part', open.tag ?? '–'],
+              ['Tag', open.tag ?? '–'],
               ['Source', open.source ? <span className="hash">{open.source}</span> : '–'],
             ]}
           />
-          <pre className="whole">{plain(open.text)}</pre>
+          <pre className="whole">{plain(open.exception ? open.text.replaceAll('\\n', '\n') : open.text)}</pre>
           <div className="row end">
             <Button kind="primary" onPress={() => setOpen(undefined)}>
               Close
@@ -254,7 +286,7 @@ export function Logs({ n }: PageProps) {
       )}
       <details className="how">
         <summary>On the command line</summary>
-        <Cli line={commands.followLogs(n)} />
+        <Cli line={commands.followLogs(n, tag)} />
       </details>
     </>
   )
@@ -313,12 +345,12 @@ function Lines({
           <div className="window">
             {found.slice(first, first + rows).map(i => {
               const l = lines[i]!
-              const [, name, tone] = levels[l.level] ?? [3, '', 'failed' as Tone]
+              const [, name, tone] = levelOf(l)
               return (
                 <button
                   type="button"
                   key={i}
-                  className={`line ${tone === 'failed' ? 's-failed' : ''}`}
+                  className={`line ${tone === 'failed' ? 's-failed' : ''} ${l.exception ? 'exception' : ''}`}
                   onClick={() => open(l)}
                 >
                   <span className="muted">{timeText(l)}</span>

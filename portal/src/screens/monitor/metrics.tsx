@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Link, useLocation, useSearch } from 'wouter'
-import { Problem } from '../../api/http'
+import { Problem, offset } from '../../api/http'
 import {
   metrics,
   span,
@@ -29,6 +29,7 @@ import {
   duration,
 } from '../../ui/ui'
 import { Crumb, type PageProps } from '../../network/page'
+import { QuorumLostNotice } from '../../network/quorum_lost'
 
 // One plot: the series of the whole network, or one series for each node.
 interface What {
@@ -102,7 +103,7 @@ export function Metrics({ n }: PageProps) {
   const q = useQuery({
     queryKey: ['metrics', n.name.toLowerCase(), own?.from, own?.to, range, each],
     queryFn: () => {
-      const to = own?.to ?? Date.now() / 1000
+      const to = own?.to ?? (Date.now() + offset) / 1000
       return metrics(n.name, own?.from ?? to - span(range), to, 600, each)
     },
     refetchInterval: own ? false : span(range) > 86400 ? 300_000 : 10_000,
@@ -116,6 +117,7 @@ export function Metrics({ n }: PageProps) {
   return (
     <>
       <Title crumb={<Crumb n={n} />}>Metrics</Title>
+      <QuorumLostNotice n={n} />
       <div className="row">
         <RangePicker value={own ? ('' as Range) : range} onChange={r => set({ range: r, from: '', to: '' })} />
         <Button onPress={() => setChoosing(true)}>
@@ -169,7 +171,10 @@ export function Metrics({ n }: PageProps) {
               />
             ))}
           </div>
-          <p className="small muted">One value for each {duration(d.step)}. Drag over a plot to see that time alone.</p>
+          <p className="small muted">
+            One value for each {duration(d.step)}. Latency is an estimate, and has values only where there were
+            requests. Drag over a plot to see that time alone.
+          </p>
           <Events n={n.name} events={d.events} />
         </>
       )}

@@ -8,7 +8,7 @@ import {
   Facts,
   Identifier,
   Panel,
-  ProblemView,
+  ReadState,
   Table,
   Title,
   count,
@@ -18,7 +18,7 @@ import {
 import { Act } from '../../network/act'
 import { RecentIncidents, QuorumLostNotice } from '../../network/quorum_lost'
 import { Crumb, type PageProps } from '../../network/page'
-import { quorumLost, ready } from '../../network/state'
+import { quorumLost, ready, silence } from '../../network/state'
 
 // whyNotReplaceable returns the reason why a node cannot be replaced now, or ''.
 export function whyNotReplaceable(n: api.Network, s: api.NodeStatus): string {
@@ -191,9 +191,8 @@ export function Nodes({ n }: PageProps) {
           </div>
         </Panel>
         <Panel title="Consensus">
-          {q.error ? (
-            <ProblemView error={q.error} retry={() => void q.refetch()} />
-          ) : consensus ? (
+          <ReadState q={q} off={silence(n)} />
+          {consensus ? (
             <Facts
               rows={[
                 [
@@ -207,7 +206,7 @@ export function Nodes({ n }: PageProps) {
                     : 'the only node must store a write',
                 ],
                 ...shown
-                  .filter(s => heard(s) !== undefined)
+                  .filter(s => up && !q.error && heard(s) !== undefined)
                   .map((s): [string, string] => [
                     `Node ${s.ordinal}`,
                     `responded to the primary ${number(heard(s), 'ms')} ago`,

@@ -12,18 +12,14 @@ import {
   Facts,
   Glyph,
   Loading,
-  Notice,
   Panel,
-  ProblemView,
-  Stat,
-  Stats,
+  ReadState,
+  Status,
   Time,
   Title,
   count,
   download,
-  number,
   plain,
-  type Points,
   type Tone,
 } from '../../ui/ui'
 import type { Action } from '../../intents'
@@ -37,123 +33,41 @@ import {
   certificateDays,
   kindWords,
   operationState,
+  outage,
+  paused,
   ready,
+  silence,
   stateOf,
   type Attention,
 } from '../../network/state'
+import { Numbers } from './numbers'
 import { TrustPanel } from './trust_panel'
 
-export function Overview({ n, trust }: PageProps) {
+// old is set while the state of the network cannot be read.
+export function Overview({ n, trust, old }: PageProps & { old: boolean }) {
   const up = ready(n) > 0
-  const [tone, word] = stateOf(n)
+  const [tone, word] = old ? (['unknown', 'Unknown'] as const) : stateOf(n)
   return (
     <>
       <Title crumb={<Link href="/networks">Networks</Link>} state={<Badge tone={tone}>{word}</Badge>}>
         {n.name}
       </Title>
       <QuorumLostNotice n={n} />
-      <Numbers n={n} />
+      <Numbers n={n} old={old} />
       {n.operation && (
         <Panel title={<Link href={`/operations/${n.operation.id}`}>{kindWords(n.operation.kind)} is running</Link>}>
           <OperationSteps op={n.operation} />
         </Panel>
       )}
-      <Tasks n={n} up={up} />
+      <Tasks n={n} up={up} old={old} />
       <div className="cols">
         <div className="stack wide">
-          <Service n={n} up={up} />
+          <Service n={n} up={up} old={old} />
           <Recent n={n} />
         </div>
         <TrustPanel n={n} trust={trust} up={up} />
       </div>
     </>
-  )
-}
-
-const known = (p: Points = []) => p.filter(v => v !== null)
-const mean = (p?: Points) => {
-  const k = known(p)
-  return k.length ? k.reduce((a, b) => a + b, 0) / k.length : undefined
-}
-const last = (p?: Points) => known(p).at(-1)
-
-// served leaves out what was before the first member could use a network that is younger than the
-// period: that is no outage.
-function served(n: api.Network, r: api.MetricRange): api.Measurements {
-  if (Date.parse(n.createdAt) < Date.parse(r.from)) return r.network
-  const first = r.network.available.findIndex(v => v !== null && v > 0.999)
-  return { ...r.network, available: first < 0 ? [] : r.network.available.slice(first) }
-}
-
-// Numbers are the last hour in four tiles.
-function Numbers({ n }: { n: api.Network }) {
-  const q = useQuery({
-    queryKey: ['measurements', n.name.toLowerCase(), 'hour'],
-    queryFn: () => api.measurements(n.name, { points: 180 }),
-    refetchInterval: 20e3,
-    retry: false,
-  })
-  const m = q.data && served(n, q.data)
-  const at = `/networks/${n.name}/metrics`
-  if (q.error) return <Notice tone="attention">The numbers of the last hour are missing. {q.error.message}</Notice>
-  const failed = m?.failed.map((v, i) => (v === null ? null : v + (m.refused[i] ?? 0)))
-  const errors = mean(failed)
-  const rejected = mean(m?.rejected)
-  const available = mean(m?.available)
-  // The measurements lag behind the state.
-  const down = available !== undefined && n.status.conditions?.some(c => c.type === 'Available' && c.status === 'False')
-  const up = n.status.conditions?.some(c => c.type === 'Available' && c.status === 'True')
-  const sizes = known(m?.ledgerBytes)
-  const grown = sizes.length > 1 ? sizes.at(-1)! - sizes[0]! : 0
-  return (
-    <Stats label="The last hour">
-      <Stat
-        label="Availability"
-        value={available === undefined ? null : Math.floor(available * 10000) / 100}
-        unit="%"
-        note={
-          m && available === undefined
-            ? up
-              ? 'not measured yet'
-              : 'not open yet'
-            : down
-              ? 'of the last hour; not available now'
-              : 'of the last hour'
-        }
-        points={m?.available ?? []}
-        tone={down || (available !== undefined && available < 0.999) ? 'failed' : 'healthy'}
-        href={at}
-      />
-      <Stat
-        label="Writes"
-        value={last(m?.writes)}
-        unit="/s"
-        note={
-          known(m?.writes).length
-            ? `up to ${number(Math.max(...known(m?.writes)), '/s')} in the last hour`
-            : 'in the last hour'
-        }
-        points={m?.writes ?? []}
-        href={at}
-      />
-      <Stat
-        label="Errors"
-        value={errors}
-        unit="/s"
-        note={rejected ? `and ${number(rejected, '/s')} requests rejected` : 'in the last hour'}
-        points={failed ?? []}
-        tone={errors ? 'failed' : undefined}
-        href={at}
-      />
-      <Stat
-        label="Ledger"
-        value={last(m?.ledgerBytes)}
-        unit="bytes"
-        note={grown > 0 ? `${number(grown, 'bytes')} more in the last hour` : 'on each node'}
-        points={m?.ledgerBytes ?? []}
-        href={at}
-      />
-    </Stats>
   )
 }
 
@@ -174,7 +88,7 @@ async function openProposals(network: string) {
 }
 
 // Tasks lists what needs action, or says that nothing does.
-function Tasks({ n, up }: { n: api.Network; up: boolean }) {
+function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) {
   const at = `/networks/${n.name}`
   const proposals = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'open proposals'],
@@ -199,7 +113,10 @@ function Tasks({ n, up }: { n: api.Network; up: boolean }) {
     })),
     ...attention(n),
   ]
-  if (up && proposals.error) all.push({ tone: 'unknown', text: `Open votes are not known. ${proposals.error.message}` })
+  all.sort((a, b) => Number(b.tone === 'failed') - Number(a.tone === 'failed'))
+  if (old) all.unshift({ tone: 'unknown', text: 'The present state of the network is not known.' })
+  else if (up && proposals.error && !proposals.data?.length)
+    all.push({ tone: 'unknown', text: `Open votes are not known. ${proposals.error.message}` })
   return (
     <Panel title="Action required">
       <ul className="steps">
@@ -220,12 +137,15 @@ function Tasks({ n, up }: { n: api.Network; up: boolean }) {
           </li>
         )}
       </ul>
+      {!!proposals.data?.length && (
+        <ReadState q={proposals} off={!up && `Open votes may have changed. ${silence(n)}`} />
+      )}
       {!all.length && proposals.isLoading && <Loading what="the open votes" />}
     </Panel>
   )
 }
 
-function Service({ n, up }: { n: api.Network; up: boolean }) {
+function Service({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) {
   const info = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'info'],
     queryFn: () => api.node<{ serviceStatus?: string; status?: string }>(n.name, 'gov/service/info'),
@@ -261,7 +181,13 @@ function Service({ n, up }: { n: api.Network; up: boolean }) {
           ],
           [
             'Status',
-            status ? (
+            old ? (
+              <span className="muted">not known</span>
+            ) : paused(n) ? (
+              <Status tone="stopped">Paused</Status>
+            ) : outage(n) ? (
+              <Status tone="failed">Not available</Status>
+            ) : status && up && !info.error ? (
               status.replace(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`)
             ) : (
               <span className="muted">{!up ? 'no node responds' : info.error ? 'not known' : '…'}</span>
@@ -299,7 +225,7 @@ function Recent({ n }: { n: api.Network }) {
   return (
     <Panel title="Latest operations" actions={<Link href={`/networks/${n.name}/settings`}>All operations</Link>}>
       {q.isLoading && <Loading what="the operations" />}
-      {q.error && <ProblemView error={q.error} retry={() => void q.refetch()} />}
+      <ReadState q={q} />
       {q.data && !q.data.length && <EmptyState slim>No operations.</EmptyState>}
       <ul className="steps">
         {q.data?.slice(0, 5).map(o => (

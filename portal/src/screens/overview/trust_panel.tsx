@@ -5,8 +5,9 @@ import * as commands from '../../commands'
 import { hex, sha256, utf8 } from '../../crypto/bytes'
 import { verifySignedBy } from '../../crypto/chain'
 import { keyFingerprint, parsePEMCertificate } from '../../crypto/x509'
-import { Cli, EmptyState, Identifier, Mark, Notice, Panel, count, dateTime, plain } from '../../ui/ui'
+import { Cli, EmptyState, Identifier, Mark, Notice, Panel, ReadState, count, dateTime, plain } from '../../ui/ui'
 import type { PageProps } from '../../network/page'
+import { silence } from '../../network/state'
 import { NodeEvidence } from './node_evidence'
 
 interface NodeInfo {
@@ -57,6 +58,7 @@ export function TrustPanel({ n, trust, up }: PageProps & { up: boolean }) {
   const weak = pin?.how === 'first seen'
   return (
     <Panel title="Trust">
+      {d && <ReadState q={q} off={silence(n)} />}
       {weak && (
         <Notice
           tone="attention"

@@ -1,0 +1,122 @@
+// The last hour in four tiles.
+import { useQuery } from '@tanstack/react-query'
+import type { ComponentProps } from 'react'
+import * as api from '../../api/portal'
+import { outage, paused } from '../../network/state'
+import { Notice, ReadState, Stat, Stats, dateTime, number, timeOf, type Points } from '../../ui/ui'
+
+type Tile = ComponentProps<typeof Stat>
+
+const known = (p: Points = []) => p.filter(v => v !== null)
+const mean = (p?: Points) => {
+  const k = known(p)
+  return k.length ? k.reduce((a, b) => a + b, 0) / k.length : undefined
+}
+
+// current returns the present value of a series. Its last step may not be measured yet.
+const current = (p: Points = []) => known(p.slice(-2)).at(-1)
+
+// served leaves out what was before the first member could use a network that is younger than the
+// period: that is no outage.
+function served(n: api.Network, r: api.MetricRange): Points {
+  const { available } = r.network
+  if (Date.parse(n.createdAt) < Date.parse(r.from)) return available
+  const first = available.findIndex(v => v !== null && v > 0.999)
+  return first < 0 ? [] : available.slice(first)
+}
+
+// availability puts the state before the measurements, which lag behind it.
+function availability(n: api.Network, r: api.MetricRange | undefined, old: boolean): Tile {
+  const tile = { label: 'Availability', points: r ? served(n, r) : [] }
+  const down = outage(n)
+  if (old) return { ...tile, value: 'Unknown' }
+  if (paused(n)) return { ...tile, value: 'Paused' }
+  if (down) {
+    const since = timeOf(down.since)
+    return {
+      ...tile,
+      value: 'Down',
+      note: since && `since ${dateTime(since)}`,
+      points: [...tile.points, 0],
+      tone: 'failed',
+    }
+  }
+  const share = mean(tile.points)
+  const open = n.status.conditions?.some(c => c.type === 'Available' && c.status === 'True')
+  if (share === undefined) return { ...tile, note: r && (open ? 'not measured yet' : 'not open yet') }
+  if (!open) return { ...tile, value: 'Unknown' }
+  return {
+    ...tile,
+    value: Math.floor(share * 10000) / 100,
+    unit: '%',
+    note: 'of the last hour',
+    tone: share < 0.999 ? 'failed' : 'healthy',
+  }
+}
+
+export function tilesOf(n: api.Network, r?: api.MetricRange, old = false): Tile[] {
+  const m = r?.network
+  const stopped = paused(n) || !!outage(n)
+  const writes = known(m?.writes)
+  const failed = m?.failed.map((v, i) => (v === null ? null : v + (m.refused[i] ?? 0))) ?? []
+  const errors = mean(failed)
+  const rejected = mean(m?.rejected)
+  const sizes = known(m?.ledgerBytes)
+  const grown = sizes.length > 1 ? sizes.at(-1)! - sizes[0]! : 0
+  const sizedAt = r?.times.filter((_, i) => r.network.ledgerBytes[i] !== null).at(-1)
+  return [
+    availability(n, r, old),
+    {
+      label: 'Writes',
+      value: stopped ? null : current(m?.writes),
+      unit: '/s',
+      note: writes.length ? `up to ${number(Math.max(...writes), '/s')} in the last hour` : 'in the last hour',
+      points: m?.writes ?? [],
+    },
+    {
+      label: 'Errors',
+      value: stopped ? null : errors,
+      unit: '/s',
+      note: stopped
+        ? 'requests that reach no node are not counted'
+        : rejected
+          ? `and ${number(rejected, '/s')} requests rejected`
+          : 'in the last hour',
+      points: failed,
+      tone: errors ? 'failed' : undefined,
+    },
+    {
+      label: 'Ledger',
+      value: sizes.at(-1),
+      unit: 'bytes',
+      note:
+        sizedAt && (stopped || current(m?.ledgerBytes) === undefined)
+          ? `measured at ${dateTime(sizedAt * 1000, 'time')}`
+          : grown > 0
+            ? `${number(grown, 'bytes')} more in the last hour`
+            : 'on each node',
+      points: m?.ledgerBytes ?? [],
+    },
+  ]
+}
+
+export function Numbers({ n, old }: { n: api.Network; old: boolean }) {
+  const q = useQuery({
+    queryKey: ['measurements', n.name.toLowerCase(), 'hour'],
+    queryFn: () => api.measurements(n.name),
+    refetchInterval: 10e3,
+    retry: false,
+  })
+  if (q.error && !q.data)
+    return <Notice tone="attention">The numbers of the last hour are missing. {q.error.message}</Notice>
+  return (
+    <div className="stack">
+      <ReadState q={q} />
+      <Stats label="The last hour">
+        {tilesOf(n, q.data, old).map(tile => (
+          <Stat key={tile.label} {...tile} href={`/networks/${n.name}/metrics`} />
+        ))}
+      </Stats>
+    </div>
+  )
+}
