@@ -121,6 +121,7 @@ signed; see synod proposal submit.`,
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated to cast several votes")
 	off := propose.NewOffline(c)
+	propose.AddReasonFlags(c)
 	load := newLoadCheck(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		text, err := bundleFrom(env.Stderr, a[0])

@@ -41,6 +41,7 @@ proposal submit.`,
 	out := c.Flags().String("out", "", "write the bundle to this file and propose nothing")
 	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated to cast several votes")
 	off := propose.NewOffline(c)
+	propose.AddReasonFlags(c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		var want synod.TxID
 		if *to != "" {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"synod/internal/base/reason"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/verify/audit"
@@ -174,6 +175,7 @@ func printProposal(w io.Writer, p audit.Proposal) {
 		return fmt.Sprintf("%s %q", command.ShortID(m.ID), m.Name)
 	}
 	fmt.Fprintf(w, "\nProposal %s\n%-12s  %s\n%-12s  %s\n", p.ID, "actions", strings.Join(p.Actions, ", "), "proposed by", who(p.Proposer))
+	fmt.Fprint(w, reason.Quote("  ", p.Reason.String()))
 	if len(p.Votes) == 0 {
 		fmt.Fprintln(w, "the constitution accepted it without votes")
 	}
@@ -185,6 +187,6 @@ func printProposal(w io.Writer, p audit.Proposal) {
 		if v.Signed {
 			proof = "ballot's signature verified"
 		}
-		fmt.Fprintf(w, "%-12s  %s (%s)\n", side, who(v.Member), proof)
+		fmt.Fprintf(w, "%-12s  %s (%s)\n%s", side, who(v.Member), proof, reason.Quote("  ", v.Comment))
 	}
 }

@@ -4,12 +4,16 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"synod"
 	"synod/client"
+	"synod/internal/base/reason"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/store/tables"
@@ -33,6 +37,9 @@ NAME=VALUE is an argument, JSON or text; with NAME=@FILE the text is read from a
 file. The proposer does not vote automatically:
 --vote votes for the proposal as every member named.
 
+--title, --description and --link give a reason, unless FILE has one beside its
+actions: "reason":{"title":…,"description":…,"links":[…]}.
+
 If the key is kept elsewhere, --cert and --digest-out write a request to be
 signed; see synod proposal submit.`,
 		Example: `  synod proposal create open.json --as keys/member0 --vote
@@ -45,6 +52,7 @@ signed; see synod proposal submit.`,
 	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; the first proposes")
 	vote := c.Flags().Bool("vote", false, "also vote for it, as every member of --as")
 	off := propose.NewOffline(c)
+	propose.AddReasonFlags(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		body, err := proposalFrom(env, cmd, a, *action, *arg)
 		if err != nil {
@@ -65,9 +73,9 @@ signed; see synod proposal submit.`,
 		warnOfFreezing(ctx, env, cl, body)
 		var prop *client.Proposal
 		if *vote {
-			prop, err = propose.Decide(ctx, cl, members, body)
-		} else if prop, err = members[0].Propose(ctx, body); err == nil {
-			err = cl.WaitCommitted(ctx, prop.TxID)
+			prop, err = propose.Decide(ctx, cmd, cl, members, body)
+		} else {
+			prop, err = propose.Submit(ctx, cmd, cl, members[0], body)
 		}
 		if err != nil {
 			return err
@@ -100,10 +108,11 @@ func newProposalList(env *command.Env) *cobra.Command {
 			titled[i] = titledProposal{Proposal: prop}
 			if body, err := cl.ProposalActions(ctx, prop.ID); err == nil { // else it was removed in between
 				titled[i].Title = propdiff.Title(body, names)
+				titled[i].Reason = reason.Of(body)
 			}
 		}
-		return command.PrintList(p, titled, []string{"proposal", "state", "ballots", "proposer", "title"}, func(prop titledProposal) []string {
-			return []string{prop.ID, string(prop.State), strconv.Itoa(prop.BallotCount), command.ShortID(string(prop.Proposer)), prop.Title}
+		return command.PrintList(p, titled, []string{"proposal", "state", "ballots", "proposer", "title", "reason"}, func(prop titledProposal) []string {
+			return []string{prop.ID, string(prop.State), strconv.Itoa(prop.BallotCount), command.ShortID(string(prop.Proposer)), prop.Title, quotedTitle(prop.Reason)}
 		})
 	})
 }
@@ -111,7 +120,26 @@ func newProposalList(env *command.Env) *cobra.Command {
 // titledProposal adds to a proposal what it does, in one line.
 type titledProposal struct {
 	client.Proposal
-	Title string `json:"title"`
+	Title  string        `json:"title"`
+	Reason reason.Reason `json:"reason,omitzero"`
+}
+
+func quotedTitle(r reason.Reason) string {
+	if r.Title == "" {
+		return "-"
+	}
+	return strconv.Quote(r.Title)
+}
+
+// quotedComments returns the lines for the comments of ballots, except the known ones.
+func quotedComments(comments, known map[synod.MemberID]string) string {
+	var out strings.Builder
+	for _, member := range slices.Sorted(maps.Keys(comments)) {
+		if known[member] == "" {
+			fmt.Fprintf(&out, "comment  %s\n%s", command.Visible(string(member)), reason.Quote("  ", comments[member]))
+		}
+	}
+	return out.String()
 }
 
 // memberNames returns the names of the members by ID, as far as they are known.
@@ -132,7 +160,7 @@ func memberNames(ctx context.Context, cl *client.Client) map[string]string {
 func newProposalShow(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "show PROPOSAL",
-		Short:   "Show a proposal: its state, votes and actions",
+		Short:   "Show a proposal: its state, reason, votes and actions",
 		Long:    "Shortens long texts and lists, such as the modules of an application, unless\n--full is given.",
 		Example: "  synod proposal show 5f3c… -o json",
 		Args:    command.Args(cobra.ExactArgs(1)),
@@ -147,11 +175,21 @@ func newProposalShow(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		comments, err := cl.Comments(ctx, prop)
+		if err != nil {
+			return err
+		}
+		why, err := reason.Read(actions)
+		if err != nil {
+			fmt.Fprintf(env.Stderr, "warning: the proposal's reason is not shown: %s\n", err)
+		}
 		if p.WantsJSON() {
 			return p.JSON(struct {
 				*client.Proposal
-				Actions json.RawMessage `json:"actions"`
-			}{prop, actionsOf(actions)})
+				Actions  json.RawMessage           `json:"actions"`
+				Reason   reason.Reason             `json:"reason,omitzero"`
+				Comments map[synod.MemberID]string `json:"comments,omitempty"`
+			}{prop, actionsOf(actions), why, comments})
 		}
 		if err := printProposal(p, prop); err != nil {
 			return err
@@ -163,6 +201,11 @@ func newProposalShow(env *command.Env) *cobra.Command {
 		for member, failure := range prop.VoteFailures {
 			fmt.Fprintf(p.Out, "ballot   %s failed: %s\n", member, failure.Reason)
 		}
+		// The actions come last, so that no long text scrolls them out of sight.
+		if !why.IsZero() {
+			fmt.Fprintf(p.Out, "reason   in the proposer's words\n%s", reason.Quote("  ", why.String()))
+		}
+		fmt.Fprint(p.Out, quotedComments(comments, nil))
 		var out []any
 		if err := json.Unmarshal(actionsOf(actions), &out); err != nil {
 			return fmt.Errorf("the proposal's actions are no list (%w): read them with -o json", err)
@@ -221,13 +264,14 @@ func newProposalVote(env *command.Env) *cobra.Command {
 		Long: `Submits a ballot: for the proposal, or with --against against it, or with
 --ballot the JavaScript module in a file, which exports
 vote(proposal, proposerId) and is run when the proposal is decided.`,
-		Example: "  synod proposal vote 5f3c… --as keys/member1\n  synod proposal vote 5f3c… --as keys/member2 --against",
+		Example: "  synod proposal vote 5f3c… --as keys/member1\n  synod proposal vote 5f3c… --as keys/member2 --against --comment 'Not before the audit'",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated to cast several votes")
 	against := c.Flags().Bool("against", false, "vote against it")
 	file := c.Flags().String("ballot", "", "file with the ballot's module")
+	propose.AddCommentFlag(c)
 	off := propose.NewOffline(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		ballot := client.BallotFor
@@ -242,6 +286,10 @@ vote(proposal, proposerId) and is run when the proposal is decided.`,
 				return fmt.Errorf("read ballot: %w", err)
 			}
 			ballot = string(text)
+		}
+		ballot, err := propose.Commented(cmd, ballot)
+		if err != nil {
+			return err
 		}
 		if off.Wanted() {
 			return off.WriteBallot(cmd, p, a[0], ballot)

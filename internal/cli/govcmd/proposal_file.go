@@ -14,6 +14,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/hint"
+	"synod/internal/base/reason"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
@@ -121,6 +122,7 @@ func checkProposal(warn io.Writer, name string, body []byte) error {
 			Name json.RawMessage `json:"name"`
 			Args json.RawMessage `json:"args"`
 		} `json:"actions"`
+		Reason json.RawMessage `json:"reason"`
 	}
 	command.WarnOfUnknownKeys(warn, name, body, &shape) // a constitution may read further ones
 	refuse := func(err error) error {
@@ -135,6 +137,9 @@ func checkProposal(warn io.Writer, name string, body []byte) error {
 	}
 	if err := leak.Check(name, body); err != nil {
 		return err
+	}
+	if _, err := reason.Read(body); err != nil { // a constitution may give the field another meaning
+		_, _ = fmt.Fprintf(warn, "warning: %s: members will not see this as a reason: %s\n", name, err)
 	}
 	for i, a := range actions {
 		if a.Name == "" {

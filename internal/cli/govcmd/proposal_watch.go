@@ -14,6 +14,7 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/reason"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
 	"synod/internal/store/tables"
@@ -30,7 +31,7 @@ func newProposalWatch(env *command.Env) *cobra.Command {
 change of state; with -o json one object per line. Without arguments it runs
 until Ctrl-C or --timeout. With proposal IDs it ends when all of them are
 decided: exit code 0 if all were accepted, otherwise 1. Retries if the service
-does not respond.`,
+does not respond. Reasons and comments are quoted below their line.`,
 		Example: "  synod proposal watch\n  synod proposal watch 5f3c… --timeout 1h && synod app diff examples/logging-ts",
 	}
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
@@ -82,8 +83,10 @@ type proposalWatch struct {
 // the proposal any more, so that nobody can say how it ended.
 type proposalEvent struct {
 	*client.Proposal
-	Actions []string `json:"actions"`
-	Gone    bool     `json:"gone,omitzero"`
+	Actions  []string                  `json:"actions"`
+	Reason   reason.Reason             `json:"reason,omitzero"`
+	Comments map[synod.MemberID]string `json:"comments,omitempty"`
+	Gone     bool                      `json:"gone,omitzero"`
 }
 
 func (e *proposalEvent) ended() bool { return e.Gone || e.State != client.ProposalOpen }
@@ -176,7 +179,7 @@ func (w *proposalWatch) note(ctx context.Context, prop *client.Proposal) error {
 		if same {
 			return nil
 		}
-		return w.print(e, text)
+		return w.print(e, text+w.newComments(ctx, e))
 	}
 	e = &proposalEvent{Proposal: prop}
 	w.seen[prop.ID] = e
@@ -192,8 +195,26 @@ func (w *proposalWatch) note(ctx context.Context, prop *client.Proposal) error {
 	for i, a := range actions {
 		e.Actions[i] = a.Name
 	}
-	return w.print(e, text+": "+strings.Join(e.Actions, ", "))
+	e.Reason = reason.Of(body)
+	return w.print(e, text+": "+strings.Join(e.Actions, ", ")+below(reason.Quote("  ", e.Reason.String()))+w.newComments(ctx, e))
 }
+
+// newComments updates the comments of a proposal, and returns the lines for the new ones.
+func (w *proposalWatch) newComments(ctx context.Context, e *proposalEvent) string {
+	comments, err := w.client.Comments(ctx, e.Proposal)
+	if err != nil { // the state is printed all the same
+		if !notFound(err) && !command.Unreachable(err) && ctx.Err() == nil {
+			w.warn("cannot read the comments: " + err.Error())
+		}
+		return ""
+	}
+	lines := quotedComments(comments, e.Comments)
+	e.Comments = comments
+	return below(lines)
+}
+
+// below returns whole lines in the form that continues a line.
+func below(lines string) string { return strings.TrimSuffix("\n"+lines, "\n") }
 
 func (w *proposalWatch) print(e *proposalEvent, text string) error {
 	if w.printer.WantsJSON() {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"synod/internal/base/hint"
+	"synod/internal/base/reason"
 	"synod/internal/cli/command"
 	"synod/internal/verify/governance"
 	"synod/internal/verify/report"
@@ -33,6 +34,7 @@ func printHistory(w io.Writer, r *governance.Report) {
 	findings := r.Findings
 	for i, e := range r.Events {
 		fmt.Fprintln(w, eventLine(e))
+		fmt.Fprint(w, reason.Quote("  ", e.Reason.String()), reason.Quote("  ", e.Comment))
 		last := i == len(r.Events)-1
 		for len(findings) > 0 && (last || findings[0].TxID.SeqNo < r.Events[i+1].TxID.SeqNo) {
 			printFinding(w, findings[0])

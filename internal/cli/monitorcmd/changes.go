@@ -40,6 +40,8 @@ type sight struct {
 	writes map[string][]synod.SeqNo // by group: the first two that wrote to it
 	joined []string                 // code of the nodes that they made trusted
 	unread error                    // why they could not be read
+	// proposals describes the proposal of each transaction that last changed a rule.
+	proposals map[synod.SeqNo]string
 }
 
 // look finds what a service's rules and code are, and what has happened to them since before,
@@ -59,6 +61,7 @@ func (s *service) look(ctx context.Context, cl *client.Client, before *seen) (*s
 	}
 	if before != nil {
 		now.unread = s.replay(ctx, cl, before, now)
+		s.explain(ctx, cl, before, now)
 	}
 	return now, nil
 }
@@ -172,7 +175,7 @@ func (r *record) compare(before *seen, now *sight) {
 		was, is := rule.digest(before.Anchor.Tables), rule.digest(now.Anchor.Tables)
 		// One write that leaves the digest has changed nothing. A recovery makes such a write.
 		if writes := now.writes[rule.group]; was != is {
-			r.raise(rule.kind, cause, "%s has changed, last in transaction %d: its digest was %s, and is %s", rule.name, last, command.ShortID(was), command.ShortID(is))
+			r.raise(rule.kind, cause, "%s has changed, last in transaction %d: its digest was %s, and is %s%s", rule.name, last, command.ShortID(was), command.ShortID(is), now.proposals[last])
 		} else if len(writes) > 1 {
 			r.raise(rule.kind, cause, "%s is as before, but transactions %d and %d wrote to it: a change may have been undone", rule.name, writes[0], last)
 		}

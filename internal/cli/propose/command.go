@@ -42,6 +42,7 @@ signed; see synod proposal submit.`,
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	as := c.Flags().StringArray("as", nil, AsHelp+"; may be repeated to cast several votes")
 	off := NewOffline(c)
+	AddReasonFlags(c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		action, done, err := spec.Action(cmd, a)
 		if err != nil {

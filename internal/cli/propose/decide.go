@@ -53,7 +53,7 @@ func DecideAs(cmd *cobra.Command, n *command.Conn, as []string, body []byte, reu
 	if reuseOpen {
 		do = decideReusingOpen
 	}
-	p, err := do(ctx, cl, members, body)
+	p, err := do(ctx, cmd, cl, members, body)
 	if err != nil || p.State != client.ProposalOpen {
 		return p, nil, err
 	}
@@ -62,18 +62,42 @@ func DecideAs(cmd *cobra.Command, n *command.Conn, as []string, body []byte, reu
 	return p, waits, nil
 }
 
+// Submit proposes without a vote, and waits for the commit.
+func Submit(ctx context.Context, cmd *cobra.Command, c *client.Client, m *client.Member, body []byte) (*client.Proposal, error) {
+	body, err := withoutVote(cmd, body)
+	if err != nil {
+		return nil, err
+	}
+	p, err := m.Propose(ctx, body)
+	if err != nil {
+		return nil, err
+	}
+	return p, c.WaitCommitted(ctx, p.TxID)
+}
+
 // Decide proposes as the first member and has every member vote for the
 // proposal until it is decided, then waits for its commit.
-func Decide(ctx context.Context, c *client.Client, members []*client.Member, body []byte) (*client.Proposal, error) {
+func Decide(ctx context.Context, cmd *cobra.Command, c *client.Client, members []*client.Member, body []byte) (*client.Proposal, error) {
+	body, err := withReason(cmd, body)
+	if err != nil {
+		return nil, err
+	}
+	ballot, err := Commented(cmd, client.BallotFor)
+	if err != nil {
+		return nil, err
+	}
 	p, err := members[0].Propose(ctx, body)
 	if err != nil {
 		return nil, err
+	}
+	if p.State != client.ProposalOpen && ballot != client.BallotFor {
+		cmd.PrintErrln("warning: the proposal needed no vote, so your comment is not recorded")
 	}
 	for _, m := range members {
 		if p.State != client.ProposalOpen {
 			break
 		}
-		if p, err = m.Vote(ctx, p.ID, client.BallotFor); err != nil {
+		if p, err = m.Vote(ctx, p.ID, ballot); err != nil {
 			return nil, err
 		}
 	}
@@ -102,15 +126,22 @@ func FailureText(p *client.Proposal) string {
 }
 
 // decideReusingOpen is Decide, except that members vote for an equal proposal if one is open.
-func decideReusingOpen(ctx context.Context, cl *client.Client, members []*client.Member, body []byte) (*client.Proposal, error) {
+func decideReusingOpen(ctx context.Context, cmd *cobra.Command, cl *client.Client, members []*client.Member, body []byte) (*client.Proposal, error) {
 	prop, err := openProposal(ctx, cl, body)
 	if err != nil {
 		return nil, err
 	}
 	if prop == nil {
-		return Decide(ctx, cl, members, body)
+		return Decide(ctx, cmd, cl, members, body)
 	}
-	return voteFor(ctx, cl, members, prop)
+	ballot, err := Commented(cmd, client.BallotFor)
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc([]string{"title", "description", "description-file", "link"}, cmd.Flags().Changed) {
+		cmd.PrintErrln("warning: an equal proposal is open, so your reason is not recorded")
+	}
+	return voteFor(ctx, cl, members, prop, ballot)
 }
 
 // openProposal finds an open proposal of the same actions; nil if there is none.
@@ -136,9 +167,9 @@ func openProposal(ctx context.Context, cl *client.Client, body []byte) (*client.
 
 // voteFor has members vote for a proposal until it is decided. It skips members who have
 // already voted.
-func voteFor(ctx context.Context, cl *client.Client, members []*client.Member, prop *client.Proposal) (*client.Proposal, error) {
+func voteFor(ctx context.Context, cl *client.Client, members []*client.Member, prop *client.Proposal, ballot string) (*client.Proposal, error) {
 	for _, m := range members {
-		next, err := m.Vote(ctx, prop.ID, client.BallotFor)
+		next, err := m.Vote(ctx, prop.ID, ballot)
 		if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Code == synod.CodeVoteAlreadyExists {
 			continue
 		}
@@ -152,8 +183,8 @@ func voteFor(ctx context.Context, cl *client.Client, members []*client.Member, p
 	return awaitOutcome(ctx, cl, prop)
 }
 
-// sameActions compares proposals as JSON. Line endings do not count: members have the same
-// certificate in files that different tools saved.
+// sameActions compares proposals as JSON, without their reasons. Line endings do not count: members
+// have the same certificate in files that different tools saved.
 func sameActions(a, b []byte) bool {
 	one, errOne := compactJSON(a)
 	other, errOther := compactJSON(b)
@@ -161,10 +192,11 @@ func sameActions(a, b []byte) bool {
 }
 
 func compactJSON(b []byte) (string, error) {
-	var v any
+	var v map[string]any
 	if err := json.Unmarshal(b, &v); err != nil {
 		return "", err
 	}
+	delete(v, "reason")
 	var out bytes.Buffer
 	err := json.NewEncoder(&out).Encode(v)
 	return strings.NewReplacer(`\r`, "", `\n`, "").Replace(out.String()), err

@@ -96,6 +96,11 @@ func (o *Offline) Write(cmd *cobra.Command, p *command.Printer, path string, m c
 	if err != nil {
 		return err
 	}
+	if m.Kind == client.KindProposal {
+		if m.Payload, err = withoutVote(cmd, m.Payload); err != nil {
+			return err
+		}
+	}
 	r := Prepared{
 		MemberID: id, Curve: pub.Curve.Params().Name, Path: strings.ReplaceAll(path, "{member}", string(id)), Kind: m.Kind,
 		ProposalID: m.ProposalID, CreatedAt: time.Now().Unix(), Payload: m.Payload, Service: service,

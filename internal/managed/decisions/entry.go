@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"synod"
+	"synod/internal/base/reason"
 	"synod/internal/crypto/cose"
 	"synod/internal/managed/model"
 	"synod/internal/store/kv"
@@ -128,12 +129,12 @@ func (w *writer) proposal(id string, info tables.ProposalInfo, cause string) err
 			}
 		}
 	}
-	reason := ""
+	failure := ""
 	if info.Failure != nil {
-		reason = info.Failure.Reason
+		failure = info.Failure.Reason
 	}
 	err = w.run(`UPDATE proposals SET state = ?2, ballots = ?3, voted_for = ?4, voted_against = ?5, voters = ?6, ended_at = ?7, ended_seqno = ?8, reason = ?9
-		WHERE network = ?1 AND id = ?10`, string(info.State), len(info.Ballots), counted[0], counted[1], voters, w.at, w.id.SeqNo, reason, id)
+		WHERE network = ?1 AND id = ?10`, string(info.State), len(info.Ballots), counted[0], counted[1], voters, w.at, w.id.SeqNo, failure, id)
 	if err != nil {
 		return err
 	}
@@ -167,9 +168,9 @@ func (w *writer) newProposal(id string, info tables.ProposalInfo) error {
 	if body == nil {
 		at = 0
 	}
-	err = w.run(`INSERT INTO proposals (network, id, seqno, view, at, proposer, name, title, state, ballots, voted_for, voted_against, voters, ended_at, ended_seqno, reason)
-		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, 0, -1, -1, 0, 0, 0, '')`,
-		id, w.id.SeqNo, w.id.View, at, string(info.ProposerID), name, title, string(tables.ProposalOpen))
+	err = w.run(`INSERT INTO proposals (network, id, seqno, view, at, proposer, name, title, reason_title, state, ballots, voted_for, voted_against, voters, ended_at, ended_seqno, reason)
+		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, -1, -1, 0, 0, 0, '')`,
+		id, w.id.SeqNo, w.id.View, at, string(info.ProposerID), name, title, reason.Of(body).Title, string(tables.ProposalOpen))
 	if err != nil || body == nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"synod/client"
+	"synod/internal/base/reason"
 	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 	"synod/internal/verify/propdiff"
@@ -36,6 +37,7 @@ func (s *Store) Live(ctx context.Context, key string, c *client.Client) ([]Propo
 			p = Proposal{
 				ID: now.ID, ProposerID: string(now.Proposer), Proposer: members.names[string(now.Proposer)],
 				Title: propdiff.Title(body, members.names), State: string(tables.ProposalOpen), For: -1, Against: -1, Voters: members.voters,
+				ReasonTitle: reason.Of(body).Title,
 			}
 		} else if err != nil {
 			return nil, err
@@ -80,6 +82,15 @@ func membersOf(ctx context.Context, c *client.Client) (*people, error) {
 		}
 	}
 	return p, nil
+}
+
+// MemberNames returns the names of a service's present members, by ID.
+func MemberNames(ctx context.Context, c *client.Client) (map[string]string, error) {
+	p, err := membersOf(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return p.names, nil
 }
 
 // Merge adds to the first page what the service knows. state is that of the query.

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"synod"
+	"synod/internal/base/reason"
+	"synod/internal/crypto/cose"
 	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 	"synod/internal/verify/propdiff"
@@ -30,6 +32,8 @@ type Proposal struct {
 	Voters  int    `json:"voters"`
 	EndedAt int64  `json:"endedAt"`
 	Reason  string `json:"reason,omitempty"` // of a failure
+	// ReasonTitle is the proposer's own title. Only Title follows from the actions.
+	ReasonTitle string `json:"reasonTitle,omitempty"`
 }
 
 // Event is one step of a proposal.
@@ -46,13 +50,16 @@ type Event struct {
 	// Message is the request that the member signed, a COSE_Sign1 message, and Certificate the member's.
 	Message     []byte `json:"message,omitempty"`
 	Certificate string `json:"certificate,omitempty"`
+	// Reason and Comment are the member's words in the message of a proposal and of a ballot.
+	Reason  reason.Reason `json:"reason,omitzero"`
+	Comment string        `json:"comment,omitempty"`
 }
 
 // Query selects proposals.
 type Query struct {
 	Before synod.SeqNo // only earlier ones; 0: from the newest on
 	State  string      // a state of proposals, or WithVotes; "": all
-	Text   string      // a part of the title or of the proposer's name
+	Text   string      // a part of either title or of the proposer's name
 	Limit  int
 }
 
@@ -70,10 +77,10 @@ type Page struct {
 	Upto synod.TxID `json:"upto"`
 }
 
-const columns = "id, view, seqno, at, proposer, name, title, state, ballots, voted_for, voted_against, voters, ended_at, reason"
+const columns = "id, view, seqno, at, proposer, name, title, state, ballots, voted_for, voted_against, voters, ended_at, reason, reason_title"
 
 func scan(row model.Scanner) (p Proposal, err error) {
-	err = row.Scan(&p.ID, &p.TxID.View, &p.TxID.SeqNo, &p.At, &p.ProposerID, &p.Proposer, &p.Title, &p.State, &p.Ballots, &p.For, &p.Against, &p.Voters, &p.EndedAt, &p.Reason)
+	err = row.Scan(&p.ID, &p.TxID.View, &p.TxID.SeqNo, &p.At, &p.ProposerID, &p.Proposer, &p.Title, &p.State, &p.Ballots, &p.For, &p.Against, &p.Voters, &p.EndedAt, &p.Reason, &p.ReasonTitle)
 	return p, err
 }
 
@@ -95,7 +102,7 @@ func (s *Store) List(ctx context.Context, key string, q Query) (Page, error) {
 	}
 	if q.Text != "" {
 		text := "%" + strings.NewReplacer(`\`, `\\`, "%", `\%`, "_", `\_`).Replace(q.Text) + "%"
-		where, args = where+` AND (title LIKE ? ESCAPE '\' OR name LIKE ? ESCAPE '\' OR id LIKE ? ESCAPE '\')`, append(args, text, text, text)
+		where, args = where+` AND (title LIKE ? ESCAPE '\' OR reason_title LIKE ? ESCAPE '\' OR name LIKE ? ESCAPE '\' OR id LIKE ? ESCAPE '\')`, append(args, text, text, text, text)
 	}
 	if err := s.read.QueryRowContext(ctx, "SELECT count(*) FROM proposals WHERE "+where, args...).Scan(&page.Total); err != nil { //nolint:gosec // where has no input
 		return page, err
@@ -125,6 +132,15 @@ func scanEvent(row model.Scanner) (e Event, err error) {
 	err = row.Scan(&e.TxID.View, &e.TxID.SeqNo, &e.What, &e.Member, &e.Name, &e.At, &e.Vote, &e.State, &e.Cause, &e.Message, &e.Certificate)
 	if err == nil {
 		e.Message, err = unpack(e.Message)
+	}
+	if m, err := cose.ParseRecorded(e.Message); err == nil { // not every event has a message
+		switch e.What {
+		case Proposed:
+			e.Reason = reason.Of(m.Payload)
+		case Voted:
+			script, _ := reason.ScriptOf(m.Payload)
+			e.Comment = reason.CommentOf(script)
+		}
 	}
 	return e, err
 }

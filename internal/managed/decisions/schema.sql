@@ -19,6 +19,7 @@ CREATE TABLE proposals (
   proposer TEXT NOT NULL,
   name     TEXT NOT NULL,
   title    TEXT NOT NULL,
+  reason_title TEXT NOT NULL, -- the proposer's words
   state    TEXT NOT NULL,
   ballots  INTEGER NOT NULL,
   voted_for     INTEGER NOT NULL, -- -1: not counted yet

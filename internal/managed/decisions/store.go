@@ -20,7 +20,7 @@ import (
 var schema string
 
 // version is the version of the tables. With another one, the file is made again from the ledgers.
-const version = 1
+const version = 2
 
 // busyTimeout is how long a statement waits for another one, in milliseconds.
 const busyTimeout = 10_000

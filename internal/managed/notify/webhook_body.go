@@ -3,6 +3,7 @@ package notify
 import (
 	"encoding/json"
 	"net/url"
+	"regexp"
 	"strings"
 )
 
@@ -18,8 +19,11 @@ func isTeams(u *url.URL) bool {
 	return strings.Contains(u.Path, "/workflows/") && strings.HasSuffix(u.Path, "/paths/invoke") || strings.HasPrefix(u.Path, "/webhookb2/")
 }
 
-// chatText keeps a proposal's title from becoming a mention or a disguised link, by Slack's rules.
-var chatText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+// chatText keeps members' text from becoming a mention or a disguised link, by Slack's rules and in Markdown.
+var chatText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "](", "] (")
+
+// everybody matches the mentions that other chats find in plain text.
+var everybody = regexp.MustCompile(`(?i)\B@(all|channel|everyone|here)\b`)
 
 // webhookBody returns a notification as the receiver at a URL needs it.
 func webhookBody(to *url.URL, note Notification) ([]byte, error) {
@@ -36,7 +40,7 @@ func webhookBody(to *url.URL, note Notification) ([]byte, error) {
 			body.Text += "\n" + line
 		}
 	}
-	body.Text = chatText.Replace(body.Text)
+	body.Text = everybody.ReplaceAllString(chatText.Replace(body.Text), "@ $1")
 	switch {
 	case isSlack(to):
 		return json.Marshal(map[string]string{"text": body.Text})

@@ -87,7 +87,10 @@ type csvExport struct{ w *csv.Writer }
 
 // begin writes the names of the columns, after the mark by which spreadsheets recognise UTF-8.
 func (e *csvExport) begin(_ model.Network, page decisions.Page, behind bool) {
-	columns := []string{"\ufeffTime (UTC)", "Event", "Proposal", "Member", "Vote", "Outcome", "Votes for", "Votes against", "Transaction", "Proposal ID", "Member ID"}
+	columns := []string{
+		"\ufeffTime (UTC)", "Event", "Proposal", "Member", "Vote", "Outcome", "Votes for", "Votes against", "Transaction", "Proposal ID", "Member ID",
+		"Reason", "Description", "Links", "Comment",
+	}
 	_ = e.w.Write(columns)
 	if page.From != 1 || behind { // an auditor must not take a part for the whole
 		row := make([]string, len(columns))
@@ -105,7 +108,10 @@ func (e *csvExport) add(p decisions.Proposal, events []decisions.Event) error {
 		if one.What == decisions.Ended && p.For >= 0 {
 			votesFor, votesAgainst = strconv.Itoa(p.For), strconv.Itoa(p.Against)
 		}
-		row := []string{at, one.What, p.Title, one.Name, one.Vote, one.State, votesFor, votesAgainst, one.TxID.String(), p.ID, one.Member}
+		row := []string{
+			at, one.What, p.Title, one.Name, one.Vote, one.State, votesFor, votesAgainst, one.TxID.String(), p.ID, one.Member,
+			one.Reason.Title, oneLine(one.Reason.Description), strings.Join(one.Reason.Links, " "), oneLine(one.Comment),
+		}
 		for i := range row {
 			row[i] = cell(row[i])
 		}
@@ -118,6 +124,8 @@ func (e *csvExport) add(p decisions.Proposal, events []decisions.Event) error {
 }
 
 func (e *csvExport) end() { e.w.Flush() }
+
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 // formula is the begin of a formula, also after a character at which some spreadsheets separate cells.
 var formula = regexp.MustCompile(`(^|[;,|])(\s*)([=+\-@＝＋－＠])`)

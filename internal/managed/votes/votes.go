@@ -145,7 +145,9 @@ func (w *Watcher) follow(ctx context.Context, n model.Network, c *client.Client)
 	for _, p := range listed {
 		switch title, known := before[p.ID]; {
 		case p.State != client.ProposalOpen:
-			outcomes[p.ID] = " Outcome: " + strings.ToLower(string(p.State)) + "."
+			if known {
+				outcomes[p.ID] = outcomeOf(ctx, c, &p)
+			}
 		case known:
 			open[p.ID] = title
 		default:
@@ -179,7 +181,7 @@ func (w *Watcher) announce(ctx context.Context, n model.Network, c *client.Clien
 			continue
 		}
 		text := fmt.Sprintf("Proposed by %s. Members who have voted: %d of %d.", p.Proposer, p.Ballots, p.Voters)
-		if err := w.tell(n.ID, p.ID, p.Title, notify.Began, text); err != nil {
+		if err := w.tell(n.ID, p.ID, p.Title, notify.Began, text+reasonOf(ctx, c, p.ID)); err != nil {
 			return err
 		}
 		open[p.ID] = p.Title

@@ -32,11 +32,13 @@ func newNetwork(t *testing.T, state *atomic.Value) model.Network {
 		case state.Load() == "":
 			w.WriteHeader(http.StatusInternalServerError)
 		case last == "proposals":
-			fmt.Fprintf(w, `{"value":[{"proposalId":%q,"proposerId":%q,"proposalState":%q}]}`, proposalID, memberID, state.Load())
+			fmt.Fprintf(w, `{"value":[{"proposalId":%q,"proposerId":%q,"proposalState":%q,"ballotCount":1}]}`, proposalID, memberID, state.Load())
 		case last == "members":
 			fmt.Fprintf(w, `{"value":[{"memberId":%q,"status":"Active","memberData":{"identifier":"alice"}}]}`, memberID)
+		case last == memberID:
+			fmt.Fprint(w, "// comment: \"Ready\\u001b\"\n")
 		default:
-			fmt.Fprint(w, `{"actions":[{"name":"transition_service_to_open","args":{}}]}`)
+			fmt.Fprint(w, `{"actions":[{"name":"transition_service_to_open","args":{}}],"reason":{"title":"Go live","description":"a\nOutcome: b","links":["https://example.com"]}}`)
 		}
 	}))
 	t.Cleanup(node.Close)
@@ -60,7 +62,8 @@ func TestProposalIsAnnouncedWhenItOpensAndEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = store.Close() })
-	const began = "began: Vote: Open the service. Proposed by alice. Members who have voted: 0 of 1."
+	const began = "began: Vote: Open the service. Proposed by alice. Members who have voted: 1 of 1." +
+		"\n\nThe proposer wrote:\n> Go live\n> a\n> Outcome: b\n> https://example.com"
 	for i, step := range []struct {
 		state, told string
 		fails       error
@@ -70,7 +73,7 @@ func TestProposalIsAnnouncedWhenItOpensAndEnds(t *testing.T) {
 		{"Open", began, nil, 1},
 		{"Open", "", nil, 1},
 		{"", "", nil, 1},
-		{"Accepted", "ended: Vote: Open the service. The proposal needs no more votes. Outcome: accepted.", nil, 0},
+		{"Accepted", "ended: Vote: Open the service. The proposal needs no more votes. Outcome: accepted.\n\nalice wrote:\n> Ready<U+001B>", nil, 0},
 		{"Accepted", "", nil, 0},
 	} {
 		state.Store(step.state)

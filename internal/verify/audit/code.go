@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"synod"
+	"synod/internal/base/reason"
 	"synod/internal/base/sha256hex"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/cose"
@@ -35,6 +36,8 @@ type Proposal struct {
 	Actions  []string `json:"actions"`
 	Proposer Member   `json:"proposer"`
 	Votes    []Vote   `json:"votes"`
+	// Reason has the proposer's words, as the service reports them.
+	Reason reason.Reason `json:"reason,omitzero"`
 }
 
 // Member is a present or former member.
@@ -49,6 +52,8 @@ type Vote struct {
 	For bool `json:"for"`
 	// Signed reports whether the member's signature of a ballot for this proposal was verified.
 	Signed bool `json:"signed"`
+	// Comment is from the verified ballot.
+	Comment string `json:"comment,omitempty"`
 }
 
 // code lists what runs and what may run, each with its origin.
@@ -131,13 +136,17 @@ func (r *Report) proposal(id string, h *History) {
 	named := func(id synod.MemberID) Member { return Member{printable(string(id)), printable(h.Members[id].Name)} }
 	p := h.Proposals[id]
 	shown := Proposal{ID: printable(id), Proposer: named(p.Proposer), Actions: []string{}, Votes: []Vote{}}
+	if p.Reason.Check() == nil { // a record can be from anybody
+		shown.Reason = p.Reason
+	}
 	for _, action := range p.Actions[:min(len(p.Actions), actionsMax)] {
 		shown.Actions = append(shown.Actions, printable(action))
 	}
 	for _, voter := range slices.Sorted(maps.Keys(p.Votes)) {
 		vote := Vote{Member: named(voter), For: p.Votes[voter]}
 		if ballot := p.Ballots[voter]; ballot != nil {
-			err := verifyBallot(ballot, id, voter, h.Members[voter].Certificate)
+			script, err := verifyBallot(ballot, id, voter, h.Members[voter].Certificate)
+			vote.Comment = reason.CommentOf(script)
 			if vote.Signed = err == nil; err != nil {
 				r.fail("the ballot of member %.12s for proposal %.12s does not verify: %v", voter, id, err)
 			}
@@ -147,22 +156,27 @@ func (r *Report) proposal(id string, h *History) {
 	r.Proposals = append(r.Proposals, shown)
 }
 
-// verifyBallot checks that a member has signed a ballot for a proposal. Its ID is the hash of its certificate.
-func verifyBallot(ballot []byte, proposalID string, id synod.MemberID, certificate string) error {
+// verifyBallot checks that a member has signed a ballot for a proposal, and returns its script. The
+// member's ID is the hash of its certificate.
+func verifyBallot(ballot []byte, proposalID string, id synod.MemberID, certificate string) (string, error) {
 	cert, err := identity.ParseCertPEM([]byte(certificate))
 	if err != nil {
-		return err
+		return "", err
 	}
 	key, ok := cert.PublicKey.(*ecdsa.PublicKey)
 	if !ok || identity.MemberIDOf(cert.Raw) != id {
-		return errors.New("the certificate is not that member's")
+		return "", errors.New("the certificate is not that member's")
 	}
 	message, err := cose.ParseRecorded(ballot)
 	if err != nil {
-		return err
+		return "", err
 	}
 	if header, err := message.Gov(); err != nil || header.MsgType != cose.MsgBallot || header.ProposalID != proposalID {
-		return errors.New("it is no ballot for this proposal")
+		return "", errors.New("it is no ballot for this proposal")
 	}
-	return message.Verify(key, nil)
+	if err := message.Verify(key, nil); err != nil {
+		return "", err
+	}
+	script, _ := reason.ScriptOf(message.Payload) // without one, there is no comment
+	return script, nil
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"synod"
+	"synod/internal/base/reason"
 	"synod/internal/base/sha256hex"
 	"synod/internal/crypto/cose"
 	"synod/internal/crypto/identity"
@@ -82,6 +83,7 @@ type member struct {
 type proposal struct {
 	Proposer synod.MemberID            `json:"proposer"`
 	Actions  []string                  `json:"actions"`
+	Reason   reason.Reason             `json:"reason,omitzero"`
 	Votes    map[synod.MemberID]bool   `json:"votes"`
 	Ballots  map[synod.MemberID][]byte `json:"ballots"` // COSE_Sign1
 }
@@ -260,10 +262,10 @@ func (r *replay) applyDecision(w write, by *change) error {
 	case tables.Members:
 		r.Members[id] = member{r.Members[id].Certificate, nameIn(w.Value)}
 	case tables.Proposals:
-		var body struct{ Actions []struct{ Name string } }
-		_ = json.Unmarshal(w.Value, &body) // a constitution may accept proposals of another form
+		actions, _ := tables.ProposedActions(w.Value) // a constitution may accept proposals of another form
 		p := r.Proposals[string(w.Key)]
-		for _, action := range body.Actions {
+		p.Reason = reason.Of(w.Value)
+		for _, action := range actions {
 			if name := printable(action.Name); len(p.Actions) < actionsMax && !slices.Contains(p.Actions, name) {
 				p.Actions = append(p.Actions, name)
 			}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"synod/app"
+	"synod/internal/base/reason"
 	"synod/internal/base/sha256hex"
 	"synod/internal/script/js"
 	"synod/internal/store/kv"
@@ -31,7 +32,7 @@ func (t *transaction) proposal(s *signed) {
 	t.report.Proposals++
 	id, body := t.newProposal()
 	e := t.eventOf("proposed", s)
-	e.Proposal, e.Actions = id, actionNames(s.msg.Payload)
+	e.Proposal, e.Actions, e.Reason = id, actionNames(s.msg.Payload), reason.Of(s.msg.Payload)
 	t.outcome(&e, id)
 	t.event(e)
 	if id == "" {
@@ -91,11 +92,10 @@ func (t *transaction) ballot(s *signed) {
 		t.found(Violation, tables.ProposalsInfo, id, "the transaction does not change the proposal that the ballot is for")
 		return
 	}
-	var payload struct {
-		Ballot *string `json:"ballot"`
-	}
+	script, ok := reason.ScriptOf(s.msg.Payload)
+	e.Comment = reason.CommentOf(script)
 	stored, has := info.Ballots[s.member]
-	if json.Unmarshal(s.msg.Payload, &payload) != nil || payload.Ballot == nil || !has || *payload.Ballot != stored {
+	if !ok || !has || script != stored {
 		t.found(Violation, tables.ProposalsInfo, id, "the recorded ballot differs from the one that the member signed")
 		return
 	}

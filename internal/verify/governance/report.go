@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"synod"
+	"synod/internal/base/reason"
 	"synod/internal/store/tables"
 )
 
@@ -39,6 +40,8 @@ type Event struct {
 	MemberData json.RawMessage      `json:"member_data,omitempty"` // at that time
 	Proposal   string               `json:"proposal_id,omitempty"`
 	Actions    []string             `json:"actions,omitempty"` // names of the proposal's actions
+	Reason     reason.Reason        `json:"reason,omitzero"`   // as the proposer signed it
+	Comment    string               `json:"comment,omitempty"` // of a ballot
 	Vote       string               `json:"vote,omitempty"`    // for, against or failed
 	State      tables.ProposalState `json:"state,omitempty"`   // state of the proposal after the event
 	Tables     []string             `json:"tables,omitempty"`  // changed by the transaction

@@ -19,6 +19,7 @@ import {
   count,
   download,
   number,
+  plain,
   shorten,
   type Tone,
 } from '../../ui/ui'
@@ -131,7 +132,12 @@ export function Proposals({ n }: PageProps) {
               )
             }
             columns={[
-              { kind: 'name', name: 'Proposal', value: p => p.title },
+              {
+                kind: 'name',
+                name: 'Proposal',
+                value: p => p.title,
+                cell: p => p.reasonTitle && <q className="reason-title">{plain(p.reasonTitle)}</q>,
+              },
               { kind: 'status', name: 'State', value: p => [tones[p.state] ?? 'unknown', p.state], width: 136 },
               { kind: 'text', name: 'Votes', value: tally, width: 140 },
               { kind: 'text', name: 'Proposed by', value: p => p.proposer || shorten(p.proposerId), width: 196 },

@@ -1,0 +1,91 @@
+package monitorcmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/reason"
+	"synod/internal/cli/command"
+	"synod/internal/store/tables"
+)
+
+// reasonsMax bounds the reasons that one poll keeps in memory.
+const reasonsMax = 1000
+
+// explain finds the proposals that have changed the rules since before. No alert depends on its success.
+func (s *service) explain(ctx context.Context, cl *client.Client, before *seen, now *sight) {
+	now.proposals = map[synod.SeqNo]string{}
+	names, last := []string{tables.Proposals, tables.ProposalsInfo}, synod.SeqNo(0)
+	for _, r := range rules {
+		if seqno := now.lastWrite(r.group); seqno > before.Anchor.Committed.SeqNo && r.digest(before.Anchor.Tables) != r.digest(now.Anchor.Tables) {
+			now.proposals[seqno], last = "", max(last, seqno)
+			names = slices.AppendSeq(names, maps.Keys(now.watch.Written[r.group])) // not every write has a proposal
+		}
+	}
+	if last == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	reasons := map[string]reason.Reason{}
+	feed := client.Feed{Path: "/node/changes?maps=" + url.QueryEscape(strings.Join(sorted(names), ",")), Since: before.Anchor.Committed}
+	err := cl.Follow(ctx, feed, func(e client.Event) error {
+		var change client.Change
+		if err := json.Unmarshal(e.Data, &change); err != nil {
+			return err
+		}
+		for _, w := range change.Writes {
+			if w.Map == tables.Proposals && !w.Deleted && len(reasons) < reasonsMax {
+				reasons[string(w.Key)] = reason.Of(w.Value)
+			}
+		}
+		if _, wanted := now.proposals[e.ID.SeqNo]; wanted {
+			now.proposals[e.ID.SeqNo] = acceptedIn(ctx, cl, change, reasons)
+		}
+		if e.ID.SeqNo >= last {
+			return errCaughtUp
+		}
+		return nil
+	})
+	if !errors.Is(err, errCaughtUp) {
+		now.proposals[last] = ". The node does not show its proposal"
+	}
+}
+
+// acceptedIn returns the end of an alert's text: the proposal that a transaction has accepted, or "".
+func acceptedIn(ctx context.Context, cl *client.Client, change client.Change, reasons map[string]reason.Reason) string {
+	for _, w := range change.Writes {
+		var info tables.ProposalInfo
+		if w.Map != tables.ProposalsInfo || json.Unmarshal(w.Value, &info) != nil || info.State != tables.ProposalAccepted {
+			continue
+		}
+		id := string(w.Key)
+		text := ". The node reports proposal " + command.ShortID(id)
+		why, known := reasons[id]
+		if !known { // proposed before the last poll
+			body, err := cl.ProposalActions(ctx, id)
+			if err != nil {
+				text += "; any reason is in the ledger"
+			}
+			why = reason.Of(body)
+		}
+		if !why.IsZero() {
+			text += fmt.Sprintf("; its proposer wrote %.600q", why)
+		}
+		for _, member := range slices.Sorted(maps.Keys(info.Ballots)) {
+			if comment := reason.CommentOf(info.Ballots[member]); comment != "" && len(text) < alertTextMax {
+				text += fmt.Sprintf("; member %s commented %.200q", command.ShortID(string(member)), comment)
+			}
+		}
+		return text
+	}
+	return ""
+}
