@@ -3,7 +3,7 @@ import { checkBundle, endpointsOf } from './changes/bundle'
 import { diffLines, fold } from './ui/diff'
 import { createNetwork } from './intents'
 import { ago, plain } from './ui/ui'
-import { inWords } from './words'
+import { sentenceOf } from './titles'
 import { wantsOwnConstitution, constitutionMissing } from './screens/networks/constitution'
 import { sortChunks } from './screens/verify/ledger_files'
 
@@ -57,13 +57,17 @@ test('untrusted text shows its invisible characters', () => {
 })
 
 test('only known actions get a description', () => {
-  expect(inWords({ name: 'set_recovery_threshold', args: { recovery_threshold: 2 } })).toBe(
+  expect(sentenceOf({ name: 'set_recovery_threshold', args: { recovery_threshold: 2 } })).toBe(
     'Set the recovery threshold to 2',
   )
   expect(
-    inWords({ name: 'set_js_app', args: { bundle: { metadata: { endpoints: { '/a': { get: {} } } }, modules: [] } } }),
+    sentenceOf({
+      name: 'set_js_app',
+      args: { bundle: { metadata: { endpoints: { '/a': { get: {} } } }, modules: [] } },
+    }),
   ).toContain('1 endpoint')
-  for (const name of ['nothing', 'constructor', '__proto__', 'toString']) expect(inWords({ name })).toBeUndefined()
+  for (const name of ['nothing', 'constructor', '__proto__', 'toString'])
+    expect(sentenceOf({ name })).toBe(`Unknown action ${name}`)
 })
 
 test('a network holds certificates and no key', () => {

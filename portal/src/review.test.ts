@@ -156,7 +156,10 @@ test('a ballot is refused if the server has shown the text of another proposal',
   const [read, real] = [textOf({ name: 'trigger_snapshot' }), textOf({ name: 'remove_js_app' })]
   await expect(checkSubject(read, undefined, async () => real)).rejects.toThrow('another text')
   await expect(checkSubject(read, await digestOf(real), async () => read)).rejects.toThrow('another text')
-  expect(await checkSubject(read, undefined, async () => read)).toEqual({ title: 'Create a snapshot', confirmed: true })
+  expect(await checkSubject(read, undefined, async () => read)).toEqual({
+    actions: [{ name: 'trigger_snapshot' }],
+    confirmed: true,
+  })
   expect(await checkSubject(read, undefined, () => Promise.reject(new Error('closed')))).toMatchObject({
     confirmed: false,
     cause: 'closed',

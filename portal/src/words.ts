@@ -1,6 +1,4 @@
 // Names of what members sign.
-import type { Action } from './intents'
-import { isKnown, sentenceOf } from './titles'
 
 // kinds are the names of signed messages.
 export const kinds: Record<string, string> = {
@@ -11,6 +9,3 @@ export const kinds: Record<string, string> = {
   ack: 'acceptance of the state',
   recovery_share: 'recovery share',
 }
-
-// inWords describes an action; undefined if the action is unknown.
-export const inWords = (a: Action): string | undefined => (isKnown(a.name) ? sentenceOf(a) : undefined)

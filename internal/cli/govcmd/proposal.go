@@ -102,12 +102,16 @@ func newProposalList(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		described, err := propdiff.DescribedBy(ctx, cl.Governance)
+		if err != nil {
+			return err
+		}
 		names := memberNames(ctx, cl)
 		titled := make([]titledProposal, len(list))
 		for i, prop := range list {
 			titled[i] = titledProposal{Proposal: prop}
 			if body, err := cl.ProposalActions(ctx, prop.ID); err == nil { // else it was removed in between
-				titled[i].Title = propdiff.Title(body, names)
+				titled[i].Title = described.Title(body, names)
 				titled[i].Reason = reason.Of(body)
 			}
 		}
@@ -179,6 +183,11 @@ func newProposalShow(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		described, err := propdiff.DescribedBy(ctx, cl.Governance)
+		if err != nil {
+			return err
+		}
+		title := described.Title(actions, memberNames(ctx, cl))
 		why, err := reason.Read(actions)
 		if err != nil {
 			fmt.Fprintf(env.Stderr, "warning: the proposal's reason is not shown: %s\n", err)
@@ -186,15 +195,16 @@ func newProposalShow(env *command.Env) *cobra.Command {
 		if p.WantsJSON() {
 			return p.JSON(struct {
 				*client.Proposal
+				Title    string                    `json:"title"`
 				Actions  json.RawMessage           `json:"actions"`
 				Reason   reason.Reason             `json:"reason,omitzero"`
 				Comments map[synod.MemberID]string `json:"comments,omitempty"`
-			}{prop, actionsOf(actions), why, comments})
+			}{prop, title, actionsOf(actions), why, comments})
 		}
 		if err := printProposal(p, prop); err != nil {
 			return err
 		}
-		fmt.Fprintf(p.Out, "proposer %s\n", string(prop.Proposer))
+		fmt.Fprintf(p.Out, "title    %s\nproposer %s\n", title, string(prop.Proposer))
 		for member, vote := range prop.FinalVotes {
 			fmt.Fprintf(p.Out, "vote     %s %v\n", member, vote)
 		}

@@ -54,11 +54,12 @@ The result is only valid for the current state of the tables.`,
 			fmt.Fprintln(env.Stderr, "warning: "+text)
 		}
 		if p.WantsJSON() {
-			return p.JSON(previewOf(preview, state.Partial))
+			return p.JSON(previewOf(state.Title(body), preview, state.Partial))
 		}
 		if state.Partial {
 			fmt.Fprintln(env.Stderr, "note: calculated from the tables that the service's API shows; with --ledger, from all tables")
 		}
+		fmt.Fprintln(p.Out, state.Title(body))
 		return printPreview(p.Out, preview)
 	}
 	return c
@@ -188,7 +189,7 @@ func textOf(value []byte) []byte {
 }
 
 // previewOf is the JSON form of a preview.
-func previewOf(preview *propdiff.Preview, partial bool) any {
+func previewOf(title string, preview *propdiff.Preview, partial bool) any {
 	type change struct {
 		Table string  `json:"table"`
 		Key   string  `json:"key"`
@@ -206,12 +207,13 @@ func previewOf(preview *propdiff.Preview, partial bool) any {
 		return &s
 	}
 	out := struct {
+		Title   string   `json:"title"`
 		Partial bool     `json:"partial"`
 		Changes []change `json:"changes"`
 		Effects []string `json:"effects"`
 		Freezes bool     `json:"freezes"`
 		Lasting []string `json:"lasting"`
-	}{partial, []change{}, append([]string{}, preview.Effects...), preview.Freezes, append([]string{}, preview.Lasting...)}
+	}{title, partial, []change{}, append([]string{}, preview.Effects...), preview.Freezes, append([]string{}, preview.Lasting...)}
 	for _, c := range preview.Changes {
 		out.Changes = append(out.Changes, change{c.Table, keyText([]byte(c.Key)), text(c.Old), text(c.New)})
 	}

@@ -158,7 +158,13 @@ func (w *writer) newProposal(id string, info tables.ProposalInfo) error {
 		if err != nil {
 			return err
 		}
-		title = propdiff.Title(body, names)
+		var constitution []byte
+		if propdiff.HasOwnAction(body) {
+			if constitution, err = w.state(tables.Constitution, string(tables.UnitKey())); err != nil {
+				return err
+			}
+		}
+		title = propdiff.DescribedInRow(constitution).Title(body, names)
 	}
 	name, err := w.nameOf(string(info.ProposerID))
 	if err != nil {

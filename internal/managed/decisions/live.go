@@ -22,6 +22,7 @@ func (s *Store) Live(ctx context.Context, key string, c *client.Client) ([]Propo
 	}
 	var out []Proposal
 	var members *people
+	var described propdiff.Described
 	for _, now := range listed {
 		p, err := s.proposal(ctx, key, now.ID)
 		if errors.Is(err, model.ErrNotFound) {
@@ -34,9 +35,14 @@ func (s *Store) Live(ctx context.Context, key string, c *client.Client) ([]Propo
 			if err != nil {
 				continue // removed in between
 			}
+			if described == nil && propdiff.HasOwnAction(body) {
+				if described, err = propdiff.DescribedBy(ctx, c.Governance); err != nil {
+					return nil, err
+				}
+			}
 			p = Proposal{
 				ID: now.ID, ProposerID: string(now.Proposer), Proposer: members.names[string(now.Proposer)],
-				Title: propdiff.Title(body, members.names), State: string(tables.ProposalOpen), For: -1, Against: -1, Voters: members.voters,
+				Title: described.Title(body, members.names), State: string(tables.ProposalOpen), For: -1, Against: -1, Voters: members.voters,
 				ReasonTitle: reason.Of(body).Title,
 			}
 		} else if err != nil {

@@ -67,9 +67,6 @@ func (s *State) Title(body []byte) string {
 // DescribedInRow is DescribedIn for the value in the constitution's table.
 func DescribedInRow(row []byte) Described { return DescribedIn(textOf(row)) }
 
-// Title is Described.Title without descriptions.
-func Title(body []byte, names map[string]string) string { return Described{}.Title(body, names) }
-
 // Title says in one line what a proposal does. names has the names of members and users by ID; a nil
 // map is allowed. The title has no line breaks and no invisible characters.
 func (d Described) Title(body []byte, names map[string]string) string {

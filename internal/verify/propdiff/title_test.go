@@ -25,12 +25,12 @@ func TestTitlesMatchThoseOfThePortal(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range cases {
-		if got := Title(c.Proposal, c.Names); got != c.Title {
+		if got := DescribedIn("").Title(c.Proposal, c.Names); got != c.Title {
 			t.Errorf("Title(%.200s) = %q, want %q", c.Proposal, got, c.Title)
 		}
 	}
 	for _, body := range []string{"", "null", "[]", `{"actions":7}`, `{"Actions":[{"name":"trigger_snapshot"}]}`} {
-		if got := Title([]byte(body), nil); got != "Unreadable proposal" {
+		if got := DescribedIn("").Title([]byte(body), nil); got != "Unreadable proposal" {
 			t.Errorf("Title(%q) = %q", body, got)
 		}
 	}

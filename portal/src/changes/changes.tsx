@@ -6,8 +6,9 @@ import { previewOf, type Fact, type Preview } from '../api/governance'
 import * as api from '../api/portal'
 import * as db from '../crypto/db'
 import type { Action } from '../intents'
+import { ActionHeading, ArgumentName } from '../network/described'
 import { readProposal, type Item, type Known } from '../review'
-import { isKnown, sentenceOf } from '../titles'
+import { isKnown } from '../titles'
 import { useDerived } from '../ui/derived'
 import { diffLines } from '../ui/diff'
 import { DiffView } from '../ui/diffview'
@@ -129,7 +130,6 @@ export function ActionList({
     <>
       <ol className="steps">
         {read.actions.map(({ action, items }, i) => {
-          const sentence = sentenceOf(action, names)
           const { bundle, constitution } = (action.args ?? {}) as Record<string, unknown>
           const app = action.name === 'set_js_app'
           const rules = action.name === 'set_constitution' && typeof constitution === 'string'
@@ -137,16 +137,14 @@ export function ActionList({
             <li key={i}>
               <span aria-hidden="true">{i + 1}</span>
               <div className="body stack">
-                <span>
-                  <b className={isKnown(action.name) ? '' : 'error'}>{sentence}</b>{' '}
-                  {sentence !== sentenceOf(action) && <Mark kind="reported" text="the name for the ID below" />}
-                </span>
-                {!isKnown(action.name) && (
-                  <p className="muted">The portal does not know this action. The constitution decides what it does.</p>
-                )}
+                <ActionHeading network={network} action={action} names={names} />
                 {open && app && <AppDiff network={network} bundle={bundle} />}
                 {open && rules && <ConstitutionDiff network={network} text={constitution} />}
-                <Items items={items} folded={app || rules} />
+                <Items
+                  items={items}
+                  folded={app || rules}
+                  label={name => <ArgumentName network={network} action={action.name} name={name} />}
+                />
               </div>
               <span />
             </li>
@@ -163,12 +161,20 @@ export function ActionList({
   )
 }
 
-function Items({ items, folded }: { items: Item[]; folded?: boolean }) {
+function Items({
+  items,
+  folded,
+  label = plain,
+}: {
+  items: Item[]
+  folded?: boolean
+  label?: (name: string) => ReactNode
+}) {
   const short = items.filter(item => !item.long)
   if (!items.length) return null
   return (
     <div className="items stack">
-      {short.length > 0 && <Facts rows={short.map(item => [plain(item.name), plain(item.value)])} />}
+      {short.length > 0 && <Facts rows={short.map(item => [label(item.name), plain(item.value)])} />}
       {items
         .filter(item => item.long)
         .map((item, i) => (

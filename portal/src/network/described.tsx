@@ -21,8 +21,10 @@ interface Named {
   names?: Record<string, string>
 }
 
-// ActionsTitle is titleOf, with the constitution's titles.
-export function ActionsTitle({ network, actions, names }: Named & { actions: Action[] }) {
+export const ActionsTitle = (props: Named & { actions: Action[] }) => useActionsTitle(props)
+
+// useActionsTitle is titleOf, with the constitution's titles.
+export function useActionsTitle({ network, actions, names }: Named & { actions: Action[] }) {
   const { data } = useDescriptions(network, !actions.every(a => isKnown(a.name)))
   const title = titleOf(actions, names, data)
   return title === titleOf(actions, names) ? (

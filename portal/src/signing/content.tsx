@@ -11,6 +11,7 @@ import { clockWarning } from './clock'
 import type { Prepared } from './message'
 import { Quoted } from './reason'
 import type { Subject } from './subject'
+import { ActionsTitle } from '../network/described'
 import { findDuplicate } from '../network/votes'
 
 const voteOf = (b: Ballot) =>
@@ -47,7 +48,7 @@ export function SignContent({
   const ballot = m.kind === 'ballot' ? readBallot(m.text) : undefined
   const rows: [string, ReactNode][] = [
     ['Message', kinds[m.kind]],
-    ['Proposal', m.proposalId && (subject?.title ?? '…')],
+    ['Proposal', m.proposalId && (subject ? <ActionsTitle network={network} actions={subject.actions} /> : '…')],
     ['Proposal ID', m.proposalId && <Hash value={m.proposalId} label="the proposal ID" />],
     ['Vote', ballot && voteOf(ballot)],
     ['Comment', ballot?.comment && <Quoted description={ballot.comment} />],

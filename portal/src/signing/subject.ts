@@ -3,11 +3,11 @@
 import { GOV } from '../api/portal'
 import { text as decode, utf8 } from '../crypto/bytes'
 import { readBallot, readProposal, type Message } from '../review'
-import { titleOf } from '../titles'
+import type { Action } from '../intents'
 import { useDerived } from '../ui/derived'
 
 export interface Subject {
-  title: string
+  actions: Action[]
   confirmed?: boolean // by a node: the ID is that of the text; undefined if none was asked
   cause?: string // why no node responded, according to the managed service
 }
@@ -24,7 +24,7 @@ export async function fromNode(network: string, target: string): Promise<string>
 // that accepts no other text: such a ballot needs no node.
 export async function checkSubject(text: string, only: string | undefined, ask: () => Promise<string>) {
   const { actions, digest } = await readProposal(text)
-  const subject: Subject = { title: titleOf(actions.map(a => a.action)) }
+  const subject: Subject = { actions: actions.map(a => a.action) }
   const same = only
     ? only === digest
     : await ask().then(

@@ -9,7 +9,6 @@ import { text as decode } from '../../crypto/bytes'
 import type { Action } from '../../intents'
 import { readProposal } from '../../review'
 import { Quoted } from '../../signing/reason'
-import { titleOf } from '../../titles'
 import { useDerived } from '../../ui/derived'
 import {
   Badge,
@@ -27,6 +26,7 @@ import {
   shorten,
 } from '../../ui/ui'
 import { ActionList, Changed, Consequences, FullText } from '../../changes/changes'
+import { useActionsTitle } from '../../network/described'
 import { memberName, useMembers } from '../../network/members'
 import { Crumb, type PageProps } from '../../network/page'
 import { Export, tones } from './proposals'
@@ -100,6 +100,9 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
   const { held, members } = useMembers(n.name)
   const [done, setDone] = useState('')
   const [, go] = useLocation()
+  const actions = read?.actions.map(a => a.action) ?? []
+  const names = Object.fromEntries(members.map(m => [m.memberId, memberName(m, m.memberId)]))
+  const title = useActionsTitle({ network: n.name, actions, names })
   const crumb = (
     <>
       <Crumb n={n} /> / <Link href={`/networks/${n.name}/proposals`}>Proposals</Link>
@@ -121,8 +124,6 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
         />
       </>
     )
-  const actions = read?.actions.map(a => a.action) ?? []
-  const names = Object.fromEntries(members.map(m => [m.memberId, memberName(m, m.memberId)]))
   const state = p?.proposalState ?? known!.state
   const proposer = p?.proposerId ?? known!.proposerId
   const failure = p?.failure?.reason ?? known?.reason
@@ -143,7 +144,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
           </>
         }
       >
-        {read ? titleOf(actions, names) : plain(known?.title ?? 'Proposal')}
+        {read ? title : plain(known?.title ?? 'Proposal')}
       </Title>
       {live.error && <ProblemView error={live.error} retry={() => void live.refetch()} />}
       {done && <Notice tone="healthy">{done}</Notice>}

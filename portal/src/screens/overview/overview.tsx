@@ -19,11 +19,10 @@ import {
   Title,
   count,
   download,
-  plain,
   type Tone,
 } from '../../ui/ui'
 import type { Action } from '../../intents'
-import { inWords } from '../../words'
+import { ActionsTitle } from '../../network/described'
 import { useMembers } from '../../network/members'
 import { QuorumLostNotice } from '../../network/quorum_lost'
 import type { PageProps } from '../../network/page'
@@ -71,7 +70,7 @@ export function Overview({ n, trust, old }: PageProps & { old: boolean }) {
   )
 }
 
-// openProposals returns what the open proposals do, in words.
+// openProposals returns the open proposals with their actions.
 async function openProposals(network: string) {
   const open = (await api.proposals(network)).filter(p => p.proposalState === 'Open').slice(0, 10)
   return Promise.all(
@@ -81,8 +80,7 @@ async function openProposals(network: string) {
         r => r.body.actions ?? [],
         () => [],
       )
-      const title = actions.map(a => inWords(a) ?? plain(a.name)).join('. ')
-      return { id: p.proposalId, votes: p.ballotCount, title: title || `Proposal ${p.proposalId.slice(0, 8)}` }
+      return { id: p.proposalId, votes: p.ballotCount, actions: actions.filter(Boolean) }
     }),
   )
 }
@@ -96,7 +94,7 @@ function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) {
     enabled: up,
   })
   const { held, members } = useMembers(n.name)
-  const all: Attention[] = [
+  const all: (Attention & { actions?: Action[] })[] = [
     ...held
       .filter(k => members.find(m => m.memberId === k.memberId)?.status === 'Accepted')
       .map(k => ({
@@ -107,7 +105,8 @@ function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) {
       })),
     ...(proposals.data ?? []).map(p => ({
       tone: 'attention' as Tone,
-      text: `${p.title} (${p.votes ? count(p.votes, 'vote') : 'no votes'} yet)`,
+      actions: p.actions,
+      text: ` (${p.votes ? count(p.votes, 'vote') : 'no votes'} yet)`,
       to: `${at}/proposals/${p.id}`,
       action: 'Review and vote',
     })),
@@ -123,7 +122,10 @@ function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) {
         {all.map((a, i) => (
           <li key={i}>
             <Glyph tone={a.tone} />
-            <span className="body">{a.text}</span>
+            <span className="body">
+              {a.actions && <ActionsTitle network={n.name} actions={a.actions} />}
+              {a.text}
+            </span>
             {a.to && <Link href={a.to}>{a.action}</Link>}
           </li>
         ))}
