@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -11,6 +12,7 @@ import (
 
 	"synod/internal/script/bundle"
 	"synod/internal/script/scaffold"
+	"synod/serve"
 )
 
 const out = "internal/managed/provision/built"
@@ -40,6 +42,9 @@ func build(name string) error {
 	}
 	built, err := bundle.Build(dir)
 	if err != nil {
+		return err
+	}
+	if _, err := built.AttachSource(context.Background(), serve.Version); err != nil {
 		return err
 	}
 	var example struct {

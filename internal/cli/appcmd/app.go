@@ -7,7 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -16,14 +18,16 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/propose"
+	"synod/internal/script/appsource"
 	"synod/internal/script/bundle"
 	"synod/internal/script/unittest"
+	"synod/serve"
 )
 
 // New makes the command synod app.
 func New(env *command.Env) *cobra.Command {
 	return command.NewGroup("app", "Build and deploy a JavaScript or TypeScript application",
-		newAppInit(env), newAppBuild(env), newAppDeploy(env), newAppDiff(env), newAppPage(env), newAppRollback(env), newAppTest(env), newAppTrace(env))
+		newAppInit(env), newAppBuild(env), newAppDeploy(env), newAppDiff(env), newAppPage(env), newAppRollback(env), newAppTest(env), newAppTrace(env), newAppVerify(env))
 }
 
 func newAppBuild(env *command.Env) *cobra.Command {
@@ -34,16 +38,24 @@ func newAppBuild(env *command.Env) *cobra.Command {
 and writes bundle.json, the argument of a set_js_app action. Plain JavaScript is
 packed unchanged. Adds the parts of the web's API that the code uses, and loads
 each module. Warns about globals and functions of the ccf object that a node
-lacks. Does not check types: use tsc --noEmit.`,
+lacks. Does not check types: use tsc --noEmit.
+
+The bundle includes the imported source files and names their git commit, for
+members to review. A proposal puts them into the public ledger.`,
 		Example: "  npm ci && synod app build . --out dist/bundle.json",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
 	out := c.Flags().String("out", "", "where to write the bundle (default DIR/dist/bundle.json)")
 	maps := c.Flags().String("source-maps", "", "directory for source maps, which are not part of the bundle")
-	load := newLoadCheck(env, c)
+	load, encode := newLoadCheck(env, c), newEncoder(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		text, res, err := buildApp(env.Stderr, a[0])
+		res, err := bundle.Build(a[0])
+		if err != nil {
+			return err
+		}
+		modules := len(res.Bundle.Modules)
+		text, err := encode(cmd.Context(), res)
 		if err == nil {
 			err = load(cmd.Context(), text)
 		}
@@ -61,8 +73,8 @@ lacks. Does not check types: use tsc --noEmit.`,
 				}
 			}
 		}
-		return p.Line(map[string]any{"file": file, "modules": len(res.Bundle.Modules), "size_bytes": len(text), "packed": res.Packed},
-			"wrote %s: %s, %d bytes", file, command.Counted(len(res.Bundle.Modules), "module"), len(text))
+		return p.Line(map[string]any{"file": file, "modules": modules, "size_bytes": len(text), "packed": res.Packed},
+			"wrote %s: %s, %d bytes", file, command.Counted(modules, "module"), len(text))
 	}
 	return c
 }
@@ -91,14 +103,19 @@ func loadModules(ctx context.Context, warn io.Writer, bundleJSON []byte) error {
 	return err
 }
 
-// buildApp builds the application in dir; warnings go to warn.
-func buildApp(warn io.Writer, dir string) ([]byte, *bundle.Result, error) {
-	res, err := bundle.Build(dir)
-	if err != nil {
-		return nil, nil, err
+// newEncoder adds --no-source to a command, and returns the function that encodes a bundle with its source.
+func newEncoder(env *command.Env, c *cobra.Command) func(context.Context, *bundle.Result) ([]byte, error) {
+	skip := c.Flags().Bool("no-source", false, "keep the source files, the repository and the commit out of the bundle, and so out of the public ledger")
+	return func(ctx context.Context, built *bundle.Result) ([]byte, error) {
+		if *skip {
+			built.Bundle.Modules = slices.DeleteFunc(built.Bundle.Modules, func(m bundle.Module) bool { return appsource.Is(m.Name, m.Source) })
+		} else if source, err := built.AttachSource(ctx, serve.Version); err != nil {
+			return nil, err
+		} else if source != nil {
+			fmt.Fprintf(env.Stderr, "note: the bundle includes its source (%s); --no-source keeps it out of the public ledger\n", command.Visible(source.Describe()))
+		}
+		return encodeApp(env.Stderr, built)
 	}
-	text, err := encodeApp(warn, res)
-	return text, res, err
 }
 
 func newAppDeploy(env *command.Env) *cobra.Command {
@@ -122,9 +139,13 @@ signed; see synod proposal submit.`,
 	as := c.Flags().StringArray("as", nil, propose.AsHelp+"; may be repeated to cast several votes")
 	off := propose.NewOffline(c)
 	propose.AddReasonFlags(c)
-	load := newLoadCheck(env, c)
+	load, encode := newLoadCheck(env, c), newEncoder(env, c)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		text, err := bundleFrom(env.Stderr, a[0])
+		built, err := bundle.Load(a[0])
+		if err != nil {
+			return err
+		}
+		text, err := encode(cmd.Context(), built)
 		if err == nil {
 			err = load(cmd.Context(), text)
 		}
@@ -160,6 +181,9 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 			"to change a native application, replace the nodes' binary. If it accepts JavaScript, deploy through its own endpoints (docs/develop/go.md)")
 	}
 	prop, waits, err := propose.DecideAs(cmd, n, as, body, false)
+	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == http.StatusRequestEntityTooLarge {
+		return hint.Add(err, "deploy with --no-source for a smaller bundle, or raise the nodes' max_body_size")
+	}
 	if err != nil {
 		return err
 	}
@@ -182,15 +206,6 @@ func runsNative(ctx context.Context, c *client.Client) (bool, error) {
 // setApp is the action that deploys a bundle.
 func setApp(bundleJSON []byte) client.Action {
 	return client.Action{Name: "set_js_app", Args: map[string]any{"bundle": json.RawMessage(bundleJSON), "disable_bytecode_cache": false}}
-}
-
-// bundleFrom builds a directory, or checks a bundle file. Warnings go to warn.
-func bundleFrom(warn io.Writer, name string) ([]byte, error) {
-	built, err := bundle.Load(name)
-	if err != nil {
-		return nil, err
-	}
-	return encodeApp(warn, built)
 }
 
 func encodeApp(warn io.Writer, built *bundle.Result) ([]byte, error) {

@@ -12,6 +12,7 @@ import (
 	"synod/internal/script/bundle"
 	"synod/internal/verify/appdiff"
 	"synod/internal/verify/evidence"
+	"synod/serve"
 )
 
 // errDifferent makes the exit code 1.
@@ -22,15 +23,24 @@ func newAppDiff(env *command.Env) *cobra.Command {
 		Use:   "diff DIR|BUNDLE",
 		Short: "Compare the deployed application with a local one",
 		Long: `Builds the application in a directory, or reads a bundle.json, and shows what a
-deployment would change: endpoints, and modules as a unified diff. Lines with !
-change the authentication, the mode or the code of an endpoint. Exit code 0: no
-difference; 1: differences.`,
+deployment would change: endpoints, and source files as a unified diff. If either
+side has no source, it compares the modules. Lines with ! change a dependency, or
+the authentication, the mode or the code of an endpoint. Exit code 0: the same
+endpoints and modules; 1: differences.`,
 		Example: "  synod app diff examples/logging-ts --url https://127.0.0.1:8000 --service-cert service_cert.pem",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	modules := c.Flags().Bool("bundle", false, "compare the modules that run, not the stated source")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		text, err := bundleFrom(env.Stderr, a[0])
+		built, err := bundle.Load(a[0])
+		if err != nil {
+			return err
+		}
+		if _, err := built.AttachSource(cmd.Context(), serve.Version); err != nil {
+			return err
+		}
+		text, err := encodeApp(env.Stderr, built)
 		if err != nil {
 			return err
 		}
@@ -57,6 +67,9 @@ difference; 1: differences.`,
 			return err
 		}
 		d := appdiff.Compare(before, after)
+		if *modules {
+			d.Source = nil
+		}
 		if err := printDiff(p, d, after); err != nil {
 			return err
 		}
@@ -75,27 +88,31 @@ func printDiff(p *command.Printer, d *appdiff.Diff, local *evidence.Application)
 		return p.JSON(d)
 	}
 	if d.Equal {
-		_, err := fmt.Fprintf(p.Out, "no difference: %s, %s\n", command.Counted(len(local.Endpoints), "endpoint"), command.Counted(len(local.Modules), "module"))
+		_, err := fmt.Fprintf(p.Out, "no difference: %s, %s\n", command.Counted(len(local.Endpoints), "endpoint"), command.Counted(len(appdiff.Code(local)), "module"))
 		return err
 	}
 	var out strings.Builder
 	for _, e := range d.Endpoints {
 		if e.Change != appdiff.Changed {
-			fmt.Fprintf(&out, "%s %s\n", sign[e.Change], e.Endpoint)
+			fmt.Fprintf(&out, "%s %s\n", appdiff.Sign[e.Change], e.Endpoint)
 		}
 		for _, c := range e.Properties {
-			mark := sign[appdiff.Changed]
+			mark := appdiff.Sign[appdiff.Changed]
 			if c.Important {
 				mark = "!"
 			}
 			fmt.Fprintf(&out, "%s %s %s: %s -> %s\n", mark, e.Endpoint, c.Property, c.Before, c.After)
 		}
 	}
+	if d.Source != nil {
+		out.WriteString(d.Source.Text())
+	}
 	for _, m := range d.Modules {
-		fmt.Fprintf(&out, "%s module %s\n%s", sign[m.Change], m.Module, m.Diff)
+		if d.Source.HasCode() {
+			m.Diff = "  (--bundle shows its lines)\n"
+		}
+		fmt.Fprintf(&out, "%s module %s\n%s", appdiff.Sign[m.Change], m.Module, m.Diff)
 	}
 	_, err := io.WriteString(p.Out, command.Visible(out.String()))
 	return err
 }
-
-var sign = map[string]string{appdiff.Added: "+", appdiff.Removed: "-", appdiff.Changed: "~"}

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"synod/internal/cli/command"
+	"synod/internal/script/bundle"
 	"synod/internal/script/sourcemap"
 )
 
@@ -21,7 +22,7 @@ synod app diff.`,
 		Example: "  curl … | synod app trace examples/logging-ts",
 		Args:    command.Args(cobra.RangeArgs(1, 2)),
 		RunE: func(_ *cobra.Command, a []string) error {
-			_, res, err := buildApp(env.Stderr, a[0])
+			res, err := bundle.Build(a[0])
 			if err != nil {
 				return err
 			}

@@ -1,6 +1,7 @@
 package govcmd
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,7 +17,9 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
+	"synod/internal/script/thrown"
 	"synod/internal/store/tables"
+	"synod/internal/verify/appdiff"
 	"synod/internal/verify/propdiff"
 )
 
@@ -29,12 +32,17 @@ what a proposal would change. The proposal is in a file or already submitted.
 The copy is made from the service's API, or with --ledger from its ledger files,
 which contain all tables.
 
+An application is compared by source file, if both versions state their source.
+That is the proposer's word: check it with synod app verify, or read the modules
+with --bundle. Only -o json has the rows of the bytecode cache.
+
 The result is only valid for the current state of the tables.`,
 		Example: "  synod proposal diff 5f3c…\n  synod proposal diff proposal.json --ledger ledger",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
 	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
 	dirs := c.Flags().StringArray("ledger", nil, "take the tables from this ledger directory; may be repeated")
+	modules := c.Flags().Bool("bundle", false, "compare an application's modules, not its stated source")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
 		body, state, err := proposalAndState(env, n, cmd, a[0], *dirs)
 		if err != nil {
@@ -60,7 +68,8 @@ The result is only valid for the current state of the tables.`,
 			fmt.Fprintln(env.Stderr, "note: calculated from the tables that the service's API shows; with --ledger, from all tables")
 		}
 		fmt.Fprintln(p.Out, state.Title(body))
-		return printPreview(p.Out, preview)
+		_, err = io.WriteString(p.Out, command.Visible(previewText(preview, *modules)))
+		return err
 	}
 	return c
 }
@@ -123,10 +132,34 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 	return body, state, err
 }
 
-// printPreview prints texts as unified differences, other values whole.
-func printPreview(w io.Writer, preview *propdiff.Preview) error {
-	table := ""
+// sourceOf returns the change of the source that the application states, or nil.
+func sourceOf(preview *propdiff.Preview) *appdiff.SourceDiff {
 	for _, c := range preview.Changes {
+		if c.StatesSource() {
+			return appdiff.CompareSources(string(c.Old), string(c.New))
+		}
+	}
+	return nil
+}
+
+// caches are the tables that every deployment writes.
+var caches = []string{tables.ModulesBytecode, tables.ModulesVersion, tables.InterpreterFlush}
+
+// previewText has the rows as unified differences. Unless modules is set, source files stand for the modules.
+func previewText(preview *propdiff.Preview, modules bool) string {
+	w := &strings.Builder{}
+	source := sourceOf(preview)
+	if source != nil && !modules {
+		w.WriteString(source.Text())
+	}
+	deploys := slices.ContainsFunc(preview.Changes, func(c propdiff.Change) bool { return c.Table == tables.Modules || c.Table == tables.Endpoints })
+	table, rows := "", 0
+	for _, c := range preview.Changes {
+		before, after := rowText(c.Table, c.Old), rowText(c.Table, c.New)
+		if deploys && slices.Contains(caches, c.Table) || c.Table == tables.Endpoints && bytes.Equal(before, after) {
+			continue
+		}
+		rows++
 		if c.Table != table {
 			table = c.Table
 			fmt.Fprintf(w, "%s\n", table)
@@ -139,7 +172,14 @@ func printPreview(w io.Writer, preview *propdiff.Preview) error {
 		default:
 			fmt.Fprintf(w, "  ~ %s\n", key)
 		}
-		text := diff.Diff("now", textOf(c.Old), "then", textOf(c.New))
+		if c.StatesSource() || slices.Contains(caches, c.Table) {
+			continue
+		}
+		if c.Table == tables.Modules && source.HasCode() && !modules {
+			w.WriteString("      (--bundle shows its lines; synod app verify checks them against the source)\n")
+			continue
+		}
+		text := diff.Diff("now", before, "then", after)
 		lines := strings.Split(strings.TrimRight(string(text), "\n"), "\n")
 		for _, line := range lines[min(3, len(lines)):] { // after the names of the two sides
 			fmt.Fprintf(w, "      %s\n", line)
@@ -148,12 +188,18 @@ func printPreview(w io.Writer, preview *propdiff.Preview) error {
 	for _, e := range preview.Effects {
 		fmt.Fprintf(w, "also: %s\n", e)
 	}
-	if len(preview.Changes)+len(preview.Effects) == 0 {
-		_, err := fmt.Fprintln(w, "no changes")
-		return err
+	if rows+len(preview.Effects) == 0 {
+		return "no changes\n"
 	}
-	_, err := fmt.Fprintf(w, "%s would change\n", command.Counted(len(preview.Changes), "row"))
-	return err
+	return w.String() + command.Counted(rows, "row") + " would change\n"
+}
+
+// rowText is textOf, but a module loses the comment with its line numbers.
+func rowText(table string, value []byte) []byte {
+	if table == tables.Modules && value != nil {
+		value = []byte(thrown.WithoutLines(string(value)))
+	}
+	return textOf(value)
 }
 
 // keyText is a key as a line of text; the key of a single value is 8 zeros.
@@ -213,7 +259,9 @@ func previewOf(title string, preview *propdiff.Preview, partial bool) any {
 		Effects []string `json:"effects"`
 		Freezes bool     `json:"freezes"`
 		Lasting []string `json:"lasting"`
-	}{title, partial, []change{}, append([]string{}, preview.Effects...), preview.Freezes, append([]string{}, preview.Lasting...)}
+
+		Source *appdiff.SourceDiff `json:"source,omitempty"`
+	}{title, partial, []change{}, append([]string{}, preview.Effects...), preview.Freezes, append([]string{}, preview.Lasting...), sourceOf(preview)}
 	for _, c := range preview.Changes {
 		out.Changes = append(out.Changes, change{c.Table, keyText([]byte(c.Key)), text(c.Old), text(c.New)})
 	}

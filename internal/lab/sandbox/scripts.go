@@ -16,7 +16,7 @@ import (
 
 // build builds the sandbox's application, or reads its bundle, and remembers
 // how its lines map to the sources.
-func (s *sandbox) build() ([]byte, error) {
+func (s *sandbox) build(ctx context.Context) ([]byte, error) {
 	built, err := bundle.Load(s.App)
 	if faults, ok := errors.AsType[*bundle.Error](err); ok && faults.Inputs != nil {
 		s.inputs = faults.Inputs
@@ -25,6 +25,9 @@ func (s *sandbox) build() ([]byte, error) {
 		return nil, err
 	}
 	s.inputs = built.Inputs
+	if _, err := built.AttachSource(ctx, s.Version); err != nil {
+		return nil, err
+	}
 	for _, w := range built.Warnings {
 		fmt.Fprintf(s.Messages, "warning: %s\n", w)
 	}

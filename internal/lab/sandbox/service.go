@@ -40,7 +40,7 @@ func (s *sandbox) prepare(ctx context.Context) ([]byte, error) {
 	if s.App != "" && !s.native {
 		// Goroutines: one for the bundle, one for each key pair. The caller waits.
 		tasks.Go(func() {
-			if bundleJSON, errs[0] = s.build(); errs[0] != nil {
+			if bundleJSON, errs[0] = s.build(ctx); errs[0] != nil {
 				return
 			}
 			if err := s.load(ctx, bundleJSON); err != nil { // it replaces nothing, and its author can mend it while it runs

@@ -86,9 +86,9 @@ func (w *watcher) add(dir string) error {
 
 // build builds the sources, and watches the directories of all imported files. These can be
 // outside src. After a new directory it builds again: a file there may have changed unseen.
-func (w *watcher) build() ([]byte, error) {
+func (w *watcher) build(ctx context.Context) ([]byte, error) {
 	for {
-		text, err := w.s.build()
+		text, err := w.s.build(ctx)
 		if w.files == nil {
 			return text, err
 		}
@@ -178,7 +178,7 @@ func (w *watcher) run(ctx context.Context, r *service) error {
 // redeploy builds the sources and, if that makes another bundle, deploys it
 // as members do: by a proposal and their votes.
 func (w *watcher) redeploy(ctx context.Context, saved time.Time) error {
-	text, err := w.build()
+	text, err := w.build(ctx)
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func TestRedeployOfBrokenSources(t *testing.T) {
 	write("src/f.ts", "export function f() { return { body: 1 } }\n")
 	var stderr bytes.Buffer
 	w := &watcher{s: &sandbox{Options: Options{App: dir, Messages: &stderr}}}
-	text, err := w.s.build()
+	text, err := w.s.build(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

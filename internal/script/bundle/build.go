@@ -28,6 +28,9 @@ type Result struct {
 	Warnings []string
 	// Inputs has the absolute paths of the imported files, without those of packages.
 	Inputs []string
+
+	dir    string   // "" for a bundle from a file
+	loaded []string // absolute paths of the files that were read, with those of packages
 }
 
 // Build reads the application in dir: app.json, src/**, and the packages in node_modules
@@ -100,6 +103,7 @@ func Build(dir string) (*Result, error) {
 		return nil, err
 	}
 	res.Bundle = &Bundle{Metadata: metadata, Modules: modules}
+	res.dir, res.loaded = dir, sortedKeys(b.inputs.loaded)
 	res.addLines()
 	asRun := b.options()
 	if res.Packed { // no name is replaced, and no call is dropped
@@ -256,11 +260,8 @@ func loadAsSaved(args api.OnLoadArgs) (api.OnLoadResult, error) {
 		f := encodingFault(args.Path, err)
 		return api.OnLoadResult{Errors: []api.Message{{Text: f.Text, Location: &api.Location{File: args.Path, Line: f.Line, Column: f.Column - 1}}}}, nil
 	}
-	text := string(source)
-	if _, isText := textLoaders[filepath.Ext(args.Path)]; isText {
-		// The same bundle on every system, whatever line ends git writes there.
-		text = strings.ReplaceAll(text, "\r\n", "\n")
-	}
+	// The same bundle on every system, whatever line ends git writes there.
+	text := strings.ReplaceAll(string(source), "\r\n", "\n")
 	return api.OnLoadResult{Contents: &text, Loader: api.LoaderDefault, ResolveDir: filepath.Dir(args.Path)}, nil
 }
 
@@ -385,6 +386,7 @@ func (b *builder) pack() ([]Module, error) {
 			f.Hint = "src holds source text only: save it as UTF-8, or move other files elsewhere"
 			return &Error{Faults: []Fault{f}}
 		}
+		b.inputs.load(file)
 		out = append(out, Module{Name: name, Source: string(source)})
 		return nil
 	})

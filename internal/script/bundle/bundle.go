@@ -93,3 +93,12 @@ func (b *Bundle) Encode() ([]byte, error) {
 	}
 	return out.Bytes(), nil
 }
+
+// Texts returns the source texts of the modules by name.
+func (b *Bundle) Texts() map[string]string {
+	texts := make(map[string]string, len(b.Modules))
+	for _, m := range b.Modules {
+		texts[m.Name] = m.Source
+	}
+	return texts
+}

@@ -11,5 +11,5 @@
 // This is the only package that imports esbuild. It starts no goroutine of its own, keeps
 // no state and is safe for concurrent use.
 //
-// Reading order: bundle.go, manifest.go, build.go, calls.go, review.go, fault.go.
+// Reading order: bundle.go, manifest.go, build.go, source.go, git.go, calls.go, review.go, fault.go.
 package bundle

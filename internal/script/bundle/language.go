@@ -1,6 +1,9 @@
 package bundle
 
 import (
+	"os"
+	"path/filepath"
+
 	"github.com/evanw/esbuild/pkg/api"
 )
 
@@ -27,5 +30,15 @@ func forNodes(dir string) api.BuildOptions {
 		Loader:         textLoaders,
 		LogLevel:       api.LogLevelSilent,
 		LogLimit:       50,
+
+		PreserveSymlinks: linksPackages(dir),
 	}
+}
+
+// linksPackages reports whether node_modules is a link that the build must not resolve: the bundle
+// would name a path of this machine. The packages of pnpm find each other only by resolved links.
+func linksPackages(dir string) bool {
+	_, notLink := os.Readlink(filepath.Join(dir, "node_modules"))
+	_, notPnpm := os.Stat(filepath.Join(dir, "node_modules", ".pnpm"))
+	return notLink == nil && notPnpm != nil
 }

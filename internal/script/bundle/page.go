@@ -17,8 +17,18 @@ var textLoaders = map[string]api.Loader{".html": api.LoaderText, ".css": api.Loa
 // inputs collects the files that a build reads or looks for, without those of packages.
 // esbuild calls its plugins from several goroutines.
 type inputs struct {
-	mu    sync.Mutex
-	files map[string]bool
+	mu     sync.Mutex
+	files  map[string]bool
+	loaded map[string]bool // only those that it reads, but also of packages
+}
+
+func (in *inputs) load(file string) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.loaded == nil {
+		in.loaded = map[string]bool{}
+	}
+	in.loaded[file] = true
 }
 
 func (in *inputs) add(file string) {
@@ -42,6 +52,7 @@ func (in *inputs) plugin() api.Plugin {
 		})
 		b.OnLoad(api.OnLoadOptions{Filter: `.`, Namespace: "file"}, func(args api.OnLoadArgs) (api.OnLoadResult, error) {
 			in.add(args.Path)
+			in.load(args.Path)
 			return api.OnLoadResult{}, nil
 		})
 	}}
@@ -75,6 +86,8 @@ func browserScripts(dir string, in *inputs) api.Plugin {
 				Loader:        textLoaders,
 				LogLevel:      api.LogLevelSilent,
 				Plugins:       []api.Plugin{in.plugin(), asSaved},
+
+				PreserveSymlinks: linksPackages(dir),
 			})
 			text := ""
 			if len(built.OutputFiles) > 0 {

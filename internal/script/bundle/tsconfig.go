@@ -1,6 +1,7 @@
 package bundle
 
 import (
+	"iter"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -38,20 +39,7 @@ var unhonoured = []struct {
 // unhonouredSettings warns of such settings in the application's tsconfig.json, and in the files that it extends.
 func unhonouredSettings(dir string) (warnings []string) {
 	decided := map[string]bool{}
-	todo := []string{filepath.Join(dir, "tsconfig.json")}
-	for range extendsMax {
-		if len(todo) == 0 {
-			break
-		}
-		file := todo[len(todo)-1] // the last base overrides the others
-		todo = todo[:len(todo)-1]
-		raw, _ := textfile.Read(file) // esbuild reports a file that it cannot read
-		text := stringOrComment.ReplaceAllStringFunc(string(raw), func(found string) string {
-			if found[0] == '"' {
-				return found
-			}
-			return " "
-		})
+	for file, text := range extended(filepath.Join(dir, "tsconfig.json")) {
 		for _, u := range unhonoured {
 			if m := u.setting.FindStringSubmatch(text); m != nil && !decided[u.name] {
 				decided[u.name] = true
@@ -60,13 +48,37 @@ func unhonouredSettings(dir string) (warnings []string) {
 				}
 			}
 		}
-		if m := extendsKey.FindStringSubmatch(text); m != nil {
-			for _, base := range quotedName.FindAllStringSubmatch(m[1], -1) {
-				todo = append(todo, baseConfig(filepath.Dir(file), base[1]))
+	}
+	return warnings
+}
+
+// extended yields a tsconfig.json and the files that it extends, each with its text without comments.
+func extended(first string) iter.Seq2[string, string] {
+	return func(yield func(file, text string) bool) {
+		todo := []string{first}
+		for range extendsMax {
+			if len(todo) == 0 {
+				break
+			}
+			file := todo[len(todo)-1] // the last base overrides the others
+			todo = todo[:len(todo)-1]
+			raw, _ := textfile.Read(file) // esbuild reports a file that it cannot read
+			text := stringOrComment.ReplaceAllStringFunc(string(raw), func(found string) string {
+				if found[0] == '"' {
+					return found
+				}
+				return " "
+			})
+			if !yield(file, text) {
+				return
+			}
+			if m := extendsKey.FindStringSubmatch(text); m != nil {
+				for _, base := range quotedName.FindAllStringSubmatch(m[1], -1) {
+					todo = append(todo, baseConfig(filepath.Dir(file), base[1]))
+				}
 			}
 		}
 	}
-	return warnings
 }
 
 // baseConfig returns the file that extends names in a file of dir: by a relative path, or in a package.

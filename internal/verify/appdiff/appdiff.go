@@ -12,6 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 
 	"synod/internal/base/origins"
+	"synod/internal/script/appsource"
 	"synod/internal/script/bundle"
 	"synod/internal/script/thrown"
 	"synod/internal/verify/evidence"
@@ -45,6 +46,8 @@ type Diff struct {
 	Equal     bool       `json:"equal"`
 	Endpoints []Endpoint `json:"endpoints"`
 	Modules   []Module   `json:"modules"`
+	// Source is nil if the new application states none. It does not count for Equal.
+	Source *SourceDiff `json:"source,omitempty"`
 }
 
 // Endpoint is an endpoint that differs.
@@ -73,6 +76,7 @@ type Module struct {
 func Compare(before, after *evidence.Application) *Diff {
 	d := &Diff{
 		Endpoints: []Endpoint{}, Modules: []Module{},
+		Source: CompareSources(before.Modules[appsource.Module], after.Modules[appsource.Module]),
 	}
 	for _, name := range names(before.Endpoints, after.Endpoints) {
 		old, had := before.Endpoints[name]
@@ -85,15 +89,23 @@ func Compare(before, after *evidence.Application) *Diff {
 			d.Endpoints = append(d.Endpoints, e)
 		}
 	}
-	for _, name := range names(before.Modules, after.Modules) {
-		old, had := before.Modules[name]
-		new, has := after.Modules[name]
+	oldCode, newCode := Code(before), Code(after)
+	for _, name := range names(oldCode, newCode) {
+		old, had := oldCode[name]
+		new, has := newCode[name]
 		if had != has || old != new && old != thrown.WithoutLines(new) { // earlier releases built without lines
 			d.Modules = append(d.Modules, Module{name, change(had, has), compareText(name, old, new)})
 		}
 	}
 	d.Equal = len(d.Endpoints)+len(d.Modules) == 0
 	return d
+}
+
+// Code returns the modules of an application, without the one that states its source.
+func Code(a *evidence.Application) map[string]string {
+	modules := maps.Clone(a.Modules)
+	maps.DeleteFunc(modules, appsource.Is)
+	return modules
 }
 
 func change(had, has bool) string {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"synod/internal/script/appsource"
 	"synod/internal/script/thrown"
 )
 
@@ -80,6 +81,7 @@ func (a *Application) Digest() (string, error) {
 		return "", nil
 	}
 	modules := maps.Clone(a.Modules)
+	maps.DeleteFunc(modules, appsource.Is) // the same code has the same digest, from whichever commit
 	for name, source := range modules {
 		modules[name] = thrown.WithoutLines(source) // so the same sources have the digest of earlier releases
 		if !utf8.ValidString(source) {              // JSON would have the same character for all invalid bytes

@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"synod/internal/crypto/identity"
+	"synod/internal/script/appsource"
 	"synod/internal/store/tables"
 )
 
@@ -90,7 +91,9 @@ func Facts(changes []Change, names map[string]string) []Fact {
 		what := strings.TrimSuffix(strings.ReplaceAll(subject, "{key}", key), ", ")
 		first := len(facts)
 		switch c.Table {
-		case tables.Modules, tables.Constitution, tables.NodeJoinPolicy:
+		case tables.Modules:
+			facts = append(facts, moduleFacts(what, c)...)
+		case tables.Constitution, tables.NodeJoinPolicy:
 			facts = append(facts, Fact{What: what, Old: textOf(c.Old), New: textOf(c.New), Text: true})
 		case tables.MemberCerts, tables.UserCerts:
 			facts = append(facts, Fact{What: what, Old: certificate(c.Old), New: certificate(c.New)})
@@ -101,6 +104,38 @@ func Facts(changes []Change, names map[string]string) []Fact {
 		}
 		for i := first; i < len(facts); i++ {
 			facts[i].Action = wholeIn[c.Table]
+		}
+	}
+	return facts
+}
+
+// StatesSource reports whether the row has no code before and after, but the source that an application states.
+func (c Change) StatesSource() bool {
+	states := func(value []byte) bool { return value == nil || appsource.Parse(string(value)) != nil }
+	return c.Table == tables.Modules && c.Key == "/"+appsource.Module && states(c.Old) && states(c.New)
+}
+
+// moduleFacts describes a module by its text, and a stated source by its files.
+func moduleFacts(what string, c Change) []Fact {
+	if !c.StatesSource() {
+		return []Fact{{What: what, Old: textOf(c.Old), New: textOf(c.New), Text: true}}
+	}
+	describe := func(s *appsource.Source) string {
+		if s == nil {
+			return ""
+		}
+		return Visible(fmt.Sprintf("%s; digest %.16s", s.Describe(), s.Digest))
+	}
+	before, after := appsource.Parse(string(c.Old)), appsource.Parse(string(c.New))
+	facts := []Fact{{What: "Stated source", Old: describe(before), New: describe(after)}}
+	if before == nil || after == nil || len(before.Files) == 0 || len(after.Files) == 0 {
+		return facts
+	}
+	all := maps.Clone(before.Files)
+	maps.Copy(all, after.Files)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if before.Files[name] != after.Files[name] {
+			facts = append(facts, Fact{What: "Stated source " + Visible(name), Old: before.Files[name], New: after.Files[name], Text: true})
 		}
 	}
 	return facts

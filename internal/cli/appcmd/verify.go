@@ -1,0 +1,178 @@
+package appcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/script/appsource"
+	"synod/internal/script/bundle"
+	"synod/internal/verify/appdiff"
+	"synod/internal/verify/evidence"
+	"synod/serve"
+)
+
+// verdict is the result of synod app verify.
+type verdict struct {
+	Verified    bool              `json:"verified"`
+	Differences []string          `json:"differences"`
+	Digest      string            `json:"source_digest"` // of the checkout
+	Checkout    appsource.Origin  `json:"checkout"`
+	Stated      *appsource.Origin `json:"stated"` // nil if the application states no source
+	Code        string            `json:"code,omitempty"`
+}
+
+func newAppVerify(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "verify DIR",
+		Short: "Check that a checkout builds to the proposed or deployed application",
+		Long: `Builds the application in a directory, and compares it with a proposal or with
+the deployed application: modules, endpoints, and the source that members are
+shown. Runs no code of the checkout, and contacts only the service. Install the
+packages first, with npm ci --ignore-scripts. Exit code 3: they differ.`,
+		Example: "  synod app verify . --proposal 5f3c…\n  synod app verify .",
+		Args:    command.Args(cobra.ExactArgs(1)),
+	}
+	p, n := command.NewPrinter(env, c), command.NewConn(env, c)
+	proposal := c.Flags().String("proposal", "", "ID or file of a proposal (default: the deployed application)")
+	challenge := c.Flags().String("challenge", "", "value from the portal's page; prints the verification code for that page")
+	c.RunE = func(cmd *cobra.Command, a []string) error {
+		if *proposal == "" && c.Flags().Changed("proposal") {
+			return command.Usagef(cmd, "--proposal is empty: name an ID or a file")
+		}
+		built, source, err := rebuild(cmd.Context(), a[0])
+		if err != nil {
+			return err
+		}
+		var theirs *evidence.Application
+		var body []byte
+		what := "deployed"
+		if *proposal == "" {
+			theirs, err = deployed(cmd.Context(), n)
+		} else {
+			what = "proposed"
+			theirs, body, err = proposed(cmd.Context(), env, n, *proposal)
+		}
+		if err != nil {
+			return err
+		}
+		v := verdict{Differences: appdiff.Verify(theirs, built, source), Digest: source.Digest, Checkout: source.Origin}
+		stated := appsource.Parse(theirs.Modules[appsource.Module])
+		if stated != nil {
+			v.Stated = &stated.Origin
+		}
+		switch v.Verified = len(v.Differences) == 0; {
+		case !v.Verified || *challenge == "":
+		case body != nil:
+			v.Code = appdiff.ProposalCode(*challenge, body)
+		default:
+			v.Code = appdiff.ModulesCode(*challenge, theirs.Modules)
+		}
+		if err := v.print(p, what); err != nil || v.Verified {
+			return err
+		}
+		return hint.Add(command.Unverified(fmt.Errorf("%s does not build to the %s application", a[0], what)), advice(stated, source))
+	}
+	return c
+}
+
+func rebuild(ctx context.Context, dir string) (*evidence.Application, *appsource.Source, error) {
+	res, err := bundle.Build(dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	source, _, err := res.Source(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	source.Synod = serve.Version
+	built, err := appdiff.FromBundle(res.Bundle)
+	return built, source, err
+}
+
+// deployed fetches the application that the nodes run.
+func deployed(ctx context.Context, n *command.Conn) (*evidence.Application, error) {
+	ctx, service, done, err := n.Dial(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	if native, err := runsNative(ctx, service); err != nil {
+		return nil, err
+	} else if native {
+		return nil, command.Unverified(errors.New("the nodes run a native application and ignore deployed JavaScript"))
+	}
+	return appdiff.FromService(ctx, service.Governance)
+}
+
+// proposed returns the application in a proposal, and the proposal's text.
+func proposed(ctx context.Context, env *command.Env, n *command.Conn, idOrFile string) (*evidence.Application, []byte, error) {
+	body, err := proposalText(ctx, env, n, idOrFile)
+	if err != nil {
+		return nil, nil, err
+	}
+	app, others, err := appdiff.FromProposal(body)
+	if err != nil {
+		return nil, nil, command.Unverified(err)
+	}
+	if others > 0 {
+		fmt.Fprintf(env.Stderr, "warning: the proposal has %s, which this does not check: see synod proposal diff\n", command.Counted(others, "other action"))
+	}
+	return app, body, nil
+}
+
+func proposalText(ctx context.Context, env *command.Env, n *command.Conn, idOrFile string) ([]byte, error) {
+	if len(idOrFile) != 64 || strings.Trim(idOrFile, "0123456789abcdef") != "" {
+		return command.ReadText(env, idOrFile)
+	}
+	ctx, service, done, err := n.Dial(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	return service.ProposalActions(ctx, idOrFile)
+}
+
+func (v verdict) print(p *command.Printer, what string) error {
+	if p.WantsJSON() {
+		return p.JSON(v)
+	}
+	stated := "no source"
+	if v.Stated != nil {
+		stated = v.Stated.Describe()
+	}
+	lines := append([]string{"checkout: " + v.Checkout.Describe(), what + ": " + stated}, v.Differences...)
+	if v.Verified {
+		lines = append(lines, fmt.Sprintf("verified: the checkout builds to the %s application; source digest %.16s", what, v.Digest))
+		if s := v.Stated; s != nil && s.Commit != "" && (s.Commit != v.Checkout.Commit || v.Checkout.Modified) {
+			lines = append(lines, "the stated commit is not confirmed: your files are not a clean checkout of it")
+		}
+	}
+	if v.Code != "" {
+		lines = append(lines, "verification code: "+v.Code)
+	}
+	_, err := fmt.Fprintln(p.Out, command.Visible(strings.Join(lines, "\n")))
+	return err
+}
+
+// advice names the likeliest cause of a difference.
+func advice(stated, own *appsource.Source) string {
+	switch {
+	case stated == nil:
+		return "ask the proposer for the commit, and for the tool and version that built it"
+	case stated.Digest == own.Digest && stated.Synod != own.Synod:
+		return fmt.Sprintf("the bundle states that Synod %.40q built it, and this is %q: verify with that release", stated.Synod, own.Synod)
+	case stated.Digest == own.Digest:
+		return "the bundle states your source, but is not what that builds to: do not rely on the source that it shows"
+	case stated.Modified || stated.Commit == "":
+		return "the bundle was built from files that no commit has: ask the proposer to commit them and propose again"
+	case stated.Commit != own.Commit || own.Modified:
+		return "make a clean checkout of the stated commit"
+	}
+	return "run npm ci --ignore-scripts. If they still differ, the bundle is not from the commit that it states"
+}

@@ -1,0 +1,135 @@
+package bundle
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"synod/internal/script/appsource"
+)
+
+var project = "-- app.json --\n" + manifest("a.js", "f") + `
+-- src/a.ts --
+/*! kept
+ */
+import { n } from "pkg";
+import { used } from "../config.json";
+import page from "../web/main.ts?browser";
+export const f = () => n + used + page;
+-- web/main.ts --
+import { n } from "pkg";
+alert(n);
+-- src/unused.ts --
+SECRET
+-- .env --
+SECRET
+-- config.json --
+{"used": 1, "password": "SECRET"}
+-- package.json --
+{"type": "module", "repository": "https://SECRET@git.example"}
+-- tsconfig.json --
+{"extends": "./base.json"}
+-- base.json --
+{}
+-- node_modules/pkg/package.json --
+{"version": "1.2.3"}
+-- node_modules/pkg/index.js --
+export const n = Date.now();
+`
+
+func succeeds(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func withSource(t *testing.T, dir string) (*appsource.Source, string) {
+	t.Helper()
+	res, err := Build(dir)
+	succeeds(t, err)
+	s, err := res.AttachSource(t.Context(), "v")
+	succeeds(t, err)
+	text, err := res.Bundle.Encode()
+	succeeds(t, err)
+	if strings.Contains(string(text), "SECRET") || strings.Contains(string(text), t.Name()) {
+		t.Errorf("the bundle has a secret or a local path: %s", text)
+	}
+	return s, string(text)
+}
+
+func TestSourceHasOnlyInputs(t *testing.T) {
+	s, _ := withSource(t, unpack(t, project))
+	got := fmt.Sprint(sortedKeys(s.Files), sortedKeys(s.Dependencies), s.Dependencies["package pkg"][:6], s.Describe())
+	if want := "[app.json src/a.ts web/main.ts] [base.json config.json package pkg package.json tsconfig.json]1.2.3 no git commit"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	dir := unpack(t, "-- app/app.json --\n"+manifest("a.js", "f")+"\n-- app/src/a.ts --\nexport { f } from '../../b'\n-- b.ts --\nexport const f = 1 // SECRET\n")
+	if s, _ := withSource(t, filepath.Join(dir, "app")); s != nil {
+		t.Errorf("a file outside the project is published: %v", s.Files)
+	}
+}
+
+func TestSourceIsReproducible(t *testing.T) {
+	dir := unpack(t, project)
+	_, want := withSource(t, dir)
+	windows := unpack(t, strings.ReplaceAll(strings.ReplaceAll(project, "\n", "\r\n"), " --\r\n", " --\n\ufeff"))
+	linked := unpack(t, project[:strings.Index(project, "-- node_modules")])
+	succeeds(t, os.Symlink(filepath.Join(dir, "node_modules"), filepath.Join(linked, "node_modules")))
+	for name, other := range map[string]string{"BOM and CRLF": windows, "linked packages": linked} {
+		if _, got := withSource(t, other); got != want {
+			t.Errorf("%s: got %s, want %s", name, got, want)
+		}
+	}
+}
+
+func TestSourceNamesItsCommit(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("needs git")
+	}
+	root := unpack(t, strings.ReplaceAll("\n"+project, "\n-- ", "\n-- app/")+"-- .gitattributes --\n* filter=f\n")
+	dir := filepath.Join(root, "app")
+	git := func(args string) string {
+		out, err := exec.CommandContext(t.Context(), "git", append([]string{"-C", root}, strings.Fields(args)...)...).Output()
+		succeeds(t, err)
+		return strings.TrimSpace(string(out))
+	}
+	states := func(want string) {
+		t.Helper()
+		if s, _ := withSource(t, dir); s.Describe() != want {
+			t.Errorf("got %s, want %s", s.Describe(), want)
+		}
+	}
+	git("init")
+	git("remote add origin https://me:SECRET@git.example/a.git")
+	states("no git commit")
+	git("add .")
+	git("-c user.name=a -c user.email=a@a.example commit --no-gpg-sign -m a")
+	clean := "commit " + git("rev-parse HEAD") + " of https://git.example/a.git, directory app"
+	git("config core.fsmonitor >ran")
+	git("config filter.f.clean >ran")
+	succeeds(t, os.WriteFile(filepath.Join(dir, ".env"), nil, 0o600))
+	states(clean)
+	succeeds(t, os.WriteFile(filepath.Join(dir, "web", "main.ts"), nil, 0o600))
+	states(clean + ", with uncommitted changes")
+	if _, err := os.Stat(filepath.Join(root, "ran")); err == nil {
+		t.Error("a command of the checkout was run")
+	}
+}
+
+func TestPublicAddress(t *testing.T) {
+	for remote, want := range map[string]string{
+		"https://token@git.example/a?token=x#y": "https://git.example/a",
+		"git@git.example:team/a.git":            "ssh://git.example/team/a.git",
+		"ssh://me:word@git.example:22/a":        "ssh://git.example:22/a",
+		"https://me:12/34@git.example/a":        "",
+		"/home/me/a":                            "", "../a": "", `C:\Users\me`: "", "C:/me": "", "file:///home/me": "", "ext::ssh -i key": "",
+	} {
+		if got := publicAddress(remote); got != want {
+			t.Errorf("%s: got %q, want %q", remote, got, want)
+		}
+	}
+}
