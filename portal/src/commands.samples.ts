@@ -60,6 +60,10 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   sign: [['P-256'], ['P-384']],
   convertKey: [[]],
   buildApp: [[]],
+  verifyApp: [
+    [url, '0123456789abcdef', id],
+    [url, '0123456789abcdef'],
+  ],
   deployApp: [[url]],
   callEndpoint: [
     ['GET /accounts → bank.js#list, readonly, user_cert', url],

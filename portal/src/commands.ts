@@ -104,6 +104,8 @@ export const convertKey = () => command('openssl pkcs8 -topk8 -in key.pem -out m
 // Applications.
 
 export const buildApp = () => command('synod app build app --out bundle.json')
+export const verifyApp = (url: string | undefined, challenge: string, id?: string) =>
+  command(`synod app verify .${id ? ` --proposal ${quote(id)}` : ''} --challenge ${quote(challenge)} ${service(url)}`)
 export const deployApp = (url?: string) => command(`synod app deploy app ${signed(url)}`)
 
 // callEndpoint calls an endpoint, written as endpointsOf does.

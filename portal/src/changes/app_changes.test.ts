@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest'
-import { endpointChanges, fileChanges, proposedApp } from './app_changes'
+import { endpointChanges, proposedApp, type App } from './app_changes'
+import { changedTexts } from './source'
+
+const fileChanges = (before: App, after: App) => changedTexts(before.files, after.files).map(f => f.name)
 
 const app = (module: string, policies: unknown[], text = 'x') =>
   proposedApp({

@@ -78,7 +78,7 @@ export function endpointsOf(given: Record<string, Methods> | undefined): Record<
 }
 
 // Files that differ only in slashes keep them. Otherwise a copy could hide the file that runs.
-function filesOf(modules: Record<string, string>): Record<string, string> {
+export function filesOf(modules: Record<string, string>): Record<string, string> {
   const count = new Map<string, number>()
   for (const name of Object.keys(modules).map(bare)) count.set(name, (count.get(name) ?? 0) + 1)
   return Object.fromEntries(
@@ -118,8 +118,3 @@ export function endpointChanges(before: App, after: App): EndpointChange[] {
     }
   })
 }
-
-export const fileChanges = (before: App, after: App): string[] =>
-  [...new Set([...Object.keys(before.files), ...Object.keys(after.files)])]
-    .sort()
-    .filter(f => before.files[f] !== after.files[f])

@@ -1,7 +1,7 @@
 // What a proposal changes: the difference to the present state, what members could no longer undo,
 // and what an accepted one has changed.
 import { useQuery } from '@tanstack/react-query'
-import { memo, useEffect, useMemo, type ReactNode } from 'react'
+import { memo, useEffect, type ReactNode } from 'react'
 import { previewOf, type Fact, type Preview } from '../api/governance'
 import * as api from '../api/portal'
 import * as db from '../crypto/db'
@@ -10,10 +10,10 @@ import { ActionHeading, ArgumentName } from '../network/described'
 import { readProposal, type Item, type Known } from '../review'
 import { isKnown } from '../titles'
 import { useDerived } from '../ui/derived'
-import { diffLines } from '../ui/diff'
-import { DiffView } from '../ui/diffview'
-import { EmptyState, Facts, Mark, Notice, Panel, ProblemView, Table, count, plain, type Tone } from '../ui/ui'
-import { currentApp, endpointChanges, fileChanges, proposedApp, type App } from './app_changes'
+import { TextChange } from '../ui/diffview'
+import { EmptyState, Facts, Mark, Notice, Panel, ProblemView, plain } from '../ui/ui'
+import { AppDiff } from './app_diff'
+import { Compared } from './compared'
 
 // Changed lists old and new values. Texts of several lines are shown as differences.
 export function Changed({ facts, title, effects }: { facts: Fact[]; title: string; effects?: string[] }) {
@@ -76,21 +76,6 @@ export function Changed({ facts, title, effects }: { facts: Fact[]; title: strin
   )
 }
 
-function TextChange({ name, before, after, open }: { name: string; before: string; after: string; open?: boolean }) {
-  const lines = useMemo(() => diffLines(before, after), [before, after])
-  const [more, less] = ['+', '-'].map(kind => lines.filter(l => l.kind === kind).length)
-  return (
-    <details open={open}>
-      <summary>
-        {plain(name)}: {count(more!, 'line')} added, {less} removed
-      </summary>
-      <DiffView label={`${name}, present and proposed`} before={before} after={after} />
-    </details>
-  )
-}
-
-const tones: Record<string, Tone> = { Added: 'healthy', Removed: 'failed', Changed: 'attention' }
-
 // FullText shows all of a text.
 export const FullText = memo(({ text }: { text: string }) => (
   <div className="diff" tabIndex={0}>
@@ -112,12 +97,14 @@ export function ActionList({
   text,
   names,
   open,
+  proposal,
   onShown,
 }: {
   network: string
   text: string
   names: Record<string, string>
   open: boolean
+  proposal?: { id: string; url?: string } // if it is submitted: its ID, and the address of the network
   onShown?: (text: string) => void
 }) {
   const { value: read, error } = useDerived(async () => readProposal(text, await knownHere(network)), [network, text])
@@ -138,7 +125,9 @@ export function ActionList({
               <span aria-hidden="true">{i + 1}</span>
               <div className="body stack">
                 <ActionHeading network={network} action={action} names={names} />
-                {open && app && <AppDiff network={network} bundle={bundle} />}
+                {open && app && (
+                  <AppDiff network={network} bundle={bundle} proposal={proposal && { ...proposal, text }} />
+                )}
                 {open && rules && <ConstitutionDiff network={network} text={constitution} />}
                 <Items
                   items={items}
@@ -187,89 +176,14 @@ function Items({
   )
 }
 
-// Compared frames a difference to something that this browser cannot verify.
-const Compared = ({ what, children }: { what: string; children: ReactNode }) => (
-  <>
-    <p className="muted">
-      <Mark kind="reported" text={`the present ${what}, and so these differences`} /> Compared with what the managed
-      service reports as the present {what}. A false report hides differences. The whole texts hide none.
-    </p>
-    {children}
-  </>
-)
-
-// AppDiff compares a bundle with the present application: the proposer sees what voters will see.
-export function AppDiff({ network, bundle }: { network: string; bundle: unknown }) {
-  const now = useQuery({
-    queryKey: ['network', network.toLowerCase(), 'present-app'],
-    queryFn: () => currentApp(network),
-  })
-  const next = useMemo(() => {
-    try {
-      return proposedApp(bundle)
-    } catch {
-      return undefined
-    }
-  }, [bundle])
-  if (!next) return <Notice tone="attention">The bundle is malformed, so there is nothing to compare.</Notice>
-  const anybody = Object.keys(next.endpoints).filter(name => next.endpoints[name]!.open)
-  return (
-    <>
-      {anybody.length > 0 && (
-        <Notice tone="attention">
-          <b>Anybody could call {anybody.length === 1 ? 'this endpoint' : 'these endpoints'}, without signing in:</b>
-          <p>{plain(anybody.join(', '))}</p>
-        </Notice>
-      )}
-      {now.error && (
-        <Notice tone="attention">Cannot read the present application, so there is nothing to compare with.</Notice>
-      )}
-      {now.data && <AppChanges now={now.data} next={next} />}
-    </>
-  )
-}
-
-function AppChanges({ now, next }: { now: App; next: App }) {
-  const endpoints = endpointChanges(now, next)
-  const files = fileChanges(now, next)
-  const same = Object.keys(next.endpoints).length - endpoints.filter(e => e.kind !== 'Removed').length
-  return (
-    <Compared what="application">
-      {endpoints.length > 0 && (
-        <Table
-          label="Changed endpoints"
-          rows={endpoints}
-          id={e => e.name}
-          columns={[
-            { kind: 'name', name: 'Endpoint', value: e => plain(e.name) },
-            { kind: 'status', name: 'Change', value: e => [tones[e.kind]!, e.kind], width: 128 },
-            { kind: 'text', name: 'Before', value: e => plain(e.before), hidden: endpoints.every(e => !e.before) },
-            { kind: 'text', name: 'After', value: e => plain(e.after) },
-          ]}
-        />
-      )}
-      <p className="muted">
-        {count(same, 'endpoint')} with the same settings. {count(files.length, 'file')} changed
-        {files.length ? ':' : '.'}
-      </p>
-      {files.map(f => (
-        <TextChange
-          key={f}
-          name={f}
-          before={now.files[f] ?? ''}
-          after={next.files[f] ?? ''}
-          open={files.length === 1}
-        />
-      ))}
-    </Compared>
-  )
-}
-
 function ConstitutionDiff({ network, text }: { network: string; text: string }) {
   const now = useQuery({
     queryKey: ['network', network.toLowerCase(), 'present-constitution'],
+    meta: { signed: true },
     queryFn: async () => String((await api.node<string>(network, 'gov/service/constitution')).body),
   })
+  if (now.error)
+    return <Notice tone="attention">Cannot read the present constitution, so there is nothing to compare with.</Notice>
   return now.data === undefined ? null : (
     <Compared what="constitution">
       <TextChange name="Constitution" before={now.data} after={text} open />
@@ -283,6 +197,7 @@ export function Consequences({ n, id, actions }: { n: api.Network; id: string; a
   const q = useQuery({
     // Not under 'network': each vote and each new status would run the constitution again.
     queryKey: ['preview', n.name.toLowerCase(), id],
+    meta: { signed: true },
     queryFn: () => previewOf(n.name, id),
     staleTime: 10e3,
     refetchInterval: 60e3,

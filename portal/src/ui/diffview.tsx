@@ -1,26 +1,61 @@
-import { useMemo } from 'react'
-import { diffLines, fold } from './diff'
-import { plain } from './ui'
+import { useMemo, useState } from 'react'
+import { diffLines, fold, type Line } from './diff'
+import { count, plain } from './ui'
 
 const ELEMENTS_MAX = 2000 // further lines share one element, which keeps the page quick
 
-export function DiffView({ before, after, label }: { before: string; after: string; label: string }) {
-  const lines = useMemo(() => fold(diffLines(before, after)), [before, after])
-  if (!lines.length) return <p className="muted">No difference.</p>
+const tags = { '+': 'ins', '-': 'del', ' ': 'span' } as const
+
+// TextChange is the difference of one file. A file that is new has no before, and a deleted one no after.
+export function TextChange(p: { name: string; before?: string; after?: string; open?: boolean }) {
+  const lines = useMemo(() => diffLines(p.before ?? '', p.after ?? ''), [p.before, p.after])
+  const [open, setOpen] = useState(!!p.open)
+  const [more, less] = ['+', '-'].map(kind => lines.filter(l => l.kind === kind).length)
+  const state = p.before === undefined ? ' (new)' : p.after === undefined ? ' (deleted)' : ''
+  return (
+    <details className="file-diff" open={open} onToggle={e => setOpen(e.currentTarget.open)}>
+      <summary>
+        <bdi className="mono">{plain(p.name)}</bdi>
+        {state}: {count(more!, 'line')} added, {less} removed
+      </summary>
+      {open && <DiffView label={`${p.name}, present and proposed`} all={lines} />}
+    </details>
+  )
+}
+
+function DiffView({ all, label }: { all: Line[]; label: string }) {
+  const [whole, setWhole] = useState(false)
+  const lines = useMemo(() => {
+    let last = 0
+    const numbered = all.map(l => ({ ...l, number: l.kind === '-' ? undefined : ++last }))
+    return whole ? numbered : fold(numbered)
+  }, [all, whole])
+  if (!lines.length) return <p className="muted inset">No difference.</p>
   const rest = lines.slice(ELEMENTS_MAX).map(l => `${l.kind} ${l.text}`)
   return (
     <div className="diff" tabIndex={0} role="group" aria-label={label}>
-      {lines.slice(0, ELEMENTS_MAX).map((l, i) =>
-        l.kind === '+' ? (
-          <ins key={i}>{plain(l.text) || ' '}</ins>
-        ) : l.kind === '-' ? (
-          <del key={i}>{plain(l.text) || ' '}</del>
-        ) : (
-          <span key={i} className={l.kind === '…' ? 'muted' : ''}>
-            {l.kind === '…' ? `… ${l.text} …` : plain(l.text) || ' '}
-          </span>
-        ),
-      )}
+      {lines.slice(0, ELEMENTS_MAX).map((l, i) => {
+        if (l.kind === '…')
+          return (
+            <button
+              key={i}
+              type="button"
+              title="Show the whole file"
+              onClick={e => {
+                e.currentTarget.parentElement?.focus({ preventScroll: true })
+                setWhole(true)
+              }}
+            >
+              … {l.text} …
+            </button>
+          )
+        const Tag = tags[l.kind]
+        return (
+          <Tag key={i} data-line={l.number}>
+            {plain(l.text) || ' '}
+          </Tag>
+        )
+      })}
       {rest.length > 0 && <div>{plain(rest.join('\n'))}</div>}
     </div>
   )

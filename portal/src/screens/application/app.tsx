@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query'
-import { useState } from 'react'
+import { useMemo, useState } from 'react'
 import { useLocation } from 'wouter'
 import { previewDraft } from '../../api/governance'
 import * as api from '../../api/portal'
@@ -21,11 +21,42 @@ import {
   plain,
 } from '../../ui/ui'
 import { checkBundle, currentBundle, endpointsOf, modulesOf } from '../../changes/bundle'
-import { AppDiff, FullText, LoadFaults } from '../../changes/changes'
+import { filesOf } from '../../changes/app_changes'
+import { AppDiff, Origin } from '../../changes/app_diff'
+import { FullText, LoadFaults } from '../../changes/changes'
+import { splitSource, type Texts } from '../../changes/source'
 import { Crumb, type PageProps } from '../../network/page'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
 import { Versions } from './versions'
+
+const Files = ({ files }: { files: Texts }) =>
+  Object.entries(files).map(([name, text]) => (
+    <details key={name}>
+      <summary className="mono">
+        {plain(name)} <span className="muted">{bytes(text.length)}</span>
+      </summary>
+      <FullText text={text} />
+    </details>
+  ))
+
+function Code({ modules }: { modules: Texts }) {
+  const { code, source } = useMemo(() => splitSource(filesOf(modules)), [modules])
+  return (
+    <>
+      <Files files={code} />
+      {source && (
+        <details>
+          <summary>Source, as its proposer states it</summary>
+          <div className="stack">
+            <Origin source={source} />
+            <Files files={source.files} />
+          </div>
+        </details>
+      )}
+    </>
+  )
+}
 
 export function AppPage({ n }: PageProps) {
   const [, go] = useLocation()
@@ -44,6 +75,7 @@ export function AppPage({ n }: PageProps) {
   const [files, setFiles] = useState(0) // counts them, since a bundle is too large for a key
   const loaded = useQuery({
     queryKey: ['draft', n.name.toLowerCase(), 'bundle', files],
+    meta: { signed: true },
     queryFn: () => previewDraft(n.name, actions),
     enabled: bundle !== undefined && !bad && !n.refused?.govern,
     gcTime: 0,
@@ -164,14 +196,7 @@ export function AppPage({ n }: PageProps) {
           {now.isLoading && <Loading what="the code" />}
           {now.error && !now.data && <p className="muted">Cannot read the code.</p>}
           {now.data && !Object.keys(now.data.modules).length && <p className="muted">No application is deployed.</p>}
-          {Object.entries(now.data?.modules ?? {}).map(([m, text]) => (
-            <details key={m}>
-              <summary className="mono">
-                {plain(m.replace(/^\//, ''))} <span className="muted">{bytes(text.length)}</span>
-              </summary>
-              <FullText text={text} />
-            </details>
-          ))}
+          {now.data && <Code modules={now.data.modules} />}
           {now.data && now.data.endpoints.length > 0 && (
             <details className="how">
               <summary>Call an endpoint with curl</summary>
@@ -199,7 +224,8 @@ export function AppPage({ n }: PageProps) {
       >
         <p className="prose">
           {endpointsOf(bundle).length} endpoints, {Object.keys(modulesOf(bundle)).length} modules. The application is
-          deployed when members accept the proposal.
+          deployed when members accept the proposal. The bundle goes into the public ledger, with any source that it
+          has.
         </p>
       </SignDialog>
     </>

@@ -173,7 +173,15 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
         title={state === 'Open' ? 'What would change' : 'Actions'}
         actions={check && <Mark kind={check.ok ? 'verified' : 'reported'} text={check.why} />}
       >
-        {raw && <ActionList network={n.name} text={raw} names={names} open={state === 'Open'} />}
+        {raw && (
+          <ActionList
+            network={n.name}
+            text={raw}
+            names={names}
+            open={state === 'Open'}
+            proposal={{ id, url: n.status.appUri }}
+          />
+        )}
         <details>
           <summary>Full text, as it was signed</summary>
           <div className="stack">

@@ -1,0 +1,164 @@
+// What a bundle changes in the present application: by source file if both state their source, and by module.
+import { useQuery } from '@tanstack/react-query'
+import { useMemo } from 'react'
+import { TextChange } from '../ui/diffview'
+import { Facts, Identifier, Notice, Table, count, plain, type Tone } from '../ui/ui'
+import { currentApp, endpointChanges, proposedApp, type App } from './app_changes'
+import { Compared } from './compared'
+import { changedTexts, splitSource, type Source, type TextPair } from './source'
+import { SourceCheck, Unverified, type Submitted } from './source_check'
+
+const OPEN_MAX = 20 // of more changed files, all begin folded
+
+const tones: Record<string, Tone> = { Added: 'healthy', Removed: 'failed', Changed: 'attention' }
+
+type Version = App & ReturnType<typeof splitSource>
+
+const versionOf = (app: App): Version => ({ ...app, ...splitSource(app.files) })
+
+// withFiles returns the source, if it has other files than the modules.
+const withFiles = (v?: Version) => (Object.keys(v?.source?.files ?? {}).length ? v?.source : undefined)
+
+// AppDiff compares a bundle with the present application: the proposer sees what voters will see.
+export function AppDiff({ network, bundle, proposal }: { network: string; bundle: unknown; proposal?: Submitted }) {
+  const now = useQuery({
+    queryKey: ['network', network.toLowerCase(), 'present-app'],
+    meta: { signed: true },
+    queryFn: () => currentApp(network),
+  })
+  const present = useMemo(() => now.data && versionOf(now.data), [now.data])
+  const next = useMemo(() => {
+    try {
+      return versionOf(proposedApp(bundle))
+    } catch {
+      return undefined
+    }
+  }, [bundle])
+  if (!next) return <Notice tone="attention">The bundle is malformed, so there is nothing to compare.</Notice>
+  const anybody = Object.keys(next.endpoints).filter(name => next.endpoints[name]!.open)
+  return (
+    <div className="stack app-diff">
+      {anybody.length > 0 && (
+        <Notice tone="attention">
+          <b>Anybody could call {anybody.length === 1 ? 'this endpoint' : 'these endpoints'}, without signing in:</b>
+          <p>{plain(anybody.join(', '))}</p>
+        </Notice>
+      )}
+      {next.source && (
+        <>
+          {proposal ? (
+            <SourceCheck
+              proposal={proposal}
+              now={withFiles(next) && withFiles(present) && present?.files}
+              next={next.files}
+            />
+          ) : (
+            <Unverified />
+          )}
+          <Origin source={next.source} />
+        </>
+      )}
+      {now.error && (
+        <Notice tone="attention">Cannot read the present application, so there is nothing to compare with.</Notice>
+      )}
+      {present && (
+        <Compared what="application">
+          <Endpoints now={present} next={next} />
+          <Code now={present} next={next} />
+        </Compared>
+      )}
+    </div>
+  )
+}
+
+// Origin shows the repository as text: the proposer has chosen the address.
+export function Origin({ source: s }: { source: Source }) {
+  const commit = s.commit ? (
+    <>
+      <Identifier value={plain(s.commit)} label="the commit" />
+      {!!s.modified && <span className="s-attention"> with uncommitted changes</span>}
+    </>
+  ) : (
+    'none'
+  )
+  return (
+    <div className="items">
+      <Facts
+        rows={[
+          ['Stated repository', plain((s.repository || 'none') + (s.directory ? `, directory ${s.directory}` : ''))],
+          ['Stated commit', commit],
+          ['Source digest', <Identifier value={plain(s.digest)} label="the source digest" />],
+        ]}
+      />
+    </div>
+  )
+}
+
+function Endpoints({ now, next }: { now: App; next: App }) {
+  const endpoints = endpointChanges(now, next)
+  const same = Object.keys(next.endpoints).length - endpoints.filter(e => e.kind !== 'Removed').length
+  return (
+    <>
+      {endpoints.length > 0 && (
+        <Table
+          label="Changed endpoints"
+          rows={endpoints}
+          id={e => e.name}
+          columns={[
+            { kind: 'name', name: 'Endpoint', value: e => plain(e.name) },
+            { kind: 'status', name: 'Change', value: e => [tones[e.kind]!, e.kind], width: 128 },
+            { kind: 'text', name: 'Before', value: e => plain(e.before), hidden: endpoints.every(e => !e.before) },
+            { kind: 'text', name: 'After', value: e => plain(e.after) },
+          ]}
+        />
+      )}
+      <p className="muted">{count(same, 'endpoint')} with the same settings.</p>
+    </>
+  )
+}
+
+const Files = ({ files, open }: { files: TextPair[]; open?: boolean }) =>
+  files.map(f => <TextChange key={f.name} {...f} open={open} />)
+
+function Code({ now, next }: { now: Version; next: Version }) {
+  const modules = changedTexts(now.code, next.code)
+  const [before, after] = [withFiles(now), withFiles(next)]
+  if (!after)
+    return (
+      <>
+        {before && <p className="s-attention">Unlike the present application, this bundle has no source files.</p>}
+        <b>{count(modules.length, 'file')} changed</b>
+        <Files files={modules} open={modules.length === 1} />
+      </>
+    )
+  const files = changedTexts(before?.files ?? {}, after.files)
+  const dependencies = changedTexts(before?.dependencies ?? {}, after.dependencies)
+  const unexplained = modules.length > 0 && files.every(f => f.name === 'app.json')
+  return (
+    <>
+      <b>
+        {count(files.length, 'source file')} {before && 'changed'}
+      </b>
+      {!before && <p className="muted">No source files are deployed to compare with, so all are shown as new.</p>}
+      <Files files={files} open={files.length <= OPEN_MAX} />
+      {unexplained && <p className="s-attention">The code changes, but its source files do not. Read the bundle.</p>}
+      {before && dependencies.length > 0 && (
+        <p className="s-attention">Packages, settings or JSON files have changed. Only the bundle shows the effect.</p>
+      )}
+      {dependencies.length > 0 && (
+        <details className="items">
+          <summary>Dependencies: {dependencies.length} changed</summary>
+          <Facts rows={dependencies.map(d => [plain(d.name), plain(`${brief(d.before)} → ${brief(d.after)}`)])} />
+        </details>
+      )}
+      <details open={unexplained || !before}>
+        <summary>The bundle that runs: {count(modules.length, 'module')} changed</summary>
+        <div className="stack">
+          <Files files={modules} />
+        </div>
+      </details>
+    </>
+  )
+}
+
+const brief = (dependency = 'none') => dependency.replace(/(sha256:\w{16})\w{48}$/, '$1…')

@@ -1,0 +1,13 @@
+import type { ReactNode } from 'react'
+import { Mark } from '../ui/ui'
+
+// Compared frames a difference to something that this browser cannot verify.
+export const Compared = ({ what, children }: { what: string; children: ReactNode }) => (
+  <>
+    <p className="muted">
+      <Mark kind="reported" text={`the present ${what}, and so these differences`} /> Compared with what the managed
+      service reports as the present {what}. A false report hides differences. The whole texts hide none.
+    </p>
+    {children}
+  </>
+)
