@@ -74,6 +74,7 @@ function enrolment(who: Identity, data?: string): HTMLElement {
     el('summary', {}, 'How to get access'),
     el('p', {}, 'Send your certificate to a member. The member proposes you as a user, and the others vote:'),
     el('pre', {}, `synod user add ${fileOf(who)}${flag} --as MEMBER`),
+    el('p', {}, 'A member of a managed network can also do this in the portal, under New proposal.'),
   )
 }
 

@@ -10,9 +10,10 @@
   const isObject = (value) => typeof value === 'object' && value !== null && !Array.isArray(value)
 
   // A rule with a wrong name must not pass unnoticed: members would believe that it holds.
-  const exactly = (args, names) => {
+  const exactly = (args, names, optional = []) => {
     need(isObject(args), `args must be an object with ${names.join(', ')}`)
-    for (const name of Object.keys(args)) need(names.includes(name), `${name} is not one of ${names.join(', ')}`)
+    const known = [...names, ...optional]
+    for (const name of Object.keys(args)) need(known.includes(name), `${name} is not one of ${known.join(', ')}`)
     for (const name of names) need(args[name] !== undefined, `${name} is missing`)
   }
   const whole = (args, name, low, high) =>
@@ -158,7 +159,7 @@
   */
   actions.set('open_round', {
     check(args) {
-      exactly(args, [
+      const required = [
         'round',
         'currency',
         'columns',
@@ -167,7 +168,9 @@
         'minimum_banks',
         'epsilon_per_question',
         'questions_per_party',
-      ])
+      ]
+      exactly(args, required, ['sample'])
+      need([undefined, true, false].includes(args.sample), 'sample must be true or false')
       roundName(args.round)
       need(
         typeof args.currency === 'string' && /^[A-Z]{3}$/.test(args.currency),

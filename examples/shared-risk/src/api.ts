@@ -11,6 +11,8 @@ export interface Rules {
   minimum_banks: number
   epsilon_per_question: number
   questions_per_party: number
+  /** Only sample banks submit. Their rows are invented, so questions cost no budget. */
+  sample?: boolean
 }
 
 export interface Round extends Rules {

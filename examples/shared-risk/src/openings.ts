@@ -3,7 +3,7 @@
 import { badRequest, conflict, notFound, read, write } from 'kit/app'
 import type { Opening } from './api'
 import { tidy } from './names'
-import { caller, keyOf } from './parties'
+import { bankKeyIn, caller, roundOf } from './parties'
 import { showRows } from './rows'
 import { needCommitted, openings, roundNamed, submissions } from './tables'
 
@@ -12,7 +12,7 @@ const purposeMax = 500
 
 export const openRows = write(call => {
   const regulator = caller(call, 'regulator')
-  const round = roundNamed(call.params.round)
+  const round = roundOf(call)
   const { bank, purpose } = (call.json() ?? {}) as Record<string, unknown>
   if (typeof bank !== 'string' || typeof purpose !== 'string') {
     throw badRequest('Name the bank and your purpose: {"bank": "…", "purpose": "…"}.')
@@ -21,7 +21,7 @@ export const openRows = write(call => {
   if (stated.length < purposeMin || stated.length > purposeMax) {
     throw badRequest(`State your purpose in ${purposeMin} to ${purposeMax} characters. The bank will read it.`)
   }
-  const bankKey = keyOf('bank', bank)
+  const bankKey = bankKeyIn(round, bank)
   const submission = submissions(round).get(bankKey)
   if (!submission) throw notFound(`No bank of this name has submitted a file in the round ${round.round}.`)
   const record = {
@@ -43,7 +43,8 @@ export const openedRows = read(call => {
   const opening = openings.table.get(key)
   if (!opening) throw notFound('You have no opening with this number.')
   needCommitted(openings.table, key, 'The record of this opening')
-  const [round, bankKey] = [roundNamed(opening.round), keyOf('bank', opening.bank)]
+  const round = roundNamed(opening.round)
+  const bankKey = bankKeyIn(round, opening.bank)
   if (submissions(round).get(bankKey)?.version !== opening.version) {
     throw conflict('The bank has replaced the file that you opened. Open the new one, and state your purpose.')
   }

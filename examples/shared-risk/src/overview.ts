@@ -1,7 +1,7 @@
 // What every party sees first: its role, the rounds and the budget.
 import { read } from 'kit/app'
 import type { Overview } from './api'
-import { caller, partyOf } from './parties'
+import { caller, maySee, partyOf } from './parties'
 import { budgetNow, questionsLeft } from './privacy/budget'
 import { all, rounds, submissions, users } from './tables'
 
@@ -13,8 +13,9 @@ export const overview = read(call => {
       .filter(([, user]) => partyOf(user.user_data)?.key === you.key)
       .map(([id]) => id)
       .sort(),
-    budget: budgetNow(),
+    budget: you.sample ? { total: 0, spent: 0 } : budgetNow(),
     rounds: all(rounds)
+      .filter(([, round]) => maySee(you, round))
       .map(([, round]) => ({
         ...round,
         banks: all(submissions(round))

@@ -4,17 +4,17 @@ import { ccf } from '@microsoft/ccf-app/global'
 import { type Call, conflict, HttpError, hex, notFound, read, sha256, write } from 'kit/app'
 import type { Answer, Asked, Preview, Question, Round } from './api'
 import { answerCsv, wantsCsv } from './files/export'
-import { caller } from './parties'
+import { caller, roundOf } from './parties'
 import { pay } from './privacy/budget'
 import { accuracy, noisySums, withheld } from './privacy/mechanism'
 import { secureRandom } from './privacy/noise'
 import { groupsOf, readQuestion } from './privacy/question'
-import { all, answers, isCommitted, needCommitted, type Paid, questions, roundNamed, totals } from './tables'
+import { all, answers, isCommitted, needCommitted, type Paid, questions, totals } from './tables'
 
 const questionBytesMax = 16 << 10
 
 function questionOf(call: Call): { round: Round; question: Question; id: string } {
-  const round = roundNamed(call.params.round)
+  const round = roundOf(call)
   if (call.bytes().byteLength > questionBytesMax) {
     throw new HttpError(413, 'RequestBodyTooLarge', `A question can have ${questionBytesMax >> 10} KiB at most.`)
   }
@@ -24,7 +24,6 @@ function questionOf(call: Call): { round: Round; question: Question; id: string 
 
 /** Tells what a question would cost and how exact it would be. It reads no bank's data. */
 export const preview = read(call => {
-  caller(call)
   const { round, question, id } = questionOf(call)
   const groups = groupsOf(round, question).cells.length
   const body: Preview = { question, groups, repeated: questions(round).has(id), ...accuracy(round, groups) }
@@ -68,8 +67,7 @@ function answerOf(round: Round, id: string, paid: Paid): Answer {
 }
 
 export const answer = read(call => {
-  caller(call)
-  const round = roundNamed(call.params.round)
+  const round = roundOf(call)
   const id = call.params.answer
   const paid = questions(round).get(id)
   if (!paid) throw notFound('There is no such answer in this round. Ask the question again.')
@@ -80,8 +78,7 @@ export const answer = read(call => {
 
 /** The questions that have an answer, the newest first. Every party can read all answers. */
 export const answered = read(call => {
-  caller(call)
-  const round = roundNamed(call.params.round)
+  const round = roundOf(call)
   const body = all(questions(round))
     .filter(([id]) => isCommitted(answers(round), id))
     .sort(([, a], [, b]) => b.number - a.number)

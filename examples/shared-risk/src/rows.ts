@@ -1,12 +1,12 @@
 // A bank's own rows: submit a file, and read it back.
-import { badRequest, type Call, conflict, notFound, read, write } from 'kit/app'
+import { badRequest, type Call, conflict, forbidden, notFound, read, write } from 'kit/app'
 import type { Round, Rows, Submitted } from './api'
 import { centsIn, totalsOf, valuesOf } from './cells'
 import { decimal } from './files/amounts'
 import { rowsCsv, wantsCsv } from './files/export'
 import { readExposures } from './files/exposures'
-import { caller } from './parties'
-import { roundNamed, rows, submissions, totals } from './tables'
+import { caller, roundOf } from './parties'
+import { rows, submissions, totals } from './tables'
 
 /** So many banks' totals can be added within the time limit of a request. */
 const banksMax = 500
@@ -14,7 +14,10 @@ const banksMax = 500
 /** A file replaces the bank's earlier one. Nothing of a file with a fault is stored. */
 export const submit = write(call => {
   const bank = caller(call, 'bank')
-  const round = roundNamed(call.params.round)
+  const round = roundOf(call)
+  if (round.sample && !bank.sample) {
+    throw forbidden(`The round ${round.round} is a sample, and would not protect your rows. Submit in a real round.`)
+  }
   if (round.state !== 'open')
     throw conflict(`The members have closed the round ${round.round}. Submit in the next one.`)
   const earlier = submissions(round).get(bank.key)
@@ -38,7 +41,7 @@ export const submit = write(call => {
   return { body }
 })
 
-export const ownRows = read(call => showRows(call, roundNamed(call.params.round), caller(call, 'bank').key))
+export const ownRows = read(call => showRows(call, roundOf(call), caller(call, 'bank').key))
 
 /** Answers with a bank's rows. The caller has checked that the user may see them. */
 export function showRows(call: Call, round: Round, bankKey: string) {

@@ -88,7 +88,7 @@ function priceOf({ round }: Session, { repeated, epsilon, groups, threshold, mar
   // Together the banks count for this much at most, if they are spread evenly.
   const even = (round.banks.length * Math.min(groups, round.groups_per_bank)) / groups
   return (
-    `This question costs ${epsilon} of the budget, and has ${count(groups, 'group')}. ` +
+    `This question costs ${round.sample ? 'nothing' : epsilon} of the budget, and has ${count(groups, 'group')}. ` +
     `Amounts will be within about ±${number(margin)} ${round.currency}. ` +
     `A group needs about ${threshold} banks to be shown.${even < threshold ? ' Most groups will be withheld.' : ''}`
   )

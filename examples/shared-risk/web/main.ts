@@ -49,7 +49,7 @@ async function show(who: Identity | undefined, roundName?: string): Promise<void
     fill(
       byId('work'),
       rules,
-      overview.you.role === 'bank' && rowsPart(session),
+      overview.you.role === 'bank' && !round.sample && rowsPart(session),
       aggregatesPart(session),
       openingsPart(session),
     )

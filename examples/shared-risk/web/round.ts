@@ -14,13 +14,13 @@ export function roundPart({ overview, round }: Session, choose: (name: string) =
     el('h2', {}, `Round ${round.round} `, el('span', { class: `badge ${open ? 'ok' : ''}` }, round.state)),
     el('label', { hidden: options.length === 1 }, 'Round', select),
     facts([
-      ['Files', `from ${count(round.banks.length, 'bank')}`],
+      ['Files', `from ${count(round.banks.length, round.sample ? 'invented sample bank' : 'bank')}`],
       [
         'Privacy budget',
         el('meter', { max: total || 1, value: total ? spent : 1, 'aria-label': 'Spent part of the budget' }),
         `${spent} of ${total} spent, in all rounds`,
       ],
-      ['A new question', `costs ${round.epsilon_per_question} of the budget`],
+      ['A new question', `costs ${round.sample ? 'nothing' : round.epsilon_per_question} of the budget`],
       ['Questions left', `${round.questions_left} for your party`],
     ]),
     el(

@@ -19,7 +19,7 @@ export function questionsLeft(round: Round, party: Caller): number {
 export function pay(round: Round, party: Caller): void {
   const before = spent.get('epsilon') ?? 0
   const left = Math.max(0, thousandths(budgetNow().total) - before)
-  const price = thousandths(round.epsilon_per_question)
+  const price = round.sample ? 0 : thousandths(round.epsilon_per_question)
   if (price > left) {
     throw new HttpError(
       403,
