@@ -42,8 +42,8 @@ const METHODS = ['get', 'post', 'put', 'patch', 'delete', 'head', 'options']
 const COMMON = ['/api', '/commit', '/receipt', '/receipt/cose', '/tx']
 const EXAMPLE_MAX = 200 // values
 
-const fields = (v: unknown): Fields => (v && typeof v === 'object' ? (v as Fields) : {})
-const list = (v: unknown): unknown[] => (Array.isArray(v) ? v : [])
+export const fields = (v: unknown): Fields => (v && typeof v === 'object' ? (v as Fields) : {})
+export const list = (v: unknown): unknown[] => (Array.isArray(v) ? v : [])
 const words = (v: unknown) => (typeof v === 'string' ? v : '')
 const asText = (v: unknown) => (typeof v === 'string' ? v : (JSON.stringify(v) ?? ''))
 

@@ -1,0 +1,108 @@
+// The panel with code that calls this network.
+import { useQuery } from '@tanstack/react-query'
+import { useId, useMemo, useState } from 'react'
+import { Link } from 'wouter'
+import * as api from '../api/portal'
+import { makeUser } from '../commands'
+import { decodeOne, encodePEM } from '../crypto/pem'
+import { originOf, useEndpoints } from '../network/endpoints'
+import type { PageProps } from '../network/page'
+import { ready } from '../network/state'
+import { Button, Check, Copyable, Loading, Mark, Panel, Segments, download, plain } from '../ui/ui'
+import { firstOf, requestsOf } from './requests'
+import { snippets, type Language } from './snippets'
+
+const files = { Go: 'main.go', TypeScript: 'main.mts (or main.mjs)', Python: 'main.py' }
+
+async function hasVirtualNodes(network: string) {
+  type Node = { status: string; quoteInfo?: { format?: string } }
+  const nodes = (await api.node<{ value: Node[] }>(network, 'gov/service/nodes')).body.value
+  return nodes.some(x => x.status === 'Trusted' && x.quoteInfo?.format === 'Insecure_Virtual')
+}
+
+export function Connect({ n, trust: { pin } }: PageProps) {
+  const origin = originOf(n)
+  if (!origin || !pin) return null
+  // Only the pinned certificate: curl would trust any other in the same file.
+  const save = () => download('service_cert.pem', encodePEM('CERTIFICATE', decodeOne(pin.certificate, 'CERTIFICATE')))
+  return (
+    <Panel title="Connect" actions={<Button onPress={save}>Download service_cert.pem</Button>}>
+      <Code n={n} origin={origin} />
+    </Panel>
+  )
+}
+
+function Code({ n, origin }: { n: api.Network; origin: string }) {
+  const id = useId()
+  const [language, setLanguage] = useState<Language>('curl')
+  const [chosen, choose] = useState('')
+  const [wantsPolicy, setPolicy] = useState<boolean>()
+  const endpoints = useEndpoints(n)
+  const virtual = useQuery({
+    queryKey: ['network', n.name.toLowerCase(), 'has virtual nodes'],
+    queryFn: () => hasVirtualNodes(n.name),
+    enabled: ready(n) > 0,
+  })
+  const requests = useMemo(() => requestsOf(endpoints.data), [endpoints.data])
+  if (endpoints.isLoading || virtual.isLoading) return <Loading what="the endpoints" />
+  const request = requests.find(r => r.id === chosen) ?? firstOf(requests)
+  const policy = wantsPolicy ?? !virtual.data
+  return (
+    <>
+      <div className="row connect">
+        <Segments
+          label="Language"
+          value={language}
+          onChange={setLanguage}
+          options={(Object.keys(snippets) as Language[]).map(name => ({ value: name, name }))}
+        />
+        <label className="sr" htmlFor={id}>
+          Endpoint
+        </label>
+        <select id={id} value={request.id} onChange={e => choose(e.target.value)}>
+          {requests.map(r => (
+            <option key={r.id} value={r.id}>
+              {plain(r.id)}
+            </option>
+          ))}
+        </select>
+        <Check value={policy} onChange={setPolicy}>
+          Check the nodes’ code
+        </Check>
+      </div>
+      <Copyable label="The snippet" text={snippets[language]({ origin, policy }, request)} />
+      <ul className="tight muted">
+        {!endpoints.data && <li>Cannot read the application’s endpoints now, so this is a built-in one.</li>}
+        <li>
+          {language === 'curl' ? (
+            'Run this beside service_cert.pem. Unlike the clients, curl verifies no receipt.'
+          ) : (
+            <>
+              <Link href="/docs/develop/calling#the-first-write">Install the client</Link>, and run this as{' '}
+              {files[language]} beside service_cert.pem.
+            </>
+          )}
+        </li>
+        {request.files === 'user0' && (
+          <li>
+            Create the key with <code>{makeUser()}</code>, and{' '}
+            <Link href={`/networks/${n.name}/proposals/new?action=set_user`}>propose its user</Link>.
+          </li>
+        )}
+        {request.files === 'member0' && <li>This endpoint needs a member’s certificate and key.</li>}
+        {request.token && <li>Set TOKEN to a JWT of an issuer that members trust.</li>}
+        {policy && (
+          <li>
+            <Link href="/docs/security/attestation#write-the-policy-file">Write policy.json</Link> from sources that you
+            trust. It says which code may see your data.
+          </li>
+        )}
+        {virtual.data && (
+          <li>
+            <Mark kind="reported" /> This network has virtual nodes, so its operator can read what you send.
+          </li>
+        )}
+      </ul>
+    </>
+  )
+}
