@@ -75,9 +75,9 @@ func shippedActions(t *testing.T) string {
 	return string(text)
 }
 
-// TestWizardDeploysAnExample creates a network with an example in the portal, and opens the example's page.
-func TestWizardDeploysAnExample(t *testing.T) {
+// TestExamplesLeadToAResult creates a network with each example in the portal, and follows its checklist.
+func TestExamplesLeadToAResult(t *testing.T) {
 	must(t, ".", repo(t, "tools", "browser"))
 	server := startManaged(t)
-	must(t, ".", "node", "wizard.mjs", server.Portal, server.Data, repo(t, "bin", "synod"))
+	t.Log(must(t, ".", "node", "wizard.mjs", server.Portal, repo(t, "bin"), t.TempDir()))
 }

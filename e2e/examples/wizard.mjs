@@ -1,52 +1,163 @@
-// A founder chooses an example in the portal's wizard, and the network runs it.
+// A founder chooses each example in the portal's wizard, and the checklist leads to a result.
 //
-// usage: node wizard.mjs SIGN-IN-ADDRESS SERVER-DATA SYNOD
+// usage: node wizard.mjs SIGN-IN-ADDRESS BIN DIR; BIN has the binaries, DIR is empty
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { check, launch, look, open } from '../portal/browser.mjs'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { launch } from '../portal/browser.mjs'
+import { person } from '../portal/person.mjs'
 
-const [address, data, synod] = process.argv.slice(2)
+const [address, bin, dir] = process.argv.slice(2)
+const { origin } = new URL(address)
 const browser = await launch()
-try {
-  const s = await open(browser, address)
-  const { page } = s
-  const button = name => page.getByRole('button', { name, exact: true })
-  await page.goto(address)
-  await page.getByRole('heading', { name: 'No networks' }).waitFor()
-  await page.keyboard.press('c')
-  await page.getByLabel('Name', { exact: true }).fill('approvals')
+const alice = await person(browser, origin, 'alice')
+const { page, button, link, dialog } = alice
+const heading = name => page.getByRole('heading', { name, exact: true })
+const table = name => page.getByRole('table', { name }).or(page.getByRole('grid', { name }))
+const run = (binary, ...args) => execFileSync(join(bin, binary), args, { cwd: dir, encoding: 'utf8', stdio: 'pipe' })
+
+async function fillWizard(name, example) {
+  await page.goto(`${origin}/portal/networks/new`)
+  await page.getByRole('radio', { name: example }).check()
+  await page.getByLabel('Name', { exact: true }).fill(name)
   await page.getByRole('radiogroup', { name: 'Nodes' }).getByText('1', { exact: true }).click()
   await page.getByLabel('Your name').fill('alice')
   await page.getByText('No file: I accept').click()
-  await page.getByText('More options').click()
-  await page.getByRole('radio', { name: /^Four eyes/ }).check()
+}
 
+async function create() {
+  await button('Create network').click()
+  await button('Add sample data').waitFor({ timeout: 180000 })
+}
+
+async function pass(what) {
+  await button(what).click()
+  await button('Propose and accept', dialog).click()
+  await dialog.waitFor({ state: 'detached' })
+}
+
+async function save(name) {
+  const [file] = await Promise.all([page.waitForEvent('download'), button(`Download ${name}`).click()])
+  await file.saveAs(join(dir, name))
+  return readFileSync(join(dir, name), 'latin1')
+}
+
+// openApplication returns the application's origin, once its page has a text.
+async function openApplication(text) {
+  const [tab] = await Promise.all([alice.context.waitForEvent('page'), link('Open the application').click()])
+  await tab.getByText(text).first().waitFor()
+  const at = new URL(tab.url()).origin
+  await tab.close()
+  return at
+}
+
+const read = async url => (await alice.context.request.get(url)).json()
+const users = async at => (await read(`${at}/gov/service/users?api-version=2024-07-01`)).value
+
+async function sharedRisk() {
+  await fillWizard('risk', /^Shared risk/)
+  const before = alice.steps
+  await create()
+  await alice.seen('checklist')
+  await pass('Add sample data')
+  await pass('Close the round')
+  const sums = await table('Sum by sector').innerText()
+  const steps = alice.steps - before
+  console.log(`${steps} steps from Create to the first aggregate`)
+  assert.ok(steps > 0 && steps <= 12, `${steps} steps, want 1 to 12`)
+  const [, answer, truth] = /Real estate\s+([\d.]+) million EUR\s+([\d.]+)/.exec(sums)
+  assert.ok(truth > 100 && Math.abs(answer - truth) < 40, sums) // 20 times the scale of the noise
+  assert.match(sums, /Shipping\s+withheld/)
+  await alice.seen('sample-sums')
+  const at = await openApplication('Name for a new key')
+  assert.equal((await users(at)).length, 10)
+  const sent = alice.requests.map(r => r.postData() + (r.url().includes('/tunnels/') && atob(r.postDataJSON()?.data ?? '')))
+  assert.doesNotMatch(sent.join(), /PRIVATE KEY|Sample company/)
+
+  await button('Dismiss').click()
+  await heading('Get started').waitFor({ state: 'detached' })
+  await page.reload()
+  assert.equal(await table('Sum by sector').innerText(), sums)
+  assert.equal(await heading('Get started').count(), 0)
+  await pass('Remove sample data')
+  await heading('Sample data').waitFor({ state: 'detached' })
+  assert.deepEqual(await users(at), [])
+}
+
+// fourEyes has a second member, who votes on the command line.
+async function fourEyes() {
+  await fillWizard('approvals', /^Four eyes/)
+  await page.getByText('More options').click()
   await page.getByRole('radio', { name: /^Your own/ }).check()
   await page.getByText('With your own constitution, choose “None yet” as the application').waitFor()
   assert.ok(await button('Create network').isDisabled())
   await page.getByRole('radio', { name: /^Default/ }).check()
-  await (process.env.SHOTS ? look : check)(s, 'wizard-example')
+  await create()
+  const overview = page.url()
+  const at = await openApplication('Name for a new key')
+  await save('service_cert.pem')
+  const bob = (...args) => run('synod', ...args, '--as', 'bob', '--url', at, '--service-cert', 'service_cert.pem')
+  const bobAccepts = async () => bob('proposal', 'vote', (await link('See the votes').getAttribute('href')).split('/').pop())
+  run('synod', 'member', 'keygen', '--name', 'bob')
+  await page.goto(`${overview}/proposals/new?action=set_member`)
+  await page.getByRole('group', { name: 'Add a member' }).locator('input[type=file]').first().setInputFiles(join(dir, 'bob_cert.pem'))
+  await page.getByLabel('Member name').fill('bob')
+  await page.getByText('Add member bob').first().waitFor()
+  await pass('Propose')
+  bob('member', 'activate')
 
-  await button('Create network').click()
-  await page.getByRole('link', { name: 'Open approvals', exact: true }).click({ timeout: 180000 })
-  const sections = page.getByRole('navigation', { name: 'Sections' })
-  await sections.getByRole('link', { name: 'Members' }).click()
-  await button('Activate alice').click()
-  await button('Get the state digest').click()
-  await button('Sign and send').click()
-  await page.getByText('alice is active.').waitFor()
+  await alice.go('Overview')
+  await pass('Add sample data')
+  await page.reload()
+  await alice.sees('The proposal needs more votes')
+  assert.equal(await button('Add sample data').count(), 0)
+  await alice.kept('sample-waiting')
+  await bobAccepts()
+  await save('approval.json')
+  const [system] = /sample-\w+/.exec(await table('Approval').innerText())
+  const verdict = run('four-eyes-verify', '--service-cert', 'service_cert.pem', '--system', system, '--change', 'deploy version 2', 'approval.json')
+  assert.match(verdict, /approved by Sample Beta, Sample Gamma/)
+  await heading('Get started').waitFor({ state: 'detached' }) // all is done
+  await alice.kept('sample-approval')
+  await pass('Remove sample data')
+  await bobAccepts()
+  await heading('Sample data').waitFor({ state: 'detached' })
+  assert.deepEqual([await users(at), await read(`${at}/app/policies`)], [[], { policies: [] }])
+  assert.equal(await heading('Get started').count(), 0)
+}
 
-  const { appUri } = JSON.parse(execFileSync(synod, ['network', 'show', 'approvals', '--data', data, '-o', 'json'])).properties
-  const user = await open(browser, appUri)
-  const end = Date.now() + 120000
-  while (!(await user.context.request.get(`${appUri}/app/`)).ok()) {
-    assert.ok(Date.now() < end, 'the network opens')
-    await page.waitForTimeout(100)
-  }
-  await user.page.goto(`${appUri}/app/`)
-  await user.page.getByLabel('Name for a new key').waitFor()
-  assert.match(await user.page.title(), /four eyes/i)
-  await check(user, 'the example in a new network')
+// registry loses its connection after the first entry.
+async function registry() {
+  await fillWizard('register', /^Registry/)
+  await create()
+  const app = await link('Open the application').getAttribute('href')
+  const entries = async () => (await read(`${app}log`)).total
+  alice.expected.push(/ERR_FAILED.*\/tunnels$/)
+  await page.route('**/tunnels', async route => ((await entries()) ? route.abort() : route.continue()))
+  await pass('Add sample data')
+  await button('Try again').first().waitFor()
+  assert.equal(await entries(), 1)
+  await alice.kept('sample-interrupted')
+  await page.unrouteAll({ behavior: 'wait' })
+  await page.reload()
+  assert.match(await save('statement.cose'), /Sample release 2\.0/)
+  assert.equal(await entries(), 3)
+  await alice.kept('sample-entries')
+  await openApplication('Sample issuer')
+  await pass('Remove sample data')
+  await button('Add sample data').waitFor()
+  assert.deepEqual((await read(`${app}rules`)).issuers, [])
+}
+
+try {
+  await page.goto(address)
+  await heading('No networks').waitFor()
+  for (const story of [sharedRisk, fourEyes, registry]) await story()
+  assert.deepEqual(alice.faults(), [])
+} catch (e) {
+  console.error(await page.locator('body').innerText(), alice.faults())
+  throw e
 } finally {
   await browser.close()
 }

@@ -74,7 +74,6 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
   verifyEvidence: [[]],
   writePolicy: [[url]],
   auditService: [[]],
-  showService: [[url]],
   verifyReceipt: [[]],
   verifyLedger: [[]],
   verifyGovernance: [[]],

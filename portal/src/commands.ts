@@ -130,8 +130,6 @@ export const verifyIdentity = (url?: string) => command(`synod identity verify $
 export const verifyEvidence = () => command('synod attest verify report.json --policy policy.json')
 export const writePolicy = (url?: string) => command(`synod attest policy ${address(url)} --out policy.json`)
 export const auditService = () => command(`synod identity audit ${address(undefined)} --record audit.json`)
-export const showService = (url?: string) =>
-  command(getIdentity(url), `curl --cacert service_cert.pem ${address(url)}/node/network`)
 export const verifyReceipt = () => command('synod receipt verify receipt.json --service-cert service_cert.pem')
 export const verifyLedger = () => command('synod ledger verify ledger --service-cert service_cert.pem')
 export const verifyGovernance = () => command('synod ledger verify ledger --governance --service-cert service_cert.pem')

@@ -17,12 +17,18 @@ export async function signMessage(
 ): Promise<Bytes> {
   // An application could hand such a message to governance, as a member's vote.
   if (m.prefix.startsWith('ccf.gov')) throw new Error('The console signs no governance messages. Use another prefix.')
-  const header = map(
-    [int(1), int(algorithmOf(key).id)],
+  return sign1(
+    key,
+    m.payload,
     [int(4), bstr(utf8(userId))],
     [tstr(`${m.prefix}.type`), tstr(m.type)],
     [tstr(`${m.prefix}.created_at`), int(m.createdAt)],
   )
-  const signature = await signBytes(key, array(tstr('Signature1'), bstr(header), bstr(utf8('')), bstr(m.payload)))
-  return tag(18, array(bstr(header), map(), bstr(m.payload), bstr(signature)))
+}
+
+// sign1 returns a COSE_Sign1 message. Its protected header has the algorithm, and then these pairs.
+export async function sign1(key: CryptoKey, payload: Bytes, ...headers: [Uint8Array, Uint8Array][]): Promise<Bytes> {
+  const header = map([int(1), int(algorithmOf(key).id)], ...headers)
+  const signature = await signBytes(key, array(tstr('Signature1'), bstr(header), bstr(utf8('')), bstr(payload)))
+  return tag(18, array(bstr(header), map(), bstr(payload), bstr(signature)))
 }

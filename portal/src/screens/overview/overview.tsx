@@ -1,13 +1,12 @@
 import { useQuery } from '@tanstack/react-query'
+import { Suspense } from 'react'
 import { Link } from 'wouter'
 import { nameOf } from '../../api/people'
 import * as api from '../../api/portal'
-import * as commands from '../../commands'
+import { lazyPage } from '../../app/lazy'
 import {
   Address,
   Badge,
-  Button,
-  Cli,
   EmptyState,
   Facts,
   Glyph,
@@ -18,7 +17,6 @@ import {
   Time,
   Title,
   count,
-  download,
   type Tone,
 } from '../../ui/ui'
 import type { Action } from '../../intents'
@@ -42,6 +40,9 @@ import {
 import { Numbers } from './numbers'
 import { TrustPanel } from './trust_panel'
 
+const Checklist = lazyPage(() => import('../../start/checklist'), 'Checklist')
+const Connect = lazyPage(() => import('../../connect/panel'), 'Connect')
+
 // old is set while the state of the network cannot be read.
 export function Overview({ n, trust, old }: PageProps & { old: boolean }) {
   const up = ready(n) > 0
@@ -52,6 +53,7 @@ export function Overview({ n, trust, old }: PageProps & { old: boolean }) {
         {n.name}
       </Title>
       <QuorumLostNotice n={n} />
+      <Suspense>{!old && <Checklist key={n.name} n={n} trust={trust} />}</Suspense>
       <Numbers n={n} old={old} />
       {n.operation && (
         <Panel title={<Link href={`/operations/${n.operation.id}`}>{kindWords(n.operation.kind)} is running</Link>}>
@@ -66,6 +68,9 @@ export function Overview({ n, trust, old }: PageProps & { old: boolean }) {
         </div>
         <TrustPanel n={n} trust={trust} up={up} />
       </div>
+      <Suspense>
+        <Connect key={n.name} n={n} trust={trust} />
+      </Suspense>
     </>
   )
 }
@@ -157,17 +162,7 @@ function Service({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) 
   const days = certificateDays(n)
   const status = info.data?.body.serviceStatus ?? info.data?.body.status
   return (
-    <Panel
-      title="Service"
-      actions={
-        <Button
-          disabled={!n.status.serviceCertificate}
-          onPress={() => download('service_cert.pem', n.status.serviceCertificate!)}
-        >
-          Download service_cert.pem
-        </Button>
-      }
-    >
+    <Panel title="Service">
       <Facts
         rows={[
           [
@@ -210,10 +205,6 @@ function Service({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) 
           ],
         ]}
       />
-      <details className="how">
-        <summary>First request</summary>
-        <Cli line={commands.showService(url)} />
-      </details>
     </Panel>
   )
 }

@@ -1,0 +1,202 @@
+// The checklist that leads from a new network to a first result.
+import { useMutation, useQuery } from '@tanstack/react-query'
+import { useEffect, useState, type ReactNode } from 'react'
+import { Link } from 'wouter'
+import * as api from '../api/portal'
+import * as db from '../crypto/db'
+import { propose } from '../intents'
+import { originOf, useEndpoints } from '../network/endpoints'
+import { isOperator, useMembers } from '../network/members'
+import type { PageProps } from '../network/page'
+import { outage, ready } from '../network/state'
+import { SignDialog } from '../signing/dialog'
+import { toSign } from '../signing/message'
+import { Button, Glyph, Panel, ProblemView, Status } from '../ui/ui'
+import { isSampleUser, type Example, type Vote } from './example'
+import { fourEyes } from './four_eyes'
+import { begin, useProgress } from './progress'
+import { registry } from './registry'
+import { SamplePanel } from './sample'
+import { sharedRisk } from './shared_risk'
+
+interface Step {
+  name: string
+  text: ReactNode
+  done: boolean
+  action?: ReactNode
+}
+
+// Marks are what only this browser knows.
+interface Marks {
+  dismissed?: boolean
+  visited?: boolean // the application's page
+}
+
+function useMarks(n: api.Network) {
+  const place = `checklist of ${n.name.toLowerCase()} ${n.createdAt}`
+  const q = useQuery({ queryKey: [place], queryFn: async () => (await db.draft<Marks>(place)) ?? {} })
+  const mark = (more: Marks) => void db.putDraft(place, { ...q.data, ...more }).then(() => q.refetch())
+  return [q.data, mark] as const
+}
+
+// useFacts returns nothing until all is known, and during a recovery.
+function useFacts(n: api.Network, marks?: Marks) {
+  const endpoints = useEndpoints(n).data
+  const { members, loaded } = useMembers(n.name)
+  const service = useQuery({
+    queryKey: ['network', n.name.toLowerCase(), 'first steps'],
+    queryFn: async () => ({
+      status: (await api.node<{ service_status: string }>(n.name, 'node/network')).body.service_status,
+      hasUsers: !marks?.dismissed && !(await api.users(n.name)).every(isSampleUser),
+    }),
+    enabled: !!marks,
+    refetchInterval: q => q.state.data?.status !== 'Open' && 2000,
+  }).data
+  if (!endpoints || !loaded || !service || !['Opening', 'Open'].includes(service.status)) return undefined
+  return {
+    open: service.status === 'Open',
+    hasUsers: service.hasUsers,
+    hasApp: Object.keys(endpoints).length > 0,
+    shared: members.filter(m => !isOperator(m)).length > 1,
+    example: [sharedRisk, fourEyes, registry].find(e => e.paths.every(path => Object.hasOwn(endpoints, path))),
+  }
+}
+
+export const Checklist = ({ n, trust }: PageProps) =>
+  trust.state === 'pinned' && ready(n) > 0 && !outage(n) && !n.refused?.govern ? <FirstSteps n={n} /> : null
+
+function FirstSteps({ n }: { n: api.Network }) {
+  const [marks, mark] = useMarks(n)
+  const facts = useFacts(n, marks)
+  const [vote, setVote] = useState<Vote>()
+  const { open = false, shared = false, hasApp = false, hasUsers, example } = facts ?? {}
+  const inUse = shared && hasUsers
+  const offered = !!facts && !!marks && !marks.dismissed && !inUse
+  const progress = useProgress(n, open && marks ? example : undefined, offered)
+  const add = useMutation({ mutationFn: (e: Example) => begin(n, e), onSuccess: made => setVote(made) })
+  const steps = [
+    openStep(open),
+    ...(example
+      ? [
+          sampleStep(example, progress, () => add.isPending || add.mutate(example)),
+          pageStep(n, example, !!marks?.visited, () => mark({ visited: true })),
+        ]
+      : [appStep(n, hasApp)]),
+    membersStep(n, shared),
+  ]
+  const finished = steps.every(s => s.done)
+  useEffect(() => {
+    if (offered && finished) mark({ dismissed: true }) // or it would return when the sample data is removed
+  }, [offered, finished])
+  const error = add.error ?? progress.error
+  return (
+    <>
+      {offered && !finished && (
+        <Panel
+          title="Get started"
+          actions={
+            <Button kind="quiet" onPress={() => mark({ dismissed: true })}>
+              Dismiss
+            </Button>
+          }
+        >
+          <ol className="steps checklist" aria-label="First steps">
+            {steps.map((s, i) => (
+              <li key={s.name}>
+                {s.done ? <Glyph tone="healthy" /> : <span aria-hidden="true">{i + 1}</span>}
+                <div className="body">
+                  <b>{s.name}</b>
+                  {s.done && <span className="sr">: done</span>}
+                  <div className="muted">{s.text}</div>
+                </div>
+                {open && s.action}
+              </li>
+            ))}
+          </ol>
+        </Panel>
+      )}
+      {error && <ProblemView error={error} retry={() => void progress.refetch()} />}
+      <SamplePanel n={n} progress={progress} onPropose={setVote} />
+      {vote && (
+        <SignDialog
+          network={n.name}
+          title={vote.label}
+          open
+          make={() => toSign('proposal', propose(n.status.appUri, vote.actions))}
+          onClose={() => setVote(undefined)}
+          onDone={() => {
+            setVote(undefined)
+            void progress.refetch()
+          }}
+        >
+          <p className="prose">{vote.about}</p>
+        </SignDialog>
+      )}
+    </>
+  )
+}
+
+const openStep = (done: boolean): Step => ({
+  name: 'Start the network',
+  text: done ? 'It accepts requests.' : 'It opens when its members have activated their keys.',
+  done,
+})
+
+function sampleStep(example: Example, progress: ReturnType<typeof useProgress>, add: () => void): Step {
+  const { removal, waiting, vote, failure } = progress.data ?? {}
+  const action = progress.isFetching ? (
+    <span role="status">
+      <Status tone="working">Calling the application…</Status>
+    </span>
+  ) : (
+    <Button kind="primary" disabled={!progress.data} onPress={add}>
+      Add sample data
+    </Button>
+  )
+  return {
+    name: 'See a first result',
+    text: example.promise,
+    done: !!removal && !vote && !failure,
+    action: !removal && !waiting && action,
+  }
+}
+
+const pageStep = (n: api.Network, { access }: Example, done: boolean, visit: () => void): Step => ({
+  name: 'Take part yourself',
+  text: (
+    <>
+      Create a key in the application, and{' '}
+      <Link href={`/networks/${n.name}/proposals/new?action=${access.action}`}>{access.label}</Link>, with {access.hint}
+      . Your browser will warn of the network’s certificate: for real data,{' '}
+      <Link href="/docs/develop/javascript#serve-a-web-page">serve the page yourself</Link>.
+    </>
+  ),
+  done,
+  action: originOf(n) && (
+    <a className="button" href={`${originOf(n)}/app/`} target="_blank" rel="noreferrer" onClick={visit}>
+      Open the application
+    </a>
+  ),
+})
+
+const appStep = (n: api.Network, done: boolean): Step => ({
+  name: 'Run an application',
+  text: done ? 'Try it from this browser.' : 'Members vote on its bundle.',
+  done,
+  action: (
+    <Link className="button" href={`/networks/${n.name}/${done ? 'console' : 'app'}`}>
+      {done ? 'Call an endpoint' : 'Propose a bundle'}
+    </Link>
+  ),
+})
+
+const membersStep = (n: api.Network, done: boolean): Step => ({
+  name: 'Govern together',
+  text: 'Other organisations join with their own keys, and vote on each change.',
+  done,
+  action: !done && (
+    <Link className="button" href={`/networks/${n.name}/members?invite`}>
+      Invite members
+    </Link>
+  ),
+})
