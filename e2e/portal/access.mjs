@@ -19,7 +19,6 @@ export async function addReceivers(owner, mail, webhook) {
     await button('Add the receiver').click()
   }
   await button('Done').click()
-  await owner.openNetwork()
 }
 
 export async function makeOperator(owner, who) {

@@ -1,15 +1,15 @@
 // Five people do their jobs, each in a browser of their own, without a command line: a founder, a member,
-// a developer (who brings built bundles), an auditor and an operator. The test prints the steps of each job.
+// a developer (who brings built bundles), an auditor and an operator. The test prints the steps of each job, and limits some.
 //
 // usage: node consortium.mjs SIGN-IN-ADDRESS DIR MAIL WEBHOOK; DIR is an empty directory, MAIL and
 // WEBHOOK are the addresses of inbox_test.go
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { addReceivers, makeOperator, readerIsRefused, tokenFollowsRole } from './access.mjs'
+import { addReceivers, makeOperator, readerIsRefused, refused, tokenFollowsRole } from './access.mjs'
 import { develop } from './apps.mjs'
 import { launch, shots } from './browser.mjs'
 import { comeBack, follow, followSpent, found, invite, propose } from './invite.mjs'
-import { loseOne, loseTwo } from './lost.mjs'
+import { backUp, loseOne, loseTwo, restore } from './lost.mjs'
 import { person } from './person.mjs'
 
 const [address, dir, mail, webhook] = process.argv.slice(2)
@@ -18,15 +18,23 @@ const browser = await launch()
 const everybody = await Promise.all(['alice', 'Contoso', 'Fabrikam', 'Audit Ltd', 'Night shift'].map(name => person(browser, origin, name)))
 const [founder, member, developer, auditor, operator] = everybody
 
-// job prints the clicks and fields of one person, and the time of all who take part.
-async function job(what, who, work) {
-  const [steps, began] = [who.steps, Date.now()]
+// job prints the clicks and fields of one or more people, and the time of all who take part.
+async function job(what, who, work, stepsMax = Infinity) {
+  const count = () => [who].flat().reduce((sum, p) => sum + p.steps, 0)
+  const [before, began] = [count(), Date.now()]
   await work()
-  console.log(`${String(who.steps - steps).padStart(3)} steps ${((Date.now() - began) / 1000).toFixed(0).padStart(4)} s  ${what}`)
+  const steps = count() - before
+  console.log(`${String(steps).padStart(3)} steps ${((Date.now() - began) / 1000).toFixed(0).padStart(4)} s  ${what}`)
+  assert.ok(steps > 0 && steps <= stepsMax, `${what}: ${steps} steps, want 1 to ${stepsMax}`)
 }
 
 // received waits for a notification that matches a pattern.
 const received = async pattern => (await fetch(`${webhook}?${new URLSearchParams({ pattern })}`, { signal: AbortSignal.timeout(90000) })).text()
+
+async function linkInMail(subject) {
+  const text = (await received(`Subject: ${subject}`)).replace(/=\r?\n/g, '') // quoted-printable
+  return /https:\S+\/proposals\/\w+/.exec(text)[0]
+}
 
 async function accept(voters = [founder, member]) {
   for (const who of voters) {
@@ -37,16 +45,19 @@ async function accept(voters = [founder, member]) {
 
 // voteWhenTold: the member learns of a vote in three ways, and follows the link.
 async function voteWhenTold() {
-  const badge = member.entry('Proposals').getByText('1', { exact: true })
-  const { link } = JSON.parse(await received('"state":"began","kind":"vote".*Fabrikam'))
-  await received('Subject: bank: Vote: .*Fabrikam')
-  await member.page.goto(`${origin}/portal/networks`)
+  const badge = who => who.entry('Proposals').getByText('1', { exact: true })
+  const link = await linkInMail('bank: Vote: .*Fabrikam')
+  assert.equal(JSON.parse(await received('"state":"began","kind":"vote".*Fabrikam')).link, link)
+  await badge(founder).waitFor({ state: 'detached' }) // has voted, although the proposal is still open
+  await member.front().goto(`${origin}/portal/networks`)
   await member.sees('Members vote on 1 proposal')
-  await member.page.goto(link)
-  await badge.waitFor()
-  await member.seen('open-vote')
-  await member.vote()
-  await badge.waitFor({ state: 'detached' }) // although the proposal is still open
+  await job('member: from the mail to the vote', member, async () => {
+    await member.open(link)
+    await badge(member).waitFor()
+    await member.seen('open-vote')
+    await member.vote()
+  }, 3)
+  await badge(member).waitFor({ state: 'detached' })
 }
 
 async function audit() {
@@ -63,27 +74,21 @@ async function audit() {
 }
 
 try {
-  const links = {}
-  await job('founder: creates a network of three nodes, and activates', founder, () => found(founder, address))
-  await job('founder: invites two organisations', founder, async () => {
-    for (const who of [member, developer]) links[who.name] = await invite(founder, who.name, 'Member')
-  })
+  await founder.page.goto(address)
   await addReceivers(founder, mail, webhook)
-  await follow(developer, links.Fabrikam)
-  await job('member: joins, activates, and votes', member, async () => {
-    await follow(member, links.Contoso)
-    await job('founder: adds a member', founder, async () => {
-      await founder.go('Members')
-      await propose(founder, member)
-      await accept([founder])
-    })
-    await member.activate()
-    await founder.go('Members')
+  await founder.go('Networks')
+  let links
+  await job('founder: creates a network with two invited members', founder, async () => {
+    await found(founder)
+    links = await invite(founder, [member.name, developer.name], 'Member')
+    for (const [i, who] of [member, developer].entries()) await follow(who, links[i], ['keeps accounts', 'alice, operator'])
+    await propose(founder, member)
+    await member.activated()
     await propose(founder, developer)
     await voteWhenTold()
-  })
-  await accept([founder])
-  await developer.activate()
+    await developer.activated()
+    await founder.sees('3 of 3 members are active')
+  }, 20)
   await developer.button('Propose to require 2 shares').click()
   await developer.sign()
   await developer.vote('Reject')
@@ -93,23 +98,36 @@ try {
     return develop(developer, { origin, network: 'bank', dir, accept: () => accept().then(developer.front) })
   })
   await comeBack(developer)
-  await developer.page.close()
   await received('"state":"ended","kind":"vote".*Fabrikam')
 
-  await followSpent(auditor, links.Contoso)
+  await followSpent(auditor, links[0])
+  const purpose = 'Settles <b>payments</b>'
+  links = await invite(founder, [auditor.name, operator.name], 'Reader', purpose)
   await job('auditor: joins, exports the timeline, and sees who voted for what', auditor, async () => {
-    await follow(auditor, await invite(founder, auditor.name, 'Reader'))
+    await follow(auditor, links[0], [purpose, 'Contoso, Fabrikam, alice'])
     await audit()
   })
   await readerIsRefused(auditor)
-  await follow(operator, await invite(founder, operator.name, 'Reader'))
+  await follow(operator, links[1], [purpose])
   await makeOperator(founder, operator)
   await tokenFollowsRole(auditor, founder)
   await auditor.page.close()
 
-  for (const who of [founder, member, operator]) who.expected.push(/status of 50[234]/) // while no node responds
+  for (const who of [founder, member, developer, operator]) who.expected.push(/status of 50[234]/) // while no node responds
   await job('operator: learns why a node died, and that it was replaced', operator, () => loseOne(operator))
   await job('operator: brings the service back after two of three nodes died', operator, () => loseTwo(operator, [founder, member]))
+  await operator.page.close()
+
+  await backUp(founder)
+  const three = [founder, member, developer]
+  await job('three members: restore a backup to an open network', three, () => restore(three, linkInMail), 12)
+
+  // The founder's key signs in, with the rights of a member.
+  await comeBack(founder)
+  await founder.openNetwork()
+  await founder.go('Members')
+  await refused(founder, 'Invite organisation', 'owner')
+  assert.ok(await founder.button('Add member').isEnabled())
 
   for (const who of everybody) {
     assert.deepEqual(who.faults(), [], who.name)

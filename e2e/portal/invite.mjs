@@ -1,40 +1,46 @@
 // Steps of consortium.mjs: a founder creates a network and invites organisations, which have no account.
 import assert from 'node:assert/strict'
 
-export async function found(founder, address) {
+export async function found(founder) {
   const { page, button } = founder
-  await page.goto(address)
   await founder.link('Create network').click()
   await page.getByLabel('Name', { exact: true }).fill('bank')
   await page.getByLabel('Your name').fill(founder.name)
   await page.getByLabel('Passphrase of your key file').fill('correct horse')
   await page.getByLabel('Repeat the passphrase').fill('correct horse')
   await button('Create network').click()
-  await page.getByText('Succeeded', { exact: true }).waitFor({ timeout: 180000 })
-  await founder.link('Open bank').click()
-  await founder.activate()
+  await founder.activated()
+  await founder.kept('activated')
 }
 
-// invite returns the link for an organisation.
-export async function invite(founder, name, role) {
+// invite returns the links for organisations.
+export async function invite(founder, names, role, purpose) {
   const { button, dialog } = founder
   await founder.go('Members')
   await button('Invite organisation').click()
-  await dialog.getByLabel('Organisation').fill(name)
+  await dialog.getByLabel('Organisations').fill(names.join('\n'))
   await dialog.getByRole('radio', { name: new RegExp(`^${role}`) }).check()
-  if (name === 'Contoso') await founder.seen('invite-dialog')
-  await button('Create link', dialog).click()
-  const link = await dialog.getByLabel('Link', { exact: true }).innerText()
-  assert.match(link, /\/portal\/invite#[A-Z2-7]{26}$/)
-  if (name === 'Contoso') await founder.kept('invite-link')
+  if (purpose) await dialog.getByLabel('What the network does').fill(purpose)
+  if (role === 'Member') await founder.seen('invite-dialog')
+  await button('Create links', dialog).click()
+  await founder.context.grantPermissions(['clipboard-read', 'clipboard-write'])
+  const links = []
+  for (const name of names) {
+    const part = dialog.getByRole('region', { name })
+    await button('Copy link', part).click()
+    links.push(await part.getByLabel('Link', { exact: true }).innerText())
+    assert.match(links.at(-1), /\/portal\/invite#[A-Z2-7]{26}$/)
+  }
+  if (role === 'Member') await founder.kept('invite-link')
   await button('Done', dialog).click()
-  return link
+  return links
 }
 
 // follow opens a link, and accepts the invitation with a new key.
-export async function follow(who, link) {
+export async function follow(who, link, says) {
   await who.page.goto(link)
   await who.sees('Invitation to bank')
+  for (const text of [...says, 'Not confidential', 'Reported by the managed service']) await who.sees(text)
   assert.equal(new URL(who.page.url()).hash, '', 'the secret is gone from the address')
   if (who.name === 'Contoso') await who.seen('invite')
   await who.button('Create key').click()
@@ -50,11 +56,12 @@ export async function propose(founder, who) {
   const heard = await who.front().locator('.check-code').filter({ hasText: /\w{4}/ }).innerText()
   if (who.name === 'Contoso') await who.kept('invite-waiting')
   await button('Propose to add', founder.row(who.name)).click()
-  await dialog.getByText(heard, { exact: true }).waitFor()
+  await dialog.locator('.check-code').getByText(heard, { exact: true }).waitFor()
+  await dialog.getByText('Recovery share', { exact: true }).waitFor()
+  for (const how of ['Propose and accept', 'Propose only']) assert.ok(await button(how, dialog).isDisabled(), `${how} waits for the comparison`)
   if (who.name === 'Contoso') await founder.seen('invite-compare')
   await dialog.getByLabel('The check code is the same').check()
-  await button('Continue', dialog).click()
-  await founder.sign()
+  await founder.sign('Propose and accept')
 }
 
 // followSpent opens a used link in a browser without the key.
@@ -69,9 +76,8 @@ export async function followSpent(who, link) {
 
 // comeBack signs out, and signs in with the key alone.
 export async function comeBack(who) {
-  await who.page.getByRole('link', { name: `Signed in as ${who.name}` }).click()
   who.expected.push(/status of 401/) // a read that is under way can arrive after the session has ended
-  await who.button('Sign out').click()
+  await who.menu('Sign out')
   const enter = who.page.getByRole('button', { name: `Sign in as ${who.name}` })
   await enter.waitFor()
   await who.kept('sign-in-key')

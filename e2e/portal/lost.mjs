@@ -37,6 +37,42 @@ async function pin(who, fingerprint) {
   await who.button('Pin this identity').click()
 }
 
+// submit signs in the dialog of the share, which still says who can read it.
+async function submit(who) {
+  await who.sees('These nodes are virtual: the operator of their machines can read the share.')
+  await who.sign()
+}
+
+// voteAndSubmit casts the deciding vote, which leads on to the share.
+async function voteAndSubmit(who) {
+  await who.button('Accept').click()
+  await who.button('Sign and send', who.dialog).click()
+  await submit(who)
+}
+
+export async function backUp(owner) {
+  await owner.go('Backups')
+  await owner.button('Back up now').click()
+  await owner.button('Back up now', owner.dialog).click()
+  await owner.link('Open bank').click()
+}
+
+// restore: the owner restores a backup, a second member votes when told by mail, and a third gives the last share.
+export async function restore([owner, second, third], linkInMail) {
+  await owner.go('Backups')
+  await owner.button('Restore').first().click()
+  await owner.button('Restore to a new network', owner.dialog).click()
+  await owner.button('Propose to open the service').click({ timeout: 180000 })
+  await owner.sign('Propose and accept')
+  await second.open(await linkInMail('bank-restored: Vote: '))
+  await voteAndSubmit(second)
+  await third.go('Networks')
+  await third.link('Submit your share').click()
+  await third.sees('pinned at first contact and not compared')
+  await submit(third)
+  await owner.front().getByText('The service is open. Nothing to do.').waitFor({ timeout: 180000 })
+}
+
 // loseTwo: the operator starts a recovery, and two of three members complete it.
 export async function loseTwo(operator, [first, second]) {
   const before = await status(operator)
@@ -64,23 +100,17 @@ export async function loseTwo(operator, [first, second]) {
   await pin(second, new X509Certificate((await status(operator)).serviceCertificate).fingerprint256)
   await refused(operator, 'Propose to open the service', 'member')
   await first.button('Propose to open the service').click()
-  await first.sign()
-  await first.vote()
+  await first.sign('Propose and accept')
   await operator.sees('Waiting for: Contoso, Fabrikam')
   await operator.seen('the-vote')
   await second.link('Review and vote').click()
   await second.sees('asks for recovery shares after a recovery')
-  await second.vote()
-
   // The share of an invited member counts: its encryption key came with the invitation.
-  for (const who of [second, first]) {
-    await who.go('Recovery')
-    const submit = who.button(`Submit the share of ${who.name}`)
-    await submit.waitFor()
-    if (who === first) await who.kept('the-shares')
-    await submit.click()
-    await who.sign()
-  }
+  await voteAndSubmit(second)
+  await first.sees('One more recovery share is needed')
+  await first.kept('the-shares')
+  await first.button(`Submit the share of ${first.name}`).click()
+  await submit(first)
   await operator.front().getByText('The service is open. Nothing to do.').waitFor({ timeout: 180000 })
   await operator.page.goto(new URL(operation, operator.origin).href)
   await operator.page.getByText('Succeeded', { exact: true }).waitFor()

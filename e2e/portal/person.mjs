@@ -39,7 +39,7 @@ export async function person(browser, origin, name) {
   }
   const button = (text, at) => front(at).getByRole('button', { name: text, exact: true })
   const link = (text, at = main) => front(at).getByRole('link', { name: text, exact: true })
-  const entry = text => link(text, page.getByRole('navigation', { name: /^(Sections|Elsewhere)$/ })).first()
+  const entry = text => link(text, page.getByRole('navigation', { name: 'Sections' })).first()
   let voted = '' // the last proposal, which a list may still show as open
   async function keepDialog() {
     await dialog.getByText('Digest', { exact: true }).waitFor()
@@ -56,24 +56,29 @@ export async function person(browser, origin, name) {
     kept: screen => kept(s, screen),
     // go follows an entry of the side bar, unless that page is shown.
     async go(text) {
+      if (/^(Networks|Alerts|People and access|Activity|Verify|Keys)$/.test(text) && /\/networks\/(?!new)./.test(page.url())) return me.menu(text)
       if ((await entry(text).getAttribute('href')) !== new URL(page.url()).pathname) await entry(text).click()
+    },
+    async menu(text) {
+      await button(/^Signed in as/).click()
+      await page.getByRole('menuitem', { name: text }).click()
     },
     async openNetwork() {
       await me.go('Networks')
       await link('bank').first().click()
     },
-    async sign() {
+    async sign(how = /^(Sign and send|Propose only)$/) {
       if (shots) await keepDialog()
-      await button('Sign and send', dialog).click()
+      await button(how, dialog).click()
       await dialog.waitFor({ state: 'detached' })
     },
-    async activate() {
-      await me.go('Members')
-      await button(`Activate ${name}`).click()
-      await button('Get the state digest', dialog).click()
-      await me.sign()
-      await me.sees(`${name} is active.`)
+    // open follows a link from outside the portal, which is a step that the page cannot see.
+    async open(address) {
+      me.steps++
+      await front().goto(address)
     },
+    // activated waits until the key has activated its member, without a step.
+    activated: () => front().getByText(`${name} is active.`).waitFor({ timeout: 180000 }),
     // vote votes on the proposal that is shown.
     async vote(how = 'Accept') {
       await button(how).click()

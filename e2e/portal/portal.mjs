@@ -31,9 +31,9 @@ const see = s.page.getByRole.bind(s.page)
 const seen = name => (smoke || process.env.QUICK ? check(s, name) : look(s, name))
 
 // sign responds to the dialog that asks with which key to sign.
-async function sign(member) {
+async function sign(member, how = /^(Sign and send|Propose only)$/) {
   await k.choose(dialog().getByRole('group', { name: 'Sign with' }), new RegExp(member))
-  await k.enter(dialog().getByRole('button', { name: 'Sign and send' }))
+  await k.enter(dialog().getByRole('button', { name: how }))
 }
 
 // signElsewhere signs with the key file of alice, as with an HSM: the request goes out, and the
@@ -91,8 +91,8 @@ try {
     await k.enter(dialog().getByRole('button', { name: 'Save the key in this browser' }))
     await button(`Remove ${who}`).waitFor()
   }
-  await k.enter(page.getByText('More options'))
   await k.choose(see('group', { name: 'Application' }), /None yet/)
+  await k.enter(page.getByText('More options'))
   const rules = see('group', { name: 'Constitution' })
   await k.choose(rules, /^Your own/)
   await page.getByLabel('Constitution file').setInputFiles({ name: 'actions.js', mimeType: 'text/javascript', buffer: Buffer.from([0x4a, 0xf6, 0x72]) })
@@ -104,29 +104,21 @@ try {
   await keyFile.saveAs(join(work, 'alice.pem'))
   await page.waitForURL(/\/operations\//)
   said('asked for the network')
-  await page.getByText('Succeeded', { exact: true }).waitFor({ timeout: 90000 })
-  await seen('operation')
+  for (const who of ['alice', 'bob', 'carol']) await page.getByText(`${who} is active.`).waitFor({ timeout: 90000 })
   said('the network serves')
   for (const r of requests) {
     const body = r.postData() ?? ''
     assert.ok(!/PRIVATE KEY/.test(body), 'no private key in any request')
   }
-  await k.enter(link('Open bank'))
   await see('heading', { name: 'bank', level: 1 }).waitFor()
   await page.getByText('Pinned when this browser created the network').waitFor()
   await page.getByText(/of \d+ trusted nodes have a certificate signed by this identity/).waitFor()
   await seen('overview')
 
-  // Members activate.
+  // Without a dialog, each key has signed its two messages of activation, and no other.
+  const unasked = requests.filter(r => r.headers()['content-type'] === 'application/cose').map(r => /state-digests\/\w+:(\w+)/.exec(r.url())?.[1])
+  assert.deepEqual(unasked, ['update', 'ack', 'update', 'ack', 'update', 'ack'])
   await k.enter(see('navigation', { name: 'Sections' }).getByRole('link', { name: 'Members' }))
-  for (const who of ['alice', 'bob', 'carol']) {
-    await k.enter(button(`Activate ${who}`))
-    await k.enter(dialog().getByRole('button', { name: 'Get the state digest' }))
-    await dialog().getByText('State digest').waitFor()
-    if (who === 'alice') await seen('activate')
-    await k.enter(dialog().getByRole('button', { name: 'Sign and send' }))
-    await page.getByText(`${who} is active.`).waitFor()
-  }
   await page.getByText('3 of 3 members are active').waitFor()
   await seen('members')
   said('three members are active')
@@ -307,6 +299,7 @@ try {
   await k.enter(dialog().getByRole('button', { name: 'Back up now' }))
   await page.waitForURL(/\/operations\//)
   await page.getByText('Succeeded', { exact: true }).waitFor({ timeout: 60000 })
+  await seen('operation')
   said('backed up')
   await page.goto(`${origin}/portal/networks/bank/backups`)
   await see('cell', { name: /^bank-/ }).waitFor()
@@ -315,37 +308,27 @@ try {
   await k.type(page.getByLabel('Name of the new network', { exact: true }), 'bank-again')
   await k.enter(dialog().getByRole('button', { name: 'Restore to a new network' }))
   await page.waitForURL(/\/operations\//)
-  await page.getByText('Succeeded', { exact: true }).waitFor({ timeout: 120000 })
+  await see('heading', { name: 'Recovery', level: 1 }).waitFor({ timeout: 120000 })
   said('restored under another name')
 
   // It waits for votes, and then for shares, which this browser can decrypt. Each page leads to
   // the next step: from the operation on, nobody types an address.
-  const recovery = page.getByRole('main').getByRole('link', { name: 'Recovery', exact: true })
-  await recovery.waitFor()
-  await seen('restored')
-  await k.enter(recovery)
-  await see('heading', { name: 'Recovery', level: 1 }).waitFor()
   await page.getByText('Waiting for: alice, bob, carol').waitFor()
   await seen('recovery-waits')
   await k.enter(button('Propose to open the service'))
-  await sign('alice')
-  await see('heading', { name: 'Open the service', level: 1 }).waitFor()
-  const proposal = page.url()
-  await k.enter(button('Accept'))
-  await sign('alice')
-  await page.getByText('The vote of alice is in the ledger').waitFor()
+  await sign('alice', 'Propose and accept')
+  await dialog().waitFor({ state: 'detached' })
   // The next member is led to the same proposal.
-  await k.enter(see('navigation', { name: 'Sections' }).getByRole('link', { name: 'Recovery' }))
   await page.getByText('Waiting for: bob, carol').waitFor()
   assert.equal(await button('Propose to open the service').count(), 0, 'it is proposed already')
   await seen('recovery-votes')
   await k.enter(link('Review and vote'))
   await see('heading', { name: 'Open the service', level: 1 }).waitFor()
-  assert.equal(page.url(), proposal)
+  await page.getByText('Voted with keys in this browser: alice').waitFor()
   await k.enter(button('Accept'))
   await sign('bob')
-  await page.getByText('The vote of bob is in the ledger').waitFor()
-  await k.enter(recovery)
+  await dialog().getByText('These nodes are virtual').waitFor() // the deciding vote leads on to the share
+  await k.enter(dialog().getByRole('button', { name: 'Cancel' }))
   await page.getByText('2 more recovery shares are needed').waitFor()
   // A control plane that puts a key of its own in the place of the nodes' gets nothing.
   await page.route('**/node/recovery/share_key', async route => {

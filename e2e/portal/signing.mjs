@@ -310,11 +310,9 @@ async function invitation() {
     assert.notEqual(...(await invited(guest, change)), `the check codes hide a change of ${Object.keys(change)}`)
   // The server added a share. Whatever the guest reads out, alice has to want it.
   await dialog.getByLabel('I want Contoso to hold a recovery share').check()
-  await button('Continue', dialog).click()
   await dialog.getByText('yes: the proposal has an encryption key').waitFor()
   assert.equal(...(await invited(guest, { certificate: file('guest_cert.pem') + file('other_cert.pem') })))
   await dialog.getByLabel('The check code is the same, and I want Contoso to hold no recovery share').check()
-  await button('Continue', dialog).click()
   await dialog.getByText('Recovery share', { exact: true }).waitFor()
   await check(alice, 'new member')
   const [reply] = await Promise.all([page.waitForResponse(/proposals:create/), button('Propose only', dialog).click()])

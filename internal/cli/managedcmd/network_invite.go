@@ -37,6 +37,7 @@ Whoever has the link can accept the invitation: send it on a private way.`,
 	_, name := newNetworkControl(env, c)
 	role := c.Flags().String("role", "member", "member (votes) or reader (follows what members do)")
 	days := c.Flags().Int("days", 7, "number of days for which the link is valid, up to 30")
+	purpose := c.Flags().String("purpose", "", "what the network does, for the page of the invitation")
 	noShare := c.Flags().Bool("no-share", false, "the member holds no recovery share")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		if *role != "member" && *role != "reader" {
@@ -51,7 +52,7 @@ Whoever has the link can accept the invitation: send it on a private way.`,
 		}
 		defer done()
 		var i invitation
-		body := api.InvitationRequest{Name: argv[1], Role: *role, Days: *days, Recovery: new(!*noShare)}
+		body := api.InvitationRequest{Name: argv[1], Role: *role, Days: *days, Purpose: *purpose, Recovery: new(!*noShare)}
 		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodPost, Path: path + "/invitations", In: body}, &i); err != nil {
 			return err
 		}

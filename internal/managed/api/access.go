@@ -50,6 +50,7 @@ type InvitationRequest struct {
 	Role     string `json:"role,omitempty"`     // member (the default) or reader
 	Recovery *bool  `json:"recovery,omitempty"` // whether the member shall hold a recovery share; nil is yes
 	Days     int    `json:"days,omitempty"`     // until the invitation expires; 0 is the default
+	Purpose  string `json:"purpose,omitempty"`  // what the network does, for the invited
 }
 
 // Invitation is an invitation. Only the response to its creation has the link.

@@ -50,7 +50,7 @@ func (s *Server) invite(c *call) (*api.Invitation, error) {
 	}
 	now := s.Now().UTC()
 	i := model.Invitation{
-		ID: model.NewGUID(), Network: n.ID.ResourceID(), Name: strings.TrimSpace(in.Name), Role: in.Role,
+		ID: model.NewGUID(), Network: n.ID.ResourceID(), Name: strings.TrimSpace(in.Name), Role: in.Role, Purpose: strings.TrimSpace(in.Purpose),
 		Recovery: in.Role == "member" && (in.Recovery == nil || *in.Recovery), CreatedAt: now, CreatedBy: c.principal.Name, ExpiresAt: now.Add(life),
 	}
 	if !c.principal.all {

@@ -23,6 +23,7 @@ const (
 	// invitationKept is how long an invitation that nobody has accepted is kept after its end.
 	invitationKept = 90 * 24 * time.Hour
 	nameMax        = 100
+	purposeMax     = 2000
 )
 
 // States of an invitation.
@@ -41,6 +42,7 @@ type Invitation struct {
 	Name      string    `json:"name"`                      // of the organisation
 	Role      string    `json:"role" enum:"member,reader"` // member or reader
 	Recovery  bool      `json:"recovery,omitempty"`
+	Purpose   string    `json:"purpose,omitempty"` // of the network, in the inviter's words
 	CreatedAt time.Time `json:"createdAt"`
 	CreatedBy string    `json:"createdBy"`
 	ExpiresAt time.Time `json:"expiresAt"`
@@ -61,6 +63,8 @@ func (i Invitation) Check() error {
 	switch {
 	case strings.TrimSpace(i.Name) == "" || len(i.Name) > nameMax || !utf8.ValidString(i.Name):
 		return errorf(CodeInvalidContent, "name", "Invalid name of the organisation. Use 1 to %d bytes of text.", nameMax)
+	case len(i.Purpose) > purposeMax:
+		return errorf(CodeInvalidContent, "purpose", "The purpose is too long: %d bytes. Use up to %d.", len(i.Purpose), purposeMax)
 	case i.Role != "member" && i.Role != "reader":
 		return errorf(CodeInvalidContent, "role", "Invalid role of an invitation: %.40q. Use member or reader. Only an owner can assign other roles.", i.Role)
 	case i.Recovery && i.Role != "member":

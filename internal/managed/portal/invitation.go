@@ -89,37 +89,25 @@ func (p *Portal) keyHolder(r *http.Request, in *credentials) (who azure.Principa
 	return who, i.Name, err
 }
 
-// invitationView is what the holder of a link may know before accepting.
-type invitationView struct {
-	Network   string    `json:"network"`
-	Name      string    `json:"name"` // of the organisation
-	Role      string    `json:"role" enum:"member,reader"`
-	Recovery  bool      `json:"recovery"`
-	InvitedBy string    `json:"invitedBy"`
-	ExpiresAt time.Time `json:"expiresAt"`
-}
-
-type invitationSecret struct {
+type acceptance struct {
 	redact.Struct
 
-	Secret string `json:"secret"`
+	Invitation string         `json:"invitation"` // the secret
+	Member     azure.KeyProof `json:"member"`
 }
 
-// invitation shows an invitation to the holder of its link. The secret comes in the body, so that no
-// log and no history has it.
-func (p *Portal) invitation(w http.ResponseWriter, r *http.Request) (*invitationView, error) {
-	var in invitationSecret
-	if err := decode(w, r, signInMax, &in); err != nil {
-		return nil, invalidBody(err, "Invalid request body. Send a JSON object with the secret of an invitation.")
+// accept lets a key accept an invitation while the user keeps the present session, as a founder does.
+func (p *Portal) accept(w http.ResponseWriter, r *http.Request) error {
+	var in acceptance
+	if err := decode(w, r, signInMax, &in); err != nil || in.Invitation == "" {
+		return invalidBody(err, "Invalid request body. Send a JSON object with the secret of an invitation and a member's signature.")
 	}
-	var i model.Invitation
-	var n model.Network
-	err := p.guarded(r, func() (err error) {
-		i, n, err = p.c.ARM.InvitedBy(r.Context(), in.Secret)
+	err := p.guarded(r, func() error {
+		_, _, err := p.keyHolder(r, &credentials{Member: &in.Member, Invitation: in.Invitation})
 		return err
 	})
-	if err != nil {
-		return nil, err
+	if err == nil {
+		w.WriteHeader(http.StatusNoContent)
 	}
-	return &invitationView{n.ID.Name, i.Name, i.Role, i.Recovery, i.CreatedBy, i.ExpiresAt}, nil
+	return err
 }

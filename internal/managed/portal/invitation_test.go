@@ -203,3 +203,61 @@ func TestWrongCredentialsAreRateLimited(t *testing.T) {
 	}
 	s.want(http.StatusTooManyRequests, "POST", "/portal/v1/session", `{"token":"guess"}`, post...)
 }
+
+func TestInvitationDescribesTheNetwork(t *testing.T) {
+	const hardware, members = `{"format":"AMD_SEV_SNP_v1"}`, `,"members":["ab","alice"]`
+	for quotes, want := range map[string]string{
+		hardware: members + `,"nodes":"confidential"`,
+		hardware + `,{"format":"Insecure_Virtual"}`: members + `,"nodes":"virtual"`,
+		`{"format":"Other"}`:                        members + `,"nodes":"virtual"`,
+		"":                                          members,
+		"not JSON":                                  "",
+	} {
+		s := newService(t, func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = w.Write([]byte(`{"value":[{"memberData":{"identifier":"alice"}},{"memberId":"ab"}],"quotes":[` + quotes + `]}`))
+		})
+		secret, _ := s.invite(s.signIn(), `{"name":"Contoso","purpose":"Pools risk"}`)
+		got := s.want(http.StatusOK, "POST", "/portal/v1/invitation", `{"secret":"`+secret+`"}`, "Origin", s.url, "Content-Type", "application/json")
+		if want = `"purpose":"Pools risk"` + want + "}"; !strings.Contains(got, want) {
+			t.Errorf("quotes %s: got %s, want %s in it", quotes, got, want)
+		}
+	}
+}
+
+func TestLongPurposeIsRefused(t *testing.T) {
+	s := newService(t, nil)
+	s.want(http.StatusBadRequest, "POST", invitationsPath+"?api-version="+azure.OwnVersion, `{"name":"x","purpose":"`+strings.Repeat("x", 2001)+`"}`,
+		"Cookie", s.signIn(), "Origin", s.url, "Content-Type", "application/json")
+}
+
+// TestFounderKeyIsOnlyAMember: the founder keeps the session, and the key gets none of its rights.
+func TestFounderKeyIsOnlyAMember(t *testing.T) {
+	const accept = "/portal/v1/invitation/accept"
+	s := newService(t, nil)
+	owner, key := s.signIn(), newBrowserKey(t)
+	as := func(cookie string) []string {
+		return []string{"Cookie", cookie, "Origin", s.url, "Content-Type", "application/json"}
+	}
+	signed := func(k browserKey, secret string) string {
+		return body(t, map[string]any{"invitation": secret, "member": k.prove(t, s.url, s.challenge())})
+	}
+	secret, _ := s.invite(owner, `{"name":"alice"}`)
+	forged := key
+	forged.private = newBrowserKey(t).private
+	s.want(http.StatusUnauthorized, "POST", accept, signed(forged, secret), as(owner)...)
+	s.want(http.StatusBadRequest, "POST", accept, signed(key, ""), as(owner)...)
+	if resp, text := s.ask("POST", accept, signed(key, secret), as(owner)...); resp.StatusCode != http.StatusNoContent || len(resp.Cookies()) > 0 {
+		t.Fatalf("got %d, %s, %d cookies, want 204 and no cookie", resp.StatusCode, text, len(resp.Cookies()))
+	}
+	resp, text := s.ask("POST", "/portal/v1/session", signed(key, ""), as("")...)
+	if !strings.Contains(text, `"name":"alice"`) {
+		t.Fatalf("got %s, want a session of alice", text)
+	}
+	var view struct{ Refused map[string]string }
+	if err := json.Unmarshal([]byte(s.want(http.StatusOK, "GET", "/portal/v1/networks/net-1", "", "Cookie", cookieOf(resp))), &view); err != nil {
+		t.Fatal(err)
+	}
+	if len(view.Refused) != 4 || view.Refused["govern"] != "" {
+		t.Errorf("got refusals %v, want all but govern", view.Refused)
+	}
+}

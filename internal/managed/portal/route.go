@@ -84,9 +84,11 @@ func (p *Portal) sessionRoutes() map[string]handler {
 		"POST /portal/v1/tickets":         returns(p.makeTicket).reads(ticketRequest{}),
 		"GET /portal/v1/sessions":         returns(p.sessions),
 		"DELETE /portal/v1/sessions/{id}": noContent(p.endSession),
-		"GET /portal/v1/activity":         returns(p.activity).withQuery("before", "target"),
-		"GET /portal/v1/events":           streams("text/event-stream", p.events),
-		"GET /portal/v1/alerts":           returns(p.alertsOf),
+
+		"POST /portal/v1/invitation/accept": noContent(p.accept).reads(acceptance{}),
+		"GET /portal/v1/activity":           returns(p.activity).withQuery("before", "target"),
+		"GET /portal/v1/events":             streams("text/event-stream", p.events),
+		"GET /portal/v1/alerts":             returns(p.alertsOf),
 
 		"GET " + network:                      ofNetwork(p, p.network),
 		"GET " + network + "/operations":      ofNetwork(p, p.operationsOf),

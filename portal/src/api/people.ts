@@ -21,25 +21,33 @@ export const withdraw = (n: Network, id: string) => arm('DELETE', `${armPath(n)}
 
 const hashes: Record<string, string> = { 'P-256': 'SHA-256', 'P-384': 'SHA-384', 'P-521': 'SHA-512' }
 
-// signInWithKey signs in with a member's key of this browser. With the secret of an invitation, the
-// key accepts it first.
-export async function signInWithKey(key: Held, invitation?: string): Promise<void> {
+async function prove(key: Held): Promise<schema.KeyProof> {
   const { challenge } = await get<schema.NewChallenge>(`${v1}/challenge`)
   const encryptionKey = key.encryptionKey ?? ''
   const digest = hex(await sha256(utf8(encryptionKey)))
   const text = ['Sign in to the managed service', location.origin, challenge, digest].join('\n')
   const hash = hashes[(key.signer.algorithm as EcKeyAlgorithm).namedCurve]!
   const signature = new Uint8Array(await crypto.subtle.sign({ name: 'ECDSA', hash }, key.signer, utf8(text)))
-  await open({
-    invitation,
-    member: {
-      certificate: key.certificate,
-      encryptionKey,
-      origin: location.origin,
-      challenge,
-      signature: base64(signature),
-    },
-  })
+  return {
+    certificate: key.certificate,
+    encryptionKey,
+    origin: location.origin,
+    challenge,
+    signature: base64(signature),
+  }
+}
+
+// signInWithKey signs in with a member's key of this browser. With the secret of an invitation, the
+// key accepts it first.
+export async function signInWithKey(key: Held, invitation?: string): Promise<void> {
+  await open({ invitation, member: await prove(key) })
+}
+
+// inviteOwnKey lets a founder's key sign in. As an invitation, its role is that of every member, and
+// ends in the same ways.
+export async function inviteOwnKey(n: Network, key: Held): Promise<void> {
+  const { link } = await invite(n, { name: key.label, role: 'member', recovery: !!key.encryptionKey, days: 1 })
+  await request('POST', `${v1}/invitation/accept`, { invitation: link!.split('#')[1], member: await prove(key) })
 }
 
 export type BrowserSession = schema.ListedSession

@@ -23,6 +23,7 @@ import {
 import { useBrowserKeys } from '../../network/members'
 import { allowActivation } from '../../signing/activate'
 import { ImportKey, MakeKey } from '../../signing/make_key'
+import { InvitedTo } from './invited_to'
 import { KeyList } from './sign_in'
 
 const STORE = 'invitation' // in the tab only, so that a reload goes on
@@ -92,6 +93,7 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
         Invitation to {i.network}
       </Title>
       {error !== undefined && <ProblemView error={error} />}
+      <InvitedTo i={i} />
       <div className="cols">
         <Panel title="Create your key">
           <p className="prose">
@@ -122,7 +124,6 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
         <Panel title="What you accept">
           <Facts
             rows={[
-              ['Network', i.network],
               ['You can', roleWords[i.role]],
               ...(i.recovery
                 ? ([['Recovery', 'You hold one share of the key that recovers the network’s private data']] as [

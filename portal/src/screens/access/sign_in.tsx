@@ -122,8 +122,8 @@ export function SignIn({ hash, onDone }: { hash: string; onDone: () => void }) {
           <KeyList keys={keys} act="Sign in" onChoose={k => void enter(() => people.signInWithKey(k))} />
         ) : (
           <p className="prose muted">
-            This browser has no key. If you have joined a network by an invitation, import the key file that you saved
-            then. If the file is lost too, ask for a new invitation.
+            This browser has no key. If you have created or joined a network, import the key file that you saved then.
+            If the file is lost too, ask for a new invitation.
           </p>
         )}
         <div className="row">

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Link } from 'wouter'
-import { Problem } from '../../api/http'
+import { Problem, type Reply } from '../../api/http'
 import * as people from '../../api/people'
 import * as api from '../../api/portal'
 import { queries } from '../../api/live'
@@ -15,6 +15,7 @@ import { useBrowserKeys } from '../../network/members'
 import { acceptedAt, type Accepted } from '../../api/people'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
+import { outcomeOf } from './proposed'
 
 const key = (n: api.Network) => ['network', n.name.toLowerCase(), 'invitations']
 
@@ -79,7 +80,7 @@ export function Invitations({
   const [withdrawing, setWithdrawing] = useState<people.Invitation>()
   const [done, setDone] = useState('')
   const [error, setError] = useState<unknown>()
-  if (q.error && !pageFailed)
+  if (q.error && !q.data && !pageFailed)
     return q.error instanceof Problem && q.error.status === 404 ? null : (
       <ProblemView error={q.error} retry={() => void q.refetch()} />
     )
@@ -129,7 +130,7 @@ export function Invitations({
                 : `You have accepted the invitation as ${plain(i.name)}.`}
             </b>{' '}
             {proposalOf(i)
-              ? 'When they have accepted, activate your membership on this page.'
+              ? 'When they have accepted, a key that you created for the invitation is activated here by itself. For another key, choose Activate.'
               : 'Read this check code to the person who invited you, on the phone for example. They then propose to add you.'}
           </p>
           {!proposalOf(i) && (
@@ -192,8 +193,8 @@ export function Invitations({
           n={n}
           invitation={adding}
           onClose={() => setAdding(undefined)}
-          onDone={() => {
-            setDone(`Proposed to add ${plain(adding.name)}. The members vote under Proposals.`)
+          onDone={r => {
+            setDone(outcomeOf(r))
             setAdding(undefined)
             void queries.invalidateQueries({ queryKey: ['network', n.name.toLowerCase()] })
           }}
@@ -244,49 +245,43 @@ function AddInvited({
   n: api.Network
   invitation: people.Invitation
   onClose: () => void
-  onDone: () => void
+  onDone: (r: Reply<unknown>) => void
 }) {
   const [compared, setCompared] = useState(false)
-  const [signing, setSigning] = useState(false)
   const name = plain(i.name)
   const { value: keys, error } = useDerived(
     () => readKeys(i.certificate ?? '', i.recovery ? i.encryptionKey : undefined),
     [i],
   )
-  if (signing && keys) {
+  const title = `Propose to add ${name}`
+  if (error !== undefined)
     return (
-      <SignDialog
-        network={n.name}
-        title={`Propose to add ${name}`}
-        open
-        onClose={onClose}
-        onDone={onDone}
-        make={() => toSign('proposal', propose(n.status.appUri, [addMember(keys, i.name)]))}
-      >
-        <p className="prose">{name} can vote when the members have accepted, and after activating the membership.</p>
-      </SignDialog>
+      <Dialog title={title} open onClose={onClose}>
+        <Notice tone="failed">The keys of {name} are damaged. Withdraw the invitation.</Notice>
+      </Dialog>
     )
-  }
+  if (!keys) return null
   return (
-    <Dialog title={`Is this the key of ${name}?`} open onClose={onClose}>
+    <SignDialog
+      network={n.name}
+      title={title}
+      open
+      disabled={!compared}
+      onClose={onClose}
+      onDone={onDone}
+      make={() => toSign('proposal', propose(n.status.appUri, [addMember(keys, i.name)]))}
+    >
       <p className="prose">
         Call {name}, and let them read the check code that their page shows. If it differs, or if you chose otherwise
         about the recovery share, withdraw the invitation.
       </p>
       <CheckCode of={keys} />
-      {error !== undefined && <Notice tone="failed">The keys of {name} are damaged. Withdraw the invitation.</Notice>}
       {i.recovery && !i.encryptionKey && (
         <Notice tone="attention">{name} has sent no encryption key, and would hold no recovery share.</Notice>
       )}
       <Check value={compared} onChange={setCompared}>
-        The check code is the same, and I want {name} to hold <b>{keys?.encryptionKey ? 'a' : 'no'} recovery share</b>
+        The check code is the same, and I want {name} to hold <b>{keys.encryptionKey ? 'a' : 'no'} recovery share</b>
       </Check>
-      <div className="row end">
-        <Button onPress={onClose}>Cancel</Button>
-        <Button kind="primary" disabled={!compared || !keys} onPress={() => setSigning(true)}>
-          Continue
-        </Button>
-      </div>
-    </Dialog>
+    </SignDialog>
   )
 }

@@ -7,33 +7,51 @@ import * as commands from '../../commands'
 import { Button, Check, Choices, Cli, Copyable, Dialog, Field, Notice, ProblemView, dateTime, plain } from '../../ui/ui'
 
 export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => void }) {
-  const [name, setName] = useState('')
+  const [text, setText] = useState('')
+  const [purpose, setPurpose] = useState('')
   const [role, setRole] = useState<'member' | 'reader'>('member')
   const [recovery, setRecovery] = useState(true)
   const [days, setDays] = useState('7')
   const [busy, setBusy] = useState(false)
   const [error, setError] = useState<unknown>()
-  const [made, setMade] = useState<people.Invitation>()
+  const [made, setMade] = useState<people.Invitation[]>([])
+  const names = [...new Set(text.split('\n').map(line => line.trim()))].filter(Boolean)
+  const missing = names.slice(made.length)
   const create = async () => {
     setBusy(true)
     setError(undefined)
     try {
-      setMade(await people.invite(n, { name, role, recovery, days: Number(days) }))
+      for (const name of missing) {
+        const i = await people.invite(n, { name, role, recovery, purpose, days: Number(days) })
+        setMade(all => [...all, i])
+      }
       void queries.invalidateQueries({ queryKey: ['network', n.name.toLowerCase(), 'invitations'] })
     } catch (e) {
       setError(e)
     }
     setBusy(false)
   }
-  if (made) {
-    const local = /^https?:\/\/(127\.|localhost|\[::1\])/.test(made.link!)
+  const [first] = made
+  if (first && !busy) {
+    const local = /^https?:\/\/(127\.|localhost|\[::1\])/.test(first.link!)
     return (
-      <Dialog title={`The link for ${plain(made.name)}`} open onClose={onClose}>
+      <Dialog title={made.length > 1 ? 'Send the links' : 'Send the link'} open onClose={onClose}>
         <p className="prose">
-          Send it to {plain(made.name)} on a private way. It works once, until {dateTime(made.expiresAt)}. This page
-          shows it only now.
+          Send each organisation its link privately. It works once, until {dateTime(first.expiresAt)}. This page shows
+          it only now.
         </p>
-        <Copyable label="Link" text={made.link!} />
+        {made.map(i => (
+          <section key={i.id} className="tight" aria-label={plain(i.name)}>
+            <h3>{plain(i.name)}</h3>
+            <Copyable label="Link" text={i.link!} />
+          </section>
+        ))}
+        {error !== undefined && (
+          <>
+            <p className="error">Not invited: {plain(missing.join(', '))}.</p>
+            <ProblemView error={error} retry={() => void create()} />
+          </>
+        )}
         {local && (
           <Notice tone="attention">
             <p>
@@ -51,15 +69,28 @@ export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => vo
     )
   }
   return (
-    <Dialog title="Invite an organisation" open onClose={onClose}>
+    <Dialog title="Invite organisations" open onClose={onClose}>
       <form
         className="stack"
         onSubmit={e => {
           e.preventDefault()
-          if (name.trim()) void create()
+          if (names.length && !busy) void create()
         }}
       >
-        <Field label="Organisation" value={name} onChange={setName} autoFocus hint="The name that other members see" />
+        <Field
+          label="Organisations"
+          rows={2}
+          value={text}
+          onChange={setText}
+          autoFocus
+          hint="One name per line, as other members will see it. Each gets its own link"
+        />
+        <Field
+          label="What the network does (optional)"
+          value={purpose}
+          onChange={setPurpose}
+          hint="The invitation shows this, the members, and whether the nodes are confidential"
+        />
         <Choices
           label="Role"
           value={role}
@@ -78,12 +109,12 @@ export function InviteDialog({ n, onClose }: { n: api.Network; onClose: () => vo
         {error !== undefined && <ProblemView error={error} />}
         <details className="how">
           <summary>On the command line</summary>
-          <Cli line={commands.invite(n, name.trim() || 'ORGANISATION', role)} />
+          <Cli line={commands.invite(n, names[0] ?? 'ORGANISATION', role)} />
         </details>
         <div className="row end">
           <Button onPress={onClose}>Cancel</Button>
-          <Button kind="primary" type="submit" disabled={!name.trim() || busy}>
-            {busy ? 'Creating…' : 'Create link'}
+          <Button kind="primary" type="submit" disabled={!names.length || busy}>
+            {busy ? 'Creating…' : names.length > 1 ? 'Create links' : 'Create link'}
           </Button>
         </div>
       </form>

@@ -1,5 +1,5 @@
 import { useState } from 'react'
-import { Link, useSearch } from 'wouter'
+import { Link, useLocation, useSearch } from 'wouter'
 import type * as api from '../../api/portal'
 import { certificateEnd } from '../../crypto/x509'
 import { activate, askState, propose } from '../../intents'
@@ -10,6 +10,7 @@ import { isOperator, memberName, useMembers } from '../../network/members'
 import { stateDigestOf } from '../../signing/activate'
 import { SignDialog } from '../../signing/dialog'
 import { curveOf, prepare, signHere, toSign } from '../../signing/message'
+import { outcomeOf } from './proposed'
 import { LowThreshold } from './threshold'
 import { ImportKey } from '../../signing/make_key'
 import { Invitations } from './invitations'
@@ -29,6 +30,7 @@ export function Members({ n }: PageProps) {
   const [importing, setImporting] = useState(false)
   const [removing, setRemoving] = useState<api.Member>()
   const [done, setDone] = useState('')
+  const [, go] = useLocation()
   const voters = members.filter(m => m.status === 'Active' && !isOperator(m))
   const recovery = members.filter(m => m.publicEncryptionKey && m.status === 'Active')
   const keyless = members.filter(m => !isOperator(m) && !m.publicEncryptionKey)
@@ -187,10 +189,7 @@ export function Members({ n }: PageProps) {
           name="set_member"
           title="Add member"
           onClose={() => setAdding(false)}
-          onDone={() => {
-            setAdding(false)
-            setDone('Proposal submitted. Members can vote for it under Proposals.')
-          }}
+          onDone={id => go(`/networks/${n.name}/proposals/${id}`)}
         />
       )}
       {inviting && <InviteDialog n={n} onClose={() => setInviting(false)} />}
@@ -206,9 +205,9 @@ export function Members({ n }: PageProps) {
               propose(n.status.appUri, [{ name: 'remove_member', args: { member_id: removing.memberId } }]),
             )
           }
-          onDone={() => {
+          onDone={r => {
             setRemoving(undefined)
-            setDone('Proposal submitted. Members can vote for it under Proposals.')
+            setDone(outcomeOf(r))
           }}
         >
           <p className="prose">

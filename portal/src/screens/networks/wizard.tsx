@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useState } from 'react'
 import { Link, useLocation } from 'wouter'
+import { inviteOwnKey } from '../../api/people'
 import * as api from '../../api/portal'
 import * as db from '../../crypto/db'
 import { hold, keyFile, makeMember, openKeyFile } from '../../crypto/keys'
@@ -12,6 +13,7 @@ import {
   Cli,
   Facts,
   Field,
+  Notice,
   Panel,
   ProblemView,
   Segments,
@@ -70,6 +72,7 @@ export function Wizard() {
   const [loaded, setLoaded] = useState(false)
   const [error, setError] = useState<unknown>()
   const [busy, setBusy] = useState(false)
+  const [started, setStarted] = useState('') // the page of the operation
   const [taken, setTaken] = useState('')
   const names = useQuery({ queryKey: ['summary'], queryFn: api.summary })
   const set = (part: Partial<NewNetwork>) => setN(old => ({ ...old, ...part }))
@@ -141,13 +144,43 @@ export function Wizard() {
         n.name,
         made.map(k => k.memberId),
       )
-      await run(createNetwork({ ...n, members }), operation => go(`${operation}?continue`))
+      let next = `/networks/${n.name}`
+      await run(createNetwork({ ...n, members }), operation => {
+        next = `${operation}?continue`
+      })
+      setStarted(next)
       await db.dropDraft('network')
+      const created = await api.network(n.name)
+      if (!created.refused?.grant) for (const k of made) await inviteOwnKey(created, k)
+      go(next)
     } catch (e) {
       setError(e)
     }
     setBusy(false)
   }
+
+  if (started)
+    return (
+      <>
+        <Title crumb={<Link href="/networks">Networks</Link>}>Create {n.name}</Title>
+        {error !== undefined && (
+          <>
+            <Notice
+              tone="attention"
+              actions={
+                <Link className="button" href={started}>
+                  Continue
+                </Link>
+              }
+            >
+              The network is being created, but your key cannot sign in yet. Invite yourself under Members, and accept
+              with this key.
+            </Notice>
+            <ProblemView error={error} />
+          </>
+        )}
+      </>
+    )
 
   const all = founder.name.trim() ? [{ name: founder.name.trim(), encryptionKey: 'later' }, ...n.members] : n.members
   return (
@@ -211,7 +244,10 @@ export function Wizard() {
               <p className="prose muted">
                 Members govern the network: they vote on its code, members and rules. Your key is created in this
                 browser when you press <i>Create network</i>, and activates your membership when the network runs. Only
-                its certificate leaves the browser.
+                its certificate leaves the browser.{' '}
+                {names.data?.refused.grant
+                  ? 'To sign in with it, you need an invitation from an owner.'
+                  : 'You can sign in with it, as a member.'}
               </p>
               <Field
                 label="Your name"

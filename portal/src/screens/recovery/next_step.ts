@@ -50,7 +50,7 @@ export function nextStep(
       return { text: 'No member holds a recovery share, so the service opens by itself. Nothing to do.', who: [] }
     if (!ballots)
       return {
-        text: 'One member proposes to open the service under its new identity. Then all members vote, including the proposer.',
+        text: 'One member proposes to open the service under its new identity. Then the members vote.',
         who: names(people),
         act: 'propose',
       }

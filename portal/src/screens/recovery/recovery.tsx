@@ -29,7 +29,7 @@ import { Steps } from './steps'
 import { SubmitShare } from './share'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
-import { quorumLost } from '../../network/state'
+import { outage, quorumLost } from '../../network/state'
 import { IdentityChanged } from '../../network/trust'
 import { ballotsOf, findDuplicate } from '../../network/votes'
 
@@ -54,6 +54,7 @@ export function Recovery({ n, trust }: PageProps) {
   const certificate = trust.pin?.certificate ?? ''
   const opening = useQuery({
     queryKey: [...key, 'opening', certificate, members.length],
+    meta: { signed: true },
     enabled: recovering && !!certificate && members.length > 0,
     refetchInterval: 2500,
     queryFn: async () => {
@@ -147,7 +148,7 @@ export function Recovery({ n, trust }: PageProps) {
       ) : q.isLoading ? (
         <Loading what="the state of the service" />
       ) : (
-        q.data && !q.error && <Notice tone="healthy">The service is open. Nothing to do.</Notice>
+        q.data && !q.error && !outage(n) && <Notice tone="healthy">The service is open. Nothing to do.</Notice>
       )}
       {!running && (error || q.error) && (
         <ProblemView error={error ?? q.error} retry={error ? retry : () => void q.refetch()} />
@@ -225,7 +226,10 @@ export function Recovery({ n, trust }: PageProps) {
           open
           onClose={() => setProposing(undefined)}
           make={() => toSign('proposal', proposing)}
-          onDone={r => go(at((r.body as api.Proposal).proposalId))}
+          onDone={r => {
+            setProposing(undefined)
+            if ((r.body as api.Proposal).proposalState === 'Accepted') go(`${path}?share`, { replace: true })
+          }}
         >
           <p className="prose">
             The proposal contains the previous and the new identity. With their votes, members accept that the service
