@@ -242,6 +242,12 @@ func (e *Entry) WriteSetDigest() [32]byte { return sha256.Sum256(e.Raw) }
 // src/kv/store.h).
 func (e *Entry) Leaf() [32]byte { return e.leaf(e.WriteSetDigest()) }
 
+// Digests returns WriteSetDigest and Leaf, for the cost of one.
+func (e *Entry) Digests() (writeSet, leaf [32]byte) {
+	writeSet = e.WriteSetDigest()
+	return writeSet, e.leaf(writeSet)
+}
+
 func (e *Entry) leaf(digest [32]byte) [32]byte {
 	var b [96]byte
 	leaf := append(b[:0], digest[:]...)

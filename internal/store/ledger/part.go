@@ -10,12 +10,6 @@ import (
 // signatureMin is less than the size of any signature transaction without its leaves, in bytes.
 const signatureMin = 256
 
-// Digests returns WriteSetDigest and Leaf, for the cost of one.
-func (e *Entry) Digests() (writeSet, leaf [32]byte) {
-	writeSet = e.WriteSetDigest()
-	return writeSet, e.leaf(writeSet)
-}
-
 // ReadWithin fills b with the bytes of an entry from an offset on. Nothing authenticates them. The error is
 // ErrNotFound if the log has no entry with this ID and so many bytes.
 func (l *Log) ReadWithin(id synod.TxID, b []byte, offset int64) error {
