@@ -52,6 +52,20 @@ func (w *world) restore(name, share string, d model.Desired) *model.Operation {
 	return op
 }
 
+func TestBackupWithoutSharesFailsItsRehearsal(t *testing.T) {
+	w := newWorld(t)
+	w.succeed(put(t, w.store, "bank", model.KindCreate, desired(1, newMember(t, true))), time.Minute)
+	var made model.MessageResult
+	result := w.wait(w.operate("bank", model.KindBackup, model.BackupInput{}), time.Minute).Result
+	if err := json.Unmarshal(result, &made); err != nil || !strings.Contains(made.Message, "not open yet") {
+		t.Fatalf("got %s, %v, want a warning", result, err)
+	}
+	last := w.wait(w.operate("bank", model.KindRehearse, model.RestoreInput{RestoreSource: model.RestoreSource{Share: made.Backup.Share}}), time.Minute)
+	if last.Error == nil || !strings.Contains(last.Error.Message, "no recovery shares") {
+		t.Errorf("got %s with %+v, want a failure for lack of shares", last.Status, last.Error)
+	}
+}
+
 // TestBackupRestoresUnlessDamaged backs a network up, restores it in place, under a new name,
 // and under its old one after it was deleted, rehearses a restore, and refuses a
 // backup with a flipped bit before anything is touched.

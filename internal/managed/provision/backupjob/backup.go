@@ -14,6 +14,7 @@ import (
 	"synod/internal/base/ctxtime"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
+	"synod/internal/store/tables"
 )
 
 const (
@@ -63,6 +64,9 @@ func (r *Runner) Backup(ctx context.Context, n model.Network, op model.Operation
 			r.o.Log.WarnContext(ctx, "failed to delete old backups", "network", n.ID.Name, "err", err.Error())
 			left += ". Old backups stay: " + err.Error()
 		}
+	}
+	if len(check.Services) == 1 && check.Services[0].Status == tables.ServiceOpening {
+		left += ". The service is not open yet, and a restore needs recovery shares. " + whenOpen
 	}
 	record := recordOf(made.Manifest, address)
 	record.View, record.VerifiedAt = uint64(check.Good.View), r.o.Now().UTC()

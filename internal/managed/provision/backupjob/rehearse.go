@@ -3,6 +3,7 @@ package backupjob
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -28,6 +29,11 @@ const (
 	rehearsePause  = 150 * time.Millisecond
 	requestTimeout = 2 * time.Second
 )
+
+var errNoShares = errors.New("the backup has no recovery shares, so nobody could open a restored service. " + whenOpen)
+
+// whenOpen is the advice for a backup without recovery shares.
+const whenOpen = "Members get them when the service opens: back up again after that"
 
 // Rehearse tests a backup. It recovers the backup in a temporary node, checks that this node serves
 // all transactions of the backup, and removes the node.
@@ -77,7 +83,7 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 	}
 	reached, err := r.watchRehearsal(ctx, name, node.Ordinal, check.Good)
 	if err != nil {
-		if ctx.Err() == nil { // a snapshot may have its digest, and still be unusable
+		if ctx.Err() == nil && !errors.Is(err, errNoShares) { // a snapshot may have its digest, and still be unusable
 			r.unshare(ctx, n.ID, st, in.Share)
 		}
 		return nil, &model.Error{Code: model.CodeRehearsalFailed, Message: err.Error()}
@@ -115,9 +121,12 @@ func (r *Runner) watchRehearsal(ctx context.Context, network string, ordinal int
 			return synod.TxID{}, fmt.Errorf("the node that recovered from the backup stopped: %s", why)
 		}
 		if n := nodes[i]; n.Address != "" && n.ServiceCertificate != "" {
-			if reached, ok := recovered(ctx, n); ok {
+			if reached, shares, ok := recovered(ctx, n); ok {
 				if reached.SeqNo < want.SeqNo {
 					return reached, fmt.Errorf("the recovered node reached %s, the backup is signed up to %s", reached, want)
+				}
+				if shares == 0 {
+					return reached, errNoShares
 				}
 				return reached, nil
 			}
@@ -129,22 +138,26 @@ func (r *Runner) watchRehearsal(ctx context.Context, network string, ordinal int
 }
 
 // recovered reports whether a node serves the public part of its ledger, and returns the last
-// committed transaction.
-func recovered(ctx context.Context, n driver.Node) (synod.TxID, bool) {
+// committed transaction and the number of recovery shares.
+func recovered(ctx context.Context, n driver.Node) (last synod.TxID, shares int, ok bool) {
 	c, err := client.Dial("https://"+n.Address, client.WithoutProxy(), client.WithServiceCertificate([]byte(n.ServiceCertificate)), client.WithTimeout(requestTimeout), client.WithRetries(0))
 	if err != nil {
-		return synod.TxID{}, false
+		return last, 0, false
 	}
 	defer c.Close()
 	var state nodewire.NodeState
 	var commit nodewire.Commit
 	if _, err := c.Get(ctx, "/node/state", &state); err != nil || state.State != "PartOfPublicNetwork" {
-		return synod.TxID{}, false
+		return last, 0, false
 	}
 	if _, err := c.Get(ctx, "/node/commit", &commit); err != nil {
-		return synod.TxID{}, false
+		return last, 0, false
 	}
-	return commit.TransactionID, commit.TransactionID.SeqNo > 0
+	recovery, err := c.Recovery(ctx)
+	if err != nil {
+		return last, 0, false
+	}
+	return commit.TransactionID, len(recovery.Members), commit.TransactionID.SeqNo > 0
 }
 
 // discard stops and removes all nodes of a network, and its files.
