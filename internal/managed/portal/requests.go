@@ -62,6 +62,9 @@ func (p *Portal) askNode(ctx context.Context, n model.Network, address, path str
 		return nil, errors.New("the node does not run")
 	}
 	body, err := p.c.AskNode(ctx, n, address, path)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return nil, errors.New("the node does not respond")
+	}
 	if err != nil && strings.Contains(err.Error(), "Unknown path") {
 		return nil, errors.New("the node's release is too old for this: upgrade the network")
 	}

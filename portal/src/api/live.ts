@@ -12,11 +12,13 @@ export const queries = new QueryClient({
       staleTime: 2000,
       retry: (n, e) => n < 2 && !(e instanceof Problem && e.status >= 400 && e.status < 500),
       refetchOnWindowFocus: true,
+      refetchOnReconnect: true,
       refetchInterval: q => (q.state.error && (q.state.data !== undefined || mayPass(q.state.error)) ? 5000 : false),
       networkMode: 'always', // else a browser that is offline stops reading, and nothing marks the data as old
     },
   },
 })
+queries.setQueryDefaults(['session'], { meta: { aside: true } })
 const cache = queries.getQueryCache()
 dropOldData(cache) // first: keepErrors looks at the data that is left
 keepErrors(cache)

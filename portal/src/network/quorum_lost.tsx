@@ -21,7 +21,9 @@ export function QuorumLostNotice({ n }: { n: api.Network }) {
       <p>
         <b>The network has lost its quorum</b>
       </p>
-      <p>{why}. Writes fail until enough nodes return, or until you recover the network.</p>
+      <p>
+        {why[0]!.toUpperCase() + why.slice(1)}. Writes fail until enough nodes return, or until you recover the network.
+      </p>
     </Notice>
   )
 }

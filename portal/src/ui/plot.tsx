@@ -121,7 +121,7 @@ export function Plot({
             y: { range: (_u, min, max) => [Math.min(0, min ?? 0), (max ?? 0) > 0 ? max! * 1.1 : 1] },
           },
           axes: [
-            { ...axis, values: ticks, size: 28, space: 64 },
+            { ...axis, values: ticks, size: 28 },
             { ...axis, size: 64, values: (_u, splits) => splits.map(v => number(v, unit)) },
           ],
           series: [

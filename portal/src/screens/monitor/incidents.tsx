@@ -189,6 +189,7 @@ export function IncidentPage({ n, id }: PageProps & { id: string }) {
       >
         {names(i)}
       </Title>
+      <ReadState q={q} />
       {!at(i.endedAt) && <QuorumLostNotice n={n} />}
       <div className="cols wide-right">
         <Panel title="In short">

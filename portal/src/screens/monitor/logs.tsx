@@ -69,6 +69,8 @@ const timeText = (l: LogLine) =>
   l.time.startsWith('0001')
     ? ''
     : `${dateTime(l.time, 'time').replace(' UTC', '')}.${String(new Date(l.time).getMilliseconds()).padStart(3, '0')}`
+// A node escapes the line ends of a stack trace.
+const messageOf = (l: LogLine) => plain(l.exception ? l.text.replaceAll('\\n', '\n') : l.text)
 const lineText = (l: LogLine) => `${l.time} node ${l.node} ${l.level}${l.tag ? ` [${l.tag}]` : ''} ${l.text}`
 
 // merge adds lines to a list in the order of time, and returns the first position that has changed.
@@ -192,7 +194,21 @@ export function Logs({ n }: PageProps) {
   const filtered = !!(filter.text || filter.level || filter.node)
   return (
     <>
-      <Title crumb={<Crumb n={n} />}>Logs</Title>
+      <Title
+        crumb={<Crumb n={n} />}
+        actions={
+          <Button
+            disabled={!found.length}
+            onPress={() =>
+              download(`${n.name}.log`, found.map(i => `${lineText(lines.current[i]!)}\n`).join(''), 'text/plain')
+            }
+          >
+            Download
+          </Button>
+        }
+      >
+        Logs
+      </Title>
       {error !== undefined &&
         (lines.current.length ? (
           <OldData at={readAt.current} why={(error as Error).message} />
@@ -229,14 +245,6 @@ export function Logs({ n }: PageProps) {
         <Check value={all} onChange={setAll}>
           From the oldest line
         </Check>
-        <Button
-          disabled={!found.length}
-          onPress={() =>
-            download(`${n.name}.log`, found.map(i => `${lineText(lines.current[i]!)}\n`).join(''), 'text/plain')
-          }
-        >
-          Download
-        </Button>
       </div>
       <Lines lines={lines.current} found={found} follow={follow} unfollow={() => setFollow(false)} open={setOpen}>
         {reading ? (
@@ -276,7 +284,7 @@ export function Logs({ n }: PageProps) {
               ['Source', open.source ? <span className="hash">{open.source}</span> : '–'],
             ]}
           />
-          <pre className="whole">{plain(open.exception ? open.text.replaceAll('\\n', '\n') : open.text)}</pre>
+          <pre className="whole">{messageOf(open)}</pre>
           <div className="row end">
             <Button kind="primary" onPress={() => setOpen(undefined)}>
               Close
@@ -356,7 +364,7 @@ function Lines({
                   <span className="muted">{timeText(l)}</span>
                   <span className="muted">{l.node}</span>
                   <span className="level">{name === 'info' ? '' : name}</span>
-                  <span className="message">{plain(l.text)}</span>
+                  <span className="message">{messageOf(l)}</span>
                 </button>
               )
             })}

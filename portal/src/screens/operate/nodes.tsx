@@ -40,6 +40,9 @@ const roles: Record<string, string> = {
   None: '–',
 }
 
+const roleOf = (s: api.NodeStatus) =>
+  s.role === 'Primary' && s.health !== 'Ok' ? 'Was primary' : (roles[s.role ?? 'None'] ?? s.role)
+
 function healthOf(s: api.NodeStatus): [Tone, string] {
   if (s.health === 'Ok') return ['healthy', 'Healthy']
   if (s.health === 'NeedsReplacement') return ['failed', 'Needs replacement']
@@ -87,7 +90,7 @@ export function Nodes({ n }: PageProps) {
               width: 130,
             },
             { kind: 'status', name: 'State', value: healthOf, width: 150 },
-            { kind: 'text', name: 'Role', value: s => roles[s.role ?? 'None'] ?? s.role, width: 100 },
+            { kind: 'text', name: 'Role', value: roleOf, width: 120 },
             {
               kind: 'text',
               name: 'Transaction',

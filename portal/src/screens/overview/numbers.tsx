@@ -111,7 +111,7 @@ export function Numbers({ n, old }: { n: api.Network; old: boolean }) {
     return <Notice tone="attention">The numbers of the last hour are missing. {q.error.message}</Notice>
   return (
     <div className="stack">
-      <ReadState q={q} />
+      {!old && <ReadState q={q} />}
       <Stats label="The last hour">
         {tilesOf(n, q.data, old).map(tile => (
           <Stat key={tile.label} {...tile} href={`/networks/${n.name}/metrics`} />

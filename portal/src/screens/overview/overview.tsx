@@ -192,9 +192,7 @@ function Service({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) 
           ],
           [
             'Nodes',
-            <Link href={`/networks/${n.name}/nodes`}>
-              {ready(n)} of {n.nodeCount} ready
-            </Link>,
+            <Link href={`/networks/${n.name}/nodes`}>{old ? 'not known' : `${ready(n)} of ${n.nodeCount} ready`}</Link>,
           ],
           ['Certificates', days === undefined ? '–' : `${count(days, 'day')} left`],
           [
