@@ -8,6 +8,7 @@ import { createSign, generateKeyPairSync } from 'node:crypto'
 import { join } from 'node:path'
 import { build, develop, hands, look } from './apps.mjs'
 import { launch, open, picture, shots } from './browser.mjs'
+import { describedActions } from './described.mjs'
 
 const [address, dir] = process.argv.slice(2)
 const { origin } = new URL(address)
@@ -162,6 +163,7 @@ try {
   await found()
   await develop(dev, { origin, network: 'shop', dir, accept })
   for (const part of [past, tooMany, callers, exceptions, versions]) await part()
+  await describedActions(dev, at)
   assert.deepEqual(dev.faults(), [])
 } catch (e) {
   console.error(await page.locator('body').innerText(), dev.faults())

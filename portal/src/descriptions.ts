@@ -17,6 +17,10 @@ export const own = (v: unknown, name: string) => (Object.hasOwn(fields(v), name)
 export const requiredOf = (s: Schema): string[] =>
   Array.isArray(s.required) ? s.required.filter(name => typeof name === 'string') : []
 
+// isSameName reports whether a title only spells a name in another way.
+export const isSameName = (title: string, name: string) =>
+  title === name || title.toLowerCase() === name.replaceAll('_', ' ')
+
 // readDescriptions leaves out those with a fault. `synod constitution lint` explains them.
 export function readDescriptions(constitution: string): Descriptions {
   const all = new Map<string, Description>()

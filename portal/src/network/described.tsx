@@ -1,14 +1,19 @@
 // Actions in the words of the constitution. The managed service reports that text, and could make it up.
 // So these words are marked, and only ever stand beside the real names of an action and its arguments.
 import { useQuery } from '@tanstack/react-query'
-import { own, readDescriptions, type Descriptions } from '../descriptions'
+import { isSameName, own, readDescriptions, type Descriptions } from '../descriptions'
 import type { Action } from '../intents'
 import { partQuery } from '../propose/present'
 import { isKnown, lineOf, sentenceOf, titleOf } from '../titles'
 import { Mark, plain } from '../ui/ui'
 
-const select = (constitution = ''): Descriptions =>
-  new Map([...readDescriptions(constitution)].filter(([name]) => !isKnown(name)))
+let last: { constitution: string; read: Descriptions } | undefined // each row of a proposal asks
+
+function select(constitution = ''): Descriptions {
+  if (last?.constitution !== constitution)
+    last = { constitution, read: new Map([...readDescriptions(constitution)].filter(([name]) => !isKnown(name))) }
+  return last.read
+}
 
 // useDescriptions reads those of the present constitution. Built-in actions have none.
 export const useDescriptions = (network: string, enabled = true) =>
@@ -70,15 +75,16 @@ export function ActionHeading({ network, action, names }: Named & { action: Acti
   )
 }
 
-// ArgumentName shows the name of an item of review.ts, and below it the title that the constitution gives it.
+// ArgumentName shows the name of an item of review.ts, and below it what the constitution says about it.
 export function ArgumentName({ network, action, name }: { network: string; action: string; name: string }) {
   const description = useDescriptions(network, !isKnown(action)).data?.get(action)
   const schema = name.split('.').reduce<unknown>((outer, key) => own(own(outer, 'properties'), key), description)
   const title = lineOf(own(schema, 'title'))
+  const note = [!isSameName(title, name) && title, lineOf(own(schema, 'description'), 120)].filter(Boolean).join('. ')
   return (
     <>
       {plain(name)}
-      {title && title.toLowerCase() !== name.replaceAll('_', ' ') && <span className="hint described">“{title}”</span>}
+      {note && <span className="hint described">“{note}”</span>}
     </>
   )
 }

@@ -65,6 +65,7 @@ test('what is optional and empty is left out', () => {
 
 test('a label has the real name, and no invisible characters', () => {
   expect(one({ ...string, title: 'Fee\u202e' }).fields[0]!.label).toBe('Fee⟨U+202E⟩ (x)')
+  expect(fillDescribed('a', { title: 'A', properties: { a_b: string } }, {}).fields[0]!.label).toBe('a_b (optional)')
 })
 
 test('__proto__ is a name like any other, and no entry replaces another', () => {

@@ -1,6 +1,6 @@
 // The form of an action that the constitution describes.
 import { certificatesIn, readPublicKeys } from '../crypto/public_files'
-import { fields as membersOf, own, type Description } from '../descriptions'
+import { fields as membersOf, isSameName, own, type Description } from '../descriptions'
 import { lineOf } from '../titles'
 import { bounded, boundsInWords } from './bounds'
 import type { Field, Filled } from './forms'
@@ -45,7 +45,7 @@ function headOf({ schema, kind }: Shape, at: Place) {
     typeof schema.pattern === 'string' && `Must match ${lineOf(schema.pattern)}`,
     ['string', 'number'].includes(typeof example) && `Such as ${lineOf(String(example))}`,
   ]
-  const renamed = at.name !== undefined && at.label.toLowerCase() !== at.name.toLowerCase().replaceAll('_', ' ')
+  const renamed = at.name !== undefined && !isSameName(at.label, at.name)
   const notes = [renamed && lineOf(at.name), !at.required && 'optional'].filter(Boolean).join(', ')
   return { name: at.key, label: notes ? `${at.label} (${notes})` : at.label, hint: hints.filter(Boolean).join('. ') }
 }

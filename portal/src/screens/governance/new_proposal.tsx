@@ -53,7 +53,9 @@ export function NewProposal({ n }: PageProps) {
   const waits = (d: Draft) => readsOf(d).some(q => q.isPending)
   const described = useDescriptions(n.name).data
   const filled = drafts.map(({ name, typed }) =>
-    isForm(name) ? fill(name, typed, present) : fillDescribed(name, described?.get(name) ?? { title: name }, typed),
+    isForm(name)
+      ? fill(name, typed, present)
+      : fillDescribed(name, described?.get(name) ?? { title: name, type: 'object' }, typed),
   )
   const actions = filled.flatMap((f, i) => (waits(drafts[i]!) ? [] : f.actions))
   const complete = filled.every(f => f.actions.length > 0) && !drafts.some(waits)
@@ -107,16 +109,19 @@ export function NewProposal({ n }: PageProps) {
               return (
                 <div key={d.id} role="group" aria-label={form.title} tabIndex={-1} data-action>
                   <Panel
-                    title={drafts.length > 1 ? `${i + 1}. ${form.title}` : form.title}
+                    title={
+                      <>
+                        {drafts.length > 1 && `${i + 1}. `}
+                        {form.title} {described?.has(d.name) && <DescribedMark />}
+                      </>
+                    }
                     actions={
                       <Button kind="quiet" onPress={() => setDrafts(drafts.filter(x => x !== d))}>
                         Remove<span className="sr"> action {i + 1}</span>
                       </Button>
                     }
                   >
-                    <p className="prose muted">
-                      {aboutOf(form, present)} {described?.has(d.name) && <DescribedMark />}
-                    </p>
+                    <p className="prose muted">{aboutOf(form, present)}</p>
                     {failed && <ProblemView error={failed.error} retry={() => void failed.refetch()} />}
                     {waits(d) ? (
                       <Loading what="the present values" />
