@@ -81,7 +81,7 @@ try {
   await job('founder: creates a network with two invited members', founder, async () => {
     await found(founder)
     links = await invite(founder, [member.name, developer.name], 'Member')
-    for (const [i, who] of [member, developer].entries()) await follow(who, links[i], ['keeps accounts', 'alice, operator'])
+    for (const [i, who] of [member, developer].entries()) await follow(who, links[i], ['keeps accounts', 'Synod managed service, alice'])
     await propose(founder, member)
     await member.activated()
     await propose(founder, developer)
@@ -104,7 +104,7 @@ try {
   const purpose = 'Settles <b>payments</b>'
   links = await invite(founder, [auditor.name, operator.name], 'Reader', purpose)
   await job('auditor: joins, exports the timeline, and sees who voted for what', auditor, async () => {
-    await follow(auditor, links[0], [purpose, 'Contoso, Fabrikam, alice'])
+    await follow(auditor, links[0], [purpose, 'Contoso, Fabrikam'])
     await audit()
   })
   await readerIsRefused(auditor)
