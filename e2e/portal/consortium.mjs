@@ -43,12 +43,12 @@ async function accept(voters = [founder, member]) {
   }
 }
 
+const badge = who => who.entry('Proposals').getByText('1', { exact: true })
+
 // voteWhenTold: the member learns of a vote in three ways, and follows the link.
 async function voteWhenTold() {
-  const badge = who => who.entry('Proposals').getByText('1', { exact: true })
   const link = await linkInMail('bank: Vote: .*Fabrikam')
   assert.equal(JSON.parse(await received('"state":"began","kind":"vote".*Fabrikam')).link, link)
-  await badge(founder).waitFor({ state: 'detached' }) // has voted, although the proposal is still open
   await member.front().goto(`${origin}/portal/networks`)
   await member.sees('Members vote on 1 proposal')
   await job('member: from the mail to the vote', member, async () => {
@@ -57,7 +57,6 @@ async function voteWhenTold() {
     await member.seen('open-vote')
     await member.vote()
   }, 3)
-  await badge(member).waitFor({ state: 'detached' })
 }
 
 async function audit() {
@@ -91,7 +90,9 @@ try {
   }, 20)
   await developer.button('Propose to require 2 shares').click()
   await developer.sign()
+  await badge(developer).waitFor()
   await developer.vote('Reject')
+  await badge(developer).waitFor({ state: 'detached' }) // although the proposal is still open
   await accept()
   await job('developer: deploys, calls, sees an error, and fixes it', developer, () => {
     developer.front()

@@ -76,6 +76,7 @@ var limitConstants = map[string]string{
 	"Networks whose public tables the portal keeps indexed":          "managed/browse.indexesMax",
 	"History of tables in the portal, without governance":            "managed/browse.historyBytesMax",
 	"Open invitations of a network":                                  "managed/model.invitationsMax",
+	"Bytes of the purpose in an invitation":                          "managed/model.purposeMax",
 	"Validity of an invitation":                                      "managed/model.InvitationLifeMax",
 	"Access tokens of one user":                                      "managed/model.tokensMax",
 	"Validity of an access token, in days":                           "managed/model.TokenDaysMax",
