@@ -45,7 +45,7 @@ async function submit(who) {
 
 // voteAndSubmit casts the deciding vote, which leads on to the share.
 async function voteAndSubmit(who) {
-  await who.button('Accept').click()
+  await who.choose('Accept')
   await who.button('Sign and send', who.dialog).click()
   await submit(who)
 }

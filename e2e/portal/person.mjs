@@ -79,9 +79,15 @@ export async function person(browser, origin, name) {
     },
     // activated waits until the key has activated its member, without a step.
     activated: () => front().getByText(`${name} is active.`).waitFor({ timeout: 180000 }),
+    // choose opens the dialog of a vote once the member can read what would change, which moves the buttons.
+    async choose(how) {
+      await button(how).waitFor()
+      await page.getByText('Calculating what would change').waitFor({ state: 'detached' })
+      await button(how).click()
+    },
     // vote votes on the proposal that is shown.
     async vote(how = 'Accept') {
-      await button(how).click()
+      await me.choose(how)
       await me.sign()
       await me.sees(`The vote of ${name} is in the ledger`)
       voted = new URL(page.url()).pathname
