@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
 import cases from '../../internal/base/reason/testdata/cases.json'
+import { encodePEM } from './crypto/pem'
+import { refusePrivateKeys } from './crypto/private'
 import { acceptBallot, rejectBallot } from './intents'
 import { limits, readReason, splitComment, splitReason, withComment } from './reason'
 import { readBallot, readProposal } from './review'
@@ -25,6 +27,13 @@ test.each([0, 1, 100000])('limits count characters: %i over', over => {
     splitComment(withComment('', '😀'.repeat(limits.comment + over))).comment,
   ])
     expect(!!read).toBe(!over)
+})
+
+test('a private key is found in a comment, where it is escaped twice', async () => {
+  const { privateKey } = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-384' }, true, ['sign'])
+  const pem = encodePEM('PRIVATE KEY', new Uint8Array(await crypto.subtle.exportKey('pkcs8', privateKey)))
+  for (const key of [pem, JSON.stringify(await crypto.subtle.exportKey('jwk', privateKey))])
+    expect(() => refusePrivateKeys(JSON.stringify({ ballot: withComment(rejectBallot, key) }))).toThrow()
 })
 
 test('a comment changes no vote', () => {

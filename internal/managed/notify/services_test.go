@@ -151,7 +151,7 @@ func TestOAuthNeedsEncryption(t *testing.T) {
 // TestChatsShowTheWholeNotification sends nothing.
 func TestChatsShowTheWholeNotification(t *testing.T) {
 	note := Notification{ID: "a", State: Ended, Network: "bank", Title: "<!channel> [x](y)", Text: "It lasted 5m0s.", Link: "https://synod.example/portal/"}
-	const text = "bank: Ended: &lt;!channel&gt; [x](y)\nIt lasted 5m0s.\nhttps://synod.example/portal/"
+	const text = "bank: Ended: &lt;!channel&gt; [x] (y)\nIt lasted 5m0s.\nhttps://synod.example/portal/"
 	const card = `message [{application/vnd.microsoft.card.adaptive {AdaptiveCard [{[{TextRun bank: Ended: <!channel> [x](y)}]} {[{TextRun It lasted 5m0s.}]}] [{https://synod.example/portal/}]}}]`
 	for _, c := range []struct {
 		to           url.URL

@@ -162,7 +162,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
         </Notice>
       )}
       {read?.reason && (
-        <Panel title="Reason">
+        <Panel title="Reason" actions={!check?.ok && <Mark kind="reported" text={check?.why} />}>
           <Quoted {...read.reason} />
           <p className="small muted">
             These are the proposer’s words. Only the actions below say what the proposal does.
