@@ -100,7 +100,7 @@ async function offline() {
 }
 
 async function outage() {
-  const pages = { Requests: 'GET /pay', Members: 'alice', Nodes: 'elected in view', Overview: '1 of 1 trusted nodes' }
+  const pages = { Requests: 'GET /pay', Nodes: 'elected in view', Members: 'alice', Overview: '1 of 1 trusted nodes' }
   for (const [name, text] of Object.entries(pages).reverse()) {
     await go(name)
     await sees(text)
