@@ -5,7 +5,7 @@ import { TextChange } from '../ui/diffview'
 import { Facts, Identifier, Notice, Table, count, plain, type Tone } from '../ui/ui'
 import { currentApp, endpointChanges, proposedApp, type App } from './app_changes'
 import { Compared } from './compared'
-import { changedTexts, splitSource, type Source, type TextPair } from './source'
+import { changedTexts, splitSource, withoutLines, type Source, type TextPair } from './source'
 import { SourceCheck, Unverified, type Submitted } from './source_check'
 
 const OPEN_MAX = 20 // of more changed files, all begin folded
@@ -121,7 +121,7 @@ const Files = ({ files, open }: { files: TextPair[]; open?: boolean }) =>
   files.map(f => <TextChange key={f.name} {...f} open={open} />)
 
 function Code({ now, next }: { now: Version; next: Version }) {
-  const modules = changedTexts(now.code, next.code)
+  const modules = useMemo(() => changedTexts(withoutLines(now.code), withoutLines(next.code)), [now, next])
   const [before, after] = [withFiles(now), withFiles(next)]
   if (!after)
     return (

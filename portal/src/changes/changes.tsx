@@ -160,18 +160,26 @@ function Items({
   label?: (name: string) => ReactNode
 }) {
   const short = items.filter(item => !item.long)
+  const long = items
+    .filter(item => item.long)
+    .map((item, i) => (
+      <details key={i} open={!folded}>
+        <summary>{plain(item.name)}, whole</summary>
+        <FullText text={item.value} />
+      </details>
+    ))
   if (!items.length) return null
   return (
     <div className="items stack">
       {short.length > 0 && <Facts rows={short.map(item => [label(item.name), plain(item.value)])} />}
-      {items
-        .filter(item => item.long)
-        .map((item, i) => (
-          <details key={i} open={!folded}>
-            <summary>{plain(item.name)}, whole</summary>
-            <FullText text={item.value} />
-          </details>
-        ))}
+      {folded && long.length > 1 ? (
+        <details>
+          <summary>The whole texts</summary>
+          <div className="stack">{long}</div>
+        </details>
+      ) : (
+        long
+      )}
     </div>
   )
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { diffLines } from '../ui/diff'
-import { SOURCE_MODULE, changedTexts, modulesCode, proposalCode, splitSource } from './source'
+import { SOURCE_MODULE, changedTexts, modulesCode, proposalCode, splitSource, withoutLines } from './source'
 
 const source = { digest: 'd', files: { 'src/a.ts': 'x\n' }, dependencies: {} }
 const stated = (s: unknown) => `//# source.v1=${JSON.stringify(s)}\n`
@@ -20,6 +20,14 @@ test.each([
   stated(null),
 ])('%j is shown as code', text => {
   expect(splitSource({ [SOURCE_MODULE]: text })).toEqual({ code: { [SOURCE_MODULE]: text } })
+})
+
+test('only a comment is left out of a module', () => {
+  expect(withoutLines({ a: 'f()\n\n//# sourceLines={}\n' })).toEqual({ a: 'f()\n' })
+  for (const end of ['`', '*/', '\n', '\r', '\u2028']) {
+    const a = `f()\n\n//# sourceLines=${end};run()\n`
+    expect(withoutLines({ a })).toEqual({ a })
+  }
 })
 
 test('empty files, and files named like properties, are changes', () => {

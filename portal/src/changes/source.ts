@@ -31,6 +31,16 @@ export function splitSource(modules: Texts): { code: Texts; source?: Source } {
   }
 }
 
+// withoutLines removes the last comment of compiled modules, which has their line numbers. It removes no line that
+// could end a string, a template or another comment.
+export const withoutLines = (modules: Texts): Texts =>
+  Object.fromEntries(
+    Object.entries(modules).map(([name, text]) => [
+      name,
+      text.replace(/\n\n\/\/# sourceLines=[^`*\n\r\u2028\u2029]*\n$/, '\n'),
+    ]),
+  )
+
 export interface TextPair {
   name: string
   before?: string

@@ -6,9 +6,15 @@ const ELEMENTS_MAX = 2000 // further lines share one element, which keeps the pa
 
 const tags = { '+': 'ins', '-': 'del', ' ': 'span' } as const
 
+// A last line end begins no further line, unless only one of the texts has it.
+const linesOf = (before: string, after: string) =>
+  [before, after].every(text => !text || text.endsWith('\n'))
+    ? diffLines(before.slice(0, -1), after.slice(0, -1))
+    : diffLines(before, after)
+
 // TextChange is the difference of one file. A file that is new has no before, and a deleted one no after.
 export function TextChange(p: { name: string; before?: string; after?: string; open?: boolean }) {
-  const lines = useMemo(() => diffLines(p.before ?? '', p.after ?? ''), [p.before, p.after])
+  const lines = useMemo(() => linesOf(p.before ?? '', p.after ?? ''), [p.before, p.after])
   const [open, setOpen] = useState(!!p.open)
   const [more, less] = ['+', '-'].map(kind => lines.filter(l => l.kind === kind).length)
   const state = p.before === undefined ? ' (new)' : p.after === undefined ? ' (deleted)' : ''
