@@ -100,6 +100,10 @@ func Facts(changes []Change, names map[string]string) []Fact {
 		case tables.MemberEncryptionKeys, tables.CACertBundles, tables.JWTSigningKeys:
 			facts = append(facts, presence(what, c))
 		default:
+			if pem := []byte("-----BEGIN "); !known && (bytes.HasPrefix(c.Old, pem) || bytes.HasPrefix(c.New, pem)) {
+				facts = append(facts, Fact{What: what, Old: textOf(c.Old), New: textOf(c.New), Text: true})
+				break
+			}
 			facts = append(facts, fieldsOf(what, c)...)
 		}
 		for i := first; i < len(facts); i++ {
