@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -65,11 +66,13 @@ func build(name string) error {
 		}
 		example.Actions = append(example.Actions, string(text))
 	}
-	text, err := json.Marshal(example)
-	if err != nil {
+	var text bytes.Buffer
+	enc := json.NewEncoder(&text)
+	enc.SetEscapeHTML(false) // on Kubernetes, the constitution must fit into a ConfigMap of 1 MiB
+	if err := enc.Encode(example); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(out, name+".json"), text, 0o644)
+	return os.WriteFile(filepath.Join(out, name+".json"), text.Bytes(), 0o644)
 }
 
 // copyPackages copies the installed packages that are not only for development. With a link,
