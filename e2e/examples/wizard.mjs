@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { launch } from '../portal/browser.mjs'
 import { person } from '../portal/person.mjs'
+import { reviewExample } from '../portal/source.mjs'
 
 const [address, bin, dir] = process.argv.slice(2)
 const { origin } = new URL(address)
@@ -83,6 +84,7 @@ async function sharedRisk() {
   await pass('Remove sample data')
   await heading('Sample data').waitFor({ state: 'detached' })
   assert.deepEqual(await users(at), [])
+  await reviewExample(alice, { dir })
 }
 
 // fourEyes has a second member, who votes on the command line.
