@@ -20,7 +20,7 @@ export async function invite(founder, names, role, purpose) {
   await button('Invite organisation').click()
   await dialog.getByLabel('Organisations').fill(names.join('\n'))
   await dialog.getByRole('radio', { name: new RegExp(`^${role}`) }).check()
-  if (purpose) await dialog.getByLabel('What the network does').fill(purpose)
+  if (purpose) await dialog.getByLabel(/^What the network does/).fill(purpose)
   if (role === 'Member') await founder.seen('invite-dialog')
   await button('Create links', dialog).click()
   await founder.context.grantPermissions(['clipboard-read', 'clipboard-write'])
