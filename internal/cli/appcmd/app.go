@@ -40,8 +40,8 @@ packed unchanged. Adds the parts of the web's API that the code uses, and loads
 each module. Warns about globals and functions of the ccf object that a node
 lacks. Does not check types: use tsc --noEmit.
 
-The bundle includes the imported source files and names their git commit, for
-members to review. A proposal puts them into the public ledger.`,
+With --source, the bundle includes the imported source files and names their git
+commit, for members to review. A proposal puts them into the public ledger.`,
 		Example: "  npm ci && synod app build . --out dist/bundle.json",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
@@ -103,16 +103,22 @@ func loadModules(ctx context.Context, warn io.Writer, bundleJSON []byte) error {
 	return err
 }
 
-// newEncoder adds --no-source to a command, and returns the function that encodes a bundle with its source.
+// newEncoder adds --source and --no-source to a command, and returns the function that encodes a bundle accordingly.
 func newEncoder(env *command.Env, c *cobra.Command) func(context.Context, *bundle.Result) ([]byte, error) {
-	skip := c.Flags().Bool("no-source", false, "keep the source files, the repository and the commit out of the bundle, and so out of the public ledger")
+	add := c.Flags().Bool("source", false, "put the source files, the repository and the commit into the bundle, and so into the public ledger (default: synod.source of package.json)")
+	skip := c.Flags().Bool("no-source", false, "keep them out, also with --source or a bundle that has them")
 	return func(ctx context.Context, built *bundle.Result) ([]byte, error) {
-		if *skip {
+		switch {
+		case *skip || c.Flags().Changed("source") && !*add:
 			built.Bundle.Modules = slices.DeleteFunc(built.Bundle.Modules, func(m bundle.Module) bool { return appsource.Is(m.Name, m.Source) })
-		} else if source, err := built.AttachSource(ctx, serve.Version); err != nil {
-			return nil, err
-		} else if source != nil {
-			fmt.Fprintf(env.Stderr, "note: the bundle includes its source (%s); --no-source keeps it out of the public ledger\n", command.Visible(source.Describe()))
+		case *add || built.PublishesSource():
+			source, err := built.AttachSource(ctx, serve.Version)
+			if err != nil {
+				return nil, err
+			}
+			if source != nil {
+				fmt.Fprintf(env.Stderr, "note: the bundle includes its source (%s); --no-source keeps it out of the public ledger\n", command.Visible(source.Describe()))
+			}
 		}
 		return encodeApp(env.Stderr, built)
 	}

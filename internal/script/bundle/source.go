@@ -15,6 +15,17 @@ import (
 	"synod/internal/script/appsource"
 )
 
+// PublishesSource reports whether the project's package.json has "synod": {"source": true}. A project
+// must ask for this, because comments and unused code can be private, and a ledger forgets nothing.
+func (r *Result) PublishesSource() bool {
+	if r.dir == "" {
+		return false
+	}
+	var p struct{ Synod struct{ Source bool } }
+	text, err := textfile.Read(nearest(r.dir, "package.json"))
+	return err == nil && json.Unmarshal(text, &p) == nil && p.Synod.Source
+}
+
 // AttachSource adds the module that states the source, and returns the source. version is Synod's.
 // It adds nothing to a bundle from a file, and to plain JavaScript without a commit.
 func (r *Result) AttachSource(ctx context.Context, version string) (*appsource.Source, error) {
