@@ -19,7 +19,7 @@ import (
 //go:embed schema.sql
 var schema string
 
-// version is the version of the tables. With another one, the file is made again from the ledgers.
+// version is the version of the tables. With an unknown one, the file is made again from the ledgers.
 const version = 2
 
 // busyTimeout is how long a statement waits for another one, in milliseconds.
@@ -87,6 +87,10 @@ func prepare(ctx context.Context, db *sql.DB) error {
 	}
 	if found == version {
 		return nil
+	}
+	if found == 1 { // kept, because the ledger of a paused network may be out of reach
+		_, err := db.ExecContext(ctx, "BEGIN; ALTER TABLE proposals ADD COLUMN reason_title TEXT NOT NULL DEFAULT ''; PRAGMA user_version = 2; COMMIT;")
+		return err
 	}
 	if found != 0 {
 		return fmt.Errorf("its tables have version %d, this release uses %d", found, version)
