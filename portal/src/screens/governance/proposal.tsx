@@ -32,7 +32,7 @@ import { Crumb, type PageProps } from '../../network/page'
 import { Export, tones } from './proposals'
 import { WaitingNotice } from '../../network/state'
 import { Timeline, checkText } from './timeline'
-import { Votes } from './voting'
+import { VoteButtons, Votes } from './voting'
 
 // actionsOf returns the text of a proposal as it was submitted; undefined if the service has removed it.
 async function actionsOf(n: string, id: string): Promise<string | undefined> {
@@ -132,6 +132,29 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
       <Title
         crumb={crumb}
         state={<Badge tone={tones[state] ?? 'unknown'}>{state}</Badge>}
+        actions={
+          p &&
+          state === 'Open' && (
+            <VoteButtons
+              n={n}
+              id={id}
+              p={p}
+              text={raw}
+              members={members}
+              held={held}
+              digest={digest}
+              check={signed}
+              onConfirmed={setConfirmed}
+              onDone={(text, now) => {
+                if (actions.some(opensRecovered))
+                  go(`/networks/${n.name}/recovery${now === 'Accepted' ? '?share' : ''}`)
+                setDone(text)
+                void live.refetch()
+                void history.refetch()
+              }}
+            />
+          )
+        }
         lead={
           <>
             Proposed by {plain(known?.proposer || names[proposer] || shorten(proposer))}
@@ -198,26 +221,7 @@ function Proposal({ id, ...page }: PageProps & { id: string }) {
       {p && state === 'Open' && <Consequences n={n} id={id} actions={actions} />}
       {!!history.data?.changes.length && <Changed title="What changed" facts={history.data.changes} />}
       <div className="cols">
-        {p && state === 'Open' && (
-          <Votes
-            n={n}
-            id={id}
-            p={p}
-            text={raw}
-            members={members}
-            held={held}
-            digest={digest}
-            check={signed}
-            onConfirmed={setConfirmed}
-            onDone={(text, now) => {
-              if (actions.some(opensRecovered)) go(`/networks/${n.name}/recovery${now === 'Accepted' ? '?share' : ''}`)
-              scrollTo(0, 0) // to the result
-              setDone(text)
-              void live.refetch()
-              void history.refetch()
-            }}
-          />
-        )}
+        {p && state === 'Open' && <Votes n={n} id={id} p={p} members={members} held={held} />}
         <Panel title="Timeline" actions={<Export network={n.name} id={id} disabled={!known} />}>
           {steps.length > 0 && <Timeline network={n.name} id={id} steps={steps} digest={digest} doubt={doubt} />}
           {!steps.length && (

@@ -20,18 +20,7 @@ const titles: Record<Kind, string> = {
   withdraw: 'Withdraw the proposal',
 }
 
-export function Votes({
-  n,
-  id,
-  p,
-  members,
-  held,
-  text,
-  digest,
-  check,
-  onConfirmed,
-  onDone,
-}: {
+interface Props {
   n: api.Network
   id: string // from the address: the one in p is the server's word
   p: api.Proposal
@@ -42,23 +31,16 @@ export function Votes({
   check?: Checked
   onConfirmed: (yes: boolean) => void
   onDone: (text: string, state?: string) => void
-}) {
+}
+
+export function Votes({ n, id, p, members, held }: Pick<Props, 'n' | 'id' | 'p' | 'members' | 'held'>) {
   const voters = members.filter(m => m.status === 'Active' && !isOperator(m))
   const votes = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'proposal', id, 'votes', p.ballotCount, members.length],
     queryFn: () => ballotsOf(n.name, id, voters),
   })
-  const [voting, setVoting] = useState<Kind | ''>('')
-  const [own, setOwn] = useState(rejectBallot)
   const need = Math.floor(voters.length / 2) + 1
   const mine = held.filter(k => votes.data?.[k.memberId])
-  const ballot = voting === 'accept' ? acceptBallot(digest ?? '') : voting === 'own' ? own : rejectBallot
-  const url = n.status.appUri
-  const nameOf = (member: string) =>
-    memberName(
-      members.find(m => m.memberId === member),
-      member,
-    )
   return (
     <Panel title="Votes" actions={<Mark kind="reported" />}>
       {voters.length > 0 && (
@@ -85,23 +67,38 @@ export function Votes({
           )
         })}
       </ul>
-      <div className="row">
-        <Button why={n.refused?.govern} kind="primary" onPress={() => setVoting('accept')} disabled={!digest}>
-          Accept
-        </Button>
-        <Button disabled={!!n.refused?.govern || !digest} onPress={() => setVoting('reject')}>
-          Reject
-        </Button>
-        <Button disabled={!!n.refused?.govern || !digest} onPress={() => setVoting('own')}>
-          Write a ballot
-        </Button>
-        {held.some(k => k.memberId === p.proposerId) && (
-          <Button disabled={!!n.refused?.govern || !digest} kind="quiet" onPress={() => setVoting('withdraw')}>
-            Withdraw
-          </Button>
-        )}
-      </div>
       {mine.length > 0 && <p className="muted">Voted with keys in this browser: {mine.map(k => k.label).join(', ')}</p>}
+    </Panel>
+  )
+}
+
+// VoteButtons stands in the title, where no difference that arrives late moves it from under the pointer.
+export function VoteButtons({ n, id, p, members, held, text, digest, check, onConfirmed, onDone }: Props) {
+  const [voting, setVoting] = useState<Kind | ''>('')
+  const [own, setOwn] = useState(rejectBallot)
+  const ballot = voting === 'accept' ? acceptBallot(digest ?? '') : voting === 'own' ? own : rejectBallot
+  const url = n.status.appUri
+  const nameOf = (member: string) =>
+    memberName(
+      members.find(m => m.memberId === member),
+      member,
+    )
+  return (
+    <>
+      <Button why={n.refused?.govern} kind="primary" onPress={() => setVoting('accept')} disabled={!digest}>
+        Accept
+      </Button>
+      <Button disabled={!!n.refused?.govern || !digest} onPress={() => setVoting('reject')}>
+        Reject
+      </Button>
+      <Button disabled={!!n.refused?.govern || !digest} onPress={() => setVoting('own')}>
+        Write a ballot
+      </Button>
+      {held.some(k => k.memberId === p.proposerId) && (
+        <Button disabled={!!n.refused?.govern || !digest} kind="quiet" onPress={() => setVoting('withdraw')}>
+          Withdraw
+        </Button>
+      )}
       <SignDialog
         network={n.name}
         open={voting !== ''}
@@ -131,6 +128,6 @@ export function Votes({
         )}
         {voting === 'own' && <Field label="Ballot" rows={8} value={own} onChange={setOwn} />}
       </SignDialog>
-    </Panel>
+    </>
   )
 }
