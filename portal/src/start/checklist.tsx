@@ -149,7 +149,7 @@ function sampleStep(example: Example, progress: ReturnType<typeof useProgress>, 
       <Status tone="working">Calling the application…</Status>
     </span>
   ) : (
-    <Button kind="primary" disabled={!progress.data} onPress={add}>
+    <Button kind="primary" disabled={!progress.isSuccess} onPress={add}>
       Add sample data
     </Button>
   )
