@@ -22,7 +22,7 @@ type Source struct {
 	// modules are the files.
 	Files map[string]string `json:"files"`
 	// Dependencies are the inputs whose text is not published: packages, settings and JSON files.
-	// Each has its version, if any, and a SHA-256.
+	// Each has its version, if any, and a SHA-256. An import that a link or a setting redirects has its target.
 	Dependencies map[string]string `json:"dependencies"`
 }
 

@@ -29,8 +29,9 @@ type Result struct {
 	// Inputs has the absolute paths of the imported files, without those of packages.
 	Inputs []string
 
-	dir    string   // "" for a bundle from a file
-	loaded []string // absolute paths of the files that were read, with those of packages
+	dir        string            // "" for a bundle from a file
+	loaded     []string          // absolute paths of the files that were read, with those of packages
+	redirected map[string]string // see noteImports
 }
 
 // Build reads the application in dir: app.json, src/**, and the packages in node_modules
@@ -103,7 +104,8 @@ func Build(dir string) (*Result, error) {
 		return nil, err
 	}
 	res.Bundle = &Bundle{Metadata: metadata, Modules: modules}
-	res.dir, res.loaded = dir, sortedKeys(b.inputs.loaded)
+	b.inputs.noteImports(meta)
+	res.dir, res.loaded, res.redirected = dir, sortedKeys(b.inputs.loaded), b.inputs.redirected
 	res.addLines()
 	asRun := b.options()
 	if res.Packed { // no name is replaced, and no call is dropped
@@ -276,7 +278,13 @@ func encodingFault(file string, err error) Fault {
 
 // metafile is the part of esbuild's report that is used here.
 type metafile struct {
-	Inputs  map[string]struct{} `json:"inputs"`
+	Inputs map[string]struct {
+		Imports []struct {
+			Path     string `json:"path"`
+			Original string `json:"original"`
+			External bool   `json:"external"`
+		} `json:"imports"`
+	} `json:"inputs"`
 	Outputs map[string]struct {
 		EntryPoint string   `json:"entryPoint"`
 		Exports    []string `json:"exports"`

@@ -51,26 +51,34 @@ func (c checkout) git(ctx context.Context, input string, args ...string) string 
 	return string(out)
 }
 
-// has reports whether the commit has these texts, by their paths from the root.
-func (c checkout) has(ctx context.Context, texts map[string]string) bool {
+// compare reports whether the commit has these texts, by their paths from the root, and returns the
+// paths that it lacks.
+func (c checkout) compare(ctx context.Context, texts map[string]string) (same bool, missing []string) {
 	names := sortedKeys(texts)
 	var asked strings.Builder
 	for _, name := range names {
-		if strings.ContainsAny(name, "\r\n") {
-			return false
+		if c.origin.Commit == "" || strings.ContainsAny(name, "\r\n") {
+			return false, names
 		}
 		fmt.Fprintf(&asked, "%s:%s\n", c.origin.Commit, name)
 	}
 	out := c.git(ctx, asked.String(), "cat-file", "--batch=%(objectsize)")
+	same = true
 	for _, name := range names {
 		head, rest, _ := strings.Cut(out, "\n")
-		size, err := strconv.Atoi(head)
-		if err != nil || size >= len(rest) || asText([]byte(rest[:size])) != texts[name] {
-			return false
+		if size, err := strconv.Atoi(head); err != nil || size >= len(rest) {
+			same, missing, out = false, append(missing, name), rest
+		} else {
+			same, out = same && asText([]byte(rest[:size])) == texts[name], rest[size+1:]
 		}
-		out = rest[size+1:]
 	}
-	return true
+	return same, missing
+}
+
+// ignored returns the first of the paths that git ignores, or "". People keep secrets in such files.
+func (c checkout) ignored(ctx context.Context, names ...string) string {
+	first, _, _ := strings.Cut(c.git(ctx, strings.Join(names, "\x00"), "check-ignore", "--no-index", "--stdin", "-z"), "\x00")
+	return first
 }
 
 // scpLike matches git's short form user@host:path. A host of one letter is a drive.

@@ -20,6 +20,8 @@ type inputs struct {
 	mu     sync.Mutex
 	files  map[string]bool
 	loaded map[string]bool // only those that it reads, but also of packages
+
+	redirected map[string]string // see noteImports
 }
 
 func (in *inputs) load(file string) {
@@ -75,10 +77,11 @@ func browserScripts(dir string, in *inputs) api.Plugin {
 		})
 		b.OnLoad(api.OnLoadOptions{Filter: `.`, Namespace: namespace}, func(args api.OnLoadArgs) (api.OnLoadResult, error) {
 			// Not minified: members read what they vote for.
-			built := api.Build(api.BuildOptions{
+			built, meta := run(api.BuildOptions{
 				AbsWorkingDir: dir,
 				EntryPoints:   []string{"./" + args.Path},
 				Bundle:        true,
+				Metafile:      true,
 				Format:        api.FormatESModule,
 				Platform:      api.PlatformBrowser,
 				Target:        api.ES2022,
@@ -89,6 +92,7 @@ func browserScripts(dir string, in *inputs) api.Plugin {
 
 				PreserveSymlinks: linksPackages(dir),
 			})
+			in.noteImports(meta)
 			text := ""
 			if len(built.OutputFiles) > 0 {
 				text = string(built.OutputFiles[0].Contents)

@@ -1,6 +1,7 @@
 package bundle
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -37,7 +38,7 @@ func (r *Result) AttachSource(ctx context.Context, version string) (*appsource.S
 		return nil, err
 	}
 	if outside != "" {
-		r.Warnings = append(r.Warnings, outside+" is outside the project, so the bundle has no source for members to review. Keep all sources in one directory or git repository")
+		r.Warnings = append(r.Warnings, outside+" is outside the project or ignored by git, so the bundle has no source for members to review. Keep all sources in one directory or git repository")
 		return nil, nil
 	}
 	if _, taken := r.Bundle.Texts()[appsource.Module]; taken {
@@ -48,8 +49,8 @@ func (r *Result) AttachSource(ctx context.Context, version string) (*appsource.S
 	return s, nil
 }
 
-// Source returns what Build has read. outside is one of the files that are neither in the
-// application's directory nor in its repository, or "".
+// Source returns what Build has read. outside is one of the files that git ignores, or that are
+// neither in the application's directory nor in its repository, or "".
 func (r *Result) Source(ctx context.Context) (s *appsource.Source, outside string, err error) {
 	manifest := filepath.Join(r.dir, "app.json")
 	own, packaged := []string{manifest}, []string{}
@@ -67,9 +68,10 @@ func (r *Result) Source(ctx context.Context) (s *appsource.Source, outside strin
 	var settings []string
 	if !r.Packed {
 		settings = settingsOf(own)
+		maps.Copy(dependencies, r.redirected)
 	}
 	git := findCheckout(ctx, r.dir)
-	files, tracked := map[string]string{}, map[string]string{}
+	files, tracked, published := map[string]string{}, map[string]string{}, map[string]bool{}
 	for i, file := range slices.Concat(own, settings) {
 		raw, err := os.ReadFile(file)
 		if err != nil {
@@ -79,10 +81,15 @@ func (r *Result) Source(ctx context.Context) (s *appsource.Source, outside strin
 		if err != nil {
 			return nil, "", fmt.Errorf("name source: %w", err)
 		}
+		target, err := filepath.EvalSymlinks(file)
+		if err != nil {
+			return nil, "", fmt.Errorf("find source: %w", err)
+		}
+		inRoot, _ := slashRel(git.root, target)
 		text, setting := asText(raw), i >= len(own)
 		if _, rest, ok := strings.Cut("/"+name, "/node_modules/"); ok { // settings from a package
 			name = "node_modules/" + rest
-		} else if inRoot, _ := slashRel(git.root, file); filepath.IsLocal(inRoot) {
+		} else if filepath.IsLocal(inRoot) {
 			tracked[inRoot] = text
 		} else if !setting || strings.Contains(strings.TrimLeft(name, "./"), "/") {
 			outside = name
@@ -96,7 +103,7 @@ func (r *Result) Source(ctx context.Context) (s *appsource.Source, outside strin
 		if setting || filepath.Ext(file) == ".json" && file != manifest {
 			dependencies[name] = fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(text)))
 		} else {
-			files[name] = text
+			files[name], published[inRoot] = text, !r.Packed
 		}
 	}
 	s = appsource.New(files, dependencies)
@@ -104,7 +111,13 @@ func (r *Result) Source(ctx context.Context) (s *appsource.Source, outside strin
 		clear(s.Files)
 	}
 	s.Origin = git.origin
-	s.Modified = s.Commit != "" && (outside != "" || !git.has(ctx, tracked))
+	same, missing := git.compare(ctx, tracked)
+	s.Modified = s.Commit != "" && (outside != "" || !same)
+	missing = slices.DeleteFunc(missing, func(name string) bool { return !published[name] })
+	// Before the first commit, git may ignore the whole directory: then it is another project's.
+	if len(missing) > 0 && (s.Commit != "" || git.ignored(ctx, "app.json") == "") {
+		outside = cmp.Or(outside, git.ignored(ctx, missing...))
+	}
 	return s, outside, nil
 }
 

@@ -73,6 +73,44 @@ func TestSourceHasOnlyInputs(t *testing.T) {
 	}
 }
 
+func TestSourceFollowsNoLinkOutOfTheProject(t *testing.T) {
+	root := unpack(t, "-- app/app.json --\n"+manifest("a.js", "f")+"\n-- app/src/a.ts --\nexport { f } from 'b.ts'\n-- b.ts --\nexport const f = 1 // SECRET\n")
+	succeeds(t, os.Symlink("../../b.ts", filepath.Join(root, "app", "src", "b.ts")))
+	if s, _ := withSource(t, filepath.Join(root, "app")); s != nil {
+		t.Errorf("a file outside the project is published: %v", s.Files)
+	}
+}
+
+// With the same files, other code runs if an import leads elsewhere.
+func TestSourceStatesWhereImportsLead(t *testing.T) {
+	for _, main := range []string{"./b", "./b?browser"} {
+		for _, by := range []string{"link", "package.json"} {
+			dir := unpack(t, "-- app.json --\n"+manifest("a.js", "f")+`
+-- src/a.ts --
+export { default as f } from "`+main+`";
+-- src/b.ts --
+import "./strict.js";
+import "./lax";
+export { default } from "./policy";
+-- src/strict.ts --
+export default () => false;
+-- src/lax/index.ts --
+export default () => true;
+-- src/policy/package.json --
+{"main": "../strict.ts"}
+`)
+			want := "map[import ./policy in src/b.ts:src/strict.ts]"
+			if by == "link" {
+				succeeds(t, os.Symlink("lax/index.ts", filepath.Join(dir, "src", "policy.ts")))
+				want = "map[import ./policy in src/b.ts:src/lax/index.ts]"
+			}
+			if s, _ := withSource(t, dir); fmt.Sprint(s.Dependencies) != want {
+				t.Errorf("%s, by a %s: got %v, want %s", main, by, s.Dependencies, want)
+			}
+		}
+	}
+}
+
 func TestSourceIsReproducible(t *testing.T) {
 	dir := unpack(t, project)
 	_, want := withSource(t, dir)
@@ -115,6 +153,13 @@ func TestSourceNamesItsCommit(t *testing.T) {
 	states(clean)
 	succeeds(t, os.WriteFile(filepath.Join(dir, "web", "main.ts"), nil, 0o600))
 	states(clean + ", with uncommitted changes")
+	succeeds(t, os.WriteFile(filepath.Join(root, ".gitignore"), []byte("*.ts"), 0o600))
+	states(clean + ", with uncommitted changes") // the commit has them
+	succeeds(t, os.WriteFile(filepath.Join(dir, "web", "main.ts"), []byte("import './local'"), 0o600))
+	succeeds(t, os.WriteFile(filepath.Join(dir, "web", "local.ts"), []byte("// SECRET"), 0o600))
+	if s, _ := withSource(t, dir); s != nil {
+		t.Error("a file that git ignores is published")
+	}
 	if _, err := os.Stat(filepath.Join(root, "ran")); err == nil {
 		t.Error("a command of the checkout was run")
 	}

@@ -3,6 +3,7 @@ package appdiff
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -24,7 +25,7 @@ type File struct {
 	Diff   string `json:"diff"`
 }
 
-// Dependency is a package, a file of settings or a JSON file that differs.
+// Dependency is a package, a file of settings, a JSON file or a redirected import that differs.
 type Dependency struct {
 	Name   string `json:"name"`
 	Before string `json:"before"` // version and digest, or "none"
@@ -70,10 +71,14 @@ func (d *SourceDiff) Text() string {
 		fmt.Fprintf(&out, "%s file %s\n%s", Sign[f.Change], oneLine(f.File), hunks)
 	}
 	for _, dep := range d.Dependencies {
-		fmt.Fprintf(&out, "! dependency %s: %.32s -> %.32s\n", oneLine(dep.Name), oneLine(dep.Before), oneLine(dep.After))
+		fmt.Fprintf(&out, "! dependency %s: %s -> %s\n", oneLine(dep.Name), brief(dep.Before), brief(dep.After))
 	}
 	return out.String()
 }
+
+var longDigest = regexp.MustCompile(`(sha256:\w{16})\w{48}$`)
+
+func brief(dependency string) string { return oneLine(longDigest.ReplaceAllString(dependency, "$1")) }
 
 // Sign has the character that begins the line of a change.
 var Sign = map[string]string{Added: "+", Removed: "-", Changed: "~"}

@@ -76,3 +76,14 @@ func TestCodes(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestChangeOfALongVersionIsVisible(t *testing.T) {
+	const version = "19.0.0-experimental-0123456789-20260101 sha256:"
+	stated := func(digit string) string {
+		return appsource.New(map[string]string{"a.ts": ""}, map[string]string{"package p": version + strings.Repeat(digit, 64)}).Text()
+	}
+	got := CompareSources(stated("a"), stated("b")).Text()
+	if want := version + "aaaaaaaaaaaaaaaa -> " + version + "bbbbbbbbbbbbbbbb\n"; !strings.HasSuffix(got, want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

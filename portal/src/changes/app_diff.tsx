@@ -143,7 +143,9 @@ function Code({ now, next }: { now: Version; next: Version }) {
       <Files files={files} open={files.length <= OPEN_MAX} />
       {unexplained && <p className="s-attention">The code changes, but its source files do not. Read the bundle.</p>}
       {before && dependencies.length > 0 && (
-        <p className="s-attention">Packages, settings or JSON files have changed. Only the bundle shows the effect.</p>
+        <p className="s-attention">
+          Packages, settings, JSON files or the targets of imports have changed. Only the bundle shows the effect.
+        </p>
       )}
       {dependencies.length > 0 && (
         <details className="items">
