@@ -52,7 +52,7 @@ export function splitReason(text: string): { reason?: Reason; rest: string } {
 }
 
 // The dot matches none of JavaScript's four line ends, so no code can hide in the comment.
-const COMMENT = /^\/\/ comment: (".*")\n/
+const COMMENT = /^\/\/ comment: (".*")\r?\n/
 
 export function withComment(script: string, comment: string): string {
   const quoted = JSON.stringify(comment).replace(/[\u2028\u2029]/g, c => `\\u${c.charCodeAt(0).toString(16)}`)

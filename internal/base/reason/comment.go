@@ -30,6 +30,7 @@ func WithComment(script, comment string) (string, error) {
 // CommentOf returns the comment in the script of a ballot. One that breaks a rule is none.
 func CommentOf(script string) string {
 	line, _, ended := strings.Cut(script, "\n")
+	line = strings.TrimSuffix(line, "\r")
 	if !ended || !strings.HasPrefix(line, commentPrefix+`"`) || !strings.HasSuffix(line, `"`) || strings.ContainsAny(line, "\u2028\u2029") {
 		return ""
 	}
