@@ -196,7 +196,9 @@ func compactJSON(b []byte) (string, error) {
 	if err := json.Unmarshal(b, &v); err != nil {
 		return "", err
 	}
-	delete(v, "reason")
+	if _, err := client.ReasonOf(b); err == nil { // a constitution may give the field another meaning
+		delete(v, "reason")
+	}
 	var out bytes.Buffer
 	err := json.NewEncoder(&out).Encode(v)
 	return strings.NewReplacer(`\r`, "", `\n`, "").Replace(out.String()), err
