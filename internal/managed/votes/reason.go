@@ -2,6 +2,7 @@ package votes
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -11,12 +12,16 @@ import (
 	"synod/internal/managed/decisions"
 )
 
-// excerptMax is how many characters of a description or a comment a notification has.
-const excerptMax = 600
+// How much of a reason or a comment a notification has. Chats refuse long messages.
+const (
+	excerptMax = 800 // characters
+	linesMax   = 12
+)
 
 func excerpt(text string) string {
-	if runes := []rune(text); len(runes) > excerptMax {
-		return string(runes[:excerptMax]) + "…"
+	lines := strings.Split(text, "\n")
+	if short := fmt.Sprintf("%.*s", excerptMax, strings.Join(lines[:min(len(lines), linesMax)], "\n")); short != text {
+		return short + "…"
 	}
 	return text
 }
@@ -26,7 +31,7 @@ func quoted(who, text string) string {
 	if text == "" {
 		return ""
 	}
-	return "\n\n" + who + " wrote:\n" + strings.TrimSuffix(reason.Quote("", text), "\n")
+	return "\n\n" + who + " wrote:\n" + excerpt(strings.TrimSuffix(reason.Quote("", text), "\n"))
 }
 
 // reasonOf quotes the reason of a proposal. A failure must not hold back the notification.
@@ -35,9 +40,7 @@ func reasonOf(ctx context.Context, c *client.Client, id string) string {
 	if err != nil {
 		return " Its reason could not be read."
 	}
-	why := reason.Of(body)
-	why.Description = excerpt(why.Description)
-	return quoted("The proposer", why.String())
+	return quoted("The proposer", reason.Of(body).String())
 }
 
 // outcomeOf says how a proposal has ended, and quotes the comments of its ballots.
@@ -52,7 +55,7 @@ func outcomeOf(ctx context.Context, c *client.Client, p *client.Proposal) string
 		return text + " The comments could not be read."
 	}
 	for _, member := range slices.Sorted(maps.Keys(comments)) {
-		text += quoted(names[string(member)], excerpt(comments[member]))
+		text += quoted(names[string(member)], comments[member])
 	}
 	return text
 }

@@ -95,3 +95,13 @@ func TestProposalIsAnnouncedWhenItOpensAndEnds(t *testing.T) {
 		w.closeExcept(nil)
 	}
 }
+
+// Teams refuses a message above 28 kB, and its card has about 100 bytes for each line.
+func TestLongTextCannotStopANotification(t *testing.T) {
+	for _, part := range []string{"a\n", "\u200b", "&"} {
+		got := quoted("alice", strings.Repeat(part, 2000))
+		if lines := strings.Count(got, "\n"); lines > 15 || len(got) > 1100 || !strings.HasSuffix(got, "…") {
+			t.Errorf("%q: got %d lines and %d bytes, want a beginning", part, lines, len(got))
+		}
+	}
+}
