@@ -120,6 +120,12 @@ test('JSON can be a proposal, a list or one action', () => {
     expect(fill('json', { json }).errors.json).toMatch(/^Not /)
 })
 
+test('a proposal file keeps its reason', () => {
+  const file = (reason: unknown) => fill('json', { json: JSON.stringify({ actions: [{ name: 'own' }], reason }) })
+  expect(file({ title: 'Why' }).reason).toEqual({ title: 'Why' })
+  expect(file({ titel: 'Why' }).errors.json).toMatch(/reason/)
+})
+
 test('chips begin with the present list, and only a check allows all', () => {
   const now = { machines: { chipIds: ['59790fb1c39f35c1'] } }
   expect(fill('set_snp_chips', {}, now).actions[0]?.args).toEqual({ chip_ids: ['59790fb1c39f35c1'] })

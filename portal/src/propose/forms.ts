@@ -5,6 +5,7 @@ import { readText } from '../crypto/textfile'
 import type { Action } from '../intents'
 import { checkBundle } from '../changes/bundle'
 import type { Part, Present } from './present'
+import { readReason, type Reason } from '../reason'
 import { Reader, entriesOf, jsonIn, type Values } from './values'
 
 export type Field = { name: string; label: string; hint?: string; when?: (v: Values) => boolean } & (
@@ -173,6 +174,14 @@ function actionsIn(text: string): Action[] {
   if (!actions.length || actions.some(a => typeof a?.name !== 'string'))
     throw new Error('Not a proposal: expected {"actions": [{"name": …, "args": …}]}.')
   return actions as Action[]
+}
+
+function reasonIn(text: string): Reason | undefined {
+  const given = (jsonIn(text) as { reason?: unknown }).reason
+  const reason = readReason(given)
+  if (given !== undefined && !reason)
+    throw new Error('The reason is empty or not valid. Remove it here, and add it when you sign.')
+  return reason
 }
 
 const fetched = (v: Values) => v.source === 'issuer'
@@ -449,6 +458,7 @@ export interface Filled {
   values: Values
   errors: Record<string, string> // by field
   actions: Action[] // none if there are errors
+  reason?: Reason // of a proposal file
 }
 
 // fill returns what a form shows and means, after somebody has typed into some of its fields.
@@ -459,5 +469,6 @@ export function fill(name: FormName, typed: Values, now: Present = {}): Filled {
   const r = new Reader(values)
   const actions = form.actions?.(r, values) ?? [{ name, ...(form.args && { args: form.args(r, now) }) }]
   const fields = form.fields?.filter(f => f.when?.(values) ?? true) ?? []
-  return { fields, values, errors: r.errors, actions: Object.keys(r.errors).length ? [] : actions }
+  const reason = name === 'json' && actions.length ? r.required('json', reasonIn) : undefined
+  return { fields, values, reason, errors: r.errors, actions: Object.keys(r.errors).length ? [] : actions }
 }

@@ -6,6 +6,7 @@ import * as api from '../api/portal'
 import type { Reply } from '../api/http'
 import { queries, useLostAt } from '../api/live'
 import type { Bytes } from '../crypto/bytes'
+import type { Reason } from '../reason'
 import { useDerived } from '../ui/derived'
 import { Button, Dialog, Notice, ProblemView, dateTime } from '../ui/ui'
 import { timeNeeded } from './clock'
@@ -28,6 +29,7 @@ interface Props {
   make: (memberId: string) => ToSign
   onDone: (r: Reply<unknown>, memberId: string) => void
   disabled?: boolean // the member has yet to confirm something in children
+  reason?: Reason // with which the fields begin
   only?: string // the one member who can sign it
   anyStatus?: boolean // also members who are not active yet
   names?: Record<string, string> // of users and members by ID, as the server reports them
@@ -57,6 +59,7 @@ function Signing({
   onDone,
   children,
   disabled,
+  reason,
   only,
   anyStatus,
   names,
@@ -73,7 +76,7 @@ function Signing({
   const [unvoted, setUnvoted] = useState<Reply<unknown>>() // the proposal, if only its ballot has failed
   const lost = useLostAt()
   const refused = useRefused().govern
-  const { what, complete, fields } = useReason(open && memberId ? make(memberId) : undefined)
+  const { what, complete, fields } = useReason(open && memberId ? make(memberId) : undefined, reason)
   const prepared = useDerived(
     async () => what && prepare(network, memberId, curve, what),
     [network, memberId, curve, what?.kind, what?.path, what?.proposalId, what?.text, tries],

@@ -6,20 +6,27 @@ import type { ToSign } from './message'
 
 const PUBLIC = 'Signed with your key, and public in the ledger for ever. Write nothing private.'
 const PAUSE = 200 // ms without typing until the message follows: it can have megabytes
-const empty = { title: '', description: '', links: '', comment: '' }
+
+const typedOf = ({ title = '', description = '', links = [] }: Reason = {}) => ({
+  title,
+  description,
+  links: links.join('\n'),
+  comment: '',
+})
+type Typed = ReturnType<typeof typedOf>
 
 const urlOf = (link: string) => (URL.canParse(link) ? new URL(link) : undefined)
 
-const reasonOf = (typed: typeof empty): Reason => ({
+const reasonOf = (typed: Typed): Reason => ({
   title: typed.title.trim(),
   description: typed.description.trim(),
   links: (typed.links.match(/\S+/g) ?? []).map(link => urlOf(link)?.href ?? link),
 })
 
 // useReason adds what the member types to a proposal or a ballot. Until complete, the message lacks some of it.
-export function useReason(bare: ToSign | undefined) {
-  const [typed, setTyped] = useState(empty)
-  const [taken, setTaken] = useState(empty)
+export function useReason(bare: ToSign | undefined, start?: Reason) {
+  const [typed, setTyped] = useState(typedOf(start))
+  const [taken, setTaken] = useState(typed)
   useEffect(() => {
     const timer = setTimeout(() => setTaken(typed), PAUSE)
     return () => clearTimeout(timer)
@@ -34,7 +41,7 @@ export function useReason(bare: ToSign | undefined) {
   }, [kind, text, taken])
   const faults = { ...faultsOf(reasonOf(taken)), comment: tooLong(taken.comment.trim(), limits.comment) }
   const faulty = Object.values(faults).some(Boolean)
-  const field = (name: keyof typeof empty) => ({
+  const field = (name: keyof Typed) => ({
     value: typed[name],
     error: faults[name],
     onChange: (value: string) => setTyped(t => ({ ...t, [name]: value })),

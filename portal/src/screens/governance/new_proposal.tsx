@@ -61,7 +61,8 @@ export function NewProposal({ n }: PageProps) {
   const complete = filled.every(f => f.actions.length > 0) && !drafts.some(waits)
   const names = Object.fromEntries([...(present.users ?? []), ...(present.members ?? [])].map(p => [p.id, p.name]))
   const intent = propose(n.status.appUri, actions)
-  const json = () => `${JSON.stringify({ actions }, null, 2)}\n`
+  const reason = filled.find(f => f.reason)?.reason
+  const json = () => `${JSON.stringify({ actions, reason }, null, 2)}\n`
 
   // The button that had the focus is gone when an action was added or removed.
   const ids = drafts.map(d => d.id).join()
@@ -187,6 +188,7 @@ export function NewProposal({ n }: PageProps) {
           open
           onClose={() => setSigning(undefined)}
           make={() => toSign('proposal', signing)}
+          reason={reason}
           onDone={r => go(`/networks/${n.name}/proposals/${(r.body as api.Proposal).proposalId}`)}
           names={names}
         />
