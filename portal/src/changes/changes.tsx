@@ -2,7 +2,7 @@
 // and what an accepted one has changed.
 import { useQuery } from '@tanstack/react-query'
 import { memo, useEffect, type ReactNode } from 'react'
-import { previewOf, type Fact, type Preview } from '../api/governance'
+import { previewDraft, previewOf, type Fact, type Preview } from '../api/governance'
 import * as api from '../api/portal'
 import * as db from '../crypto/db'
 import type { Action } from '../intents'
@@ -214,6 +214,25 @@ export function Consequences({ n, id, actions }: { n: api.Network; id: string; a
   return <Outcome actions={actions} preview={q.data} error={q.error} />
 }
 
+// draftQuery is that calculation for actions, as JSON, that nobody has proposed yet.
+export const draftQuery = (network: string, actions: string) => ({
+  queryKey: ['draft', network.toLowerCase(), actions],
+  queryFn: () => previewDraft(network, JSON.parse(actions)),
+  gcTime: 0,
+  meta: { signed: true },
+  retry: false,
+})
+
+export const Lasting = ({ texts }: { texts: string[] }) =>
+  texts.length > 0 && (
+    <Notice tone="failed">
+      <b>Members could not undo this</b>
+      {texts.map(text => (
+        <p key={text}>{plain(text)}</p>
+      ))}
+    </Notice>
+  )
+
 // LoadFaults shows why a proposed application would not run. The managed service has loaded its modules.
 export function LoadFaults({ faults }: { faults?: string[] }) {
   if (!faults?.length) return null
@@ -243,14 +262,7 @@ export function Outcome({ actions, preview, error }: { actions: Action[]; previe
   return (
     <>
       <LoadFaults faults={preview.faults} />
-      {preview.lasting.length > 0 && (
-        <Notice tone="failed">
-          <b>Members could not undo this</b>
-          {preview.lasting.map(text => (
-            <p key={text}>{plain(text)}</p>
-          ))}
-        </Notice>
-      )}
+      <Lasting texts={preview.lasting} />
       {(!preview.changes.length || facts.length > 0 || preview.effects.length > 0) && (
         <Changed title="Values before and after" facts={facts} effects={preview.effects} />
       )}

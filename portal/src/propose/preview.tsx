@@ -1,10 +1,9 @@
 // A draft as voters will see it.
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
-import { previewDraft } from '../api/governance'
 import type * as api from '../api/portal'
 import type { Action } from '../intents'
-import { ActionList, Outcome } from '../changes/changes'
+import { ActionList, Outcome, draftQuery } from '../changes/changes'
 import { ActionsTitle } from '../network/described'
 import { EmptyState, Notice, Panel } from '../ui/ui'
 
@@ -30,14 +29,7 @@ export function Preview({
   }, [latest])
   const shown = JSON.parse(text) as Action[]
   const asked = complete && shown.length > 0 && !n.refused?.govern
-  const q = useQuery({
-    queryKey: ['draft', n.name.toLowerCase(), text],
-    queryFn: () => previewDraft(n.name, shown),
-    enabled: asked && text === latest,
-    gcTime: 0,
-    meta: { signed: true },
-    retry: false,
-  })
+  const q = useQuery({ ...draftQuery(n.name, text), enabled: asked && text === latest })
   return (
     <>
       <Panel title="What voters will see">

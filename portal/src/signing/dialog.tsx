@@ -13,6 +13,7 @@ import { timeNeeded } from './clock'
 import { useRefused } from '../network/rights'
 import { SignContent } from './content'
 import { Elsewhere } from './elsewhere'
+import { useLasting } from './lasting'
 import { SignerChoice, useSigner } from './signer'
 import { acceptOwn, keepAnchor, prepare, sendSigned, signHere, type Prepared, type ToSign } from './message'
 import { useReason } from './reason'
@@ -77,6 +78,8 @@ function Signing({
   const lost = useLostAt()
   const refused = useRefused().govern
   const { what, complete, fields } = useReason(open && memberId ? make(memberId) : undefined, reason)
+  const canAccept = !!key && what?.kind === 'proposal'
+  const lasting = useLasting(network, canAccept && !refused ? what.text : undefined)
   const prepared = useDerived(
     async () => what && prepare(network, memberId, curve, what),
     [network, memberId, curve, what?.kind, what?.path, what?.proposalId, what?.text, tries],
@@ -139,7 +142,6 @@ function Signing({
       </>
     )
 
-  const canAccept = !!key && what?.kind === 'proposal'
   const blocked = !ready || unseen || !about.settled || !!busy || (!key && !signature)
   const why = refused ?? (lost ? 'Not now: the data shown may be outdated.' : undefined)
   return (
@@ -166,6 +168,7 @@ function Signing({
           onShown={setShown}
         />
       )}
+      {lasting.warning}
       {problem !== undefined && <ProblemView error={problem} />}
       <div className="row end">
         <Button onPress={onClose}>Cancel</Button>
@@ -174,7 +177,12 @@ function Signing({
             Propose only
           </Button>
         )}
-        <Button kind="primary" disabled={blocked} why={why} onPress={() => void send(ready!, canAccept)}>
+        <Button
+          kind="primary"
+          disabled={blocked || lasting.pending}
+          why={why}
+          onPress={() => void send(ready!, canAccept)}
+        >
           {busy || (canAccept ? 'Propose and accept' : 'Sign and send')}
         </Button>
       </div>
