@@ -35,12 +35,14 @@ export async function request<T>(
   path: string,
   body?: unknown,
   headers: Record<string, string> = {},
+  signal?: AbortSignal,
 ): Promise<Reply<T>> {
   const init: RequestInit = {
     method,
     headers: { ...sessionHeader(), ...headers },
     credentials: 'same-origin',
     redirect: 'error',
+    signal,
   }
   const h = init.headers as Record<string, string>
   if (body instanceof Uint8Array) {
@@ -57,14 +59,15 @@ export async function request<T>(
     throw new Problem(400, 'PrivateKey', (e as Error).message)
   }
   let r: Response
+  let text: string
   try {
     r = await fetch(path, init)
+    const date = Date.parse(r.headers.get('Date') ?? '')
+    if (date) offset = Math.abs(date - Date.now()) < 1500 ? 0 : date - Date.now()
+    text = await r.text()
   } catch {
     throw new Problem(0, 'Unreachable', 'The managed service does not respond. Check that it is running.')
   }
-  const date = Date.parse(r.headers.get('Date') ?? '')
-  if (date) offset = Math.abs(date - Date.now()) < 1500 ? 0 : date - Date.now()
-  const text = await r.text()
   if (!r.ok) throw problemOf(r, text)
   let parsed: unknown
   try {
@@ -105,7 +108,8 @@ function problemOf(r: Response, text: string): Problem {
   return new Problem(r.status, 'Error', text.slice(0, 200) || r.statusText, r.headers.get('x-request-id') ?? undefined)
 }
 
-export const get = async <T>(path: string) => (await request<T>('GET', path)).body
+export const get = async <T>(path: string, signal?: AbortSignal) =>
+  (await request<T>('GET', path, undefined, {}, signal)).body
 
 // ticketFor returns an address for a link or an event stream, which cannot send the session's key.
 // It reads only this path, and only within a minute.

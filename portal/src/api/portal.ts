@@ -19,9 +19,12 @@ export const API_VERSION = '2026-11-01-synod'
 const v1 = '/portal/v1'
 const name = encodeURIComponent
 
-export const summary = () => get<schema.Summary>(`${v1}/summary`)
+// Without a deadline, a server that hangs would leave "Healthy" on the screen. Other reads can take long.
+const STATE_TIMEOUT = 15_000 // milliseconds
+
+export const summary = () => get<schema.Summary>(`${v1}/summary`, AbortSignal.timeout(STATE_TIMEOUT))
 export async function network(n: string): Promise<Network> {
-  const got = await get<Network>(`${v1}/networks/${name(n)}`)
+  const got = await get<Network>(`${v1}/networks/${name(n)}`, AbortSignal.timeout(STATE_TIMEOUT))
   // Pins are kept by name: with another one, the server would get a new pin.
   if (got.name.toLowerCase() !== n.toLowerCase())
     throw new Problem(409, 'OtherNetwork', `The managed service has responded with another network than ${n}.`)
