@@ -28,18 +28,25 @@ const firsts = ['POST /overview', 'GET /policies', 'GET /rules', 'PUT /account/{
 
 const percent = (c: string) => hex(utf8(c)).replace(/../g, '%$&')
 
+// These headers are the client's: they frame the request, or say what it waits for.
+const reserved = ([name, value]: [string, string]) =>
+  name === 'x-synod-consistency'
+    ? value !== 'linearizable'
+    : /^(host|content-length|transfer-encoding|x-synod-.*)$/.test(name)
+
 function exampleOf(o: Operation): Request {
   const values = o.parameters.map(p => (p.required ? p.example || 'example' : ''))
   const declared = (name: string) => o.parameters.some(p => p.in === 'path' && p.name === name)
   const path = o.path.replace(/\{([^}]*)\}/g, (whole, name: string) => (declared(name) ? whole : 'example'))
   const body = o.body?.type.includes('json') ? JSON.stringify(JSON.parse(o.body.example)) : (o.body?.example ?? '')
   const c = callOf({ ...o, path }, { values, query: '', headers: '', body })
+  if (/^[^?]*\/(\.|%2e){2}([/?]|$)/i.test(c.target)) throw new Error('The path leaves the application.')
   const headers = c.headers.map(([name, value]) => [name.toLowerCase(), value.replace(/[^ -~]/gu, percent)] as const)
   return {
     id: o.id,
     method: c.method,
     target: c.target.replace(/[^\w/.~%?&=:@!$'()*+,;-]/gu, percent),
-    headers: [...new Map(headers)],
+    headers: [...new Map(headers)].filter(h => !reserved(h)),
     body: text(c.body),
   }
 }

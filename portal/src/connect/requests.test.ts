@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest'
+import sharedRisk from '../../../examples/shared-risk/app.json?raw'
+import { requestsOf } from './requests'
+
+const needs = (name: string, place: string, example: string) => ({
+  get: { openapi: { parameters: [{ name, in: place, required: true, example }] } },
+})
+
+test.each(['/../node/x', '/%2E./node/x', '/{id}/node/x'])('no request leaves the application: %s', path => {
+  expect(requestsOf({ [path]: needs('id', 'path', '..') }).map(r => r.id)).toEqual(['GET /commit'])
+})
+
+test.each(['X-Synod-Wait', 'x-synod-consistency', 'Host', 'Content-Length'])(
+  'the server cannot set the header %s',
+  name => expect(requestsOf({ '/a': needs(name, 'header', 'none') })[0]).toMatchObject({ id: 'GET /a', headers: [] }),
+)
+
+test('an example’s endpoint gets the header that it needs', () => {
+  const request = requestsOf(JSON.parse(sharedRisk).endpoints).find(r => r.id === 'POST /openings')
+  expect(request?.headers).toContainEqual(['x-synod-consistency', 'linearizable'])
+})
