@@ -5,6 +5,7 @@ import { Link } from 'wouter'
 import * as api from '../api/portal'
 import * as db from '../crypto/db'
 import { propose } from '../intents'
+import { useDescriptions } from '../network/described'
 import { originOf, useEndpoints } from '../network/endpoints'
 import { isOperator, useMembers } from '../network/members'
 import type { PageProps } from '../network/page'
@@ -42,6 +43,9 @@ function useMarks(n: api.Network) {
 // useFacts returns nothing until all is known, and during a recovery.
 function useFacts(n: api.Network, marks?: Marks) {
   const endpoints = useEndpoints(n).data
+  const example = [sharedRisk, fourEyes, registry].find(e =>
+    e.paths.every(path => Object.hasOwn(endpoints ?? {}, path)),
+  )
   const { members, loaded } = useMembers(n.name)
   const service = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'first steps'],
@@ -52,13 +56,18 @@ function useFacts(n: api.Network, marks?: Marks) {
     enabled: !!marks,
     refetchInterval: q => q.state.data?.status !== 'Open' && 2000,
   }).data
+  const shared = members.filter(m => !isOperator(m)).length > 1
+  const offered = !!service && !!marks && !marks.dismissed && !(shared && service.hasUsers)
+  const allowedBy = offered ? example?.allowedBy : undefined
+  const described = useDescriptions(n.name, !!allowedBy).data
   if (!endpoints || !loaded || !service || !['Opening', 'Open'].includes(service.status)) return undefined
+  if (allowedBy && !described) return undefined
   return {
     open: service.status === 'Open',
-    hasUsers: service.hasUsers,
+    offered,
     hasApp: Object.keys(endpoints).length > 0,
-    shared: members.filter(m => !isOperator(m)).length > 1,
-    example: [sharedRisk, fourEyes, registry].find(e => e.paths.every(path => Object.hasOwn(endpoints, path))),
+    shared,
+    example: allowedBy?.(described!) === false ? undefined : example,
   }
 }
 
@@ -69,9 +78,7 @@ function FirstSteps({ n }: { n: api.Network }) {
   const [marks, mark] = useMarks(n)
   const facts = useFacts(n, marks)
   const [vote, setVote] = useState<Vote>()
-  const { open = false, shared = false, hasApp = false, hasUsers, example } = facts ?? {}
-  const inUse = shared && hasUsers
-  const offered = !!facts && !!marks && !marks.dismissed && !inUse
+  const { open = false, shared = false, hasApp = false, offered = false, example } = facts ?? {}
   const progress = useProgress(n, open && marks ? example : undefined, offered)
   const add = useMutation({ mutationFn: (e: Example) => begin(n, e), onSuccess: made => setVote(made) })
   const steps = [

@@ -3,6 +3,7 @@ import * as api from '../api/portal'
 import { call } from '../call/call'
 import { text, utf8, type Bytes } from '../crypto/bytes'
 import type { Held } from '../crypto/keys'
+import type { Descriptions } from '../descriptions'
 import type { Action } from '../intents'
 import { plain } from '../ui/format'
 
@@ -23,6 +24,7 @@ export interface Result {
 
 export interface Example {
   paths: string[] // of endpoints, by which the application is recognised
+  allowedBy?(constitution: Descriptions): boolean // if an earlier release's constitution refuses the sample
   promise: string // what the sample shows
   effect: string // on real data
   remains: string // after the removal

@@ -1,4 +1,5 @@
 // Sample data for examples/shared-risk: invented banks submit to a round of their own, and one asks for sums.
+import { own } from '../descriptions'
 import { addUser, ask, findUsers, sampleName, send, type Example } from './example'
 
 const usualMillions = { Energy: 6, Manufacturing: 10, 'Real estate': 15, Retail: 4, Shipping: 5 }
@@ -27,6 +28,7 @@ interface Answer {
 
 export const sharedRisk: Example = {
   paths: ['/overview', '/rounds/{round}/file', '/rounds/{round}/questions'],
+  allowedBy: constitution => !!own(constitution.get('open_round')?.properties, 'sample'),
   promise: 'Ten invented banks submit their loans, and you see the sums by sector.',
   effect: 'Sample banks get a round of their own. They cannot read or join a real round, or spend the privacy budget.',
   remains: 'The sample round stays, with its invented rows.',
