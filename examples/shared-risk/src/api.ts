@@ -30,7 +30,7 @@ export interface Overview {
   /** IDs of all users who act for the caller's party. */
   keys: string[]
   budget: { total: number; spent: number }
-  /** The newest first. */
+  /** The newest first, and sample rounds last. */
   rounds: (Round & { banks: string[]; questions_left: number })[]
 }
 

@@ -23,7 +23,7 @@ export const overview = read(call => {
           .sort(),
         questions_left: questionsLeft(round, you),
       }))
-      .sort((a, b) => b.number - a.number),
+      .sort((a, b) => Number(!!a.sample) - Number(!!b.sample) || b.number - a.number),
   }
   return { body }
 })

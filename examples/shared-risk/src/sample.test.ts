@@ -38,3 +38,9 @@ test('no vote turns a real round into a sample', () => {
   vote('open_round', rules)
   expect(() => vote('open_round', { ...rules, sample: true })).toThrow('exists already')
 })
+
+test('a later sample round does not take the place of a real one on the page', () => {
+  vote('open_round', rules)
+  vote('open_round', { ...rules, round: 'sample', sample: true })
+  expect(post(bank('B0'), '/overview').json().rounds[0].round).toBe('Q1')
+})
