@@ -148,7 +148,8 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
               <li>
                 <Icon name="proposals" />
                 <div className="body">
-                  The members vote to add you. A key that you create here then activates your membership by itself: it signs that you accept the constitution and the nodes.
+                  The members vote to add you. A key that you create here then activates your membership by itself: it
+                  signs that you accept the constitution and the nodes.
                 </div>
               </li>
             </ol>
