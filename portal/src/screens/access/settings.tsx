@@ -4,7 +4,7 @@ import { nameOf } from '../../api/people'
 import * as api from '../../api/portal'
 import { applyAppearance } from '../../app/appearance'
 import { signOut } from '../../app/sign_out'
-import { Button, Check, Choices, DateTime, Facts, Panel, Title, dateTime, plain } from '../../ui/ui'
+import { Button, Check, Choices, DateTime, Facts, Notice, Panel, Title, dateTime, plain } from '../../ui/ui'
 
 const Sessions = lazy(async () => ({ default: (await import('./sessions')).Sessions }))
 
@@ -13,6 +13,7 @@ export function Settings({ signedIn }: { signedIn?: boolean }) {
   const [compact, setCompact] = useState(localStorage.getItem('density') === 'compact')
   const [utc, setUTC] = useState(localStorage.getItem('utc') === 'on')
   const [letters, setLetters] = useState(localStorage.getItem('letters') !== 'off')
+  const [error, setError] = useState<Error>()
   const session = useQuery({
     queryKey: ['session'],
     queryFn: api.session,
@@ -73,8 +74,9 @@ export function Settings({ signedIn }: { signedIn?: boolean }) {
         <div className="stack wide">
           <Panel
             title="Session"
-            actions={signedIn !== false && <Button onPress={() => void signOut()}>Sign out</Button>}
+            actions={signedIn !== false && <Button onPress={() => void signOut().catch(setError)}>Sign out</Button>}
           >
+            {error && <Notice tone="failed">You are still signed in. {error.message}</Notice>}
             {signedIn === false ? (
               <p className="muted">You are not signed in.</p>
             ) : (
