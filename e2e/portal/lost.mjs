@@ -66,7 +66,7 @@ export async function restore([owner, second, third], linkInMail) {
   await owner.sign('Propose and accept')
   await second.open(await linkInMail('bank-restored: Vote: '))
   await voteAndSubmit(second)
-  await third.go('Networks')
+  await third.open(`${third.origin}/portal/networks`)
   await third.link('Submit your share').click()
   await third.sees('pinned at first contact and not compared')
   await submit(third)
