@@ -72,7 +72,7 @@ func build(name string) error {
 	if err := enc.Encode(example); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(out, name+".json"), text.Bytes(), 0o644)
+	return os.WriteFile(filepath.Join(out, name+".json"), text.Bytes(), 0o644) //nolint:gosec // public, like the sources
 }
 
 // copyPackages copies the installed packages that are not only for development. With a link,

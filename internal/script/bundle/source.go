@@ -73,7 +73,7 @@ func (r *Result) Source(ctx context.Context) (s *appsource.Source, outside strin
 	git := findCheckout(ctx, r.dir)
 	files, tracked, published := map[string]string{}, map[string]string{}, map[string]bool{}
 	for i, file := range slices.Concat(own, settings) {
-		raw, err := os.ReadFile(file)
+		raw, err := os.ReadFile(file) //nolint:gosec // the build has read it
 		if err != nil {
 			return nil, "", fmt.Errorf("read source: %w", err)
 		}
@@ -133,7 +133,7 @@ func asText(raw []byte) string {
 func packageDigests(files []string) (map[string]string, error) {
 	sums, versions, seen := map[string][]string{}, map[string][]string{}, map[string]bool{}
 	for _, file := range files {
-		raw, err := os.ReadFile(file)
+		raw, err := os.ReadFile(file) //nolint:gosec // the build has read it
 		if err != nil {
 			return nil, fmt.Errorf("read package: %w", err)
 		}
