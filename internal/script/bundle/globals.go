@@ -82,6 +82,9 @@ func findNeeds(options api.BuildOptions, meta metafile) needs {
 		in[name][ownerOf(file)] = true
 	}
 	for file, code := range byFile(all.String(), meta) {
+		if strings.HasPrefix(file, "browser:") {
+			continue // a node only serves this script
+		}
 		// Most of Intl throws. Code that can do without it is better off with its own way.
 		_, needsIntl := globalsIn(intlFallback.ReplaceAllString(code, ""))["Intl"]
 		for name, unchecked := range globalsIn(code) {

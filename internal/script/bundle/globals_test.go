@@ -60,6 +60,7 @@ func TestBuildNamesWhatANodeLacks(t *testing.T) {
 		{`f(process.env.NODE_ENV)`, "", "src/main.js: uses the global process"},
 		{`f(new TextDecoderStream())`, "", "uses the global TextDecoderStream"},
 		{`if (typeof Buffer !== "undefined") Buffer.from("")`, "", "warnings []"},
+		{`import s from "../web/a.js?browser"; f(s)`, "-- web/a.js --\nglobalThis.fetch(n.toLocaleString())\n", "warnings []"},
 		{use, pack(`{}`, `process.exit()`), "package @a/b: uses the global process"},
 		{use, pack(`{}`, `global.Buffer.from("")`), "package @a/b: uses the global Buffer"},
 		{use, pack(`{}`, `console.log(process.env.NODE_ENV, globalThis.Buffer)`), "warnings []"},
