@@ -16,6 +16,7 @@ const alice = await person(browser, origin, 'alice')
 const { page, button, link, dialog } = alice
 const heading = name => page.getByRole('heading', { name, exact: true })
 const table = name => page.getByRole('table', { name }).or(page.getByRole('grid', { name }))
+const checklist = page.getByRole('list', { name: 'First steps' })
 const run = (binary, ...args) => execFileSync(join(bin, binary), args, { cwd: dir, encoding: 'utf8', stdio: 'pipe' })
 
 async function fillWizard(name, example) {
@@ -45,8 +46,8 @@ async function save(name) {
 }
 
 // openApplication returns the application's origin, once its page has a text.
-async function openApplication(text) {
-  const [tab] = await Promise.all([alice.context.waitForEvent('page'), link('Open the application').click()])
+async function openApplication(text, within = checklist) {
+  const [tab] = await Promise.all([alice.context.waitForEvent('page'), link('Open the application', within).click()])
   await tab.getByText(text).first().waitFor()
   const at = new URL(tab.url()).origin
   await tab.close()
@@ -81,6 +82,7 @@ async function sharedRisk() {
   await page.reload()
   assert.equal(await table('Sum by sector').innerText(), sums)
   assert.equal(await heading('Get started').count(), 0)
+  assert.equal(await openApplication('Name for a new key', page), at)
   await pass('Remove sample data')
   await heading('Sample data').waitFor({ state: 'detached' })
   assert.deepEqual(await users(at), [])
@@ -133,7 +135,7 @@ async function fourEyes() {
 async function registry() {
   await fillWizard('register', /^Registry/)
   await create()
-  const app = await link('Open the application').getAttribute('href')
+  const app = await link('Open the application', checklist).getAttribute('href')
   const entries = async () => (await read(`${app}log`)).total
   alice.expected.push(/ERR_FAILED.*\/tunnels$/)
   await page.route('**/tunnels', async route => ((await entries()) ? route.abort() : route.continue()))

@@ -21,6 +21,7 @@ import {
 } from '../../ui/ui'
 import type { Action } from '../../intents'
 import { ActionsTitle } from '../../network/described'
+import { originOf, useEndpoints } from '../../network/endpoints'
 import { useMembers } from '../../network/members'
 import { QuorumLostNotice } from '../../network/quorum_lost'
 import type { PageProps } from '../../network/page'
@@ -161,6 +162,8 @@ function Service({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) 
   const url = n.status.appUri ?? ''
   const days = certificateDays(n)
   const status = info.data?.body.serviceStatus ?? info.data?.body.status
+  const root = useEndpoints(n).data?.['/'] as { GET?: unknown } | undefined
+  const hasPage = !!root?.GET && !!originOf(n) && up && !outage(n)
   return (
     <Panel title="Service">
       <Facts
@@ -203,6 +206,15 @@ function Service({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) 
           ],
         ]}
       />
+      {hasPage && (
+        <p className="muted">
+          <a href={`${originOf(n)}/app/`} target="_blank" rel="noreferrer">
+            Open the application
+          </a>
+          . Your browser will warn of the network’s certificate: for real data,{' '}
+          <Link href="/docs/develop/javascript#serve-a-web-page">serve the page yourself</Link>.
+        </p>
+      )}
     </Panel>
   )
 }
