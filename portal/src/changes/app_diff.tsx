@@ -46,7 +46,7 @@ export function AppDiff({ network, bundle, proposal }: { network: string; bundle
       )}
       {next.source && (
         <>
-          {proposal ? (
+          {proposal && !now.isLoading ? (
             <SourceCheck
               proposal={proposal}
               now={withFiles(next) && withFiles(present) && present?.files}
@@ -58,6 +58,7 @@ export function AppDiff({ network, bundle, proposal }: { network: string; bundle
           <Origin source={next.source} />
         </>
       )}
+      {now.isLoading && <p className="muted">Reading the present application…</p>}
       {now.error && (
         <Notice tone="attention">Cannot read the present application, so there is nothing to compare with.</Notice>
       )}
