@@ -109,7 +109,7 @@ export function Plot({
           width: Math.max(240, box.current!.clientWidth),
           height,
           legend: { show: false },
-          padding: [8, 8, 0, 0],
+          padding: [8, 18, 0, 0], // on the right, half of the last time’s label
           cursor: {
             sync: { key: 'synod' },
             drag: { x: !!latest.current.onZoom, y: false, setScale: false },
