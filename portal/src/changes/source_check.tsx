@@ -67,8 +67,9 @@ export function SourceCheck({ proposal, now, next }: { proposal: Submitted; now?
           <div className="stack">
             <p className="prose">
               Check out {verified ? 'the present version' : 'this version'} from a repository that you know. In its
-              directory, run <code>npm ci --ignore-scripts</code> if it has packages, and then this command. Do not
-              share the command: it lets others make codes for this browser.
+              directory, run <code>npm ci --ignore-scripts</code> if it has packages, and then this command. It needs
+              service_cert.pem, from <i>Connect</i> on the overview. Do not share the command: it lets others make codes
+              for this browser.
             </p>
             <Cli line={commands.verifyApp(proposal.url, challenge, verified ? undefined : proposal.id)} />
             <Field

@@ -86,7 +86,8 @@ function Code({ n, origin }: { n: api.Network; origin: string }) {
         {request.files === 'user0' && (
           <li>
             Create the key with <code>{makeUser()}</code>, and{' '}
-            <Link href={`/networks/${n.name}/proposals/new?action=set_user`}>propose its user</Link>.
+            <Link href={`/networks/${n.name}/proposals/new?action=set_user`}>propose its user</Link>. The application
+            may need a role in the user’s data.
           </li>
         )}
         {request.files === 'member0' && <li>This endpoint needs a member’s certificate and key.</li>}
