@@ -169,3 +169,12 @@ test('a duplicate proposal is recognised whatever its key order and line ends', 
   )
   expect(canonical(open('another'))).not.toBe(canonical(open('after')))
 })
+
+test('a network that is down until members act needs more than attention', () => {
+  const n = bank('ServiceRecovering')
+  n.status.conditions = [
+    n.status.conditions![0]!,
+    { type: 'WaitingForMembers', status: 'True', severity: 'Warning', reason: 'RecoveryVote', since },
+  ]
+  expect(stateOf(n)).toEqual(['failed', 'Waiting for members'])
+})

@@ -157,6 +157,7 @@ export function stateOf(n: Network): [Tone, string] {
   if (paused(n)) return ['stopped', 'Paused']
   const worst = attention(n).find(x => x.tone !== 'stopped') // information needs no action
   if (n.status.provisioningState === 'Failed') return ['failed', 'Failed']
+  if (outage(n) && worst?.kind === 'WaitingForMembers') return ['failed', 'Waiting for members']
   if (!worst)
     return n.status.provisioningState === 'Succeeded'
       ? ['healthy', 'Healthy']

@@ -6,8 +6,9 @@ import * as api from '../api/portal'
 import { Problem } from '../api/http'
 import { lazyPage } from '../app/lazy'
 import type { PageProps } from '../network/page'
+import { outage } from '../network/state'
 import { Activation } from '../signing/activation'
-import { Loading, ProblemView, Title } from '../ui/ui'
+import { Loading, Notice, ProblemView, Title } from '../ui/ui'
 import { Overview } from './overview/overview'
 import { IdentityChanged, useTrust } from '../network/trust'
 
@@ -62,6 +63,7 @@ export function NetworkPages({ name }: { name: string }) {
     return (
       <>
         <Title crumb={<Link href="/networks">Networks</Link>}>{n.name}</Title>
+        {outage(n) && <Notice tone="failed">The managed service reports that this network is down.</Notice>}
         <IdentityChanged n={n} trust={trust} />
       </>
     )
