@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-//go:embed default/*.js sandbox/*.js operator/*.js operator_provisioner/*.js veto/*.js roles/*.js managed/*.js
+//go:embed default/*.js sandbox/*.js operator/*.js operator_provisioner/*.js veto/*.js roles/*.js managed/*.js ledger/*.js
 var files embed.FS
 
 // Default returns the constitution in which a majority of the active members decides.
@@ -47,13 +47,16 @@ func Managed(more ...string) string {
 	return joinedWith(more, "managed/resolve.js", "managed/releases.js")
 }
 
+// LedgerActions returns the action file that a service of synod-ledger needs. It goes after the default actions.
+func LedgerActions() string { return read("ledger/ledger.js") }
+
 // Names returns the names of the constitutions for Files.
 func Names() []string {
-	return []string{"default", "sandbox", "operator", "operator_provisioner", "veto", "roles", "managed"}
+	return []string{"default", "sandbox", "operator", "operator_provisioner", "veto", "roles", "managed", "ledger"}
 }
 
 // Files returns the files that are specific to a constitution. "default" has all four
-// files. "roles" has one action file to add after the default actions. All others have a
+// files. "roles" and "ledger" have one action file to add after the default actions. All others have a
 // resolve.js that replaces the default one; "managed" also has an action file.
 func Files(name string) (fs.FS, error) {
 	sub, err := fs.Sub(files, name)
@@ -75,6 +78,8 @@ func Parts(name string) ([]string, error) {
 	switch name {
 	case "roles":
 		return parts("default/resolve.js", "roles/set_role_definition.js"), nil
+	case "ledger":
+		return parts("default/resolve.js", "ledger/ledger.js"), nil
 	case "managed":
 		return parts("managed/resolve.js", "managed/releases.js"), nil
 	}
@@ -96,11 +101,15 @@ func joinedWith(texts []string, resolve string, more ...string) string {
 		if name == "default/validate.js" {
 			all = append(all, texts...)
 		}
-		b, err := files.ReadFile(name)
-		if err != nil {
-			panic(err) // cannot happen: the files are embedded
-		}
-		all = append(all, string(b))
+		all = append(all, read(name))
 	}
 	return strings.Join(all, "\n")
+}
+
+func read(name string) string {
+	b, err := files.ReadFile(name)
+	if err != nil {
+		panic(err) // cannot happen: the files are embedded
+	}
+	return string(b)
 }

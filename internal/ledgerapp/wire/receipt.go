@@ -1,0 +1,129 @@
+package wire
+
+import (
+	"bytes"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"synod"
+	"synod/receipt"
+)
+
+// SecretKeySize is the size of the random key in an entry's claim. The key keeps readers of the
+// public claims digest from guessing the contents.
+const SecretKeySize = 32
+
+const (
+	claimKind     = "LedgerEntry"
+	claimProtocol = "LedgerEntryV1"
+)
+
+// Claim is an application claim: the data from which a receipt's claims digest is computed.
+type Claim struct {
+	Kind        string     `json:"kind"`
+	LedgerEntry EntryClaim `json:"ledgerEntry"`
+}
+
+// EntryClaim is the claim that a transaction wrote these contents to this collection.
+type EntryClaim struct {
+	CollectionID string `json:"collectionId"`
+	Contents     string `json:"contents"`
+	Protocol     string `json:"protocol"`
+	SecretKey    []byte `json:"secretKey"`
+}
+
+// NewClaim returns the claim of an entry.
+func NewClaim(collection, contents string, secretKey []byte) Claim {
+	return Claim{claimKind, EntryClaim{collection, contents, claimProtocol, secretKey}}
+}
+
+// Digest returns the claims digest of a transaction with only this claim (Azure's Python SDK:
+// azure/confidentialledger/receipt/_claims_digest_computation.py).
+func (c Claim) Digest() [32]byte {
+	e := c.LedgerEntry
+	var both []byte
+	mac := hmac.New(sha256.New, e.SecretKey)
+	for _, text := range []string{e.CollectionID, e.Contents} {
+		mac.Reset()
+		mac.Write([]byte(text))
+		both = mac.Sum(both)
+	}
+	entry := sha256.Sum256(both)
+	claim := sha256.Sum256(append([]byte(e.Protocol), entry[:]...))
+	return sha256.Sum256(append(binary.LittleEndian.AppendUint32(nil, 1), claim[:]...))
+}
+
+// Proof is the response with a transaction's receipt. It has no receipt while its state is Loading, and no
+// claim if the transaction wrote no entry.
+type Proof struct {
+	ApplicationClaims []Claim         `json:"applicationClaims,omitempty"`
+	Receipt           json.RawMessage `json:"receipt,omitempty"`
+	State             string          `json:"state,omitempty"`
+	TransactionID     string          `json:"transactionId,omitempty"`
+}
+
+// Verify checks the receipt and its claim, and returns the entry that they prove. It sets o.Claims and o.TxID itself.
+func (p Proof) Verify(o receipt.Options) (Entry, error) {
+	if len(p.ApplicationClaims) != 1 {
+		return Entry{}, fmt.Errorf("the receipt has %d application claims, want one: it proves no entry", len(p.ApplicationClaims))
+	}
+	claim := p.ApplicationClaims[0]
+	e := claim.LedgerEntry
+	if claim.Kind != claimKind || e.Protocol != claimProtocol {
+		return Entry{}, fmt.Errorf("the claim has the kind %.40q and the protocol %.40q, want %s and %s", claim.Kind, e.Protocol, claimKind, claimProtocol)
+	}
+	id, err := synod.ParseTxID(p.TransactionID)
+	if err != nil || id.IsZero() {
+		return Entry{}, fmt.Errorf("transactionId is %.40q, want an ID such as 2.41", p.TransactionID)
+	}
+	if len(p.Receipt) == 0 {
+		return Entry{}, errors.New("the field receipt is missing")
+	}
+	r, err := receipt.Parse(ToCCF(p.Receipt))
+	if err != nil {
+		return Entry{}, err
+	}
+	o.Claims, o.TxID = new(claim.Digest()), id
+	if _, err := r.Verify(o); err != nil {
+		return Entry{}, err
+	}
+	return Entry{CollectionID: e.CollectionID, Contents: e.Contents, TransactionID: id.String()}, nil
+}
+
+// The fields of a receipt whose names differ between CCF and Azure.
+var azureNames, ccfNames = bothWays(map[string]string{
+	"claims_digest": "claimsDigest", "commit_evidence": "commitEvidence", "write_set_digest": "writeSetDigest", "node_id": "nodeId",
+	"leaf_components": "leafComponents", "service_endorsements": "serviceEndorsements", "is_signature_transaction": "isSignatureTransaction",
+})
+
+func bothWays(there map[string]string) (_, back map[string]string) {
+	back = map[string]string{}
+	for from, to := range there {
+		back[to] = from
+	}
+	return there, back
+}
+
+// FromCCF returns a JSON receipt of CCF with Azure's names.
+func FromCCF(text []byte) json.RawMessage { return renamed(text, azureNames) }
+
+// ToCCF returns a receipt of Azure with CCF's names, for package receipt.
+func ToCCF(text json.RawMessage) []byte { return renamed(text, ccfNames) }
+
+// renamed needs no JSON parser: no value of a valid receipt has a quote, or equals a name.
+func renamed(text []byte, names map[string]string) []byte {
+	out := make([]byte, 0, len(text)+16)
+	for part := range bytes.SplitSeq(text, []byte{'"'}) {
+		if name, ok := names[string(part)]; ok {
+			out = append(out, name...)
+		} else {
+			out = append(out, part...)
+		}
+		out = append(out, '"')
+	}
+	return out[:len(out)-1]
+}

@@ -1,0 +1,46 @@
+package wire
+
+import (
+	"crypto/sha256"
+	"strings"
+)
+
+// The built-in roles. Each may do all that the one before it may.
+const (
+	Reader        = "Reader"
+	Contributor   = "Contributor"
+	Administrator = "Administrator"
+)
+
+// BuiltInRole returns the usual spelling of a built-in role, whose case does not matter.
+func BuiltInRole(name string) (string, bool) {
+	for _, role := range []string{Reader, Contributor, Administrator} {
+		if strings.EqualFold(name, role) {
+			return role, true
+		}
+	}
+	return name, false
+}
+
+// Fingerprint returns the user ID of a DER certificate: its SHA-256, as OpenSSL prints it.
+func Fingerprint(der []byte) string {
+	const digits = "0123456789ABCDEF"
+	text := make([]byte, 0, 3*sha256.Size)
+	for _, b := range sha256.Sum256(der) {
+		text = append(text, ':', digits[b>>4], digits[b&15])
+	}
+	return string(text[1:])
+}
+
+// User is a user of a ledger. /app/users has AssignedRole, and /app/ledgerUsers has AssignedRoles.
+type User struct {
+	AssignedRole  string   `json:"assignedRole,omitempty"`
+	AssignedRoles []string `json:"assignedRoles,omitempty"`
+	UserID        string   `json:"userId,omitempty"`
+}
+
+// Users is a part of the list of users.
+type Users struct {
+	LedgerUsers []User `json:"ledgerUsers"`
+	NextLink    string `json:"nextLink,omitempty"`
+}
