@@ -39,6 +39,10 @@ majority of the members decides. --constitution sets other rules: a directory, a
 name that synod constitution lint accepts, or several files in order, with one
 option for each. --actions adds the actions of an application to these rules.
 
+With --kind ledger the nodes run synod-ledger: the one beside synod, in PATH, or
+of --app. user0 and member0 are its administrators; other users have no role yet.
+It accepts tokens of --jwt-issuer for https://confidential-ledger.azure.com.
+
 With --nodes 3 two more nodes join as separate processes. Kill or stop them to
 test failures. --readers adds read replicas, which serve reads but never vote.
 
@@ -51,7 +55,7 @@ Takes the options of CCF's sandbox.sh; only the common ones are listed here. Wit
 any of them its defaults apply too: one member, each proposal is accepted at
 once, and the files are in workspace/sandbox_common and workspace/sandbox_0,
 which each run replaces.`,
-		Example: "  synod sandbox --app examples/logging-ts --watch",
+		Example: "  synod sandbox --app examples/logging-ts --watch\n  synod sandbox --kind ledger",
 		Args:    command.Args(cobra.NoArgs),
 	}
 	p := command.NewPrinter(env, c)
@@ -69,7 +73,7 @@ which each run replaces.`,
 	issuers := f.StringArray("jwt-issuer", nil, `token issuer to trust: a JSON file with "issuer" and "jwks", as for CCF's sandbox; may be repeated`)
 	watch := f.Bool("watch", false, "deploy again when the sources of --app change")
 	level := f.String("log-level", "info", "level of the node's log in node.log: trace, debug, info, fail or fatal")
-	script := newScriptFlags(c)
+	ledger, script := newLedgerFlags(c), newScriptFlags(c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		if err := script.rename(env.Stderr); err != nil {
 			return command.Usagef(cmd, "%w", err)
@@ -104,6 +108,9 @@ which each run replaces.`,
 		err := script.apply(&o)
 		if err != nil {
 			return command.Usagef(cmd, "%w", err)
+		}
+		if err := ledger.apply(cmd, &o); err != nil {
+			return err
 		}
 		if o.Constitution, err = sandboxRules(cmd, script.rules(*rules), *actions, *members); err != nil {
 			return err

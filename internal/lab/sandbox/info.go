@@ -43,7 +43,9 @@ func (s *sandbox) info(r *service, bundleJSON []byte, took time.Duration) (*Info
 		info.Users = append(info.Users, s.path(userName(i)))
 	}
 	info.Commands = append([]string{info.curl("GET", "/node/network", nil, false)}, info.appCommands(bundleJSON)...)
-	if s.native {
+	if s.LedgerType != "" {
+		info.Commands = s.ledgerCommands(info)
+	} else if s.native {
 		info.Commands = append(info.Commands, info.curl("GET", "/app/api", nil, false))
 	}
 	text, err := json.MarshalIndent(info, "", "  ")

@@ -48,6 +48,9 @@ type Options struct {
 	Constitution string
 	// Issuers has the arguments for the action set_jwt_issuer, one for each token issuer.
 	Issuers []map[string]any
+	// LedgerType, wire.Private or wire.Public, makes the service a ledger. App is then synod-ledger.
+	// The first member and the first user are administrators, and the ledger accepts the tokens of Issuers.
+	LedgerType string
 	// Messages receives warnings, the output of the application's scripts, and reports of
 	// deployments.
 	Messages io.Writer
@@ -86,6 +89,11 @@ func (s *sandbox) makePaths() error {
 			return fmt.Errorf("find application: %w", err)
 		}
 		s.App, s.native = abs, isBinary(abs)
+	}
+	if s.LedgerType != "" {
+		if err := s.prepareLedger(); err != nil {
+			return err
+		}
 	}
 	if s.Workspace != "" {
 		return s.makeWorkspace()

@@ -373,6 +373,13 @@ func (r *service) firstProposal(bundleJSON []byte) ([]byte, error) {
 	for _, issuer := range r.s.Issuers {
 		actions = append(actions, client.Action{Name: "set_jwt_issuer", Args: issuer})
 	}
+	if r.s.LedgerType != "" {
+		setup, err := r.s.ledgerActions()
+		if err != nil {
+			return nil, err
+		}
+		actions = append(actions, setup...)
+	}
 	if bundleJSON != nil {
 		actions = append(actions, deployment(bundleJSON))
 	}
