@@ -18,6 +18,8 @@ type Settings struct {
 	Backup           *BackupPolicy `json:"backupPolicy,omitempty"`
 	DeleteProtection *bool         `json:"deleteProtection,omitempty"`
 	CertificateDays  *int          `json:"certificateDays,omitempty"`
+	Kind             string        `json:"kind,omitempty"` // ledger, or missing
+	LedgerSettings
 }
 
 // SettingsOf returns the settings of a network, without secrets.
@@ -31,6 +33,8 @@ func SettingsOf(d model.Desired) Settings {
 		Backup:           &BackupPolicy{Target: new(model.Redact(d.Backup.Target)), Every: &every, Keep: &d.Backup.Keep, Continuous: &d.Backup.Continuous},
 		DeleteProtection: &d.DeleteProtection,
 		CertificateDays:  &d.CertificateDays,
+		Kind:             d.Kind,
+		LedgerSettings:   LedgerSettings{d.Ledger.Type, d.Ledger.CertUsers, d.Ledger.EntraUsers},
 	}
 }
 
@@ -38,6 +42,8 @@ func SettingsOf(d model.Desired) Settings {
 // server, which knows the backup stores.
 func (s Settings) Apply(d *model.Desired, f *Faults) {
 	f.SetEnum(&d.UpgradeStrategy, s.UpgradeStrategy, "properties.upgradeStrategy", model.Supervised, model.Unsupervised)
+	f.SetEnum(&d.Kind, s.Kind, "properties.kind", model.KindLedger)
+	s.apply(d, f)
 	set(&d.DeleteProtection, s.DeleteProtection)
 	if set(&d.CertificateDays, s.CertificateDays) && (d.CertificateDays < 1 || d.CertificateDays > certificateDaysMax) {
 		f.Add("properties.certificateDays", "Invalid validity of certificates: %d days. Use 1 to %d.", d.CertificateDays, certificateDaysMax)

@@ -92,6 +92,10 @@ func (d Desired) HasFirstApp() bool { return slices.Contains(FirstApps(), d.AppS
 
 // Desired is the state of a network that its user wants.
 type Desired struct {
+	// Kind is KindLedger, or "" for a network that runs its members' application. It never changes.
+	Kind   string `json:"kind,omitempty"`
+	Ledger Ledger `json:"ledger,omitzero"`
+
 	NodeCount int      `json:"nodeCount"`         // 1, 3, 5, 7 or 9
 	Readers   int      `json:"readers,omitempty"` // read replicas: further nodes, which never vote
 	Zones     []string `json:"zones,omitempty"`   // labels; the nodes are distributed over them
@@ -129,6 +133,7 @@ func (d Desired) WithPoliciesOf(other Desired) Desired {
 // update cannot change.
 func (d *Desired) Revert(before Desired) {
 	before.Members, before.Constitution, before.Deleted, before.RestoreFrom = d.Members, d.Constitution, d.Deleted, d.RestoreFrom
+	before.Kind, before.Ledger = d.Kind, d.Ledger
 	*d = before.WithPoliciesOf(*d)
 }
 

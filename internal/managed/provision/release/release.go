@@ -27,6 +27,8 @@ type Release struct {
 	Allow Code `json:"allow,omitempty"`
 	// Machine is nil unless the release is a measured image. Then Path is its initrd, beside its other files.
 	Machine *Machine `json:"machine,omitempty"`
+	// Ledger has the binary or image for ledgers, and its code; nil if the release has none. See OfKind.
+	Ledger *Release `json:"ledger,omitempty"`
 	// AddedAt is when the server got the release. Notes say what changes with it.
 	AddedAt time.Time `json:"addedAt,omitzero"`
 	Notes   string    `json:"notes,omitempty"`
