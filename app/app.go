@@ -19,6 +19,9 @@ type App struct {
 	onStart   []func(*slog.Logger)
 	indexes   []Index
 	origins   []string
+
+	interceptor Interceptor
+	bodyMax     int64
 }
 
 // Resolver finds endpoints that are not declared in Go, such as those of a JavaScript
@@ -67,6 +70,18 @@ func (a *App) OnlyCommonEndpoints(paths ...string) *App {
 // HasCommonEndpoint reports whether the front end adds the common endpoint with this path.
 func (a *App) HasCommonEndpoint(path string) bool {
 	return a.common == nil || slices.Contains(a.common, path)
+}
+
+// AllowBodies raises the limit of a request's body to size bytes, on each interface whose max_body_size
+// has its default. The limits of /gov and /node stay.
+func (a *App) AllowBodies(size int64) *App { a.bodyMax = size; return a }
+
+// AllowedBodies returns the size set with AllowBodies, or 0. a may be nil. It is for nodes.
+func (a *App) AllowedBodies() int64 {
+	if a == nil {
+		return 0
+	}
+	return a.bodyMax
 }
 
 // Resolve sets the Resolver for endpoints that are not declared in Go.

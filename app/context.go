@@ -33,6 +33,7 @@ type Context struct {
 	final       Header   // see SetFinalHeader
 	feed        []string // maps of the change feed, if the response is one
 	asksOnly    bool     // see AskOnly
+	provisional bool
 }
 
 // NewContext returns a Context. It is for front ends and tests.
@@ -45,6 +46,16 @@ func (c *Context) Context() context.Context { return c.ctx }
 
 // Tx returns the transaction, or nil for a command.
 func (c *Context) Tx() Tx { return c.tx }
+
+// WithoutConflicts calls read, whose reads of the transaction cause no conflict with later writes. So what it
+// has read can be out of date when the transaction is ordered. Use it where that does no harm, as for a quota.
+func (c *Context) WithoutConflicts(read func()) {
+	if tx, ok := c.tx.(interface{ WithoutConflicts(func()) }); ok {
+		tx.WithoutConflicts(read)
+		return
+	}
+	read()
+}
 
 // Params returns the values of the path template, undecoded, in order.
 func (c *Context) Params() []Param { return c.params }

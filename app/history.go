@@ -176,6 +176,29 @@ func (c *Context) Retry(reason string) {
 	c.Text(reason)
 }
 
+// ReadHistory reads committed transactions, whose numbers must ascend. It needs no handle, and the node keeps
+// nothing. It returns at least the first one, and stops when they need more than maxBytes of memory. The
+// error wraps ErrNotYet while the node lacks a ledger file.
+func (c *Context) ReadHistory(seqnos []synod.SeqNo, maxBytes int) ([]*State, error) {
+	// History cannot get this method: programs have their own implementations of it.
+	h, ok := c.node.History().(interface {
+		Read(context.Context, []synod.SeqNo, int) ([]*State, error)
+	})
+	if !ok {
+		return nil, errors.ErrUnsupported
+	}
+	return h.Read(c.ctx, seqnos, maxBytes)
+}
+
+// Provisional marks the response or error of a read as one that a commit or another node could improve. The node
+// then waits up to a second for the commit of the handler's snapshot, and runs the handler on it again. If that
+// response is provisional too, a follower forwards the request, unless the endpoint forbids it. If nothing
+// helps, the client gets the provisional response after a short pause.
+func (c *Context) Provisional() { c.provisional = true }
+
+// IsProvisional reports whether Provisional was called. It is for front ends.
+func (c *Context) IsProvisional() bool { return c.provisional }
+
 // Historical declares that the endpoint reads past transactions. Every node responds to it itself;
 // see HistoricalQuery.
 func (e *Endpoint) Historical() *Endpoint {

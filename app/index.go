@@ -138,6 +138,22 @@ func (ix *KeyIndex) Find(c *Context, key []byte, from, to synod.SeqNo, limit int
 	return found, nil
 }
 
+// FindLast is like Find, but returns the last limit transactions, still in ascending order.
+func (ix *KeyIndex) FindLast(c *Context, key []byte, from, to synod.SeqNo, limit int) ([]synod.SeqNo, error) {
+	found, err := ix.Find(c, key, from, to, limit)
+	if err != nil || limit <= 0 || len(found) < limit || found[limit-1] == to {
+		return found, err
+	}
+	// The store reads only forwards, so this is a binary search.
+	middle := from + (to-from)/2
+	later, err := ix.FindLast(c, key, middle+1, to, limit)
+	if err != nil || len(later) == limit {
+		return later, err
+	}
+	earlier, err := ix.FindLast(c, key, from, middle, limit-len(later))
+	return append(earlier, later...), err
+}
+
 // UpTo returns the last transaction that the index of a node covers. The error is the reason
 // if the index cannot continue.
 func (ix *KeyIndex) UpTo(n Node) (synod.SeqNo, error) {

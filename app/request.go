@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -46,6 +47,11 @@ func (h *Header) Set(name, value string) {
 		*h = make(Header, 0, 2) // most responses have a content type and a transaction ID
 	}
 	*h = append(*h, Field{name, value})
+}
+
+// Delete removes the fields with this lower-case name.
+func (h *Header) Delete(name string) {
+	*h = slices.DeleteFunc(*h, func(f Field) bool { return f.Name == name })
 }
 
 // Request is one HTTP request as a front end received it. It is read-only.

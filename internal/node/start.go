@@ -36,7 +36,7 @@ func (n *Node) start() error {
 	if err := n.writePID(); err != nil {
 		return err
 	}
-	if err := n.Listeners.Bind(); err != nil {
+	if err := n.Listeners.Bind(n.opts.App.AllowedBodies()); err != nil {
 		return err
 	}
 	if err := n.Listeners.WriteAddresses(); err != nil {

@@ -30,8 +30,8 @@ type listeners struct {
 	n2nAddr    string // the bound address of n2n
 }
 
-// Bind opens every listener; requests wait until Run.
-func (l *listeners) Bind() error {
+// Bind opens every listener; requests wait until Run. appBodyMax is the application's own limit, or 0.
+func (l *listeners) Bind(appBodyMax int64) error {
 	if err := l.bindPeers(); err != nil {
 		return err
 	}
@@ -41,8 +41,8 @@ func (l *listeners) Bind() error {
 		listener, err := httpd.Listen(httpd.Interface{
 			Name: name, BindAddress: itf.BindAddress, AppProtocol: itf.AppProtocol,
 			MaxBody: itf.HTTP.BodySizeMax, MaxProposal: itf.HTTP.ProposalSizeMax(), MaxHeader: itf.HTTP.HeaderSizeMax, MaxHeaders: int(itf.HTTP.HeadersCountMax),
-			MaxTarget: int(itf.HTTP.TargetSizeMax),
-			SoftCap:   int(itf.SessionsSoft), HardCap: int(itf.SessionsHard),
+			MaxTarget: int(itf.HTTP.TargetSizeMax), MaxAppBody: appBodyMax,
+			SoftCap: int(itf.SessionsSoft), HardCap: int(itf.SessionsHard),
 			Unsecured: itf.Authority == config.AuthorityUnsecured,
 			HTTP2: httpd.HTTP2{
 				MaxStreams: uint32(itf.HTTP.StreamsMax), InitialWindow: int32(itf.HTTP.InitialWindowSize), MaxFrame: uint32(itf.HTTP.FrameSizeMax),

@@ -38,6 +38,7 @@ type execution struct {
 	linearizable bool         // must read the service's commit, or a later state
 	snapshot     *kv.Tx       // the transaction to use, if it is not nil
 	place        *gate        // the gate at which the request has a place
+	awaited      bool         // a provisional response has waited for the commit
 	trace        trace
 
 	key     *idempotency.Key // the request's key, if the service has no record of it
@@ -125,6 +126,11 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 		err = e.Handler(c)
 	}
 	x.freeSlot() // the rest of the request waits, but does not compute
+	if c.IsProvisional() && tx != nil && e.Mode != app.ReadWrite {
+		if resp, err := x.improve(ctx, match, tx); resp != nil || err != nil {
+			return resp, err
+		}
+	}
 	if resp := x.refuseRetired(tx); resp != nil {
 		return resp, nil
 	}

@@ -38,7 +38,7 @@ func (x *execution) forwardOnce(ctx context.Context, e *app.Endpoint) *app.Respo
 func unmarkOnce(req *app.Request) {
 	switch value, marked := strings.CutPrefix(req.Header.Get(waitHeader), onceMark); {
 	case marked && value == "":
-		req.Header = slices.DeleteFunc(req.Header, func(f app.Field) bool { return f.Name == waitHeader })
+		req.Header.Delete(waitHeader)
 	case marked:
 		req.Header.Set(waitHeader, value)
 	}

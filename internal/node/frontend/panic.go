@@ -92,7 +92,7 @@ func panicOrigin() (where string, ours bool) {
 		case f.Function == "runtime.gopanic":
 			panicking, where = true, ""
 		case !panicking || strings.HasPrefix(f.Function, "runtime."):
-		case strings.HasPrefix(f.Function, "synod/internal/"):
+		case strings.HasPrefix(f.Function, "synod/internal/") && !strings.HasPrefix(f.Function, "synod/internal/ledgerapp"):
 			for _, name := range callsApplications {
 				if strings.HasPrefix(f.Function, name) {
 					return where, false

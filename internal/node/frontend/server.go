@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -149,7 +150,7 @@ func (s *Server) respond(ctx context.Context, x execution) *app.Response {
 		return failure(synod.Errorf(404, synod.CodeResourceNotFound, "Unknown path: %s.", x.path))
 	}
 	start := s.cfg.Now()
-	resp, attempts := s.serve(ctx, &x)
+	resp, attempts := s.intercept(ctx, &x)
 	took := s.cfg.Now().Sub(start)
 	level, own := slog.LevelInfo, !x.mount.node && x.ownPoll()
 	if own {
@@ -181,6 +182,29 @@ func (s *Server) chooseMount(path string) (*mount, string) {
 		}
 	}
 	return s.mounts["/app"], path
+}
+
+// intercept is serve, inside the application's interceptor.
+func (s *Server) intercept(ctx context.Context, x *execution) (*app.Response, int) {
+	around := x.mount.App.Interceptor()
+	if around == nil || x.forwarded {
+		return s.serve(ctx, x)
+	}
+	var resp *app.Response
+	inner, attempts := *x, 0 // a copy, so that x stays on the stack in other applications
+	err := s.recoverPanic(ctx, func() error {
+		resp = around(x.req, func(req *app.Request) (served *app.Response) {
+			inner.req = req
+			served, attempts = s.serve(ctx, &inner)
+			return served
+		})
+		resp.Status = cmp.Or(resp.Status, 200)
+		return nil
+	})
+	if x.trace = inner.trace; err != nil {
+		return failure(err), attempts
+	}
+	return resp, attempts
 }
 
 func (s *Server) serve(ctx context.Context, x *execution) (*app.Response, int) {

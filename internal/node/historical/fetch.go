@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"synod"
+	"synod/app"
 	"synod/internal/consensus/apply"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -48,6 +49,32 @@ func (h *History) fetch(ctx context.Context, seqnos []synod.SeqNo, pass func(*st
 		seqnos = seqnos[n:]
 	}
 	return nil
+}
+
+// errEnough ends a fetch early.
+var errEnough = errors.New("enough was read")
+
+// Read reads transactions on the caller's goroutine, and keeps none. See app.Context.ReadHistory.
+func (h *History) Read(ctx context.Context, seqnos []synod.SeqNo, maxBytes int) ([]*app.State, error) {
+	if err := h.check(seqnos); err != nil {
+		return nil, err
+	}
+	states, left := make([]*app.State, 0, len(seqnos)), int64(maxBytes)
+	err := h.fetch(ctx, seqnos, func(s *state) error {
+		states = append(states, s.shown)
+		if left -= s.size; left < 0 {
+			return errEnough
+		}
+		return nil
+	})
+	switch {
+	case errors.Is(err, ledger.ErrNotFound):
+		h.logMissing(ctx, seqnos[len(states)], err)
+		return nil, notHeld(err)
+	case err != nil && !errors.Is(err, errEnough):
+		return nil, err
+	}
+	return states, nil
 }
 
 // fetchRun reads at least one of the adjacent transactions from..to, and returns their

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"math"
 	"net/netip"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -50,6 +51,8 @@ type Interface struct {
 	// can have 1 MiB, or twice MaxHeader if that is more.
 	MaxBody, MaxHeader int64
 	MaxHeaders         int
+	// MaxAppBody replaces the default of MaxBody outside /gov and /node, if it is larger.
+	MaxAppBody int64
 	// MaxProposal replaces MaxBody for proposals, if it is larger.
 	MaxProposal int64
 	// SoftCap is the number of open sessions after which new sessions get status 503.
@@ -209,6 +212,9 @@ func (i Interface) withDefaults() Interface {
 func (i *Interface) bodyMax(path string) int64 {
 	if path == "/gov/members/proposals:create" || path == "/gov/proposals" {
 		return max(i.MaxBody, i.MaxProposal)
+	}
+	if i.MaxAppBody > i.MaxBody && i.MaxBody == DefaultBodyMax && !strings.HasPrefix(path, "/gov/") && !strings.HasPrefix(path, "/node/") {
+		return i.MaxAppBody
 	}
 	return i.MaxBody
 }

@@ -40,7 +40,7 @@ func (tx *Tx) recordKey(m *txMap, cell uint32, key []byte) {
 
 func (tx *Tx) recordRange(mapName string, from, to []byte) {
 	m := tx.use(mapName)
-	if m.whole {
+	if m.whole || tx.blind {
 		return
 	}
 	m.whole = from == nil && to == nil

@@ -94,6 +94,13 @@ func (tx *Tx) Written() bool { return tx.wrote }
 // ForgetReads saves the record of the reads of a transaction that will not be ordered. Check refuses it.
 func (tx *Tx) ForgetReads() { tx.blind = true }
 
+// WithoutConflicts calls read, and does not record its reads.
+func (tx *Tx) WithoutConflicts(read func()) {
+	defer func(was bool) { tx.blind = was }(tx.blind)
+	tx.blind = true
+	read()
+}
+
 // Hide makes one map look empty to the transaction, except to Peek. Its reads still conflict with
 // later writes. Call it before the map's first use.
 func (tx *Tx) Hide(mapName string) { tx.hidden = mapName }

@@ -1,0 +1,14 @@
+package app
+
+// Interceptor surrounds the requests of an application. next routes a request, authenticates it, runs or
+// forwards it, and waits for what its headers ask. An Interceptor can pass a changed copy of req to next, change
+// the response, or respond itself. It must not call next twice, or change method, path or certificate.
+type Interceptor func(req *Request, next func(*Request) *Response) *Response
+
+// Intercept sets the application's Interceptor. It runs once for a request, on the node to which the client is
+// connected, and has no transaction. Use it to adapt the application to a given API, and leave access to policies
+// and handlers. It does not see a request that the node refuses before it has read the body.
+func (a *App) Intercept(i Interceptor) *App { a.interceptor = i; return a }
+
+// Interceptor returns the function set with Intercept, or nil. It is for front ends.
+func (a *App) Interceptor() Interceptor { return a.interceptor }
