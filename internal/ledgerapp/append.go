@@ -1,0 +1,130 @@
+package ledgerapp
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"strings"
+
+	"synod"
+	"synod/app"
+	"synod/internal/ledgerapp/wire"
+)
+
+var sources = app.MapOf[string, wire.Source]("private:synod.sources")
+
+type newEntry struct {
+	inCollection
+	Tags     string `query:"tags,optional" json:"-"`
+	Wait     bool   `query:"waitForCommit,optional" json:"-"`
+	Source   string `query:"source,optional" json:"-"`
+	Sequence uint64 `query:"sequence,optional" json:"-"`
+	After    string `query:"after,optional" json:"-"`
+
+	Contents string `json:"contents"`
+
+	// The fields below are only refused. An entry cannot be corrected, so none of them may get lost silently.
+	PreHooks       []json.RawMessage `json:"preHooks,omitempty"`
+	PostHooks      []json.RawMessage `json:"postHooks,omitempty"`
+	BodyCollection string            `json:"collectionId,omitempty"`
+	BodyTags       any               `json:"tags,omitempty"`
+}
+
+func (in newEntry) entry() (wire.Entry, error) {
+	e := wire.Entry{CollectionID: in.collection(), Contents: in.Contents}
+	switch {
+	case len(in.PreHooks)+len(in.PostHooks) > 0:
+		return e, noUserCode()
+	case in.Collection == "" && in.BodyCollection != "" && in.BodyCollection != e.CollectionID, in.Tags == "" && in.BodyTags != nil:
+		return e, synod.Errorf(400, synod.CodeInvalidInput, "The body has collectionId or tags. Put them into the query: ?collectionId=NAME&tags=A,B.")
+	case in.Tags != "":
+		for tag := range strings.SplitSeq(in.Tags, ",") {
+			e.Tags = append(e.Tags, strings.TrimSpace(tag))
+		}
+		e.Tags = wire.SortTags(e.Tags)
+	}
+	return e, e.Check()
+}
+
+func appendEntry(c *app.Context, in newEntry) (out wire.Appended, err error) {
+	e, err := in.entry()
+	if err != nil {
+		return out, err
+	}
+	if in.Source != "" || in.Sequence != 0 || in.After != "" {
+		if err := advanceSource(c, in, e); err != nil {
+			return out, err
+		}
+	}
+	m := mapsOf(c)
+	// Names are never removed, so the only harm of an old snapshot is that concurrent appends pass a limit together.
+	if c.WithoutConflicts(func() { err = m.admit(c.Tx(), e) }); err != nil {
+		return out, err
+	}
+	r := record{e, make([]byte, wire.SecretKeySize)}
+	_, _ = rand.Read(r.secretKey) // it never fails
+	m.put(c.Tx(), r)
+	c.Claim(r.claim().Digest())
+
+	out.CollectionID = e.CollectionID
+	if in.Wait { // withProof adds the contents, which would not fit into the record of an idempotency key
+		out.ApplicationClaims = []wire.Claim{wire.NewClaim(e.CollectionID, "", r.secretKey)}
+	}
+	return out, nil
+}
+
+// admit checks that the ledger has room for an entry's collection, and adds its new tags.
+func (m contentMaps) admit(tx app.Tx, e wire.Entry) error {
+	if e.CollectionID != wire.DefaultCollection && !tx.Has(m.logs, []byte(e.CollectionID)) {
+		n := tx.Len(m.logs)
+		if tx.Has(m.logs, []byte(wire.DefaultCollection)) {
+			n--
+		}
+		if n >= wire.CollectionsMax {
+			return synod.Errorf(400, wire.CodeTooManyCollections, "The ledger has its maximum of %d collections. Append to an existing one.", wire.CollectionsMax)
+		}
+	}
+	for _, tag := range e.Tags {
+		if key := listKey(e.CollectionID, tag); !tx.Has(tagsMap, key) {
+			if tx.Len(tagsMap) >= wire.TagsMax {
+				return synod.Errorf(400, wire.CodeTooManyTags, "The ledger has its maximum of %d tags. Use a tag that the collection has.", wire.TagsMax)
+			}
+			tx.Put(tagsMap, key, nil)
+		}
+	}
+	return nil
+}
+
+// advanceSource makes an entry the next one of its source, or refuses it.
+func advanceSource(c *app.Context, in newEntry, e wire.Entry) error {
+	if in.Source == "" || in.Sequence == 0 {
+		return badQuery("The parameters source and sequence go together, and a sequence begins at 1.")
+	}
+	s, err := sourceOf(c, sourceName{Source: in.Source})
+	if err != nil {
+		return err
+	}
+	full := false
+	c.WithoutConflicts(func() { full = s.Sequence == 0 && sources.Len(c.Tx()) >= wire.SourcesMax })
+	switch {
+	case in.Sequence != s.Sequence+1:
+		return synod.Errorf(409, wire.CodeSequence, "Nothing was written: the next entry of the source %q is number %d, not %d.", in.Source, s.Sequence+1, in.Sequence)
+	case in.After != "" && in.After != s.Digest:
+		return synod.Errorf(409, wire.CodeSequence, "Nothing was written: the source %q has other entries than the parameter after says. Use another source.", in.Source)
+	case full:
+		return synod.Errorf(400, wire.CodeCapacity, "The ledger has its maximum of %d sources. Continue an existing one.", wire.SourcesMax)
+	}
+	return sources.Put(c.Tx(), in.Source, s.After(e))
+}
+
+type sourceName struct {
+	versioned
+	Source string `query:"source"`
+}
+
+func sourceOf(c *app.Context, in sourceName) (wire.Source, error) {
+	if err := wire.CheckName("source", in.Source, wire.SourceIDMax); err != nil {
+		return wire.Source{}, err
+	}
+	s, _, err := sources.Get(c.Tx(), in.Source)
+	return s, err
+}

@@ -1,0 +1,113 @@
+package ledgerapp
+
+import (
+	"bytes"
+	"crypto/rand"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"synod"
+	"synod/app"
+	"synod/internal/ledgerapp/wire"
+)
+
+// firstVersion is the oldest version of the API. All later ones get every route and parameter, because to
+// ignore a tag or a wait would be worse than to serve it early.
+const firstVersion = "2022-05-13"
+
+// parametersMax is the number of parameters in a query.
+const parametersMax = 32
+
+// versioned is a part of every input.
+type versioned struct {
+	Version string `query:"api-version" json:"-"`
+}
+
+func badQuery(format string, args ...any) error {
+	return synod.Errorf(400, synod.CodeInvalidQueryParameterValue, format, args...)
+}
+
+// checkQuery checks the version, and refuses a query of which a part would have no effect.
+func checkQuery(c *app.Context) error {
+	version, ok := c.Query("api-version")
+	if !ok {
+		return synod.Errorf(400, synod.CodeMissingAPIVersionParameter, "The query has no api-version. Add, for example, api-version=%s.", wire.APIVersion)
+	}
+	if _, err := time.Parse(time.DateOnly, strings.TrimSuffix(version, "-preview")); err != nil || version < firstVersion {
+		return synod.Errorf(400, synod.CodeUnsupportedAPIVersionValue, "The api-version %.40q is not supported. Use %s or a later one.", version, firstVersion)
+	}
+	seen := map[string]string{}
+	for part := range strings.SplitSeq(c.Request.Query, "&") {
+		name, value, _ := strings.Cut(part, "=")
+		switch first, twice := seen[name]; {
+		case twice && first != value && name != "api-version": // SDKs add theirs to a nextLink
+			return badQuery("The query has two values for %.40q. Give one; separate tags with commas.", name)
+		case name == "collectionId" && value == "":
+			return badQuery("The collectionId is empty. Leave it out to use %s.", wire.DefaultCollection)
+		case strings.HasSuffix(name, encodedSuffix):
+			return badQuery("The value of %.40q is not base64url. Follow nextLink as it is.", name)
+		case len(seen) == parametersMax:
+			return badQuery("The query has more than %d parameters.", parametersMax)
+		}
+		seen[name] = value
+	}
+	return nil
+}
+
+// intercept gives responses Azure's headers, and turns waitForCommit into the node's own way to wait.
+func intercept(original *app.Request, next func(*app.Request) *app.Response) *app.Response {
+	req := *original
+	req.Query = decodeLink(req.Query)
+	req.Body = bytes.TrimPrefix(req.Body, []byte("\uFEFF"))
+	wait, _ := req.QueryValue("waitForCommit")
+	waits := wait == "true" && req.Method == "POST"
+	if waits {
+		req.Header = slices.Clone(req.Header)
+		req.Header.Set("x-synod-wait", "receipt")
+	}
+	resp := next(&req)
+	switch status := synod.TxStatus(resp.Header.Get("x-synod-status")); {
+	case resp.Status == 504: // a follower's plain text
+		fail(resp, synod.Errorf(504, wire.CodeOutcomeUnknown, "%s. It may have been executed.", resp.Body))
+	case waits && status == synod.TxInvalid:
+		fail(resp, synod.Errorf(503, wire.CodeRolledBack, "The entry was not written, because the service elected another primary. Append it again."))
+	case waits && resp.Status == 200 && status != synod.TxCommitted:
+		fail(resp, synod.Errorf(504, wire.CodeOutcomeUnknown,
+			"Transaction %s is not committed yet. Ask for its status before you append the entry again.", resp.Header.Get(app.TransactionHeader)))
+	case waits && resp.Status == 200:
+		if err := withProof(&req, resp); err != nil {
+			fail(resp, synod.Errorf(500, synod.CodeInternalError, "Transaction %s is committed, but its response was lost.", resp.Header.Get(app.TransactionHeader)))
+		}
+	}
+	resp.Header.Set("x-ms-request-id", rand.Text())
+	if id := req.Header.Get("x-ms-client-request-id"); id != "" {
+		resp.Header.Set("x-ms-client-request-id", id)
+	}
+	return resp
+}
+
+// withProof completes the response of appendEntry after the commit.
+func withProof(req *app.Request, resp *app.Response) (err error) {
+	var in newEntry
+	var out wire.Appended
+	if err := json.Unmarshal(req.Body, &in); err != nil {
+		return err
+	}
+	if err := json.Unmarshal(resp.Body, &out); err != nil {
+		return err
+	}
+	out.ApplicationClaims[0].LedgerEntry.Contents = in.Contents
+	out.State, out.TransactionID = wire.Committed, resp.Header.Get(app.TransactionHeader)
+	out.Receipt = wire.FromCCF([]byte(resp.Header.Get("x-synod-receipt"))) // none if the node cannot read its disk
+	resp.Header.Delete("x-synod-receipt")
+	resp.Body, err = app.MarshalJSON(out)
+	return err
+}
+
+func fail(resp *app.Response, e *synod.Error) {
+	resp.Status = e.Status
+	resp.Body, _ = e.MarshalJSON() // it has only strings
+	resp.Header.Set("content-type", "application/json")
+}
