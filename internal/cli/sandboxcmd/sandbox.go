@@ -167,7 +167,9 @@ func printSandbox(p *command.Printer, o *sandbox.Options, info *sandbox.Info) er
 	for _, command := range info.Commands {
 		fmt.Fprintln(p.Out, command)
 	}
-	fmt.Fprintf(p.Out, "\nexport SYNOD_URL=%s SYNOD_SERVICE_CERT=%s\n", hint.Quote(info.URL), hint.Quote(info.ServiceCert))
+	if o.LedgerType == "" { // the commands of a ledger begin with it
+		fmt.Fprintf(p.Out, "\nexport SYNOD_URL=%s SYNOD_SERVICE_CERT=%s\n", hint.Quote(info.URL), hint.Quote(info.ServiceCert))
+	}
 	if info.App == "" && o.Recover == nil {
 		as := ""
 		for _, m := range info.Members {

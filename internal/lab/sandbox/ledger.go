@@ -53,6 +53,6 @@ func (s *sandbox) administrators() []string {
 
 // ledgerCommands returns commands that append an entry and read it.
 func (s *sandbox) ledgerCommands(i *Info) []string {
-	flags := fmt.Sprintf(" --url %s --service-cert %s --as %s", hint.Quote(i.URL), hint.Quote(i.ServiceCert), hint.Quote(s.path(s.administrators()[0])))
-	return []string{"synod entry append 'first entry'" + flags, "synod entry list" + flags}
+	export := fmt.Sprintf("export SYNOD_URL=%s SYNOD_SERVICE_CERT=%s SYNOD_USER=%s", hint.Quote(i.URL), hint.Quote(i.ServiceCert), hint.Quote(s.path(s.administrators()[0])))
+	return []string{export, "synod entry append hello", "synod entry list"}
 }
