@@ -66,7 +66,8 @@ func staged(t *testing.T, version string) stage.Stage {
 	t.Helper()
 	dir := t.TempDir()
 	for from, to := range map[string]string{
-		"bin/synod": "bin/synod", "bin/synod-node": "bin/synod-node", "constitutions/default": "share/constitutions/default", "LICENSE": "share/doc/LICENSE",
+		"bin/synod": "bin/synod", "bin/synod-node": "bin/synod-node", "bin/synod-ledger": "bin/synod-ledger",
+		"constitutions/default": "share/constitutions/default", "LICENSE": "share/doc/LICENSE",
 	} {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, to)), 0o755); err != nil {
 			t.Fatal(err)

@@ -140,24 +140,26 @@ func TestImages(t *testing.T) {
 		// Its own binaries are enough to run a network.
 		contains(t, "synod network up", e.ctr("task", "exec", "--exec-id", "up", "server", "/usr/bin/synod", "network", "up", "dev"), "dev is open at https://127.0.0.1:")
 	})
-	t.Run("synod-node", func(t *testing.T) {
-		e, data, config := engine{t, e.socket}, t.TempDir(), t.TempDir()
-		text, err := os.ReadFile("testdata/node.json")
-		if err != nil {
-			t.Fatal(err)
-		}
-		text = []byte(strings.NewReplacer("/etc/synod/nodes/", "/etc/synod/", ":443", ":8000").Replace(string(text)))
-		if err := os.WriteFile(filepath.Join(config, "node.json"), text, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		run(t, "sh", "-c", `cd "$1" && "$2" member keygen --name member0 --enc-key && chown -R "$3" .`, "sh", config, repo(t, "bin", "synod"), fmt.Sprint(user))
-		pid := e.start("localhost/synod-node:0.2.0", "node", data, "--mount", "type=bind,src="+config+",dst=/etc/synod,options=rbind:ro")
-		var network struct {
-			Status string `json:"service_status"`
-		}
-		response := e.get(pid, filepath.Join(data, "service_cert.pem"), "https://127.0.0.1:8000/node/network")
-		if err := json.Unmarshal([]byte(response), &network); err != nil || network.Status != "Opening" {
-			t.Errorf("got %s (%v) from the node, want its network", response, err)
-		}
-	})
+	for _, name := range []string{"synod-node", "synod-ledger"} {
+		t.Run(name, func(t *testing.T) {
+			e, data, config := engine{t, e.socket}, t.TempDir(), t.TempDir()
+			text, err := os.ReadFile("testdata/node.json")
+			if err != nil {
+				t.Fatal(err)
+			}
+			text = []byte(strings.NewReplacer("/etc/synod/nodes/", "/etc/synod/", ":443", ":8000").Replace(string(text)))
+			if err := os.WriteFile(filepath.Join(config, "node.json"), text, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			run(t, "sh", "-c", `cd "$1" && "$2" member keygen --name member0 --enc-key && chown -R "$3" .`, "sh", config, repo(t, "bin", "synod"), fmt.Sprint(user))
+			pid := e.start("localhost/"+name+":0.2.0", name, data, "--mount", "type=bind,src="+config+",dst=/etc/synod,options=rbind:ro")
+			var network struct {
+				Status string `json:"service_status"`
+			}
+			response := e.get(pid, filepath.Join(data, "service_cert.pem"), "https://127.0.0.1:8000/node/network")
+			if err := json.Unmarshal([]byte(response), &network); err != nil || network.Status != "Opening" {
+				t.Errorf("got %s (%v) from the node, want its network", response, err)
+			}
+		})
+	}
 }

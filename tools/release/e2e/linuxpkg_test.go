@@ -88,7 +88,7 @@ func testRPM(t *testing.T, first, next string) {
 	in := func(args ...string) string { return run(t, "rpm", append([]string{"--root", root}, args...)...) }
 	// rpm has no record of the root's own files, such as /usr/sbin/useradd.
 	contains(t, "installation", in("-i", "--nodeps", first), "systemctl enable --now synod-server")
-	contains(t, "contents", in("-qlv", "synod"), "/usr/bin/synod-node", "/etc/synod/server.json", "/usr/share/licenses/synod/LICENSE")
+	contains(t, "contents", in("-qlv", "synod"), "/usr/bin/synod-node", "/usr/bin/synod-ledger", "/etc/synod/server.json", "/usr/share/licenses/synod/LICENSE")
 	if changed := in("-V", "--nodeps", "synod"); changed != "" {
 		t.Errorf("the files differ from those of the package:\n%s", changed)
 	}

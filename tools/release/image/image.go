@@ -1,6 +1,6 @@
 // Package image makes the container images of a release: synod, the managed service;
-// synod-node, one node; and synod-operator, the managed service on Kubernetes. The same stages
-// make the same bytes.
+// synod-node, one node; synod-ledger, one node of a ledger; and synod-operator, the managed
+// service on Kubernetes. The same stages make the same bytes.
 //
 // Each image is one archive for all architectures. It is an OCI layout, for containerd,
 // Podman, Skopeo and newer versions of Docker, and has the list that older versions of
@@ -61,22 +61,21 @@ func Build(stages []stage.Stage, out string) ([]string, error) {
 	if err := check(stages); err != nil {
 		return nil, err
 	}
-	nodes, servers := []v1.Image{}, []v1.Image{}
+	platforms := map[string][]v1.Image{}
 	for _, s := range stages {
-		node, server, err := build(s)
+		images, err := build(s)
 		if err != nil {
 			return nil, fmt.Errorf("images for %s: %w", s.Arch, err)
 		}
-		nodes, servers = append(nodes, node), append(servers, server)
+		for name, image := range images {
+			platforms[name] = append(platforms[name], image)
+		}
 	}
 	var made []string
-	for _, i := range []struct {
-		name      string
-		platforms []v1.Image
-	}{{"synod", servers}, {"synod-node", nodes}} {
-		file := filepath.Join(out, fmt.Sprintf("%s-%s-image.tar", i.name, stages[0].Version))
-		if err := write(file, prefix+i.name+":"+stages[0].Version, stages, i.platforms); err != nil {
-			return nil, fmt.Errorf("image %s: %w", i.name, err)
+	for _, name := range []string{"synod", "synod-node", "synod-ledger"} {
+		file := filepath.Join(out, fmt.Sprintf("%s-%s-image.tar", name, stages[0].Version))
+		if err := write(file, prefix+name+":"+stages[0].Version, stages, platforms[name]); err != nil {
+			return nil, fmt.Errorf("image %s: %w", name, err)
 		}
 		made = append(made, file)
 	}
@@ -128,12 +127,13 @@ func check(stages []stage.Stage) error {
 	return nil
 }
 
-// build makes the images for one architecture. They share the layer of the node.
-func build(s stage.Stage) (node, server v1.Image, err error) {
+// build makes the images for one architecture, by name. That of synod has the layer of synod-node.
+func build(s stage.Stage) (map[string]v1.Image, error) {
 	staged, err := s.Files()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
+	binaries := map[string][]file{}
 	nodeFiles := []file{{name: data + "/", owner: user, mode: 0o700}}
 	serverFiles := []file{
 		{name: authorities, content: roots(), mode: 0o644},
@@ -143,12 +143,10 @@ func build(s stage.Stage) (node, server v1.Image, err error) {
 	for _, f := range staged {
 		add := file{path: f.Path, mode: int64(f.Mode)}
 		switch {
-		case f.Name == "bin/synod":
-			add.name = "/usr/bin/synod"
-			serverFiles = append(serverFiles, add)
+		case strings.HasPrefix(f.Name, "bin/"):
+			add.name = "/usr/" + f.Name
+			binaries[path.Base(f.Name)] = []file{add}
 			continue
-		case f.Name == "bin/synod-node":
-			add.name = "/usr/bin/synod-node"
 		case strings.HasPrefix(f.Name, "share/constitutions/"):
 			add.name = "/usr/share/synod/" + strings.TrimPrefix(f.Name, "share/")
 		case strings.HasPrefix(f.Name, "share/doc/"):
@@ -159,21 +157,25 @@ func build(s stage.Stage) (node, server v1.Image, err error) {
 		nodeFiles = append(nodeFiles, add)
 	}
 	volumes := map[string]struct{}{data: {}}
-	if node, err = extend(empty.Image, s, nodeFiles, "synod-node", "One node of a Synod service", v1.Config{
-		Entrypoint: []string{"/usr/bin/synod-node"},
-		Cmd:        []string{"--config", "/etc/synod/node.json"},
-		WorkingDir: data, Volumes: volumes,
-	}); err != nil {
-		return nil, nil, err
+	images := map[string]v1.Image{}
+	for name, description := range map[string]string{"synod-node": "One node of a Synod service", "synod-ledger": "One node of a Synod ledger"} {
+		if images[name], err = extend(empty.Image, s, slices.Concat(nodeFiles, binaries[name]), name, description, v1.Config{
+			Entrypoint: []string{"/usr/bin/" + name},
+			Cmd:        []string{"--config", "/etc/synod/node.json"},
+			WorkingDir: data, Volumes: volumes,
+		}); err != nil {
+			return nil, err
+		}
 	}
-	server, err = extend(node, s, serverFiles, "synod", "Synod: managed service, portal and command line", v1.Config{
+	serverFiles = slices.Concat(serverFiles, binaries["synod"], binaries["synod-ledger"])
+	images["synod"], err = extend(images["synod-node"], s, serverFiles, "synod", "Synod: managed service, portal and command line", v1.Config{
 		Entrypoint:   []string{"/usr/bin/synod"},
 		Cmd:          []string{"server", "--data", data, "--config", "/etc/synod/server.json"},
 		Env:          []string{"SYNOD_SERVER_DATA=" + data},
 		ExposedPorts: map[string]struct{}{"8400/tcp": {}},
 		WorkingDir:   data, Volumes: volumes,
 	})
-	return node, server, err
+	return images, err
 }
 
 // extend adds a layer to an image, and replaces its configuration.

@@ -8,10 +8,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
 
 	"synod/tools/release/stage"
 )
@@ -23,7 +26,7 @@ func newStages(t *testing.T) []stage.Stage {
 	var all []stage.Stage
 	for _, arch := range []string{"amd64", "arm64"} {
 		dir := t.TempDir()
-		for _, name := range []string{"bin/synod", "bin/synod-node", "share/constitutions/default/apply.js", "share/man/man1/synod.1.gz", "share/doc/LICENSE"} {
+		for _, name := range []string{"bin/synod", "bin/synod-node", "bin/synod-ledger", "share/constitutions/default/apply.js", "share/man/man1/synod.1.gz", "share/doc/LICENSE"} {
 			path := filepath.Join(dir, filepath.FromSlash(name))
 			if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 				t.Fatal(err)
@@ -56,7 +59,7 @@ func TestImagesAreReproducible(t *testing.T) {
 	made := all(t, t.TempDir())
 	second, again := t.TempDir(), []string{}
 	synctest.Test(t, func(t *testing.T) { again = all(t, second) }) // where it is the year 2000
-	for i, name := range []string{"synod-0.2.0-image.tar", "synod-node-0.2.0-image.tar", "synod-operator-0.2.0-image.tar"} {
+	for i, name := range []string{"synod-0.2.0-image.tar", "synod-node-0.2.0-image.tar", "synod-ledger-0.2.0-image.tar", "synod-operator-0.2.0-image.tar"} {
 		if filepath.Base(made[i]) != name {
 			t.Errorf("made %s, want %s", made[i], name)
 		}
@@ -103,6 +106,24 @@ func TestDockerManifestKeepsArchitecturesApart(t *testing.T) {
 	}
 }
 
+func TestImagesHaveOnlyTheirBinaries(t *testing.T) {
+	images, err := build(newStages(t)[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]string{"synod": "synod synod-ledger synod-node", "synod-node": "synod-node", "synod-ledger": "synod-ledger"} {
+		var got []string
+		for file := range readTar(t, mutate.Extract(images[name])) {
+			if binary, ok := strings.CutPrefix(file, "usr/bin/"); ok && binary != "" {
+				got = append(got, binary)
+			}
+		}
+		if slices.Sort(got); strings.Join(got, " ") != want {
+			t.Errorf("the image %s has %v, want %s", name, got, want)
+		}
+	}
+}
+
 func TestInvalidInputIsRejected(t *testing.T) {
 	other := newStages(t)
 	other[1].Version = "0.3.0"
@@ -124,6 +145,11 @@ func readArchive(t *testing.T, name string) map[string][]byte {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return readTar(t, f)
+}
+
+func readTar(t *testing.T, f io.ReadCloser) map[string][]byte {
+	t.Helper()
 	defer f.Close()
 	content := map[string][]byte{}
 	for r := tar.NewReader(f); ; {

@@ -18,17 +18,17 @@ import (
 var rules string
 
 // policy returns the agent's policy for a node's image with one of these digests.
-func policy(digests ...v1.Hash) string {
+func policy(binary string, digests ...v1.Hash) string {
 	quoted := make([]string, len(digests))
 	for i, d := range digests {
 		quoted[i] = strconv.Quote(d.String())
 	}
-	return strings.Replace(rules, "DIGESTS", strings.Join(quoted, ", "), 1)
+	return strings.NewReplacer("DIGESTS", strings.Join(quoted, ", "), "BINARY", binary).Replace(rules)
 }
 
-// Document returns the initdata for the image of synod-node in an archive of package image. It
+// Document returns the initdata for the image of a node's binary in an archive of package image. It
 // returns nil if the image is not for amd64, because SEV-SNP exists nowhere else.
-func Document(archive string) ([]byte, error) {
+func Document(archive, binary string) ([]byte, error) {
 	top, err := readIndex(archive, "index.json")
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func Document(archive string) ([]byte, error) {
 		if p.Platform != nil && p.Platform.Architecture == "amd64" {
 			// With sha256, the host data is the whole digest, and members can store the document beside it.
 			const form = "version = \"0.1.0\"\nalgorithm = \"sha256\"\n\n[data]\n\"policy.rego\" = '''\n%s'''\n"
-			return fmt.Appendf(nil, form, policy(index, p.Digest)), nil
+			return fmt.Appendf(nil, form, policy(binary, index, p.Digest)), nil
 		}
 	}
 	return nil, nil

@@ -25,7 +25,7 @@ func document(t *testing.T, arch, binary string) (text []byte, archive string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text, err = Document(made[1]); err != nil {
+	if text, err = Document(made[1], "synod-node"); err != nil {
 		t.Fatal(err)
 	}
 	return text, made[1]

@@ -227,7 +227,7 @@ runs if {
 
 	process := input.OCI.Process
 	some level in ["info", "fail", "fatal"]
-	process.Args == ["/usr/bin/synod-node", "--config", "/etc/synod/node.json", "--log-level", level]
+	process.Args == ["/usr/bin/BINARY", "--config", "/etc/synod/node.json", "--log-level", level]
 	process.Cwd == "/var/lib/synod"
 	every capabilities in process.Capabilities {
 		count(capabilities) == 0

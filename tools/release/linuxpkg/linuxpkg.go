@@ -71,7 +71,8 @@ func build(s stage.Stage, format, own, out string) (name string, err error) {
 Synod runs one service for several parties who do not fully trust each other.
 It speaks the formats and protocols of CCF, the Confidential Consortium
 Framework. This package has the command synod, which is also a managed service
-with a portal, and synod-node, which runs one node.`,
+with a portal; synod-node, which runs one node; and synod-ledger, which runs
+one node of a ledger that needs no application.`,
 		DisableGlobbing: true,
 		Overridables: nfpm.Overridables{
 			Contents:   contents,

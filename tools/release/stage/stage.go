@@ -14,7 +14,7 @@ import (
 //
 // Dir contains:
 //
-//	bin/synod, bin/synod-node (.exe on Windows; synod-node only on Linux)
+//	bin/synod (.exe on Windows); on Linux also bin/synod-node and bin/synod-ledger
 //	share/constitutions/…
 //	share/man/man1/*.1.gz
 //	share/completions/{bash,zsh,fish,powershell}/…

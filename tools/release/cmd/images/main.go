@@ -44,7 +44,7 @@ func run(binaries, tag, out string) error {
 		return err
 	}
 	defer os.RemoveAll(temp)
-	service, err := link(filepath.Join(temp, "service"), tag, binaries, "synod", "synod-node")
+	service, err := link(filepath.Join(temp, "service"), tag, binaries, "synod", "synod-node", "synod-ledger")
 	if err != nil {
 		return err
 	}

@@ -139,7 +139,7 @@ func (b *builder) stage(ctx context.Context, platform string) (stage.Stage, erro
 	}
 	packages := []string{"./cmd/synod"}
 	if nodes(goos) {
-		packages = append(packages, "./cmd/synod-node")
+		packages = append(packages, "./cmd/synod-node", "./cmd/synod-ledger")
 	}
 	if err := b.compile(ctx, s, ".", packages...); err != nil {
 		return s, err

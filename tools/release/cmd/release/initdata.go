@@ -6,11 +6,17 @@ import (
 	"synod/tools/release/initdata"
 )
 
-// writeInitdata writes the initdata for Kata Containers that allows the node's image in dist.
+// writeInitdata writes initdata for Kata Containers for each image of a node in dist. They are separate, so that
+// the host data says which binary runs.
 func writeInitdata(dist, version string) error {
-	text, err := initdata.Document(filepath.Join(dist, "synod-node-"+version+"-image.tar"))
-	if err != nil || text == nil {
-		return err
+	for binary, prefix := range map[string]string{"synod-node": "synod-", "synod-ledger": "synod-ledger-"} {
+		text, err := initdata.Document(filepath.Join(dist, binary+"-"+version+"-image.tar"), binary)
+		if err != nil || text == nil {
+			return err
+		}
+		if err := write(filepath.Join(dist, prefix+version+"-initdata.toml"), text); err != nil {
+			return err
+		}
 	}
-	return write(filepath.Join(dist, "synod-"+version+"-initdata.toml"), text)
+	return nil
 }

@@ -18,6 +18,7 @@ func (b *builder) packOperator(ctx context.Context, dist string, nodes []stage.S
 	chart := []string{"-C", "operator", "run", "./internal/chart/pack", "-out", dist, "-version", b.source.version, "-time", fmt.Sprint(b.source.time.Unix())}
 	for _, s := range nodes {
 		chart = append(chart, "-node", s.Arch+"="+filepath.Join(s.Dir, "bin", "synod-node"))
+		chart = append(chart, "-ledger", s.Arch+"="+filepath.Join(s.Dir, "bin", "synod-ledger"))
 		s.Dir += "-operator"
 		if err := b.compile(ctx, s, "operator", "./cmd/synod-operator"); err != nil {
 			return err

@@ -132,7 +132,7 @@ func TestReleaseIsReproducible(t *testing.T) {
 			command(t, home, synod, "version", "--check-release", filepath.Join(first, name), "--key", public)
 		}
 	}
-	for _, binary := range []string{synod, synod + "-node"} {
+	for _, binary := range []string{synod, synod + "-node", synod + "-ledger"} {
 		for _, directory := range []string{clone, archive, command(t, ".", "go", "env", "GOMODCACHE")} {
 			if bytes.Contains(read(t, binary), []byte(directory)) {
 				t.Errorf("%s contains the name of the directory %s", binary, directory)
@@ -161,7 +161,15 @@ func TestReleaseIsReproducible(t *testing.T) {
 	if tagged := command(t, clone, "git", "ls-tree", "-r", "--name-only", "v"+version(t, clone), "clients"); strings.Count(tagged, "verifier.wasm") != 2 {
 		t.Errorf("the tag has these files of the clients, want a verifier for each:\n%s", tagged)
 	}
-	useSandbox(t, synod, home, filepath.Join(first, "synod-"+version(t, clone)+"-policy.json"))
+	command(t, home, synod, "image", "build", "--parts", image, "--own-parts", "--node", synod+"-ledger", "--out", "ledger-image")
+	for _, file := range []string{"synod-" + version(t, clone) + ".cdx.json", "synod-ledger-" + version(t, clone) + "-initdata.toml"} {
+		if !bytes.Contains(read(t, filepath.Join(first, file)), []byte(`/bin/synod-ledger"`)) {
+			t.Errorf("%s does not name synod-ledger", file)
+		}
+	}
+	policy := filepath.Join(first, "synod-"+version(t, clone)+"-policy.json")
+	useSandbox(t, synod, home, policy, "")
+	useSandbox(t, synod, home, policy, "ledger")
 }
 
 func version(t *testing.T, root string) string {
@@ -171,10 +179,10 @@ func version(t *testing.T, root string) string {
 
 // useSandbox starts a service without any variables of this environment, and asks for it. Its node
 // runs what the release's policy file names.
-func useSandbox(t *testing.T, synod, home, policy string) {
+func useSandbox(t *testing.T, synod, home, policy, kind string) {
 	t.Helper()
-	dir := filepath.Join(home, "service")
-	cmd := exec.CommandContext(t.Context(), synod, "sandbox", "--dir", dir, "--address", "127.0.0.1:0")
+	dir := filepath.Join(home, "service"+kind)
+	cmd := exec.CommandContext(t.Context(), synod, "sandbox", "--kind", kind, "--dir", dir, "--address", "127.0.0.1:0")
 	cmd.Dir, cmd.Env = home, []string{"HOME=" + home}
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	var said bytes.Buffer
