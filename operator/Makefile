@@ -9,7 +9,7 @@ generate: ## the code and the definitions of the custom resources, from api/
 	$(GO) run sigs.k8s.io/controller-tools/cmd/controller-gen@v0.23.0 object paths=./api/... crd:allowDangerousTypes=false output:crd:dir=chart/crds
 
 manifests: ## the Helm chart and plain manifests into OUT, for the images of make images
-	$(GO) run ./internal/chart/pack -out $(OUT) -node $$($(GO) env GOARCH)=../bin/synod-node
+	$(GO) run ./internal/chart/pack -out $(OUT) -node $$($(GO) env GOARCH)=../bin/synod-node -ledger $$($(GO) env GOARCH)=../bin/synod-ledger
 
 helm: ## Helm into ../.cache/helm, for the tests of the chart, once (about 3 minutes of CPU time)
 	GOBIN='$(abspath ../.cache/helm)' $(GO) install helm.sh/helm/v4/cmd/helm@v4.3.0

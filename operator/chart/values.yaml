@@ -17,6 +17,10 @@ images:
     name: synod-node
     tag: ""
     digest: ""
+  ledger:
+    name: synod-ledger
+    tag: ""
+    digest: ""
 
 # The Release of this chart: the binary that the nodes of new networks run. Existing networks
 # keep theirs until you change spec.release.
@@ -28,6 +32,11 @@ release:
     amd64: ""
     arm64: ""
   allow: {} # what nodes prove on AMD SEV-SNP: see docs/operate/kubernetes.md
+  ledger: # the same for synod-ledger, which networks of the kind ledger run
+    hostData:
+      amd64: ""
+      arm64: ""
+    allow: {} # if only release.allow is set, the release runs no ledgers
 
 # The custom resources. They stay when the chart is removed, and your networks with them.
 crds:

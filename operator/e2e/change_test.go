@@ -222,25 +222,34 @@ func (s fixture) runs(name, release string, nodes int) {
 	})
 }
 
-// nextRelease registers a release with another binary of the same code: with something after its end.
+// nextRelease registers a release with other binaries of the same code: with something after their end.
 func (s fixture) nextRelease(name string) {
 	s.t.Helper()
 	dir := repo(s.t, ".cache/images", name) // machines that start later read it too
-	binary, err := os.ReadFile(repo(s.t, "bin/synod-node"))
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	binary = append(binary, name...)
-	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/synod-node", binary, 0o755)); err != nil { //nolint:gosec // a binary
-		s.t.Fatal(err)
+	digests := map[string]string{}
+	for _, file := range []string{"synod-node", "synod-ledger"} {
+		binary, err := os.ReadFile(repo(s.t, "bin", file))
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		binary = append(binary, name...)
+		if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(dir+"/"+file, binary, 0o755)); err != nil { //nolint:gosec // a binary
+			s.t.Fatal(err)
+		}
+		digest := sha256.Sum256(binary)
+		digests[file] = hex.EncodeToString(digest[:])
 	}
 	s.run(repo(s.t, "tools/release"), "go", "run", "./cmd/images", "-binaries", dir, "-tag", name, dir)
-	if err := s.Load(s.t.Context(), fmt.Sprintf("%s/synod-node-%s-image.tar", dir, name)); err != nil {
-		s.t.Fatal(err)
+	for file := range digests {
+		if err := s.Load(s.t.Context(), fmt.Sprintf("%s/%s-%s-image.tar", dir, file, name)); err != nil {
+			s.t.Fatal(err)
+		}
 	}
-	digest := sha256.Sum256(binary)
 	s.apply(&v1alpha1.Release{
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "Release"}, ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec: v1alpha1.ReleaseSpec{Image: "localhost/synod-node:" + name, HostData: hex.EncodeToString(digest[:]), Architecture: runtime.GOARCH},
+		Spec: v1alpha1.ReleaseSpec{
+			Image: "localhost/synod-node:" + name, HostData: digests["synod-node"], Architecture: runtime.GOARCH,
+			Ledger: &v1alpha1.LedgerRelease{Image: "localhost/synod-ledger:" + name, HostData: digests["synod-ledger"]},
+		},
 	})
 }

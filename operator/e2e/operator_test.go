@@ -4,8 +4,6 @@ package e2e
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -14,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"synod/internal/base/sha256hex"
 	"synod/operator/api/v1alpha1"
 	"synod/operator/internal/chart"
 )
@@ -37,16 +36,18 @@ func (s fixture) operator() {
 // install applies the plain manifests of a version.
 func (s fixture) install(version string) {
 	s.t.Helper()
-	binary, err := os.ReadFile(repo(s.t, "bin/synod-node"))
-	if err != nil {
-		s.t.Fatal(err)
+	digests := func(binary string) map[string]string {
+		digest, err := sha256hex.File(repo(s.t, "bin", binary))
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		return map[string]string{runtime.GOARCH: digest}
 	}
-	digest := sha256.Sum256(binary)
 	c, err := chart.Read(repo(s.t, "operator/chart"))
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	kept, workloads, err := c.Release(version, map[string]string{runtime.GOARCH: hex.EncodeToString(digest[:])}).Manifests()
+	kept, workloads, err := c.Release(version, digests("synod-node")).WithLedger(digests("synod-ledger")).Manifests()
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -19,11 +19,13 @@ import (
 // +kubebuilder:printcolumn:name=Release,type=string,JSONPath=.status.release
 // +kubebuilder:printcolumn:name=Endpoint,type=string,JSONPath=.status.endpoint
 // +kubebuilder:printcolumn:name=Age,type=date,JSONPath=.metadata.creationTimestamp
+// +kubebuilder:printcolumn:name=Kind,type=string,JSONPath=.spec.kind,priority=1
 // +kubebuilder:validation:XValidation:rule="size(self.metadata.name) <= 40",message="the name of a network has at most 40 characters, because the names of its nodes begin with it"
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.matches('^[a-z]([a-z0-9-]*[a-z0-9])?$')",message="the name of a network has lower-case letters, digits and hyphens, begins with a letter, and does not end with a hyphen: its Service has the same name"
 // +kubebuilder:validation:XValidation:rule="!self.metadata.name.endsWith('-primary')",message="the name of a network cannot end with -primary: the Service for the primary of another network could have this name"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || (has(self.spec.constitution) && has(oldSelf.spec.constitution) ? self.spec.constitution == oldSelf.spec.constitution : (!has(self.spec.constitution) || size(self.spec.constitution) == 0) && (!has(oldSelf.spec.constitution) || size(oldSelf.spec.constitution) == 0))",message="the constitution cannot be changed here: its members change it with the proposal set_constitution"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || (has(self.spec.members) && has(oldSelf.spec.members) ? self.spec.members == oldSelf.spec.members : (!has(self.spec.members) || size(self.spec.members) == 0) && (!has(oldSelf.spec.members) || size(oldSelf.spec.members) == 0))",message="the members cannot be changed here: members add and remove members with proposals (set_member, remove_member)"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) || ((has(self.spec.ledger) && has(self.spec.ledger.users) && size(self.spec.ledger.users) > 0) ? (has(oldSelf.spec.ledger) && has(oldSelf.spec.ledger.users) && size(oldSelf.spec.ledger.users) > 0) && self.spec.ledger.users == oldSelf.spec.ledger.users : !(has(oldSelf.spec.ledger) && has(oldSelf.spec.ledger.users) && size(oldSelf.spec.ledger.users) > 0))",message="the users of a ledger cannot be changed here: its administrators change them, or its members with the proposal set_ledger_user"
 type Network struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -36,7 +38,20 @@ type Network struct {
 //
 // +kubebuilder:validation:XValidation:rule="has(self.restoreFrom) == has(oldSelf.restoreFrom) && (!has(self.restoreFrom) || self.restoreFrom == oldSelf.restoreFrom)",message="restoreFrom is for new networks: to replace the data of this one, create an Operation of the kind restore"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.storage) || !has(oldSelf.storage.size) || has(self.storage) && has(self.storage.size) && quantity(string(self.storage.size)).compareTo(quantity(string(oldSelf.storage.size))) >= 0",message="disks cannot shrink"
+// +kubebuilder:validation:XValidation:rule="has(self.kind) == has(oldSelf.kind)",message="the kind of a network never changes: create another network"
+// +kubebuilder:validation:XValidation:rule="(has(self.ledger) && has(self.ledger.type) && self.ledger.type == 'Public') == (has(oldSelf.ledger) && has(oldSelf.ledger.type) && oldSelf.ledger.type == 'Public')",message="the type of a ledger never changes: create another network"
+// +kubebuilder:validation:XValidation:rule="!has(self.ledger) || has(self.kind)",message="only a ledger has the field ledger: set kind to ledger, or remove the field"
+// +kubebuilder:validation:XValidation:rule="!has(self.kind) || !has(self.application) || self.application == 'none'",message="a ledger runs no other application: remove application or kind"
 type NetworkSpec struct {
+	// Kind: the nodes of a ledger run synod-ledger, and need no application. Without a kind, they run
+	// the application of the members.
+	// +kubebuilder:validation:Enum=ledger
+	// +optional
+	Kind string `json:"kind,omitempty"`
+	// Ledger has the type and the first users of a ledger.
+	// +optional
+	Ledger *LedgerSpec `json:"ledger,omitempty"`
+
 	// Nodes is the number of nodes. A network of 2f+1 nodes survives the loss of f.
 	// +kubebuilder:validation:XValidation:rule="self in [1, 3, 5, 7, 9]",message="use 1, 3, 5, 7 or 9 nodes: an even number survives no more losses than one node less"
 	// +kubebuilder:default=3

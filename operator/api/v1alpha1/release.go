@@ -23,6 +23,7 @@ type Release struct {
 // +kubebuilder:validation:XValidation:rule="self.image == oldSelf.image && self.hostData == oldSelf.hostData && self.architecture == oldSelf.architecture",message="a release never changes: create another one"
 // +kubebuilder:validation:XValidation:rule="has(self.initdata) == has(oldSelf.initdata) && (!has(self.initdata) || self.initdata == oldSelf.initdata)",message="the initdata of a release never changes: create another release"
 // +kubebuilder:validation:XValidation:rule="!has(self.initdata) || self.image.contains('@sha256:')",message="initdata allows an image by its digest: write the image as NAME@sha256:DIGEST"
+// +kubebuilder:validation:XValidation:rule="has(self.ledger) == has(oldSelf.ledger)",message="a release never changes: create another one"
 type ReleaseSpec struct {
 	// Image of synod-node. Name it by digest, so that its content cannot change.
 	Image string `json:"image"`
@@ -46,6 +47,9 @@ type ReleaseSpec struct {
 	// +kubebuilder:validation:MaxLength=65536
 	// +optional
 	Initdata string `json:"initdata,omitempty"`
+	// Ledger is what networks of the kind ledger run instead. Without it, they cannot use this release.
+	// +optional
+	Ledger *LedgerRelease `json:"ledger,omitempty"`
 	// Current: new networks run this release. If several are current, the newest counts.
 	// +optional
 	Current bool `json:"current,omitempty"`

@@ -84,6 +84,13 @@ func TestInvalidResourcesAreRefused(t *testing.T) {
 			{"lonely", "backup: {uri: 'store:offsite', credentials: {name: keys}}", "credentials are for addresses that begin with s3://"},
 			{"member", "members: [{certificate: PEM, data: {department: audit, n: 1}}, {certificate: PEM2, data: text}]", ""},
 			{"nobody", "members: [{data: {}}]", "certificate: Required value"},
+			{"audit", "kind: ledger, ledger: {type: Public, users: [{role: Reader, certificate: PEM}]}", ""},
+			{"queue", "kind: queue", `supported values: "ledger"`},
+			{"kindless", "ledger: {type: Public}", "set kind to ledger"},
+			{"mixed", "kind: ledger, application: sample", "a ledger runs no other application"},
+			{"anybody", "kind: ledger, ledger: {users: [{role: Reader}]}", "either by certificate"},
+			{"tenantless", "kind: ledger, ledger: {users: [{role: Reader, principalID: a0000000-0000-0000-0000-000000000000}]}", "principalID and tenantID"},
+			{"careless", "kind: ledger, ledger: {users: [{role: Reader, certificate: BEGIN PRIVATE KEY}]}", "use the certificate alone"},
 			{"restored", "restoreFrom: {backup: monday}", ""},
 			{"copied", "restoreFrom: {target: {uri: 'store:offsite'}, share: bank-1}", ""},
 			{"retained", "restoreFrom: {retained: old}", ""},
@@ -119,6 +126,7 @@ func TestInvalidResourcesAreRefused(t *testing.T) {
 func TestForbiddenChangesAreRefused(t *testing.T) {
 	c := newClient(t)
 	const constitution = "constitution: 'export function resolve() {}', members: [{certificate: PEM}], storage: {size: 1Gi}, nodes: 3"
+	const users = "kind: ledger, ledger: {users: [{role: Reader, certificate: PEM}]}"
 	served := map[string]any{"serviceFingerprint": "00"}
 	for _, test := range []struct {
 		kind    string
@@ -146,6 +154,24 @@ func TestForbiddenChangesAreRefused(t *testing.T) {
 			{"a member", "members: [{certificate: PEM}]", "set_member"},
 		}},
 		{"Network", "storage: {size: 1073741824}", nil, []change{{"the same size", "storage: {size: 1Gi}", ""}, {"fewer bytes", "storage: {size: 1000}", "disks cannot shrink"}}},
+		{"Network", "nodes: 3", nil, []change{{"a kind", "kind: ledger", "the kind of a network never changes"}}},
+		{"Network", "kind: ledger", nil, []change{
+			{"no kind", "nodes: 3", "the kind of a network never changes"},
+			{"the same type", "kind: ledger, ledger: {type: Private}", ""},
+			{"another type", "kind: ledger, ledger: {type: Public}", "the type of a ledger never changes"},
+			{"users in time", users, ""},
+		}},
+		{"Network", "kind: ledger", served, []change{{"empty users", "kind: ledger, ledger: {users: []}", ""}, {"late users", users, "set_ledger_user"}}},
+		{"Network", users, served, []change{
+			{"a larger ledger", users + ", nodes: 5", ""},
+			{"another role", strings.ReplaceAll(users, "Reader", "Administrator"), "set_ledger_user"},
+			{"no users", "kind: ledger", "set_ledger_user"},
+		}},
+		{"Release", pinned + ", ledger: {" + pinned + "}", nil, []change{
+			{"current with a ledger", pinned + ", current: true, ledger: {" + pinned + "}", ""},
+			{"another ledger", pinned + ", ledger: {" + strings.ReplaceAll(pinned, "a@", "b@") + "}", "a release never changes"},
+			{"no ledger", pinned, "a release never changes"},
+		}},
 		{"Backup", "network: bank", nil, []change{{"network", "network: other", "create another one"}, {"target", "network: bank, target: {uri: 'store:offsite'}", "create another one"}}},
 		{"ScheduledBackup", "network: bank, schedule: '0 3 * * *'", nil, []change{{"schedule", "network: bank, schedule: '0 4 * * *', suspend: true", ""}}},
 		{"Operation", "network: bank, kind: renew", nil, []change{{"kind", "network: bank, kind: backup", "cancel it (spec.cancel)"}, {"cancel", "network: bank, kind: renew, cancel: true", ""}}},

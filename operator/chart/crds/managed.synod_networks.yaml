@@ -37,6 +37,10 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .spec.kind
+      name: Kind
+      priority: 1
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -159,6 +163,64 @@ spec:
                 - Retain
                 - Delete
                 type: string
+              kind:
+                description: |-
+                  Kind: the nodes of a ledger run synod-ledger, and need no application. Without a kind, they run
+                  the application of the members.
+                enum:
+                - ledger
+                type: string
+              ledger:
+                description: Ledger has the type and the first users of a ledger.
+                properties:
+                  type:
+                    description: 'Type: the files and backups of a Public ledger have
+                      its entries in the clear. Empty means Private.'
+                    enum:
+                    - Private
+                    - Public
+                    type: string
+                  users:
+                    description: Users are the first users. Without any, the first
+                      members are administrators.
+                    items:
+                      description: LedgerUser is one of the first users of a ledger.
+                      properties:
+                        certificate:
+                          description: Certificate is the user's certificate, PEM.
+                          maxLength: 20000
+                          minLength: 1
+                          type: string
+                          x-kubernetes-validations:
+                          - message: 'this text has a private key: use the certificate
+                              alone'
+                            rule: '!self.contains(''PRIVATE KEY'')'
+                        principalID:
+                          description: PrincipalID is the object ID of a user with
+                            tokens of Microsoft Entra ID.
+                          pattern: ^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$
+                          type: string
+                        role:
+                          enum:
+                          - Reader
+                          - Contributor
+                          - Administrator
+                          type: string
+                        tenantID:
+                          description: TenantID is the ID of that user's tenant.
+                          pattern: ^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$
+                          type: string
+                      required:
+                      - role
+                      type: object
+                      x-kubernetes-validations:
+                      - message: name a user either by certificate, or by principalID
+                          and tenantID
+                        rule: has(self.certificate) != has(self.principalID) && has(self.principalID)
+                          == has(self.tenantID)
+                    maxItems: 200
+                    type: array
+                type: object
               members:
                 description: |-
                   Members are the first members of the consortium. Without any, the operator member alone governs the
@@ -1423,6 +1485,19 @@ spec:
               rule: '!has(oldSelf.storage) || !has(oldSelf.storage.size) || has(self.storage)
                 && has(self.storage.size) && quantity(string(self.storage.size)).compareTo(quantity(string(oldSelf.storage.size)))
                 >= 0'
+            - message: 'the kind of a network never changes: create another network'
+              rule: has(self.kind) == has(oldSelf.kind)
+            - message: 'the type of a ledger never changes: create another network'
+              rule: (has(self.ledger) && has(self.ledger.type) && self.ledger.type
+                == 'Public') == (has(oldSelf.ledger) && has(oldSelf.ledger.type) &&
+                oldSelf.ledger.type == 'Public')
+            - message: 'only a ledger has the field ledger: set kind to ledger, or
+                remove the field'
+              rule: '!has(self.ledger) || has(self.kind)'
+            - message: 'a ledger runs no other application: remove application or
+                kind'
+              rule: '!has(self.kind) || !has(self.application) || self.application
+                == ''none'''
           status:
             description: NetworkStatus is the observed state of a network.
             properties:
@@ -1634,6 +1709,14 @@ spec:
             == oldSelf.spec.members : (!has(self.spec.members) || size(self.spec.members)
             == 0) && (!has(oldSelf.spec.members) || size(oldSelf.spec.members) ==
             0))'
+        - message: 'the users of a ledger cannot be changed here: its administrators
+            change them, or its members with the proposal set_ledger_user'
+          rule: '!has(oldSelf.status) || !has(oldSelf.status.serviceFingerprint) ||
+            ((has(self.spec.ledger) && has(self.spec.ledger.users) && size(self.spec.ledger.users)
+            > 0) ? (has(oldSelf.spec.ledger) && has(oldSelf.spec.ledger.users) &&
+            size(oldSelf.spec.ledger.users) > 0) && self.spec.ledger.users == oldSelf.spec.ledger.users
+            : !(has(oldSelf.spec.ledger) && has(oldSelf.spec.ledger.users) && size(oldSelf.spec.ledger.users)
+            > 0))'
     served: true
     storage: true
     subresources:

@@ -83,6 +83,41 @@ spec:
                   Containers on AMD SEV-SNP. Its SHA-256 is their host data, which Allow must name.
                 maxLength: 65536
                 type: string
+              ledger:
+                description: Ledger is what networks of the kind ledger run instead.
+                  Without it, they cannot use this release.
+                properties:
+                  allow:
+                    description: Allow is the code that members allow, if the nodes
+                      run on AMD SEV-SNP.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                  hostData:
+                    description: HostData is the SHA-256 of the binary synod-ledger
+                      in the image, in hex.
+                    pattern: ^[0-9a-f]{64}$
+                    type: string
+                  image:
+                    description: Image of synod-ledger. Name it by digest, so that
+                      its content cannot change.
+                    minLength: 1
+                    type: string
+                  initdata:
+                    description: Initdata is the text of the release's file synod-ledger-VERSION-initdata.toml.
+                    maxLength: 65536
+                    type: string
+                required:
+                - hostData
+                - image
+                type: object
+                x-kubernetes-validations:
+                - message: 'a release never changes: create another one'
+                  rule: self.image == oldSelf.image && self.hostData == oldSelf.hostData
+                    && has(self.initdata) == has(oldSelf.initdata) && (!has(self.initdata)
+                    || self.initdata == oldSelf.initdata)
+                - message: 'initdata allows an image by its digest: write the image
+                    as NAME@sha256:DIGEST'
+                  rule: '!has(self.initdata) || self.image.contains(''@sha256:'')'
             required:
             - hostData
             - image
@@ -97,6 +132,8 @@ spec:
             - message: 'initdata allows an image by its digest: write the image as
                 NAME@sha256:DIGEST'
               rule: '!has(self.initdata) || self.image.contains(''@sha256:'')'
+            - message: 'a release never changes: create another one'
+              rule: has(self.ledger) == has(oldSelf.ledger)
         required:
         - spec
         type: object

@@ -23,6 +23,16 @@ app.kubernetes.io/component: {{ index . 1 }}
 {{ .Values.release.name | default .Chart.AppVersion }}
 {{- end }}
 
+{{/*
+The host data of synod-ledger, or nothing if the release runs no ledgers. Values that are reused from 0.2.0 lack
+the keys. A release for AMD SEV-SNP must not get code for virtual ledgers by default.
+*/}}
+{{- define "synod.ledgerHostData" -}}
+{{- if or (not .Values.release.allow) (dig "ledger" "allow" "" .Values.release) -}}
+{{ dig "ledger" "hostData" .Values.release.architecture "" .Values.release }}
+{{- end }}
+{{- end }}
+
 {{/* What a pod needs in a namespace with the policy "restricted". */}}
 {{- define "synod.podSecurity" -}}
 runAsNonRoot: true

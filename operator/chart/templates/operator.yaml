@@ -57,6 +57,13 @@ spec:
             {{- with .Values.release.allow }}
             - {{ printf "--allow=%s" (toJson .) | quote }}
             {{- end }}
+            {{- with include "synod.ledgerHostData" . }}
+            - --ledger-image={{ include "synod.image" (list $ (merge dict ($.Values.images.ledger | default dict) (dict "name" "synod-ledger"))) }}
+            - --ledger-host-data={{ . }}
+            {{- with $.Values.release.ledger.allow }}
+            - {{ printf "--ledger-allow=%s" (toJson .) | quote }}
+            {{- end }}
+            {{- end }}
           securityContext: {{- include "synod.containerSecurity" . | nindent 12 }}
           resources: {{- toYaml .Values.operator.resources | nindent 12 }}
       {{- end }}

@@ -48,6 +48,7 @@ func printStatus(out io.Writer, n *v1alpha1.Network, a age, now time.Time) error
 		}
 	}
 	line("Network", n.Namespace+"/"+n.Name)
+	line("Kind", n.Spec.Kind)
 	line("State", cmp.Or(s.State, "the operator has not seen it yet"))
 	if s.ObservedTime != nil && a != (age{}) {
 		line("Observed", s.ObservedTime.UTC().Format(time.RFC3339)+ago(s.ObservedTime, now))

@@ -21,17 +21,14 @@ import (
 // install a resource together with its definition.
 func newRelease() *cobra.Command {
 	r := v1alpha1.Release{Spec: v1alpha1.ReleaseSpec{Current: true}}
-	var allow string
+	var ledger v1alpha1.LedgerRelease
 	c := &cobra.Command{
 		Use:   "release",
 		Short: "Register a release, unless it exists",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if allow != "" {
-				if !json.Valid([]byte(allow)) {
-					return fmt.Errorf("--allow: %.80q is not valid JSON", allow)
-				}
-				r.Spec.Allow = &runtime.RawExtension{Raw: []byte(allow)}
+			if ledger != (v1alpha1.LedgerRelease{}) {
+				r.Spec.Ledger = &ledger
 			}
 			scheme := runtime.NewScheme()
 			if err := v1alpha1.AddToScheme(scheme); err != nil {
@@ -52,8 +49,21 @@ func newRelease() *cobra.Command {
 	c.Flags().StringVar(&r.Spec.Image, "image", "", "`image` of synod-node")
 	c.Flags().StringVar(&r.Spec.HostData, "host-data", "", "`SHA-256` of the binary synod-node in the image, in hex")
 	c.Flags().StringVar(&r.Spec.Architecture, "architecture", "amd64", "CPU `architecture`: amd64 or arm64")
-	c.Flags().StringVar(&allow, "allow", "", "what nodes prove on AMD SEV-SNP, as a JSON `object`")
+	c.Flags().Func("allow", "what nodes prove on AMD SEV-SNP, as a JSON `object`", jsonInto(&r.Spec.Allow))
+	c.Flags().StringVar(&ledger.Image, "ledger-image", "", "`image` of synod-ledger")
+	c.Flags().StringVar(&ledger.HostData, "ledger-host-data", "", "`SHA-256` of the binary synod-ledger in that image, in hex")
+	c.Flags().Func("ledger-allow", "what the nodes of ledgers prove on AMD SEV-SNP, as a JSON `object`", jsonInto(&ledger.Allow))
 	return c
+}
+
+// jsonInto returns the parser of a flag whose value is JSON, or empty.
+func jsonInto(field **runtime.RawExtension) func(string) error {
+	return func(text string) error {
+		if text == "" {
+			return nil
+		}
+		return json.Unmarshal([]byte(text), field)
+	}
 }
 
 // register creates a release. If one with this name exists, it stays as it is.
@@ -75,6 +85,9 @@ func register(ctx context.Context, c client.Client, r *v1alpha1.Release, out io.
 	}
 	if known.Spec.Image != r.Spec.Image || known.Spec.HostData != r.Spec.HostData {
 		fmt.Fprintf(out, "release %s keeps its image %s, because a release never changes. To use %s, set release.name in the values of the chart\n", r.Name, known.Spec.Image, r.Spec.Image)
+	}
+	if l, had := r.Spec.Ledger, known.Spec.Ledger; l != nil && (had == nil || had.Image != l.Image || had.HostData != l.HostData) {
+		fmt.Fprintf(out, "release %s does not get the image %s for ledgers, because a release never changes. To use it, set release.name in the values of the chart\n", r.Name, l.Image)
 	}
 	return nil
 }

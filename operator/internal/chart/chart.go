@@ -62,6 +62,14 @@ func (c Chart) Release(version string, nodes map[string]string) Chart {
 	return c
 }
 
+// WithLedger returns the chart with the SHA-256 of the binary synod-ledger by architecture, in hex.
+func (c Chart) WithLedger(digests map[string]string) Chart {
+	for architecture, digest := range digests {
+		c = c.set("values.yaml", "      "+architecture+": ", `"`+digest+`"`)
+	}
+	return c
+}
+
 // Pack writes the chart as Helm installs it. The same chart and time make the same bytes.
 func (c Chart) Pack(w io.Writer, at time.Time) error {
 	compressed, err := gzip.NewWriterLevel(w, gzip.BestCompression)

@@ -154,7 +154,7 @@ func (d *Driver) stepCheck(ctx context.Context, k key, n *v1alpha1.Network) (res
 			return "", "", err
 		}
 		if release != nil {
-			scratch.Initdata = encodeInitdata(release.Spec.Initdata)
+			scratch.Initdata = encodeInitdata(releaseInitdata(n, release))
 		}
 		pod = d.task(k, n, scratch, task, command, dataDir)
 		pod.Name = claim.Name + task

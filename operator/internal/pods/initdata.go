@@ -10,8 +10,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
 )
 
@@ -69,12 +71,20 @@ func projectConfig(p *corev1.Pod) {
 	}
 }
 
+// releaseInitdata returns the document of a release that allows the image of a network's nodes, "" for none.
+func releaseInitdata(n *v1alpha1.Network, release *v1alpha1.Release) string {
+	if n.Spec.Kind == model.KindLedger {
+		return ptr.Deref(release.Spec.Ledger, v1alpha1.LedgerRelease{}).Initdata
+	}
+	return release.Spec.Initdata
+}
+
 // initdataOf returns the encoded initdata that a new node gets from its release. It notes on the
 // Network whether the node has none at all, for the condition NoInitdata.
 func (d *Driver) initdataOf(ctx context.Context, k key, n *v1alpha1.Network, release *v1alpha1.Release) (string, error) {
 	encoded, lacks := "", false
 	if confidential(n) && n.Spec.Pod.Annotations[annotationInitdata] == "" {
-		encoded = encodeInitdata(release.Spec.Initdata)
+		encoded = encodeInitdata(releaseInitdata(n, release))
 		lacks = encoded == ""
 	}
 	if k != k.of() || lacks == metav1.HasAnnotation(n.ObjectMeta, v1alpha1.AnnotationNoInitdata) {

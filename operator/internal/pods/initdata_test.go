@@ -37,12 +37,13 @@ func initdataOn(t *testing.T, p *corev1.Pod) string {
 func TestOnlyNodesGetTheInitdataOfTheirRelease(t *testing.T) {
 	b, k := newBench(t), key{"money", "bank"}
 	for _, c := range []struct {
-		name, release, own, node, task string
-		attested, warned               bool
+		name, kind, release, own, node, task string
+		attested, warned                     bool
 	}{
 		{name: "none", attested: true, warned: true}, // its runtime may refuse the annotation
 		{name: "of the release", attested: true, release: "r\n", node: "r\n", task: taskInitdata},
 		{name: "of the user", attested: true, release: "r\n", own: "u", node: "u", task: "u"},
+		{name: "of a ledger", kind: "ledger", attested: true, release: "r\n", node: "l\n", task: taskInitdata},
 		{name: "virtual", release: "r\n"},
 	} {
 		b.editSpec(func(s *v1alpha1.NetworkSpec) {
@@ -59,7 +60,9 @@ func TestOnlyNodesGetTheInitdataOfTheirRelease(t *testing.T) {
 			}
 			return n
 		}
-		encoded, err := b.initdataOf(t.Context(), k, stored(), &v1alpha1.Release{Spec: v1alpha1.ReleaseSpec{Initdata: c.release}})
+		ofKind := stored()
+		ofKind.Spec.Kind = c.kind
+		encoded, err := b.initdataOf(t.Context(), k, ofKind, &v1alpha1.Release{Spec: v1alpha1.ReleaseSpec{Initdata: c.release, Ledger: &v1alpha1.LedgerRelease{Initdata: "l\n"}}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"log/slog"
 
+	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/managed/provision/release"
@@ -28,13 +29,23 @@ func (r Releases) Get(name string) (release.Release, bool) {
 		return release.Release{}, false
 	}
 	result := release.Release{Name: found.Name, Image: found.Spec.Image, HostData: found.Spec.HostData}
-	if found.Spec.Allow != nil {
-		if err := json.Unmarshal(found.Spec.Allow.Raw, &result.Allow); err != nil {
-			r.Log.ErrorContext(ctx, "release has no valid code in spec.allow", "release", found.Name, "err", err.Error())
-			return release.Release{}, false
-		}
+	err = readCode(found.Spec.Allow, &result.Allow)
+	if l := found.Spec.Ledger; l != nil && err == nil {
+		result.Ledger = &release.Release{Image: l.Image, HostData: l.HostData}
+		err = readCode(l.Allow, &result.Ledger.Allow)
+	}
+	if err != nil {
+		r.Log.ErrorContext(ctx, "release has no valid code in spec.allow or spec.ledger.allow", "release", found.Name, "err", err.Error())
+		return release.Release{}, false
 	}
 	return result, true
+}
+
+func readCode(allow *runtime.RawExtension, into *release.Code) error {
+	if allow == nil {
+		return nil
+	}
+	return json.Unmarshal(allow.Raw, into)
 }
 
 // findRelease returns the resource of the release that Get means, nil if there is none.

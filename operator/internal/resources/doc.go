@@ -20,7 +20,7 @@
 //
 // Goroutines: those of controller-runtime, and one that removes old operations.
 //
-// Reading order: store.go, id.go, address.go, network.go (Network to model and back), status.go,
+// Reading order: store.go, id.go, address.go, network.go and ledger.go (Network to model and back), status.go,
 // claim.go, write.go, operation.go, incident.go; then controllers.go, intake.go, backup.go,
 // schedule.go; owners.go.
 package resources

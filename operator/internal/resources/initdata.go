@@ -16,6 +16,6 @@ func noInitdata(o *v1alpha1.Network) []metav1.Condition {
 	}
 	return []metav1.Condition{{
 		Type: "NoInitdata", Status: metav1.ConditionTrue, Reason: "HostDataIsZero", LastTransitionTime: metav1.NewTime(since),
-		Message: "The newest node has no initdata. With Kata Containers, its host data is zero, and any image has the same evidence. Upgrade to a Release with spec.initdata.",
+		Message: "The newest node has no initdata. With Kata Containers, its host data is zero, and any image has the same evidence. Upgrade to a Release with spec.initdata, or spec.ledger.initdata for a ledger.",
 	}}
 }

@@ -180,12 +180,11 @@ func (s *Store) repair(ctx context.Context, o *v1alpha1.Network) (ended bool, er
 // adopt gives a network that was made with kubectl to the reconciler.
 func (s *Store) adopt(ctx context.Context, o *v1alpha1.Network) (again time.Duration, err error) {
 	op := &model.Operation{Kind: model.KindCreate, RequestedBy: byKubectl}
-	if _, ok := s.releases.Get(o.Spec.Release); !ok {
-		message := fmt.Sprintf("the release %q does not exist: to list releases, run kubectl get releases.managed.synod", o.Spec.Release)
-		if o.Spec.Release == "" {
-			message = "no release is current: create a Release with spec.current, or name one in spec.release"
-		}
-		return waitPause, s.complain(ctx, o, "NoRelease", message)
+	if why := s.releaseFault(o.Spec.Release, o.Spec.Kind); why != "" {
+		return waitPause, s.complain(ctx, o, "NoRelease", why)
+	}
+	if why := ledgerFault(&o.Spec); why != "" {
+		return 0, s.complain(ctx, o, "InvalidSpec", why)
 	}
 	if from := o.Spec.RestoreFrom; from != nil && o.Annotations[v1alpha1.AnnotationRestore] == "" {
 		source, why, err := s.restoreSource(ctx, o.Namespace, from)
@@ -226,6 +225,20 @@ func (s *Store) adopt(ctx context.Context, o *v1alpha1.Network) (again time.Dura
 		return 0, err
 	}
 	return 0, s.warnOfName(ctx, o)
+}
+
+// releaseFault returns why a network of a kind cannot run a release, or "".
+func (s *Store) releaseFault(name, kind string) string {
+	found, exists := s.releases.Get(name)
+	switch _, fits := found.OfKind(kind); {
+	case !exists && name == "":
+		return "no release is current: create a Release with spec.current, or name one in spec.release"
+	case !exists:
+		return fmt.Sprintf("the release %q does not exist: to list releases, run kubectl get releases.managed.synod", name)
+	case !fits:
+		return fmt.Sprintf("the release %q has no image for ledgers: use a Release with spec.ledger", found.Name)
+	}
+	return ""
 }
 
 // warnOfName records an event if another network has the name. The portal and the identity service find
@@ -438,8 +451,8 @@ func (s *Store) prepare(o *v1alpha1.Network, op *model.Operation) error {
 		if in.Release == "" {
 			return refuse("Name the release in spec.input.release.")
 		}
-		if _, ok := s.releases.Get(in.Release); !ok {
-			return refuse("The release %q does not exist: to list releases, run kubectl get releases.managed.synod.", in.Release)
+		if why := s.releaseFault(in.Release, d.Kind); why != "" {
+			return refuse("%s%s.", strings.ToUpper(why[:1]), why[1:])
 		}
 		d.Release = in.Release
 	case model.KindRestore:

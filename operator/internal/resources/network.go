@@ -76,6 +76,7 @@ func plainFields(spec *v1alpha1.NetworkSpec, d *model.Desired) []field {
 		numberField(&spec.Nodes, &d.NodeCount),
 		numberField(&spec.Readers, &d.Readers),
 		numberField(&spec.CertificateDays, &d.CertificateDays),
+		sameField(&spec.Kind, &d.Kind),
 		sameField(&spec.Zones, &d.Zones),
 		sameField(&spec.Constitution, &d.Constitution),
 		sameField(&spec.Release, &d.Release),
@@ -102,6 +103,7 @@ func desiredOf(o *v1alpha1.Network) (model.Desired, error) {
 	for _, f := range plainFields(spec, &d) {
 		f.toDesired()
 	}
+	d.Ledger = ledgerOf(spec)
 	if slices.Contains(model.FirstApps(), spec.Application) {
 		d.AppSourceURI = spec.Application
 	}
@@ -154,6 +156,7 @@ func setDesired(o *v1alpha1.Network, d model.Desired) error {
 			spec.Application = d.AppSourceURI
 		}
 	})
+	set(ledgerSpec(old.Ledger), ledgerSpec(d.Ledger), func() { spec.Ledger = ledgerSpec(d.Ledger) })
 	set(old.Members, d.Members, func() {
 		spec.Members = nil
 		for _, m := range d.Members {
@@ -196,11 +199,11 @@ func set(old, wanted any, change func()) {
 	}
 }
 
-// workPart returns the parts of a desired state whose change needs an operation. The members and the
-// constitution do not belong to them: they can change only while there is no service.
+// workPart returns the parts of a desired state whose change needs an operation. The members, the constitution
+// and the settings of a ledger do not belong to them: they can change only while there is no service.
 func workPart(d model.Desired) model.Desired {
 	d = model.NewUpdateInput(d).Before.WithPoliciesOf(model.Desired{})
-	d.RestoreFrom = nil
+	d.RestoreFrom, d.Ledger = nil, model.Ledger{}
 	return d
 }
 

@@ -4,8 +4,6 @@ package main
 
 import (
 	"bytes"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"flag"
 	"fmt"
@@ -15,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"synod/internal/base/sha256hex"
 	"synod/operator/internal/chart"
 )
 
@@ -23,28 +22,32 @@ func main() {
 	out := flag.String("out", "", "`directory` for the files")
 	version := flag.String("version", "dev", "`version` of the release, and tag of its images")
 	at := flag.Int64("time", 0, "`time` of the files in the chart, in seconds since 1970")
-	nodes := map[string]string{}
-	flag.Func("node", "`ARCHITECTURE=FILE`: the binary synod-node; once for each architecture", func(arg string) error {
-		architecture, file, _ := strings.Cut(arg, "=")
-		binary, err := os.ReadFile(file) //nolint:gosec // the user names it
-		digest := sha256.Sum256(binary)
-		nodes[architecture] = hex.EncodeToString(digest[:])
-		return err
-	})
+	nodes, ledgers := digestsFlag("node"), digestsFlag("ledger")
 	flag.Parse()
 	slog.SetLogLoggerLevel(slog.LevelWarn) // Helm logs each link in the directory
-	if err := run(*dir, *out, *version, time.Unix(*at, 0).UTC(), nodes); err != nil {
+	if err := run(*dir, *out, *version, time.Unix(*at, 0).UTC(), nodes, ledgers); err != nil {
 		fmt.Fprintln(os.Stderr, "pack:", err)
 		os.Exit(1)
 	}
 }
 
-func run(dir, out, version string, at time.Time, nodes map[string]string) error {
+// digestsFlag adds the flag for the binary synod-NAME. The result gets its SHA-256 by architecture.
+func digestsFlag(name string) map[string]string {
+	digests := map[string]string{}
+	flag.Func(name, "`ARCHITECTURE=FILE`: the binary synod-"+name+"; once for each architecture", func(arg string) (err error) {
+		architecture, file, _ := strings.Cut(arg, "=")
+		digests[architecture], err = sha256hex.File(file)
+		return err
+	})
+	return digests
+}
+
+func run(dir, out, version string, at time.Time, nodes, ledgers map[string]string) error {
 	c, err := chart.Read(dir)
 	if err != nil {
 		return err
 	}
-	c = c.Release(version, nodes)
+	c = c.Release(version, nodes).WithLedger(ledgers)
 	var packed bytes.Buffer
 	if err := c.Pack(&packed, at); err != nil {
 		return err
