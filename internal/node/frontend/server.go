@@ -194,6 +194,9 @@ func (s *Server) intercept(ctx context.Context, x *execution) (*app.Response, in
 	inner, attempts := *x, 0 // a copy, so that x stays on the stack in other applications
 	err := s.recoverPanic(ctx, func() error {
 		resp = around(x.req, func(req *app.Request) (served *app.Response) {
+			if req.Query != inner.req.Query { // forwarding and redirects use the whole target
+				req.URL = req.Path + "?" + req.Query
+			}
 			inner.req = req
 			served, attempts = s.serve(ctx, &inner)
 			return served
