@@ -232,6 +232,24 @@ linters:
             - synod/internal/script
             - synod/internal/store
             - synod/internal/verify/migrate
+        internal-ledgerapp:
+          list-mode: strict
+          files: ["**/internal/ledgerapp/**", "!**/internal/ledgerapp/wire/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/app
+            - synod/internal/base
+            - synod/internal/ledgerapp
+        internal-ledgerapp-wire:
+          list-mode: strict
+          files: ["**/internal/ledgerapp/wire/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/internal/base
+            - synod/internal/ledgerapp/wire
+            - synod/receipt
         internal-lab:
           list-mode: strict
           files: ["**/internal/lab/**", "!$test", "!**/e2e/**"]
@@ -249,6 +267,7 @@ linters:
             - synod/internal/consensus
             - synod/internal/crypto
             - synod/internal/lab
+            - synod/internal/ledgerapp/wire
             - synod/internal/net
             - synod/internal/node
             - synod/internal/script
@@ -287,6 +306,7 @@ linters:
             - synod$
             - synod/internal/base
             - synod/internal/crypto
+            - synod/internal/ledgerapp/wire
             - synod/internal/managed/model
             - synod/internal/store
         internal-managed-provision:
@@ -300,6 +320,7 @@ linters:
             - synod/internal/base
             - synod/internal/crypto
             - synod/internal/image
+            - synod/internal/ledgerapp/wire
             - synod/internal/managed/backup
             - synod/internal/managed/model
             - synod/internal/managed/provision
@@ -326,6 +347,7 @@ linters:
             - synod/internal/base
             - synod/internal/crypto
             - synod/internal/image
+            - synod/internal/ledgerapp/wire
             - synod/internal/managed
             - synod/internal/net
             - synod/internal/node/nodewire
@@ -352,6 +374,7 @@ linters:
             - synod/internal/crypto
             - synod/internal/image
             - synod/internal/lab
+            - synod/internal/ledgerapp/wire
             - synod/internal/managed
             - synod/internal/net
             - synod/internal/node
@@ -402,6 +425,16 @@ linters:
             - synod$
             - synod/cmd/synod-node
             - synod/internal/base
+            - synod/serve
+        cmd-synod-ledger:
+          list-mode: strict
+          files: ["**/cmd/synod-ledger/**", "!$test", "!**/e2e/**"]
+          allow:
+            - $gostd
+            - synod$
+            - synod/cmd/synod-ledger
+            - synod/internal/base
+            - synod/internal/ledgerapp
             - synod/serve
         cmd-synod-init:
           list-mode: strict

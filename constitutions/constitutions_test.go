@@ -47,7 +47,7 @@ func TestFilesListsThePartsOfEachConstitution(t *testing.T) {
 		"default": {"actions.js", "apply.js", "resolve.js", "validate.js"},
 		"sandbox": {"resolve.js"}, "operator": {"resolve.js"}, "operator_provisioner": {"resolve.js"},
 		"veto": {"resolve.js"}, "roles": {"set_role_definition.js"},
-		"managed": {"releases.js", "resolve.js"},
+		"managed": {"releases.js", "resolve.js"}, "ledger": {"ledger.js"},
 	}
 	for _, name := range constitutions.Names() {
 		parts, err := constitutions.Files(name)

@@ -71,7 +71,7 @@ func (c *consortium) write(f func(*kv.Tx)) {
 func (c *consortium) call(tx *kv.Tx, access js.Access, out any, function string, args ...any) {
 	c.t.Helper()
 	value, err := c.engine.CallGov(c.t.Context(), js.GovCall{
-		Module: "constitution", Source: constitutions.Managed("actions.set('install_sample_application', { check() {}, run() {} });") + moreFunctions,
+		Module: "constitution", Source: constitutions.Managed(constitutions.LedgerActions(), "actions.set('install_sample_application', { check() {}, run() {} });") + moreFunctions,
 		Function: function, Args: args, Access: access, Tx: tx,
 	})
 	if err == nil && out != nil {

@@ -60,7 +60,7 @@ func appendEntry(c *app.Context, in newEntry) (out wire.Appended, err error) {
 	if c.WithoutConflicts(func() { err = m.admit(c.Tx(), e) }); err != nil {
 		return out, err
 	}
-	r := record{e, make([]byte, wire.SecretKeySize)}
+	r := record{Entry: e, secretKey: make([]byte, wire.SecretKeySize)}
 	_, _ = rand.Read(r.secretKey) // it never fails
 	m.put(c.Tx(), r)
 	c.Claim(r.claim().Digest())

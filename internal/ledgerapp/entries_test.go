@@ -182,7 +182,7 @@ func TestAppendsDoNotConflict(t *testing.T) {
 	f.Interrupt(2, func(tx app.Tx) {
 		runs++
 		tx.Put(tagsMap, listKey("c", "t"), nil)
-		contentMapsByType[wire.Private].put(tx, record{wire.Entry{CollectionID: "c"}, make([]byte, wire.SecretKeySize)})
+		contentMapsByType[wire.Private].put(tx, record{Entry: wire.Entry{CollectionID: "c"}, secretKey: make([]byte, wire.SecretKeySize)})
 	})
 	if f.add("&tags=t"+in("c"), "x"); runs != 1 {
 		t.Errorf("the handler ran %d times", runs)

@@ -6,6 +6,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/redact"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -55,6 +56,7 @@ func mapsOf(c *app.Context) contentMaps { return contentMapsByType[typeOf(c)] }
 
 // record is an entry with the key of its claim.
 type record struct {
+	redact.Struct
 	wire.Entry
 	secretKey []byte
 }
@@ -76,7 +78,7 @@ func (m contentMaps) put(tx app.Tx, r record) {
 // decodeRecord reads a value of recordsMap, which has no contents.
 func decodeRecord(value []byte) record {
 	names := strings.Split(string(value[wire.SecretKeySize:]), separator)
-	return record{wire.Entry{CollectionID: names[0], Tags: names[1:]}, value[:wire.SecretKeySize]}
+	return record{Entry: wire.Entry{CollectionID: names[0], Tags: names[1:]}, secretKey: value[:wire.SecretKeySize]}
 }
 
 // recordIn returns the entry that a transaction has written, if any.

@@ -10,6 +10,7 @@ import (
 	"fmt"
 
 	"synod"
+	"synod/internal/base/redact"
 	"synod/receipt"
 )
 
@@ -30,6 +31,7 @@ type Claim struct {
 
 // EntryClaim is the claim that a transaction wrote these contents to this collection.
 type EntryClaim struct {
+	redact.Struct
 	CollectionID string `json:"collectionId"`
 	Contents     string `json:"contents"`
 	Protocol     string `json:"protocol"`
@@ -38,7 +40,7 @@ type EntryClaim struct {
 
 // NewClaim returns the claim of an entry.
 func NewClaim(collection, contents string, secretKey []byte) Claim {
-	return Claim{claimKind, EntryClaim{collection, contents, claimProtocol, secretKey}}
+	return Claim{claimKind, EntryClaim{CollectionID: collection, Contents: contents, Protocol: claimProtocol, SecretKey: secretKey}}
 }
 
 // Digest returns the claims digest of a transaction with only this claim (Azure's Python SDK:

@@ -70,6 +70,10 @@ var subjects = map[string]string{
 	tables.LedgerSignatures:             "Ledger signatures",
 	tables.GovPrefix + "synod.releases": "Release {key}",
 
+	tables.GovPrefix + "synod.ledger_type":    "Type of the ledger",
+	tables.GovPrefix + "synod.ledger_users":   "User {key} of the ledger",
+	tables.GovPrefix + "synod.ledger_issuers": "Audiences of tokens from {key}",
+
 	tables.GovPrefix + "synod.added_members": "",
 
 	tables.ModulesBytecode: "", tables.ModulesVersion: "", tables.InterpreterFlush: "",
