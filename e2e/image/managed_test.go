@@ -179,7 +179,7 @@ func (s *managedService) start() {
 	succeed(t, err)
 	s.releases, err = release.Open(filepath.Join(s.dir, "releases"))
 	succeed(t, err)
-	_, err = s.template.AddRelease(s.releases, "first", "", builtImage)
+	_, err = s.template.AddRelease(s.releases, "first", "", builtImage, "")
 	succeed(t, err)
 	s.releases.SetCurrent("first")
 	operator, err := member.Load(member.Options{Dir: filepath.Join(s.dir, "operator")}, time.Now)
@@ -212,7 +212,7 @@ func (s *managedService) addSecondImage() {
 	succeed(s.t, os.WriteFile(o.Node, append(node, "second"...), 0o600))
 	_, err = pack.Build(o)
 	succeed(s.t, err)
-	_, err = s.template.AddRelease(s.releases, "second", "", o.Out)
+	_, err = s.template.AddRelease(s.releases, "second", "", o.Out, "")
 	succeed(s.t, err)
 }
 

@@ -109,7 +109,7 @@ func onHardware(t *testing.T) (*world, map[string]string) {
 		allow := release.Code{
 			release.SNPHostData: {hostData[name]}, release.SNPMeasurement: {hex.EncodeToString(measurement[:])}, release.SNPMinimumTCB: {"00a00f11 db18000000000004"},
 		}
-		if _, err := w.releases.AddAllowing(allow, name, "", self, guestCommand, rootFile, name); err != nil {
+		if _, err := w.releases.AddBinaries(release.Release{Name: name, Path: self, Args: []string{guestCommand, rootFile, name}, Allow: allow}, ""); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -27,6 +27,9 @@ key get a recovery share.
 --file reads the request from a file, in JSON or YAML, with the names of the
 API: location, tags, properties. Options override the file.
 
+With --kind ledger, the members are the first administrators, unless the file has
+certBasedSecurityPrincipals or aadBasedSecurityPrincipals.
+
 ` + azureCLIHelp,
 		Example: "  synod network create bank --members '{certificate:member0_cert.pem,identifier:member0,encryption-key:member0_enc_pubk.pem}' --node-count 3\n  synod network create bank --file network.yaml --no-wait",
 	}
@@ -36,6 +39,7 @@ API: location, tags, properties. Options override the file.
 	file := f.StringP("file", "f", "", "file with the request, JSON or YAML")
 	noWait := f.Bool("no-wait", false, "do not wait for the end of the operation")
 	w := newNetworkFlags(c)
+	kind := newKindFlags(c)
 	members := f.StringArray("members", nil, "a member, or a list of members")
 	constitution := f.String("constitution", "", "file with the members' own constitution, instead of the shipped one")
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
@@ -53,7 +57,7 @@ API: location, tags, properties. Options override the file.
 				return err
 			}
 		}
-		if err := w.apply(cmd, &body); err != nil {
+		if err := cmp.Or(w.apply(cmd, &body), kind.apply(cmd, &body.Properties)); err != nil {
 			return err
 		}
 		if len(*members) > 0 {
@@ -79,6 +83,9 @@ API: location, tags, properties. Options override the file.
 		}
 		var made networkResource
 		if err := n.write(ctx, cl, armclient.Call{Method: http.MethodPut, Path: path, In: body}, *noWait, &made); err != nil {
+			return err
+		}
+		if err := checkKind(body, made); err != nil {
 			return err
 		}
 		return p.Line(made, "%s: %s%s", made.Name, made.Properties.state(), command.Prefixed(" at ", made.Properties.AppURI))

@@ -120,3 +120,36 @@ func warnOfUnknownApp(c *cobra.Command, app string) {
 		fmt.Fprintf(c.ErrOrStderr(), "warning: --app-type %q is unknown, so no application is installed; known: %s\n", app, strings.Join(known, ", "))
 	}
 }
+
+// kindFlags are what create and up have in common.
+type kindFlags struct{ kind, ledgerType string }
+
+func newKindFlags(c *cobra.Command) *kindFlags {
+	k := &kindFlags{}
+	c.Flags().StringVar(&k.kind, "kind", "", "ledger: the network keeps entries, and needs no application")
+	c.Flags().StringVar(&k.ledgerType, "ledger-type", "", "private (default): entries are encrypted in the ledger files; or public")
+	return k
+}
+
+// apply changes a request to what the flags say.
+func (k *kindFlags) apply(c *cobra.Command, p *networkProperties) error {
+	p.Kind, p.LedgerType = strings.ToLower(cmp.Or(k.kind, p.Kind)), cmp.Or(k.ledgerType, p.LedgerType)
+	switch {
+	case p.Kind != "" && p.Kind != model.KindLedger:
+		return command.Usagef(c, "unknown kind %q: use %s, or omit it", p.Kind, model.KindLedger)
+	case k.ledgerType == "":
+	case p.Kind == "":
+		return command.Usagef(c, "--ledger-type needs --kind %s", model.KindLedger)
+	case !strings.EqualFold(k.ledgerType, model.LedgerPrivate) && !strings.EqualFold(k.ledgerType, model.LedgerPublic):
+		return command.Usagef(c, "--ledger-type: want private or public, not %q", k.ledgerType)
+	}
+	return nil
+}
+
+// checkKind returns an error if the server has ignored the kind, as releases 0.1.0 and 0.2.0 do.
+func checkKind(wanted, made networkResource) error {
+	if wanted.Properties.Kind != "" && made.Properties.Kind == "" {
+		return fmt.Errorf("the server does not know ledgers, and has created %s as an ordinary network: delete it, and upgrade the server", made.Name)
+	}
+	return nil
+}

@@ -3,6 +3,7 @@ package managedcmd
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -35,9 +36,13 @@ func newNetworkList(env *command.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return command.PrintList(p, nets, []string{"name", "group", "state", "nodes", "address"}, func(net networkResource) []string {
+		columns := []string{"name", "group", "state", "nodes", "address"}
+		if slices.ContainsFunc(nets, func(net networkResource) bool { return net.Properties.Kind != "" }) {
+			columns = append(columns, "kind")
+		}
+		return command.PrintList(p, nets, columns, func(net networkResource) []string {
 			props := &net.Properties
-			return []string{net.Name, groupOf(net.ID), props.state(), fmt.Sprintf("%d/%d", props.healthyNodes(), props.NodeCount), props.AppURI}
+			return []string{net.Name, groupOf(net.ID), props.state(), fmt.Sprintf("%d/%d", props.healthyNodes(), props.NodeCount), props.AppURI, props.kind()}[:len(columns)]
 		})
 	})
 	return c

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -59,6 +60,7 @@ func printNetwork(p *command.Printer, net *networkResource) {
 	props := &net.Properties
 	fmt.Fprintf(p.Out, "%s: %s\n", net.Name, props.state())
 	for _, row := range [][2]string{
+		{"kind", props.kind()},
 		{"address", props.AppURI},
 		{"identity", props.IdentityURI},
 		{"release", props.Release},
@@ -73,6 +75,11 @@ func printNetwork(p *command.Printer, net *networkResource) {
 		fmt.Fprintf(p.Out, "  %-9s %d of %d healthy%s\n", "readers", healthy, wanted, command.Prefixed(", at ", props.ReadersURI))
 	}
 	printConditions(p, props.Conditions)
+}
+
+// kind is "private ledger" or "public ledger", or "" for other networks.
+func (p *networkProperties) kind() string {
+	return strings.TrimSpace(strings.ToLower(p.LedgerType) + " " + p.Kind)
 }
 
 // printConditions prints the conditions that need attention.

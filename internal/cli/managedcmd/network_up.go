@@ -13,6 +13,7 @@ import (
 
 	"synod/client"
 	"synod/internal/base/ctxtime"
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/identity"
@@ -27,7 +28,9 @@ func newNetworkUp(env *command.Env) *cobra.Command {
 		Short: "Create a network for development, with a member of your own, and open it",
 		Long: `Makes a member's keys in the directory NAME, creates a network with that member,
 activates it, and waits until the network is open. The service's certificate is
-written to the same directory. Run the command again to resume after a failure.`,
+written to the same directory. Run the command again to resume after a failure.
+
+With --kind ledger, the member is also the ledger's administrator.`,
 		Example: "  synod network up dev",
 		Args:    command.Args(cobra.MaximumNArgs(1)),
 	}
@@ -35,6 +38,7 @@ written to the same directory. Run the command again to resume after a failure.`
 	n, name := newNetworkControl(env, c)
 	nodes := c.Flags().Int("node-count", 1, "number of nodes: 1, 3, 5, 7 or 9")
 	app := c.Flags().String("app-type", model.AppSample, appTypeHelp)
+	kind := newKindFlags(c)
 	c.RunE = func(cmd *cobra.Command, argv []string) error {
 		if len(argv) == 0 && name.name == "" {
 			argv = []string{"dev"}
@@ -46,9 +50,18 @@ written to the same directory. Run the command again to resume after a failure.`
 		if dir := filepath.Base(path); !filepath.IsLocal(dir) {
 			return command.Usagef(cmd, "%q: this system does not allow a directory of that name, which the keys need", dir)
 		}
-		warnOfUnknownApp(cmd, *app)
+		props := networkProperties{NodeCount: *nodes}
+		if err := kind.apply(cmd, &props); err != nil {
+			return err
+		}
+		if props.Kind == "" {
+			warnOfUnknownApp(cmd, *app)
+			props.DeploymentType = &deploymentType{LanguageRuntime: "JS", AppSourceURI: *app}
+		} else if cmd.Flags().Changed("app-type") {
+			return command.Usagef(cmd, "--kind and --app-type exclude each other")
+		}
 		up := &networkUp{control: n, path: path, dir: filepath.Base(path)}
-		return up.run(cmd.Context(), p, *nodes, *app)
+		return up.run(cmd.Context(), p, props)
 	}
 	return c
 }
@@ -62,7 +75,7 @@ type networkUp struct {
 // upWait bounds the wait for a network to open after its member is active.
 const upWait = time.Minute
 
-func (u *networkUp) run(ctx context.Context, p *command.Printer, nodes int, app string) error {
+func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkProperties) error {
 	member := filepath.Join(u.dir, "member0")
 	if err := u.keys(member); err != nil {
 		return err
@@ -80,11 +93,13 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, nodes int, app 
 	if err := u.ensureGroup(ctx, cl, defaultLocation); err != nil {
 		return err
 	}
-	body := networkResource{Location: defaultLocation, Properties: networkProperties{
-		NodeCount: nodes, Members: []memberResource{m}, DeploymentType: &deploymentType{LanguageRuntime: "JS", AppSourceURI: app},
-	}}
+	props.Members = []memberResource{m}
+	body := networkResource{Location: defaultLocation, Properties: props}
 	var net networkResource
 	if err := u.write(ctx, cl, armclient.Call{Method: http.MethodPut, Path: u.path, In: body}, false, &net); err != nil {
+		return err
+	}
+	if err := checkKind(body, net); err != nil {
 		return err
 	}
 	serviceCert := filepath.Join(u.dir, "service_cert.pem")
@@ -100,8 +115,16 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, nodes int, app 
 		ServiceCert string `json:"service_cert"`
 		Member      string `json:"member"`
 	}{net.Name, net.Properties.AppURI, serviceCert, member}
-	return p.Line(result, "%s is open at %s\n  service certificate %s, member %s\n  curl --cacert %s %s/node/network",
-		result.Name, result.URL, serviceCert, member, serviceCert, result.URL)
+	next := fmt.Sprintf("  curl --cacert %s %s/node/network", serviceCert, result.URL)
+	if props.Kind == model.KindLedger {
+		here, err := os.Getwd()
+		if err != nil {
+			return err
+		}
+		next = fmt.Sprintf("To append an entry:\n  export SYNOD_URL=%s SYNOD_SERVICE_CERT=%s SYNOD_USER=%s\n  synod entry append hello",
+			hint.Quote(result.URL), hint.Quote(filepath.Join(here, serviceCert)), hint.Quote(filepath.Join(here, member)))
+	}
+	return p.Line(result, "%s is open at %s\n  service certificate %s, member %s\n%s", result.Name, result.URL, serviceCert, member, next)
 }
 
 // keys makes the member's keys unless they are there.

@@ -31,7 +31,7 @@ func newReleasesAdd(env *command.Env) *cobra.Command {
 		Long: `Copies the nodes' binary, synod-node or your own application in Go, into the
 data directory. A release cannot be replaced: use a new name for each
 binary. "synod upgrade start" upgrades a network to it. The server can keep
-running.
+running. Ledgers can only run a release that was added with --ledger.
 
 On AMD SEV-SNP, nodes prove more than the binary. Pass a policy file with the
 code and the firmware of the release: members are asked to allow all of it.
@@ -45,7 +45,10 @@ for AMD SEV-SNP is computed.`,
 	}
 	p := command.NewPrinter(env, c)
 	data := addServerData(env, c)
-	policy := c.Flags().String("policy", "", `policy file with the release's code for AMD SEV-SNP, from "synod attest policy"`)
+	var node, ledger releasePart
+	c.Flags().StringVar(&ledger.path, "ledger", "", "synod-ledger of this release, or its image directory")
+	c.Flags().StringVar(&ledger.policy, "ledger-policy", "", "like --policy, for the binary of --ledger")
+	c.Flags().StringVar(&node.policy, "policy", "", `policy file with the release's code for AMD SEV-SNP, from "synod attest policy"`)
 	notes := c.Flags().String("notes", "", "text file that says what changes; the portal shows it")
 	nodeArgs := c.Flags().StringSlice("arg", nil, "arguments before those of a node, such as node for the binary synod")
 	c.RunE = func(_ *cobra.Command, a []string) error {
@@ -53,7 +56,8 @@ for AMD SEV-SNP is computed.`,
 		if err != nil {
 			return err
 		}
-		added, err := addRelease(releases, *data, a[0], a[1], *policy, *nodeArgs)
+		node.path = a[1]
+		added, err := addRelease(releases, *data, a[0], node, ledger, *nodeArgs)
 		if err != nil {
 			return err
 		}
@@ -70,36 +74,51 @@ for AMD SEV-SNP is computed.`,
 				return err
 			}
 		}
+		if added.Ledger != nil {
+			return p.Line(added, "release %s: SHA-256 %s, for ledgers %s", added.Name, added.HostData, added.Ledger.HostData)
+		}
 		return p.Line(added, "release %s: SHA-256 %s", added.Name, added.HostData)
 	}
 	return c
 }
 
+// releasePart has the files for one kind of network.
+type releasePart struct{ path, policy string }
+
 // addRelease adds a binary or an image, whichever the server of the data directory runs.
-func addRelease(releases *release.Store, data, name, path, policy string, args []string) (release.Release, error) {
+func addRelease(releases *release.Store, data, name string, node, ledger releasePart, args []string) (release.Release, error) {
+	if (ledger.policy != "") != (ledger.path != "" && node.policy != "") {
+		return release.Release{}, errors.New("each binary has its own code: pass --ledger-policy if, and only if, you pass both --ledger and --policy")
+	}
 	template, err := server.MachineTemplate(data)
 	if err != nil {
 		return release.Release{}, err
 	}
-	info, err := os.Stat(path)
-	switch {
-	case err != nil: // reported below
-	case template == nil && info.IsDir():
-		return release.Release{}, hint.Add(fmt.Errorf("%s is a directory, and the nodes of %s are processes", path, data), "pass a node binary, or first start the server with --driver qemu")
-	case template != nil && !info.IsDir():
-		return release.Release{}, hint.Add(fmt.Errorf("%s is a file, and the nodes of %s are machines", path, data), "pack the binary with synod image build --node, and pass that directory")
+	for _, path := range []string{node.path, ledger.path} {
+		info, err := os.Stat(path)
+		switch {
+		case err != nil: // reported below
+		case template == nil && info.IsDir():
+			return release.Release{}, hint.Add(fmt.Errorf("%s is a directory, and the nodes of %s are processes", path, data), "pass a node binary, or first start the server with --driver qemu")
+		case template != nil && !info.IsDir():
+			return release.Release{}, hint.Add(fmt.Errorf("%s is a file, and the nodes of %s are machines", path, data), "pack the binary with synod image build --node, and pass that directory")
+		}
 	}
 	if template != nil {
-		if policy != "" || len(args) > 0 {
+		if node.policy != "" || len(args) > 0 {
 			return release.Release{}, errors.New("an image takes neither --policy nor --arg: its code is computed, and its init starts the node")
 		}
-		return template.AddRelease(releases, name, name, path)
+		return template.AddRelease(releases, name, name, node.path, ledger.path)
 	}
-	allow, err := releaseCode(policy)
+	r := release.Release{Name: name, Path: node.path, Args: args}
+	if r.Allow, err = releaseCode(node.policy); err == nil && ledger.path != "" {
+		r.Ledger = &release.Release{Path: ledger.path}
+		r.Ledger.Allow, err = releaseCode(ledger.policy)
+	}
 	if err != nil {
 		return release.Release{}, err
 	}
-	return releases.AddAllowing(allow, name, name, path, args...)
+	return releases.AddBinaries(r, name)
 }
 
 // notesMax bounds the notes of a release, in bytes.

@@ -71,7 +71,7 @@ func newRoleChange(env *command.Env, use, short, done string, change func(*model
 	data := addServerData(env, c)
 	scope := c.Flags().String("scope", "/", "scope of the role: /, or the resource ID of a subscription, group or network")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		given := model.RoleAssignment{Principal: a[0], Role: a[1], Scope: *scope, AddedBy: "server"}
+		given := model.RoleAssignment{Principal: a[0], Role: a[1], Scope: model.ScopeOf(*scope), AddedBy: "server"}
 		if me, err := user.Current(); err == nil {
 			given.AddedBy = "local:" + me.Username
 		}

@@ -22,7 +22,7 @@ import (
 
 // serverFlags are the flags of a server and its doctor.
 type serverFlags struct {
-	data, config, listen, nodeBinary, driver, nodeImage string
+	data, config, listen, nodeBinary, driver, nodeImage, ledgerBinary, ledgerImage string
 }
 
 func (f *serverFlags) add(env *command.Env, c *cobra.Command) {
@@ -32,6 +32,8 @@ func (f *serverFlags) add(env *command.Env, c *cobra.Command) {
 	c.Flags().StringVar(&f.nodeBinary, "node-binary", "", "the nodes' binary (default: synod-node beside this binary, else this binary)")
 	c.Flags().StringVar(&f.driver, "driver", "", "how nodes run: process (default), or qemu for virtual machines of a measured image")
 	c.Flags().StringVar(&f.nodeImage, "node-image", "", "the nodes' image directory, for the driver qemu")
+	c.Flags().StringVar(&f.ledgerBinary, "ledger-binary", "", "the binary of ledgers' nodes (default: synod-ledger beside this binary)")
+	c.Flags().StringVar(&f.ledgerImage, "ledger-image", "", "the image directory of ledgers' nodes, for the driver qemu")
 }
 
 // options reads the configuration file. Flags override it.
@@ -43,6 +45,7 @@ func (f *serverFlags) options(env *command.Env, c *cobra.Command) (server.Option
 	config.Listen = cmp.Or(f.listen, config.Listen, armclient.DefaultListen)
 	config.NodeBinary = cmp.Or(f.nodeBinary, config.NodeBinary)
 	config.Nodes.Driver, config.Nodes.Image = cmp.Or(f.driver, config.Nodes.Driver), cmp.Or(f.nodeImage, config.Nodes.Image)
+	config.LedgerBinary, config.Nodes.LedgerImage = cmp.Or(f.ledgerBinary, config.LedgerBinary), cmp.Or(f.ledgerImage, config.Nodes.LedgerImage)
 	if _, _, err := net.SplitHostPort(config.Listen); err != nil {
 		return server.Options{}, command.Usagef(c, "--listen: %w", err)
 	}

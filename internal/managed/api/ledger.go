@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/model"
@@ -51,7 +52,7 @@ func (s LedgerSettings) apply(d *model.Desired, f *Faults) {
 		f.SetEnum(role, cmp.Or(*role, "none"), target+".ledgerRoleName", model.LedgerReader, model.LedgerContributor, model.LedgerAdministrator)
 	}
 	if s.CertUsers != nil {
-		l.CertUsers = slices.Clone(s.CertUsers)
+		l.CertUsers = slices.Concat(s.CertUsers) // nil if empty, as the store returns it
 	}
 	for i, u := range s.CertUsers {
 		target := fmt.Sprintf("%s[%d]", TargetCertUsers, i)
@@ -63,13 +64,13 @@ func (s LedgerSettings) apply(d *model.Desired, f *Faults) {
 		user(target, string(cert.Raw), &l.CertUsers[i].Role)
 	}
 	if s.EntraUsers != nil {
-		l.EntraUsers = slices.Clone(s.EntraUsers)
+		l.EntraUsers = slices.Concat(s.EntraUsers)
 	}
 	for i, u := range s.EntraUsers {
 		target := fmt.Sprintf("%s[%d]", TargetEntraUsers, i)
 		if !uuidForm.MatchString(u.PrincipalID) || !uuidForm.MatchString(u.TenantID) {
 			f.Add(target, "Invalid principalId %.40q or tenantId %.40q. Use the object ID and the tenant's ID, which are UUIDs.", u.PrincipalID, u.TenantID)
 		}
-		user(target, u.PrincipalID, &l.EntraUsers[i].Role)
+		user(target, strings.ToLower(u.PrincipalID), &l.EntraUsers[i].Role)
 	}
 }

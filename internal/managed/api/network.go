@@ -105,6 +105,7 @@ type NetworkRequest struct {
 type RequestProperties struct {
 	AzureSettings
 	OwnRequest
+	ApplicationType string `json:"applicationType,omitempty"` // of a ledger
 }
 
 // OwnRequest has the properties that only Synod's own api-version accepts. It is also the body of the
@@ -152,6 +153,11 @@ type NetworkProperties struct {
 	AzureSettings
 	ProvisioningState string `json:"provisioningState"`
 	OwnProperties
+
+	// Only the resource type ledgers has these. It has LedgerSettings with every api-version.
+	LedgerName      string `json:"ledgerName,omitempty"`
+	LedgerURI       string `json:"ledgerUri,omitempty"`
+	ApplicationType string `json:"applicationType,omitempty"`
 }
 
 // OwnProperties are zero unless the request has Synod's own api-version. They do not embed OwnRequest,

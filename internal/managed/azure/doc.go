@@ -1,6 +1,7 @@
 // Package azure serves the management API. It has the form of Azure Resource Manager (ARM), so
 // that Azure's SDKs and tools can use it; the resource type is
-// Microsoft.ConfidentialLedger/managedCCFs. The package also has the authentication of callers
+// Microsoft.ConfidentialLedger/managedCCFs and, in ledger.go, of Microsoft.ConfidentialLedger/ledgers.
+// The package also has the authentication of callers
 // and the identity service.
 //
 // A write stores the desired state of a network together with an operation (package model).

@@ -3,14 +3,12 @@ package azure
 import (
 	"net/http"
 	"strings"
-
-	"synod/internal/managed/model"
 )
 
 // listed has the properties of a list element that a filter can use.
 type listed struct {
-	name, group, kind, location, subscription string
-	tags                                      map[string]string
+	name, group, kind, location, subscription, ledgerType string
+	tags                                                  map[string]string
 }
 
 // tag is one tag of an element. A filter with tag conditions is applied once for each tag.
@@ -29,9 +27,8 @@ var filterable = map[string]func(of *listed, with *tag, value string) bool{
 		return normalLocation(of.location) == normalLocation(value)
 	},
 	"subscriptionid": func(of *listed, _ *tag, value string) bool { return strings.EqualFold(of.subscription, value) },
-	// An example in Azure's specification, which Azure's samples send. All networks have this type.
 	"ledgertype": func(of *listed, _ *tag, value string) bool {
-		return of.kind == model.NetworkType && strings.EqualFold(value, "Public")
+		return of.ledgerType != "" && strings.EqualFold(of.ledgerType, value)
 	},
 	"tagname": func(_ *listed, with *tag, value string) bool {
 		return with != nil && strings.EqualFold(with.name, value)

@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"maps"
@@ -18,11 +19,20 @@ func (c *call) id() model.NetworkID {
 	return model.NetworkID{Subscription: c.params["subscription"], Group: c.params["group"], Name: c.params["name"]}
 }
 
+// findNetwork returns the network of the path, or model.ErrNotFound.
+func (s *Server) findNetwork(c *call) (model.Network, error) {
+	n, err := s.Store.Network(c.r.Context(), c.id())
+	if err == nil && !c.sees(n.Desired) {
+		return model.Network{}, model.ErrNotFound
+	}
+	return n, err
+}
+
 // network returns the network of the path, or an *Error that names the missing resource as ARM
 // does.
 func (s *Server) network(c *call) (model.Network, error) {
 	id := c.id()
-	n, err := s.Store.Network(c.r.Context(), id)
+	n, err := s.findNetwork(c)
 	if !errors.Is(err, model.ErrNotFound) {
 		return n, err
 	}
@@ -30,7 +40,7 @@ func (s *Server) network(c *call) (model.Network, error) {
 		return model.Network{}, err
 	}
 	return model.Network{}, errorf(http.StatusNotFound, CodeNotFound, "",
-		"The Resource '%s/%s' under resource group '%s' was not found.", model.NetworkType, id.Name, id.Group)
+		"The Resource '%s/%s' under resource group '%s' was not found.", c.typeOf(n.Desired), id.Name, id.Group)
 }
 
 // precondition reads If-Match and If-None-Match.
@@ -52,7 +62,7 @@ func (c *call) precondition() (model.Precondition, error) {
 
 func (s *Server) getNetwork(c *call, n model.Network) (*api.Network, error) {
 	c.w.Header().Set("ETag", n.ETag)
-	return new(s.output(n, c.isOwnVersion())), nil
+	return new(s.output(c, n)), nil
 }
 
 func (s *Server) headNetwork(c *call) error {
@@ -111,6 +121,9 @@ func (s *Server) putNetwork(c *call) (*api.Network, error) {
 	n := old
 	if !exists {
 		n = model.Network{ID: model.NetworkID{Subscription: id.Subscription, Group: g.Name, Name: id.Name}, Location: normalLocation(in.Location), Desired: newDesired()}
+		if c.route.ofLedgers() {
+			n.Desired.Kind = model.KindLedger
+		}
 		if err := s.checkLocation(n.Location, "location"); err != nil {
 			return nil, err
 		}
@@ -165,6 +178,9 @@ func (s *Server) writeNetwork(c *call, n model.Network, in api.NetworkRequest, e
 }
 
 func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest, exists bool, cond model.Precondition) (*api.Network, error) {
+	if !c.sees(n.Desired) {
+		return nil, otherType(n)
+	}
 	if in.Location != "" && normalLocation(in.Location) != n.Location {
 		return nil, errorf(http.StatusConflict, CodeInvalidLocation, "location",
 			"The network is in %q, and its location cannot change. To move it, make a backup, delete the network, and restore it in the other location.", n.Location)
@@ -226,21 +242,22 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest
 	}
 	if op == nil {
 		c.w.Header().Set("ETag", stored.ETag)
-		return with(c, http.StatusOK, s.output(stored, c.isOwnVersion())), nil
+		return with(c, http.StatusOK, s.output(c, stored)), nil
 	}
 	return s.accepted(c, stored, *op)
 }
 
-// accepted responds to a request that started an operation: a PUT with 201, others with 202.
+// accepted responds to a request that started an operation: a PUT with 201, others with 202. The clients
+// of ledgers do not accept 202 for a PATCH.
 func (s *Server) accepted(c *call, n model.Network, op model.Operation) (*api.Network, error) {
 	s.linkToOperation(c, n, op)
 	c.w.Header().Set("ETag", n.ETag)
 	c.w.Header().Set("x-ms-async-operation-timeout", "PT10M")
 	status := http.StatusAccepted
-	if c.r.Method == http.MethodPut {
+	if c.r.Method == http.MethodPut || c.route.ofLedgers() {
 		status = http.StatusCreated
 	}
-	return with(c, status, s.output(n, c.isOwnVersion())), nil
+	return with(c, status, s.output(c, n)), nil
 }
 
 // deleteNetwork deletes a network. It responds as Azure did: status 202, the body null, and the same
@@ -250,7 +267,7 @@ func (s *Server) deleteNetwork(c *call) error {
 	if err != nil {
 		return err
 	}
-	n, err := s.Store.Network(c.r.Context(), c.id())
+	n, err := s.findNetwork(c)
 	if errors.Is(err, model.ErrNotFound) {
 		if cond.Match != "" {
 			return cond.Check(n, false)
@@ -326,7 +343,7 @@ func (s *Server) listNetworks(c *call) (*api.List[api.Network], error) {
 		}
 		for _, n := range found {
 			f.After = n.ID.Name
-			if !readable(n.ID.ResourceID()) || !wanted.matches(listedNetwork(n)) {
+			if !readable(n.ID.ResourceID()) || !c.sees(n.Desired) || !wanted.matches(c.listedNetwork(n)) {
 				continue
 			}
 			// The next page begins after a name, which networks in several namespaces can have.
@@ -334,7 +351,7 @@ func (s *Server) listNetworks(c *call) (*api.List[api.Network], error) {
 				out.NextLink = c.nextLink(after)
 				return out, nil
 			}
-			one := s.output(n, c.isOwnVersion())
+			one := s.output(c, n)
 			if err := expand(&one, c.query.Get("$expand")); err != nil {
 				return nil, err
 			}
@@ -347,8 +364,11 @@ func (s *Server) listNetworks(c *call) (*api.List[api.Network], error) {
 	}
 }
 
-func listedNetwork(n model.Network) *listed {
-	return &listed{name: n.ID.Name, group: n.ID.Group, kind: model.NetworkType, location: n.Location, subscription: n.ID.Subscription, tags: n.Tags}
+func (c *call) listedNetwork(n model.Network) *listed {
+	return &listed{
+		name: n.ID.Name, group: n.ID.Group, kind: c.typeOf(n.Desired), location: n.Location, subscription: n.ID.Subscription, tags: n.Tags,
+		ledgerType: cmp.Or(n.Desired.LedgerType(), model.LedgerPublic), // Azure's samples for managedCCFs filter by Public
+	}
 }
 
 // pageSizeMax bounds $top.
@@ -387,8 +407,8 @@ func (s *Server) checkName(c *call) (*api.NameAvailability, error) {
 	switch {
 	case in.Name == nil:
 		return nil, errorf(http.StatusBadRequest, model.CodeInvalidContent, "name", "The name property is required: the name to check.")
-	case in.Type != nil && !strings.EqualFold(*in.Type, model.NetworkType) && !strings.EqualFold(*in.Type, model.ProviderName+"/ledgers"):
-		return nil, errorf(http.StatusBadRequest, model.CodeInvalidContent, "type", "The type must be %s.", model.NetworkType)
+	case in.Type != nil && !strings.EqualFold(*in.Type, model.NetworkType) && !strings.EqualFold(*in.Type, model.LedgerResourceType):
+		return nil, errorf(http.StatusBadRequest, model.CodeInvalidContent, "type", "The type must be %s or %s.", model.NetworkType, model.LedgerResourceType)
 	case checkID(model.NetworkID{Subscription: "s", Name: *in.Name}) != nil || *in.Name == "":
 		out.Reason, out.Message = "Invalid", invalidName(*in.Name)
 	default:

@@ -53,8 +53,9 @@ func (s *Server) provider(c *call, namespace string) (*providerOutput, error) {
 	if namespace == model.ProviderName {
 		out.Types = []resourceType{
 			{"managedCCFs", s.locationList(), versions, versions[len(versions)-2], "SupportsTags, SupportsLocation"},
-			{"checkNameAvailability", []string{}, versions, "", ""},
-			{"operations", []string{}, versions, "", ""},
+			{"ledgers", s.locationList(), ledgerVersions, ledgerDefaultVersion, "SupportsTags, SupportsLocation"},
+			{"checkNameAvailability", []string{}, ledgerVersions, "", ""},
+			{"operations", []string{}, ledgerVersions, "", ""},
 			{"locations/operationStatuses", s.locationList(), []string{statusVersion, OwnVersion}, "", ""},
 			{"locations/operationResults", s.locationList(), []string{statusVersion, OwnVersion}, "", ""},
 		}
@@ -213,9 +214,12 @@ func (s *Server) listOperationNames(c *call) (*api.List[operationName], error) {
 		{"backup/action", "Back up", "Copies a network's ledger and snapshots to a backup store"},
 		{"restore/action", "Restore", "Creates a network from a backup"},
 	} {
-		list.Value = append(list.Value, operationName{model.NetworkType + "/" + o.name, false, display{"Synod", "Managed CCF", o.verb, o.what}})
+		list.Value = append(list.Value, operationName{model.NetworkType + "/" + o.name, false, display{"Synod", "Managed CCF", o.verb, o.what}},
+			operationName{model.LedgerResourceType + "/" + o.name, false, display{"Synod", "Ledger", o.verb, o.what}})
 	}
 	list.Value = append(list.Value, operationName{
+		model.LedgerResourceType + "/filesExport/action", false, display{"Synod", "Ledger", "Export files", "Makes a backup"},
+	}, operationName{
 		model.ProviderName + "/checkNameAvailability/action", false,
 		display{"Synod", "Managed CCF", "Check name", "Checks whether a name is valid and not in use"},
 	})

@@ -134,6 +134,8 @@ func (s *Server) restoreFrom(c *call, g model.Group, in api.RestoreRequest, from
 			n, err = model.Network{Desired: newDesired()}, nil
 		}
 	case err != nil:
+	case !c.sees(n.Desired):
+		err = otherType(n)
 	case n.Desired.Deleted:
 		err = errorf(http.StatusConflict, model.CodeOperationNotAllowed, "", "The network %q is being deleted.", n.ID.Name)
 	case n.EverServed():
@@ -141,6 +143,9 @@ func (s *Server) restoreFrom(c *call, g model.Group, in api.RestoreRequest, from
 	}
 	if err == nil && !input.InPlace {
 		err = s.prepareRestored(c, &n, g, in, from, o)
+	}
+	if err == nil {
+		err = n.Desired.CheckBackupKind(o.backup.LedgerType)
 	}
 	if err != nil {
 		return err
@@ -202,21 +207,41 @@ func (s *Server) prepareRestored(c *call, n *model.Network, g model.Group, in ap
 		// The address of the source's backup store may have keys, which are not for the copy.
 		n.Desired = o.record.Desired
 		n.Desired.Backup = model.BackupPolicy{}
-		if name := n.Desired.Release; name != "" && s.CheckRelease != nil && s.CheckRelease(name) != nil {
+		if name := n.Desired.Release; name != "" && s.CheckRelease != nil && s.CheckRelease(name, n.Desired.Kind) != nil {
 			n.Desired.Release = ""
 		}
+	}
+	o.passKind(&n.Desired)
+	if !c.sees(n.Desired) {
+		return errorf(http.StatusConflict, model.CodeOperationNotAllowed, "fileShareName",
+			"The backup is of %s. Restore ledgers as %s, and other networks as %s.", model.DescribeKind(n.Desired.LedgerType()), model.LedgerResourceType, model.NetworkType)
 	}
 	n.Location = cmp.Or(from.Region, n.Location, g.Location)
 	if err := s.checkLocation(n.Location, "restoreRegion"); err != nil {
 		return err
 	}
 	var f api.Faults
+	if n.Desired.Kind == model.KindLedger {
+		s.checkRelease(n.Desired, &f)
+	}
 	if c.isOwnVersion() {
 		s.applyProperties(&n.Desired, api.RequestProperties{AzureSettings: api.AzureSettings{NodeCount: in.Nodes}}, true, true, true, &f)
 	}
 	n.Desired.Deleted, n.Desired.DeleteProtection, n.Desired.RunningState = false, false, model.RunningActive
 	n.Status = model.Status{}
 	return f.Err()
+}
+
+// passKind gives a new network the kind of its backup. Without a record, the first users are not known.
+func (o origin) passKind(d *model.Desired) {
+	switch t := o.backup.LedgerType; {
+	case o.record != nil:
+		d.Kind, d.Ledger = o.record.Desired.Kind, o.record.Desired.Ledger
+	case t == model.LedgerPrivate || t == model.LedgerPublic:
+		d.Kind, d.Ledger, d.AppSourceURI = model.KindLedger, model.Ledger{Type: t}, model.AppCustom
+	default:
+		d.Kind, d.Ledger = "", model.Ledger{}
+	}
 }
 
 // copyRoles gives the roles on the network of a backup on the restored one too: members must see it to open

@@ -54,7 +54,7 @@ func (s *Server) addRole(c *call) (*api.Assignment, error) {
 	if err := c.decode(&in); err != nil {
 		return nil, err
 	}
-	a := model.RoleAssignment{Principal: strings.TrimSpace(in.Principal), Role: in.Role, Scope: in.Scope, AddedBy: c.principal.Name}
+	a := model.RoleAssignment{Principal: strings.TrimSpace(in.Principal), Role: in.Role, Scope: model.ScopeOf(in.Scope), AddedBy: c.principal.Name}
 	if err := a.Check(); err != nil {
 		return nil, errorf(http.StatusBadRequest, model.CodeInvalidContent, "", "Cannot assign the role: %s.", err)
 	}

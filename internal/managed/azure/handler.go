@@ -87,7 +87,9 @@ func Endpoints() []api.Endpoint {
 			e.Description = "Action " + r.action + ". " + needs(r.right)
 		}
 		switch r.version {
-		case versionAny, versionNetwork:
+		case versionNetwork:
+			e.Versions = slices.Clone(r.versions())
+		case versionAny:
 			e.Versions = slices.Clone(versions)
 		case versionOwn:
 			e.Versions = []string{OwnVersion}

@@ -75,6 +75,7 @@ func newDesired() model.Desired {
 // exists, and whether it has a service: then only its members can change the members and the
 // constitution.
 func (s *Server) applyProperties(d *model.Desired, in api.RequestProperties, own, exists, governed bool, f *api.Faults) {
+	before := *d
 	if t := in.DeploymentType; t != nil {
 		if t.LanguageRuntime != nil && *t.LanguageRuntime != "" && !strings.EqualFold(*t.LanguageRuntime, "JS") {
 			f.Add("properties.deploymentType.languageRuntime", "Unsupported language runtime: %.60q. Use JS.", *t.LanguageRuntime)
@@ -91,13 +92,22 @@ func (s *Server) applyProperties(d *model.Desired, in api.RequestProperties, own
 	}
 	f.SetEnum(&d.RunningState, in.RunningState, "properties.runningState", model.RunningActive, model.RunningPaused)
 	f.SetEnum(new(string), in.EnclavePlatform, "properties.enclavePlatform", "IntelSgx", "AmdSevSnp")
+	ledger := d.Kind == model.KindLedger || own && in.Kind != ""
+	if ledger {
+		in.CertUsers = readCertUsers(in.CertUsers, f)
+	}
 	if in.Members != nil {
 		applyMembers(d, in.Members, governed, f)
-	} else if !exists {
+	} else if !exists && !ledger {
 		f.Add("properties.memberIdentityCertificates", "The memberIdentityCertificates property is required: the PEM certificate of at least one member.")
 	}
 	if own {
 		s.applyOwn(d, in.OwnRequest, governed, f)
+	} else if ledger {
+		s.applyOwn(d, api.OwnRequest{Settings: api.Settings{LedgerSettings: in.LedgerSettings}}, governed, f)
+	}
+	if d.Kind == model.KindLedger {
+		checkLedger(d, before, in, governed, f)
 	}
 }
 
@@ -117,7 +127,7 @@ func (s *Server) applyOwn(d *model.Desired, in api.OwnRequest, governed bool, f 
 		}
 	}
 	if in.Zones != nil {
-		d.Zones = in.Zones
+		d.Zones = slices.Concat(in.Zones) // nil if empty, as the store returns it
 		if len(d.Zones) > zonesMax || slices.ContainsFunc(d.Zones, func(z string) bool { return !label.MatchString(z) }) {
 			f.Add("properties.zones", "Invalid zones. Use at most %d names. Each has up to 63 letters, digits, dots, hyphens and underscores, and begins with a letter or digit.", zonesMax)
 		}
@@ -142,20 +152,28 @@ func (s *Server) applyOwn(d *model.Desired, in api.OwnRequest, governed bool, f 
 			f.Add("properties.constitution", leaked)
 		}
 	}
-	if in.Release != nil && *in.Release != d.Release {
-		d.Release = *in.Release
-		switch {
-		case d.Release != "" && !label.MatchString(d.Release):
-			f.Add("properties.release", "Invalid release name: %.80q. To list releases, run on the server: synod server releases list.", d.Release)
-		case d.Release != "" && s.CheckRelease != nil:
-			if err := s.CheckRelease(d.Release); err != nil {
-				f.Add("properties.release", "%s", asSentence(err))
-			}
-		}
-	}
 	in.Apply(d, f)
+	changed := in.Release != nil && *in.Release != d.Release
+	if changed {
+		d.Release = *in.Release
+	}
+	if changed || !governed && d.Kind == model.KindLedger {
+		s.checkRelease(*d, f)
+	}
 	if in.Backup != nil {
 		s.applyBackup(&d.Backup, *in.Backup, f)
+	}
+}
+
+// checkRelease adds an error to f if the network cannot run its release. Even the server's own can lack synod-ledger.
+func (s *Server) checkRelease(d model.Desired, f *api.Faults) {
+	switch {
+	case d.Release != "" && !label.MatchString(d.Release):
+		f.Add("properties.release", "Invalid release name: %.80q. To list releases, run on the server: synod server releases list.", d.Release)
+	case s.CheckRelease != nil && (d.Release != "" || d.Kind == model.KindLedger):
+		if err := s.CheckRelease(d.Release, d.Kind); err != nil {
+			f.Add("properties.release", "%s", asSentence(err))
+		}
 	}
 }
 

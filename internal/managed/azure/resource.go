@@ -12,8 +12,8 @@ import (
 
 func armTime(t time.Time) api.Time { return api.Time{Time: t} }
 
-// output returns the JSON form of n. own adds the properties of OwnVersion.
-func (s *Server) output(n model.Network, own bool) api.Network {
+// output returns the JSON form of n. It depends on the path and the api-version.
+func (s *Server) output(c *call, n model.Network) api.Network {
 	d, status := n.Desired, n.Status
 	out := api.Network{
 		ID: n.ID.ResourceID(), Name: n.ID.Name, Type: model.ProviderName + "/ManagedCCFs", Location: n.Location, Tags: n.Tags,
@@ -37,9 +37,12 @@ func (s *Server) output(n model.Network, own bool) api.Network {
 	for _, m := range d.Members {
 		p.Members = append(p.Members, api.Member(m))
 	}
-	if own {
+	if c.isOwnVersion() {
 		out.ETag = n.ETag
 		p.OwnProperties = ownProperties(n)
+	}
+	if c.typeOf(d) == model.LedgerResourceType {
+		asLedger(&out, n)
 	}
 	return out
 }

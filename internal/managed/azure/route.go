@@ -87,6 +87,17 @@ var routes = parseRoutes([]route{
 	{"DELETE", networkPath + "/invitations/{invitation}", versionOwn, model.Grant, model.NetworkType + "/invitations/delete", noBody((*Server).withdrawInvitation, 204), nil},
 	{"GET", networkPath + "/audit", versionOwn, model.Read, model.NetworkType + "/audit/read", ofNetwork((*Server).listAudit), nil},
 
+	{"GET", "subscriptions/{subscription}/providers/microsoft.confidentialledger/ledgers", versionNetwork, model.Anywhere, model.LedgerResourceType + "/read", returns((*Server).listNetworks, 200), nil},
+	{"GET", "subscriptions/{subscription}/resourcegroups/{group}/providers/microsoft.confidentialledger/ledgers", versionNetwork, model.Anywhere, model.LedgerResourceType + "/read", returns((*Server).listNetworks, 200), nil},
+	{"PUT", ledgerPath, versionNetwork, model.Write, model.LedgerResourceType + "/write", returns((*Server).putNetwork, 201).reads(api.NetworkRequest{}), nil},
+	{"GET", ledgerPath, versionNetwork, model.Read, model.LedgerResourceType + "/read", ofNetwork((*Server).getNetwork), nil},
+	{"HEAD", ledgerPath, versionNetwork, model.Read, model.LedgerResourceType + "/read", noBody((*Server).headNetwork, 204), nil},
+	{"PATCH", ledgerPath, versionNetwork, model.Operate, model.LedgerResourceType + "/write", returns((*Server).patchNetwork, 200, 201).reads(api.NetworkRequest{}), nil},
+	{"DELETE", ledgerPath, versionNetwork, model.Delete, model.LedgerResourceType + "/delete", noBody((*Server).deleteNetwork, 202, 204), nil},
+	{"POST", ledgerPath + "/backup", versionNetwork, model.Operate, model.LedgerResourceType + "/backup/action", networkAction((*Server).backup).reads(api.BackupRequest{}), nil},
+	{"POST", ledgerPath + "/filesexport", versionNetwork, model.Operate, model.LedgerResourceType + "/filesExport/action", networkAction((*Server).backup).reads(api.BackupRequest{}), nil},
+	{"POST", ledgerPath + "/restore", versionNetwork, model.Write, model.LedgerResourceType + "/restore/action", noBody((*Server).restore, 202).reads(api.RestoreRequest{}), nil},
+
 	// The handlers of these routes check rights at the scope of the role or the token.
 	{"GET", "providers/microsoft.confidentialledger/roleassignments", versionOwn, model.Anywhere, model.ProviderName + "/roleAssignments/read", returns((*Server).listRoles, 200), nil},
 	{"POST", "providers/microsoft.confidentialledger/roleassignments", versionOwn, model.Anywhere, model.ProviderName + "/roleAssignments/write", returns((*Server).addRole, 201).reads(api.RoleRequest{}), nil},
@@ -109,7 +120,10 @@ var routes = parseRoutes([]route{
 	{"GET", "providers/{namespace}", versionAny, model.Anywhere, "providers/read", returns((*Server).getProvider, 200), nil},
 })
 
-const networkPath = "subscriptions/{subscription}/resourcegroups/{group}/providers/microsoft.confidentialledger/managedccfs/{name}"
+const (
+	networkPath = "subscriptions/{subscription}/resourcegroups/{group}/providers/microsoft.confidentialledger/managedccfs/{name}"
+	ledgerPath  = "subscriptions/{subscription}/resourcegroups/{group}/providers/microsoft.confidentialledger/ledgers/{name}"
+)
 
 func parseRoutes(all []route) []route {
 	for i := range all {
@@ -167,7 +181,8 @@ func (r *route) match(segments, lower []string) (map[string]string, bool) {
 // writes reports whether a request of the route may change something.
 func (r *route) writes() bool { return r.method != http.MethodGet && r.method != http.MethodHead }
 
-// scope returns the resource ID at which the caller needs the right of the route.
+// scope returns the resource ID at which the caller needs the right of the route. It is the same for both
+// paths of a ledger.
 func scope(params map[string]string) string {
 	var b strings.Builder
 	if s, ok := params["subscription"]; ok {

@@ -89,8 +89,8 @@ type Config struct {
 	// AllowCopy is called before an owner of the network from restores its service as the network to. from is
 	// zero if the caller owns all networks. It is nil if the reconciler needs no such record.
 	AllowCopy func(ctx context.Context, from, to model.NetworkID, service string) error
-	// CheckRelease returns an error if the server does not have a release. nil allows any name.
-	CheckRelease func(name string) error
+	// CheckRelease returns an error if the server does not have a release for a kind of network. nil allows any.
+	CheckRelease func(name, kind string) error
 	// Logs returns the log lines that a query selects. If it is nil, there are none.
 	Logs func(ctx context.Context, n model.Network, query url.Values) (*LogPage, error)
 	// Measurements returns the recorded metrics that a query selects. If it is nil, there are none.
@@ -230,7 +230,7 @@ var (
 
 func (c *call) readVersion() error {
 	c.version = c.query.Get("api-version")
-	known, rule := versions, "The supported api-versions are "
+	known, rule := c.route.versions(), "The supported api-versions are "
 	switch c.route.version {
 	case versionNone:
 		return nil

@@ -91,7 +91,7 @@ func (s *Server) createToken(c *call) (*api.Token, error) {
 	now := s.Now().UTC()
 	t := model.AccessToken{
 		ID: strings.ToLower(rand.Text()[:12]), Name: strings.TrimSpace(in.Name), Owner: c.principal.Name,
-		Role: in.Role, Scope: in.Scope, CreatedAt: now, ExpiresAt: now.AddDate(0, 0, in.Days),
+		Role: in.Role, Scope: model.ScopeOf(in.Scope), CreatedAt: now, ExpiresAt: now.AddDate(0, 0, in.Days),
 		// The server would not learn that the owner has left a group.
 		Others: slices.DeleteFunc(slices.Clone(c.principal.Others), func(name string) bool { return strings.HasPrefix(name, "group:") }),
 	}

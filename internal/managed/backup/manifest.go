@@ -41,6 +41,9 @@ type Manifest struct {
 
 	// Format 1 has none of the following.
 
+	// LedgerType is Private or Public if the nodes run synod-ledger.
+	LedgerType string `json:"ledger_type,omitempty"`
+
 	Series  string   `json:"series,omitempty"` // has the files; "" if they are beside the manifest
 	Earlier *Earlier `json:"earlier,omitempty"`
 	// GrownBytes is the size of the ledger files that were added after the snapshot.

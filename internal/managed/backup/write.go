@@ -19,13 +19,14 @@ import (
 
 // About has the properties that Append writes into a manifest.
 type About struct {
-	Network   string
-	Service   string // PEM
-	Region    string
-	Release   string
-	Continual bool
-	Scheduled bool
-	Now       time.Time
+	Network    string
+	Service    string // PEM
+	Region     string
+	Release    string
+	LedgerType string
+	Continual  bool
+	Scheduled  bool
+	Now        time.Time
 }
 
 // ErrNothing means that a network has no committed ledger file yet. Append does not copy an
@@ -58,7 +59,7 @@ func Append(ctx context.Context, st Store, name string, src Source, about About)
 
 // write stores the manifest.
 func (m *Manifest) write(ctx context.Context, st Store, about About) error {
-	m.Format, m.UpdatedAt, m.Scheduled = formatVersion, about.Now.UTC(), about.Scheduled
+	m.Format, m.UpdatedAt, m.Scheduled, m.LedgerType = formatVersion, about.Now.UTC(), about.Scheduled, about.LedgerType
 	m.Network, m.Service, m.Region, m.Release, m.Continual = about.Network, about.Service, about.Region, about.Release, about.Continual
 	b, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {

@@ -34,6 +34,9 @@ const (
 	// ConditionConfidential exists if the nodes are machines of a measured image. It is False while one of
 	// them is virtual.
 	ConditionConfidential = "Confidential"
+	// ConditionMembersInControl exists for ledgers, which Azure's clients create without members or recovery
+	// keys. It is False while nobody can vote, or the operator can recover the service alone.
+	ConditionMembersInControl = "MembersInControl"
 )
 
 // Reasons of ConditionDisksKept.
@@ -118,6 +121,7 @@ var notable = map[string]struct{ status, severity string }{
 	ConditionDisksKept:         {"True", SeverityWarning},
 	ConditionLedgerWhole:       {"False", SeverityWarning},
 	ConditionLogsExported:      {"False", SeverityWarning},
+	ConditionMembersInControl:  {"False", SeverityWarning},
 	ConditionNodesAllowed:      {"False", SeverityWarning},
 	ConditionWaitingForMembers: {"True", SeverityWarning},
 	ConditionConfidential:      {"False", SeverityInfo},

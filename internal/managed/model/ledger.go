@@ -1,5 +1,10 @@
 package model
 
+import (
+	"cmp"
+	"strings"
+)
+
 // KindLedger is the Desired.Kind of a network whose nodes run synod-ledger.
 const KindLedger = "ledger"
 
@@ -35,4 +40,32 @@ type EntraUser struct {
 	PrincipalID string `json:"principalId"`
 	TenantID    string `json:"tenantId"`
 	Role        string `json:"ledgerRoleName"`
+}
+
+// LedgerType returns LedgerPrivate or LedgerPublic, or "" for a network that is not a ledger.
+func (d Desired) LedgerType() string {
+	if d.Kind != KindLedger {
+		return ""
+	}
+	return cmp.Or(d.Ledger.Type, LedgerPrivate)
+}
+
+// DescribeKind names a network with a result of Desired.LedgerType, for messages.
+func DescribeKind(ledgerType string) string {
+	switch ledgerType {
+	case "":
+		return "a network with its own application"
+	case LedgerPrivate, LedgerPublic:
+		return "a " + strings.ToLower(ledgerType) + " ledger"
+	}
+	return "a ledger of an unknown type"
+}
+
+// CheckBackupKind returns an *Error unless the network can have the data of a backup with this ledger type.
+func (d Desired) CheckBackupKind(ledgerType string) error {
+	if ledgerType == d.LedgerType() {
+		return nil
+	}
+	return errorf(CodeOperationNotAllowed, "", "The backup is of %s, but this is %s. Restore it as a new network of its own kind and type.",
+		DescribeKind(ledgerType), DescribeKind(d.LedgerType()))
 }

@@ -16,6 +16,8 @@ import (
 const (
 	ProviderName = "Microsoft.ConfidentialLedger"
 	NetworkType  = ProviderName + "/managedCCFs"
+	// LedgerResourceType is a second type for the networks of KindLedger. Stored IDs never have it.
+	LedgerResourceType = ProviderName + "/ledgers"
 )
 
 // NetworkID identifies a network, as in the paths of the API. Compare the results of Key, because
@@ -333,6 +335,8 @@ type BackupRecord struct {
 	Region     string    `json:"region,omitempty"`    // where it may be restored; "" for anywhere
 	Continual  bool      `json:"continual,omitempty"` // a continuous backup, which grows with the ledger
 	VerifiedAt time.Time `json:"verifiedAt,omitzero"`
+	// LedgerType is that of Desired, as the manifest says.
+	LedgerType string `json:"ledgerType,omitempty"`
 	// Service is the key of the service that the backup's manifest names. It is not stored.
 	Service string `json:"-"`
 }

@@ -49,6 +49,13 @@ type RoleAssignment struct {
 
 var scopeForm = regexp.MustCompile(`(?i)^(/|/subscriptions/[^/]+(/resourceGroups/[^/]+(/providers/Microsoft\.ConfidentialLedger/managedCCFs/[^/]+)?)?)$`)
 
+var ledgerScope = regexp.MustCompile(`(?i)/providers/Microsoft\.ConfidentialLedger/ledgers/`)
+
+// ScopeOf returns the scope for a resource ID that a user has given. A ledger has the scope of its network.
+func ScopeOf(id string) string {
+	return ledgerScope.ReplaceAllString(id, "/providers/"+NetworkType+"/")
+}
+
 var principalForm = regexp.MustCompile(`^((oidc|email|group|cert|key):\S{1,250}|(oidc|group):\S[\S ]{1,248}\S)$`)
 
 // scopeMax bounds the scope of a role, in bytes.

@@ -186,7 +186,7 @@ func (w *worker) undoUpdate(ctx context.Context) (string, error) {
 func (w *worker) undoUpgrade(ctx context.Context) (string, error) {
 	before := w.net.Status.Release
 	w.withdrawRelease(ctx)
-	rel, known := w.m.o.Releases.Get(before)
+	rel, known := w.release(before)
 	if policy := w.seen.Service.Allowed; !known || len(policy) > 0 && !policy.Has(rel.Code()) {
 		return fmt.Sprintf("Nodes of %s can no longer join: the upgrade to %s continues.", cmp.Or(before, "the previous release"), w.targetRelease()), nil
 	}

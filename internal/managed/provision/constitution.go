@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"synod/internal/ledgerapp/wire"
 	"synod/internal/managed/model"
 	"synod/internal/script/conlint"
 )
@@ -18,8 +19,7 @@ var needs = []string{
 
 // checkConstitution checks a user's constitution before the network is created. It returns an error
 // if the server could not operate a network with these rules.
-func (w *worker) checkConstitution(ctx context.Context) error {
-	text := w.net.Desired.Constitution
+func (w *worker) checkConstitution(ctx context.Context, text string) error {
 	if w.checked == text {
 		return nil
 	}
@@ -29,6 +29,12 @@ func (w *worker) checkConstitution(ctx context.Context) error {
 	}
 	if wrong := checkActions(report); wrong != nil {
 		return wrong
+	}
+	if w.net.Desired.Kind == model.KindLedger && !slices.ContainsFunc(report.Actions, func(a conlint.Action) bool { return a.Name == wire.SetTypeAction }) {
+		return &model.Error{
+			Code: model.CodeConstitutionInvalid, Target: model.TargetConstitution,
+			Message: "The constitution lacks the actions of a ledger. Add constitutions/ledger/ledger.js after the default actions.",
+		}
 	}
 	w.checked = text
 	return nil

@@ -32,7 +32,7 @@ export function apply(proposal, proposalId) {}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := &worker{net: model.Network{Desired: model.Desired{Constitution: tc.text}}}
-			err := w.checkConstitution(t.Context())
+			err := w.checkConstitution(t.Context(), w.net.Desired.Constitution)
 			var wrong *model.Error
 			if !errors.As(err, &wrong) || !strings.HasPrefix(wrong.Code, tc.code) || !strings.Contains(wrong.Message, tc.says) {
 				t.Errorf("got %v, want the case's code and message", err)

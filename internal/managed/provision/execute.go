@@ -89,6 +89,8 @@ func (w *worker) takeStep(ctx context.Context, s plan.Step) error {
 			if err := servesSample(ctx, c); err != nil {
 				return err
 			}
+		}
+		if w.net.Desired.HasFirstApp() || w.net.Desired.Kind == model.KindLedger {
 			actions = append([]client.Action{{Name: sampleAction}}, actions...)
 		}
 		return op.Act(ctx, c, actions...)
@@ -114,7 +116,7 @@ func (w *worker) dialPrimary() (*client.Client, error) {
 }
 
 func (w *worker) startNode(ctx context.Context, s plan.Step) error {
-	rel, ok := w.m.o.Releases.Get(s.Release)
+	rel, ok := w.release(s.Release)
 	if !ok {
 		return fmt.Errorf("this server has no release %q", s.Release)
 	}
@@ -124,9 +126,9 @@ func (w *worker) startNode(ctx context.Context, s plan.Step) error {
 	}
 	switch s.NodeKind {
 	case driver.KindStart:
-		genesis, err := genesisOf(w.net.Desired, w.m.o.Operator)
+		genesis, err := genesisOf(w.net.Desired, w.m.o.Operator, w.m.o.Entra)
 		if err == nil && w.net.Desired.Constitution != "" {
-			err = w.checkConstitution(ctx)
+			err = w.checkConstitution(ctx, genesis.Constitution)
 		}
 		if err != nil {
 			return err

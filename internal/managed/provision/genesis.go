@@ -11,7 +11,7 @@ import (
 )
 
 // genesisOf returns the initial constitution and members of a new network's service.
-func genesisOf(d model.Desired, op *member.Operator) (driver.Genesis, error) {
+func genesisOf(d model.Desired, op *member.Operator, entra Entra) (driver.Genesis, error) {
 	g := driver.Genesis{Constitution: d.Constitution, Threshold: 1}
 	var err error
 	switch {
@@ -19,6 +19,10 @@ func genesisOf(d model.Desired, op *member.Operator) (driver.Genesis, error) {
 		return g, &model.Error{
 			Code: model.CodeInvalidContent, Target: model.TargetApplication,
 			Message: "The " + d.AppSourceURI + " application needs the shipped constitution. Remove the constitution from the request, or deploy an application by proposal.",
+		}
+	case d.Kind == model.KindLedger:
+		if g.Constitution, err = ledgerConstitution(d, entra); err != nil {
+			return g, err
 		}
 	case g.Constitution != "":
 	case d.AppSourceURI == model.AppSample:

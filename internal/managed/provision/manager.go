@@ -57,6 +57,9 @@ type Options struct {
 	Stores  backup.Policy
 	Scratch string
 
+	// Entra is the cloud of new ledgers' Entra users.
+	Entra Entra
+
 	// Owners is nil if only the management API writes networks: it checks who may restore a backup.
 	Owners Owners
 

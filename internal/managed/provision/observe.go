@@ -7,6 +7,7 @@ import (
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/plan"
+	"synod/internal/managed/provision/release"
 )
 
 // observe reads the state of the network and its nodes into w.seen.
@@ -16,9 +17,10 @@ func (w *worker) observe(ctx context.Context) error {
 		return err
 	}
 	o := &plan.Observed{Now: w.m.o.Now(), Fresh: w.net.Status.MadeAt.IsZero(), Target: w.targetRelease()}
-	if rel, ok := w.m.o.Releases.Get(o.Target); ok {
+	if rel, ok := w.release(o.Target); ok {
 		o.TargetKnown, o.TargetCode = true, rel.Code()
 	}
+	o.WatchMembers = w.net.Desired.Kind == model.KindLedger
 	startedEmpty := w.net.Status.RestoredBy == "" && w.net.Desired.RestoreFrom == nil && !w.net.Desired.Deleted
 	if o.KeptReason, o.KeptMessage, err = w.m.o.Driver.KeptDisks(ctx, w.name, startedEmpty); err != nil {
 		return err
@@ -31,7 +33,7 @@ func (w *worker) observe(ctx context.Context) error {
 	if w.op != nil && w.op.Kind == model.KindRecover {
 		o.Recovering = w.op.StartedAt
 	}
-	if _, ok := w.m.o.Releases.Get(w.net.Status.Release); ok {
+	if _, ok := w.release(w.net.Status.Release); ok {
 		o.Runs = w.net.Status.Release
 	}
 	if o.Restoring = w.restoring(); o.Restoring {
@@ -65,6 +67,11 @@ func (w *worker) observe(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// release returns what the network's nodes run with a release.
+func (w *worker) release(name string) (release.Release, bool) {
+	return release.Find(w.m.o.Releases, name, w.net.Desired.Kind)
 }
 
 // targetRelease returns the release that the network's nodes should run: the desired one, else the

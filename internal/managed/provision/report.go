@@ -48,8 +48,8 @@ func (w *worker) reportStatus(ctx context.Context, steps []plan.Step) {
 			s.ProvisioningState = model.StateUpdating
 		}
 	}
-	newest, _ := w.m.o.Releases.Get("")
-	if present, known := w.m.o.Releases.Get(o.Target); known && !newest.NewerThan(present) {
+	newest, _ := w.release("")
+	if present, known := w.release(o.Target); known && !newest.NewerThan(present) {
 		newest = release.Release{}
 	}
 	s.Conditions = plan.Conditions(s.Conditions, w.net.Desired, *o, steps, newest.Name)

@@ -47,6 +47,10 @@ func (w *worker) fetchBackup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := w.net.Desired.CheckBackupKind(s.LedgerType); err != nil {
+		w.m.backups.DropStage(ctx, w.id)
+		return err
+	}
 	s.Operation = id
 	return w.m.backups.PutStage(w.id, s)
 }

@@ -14,7 +14,8 @@ import (
 //go:embed sample/bank.js
 var sampleModule string
 
-// sampleAction is the action that installs the first application: the sample, or an example.
+// sampleAction is the action that installs the first application: the sample, or an example. It also sets a
+// ledger up.
 const sampleAction = "install_sample_application"
 
 // sampleBundle returns the bundle of the sample application, in the form of set_js_app.

@@ -77,7 +77,7 @@ func TestGenesisGivesTheOperatorAShareOnlyIfNoMemberHasOne(t *testing.T) {
 		for range keys {
 			d.Members = append(d.Members, model.Member{Certificate: "c", EncryptionKey: "e", Tags: json.RawMessage(`{"identifier":"x"}`)})
 		}
-		g, err := genesisOf(d, op)
+		g, err := genesisOf(d, op, Entra{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -89,16 +89,16 @@ func TestGenesisGivesTheOperatorAShareOnlyIfNoMemberHasOne(t *testing.T) {
 			t.Error("not the managed constitution")
 		}
 	}
-	if g, err := genesisOf(model.Desired{Constitution: "own"}, op); err != nil || g.Constitution != "own" {
+	if g, err := genesisOf(model.Desired{Constitution: "own"}, op, Entra{}); err != nil || g.Constitution != "own" {
 		t.Errorf("got %+v, %v, want the user's constitution", g, err)
 	}
 	for tags, want := range map[string]bool{`{"is_operator":true}`: true, `{"is_operator":1}`: true, `{"is_operator":false}`: false, `"is_operator"`: false, ``: false, `null`: false} {
-		_, err := genesisOf(model.Desired{Members: []model.Member{{Certificate: "c", Tags: json.RawMessage(tags)}}}, op)
+		_, err := genesisOf(model.Desired{Members: []model.Member{{Certificate: "c", Tags: json.RawMessage(tags)}}}, op, Entra{})
 		if (err != nil) != want {
 			t.Errorf("tags %s: %v", tags, err)
 		}
 	}
-	if _, err := genesisOf(model.Desired{Constitution: "own", AppSourceURI: model.AppSample}, op); err == nil {
+	if _, err := genesisOf(model.Desired{Constitution: "own", AppSourceURI: model.AppSample}, op, Entra{}); err == nil {
 		t.Error("the sample with a constitution that cannot install it")
 	}
 }

@@ -62,7 +62,7 @@ func (w *worker) sendShare(ctx context.Context, c *client.Client) error {
 	checked, err := w.checkRecovery(ctx, c, rel)
 	if err != nil {
 		advice := "the policy file of release " + rel + " must name the nodes' code and minimum_tcb"
-		if known, _ := w.m.o.Releases.Get(rel); known.Machine != nil {
+		if known, _ := w.release(rel); known.Machine != nil {
 			advice = "nodes.machine.minimumTCB must name the host's CPUID and the oldest firmware that you trust"
 		}
 		return fmt.Errorf("the operator's share was not sent: %w; %s", err, advice)
@@ -78,7 +78,7 @@ func (w *worker) sendShare(ctx context.Context, c *client.Client) error {
 // checkRecovery checks the founding statement against this server's own records. It has no
 // anchor: the server chose the ledger, and a restore loses transactions on purpose.
 func (w *worker) checkRecovery(ctx context.Context, c *client.Client, rel string) (*founding.Checked, error) {
-	known, ok := w.m.o.Releases.Get(rel)
+	known, ok := w.release(rel)
 	if !ok {
 		return nil, fmt.Errorf("this server has no release %q", rel)
 	}

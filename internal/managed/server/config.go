@@ -18,10 +18,11 @@ type Config struct {
 	Listen string   `json:"listen"` // host:port
 	Hosts  []string `json:"hosts"`  // further names and addresses in the server's certificate
 	// PublicURL is the address that clients use, if it is not the one listened on.
-	PublicURL  string `json:"publicUrl"`
-	NodeBinary string `json:"nodeBinary"`
-	Portal     *bool  `json:"portal"`
-	LogLevel   string `json:"logLevel"` // debug, info, warn or error
+	PublicURL    string `json:"publicUrl"`
+	NodeBinary   string `json:"nodeBinary"`
+	LedgerBinary string `json:"ledgerBinary"`
+	Portal       *bool  `json:"portal"`
+	LogLevel     string `json:"logLevel"` // debug, info, warn or error
 
 	// PublicAudits lets the portal show the public part of every network to people without a session.
 	PublicAudits bool `json:"publicAudits"`
@@ -42,6 +43,12 @@ type Config struct {
 		Name             string   `json:"name"` // of the issuer, on the button
 		Scopes           []string `json:"scopes"`
 	} `json:"oidc"`
+	// Entra is the cloud of ledgers' Entra users, if it is not the global one. See provision.Entra.
+	Entra struct {
+		Authority string `json:"authority"`
+		IssuerV1  string `json:"issuerV1"`
+		CA        string `json:"ca"` // file, PEM
+	} `json:"entra"`
 
 	Locations   []string `json:"locations"`
 	NetworksMax int      `json:"networksMax"`
@@ -61,10 +68,11 @@ type Config struct {
 	} `json:"operator"`
 	// Nodes has the driver, the limits and the log level of each node.
 	Nodes struct {
-		// Driver is process (the default) or qemu. Image and Machine are for qemu.
-		Driver  string      `json:"driver"`
-		Image   string      `json:"image"` // the directory of the server's own release
-		Machine qemu.Config `json:"machine"`
+		// Driver is process (the default) or qemu. The images and Machine are for qemu.
+		Driver      string      `json:"driver"`
+		Image       string      `json:"image"` // the directory of the server's own release
+		LedgerImage string      `json:"ledgerImage"`
+		Machine     qemu.Config `json:"machine"`
 
 		Cgroup      string  `json:"cgroup"`
 		MemoryBytes int64   `json:"memoryBytes"`

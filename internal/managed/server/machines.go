@@ -64,10 +64,12 @@ func (s *Server) checkDriver() error {
 		return hint.Add(fmt.Errorf("the nodes of %s are QEMU machines", s.Data), "pass --driver qemu and --node-image, or another directory with --data")
 	case template == nil && machines && len(releases) > 0:
 		return hint.Add(fmt.Errorf("the nodes of %s are processes", s.Data), "pass another directory with --data, and restore backups of the networks there")
-	case !machines && (nodes.Image != "" || nodes.Machine != qemu.Config{}):
+	case !machines && (nodes.Image != "" || nodes.LedgerImage != "" || nodes.Machine != qemu.Config{}):
 		return hint.Add(errors.New("an image and nodes.machine need the driver qemu"), "pass --driver qemu, or set nodes.driver")
 	case machines && s.Config.NodeBinary != "":
 		return hint.Add(errors.New("the driver qemu runs no node binary"), "pack the binary with synod image build --node, and pass the image with --node-image")
+	case machines && s.Config.LedgerBinary != "":
+		return hint.Add(errors.New("the driver qemu runs no ledger binary"), "pack the binary with synod image build --node, and pass the image with --ledger-image")
 	case machines && nodes.Image == "":
 		return hint.Add(errors.New("the driver qemu needs an image"), "pass the image directory of a release with --node-image, or set nodes.image")
 	}
@@ -94,9 +96,13 @@ func (s *Server) openDriver(ctx context.Context, r *running, releases *release.S
 	if err != nil {
 		return nil, err
 	}
-	own, err := releases.Add("", s.Version, binary, args...)
+	ledger, err := release.FindLedger(s.Config.LedgerBinary)
 	if err != nil {
-		return nil, hint.Add(err, "pass the node binary with --node-binary")
+		return nil, err
+	}
+	own, err := releases.AddBinaries(release.Release{Path: binary, Args: args, Ledger: ledger}, s.Version)
+	if err != nil {
+		return nil, hint.Add(err, "pass the node binary with --node-binary, and that of ledgers with --ledger-binary")
 	}
 	releases.SetCurrent(own.Name)
 	if f := s.checkEvidence(ctx); f.Result != "ok" {
@@ -117,7 +123,7 @@ func (s *Server) openMachines(ctx context.Context, r *running, releases *release
 	if err := wholefile.WriteJSON(s.path(machinesFile), settings.Template); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
-	own, err := settings.Template.AddRelease(releases, "", s.Version, s.Config.Nodes.Image)
+	own, err := settings.Template.AddRelease(releases, "", s.Version, s.Config.Nodes.Image, s.Config.Nodes.LedgerImage)
 	if err != nil {
 		return nil, err
 	}

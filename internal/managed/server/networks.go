@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"synod/client"
@@ -51,7 +52,12 @@ func (n *Networks) releasesFor(network model.Network) []portal.Release {
 	if !ok {
 		return nil
 	}
-	all := listed.List()
+	var all []release.Release
+	for _, r := range listed.List() {
+		if r, ok := r.OfKind(network.Desired.Kind); ok {
+			all = append(all, r)
+		}
+	}
 	slices.SortStableFunc(all, func(a, b release.Release) int {
 		if a.NewerThan(b) {
 			return -1
@@ -65,6 +71,27 @@ func (n *Networks) releasesFor(network model.Network) []portal.Release {
 		out[i] = portal.Release{Name: r.Name, AddedAt: r.AddedAt, Digest: r.HostData, Notes: r.Notes, Current: r.Name == current.Name, Newer: known && r.NewerThan(own)}
 	}
 	return out
+}
+
+// checkRelease returns an error unless a network of a kind can run a release.
+func (s *Server) checkRelease(releases release.Source, name, kind string) error {
+	r, ok := releases.Get(name)
+	if !ok {
+		return fmt.Errorf("unknown release %q", name)
+	}
+	if _, ok := r.OfKind(kind); ok {
+		return nil
+	}
+	advice := "start the server with synod-ledger beside synod, or with --ledger-binary"
+	switch {
+	case s.Networks != nil:
+		advice = "choose a release with an image for ledgers"
+	case name != "":
+		advice = "add a release with synod server releases add --ledger"
+	case r.Machine != nil:
+		advice = "start the server with --ledger-image"
+	}
+	return fmt.Errorf("release %s has no synod-ledger: %s", r.Name, advice)
 }
 
 // NetworkStore keeps networks.

@@ -199,12 +199,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 		Logs: r.logs, Measurements: r.measurements,
 		MetricLabels: n.MetricLabels, Scraper: telemetry.NewScraper(n.MetricLabels), Exporter: r.exporter,
 		ListBackups: n.ListBackups, FindBackup: n.FindBackup, AllowCopy: n.AllowCopy,
-		CheckRelease: func(name string) error {
-			if _, ok := n.Releases.Get(name); !ok {
-				return fmt.Errorf("unknown release %q", name)
-			}
-			return nil
-		},
+		CheckRelease: func(name, kind string) error { return s.checkRelease(n.Releases, name, kind) },
 	})
 	if err != nil {
 		return nil, err
@@ -242,6 +237,9 @@ func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, erro
 		EndpointBind: at.Bind, EndpointHost: at.Host, PortsFrom: portsFrom, PortsTo: portsTo,
 		Stores: stores, Scratch: s.path("scratch"), MinimumTCB: s.Config.Nodes.Machine.MinimumTCB,
 		IdentityURI: func(id model.NetworkID) string { return r.url + "/ledgerIdentity/" + id.Name },
+	}
+	if options.Entra, err = s.Config.entra(); err != nil {
+		return nil, err
 	}
 	if otlp := s.Config.Logs.OTLP; otlp.Endpoint != "" {
 		r.exporter = &telemetry.Exporter{Endpoint: otlp.Endpoint, Headers: otlp.Headers, Sources: r.allLogs, State: s.path("exported.json"), Log: s.log}

@@ -126,7 +126,7 @@ func Name(n model.Network, op model.Operation) string {
 }
 
 func (r *Runner) describeBackup(n model.Network) backup.About {
-	return backup.About{Network: n.ID.ResourceID(), Service: n.Status.ServiceCertificate, Release: n.Status.Release, Now: r.o.Now()}
+	return backup.About{Network: n.ID.ResourceID(), Service: n.Status.ServiceCertificate, Release: n.Status.Release, LedgerType: n.Desired.LedgerType(), Now: r.o.Now()}
 }
 
 // prune deletes the oldest scheduled backups of a network and keeps the newest ones; keep is their

@@ -15,6 +15,7 @@ import (
 	"synod/internal/base/progress"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
+	"synod/internal/managed/provision/release"
 	"synod/internal/node/nodewire"
 )
 
@@ -68,9 +69,12 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 	if err != nil {
 		return nil, restoreError(err)
 	}
+	if err := n.Desired.CheckBackupKind(check.Manifest.LedgerType); err != nil {
+		return nil, err
+	}
 	report("FetchBackup", model.OperationSucceeded, fmt.Sprintf("%d entries, verified up to %s", check.Entries, check.Good))
 	report("RecoverNode", model.OperationRunning, "")
-	rel, ok := r.o.Releases.Get(n.Status.Release)
+	rel, ok := release.Find(r.o.Releases, n.Status.Release, n.Desired.Kind)
 	if !ok {
 		return nil, &model.Error{Code: model.CodeReleaseUnknown, Message: fmt.Sprintf("This server has no release %q.", n.Status.Release)}
 	}

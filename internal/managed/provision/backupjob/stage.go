@@ -37,6 +37,8 @@ type Stage struct {
 	// Previous are the certificates of earlier services in the ledger, oldest first.
 	Previous []string `json:"previous,omitempty"`
 	Entries  uint64   `json:"entries"`
+	// LedgerType is that of the manifest.
+	LedgerType string `json:"ledgerType,omitempty"`
 }
 
 func (r *Runner) stageDir(id model.NetworkID) string {
@@ -116,7 +118,7 @@ func (r *Runner) Fetch(ctx context.Context, id model.NetworkID, from model.Resto
 			return Stage{}, err
 		}
 	}
-	return Stage{Service: check.ServiceCertificate(), Previous: check.PreviousCertificates(), Entries: check.Entries}, nil
+	return Stage{Service: check.ServiceCertificate(), Previous: check.PreviousCertificates(), Entries: check.Entries, LedgerType: check.Manifest.LedgerType}, nil
 }
 
 // fetch copies and verifies a backup. If it is damaged, no later backup shares its files.

@@ -39,7 +39,7 @@ func partitionsOf(ctx context.Context, st backup.Store) ([]backup.Store, error) 
 func recordOf(m *backup.Manifest, address string) model.BackupRecord {
 	return model.BackupRecord{
 		Share: m.Name, Target: address, Network: m.Network, At: m.UpdatedAt, Seqno: uint64(m.Last), SizeBytes: m.SizeBytes(),
-		Continual: m.Continual, Region: m.Region, Service: model.ServiceKey(m.Service),
+		Continual: m.Continual, Region: m.Region, LedgerType: m.LedgerType, Service: model.ServiceKey(m.Service),
 	}
 }
 

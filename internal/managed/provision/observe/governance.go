@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"synod/client"
 	"synod/internal/crypto/attest"
@@ -12,10 +13,13 @@ import (
 	"synod/internal/store/tables"
 )
 
+// membersEvery is the time between two reads for plan.Observed.WatchMembers.
+const membersEvery = time.Minute
+
 // ReadMembers reads the members and their recovery shares. plan.Next needs them only until the service
 // is open.
 func (w *Watcher) ReadMembers(ctx context.Context, c *client.Client, o *plan.Observed) error {
-	if o.Service.Status == tables.ServiceOpen && w.operatorActive {
+	if o.Service.Status == tables.ServiceOpen && w.operatorActive && (!o.WatchMembers || o.Now.Sub(w.membersAt) < membersEvery) {
 		o.Operator = tables.MemberActive
 		return nil
 	}
@@ -44,7 +48,7 @@ func (w *Watcher) ReadMembers(ctx context.Context, c *client.Client, o *plan.Obs
 	if err := c.Governance(ctx, "service/info", &info); err != nil {
 		return err
 	}
-	o.Service.Threshold = info.Configuration.Threshold
+	o.Service.Threshold, o.Service.Members, w.membersAt = info.Configuration.Threshold, len(all), o.Now
 	if o.Service.Status != tables.ServiceWaitingForRecoveryShares && o.Service.Status != tables.ServiceRecovering {
 		return nil
 	}

@@ -53,6 +53,7 @@ type Watcher struct {
 	// ledgerFrom is the entry from which on the running nodes together have the ledger; 0 if unknown.
 	ledgerFrom     uint64
 	kept           map[string]bool // foreign nodes that only members can remove
+	membersAt      time.Time       // when the members were last read
 	operatorActive bool            // the operator member was seen active in an open service
 
 	machines     []driver.Machine

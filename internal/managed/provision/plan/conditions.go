@@ -91,6 +91,9 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	if c, ok := confidential(o); ok {
 		all = append(all, c)
 	}
+	if o.WatchMembers && s.Members > 0 {
+		all = append(all, membersInControl(s))
+	}
 	if o.KeptReason != "" {
 		all = append(all, model.Condition{Type: model.ConditionDisksKept, Status: "True", Reason: o.KeptReason, Message: o.KeptMessage})
 	} else {
@@ -126,6 +129,20 @@ func confidential(o Observed) (c model.Condition, ok bool) {
 		}
 	}
 	return c, ok
+}
+
+func membersInControl(s Service) model.Condition {
+	c := model.Condition{Type: model.ConditionMembersInControl, Status: "False"}
+	const exposed = "the operator can recover the ledger alone, and so read its entries"
+	switch {
+	case s.Members == 1:
+		c.Reason, c.Message = "NoMembers", "nobody can vote, so the ledger can never be upgraded or get members; "+exposed+": for data that matters, create a ledger with members"
+	case s.OperatorHolds && s.Threshold <= 1:
+		c.Reason, c.Message = "OperatorRecovers", exposed+": for data that matters, create a ledger whose members have encryption keys"
+	default:
+		c.Status, c.Reason = "True", "MembersRecover"
+	}
+	return c
 }
 
 func availability(d model.Desired, o Observed, living int) string {

@@ -233,7 +233,7 @@ func (p *planner) planUpgrade(healthy []NodeView) bool {
 	case old == 0:
 		return false
 	case !p.o.TargetKnown:
-		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeReleaseUnknown, Message: fmt.Sprintf("this server has no release %q", p.o.Target)})
+		p.failUnknownRelease()
 	case p.o.Service.Allowed.HardwareOnly() && len(p.o.TargetCode[release.SNPHostData]) == 0:
 		lack := "was added without a policy file: add the binary under a new name with synod server releases add --policy"
 		if healthy[0].Platform != "" {

@@ -110,6 +110,8 @@ type Service struct {
 	Allowed release.Code
 	// AllowedPending: at the end of an upgrade, that policy is not known to be committed.
 	AllowedPending bool
+	// Members is the number of members, with the operator; 0 if they were not read.
+	Members int
 	// Holders is the number of members with a recovery key, ActiveHolders the number
 	// of active ones. The service opens when ActiveHolders reaches Threshold.
 	Holders, ActiveHolders, Threshold int
@@ -222,6 +224,8 @@ type Observed struct {
 	// NotJoined is the number of nodes that were discarded with ReasonNotJoined since the network was last
 	// in its desired state.
 	NotJoined int
+	// WatchMembers: the members are also read while the service is open, now and then.
+	WatchMembers bool
 }
 
 // Work returns the work of the node that needs longest; nil if no node is known to advance.

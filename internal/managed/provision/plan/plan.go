@@ -146,7 +146,7 @@ func (p *planner) planFirstNode() {
 		}
 	}
 	if rel == p.o.Target && !p.o.TargetKnown {
-		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeReleaseUnknown, Message: fmt.Sprintf("this server has no release %q", p.o.Target)})
+		p.failUnknownRelease()
 		return
 	}
 	p.add(Step{Kind: StepStart, Ordinal: -1, NodeKind: kind, Zone: p.zone(), Release: rel, Reason: "FirstNode", Message: message})
@@ -306,6 +306,14 @@ func (p *planner) describeVoters() string {
 	return fmt.Sprintf("%d of %d voting nodes are left: nothing can be committed", p.o.alive(p.o.Service.Voters), len(p.o.Service.Voters))
 }
 
+func (p *planner) failUnknownRelease() {
+	message := fmt.Sprintf("this server has no release %q", p.o.Target)
+	if p.d.Kind == model.KindLedger {
+		message += " with synod-ledger"
+	}
+	p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeReleaseUnknown, Message: message})
+}
+
 // planRenewal renews all certificates when one of them has only a third of its validity left.
 func (p *planner) planRenewal() {
 	life := time.Duration(p.d.CertificateDays) * 24 * time.Hour
@@ -331,9 +339,13 @@ func (p *planner) planOpening() {
 		}
 	case tables.ServiceOpening:
 		if p.o.OpenRefused {
+			actions := "transition_service_to_open"
+			if p.d.Kind == model.KindLedger {
+				actions = "install_sample_application, which sets the ledger up, and " + actions
+			}
 			p.add(Step{
 				Kind: StepWaitMembers, Ordinal: -1, Reason: "MembersToOpen", Background: true,
-				Message: "only members may open the service (transition_service_to_open)",
+				Message: "only members may open the service (" + actions + ")",
 			})
 			return
 		}

@@ -52,7 +52,7 @@ func newRig(t *testing.T) *rig {
 	o := process.Options{Dir: filepath.Join(r.dir, "networks"), Keeper: "/proc/self/exe"}
 	s := choose(t, Config{DiskBytes: vm.DiskMin}, host, o)
 	image, store := standInImage(t)
-	first, err := s.Template.AddRelease(store, "first", "", image.Dir)
+	first, err := s.Template.AddRelease(store, "first", "", image.Dir, "")
 	succeed(t, err)
 	r.spec = driver.NodeSpec{Network: "bank", Release: first, Kind: driver.KindJoin, CertificateDays: 7, Join: driver.Join{Target: vm.HostAddress + ":1"}}
 	r.Driver, err = New(o, s)

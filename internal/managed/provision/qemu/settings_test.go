@@ -102,7 +102,7 @@ func standInImage(t *testing.T) (*pack.Image, *release.Store) {
 func TestReleaseKeepsWhatMembersHaveAllowed(t *testing.T) {
 	image, store := standInImage(t)
 	add := func(s Settings, name string) release.Release {
-		r, err := s.Template.AddRelease(store, name, "1.0.0", image.Dir)
+		r, err := s.Template.AddRelease(store, name, "1.0.0", image.Dir, "")
 		succeed(t, err)
 		return r
 	}
@@ -122,7 +122,7 @@ func TestReleaseKeepsWhatMembersHaveAllowed(t *testing.T) {
 	if want := sha256hex.Sum([]byte(two.Template.Document)); m.CPUs != 2 || hex.EncodeToString(m.SNP.HostData[:]) != want || old.Code()[release.SNPHostData][0] != want {
 		t.Errorf("after a change of settings: got %+v and %+v, want 2 CPUs and the host data %s", m, m.SNP, want)
 	}
-	_, err = four.Template.AddRelease(store, "old", "", image.Dir)
+	_, err = four.Template.AddRelease(store, "old", "", image.Dir, "")
 	wantError(t, err, "already belongs to")
 	_, err = machine(virtual, old)
 	wantError(t, err, "runs on SEV-SNP only")
@@ -130,4 +130,19 @@ func TestReleaseKeepsWhatMembersHaveAllowed(t *testing.T) {
 	wantError(t, err, "demands SEV-SNP")
 	_, err = machine(two, release.Release{Name: "binary"})
 	wantError(t, err, "is a binary")
+}
+
+func TestLedgersRunTheirOwnImage(t *testing.T) {
+	image, store := standInImage(t)
+	s := choose(t, Config{}, snpHost, demand)
+	_, err := s.Template.AddRelease(store, "both", "", image.Dir, image.Dir)
+	succeed(t, err)
+	r, _ := release.Find(store, "both", "ledger")
+	_, _, err = (&launcher{settings: s}).machine(process.Launch{Spec: driver.NodeSpec{Release: r}})
+	succeed(t, err)
+	if filepath.Base(filepath.Dir(r.Path)) != release.LedgerDir || len(r.Code()[release.SNPMeasurement]) != 1 {
+		t.Errorf("got %+v, want the ledger's files and a measurement", r)
+	}
+	_, err = s.Template.AddRelease(store, "both", "", image.Dir, "")
+	wantError(t, err, "already belongs to")
 }

@@ -60,11 +60,43 @@ func Open(dir string) (*Store, error) {
 func readRelease(file string) (Release, error) {
 	var one Release
 	err := readJSON(file, &one)
-	one.Path = filepath.Join(filepath.Dir(file), filepath.Base(one.Path))
+	one = one.storedIn(filepath.Dir(file))
 	if info, statErr := os.Stat(file); err == nil && statErr == nil && one.AddedAt.IsZero() { // of an earlier server
 		one.AddedAt = info.ModTime().UTC()
 	}
 	return one, err
+}
+
+// LedgerDir is the directory, in that of a release, with the files of Release.Ledger.
+const LedgerDir = "ledger"
+
+// storedIn returns r with the paths that its files have in a store.
+func (r Release) storedIn(home string) Release {
+	r.Path = filepath.Join(home, filepath.Base(r.Path))
+	if r.Ledger != nil {
+		r.Ledger = new(r.Ledger.storedIn(filepath.Join(home, LedgerDir)))
+	}
+	return r
+}
+
+// digest returns a SHA-256 of all binaries or images of the release, in hex.
+func (r Release) digest() string {
+	own := r.HostData
+	if r.Machine != nil {
+		own = r.Machine.Digest
+	}
+	if r.Ledger == nil {
+		return own
+	}
+	return sha256hex.Sum([]byte(own + r.Ledger.digest()))
+}
+
+// sameBinaries reports whether nodes of both releases run and prove the same.
+func sameBinaries(a, b *Release) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return a.HostData == b.HostData && slices.Equal(a.Args, b.Args) && maps.EqualFunc(a.Allow, b.Allow, slices.Equal) && sameBinaries(a.Ledger, b.Ledger)
 }
 
 // digestShown is the number of hex digits of a binary's digest in the name of its release.
@@ -74,38 +106,38 @@ const digestShown = 12
 // name stands for the version and the digest. Add returns an error if another binary has this name:
 // the binary of a release never changes.
 func (r *Store) Add(name, version, path string, args ...string) (Release, error) {
-	return r.AddAllowing(nil, name, version, path, args...)
+	return r.AddBinaries(Release{Name: name, Path: path, Args: args}, version)
 }
 
-// AddAllowing is like Add for a release whose nodes run on AMD SEV-SNP. allow is the code that
-// members have to allow for it.
-func (r *Store) AddAllowing(allow Code, name, version, path string, args ...string) (Release, error) {
-	digest, err := sha256hex.File(path)
-	if err != nil {
-		return Release{}, fmt.Errorf("release %s: %w", name, err)
+// AddBinaries is like Add for a release that may also have Allow and Ledger. It sets their HostData.
+func (r *Store) AddBinaries(from Release, version string) (_ Release, err error) {
+	for part := &from; part != nil; part = part.Ledger {
+		if part.HostData, err = sha256hex.File(part.Path); err != nil {
+			return Release{}, fmt.Errorf("release %s: %w", from.Name, err)
+		}
 	}
-	name = cmp.Or(name, version+"-"+digest[:digestShown])
+	name := cmp.Or(from.Name, version+"-"+from.digest()[:digestShown])
 	if err := checkName(name); err != nil {
 		return Release{}, err
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if known, ok := r.all[name]; ok {
-		if known.HostData != digest || !slices.Equal(known.Args, args) || !maps.EqualFunc(known.Allow, allow, slices.Equal) {
+		if !sameBinaries(&known, &from) {
 			return Release{}, fmt.Errorf("release name %s already belongs to another binary: choose another name", name)
 		}
 		return known, nil
 	}
 	home := filepath.Join(r.dir, name)
-	one := Release{Name: name, Path: filepath.Join(home, filepath.Base(path)), Args: args, HostData: digest, Allow: allow, AddedAt: time.Now().UTC()}
-	if err := os.MkdirAll(home, 0o700); err != nil {
-		return Release{}, fmt.Errorf("keep release %s: %w", name, err)
-	}
-	if err := copyBinary(one.Path, path); err != nil {
-		return Release{}, fmt.Errorf("keep release %s: %w", name, err)
-	}
-	if copied, err := sha256hex.File(one.Path); err != nil || copied != digest {
-		return Release{}, errors.Join(fmt.Errorf("keep release %s: the binary changed while it was copied", name), err)
+	one := from.storedIn(home)
+	one.Name, one.AddedAt = name, time.Now().UTC()
+	for to, part := &one, &from; part != nil; to, part = to.Ledger, part.Ledger {
+		if err := copyBinary(to.Path, part.Path); err != nil {
+			return Release{}, fmt.Errorf("keep release %s: %w", name, err)
+		}
+		if copied, err := sha256hex.File(to.Path); err != nil || copied != to.HostData {
+			return Release{}, errors.Join(fmt.Errorf("keep release %s: the binary changed while it was copied", name), err)
+		}
 	}
 	if err := wholefile.WriteJSON(filepath.Join(home, releaseFile), one); err != nil {
 		return Release{}, err
@@ -123,21 +155,23 @@ func checkName(name string) error {
 
 // AddMachine is like Add for a measured image. It stores files by their names, of which one.Path is one.
 func (r *Store) AddMachine(one Release, version string, files map[string][]byte) (Release, error) {
-	one.Name = cmp.Or(one.Name, version+"-"+one.Machine.Digest[:digestShown])
+	one.Name = cmp.Or(one.Name, version+"-"+one.digest()[:digestShown])
 	if err := checkName(one.Name); err != nil {
 		return Release{}, err
 	}
 	if known, ok := r.Get(one.Name); ok {
-		if known.Machine == nil || *known.Machine != *one.Machine {
+		if known.Machine == nil || *known.Machine != *one.Machine || known.digest() != one.digest() {
 			return Release{}, fmt.Errorf("release name %s already belongs to another image, or to other settings: choose another name", one.Name)
 		}
 		return known, nil
 	}
 	home := filepath.Join(r.dir, one.Name)
-	one.Path, one.AddedAt = filepath.Join(home, one.Path), time.Now().UTC()
-	err := os.MkdirAll(home, 0o700)
+	one = one.storedIn(home)
+	one.AddedAt = time.Now().UTC()
+	var err error
 	for name, content := range files {
-		err = cmp.Or(err, wholefile.Write(filepath.Join(home, name), content, 0o600))
+		file := filepath.Join(home, name)
+		err = cmp.Or(err, os.MkdirAll(filepath.Dir(file), 0o700), wholefile.Write(file, content, 0o600))
 	}
 	if err == nil {
 		err = wholefile.WriteJSON(filepath.Join(home, releaseFile), one)
@@ -207,6 +241,9 @@ func (r *Store) SetNotes(name, notes string) error {
 }
 
 func copyBinary(to, from string) error {
+	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+		return err
+	}
 	in, err := os.Open(from)
 	if err != nil {
 		return err
@@ -229,21 +266,37 @@ func copyBinary(to, from string) error {
 // FindNode returns the binary for nodes: named, if it is not empty; else synod-node in the directory
 // of the running binary; else the running binary itself with the argument "node".
 func FindNode(named string) (path string, args []string, err error) {
-	if named != "" {
-		path, err = filepath.Abs(named)
+	if path, err = findBinary(named, "synod-node"); path != "" || err != nil {
 		return path, nil, err
+	}
+	path, err = os.Executable()
+	return path, []string{"node"}, err
+}
+
+// FindLedger is like FindNode for synod-ledger. It returns nil if there is none.
+func FindLedger(named string) (*Release, error) {
+	path, err := findBinary(named, "synod-ledger")
+	if path == "" {
+		return nil, err
+	}
+	return &Release{Path: path}, nil
+}
+
+func findBinary(named, usual string) (string, error) {
+	if named != "" {
+		return filepath.Abs(named)
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return "", nil, fmt.Errorf("find this binary: %w", err)
+		return "", fmt.Errorf("find this binary: %w", err)
 	}
-	beside := filepath.Join(filepath.Dir(self), "synod-node")
-	if _, err := os.Stat(beside); err == nil {
-		return beside, nil, nil
-	} else if !errors.Is(err, fs.ErrNotExist) {
-		return "", nil, fmt.Errorf("find synod-node: %w", err)
+	beside := filepath.Join(filepath.Dir(self), usual)
+	if _, err := os.Stat(beside); errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	} else if err != nil {
+		return "", fmt.Errorf("find %s: %w", usual, err)
 	}
-	return self, []string{"node"}, nil
+	return beside, nil
 }
 
 func readJSON(name string, v any) error {

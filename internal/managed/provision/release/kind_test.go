@@ -1,0 +1,43 @@
+package release
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"synod/internal/managed/model"
+)
+
+func TestLedgerBinaryMakesAnotherRelease(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	node, ledger := filepath.Join(dir, "node"), filepath.Join(dir, "ledger")
+	s, err := Open(filepath.Join(dir, "releases"))
+	if err := errors.Join(err, os.WriteFile(node, []byte("node"), 0o600), os.WriteFile(ledger, []byte("ledger"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	old, err := s.Add("", "1.0.0", node)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.AddBinaries(Release{Name: old.Name, Path: node, Ledger: &Release{Path: ledger}}, ""); err == nil {
+		t.Error("a stored release has got another binary")
+	}
+	both, err := s.AddBinaries(Release{Path: node, Ledger: &Release{Path: ledger}}, "1.0.0")
+	if err := errors.Join(err, os.Rename(s.dir, s.dir+"-moved")); err != nil {
+		t.Fatal(err)
+	}
+	if s, err = Open(s.dir + "-moved"); err != nil {
+		t.Fatal(err)
+	}
+	if r, ok := Find(s, old.Name, model.KindLedger); ok {
+		t.Errorf("got %+v for a release without synod-ledger", r)
+	}
+	for kind, want := range map[string]string{"": "node", model.KindLedger: "ledger"} {
+		r, _ := Find(s, both.Name, kind)
+		if got, err := os.ReadFile(r.Path); string(got) != want || r.Name != both.Name || (r.HostData == old.HostData) != (kind == "") {
+			t.Errorf("kind %q: got %+v with %q, %v, want the binary %q", kind, r, got, err, want)
+		}
+	}
+}

@@ -1,0 +1,36 @@
+package server
+
+import (
+	"encoding/pem"
+	"fmt"
+	"net/url"
+
+	"synod/internal/base/textfile"
+	"synod/internal/managed/provision"
+)
+
+// entra returns the cloud whose tokens new ledgers accept.
+func (c *Config) entra() (provision.Entra, error) {
+	e := provision.Entra{Authority: c.Entra.Authority, IssuerV1: c.Entra.IssuerV1}
+	for _, address := range []string{e.Authority, e.IssuerV1} {
+		if u, err := url.Parse(address); address != "" && (err != nil || u.Host == "" || address != "https://"+u.Host) {
+			return e, fmt.Errorf("configuration: entra has the address %q: use https://HOST, without a slash at its end", address)
+		}
+	}
+	if c.Entra.CA == "" {
+		return e, nil
+	}
+	text, err := textfile.Read(c.Entra.CA)
+	if err != nil {
+		return e, fmt.Errorf("configuration: entra.ca: %w", err)
+	}
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == "CERTIFICATE" { // a key in the file must not become public
+			e.Roots += string(pem.EncodeToMemory(block))
+		}
+	}
+	if e.Roots == "" {
+		return e, fmt.Errorf("configuration: entra.ca: %s has no certificate in PEM", c.Entra.CA)
+	}
+	return e, nil
+}
