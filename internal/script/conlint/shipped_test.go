@@ -19,13 +19,10 @@ var update = flag.Bool("update", false, "rewrite the golden files of testdata")
 // parts are the files of a constitution below a root, in the order in which
 // they are joined.
 func parts(name string) []string {
+	if shipped, err := constitutions.Parts(name); err == nil {
+		return shipped
+	}
 	actions, resolve := []string{"default/actions.js"}, name+"/resolve.js"
-	if name == "roles" {
-		actions, resolve = append(actions, "roles/set_role_definition.js"), "default/resolve.js"
-	}
-	if name == "managed" {
-		actions = append(actions, "managed/releases.js")
-	}
 	if name == "test" {
 		actions = append(actions, "test/test_actions.js")
 	}
