@@ -26,6 +26,6 @@
 // for concurrent use.
 //
 // Reading order: history.go, request.go, fetch.go, signature.go, signature_cache.go, confirm.go, proven.go, secret.go,
-// state.go, proof.go, later.go, service.go, root.go; scan.go and follow.go for indexes;
+// state.go, proof.go, later.go, service.go, root.go; scan.go, follow.go and prepare.go for indexes;
 // at.go, checkpoint.go, changes.go, cover.go.
 package historical

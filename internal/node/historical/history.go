@@ -85,7 +85,7 @@ type Config struct {
 type History struct {
 	cfg           Config
 	older         *olderSecrets
-	signatures    *signatureCache
+	signatures    signatureCaches
 	proven        proven
 	services      services
 	countersigned countersigned
@@ -137,7 +137,7 @@ func New(cfg Config) *History {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	return &History{
-		cfg: cfg, older: &olderSecrets{chain: secrets.NewChain()}, signatures: newSignatureCache(), roots: roots{reading: make(chan struct{}, 1)},
+		cfg: cfg, older: &olderSecrets{chain: secrets.NewChain()}, signatures: newSignatureCaches(), roots: roots{reading: make(chan struct{}, 1)},
 		queue: make(chan func(context.Context), queueMax), scan: make(chan struct{}, 1), stopped: make(chan struct{}),
 		checkpointEvery: checkpointEvery, requests: map[uint64]*request{}, recent: list.New(), states: map[synod.SeqNo]*shared{},
 	}
@@ -156,12 +156,14 @@ func (h *History) Run(ctx context.Context) error {
 	group.Go(func() { h.follow(ctx) })
 	ticker := time.NewTicker(sweepEvery)
 	defer ticker.Stop()
+	var prepared synod.SeqNo
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-ticker.C:
 			h.sweep()
+			prepared = h.prepareSignatures(ctx, prepared)
 		}
 	}
 }

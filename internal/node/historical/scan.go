@@ -107,6 +107,9 @@ func (s *scanner) checkSignature(e *ledger.Entry) error {
 	if root != s.tree.Root() {
 		return errors.New("the signature does not match the entries before it")
 	}
+	if len(e.Raw) >= manyLeaves*len(root) {
+		_, _ = s.h.signed(sig) // only to remember it; see prepareSignatures
+	}
 	return nil
 }
 

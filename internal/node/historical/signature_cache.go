@@ -8,11 +8,43 @@ import (
 )
 
 const (
-	// signaturesMax and leavesMax limit the number of remembered signatures, and of the leaves in
+	// signaturesMax and leavesMax limit the number of signatures in a cache, and of the leaves in
 	// their trees. A signature needs about 3 KB, and a leaf one byte.
 	signaturesMax = 8192
 	leavesMax     = 1 << 25
+	// manyLeaves is the number of leaves from which a signature is large.
+	manyLeaves = 1024
 )
+
+// signatureCaches keeps large signatures apart. A ledger can have millions of small ones, which cost little to
+// verify again, and would push the large ones out.
+type signatureCaches struct{ small, large *signatureCache }
+
+func newSignatureCaches() signatureCaches {
+	return signatureCaches{newSignatureCache(), newSignatureCache()}
+}
+
+// after returns the first remembered signature after an entry, or nil.
+func (c signatureCaches) after(seqno synod.SeqNo) *outlined {
+	small, large := c.small.after(seqno), c.large.after(seqno)
+	if small == nil || large != nil && large.id.SeqNo < small.id.SeqNo {
+		return large
+	}
+	return small
+}
+
+func (c signatureCaches) put(s *outlined) {
+	if s.leaves() >= manyLeaves {
+		c.large.put(s)
+	} else {
+		c.small.put(s)
+	}
+}
+
+func (c signatureCaches) clear() {
+	c.small.clear()
+	c.large.clear()
+}
 
 // signatureCache has the signatures that were verified last. Without it, each receipt would cost a
 // hash for every transaction under its signature. It is safe for concurrent use.
