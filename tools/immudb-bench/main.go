@@ -4,7 +4,7 @@
 // Source License.
 //
 //	immudb-bench serve --url … --dir … --cert … --key …   immudb, which syncs before it responds
-//	immudb-bench load --endpoints … …                     Set in a closed loop; see package peerload
+//	immudb-bench load --endpoints … …                     Set, or proofs, in a closed loop; see package peerload
 package main
 
 import (
@@ -12,7 +12,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"flag"
+	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/netip"
 	"os"
 	"strings"
@@ -90,11 +92,37 @@ func connect(config *tls.Config, endpoint string) (peerload.Client, error) {
 		return peerload.Client{}, err
 	}
 	return peerload.Client{
-		Close: func() error { return c.CloseSession(context.Background()) },
+		Close:  func() error { return c.CloseSession(context.Background()) },
+		Prover: func() (func() error, error) { return prover(c) },
 		Put: func(key, value string) error {
 			_, err := c.Set(context.Background(), []byte(key), []byte(value))
 			return err
 		},
+	}, nil
+}
+
+// prover returns a function that fetches a random transaction, with its value and the proof that links it to the
+// newest state. The function verifies nothing, as in Synod's load: immudb's client would lock and write a file each time.
+func prover(c client.ImmuClient) (func() error, error) {
+	ctx := context.Background()
+	state, err := c.CurrentState(ctx)
+	if err != nil {
+		return nil, err
+	}
+	random := func() uint64 { return 1 + rand.Uint64N(state.TxId) } //nolint:gosec // a sample
+	if _, err := c.VerifiedTxByID(ctx, random()); err != nil {
+		return nil, err
+	}
+	values := &schema.EntriesSpec{KvEntriesSpec: &schema.EntryTypeSpec{Action: schema.EntryTypeAction_RAW_VALUE}}
+	return func() error {
+		id := random()
+		tx, err := c.GetServiceClient().VerifiableTxById(ctx, &schema.VerifiableTxRequest{
+			Tx: id, ProveSinceTx: state.TxId, EntriesSpec: values, KeepReferencesUnresolved: true,
+		})
+		if err == nil && tx.GetDualProof() == nil {
+			err = fmt.Errorf("transaction %d has no proof", id)
+		}
+		return err
 	}, nil
 }
 

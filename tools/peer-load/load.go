@@ -3,7 +3,7 @@
 //
 // A load connects one client for each connection to the leader, lets each write once, prints
 // {"Leader":i} with the leader's place among the endpoints, waits for a line, writes in a closed
-// loop, and prints its result. Times are in nanoseconds.
+// loop, and prints its result. Times are in nanoseconds. With --proofs, the loop requests proofs instead.
 package peerload
 
 import (
@@ -29,6 +29,9 @@ const StartMax = 30 * time.Second
 type Client struct {
 	Put   func(key, value string) error // returns when the write is on disk
 	Close func() error
+	// Prover verifies one proof, and returns a function that fetches the proof of a random earlier write.
+	// It is nil if the database has no proofs.
+	Prover func() (func() error, error)
 }
 
 // Peer is a database to compare with.
@@ -78,6 +81,7 @@ func (p Peer) load(args []string) error {
 	duration := f.Duration("duration", time.Second, "how long")
 	keys := f.Int("keys", 1000, "how many keys")
 	value := f.String("value", "", "what to write")
+	proofs := f.Bool("proofs", false, "request proofs of earlier writes")
 	if err := f.Parse(args); err != nil {
 		return err
 	}
@@ -100,6 +104,12 @@ func (p Peer) load(args []string) error {
 			return err
 		}
 	}
+	request := func(i, n int) error { return clients[i].Put(name(i, n%100, *keys), *value) }
+	if *proofs {
+		if request, err = provers(clients); err != nil {
+			return err
+		}
+	}
 	out := json.NewEncoder(os.Stdout)
 	if err := out.Encode(map[string]int{"Leader": leader}); err != nil {
 		return err
@@ -107,8 +117,22 @@ func (p Peer) load(args []string) error {
 	if _, err := bufio.NewReader(os.Stdin).ReadString('\n'); err != nil {
 		return err
 	}
-	res, err := run(clients, *duration, *keys, *value)
+	res, err := run(len(clients), *duration, request)
 	return errors.Join(err, out.Encode(res))
+}
+
+// provers returns a function that requests a proof on a connection.
+func provers(clients []Client) (request func(connection, n int) error, err error) {
+	prove := make([]func() error, len(clients))
+	for i, c := range clients {
+		if c.Prover == nil {
+			return nil, errors.New("--proofs: this database has none")
+		}
+		if prove[i], err = c.Prover(); err != nil {
+			return nil, err
+		}
+	}
+	return func(i, _ int) error { return prove[i]() }, nil
 }
 
 type result struct {
@@ -116,20 +140,20 @@ type result struct {
 	Elapsed, P50, P99 time.Duration
 }
 
-func run(clients []Client, duration time.Duration, keys int, value string) (result, error) {
-	latencies := make([][]time.Duration, len(clients))
-	errs := make([]error, len(clients))
+func run(connections int, duration time.Duration, request func(connection, n int) error) (result, error) {
+	latencies := make([][]time.Duration, connections)
+	errs := make([]error, connections)
 	start := time.Now()
 	end := start.Add(duration)
 	var wg sync.WaitGroup
-	for i, c := range clients {
+	for i := range connections {
 		wg.Go(func() {
 			for n := 0; ; n++ {
 				sent := time.Now()
 				if sent.After(end) {
 					return
 				}
-				if err := c.Put(name(i, n%100, keys), value); err != nil {
+				if err := request(i, n); err != nil {
 					errs[i] = err
 					return
 				}

@@ -36,12 +36,12 @@ a plain Go service run beside. Sections for --only:
 		Use:     "bench",
 		Short:   "Measure services on this machine",
 		Long:    long,
-		Example: "  synod bench --duration 3s\n  synod bench --only three,durable\n  synod bench --only memory --transactions 10000000\n  synod bench --only ccf --ccf-bin CCF/build\n  synod bench --only open --rate 1000,10000",
+		Example: "  synod bench --duration 3s\n  synod bench --only three,durable\n  synod bench --only memory --transactions 10000000\n  synod bench --only ledger,age --age ledger=1000000\n  synod bench --only ccf --ccf-bin CCF/build\n  synod bench --only open --rate 1000,10000",
 		Args:    command.Args(cobra.NoArgs),
 	}
 	p := command.NewPrinter(env, c)
 	f := c.Flags()
-	bin := f.String("bin", "", "directory of the binaries logging and synod-node (default: where this binary is)")
+	bin := f.String("bin", "", "directory of the binaries logging, synod-node and synod-ledger (default: where this binary is)")
 	duration := f.Duration("duration", 3*time.Second, "duration of each load, 100ms to 10m")
 	only := f.StringSlice("only", nil, "sections to run, separated by commas (default: all)")
 	transactions := f.Int("transactions", bench.DefaultTransactions, "number of transactions in the sections memory and age, 1000 to 100000000")

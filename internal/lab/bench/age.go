@@ -35,8 +35,8 @@ type AgeCase struct {
 }
 
 // AgeKinds are one node whose writes share signatures, one with a signature for each write, a node of
-// CCF, and a managed network.
-var AgeKinds = []string{"batches", "lone", "ccf", "managed"}
+// CCF, a managed network, and a node of synod-ledger.
+var AgeKinds = []string{"batches", "lone", "ccf", "managed", "ledger"}
 
 // ageCases returns the services to measure: by default of each kind, ten times larger each time.
 func (s *Suite) ageCases() (cases []AgeCase) {
@@ -49,7 +49,7 @@ func (s *Suite) ageCases() (cases []AgeCase) {
 		if s.CCFBin != "" {
 			cases = append(cases, AgeCase{"ccf", n})
 		}
-		if cases = append(cases, AgeCase{"lone", n}, AgeCase{"managed", n}); n == last {
+		if cases = append(cases, AgeCase{"lone", n}, AgeCase{"managed", n}, AgeCase{"ledger", n}); n == last {
 			return cases
 		}
 	}
@@ -74,15 +74,13 @@ func (s *Suite) measureAge(ctx context.Context) error {
 // reported at once. One that fails does not end the others, because the service took long to fill.
 func (s *Suite) rows(ctx context.Context, rows ...func(context.Context) error) error {
 	defer s.table()()
+	s.live = true
+	defer func() { s.live = false }()
 	var errs []error
 	for _, row := range rows {
-		from := len(s.Figures)
 		err := row(ctx)
 		if ctx.Err() != nil {
 			return ctx.Err()
-		}
-		for _, f := range s.Figures[from:] {
-			s.printf("  %s measured: %s\n", time.Now().Format(time.TimeOnly), f.Of)
 		}
 		if err != nil {
 			errs = append(errs, err)
@@ -128,6 +126,8 @@ func (s *Suite) aged(ctx context.Context, c AgeCase) error {
 	switch c.Kind {
 	case "managed":
 		return s.agedNetwork(ctx, c.Writes)
+	case "ledger":
+		return s.agedLedger(ctx, plan, c.Writes)
 	case "lone":
 		s.subject, plan.Patience = fmt.Sprintf("%d writes with a signature each", c.Writes), patienceFor(30*c.Writes)
 	case "ccf":

@@ -103,7 +103,7 @@ func (m *network) write(ctx context.Context, more func() bool) (longest time.Dur
 					return err
 				}
 			}
-			if err = (Load{Status: 200, Committed: true}).once(c, PostCommitted(agedPath, m.agedRecord(m.written))); err != nil {
+			if _, err = (Load{Status: 200, Committed: true}).once(c, PostCommitted(agedPath, m.agedRecord(m.written))); err != nil {
 				hangUp()
 			}
 			return err

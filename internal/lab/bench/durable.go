@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"time"
 )
 
@@ -25,29 +23,10 @@ func (s *Suite) measureDurable(ctx context.Context) error {
 
 func (s *Suite) besidePeers(ctx context.Context, service *Service) (err error) {
 	nodes := len(service.Nodes)
-	var clusters []*cluster
-	defer func() {
-		for _, c := range clusters {
-			err = errors.Join(err, c.stop())
-		}
-	}()
-	for _, p := range peers {
-		if nodes > p.nodesMax {
-			continue
-		}
-		binary, err := filepath.Abs(filepath.Join(s.Bin, p.name+"-bench"))
-		if err == nil {
-			_, err = os.Stat(binary)
-		}
-		if err != nil {
-			s.printf("\nno %s to compare with: %s\n", p.name, err)
-			continue
-		}
-		c := &cluster{peer: p, binary: binary}
-		clusters = append(clusters, c)
-		if err := c.start(ctx, s.Scratch, nodes); err != nil {
-			return err
-		}
+	clusters, err := s.startPeers(ctx, []peer{etcd, immudb}, nodes)
+	defer func() { err = errors.Join(err, stopPeers(clusters)) }()
+	if err != nil {
+		return err
 	}
 	s.printf("\nWrites acknowledged when committed (signed and on the disks of a majority), nodes: %d, median of %d runs in turn.\n"+
 		"The ratios are our figure ÷ the peer's (goal: 1, 2 and 3 times etcd's requests/s):\n", nodes, rounds)

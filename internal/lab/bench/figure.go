@@ -3,6 +3,7 @@ package bench
 import (
 	"maps"
 	"math"
+	"slices"
 	"strings"
 	"time"
 )
@@ -25,6 +26,13 @@ func (s *Suite) figure(of string, connections int, values map[string]float64) {
 		of = strings.TrimSuffix(s.subject+", "+of, ", ")
 	}
 	s.Figures = append(s.Figures, Figure{Section: s.section, Of: of, Connections: connections, Values: values})
+	if s.live {
+		var parts []string
+		for _, name := range slices.SortedFunc(maps.Keys(values), columnOrder) {
+			parts = append(parts, title(name)+" "+number(values[name]))
+		}
+		s.printf("  %s %s: %s\n", time.Now().Format(time.TimeOnly), of, strings.Join(parts, "; "))
+	}
 }
 
 // loadValues are those of every load; the first watched process is the primary.

@@ -52,6 +52,11 @@ type Load struct {
 	Again []int
 	// Committed requires that every response reports a committed transaction.
 	Committed bool
+
+	// pending reports whether a request is repeated because of the response's body. It may be nil.
+	pending func(reply) bool
+	// check gets each response that counts, with the arguments of its Request. It may be nil.
+	check func(c, i int, a reply) error
 }
 
 // Result is the result of a load.
@@ -83,7 +88,7 @@ func (l Load) Run(ctx context.Context) (Result, error) {
 		}
 		defer c.Close()
 		conns[i] = c
-		if err := l.once(c, l.Request(i, 0)); err != nil {
+		if _, err := l.once(c, l.Request(i, 0)); err != nil {
 			return Result{}, err
 		}
 	}
@@ -102,7 +107,13 @@ func (l Load) Run(ctx context.Context) (Result, error) {
 	for i, c := range conns {
 		// Goroutines: one for each connection, for the duration of the load.
 		wg.Go(func() {
-			latencies[i], errs[i] = l.send(ctx, start, i, func(n int) error { return l.once(c, requests[i][n%l.Distinct]) })
+			latencies[i], errs[i] = l.send(ctx, start, i, func(n int) error {
+				a, err := l.once(c, requests[i][n%l.Distinct])
+				if err == nil && l.check != nil {
+					err = l.check(i, n%l.Distinct, a)
+				}
+				return err
+			})
 		})
 	}
 	wg.Wait()
@@ -155,9 +166,10 @@ func (l Load) send(ctx context.Context, start time.Time, connection int, request
 }
 
 // once sends a request and makes sure that the response counts.
-func (l Load) once(c *conn, request []byte) error {
+func (l Load) once(c *conn, request []byte) (reply, error) {
+	again := func(a reply) bool { return slices.Contains(l.Again, a.status) || l.pending != nil && l.pending(a) }
 	a, err := l.exchange(c, request)
-	for first := time.Now(); err == nil && slices.Contains(l.Again, a.status) && time.Since(first) < waitTimeout; {
+	for first := time.Now(); err == nil && again(a) && time.Since(first) < waitTimeout; {
 		time.Sleep(time.Since(first) / 10) // asking takes CPU time from the work that is awaited
 		a, err = l.exchange(c, request)
 	}
@@ -167,7 +179,7 @@ func (l Load) once(c *conn, request []byte) error {
 	if err == nil && l.Committed && a.outcome != "Committed" {
 		err = fmt.Errorf("transaction %s has the status %q, want committed", a.txID, a.outcome)
 	}
-	return err
+	return a, err
 }
 
 // exchange sends a request. Of a pipeline it returns the first unexpected response, or the last one.

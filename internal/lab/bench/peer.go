@@ -35,7 +35,10 @@ type peer struct {
 	flags func(c *cluster, i int, clients, others []string) []string
 }
 
-var peers = []peer{{"etcd", "puts", 3, etcdFlags}, {"immudb", "sets", 1, immudbFlags}}
+var (
+	etcd   = peer{"etcd", "puts", 3, etcdFlags}
+	immudb = peer{"immudb", "sets", 1, immudbFlags}
+)
 
 func etcdFlags(c *cluster, i int, clients, others []string) []string {
 	var all []string
@@ -67,6 +70,37 @@ type cluster struct {
 	dir     string
 	urls    []string // for clients
 	servers []*exec.Cmd
+}
+
+// startPeers starts those peers that were built and can have so many servers. After an error too, the
+// caller calls stopPeers.
+func (s *Suite) startPeers(ctx context.Context, peers []peer, servers int) (clusters []*cluster, _ error) {
+	for _, p := range peers {
+		if servers > p.nodesMax {
+			continue
+		}
+		binary, err := filepath.Abs(filepath.Join(s.Bin, p.name+"-bench"))
+		if err == nil {
+			_, err = os.Stat(binary)
+		}
+		if err != nil {
+			s.printf("\nno %s to compare with: %s\n", p.name, err)
+			continue
+		}
+		c := &cluster{peer: p, binary: binary}
+		clusters = append(clusters, c)
+		if err := c.start(ctx, s.Scratch, servers); err != nil {
+			return clusters, err
+		}
+	}
+	return clusters, nil
+}
+
+func stopPeers(clusters []*cluster) (err error) {
+	for _, c := range clusters {
+		err = errors.Join(err, c.stop())
+	}
+	return err
 }
 
 // start starts the servers. Their files are in a new directory below scratch. After an error too, the
@@ -119,11 +153,12 @@ func (c *cluster) stop() error {
 
 // load writes 32-byte values to the leader. Each connection is a separate client that sends
 // its next write when the last one is acknowledged. In the result, the leader's CPU time
-// comes first.
-func (c *cluster) load(ctx context.Context, connections int, d time.Duration) (Result, error) {
+// comes first. With the flag --proofs, the clients request proofs of earlier writes instead.
+func (c *cluster) load(ctx context.Context, connections int, d time.Duration, flags ...string) (Result, error) {
 	cmd := exec.CommandContext(ctx, c.binary, "load",
 		"--endpoints", strings.Join(c.urls, ","), "--cert", c.path("cert.pem"), "--key", c.path("key.pem"),
 		"--connections", strconv.Itoa(connections), "--duration", d.String(), "--keys", strconv.Itoa(keys), "--value", message)
+	cmd.Args = append(cmd.Args, flags...)
 	var problem bytes.Buffer
 	cmd.Dir, cmd.Stderr = c.dir, &problem
 	in, err := cmd.StdinPipe()

@@ -18,6 +18,7 @@ import (
 	"synod/constitutions"
 	"synod/internal/base/ctxtime"
 	"synod/internal/crypto/identity"
+	"synod/internal/ledgerapp/wire"
 	"synod/internal/net/transport"
 	"synod/internal/node/tee"
 )
@@ -30,6 +31,7 @@ type Plan struct {
 	Readers int             // nodes that do not vote, after the others
 	Delay   time.Duration   // of the links between nodes, in each direction
 	Bundle  json.RawMessage // the JavaScript application to deploy, or nil
+	Ledger  bool            // Binary is synod-ledger. The ledger is private, and the user is a contributor
 	// ElectionTimeout is the nodes' consensus.election_timeout. If it is empty, CCF's
 	// default applies.
 	ElectionTimeout string
@@ -190,7 +192,11 @@ func (s *Service) prepare() (members []map[string]string, err error) {
 	if s.user, err = identity.NewUser("user0", identity.Secp384r1, time.Now()); err != nil {
 		return nil, err
 	}
-	_, err = write("constitution.js", constitutions.Default())
+	constitution := constitutions.Default()
+	if s.plan.Ledger {
+		constitution += "\n" + constitutions.LedgerActions()
+	}
+	_, err = write("constitution.js", constitution)
 	return members, err
 }
 
@@ -364,6 +370,12 @@ func (s *Service) open(ctx context.Context) error {
 	actions := []client.Action{{Name: "set_user", Args: map[string]any{"cert": s.user.CertPEM, "user_data": map[string]any{"isAdmin": true}}}}
 	if s.plan.Bundle != nil {
 		actions = append(actions, client.Action{Name: "set_js_app", Args: map[string]any{"bundle": s.plan.Bundle}})
+	}
+	if s.plan.Ledger {
+		setup := wire.Setup{Type: wire.Private, Users: []wire.Grant{{Cert: s.user.CertPEM, Roles: []string{wire.Contributor}}}}
+		for _, a := range setup.Actions() {
+			actions = append(actions, client.Action{Name: a.Name, Args: a.Args})
+		}
 	}
 	if err := s.pass(ctx, actions...); err != nil {
 		return err

@@ -36,6 +36,7 @@ type Suite struct {
 	Figures []Figure
 
 	section, subject string // what is being measured
+	live             bool   // each figure is printed at once
 }
 
 // A section is a part of the suite that can be run alone.
@@ -65,7 +66,8 @@ var sections = []section{
 	{"links", "three nodes: committed writes over links with a delay of 1, 10 and 50 ms", (*Suite).measureLinks},
 	{"readers", "three voters and 0, 2 and 4 readers: stale and linearizable reads", (*Suite).measureReaders},
 	{"signatures", "one node: ledger bytes of a lone write, with both signatures and COSE only", (*Suite).measureSignatures},
-	{"age", "one node, and a managed network: routine work, from 10⁵ to --transactions", (*Suite).measureAge},
+	{"ledger", "three nodes of synod-ledger: committed entries and receipts, beside immudb", (*Suite).measureLedger},
+	{"age", "one node, a managed network, a ledger: routine work, from 10⁵ to --transactions", (*Suite).measureAge},
 }
 
 // Sections returns the names of the suite's sections, and a description of each.
