@@ -9,7 +9,7 @@ import (
 // prepareSignatures remembers the large signatures that were committed after a transaction, and returns where
 // the next call goes on. A scanner does the same for earlier ones.
 //
-// An index leads to entries all over the ledger, and the first read under a large signature costs up to 25 times
+// An index leads to entries all over the ledger, and the first read under a large signature costs up to 15 times
 // as much as the next. A node without an index does not spend the memory. This adds no trust: a remembered
 // signature is still confirmed whenever it is used.
 func (h *History) prepareSignatures(ctx context.Context, after synod.SeqNo) synod.SeqNo {

@@ -13,7 +13,9 @@ const (
 	signaturesMax = 8192
 	leavesMax     = 1 << 25
 	// manyLeaves is the number of leaves from which a signature is large.
-	manyLeaves = 1024
+	manyLeaves = 512
+	// largeMax replaces signaturesMax for large signatures.
+	largeMax = 2 * signaturesMax
 )
 
 // signatureCaches keeps large signatures apart. A ledger can have millions of small ones, which cost little to
@@ -21,7 +23,7 @@ const (
 type signatureCaches struct{ small, large *signatureCache }
 
 func newSignatureCaches() signatureCaches {
-	return signatureCaches{newSignatureCache(), newSignatureCache()}
+	return signatureCaches{newSignatureCache(signaturesMax), newSignatureCache(largeMax)}
 }
 
 // after returns the first remembered signature after an entry, or nil.
@@ -49,6 +51,8 @@ func (c signatureCaches) clear() {
 // signatureCache has the signatures that were verified last. Without it, each receipt would cost a
 // hash for every transaction under its signature. It is safe for concurrent use.
 type signatureCache struct {
+	most int // signatures
+
 	mu sync.Mutex
 	// The fields below are guarded by mu. The slices have no pointers, because each put moves thousands
 	// of elements, and the garbage collector would have to follow them all.
@@ -58,7 +62,9 @@ type signatureCache struct {
 	leaves uint64        // number of leaves of all signatures
 }
 
-func newSignatureCache() *signatureCache { return &signatureCache{all: map[synod.SeqNo]*outlined{}} }
+func newSignatureCache(most int) *signatureCache {
+	return &signatureCache{most: most, all: map[synod.SeqNo]*outlined{}}
+}
 
 // after returns the first remembered signature after an entry, or nil.
 func (c *signatureCache) after(seqno synod.SeqNo) *outlined {
@@ -84,7 +90,7 @@ func (c *signatureCache) put(s *outlined) {
 	if c.all[seqno] != nil {
 		c.remove(slices.Index(c.added, seqno))
 	}
-	for len(c.added) > 0 && (len(c.added) >= signaturesMax || c.leaves+s.leaves() > leavesMax) {
+	for len(c.added) > 0 && (len(c.added) >= c.most || c.leaves+s.leaves() > leavesMax) {
 		c.remove(0)
 	}
 	i, _ := slices.BinarySearch(c.sorted, seqno)
