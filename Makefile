@@ -27,12 +27,15 @@ SHORT_TESTS    = TestNetwork$$
 PACKAGES_DEPS  = e2e/packages/testdata/node_modules/.package-lock.json
 CLIENT_DEPS    = clients/typescript/node_modules/.package-lock.json
 AZURE_DEPS     = e2e/azure/js/node_modules/.package-lock.json
+LEDGER_PYTHON  = .cache/ledger-stable/pinned.txt .cache/ledger-preview/pinned.txt
+LEDGER_JS      = e2e/ledger/js/node_modules/.story/story.js
+LEDGER_JAVA    = .cache/ledger-java/Story.class
 # Code that only computes, in memory of its own, is left out: the detector makes it ten times slower.
 # Add no package that uses sync.Map: all would get its unwatched copy, and report false races.
 UNWATCHED      = synod/internal/script/js/engine modernc.org/sqlite/lib crypto/internal/fips140/nistec/fiat crypto/internal/fips140/bigmod
 RACE           = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -short -vet=off -timeout 30m $(UNWATCHED:%='-gcflags=%=-dwarf=false -race=false')
 
-.PHONY: help build portal examples clients portal-story example-shared-risk example-four-eyes example-registry run sandbox test check types vet unit unit-portal unit-clients unit-node lifecycle race lint model engine-check linked long mutants hostile hostile-mutants portability operator-test operator-rest fmt fuzz bench benchmarks bench-managed e2e chaos kubernetes kubernetes-short kubernetes-shell kube images image-parts image image-test ccf-suites schemathesis soak upgrade release release-test generate sample needs setup tidy promises clean
+.PHONY: help build portal examples clients portal-story example-shared-risk example-four-eyes example-registry run sandbox test check types vet unit unit-portal unit-clients unit-node lifecycle race lint model engine-check linked long mutants hostile hostile-mutants portability operator-test operator-rest fmt fuzz bench benchmarks bench-managed e2e ledger-sdks chaos kubernetes kubernetes-short kubernetes-shell kube images image-parts image image-test ccf-suites schemathesis soak upgrade release release-test generate sample needs setup tidy promises clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## / { n = split($$1, names, " "); for (i = 1; i <= n; i++) printf "%-21s%s\n", names[i], $$2 }' Makefile
@@ -116,7 +119,7 @@ engine-check: generate ## the JavaScript engine is translated to the same bytes 
 linked: generate ## the table of what synod-node links: our lines, generated ones, and those of each module
 	@GO='$(GO)' tools/linked
 
-lint: generate ## the rules of .golangci.yml and portal/biome.json; errcheck, gosec, ShellCheck, Ruff and mypy on new code
+lint: generate $(LEDGER_PYTHON) ## the rules of .golangci.yml and portal/biome.json; errcheck, gosec, ShellCheck, Ruff and mypy on new code
 	GOLANGCI_LINT='$(GOLANGCI_LINT)' tools/lint
 	tools/lint-scripts
 	@if command -v node >/dev/null; then node portal/lint.mjs; else echo "no Node.js: the portal is left out" >&2; fi
@@ -138,8 +141,11 @@ bench-managed: build ## the managed service with 100 networks: its API's times, 
 	$(GO) test ./internal/managed/azure -run '^$$' -bench HundredNetworks -benchtime 5000x
 	$(GO) test -tags e2e -count=1 -timeout 30m -v -run TestManyNetworks ./e2e/azure -args -networks 100
 
-e2e: needs build clients setup $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) $(PACKAGES_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
+e2e: needs build clients setup ledger-sdks $(SAMPLE_DEPS) $(EXAMPLE_DEPS) $(AZURE_DEPS) $(PACKAGES_DEPS) ## real binaries, judged by CCF's own Python package and Azure's SDKs
 	$(GO) test -tags e2e -vet=off -count=1 -timeout 30m -p 3 -skip '^TestCompile' ./e2e/... ./internal/store/snapshot
+
+ledger-sdks: setup $(LEDGER_JS) $(LEDGER_JAVA) ## the SDKs of Azure Confidential Ledger, and the programs of e2e/ledger
+	@$(MAKE) -s $(LEDGER_PYTHON) # after setup, which may have to fetch Python
 
 portal-story: needs build ## the whole end-to-end test of the portal in Chromium (a few minutes); SHOTS=DIR keeps screenshots
 	PORTAL_WHOLE=1 $(GO) test -tags e2e -count=1 -timeout 15m -v -run 'TestPortal$$' ./e2e/portal
@@ -225,6 +231,22 @@ $(CLIENT_DEPS): clients/typescript/package-lock.json
 
 $(AZURE_DEPS): e2e/azure/js/package-lock.json
 	npm --prefix e2e/azure/js ci --no-audit --no-fund
+
+# Both versions of the SDK have the same modules, so each has a directory beside .venv.
+.cache/ledger-%/pinned.txt: e2e/ledger/python/%.txt
+	tools/python/setup
+	rm -rf $(@D)
+	.venv/bin/pip install --quiet --disable-pip-version-check --no-deps --target $(@D) -r $<
+	cp $< $@
+
+$(LEDGER_JS): e2e/ledger/js/package-lock.json e2e/ledger/js/story.ts
+	npm --prefix e2e/ledger/js ci --ignore-scripts --no-audit --no-fund
+	e2e/ledger/js/node_modules/.bin/tsc -p e2e/ledger/js
+
+$(LEDGER_JAVA): e2e/ledger/java/pom.xml e2e/ledger/java/Story.java | needs
+	rm -rf $(@D)
+	mvn --batch-mode --quiet --strict-checksums -f $< dependency:copy-dependencies '-DoutputDirectory=$(CURDIR)/$(@D)'
+	javac -encoding UTF-8 -Xlint:all,-classfile -Werror -cp '$(@D)/*' -d $(@D) e2e/ledger/java/Story.java
 
 tidy: generate ## rewrite what is made from the code: docs/reference, depguard rules
 	$(GO) -C tools/release mod tidy

@@ -1,4 +1,4 @@
-// Formats and lints the TypeScript of the portal, the examples, the client and the web's API with Biome.
+// Formats and lints the TypeScript of the portal, the examples, the client, the web's API and e2e/ledger with Biome.
 //
 // usage: node lint.mjs         checks, as make lint does
 //        node lint.mjs fix     formats, and corrects what can be corrected
@@ -23,7 +23,7 @@ const files = all.filter(f => !untouched.includes(f))
 install()
 const fix = process.argv[2] === 'fix'
 const biome = (cwd, names) => spawnSync(join(here, 'node_modules/.bin/biome'), ['check', ...(fix ? ['--write'] : []), '--error-on-warnings', ...names], { cwd, stdio: 'inherit' }).status ?? 1
-const status = Math.max(biome(here, files), ...['../examples', '../clients/typescript', '../tools/web-api'].map(dir => biome(join(here, dir), ['.'])))
+const status = Math.max(biome(here, files), ...['../examples', '../clients/typescript', '../tools/web-api', '../e2e/ledger/js'].map(dir => biome(join(here, dir), ['.'])))
 if (fix) writeFileSync(list, `${JSON.stringify(Object.fromEntries(untouched.map(f => [f, old[f]])), null, 2)}\n`)
 else if (status) console.error('Run: npm --prefix portal run format')
 process.exit(status)
