@@ -21,9 +21,9 @@ const ledgerApplicationID = "4353526e-1c33-4fcf-9e82-9683edf52848"
 
 // Entra is the cloud of Microsoft Entra ID whose tokens new ledgers accept. The zero value is the global one.
 type Entra struct {
-	Authority string // https://HOST, from which nodes fetch keys
-	IssuerV1  string // https://HOST in the claim iss of version 1.0
-	Roots     string // for the authority's TLS certificate, PEM
+	Authority string // https://HOST of the issuers of tokens of version 2.0
+	IssuerV1  string // the same for version 1.0
+	Roots     string // for their TLS certificates, PEM
 }
 
 // trust returns the issuers of the users' tenants, and the actions that make nodes fetch their keys.
@@ -39,12 +39,12 @@ func (e Entra) trust(users []model.EntraUser) (issuers []wire.Issuer, keys []wir
 	slices.Sort(tenants)
 	keys = []wire.Action{{Name: "set_ca_cert_bundle", Args: map[string]any{"name": bundle, "cert_bundle": cmp.Or(e.Roots, entraRoots)}}}
 	for _, tenant := range slices.Compact(tenants) {
-		home := cmp.Or(e.Authority, "https://login.microsoftonline.com") + "/" + tenant
-		for _, version := range []struct{ provider, iss string }{
-			{home, cmp.Or(e.IssuerV1, "https://sts.windows.net") + "/" + tenant + "/"}, {home + "/v2.0", home + "/v2.0"},
+		for _, issuer := range []string{
+			cmp.Or(e.IssuerV1, "https://sts.windows.net") + "/" + tenant + "/",
+			cmp.Or(e.Authority, "https://login.microsoftonline.com") + "/" + tenant + "/v2.0",
 		} {
-			keys = append(keys, wire.Action{Name: "set_jwt_issuer", Args: map[string]any{"issuer": version.provider, "auto_refresh": true, "ca_cert_bundle_name": bundle}})
-			issuers = append(issuers, wire.Issuer{Issuer: version.iss, Audiences: []string{wire.DefaultAudience, wire.DefaultAudience + "/", ledgerApplicationID}})
+			keys = append(keys, wire.Action{Name: "set_jwt_issuer", Args: map[string]any{"issuer": issuer, "auto_refresh": true, "ca_cert_bundle_name": bundle}})
+			issuers = append(issuers, wire.Issuer{Issuer: issuer, Audiences: []string{wire.DefaultAudience, wire.DefaultAudience + "/", ledgerApplicationID}})
 		}
 	}
 	return issuers, keys

@@ -40,7 +40,7 @@ func TestLedgerIsSetUpOnlyOnce(t *testing.T) {
 				t.Fatalf("%s, after %s: got %s, %v, want the roles %s", name, step.action, row, err, step.roles)
 			}
 		}
-		if !tx.Has(tables.JWTIssuers, []byte("https://login.microsoftonline.com/t")) || !tx.Has("public:ccf.gov.synod.ledger_issuers", []byte("https://sts.windows.net/t/")) {
+		if !tx.Has(tables.JWTIssuers, []byte("https://sts.windows.net/t/")) || !tx.Has("public:ccf.gov.synod.ledger_issuers", []byte("https://sts.windows.net/t/")) {
 			t.Errorf("%s: the tenant's issuer of version 1.0 is missing", name)
 		}
 		tx.Release()
