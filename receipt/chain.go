@@ -55,7 +55,7 @@ func (r *Receipt) node(o Options) (*x509.Certificate, error) {
 // checkChain checks that the receipt's endorsements lead from the node to the trusted
 // service. Each certificate must be signed by the next one, which must be a CA certificate.
 // Names and dates are ignored, but not epochs. id is the receipt's transaction.
-func (r *Receipt) checkChain(node, trusted *x509.Certificate, id synod.TxID) error {
+func (r *Receipt) checkChain(node, trusted *x509.Certificate, id synod.TxID, cache *Cache) error {
 	chain := []*x509.Certificate{node}
 	for i, text := range r.ServiceEndorsements {
 		cert, err := parseCert([]byte(text))
@@ -66,7 +66,7 @@ func (r *Receipt) checkChain(node, trusted *x509.Certificate, id synod.TxID) err
 	}
 	chain = append(chain, trusted)
 	for i, cert := range chain[:len(chain)-1] {
-		if err := cert.CheckSignatureFrom(chain[i+1]); err != nil {
+		if err := cache.once(func() error { return cert.CheckSignatureFrom(chain[i+1]) }, cert.Raw, chain[i+1].Raw); err != nil {
 			return fmt.Errorf("%w: certificate %d: %w", ErrWrongService, i, err)
 		}
 		// The node's certificate too: whoever has an old key can put its endorsement there.

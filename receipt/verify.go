@@ -35,6 +35,9 @@ type Options struct {
 	Claims *[32]byte  // digest of the application's claims
 	TxID   synod.TxID // not checked if zero
 
+	// Cache, if set, saves time if many JSON receipts share signatures. The results are the same.
+	Cache *Cache
+
 	// Checked, if set, is called after each check, with nil or with the error, which Verify
 	// then also returns. A check without a call was not made.
 	Checked func(Check, error)
@@ -92,7 +95,7 @@ func (r *Receipt) Verify(o Options) (Result, error) {
 	}
 	node, err := r.node(o)
 	if err == nil {
-		err = checkSignature(node, res.Root, r.Signature)
+		err = o.Cache.once(func() error { return checkSignature(node, res.Root, r.Signature) }, node.Raw, res.Root[:], r.Signature)
 	}
 	if err := o.done(CheckSignature, err); err != nil {
 		return Result{}, err
@@ -102,7 +105,7 @@ func (r *Receipt) Verify(o Options) (Result, error) {
 		return Result{}, o.done(CheckNode, ErrWrongNode)
 	}
 	_ = o.done(CheckNode, nil)
-	if err := o.done(CheckService, r.checkChain(node, trusted, res.TxID)); err != nil {
+	if err := o.done(CheckService, r.checkChain(node, trusted, res.TxID, o.Cache)); err != nil {
 		return Result{}, err
 	}
 	return res, o.check(res)
