@@ -270,13 +270,8 @@ func (c *Client) attemptTimeout(method, path string) time.Duration {
 	return c.timeout
 }
 
-func (c *Client) once(ctx context.Context, r Request, target string) (*Response, error) {
-	method := cmp.Or(r.Method, http.MethodGet)
-	ctx, cancel := context.WithTimeout(ctx, c.attemptTimeout(method, r.Path))
-	defer cancel()
-	var sent atomic.Bool // read here while the transport may still write
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
-	req, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(r.Body))
+func (c *Client) newRequest(ctx context.Context, r Request, target string) (*http.Request, error) {
+	req, err := http.NewRequestWithContext(ctx, r.Method, target, bytes.NewReader(r.Body))
 	if err != nil {
 		return nil, fmt.Errorf("make request: %w", err)
 	}
@@ -289,6 +284,19 @@ func (c *Client) once(ctx context.Context, r Request, target string) (*Response,
 	if err := c.authorize(req); err != nil {
 		return nil, err
 	}
+	return req, nil
+}
+
+func (c *Client) once(ctx context.Context, r Request, target string) (*Response, error) {
+	method := cmp.Or(r.Method, http.MethodGet)
+	ctx, cancel := context.WithTimeout(ctx, c.attemptTimeout(method, r.Path))
+	defer cancel()
+	var sent atomic.Bool // read here while the transport may still write
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
+	req, err := c.newRequest(ctx, r, target)
+	if err != nil {
+		return nil, err
+	}
 	response, err := c.http.Do(req)
 	if err != nil && sent.Load() {
 		return nil, &UnansweredError{Method: method, URL: target, Err: err}
@@ -296,6 +304,10 @@ func (c *Client) once(ctx context.Context, r Request, target string) (*Response,
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNotSent, err)
 	}
+	return readResponse(response, method, target)
+}
+
+func readResponse(response *http.Response, method, target string) (*Response, error) {
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, DefaultBodyMax+1))
 	if err != nil {
