@@ -20,13 +20,15 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/image/pack/packtest"
 	"synod/internal/lab/sandbox"
+	"synod/internal/ledgerapp"
 	"synod/serve"
 )
 
 // Scripts run this test binary as synod, and as a node around a native application.
 func TestMain(m *testing.M) {
 	native := func() { os.Exit(serve.Run(app.New("native"), os.Args[1:], os.Stdout)) }
-	testscript.Main(m, map[string]func(){"native": native, "synod": func() {
+	ledger := func() { os.Exit(serve.Run(ledgerapp.New(), os.Args[1:], os.Stdout)) }
+	testscript.Main(m, map[string]func(){"native": native, "synod-ledger": ledger, "synod": func() {
 		args := os.Args[1:]
 		env := command.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv}
 		ctx, stop := context.Background(), func() {}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -63,17 +64,9 @@ func (n *Conn) NoTimeout(c *cobra.Command) {
 // Dial returns a client, a context with the time limit, and a function to call at the end. After a
 // member's command, that function saves the anchor.
 func (n *Conn) Dial(ctx context.Context, opts ...client.Option) (context.Context, *client.Client, func(), error) {
-	if n.ServiceCert == "" {
-		return nil, nil, nil, client.ErrNoServiceCertificate
-	}
-	cert, err := textfile.ReadPEM(n.ServiceCert)
+	opts, err := n.trust(opts)
 	if err != nil {
-		return nil, nil, nil, fmt.Errorf("read service certificate: %w", err)
-	}
-	n.URL = cmp.Or(n.URL, DefaultURL)
-	opts = append(opts, client.WithServiceCertificate(cert))
-	if n.AllowExpired {
-		opts = append(opts, client.WithExpiredCertificates())
+		return nil, nil, nil, err
 	}
 	c, err := client.Dial(n.URL, opts...)
 	if err != nil {
@@ -89,6 +82,33 @@ func (n *Conn) Dial(ctx context.Context, opts ...client.Option) (context.Context
 		cancel()
 		c.Close()
 	}, nil
+}
+
+// Connect returns a connection that repeats calls through failures, and verifies them. The time
+// limit applies to each call.
+func (n *Conn) Connect(ctx context.Context, opts ...client.Option) (*client.Service, error) {
+	opts, err := n.trust(opts)
+	if err != nil {
+		return nil, err
+	}
+	return client.Connect(ctx, n.URL, append(opts, client.WithCallTimeout(cmp.Or(n.Timeout, math.MaxInt64)))...)
+}
+
+// trust adds the options that say which service to trust.
+func (n *Conn) trust(opts []client.Option) ([]client.Option, error) {
+	if n.ServiceCert == "" {
+		return nil, client.ErrNoServiceCertificate
+	}
+	cert, err := textfile.ReadPEM(n.ServiceCert)
+	if err != nil {
+		return nil, fmt.Errorf("read service certificate: %w", err)
+	}
+	n.URL = cmp.Or(n.URL, DefaultURL)
+	opts = append(opts, client.WithServiceCertificate(cert))
+	if n.AllowExpired {
+		opts = append(opts, client.WithExpiredCertificates())
+	}
+	return opts, nil
 }
 
 // signs reports whether the command sends what a member signed.

@@ -13,6 +13,7 @@ import (
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
+	"synod/internal/cli/command"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/founding"
 	"synod/internal/store/wholefile"
@@ -31,8 +32,6 @@ const (
 	recordVersion = 1
 	lockRetry     = 10 * time.Millisecond
 )
-
-var errLocked = errors.New("another process holds the lock")
 
 // record is what a monitor knows besides its state.
 type record struct {
@@ -64,8 +63,8 @@ func (d directory) path(name string) string { return filepath.Join(string(d), na
 // lock waits until no other process changes the files.
 func (d directory) lock(ctx context.Context) (*os.File, error) {
 	for {
-		f, err := tryLock(d.path(pollLock))
-		if !errors.Is(err, errLocked) {
+		f, err := command.TryLock(d.path(pollLock))
+		if !errors.Is(err, command.ErrLocked) {
 			return f, err
 		}
 		if err := ctxtime.Sleep(ctx, lockRetry); err != nil {

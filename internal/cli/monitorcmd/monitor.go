@@ -106,8 +106,8 @@ func (m *monitor) run(ctx context.Context) error {
 	if err := os.MkdirAll(string(m.dir), 0o700); err != nil {
 		return err
 	}
-	lock, err := tryLock(m.dir.path(runLock))
-	if errors.Is(err, errLocked) {
+	lock, err := command.TryLock(m.dir.path(runLock))
+	if errors.Is(err, command.ErrLocked) {
 		return hint.Add(fmt.Errorf("another monitor uses %s", m.dir), "end it, or pass another --dir")
 	}
 	if err != nil {

@@ -1,6 +1,6 @@
 //go:build !windows
 
-package monitorcmd
+package command
 
 import (
 	"errors"
@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// tryLock locks a file until it is closed, or the process ends.
-func tryLock(name string) (*os.File, error) {
+// TryLock opens a file, and locks it until it is closed, or the process ends.
+func TryLock(name string) (*os.File, error) {
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600) //nolint:gosec // in the user's directory
 	if err != nil {
 		return nil, err
@@ -20,7 +20,7 @@ func tryLock(name string) (*os.File, error) {
 	}
 	_ = f.Close()
 	if errors.Is(err, syscall.EWOULDBLOCK) {
-		return nil, errLocked
+		return nil, ErrLocked
 	}
 	return nil, fmt.Errorf("lock %s: %w", name, err)
 }

@@ -1,4 +1,4 @@
-package monitorcmd
+package command
 
 import (
 	"errors"
@@ -10,15 +10,15 @@ import (
 // errSharingViolation is Windows's ERROR_SHARING_VIOLATION.
 const errSharingViolation = syscall.Errno(32)
 
-// tryLock locks a file until it is closed, or the process ends: it shares the file with nobody.
-func tryLock(name string) (*os.File, error) {
+// TryLock opens a file, and locks it until it is closed, or the process ends: it shares the file with nobody.
+func TryLock(name string) (*os.File, error) {
 	wide, err := syscall.UTF16PtrFromString(name)
 	if err != nil {
 		return nil, err
 	}
-	file, err := syscall.CreateFile(wide, syscall.GENERIC_WRITE, 0, nil, syscall.OPEN_ALWAYS, syscall.FILE_ATTRIBUTE_NORMAL, 0)
+	file, err := syscall.CreateFile(wide, syscall.GENERIC_READ|syscall.GENERIC_WRITE, 0, nil, syscall.OPEN_ALWAYS, syscall.FILE_ATTRIBUTE_NORMAL, 0)
 	if errors.Is(err, errSharingViolation) {
-		return nil, errLocked
+		return nil, ErrLocked
 	}
 	if err != nil {
 		return nil, fmt.Errorf("lock %s: %w", name, err)

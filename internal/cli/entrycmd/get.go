@@ -1,0 +1,74 @@
+package entrycmd
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"synod"
+	"synod/internal/cli/command"
+	"synod/internal/ledgerapp/wire"
+	"synod/internal/store/wholefile"
+)
+
+func newGet(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "get [TRANSACTION]",
+		Short: "Print an entry, verified by its receipt",
+		Long: `Without TRANSACTION, prints the newest entry of a collection. Control characters
+are shown as \uXXXX; --out and -o json give the exact contents.`,
+		Example: "  synod entry get 2.41\n  synod entry get --collection reports --out report.json",
+		Args:    command.Args(cobra.MaximumNArgs(1)),
+	}
+	p, n, f := newPrinter(env, c), newAccess(env, c), c.Flags()
+	collection := f.String("collection", wire.DefaultCollection, "collection of the entry")
+	out, saveAs := f.String("out", "", "write the contents to this file"), f.String("receipt", "", receiptHelp)
+	c.RunE = func(cmd *cobra.Command, a []string) error {
+		var r record
+		if len(a) == 1 {
+			if _, err := synod.ParseTxID(a[0]); err != nil {
+				return command.Usagef(cmd, "%w", err)
+			}
+			r.TransactionID = a[0]
+		}
+		if len(a) == 0 || f.Changed("collection") {
+			r.CollectionID = collection
+		}
+		if err := checkNew(*saveAs); err != nil {
+			return err
+		}
+		e, err := n.get(cmd, &r)
+		if err != nil {
+			return err
+		}
+		if err := saveReceipt(*saveAs, r); err != nil {
+			return err
+		}
+		if *out == "" {
+			return p.Line(e, "%s", strings.TrimSuffix(e.Contents, "\n"))
+		}
+		if err := wholefile.Write(*out, []byte(e.Contents), 0o600); err != nil {
+			return err
+		}
+		return p.Line(e, "wrote %s: the contents of %s, verified", *out, e.TransactionID)
+	}
+	return c
+}
+
+// get proves the entry of r's transaction, or else the newest one of its collection.
+func (n *access) get(cmd *cobra.Command, r *record) (wire.Entry, error) {
+	l, err := n.connect(cmd)
+	if err != nil {
+		return wire.Entry{}, err
+	}
+	defer l.Close()
+	if r.TransactionID == "" {
+		res, err := l.Read(cmd.Context(), path("transactions/current", url.Values{"collectionId": {*r.CollectionID}}), nil)
+		if err != nil {
+			return wire.Entry{}, err
+		}
+		r.TransactionID = res.Header.Get(wire.WrittenHeader)
+	}
+	return l.prove(cmd.Context(), r)
+}

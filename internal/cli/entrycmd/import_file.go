@@ -1,0 +1,139 @@
+package entrycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"runtime"
+	"slices"
+
+	"synod"
+	"synod/internal/base/hint"
+	"synod/internal/base/progress"
+	"synod/internal/base/sha256hex"
+	"synod/internal/ledgerapp/wire"
+)
+
+// tailMax is the number of last entries by which a file with another start is recognized.
+const tailMax = 16
+
+// importFile is the input of an import.
+type importFile struct {
+	text     *io.SectionReader // without what is added while the command runs
+	raw      bool
+	defaults wire.Entry
+
+	// Set by survey:
+	source   string       // named after the first entry, which stays if the file grows or is saved again
+	whole    wire.Source  // after the last entry
+	tail     []wire.Entry // the last entries, without the first one
+	exported bool         // a line has a transaction ID
+}
+
+// step is an entry of a file, with the state of its source.
+type step struct {
+	wire.Entry
+	line          int
+	before, after wire.Source
+}
+
+// rereadable passes an input to use. It copies a pipe to a temporary file.
+func rereadable(in io.Reader, name string, use func(*io.SectionReader) error) error {
+	if name != "-" {
+		f, err := os.Open(name)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+			return use(io.NewSectionReader(f, 0, info.Size()))
+		} else if err == nil && info.IsDir() {
+			return fmt.Errorf("%s is a directory: pass a file", name)
+		}
+		in = f
+	}
+	spool, err := os.CreateTemp("", "synod-import-")
+	if err != nil {
+		return err
+	}
+	if os.Remove(spool.Name()) != nil { // at once, so that a kill leaves nothing; Windows refuses
+		defer os.Remove(spool.Name())
+	}
+	defer spool.Close()
+	size, err := io.Copy(spool, in)
+	if err != nil {
+		return err
+	}
+	return use(io.NewSectionReader(spool, 0, size))
+}
+
+func (f *importFile) entry(text []byte) (wire.Entry, error) {
+	e := f.defaults
+	if f.raw {
+		e.Contents = string(text)
+		if err := checkJSON(text); err != nil {
+			return e, err
+		}
+		return e, check(e)
+	}
+	r, err := parseRecord(text)
+	_, notID := synod.ParseTxID(r.TransactionID)
+	switch {
+	case err != nil:
+	case r.Contents == nil:
+		err = errors.New("the field contents is missing")
+	case r.State != "":
+		err = errors.New(`unknown field "state"`)
+	case notID != nil && (r.TransactionID != "" || r.Receipt != nil || r.ApplicationClaims != nil || r.Export != nil):
+		err = errors.New("it has fields of an export, but no transactionId such as 2.41")
+	case r.CollectionID != nil && e.CollectionID != wire.DefaultCollection && *r.CollectionID != e.CollectionID:
+		return e, fmt.Errorf("its collection is %.80q, but --collection is %.80q: remove one", *r.CollectionID, e.CollectionID)
+	}
+	if err != nil {
+		return e, hint.Add(err, "a line has contents, and may have collectionId and tags. With --raw, any line of JSON becomes the contents of an entry")
+	}
+	if r.CollectionID != nil {
+		e.CollectionID = *r.CollectionID
+	}
+	e.Contents, e.TransactionID, e.Tags = *r.Contents, r.TransactionID, wire.SortTags(slices.Concat(e.Tags, r.Tags))
+	return e, check(e)
+}
+
+// each passes all entries to do, in batches.
+func (f *importFile) each(ctx context.Context, do func([]step) error) error {
+	in := progress.Begin(ctx, "checking the file", f.text.Size()).Reader(io.NewSectionReader(f.text, 0, f.text.Size()))
+	var at wire.Source
+	return inBatches(lines(ctx, in), func(batch []line) error {
+		steps := make([]step, len(batch))
+		good, err := inParallel(len(batch), runtime.GOMAXPROCS(0), func(i int) (err error) {
+			steps[i].Entry, err = f.entry(batch[i].text)
+			return err
+		})
+		if err != nil {
+			return lineError{batch[good].number, err}
+		}
+		for i := range steps {
+			s := &steps[i]
+			s.line, s.before, s.after = batch[i].number, at, at.After(s.Entry)
+			at = s.after
+		}
+		return do(steps)
+	})
+}
+
+// survey checks the whole file.
+func (f *importFile) survey(ctx context.Context) error {
+	return f.each(ctx, func(steps []step) error {
+		for _, s := range steps {
+			if f.source == "" {
+				f.source = "import:" + sha256hex.Sum([]byte(s.after.Digest+s.TransactionID))
+			} else {
+				f.tail = append(f.tail[max(0, len(f.tail)+1-tailMax):], s.Entry)
+			}
+			f.whole, f.exported = s.after, f.exported || s.TransactionID != ""
+		}
+		return nil
+	})
+}

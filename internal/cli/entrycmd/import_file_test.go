@@ -1,0 +1,75 @@
+package entrycmd
+
+import (
+	"encoding/binary"
+	"io"
+	"strings"
+	"testing"
+	"unicode/utf16"
+
+	"synod/internal/ledgerapp/wire"
+)
+
+func surveyed(t *testing.T, text string, raw bool) (*importFile, error) {
+	f := &importFile{text: io.NewSectionReader(strings.NewReader(text), 0, int64(len(text))), raw: raw, defaults: wire.Entry{CollectionID: wire.DefaultCollection}}
+	return f, f.survey(t.Context())
+}
+
+func asUTF16(order binary.AppendByteOrder, text string) string {
+	var b []byte
+	for _, unit := range utf16.Encode([]rune("\uFEFF" + text)) {
+		b = order.AppendUint16(b, unit)
+	}
+	return string(b)
+}
+
+func TestFileThatIsSavedAgainIsTheSameSource(t *testing.T) {
+	// In UTF-16, the first two characters have the byte of a line feed.
+	text := strings.Repeat(`{"contents":"Ċਊ😀 \ud83d\ude00 \\ud800"}`+"\n\n", batchMax+1)
+	crlf := strings.NewReplacer("\n", "\r\n").Replace
+	for name, save := range map[string]func(string) string{
+		"mark":         func(s string) string { return "\uFEFF" + s },
+		"CR LF":        crlf,
+		"CR":           strings.NewReplacer("\n", "\r").Replace,
+		"no last line": strings.TrimSpace,
+		"UTF-16 LE":    func(s string) string { return asUTF16(binary.LittleEndian, crlf(s)) },
+		"UTF-16 BE":    func(s string) string { return asUTF16(binary.BigEndian, s) },
+	} {
+		for _, raw := range []bool{false, true} {
+			want, _ := surveyed(t, text, raw)
+			if got, err := surveyed(t, save(text), raw); err != nil || got.source != want.source || got.whole != want.whole || got.whole.Sequence != batchMax+1 {
+				t.Errorf("%s, raw %t: got %v, %v, want %v", name, raw, got.whole, err, want.whole)
+			}
+		}
+		if _, err := surveyed(t, save("1\n\n2\n{\n"), true); err == nil || !strings.HasPrefix(err.Error(), "line 4: ") {
+			t.Errorf("%s: got %v, want an error in line 4", name, err)
+		}
+	}
+}
+
+func TestImportRefusesWhatItWouldLose(t *testing.T) {
+	for _, c := range [][2]string{
+		{" \n", "the file is empty"},
+		{`{"contents":"a","who":1}`, `unknown field "who"`},
+		{`{"contents":"a","state":"paid"}`, `unknown field "state"`},
+		{`{"contents":"a","Contents":"b"}`, `unknown field "Contents"`},
+		{`{"contents":"a","\u0063ontents":"b"}`, "appears twice"},
+		{`{"contents":"a","receipt":"no. 7"}`, "fields of an export"},
+		{`{"contents":"a","transactionId":"order-7"}`, "fields of an export"},
+		{`{"contents":{"a":1}}`, "contents is not a string"},
+		{`{"contents":null}`, "contents is not a string"},
+		{`{"tags":[]}`, "contents is missing"},
+		{`{"contents":"a","tags":["a,b"]}`, "has a comma"},
+		{`{"contents":"a","collectionId":""}`, "is empty"},
+		{`{"contents":"\ud83d!"}`, "half of a surrogate pair"},
+		{"{\"contents\":\"J\xf6rg\"}", "0xF6 is not UTF-8"},
+		{`{"contents":"a"}{"contents":"b"}`, "not one complete JSON value"},
+		{`[{"contents":"a"}]`, "not a JSON object"},
+		{`{"contents":"` + strings.Repeat("x", wire.ContentsMax+1) + `"}`, "the maximum is 1048576"},
+		{strings.Repeat("x", lineMax+1), "longer than"},
+	} {
+		if _, err := surveyed(t, c[0], false); err == nil || !strings.Contains(err.Error(), c[1]) {
+			t.Errorf("%.60q: got %v, want %q", c[0], err, c[1])
+		}
+	}
+}

@@ -1,0 +1,154 @@
+package entrycmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"synod"
+	"synod/client"
+	"synod/internal/base/ctxtime"
+	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/ledgerapp/wire"
+)
+
+// loadingPause is the time before a node that is still loading is asked again.
+const loadingPause = 20 * time.Millisecond
+
+var errNoEntry = errors.New("wrote no entry")
+
+// ledger is a connection to a ledger.
+type ledger struct {
+	*client.Service
+	*verifier
+	timeout time.Duration
+}
+
+// connect makes sure that the service is a ledger, so that no other application gets an entry.
+func (n *access) connect(cmd *cobra.Command) (*ledger, error) {
+	opts, err := n.credentials(cmd)
+	if err != nil {
+		return nil, err
+	}
+	s, err := n.Connect(cmd.Context(), opts...)
+	if err != nil {
+		return nil, err
+	}
+	l := &ledger{s, newVerifier(s.Client().ServiceCertificate()), n.Timeout}
+	var about wire.About
+	err = l.read(cmd.Context(), path("ledger", url.Values{}), &about)
+	switch status := refusal(err).Status; {
+	case err == nil && about.LedgerType != "":
+		return l, nil
+	case status == http.StatusUnauthorized:
+		err = hint.Add(err, "name a user of the ledger with --as, SYNOD_USER or --token-file")
+	case status == http.StatusNotFound, status == http.StatusMethodNotAllowed, err == nil, errors.As(err, new(*json.SyntaxError)):
+		err = hint.Add(fmt.Errorf("the service at %s is not a ledger: it runs another application", n.URL),
+			"check --url, or create a ledger with `synod network up NAME --kind ledger` or `synod sandbox --kind ledger`")
+	}
+	s.Close()
+	return nil, err
+}
+
+// refusal returns the service's error in err, or an empty one.
+func refusal(err error) *synod.Error {
+	if refused, ok := errors.AsType[*synod.Error](err); ok {
+		return refused
+	}
+	return &synod.Error{}
+}
+
+func path(route string, query url.Values) string {
+	query.Set("api-version", wire.APIVersion)
+	return "/app/" + route + "?" + strings.ReplaceAll(query.Encode(), "+", "%20")
+}
+
+// write returns the request that appends an entry.
+func write(e wire.Entry, query url.Values) client.Request {
+	query.Set("collectionId", e.CollectionID)
+	if len(e.Tags) > 0 {
+		query.Set("tags", strings.Join(e.Tags, ","))
+	}
+	return client.Request{
+		Method: http.MethodPost, Path: path("transactions", query),
+		Header: http.Header{"Content-Type": {"application/json"}}, Body: jsonLine(record{Contents: &e.Contents}),
+	}
+}
+
+// read gets what is committed already. Service.Read outlasts failures, but also waits for the
+// writes of other users, so it comes second.
+func (l *ledger) read(ctx context.Context, path string, out any) error {
+	ctx, cancel := command.WithTimeout(ctx, l.timeout)
+	defer cancel()
+	_, err := l.Client().Get(ctx, path, out)
+	if refused := refusal(err); command.Unreachable(err) || refused.Status >= http.StatusInternalServerError && refused.Code != wire.CodeNotSetUp {
+		_, err = l.Read(ctx, path, out)
+	}
+	return err
+}
+
+// prove fetches the receipt of r.TransactionID into r, verifies r, and returns its entry.
+func (l *ledger) prove(ctx context.Context, r *record) (wire.Entry, error) {
+	ctx, cancel := command.WithTimeout(ctx, l.timeout)
+	defer cancel()
+	id := r.TransactionID
+	for r.Receipt == nil {
+		err := l.read(ctx, path("transactions/"+url.PathEscape(id)+"/receipt", url.Values{}), &r.Proof)
+		if err == nil && r.Receipt == nil {
+			err = ctxtime.Sleep(ctx, loadingPause)
+		}
+		if err != nil {
+			return wire.Entry{}, fmt.Errorf("receipt of %s: %w", id, err)
+		}
+	}
+	if len(r.ApplicationClaims) == 0 {
+		return wire.Entry{}, hint.Add(fmt.Errorf("transaction %s %w", id, errNoEntry), "`synod entry list` shows the transaction of each entry")
+	}
+	r.TransactionID = id // not the one in the response
+	e, err := l.verify(*r)
+	if err != nil {
+		return e, command.Unverified(fmt.Errorf("transaction %s: %w", id, err))
+	}
+	return e, nil
+}
+
+// pages passes each page with entries to do, until do returns false. It changes query.
+func (l *ledger) pages(ctx context.Context, query url.Values, do func([]wire.Entry) (more bool, _ error)) error {
+	if !query.Has("toTransactionId") {
+		// The list must end while others write, and have all earlier writes, also on a follower.
+		// Only the primary serves sources, so its response names the newest transaction.
+		now, err := l.Read(ctx, path("sources", url.Values{"source": {"none"}}), nil)
+		if from, _ := synod.ParseTxID(query.Get("fromTransactionId")); err != nil || from.SeqNo > now.TxID.SeqNo {
+			return err
+		}
+		query.Set("toTransactionId", now.TxID.String())
+	}
+	advanced := time.Now()
+	for link := path("transactions", query); link != ""; {
+		var page wire.Page
+		if err := l.read(ctx, link, &page); err != nil {
+			return err
+		}
+		if len(page.Entries) > 0 {
+			if more, err := do(page.Entries); err != nil || !more {
+				return err
+			}
+		}
+		if page.NextLink != link {
+			link, advanced = page.NextLink, time.Now()
+		} else if l.timeout > 0 && time.Since(advanced) > l.timeout {
+			return fmt.Errorf("the node is still loading the entries: %w", context.DeadlineExceeded)
+		} else if err := ctxtime.Sleep(ctx, loadingPause); err != nil {
+			return err
+		}
+	}
+	return nil
+}

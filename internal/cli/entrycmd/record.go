@@ -1,0 +1,171 @@
+package entrycmd
+
+import (
+	"bytes"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"regexp"
+
+	"synod/internal/base/hint"
+	"synod/internal/base/textfile"
+	"synod/internal/ledgerapp/wire"
+	"synod/receipt"
+)
+
+// record is a line of an export or an import, or a saved receipt.
+type record struct {
+	Export       *origin  `json:"export,omitempty"`
+	CollectionID *string  `json:"collectionId,omitempty"`
+	Contents     *string  `json:"contents,omitempty"`
+	Tags         []string `json:"tags,omitempty"`
+	wire.Proof
+}
+
+// origin is in the first line of an export. It keeps another export from continuing the file.
+type origin struct {
+	// Ledger is the claims digest of the first entry. No other ledger has it, and unlike the
+	// service's certificate, it outlasts a recovery.
+	Ledger string `json:"ledger"`
+	Query  string `json:"query"` // as flags
+}
+
+// checkJSON returns the fault in a text that is not one JSON value.
+func checkJSON(text []byte) error {
+	if json.Valid(text) {
+		return nil
+	}
+	return fmt.Errorf("not one complete JSON value: %w", json.Unmarshal(text, new(json.RawMessage)))
+}
+
+// escapes matches the escapes of JSON. Only a surrogate without its partner gives six bytes.
+var escapes = regexp.MustCompile(`(?i)\\(ud[89ab]..\\ud[c-f]..|ud[89a-f]..|.)`)
+
+// parseRecord refuses all that encoding/json would drop or replace, or that other parsers could read differently.
+func parseRecord(text []byte) (r record, _ error) {
+	if err := checkJSON(text); err != nil {
+		return r, err
+	}
+	if bytes.Contains(text, []byte(`\ud`)) || bytes.Contains(text, []byte(`\uD`)) {
+		for rest := text; ; {
+			at := escapes.FindIndex(rest)
+			if at == nil {
+				break
+			}
+			if at[1]-at[0] == 6 {
+				return r, fmt.Errorf("%s is half of a surrogate pair, not a character", rest[at[0]:at[1]])
+			}
+			rest = rest[at[1]:]
+		}
+	}
+	dec := json.NewDecoder(bytes.NewReader(text))
+	if first, _ := dec.Token(); first != json.Delim('{') {
+		return r, errors.New("not a JSON object: want one object on each line")
+	}
+	seen := map[string]bool{}
+	for dec.More() {
+		token, _ := dec.Token() // the syntax was checked
+		key, _ := token.(string)
+		if seen[key] {
+			return r, fmt.Errorf("key %q appears twice", key)
+		}
+		seen[key] = true
+		if err := r.decode(dec, key); err != nil {
+			return r, err
+		}
+	}
+	return r, nil
+}
+
+// decode reads the value of a key.
+func (r *record) decode(dec *json.Decoder, key string) error {
+	var into any
+	want := "a string"
+	switch key {
+	case "collectionId":
+		into = &r.CollectionID
+	case "contents":
+		into = &r.Contents
+	case "transactionId":
+		into = &r.TransactionID
+	case "state":
+		into = &r.State
+	case "tags":
+		into, want = &r.Tags, "a list of strings"
+	case "receipt":
+		into = &r.Receipt // package receipt is strict itself
+	case "applicationClaims":
+		return decodeStrictly(dec, key, &r.ApplicationClaims)
+	case "export":
+		return decodeStrictly(dec, key, &r.Export)
+	default:
+		return fmt.Errorf("unknown field %.40q", key)
+	}
+	var raw json.RawMessage
+	if dec.Decode(&raw) != nil || json.Unmarshal(raw, into) != nil || string(raw) == "null" && key != "tags" {
+		return fmt.Errorf("the field %s is not %s", key, want)
+	}
+	return nil
+}
+
+func decodeStrictly(dec *json.Decoder, key string, into any) error {
+	var raw json.RawMessage
+	if err := dec.Decode(&raw); err != nil {
+		return err
+	}
+	// The positions in the errors of textfile would count from the start of the value.
+	unknown, err := textfile.CheckKeys(raw, into)
+	if twice, ok := errors.AsType[*textfile.KeyError](err); ok {
+		unknown = append(unknown, twice)
+	}
+	if len(unknown) > 0 {
+		return fmt.Errorf("%s: %s", key, unknown[0].Message)
+	}
+	if err := errors.Join(err, json.Unmarshal(raw, into)); err != nil {
+		return fmt.Errorf("%s: %w", key, err)
+	}
+	return nil
+}
+
+// verifier checks records. It is safe for concurrent use.
+type verifier struct {
+	trusted [][]byte // the service's certificates: each recovery adds one
+	cache   receipt.Cache
+}
+
+func newVerifier(certs []byte) *verifier {
+	v := &verifier{}
+	for block, rest := pem.Decode(certs); block != nil; block, rest = pem.Decode(rest) {
+		v.trusted = append(v.trusted, pem.EncodeToMemory(block))
+	}
+	return v
+}
+
+// verify returns the entry that a record proves.
+func (v *verifier) verify(r record) (e wire.Entry, err error) {
+	if r.Receipt == nil {
+		return e, hint.Add(errors.New("it has no receipt"), "export with --receipts, or save the whole response to a request for a receipt, once its state is Ready")
+	}
+	err = receipt.ErrTrust
+	for _, cert := range v.trusted {
+		if e, err = r.Verify(receipt.Options{ServiceCert: cert, Cache: &v.cache}); !errors.Is(err, receipt.ErrWrongService) {
+			break
+		}
+	}
+	switch {
+	case errors.Is(err, receipt.ErrWrongService):
+		return e, hint.Add(err, "check --service-cert. A receipt that was saved before a recovery needs the certificate of that time; the file may have several")
+	case errors.Is(err, receipt.ErrClaimsMismatch):
+		return e, fmt.Errorf("the entry in applicationClaims was changed: %w", err)
+	case err != nil:
+		return e, err
+	case r.Contents != nil && *r.Contents != e.Contents:
+		return e, errors.New("the contents differ from those that the receipt proves")
+	case r.CollectionID != nil && *r.CollectionID != e.CollectionID:
+		return e, fmt.Errorf("the collection is %.80q, but the receipt proves %.80q", *r.CollectionID, e.CollectionID)
+	case r.State != "" && r.State != wire.Ready && r.State != wire.Committed:
+		return e, fmt.Errorf("the state is %.40q, but the receipt proves a commit", r.State)
+	}
+	return e, nil
+}
