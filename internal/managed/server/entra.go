@@ -9,8 +9,8 @@ import (
 	"synod/internal/managed/provision"
 )
 
-// entra returns the cloud whose tokens new ledgers accept.
-func (c *Config) entra() (provision.Entra, error) {
+// EntraCloud returns the cloud whose tokens new ledgers accept.
+func (c *Config) EntraCloud() (provision.Entra, error) {
 	e := provision.Entra{Authority: c.Entra.Authority, IssuerV1: c.Entra.IssuerV1}
 	for _, address := range []string{e.Authority, e.IssuerV1} {
 		if u, err := url.Parse(address); address != "" && (err != nil || u.Host == "" || address != "https://"+u.Host) {

@@ -238,7 +238,7 @@ func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, erro
 		Stores: stores, Scratch: s.path("scratch"), MinimumTCB: s.Config.Nodes.Machine.MinimumTCB,
 		IdentityURI: func(id model.NetworkID) string { return r.url + "/ledgerIdentity/" + id.Name },
 	}
-	if options.Entra, err = s.Config.entra(); err != nil {
+	if options.Entra, err = s.Config.EntraCloud(); err != nil {
 		return nil, err
 	}
 	if otlp := s.Config.Logs.OTLP; otlp.Endpoint != "" {

@@ -23,6 +23,8 @@ const (
 	LabelTask    = Group + "/task"    // what a pod does that runs no node, such as copying a disk
 	// LabelReader is "true" on the pods of read replicas, and absent on others.
 	LabelReader = Group + "/reader"
+	// LabelLedger is on the disks of a ledger: its type. Only such a ledger can be restored from them.
+	LabelLedger = Group + "/ledger"
 	// LabelRetained is on the disks of a deleted network: "true". LabelNetwork has its name.
 	LabelRetained = Group + "/retained"
 	// LabelReplaced is on the disks from before a restore in place, next to LabelRetained: the UID of their

@@ -14,6 +14,17 @@ type LedgerSpec struct {
 	Users []LedgerUser `json:"users,omitempty"`
 }
 
+// LedgerType returns the type of a ledger, and "" for another network.
+func (s *NetworkSpec) LedgerType() string {
+	switch {
+	case s.Kind == "":
+		return ""
+	case s.Ledger == nil || s.Ledger.Type == "":
+		return "Private"
+	}
+	return s.Ledger.Type
+}
+
 // LedgerUser is one of the first users of a ledger.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.certificate) != has(self.principalID) && has(self.principalID) == has(self.tenantID)",message="name a user either by certificate, or by principalID and tenantID"

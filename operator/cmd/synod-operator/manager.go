@@ -166,9 +166,13 @@ func runManager(ctx context.Context, f flags, log *slog.Logger) error {
 	if err := os.MkdirAll(scratch, 0o700); err != nil {
 		return fmt.Errorf("--scratch: %w", err)
 	}
+	entra, err := settings.EntraCloud()
+	if err != nil {
+		return err
+	}
 	networks, err := provision.New(provision.Options{
 		Store: store, Driver: nodes, Endpoints: nodes.Endpoints(), Operator: operator, Releases: store.Releases(), Log: log,
-		Key: resources.Key, Stores: stores, Scratch: scratch, Owners: store.Owners(self.namespace),
+		Key: resources.Key, Stores: stores, Scratch: scratch, Owners: store.Owners(self.namespace), Entra: entra,
 	})
 	if err != nil {
 		return err

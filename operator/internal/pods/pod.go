@@ -47,8 +47,12 @@ func nodeLabels(k key, ordinal int) map[string]string {
 // claim returns the disk of a node. It has no owner, so it outlives the Network.
 func (d *Driver) claim(k key, n *v1alpha1.Network, ordinal int) *corev1.PersistentVolumeClaim {
 	size := ptr.Deref(n.Spec.Storage.Size, diskSize)
+	labels := nodeLabels(k, ordinal)
+	if ledgerType := n.Spec.LedgerType(); ledgerType != "" {
+		labels[v1alpha1.LabelLedger] = ledgerType
+	}
 	return &corev1.PersistentVolumeClaim{
-		ObjectMeta: metav1.ObjectMeta{Name: k.node(ordinal), Namespace: k.namespace, Labels: nodeLabels(k, ordinal)},
+		ObjectMeta: metav1.ObjectMeta{Name: k.node(ordinal), Namespace: k.namespace, Labels: labels},
 		Spec: corev1.PersistentVolumeClaimSpec{
 			AccessModes:      []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 			StorageClassName: n.Spec.Storage.StorageClass,

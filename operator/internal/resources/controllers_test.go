@@ -395,6 +395,9 @@ func TestNetworkWaitsForReleaseAndBackup(t *testing.T) {
 	if got, err := o.Network(t.Context(), o.id("again")); err != nil || got.Desired.RestoreFrom == nil || got.Desired.RestoreFrom.Retained != "old" {
 		t.Errorf("got %+v, %v, want a restore from the retained disks of old", got.Desired.RestoreFrom, err)
 	}
+	if _, why, err := o.retained(t.Context(), o.namespace, "old", model.LedgerPublic); err != nil || !strings.Contains(why, "but this is a public ledger") {
+		t.Errorf("disks of another kind: %q, %v", why, err)
+	}
 
 	// While a network is being deleted, only some of its disks may be retained.
 	const hold = "example.com/hold"
@@ -407,7 +410,7 @@ func TestNetworkWaitsForReleaseAndBackup(t *testing.T) {
 		seen := new(v1alpha1.Network)
 		return o.client.Get(t.Context(), client.ObjectKeyFromObject(old), seen) == nil && !seen.DeletionTimestamp.IsZero()
 	})
-	if _, why, err := o.retained(t.Context(), o.namespace, "old"); err != nil || !strings.Contains(why, "still being deleted") {
+	if _, why, err := o.retained(t.Context(), o.namespace, "old", ""); err != nil || !strings.Contains(why, "still being deleted") {
 		t.Errorf("disks of a network that is being deleted: %q, %v", why, err)
 	}
 	o.patch(old, `{"metadata":{"finalizers":null}}`)

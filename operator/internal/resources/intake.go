@@ -187,7 +187,7 @@ func (s *Store) adopt(ctx context.Context, o *v1alpha1.Network) (again time.Dura
 		return 0, s.complain(ctx, o, "InvalidSpec", why)
 	}
 	if from := o.Spec.RestoreFrom; from != nil && o.Annotations[v1alpha1.AnnotationRestore] == "" {
-		source, why, err := s.restoreSource(ctx, o.Namespace, from)
+		source, why, err := s.restoreSource(ctx, o.Namespace, o.Spec.LedgerType(), from)
 		if err != nil {
 			return 0, err
 		}
@@ -253,9 +253,9 @@ func (s *Store) warnOfName(ctx context.Context, o *v1alpha1.Network) error {
 }
 
 // restoreSource returns the backup from which a network is created, or why it cannot be used yet.
-func (s *Store) restoreSource(ctx context.Context, namespace string, from *v1alpha1.RestoreSource) (source model.RestoreSource, why string, err error) {
+func (s *Store) restoreSource(ctx context.Context, namespace, ledgerType string, from *v1alpha1.RestoreSource) (source model.RestoreSource, why string, err error) {
 	if from.Retained != "" {
-		return s.retained(ctx, namespace, from.Retained)
+		return s.retained(ctx, namespace, from.Retained, ledgerType)
 	}
 	if from.Backup == "" {
 		return model.RestoreSource{Target: targetAddress(namespace, from.Target), Share: from.Share}, "", nil
@@ -272,7 +272,7 @@ func (s *Store) restoreSource(ctx context.Context, namespace string, from *v1alp
 }
 
 // retained returns the disks of a deleted network as the source of a new one, or why there are none.
-func (s *Store) retained(ctx context.Context, namespace, deleted string) (source model.RestoreSource, why string, err error) {
+func (s *Store) retained(ctx context.Context, namespace, deleted, ledgerType string) (source model.RestoreSource, why string, err error) {
 	// Its disks are retained one after the other. Another one may have the longest ledger.
 	old := new(v1alpha1.Network)
 	err = s.client.Get(ctx, types.NamespacedName{Namespace: namespace, Name: deleted}, old)
@@ -289,6 +289,12 @@ func (s *Store) retained(ctx context.Context, namespace, deleted string) (source
 	}
 	if len(disks.Items) == 0 {
 		return source, fmt.Sprintf("this namespace has no disks of a deleted network %q: to list them, run kubectl get pvc -L %s -l %s", deleted, v1alpha1.LabelNetwork, v1alpha1.LabelRetained), nil
+	}
+	for i := range disks.Items {
+		if disk := &disks.Items[i]; disk.Labels[v1alpha1.LabelLedger] != ledgerType {
+			return source, fmt.Sprintf("the disk %s is of %s, but this is %s: create the network again with that spec.kind and spec.ledger.type, or remove the label %s to leave the disk out",
+				disk.Name, model.DescribeKind(disk.Labels[v1alpha1.LabelLedger]), model.DescribeKind(ledgerType), v1alpha1.LabelNetwork), nil
+		}
 	}
 	return model.RestoreSource{Retained: deleted}, "", nil
 }

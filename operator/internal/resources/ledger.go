@@ -1,7 +1,6 @@
 package resources
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -14,12 +13,8 @@ import (
 
 // ledgerOf returns the settings of a ledger, and nothing for another network.
 func ledgerOf(spec *v1alpha1.NetworkSpec) model.Ledger {
-	if spec.Kind != model.KindLedger {
-		return model.Ledger{}
-	}
-	given := ptr.Deref(spec.Ledger, v1alpha1.LedgerSpec{})
-	l := model.Ledger{Type: cmp.Or(given.Type, model.LedgerPrivate)}
-	for _, u := range given.Users {
+	l := model.Ledger{Type: spec.LedgerType()}
+	for _, u := range ptr.Deref(spec.Ledger, v1alpha1.LedgerSpec{}).Users {
 		if u.Certificate != "" {
 			l.CertUsers = append(l.CertUsers, model.CertUser{Cert: u.Certificate, Role: u.Role})
 		} else {
