@@ -50,6 +50,7 @@ func TestFileThatIsSavedAgainIsTheSameSource(t *testing.T) {
 func TestImportRefusesWhatItWouldLose(t *testing.T) {
 	for _, c := range [][2]string{
 		{" \n", "the file is empty"},
+		{"[\n{}\n]", "begins a JSON array"},
 		{`{"contents":"a","who":1}`, `unknown field "who"`},
 		{`{"contents":"a","state":"paid"}`, `unknown field "state"`},
 		{`{"contents":"a","Contents":"b"}`, `unknown field "Contents"`},

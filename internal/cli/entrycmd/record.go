@@ -36,6 +36,9 @@ func checkJSON(text []byte) error {
 	if json.Valid(text) {
 		return nil
 	}
+	if string(text) == "[" {
+		return errors.New("it begins a JSON array: want one entry on each line, as `jq -c '.[]'` writes them")
+	}
 	return fmt.Errorf("not one complete JSON value: %w", json.Unmarshal(text, new(json.RawMessage)))
 }
 
