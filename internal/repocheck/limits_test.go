@@ -49,6 +49,7 @@ var limitConstants = map[string]string{
 	"Custom roles":                                                   "ledgerapp.rolesMax",
 	"Actions of a role":                                              "ledgerapp.roleActionsMax",
 	"Bytes of a user's ID, a role or an action":                      "ledgerapp.nameMax",
+	"Line of an import or export":                                    "cli/entrycmd.lineMax",
 	"Largest heap that members can allow":                            "script/js.heapMax",
 	"Largest stack that members can allow":                           "script/js.stackMax",
 	"Data that one call writes":                                      "script/js.writtenMax",
