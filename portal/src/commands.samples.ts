@@ -69,6 +69,8 @@ export const samples: { [K in keyof Shown]: Parameters<Shown[K]>[] } = {
     ['GET /accounts → bank.js#list, readonly, user_cert', url],
     ['POST /accounts → bank.js#open, readwrite, jwt', url],
   ],
+  appendAndList: [[url]],
+  verifyEntry: [[]],
   getIdentity: [[url]],
   verifyIdentity: [[url]],
   verifyEvidence: [[]],

@@ -123,6 +123,12 @@ export function callEndpoint(endpoint: string, url: string | undefined): Command
   )
 }
 
+// Ledgers.
+
+export const appendAndList = (url?: string) =>
+  command(`synod entry append Hello ${signed(url)}`, `synod entry list ${signed(url)}`)
+export const verifyEntry = () => command('synod entry verify receipt.json --service-cert service_cert.pem')
+
 // Checks.
 
 export const getIdentity = (url?: string) => command(`synod identity get --url ${address(url)} --out service_cert.pem`)

@@ -24,7 +24,8 @@ export interface NewNetwork extends NetworkRef {
   location: string
   nodeCount: number
   zones: string[]
-  app: 'sample' | 'shared-risk' | 'four-eyes' | 'registry' | 'customImage'
+  app: 'ledger' | 'sample' | 'shared-risk' | 'four-eyes' | 'registry' | 'customImage'
+  ledgerType: 'Private' | 'Public'
   constitution: string // '' is the default
   ownConstitution?: boolean // the user wants another one, and may still have to give it
   members: { name: string; certificate: string; encryptionKey?: string; madeHere?: boolean }[]
@@ -35,7 +36,9 @@ export interface NewNetwork extends NetworkRef {
 
 export function createNetwork(n: NewNetwork): Intent {
   const properties: Record<string, unknown> = {
-    deploymentType: { languageRuntime: 'JS', appSourceUri: n.app },
+    ...(n.app === 'ledger'
+      ? { kind: 'ledger', ledgerType: n.ledgerType }
+      : { deploymentType: { languageRuntime: 'JS', appSourceUri: n.app } }),
     nodeCount: n.nodeCount,
     memberIdentityCertificates: n.members.map(m => ({
       certificate: m.certificate,

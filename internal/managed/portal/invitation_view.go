@@ -59,7 +59,7 @@ func (p *Portal) invitation(w http.ResponseWriter, r *http.Request) (*invitation
 	}
 	v := &invitationView{
 		Network: n.ID.Name, Name: i.Name, Role: i.Role, Recovery: i.Recovery, InvitedBy: i.CreatedBy, ExpiresAt: i.ExpiresAt,
-		Purpose: i.Purpose, Application: n.Desired.AppSourceURI,
+		Purpose: i.Purpose, Application: cmp.Or(n.Desired.Kind, n.Desired.AppSourceURI),
 	}
 	v.Members, v.Nodes = p.describe(r.Context(), n)
 	return v, nil

@@ -3,8 +3,9 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useLocation } from 'wouter'
 import * as api from '../api/portal'
+import { isLedger } from '../network/kind'
 import { Dialog } from '../ui/ui'
-import { addressOf, groups } from './places'
+import { addressOf, groupsOf } from './places'
 import { pasted } from '../verify/pasted'
 
 interface Item {
@@ -41,6 +42,9 @@ export function Palette({
       },
     })
   }
+  const here = data?.networks.find(n => n.name.toLowerCase() === network?.toLowerCase())
+  if (network && isLedger(here) && /^\d+\.\d+$/.test(typed))
+    items.push(to(`Entry ${typed}`, network, `/networks/${network}/entries?entry=${typed}`))
   if (network && /^\d+\.\d+$/.test(typed))
     items.push(to(`Transaction ${typed}`, network, `/networks/${network}/ledger/${typed}`))
   if (network && /^[0-9a-f]{64}$/i.test(typed)) {
@@ -58,7 +62,7 @@ export function Palette({
     )
     for (const n of data?.networks ?? []) items.push(to(n.name, 'network', addressOf(n.name, '')))
     if (network)
-      for (const p of groups.flatMap(g => g.places)) items.push(to(p.name, network, addressOf(network, p.at)))
+      for (const p of groupsOf(here).flatMap(g => g.places)) items.push(to(p.name, network, addressOf(network, p.at)))
   }
   items.push(
     to('Verify a receipt', 'no sign-in', '/verify'),

@@ -1,5 +1,7 @@
 // Where everything is: the entries of the side bar. An entry is added with the commit that makes
 // its page work.
+import type { Network } from '../api/portal'
+import { isLedger } from '../network/kind'
 import type { IconName } from '../ui/icons'
 
 // doc is the page of the documentation that explains a place.
@@ -8,10 +10,11 @@ export interface Place {
   name: string
   icon: IconName
   doc?: string
+  ledger?: boolean // only for ledgers, or only for other networks
 }
 
 // groups are a network's pages; at is relative to the network.
-export const groups: { name: string; places: Place[] }[] = [
+const groups: { name: string; places: Place[] }[] = [
   {
     name: '',
     places: [{ at: '', name: 'Overview', icon: 'overview', doc: 'operate/managed-service#managed-networks' }],
@@ -19,7 +22,8 @@ export const groups: { name: string; places: Place[] }[] = [
   {
     name: 'Run',
     places: [
-      { at: 'app', name: 'Application', icon: 'app', doc: 'develop/javascript' },
+      { at: 'app', name: 'Application', icon: 'app', doc: 'develop/javascript', ledger: false },
+      { at: 'entries', name: 'Entries', icon: 'entries', doc: 'operate/portal#use-a-ledger', ledger: true },
       { at: 'console', name: 'Console', icon: 'console', doc: 'develop/console' },
       { at: 'requests', name: 'Requests', icon: 'requests', doc: 'develop/console#find-an-error' },
       { at: 'metrics', name: 'Metrics', icon: 'metrics', doc: 'operate/monitoring' },
@@ -53,6 +57,10 @@ export const groups: { name: string; places: Place[] }[] = [
     ],
   },
 ]
+
+// groupsOf returns the pages that a network of this kind has.
+export const groupsOf = (n?: Network) =>
+  groups.map(g => ({ ...g, places: g.places.filter(p => p.ledger !== !isLedger(n)) }))
 
 // places are outside of networks. Those that are open need no session.
 export const places: (Place & { open?: boolean })[] = [

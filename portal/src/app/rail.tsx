@@ -9,7 +9,7 @@ import { plain } from '../ui/format'
 import { Icon, Logo } from '../ui/icons'
 import { Menu } from '../ui/menu'
 import { useOpenVotes } from './open_votes'
-import { addressOf, groups, places, type Place } from './places'
+import { addressOf, groupsOf, places, type Place } from './places'
 import { signOut } from './sign_out'
 
 export function Rail({
@@ -26,6 +26,12 @@ export function Rail({
   const [path] = useLocation()
   const [open, setOpen] = useState(false)
   useEffect(() => setOpen(false), [path])
+  const { data } = useQuery({
+    queryKey: ['network', network?.toLowerCase()],
+    queryFn: () => api.network(network!),
+    enabled: !!network && signedIn,
+  })
+  const groups = groupsOf(data)
   const elsewhere = places.filter(p => signedIn || p.open)
   const at = path.toLowerCase()
   const entry = (p: Place, href: string, exact?: boolean) => (
@@ -33,7 +39,7 @@ export function Rail({
       key={href}
       place={p}
       href={href}
-      network={network}
+      data={data}
       here={at === href.toLowerCase() || (!exact && at.startsWith(`${href.toLowerCase()}/`))}
     />
   )
@@ -149,12 +155,7 @@ function Switch({ network, pick }: { network: string; pick: () => void }) {
 }
 
 // Entry is a link of the side bar. Of a network's page, it counts what needs action there.
-function Entry({ place, href, here, network }: { place: Place; href: string; here: boolean; network?: string }) {
-  const { data } = useQuery({
-    queryKey: ['network', network?.toLowerCase()],
-    queryFn: () => api.network(network!),
-    enabled: !!network && place.at !== '',
-  })
+function Entry({ place, href, here, data }: { place: Place; href: string; here: boolean; data?: api.Network }) {
   const at = `/networks/${data?.name}/${place.at}`
   const tasks =
     data && place.at ? attention(data).filter(a => a.tone !== 'stopped' && a.to?.split('?')[0] === at).length : 0

@@ -19,7 +19,7 @@ export interface CallResponse {
   cut: boolean // the body is incomplete
 }
 
-const BODY_MAX = 4 << 20 // bytes
+const BODY_MAX = 7 << 20 // bytes. As JSON, a ledger's largest entry can take 6 MiB
 
 let worker: Worker | undefined
 
@@ -42,7 +42,7 @@ export async function call(
   c: Call,
   key?: Held,
 ): Promise<CallResponse> {
-  if (c.body.length > BODY_MAX) throw new Error('The body is too large. The console sends at most 4 MiB.')
+  if (c.body.length > BODY_MAX) throw new Error('The body is too large. The console sends at most 7 MiB.')
   refusePrivateKeys([c.target, ...c.headers.flat(), new TextDecoder().decode(c.body), base64(c.body)].join(','))
   // The address comes from the managed service, which must not add to the path.
   const url = `https://${new URL(n.status.appUri || 'https://localhost').host}${c.target}`

@@ -6,10 +6,11 @@ import * as api from '../api/portal'
 import { makeUser } from '../commands'
 import { decodeOne, encodePEM } from '../crypto/pem'
 import { originOf, useEndpoints } from '../network/endpoints'
+import { isLedger } from '../network/kind'
 import type { PageProps } from '../network/page'
 import { ready } from '../network/state'
 import { Button, Check, Copyable, Loading, Mark, Panel, Segments, download, plain } from '../ui/ui'
-import { firstOf, requestsOf } from './requests'
+import { firstOf, ledgerRequests, requestsOf } from './requests'
 import { snippets, type Language } from './snippets'
 
 const files = { Go: 'main.go', TypeScript: 'main.mts (or main.mjs)', Python: 'main.py' }
@@ -43,9 +44,10 @@ function Code({ n, origin }: { n: api.Network; origin: string }) {
     queryFn: () => hasVirtualNodes(n.name),
     enabled: ready(n) > 0,
   })
-  const requests = useMemo(() => requestsOf(endpoints.data), [endpoints.data])
+  const ledger = isLedger(n)
+  const requests = useMemo(() => (ledger ? ledgerRequests : requestsOf(endpoints.data)), [ledger, endpoints.data])
   if (endpoints.isLoading || virtual.isLoading) return <Loading what="the endpoints" />
-  const request = requests.find(r => r.id === chosen) ?? firstOf(requests)
+  const request = requests.find(r => r.id === chosen) ?? (ledger ? requests[0]! : firstOf(requests))
   const policy = wantsPolicy ?? !virtual.data
   return (
     <>
@@ -72,7 +74,7 @@ function Code({ n, origin }: { n: api.Network; origin: string }) {
       </div>
       <Copyable label="The snippet" text={snippets[language]({ origin, policy }, request)} />
       <ul className="tight muted">
-        {!endpoints.data && <li>Cannot read the application’s endpoints now, so this is a built-in one.</li>}
+        {!endpoints.data && !ledger && <li>Cannot read the application’s endpoints now, so this is a built-in one.</li>}
         <li>
           {language === 'curl' ? (
             'Run this beside service_cert.pem. Unlike the clients, curl verifies no receipt.'
@@ -83,7 +85,19 @@ function Code({ n, origin }: { n: api.Network; origin: string }) {
             </>
           )}
         </li>
-        {request.files === 'user0' && (
+        {ledger && (
+          <>
+            <li>
+              Create the key with <code>{makeUser()}</code>, and{' '}
+              <Link href={`/networks/${n.name}/proposals/new?action=set_ledger_user`}>propose a role for it</Link>.
+            </li>
+            <li>
+              The <Link href="/docs/ledger/sdks">SDKs of Azure Confidential Ledger</Link> work too, and so does the{' '}
+              <Link href="/docs/ledger/entries">command line</Link>.
+            </li>
+          </>
+        )}
+        {request.files === 'user0' && !ledger && (
           <li>
             Create the key with <code>{makeUser()}</code>, and{' '}
             <Link href={`/networks/${n.name}/proposals/new?action=set_user`}>propose its user</Link>. The application

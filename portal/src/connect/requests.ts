@@ -1,6 +1,7 @@
 // An example of a request for each endpoint. The managed service chooses all of the input.
 import { callOf, fields, list, operationsOf, type Operation } from '../call/openapi'
 import { hex, text, utf8 } from '../crypto/bytes'
+import { LEDGER_VERSION } from '../network/kind'
 
 export interface Request {
   id: string // GET /accounts/{id}
@@ -22,6 +23,20 @@ const credentials: [string, Pick<Request, 'files' | 'token'>][] = [
 ]
 
 const builtIn: Request = { id: 'GET /commit', method: 'GET', target: '/app/commit', headers: [], body: '' }
+
+const ofLedger = (method: string, path: string, body = ''): Request => ({
+  id: `${method} ${path}`,
+  method,
+  target: `/app${path}?api-version=${LEDGER_VERSION}`,
+  headers: body ? [['content-type', 'application/json']] : [],
+  body,
+  files: 'user0',
+})
+
+export const ledgerRequests = [
+  ofLedger('POST', '/transactions', '{"contents":"Hello"}'),
+  ...['/transactions', '/transactions/current', '/collections', '/ledgerUsers'].map(path => ofLedger('GET', path)),
+]
 
 // These respond in a new network with one of the wizard's applications.
 const firsts = ['POST /overview', 'GET /policies', 'GET /rules', 'PUT /account/{account}']

@@ -2,6 +2,7 @@
 import type { NewNetwork } from '../intents'
 
 export const applications: { value: NewNetwork['app']; name: string; text: string }[] = [
+  { value: 'ledger', name: 'Ledger', text: 'Append entries and prove them, without writing code' },
   { value: 'shared-risk', name: 'Shared risk', text: 'Banks pool private data, and see only aggregates' },
   { value: 'four-eyes', name: 'Four eyes', text: 'Several organisations approve changes to another system' },
   { value: 'registry', name: 'Registry', text: 'A public register of signed statements' },

@@ -1,6 +1,7 @@
 // The endpoints of a network's JavaScript application, as the managed service reports them.
 import { useQuery } from '@tanstack/react-query'
 import * as api from '../api/portal'
+import { isLedger } from './kind'
 import { ready } from './state'
 
 // Endpoints has the entries of app.json, by path and method. A native application has none.
@@ -9,9 +10,11 @@ export type Endpoints = Record<string, unknown>
 export const useEndpoints = (n: api.Network) =>
   useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'endpoints'],
-    queryFn: async () =>
-      (await api.nodeOrNone<{ endpoints?: Endpoints }>(n.name, 'gov/service/javascript-app?case=original'))
-        ?.endpoints ?? {},
+    queryFn: async (): Promise<Endpoints> =>
+      isLedger(n)
+        ? {}
+        : ((await api.nodeOrNone<{ endpoints?: Endpoints }>(n.name, 'gov/service/javascript-app?case=original'))
+            ?.endpoints ?? {}),
     enabled: ready(n) > 0,
   })
 

@@ -71,6 +71,7 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
   DisksDurable: () => ['The ledger is only in memory', 'backups', 'Back up'],
   DisksKept: () => ['Earlier disks may have data that the network lacks', 'nodes', 'Nodes'],
   NodesAllowed: () => ['A node is out of date', 'nodes', 'Nodes'],
+  MembersInControl: () => ['Members are not in control', 'members', 'Members'],
   LogsExported: () => ['Logs are not exported', 'logs', 'Logs'],
 }
 

@@ -115,3 +115,14 @@ test('no action of the examples needs JSON', () => {
     JSON.parse(example('shared-risk/samples/first-round.json')).actions[1],
   )
 })
+
+test('the actions of a ledger have forms, which can also remove a user or an issuer', () => {
+  const all = readDescriptions(readFileSync(join(__dirname, '../../../constitutions/ledger/ledger.js'), 'utf8'))
+  const args = (name: string, typed: Values) => fillDescribed(name, all.get(name)!, typed).actions[0]?.args
+  expect(args('set_ledger_type', {})).toEqual({ type: 'Private' })
+  expect(args('set_ledger_user', { 'args/"user_id"': 'a' })).toEqual({ user_id: 'a', roles: [] })
+  expect(args('set_ledger_token_issuer', { 'args/"issuer"': 'i', 'args/"audiences"': '' })).toEqual({
+    issuer: 'i',
+    audiences: [],
+  })
+})

@@ -5,6 +5,7 @@ import { Link, Route, Switch, useLocation } from 'wouter'
 import * as api from '../api/portal'
 import { Problem } from '../api/http'
 import { lazyPage } from '../app/lazy'
+import { isLedger } from '../network/kind'
 import type { PageProps } from '../network/page'
 import { outage } from '../network/state'
 import { Activation } from '../signing/activation'
@@ -18,6 +19,7 @@ const Proposals = lazyPage(() => import('./governance/proposals'), 'Proposals')
 const NewProposal = lazyPage(() => import('./governance/new_proposal'), 'NewProposal')
 const ProposalPage = lazyPage(() => import('./governance/proposal'), 'ProposalPage')
 const AppPage = lazyPage(() => import('./application/app'), 'AppPage')
+const Entries = lazyPage(() => import('./entries/entries'), 'Entries')
 const Console = lazyPage(() => import('./application/console'), 'Console')
 const Requests = lazyPage(() => import('./application/requests'), 'Requests')
 const Tables = lazyPage(() => import('./application/tables'), 'Tables')
@@ -91,9 +93,15 @@ export function NetworkPages({ name }: { name: string }) {
           <NewProposal {...p} />
         </Route>
         <Route path={`${at}/proposals/:id`}>{r => <ProposalPage {...p} id={r.id} />}</Route>
-        <Route path={`${at}/app`}>
-          <AppPage {...p} />
-        </Route>
+        {isLedger(n) ? (
+          <Route path={`${at}/entries`}>
+            <Entries key={n.name} {...p} />
+          </Route>
+        ) : (
+          <Route path={`${at}/app`}>
+            <AppPage {...p} />
+          </Route>
+        )}
         <Route path={`${at}/console`}>
           <Console key={n.name} {...p} />
         </Route>

@@ -3,10 +3,10 @@ import { useMutation, useQuery } from '@tanstack/react-query'
 import { useEffect, useState, type ReactNode } from 'react'
 import { Link } from 'wouter'
 import * as api from '../api/portal'
-import * as db from '../crypto/db'
 import { propose } from '../intents'
 import { useDescriptions } from '../network/described'
 import { originOf, useEndpoints } from '../network/endpoints'
+import { isLedger } from '../network/kind'
 import { isOperator, useMembers } from '../network/members'
 import type { PageProps } from '../network/page'
 import { outage, ready } from '../network/state'
@@ -15,6 +15,7 @@ import { toSign } from '../signing/message'
 import { Button, Glyph, Panel, ProblemView, Status } from '../ui/ui'
 import { isSampleUser, type Example, type Vote } from './example'
 import { fourEyes } from './four_eyes'
+import { useMarks, type Marks } from './marks'
 import { begin, useProgress } from './progress'
 import { registry } from './registry'
 import { SamplePanel } from './sample'
@@ -25,19 +26,6 @@ interface Step {
   text: ReactNode
   done: boolean
   action?: ReactNode
-}
-
-// Marks are what only this browser knows.
-interface Marks {
-  dismissed?: boolean
-  visited?: boolean // the application's page
-}
-
-function useMarks(n: api.Network) {
-  const place = `checklist of ${n.name.toLowerCase()} ${n.createdAt}`
-  const q = useQuery({ queryKey: [place], queryFn: async () => (await db.draft<Marks>(place)) ?? {} })
-  const mark = (more: Marks) => void db.putDraft(place, { ...q.data, ...more }).then(() => q.refetch())
-  return [q.data, mark] as const
 }
 
 // useFacts returns nothing until all is known, and during a recovery.
@@ -88,7 +76,7 @@ function FirstSteps({ n }: { n: api.Network }) {
           sampleStep(example, progress, () => add.isPending || add.mutate(example)),
           pageStep(n, example, !!marks?.visited, () => mark({ visited: true })),
         ]
-      : [appStep(n, hasApp)]),
+      : [isLedger(n) ? entryStep(n, !!marks?.verified) : appStep(n, hasApp)]),
     membersStep(n, shared),
   ]
   const finished = steps.every(s => s.done)
@@ -193,6 +181,20 @@ const appStep = (n: api.Network, done: boolean): Step => ({
   action: (
     <Link className="button" href={`/networks/${n.name}/${done ? 'console' : 'app'}`}>
       {done ? 'Call an endpoint' : 'Propose a bundle'}
+    </Link>
+  ),
+})
+
+const entryStep = (n: api.Network, done: boolean): Step => ({
+  name: 'Append and verify an entry',
+  text: 'Write a text to the ledger. This browser checks its receipt.',
+  done,
+  action: (
+    <Link
+      className={`button ${done ? '' : 'primary'}`}
+      href={`/networks/${n.name}/entries${done ? '' : '?append=new'}`}
+    >
+      {done ? 'See the entries' : 'Append an entry'}
     </Link>
   ),
 })

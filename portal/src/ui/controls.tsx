@@ -65,6 +65,7 @@ export function Field({
   error,
   kind,
   rows,
+  placeholder,
   autoFocus,
   required,
 }: {
@@ -75,6 +76,7 @@ export function Field({
   error?: string
   kind?: 'password' | 'search' | 'number' | 'datetime-local'
   rows?: number
+  placeholder?: string
   autoFocus?: boolean
   required?: boolean
 }) {
@@ -92,7 +94,11 @@ export function Field({
       {rows ? (
         <TextArea rows={rows} spellCheck={false} />
       ) : (
-        <Input spellCheck={false} autoComplete={kind === 'password' ? 'new-password' : 'off'} />
+        <Input
+          placeholder={placeholder}
+          spellCheck={false}
+          autoComplete={kind === 'password' ? 'new-password' : 'off'}
+        />
       )}
       {hint && (
         <Text slot="description" className="hint">

@@ -8,17 +8,15 @@ export interface Derived<T> {
 
 // useDerived computes a value from inputs. Unlike a query, it never returns the value of other inputs:
 // use it for all that is signed, or shown as verified.
-export function useDerived<T>(compute: () => Promise<T>, inputs: unknown[]): Derived<T> {
+export function useDerived<T>(compute: (signal: AbortSignal) => Promise<T>, inputs: unknown[]): Derived<T> {
   const [done, setDone] = useState<{ inputs: unknown[]; value?: T; error?: unknown }>()
   useEffect(() => {
-    let live = true
-    compute().then(
-      value => live && setDone({ inputs, value }),
-      error => live && setDone({ inputs, error }),
+    const stop = new AbortController()
+    compute(stop.signal).then(
+      value => !stop.signal.aborted && setDone({ inputs, value }),
+      error => !stop.signal.aborted && setDone({ inputs, error }),
     )
-    return () => {
-      live = false
-    }
+    return () => stop.abort()
   }, inputs)
   const present = done?.inputs.every((input, i) => Object.is(input, inputs[i])) ? done : undefined
   return { value: present?.value, last: done?.value, error: present?.error }

@@ -24,6 +24,14 @@ export interface Step {
   hint?: string
 }
 
+// LedgerEntry is wire.Entry of the Go code.
+export interface LedgerEntry {
+  collectionId: string
+  contents: string
+  tags?: string[] // no receipt proves them
+  transactionId: string
+}
+
 export interface ReceiptVerdict {
   verified: boolean
   kind: string
@@ -33,6 +41,7 @@ export interface ReceiptVerdict {
   write_set_digest?: string
   claims_digest?: string
   node_id?: string
+  entry?: LedgerEntry // that a ledger's receipt proves
   steps: Step[]
   error?: string
   hint?: string

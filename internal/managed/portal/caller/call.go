@@ -17,8 +17,8 @@ import (
 	"synod/internal/net/transport"
 )
 
-// responseMax bounds the body of a response in the console, in bytes.
-const responseMax = 4 << 20
+// responseMax bounds the body of a response in bytes. As JSON, a ledger's largest entry can take 6 MiB.
+const responseMax = 7 << 20
 
 // request is one call of an application.
 type request struct {

@@ -5,7 +5,7 @@
 //
 // It sets globalThis.synodVerifier with
 //
-//	receipt(body Uint8Array, options JSON) → JSON of report.Receipt
+//	receipt(body Uint8Array, options JSON) → JSON of report.Receipt; for a wire.Proof, with its entry
 //	ledger(options JSON, progress (JSON) → void) → Promise of JSON
 //	entry(dir, seqno) → JSON of report.Entry, or {"error"}
 //	evidence(input JSON) → JSON of evidence.Results, or {"error", "hint"}

@@ -83,6 +83,9 @@ func verifyReceipt(_ js.Value, args []js.Value) any {
 	if err != nil {
 		return failure(err)
 	}
+	if isProof(body) {
+		return encode(verifyProof(body, opts))
+	}
 	v, _ := report.VerifyReceipt(body, opts) // the verdict says it
 	return encode(v)
 }

@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import { useLocation } from 'wouter'
+import { Link, useLocation } from 'wouter'
 import * as api from '../../api/portal'
 import { text, unbase64 } from '../../crypto/bytes'
 import { certificateEnd, parsePEMCertificate } from '../../crypto/x509'
@@ -23,6 +23,7 @@ import {
   dateTime,
   plain,
 } from '../../ui/ui'
+import { isLedger } from '../../network/kind'
 import { Crumb, type PageProps } from '../../network/page'
 import { SignDialog } from '../../signing/dialog'
 import { toSign } from '../../signing/message'
@@ -67,69 +68,79 @@ export function Access({ n }: PageProps) {
   const [adding, setAdding] = useState(false)
   const [action, setAction] = useState<Action>()
   const [token, setToken] = useState('')
+  const ledger = isLedger(n)
+  const form = (action: string) => go(`/networks/${n.name}/proposals/new?action=${action}`)
   return (
     <>
       <Title
         crumb={<Crumb n={n} />}
         actions={
-          <Button why={n.refused?.govern} kind="primary" onPress={() => setAdding(true)}>
+          <Button
+            why={n.refused?.govern}
+            kind="primary"
+            onPress={() => (ledger ? form('set_ledger_user') : setAdding(true))}
+          >
             Add user
           </Button>
         }
       >
         Users and tokens
       </Title>
-      <Panel
-        flush
-        title={
-          <>
-            Users <Mark kind="reported" />
-          </>
-        }
-      >
-        {users.isLoading && <Loading what="the users" />}
-        {users.error && <ProblemView error={users.error} retry={() => void users.refetch()} />}
-        {users.data && (
-          <Table
-            label="Users"
-            rows={users.data}
-            id={u => u.userId}
-            empty={
-              <EmptyState icon="access" title="No users">
-                Depending on its policies, an endpoint also accepts members, tokens or everybody.
-              </EmptyState>
-            }
-            columns={[
-              { kind: 'name', name: 'User', value: userName },
-              { kind: 'text', name: 'Data', cell: u => dataWords(u) || <span className="muted">none</span> },
-              { kind: 'identifier', name: 'User ID', value: u => u.userId },
-              {
-                kind: 'time',
-                name: 'Certificate until',
-                value: u => certificateEnd(u.certificate),
-                only: 'date',
-                bare: true,
-                none: 'unknown',
-                extra: true,
-              },
-              {
-                kind: 'actions',
-                name: 'Actions',
-                width: 180,
-                cell: u => (
-                  <Button
-                    why={n.refused?.govern}
-                    kind="quiet"
-                    onPress={() => setAction({ name: 'remove_user', args: { user_id: u.userId } })}
-                  >
-                    Propose removal
-                  </Button>
-                ),
-              },
-            ]}
-          />
-        )}
-      </Panel>
+      {ledger ? (
+        <LedgerUsers n={n} />
+      ) : (
+        <Panel
+          flush
+          title={
+            <>
+              Users <Mark kind="reported" />
+            </>
+          }
+        >
+          {users.isLoading && <Loading what="the users" />}
+          {users.error && <ProblemView error={users.error} retry={() => void users.refetch()} />}
+          {users.data && (
+            <Table
+              label="Users"
+              rows={users.data}
+              id={u => u.userId}
+              empty={
+                <EmptyState icon="access" title="No users">
+                  Depending on its policies, an endpoint also accepts members, tokens or everybody.
+                </EmptyState>
+              }
+              columns={[
+                { kind: 'name', name: 'User', value: userName },
+                { kind: 'text', name: 'Data', cell: u => dataWords(u) || <span className="muted">none</span> },
+                { kind: 'identifier', name: 'User ID', value: u => u.userId },
+                {
+                  kind: 'time',
+                  name: 'Certificate until',
+                  value: u => certificateEnd(u.certificate),
+                  only: 'date',
+                  bare: true,
+                  none: 'unknown',
+                  extra: true,
+                },
+                {
+                  kind: 'actions',
+                  name: 'Actions',
+                  width: 180,
+                  cell: u => (
+                    <Button
+                      why={n.refused?.govern}
+                      kind="quiet"
+                      onPress={() => setAction({ name: 'remove_user', args: { user_id: u.userId } })}
+                    >
+                      Propose removal
+                    </Button>
+                  ),
+                },
+              ]}
+            />
+          )}
+        </Panel>
+      )}
       <div className="cols">
         <Panel title="Token issuers" actions={<Mark kind="reported" />}>
           {jwk.isLoading && <Loading what="the issuers" />}
@@ -166,7 +177,7 @@ export function Access({ n }: PageProps) {
           <div className="row">
             <Button
               why={n.refused?.govern}
-              onPress={() => go(`/networks/${n.name}/proposals/new?action=set_jwt_issuer`)}
+              onPress={() => form(ledger ? 'set_jwt_issuer&action=set_ledger_token_issuer' : 'set_jwt_issuer')}
             >
               Add token issuer
             </Button>
@@ -185,6 +196,7 @@ export function Access({ n }: PageProps) {
             hint="Decoded in this page and not sent. The signature is not checked"
           />
           {token.trim() && <TokenVerdict token={token.trim()} jwk={jwk.data} />}
+          {ledger && <p className="hint">A ledger also checks the token’s issuer and audience, and its user’s role.</p>}
         </Panel>
       </div>
       {adding && (
@@ -215,6 +227,16 @@ export function Access({ n }: PageProps) {
     </>
   )
 }
+
+const LedgerUsers = ({ n }: { n: api.Network }) => (
+  <Panel title="Users">
+    <p className="prose">
+      A Reader reads entries, a Contributor also appends them, and an Administrator also manages users. Members set or
+      remove a user’s roles by vote. Administrators need no vote: they{' '}
+      <Link href={`/networks/${n.name}/console?endpoint=GET+/ledgerUsers`}>list and change users in the console</Link>.
+    </p>
+  </Panel>
+)
 
 function TokenVerdict({ token, jwk }: { token: string; jwk?: JWK }) {
   let head: Record<string, unknown>, claims: Record<string, unknown>

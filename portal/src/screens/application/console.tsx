@@ -13,8 +13,9 @@ import { Picker, useParameters } from '../../ui/picker'
 import { Button, Check, Cli, EmptyState, Field, Loading, Panel, ProblemView, Title, plain } from '../../ui/ui'
 import { endpointsOf, listOf, type Endpoint } from '../../changes/bundle'
 import { ResponseView } from './console_response'
-import { CallerChoice, NewUser, useCaller, type Caller } from './console_caller'
+import { CallerChoice, NewUser, useCaller, type Caller } from '../../call/caller'
 import { clockWarning, now } from '../../signing/clock'
+import { LEDGER_VERSION, isLedger } from '../../network/kind'
 import { Crumb, type PageProps } from '../../network/page'
 
 // describe reads the endpoints from a node itself. The document does not name policies with certificates, so
@@ -101,7 +102,7 @@ export function Console({ n, trust }: PageProps) {
             caller={caller}
             form={
               forms[o.id] ?? {
-                values: o.parameters.map(p => p.example),
+                values: o.parameters.map(p => (isLedger(n) && p.name === 'api-version' ? LEDGER_VERSION : p.example)),
                 query: '',
                 headers: '',
                 body: o.body?.example ?? '',

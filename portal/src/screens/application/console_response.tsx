@@ -29,7 +29,7 @@ export function ResponseView({
     <>
       <Panel title="Response" actions={<Badge tone={tone}>{name}</Badge>}>
         {response.cut && (
-          <Notice tone="attention">The body is incomplete. The console reads at most 4 MiB, for 30 s.</Notice>
+          <Notice tone="attention">The body is incomplete. The console reads at most 7 MiB, for 30 s.</Notice>
         )}
         {status === 202 && headers['retry-after'] && <p>The response is not ready. Send the request again.</p>}
         {status === 401 && <p>The endpoint does not accept this caller. Choose another one, or add a user’s key.</p>}

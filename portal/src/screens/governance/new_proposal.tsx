@@ -5,6 +5,7 @@ import type * as api from '../../api/portal'
 import type { Descriptions } from '../../descriptions'
 import { propose, type Intent } from '../../intents'
 import { DescribedMark, useDescriptions } from '../../network/described'
+import { isLedger } from '../../network/kind'
 import { fillDescribed } from '../../propose/described'
 import { Fields } from '../../propose/fields'
 import { fill, forms, isForm, type Form } from '../../propose/forms'
@@ -28,6 +29,16 @@ const draftOf = (name: string, typed: Values = {}): Draft => ({ id: ++lastID, na
 const aboutOf = ({ about }: Form, now = {}) => (typeof about === 'string' ? about : about(now))
 
 const OWN = 'Actions of this constitution'
+
+// A ledger runs no JavaScript application, and has users of its own.
+const NOT_FOR_LEDGERS = [
+  'set_js_app',
+  'remove_js_app',
+  'set_js_runtime_options',
+  'set_user',
+  'set_user_data',
+  'remove_user',
+]
 
 function formOf(name: string, described?: Descriptions): Form {
   if (isForm(name)) return forms[name]
@@ -100,7 +111,7 @@ export function NewProposal({ n }: PageProps) {
       >
         New proposal
       </Title>
-      {!drafts.length && <Catalogue network={n.name} onChoose={add} />}
+      {!drafts.length && <Catalogue n={n} onChoose={add} />}
       {drafts.length > 0 && (
         <div className="cols">
           <div className="stack wide" ref={list}>
@@ -179,7 +190,7 @@ export function NewProposal({ n }: PageProps) {
         </div>
       )}
       <Dialog title="Add an action" open={choosing} onClose={() => setChoosing(false)}>
-        <Catalogue network={n.name} onChoose={add} brief />
+        <Catalogue n={n} onChoose={add} brief />
       </Dialog>
       {signing && (
         <SignDialog
@@ -198,21 +209,13 @@ export function NewProposal({ n }: PageProps) {
 }
 
 // Catalogue offers all forms. In a dialog it is brief: without what they do.
-function Catalogue({
-  network,
-  onChoose,
-  brief,
-}: {
-  network: string
-  onChoose: (name: string) => void
-  brief?: boolean
-}) {
-  const described = useDescriptions(network)
+function Catalogue({ n, onChoose, brief }: { n: api.Network; onChoose: (name: string) => void; brief?: boolean }) {
+  const described = useDescriptions(n.name)
   // They come first, so they would move the others under the pointer.
   if (described.isPending && !described.failureCount) return <Loading what="the constitution" />
   const all = [...(described.data?.keys() ?? [])]
     .filter(name => !isForm(name))
-    .concat(Object.keys(forms))
+    .concat(Object.keys(forms).filter(name => !isLedger(n) || !NOT_FOR_LEDGERS.includes(name)))
     .map(name => ({ name, ...formOf(name, described.data) }))
   const Heading = brief ? 'h3' : 'h2'
   return (

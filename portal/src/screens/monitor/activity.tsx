@@ -45,7 +45,7 @@ const words: Record<string, string> = {
 function actionWords(action: string): string {
   const short = action
     .replace(/^Microsoft\.[A-Za-z]+\//, '')
-    .replace(/^managedCCFs\//, '')
+    .replace(/^(managedCCFs|ledgers)\//, '')
     .replace(/\/action$/, '')
   return Object.hasOwn(words, short) ? words[short]! : plain(short)
 }

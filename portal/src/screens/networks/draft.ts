@@ -10,6 +10,7 @@ export const fresh: NewNetwork = {
   nodeCount: 3,
   zones: [],
   app: 'sample',
+  ledgerType: 'Private',
   constitution: '',
   members: [],
   backupTarget: '',

@@ -19,6 +19,7 @@ import {
   compareText,
   count,
 } from '../../ui/ui'
+import { isLedger, kindOf } from '../../network/kind'
 import { CreateLink } from '../../network/rights'
 import { type Attention, attention, certificateDays, ready, stateOf } from '../../network/state'
 
@@ -31,7 +32,7 @@ const rank = (networks: api.Network[]) =>
   networks
     .map(n => {
       const [tone, state] = stateOf(n)
-      return { n, place: order.indexOf(tone), words: `${n.name} ${n.group} ${state}`.toLowerCase() }
+      return { n, place: order.indexOf(tone), words: `${n.name} ${n.group} ${state} ${n.kind ?? ''}`.toLowerCase() }
     })
     .sort((a, b) => a.place - b.place || compareText(a.n.name, b.n.name))
 
@@ -128,6 +129,7 @@ export function Networks() {
               columns={[
                 { kind: 'name', name: 'Name', value: n => n.name },
                 { kind: 'status', name: 'State', value: stateOf, width: 170 },
+                { kind: 'text', name: 'Kind', value: kindOf, hidden: !all.some(isLedger) },
                 { kind: 'text', name: 'Nodes', value: n => `${ready(n)} of ${n.nodeCount} ready` },
                 { kind: 'time', name: 'Last backup', value: n => n.status.lastBackup?.at, bare: true },
                 { kind: 'text', name: 'Certificate', cell: n => <CertificateDays n={n} />, extra: true },

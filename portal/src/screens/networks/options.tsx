@@ -12,6 +12,21 @@ const Group = ({ title, children }: { title: string; children: ReactNode }) => (
   </section>
 )
 
+export const LedgerType = ({ n, set }: Part) => (
+  <>
+    <Choices
+      label="Type of the ledger"
+      value={n.ledgerType}
+      onChange={ledgerType => set({ ledgerType })}
+      options={[
+        { value: 'Private', name: 'Private', text: 'Entries are encrypted in the ledger’s files and backups' },
+        { value: 'Public', name: 'Public', text: 'Whoever has the files can read and audit all entries' },
+      ]}
+    />
+    <p className="hint">The type cannot change later. The first members become the ledger’s Administrators.</p>
+  </>
+)
+
 // Options has a default for each of its fields.
 export function Options({ n, set }: Part) {
   return (
@@ -99,6 +114,11 @@ function ConstitutionStep({ n, set }: Part) {
             onChange={constitution => set({ ownConstitution: true, constitution })}
             hint={constitutionMissing(n)}
           />
+          {n.app === 'ledger' && (
+            <p className="hint">
+              A ledger’s constitution needs constitutions/ledger/ledger.js after the default actions.
+            </p>
+          )}
           <Cli line={lintConstitution()} />
         </>
       )}

@@ -25,7 +25,7 @@ import { Request, run } from '../../network/act'
 import { applications } from '../../network/applications'
 import { allowActivation } from '../../signing/activate'
 import { fresh, type Member } from './draft'
-import { Options } from './options'
+import { LedgerType, Options } from './options'
 import { Others } from './others'
 import { wantsOwnConstitution, constitutionMissing } from './constitution'
 import { createdAt } from '../../network/trust'
@@ -101,7 +101,7 @@ export function Wizard() {
     nameError ||
     (n.name ? '' : 'Enter a name for the network') ||
     founderMissing(founder, n.members.length) ||
-    (wantsOwnConstitution(n) && n.app !== 'customImage'
+    (wantsOwnConstitution(n) && !['customImage', 'ledger'].includes(n.app)
       ? 'With your own constitution, choose “None yet” as the application'
       : '') ||
     constitutionMissing(n)
@@ -187,7 +187,7 @@ export function Wizard() {
     <>
       <Title
         crumb={<Link href="/networks">Networks</Link>}
-        lead="Start from an example, or deploy your own application later."
+        lead="Start with a ledger or an example, or deploy your own application later."
       >
         Create a network
       </Title>
@@ -203,7 +203,8 @@ export function Wizard() {
           >
             <Panel>
               <Choices label="Application" value={n.app} onChange={app => set({ app })} options={applications} />
-              {n.app !== 'sample' && n.app !== 'customImage' && (
+              {n.app === 'ledger' && <LedgerType n={n} set={set} />}
+              {!['ledger', 'sample', 'customImage'].includes(n.app) && (
                 <p className="hint">
                   This example has a page for its users.{' '}
                   <a href={`/portal/docs/develop/example-${n.app}`} target="_blank" rel="noreferrer">
@@ -295,7 +296,10 @@ export function Wizard() {
                 ['Network', n.name || '–'],
                 ['Nodes', `${n.nodeCount}${n.zones.length ? ` over ${n.zones.join(', ')}` : ''}`],
                 ['Members', all.map(m => m.name).join(', ') || '–'],
-                ['Application', applications.find(a => a.value === n.app)?.name],
+                [
+                  'Application',
+                  n.app === 'ledger' ? `${n.ledgerType} ledger` : applications.find(a => a.value === n.app)?.name,
+                ],
                 ['Constitution', wantsOwnConstitution(n) ? 'your own' : 'default'],
                 [
                   'Backups',

@@ -19,6 +19,7 @@ import {
   duration,
 } from '../../ui/ui'
 import { Act } from '../../network/act'
+import { kindOf } from '../../network/kind'
 import { Crumb, type PageProps } from '../../network/page'
 import { kindWords, operationState } from '../../network/state'
 
@@ -38,6 +39,7 @@ export function NetworkSettings({ n }: PageProps) {
         <Panel title="Configuration">
           <Facts
             rows={[
+              ['Kind', kindOf(n)],
               ['Location', n.location],
               ['Resource group', n.group],
               ['Nodes', <Link href={`/networks/${n.name}/nodes`}>{count(n.nodeCount, 'node')}</Link>],

@@ -22,6 +22,7 @@ import {
 import type { Action } from '../../intents'
 import { ActionsTitle } from '../../network/described'
 import { originOf, useEndpoints } from '../../network/endpoints'
+import { isLedger } from '../../network/kind'
 import { useMembers } from '../../network/members'
 import { QuorumLostNotice } from '../../network/quorum_lost'
 import type { PageProps } from '../../network/page'
@@ -169,7 +170,7 @@ function Service({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) 
       <Facts
         rows={[
           [
-            'Application',
+            isLedger(n) ? 'Ledger' : 'Application',
             url ? <Address value={url} label="the address" /> : <span className="muted">not available</span>,
           ],
           [

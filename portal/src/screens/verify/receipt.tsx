@@ -3,8 +3,9 @@ import * as db from '../../crypto/db'
 import { base64, hex, sha256, unbase64, utf8 } from '../../crypto/bytes'
 import { decodeText } from '../../crypto/textfile'
 import { parsePEMCertificate, keyFingerprint } from '../../crypto/x509'
-import { verifyReceipt as cliLine } from '../../commands'
-import { Button, Choices, Cli, Drop, Field, Hash, Panel, Title, download } from '../../ui/ui'
+import { verifyEntry, verifyReceipt } from '../../commands'
+import { Button, Choices, Cli, Drop, Facts, Field, Hash, Panel, Title, download, plain } from '../../ui/ui'
+import { Contents } from '../../verify/contents'
 import { Steps } from '../../verify/steps'
 import { pasted } from '../../verify/pasted'
 import { Verifier, type ReceiptVerdict } from '../../verify/verifier'
@@ -40,6 +41,8 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
       /* reported when it is used */
     }
   }, [cert])
+
+  useEffect(() => setVerdict(undefined), [receipt, cert, claim, tx])
 
   const verify = async () => {
     setProblem('')
@@ -91,7 +94,7 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
             rows={8}
             value={receipt}
             onChange={setReceipt}
-            hint="JSON, or a COSE message in base64"
+            hint="JSON, also with a ledger’s entry, or a COSE message in base64"
           />
           {pins.length > 0 && (
             <Choices
@@ -154,7 +157,7 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
           )}
           <details className="how">
             <summary>On the command line</summary>
-            <Cli line={cliLine()} />
+            <Cli line={receipt.includes('"applicationClaims"') ? verifyEntry() : verifyReceipt()} />
           </details>
         </div>
       </div>
@@ -186,7 +189,8 @@ function Verdict({ v, anchor }: { v: ReceiptVerdict; anchor: string }) {
           <span className="hash">
             {anchor.slice(0, 8)}…{anchor.slice(-4)}
           </span>
-          . The receipt does not prove the time of the transaction or the content of its private data.
+          . The receipt does not prove the time of the transaction or{' '}
+          {v.entry ? 'who sent it. It proves this entry:' : 'the content of its private data.'}
         </p>
       ) : (
         <>
@@ -194,6 +198,12 @@ function Verdict({ v, anchor }: { v: ReceiptVerdict; anchor: string }) {
             <b>{v.error}</b>
           </p>
           {v.hint && <p>{v.hint}</p>}
+        </>
+      )}
+      {v.entry && (
+        <>
+          <Facts rows={[['Collection', plain(v.entry.collectionId)]]} />
+          <Contents entry={v.entry} />
         </>
       )}
       <Steps steps={v.steps ?? []} />

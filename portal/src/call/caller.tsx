@@ -1,17 +1,18 @@
-// Who calls in the console: a user or a member whose key this browser has, or nobody.
+// Who calls an application: a user or a member whose key this browser has, or nobody.
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useId, useState } from 'react'
 import { useLocation } from 'wouter'
-import * as api from '../../api/portal'
-import * as db from '../../crypto/db'
-import { hold, keyFile, makeMember, openKeyFile, type Held } from '../../crypto/keys'
-import { readPEM } from '../../crypto/textfile'
-import { propose } from '../../intents'
-import { Button, Dialog, Drop, Field, Notice, ProblemView, Segments, download, plain } from '../../ui/ui'
-import { useMembers } from '../../network/members'
-import { certificateTime } from '../../signing/clock'
-import { SignDialog } from '../../signing/dialog'
-import { toSign } from '../../signing/message'
+import * as api from '../api/portal'
+import * as db from '../crypto/db'
+import { hold, keyFile, makeMember, openKeyFile, type Held } from '../crypto/keys'
+import { readPEM } from '../crypto/textfile'
+import { propose } from '../intents'
+import { Button, Dialog, Drop, Field, Notice, ProblemView, Segments, download, plain } from '../ui/ui'
+import { isLedger } from '../network/kind'
+import { useMembers } from '../network/members'
+import { certificateTime } from '../signing/clock'
+import { SignDialog } from '../signing/dialog'
+import { toSign } from '../signing/message'
 
 export type Caller = ReturnType<typeof useCaller>
 
@@ -21,7 +22,7 @@ export function useCaller(network: string) {
   const stored = async () => (await db.draft<Held[]>(place)) ?? []
   const q = useQuery({ queryKey: [place], queryFn: stored })
   const users = q.data ?? []
-  const members = useMembers(network).held
+  const { held: members, loading, error } = useMembers(network)
   const [chosen, choose] = useState<string>()
   const [token, setToken] = useState('')
   const key = [...users, ...members].find(k => chosen === undefined || k.memberId === chosen)
@@ -31,10 +32,10 @@ export function useCaller(network: string) {
     await q.refetch()
     choose(held?.memberId)
   }
-  return { users, members, key, choose, keep, token, setToken }
+  return { users, members, key, choose, keep, token, setToken, error, loading: loading || q.isPending }
 }
 
-export function CallerChoice({ n, caller }: { n: api.Network; caller: Caller }) {
+export function CallerChoice({ n, caller, required }: { n: api.Network; caller: Caller; required?: boolean }) {
   const id = useId()
   const { key, users, members } = caller
   const options = (keys: Held[], kind: string) =>
@@ -45,7 +46,7 @@ export function CallerChoice({ n, caller }: { n: api.Network; caller: Caller }) 
       <select id={id} value={key?.memberId ?? ''} onChange={e => caller.choose(e.target.value)}>
         {options(users, 'user')}
         {options(members, 'member')}
-        <option value="">No certificate</option>
+        {!required && <option value="">No certificate</option>}
       </select>
       {key && users.includes(key) && (
         <UserState key={key.memberId} n={n} user={key} forget={() => void caller.keep(key.memberId)} />
@@ -62,6 +63,7 @@ function UserState({ n, user, forget }: { n: api.Network; user: Held; forget: ()
   const known = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'user', user.memberId],
     queryFn: async () => !!(await api.nodeOrNone(n.name, `gov/service/users/${user.memberId}`)),
+    enabled: !isLedger(n), // which has users of its own
     refetchInterval: q => !q.state.data && 3000,
   })
   return (

@@ -1,0 +1,151 @@
+// From the wizard to a verified entry of a ledger: with a lost response, hostile text, a changed receipt, and a
+// key without a role.
+//
+// usage: node entries.mjs SIGN-IN-ADDRESS DIR
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { createPrivateKey } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { hands, look } from './apps.mjs'
+import { kept, launch, open, picture, shots } from './browser.mjs'
+
+const [address, dir] = process.argv.slice(2)
+const browser = await launch()
+const me = await open(browser, address, { reducedMotion: 'reduce' })
+const { page } = me
+const { button, link, table, dialog, go } = hands(me)
+const field = (label, at = page) => at.getByLabel(label, { exact: true })
+const verified = () => dialog.getByText('Verified in this browser').waitFor()
+const hostile = '<img src=x onerror=alert(1)> pay \u202e100 "€"\n</pre>'
+const shown = hostile.replace('\u202e', '⟨U+202E⟩')
+const collection = '<b>payroll</b> &a=%2F+#'
+
+async function save(control, name) {
+  const [file] = await Promise.all([page.waitForEvent('download'), button(control).click()])
+  await file.saveAs(join(dir, name))
+  return readFileSync(join(dir, name), 'utf8')
+}
+
+// found returns the service's certificate, and a function that runs the snippet of Connect with the founder's key.
+async function found() {
+  await page.goto(address)
+  await link('Create network').click()
+  await page.getByRole('radio', { name: /^Ledger/ }).check()
+  await field('Name').fill('audit')
+  await page.getByRole('radiogroup', { name: 'Nodes' }).getByText('1', { exact: true }).click()
+  await field('Your name').fill('alice')
+  const passphrase = 'correct horse'
+  for (const label of ['Passphrase of your key file', 'Repeat the passphrase']) await field(label).fill(passphrase)
+  await kept(me, 'ledger-wizard')
+  const key = await save('Create network', 'user0_cert.pem')
+  writeFileSync(join(dir, 'user0_privk.pem'), createPrivateKey({ key, passphrase }).export({ type: 'pkcs8', format: 'pem' }))
+  await link('Append an entry').waitFor({ timeout: 180000 })
+  assert.equal(await link('Application').count(), 0)
+  const snippet = await field('The snippet').innerText()
+  await kept(me, 'ledger-overview')
+  return {
+    certificate: await save('Download service_cert.pem', 'service_cert.pem'),
+    appendByCurl: () => execFileSync('sh', ['-c', snippet], { cwd: dir, stdio: 'pipe' }),
+  }
+}
+
+async function appendTwice() {
+  await link('Append an entry').click()
+  await field('Contents', dialog).fill(hostile)
+  await field('Collection', dialog).fill(collection)
+  await field('Tags', dialog).fill('q4, <i>urgent</i>')
+  await page.getByText('No entries').waitFor()
+  // The first call reads the commit, and the second one writes. Its second exchange with data has the request.
+  let sent = 0
+  await me.context.route('**/tunnels/*', async route => {
+    if (!route.request().postDataJSON()?.data || ++sent !== 4) return route.continue()
+    await route.fetch()
+    await route.fulfill({ json: { data: '', closed: true } })
+  })
+  await button('Append entry', dialog).click()
+  await dialog.getByText('may have run the request').waitFor()
+  await me.context.unrouteAll({ behavior: 'wait' })
+  await look(me, 'entry-retry')
+  await button('Cancel').click()
+  for (let i = 0; i < 100 && !(await table('Entries').count()); i++) await button('Refresh').click()
+  await button(collection).waitFor() // the first attempt has written
+  await button('Append entry').click()
+  await button('Append entry', dialog).click()
+  await verified()
+  assert.equal(await field('The contents').innerText(), shown)
+  await look(me, 'entry')
+  const receipt = await save('Download receipt', 'receipt.json')
+  await button('Close').click()
+  return receipt
+}
+
+async function list(appendByCurl) {
+  for (let i = 0; i < 27; i++) appendByCurl()
+  await go('Overview')
+  await link('See the entries').click()
+  await button('Older').click()
+  await page.getByText('Page 2 · 3 entries').waitFor() // the retry has added none
+  await look(me, 'entries')
+  await button('<i>urgent</i>').click()
+  await button(collection).waitFor()
+  await button(/^Verify /).click() // fails if there are several
+  await verified()
+  await button('Close').click()
+  for (const r of me.requests) {
+    const tunnelled = r.url().includes('/tunnels/') ? atob(r.postDataJSON()?.data ?? '') : r.postData()
+    assert.doesNotMatch(`${page.url()} ${r.url()} ${tunnelled}`, /onerror|payroll|urgent/)
+  }
+}
+
+async function stranger() {
+  await button('Add a user’s key').click()
+  await button('Create key').click()
+  await page.getByText(/^([0-9A-F]{2}:){31}[0-9A-F]{2}$/).waitFor()
+  assert.equal(await table('Entries').count(), 0)
+  await look(me, 'entries-no-role')
+  await button('Propose this role').click()
+  await button('Propose and accept').click()
+  await page.getByText('Accepted', { exact: true }).first().waitFor()
+  await go('Entries')
+  await page.getByText('Roles in this ledger: Contributor').waitFor()
+}
+
+async function offline(receipt, certificate) {
+  const file = pathToFileURL(join(import.meta.dirname, '../../portal/dist/verify.html')).href
+  const auditor = await open(browser, file, { offline: true })
+  const at = auditor.page
+  await at.goto(file)
+  await field('Service certificate', at).fill(certificate)
+  for (const [text, result] of [
+    [receipt.replace(' pay ', ' owe '), 'does not prove this entry'],
+    [receipt.replace('"contents"', '"contents":"other","Contents"'), 'appears twice'],
+    [receipt.replace(/(?<="writeSetDigest":")\w{8}/, '00000000'), 'do not rely on this receipt'],
+    [`\ufeff${receipt}\r\n`, 'It proves this entry'],
+  ]) {
+    assert.equal(await field('The contents', at).count(), 0)
+    await field('Receipt', at).clear()
+    await at.getByLabel('Receipt file').setInputFiles({ name: 'r.json', mimeType: 'application/json', buffer: Buffer.from(text) })
+    await at.waitForFunction(() => document.querySelector('textarea').value)
+    await button('Verify', at).click()
+    await at.getByText(result).waitFor()
+  }
+  assert.equal(await field('The contents', at).innerText(), shown)
+  await look(auditor, 'entry-offline')
+}
+
+try {
+  const { certificate, appendByCurl } = await found()
+  const receipt = await appendTwice()
+  await list(appendByCurl)
+  await stranger()
+  assert.deepEqual(me.faults(), [])
+  await offline(receipt, certificate)
+} catch (e) {
+  console.error(await page.locator('body').innerText(), me.faults())
+  if (shots) await picture(me, 'failure')
+  throw e
+} finally {
+  await browser.close()
+}

@@ -1,0 +1,9 @@
+// What depends on the kind of a network, which the managed service reports.
+import type { Network } from '../api/portal'
+
+// LEDGER_VERSION is the api-version of each request to a ledger.
+export const LEDGER_VERSION = '2026-07-31-preview'
+
+export const isLedger = (n?: Network) => n?.kind === 'ledger'
+
+export const kindOf = (n: Network) => (isLedger(n) ? `${n.ledgerType} ledger` : 'Application')

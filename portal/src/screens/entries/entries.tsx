@@ -1,0 +1,121 @@
+// The page of a ledger: it lists, appends and verifies entries, over this browser's own TLS connection to a node.
+import { useQuery } from '@tanstack/react-query'
+import { useMemo, useState } from 'react'
+import { Link } from 'wouter'
+import { Problem } from '../../api/http'
+import { queries } from '../../api/live'
+import { call } from '../../call/call'
+import { CallerChoice, NewUser, useCaller } from '../../call/caller'
+import { appendAndList } from '../../commands'
+import type { Held } from '../../crypto/keys'
+import { Crumb, type PageProps } from '../../network/page'
+import { useParameters } from '../../ui/picker'
+import { Button, Cli, EmptyState, Icon, Loading, Panel, ProblemView, Title, plain } from '../../ui/ui'
+import type { LedgerEntry } from '../../verify/verifier'
+import { Append } from './append'
+import { Ledger, lacksRole } from './ledger'
+import { List } from './list'
+import { NoRole } from './no_role'
+
+function useLedger({ n, trust }: PageProps, key?: Held) {
+  const id = `${n.name} ${trust.pin?.key} ${key?.memberId}`
+  const ledger = useMemo(() => new Ledger(id, c => call(n, c, key)), [id, n.status.appUri])
+  const about = useQuery({
+    queryKey: ['ledger', id],
+    queryFn: ledger.about,
+    enabled: !!key && trust.state !== 'unknown' && !n.refused?.govern,
+    refetchInterval: q => !!q.state.error && 5000, // until the ledger opens, or the key gets a role
+    retry: false,
+    gcTime: 0,
+  })
+  return { ledger, about }
+}
+
+export function Entries(page: PageProps) {
+  const { n } = page
+  const { now, set } = useParameters()
+  const caller = useCaller(n.name)
+  const { key } = caller
+  const { ledger, about } = useLedger(page, caller.loading ? undefined : key)
+  const [adding, setAdding] = useState(false)
+  const [appended, setAppended] = useState<LedgerEntry>()
+  const refused = n.refused?.govern
+  const stranger = lacksRole(about.error)
+  const known = stranger ? undefined : about.data
+  const roles = known?.caller.assignedRoles ?? []
+  const readsOnly = roles.length === 1 && roles[0] === 'Reader'
+  const append = (
+    <Button
+      kind="primary"
+      disabled={!known}
+      why={readsOnly ? 'Needs the role Contributor.' : undefined}
+      onPress={() => set({ append: 'new' })}
+    >
+      <Icon name="add" />
+      Append entry
+    </Button>
+  )
+  const addKey = <Button onPress={() => setAdding(true)}>Add a user’s key</Button>
+  return (
+    <>
+      <Title
+        crumb={<Crumb n={n} />}
+        // The node's word, because the managed service could call a public ledger private.
+        state={known && <span className="tag">{plain(known.ledgerType)} ledger</span>}
+        lead="The newest first. Calls are encrypted from this browser to the node."
+        actions={append}
+      >
+        Entries
+      </Title>
+      {refused ? (
+        <ProblemView error={new Problem(403, 'AuthorizationFailed', refused)} />
+      ) : caller.loading ? (
+        <Loading what="your keys" />
+      ) : !key && caller.error ? (
+        <ProblemView error={caller.error} />
+      ) : !key ? (
+        <Panel>
+          <EmptyState icon="keys" title="No key in this browser" action={addKey}>
+            The ledger knows its users by their keys. Import one that has a role, or create one and ask for a role.
+          </EmptyState>
+        </Panel>
+      ) : (
+        <>
+          {about.isPending && <Loading what="the ledger" />}
+          {stranger && <NoRole n={n} user={key} />}
+          {about.error && !stranger && <ProblemView error={about.error} retry={() => void about.refetch()} />}
+          {known && <List key={ledger.id} {...page} ledger={ledger} user={key} appended={appended} />}
+          <Panel title="Your key" actions={addKey}>
+            <CallerChoice n={n} caller={caller} required />
+            {known && (
+              <p className="muted">
+                Roles in this ledger: {plain(roles.join(', '))}.{' '}
+                {roles.includes('Administrator') && (
+                  <Link href={`/networks/${n.name}/console?endpoint=GET+/ledgerUsers`}>Check who else has a role</Link>
+                )}
+              </p>
+            )}
+          </Panel>
+        </>
+      )}
+      <details className="how">
+        <summary>On the command line</summary>
+        <Cli line={appendAndList(n.status.appUri)} />
+      </details>
+      {known && (
+        <Append
+          ledger={ledger}
+          isPrivate={known.ledgerType === 'Private'}
+          open={!!now.append}
+          onClose={() => set({ append: '' })}
+          onDone={entry => {
+            setAppended(entry)
+            set({ append: '', entry: entry.transactionId })
+            void queries.invalidateQueries({ queryKey: ['entries'] })
+          }}
+        />
+      )}
+      {adding && <NewUser network={n.name} caller={caller} onClose={() => setAdding(false)} />}
+    </>
+  )
+}
