@@ -270,14 +270,19 @@ func replayAz(t *testing.T, to *target, nodes int) {
 // startServer starts bin/synod server with one-node networks in mind.
 func startServer(t *testing.T) *target {
 	t.Helper()
+	return startServerOn(t, filepath.Join(t.TempDir(), "managed"))
+}
+
+// startServerOn starts it on a data directory. more has further keys of its configuration.
+func startServerOn(t *testing.T, data string, more ...string) *target {
+	t.Helper()
 	dir := t.TempDir()
-	data := filepath.Join(dir, "managed")
 	log, err := os.Create(filepath.Join(dir, "log"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	config := filepath.Join(dir, "config.json")
-	if err := os.WriteFile(config, []byte(`{"endpoint":{"portsFrom":19600,"portsTo":19900}}`), 0o600); err != nil {
+	if err := os.WriteFile(config, []byte("{"+strings.Join(append(more, `"endpoint":{"portsFrom":19600,"portsTo":19900}`), ",")+"}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), repo("bin", "synod"), "server", "--data", data, "--listen", "127.0.0.1:0", "--config", config)

@@ -237,3 +237,14 @@ func TestScheduledBackupsRestoreALostNetwork(t *testing.T) {
 	w.succeed(w.restore("bank2", live.Share, desired(1, m)), time.Minute)
 	w.user("bank2", m).must("GET", "/app/account/alice", "")
 }
+
+// On Kubernetes, no API checks the kind before the worker does.
+func TestBackupOfAnotherKindIsRefused(t *testing.T) {
+	w := newWorld(t)
+	d := desired(1, newMember(t, false))
+	w.succeed(put(t, w.store, "bank", model.KindCreate, d), time.Minute)
+	d.Kind, d.AppSourceURI = model.KindLedger, model.AppCustom
+	if last := w.wait(w.restore("audit", w.backup("bank").Share, d), time.Minute); last.Error == nil || !strings.Contains(last.Error.Message, "this is a private ledger") {
+		t.Errorf("got %s with %+v, want a refusal that names the kind", last.Status, last.Error)
+	}
+}
