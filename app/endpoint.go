@@ -59,6 +59,19 @@ type Endpoint struct {
 	in, out              reflect.Type // for /api; nil if unknown
 	summary, description string       // for /api; "" for none
 	success              int          // status that /api documents; 0 for the default
+	authorize            Handler
+}
+
+// Authorize sets a check that runs after the policies and before the handler, and must not write. Unlike the
+// handler, it also runs for a repeat with an Idempotency-Key. If it sets Caller.ID, the key belongs to that ID.
+func (e *Endpoint) Authorize(check Handler) *Endpoint { e.authorize = check; return e }
+
+// Authorized runs the check of Authorize, if any. It is for front ends.
+func (e *Endpoint) Authorized(c *Context) error {
+	if e.authorize == nil {
+		return nil
+	}
+	return e.authorize(c)
 }
 
 // ReadOnly declares that the endpoint does not write. Every node responds to it itself.

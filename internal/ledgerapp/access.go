@@ -45,6 +45,7 @@ func authorize(c *app.Context, need rights) error {
 	if err != nil {
 		return err
 	}
+	c.Caller.ID = u.id // otherwise all certificates have one share of the idempotency keys
 	var has rights
 	for _, role := range u.Roles {
 		has |= rightsOfRole[role]

@@ -7,6 +7,7 @@ import (
 
 	"synod"
 	"synod/app"
+	"synod/app/apptest"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -113,4 +114,34 @@ func TestRoutesAboutTheService(t *testing.T) {
 		t.Errorf("%v, %v", all, attested)
 	}
 	f.Anybody().Get("/api").Expect(200)
+}
+
+func TestARepeatedWriteNeedsTheRoleToo(t *testing.T) {
+	f := start(t, wire.Private)
+	post := func(c *apptest.Client) *apptest.Answer {
+		return c.With("idempotency-key", "1").Post("/transactions"+v+"&waitForCommit=true", body{"contents": "x"})
+	}
+	post(f.As("writer")).Expect(200)
+	f.govern(granted.Name(), f.id("writer"), `{"roles":["Reader"]}`)
+	post(f.As("writer")).Expect(403)
+	f.admin.Delete("/users/" + f.id("writer") + v).Expect(204)
+	post(f.As("writer")).Expect(401)
+
+	for _, oid := range []string{"a", "b"} { // a key belongs to a user, and not to a sub
+		f.govern(granted.Name(), oid, `{"roles":["Contributor"]}`)
+		c := f.Anybody().WithToken(issuer, body{"oid": oid, "sub": "s", "aud": wire.DefaultAudience})
+		post(c).Expect(200).ExpectHeader("x-synod-replayed", "")
+		post(c).Expect(200).ExpectHeader("x-synod-replayed", "true")
+		post(f.Anybody().WithToken(issuer, body{"oid": oid, "sub": "s", "aud": "other"})).Expect(401)
+	}
+}
+
+func TestRolesStaySmall(t *testing.T) {
+	f, r := start(t, wire.Private), role{Name: "r"}
+	for letter := 'a'; letter < 'a'+16; letter++ {
+		r.Actions = append(r.Actions, strings.Repeat(string(letter), nameMax))
+	}
+	f.admin.Put("/roles"+v, roleList{Roles: []role{r}}).Expect(200)
+	f.admin.Patch("/roles"+v, `{"roles":[{"roleName":"r","roleActions":["z"]}]}`).ExpectError(400, wire.CodeCapacity)
+	f.admin.Put("/roles"+v, `{"roles":[`+strings.Repeat("{},", 1<<19)+`{}]}`).ExpectError(413, synod.CodeRequestBodyTooLarge)
 }

@@ -1,6 +1,7 @@
 package ledgerapp
 
 import (
+	"bytes"
 	"crypto/rand"
 	"encoding/json"
 	"strings"
@@ -23,18 +24,23 @@ type newEntry struct {
 	Contents string `json:"contents"`
 
 	// The fields below are only refused. An entry cannot be corrected, so none of them may get lost silently.
-	PreHooks       []json.RawMessage `json:"preHooks,omitempty"`
-	PostHooks      []json.RawMessage `json:"postHooks,omitempty"`
-	BodyCollection string            `json:"collectionId,omitempty"`
-	BodyTags       any               `json:"tags,omitempty"`
+	PreHooks       json.RawMessage `json:"preHooks,omitempty"`
+	PostHooks      json.RawMessage `json:"postHooks,omitempty"`
+	BodyCollection string          `json:"collectionId,omitempty"`
+	BodyTags       json.RawMessage `json:"tags,omitempty"`
+}
+
+// given reports whether a list has elements. To decode them could take a hundred times their size.
+func given(list json.RawMessage) bool {
+	return string(list) != "null" && len(bytes.Trim(list, "[] \t\r\n")) > 0
 }
 
 func (in newEntry) entry() (wire.Entry, error) {
 	e := wire.Entry{CollectionID: in.collection(), Contents: in.Contents}
 	switch {
-	case len(in.PreHooks)+len(in.PostHooks) > 0:
+	case given(in.PreHooks) || given(in.PostHooks):
 		return e, noUserCode()
-	case in.Collection == "" && in.BodyCollection != "" && in.BodyCollection != e.CollectionID, in.Tags == "" && in.BodyTags != nil:
+	case in.Collection == "" && in.BodyCollection != "" && in.BodyCollection != e.CollectionID, in.Tags == "" && given(in.BodyTags):
 		return e, synod.Errorf(400, synod.CodeInvalidInput, "The body has collectionId or tags. Put them into the query: ?collectionId=NAME&tags=A,B.")
 	case in.Tags != "":
 		for tag := range strings.SplitSeq(in.Tags, ",") {

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"net/url"
 	"reflect"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -116,6 +117,40 @@ func TestLargeEntriesShortenAPage(t *testing.T) {
 	}
 }
 
+func TestEscapesCountInTheSizeOfAPage(t *testing.T) {
+	f := start(t, wire.Private)
+	for range 7 {
+		f.add("", strings.Repeat("\x01", pageBytes/6/6+1))
+	}
+	if got, pages := f.list(""); len(got) != 7 || pages != 2 {
+		t.Errorf("%d entries on %d pages", len(got), pages)
+	}
+}
+
+// A load balancer can send a nextLink to a node that is behind.
+func TestAListDoesNotEndAtAnUnknownStart(t *testing.T) {
+	f := start(t, wire.Private)
+	next := f.admin.Post("/transactions"+v, body{"contents": "x"}).Committed().TxID()
+	next.SeqNo++
+	f.admin.Get("/transactions" + v + "&fromTransactionId=" + next.String()).ExpectBody(`{"entries":[],"state":"Ready"}`)
+	f.admin.Get("/transactions"+v+"&fromTransactionId=2.9999").ExpectError(404, synod.CodeTransactionPendingOrUnknown)
+}
+
+func TestRefusedFieldsAreNotDecoded(t *testing.T) {
+	f := start(t, wire.Private)
+	for _, field := range []string{"tags", "preHooks", "postHooks"} {
+		text := `{"contents":"","` + field + `":[` + strings.Repeat("0,", 400_000) + `null]}`
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		f.admin.Post("/transactions"+v, text).Expect(400)
+		runtime.ReadMemStats(&after)
+		if copies := (after.TotalAlloc - before.TotalAlloc) / uint64(len(text)); copies > 20 {
+			t.Errorf("%s: memory for %d copies of the body", field, copies)
+		}
+	}
+	f.admin.Post("/transactions"+v, `{"contents":"","tags":null,"preHooks":[ ],"postHooks":null}`).Expect(200)
+}
+
 func TestBadInputNamesItsCauseAndWritesNothing(t *testing.T) {
 	f := start(t, wire.Private)
 	const good, input, query = `{"contents":"x"}`, synod.CodeInvalidInput, synod.CodeInvalidQueryParameterValue
@@ -144,6 +179,9 @@ func TestBadInputNamesItsCauseAndWritesNothing(t *testing.T) {
 		{v + "&tags=a&tags=b", good, query, "two values"},
 		{v + "&tags=a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q", good, input, "17 tags"},
 		{v + "&waitForCommit=yes", good, query, "waitForCommit"},
+		{v + "&tag=a", good, query, "tags"},
+		{v + "&collectionID=a", good, query, "collectionId"},
+		{v + "&waitforcommit=true", good, query, "waitForCommit"},
 		{v + "&source=s", good, query, "sequence"},
 	} {
 		a := f.admin.With("x-ms-client-request-id", "7").Post("/transactions"+c[0], c[1]).ExpectError(400, c[2]).ExpectHeader("x-ms-client-request-id", "7")
@@ -156,6 +194,8 @@ func TestBadInputNamesItsCauseAndWritesNothing(t *testing.T) {
 	f.admin.Post("/transactions?api-version=2022-05-13", "\uFEFF"+good+"\r\n").ExpectBody(`{"collectionId":"subledger:0"}`)
 	f.ready("/transactions/2.1"+v).ExpectError(404, synod.CodeResourceNotFound)
 	f.admin.Get("/transactions"+v+"&fromTransactionId=2.2&toTransactionId=2.1").ExpectError(400, query)
+	f.admin.Get("/transactions"+v+"&tags=a").ExpectError(400, query)
+	f.admin.Get("/transactions/current"+v+"&subLedgerId=a").ExpectError(400, query)
 	f.admin.Post("/userDefinedFunctions/f:execute"+v, nil).ExpectError(400, wire.CodeNoUserCode)
 	for _, route := range []string{"", "/status", "/receipt"} {
 		f.admin.Get("/transactions/x"+route+v).ExpectError(400, wire.CodeInvalidTransaction)

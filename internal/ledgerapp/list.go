@@ -11,7 +11,7 @@ import (
 const (
 	// entriesPerPage is the default, because each entry is read from the disk and verified.
 	entriesPerPage = 100
-	// pageBytes is the size of the contents at which a page ends.
+	// pageBytes is the size of the JSON at which a page ends.
 	pageBytes = 4 << 20
 )
 
@@ -55,6 +55,10 @@ func (in entryRange) bounds(c *app.Context) (from, to synod.SeqNo, err error) {
 			err = badQuery("The range ends at %s, before its start %s.", last, first)
 		}
 		to = last.SeqNo
+	case first.SeqNo > c.Tx().ReadVersion().SeqNo: // the link may be of a node that is ahead, and an empty page would end the list
+		if to = c.Node().Committed().SeqNo; to < first.SeqNo {
+			err = unknown(c, first)
+		}
 	case in.All:
 		to, _ = c.Tx().VersionOfPreviousWrite(recordsMap, onlyKey)
 	default:
@@ -114,16 +118,29 @@ func (l *ledger) page(c *app.Context, in entryRange) (wire.Page, error) {
 			return page, err
 		}
 		for _, r := range records {
-			page.Entries = append(page.Entries, r.Entry)
-			room -= len(r.Contents)
+			page.Entries, rest = append(page.Entries, r.Entry), rest[1:]
+			if room -= sizeInJSON(r.Contents, r.CollectionID) + sizeInJSON(r.Tags...); room <= 0 {
+				break
+			}
 		}
-		rest = rest[len(records):]
 	}
 	if len(rest) > 0 {
 		view, _ := c.Node().ViewOf(rest[0]) // it is committed
 		page.NextLink = linkWith(c, bound, synod.TxID{View: view, SeqNo: rest[0]}.String())
 	}
 	return page, nil
+}
+
+// sizeInJSON estimates the size of texts. Only control characters can more than double it.
+func sizeInJSON(texts ...string) (size int) {
+	for _, text := range texts {
+		for i := range len(text) {
+			if size++; text[i] < ' ' {
+				size += len("u0000")
+			}
+		}
+	}
+	return size
 }
 
 type nameRange struct {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/rand"
 	"encoding/json"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -29,8 +30,22 @@ func badQuery(format string, args ...any) error {
 	return synod.Errorf(400, synod.CodeInvalidQueryParameterValue, format, args...)
 }
 
+// parametersOf returns the query parameters of an input that selects a collection, and otherwise nil. There, a
+// misspelled name would store or return other entries than the caller means.
+func parametersOf(input reflect.Type) (names []string) {
+	for _, f := range reflect.VisibleFields(input) {
+		if name, _, _ := strings.Cut(f.Tag.Get("query"), ","); name != "" {
+			names = append(names, name)
+		}
+	}
+	if !slices.Contains(names, "collectionId") {
+		return nil
+	}
+	return names
+}
+
 // checkQuery checks the version, and refuses a query of which a part would have no effect.
-func checkQuery(c *app.Context) error {
+func checkQuery(c *app.Context, known []string) error {
 	version, ok := c.Query("api-version")
 	if !ok {
 		return synod.Errorf(400, synod.CodeMissingAPIVersionParameter, "The query has no api-version. Add, for example, api-version=%s.", wire.APIVersion)
@@ -48,6 +63,8 @@ func checkQuery(c *app.Context) error {
 			return badQuery("The collectionId is empty. Leave it out to use %s.", wire.DefaultCollection)
 		case strings.HasSuffix(name, encodedSuffix):
 			return badQuery("The value of %.40q is not base64url. Follow nextLink as it is.", name)
+		case known != nil && part != "" && !slices.Contains(known, name):
+			return badQuery("This route has no parameter %.40q. It has %s.", name, strings.Join(known, ", "))
 		case len(seen) == parametersMax:
 			return badQuery("The query has more than %d parameters.", parametersMax)
 		}

@@ -53,8 +53,13 @@ func committedID(c *app.Context, text string) (synod.TxID, error) {
 	case status == synod.TxPending:
 		return id, errPending
 	}
+	return id, unknown(c, id)
+}
+
+// unknown is the error for a transaction that this node does not have. The primary may have it.
+func unknown(c *app.Context, id synod.TxID) error {
 	c.Provisional()
-	return id, synod.Errorf(404, synod.CodeTransactionPendingOrUnknown, "Transaction %s is unknown. The last committed one is %s.", id, c.Node().Committed())
+	return synod.Errorf(404, synod.CodeTransactionPendingOrUnknown, "Transaction %s is unknown. The last committed one is %s.", id, c.Node().Committed())
 }
 
 // unlessLoading returns nil for an error that ends by itself. The response must then have the state Loading.

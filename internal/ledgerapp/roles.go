@@ -3,6 +3,7 @@ package ledgerapp
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"synod"
 	"synod/app"
@@ -12,6 +13,8 @@ import (
 const (
 	rolesMax       = 1000
 	roleActionsMax = 100
+	// roleBytesMax limits all actions of a role. The list of roles has no pages, and has each action four times.
+	roleBytesMax = 4 << 10
 	// echoVersion is the first version in which a change of roles returns them, and a deletion 204.
 	echoVersion = "2026-02-23"
 )
@@ -121,6 +124,9 @@ func setRole(c *app.Context, name string, actions []string) (r role, err error) 
 		if r.Actions = union(r.Actions, action); len(r.Actions) > roleActionsMax {
 			return r, synod.Errorf(400, wire.CodeCapacity, "The role %s would have more than %d actions. Split it.", name, roleActionsMax)
 		}
+	}
+	if size := len(strings.Join(r.Actions, "")); size > roleBytesMax {
+		return r, synod.Errorf(400, wire.CodeCapacity, "The actions of the role %s would have %d bytes; the maximum is %d. Split it.", name, size, roleBytesMax)
 	}
 	slices.Sort(r.Actions)
 	return r, roles.Put(c.Tx(), name, r.Actions)

@@ -1,6 +1,8 @@
 package ledgerapp
 
 import (
+	"reflect"
+
 	"synod"
 	"synod/app"
 	"synod/internal/ledgerapp/wire"
@@ -8,6 +10,9 @@ import (
 
 // bodyMax holds the largest contents, even if JSON needs six bytes for each of theirs.
 const bodyMax = 6*wire.ContentsMax + 64<<10
+
+// manageBodyMax is for users and roles, whose lists need many times their size in memory.
+const manageBodyMax = 1 << 20
 
 // ledger has what one node keeps outside the key-value store.
 type ledger struct {
@@ -57,12 +62,13 @@ func New() *app.App {
 // route declares an endpoint for users with a right. It refuses others before it reads their input.
 func route[In, Out any](a *app.App, method, path string, need rights, f func(*app.Context, In) (Out, error), summary string) *app.Endpoint {
 	e := app.Typed(a, method, path, f, app.JWT, app.AnyCert).Summary(summary, "")
-	typed := e.Handler
+	e.Authorize(func(c *app.Context) error { return authorize(c, need) })
+	typed, known := e.Handler, parametersOf(reflect.TypeFor[In]())
 	e.Handler = func(c *app.Context) error {
-		if err := authorize(c, need); err != nil {
-			return err
+		if size := len(c.Request.Body); need == mayManage && size > manageBodyMax {
+			return synod.Errorf(413, synod.CodeRequestBodyTooLarge, "The body has %d bytes; the maximum is %d. Send several requests.", size, manageBodyMax)
 		}
-		if err := checkQuery(c); err != nil {
+		if err := checkQuery(c, known); err != nil {
 			return err
 		}
 		return typed(c)

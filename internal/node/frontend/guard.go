@@ -153,6 +153,9 @@ func (g *guard) rerunHandler(ctx context.Context, now time.Time) error {
 	c := g.x.newContext(ctx, match, tx)
 	c.AskOnly()
 	if c.Caller, err = auth.Authenticate(c, match.Endpoint.Policies, now, g.x.sess.cache); err == nil {
+		err = match.Endpoint.Authorized(c)
+	}
+	if err == nil {
 		err = match.Endpoint.Handler(c)
 	}
 	switch status := c.Response().Status; {
