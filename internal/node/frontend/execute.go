@@ -118,7 +118,11 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 		}
 		c.Caller = caller
 	}
-	first, err := x.findFirst(c, tx)
+	var first *idempotency.Record
+	err := e.Authorized(c)
+	if err == nil {
+		first, err = x.findFirst(c, tx)
+	}
 	if isExpired(err) {
 		return nil, err
 	}

@@ -16,12 +16,9 @@ const replayedHeader = "x-synod-replayed"
 // finishWithin is how long after its write an unfinished record may still get its response.
 const finishWithin = 5 * time.Second
 
-// findFirst authorizes an authenticated request, and looks up its idempotency key. It returns the record of the
+// findFirst looks up the idempotency key of an authenticated request. It returns the record of the
 // first request with this key, or nil if the handler must run.
 func (x *execution) findFirst(c *app.Context, tx *kv.Tx) (*idempotency.Record, error) {
-	if err := c.Endpoint.Authorized(c); err != nil {
-		return nil, err
-	}
 	if x.mount.node || x.mount.governs || tx == nil || c.Endpoint.Mode != app.ReadWrite {
 		return nil, nil
 	}
