@@ -21,6 +21,7 @@ func TestLedgerActionsWriteWhatTheApplicationReads(t *testing.T) {
 		{"type", `{"type":"Private"}`, "", "type", unit, `"Private"`},
 		{"type", `{"type":"Public"}`, "cannot change", "type", unit, `"Private"`},
 		{"user", `{"roles":["Reader"]}`, "either cert or user_id", "users", "", ""},
+		{"user", `{"roles":[],"user_id":"` + strings.Repeat("AB:", 19) + `AB"}`, "-sha256", "users", "", ""},
 		{"user", `{"roles":[],"user_id":"a "}`, "one line", "users", "a ", ""},
 		{"user", `{"roles":[],"user_id":"` + strings.Repeat("ab", 32) + `"}`, "", "users", strings.Repeat("AB:", 31) + "AB", `{"roles":[]}`},
 		{"user", `{"roles":["Reader"],"tenant_id":"t","user_id":"` + strings.ToUpper(uuid) + `"}`, "", "users", uuid, `{"roles":["Reader"],"tenant_id":"t"}`},

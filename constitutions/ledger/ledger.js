@@ -26,9 +26,11 @@
     }
   };
 
+  const FINGERPRINT = /^([0-9a-f]{64}|[0-9a-f]{2}(:[0-9a-f]{2}){31})$/i;
+
   // The application spells IDs in the same way: fingerprints as OpenSSL does, and UUIDs in lower case.
   const spelled = (id) => {
-    if (/^([0-9a-f]{64}|[0-9a-f]{2}(:[0-9a-f]{2}){31})$/i.test(id)) return id.toUpperCase().match(/\w\w/g).join(":");
+    if (FINGERPRINT.test(id)) return id.toUpperCase().match(/\w\w/g).join(":");
     return /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(id) ? id.toLowerCase() : id;
   };
 
@@ -55,6 +57,9 @@
       { roles: kind.each(line), cert: kind.optional(kind.certificate), user_id: kind.optional(line), tenant_id: kind.optional(line) },
       (args) => {
         if (!args.cert === !args.user_id) throw new Error("name the user by either cert or user_id");
+        if (/([0-9a-f]{2}:){15}/i.test(args.user_id) && !FINGERPRINT.test(args.user_id)) {
+          throw new Error("a fingerprint in user_id must be the 32 hex pairs from openssl x509 -fingerprint -sha256");
+        }
       },
     ),
     // A row without roles stays, because it overrides the administrators' older row.
