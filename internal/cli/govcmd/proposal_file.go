@@ -65,7 +65,7 @@ func proposalFrom(env *command.Env, cmd *cobra.Command, a []string, action strin
 
 // registers reports whether an argument is the certificate of a new member or user.
 func registers(action, argument string) bool {
-	return argument == "cert" && (action == "set_member" || action == "set_user")
+	return argument == "cert" && (action == "set_member" || action == "set_user" || action == "set_ledger_user")
 }
 
 // actionArgument returns the value of an --arg. With leaf, a chain is cut to its leaf.
@@ -163,6 +163,7 @@ var knownArguments = map[string][]string{
 	"approve_release":                    {"release", "allow", "disallow"},
 	"set_member":                         {"cert", "encryption_pub_key", "member_data", "recovery_role"},
 	"set_user":                           {"cert", "user_data"},
+	"set_ledger_user":                    {"roles", "cert", "user_id", "tenant_id"},
 	"set_user_data":                      {"user_id", "user_data"},
 	"set_js_app":                         {"bundle", "disable_bytecode_cache"},
 	"set_js_runtime_options": {
