@@ -72,7 +72,7 @@ func (n *control) dial(ctx context.Context) (context.Context, *armclient.Client,
 	var err error
 	if cfg.Authority, err = n.read(textfile.ReadPEM, n.ca, "ca.pem"); err != nil {
 		return nil, nil, nil, hint.Add(fmt.Errorf("read the server's CA certificate: %w", err),
-			"pass it with --server-ca, or pass the server's data directory with --data; `synod server` prints both")
+			"pass it with --server-ca, or pass the server's data directory with --data; `synod server` prints both. If no server runs yet, start it in another terminal")
 	}
 	if cfg.Token == "" {
 		token, err := n.read(textfile.Read, n.tokenFile, "token")

@@ -94,12 +94,18 @@ func ReadServiceCertificate(file string) ([]byte, error) {
 	return b, nil
 }
 
+// readPair reads the files that --as names.
+func readPair(name string) (cert, key []byte, err error) {
+	cert, key, err = keyfile.Read(name)
+	if errors.Is(err, os.ErrNotExist) {
+		err = hint.Add(err, "--as is the part of the file names before _cert.pem and _privk.pem, for instance keys/member0")
+	}
+	return cert, key, err
+}
+
 // ReadSigner reads a member's certificate and key.
 func ReadSigner(name string) (*client.KeySigner, error) {
-	cert, key, err := keyfile.Read(name)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, hint.Add(err, "--as is the part of the file names before _cert.pem and _privk.pem, for instance keys/member0")
-	}
+	cert, key, err := readPair(name)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +121,7 @@ func ReadClientCertificate(name string) ([]client.Option, error) {
 	if name == "" {
 		return nil, nil
 	}
-	cert, key, err := keyfile.Read(name)
+	cert, key, err := readPair(name)
 	if err != nil {
 		return nil, err
 	}

@@ -139,10 +139,11 @@ func printServer(p *command.Printer, info *armclient.Info, temporary bool) error
 		fmt.Fprintf(w, "token             %s (grants every right)\n", info.TokenFile)
 	}
 	fmt.Fprintf(w, "subscription      %s\n", info.Subscription)
+	fmt.Fprintf(w, "data              %s\n", info.Data)
 	if temporary {
 		_, err := fmt.Fprintf(w, "Ctrl-C stops the server and all nodes, and removes all files\n")
 		return err
 	}
-	_, err := fmt.Fprintf(w, "data              %s\nCtrl-C stops the server; the nodes keep running\n", info.Data)
+	_, err := fmt.Fprintf(w, "Ctrl-C stops the server; the nodes keep running\n")
 	return err
 }

@@ -217,7 +217,7 @@ func anchor(o receipt.Options, endorsements int) string {
 func Hint(err error) string {
 	switch {
 	case errors.Is(err, receipt.ErrMalformed):
-		return "a receipt is the JSON of /app/receipt, or a COSE_Sign1 message"
+		return "a receipt is the JSON of /app/receipt, or a COSE_Sign1 message. For that of a ledger's entry, use `synod entry verify`"
 	case errors.Is(err, receipt.ErrWrongService):
 		return "check that this is the certificate of the service that issued the receipt; a recovery changes a service's certificate"
 	case errors.Is(err, receipt.ErrNoCertificate):
