@@ -214,6 +214,7 @@ linters:
             - synod/app
             - synod/internal/base
             - synod/internal/crypto
+            - synod/internal/ledgerapp/wire
             - synod/internal/node/gov
             - synod/internal/script
             - synod/internal/store

@@ -121,6 +121,8 @@ async function offline(receipt, certificate) {
   for (const [text, result] of [
     [receipt.replace(' pay ', ' owe '), 'does not prove this entry'],
     [receipt.replace('"contents"', '"contents":"other","Contents"'), 'appears twice'],
+    [receipt.replace('{', '{"contents":"other",'), 'does not prove this entry'], // as in a line of an export
+    [receipt.replace('{', '{"collectionId":"other",'), 'does not prove this entry'],
     [receipt.replace(/(?<="writeSetDigest":")\w{8}/, '00000000'), 'do not rely on this receipt'],
     [`\ufeff${receipt}\r\n`, 'It proves this entry'],
   ]) {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/ecdsa"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -108,7 +107,7 @@ func (r *Report) receipt(body []byte) {
 	v, err := verify(r.Identities[last])
 	by := r.Fingerprint
 	if errors.Is(err, receipt.ErrWrongService) {
-		body = withoutEndorsements(body)
+		body = report.WithoutEndorsements(body)
 		for _, id := range r.Identities[:last] {
 			if earlier, failed := verify(id); failed == nil {
 				v, by, err = earlier, id.Fingerprint, id.covers(earlier.TransactionID)
@@ -136,16 +135,6 @@ func endorsedStep(id Identity, err error) report.Step {
 		s.Value = fmt.Sprintf("for transactions %s to %s", id.First, id.Last)
 	}
 	return s
-}
-
-func withoutEndorsements(body []byte) []byte {
-	if parsed, err := receipt.Parse(body); err == nil {
-		parsed.ServiceEndorsements = nil
-		if text, err := json.Marshal(parsed); err == nil {
-			return text
-		}
-	}
-	return body
 }
 
 // covers checks that the present service accepts a transaction that an earlier identity has signed.

@@ -5,5 +5,5 @@
 // The result depends only on the given bytes and files, not on the clock or the network.
 // The package is safe for concurrent use.
 //
-// Reading order: receipt.go, ledger.go, entry.go.
+// Reading order: receipt.go, proof.go, ledger.go, entry.go.
 package report

@@ -13,6 +13,7 @@ import (
 	"synod"
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/merkle"
+	"synod/internal/ledgerapp/wire"
 	"synod/receipt"
 )
 
@@ -45,6 +46,8 @@ type Receipt struct {
 	WriteSetDigest string     `json:"write_set_digest,omitempty"`
 	ClaimsDigest   string     `json:"claims_digest,omitempty"`
 	NodeID         string     `json:"node_id,omitempty"`
+	// Proved is the entry in the receipt of a ledger. It can be private, so reports leave it out.
+	Proved *wire.Entry `json:"-"`
 
 	Steps []Step `json:"steps"`
 	Error string `json:"error,omitempty"`
@@ -67,10 +70,20 @@ var stepOf = map[receipt.Check]string{
 	receipt.CheckService: stepService, receipt.CheckExpected: stepExpected,
 }
 
-// VerifyReceipt verifies a receipt, JSON or COSE. The error is that of package receipt, and
+// VerifyReceipt verifies a receipt: JSON, COSE, or a wire.Proof. The error is that of package receipt, and
 // the result describes it in words. If a certificate in opts cannot be used, the error
 // wraps receipt.ErrTrust, and there is no result about the receipt.
 func VerifyReceipt(body []byte, opts receipt.Options) (*Receipt, error) {
+	switch p, err := readProof(body); {
+	case err != nil:
+		return &Receipt{Kind: "JSON", Steps: []Step{}, Error: "cannot read the receipt: " + err.Error()}, err
+	case p != nil:
+		return p.verify(opts)
+	}
+	return verifyBare(body, opts)
+}
+
+func verifyBare(body []byte, opts receipt.Options) (*Receipt, error) {
 	v := &Receipt{Kind: "JSON"}
 	c := &checks{}
 	tell := opts.Checked

@@ -10,6 +10,7 @@ import (
 	"syscall/js"
 
 	"synod"
+	"synod/internal/ledgerapp/wire"
 	"synod/internal/managed/portal/caller"
 	"synod/internal/store/check"
 	"synod/internal/store/kv"
@@ -83,11 +84,11 @@ func verifyReceipt(_ js.Value, args []js.Value) any {
 	if err != nil {
 		return failure(err)
 	}
-	if isProof(body) {
-		return encode(verifyProof(body, opts))
-	}
 	v, _ := report.VerifyReceipt(body, opts) // the verdict says it
-	return encode(v)
+	return encode(struct {
+		*report.Receipt
+		Entry *wire.Entry `json:"entry,omitempty"`
+	}{v, v.Proved})
 }
 
 // row is one entry in the index of a ledger.
