@@ -50,6 +50,7 @@ Nobody can change or delete an entry.`,
 			return err
 		}
 		defer l.Close()
+		l.warnIfPublic(env)
 		id, err := l.append(cmd.Context(), e, *saveAs)
 		if err != nil {
 			return err

@@ -56,6 +56,7 @@ file by its first entry, or by --source, and counts its entries.`,
 			return err
 		}
 		defer l.Close()
+		l.warnIfPublic(env)
 		return rereadable(env.Stdin, a[0], func(text *io.SectionReader) error {
 			file.text = text
 			if err := file.survey(cmd.Context()); err != nil {

@@ -30,6 +30,7 @@ type ledger struct {
 	*client.Service
 	*verifier
 	timeout time.Duration
+	about   wire.About
 }
 
 // connect makes sure that the service is a ledger, so that no other application gets an entry.
@@ -42,11 +43,10 @@ func (n *access) connect(cmd *cobra.Command) (*ledger, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &ledger{s, newVerifier(s.Client().ServiceCertificate()), n.Timeout}
-	var about wire.About
-	err = l.read(cmd.Context(), path("ledger", url.Values{}), &about)
+	l := &ledger{Service: s, verifier: newVerifier(s.Client().ServiceCertificate()), timeout: n.Timeout}
+	err = l.read(cmd.Context(), path("ledger", url.Values{}), &l.about)
 	switch status := refusal(err).Status; {
-	case err == nil && about.LedgerType != "":
+	case err == nil && l.about.LedgerType != "":
 		return l, nil
 	case status == http.StatusUnauthorized:
 		err = hint.Add(err, "name a user of the ledger with --as, SYNOD_USER or --token-file")
@@ -56,6 +56,13 @@ func (n *access) connect(cmd *cobra.Command) (*ledger, error) {
 	}
 	s.Close()
 	return nil, err
+}
+
+// warnIfPublic passes on the node's word, because the managed service could call a public ledger private.
+func (l *ledger) warnIfPublic(env *command.Env) {
+	if l.about.LedgerType != wire.Private {
+		command.Warn(env, "the ledger is public: its operator, and whoever has its files, can read the entries")
+	}
 }
 
 // refusal returns the service's error in err, or an empty one.

@@ -24,7 +24,7 @@ var filters = []struct{ flag, parameter, help string }{
 
 func addFilters(c *cobra.Command) {
 	for _, f := range filters {
-		c.Flags().String(f.flag, "", f.help)
+		c.Flags().StringArray(f.flag, nil, f.help)
 	}
 }
 
@@ -35,10 +35,11 @@ func selection(cmd *cobra.Command) (url.Values, error) {
 		if !cmd.Flags().Changed(f.flag) {
 			continue
 		}
-		value := cmd.Flag(f.flag).Value.String()
-		if value == "" {
-			return nil, command.Usagef(cmd, "--%s is empty", f.flag)
+		values, _ := cmd.Flags().GetStringArray(f.flag) // one empty value gives none
+		if len(values) != 1 || values[0] == "" {
+			return nil, command.Usagef(cmd, "--%s needs a value, and can be passed only once", f.flag)
 		}
+		value := values[0]
 		if _, err := synod.ParseTxID(value); err != nil && (f.flag == "from" || f.flag == "to") {
 			return nil, command.Usagef(cmd, "--%s: %w", f.flag, err)
 		}

@@ -150,6 +150,9 @@ func (v *verifier) verify(r record) (e wire.Entry, err error) {
 	if r.Receipt == nil {
 		return e, hint.Add(errors.New("it has no receipt"), "export with --receipts, or save the whole response to a request for a receipt, once its state is Ready")
 	}
+	if r.Contents != nil && r.CollectionID == nil { // as import reads the line
+		r.CollectionID = new(wire.DefaultCollection)
+	}
 	err = receipt.ErrTrust
 	for _, cert := range v.trusted {
 		if e, err = r.Verify(receipt.Options{ServiceCert: cert, Cache: &v.cache}); !errors.Is(err, receipt.ErrWrongService) {
