@@ -70,3 +70,11 @@ func TestLedgerWaitsUntilItIsUsable(t *testing.T) {
 	}
 	o.await("the ledger is created", func() bool { return o.kinds("bank") == "create Succeeded" })
 }
+
+// Only spec.restoreFrom checks the kind of retained disks.
+func TestOperationCannotRestoreRetainedDisks(t *testing.T) {
+	op := &model.Operation{Kind: model.KindRestore, Input: []byte(`{"share":"any","retained":"audit"}`)}
+	if err := new(Store).prepare(bank(), op); err == nil || !strings.Contains(err.Error(), "spec.restoreFrom") {
+		t.Errorf("got %v, want a refusal that names spec.restoreFrom", err)
+	}
+}
