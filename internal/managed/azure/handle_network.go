@@ -195,6 +195,10 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest
 		n.Tags = nil // a PUT replaces all tags
 	}
 	n.Tags = applyTags(n.Tags, in.Tags, &f)
+	// A client may send back a state that it has read, and that nobody can ask for.
+	if state := in.Properties.RunningState; exists && state == cmp.Or(n.Status.RunningState, model.RunningUnknown) && state != model.RunningActive && state != model.RunningPaused {
+		in.Properties.RunningState = ""
+	}
 	s.applyProperties(&n.Desired, in.Properties, c.isOwnVersion(), exists, n.EverServed(), &f)
 	if err := f.Err(); err != nil {
 		return nil, err

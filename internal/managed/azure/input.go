@@ -94,7 +94,10 @@ func (s *Server) applyProperties(d *model.Desired, in api.RequestProperties, own
 	f.SetEnum(new(string), in.EnclavePlatform, "properties.enclavePlatform", "IntelSgx", "AmdSevSnp")
 	ledger := d.Kind == model.KindLedger || own && in.Kind != ""
 	if ledger {
-		in.CertUsers = readCertUsers(in.CertUsers, f)
+		in.CertUsers, in.EntraUsers = readCertUsers(in.CertUsers, f), s.withTenants(in.EntraUsers, f)
+		if len(in.Members) == 0 && !governed { // as a GET shows a ledger without members
+			in.Members = nil
+		}
 	}
 	if in.Members != nil {
 		applyMembers(d, in.Members, governed, f)
@@ -107,7 +110,7 @@ func (s *Server) applyProperties(d *model.Desired, in api.RequestProperties, own
 		s.applyOwn(d, api.OwnRequest{Settings: api.Settings{LedgerSettings: in.LedgerSettings}}, governed, f)
 	}
 	if d.Kind == model.KindLedger {
-		checkLedger(d, before, in, governed, f)
+		checkLedger(d, before, in, exists, governed, f)
 	}
 }
 
@@ -247,6 +250,7 @@ func applyMembers(d *model.Desired, in []api.Member, governed bool, f *api.Fault
 		return
 	}
 	if !slices.EqualFunc(members, d.Members, func(a, b model.Member) bool {
+		b = checkMember(api.Member(b), "", new(api.Faults)) // kubectl stores any spelling
 		return a.Certificate == b.Certificate && a.EncryptionKey == b.EncryptionKey
 	}) {
 		*f = append(*f, Error{

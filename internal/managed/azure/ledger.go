@@ -1,6 +1,7 @@
 package azure
 
 import (
+	"cmp"
 	"encoding/pem"
 	"fmt"
 	"net/http"
@@ -80,17 +81,32 @@ func readCertUsers(users []model.CertUser, f *api.Faults) []model.CertUser {
 	return users
 }
 
+// withTenants gives the server's tenant to users without one, as Azure gives them that of the subscription.
+func (s *Server) withTenants(users []model.EntraUser, f *api.Faults) []model.EntraUser {
+	users = slices.Clone(users)
+	for i, u := range users {
+		if users[i].TenantID = cmp.Or(u.TenantID, s.EntraTenant); users[i].TenantID == "" {
+			f.Add(fmt.Sprintf("%s[%d].tenantId", api.TargetEntraUsers, i), "The principal has no tenantId. Add it, or set entra.tenant in the server's configuration.")
+			return nil
+		}
+	}
+	return users
+}
+
 // checkLedger adds to f what a request must not do to a ledger. before is d without the request.
-func checkLedger(d *model.Desired, before model.Desired, in api.RequestProperties, governed bool, f *api.Faults) {
+func checkLedger(d *model.Desired, before model.Desired, in api.RequestProperties, exists, governed bool, f *api.Faults) {
 	if t := in.ApplicationType; t != "" && !strings.EqualFold(t, ledgerApplication) {
 		f.Add("properties.applicationType", "Unsupported application type: %.60q. Use %s.", t, ledgerApplication)
 	}
 	if d.HasFirstApp() {
 		f.Add("properties.deploymentType.appSourceUri", "A ledger cannot run the application %s. Remove the application from the request.", d.AppSourceURI)
 	}
-	if d.Kind != before.Kind && governed {
+	if d.Kind != before.Kind && exists {
 		f.Add("properties.kind", "The network is not a ledger, and its kind cannot change. Create the ledger under another name.")
 		return
+	}
+	if d.LedgerType() != before.LedgerType() && exists {
+		f.Add("properties.ledgerType", "The ledger is %s, and its type cannot change. Create another ledger.", before.LedgerType())
 	}
 	if !governed {
 		if in.Members == nil && (len(before.Members) == 0 || reflect.DeepEqual(before.Members, administrators(before.Ledger))) {
@@ -101,12 +117,9 @@ func checkLedger(d *model.Desired, before model.Desired, in api.RequestPropertie
 		}
 		return
 	}
-	if d.LedgerType() != before.LedgerType() {
-		f.Add("properties.ledgerType", "The ledger is %s, and its type cannot change. Create another ledger.", before.LedgerType())
-	}
 	const refusal = "The server cannot change who may use a ledger. An administrator can, with PATCH /app/ledgerUsers/ID at the ledger's address, " +
 		"and so can members, with a proposal of set_ledger_user. In this request, omit the property, or send it without changes."
-	if !sameUsers(d.Ledger.CertUsers, before.Ledger.CertUsers) {
+	if in.CertUsers != nil && !sameUsers(d.Ledger.CertUsers, readCertUsers(before.Ledger.CertUsers, new(api.Faults))) {
 		f.Add(api.TargetCertUsers, refusal)
 	}
 	if !sameUsers(d.Ledger.EntraUsers, before.Ledger.EntraUsers) {

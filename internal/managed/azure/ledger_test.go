@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"synod/internal/managed/api"
 	"synod/internal/managed/model"
 )
 
@@ -120,4 +121,47 @@ func TestKindFollowsTheBackup(t *testing.T) {
 	if got := b.named("twin").Desired.LedgerType(); got != model.LedgerPublic {
 		t.Errorf("got the type %q, want Public", got)
 	}
+}
+
+// Otherwise, a repeat of the failed request, which names no type, would create a public ledger.
+func TestKindAndTypeAreFixedBeforeThereIsAService(t *testing.T) {
+	s := newService(t)
+	s.makeGroup(t)
+	s.want(t, 201, "PUT", auditLedger, ledgerBody(entraUsers))
+	s.want(t, 201, "PUT", bankPath+ownQuery, createBody())
+	finish(t.Context(), t, s.Store, &model.Error{Code: model.CodeFirstNodeFailed})
+	s.want(t, 400, "PATCH", auditLedger, ledgerBody(`"ledgerType":"Public"`)).says(t, "type cannot change")
+	s.want(t, 400, "PATCH", bankPath+ownQuery, ledgerBody(`"kind":"ledger","deploymentType":{"appSourceUri":""}`)).says(t, "kind cannot change")
+}
+
+func TestLedgerWithoutMembersAcceptsItsOwnBodyBeforeItServes(t *testing.T) {
+	s := newService(t)
+	s.makeGroup(t)
+	s.want(t, 201, "PUT", auditLedger, ledgerBody(entraUsers))
+	s.want(t, 201, "PUT", auditLedger, s.want(t, 200, "GET", auditLedger, "").body)
+}
+
+// With kubectl, certificates are stored as they were typed.
+func TestAnotherSpellingOfACertificateIsNoChange(t *testing.T) {
+	cert := strings.TrimSpace(testMember.CertPEM)
+	users := []model.CertUser{{Cert: cert, Role: model.LedgerReader}}
+	d := model.Desired{Kind: model.KindLedger, Ledger: model.Ledger{CertUsers: users}, Members: []model.Member{{Certificate: cert}}}
+	var in api.RequestProperties
+	in.CertUsers, in.Members = users, []api.Member{{Certificate: cert}}
+	var f api.Faults
+	if new(Server).applyProperties(&d, in, false, true, true, &f); len(f) > 0 {
+		t.Errorf("got %v, want no fault", f)
+	}
+}
+
+// Azure's quickstart templates name no tenant.
+func TestPrincipalWithoutATenantIsInThatOfTheServer(t *testing.T) {
+	const tenant = "22222222-2222-2222-2222-222222222222"
+	b := newRestoreBench(t)
+	body := ledgerBody(strings.Replace(entraUsers, `"tenantId":"`+tenant+`",`, "", 1))
+	b.want(t, 400, "PUT", auditLedger, body).says(t, "entra.tenant")
+	b.EntraTenant = tenant
+	b.want(t, 201, "PUT", auditLedger, body).says(t, entraUsers)
+	b.finish(t)
+	b.want(t, 201, "PUT", auditLedger, body)
 }

@@ -89,6 +89,8 @@ type Config struct {
 	// AllowCopy is called before an owner of the network from restores its service as the network to. from is
 	// zero if the caller owns all networks. It is nil if the reconciler needs no such record.
 	AllowCopy func(ctx context.Context, from, to model.NetworkID, service string) error
+	// EntraTenant is the tenant of the principals of a ledger that name none, or "".
+	EntraTenant string
 	// CheckRelease returns an error if the server does not have a release for a kind of network. nil allows any.
 	CheckRelease func(name, kind string) error
 	// Logs returns the log lines that a query selects. If it is nil, there are none.

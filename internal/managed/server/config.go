@@ -47,7 +47,8 @@ type Config struct {
 	Entra struct {
 		Authority string `json:"authority"`
 		IssuerV1  string `json:"issuerV1"`
-		CA        string `json:"ca"` // file, PEM
+		CA        string `json:"ca"`     // file, PEM
+		Tenant    string `json:"tenant"` // of principals that name none
 	} `json:"entra"`
 
 	Locations   []string `json:"locations"`

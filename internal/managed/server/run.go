@@ -191,7 +191,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 			azure.AccountStore
 		}{n.Store, n.accounts(r.store)},
 		Auth: auth, Now: time.Now, Log: s.log, PublicURL: r.url, PortalURL: portalURL,
-		Locations: s.Config.Locations, NetworksMax: s.Config.NetworksMax, WritesMax: s.Config.WritesMax,
+		Locations: s.Config.Locations, NetworksMax: s.Config.NetworksMax, WritesMax: s.Config.WritesMax, EntraTenant: s.Config.Entra.Tenant,
 		CheckTarget: func(address string) error {
 			_, err := n.Stores.Open(address)
 			return err
