@@ -215,5 +215,5 @@ func TestLedgerKeepsItsEntry(t *testing.T) {
 	s.synod("entry verify receipt.json --service-cert identities.pem", "")
 	s.synod("entry append again", "")
 	s.synod("ledger verify --governance second/networks/copy/nodes/0/ledger", "")
-	s.synod("identity audit --receipt receipt.json", "endorses the earlier one")
+	s.synod("identity audit --receipt receipt.json -o json", "endorses the earlier one")
 }

@@ -49,7 +49,7 @@ func (n *access) connect(cmd *cobra.Command) (*ledger, error) {
 	case err == nil && l.about.LedgerType != "":
 		return l, nil
 	case status == http.StatusUnauthorized:
-		err = hint.Add(err, "name a user of the ledger with --as, SYNOD_USER or --token-file")
+		err = hint.Add(err, "name a user of the ledger with --as, SYNOD_USER or --token-file. An administrator adds users: see docs/ledger/start.md")
 	case status == http.StatusNotFound, status == http.StatusMethodNotAllowed, err == nil, errors.As(err, new(*json.SyntaxError)):
 		err = hint.Add(fmt.Errorf("the service at %s is not a ledger: it runs another application", n.URL),
 			"check --url, or create a ledger with `synod network up NAME --kind ledger` or `synod sandbox --kind ledger`")

@@ -98,12 +98,12 @@ func checkLedger(d *model.Desired, before model.Desired, in api.RequestPropertie
 	if t := in.ApplicationType; t != "" && !strings.EqualFold(t, ledgerApplication) {
 		f.Add("properties.applicationType", "Unsupported application type: %.60q. Use %s.", t, ledgerApplication)
 	}
-	if d.HasFirstApp() {
-		f.Add("properties.deploymentType.appSourceUri", "A ledger cannot run the application %s. Remove the application from the request.", d.AppSourceURI)
-	}
 	if d.Kind != before.Kind && exists {
 		f.Add("properties.kind", "The network is not a ledger, and its kind cannot change. Create the ledger under another name.")
 		return
+	}
+	if d.HasFirstApp() {
+		f.Add("properties.deploymentType.appSourceUri", "A ledger cannot run the application %s. Remove the application from the request.", d.AppSourceURI)
 	}
 	if d.LedgerType() != before.LedgerType() && exists {
 		f.Add("properties.ledgerType", "The ledger is %s, and its type cannot change. Create another ledger.", before.LedgerType())
