@@ -46,7 +46,8 @@ func (c *Client) pipeline(ctx context.Context, requests []Request) (done int, er
 	in, out := bufio.NewReader(conn), bufio.NewWriterSize(conn, 16<<10)
 	for sent := 0; done < len(requests); done++ {
 		// Refilling half of the pipeline at once saves system calls.
-		for refill := sent-done <= pipelineDepth/2; refill && sent < min(len(requests), done+pipelineDepth); sent++ {
+		refill := sent-done <= pipelineDepth/2
+		for ; refill && sent < min(len(requests), done+pipelineDepth); sent++ {
 			_ = conn.SetDeadline(time.Now().Add(c.timeout)) // fails only if the write does
 			if err := c.writeRequest(ctx, out, requests[sent]); err != nil {
 				return done, err

@@ -32,7 +32,7 @@ func TestPipelineKeepsOrderAndStopsAtARefusal(t *testing.T) {
 					http.NotFound(w, r)
 					return
 				}
-				http.Redirect(w, r, primary.URL+r.URL.Path, http.StatusTemporaryRedirect)
+				http.Redirect(w, r, primary.URL+r.URL.Path, http.StatusTemporaryRedirect) //nolint:gosec // the test's own server
 			})
 		}
 		if _, err := newService(t).dial(first.URL, WithToken("t")).Pipeline(t.Context(), requests); !is[*tls.CertificateVerificationError](err) {

@@ -111,7 +111,7 @@ func mockEntra(t *testing.T) (*httptest.Server, func(claims map[string]any) stri
 		if path, ok := strings.CutSuffix(r.URL.Path, ".well-known/openid-configuration"); ok {
 			body = map[string]string{"issuer": "https://" + r.Host + strings.Replace(path, "v2.0/", "v2.0", 1), "jwks_uri": "https://" + r.Host + "/keys"}
 		}
-		json.NewEncoder(w).Encode(body) //nolint:errcheck // the node asks again
+		_ = json.NewEncoder(w).Encode(body) // the node asks again
 	}))
 	t.Cleanup(server.Close)
 	return server, func(claims map[string]any) string {

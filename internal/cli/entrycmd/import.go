@@ -115,9 +115,9 @@ func (im *importer) run(ctx context.Context, file *importFile) (skipped uint64, 
 }
 
 func (im *importer) commitAll(ctx context.Context, file *importFile) error {
-	began, skipped, total := time.Now(), int64(im.at.Sequence), int64(file.whole.Sequence)
+	began, skipped, total := time.Now(), int64(im.at.Sequence), int64(file.whole.Sequence) //nolint:gosec // at most the file's lines
 	return file.each(progress.Unheard(ctx), func(steps []step) error {
-		done := int64(steps[0].before.Sequence)
+		done := int64(steps[0].before.Sequence) //nolint:gosec // likewise
 		if done <= skipped {
 			began = time.Now()
 		}

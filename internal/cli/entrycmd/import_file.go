@@ -42,7 +42,7 @@ type step struct {
 // rereadable passes an input to use. It copies a pipe to a temporary file.
 func rereadable(in io.Reader, name string, use func(*io.SectionReader) error) error {
 	if name != "-" {
-		f, err := os.Open(name)
+		f, err := os.Open(name) //nolint:gosec // the user's own file
 		if err != nil {
 			return err
 		}

@@ -103,7 +103,7 @@ func (v *verified) file(ctx context.Context, env *command.Env, name, certFile st
 	}
 	in, size := env.Stdin, int64(0)
 	if name != "-" {
-		f, err := os.Open(name)
+		f, err := os.Open(name) //nolint:gosec // the user's own file
 		if err != nil {
 			return hint.Add(err, "pass a file, or a transaction ID such as 2.41")
 		}

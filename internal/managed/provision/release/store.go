@@ -244,13 +244,13 @@ func copyBinary(to, from string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
-	in, err := os.Open(from)
+	in, err := os.Open(from) //nolint:gosec // the administrator's binary
 	if err != nil {
 		return err
 	}
 	defer in.Close()
 	tmp := to + ".tmp"
-	out, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o700)
+	out, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o700) //nolint:gosec // in the store's directory
 	if err != nil {
 		return err
 	}
