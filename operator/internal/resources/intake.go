@@ -462,8 +462,8 @@ func (s *Store) prepare(o *v1alpha1.Network, op *model.Operation) error {
 		}
 		d.Release = in.Release
 	case model.KindRestore:
-		if in.Retained != "" {
-			return refuse("An operation restores only backups. For retained disks, create a network with spec.restoreFrom.")
+		if in.Retained != "" && d.Kind == model.KindLedger { // for other networks, 0.2.0 accepts it
+			return refuse("An operation restores a ledger only from backups. For retained disks, create a network with spec.restoreFrom.")
 		}
 		if in.Share == "" || serves && !in.InPlace {
 			return refuse("Name the backup in spec.input.share, and its store in spec.input.target. To replace the data of the network, set spec.input.inPlace to true.")

@@ -72,9 +72,14 @@ func TestLedgerWaitsUntilItIsUsable(t *testing.T) {
 }
 
 // Only spec.restoreFrom checks the kind of retained disks.
-func TestOperationCannotRestoreRetainedDisks(t *testing.T) {
+func TestOperationCannotRestoreALedgerFromRetainedDisks(t *testing.T) {
 	op := &model.Operation{Kind: model.KindRestore, Input: []byte(`{"share":"any","retained":"audit"}`)}
-	if err := new(Store).prepare(bank(), op); err == nil || !strings.Contains(err.Error(), "spec.restoreFrom") {
+	if err := new(Store).prepare(bank(), op); err != nil {
+		t.Errorf("for a network of 0.2.0: %v", err)
+	}
+	ledger := bank()
+	ledger.Spec.Kind = model.KindLedger
+	if err := new(Store).prepare(ledger, op); err == nil || !strings.Contains(err.Error(), "spec.restoreFrom") {
 		t.Errorf("got %v, want a refusal that names spec.restoreFrom", err)
 	}
 }
