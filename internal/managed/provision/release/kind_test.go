@@ -41,3 +41,23 @@ func TestLedgerBinaryMakesAnotherRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaultNameHasTheDigestOfTheNodeBinary(t *testing.T) {
+	binary := filepath.Join(t.TempDir(), "node")
+	if err := os.WriteFile(binary, []byte("abc"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	store, err := Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 2 { // as at each start of a server
+		both, err := store.AddBinaries(Release{Path: binary, Ledger: &Release{Path: binary}}, "v")
+		if err != nil || both.Name != "v-ba7816bf8f01" {
+			t.Errorf("with a ledger: %s, %v", both.Name, err)
+		}
+		if alone, err := store.Add("", "v", binary); err != nil || alone.Name == both.Name {
+			t.Errorf("then without: %s, %v", alone.Name, err)
+		}
+	}
+}

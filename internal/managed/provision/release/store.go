@@ -116,7 +116,11 @@ func (r *Store) AddBinaries(from Release, version string) (_ Release, err error)
 			return Release{}, fmt.Errorf("release %s: %w", from.Name, err)
 		}
 	}
-	name := cmp.Or(from.Name, version+"-"+from.digest()[:digestShown])
+	// Scripts find the name by the digest of synod-node. So the ledger's binary counts only if nothing else differs.
+	name := cmp.Or(from.Name, version+"-"+from.HostData[:digestShown])
+	if known, ok := r.Get(name); ok && from.Name == "" && known.digest() != from.digest() {
+		name = version + "-" + sha256hex.Sum([]byte(from.digest()))[:digestShown]
+	}
 	if err := checkName(name); err != nil {
 		return Release{}, err
 	}
