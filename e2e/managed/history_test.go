@@ -53,7 +53,8 @@ func TestNewNodesGetTheWholeLedger(t *testing.T) {
 	first := w.backup("bank")
 	for range 2 {
 		for _, n := range w.whole("bank", 3, 30*time.Second) {
-			u.must("POST", "/app/deposit/alice", `{"value":1}`)
+			// A new connection, because a replaced primary ends the sessions on all nodes.
+			w.user("bank", m).must("POST", "/app/deposit/alice", `{"value":1}`)
 			w.succeed(w.operate("bank", model.KindReplace, model.ReplaceInput{Ordinal: n.Ordinal}), time.Minute)
 		}
 	}
