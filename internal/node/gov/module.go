@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"synod"
 	"synod/app"
@@ -58,7 +59,30 @@ func (g *gov) javascriptApp(c *app.Context) error {
 	if failed != nil {
 		return errTable(failed)
 	}
-	return c.JSON(map[string]any{"endpoints": endpoints})
+	out := map[string]any{"endpoints": endpoints}
+	if want, _ := c.Query("modules"); want == "true" {
+		if modules := inlineModules(c); modules != nil {
+			out["modules"] = modules
+		}
+	}
+	return c.JSON(out)
+}
+
+// inlineBytes keeps a response with all modules under the clients' limit, even if each byte needs an escape.
+const inlineBytes = 8 << 20
+
+// inlineModules returns all modules, or nil if they are too large or JSON would change them.
+func inlineModules(c *app.Context) map[string]string {
+	modules, size := map[string]string{}, 0
+	c.Tx().ForEach(tables.Modules, func(name, source []byte) bool {
+		if size += len(name) + len(source); size > inlineBytes || !utf8.Valid(name) || !utf8.Valid(source) {
+			modules = nil
+			return false
+		}
+		modules[string(name)] = string(source)
+		return true
+	})
+	return modules
 }
 
 func operation(value []byte) (any, error) {

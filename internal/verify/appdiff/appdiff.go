@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -148,33 +147,14 @@ func compareText(name, old, new string) string {
 	return string(diff.Diff("deployed/"+name, []byte(old), "local/"+name, []byte(new)))
 }
 
-// ModulesMax bounds how many modules are fetched from a service.
-const ModulesMax = 100_000
-
 // FromService fetches the deployed application. governance gets a path below /gov.
 func FromService(ctx context.Context, governance func(ctx context.Context, path string, out any) error) (*evidence.Application, error) {
-	var metadata evidence.Manifest
-	if err := governance(ctx, "service/javascript-app?case=original", &metadata); err != nil {
-		return nil, fmt.Errorf("fetch endpoints: %w", err)
+	d, err := evidence.ReadDeployed(func(resource string) (body []byte, err error) {
+		err = governance(ctx, "service/"+resource, &body)
+		return body, err
+	})
+	if err != nil {
+		return nil, err
 	}
-	var list struct {
-		Value []struct {
-			Name string `json:"moduleName"`
-		} `json:"value"`
-	}
-	if err := governance(ctx, "service/javascript-modules", &list); err != nil {
-		return nil, fmt.Errorf("fetch list of modules: %w", err)
-	}
-	if len(list.Value) > ModulesMax {
-		return nil, fmt.Errorf("the service lists %d modules, more than %d", len(list.Value), ModulesMax)
-	}
-	v := &evidence.Application{Endpoints: metadata.ByMethod(), Modules: map[string]string{}}
-	for _, m := range list.Value {
-		var source []byte
-		if err := governance(ctx, "service/javascript-modules/"+url.PathEscape(m.Name), &source); err != nil {
-			return nil, fmt.Errorf("fetch module %s: %w", m.Name, err)
-		}
-		v.Modules[strings.TrimPrefix(m.Name, "/")] = string(source)
-	}
-	return v, nil
+	return d.Application(), nil
 }

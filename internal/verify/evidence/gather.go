@@ -4,7 +4,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"strconv"
 	"strings"
 
@@ -36,9 +35,6 @@ type Wanted struct {
 
 // PathNetwork is the route with a service's certificate and status.
 const PathNetwork = "/node/network"
-
-// modulesMax bounds the requests that a node can cause.
-const modulesMax = 100_000
 
 // The statuses of HTTP, whose package would double the size of the verifier's WebAssembly.
 const (
@@ -126,32 +122,16 @@ func (g *Gatherer) application(a *Answers) error {
 	if _, known := g.Responses[pathVersion]; !known || a.Native {
 		return nil
 	}
-	a.Endpoints = g.optional(GovernancePath("javascript-app?case=original"))
-	body, err := g.Get(GovernancePath("javascript-modules"))
-	if a.Endpoints == nil || body == nil && err == nil {
+	if a.Endpoints = g.optional(GovernancePath(resourceApplication)); a.Endpoints == nil {
 		return nil
 	}
-	var list struct {
-		Value []struct {
-			Name string `json:"moduleName"`
-		} `json:"value"`
+	needed := len(g.Need)
+	d, err := ReadDeployed(func(resource string) ([]byte, error) { return g.Get(GovernancePath(resource)) })
+	if len(g.Need) > needed {
+		return nil // a response is still missing
 	}
 	if err == nil {
-		err = json.Unmarshal(body, &list)
+		a.Modules = d.Application().Modules
 	}
-	if err != nil {
-		return fmt.Errorf("list of modules: %w", err)
-	}
-	if len(list.Value) > modulesMax {
-		return fmt.Errorf("the service lists %d modules, more than %d", len(list.Value), modulesMax)
-	}
-	a.Modules = map[string]string{}
-	for _, m := range list.Value {
-		source, err := g.Get(GovernancePath("javascript-modules/" + url.PathEscape(m.Name)))
-		if err != nil {
-			return fmt.Errorf("module %.200q: %w", m.Name, err)
-		}
-		a.Modules[strings.TrimPrefix(m.Name, "/")] = string(source)
-	}
-	return nil
+	return err
 }

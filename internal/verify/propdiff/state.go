@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
-	"net/url"
 	"sort"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
+	"synod/internal/verify/evidence"
 )
 
 // State is a copy of a service's governance tables.
@@ -114,11 +114,13 @@ func (c *copier) raw(table, key string, value []byte) {
 }
 
 func (c *copier) json(table, key string, v any) error {
-	b, err := json.Marshal(v)
-	if err != nil {
+	var b strings.Builder
+	enc := json.NewEncoder(&b)
+	enc.SetEscapeHTML(false) // rows are compared with those that a constitution writes
+	if err := enc.Encode(v); err != nil {
 		return fmt.Errorf("row of %s: %w", table, err)
 	}
-	c.raw(table, key, b)
+	c.raw(table, key, []byte(strings.TrimSpace(b.String())))
 	return nil
 }
 
@@ -283,31 +285,22 @@ func (c *copier) nodes() error {
 
 // script copies the application's endpoints and modules.
 func (c *copier) script() error {
-	var endpoints struct {
-		Endpoints map[string]map[string]json.RawMessage `json:"endpoints"`
-	}
-	if err := c.read(c.ctx, "service/javascript-app?case=original", &endpoints); err != nil {
+	d, err := evidence.ReadDeployed(func(resource string) (body []byte, err error) {
+		err = c.read(c.ctx, "service/"+resource, &body)
+		return body, err
+	})
+	if err != nil {
 		return err
 	}
-	for path, methods := range endpoints.Endpoints {
+	for path, methods := range d.Endpoints {
 		for method, properties := range methods {
-			c.raw(tables.Endpoints, strings.ToUpper(method)+" "+path, properties)
+			if err := c.json(tables.Endpoints, strings.ToUpper(method)+" "+path, properties); err != nil {
+				return err
+			}
 		}
 	}
-	var modules struct {
-		Value []struct {
-			Name string `json:"moduleName"`
-		} `json:"value"`
-	}
-	if err := c.read(c.ctx, "service/javascript-modules", &modules); err != nil {
-		return err
-	}
-	for _, m := range modules.Value {
-		var text []byte
-		if err := c.read(c.ctx, "service/javascript-modules/"+url.PathEscape(m.Name), &text); err != nil {
-			return err
-		}
-		c.raw(tables.Modules, m.Name, text)
+	for name, source := range d.Modules {
+		c.raw(tables.Modules, name, []byte(source))
 	}
 	return nil
 }

@@ -159,7 +159,7 @@ func (s *service) get(path string) trust.Response {
 		"/node/network": object{"service_status": s.status, "service_certificate": s.cert}, pathFounding: answer,
 		"/node/attestations/self": own, "/node/attestations": object{"attestations": []any{own}}, "/node/version": object{"application": "javascript"},
 		gov("join-policy"): s.join, gov("constitution"): constitution, gov("nodes/" + id): object{"certificate": s.certify(s.node, s.key, false, 30)},
-		gov("javascript-app?case=original"): object{"endpoints": object{}}, gov("javascript-modules/%2Fa%20b.js"): "export {}",
+		gov("javascript-app?case=original&modules=true"): object{"endpoints": object{}}, gov("javascript-modules/%2Fa%20b.js"): "export {}",
 		gov("javascript-modules"): object{"value": []any{object{"moduleName": "/a b.js"}}},
 	}[path]
 	if !ok {

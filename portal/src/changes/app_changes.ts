@@ -1,6 +1,5 @@
 // The difference between two versions of an application, by endpoint and file.
-import * as api from '../api/portal'
-import { currentBundle } from './bundle'
+import { deployed } from './bundle'
 
 type Methods = Record<string, Record<string, unknown>>
 
@@ -96,11 +95,8 @@ export function proposedApp(bundle: unknown): App {
 }
 
 export async function currentApp(n: string): Promise<App> {
-  const [bundle, app] = await Promise.all([
-    currentBundle(n),
-    api.node<{ endpoints?: Record<string, Methods> }>(n, 'gov/service/javascript-app?case=original'),
-  ])
-  return { endpoints: endpointsOf(app.body.endpoints), files: filesOf(bundle.modules) }
+  const { endpoints, modules } = await deployed(n)
+  return { endpoints: endpointsOf(endpoints), files: filesOf(modules) }
 }
 
 const words = (e?: Endpoint) => (e ? `For ${e.who}; ${e.does}` : '')

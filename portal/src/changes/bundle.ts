@@ -69,22 +69,28 @@ export function listOf(b: unknown): Endpoint[] {
     .sort((a, b) => a.path.localeCompare(b.path) || a.method.localeCompare(b.method))
 }
 
+interface Deployed {
+  endpoints?: Record<string, Record<string, Record<string, unknown>>>
+  modules: Record<string, string>
+}
+
+// deployed reads the application in one request, so that an accepted proposal cannot mix two versions.
+// Only earlier releases and very large applications need one for each module.
+export async function deployed(n: string, node?: string): Promise<Deployed> {
+  const get = async <T>(path: string) => (await api.node<T>(n, `gov/service/javascript-${path}`, node)).body
+  const { endpoints, modules } = await get<Partial<Deployed>>('app?case=original&modules=true')
+  const all = Object.entries(modules ?? {}).map(([name, module]) => ({ name, module }))
+  if (!modules)
+    for (const { moduleName: name } of (await get<{ value?: { moduleName: string }[] }>('modules')).value ?? []) {
+      const body = await get(`modules/${encodeURIComponent(name)}`)
+      all.push({ name, module: typeof body === 'string' ? body : JSON.stringify(body) })
+    }
+  return { endpoints, modules: modulesOf({ modules: all }) }
+}
+
 export async function currentBundle(n: string): Promise<Parts> {
-  const app = (
-    await api.node<{ endpoints?: Record<string, Record<string, Record<string, unknown>>> }>(
-      n,
-      'gov/service/javascript-app?case=original',
-    )
-  ).body
-  const names =
-    (await api.node<{ value?: { moduleName: string }[] }>(n, 'gov/service/javascript-modules')).body.value ?? []
-  const modules: Record<string, string> = {}
-  for (const { moduleName } of names) {
-    const r = await api.node<string>(n, `gov/service/javascript-modules/${encodeURIComponent(moduleName)}`)
-    modules[moduleName.startsWith('/') ? moduleName : `/${moduleName}`] =
-      typeof r.body === 'string' ? r.body : JSON.stringify(r.body)
-  }
-  const bundle = { metadata: { endpoints: app.endpoints } }
+  const { endpoints, modules } = await deployed(n)
+  const bundle = { metadata: { endpoints } }
   return { modules, endpoints: endpointsOf(bundle), list: listOf(bundle) }
 }
 

@@ -1,6 +1,7 @@
 // The evidence of a node in the trust panel, verified in this browser.
 import { useRef, useState } from 'react'
 import * as api from '../../api/portal'
+import { deployed } from '../../changes/bundle'
 import { base64, hex } from '../../crypto/bytes'
 import type { Pin } from '../../crypto/db'
 import { Button, Drop, Mark } from '../../ui/ui'
@@ -43,12 +44,9 @@ async function fetchResponses(n: api.Network, serviceCertificate: string): Promi
     native: version?.application === 'native',
   }
   if (out.native) return out
-  out.endpoints = await get('gov/service/javascript-app?case=original')
-  const names = (await get<{ value?: { moduleName: string }[] }>('gov/service/javascript-modules')).value ?? []
-  const sources = await Promise.all(
-    names.map(m => get<unknown>(`gov/service/javascript-modules/${encodeURIComponent(m.moduleName)}`)),
-  )
-  out.modules = Object.fromEntries(names.map((m, i) => [m.moduleName.replace(/^\//, ''), String(sources[i])]))
+  const { endpoints, modules } = await deployed(n.name, one.nodeId)
+  out.endpoints = { endpoints }
+  out.modules = Object.fromEntries(Object.entries(modules).map(([name, text]) => [name.slice(1), text]))
   return out
 }
 

@@ -1,0 +1,71 @@
+package evidence
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// resourceApplication is below /gov/service. One response has endpoints and modules, so a proposal
+// that is accepted meanwhile cannot mix two versions.
+const resourceApplication = "javascript-app?case=original&modules=true"
+
+// modulesMax bounds the requests that a node can cause.
+const modulesMax = 100_000
+
+// Deployed is the JavaScript application, as a service stores it.
+type Deployed struct {
+	Manifest
+	Modules map[string]string `json:"modules"` // by their keys in the table
+}
+
+// ReadDeployed fetches the application. get returns a resource below /gov/service.
+func ReadDeployed(get func(resource string) ([]byte, error)) (*Deployed, error) {
+	decode := func(resource string, into any) error {
+		body, err := get(resource)
+		if err != nil {
+			return err
+		}
+		return json.Unmarshal(body, into)
+	}
+	d := new(Deployed)
+	if err := decode(resourceApplication, d); err != nil {
+		return nil, fmt.Errorf("fetch endpoints: %w", err)
+	}
+	if d.Modules != nil {
+		return d, nil
+	}
+	// CCF and earlier releases serve modules only one by one. So do all nodes for a very large application.
+	var list struct {
+		Value []struct {
+			Name string `json:"moduleName"`
+		} `json:"value"`
+	}
+	if err := decode("javascript-modules", &list); err != nil {
+		return nil, fmt.Errorf("fetch list of modules: %w", err)
+	}
+	if len(list.Value) > modulesMax {
+		return nil, fmt.Errorf("the service lists %d modules, more than %d", len(list.Value), modulesMax)
+	}
+	d.Modules = map[string]string{}
+	for _, m := range list.Value {
+		source, err := get("javascript-modules/" + url.PathEscape(m.Name))
+		if err != nil {
+			return nil, fmt.Errorf("fetch module %.200q: %w", m.Name, err)
+		}
+		d.Modules[m.Name] = string(source)
+	}
+	return d, nil
+}
+
+// Application returns the form that is compared and hashed.
+func (d *Deployed) Application() *Application {
+	a := &Application{Endpoints: d.ByMethod(), Modules: map[string]string{}}
+	for _, name := range slices.Sorted(maps.Keys(d.Modules)) {
+		a.Modules[strings.TrimPrefix(name, "/")] = d.Modules[name]
+	}
+	return a
+}

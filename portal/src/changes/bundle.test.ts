@@ -1,0 +1,34 @@
+import { afterEach, expect, test, vi } from 'vitest'
+import { currentApp } from './app_changes'
+import { currentBundle } from './bundle'
+
+vi.stubGlobal('localStorage', { getItem: () => null })
+afterEach(() => vi.restoreAllMocks())
+
+// serve plays a node. version returns the name of the one module that it has at each request.
+function serve(inline: boolean, version: () => string) {
+  vi.spyOn(globalThis, 'fetch').mockImplementation(async input => {
+    const { pathname, searchParams } = new URL(String(input), 'https://portal.test')
+    const name = version()
+    const endpoints = { '/a': { GET: { js_module: name, js_function: 'f' } } }
+    const modules = inline && searchParams.get('modules') === 'true' ? { [name]: `// ${name}` } : undefined
+    if (pathname.endsWith('-app')) return Response.json({ endpoints, modules })
+    if (pathname.endsWith('-modules')) return Response.json({ value: [{ moduleName: name }] })
+    return pathname.endsWith(encodeURIComponent(name)) ? new Response(`// ${name}`) : new Response('', { status: 404 })
+  })
+}
+
+test('an application that is replaced after each request is read as one version', async () => {
+  let requests = 0
+  serve(true, () => `/v${++requests}.js`)
+  expect(await currentBundle('bank')).toMatchObject({
+    modules: { '/v1.js': '// /v1.js' },
+    list: [{ handler: 'v1.js#f' }],
+  })
+  expect((await currentApp('bank')).files).toEqual({ 'v2.js': '// /v2.js' })
+})
+
+test('a node of an earlier release serves modules one by one', async () => {
+  serve(false, () => '/a b.js')
+  expect((await currentBundle('bank')).modules).toEqual({ '/a b.js': '// /a b.js' })
+})
