@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"synod"
+	"synod/internal/base/textfile"
 )
 
 // Context is one attempt to respond to a request. It has the request, the caller, the
@@ -94,7 +95,7 @@ func (c *Context) Decode(v any) error {
 		return synod.Errorf(400, synod.CodeInvalidInput, "The request body is not UTF-8. Save or send it as UTF-8.")
 	}
 	err := json.Unmarshal(body, v)
-	if err == nil && hasLoneSurrogate(body) {
+	if err == nil && textfile.LoneSurrogate(body) != "" {
 		return synod.Errorf(400, synod.CodeInvalidInput, `The request body has half a surrogate pair (\ud800 to \udfff), which is not UTF-8 text.`)
 	}
 	if err == nil {

@@ -2,12 +2,9 @@ package app
 
 import (
 	"bytes"
-	"encoding/hex"
 	"encoding/json"
 	"slices"
 	"strings"
-	"unicode/utf16"
-	"unicode/utf8"
 )
 
 // findMembers finds members of a JSON object without decoding it. For each field of the body, it
@@ -72,29 +69,6 @@ func valueEnd(text []byte) int {
 		case c == '}' || c == ']':
 			depth--
 		}
-	}
-}
-
-// hasLoneSurrogate reports whether valid JSON has an escape for only half a character.
-func hasLoneSurrogate(text []byte) bool {
-	unit := func(escape []byte) rune {
-		var b [2]byte
-		if bytes.HasPrefix(escape, []byte(`\u`)) {
-			_, _ = hex.Decode(b[:], escape[2:6]) // it is valid
-		}
-		return rune(b[0])<<8 | rune(b[1])
-	}
-	for {
-		at := bytes.IndexByte(text, '\\')
-		if at < 0 {
-			return false
-		}
-		if first := unit(text[at:]); utf16.IsSurrogate(first) {
-			if at += 6; utf16.DecodeRune(first, unit(text[at:])) == utf8.RuneError {
-				return true
-			}
-		}
-		text = text[at+2:]
 	}
 }
 

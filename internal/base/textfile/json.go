@@ -1,11 +1,14 @@
 package textfile
 
 import (
+	"bytes"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode/utf16"
 	"unicode/utf8"
 )
 
@@ -55,4 +58,28 @@ func whole(err error, text []byte, at int) string {
 	}
 	r, _ := utf8.DecodeRune(text[at:])
 	return strings.Replace(err.Error(), strconv.QuoteRune(rune(text[at])), strconv.QuoteRune(r), 1)
+}
+
+// LoneSurrogate returns the first escape for only half a character, or "". encoding/json would replace
+// it silently. text must be valid JSON.
+func LoneSurrogate(text []byte) string {
+	unit := func(escape []byte) rune {
+		var b [2]byte
+		if bytes.HasPrefix(escape, []byte(`\u`)) {
+			_, _ = hex.Decode(b[:], escape[2:6]) // it is valid
+		}
+		return rune(b[0])<<8 | rune(b[1])
+	}
+	for {
+		at := bytes.IndexByte(text, '\\')
+		if at < 0 {
+			return ""
+		}
+		if first := unit(text[at:]); utf16.IsSurrogate(first) {
+			if at += 6; utf16.DecodeRune(first, unit(text[at:])) == utf8.RuneError {
+				return string(text[at-6 : at])
+			}
+		}
+		text = text[at+2:]
+	}
 }

@@ -37,3 +37,17 @@ func TestKeysThatWouldBeLostAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestLoneSurrogateIsFound(t *testing.T) {
+	for text, want := range map[string]string{
+		`"\ud83d\uDE00 \\ud800 \u00e9\n"`: "",
+		`"\uD83D"`:                        `\uD83D`,
+		`"\\\ud83d\n"`:                    `\ud83d`,
+		`"\ude00\ud83d"`:                  `\ude00`,
+		`"\ud83d\ude00\ude01"`:            `\ude01`,
+	} {
+		if got := textfile.LoneSurrogate([]byte(text)); got != want {
+			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}

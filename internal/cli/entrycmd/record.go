@@ -6,7 +6,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"regexp"
 
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
@@ -42,25 +41,13 @@ func checkJSON(text []byte) error {
 	return fmt.Errorf("not one complete JSON value: %w", json.Unmarshal(text, new(json.RawMessage)))
 }
 
-// escapes matches the escapes of JSON. Only a surrogate without its partner gives six bytes.
-var escapes = regexp.MustCompile(`(?i)\\(ud[89ab]..\\ud[c-f]..|ud[89a-f]..|.)`)
-
 // parseRecord refuses all that encoding/json would drop or replace, or that other parsers could read differently.
 func parseRecord(text []byte) (r record, _ error) {
 	if err := checkJSON(text); err != nil {
 		return r, err
 	}
-	if bytes.Contains(text, []byte(`\ud`)) || bytes.Contains(text, []byte(`\uD`)) {
-		for rest := text; ; {
-			at := escapes.FindIndex(rest)
-			if at == nil {
-				break
-			}
-			if at[1]-at[0] == 6 {
-				return r, fmt.Errorf("%s is half of a surrogate pair, not a character", rest[at[0]:at[1]])
-			}
-			rest = rest[at[1]:]
-		}
+	if half := textfile.LoneSurrogate(text); half != "" {
+		return r, fmt.Errorf("%s is half of a surrogate pair, not a character", half)
 	}
 	dec := json.NewDecoder(bytes.NewReader(text))
 	if first, _ := dec.Token(); first != json.Delim('{') {
