@@ -90,7 +90,7 @@ func checkNew(name string) error {
 	return errors.Join(f.Close(), os.Remove(name))
 }
 
-func saveReceipt(name string, r record) error {
+func saveReceipt(name string, r wire.Record) error {
 	if name == "" {
 		return nil
 	}
@@ -105,7 +105,7 @@ func (l *ledger) append(ctx context.Context, e wire.Entry, saveAs string) (id st
 	if err != nil {
 		return "", err
 	}
-	r := record{CollectionID: &e.CollectionID, Contents: &e.Contents}
+	r := wire.Record{CollectionID: &e.CollectionID, Contents: &e.Contents}
 	if json.Unmarshal(res.Body, &r.Proof) != nil || r.ApplicationClaims == nil {
 		r.Proof = wire.Proof{} // the response to a repeat can lack it, and prove fetches it
 	}

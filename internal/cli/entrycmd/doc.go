@@ -6,5 +6,5 @@
 //   - Memory does not grow with the length of a file or a list.
 //   - Text from a ledger or a file reaches the terminal only through print.go.
 //
-// Reading order: entry.go, ledger.go, record.go, lines.go, then one file for each command.
+// Reading order: entry.go, ledger.go, verifier.go, lines.go, then one file for each command.
 package entrycmd

@@ -83,12 +83,12 @@ func (x *exporter) flags() string {
 }
 
 // originOf returns the origin of an export that begins with r. It fails if the ledger lacks r's entry.
-func (x *exporter) originOf(ctx context.Context, r record) (*origin, error) {
+func (x *exporter) originOf(ctx context.Context, r wire.Record) (*wire.Origin, error) {
 	r.Proof = wire.Proof{TransactionID: r.TransactionID}
 	if _, err := x.prove(ctx, &r); err != nil {
 		return nil, err
 	}
-	return &origin{fmt.Sprintf("%x", r.ApplicationClaims[0].Digest()), x.flags()}, nil
+	return &wire.Origin{Ledger: fmt.Sprintf("%x", r.ApplicationClaims[0].Digest()), Query: x.flags()}, nil
 }
 
 func (x *exporter) run(ctx context.Context, out io.Writer) error {
@@ -120,7 +120,7 @@ func (x *exporter) run(ctx context.Context, out io.Writer) error {
 }
 
 func (x *exporter) line(ctx context.Context, e wire.Entry, first bool) (_ []byte, err error) {
-	r := record{CollectionID: &e.CollectionID, Contents: &e.Contents, Tags: e.Tags, Proof: wire.Proof{TransactionID: e.TransactionID}}
+	r := wire.Record{CollectionID: &e.CollectionID, Contents: &e.Contents, Tags: e.Tags, Proof: wire.Proof{TransactionID: e.TransactionID}}
 	if first {
 		r.Export, err = x.originOf(ctx, r)
 	}

@@ -16,6 +16,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/progress"
 	"synod/internal/cli/command"
+	"synod/internal/ledgerapp/wire"
 	"synod/internal/store/wholefile"
 )
 
@@ -79,7 +80,7 @@ func (x *exporter) resume(ctx context.Context, in io.Reader) (size int64, _ erro
 			return 0, fmt.Errorf("at line %d: %w", x.kept+1, errNoExport)
 		}
 		complete := bytes.HasSuffix(text, []byte("\n"))
-		if x.kept == 0 && (complete || checkJSON(text) == nil) {
+		if x.kept == 0 && (complete || wire.CheckJSON(text) == nil) {
 			if _, err := x.recognize(ctx, text); err != nil {
 				return 0, err
 			}
@@ -100,7 +101,7 @@ func (x *exporter) resume(ctx context.Context, in io.Reader) (size int64, _ erro
 
 // recognize checks that a line is from this ledger and this query, and returns its transaction.
 func (x *exporter) recognize(ctx context.Context, text []byte) (synod.TxID, error) {
-	r, err := parseRecord(text)
+	r, err := wire.ParseRecord(text)
 	id, notID := synod.ParseTxID(r.TransactionID)
 	if err != nil || notID != nil {
 		return id, errNoExport

@@ -25,7 +25,7 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 	collection := f.String("collection", wire.DefaultCollection, "collection of the entry")
 	out, saveAs := f.String("out", "", "write the contents to this file"), f.String("receipt", "", receiptHelp)
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		var r record
+		var r wire.Record
 		if len(a) == 1 {
 			if _, err := synod.ParseTxID(a[0]); err != nil {
 				return command.Usagef(cmd, "%w", err)
@@ -57,7 +57,7 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 }
 
 // get proves the entry of r's transaction, or else the newest one of its collection.
-func (n *access) get(cmd *cobra.Command, r *record) (wire.Entry, error) {
+func (n *access) get(cmd *cobra.Command, r *wire.Record) (wire.Entry, error) {
 	l, err := n.connect(cmd)
 	if err != nil {
 		return wire.Entry{}, err

@@ -73,12 +73,12 @@ func (f *importFile) entry(text []byte) (wire.Entry, error) {
 	e := f.defaults
 	if f.raw {
 		e.Contents = string(text)
-		if err := checkJSON(text); err != nil {
+		if err := wire.CheckJSON(text); err != nil {
 			return e, err
 		}
 		return e, check(e)
 	}
-	r, err := parseRecord(text)
+	r, err := wire.ParseRecord(text)
 	_, notID := synod.ParseTxID(r.TransactionID)
 	switch {
 	case err != nil:

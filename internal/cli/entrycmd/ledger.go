@@ -86,7 +86,7 @@ func write(e wire.Entry, query url.Values) client.Request {
 	}
 	return client.Request{
 		Method: http.MethodPost, Path: path("transactions", query),
-		Header: http.Header{"Content-Type": {"application/json"}}, Body: jsonLine(record{Contents: &e.Contents}),
+		Header: http.Header{"Content-Type": {"application/json"}}, Body: jsonLine(wire.Record{Contents: &e.Contents}),
 	}
 }
 
@@ -103,7 +103,7 @@ func (l *ledger) read(ctx context.Context, path string, out any) error {
 }
 
 // prove fetches the receipt of r.TransactionID into r, verifies r, and returns its entry.
-func (l *ledger) prove(ctx context.Context, r *record) (wire.Entry, error) {
+func (l *ledger) prove(ctx context.Context, r *wire.Record) (wire.Entry, error) {
 	ctx, cancel := command.WithTimeout(ctx, l.timeout)
 	defer cancel()
 	id := r.TransactionID

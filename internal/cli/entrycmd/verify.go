@@ -86,7 +86,7 @@ func (v *verified) transaction(cmd *cobra.Command, n *access, id string) error {
 	if info, err := os.Stat(id); err == nil && !info.IsDir() {
 		return command.Usagef(cmd, "%s is both a transaction ID and a file: pass ./%[1]s for the file, or change the directory", id)
 	}
-	e, err := n.get(cmd, &record{Proof: wire.Proof{TransactionID: id}})
+	e, err := n.get(cmd, &wire.Record{Proof: wire.Proof{TransactionID: id}})
 	if err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func (v *verified) stream(ctx context.Context, in io.Reader, by *verifier) error
 	return inBatches(joinIndented(lines(ctx, in)), func(batch []line) error {
 		entries := make([]wire.Entry, len(batch))
 		good, err := inParallel(len(batch), runtime.GOMAXPROCS(0), func(i int) error {
-			r, err := parseRecord(batch[i].text)
+			r, err := wire.ParseRecord(batch[i].text)
 			if err == nil {
 				entries[i], err = by.verify(r)
 			}

@@ -1,7 +1,7 @@
 // Package wire has what the ledger application and its clients share: the bodies of its API, its
-// limits, the claim with which a receipt proves an entry, and the first settings of a ledger.
+// limits, the claim with which a receipt proves an entry, the lines of an export, and the first settings of a ledger.
 //
 // It has no state, and links no code of a node.
 //
-// Reading order: entry.go, receipt.go, user.go, setup.go.
+// Reading order: entry.go, receipt.go, record.go, user.go, setup.go.
 package wire

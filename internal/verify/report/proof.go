@@ -2,7 +2,6 @@ package report
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 
 	"synod/internal/base/textfile"
@@ -12,36 +11,25 @@ import (
 
 const stepEntry = "the claim has the entry's collection and contents"
 
-// proof is the receipt of a ledger's entry. A line of an export repeats the entry beside it.
-type proof struct {
-	wire.Proof
-	CollectionID *string `json:"collectionId,omitempty"`
-	Contents     *string `json:"contents,omitempty"`
-}
-
 // readProof returns nil for a bare receipt.
-func readProof(body []byte) (*proof, error) {
+func readProof(body []byte) (*wire.Record, error) {
 	var fields struct{ Receipt json.RawMessage }
 	text, _ := textfile.Decode(body) // package receipt reports a fault
 	if isProof := json.Unmarshal(text, &fields) == nil && fields.Receipt != nil; !isProof {
 		return nil, nil
 	}
-	// With a key twice, a reader of the file could see other contents than were verified.
-	p := new(proof)
-	return p, textfile.UnmarshalUnique(text, p)
+	r, err := wire.ParseRecord(text)
+	return &r, err
 }
 
-// verify checks the receipt against what opts expects, and then the entry against the receipt.
-func (p *proof) verify(opts receipt.Options) (*Receipt, error) {
+// verifyProof checks the receipt against what opts expects, and then the entry against the receipt.
+func verifyProof(p *wire.Record, opts receipt.Options) (*Receipt, error) {
 	v, err := verifyBare(wire.ToCCF(p.Receipt), opts)
 	if err != nil {
 		return v, err
 	}
 	opts.Checked = nil
 	e, err := p.Verify(opts)
-	if err == nil && (p.Contents != nil && *p.Contents != e.Contents || p.CollectionID != nil && *p.CollectionID != e.CollectionID) {
-		err = errors.New("the file has other contents or another collection than its claim")
-	}
 	if err != nil {
 		v = &Receipt{
 			Kind: v.Kind, Steps: append(v.Steps, Step{stepEntry, v.ClaimsDigest, Failed, err.Error()}),

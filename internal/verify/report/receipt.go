@@ -70,7 +70,7 @@ var stepOf = map[receipt.Check]string{
 	receipt.CheckService: stepService, receipt.CheckExpected: stepExpected,
 }
 
-// VerifyReceipt verifies a receipt: JSON, COSE, or a wire.Proof. The error is that of package receipt, and
+// VerifyReceipt verifies a receipt: JSON, COSE, or a wire.Record. The error is that of package receipt, and
 // the result describes it in words. If a certificate in opts cannot be used, the error
 // wraps receipt.ErrTrust, and there is no result about the receipt.
 func VerifyReceipt(body []byte, opts receipt.Options) (*Receipt, error) {
@@ -78,7 +78,7 @@ func VerifyReceipt(body []byte, opts receipt.Options) (*Receipt, error) {
 	case err != nil:
 		return &Receipt{Kind: "JSON", Steps: []Step{}, Error: "cannot read the receipt: " + err.Error()}, err
 	case p != nil:
-		return p.verify(opts)
+		return verifyProof(p, opts)
 	}
 	return verifyBare(body, opts)
 }

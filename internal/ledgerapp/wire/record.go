@@ -1,37 +1,34 @@
-package entrycmd
+package wire
 
 import (
 	"bytes"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 
-	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
-	"synod/internal/ledgerapp/wire"
 	"synod/receipt"
 )
 
-// record is a line of an export or an import, or a saved receipt.
-type record struct {
-	Export       *origin  `json:"export,omitempty"`
+// Record is a line of an export or an import, or a saved receipt.
+type Record struct {
+	Export       *Origin  `json:"export,omitempty"`
 	CollectionID *string  `json:"collectionId,omitempty"`
 	Contents     *string  `json:"contents,omitempty"`
 	Tags         []string `json:"tags,omitempty"`
-	wire.Proof
+	Proof
 }
 
-// origin is in the first line of an export. It keeps another export from continuing the file.
-type origin struct {
+// Origin is in the first line of an export. It keeps another export from continuing the file.
+type Origin struct {
 	// Ledger is the claims digest of the first entry. No other ledger has it, and unlike the
 	// service's certificate, it outlasts a recovery.
 	Ledger string `json:"ledger"`
 	Query  string `json:"query"` // as flags
 }
 
-// checkJSON returns the fault in a text that is not one JSON value.
-func checkJSON(text []byte) error {
+// CheckJSON returns the fault in a text that is not one JSON value.
+func CheckJSON(text []byte) error {
 	if json.Valid(text) {
 		return nil
 	}
@@ -41,9 +38,9 @@ func checkJSON(text []byte) error {
 	return fmt.Errorf("not one complete JSON value: %w", json.Unmarshal(text, new(json.RawMessage)))
 }
 
-// parseRecord refuses all that encoding/json would drop or replace, or that other parsers could read differently.
-func parseRecord(text []byte) (r record, _ error) {
-	if err := checkJSON(text); err != nil {
+// ParseRecord refuses all that encoding/json would drop or replace, or that other parsers could read differently.
+func ParseRecord(text []byte) (r Record, _ error) {
+	if err := CheckJSON(text); err != nil {
 		return r, err
 	}
 	if half := textfile.LoneSurrogate(text); half != "" {
@@ -69,7 +66,7 @@ func parseRecord(text []byte) (r record, _ error) {
 }
 
 // decode reads the value of a key.
-func (r *record) decode(dec *json.Decoder, key string) error {
+func (r *Record) decode(dec *json.Decoder, key string) error {
 	var into any
 	want := "a string"
 	switch key {
@@ -118,37 +115,13 @@ func decodeStrictly(dec *json.Decoder, key string, into any) error {
 	return nil
 }
 
-// verifier checks records. It is safe for concurrent use.
-type verifier struct {
-	trusted [][]byte // the service's certificates: each recovery adds one
-	cache   receipt.Cache
-}
-
-func newVerifier(certs []byte) *verifier {
-	v := &verifier{}
-	for block, rest := pem.Decode(certs); block != nil; block, rest = pem.Decode(rest) {
-		v.trusted = append(v.trusted, pem.EncodeToMemory(block))
-	}
-	return v
-}
-
-// verify returns the entry that a record proves.
-func (v *verifier) verify(r record) (e wire.Entry, err error) {
-	if r.Receipt == nil {
-		return e, hint.Add(errors.New("it has no receipt"), "export with --receipts, or save the whole response to a request for a receipt, once its state is Ready")
-	}
+// Verify is Proof.Verify, and also checks what the record says beside its claim. Nothing proves Tags and Export.
+func (r Record) Verify(o receipt.Options) (Entry, error) {
 	if r.Contents != nil && r.CollectionID == nil { // as import reads the line
-		r.CollectionID = new(wire.DefaultCollection)
+		r.CollectionID = new(DefaultCollection)
 	}
-	err = receipt.ErrTrust
-	for _, cert := range v.trusted {
-		if e, err = r.Verify(receipt.Options{ServiceCert: cert, Cache: &v.cache}); !errors.Is(err, receipt.ErrWrongService) {
-			break
-		}
-	}
+	e, err := r.Proof.Verify(o)
 	switch {
-	case errors.Is(err, receipt.ErrWrongService):
-		return e, hint.Add(err, "check --service-cert. A receipt that was saved before a recovery needs the certificate of that time; the file may have several")
 	case errors.Is(err, receipt.ErrClaimsMismatch):
 		return e, fmt.Errorf("the entry in applicationClaims was changed: %w", err)
 	case err != nil:
@@ -157,7 +130,7 @@ func (v *verifier) verify(r record) (e wire.Entry, err error) {
 		return e, errors.New("the contents differ from those that the receipt proves")
 	case r.CollectionID != nil && *r.CollectionID != e.CollectionID:
 		return e, fmt.Errorf("the collection is %.80q, but the receipt proves %.80q", *r.CollectionID, e.CollectionID)
-	case r.State != "" && r.State != wire.Ready && r.State != wire.Committed:
+	case r.State != "" && r.State != Ready && r.State != Committed:
 		return e, fmt.Errorf("the state is %.40q, but the receipt proves a commit", r.State)
 	}
 	return e, nil
