@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -37,13 +38,23 @@ func NewGroup(use, short string, children ...*cobra.Command) *cobra.Command {
 	return c
 }
 
+// neverEmpty are the arguments, as Use spells them, that only a mistake leaves empty. Others can be empty
+// on purpose: a TEXT, the present DIR, an optional argument for its default, or a NAME beside --ids.
+var neverEmpty = []string{"BACKUP", "ID", "ISSUER", "MAP", "NETWORK", "OPERATION", "ORGANISATION", "PROPOSAL", "RELEASE"}
+
 // Args wraps a check of the number of arguments, so that it fails with a usage error that names
-// them: cobra's own error has only their number.
+// them: cobra's own error has only their number. It also refuses an empty name.
 func Args(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(c *cobra.Command, a []string) error {
+		_, wanted, _ := strings.Cut(c.Use, " ")
 		if err := check(c, a); err != nil {
-			_, wanted, _ := strings.Cut(c.Use, " ")
 			return Usagef(c, "wrong number of arguments: %s; usage: %s", Counted(len(a), "argument"), strings.TrimSpace(c.CommandPath()+" "+wanted))
+		}
+		words := strings.Split(strings.TrimSuffix(wanted, "..."), " ")
+		for i, value := range a {
+			if word := words[min(i, len(words)-1)]; value == "" && slices.Contains(neverEmpty, word) {
+				return Usagef(c, "%s is empty: if you passed a shell variable, check that it is set", word)
+			}
 		}
 		return nil
 	}
