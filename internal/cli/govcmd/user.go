@@ -1,15 +1,18 @@
 package govcmd
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 
 	"github.com/spf13/cobra"
 
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/cli/propose"
+	"synod/internal/ledgerapp/wire"
 )
 
 // NewUser makes the command synod user.
@@ -44,9 +47,26 @@ func newUserAdd(env *command.Env) *cobra.Command {
 			}
 			return client.Action{Name: "set_user", Args: act}, "user " + id + " added", nil
 		},
+		After: func(c *cobra.Command, n *command.Conn, a []string) {
+			if isLedger(c.Context(), n) {
+				command.Warn(env, "this gives no access to a ledger. An administrator gives the user a role (docs/ledger/start.md), or members do: "+
+					`synod proposal create --action %s --arg cert=@%s --arg roles='["Contributor"]' --as MEMBER --vote`, wire.SetUserAction, hint.Quote(a[0]))
+			}
+		},
 	})
 	c.Flags().StringVar(&data, "data", "", "the user's data, which the application can read: a JSON object, or a file with one")
 	return c
+}
+
+// isLedger reports whether the constitution has the actions of a ledger. It is only for advice, so a failure means no.
+func isLedger(ctx context.Context, n *command.Conn) bool {
+	ctx, cl, done, err := n.Dial(ctx)
+	if err != nil {
+		return false
+	}
+	defer done()
+	var text []byte
+	return cl.Governance(ctx, "service/constitution", &text) == nil && bytes.Contains(text, []byte(wire.SetUserAction))
 }
 
 // userInfo is a user as /gov/service/users shows it.

@@ -19,6 +19,8 @@ type Spec struct {
 	ReuseOpen bool
 	// Before may refuse the action, after asking the service; nil: it never does.
 	Before func(c *cobra.Command, n *command.Conn, offline bool) error
+	// After may warn, once the action is proposed; it can be nil.
+	After func(c *cobra.Command, n *command.Conn, a []string)
 }
 
 // NewCommand makes the command: it proposes as the first member named and votes as
@@ -63,6 +65,9 @@ signed; see synod proposal submit.`,
 		prop, waits, err := DecideAs(cmd, n, *as, body, spec.ReuseOpen)
 		if err != nil {
 			return err
+		}
+		if spec.After != nil {
+			spec.After(cmd, n, a)
 		}
 		result := map[string]any{"proposal": prop, "transactionId": prop.TxID.String()}
 		if waits != nil {
