@@ -19,7 +19,7 @@ type Mismatch struct {
 // Error returns the text.
 func (m *Mismatch) Error() string { return m.Text }
 
-// SameService checks that the ledger's current service has the key of a PEM certificate.
+// SameService checks that the ledger's current service has the key of a PEM certificate, and has signed.
 // The error is a *Mismatch, or concerns the certificate.
 func SameService(r *check.Report, certPEM []byte) error {
 	cert, err := identity.ParseCertPEM(certPEM)
@@ -30,6 +30,12 @@ func SameService(r *check.Report, certPEM []byte) error {
 	for i, s := range r.Services {
 		if s.KeyID != want {
 			continue
+		}
+		if r.Good.SeqNo <= s.Since.SeqNo { // anybody can append an entry that names a certificate
+			return &Mismatch{
+				fmt.Sprintf("the ledger names the certificate at %s, but has no signature of that service", s.Since),
+				"the files end too early, or are forged: try another copy of the ledger",
+			}
 		}
 		if i == len(r.Services)-1 {
 			return nil
