@@ -87,9 +87,14 @@ host cannot change it.`,
 		if err == nil {
 			err = governanceError(history)
 		}
-		if err == nil && next != nil {
+		// Until the trusted service has signed, the part that was read could be of any ledger.
+		partial := errors.Is(err, context.Canceled) && (want == nil || report.SameService(result, want) == nil)
+		if next != nil && (err == nil || partial) {
 			if err := wholefile.WriteJSON(*checkpoint, next); err != nil {
-				return fmt.Errorf("the ledger is valid, but its checkpoint is not saved: %w", err)
+				return fmt.Errorf("the ledger is valid up to %s, but its checkpoint is not saved: %w", result.Good, err)
+			}
+			if partial {
+				command.Warn(env, "verified only up to %s, and saved in %s. Run the command again to continue", next.Through, *checkpoint)
 			}
 		}
 		if perr := printReport(cmd.Context(), p, dirs, result, history, err); perr != nil {

@@ -2,6 +2,7 @@ package ledgercmd
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"reflect"
 	"testing"
 
+	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/cli/command"
 	"synod/internal/consensus/recovery"
@@ -43,5 +45,57 @@ func TestVerifyReadsAWholeLedgerOnce(t *testing.T) {
 		if err := errors.Join(err, refusal, json.Unmarshal(out.Bytes(), &got)); err != nil || !reflect.DeepEqual(got.Cut, want) || len(steps) != x.reads {
 			t.Errorf("%s: got %+v and %v after %v, want %+v after %d reads", name, got.Cut, err, steps, want, x.reads)
 		}
+	}
+}
+
+// interruption is a context that ends after a number of entries: the verifier asks once for each.
+type interruption struct {
+	context.Context
+	left int
+}
+
+func (c *interruption) Err() error {
+	if c.left--; c.left < 0 {
+		return context.Canceled
+	}
+	return nil
+}
+
+func TestInterruptedVerifySavesWholeFiles(t *testing.T) {
+	t.Parallel()
+	const dir = "../../store/ledger/testdata/ledger"
+	whole, end, err := check.Continue(t.Context(), nil, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, cert := filepath.Join(t.TempDir(), "verified.json"), filepath.Join(t.TempDir(), "cert.pem")
+	if err := os.WriteFile(cert, []byte(whole.Services[len(whole.Services)-1].Certificate), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var saved check.Checkpoint
+	for _, step := range []struct {
+		name, cert string
+		entries    int
+		through    synod.SeqNo
+		err        error
+	}{
+		{"in the first file", "", 5, 0, context.Canceled},
+		{"before the trusted identity", cert, 22, 0, context.Canceled},
+		{"in the third file", "", 22, 20, context.Canceled},
+		{"before the checkpoint's end", "", 2, 20, context.Canceled},
+		{"in the last file", cert, int(whole.Entries) - 12, end.Through.SeqNo, context.Canceled},
+		{"never", cert, 1000, end.Through.SeqNo, nil},
+	} {
+		c := newLedgerVerify(&command.Env{Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" }})
+		c.SilenceErrors, c.SilenceUsage = true, true
+		c.SetArgs([]string{dir, "--checkpoint", file, "--service-cert", step.cert})
+		err := c.ExecuteContext(&interruption{t.Context(), step.entries})
+		saved = check.Checkpoint{}
+		if text, missing := os.ReadFile(file); missing == nil && json.Unmarshal(text, &saved) != nil || !errors.Is(err, step.err) || saved.Through.SeqNo != step.through {
+			t.Fatalf("%s: got %v and a checkpoint through %s, want %v and %d", step.name, err, saved.Through, step.err, step.through)
+		}
+	}
+	if !reflect.DeepEqual(&saved, end) {
+		t.Errorf("got %+v, want %+v", saved, end)
 	}
 }

@@ -41,6 +41,7 @@ type Checkpoint struct {
 // Continue does the same as Directory, but does not read the files that from covers. They need not
 // exist. from may be nil. Continue also returns the checkpoint for the next run: nil after an error,
 // and from itself if no file is committed, or if no valid signature covers the last committed one.
+// If ctx is canceled, its error comes with the checkpoint of the last whole file, if that is signed and after from.
 func Continue(ctx context.Context, from *Checkpoint, dirs ...string) (*Report, *Checkpoint, error) {
 	d := directory{from: from, next: &Checkpoint{}}
 	return d.continued(ctx, dirs)
@@ -58,31 +59,34 @@ func ContinueSparse(ctx context.Context, from *Checkpoint, dirs ...string) (*Rep
 func (d *directory) continued(ctx context.Context, dirs []string) (*Report, *Checkpoint, error) {
 	from := d.from
 	r, err := d.run(ctx, dirs)
+	signed := !d.next.Through.IsZero() && d.next.Through.SeqNo <= d.signatures.good.SeqNo
 	switch {
+	case errors.Is(err, context.Canceled) && signed && (from == nil || d.next.Through.SeqNo > from.Through.SeqNo):
+		return r, d.next, err
 	case err != nil:
 		return r, nil, err
 	case from != nil && r.Last.SeqNo < from.Through.SeqNo:
 		return r, nil, &Error{TxID: r.Last, Since: r.Good, Reason: fmt.Sprintf("the ledger ends here, but it went on to %s at the checkpoint", from.Through)}
-	case d.next.Through.IsZero() || d.next.Through.SeqNo > r.Good.SeqNo:
+	case !signed:
 		return r, from, nil
 	}
 	return r, d.next, nil
 }
 
-// lastCommitted reads the last committed file, and records the checkpoint around it.
-func (d *directory) lastCommitted(c *Chunk, last bool) error {
+// committed reads a committed file, and records the checkpoint around it.
+func (d *directory) committed(c *Chunk, last bool) error {
 	v := d.verifier
 	tree, err := v.tree.Serialise(uint64(v.last.SeqNo), uint64(v.last.SeqNo))
 	if err != nil {
 		return err
 	}
-	*d.next = Checkpoint{
+	next := &Checkpoint{
 		Version: checkpointVersion, After: v.last, Signed: v.signed, Tree: tree,
 		NodeStatus: maps.Clone(v.state.nodeStatus), NodeKeys: map[synod.NodeID][]byte{}, Services: slices.Clone(v.state.services),
 		SizeBytes: d.report.SizeBytes, Signatures: v.signatures, COSESignatures: v.coseSignatures,
 	}
 	for id, key := range v.state.nodeKey {
-		if d.next.NodeKeys[id], err = x509.MarshalPKIXPublicKey(key); err != nil {
+		if next.NodeKeys[id], err = x509.MarshalPKIXPublicKey(key); err != nil {
 			return err
 		}
 	}
@@ -90,7 +94,7 @@ func (d *directory) lastCommitted(c *Chunk, last bool) error {
 		return err
 	}
 	root := v.tree.Root()
-	d.next.Through, d.next.Root = v.last, root[:]
+	next.Through, next.Root, d.next = v.last, root[:], next
 	return nil
 }
 

@@ -179,8 +179,8 @@ func (d *directory) chunks() error {
 			}
 		}
 		read := d.chunk
-		if d.next != nil && c.Committed && (last || !d.report.Chunks[i+1].Committed) {
-			read = d.lastCommitted
+		if d.next != nil && c.Committed {
+			read = d.committed
 		}
 		if err := read(c, last); err != nil {
 			return err
