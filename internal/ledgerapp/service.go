@@ -1,11 +1,11 @@
 package ledgerapp
 
 import (
-	"crypto/sha256"
 	"encoding/hex"
 
 	"synod"
 	"synod/app"
+	"synod/internal/base/sha256hex"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -37,8 +37,7 @@ type script struct {
 
 func constitution(c *app.Context, _ versioned) (script, error) {
 	text, _, err := constitutionText.Get(c.Tx())
-	digest := sha256.Sum256([]byte(text))
-	return script{hex.EncodeToString(digest[:]), text}, err
+	return script{sha256hex.Sum([]byte(text)), text}, err
 }
 
 type member struct {
