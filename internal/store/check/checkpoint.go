@@ -33,6 +33,7 @@ type Checkpoint struct {
 	NodeStatus     map[synod.NodeID]tables.NodeStatus `json:"node_status"`
 	NodeKeys       map[synod.NodeID][]byte            `json:"node_keys"` // DER
 	Services       []Service                          `json:"services"`
+	Views          []synod.TxID                       `json:"views,omitempty"`
 	SizeBytes      int64                              `json:"size_bytes"`
 	Signatures     uint64                             `json:"signatures"`
 	COSESignatures uint64                             `json:"cose_signatures"`
@@ -83,7 +84,7 @@ func (d *directory) committed(c *Chunk, last bool) error {
 	next := &Checkpoint{
 		Version: checkpointVersion, After: v.last, Signed: v.signed, Tree: tree,
 		NodeStatus: maps.Clone(v.state.nodeStatus), NodeKeys: map[synod.NodeID][]byte{}, Services: slices.Clone(v.state.services),
-		SizeBytes: d.report.SizeBytes, Signatures: v.signatures, COSESignatures: v.coseSignatures,
+		SizeBytes: d.report.SizeBytes, Signatures: v.signatures, COSESignatures: v.coseSignatures, Views: slices.Clip(d.report.Views),
 	}
 	for id, key := range v.state.nodeKey {
 		if next.NodeKeys[id], err = x509.MarshalPKIXPublicKey(key); err != nil {
@@ -111,7 +112,7 @@ func (d *directory) resume() (err error) {
 	if i < 0 {
 		return fmt.Errorf("the checkpoint continues with entry %d, and no file begins there: %w", d.from.After.SeqNo+1, ErrNotContinued)
 	}
-	r.Chunks, r.After, r.SizeBytes = r.Chunks[i:], d.from.After, d.from.SizeBytes
+	r.Chunks, r.After, r.SizeBytes, r.Views = r.Chunks[i:], d.from.After, d.from.SizeBytes, slices.Clip(d.from.Views)
 	return nil
 }
 

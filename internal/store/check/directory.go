@@ -47,6 +47,8 @@ type Report struct {
 	After synod.TxID `json:"after,omitzero"`
 	// End is the offset at which Last ends in its file.
 	End int64 `json:"-"`
+	// Views has the first entry of each view. After a checkpoint without them, it begins with the first entry that was read.
+	Views []synod.TxID `json:"-"`
 }
 
 // Torn is an entry that was written only in part, for example because of a crash.
@@ -247,6 +249,9 @@ func (d *directory) entry(c *Chunk, at, end int64, e *ledger.Entry) error {
 	}
 	d.report.SizeBytes += end - at
 	d.report.End = end
+	if views := d.report.Views; len(views) == 0 || views[len(views)-1].View != e.TxID.View {
+		d.report.Views = append(views, e.TxID)
+	}
 	d.meter.Add(end - at)
 	if check != nil {
 		d.signatures.add(&job{check: check, file: c.File, offset: at})

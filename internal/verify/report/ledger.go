@@ -3,6 +3,7 @@ package report
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"synod"
 	"synod/internal/crypto/identity"
@@ -48,16 +49,31 @@ func SameService(r *check.Report, certPEM []byte) error {
 	return &Mismatch{"the certificate does not belong to this ledger's service", "check that the ledger and the certificate are from the same service"}
 }
 
-// Reaches checks that the ledger is signed up to a transaction. Otherwise the error is a
-// *Mismatch.
+// Reaches checks that the signed part of the ledger has a transaction. Otherwise the error is a
+// *Mismatch. Every ledger reaches seqno 0.
 func Reaches(r *check.Report, least synod.TxID) error {
-	if r.Good.SeqNo >= least.SeqNo {
+	if least.SeqNo == 0 {
 		return nil
 	}
-	return &Mismatch{
-		fmt.Sprintf("the ledger is signed only up to %s, but %s was expected", r.Good, least),
-		"entries at its end were removed, or this is an older copy",
+	if r.Good.SeqNo < least.SeqNo {
+		return &Mismatch{
+			fmt.Sprintf("the ledger is signed only up to %s, but %s was expected", r.Good, least),
+			"entries at its end were removed, or this is an older copy",
+		}
 	}
+	for _, first := range slices.Backward(r.Views) {
+		if first.SeqNo > least.SeqNo {
+			continue
+		}
+		if first.View == least.View {
+			return nil
+		}
+		return &Mismatch{
+			fmt.Sprintf("the ledger has transaction %d.%d in the place of %s", first.View, least.SeqNo, least),
+			"that transaction was never committed, or a recovery has lost it",
+		}
+	}
+	return &Mismatch{fmt.Sprintf("the checkpoint does not record the view of entry %d", least.SeqNo), "verify the whole ledger, with a new checkpoint file"}
 }
 
 // LedgerHint returns advice for a ledger that does not verify. It returns false for errors
