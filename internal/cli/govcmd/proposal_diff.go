@@ -17,10 +17,12 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
+	"synod/internal/cli/pemfile"
 	"synod/internal/script/thrown"
 	"synod/internal/store/tables"
 	"synod/internal/verify/appdiff"
 	"synod/internal/verify/propdiff"
+	"synod/internal/verify/report"
 )
 
 func newProposalDiff(env *command.Env) *cobra.Command {
@@ -111,7 +113,7 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 		}
 	}
 	if !isID && len(dirs) > 0 {
-		state, err := propdiff.FromLedger(cmd.Context(), dirs...)
+		state, err := ledgerState(cmd.Context(), n, dirs)
 		return body, state, err
 	}
 	ctx, cl, done, err := n.Dial(cmd.Context())
@@ -125,11 +127,26 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 		}
 	}
 	if len(dirs) > 0 {
-		state, err := propdiff.FromLedger(ctx, dirs...)
+		state, err := ledgerState(ctx, n, dirs)
 		return body, state, err
 	}
 	state, err := propdiff.FromService(ctx, cl.Governance)
 	return body, state, err
+}
+
+// ledgerState reads the tables from ledger files, which must be those of --service-cert if it is set.
+func ledgerState(ctx context.Context, n *command.Conn, dirs []string) (_ *propdiff.State, err error) {
+	var cert []byte
+	if n.ServiceCert != "" {
+		if cert, err = pemfile.ReadServiceCertificate(n.ServiceCert); err != nil {
+			return nil, err
+		}
+	}
+	state, err := propdiff.FromLedger(ctx, cert, dirs...)
+	if errors.As(err, new(*report.Mismatch)) { // other errors keep their exit code
+		err = command.LedgerError(err)
+	}
+	return state, err
 }
 
 // sourceOf returns the change of the source that the application states, or nil.

@@ -15,6 +15,7 @@ import (
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
+	"synod/internal/verify/report"
 )
 
 // State is a copy of a service's governance tables.
@@ -26,10 +27,10 @@ type State struct {
 }
 
 // FromLedger reads the tables from a service's ledger files. It also verifies the
-// signatures in these files.
-func FromLedger(ctx context.Context, dirs ...string) (*State, error) {
+// signatures in these files. If serviceCert is not nil, it takes only what that service has signed.
+func FromLedger(ctx context.Context, serviceCert []byte, dirs ...string) (*State, error) {
 	s := &State{store: kv.New()}
-	_, err := check.Replay(ctx, func(e *ledger.Entry, _ *check.Verifier) error {
+	r, err := check.Replay(ctx, func(e *ledger.Entry, _ *check.Verifier) error {
 		maps, err := kv.DecodeDomain(e.PublicMaps, true)
 		if err != nil {
 			return err
@@ -37,12 +38,24 @@ func FromLedger(ctx context.Context, dirs ...string) (*State, error) {
 		if e.TxID.SeqNo != s.store.Tip().SeqNo+1 {
 			return fmt.Errorf("the ledger starts at %s, not at its first entry", e.TxID)
 		}
-		defer s.store.Compact(e.TxID.SeqNo)
+		if e.IsSignature() {
+			defer s.store.Compact(e.TxID.SeqNo)
+		}
 		return s.store.Commit(&kv.WriteSet{Maps: maps}, e.TxID)
 	}, dirs...)
 	if err != nil {
 		return nil, err
 	}
+	if serviceCert == nil {
+		return s, nil
+	}
+	if err := report.SameService(r, serviceCert); err != nil {
+		return nil, err
+	}
+	if last := s.store.Compacted(); last.SeqNo > r.Good.SeqNo {
+		return nil, &report.Mismatch{Text: fmt.Sprintf("the service does not endorse the signature at %s", last), Hint: "try another copy of the ledger"}
+	}
+	s.store.Rollback(r.Good)
 	return s, nil
 }
 
