@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 
 	"synod"
 	"synod/client"
@@ -118,7 +117,7 @@ func replay(rows map[string]string, m kv.MapWrites) {
 // newDeployment copies the rows, whose texts are shared by all deployments
 // that have them.
 func newDeployment(id synod.TxID, endpoints, modules map[string]string) (*deployment, error) {
-	d := &deployment{TxID: id, app: &evidence.Application{Endpoints: map[string]map[string]string{}, Modules: map[string]string{}}}
+	d := &deployment{TxID: id, app: &evidence.Application{Endpoints: map[string]map[string]string{}, Modules: evidence.ModulesByName(modules)}}
 	for name, row := range endpoints {
 		var properties map[string]json.RawMessage
 		if err := json.Unmarshal([]byte(row), &properties); err != nil {
@@ -126,8 +125,7 @@ func newDeployment(id synod.TxID, endpoints, modules map[string]string) (*deploy
 		}
 		d.app.Endpoints[name] = evidence.Properties(properties)
 	}
-	for name, source := range modules {
-		d.app.Modules[strings.TrimPrefix(name, "/")] = source
+	for _, source := range modules {
 		d.SizeBytes += len(source)
 	}
 	var err error

@@ -42,7 +42,10 @@ func (m Manifest) ByMethod() map[string]map[string]string {
 	out := map[string]map[string]string{}
 	for path, methods := range m.Endpoints {
 		for method, properties := range methods {
-			out[strings.ToUpper(method)+" "+path] = Properties(properties)
+			upper := strings.ToUpper(method)
+			if _, has := methods[upper]; !has || method == upper { // of two spellings, nodes use this one
+				out[upper+" "+path] = Properties(properties)
+			}
 		}
 	}
 	return out

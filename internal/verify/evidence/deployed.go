@@ -3,9 +3,7 @@ package evidence
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/url"
-	"slices"
 	"strings"
 )
 
@@ -63,9 +61,18 @@ func ReadDeployed(get func(resource string) ([]byte, error)) (*Deployed, error) 
 
 // Application returns the form that is compared and hashed.
 func (d *Deployed) Application() *Application {
-	a := &Application{Endpoints: d.ByMethod(), Modules: map[string]string{}}
-	for _, name := range slices.Sorted(maps.Keys(d.Modules)) {
-		a.Modules[strings.TrimPrefix(name, "/")] = d.Modules[name]
+	return &Application{Endpoints: d.ByMethod(), Modules: ModulesByName(d.Modules)}
+}
+
+// ModulesByName returns the table of modules in the form of Application.Modules. Nodes load only keys
+// with a leading slash, so a row without one must not take the place of such a key.
+func ModulesByName(rows map[string]string) map[string]string {
+	modules := map[string]string{}
+	for key, source := range rows {
+		name, runs := strings.CutPrefix(key, "/")
+		if _, taken := modules[name]; runs || !taken {
+			modules[name] = source
+		}
 	}
-	return a
+	return modules
 }
