@@ -39,8 +39,8 @@ func NewGroup(use, short string, children ...*cobra.Command) *cobra.Command {
 }
 
 // neverEmpty are the arguments, as Use spells them, that only a mistake leaves empty. Others can be empty
-// on purpose: a TEXT, the present DIR, an optional argument for its default, or a NAME beside --ids.
-var neverEmpty = []string{"BACKUP", "ID", "ISSUER", "MAP", "NETWORK", "OPERATION", "ORGANISATION", "PROPOSAL", "RELEASE"}
+// on purpose: a TEXT, the present DIR, an optional argument for its default, the server's own RELEASE, or a NAME beside --ids.
+var neverEmpty = []string{"BACKUP", "ID", "ISSUER", "MAP", "NETWORK", "OPERATION", "ORGANISATION", "PROPOSAL"}
 
 // Args wraps a check of the number of arguments, so that it fails with a usage error that names
 // them: cobra's own error has only their number. It also refuses an empty name.

@@ -36,6 +36,9 @@ action.`,
 	n, name := newNetworkControl(env, c)
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
 	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, argv []string) error {
+		if argv[1] == "" {
+			command.Warn(env, "RELEASE is empty, which means the server's own release. If you passed a shell variable, check that it is set")
+		}
 		call := armclient.Call{Method: http.MethodPost, Path: path + "/upgrade", In: model.UpgradeInput{Release: argv[1]}}
 		if _, err := n.operate(ctx, cl, call, *noWait, nil); err != nil {
 			return err
