@@ -4,15 +4,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"unicode/utf8"
 
+	"synod/internal/base/textfile"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
 )
-
-// escape matches an escape of JSON. Only half of a surrogate pair gives a match of six bytes.
-var escape = regexp.MustCompile(`(?i)\\ud[89ab]..\\ud[c-f]..|\\ud[89a-f]..|\\.`)
 
 // FromProposal returns the application that a proposal deploys, and the number of its other
 // actions. It refuses what a constitution could read differently.
@@ -30,11 +27,7 @@ func FromProposal(body []byte) (app *evidence.Application, others int, err error
 	if len(args) != 1 {
 		return nil, 0, fmt.Errorf("the proposal has %d set_js_app actions: only one with exactly one can be verified", len(args))
 	}
-	valid := utf8.Valid(args[0])
-	for _, found := range escape.FindAll(args[0], -1) {
-		valid = valid && len(found) != 6
-	}
-	if !valid {
+	if !utf8.Valid(args[0]) || textfile.LoneSurrogate(args[0]) != "" {
 		return nil, 0, errors.New("the proposed bundle is not valid Unicode")
 	}
 	app, err = readBundle(field(args[0], "bundle"))
