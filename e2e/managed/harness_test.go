@@ -94,7 +94,7 @@ func openControl(ctx context.Context, dir string, log *slog.Logger, now func() t
 	if c.releases, err = release.Open(filepath.Join(dir, "releases")); err != nil {
 		return nil, err
 	}
-	own, err := c.releases.Add("first", "", repo("bin", "synod-node"))
+	own, err := c.releases.AddBinaries(release.Release{Name: "first", Path: repo("bin", "synod-node")}, "")
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func openControl(ctx context.Context, dir string, log *slog.Logger, now func() t
 	if err := os.WriteFile(next, append(text, "next"...), 0o700); err != nil {
 		return nil, err
 	}
-	if _, err := c.releases.Add("next", "", next); err != nil {
+	if _, err := c.releases.AddBinaries(release.Release{Name: "next", Path: next}, ""); err != nil {
 		return nil, err
 	}
 	backups, err := backup.OpenDir(filepath.Join(dir, "backups"))

@@ -195,7 +195,7 @@ func newManaged(t *testing.T, before func(*model.Store)) *managed {
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, err := releases.Add("own", "", filepath.Join("testdata", "release"))
+	own, err := releases.AddBinaries(release.Release{Name: "own", Path: filepath.Join("testdata", "release")}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

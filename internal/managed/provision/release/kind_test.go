@@ -17,7 +17,7 @@ func TestLedgerBinaryMakesAnotherRelease(t *testing.T) {
 	if err := errors.Join(err, os.WriteFile(node, []byte("node"), 0o600), os.WriteFile(ledger, []byte("ledger"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	old, err := s.Add("", "1.0.0", node)
+	old, err := s.AddBinaries(Release{Path: node}, "1.0.0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func TestDefaultNameHasTheDigestOfTheNodeBinary(t *testing.T) {
 		if err != nil || both.Name != "v-ba7816bf8f01" {
 			t.Errorf("with a ledger: %s, %v", both.Name, err)
 		}
-		if alone, err := store.Add("", "v", binary); err != nil || alone.Name == both.Name {
+		if alone, err := store.AddBinaries(Release{Path: binary}, "v"); err != nil || alone.Name == both.Name {
 			t.Errorf("then without: %s, %v", alone.Name, err)
 		}
 	}

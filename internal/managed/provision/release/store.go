@@ -102,14 +102,8 @@ func sameBinaries(a, b *Release) bool {
 // digestShown is the number of hex digits of a binary's digest in the name of its release.
 const digestShown = 12
 
-// Add copies a binary and returns its release. args come before the arguments of a node. An empty
-// name stands for the version and the digest. Add returns an error if another binary has this name:
-// the binary of a release never changes.
-func (r *Store) Add(name, version, path string, args ...string) (Release, error) {
-	return r.AddBinaries(Release{Name: name, Path: path, Args: args}, version)
-}
-
-// AddBinaries is like Add for a release that may also have Allow and Ledger. It sets their HostData.
+// AddBinaries copies the binaries of a release, and returns it with their HostData. An empty name stands
+// for the version and the digest. It is an error if other binaries have this name: a release never changes.
 func (r *Store) AddBinaries(from Release, version string) (_ Release, err error) {
 	for part := &from; part != nil; part = part.Ledger {
 		if part.HostData, err = sha256hex.File(part.Path); err != nil {
@@ -157,7 +151,7 @@ func checkName(name string) error {
 	return nil
 }
 
-// AddMachine is like Add for a measured image. It stores files by their names, of which one.Path is one.
+// AddMachine is like AddBinaries for a measured image. It stores files by their names, of which one.Path is one.
 func (r *Store) AddMachine(one Release, version string, files map[string][]byte) (Release, error) {
 	one.Name = cmp.Or(one.Name, version+"-"+one.digest()[:digestShown])
 	if err := checkName(one.Name); err != nil {

@@ -21,24 +21,24 @@ func TestBinaryOfAReleaseNeverChanges(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	one, err := r.Add("", "v1", binary, "node")
+	one, err := r.AddBinaries(Release{Path: binary, Args: []string{"node"}}, "v1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	r.SetCurrent(one.Name)
 	write("two") // an update of the server
-	two, err := r.Add("", "v2", binary, "node")
+	two, err := r.AddBinaries(Release{Path: binary, Args: []string{"node"}}, "v2")
 	if err != nil || two.Name == one.Name || !strings.HasPrefix(two.Name, "v2-") {
 		t.Fatalf("got %+v, %v, want a new name that begins with v2-", two, err)
 	}
 	if text, err := os.ReadFile(one.Path); err != nil || string(text) != "one" {
 		t.Errorf("got %s, %v, want the first binary unchanged", text, err)
 	}
-	if _, err := r.Add(one.Name, "", binary, "node"); err == nil {
+	if _, err := r.AddBinaries(Release{Name: one.Name, Path: binary, Args: []string{"node"}}, ""); err == nil {
 		t.Error("another binary takes a name")
 	}
 	for _, name := range []string{"a/b", "a b", strings.Repeat("x", 65)} {
-		if _, err := r.Add(name, "", binary); err == nil {
+		if _, err := r.AddBinaries(Release{Name: name, Path: binary}, ""); err == nil {
 			t.Errorf("%q is taken", name)
 		}
 	}
@@ -52,7 +52,7 @@ func TestBinaryOfAReleaseNeverChanges(t *testing.T) {
 	if got, ok := r.Get(""); !ok || got.Name != one.Name {
 		t.Errorf("got %+v, want the current release", got)
 	}
-	if _, err := r.Add("gone", "", filepath.Join(dir, "none")); err == nil {
+	if _, err := r.AddBinaries(Release{Name: "gone", Path: filepath.Join(dir, "none")}, ""); err == nil {
 		t.Error("a file that is not there is a release")
 	}
 }
