@@ -148,7 +148,7 @@ ledger-sdks: setup $(LEDGER_JS) $(LEDGER_JAVA) ## the SDKs of Azure Confidential
 	@$(MAKE) -s $(LEDGER_PYTHON) # after setup, which may have to fetch Python
 
 portal-story: needs build ## the whole end-to-end test of the portal in Chromium (a few minutes); SHOTS=DIR keeps screenshots
-	PORTAL_WHOLE=1 $(GO) test -tags e2e -count=1 -timeout 15m -v -run 'TestPortal$$' ./e2e/portal
+	PORTAL_WHOLE=1 $(GO) test -tags e2e -count=1 -timeout 30m -v -run 'Test(Portal|Consortium)$$' ./e2e/portal
 
 example-shared-risk: EXAMPLE_TEST = TestSharedRisk
 example-four-eyes: EXAMPLE_TEST = TestFourEyes

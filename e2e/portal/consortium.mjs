@@ -9,7 +9,7 @@ import { addReceivers, makeOperator, readerIsRefused, refused, tokenFollowsRole 
 import { develop } from './apps.mjs'
 import { launch, shots } from './browser.mjs'
 import { comeBack, follow, followSpent, found, invite, propose } from './invite.mjs'
-import { backUp, loseOne, loseTwo, restore } from './lost.mjs'
+import { backUp, loseOne, loseTwo, restore, restoreInPlace } from './lost.mjs'
 import { person } from './person.mjs'
 
 const [address, dir, mail, webhook] = process.argv.slice(2)
@@ -122,6 +122,10 @@ try {
   await backUp(founder)
   const three = [founder, member, developer]
   await job('three members: restore a backup to an open network', three, () => restore(three, linkInMail), 12)
+  if (process.env.PORTAL_WHOLE) {
+    await founder.openNetwork()
+    await job('three members: restore a backup in place', three, () => restoreInPlace(three, received), 16)
+  }
 
   // The founder's key signs in, with the rights of a member.
   await comeBack(founder)

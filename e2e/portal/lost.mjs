@@ -31,10 +31,13 @@ export async function loseOne(operator) {
   await operator.sees('3 of 3')
 }
 
-// pin confirms the new identity of the service.
+// pin confirms the new identity of the service, after a mistake in the last digit.
 async function pin(who, fingerprint) {
-  await who.front().getByLabel('Fingerprint of the new identity').fill(fingerprint)
-  await who.button('Pin this identity').click()
+  const field = who.front().getByLabel('Fingerprint of the new identity')
+  await field.fill(fingerprint.slice(0, -1) + (fingerprint.endsWith('0') ? '1' : '0'))
+  await who.sees('This fingerprint differs')
+  await field.fill(fingerprint)
+  await field.waitFor({ state: 'detached' })
 }
 
 // submit signs in the dialog of the share, which still says who can read it.
@@ -62,7 +65,7 @@ export async function restore([owner, second, third], linkInMail) {
   await owner.go('Backups')
   await owner.button('Restore').first().click()
   await owner.button('Restore to a new network', owner.dialog).click()
-  await owner.button('Propose to open the service').click({ timeout: 180000 })
+  await owner.button('Propose and accept').waitFor({ timeout: 180000 })
   await owner.sign('Propose and accept')
   await second.open(await linkInMail('bank-restored: Vote: '))
   await voteAndSubmit(second)
@@ -71,6 +74,35 @@ export async function restore([owner, second, third], linkInMail) {
   await third.sees('pinned at first contact and not compared')
   await submit(third)
   await owner.front().getByText('The service is open. Nothing to do.').waitFor({ timeout: 180000 })
+}
+
+// restoreInPlace has the steps of restore, and five more: the owner chooses and confirms the loss of
+// data, and each member enters the new fingerprint.
+export async function restoreInPlace([owner, second, third], received) {
+  const before = await status(owner)
+  await owner.go('Backups')
+  await owner.button('Restore').first().click()
+  await owner.dialog.getByRole('radio', { name: /^In place/ }).check()
+  await owner.dialog.getByLabel('Type bank to confirm').fill('bank')
+  await owner.kept('restore-in-place')
+  await owner.button('Restore bank', owner.dialog).click()
+  await owner.page.getByText('The identity of the service has changed').waitFor({ timeout: 180000 })
+  assert.equal(await owner.dialog.count(), 0, 'nothing to sign before the identity is confirmed')
+  const { serviceCertificate, appUri } = await status(owner)
+  assert.equal(appUri, before.appUri)
+  const { fingerprint256 } = new X509Certificate(serviceCertificate)
+  await pin(owner, fingerprint256)
+  await owner.sign('Propose and accept')
+  const proposal = await owner.link('Review and vote').getAttribute('href')
+  await second.open(JSON.parse(await received(`"link":"[^"]*${proposal}`)).link)
+  await pin(second, fingerprint256)
+  await voteAndSubmit(second)
+  await third.open(`${third.origin}/portal/networks`)
+  await third.link('Submit your share').click()
+  await pin(third, fingerprint256)
+  await submit(third)
+  await second.front().getByText('The service is open. Nothing to do.').waitFor({ timeout: 180000 })
+  await second.kept('restored')
 }
 
 // loseTwo: the operator starts a recovery, and two of three members complete it.

@@ -30,6 +30,8 @@ const dialog = () => page.getByRole('dialog')
 const see = s.page.getByRole.bind(s.page)
 const seen = name => (smoke || process.env.QUICK ? check(s, name) : look(s, name))
 
+const accepted = () => page.locator('.badge').getByText('Accepted', { exact: true }).waitFor()
+
 // sign responds to the dialog that asks with which key to sign.
 async function sign(member, how = /^(Sign and send|Propose only)$/) {
   await k.choose(dialog().getByRole('group', { name: 'Sign with' }), new RegExp(member))
@@ -149,7 +151,7 @@ try {
       await (who === 'alice' ? signElsewhere() : sign(who))
       await page.getByText(`The vote of ${who} is in the ledger`).waitFor()
     }
-    await page.getByText('The proposal is Accepted').waitFor()
+    await accepted()
   }
   await deploy('one.json', ['alice', 'bob'])
   await seen('accepted')
@@ -216,7 +218,7 @@ try {
       await sign(who)
       await page.getByText(`The vote of ${who} is in the ledger`).waitFor()
     }
-    await page.getByText('The proposal is Accepted').waitFor()
+    await accepted()
     assert.equal((await call('GET', '/app/greet')).text, 'good day')
     said('rolled back')
 
@@ -251,6 +253,9 @@ try {
     await see('heading', { name: 'The identity of the service has changed' }).waitFor()
     assert.equal(await button('Add member').count(), 0, 'nothing can be done')
     await seen('lying-identity')
+    await k.enter(link('Recovery'))
+    await see('heading', { name: 'Recovery', level: 1 }).waitFor()
+    await see('heading', { name: 'The identity of the service has changed' }).waitFor()
     await page.unrouteAll({ behavior: 'ignoreErrors' })
     said('lies are found out')
 
@@ -308,7 +313,9 @@ try {
   await k.type(page.getByLabel('Name of the new network', { exact: true }), 'bank-again')
   await k.enter(dialog().getByRole('button', { name: 'Restore to a new network' }))
   await page.waitForURL(/\/operations\//)
-  await see('heading', { name: 'Recovery', level: 1 }).waitFor({ timeout: 120000 })
+  await dialog().getByText('Digest', { exact: true }).waitFor({ timeout: 120000 }) // the restore leads on to the proposal
+  await k.enter(dialog().getByRole('button', { name: 'Cancel' }))
+  await see('heading', { name: 'Recovery', level: 1 }).waitFor()
   said('restored under another name')
 
   // It waits for votes, and then for shares, which this browser can decrypt. Each page leads to

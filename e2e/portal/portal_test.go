@@ -43,7 +43,8 @@ func runScenario(t *testing.T, which string) {
 }
 
 // TestConsortium has a founder invite organisations, who join, vote, deploy, audit, and recover the
-// service from the loss of its majority. With -v it prints the steps of each job.
+// service from the loss of its majority. With -v it prints the steps of each job. make portal-story
+// adds a restore in place.
 func TestConsortium(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()

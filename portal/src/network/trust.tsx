@@ -7,7 +7,7 @@ import { getIdentity } from '../commands'
 import * as db from '../crypto/db'
 import { decodeOne, encodePEM } from '../crypto/pem'
 import { certificateDigest, keyFingerprint, parsePEMCertificate } from '../crypto/x509'
-import { Button, Cli, Field, Panel } from '../ui/ui'
+import { Cli, Field, Panel } from '../ui/ui'
 
 export interface Trust {
   pin?: db.Pin
@@ -61,13 +61,32 @@ export function useTrust(n: Network | undefined): Trust {
   return q.data ?? { state: 'unknown' }
 }
 
+const digits = (s: string) => s.replace(/[\s:]/g, '').toLowerCase()
 const groups = (s: string) => s.replace(/.{4}/g, '$& ').trim()
 
 export function IdentityChanged({ n, trust }: { n: Network; trust: Trust }) {
   const [typed, setTyped] = useState('')
-  const clean = typed.replace(/[\s:]/g, '').toLowerCase()
   const pinned = trust.pin!
-  const matches = clean === trust.current || clean === trust.digests?.current
+  const matches = (text: string) => [trust.current, trust.digests?.current].includes(digits(text))
+  // The whole fingerprint is the confirmation. Only the user's input pins, never a response of the server.
+  const enter = (text: string) => {
+    setTyped(text)
+    if (matches(text))
+      void db.putPin({
+        network: n.name,
+        key: trust.current!,
+        certificate: n.status.serviceCertificate!,
+        how: 'by you',
+        at: Date.now(),
+        code: pinned.code,
+        anchor: pinned.anchor,
+        earlierAnchors: pinned.earlierAnchors,
+        before: [
+          ...(pinned.before ?? []),
+          { key: pinned.key, certificateDigest: trust.digests?.pinned, until: Date.now() },
+        ],
+      })
+  }
   return (
     <Panel tone="red" title="The identity of the service has changed">
       <div role="alert" className="stack">
@@ -89,33 +108,14 @@ export function IdentityChanged({ n, trust }: { n: Network; trust: Trust }) {
         <Field
           label="Fingerprint of the new identity, 64 hex digits"
           value={typed}
-          onChange={setTyped}
-          error={clean.length === 64 && !matches ? 'This fingerprint differs from the reported one.' : undefined}
+          onChange={enter}
+          hint="If it matches, this browser pins the new identity"
+          error={
+            digits(typed).length >= 64 && !matches(typed)
+              ? 'This fingerprint differs from the reported one.'
+              : undefined
+          }
         />
-        <div className="row">
-          <Button
-            danger
-            disabled={!matches}
-            onPress={() =>
-              void db.putPin({
-                network: n.name,
-                key: trust.current!,
-                certificate: n.status.serviceCertificate!,
-                how: 'by you',
-                at: Date.now(),
-                code: pinned.code,
-                anchor: pinned.anchor,
-                earlierAnchors: pinned.earlierAnchors,
-                before: [
-                  ...(pinned.before ?? []),
-                  { key: pinned.key, certificateDigest: trust.digests?.pinned, until: Date.now() },
-                ],
-              })
-            }
-          >
-            Pin this identity
-          </Button>
-        </div>
       </div>
     </Panel>
   )

@@ -60,7 +60,7 @@ export function NetworkPages({ name }: { name: string }) {
     )
   }
   const n = q.data
-  // The page Recovery shows the change among its steps.
+  // The page Recovery shows the change above its steps.
   if (trust.state === 'changed' && !path.toLowerCase().endsWith('/recovery')) {
     return (
       <>

@@ -47,7 +47,7 @@ const states: Record<string, [Tone, string]> = {
 function nextPage(op: api.Operation, n: api.Network): string | undefined {
   const waits = n.status.conditions?.find(c => c.type === 'WaitingForMembers' && c.status === 'True')
   if (op.status !== 'Succeeded' && !waits?.reason?.startsWith('Recovery')) return undefined
-  return `/networks/${n.name}${op.kind === 'restore' ? '/recovery' : ''}`
+  return `/networks/${n.name}${op.kind === 'restore' ? '/recovery?propose' : ''}`
 }
 
 export function OperationPage({ id }: { id: string }) {

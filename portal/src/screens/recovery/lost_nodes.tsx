@@ -47,13 +47,9 @@ export function LostNodes({ n, why }: { n: api.Network; why: string }) {
 function Reason({ text }: { text?: string }) {
   const [why, line] = (text || '–').split(/; its log ends with: (.*)/s)
   return (
-    <>
+    <div>
       {why}
-      {line && (
-        <span className="clip small muted" title={line}>
-          Last log line: {line}
-        </span>
-      )}
-    </>
+      {line && <p className="small muted">Last log line: {line}</p>}
+    </div>
   )
 }

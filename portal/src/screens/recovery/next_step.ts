@@ -40,7 +40,7 @@ export function nextStep(
   if (!s) return undefined
   const active = members.filter(m => m.status === 'Active')
   const people = active.filter(m => !isOperator(m))
-  const names = (all: Member[]) => all.map(m => memberName(m, m.memberId)).sort()
+  const names = (all: Member[]) => all.map(m => memberName(m, m.memberId)).sort((a, b) => a.localeCompare(b))
   const asked = n.status.conditions?.some(c => c.type === 'WaitingForMembers' && c.status === 'True')
   if (s.service_status === 'Recovering') {
     const holders = active.filter(m => m.publicEncryptionKey)
@@ -55,7 +55,7 @@ export function nextStep(
         act: 'propose',
       }
     return {
-      text: 'A proposal to open the service under its new identity is open. Members vote for it, and then submit their recovery shares.',
+      text: 'The proposal is submitted. Members vote for it, and then submit their recovery shares.',
       who: names(people.filter(m => !ballots[m.memberId])),
       act: 'vote',
     }

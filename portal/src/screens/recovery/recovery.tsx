@@ -43,7 +43,7 @@ export function Recovery({ n, trust }: PageProps) {
     queryFn: async () => (await api.nodeOrNone<Recovering>(n.name, 'node/recovery')) ?? null,
   })
   const [share, setShare] = useState<Held>()
-  const [done, setDone] = useState('')
+  const [done, setDone] = useState(false)
   const [proposing, setProposing] = useState<Intent>() // kept: the server’s responses change
   const [path, go] = useLocation()
   const info = useQuery({
@@ -51,7 +51,9 @@ export function Recovery({ n, trust }: PageProps) {
     queryFn: () => api.node<{ configuration?: { recoveryThreshold: number } }>(n.name, 'gov/service/info'),
   })
   const recovering = q.data?.service_status === 'Recovering'
-  const certificate = trust.pin?.certificate ?? ''
+  const changed = trust.state === 'changed'
+  // With the old pin, the proposal for the new identity would not be found.
+  const certificate = changed ? '' : (trust.pin?.certificate ?? '')
   const opening = useQuery({
     queryKey: [...key, 'opening', certificate, members.length],
     meta: { signed: true },
@@ -83,19 +85,21 @@ export function Recovery({ n, trust }: PageProps) {
   const holders = members.filter(m => m.publicEncryptionKey && m.status === 'Active')
   const at = (id: string) => `/networks/${n.name}/proposals/${id}`
   const running = !!lost || n.operation?.kind === 'recover' || (!!q.data && q.data.service_status !== 'Open')
-  const changed = trust.state === 'changed'
   const mine = holders
     .filter(m => q.data?.members?.[m.memberId] === false)
     .map(m => held.find(k => k.memberId === m.memberId && k.decrypter))
     .find(k => k)
-  // A link can open the dialog, with all its checks. Only the member's signature sends the share.
-  const asked = new URLSearchParams(useSearch()).has('share')
-  const due = next?.act === 'share' && trust.state === 'pinned' && !n.refused?.govern ? mine : undefined
+  // A link can open the dialog of the next step, with all its checks. Only the member's signature sends anything.
+  const search = new URLSearchParams(useSearch())
+  const asked = trust.state === 'pinned' && !n.refused?.govern && next?.act && search.has(next.act) && next.act
+  const isMember = held.some(k => members.some(m => m.memberId === k.memberId && m.status === 'Active'))
+  const dueShare = asked === 'share' && mine
+  const dueProposal = asked === 'propose' && isMember && opening.data?.intent
   useEffect(() => {
-    if (!asked || !due) return
-    setShare(due)
-    go(path, { replace: true })
-  }, [asked, due, go, path])
+    if (dueShare) setShare(dueShare)
+    if (dueProposal) setProposing(dueProposal)
+    if (dueShare || dueProposal) go(path, { replace: true })
+  }, [dueShare, dueProposal, go, path])
   return (
     <>
       <Title
@@ -109,8 +113,9 @@ export function Recovery({ n, trust }: PageProps) {
       >
         Recovery
       </Title>
-      {done && <Notice tone="healthy">{done}</Notice>}
+      {done && running && <Notice tone="healthy">Recovery share submitted.</Notice>}
       {recovering && opening.error && <ProblemView error={opening.error} retry={() => void opening.refetch()} />}
+      {changed && <IdentityChanged n={n} trust={trust} />}
       {lost && <LostNodes n={n} why={lost} />}
       {running ? (
         <Steps
@@ -124,9 +129,7 @@ export function Recovery({ n, trust }: PageProps) {
           holders={holders}
           changed={changed}
           action={
-            changed && !lost ? (
-              <IdentityChanged n={n} trust={trust} />
-            ) : next?.act === 'propose' ? (
+            changed ? undefined : next?.act === 'propose' ? (
               <Button why={n.refused?.govern} kind="primary" onPress={() => setProposing(opening.data!.intent)}>
                 Propose to open the service
               </Button>
@@ -148,12 +151,15 @@ export function Recovery({ n, trust }: PageProps) {
       ) : q.isLoading ? (
         <Loading what="the state of the service" />
       ) : (
-        q.data && !q.error && !outage(n) && <Notice tone="healthy">The service is open. Nothing to do.</Notice>
+        q.data &&
+        !q.error &&
+        !changed &&
+        !outage(n) && <Notice tone="healthy">The service is open. Nothing to do.</Notice>
       )}
       {!running && (error || q.error) && (
         <ProblemView error={error ?? q.error} retry={error ? retry : () => void q.refetch()} />
       )}
-      {!running && loaded && (
+      {!running && !changed && loaded && (
         <Panel flush title="Recovery shares">
           <div className="pad">
             {holders.length > 0 && (
@@ -243,9 +249,9 @@ export function Recovery({ n, trust }: PageProps) {
           by={share}
           threshold={threshold}
           onClose={() => setShare(undefined)}
-          onDone={r => {
+          onDone={() => {
             setShare(undefined)
-            setDone((r.body as { message?: string }).message ?? 'Recovery share submitted.')
+            setDone(true)
             void q.refetch()
           }}
         />

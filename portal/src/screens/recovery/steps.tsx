@@ -71,7 +71,7 @@ export function Steps({
     ...(byMembers
       ? [
           {
-            who: 'Each member',
+            who: 'Members',
             title: 'Vote to open the service',
             text: 'The service has a new identity. A majority of the members confirms that it continues the old service.',
             people: names(people, m => now > 2 || !!ballots?.[m.memberId]),
@@ -96,7 +96,7 @@ export function Steps({
       <ol className="way">
         {steps.map((s, i) => {
           const tone: Tone =
-            i < at ? 'healthy' : i > at ? 'stopped' : lost || next?.who.length ? 'attention' : 'working'
+            i < at ? 'healthy' : i > at ? 'stopped' : lost || changed || next?.who.length ? 'attention' : 'working'
           return (
             <li key={s.title} aria-current={i === at ? 'step' : undefined}>
               <Glyph tone={tone} />
@@ -106,7 +106,7 @@ export function Steps({
                   {i < at && <span className="small muted">done</span>}
                 </p>
                 {i >= at && <p className="muted">{s.text}</p>}
-                {s.people && s.people.length > 0 && i >= at && <People all={s.people} />}
+                {!changed && s.people && s.people.length > 0 && i >= at && <People all={s.people} />}
                 {i === at && next?.text && <p>{next.text}</p>}
                 {i === at && next && next.who.length > 0 && (
                   <p>
@@ -118,7 +118,7 @@ export function Steps({
                     <RecoverButton n={n} />
                   </div>
                 )}
-                {i === at && action && (changed ? action : <div className="row">{action}</div>)}
+                {i === at && action && <div className="row">{action}</div>}
                 {i === at && at === 1 && n.operation && <OperationSteps op={n.operation} />}
               </div>
             </li>
