@@ -59,6 +59,7 @@ const users = async at => (await read(`${at}/gov/service/users?api-version=2024-
 
 async function sharedRisk() {
   await fillWizard('risk', /^Shared risk/)
+  await alice.kept('wizard-examples')
   const before = alice.steps
   await create()
   await alice.seen('checklist')

@@ -74,7 +74,7 @@ const windows = [[390, 844], [1920, 1080], [1280, 800]]
 
 // photograph keeps a page at three widths, light and dark, without loading it again. axe runs once for each
 // theme. It returns the faults that it found.
-export async function photograph(s, name, dir, only = /(?:)/) {
+export async function photograph(s, name, dir, only = new RegExp(process.env.ONLY ?? '')) {
   const { page } = s
   const faults = []
   const checked = new Set() // themes: light on a phone, dark on a desk
@@ -89,7 +89,7 @@ export async function photograph(s, name, dir, only = /(?:)/) {
         scrollTo(0, 0) // else the side bar lies in the middle of the picture
         requestAnimationFrame(() => requestAnimationFrame(drawn))
       }))
-      await page.screenshot({ path: join(dir, `${file}.png`), caret: 'initial', ...(whole && { fullPage: true, clip: { x: 0, y: 0, width, height: 1800 } }) })
+      await page.screenshot({ path: join(dir, `${file}.png`), caret: 'initial', ...(whole && { fullPage: true, clip: { x: 0, y: 0, width, height: 3000 } }) })
       const withAxe = !process.env.NO_AXE && !checked.has(colorScheme) && (width > 390 || colorScheme === 'light')
       if (withAxe) checked.add(colorScheme)
       await (withAxe ? check : fits)(s, file).catch(e => faults.push(e.message))

@@ -85,6 +85,12 @@ export const scenes = [
       await button(page, /^Signed in as/).click()
     },
   },
+  {
+    name: 'connect', path: bank,
+    async play(page) {
+      for (const text of ['Go', 'Check the nodes’ code']) await page.getByText(text, { exact: true }).click()
+    },
+  },
   dialog('search', bank, page => page.keyboard.press('Control+k')),
   dialog('shortcuts', bank, page => page.keyboard.press('?')),
 ]

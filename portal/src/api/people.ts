@@ -58,7 +58,7 @@ export const endSession = (id: string) => request('DELETE', `${v1}/sessions/${en
 export function nameOf(principal: string): string {
   const [, owner, token] = /^(.+)( \(access token \w+\))$/.exec(principal) ?? []
   if (owner) return nameOf(owner) + token
-  if (principal === 'token') return 'Administrator’s token'
+  if (principal === 'token') return 'Admin token'
   const [, kind, rest] = /^(\w+):(.*)$/.exec(principal) ?? []
   if (kind === 'key') return `Key ${rest!.slice(0, 8)}`
   if (kind === 'oidc') return rest!.split('#').pop()!

@@ -60,7 +60,8 @@ export function number(v: number | null | undefined, unit = ''): string {
   if (unit === 'bytes/s') return `${bytes(v)}/s`
   if (unit === 's') return duration(v)
   if (unit === 'ms') return duration(v / 1000)
-  if (unit === '/s' && v > 0 && v < 0.01) return `${Number(v.toPrecision(2))} /s` // a single request is not 0
+  // A single request is not 0, and the mark at 0.025 of an axis is not 0.03.
+  if (v > 0 && v < 0.1) return `${Number(v.toPrecision(2))} ${unit}`.trim()
   return unit ? `${plainNumber(v)} ${unit}` : plainNumber(v)
 }
 

@@ -117,7 +117,7 @@ export function Sparkline({ points: all, tone }: { points: Points; tone?: 'faile
     `${((i / Math.max(points.length - 1, 1)) * 100).toFixed(2)} ${(38 - (max > 0 ? v / max : 0) * 34).toFixed(2)}`
   const runs: string[][] = [[]]
   points.forEach((v, i) => (v === null ? runs.push([]) : runs.at(-1)!.push(at(v, i))))
-  const lines = runs.filter(r => r.length > 0)
+  const lines = known.length > 1 ? runs.filter(r => r.length > 0) : [] // one value would be a speck on the edge
   return (
     <svg
       className={`spark ${tone ? `s-${tone}` : ''}`}

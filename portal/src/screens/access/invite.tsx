@@ -95,32 +95,6 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
       {error !== undefined && <ProblemView error={error} />}
       <InvitedTo i={i} />
       <div className="cols">
-        <Panel title="Create your key">
-          <p className="prose">
-            {i.role === 'member'
-              ? 'Your key signs your votes and signs you in. It is created in this browser and never leaves it, except in a key file that you save.'
-              : 'Your key signs you in. It is created in this browser and never leaves it, except in a key file that you save.'}
-          </p>
-          <MakeKey
-            network={i.network.toLowerCase()}
-            name={i.name}
-            recovery={i.recovery}
-            done="Accept the invitation"
-            onDone={m => void join(m.memberId, true)}
-          />
-          <p className="small muted">
-            Do you already have a key?{' '}
-            <Button kind="link" onPress={() => setImporting(true)}>
-              Import the key file
-            </Button>
-          </p>
-          {keys.length > 0 && (
-            <details>
-              <summary>Use a key that this browser has</summary>
-              <KeyList keys={keys} act="Accept" onChoose={k => void join(k.memberId)} />
-            </details>
-          )}
-        </Panel>
         <Panel title="What you accept">
           <Facts
             rows={[
@@ -153,6 +127,32 @@ export function Invite({ hash, onDone }: { hash: string; onDone: () => void }) {
                 </div>
               </li>
             </ol>
+          )}
+        </Panel>
+        <Panel title="Create your key">
+          <p className="prose">
+            {i.role === 'member'
+              ? 'Your key signs your votes and signs you in. It is created in this browser and never leaves it, except in a key file that you save.'
+              : 'Your key signs you in. It is created in this browser and never leaves it, except in a key file that you save.'}
+          </p>
+          <MakeKey
+            network={i.network.toLowerCase()}
+            name={i.name}
+            recovery={i.recovery}
+            done="Accept the invitation"
+            onDone={m => void join(m.memberId, true)}
+          />
+          <p className="small muted">
+            Do you already have a key?{' '}
+            <Button kind="link" onPress={() => setImporting(true)}>
+              Import the key file
+            </Button>
+          </p>
+          {keys.length > 0 && (
+            <details>
+              <summary>Use a key that this browser has</summary>
+              <KeyList keys={keys} act="Accept" onChoose={k => void join(k.memberId)} />
+            </details>
           )}
         </Panel>
       </div>

@@ -34,7 +34,9 @@ interface Props {
 }
 
 export function Votes({ n, id, p, members, held }: Pick<Props, 'n' | 'id' | 'p' | 'members' | 'held'>) {
-  const voters = members.filter(m => m.status === 'Active' && !isOperator(m))
+  const voters = members
+    .filter(m => m.status === 'Active' && !isOperator(m))
+    .sort((a, b) => memberName(a, a.memberId).localeCompare(memberName(b, b.memberId)))
   const votes = useQuery({
     queryKey: ['network', n.name.toLowerCase(), 'proposal', id, 'votes', p.ballotCount, members.length],
     queryFn: () => ballotsOf(n.name, id, voters),
@@ -45,8 +47,8 @@ export function Votes({ n, id, p, members, held }: Pick<Props, 'n' | 'id' | 'p' 
     <Panel title="Votes" actions={<Mark kind="reported" />}>
       {voters.length > 0 && (
         <p>
-          {p.ballotCount} of {count(voters.length, 'member')} voted. By the default constitution, the proposal needs{' '}
-          {count(need, 'vote')} in favour.
+          {p.ballotCount} of {count(voters.length, 'member')} voted, for or against. By the default constitution, the
+          proposal needs {count(need, 'vote')} in favour.
         </p>
       )}
       {members.some(m => m.status !== 'Active') && (
@@ -57,7 +59,7 @@ export function Votes({ n, id, p, members, held }: Pick<Props, 'n' | 'id' | 'p' 
           const b = votes.data?.[m.memberId]
           return (
             <li key={m.memberId}>
-              <Icon name={b ? 'done' : 'stopped'} className={b ? '' : 's-stopped'} />
+              <Icon name={b ? 'proposals' : 'stopped'} className={b ? '' : 's-stopped'} />
               <div className="body">
                 <b>{plain(memberName(m, m.memberId))}</b>{' '}
                 {held.some(k => k.memberId === m.memberId) && <span className="tag">key here</span>}
@@ -118,7 +120,7 @@ export function VoteButtons({ n, id, p, members, held, text, digest, check, onCo
           onDone(
             voting === 'withdraw'
               ? 'The proposal is withdrawn.'
-              : `The vote of ${nameOf(member)} is in the ledger${r.txid ? ` at ${r.txid}` : ''}. The proposal is ${now?.proposalState ?? 'counted'}.`,
+              : `The vote of ${nameOf(member)} is in the ledger${r.txid ? ` at ${r.txid}` : ''}.`,
             now?.proposalState,
           )
         }}

@@ -66,7 +66,7 @@ const plots: What[] = [
     ],
   },
   { title: 'Committed writes', unit: '/s', all: [['writes', m => m.writes]] },
-  { title: 'Available', unit: '%', node: m => percent(m.available), all: [['of the time', m => percent(m.available)]] },
+  { title: 'Available', unit: '%', node: m => percent(m.available), all: [['network', m => percent(m.available)]] },
   { title: 'CPU cores in use', unit: '', node: m => m.cpu, all: [['all nodes', m => m.cpu]] },
   { title: 'Memory', unit: 'bytes', node: m => m.memoryBytes, all: [['all nodes', m => m.memoryBytes]] },
   {

@@ -70,7 +70,11 @@ export function tilesOf(n: api.Network, r?: api.MetricRange, old = false): Tile[
       label: 'Writes',
       value: stopped ? null : current(m?.writes),
       unit: '/s',
-      note: writes.length ? `up to ${number(Math.max(...writes), '/s')} in the last hour` : 'in the last hour',
+      note: writes.some(Boolean)
+        ? `up to ${number(Math.max(...writes), '/s')} in the last hour`
+        : writes.length
+          ? 'none in the last hour'
+          : 'in the last hour',
       points: m?.writes ?? [],
     },
     {

@@ -124,7 +124,7 @@ function Tasks({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) {
   else if (up && proposals.error && !proposals.data?.length)
     all.push({ tone: 'unknown', text: `Open votes are not known. ${proposals.error.message}` })
   return (
-    <Panel title="Action required">
+    <Panel title="To do">
       <ul className="steps">
         {all.map((a, i) => (
           <li key={i}>
