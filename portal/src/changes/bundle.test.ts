@@ -32,3 +32,10 @@ test('a node of an earlier release serves modules one by one', async () => {
   serve(false, () => '/a b.js')
   expect((await currentBundle('bank')).modules).toEqual({ '/a b.js': '// /a b.js' })
 })
+
+test('rows that nodes do not use hide none that run', async () => {
+  const endpoints = { '/a': { GET: { authn_policies: ['no_auth'] }, get: { authn_policies: ['user_cert'] } } }
+  const modules = { '/a.js': 'runs', 'a.js': 'unused' }
+  vi.spyOn(globalThis, 'fetch').mockResolvedValue(Response.json({ endpoints, modules }))
+  expect(await currentApp('bank')).toMatchObject({ endpoints: { 'GET /a': { open: true } }, files: { 'a.js': 'runs' } })
+})

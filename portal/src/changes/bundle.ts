@@ -85,6 +85,10 @@ export async function deployed(n: string, node?: string): Promise<Deployed> {
       const body = await get(`modules/${encodeURIComponent(name)}`)
       all.push({ name, module: typeof body === 'string' ? body : JSON.stringify(body) })
     }
+  // A constitution can also store "a.js" and "get", which must not hide the rows that run: "/a.js" and "GET".
+  all.sort((a, b) => +a.name.startsWith('/') - +b.name.startsWith('/'))
+  for (const methods of Object.values(endpoints ?? {}))
+    for (const m of Object.keys(methods)) if (m !== m.toUpperCase() && methods[m.toUpperCase()]) delete methods[m]
   return { endpoints, modules: modulesOf({ modules: all }) }
 }
 
