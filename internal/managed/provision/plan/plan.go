@@ -301,7 +301,7 @@ func (p *planner) recoveryHint() string {
 // describeVoters describes how many voting nodes are left.
 func (p *planner) describeVoters() string {
 	if !p.o.Service.Known {
-		return fmt.Sprintf("no node has responded for %v", SilentAfter)
+		return fmt.Sprintf("no node has responded for at least %v", SilentAfter)
 	}
 	return fmt.Sprintf("%d of %d voting nodes are left: nothing can be committed", p.o.alive(p.o.Service.Voters), len(p.o.Service.Voters))
 }
