@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"net/url"
 	"slices"
 
@@ -36,12 +37,16 @@ of other members are missing.`
 
 // Fail prints an error with its hint, and returns the exit code.
 func Fail(ctx context.Context, env *Env, err error) int {
-	advice := hintOf(err)
-	if advice == "" && ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		fmt.Fprintln(env.Stderr, "synod: interrupted") // by Ctrl-C or a signal
-		return exitCodeOf(err)
+	text, advice := err.Error(), hintOf(err)
+	interrupted := ctx.Err() != nil && errors.Is(err, context.Canceled) // by Ctrl-C or a signal
+	if interrupted && (advice == "" || exitCodeOf(err) == ExitUnreachable) {
+		text = "interrupted"
+		// The service is not at fault, but it may have executed a write.
+		if sent, ok := errors.AsType[*client.UnansweredError](err); !ok || sent.Method == http.MethodGet {
+			advice = hint.Of(err)
+		}
 	}
-	fmt.Fprintf(env.Stderr, "synod: %s\n", err)
+	fmt.Fprintf(env.Stderr, "synod: %s\n", text)
 	if advice != "" {
 		fmt.Fprintf(env.Stderr, "hint: %s\n", advice)
 	}

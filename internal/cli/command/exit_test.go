@@ -13,6 +13,7 @@ import (
 
 	"synod"
 	"synod/client"
+	"synod/internal/base/hint"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/azure"
 )
@@ -57,6 +58,26 @@ func TestErrorsHaveHintAndExitCode(t *testing.T) {
 		}
 		if got := exitCodeOf(tc.err); got != tc.code {
 			t.Errorf("%v: got exit code %d, want %d", tc.err, got, tc.code)
+		}
+	}
+}
+
+func TestCtrlCIsNoOutage(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	cut := &url.Error{Err: context.Canceled}
+	for _, tc := range []struct {
+		err  error
+		hint string
+	}{
+		{cut, ""},
+		{&client.UnansweredError{Method: "GET", Err: cut}, ""},
+		{&client.UnansweredError{Method: "POST", Err: cut}, "hint: the request may have been executed. Check the result before you send it again\n"},
+		{hint.Add(&client.ConnectionError{Err: cut}, "run it again"), "hint: run it again\n"},
+	} {
+		var said strings.Builder
+		if code := Fail(ctx, &Env{Stderr: &said}, tc.err); code == ExitOK || said.String() != "synod: interrupted\n"+tc.hint {
+			t.Errorf("%v: got %q and exit code %d, want an interruption with %q", tc.err, said.String(), code, tc.hint)
 		}
 	}
 }
