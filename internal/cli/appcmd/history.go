@@ -63,7 +63,7 @@ func deployments(ctx context.Context, n *command.Conn, dirs []string) ([]*deploy
 	}
 	if !appdiff.Compare(present, now).Equal {
 		return nil, hint.Add(fmt.Errorf("the ledger files do not contain the current application; they are signed up to %s", result.Good),
-			"add newer ledger files with --ledger")
+			"add newer ledger files with --ledger. A download has only complete files: the action trigger_ledger_chunk completes one")
 	}
 	return past, nil
 }

@@ -68,6 +68,8 @@ The result is only valid for the current state of the tables.`,
 		}
 		if state.Partial {
 			fmt.Fprintln(env.Stderr, "note: calculated from the tables that the service's API shows; with --ledger, from all tables")
+		} else {
+			fmt.Fprintf(env.Stderr, "note: calculated from the ledger up to %s; the service may have changed since\n", state.Last())
 		}
 		fmt.Fprintln(p.Out, state.Title(body))
 		_, err = io.WriteString(p.Out, command.Visible(previewText(preview, *modules)))

@@ -32,7 +32,8 @@ func newLedgerDownload(env *command.Env) *cobra.Command {
 		Short: "Fetch a service's committed ledger files, and verify them",
 		Long: `Fetches the committed ledger files that are missing in a directory, from any
 node that has them. An interrupted download resumes. Run the command again to
-fetch new files.
+fetch new files. The newest entries are in no such file yet: a snapshot, or the
+action trigger_ledger_chunk, completes one.
 
 Checks the digest of each file, its entries against its name, and that it
 continues the previous file. If the directory starts with the first entry, it is

@@ -26,6 +26,9 @@ type State struct {
 	Partial bool
 }
 
+// Last returns the last transaction of a copy from FromLedger.
+func (s *State) Last() synod.TxID { return s.store.Tip() }
+
 // FromLedger reads the tables from a service's ledger files. It also verifies the
 // signatures in these files. If serviceCert is not nil, it takes only what that service has signed.
 func FromLedger(ctx context.Context, serviceCert []byte, dirs ...string) (*State, error) {

@@ -58,7 +58,7 @@ func Reaches(r *check.Report, least synod.TxID) error {
 	if r.Good.SeqNo < least.SeqNo {
 		return &Mismatch{
 			fmt.Sprintf("the ledger is signed only up to %s, but %s was expected", r.Good, least),
-			"entries at its end were removed, or this is an older copy",
+			"entries at its end were removed, or this is an older copy. A download has only complete files: the action trigger_ledger_chunk completes one",
 		}
 	}
 	for _, first := range slices.Backward(r.Views) {
