@@ -83,7 +83,7 @@ func TestInterruptedVerifySavesWholeFiles(t *testing.T) {
 		{"before the trusted identity", cert, 22, 0, context.Canceled},
 		{"in the third file", "", 22, 20, context.Canceled},
 		{"before the checkpoint's end", "", 2, 20, context.Canceled},
-		{"in the last file", cert, int(whole.Entries) - 12, end.Through.SeqNo, context.Canceled},
+		{"in the last file", cert, int(whole.Entries) - 12, end.Through.SeqNo, context.Canceled}, //nolint:gosec // a small test ledger
 		{"never", cert, 1000, end.Through.SeqNo, nil},
 	} {
 		c := newLedgerVerify(&command.Env{Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" }})
