@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -134,7 +133,7 @@ func TestARestoreIsNeverLeftInBetween(t *testing.T) {
 	for name, removed := range map[string]int{"nothing is removed": 0, "one node is": 1, "all are": 3} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			m := newManaged(t, nil)
+			m := newIdle(t, nil)
 			w := newWorker(m.manager, testID)
 			w.net = stuck(t, m.store, wanted())
 			w.net.Desired.RestoreFrom = &model.RestoreSource{Share: "bank-1"}
@@ -195,31 +194,15 @@ func TestCanceledDeleteKeepsTheRemainingNodes(t *testing.T) {
 	}
 }
 
-// alone is a worker on whose network nothing else works, with an operation that runs.
+// alone is the worker of a manager from newIdle, with an operation that runs.
 func (m *managed) alone(d model.Desired, op *model.Operation) *worker {
 	m.t.Helper()
-	o := m.manager.o
-	store, err := model.OpenStore(m.t.Context(), filepath.Join(m.t.TempDir(), "server.db"), time.Now)
+	n, err := m.store.PutDesired(m.t.Context(), stuck(m.t, m.store, d), model.Precondition{}, op)
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	m.t.Cleanup(func() {
-		if err := store.Close(); err != nil {
-			m.t.Error(err)
-		}
-	})
-	// The running manager empties its own scratch directory when it starts.
-	o.Store, o.Scratch = store, m.t.TempDir()
-	quiet, err := New(o)
-	if err != nil {
-		m.t.Fatal(err)
-	}
-	w := newWorker(quiet, testID)
-	n := stuck(m.t, store, d)
-	if w.net, err = store.PutDesired(m.t.Context(), n, model.Precondition{}, op); err != nil {
-		m.t.Fatal(err)
-	}
-	w.op = op
+	w := newWorker(m.manager, testID)
+	w.net, w.op = n, op
 	return w
 }
 
@@ -227,7 +210,7 @@ func (m *managed) alone(d model.Desired, op *model.Operation) *worker {
 // too, does nothing more meanwhile.
 func TestNothingIsDoneBeforeTheCancel(t *testing.T) {
 	t.Parallel()
-	m := newManaged(t, nil)
+	m := newIdle(t, nil)
 	m.three()
 	d := wanted()
 	d.Deleted = true
@@ -244,7 +227,7 @@ func TestNothingIsDoneBeforeTheCancel(t *testing.T) {
 
 func TestDeleteWithoutNodesCannotBeCanceled(t *testing.T) {
 	t.Parallel()
-	m := newManaged(t, nil)
+	m := newIdle(t, nil)
 	d := wanted()
 	d.Deleted = true
 	w := m.alone(d, &model.Operation{Kind: model.KindDelete})
@@ -260,7 +243,7 @@ func TestDeleteWithoutNodesCannotBeCanceled(t *testing.T) {
 
 func TestDeleteEndsARunningRestore(t *testing.T) {
 	t.Parallel()
-	m := newManaged(t, nil)
+	m := newIdle(t, nil)
 	m.three()
 	d := wanted()
 	d.RestoreFrom = &model.RestoreSource{Share: "bank-1"}
@@ -291,7 +274,7 @@ func writeStage(t *testing.T, w *worker) {
 func TestCancelDoesNotWait(t *testing.T) {
 	t.Parallel()
 	op := &model.Operation{Kind: model.KindReplace, Network: testID}
-	m := newManaged(t, func(s *model.Store) {
+	m := newIdle(t, func(s *model.Store) {
 		stuck(t, s, wanted())
 		if err := errors.Join(s.StartOperation(t.Context(), op), s.RequestCancel(t.Context(), op.ID)); err != nil {
 			t.Fatal(err)
@@ -311,7 +294,7 @@ func TestCancelDoesNotWait(t *testing.T) {
 func TestCanceledPauseKeepsRunningOnlyWithAQuorum(t *testing.T) {
 	t.Parallel()
 	for stopped, want := range []string{model.RunningActive, model.RunningActive, model.RunningPaused, model.RunningPaused} {
-		m := newManaged(t, nil)
+		m := newIdle(t, nil)
 		w := newWorker(m.manager, testID)
 		w.net = stuck(t, m.store, wanted())
 		w.net.Desired.RunningState = model.RunningPaused
@@ -335,9 +318,8 @@ func TestCanceledPauseKeepsRunningOnlyWithAQuorum(t *testing.T) {
 // A canceled update withdraws the proposal for its release, as a canceled upgrade does.
 func TestCanceledReleaseIsWithdrawn(t *testing.T) {
 	t.Parallel()
-	m := newManaged(t, nil)
 	for _, kind := range []string{model.KindUpdate, model.KindUpgrade} {
-		w := m.alone(wanted(), &model.Operation{Kind: kind, Input: []byte(`{"before":{}}`)})
+		w := newIdle(t, nil).alone(wanted(), &model.Operation{Kind: kind, Input: []byte(`{"before":{}}`)})
 		var log bytes.Buffer
 		w.m.o.Log = slog.New(slog.NewTextHandler(&log, nil))
 		w.net.Desired.Release, w.seen = "next", &plan.Observed{Approving: true}
@@ -352,9 +334,8 @@ func TestCanceledReleaseIsWithdrawn(t *testing.T) {
 
 func TestCreateAfterAFailedRestoreHasNoOldIdentities(t *testing.T) {
 	t.Parallel()
-	m := newManaged(t, nil)
 	for name, cancel := range map[string]bool{"it failed": false, "it was canceled": true} {
-		w := m.alone(wanted(), &model.Operation{Kind: model.KindRestore})
+		w := newIdle(t, nil).alone(wanted(), &model.Operation{Kind: model.KindRestore})
 		w.net.Status = model.Status{RestoredBy: "op", ServiceCertificate: "PEM", PreviousIdentities: []model.Identity{{Certificate: "before"}}}
 		w.seen = &plan.Observed{}
 		if cancel {
@@ -373,7 +354,7 @@ func TestCreateAfterAFailedRestoreHasNoOldIdentities(t *testing.T) {
 
 func TestCanceledRecoverySaysWhetherItContinues(t *testing.T) {
 	t.Parallel()
-	m := newManaged(t, nil)
+	m := newIdle(t, nil)
 	for name, tc := range map[string]struct {
 		nodes []string
 		steps []model.OperationStep
@@ -428,7 +409,7 @@ func TestPartialBackupIsRemoved(t *testing.T) {
 // The same if its own report is the first to notice that it has ended.
 func TestPartialBackupIsRemovedAfterAReport(t *testing.T) {
 	t.Parallel()
-	m := newManaged(t, nil)
+	m := newIdle(t, nil)
 	w := m.alone(wanted(), &model.Operation{Kind: model.KindBackup, Input: []byte("{}")})
 	m.backups.add(backupjob.Name(w.net, *w.op) + "/ledger/ledger_1-2.committed")
 	w.runHandler(t.Context(), func(ctx context.Context, _ model.Network, _ model.Operation, report func(string, string, string)) (json.RawMessage, error) {

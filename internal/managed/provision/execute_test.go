@@ -30,7 +30,7 @@ func (e *recordedEndpoint) Leave(context.Context, string, bool) {}
 // After its removal, a node can neither commit nor forward writes.
 func TestClientsLeaveBeforeTheirNodeDoes(t *testing.T) {
 	t.Parallel()
-	w, e, o := newManaged(t, nil).alone(wanted(), nil), &recordedEndpoint{}, provisiontest.Scene("0 Pvt", "1 vt")
+	w, e, o := newIdle(t, nil).alone(wanted(), nil), &recordedEndpoint{}, provisiontest.Scene("0 Pvt", "1 vt")
 	for i := range o.Nodes {
 		o.Nodes[i].Address, o.Service.Certificate = provisiontest.NewNode(t, http.NotFound)
 	}

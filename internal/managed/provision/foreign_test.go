@@ -30,7 +30,7 @@ func TestForeignNodeIsReportedUntilItsKeysAreReplaced(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	m := newManaged(t, nil)
+	m := newIdle(t, nil)
 	w := newWorker(m.manager, testID)
 	w.net = stuck(t, m.store, wanted())
 	w.net.Status.ServiceCertificate = certificate(keys[0])

@@ -14,7 +14,7 @@ import (
 // hangingBackup is a worker whose network's operation hangs until its context ends.
 func hangingBackup(t *testing.T) (*worker, *model.Store, chan time.Duration) {
 	t.Helper()
-	w := newManaged(t, nil).alone(wanted(), &model.Operation{Kind: model.KindBackup})
+	w := newIdle(t, nil).alone(wanted(), &model.Operation{Kind: model.KindBackup})
 	store := storeOf(w)
 	began, ended := make(chan struct{}), make(chan time.Duration)
 	go func() {
@@ -32,7 +32,7 @@ func hangingBackup(t *testing.T) (*worker, *model.Store, chan time.Duration) {
 // During a long operation, the status stays current, and lost nodes are replaced.
 func TestHealsWhileABackupIsMade(t *testing.T) {
 	t.Parallel()
-	m := newManaged(t, nil)
+	m := newIdle(t, nil)
 	m.driver.nodes = []driver.Node{{Ordinal: 0, Why: "killed"}}
 	w := m.alone(wanted(), &model.Operation{Kind: model.KindRehearse})
 	id, healing := w.op.ID, make(chan struct{}, 100)

@@ -14,7 +14,7 @@ import (
 
 func TestIncidentRecordsLossesStepsAndDowntime(t *testing.T) {
 	t.Parallel()
-	m := newManaged(t, nil)
+	m := newIdle(t, nil)
 	w := newWorker(m.manager, testID)
 	w.net = stuck(t, m.store, wanted())
 	before := []model.NodeStatus{{Ordinal: 0, NodeID: "id0", Role: model.RolePrimary}, {Ordinal: 1, NodeID: "id1", Role: model.RoleBackup}, {Ordinal: 2, NodeID: "id2", Role: model.RoleBackup}}
@@ -84,7 +84,7 @@ func TestIncidentRecordsLossesStepsAndDowntime(t *testing.T) {
 
 func TestLostNodesAreReportedWhileNoNodeResponds(t *testing.T) {
 	t.Parallel()
-	m := newManaged(t, nil)
+	m := newIdle(t, nil)
 	w := m.alone(wanted(), nil)
 	w.net.Status.Nodes = []model.NodeStatus{
 		{Ordinal: 0, Role: model.RolePrimary, Health: model.HealthOk, PID: 1}, {Ordinal: 1, Role: model.RoleBackup, Health: model.HealthOk, PID: 2}, {Ordinal: 2, Role: model.RoleBackup, Health: model.HealthOk, PID: 3},
@@ -115,7 +115,7 @@ func TestRecoverySaysIfTheQuorumCameBack(t *testing.T) {
 		"": true, "Wait: Joining": true, "StartNode (Join) a": true, "RetireNode 1": true,
 		"StopNodes": false, "StartNode (Recover)": false, "StartNode (Recover) a": false, "WaitForMembers": false, "ReopenService": false,
 	} {
-		m := newManaged(t, nil)
+		m := newIdle(t, nil)
 		w := m.alone(wanted(), &model.Operation{Kind: model.KindRecover})
 		id := w.op.ID
 		if step != "" {

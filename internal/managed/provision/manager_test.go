@@ -178,9 +178,23 @@ type managed struct {
 
 func newManaged(t *testing.T, before func(*model.Store)) *managed {
 	t.Helper()
+	m := newIdle(t, before)
+	ended := make(chan error, 1)
+	go func() { ended <- m.manager.Run(t.Context()) }()
+	t.Cleanup(func() {
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
+	return m
+}
+
+// newIdle does not run the manager. It is for tests that drive a worker themselves: the manager's
+// own worker would write the same status.
+func newIdle(t *testing.T, before func(*model.Store)) *managed {
+	t.Helper()
 	dir := t.TempDir()
-	ctx, cancel := context.WithCancel(t.Context())
-	store, err := model.OpenStore(ctx, filepath.Join(dir, "server.db"), time.Now)
+	store, err := model.OpenStore(t.Context(), filepath.Join(dir, "server.db"), time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,11 +227,8 @@ func newManaged(t *testing.T, before func(*model.Store)) *managed {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ended := make(chan error, 1)
-	go func() { ended <- m.Run(ctx) }()
 	t.Cleanup(func() {
-		cancel()
-		if err := errors.Join(<-ended, store.Close()); err != nil {
+		if err := store.Close(); err != nil {
 			t.Error(err)
 		}
 	})
@@ -356,7 +367,7 @@ func TestManagerEndsADelete(t *testing.T) {
 // With the earlier desired state, an operation would have nothing to do, and end at once.
 func TestOperationIsReadWithItsDesiredState(t *testing.T) {
 	t.Parallel()
-	m := newManaged(t, nil)
+	m := newIdle(t, nil)
 	w := m.alone(wanted(), nil)
 	for range 100 {
 		op, ended := &model.Operation{Kind: model.KindUpdate}, make(chan error, 1)
@@ -389,7 +400,7 @@ func TestOperationIsReadWithItsDesiredState(t *testing.T) {
 // After a change was requested, a status from an earlier observation must not replace Updating.
 func TestStatusDoesNotGoBack(t *testing.T) {
 	t.Parallel()
-	m := newManaged(t, nil)
+	m := newIdle(t, nil)
 	w := m.alone(wanted(), nil)
 	o := provisiontest.Scene("0 Pvt", "1 vt", "2 vt")
 	w.seen = &o

@@ -9,7 +9,7 @@ import (
 )
 
 func TestStepsSayOnceWhyANodeDoesNotRespond(t *testing.T) {
-	w := newManaged(t, nil).alone(wanted(), &model.Operation{Kind: model.KindCreate})
+	w := newIdle(t, nil).alone(wanted(), &model.Operation{Kind: model.KindCreate})
 	drv := &fakeDriver{}
 	w.m.o.Driver = drv
 	o := provisiontest.Scene("0 o")

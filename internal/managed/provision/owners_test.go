@@ -41,7 +41,7 @@ func (o *notedOwners) Allow(_ context.Context, _ model.NetworkID, service, share
 }
 
 func TestShareIsRecordedAndSentOnlyToItsOwner(t *testing.T) {
-	w := newManaged(t, nil).alone(wanted(), nil)
+	w := newIdle(t, nil).alone(wanted(), nil)
 	owners := &notedOwners{refusal: errors.New("another owner")}
 	w.m.o.Owners = owners
 	own, err := w.m.o.Operator.GenesisMember(true)

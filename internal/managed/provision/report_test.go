@@ -7,7 +7,7 @@ import (
 )
 
 func TestConditionNamesEarlierDisksWhileTheNetworkLacksTheirData(t *testing.T) {
-	w := newManaged(t, nil).alone(wanted(), &model.Operation{Kind: model.KindCreate})
+	w := newIdle(t, nil).alone(wanted(), &model.Operation{Kind: model.KindCreate})
 	drv := &fakeDriver{}
 	w.m.o.Driver = drv
 	for _, c := range []struct {

@@ -34,7 +34,7 @@ func TestRestoreAddsUnknownIdentitiesBeforeKnownOnes(t *testing.T) {
 
 // A copy knows the service of its source, but has no right to that service's later backups.
 func TestRestoredNetworkDoesNotOwnItsSource(t *testing.T) {
-	m := newManaged(t, nil)
+	m := newIdle(t, nil)
 	w := m.alone(wanted(), &model.Operation{Kind: model.KindRestore})
 	own := w.net.Status.ServiceCertificate
 	source, err := identity.NewMember("source", "", time.Now())
@@ -59,7 +59,7 @@ func TestRestoredNetworkDoesNotOwnItsSource(t *testing.T) {
 
 // Each round of an operation reads the status again.
 func TestStoredStatusSaysWhetherOldDisksExist(t *testing.T) {
-	w := newManaged(t, nil).alone(wanted(), &model.Operation{Kind: model.KindRestore})
+	w := newIdle(t, nil).alone(wanted(), &model.Operation{Kind: model.KindRestore})
 	for _, kind := range []plan.StepKind{plan.StepSetAside, plan.StepDropAside} {
 		err := errors.Join(w.takeStep(t.Context(), plan.Step{Kind: kind}), w.readDesired(t.Context()))
 		if got, want := w.net.Status.SetAside, kind == plan.StepSetAside; err != nil || got != want {
