@@ -32,6 +32,7 @@ const (
 	CodeOperationFailed            = "OperationFailed"
 	CodeOperationTimedOut          = "OperationTimedOut"
 	CodeReadersNotSupported        = "ReadersNotSupported"
+	CodeRecoverySharesMissing      = "RecoverySharesMissing"
 	CodeRehearsalFailed            = "RehearsalFailed"
 	CodeReleaseNotApproved         = "ReleaseNotApproved"
 	CodeReleaseUnknown             = "ReleaseUnknown"

@@ -68,9 +68,6 @@ func (w *worker) takeStep(ctx context.Context, s plan.Step) error {
 	validity := map[string]any{"valid_from": w.m.o.Now().Add(-backdated).UTC().Format("20060102150405Z"), "validity_period_days": w.net.Desired.CertificateDays}
 	switch s.Kind {
 	case plan.StepActivate:
-		if w.seen.Service.Members > 0 && w.seen.Operator == "" {
-			return errors.New("this server's operator is no member of the service: for a backup of another server, use that server's operator keys")
-		}
 		tx, err := op.Member(c).Activate(ctx)
 		if err != nil {
 			return err

@@ -1,7 +1,6 @@
 package provision
 
 import (
-	"encoding/json"
 	"fmt"
 
 	"synod/constitutions"
@@ -38,7 +37,7 @@ func genesisOf(d model.Desired, op *member.Operator, entra Entra) (driver.Genesi
 	}
 	holders := 0
 	for i, m := range d.Members {
-		if isOperatorData(m.Tags) {
+		if member.IsOperatorData(m.Tags) {
 			return g, &model.Error{
 				Code: model.CodeInvalidContent, Target: fmt.Sprintf("%s[%d].tags", model.TargetMembers, i),
 				Message: "Tag is_operator is reserved for the operator, whose votes do not count. Remove it.",
@@ -55,13 +54,4 @@ func genesisOf(d model.Desired, op *member.Operator, entra Entra) (driver.Genesi
 	own, err := op.GenesisMember(holders == 0)
 	g.Members = append(g.Members, own)
 	return g, err
-}
-
-// isOperatorData reports whether a member's data makes the member an operator.
-func isOperatorData(data json.RawMessage) bool {
-	var mark struct {
-		IsOperator any `json:"is_operator"`
-	}
-	// Data that is not an object has no marks.
-	return json.Unmarshal(data, &mark) == nil && mark.IsOperator != nil && mark.IsOperator != false
 }

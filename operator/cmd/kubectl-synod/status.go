@@ -183,6 +183,11 @@ func advice(n *v1alpha1.Network, c model.Condition) []string {
 		return member("member activate")
 	case "WaitingForMembers MembersToOpen", "WaitingForMembers ReleaseApproval":
 		return member("proposal list")
+	case "WaitingForMembers OperatorApproval":
+		return []string{
+			"An administrator gives the members the certificate to add:",
+			`kubectl get secret synod-operator-member -n synod -o jsonpath='{.data.cert\.pem}' | base64 -d > operator_cert.pem`,
+		}
 	case "WaitingForMembers RecoveryVote":
 		return recovery("recovery open --previous-identity service_cert.pem")
 	case "WaitingForMembers RecoveryShares":

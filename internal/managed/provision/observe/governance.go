@@ -39,6 +39,9 @@ func (w *Watcher) ReadMembers(ctx context.Context, c *client.Client, o *plan.Obs
 			}
 		}
 	}
+	if o.Operator == "" {
+		o.MissingOperator = &plan.MissingOperator{ID: w.op.ID(), Others: operatorsOf(all)}
+	}
 	w.operatorActive = o.Service.Status == tables.ServiceOpen && o.Operator == tables.MemberActive
 	var info struct {
 		Configuration struct {
@@ -59,6 +62,9 @@ func (w *Watcher) ReadMembers(ctx context.Context, c *client.Client, o *plan.Obs
 	// Sealed secrets can stand in for the shares. And a service that has opened meanwhile has forgotten them.
 	enough := recovery.NodeState == "ReadingPrivateLedger" || recovery.Status == string(tables.ServiceOpen)
 	o.Service.ShareSent, o.Service.Resumes = enough || recovery.Members[w.op.ID()], recovery.Resumed
+	if o.MissingOperator != nil && !enough && !recovery.Resumed {
+		o.MissingOperator.Unrecoverable = !membersCanRecover(all, recovery)
+	}
 	return nil
 }
 

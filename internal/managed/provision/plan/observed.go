@@ -184,6 +184,8 @@ type Observed struct {
 	Service Service
 	// Operator is the operator's status as a member; "" if it is unknown.
 	Operator tables.MemberStatus
+	// MissingOperator is nil unless the operator is known to be no member.
+	MissingOperator *MissingOperator
 	// EndpointOpen: the network's endpoint is open. EndpointServes: it responds with the
 	// service certificate.
 	EndpointOpen, EndpointServes bool

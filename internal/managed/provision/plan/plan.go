@@ -226,6 +226,9 @@ func (p *planner) planRunning() {
 	case s.Primary == "":
 		p.wait("NoPrimary", "the nodes have no primary")
 		return
+	case p.o.MissingOperator != nil:
+		p.planWithoutOperator(*p.o.MissingOperator)
+		return
 	case p.o.Operator != tables.MemberActive:
 		p.add(Step{Kind: StepActivate, Ordinal: -1, NodeID: s.Primary, Reason: "Operator"})
 		return
@@ -239,17 +242,25 @@ func (p *planner) planRunning() {
 	if s.Status == tables.ServiceOpen && p.planEndOfUpgrade() {
 		return
 	}
-	switch {
-	case !p.o.EndpointOpen:
-		p.add(Step{Kind: StepEndpoint, Ordinal: -1, Reason: "Endpoint"})
-		return
-	case !p.o.EndpointServes:
-		p.wait("Endpoint", "the endpoint does not serve the service certificate yet")
+	if p.planEndpoint() {
 		return
 	}
 	p.planOpening()
 	p.planMove()
 	p.planReaders()
+}
+
+// planEndpoint makes the network reachable for clients. It reports whether it has planned a step or a wait.
+func (p *planner) planEndpoint() bool {
+	switch {
+	case !p.o.EndpointOpen:
+		p.add(Step{Kind: StepEndpoint, Ordinal: -1, Reason: "Endpoint"})
+		return true
+	case !p.o.EndpointServes:
+		p.wait("Endpoint", "the endpoint does not serve the service certificate yet")
+		return true
+	}
+	return false
 }
 
 // planCleanUp removes nodes that are no longer needed. While a service recovers, it keeps the

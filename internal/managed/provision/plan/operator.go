@@ -1,0 +1,65 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+
+	"synod"
+	"synod/internal/managed/model"
+	"synod/internal/store/tables"
+)
+
+// MissingOperator describes a service in which this server's operator is no member. That is so after the
+// restore of another server's backup.
+type MissingOperator struct {
+	ID     synod.MemberID   // of this server's operator
+	Others []synod.MemberID // the service's operator members
+	// Unrecoverable: the members who are not operators hold too few shares for the recovery.
+	Unrecoverable bool
+}
+
+// planWithoutOperator plans for a service in which this server cannot propose anything. The server makes it
+// reachable. Its members then open it as after any recovery, and decide whether this server may manage it.
+func (p *planner) planWithoutOperator(missing MissingOperator) {
+	status := p.o.Service.Status
+	recovering := status == tables.ServiceRecovering || status == tables.ServiceWaitingForRecoveryShares
+	if missing.Unrecoverable {
+		p.add(Step{
+			Kind: StepFail, Ordinal: -1, Reason: model.CodeRecoverySharesMissing,
+			Message: "the members hold too few recovery shares to open this backup. If they have no encryption keys, the operator member of the " +
+				"server that made it holds the only share: restore on a server that has its keys (operator/ in its data directory, or the " +
+				"Secret synod-operator-member). If the service was not open yet, restore a later backup",
+		})
+		return
+	}
+	if recovering && p.planLocalJoins() {
+		return
+	}
+	if p.planEndpoint() {
+		return
+	}
+	if recovering {
+		p.planOpening()
+		return
+	}
+	message := fmt.Sprintf("this server cannot repair or back up the network until members add its operator member %s "+
+		`(synod member add CERTIFICATE --data '{"is_operator":true}')`, missing.ID)
+	for _, id := range missing.Others {
+		message += fmt.Sprintf("; first remove the previous one (synod member remove %s)", id)
+	}
+	p.add(Step{Kind: StepWaitMembers, Ordinal: -1, Reason: "OperatorApproval", Background: p.o.Restored, Message: message})
+}
+
+// planLocalJoins starts the missing nodes of a recovering service, as far as this needs no proposal: nodes
+// that join from this machine are trusted at once. It reports whether it has planned a step or a wait.
+func (p *planner) planLocalJoins() bool {
+	trial := planner{d: p.d, o: p.o}
+	if !p.o.Local || !trial.planMembership() {
+		return false
+	}
+	if slices.ContainsFunc(trial.steps, func(s Step) bool { return s.Kind != StepStart && s.Kind != StepWait }) {
+		return false
+	}
+	p.steps = append(p.steps, trial.steps...)
+	return true
+}
