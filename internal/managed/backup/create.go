@@ -114,7 +114,7 @@ func begin(ctx context.Context, st Store, name string, src Source, about About, 
 		switch {
 		case err == nil:
 			return &c, joined.dropStale(ctx, st)
-		case !errors.Is(err, ErrNotFound) && !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrCut) && !errors.Is(err, ErrBehind):
+		case !errors.Is(err, ErrNotFound) && !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrArchived) && !errors.Is(err, ErrCut) && !errors.Is(err, ErrBehind):
 			return nil, err
 		}
 		c = Created{Unshared: errors.Join(err, joined.release(ctx, st))}

@@ -16,11 +16,20 @@ import (
 // lockAheadMax bounds how much longer than a manifest its files are retained.
 const lockAheadMax = 30 * 24 * time.Hour
 
-// Retention says how long a store refuses to remove an object. It is zero if the store does not.
+// Retention says how long a store keeps the current version of an object. It is zero without a lock.
 type Retention struct {
 	Mode  string // GOVERNANCE or COMPLIANCE
 	Until time.Time
+	// LegalHold keeps the version whatever Until says. Retain does not change it.
+	LegalHold bool
 }
+
+func (r Retention) inForce() bool { return r.LegalHold || r.Until.After(time.Now()) }
+
+// errRetentionDenied means that a permission is missing, or that a bucket policy limits the retention. S3
+// responds to both in the same way.
+var errRetentionDenied = errors.New("give the credentials the permission s3:PutObjectRetention, and check that no bucket policy " +
+	"sets s3:object-lock-remaining-retention-days below the default retention")
 
 // Locker is a store that may have Object Lock.
 type Locker interface {
@@ -51,13 +60,30 @@ func Lock(ctx context.Context, st Store, m *Manifest, was Locked) (Locked, error
 	if err != nil || want.Until.IsZero() {
 		return Locked{}, err
 	}
-	if was.Until.Before(want.Until) {
-		ahead := min(max(want.Until.Sub(m.UpdatedAt), 0), lockAheadMax)
-		was = Locked{Until: want.Until.Add(ahead + time.Second).Truncate(time.Second)} // S3 takes whole seconds
+	if !was.Until.Before(want.Until) {
+		locked, err := m.retain(ctx, st, locker, was.Last, Retention{Mode: want.Mode, Until: was.Until})
+		if !errors.Is(err, errRetentionDenied) {
+			return locked, err
+		}
 	}
-	want.Until = was.Until
-	// From the last old file on: a new list may end with it.
-	files, lists, err := m.contents(ctx, st, was.Last)
+	// A bucket policy may limit the retention. So ask for less and less, and at last for that of the manifest.
+	most := min(max(want.Until.Sub(m.UpdatedAt), 0), lockAheadMax)
+	var locked Locked
+	for _, ahead := range []time.Duration{most, most / 4, most / 32, 0} {
+		// S3 takes whole seconds. Rounding up could exceed a limit that equals the default retention.
+		until := want.Until.Add(ahead).Truncate(time.Second)
+		locked, err = m.retain(ctx, st, locker, 0, Retention{Mode: want.Mode, Until: until})
+		if !errors.Is(err, errRetentionDenied) {
+			break
+		}
+	}
+	return locked, err
+}
+
+// retain extends the retention of the backup's files from the one with the entry from on. That file is
+// included, because a new list may end with it.
+func (m *Manifest) retain(ctx context.Context, st Store, locker Locker, from synod.SeqNo, want Retention) (Locked, error) {
+	files, lists, err := m.contents(ctx, st, from)
 	if err != nil {
 		return Locked{}, err
 	}
@@ -66,7 +92,7 @@ func Lock(ctx context.Context, st Store, m *Manifest, was Locked) (Locked, error
 	for _, f := range files {
 		has, err := locker.Retention(ctx, m.key(f.Path))
 		if err == nil && has.Until.Before(want.Until) {
-			err = locker.Retain(ctx, m.key(f.Path), Retention{stricter(has.Mode, want.Mode), want.Until})
+			err = locker.Retain(ctx, m.key(f.Path), Retention{Mode: stricter(has.Mode, want.Mode), Until: want.Until})
 		}
 		if err != nil {
 			return Locked{}, fmt.Errorf("backup %s is complete, but Object Lock does not protect all its files until %s: %w", m.Name, want.Until.UTC().Format(time.RFC3339), err)
@@ -91,6 +117,7 @@ func (s *s3Store) Retention(ctx context.Context, key string) (r Retention, err e
 		return r, err
 	}
 	info, err := s.client.StatObject(ctx, s.cfg.Bucket, s.key(key), minio.StatObjectOptions{})
+	r.LegalHold = info.Metadata.Get("X-Amz-Object-Lock-Legal-Hold") == string(minio.LegalHoldEnabled)
 	until := info.Metadata.Get("X-Amz-Object-Lock-Retain-Until-Date")
 	if err != nil || until == "" {
 		return r, s.explain(key, err)
@@ -104,12 +131,12 @@ func (s *s3Store) Retention(ctx context.Context, key string) (r Retention, err e
 
 // Retain implements Locker.
 func (s *s3Store) Retain(ctx context.Context, key string, r Retention) error {
-	if err := checkKey(key); err != nil {
+	if err := s.checkWrite(key); err != nil {
 		return err
 	}
 	err := s.client.PutObjectRetention(ctx, s.cfg.Bucket, s.key(key), minio.PutObjectRetentionOptions{Mode: new(minio.RetentionMode(r.Mode)), RetainUntilDate: &r.Until})
 	if response, ok := errors.AsType[minio.ErrorResponse](err); ok && response.Code == minio.AccessDenied {
-		return fmt.Errorf("%s: cannot extend the retention of %s: give the credentials the permission s3:PutObjectRetention", s, key)
+		return fmt.Errorf("%s: cannot extend the retention of %s: %w", s, key, errRetentionDenied)
 	}
 	return s.explain(key, err)
 }

@@ -25,6 +25,8 @@ type Policy struct {
 	Keys func(name string) (accessKey, secretKey string, err error)
 }
 
+const defaultAddress = "store:default"
+
 // Open returns the store at an address. "" stands for store:default. The forms are:
 //
 //	store:<name>
@@ -33,10 +35,19 @@ type Policy struct {
 //
 // The endpoint may also be a URL, as other S3 clients accept it. http:// means a connection
 // without TLS, as does insecure=true. Errors never contain the address, because it may contain
-// a secret.
+// a secret. With the parameter asOf=<time>, a bucket is opened as of that time.
 func (p Policy) Open(address string) (Store, error) {
-	address = cmp.Or(address, "store:default")
+	st, err := p.open(cmp.Or(address, defaultAddress))
+	if err != nil {
+		return nil, err
+	}
+	_, query, _ := strings.Cut(address, "?")
+	return asOf(st, query)
+}
+
+func (p Policy) open(address string) (Store, error) {
 	if name, ok := strings.CutPrefix(address, "store:"); ok {
+		name, _, _ = strings.Cut(name, "?"+asOfParameter+"=")
 		if st, ok := p.Named[name]; ok {
 			return st, nil
 		}

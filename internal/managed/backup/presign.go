@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -163,10 +164,17 @@ func (s *s3Store) Presign(ctx context.Context, keys []string, valid time.Duratio
 		if err := checkKey(key); err != nil {
 			return nil, err
 		}
-		if s.cfg.AccessKey == "" {
+		version, err := s.versionID(ctx, key)
+		if err != nil {
+			return nil, err
+		}
+		query := url.Values{}
+		if version != "" {
+			query.Set("versionId", version)
+		} else if s.cfg.AccessKey == "" {
 			continue // everybody can read the bucket
 		}
-		u, err := s.client.PresignedGetObject(ctx, s.cfg.Bucket, s.key(key), valid, nil)
+		u, err := s.client.PresignedGetObject(ctx, s.cfg.Bucket, s.key(key), valid, query)
 		if err != nil {
 			return nil, s.explain(key, err)
 		}

@@ -9,6 +9,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -39,6 +40,7 @@ var s3Transport = sync.OnceValues(func() (*http.Transport, error) { return minio
 type s3Store struct {
 	client *minio.Client
 	cfg    S3
+	asOf   time.Time // zero for the present; see versions.go
 }
 
 // OpenS3 returns the store in a bucket. It sends no request.
@@ -68,7 +70,7 @@ func OpenS3(cfg S3) (Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("S3 store: %w", err)
 	}
-	return &s3Store{client, cfg}, nil
+	return &s3Store{client: client, cfg: cfg}, nil
 }
 
 func (s *s3Store) String() string {
@@ -77,14 +79,28 @@ func (s *s3Store) String() string {
 
 func (s *s3Store) key(key string) string { return path.Join(s.cfg.Prefix, key) }
 
+// dir returns how all keys of the store begin in the bucket.
+func (s *s3Store) dir() string { return strings.TrimPrefix(s.cfg.Prefix+"/", "/") }
+
+// checkWrite returns an error unless the object with this key may be changed.
+func (s *s3Store) checkWrite(key string) error {
+	if !s.asOf.IsZero() {
+		return errReadOnly
+	}
+	return checkKey(key)
+}
+
 func (s *s3Store) Put(ctx context.Context, key string, r io.ReaderAt, size int64) error {
-	if err := checkKey(key); err != nil {
+	if err := s.checkWrite(key); err != nil {
 		return err
 	}
 	if size > 0 { // the S3 client would repeat a request whose body is too short
 		if n, err := r.ReadAt(make([]byte, 1), size-1); n == 0 {
 			return fmt.Errorf("%s: the file has fewer than %d bytes: it changed during the copy: %w", key, size, err)
 		}
+	}
+	if size >= multipartBytes {
+		abortUploads(ctx, s, key)
 	}
 	return s.explain(key, again(ctx, func() error {
 		_, err := s.client.PutObject(ctx, s.cfg.Bucket, s.key(key), io.NewSectionReader(r, 0, size), size, minio.PutObjectOptions{
@@ -100,7 +116,11 @@ func (s *s3Store) Get(ctx context.Context, key string) (io.ReadCloser, error) {
 	if err := checkKey(key); err != nil {
 		return nil, err
 	}
-	o := &s3Object{ctx: ctx, store: s, key: key}
+	version, err := s.versionID(ctx, key)
+	if err != nil {
+		return nil, err
+	}
+	o := &s3Object{ctx: ctx, store: s, key: key, version: version}
 	if err := again(ctx, o.open); err != nil {
 		return nil, s.explain(key, err)
 	}
@@ -130,21 +150,35 @@ func (s *s3Store) Dirs(ctx context.Context) (names []string, err error) {
 }
 
 func (s *s3Store) list(ctx context.Context, prefix string, recursive bool) ([]Object, error) {
-	dir := strings.TrimPrefix(s.cfg.Prefix+"/", "/")
+	options := minio.ListObjectsOptions{Prefix: s.dir() + prefix, Recursive: recursive, WithVersions: !s.asOf.IsZero()}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // ends the lister if an error ends the loop
 	var found []Object
-	for o := range s.client.ListObjects(ctx, s.cfg.Bucket, minio.ListObjectsOptions{Prefix: dir + prefix, Recursive: recursive}) {
+	for o := range s.client.ListObjects(ctx, s.cfg.Bucket, options) {
 		if o.Err != nil {
 			return nil, o.Err
 		}
-		found = append(found, Object{Key: strings.TrimPrefix(o.Key, dir), SizeBytes: o.Size, Stamp: fmt.Sprint(o.ETag, " ", o.LastModified.Unix())})
+		key := strings.TrimPrefix(o.Key, s.dir())
+		older := len(found) > 0 && found[len(found)-1].Key == key
+		if s.sees(o) && !older {
+			found = append(found, Object{Key: key, SizeBytes: o.Size, Stamp: stampOf(o)})
+		}
 	}
 	return found, ctx.Err() // the lister may end without an error when the context does
 }
 
+// stampOf returns the stamp of an object. A lifecycle rule that archives it changes only its storage class.
+// The next backup must notice that, or it would share a file that no restore can read.
+func stampOf(o minio.ObjectInfo) string {
+	stamp := fmt.Sprint(o.ETag, " ", o.LastModified.Unix())
+	if o.StorageClass == "GLACIER" || o.StorageClass == "DEEP_ARCHIVE" {
+		stamp += " " + o.StorageClass
+	}
+	return stamp
+}
+
 func (s *s3Store) Delete(ctx context.Context, key string) error {
-	if err := checkKey(key); err != nil {
+	if err := s.checkWrite(key); err != nil {
 		return err
 	}
 	err := again(ctx, func() error {
@@ -171,12 +205,18 @@ func (s *s3Store) explain(key string, err error) error {
 		return fmt.Errorf("%s: %w", s, err)
 	}
 	switch response.Code {
-	case minio.NoSuchKey:
+	case "InvalidObjectState":
+		return fmt.Errorf("cannot read %s: %w: restore the object with the store's own tools, and let no lifecycle rule archive backups", key, ErrArchived)
+	case minio.NoSuchKey, minio.NoSuchVersion:
 		return fmt.Errorf("%s: %w", key, ErrNotFound)
 	case minio.NoSuchBucket:
 		return fmt.Errorf("%s: bucket not found: create it, or use another bucket", s)
 	case minio.AccessDenied, "SignatureDoesNotMatch", "InvalidAccessKeyId":
-		return fmt.Errorf("%s: the store rejected the credentials (%s): check the access key, the secret key and their permissions", s, response.Code)
+		permissions := "their permissions"
+		if !s.asOf.IsZero() {
+			permissions += " s3:ListBucketVersions and s3:GetObjectVersion"
+		}
+		return fmt.Errorf("%s: %w (%s): check the access key, the secret key and %s", s, ErrDenied, response.Code, permissions)
 	}
 	return fmt.Errorf("%s: %s: %s", s, response.Code, response.Message)
 }

@@ -54,10 +54,11 @@ func rest(ctx context.Context, try int) bool {
 // s3Object is an object that is being read. If the connection breaks off or stalls, the download
 // resumes on another one.
 type s3Object struct {
-	ctx   context.Context // of the whole download
-	store *s3Store
-	key   string
-	stall time.Duration // 0 for stallMax
+	ctx     context.Context // of the whole download
+	store   *s3Store
+	key     string
+	version string        // "" for the current one
+	stall   time.Duration // 0 for stallMax
 
 	body   io.ReadCloser // nil between two connections
 	cancel context.CancelFunc
@@ -70,7 +71,7 @@ type s3Object struct {
 // open requests the bytes that have not been read yet.
 func (o *s3Object) open() error {
 	ctx, cancel := context.WithCancel(o.ctx)
-	var opts minio.GetObjectOptions
+	opts := minio.GetObjectOptions{VersionID: o.version}
 	if o.at > 0 {
 		opts.Set("Range", fmt.Sprintf("bytes=%d-", o.at))
 		if o.etag != "" {

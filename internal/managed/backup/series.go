@@ -99,6 +99,7 @@ func claims(ctx context.Context, st Store, keep func(claim) bool) (found []claim
 
 // Delete removes a backup, and the shared files that no other backup needs. It removes the manifest
 // first, so that an interrupted Delete leaves no backup that looks complete. It can be repeated.
+// If the error wraps ErrLocked, nothing was removed.
 func Delete(ctx context.Context, st Store, name string) error {
 	if err := CheckName(name); err != nil {
 		return err
@@ -114,9 +115,20 @@ func Delete(ctx context.Context, st Store, name string) error {
 	if len(objects) == 0 && len(own) == 0 {
 		return fmt.Errorf("backup %s: %w", name, ErrNotFound)
 	}
+	isManifest := func(o Object) bool { return o.Key == name+"/"+manifestName }
+	if slices.ContainsFunc(objects, isManifest) {
+		if err := checkUnlocked(ctx, st, name, objects, own); err != nil {
+			return err
+		}
+	} else {
+		for _, c := range own {
+			abortUploads(ctx, st, seriesDir(c.series))
+		}
+	}
 	if err := st.Delete(ctx, name+"/"+manifestName); err != nil {
 		return err
 	}
+	abortUploads(ctx, st, name+"/")
 	if err := deleteAll(ctx, st, objects); err != nil {
 		return err
 	}
@@ -203,7 +215,7 @@ func dropUnused(ctx context.Context, st Store, snapshots []Object, users []claim
 	var newest File
 	for _, c := range users {
 		m, err := Read(ctx, st, c.backup)
-		if errors.Is(err, ErrNotFound) || errors.Is(err, ErrDamaged) {
+		if errors.Is(err, ErrNotFound) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrArchived) {
 			return nil // the backup may be running, or of a later release: it may need any of them
 		}
 		if err != nil {
@@ -217,7 +229,7 @@ func dropUnused(ctx context.Context, st Store, snapshots []Object, users []claim
 		}
 	}
 	// The next backup may store a newer one again, under the same key.
-	return deleteAll(ctx, st, slices.DeleteFunc(snapshots, func(o Object) bool {
+	return deleteUnlocked(ctx, st, slices.DeleteFunc(snapshots, func(o Object) bool {
 		return used[o.Key] || snapshotAt(o.Key) >= snapshotAt(newest.Path)
 	}))
 }
@@ -234,7 +246,7 @@ func DropSnapshots(ctx context.Context, st Store, m *Manifest) error {
 		return snapshotAt(o.Key) >= at || slices.ContainsFunc(m.Files, func(f File) bool { return m.key(f.Path) == o.Key })
 	})
 	slices.SortFunc(objects, func(a, b Object) int { return cmp.Compare(snapshotAt(a.Key), snapshotAt(b.Key)) })
-	return deleteAll(ctx, st, objects[:max(len(objects)-1, 0)])
+	return deleteUnlocked(ctx, st, objects[:max(len(objects)-1, 0)])
 }
 
 func deleteAll(ctx context.Context, st Store, objects []Object) error {

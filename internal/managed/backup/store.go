@@ -12,11 +12,17 @@ import (
 // ErrNotFound means that a store does not have the object or backup.
 var ErrNotFound = errors.New("not found in the backup store")
 
+// ErrArchived means that an object is in a storage class from which it cannot be read at once.
+var ErrArchived = errors.New("the store has archived it")
+
+// ErrDenied means that a store does not allow a request with these credentials.
+var ErrDenied = errors.New("the store rejected the credentials")
+
 // Object describes one file of a store.
 type Object struct {
 	Key       string // path with slashes, without a leading one
 	SizeBytes int64
-	// Stamp changes when the object is written. It is the store's word, so it only shows accidents.
+	// Stamp changes when the object is written or archived. It is the store's word, so it only shows accidents.
 	Stamp string
 }
 
@@ -37,6 +43,26 @@ type Store interface {
 	Delete(ctx context.Context, key string) error
 	// String returns the location of the store, without credentials.
 	String() string
+}
+
+// Opener is a store that opens another one for each use.
+type Opener interface {
+	Open() (Store, error)
+}
+
+// bucketOf returns the bucket behind a store, or nil if it has none.
+func bucketOf(st Store) (*s3Store, error) {
+	switch st := st.(type) {
+	case *s3Store:
+		return st, nil
+	case Opener:
+		opened, err := st.Open()
+		if err != nil {
+			return nil, err
+		}
+		return bucketOf(opened)
+	}
+	return nil, nil
 }
 
 // checkKey returns an error if key is not a clean relative path.

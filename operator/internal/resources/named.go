@@ -42,6 +42,8 @@ type namedStore struct {
 var (
 	_ backupjob.PartitionedStore = namedStore{}
 	_ backup.Locker              = namedStore{}
+	_ backup.Opener              = namedStore{}
+	_ backup.Versioned           = namedStore{}
 )
 
 // Of implements backupjob.PartitionedStore. The directory has the name of the network's namespace.
@@ -75,8 +77,14 @@ func (s namedStore) Partitions(ctx context.Context) ([]backup.Store, error) {
 	return all, nil
 }
 
-// open opens the directory. It does so for each use, so that the store has the present keys.
-func (s namedStore) open() (backup.Store, error) {
+// AsOf implements backup.Versioned.
+func (s namedStore) AsOf(at time.Time) backup.Store {
+	s.address = backup.AddressAsOf(s.address, at)
+	return s
+}
+
+// Open implements backup.Opener. It opens the directory for each use, so that the store has the present keys.
+func (s namedStore) Open() (backup.Store, error) {
 	if !namespaceForm.MatchString(s.directory) {
 		return nil, fmt.Errorf("%s: invalid namespace %q", s, s.directory)
 	}
@@ -89,7 +97,7 @@ func (s namedStore) open() (backup.Store, error) {
 
 // Put implements backup.Store.
 func (s namedStore) Put(ctx context.Context, key string, r io.ReaderAt, size int64) error {
-	st, err := s.open()
+	st, err := s.Open()
 	if err != nil {
 		return err
 	}
@@ -98,7 +106,7 @@ func (s namedStore) Put(ctx context.Context, key string, r io.ReaderAt, size int
 
 // Get implements backup.Store.
 func (s namedStore) Get(ctx context.Context, key string) (io.ReadCloser, error) {
-	st, err := s.open()
+	st, err := s.Open()
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +115,7 @@ func (s namedStore) Get(ctx context.Context, key string) (io.ReadCloser, error) 
 
 // List implements backup.Store.
 func (s namedStore) List(ctx context.Context, prefix string) ([]backup.Object, error) {
-	st, err := s.open()
+	st, err := s.Open()
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +124,7 @@ func (s namedStore) List(ctx context.Context, prefix string) ([]backup.Object, e
 
 // Dirs implements backup.Store.
 func (s namedStore) Dirs(ctx context.Context) ([]string, error) {
-	st, err := s.open()
+	st, err := s.Open()
 	if err != nil {
 		return nil, err
 	}
@@ -125,7 +133,7 @@ func (s namedStore) Dirs(ctx context.Context) ([]string, error) {
 
 // Delete implements backup.Store.
 func (s namedStore) Delete(ctx context.Context, key string) error {
-	st, err := s.open()
+	st, err := s.Open()
 	if err != nil {
 		return err
 	}
@@ -134,7 +142,7 @@ func (s namedStore) Delete(ctx context.Context, key string) error {
 
 // Presign implements backup.Presigner.
 func (s namedStore) Presign(ctx context.Context, keys []string, valid time.Duration) ([]byte, error) {
-	st, err := s.open()
+	st, err := s.Open()
 	if err != nil {
 		return nil, err
 	}
@@ -147,7 +155,7 @@ func (s namedStore) Presign(ctx context.Context, keys []string, valid time.Durat
 
 // Retention implements backup.Locker.
 func (s namedStore) Retention(ctx context.Context, key string) (backup.Retention, error) {
-	st, err := s.open()
+	st, err := s.Open()
 	if l, ok := st.(backup.Locker); ok && err == nil {
 		return l.Retention(ctx, key)
 	}
@@ -156,7 +164,7 @@ func (s namedStore) Retention(ctx context.Context, key string) (backup.Retention
 
 // Retain implements backup.Locker.
 func (s namedStore) Retain(ctx context.Context, key string, r backup.Retention) error {
-	st, err := s.open()
+	st, err := s.Open()
 	if err != nil {
 		return err
 	}
