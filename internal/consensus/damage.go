@@ -30,6 +30,7 @@ func (r *Replica) oldEntries(s span) ([]*pb.Entry, error) {
 	if err == nil {
 		return entries, nil
 	}
+	r.cfg.Log.Suspect(at)
 	if was := r.damage.Load(); was == nil || was.reason != err.Error() {
 		r.cfg.Logger.LogAttrs(context.Background(), levelFail,
 			"a ledger file that another node needs is missing or damaged; replace it by the copy of another node or a backup", attrErr(err))

@@ -65,6 +65,7 @@ type Node struct {
 	policyWatch *join.PolicyWatch
 	catchUp     *filesync.CatchUp
 	backfill    *filesync.Backfill
+	scrubber    *filesync.Scrubber
 	copier      *filesync.SnapshotCopier
 	pending     *join.PendingNodes
 
@@ -82,6 +83,7 @@ func newNode(opts Options) *Node {
 	n.membership = membership.NewKeeper(b, n.peers)
 	n.client = &join.Client{Base: b}
 	n.backfill = filesync.NewBackfill(b, n.client)
+	n.scrubber = filesync.NewScrubber(b)
 	n.initial = filesync.NewStartSnapshot(b, n.client, n.backfill)
 	n.catchUp = filesync.NewCatchUp(b, n.initial, n.client, n.backfill)
 	n.copier = filesync.NewSnapshotCopier(b, n.client, n.backfill)
@@ -101,7 +103,7 @@ func newNode(opts Options) *Node {
 	n.api = &nodeapi.API{
 		Base: b, Version: opts.Version, App: opts.App, Peers: n.peers, Admission: n.admission, PolicyWatch: n.policyWatch,
 		Initial: n.initial, Backfill: n.backfill, Files: n.files, Recovery: n.recovery, Private: n.private, Sealer: n.sealer,
-		TokenMetrics: n.tokens.refreshes,
+		Scrubber: n.scrubber, TokenMetrics: n.tokens.refreshes,
 	}
 	return n
 }
@@ -151,6 +153,7 @@ func (n *Node) Run(ctx context.Context) error {
 	group.Go(func() error { return n.policyWatch.WatchRevocations(ctx) })
 	group.Go(func() error { return n.catchUp.Run(ctx) })
 	group.Go(func() error { return n.backfill.Run(ctx) })
+	group.Go(func() error { return n.scrubber.Run(ctx) })
 	group.Go(func() error { return n.copier.Run(ctx) })
 	group.Go(func() error { return n.pending.Run(ctx) })
 	group.Go(func() error { return n.files.RunSnapshotClock(ctx) })

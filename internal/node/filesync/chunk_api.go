@@ -139,6 +139,9 @@ func (s *FileServer) openChunk(text string) (*sentFile, error) {
 	}
 	f, size, err := s.Ledger.OpenCommitted(name)
 	if err != nil {
+		if own, _ := s.Ledger.CommittedChunk(name.Start); own == name { // else the caller has made up the name
+			s.Ledger.Suspect(name.Start)
+		}
 		return nil, err
 	}
 	if err := f.Close(); err != nil {

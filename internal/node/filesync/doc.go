@@ -5,10 +5,11 @@
 //	SnapshotCopier   the primary's snapshots, on a follower
 //	CatchUp          resumes from a snapshot after a long absence
 //	Backfill         fetches ledger files from before this node joined
+//	Scrubber         finds and reports damaged ledger files
 //	FileServer       ledger chunks and snapshots for clients, and the timers that make and remove them
 //
 // All but the first have goroutines, which node.Run starts. The host chooses every file, so each is
 // verified before use.
 //
-// Reading order: start_snapshot.go, snapshots.go, catchup.go, backfill.go, file_api.go.
+// Reading order: start_snapshot.go, snapshots.go, catchup.go, backfill.go, scrub.go, file_api.go.
 package filesync

@@ -24,7 +24,7 @@ func (h *History) confirm(seqno synod.SeqNo, leaf [32]byte) error {
 	}
 	if !ok {
 		h.signatures.clear() // one of them is forged, and the operator may replace its file
-		return notBelieved(seqno, errors.New("it does not match this node's Merkle tree"))
+		return h.notBelieved(seqno, errors.New("it does not match this node's Merkle tree"))
 	}
 	return nil
 }

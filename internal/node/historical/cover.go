@@ -33,7 +33,7 @@ func (h *History) fetchChanges(from, to synod.SeqNo, private bool) ([]*state, er
 			s.maps, err = kv.DecodeDomain(e.PublicMaps, true)
 		}
 		if err != nil {
-			return nil, notBelieved(e.TxID.SeqNo, err)
+			return nil, h.notBelieved(e.TxID.SeqNo, err)
 		}
 		s.finish(h)
 		s.shown = app.NewState(s, func() (*app.Proof, error) {
@@ -83,7 +83,7 @@ func (h *History) cover(entries []*ledger.Entry) error {
 			later, err = decodeTree(e)
 		}
 		if err != nil {
-			return notBelieved(seqno, err)
+			return h.notBelieved(seqno, err)
 		}
 	}
 	return nil
@@ -93,7 +93,7 @@ func (h *History) cover(entries []*ledger.Entry) error {
 func (h *History) confirmedLeaf(e *ledger.Entry) ([32]byte, error) {
 	s, err := h.open(e)
 	if err != nil {
-		return [32]byte{}, notBelieved(e.TxID.SeqNo, err)
+		return [32]byte{}, h.notBelieved(e.TxID.SeqNo, err)
 	}
 	_, err = h.confirmed(h.signed(s))
 	return s.leaf, err

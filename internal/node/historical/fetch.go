@@ -22,12 +22,13 @@ const runBytes = 1 << 20
 // ErrNotBelieved means that the ledger on disk differs from the one that the service wrote.
 var ErrNotBelieved = errors.New("the ledger on this node's disk was changed: replace the chunk with a copy from another node or a backup")
 
-// notBelieved returns ErrNotBelieved with a reason. If only a ledger secret is missing, as
-// during a recovery, the ledger is not at fault, and the error is another one.
-func notBelieved(id synod.SeqNo, reason error) error {
+// notBelieved returns ErrNotBelieved with a reason, and suspects the file. If only a ledger secret
+// is missing, as during a recovery, the ledger is not at fault, and the error is another one.
+func (h *History) notBelieved(id synod.SeqNo, reason error) error {
 	if errors.Is(reason, secrets.ErrNoSecret) {
 		return fmt.Errorf("entry %d: %w", id, reason)
 	}
+	h.Suspect(id)
 	return fmt.Errorf("%w (entry %d: %w)", ErrNotBelieved, id, reason)
 }
 
@@ -87,7 +88,7 @@ func (h *History) fetchRun(from, to synod.SeqNo, pass func(*state) error) (int, 
 	states := make([]*state, len(entries))
 	for i, e := range entries {
 		if states[i], err = h.open(e); err != nil {
-			return 0, notBelieved(e.TxID.SeqNo, err)
+			return 0, h.notBelieved(e.TxID.SeqNo, err)
 		}
 	}
 	if err := h.findSignatures(states); err != nil {
@@ -113,10 +114,10 @@ func (h *History) entries(from, to synod.SeqNo) ([]*ledger.Entry, error) {
 		seqno := from + synod.SeqNo(i)
 		e, err := ledger.ParseEntry(b)
 		if err != nil {
-			return nil, notBelieved(seqno, err)
+			return nil, h.notBelieved(seqno, err)
 		}
 		if view, ok := h.cfg.ViewOf(seqno); !ok || e.TxID != (synod.TxID{View: view, SeqNo: seqno}) {
-			return nil, notBelieved(seqno, fmt.Errorf("its ID is %s, but the service has %d.%d", e.TxID, view, seqno))
+			return nil, h.notBelieved(seqno, fmt.Errorf("its ID is %s, but the service has %d.%d", e.TxID, view, seqno))
 		}
 		entries[i] = e
 	}
@@ -184,7 +185,7 @@ func (h *History) findSignatures(states []*state) error {
 		}
 		path, err := sig.path(s.id.SeqNo, s.leaf)
 		if err != nil {
-			return notBelieved(s.id.SeqNo, err)
+			return h.notBelieved(s.id.SeqNo, err)
 		}
 		s.signed, s.path = sig.seal, path
 	}

@@ -32,7 +32,7 @@ func (h *History) laterReceipt(s *state) (*receipt.Receipt, error) {
 		return nil, err
 	}
 	if path.Root(s.leaf) != sig.root {
-		return nil, notBelieved(s.id.SeqNo, errors.New("it does not match the signatures of the present service"))
+		return nil, h.notBelieved(s.id.SeqNo, errors.New("it does not match the signatures of the present service"))
 	}
 	byNode, err := h.nodeSignature(sig.seal)
 	if err != nil {
@@ -69,7 +69,7 @@ func (h *History) longPath(seqno, last synod.SeqNo, have ...hashes) (merkle.Path
 		have = append(have, from)
 		hash, ok, err := from(want)
 		if !ok && err == nil {
-			err = notBelieved(end, errors.New("the signature after it does not cover it"))
+			err = h.notBelieved(end, errors.New("the signature after it does not cover it"))
 		}
 		return hash, err
 	})
@@ -97,7 +97,7 @@ func (h *History) hashesAfter(seqno synod.SeqNo) (hashes, error) {
 	}
 	tree, err := decodeTree(e)
 	if err != nil {
-		return nil, notBelieved(e.TxID.SeqNo, err)
+		return nil, h.notBelieved(e.TxID.SeqNo, err)
 	}
 	return func(want merkle.Subtree) (merkle.Hash, bool, error) {
 		hash, ok := tree.Subtree(want)
@@ -110,7 +110,7 @@ func (h *History) hashesOf(sig *signed) hashes {
 		hash, ok, err := sig.tree.Subtree(want)
 		if errors.Is(err, merkle.ErrOtherTree) {
 			h.signatures.clear() // the file may be the true one, and the remembered signature forged
-			err = notBelieved(sig.id.SeqNo, err)
+			err = h.notBelieved(sig.id.SeqNo, err)
 		}
 		return hash, ok, err
 	}

@@ -122,6 +122,7 @@ func (h *History) Consistency(ctx context.Context, from, to synod.SeqNo) (receip
 		}
 		older, newer, _ := proof.Roots(uint64(m), uint64(n))
 		if newer != root {
+			h.Suspect(m)
 			return nil, fmt.Errorf("%w (the signatures from entry %d on do not match this node's Merkle tree)", ErrNotBelieved, m)
 		}
 		root = older
@@ -188,7 +189,7 @@ func (s *subtrees) get(ctx context.Context, want merkle.Subtree) (merkle.Hash, e
 	s.trees = append(s.trees, tree)
 	hash, ok := tree.Subtree(want)
 	if !ok {
-		return hash, notBelieved(last, errors.New("the signature after it does not cover it"))
+		return hash, s.h.notBelieved(last, errors.New("the signature after it does not cover it"))
 	}
 	return hash, nil
 }
@@ -221,13 +222,9 @@ func (h *History) treeAfter(seqno synod.SeqNo) (*merkle.Tree, error) {
 	if err != nil {
 		return nil, err
 	}
-	serialised, err := treeIn(e)
+	tree, err := decodeTree(e)
 	if err != nil {
-		return nil, err
-	}
-	tree, err := merkle.Deserialise(serialised)
-	if err != nil {
-		return nil, notBelieved(e.TxID.SeqNo, fmt.Errorf("its tree: %w", err))
+		return nil, h.notBelieved(e.TxID.SeqNo, err)
 	}
 	return tree, nil
 }

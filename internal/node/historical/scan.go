@@ -56,7 +56,7 @@ func (s *scanner) advance(ctx context.Context, want func(mapName string) bool, p
 		proves := e.IsSignature() && (i == len(signedPart)-1 || !s.h.cfg.OnHardware())
 		if e.IsSignature() {
 			if err := s.checkSignature(e); err != nil {
-				return false, notBelieved(e.TxID.SeqNo, err)
+				return false, s.h.notBelieved(e.TxID.SeqNo, err)
 			}
 		}
 		if proves {
@@ -66,7 +66,7 @@ func (s *scanner) advance(ctx context.Context, want func(mapName string) bool, p
 		}
 		maps, err := s.read(e, want)
 		if err != nil {
-			return false, notBelieved(e.TxID.SeqNo, err)
+			return false, s.h.notBelieved(e.TxID.SeqNo, err)
 		}
 		if len(maps) > 0 && e.TxID.SeqNo > s.after {
 			s.waiting = append(s.waiting, scanned{e.TxID, maps})

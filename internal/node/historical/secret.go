@@ -62,17 +62,17 @@ func (h *History) findOlderSecret() error {
 	}
 	row, found, err := apply.StoredSecret(entries[0].PublicMaps)
 	if err != nil {
-		return notBelieved(oldest.StoredAt, err)
+		return h.notBelieved(oldest.StoredAt, err)
 	}
 	if !found {
-		return notBelieved(oldest.StoredAt, errors.New("it does not write table "+tables.HistoricalLedgerSecret))
+		return h.notBelieved(oldest.StoredAt, errors.New("it does not write table "+tables.HistoricalLedgerSecret))
 	}
 	if row.PreviousLedgerSecret == nil || row.PreviousLedgerSecret.Version >= oldest.From {
-		return notBelieved(oldest.StoredAt, errors.New("it has no older ledger secret"))
+		return h.notBelieved(oldest.StoredAt, errors.New("it has no older ledger secret"))
 	}
 	secret, err := oldest.Secret.Unwrap(row.PreviousLedgerSecret.EncryptedData)
 	if err != nil {
-		return notBelieved(oldest.StoredAt, fmt.Errorf("the older ledger secret: %w", err))
+		return h.notBelieved(oldest.StoredAt, fmt.Errorf("the older ledger secret: %w", err))
 	}
 	older := secrets.Entry{From: row.PreviousLedgerSecret.Version, Secret: secret}
 	if at := row.PreviousLedgerSecret.PreviousSecretStoredVersion; at != nil {
@@ -84,7 +84,7 @@ func (h *History) findOlderSecret() error {
 		with = oldest.Secret
 	}
 	if _, err := openWith(with, entries[0]); err != nil {
-		return notBelieved(oldest.StoredAt, err)
+		return h.notBelieved(oldest.StoredAt, err)
 	}
 	h.older.chain.Add(older)
 	return nil

@@ -145,11 +145,11 @@ func (h *History) serviceAt(seqno synod.SeqNo) (*pastService, error) {
 		}
 		cert, err := identity.ParseCertPEM([]byte(info.Cert))
 		if err != nil {
-			return nil, notBelieved(*s.next, fmt.Errorf("service certificate: %w", err))
+			return nil, h.notBelieved(*s.next, fmt.Errorf("service certificate: %w", err))
 		}
 		s.past, s.nextLast = append(s.past, pastService{*s.next, s.nextLast, cert}), *s.next-1
 		if s.next = place(info.PreviousServiceIdentityVersion); s.next != nil && *s.next >= s.past[len(s.past)-1].since {
-			return nil, notBelieved(s.past[len(s.past)-1].since, errors.New("the previous service identity in it is not older than its own"))
+			return nil, h.notBelieved(s.past[len(s.past)-1].since, errors.New("the previous service identity in it is not older than its own"))
 		}
 	}
 	i := slices.IndexFunc(s.past, func(p pastService) bool { return p.since <= seqno })
@@ -172,10 +172,10 @@ func rowOf[T any](h *History, seqno synod.SeqNo, table string) (T, error) {
 	}
 	b, ok := s.Get(table, tables.UnitKey())
 	if !ok {
-		return row, notBelieved(seqno, errors.New("it does not write table "+table))
+		return row, h.notBelieved(seqno, errors.New("it does not write table "+table))
 	}
 	if err := json.Unmarshal(b, &row); err != nil {
-		return row, notBelieved(seqno, fmt.Errorf("table %s: %w", table, err))
+		return row, h.notBelieved(seqno, fmt.Errorf("table %s: %w", table, err))
 	}
 	return row, nil
 }
@@ -210,7 +210,7 @@ func (h *History) COSEEndorsedSince(seqno synod.SeqNo) ([][]byte, error) {
 			return nil, err
 		}
 		if err := checkAdjacent(last, older); err != nil {
-			return nil, notBelieved(synod.SeqNo(*last.PreviousVersion), err)
+			return nil, h.notBelieved(synod.SeqNo(*last.PreviousVersion), err)
 		}
 		*chain = append(*chain, older)
 	}

@@ -68,7 +68,7 @@ func (h *History) signed(s *state) (*signed, error) {
 	if sig == nil || sig.own != s.leaf {
 		var err error
 		if sig, err = readSigned(s, serialised); err != nil {
-			return nil, notBelieved(s.id.SeqNo, err)
+			return nil, h.notBelieved(s.id.SeqNo, err)
 		}
 		h.signatures.put(sig)
 	}
@@ -146,7 +146,7 @@ func (h *History) signedIn(e *ledger.Entry) (*signed, error) {
 		err = errors.New("the signature transaction has changed since it was read")
 	}
 	if err != nil {
-		return nil, notBelieved(e.TxID.SeqNo, err)
+		return nil, h.notBelieved(e.TxID.SeqNo, err)
 	}
 	return h.signed(s)
 }
@@ -177,7 +177,7 @@ func (h *History) reread(known *outlined) *signed {
 func treeIn(e *ledger.Entry) ([]byte, error) {
 	maps, err := kv.DecodeDomain(e.PublicMaps, true)
 	if err != nil {
-		return nil, notBelieved(e.TxID.SeqNo, fmt.Errorf("public domain: %w", err))
+		return nil, fmt.Errorf("public domain: %w", err)
 	}
 	serialised, _ := (&state{maps: maps}).Get(tables.Tree, tables.UnitKey())
 	return serialised, nil

@@ -83,6 +83,7 @@ func (h *Host) Proofs(id synod.TxID, proof *consensus.Proof, since synod.SeqNo) 
 		return nil, nil, err
 	}
 	if path.Root(leaf.Digest()) != root.Root {
+		h.Past.Suspect(id.SeqNo)
 		return nil, nil, fmt.Errorf("%w (entry %d)", historical.ErrNotBelieved, id.SeqNo)
 	}
 	coseReceipt, err = cose.Receipt(root.Signature, cose.InclusionProof{

@@ -27,6 +27,7 @@ type API struct {
 	PolicyWatch  *join.PolicyWatch
 	Initial      *filesync.StartSnapshot
 	Backfill     *filesync.Backfill
+	Scrubber     *filesync.Scrubber
 	Files        *filesync.FileServer
 	Recovery     *lifecycle.PublicRecovery
 	Private      *lifecycle.PrivateRecovery

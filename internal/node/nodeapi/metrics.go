@@ -38,12 +38,13 @@ func (n *API) metricRoutes(a *app.App) {
 func (n *API) metrics() nodewire.Metrics {
 	queues := n.Replica.Queues()
 	signatures, cost := n.Replica.Signatures()
+	scrubbed := n.Scrubber.Scrubbed() // read it first, so that it is never true without the damage that the pass has found
 	own := nodewire.SynodMetrics{
 		SubmissionQueue: queues.Submissions, SubmissionQueueMax: queues.SubmissionsMax,
 		DiskQueue: queues.Disk, DiskQueueMax: queues.DiskMax,
 		Uncommitted: n.Replica.Uncommitted(), WaitingForCommit: queues.Waiters, CommittedSeqno: n.Replica.Committed().SeqNo,
 		Signatures: signatures, SigningMicroseconds: cost.Microseconds(),
-		LedgerFirstSeqno: n.Ledger.Oldest(), LedgerDamaged: n.Replica.Damaged(),
+		LedgerFirstSeqno: n.Ledger.Oldest(), LedgerScrubbed: &scrubbed, LedgerDamaged: n.Scrubber.Damaged(),
 		FetchedLedgerFiles: n.Backfill.Fetched.Files.Load(), FetchedLedgerBytes: n.Backfill.Fetched.Bytes.Load(),
 		ReadReplica: n.IsReader(), CutOff: n.isCutOff(),
 		AllowedToJoin: new(!n.PolicyWatch.Refused.Load()), MissingRevocationLists: n.Platform.MissingRevocationLists(),

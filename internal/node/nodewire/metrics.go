@@ -60,6 +60,7 @@ type SynodMetrics struct {
 	FetchedLedgerFiles     int64           `json:"fetched_ledger_files"`
 	LedgerDamaged          bool            `json:"ledger_damaged"`
 	LedgerFirstSeqno       synod.SeqNo     `json:"ledger_first_seqno"`
+	LedgerScrubbed         *bool           `json:"ledger_scrubbed"` // nil from releases up to 0.3.0
 	MissingRevocationLists int             `json:"missing_revocation_lists"`
 	Peers                  map[string]Peer `json:"peers"` // by node ID
 	Process                Process         `json:"process"`

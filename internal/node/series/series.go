@@ -64,6 +64,7 @@ var figures = []struct{ name, path, help string }{
 	{"synod_node_signing_us", "synod.signing_us", "Time spent on signing since the start, in microseconds."},
 	{"synod_node_ledger_first_seqno", "synod.ledger_first_seqno", "Transaction from which on the node's ledger has no gap."},
 	{"synod_node_ledger_damaged", "synod.ledger_damaged", "1 if a ledger file is missing or damaged."},
+	{"synod_node_ledger_scrubbed", "synod.ledger_scrubbed", "1 once the node has checked all its ledger files for damage."},
 	{"synod_node_fetched_ledger_files", "synod.fetched_ledger_files", "Earlier ledger files that came from other nodes, since the start."},
 	{"synod_node_fetched_ledger_bytes", "synod.fetched_ledger_bytes", "Size of the earlier ledger files that came from other nodes."},
 	{"synod_node_reader", "synod.reader", "1 if the node is a read replica, which never votes."},

@@ -28,6 +28,6 @@
 //
 // Reading order: entry.go and name.go (one entry, one file name), chunk.go (one file),
 // open.go, append.go, truncate.go, skip.go, commit.go, read.go, late.go and receive.go (the Log over
-// many files), prefix.go, walk.go and leaves.go (for verifiers), snapshot.go, fs.go and slow.go (the disk; package
+// many files), prefix.go, inspect.go, walk.go and leaves.go (for verifiers), snapshot.go, fs.go and slow.go (the disk; package
 // faultfs simulates it). docs/reference/formats/ledger.md describes the format byte by byte.
 package ledger

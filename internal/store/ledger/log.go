@@ -65,6 +65,8 @@ type Log struct {
 	epoch     uint64 // number of truncations
 	closed    bool
 	late      late // used and changed only by readers
+
+	suspects map[synod.SeqNo]bool // guarded by mu; see Suspect
 }
 
 // chunk is one file. Except for start, its fields are guarded by Log.mu and changed only by

@@ -244,9 +244,13 @@ func (l *Log) at(seqno, to synod.SeqNo, fn func(span) error) error {
 		l.mu.RLock()
 		same := epoch == l.epoch
 		l.mu.RUnlock()
-		if same {
-			return err
+		if !same {
+			continue
 		}
+		if err != nil && !errors.Is(err, ErrNotFound) {
+			l.Suspect(seqno)
+		}
+		return err
 	}
 }
 

@@ -1,0 +1,192 @@
+package filesync
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"synod"
+	"synod/internal/node/core"
+	"synod/internal/store/ledger"
+)
+
+const (
+	// scrubTick is the time between two looks at suspected and damaged files.
+	scrubTick = 500 * time.Millisecond
+	// scrubRate limits the reads, in bytes per second. A file counts as at least scrubFileMin bytes.
+	scrubRate    = 16 << 20
+	scrubFileMin = 32 << 10
+	// scrubMeanRate sets the pause between two passes over the whole ledger, in bytes per second. The
+	// pause is between scrubPauseMin and scrubPauseMax.
+	scrubMeanRate = 256 << 10
+	scrubPauseMin = 5 * time.Second
+	scrubPauseMax = 24 * time.Hour
+)
+
+// Scrubber finds and reports ledger files that are changed, cut or missing.
+//
+// A failed read only makes a file a suspect (ledger.Log.Suspect), and the scrubber then verifies that
+// file. So no request can raise the alarm for a sound ledger. The scrubber also makes slow passes over
+// all files, because nothing else reads most of them, above all on a follower.
+type Scrubber struct {
+	*core.Base
+	anyDamaged   atomic.Bool
+	scrubbedFrom atomic.Uint64 // first entry of the last complete pass; 0 before it
+
+	// These fields belong to Run.
+	damaged map[synod.SeqNo]bool // by the first entry of the file
+	pass    *scrubPass           // nil between two passes
+	ended   time.Time            // of the last pass
+	pause   time.Duration        // until the next one
+}
+
+// scrubPass is a pass over the entries first..last.
+type scrubPass struct {
+	first, next, last synod.SeqNo
+	bytes             int64
+}
+
+// NewScrubber returns the part that verifies the node's own ledger files.
+func NewScrubber(b *core.Base) *Scrubber {
+	return &Scrubber{Base: b, damaged: map[synod.SeqNo]bool{}}
+}
+
+// Damaged reports whether a ledger file is known to be damaged or missing. It also asks the replica,
+// which sends entries that are not committed yet, and during a recovery.
+func (s *Scrubber) Damaged() bool { return s.anyDamaged.Load() || s.Replica.Damaged() }
+
+// Scrubbed reports whether a pass has covered the ledger from its oldest file on. Until then, Damaged
+// says little.
+func (s *Scrubber) Scrubbed() bool {
+	from := synod.SeqNo(s.scrubbedFrom.Load())
+	return from != 0 && from <= s.Ledger.Oldest()
+}
+
+// Run verifies files until ctx ends.
+func (s *Scrubber) Run(ctx context.Context) error {
+	for ctx.Err() == nil {
+		core.Sleep(ctx, scrubTick)
+		// A recovery renames the files, and lacks the secrets of earlier signatures.
+		if !s.Ready.HasRole.Load() || s.Ready.Unsettled.Load() || *s.Ready.State.Load() != core.StatePartOfNetwork {
+			continue
+		}
+		s.verifySuspects(ctx)
+		s.lookForRepairs(ctx)
+		s.continuePass(ctx)
+	}
+	return nil
+}
+
+func (s *Scrubber) verifySuspects(ctx context.Context) {
+	suspects := s.Ledger.TakeSuspects()
+	if len(suspects) == 0 {
+		return
+	}
+	s.Ledger.Forget() // readers may still have a file open that was replaced
+	for _, start := range suspects {
+		s.verify(ctx, start, true)
+	}
+	if len(s.damaged) == 0 {
+		s.pause = scrubPauseMin // a proof uses several files, and its reader cannot tell which one is wrong
+	}
+}
+
+// lookForRepairs stops at the first file that is still damaged, because the alarm then stays in any case.
+func (s *Scrubber) lookForRepairs(ctx context.Context) {
+	for _, start := range slices.Sorted(maps.Keys(s.damaged)) {
+		s.verify(ctx, start, true)
+		if s.damaged[start] {
+			return
+		}
+	}
+}
+
+// continuePass verifies the next files, if a pass is due. It returns after a few ticks, so that
+// suspects do not wait.
+func (s *Scrubber) continuePass(ctx context.Context) {
+	if s.pass == nil {
+		if s.Scrubbed() && time.Since(s.ended) < s.pause {
+			return
+		}
+		first := s.Ledger.Oldest()
+		s.pass = &scrubPass{first: first, next: first, last: s.Replica.Committed().SeqNo}
+	}
+	p := s.pass
+	for began := time.Now(); p.next <= p.last; {
+		if p.next < s.Ledger.Oldest() { // the node has resumed from a snapshot
+			s.pass = nil
+			return
+		}
+		// As with CCF, operators may archive old files, unless the node is meant to have them all.
+		file, ok := s.verify(ctx, p.next, s.Config.Ledger.FetchMissingFiles)
+		if !ok {
+			return
+		}
+		p.next = file.End + 1
+		p.bytes += max(file.Bytes, scrubFileMin)
+		if time.Since(began) > 4*scrubTick {
+			return
+		}
+	}
+	s.scrubbedFrom.Store(uint64(p.first))
+	s.pass, s.ended = nil, time.Now()
+	s.pause = min(max(time.Duration(p.bytes/scrubMeanRate)*time.Second, scrubPauseMin), scrubPauseMax)
+}
+
+// verify verifies the file with an entry, and records the result. A missing file counts only if it is
+// needed. ok is false if there is no result.
+func (s *Scrubber) verify(ctx context.Context, seqno synod.SeqNo, needed bool) (file ledger.Inspected, ok bool) {
+	file, err := s.History.VerifyFile(ctx, seqno)
+	switch {
+	case ctx.Err() != nil:
+		return file, false
+	case errors.Is(err, ledger.ErrNotFound):
+		// A damaged file that the log no longer lists is a gap, which ledger_first_seqno shows.
+		if seqno < s.Ledger.Oldest() {
+			s.setDamaged(seqno, false)
+		}
+		return file, false
+	case isTemporary(err):
+		s.Ledger.Suspect(seqno) // try again
+		return file, false
+	case needed || !errors.Is(err, fs.ErrNotExist):
+		s.report(ctx, file, err)
+	}
+	core.Sleep(ctx, time.Duration(max(file.Bytes, scrubFileMin))*(time.Second/scrubRate))
+	return file, true
+}
+
+// isTemporary reports whether an error says nothing about the file. Clients can use up the descriptors.
+func isTemporary(err error) bool {
+	causes := []error{ledger.ErrInterrupted, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM}
+	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
+}
+
+// report logs a file once when it is found damaged, and once when it is repaired.
+func (s *Scrubber) report(ctx context.Context, file ledger.Inspected, damage error) {
+	known := s.damaged[file.Start]
+	switch {
+	case damage != nil && !known:
+		s.Log.LogAttrs(ctx, slog.LevelWarn, "a ledger file is missing or damaged; replace it by the copy of another node or a backup",
+			slog.String("file", file.Path), slog.String("err", damage.Error()))
+	case damage == nil && known:
+		s.Ledger.Forget() // readers may still have the damaged file open
+		s.Info(ctx, "A ledger file is repaired", slog.String("file", file.Path))
+	}
+	s.setDamaged(file.Start, damage != nil)
+}
+
+func (s *Scrubber) setDamaged(start synod.SeqNo, damaged bool) {
+	if damaged {
+		s.damaged[start] = true
+	} else {
+		delete(s.damaged, start)
+	}
+	s.anyDamaged.Store(len(s.damaged) > 0)
+}
