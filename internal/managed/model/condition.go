@@ -24,7 +24,8 @@ const (
 	// ConditionForeignNodes exists once a network has had nodes that this server did not start. It
 	// is True until they are removed and the keys that they know are replaced.
 	ConditionForeignNodes = "ForeignNodes"
-	// ConditionLedgerWhole is False while a voting node lacks the ledger from before it joined.
+	// ConditionLedgerWhole is False while a voting node lacks the ledger from before it joined, or a node
+	// has a damaged ledger file.
 	ConditionLedgerWhole = "LedgerWhole"
 	// ConditionDisksDurable exists once a network has had a node whose files do not reach its disk. It is
 	// False until no such node is left.
@@ -51,6 +52,9 @@ only on disks that cannot be read now. Such disks are kept until you delete them
 
 // ReasonFetching is the reason of ConditionLedgerWhole while nodes fetch what they lack.
 const ReasonFetching = "Fetching"
+
+// ReasonLedgerDamaged is the reason of ConditionLedgerWhole while a node has a damaged or missing ledger file.
+const ReasonLedgerDamaged = "Damaged"
 
 // ReasonQuorumLost is the reason of ConditionAvailable while too few voting nodes are left to
 // commit a transaction.
@@ -140,6 +144,8 @@ func (c *Condition) Rate(provisioningState string) {
 		c.Severity = SeverityInfo
 	case c.Type == ConditionLedgerWhole && c.Reason == ReasonFetching, c.Type == ConditionQuorumAtRisk && c.Reason == ReasonTwoZones:
 		c.Severity = SeverityInfo
+	case c.Type == ConditionLedgerWhole && c.Reason == ReasonLedgerDamaged:
+		c.Severity = SeverityError
 	case c.Type == ConditionQuorumAtRisk && (c.Reason == ReasonOneMachine || c.Reason == ReasonOneZone):
 		c.Severity = SeverityWarning
 	default:

@@ -318,6 +318,9 @@ type NodeStatus struct {
 	// LedgerFrom is the entry from which on the node's ledger has no gap. While the node fetches earlier
 	// entries, the value does not change until the ledger is whole, which is 1.
 	LedgerFrom uint64 `json:"ledgerFrom,omitempty"`
+	// LedgerDamaged is true while a ledger file on the node's disk is missing or damaged. The node still serves,
+	// so its Health can be Ok.
+	LedgerDamaged bool `json:"ledgerDamaged,omitempty"`
 
 	CertificateNotAfter time.Time       `json:"certificateNotAfter,omitzero"`
 	Evidence            json.RawMessage `json:"evidence,omitempty"` // the node's response to /node/quotes/self

@@ -54,6 +54,7 @@ func (w *worker) observe(ctx context.Context) error {
 	}
 	c := w.watcher.Observe(ctx, nodes, known, o)
 	w.routing.Update(ctx, o) // first, because clients may be waiting
+	w.watcher.ReadDamage(ctx, o)
 	w.watcher.ReadProgress(ctx, w.m.o.Driver, w.name, o)
 	if c != nil && o.Service.Primary != "" {
 		w.watcher.ReadCertificates(ctx, o)

@@ -135,9 +135,10 @@ var Rules = []Rule{
 		Advice: "Nodes on CPUs with a revoked certificate can join. Check that the node reaches a server of type AMD in attestation.snp_endorsements_servers.",
 	},
 	{
-		Name: "SynodLedgerDamaged", Severity: model.SeverityError, Expr: `synod_node_ledger_damaged > 0`,
-		Title:  "A ledger file of node {node} of {network} is missing or damaged",
-		Advice: "The node's log names the file: synod logs {network} --node {node} --level fail. Replace it by the copy of another node or a backup.",
+		Name: "SynodLedgerDamaged", Condition: model.ConditionLedgerWhole, Severity: model.SeverityError,
+		Title:  "A ledger file of {network} is missing or damaged",
+		Advice: "The node's log names the file: synod logs {network} --level fail. Replace it by the copy of another node or a backup.",
+		Expr:   `synod_network_condition_severity{type="LedgerWhole"} > 1 or synod_node_ledger_damaged > 0`,
 	},
 	{
 		Name: "SynodElections", Severity: model.SeverityWarning, Expr: `max by (namespace, network) (changes(synod_node_view[10m])) > 5`,

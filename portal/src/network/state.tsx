@@ -67,7 +67,10 @@ const words: Record<string, (c: Condition) => [text: string, to: string, action:
       ? ['An unapproved node knows the keys of the service', 'settings', 'Pause and resume']
       : ['Unapproved node in the network', 'nodes', 'Nodes'],
   BackupRecent: () => ['No recent backup', 'backups', 'Back up'],
-  LedgerWhole: () => ['Earlier ledger files are missing', 'nodes', 'Nodes'],
+  LedgerWhole: c =>
+    c.reason === 'Damaged'
+      ? ['The ledger is damaged', 'logs', 'Logs']
+      : ['Earlier ledger files are missing', 'nodes', 'Nodes'],
   DisksDurable: () => ['The ledger is only in memory', 'backups', 'Back up'],
   DisksKept: () => ['Earlier disks may have data that the network lacks', 'nodes', 'Nodes'],
   NodesAllowed: () => ['A node is out of date', 'nodes', 'Nodes'],

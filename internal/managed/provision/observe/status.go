@@ -55,7 +55,7 @@ func (w *Watcher) nodeStatus(o *plan.Observed, n plan.NodeView) model.NodeStatus
 	s := model.NodeStatus{
 		Ordinal: n.Ordinal, NodeID: n.NodeID, Zone: n.Zone, Address: n.Address, Release: n.Release, PID: n.PID,
 		View: n.View, Seqno: n.Seqno, LedgerFrom: w.ledgers[n.NodeID].stored, CertificateNotAfter: n.CertificateNotAfter, Evidence: w.evidence[n.NodeID],
-		Reader: n.Reader, Role: model.RoleNone, Health: model.HealthOk,
+		Reader: n.Reader, Role: model.RoleNone, Health: model.HealthOk, LedgerDamaged: n.LedgerDamaged,
 	}
 	votes := slices.Contains(o.Service.Voters, n.NodeID)
 	switch {

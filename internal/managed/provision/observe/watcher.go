@@ -50,6 +50,7 @@ type Watcher struct {
 	observed    time.Time              // when the last observation ended
 	work        map[int]*work          // of nodes that do not serve yet, by ordinal
 	ledgers     map[string]ledgerStart // by node ID
+	ledgerFiles map[string]ledgerFiles // by node ID
 	// ledgerFrom is the entry from which on the running nodes together have the ledger; 0 if unknown.
 	ledgerFrom     uint64
 	kept           map[string]bool // foreign nodes that only members can remove
@@ -66,7 +67,7 @@ func NewWatcher(network string, op *member.Operator) *Watcher {
 		network: network, op: op, led: time.Now(),
 		clients: map[string]*client.Client{}, notAfter: map[string]time.Time{}, refused: map[string]bool{}, ledgers: map[string]ledgerStart{},
 		evidence: map[string]json.RawMessage{}, missed: map[int]int{}, drains: map[int]bool{}, kept: map[string]bool{},
-		missedSince: map[int]time.Time{}, lastError: map[int]string{}, work: map[int]*work{},
+		missedSince: map[int]time.Time{}, lastError: map[int]string{}, work: map[int]*work{}, ledgerFiles: map[string]ledgerFiles{},
 	}
 }
 

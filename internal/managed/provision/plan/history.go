@@ -87,7 +87,11 @@ func (p *planner) remove(kind StepKind, n NodeView, reason, message string) {
 	s := nodeStep(kind, n, reason, message)
 	lacking, fetching := p.lacking(n)
 	known := slices.ContainsFunc(lacking, func(v NodeView) bool { return v.LedgerFrom != 0 || v.Fetching })
+	// The cases for a disk that all other nodes depend on lose no file, and they pass on the sound ones.
+	onlySource := len(lacking) == len(p.o.Nodes)-1 && known
 	switch {
+	case p.neededForRepair(n) && !onlySource:
+		s = waitForRepair(n)
 	case len(lacking) == 0:
 	case fetching && n.LedgerFrom != 0:
 		s = waitForHistory(n, lacking)
@@ -128,8 +132,11 @@ func nodeNames(nodes []NodeView) string {
 }
 
 // wholeLedger returns the condition LedgerWhole: whether all voting nodes have the ledger from its
-// first entry on.
+// first entry on, and no node has found damage.
 func wholeLedger(o Observed, steps []Step) model.Condition {
+	if damaged := o.damagedNodes(); len(damaged) > 0 {
+		return damagedLedger(damaged)
+	}
 	c := model.Condition{Type: model.ConditionLedgerWhole, Status: "Unknown", Reason: "NotSeen"}
 	var missing []string
 	fetching := false

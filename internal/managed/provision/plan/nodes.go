@@ -157,8 +157,8 @@ func (p *planner) zone() string {
 }
 
 // nodeToRetire returns the node to retire first. Dead nodes come first, then nodes that brought earlier
-// ledger files for the others, then nodes that do not run the wanted release, then followers before the primary,
-// then nodes on the fullest machine or in the fullest zone, then the newest.
+// ledger files for the others, then nodes with a damaged ledger, then nodes that do not run the wanted release,
+// then followers before the primary, then nodes on the fullest machine or in the fullest zone, then the newest.
 func (p *planner) nodeToRetire(from []NodeView) NodeView {
 	in := map[string]int{}
 	var peers []NodeView
@@ -178,6 +178,7 @@ func (p *planner) nodeToRetire(from []NodeView) NodeView {
 		return cmp.Or(
 			cmp.Compare(flag(a.Alive), flag(b.Alive)),
 			cmp.Compare(flag(b.Spare), flag(a.Spare)),
+			cmp.Compare(flag(b.LedgerDamaged), flag(a.LedgerDamaged)),
 			// Nodes of an old release go first, the primary last among them.
 			cmp.Compare(flag(a.Release == p.o.Target), flag(b.Release == p.o.Target)),
 			cmp.Compare(flag(a.NodeID == p.o.Service.Primary), flag(b.NodeID == p.o.Service.Primary)),

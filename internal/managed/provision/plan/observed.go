@@ -151,6 +151,8 @@ type NodeView struct {
 	// node may still get earlier entries from other nodes.
 	LedgerFrom uint64
 	Fetching   bool
+	// LedgerDamaged: the node has found a damaged or missing ledger file. LedgerScrubbed: it has checked them all.
+	LedgerDamaged, LedgerScrubbed bool
 	// ProgressAt is when a node that does not serve yet has last shown progress; zero if never. Work is what
 	// it does now; nil if it is not known to advance.
 	ProgressAt time.Time

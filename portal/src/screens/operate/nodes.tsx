@@ -44,6 +44,7 @@ const roleOf = (s: api.NodeStatus) =>
   s.role === 'Primary' && s.health !== 'Ok' ? 'Was primary' : (roles[s.role ?? 'None'] ?? s.role)
 
 function healthOf(s: api.NodeStatus): [Tone, string] {
+  if (s.health === 'Ok' && s.ledgerDamaged) return ['failed', 'Ledger damaged']
   if (s.health === 'Ok') return ['healthy', 'Healthy']
   if (s.health === 'NeedsReplacement') return ['failed', 'Needs replacement']
   return s.role === 'Pending' ? ['working', 'Starting'] : ['unknown', 'No response']

@@ -1,0 +1,39 @@
+package observe
+
+import (
+	"context"
+	"time"
+
+	"synod/internal/managed/provision/plan"
+	"synod/internal/node/nodewire"
+	"synod/internal/store/tables"
+)
+
+// damageEvery is the shortest time between two requests for the state of a node's ledger files.
+const damageEvery = IdleInterval
+
+// ledgerFiles is what a node has last reported about its ledger files. It outlasts the node, because a
+// disk is not repaired when its node stops responding.
+type ledgerFiles struct {
+	damaged, scrubbed bool
+	reported          time.Time
+}
+
+// ReadDamage asks the nodes whether they have found damaged ledger files. It needs no primary.
+func (w *Watcher) ReadDamage(ctx context.Context, o *plan.Observed) {
+	for i := range o.Nodes {
+		n := &o.Nodes[i]
+		c, l := w.clients[n.Address], w.ledgerFiles[n.NodeID]
+		responds := c != nil && n.Alive && n.Status == tables.NodeTrusted && n.Missed == 0
+		if responds && time.Since(l.reported) >= damageEvery {
+			var out nodewire.Metrics
+			if _, err := c.Get(ctx, "/node/metrics", &out); err == nil {
+				// Nodes of 0.3.0 and before never scrub, so there is nothing to wait for.
+				scrubbed := out.Synod.LedgerScrubbed == nil || *out.Synod.LedgerScrubbed
+				l = ledgerFiles{damaged: out.Synod.LedgerDamaged, scrubbed: scrubbed, reported: time.Now()}
+				w.ledgerFiles[n.NodeID] = l
+			}
+		}
+		n.LedgerDamaged, n.LedgerScrubbed = l.damaged, l.scrubbed
+	}
+}
