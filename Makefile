@@ -258,6 +258,7 @@ tidy: generate ## rewrite what is made from the code: docs/reference, depguard r
 promises: generate ## with each release: add new names to the files of promises
 	$(GO) test -run '^TestPromised' ./internal/repocheck ./internal/managed/azure ./internal/managed/model ./internal/managed/server ./internal/cli ./internal/script/js ./internal/node -args -record
 	$(GO) -C operator test -run '^TestPromised' ./api/v1alpha1 ./cmd/kubectl-synod ./internal/pods -args -record
+	RECORD_PROMISES=1 $(MAKE) unit-clients
 
 clean: ## remove what make has made
 	rm -rf bin dist .venv .cache workspace

@@ -1,0 +1,92 @@
+// Each line of promised-api.txt is something that a released client offers. `make promises` adds lines, and removes none.
+import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { test } from 'node:test'
+import { fileURLToPath } from 'node:url'
+import ts from 'typescript'
+
+const inPackage = name => fileURLToPath(new URL(`../${name}`, import.meta.url))
+const record = inPackage('test/promised-api.txt')
+const { exports } = JSON.parse(readFileSync(inPackage('package.json'), 'utf8'))
+
+const entryPoints = Object.entries(exports).flatMap(([path, target]) => {
+  if (typeof target === 'string') return []
+  if (target.types) return [{ name: path, ...target }]
+  return Object.entries(target).map(([condition, files]) => ({ name: `${path} (${condition})`, ...files }))
+})
+
+const program = ts.createProgram(
+  entryPoints.map(entry => inPackage(entry.types)),
+  { strict: true, target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext, types: [] },
+)
+const checker = program.getTypeChecker()
+
+/** Each alternative of a union has its own line, so that a later release can add one. */
+function* describeType(name, type) {
+  for (const part of type.isUnion() ? type.types : [type]) {
+    yield `${name}: ${checker.typeToString(part, undefined, ts.TypeFormatFlags.NoTruncation)}`
+  }
+}
+
+function* describeSignature(name, signature) {
+  const { parameters } = signature
+  const required = parameters.filter(parameter => !checker.isOptionalParameter(parameter.valueDeclaration)).length
+  for (let count = required; count <= parameters.length; count++) yield `${name} number of arguments: ${count}`
+  for (const [i, parameter] of parameters.entries()) {
+    const type = checker.getTypeOfSymbol(parameter)
+    yield* describeType(`${name} argument ${i + 1}`, type)
+    if (/^(options|limits|expected)$/.test(parameter.name)) {
+      for (const option of type.getNonNullableType().getProperties()) yield `${name} option: ${option.name}`
+    }
+  }
+  yield* describeType(`${name} result`, signature.getReturnType())
+}
+
+function* describeValue(name, type) {
+  const signatures = type.getCallSignatures()
+  if (signatures.length === 0) yield* describeType(name, type)
+  for (const signature of signatures) yield* describeSignature(name, signature)
+}
+
+function* describeMembers(name, type) {
+  for (const member of type.getProperties()) {
+    const declaration = member.valueDeclaration
+    if (!declaration || program.isSourceFileDefaultLibrary(declaration.getSourceFile())) continue
+    if (member.name.startsWith('#') || ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.Private) continue
+    yield* describeValue(`${name}.${member.name}`, checker.getTypeOfSymbol(member))
+  }
+}
+
+function* describeExport(exported, isValue) {
+  const { name } = exported
+  const symbol = exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported
+  const [type, value] = [checker.getDeclaredTypeOfSymbol(symbol), checker.getTypeOfSymbol(symbol)]
+  if (!type.isClassOrInterface()) return yield* describeValue(name, isValue ? value : type)
+  yield* describeMembers(name, type)
+  if (!isValue) return
+  yield* describeMembers(`static ${name}`, value)
+  for (const base of type.getBaseTypes()) yield `${name} extends: ${base.symbol.name}`
+  for (const signature of value.getConstructSignatures()) yield* describeSignature(`new ${name}`, signature)
+}
+
+async function offered() {
+  const lines = Object.keys(exports).map(path => `${path}: entry point`)
+  for (const entry of entryPoints) {
+    const values = await import(`../${entry.default}`)
+    const module = checker.getSymbolAtLocation(program.getSourceFile(inPackage(entry.types)))
+    for (const exported of checker.getExportsOfModule(module)) {
+      const isValue = exported.name in values
+      lines.push(`${entry.name} ${exported.name}: ${isValue ? 'value' : 'type'}`, ...describeExport(exported, isValue))
+    }
+  }
+  return new Set(lines)
+}
+
+test('the names of earlier releases are still there', async () => {
+  const promised = readFileSync(record, 'utf8').split(/\r?\n/).filter(Boolean)
+  const now = await offered()
+  const gone = promised.filter(line => !now.has(line))
+  assert.deepEqual(gone, [], `An earlier release promised these (docs/compatibility.md):\n${gone.join('\n')}`)
+  if (process.env.RECORD_PROMISES) writeFileSync(record, `${[...now].sort().join('\n')}\n`)
+  else assert.notEqual(promised.length, 0)
+})
