@@ -42,7 +42,10 @@ func TestPagesOfOtherOrigins(t *testing.T) {
 		got.header.Get("access-control-allow-credentials") != "true" || got.header.Get("vary") != "origin" {
 		t.Errorf("write: %v", got.header)
 	}
-	want(false, shop, "POST", "/app/write", "{}", 401, shop)
+	got = want(false, shop, "POST", "/app/write", "{}", 401, shop, "idempotency-key", "k")
+	if got.header.Get("x-synod-request-key") != "k" || !strings.Contains(got.header.Get("access-control-expose-headers"), "x-synod-request-key") {
+		t.Errorf("the page cannot see which request was refused: %v", got.header)
+	}
 	want(false, shop, "GET", "/app/nowhere", "", 404, shop)
 	want(true, shop, "POST", "/app/write", strings.Repeat("x", 1<<20+1), 413, shop, "expect", "100-continue")
 	want(false, shop, "GET", "/node/network", "", 200, shop)

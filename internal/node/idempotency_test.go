@@ -27,6 +27,9 @@ func (s *service) keyedWrite(r *running, path, key, body string) (a response) {
 		}
 		return err
 	})
+	if got := a.header.Get("x-synod-request-key"); got != key {
+		s.t.Errorf("the response to the request %q names %q", key, got)
+	}
 	return a
 }
 

@@ -26,6 +26,7 @@ const (
 	headerClaims      = "X-Synod-Claims-Digest"
 	headerStage       = "X-Synod-Stage"
 	headerSigned      = "X-Synod-Cose-Header"
+	headerRequestKey  = "X-Synod-Request-Key"
 )
 
 const eventStream = "text/event-stream"
@@ -42,6 +43,10 @@ type handler struct {
 }
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	// The client compares the node's header, which may have a key that the caller has never seen.
+	if key := r.Header.Get("Idempotency-Key"); key != "" {
+		w.Header().Set(headerRequestKey, key)
+	}
 	if !forward.Addressed(r, h.at) || fromPage(r.Header) {
 		forward.Refuse(w, http.StatusForbidden, synod.CodeAuthorizationFailed,
 			fmt.Sprintf("The proxy has your credentials, so it serves no web page. Programs use http://%s, without Origin and Referer.", h.at))
@@ -85,7 +90,7 @@ func endToEnd(h http.Header, others ...string) http.Header {
 // copyHeader passes on the header of a node's response, without what only the proxy may say, and
 // without what lets web pages read it.
 func copyHeader(w http.ResponseWriter, from http.Header) {
-	h := endToEnd(from, headerCOSEReceipt, headerJSONReceipt, headerClaims, headerStage, "X-Synod-Consistency-Proof")
+	h := endToEnd(from, headerCOSEReceipt, headerJSONReceipt, headerClaims, headerStage, headerRequestKey, "X-Synod-Consistency-Proof")
 	maps.DeleteFunc(h, func(name string, _ []string) bool { return strings.HasPrefix(name, "Access-Control-") })
 	forward.Confine(h)
 	maps.Copy(w.Header(), h)

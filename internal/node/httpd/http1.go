@@ -74,8 +74,9 @@ func (c *conn) serveHTTP1(ctx context.Context, h Handler) {
 			}
 			return
 		}
+		key := requestKey(req)
 		resp, held := c.serve(ctx, h, &c.session, req, s.in.taken)
-		resp = finish(h, req, resp)
+		resp = finishServed(h, req, key, resp)
 		if streamed(resp) {
 			c.busy.Add(1)
 			err := s.stream(ctx, req.Method, resp)

@@ -161,9 +161,10 @@ func (s *streams) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.send(w, r.Method, finish(s.h, req, faultResponse(f)))
 		return
 	}
+	key := requestKey(req)
 	resp, held := s.c.serve(r.Context(), s.h, &session, req, in.taken)
 	defer s.c.account.Release(held)
-	resp = finish(s.h, req, resp)
+	resp = finishServed(s.h, req, key, resp)
 	if !streamed(resp) {
 		s.send(w, r.Method, resp)
 		return

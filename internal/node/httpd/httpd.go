@@ -167,9 +167,19 @@ type Finisher interface {
 	Finish(r *app.Request, resp *app.Response) *app.Response
 }
 
-// finish applies h if it is a Finisher. r is nil if the head was refused.
+// finish completes the refusal of a request that h has not served. r is nil if the head was refused.
 func finish(h Handler, r *app.Request, resp *app.Response) *app.Response {
-	if f, ok := h.(Finisher); ok && r != nil {
+	if r == nil {
+		return resp
+	}
+	return finishServed(h, r, requestKey(r), resp)
+}
+
+// finishServed names the request in its response, and applies h if it is a Finisher. key was read
+// before h could change the request.
+func finishServed(h Handler, r *app.Request, key string, resp *app.Response) *app.Response {
+	resp = withRequestKey(resp, key)
+	if f, ok := h.(Finisher); ok {
 		return f.Finish(r, resp)
 	}
 	return resp
