@@ -109,7 +109,7 @@ func (c *Client) followOnce(ctx context.Context, f *Feed, tell func(Event) error
 	if err := c.authorize(req); err != nil {
 		return &tellError{err}
 	}
-	resp, err := c.http.Transport.RoundTrip(req) // not http.Client, because its timeout applies to the whole response
+	resp, err := c.exchange(c.http.Transport.RoundTrip, req) // not http.Client, because its timeout applies to the whole response
 	if err != nil {
 		return err
 	}

@@ -78,6 +78,9 @@ func (c *Client) writeRequest(ctx context.Context, out *bufio.Writer, r Request)
 func readSuccess(in *bufio.Reader, r Request) error {
 	method := cmp.Or(r.Method, http.MethodGet)
 	response, err := http.ReadResponse(in, &http.Request{Method: method})
+	if err == nil {
+		err = checkRequestKey(r.Header, response)
+	}
 	if err != nil {
 		return &UnansweredError{Method: method, URL: r.Path, Err: err}
 	}

@@ -297,8 +297,8 @@ func (c *Client) once(ctx context.Context, r Request, target string) (*Response,
 	if err != nil {
 		return nil, err
 	}
-	response, err := c.http.Do(req)
-	if err != nil && sent.Load() {
+	response, err := c.exchange(c.http.Do, req)
+	if errors.Is(err, errOtherRequest) || (err != nil && sent.Load()) {
 		return nil, &UnansweredError{Method: method, URL: target, Err: err}
 	}
 	if err != nil {

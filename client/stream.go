@@ -121,7 +121,7 @@ func (l link) open(ctx context.Context, path string, header http.Header) (*http.
 		if err := l.authorize(req); err != nil {
 			return nil, err
 		}
-		resp, err := l.http.Do(req)
+		resp, err := l.exchange(l.http.Do, req)
 		if err != nil {
 			return nil, &ConnectionError{err}
 		}
