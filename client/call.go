@@ -94,6 +94,7 @@ func SignedHeader(label string, value any) CallOption {
 }
 
 // Write is Call for a POST. It sends in as JSON, and decodes the response into out. Both may be nil.
+// It refuses a value whose content JSON would send as {}, such as a reader.
 func (s *Service) Write(ctx context.Context, path string, in, out any, opts ...CallOption) (*Result, error) {
 	r, err := postJSON(path, in)
 	if err != nil {

@@ -380,7 +380,7 @@ func (c *Client) Post(ctx context.Context, path string, in, out any) (*Response,
 func postJSON(path string, in any) (Request, error) {
 	r := Request{Method: http.MethodPost, Path: path}
 	if in != nil {
-		body, err := json.Marshal(in)
+		body, err := encodeJSON(in)
 		if err != nil {
 			return r, fmt.Errorf("encode request: %w", err)
 		}
