@@ -6,20 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"path"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
-	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
-	"synod/internal/store/check"
 )
 
 // NewBackup makes the command synod backup.
@@ -34,6 +28,35 @@ configuration (store:default is in its data directory), file:///DIRECTORY for a
 directory that the server allows, or
 s3://KEY:SECRET@BUCKET/PREFIX?endpoint=HOST. HOST may have a port; with
 endpoint=http://HOST the store is used without TLS.`
+
+// asOfFlag is the time as of which a command reads a bucket. It is zero for the present.
+type asOfFlag struct{ time.Time }
+
+func addAsOf(c *cobra.Command) *asOfFlag {
+	at := new(asOfFlag)
+	c.Flags().Var(at, "as-of", "read the versions that a bucket had at this time, such as 2026-05-01T12:00:00Z, even if they were deleted")
+	return at
+}
+
+func (f *asOfFlag) Type() string { return "time" }
+
+func (f *asOfFlag) String() string {
+	if f.IsZero() {
+		return ""
+	}
+	return f.UTC().Format(time.RFC3339Nano)
+}
+
+func (f *asOfFlag) Set(text string) error {
+	if err := f.UnmarshalText([]byte(text)); err != nil {
+		return errors.New("use a time such as 2026-05-01T12:00:00Z")
+	}
+	return nil
+}
+
+func (n *control) backupsPath() string {
+	return n.subscriptionPath() + "/providers/Microsoft.ConfidentialLedger/backups"
+}
 
 func newBackupCreate(env *command.Env) *cobra.Command {
 	c := &cobra.Command{
@@ -53,41 +76,6 @@ store, reads them back and verifies every entry, root and signature.
 	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, _ []string) error {
 		call := armclient.Call{Method: http.MethodPost, Path: path + "/backup", In: model.BackupInput{URI: *to}}
 		return n.message(ctx, cl, call, *noWait, p)
-	})
-	return c
-}
-
-func newBackupList(env *command.Env) *cobra.Command {
-	c := &cobra.Command{
-		Use:     "list [NAME]",
-		Short:   "List the backups of a network, or all of a store",
-		Long:    "Lists backups, newest first.\n\n" + storeHelp,
-		Example: "  synod backup list bank\n  synod backup list",
-		Args:    command.Args(cobra.MaximumNArgs(1)),
-	}
-	p := command.NewPrinter(env, c)
-	n := newControl(env, c)
-	in := c.Flags().String("in", "", "address of the store")
-	c.RunE = n.calling(func(ctx context.Context, cl *armclient.Client, argv []string) error {
-		network := ""
-		if len(argv) > 0 {
-			network = argv[0]
-		}
-		var backups []model.BackupRecord
-		address := n.subscriptionPath() + "/providers/Microsoft.ConfidentialLedger/backups" + queryOf("uri", *in, "network", network)
-		if err := armclient.List(ctx, cl, address, func(b model.BackupRecord) error {
-			backups = append(backups, b)
-			return nil
-		}); err != nil {
-			return err
-		}
-		return command.PrintList(p, backups, []string{"backup", "network", "made", "last entry", "bytes", "kind"}, func(b model.BackupRecord) []string {
-			kind := "on demand"
-			if b.Continual {
-				kind = "continuous"
-			}
-			return []string{b.Share, path.Base(b.Network), b.At.Local().Format(time.DateTime), strconv.FormatUint(b.Seqno, 10), strconv.FormatInt(b.SizeBytes, 10), kind}
-		})
 	})
 	return c
 }
@@ -183,7 +171,8 @@ delete it. The network is then replaced after the backup has been verified. Its
 old disks stay until the restored service is open.
 
 Its members then vote to open it and submit their recovery shares (synod
-recovery); "synod network health" shows which members it waits for.
+recovery); "synod network health" shows which members it waits for. On a new
+server, they also vote to replace the operator member.
 
 ` + storeHelp,
 		Example: "  synod backup restore bank2 bank-20260501-120000\n  synod backup restore bank bank-20260501-120000 --in-place",
@@ -192,7 +181,8 @@ recovery); "synod network health" shows which members it waits for.
 	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
 	f := c.Flags()
-	from := f.String("from", "", "address of the store")
+	from := f.String("from", "", "address of the store (default: that of the backup's network)")
+	asOf := addAsOf(c)
 	inPlace := f.Bool("in-place", false, "replace the existing network")
 	nodes := f.Int("node-count", 0, "number of nodes, not with --in-place (default: as before)")
 	location := f.StringP("location", "l", "", "location of the network, a label")
@@ -204,6 +194,9 @@ recovery); "synod network health" shows which members it waits for.
 		body := map[string]any{"fileShareName": argv[1], "inPlace": *inPlace}
 		if *from != "" {
 			body["uri"] = *from
+		}
+		if !asOf.IsZero() {
+			body["asOf"] = asOf.String()
 		}
 		if *location != "" {
 			body["restoreRegion"] = *location
@@ -240,7 +233,8 @@ stays encrypted: decryption needs members' recovery shares.`,
 	}
 	p := command.NewPrinter(env, c)
 	n, name := newNetworkControl(env, c)
-	from := c.Flags().String("from", "", "address of the store")
+	from := c.Flags().String("from", "", "address of the store (default: the network's store)")
+	asOf := addAsOf(c)
 	noWait := c.Flags().Bool("no-wait", false, "do not wait for the end of the operation")
 	c.RunE = name.callingAt(func(ctx context.Context, cl *armclient.Client, path string, argv []string) error {
 		body := map[string]any{}
@@ -250,86 +244,10 @@ stays encrypted: decryption needs members' recovery shares.`,
 		if *from != "" {
 			body["uri"] = *from
 		}
+		if !asOf.IsZero() {
+			body["asOf"] = asOf.String()
+		}
 		return n.message(ctx, cl, armclient.Call{Method: http.MethodPost, Path: path + "/rehearse", In: body}, *noWait, p)
 	})
 	return c
-}
-
-func newBackupVerify(env *command.Env) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "verify ADDRESS BACKUP",
-		Short: "Verify a backup without the managed service",
-		Long: `Fetches a backup from a store, file:///DIRECTORY or s3://…, and verifies every
-file against the manifest and every entry, root and signature of its ledger.
-Exit code 3: the backup is damaged. --to keeps the files: a node can recover
-from them, and CCF's tools can read them. After an interruption, it continues.`,
-		Example: "  synod backup verify file:///srv/backups bank-20260501-120000",
-		Args:    command.Args(cobra.ExactArgs(2)),
-	}
-	p := command.NewPrinter(env, c)
-	to := c.Flags().String("to", "", "new directory for the files")
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		st, err := openStore(argv[0])
-		if err != nil {
-			return command.Usagef(cmd, "%w", err)
-		}
-		var found *backup.Check
-		if *to != "" {
-			found, err = backup.Fetch(cmd.Context(), st, argv[1], *to, check.Directory)
-		} else {
-			found, err = backup.Verify(cmd.Context(), st, argv[1], "", check.Directory)
-		}
-		if errors.Is(err, backup.ErrDamaged) {
-			err = errors.Join(err, backup.Unshare(cmd.Context(), st, argv[1]))
-		}
-		if err != nil {
-			return backupError(err)
-		}
-		return p.Line(found, "verified: %d files, %d bytes, %d entries, signed up to %s", found.Files, found.Bytes, found.Entries, found.Good)
-	}
-	return c
-}
-
-func newBackupDelete(env *command.Env) *cobra.Command {
-	c := &cobra.Command{
-		Use:     "delete ADDRESS BACKUP",
-		Short:   "Delete a backup from a store",
-		Long:    "Deletes a backup, and the files that no other backup shares. This cannot be undone.\nA bucket with versioning hides the files and keeps them until its own rules\nremove them.\n\nADDRESS is file:///DIRECTORY or s3://KEY:SECRET@BUCKET/PREFIX?endpoint=HOST.\nThe default store is backups/ in the server's data directory.",
-		Example: "  synod backup delete file:///srv/backups bank-20260501-120000 --yes",
-		Args:    command.Args(cobra.ExactArgs(2)),
-	}
-	p := command.NewPrinter(env, c)
-	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
-	c.RunE = func(cmd *cobra.Command, argv []string) error {
-		st, err := openStore(argv[0])
-		if err != nil {
-			return command.Usagef(cmd, "%w", err)
-		}
-		if !*yes {
-			if err := confirm(env, "This deletes the backup. Type its name to continue: ", argv[1], "nothing was deleted"); err != nil {
-				return err
-			}
-		}
-		if err := backup.Delete(cmd.Context(), st, argv[1]); err != nil {
-			return err
-		}
-		return p.Line(map[string]string{"name": argv[1], "state": "deleted"}, "%s: deleted", argv[1])
-	}
-	return c
-}
-
-// openStore opens an existing store without the server, which alone knows the names of stores.
-func openStore(address string) (backup.Store, error) {
-	if strings.HasPrefix(address, "store:") {
-		return nil, errors.New("only the server knows stores by name: use a file: or s3: address; store:default is file:///DATA/backups, where DATA is the server's data directory")
-	}
-	return backup.Policy{Roots: []string{"/"}, S3: true, MustExist: true}.Open(address)
-}
-
-// backupError gives a damaged backup its exit code.
-func backupError(err error) error {
-	if errors.Is(err, backup.ErrDamaged) {
-		return hint.Add(command.Unverified(err), "keep the remaining files, and restore from another backup")
-	}
-	return err
 }

@@ -57,6 +57,7 @@ type Error = api.Error
 // statuses maps error codes of package model to HTTP statuses. The default is 409.
 var statuses = map[string]int{
 	model.CodeBackupNotFound:     http.StatusNotFound,
+	model.CodeBackupStoreFailed:  http.StatusInternalServerError,
 	model.CodeInvalidBackupStore: http.StatusBadRequest,
 	model.CodeInvalidContent:     http.StatusBadRequest,
 	model.CodePreconditionFailed: http.StatusPreconditionFailed,

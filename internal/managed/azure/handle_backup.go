@@ -1,7 +1,6 @@
 package azure
 
 import (
-	"errors"
 	"net/http"
 	"path"
 	"slices"
@@ -62,29 +61,17 @@ func (s *Server) backupSource(c *call, in api.RestoreRequest, f *api.Faults) mod
 	return from
 }
 
-// findBackup returns a backup as its manifest describes it.
-func (s *Server) findBackup(c *call, from model.RestoreSource) (model.BackupRecord, error) {
-	if s.FindBackup == nil {
-		return model.BackupRecord{Share: from.Share}, nil
+// requestedBackup finds the backup of a restore or a rehearsal. The source has the address of its store.
+func (s *Server) requestedBackup(c *call, in api.RestoreRequest) (model.RestoreSource, model.BackupRecord, error) {
+	var f api.Faults
+	from := s.backupSource(c, in, &f)
+	asOf := parseAsOf(in.AsOf, &f)
+	if err := f.Err(); err != nil {
+		return from, model.BackupRecord{}, err
 	}
-	found, err := s.FindBackup(c.r.Context(), from.Target, from.Share)
-	if errors.Is(err, model.ErrNotFound) {
-		err = errorf(http.StatusNotFound, model.CodeBackupNotFound, "fileShareName", "Backup %q not found in this store. To list backups: synod backup list.", from.Share)
-	}
-	return found, err
-}
-
-// checkBackupAccess returns an error if the backup does not exist, or if the caller may not read
-// the network that it comes from: a rehearsal would reveal its public data.
-func (s *Server) checkBackupAccess(c *call, from model.RestoreSource) error {
-	found, err := s.findBackup(c, from)
-	if err != nil {
-		return err
-	}
-	if !strings.HasPrefix(found.Network, "/subscriptions/") {
-		return nil // not a backup of a managed network
-	}
-	return s.AllowBackup(c.r.Context(), c.principal, c.route.action, found)
+	found, err := s.findBackup(c, from, asOf, c.params["name"])
+	from.Target = found.Target
+	return from, found, err
 }
 
 // isOwnStore reports whether an address names a store of the server's configuration.
@@ -104,7 +91,7 @@ func (s *Server) checkStoreAccess(c *call, address string) error {
 		"You are signed in as %s, by %s, without the role operator or owner. So you can list only the server's own stores (store:NAME).", c.principal.Name, c.principal.Via)
 }
 
-// listBackups lists the backups in a store. The query can select one network.
+// listBackups lists the backups in a store, or those of one network in its stores.
 func (s *Server) listBackups(c *call) (*api.List[model.BackupRecord], error) {
 	out := api.ListOf[model.BackupRecord]()
 	if s.ListBackups == nil {
@@ -115,26 +102,49 @@ func (s *Server) listBackups(c *call) (*api.List[model.BackupRecord], error) {
 		return nil, err
 	}
 	var f api.Faults
-	s.checkTarget(address, "uri", &f)
+	asOf := parseAsOf(c.query.Get("asof"), &f)
+	list := s.ListBackups
+	switch hidden := c.query.Get("hidden"); {
+	case hidden == "" || hidden == "false":
+	case hidden != "true" || !asOf.IsZero():
+		f.Add("hidden", "Use hidden=true, and without asOf: a store as of a time hides nothing.")
+	case s.BackupFiles == nil:
+		return out, nil
+	default:
+		list = s.BackupFiles.Hidden
+	}
 	if err := f.Err(); err != nil {
 		return nil, err
 	}
-	all, err := s.ListBackups(c.r.Context(), address)
+	network := c.query.Get("network")
+	addresses, err := s.storesFor(c, address, asOf, network)
 	if err != nil {
 		return nil, err
 	}
-	if all, err = s.ReadableBackups(c.r.Context(), c.principal, all); err != nil {
-		return nil, err
-	}
-	name := c.query.Get("network")
-	for _, b := range all {
-		if name != "" && !strings.EqualFold(path.Base(b.Network), name) {
-			continue
+	listed := map[string]bool{} // as in findBackup, the first store with a backup counts
+	for _, address := range addresses {
+		all, err := list(c.r.Context(), address)
+		if err != nil {
+			return nil, err
 		}
-		b.Target = model.Redact(b.Target)
-		out.Value = append(out.Value, b)
+		for _, b := range all {
+			if key := b.Network + "/" + b.Share; isOfNetwork(b, network) && !listed[key] {
+				listed[key] = true
+				b.Target = model.Redact(b.Target)
+				out.Value = append(out.Value, b)
+			}
+		}
 	}
-	return out, nil
+	if len(addresses) > 1 {
+		slices.SortStableFunc(out.Value, func(a, b model.BackupRecord) int { return b.At.Compare(a.At) })
+	}
+	out.Value, err = s.ReadableBackups(c.r.Context(), c.principal, out.Value)
+	return out, err
+}
+
+// isOfNetwork reports whether a backup comes from a network with a name. "" stands for any.
+func isOfNetwork(b model.BackupRecord, name string) bool {
+	return name == "" || strings.EqualFold(path.Base(b.Network), name)
 }
 
 // rehearse tests a backup: it restores the backup in a temporary node, which is then removed.
@@ -146,16 +156,15 @@ func (s *Server) rehearse(c *call, n model.Network) error {
 	if in.Share == nil && n.Status.LastBackup != nil {
 		in.Share = &n.Status.LastBackup.Share
 	}
-	var f api.Faults
-	from := s.backupSource(c, in, &f)
-	if in.URI == nil {
-		from.Target = n.Desired.Backup.Target // it was checked when it was set
-	}
-	if err := f.Err(); err != nil {
+	from, found, err := s.requestedBackup(c, in)
+	if err != nil {
 		return err
 	}
-	if err := s.checkBackupAccess(c, from); err != nil {
-		return err
+	// A rehearsal would reveal the public data of the managed network that the backup comes from.
+	if strings.HasPrefix(found.Network, "/subscriptions/") {
+		if err := s.AllowBackup(c.r.Context(), c.principal, c.route.action, found); err != nil {
+			return err
+		}
 	}
 	return s.startAction(c, n, model.KindRehearse, model.RestoreInput{RestoreSource: from})
 }

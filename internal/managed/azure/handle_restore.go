@@ -26,12 +26,8 @@ type origin struct {
 }
 
 // originOf finds the network of a backup.
-func (s *Server) originOf(c *call, from model.RestoreSource) (origin, error) {
+func (s *Server) originOf(c *call, b model.BackupRecord) (origin, error) {
 	ctx := c.r.Context()
-	b, err := s.findBackup(c, from)
-	if err != nil {
-		return origin{}, err
-	}
 	ran := func(n model.Network) bool { return slices.Contains(n.Status.OwnServices(), b.Service) }
 	all, err := s.Store.Networks(ctx, model.Filter{})
 	if err != nil {
@@ -57,7 +53,7 @@ func (s *Server) originOf(c *call, from model.RestoreSource) (origin, error) {
 		}
 	}
 	// Backups outlive records. In its own stores, the server has written the manifest itself.
-	if !managed || !isOwnStore(from.Target) {
+	if !managed || !isOwnStore(b.Target) {
 		b.Network = ""
 	}
 	return origin{backup: b}, nil
@@ -87,12 +83,11 @@ func (s *Server) restore(c *call) error {
 	if err := c.decode(&in); err != nil {
 		return err
 	}
-	var f api.Faults
-	from := s.backupSource(c, in, &f)
-	if err := f.Err(); err != nil {
+	from, found, err := s.requestedBackup(c, in)
+	if err != nil {
 		return err
 	}
-	o, err := s.originOf(c, from)
+	o, err := s.originOf(c, found)
 	if err != nil {
 		return err
 	}

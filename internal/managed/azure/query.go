@@ -17,7 +17,9 @@ var queries = map[string][]string{
 	"subscriptions/{subscription}/providers/microsoft.confidentialledger/ledgers":                            {"$filter", "$top", "$skiptoken"},
 	"subscriptions/{subscription}/resourcegroups/{group}/providers/microsoft.confidentialledger/managedccfs": {"$filter", "$top", "$skiptoken"},
 	"subscriptions/{subscription}/resourcegroups/{group}/providers/microsoft.confidentialledger/ledgers":     {"$filter", "$top", "$skiptoken"},
-	"subscriptions/{subscription}/providers/microsoft.confidentialledger/backups":                            {"uri", "network"},
+	"subscriptions/{subscription}/providers/microsoft.confidentialledger/backups":                            {"uri", "network", "asof", "hidden"},
+	backupPath:                                           {"uri", "network"},
+	backupPath + "/verify":                               {"uri", "network", "asof"},
 	networkPath + "/logs":                                {"level", "tag", "contains", "node", "limit", "cursor"},
 	networkPath + "/metrics/history":                     {"from", "to", "points", "nodes"},
 	"subscriptions/{subscription}/providers":             {"$expand"}, // metadata and aliases, which do not exist here

@@ -60,6 +60,9 @@ var routes = parseRoutes([]route{
 	{"GET", "subscriptions/{subscription}/providers/microsoft.confidentialledger/managedccfs", versionNetwork, model.Anywhere, model.NetworkType + "/read", returns((*Server).listNetworks, 200), nil},
 	{"POST", "subscriptions/{subscription}/providers/microsoft.confidentialledger/checknameavailability", versionNetwork, model.Anywhere, model.ProviderName + "/checkNameAvailability/action", returns((*Server).checkName, 200).reads(api.NameRequest{}), nil},
 	{"GET", "subscriptions/{subscription}/providers/microsoft.confidentialledger/backups", versionOwn, model.Anywhere, model.NetworkType + "/backups/read", returns((*Server).listBackups, 200), nil},
+	// These two handlers check the right on the backup's network.
+	{"POST", backupPath + "/verify", versionOwn, model.Anywhere, model.NetworkType + "/backups/verify/action", returns((*Server).verifyBackup, 200), nil},
+	{"DELETE", backupPath, versionOwn, model.Anywhere, model.NetworkType + "/backups/delete", noBody((*Server).deleteBackup, 204), nil},
 	{"GET", "providers/microsoft.confidentialledger/operations", versionNetwork, model.Anywhere, model.ProviderName + "/operations/read", returns((*Server).listOperationNames, 200), nil},
 	{"GET", "providers/microsoft.confidentialledger/locations/{location}/operationstatuses/{operation}", versionAny, model.Anywhere, model.NetworkType + "/read", returns((*Server).operationStatus, 200, 202), nil},
 	{"GET", "providers/microsoft.confidentialledger/locations/{location}/operationresults/{operation}", versionAny, model.Anywhere, model.NetworkType + "/read", returns((*Server).operationResult, 200, 202, 204), nil},
@@ -122,6 +125,7 @@ var routes = parseRoutes([]route{
 
 const (
 	networkPath = "subscriptions/{subscription}/resourcegroups/{group}/providers/microsoft.confidentialledger/managedccfs/{name}"
+	backupPath  = "subscriptions/{subscription}/providers/microsoft.confidentialledger/backups/{backup}"
 	ledgerPath  = "subscriptions/{subscription}/resourcegroups/{group}/providers/microsoft.confidentialledger/ledgers/{name}"
 )
 

@@ -86,6 +86,8 @@ type Config struct {
 	// model.ErrNotFound. They are nil if the server has no backups.
 	ListBackups func(ctx context.Context, address string) ([]model.BackupRecord, error)
 	FindBackup  func(ctx context.Context, address, name string) (model.BackupRecord, error)
+	// BackupFiles is nil if the server has no backups.
+	BackupFiles BackupFiles
 	// AllowCopy is called before an owner of the network from restores its service as the network to. from is
 	// zero if the caller owns all networks. It is nil if the reconciler needs no such record.
 	AllowCopy func(ctx context.Context, from, to model.NetworkID, service string) error

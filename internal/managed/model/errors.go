@@ -8,6 +8,8 @@ import (
 // Codes of errors that clients see. docs/reference/errors.md describes each.
 const (
 	CodeBackupDamaged       = "BackupDamaged"
+	CodeBackupLocked        = "BackupLocked"
+	CodeBackupStoreFailed   = "BackupStoreFailed"
 	CodeBackupNotFound      = "BackupNotFound"
 	CodeInvalidBackupStore  = "InvalidBackupStore"
 	CodeAlreadyExists       = "ResourceAlreadyExists"

@@ -338,6 +338,8 @@ type BackupRecord struct {
 	Region     string    `json:"region,omitempty"`    // where it may be restored; "" for anywhere
 	Continual  bool      `json:"continual,omitempty"` // a continuous backup, which grows with the ledger
 	VerifiedAt time.Time `json:"verifiedAt,omitzero"`
+	// AsOf is set for a backup that was deleted or overwritten. Its bucket has it as of this time.
+	AsOf time.Time `json:"asOf,omitzero"`
 	// LedgerType is that of Desired, as the manifest says.
 	LedgerType string `json:"ledgerType,omitempty"`
 	// Service is the key of the service that the backup's manifest names. It is not stored.

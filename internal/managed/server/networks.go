@@ -30,6 +30,7 @@ type Networks struct {
 	Stores      backup.Policy
 	ListBackups func(ctx context.Context, address string) ([]model.BackupRecord, error)
 	FindBackup  func(ctx context.Context, address, name string) (model.BackupRecord, error)
+	BackupFiles azure.BackupFiles
 	Ledger      func(ctx context.Context, n model.Network) (backup.Source, error)
 	// AllowCopy is that of azure.Config.
 	AllowCopy func(ctx context.Context, from, to model.NetworkID, service string) error

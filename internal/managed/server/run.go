@@ -198,7 +198,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 		},
 		Logs: r.logs, Measurements: r.measurements,
 		MetricLabels: n.MetricLabels, Scraper: telemetry.NewScraper(n.MetricLabels), Exporter: r.exporter,
-		ListBackups: n.ListBackups, FindBackup: n.FindBackup, AllowCopy: n.AllowCopy,
+		ListBackups: n.ListBackups, FindBackup: n.FindBackup, BackupFiles: n.BackupFiles, AllowCopy: n.AllowCopy,
 		CheckRelease: func(name, kind string) error { return s.checkRelease(n.Releases, name, kind) },
 	})
 	if err != nil {
@@ -251,7 +251,7 @@ func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, erro
 	}
 	backups := manager.Backups()
 	return &Networks{
-		Store: r.store, Releases: releases, Stores: stores, ListBackups: backups.List, FindBackup: backups.Find, Ledger: backups.LedgerNow,
+		Store: r.store, Releases: releases, Stores: stores, ListBackups: backups.List, FindBackup: backups.Find, BackupFiles: backups, Ledger: backups.LedgerNow,
 		LogFiles: func(_ context.Context, n model.Network) (map[int]string, error) { return r.logFiles(n.ID.Name) }, Run: manager.Run, AskNode: backups.AskNode,
 		Polling: func(context.Context) []client.Option { return operator.Polling() },
 	}, nil

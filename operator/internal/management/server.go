@@ -123,7 +123,7 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 				networks.own = own
 				return &groups{AccountStore: own, own: own, networks: store, namespaces: o.Cluster.GetClient()}
 			},
-			ListBackups: backups.List, FindBackup: backups.Find, Ledger: f.ledger, AskNode: f.askNode, Polling: f.polling, LogFiles: l.files, Run: l.tidy,
+			ListBackups: backups.List, FindBackup: backups.Find, BackupFiles: backups, Ledger: f.ledger, AskNode: f.askNode, Polling: f.polling, LogFiles: l.files, Run: l.tidy,
 			MetricLabels: resources.MetricLabels,
 			AllowCopy: func(ctx context.Context, from, to model.NetworkID, service string) error {
 				namespace, err := o.Namespace()

@@ -127,7 +127,7 @@ func (r *Runner) fetch(ctx context.Context, id model.NetworkID, st backup.Store,
 	if errors.Is(err, backup.ErrDamaged) {
 		r.unshare(ctx, id, st, name)
 	}
-	return found, err
+	return found, backup.SuggestVersion(ctx, st, name, err)
 }
 
 // PutStage completes the stage of a network.

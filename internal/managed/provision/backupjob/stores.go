@@ -28,9 +28,15 @@ func StoreOf(st backup.Store, network model.NetworkID) backup.Store {
 	return st
 }
 
-func partitionsOf(ctx context.Context, st backup.Store) ([]backup.Store, error) {
+// partitions opens all directories of a store that may have backups.
+func (r *Runner) partitions(ctx context.Context, address string) ([]backup.Store, error) {
+	st, err := r.openStore(address)
+	if err != nil {
+		return nil, err
+	}
 	if f, ok := st.(PartitionedStore); ok {
-		return f.Partitions(ctx)
+		all, err := f.Partitions(ctx)
+		return all, storeError(err)
 	}
 	return []backup.Store{st}, nil
 }
@@ -46,11 +52,7 @@ func recordOf(m *backup.Manifest, address string) model.BackupRecord {
 // List returns the backups of a store, newest first. It skips and logs backups that cannot
 // be read.
 func (r *Runner) List(ctx context.Context, address string) ([]model.BackupRecord, error) {
-	st, err := r.openStore(address)
-	if err != nil {
-		return nil, err
-	}
-	partitions, err := partitionsOf(ctx, st)
+	partitions, err := r.partitions(ctx, address)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +60,7 @@ func (r *Runner) List(ctx context.Context, address string) ([]model.BackupRecord
 	for _, st := range partitions {
 		manifests, broken, err := backup.List(ctx, st)
 		if err != nil {
-			return nil, err
+			return nil, storeError(err)
 		}
 		for _, err := range broken {
 			r.o.Log.WarnContext(ctx, "failed to read backup", "err", err.Error())
@@ -76,34 +78,44 @@ func (r *Runner) List(ctx context.Context, address string) ([]model.BackupRecord
 // Find returns one backup of a store. The error wraps model.ErrNotFound if the store does not
 // have it.
 func (r *Runner) Find(ctx context.Context, address, name string) (model.BackupRecord, error) {
-	st, err := r.openStore(address)
+	_, found, err := r.locate(ctx, address, name)
 	if err != nil {
 		return model.BackupRecord{}, err
 	}
-	partitions, err := partitionsOf(ctx, st)
+	return recordOf(found, address), nil
+}
+
+// locate returns the directory of a store that has a backup, and its manifest.
+func (r *Runner) locate(ctx context.Context, address, name string) (in backup.Store, found *backup.Manifest, err error) {
+	partitions, err := r.partitions(ctx, address)
 	if err != nil {
-		return model.BackupRecord{}, err
+		return nil, nil, err
 	}
-	var found *backup.Manifest
 	for _, st := range partitions {
 		manifest, err := backup.Read(ctx, st, name)
 		switch {
 		case errors.Is(err, backup.ErrNotFound):
 		case err != nil:
-			return model.BackupRecord{}, restoreError(err)
+			return nil, nil, storeError(backup.SuggestVersion(ctx, st, name, err))
 		case found != nil:
-			return model.BackupRecord{}, &model.Error{
+			return nil, nil, &model.Error{
 				Code: model.CodeInvalidBackupStore, Target: model.TargetAddress,
 				Message: fmt.Sprintf("This store has a backup %s of %s and one of %s. Name the store as s3://BUCKET/PREFIX, with the directory of one of them.", name, found.Network, manifest.Network),
 			}
 		default:
-			found = manifest
+			in, found = st, manifest
 		}
 	}
-	if found == nil {
-		return model.BackupRecord{}, fmt.Errorf("backup %s: %w", name, model.ErrNotFound)
+	if found != nil {
+		return in, found, nil
 	}
-	return recordOf(found, address), nil
+	for _, st := range partitions {
+		err := backup.SuggestVersion(ctx, st, name, fmt.Errorf("backup %s: %w", name, backup.ErrNotFound))
+		if errors.Is(err, backup.ErrHasVersion) {
+			return nil, nil, storeError(err)
+		}
+	}
+	return nil, nil, fmt.Errorf("backup %s: %w", name, model.ErrNotFound)
 }
 
 // openStore opens a backup store. The error is a *model.Error for the client.
@@ -125,13 +137,29 @@ func (r *Runner) storeOf(id model.NetworkID, address string) (backup.Store, erro
 }
 
 // restoreError turns the error of a backup that cannot be fetched into one with advice for the
-// client.
+// client. An operation fails at once after such an error, and retries after any other.
 func restoreError(err error) error {
 	switch {
 	case errors.Is(err, backup.ErrDamaged):
 		return &model.Error{Code: model.CodeBackupDamaged, Message: err.Error() + ". This backup was not used. Restore from another backup."}
 	case errors.Is(err, backup.ErrNotFound):
-		return &model.Error{Code: model.CodeBackupNotFound, Message: err.Error() + ". To list backups: synod backup list."}
+		return &model.Error{Code: model.CodeBackupNotFound, Message: err.Error() + ". To list backups: synod backup list NETWORK."}
+	case errors.Is(err, backup.ErrArchived), errors.Is(err, backup.ErrDenied):
+		return &model.Error{Code: model.CodeInvalidBackupStore, Target: model.TargetAddress, Message: err.Error()}
 	}
 	return err
+}
+
+// storeError returns the error of a store as a *model.Error. A client learns no cause from any other.
+func storeError(err error) error {
+	if err == nil {
+		return nil
+	}
+	if errors.Is(err, backup.ErrLocked) {
+		return &model.Error{Code: model.CodeBackupLocked, Message: err.Error()}
+	}
+	if known, ok := errors.AsType[*model.Error](restoreError(err)); ok {
+		return known
+	}
+	return &model.Error{Code: model.CodeBackupStoreFailed, Message: err.Error()}
 }

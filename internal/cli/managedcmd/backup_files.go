@@ -1,0 +1,157 @@
+package managedcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"synod/internal/base/hint"
+	"synod/internal/cli/command"
+	"synod/internal/managed/armclient"
+	"synod/internal/managed/azure"
+	"synod/internal/managed/backup"
+	"synod/internal/managed/model"
+	"synod/internal/store/check"
+)
+
+// whereHelp explains the first argument of the commands that work on a backup's files.
+const whereHelp = `
+
+With the name of a network, the server does this in that network's store. With
+store:NAME, it does so in that store. With file:///DIRECTORY or
+s3://KEY:SECRET@BUCKET/PREFIX?endpoint=HOST, the command needs no server.`
+
+// knownToServer matches the name of a network or of a store.
+var knownToServer = regexp.MustCompile(`^(store:.*|[A-Za-z][A-Za-z0-9-]*)$`)
+
+// askAboutBackup has the server work on a backup in the store of a network, or in a named store. The server
+// reports no progress, so there is no time limit unless the user sets one.
+func (n *control) askAboutBackup(ctx context.Context, method, path, where, asOf string, out any) error {
+	if !n.timeoutGiven() {
+		n.timeout = 0
+	}
+	ctx, cl, done, err := n.dial(ctx)
+	if err != nil {
+		return err
+	}
+	defer done()
+	parameter := "network"
+	if strings.HasPrefix(where, "store:") {
+		parameter = "uri"
+	}
+	_, err = cl.Do(ctx, armclient.Call{Method: method, Path: n.backupsPath() + "/" + path + queryOf(parameter, where, "asOf", asOf)}, out)
+	refused, ok := errors.AsType[*armclient.Error](err)
+	switch {
+	case ok && refused.Code == model.CodeBackupDamaged:
+		return command.Unverified(err)
+	case ok && refused.Code == azure.CodeNoSuchPath:
+		return fmt.Errorf("the server is too old for this: replace %s by the file: or s3: address of the store", where)
+	}
+	return err
+}
+
+const verifiedLine = "verified: %d files, %d bytes, %d entries, signed up to %s"
+
+func newBackupVerify(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "verify NETWORK|ADDRESS BACKUP",
+		Short: "Verify every file and signature of a backup",
+		Long: `Fetches a backup from a store, and verifies every file against the manifest and
+every entry, root and signature of its ledger.
+Exit code 3: the backup is damaged. --to keeps the files: a node can recover
+from them, and CCF's tools can read them. After an interruption, it continues.` + whereHelp,
+		Example: "  synod backup verify bank bank-20260501-120000\n  synod backup verify file:///srv/backups bank-20260501-120000",
+		Args:    command.Args(cobra.ExactArgs(2)),
+	}
+	p := command.NewPrinter(env, c)
+	to := c.Flags().String("to", "", "new directory for the files; needs a file: or s3: address")
+	n := newControl(env, c)
+	asOf := addAsOf(c)
+	c.RunE = func(cmd *cobra.Command, argv []string) error {
+		if knownToServer.MatchString(argv[0]) && *to == "" {
+			var found model.BackupCheck
+			if err := n.askAboutBackup(cmd.Context(), http.MethodPost, url.PathEscape(argv[1])+"/verify", argv[0], asOf.String(), &found); err != nil {
+				return err
+			}
+			return p.Line(found, verifiedLine, found.Files, found.SizeBytes, found.Entries, found.SignedUpTo)
+		}
+		st, err := openStore(backup.AddressAsOf(argv[0], asOf.Time))
+		if err != nil {
+			return command.Usagef(cmd, "%w", err)
+		}
+		var found *backup.Check
+		if *to != "" {
+			found, err = backup.Fetch(cmd.Context(), st, argv[1], *to, check.Directory)
+		} else {
+			found, err = backup.Verify(cmd.Context(), st, argv[1], "", check.Directory)
+		}
+		if errors.Is(err, backup.ErrDamaged) {
+			err = errors.Join(err, backup.Unshare(cmd.Context(), st, argv[1]))
+		}
+		if err != nil {
+			return backupError(backup.SuggestVersion(cmd.Context(), st, argv[1], err))
+		}
+		return p.Line(found, verifiedLine, found.Files, found.Bytes, found.Entries, found.Good)
+	}
+	return c
+}
+
+func newBackupDelete(env *command.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "delete NETWORK|ADDRESS BACKUP",
+		Short: "Delete a backup from a store",
+		Long: `Deletes a backup, and the files that no other backup shares. While Object Lock
+protects any of these, it deletes nothing, and says until when. A bucket with
+versioning hides the files until its own rules remove them (synod backup list
+--hidden). Elsewhere, this cannot be undone.` + whereHelp,
+		Example: "  synod backup delete bank bank-20260501-120000\n  synod backup delete file:///srv/backups bank-20260501-120000 --yes",
+		Args:    command.Args(cobra.ExactArgs(2)),
+	}
+	p := command.NewPrinter(env, c)
+	yes := c.Flags().BoolP("yes", "y", false, "do not ask")
+	n := newControl(env, c)
+	c.RunE = func(cmd *cobra.Command, argv []string) error {
+		remove := func() error {
+			return n.askAboutBackup(cmd.Context(), http.MethodDelete, url.PathEscape(argv[1]), argv[0], "", nil)
+		}
+		if !knownToServer.MatchString(argv[0]) {
+			st, err := openStore(argv[0])
+			if err != nil {
+				return command.Usagef(cmd, "%w", err)
+			}
+			remove = func() error { return backup.Delete(cmd.Context(), st, argv[1]) }
+		}
+		if !*yes {
+			if err := confirm(env, "This deletes the backup. Type its name to continue: ", argv[1], "nothing was deleted"); err != nil {
+				return err
+			}
+		}
+		if err := remove(); err != nil {
+			return err
+		}
+		return p.Line(map[string]string{"name": argv[1], "state": "deleted"}, "%s: deleted", argv[1])
+	}
+	return c
+}
+
+// openStore opens an existing store without the server, which alone knows the names of stores.
+func openStore(address string) (backup.Store, error) {
+	if knownToServer.MatchString(address) {
+		return nil, errors.New("only the server knows stores by name: use a file: or s3: address; store:default is file:///DATA/backups, where DATA is the server's data directory")
+	}
+	return backup.Policy{Roots: []string{"/"}, S3: true, MustExist: true}.Open(address)
+}
+
+// backupError gives a damaged backup its exit code.
+func backupError(err error) error {
+	if errors.Is(err, backup.ErrDamaged) {
+		return hint.Add(command.Unverified(err), "keep the remaining files, and restore from another backup")
+	}
+	return err
+}

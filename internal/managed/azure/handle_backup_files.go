@@ -1,0 +1,77 @@
+package azure
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"synod/internal/managed/api"
+	"synod/internal/managed/model"
+)
+
+// BackupFiles works on the files in backup stores. The records are results of Config.FindBackup.
+type BackupFiles interface {
+	// Hidden returns the backups that a bucket keeps although they were deleted or overwritten.
+	Hidden(ctx context.Context, address string) ([]model.BackupRecord, error)
+	VerifyBackup(ctx context.Context, b model.BackupRecord) (*model.BackupCheck, error)
+	DeleteBackup(ctx context.Context, b model.BackupRecord) error
+}
+
+// backupOfPath returns the backup that a request names, if the caller has a right on its network. The work on
+// it is no operation, because that network may be gone. So the response may take long.
+func (s *Server) backupOfPath(c *call, right model.Right) (model.BackupRecord, error) {
+	var f api.Faults
+	from := s.backupSource(c, api.RestoreRequest{Share: new(c.params["backup"])}, &f)
+	from.Target = c.query.Get("uri")
+	if !isOwnStore(from.Target) {
+		f.Add("uri", "Name a store of the server (store:NAME), or none. With another address, synod backup verify and delete need no server.")
+	}
+	asOf := parseAsOf(c.query.Get("asof"), &f)
+	if err := f.Err(); err != nil {
+		return model.BackupRecord{}, err
+	}
+	if s.BackupFiles == nil {
+		return model.BackupRecord{}, errorf(http.StatusNotFound, model.CodeBackupNotFound, "", "This server has no backups.")
+	}
+	network := c.query.Get("network")
+	b, err := s.findBackup(c, from, asOf, network)
+	if err != nil {
+		return b, err
+	}
+	if err := s.allowOnBackup(c.r.Context(), c.principal, right, c.route.action, b); err != nil {
+		return b, err
+	}
+	if !isOfNetwork(b, network) {
+		return b, errorf(http.StatusNotFound, model.CodeBackupNotFound, "network", "The backup %s belongs to another network than %.80q.", b.Share, network)
+	}
+	c.describe(b.Network, "backup "+b.Share)
+	err = http.NewResponseController(c.w).SetWriteDeadline(time.Time{})
+	if errors.Is(err, http.ErrNotSupported) {
+		return b, nil
+	}
+	return b, err
+}
+
+func (s *Server) verifyBackup(c *call) (*model.BackupCheck, error) {
+	b, err := s.backupOfPath(c, model.Operate)
+	if err != nil {
+		return nil, err
+	}
+	return s.BackupFiles.VerifyBackup(c.r.Context(), b)
+}
+
+func (s *Server) deleteBackup(c *call) error {
+	b, err := s.backupOfPath(c, model.Delete)
+	if err != nil {
+		return err
+	}
+	// First, so that no backup is gone without its name in the audit log.
+	if err := s.Store.AppendAudit(model.WithoutAudit(c.r.Context()), c.audited.Entry); err != nil {
+		return err
+	}
+	if err := s.BackupFiles.DeleteBackup(c.r.Context(), b); err != nil {
+		return err
+	}
+	return c.empty(http.StatusNoContent)
+}
