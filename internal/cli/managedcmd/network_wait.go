@@ -16,6 +16,7 @@ import (
 	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
+	"synod/internal/managed/provision/plan"
 )
 
 func newNetworkWait(env *command.Env) *cobra.Command {
@@ -68,7 +69,7 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 				return fmt.Errorf("%s: Failed: %s", net.Name, props.condition(model.ConditionAvailable).Message)
 			case !gone && (*exists ||
 				(*created || *updated) && (props.ProvisioningState == model.StateSucceeded || props.ProvisioningState == "") ||
-				*healthy && props.condition(model.ConditionAvailable).Status == "True" && props.healthyNodes() >= props.NodeCount):
+				*healthy && props.condition(model.ConditionAvailable).Status == "True" && props.healthyNodes() >= props.NodeCount && !props.lacksOperator()):
 				return p.Line(net, "%s: %s", net.Name, props.state())
 			}
 			if !gone && time.Since(asked) >= workEvery {
@@ -87,6 +88,12 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 		}
 	}
 	return c
+}
+
+// lacksOperator reports whether the server cannot repair the network yet, as after a restore on a new machine.
+func (p *networkProperties) lacksOperator() bool {
+	return p.condition(model.ConditionWaitingForMembers).Reason == plan.ReasonOperatorApproval ||
+		p.condition(model.ConditionProgressing).Reason == string(plan.StepActivate)
 }
 
 // workEvery is the time between two looks for progress.

@@ -9,6 +9,9 @@ import (
 	"synod/internal/store/tables"
 )
 
+// ReasonOperatorApproval is the reason of the wait for members to add this server's operator.
+const ReasonOperatorApproval = "OperatorApproval"
+
 // MissingOperator describes a service in which this server's operator is no member. That is so after the
 // restore of another server's backup.
 type MissingOperator struct {
@@ -43,11 +46,11 @@ func (p *planner) planWithoutOperator(missing MissingOperator) {
 		return
 	}
 	message := fmt.Sprintf("this server cannot repair or back up the network until members add its operator member %s "+
-		`(synod member add CERTIFICATE --data '{"is_operator":true}')`, missing.ID)
+		`(synod member add CERTIFICATE --data '{"is_operator":true}')`, string(missing.ID))
 	for _, id := range missing.Others {
-		message += fmt.Sprintf("; first remove the previous one (synod member remove %s)", id)
+		message += fmt.Sprintf("; first remove the previous one (synod member remove %s)", string(id))
 	}
-	p.add(Step{Kind: StepWaitMembers, Ordinal: -1, Reason: "OperatorApproval", Background: p.o.Restored, Message: message})
+	p.add(Step{Kind: StepWaitMembers, Ordinal: -1, Reason: ReasonOperatorApproval, Background: p.o.Restored, Message: message})
 }
 
 // planLocalJoins starts the missing nodes of a recovering service, as far as this needs no proposal: nodes
