@@ -2,6 +2,7 @@ package backup
 
 import (
 	"encoding/xml"
+	"errors"
 	"net/http"
 	"strings"
 	"sync"
@@ -16,6 +17,7 @@ type lockingBucket struct {
 	until    map[string]time.Time // by path
 	extended int
 	refuse   bool
+	limit    time.Duration // of a bucket policy; 0 for none
 }
 
 const retention = 10 * 24 * time.Hour
@@ -31,6 +33,10 @@ func (b *lockingBucket) serve(inner http.Handler) http.HandlerFunc {
 		switch {
 		case r.URL.Query().Has("retention"):
 			if xml.NewDecoder(r.Body).Decode(&asked) != nil || b.refuse || asked.Mode != "COMPLIANCE" || asked.RetainUntilDate.Before(b.until[r.URL.Path]) {
+				refuseS3(w, 403, "AccessDenied")
+				return
+			}
+			if b.limit > 0 && asked.RetainUntilDate.Sub(b.now) > b.limit {
 				refuseS3(w, 403, "AccessDenied")
 				return
 			}
@@ -97,4 +103,40 @@ func TestLockIgnoresOtherBuckets(t *testing.T) {
 	if got, err := Lock(t.Context(), st, made.Manifest, Locked{}); err != nil || got != (Locked{}) {
 		t.Errorf("got %+v, %v, want nothing", got, err)
 	}
+}
+
+func TestRetentionStaysWithinTheLimitOfABucketPolicy(t *testing.T) {
+	t.Parallel()
+	for _, limit := range []time.Duration{retention, retention + 3*24*time.Hour} {
+		b := &lockingBucket{until: map[string]time.Time{}, now: about.Now, limit: limit}
+		st, src := bucket(t, b.serve), newEntryFiles(t)
+		made := src.grow(2, 10).mustCreate(st, "first", nil)
+		src.about.Now = about.Now.AddDate(0, 0, 5)
+		b.with(func() { b.now = src.about.Now })
+		made = src.grow(4, 10).mustCreate(st, "second", made)
+		if _, err := Lock(t.Context(), st, made.Manifest, Locked{}); err != nil {
+			t.Fatal(err)
+		}
+		for _, f := range made.Manifest.Files {
+			r, err := st.Retention(t.Context(), made.Manifest.key(f.Path))
+			if err != nil || r.Until.Before(src.about.Now.Add(retention)) {
+				t.Errorf("limit %v, %s: got %+v, %v, want the retention of the manifest", limit, f.Path, r, err)
+			}
+		}
+	}
+}
+
+func TestDeleteWaitsForTheRetentionOfSharedFiles(t *testing.T) {
+	t.Parallel()
+	b := &lockingBucket{until: map[string]time.Time{}, now: time.Now().Add(-2 * retention)}
+	st := bucket(t, b.serve)
+	m := newEntryFiles(t).grow(2, 10).mustCreate(st, "one", nil).Manifest
+	file, until := "/networks/"+m.key(m.Files[0].Path), time.Now().UTC().Add(time.Hour)
+	b.with(func() { b.until[file] = until })
+	if err := Delete(t.Context(), st, "one"); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), until.Format(time.RFC3339)) {
+		t.Errorf("got %v, want a refusal until %v", err, until)
+	}
+	intact(t, st, "one")
+	b.with(func() { b.until[file] = b.now })
+	mustDelete(t, st, "one")
 }

@@ -1,0 +1,93 @@
+package azure
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"synod/internal/managed/model"
+)
+
+const (
+	bankStore   = "s3://key:secret@bucket" // of newRestoreBench
+	bankLive    = "bank-live-0123abcd"
+	backupsPath = sub + "/providers/Microsoft.ConfidentialLedger/backups"
+)
+
+// recordedFiles records the stores in which backups are verified and deleted.
+type recordedFiles struct {
+	BackupFiles
+	calls []string
+}
+
+func (f *recordedFiles) VerifyBackup(_ context.Context, b model.BackupRecord) (*model.BackupCheck, error) {
+	f.calls = append(f.calls, "verify "+b.Target)
+	return &model.BackupCheck{}, nil
+}
+
+func (f *recordedFiles) DeleteBackup(_ context.Context, b model.BackupRecord) error {
+	f.calls = append(f.calls, "delete "+b.Target)
+	return nil
+}
+
+func TestVerifyAndDeleteNeedTheirRightOnTheNetwork(t *testing.T) {
+	b, files := newRestoreBench(t), &recordedFiles{}
+	b.BackupFiles = files
+	for _, test := range []struct {
+		user, role, scope string
+		verify, remove    int
+	}{
+		{"eve", "owner", elsewhere, 403, 403},
+		{"rita", "reader", bankPath, 403, 403},
+		{"otto", "operator", bankPath, 200, 403},
+		{"olga", "owner", bankPath, 200, 204},
+	} {
+		b.grant(test.user, test.role, test.scope)
+		verify := b.as(t, test.user, "POST", backupsPath+"/"+bankLive+"/verify"+ownQuery, "")
+		remove := b.as(t, test.user, "DELETE", backupsPath+"/"+bankLive+ownQuery, "")
+		if verify.status != test.verify || remove.status != test.remove {
+			t.Errorf("%+v: got %d and %d", test, verify.status, remove.status)
+		}
+	}
+	b.want(t, 404, "DELETE", backupsPath+"/"+bankLive+ownQuery+"&network=shop", "")
+	b.want(t, 400, "DELETE", backupsPath+"/"+bankLive+ownQuery+"&uri=s3://other", "")
+	if want := []string{"verify " + bankStore, "verify " + bankStore, "delete " + bankStore}; !slices.Equal(files.calls, want) {
+		t.Errorf("got %q, want %q", files.calls, want)
+	}
+}
+
+// The default store still has the continuous backup as it was when the network got its own store.
+func TestRestoreNeverFallsBackToAnOutdatedContinuousBackup(t *testing.T) {
+	b := newRestoreBench(t)
+	b.manifest.Continual = true
+	var outage error = &model.Error{Code: model.CodeBackupStoreFailed, Message: "no response"}
+	b.FindBackup = func(_ context.Context, address, _ string) (model.BackupRecord, error) {
+		if address == bankStore {
+			return b.manifest, outage
+		}
+		return b.manifest, nil
+	}
+	const request = `{"fileShareName":"` + bankLive + `"}`
+	b.want(t, 500, "POST", twinPath+"/restore"+ownQuery, request)
+	outage = nil
+	b.want(t, 202, "POST", twinPath+"/restore"+ownQuery, request)
+	if got := b.named("twin").Desired.RestoreFrom.Target; got != bankStore {
+		t.Errorf("got the store %q, want that of bank", got)
+	}
+	if a := b.want(t, 200, "GET", twinPath+ownQuery, ""); strings.Contains(a.body, "secret") {
+		t.Errorf("the copy shows the keys of its source's store: %s", a.body)
+	}
+}
+
+func TestListHasBackupsOfTheOwnAndTheDefaultStore(t *testing.T) {
+	b := newRestoreBench(t)
+	b.ListBackups = func(_ context.Context, address string) ([]model.BackupRecord, error) {
+		share := map[string]string{bankStore: "bank-new", "": "bank-old"}[address]
+		return []model.BackupRecord{{Share: share, Network: bankPath, Target: address}}, nil
+	}
+	list := b.want(t, 200, "GET", backupsPath+ownQuery+"&network=bank", "").body
+	if !strings.Contains(list, "bank-new") || !strings.Contains(list, "bank-old") || strings.Contains(list, "secret") {
+		t.Errorf("got %s, want both backups and no key", list)
+	}
+}

@@ -1,0 +1,48 @@
+package backup
+
+import (
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"synod/internal/store/check"
+)
+
+// A lifecycle rule archives the oldest file first, which the next backup would share without reading it.
+func TestBackupSharesNoArchivedFile(t *testing.T) {
+	t.Parallel()
+	var archived atomic.Pointer[string]
+	st := bucket(t, func(inner http.Handler) http.HandlerFunc {
+		return func(w http.ResponseWriter, r *http.Request) {
+			key := archived.Load()
+			switch {
+			case key != nil && r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, *key):
+				refuseS3(w, 403, "InvalidObjectState")
+			case key != nil && r.URL.Query().Has("list-type"):
+				list := httptest.NewRecorder()
+				inner.ServeHTTP(list, r)
+				entry := regexp.MustCompile(`(?s)(` + regexp.QuoteMeta(*key) + `.*?)</Contents>`)
+				if _, err := w.Write(entry.ReplaceAll(list.Body.Bytes(), []byte("$1<StorageClass>GLACIER</StorageClass></Contents>"))); err != nil {
+					t.Error(err)
+				}
+			default:
+				inner.ServeHTTP(w, r)
+			}
+		}
+	})
+	src := newEntryFiles(t)
+	first := src.grow(20, 10).mustCreate(st, "first", nil)
+	archived.Store(new(first.Manifest.key("ledger/ledger_1-1.committed")))
+	second := src.grow(22, 10).mustCreate(st, "second", first)
+	if !errors.Is(second.Unshared, ErrArchived) {
+		t.Errorf("got %v, want a new copy because of the archived file", second.Unshared)
+	}
+	intact(t, st, "second")
+	if _, err := Verify(t.Context(), st, "first", t.TempDir(), check.Sparse); !errors.Is(err, ErrArchived) || errors.Is(err, ErrDamaged) {
+		t.Errorf("got %v, want an archived backup that is not damaged", err)
+	}
+}
