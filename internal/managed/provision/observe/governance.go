@@ -40,7 +40,7 @@ func (w *Watcher) ReadMembers(ctx context.Context, c *client.Client, o *plan.Obs
 		}
 	}
 	if o.Operator == "" {
-		o.MissingOperator = &plan.MissingOperator{ID: w.op.ID(), Others: operatorsOf(all)}
+		o.MissingOperator = &plan.MissingOperator{ID: string(w.op.ID()), Others: operatorsOf(all)}
 	}
 	w.operatorActive = o.Service.Status == tables.ServiceOpen && o.Operator == tables.MemberActive
 	var info struct {

@@ -1,17 +1,16 @@
 package observe
 
 import (
-	"synod"
 	"synod/client"
 	"synod/internal/managed/provision/member"
 	"synod/internal/store/tables"
 )
 
 // operatorsOf returns the members that are marked as operators.
-func operatorsOf(all []client.MemberInfo) (ids []synod.MemberID) {
+func operatorsOf(all []client.MemberInfo) (ids []string) {
 	for _, m := range all {
 		if member.IsOperatorData(m.Data) {
-			ids = append(ids, m.ID)
+			ids = append(ids, string(m.ID))
 		}
 	}
 	return ids

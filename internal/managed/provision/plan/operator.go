@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"synod"
 	"synod/internal/managed/model"
 	"synod/internal/store/tables"
 )
@@ -15,8 +14,8 @@ const ReasonOperatorApproval = "OperatorApproval"
 // MissingOperator describes a service in which this server's operator is no member. That is so after the
 // restore of another server's backup.
 type MissingOperator struct {
-	ID     synod.MemberID   // of this server's operator
-	Others []synod.MemberID // the service's operator members
+	ID     string   // of this server's operator
+	Others []string // the service's operator members
 	// Unrecoverable: the members who are not operators hold too few shares for the recovery.
 	Unrecoverable bool
 }
@@ -46,9 +45,9 @@ func (p *planner) planWithoutOperator(missing MissingOperator) {
 		return
 	}
 	message := fmt.Sprintf("this server cannot repair or back up the network until members add its operator member %s "+
-		`(synod member add CERTIFICATE --data '{"is_operator":true}')`, string(missing.ID))
+		`(synod member add CERTIFICATE --data '{"is_operator":true}')`, missing.ID)
 	for _, id := range missing.Others {
-		message += fmt.Sprintf("; first remove the previous one (synod member remove %s)", string(id))
+		message += fmt.Sprintf("; first remove the previous one (synod member remove %s)", id)
 	}
 	p.add(Step{Kind: StepWaitMembers, Ordinal: -1, Reason: ReasonOperatorApproval, Background: p.o.Restored, Message: message})
 }
