@@ -135,6 +135,7 @@ export async function call(caller: Caller, c: Call): Promise<Result> {
   const request = await prepare(caller, c)
   const reads = request.method === 'GET' || request.method === 'HEAD'
   const key = keyOf(c, reads)
+  request.headers['idempotency-key'] = key ?? randomHex(16) // also for a read, so that its response can name it
   let first = c.retrySince // the size of the newest root when the request may first have run
   let done: { reply: Reply; since: bigint } | undefined
 
@@ -146,7 +147,7 @@ export async function call(caller: Caller, c: Call): Promise<Result> {
     if (key) {
       first ??= `${since}`
       // Also in the first attempt: the network could hold it back until the service has forgotten the key.
-      Object.assign(headers, { 'idempotency-key': key, 'x-synod-retry': first })
+      headers['x-synod-retry'] = first
     }
     try {
       const reply = await session.send(c.path, { ...request, headers }, attempt)

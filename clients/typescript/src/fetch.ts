@@ -1,5 +1,5 @@
 // The transport of browsers. They check TLS by their own authorities, and show a page neither certificate nor redirect.
-import type { Transport } from './http.js'
+import { checkRequestKey, type Transport } from './http.js'
 import { Again } from './retry.js'
 
 const advice =
@@ -25,6 +25,7 @@ export function fetchTransport(): Transport {
         const init = { method, headers, body: reads ? undefined : body, signal: own.signal }
         const response = await fetch(url, { ...init, cache: 'no-store', redirect: 'manual' })
         if (response.type === 'opaqueredirect') throw new Error('it redirects, and a page cannot see where to')
+        checkRequestKey(headers, response.headers)
         return { status: response.status, headers: response.headers, chunks: chunksOf(response, end) }
       } catch (cause) {
         end()

@@ -22,7 +22,7 @@ export interface Stream {
 }
 
 export interface Transport {
-  /** Does not follow redirects. Throws Again if there is no response. */
+  /** Does not follow redirects. Throws Again if there is no response, or only that to another request. */
   send(url: URL, request: Outgoing, signal: AbortSignal): Promise<Stream>
   close(): void
   /** How many connections have ended. Browsers do not tell. */
@@ -33,6 +33,15 @@ export interface Transport {
 export interface Probe extends Transport {
   /** PEM of the node's TLS certificate, after the first response. Browsers do not show it. */
   peer?: string
+}
+
+/**
+ * Throws if a response names another request. Nodes of 0.3.0 and older name none. The message shows neither key,
+ * because a key can be enough to get a response again.
+ */
+export function checkRequestKey(sent: Outgoing['headers'], received: Headers): void {
+  const named = received.get('x-synod-request-key')
+  if (named && named !== sent?.['idempotency-key']) throw new Error('the response belongs to another request')
 }
 
 /** A response of the service. */

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http'
 import { Agent, type AgentOptions, request } from 'node:https'
 import { checkServerIdentity, createSecureContext, type TLSSocket } from 'node:tls'
 import { messageOf } from './errors.js'
-import type { Probe, Transport } from './http.js'
+import { checkRequestKey, type Probe, type Transport } from './http.js'
 import { Again } from './retry.js'
 import type { Certificate } from './x509.js'
 
@@ -71,7 +71,9 @@ function transport(options: AgentOptions, inspect?: (socket: TLSSocket) => void)
           outgoing.off('close', closed)
           try {
             inspect?.(response.socket as TLSSocket)
-            resolve({ status: response.statusCode ?? 0, headers: headersOf(response), chunks: chunksOf(response) })
+            const received = headersOf(response)
+            checkRequestKey(headers, received)
+            resolve({ status: response.statusCode ?? 0, headers: received, chunks: chunksOf(response) })
           } catch (cause) {
             fail(cause)
             outgoing.destroy()

@@ -86,6 +86,26 @@ for (const [name, lie] of Object.entries({
   })
 }
 
+test('the response to another request counts as lost', async t => {
+  const { mock, client } = await open(t)
+  const named = (request, truth) =>
+    withHeaders({ 'x-synod-request-key': request.headers['idempotency-key'] })(request, truth)
+  const forAnother = (request, truth) => {
+    request.headers['idempotency-key'] = 'secret-of-another'
+    return named(request, truth)
+  }
+  mock.lies['/app/write'] = inTurn(forAnother, named)
+  const { transactionId } = await client.write('/app/write', 'a', { idempotencyKey: 'own' })
+  assert.equal(transactionId, mock.ledger.keys.get('own'))
+
+  mock.lies['/app/read'] = inTurn(forAnother, named)
+  assert.match((await client.read('/app/read')).headers.get('x-synod-request-key'), /^[0-9a-f]{32}$/)
+
+  const [limits, lie] = untilRetry(forAnother)
+  mock.lies['/app/write'] = lie
+  await assert.rejects(client.write('/app/write', 'a', limits), { stage: 'commit', message: /to another request$/ })
+})
+
 test('the client moves to the next node, and follows redirects only within the service', async t => {
   const ledger = new Ledger()
   const [a, b, c] = await Promise.all([node, node, node].map(tls => start(t, { ledger, tls })))
