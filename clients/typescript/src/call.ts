@@ -1,5 +1,6 @@
 // One call: its retries, its commit and its receipt.
-import { type Bytes, bytesOf, hex, randomHex, unbase64, utf8 } from './bytes.js'
+import { readBody } from './body.js'
+import { type Bytes, hex, randomHex, unbase64, utf8 } from './bytes.js'
 import { type CoseHeaders, coseSigner, type Sign, type Signer } from './cose.js'
 import {
   CommitError,
@@ -10,7 +11,8 @@ import {
   RequestError,
   SynodError,
 } from './errors.js'
-import { isTransient, later, type Outgoing, Reply } from './http.js'
+import { Deadline, isTransient, later, type Outgoing, Reply } from './http.js'
+import { tagOf } from './json-body.js'
 import {
   checkExpected,
   type ExpectedClaims,
@@ -43,7 +45,7 @@ export interface Call extends CallOptions {
   method?: string
   /** With the query, such as /app/log?id=1. */
   path: string
-  /** Bytes and text are sent as they are, and anything else as JSON. */
+  /** What fetch accepts is sent as fetch sends it, and anything else as JSON. */
   body?: unknown
 }
 
@@ -84,12 +86,19 @@ const header = {
 }
 
 /** Encodes and signs a request. It is done once, so that each attempt has the same payload. */
-export async function prepare(caller: Caller, c: Call): Promise<Required<Omit<Outgoing, 'body'>> & Outgoing> {
+export async function prepare(
+  caller: Caller,
+  c: Call,
+  signal?: AbortSignal,
+): Promise<Required<Omit<Outgoing, 'body'>> & Outgoing> {
   if (!c.path.startsWith('/')) throw new TypeError(`path ${JSON.stringify(c.path)}: it must begin with /`)
   const method = (c.method ?? 'POST').toUpperCase()
   if (!/^[A-Z]+$/.test(method)) throw new TypeError(`method ${JSON.stringify(c.method)}: want letters`)
   const headers = Object.fromEntries(new Headers(c.headers))
-  const [body, type] = encodeBody(c.body)
+  const [body, type] = await readBody(c.body, signal)
+  if (body?.length && isRead(method) && caller.session.channel.transport.readsHaveNoBody) {
+    throw new TypeError(`a browser cannot send a body with ${method}: use the query, or another method`)
+  }
   const sign = c.signer ? await coseSigner(c.signer) : caller.sign
   if (sign) {
     return {
@@ -98,17 +107,12 @@ export async function prepare(caller: Caller, c: Call): Promise<Required<Omit<Ou
       body: await sign(body ?? utf8(''), c.coseHeaders),
     }
   }
+  // Only this type has the boundary, without which nobody can read the form.
+  if (tagOf(c.body) === 'FormData') delete headers['content-type']
   return { method, headers: type ? { 'content-type': type, ...headers } : headers, body }
 }
 
-/** Returns the bytes of a body, and their content type. */
-export function encodeBody(body: unknown): [Bytes?, string?] {
-  if (body === undefined) return []
-  if (typeof body === 'string') return [utf8(body), 'text/plain; charset=utf-8']
-  if (body instanceof ArrayBuffer) return encodeBody(new Uint8Array(body))
-  if (body instanceof Uint8Array) return [bytesOf(body), 'application/octet-stream']
-  return [utf8(JSON.stringify(body)), 'application/json']
-}
+const isRead = (method: string) => method === 'GET' || method === 'HEAD'
 
 /** Asks for the token at each attempt: it may have expired since the last. */
 export async function authorization({ token }: Caller): Promise<Record<string, string>> {
@@ -131,9 +135,19 @@ function keyOf(c: Call, reads: boolean): string | undefined {
 }
 
 export async function call(caller: Caller, c: Call): Promise<Result> {
+  // One limit covers the reading of the body and all attempts.
+  const deadline = new Deadline(c.timeout ?? caller.session.setup.timeout, c.signal)
+  try {
+    return await callUntil(deadline.signal, caller, c)
+  } finally {
+    deadline.release()
+  }
+}
+
+async function callUntil(signal: AbortSignal, caller: Caller, c: Call): Promise<Result> {
   const { session } = caller
-  const request = await prepare(caller, c)
-  const reads = request.method === 'GET' || request.method === 'HEAD'
+  const request = await prepare(caller, c, signal)
+  const reads = isRead(request.method)
   const key = keyOf(c, reads)
   request.headers['idempotency-key'] = key ?? randomHex(16) // also for a read, so that its response can name it
   let first = c.retrySince // the size of the newest root when the request may first have run
@@ -169,7 +183,7 @@ export async function call(caller: Caller, c: Call): Promise<Result> {
   let result: Result
   try {
     result = await session.retrying(
-      c,
+      { signal, timeout: Infinity },
       async attempt => {
         await session.ready(attempt.signal)
         done ??= await send(attempt)

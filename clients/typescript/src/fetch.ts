@@ -8,6 +8,7 @@ const advice =
 export function fetchTransport(): Transport {
   const running = new Set<AbortController>()
   return {
+    readsHaveNoBody: true,
     async send(url, { method = 'GET', headers, body }, signal) {
       const reads = method === 'GET' || method === 'HEAD'
       const own = new AbortController()

@@ -27,6 +27,8 @@ export interface Transport {
   close(): void
   /** How many connections have ended. Browsers do not tell. */
   ended?(): number
+  /** Browsers send no body with GET or HEAD. */
+  readsHaveNoBody?: boolean
 }
 
 /** A transport that has no credentials and trusts no certificate, but notices when it changes. */

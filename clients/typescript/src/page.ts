@@ -9,8 +9,9 @@ import { defaultTimeout, type Limits, Session } from './session.js'
 import { checkSignature } from './signature.js'
 import { Certificate, PublicKey } from './x509.js'
 
+export { encodeBody, readBody } from './body.js'
 export { type Bytes, base64, concat, decodePEM, encodePEM, hex, sha256, unbase64, utf8 } from './bytes.js'
-export { type Call, encodeBody, type Result } from './call.js'
+export type { Call, Result } from './call.js'
 export { coseSigner, type Signer } from './cose.js'
 export * from './errors.js'
 export { Certificate, type Service }

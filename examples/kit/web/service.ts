@@ -3,10 +3,10 @@ import {
   Certificate,
   concat,
   connectToOrigin,
-  encodeBody,
   hex,
   RequestError,
   type Result,
+  readBody,
   type Service,
   sha256,
   utf8,
@@ -59,7 +59,8 @@ export const serviceCertificate = async (): Promise<string> =>
 
 // ../app/signed.ts checks this form.
 async function withIntent(method: string, path: string, body: unknown): Promise<Uint8Array> {
+  const [bytes = new Uint8Array()] = await readBody(body)
   const service = hex(sha256(Certificate.fromPEM(await serviceCertificate()).der))
   const intent = { method, path, service, at: Date.now(), nonce: hex(crypto.getRandomValues(new Uint8Array(16))) }
-  return concat([utf8(`${JSON.stringify(intent)}\n`), encodeBody(body)[0] ?? new Uint8Array()])
+  return concat([utf8(`${JSON.stringify(intent)}\n`), bytes])
 }
