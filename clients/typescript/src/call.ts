@@ -107,6 +107,7 @@ export async function prepare(
       body: await sign(body ?? utf8(''), c.coseHeaders),
     }
   }
+  if (c.coseHeaders) throw new TypeError('coseHeaders would not be sent: pass a signer too')
   // Only this type has the boundary, without which nobody can read the form.
   if (tagOf(c.body) === 'FormData') delete headers['content-type']
   return { method, headers: type ? { 'content-type': type, ...headers } : headers, body }
@@ -126,7 +127,7 @@ function keyOf(c: Call, reads: boolean): string | undefined {
   if (!reads && /^\/(gov|node)\//.test(new URL(`https://node${c.path}`).pathname)) {
     throw new TypeError(`path ${c.path}: only writes to the application can be repeated safely`)
   }
-  const key = c.idempotencyKey ?? (reads ? undefined : randomHex(16))
+  const key = c.idempotencyKey ?? new Headers(c.headers).get('idempotency-key') ?? (reads ? undefined : randomHex(16))
   if (key !== undefined && !/^[!-~]{1,255}$/.test(key))
     throw new TypeError('idempotencyKey: want 1 to 255 visible ASCII characters')
   if (c.retrySince !== undefined && !/^\d+$/.test(c.retrySince))

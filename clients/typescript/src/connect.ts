@@ -4,6 +4,7 @@ import type { Caller } from './call.js'
 import { coseSigner, type Signer } from './cose.js'
 import { EvidenceError, IdentityError, messageOf } from './errors.js'
 import type { Probe, Transport } from './http.js'
+import { checkOptions } from './options.js'
 import { verifyJsonReceipt } from './receipt-json.js'
 import { Service } from './service.js'
 import { defaultTimeout, type Limits, Session } from './session.js'
@@ -34,24 +35,13 @@ export interface Platform {
   load(verifier: string | URL): Promise<Uint8Array>
 }
 
-const known = [
-  'policy',
-  'serviceCertificate',
-  'clientCertificate',
-  'token',
-  'signer',
-  'state',
-  'verifier',
-  'timeout',
-  'signal',
-]
-
 export async function connectOn(
   platform: Platform,
   urls: string | URL | (string | URL)[],
   o: ConnectOptions,
 ): Promise<Service> {
-  checkOptions(o)
+  checkOptions('connect', o)
+  checkValues(o)
   const nodes = [urls].flat().map(nodeOf)
   if (nodes.length === 0) throw new TypeError('give the URL of at least one node')
   const pinned =
@@ -88,13 +78,10 @@ export async function connectOn(
   return new Service({ session, token: o.token, sign, verifyEarlier: verifyJsonReceipt })
 }
 
-function checkOptions(o: ConnectOptions): void {
+function checkValues(o: ConnectOptions): void {
   if (o?.policy === undefined && o?.serviceCertificate === undefined) {
     throw new TypeError('say whom to trust: pass the option policy or serviceCertificate')
   }
-  // A misspelt policy or state must not go unnoticed.
-  const unknown = Object.keys(o).find(name => !known.includes(name))
-  if (unknown) throw new TypeError(`unknown option ${unknown}: use ${known.join(', ')}`)
   if (o.policy?.length === 0) throw new TypeError('policy is empty: pass the content of the policy file')
   if (o.policy !== undefined && typeof o.policy !== 'string' && !(o.policy instanceof Uint8Array)) {
     throw new TypeError('policy: pass the content of the policy file, as text or bytes')

@@ -2,6 +2,7 @@
 import { authorization, type Caller, prepare, type RequestOptions } from './call.js'
 import { ConnectionError, RequestError } from './errors.js'
 import { bodyMax, collect, Deadline, isTransient, later, type Outgoing, redirectOf, type Stream } from './http.js'
+import { checkOptions } from './options.js'
 import { Again, backOff } from './retry.js'
 import { redirectsMax } from './session.js'
 import { parseTxID, type TxID } from './txid.js'
@@ -26,6 +27,7 @@ export interface FeedEvent {
 }
 
 export async function* follow(caller: Caller, path: string, options: FollowOptions): AsyncGenerator<FeedEvent, void> {
+  checkOptions('follow', options)
   const { session } = caller
   const request = await prepare(caller, { ...options, method: 'GET', path })
   let since = options.since === undefined ? undefined : parseTxID(options.since)

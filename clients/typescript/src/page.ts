@@ -3,6 +3,7 @@
 import { ConnectionError } from './errors.js'
 import { fetchTransport } from './fetch.js'
 import { exchange, later } from './http.js'
+import { checkOptions } from './options.js'
 import { checkExpected, type ExpectedClaims, parseCoseReceipt } from './receipt.js'
 import { Service } from './service.js'
 import { defaultTimeout, type Limits, Session } from './session.js'
@@ -18,6 +19,7 @@ export { Certificate, type Service }
 
 /** Connects to the page's own origin, and trusts the certificate that it reports. */
 export async function connectToOrigin(limits: Limits = {}): Promise<Service> {
+  checkOptions('connectToOrigin', limits)
   const session = new Session({
     nodes: [new URL(location.origin)],
     timeout: limits.timeout ?? defaultTimeout,
@@ -43,6 +45,7 @@ export async function verifyByKey(
   keyOf: (fingerprint: string) => Promise<ArrayBuffer>,
   expected: ExpectedClaims,
 ): Promise<string> {
+  checkOptions('verifyByKey', expected)
   const { signature, leaves, roots } = parseCoseReceipt(bytes)
   await checkSignature(signature, roots, [], new PublicKey(new Uint8Array(await keyOf(signature.kid))))
   checkExpected(leaves, expected)

@@ -4,6 +4,7 @@ import { type Bytes, bytesOf, type Content, decodePEM, digestOf, encodePEM, hex,
 import { asText } from './cbor.js'
 import { parsing, ReceiptError } from './errors.js'
 import { fieldsOf, listOf, parseJSON } from './json.js'
+import { checkOptions } from './options.js'
 import {
   checkExpected,
   claimsOf,
@@ -27,6 +28,7 @@ export interface JsonReceiptOptions extends ReceiptOptions {
 
 /** Verifies a JSON receipt, without a network. Throws a ReceiptError. */
 export async function verifyJsonReceipt(content: Content, options: JsonReceiptOptions): Promise<Receipt> {
+  checkOptions('verifyJsonReceipt', options)
   const r = parsing('the receipt', () => parse(content))
   const trusted = certificateOption('serviceCertificate', options.serviceCertificate)
   const pem = r.certificate ?? options.nodeCertificate

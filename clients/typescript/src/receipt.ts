@@ -4,6 +4,7 @@ import { asBytes, asDigest, asList, asMap, asText, decode } from './cbor.js'
 import { encodeMessage, label } from './cose.js'
 import { parsing, ReceiptError } from './errors.js'
 import { sizeMax } from './json.js'
+import { checkOptions } from './options.js'
 import type { SignedRoot } from './root.js'
 import { checkSignature, parseLedgerSignature, type Trust } from './signature.js'
 import { parseTxID, type TxID } from './txid.js'
@@ -74,6 +75,7 @@ export async function verifyCoseReceipt(
   bytes: Uint8Array,
   options: ReceiptOptions,
 ): Promise<Receipt & { root: SignedRoot }> {
+  checkOptions('verifyCoseReceipt', options)
   const { signature, leaves, roots, root } = parseCoseReceipt(bytes)
   await checkSignature(
     signature,

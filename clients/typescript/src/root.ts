@@ -2,6 +2,7 @@
 import { type Bytes, type Content, digestOf, hex, sha256, unbase64 } from './bytes.js'
 import { HistoryError, parsing, ReceiptError } from './errors.js'
 import { fieldsOf, listOf, parseJSON } from './json.js'
+import { checkOptions } from './options.js'
 import { checkSignature, parseLedgerSignature, type Trust } from './signature.js'
 import { parseTxID } from './txid.js'
 
@@ -56,6 +57,7 @@ export const parseProof = (value: unknown): string[] =>
 
 /** Verifies a signed root, or its JSON. Throws a ReceiptError. */
 export async function verifyRoot(input: SignedRoot | Content, trust: Trust): Promise<SignedRoot> {
+  checkOptions('verifyRoot', trust)
   const root = parsing('the root', () => rootOf(input))
   await checkSignature(signatureOf(root), [digestOf(root.root)], [], trust)
   return root
@@ -101,6 +103,7 @@ function rootsOf(olderSize: bigint, newerSize: bigint, proof: string[]): string[
 
 /** Returns a fork file if it proves that the service has signed two histories, and throws otherwise. */
 export async function verifyFork(input: Fork | Content, trust: Trust): Promise<Fork> {
+  checkOptions('verifyFork', trust)
   const fields = parsing('the fork file', () => versioned(input, ['older', 'newer', 'proof']))
   const [older, newer, proof] = [parseRoot(fields.older), parseRoot(fields.newer), parseProof(fields.proof)]
   await verifyRoot(older, trust)

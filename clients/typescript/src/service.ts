@@ -1,5 +1,6 @@
 import { type Call, type Caller, type CallOptions, call, type Result, verifiedReceipt } from './call.js'
 import { type FeedEvent, type FollowOptions, follow } from './feed.js'
+import { checkOptions } from './options.js'
 import type { ExpectedClaims, Receipt } from './receipt.js'
 import type { SignedRoot } from './root.js'
 import { type Attempt, type Limits, unreachable } from './session.js'
@@ -26,22 +27,26 @@ export class Service {
   }
 
   /** Runs a request once, however often it has to be sent. Waits for the commit, and verifies the receipt. */
-  call(request: Call): Promise<Result> {
+  async call(request: Call): Promise<Result> {
+    checkOptions('call', request)
     return call(this.#caller, request)
   }
 
   /** Calls with POST. */
-  write(path: string, body?: unknown, options: CallOptions = {}): Promise<Result> {
+  async write(path: string, body?: unknown, options: CallOptions = {}): Promise<Result> {
+    checkOptions('write', options)
     return this.call({ ...options, method: 'POST', path, body })
   }
 
   /** Calls with GET. */
-  read(path: string, options: CallOptions = {}): Promise<Result> {
+  async read(path: string, options: CallOptions = {}): Promise<Result> {
+    checkOptions('read', options)
     return this.call({ ...options, method: 'GET', path })
   }
 
   /** Fetches the service's newest root, and checks that it extends the known one. */
   async sync(limits: Limits = {}): Promise<SignedRoot> {
+    checkOptions('sync', limits)
     const { session } = this.#caller
     await session.retrying(limits, ({ signal }) => session.ready(signal, true), unreachable)
     return this.state.root
@@ -49,6 +54,7 @@ export class Service {
 
   /** Fetches and verifies a receipt. One from before a recovery is in JSON. */
   async receipt(transactionId: string, options: ExpectedClaims & Limits = {}): Promise<Receipt> {
+    checkOptions('receipt', options)
     const { session } = this.#caller
     const { text } = parseTxID(transactionId)
     const once = async (attempt: Attempt) => {
