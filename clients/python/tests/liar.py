@@ -71,6 +71,7 @@ class Request:
     query: dict[str, str]
     headers: dict[str, str]
     body: bytes
+    port: int  # the client's, which tells connections apart
 
 
 @dataclass
@@ -203,9 +204,8 @@ class _Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         liar, url = self.server.liar, urlsplit(self.path)
         headers = {name.lower(): value for name, value in self.headers.items()}
-        request = Request(
-            self.command, url.path, dict(parse_qsl(url.query)), headers, self.rfile.read(int(headers.get("content-length", 0)))
-        )
+        content = self.rfile.read(int(headers.get("content-length", 0)))
+        request = Request(self.command, url.path, dict(parse_qsl(url.query)), headers, content, self.client_address[1])
         with liar.lock:
             liar.requests.append(request)
             response = liar.lies.get(url.path, lambda _, honest: honest())(request, lambda: liar.honest(request))

@@ -2,12 +2,14 @@
 
 import ssl
 import time
+import weakref
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 
 import httpx
 
 from . import _x509
+from ._process import PerProcess
 from .auth import ClientCertificate
 from .errors import ConnectError
 from .result import Result
@@ -82,11 +84,16 @@ def _failure(url: httpx.URL, error: httpx.TransportError) -> Unavailable:
 
 
 class Connections:
-    """A pool of connections that all pass one check."""
+    """A pool of connections that all pass one check. Each process has its own."""
 
     def __init__(self, context: ssl.SSLContext, redirects: bool) -> None:
         limits = httpx.Limits(max_connections=None, max_keepalive_connections=32, keepalive_expiry=30)
-        self._client, self._redirects = httpx.Client(verify=context, limits=limits), redirects
+        self._client = PerProcess(lambda: httpx.Client(verify=context, limits=limits))
+        self._separate = PerProcess(set[Connections])
+        # A child keeps the context, because it may no longer be allowed to read the user's key.
+        self._context, self._redirects = context, redirects
+        # Nobody closes the copy of a client that a process pool unpickles for one task.
+        weakref.finalize(self, _close, self._client).atexit = False
 
     @classmethod
     def to_service(cls, certificate: str, own: ClientCertificate | None) -> "Connections":
@@ -112,7 +119,20 @@ class Connections:
         return cls(context, redirects=False)
 
     def close(self) -> None:
-        self._client.close()
+        _close(self._client)
+        for pool in list(self._separate.get()):
+            pool.close()
+
+    @contextmanager
+    def separate(self) -> Iterator["Connections"]:
+        """Returns a pool with the same check that no other thread uses. It is closed with this one."""
+        pools = self._separate.get()
+        with closing(Connections(self._context, self._redirects)) as pool:
+            pools.add(pool)
+            try:
+                yield pool
+            finally:
+                pools.discard(pool)
 
     @contextmanager
     def stream(
@@ -157,9 +177,9 @@ class Connections:
 
     def _send(self, request: httpx.Request) -> httpx.Response:
         try:
-            return self._client.send(request, stream=True)
+            return self._client.get().send(request, stream=True)
         except RuntimeError:
-            if self._client.is_closed:
+            if self._client.get().is_closed:
                 raise ConnectError("the client is closed", "closed") from None
             raise
 
@@ -174,6 +194,10 @@ class Connections:
     ) -> Result:
         with self.stream(method, url, headers or {}, body, deadline, connected=connected) as response:
             return read(response, deadline)
+
+
+def _close(client: PerProcess[httpx.Client]) -> None:
+    client.get().close()
 
 
 def _on_new_connection(connected: Callable[[], None]) -> Callable[[str, object], None]:

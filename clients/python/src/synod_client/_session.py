@@ -5,12 +5,13 @@ import threading
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import TypeVar
+from typing import Any, TypeVar
 
 import httpx
 
 from ._history import Get, History
 from ._http import Connections, Deadline, TooLarge, Unavailable, Unverified
+from ._process import PerProcess, new_lock
 from ._trust import Trust
 from .auth import ClientCertificate
 from .errors import ConnectError, EvidenceError, IdentityError, StateError
@@ -41,21 +42,26 @@ class Node:
 class Session:
     def __init__(self, urls: Sequence[httpx.URL], trust: Trust, own: ClientCertificate | None, history: History) -> None:
         self._urls, self._trust, self._own, self.history = urls, trust, own, history
-        self._lock = threading.Lock()  # one thread checks, and the others wait for its verdict
-        self._closed = threading.Event()
+        self._lock = PerProcess(new_lock)  # one thread checks, and the others wait for its verdict
+        self._closed = False
+        self._wake = PerProcess(threading.Event)  # ends pauses when the client is closed
         self._pools: dict[str, Connections] = {}  # by service certificate; other threads may still use an old one
         self._next = 0  # index of the URL to use
         self._trust_until = self._sync_until = 0.0  # by the wall clock, which also runs while the machine sleeps
         self._view = 0  # at the last check of trust
 
+    def __getstate__(self) -> dict[str, Any]:
+        return vars(self) | {"_pools": {}, "_sync_until": 0.0}
+
     def close(self) -> None:
-        self._closed.set()
+        self._closed = True
+        self._wake.get().set()
         for pool in list(self._pools.values()):
             pool.close()
 
     def refuse_if_ended(self) -> None:
         self.history.refuse_if_failed()
-        if self._closed.is_set():
+        if self._closed:
             raise ConnectError("the client is closed", "closed")
 
     def saw(self, tx: TxID | None) -> None:
@@ -77,7 +83,7 @@ class Session:
             raise Unavailable("the service must be checked again")
 
     def pause(self, seconds: float) -> None:
-        self._closed.wait(seconds)
+        self._wake.get().wait(seconds)
 
     def run(self, deadline: Deadline, attempt: Callable[[Node], T]) -> T:
         """Repeats `attempt` at one node after the other, until it does not raise Unavailable."""
@@ -109,7 +115,8 @@ class Session:
                 raise refusal or ConnectError(f"no node has served the request within {deadline.seconds:g} s: {reason}", "timeout")
 
     def _prepare(self, url: httpx.URL, deadline: Deadline) -> Node:
-        if not self._lock.acquire(timeout=min(deadline.left(), threading.TIMEOUT_MAX)):
+        lock = self._lock.get()
+        if not lock.acquire(timeout=min(deadline.left(), threading.TIMEOUT_MAX)):
             raise Unavailable("another thread is still checking the service")
         try:
             if time.time() >= self._sync_until and time.time() < self._trust_until:
@@ -118,7 +125,7 @@ class Session:
                 self._check(url, deadline)
             return self._node(url, self._state(), deadline)
         finally:
-            self._lock.release()
+            lock.release()
 
     def _check(self, url: httpx.URL, deadline: Deadline) -> None:
         began, view = time.time(), self._view

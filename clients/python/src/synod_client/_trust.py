@@ -13,6 +13,7 @@ from cryptography import x509
 
 from . import _parse, _x509
 from ._http import Connections, Deadline, Unavailable, describe
+from ._process import no_fork
 from .errors import EvidenceError, IdentityError
 from .result import Result
 from .state import State
@@ -25,13 +26,14 @@ _BUSY_SECONDS = 5.0  # a node makes new evidence once a second
 class Trust:
     """What the user trusts: a pinned certificate, a policy, or both."""
 
-    pinned: x509.Certificate | None
+    pinned: str | None  # PEM
     policy: bytes | None
 
     def prepare(self) -> None:
         """Compiles the verifier if it will be needed, so that this does not count toward a deadline."""
         if self.policy is not None:
-            from . import _verifier
+            with no_fork.get():
+                from . import _verifier
 
             _verifier.load()
 
@@ -54,7 +56,7 @@ class Trust:
         """Decides the one case without evidence to verify. All others, and all refusals, are the verifier's."""
         if self.pinned is None or self.policy is not None:
             return None
-        pin = _x509.fingerprint(self.pinned)
+        pin = _x509.fingerprint(_x509.load(self.pinned))
         if state and (state.hardware or state.fingerprint != pin):
             return None
         try:
@@ -68,14 +70,15 @@ class Trust:
         return State(_x509.pem(service), state.previous if state else ())
 
     def _ask_verifier(self, peer: x509.Certificate, state: State | None, get: Callable[[str], Result]) -> State:
-        from . import _verifier  # loads wasmtime
+        with no_fork.get():  # a child would wait for ever for the end of this import
+            from . import _verifier  # loads wasmtime
 
         now = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
         question: dict[str, Any] = {"time": now, "nonce": secrets.token_hex(32), "node_certificate": _x509.pem(peer), "responses": {}}
         if self.policy is not None:
             question["policy"] = _parse.to_base64(self.policy)
         if self.pinned is not None:
-            question["pinned"] = _x509.pem(self.pinned)
+            question["pinned"] = self.pinned
         if state:
             question["state"] = _parse.document(state.to_json())
         for _ in range(_ROUNDS_MAX + 1):

@@ -3,8 +3,8 @@
 import json
 import os
 import platform
-import tempfile
 import threading
+from concurrent.futures import Future
 from contextlib import suppress
 from functools import cache
 from hashlib import sha256
@@ -14,11 +14,9 @@ from typing import Any
 
 import wasmtime
 
-from . import _files
+from . import _files, _wasi
+from ._process import no_fork
 from .errors import EvidenceError
-
-_MEMORY_MAX = 1 << 30
-_lock = threading.Lock()
 
 
 def _is_private(status: os.stat_result) -> bool:
@@ -69,29 +67,31 @@ def _load() -> tuple[wasmtime.Engine, wasmtime.Module]:
 
 def load() -> None:
     """Compiles the verifier now, if this process has not yet."""
-    with _lock:
+    with no_fork.get():
         _load()
 
 
 def run(question: dict[str, Any]) -> dict[str, Any]:
     """Runs the verifier once. It gets no file, no network and no environment."""
-    with _lock, tempfile.TemporaryDirectory() as directory:
-        engine, module = _load()
-        stdin, stdout = Path(directory, "in"), Path(directory, "out")
-        stdin.write_text(json.dumps(question))
-        wasi = wasmtime.WasiConfig()
-        wasi.argv, wasi.stdin_file, wasi.stdout_file = ["verifier"], str(stdin), str(stdout)
-        with wasmtime.Store(engine) as store:
-            store.set_wasi(wasi)
-            store.set_limits(memory_size=_MEMORY_MAX)
-            linker = wasmtime.Linker(engine)
-            linker.define_wasi()
-            try:
-                start = linker.instantiate(store, module).exports(store)["_start"]
-                assert isinstance(start, wasmtime.Func)
-                start(store)
-            except (wasmtime.Trap, wasmtime.WasmtimeError) as error:
-                if not isinstance(error, wasmtime.ExitTrap) or error.code:
-                    raise EvidenceError(f"the verifier has failed: {error}", "verifier") from None
-        answer: dict[str, Any] = json.loads(stdout.read_bytes())
-        return answer
+    output: Future[bytes] = Future()
+
+    def work() -> None:
+        try:
+            with no_fork.get():
+                output.set_result(_wasi.run(*_load(), "verifier", json.dumps(question).encode()))
+        except Exception as error:  # noqa: BLE001 - the caller raises it
+            output.set_exception(error)
+
+    # The main thread would raise KeyboardInterrupt inside a callback of wasmtime, which cannot pass it on.
+    worker = threading.Thread(target=work, name="synod-verifier")
+    try:
+        worker.start()
+    except RuntimeError:  # no thread can start while Python exits
+        work()
+    else:
+        worker.join()
+    try:
+        answer: dict[str, Any] = json.loads(output.result())
+    except (wasmtime.Trap, wasmtime.WasmtimeError) as error:
+        raise EvidenceError(f"the verifier has failed: {error}", "verifier") from None
+    return answer

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 if TYPE_CHECKING:
     from .result import Result
@@ -21,6 +21,14 @@ class Error(Exception):
         self.idempotency_key: str | None = None
         #: The size of the newest root when a write that may have run was first sent.
         self.first_size: int | None = None
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        # By default, pickle passes the message to the constructor. That fails for some subclasses, and a process pool then hangs.
+        return _restore, (type(self), self.args), vars(self)
+
+
+def _restore(cls: type[Error], args: tuple[object, ...]) -> Error:
+    return cls.__new__(cls, *args)
 
 
 class ConnectError(Error):

@@ -3,12 +3,12 @@
 import json
 from collections.abc import Callable, Generator, Iterator
 from contextlib import ExitStack
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 import httpx
 
-from . import _http
+from . import _http, _process
 from ._http import Deadline, Unavailable
 from ._session import Node, Session
 from .errors import ConnectError, RequestError
@@ -40,6 +40,9 @@ def follow(
         elif from_start:
             url = url.copy_set_param("since", "start")
         with ExitStack() as stack:
+            # A forked child closes its copy of the response. In the shared pool, that could wait for another thread's lock.
+            node = replace(node, connections=stack.enter_context(node.connections.separate()))
+            session.reconnected(node)
             response = stack.enter_context(node.connections.stream("GET", url, headers, None, node.deadline, _SILENCE_SECONDS))
             if response.status_code == 200 and response.headers.get("content-type", "").startswith("text/event-stream"):
                 return stack.pop_all(), response
@@ -51,7 +54,7 @@ def follow(
         raise RequestError(result)
 
     while True:
-        session.sync_next()
+        process = _process.current()
         stack, response = session.run(Deadline(timeout), open_feed)
         try:
             with stack:
@@ -62,6 +65,8 @@ def follow(
                         since = tx
                         if data is not None:
                             yield Event(tx, data)
+                    if process != _process.current():
+                        break  # the connection is the parent's: resume on a new one
         except Unavailable:
             pass
         session.pause(_REOPEN_SECONDS)

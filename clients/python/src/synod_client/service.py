@@ -18,13 +18,14 @@ from ._call import Call, verified_receipt
 from ._history import LINEARIZABLE, History
 from ._http import Deadline
 from ._session import Session
+from ._state_file import StateFile
 from ._trust import Trust
 from .auth import Auth, ClientCertificate, Signer, Token
 from .errors import Error, StateError
 from .receipts import Receipt, expected_digest
 from .result import Result
 from .roots import SignedRoot
-from .state import State, load
+from .state import State
 from .txid import TxID
 
 _OWN_HEADERS = ("idempotency-key", "x-synod-wait", "x-synod-since", "x-synod-retry")
@@ -57,11 +58,11 @@ def connect(
     if auth is not None and not isinstance(auth, Auth):
         raise TypeError("auth must be a ClientCertificate, a Token or a Signer")
     pinned = None if service_certificate is None else _x509.service(_parse.read(service_certificate))
-    trust = Trust(pinned, None if policy is None else _parse.read(policy))
+    trust = Trust(_x509.pem(pinned) if pinned else None, None if policy is None else _parse.read(policy))
     if trust.policy == b"":
         raise ValueError("the policy is empty")
-    file = None if state is None or isinstance(state, State) else Path(state).resolve()
-    known = state if isinstance(state, State) else load(file) if file else None
+    file = None if state is None or isinstance(state, State) else StateFile(Path(state).resolve())
+    known = state if isinstance(state, State) else file.read() if file else None
     if known and pinned and _x509.fingerprint(pinned) not in (known.fingerprint, *known.previous):
         raise StateError(
             f"the state is that of the service {known.fingerprint}, not {_x509.fingerprint(pinned)}: use another file", "state"
@@ -94,7 +95,7 @@ def _check_path(path: str) -> str:
 
 @final
 class Service:
-    """A client that verifies. `connect` makes it. Threads may share it."""
+    """A client that verifies. `connect` makes it. Threads may share it, and other processes may inherit or unpickle it."""
 
     def __init__(self, session: Session, auth: Auth | None, timeout: float) -> None:
         self._session, self._auth, self._timeout = session, auth, timeout
@@ -106,7 +107,7 @@ class Service:
         self.close()
 
     def close(self) -> None:
-        """Closes all connections."""
+        """Closes all connections of this process."""
         self._session.close()
 
     @property

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import json
 from dataclasses import dataclass
-from functools import cached_property
-from pathlib import Path
+from functools import lru_cache
 
-from . import _files, _parse, _x509
+from . import _parse, _x509
 from .errors import ReceiptError, StateError
 from .roots import SignedRoot
 
@@ -23,10 +22,10 @@ class State:
     hardware: bool = False
     root: SignedRoot | None = None
 
-    @cached_property
+    @property
     def fingerprint(self) -> str:
         """The SHA-256 of the service's public key, in hex."""
-        return _x509.fingerprint(_x509.service(self.service_certificate))
+        return _fingerprint(self.service_certificate)
 
     @classmethod
     def parse(cls, text: bytes | str) -> State:
@@ -51,18 +50,6 @@ class State:
         return json.dumps(value | ({"root": self.root.to_dict()} if self.root else {}))
 
 
-def load(file: Path) -> State | None:
-    """Returns None only if there is no such file."""
-    try:
-        return State.parse(_parse.read(file))
-    except FileNotFoundError:
-        return None
-    except (OSError, ValueError, StateError) as error:
-        raise StateError(f"{file}: {error}. Restore the file: without it, a rollback goes unnoticed", "state") from None
-
-
-def save(file: Path, state: State) -> None:
-    try:
-        _files.replace(file, state.to_json().encode() + b"\n")
-    except OSError as error:
-        raise StateError(f"the state cannot be saved in {file}: {error}", "state") from None
+@lru_cache(maxsize=16)  # not cached_property: before Python 3.12 it has a lock, which a forked child could inherit held
+def _fingerprint(certificate: str) -> str:
+    return _x509.fingerprint(_x509.service(certificate))
