@@ -117,6 +117,22 @@ class Writes(Case):
         self.liar.lies["/app/write"] = first(says(refusal(410, "IdempotencyKeyExpired")))
         self.assertFalse(service.write("/app/write").replayed)
 
+    def test_the_response_to_another_request_counts_as_lost(self) -> None:
+        def named(request: Request, honest: Honest) -> Response | None:
+            return with_headers({"x-synod-request-key": request.headers["idempotency-key"]})(request, honest)
+
+        def for_another(request: Request, honest: Honest) -> Response | None:
+            request.headers["idempotency-key"] = "secret-of-another"
+            return named(request, honest)
+
+        service = self.connect()
+        self.liar.lies = {"/app/write": first(for_another, named, for_another), "/app/read": first(for_another, named)}
+        self.assertEqual(service.write("/app/write", idempotency_key="own").json(), self.liar.keys["own"])
+        self.assertEqual(len({request.port for request in self.liar.seen("/app/write")}), 2)
+        self.assertRegex(service.read("/app/read").headers["x-synod-request-key"], "^[0-9a-f]{32}$")
+        with self.expires_after("/app/write", 3):
+            self.fails(CommitError, "timeout", service.write, "/app/write")
+
     def test_no_node(self) -> None:
         self.liar.close()
         self.fails(ConnectError, "timeout", self.connect, timeout=0.1)

@@ -1,5 +1,6 @@
 """Single requests over TLS, with limits on time and size."""
 
+import secrets
 import ssl
 import time
 import weakref
@@ -149,6 +150,7 @@ class Connections:
 
         `silence` limits each wait for data, in place of the deadline. `connected` runs before the request uses a new connection.
         """
+        headers = {"idempotency-key": secrets.token_hex(16), **headers}  # also for a read, so that its response can name it
         try:
             for _ in range(_REDIRECTS_MAX + 1):
                 left = deadline.left()
@@ -159,6 +161,7 @@ class Connections:
                 # A request of our own has no cookies, and asks for no compression.
                 response = self._send(httpx.Request(method, url, headers=headers, content=body, extensions=extensions))
                 try:
+                    _check_request_key(response, headers["idempotency-key"])
                     if not self._redirects or response.status_code not in (307, 308) or not _redirects(response):
                         yield response
                         return
@@ -212,6 +215,15 @@ def _on_new_connection(connected: Callable[[], None]) -> Callable[[str, object],
             connected()
 
     return trace
+
+
+def _check_request_key(response: httpx.Response, key: str) -> None:
+    """Refuses a response that names another request. Nodes of 0.3.0 and older name none.
+
+    The body stays unread, so the pool drops the connection. The message shows no key, because a key can be enough to get a response again.
+    """
+    if response.headers.get("x-synod-request-key", key) != key:
+        raise Unavailable("the response belongs to another request", sent=True)
 
 
 def _redirects(response: httpx.Response) -> bool:
