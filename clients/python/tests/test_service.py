@@ -10,6 +10,7 @@ import unittest
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from io import BytesIO
 from itertools import islice
 from pathlib import Path
 from typing import Any, TypeVar
@@ -132,6 +133,24 @@ class Writes(Case):
         self.assertRegex(service.read("/app/read").headers["x-synod-request-key"], "^[0-9a-f]{32}$")
         with self.expires_after("/app/write", 3):
             self.fails(CommitError, "timeout", service.write, "/app/write")
+
+    def test_a_retry_sends_the_same_content(self) -> None:
+        service = self.connect()
+        contents: list[Any] = ["a\nb", bytearray(b"a\nb"), memoryview(b"a\nb"), BytesIO(b"a\nb"), iter([b"a\n", b"b"])]
+        for content in contents:
+            self.liar.lies["/app/write"] = first(says(refusal(503, "PrimaryNotFound")))
+            service.write("/app/write", content=content)
+        self.assertEqual([request.body for request in self.liar.seen("/app/write")], [b"a\nb"] * 10)
+
+    def test_a_body_that_would_lose_content_is_not_sent(self) -> None:
+        service, file = self.connect(), BytesIO(b"a")
+        error = self.fails(RequestError, "ResourceNotFound", service.write, "/app/other", content=file)
+        self.assertRaises(ValueError, service.write, "/app/write", content=file, resume=error)
+        for content in {b"a": b"b"}, 5, ["a"]:
+            self.assertRaises(TypeError, service.write, "/app/write", content=content)
+        for value in {1: "a", "1": "b"}, float("nan"), {1}, b"a":
+            self.assertRaises((TypeError, ValueError), service.write, "/app/write", [value])
+        self.assertEqual(self.liar.seen("/app/write"), [])
 
     def test_no_node(self) -> None:
         self.liar.close()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json as jsonlib
 import math
 import os
 import re
@@ -13,7 +12,7 @@ from typing import Any, final
 
 import httpx
 
-from . import _parse, _x509, feed
+from . import _body, _parse, _x509, feed
 from ._call import Call, verified_receipt
 from ._history import LINEARIZABLE, History
 from ._http import Deadline
@@ -161,8 +160,10 @@ class Service:
         if json is not None:
             if content is not None:
                 raise ValueError("pass json or content, not both")
-            content = jsonlib.dumps(json, allow_nan=False, separators=(",", ":")).encode()
+            content = _body.from_json(json)
             chosen.setdefault("content-type", "application/json")
+        elif content is not None:
+            content = _body.from_content(content, resumed=resume is not None)
         if isinstance(self._auth, Signer):
             content, chosen["content-type"] = self._auth.sign(content or b"", cose_headers), "application/cose"
         elif cose_headers is not None:
