@@ -21,6 +21,27 @@ var ErrRekeyPending = errors.New("the last rekey is not installed yet")
 // returns the description of the platform's key. tx is the newest state, whose join policy allows
 // this node: a secret is sealed before its commit, and its own entry may have changed the rules.
 func (g *Gate) Seal(dir *sealing.Dir, committed, tx *kv.Tx) (source string, err error) {
+	return g.seal(dir, committed, tx, committed.ReadVersion())
+}
+
+// SealOpening is Seal for a recovered service that is open, while its ledger files still have the names of
+// a recovery. After a crash, the disk has either the ledger from before the recovery or the new one.
+//
+// A node that has resumed may be replacing the only sealed file, so its new file must open both ledgers. It
+// keeps the last commit of the file that it has read: it opens no earlier ledger than that file did.
+func (g *Gate) SealOpening(dir *sealing.Dir, committed, tx *kv.Tx) (source string, err error) {
+	if g.resumed == nil {
+		return g.Seal(dir, committed, tx)
+	}
+	// Resume counts a secret as committed if it begins directly after the last commit, which the new one must
+	// not. One entry less admits no other ledger, because two signatures never follow each other in one view.
+	oldest := g.unsealed.Committed
+	oldest.SeqNo = min(oldest.SeqNo, g.origin-2)
+	return g.seal(dir, committed, tx, oldest)
+}
+
+// seal writes a file that opens no ledger that ends before oldest.
+func (g *Gate) seal(dir *sealing.Dir, committed, tx *kv.Tx, oldest synod.TxID) (source string, err error) {
 	if err := g.proven(); err != nil {
 		return "", err
 	}
@@ -35,7 +56,7 @@ func (g *Gate) Seal(dir *sealing.Dir, committed, tx *kv.Tx) (source string, err 
 	if still, err := sealing.Allowed(tx); err != nil || still == 0 {
 		return "", errors.Join(err, sealing.ErrNotAllowed)
 	}
-	s := &sealing.Service{Key: g.serviceKey, Certificate: g.service.PEM(), Secrets: all, Committed: committed.ReadVersion(), PolicyAt: allowed}
+	s := &sealing.Service{Key: g.serviceKey, Certificate: g.service.PEM(), Secrets: all, Committed: oldest, PolicyAt: allowed}
 	if g.OnHardware() {
 		if s.Record, err = g.record.encode(); err != nil {
 			return "", err

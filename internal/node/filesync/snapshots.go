@@ -101,6 +101,9 @@ func (s *SnapshotWriter) removeOld(ctx context.Context) {
 // write writes the state to a file, records its digest in a separate transaction, and
 // completes the file with the receipt of this transaction.
 func (s *SnapshotWriter) write(ctx context.Context, job snapshotJob) (string, error) {
+	if err := s.awaitFinalLedger(ctx); err != nil {
+		return "", err
+	}
 	if err := s.settle(ctx, job); err != nil {
 		return "", err
 	}
@@ -117,6 +120,15 @@ func (s *SnapshotWriter) write(ctx context.Context, job snapshotJob) (string, er
 	s.Machine.SnapshotWritten(p.Size)
 	name, err := s.complete(ctx, job.tx, p)
 	return name, errors.Join(err, p.Discard())
+}
+
+// awaitFinalLedger waits until the ledger files of a recovered service have their final names. After an
+// earlier crash, the next recovery ignores these files, and must not find a snapshot of their entries.
+func (s *SnapshotWriter) awaitFinalLedger(ctx context.Context) error {
+	for s.Ready.Unsettled.Load() && ctx.Err() == nil {
+		core.Sleep(ctx, 5*time.Millisecond)
+	}
+	return ctx.Err()
 }
 
 // settle commits one more transaction before the first snapshot under a new secret, on hardware. Until

@@ -71,6 +71,10 @@ func (r *PrivateRecovery) Run(ctx context.Context) error {
 				return fmt.Errorf("recover the private ledger: %w", err)
 			}
 		case <-ended:
+			if len(r.due) > 0 {
+				continue // the service has opened before this node has read its private part
+			}
+			r.sealBeforeEnd(ctx)
 			if err := r.Ledger.EndRecovery(); err != nil {
 				return fmt.Errorf("end the recovery: %w", err)
 			}
@@ -84,6 +88,27 @@ func (r *PrivateRecovery) Run(ctx context.Context) error {
 			}
 		}
 	}
+}
+
+// sealTries bounds the attempts of sealBeforeEnd. A commit or a rekey at the same moment can make one fail.
+const sealTries = 5
+
+// sealBeforeEnd seals the new ledger secret before the ledger files get their final names. From then on the
+// ledger needs this secret, so in the other order a crash in between would leave a service that cannot resume.
+// A node that cannot seal still serves, and the Sealer tries again.
+func (r *PrivateRecovery) sealBeforeEnd(ctx context.Context) {
+	if !r.Ready.Unsettled.Load() || r.Ready.Hidden.Load() {
+		return
+	}
+	var err error
+	for range sealTries {
+		err = r.sealer.sealOpening()
+		if err == nil {
+			return
+		}
+		core.Sleep(ctx, installEvery)
+	}
+	r.Log.LogAttrs(ctx, slog.LevelWarn, "failed to seal the secrets of the recovered service before it serves", slog.String("err", err.Error()))
 }
 
 // readEvery is the time between two searches for new commits, after the whole ledger was

@@ -175,6 +175,31 @@ func (s *Sealer) seal(ctx context.Context) error {
 	return nil
 }
 
+// sealOpening seals the new ledger secret of a recovered service that has just opened. Run writes nothing
+// until the ledger files have their final names, so another goroutine may call this before.
+func (s *Sealer) sealOpening() error {
+	path := s.Config.OutputFiles.SealedLedgerSecretLocation
+	if path == "" || !s.Platform.CanSeal() {
+		return nil
+	}
+	committed, err := s.Store.BeginAt(s.Store.Compacted().SeqNo)
+	if err != nil {
+		return err
+	}
+	defer committed.Release()
+	allowed, err := sealing.Allowed(committed)
+	if err != nil || allowed == 0 {
+		return err
+	}
+	newest := s.Store.Begin()
+	defer newest.Release()
+	if err := s.MaySeal(newest); err != nil {
+		return err
+	}
+	_, err = s.Gate.SealOpening(sealing.NewDir(path, nil, s.Platform.SealingKey), committed, newest)
+	return err
+}
+
 // remove removes the sealed files.
 func (s *Sealer) remove(ctx context.Context) error {
 	if err := s.dir.Remove(); err != nil {
