@@ -138,10 +138,7 @@ func (w *worker) startNode(ctx context.Context, s plan.Step) error {
 	case driver.KindJoin:
 		spec.Join = driver.Join{Target: w.seen.JoinAddress(), ServiceCertificate: w.seen.Service.Certificate, History: s.History, Reader: s.Reader}
 	case driver.KindRecover:
-		err := w.withProgress(ctx, func(ctx context.Context) (err error) {
-			spec.Recover, err = w.recoverFrom(ctx)
-			return err
-		})
+		err := w.withProgress(ctx, func(ctx context.Context) error { return w.prepareRecovery(ctx, &spec) })
 		if err != nil {
 			return err
 		}
@@ -151,10 +148,14 @@ func (w *worker) startNode(ctx context.Context, s plan.Step) error {
 		n, err = w.m.o.Driver.Start(ctx, spec) // it may copy a ledger
 		return err
 	})
-	if err == nil {
-		w.m.o.Log.InfoContext(ctx, "started node", "network", w.name, "node", n.Ordinal, "kind", string(s.NodeKind), "reason", s.Reason)
+	if err != nil {
+		return err
 	}
-	return err
+	if spec.Recover.Sealed {
+		w.resume.started[n.Ordinal] = spec.Recover.SealedBy
+	}
+	w.m.o.Log.InfoContext(ctx, "started node", "network", w.name, "node", n.Ordinal, "kind", string(s.NodeKind), "reason", s.Reason)
+	return nil
 }
 
 // forgetNode stops a retired node, and removes its row in the network and its files.

@@ -29,6 +29,7 @@ func (w *worker) observe(ctx context.Context) error {
 	if w.m.o.LogExport != nil {
 		o.ExportsLogs, o.LogsError = true, w.m.o.LogExport(w.id.Name)
 	}
+	o.WasRecovering = w.wasRecovering()
 	o.Restored = w.op != nil && w.op.Kind == model.KindRestore && !w.restoring()
 	if w.op != nil && w.op.Kind == model.KindRecover {
 		o.Recovering = w.op.StartedAt

@@ -92,11 +92,11 @@ func (w *worker) recordIdentity(o *plan.Observed) {
 		return
 	}
 	if s.ServiceCertificate != "" && (!o.Fresh || s.RestoredBy != "") && !identity.SameKey(s.ServiceCertificate, o.Service.Certificate) {
-		recovered := w.identityToRecover()
+		recovered := w.previousIdentity()
 		w.recordPreviousIdentity(o.Now)
 		// Members and the next recovery use the last previous identity, so one that never opened must not
 		// be last. The node has to agree, because a service can open while the server is down.
-		if recovered != s.ServiceCertificate && identity.SameKey(recovered, o.Service.Recovers) {
+		if !identity.SameKey(recovered, s.ServiceCertificate) && identity.SameKey(recovered, o.Service.Recovers) {
 			s.PreviousIdentities = append(s.PreviousIdentities, model.Identity{Certificate: recovered, Until: o.Now.UTC()})
 		}
 	}

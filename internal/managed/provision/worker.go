@@ -46,6 +46,7 @@ type worker struct {
 	watcher *observe.Watcher
 	routing endpoint.Routing
 	mover   plan.Mover
+	resume  resumeTries
 	nudge   chan struct{}
 
 	net  model.Network
@@ -309,7 +310,7 @@ func (w *worker) replacementStep() (plan.Step, bool) {
 // delayRestarts increases the pause before the next start when nodes fail at their start, and the time
 // that the next node has to join.
 func (w *worker) delayRestarts(s plan.Step) {
-	// The files of failed recoveries are kept, so there is no plan.StepDiscard for them.
+	// The next start removes the nodes of a failed recovery, so there is no plan.StepDiscard for them.
 	again := s.Kind == plan.StepStart && s.NodeKind == driver.KindRecover
 	if again || s.Kind == plan.StepDiscard && (s.Reason == "Ended" || s.Reason == plan.ReasonNotJoined) {
 		w.startPause = min(max(2*w.startPause, backoffMin), backoffMax)

@@ -134,7 +134,7 @@ func reach(ctx context.Context, disk, out string, service bool) error {
 		return err
 	}
 	dir := filepath.Join(disk, pods.LedgerDir)
-	r := pods.Reach{Tip: backup.Tip(ctx, dir), First: backup.First(dir), Damaged: backup.Damaged(ctx, dir)}
+	r := pods.Reach{Tip: backup.Tip(ctx, dir), First: backup.First(dir), Signer: backup.LastSigner(ctx, dir), Damaged: backup.Damaged(ctx, dir)}
 	if service {
 		r.Service = backup.OpenService(ctx, dir)
 	}

@@ -48,6 +48,7 @@ type Reach struct {
 	Tip     synod.TxID  `json:"tip,omitzero"`      // of backup.Tip; zero without a ledger
 	First   synod.SeqNo `json:"first,omitempty"`   // of backup.First
 	Service string      `json:"service,omitempty"` // of backup.OpenService
+	Signer  string      `json:"signer,omitempty"`  // of backup.LastSigner
 	Damaged bool        `json:"damaged,omitempty"` // of backup.Damaged
 	Sealed  bool        `json:"sealed,omitempty"`
 }
@@ -267,7 +268,11 @@ func (d *Driver) Furthest(ctx context.Context, network string) (driver.Disk, err
 			return driver.Disk{}, fmt.Errorf("keep disk %s, which cannot be read: %w", c.Name, err)
 		}
 	}
-	return driver.Disk{Ordinal: best.disk.ordinal, Sealed: best.reach.Sealed}, nil
+	found := driver.Disk{Ordinal: best.disk.ordinal, Signer: best.reach.Signer}
+	if best.reach.Sealed { // other disks were sealed on other machines
+		found.Sealed = []int{found.Ordinal}
+	}
+	return found, nil
 }
 
 // Retained implements driver.Retaining.

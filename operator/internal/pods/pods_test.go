@@ -18,6 +18,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -603,9 +604,9 @@ func TestFurthestPicksTheLastSignature(t *testing.T) {
 	for range 3 {
 		b.start(spec(driver.KindJoin))
 	}
-	b.respond(map[string]string{"bank-0-reach": `{"tip":"2.90","first":7}`, "bank-1-reach": `{"tip":"3.40","sealed":true}`, "bank-2-reach": `{"tip":"3.39"}`})
+	b.respond(map[string]string{"bank-0-reach": `{"tip":"2.90","first":7}`, "bank-1-reach": `{"tip":"3.40","sealed":true,"signer":"ab"}`, "bank-2-reach": `{"tip":"3.39"}`})
 	got, err := b.Furthest(t.Context(), "money/bank")
-	if want := (driver.Disk{Ordinal: 1, Sealed: true}); err != nil || got != want {
+	if want := (driver.Disk{Ordinal: 1, Signer: "ab", Sealed: []int{1}}); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 	var pods corev1.PodList

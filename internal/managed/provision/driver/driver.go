@@ -61,7 +61,11 @@ var ErrNoLedger = errors.New("no ledger found on any node: restore the network f
 // Disk identifies the files of a stopped node.
 type Disk struct {
 	Ordinal int
-	Sealed  bool // it has sealed secrets, from which the service can resume
+	// Signer is the ID of the service key that the last signature of its ledger names; "" if it is unknown.
+	Signer string
+	// Sealed lists the nodes whose sealed secrets the driver can give a new node together with this ledger,
+	// in the order in which to try them. The disk's own come first.
+	Sealed []int
 }
 
 // Local is a driver whose nodes keep their files on this machine. The server can read them

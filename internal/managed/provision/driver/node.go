@@ -85,9 +85,10 @@ type Recover struct {
 	Node int
 	// Retained is the name of a disk that a Retaining has returned, or "".
 	Retained string
-	// Sealed: the same service resumes from the sealed secrets of Node. Otherwise, members must
-	// submit their recovery shares.
-	Sealed bool
+	// Sealed: the same service resumes from the sealed secrets of the node SealedBy, which is one of
+	// Disk.Sealed. Otherwise, members must submit their recovery shares.
+	Sealed   bool
+	SealedBy int
 	// Backup is the backup to recover from, or nil.
 	Backup *BackupCopy
 	// PreviousCertificate is the certificate of the service to recover, PEM.

@@ -104,6 +104,8 @@ func (p *planner) planMembership() bool {
 	case len(c.healthy) > need:
 		p.retire(p.nodeToRetire(c.healthy), "TooMany")
 		return true
+	case IsRecovering(p.o.Service.Status):
+		return false // an upgrade may wait for members for days, so it continues once the service is open
 	}
 	return p.planUpgrade(c.healthy) || p.planSpare()
 }
@@ -116,10 +118,11 @@ func reasonToReplace(bad []NodeView) string {
 }
 
 // start plans to start a node. It runs the wanted release if the join policy allows
-// that, else the release of the other nodes.
+// that, else the release of the other nodes. During a recovery it runs theirs too: on hardware, no other
+// code can join then.
 func (p *planner) start(reason string) {
 	rel := p.o.Target
-	if !p.mayJoin() {
+	if !p.mayJoin() || IsRecovering(p.o.Service.Status) {
 		for _, n := range p.o.Nodes {
 			if n.Status == tables.NodeTrusted && n.Alive && !n.Reader {
 				rel = n.Release

@@ -209,6 +209,8 @@ type Observed struct {
 	// for good; zero without such a request. Leaderless is the time without a primary.
 	Recovering time.Time
 	Leaderless time.Duration
+	// WasRecovering: the service was recovering or resuming when a node responded last.
+	WasRecovering bool
 	// Runs is the release from before the current upgrade, if the server has it. A recovery
 	// starts this release unless the upgrade had replaced all nodes, because members may not
 	// have allowed the new one.

@@ -40,6 +40,8 @@ func Next(d model.Desired, o Observed) []Step {
 		p.planPause()
 	case o.Restoring:
 		p.planRestore()
+	case p.recoveryBroken():
+		p.stopForRecovery()
 	case !o.Service.Known:
 		p.planFirstNode()
 	case p.onlyReadersRun():
@@ -133,10 +135,10 @@ func (p *planner) planFirstNode() {
 	switch {
 	case p.d.RestoreFrom != nil || !p.o.Fresh:
 		kind = driver.KindRecover
-		var given bool
-		if message, given = p.discardFailedRecoveries(); given {
+		if p.failAfterRestores() {
 			return
 		}
+		message = p.lastRecoveryError()
 		if slices.ContainsFunc(p.o.Nodes, func(n NodeView) bool { return n.Release == p.o.Runs }) {
 			rel = p.o.Runs
 		}
@@ -150,31 +152,6 @@ func (p *planner) planFirstNode() {
 		return
 	}
 	p.add(Step{Kind: StepStart, Ordinal: -1, NodeKind: kind, Zone: p.zone(), Release: rel, Reason: "FirstNode", Message: message})
-}
-
-// discardFailedRecoveries discards the nodes of failed recoveries, because each has a copy of
-// the ledger. It keeps the first, which may have run the service for a time, and the last, whose
-// error it returns. A network that was never created successfully fails after FirstTries attempts.
-func (p *planner) discardFailedRecoveries() (message string, given bool) {
-	first := len(p.o.Nodes)
-	for first > 0 && p.o.Nodes[first-1].Kind == driver.KindRecover {
-		first--
-	}
-	tries := p.o.Nodes[first:]
-	if len(tries) == 0 || len(tries) < 2 && !p.o.Fresh {
-		return "", false
-	}
-	last := tries[len(tries)-1]
-	if p.o.Fresh && len(tries) >= FirstTries {
-		p.add(Step{Kind: StepFail, Ordinal: -1, Reason: model.CodeFirstNodeFailed, Message: fmt.Sprintf("the first node stopped %d times; last cause: %s", len(tries), last.End())})
-		return "", true
-	}
-	if !p.o.Fresh {
-		for _, n := range tries[1 : len(tries)-1] {
-			p.add(nodeStep(StepDiscard, n, "Ended", n.End()))
-		}
-	}
-	return "last attempt failed: " + last.End(), false
 }
 
 // stopForRecovery stops the remaining nodes of a network without a majority, because a

@@ -157,7 +157,26 @@ func TestNextStepsLeadToTheDesiredState(t *testing.T) {
 		"all died":                      {nodes: []string{"0 d", "1 zd", "2 d"}, change: provisiontest.Unknown(false), want: []string{"StartNode Recover a first FirstNode"}},
 		"recoveries fail": {
 			nodes: []string{"0 d", "1 d", "3 cd", "4 cd", "5 cd", "6 cd"}, change: provisiontest.Unknown(false),
-			want: []string{"DiscardNode 4 Ended", "DiscardNode 5 Ended", "StartNode Recover a first FirstNode"},
+			want: []string{"StartNode Recover a first FirstNode"}, // only the ledgers show which of them has served
+		},
+		"a recovery has lost its majority": {
+			nodes: []string{"3 cvtd", "4 vt"}, change: func(o *plan.Observed) { o.Service.Status = "Recovering" }, want: []string{"StopNodes Recovery"},
+		},
+		"a recovery has lost its first node before others joined": {
+			nodes: []string{"3 cd", "4 o", "5 o"}, change: func(o *plan.Observed) {
+				provisiontest.Unknown(false)(o)
+				unresponsive(o)
+				o.WasRecovering = true
+			}, want: []string{"StopNodes Recovery"},
+		},
+		"a recovery does not wait for the approval of a release": {
+			nodes: []string{"3 cPvt"}, desired: count(1), change: func(o *plan.Observed) {
+				o.Service.Status, o.Service.OperatorHolds, o.Target, o.Approving = "Recovering", true, "next", true
+			}, want: []string{"ReopenService Recovery"},
+		},
+		"the nodes of a recovery run one release": {
+			nodes: []string{"3 cPvt", "4 vtz"}, change: func(o *plan.Observed) { o.Service.Status, o.Target = "Recovering", "next" },
+			want: []string{"StartNode Join a first Missing"},
 		},
 		"a restore fails":    {nodes: []string{"0 cd", "1 cd", "2 cd"}, desired: func(d *model.Desired) { d.RestoreFrom = &model.RestoreSource{Share: "x"} }, change: provisiontest.Unknown(true), want: []string{"Fail FirstNodeFailed"}},
 		"none responds":      {nodes: []string{"0 o", "1 do"}, change: provisiontest.Unknown(false), want: []string{"Wait FirstNode"}},

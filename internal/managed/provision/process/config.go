@@ -75,6 +75,11 @@ func (o Options) NodeConfig(spec driver.NodeSpec) map[string]any {
 		if spec.Recover.Sealed {
 			recover["previous_sealed_ledger_secret_location"], recover["sealed_resume"] = "previously_sealed", true
 		}
+		if spec.Recover.Sealed && spec.Release.Machine == nil {
+			// A service that stopped while a node was being replaced waits for one more voter than it gets.
+			// Processes start quickly, and the operator member trusts those that come later.
+			recover["sealed_resume_wait"] = "10s"
+		}
 		command["recover"] = recover
 	}
 	c["command"] = command
@@ -97,7 +102,7 @@ func (d *Driver) copyRecovered(ctx context.Context, home, network string, from d
 	if from.Backup != nil {
 		dirs = map[string]string{"ledger": from.Backup.Ledger, "snapshots": from.Backup.Snapshots}
 	} else if from.Sealed {
-		dirs["previously_sealed"] = filepath.Join(old, "sealed")
+		dirs["previously_sealed"] = filepath.Join(d.home(network, from.SealedBy), "sealed")
 	}
 	for name, dir := range dirs {
 		if err := wholefile.CopyDir(ctx, filepath.Join(home, name), dir); err != nil {

@@ -125,6 +125,7 @@ func (d *Driver) Furthest(ctx context.Context, network string) (driver.Disk, err
 	if err != nil {
 		return driver.Disk{}, err
 	}
+	all = slices.DeleteFunc(all, func(ordinal int) bool { return halfPrepared(d.home(network, ordinal)) })
 	ledgers := make([]string, len(all))
 	for i, ordinal := range all {
 		ledgers[i] = filepath.Join(d.home(network, ordinal), "ledger")
@@ -140,10 +141,32 @@ func (d *Driver) Furthest(ctx context.Context, network string) (driver.Disk, err
 			}
 		}
 	}
-	disk := driver.Disk{Ordinal: all[best]}
-	_, err = os.Stat(filepath.Join(d.home(network, disk.Ordinal), "sealed", sealedService))
-	disk.Sealed = err == nil
+	disk := driver.Disk{Ordinal: all[best], Signer: backup.LastSigner(ctx, ledgers[best])}
+	// All nodes have sealed on this machine. One that had just joined, or that ended during a rekey, can have
+	// the longest ledger without the secrets for it.
+	others := slices.Delete(all, best, best+1)
+	slices.Reverse(others)
+	for _, ordinal := range append([]int{disk.Ordinal}, others...) {
+		if exists(filepath.Join(d.home(network, ordinal), "sealed", sealedService)) {
+			disk.Sealed = append(disk.Sealed, ordinal)
+		}
+	}
 	return disk, nil
+}
+
+// halfPrepared reports whether a crash has interrupted Start before the node's process began. Its directory
+// then has a part of another node's files, and nothing of its own.
+func halfPrepared(home string) bool {
+	lacks := func(name string) bool {
+		_, err := os.Stat(filepath.Join(home, name))
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	return exists(filepath.Join(home, "node_data.json")) && lacks("spec.json") && lacks(ProcessFile)
+}
+
+func exists(name string) bool {
+	_, err := os.Stat(name)
+	return err == nil
 }
 
 // Networks implements driver.Driver.

@@ -54,6 +54,9 @@ func (d *Driver) Start(ctx context.Context, spec driver.NodeSpec) (driver.Node, 
 			return driver.Node{}, fmt.Errorf("make directory of node %d: %w", ordinal, err)
 		}
 	}
+	if err := SyncDir(filepath.Dir(home)); err != nil {
+		return driver.Node{}, fmt.Errorf("make directory of node %d: %w", ordinal, err)
+	}
 	if err := d.dropOldLogs(spec.Network); err != nil {
 		return driver.Node{}, fmt.Errorf("drop old logs: %w", err)
 	}
