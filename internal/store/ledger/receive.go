@@ -10,10 +10,10 @@ import (
 	"synod"
 )
 
-// incomingDir is the directory in the main directory for the chunk that is being received. The
+// IncomingDir is the directory in the main directory for the chunk that is being received. The
 // ledger directory itself has no incomplete file and, if the newest missing chunk is received
 // first, no gap. CCF's tools cannot read a directory with either of them.
-const incomingDir = "incoming"
+const IncomingDir = "incoming"
 
 // Incoming is a committed chunk that this node receives from another one. It belongs to one
 // goroutine. Call Keep, Close or Discard at the end.
@@ -83,7 +83,7 @@ func (l *Log) Receive(name Name) (*Incoming, error) {
 	if err := l.lacks(name); err != nil {
 		return nil, err
 	}
-	dir := filepath.Join(l.cfg.Dir, incomingDir)
+	dir := filepath.Join(l.cfg.Dir, IncomingDir)
 	if err := l.fs.MkdirAll(dir); err != nil {
 		return nil, ioError("mkdir", dir, err)
 	}
@@ -240,7 +240,7 @@ func (in *Incoming) Discard() error {
 
 // EndReceiving removes what earlier attempts to receive chunks have left.
 func (l *Log) EndReceiving() error {
-	dir := filepath.Join(l.cfg.Dir, incomingDir)
+	dir := filepath.Join(l.cfg.Dir, IncomingDir)
 	names, err := l.fs.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -18,6 +18,7 @@ import (
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/store/check"
+	"synod/internal/store/takeover"
 	"synod/internal/store/wholefile"
 	"synod/operator/internal/pods"
 )
@@ -134,7 +135,7 @@ func reach(ctx context.Context, disk, out string, service bool) error {
 		return err
 	}
 	dir := filepath.Join(disk, pods.LedgerDir)
-	r := pods.Reach{Tip: backup.Tip(ctx, dir), First: backup.First(dir), Signer: backup.LastSigner(ctx, dir), Damaged: backup.Damaged(ctx, dir)}
+	r := pods.Reach{Tip: backup.Tip(ctx, dir), First: backup.First(dir), Signer: takeover.LastSigner(dir), Damaged: backup.Damaged(ctx, dir)}
 	if service {
 		r.Service = backup.OpenService(ctx, dir)
 	}

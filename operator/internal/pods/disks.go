@@ -48,7 +48,7 @@ type Reach struct {
 	Tip     synod.TxID  `json:"tip,omitzero"`      // of backup.Tip; zero without a ledger
 	First   synod.SeqNo `json:"first,omitempty"`   // of backup.First
 	Service string      `json:"service,omitempty"` // of backup.OpenService
-	Signer  string      `json:"signer,omitempty"`  // of backup.LastSigner
+	Signer  string      `json:"signer,omitempty"`  // of takeover.LastSigner
 	Damaged bool        `json:"damaged,omitempty"` // of backup.Damaged
 	Sealed  bool        `json:"sealed,omitempty"`
 }

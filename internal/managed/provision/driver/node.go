@@ -79,7 +79,7 @@ func (h History) Copy(ctx context.Context, to, from string) error {
 }
 
 // Recover names the files from which a service is recovered: those of a stopped node, or a backup.
-// The driver copies them to the new node's disk.
+// The driver gives them to the new node, and leaves the originals as they are.
 type Recover struct {
 	// Node is the ordinal of a stopped node of the same network. Retained or Backup replaces it.
 	Node int

@@ -2,14 +2,12 @@ package process
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"path/filepath"
 	"time"
 
 	"synod/internal/crypto/identity"
 	"synod/internal/managed/provision/driver"
-	"synod/internal/store/wholefile"
 )
 
 type object = map[string]any
@@ -92,22 +90,4 @@ func (d *Driver) prepareStart(config object, put func(string, []byte) error, spe
 	start, err := spec.Genesis.Config(spec.CertificateDays, func(name string, content []byte) (string, error) { return name, put(name, content) })
 	config["command"].(object)["start"] = start
 	return err
-}
-
-// copyRecovered copies the files to recover from into a node's directory, because the node changes
-// them.
-func (d *Driver) copyRecovered(ctx context.Context, home, network string, from driver.Recover) error {
-	old := d.home(network, from.Node)
-	dirs := map[string]string{"ledger": filepath.Join(old, "ledger"), "snapshots": filepath.Join(old, "snapshots")}
-	if from.Backup != nil {
-		dirs = map[string]string{"ledger": from.Backup.Ledger, "snapshots": from.Backup.Snapshots}
-	} else if from.Sealed {
-		dirs["previously_sealed"] = filepath.Join(d.home(network, from.SealedBy), "sealed")
-	}
-	for name, dir := range dirs {
-		if err := wholefile.CopyDir(ctx, filepath.Join(home, name), dir); err != nil {
-			return fmt.Errorf("copy %s: %w", name, err)
-		}
-	}
-	return nil
 }

@@ -29,6 +29,7 @@
 //
 //   - An ordinal is never used twice in one network.
 //   - Files are written completely or not at all.
+//   - No two running nodes share a ledger file, except those in <network>/ledger.
 //   - After a crash at any point, Nodes lists every node that exists, and Stop removes it.
 //
 // With a [Launcher], a node's process stands for something else. Package qemu runs machines in this way.
@@ -39,5 +40,5 @@
 //
 // Goroutines: one for each keeper that this process started. It waits for the keeper's end.
 //
-// Reading order: driver.go, start.go, keep.go, config.go, find.go, end.go, log.go, limits.go, launcher.go.
+// Reading order: driver.go, start.go, keep.go, config.go, inherit.go, find.go, end.go, log.go, limits.go, launcher.go.
 package process

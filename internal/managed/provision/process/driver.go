@@ -19,6 +19,7 @@ import (
 	"synod/internal/base/ctxtime"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/provision/driver"
+	"synod/internal/store/takeover"
 	"synod/internal/store/wholefile"
 )
 
@@ -141,7 +142,7 @@ func (d *Driver) Furthest(ctx context.Context, network string) (driver.Disk, err
 			}
 		}
 	}
-	disk := driver.Disk{Ordinal: all[best], Signer: backup.LastSigner(ctx, ledgers[best])}
+	disk := driver.Disk{Ordinal: all[best], Signer: takeover.LastSigner(ledgers[best])}
 	// All nodes have sealed on this machine. One that had just joined, or that ended during a rekey, can have
 	// the longest ledger without the secrets for it.
 	others := slices.Delete(all, best, best+1)

@@ -160,12 +160,13 @@ func (d *Driver) prepare(ctx context.Context, home string, ordinal int, spec dri
 	case driver.KindStart:
 		err = d.prepareStart(config, put, spec)
 	case driver.KindJoin:
-		if err = put("service_cert.pem", []byte(spec.Join.ServiceCertificate)); err == nil && spec.Join.History != nil {
-			err = d.lend(ctx, home, spec.Network, *spec.Join.History)
+		err = put("service_cert.pem", []byte(spec.Join.ServiceCertificate))
+		if err == nil {
+			err = d.prepareJoin(ctx, home, config, spec)
 		}
 	case driver.KindRecover:
 		if err = put("previous_cert.pem", []byte(spec.Recover.PreviousCertificate)); err == nil {
-			err = d.copyRecovered(ctx, home, spec.Network, spec.Recover)
+			err = d.takeOver(ctx, home, spec.Network, spec.Recover)
 		}
 	default:
 		err = fmt.Errorf("unknown kind of start: %q", spec.Kind)

@@ -1,0 +1,88 @@
+package process
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"synod/internal/managed/provision/driver"
+)
+
+func putFiles(t *testing.T, home string, files map[string]string) {
+	t.Helper()
+	for name, content := range files {
+		path := filepath.Join(home, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(content), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestNewNodesShareOnlyCommittedFilesOfStoppedOnes(t *testing.T) {
+	const (
+		first, second, third = "ledger/ledger_1-9.committed", "ledger/ledger_10-19.committed", "ledger/ledger_20-29.committed"
+		open, incoming       = "ledger/ledger_30", "ledger/incoming/ledger_1-9.committed"
+		older, newest        = "snapshots/snapshot_9_10.committed", "snapshots/snapshot_19_20.committed"
+		copied, missing      = -1, -2
+	)
+	d := newTestDriver(t, t.TempDir())
+	for ordinal := range 3 {
+		putFiles(t, d.home("net-1", ordinal), map[string]string{first: "a", second: "b", third: "c", open: "d", incoming: "e", older: "f", newest: "not valid"})
+	}
+	putFiles(t, d.home("net-1", 2), map[string]string{second: "B"})
+	recovers, joins := spec(t, standIn), spec(t, standIn)
+	recovers.Kind, recovers.Recover.Node, joins.Join.Target = driver.KindRecover, 1, "127.0.0.1:4711"
+	await(t, d, start(t, d, recovers).Ordinal, func(n driver.Node) bool { return n.Address != "" })
+	joins.Release = spec(t, "trap 'exit 0' TERM; while :; do sleep 0.01; done").Release // without the target's address
+	for range 3 {
+		if _, err := d.Start(t.Context(), joins); err != nil {
+			t.Fatal(err)
+		}
+	}
+	// origin returns the stopped node whose file a new node has.
+	origin := func(ordinal int, name string) int {
+		own, err := os.Stat(filepath.Join(d.home("net-1", ordinal), name))
+		if err != nil {
+			return missing
+		}
+		for stopped := range 3 {
+			if old, err := os.Stat(filepath.Join(d.home("net-1", stopped), name)); err == nil && os.SameFile(own, old) {
+				return stopped
+			}
+		}
+		return copied
+	}
+	for name, want := range map[string][]int{
+		first:    {1, 0, 2, missing},
+		second:   {1, 0, missing, missing}, // that of node 2 differs
+		third:    {1, 0, missing, missing}, // it would follow a gap
+		open:     {copied, missing, missing, missing},
+		incoming: {missing, missing, missing, missing},
+		older:    {missing, missing, missing, missing},
+		newest:   {1, missing, missing, missing},
+	} {
+		if got := []int{origin(3, name), origin(4, name), origin(5, name), origin(6, name)}; !slices.Equal(got, want) {
+			t.Errorf("%s: got the origins %v, want %v", name, got, want)
+		}
+	}
+}
+
+func TestARecoveryIgnoresAHalfPreparedNode(t *testing.T) {
+	d := newTestDriver(t, t.TempDir())
+	for ordinal := range 3 {
+		if err := os.CopyFS(filepath.Join(d.home("net-1", ordinal), "ledger"), os.DirFS("../../../store/ledger/testdata/ledger")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	putFiles(t, d.home("net-1", 0), map[string]string{"node_data.json": "{}", "ledger/ledger_9000-9001.committed": "half copied"})
+	putFiles(t, d.home("net-1", 2), map[string]string{"sealed/" + sealedService: "{}"})
+	disk, err := d.Furthest(t.Context(), "net-1")
+	if err != nil || disk.Ordinal != 1 || !slices.Equal(disk.Sealed, []int{2}) {
+		t.Errorf("got %+v and %v, want the ledger of node 1, and the sealed secrets of node 2", disk, err)
+	}
+	if wasUnread(d.home("net-1", 0)) {
+		t.Error("half a copy is kept as a damaged ledger")
+	}
+}

@@ -1,0 +1,65 @@
+package takeover
+
+import (
+	"encoding/json"
+	"os"
+	"slices"
+
+	"synod/internal/crypto/cose"
+	"synod/internal/store/check"
+	"synod/internal/store/ledger"
+	"synod/internal/store/tables"
+)
+
+// LastSigner returns the ID of the service key that the last signature in a ledger directory names. This is the
+// service that a recovery continues: the files of an unfinished one do not count. It returns "" if that cannot
+// be read, as in the ledgers of early versions of CCF. It verifies nothing.
+func LastSigner(dir string) string {
+	chunks, _, err := check.List(dir)
+	if err != nil {
+		return ""
+	}
+	for _, c := range slices.Backward(chunks) {
+		if c.Recovery {
+			continue
+		}
+		if signature := lastSignature(c); signature != nil {
+			return signerOf(signature)
+		}
+	}
+	return ""
+}
+
+// lastSignature returns the last signature in a file, as far as the file can be read; nil if there is none.
+func lastSignature(c check.Chunk) (last *ledger.Entry) {
+	f, err := os.Open(c.File)
+	if err != nil {
+		return nil
+	}
+	defer f.Close() //nolint:errcheck // only read
+	scanner, err := ledger.NewScanner(f, c.SizeBytes, c.First)
+	for err == nil {
+		var e *ledger.Entry
+		e, err = scanner.Next()
+		if err == nil && e.IsSignature() {
+			last = e
+		}
+	}
+	return last
+}
+
+func signerOf(signature *ledger.Entry) string {
+	for _, m := range check.Decode(signature).Maps {
+		if m.Name != tables.COSESignatures || len(m.Writes) != 1 {
+			continue
+		}
+		var envelope tables.Bytes
+		if err := json.Unmarshal(m.Writes[0].Value, &envelope); err != nil {
+			return ""
+		}
+		if parsed, _, err := cose.ParseLedgerSignature(envelope); err == nil {
+			return parsed.KID
+		}
+	}
+	return ""
+}

@@ -1,0 +1,74 @@
+package takeover
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"synod/internal/store/ledger"
+	"synod/internal/store/wholefile"
+)
+
+// Ledger fills the ledger directory to from that of a stopped node, with the directories below it. A missing
+// directory counts as empty.
+func Ledger(ctx context.Context, to, from string) error {
+	entries, err := readDir(from)
+	if err != nil {
+		return err
+	}
+	var files []wholefile.Source
+	for _, e := range entries {
+		switch {
+		case e.Name() == ledger.IncomingDir: // its file has a committed name, but is still being written
+		case e.IsDir():
+			if err := Ledger(ctx, filepath.Join(to, e.Name()), filepath.Join(from, e.Name())); err != nil {
+				return err
+			}
+		case e.Type().IsRegular(), e.Type() == fs.ModeSymlink:
+			name, _ := ledger.ParseName(e.Name())
+			files = append(files, source(from, e, name.Committed))
+		}
+	}
+	return wholefile.Gather(ctx, to, files)
+}
+
+// Snapshots is Ledger for the committed snapshots, from the one at the entry oldest on.
+func Snapshots(ctx context.Context, to, from string, oldest uint64) error {
+	entries, err := readDir(from)
+	if err != nil {
+		return err
+	}
+	var files []wholefile.Source
+	for _, e := range entries {
+		if name, ok := ledger.ParseSnapshotName(e.Name()); ok && name.Committed && uint64(name.SeqNo) >= oldest {
+			files = append(files, source(from, e, true))
+		}
+	}
+	return wholefile.Gather(ctx, to, files)
+}
+
+// NewestSnapshot returns the name of the newest committed snapshot in a directory; the zero value if there is none.
+func NewestSnapshot(dir string) (newest ledger.SnapshotName, err error) {
+	entries, err := readDir(dir)
+	for _, e := range entries {
+		if name, ok := ledger.ParseSnapshotName(e.Name()); ok && name.Committed && name.SeqNo > newest.SeqNo {
+			newest = name
+		}
+	}
+	return newest, err
+}
+
+// source describes a file. The content behind a symbolic link is copied, because a node refuses such links.
+func source(dir string, e fs.DirEntry, committed bool) wholefile.Source {
+	return wholefile.Source{Path: filepath.Join(dir, e.Name()), Immutable: committed && e.Type().IsRegular()}
+}
+
+func readDir(dir string) ([]fs.DirEntry, error) {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return entries, err
+}
