@@ -39,6 +39,7 @@ type service struct {
 	machine    tee.Machine               // of nodes that start now
 	configure  func(*config.Attestation) // adds what their machine needs; may be nil
 	level      slog.Level                // of their logs
+	onLog      func(line string)         // gets their log lines, while the goroutine that logs waits; may be nil
 	published  string                    // host of their published addresses; "" leaves them as configured
 	members    []*identity.Participant
 	shares     []string // the members' private encryption keys
@@ -168,15 +169,19 @@ type running struct {
 
 // said is a node's log so far, which goes to the test's output too.
 type said struct {
-	mu   sync.Mutex
-	text strings.Builder
-	to   io.Writer
+	mu    sync.Mutex
+	text  strings.Builder
+	to    io.Writer
+	onLog func(line string) // may be nil
 }
 
 func (l *said) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.text.Write(b)
+	if l.onLog != nil {
+		l.onLog(string(b))
+	}
 	return l.to.Write(b)
 }
 
@@ -231,7 +236,7 @@ func (s *service) nodeOptions(a *app.App, dir string, configuration object, log 
 // begin makes a node of a configuration, and runs it if it starts.
 func (s *service) begin(a *app.App, dir string, configuration map[string]any) (*running, error) {
 	s.t.Helper()
-	r := &running{dir: dir, said: &said{to: s.t.Output()}, ended: make(chan struct{})}
+	r := &running{dir: dir, said: &said{to: s.t.Output(), onLog: s.onLog}, ended: make(chan struct{})}
 	r.options = s.nodeOptions(a, dir, configuration, slog.New(logfmt.New(r.said, logfmt.Options{Level: s.level})))
 	var err error
 	if r.Node, err = node.Start(r.options); err != nil {
