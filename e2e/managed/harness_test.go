@@ -161,6 +161,7 @@ type world struct {
 	cancel context.CancelFunc
 	ended  chan error
 	log    *os.File
+	fault  func(when string, s plan.Step) // for the next start, or nil
 
 	mu    sync.Mutex
 	clock time.Duration // how far it is ahead
@@ -217,7 +218,7 @@ func tail(text string, lines int) string {
 func (w *world) start() {
 	w.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	c, err := openControl(ctx, w.dir, slog.New(slog.NewTextHandler(w.log, nil)), w.now, nil)
+	c, err := openControl(ctx, w.dir, slog.New(slog.NewTextHandler(w.log, nil)), w.now, w.fault)
 	if err != nil {
 		cancel()
 		w.t.Fatal(err)

@@ -18,7 +18,8 @@ import (
 // prepareRecovery sets in spec from which files a network without running nodes recovers: a restored
 // backup, or the ledger of a stopped node. It removes the nodes of earlier attempts.
 func (w *worker) prepareRecovery(ctx context.Context, spec *driver.NodeSpec) error {
-	if from, ok := w.fromStage(); ok {
+	// Once a node has served the backup, its disk counts, even if a crash has kept the copy from being removed.
+	if from, ok := w.fromStage(); ok && w.net.Status.ServiceStatus == "" {
 		return w.prepareRestore(ctx, spec, from)
 	}
 	disk, err := w.m.o.Driver.Furthest(ctx, w.name)

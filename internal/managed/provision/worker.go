@@ -249,6 +249,9 @@ func (w *worker) advance(ctx context.Context, read bool) time.Duration {
 				return min(w.startAfter.Sub(now), idlePause)
 			}
 		}
+		if ctx.Err() != nil {
+			return 0 // the server stops, so the observation may lack nodes that are well
+		}
 		w.m.callFault("before", s)
 		if w.recordStep(ctx, s, model.OperationRunning, s.Message); w.op != meant || w.m.preempted(ctx, w.id, meant) {
 			w.wake()

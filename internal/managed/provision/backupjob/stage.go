@@ -147,7 +147,8 @@ func (r *Runner) DropStage(ctx context.Context, id model.NetworkID) {
 	if _, err := os.Stat(r.stageDir(id)); errors.Is(err, fs.ErrNotExist) {
 		return
 	}
-	if err := os.RemoveAll(r.stageDir(id)); err != nil {
+	// The record goes first, or a crash could leave a stage that seems complete without its files.
+	if err := errors.Join(os.RemoveAll(filepath.Join(r.stageDir(id), "stage.json")), os.RemoveAll(r.stageDir(id))); err != nil {
 		r.o.Log.WarnContext(ctx, "failed to remove copy of backup", "network", r.o.Key(id), "err", err.Error())
 	}
 }

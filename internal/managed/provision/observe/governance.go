@@ -60,7 +60,7 @@ func (w *Watcher) ReadMembers(ctx context.Context, c *client.Client, o *plan.Obs
 		return err
 	}
 	// Sealed secrets can stand in for the shares. And a service that has opened meanwhile has forgotten them.
-	enough := recovery.NodeState == "ReadingPrivateLedger" || recovery.Status == string(tables.ServiceOpen)
+	enough := recovery.NodeState == "ReadingPrivateLedger" || recovery.NodeState == "PartOfNetwork" || recovery.Status == string(tables.ServiceOpen)
 	o.Service.ShareSent, o.Service.Resumes = enough || recovery.Members[w.op.ID()], recovery.Resumed
 	if o.MissingOperator != nil && !enough && !recovery.Resumed {
 		o.MissingOperator.Unrecoverable = !membersCanRecover(all, recovery)

@@ -361,7 +361,7 @@ func (p *planner) planOpening() {
 			p.add(Step{Kind: StepShare, Ordinal: -1, NodeID: s.Primary, Reason: "Recovery"})
 			return
 		}
-		if s.OperatorHolds && s.Threshold <= 1 {
+		if (s.Resumes && s.ShareSent) || (s.OperatorHolds && s.Threshold <= 1) {
 			p.wait("Recovery", "the nodes are reading the private part of the ledger")
 			return
 		}

@@ -245,6 +245,12 @@ func TestNextStepsLeadToTheDesiredState(t *testing.T) {
 			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *plan.Observed) { o.Service.Status, o.Service.Resumes = "Recovering", true },
 			want: []string{"Wait Resuming"},
 		},
+		"a resume asks members for no shares": {
+			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *plan.Observed) {
+				o.Service.Status, o.Service.Resumes, o.Service.ShareSent = "WaitingForRecoveryShares", true, true
+			},
+			want: []string{"Wait Recovery"},
+		},
 		"its share": {
 			nodes: []string{"3 Pvt"}, desired: count(1), change: func(o *plan.Observed) { o.Service.Status, o.Service.OperatorHolds = "WaitingForRecoveryShares", true },
 			want: []string{"SubmitShare Recovery"},
