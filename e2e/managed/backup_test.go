@@ -213,26 +213,9 @@ func TestScheduledBackupsRestoreALostNetwork(t *testing.T) {
 			return len(names) > before && whole == 1
 		}, func() any { return names })
 	}
-	for range 40 {
-		u.must("POST", "/app/deposit/alice", `{"value":1}`)
-	}
-	var live model.BackupRecord
-	w.eventually(2*time.Minute, "what was written is in the copy", func() bool {
-		list, err := w.manager.Backups().List(t.Context(), "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, b := range list {
-			if b.Continual {
-				live = b
-			}
-		}
-		return live.Seqno >= 60
-	}, func() any { return live })
-	if got := condition(w.network("bank"), model.ConditionBackupRecent); got != "True" {
-		t.Errorf("BackupRecent is %s", got)
-	}
-	w.move(-2 * (time.Hour + time.Minute)) // new nodes are as old as their clock says
+	u.must("POST", "/app/deposit/alice", `{"value":1}`)
+	live := w.copiedWithinAMinute("bank")
+	w.move(-time.Until(w.now())) // new nodes are as old as their clock says
 	w.succeed(w.change("bank", model.KindDelete, func(d *model.Desired) { d.Deleted = true }), time.Minute)
 	w.succeed(w.restore("bank2", live.Share, desired(1, m)), time.Minute)
 	w.user("bank2", m).must("GET", "/app/account/alice", "")

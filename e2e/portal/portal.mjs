@@ -307,9 +307,9 @@ try {
   await seen('operation')
   said('backed up')
   await page.goto(`${origin}/portal/networks/bank/backups`)
-  await see('cell', { name: /^bank-/ }).waitFor()
+  await see('cell', { name: /^bank-/ }).first().waitFor() // the schedule may have made one too
   await seen('backups')
-  await k.enter(button('Restore'))
+  await k.enter(button('Restore').first())
   await k.type(page.getByLabel('Name of the new network', { exact: true }), 'bank-again')
   await k.enter(dialog().getByRole('button', { name: 'Restore to a new network' }))
   await page.waitForURL(/\/operations\//)

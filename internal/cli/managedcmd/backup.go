@@ -85,8 +85,8 @@ func newBackupSchedule(env *command.Env) *cobra.Command {
 		Use:   "schedule [NAME]",
 		Short: "Set the backup schedule and the backup store of a network",
 		Long: `Sets the interval between backups, the number of backups to keep, and whether
-each committed ledger file is copied at once. With such copies, a loss of all
-nodes loses at most the open ledger file.
+the ledger is copied continuously. With a continuous backup, a loss of all nodes
+loses at most the writes of the last minute.
 
 ` + storeHelp,
 		Example: "  synod backup schedule bank --every 24h --keep 7 --continuous",

@@ -91,8 +91,8 @@ from them, and CCF's tools can read them. After an interruption, it continues.` 
 		} else {
 			found, err = backup.Verify(cmd.Context(), st, argv[1], "", check.Directory)
 		}
-		if errors.Is(err, backup.ErrDamaged) {
-			err = errors.Join(err, backup.Unshare(cmd.Context(), st, argv[1]))
+		if unrecorded := backup.RecordCheck(cmd.Context(), st, argv[1], err, backup.BadFile, backup.BadLedger); unrecorded != nil {
+			cmd.PrintErrln("warning:", unrecorded)
 		}
 		if err != nil {
 			return backupError(backup.SuggestVersion(cmd.Context(), st, argv[1], err))

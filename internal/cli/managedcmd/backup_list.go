@@ -51,6 +51,12 @@ func newBackupList(env *command.Env) *cobra.Command {
 			if b.Continual {
 				kind = "continuous"
 			}
+			switch {
+			case b.Damage != "":
+				kind += ", damaged: " + b.Damage
+			case b.NoRecoveryShares:
+				kind += ", no recovery shares"
+			}
 			return []string{b.Share, path.Base(b.Network), b.At.Local().Format(time.DateTime), strconv.FormatUint(b.Seqno, 10), strconv.FormatInt(b.SizeBytes, 10), kind}
 		})
 	})

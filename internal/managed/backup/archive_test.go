@@ -180,7 +180,7 @@ func TestExtendedBackupVerifies(t *testing.T) {
 				}
 			}
 			list, broken, err := List(ctx, st)
-			if err != nil || len(list) != 1 || len(broken) != 0 || list[0].Network != about.Network {
+			if err != nil || len(list) != 1 || len(broken) != 0 || list[0].Manifest.Network != about.Network {
 				t.Errorf("list: %v, %v, %v", list, broken, err)
 			}
 			if err := Delete(ctx, st, "bank-1"); err != nil {
@@ -279,7 +279,7 @@ func TestInvalidManifestsAreRefused(t *testing.T) {
 		if _, err := Read(t.Context(), st, "b"); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.files, err, c.want)
 		}
-		if _, broken, err := List(t.Context(), st); err != nil || len(broken) != 1 {
+		if broken, _, err := List(t.Context(), st); err != nil || len(broken) != 1 || broken[0].Damage == "" {
 			t.Errorf("%s: list: %v, %v", c.files, broken, err)
 		}
 	}

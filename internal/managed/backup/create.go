@@ -17,6 +17,7 @@ import (
 	"synod/internal/base/progress"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/check"
+	"synod/internal/store/tables"
 )
 
 // rereadAfter is how long Create takes shared files with the same size and stamp for intact.
@@ -57,6 +58,9 @@ func Create(ctx context.Context, st Store, name string, src Source, about About,
 	m.Name, m.CreatedAt = name, about.Now.UTC()
 	if c.AddedBytes, err = m.extend(ctx, st, src); err != nil {
 		return nil, err
+	}
+	if m.Last < about.Through {
+		return nil, fmt.Errorf("the nodes that respond have complete ledger files only up to entry %d, but %d is committed: back up again", m.Last, about.Through)
 	}
 	objects, err := st.List(ctx, seriesDir(m.Series))
 	if err != nil {
@@ -116,6 +120,9 @@ func begin(ctx context.Context, st Store, name string, src Source, about About, 
 			return &c, joined.dropStale(ctx, st)
 		case !errors.Is(err, ErrNotFound) && !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrArchived) && !errors.Is(err, ErrCut) && !errors.Is(err, ErrBehind):
 			return nil, err
+		}
+		if errors.As(err, new(*fileError)) {
+			err = errors.Join(err, RecordCheck(ctx, st, base.Manifest.Name, err))
 		}
 		c = Created{Unshared: errors.Join(err, joined.release(ctx, st))}
 	}
@@ -190,7 +197,7 @@ func (b *Base) inspect(ctx context.Context, st Store, now time.Time) error {
 		return fmt.Errorf("backup %s: %w: a backup with its files has failed a verification or a test", m.Name, ErrDamaged)
 	}
 	if i := slices.IndexFunc(files, func(f File) bool { return sizes[m.key(f.Path)] != f.SizeBytes }); i >= 0 {
-		return fmt.Errorf("backup %s: %w: %s is missing, or has the wrong size", m.Name, ErrDamaged, files[i].Path)
+		return m.damagedFile(files[i], fmt.Errorf("%s is missing, or has the wrong size", files[i].Path))
 	}
 	if stamps := m.stamps(objects); stamps != b.Stamps || now.Sub(b.ReadAt) >= rereadAfter {
 		b.ReadAt, b.Stamps = now.UTC(), stamps
@@ -230,27 +237,34 @@ func (b *Base) unverified(ctx context.Context, st Store) ([]File, error) {
 
 // verify verifies the ledger from the checkpoint on, as the store has it. The digests in the manifest bind
 // the earlier files to the checkpoint.
-func (c *Created) verify(ctx context.Context, st Store, scratch string) (err error) {
+func (c *Created) verify(ctx context.Context, st Store, scratch string) error {
 	m := c.Manifest
 	files, err := c.unverified(ctx, st)
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp(scratch, "synod-verify-")
+	report, next, err := m.verifyFiles(ctx, st, c.Checkpoint, files, scratch)
 	if err != nil {
 		return err
+	}
+	m.NoRecoveryShares = len(report.Services) == 1 && report.Services[0].Status == tables.ServiceOpening
+	c.Checkpoint, c.Check = next, checkOf(m, countOf(m.Earlier, m.Files), report)
+	return nil
+}
+
+// verifyFiles verifies the ledger files that follow a checkpoint, which may be nil, in a directory below scratch.
+func (m *Manifest) verifyFiles(ctx context.Context, st Store, from *check.Checkpoint, files []File, scratch string) (_ *check.Report, _ *check.Checkpoint, err error) {
+	dir, err := os.MkdirTemp(scratch, "synod-verify-")
+	if err != nil {
+		return nil, nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if err := beginDownload(dir, files); err != nil {
-		return err
+		return nil, nil, err
 	}
 	if err := m.download(ctx, st, files, dir); err != nil {
-		return err
+		return nil, nil, err
 	}
-	report, next, err := check.ContinueSparse(ctx, c.Checkpoint, filepath.Join(dir, ledgerDir))
-	if err != nil {
-		return m.ledgerError(ctx, err)
-	}
-	c.Checkpoint, c.Check = next, checkOf(m, countOf(m.Earlier, m.Files), report)
-	return nil
+	report, next, err := check.ContinueSparse(ctx, from, filepath.Join(dir, ledgerDir))
+	return report, next, m.ledgerError(ctx, err)
 }

@@ -464,10 +464,10 @@ func TestBackupsOfReleasesAreFetchedAndExtended(t *testing.T) {
 			t.Fatal(err)
 		}
 		all, _, err := List(t.Context(), st)
-		if err != nil || len(all) != 1 || all[0].Format != 1 {
+		if err != nil || len(all) != 1 || all[0].Manifest.Format != 1 {
 			t.Fatalf("%s: got %v, %v, want one backup of format 1", release, all, err)
 		}
-		m := all[0]
+		m := all[0].Manifest
 		if found, err := Fetch(t.Context(), st, m.Name, t.TempDir(), check.Sparse); err != nil || found.Good.SeqNo != m.Last || found.SignedBy() == "" {
 			t.Errorf("%s: got %+v, %v", release, found, err)
 		}

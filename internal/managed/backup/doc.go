@@ -9,6 +9,7 @@
 // A store has:
 //
 //	<backup>/manifest.json
+//	<backup>/damaged.json
 //	<backup>/signed/<digest>
 //	_shared/bases/<network>
 //	_shared/claims/<series>.<backup>
@@ -40,6 +41,6 @@
 //
 // Reading order: store.go, dir.go, s3.go, s3retry.go, s3body.go, presign.go, presign_read.go, open.go (the stores);
 // source.go, nodes.go, nodes_prefix.go (the nodes' files); manifest.go, lists.go, write.go, create.go,
-// series.go, lock.go, read.go, download.go, tar.go (the backups); tip.go, damaged.go (the ledger to
-// recover from).
+// series.go, lock.go, read.go, download.go, tar.go (the backups); mark.go, catalog.go, scrub.go (their damage);
+// tip.go, damaged.go (the ledger to recover from).
 package backup

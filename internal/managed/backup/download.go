@@ -94,7 +94,7 @@ func (m *Manifest) complete(ctx context.Context, st Store, f File, out *os.File,
 	if have > 0 && have >= f.SizeBytes {
 		return m.checkFile(ctx, f, first, seen)
 	}
-	rest, err := m.open(ctx, st, f.Path)
+	rest, err := m.open(ctx, st, f)
 	if err != nil {
 		return err
 	}

@@ -114,7 +114,7 @@ func (m *Manifest) contents(ctx context.Context, st Store, from synod.SeqNo) (fi
 
 // readList reads the list to which e leads, and returns its size in bytes.
 func (m *Manifest) readList(ctx context.Context, st Store, e *Earlier) (l list, size int64, err error) {
-	r, err := m.open(ctx, st, e.path())
+	r, err := m.open(ctx, st, File{Path: e.path()})
 	if err != nil {
 		return l, 0, err
 	}
@@ -131,7 +131,7 @@ func (m *Manifest) readList(ctx context.Context, st Store, e *Earlier) (l list, 
 		err = errors.New("it is not the list that the manifest names")
 	}
 	if err != nil {
-		return l, 0, fmt.Errorf("backup %s: %w: %s: %w", m.Name, ErrDamaged, e.path(), err)
+		return l, 0, m.damagedFile(File{Path: e.path()}, fmt.Errorf("%s: %w", e.path(), err))
 	}
 	return l, int64(len(text)), nil
 }

@@ -8,7 +8,6 @@ import (
 	"io"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -43,6 +42,8 @@ type Manifest struct {
 
 	// LedgerType is Private or Public if the nodes run synod-ledger.
 	LedgerType string `json:"ledger_type,omitempty"`
+	// NoRecoveryShares: Create has found that the service was not open yet. Releases up to 0.3.0 do not record it.
+	NoRecoveryShares bool `json:"no_recovery_shares,omitempty"`
 
 	Series  string   `json:"series,omitempty"` // has the files; "" if they are beside the manifest
 	Earlier *Earlier `json:"earlier,omitempty"`
@@ -116,13 +117,19 @@ func CheckName(name string) error {
 	return nil
 }
 
+// ErrLaterFormat means that this release cannot read a manifest, which may well be intact.
+var ErrLaterFormat = errors.New("use a later release")
+
 // parseManifest decodes and checks a manifest, which may be hostile.
 func parseManifest(b []byte, name string) (*Manifest, error) {
 	var m Manifest
 	if err := json.Unmarshal(b, &m); err != nil {
 		return nil, fmt.Errorf("cannot read its manifest: %w", err)
 	}
-	if m.Format < 1 || m.Format > formatVersion {
+	if m.Format > formatVersion {
+		return nil, fmt.Errorf("its manifest has format %d, but this release reads formats 1 to %d: %w", m.Format, formatVersion, ErrLaterFormat)
+	}
+	if m.Format < 1 {
 		return nil, fmt.Errorf("its manifest has format %d, but this release reads formats 1 to %d", m.Format, formatVersion)
 	}
 	if m.Name != name {
@@ -205,28 +212,4 @@ func Read(ctx context.Context, st Store, name string) (*Manifest, error) {
 		return nil, fmt.Errorf("backup %s: %w: %w", name, ErrDamaged, err)
 	}
 	return m, nil
-}
-
-// List returns the manifests of all backups in a store, newest first. broken has an error for
-// each backup whose manifest cannot be read.
-func List(ctx context.Context, st Store) (backups []*Manifest, broken []error, err error) {
-	names, err := st.Dirs(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, name := range names {
-		if CheckName(name) != nil {
-			continue
-		}
-		m, err := Read(ctx, st, name)
-		switch {
-		case errors.Is(err, ErrNotFound): // not complete yet, or deleted meanwhile
-		case err != nil:
-			broken = append(broken, err)
-		default:
-			backups = append(backups, m)
-		}
-	}
-	slices.SortStableFunc(backups, func(a, b *Manifest) int { return b.CreatedAt.Compare(a.CreatedAt) })
-	return backups, broken, nil
 }

@@ -97,26 +97,27 @@ func checkOf(m *Manifest, files int, r *check.Report) *Check {
 	return &Check{Manifest: m, Files: files, Bytes: m.SizeBytes(), Entries: r.Entries, Good: r.Good, Services: r.Services}
 }
 
-// ledgerError explains an error of package check. An interruption says nothing about the backup.
+// ledgerError explains an error of package check. An interruption says nothing about the backup, nor does a failure
+// of this machine's disk.
 func (m *Manifest) ledgerError(ctx context.Context, err error) error {
-	if err == nil || ctx.Err() != nil {
+	if err == nil || ctx.Err() != nil || errors.As(err, new(*os.PathError)) {
 		return err
 	}
 	return fmt.Errorf("backup %s: %w: %w", m.Name, ErrDamaged, err)
 }
 
 // open opens a file of the backup.
-func (m *Manifest) open(ctx context.Context, st Store, file string) (io.ReadCloser, error) {
-	r, err := st.Get(ctx, m.key(file))
+func (m *Manifest) open(ctx context.Context, st Store, f File) (io.ReadCloser, error) {
+	r, err := st.Get(ctx, m.key(f.Path))
 	if errors.Is(err, ErrNotFound) {
-		return nil, fmt.Errorf("backup %s: %w: %s is missing: %w", m.Name, ErrDamaged, file, err)
+		return nil, m.damagedFile(f, fmt.Errorf("%s is missing: %w", f.Path, err))
 	}
 	return r, err
 }
 
 // copyFile writes a file of the backup to w, and checks it against the manifest.
 func (m *Manifest) copyFile(ctx context.Context, st Store, f File, w io.Writer) error {
-	r, err := m.open(ctx, st, f.Path)
+	r, err := m.open(ctx, st, f)
 	if err != nil {
 		return err
 	}
@@ -131,7 +132,7 @@ func (m *Manifest) checkFile(ctx context.Context, f File, r io.Reader, w io.Writ
 		return fmt.Errorf("fetch %s: %w", f.Path, err)
 	}
 	if !same {
-		return fmt.Errorf("backup %s: %w: the size or SHA-256 of %s is wrong (SHA-256 in the manifest: %s)", m.Name, ErrDamaged, f.Path, f.SHA256)
+		return m.damagedFile(f, fmt.Errorf("the size or SHA-256 of %s is wrong (SHA-256 in the manifest: %s)", f.Path, f.SHA256))
 	}
 	return nil
 }

@@ -27,6 +27,8 @@ type About struct {
 	Continual  bool
 	Scheduled  bool
 	Now        time.Time
+	// Through is an entry that must be in the backup, or Create fails. A source may fall back on a node that lags.
+	Through synod.SeqNo
 }
 
 // ErrNothing means that a network has no committed ledger file yet. Append does not copy an
@@ -39,7 +41,8 @@ var ErrNothing = errors.New("no committed ledger file yet: trigger a ledger chun
 func Append(ctx context.Context, st Store, name string, src Source, about About) (*Manifest, error) {
 	m, err := Read(ctx, st, name)
 	if errors.Is(err, ErrNotFound) {
-		m, err = &Manifest{Name: name, CreatedAt: about.Now.UTC()}, nil
+		m = &Manifest{Name: name, CreatedAt: about.Now.UTC()}
+		err = unmark(ctx, st, name, []Finding{BadFile, BadLedger, BadRecovery}) // of an earlier backup with this name
 	}
 	if err != nil {
 		return nil, err

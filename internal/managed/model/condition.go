@@ -78,6 +78,12 @@ const ReasonPaused = "Paused"
 // ReasonOpening is the reason of ConditionAvailable while members have not opened a new service yet.
 const ReasonOpening = "ServiceOpening"
 
+// Reasons of ConditionBackupRecent while a network is too new to have a restorable backup.
+const (
+	ReasonNoRecoveryShares = "NoRecoveryShares"
+	ReasonFirstBackup      = "FirstBackupPending"
+)
+
 // EverServed reports whether the network has a service certificate, which its first node creates.
 func (n Network) EverServed() bool { return n.Status.ServiceCertificate != "" }
 
@@ -138,6 +144,10 @@ var notable = map[string]struct{ status, severity string }{
 func (c *Condition) Rate(provisioningState string) {
 	known, ok := notable[c.Type]
 	switch {
+	case c.Type == ConditionBackupRecent && c.Status == "Unknown": // a store that hangs must raise the alert
+		c.Severity = SeverityWarning
+	case c.Type == ConditionBackupRecent && (c.Reason == ReasonNoRecoveryShares || c.Reason == ReasonFirstBackup):
+		c.Severity = SeverityInfo
 	case !ok || c.Status != known.status:
 		c.Severity = SeverityOk
 	case c.Type == ConditionAvailable && (c.Reason == ReasonPaused || c.Reason == ReasonOpening || provisioningState == StateCreating):

@@ -220,9 +220,12 @@ type Status struct {
 	// NextOrdinal is the first node ordinal that was never used.
 	NextOrdinal int `json:"nextOrdinal,omitempty"`
 
+	// CommittedSeqno is the last commit that was seen. It stays while no node runs, and shows what the backups lack.
+	CommittedSeqno uint64 `json:"committedSeqno,omitempty"`
+	// LastBackup is the newest backup that is not known to be damaged or gone.
 	LastBackup *BackupRecord `json:"lastBackup,omitempty"`
 	// LastWholeBackup is the time of the last backup that is not continuous; zero if there is none.
-	// The next scheduled backup is due after Backup.Every from then.
+	// The schedule goes by it until the store has been checked.
 	LastWholeBackup time.Time `json:"lastWholeBackup,omitzero"`
 	// RestoredBy is the ID of the operation that restored the network from a backup, or "".
 	RestoredBy string `json:"restoredBy,omitempty"`
@@ -326,7 +329,7 @@ type NodeStatus struct {
 	Evidence            json.RawMessage `json:"evidence,omitempty"` // the node's response to /node/quotes/self
 }
 
-// BackupRecord describes a backup that can be restored.
+// BackupRecord describes a backup.
 type BackupRecord struct {
 	Share      string    `json:"share"` // its name in the store: <network>-<time>
 	Target     string    `json:"target,omitempty"`
@@ -344,4 +347,13 @@ type BackupRecord struct {
 	LedgerType string `json:"ledgerType,omitempty"`
 	// Service is the key of the service that the backup's manifest names. It is not stored.
 	Service string `json:"-"`
+	// Damage is what a check has found wrong with the backup, or "".
+	Damage string `json:"damage,omitempty"`
+	// NoRecoveryShares: the service was not open yet, so nobody could open a restored one.
+	NoRecoveryShares bool `json:"noRecoveryShares,omitempty"`
+}
+
+// Restorable reports whether b is a backup of which nothing is known that would make a restore fail.
+func (b BackupRecord) Restorable() bool {
+	return b.Share != "" && b.Damage == "" && !b.NoRecoveryShares
 }

@@ -41,6 +41,7 @@ func (p *Portal) downloadBackup(w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Content-Type", "application/x-tar")
 	w.Header().Set("Content-Disposition", `attachment; filename="`+m.Name+`.tar"`) // letters, digits, dots and hyphens
 	if err := backup.WriteTar(r.Context(), st, m, deadlineWriter{w, http.NewResponseController(w)}); err != nil {
+		err = errors.Join(err, backup.RecordCheck(r.Context(), st, m.Name, err))
 		p.c.Logger.WarnContext(r.Context(), "download of a backup ended early", "backup", m.Name, "err", err.Error())
 		panic(http.ErrAbortHandler) // so that the browser does not take a part for the whole
 	}

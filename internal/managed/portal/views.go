@@ -253,13 +253,14 @@ func (p *Portal) backups(_ http.ResponseWriter, r *http.Request, n model.Network
 	if err != nil {
 		return nil, err
 	}
+	if last := n.Status.LastBackup; last != nil && !last.VerifiedAt.IsZero() {
+		made[last.Share] = *last // its operation may be too old
+	}
 	own := []model.BackupRecord{}
 	for _, b := range all {
 		// By the network: another's name may begin with this one's.
-		if strings.EqualFold(b.Network, n.ID.ResourceID()) && !b.Continual {
-			if last := n.Status.LastBackup; last != nil && last.Share == b.Share {
-				b = *last // says also when it was verified
-			} else if then, ok := made[b.Share]; ok {
+		if strings.EqualFold(b.Network, n.ID.ResourceID()) && (!b.Continual || b.Damage != "") {
+			if then, ok := made[b.Share]; ok && b.Damage == "" {
 				b.View, b.VerifiedAt = then.View, then.VerifiedAt
 			}
 			b.Target = "" // may hold a token

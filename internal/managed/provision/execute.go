@@ -226,6 +226,12 @@ func (w *worker) stopNodes(ctx context.Context) error {
 		cancel()
 		c.Close()
 	}
+	if w.net.Desired.RunningState == model.RunningPaused {
+		w.m.backups.BeforePause(ctx, &w.net)
+		if err := w.putStatus(ctx); err != nil {
+			w.logError(ctx, "failed to store network status", err)
+		}
+	}
 	w.watcher.Close() // a node that stops waits for idle connections
 	for _, primary := range []bool{false, true} {
 		for _, n := range slices.Backward(w.seen.Nodes) {

@@ -74,8 +74,8 @@ func CollectNetwork(to chan<- prometheus.Metric, labels Labels, n model.Network,
 	if !expiry.IsZero() {
 		gauge("synod_network_certificate_seconds", "Time until the first node certificate expires.", expiry.Sub(now).Seconds())
 	}
-	if b := n.Status.LastBackup; b != nil {
-		gauge("synod_network_backup_age_seconds", "Time since the last backup.", now.Sub(b.At).Seconds())
+	if b := n.Status.LastBackup; b != nil && b.Restorable() {
+		gauge("synod_network_backup_age_seconds", "Time since the last restorable backup.", now.Sub(b.At).Seconds())
 	}
 }
 

@@ -187,6 +187,7 @@ func withoutCounters(s model.Status) model.Status {
 	for i := range s.Nodes {
 		s.Nodes[i].View, s.Nodes[i].Seqno = 0, 0
 	}
+	s.CommittedSeqno = 0
 	if b := s.LastBackup; b != nil && b.Continual { // it grows with the ledger
 		s.LastBackup = &model.BackupRecord{Share: b.Share, Target: b.Target, Continual: true}
 	}

@@ -10,21 +10,8 @@ import (
 	"time"
 
 	"synod"
-	"synod/client"
-	"synod/internal/base/ctxtime"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
-	"synod/internal/store/tables"
-)
-
-const (
-	// rotateTimeout bounds the time in which a network must end its ledger file. It is also how long a backup
-	// waits for a new snapshot. A later one is for the next backup.
-	rotateTimeout = 30 * time.Second
-	// rotatePauseMin and rotatePauseMax bound the time between two checks of the nodes' files. It
-	// doubles, because the list of a long ledger is large.
-	rotatePauseMin = 20 * time.Millisecond
-	rotatePauseMax = time.Second
 )
 
 // Backup copies the committed files of a network to a store, and verifies the copy. It shares the files of
@@ -35,6 +22,14 @@ func (r *Runner) Backup(ctx context.Context, n model.Network, op model.Operation
 	if err := json.Unmarshal(op.Input, &in); err != nil {
 		return nil, fmt.Errorf("input of the operation: %w", err)
 	}
+	result, err := r.backUp(ctx, n, Name(n, op), in, report)
+	if err != nil && in.Scheduled && ctx.Err() == nil {
+		r.changeState(n.ID, func(s *backupState) { s.failure = err.Error() })
+	}
+	return result, err
+}
+
+func (r *Runner) backUp(ctx context.Context, n model.Network, name string, in model.BackupInput, report func(name, status, message string)) (json.RawMessage, error) {
 	address := cmp.Or(in.URI, n.Desired.Backup.Target)
 	st, err := r.storeOf(n.ID, address)
 	if err != nil {
@@ -42,13 +37,22 @@ func (r *Runner) Backup(ctx context.Context, n model.Network, op model.Operation
 	}
 	base := r.loadBase(ctx, n.ID, st)
 	report("RotateLedger", model.OperationRunning, "the network ends its ledger file")
-	if err := r.rotate(ctx, n, base == nil || base.Manifest.SnapshotDue()); err != nil {
+	var snapshotWait time.Duration
+	if base == nil || base.Manifest.SnapshotDue() {
+		snapshotWait = rotateTimeout
+	}
+	n = r.awaitPrimary(ctx, n)
+	commit, err := r.rotate(ctx, n, snapshotWait)
+	if err != nil {
 		return nil, fmt.Errorf("cannot end the ledger file: %w", err)
+	}
+	if commit.seqno == 0 && in.Scheduled {
+		return nil, errors.New("cannot end the ledger file: the network has no primary")
 	}
 	report("CopyFiles", model.OperationRunning, "to "+st.String())
 	about := r.describeBackup(n)
-	about.Region, about.Scheduled = in.RestoreRegion, in.Scheduled
-	made, err := r.create(ctx, n, st, Name(n, op), about, base)
+	about.Region, about.Scheduled, about.Through = in.RestoreRegion, in.Scheduled, synod.SeqNo(commit.seqno)
+	made, err := r.create(ctx, n, st, name, about, base)
 	if err != nil {
 		return nil, err
 	}
@@ -59,22 +63,38 @@ func (r *Runner) Backup(ctx context.Context, n model.Network, op model.Operation
 	if err != nil {
 		return nil, err
 	}
-	if in.Scheduled && n.Desired.Backup.Keep > 0 {
-		if err := prune(ctx, st, n.ID.ResourceID(), n.CreatedAt, n.Desired.Backup.Keep); err != nil {
+	record := recordOf(made.Manifest, address)
+	record.View, record.VerifiedAt = uint64(check.Good.View), r.o.Now().UTC()
+	r.recordBackup(n, record)
+	if in.Scheduled {
+		if err := prune(ctx, st, n, record.Share); err != nil {
 			r.o.Log.WarnContext(ctx, "failed to delete old backups", "network", n.ID.Name, "err", err.Error())
 			left += ". Old backups stay: " + err.Error()
 		}
 	}
-	if len(check.Services) == 1 && check.Services[0].Status == tables.ServiceOpening {
+	if record.NoRecoveryShares {
 		left += ". The service is not open yet, and a restore needs recovery shares. " + whenOpen
 	}
-	record := recordOf(made.Manifest, address)
-	record.View, record.VerifiedAt = uint64(check.Good.View), r.o.Now().UTC()
-	r.recordBackup(n.ID, record)
+	if commit.seqno == 0 {
+		left += missingEntries(n, record)
+	}
 	return json.Marshal(model.MessageResult{
 		Message: fmt.Sprintf("backup %s: %d entries in %d bytes (%d new), verified up to %s", record.Share, check.Entries, check.Bytes, made.AddedBytes, check.Good) + left,
 		Backup:  &record,
 	})
+}
+
+// missingEntries tells the user what a backup lacks for which no primary has ended the ledger file. Such a backup is
+// still made, because it may be the last chance to save the complete files.
+func missingEntries(n model.Network, b model.BackupRecord) string {
+	const advice = "no primary could end the ledger file. Back up again when the network serves"
+	switch committed := n.Status.CommittedSeqno; {
+	case committed > b.Seqno:
+		return fmt.Sprintf(". It lacks the committed entries %d to %d: %s", b.Seqno+1, committed, advice)
+	case committed == 0 || n.Status.RunningState != model.RunningPaused:
+		return ". It may lack the last writes: " + advice
+	}
+	return "" // see BeforePause
 }
 
 // create makes a backup. After an error, it removes the copied files.
@@ -122,100 +142,11 @@ func (r *Runner) protect(ctx context.Context, id model.NetworkID, st backup.Stor
 
 // Name returns the name of the backup that an operation makes.
 func Name(n model.Network, op model.Operation) string {
-	return strings.ToLower(n.ID.Name) + "-" + op.StartedAt.UTC().Format("20060102-150405")
+	return strings.ToLower(n.ID.Name) + "-" + op.StartedAt.UTC().Format(nameTime)
 }
 
 func (r *Runner) describeBackup(n model.Network) backup.About {
 	return backup.About{Network: n.ID.ResourceID(), Service: n.Status.ServiceCertificate, Release: n.Status.Release, LedgerType: n.Desired.LedgerType(), Now: r.o.Now()}
-}
-
-// prune deletes the oldest scheduled backups of a network and keeps the newest ones; keep is their
-// number. It never deletes backups that a user requested, or those from before created, which are of an
-// earlier network with this name. If the store refuses to delete a backup, for example because of its
-// retention period, prune continues with the others.
-func prune(ctx context.Context, st backup.Store, network string, created time.Time, keep int) error {
-	all, _, err := backup.List(ctx, st)
-	if err != nil {
-		return err
-	}
-	kept, refused := 0, 0
-	var first error
-	for _, m := range all {
-		if !strings.EqualFold(m.Network, network) || !m.Scheduled || m.CreatedAt.Before(created) {
-			continue
-		}
-		if kept++; kept <= keep {
-			continue
-		}
-		if err := backup.Delete(ctx, st, m.Name); err != nil && !errors.Is(err, backup.ErrNotFound) {
-			if refused++; first == nil {
-				first = err
-			}
-		}
-	}
-	if refused > 0 {
-		return fmt.Errorf("%d of %d could not be deleted: %w", refused, kept-keep, first)
-	}
-	return nil
-}
-
-// rotate makes a running network end its ledger file, and waits until it is committed. It may ask for a
-// snapshot first. It does nothing for a network without a primary.
-func (r *Runner) rotate(ctx context.Context, n model.Network, snapshot bool) error {
-	c, err := r.dialPrimary(n)
-	if c == nil {
-		return err
-	}
-	defer c.Close()
-	src, err := r.Files(ctx, n)
-	if err != nil {
-		return err
-	}
-	trigger := func(action string, reaches func(context.Context, backup.Source, synod.SeqNo) (bool, error)) error {
-		acting, cancel := context.WithTimeout(ctx, rotateTimeout)
-		defer cancel()
-		tx, err := r.o.Operator.ActAndReport(acting, c, client.Action{Name: action})
-		if err != nil {
-			return err
-		}
-		// The list of a long ledger may take longer to arrive.
-		return awaitFile(acting, func() (bool, error) { return reaches(ctx, src, tx.SeqNo) })
-	}
-	if snapshot {
-		// A large state takes longer. The ledger has all data, so a snapshot only shortens a restore.
-		if err := trigger("trigger_snapshot", backup.SnapshotReaches); errors.Is(err, errNoFile) && ctx.Err() == nil {
-			r.o.Log.InfoContext(ctx, "the snapshot is not ready; the backup continues without it", "network", n.ID.Name, "err", err.Error())
-		} else if err != nil {
-			return err
-		}
-	}
-	return trigger("trigger_ledger_chunk", backup.LedgerReaches)
-}
-
-var errNoFile = fmt.Errorf("the nodes have not committed the file within %v", rotateTimeout)
-
-// dialPrimary connects to the network's primary. It returns nil if there is none.
-func (r *Runner) dialPrimary(n model.Network) (*client.Client, error) {
-	for _, node := range n.Status.Nodes {
-		if node.Role == model.RolePrimary {
-			return r.o.Operator.Dial(node.Address, n.Status.ServiceCertificate)
-		}
-	}
-	return nil, nil
-}
-
-// awaitFile waits until there reports true. After an error it retries, because the network may be
-// choosing another primary.
-func awaitFile(ctx context.Context, there func() (bool, error)) error {
-	for next := rotatePauseMin; ; next = min(2*next, rotatePauseMax) {
-		found, err := there()
-		if found && err == nil {
-			return nil
-		}
-		if ctxtime.Sleep(ctx, next) != nil {
-			return errors.Join(errNoFile, err)
-		}
-	}
 }
 
 // Undo removes the files that a canceled backup has copied. It returns what is left, for the user.

@@ -134,14 +134,6 @@ func (r *Runner) dropBase(ctx context.Context, id model.NetworkID, st backup.Sto
 	}
 }
 
-// unshare ends the sharing of the files of a backup that has failed a check. It may be another network's.
-func (r *Runner) unshare(ctx context.Context, id model.NetworkID, st backup.Store, name string) {
-	r.dropBase(ctx, id, st)
-	if err := backup.Unshare(ctx, st, name); err != nil {
-		r.o.Log.WarnContext(ctx, "failed to mark the files of a damaged backup", "network", id.Name, "err", err.Error())
-	}
-}
-
 func (r *Runner) removeBases(ctx context.Context, id model.NetworkID, path string) {
 	if err := os.RemoveAll(path); err != nil {
 		r.o.Log.WarnContext(ctx, "failed to remove the record of the previous backup", "network", id.Name, "err", err.Error())

@@ -13,7 +13,12 @@ import (
 )
 
 // A sealed resume keeps the service's key, but may cut its ledger. The continuous backup then has entries that
-// the service lacks. It stays as it is, and the service gets another one: NAME-2, NAME-3 and so on.
+// the service lacks. It stays as it is, and the service gets another one: NAME-2, NAME-3 and so on. It also gets
+// another one if its backup is damaged.
+
+// replaceAfterMax bounds how old a damaged continuous backup must be before it is replaced. That age doubles with each
+// number: if a node's own file is bad, each new copy is damaged too, and they must not fill the store.
+const replaceAfterMax = 24 * time.Hour
 
 // chain is the continuous backup that a network's nodes are known to continue.
 type chain struct {
@@ -32,50 +37,72 @@ func (r *Runner) liveChain(ctx context.Context, n model.Network, st backup.Store
 	for _, node := range n.Status.Nodes {
 		valid += fmt.Sprint(" ", node.NodeID, node.Role)
 	}
-	state := r.backupState(n.ID)
-	if state.chain.valid == valid {
-		return state.chain.name, nil
+	live := r.backupState(n.ID).live
+	if live.chain.valid == valid {
+		e, err := backup.Look(ctx, st, live.chain.name)
+		if err == nil && e.Damage == "" {
+			return e.Name, nil
+		}
 	}
 	src, err := r.Files(ctx, n)
 	if err != nil {
 		return "", err
 	}
-	name, next, err := newestChain(ctx, st, first)
+	names, err := st.Dirs(ctx)
 	if err != nil {
 		return "", err
 	}
-	m, err := backup.Read(ctx, st, name)
-	if err == nil {
-		err = m.ContinuesIn(ctx, st, src)
-	} else if errors.Is(err, backup.ErrNotFound) {
-		err = nil
+	number := newestChain(names, first)
+	name, next := chainName(first, number), chainName(first, number+1)
+	e, err := backup.Look(ctx, st, name)
+	if err == nil && e.Damage == "" {
+		err = e.Manifest.ContinuesIn(ctx, st, src)
 	}
 	switch {
+	case e.Damage != "" && e.Manifest != nil && r.within(e.Manifest.CreatedAt, backoff(number, replaceAfterMax)):
+		return "", backup.ErrNothing
+	case e.Damage != "":
+		r.o.Log.WarnContext(ctx, "the continuous backup is damaged; beginning a new one", "network", n.ID.Name, "kept", name, "backup", next)
+		name = next
+	case e.Manifest == nil && errors.Is(err, backup.ErrNotFound): // Append begins it
 	case errors.Is(err, backup.ErrCut):
 		r.o.Log.WarnContext(ctx, "the ledger was cut; beginning a new continuous backup", "network", n.ID.Name, "kept", name, "backup", next)
 		name = next
-	case errors.Is(err, backup.ErrBehind) && time.Since(state.rotated) >= liveEvery:
-		r.changeState(n.ID, func(s *backupState) { s.rotated = time.Now() })
-		if err := r.rotate(ctx, n, false); err != nil {
-			return "", err
-		}
+	case errors.Is(err, backup.ErrBehind) && !r.within(live.rotation.at, live.rotation.pause):
+		r.rotateLive(ctx, n, commitPoint{}, false)
 		return "", backup.ErrNothing // the next call compares the new file
 	case err != nil:
 		return "", err
 	}
-	r.changeState(n.ID, func(s *backupState) { s.chain, s.idleAt = chain{name, valid}, 0 })
+	r.changeState(n.ID, func(s *backupState) { s.live.chain = chain{name, valid} })
 	return name, nil
 }
 
-// newestChain returns the names of a service's newest continuous backup, and of the one after it.
-func newestChain(ctx context.Context, st backup.Store, first string) (name, next string, err error) {
-	names, err := st.Dirs(ctx)
-	name, newest := first, uint64(1)
-	for _, other := range names {
-		suffix, ours := strings.CutPrefix(other, first+"-")
-		if number, err := strconv.ParseUint(suffix, 10, 32); ours && err == nil && number > newest {
-			name, newest = other, number
+// newestChain returns the number of a service's newest continuous backup among names. first is its liveName.
+func newestChain(names []string, first string) int {
+	newest := 1
+	for _, name := range names {
+		suffix, ours := strings.CutPrefix(name, first+"-")
+		if number, err := strconv.ParseUint(suffix, 10, 16); ours && err == nil {
+			newest = max(newest, int(number))
 		}
 	}
-	return name, fmt.Sprintf("%s-%d", first, newest+1), err
+	return newest
+}
+
+func chainName(first string, number int) string {
+	if number == 1 {
+		return first
+	}
+	return fmt.Sprintf("%s-%d", first, number)
+}
+
+// liveName returns the name of a service's first continuous backup. A recovered service gets a new
+// backup, because the old one may have entries that the recovery dropped.
+func liveName(n model.Network) (string, error) {
+	key := model.ServiceKey(n.Status.ServiceCertificate)
+	if key == "" {
+		return "", errors.New("the service has no valid certificate yet")
+	}
+	return strings.ToLower(n.ID.Name) + "-live-" + key[:8], nil
 }

@@ -8,8 +8,11 @@
 //   - The name of a backup depends only on its operation, so an interrupted backup leaves no second one.
 //   - A backup shares only files that this server has verified and recorded on its own disk.
 //   - A restore gets only a backup that was copied and verified completely.
+//   - BackupRecent is true only by a recent survey of the store.
+//   - Retention deletes only backups of the network's own services, and only beside one that was just checked.
 //
-// Goroutines: [Runner.Run] has one for each continuous backup. Several goroutines may use a Runner.
+// Goroutines: [Runner.Run] has one for each continuous backup and each survey. Several goroutines may use a Runner.
 //
-// Reading order: runner.go, backup.go, base.go, files.go, schedule.go, stores.go, stage.go, rehearse.go.
+// Reading order: runner.go, state.go, schedule.go; backup.go, rotate.go, base.go, files.go (whole backups); live.go, chain.go
+// (continuous ones); owner.go, retention.go; survey.go, damage.go, report.go (their health); stores.go, stage.go, rehearse.go.
 package backupjob

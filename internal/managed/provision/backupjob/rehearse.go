@@ -13,6 +13,7 @@ import (
 	"synod/client"
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/progress"
+	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
 	"synod/internal/managed/provision/release"
@@ -32,6 +33,9 @@ const (
 )
 
 var errNoShares = errors.New("the backup has no recovery shares, so nobody could open a restored service. " + whenOpen)
+
+// errRecovery begins the errors of a node that has tried to recover from a backup, and has failed.
+var errRecovery = errors.New("the node that recovered from the backup")
 
 // whenOpen is the advice for a backup without recovery shares.
 const whenOpen = "Members get them when the service opens: back up again after that"
@@ -87,11 +91,12 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 	}
 	reached, err := r.watchRehearsal(ctx, name, node.Ordinal, check.Good)
 	if err != nil {
-		if ctx.Err() == nil && !errors.Is(err, errNoShares) { // a snapshot may have its digest, and still be unusable
-			r.unshare(ctx, n.ID, st, in.Share)
+		if ctx.Err() == nil && !errors.Is(err, errNoShares) {
+			r.recordFailedRecovery(ctx, n, st, check.Manifest, err)
 		}
 		return nil, &model.Error{Code: model.CodeRehearsalFailed, Message: err.Error()}
 	}
+	r.recordCheck(ctx, n.ID, st, in.Share, nil, backup.BadRecovery)
 	took := time.Since(began).Round(time.Millisecond)
 	report("RecoverNode", model.OperationSucceeded, fmt.Sprintf("the node serves all transactions up to %s", reached))
 	return json.Marshal(model.MessageResult{
@@ -122,12 +127,12 @@ func (r *Runner) watchRehearsal(ctx context.Context, network string, ordinal int
 			if i >= 0 {
 				why = nodes[i].End()
 			}
-			return synod.TxID{}, fmt.Errorf("the node that recovered from the backup stopped: %s", why)
+			return synod.TxID{}, fmt.Errorf("%w stopped: %s", errRecovery, why)
 		}
 		if n := nodes[i]; n.Address != "" && n.ServiceCertificate != "" {
 			if reached, shares, ok := recovered(ctx, n); ok {
 				if reached.SeqNo < want.SeqNo {
-					return reached, fmt.Errorf("the recovered node reached %s, the backup is signed up to %s", reached, want)
+					return reached, fmt.Errorf("%w reached %s, the backup is signed up to %s", errRecovery, reached, want)
 				}
 				if shares == 0 {
 					return reached, errNoShares

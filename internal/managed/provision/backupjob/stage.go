@@ -121,12 +121,10 @@ func (r *Runner) Fetch(ctx context.Context, id model.NetworkID, from model.Resto
 	return Stage{Service: check.ServiceCertificate(), Previous: check.PreviousCertificates(), Entries: check.Entries, LedgerType: check.Manifest.LedgerType}, nil
 }
 
-// fetch copies and verifies a backup. If it is damaged, no later backup shares its files.
+// fetch copies and verifies a backup. It marks a damaged one.
 func (r *Runner) fetch(ctx context.Context, id model.NetworkID, st backup.Store, name, dir string) (*backup.Check, error) {
 	found, err := backup.Fetch(ctx, st, name, dir, check.Sparse)
-	if errors.Is(err, backup.ErrDamaged) {
-		r.unshare(ctx, id, st, name)
-	}
+	r.recordCheck(ctx, id, st, name, err, backup.BadFile)
 	return found, backup.SuggestVersion(ctx, st, name, err)
 }
 

@@ -2,7 +2,6 @@ package backupjob
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -33,8 +32,8 @@ func (r *Runner) VerifyBackup(ctx context.Context, b model.BackupRecord) (*model
 		return nil, err
 	}
 	found, err := backup.Verify(ctx, st, b.Share, r.o.Scratch, check.Directory)
-	if errors.Is(err, backup.ErrDamaged) {
-		err = errors.Join(err, backup.Unshare(ctx, st, b.Share))
+	if unrecorded := backup.RecordCheck(ctx, st, b.Share, err, backup.BadFile, backup.BadLedger); unrecorded != nil {
+		r.o.Log.WarnContext(ctx, "failed to record the check of a backup", "backup", b.Share, "err", unrecorded.Error())
 	}
 	if err != nil {
 		return nil, storeError(backup.SuggestVersion(ctx, st, b.Share, err))

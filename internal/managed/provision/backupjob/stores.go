@@ -46,6 +46,7 @@ func recordOf(m *backup.Manifest, address string) model.BackupRecord {
 	return model.BackupRecord{
 		Share: m.Name, Target: address, Network: m.Network, At: m.UpdatedAt, Seqno: uint64(m.Last), SizeBytes: m.SizeBytes(),
 		Continual: m.Continual, Region: m.Region, LedgerType: m.LedgerType, Service: model.ServiceKey(m.Service),
+		NoRecoveryShares: m.NoRecoveryShares,
 	}
 }
 
@@ -58,16 +59,11 @@ func (r *Runner) List(ctx context.Context, address string) ([]model.BackupRecord
 	}
 	records := []model.BackupRecord{}
 	for _, st := range partitions {
-		manifests, broken, err := backup.List(ctx, st)
+		found, err := r.recordsIn(ctx, st, address)
 		if err != nil {
 			return nil, storeError(err)
 		}
-		for _, err := range broken {
-			r.o.Log.WarnContext(ctx, "failed to read backup", "err", err.Error())
-		}
-		for _, manifest := range manifests {
-			records = append(records, recordOf(manifest, address))
-		}
+		records = append(records, found...)
 	}
 	if len(partitions) > 1 {
 		slices.SortStableFunc(records, func(a, b model.BackupRecord) int { return b.At.Compare(a.At) })

@@ -1,0 +1,219 @@
+package backupjob
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"synod/internal/base/progress"
+	"synod/internal/managed/backup"
+	"synod/internal/managed/model"
+	"synod/internal/managed/provision/member"
+	"synod/internal/store/tables"
+)
+
+// A continuous backup copies only complete ledger files. So the server makes the network end its file whenever a
+// committed entry is missing in the backup. That request and its signature are the file's last entries. The backup
+// then has everything, and an idle network gets no further request.
+
+const (
+	// livePromise is the age at which a committed write must be in the continuous backup.
+	livePromise = time.Minute
+	// liveEvery is the least time between two ends of a ledger file. The rest of livePromise is for the copy.
+	liveEvery = 45 * time.Second
+	// liveIdleEvery is the time between two rounds while the network's status shows nothing new.
+	liveIdleEvery = 10 * time.Second
+	// liveSnapshotWait is how long a round waits for a new snapshot. A later round copies a slower one.
+	liveSnapshotWait = 3 * time.Second
+	// refusalEntries is what a refused request adds to the ledger: a proposal, its withdrawal, and their signatures.
+	refusalEntries = 4
+	// snapshotGrace is how long a replaced snapshot stays at least. A restore may begin with an earlier
+	// manifest: that of a pod is renewed each hour.
+	snapshotGrace = 2 * time.Hour
+)
+
+// liveState is what this process knows of a network's continuous backup.
+type liveState struct {
+	record  model.BackupRecord
+	failure string    // why the last round failed
+	roundAt time.Time // when the last successful round began
+	// completeAt is the last time of which it is known that the backup has all that the open service had committed.
+	completeAt time.Time
+
+	rotation rotation
+	tended   tended
+	chain    chain
+}
+
+// rotation is the last request to end the ledger file.
+type rotation struct {
+	at       time.Time
+	pause    time.Duration // before the next one
+	through  uint64        // the entry that the file has reached
+	snapshot bool          // it has also asked for a snapshot
+	failure  string
+	// refusedThrough is the last entry that a refusal by the constitution has added. Only a later one, which may be a
+	// new constitution, is a reason to ask again.
+	refusedThrough uint64
+}
+
+// liveIsComplete reports whether the continuous backup with a name keeps livePromise.
+func (r *Runner) liveIsComplete(live liveState, name string) bool {
+	return live.record.Share == name && r.within(live.completeAt, livePromise)
+}
+
+// liveDue reports whether the next round of a continuous backup is due.
+func (r *Runner) liveDue(n model.Network) bool {
+	live := r.backupState(n.ID).live
+	idle := n.Status.CommittedSeqno == live.record.Seqno && r.within(live.roundAt, liveIdleEvery)
+	pausing := n.Desired.RunningState == model.RunningPaused && n.Status.RunningState != model.RunningPaused // see BeforePause
+	return n.Desired.Backup.Continuous && (!idle || pausing)
+}
+
+// copyLive runs one round of a network's continuous backup, and records how it has ended.
+func (r *Runner) copyLive(ctx context.Context, n model.Network) {
+	guarded, cancel := progress.Watch(ctx, StalledAfter)
+	defer cancel()
+	began := r.o.Now()
+	err := r.appendLive(guarded, n)
+	if refused, ok := errors.AsType[*model.Error](err); ok && refused.Code == model.CodeNoNodeRuns && n.Desired.RunningState == model.RunningPaused {
+		err = nil // the backup continues when the network is resumed
+	}
+	switch {
+	case ctx.Err() != nil:
+	case err == nil, errors.Is(err, backup.ErrNothing):
+		r.changeState(n.ID, func(s *backupState) { s.live.failure, s.live.roundAt = "", began })
+	default:
+		err = cmp.Or(context.Cause(guarded), err)
+		r.o.Log.WarnContext(ctx, "continuous backup failed; retrying", "network", n.ID.Name, "err", err.Error())
+		r.changeState(n.ID, func(s *backupState) { s.live.failure, s.live.chain = err.Error(), chain{} })
+	}
+}
+
+// appendLive copies the complete ledger files. If committed entries are still missing, it has the network end its
+// file, and copies that too. In this order, a store that fails causes no new entries.
+func (r *Runner) appendLive(ctx context.Context, n model.Network) error {
+	st, err := r.storeOf(n.ID, n.Desired.Backup.Target)
+	if err != nil {
+		return err
+	}
+	name, err := r.liveChain(ctx, n, st)
+	if err != nil {
+		return err
+	}
+	commit := r.readCommit(ctx, n)
+	m, err := r.extendLive(ctx, n, st, name, commit)
+	if err != nil && !errors.Is(err, backup.ErrNothing) {
+		return err
+	}
+	if (m == nil || uint64(m.Last) < commit.seqno) && r.mayRotate(n, commit) {
+		commit = r.rotateLive(ctx, n, commit, m == nil || m.SnapshotDue())
+		m, err = r.extendLive(ctx, n, st, name, commit)
+	}
+	if err != nil {
+		return err
+	}
+	return r.tendLive(ctx, n.ID, st, m)
+}
+
+// extendLive copies the new files, and records whether the backup now reaches a commit.
+func (r *Runner) extendLive(ctx context.Context, n model.Network, st backup.Store, name string, commit commitPoint) (*backup.Manifest, error) {
+	src, err := r.Files(ctx, n)
+	if err != nil {
+		return nil, err
+	}
+	about := r.describeBackup(n)
+	about.Continual = true
+	m, err := backup.Append(ctx, st, name, src, about)
+	if err != nil {
+		return nil, err
+	}
+	record := recordOf(m, n.Desired.Backup.Target)
+	record.NoRecoveryShares = n.Status.ServiceStatus == string(tables.ServiceOpening)
+	r.changeState(n.ID, func(s *backupState) {
+		if was := s.live.record; was.Share != name || was.Target != record.Target {
+			// Nothing is known about this backup yet.
+			s.live.completeAt, s.live.rotation.refusedThrough, s.survey.began = time.Time{}, 0, time.Time{}
+			s.changes++
+		}
+		s.live.record = record
+		if commit.seqno > 0 && record.Seqno >= commit.seqno && isOpen(n) {
+			s.live.completeAt = commit.at
+		}
+	})
+	return m, nil
+}
+
+// mayRotate reports whether the network may be asked to end its ledger file again.
+func (r *Runner) mayRotate(n model.Network, commit commitPoint) bool {
+	live := r.backupState(n.ID).live
+	last := live.rotation
+	if isRecovering(n) || commit.seqno <= last.refusedThrough {
+		return false
+	}
+	// A new backup, or that of a service that has just opened, protects nothing until it is complete once.
+	first := live.completeAt.IsZero() && isOpen(n) && last.failure == "" && live.record.Seqno >= last.through
+	return first || !r.within(last.at, last.pause)
+}
+
+// rotateLive has the network end its ledger file, and returns the commit that the complete files now reach. After a
+// failure, it returns known. The first retries come soon, because the cause is often an election.
+func (r *Runner) rotateLive(ctx context.Context, n model.Network, known commitPoint, snapshotDue bool) commitPoint {
+	last := r.backupState(n.ID).live.rotation
+	// A slow snapshot adds its evidence to the next file. Asking for another one then could go on for ever.
+	next := rotation{at: r.o.Now(), pause: liveEvery, snapshot: snapshotDue && !last.snapshot}
+	var snapshotWait time.Duration
+	if next.snapshot {
+		snapshotWait = liveSnapshotWait
+	}
+	reached, err := r.rotate(ctx, n, snapshotWait)
+	next.through = reached.seqno
+	switch {
+	case err == nil:
+	case errors.Is(err, member.ErrNeedsVotes):
+		next.refusedThrough = known.seqno + refusalEntries
+	case last.failure == "":
+		next.pause = scheduleEvery
+	default:
+		next.pause = min(2*last.pause, liveEvery)
+	}
+	if err != nil {
+		r.o.Log.WarnContext(ctx, "failed to end the ledger file for the continuous backup", "network", n.ID.Name, "err", err.Error())
+		next.failure, reached = err.Error(), known
+	}
+	r.changeState(n.ID, func(s *backupState) { s.live.rotation = next })
+	return reached
+}
+
+// tended is the version of a continuous backup that tendLive has last seen.
+type tended struct {
+	store, name      string
+	created, updated time.Time
+	locked           backup.Locked
+	aging            *backup.Manifest // the snapshots that it has replaced go after snapshotGrace
+}
+
+// tendLive removes the old snapshots of a continuous backup that has changed, and extends the retention of its files.
+func (r *Runner) tendLive(ctx context.Context, id model.NetworkID, st backup.Store, m *backup.Manifest) (err error) {
+	was := r.backupState(id).live.tended
+	if was.store != st.String() || was.name != m.Name || !was.created.Equal(m.CreatedAt) {
+		was = tended{store: st.String(), name: m.Name, created: m.CreatedAt, aging: m}
+	}
+	if was.updated.Equal(m.UpdatedAt) {
+		return nil
+	}
+	if m.UpdatedAt.Sub(was.aging.UpdatedAt) >= snapshotGrace {
+		if err := backup.DropSnapshots(ctx, st, was.aging); err != nil {
+			r.o.Log.WarnContext(ctx, "failed to delete old snapshots", "network", id.Name, "err", err.Error())
+		}
+		was.aging = m
+	}
+	r.changeState(id, func(s *backupState) { s.live.tended = was }) // also if Lock fails
+	if was.locked, err = backup.Lock(ctx, st, m, was.locked); err != nil {
+		return err
+	}
+	was.updated = m.UpdatedAt
+	r.changeState(id, func(s *backupState) { s.live.tended = was })
+	return nil
+}

@@ -1,0 +1,89 @@
+package backupjob
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"synod/internal/managed/backup"
+	"synod/internal/managed/model"
+	"synod/internal/store/tables"
+)
+
+// A store may have the backups of other networks, of a deleted network with the same name, and of a network with
+// the same resource ID on another server. Only the key of the service tells them all apart.
+
+// nameTime is the form of the time in the name of a backup.
+const nameTime = "20060102-150405"
+
+// nameForm matches the results of Name and liveChain: the network, and then a time or the beginning of a key's ID.
+var nameForm = regexp.MustCompile(`^(.+?)-(?:(\d{8}-\d{6})|live-([0-9a-f]{8})(?:-\d{1,5})?)$`)
+
+// backupName is the parsed name of a backup. It is zero if no server has chosen the name.
+type backupName struct {
+	network string
+	began   time.Time // zero for a continuous backup
+	key     string    // "" for any other
+}
+
+func parseName(name string) backupName {
+	parts := nameForm.FindStringSubmatch(name)
+	if parts == nil {
+		return backupName{}
+	}
+	parsed := backupName{network: parts[1], key: parts[3]}
+	if began, err := time.Parse(nameTime, parts[2]); err == nil {
+		parsed.began = began
+	}
+	return parsed
+}
+
+// namesOf returns the names in a store that may be backups of a network, in descending order.
+func namesOf(ctx context.Context, st backup.Store, id model.NetworkID) ([]string, error) {
+	names, err := st.Dirs(ctx)
+	names = slices.DeleteFunc(names, func(name string) bool { return !strings.EqualFold(parseName(name).network, id.Name) })
+	slices.Reverse(names)
+	return names, err
+}
+
+// owns reports whether a network has made a backup itself, with its present service or before a recovery.
+func owns(n model.Network, e backup.Entry) bool {
+	if !e.MayBelongTo(n.ID.ResourceID()) {
+		return false
+	}
+	keys := n.Status.OwnServices()
+	if isOpen(n) { // an inherited key too: a sealed resume from retained disks keeps it
+		keys = append(keys, model.ServiceKey(n.Status.ServiceCertificate))
+	}
+	if m := e.Manifest; m != nil {
+		return slices.Contains(keys, model.ServiceKey(m.Service)) && !m.UpdatedAt.Before(n.CreatedAt)
+	}
+	switch name := parseName(e.Name); {
+	case !strings.EqualFold(name.network, n.ID.Name):
+		return false
+	case name.key != "":
+		return slices.ContainsFunc(keys, func(key string) bool { return strings.HasPrefix(key, name.key) })
+	default:
+		return !name.began.Before(n.CreatedAt.Truncate(time.Second))
+	}
+}
+
+// lookOwn returns the entry of a backup. ok is false unless this release can read it, and it is the network's own.
+func lookOwn(ctx context.Context, st backup.Store, n model.Network, name string) (e backup.Entry, ok bool, err error) {
+	e, err = backup.Look(ctx, st, name)
+	if errors.Is(err, backup.ErrNotFound) || errors.Is(err, backup.ErrLaterFormat) || errors.Is(err, backup.ErrArchived) {
+		return e, false, nil
+	}
+	return e, err == nil && owns(n, e), err
+}
+
+func isOpen(n model.Network) bool { return n.Status.ServiceStatus == string(tables.ServiceOpen) }
+
+// sameStore reports whether two addresses name one store. A status has its addresses without their secrets.
+func sameStore(a, b string) bool {
+	return model.Redact(cmp.Or(a, "store:default")) == model.Redact(cmp.Or(b, "store:default"))
+}
