@@ -149,26 +149,37 @@ func (s *schedules) made(ctx context.Context, o *v1alpha1.ScheduledBackup) ([]v1
 }
 
 // prune removes the old backups of a schedule, in their stores too. Failed ones go with the successful
-// ones of the same time.
+// ones of the same time. A backup that is damaged, or gone from its store, does not displace an older one.
 func (s *schedules) prune(ctx context.Context, o *v1alpha1.ScheduledBackup, made []v1alpha1.Backup) error {
-	if o.Spec.Keep == 0 {
+	if o.Spec.Keep == 0 || len(made) <= int(o.Spec.Keep) {
 		return nil
 	}
 	var failed error
-	kept := int32(0)
+	var succeeded, restorable int32
 	for i := range made {
 		b := &made[i]
 		switch b.Status.State {
 		case stateSucceeded:
-			if kept++; kept <= o.Spec.Keep {
-				continue
+			succeeded++
+			if restorable < o.Spec.Keep {
+				e, err := s.look(ctx, b)
+				gone := errors.Is(err, backup.ErrNotFound)
+				if err != nil && !gone {
+					return errors.Join(failed, fmt.Errorf("backup %s: %w", b.Name, err))
+				}
+				if !gone && e.Damage == "" {
+					restorable++
+				}
+				if !gone || succeeded <= o.Spec.Keep {
+					continue
+				}
 			}
 			if err := s.remove(ctx, b); err != nil {
 				failed = errors.Join(failed, fmt.Errorf("backup %s: %w", b.Name, err))
 				continue
 			}
 		case stateFailed:
-			if kept < o.Spec.Keep {
+			if succeeded < o.Spec.Keep {
 				continue
 			}
 		default:
@@ -177,6 +188,17 @@ func (s *schedules) prune(ctx context.Context, o *v1alpha1.ScheduledBackup, made
 		failed = errors.Join(failed, client.IgnoreNotFound(s.client.Delete(ctx, b, client.Preconditions{UID: &b.UID})))
 	}
 	return failed
+}
+
+// look returns what the store of a backup knows about it.
+func (s *schedules) look(ctx context.Context, b *v1alpha1.Backup) (backup.Entry, error) {
+	ctx, cancel := context.WithTimeout(ctx, deleteStalled)
+	defer cancel()
+	st, err := s.stores.Open(targetAddress(b.Namespace, b.Status.Target))
+	if err != nil {
+		return backup.Entry{}, err
+	}
+	return backup.Look(ctx, StoreIn(st, b.Namespace), b.Status.Share)
 }
 
 // remove removes the files of a backup from its store.
