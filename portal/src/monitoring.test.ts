@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Problem } from './api/http'
 import type { Backup, Incident, MetricRange, Network } from './api/portal'
-import { lossOf } from './screens/operate/backups'
+import { lossOf, stateOf } from './screens/operate/backups'
 import { timelineOf, writes } from './screens/monitor/incidents'
 import { type LogLine, matches, merge } from './screens/monitor/logs'
 import { fetchAll } from './screens/verify/whole_ledger'
@@ -44,6 +44,19 @@ test('the data at risk is what the last backup lacks', () => {
   expect(lossOf(n(10), now).text).toBe('everything')
   expect(lossOf(n(10, { at: at(0), seqno: 10 }), now).text).toBe('nothing')
   expect(lossOf(n(1510, { at: at(0), seqno: 10 }), now).text).toBe('1,500 entries')
+  expect(lossOf(n(10, { at: at(0), seqno: 10, noRecoveryShares: true }), now).text).toBe('everything')
+  const stopped = n(0, { at: at(0), seqno: 10 })
+  expect(lossOf(stopped, now).text).toBe('not known')
+  stopped.status.committedSeqno = 12
+  expect(lossOf(stopped, now).text).toBe('2 entries')
+  stopped.status.conditions = [{ type: 'BackupRecent', status: 'Unknown', since: at(0) }]
+  expect(lossOf(stopped, now).text).toBe('not known')
+})
+
+test('a damaged backup is not shown as verified', () => {
+  const b: Backup = { share: 'b', at: at(0), verifiedAt: at(0) }
+  expect(stateOf(b)[0]).toBe('healthy')
+  expect(stateOf({ ...b, damage: 'a file is missing' })).toEqual(['failed', 'Damaged'])
 })
 
 test('files that nodes rename meanwhile are found under their new names', async () => {

@@ -35,12 +35,26 @@ const periods: Record<number, string> = { 3600: 'hour', 86400: 'day' }
 const everyOf = (s: number) => (s ? `every ${periods[s] ?? duration(s)}` : 'never')
 const key = (n: api.Network, what: string) => ['network', n.name.toLowerCase(), what]
 
+const recentOf = (n: api.Network) => n.status.conditions?.find(c => c.type === 'BackupRecent')
+
+// stateOf says what the checks of a backup have found.
+export function stateOf(b: api.Backup): ['failed' | 'healthy' | 'unknown', string] {
+  if (b.damage) return ['failed', 'Damaged']
+  if (b.noRecoveryShares) return ['failed', 'No recovery shares']
+  return b.verifiedAt && !b.verifiedAt.startsWith('0001') ? ['healthy', 'By the server'] : ['unknown', 'Not known']
+}
+
 // lossOf says what is gone if all nodes are lost now.
 export function lossOf(n: api.Network, now: number): { text: string; note: string; tone?: 'failed' } {
   const last = timeOf(n.status.lastBackup?.at)
   if (!last) return { text: 'everything', note: 'There is no backup.', tone: 'failed' }
-  const tip = Math.max(0, ...(n.status.nodes ?? []).map(s => s.seqno ?? 0))
-  const behind = Math.max(0, tip - (n.status.lastBackup?.seqno ?? tip))
+  if (n.status.lastBackup?.noRecoveryShares)
+    return { text: 'everything', note: 'The last backup has no recovery shares: nobody could open it.', tone: 'failed' }
+  const recent = recentOf(n)
+  if (recent?.status === 'Unknown') return { text: 'not known', note: recent.message ?? '' }
+  const tip = Math.max(n.status.committedSeqno ?? 0, ...(n.status.nodes ?? []).map(s => s.seqno ?? 0))
+  if (!tip) return { text: 'not known', note: 'No node has reported its last entry.' }
+  const behind = Math.max(0, tip - (n.status.lastBackup?.seqno ?? 0))
   return behind
     ? { text: count(behind, 'entry', 'entries'), note: `written since the last copy, ${ago(last.getTime() - now)}` }
     : { text: 'nothing', note: `The last copy has all entries. It was made ${ago(last.getTime() - now)}.` }
@@ -50,7 +64,7 @@ export function Backups({ n }: PageProps) {
   const now = useNow()
   const ops = useQuery({ queryKey: key(n, 'operations'), queryFn: () => api.operations(n.name) })
   const list = useQuery({
-    queryKey: [...key(n, 'backups'), n.status.lastBackup?.share],
+    queryKey: [...key(n, 'backups'), n.status.lastBackup?.share, recentOf(n)?.reason],
     queryFn: () => api.backups(n.name),
   })
   const [restoring, setRestoring] = useState<api.Backup>()
@@ -97,7 +111,9 @@ export function Backups({ n }: PageProps) {
             last?.verifiedAt && !last.verifiedAt.startsWith('0001')
               ? 'verified'
               : last
-                ? 'copied as the ledger grows'
+                ? last.continual
+                  ? 'copied as the ledger grows'
+                  : 'in the store'
                 : 'Make one now'
           }
         />
@@ -132,7 +148,7 @@ export function Backups({ n }: PageProps) {
                 ? `${everyOf(n.backupEverySeconds)}, ${n.backupKeep ? `the last ${n.backupKeep} are kept` : 'all are kept'}`
                 : 'only by hand',
             ],
-            ['Continuous copy', n.backupContinuous ? 'on: each ledger file is copied when it is complete' : 'off'],
+            ['Continuous copy', n.backupContinuous ? 'on: each write is copied within a minute' : 'off'],
             ['Store', n.backupTarget ? 'set for this network' : 'default store of the managed service'],
           ]}
         />
@@ -143,6 +159,13 @@ export function Backups({ n }: PageProps) {
       <Panel flush title="Backups">
         {list.error && <ProblemView error={list.error} retry={() => void list.refetch()} />}
         {unsaved !== undefined && <ProblemView error={unsaved} />}
+        {all
+          .filter(b => b.damage)
+          .map(b => (
+            <Notice key={b.share} tone="attention">
+              {b.share} is damaged: {b.damage}
+            </Notice>
+          ))}
         {list.isLoading ? (
           <Loading what="the backups" />
         ) : (
@@ -160,15 +183,7 @@ export function Backups({ n }: PageProps) {
                 { kind: 'name', name: 'Name', value: b => b.share, width: 230 },
                 { kind: 'time', name: 'Created', value: b => b.at, bare: true },
                 { kind: 'number', name: 'Size', value: b => b.sizeBytes, unit: 'bytes' },
-                {
-                  kind: 'status',
-                  name: 'Verified',
-                  value: b =>
-                    b.verifiedAt && !b.verifiedAt.startsWith('0001')
-                      ? ['healthy', 'By the server']
-                      : ['unknown', 'Not known'],
-                  extra: true,
-                },
+                { kind: 'status', name: 'Verified', value: stateOf, extra: true },
                 { kind: 'number', name: 'Up to entry', value: b => b.seqno, extra: true },
                 {
                   kind: 'actions',
