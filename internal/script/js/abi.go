@@ -51,6 +51,7 @@ const (
 
 // JSPromiseStateEnum
 const (
+	notAPromise      = -1
 	promisePending   = 0
 	promiseFulfilled = 1
 	promiseRejected  = 2
@@ -134,6 +135,7 @@ func abiChecks(v *vm) []abiCheck {
 		{"2n ** 99n", evalGlobal, counted},
 		{"(function () { return this })()", evalStrict, is(valUndef)},
 		{"export {}; throw 1", evalModule | evalCompileOnly, tag(tagModule)},
+		{"({ then() {} })", evalGlobal, promise(notAPromise)},
 		{"new Promise(() => {})", evalGlobal, promise(promisePending)},
 		{"Promise.resolve()", evalGlobal, promise(promiseFulfilled)},
 		{"Promise.reject()", evalGlobal, promise(promiseRejected)},

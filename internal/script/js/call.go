@@ -44,6 +44,11 @@ type call struct {
 	reused    bool // the interpreter outlives the call
 	written   int  // bytes of keys and values that the script has set
 
+	unhandled  rejections
+	unfinished bool // a part of the script's work has failed or is stuck; see dropUnfinished
+	skipsJobs  bool // see WithoutPendingJobs
+	wrote      bool // the script has called a function that may write
+
 	table  string     // that the script used last
 	permit permission // what access gives for table
 	stored []byte     // the last large value that the script has read
@@ -156,53 +161,6 @@ func (c *call) called() {
 func (v *vm) unlimit() {
 	v.g.SetMemoryLimit(loadHeap)
 	v.g.SetMaxStackSize(stackMax)
-}
-
-// result turns the outcome of a call into a value: exceptions become
-// *Exception, and a promise is followed while there are jobs to run.
-func (v *vm) result(r value) (value, error) {
-	for {
-		if isException(r) {
-			v.unlimit()
-			return valUndef, v.takeException()
-		}
-		if !isObject(r) {
-			return r, nil
-		}
-		switch v.g.PromiseState(v.ctx, r) {
-		case promiseFulfilled:
-			next := v.g.PromiseResult(v.ctx, r)
-			v.free(r)
-			r = next
-		case promiseRejected:
-			x := v.g.PromiseResult(v.ctx, r)
-			v.free(r)
-			v.unlimit()
-			return valUndef, v.describe(x)
-		case promisePending:
-			ran, err := v.runJob()
-			if err != nil {
-				return valUndef, err
-			}
-			if !ran {
-				return r, nil // nothing will ever settle it
-			}
-		default:
-			return r, nil
-		}
-	}
-}
-
-// runJob runs one job of the promise queue, and says whether there was one.
-func (v *vm) runJob() (bool, error) {
-	if v.g.IsJobPending(v.rt) == 0 {
-		return false, nil
-	}
-	if v.g.ExecutePendingJob(v.rt, v.scratch+scratchOut) < 0 {
-		v.unlimit()
-		return true, v.takeException()
-	}
-	return true, nil
 }
 
 // tag is the log tag of what a call prints.

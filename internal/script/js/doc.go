@@ -13,6 +13,7 @@
 //     access is checked here, in Go.
 //   - Every script ends with a value or an error. A fault of the engine affects
 //     only the instance that runs the script.
+//   - A call succeeds only if all its promise jobs have run, and each rejection has a handler.
 //   - Which program runs depends on the tables alone. Programs are cached by
 //     the hash of everything that they were loaded from.
 //
@@ -20,5 +21,5 @@
 // caller's goroutine, with a timer that stops it at the time limit.
 //
 // Reading order: api.go, engine.go, guest.go, abi.go, vm.go, snapshot.go, prelude.js, program.go,
-// gov.go, app.go, execute.go; then the parts of `ccf`, one file each.
+// gov.go, app.go, execute.go, promise.go; then the parts of `ccf`, one file each.
 package js

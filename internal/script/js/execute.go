@@ -141,6 +141,9 @@ func (s *scriptApp) callFresh(run *call, p *program, e *scriptEndpoint) (bool, e
 		}
 		return v.handle(run, p.snap.used, f)
 	})
+	if err != nil {
+		v.dropUnfinished(run)
+	}
 	return v.metricsLogging, err
 }
 
@@ -196,13 +199,16 @@ func (v *vm) handle(run *call, used int64, f value) error {
 		}
 	}
 	err := v.limited(run, used, func() error {
-		r, err := v.result(v.invoke(f, request))
+		r, err := v.result(v.asPromise(v.invoke(f, request)))
 		if err != nil {
 			return err
 		}
 		err = v.respond(run.app, r)
 		v.free(r)
-		return err
+		if err != nil {
+			return err
+		}
+		return v.finishJobs()
 	})
 	if run.reused && !v.broken {
 		v.releaseRequest(run, request)
@@ -286,11 +292,14 @@ func (s *scriptApp) callReused(run *call, p *program, e *scriptEndpoint, marker 
 		if !v.broken {
 			v.unlimit()
 			v.free(f)
-			// A job left over would act on the next request's transaction.
-			v.broken = v.g.IsJobPending(v.rt) != 0
+			// releaseRequest can run getters. A job of theirs would act on the next request's transaction.
+			v.broken = v.g.IsJobPending(v.rt) != 0 || len(run.unhandled.order) > 0
 		}
 		return err
 	})
+	if err != nil {
+		v.dropUnfinished(run)
+	}
 	v.call = nil
 	metrics := v.metricsLogging
 	s.eng.observed(v)

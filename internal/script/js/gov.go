@@ -109,6 +109,7 @@ func (e *Engine) CallGov(ctx context.Context, c GovCall) (json.RawMessage, error
 		defer func() { *c.Spent += run.spent }()
 	}
 	run.source = source
+	run.skipsJobs = ctx.Value(withoutPendingJobsKey{}) != nil
 	out, err := e.callOne(p, run, c.Module, c.Function, args)
 	if x, ok := errors.AsType[*Exception](err); ok && !run.loaded {
 		x.NotLoaded = true
@@ -164,8 +165,10 @@ func (e *Engine) callOne(p *program, run *call, module, function string, args []
 			if err != nil {
 				return err
 			}
-			out, err = v.jsonOf(r)
-			return err
+			if out, err = v.jsonOf(r); err != nil {
+				return err
+			}
+			return v.finishJobs()
 		})
 	})
 	return out, asException(err)

@@ -38,6 +38,7 @@ type guest interface {
 	NewHostFunction(ctx, name, length, magic int32) value
 	SetInterruptHandler(on int32)
 	SetModuleLoader(on int32)
+	SetRejectionHandler(on int32)
 	SetMemoryLimit(bytes int32)
 	SetMaxStackSize(bytes int32)
 	SetGCThreshold(rt, bytes int32)
@@ -73,6 +74,8 @@ type guest interface {
 	DefinePropertyGetSet(ctx int32, obj value, atom int32, get, set value, flags int32) int32
 	Call(ctx int32, fn, this value, argc, argv int32) value
 	FreeValue(ctx int32, v value)
+	// FreeBox frees a box that hostRejection has got, and the value in it.
+	FreeBox(box int32)
 	DupValue(ctx int32, v value) value
 	IsFunction(ctx int32, v value) int32
 	IsError(v value) int32
@@ -98,6 +101,7 @@ type hostSide interface {
 	hostInterrupt() int32
 	hostModuleNormalize(base, name int32) int32
 	hostModuleLoad(name, outLen int32) int32
+	hostRejection(promiseBox, reasonBox, handled int32)
 	hostClock() int64 // nanoseconds since the epoch
 	hostRandom(ptr, n int32)
 }

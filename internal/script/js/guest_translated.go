@@ -59,6 +59,7 @@ func (t *translated) NewHostFunction(ctx, name, length, magic int32) value {
 }
 func (t *translated) SetInterruptHandler(on int32)         { t.m.Xqjs_set_interrupt_handler(on) }
 func (t *translated) SetModuleLoader(on int32)             { t.m.Xqjs_set_module_loader(on) }
+func (t *translated) SetRejectionHandler(on int32)         { t.m.Xqjs_set_promise_rejection_handler(on) }
 func (t *translated) SetMemoryLimit(bytes int32)           { t.m.Xqjs_set_memory_limit(bytes) }
 func (t *translated) SetMaxStackSize(bytes int32)          { t.m.Xqjs_set_max_stack_size(bytes) }
 func (t *translated) SetGCThreshold(rt, bytes int32)       { t.m.XJS_SetGCThreshold(rt, bytes) }
@@ -134,6 +135,7 @@ func (t *translated) Call(ctx int32, fn, this value, argc, argv int32) value {
 	return t.m.XJS_Call(ctx, fn, this, argc, argv)
 }
 func (t *translated) FreeValue(ctx int32, v value)            { t.m.XJS_FreeValue(ctx, v) }
+func (t *translated) FreeBox(box int32)                       { t.m.Xqjs_free_value(box) }
 func (t *translated) DupValue(ctx int32, v value) value       { return t.m.XJS_DupValue(ctx, v) }
 func (t *translated) IsFunction(ctx int32, v value) int32     { return t.m.XJS_IsFunction(ctx, v) }
 func (t *translated) IsError(v value) int32                   { return t.m.XJS_IsError(v) }
@@ -185,7 +187,11 @@ func (x *translatedImports) Xhost_module_load(name, outLen int32) int32 {
 func (x *translatedImports) Xhost_module_normalize(base, name int32) int32 {
 	return x.h.hostModuleNormalize(base, name)
 }
-func (x *translatedImports) Xhost_promise_rejection(_, _, _ int32) {}
+
+func (x *translatedImports) Xhost_promise_rejection(promise, reason, handled int32) {
+	x.h.hostRejection(promise, reason, handled)
+}
+
 func (x *translatedImports) Xclock_time_get(_ int32, _ int64, out int32) int32 {
 	putUint64(writable(x.m, out, 8), 0, uint64(x.h.hostClock()))
 	return 0

@@ -56,7 +56,9 @@ func newWazeroRuntime(ctx context.Context) (*wazeroRuntime, error) {
 	env.NewFunctionBuilder().WithFunc(func(ctx context.Context, base, name int32) int32 {
 		return host(ctx).hostModuleNormalize(base, name)
 	}).Export("host_module_normalize")
-	env.NewFunctionBuilder().WithFunc(func(_ context.Context, _, _, _ int32) {}).Export("host_promise_rejection")
+	env.NewFunctionBuilder().WithFunc(func(ctx context.Context, promise, reason, handled int32) {
+		host(ctx).hostRejection(promise, reason, handled)
+	}).Export("host_promise_rejection")
 	if _, err := env.Instantiate(ctx); err != nil {
 		return nil, fmt.Errorf("javascript engine: %w", err)
 	}
@@ -195,6 +197,11 @@ func (i *interpreted) Free(ptr int32)          { i.call("wasm_free", u(ptr)) }
 
 func (i *interpreted) NewHostFunction(ctx, name, length, magic int32) value {
 	return i.value("JS_NewCFunctionData2", u(ctx), u(i.hostCall), u(name), u(length), u(magic), 0, 0)
+}
+
+func (i *interpreted) FreeBox(box int32) { i.call("qjs_free_value", u(box)) }
+func (i *interpreted) SetRejectionHandler(on int32) {
+	i.call("qjs_set_promise_rejection_handler", u(on))
 }
 
 func (i *interpreted) SetInterruptHandler(on int32)   { i.call("qjs_set_interrupt_handler", u(on)) }

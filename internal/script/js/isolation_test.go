@@ -170,7 +170,10 @@ func TestJobsDoNotOutliveTheirRequest(t *testing.T) {
 	s := newService(t, Wasm2Go)
 	s.deploy(map[string]string{"m.js": `export function leave() { Promise.resolve().then(() => { ccf.kv["public:t"].set(ccf.strToBuf("k"), ccf.strToBuf("v")) }); return {} }
 export async function wait() { await null; return {body: ccf.kv["public:t"].size} }`}, "POST /leave m.js leave "+reuse("k"), "POST /wait m.js wait "+reuse("k"))
-	s.do("POST", "/leave", "")
+	if _, rows := s.committed("/leave"); rows != 1 {
+		t.Fatalf("got %d rows; want the job's write in its own request", rows)
+	}
+	s.tx.Clear("public:t")
 	if got := s.do("POST", "/wait", ""); got.Body != "0" {
 		t.Fatalf("got %v; want body \"0\"", got)
 	}

@@ -198,6 +198,9 @@ var kvOps = opsOf("kv.", func(v *vm, c *call, a args, op *tableOp, table string)
 	if p&op.need == 0 {
 		return v.throw(typeError, "%s", deniedText(op.method, table, p, c.access, why))
 	}
+	if op.need == permitWrite {
+		c.wrote = true
+	}
 	return op.call(v, c, a, c.tx, table)
 })
 

@@ -287,5 +287,6 @@
   const showBigInt = (_, v) => (typeof v === 'bigint' ? `${v}n` : v);
   const { stringify } = JSON;
   const textList = (x) => stringify((isArray(x) ? [...x] : [x]).map((one) => `${one}`));
-  return { descriptors, watch, deref, settle, setState, showBigInt, textList, shapes };
+  const toPromise = async (x) => x;
+  return { descriptors, watch, deref, settle, setState, showBigInt, textList, toPromise, shapes };
 });

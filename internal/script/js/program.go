@@ -260,7 +260,7 @@ func asLoadError(x *Exception, format string, args ...any) error {
 // returns its exports.
 func (v *vm) evaluate(module value, name string) (value, error) {
 	promise := v.g.EvalFunction(v.ctx, v.g.DupValue(v.ctx, module))
-	done, err := v.result(promise)
+	done, err := v.await(promise)
 	if err != nil {
 		var x *Exception
 		if errors.As(err, &x) {
@@ -268,10 +268,16 @@ func (v *vm) evaluate(module value, name string) (value, error) {
 		}
 		return 0, err
 	}
-	if isObject(done) && v.g.PromiseState(v.ctx, done) == promisePending {
+	if v.isPending(done) {
+		v.call.unfinished = true
 		return 0, &loadError{message: fmt.Sprintf("Failed to execute %s: its top-level await never ends", name)}
 	}
 	v.free(done)
+	// Packages try features while they load, and keep a rejected promise for whoever asks later. Unless the
+	// top level has written, that must not fail every call. In a file of tests, it may be a failed assertion.
+	if !v.call.wrote && v.call.unit == nil {
+		v.forgetRejections()
+	}
 	ns := v.g.ModuleNamespace(v.ctx, int32(module))
 	if isException(ns) {
 		return 0, asLoadError(v.takeException(), "Failed to execute %s", name)

@@ -50,10 +50,11 @@ const (
 	atomMapName
 	atomLength
 	atomSeqNo
+	atomThen
 	atomCount
 )
 
-var atomNames = [atomCount]string{"stack", "body", "headers", "statusCode", "_map_name", "length", "_seqno"}
+var atomNames = [atomCount]string{"stack", "body", "headers", "statusCode", "_map_name", "length", "_seqno", "then"}
 
 // headroom is free memory that a snapshot contains, so that an ordinary
 // request need not grow the memory.
@@ -97,6 +98,7 @@ func (v *vm) start() error {
 	v.g.SetMaxStackSize(stackMax)
 	v.g.SetInterruptHandler(1)
 	v.g.SetModuleLoader(1)
+	v.g.SetRejectionHandler(1)
 	v.scratch = v.g.Malloc(scratchSize)
 	if v.scratch == 0 {
 		return errors.New("no memory")
@@ -145,6 +147,7 @@ func (v *vm) runPrelude(kind realmKind) error {
 	// The result is never freed: it also keeps shapes alive.
 	v.watch, v.deref, v.settle = v.element(result, "watch"), v.element(result, "deref"), v.element(result, "settle")
 	v.setState, v.showBigInt, v.textList = v.element(result, "setState"), v.element(result, "showBigInt"), v.element(result, "textList")
+	v.toPromise = v.element(result, "toPromise")
 	descriptors := v.element(result, "descriptors")
 	list, n, ok := v.ownNames(descriptors)
 	if !ok {

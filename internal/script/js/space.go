@@ -147,6 +147,7 @@ var hostOpOfSpace = hostOp{"host.call", 2, func(v *vm, c *call, a args) (value, 
 	if len(arguments) != f.Arguments {
 		return v.throw(typeError, "Passed %d arguments but expected %d", len(arguments), f.Arguments)
 	}
+	c.wrote = true
 	var result []byte
 	var err error
 	v.outsideDo(func() {

@@ -29,6 +29,8 @@ func (s *scriptApp) reportThrown(c *app.Context, x *Exception, details bool) *th
 		}
 	case x.Reason == ReasonOutOfMemory:
 		e.Type = "Memory limit"
+	case x.Reason == reasonNeverSettles:
+		e.Type = "Promise never settles"
 	}
 	if !details {
 		s.log.LogAttrs(c.Context(), slog.LevelInfo, fmt.Sprintf("Uncaught exception in %s %s: %s", c.Endpoint.Method, routeOf(c), e), slog.String("tag", "app"))

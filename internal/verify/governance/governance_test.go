@@ -488,6 +488,30 @@ function applyActions(`, 1))
 	}
 }
 
+// A ledger can have an async action that an old node has applied in part, and a new node in full.
+func TestAsyncActionsOfOldAndNewNodesAreNoFraud(t *testing.T) {
+	s := newService(t, defaultConstitution()+`
+actions.set("twice", new Action(() => {}, async ({ table, refuse }) => {
+  ccf.kv[table].set(ccf.strToBuf("first"), ccf.strToBuf("1"));
+  if (refuse) throw new Error("refused");
+  await 0;
+  ccf.kv[table].set(ccf.strToBuf("second"), ccf.strToBuf("2"));
+}));`)
+	s.old = true
+	s.pass(s.members[:2], "twice", map[string]any{"table": "public:ccf.gov.old"})
+	s.pass(s.members[:2], "twice", map[string]any{"table": "public:ccf.gov.old", "refuse": true})
+	s.old = false
+	s.pass(s.members[:2], "twice", map[string]any{"table": "public:ccf.gov.new"})
+	tx := s.store.Begin()
+	defer tx.Release()
+	if before, now := tx.Len("public:ccf.gov.old"), tx.Len("public:ccf.gov.new"); before != 1 || now != 2 {
+		t.Errorf("the old node wrote %d rows and the new one %d; want 1 and 2", before, now)
+	}
+	if r := s.replay(); len(r.Findings) != 0 {
+		t.Errorf("findings %+v", r.Findings)
+	}
+}
+
 var update = flag.Bool("update", false, "write the ledger with frauds that the scripts of package cli use")
 
 // smallConstitution keeps the ledger of the scripts small.

@@ -2,9 +2,11 @@ package governance
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -180,14 +182,31 @@ type attempt struct {
 	failure     string       // the handler's reason for a refusal, or ""
 }
 
+// mismatches says how far the run is from the ledger. A refusal is further than any number of rows.
+func (a attempt) mismatches() int {
+	if a.failure != "" {
+		return math.MaxInt
+	}
+	return len(a.differences)
+}
+
 // rerun runs a request's handler again and compares the results. It returns the proposal's
 // record in the ledger. If two runs with different clocks have different results, the
 // request cannot be verified.
 func (t *transaction) rerun(s *signed, path string, params []app.Param) tables.ProposalInfo {
 	signedAt := time.Unix(int64(min(s.header.CreatedAt, 1<<40)), 0) //nolint:gosec // bounded
-	if a := t.attempt(s, path, params, signedAt); a.failure != "" || len(a.differences) > 0 {
+	ctx := t.ctx
+	a := t.attempt(ctx, s, path, params, signedAt)
+	if a.mismatches() > 0 {
+		// Nodes up to 0.3.0 did not run the jobs that a script left, and an entry does not name its node's release.
+		oldRules := js.WithoutPendingJobs(ctx)
+		if old := t.attempt(oldRules, s, path, params, signedAt); old.mismatches() < a.mismatches() {
+			ctx, a = oldRules, old
+		}
+	}
+	if a.mismatches() > 0 {
 		const later = 400 * 24 * time.Hour
-		t.explain(a, t.attempt(s, path, params, signedAt.Add(later)))
+		t.explain(a, t.attempt(ctx, s, path, params, signedAt.Add(later)))
 	}
 	id := s.header.ProposalID
 	if id == "" {
@@ -198,11 +217,11 @@ func (t *transaction) rerun(s *signed, path string, params []app.Param) tables.P
 }
 
 // attempt runs the handler once.
-func (t *transaction) attempt(s *signed, path string, params []app.Param, at time.Time) attempt {
+func (t *transaction) attempt(ctx context.Context, s *signed, path string, params []app.Param, at time.Time) attempt {
 	t.setTime(at)
 	fx := &effects{transaction: t}
 	t.node.effects = fx.forApply
-	tx, err := t.run(path, params, s.caller())
+	tx, err := t.run(ctx, path, params, s.caller())
 	defer tx.Release()
 	if err != nil {
 		return attempt{failure: firstLine(err)}

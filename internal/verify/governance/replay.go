@@ -158,11 +158,11 @@ func (n *node) ReadsPrivate() bool                       { return false }
 // run runs a governance handler for a signed request, on the state before the transaction.
 // The returned transaction has the handler's writes. The caller must release it. If there
 // is an error, the writes do not count.
-func (r *replay) run(path string, params []app.Param, caller *app.Caller) (*kv.Tx, error) {
+func (r *replay) run(ctx context.Context, path string, params []app.Param, caller *app.Caller) (*kv.Tx, error) {
 	tx := r.store.Begin()
 	e := r.endpoints[path]
 	request := &app.Request{Method: "POST", Path: "/gov" + path, Query: "api-version=2024-07-01"}
-	c := app.NewContext(r.ctx, request, tx, e, params)
+	c := app.NewContext(ctx, request, tx, e, params)
 	c.Prefix, c.Caller = "/gov", caller
 	return tx, e.Handler(c)
 }

@@ -37,6 +37,7 @@ type service struct {
 	members []*member
 	cert    string
 	now     uint64
+	old     bool // scripts run as on a node of 0.3.0
 }
 
 type member struct {
@@ -339,7 +340,11 @@ func (s *service) handle(m *member, raw []byte) (*kv.Tx, *app.Context) {
 	}
 	s.node.root = s.machine.Tree.Root()
 	tx := s.store.Begin()
-	c := app.NewContext(s.t.Context(), &app.Request{Method: "POST", Path: path, Query: "api-version=2024-07-01"}, tx, s.app[path], params)
+	ctx := s.t.Context()
+	if s.old {
+		ctx = js.WithoutPendingJobs(ctx)
+	}
+	c := app.NewContext(ctx, &app.Request{Method: "POST", Path: path, Query: "api-version=2024-07-01"}, tx, s.app[path], params)
 	c.Caller = (&signed{m.id, msg, h, raw}).caller()
 	if err := s.app[path].Handler(c); err != nil {
 		s.t.Fatalf("%s: %v", path, err)
