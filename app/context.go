@@ -35,6 +35,7 @@ type Context struct {
 	feed        []string // maps of the change feed, if the response is one
 	asksOnly    bool     // see AskOnly
 	provisional bool
+	cause       error // see SetCause
 }
 
 // NewContext returns a Context. It is for front ends and tests.
@@ -160,6 +161,12 @@ func (c *Context) AppliesWrites() bool {
 	}
 	return c.resp.Status == 0 || c.resp.Status >= 200 && c.resp.Status < 300
 }
+
+// SetCause records the exception for which a script has made its own error response. It is for the script engine.
+func (c *Context) SetCause(err error) { c.cause = err }
+
+// Cause returns the error set with SetCause, or nil. It is for front ends.
+func (c *Context) Cause() error { return c.cause }
 
 // ForcedWrites returns the value set with SetApplyWrites, or nil.
 func (c *Context) ForcedWrites() *bool { return c.applyWrites }

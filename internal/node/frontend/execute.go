@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -152,8 +153,8 @@ func (x *execution) handle(ctx context.Context, match *app.Match, tx *kv.Tx) (*a
 		return resp, nil
 	}
 	x.trace.handled = true
+	x.trace.exception, _ = errors.AsType[*thrown.Exception](cmp.Or(err, c.Cause()))
 	if err != nil {
-		x.trace.exception, _ = errors.AsType[*thrown.Exception](err)
 		return x.handlerFailed(c, tx, err)
 	}
 	if first != nil {

@@ -49,6 +49,10 @@ type call struct {
 	skipsJobs  bool // see WithoutPendingJobs
 	wrote      bool // the script has called a function that may write
 
+	caught        []value    // see caught.go; the newest is last
+	cause         *Exception // of a 5xx response that the script has made itself, or nil
+	hidesMessages bool       // console must not print the messages of errors
+
 	table  string     // that the script used last
 	permit permission // what access gives for table
 	stored []byte     // the last large value that the script has read

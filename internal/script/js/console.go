@@ -28,36 +28,50 @@ var consoleOps = []hostOp{
 // levelFatal is the level of console.error, which CCF logs as fatal.
 const levelFatal = slog.LevelError + 4
 
-// logAt prints its arguments joined by spaces: objects that are no Errors as
-// JSON, the rest as String().
+// logAt returns a function of console.
 func logAt(level slog.Level) func(*vm, *call, args) (value, bool) {
 	return func(v *vm, c *call, a args) (value, bool) {
 		v.effect()
-		var b strings.Builder
-		for i := range a.argc {
-			if i > 0 {
-				b.WriteByte(' ')
-			}
-			x := a.at(i)
-			if isObject(x) && v.g.IsError(x) == 0 {
-				if x = v.g.JSONStringify(v.ctx, x, cmp.Or(v.showBigInt, valUndef), valUndef); isException(x) {
-					return x, false
-				}
-				defer v.free(x)
-			}
-			s, ok := v.text(x)
-			if !ok {
-				return valExc, false
-			}
-			b.WriteString(s)
+		format := v.consoleLine
+		if c.hidesMessages {
+			format = v.publicLine
+		}
+		line, ok := format(a)
+		if !ok {
+			return valExc, false
 		}
 		v.effect() // again: the conversions may have been interrupted
 		if c.quiet {
 			return valUndef, true
 		}
-		v.eng.log.LogAttrs(c.context(), level, b.String(), slog.String("tag", c.tag()))
+		v.eng.log.LogAttrs(c.context(), level, line, slog.String("tag", c.tag()))
 		return valUndef, true
 	}
+}
+
+// consoleLine joins arguments by spaces: objects that are no Errors as JSON, the rest as String().
+// false means that it threw.
+func (v *vm) consoleLine(a args) (string, bool) {
+	var b strings.Builder
+	for i := range a.argc {
+		if i > 0 {
+			b.WriteByte(' ')
+		}
+		x := a.at(i)
+		if isObject(x) && v.g.IsError(x) == 0 {
+			x = v.g.JSONStringify(v.ctx, x, cmp.Or(v.showBigInt, valUndef), valUndef)
+			if isException(x) {
+				return "", false
+			}
+			defer v.free(x)
+		}
+		s, ok := v.text(x)
+		if !ok {
+			return "", false
+		}
+		b.WriteString(s)
+	}
+	return b.String(), true
 }
 
 func decimal[T ~uint64](n T) string { return strconv.FormatUint(uint64(n), 10) }

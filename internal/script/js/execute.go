@@ -66,6 +66,7 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 	}
 	run := &call{
 		ctx: c.Context(), tx: tx, access: access, app: c, host: host, space: s.space, state: past, rawQuery: e.rawQuery,
+		hidesMessages: !opts.LogExceptionDetails,
 		limits: Limits{
 			HeapBytes:  clampInt64(opts.MaxHeapBytes),
 			StackBytes: clampInt64(min(opts.MaxStackBytes, stackMax*stackDenominator)),
@@ -89,6 +90,9 @@ func (s *scriptApp) runOn(c *app.Context, e *scriptEndpoint, host AppHost, past 
 	}
 	if err != nil {
 		return s.failure(c, opts, err, run.written)
+	}
+	if run.cause != nil {
+		c.SetCause(s.reportThrown(c, run.cause, opts.LogExceptionDetails))
 	}
 	if metrics && logged {
 		s.log.LogAttrs(c.Context(), slog.LevelInfo, fmt.Sprintf(
@@ -208,6 +212,9 @@ func (v *vm) handle(run *call, used int64, f value) error {
 		if err != nil {
 			return err
 		}
+		if run.app.Response().Status >= 500 {
+			run.cause = v.lastCaught()
+		}
 		return v.finishJobs()
 	})
 	if run.reused && !v.broken {
@@ -292,6 +299,7 @@ func (s *scriptApp) callReused(run *call, p *program, e *scriptEndpoint, marker 
 		if !v.broken {
 			v.unlimit()
 			v.free(f)
+			v.freeCaught()
 			// releaseRequest can run getters. A job of theirs would act on the next request's transaction.
 			v.broken = v.g.IsJobPending(v.rt) != 0 || len(run.unhandled.order) > 0
 		}

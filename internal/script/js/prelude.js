@@ -288,5 +288,6 @@
   const { stringify } = JSON;
   const textList = (x) => stringify((isArray(x) ? [...x] : [x]).map((one) => `${one}`));
   const toPromise = async (x) => x;
-  return { descriptors, watch, deref, settle, setState, showBigInt, textList, toPromise, shapes };
+  const forCaught = { note: h['error.note'], publicText: h['error.publicText'], showBigInt };
+  return { descriptors, watch, deref, settle, setState, showBigInt, textList, toPromise, forCaught, shapes };
 });

@@ -188,10 +188,7 @@ func (v *vm) runPreamble(text string) error {
 	if text == "" {
 		return nil
 	}
-	src, name := v.alloc(text), v.alloc(preludeName)
-	r := v.g.Eval(v.ctx, src, int32(len(text)), name, evalGlobal|evalStrict)
-	v.g.Free(src)
-	v.g.Free(name)
+	r := v.evalNative(text)
 	if isException(r) {
 		return v.takeException()
 	}

@@ -40,6 +40,7 @@ func (v *vm) hostRejection(promiseBox, reasonBox, handled int32) {
 	}
 	if v.call != nil {
 		v.trackRejection(v.unbox(promiseBox), handled != 0)
+		v.noteCaught(v.unbox(reasonBox))
 	}
 	v.g.FreeBox(promiseBox)
 	v.g.FreeBox(reasonBox)

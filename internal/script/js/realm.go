@@ -113,10 +113,7 @@ func (v *vm) start() error {
 
 // runPrelude gives the prelude the host functions and keeps what it returns.
 func (v *vm) runPrelude(kind realmKind) error {
-	src, name := v.alloc(preludeSource), v.alloc(preludeName)
-	main := v.g.Eval(v.ctx, src, int32(len(preludeSource)), name, evalGlobal|evalStrict)
-	v.g.Free(src)
-	v.g.Free(name)
+	main := v.evalNative(preludeSource)
 	if isException(main) {
 		return v.takeException()
 	}
@@ -158,7 +155,16 @@ func (v *vm) runPrelude(kind realmKind) error {
 		d := v.g.GetProperty(v.ctx, descriptors, name)
 		v.accessors = append(v.accessors, accessor{name, v.element(d, "get"), v.element(d, "set")})
 	}
-	return nil
+	return v.watchCaught(v.element(result, "forCaught"))
+}
+
+// evalNative evaluates a script of the node, whose functions are native in stack traces.
+func (v *vm) evalNative(source string) value {
+	src, name := v.alloc(source), v.alloc(preludeName)
+	r := v.g.Eval(v.ctx, src, int32(len(source)), name, evalGlobal|evalStrict) //nolint:gosec // a few kilobytes
+	v.g.Free(src)
+	v.g.Free(name)
+	return r
 }
 
 // element reads a property of an object that belongs to the prelude.

@@ -10,15 +10,10 @@ import (
 	"synod/internal/script/thrown"
 )
 
-// reportThrown describes an uncaught exception and logs it. Without details, nothing of it is private.
+// reportThrown describes the exception of a request and logs it. Without details, nothing of it is private.
 // After a timeout, it replaces the trace of x.
 func (s *scriptApp) reportThrown(c *app.Context, x *Exception, details bool) *thrown.Exception {
-	e := thrown.Describe(x.Reason, x.Trace, details, func(name string) ([]byte, bool) {
-		if !strings.HasPrefix(s.tables.Modules, "public:") {
-			return nil, false
-		}
-		return c.Tx().Get(s.tables.Modules, []byte(canonical(name)))
-	})
+	e := s.space.describeThrown(c.Tx(), x, details)
 	switch {
 	case x.Timeout:
 		e.Type = "Time limit"
@@ -42,6 +37,17 @@ func (s *scriptApp) reportThrown(c *app.Context, x *Exception, details bool) *th
 	}
 	s.log.LogAttrs(c.Context(), slog.LevelWarn, x.Reason+": "+trace, slog.String("tag", "app"))
 	return e
+}
+
+// describeThrown finds the lines of an exception in the space's modules, if those are public.
+func (s *Space) describeThrown(tx app.Tx, x *Exception, details bool) *thrown.Exception {
+	modules := s.Tables().Modules
+	return thrown.Describe(x.Reason, x.Trace, details, func(name string) ([]byte, bool) {
+		if !strings.HasPrefix(modules, "public:") {
+			return nil, false
+		}
+		return tx.Get(modules, []byte(canonical(name)))
+	})
 }
 
 // traceOf returns a stack trace without the names of functions.

@@ -36,6 +36,8 @@ type refs struct {
 	setState value
 	// showBigInt is the prelude's replacer for JSON in logs, or 0.
 	showBigInt value
+	// withoutMessages is the function that caught.js returns.
+	withoutMessages value
 	// toPromise is a function of the prelude; see asPromise.
 	toPromise value
 	// textList is a function of the prelude: the JSON of an array's elements as strings, or of a list of one.

@@ -58,6 +58,7 @@ func newService(ctx context.Context, a *app.App, b *bundle.Bundle) (*service, er
 	}
 	if err := tables.PutJSON(tx, tables.JSRuntime, tables.UnitKey(), map[string]any{
 		"max_heap_bytes": 100 << 20, "max_stack_bytes": 1 << 20, "max_execution_time_ms": 5000, "return_exception_details": true,
+		"log_exception_details": true,
 	}); err != nil {
 		return nil, err
 	}
