@@ -14,6 +14,17 @@ import (
 
 type body = map[string]any
 
+// confirmation is the response to a transfer.
+type confirmation struct {
+	Number int
+	Salt   string
+}
+
+// claim returns the claim of a transfer from n1 to s1.
+func (c confirmation) claim(amount int) string {
+	return fmt.Sprintf(`{"amount":%d,"from":"n1","to":"s1","salt":%q}`, amount, c.Salt)
+}
+
 // start makes a service with two banks that have an account each, and 100
 // cents in the first.
 func start(t *testing.T) *apptest.Service {
@@ -31,17 +42,34 @@ func start(t *testing.T) *apptest.Service {
 func TestTransferMovesMoneyWithAReceipt(t *testing.T) {
 	svc := start(t)
 	order := body{"amount": 30, "from": "n1", "to": "s1"}
-	done := svc.As("north").Post("/transfers", order).Expect(200).ExpectBody(`{"number":1}`)
+	var got confirmation
+	done := svc.As("north").Post("/transfers", order).Expect(200).JSON(&got)
+	if got.Number != 1 {
+		t.Errorf("got the number %d, want 1", got.Number)
+	}
 
 	if svc.As("south").Get("/accounts/s1").Body() != `{"bank":"`+svc.ID("south")+`","balance":30}` {
 		t.Error("the money did not arrive")
 	}
 	proved := done.Receipt() // verified with the service's certificate alone
-	if proved.ClaimsDigest != sha256.Sum256([]byte(`{"amount":30,"from":"n1","to":"s1"}`)) {
+	if proved.ClaimsDigest != sha256.Sum256([]byte(got.claim(30))) {
 		t.Error("the receipt does not prove the transfer")
 	}
 	svc.Anybody().Get("/transfers").Expect(200).ExpectBody(`{"partners":1,"total":30}`)
 	svc.Anybody().Get("/transfers?after=1").Expect(200).ExpectBody(`{"partners":1,"total":0}`)
+}
+
+// The claims digest is public. Whoever guesses a transfer must not be able to confirm the guess.
+func TestClaimDoesNotRevealItsTransfer(t *testing.T) {
+	north := start(t).As("north")
+	order := body{"amount": 30, "from": "n1", "to": "s1"}
+	first := north.Post("/transfers", order).Expect(200).Receipt().ClaimsDigest
+	if first == sha256.Sum256([]byte(`{"amount":30,"from":"n1","to":"s1"}`)) {
+		t.Error("the digest is that of the order alone")
+	}
+	if first == start(t).As("north").Post("/transfers", order).Expect(200).Receipt().ClaimsDigest {
+		t.Error("the same transfer on another service has the same digest")
+	}
 }
 
 func TestInvalidTransfersAreRefused(t *testing.T) {
@@ -81,8 +109,9 @@ func TestMoneyIsNotSpentTwice(t *testing.T) {
 func TestPastTransfersCanBeRead(t *testing.T) {
 	svc := start(t)
 	north := svc.As("north")
-	first := north.Post("/transfers", body{"amount": 30, "from": "n1", "to": "s1"}).TxID()
-	second := north.Post("/transfers", body{"amount": 5, "from": "n1", "to": "s1"}).Committed().TxID()
+	var large, small confirmation
+	first := north.Post("/transfers", body{"amount": 30, "from": "n1", "to": "s1"}).JSON(&large).TxID()
+	second := north.Post("/transfers", body{"amount": 5, "from": "n1", "to": "s1"}).JSON(&small).Committed().TxID()
 	get := func(c *apptest.Client, path string) *apptest.Answer {
 		response := c.Get(path)
 		for response.Status() == 202 {
@@ -94,7 +123,7 @@ func TestPastTransfersCanBeRead(t *testing.T) {
 	get(north, balance(first)).ExpectBody(`{"bank":"` + svc.ID("north") + `","balance":70}`)
 	get(north, balance(second)).ExpectBody(`{"bank":"` + svc.ID("north") + `","balance":65}`)
 	get(svc.As("south"), balance(first)).ExpectError(404, "ResourceNotFound")
-	get(svc.As("south"), "/accounts/s1/transfers").ExpectBody(`[{"amount":30,"from":"n1","to":"s1"},{"amount":5,"from":"n1","to":"s1"}]`)
+	get(svc.As("south"), "/accounts/s1/transfers").ExpectBody("[" + large.claim(30) + "," + small.claim(5) + "]")
 	get(svc.As("south"), "/accounts/n1/transfers").ExpectError(404, "ResourceNotFound")
 	proof := get(svc.Anybody().With("x-ms-ccf-transaction-id", first.String()), "/transfers/receipt").Expect(200)
 	if proof.Body() != string(svc.Proof(first).Receipt) {

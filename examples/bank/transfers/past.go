@@ -66,8 +66,9 @@ func accountsOf(w app.Write) [][]byte {
 	return [][]byte{[]byte(o.From), []byte(o.To)}
 }
 
-// list returns the transfers of the caller's account, oldest first.
-func (p *payments) list(c *app.Context, in accountPath) ([]order, error) {
+// list returns the transfers of the caller's account, oldest first. With their salts, payer and
+// payee can check the receipts.
+func (p *payments) list(c *app.Context, in accountPath) ([]claim, error) {
 	if _, err := owned(c, in.Account); err != nil {
 		return nil, err
 	}
@@ -79,9 +80,9 @@ func (p *payments) list(c *app.Context, in accountPath) ([]order, error) {
 	if err != nil {
 		return nil, err
 	}
-	orders := []order{}
+	claims := []claim{}
 	if len(seqnos) == 0 {
-		return orders, nil
+		return claims, nil
 	}
 	handle := fnv.New64a() // requests for the same transfers share their handle
 	handle.Write([]byte(in.Account))
@@ -94,11 +95,11 @@ func (p *payments) list(c *app.Context, in accountPath) ([]order, error) {
 		return nil, err
 	}
 	for _, s := range states {
-		if err := settled.ForEach(s, func(_ string, o order) bool { orders = append(orders, o); return true }); err != nil {
+		if err := settled.ForEach(s, func(_ string, o claim) bool { claims = append(claims, o); return true }); err != nil {
 			return nil, err
 		}
 	}
-	return orders, nil
+	return claims, nil
 }
 
 // total returns the feed's event for a transfer.

@@ -1,6 +1,7 @@
 package transfers
 
 import (
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -10,8 +11,7 @@ import (
 	"synod/app"
 )
 
-// order is an order to transfer money. It is the body of a request, and the claim that a
-// receipt proves.
+// order is an order to transfer money. It is the body of a request.
 type order struct {
 	Amount uint64 `json:"amount"` // in cents
 	From   string `json:"from"`
@@ -26,9 +26,16 @@ func (o order) Validate() error {
 	return positive(o.Amount)
 }
 
-// Digest returns the claims digest of a transfer: the SHA-256 of the order as compact JSON.
-func (o order) Digest() ([32]byte, error) {
-	b, err := json.Marshal(o)
+// claim is what the receipt of a transfer proves. Its digest is in the public part of the ledger.
+// Without the random salt, anybody could hash likely orders until one matches.
+type claim struct {
+	order
+	Salt string `json:"salt,omitempty"` // empty in transfers that an earlier version has stored
+}
+
+// Digest returns the claims digest of a transfer: the SHA-256 of the claim as compact JSON.
+func (c claim) Digest() ([32]byte, error) {
+	b, err := json.Marshal(c)
 	return sha256.Sum256(b), err
 }
 
@@ -36,12 +43,13 @@ func (o order) Digest() ([32]byte, error) {
 // themselves and their receivers are encrypted there.
 var (
 	count    = app.ValueOf[uint64]("public:transfers.count")
-	settled  = app.MapOf[string, order]("transfers")
+	settled  = app.MapOf[string, claim]("transfers")
 	partners = app.SetOf[string]("transfers.partners")
 )
 
 type receiptNumber struct {
 	Number uint64 `json:"number"`
+	Salt   string `json:"salt"` // the caller needs it to check the receipt
 }
 
 // transfer transfers money from an account of the caller. If it returns an error, all its
@@ -61,16 +69,17 @@ func transfer(c *app.Context, in order) (receiptNumber, error) {
 	if _, err := credit(c.Tx(), in.To, in.Amount); err != nil {
 		return receiptNumber{}, err
 	}
-	digest, err := in.Digest()
+	salted := claim{order: in, Salt: rand.Text()}
+	digest, err := salted.Digest()
 	if err != nil {
 		return receiptNumber{}, err
 	}
 	c.Claim(digest)
-	return record(c.Tx(), in)
+	return record(c.Tx(), salted)
 }
 
 // record gives a transfer a number and stores it.
-func record(tx app.Tx, in order) (receiptNumber, error) {
+func record(tx app.Tx, in claim) (receiptNumber, error) {
 	n, _, err := count.Get(tx)
 	if err != nil {
 		return receiptNumber{}, err
@@ -82,7 +91,7 @@ func record(tx app.Tx, in order) (receiptNumber, error) {
 	if err := partners.Add(tx, in.To); err != nil {
 		return receiptNumber{}, err
 	}
-	return receiptNumber{n}, settled.Put(tx, key(n), in)
+	return receiptNumber{n, in.Salt}, settled.Put(tx, key(n), in)
 }
 
 // key returns a key whose order matches the number, because stored keys are sorted by their
@@ -101,7 +110,7 @@ type statement struct {
 // list returns the transfers after a number, for everybody.
 func list(c *app.Context, in page) (statement, error) {
 	out := statement{Partners: partners.Len(c.Tx())}
-	err := settled.Range(c.Tx(), key(in.After+1), key(in.After+101), func(_ string, o order) bool {
+	err := settled.Range(c.Tx(), key(in.After+1), key(in.After+101), func(_ string, o claim) bool {
 		out.Total += o.Amount
 		return true
 	})

@@ -128,10 +128,26 @@ func TestWrongProofsAreRefused(t *testing.T) {
 	east.has(70, 30)
 }
 
-// TestDigestMatchesSha256sum has the result of: printf 'bridge-v1 6:Locked4:east5:alice1:14:west3:bob30' | sha256sum
+func TestEqualTransfersHaveDifferentDigests(t *testing.T) {
+	digest := func() [32]byte {
+		east, _ := pair(t)
+		return east.user.Post("/app/send", order{"alice", "1", "west", "bob", 30}).Expect(200).Receipt().ClaimsDigest
+	}
+	if first, second := digest(), digest(); first == second {
+		t.Error("the public digest depends only on what can be guessed")
+	}
+}
+
+// TestDigestMatchesSha256sum has the results of printf 'bridge-v1 6:Locked4:east5:alice1:14:west3:bob30 SALT' | sha256sum,
+// and of the same without " SALT".
 func TestDigestMatchesSha256sum(t *testing.T) {
-	got := Statement{Locked, Transfer{"east", "alice", "1", "west", "bob", 30}}.Digest()
-	if hex.EncodeToString(got[:]) != "e559228d409e849239e65716ba56648b4bb7360f3ddef28e3717a1b87da426c3" {
-		t.Errorf("got %x, want the digest that sha256sum prints", got)
+	for salt, want := range map[string]string{
+		"SALT": "1f24dcb51ef4ecc11930d9670b6022d2d3a38d76e195ad3620ee654085cf9753",
+		"":     "e559228d409e849239e65716ba56648b4bb7360f3ddef28e3717a1b87da426c3",
+	} {
+		got := Statement{Locked, Transfer{"east", "alice", "1", "west", "bob", 30, salt}}.Digest()
+		if hex.EncodeToString(got[:]) != want {
+			t.Errorf("salt %q: got %x, want the digest that sha256sum prints", salt, got)
+		}
 	}
 }

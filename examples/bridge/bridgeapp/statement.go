@@ -30,6 +30,9 @@ type Transfer struct {
 	To     string `json:"to"`
 	Payee  string `json:"payee"`
 	Amount uint64 `json:"amount"`
+	// Salt is random, and chosen by the sending network. Claims digests are public: without it, anybody
+	// could confirm a guessed transfer. It is empty in transfers that an earlier version has begun.
+	Salt string `json:"salt,omitempty"`
 }
 
 // key identifies a transfer on both networks.
@@ -50,7 +53,11 @@ func (s Statement) Digest() [32]byte {
 	for _, field := range []string{string(s.State), t.From, t.Payer, t.ID, t.To, t.Payee} {
 		text = fmt.Appendf(text, "%d:%s", len(field), field)
 	}
-	return sha256.Sum256(fmt.Appendf(text, "%d", t.Amount))
+	text = fmt.Appendf(text, "%d", t.Amount)
+	if t.Salt != "" {
+		text = fmt.Appendf(text, " %s", t.Salt)
+	}
+	return sha256.Sum256(text)
 }
 
 // Proof is a statement of another network, with the JSON receipt of its transaction.

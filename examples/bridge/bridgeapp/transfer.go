@@ -1,6 +1,7 @@
 package bridgeapp
 
 import (
+	"crypto/rand"
 	"errors"
 
 	"synod"
@@ -59,11 +60,12 @@ func send(c *app.Context, in order) (Statement, error) {
 	if err != nil {
 		return Statement{}, err
 	}
-	t := Transfer{From: name, Payer: in.Payer, ID: in.ID, To: in.To, Payee: in.Payee, Amount: in.Amount}
+	t := Transfer{From: name, Payer: in.Payer, ID: in.ID, To: in.To, Payee: in.Payee, Amount: in.Amount, Salt: rand.Text()}
 	switch before, known, err := outgoing.Get(c.Tx(), t.key()); {
 	case err != nil:
 		return Statement{}, err
 	case known:
+		t.Salt = before.Transfer.Salt
 		return repeat(c, outgoing, before, t)
 	}
 	if _, err := certificateOf(c.Tx(), t.To); err != nil {

@@ -51,7 +51,7 @@ func (k kind) post(c *app.Context, r record) (bool, error) {
 		}
 		digest := sha256.Sum256([]byte(r.Msg))
 		if r.Claim {
-			c.Claim(digest)
+			c.Claim(digest) // the record is public; a claim about private data needs a random salt
 		}
 		c.SetHeader("etag", hex.EncodeToString(digest[:]))
 	}
