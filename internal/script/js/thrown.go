@@ -16,7 +16,7 @@ func (s *scriptApp) reportThrown(c *app.Context, x *Exception, details bool) *th
 	e := s.space.describeThrown(c.Tx(), x, details)
 	switch {
 	case x.Timeout:
-		e.Type = "Time limit"
+		e.Type = thrown.TimeLimit
 		// A script can add data to a trace after the interrupt. So log and response get only the places.
 		x.Trace = traceOf(e.Stack)
 		if !details {
@@ -25,7 +25,7 @@ func (s *scriptApp) reportThrown(c *app.Context, x *Exception, details bool) *th
 	case x.Reason == ReasonOutOfMemory:
 		e.Type = "Memory limit"
 	case x.Reason == reasonNeverSettles:
-		e.Type = "Promise never settles"
+		e.Type = thrown.NeverSettles
 	}
 	if !details {
 		s.log.LogAttrs(c.Context(), slog.LevelInfo, fmt.Sprintf("Uncaught exception in %s %s: %s", c.Endpoint.Method, routeOf(c), e), slog.String("tag", "app"))

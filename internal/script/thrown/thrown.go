@@ -17,6 +17,12 @@ const (
 	traceMax = 8 << 10
 )
 
+// Types of failures for which the script has thrown nothing.
+const (
+	TimeLimit    = "Time limit"
+	NeverSettles = "Promise never settles"
+)
+
 // Exception describes an uncaught exception.
 type Exception struct {
 	// Type is the class of the error, or "Thrown value" for something that is no error.

@@ -37,9 +37,9 @@ type declared struct {
 
 // loaded is the response of probe.js.
 type loaded struct {
-	Done, UsedStore bool
-	Reason, Trace   string
-	Exports         map[string]export
+	UsedStore     bool
+	Reason, Trace string
+	Exports       map[string]export
 }
 
 type export struct {
@@ -154,12 +154,24 @@ func (s *service) probe(module string, functions []string, heapBytes int64) (*lo
 	c := app.NewContext(s.ctx, req, tx, nil, nil)
 	got := &loaded{}
 	err = s.dispatch(c, req, tx, nil)
-	if refused, ok := errors.AsType[*synod.Error](err); ok { // a limit
-		got.Reason = refused.Message
-	} else if err != nil {
+	refused, ok := errors.AsType[*synod.Error](err)
+	if err != nil && !ok {
 		return nil, err
-	} else if json.Unmarshal(c.Response().Body, got) != nil || !got.Done {
+	}
+	kind := ""
+	if x, ok := errors.AsType[*thrown.Exception](err); ok {
+		kind = x.Type
+	}
+	found, done := tx.Get("load-probe", []byte("found"))
+	switch {
+	case kind == thrown.NeverSettles:
 		got.Reason = "its top-level await never ends"
+	case refused != nil && (!done || kind == thrown.TimeLimit):
+		got.Reason = refused.Message
+	default:
+		if err := json.Unmarshal(found, got); err != nil {
+			return nil, fmt.Errorf("read the exports of %s: %w", module, err)
+		}
 	}
 	return got, s.ctx.Err()
 }

@@ -36,6 +36,7 @@ func TestLoadNamesTheExceptionAndItsLine(t *testing.T) {
 		"export const big = new ArrayBuffer(110 << 20)" + f: "or each request fails] <nil>",
 		"throw ''" + f:                                    "app.js: the module does not load: an empty value",
 		"await new Promise(() => {})" + f:                 "never ends",
+		"Promise.reject(new Error())" + f:                 "[] <nil>",
 		"export const f = 1":                              `module app.js exports no function "f"`,
 		"ccf.kv.t.get(new ArrayBuffer(1)).byteLength" + f: "(with an empty store)] <nil>",
 		"import {handler} from 'synod:fetch'; export const f = handler(() => new Response())": `GET /x lacks "openapi": {"x-synod-raw-query": true}`,

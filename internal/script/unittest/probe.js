@@ -2,7 +2,7 @@
 export async function probe(request) {
   const { module, functions } = request.body.json();
   const { stringify } = JSON;
-  const found = { done: true, exports: {} };
+  const found = { exports: {} };
   // Only a read depends on the store. Many modules take their tables' handles while they load.
   const handles = Object.getPrototypeOf(ccf.kv.any);
   for (const name of ["get", "has", "forEach", "getVersionOfPreviousWrite", "size"]) {
@@ -30,5 +30,7 @@ export async function probe(request) {
     found.reason = String(e) || "an empty value was thrown";
     found.trace = String(e?.stack ?? "");
   }
-  return { body: stringify(found) };
+  // A module may leave a rejection unhandled while it loads. That fails this request, so the response cannot have the result.
+  ccf.kv["load-probe"].set(ccf.strToBuf("found"), ccf.strToBuf(stringify(found)));
+  return {};
 }
