@@ -37,6 +37,14 @@ func TestPanicFailsOnlyItsRequest(t *testing.T) {
 		c.OnOrdered(func(synod.TxID) error { number(c.Request.Body); return nil })
 		return nil
 	})
+	a.Get("/past", func(c *app.Context) error {
+		err := c.Node().History().At(c.Node().Committed().SeqNo, []string{"records"}, func(app.Reader) error { panic("private") })
+		if errors.Is(err, app.ErrNotYet) {
+			c.Retry("The state is being read")
+			return nil
+		}
+		return err
+	}).Historical()
 	s := apptest.New(t, a)
 	c := s.Anybody()
 	bad, good := "x", "\x00\x00\x00\x00\x00\x00\x00\x07"
@@ -44,6 +52,11 @@ func TestPanicFailsOnlyItsRequest(t *testing.T) {
 	c.Post("/put", bad).Expect(204).Committed()
 	c.Post("/handler", bad).ExpectError(500, synod.CodeInternalError)
 	c.Get("/visit").ExpectError(500, synod.CodeInternalError)
+	past := c.Get("/past")
+	for past.Status() == 202 {
+		past = c.Get("/past")
+	}
+	past.ExpectError(500, synod.CodeInternalError)
 	c.Post("/ordered", bad).ExpectError(500, synod.CodeInternalError)
 	c.Post("/put", good).Expect(204).Committed()
 	c.Get("/visit").Expect(204)

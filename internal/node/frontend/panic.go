@@ -77,6 +77,8 @@ func panicText(v any) string {
 var callsApplications = []string{
 	"synod/internal/node/frontend.", "synod/internal/node/auth.",
 	"synod/internal/store/kv.(*Tx).", "synod/internal/node/historical.(*state).", "synod/internal/node/historical.(*feed).",
+	"synod/internal/node/historical.(*History).At",
+	"synod/internal/script/js.HostFunction.invoke", "synod/internal/script/js.(*Space).restricted",
 }
 
 // panicOrigin returns where the current panic began. ours reports whether it began in the

@@ -175,7 +175,7 @@ var pastOps = opsOf("past.", func(v *vm, c *call, a args, op *tableOp, table str
 	p := permissionFor(c.access, table)
 	why := "See " + restrictionsPage + " for more detail."
 	if c.space != nil && p != permitNone {
-		p, why = c.space.restricted(table, p, why)
+		v.outsideDo(func() { p, why = c.space.restricted(table, p, why) })
 	}
 	if p != permitNone {
 		p, why = permitRead, "All tables are read-only during historical transaction."

@@ -193,7 +193,7 @@ var kvOps = opsOf("kv.", func(v *vm, c *call, a args, op *tableOp, table string)
 	}
 	why := "See " + restrictionsPage + " for more detail."
 	if c.space != nil && p != permitNone {
-		p, why = c.space.restricted(table, p, why)
+		v.outsideDo(func() { p, why = c.space.restricted(table, p, why) })
 	}
 	if p&op.need == 0 {
 		return v.throw(typeError, "%s", deniedText(op.method, table, p, c.access, why))

@@ -39,6 +39,16 @@ type HostFunction struct {
 	Call      func(c *app.Context, arguments []json.RawMessage) (any, error)
 }
 
+// invoke returns the JSON of the function's result, or nil. The front end knows this method by name,
+// as a caller of an application's code.
+func (f HostFunction) invoke(c *app.Context, arguments []json.RawMessage) ([]byte, error) {
+	r, err := f.Call(c, arguments)
+	if err != nil || r == nil {
+		return nil, err
+	}
+	return json.Marshal(r)
+}
+
 // SpaceTables has the names of a space's tables.
 type SpaceTables struct {
 	Modules, Endpoints, Flush, Version, Bytecode, Options string
@@ -150,12 +160,7 @@ var hostOpOfSpace = hostOp{"host.call", 2, func(v *vm, c *call, a args) (value, 
 	c.wrote = true
 	var result []byte
 	var err error
-	v.outsideDo(func() {
-		var r any
-		if r, err = f.Call(c.app, arguments); err == nil && r != nil {
-			result, err = json.Marshal(r)
-		}
-	})
+	v.outsideDo(func() { result, err = f.invoke(c.app, arguments) })
 	if err != nil {
 		return v.throw(internalError, "%s", err)
 	}

@@ -116,14 +116,16 @@ func (v *vm) protect(f func() error) (err error) {
 		}
 	}()
 	defer func() {
+		if v.outside {
+			// Not recovered: the front end decides by the panic's origin whether only the request fails.
+			v.broken = true
+			return
+		}
 		r := recover()
 		if r == nil {
 			return
 		}
 		v.broken = true
-		if v.outside {
-			panic(r)
-		}
 		cause, ok := r.(error)
 		if !ok {
 			cause = fmt.Errorf("%v", r)
