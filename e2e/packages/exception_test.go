@@ -1,0 +1,74 @@
+//go:build e2e
+
+package packages
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"synod/client"
+)
+
+// careless writes, and then fails in line 3 with the request's body in the exception's message.
+const careless = `import { Hono } from "hono";
+import { handler } from "synod:fetch";
+const limitOf = (account) => ({}).missing[account];
+const debit = (account) => { ccf.kv.t.set(ccf.strToBuf(account), new ArrayBuffer(1)); return limitOf(account); };
+const route = (path) => new Hono().post(path, async (c) => c.json(debit(await c.req.text())));
+export const plain = (r) => debit(r.body.text());
+export const framed = handler(route("/framed"));
+export const printed = handler(route("/printed").onError((e, c) => { console.error(e.message); return c.text("sorry", 500); }));
+export const silent = handler(route("/silent").onError((e, c) => c.text("sorry", 500)));
+export const lost = handler(new Hono().post("/lost", (c) => { c.req.text().then(debit); return c.text("done"); }));
+export const size = () => ({ body: ccf.kv.t.size });
+`
+
+func (s *service) hideExceptionDetails(t *testing.T) {
+	t.Helper()
+	proposal := filepath.Join(t.TempDir(), "options.json")
+	must(0, os.WriteFile(proposal, []byte(`{"actions":[{"name":"set_js_runtime_options","args":{"max_heap_bytes":104857600,
+		"max_stack_bytes":1048576,"max_execution_time_ms":20000,"log_exception_details":false,"return_exception_details":false}}]}`), 0o600))
+	cmd := exec.CommandContext(t.Context(), binary, "proposal", "create", proposal, "--vote", "--url", s.URL, "--service-cert", s.ServiceCert, "--as", filepath.Join(s.dir, "member0"))
+	cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+s.dir)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+}
+
+func TestExceptionUnderHonoLeavesOnlyItsLine(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	s.hideExceptionDetails(t)
+	failing := []string{"plain", "framed", "printed", "silent", "lost"}
+	var endpoints []string
+	for _, name := range append([]string{"size"}, failing...) {
+		endpoints = append(endpoints, fmt.Sprintf(`"/%s":{"post":{"js_module":"app.js","js_function":%[1]q,"mode":"readwrite","authn_policies":[],"openapi":{"x-synod-raw-query":true}}}`, name))
+	}
+	if said, err := s.deploy(t, application(t, map[string]string{"src/app.ts": careless, "app.json": `{"endpoints":{` + strings.Join(endpoints, ",") + `}}`})); err != nil {
+		t.Fatalf("deploy: %v\n%s", err, said)
+	}
+	for _, name := range failing {
+		if got := s.call(t, "POST", "/app/"+name, "PRIVATE"); got.Status != 500 {
+			t.Errorf("%s: got %d %s, want 500", name, got.Status, got.Body)
+		}
+	}
+	if rows := s.call(t, "POST", "/app/size", "").Body; string(rows) != "0" {
+		t.Errorf("the failed requests have left %s rows", rows)
+	}
+
+	member := must(client.Dial(s.URL, client.WithServiceCertificateFile(s.ServiceCert),
+		client.WithClientCertificateFiles(filepath.Join(s.dir, "member0_cert.pem"), filepath.Join(s.dir, "member0_privk.pem"))))
+	defer member.Close()
+	listed := string(must(member.Do(t.Context(), client.Request{Path: "/node/requests"})).Body)
+	if strings.Count(listed, `"type":"TypeError","stack":[{"file":"src/app.ts","line":3}`) != len(failing) || strings.Contains(listed, "PRIVATE") {
+		t.Errorf("the list of requests is %s, want each exception with its line and without its message", listed)
+	}
+	log := string(must(os.ReadFile(filepath.Join(s.dir, "node.log"))))
+	if strings.Contains(log, "PRIVATE") || !strings.Contains(log, "POST /app/framed: TypeError at src/app.ts:3") {
+		t.Errorf("want the line and no message in the log:\n%s", log)
+	}
+}
