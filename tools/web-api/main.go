@@ -1,5 +1,6 @@
 // Command web-api builds the modules of internal/script/webapi from src and the pinned npm packages. Each
-// file directly in src is a feature; see features.json there. Run it from the repository's root:
+// file directly in src is a feature; see features.json there. It also builds the matchers of synod app test
+// from src/testing. Run it from the repository's root:
 //
 //	go run ./tools/web-api # does nothing if all is up to date
 package main
@@ -121,8 +122,27 @@ func build() (map[string][]byte, error) {
 		}
 		files[name] = append([]byte(head), f.Contents...)
 	}
+	if files["expect.js"], err = buildExpect(dir); err != nil {
+		return nil, err
+	}
 	files["imports.json"], err = json.Marshal(imports)
 	return files, err
+}
+
+// buildExpect returns the matchers as one module. It has a build of its own, because shared code would change
+// the other modules, and so the digests of applications.
+func buildExpect(dir string) ([]byte, error) {
+	built := api.Build(api.BuildOptions{
+		AbsWorkingDir: dir, EntryPoints: []string{"src/testing/expect.ts"}, Inject: []string{"src/testing/events.ts"},
+		Alias:  map[string]string{"@vitest/spy": "./src/testing/spy.ts"},
+		Bundle: true, Format: api.FormatESModule, Target: api.ES2020, Charset: api.CharsetUTF8,
+		Platform: api.PlatformNeutral, MainFields: []string{"module", "main"},
+		MinifyWhitespace: true, MinifySyntax: true, LineLimit: 400, LogLevel: api.LogLevelWarning,
+	})
+	if len(built.Errors) > 0 {
+		return nil, errors.New("the matchers do not build")
+	}
+	return built.OutputFiles[0].Contents, nil
 }
 
 // banner tells members, who vote for a module, where it comes from.

@@ -23,24 +23,34 @@ interface TestAnswer {
   json(): any;
 }
 
-interface TestMatchers {
-  toBe(want: unknown): void;
-  toEqual(want: unknown): void;
-  toBeTruthy(): void;
-  toBeFalsy(): void;
-  toBeNull(): void;
-  toBeUndefined(): void;
-  toBeDefined(): void;
-  toBeGreaterThan(want: number | bigint): void;
-  toBeGreaterThanOrEqual(want: number | bigint): void;
-  toBeLessThan(want: number | bigint): void;
-  toBeLessThanOrEqual(want: number | bigint): void;
-  toBeInstanceOf(want: Function): void;
-  toHaveLength(want: number): void;
-  toMatch(want: RegExp | string): void;
-  toContain(want: unknown): void;
-  toThrow(want?: RegExp | string | Function): void;
+/** Vitest's matchers. After resolves and rejects, they return a promise. */
+interface TestMatchers<Result = void> {
+  toBe(want: unknown): Result;
+  toEqual(want: unknown): Result;
+  toStrictEqual(want: unknown): Result;
+  toMatchObject(want: object): Result;
+  toHaveProperty(path: string | (string | number)[], want?: unknown): Result;
+  toContainEqual(want: unknown): Result;
+  toBeCloseTo(want: number, digits?: number): Result;
+  toBeTypeOf(want: string): Result;
+  toBeNaN(): Result;
+  toBeTruthy(): Result;
+  toBeFalsy(): Result;
+  toBeNull(): Result;
+  toBeUndefined(): Result;
+  toBeDefined(): Result;
+  toBeGreaterThan(want: number | bigint): Result;
+  toBeGreaterThanOrEqual(want: number | bigint): Result;
+  toBeLessThan(want: number | bigint): Result;
+  toBeLessThanOrEqual(want: number | bigint): Result;
+  toBeInstanceOf(want: Function): Result;
+  toHaveLength(want: number): Result;
+  toMatch(want: RegExp | string): Result;
+  toContain(want: unknown): Result;
+  toThrow(want?: RegExp | string | Function | Error): Result;
 }
+
+type TestAssertion<Result> = TestMatchers<Result> & { not: TestMatchers<Result> };
 
 type TestMethod = "get" | "post" | "put" | "patch" | "delete" | "head" | "options";
 
@@ -48,12 +58,25 @@ declare const app: Record<TestMethod, (path: string, request?: TestRequest) => T
   call(method: string, path: string, request?: TestRequest): TestAnswer;
 };
 
-declare function describe(name: string, body: () => void): void;
-declare function it(name: string, body: () => void): void;
-declare function test(name: string, body: () => void): void;
-declare function beforeEach(body: () => void): void;
-declare function afterEach(body: () => void): void;
-declare function expect(value: unknown): TestMatchers & { not: TestMatchers };
+declare function describe(name: string, body: () => unknown): void;
+declare function it(name: string, body: () => unknown): void;
+declare function test(name: string, body: () => unknown): void;
+declare function beforeEach(body: () => unknown): void;
+declare function afterEach(body: () => unknown): void;
+declare function expect(
+  value: unknown,
+  message?: string,
+): TestAssertion<void> & Record<"resolves" | "rejects", TestAssertion<Promise<void>>>;
+
+/** Placeholders inside a wanted value. */
+declare namespace expect {
+  function anything(): unknown;
+  function any(type: Function): unknown;
+  function arrayContaining(want: unknown[]): unknown;
+  function objectContaining(want: object): unknown;
+  function stringContaining(want: string): unknown;
+  function stringMatching(want: RegExp | string): unknown;
+}
 
 declare module "synod:test" {
   const exported: {

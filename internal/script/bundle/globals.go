@@ -85,6 +85,9 @@ func findNeeds(options api.BuildOptions, meta metafile) needs {
 		if strings.HasPrefix(file, "browser:") {
 			continue // a node only serves this script
 		}
+		if strings.HasSuffix(file, ExpectAPI) {
+			continue // the matchers only ask whether such globals exist
+		}
 		// Most of Intl throws. Code that can do without it is better off with its own way.
 		_, needsIntl := globalsIn(intlFallback.ReplaceAllString(code, ""))["Intl"]
 		for name, unchecked := range globalsIn(code) {

@@ -7,11 +7,16 @@ import (
 	"strings"
 
 	"github.com/evanw/esbuild/pkg/api"
+
+	"synod/internal/script/webapi"
 )
 
 // testAPI is the specifier by which a test file may import what it uses; the
 // same names are globals.
 const testAPI = "synod:test"
+
+// ExpectAPI is the specifier by which the harness imports the matchers.
+const ExpectAPI = "synod:expect"
 
 // Test is a file of unit tests, bundled as one module.
 type Test struct {
@@ -28,10 +33,14 @@ func BuildTest(dir, file, harness string) (*Test, error) {
 	if err != nil {
 		return nil, fmt.Errorf("find application: %w", err)
 	}
+	expect, err := webapi.Expect()
+	if err != nil {
+		return nil, err
+	}
 	entry := fmt.Sprintf("export * from %q;\nimport %q;\n", testAPI, "./"+filepath.ToSlash(file))
 	o := forNodes(dir)
 	o.Stdin, o.Outfile = &api.StdinOptions{Contents: entry, ResolveDir: dir, Sourcefile: "tests"}, "out/test.js"
-	o.Plugins = []api.Plugin{builtIn(testAPI, harness), builtIn(fetchAPI, fetchSource), browserScripts(dir, &inputs{}), asSaved}
+	o.Plugins = []api.Plugin{builtIn(testAPI, harness), builtIn(ExpectAPI, expect), builtIn(fetchAPI, fetchSource), browserScripts(dir, &inputs{}), asSaved}
 	built, meta := run(o)
 	if needs := findNeeds(o, meta); len(needs.features) > 0 { // a test is one module, so they go into it
 		web, err := needs.plugin()

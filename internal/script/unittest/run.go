@@ -1,6 +1,7 @@
 package unittest
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"encoding/json"
@@ -134,7 +135,7 @@ func (r *runner) file(file string) error {
 	listed, err := r.call(t, "__list")
 	var thrown *js.Exception
 	if errors.As(err, &thrown) {
-		r.done(Result{File: file, Name: "(declaring tests)", Failure: thrown.Reason, Trace: mapper.Trace(thrown.Trace)})
+		r.done(Result{File: file, Name: "(declaring tests)", Failure: failureOf(thrown), Trace: traceOf(thrown, mapper)})
 		return nil
 	}
 	if err != nil {
@@ -153,13 +154,33 @@ func (r *runner) file(file string) error {
 		result := Result{File: file, Name: name, Took: time.Since(began)}
 		switch {
 		case errors.As(err, &thrown):
-			result.Failure, result.Trace = thrown.Reason, mapper.Trace(thrown.Trace)
+			result.Failure, result.Trace = failureOf(thrown), traceOf(thrown, mapper)
 		case err != nil:
 			return err
 		}
 		r.done(result)
 	}
 	return nil
+}
+
+// failureOf is never "", which would mean that the test has passed. A failed assertion reads
+// "Error: expected 1 to be 2", for the scripts that search the output.
+func failureOf(x *js.Exception) string {
+	if text, ok := strings.CutPrefix(x.Reason, "AssertionError: "); ok {
+		return "Error: " + strings.TrimSuffix(text, " // Object.is equality")
+	}
+	return cmp.Or(x.Reason, "an empty value was thrown")
+}
+
+// traceOf returns a trace with the lines of the sources, and without the frames inside the matchers.
+func traceOf(x *js.Exception, mapper *sourcemap.Mapper) string {
+	var b strings.Builder
+	for line := range strings.Lines(mapper.Trace(x.Trace)) {
+		if !strings.Contains(line, bundle.ExpectAPI) && !strings.HasSuffix(line, "(native)\n") {
+			b.WriteString(line)
+		}
+	}
+	return b.String()
 }
 
 func (r *runner) done(result Result) {
