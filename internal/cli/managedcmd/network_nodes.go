@@ -89,9 +89,12 @@ code 1: someone must act.`,
 	}, func(p *command.Printer, net *networkResource) error {
 		props := &net.Properties
 		var wrong []string
+		if props.condition(model.ConditionAvailable).Status != "True" { // also if that is wanted, or not known yet
+			wrong = append(wrong, model.ConditionAvailable)
+		}
 		for _, cond := range props.Conditions {
 			serious := severityOf(cond) == model.SeverityWarning || severityOf(cond) == model.SeverityError
-			if serious || cond.Type == model.ConditionAvailable && cond.Status == "False" { // also if that is wanted
+			if serious && cond.Type != model.ConditionAvailable {
 				wrong = append(wrong, cond.Type)
 			}
 		}
@@ -118,7 +121,11 @@ code 1: someone must act.`,
 func printHealth(p *command.Printer, net *networkResource) error {
 	rows := [][]string{}
 	for _, cond := range net.Properties.Conditions {
-		rows = append(rows, []string{cond.Type, cond.Status, cond.Since.Local().Format(time.DateTime), cmp.Or(cond.Message, cond.Reason)})
+		why := cmp.Or(cond.Message, cond.Reason)
+		if severityOf(cond) != model.SeverityOk && cond.Message != "" && cond.Reason != "" {
+			why += " (" + cond.Reason + ")" // the manual explains a condition by its reason
+		}
+		rows = append(rows, []string{cond.Type, cond.Status, cond.Since.Local().Format(time.DateTime), why})
 	}
 	for _, node := range net.Properties.Nodes {
 		if node.Health != model.HealthOk {

@@ -196,7 +196,9 @@ func (s *Server) tryWriteNetwork(c *call, n model.Network, in api.NetworkRequest
 	}
 	n.Tags = applyTags(n.Tags, in.Tags, &f)
 	// A client may send back a state that it has read, and that nobody can ask for.
-	if state := in.Properties.RunningState; exists && state == cmp.Or(n.Status.RunningState, model.RunningUnknown) && state != model.RunningActive && state != model.RunningPaused {
+	state := in.Properties.RunningState
+	wasRead := state == n.Status.RunningState || state == model.RunningUnknown
+	if exists && wasRead && state != model.RunningActive && state != model.RunningPaused {
 		in.Properties.RunningState = ""
 	}
 	s.applyProperties(&n.Desired, in.Properties, c.isOwnVersion(), exists, n.EverServed(), &f)

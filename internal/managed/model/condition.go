@@ -148,6 +148,8 @@ func (c *Condition) Rate(provisioningState string) {
 		c.Severity = SeverityWarning
 	case c.Type == ConditionBackupRecent && (c.Reason == ReasonNoRecoveryShares || c.Reason == ReasonFirstBackup):
 		c.Severity = SeverityInfo
+	case c.Type == ConditionAvailable && c.Status == "Unknown":
+		c.Severity = SeverityWarning
 	case !ok || c.Status != known.status:
 		c.Severity = SeverityOk
 	case c.Type == ConditionAvailable && (c.Reason == ReasonPaused || c.Reason == ReasonOpening || provisioningState == StateCreating):
@@ -161,6 +163,11 @@ func (c *Condition) Rate(provisioningState string) {
 	default:
 		c.Severity = known.severity
 	}
+}
+
+// NeedsAction reports whether the severity of c asks a person to act.
+func (c *Condition) NeedsAction() bool {
+	return c.Severity == SeverityWarning || c.Severity == SeverityError
 }
 
 // readStatus decodes a stored status, and sets the severities.

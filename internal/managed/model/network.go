@@ -233,6 +233,9 @@ type Status struct {
 	SetAside bool `json:"setAside,omitempty"`
 	// ObservedRevision is the last Network.Revision that this status takes into account.
 	ObservedRevision int64 `json:"observedRevision,omitempty"`
+	// ObservedAt is when the nodes were last found in this state; see Freshness. Releases up to 0.3.0
+	// did not record it.
+	ObservedAt time.Time `json:"observedAt,omitzero"`
 }
 
 // Identity is an earlier service certificate of a network.

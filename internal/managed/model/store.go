@@ -43,7 +43,8 @@ type Store struct {
 	aead  cipher.AEAD
 	now   func() time.Time
 
-	watchers Watchers
+	watchers     Watchers
+	observations observations
 }
 
 // OpenStore opens the store in the file at path, or creates it, and updates its tables to this

@@ -89,6 +89,7 @@ func (s *Store) scanNetwork(row Scanner) (Network, error) {
 	if err != nil {
 		return Network{}, fmt.Errorf("network %s: %w", n.ID.Name, err)
 	}
+	s.observations.update(n.ID, &n.Status)
 	return n, nil
 }
 
@@ -233,47 +234,10 @@ func (s *Store) writeNetwork(ctx context.Context, tx *sql.Tx, n Network) error {
 	return err
 }
 
-// PutStatus stores the status of a network. It returns ErrNotFound if the network does not exist.
-// It notifies watchers only of changes.
-func (s *Store) PutStatus(ctx context.Context, id NetworkID, status Status) error {
-	return s.putStatus(ctx, id, status, 0)
-}
-
-// PutStatusUnlessChanged stores the status of a network without a running operation. If a user has
-// changed the desired state since n was read, which may have started an operation, it stores
-// nothing and returns ErrNotFound.
-func (s *Store) PutStatusUnlessChanged(ctx context.Context, n Network) error {
-	return s.putStatus(ctx, n.ID, n.Status, n.Revision)
-}
-
-// putStatus stores the status of a network if its revision is the given one. 0 stands for any
-// revision.
-func (s *Store) putStatus(ctx context.Context, id NetworkID, status Status, revision int64) error {
-	if b := status.LastBackup; b != nil {
-		shown := *b
-		shown.Target = Redact(b.Target) // the status is not encrypted
-		status.LastBackup = &shown
-	}
-	text, err := storedStatus(status)
-	if err != nil {
-		return err
-	}
-	var same bool
-	err = s.read.QueryRowContext(ctx, `SELECT status = ? FROM networks WHERE key = ?`, text, id.Key()).Scan(&same)
-	if errors.Is(err, sql.ErrNoRows) {
-		return ErrNotFound
-	}
-	if err != nil || same {
-		return err
-	}
-	return s.changeUnsynced(ctx, func(tx *sql.Tx) error {
-		return requireRow(tx.ExecContext(ctx, `UPDATE networks SET status = ? WHERE key = ? AND revision = iif(?3, ?3, revision)`, text, id.Key(), revision))
-	}, Change{Kind: ChangeStatus, Network: id})
-}
-
 // DeleteNetwork removes the record of a network, or returns ErrNotFound. It keeps the last state
 // for DeletedNetwork. A running operation is not changed: the caller ends it afterwards.
 func (s *Store) DeleteNetwork(ctx context.Context, id NetworkID) error {
+	s.observations.forget(id)
 	return s.change(ctx, func(tx *sql.Tx) error {
 		_, err := tx.ExecContext(ctx, `INSERT OR REPLACE INTO deleted_networks (key, location, tags, desired, status, deleted_at)
 			SELECT key, location, tags, desired, status, ? FROM networks WHERE key = ?`, formatTime(s.now()), id.Key())

@@ -27,6 +27,6 @@
 //
 // Several goroutines may use a Manager.
 //
-// Reading order: manager.go, worker.go, observe.go, execute.go, report.go; operation.go, handle.go, cancel.go,
+// Reading order: manager.go, worker.go, observe.go, execute.go, report.go, confirm.go; operation.go, handle.go, cancel.go,
 // incident.go; genesis.go (a new service); recover.go, restore.go, share.go, owners.go (disaster recovery).
 package provision

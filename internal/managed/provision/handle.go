@@ -155,7 +155,7 @@ func (w *worker) keepHealthy(ctx context.Context) time.Duration {
 		return idlePause
 	}
 	w.op = nil // the steps are not part of the operation
-	return w.advance(ctx, true)
+	return min(w.advance(ctx, true), model.StatusMaxAge/2)
 }
 
 // refreshStatus observes the network and stores its status, without taking steps.
@@ -208,7 +208,7 @@ func (w *worker) takeStepWhileWanted(ctx context.Context, s plan.Step) error {
 			}
 		}
 	})
-	err := w.takeStep(guarded, s)
+	err := w.whileConfirming(guarded, func(ctx context.Context) error { return w.takeStep(ctx, s) })
 	cause := context.Cause(guarded)
 	cancel(nil)
 	watching.Wait()

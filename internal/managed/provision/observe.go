@@ -68,7 +68,7 @@ func (w *worker) observe(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	return ctx.Err() // to an interrupted observation, healthy nodes look as if they did not respond
 }
 
 // release returns what the network's nodes run with a release.

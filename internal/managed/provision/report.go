@@ -58,6 +58,7 @@ func (w *worker) reportStatus(ctx context.Context, steps []plan.Step) {
 		w.m.backups.DropStage(ctx, w.id)
 	}
 	s.ObservedRevision = w.net.Revision
+	s.ObservedAt = o.Now.UTC()
 	if s.MadeAt.IsZero() && plan.NothingToDo(steps) && o.Service.Known && !w.net.Desired.Deleted {
 		s.MadeAt = o.Now.UTC()
 	}
@@ -68,15 +69,19 @@ func (w *worker) reportStatus(ctx context.Context, steps []plan.Step) {
 
 // putStatus stores the status.
 func (w *worker) putStatus(ctx context.Context) error {
+	w.storing.Lock()
+	defer w.storing.Unlock()
 	return w.m.o.Store.PutStatus(ctx, w.id, w.net.Status)
 }
 
 // putStatusUnlessStale stores the status, unless the network is gone or a user has started an operation meanwhile.
 func (w *worker) putStatusUnlessStale(ctx context.Context) (err error) {
+	w.storing.Lock()
+	defer w.storing.Unlock()
 	if w.op == nil {
 		err = w.m.o.Store.PutStatusUnlessChanged(ctx, w.net)
 	} else {
-		err = w.putStatus(ctx)
+		err = w.m.o.Store.PutStatus(ctx, w.id, w.net.Status)
 	}
 	if errors.Is(err, model.ErrNotFound) {
 		return nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"synod/internal/base/sha256hex"
@@ -48,6 +49,7 @@ type worker struct {
 	mover   plan.Mover
 	resume  resumeTries
 	nudge   chan struct{}
+	storing sync.Mutex // held while the status is stored, because confirmStatus runs beside a step
 
 	net  model.Network
 	op   *model.Operation // running, or nil
@@ -135,7 +137,13 @@ func (w *worker) waitForNextRound(ctx context.Context, pause time.Duration) (nud
 	timer := time.NewTimer(pause)
 	defer timer.Stop()
 	for {
+		var refresh <-chan time.Time
+		if w.failures > 0 && w.seen != nil { // the pause after failed steps can outlast a status
+			refresh = time.After(confirmEvery)
+		}
 		select {
+		case <-refresh:
+			w.refreshStatus(ctx)
 		case <-ctx.Done():
 			return false, false
 		case <-timer.C:
@@ -372,6 +380,5 @@ func (w *worker) renewalStep() (plan.Step, bool) {
 // worker does nothing until a user changes the network.
 func (w *worker) creationFailed() bool {
 	s := w.net.Status
-	ended := s.ProvisioningState == model.StateFailed || s.ProvisioningState == model.StateCanceled
-	return w.op == nil && s.MadeAt.IsZero() && ended && s.ObservedRevision == w.net.Revision
+	return w.op == nil && s.CreationFailed() && s.ObservedRevision == w.net.Revision
 }

@@ -109,9 +109,8 @@ const operationsMax = 200
 
 // record records metrics until ctx ends.
 func (r *running) record(ctx context.Context) error {
-	recorder := &history.Recorder{Store: r.history, Log: r.log, Networks: func(ctx context.Context) ([]model.Network, error) {
-		return r.networks.Store.Networks(ctx, model.Filter{})
-	}, After: func(ctx context.Context, all []model.Network) {
+	check := &statusCheck{store: r.networks.recent(), alert: r.alerts.Check, announce: r.store.AnnounceStatus}
+	recorder := &history.Recorder{Store: r.history, Log: r.log, Networks: check.networks, After: func(ctx context.Context, all []model.Network) {
 		r.alerts.Check(ctx, all, time.Now())
 		r.forgetDeleted(ctx, all)
 	}}

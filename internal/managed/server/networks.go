@@ -19,6 +19,8 @@ import (
 // Options.Networks names others.
 type Networks struct {
 	Store NetworkStore
+	// Freshness returns the present limits for the age of a status.
+	Freshness func() model.Freshness
 	// Accounts returns the store of subscriptions, groups, roles and the audit log. own is the server's
 	// own one, to which most calls go. Nil stands for own.
 	Accounts func(own *model.Store) azure.AccountStore
@@ -110,23 +112,26 @@ func (n *Networks) accounts(own *model.Store) azure.AccountStore {
 	return n.Accounts(own)
 }
 
+// recent returns the store from which users read the networks.
+func (n *Networks) recent() recentStore { return recentStore{n.Store, n.Freshness} }
+
 // portalStore returns the store of the portal.
 func (n *Networks) portalStore(own *model.Store) portal.Store {
-	if n.Store == NetworkStore(own) {
-		return own
-	}
-	return portalStore{n.Store, own, own}
+	return portalStore{n.recent(), own, own}
 }
 
-// portalStore is the store of a portal for networks that the server's own store does not have.
+// portalStore combines the store of the networks with the server's own one. On Kubernetes, they differ.
 type portalStore struct {
-	NetworkStore
+	recentStore
 	portal.AccountStore
 	own *model.Store
 }
 
 // Watch implements portal.Store. It returns the changes of both stores.
 func (s portalStore) Watch(ctx context.Context) <-chan model.Change {
+	if s.NetworkStore == NetworkStore(s.own) {
+		return s.own.Watch(ctx)
+	}
 	all := make(chan model.Change)
 	networks, own := s.NetworkStore.Watch(ctx), s.own.Watch(ctx)
 	// Goroutine: passes on the changes of both stores until the context ends.

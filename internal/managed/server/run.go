@@ -189,7 +189,7 @@ func (s *Server) open(ctx context.Context, r *running) (*tls.Config, error) {
 		Store: struct {
 			azure.NetworkStore
 			azure.AccountStore
-		}{n.Store, n.accounts(r.store)},
+		}{n.recent(), n.accounts(r.store)},
 		Auth: auth, Now: time.Now, Log: s.log, PublicURL: r.url, PortalURL: portalURL,
 		Locations: s.Config.Locations, NetworksMax: s.Config.NetworksMax, WritesMax: s.Config.WritesMax, EntraTenant: s.Config.Entra.Tenant,
 		CheckTarget: func(address string) error {
@@ -253,7 +253,7 @@ func (s *Server) openProvision(ctx context.Context, r *running) (*Networks, erro
 	return &Networks{
 		Store: r.store, Releases: releases, Stores: stores, ListBackups: backups.List, FindBackup: backups.Find, BackupFiles: backups, Ledger: backups.LedgerNow,
 		LogFiles: func(_ context.Context, n model.Network) (map[int]string, error) { return r.logFiles(n.ID.Name) }, Run: manager.Run, AskNode: backups.AskNode,
-		Polling: func(context.Context) []client.Option { return operator.Polling() },
+		Polling: func(context.Context) []client.Option { return operator.Polling() }, Freshness: ownFreshness(),
 	}, nil
 }
 
@@ -339,7 +339,10 @@ func (s *Server) serve(ctx context.Context, r *running, listener net.Listener) e
 		BaseContext: func(net.Listener) context.Context { return ctx },
 	}
 	all := []func() error{
-		func() error { return web.Serve(listener) },
+		func() error {
+			r.networks.recent().awaitFirstStatus(ctx)
+			return web.Serve(listener)
+		},
 		func() error { return r.networks.Run(ctx) },
 		func() error { return r.api.Run(ctx) },
 		func() error { return r.exportLogs(ctx) },
