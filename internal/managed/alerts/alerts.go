@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -43,6 +44,7 @@ type Alerts struct {
 
 	mu      sync.Mutex
 	state   State                // guarded by mu
+	unsaved bool                 // guarded by mu: the document lacks changes of state
 	pending map[string]time.Time // guarded by mu: since when a rule holds, by key
 	holds   map[string]time.Time // guarded by mu: when the rule of an alert held last, by key
 	missing map[string]time.Time // guarded by mu: since when networks with settings are gone, by instance
@@ -124,10 +126,12 @@ func (a *Alerts) Check(ctx context.Context, networks []model.Network, now time.T
 		maps.DeleteFunc(times, func(key string, _ time.Time) bool { return !seen[key] })
 	}
 	changed = a.tell(ctx, now) || changed
-	if changed {
-		if err := a.o.Document.Save(a.state); err != nil {
-			a.o.Log.WarnContext(ctx, "failed to store alerts", "err", err.Error())
+	if changed || a.unsaved {
+		err := a.o.Document.Save(a.state)
+		if err != nil && !a.unsaved {
+			a.o.Log.WarnContext(ctx, "failed to store alerts; retrying", "err", err.Error())
 		}
+		a.unsaved = err != nil
 	}
 }
 
@@ -135,10 +139,9 @@ func (a *Alerts) Check(ctx context.Context, networks []model.Network, now time.T
 func look(r telemetry.Rule, above float64, n model.Network, latest model.Measurements) finding {
 	if r.Condition != "" {
 		c := n.Condition(r.Condition)
-		return finding{
-			holds: slices.Index(model.Severities, c.Severity) >= slices.Index(model.Severities, model.SeverityWarning),
-			known: true, since: c.Since, severity: c.Severity, text: c.Message,
-		}
+		// A fault has not ended just because the nodes no longer respond.
+		unseen := c.Reason == model.ReasonNotSeen && n.Status.RunningState != model.RunningPaused
+		return finding{holds: c.NeedsAction(), known: c.NeedsAction() || !unseen, since: c.Since, severity: c.Severity, text: c.Message}
 	}
 	if n.Status.RunningState == model.RunningPaused {
 		return finding{known: true}
@@ -257,10 +260,11 @@ func (a *Alerts) send(one Alert, state string, now time.Time) bool {
 		ID: fmt.Sprintf("%s-%s-%d", one.Rule, one.Instance, one.BeganAt.Unix()), State: state, Kind: notify.KindAlert,
 		At: now.UTC(), Severity: one.Severity, Network: one.Network, Title: one.Title, Text: text, Link: link,
 	})
-	if err != nil {
+	if err != nil && !errors.Is(err, notify.ErrNotStored) {
 		a.o.Log.Warn("failed to notify of an alert; retrying", "alert", one.Title, "err", err.Error())
+		return false
 	}
-	return err == nil
+	return true
 }
 
 // pages are the portal's pages about a rule.

@@ -9,7 +9,8 @@
 // Invariants:
 //
 //   - Send accepts a notification once: a second one with the same ID and state has no effect, also
-//     after a restart. A receiver can get one twice only if its response was lost.
+//     after a restart. A receiver can get one twice only if its response was lost, or if the server
+//     restarts while its disk is full.
 //   - A channel that was added on a page reaches neither this machine nor a link-local address,
 //     unless the configuration allows it. See [Guard].
 //   - No notification has private data, and no error message has a secret of a channel.

@@ -42,6 +42,10 @@ func (note Notification) subject() string {
 	return oneLine(subject)
 }
 
+// ErrNotStored means that a restart can lose a notification. It is delivered all the same, because it may
+// be the alert about the full disk.
+var ErrNotStored = errors.New("the notification is queued only in memory")
+
 // errRefused means that a receiver will never take a notification. Retries would only hold back the
 // later ones.
 var errRefused = errors.New("the notification is not sent again")
@@ -104,6 +108,7 @@ type Notifier struct {
 	mu      sync.Mutex
 	state   State           // guarded by mu
 	sending map[string]bool // guarded by mu: channels with a delivery that runs
+	unsaved error           // guarded by mu: why the document lacks changes of state, or nil
 	wake    chan struct{}
 }
 
@@ -162,7 +167,7 @@ func New(ctx context.Context, o Options) (*Notifier, error) {
 }
 
 // Send stores a notification for all channels that want it. A notification with the same ID and
-// state as an earlier one has no effect.
+// state as an earlier one has no effect. The only error is ErrNotStored.
 func (n *Notifier) Send(note Notification) error {
 	note.Title, note.Text = shorten(note.Title), shorten(note.Text)
 	n.mu.Lock()
@@ -171,8 +176,7 @@ func (n *Notifier) Send(note Notification) error {
 	if slices.Contains(n.state.Sent, key) {
 		return nil
 	}
-	before := n.state
-	n.state.Waiting, n.state.Sent = maps.Clone(before.Waiting), append(slices.Clone(before.Sent), key)
+	n.state.Sent = append(n.state.Sent, key)
 	n.state.Sent = n.state.Sent[max(len(n.state.Sent)-sentMax, 0):]
 	now := time.Now()
 	for _, c := range n.channels() {
@@ -181,13 +185,13 @@ func (n *Notifier) Send(note Notification) error {
 			n.state.Waiting[c.ID] = queue[max(len(queue)-queueMax, 0):]
 		}
 	}
-	if err := n.write(); err != nil {
-		n.state = before
-		return err
-	}
+	n.save()
 	select {
 	case n.wake <- struct{}{}:
 	default:
+	}
+	if n.unsaved != nil {
+		return fmt.Errorf("%w: %w", ErrNotStored, n.unsaved)
 	}
 	return nil
 }
@@ -205,6 +209,24 @@ func (n *Notifier) channels() []Channel { return slices.Concat(n.o.Channels, n.s
 // write stores the state. The caller holds mu.
 func (n *Notifier) write() error { return n.o.Document.Save(n.state) }
 
+// save stores a state that stays in force if the write fails. saveAgain retries. The caller holds mu.
+func (n *Notifier) save() {
+	err := n.write()
+	if err != nil && n.unsaved == nil {
+		n.o.Log.Warn("failed to store the state of notifications; until a retry succeeds, a restart can repeat or lose some", "err", err.Error())
+	}
+	n.unsaved = err
+}
+
+// saveAgain stores the state if the last attempt failed.
+func (n *Notifier) saveAgain() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.unsaved != nil {
+		n.save()
+	}
+}
+
 // Run delivers notifications until ctx ends.
 func (n *Notifier) Run(ctx context.Context) error {
 	var delivering sync.WaitGroup
@@ -216,6 +238,7 @@ func (n *Notifier) Run(ctx context.Context) error {
 		}
 		select {
 		case <-time.After(checkEvery):
+			n.saveAgain()
 		case <-n.wake:
 		case <-ctx.Done():
 			return nil
@@ -310,9 +333,7 @@ func (n *Notifier) deliver(ctx context.Context, c Channel) {
 		queue[0].Attempts++
 		n.state.Waiting[c.ID] = queue
 	}
-	if err := n.write(); err != nil {
-		n.o.Log.WarnContext(ctx, "failed to store the state of notifications; a restart sends them again", "err", err.Error())
-	}
+	n.save()
 }
 
 // note records the result of a channel. The caller holds mu.

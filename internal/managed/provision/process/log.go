@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"synod/internal/base/glob"
 	"synod/internal/base/progress"
@@ -61,7 +62,11 @@ func (d *Driver) rotate(network string, ordinal int) error {
 	if err != nil || info.Size() < d.o.LogSizeMax {
 		return err
 	}
-	if err := d.putAside(name); err != nil {
+	err = d.putAside(name)
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		return nil // an error would stop the observation that reports the full disk; the next one retries
+	}
+	if err != nil {
 		return fmt.Errorf("rotate log: %w", err)
 	}
 	return nil
