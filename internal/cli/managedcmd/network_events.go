@@ -87,11 +87,17 @@ func incidentText(i model.Incident) string {
 		lost[k] = fmt.Sprintf("node %d: %s", n.Ordinal, n.Why)
 	}
 	text := strings.Join(lost, "; ")
+	estimated := ""
+	if i.Unobserved {
+		estimated = " (estimated: the server did not see the loss)"
+	}
 	switch {
+	case i.WritesStoppedAt.IsZero() && i.Unobserved:
+		return text + "; unknown whether writes continued: the server did not see the loss"
 	case i.WritesStoppedAt.IsZero():
 		return text + "; writes continued"
 	case i.WritesResumedAt.IsZero():
-		return text + "; no writes since " + i.WritesStoppedAt.Local().Format(time.DateTime)
+		return text + "; no writes since " + i.WritesStoppedAt.Local().Format(time.DateTime) + estimated
 	}
-	return text + "; no writes for " + i.WritesResumedAt.Sub(i.WritesStoppedAt).Round(100*time.Millisecond).String()
+	return text + "; no writes for " + i.WritesResumedAt.Sub(i.WritesStoppedAt).Round(100*time.Millisecond).String() + estimated
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -48,8 +49,14 @@ null where nothing was recorded.`,
 		if p.WantsJSON() {
 			return p.JSON(r)
 		}
-		if err := p.Table(r, []string{"", "last", "mean", "highest"}, metricRows(r.Network)); err != nil {
+		if err := p.Table(r, []string{"", "last", "mean", "highest"}, append([][]string{availabilityRow(r)}, metricRows(r.Network)...)); err != nil {
 			return err
+		}
+		if a := r.Availability; a != nil && a.UnknownSeconds > 0 {
+			unknown := time.Duration(a.UnknownSeconds) * time.Second
+			if _, err := fmt.Fprintf(p.Out, "Availability is unknown for %v: the server was off, or could not measure.\n", unknown); err != nil {
+				return err
+			}
 		}
 		for _, e := range r.Events {
 			if _, err := fmt.Fprintf(p.Out, "%s  %s\n", e.At.Local().Format(time.DateTime), e.Text); err != nil {
@@ -76,6 +83,28 @@ func parseDays(text string) (time.Duration, error) {
 	return d, nil
 }
 
+// availabilityRow returns the row whose mean includes the time without measurements.
+func availabilityRow(r model.MetricRange) []string {
+	// Rounding down keeps a short outage from becoming 100 %.
+	share := func(v float64) string { return fmt.Sprintf("%.2f %%", math.Floor(v*10000)/100) }
+	row := metricRow("available", r.Network.Available, share)
+	const mean = 2
+	switch a := r.Availability; {
+	case a == nil: // servers up to release 0.3.0 do not count the time without measurements
+		first := slices.IndexFunc(r.Network.Available, func(v float64) bool { return !math.IsNaN(v) })
+		if first >= 0 && slices.ContainsFunc(r.Network.Available[first:len(r.Network.Available)-1], math.IsNaN) {
+			row[mean] = "unknown"
+		}
+	case math.IsNaN(a.Share()):
+		row[mean] = "-"
+	case a.UnknownSeconds > 0:
+		row[mean] = share(a.Share()) + " or more"
+	default:
+		row[mean] = share(a.Share())
+	}
+	return row
+}
+
 func metricRows(m model.Measurements) [][]string {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'g', 3, 64) }
 	bytes := func(v float64) string { return fmt.Sprintf("%.1f MiB", v/(1<<20)) }
@@ -86,7 +115,6 @@ func metricRows(m model.Measurements) [][]string {
 		values model.Series
 		text   func(float64) string
 	}{
-		{"available", m.Available, share},
 		{"requests/s", m.Requests, number},
 		{"rejected/s (4xx)", m.Rejected, number},
 		{"refused/s (429, 503, 504)", m.Refused, number},
@@ -99,21 +127,26 @@ func metricRows(m model.Measurements) [][]string {
 		{"ledger", m.Ledger, bytes},
 		{"disk in use", m.DiskUsed, share},
 	} {
-		last, highest, sum, known := math.NaN(), math.NaN(), 0.0, 0
-		for _, v := range one.values {
-			if math.IsNaN(v) {
-				continue
-			}
-			last, sum, known = v, sum+v, known+1
-			if math.IsNaN(highest) || v > highest {
-				highest = v
-			}
-		}
-		row := []string{one.name, "-", "-", "-"}
-		if known > 0 {
-			row = []string{one.name, one.text(last), one.text(sum / float64(known)), one.text(highest)}
-		}
-		rows = append(rows, row)
+		rows = append(rows, metricRow(one.name, one.values, one.text))
 	}
 	return rows
+}
+
+// metricRow returns the name, and the last, mean and highest value of a series. The last value must be
+// recent: of the final step, or of the one before because the final step may not be measured yet.
+func metricRow(name string, values model.Series, text func(float64) string) []string {
+	last, highest, sum, known := "-", 0.0, 0.0, 0
+	for i, v := range values {
+		if math.IsNaN(v) {
+			continue
+		}
+		highest, sum, known = max(highest, v), sum+v, known+1
+		if i >= len(values)-2 {
+			last = text(v)
+		}
+	}
+	if known == 0 {
+		return []string{name, "-", "-", "-"}
+	}
+	return []string{name, last, text(sum / float64(known)), text(highest)}
 }

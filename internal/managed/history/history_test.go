@@ -177,6 +177,7 @@ func TestDamageDoesNotStopRecording(t *testing.T) {
 func TestRecorderTurnsCountsIntoRates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := open(t, t.TempDir())
+		time.Sleep(time.Until(made.Add(time.Hour))) // the test's clock begins before the network's creation
 		n := network(0, 1)
 		began := time.Now()
 		r := &Recorder{Store: s, Log: slog.New(slog.DiscardHandler), Networks: func(context.Context) ([]model.Network, error) {

@@ -54,6 +54,10 @@ func (s *Store) Read(n model.Network, now, from, to time.Time, points int, nodes
 	for at := first; at <= last; at += step {
 		r.Times = append(r.Times, int64(at))
 	}
+	newest, err := s.newestDue(n, now)
+	if err != nil {
+		return nil, err
+	}
 	by, err := s.readNodes(n, t, first, last+step-1)
 	if err != nil {
 		return nil, err
@@ -74,6 +78,7 @@ func (s *Store) Read(n model.Network, now, from, to time.Time, points int, nodes
 			r.Nodes = append(r.Nodes, model.NodeMeasurements{Node: node, Measurements: m})
 		}
 	}
+	setAvailability(r, n, own, t, newest)
 	return r, nil
 }
 

@@ -31,7 +31,7 @@ const (
 )
 
 // Network is the number that stands for the network itself in Sample.Node. Its samples have only
-// Up.
+// Up, and the counts of availability.go.
 const Network = math.MaxUint16
 
 // Sample has the measurements of one node, or of the network, in one step.
@@ -111,7 +111,7 @@ func decode(b []byte) (s Sample, at uint32, ok bool) {
 }
 
 // merge returns one sample for several ones, which are in the order of time: sizes are the last
-// known ones, all other values are means.
+// known ones, counts are sums, and all other values are means.
 func merge(all []Sample) Sample {
 	out := newSample(all[0].Node)
 	for i := range out.Values {
@@ -120,6 +120,8 @@ func merge(all []Sample) Sample {
 			v := s.Values[i]
 			switch {
 			case math.IsNaN(v):
+			case isCount(s.Node, Value(i)):
+				sum, known = sum+v, 1
 			case Value(i) >= DiskFree && Value(i) <= Ledger:
 				sum, known = v, 1
 			default:

@@ -87,7 +87,7 @@ func (r *Recorder) round(ctx context.Context, networks []model.Network, at time.
 	var asking sync.WaitGroup
 	slots, first := make(chan struct{}, askingMax), make(chan error, 1)
 	for _, n := range networks {
-		if !n.EverServed() || n.Desired.Deleted {
+		if n.Desired.Deleted || at.Before(measuredFrom(n)) {
 			continue
 		}
 		slots <- struct{}{}
@@ -115,17 +115,8 @@ func (r *Recorder) round(ctx context.Context, networks []model.Network, at time.
 
 // measure returns the samples of a network and of its nodes.
 func (r *Recorder) measure(ctx context.Context, n model.Network) []Sample {
-	own := newSample(Network)
-	if c := n.Condition(model.ConditionAvailable); c.Reason != model.ReasonPaused && n.Status.RunningState != model.RunningPaused {
-		switch c.Status {
-		case "True":
-			own.Values[Up] = 1
-		case "False":
-			own.Values[Up] = 0
-		}
-	}
-	samples := []Sample{own}
-	if n.Status.RunningState == model.RunningPaused {
+	samples := []Sample{networkSample(n)}
+	if !n.EverServed() || n.Status.RunningState == model.RunningPaused {
 		return samples
 	}
 	nodes := slices.DeleteFunc(slices.Clone(n.Status.Nodes), func(node model.NodeStatus) bool {

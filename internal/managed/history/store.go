@@ -252,6 +252,7 @@ func records(f io.ReaderAt, column int, t tier, from, to uint32) func(func(uint3
 			}
 			for i := range got / recordSize {
 				s, then, ok := decode(b[i*recordSize:])
+				s.restoreCounts(t)
 				if ok && then == at+uint32(i)*t.step && !yield(then, s) { //nolint:gosec // below count
 					return
 				}

@@ -30,6 +30,9 @@ type Incident struct {
 	// accepted them again; zero if this has not happened.
 	WritesStoppedAt time.Time `json:"writesStoppedAt,omitzero"`
 	WritesResumedAt time.Time `json:"writesResumedAt,omitzero"`
+	// Unobserved is true if nodes were lost while the server was off or could not look. The times are then
+	// estimates, and writes may have failed although WritesStoppedAt is zero.
+	Unobserved bool `json:"unobserved,omitempty"`
 }
 
 // LostNode is a node that ended or stopped responding.
@@ -37,7 +40,7 @@ type LostNode struct {
 	Ordinal int    `json:"ordinal"`
 	Zone    string `json:"zone,omitempty"`
 	Role    string `json:"role,omitempty"` // as last seen
-	// At is when its process ended, or when the server noticed it if the time was not recorded.
+	// At is when its process ended, or when it was last known to work if that was not recorded.
 	At time.Time `json:"at"`
 	// Why is the cause. Said is the last line of the log, which need not be related to it.
 	Why  string `json:"why"`
@@ -91,7 +94,8 @@ func (s *Store) PutIncident(ctx context.Context, id NetworkID, i *Incident) erro
 	if err != nil {
 		return err
 	}
-	return s.changeUnsynced(ctx, func(tx *sql.Tx) error {
+	assigned := i.ID
+	err = s.changeUnsynced(ctx, func(tx *sql.Tx) error {
 		if i.ID != 0 {
 			return requireRow(tx.ExecContext(ctx, `UPDATE incidents SET ended_at = ?, content = ? WHERE id = ?`, formatTime(i.EndedAt), string(text), i.ID))
 		}
@@ -99,11 +103,15 @@ func (s *Store) PutIncident(ctx context.Context, id NetworkID, i *Incident) erro
 		if err != nil {
 			return err
 		}
-		if i.ID, err = r.LastInsertId(); err != nil {
+		if assigned, err = r.LastInsertId(); err != nil {
 			return err
 		}
 		_, err = tx.ExecContext(ctx, `DELETE FROM incidents WHERE network = ? AND id NOT IN (SELECT id FROM incidents WHERE network = ? ORDER BY id DESC LIMIT ?)`,
 			id.Key(), id.Key(), IncidentsKept)
 		return err
 	}, Change{Kind: ChangeStatus, Network: id})
+	if err == nil { // after a failed commit, the retry has to insert the row again
+		i.ID = assigned
+	}
+	return err
 }

@@ -46,8 +46,8 @@ func (s *Series) UnmarshalJSON(text []byte) error {
 
 // Measurements has the series of a network or of one node. Rates are per second.
 type Measurements struct {
-	// Available is the share of the time in which the network served clients, from 0 to 1. Of a node,
-	// it is the share in which the node responded to the server.
+	// Available is the share of the time in which the network is known to have served clients, from 0
+	// to 1. Of a node, it is the share in which the node responded to the server.
 	Available Series `json:"available"`
 	// Requests are the responses to clients of the application. Rejected, Refused and Failed are those
 	// with an error: 4xx; 429, 503 and 504; and other 5xx.
@@ -103,4 +103,25 @@ type MetricRange struct {
 	Network Measurements       `json:"network"`
 	Nodes   []NodeMeasurements `json:"nodes,omitempty"`
 	Events  []MetricEvent      `json:"events"`
+	// Availability sums up the period. Servers up to release 0.3.0 do not send it.
+	Availability *Availability `json:"availability,omitempty"`
+}
+
+// Availability divides the time in which a network should have served clients. The time before it opened
+// and its pauses are left out.
+type Availability struct {
+	ServedSeconds float64 `json:"servedSeconds"`
+	DownSeconds   float64 `json:"downSeconds"`
+	// UnknownSeconds is the time without a measurement, for example because the server was off.
+	UnknownSeconds float64 `json:"unknownSeconds"`
+}
+
+// Share returns the share of the time in which the network is known to have served. It is NaN if nothing
+// was measured.
+func (a Availability) Share() float64 {
+	measured := a.ServedSeconds + a.DownSeconds
+	if measured == 0 {
+		return math.NaN()
+	}
+	return a.ServedSeconds / (measured + a.UnknownSeconds)
 }

@@ -24,16 +24,22 @@ func (w *worker) followIncident(ctx context.Context, before []model.NodeStatus, 
 		w.incident, w.incidentRead = open, true
 	}
 	lost := w.lostNodes(before)
+	unobserved := !w.followed || w.seen.Now.Sub(w.net.Status.ObservedAt) > model.StatusMaxAge
+	w.followed = true
 	if w.incident == nil {
 		if len(lost) == 0 {
 			return
 		}
 		w.incident = &model.Incident{BeganAt: lost[0].At, NoticedAt: w.seen.Now.UTC()}
 	}
-	i, now, changed := w.incident, w.seen.Now.UTC(), w.incident.ID == 0
+	i, now, changed := w.incident, w.seen.Now.UTC(), w.incident.ID == 0 || w.incidentUnsaved
+	if len(lost) > 0 {
+		i.EndedAt = time.Time{} // an incident whose end could not be stored goes on
+	}
 	for _, n := range lost {
 		if !slices.ContainsFunc(i.Nodes, func(known model.LostNode) bool { return known.Ordinal == n.Ordinal }) {
 			i.Nodes, changed = append(i.Nodes, n), true
+			i.Unobserved = i.Unobserved || unobserved
 		}
 	}
 	changed = w.recordElection(i, now) || changed
@@ -49,14 +55,14 @@ func (w *worker) followIncident(ctx context.Context, before []model.NodeStatus, 
 	case works && !i.WritesStoppedAt.IsZero() && i.WritesResumedAt.IsZero():
 		i.WritesResumedAt, changed = now, true
 	}
-	if works && len(lost) == 0 && len(w.seen.Service.Voters) >= w.net.Desired.NodeCount && plan.NothingToDo(steps) {
+	if i.EndedAt.IsZero() && works && len(lost) == 0 && len(w.seen.Service.Voters) >= w.net.Desired.NodeCount && plan.NothingToDo(steps) {
 		i.EndedAt, changed = now, true
 		endStep(i, now)
 	}
 	if changed {
 		w.putIncident(ctx)
 	}
-	if !i.EndedAt.IsZero() {
+	if !i.EndedAt.IsZero() && !w.incidentUnsaved {
 		w.incident = nil
 	}
 }
@@ -80,7 +86,8 @@ func (w *worker) recordElection(i *model.Incident, now time.Time) bool {
 
 func (w *worker) putIncident(ctx context.Context) {
 	err := w.m.o.Store.PutIncident(ctx, w.id, w.incident)
-	if err != nil && !errors.Is(err, model.ErrNotFound) { // the network was deleted
+	w.incidentUnsaved = err != nil && !errors.Is(err, model.ErrNotFound) // unless the network was deleted
+	if w.incidentUnsaved {
 		w.logError(ctx, "failed to store incident", err)
 	}
 }
@@ -111,12 +118,27 @@ func (w *worker) lostNodes(before []model.NodeStatus) []model.LostNode {
 			one.Why = fmt.Sprintf("it ran and had not responded for %v", plan.SilentAfter)
 		}
 		if n.EndedAt.IsZero() {
-			one.At = o.Now.UTC()
+			one.At = w.lastWorked(n).UTC()
 		}
 		all = append(all, one)
 	}
 	slices.SortFunc(all, func(a, b model.LostNode) int { return a.At.Compare(b.At) })
 	return all
+}
+
+// lastWorked returns when a lost node was last known to work. The present time would leave a power cut
+// out of the incident, because the server notices the loss only after its own restart.
+func (w *worker) lastWorked(n plan.NodeView) time.Time {
+	observed := w.net.Status.ObservedAt // zero if a release up to 0.3.0 stored the status
+	switch {
+	case n.Alive:
+		return w.seen.Now.Add(-n.Unresponsive)
+	case n.StartedAt.After(observed):
+		return n.StartedAt
+	case observed.IsZero():
+		return w.seen.Now
+	}
+	return observed
 }
 
 // recordInIncident adds a step to the open incident, if there is one: an action that began at

@@ -72,8 +72,10 @@ type worker struct {
 
 	explained map[string]string // messages of the last plan's steps that explain has written, by step
 
-	incident     *model.Incident // the open one, or nil
-	incidentRead bool            // the open incident was read from the store
+	incident        *model.Incident // the open one, or nil
+	incidentRead    bool            // the open incident was read from the store
+	incidentUnsaved bool            // the store lacks changes of incident
+	followed        bool            // followIncident has had an observation of this process
 }
 
 func newWorker(m *Manager, id model.NetworkID) *worker {

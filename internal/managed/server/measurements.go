@@ -49,7 +49,12 @@ func (r *running) measurements(ctx context.Context, n model.Network, query url.V
 	if err != nil {
 		return nil, err
 	}
-	more, err := r.eventsOf(ctx, n, from, to)
+	incidents, err := r.networks.Store.Incidents(ctx, n.ID)
+	if err != nil {
+		return nil, err
+	}
+	history.CountShortOutages(out, incidents)
+	more, err := r.eventsOf(ctx, n, incidents, from, to)
 	if err != nil {
 		return nil, err
 	}
@@ -74,13 +79,9 @@ func readTime(text string, missing time.Time) (time.Time, error) {
 }
 
 // eventsOf returns the incidents and the operations of a period.
-func (r *running) eventsOf(ctx context.Context, n model.Network, from, to time.Time) ([]model.MetricEvent, error) {
+func (r *running) eventsOf(ctx context.Context, n model.Network, incidents []model.Incident, from, to time.Time) ([]model.MetricEvent, error) {
 	var events []model.MetricEvent
 	during := func(at time.Time) bool { return !at.Before(from) && !at.After(to) }
-	incidents, err := r.networks.Store.Incidents(ctx, n.ID)
-	if err != nil {
-		return nil, err
-	}
 	for _, i := range incidents {
 		if !during(i.BeganAt) {
 			continue
