@@ -52,6 +52,13 @@ const LabelScope = "scope." + Group + "/"
 // ObserveEvery is the longest time between two writes of the status of a Network.
 const ObserveEvery = 5 * time.Minute
 
+// StatusMaxAge is the age from which the status of a Network is old: an operator has then missed two writes.
+const StatusMaxAge = 2*ObserveEvery + time.Minute
+
+// LeaseMaxAge is how long a Lease counts without a renewal. Operators renew it every two seconds: the rest
+// is for clocks that differ.
+const LeaseMaxAge = 30 * time.Second
+
 // Values of LabelRole.
 const (
 	RolePrimary = "primary"

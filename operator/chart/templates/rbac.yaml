@@ -178,6 +178,10 @@ rules:
     {{- end }}
     {{- end }}
   verbs: [get]
+- apiGroups: [coordination.k8s.io] # whether an operator keeps the status of networks recent
+  resources: [leases]
+  resourceNames: [synod-operator]
+  verbs: [get]
 - apiGroups: [""] # tells the operator of the restores that it has allowed
   resources: [configmaps]
   verbs: [get, create]

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -12,14 +13,6 @@ import (
 
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
-)
-
-const (
-	// leaseMax is how long a lease counts without a renewal. Operators renew it every two seconds: the rest
-	// is for clocks that differ.
-	leaseMax = 30 * time.Second
-	// statusMax is the age from which a status is old: an operator has then missed two writes.
-	statusMax = 2*v1alpha1.ObserveEvery + time.Minute
 )
 
 // age is what is known of how current a status is. The zero value is a current one.
@@ -37,9 +30,9 @@ func (c *cluster) ageOf(ctx context.Context, n *v1alpha1.Network, now time.Time)
 	switch {
 	case err == nil && !slices.ContainsFunc(leases.Items, func(l coordinationv1.Lease) bool { return worksIn(l, n.Namespace, now) }):
 		a.old = "no operator is running for the namespace " + n.Namespace
-	case s.State == model.StateFailed || s.State == model.StateCanceled:
+	case (s.State == model.StateFailed || s.State == model.StateCanceled) && len(s.Nodes) == 0:
 		// The operator does not look at a network that it could not create.
-	case s.ObservedTime != nil && now.Sub(s.ObservedTime.Time) > statusMax:
+	case s.ObservedTime != nil && now.Sub(s.ObservedTime.Time) > v1alpha1.StatusMaxAge:
 		a.old = "the operator has stopped updating it"
 	}
 	return a
@@ -48,7 +41,7 @@ func (c *cluster) ageOf(ctx context.Context, n *v1alpha1.Network, now time.Time)
 // worksIn reports whether a lease is that of a running operator for a namespace.
 func worksIn(l coordinationv1.Lease, namespace string, now time.Time) bool {
 	s := l.Spec
-	if l.Name != v1alpha1.Lease || s.HolderIdentity == nil || *s.HolderIdentity == "" || s.RenewTime == nil || now.Sub(s.RenewTime.Time) > leaseMax {
+	if l.Name != v1alpha1.Lease || s.HolderIdentity == nil || *s.HolderIdentity == "" || s.RenewTime == nil || now.Sub(s.RenewTime.Time) > v1alpha1.LeaseMaxAge {
 		return false
 	}
 	for label, value := range l.Labels {
@@ -57,6 +50,27 @@ func worksIn(l coordinationv1.Lease, namespace string, now time.Time) bool {
 		}
 	}
 	return true
+}
+
+// apply returns the network as it may be shown. An old status says nothing about the present state or health.
+func (a age) apply(n *v1alpha1.Network) *v1alpha1.Network {
+	if a.old == "" || n.Status.State == "" {
+		return n
+	}
+	n = n.DeepCopy()
+	n.Status.State = model.RunningUnknown
+	for i := range n.Status.Nodes {
+		n.Status.Nodes[i].Health = model.HealthUnknown
+	}
+	return n
+}
+
+// ready returns a number of ready nodes as it may be shown.
+func (a age) ready(count int32) string {
+	if a.old != "" {
+		return "an unknown number"
+	}
+	return strconv.Itoa(int(count))
 }
 
 // warning returns a paragraph for an old status, or "".

@@ -71,6 +71,9 @@ func TestStatusSaysThatItIsOldWithoutAnOperator(t *testing.T) {
 			if code != 0 || !strings.HasPrefix(out, tc.begins) || age != (tc.age != "") {
 				t.Errorf("%s: got %d, %q, %q, want %q first, and the age %q", name, code, out, errs, tc.begins, tc.age)
 			}
+			if strings.Contains(out, "Active") != (tc.begins == current) || strings.Contains(out, "Unknown") == (tc.begins == current) {
+				t.Errorf("%s: got %q, want the state Unknown only for an old status", name, out)
+			}
 			if _, _, errs := p.run("recover"); strings.HasPrefix(errs, "This status is old") != (tc.begins != current) {
 				t.Errorf("%s: got %q from recover, want a warning only for an old status", name, errs)
 			}

@@ -36,10 +36,11 @@ Without --yes, the name of the network must be typed on standard input.`,
 		if err != nil {
 			return err
 		}
-		fmt.Fprint(p.errors, cl.ageOf(cmd.Context(), n, time.Now()).warning())
+		statusAge := cl.ageOf(cmd.Context(), n, time.Now())
+		fmt.Fprint(p.errors, statusAge.warning())
 		available := model.Condition{}
 		for _, one := range n.Status.Conditions {
-			if one.Type == model.ConditionAvailable {
+			if one.Type == model.ConditionAvailable && statusAge.old == "" {
 				available.Reason, available.Message = one.Reason, one.Message
 			}
 		}

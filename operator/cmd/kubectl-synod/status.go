@@ -41,7 +41,7 @@ func printStatus(out io.Writer, n *v1alpha1.Network, a age, now time.Time) error
 		return err
 	}
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	s := &n.Status
+	s := &a.apply(n).Status
 	line := func(name, text string) {
 		if text != "" {
 			fmt.Fprintf(w, "%s\t%s\n", name, text)
@@ -63,9 +63,9 @@ func printStatus(out io.Writer, n *v1alpha1.Network, a age, now time.Time) error
 	} else if s.State != "" {
 		line("Last backup", "none")
 	}
-	line("Nodes", fmt.Sprintf("%d of %d ready", s.Ready, n.Spec.Nodes))
+	line("Nodes", fmt.Sprintf("%s of %d ready", a.ready(s.Ready), n.Spec.Nodes))
 	if n.Spec.Readers > 0 {
-		line("Readers", fmt.Sprintf("%d of %d ready at %s", s.ReadyReaders, n.Spec.Readers, cmp.Or(s.ReadersEndpoint, "-")))
+		line("Readers", fmt.Sprintf("%s of %d ready at %s", a.ready(s.ReadyReaders), n.Spec.Readers, cmp.Or(s.ReadersEndpoint, "-")))
 	}
 	if err := w.Flush(); err != nil {
 		return err
@@ -86,8 +86,12 @@ func printStatus(out io.Writer, n *v1alpha1.Network, a age, now time.Time) error
 			gap = ""
 		}
 	}
+	verb := " is "
+	if a.old != "" {
+		verb = " was "
+	}
 	for _, c := range attention(n) {
-		fmt.Fprintln(out, "\n"+wrap("", c.Type+" is "+c.Status+": "+cmp.Or(c.Message, c.Reason), ""))
+		fmt.Fprintln(out, "\n"+wrap("", c.Type+verb+c.Status+": "+cmp.Or(c.Message, c.Reason), ""))
 		for _, step := range advice(n, c) {
 			fmt.Fprintln(out, wrap("  ", step, ` \`)) // only commands are longer than a line
 		}

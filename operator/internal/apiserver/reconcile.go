@@ -76,6 +76,7 @@ func end(ctx context.Context, s Store, id model.NetworkID) error {
 	if status.MadeAt.IsZero() && op.Error == nil {
 		status.MadeAt = time.Now()
 	}
+	status.ObservedAt = time.Now()
 	status.Conditions = []model.Condition{{Type: model.ConditionAvailable, Status: "True", Reason: "Serving", Since: time.Now()}}
 	return errors.Join(ignore(s.PutStatus(ctx, id, *status)), ignore(s.UpdateOperation(ctx, *op)))
 }

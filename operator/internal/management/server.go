@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"k8s.io/client-go/kubernetes"
@@ -115,15 +116,25 @@ func Run(ctx context.Context, o Options, started func(*armclient.Info) error) er
 	// Clients put keys into the address. They must not name Secrets, which may be of other networks.
 	given := backup.Policy{Named: stores.Named, S3: true}
 	networks := &audited{Store: store}
+	lease := &operatorLease{cluster: o.Cluster.GetAPIReader(), namespace: o.Namespace}
+	run := func(ctx context.Context) error {
+		var following sync.WaitGroup
+		defer following.Wait()
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		// Goroutine: reads the lease until the context ends. The caller waits.
+		following.Go(func() { lease.follow(ctx) })
+		return l.tidy(ctx)
+	}
 	s, err := server.New(server.Options{
 		Data: o.Data, Config: config, Version: o.Version, Log: o.Log,
 		Networks: &server.Networks{
-			Store: networks, Releases: store.Releases(), Stores: given,
+			Store: networks, Freshness: lease.freshness, Releases: store.Releases(), Stores: given,
 			Accounts: func(own *model.Store) azure.AccountStore {
 				networks.own = own
 				return &groups{AccountStore: own, own: own, networks: store, namespaces: o.Cluster.GetClient()}
 			},
-			ListBackups: backups.List, FindBackup: backups.Find, BackupFiles: backups, Ledger: f.ledger, AskNode: f.askNode, Polling: f.polling, LogFiles: l.files, Run: l.tidy,
+			ListBackups: backups.List, FindBackup: backups.Find, BackupFiles: backups, Ledger: f.ledger, AskNode: f.askNode, Polling: f.polling, LogFiles: l.files, Run: run,
 			MetricLabels: resources.MetricLabels,
 			AllowCopy: func(ctx context.Context, from, to model.NetworkID, service string) error {
 				namespace, err := o.Namespace()

@@ -3,6 +3,7 @@ package pods
 import (
 	"cmp"
 	"context"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -28,13 +29,14 @@ func (d *Driver) causeOfEnd(ctx context.Context, pod *corev1.Pod) end {
 		case t.Reason == "OOMKilled":
 			e.Why, e.Said = "the kernel killed it: it needed more memory than its limit", last
 		case t.Reason == "Unknown", t.Reason == "ContainerStatusUnknown": // the exit code is made up
+			e.At = time.Time{} // so is the time: it is when the machine came back
 			e.Why, e.Said = cmp.Or(moved, "the machine was switched off or restarted while it ran"), last
 		case moved != "":
 			e.Why = moved + " (" + e.Why + ")"
 		}
 	}
 	if e.Why == "" { // no container has started, or the machine has forgotten it
-		e.Why, e.At = cmp.Or(moved, shortReason(pod.Status.Message, pod.Status.Reason), "its pod has failed"), d.o.Now().UTC()
+		e.Why = cmp.Or(moved, shortReason(pod.Status.Message, pod.Status.Reason), "its pod has failed")
 	}
 	return e
 }

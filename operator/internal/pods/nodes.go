@@ -87,7 +87,7 @@ func (d *Driver) node(ctx context.Context, k key, resource *v1alpha1.Network, n 
 	case refused != "":
 		out.Alive, out.Waiting = true, refused
 	case pod == nil:
-		if err := d.recordEnd(ctx, k, resource, n, end{Why: d.causeOfLoss(k, n), At: d.o.Now().UTC()}); err != nil {
+		if err := d.recordEnd(ctx, k, resource, n, end{Why: d.causeOfLoss(k, n)}); err != nil {
 			return out, err
 		}
 	case hasEnded(pod):

@@ -44,7 +44,10 @@ func (s *Store) Metrics(working <-chan struct{}, nodes bool) prometheus.Collecto
 			to <- prometheus.NewInvalidMetric(metricOperations, err)
 			return
 		}
+		// This process observes the networks, so it has each status from memory, also between two writes.
+		freshness := model.Freshness{MaxAge: model.StatusMaxAge}
 		for _, n := range networks {
+			n.Status = freshness.Apply(n.Status, s.now())
 			telemetry.CollectNetwork(to, MetricLabels, n, s.now(), "state", summary(n.Status))
 		}
 		if nodes {

@@ -183,6 +183,7 @@ func pauseBefore(before, after record) time.Duration {
 }
 
 func withoutCounters(s model.Status) model.Status {
+	s.ObservedAt = time.Time{}
 	s.Nodes = slices.Clone(s.Nodes)
 	for i := range s.Nodes {
 		s.Nodes[i].View, s.Nodes[i].Seqno = 0, 0
