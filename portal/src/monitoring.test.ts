@@ -35,6 +35,8 @@ test('the timeline of an incident is in order of time', () => {
   ])
   expect(writes(i)).toBe('failed for 3 s')
   expect(writes({ ...i, writesStoppedAt: undefined })).toBe('not interrupted')
+  expect(writes({ ...i, writesStoppedAt: undefined, unobserved: true })).toBe('unknown')
+  expect(writes({ ...i, unobserved: true })).toContain('(estimated)')
 })
 
 test('the data at risk is what the last backup lacks', () => {
@@ -134,11 +136,20 @@ test('the tiles show no earlier value as the present one', () => {
   const shown = (status: string, writes: (number | null)[], runningState = 'Active') => {
     const n = { createdAt: at(0), status: { runningState, conditions: [{ type: 'Available', status }] } } as Network
     const network = { available: [1], writes, failed: [0], refused: [0], ledgerBytes: [9] }
-    return tilesOf(n, { from: at(9), times: [1], network } as MetricRange).map(t => t.value ?? '–')
+    const availability = { servedSeconds: 10, downSeconds: 0, unknownSeconds: 0 }
+    return tilesOf(n, { from: at(9), times: [1], network, availability } as MetricRange).map(t => t.value ?? '–')
   }
   expect(shown('True', [5, null])).toEqual([100, 5, 0, 9])
   expect(shown('True', [5, null, null])).toEqual([100, '–', 0, 9])
   expect(shown('False', [5])).toEqual(['Down', '–', '–', 9])
   expect(shown('False', [5], 'Paused')).toEqual(['Paused', '–', '–', 9])
   expect(shown('Unknown', [5])[0]).toBe('Unknown')
+})
+
+test('time without measurements does not count as available', () => {
+  const n = { status: { conditions: [{ type: 'Available', status: 'True' }] } } as Network
+  const network = { available: [1, null, 1], failed: [0], refused: [0], ledgerBytes: [9] }
+  const availability = { servedSeconds: 900, downSeconds: 0, unknownSeconds: 300 }
+  const [tile] = tilesOf(n, { times: [1], network, availability } as MetricRange)
+  expect(tile).toMatchObject({ value: 75, tone: undefined, note: expect.stringContaining('unknown') })
 })

@@ -178,3 +178,10 @@ test('a network that is down until members act needs more than attention', () =>
   ]
   expect(stateOf(n)).toEqual(['failed', 'Waiting for members'])
 })
+
+test('a status that is not recent is unknown, and no outage', () => {
+  const conditions = [{ type: 'Available', status: 'Unknown', reason: 'Stale', severity: 'Warning' }]
+  const n = { name: 'bank', status: { provisioningState: 'Succeeded', conditions } } as Network
+  expect(stateOf(n)).toEqual(['unknown', 'Unknown'])
+  expect(attention(n).map(a => a.text)).toEqual([expect.stringContaining('The state is unknown')])
+})

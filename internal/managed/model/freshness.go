@@ -20,8 +20,8 @@ const (
 // because the reconciler continues from it. Whoever shows a status to users calls Apply first.
 type Freshness struct {
 	MaxAge time.Duration
-	// NotBefore is when the observing process started, if that is known. An earlier status does not
-	// count, because the nodes may have ended together with the previous process.
+	// NotBefore is the last time at which no process observed the networks, if that is known. An earlier
+	// status does not count, because the nodes may have ended together with the observer.
 	NotBefore time.Time
 }
 

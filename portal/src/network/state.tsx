@@ -1,7 +1,7 @@
 // The state of a network in words, and the actions that it needs.
 import { Link } from 'wouter'
 import type { Condition, Network, Operation } from '../api/portal'
-import { Notice, type Tone } from '../ui/ui'
+import { Notice, dateTime, timeOf, type Tone } from '../ui/ui'
 
 export interface Attention {
   kind?: string
@@ -29,10 +29,21 @@ export function quorumLost(n: Network): string {
 export const outage = (n: Network) =>
   n.status.conditions?.find(c => c.type === 'Available' && c.status === 'False' && c.severity !== 'Info')
 
+// stale reports whether the managed service has not observed the network recently.
+export const stale = (n: Network): boolean =>
+  !!n.status.conditions?.some(c => c.type === 'Available' && c.reason === 'Stale')
+
+// readyWords says how many nodes are ready.
+export const readyWords = (n: Network): string => (stale(n) ? 'not known' : `${ready(n)} of ${n.nodeCount} ready`)
+
 export const paused = (n: Network) => n.status.runningState === 'Paused' || n.runningState === 'Paused'
 
 // silence returns why no node can be asked, or ''.
-export const silence = (n: Network) => (ready(n) ? '' : paused(n) ? 'The network is paused.' : 'No node responds.')
+export function silence(n: Network): string {
+  if (ready(n)) return ''
+  if (paused(n)) return 'The network is paused.'
+  return stale(n) ? 'The state of the nodes is unknown.' : 'No node responds.'
+}
 
 export function certificateDays(n: Network): number | undefined {
   const all = (n.status.nodes ?? [])
@@ -88,6 +99,12 @@ export function attention(n: Network): Attention[] {
   const s = n.status
   if (s.provisioningState === 'Failed')
     out.push({ tone: 'failed', text: 'The last operation failed.', to: `${at}/settings`, action: 'See operations' })
+  if (stale(n)) {
+    const observed = timeOf(s.observedAt)
+    const when = observed ? `since ${dateTime(observed)}` : 'recently'
+    const text = `The state is unknown: the managed service has not observed this network ${when}.`
+    return [...out, { kind: 'Available', tone: 'unknown', text, to: `${at}/nodes`, action: 'Nodes' }]
+  }
   const lost = quorumLost(n)
   const waits = s.conditions?.some(c => c.type === 'WaitingForMembers' && c.status === 'True')
   for (const c of s.conditions ?? []) {
@@ -151,6 +168,7 @@ export const operationState = (o: Operation): [Tone, string] =>
   o.ended ? (results[o.status] ?? ['unknown', o.status]) : ['working', 'Running']
 
 export function stateOf(n: Network): [Tone, string] {
+  if (stale(n)) return ['unknown', 'Unknown']
   if (n.operation && attention(n).some(a => a.kind === 'WaitingForMembers')) return ['attention', 'Waiting for members']
   if (n.operation) {
     const steps = n.operation.steps ?? []

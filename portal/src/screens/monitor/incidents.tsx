@@ -29,10 +29,12 @@ const between = (a?: string, b?: string) => duration(Math.max(0, ((at(b) ?? Date
 const names = (i: api.Incident) => `Lost ${i.nodes.map(s => `node ${s.ordinal}`).join(' and ')}`
 
 // writes says how long writes failed.
-export const writes = (i: api.Incident) =>
-  !at(i.writesStoppedAt)
-    ? 'not interrupted'
-    : `failed for ${between(i.writesStoppedAt, i.writesResumedAt)}${at(i.writesResumedAt) ? '' : ', still failing'}`
+export function writes(i: api.Incident): string {
+  if (!at(i.writesStoppedAt)) return i.unobserved ? 'unknown' : 'not interrupted'
+  return `failed for ${downtime(i)}${at(i.writesResumedAt) ? '' : ', still failing'}`
+}
+const downtime = (i: api.Incident): string =>
+  between(i.writesStoppedAt, i.writesResumedAt) + (i.unobserved ? ' (estimated)' : '')
 const stateOf = (i: api.Incident): [Tone, string] =>
   at(i.endedAt)
     ? ['healthy', 'Resolved']
@@ -130,7 +132,7 @@ export function timelineOf(i: api.Incident): Moment[] {
     'healthy',
     'healthy',
     'Writes work again',
-    at(i.writesStoppedAt) ? `They failed for ${between(i.writesStoppedAt, i.writesResumedAt)}.` : undefined,
+    at(i.writesStoppedAt) ? `They failed for ${downtime(i)}.` : undefined,
   )
   add(i.endedAt, 'healthy', 'healthy', 'The network is whole again', 'All lost nodes were replaced.')
   return out

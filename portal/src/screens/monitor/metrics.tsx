@@ -154,6 +154,12 @@ export function Metrics({ n }: PageProps) {
           metrics for 30 days.
         </Notice>
       )}
+      {!empty && !!d?.availability?.unknownSeconds && (
+        <Notice tone="attention">
+          Availability is unknown for {duration(d.availability.unknownSeconds)} of this time: the managed service was
+          off, or could not measure. That time does not count as available.
+        </Notice>
+      )}
       {d && !none && (
         <>
           <div className="cols equal">

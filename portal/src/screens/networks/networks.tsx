@@ -21,7 +21,7 @@ import {
 } from '../../ui/ui'
 import { isLedger, kindOf } from '../../network/kind'
 import { CreateLink } from '../../network/rights'
-import { type Attention, attention, certificateDays, ready, stateOf } from '../../network/state'
+import { type Attention, attention, certificateDays, readyWords, stateOf } from '../../network/state'
 
 const order = ['failed', 'attention', 'unknown', 'working', 'stopped', 'healthy']
 
@@ -130,7 +130,7 @@ export function Networks() {
                 { kind: 'name', name: 'Name', value: n => n.name },
                 { kind: 'status', name: 'State', value: stateOf, width: 170 },
                 { kind: 'text', name: 'Kind', value: kindOf, hidden: !all.some(isLedger) },
-                { kind: 'text', name: 'Nodes', value: n => `${ready(n)} of ${n.nodeCount} ready` },
+                { kind: 'text', name: 'Nodes', value: readyWords },
                 { kind: 'time', name: 'Last backup', value: n => n.status.lastBackup?.at, bare: true },
                 { kind: 'text', name: 'Certificate', cell: n => <CertificateDays n={n} />, extra: true },
                 {

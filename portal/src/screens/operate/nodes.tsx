@@ -18,7 +18,7 @@ import {
 import { Act } from '../../network/act'
 import { RecentIncidents, QuorumLostNotice } from '../../network/quorum_lost'
 import { Crumb, type PageProps } from '../../network/page'
-import { quorumLost, ready, silence } from '../../network/state'
+import { quorumLost, ready, silence, readyWords, stale } from '../../network/state'
 
 // whyNotReplaceable returns the reason why a node cannot be replaced now, or ''.
 export function whyNotReplaceable(n: api.Network, s: api.NodeStatus): string {
@@ -76,7 +76,7 @@ export function Nodes({ n }: PageProps) {
     <>
       <Title crumb={<Crumb n={n} />}>Nodes</Title>
       <QuorumLostNotice n={n} />
-      <Panel flush title={`${ready(n)} of ${n.nodeCount} ready`}>
+      <Panel flush title={stale(n) ? 'State unknown' : readyWords(n)}>
         <Table
           label="Nodes"
           rows={shown}

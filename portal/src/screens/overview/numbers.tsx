@@ -2,8 +2,8 @@
 import { useQuery } from '@tanstack/react-query'
 import type { ComponentProps } from 'react'
 import * as api from '../../api/portal'
-import { outage, paused } from '../../network/state'
-import { Notice, ReadState, Stat, Stats, dateTime, number, timeOf, type Points } from '../../ui/ui'
+import { outage, paused, stale } from '../../network/state'
+import { Notice, ReadState, Stat, Stats, dateTime, duration, number, timeOf, type Points } from '../../ui/ui'
 
 type Tile = ComponentProps<typeof Stat>
 
@@ -16,20 +16,11 @@ const mean = (p?: Points) => {
 // current returns the present value of a series. Its last step may not be measured yet.
 const current = (p: Points = []) => known(p.slice(-2)).at(-1)
 
-// served leaves out what was before the first member could use a network that is younger than the
-// period: that is no outage.
-function served(n: api.Network, r: api.MetricRange): Points {
-  const { available } = r.network
-  if (Date.parse(n.createdAt) < Date.parse(r.from)) return available
-  const first = available.findIndex(v => v !== null && v > 0.999)
-  return first < 0 ? [] : available.slice(first)
-}
-
 // availability puts the state before the measurements, which lag behind it.
 function availability(n: api.Network, r: api.MetricRange | undefined, old: boolean): Tile {
-  const tile = { label: 'Availability', points: r ? served(n, r) : [] }
+  const tile = { label: 'Availability', points: r?.network.available ?? [] }
   const down = outage(n)
-  if (old) return { ...tile, value: 'Unknown' }
+  if (old || stale(n)) return { ...tile, value: 'Unknown' }
   if (paused(n)) return { ...tile, value: 'Paused' }
   if (down) {
     const since = timeOf(down.since)
@@ -41,16 +32,18 @@ function availability(n: api.Network, r: api.MetricRange | undefined, old: boole
       tone: 'failed',
     }
   }
-  const share = mean(tile.points)
+  const { servedSeconds = 0, downSeconds = 0, unknownSeconds = 0 } = r?.availability ?? {}
+  const seconds = servedSeconds + downSeconds + unknownSeconds
   const open = n.status.conditions?.some(c => c.type === 'Available' && c.status === 'True')
-  if (share === undefined) return { ...tile, note: r && (open ? 'not measured yet' : 'not open yet') }
-  if (!open) return { ...tile, value: 'Unknown' }
+  if (!seconds) return { ...tile, note: r && (open ? 'not measured yet' : 'not open yet') }
+  if (!open || unknownSeconds === seconds) return { ...tile, value: 'Unknown' }
+  const share = servedSeconds / seconds
   return {
     ...tile,
     value: Math.floor(share * 10000) / 100,
     unit: '%',
-    note: 'of the last hour',
-    tone: share < 0.999 ? 'failed' : 'healthy',
+    note: unknownSeconds ? `or more: ${duration(unknownSeconds)} of the last hour are unknown` : 'of the last hour',
+    tone: downSeconds / seconds > 0.001 ? 'failed' : unknownSeconds ? undefined : 'healthy',
   }
 }
 

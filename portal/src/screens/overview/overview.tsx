@@ -35,6 +35,8 @@ import {
   outage,
   paused,
   ready,
+  readyWords,
+  stale,
   silence,
   stateOf,
   type Attention,
@@ -182,7 +184,7 @@ function Service({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) 
           ],
           [
             'Status',
-            old ? (
+            old || stale(n) ? (
               <span className="muted">not known</span>
             ) : paused(n) ? (
               <Status tone="stopped">Paused</Status>
@@ -194,10 +196,7 @@ function Service({ n, up, old }: { n: api.Network; up: boolean; old: boolean }) 
               <span className="muted">{!up ? 'no node responds' : info.error ? 'not known' : '…'}</span>
             ),
           ],
-          [
-            'Nodes',
-            <Link href={`/networks/${n.name}/nodes`}>{old ? 'not known' : `${ready(n)} of ${n.nodeCount} ready`}</Link>,
-          ],
+          ['Nodes', <Link href={`/networks/${n.name}/nodes`}>{old ? 'not known' : readyWords(n)}</Link>],
           ['Certificates', days === undefined ? '–' : `${count(days, 'day')} left`],
           [
             'Last backup',
