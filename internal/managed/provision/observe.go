@@ -57,6 +57,7 @@ func (w *worker) observe(ctx context.Context) error {
 	w.routing.Update(ctx, o) // first, because clients may be waiting
 	w.watcher.ReadDamage(ctx, o)
 	w.watcher.ReadProgress(ctx, w.m.o.Driver, w.name, o)
+	w.watcher.ReadFreeSpace(ctx, o)
 	if c != nil && o.Service.Primary != "" {
 		w.watcher.ReadCertificates(ctx, o)
 		w.watcher.ReadHistory(ctx, o)

@@ -45,6 +45,8 @@ func MarkLost(o *plan.Observed, nodes []model.NodeStatus) []model.NodeStatus {
 				s.Health, s.Reason, s.PID = model.HealthReplacement, "ended: "+n.End(), 0
 			case n.Unresponsive >= plan.SilentAfter:
 				s.Health, s.Reason = model.HealthReplacement, "does not respond"
+			case n.Missed > 0 && s.Health == model.HealthOk:
+				s.Health, s.Reason = model.HealthUnknown, "did not respond to the last request"
 			}
 		}
 	}

@@ -59,6 +59,7 @@ type Watcher struct {
 
 	machines     []driver.Machine
 	machinesSeen time.Time
+	spaceSeen    time.Time // when all nodes were last found to have free space
 }
 
 // NewWatcher returns a watcher for the network with this name.

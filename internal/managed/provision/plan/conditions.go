@@ -25,20 +25,16 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	p := &planner{d: d, o: o}
 	living := p.o.alive(s.Voters)
 	var bad, full []string
-	stuck := 0 // living voters with a full disk
 	for _, n := range slices.Concat(o.Nodes, o.Lost) {
-		if n.DiskFull {
+		if n.DiskFull || n.NoFreeSpace {
 			full = append(full, fmt.Sprintf("node %d", n.Ordinal))
-			if n.Alive && !n.Silent && slices.Contains(s.Voters, n.NodeID) {
-				stuck++
-			}
 		}
 		if n.Status == tables.NodeTrusted && (!n.Alive || n.Silent) && !n.Reader {
 			bad = append(bad, fmt.Sprintf("node %d", n.Ordinal))
 		}
 	}
 	all := []model.Condition{
-		{Type: model.ConditionAvailable, Status: is(s.Status == tables.ServiceOpen && s.Primary != "" && o.EndpointServes), Reason: availability(d, o, living), Message: o.EndpointError},
+		{Type: model.ConditionAvailable, Status: is(o.AcceptsWrites()), Reason: availability(d, o, living), Message: o.EndpointError},
 		{Type: model.ConditionDegraded, Status: is(len(bad)+len(full) > 0 || s.Known && voters < d.NodeCount), Reason: "NodesMissing"},
 		p.quorumAtRisk(),
 		{Type: model.ConditionProgressing, Status: "False", Reason: "AsWanted"},
@@ -49,7 +45,7 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 	}
 	if len(full) > 0 {
 		all[1].Reason, all[1].Message = model.ReasonDiskFull, "the disk is full: "+strings.Join(full, ", ")
-		if living*2 > voters && (living-stuck)*2 <= voters {
+		if o.disksStopWrites() {
 			all[0].Status, all[0].Reason, all[0].Message = "False", model.ReasonDiskFull, "the network rejects writes until there is free space on the disks of its nodes"
 		}
 	}
@@ -111,7 +107,20 @@ func Conditions(old []model.Condition, d model.Desired, o Observed, steps []Step
 			all[1+i].Reason = "AllWell"
 		}
 	}
+	if !s.Known && !o.Fresh && d.RunningState != model.RunningPaused {
+		markNotSeen(all)
+	}
 	return keepSince(old, all, o.Now)
+}
+
+// markNotSeen makes the conditions Unknown that found no fault only because no node has responded.
+func markNotSeen(all []model.Condition) {
+	good := map[string]string{model.ConditionDegraded: "False", model.ConditionQuorumAtRisk: "False", model.ConditionNodesAllowed: "True"}
+	for i, c := range all {
+		if c.Status == good[c.Type] {
+			all[i] = model.Condition{Type: c.Type, Status: "Unknown", Reason: model.ReasonNotSeen}
+		}
+	}
 }
 
 // confidential returns the condition Confidential, if the nodes are machines. It tells how this server has
@@ -214,7 +223,7 @@ func durableDisks(old []model.Condition, o Observed) (model.Condition, bool) {
 
 // certificates returns the condition CertsValid, for the certificates that clients see.
 func certificates(d model.Desired, o Observed) model.Condition {
-	c := model.Condition{Type: model.ConditionCertsValid, Status: "Unknown", Reason: "NotSeen"}
+	c := model.Condition{Type: model.ConditionCertsValid, Status: "Unknown", Reason: model.ReasonNotSeen}
 	end := o.Service.NotAfter
 	for _, n := range o.Nodes {
 		if t := n.CertificateNotAfter; n.Status == tables.NodeTrusted && n.Alive && !t.IsZero() && t.Before(end) {

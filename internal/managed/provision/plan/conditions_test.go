@@ -54,7 +54,7 @@ func TestNodeThatThePolicyRefusesIsReported(t *testing.T) {
 
 // TestFullDisksDegradeAndThenStopWrites: a network with one full disk is degraded. With two of three, it rejects writes.
 func TestFullDisksDegradeAndThenStopWrites(t *testing.T) {
-	o := provisiontest.Scene("0 vtP", "1 vt", "2 vt")
+	o := provisiontest.Scene("0 vt", "1 vt", "2 vtP")
 	o.EndpointServes = true
 	for _, tt := range []struct{ available, degraded string }{
 		{"True ", "False AllWell "}, {"True ", "True DiskFull the disk is full: node 0"}, {"False DiskFull", "True DiskFull the disk is full: node 0, node 1"},
@@ -78,7 +78,8 @@ func TestOneFullDiskStopsWritesAfterANodeIsLost(t *testing.T) {
 		available string
 	}{
 		{[]string{"0 vtP", "1 vt", "2 vtd"}, 1, "False DiskFull"},
-		{[]string{"0 vtP", "1 vt", "2 vtd"}, 2, "True Serving"}, // the lost node's own disk
+		{[]string{"0 vtP", "1 vt", "2 vt"}, 0, "False DiskFull"}, // the primary refuses all writes
+		{[]string{"0 vtP", "1 vt", "2 vtd"}, 2, "True Serving"},  // the lost node's own disk
 		{[]string{"0 vtP", "1 vtd", "2 vtd"}, 0, "False QuorumLost"},
 		{[]string{"0 vtP", "1 vt", "2 vt", "3 t"}, 3, "True Serving"}, // it does not vote
 	} {

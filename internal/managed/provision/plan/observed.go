@@ -142,6 +142,8 @@ type NodeView struct {
 	Drains bool
 	// DiskFull: the node writes nothing until its disk has free space.
 	DiskFull bool
+	// NoFreeSpace: its disk has no room left. An idle node reports DiskFull only after a write has failed.
+	NoFreeSpace bool
 	// CertificateNotAfter is the end of its certificate's validity; zero if unknown.
 	CertificateNotAfter time.Time
 	View, Seqno         uint64
@@ -251,7 +253,17 @@ func (o *Observed) AnyAlive() bool {
 
 // AcceptsWrites reports whether clients can write through the network's endpoint.
 func (o *Observed) AcceptsWrites() bool {
-	return o.Service.Status == tables.ServiceOpen && o.Service.Primary != "" && o.EndpointServes && !o.QuorumLost()
+	return o.Service.Status == tables.ServiceOpen && o.Service.Primary != "" && o.EndpointServes && !o.QuorumLost() && !o.disksStopWrites()
+}
+
+// disksStopWrites reports whether a network with a quorum rejects writes, because the disk of the primary
+// is full, or those of too many voters are.
+func (o *Observed) disksStopWrites() bool {
+	writable := slices.DeleteFunc(slices.Clone(o.Service.Voters), func(id string) bool {
+		return slices.ContainsFunc(o.Nodes, func(n NodeView) bool { return n.NodeID == id && n.DiskFull })
+	})
+	primaryFull := slices.ContainsFunc(o.Nodes, func(n NodeView) bool { return n.NodeID == o.Service.Primary && n.DiskFull })
+	return !o.QuorumLost() && (primaryFull || o.alive(writable)*2 <= len(o.Service.Voters))
 }
 
 // ServesWithoutStopped reports whether the service is open, and has a quorum without the nodes
