@@ -164,7 +164,8 @@ type world struct {
 	fault  func(when string, s plan.Step) // for the next start, or nil
 
 	mu    sync.Mutex
-	clock time.Duration // how far it is ahead
+	clock time.Duration                     // how far it is ahead
+	held  map[plan.StepKind]<-chan struct{} // see hold
 }
 
 func (w *world) now() time.Time {
@@ -218,7 +219,11 @@ func tail(text string, lines int) string {
 func (w *world) start() {
 	w.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	c, err := openControl(ctx, w.dir, slog.New(slog.NewTextHandler(w.log, nil)), w.now, w.fault)
+	fault := w.fault
+	if fault == nil {
+		fault = w.holdStep
+	}
+	c, err := openControl(ctx, w.dir, slog.New(slog.NewTextHandler(w.log, nil)), w.now, fault)
 	if err != nil {
 		cancel()
 		w.t.Fatal(err)

@@ -197,3 +197,14 @@ func TestSettingsEndWithTheirNetwork(t *testing.T) {
 		t.Errorf("a deleted network left %+v", s.a.state.Settings)
 	}
 }
+
+func TestAlertDoesNotEndWhileItsConditionIsNotSeen(t *testing.T) {
+	s := start(t)
+	s.set("False", model.SeverityError)
+	s.pass(2*time.Minute, "began"+unavailable)
+	s.set("Unknown", model.SeverityOk)
+	s.network.Status.Conditions[0].Reason = model.ReasonNotSeen
+	s.pass(time.Hour)
+	s.set("True", model.SeverityOk)
+	s.pass(2*time.Minute, "ended"+unavailable)
+}

@@ -1,0 +1,182 @@
+//go:build e2e
+
+package managed
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"synod/internal/managed/history"
+	"synod/internal/managed/model"
+)
+
+// smallDiskDir names, for a test that runs in a mount namespace of its own, where it mounts its disk.
+const smallDiskDir = "SYNOD_TEST_SMALL_DISK"
+
+func (s *realServer) health(code int, pattern string) {
+	s.t.Helper()
+	s.prints(code, pattern, "network", "health", "book")
+}
+
+// TestFullDiskTurnsHealthAndSendsAlerts fills the disk that the nodes share with the server's database.
+func TestFullDiskTurnsHealthAndSendsAlerts(t *testing.T) {
+	t.Parallel()
+	data := os.Getenv(smallDiskDir)
+	if data == "" {
+		cmd := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--mount", os.Args[0], "-test.run=^"+t.Name()+"$") //nolint:gosec // this test
+		cmd.Env = append(os.Environ(), smallDiskDir+"="+t.TempDir())
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v:\n%s", err, out)
+		}
+		return
+	}
+	must(t, syscall.Mount("tmpfs", data, "tmpfs", 0, "size=200m"))
+	s := newRealServer(t, data, 3, endpointPorts(23450))
+	write := []string{"entry", "append", "text", "--timeout", "2s"}
+	s.prints(0, "", write...)
+	s.health(0, `Available +True`)
+
+	filler := filepath.Join(data, "filler")
+	if err := os.WriteFile(filler, make([]byte, 200<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {
+		t.Fatalf("got %v, want a full disk", err)
+	}
+	s.health(1, `Degraded +True .*DiskFull`) // before any write has failed
+	s.await(`Available +False .*DiskFull`, func() string {
+		written, _ := s.run(write...)
+		health, _ := s.run("network", "health", "book")
+		return written + health
+	})
+	s.await(`webhook: .*free space`, s.notifications)
+	s.await(`mail: .*book is not available.*free space`, s.notifications)
+
+	must(t, os.Remove(filler))
+	s.prints(0, "", write...)
+	s.health(0, `Available +True`)
+	s.prints(0, `available +(-|\S+ %) +\d?\d\.\d\d %`, "network", "metrics", "book")
+}
+
+func TestPowerCutCountsInIncidentAndAvailability(t *testing.T) {
+	t.Parallel()
+	s := newRealServer(t, t.TempDir(), 1, endpointPorts(23460))
+	s.prints(0, "", "proposal", "create", "--action", "set_sealed_resume", "--arg", "allowed=true", "--as", "book/member0", "--vote")
+	s.await(`service.sealed.json`, func() string {
+		sealed, err := filepath.Glob(filepath.Join(s.data, "networks", "book", "nodes", "0", "sealed", "*"))
+		must(t, err)
+		return filepath.Join(sealed...)
+	})
+	s.prints(0, `available +100.00 %`, "network", "metrics", "book")
+	s.cutPower()
+	cut := time.Now()
+	<-time.After(history.Step) // the outage itself: one measurement is missed
+	s.start()
+
+	s.prints(0, `incident +Healed.*no writes for \S+ \(estimated`, "network", "events", "book")
+	type event struct{ Incident *model.Incident }
+	var events []event
+	out, _ := s.run("network", "events", "book", "-o", "json")
+	must(t, json.Unmarshal([]byte(out), &events))
+	incident := events[slices.IndexFunc(events, func(e event) bool { return e.Incident != nil })].Incident
+	if early := cut.Sub(incident.WritesStoppedAt); early < 0 || early > model.StatusMaxAge {
+		t.Errorf("writes stopped at %v, want shortly before the power cut at %v", incident.WritesStoppedAt, cut)
+	}
+	for _, period := range []string{"1h", "30d"} {
+		s.prints(0, `available .* \d?\d\.\d\d % or more(?s:.*)Availability is unknown for`, "network", "metrics", "book", "--range", period)
+	}
+}
+
+// blockReads replaces a file with a pipe, so that reading it hangs as on a disk that does not respond.
+func blockReads(t *testing.T, name string) (unblock func()) {
+	t.Helper()
+	text, err := os.ReadFile(name)
+	must(t, err)
+	must(t, os.Link(name, name+".kept"))
+	must(t, syscall.Mkfifo(name+".pipe", 0o600))
+	must(t, os.Rename(name+".pipe", name))
+	unblock = sync.OnceFunc(func() {
+		pipe, err := os.OpenFile(name, os.O_RDWR, 0)
+		must(t, err)
+		must(t, os.Rename(name+".kept", name))
+		_, err = pipe.Write(text)
+		must(t, errors.Join(err, pipe.Close()))
+	})
+	t.Cleanup(unblock)
+	return unblock
+}
+
+// TestStatusIsUnknownUntilObserved restarts a server whose worker then hangs.
+func TestStatusIsUnknownUntilObserved(t *testing.T) {
+	t.Parallel()
+	var refuses atomic.Bool
+	collector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if refuses.Load() {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	}))
+	defer collector.Close()
+	settings := endpointPorts(23470)
+	settings["logs"] = map[string]any{"otlp": map[string]string{"endpoint": collector.URL + "/v1/logs"}}
+	s := newRealServer(t, t.TempDir(), 1, settings)
+	s.health(0, `Available +True`)
+	s.kill()
+	unblock := blockReads(t, filepath.Join(s.data, "networks", "book", "nodes", "0", "spec.json"))
+	s.start()
+
+	if out, code := s.run("network", "wait", "book", "--healthy", "--timeout", "1s"); code == 0 {
+		t.Errorf("got %q, want no success from the status of the previous process", out)
+	}
+	s.health(1, `Available +Unknown .*Stale(?s:.*)node 0 +Unknown`)
+	s.prints(0, `book +\S+ +Unknown +0/1`, "network", "list")
+	s.prints(0, `book: Unknown`, "network", "show", "book")
+	s.await(`webhook: .*the state of the network is unknown`, s.notifications)
+	unblock()
+	s.health(0, `Available +True(?s:.*)MembersInControl +True(?s:.*)LogsExported +True`)
+
+	// The conditions follow the network again. The proposal also makes the node log.
+	refuses.Store(true)
+	s.prints(0, "", "proposal", "create", "--action", "trigger_snapshot", "--as", "book/member0", "--vote")
+	s.health(1, `LogsExported +False`)
+
+	// A member without an encryption key leaves the recovery to the operator.
+	s.prints(0, "", "member", "keygen", "--name", "keyless")
+	s.prints(0, "", "network", "create", "other", "--kind", "ledger", "--node-count", "1", "--members", "{certificate:keyless_cert.pem}")
+	s.prints(1, `MembersInControl +False .*OperatorRecovers`, "network", "health", "other")
+}
+
+// TestStatusStaysRecentDuringALongStep holds up the start of a node, while the network serves at first.
+func TestStatusStaysRecentDuringALongStep(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.succeed(put(t, w.store, "net1", model.KindCreate, desired(1, newMember(t, false))), time.Minute)
+	node := w.whole("net1", 1, time.Minute)[0]
+	blockReads(t, filepath.Join(w.dir, "networks", "net1", "next"))
+	w.change("net1", model.KindUpdate, func(d *model.Desired) { d.NodeCount = 3 })
+	w.turns(model.ConditionProgressing, "True", "StartNode")
+	w.turns(model.ConditionDegraded, "True", "NodesMissing")
+	shown := func() any {
+		n := w.network("net1")
+		n.Status = model.Freshness{MaxAge: model.StatusMaxAge}.Apply(n.Status, w.now())
+		return n.Condition(model.ConditionAvailable).Status
+	}
+	w.move(time.Minute)
+	w.eventually(30*time.Second, "a recent status", func() bool { return shown() == "True" }, shown)
+
+	w.signal("net1", node, syscall.SIGKILL)
+	w.move(time.Minute)
+	const longerThanOneCheck = 6 * time.Second
+	for end := time.Now().Add(longerThanOneCheck); time.Now().Before(end); <-time.After(100 * time.Millisecond) {
+		if got := shown(); got != "Unknown" {
+			t.Fatalf("got %s, want Unknown for a network whose node has ended during the step", got)
+		}
+	}
+}
