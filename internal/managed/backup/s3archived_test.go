@@ -45,4 +45,11 @@ func TestBackupSharesNoArchivedFile(t *testing.T) {
 	if _, err := Verify(t.Context(), st, "first", t.TempDir(), check.Sparse); !errors.Is(err, ErrArchived) || errors.Is(err, ErrDamaged) {
 		t.Errorf("got %v, want an archived backup that is not damaged", err)
 	}
+	scrubber := Scrubber{Intact: Intact{}}
+	if _, err := scrubber.Step(t.Context(), st, first.Manifest, about.Now); err != nil {
+		t.Fatal(err)
+	}
+	if e, err := Look(t.Context(), st, "first"); err != nil || !strings.Contains(e.Damage, "archived") {
+		t.Errorf("got %q, %v, want a mark, so that the server replaces the backup", e.Damage, err)
+	}
 }

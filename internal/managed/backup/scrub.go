@@ -77,6 +77,10 @@ func (s *Scrubber) Step(ctx context.Context, st Store, m *Manifest, now time.Tim
 		s.scrubbed = scrubbed{name: m.Name, created: m.CreatedAt}
 	}
 	found := s.step(ctx, st, m, now)
+	if errors.Is(found, ErrArchived) { // no restore can read it, so it needs a replacement too
+		s.scrubbed = scrubbed{}
+		return reasonOf(m.Name, found), m.Mark(ctx, st, BadFile, found)
+	}
 	if !errors.Is(found, ErrDamaged) {
 		return "", found
 	}

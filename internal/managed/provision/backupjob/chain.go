@@ -65,6 +65,9 @@ func (r *Runner) liveChain(ctx context.Context, n model.Network, st backup.Store
 		r.o.Log.WarnContext(ctx, "the continuous backup is damaged; beginning a new one", "network", n.ID.Name, "kept", name, "backup", next)
 		name = next
 	case e.Manifest == nil && errors.Is(err, backup.ErrNotFound): // Append begins it
+	case errors.Is(err, backup.ErrArchived):
+		r.o.Log.WarnContext(ctx, "the continuous backup is archived; beginning a new one", "network", n.ID.Name, "kept", name, "backup", next)
+		name = next
 	case errors.Is(err, backup.ErrCut):
 		r.o.Log.WarnContext(ctx, "the ledger was cut; beginning a new continuous backup", "network", n.ID.Name, "kept", name, "backup", next)
 		name = next
