@@ -474,6 +474,7 @@ func (s *Store) prepare(o *v1alpha1.Network, op *model.Operation) error {
 		if d.RunningState == model.RunningPaused {
 			return refuse("The network is paused: set spec.running to true first.")
 		}
+		in.Target = cmp.Or(in.Target, d.Backup.Target)
 		d.RestoreFrom = &in.RestoreSource
 	default:
 		if !serves {

@@ -47,6 +47,9 @@ func (r *Runner) Rehearse(ctx context.Context, n model.Network, op model.Operati
 	if err := json.Unmarshal(op.Input, &in); err != nil {
 		return nil, fmt.Errorf("input of the operation: %w", err)
 	}
+	if in.Target == "" { // an Operation from kubectl has not passed the API, which finds the store
+		in.Target = r.ownStoreWith(ctx, n, in.Share)
+	}
 	st, err := r.storeOf(n.ID, in.Target)
 	if err != nil {
 		return nil, err

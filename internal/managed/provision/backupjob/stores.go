@@ -132,6 +132,18 @@ func (r *Runner) storeOf(id model.NetworkID, address string) (backup.Store, erro
 	return StoreOf(st, id), nil
 }
 
+// ownStoreWith returns the address of a network's store or, if it lacks a backup, that of the default store.
+func (r *Runner) ownStoreWith(ctx context.Context, n model.Network, name string) string {
+	st, err := r.storeOf(n.ID, n.Desired.Backup.Target)
+	if err == nil {
+		_, err = backup.Read(ctx, st, name)
+	}
+	if errors.Is(err, backup.ErrNotFound) {
+		return ""
+	}
+	return n.Desired.Backup.Target
+}
+
 // restoreError turns the error of a backup that cannot be fetched into one with advice for the
 // client. An operation fails at once after such an error, and retries after any other.
 func restoreError(err error) error {
