@@ -79,6 +79,12 @@ func TestQuietNetworkLosesNoWrite(t *testing.T) {
 	deposit()
 	live := w.copiedWithinAMinute("net1")
 
+	w.succeed(w.change("net1", model.KindUpdate, func(d *model.Desired) { d.Backup.Every, d.Backup.Keep = time.Hour, 1 }), time.Minute)
+	w.succeed(w.operate("net1", model.KindBackup, model.BackupInput{Scheduled: true}), time.Minute)
+	if all, err := w.manager.Backups().List(t.Context(), ""); err != nil || len(all) != 2 || all[1].Share != live.Share {
+		t.Errorf("got %+v, %v, want no backup from before the recovery", all, err)
+	}
+
 	deposit()
 	w.succeed(w.change("net1", model.KindUpdate, func(d *model.Desired) { d.RunningState = model.RunningPaused }), time.Minute)
 	if paused, committed := w.backup("net1"), w.network("net1").Status.CommittedSeqno; paused.Seqno != committed || committed <= live.Seqno {

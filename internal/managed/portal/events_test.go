@@ -87,6 +87,19 @@ func TestBackupsOfOneNetwork(t *testing.T) {
 	if !strings.Contains(w.Body.String(), `"view":2`) || !strings.Contains(w.Body.String(), `"verifiedAt":"2026-05-01T12:00:07Z"`) {
 		t.Errorf("an older backup does not say its view and when it was verified: %s", w.Body)
 	}
+
+	intact := p.c.Backups
+	p.c.Backups = func(ctx context.Context, n model.Network) ([]model.BackupRecord, error) {
+		all, err := intact(ctx, n)
+		for i := range all {
+			all[i].Damage = "a file is missing"
+		}
+		return all, err
+	}
+	w = httptest.NewRecorder()
+	if err := ofNetwork(p, p.backups).serve(w, r); err != nil || !strings.Contains(w.Body.String(), "a file is missing") || strings.Contains(w.Body.String(), "verifiedAt") {
+		t.Errorf("got %s, %v, want the damage instead of the verification", w.Body, err)
+	}
 }
 
 // Who may read one network is told of that one, and not that there are others.
