@@ -4,9 +4,10 @@ import copy
 import multiprocessing
 import os
 import pickle
+import ssl
 import threading
 from collections.abc import Callable
-from concurrent.futures import ProcessPoolExecutor
+from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from dataclasses import replace
 from functools import partial
 from hashlib import sha256
@@ -26,7 +27,14 @@ PATIENCE_SECONDS = 60
 class Processes(Case):
     def in_children(self, *tasks: Callable[[], object]) -> None:
         """Runs each task in a forked child, all at once. None may fail or hang."""
-        children = [multiprocessing.get_context("fork").Process(target=task) for task in tasks]
+        context = multiprocessing.get_context("fork")
+        started = context.Barrier(len(tasks))
+
+        def run(task: Callable[[], object]) -> None:
+            started.wait()  # else the mock service, which is in the parent, could be inside OpenSSL at the next fork
+            task()
+
+        children = [context.Process(target=run, args=(task,)) for task in tasks]
         for child in children:
             child.start()
             self.addCleanup(child.kill)
@@ -58,6 +66,40 @@ class Processes(Case):
         session = service._session
         with session._lock.get(), session.history._lock.get():
             self.in_children(lambda: service.write("/app/write"))
+
+    def test_a_fork_waits_for_openssl(self) -> None:
+        service, inside, forking = self.connect(), threading.Event(), threading.Event()
+        library_lock, send = threading.Lock(), ssl.SSLSocket.send
+        os.register_at_fork(before=forking.set)  # runs before the client's hooks
+
+        def locking_send(socket: ssl.SSLSocket, data: bytes) -> int:
+            if not socket.server_side:
+                with library_lock:
+                    inside.set()
+                    forking.wait(PATIENCE_SECONDS)
+            return send(socket, data)
+
+        with mock.patch.object(ssl.SSLSocket, "send", locking_send), ThreadPoolExecutor(1) as pool:
+            writing = pool.submit(service.write, "/app/write")
+            inside.wait(PATIENCE_SECONDS)
+            self.in_children(lambda: self.assertFalse(library_lock.locked()))
+            self.assertTrue(writing.result().wrote)
+
+    def test_a_fork_does_not_wait_for_a_node(self) -> None:
+        service, arrived, forked = self.connect(), threading.Event(), threading.Event()
+
+        def late(_: object, honest: Callable[[], Response]) -> Response:
+            arrived.set()
+            forked.wait(PATIENCE_SECONDS)
+            return honest()
+
+        self.liar.lies["/app/write"] = late
+        with ThreadPoolExecutor(1) as pool:
+            writing = pool.submit(service.write, "/app/write")
+            arrived.wait(PATIENCE_SECONDS)
+            self.in_children(service.close)
+            forked.set()
+            self.assertFalse(writing.result().replayed)
 
     def test_the_verifier_runs_in_a_child_of_a_process_that_is_running_it(self) -> None:
         question = next(case["input"] for case in cases("internal/verify/trust/testdata/vectors.json") if case["verdict"] == "ok")

@@ -152,6 +152,15 @@ class Writes(Case):
             self.assertRaises((TypeError, ValueError), service.write, "/app/write", [value])
         self.assertEqual(self.liar.seen("/app/write"), [])
 
+    def test_a_body_that_is_larger_than_the_buffers(self) -> None:
+        body = bytes(range(256)) * (1 << 16)
+        self.assertTrue(self.connect().write("/app/write", content=body, claims=body).wrote)
+
+    def test_a_silent_node(self) -> None:
+        service = self.connect()
+        with self.liar.lock:
+            self.fails(ConnectError, "timeout", service.read, "/app/read", timeout=0.1)
+
     def test_no_node(self) -> None:
         self.liar.close()
         self.fails(ConnectError, "timeout", self.connect, timeout=0.1)

@@ -11,6 +11,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, utils
 
 from ._parse import bounded, field, typed
+from ._process import in_openssl
 
 ALG, CRIT, KID, CWT, VDS, VDP = 1, 2, 4, 15, 395, 396
 
@@ -144,7 +145,8 @@ def _verifies(spki: bytes, alg: int, signed: bytes, signature: bytes) -> bool:
         return False
     r, s = int.from_bytes(signature[: algorithm.size], "big"), int.from_bytes(signature[algorithm.size :], "big")
     try:
-        key.verify(utils.encode_dss_signature(r, s), signed, ec.ECDSA(algorithm.hash))
+        with in_openssl.get():
+            key.verify(utils.encode_dss_signature(r, s), signed, ec.ECDSA(algorithm.hash))
     except InvalidSignature:
         return False
     return True
@@ -157,5 +159,6 @@ def supports(key: ec.EllipticCurvePrivateKey) -> bool:
 def sign(key: ec.EllipticCurvePrivateKey, headers: Mapping[Any, Any], payload: bytes) -> bytes:
     algorithm = _ALGORITHMS[key.curve.name]
     protected = cbor2.dumps({ALG: algorithm.ids[0], **headers})
-    pair = utils.decode_dss_signature(key.sign(_to_be_signed(protected, payload), ec.ECDSA(algorithm.hash)))
+    with in_openssl.get():
+        pair = utils.decode_dss_signature(key.sign(_to_be_signed(protected, payload), ec.ECDSA(algorithm.hash)))
     return _TAG + cbor2.dumps([protected, {}, payload, b"".join(n.to_bytes(algorithm.size, "big") for n in pair)])

@@ -9,8 +9,8 @@ from contextlib import closing, contextmanager
 
 import httpx
 
-from . import _x509
-from ._process import PerProcess
+from . import _tls, _x509
+from ._process import PerProcess, in_openssl
 from .auth import ClientCertificate
 from .errors import ConnectError
 from .result import Result
@@ -46,34 +46,6 @@ class Deadline:
         return max(self._end - time.monotonic(), 0)
 
 
-def _context(check: Callable[[bytes], bool]) -> ssl.SSLContext:
-    """Returns a context that also shows the peer's certificate to `check`, before a request can be sent."""
-
-    def check_peer(der: bytes | None) -> None:
-        try:
-            if der and check(der):
-                return
-        except ValueError:
-            pass
-        raise ssl.SSLCertVerificationError("the certificate is not that of the expected node or service")
-
-    class Socket(ssl.SSLSocket):
-        def do_handshake(self, block: bool = False) -> None:
-            super().do_handshake(block)
-            check_peer(self.getpeercert(True))
-
-    class Tunnelled(ssl.SSLObject):  # through a proxy that itself uses TLS
-        def do_handshake(self) -> None:
-            super().do_handshake()
-            check_peer(self.getpeercert(True))
-
-    # Not create_default_context: it trusts the system's authorities, and its flags depend on Python's version.
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.minimum_version = ssl.TLSVersion.TLSv1_2
-    context.sslsocket_class, context.sslobject_class = Socket, Tunnelled
-    return context
-
-
 def _failure(url: httpx.URL, error: httpx.TransportError) -> Unavailable:
     cause: BaseException | None = error
     while cause is not None:
@@ -100,8 +72,9 @@ class Connections:
     def to_service(cls, certificate: str, own: ClientCertificate | None) -> "Connections":
         """Reaches only nodes whose certificate the service has signed for the host in the URL."""
         service = _x509.service(certificate)
-        context = _context(lambda der: _x509.is_node_of(_x509.load(der), service))
-        context.load_verify_locations(cadata=certificate)
+        context = _tls.new_context(lambda der: _x509.is_node_of(_x509.load(der), service))
+        with in_openssl.get():
+            context.load_verify_locations(cadata=certificate)
         if own:
             own.add_to(context)
         return cls(context, redirects=True)
@@ -115,7 +88,7 @@ class Connections:
                 seen.append(der)
             return seen[0] == der
 
-        context = _context(same)
+        context = _tls.new_context(same)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
         return cls(context, redirects=False)
 

@@ -42,8 +42,13 @@ def new_lock() -> threading.Lock:
     return threading.Lock()
 
 
-#: A fork waits for this lock. Hold it while a library has locks of its own, which a child could not replace.
-no_fork = PerProcess(threading.RLock)
+# These libraries have locks of their own, which a child cannot replace. A thread holds ours during each call, and a fork waits for them.
+in_wasmtime = PerProcess(threading.RLock)
+in_openssl = PerProcess(threading.RLock)
+
+
+def _hold_during_forks(lock: "PerProcess[threading.RLock]") -> None:
+    os.register_at_fork(before=lambda: lock.get().acquire(), after_in_parent=lambda: lock.get().release())
 
 
 def _count_fork() -> None:
@@ -52,4 +57,6 @@ def _count_fork() -> None:
 
 
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(before=lambda: no_fork.get().acquire(), after_in_parent=lambda: no_fork.get().release(), after_in_child=_count_fork)
+    os.register_at_fork(after_in_child=_count_fork)
+    _hold_during_forks(in_openssl)
+    _hold_during_forks(in_wasmtime)  # is taken first, so that requests go on while a fork waits for the verifier

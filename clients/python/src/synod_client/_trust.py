@@ -13,7 +13,7 @@ from cryptography import x509
 
 from . import _parse, _x509
 from ._http import Connections, Deadline, Unavailable, describe
-from ._process import no_fork
+from ._process import in_wasmtime
 from .errors import EvidenceError, IdentityError
 from .result import Result
 from .state import State
@@ -32,7 +32,7 @@ class Trust:
     def prepare(self) -> None:
         """Compiles the verifier if it will be needed, so that this does not count toward a deadline."""
         if self.policy is not None:
-            with no_fork.get():
+            with in_wasmtime.get():
                 from . import _verifier
 
             _verifier.load()
@@ -70,7 +70,7 @@ class Trust:
         return State(_x509.pem(service), state.previous if state else ())
 
     def _ask_verifier(self, peer: x509.Certificate, state: State | None, get: Callable[[str], Result]) -> State:
-        with no_fork.get():  # a child would wait for ever for the end of this import
+        with in_wasmtime.get():  # a child would wait for ever for the end of this import
             from . import _verifier  # loads wasmtime
 
         now = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")

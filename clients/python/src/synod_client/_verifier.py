@@ -15,7 +15,7 @@ from typing import Any
 import wasmtime
 
 from . import _files, _wasi
-from ._process import no_fork
+from ._process import in_wasmtime
 from .errors import EvidenceError
 
 
@@ -67,7 +67,7 @@ def _load() -> tuple[wasmtime.Engine, wasmtime.Module]:
 
 def load() -> None:
     """Compiles the verifier now, if this process has not yet."""
-    with no_fork.get():
+    with in_wasmtime.get():
         _load()
 
 
@@ -77,7 +77,7 @@ def run(question: dict[str, Any]) -> dict[str, Any]:
 
     def work() -> None:
         try:
-            with no_fork.get():
+            with in_wasmtime.get():
                 output.set_result(_wasi.run(*_load(), "verifier", json.dumps(question).encode()))
         except Exception as error:  # noqa: BLE001 - the caller raises it
             output.set_exception(error)

@@ -8,6 +8,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from . import _parse
+from ._process import in_openssl
 
 
 def load(data: bytes | str) -> x509.Certificate:
@@ -65,7 +66,8 @@ def signed_by(cert: x509.Certificate, issuer: x509.Certificate) -> bool:
         algorithm = cert.signature_hash_algorithm
         if not isinstance(algorithm, (hashes.SHA256, hashes.SHA384, hashes.SHA512)):
             return False
-        key(issuer).verify(cert.signature, cert.tbs_certificate_bytes, ec.ECDSA(algorithm))
+        with in_openssl.get():
+            key(issuer).verify(cert.signature, cert.tbs_certificate_bytes, ec.ECDSA(algorithm))
     except (InvalidSignature, UnsupportedAlgorithm, ValueError):
         return False
     return True

@@ -12,6 +12,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from . import _cose, _parse, _x509
+from ._process import in_openssl
 
 
 class ClientCertificate:
@@ -22,11 +23,13 @@ class ClientCertificate:
         for file in cert, key:
             if b"-----BEGIN" not in _parse.read(file):
                 raise ValueError(f"{file} is not PEM in UTF-8 or ASCII: if it is UTF-16 or DER, convert it")
-        self.add_to(ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
+        with in_openssl.get():
+            self.add_to(ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
 
     def add_to(self, context: ssl.SSLContext) -> None:
         try:
-            context.load_cert_chain(self._cert, self._key, self._password or b"")  # with None, OpenSSL prompts
+            with in_openssl.get():
+                context.load_cert_chain(self._cert, self._key, self._password or b"")  # with None, OpenSSL prompts
         except ssl.SSLError as error:
             raise ValueError(f"{self._cert} and {self._key} are no certificate and its key, or the password is wrong: {error}") from None
 

@@ -13,6 +13,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, utils
 
 from . import _cose, _parse, _x509
+from ._process import in_openssl
 from ._signature import Signature
 from .errors import ReceiptError
 from .roots import SignedRoot
@@ -182,7 +183,8 @@ def verify_json_receipt(
             raise ReceiptError("the receipt has no certificate of its node: pass node_certificate", "no_certificate")
         key = _x509.key(node)
     try:
-        key.verify(signature, proof.root, ec.ECDSA(utils.Prehashed(hashes.SHA256())))
+        with in_openssl.get():
+            key.verify(signature, proof.root, ec.ECDSA(utils.Prehashed(hashes.SHA256())))
     except InvalidSignature:
         raise ReceiptError("the signature does not match the root", "bad_signature") from None
     if _x509.fingerprint(node) != node_id.hex():
