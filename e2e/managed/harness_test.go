@@ -70,7 +70,7 @@ func repo(path ...string) string {
 	return filepath.Join(append([]string{root}, path...)...)
 }
 
-func openControl(ctx context.Context, dir string, log *slog.Logger, now func() time.Time, fault func(string, plan.Step)) (*control, error) {
+func openControl(ctx context.Context, dir string, log *slog.Logger, now func() time.Time, fault func(string, plan.Step), changes ...func(*provision.Options)) (*control, error) {
 	c := &control{}
 	var err error
 	if c.store, err = model.OpenStore(ctx, filepath.Join(dir, "server.db"), now); err != nil {
@@ -119,11 +119,15 @@ func openControl(ctx context.Context, dir string, log *slog.Logger, now func() t
 	if err := os.MkdirAll(scratch, 0o700); err != nil {
 		return nil, err
 	}
-	c.manager, err = provision.New(provision.Options{
+	o := provision.Options{
 		Stores: backup.Policy{Named: map[string]backup.Store{"default": backups}}, Scratch: scratch,
 		Store: c.store, Driver: c.driver, Operator: op, Releases: c.releases, Log: log, Now: now, Fault: fault,
 		PortsFrom: 18500, PortsTo: 19500, Roots: roots,
-	})
+	}
+	for _, change := range changes {
+		change(&o)
+	}
+	c.manager, err = provision.New(o)
 	return c, err
 }
 
@@ -163,6 +167,8 @@ type world struct {
 	log    *os.File
 	fault  func(when string, s plan.Step) // for the next start, or nil
 
+	changes []func(*provision.Options)
+
 	mu    sync.Mutex
 	clock time.Duration                     // how far it is ahead
 	held  map[plan.StepKind]<-chan struct{} // see hold
@@ -186,9 +192,9 @@ func newWorld(t *testing.T) *world {
 }
 
 // newWorldOn starts a control plane on a data directory.
-func newWorldOn(t *testing.T, dir string) *world {
+func newWorldOn(t *testing.T, dir string, changes ...func(*provision.Options)) *world {
 	t.Helper()
-	w := &world{t: t, dir: dir}
+	w := &world{t: t, dir: dir, changes: changes}
 	var err error
 	if w.log, err = os.Create(filepath.Join(w.dir, "control.log")); err != nil {
 		t.Fatal(err)
@@ -223,7 +229,7 @@ func (w *world) start() {
 	if fault == nil {
 		fault = w.holdStep
 	}
-	c, err := openControl(ctx, w.dir, slog.New(slog.NewTextHandler(w.log, nil)), w.now, fault)
+	c, err := openControl(ctx, w.dir, slog.New(slog.NewTextHandler(w.log, nil)), w.now, fault, w.changes...)
 	if err != nil {
 		cancel()
 		w.t.Fatal(err)

@@ -34,8 +34,8 @@ import (
 // TestAlertRulesFireOnlyOnFaults: a real Prometheus scrapes the API and a node as docs/operate/monitoring.md says, with the rules
 // that synod prints. Each rule fires for a network with all faults, and none for one without.
 //
-// The nodes of these two networks repeat the responses of a real node, with other figures: no test can
-// fill a disk or lose a revocation list in seconds.
+// The nodes of these two networks repeat the responses of a real node, with other figures.
+// TestRealFaultsFireEachAlert has the real faults.
 func TestAlertRulesFireOnlyOnFaults(t *testing.T) {
 	w := newWorld(t)
 	w.succeed(put(t, w.store, "real", model.KindCreate, desired(1, newMember(t, false))), time.Minute)
@@ -90,7 +90,9 @@ func TestAlertRulesFireOnlyOnFaults(t *testing.T) {
 	logged.Store(true)
 	var all []string
 	for _, r := range telemetry.Rules {
-		all = append(all, r.Name)
+		if r.Name != "SynodMetricsMissing" { // it is about no network
+			all = append(all, r.Name)
+		}
 	}
 	await(`ALERTS{alertstate="firing",network="ill",severity=~"warning|critical"}`, "alertname", all...)
 	await(`ALERTS{network!="real",network!="bank"}`, "network", "ill")
@@ -228,7 +230,7 @@ func documentedConfiguration(t *testing.T, addresses ...string) string {
 		t.Fatalf("got %q, want two configurations that differ only in their jobs", found)
 	}
 	text := found[0][1] + found[0][2] + found[1][2]
-	for pair := range slices.Chunk(append(addresses, "scrape_interval: 15s", "scrape_interval: 1s, evaluation_interval: 250ms"), 2) {
+	for pair := range slices.Chunk(append(addresses, "scrape_interval: 15s", "scrape_interval: 2s, evaluation_interval: 1s"), 2) {
 		if !strings.Contains(text, pair[0]) {
 			t.Fatalf("got %s, want %s in it", text, pair[0])
 		}

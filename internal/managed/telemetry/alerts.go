@@ -37,7 +37,8 @@ const (
 	MeasureDisk    Measure = "disk"    // share of the disk in use
 )
 
-// Rules are the alert rules, the most urgent first.
+// Rules are the alert rules, the most urgent first. Each needs a real fault in TestRealFaultsFireEachAlert
+// (e2e/managed).
 var Rules = []Rule{
 	{
 		Name: "SynodNetworkUnavailable", Condition: model.ConditionAvailable, For: time.Minute,
@@ -110,9 +111,17 @@ var Rules = []Rule{
 		Advice: "For the cause, run: synod network health {network}. The lines stay in the nodes' log files; the last four files of each node are kept.",
 	},
 	{
-		Name: "SynodLogLinesDropped", Severity: model.SeverityWarning, Expr: `increase(synod_log_export_dropped_lines_total[15m]) > 0`,
+		// increase misses the lines that were dropped before the first scrape of the counter.
+		Name: "SynodLogLinesDropped", Severity: model.SeverityWarning,
+		Expr: `increase(synod_log_export_dropped_lines_total[15m]) > 0 or ` +
+			`(synod_log_export_dropped_lines_total > 0 unless last_over_time(synod_log_export_dropped_lines_total[1d] offset 15m))`,
 		Title:  "The log receiver rejected lines of {network}; they are not sent again",
 		Advice: "The log of synod server has the cause. To read the lines, run: synod logs {network}",
+	},
+	{
+		Name: metricsMissing, Severity: model.SeverityError, Expr: `(` + serverDown + `) or synod_unread_nodes > 0`, For: 2 * time.Minute,
+		Title:  "Prometheus lacks metrics of Synod, so other alerts cannot begin",
+		Advice: "Check that the server or the operator runs, and see the error on Prometheus's page Targets. If synod_unread_nodes is not 0, scrape each network separately.",
 	},
 	{
 		Name: "SynodNodeDown", Severity: model.SeverityWarning, Expr: `synod_node_up == 0 or up{job="synod-nodes"} == 0`, For: 5 * time.Minute,
