@@ -172,6 +172,7 @@ func goesOnAfterSnapshot(t *testing.T, fetches bool) {
 	dir := filepath.Join(away.dir, "ledger")
 	if fetches {
 		s.whole(away)
+		s.wantSoundLedger(away.Node)
 		s.gone(away)
 		report, err := check.Directory(t.Context(), dir)
 		if err != nil || report.Chunks[0].First != 1 || report.Good.SeqNo <= began {

@@ -156,6 +156,7 @@ func (r released) wantRecovered(t *testing.T, without string) {
 		}
 	}
 	s.record(5, "of the new release")
+	s.wantSoundLedger(s.Node)
 	if err := s.stop(); err != nil {
 		t.Fatal(err)
 	}

@@ -136,6 +136,7 @@ func TestRecoverEachRelease(t *testing.T) {
 				t.Error(err)
 			}
 			s.wantNotes([]movedNote{{ID: "new", Text: "by Synod"}})
+			s.wantSoundLedger(s.Node)
 			if err := s.stop(); err != nil {
 				t.Fatal(err)
 			}

@@ -9,18 +9,28 @@ import (
 	"testing"
 
 	"synod/client"
+	"synod/internal/node"
+	"synod/internal/node/nodewire"
 )
 
 const damageLine = "a ledger file is missing or damaged"
 
-func (s *service) scrubbed(r *running) {
+// wantSoundLedger waits until a node has verified all its ledger files. It must have found no damage.
+func (s *service) wantSoundLedger(n *node.Node) {
 	s.t.Helper()
+	c := s.at(n, nil)
+	defer c.Close()
+	var got nodewire.Metrics
 	s.poll("a pass over the ledger", func() error {
-		if body := s.request(r, "GET", "/node/metrics", "").body; !strings.Contains(body, `"ledger_scrubbed":true`) {
-			return fmt.Errorf("got %s", body)
+		_, err := c.Get(s.t.Context(), "/node/metrics", &got)
+		if err == nil && !*got.Synod.LedgerScrubbed {
+			return errRetry
 		}
-		return nil
+		return err
 	})
+	if got.Synod.LedgerDamaged {
+		s.t.Error("the node reports damage in a sound ledger")
+	}
 }
 
 // TestFollowerReportsDamageUntilRepaired: nobody reads the file, and the node has it open.
@@ -48,7 +58,11 @@ func TestFollowerReportsDamageUntilRepaired(t *testing.T) {
 					return nil
 				})
 			}
-			s.scrubbed(r)
+			s.wantSoundLedger(r.Node)
+			s.poll("the entry on the follower's disk", func() error {
+				_, err := r.Ledger.EndOf(id.SeqNo)
+				return err
+			})
 			path := r.Ledger.Path(id.SeqNo)
 			end, err := r.Ledger.EndOf(id.SeqNo)
 			must(err)
