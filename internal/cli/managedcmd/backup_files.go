@@ -79,7 +79,9 @@ from them, and CCF's tools can read them. After an interruption, it continues.` 
 			if err := n.askAboutBackup(cmd.Context(), http.MethodPost, url.PathEscape(argv[1])+"/verify", argv[0], asOf.String(), &found); err != nil {
 				return err
 			}
-			return p.Line(found, verifiedLine, found.Files, found.SizeBytes, found.Entries, found.SignedUpTo)
+			// With the keys of backup.Check, so that a script reads both results alike.
+			result := map[string]any{"Files": found.Files, "Bytes": found.SizeBytes, "Entries": found.Entries, "Good": found.SignedUpTo}
+			return p.Line(result, verifiedLine, found.Files, found.SizeBytes, found.Entries, found.SignedUpTo)
 		}
 		st, err := openStore(backup.AddressAsOf(argv[0], asOf.Time))
 		if err != nil {
