@@ -11,6 +11,7 @@ import (
 
 	"synod"
 	"synod/internal/base/progress"
+	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 )
 
@@ -19,7 +20,8 @@ import (
 const inspectMax = 64 << 20
 
 // Damaged reports whether a ledger directory may have entries that cannot be read: a file does not open, or
-// one of the newest is not in the format. A last entry that a crash has cut off is no damage. Nor is a
+// one of the newest is missing, is not in the format, or differs from its signatures. A recovery would end
+// there, and drop all later entries. A last entry that a crash has cut off is no damage. Nor is a
 // missing directory, because a node may end before it makes one. A link to nothing may be a disk that is
 // not mounted.
 func Damaged(ctx context.Context, dir string) bool {
@@ -30,7 +32,11 @@ func Damaged(ctx context.Context, dir string) bool {
 		return true
 	}
 	left, meter := int64(inspectMax), progress.Begin(ctx, "looking for damage", 0)
+	gapless := First(dir)
 	for _, n := range newestFirst(dir) {
+		if left > 0 && n.Start < gapless {
+			return true
+		}
 		f, err := os.Open(filepath.Clean(filepath.Join(dir, n.String())))
 		if err != nil {
 			return true
@@ -55,8 +61,12 @@ func damagedFile(f io.ReaderAt, size int64, n ledger.Name) bool {
 	if n.Committed && !s.Complete() {
 		return true
 	}
+	var leaves check.Leaves
 	for err == nil {
-		_, err = s.Next()
+		var e *ledger.Entry
+		if e, err = s.Next(); err == nil {
+			err = leaves.Add(e)
+		}
 	}
 	bad, malformed := errors.AsType[*ledger.CorruptError](err)
 	if !malformed {

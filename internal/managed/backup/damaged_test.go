@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/store/ledger"
 )
 
 func TestDamageIsNotTakenForTheEndOfALedger(t *testing.T) {
@@ -59,6 +60,33 @@ func TestLedgersStayIfDamageMayHideCommits(t *testing.T) {
 	} {
 		if best, keep := FurthestTip(tips, c.damaged); best != c.best || !slices.Equal(keep, c.keep) {
 			t.Errorf("damaged %v: got %d and %v, want %d and %v", c.damaged, best, keep, c.best, c.keep)
+		}
+	}
+}
+
+// TestRecoveryAvoidsAChangedOrMissingFile: both ledgers end with the same signature, and all files are in the format.
+func TestRecoveryAvoidsAChangedOrMissingFile(t *testing.T) {
+	for name, damage := range map[string]func(path string) error{
+		"missing": os.Remove,
+		"changed": func(path string) error {
+			content, err := os.ReadFile(filepath.Clean(path))
+			if err != nil {
+				return err
+			}
+			const fileHeader = 8
+			content[fileHeader+ledger.TagAt] ^= 1
+			return os.WriteFile(path, content, 0o600) //nolint:gosec // the test's directory
+		},
+	} {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, os.DirFS(ccfLedger)); err != nil {
+			t.Fatal(err)
+		}
+		if err := damage(filepath.Join(dir, "ledger_31-59.committed")); err != nil {
+			t.Fatal(err)
+		}
+		if best, keep := Furthest(t.Context(), []string{dir, ccfLedger}); best != 1 || !keep[0] || keep[1] {
+			t.Errorf("%s: got ledger %d, and %v to keep; want the sound one, and to keep the other", name, best, keep)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"synod"
+	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 )
 
@@ -26,56 +27,34 @@ func (h *History) Suspect(seqno synod.SeqNo) {
 // reason to trust an entry.
 func (h *History) VerifyFile(ctx context.Context, seqno synod.SeqNo) (ledger.Inspected, error) {
 	return h.cfg.Files.Inspect(seqno, h.cfg.Committed(), func(next func() (*ledger.Entry, error)) error {
-		var unsigned []storedLeaf
+		var leaves check.Leaves
 		var signature *ledger.Entry
 		for ctx.Err() == nil {
 			e, err := next()
 			if errors.Is(err, io.EOF) {
-				return h.verifyEnd(signature, unsigned)
+				return h.verifyEnd(signature, leaves.Uncompared)
 			}
 			if err != nil {
 				return err
 			}
-			if e.IsSignature() {
-				if err := compareWithSignature(unsigned, e); err != nil {
-					return err
-				}
-				signature, unsigned = e, unsigned[:0]
+			if err := leaves.Add(e); err != nil {
+				return err
 			}
-			unsigned = append(unsigned, storedLeaf{e.TxID.SeqNo, e.Leaf()})
+			if e.IsSignature() {
+				signature = e
+			}
 		}
 		return ctx.Err()
 	})
 }
 
-// storedLeaf is the leaf of an entry as it is on disk.
-type storedLeaf struct {
-	seqno synod.SeqNo
-	leaf  [32]byte
-}
-
-func compareWithSignature(stored []storedLeaf, signature *ledger.Entry) error {
-	tree, err := decodeTree(signature)
-	if err != nil {
-		// The decoder's error could quote the changed bytes.
-		return fmt.Errorf("the signature at %s has no valid Merkle tree", signature.TxID)
-	}
-	for _, s := range stored {
-		leaf, err := tree.Leaf(uint64(s.seqno))
-		if err == nil && leaf != s.leaf {
-			return fmt.Errorf("entry %d does not match the signature at %s", s.seqno, signature.TxID)
-		}
-	}
-	return nil
-}
-
 // verifyEnd checks the last signature of a file, and the entries that no signature in the file covers.
 // These include that signature, whose tag does not cover the flags in its header.
-func (h *History) verifyEnd(signature *ledger.Entry, unsigned []storedLeaf) error {
+func (h *History) verifyEnd(signature *ledger.Entry, unsigned []check.Leaf) error {
 	for _, s := range unsigned {
-		leaf, err := h.genuineLeaf(s.seqno)
-		if err == nil && leaf != s.leaf {
-			return fmt.Errorf("entry %d differs from the entry that the service has signed", s.seqno)
+		leaf, err := h.genuineLeaf(s.SeqNo)
+		if err == nil && leaf != s.Hash {
+			return fmt.Errorf("entry %d differs from the entry that the service has signed", s.SeqNo)
 		}
 	}
 	if signature == nil {

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"synod/internal/crypto/merkle"
+	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
@@ -51,21 +52,31 @@ func treeBefore(r io.ReaderAt, size int64, name ledger.Name) (*merkle.Tree, erro
 	if err != nil {
 		return nil, err
 	}
-	d := Decode(e)
-	if d.fault != nil {
-		return nil, d.fault
+	tree, err := treeIn(e)
+	if err != nil {
+		return nil, err
 	}
-	for _, m := range d.Maps {
+	err = tree.RetractTo(uint64(name.Start - 1))
+	if err == nil && tree.MaxIndex() != uint64(name.Start-1) {
+		err = errors.New("it ends before the chunk")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("serialised tree in %s: %w", e.TxID, err)
+	}
+	return tree, nil
+}
+
+// treeIn returns the tree in a signature transaction, unverified.
+func treeIn(e *ledger.Entry) (*merkle.Tree, error) {
+	maps, err := kv.DecodeDomain(e.PublicMaps, true)
+	if err != nil {
+		return nil, fmt.Errorf("public domain: %w", err)
+	}
+	for _, m := range maps {
 		if m.Name != tables.Tree || len(m.Writes) != 1 {
 			continue
 		}
 		tree, err := merkle.Deserialise(m.Writes[0].Value)
-		if err == nil {
-			err = tree.RetractTo(uint64(name.Start - 1))
-		}
-		if err == nil && tree.MaxIndex() != uint64(name.Start-1) {
-			err = errors.New("it ends before the chunk")
-		}
 		if err != nil {
 			return nil, fmt.Errorf("serialised tree in %s: %w", e.TxID, err)
 		}

@@ -26,5 +26,5 @@
 // it returns.
 //
 // Reading order: decode.go, verifier.go, state.go, signature.go, directory.go, workers.go, checkpoint.go,
-// backward.go, accept.go.
+// backward.go, leaves.go, accept.go.
 package check
