@@ -15,15 +15,15 @@ import (
 
 // Recovery names the directories of an earlier sandbox, which may be CCF's.
 type Recovery struct {
-	Ledger    string // is copied
-	Snapshots string // is copied; "" for none
+	Ledger    string // stays as it is
+	Snapshots string // stays as it is; "" for none
 	Common    string // has the members' keys and service_cert.pem; becomes the sandbox's directory
 }
 
 const predecessorFile = "predecessor_service_cert.pem"
 
-// takeOver copies the files to recover into the first node's directory, and finds members and users.
-func (s *sandbox) takeOver(nodeDir string) (err error) {
+// takeOver puts the files to recover into the first node's directory, and finds members and users.
+func (s *sandbox) takeOver(ctx context.Context, nodeDir string) (err error) {
 	if s.dir, err = filepath.Abs(s.Recover.Common); err != nil {
 		return err
 	}
@@ -40,13 +40,11 @@ func (s *sandbox) takeOver(nodeDir string) (err error) {
 	if err := checkStopped(s.Recover.Ledger); err != nil {
 		return err
 	}
-	for kind, from := range map[string]string{"ledger": s.Recover.Ledger, "snapshots": s.Recover.Snapshots} {
-		if from == "" {
-			continue
-		}
-		if err := os.CopyFS(filepath.Join(nodeDir, filepath.Base(s.storage(0, kind))), os.DirFS(from)); err != nil {
-			return fmt.Errorf("copy %s: %w", from, err)
-		}
+	if err := s.takeFiles(ctx, nodeDir); err != nil {
+		return err
+	}
+	if err := s.restoreCertificate(); err != nil {
+		return err
 	}
 	for _, stale := range []string{"node.pid", "rpc_addresses.json", "sandbox.json"} {
 		err = errors.Join(err, os.RemoveAll(s.path(stale)))

@@ -71,7 +71,7 @@ type sandbox struct {
 // working directory of the process.
 func Run(ctx context.Context, o Options, opened func(*Info) error) error {
 	s := &sandbox{Options: o}
-	if err := s.makePaths(); err != nil {
+	if err := s.makePaths(ctx); err != nil {
 		return err
 	}
 	if s.Recover != nil {
@@ -82,7 +82,7 @@ func Run(ctx context.Context, o Options, opened func(*Info) error) error {
 
 // makePaths makes the application's path absolute, since the node changes
 // into the sandbox's directory, and makes that.
-func (s *sandbox) makePaths() error {
+func (s *sandbox) makePaths(ctx context.Context) error {
 	if s.App != "" {
 		abs, err := filepath.Abs(s.App)
 		if err != nil {
@@ -96,7 +96,7 @@ func (s *sandbox) makePaths() error {
 		}
 	}
 	if s.Workspace != "" {
-		return s.makeWorkspace()
+		return s.makeWorkspace(ctx)
 	}
 	return s.makeDir()
 }

@@ -1,8 +1,10 @@
 package sandbox
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -39,31 +41,54 @@ func (s *sandbox) logFile(i int) string {
 }
 
 // makeWorkspace replaces the directories of an earlier run, as CCF's sandbox does.
-func (s *sandbox) makeWorkspace() (err error) {
+func (s *sandbox) makeWorkspace(ctx context.Context) (err error) {
 	if s.Workspace, err = filepath.Abs(s.Workspace); err != nil {
 		return err
 	}
 	if err := checkStopped(s.storage(0, "ledger")); err != nil {
 		return err
 	}
-	// The files to recover can be in the directory that is replaced.
-	first := s.nodeDir(0) + ".new"
+	// The files to recover can be in the directory that is replaced. So that is only renamed until the new
+	// one has its place, and comes back after a crash in between.
+	first, replaced := s.nodeDir(0)+".new", s.nodeDir(0)+".replaced"
+	if _, err := os.Stat(s.nodeDir(0)); errors.Is(err, fs.ErrNotExist) {
+		if err := renameIfPresent(replaced, s.nodeDir(0)); err != nil {
+			return err
+		}
+	}
+	if err := os.RemoveAll(replaced); err != nil {
+		return err
+	}
 	if err := emptyDir(first); err != nil {
 		return err
 	}
 	if s.Recover != nil {
-		err = s.takeOver(first)
+		err = s.takeOver(ctx, first)
 	} else {
 		s.dir = s.Workspace + "_common"
 		err = emptyDir(s.dir)
 	}
-	for i := 0; i < s.Nodes+s.Readers && err == nil; i++ {
-		err = os.RemoveAll(s.nodeDir(i))
+	if err == nil {
+		err = renameIfPresent(s.nodeDir(0), replaced)
 	}
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(first))
 	}
-	return os.Rename(first, s.nodeDir(0))
+	if err := os.Rename(first, s.nodeDir(0)); err != nil {
+		return err
+	}
+	err = os.RemoveAll(replaced)
+	for i := 1; i < s.Nodes+s.Readers && err == nil; i++ {
+		err = os.RemoveAll(s.nodeDir(i))
+	}
+	return err
+}
+
+func renameIfPresent(from, to string) error {
+	if err := os.Rename(from, to); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 func emptyDir(dir string) error { return errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o755)) }

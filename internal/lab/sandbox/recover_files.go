@@ -1,0 +1,62 @@
+package sandbox
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"synod/internal/base/textfile"
+	"synod/internal/crypto/identity"
+	"synod/internal/store/takeover"
+)
+
+// takeFiles gives the first node the ledger and the snapshots to recover.
+func (s *sandbox) takeFiles(ctx context.Context, nodeDir string) error {
+	target := func(kind string) string { return filepath.Join(nodeDir, filepath.Base(s.storage(0, kind))) }
+	for _, dir := range []string{s.Recover.Ledger, s.Recover.Snapshots} {
+		if _, err := os.Stat(dir); dir != "" && err != nil {
+			return fmt.Errorf("copy %s: %w", dir, err)
+		}
+	}
+	if err := takeover.Ledger(ctx, target("ledger"), s.Recover.Ledger); err != nil {
+		return fmt.Errorf("copy %s: %w", s.Recover.Ledger, err)
+	}
+	if s.Recover.Snapshots == "" {
+		return nil
+	}
+	if err := takeover.Snapshots(ctx, target("snapshots"), s.Recover.Snapshots, 0); err != nil {
+		return fmt.Errorf("copy %s: %w", s.Recover.Snapshots, err)
+	}
+	return nil
+}
+
+// restoreCertificate gives the predecessor's certificate its name back if the ledger is still that service's.
+// A recovery that was killed has left its own certificate there, which the next one would try to continue.
+func (s *sandbox) restoreCertificate() error {
+	predecessor, present := s.path(predecessorFile), s.path("service_cert.pem")
+	if key := serviceKeyIn(predecessor); key == "" || key != takeover.LastSigner(s.Recover.Ledger) {
+		return nil
+	}
+	if key := serviceKeyIn(present); key != "" { // its service may have opened
+		kept := s.path(fmt.Sprintf("service_cert.%.16s.pem", key))
+		if err := os.Rename(present, kept); err != nil {
+			return err
+		}
+		_, _ = fmt.Fprintf(s.Messages, "The ledger belongs to %s. The earlier service_cert.pem is kept as %s\n", predecessorFile, kept)
+	}
+	return os.Rename(predecessor, present)
+}
+
+// serviceKeyIn returns the ID of the key of the certificate in a file, or "" if there is none.
+func serviceKeyIn(file string) string {
+	text, err := textfile.ReadPEM(file)
+	if err != nil {
+		return ""
+	}
+	cert, err := identity.ParseCertPEM(text)
+	if err != nil {
+		return ""
+	}
+	return identity.ServiceKID(cert.PublicKey)
+}
