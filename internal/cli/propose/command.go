@@ -17,7 +17,7 @@ type Spec struct {
 	// ReuseOpen is for a command that each member runs on their own machine: if an equal proposal
 	// is open, they vote for it and propose nothing.
 	ReuseOpen bool
-	// Before may refuse the action, after asking the service; nil: it never does.
+	// Before may ask the service, and then refuse the action or change its arguments; it can be nil.
 	Before func(c *cobra.Command, n *command.Conn, offline bool) error
 	// After may warn, once the action is proposed; it can be nil.
 	After func(c *cobra.Command, n *command.Conn, a []string)
@@ -50,14 +50,14 @@ signed; see synod proposal submit.`,
 		if err != nil {
 			return err
 		}
-		body, err := client.ProposalBody(action)
-		if err != nil {
-			return err
-		}
 		if spec.Before != nil {
 			if err := spec.Before(cmd, n, off.Wanted()); err != nil {
 				return err
 			}
+		}
+		body, err := client.ProposalBody(action)
+		if err != nil {
+			return err
 		}
 		if off.Wanted() {
 			return off.Write(cmd, p, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})

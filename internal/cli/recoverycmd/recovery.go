@@ -68,41 +68,6 @@ func newRecoveryStatus(env *command.Env) *cobra.Command {
 	})
 }
 
-func newRecoveryOpen(env *command.Env) *cobra.Command {
-	var next string
-	check := &recoveryCheck{}
-	c := propose.NewCommand(env, propose.Spec{
-		Use: "open --previous-identity FILE", Short: "Propose to open a recovered service, and vote for it",
-		Long: `Proposes transition_service_to_open with two certificates: of the lost service
-and of the recovered one. Use your own copy of the first, from before the loss,
-not a copy from the operator who recovers the service. This prevents the opening
-of a forked ledger. The service then waits for recovery shares.` + checkHelp,
-		Example:   "  synod recovery open --previous-identity previous_cert.pem --as keys/member0 --as keys/member1 --service-cert service_cert.pem",
-		Args:      cobra.NoArgs,
-		ReuseOpen: true,
-		Before: func(c *cobra.Command, n *command.Conn, offline bool) error {
-			return check.beforeOpening(c, n, next, offline)
-		},
-		Action: func(c *cobra.Command, _ []string) (client.Action, string, error) {
-			next = cmp.Or(next, c.Flags().Lookup("service-cert").Value.String())
-			if check.previous == "" || next == "" {
-				return client.Action{}, "", command.Usagef(c, "pass the certificate of the lost service with --previous-identity, and the certificate of the recovered service with --service-cert")
-			}
-			before, err := pemfile.Read(check.previous, pemfile.Certificates)
-			if err != nil {
-				return client.Action{}, "", err
-			}
-			after, err := pemfile.Read(next, pemfile.Certificates)
-			return client.Action{Name: "transition_service_to_open", Args: map[string]any{
-				"previous_service_identity": before, "next_service_identity": after,
-			}}, "the service waits for recovery shares", err
-		},
-	})
-	check.addFlags(env, c)
-	c.Flags().StringVar(&next, "next-identity", "", "PEM file with the certificate of the recovered service (default --service-cert)")
-	return c
-}
-
 // sealingText says whether the service can come back without shares.
 func sealingText(s *client.Sealing) string {
 	switch {

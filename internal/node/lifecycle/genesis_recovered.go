@@ -14,6 +14,7 @@ import (
 
 	"synod"
 	"synod/internal/consensus/apply"
+	"synod/internal/crypto/identity"
 	"synod/internal/node/gov"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
@@ -54,7 +55,7 @@ func (f *Founder) succeedService(tx *kv.Tx) error {
 	case old.CurrentServiceCreateTxID == nil:
 		return errors.New("the ledger does not record the first transaction of its service: it was written by a version of CCF that is too old")
 	}
-	if !samePEM([]byte(old.Cert), []byte(f.recovery.Previous.Cert)) {
+	if !identity.SameKey(old.Cert, f.recovery.Previous.Cert) {
 		f.Log.LogAttrs(context.Background(), slog.LevelWarn, "The certificate in command.recover.previous_service_identity_file does not belong to the last service of the ledger: members cannot open the recovered service. Restart the recovery with the right certificate")
 	}
 	root, err := tree.SignedRoot(tx)

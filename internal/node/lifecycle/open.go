@@ -1,7 +1,6 @@
 package lifecycle
 
 import (
-	"bytes"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -54,7 +53,7 @@ func (o *ServiceOpener) Open(tx *kv.Tx, previous, next []byte) error {
 	if err != nil {
 		return err
 	}
-	if !samePEM(next, []byte(info.Cert)) {
+	if !identity.SameKey(string(next), info.Cert) {
 		return fmt.Errorf("Service identity mismatch: the next service identity in the transition_service_to_open proposal does not match the current service identity:\nNext:\n%s\nCurrent:\n%s",
 			next, info.Cert)
 	}
@@ -69,7 +68,8 @@ func (o *ServiceOpener) Open(tx *kv.Tx, previous, next []byte) error {
 }
 
 // checkPrevious makes sure that members know which service they recover. Otherwise they
-// could recover a forked ledger.
+// could recover a forked ledger. Unlike CCF, it compares keys: a member's own copy of the
+// certificate is usually older than the last renewal.
 func checkPrevious(tx *kv.Tx, previous []byte) error {
 	recorded, ok, err := tables.GetJSON[string](tx, tables.PreviousServiceIdentity, tables.UnitKey())
 	switch {
@@ -77,20 +77,10 @@ func checkPrevious(tx *kv.Tx, previous []byte) error {
 		return err
 	case !ok || previous == nil:
 		return fmt.Errorf("Recovery with service certificates requires both, a previous service identity written to the KV during recovery genesis and a transition_service_to_open proposal that contains previous and next service certificates")
-	case !samePEM(previous, []byte(recorded)):
+	case !identity.SameKey(string(previous), recorded):
 		return fmt.Errorf("Previous service identity does not match.\nActual:\n%s\nIn proposal:\n%s", recorded, previous)
 	}
 	return nil
-}
-
-// samePEM reports whether two PEM texts have the same certificate.
-func samePEM(a, b []byte) bool {
-	ca, err := identity.ParseCertPEM(a)
-	if err != nil {
-		return false
-	}
-	cb, err := identity.ParseCertPEM(b)
-	return err == nil && bytes.Equal(ca.Raw, cb.Raw)
 }
 
 // markOpen opens the service. It makes the recovery shares and the endorsement of the

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"synod"
@@ -138,14 +139,14 @@ func (fx *effects) openService(tx app.Tx, previous, next []byte) error {
 		return nil
 	case tables.ServiceRecovering:
 		last, ok, err := tables.GetJSON[string](tx, tables.PreviousServiceIdentity, tables.UnitKey())
-		if err != nil || !ok || previous == nil || !samePEM(previous, []byte(last)) {
+		if err != nil || !ok || previous == nil || !sameIdentity(string(previous), last) {
 			return errors.New("the previous service identity does not match")
 		}
 	case tables.ServiceOpening:
 	default:
 		return errors.New("there is no service")
 	}
-	if !samePEM(next, []byte(info.Cert)) {
+	if !sameIdentity(string(next), info.Cert) {
 		return errors.New("the next service identity does not match")
 	}
 	if info.Status == tables.ServiceRecovering {
@@ -159,6 +160,11 @@ func (fx *effects) openService(tx app.Tx, previous, next []byte) error {
 		fx.take(tx, tables.ServiceEndorsement, fx.endorsement)
 	}
 	return fx.setStatus(tx, tables.ServiceOpen)
+}
+
+// sameIdentity compares two certificates by their keys, as a node does. CCF may end PEM with a zero byte.
+func sameIdentity(a, b string) bool {
+	return identity.SameKey(strings.TrimRight(a, "\x00"), strings.TrimRight(b, "\x00"))
 }
 
 // awaitShares repeats the step in which a recovered service begins to wait for shares.
