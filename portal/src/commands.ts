@@ -131,7 +131,7 @@ export const verifyEntry = () => command('synod entry verify receipt.json --serv
 
 // Checks.
 
-export const getIdentity = (url?: string) => command(`synod identity get --url ${address(url)} --out service_cert.pem`)
+export const getIdentity = (url?: string) => command(`synod identity get --url ${address(url)} --out new_cert.pem`)
 export const verifyIdentity = (url?: string) => command(`synod identity verify ${service(url)} --policy policy.json`)
 export const verifyEvidence = () => command('synod attest verify report.json --policy policy.json')
 export const writePolicy = (url?: string) => command(`synod attest policy ${address(url)} --out policy.json`)

@@ -10,7 +10,7 @@ export interface Pin extends Anchors {
   how: 'first seen' | 'by you' | 'made here'
   at: number
   tip?: string // the newest transaction that this browser has seen
-  before?: { key: string; certificateDigest?: string; until: number }[]
+  before?: { key: string; certificate?: string; certificateDigest?: string; until: number }[]
   code?: { measurement: string; hostData: string } // that a member has said to be the service's
 }
 

@@ -103,6 +103,17 @@ export interface Held {
   usedAt?: number
 }
 
+// refuseLossOfKey throws if an import would replace a member's encryption key. The browser may have its only
+// copy, and the member's recovery share would be lost with it.
+export function refuseLossOfKey(held: Held[], imported: Fresh): void {
+  const present = held.find(k => k.memberId === imported.memberId)
+  if (!present?.decrypter) return
+  if (imported.encPkcs8 && imported.encryptionKey === present.encryptionKey) return
+  throw new Error(
+    `This browser already has this member’s key, as “${present.label}”, with an encryption key that the file lacks. To replace it, forget that key first.`,
+  )
+}
+
 export async function hold(f: Fresh, network: string, label: string, exported: boolean): Promise<Held> {
   const signer = await importEC(f.pkcs8)
   if (!signer) throw new Error('Unsupported key. Use a key on P-256, P-384 or P-521.')

@@ -83,7 +83,12 @@ export function IdentityChanged({ n, trust }: { n: Network; trust: Trust }) {
         earlierAnchors: pinned.earlierAnchors,
         before: [
           ...(pinned.before ?? []),
-          { key: pinned.key, certificateDigest: trust.digests?.pinned, until: Date.now() },
+          {
+            key: pinned.key,
+            certificate: pinned.certificate, // receipts from before the recovery need it
+            certificateDigest: trust.digests?.pinned,
+            until: Date.now(),
+          },
         ],
       })
   }

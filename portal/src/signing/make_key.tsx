@@ -1,7 +1,7 @@
 // Making or importing a member's key, with the export question.
 import { useState } from 'react'
 import * as db from '../crypto/db'
-import { hold, keyFile, makeMember, openKeyFile, type Fresh } from '../crypto/keys'
+import { hold, keyFile, makeMember, openKeyFile, refuseLossOfKey, type Fresh } from '../crypto/keys'
 import { readText } from '../crypto/textfile'
 import { Button, Check, Drop, Field, Hash, download } from '../ui/ui'
 
@@ -189,6 +189,7 @@ export function ImportKey({ network, onDone }: { network: string; onDone: (m: Ma
     try {
       const fresh = await openKeyFile(file, passphrase)
       const { memberId, certificate, encryptionKey } = fresh
+      refuseLossOfKey(await db.keys(), fresh)
       await db.putKey(await hold(fresh, network, name || memberId.slice(0, 8), true))
       onDone({ memberId, certificate, encryptionKey }, name)
     } catch (e) {

@@ -17,6 +17,29 @@ export function readReceipt(s: string): Uint8Array {
   return t.startsWith('{') ? utf8(t) : unbase64(t)
 }
 
+interface Identity {
+  value: string
+  name: string
+  text: string
+  certificate: string
+}
+
+// identitiesOf lists the pinned identity, and those that it has replaced: saved receipts need the one of their time.
+export function identitiesOf(pin: db.Pin): Identity[] {
+  const { network, certificate } = pin
+  const all = [{ value: network, name: network, text: `pinned: ${db.origins[pin.how]}`, certificate }]
+  for (const earlier of pin.before ?? []) {
+    if (!earlier.certificate) continue // releases up to 0.3.0 kept only the fingerprint
+    all.push({
+      value: `${network}/${earlier.until}`,
+      name: `Earlier identity of ${network}`,
+      text: `pinned until ${new Date(earlier.until).toISOString().slice(0, 10)}`,
+      certificate: earlier.certificate,
+    })
+  }
+  return all
+}
+
 export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
   const [receipt, setReceipt] = useState(pasted.text.startsWith('{') ? pasted.text : '')
   const [cert, setCert] = useState(pasted.text.includes('BEGIN CERTIFICATE') ? pasted.text : '')
@@ -28,6 +51,7 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
   const [problem, setProblem] = useState('')
   const [busy, setBusy] = useState(false)
   const [fingerprint, setFingerprint] = useState('')
+  const trusted = pins.flatMap(identitiesOf)
   const result = useRef<HTMLDivElement>(null)
   useEffect(() => {
     pasted.text = ''
@@ -102,12 +126,9 @@ export function VerifyReceipt({ links }: { links?: React.ReactNode }) {
               value={anchor}
               onChange={v => {
                 setAnchor(v)
-                setCert(pins.find(p => p.network === v)?.certificate ?? '')
+                setCert(trusted.find(t => t.value === v)?.certificate ?? '')
               }}
-              options={[
-                ...pins.map(p => ({ value: p.network, name: p.network, text: `pinned: ${db.origins[p.how]}` })),
-                { value: '', name: 'Another service', text: 'enter its certificate below' },
-              ]}
+              options={[...trusted, { value: '', name: 'Another service', text: 'enter its certificate below' }]}
             />
           )}
           <Field
