@@ -70,6 +70,9 @@ func (n *Node) start() error {
 	case config.CommandRecover:
 		n.Ready.SetState(core.StateReadingPublicLedger)
 	}
+	if err := n.KeepServiceCertificate(); err != nil {
+		return err
+	}
 	return n.WriteCertificates()
 }
 

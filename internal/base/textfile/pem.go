@@ -63,6 +63,17 @@ func PEM(b []byte) ([]byte, error) {
 	return text, nil
 }
 
+// HasKey reports whether b is a file of certificates or keys, in any form that PEM reads or names. A
+// damaged one counts too. JSON that only quotes a certificate, such as a receipt, does not.
+func HasKey(b []byte) bool {
+	blocks, err := PEM(b)
+	if errors.Is(err, errDamaged) {
+		return !bytes.HasPrefix(bytes.TrimSpace(b), []byte("{"))
+	}
+	_, otherFormat := errors.AsType[*FormatError](err)
+	return otherFormat || errors.Is(err, errDER) || bytes.HasPrefix(blocks, []byte("-----BEGIN "))
+}
+
 // fromDER returns keys and certificates in DER as PEM, or nil if b has anything else.
 func fromDER(b []byte) (blocks []byte, err error) {
 	if err := container(b); err != nil {

@@ -63,7 +63,7 @@ commit, for members to review. A proposal puts them into the public ledger.`,
 			return err
 		}
 		file := cmp.Or(*out, filepath.Join(a[0], "dist", "bundle.json"))
-		if err := command.WriteFile(file, text); err != nil {
+		if err := command.Save(env.Stderr, file, text); err != nil {
 			return err
 		}
 		if *maps != "" {

@@ -69,7 +69,7 @@ proposal submit.`,
 			return err
 		}
 		if *out != "" {
-			if err := command.WriteFile(*out, text); err != nil {
+			if err := command.Save(env.Stderr, *out, text); err != nil {
 				return err
 			}
 			return p.Line(map[string]any{"file": *out, "deployed_at": chosen.TxID.String(), "size_bytes": len(text)},

@@ -58,7 +58,7 @@ Without --policy, virtual nodes are accepted. Exit code 3: a check failed.`,
 		if len(a) > 0 {
 			n.URL = a[0]
 		}
-		rec, err := collect(cmd.Context(), n, *record)
+		rec, err := collect(cmd.Context(), env, n, *record)
 		if err != nil {
 			return err
 		}
@@ -80,7 +80,7 @@ Without --policy, virtual nodes are accepted. Exit code 3: a check failed.`,
 }
 
 // collect asks the node of n, and writes the record to a file if one is named.
-func collect(ctx context.Context, n *command.Conn, file string) (*audit.Record, error) {
+func collect(ctx context.Context, env *command.Env, n *command.Conn, file string) (*audit.Record, error) {
 	ctx, cancel := command.WithTimeout(ctx, n.Timeout)
 	defer cancel()
 	node, err := newPinnedNode(cmp.Or(n.URL, command.DefaultURL))
@@ -96,7 +96,7 @@ func collect(ctx context.Context, n *command.Conn, file string) (*audit.Record, 
 	if err != nil {
 		return nil, fmt.Errorf("record the responses: %w", err)
 	}
-	return rec, command.WriteFile(file, text)
+	return rec, command.Save(env.Stderr, file, text)
 }
 
 // Open sends a GET request. See audit.Node.

@@ -67,7 +67,7 @@ service's public key, and stays the same when the certificate is renewed.
 			return err
 		}
 		if *out != "" {
-			if err := command.WriteFile(*out, id.ServiceCertificate); err != nil {
+			if err := command.Save(env.Stderr, *out, id.ServiceCertificate); err != nil {
 				return err
 			}
 		}

@@ -95,7 +95,7 @@ With URL and files, values from files replace those of the service.`,
 			_, err = env.Stdout.Write(text)
 			return err
 		}
-		if err := command.WriteFile(*out, text); err != nil {
+		if err := command.Save(env.Stderr, *out, text); err != nil {
 			return err
 		}
 		_, err = fmt.Fprintf(env.Stdout, "wrote %s\n", *out)

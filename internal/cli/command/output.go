@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 	"text/tabwriter"
 
@@ -106,17 +104,6 @@ func (p *Printer) JSONLine(v any) error {
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(v); err != nil {
 		return fmt.Errorf("print result: %w", err)
-	}
-	return nil
-}
-
-// WriteFile writes a file that holds no secret, and creates its directory.
-func WriteFile(name string, content []byte) error {
-	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil { //nolint:gosec // public output
-		return fmt.Errorf("make directory: %w", err)
-	}
-	if err := os.WriteFile(name, content, 0o644); err != nil { //nolint:gosec // public output
-		return fmt.Errorf("write output: %w", err)
 	}
 	return nil
 }

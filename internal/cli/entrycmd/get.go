@@ -48,6 +48,9 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 		if *out == "" {
 			return p.Line(e, "%s", strings.TrimSuffix(e.Contents, "\n"))
 		}
+		if err := command.KeepTrusted(env.Stderr, *out, []byte(e.Contents)); err != nil {
+			return err
+		}
 		if err := wholefile.Write(*out, []byte(e.Contents), 0o600); err != nil {
 			return err
 		}

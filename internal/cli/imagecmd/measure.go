@@ -84,7 +84,7 @@ that sets MRCONFIGID to the host data. On Google, the host data is zero.`,
 			if err != nil {
 				return err
 			}
-			if err := command.WriteFile(policyOut, encoded); err != nil {
+			if err := command.Save(env.Stderr, policyOut, encoded); err != nil {
 				return err
 			}
 		}

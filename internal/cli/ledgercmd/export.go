@@ -39,6 +39,9 @@ run synod ledger verify on the same directories.`,
 		if *out == "" {
 			return command.LedgerError(e.run(cmd, dirs, env.Stdout))
 		}
+		if err := command.KeepTrusted(env.Stderr, *out, nil); err != nil {
+			return err
+		}
 		f, err := os.OpenFile(*out, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 		if err != nil {
 			return err

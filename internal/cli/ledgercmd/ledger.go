@@ -92,7 +92,7 @@ their part is shown. Nothing is verified.`,
 			return fmt.Errorf("entry %d of this ledger is transaction %s, not %s", seqno, e.TxID, want)
 		}
 		if *raw != "" {
-			if err := command.WriteFile(*raw, e.Raw); err != nil {
+			if err := command.Save(env.Stderr, *raw, e.Raw); err != nil {
 				return err
 			}
 		}

@@ -71,7 +71,7 @@ against the service's certificate and prints it as JSON, or writes it to --out.`
 			_, err := p.Out.Write(body)
 			return err
 		}
-		if err := command.WriteFile(*out, body); err != nil {
+		if err := command.Save(env.Stderr, *out, body); err != nil {
 			return err
 		}
 		return p.Line(map[string]string{"transaction_id": id.String(), "file": *out}, "wrote %s: the receipt of %s, verified", *out, id)

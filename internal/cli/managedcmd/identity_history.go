@@ -78,12 +78,12 @@ older field "fingerprint" is the SHA-256 of the certificate.`,
 			if last == 0 {
 				return fmt.Errorf("network %s has no previous identity", argv[0])
 			}
-			if err := command.WriteFile(*previous, []byte(all[last-1].Certificate)); err != nil {
+			if err := command.Save(env.Stderr, *previous, []byte(all[last-1].Certificate)); err != nil {
 				return err
 			}
 		}
 		if *out != "" {
-			if err := command.WriteFile(*out, []byte(pems.String())); err != nil {
+			if err := command.Save(env.Stderr, *out, []byte(pems.String())); err != nil {
 				return err
 			}
 		}

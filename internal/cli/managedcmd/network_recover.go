@@ -111,7 +111,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		if !already && sameService(before, net.Properties.ServiceCertificate) {
 			return p.Line(r, "%s: recovered at %s, with its previous identity", net.Name, r.Address)
 		}
-		return p.Line(r, "%s: recovered at %s\nClients need its new identity: synod identity get --url %s --out service_cert.pem", net.Name, r.Address, r.Address)
+		return p.Line(r, "%s: recovered at %s\nClients need its new identity: synod identity get --url %s --out new_cert.pem", net.Name, r.Address, r.Address)
 	})
 	return c
 }

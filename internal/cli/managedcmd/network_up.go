@@ -103,7 +103,7 @@ func (u *networkUp) run(ctx context.Context, p *command.Printer, props networkPr
 		return err
 	}
 	serviceCert := filepath.Join(u.dir, "service_cert.pem")
-	if err := os.WriteFile(serviceCert, []byte(net.Properties.ServiceCertificate), 0o644); err != nil {
+	if err := command.Save(u.env.Stderr, serviceCert, []byte(net.Properties.ServiceCertificate)); err != nil {
 		return err
 	}
 	if err := u.open(ctx, cl, &net, member); err != nil {

@@ -57,6 +57,9 @@ func newCompare(env *command.Env) *cobra.Command {
 		if fork == nil {
 			return p.Line(result, "one history of service %s has both %s and %s", result.Fingerprint, result.Yours, result.Theirs)
 		}
+		if err := command.KeepTrusted(env.Stderr, *out, nil); err != nil {
+			return err
+		}
 		if err := wholefile.WriteJSON(*out, fork); err != nil {
 			return err
 		}

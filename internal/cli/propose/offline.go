@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
@@ -114,7 +113,7 @@ func (o *Offline) Write(cmd *cobra.Command, p *command.Printer, path string, m c
 	if err != nil {
 		return fmt.Errorf("encode request: %w", err)
 	}
-	if err := os.WriteFile(*o.out, append(text, '\n'), 0o644); err != nil { //nolint:gosec // the request holds no secret
+	if err := command.Save(cmd.ErrOrStderr(), *o.out, append(text, '\n')); err != nil {
 		return fmt.Errorf("write request: %w", err)
 	}
 	return p.Line(r, "%s", r.Digest)

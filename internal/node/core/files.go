@@ -1,9 +1,11 @@
 package core
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 
+	"synod/internal/base/textfile"
 	"synod/internal/node/config"
 	"synod/internal/store/wholefile"
 )
@@ -19,6 +21,19 @@ func (b *Base) WriteCertificates() error {
 		return nil // it was read from there
 	}
 	return replaceFile(b.Config.Command.ServiceCertificateFile, []byte(b.Service.PEM()))
+}
+
+// KeepServiceCertificate keeps a copy of the certificate that WriteCertificates is about to replace.
+// After a recovery in the lost service's directory, members still need that one for their vote.
+func (b *Base) KeepServiceCertificate() error {
+	if b.Config.Command.Type == config.CommandJoin {
+		return nil
+	}
+	kept, err := wholefile.Keep(b.Config.Command.ServiceCertificateFile, []byte(b.Service.PEM()), textfile.HasKey)
+	if kept != "" {
+		b.Info(context.Background(), "The earlier service certificate is kept as "+kept)
+	}
+	return err
 }
 
 func writeJSON(name string, v any) error {

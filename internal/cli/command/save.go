@@ -1,0 +1,54 @@
+package command
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"synod/internal/base/textfile"
+	"synod/internal/store/wholefile"
+	"synod/internal/verify/evidence"
+)
+
+// WriteFile writes a file that holds no secret, and creates its directory. It is for names that a command
+// chooses. For a name that the user has typed, use Save.
+func WriteFile(name string, content []byte) error {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil { //nolint:gosec // public output
+		return fmt.Errorf("make directory: %w", err)
+	}
+	if err := os.WriteFile(name, content, 0o644); err != nil { //nolint:gosec // public output
+		return fmt.Errorf("write output: %w", err)
+	}
+	return nil
+}
+
+// Save is KeepTrusted, and then WriteFile.
+func Save(stderr io.Writer, name string, content []byte) error {
+	if err := KeepTrusted(stderr, name, content); err != nil {
+		return err
+	}
+	return WriteFile(name, content)
+}
+
+// KeepTrusted is called before a command replaces the content of a file by next. If the file has a
+// certificate, a key or a policy, it keeps a copy and says where.
+func KeepTrusted(stderr io.Writer, name string, next []byte) error {
+	target, err := filepath.EvalSymlinks(name) // a write goes through the user's own links
+	if err != nil {
+		target = name
+	}
+	kept, err := wholefile.Keep(target, next, isTrusted)
+	if kept != "" {
+		_, _ = fmt.Fprintf(stderr, "warning: replacing %s. The earlier file is kept as %s\n", Visible(name), Visible(kept))
+	}
+	return err
+}
+
+func isTrusted(content []byte) bool {
+	if textfile.HasKey(content) {
+		return true
+	}
+	_, err := evidence.ParsePolicy(content)
+	return err == nil
+}
