@@ -72,11 +72,8 @@ func appendEntry(c *app.Context, in newEntry) (out wire.Appended, err error) {
 	c.Claim(r.claim().Digest())
 
 	out.CollectionID = e.CollectionID
-	if in.Wait {
-		if isRecorded(c.Request) {
-			r.Contents = ""
-		}
-		out.ApplicationClaims = []wire.Claim{r.claim()}
+	if in.Wait { // withProof adds the contents, which would not fit into the record of an idempotency key
+		out.ApplicationClaims = []wire.Claim{wire.NewClaim(e.CollectionID, "", r.secretKey)}
 	}
 	return out, nil
 }

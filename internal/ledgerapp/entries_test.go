@@ -23,11 +23,7 @@ func TestReceiptsProveContentsOfEachSize(t *testing.T) {
 		trust := receipt.Options{ServiceCert: []byte(f.Certificate())}
 		for i, contents := range []string{"", "a\x00<é>\"node_id\"", strings.Repeat("x", inlineMax), strings.Repeat("y", inlineMax+1), strings.Repeat("z", wire.ContentsMax)} {
 			once := f.admin.With("idempotency-key", strconv.Itoa(i))
-			var appended, keyless wire.Appended
-			f.admin.Post("/transactions"+v+"&waitForCommit=true", body{"contents": contents}).Expect(200).JSON(&keyless)
-			if got, err := keyless.Verify(trust); err != nil || got.Contents != contents {
-				t.Fatalf("%s %d, without a key: %v", kind, i, err)
-			}
+			var appended wire.Appended
 			first := once.Post("/transactions"+v+"&waitForCommit=true"+in("c"), body{"contents": contents}).Expect(200).JSON(&appended)
 			once.Post("/transactions"+v+"&waitForCommit=true"+in("c"), body{"contents": contents}).ExpectBody(first.Body())
 			want := wire.Entry{CollectionID: "c", Contents: contents, TransactionID: first.TxID().String()}
@@ -260,14 +256,5 @@ func TestAWaitWithoutCommitIsNoSuccess(t *testing.T) {
 		if strconv.Itoa(resp.Status) != want[:3] || !strings.Contains(string(resp.Body), want[4:]) {
 			t.Errorf("%s: %d %s", status, resp.Status, resp.Body)
 		}
-	}
-}
-
-func TestAWaitDoesNotDecodeTheBodyAgain(t *testing.T) {
-	resp := intercept(&app.Request{Method: "POST", Query: "waitForCommit=true", Body: []byte("only for the handler")}, func(*app.Request) *app.Response {
-		return &app.Response{Status: 200, Header: app.Header{{Name: "x-synod-status", Value: string(synod.TxCommitted)}}, Body: []byte(`{"collectionId":"c"}`)}
-	})
-	if want := `{"collectionId":"c","state":"Committed"}`; string(resp.Body) != want {
-		t.Errorf("got %s, want %s", resp.Body, want)
 	}
 }

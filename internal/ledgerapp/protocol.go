@@ -2,7 +2,6 @@ package ledgerapp
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"reflect"
@@ -106,33 +105,22 @@ func intercept(original *app.Request, next func(*app.Request) *app.Response) *ap
 	return resp
 }
 
-// isRecorded reports whether the node keeps the response for a repeat. An entry's contents would not fit into
-// that record, so appendEntry leaves them out, and withProof takes them from the request.
-func isRecorded(req *app.Request) bool { return req.Header.Has("idempotency-key") }
-
 // withProof completes the response of appendEntry after the commit.
 func withProof(req *app.Request, resp *app.Response) (err error) {
-	if isRecorded(req) {
-		var in newEntry
-		var out wire.Appended
-		if err := cmp.Or(json.Unmarshal(req.Body, &in), json.Unmarshal(resp.Body, &out)); err != nil {
-			return err
-		}
-		out.ApplicationClaims[0].LedgerEntry.Contents = in.Contents
-		if resp.Body, err = app.MarshalJSON(out); err != nil {
-			return err
-		}
-	}
-	proof, err := app.MarshalJSON(wire.Proof{
-		State: wire.Committed, TransactionID: resp.Header.Get(app.TransactionHeader),
-		Receipt: wire.FromCCF([]byte(resp.Header.Get("x-synod-receipt"))), // none if the node cannot read its disk
-	})
-	if err != nil {
+	var in newEntry
+	var out wire.Appended
+	if err := json.Unmarshal(req.Body, &in); err != nil {
 		return err
 	}
+	if err := json.Unmarshal(resp.Body, &out); err != nil {
+		return err
+	}
+	out.ApplicationClaims[0].LedgerEntry.Contents = in.Contents
+	out.State, out.TransactionID = wire.Committed, resp.Header.Get(app.TransactionHeader)
+	out.Receipt = wire.FromCCF([]byte(resp.Header.Get("x-synod-receipt"))) // none if the node cannot read its disk
 	resp.Header.Delete("x-synod-receipt")
-	resp.Body = slices.Concat(bytes.TrimSuffix(resp.Body, []byte("}")), []byte(","), proof[1:]) // one object of both
-	return nil
+	resp.Body, err = app.MarshalJSON(out)
+	return err
 }
 
 func fail(resp *app.Response, e *synod.Error) {
