@@ -149,10 +149,7 @@ func compareText(name, old, new string) string {
 
 // FromService fetches the deployed application. governance gets a path below /gov.
 func FromService(ctx context.Context, governance func(ctx context.Context, path string, out any) error) (*evidence.Application, error) {
-	d, err := evidence.ReadDeployed(func(resource string) (body []byte, err error) {
-		err = governance(ctx, "service/"+resource, &body)
-		return body, err
-	})
+	d, err := evidence.FetchDeployed(ctx, governance)
 	if err != nil {
 		return nil, err
 	}

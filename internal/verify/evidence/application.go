@@ -37,16 +37,26 @@ type Manifest struct {
 	Endpoints map[string]map[string]map[string]json.RawMessage `json:"endpoints"`
 }
 
-// ByMethod returns the endpoints in the form of Application.Endpoints.
-func (m Manifest) ByMethod() map[string]map[string]string {
-	out := map[string]map[string]string{}
+// Rows returns the properties of the endpoints by their keys in the table, such as "GET /path". A custom
+// constitution can store a method in two spellings. Nodes use the one in capitals, so the other is left out.
+func (m Manifest) Rows() map[string]map[string]json.RawMessage {
+	rows := map[string]map[string]json.RawMessage{}
 	for path, methods := range m.Endpoints {
 		for method, properties := range methods {
 			upper := strings.ToUpper(method)
-			if _, has := methods[upper]; !has || method == upper { // of two spellings, nodes use this one
-				out[upper+" "+path] = Properties(properties)
+			if _, has := methods[upper]; !has || method == upper {
+				rows[upper+" "+path] = properties
 			}
 		}
+	}
+	return rows
+}
+
+// ByMethod returns the endpoints in the form of Application.Endpoints.
+func (m Manifest) ByMethod() map[string]map[string]string {
+	out := map[string]map[string]string{}
+	for key, properties := range m.Rows() {
+		out[key] = Properties(properties)
 	}
 	return out
 }

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/url"
@@ -57,6 +58,14 @@ func ReadDeployed(get func(resource string) ([]byte, error)) (*Deployed, error) 
 		d.Modules[m.Name] = string(source)
 	}
 	return d, nil
+}
+
+// FetchDeployed is ReadDeployed with a client's method Governance, which gets a path below /gov.
+func FetchDeployed(ctx context.Context, governance func(ctx context.Context, path string, out any) error) (*Deployed, error) {
+	return ReadDeployed(func(resource string) (body []byte, err error) {
+		err = governance(ctx, "service/"+resource, &body)
+		return body, err
+	})
 }
 
 // Application returns the form that is compared and hashed.

@@ -130,8 +130,10 @@ func (g *Gatherer) application(a *Answers) error {
 	if len(g.Need) > needed {
 		return nil // a response is still missing
 	}
-	if err == nil {
-		a.Modules = d.Application().Modules
+	if err != nil {
+		return err
 	}
+	a.Modules = ModulesByName(d.Modules)
+	a.Endpoints, err = json.Marshal(d.Manifest) // without a second copy of the modules
 	return err
 }

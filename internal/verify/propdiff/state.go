@@ -7,9 +7,9 @@ import (
 	"encoding/pem"
 	"fmt"
 	"sort"
-	"strings"
 
 	"synod"
+	"synod/app"
 	"synod/internal/store/check"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
@@ -130,13 +130,11 @@ func (c *copier) raw(table, key string, value []byte) {
 }
 
 func (c *copier) json(table, key string, v any) error {
-	var b strings.Builder
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false) // rows are compared with those that a constitution writes
-	if err := enc.Encode(v); err != nil {
+	row, err := app.MarshalJSON(v) // it escapes no HTML, like the rows that a constitution writes
+	if err != nil {
 		return fmt.Errorf("row of %s: %w", table, err)
 	}
-	c.raw(table, key, []byte(strings.TrimSpace(b.String())))
+	c.raw(table, key, row)
 	return nil
 }
 
@@ -301,18 +299,13 @@ func (c *copier) nodes() error {
 
 // script copies the application's endpoints and modules.
 func (c *copier) script() error {
-	d, err := evidence.ReadDeployed(func(resource string) (body []byte, err error) {
-		err = c.read(c.ctx, "service/"+resource, &body)
-		return body, err
-	})
+	d, err := evidence.FetchDeployed(c.ctx, c.read)
 	if err != nil {
 		return err
 	}
-	for path, methods := range d.Endpoints {
-		for method, properties := range methods {
-			if err := c.json(tables.Endpoints, strings.ToUpper(method)+" "+path, properties); err != nil {
-				return err
-			}
+	for key, properties := range d.Rows() {
+		if err := c.json(tables.Endpoints, key, properties); err != nil {
+			return err
 		}
 	}
 	for name, source := range d.Modules {
