@@ -72,9 +72,12 @@ export async function picture(s, name) {
 
 const windows = [[390, 844], [1920, 1080], [1280, 800]]
 
+// only selects pictures by their names.
+export const only = new RegExp(process.env.ONLY ?? '')
+
 // photograph keeps a page at three widths, light and dark, without loading it again. axe runs once for each
 // theme. It returns the faults that it found.
-export async function photograph(s, name, dir, only = new RegExp(process.env.ONLY ?? '')) {
+export async function photograph(s, name, dir) {
   const { page } = s
   const faults = []
   const checked = new Set() // themes: light on a phone, dark on a desk

@@ -7,12 +7,11 @@
 //   ONLY=REGEXP only the pictures whose names match, such as 'failed|390'
 //   NO_AXE=1    faster, without axe
 import { mkdirSync } from 'node:fs'
-import { launch, photograph } from './browser.mjs'
+import { launch, only, photograph } from './browser.mjs'
 import { scenes } from './scenes.mjs'
 import { signIn } from './visit.mjs'
 
 const [dir, out, ...wanted] = process.argv.slice(2)
-const only = new RegExp(process.env.ONLY ?? '')
 mkdirSync(out, { recursive: true })
 
 const inside = 'app console requests tables metrics logs proposals members access ledger backups nodes incidents upgrades recovery settings'.split(' ')
@@ -92,7 +91,7 @@ async function show(s, { name, path, link, still, play }) {
     do await page.waitForTimeout(800)
     while (running.size)
     await play?.(page).catch(e => fault(`${name}: ${e.message}`))
-    if (isWanted(kind)) (await photograph(s, `${name}-${kind}`, out, only)).forEach(fault)
+    if (isWanted(kind)) (await photograph(s, `${name}-${kind}`, out)).forEach(fault)
   }
 }
 
