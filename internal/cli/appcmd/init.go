@@ -33,7 +33,7 @@ actions for the constitution. It needs npm. The templates are:
 ` + templates.String(),
 		Example: "  synod app init notes && synod sandbox --app notes --watch\n" +
 			"  synod app init risk --template shared-risk\n" +
-			"  synod app init bank --lang go --synod-source git.example.com/group/synod.git@v0.2.0",
+			"  synod app init bank --lang go --synod-source git.example.com/group/synod.git@v0.3.0",
 		Args: command.Args(cobra.ExactArgs(1)),
 	}
 	p := command.NewPrinter(env, c)
@@ -101,7 +101,7 @@ func sourceOf(source string) (string, error) {
 	address, version, ok := strings.Cut(strings.TrimPrefix(source, "https://"), "@")
 	if host, _, _ := strings.Cut(address, "/"); !ok || !strings.Contains(strings.Trim(host, "."), ".") {
 		return "", hint.Add(fmt.Errorf("--synod-source %s is neither a directory with a go.mod file nor an address with a version", source),
-			"an address is written as git.example.com/group/synod.git@v0.2.0")
+			"an address is written as git.example.com/group/synod.git@v0.3.0")
 	}
 	return address + " " + version, nil
 }
