@@ -74,8 +74,8 @@ func takeOver(t *testing.T, release string) {
 	if err := os.WriteFile(filepath.Join(kept[0], "synod-node"), binary, 0o700); err != nil { //nolint:gosec // a binary
 		t.Fatal(err)
 	}
-	backup := filepath.Join(dir, "backups", read("backup.txt"))
-	before := filesBelow(t, backup)
+	backups := filepath.Join(dir, "backups") // with the files that backups share
+	before := filesBelow(t, backups)
 
 	w := newWorldOn(t, dir)
 	m := member{Participant: &identity.Participant{CertPEM: read("member0_cert.pem") + "\n", KeyPEM: read("member0_privk.pem") + "\n"}}
@@ -102,7 +102,7 @@ func takeOver(t *testing.T, release string) {
 	}
 	w.succeed(w.restore("restored", read("backup.txt"), desired(1, m)), time.Minute)
 	balance(id("restored"), "7")
-	if !maps.Equal(before, filesBelow(t, backup)) {
+	if !maps.Equal(before, filesBelow(t, backups)) {
 		t.Error("the backup was changed")
 	}
 }

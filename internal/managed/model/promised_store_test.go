@@ -139,6 +139,7 @@ func TestPromisedMigrationsStayUnchanged(t *testing.T) {
 		"003_incidents.sql":      "1a164d13e3f0d44765060b4dfe7c1ad16f6c0ed91a7c8383c7e0da20c75dd97a",
 		"004_people.sql":         "d7dd1d3d2eb0198e11b3a0b81aef817fb6e90b272d23cb20aaf14a0ab88094df",
 		"005_access_tokens.sql":  "d77224799d54d38feda28d35db4355662593eb90c15c949ee3724ab66301b8f0",
+		"006_documents.sql":      "9d46538532cca0f8f906c620db2740c90e808136a50d3e5ec81684143a7f49e9",
 	}
 	names, err := fs.Glob(migrations, "migrations/*.sql")
 	if err != nil || len(names) < len(sums) {

@@ -33,6 +33,8 @@ func TestPromisedRoutesKeepTheirHandlers(t *testing.T) {
 		"GET /portal/v1/alerts", "PUT /portal/v1/alerts/rules", "DELETE /portal/v1/alerts/rules/r", "PUT /portal/v1/alerts/mail",
 		"POST /portal/v1/alerts/silences", "DELETE /portal/v1/alerts/silences/1",
 		"PUT /portal/v1/alerts/channels", "DELETE /portal/v1/alerts/channels/1", "POST /portal/v1/alerts/channels/1/test",
+		// Since 0.3.0.
+		"GET /portal/v1/audit-record", "POST /portal/v1/invitation/accept",
 	} {
 		method, path, _ := strings.Cut(route, " ")
 		_, pattern := p.mux.Handler(httptest.NewRequestWithContext(t.Context(), method, path, nil))

@@ -101,20 +101,39 @@ func TestPromisedAlertsNotificationsAndVotes(t *testing.T) {
 			u.must(u.r.store.Document(name).Load(t.Context(), state))
 			promises.Whole(t, name, u.files[name], state)
 		}
-		v := u.r.alerts.View(time.Time{}, func(string) bool { return true })
-		if len(v.Silences) != 1 || len(v.Active) != 1 || v.Active[0].Rule != "SynodDiskNearlyFull" || !v.Active[0].Told {
-			t.Errorf("got %+v, want a silence, and an alert of which people know", v)
-		}
-		// A setting is lost if its rule gets another name.
-		if !slices.ContainsFunc(v.Rules, func(r alerts.RuleView) bool { return len(r.Settings) == 1 }) {
-			t.Errorf("got %+v, want a rule with a setting", v.Rules)
-		}
-		if got := u.r.notifier.Channels(); len(got) != 1 || got[0].Name != "on call" || got[0].Waiting != 2 || got[0].Error == "" {
-			t.Errorf("got %+v, want the failing channel on call, for which an alert and a vote wait", got)
-		}
-		if got := u.r.votes.Open(model.NetworkID{Subscription: model.DefaultSubscription, Group: "default", Name: "bank"}); got != 1 {
-			t.Errorf("got %d open proposals, want 1", got)
-		}
+		u.wantReleasedState()
+	}
+}
+
+// Since 0.3.0, the same state is in server.db.
+func TestPromisedDocumentsInTheStore(t *testing.T) {
+	promises.Stored(t)
+	for _, version := range promises.Since("0.3.0") {
+		dir, _ := releasedData(t, version)
+		u := &upgrade{Server: &Server{Options: Options{Data: dir}, log: slog.New(slog.DiscardHandler)}, t: t}
+		t.Cleanup(u.stop)
+		u.must(u.start())
+		u.wantReleasedState()
+	}
+}
+
+// wantReleasedState wants the alerts, notifications and votes that each release's make.sh has left.
+func (u *upgrade) wantReleasedState() {
+	t := u.t
+	t.Helper()
+	v := u.r.alerts.View(time.Time{}, func(string) bool { return true })
+	if len(v.Silences) != 1 || len(v.Active) != 1 || v.Active[0].Rule != "SynodDiskNearlyFull" || !v.Active[0].Told {
+		t.Errorf("got %+v, want a silence, and an alert of which people know", v)
+	}
+	// A setting is lost if its rule gets another name.
+	if !slices.ContainsFunc(v.Rules, func(r alerts.RuleView) bool { return len(r.Settings) == 1 }) {
+		t.Errorf("got %+v, want a rule with a setting", v.Rules)
+	}
+	if got := u.r.notifier.Channels(); len(got) != 1 || got[0].Name != "on call" || got[0].Waiting != 2 || got[0].Error == "" {
+		t.Errorf("got %+v, want the failing channel on call, for which an alert and a vote wait", got)
+	}
+	if got := u.r.votes.Open(model.NetworkID{Subscription: model.DefaultSubscription, Group: "default", Name: "bank"}); got != 1 {
+		t.Errorf("got %d open proposals, want 1", got)
 	}
 }
 

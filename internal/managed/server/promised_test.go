@@ -85,8 +85,9 @@ func TestPromisedDataOfEachReleaseIsRead(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := r.Network.Ledger; len(r.Nodes) == 0 || !slices.ContainsFunc(got, func(v float64) bool { return v > 92_800 && v < 93_000 }) {
-			t.Errorf("%s: got %d nodes and the sizes %v, want a node with a ledger of 92.9 kB", version, len(r.Nodes), got)
+		size := map[string]float64{"0.2.0": 92_900, "0.3.0": 150_400}[version]
+		if got := r.Network.Ledger; len(r.Nodes) == 0 || !slices.ContainsFunc(got, func(v float64) bool { return v > size-100 && v < size+100 }) {
+			t.Errorf("%s: got %d nodes and the sizes %v, want a node with a ledger of %.0f bytes", version, len(r.Nodes), got, size)
 		}
 
 		index, err := decisions.Open(t.Context(), filepath.Join(dir, "proposals.db"), log)

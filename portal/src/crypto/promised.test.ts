@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
+import { anchorFor } from './anchor'
 import { concat, utf8, type Bytes } from './bytes'
 import { decryptShare, hold, openKeyFile } from './keys'
 import { WrongPassphrase } from './pbes2'
@@ -13,6 +14,7 @@ const read = (version: string, name: string) =>
 test.each([
   ['0.1.0', '94c8c4e036b197cc32b368107a073a85f353ab8803f3ff1de198a090067e9f8e'],
   ['0.2.0', '96bc6a7670a8b40bf20dbee8a59a6cfc2636747ca73b9a032a78e83f0d48fe6a'],
+  ['0.3.0', '716c273e2e58c184b292157f406a18e79c0dbea0c48656c749e0347ab1e463c7'],
 ])('a key file of %s opens: it signs, and decrypts a recovery share', async (version, memberId) => {
   const file = read(version, 'member.pem')
   const member = await openKeyFile(file, 'correct horse battery staple') // which signs once to try
@@ -72,10 +74,13 @@ test('the keys in a browser are found, and no newer version of the database remo
   for (const [name, path] of kept) expect(stores.get(name), name).toBe(path)
 })
 
-test('the rows that 0.2.0 put into a browser are found under their keys', async () => {
+test.each([
+  ['0.2.0', [undefined, undefined]],
+  ['0.3.0', ['4.20', '2.7']],
+])('the rows that %s put into a browser are found under their keys', async (release, anchors) => {
   type Row = { key?: string; value: Record<string, unknown> }
   const stored: { name: string; version: number; stores: Record<string, { keyPath?: string; rows: Row[] }> } =
-    JSON.parse(read('0.2.0', 'database.json'))
+    JSON.parse(read(release, 'database.json'))
   expect(new Map(Object.entries(stored.stores).map(([name, store]) => [name, store.keyPath]))).toEqual(kept)
   const result = {
     transaction(name: string) {
@@ -110,6 +115,7 @@ test('the rows that 0.2.0 put into a browser are found under their keys', async 
   const pin = await db.pin('Bank')
   expect([pin?.key, pin?.certificate, pin?.tip]).toEqual(['ab'.repeat(32), key?.certificate, '2.7'])
   expect(db.origins[pin!.how]).toBeDefined()
+  expect(['ab', 'ef'].map(k => anchorFor(pin!, k.repeat(32))?.committed)).toEqual(anchors)
   const [signed] = await db.signatures()
   expect([signed?.memberId, signed?.kind, signed?.proposalId]).toEqual([key?.memberId, 'ballot', 'p1'])
   expect(await db.draft('users of bank')).toEqual([key])
