@@ -134,6 +134,9 @@ func (r *Runner) storeOf(id model.NetworkID, address string) (backup.Store, erro
 
 // ownStoreWith returns the address of a network's store or, if it lacks a backup, that of the default store.
 func (r *Runner) ownStoreWith(ctx context.Context, n model.Network, name string) string {
+	if n.Desired.Backup.Target == "" {
+		return "" // there is no choice, so do not wait for the store
+	}
 	st, err := r.storeOf(n.ID, n.Desired.Backup.Target)
 	if err == nil {
 		_, err = backup.Read(ctx, st, name)
