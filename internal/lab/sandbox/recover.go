@@ -11,7 +11,6 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/base/textfile"
-	"synod/internal/store/wholefile"
 )
 
 // Recovery names the directories of an earlier sandbox, which may be CCF's.
@@ -56,18 +55,11 @@ func (s *sandbox) takeOver(ctx context.Context, nodeDir string) (err error) {
 // runRecovered is run for a recovery. If the service does not open, the earlier certificate gets
 // its name back, so that the same command can be tried again.
 func (s *sandbox) runRecovered(ctx context.Context, opened func(*Info) error) error {
-	kept, err := wholefile.Keep(s.path(predecessorFile), nil, textfile.HasKey)
-	if err != nil {
-		return err
-	}
-	if kept != "" {
-		_, _ = fmt.Fprintf(s.Messages, "The earlier %s is kept as %s\n", predecessorFile, kept)
-	}
-	if err := os.Rename(s.path("service_cert.pem"), s.path(predecessorFile)); err != nil {
+	if err := s.moveCertificate(s.path("service_cert.pem"), s.path(predecessorFile)); err != nil {
 		return fmt.Errorf("keep the certificate of the earlier service: %w", err)
 	}
 	open := false
-	err = s.run(ctx, func(info *Info) error {
+	err := s.run(ctx, func(info *Info) error {
 		open = true
 		return opened(info)
 	})

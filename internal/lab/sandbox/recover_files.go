@@ -9,6 +9,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/crypto/identity"
 	"synod/internal/store/takeover"
+	"synod/internal/store/wholefile"
 )
 
 // takeFiles gives the first node the ledger and the snapshots to recover.
@@ -38,14 +39,19 @@ func (s *sandbox) restoreCertificate() error {
 	if key := serviceKeyIn(predecessor); key == "" || key != takeover.LastSigner(s.Recover.Ledger) {
 		return nil
 	}
-	if key := serviceKeyIn(present); key != "" { // its service may have opened
-		kept := s.path(fmt.Sprintf("service_cert.%.16s.pem", key))
-		if err := os.Rename(present, kept); err != nil {
-			return err
-		}
-		_, _ = fmt.Fprintf(s.Messages, "The ledger belongs to %s. The earlier service_cert.pem is kept as %s\n", predecessorFile, kept)
+	return s.moveCertificate(predecessor, present)
+}
+
+// moveCertificate renames a certificate, and keeps the one that it replaces: that service may have opened.
+func (s *sandbox) moveCertificate(from, to string) error {
+	kept, err := wholefile.Keep(to, nil, textfile.HasKey)
+	if err != nil {
+		return err
 	}
-	return os.Rename(predecessor, present)
+	if kept != "" {
+		_, _ = fmt.Fprintf(s.Messages, "The earlier %s is kept as %s\n", filepath.Base(to), kept)
+	}
+	return os.Rename(from, to)
 }
 
 // serviceKeyIn returns the ID of the key of the certificate in a file, or "" if there is none.
