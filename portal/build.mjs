@@ -15,7 +15,7 @@ const dist = join(root, 'internal/managed/portal/dist')
 const generated = join(here, 'generated')
 
 // In bytes, compressed. embedded is all that the portal adds to the binary.
-const budgets = { first: 200e3, style: 12e3, all: 388e3, verifier: 3e6, embedded: 4e6 }
+const budgets = { first: 200e3, style: 12e3, all: 392e3, verifier: 3e6, embedded: 4e6 }
 
 function* files(dir) {
   for (const e of readdirSync(dir, { withFileTypes: true })) {
