@@ -124,7 +124,7 @@ func (s *Server) findBackup(c *call, from model.RestoreSource, asOf time.Time, n
 		return model.BackupRecord{Share: from.Share, Target: addresses[0]}, nil
 	}
 	var failed error
-	for _, address := range addresses {
+	for i, address := range addresses {
 		found, err := s.FindBackup(c.r.Context(), address, from.Share)
 		switch {
 		case errors.Is(err, model.ErrNotFound):
@@ -134,7 +134,7 @@ func (s *Server) findBackup(c *call, from model.RestoreSource, asOf time.Time, n
 			// It has the same name in each store, and this one may have ended long ago.
 		default:
 			found.Target = address
-			return found, nil
+			return found, s.checkUnique(c, source, found, addresses[i+1:])
 		}
 	}
 	if failed != nil {
@@ -145,6 +145,28 @@ func (s *Server) findBackup(c *call, from model.RestoreSource, asOf time.Time, n
 	}
 	return model.BackupRecord{}, errorf(http.StatusNotFound, model.CodeBackupNotFound, "fileShareName",
 		"Backup %q not found in %s. To list backups: synod backup list NETWORK, or synod backup list --in ADDRESS.", from.Share, strings.Join(addresses, " or "))
+}
+
+// checkUnique returns an error if one of the remaining stores has another network's backup with the name of
+// found. On Kubernetes, networks in several namespaces may have one name and one schedule. Taking the first match
+// would delete or restore the wrong network's backup. A store that cannot be read is no obstacle: it may be that of
+// a network that was deleted long ago.
+func (s *Server) checkUnique(c *call, network string, found model.BackupRecord, remaining []string) error {
+	if len(remaining) == 0 {
+		return nil
+	}
+	candidates, err := s.networksNamed(c, network)
+	if err != nil || len(candidates) < 2 {
+		return err
+	}
+	for _, address := range remaining {
+		other, err := s.FindBackup(c.r.Context(), address, found.Share)
+		if err == nil && !strings.EqualFold(other.Network, found.Network) {
+			return errorf(http.StatusBadRequest, model.CodeInvalidBackupStore, "uri",
+				"Several networks with the name %s have a backup %s. Name the address of the store that has the one you mean.", network, found.Share)
+		}
+	}
+	return nil
 }
 
 // parseAsOf reads the time as of which a request wants to see a store. It is zero for "".

@@ -91,3 +91,40 @@ func TestListHasBackupsOfTheOwnAndTheDefaultStore(t *testing.T) {
 		t.Errorf("got %s, want both backups and no key", list)
 	}
 }
+
+// twoBanks has a network bank in each group, as Kubernetes allows. That of the group eve uses the store eveStore.
+type twoBanks struct {
+	Store
+}
+
+const eveStore = "s3://key:secret@eve"
+
+func (s twoBanks) Network(ctx context.Context, id model.NetworkID) (model.Network, error) {
+	if id.Group == "eve" && id.Name == "bank" {
+		return model.Network{ID: id, Desired: model.Desired{Backup: model.BackupPolicy{Target: eveStore}}}, nil
+	}
+	return s.Store.Network(ctx, id)
+}
+
+func TestDeleteDoesNotChooseBetweenNetworksWithOneName(t *testing.T) {
+	const share = "bank-20260501-030000"
+	b, files := newRestoreBench(t), &recordedFiles{}
+	b.BackupFiles = files
+	b.Server.Store = twoBanks{b.Store}
+	owners := map[string]string{bankStore: bankPath, eveStore: strings.Replace(twinPath, "twin", "bank", 1)}
+	b.FindBackup = func(_ context.Context, address, _ string) (model.BackupRecord, error) {
+		if owners[address] == "" {
+			return model.BackupRecord{}, model.ErrNotFound
+		}
+		return model.BackupRecord{Share: share, Network: owners[address]}, nil
+	}
+	request := backupsPath + "/" + share + ownQuery + "&network=bank"
+	if a := b.want(t, 400, "DELETE", request, ""); strings.Contains(a.body, "secret") {
+		t.Errorf("the error shows the keys of a store: %s", a.body)
+	}
+	delete(owners, eveStore)
+	b.want(t, 204, "DELETE", request, "")
+	if want := []string{"delete " + bankStore}; !slices.Equal(files.calls, want) {
+		t.Errorf("got %q, want %q", files.calls, want)
+	}
+}
