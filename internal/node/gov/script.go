@@ -54,6 +54,8 @@ func (g *gov) call(c *app.Context, r run) (json.RawMessage, *tables.Failure, err
 		Module: r.script.module, Source: r.script.source, Function: r.function, Args: r.args,
 		Access: r.access, Tx: c.Tx(), Effects: r.effects, Limits: limits, Within: r.within, Spent: r.spent,
 		Caller: c.Caller.ID,
+		// A constitution that loses a rejection in each call would otherwise refuse its own replacement.
+		IgnoreRejections: r.script.rules && onlyReplaces(r.args[0]),
 	})
 	var thrown *js.Exception
 	if !errors.As(err, &thrown) {

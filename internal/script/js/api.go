@@ -88,6 +88,8 @@ type GovCall struct {
 	// Caller identifies the sender of the request. Calls with the same Caller run one after
 	// the other.
 	Caller string
+	// IgnoreRejections lets the call succeed although a rejection has no handler. All jobs still run.
+	IgnoreRejections bool
 }
 
 // Effects has the actions of `apply` that go beyond its transaction's writes. If a function

@@ -49,6 +49,8 @@ type call struct {
 	skipsJobs  bool // see WithoutPendingJobs
 	wrote      bool // the script has called a function that may write
 
+	ignoresRejections bool // see GovCall.IgnoreRejections
+
 	caught        []value    // see caught.go; the newest is last
 	cause         *Exception // of a 5xx response that the script has made itself, or nil
 	hidesMessages bool       // console must not print the messages of errors

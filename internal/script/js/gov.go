@@ -109,6 +109,7 @@ func (e *Engine) CallGov(ctx context.Context, c GovCall) (json.RawMessage, error
 		defer func() { *c.Spent += run.spent }()
 	}
 	run.source = source
+	run.ignoresRejections = c.IgnoreRejections
 	run.skipsJobs = ctx.Value(withoutPendingJobsKey{}) != nil
 	out, err := e.callOne(p, run, c.Module, c.Function, args)
 	if x, ok := errors.AsType[*Exception](err); ok && !run.loaded {

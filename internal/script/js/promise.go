@@ -145,7 +145,7 @@ func (v *vm) finishJobs() error {
 	if err := v.runJobs(valUndef); err != nil {
 		return err
 	}
-	if len(v.call.unhandled.order) == 0 {
+	if len(v.call.unhandled.order) == 0 || v.call.ignoresRejections {
 		return nil
 	}
 	v.call.unfinished = true

@@ -512,6 +512,27 @@ actions.set("twice", new Action(() => {}, async ({ table, refuse }) => {
 	}
 }
 
+// Such a constitution worked up to 0.3.0. If members could not replace it, they could never decide again.
+func TestConstitutionThatLosesARejectionCanBeReplaced(t *testing.T) {
+	for function, params := range map[string]string{"validate": "a", "resolve": "a, b, c, d", "apply": "a, b"} {
+		s := newService(t, defaultConstitution())
+		head := "export function " + function + "("
+		losing := strings.Replace(defaultConstitution(), head, "function inner(", 1) +
+			head + params + `) { Promise.reject(new Error("harmless")); return inner(...arguments) }`
+		s.pass(s.members[:2], "set_constitution", map[string]any{"constitution": losing})
+		s.pass(s.members[:2], "set_constitution", map[string]any{"constitution": defaultConstitution()})
+		tx := s.store.Begin()
+		inForce, _, err := tables.GetJSON[string](tx, tables.Constitution, tables.UnitKey())
+		tx.Release()
+		if err != nil || inForce != defaultConstitution() {
+			t.Errorf("%s: the constitution was not replaced: %v", function, err)
+		}
+		if r := s.replay(); len(r.Findings) != 0 {
+			t.Errorf("%s: findings %+v", function, r.Findings)
+		}
+	}
+}
+
 var update = flag.Bool("update", false, "write the ledger with frauds that the scripts of package cli use")
 
 // smallConstitution keeps the ledger of the scripts small.
