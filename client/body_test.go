@@ -20,7 +20,9 @@ func TestBodyThatJSONWouldEmptyIsRefusedUnsent(t *testing.T) {
 	type transfer struct{ amount int }
 	for _, in := range []any{
 		strings.NewReader("a"), bytes.NewBufferString("a"), io.NopCloser(strings.NewReader("a")), os.Stdin,
-		transfer{5}, []transfer{{5}}, map[string]any{"cause": errors.New("a")},
+		transfer{5},
+		[]transfer{{5}},
+		map[string]any{"cause": errors.New("a")},
 		struct{ Amount big.Int }{*big.NewInt(5)}, // only its pointer has MarshalJSON
 	} {
 		if _, err := s.Write(t.Context(), "/app/write", in, nil); err == nil || !strings.Contains(err.Error(), "as {}") {
