@@ -16,7 +16,6 @@ import (
 	"synod/internal/managed/api"
 	"synod/internal/managed/armclient"
 	"synod/internal/managed/model"
-	"synod/internal/managed/provision/plan"
 )
 
 func newNetworkWait(env *command.Env) *cobra.Command {
@@ -92,8 +91,8 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 
 // lacksOperator reports whether the server cannot repair the network yet, as after a restore on a new machine.
 func (p *networkProperties) lacksOperator() bool {
-	return p.condition(model.ConditionWaitingForMembers).Reason == plan.ReasonOperatorApproval ||
-		p.condition(model.ConditionProgressing).Reason == string(plan.StepActivate)
+	return p.condition(model.ConditionWaitingForMembers).Reason == model.ReasonOperatorApproval ||
+		p.condition(model.ConditionProgressing).Reason == model.StepActivateOperator
 }
 
 // workEvery is the time between two looks for progress.

@@ -75,6 +75,12 @@ const (
 // ReasonPaused is the reason of ConditionAvailable while a network is paused.
 const ReasonPaused = "Paused"
 
+// ReasonOperatorApproval is the reason of ConditionWaitingForMembers until members have added this server's operator.
+const ReasonOperatorApproval = "OperatorApproval"
+
+// StepActivateOperator is the step in which the operator becomes active, and the reason of ConditionProgressing meanwhile.
+const StepActivateOperator = "ActivateOperator"
+
 // ReasonOpening is the reason of ConditionAvailable while members have not opened a new service yet.
 const ReasonOpening = "ServiceOpening"
 

@@ -8,9 +8,6 @@ import (
 	"synod/internal/store/tables"
 )
 
-// ReasonOperatorApproval is the reason of the wait for members to add this server's operator.
-const ReasonOperatorApproval = "OperatorApproval"
-
 // MissingOperator describes a service in which this server's operator is no member. That is so after the
 // restore of another server's backup.
 type MissingOperator struct {
@@ -49,7 +46,7 @@ func (p *planner) planWithoutOperator(missing MissingOperator) {
 	for _, id := range missing.Others {
 		message += fmt.Sprintf("; first remove the previous one (synod member remove %s)", id)
 	}
-	p.add(Step{Kind: StepWaitMembers, Ordinal: -1, Reason: ReasonOperatorApproval, Background: p.o.Restored, Message: message})
+	p.add(Step{Kind: StepWaitMembers, Ordinal: -1, Reason: model.ReasonOperatorApproval, Background: p.o.Restored, Message: message})
 }
 
 // planLocalJoins starts the missing nodes of a recovering service, as far as this needs no proposal: nodes

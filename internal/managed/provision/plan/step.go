@@ -14,20 +14,20 @@ type StepKind string
 
 // The kinds of steps.
 const (
-	StepStart       StepKind = "StartNode"           // start a node: NodeKind, Zone, Release
-	StepDiscard     StepKind = model.StepDiscardNode // stop a node that is not in the network, and remove its files
-	StepActivate    StepKind = "ActivateOperator"    // the operator acknowledges the service's state and becomes active
-	StepTrust       StepKind = "TrustNode"           // a Pending node becomes Trusted
-	StepRetire      StepKind = "RetireNode"          // remove_node
-	StepEvict       StepKind = "RemoveForeignNode"   // remove a node that this server did not start, because each Trusted node gets the keys of the service
-	StepForget      StepKind = "ForgetNode"          // remove a retired node that the others no longer depend on, and its row in the table
-	StepOpen        StepKind = "OpenService"         // open a new service
-	StepReopen      StepKind = "ReopenService"       // open a recovered service whose only recovery share is the operator's
-	StepShare       StepKind = "SubmitShare"         // submit the operator's recovery share
-	StepRenew       StepKind = "RenewCertificates"   // renew those of the service and of all nodes
-	StepApprove     StepKind = "ProposeRelease"      // ask members to let a release join
-	StepMark        StepKind = "MarkNode"            // record that a node has to be replaced
-	StepDisallow    StepKind = "DisallowOldRelease"  // remove the replaced release from the join policy
+	StepStart       StepKind = "StartNode"                // start a node: NodeKind, Zone, Release
+	StepDiscard     StepKind = model.StepDiscardNode      // stop a node that is not in the network, and remove its files
+	StepActivate    StepKind = model.StepActivateOperator // the operator acknowledges the service's state and becomes active
+	StepTrust       StepKind = "TrustNode"                // a Pending node becomes Trusted
+	StepRetire      StepKind = "RetireNode"               // remove_node
+	StepEvict       StepKind = "RemoveForeignNode"        // remove a node that this server did not start, because each Trusted node gets the keys of the service
+	StepForget      StepKind = "ForgetNode"               // remove a retired node that the others no longer depend on, and its row in the table
+	StepOpen        StepKind = "OpenService"              // open a new service
+	StepReopen      StepKind = "ReopenService"            // open a recovered service whose only recovery share is the operator's
+	StepShare       StepKind = "SubmitShare"              // submit the operator's recovery share
+	StepRenew       StepKind = "RenewCertificates"        // renew those of the service and of all nodes
+	StepApprove     StepKind = "ProposeRelease"           // ask members to let a release join
+	StepMark        StepKind = "MarkNode"                 // record that a node has to be replaced
+	StepDisallow    StepKind = "DisallowOldRelease"       // remove the replaced release from the join policy
 	StepEndpoint    StepKind = "OpenEndpoint"
 	StepPause       StepKind = "StopNodes"            // stop all nodes in order, and keep their files
 	StepTakeDown    StepKind = "RemoveNetwork"        // remove everything that belongs to the network
