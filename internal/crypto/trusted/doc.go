@@ -1,0 +1,8 @@
+// Package trusted has the type for the service that a user trusts. A verifier takes an Identity as
+// required input, and returns only what that identity has signed.
+//
+// An Identity has one key, which the user has chosen by a certificate or a fingerprint. Never make
+// one from a server's response, a manifest or a ledger: whoever wrote these would choose the key.
+//
+// The package starts no goroutine. Nodes do not link it.
+package trusted

@@ -1,0 +1,77 @@
+package trusted
+
+import (
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"strings"
+
+	"synod/internal/base/textfile"
+)
+
+// List has the identities that a user has listed in one file, in the file's order. A verifier accepts
+// any of them, and its result names the one that matched. An empty list matches no key.
+type List []Identity
+
+// ParseList reads a user's file with one or more certificates. Of several with the same key, the last counts.
+func ParseList(text []byte) (List, error) {
+	blocks, err := textfile.PEM(text)
+	if err != nil {
+		return nil, err
+	}
+	var list List
+	position := map[string]int{}
+	for block, rest := pem.Decode(blocks); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type != "CERTIFICATE" {
+			continue
+		}
+		cert, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			return nil, fmt.Errorf("certificate: %w", err)
+		}
+		id := FromCertificate(cert)
+		if at, seen := position[id.fingerprint]; seen {
+			list[at] = id
+			continue
+		}
+		position[id.fingerprint] = len(list)
+		list = append(list, id)
+	}
+	if len(list) == 0 {
+		return nil, errors.New("not a PEM certificate")
+	}
+	return list, nil
+}
+
+// Parse reads a text that must have exactly one key. Use it where a person compares one fingerprint:
+// a second certificate behind the first would be trusted without being seen.
+func Parse(text []byte) (Identity, error) {
+	list, err := ParseList(text)
+	if err != nil {
+		return Identity{}, err
+	}
+	if len(list) > 1 {
+		return Identity{}, fmt.Errorf("want the certificate of one service, but found %d keys: %.300s", len(list), list)
+	}
+	return list[0], nil
+}
+
+// Match is Identity.Match for any identity of the list.
+func (l List) Match(cert *x509.Certificate) (Identity, bool) {
+	for _, id := range l {
+		if matched, ok := id.Match(cert); ok {
+			return matched, true
+		}
+	}
+	return Identity{}, false
+}
+
+// String returns the fingerprints, for messages.
+func (l List) String() string {
+	names := make([]string, len(l))
+	for i, id := range l {
+		names[i] = id.fingerprint
+	}
+	return strings.Join(names, ", ")
+}
