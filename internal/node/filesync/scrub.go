@@ -27,6 +27,8 @@ const (
 	scrubMeanRate = 256 << 10
 	scrubPauseMin = 5 * time.Second
 	scrubPauseMax = 24 * time.Hour
+	// scrubRecheckMax is how long the repair of a large file can go unnoticed.
+	scrubRecheckMax = time.Minute
 )
 
 // Scrubber finds and reports ledger files that are changed, cut or missing.
@@ -44,6 +46,7 @@ type Scrubber struct {
 	pass    *scrubPass           // nil between two passes
 	ended   time.Time            // of the last pass
 	pause   time.Duration        // until the next one
+	recheck time.Time            // when a damaged file may be read again
 }
 
 // scrubPass is a pass over the entries first..last.
@@ -98,14 +101,22 @@ func (s *Scrubber) verifySuspects(ctx context.Context) {
 }
 
 // lookForRepairs stops at the first file that is still damaged, because the alarm then stays in any case.
+// Damage can last for days, and reading that file at each tick would load the disk all that time. So
+// these reads keep to scrubMeanRate, as the passes do.
 func (s *Scrubber) lookForRepairs(ctx context.Context) {
+	if time.Now().Before(s.recheck) {
+		return
+	}
 	for _, start := range slices.Sorted(maps.Keys(s.damaged)) {
-		s.verify(ctx, start, true)
+		file, _ := s.verify(ctx, start, true)
 		if s.damaged[start] {
+			s.recheck = time.Now().Add(min(meanReadTime(file.Bytes), scrubRecheckMax))
 			return
 		}
 	}
 }
+
+func meanReadTime(bytes int64) time.Duration { return time.Duration(bytes/scrubMeanRate) * time.Second }
 
 // continuePass verifies the next files, if a pass is due. It returns after a few ticks, so that
 // suspects do not wait.
@@ -136,7 +147,7 @@ func (s *Scrubber) continuePass(ctx context.Context) {
 	}
 	s.scrubbedFrom.Store(uint64(p.first))
 	s.pass, s.ended = nil, time.Now()
-	s.pause = min(max(time.Duration(p.bytes/scrubMeanRate)*time.Second, scrubPauseMin), scrubPauseMax)
+	s.pause = min(max(meanReadTime(p.bytes), scrubPauseMin), scrubPauseMax)
 }
 
 // verify verifies the file with an entry, and records the result. A missing file counts only if it is
