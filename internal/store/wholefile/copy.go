@@ -15,18 +15,18 @@ import (
 // the present user can read the copies. When CopyDir returns, they are on disk. The error wraps
 // fs.ErrExist if a copy exists already.
 func CopyDir(ctx context.Context, to, from string) error {
-	return copyDir(ctx, to, from, progress.Begin(ctx, "copying files", sizeOf(from, func(fs.DirEntry) bool { return true })))
+	return copyDir(ctx, to, from, progress.Begin(ctx, "copying files", sizeOf(from)))
 }
 
-// sizeOf returns the size of the wanted files in and below a directory. It is only for a meter, so it
+// sizeOf returns the size of the files in and below a directory. It is only for a meter, so it
 // leaves errors to the copying.
-func sizeOf(dir string, wanted func(fs.DirEntry) bool) (size int64) {
+func sizeOf(dir string) (size int64) {
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
 		switch info, err := e.Info(); {
-		case err != nil || !wanted(e):
+		case err != nil:
 		case e.IsDir():
-			size += sizeOf(filepath.Join(dir, e.Name()), wanted)
+			size += sizeOf(filepath.Join(dir, e.Name()))
 		default:
 			size += info.Size()
 		}
@@ -63,28 +63,20 @@ func copyDir(ctx context.Context, to, from string, meter *progress.Meter) error 
 // CopySome copies the wanted files of a directory, without directories, as CopyDir does. It returns their
 // number.
 func CopySome(ctx context.Context, to, from string, wanted func(name string) bool) (copied int, err error) {
-	if err := os.MkdirAll(to, 0o700); err != nil {
-		return 0, err
-	}
 	entries, err := os.ReadDir(from)
 	if err != nil {
 		return 0, err
 	}
-	copies := func(e fs.DirEntry) bool { return e.Type().IsRegular() && wanted(e.Name()) }
-	meter := progress.Begin(ctx, "copying files", sizeOf(from, copies))
+	var files []Source
 	for _, e := range entries {
-		if err := ctx.Err(); err != nil {
-			return copied, err
+		if e.Type().IsRegular() && wanted(e.Name()) {
+			files = append(files, Source{Path: filepath.Join(from, e.Name())})
 		}
-		if !copies(e) {
-			continue
-		}
-		if err := copyFile(filepath.Join(to, e.Name()), filepath.Join(from, e.Name()), meter); err != nil {
-			return copied, err
-		}
-		copied++
 	}
-	return copied, syncDir(to)
+	if err := Gather(ctx, to, files); err != nil {
+		return 0, err
+	}
+	return len(files), nil
 }
 
 // copyStep is the number of bytes that are copied at once. A reader that counts would keep the kernel from

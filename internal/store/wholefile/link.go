@@ -2,6 +2,7 @@ package wholefile
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 
@@ -22,19 +23,39 @@ func Gather(ctx context.Context, to string, files []Source) error {
 	if err := os.MkdirAll(to, 0o700); err != nil {
 		return err
 	}
-	meter := progress.Begin(ctx, "copying files", 0)
+	var toCopy []string
+	var size int64
+	var linkErr error
 	for _, f := range files {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		target := filepath.Join(to, filepath.Base(f.Path))
 		if f.Immutable {
-			if err := os.Link(f.Path, target); err == nil {
+			err := os.Link(f.Path, filepath.Join(to, filepath.Base(f.Path)))
+			if err == nil {
 				continue
 			}
+			linkErr = err
 		}
-		if err := copyFile(target, f.Path, meter); err != nil {
+		info, err := os.Stat(f.Path)
+		if err != nil {
 			return err
+		}
+		toCopy = append(toCopy, f.Path)
+		size += info.Size()
+	}
+	// Copies in the place of links take time and can fill the disk, so progress and errors name the cause.
+	task := "copying files"
+	if linkErr != nil {
+		task = "copying files that cannot be hard-linked"
+	}
+	meter := progress.Begin(ctx, task, size)
+	for _, path := range toCopy {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := copyFile(filepath.Join(to, filepath.Base(path)), path, meter); err != nil {
+			return errors.Join(err, linkErr)
 		}
 	}
 	return syncDir(to)
