@@ -186,7 +186,7 @@ func deploy(cmd *cobra.Command, n *command.Conn, p *command.Printer, off *propos
 		return hint.Add(errors.New("the nodes run a native application and ignore deployed JavaScript; nothing was proposed"),
 			"to change a native application, replace the nodes' binary. If it accepts JavaScript, deploy through its own endpoints (docs/develop/go.md)")
 	}
-	prop, waits, err := propose.DecideAs(cmd, n, as, body, false)
+	prop, waits, err := propose.DecideAs(cmd, n, as, body)
 	if refused, ok := errors.AsType[*synod.Error](err); ok && refused.Status == http.StatusRequestEntityTooLarge {
 		return hint.Add(err, "deploy with --no-source for a smaller bundle, or raise the nodes' max_body_size")
 	}

@@ -47,8 +47,8 @@ func newUserAdd(env *command.Env) *cobra.Command {
 			}
 			return client.Action{Name: "set_user", Args: act}, "user " + id + " added", nil
 		},
-		After: func(c *cobra.Command, n *command.Conn, a []string) {
-			if isLedger(c.Context(), n) {
+		After: func(ctx context.Context, cl *client.Client, a []string) {
+			if isLedger(ctx, cl) {
 				command.Warn(env, "this gives no access to a ledger. An administrator gives the user a role (docs/ledger/start.md), or members do: "+
 					`synod proposal create --action %s --arg cert=@%s --arg roles='["Contributor"]' --as MEMBER --vote`, wire.SetUserAction, hint.Quote(a[0]))
 			}
@@ -59,12 +59,7 @@ func newUserAdd(env *command.Env) *cobra.Command {
 }
 
 // isLedger reports whether the constitution has the actions of a ledger. It is only for advice, so a failure means no.
-func isLedger(ctx context.Context, n *command.Conn) bool {
-	ctx, cl, done, err := n.Dial(ctx)
-	if err != nil {
-		return false
-	}
-	defer done()
+func isLedger(ctx context.Context, cl *client.Client) bool {
 	var text []byte
 	return cl.Governance(ctx, "service/constitution", &text) == nil && bytes.Contains(text, []byte(wire.SetUserAction))
 }

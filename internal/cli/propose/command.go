@@ -1,6 +1,8 @@
 package propose
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"synod/client"
@@ -20,7 +22,7 @@ type Spec struct {
 	// Before may ask the service, and then refuse the action or change its arguments; it can be nil.
 	Before func(c *cobra.Command, n *command.Conn, offline bool) error
 	// After may warn, once the action is proposed; it can be nil.
-	After func(c *cobra.Command, n *command.Conn, a []string)
+	After func(ctx context.Context, cl *client.Client, a []string)
 }
 
 // NewCommand makes the command: it proposes as the first member named and votes as
@@ -62,12 +64,17 @@ signed; see synod proposal submit.`,
 		if off.Wanted() {
 			return off.Write(cmd, p, "members/proposals:create", client.Message{Kind: client.KindProposal, Payload: body})
 		}
-		prop, waits, err := DecideAs(cmd, n, *as, body, spec.ReuseOpen)
+		ctx, cl, disconnect, err := n.Dial(cmd.Context())
+		if err != nil {
+			return err
+		}
+		defer disconnect()
+		prop, waits, err := decideAs(ctx, cmd, cl, *as, body, spec.ReuseOpen)
 		if err != nil {
 			return err
 		}
 		if spec.After != nil {
-			spec.After(cmd, n, a)
+			spec.After(ctx, cl, a)
 		}
 		result := map[string]any{"proposal": prop, "transactionId": prop.TxID.String()}
 		if waits != nil {

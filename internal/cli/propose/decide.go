@@ -37,14 +37,19 @@ func LoadMembers(cmd *cobra.Command, c *client.Client, names []string) ([]*clien
 	return members, nil
 }
 
-// DecideAs proposes and votes as the members of the given names. With reuseOpen, they vote for an
-// equal open proposal if there is one. A proposal that stays open comes with an *Undecided.
-func DecideAs(cmd *cobra.Command, n *command.Conn, as []string, body []byte, reuseOpen bool) (*client.Proposal, *Undecided, error) {
+// DecideAs proposes and votes as the members of the given names.
+// A proposal that stays open comes with an *Undecided.
+func DecideAs(cmd *cobra.Command, n *command.Conn, as []string, body []byte) (*client.Proposal, *Undecided, error) {
 	ctx, cl, done, err := n.Dial(cmd.Context())
 	if err != nil {
 		return nil, nil, err
 	}
 	defer done()
+	return decideAs(ctx, cmd, cl, as, body, false)
+}
+
+// decideAs is DecideAs on a connection. With reuseOpen, members vote for an equal open proposal if there is one.
+func decideAs(ctx context.Context, cmd *cobra.Command, cl *client.Client, as []string, body []byte, reuseOpen bool) (*client.Proposal, *Undecided, error) {
 	members, err := LoadMembers(cmd, cl, as)
 	if err != nil {
 		return nil, nil, err
