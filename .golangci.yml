@@ -365,6 +365,7 @@ linters:
             - synod$
             - github.com/rogpeppe/go-internal
             - github.com/spf13/cobra
+            - github.com/spf13/pflag
             - go.yaml.in/yaml/v3
             - synod/app
             - synod/client

@@ -88,6 +88,7 @@ func newRoot(env *command.Env) *cobra.Command {
 	)
 	root.AddCommand(newLinuxCommands(env)...)
 	summarize(root.Commands())
+	command.GuardChecks(root)
 	return root
 }
 
