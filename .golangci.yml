@@ -329,6 +329,7 @@ linters:
             - synod/internal/node/nodewire
             - synod/internal/script
             - synod/internal/store
+            - synod/internal/verify/ledgercheck
             - synod/receipt
         internal-managed:
           list-mode: strict

@@ -14,7 +14,6 @@ import (
 
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
-	"synod/internal/store/check"
 )
 
 // refused runs a command that must fail and print want.
@@ -134,7 +133,7 @@ func TestBackupsInABucket(t *testing.T) {
 		must(t, err)
 		st, err = backup.OpenPresigned(s.write("presigned", string(list)))
 		must(t, err)
-		_, err = backup.Verify(t.Context(), st, name, t.TempDir(), check.Directory)
+		_, err = backup.Verify(t.Context(), st, name, t.TempDir(), backup.Full)
 		must(t, err)
 	})
 }

@@ -10,7 +10,7 @@ import (
 
 	"synod"
 	"synod/client"
-	"synod/internal/store/check"
+	"synod/internal/verify/ledgercheck"
 	"synod/receipt"
 )
 
@@ -86,7 +86,7 @@ func TestHistoryOutlivesNodes(t *testing.T) {
 	}
 	last := s.nodes[0]
 	s.gone(last)
-	report, err := check.Directory(t.Context(), filepath.Join(last.dir, "ledger"))
+	report, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, filepath.Join(last.dir, "ledger"))
 	if err != nil || report.Chunks[0].First != 1 || report.Good.SeqNo <= first.SeqNo || len(report.Skipped) != 0 {
 		t.Errorf("the ledger of a new node: %+v, %v", report, err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"synod/client"
 	"synod/internal/store/check"
+	"synod/internal/verify/ledgercheck"
 )
 
 // gate is the way to a node's interface for nodes, which can be closed.
@@ -174,7 +175,7 @@ func goesOnAfterSnapshot(t *testing.T, fetches bool) {
 		s.whole(away)
 		s.wantSoundLedger(away.Node)
 		s.gone(away)
-		report, err := check.Directory(t.Context(), dir)
+		report, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, dir)
 		if err != nil || report.Chunks[0].First != 1 || report.Good.SeqNo <= began {
 			t.Errorf("its ledger: %+v, %v", report, err)
 		}
@@ -198,7 +199,7 @@ func goesOnAfterSnapshot(t *testing.T, fetches bool) {
 		t.Errorf("it is at %d, was at %d", at, began)
 	}
 	s.gone(away)
-	report, err := check.Directory(t.Context(), before[0])
+	report, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, before[0])
 	if err != nil || report.Good.SeqNo < began || report.Chunks[0].First != 1 {
 		t.Errorf("what it had before: %+v, %v", report, err)
 	}

@@ -16,8 +16,8 @@ import (
 	"synod/app"
 	"synod/client"
 	"synod/internal/crypto/identity"
-	"synod/internal/store/check"
 	"synod/internal/store/tables"
+	"synod/internal/verify/ledgercheck"
 	"synod/receipt"
 )
 
@@ -290,7 +290,7 @@ func (s *service) recoverFrom(r *running) *service {
 			s.t.Fatal(err)
 		}
 	}
-	if _, err := check.Directory(s.t.Context(), filepath.Join(r.dir, "ledger")); err != nil {
+	if _, err := ledgercheck.Inspect(s.t.Context(), ledgercheck.Options{}, filepath.Join(r.dir, "ledger")); err != nil {
 		s.t.Errorf("the ledger: %v", err)
 	}
 	if err := os.CopyFS(next.path("ledger"), os.DirFS(filepath.Join(r.dir, "ledger"))); err != nil {

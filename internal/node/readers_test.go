@@ -15,6 +15,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
 	"synod/internal/verify/governance"
+	"synod/internal/verify/ledgercheck"
 )
 
 func asReader(cfg object) { set(cfg, true, "command", "join", "reader") }
@@ -96,7 +97,7 @@ func TestReadReplicaJoinsServesAndRetires(t *testing.T) {
 	if _, err := c.Do(t.Context(), client.Request{Method: "DELETE", Path: "/node/network/nodes/" + string(id), Wait: client.WaitCommitted}); err != nil {
 		t.Fatal(err)
 	}
-	if _, audit, err := governance.Directory(t.Context(), filepath.Join(voter.dir, "ledger")); err != nil || len(audit.Findings) > 0 {
+	if _, audit, err := governance.Directory(t.Context(), ledgercheck.Inspect, filepath.Join(voter.dir, "ledger")); err != nil || len(audit.Findings) > 0 {
 		t.Errorf("the audit: %+v, %v", audit, err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
 	"synod/internal/verify/governance"
+	"synod/internal/verify/ledgercheck"
 )
 
 // wantRecoveryAudited stops a recovered service. The audit may object to what a former primary wrote, but
@@ -19,7 +20,7 @@ func (s *service) wantRecoveryAudited(t *testing.T) {
 	origin := synod.SeqNo(s.Origin.Load())
 	s.allCommitted()
 	succeeds(t, s.stop())
-	_, report, err := governance.Directory(t.Context(), s.path("ledger"))
+	_, report, err := governance.Directory(t.Context(), ledgercheck.Inspect, s.path("ledger"))
 	succeeds(t, err)
 	for _, f := range report.Findings {
 		if f.TxID.SeqNo >= origin {

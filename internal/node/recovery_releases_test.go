@@ -11,9 +11,9 @@ import (
 	"synod"
 	"synod/client"
 	"synod/internal/crypto/identity"
-	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/verify/governance"
+	"synod/internal/verify/ledgercheck"
 	"synod/receipt"
 )
 
@@ -140,7 +140,7 @@ func TestRecoverEachRelease(t *testing.T) {
 			if err := s.stop(); err != nil {
 				t.Fatal(err)
 			}
-			if _, audit, err := governance.Directory(t.Context(), s.path("ledger")); err != nil || len(audit.Findings) > 0 || audit.Accepted < 3 {
+			if _, audit, err := governance.Directory(t.Context(), ledgercheck.Inspect, s.path("ledger")); err != nil || len(audit.Findings) > 0 || audit.Accepted < 3 {
 				t.Errorf("audit: %+v, %v", audit, err)
 			}
 		})
@@ -237,7 +237,7 @@ func TestRecoverTestDataOfCCF(t *testing.T) {
 		dir := filepath.Dir(keys)
 		for _, without := range [][]string{nil, {"snapshots/*"}} {
 			t.Run(fmt.Sprint(filepath.Base(dir), " without ", without), func(t *testing.T) {
-				before, err := check.Directory(t.Context(), filepath.Join(dir, "ledger"))
+				before, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, filepath.Join(dir, "ledger"))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -17,8 +17,8 @@ import (
 	"synod/client"
 	"synod/examples/logging/logapp"
 	"synod/internal/node"
-	"synod/internal/store/check"
 	"synod/internal/store/sharekey"
+	"synod/internal/verify/ledgercheck"
 	"synod/receipt"
 )
 
@@ -327,7 +327,7 @@ func (s *service) wantRecord(id int, text string) {
 
 func (s *service) wantLedger() {
 	s.t.Helper()
-	report, err := check.Directory(s.t.Context(), filepath.Join(s.dir, "ledger"))
+	report, err := ledgercheck.Inspect(s.t.Context(), ledgercheck.Options{}, filepath.Join(s.dir, "ledger"))
 	if err != nil {
 		s.t.Errorf("the ledger: %v", err)
 		return

@@ -17,10 +17,10 @@ import (
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
 	"synod/internal/node/custody"
-	"synod/internal/store/check"
 	"synod/internal/store/sealing"
 	"synod/internal/store/tables"
 	"synod/internal/verify/governance"
+	"synod/internal/verify/ledgercheck"
 	"synod/receipt"
 )
 
@@ -134,7 +134,7 @@ func (s *service) joinAt(first *service) {
 func (s *service) wantGoverned() {
 	s.t.Helper()
 	s.wantLedger()
-	_, report, err := governance.Directory(s.t.Context(), s.path("ledger"))
+	_, report, err := governance.Directory(s.t.Context(), ledgercheck.Inspect, s.path("ledger"))
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -500,7 +500,7 @@ func TestSealedSecretReplacesRecoveryShares(t *testing.T) {
 				t.Fatal(err)
 			}
 			next.wantGoverned()
-			if _, err := check.Directory(t.Context(), next.path("ledger")); err != nil {
+			if _, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, next.path("ledger")); err != nil {
 				t.Error(err)
 			}
 		})

@@ -14,6 +14,7 @@ import (
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 	"synod/internal/verify/governance"
+	"synod/internal/verify/ledgercheck"
 	"synod/receipt"
 )
 
@@ -76,7 +77,7 @@ func (s *service) proves(r *running, id synod.TxID) {
 
 func (s *service) wantAudit(dir string) {
 	s.t.Helper()
-	if _, audit, err := governance.Directory(s.t.Context(), filepath.Join(dir, "ledger")); err != nil || len(audit.Findings) > 0 {
+	if _, audit, err := governance.Directory(s.t.Context(), ledgercheck.Inspect, filepath.Join(dir, "ledger")); err != nil || len(audit.Findings) > 0 {
 		s.t.Errorf("the audit: %+v, %v", audit, err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"synod/client"
 	"synod/internal/verify/governance"
+	"synod/internal/verify/ledgercheck"
 )
 
 // A provider publishes token keys. Its responses can be changed while nodes ask.
@@ -143,7 +144,7 @@ func TestTokenKeysRefreshed(t *testing.T) {
 
 	// An auditor takes what nodes wrote for what members let them write.
 	s.gone(next)
-	_, audited, err := governance.Directory(t.Context(), filepath.Join(next.dir, "ledger"))
+	_, audited, err := governance.Directory(t.Context(), ledgercheck.Inspect, filepath.Join(next.dir, "ledger"))
 	if err != nil || len(audited.Findings) > 0 || audited.Proposals < 4 {
 		t.Errorf("an audit: %+v, %v", audited, err)
 	}

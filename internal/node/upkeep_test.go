@@ -13,6 +13,7 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/store/tables"
 	"synod/internal/verify/governance"
+	"synod/internal/verify/ledgercheck"
 )
 
 // logs waits until a node has logged a text.
@@ -25,7 +26,7 @@ func (s *service) logs(r *running, text string) {
 func (s *service) auditPasses(r *running) {
 	s.t.Helper()
 	r.stop()
-	_, report, err := governance.Directory(s.t.Context(), filepath.Join(r.dir, "ledger"))
+	_, report, err := governance.Directory(s.t.Context(), ledgercheck.Inspect, filepath.Join(r.dir, "ledger"))
 	if err != nil || len(report.Findings) > 0 {
 		s.t.Errorf("audit: %v, %+v", err, report)
 	}

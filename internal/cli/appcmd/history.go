@@ -3,7 +3,6 @@ package appcmd
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 
 	"synod"
@@ -11,13 +10,12 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
-	"synod/internal/store/check"
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/kv"
-	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 	"synod/internal/verify/appdiff"
 	"synod/internal/verify/evidence"
-	"synod/internal/verify/report"
+	"synod/internal/verify/ledgercheck"
 )
 
 // deployment is an application that a service has run, or its removal.
@@ -34,19 +32,13 @@ func deployments(ctx context.Context, n *command.Conn, dirs []string) ([]*deploy
 	if n.ServiceCert == "" {
 		return nil, client.ErrNoServiceCertificate
 	}
-	want, err := pemfile.ReadServiceCertificate(n.ServiceCert)
+	keys, err := pemfile.ReadTrusted(n.ServiceCert)
 	if err != nil {
 		return nil, err
 	}
-	past, result, err := replayDeployments(ctx, dirs)
+	past, result, err := replayDeployments(ctx, keys, dirs)
 	if err != nil {
 		return nil, command.LedgerError(err)
-	}
-	if err := report.SameService(result, want); err != nil {
-		return nil, command.LedgerError(err)
-	}
-	for len(past) > 0 && past[len(past)-1].TxID.SeqNo > result.Good.SeqNo {
-		past = past[:len(past)-1]
 	}
 	ctx, cl, done, err := n.Dial(ctx)
 	if err != nil {
@@ -69,10 +61,10 @@ func deployments(ctx context.Context, n *command.Conn, dirs []string) ([]*deploy
 }
 
 // replayDeployments replays the tables of the application.
-func replayDeployments(ctx context.Context, dirs []string) ([]*deployment, *check.Report, error) {
+func replayDeployments(ctx context.Context, keys trusted.List, dirs []string) ([]*deployment, *ledgercheck.Report, error) {
 	var past []*deployment
 	endpoints, modules := map[string]string{}, map[string]string{}
-	report, err := check.Replay(ctx, func(e *ledger.Entry, _ *check.Verifier) error {
+	visit := func(e ledgercheck.Entry) error {
 		written, err := kv.DecodeDomain(e.PublicMaps, true)
 		if err != nil {
 			return fmt.Errorf("public tables of %s: %w", e.TxID, err)
@@ -95,14 +87,9 @@ func replayDeployments(ctx context.Context, dirs []string) ([]*deployment, *chec
 		d, err := newDeployment(e.TxID, endpoints, modules)
 		past = append(past, d)
 		return err
-	}, dirs...)
-	if err != nil {
-		return nil, nil, err
 	}
-	if report.Good.IsZero() {
-		return nil, nil, command.Unverified(errors.New("ledger has no valid signature"))
-	}
-	return past, report, nil
+	report, err := ledgercheck.Verify(ctx, keys, ledgercheck.Options{Visit: visit}, dirs...)
+	return past, report, err
 }
 
 func replay(rows map[string]string, m kv.MapWrites) {

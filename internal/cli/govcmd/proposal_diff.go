@@ -17,12 +17,11 @@ import (
 	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/script/thrown"
 	"synod/internal/store/tables"
 	"synod/internal/verify/appdiff"
+	"synod/internal/verify/ledgercheck"
 	"synod/internal/verify/propdiff"
-	"synod/internal/verify/report"
 )
 
 func newProposalDiff(env *command.Env) *cobra.Command {
@@ -138,14 +137,12 @@ func proposalAndState(env *command.Env, n *command.Conn, cmd *cobra.Command, arg
 
 // ledgerState reads the tables from ledger files, which must be those of --service-cert if it is set.
 func ledgerState(ctx context.Context, n *command.Conn, dirs []string) (_ *propdiff.State, err error) {
-	var cert []byte
-	if n.ServiceCert != "" {
-		if cert, err = pemfile.ReadServiceCertificate(n.ServiceCert); err != nil {
-			return nil, err
-		}
+	checker, err := command.LedgerChecker(n.ServiceCert)
+	if err != nil {
+		return nil, err
 	}
-	state, err := propdiff.FromLedger(ctx, cert, dirs...)
-	if errors.As(err, new(*report.Mismatch)) { // other errors keep their exit code
+	state, err := propdiff.FromLedger(ctx, checker, dirs...)
+	if errors.As(err, new(*ledgercheck.Mismatch)) { // other errors keep their exit code
 		err = command.LedgerError(err)
 	}
 	return state, err

@@ -21,9 +21,9 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
-	"synod/internal/store/check"
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/ledger"
-	"synod/internal/verify/report"
+	"synod/internal/verify/ledgercheck"
 )
 
 func newLedgerDownload(env *command.Env) *cobra.Command {
@@ -259,9 +259,13 @@ func (d *download) verify(ctx context.Context, cert []byte) (synod.TxID, error) 
 	if d.first != 1 {
 		return synod.TxID{}, nil
 	}
-	result, err := check.Directory(ctx, d.dir)
+	keys, err := trusted.ParseList(cert)
 	if err != nil {
 		return synod.TxID{}, err
 	}
-	return result.Good, report.SameService(result, cert)
+	result, err := ledgercheck.Verify(ctx, keys, ledgercheck.Options{}, d.dir)
+	if err != nil {
+		return synod.TxID{}, err
+	}
+	return result.Good, nil
 }

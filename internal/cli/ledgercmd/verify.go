@@ -15,12 +15,11 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
 	"synod/internal/consensus/recovery"
 	"synod/internal/store/check"
 	"synod/internal/store/wholefile"
 	"synod/internal/verify/governance"
-	"synod/internal/verify/report"
+	"synod/internal/verify/ledgercheck"
 )
 
 func newLedgerVerify(env *command.Env) *cobra.Command {
@@ -67,33 +66,22 @@ host cannot change it.`,
 				return command.Usagef(cmd, "--contains: %w", err)
 			}
 		}
-		var want []byte
-		if *cert != "" {
-			var err error
-			if want, err = pemfile.ReadServiceCertificate(*cert); err != nil {
-				return err
-			}
-		}
-		result, history, next, err := verifyLedger(cmd.Context(), *governance, *checkpoint, dirs)
-		if result == nil {
+		checker, err := command.LedgerChecker(*cert)
+		if err != nil {
 			return err
 		}
-		if err == nil && want != nil {
-			err = report.SameService(result, want)
-		}
-		if err == nil {
-			err = report.Reaches(result, least)
+		result, history, err := verifyLedger(cmd.Context(), containing(checker, least), *governance, *checkpoint, dirs)
+		if result == nil {
+			return err
 		}
 		if err == nil {
 			err = governanceError(history)
 		}
-		// Until the trusted service has signed, the part that was read could be of any ledger.
-		partial := errors.Is(err, context.Canceled) && (want == nil || report.SameService(result, want) == nil)
-		if next != nil && (err == nil || partial) {
+		if next := result.Checkpoint; next != nil && *checkpoint != "" {
 			if err := wholefile.WriteJSON(*checkpoint, next); err != nil {
 				return fmt.Errorf("the ledger is valid up to %s, but its checkpoint is not saved: %w", result.Good, err)
 			}
-			if partial {
+			if errors.Is(err, context.Canceled) {
 				command.Warn(env, "verified only up to %s, and saved in %s. Run the command again to continue", next.Through, *checkpoint)
 			}
 		}
@@ -108,7 +96,7 @@ host cannot change it.`,
 	return c
 }
 
-func printReport(ctx context.Context, p *command.Printer, dirs []string, r *check.Report, history *governance.Report, err error) error {
+func printReport(ctx context.Context, p *command.Printer, dirs []string, r *ledgercheck.Report, history *governance.Report, err error) error {
 	var cut *recovery.Cut
 	var refusal error
 	switch {
@@ -129,7 +117,7 @@ func printReport(ctx context.Context, p *command.Printer, dirs []string, r *chec
 	if p.WantsJSON() {
 		return p.JSON(struct {
 			Verified bool `json:"verified"`
-			*check.Report
+			*ledgercheck.Report
 			Cut        *recovery.Cut      `json:"cut"` // nil if a recovery refuses the files, and after a checkpoint
 			Refused    string             `json:"recovery_refused,omitempty"`
 			Governance *governance.Report `json:"governance,omitempty"`
@@ -143,7 +131,7 @@ func printReport(ctx context.Context, p *command.Printer, dirs []string, r *chec
 		fmt.Fprintf(w, "verified: %s in %s, %d bytes, %s (%d by the service)\n",
 			command.Counted(r.Entries, "entry"), command.Counted(len(r.Chunks), "file"), r.SizeBytes, command.Counted(r.Signatures, "signature"), r.COSESignatures)
 	} else {
-		fmt.Fprintf(w, "NOT verified: read %s in %s\n", command.Counted(r.Entries, "entry"), command.Counted(len(r.Chunks), "file"))
+		fmt.Fprintf(w, "NOT verified: read %s in %s\n", command.Counted(uint64(r.Last.SeqNo), "entry"), command.Counted(len(r.Chunks), "file"))
 	}
 	for _, s := range r.Services {
 		fmt.Fprintf(w, "service   from %-8s %s, key %s\n", s.Since, s.Status, command.ShortID(s.KeyID))
@@ -174,49 +162,56 @@ func printReport(ctx context.Context, p *command.Printer, dirs []string, r *chec
 
 // keptWhole reports whether a recovery has nothing to decide about a verified ledger. Only otherwise does the
 // forecast have to read it again.
-func keptWhole(r *check.Report) bool {
+func keptWhole(r *ledgercheck.Report) bool {
 	return r.Good == r.Last && r.Torn == nil && len(r.Skipped) == 0 &&
 		!slices.ContainsFunc(r.Chunks, func(c check.Chunk) bool { return c.Recovery || c.Last == 0 })
 }
 
-// verifyLedger also returns the history of governance, or the next checkpoint, if one is wanted.
-func verifyLedger(ctx context.Context, governed bool, checkpoint string, dirs []string) (r *check.Report, history *governance.Report, next *check.Checkpoint, err error) {
+// containing returns a checker that also requires a transaction.
+func containing(checker ledgercheck.Checker, id synod.TxID) ledgercheck.Checker {
+	return func(ctx context.Context, o ledgercheck.Options, dirs ...string) (*ledgercheck.Report, error) {
+		o.Contains = id
+		return checker(ctx, o, dirs...)
+	}
+}
+
+// verifyLedger also returns the history of governance, if it is wanted.
+func verifyLedger(ctx context.Context, checker ledgercheck.Checker, governed bool, checkpoint string, dirs []string) (r *ledgercheck.Report, history *governance.Report, err error) {
 	switch {
 	case governed:
-		r, history, err = governance.Directory(ctx, dirs...)
+		r, history, err = governance.Directory(ctx, checker, dirs...)
 	case checkpoint != "":
-		r, next, err = verifyFrom(ctx, checkpoint, dirs)
+		r, err = verifyFrom(ctx, checker, checkpoint, dirs)
 	default:
-		r, err = check.Directory(ctx, dirs...)
+		r, err = checker(ctx, ledgercheck.Options{}, dirs...)
 	}
-	return r, history, next, err
+	return r, history, err
 }
 
 // verifyFrom verifies a ledger from the checkpoint in a file, or from its start if the file does not exist.
-// It returns the next checkpoint, or nil.
-func verifyFrom(ctx context.Context, file string, dirs []string) (*check.Report, *check.Checkpoint, error) {
+func verifyFrom(ctx context.Context, checker ledgercheck.Checker, file string, dirs []string) (*ledgercheck.Report, error) {
 	if _, err := os.Stat(filepath.Dir(file)); err != nil { // not only after hours of work
-		return nil, nil, fmt.Errorf("--checkpoint %s needs an existing directory: %w", file, err)
+		return nil, fmt.Errorf("--checkpoint %s needs an existing directory: %w", file, err)
 	}
-	var from *check.Checkpoint
+	var from *ledgercheck.Checkpoint
 	text, err := textfile.Read(file)
 	if err == nil {
-		from = &check.Checkpoint{}
+		from = &ledgercheck.Checkpoint{}
 		err = textfile.UnmarshalStrict(text, from)
 	}
 	const advice = "with another name for --checkpoint, the whole ledger is verified"
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, hint.Add(fmt.Errorf("read the checkpoint %s: %w", file, err), advice)
+		return nil, hint.Add(fmt.Errorf("read the checkpoint %s: %w", file, err), advice)
 	}
-	result, next, err := check.Continue(ctx, from, dirs...)
+	result, err := checker(ctx, ledgercheck.Options{From: from}, dirs...)
 	switch {
-	case err == nil || from == nil || ctx.Err() != nil:
-	case errors.Is(err, check.ErrNotContinued):
+	case err == nil || from == nil || ctx.Err() != nil || errors.As(err, new(*ledgercheck.Mismatch)):
+	case errors.Is(err, ledgercheck.ErrNotContinued):
 		err = hint.Add(command.Unverified(err), fmt.Sprintf("keep %s, which shows that the ledger had reached %s, and try another copy of the ledger", file, from.Through))
 	case result == nil:
 		err = hint.Add(err, advice)
 	case result.Good.SeqNo <= from.Through.SeqNo: // no later signature confirms the checkpoint, so it may be at fault
 		err = hint.Add(err, "change nothing yet, and run again without --checkpoint: if the ledger is valid, it was rolled back or replaced, or the checkpoint is damaged")
 	}
-	return result, next, err
+	return result, err
 }

@@ -16,6 +16,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/consensus/recovery"
 	"synod/internal/store/check"
+	"synod/internal/verify/ledgercheck"
 )
 
 func TestVerifyReadsAWholeLedgerOnce(t *testing.T) {
@@ -64,7 +65,7 @@ func (c *interruption) Err() error {
 func TestInterruptedVerifySavesWholeFiles(t *testing.T) {
 	t.Parallel()
 	const dir = "../../store/ledger/testdata/ledger"
-	whole, end, err := check.Continue(t.Context(), nil, dir)
+	whole, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +73,8 @@ func TestInterruptedVerifySavesWholeFiles(t *testing.T) {
 	if err := os.WriteFile(cert, []byte(whole.Services[len(whole.Services)-1].Certificate), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var saved check.Checkpoint
+	end := whole.Checkpoint
+	var saved ledgercheck.Checkpoint
 	for _, step := range []struct {
 		name, cert string
 		entries    int
@@ -90,7 +92,7 @@ func TestInterruptedVerifySavesWholeFiles(t *testing.T) {
 		c.SilenceErrors, c.SilenceUsage = true, true
 		c.SetArgs([]string{dir, "--checkpoint", file, "--service-cert", step.cert})
 		err := c.ExecuteContext(&interruption{t.Context(), step.entries})
-		saved = check.Checkpoint{}
+		saved = ledgercheck.Checkpoint{}
 		if text, missing := os.ReadFile(file); missing == nil && json.Unmarshal(text, &saved) != nil || !errors.Is(err, step.err) || saved.Through.SeqNo != step.through {
 			t.Fatalf("%s: got %v and a checkpoint through %s, want %v and %d", step.name, err, saved.Through, step.err, step.through)
 		}

@@ -17,7 +17,6 @@ import (
 	"synod/internal/managed/azure"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
-	"synod/internal/store/check"
 )
 
 // whereHelp explains the first argument of the commands that work on a backup's files.
@@ -89,9 +88,9 @@ from them, and CCF's tools can read them. After an interruption, it continues.` 
 		}
 		var found *backup.Check
 		if *to != "" {
-			found, err = backup.Fetch(cmd.Context(), st, argv[1], *to, check.Directory)
+			found, err = backup.Fetch(cmd.Context(), st, argv[1], *to, backup.Full)
 		} else {
-			found, err = backup.Verify(cmd.Context(), st, argv[1], "", check.Directory)
+			found, err = backup.Verify(cmd.Context(), st, argv[1], "", backup.Full)
 		}
 		if unrecorded := backup.RecordCheck(cmd.Context(), st, argv[1], err, backup.BadFile, backup.BadLedger); unrecorded != nil {
 			cmd.PrintErrln("warning:", unrecorded)

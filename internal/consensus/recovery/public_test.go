@@ -15,10 +15,10 @@ import (
 	"synod"
 	"synod/internal/consensus/recovery"
 	"synod/internal/crypto/identity"
-	"synod/internal/store/check"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
+	"synod/internal/verify/ledgercheck"
 )
 
 // ledgerOfCCF opens a copy of CCF's ledger; read recovers it as it then is.
@@ -98,7 +98,7 @@ func TestSignatureOfAForgedNodeIsNotTrusted(t *testing.T) {
 	if got.Last != want.Last || got.Read != at.SeqNo || got.Reason != "no valid signature of the service covers them" {
 		t.Errorf("believed up to %s, read up to %d of %d: %s; want up to %s", got.Last, got.Read, at.SeqNo, got.Reason, want.Last)
 	}
-	report, err := check.Directory(t.Context(), dir)
+	report, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, dir)
 	if err != nil {
 		t.Fatal(err)
 	}

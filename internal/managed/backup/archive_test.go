@@ -20,7 +20,6 @@ import (
 
 	"synod/internal/base/progress"
 	"synod/internal/base/sha256hex"
-	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 )
 
@@ -165,7 +164,7 @@ func TestExtendedBackupVerifies(t *testing.T) {
 				t.Errorf("progress ended at %d of %d", done, total)
 			}
 			dir := t.TempDir()
-			found, err := Fetch(ctx, st, "bank-1", dir, check.Sparse)
+			found, err := Fetch(ctx, st, "bank-1", dir, Sparse)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -227,7 +226,7 @@ func TestDamagedOrMissingFileIsDetected(t *testing.T) {
 	store(t, st, "b/"+f.Path, bad)
 	text := strings.Replace(string(get(t, st, "b/manifest.json")), f.SHA256, sha256hex.Sum(bad), 1)
 	store(t, st, "b/manifest.json", []byte(text))
-	if _, err := Verify(ctx, st, "b", t.TempDir(), check.Sparse); !errors.Is(err, ErrDamaged) {
+	if _, err := Verify(ctx, st, "b", t.TempDir(), Sparse); !errors.Is(err, ErrDamaged) {
 		t.Errorf("changed file under a changed manifest: %v", err)
 	}
 }
@@ -248,7 +247,7 @@ func TestABackupUnderAnotherNameIsDamaged(t *testing.T) {
 func expectDamage(t *testing.T, st Store, file string) {
 	t.Helper()
 	dir := t.TempDir()
-	_, err := Fetch(t.Context(), st, "b", dir, check.Sparse)
+	_, err := Fetch(t.Context(), st, "b", dir, Sparse)
 	if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), file) {
 		t.Errorf("damage of %s: %v", file, err)
 	}
@@ -341,7 +340,7 @@ func TestFaultyStoreLeavesTheBackupUnchanged(t *testing.T) {
 			if err != nil || m.Last != before.Last {
 				t.Fatalf("after a fault at write %d: %+v, %v", at, m, err)
 			}
-			if _, err := Verify(ctx, good, "b", t.TempDir(), check.Sparse); err != nil {
+			if _, err := Verify(ctx, good, "b", t.TempDir(), Sparse); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -349,7 +348,7 @@ func TestFaultyStoreLeavesTheBackupUnchanged(t *testing.T) {
 	if _, err := Append(ctx, good, "b", src, about); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Verify(ctx, good, "b", t.TempDir(), check.Sparse); err != nil {
+	if _, err := Verify(ctx, good, "b", t.TempDir(), Sparse); err != nil {
 		t.Error(err)
 	}
 }
@@ -504,7 +503,7 @@ func TestCOSEOnlyBackup(t *testing.T) {
 	if _, err := Append(t.Context(), st, "b", src, about); err != nil {
 		t.Fatal(err)
 	}
-	if c, err := Verify(t.Context(), st, "b", t.TempDir(), check.Sparse); err != nil || c.Good.SeqNo != 9 {
+	if c, err := Verify(t.Context(), st, "b", t.TempDir(), Sparse); err != nil || c.Good.SeqNo != 9 {
 		t.Errorf("verified: %v", err)
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/crypto/identity"
-	"synod/internal/store/check"
 	"synod/internal/store/tables"
+	"synod/internal/verify/ledgercheck"
 )
 
 // rereadAfter is how long Create takes shared files with the same size and stamp for intact.
@@ -26,11 +26,11 @@ const rereadAfter = 30 * 24 * time.Hour
 // Base is what Create has verified of a backup. The next backup builds on it, and on nothing that the store
 // says. Whoever keeps it in the store must authenticate it.
 type Base struct {
-	Manifest   *Manifest         `json:"manifest"`
-	Checkpoint *check.Checkpoint `json:"checkpoint"`
-	ReadAt     time.Time         `json:"read_at"` // when all files were last read from the store
-	Locked     Locked            `json:"locked,omitzero"`
-	Stamps     string            `json:"stamps,omitempty"` // digest of the files' stamps; "" if unknown
+	Manifest   *Manifest               `json:"manifest"`
+	Checkpoint *ledgercheck.Checkpoint `json:"checkpoint"`
+	ReadAt     time.Time               `json:"read_at"` // when all files were last read from the store
+	Locked     Locked                  `json:"locked,omitzero"`
+	Stamps     string                  `json:"stamps,omitempty"` // digest of the files' stamps; "" if unknown
 }
 
 // Created is the result of Create.
@@ -253,7 +253,7 @@ func (c *Created) verify(ctx context.Context, st Store, scratch string) error {
 }
 
 // verifyFiles verifies the ledger files that follow a checkpoint, which may be nil, in a directory below scratch.
-func (m *Manifest) verifyFiles(ctx context.Context, st Store, from *check.Checkpoint, files []File, scratch string) (_ *check.Report, _ *check.Checkpoint, err error) {
+func (m *Manifest) verifyFiles(ctx context.Context, st Store, from *ledgercheck.Checkpoint, files []File, scratch string) (_ *ledgercheck.Report, _ *ledgercheck.Checkpoint, err error) {
 	dir, err := os.MkdirTemp(scratch, "synod-verify-")
 	if err != nil {
 		return nil, nil, err
@@ -265,6 +265,9 @@ func (m *Manifest) verifyFiles(ctx context.Context, st Store, from *check.Checkp
 	if err := m.download(ctx, st, files, dir); err != nil {
 		return nil, nil, err
 	}
-	report, next, err := check.ContinueSparse(ctx, from, filepath.Join(dir, ledgerDir))
-	return report, next, m.ledgerError(ctx, err)
+	report, err := ledgercheck.Inspect(ctx, ledgercheck.Options{From: from, Sparse: true}, filepath.Join(dir, ledgerDir))
+	if err != nil {
+		return report, nil, m.ledgerError(ctx, err)
+	}
+	return report, report.Checkpoint, nil
 }

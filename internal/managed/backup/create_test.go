@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"synod"
-	"synod/internal/store/check"
 )
 
 // memory is a store that counts bytes. It calls before, if set, ahead of each request.
@@ -136,7 +135,7 @@ func newEntryFiles(t *testing.T) *entryFiles {
 			s.entries, b = append(s.entries, b[:size]), b[size:]
 		}
 	}
-	r, err := check.Sparse(t.Context(), source(t, committedNames(t)[0]).Ledgers...)
+	r, err := Sparse(t.Context(), source(t, committedNames(t)[0]).Ledgers...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -223,7 +222,7 @@ func TestSecondBackupCostsWhatIsNew(t *testing.T) {
 		t.Errorf("for 8 kB of entries in %d bytes: %d added, %d written, %d read; %v", second.Check.Bytes, second.AddedBytes, st.written, st.read, second.Unshared)
 	}
 	mustDelete(t, st, "one")
-	whole, err := Verify(t.Context(), st, "two", t.TempDir(), check.Sparse)
+	whole, err := Verify(t.Context(), st, "two", t.TempDir(), Sparse)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -449,7 +448,7 @@ func TestContinuousBackupGrowsWithTheLedger(t *testing.T) {
 	if err := DropSnapshots(t.Context(), st, m); err != nil || len(st.keys("snapshot_")) != 2 {
 		t.Errorf("got %v, %v, want two snapshots", st.keys("snapshot_"), err)
 	}
-	if found, err := Verify(t.Context(), st, "live", t.TempDir(), check.Sparse); err != nil || found.Entries != 155 {
+	if found, err := Verify(t.Context(), st, "live", t.TempDir(), Sparse); err != nil || found.Entries != 155 {
 		t.Errorf("got %+v, %v, want 155 entries", found, err)
 	}
 }
@@ -468,7 +467,7 @@ func TestBackupsOfReleasesAreFetchedAndExtended(t *testing.T) {
 			t.Fatalf("%s: got %v, %v, want one backup of format 1", release, all, err)
 		}
 		m := all[0].Manifest
-		if found, err := Fetch(t.Context(), st, m.Name, t.TempDir(), check.Sparse); err != nil || found.Good.SeqNo != m.Last || found.SignedBy() == "" {
+		if found, err := Fetch(t.Context(), st, m.Name, t.TempDir(), Sparse); err != nil || found.Good.SeqNo != m.Last || found.SignedBy() == "" {
 			t.Errorf("%s: got %+v, %v", release, found, err)
 		}
 		grown, err := Append(t.Context(), st, m.Name, newEntryFiles(t).grow(int(m.Last)+1, 10), about) //nolint:gosec // a few entries

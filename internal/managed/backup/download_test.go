@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"synod/internal/store/check"
+	"synod/internal/verify/ledgercheck"
 )
 
 // breaking is a store whose ledger files end with an error after a number of bytes in all.
@@ -52,7 +52,7 @@ func TestInterruptedFetchContinues(t *testing.T) {
 		const first = 30_000 // bytes: one file and a part of the other
 		for _, spoiled := range []bool{false, true} {
 			dir := t.TempDir()
-			if _, err := Fetch(t.Context(), &breaking{st, first}, "b", dir, check.Sparse); !errors.Is(err, errBroken) || errors.Is(err, ErrDamaged) {
+			if _, err := Fetch(t.Context(), &breaking{st, first}, "b", dir, Sparse); !errors.Is(err, errBroken) || errors.Is(err, ErrDamaged) {
 				t.Fatalf("%s: got %v, want %v", name, err, errBroken)
 			}
 			rest := &breaking{st, int(m.SizeBytes()) - first + 1}
@@ -64,10 +64,10 @@ func TestInterruptedFetchContinues(t *testing.T) {
 					}
 				}
 			}
-			if _, err := Fetch(t.Context(), rest, "b", dir, check.Sparse); err != nil {
+			if _, err := Fetch(t.Context(), rest, "b", dir, Sparse); err != nil {
 				t.Errorf("%s, spoiled %t: %v", name, spoiled, err)
 			}
-			if _, err := Fetch(t.Context(), st, "b", dir, check.Sparse); err == nil || !strings.Contains(err.Error(), "is not empty") {
+			if _, err := Fetch(t.Context(), st, "b", dir, Sparse); err == nil || !strings.Contains(err.Error(), "is not empty") {
 				t.Errorf("%s: into a complete directory: %v", name, err)
 			}
 		}
@@ -82,9 +82,9 @@ func TestInterruptedVerificationIsNoDamage(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	_, err := Fetch(ctx, st, "b", dir, func(ctx context.Context, dirs ...string) (*check.Report, error) {
+	_, err := Fetch(ctx, st, "b", dir, func(ctx context.Context, dirs ...string) (*ledgercheck.Report, error) {
 		cancel()
-		return check.Sparse(ctx, dirs...)
+		return Sparse(ctx, dirs...)
 	})
 	if !errors.Is(err, context.Canceled) || errors.Is(err, ErrDamaged) || !Interrupted(dir) {
 		t.Errorf("got %v, want only context.Canceled, and the files", err)

@@ -12,7 +12,6 @@ import (
 
 	"synod"
 	"synod/internal/base/sha256hex"
-	"synod/internal/store/check"
 )
 
 // lend writes a list for the backup "live" to a file, and opens it.
@@ -46,7 +45,7 @@ func TestPresignedBackupMayGrow(t *testing.T) {
 		lent := lend(t, st, filepath.Join(t.TempDir(), "list"), time.Hour, perPage)
 		mustAppend(t, st, src.grow(45, 10))
 		lend(t, st, filepath.Join(t.TempDir(), "another"), time.Hour, perPage)
-		if found, err := Fetch(t.Context(), lent, "live", t.TempDir(), check.Sparse); err != nil || found.Entries != 40 {
+		if found, err := Fetch(t.Context(), lent, "live", t.TempDir(), Sparse); err != nil || found.Entries != 40 {
 			t.Errorf("pages of %d: got %+v, %v, want the 40 entries that were signed", perPage, found, err)
 		}
 		mustDelete(t, st, "live")

@@ -12,6 +12,7 @@ import (
 
 	"synod"
 	"synod/internal/store/check"
+	"synod/internal/verify/ledgercheck"
 )
 
 // ErrDamaged is wrapped by errors about a backup whose files do not match its manifest, or whose
@@ -56,8 +57,18 @@ func (c *Check) PreviousCertificates() []string {
 	return all
 }
 
-// Verifier verifies a ledger. It is check.Sparse or check.Directory.
-type Verifier func(ctx context.Context, dirs ...string) (*check.Report, error)
+// Verifier verifies a ledger. It is Sparse or Full.
+type Verifier func(ctx context.Context, dirs ...string) (*ledgercheck.Report, error)
+
+// Full checks every signature of a ledger.
+func Full(ctx context.Context, dirs ...string) (*ledgercheck.Report, error) {
+	return ledgercheck.Inspect(ctx, ledgercheck.Options{}, dirs...)
+}
+
+// Sparse checks the last signature of each identity.
+func Sparse(ctx context.Context, dirs ...string) (*ledgercheck.Report, error) {
+	return ledgercheck.Inspect(ctx, ledgercheck.Options{Sparse: true}, dirs...)
+}
 
 // Fetch copies a backup to dir/ledger and dir/snapshots, and verifies it: each file against the manifest,
 // then the ledger. The two directories must be empty, missing, or those of an [Interrupted] Fetch, which
@@ -77,7 +88,7 @@ func Fetch(ctx context.Context, st Store, name, dir string, verify Verifier) (fo
 	if err := beginDownload(dir, files); err != nil {
 		return nil, err
 	}
-	var report *check.Report
+	var report *ledgercheck.Report
 	if err = m.download(ctx, st, files, dir); err == nil {
 		report, err = verify(ctx, filepath.Join(dir, ledgerDir))
 		err = m.ledgerError(ctx, err)
@@ -93,7 +104,7 @@ func Fetch(ctx context.Context, st Store, name, dir string, verify Verifier) (fo
 	return checkOf(&whole, len(files), report), endDownload(dir)
 }
 
-func checkOf(m *Manifest, files int, r *check.Report) *Check {
+func checkOf(m *Manifest, files int, r *ledgercheck.Report) *Check {
 	return &Check{Manifest: m, Files: files, Bytes: m.SizeBytes(), Entries: r.Entries, Good: r.Good, Services: r.Services}
 }
 

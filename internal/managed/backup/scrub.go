@@ -12,7 +12,7 @@ import (
 
 	"synod"
 	"synod/internal/base/progress"
-	"synod/internal/store/check"
+	"synod/internal/verify/ledgercheck"
 )
 
 // Scrubbing looks for damage in a backup that nobody reads. The larger a backup is, the less often its files are
@@ -56,7 +56,7 @@ type scrubbed struct {
 	rereadIn time.Duration
 	unread   []listedFile
 
-	checkpoint *check.Checkpoint
+	checkpoint *ledgercheck.Checkpoint
 	verified   synod.SeqNo // the last entry that was verified
 	unverified []File      // the ledger files from the checkpoint on
 }

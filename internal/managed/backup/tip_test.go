@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"synod"
-	"synod/internal/store/check"
 	"synod/internal/store/ledger"
+	"synod/internal/verify/ledgercheck"
 )
 
 // entry is one that writes to a table, with nothing about it right but its layout.
@@ -73,7 +73,7 @@ func TestFurthestChoosesTheLedgerToRecover(t *testing.T) {
 			t.Errorf("%s: %d, want %d", what, got, c.want)
 		}
 	}
-	report, err := check.Directory(t.Context(), ccfLedger)
+	report, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, ccfLedger)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +104,7 @@ func TestFirstFindsTheGapInALedger(t *testing.T) {
 
 // TestOpenServiceIsFoundAfterTwoRecoveries finds the service that members have to name, in a ledger with two recoveries.
 func TestOpenServiceIsFoundAfterTwoRecoveries(t *testing.T) {
-	report, err := check.Directory(t.Context(), ccfLedger)
+	report, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, ccfLedger)
 	if err != nil {
 		t.Fatal(err)
 	}

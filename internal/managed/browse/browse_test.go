@@ -18,9 +18,9 @@ import (
 
 	"synod"
 	"synod/internal/managed/backup"
-	"synod/internal/store/check"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
+	"synod/internal/verify/ledgercheck"
 )
 
 // recorded is a ledger that CCF wrote, through two recoveries. Its last file is incomplete.
@@ -61,7 +61,7 @@ func TestIndexEqualsReplayAtEveryTransaction(t *testing.T) {
 		}
 	}
 	state := map[string]map[string]string{}
-	_, err := check.Replay(t.Context(), func(e *ledger.Entry, _ *check.Verifier) error {
+	_, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{Visit: func(e ledgercheck.Entry) error {
 		if got := x.TxID(e.TxID.SeqNo); got != e.TxID {
 			t.Errorf("%s is known as %s", e.TxID, got)
 		}
@@ -89,7 +89,7 @@ func TestIndexEqualsReplayAtEveryTransaction(t *testing.T) {
 			}
 		}
 		return err
-	}, recorded)
+	}}, recorded)
 	must(t, err)
 	if names, err := x.Names(t.Context(), x.last.SeqNo); err != nil || len(names) < 10 || !slices.Equal(names, slices.Sorted(maps.Keys(state))) {
 		t.Errorf("tables %q, %v", names, err)

@@ -24,8 +24,8 @@ import (
 	"synod/internal/node/config"
 	"synod/internal/node/core"
 	"synod/internal/node/tee"
-	"synod/internal/store/check"
 	"synod/internal/store/ledger"
+	"synod/internal/verify/ledgercheck"
 )
 
 // past is a ledger of CCF with two recoveries.
@@ -212,7 +212,7 @@ func TestBackfillRefusesAWrongFileAndAsksTheNextNode(t *testing.T) {
 			if got := strings.Count(said.String(), x.says); got == 0 || got > 2 {
 				t.Errorf("it says %d times %q:\n%s", got, x.says, &said)
 			}
-			if report, err := check.Directory(t.Context(), b.Config.Ledger.Directory); err != nil || report.Last.SeqNo != begun.seqno {
+			if report, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, b.Config.Ledger.Directory); err != nil || report.Last.SeqNo != begun.seqno {
 				t.Errorf("its ledger: %v", err)
 			}
 			if left, err := os.ReadDir(filepath.Join(b.Config.Ledger.Directory, "incoming")); err == nil {
@@ -309,7 +309,7 @@ func TestBackfillReplacesADamagedLocalFile(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
 	b.complete(ctx, begun)
-	if _, err := check.Directory(t.Context(), b.Config.Ledger.Directory); err != nil || !strings.Contains(said.String(), "a ledger file of this node is damaged") {
+	if _, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, b.Config.Ledger.Directory); err != nil || !strings.Contains(said.String(), "a ledger file of this node is damaged") {
 		t.Errorf("got %v, want a valid ledger and the damage in the log:\n%s", err, &said)
 	}
 	if got := b.Fetched.Files.Load(); got != 2 {

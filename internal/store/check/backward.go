@@ -27,7 +27,7 @@ func Before(r io.ReaderAt, size int64, name ledger.Name, root merkle.Hash) (merk
 	before := tree.Root()
 	err = ledger.Leaves(r, size, name, func(leaf [32]byte) error {
 		tree.Append(leaf)
-		if last := tree.MaxIndex(); last%rootsKept == 0 {
+		if last := tree.MaxIndex(); last%leavesKept == 0 {
 			tree.FlushTo(last)
 		}
 		return nil

@@ -13,6 +13,9 @@ import (
 	"synod/internal/store/ledger"
 )
 
+// vectors is a ledger that CCF wrote. See testdata/README.md.
+const vectors = "testdata/ledger"
+
 // committedChunks returns the committed chunks of the vectors, and the root after each.
 func committedChunks(t *testing.T) (names []ledger.Name, roots map[synod.SeqNo]merkle.Hash) {
 	t.Helper()

@@ -1,7 +1,7 @@
 // Package check verifies the integrity of a ledger from its files alone. It replays the
 // public tables that verification needs, rebuilds the Merkle tree entry by entry, and
-// checks every signature transaction against it. Recovery uses it first; `synod ledger
-// verify` uses nothing else.
+// checks every signature transaction against it. Recovery uses it first. It does not know whose
+// ledger it reads: package ledgercheck verifies a ledger's files with a trusted key.
 //
 // The package needs no key, does not decrypt private data and changes no file. It does not
 // check whether a proposal had enough votes; package governance does.
@@ -22,9 +22,8 @@
 // entries before it, but nothing covers its own other bytes until the next one.
 //
 // A [Verifier] belongs to one goroutine. The [Check] values that it returns are independent
-// of it. [Directory] starts at most GOMAXPROCS goroutines for signatures, which end before
-// it returns.
+// of it. The package starts no goroutine.
 //
-// Reading order: decode.go, verifier.go, state.go, signature.go, directory.go, workers.go, checkpoint.go,
+// Reading order: decode.go, verifier.go, state.go, signature.go, position.go, list.go,
 // backward.go, leaves.go, accept.go.
 package check

@@ -180,6 +180,9 @@ func (c *Check) Run() error {
 	return nil
 }
 
+// HasCOSE reports whether the transaction has the service's COSE signature.
+func (c *Check) HasCOSE() bool { return c.cose != nil }
+
 // ServiceKey returns the key that Run and Vouched take for the service's.
 func (c *Check) ServiceKey() *ecdsa.PublicKey { return c.serviceKey }
 

@@ -3,6 +3,7 @@ package check
 import (
 	"bytes"
 	"crypto/ecdsa"
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -31,6 +32,11 @@ type Service struct {
 	Since       synod.TxID           `json:"since"`  // transaction that introduced it
 	Status      tables.ServiceStatus `json:"status"` // the last recorded status with this identity
 	Certificate string               `json:"certificate"`
+}
+
+// ParseCertificate parses the service's certificate.
+func (s Service) ParseCertificate() (*x509.Certificate, error) {
+	return parseCertificate([]byte(s.Certificate))
 }
 
 func newState() state {
@@ -134,9 +140,13 @@ func (s *state) certificate(id synod.NodeID, pem []byte) error {
 	return nil
 }
 
-func certificateKey(pem []byte) (*ecdsa.PublicKey, error) {
+func parseCertificate(pem []byte) (*x509.Certificate, error) {
 	// Values written by CCF's C++ code can end with a zero byte.
-	cert, err := identity.ParseCertPEM(bytes.TrimRight(pem, "\x00"))
+	return identity.ParseCertPEM(bytes.TrimRight(pem, "\x00"))
+}
+
+func certificateKey(pem []byte) (*ecdsa.PublicKey, error) {
+	cert, err := parseCertificate(pem)
 	if err != nil {
 		return nil, err
 	}

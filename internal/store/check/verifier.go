@@ -15,7 +15,7 @@ type Error struct {
 	TxID   synod.TxID // ID in the entry itself
 	Since  synod.TxID // last verified signature: the entries after it are uncertain too
 	Reason string
-	File   string // set by Directory
+	File   string // set by the reader of the files
 	Offset int64  // position of the entry in File, in bytes
 }
 
@@ -40,18 +40,15 @@ func (e *Error) Hint() string {
 // Verifier replays the entries of a ledger in order. It starts with seqno 1 or after a
 // trusted state.
 type Verifier struct {
-	tree    *merkle.Tree
-	hold    synod.SeqNo // leaves from here on stay in the tree; 0: only those for RootAt
-	last    synod.TxID
-	signed  synod.TxID // last signature added
-	state   state
-	entries uint64
-	cert    struct { // from the previous signature, because the next one usually has the same
+	tree   *merkle.Tree
+	hold   synod.SeqNo // leaves from here on stay in the tree; 0: only the last leavesKept
+	last   synod.TxID
+	signed synod.TxID // last signature added
+	state  state
+	cert   struct { // from the previous signature, because the next one usually has the same
 		pem string
 		key *ecdsa.PublicKey
 	}
-
-	signatures, coseSignatures uint64
 }
 
 // NewVerifier returns a verifier that starts with the first entry of a ledger.
@@ -83,15 +80,18 @@ func (v *Verifier) Back(to synod.SeqNo) (*merkle.Tree, error) {
 // Last returns the last added entry.
 func (v *Verifier) Last() synod.TxID { return v.last }
 
-// rootsKept is the number of entries before the last signature that RootAt knows.
-const rootsKept = 1024
+// leavesKept is the number of leaves before the last signature that stay in the tree.
+const leavesKept = 1024
 
-// RootAt returns the root of the tree over the entries up to seqno. It knows the roots
-// since the last signature and a few before it; for others it returns false.
-func (v *Verifier) RootAt(seqno synod.SeqNo) ([32]byte, bool) {
-	root, err := v.tree.RootAt(uint64(seqno))
-	return root, err == nil
-}
+// Root returns the root of the tree over all added entries.
+func (v *Verifier) Root() merkle.Hash { return v.tree.Root() }
+
+// Flush frees the memory of the leaves so far, for a caller that does not use Back.
+func (v *Verifier) Flush() { v.tree.FlushTo(uint64(v.last.SeqNo)) }
+
+// Services returns the identities that the entries so far name, whether they have signed or not. Later entries
+// change the last element, and no other.
+func (v *Verifier) Services() []Service { return v.state.services }
 
 // Add replays the next entry. For a signature transaction it has already compared the root,
 // and returns a Check that verifies the signatures. The caller can run the Check at any
@@ -142,16 +142,11 @@ func (v *Verifier) add(d *Decoded) (*Check, error) {
 	}
 	v.tree.Append(d.leaf)
 	v.last = e.TxID
-	v.entries++
 	if check != nil {
 		v.signed = e.TxID
-		v.signatures++
-		if check.cose != nil {
-			v.coseSignatures++
-		}
-		// Later signatures need only the root, but RootAt needs some earlier leaves.
-		if keep := e.TxID.SeqNo; keep > rootsKept {
-			keep -= rootsKept
+		// Later signatures need only the root, but Back needs some earlier leaves.
+		if keep := e.TxID.SeqNo; keep > leavesKept {
+			keep -= leavesKept
 			if v.hold > 0 {
 				keep = min(keep, v.hold)
 			}

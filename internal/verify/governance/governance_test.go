@@ -13,12 +13,13 @@ import (
 	"synod/internal/crypto/identity"
 	"synod/internal/store/kv"
 	"synod/internal/store/tables"
+	"synod/internal/verify/ledgercheck"
 )
 
 // A ledger that CCF wrote, through two recoveries, follows from what its
 // members signed.
 func TestLedgerOfCCF(t *testing.T) {
-	integrity, r, err := Directory(t.Context(), "../../store/check/testdata/ledger")
+	integrity, r, err := Directory(t.Context(), ledgercheck.Inspect, "../../store/check/testdata/ledger")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -564,7 +565,7 @@ func TestLedgerOfScripts(t *testing.T) {
 		s.sign()
 		s.write(dir)
 	}
-	_, r, err := Directory(t.Context(), dir)
+	_, r, err := Directory(t.Context(), ledgercheck.Inspect, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -625,7 +626,7 @@ func BenchmarkReplay(b *testing.B) {
 	dir := b.TempDir()
 	s.write(dir)
 	for b.Loop() {
-		if _, _, err := Directory(b.Context(), dir); err != nil {
+		if _, _, err := Directory(b.Context(), ledgercheck.Inspect, dir); err != nil {
 			b.Fatal(err)
 		}
 	}

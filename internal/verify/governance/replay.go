@@ -43,7 +43,7 @@ type replay struct {
 
 func newReplay(ctx context.Context) (*replay, error) {
 	r := &replay{
-		ctx: ctx, store: kv.New(), report: &Report{},
+		ctx: ctx, store: kv.New(), report: &Report{Events: []Event{}, Findings: []Finding{}},
 		signed: map[string]bool{}, secretFrom: 1, endpoints: map[string]*app.Endpoint{},
 	}
 	engine, err := js.NewEngine(js.Config{Ahead: func() time.Duration { return time.Duration(r.clock.Load()) }})

@@ -20,6 +20,7 @@ import (
 	"synod/internal/store/secrets"
 	"synod/internal/store/tables"
 	"synod/internal/store/tree"
+	"synod/internal/verify/ledgercheck"
 )
 
 // service makes a signed ledger, by the rules or against them. Its operator
@@ -422,7 +423,7 @@ func (s *service) replay() *Report {
 	s.t.Helper()
 	dir := s.t.TempDir()
 	s.write(dir)
-	_, r, err := Directory(s.t.Context(), dir)
+	_, r, err := Directory(s.t.Context(), ledgercheck.Inspect, dir)
 	if err != nil {
 		s.t.Fatal(err)
 	}

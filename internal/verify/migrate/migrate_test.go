@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"synod/internal/node/config"
-	"synod/internal/store/check"
+	"synod/internal/verify/ledgercheck"
 )
 
 const releases = "../../node/testdata/ccf-releases/"
@@ -111,7 +111,7 @@ func TestLongestLedgerOfSeveralNodesIsTaken(t *testing.T) {
 	tail := f["ledger/ledger_9"]
 	f["a/ledger_9"], f["b/ledger_9"], f["ledger/ledger_9"] = tail[:len(tail)-9], tail, tail[:100]
 	p, out := f.migrate(t, Options{})
-	if r, err := check.Directory(t.Context(), filepath.Join(out, "ledger")); err != nil || r.Good != p.Last || p.Last.SeqNo != 12 {
+	if r, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, filepath.Join(out, "ledger")); err != nil || r.Good != p.Last || p.Last.SeqNo != 12 {
 		t.Errorf("got %+v, %v, want a ledger that is good up to the plan's end at seqno 12:\n%s", r, err, p.Text())
 	}
 }

@@ -10,12 +10,10 @@ import (
 
 	"synod"
 	"synod/app"
-	"synod/internal/store/check"
 	"synod/internal/store/kv"
-	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
-	"synod/internal/verify/report"
+	"synod/internal/verify/ledgercheck"
 )
 
 // State is a copy of a service's governance tables.
@@ -24,41 +22,30 @@ type State struct {
 	// Partial reports that the copy comes from the responses of a running service. Then
 	// tables that /gov does not show are empty, and rows of nodes lack some fields.
 	Partial bool
+	// Ledger is the result of checking the files, for a copy from FromLedger.
+	Ledger *ledgercheck.Report
 }
 
 // Last returns the last transaction of a copy from FromLedger.
 func (s *State) Last() synod.TxID { return s.store.Tip() }
 
-// FromLedger reads the tables from a service's ledger files. It also verifies the
-// signatures in these files. If serviceCert is not nil, it takes only what that service has signed.
-func FromLedger(ctx context.Context, serviceCert []byte, dirs ...string) (*State, error) {
+// FromLedger reads the tables from the signed entries of a service's ledger files.
+func FromLedger(ctx context.Context, checker ledgercheck.Checker, dirs ...string) (*State, error) {
 	s := &State{store: kv.New()}
-	r, err := check.Replay(ctx, func(e *ledger.Entry, _ *check.Verifier) error {
+	visit := func(e ledgercheck.Entry) error {
 		maps, err := kv.DecodeDomain(e.PublicMaps, true)
 		if err != nil {
 			return err
-		}
-		if e.TxID.SeqNo != s.store.Tip().SeqNo+1 {
-			return fmt.Errorf("the ledger starts at %s, not at its first entry", e.TxID)
 		}
 		if e.IsSignature() {
 			defer s.store.Compact(e.TxID.SeqNo)
 		}
 		return s.store.Commit(&kv.WriteSet{Maps: maps}, e.TxID)
-	}, dirs...)
-	if err != nil {
+	}
+	var err error
+	if s.Ledger, err = checker(ctx, ledgercheck.Options{Visit: visit}, dirs...); err != nil {
 		return nil, err
 	}
-	if serviceCert == nil {
-		return s, nil
-	}
-	if err := report.SameService(r, serviceCert); err != nil {
-		return nil, err
-	}
-	if last := s.store.Compacted(); last.SeqNo > r.Good.SeqNo {
-		return nil, &report.Mismatch{Text: fmt.Sprintf("the service does not endorse the signature at %s", last), Hint: "try another copy of the ledger"}
-	}
-	s.store.Rollback(r.Good)
 	return s, nil
 }
 

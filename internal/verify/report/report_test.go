@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"synod"
-	"synod/internal/store/check"
+	"synod/internal/verify/ledgercheck"
 	"synod/internal/verify/report"
 	"synod/receipt"
 )
@@ -107,21 +107,11 @@ func TestNothingIsAssumed(t *testing.T) {
 	}
 }
 
-func TestLedgerOfAnotherService(t *testing.T) {
+func TestEntryIsFoundAndShown(t *testing.T) {
 	dir := filepath.Join("..", "..", "store", "check", "testdata", "ledger")
-	result, err := check.Directory(t.Context(), dir)
+	result, err := ledgercheck.Inspect(t.Context(), ledgercheck.Options{}, dir)
 	if err != nil {
 		t.Fatal(err)
-	}
-	if err := report.SameService(result, read(t, "service-3_cert.pem")); err != nil {
-		t.Error(err)
-	}
-	var m *report.Mismatch
-	if err := report.SameService(result, read(t, "service-1_cert.pem")); !errors.As(err, &m) || m.Hint == "" {
-		t.Errorf("an earlier service's certificate: %v", err)
-	}
-	if err := report.Reaches(result, synod.TxID{View: result.Good.View, SeqNo: result.Good.SeqNo + 1}); !errors.As(err, &m) {
-		t.Errorf("a ledger that is too short: %v", err)
 	}
 	if _, _, _, err := report.FindEntry(t.Context(), dir, result.Last.SeqNo+1); !errors.Is(err, report.ErrNoEntry) {
 		t.Errorf("an entry that is not there: %v", err)

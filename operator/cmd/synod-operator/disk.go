@@ -17,7 +17,6 @@ import (
 	"synod/internal/managed/backup"
 	"synod/internal/managed/provision/backupjob"
 	"synod/internal/managed/provision/driver"
-	"synod/internal/store/check"
 	"synod/internal/store/takeover"
 	"synod/internal/store/wholefile"
 	"synod/operator/internal/pods"
@@ -77,7 +76,7 @@ func newDiskCommands() []*cobra.Command {
 				}
 				ctx, cancel := progress.Watch(logProgress(cmd), backupjob.StalledAfter)
 				defer cancel()
-				found, err := backup.Fetch(ctx, store, args[1], args[2], check.Sparse)
+				found, err := backup.Fetch(ctx, store, args[1], args[2], backup.Sparse)
 				if err != nil {
 					return cmp.Or(context.Cause(ctx), err)
 				}

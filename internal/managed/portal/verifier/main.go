@@ -10,11 +10,12 @@ import (
 	"syscall/js"
 
 	"synod"
+	"synod/internal/crypto/trusted"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/managed/portal/caller"
-	"synod/internal/store/check"
 	"synod/internal/store/kv"
 	"synod/internal/store/ledger"
+	"synod/internal/verify/ledgercheck"
 	"synod/internal/verify/report"
 	"synod/receipt"
 )
@@ -119,7 +120,7 @@ type ledgerOptions struct {
 // ledgerVerdict is what `synod ledger verify -o json` prints, and why not.
 type ledgerVerdict struct {
 	Verified bool `json:"verified"`
-	*check.Report
+	*ledgercheck.Report
 	Error string `json:"error,omitempty"`
 	Hint  string `json:"hint,omitempty"`
 }
@@ -145,21 +146,24 @@ func ledgerText(text string, tell js.Value) string {
 		}
 	}
 	var now progress
-	result, err := check.Replay(context.Background(), func(e *ledger.Entry, _ *check.Verifier) error {
-		now.add(e)
+	checker := ledgercheck.Inspect
+	if o.ServiceCert != "" {
+		keys, err := trusted.ParseList([]byte(o.ServiceCert))
+		if err != nil {
+			return failure(err)
+		}
+		checker = ledgercheck.Trusting(keys)
+	}
+	visit := func(e ledgercheck.Entry) error {
+		now.add(e.Entry)
 		if len(now.Rows) == rowsMax {
 			tell.Invoke(encode(now))
 			now.Rows = now.Rows[:0]
 		}
 		return nil
-	}, o.Dir)
+	}
+	result, err := checker(context.Background(), ledgercheck.Options{Contains: least, Visit: visit, VisitUnsigned: true}, o.Dir)
 	tell.Invoke(encode(now))
-	if err == nil && o.ServiceCert != "" {
-		err = report.SameService(result, []byte(o.ServiceCert))
-	}
-	if err == nil {
-		err = report.Reaches(result, least)
-	}
 	v := ledgerVerdict{Verified: err == nil, Report: result}
 	if err != nil {
 		v.Error = err.Error()

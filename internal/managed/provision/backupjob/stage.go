@@ -13,7 +13,6 @@ import (
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
 	"synod/internal/managed/provision/driver"
-	"synod/internal/store/check"
 	"synod/internal/store/wholefile"
 )
 
@@ -123,7 +122,7 @@ func (r *Runner) Fetch(ctx context.Context, id model.NetworkID, from model.Resto
 
 // fetch copies and verifies a backup. It marks a damaged one.
 func (r *Runner) fetch(ctx context.Context, id model.NetworkID, st backup.Store, name, dir string) (*backup.Check, error) {
-	found, err := backup.Fetch(ctx, st, name, dir, check.Sparse)
+	found, err := backup.Fetch(ctx, st, name, dir, backup.Sparse)
 	r.recordCheck(ctx, id, st, name, err, backup.BadFile)
 	return found, backup.SuggestVersion(ctx, st, name, err)
 }

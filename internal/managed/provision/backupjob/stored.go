@@ -8,7 +8,6 @@ import (
 	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
-	"synod/internal/store/check"
 )
 
 // requestStalled is how long the work on a stored backup may show no progress while a client waits for it.
@@ -31,7 +30,7 @@ func (r *Runner) VerifyBackup(ctx context.Context, b model.BackupRecord) (*model
 	if err != nil {
 		return nil, err
 	}
-	found, err := backup.Verify(ctx, st, b.Share, r.o.Scratch, check.Directory)
+	found, err := backup.Verify(ctx, st, b.Share, r.o.Scratch, backup.Full)
 	if unrecorded := backup.RecordCheck(ctx, st, b.Share, err, backup.BadFile, backup.BadLedger); unrecorded != nil {
 		r.o.Log.WarnContext(ctx, "failed to record the check of a backup", "backup", b.Share, "err", unrecorded.Error())
 	}

@@ -1,4 +1,4 @@
-package check
+package ledgercheck
 
 import (
 	"encoding/json"
@@ -7,10 +7,12 @@ import (
 	"path/filepath"
 	"reflect"
 	"testing"
+
+	"synod/internal/store/check"
 )
 
 // part returns a directory with some of the vectors' files.
-func part(t *testing.T, chunks []Chunk) string {
+func part(t *testing.T, chunks []check.Chunk) string {
 	t.Helper()
 	dir := t.TempDir()
 	for _, c := range chunks {
@@ -22,10 +24,10 @@ func part(t *testing.T, chunks []Chunk) string {
 	return dir
 }
 
-func checkpointOf(t *testing.T, chunks []Chunk) *Checkpoint {
+func checkpointOf(t *testing.T, chunks []check.Chunk) *Checkpoint {
 	t.Helper()
-	_, made, err := Continue(t.Context(), nil, part(t, chunks))
-	text, marshalErr := json.Marshal(made)
+	r, err := Inspect(t.Context(), Options{}, part(t, chunks))
+	text, marshalErr := json.Marshal(r.Checkpoint)
 	read := &Checkpoint{}
 	if err := errors.Join(err, marshalErr, json.Unmarshal(text, read)); err != nil {
 		t.Fatal(err)
@@ -34,34 +36,30 @@ func checkpointOf(t *testing.T, chunks []Chunk) *Checkpoint {
 }
 
 func TestContinueGivesTheReportOfAWholeRun(t *testing.T) {
-	want, err := Directory(t.Context(), vectors)
+	want, err := Inspect(t.Context(), Options{}, vectors)
 	if err != nil {
 		t.Fatal(err)
 	}
 	chunks, last := want.Chunks, checkpointOf(t, want.Chunks)
 	for n := 1; n < len(chunks); n++ {
-		run := Continue
-		if n%2 == 0 {
-			run = ContinueSparse
-		}
-		got, next, err := run(t.Context(), checkpointOf(t, chunks[:n]), part(t, chunks[n-1:]))
+		got, err := Inspect(t.Context(), Options{From: checkpointOf(t, chunks[:n]), Sparse: n%2 == 0}, part(t, chunks[n-1:]))
 		if err != nil || got.After.SeqNo != chunks[n-1].First-1 || len(got.Chunks) != len(chunks)-n+1 {
 			t.Fatalf("after %d files: %+v, %v", n, got, err)
 		}
-		if got.Chunks, got.After = want.Chunks, want.After; !reflect.DeepEqual(got, want) || !reflect.DeepEqual(next, last) {
+		if got.Chunks, got.After = want.Chunks, want.After; !reflect.DeepEqual(got, want) || !reflect.DeepEqual(got.Checkpoint, last) {
 			t.Errorf("after %d files: got %+v, want %+v", n, got, want)
 		}
 	}
 }
 
 func TestContinueRefusesAnotherLedger(t *testing.T) {
-	chunks, _, err := List(vectors)
+	chunks, _, err := check.List(vectors)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, tc := range map[string]struct {
 		change func(*Checkpoint)
-		files  []Chunk
+		files  []check.Chunk
 	}{
 		"a shorter one":  {func(*Checkpoint) {}, chunks[:4]},
 		"other entries":  {func(c *Checkpoint) { c.Root[0] ^= 1 }, chunks[:5]},
@@ -72,16 +70,21 @@ func TestContinueRefusesAnotherLedger(t *testing.T) {
 	} {
 		from := checkpointOf(t, chunks[:5])
 		tc.change(from)
-		if _, next, err := ContinueSparse(t.Context(), from, part(t, tc.files)); err == nil || next != nil {
+		if r, err := Inspect(t.Context(), Options{From: from, Sparse: true}, part(t, tc.files)); err == nil || (r != nil && r.Checkpoint != nil) {
 			t.Errorf("%s is accepted", name)
 		}
 	}
 }
 
 func TestSparseVerifiesOneSignatureOfEachIdentity(t *testing.T) {
-	d := directory{signatures: signatures{sparse: true}}
-	got, err := d.run(t.Context(), []string{vectors})
-	want, wantErr := Directory(t.Context(), vectors)
+	d, err := newReader(t.Context(), nil, Options{Sparse: true}, []string{vectors})
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = d.read()
+	got := d.report
+	got.Checkpoint = d.nextCheckpoint(err)
+	want, wantErr := Inspect(t.Context(), Options{}, vectors)
 	if err != nil || wantErr != nil || d.signatures.doubt || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v; want %+v, %v", got, err, want, wantErr)
 	}

@@ -1,10 +1,6 @@
 package check
 
 import (
-	"bytes"
-	"os"
-	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -14,31 +10,6 @@ import (
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
-
-func TestCOSEOnlyLedgerVerifiesOnlyUnchanged(t *testing.T) {
-	const name = "ledger_1-9.committed"
-	r, err := Directory(t.Context(), "testdata/cose-only")
-	if err != nil || r.Good != (synod.TxID{View: 2, SeqNo: 9}) || r.Last != r.Good {
-		t.Fatalf("got %+v, %v, want a ledger that is good up to its end at 2.9", r, err)
-	}
-	file, err := os.ReadFile(filepath.Join("testdata/cose-only", name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for want, at := range map[string]int{
-		"an entry from 8 to 8 was changed":        bytes.LastIndex(file, []byte(tables.COSESignatures)) - 160,
-		"the service's signature does not verify": bytes.LastIndex(file, []byte(tables.Tree)) - 40,
-	} {
-		changed, dir := bytes.Clone(file), t.TempDir()
-		copy(changed[at:], "AAAA")
-		if err := os.WriteFile(filepath.Join(dir, name), changed, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if r, err := Directory(t.Context(), dir); err == nil || !strings.Contains(err.Error(), want) || r.Good.SeqNo != 7 {
-			t.Errorf("good up to %s: %v, want %q", r.Good, err, want)
-		}
-	}
-}
 
 // CCF's reader accepts these rows, so a recovery must not end at them.
 func TestRowsOfOtherReleases(t *testing.T) {
@@ -95,6 +66,20 @@ func TestOddNodesMayExistButNotSign(t *testing.T) {
 		}
 		if Accepts(kv.New(), &kv.WriteSet{Maps: []kv.MapWrites{odd}}) == nil {
 			t.Errorf("a new transaction may write %s", name)
+		}
+	}
+}
+
+func TestServiceStatusMayNotJump(t *testing.T) {
+	for from, allowed := range mayFollow {
+		for _, to := range []tables.ServiceStatus{tables.ServiceOpening, tables.ServiceOpen, tables.ServiceWaitingForRecoveryShares, tables.ServiceRecovering, "Closed"} {
+			want := to == from || to == tables.ServiceOpening
+			for _, a := range allowed {
+				want = want || a == to
+			}
+			if got := statusMayChange(from, to); got != want {
+				t.Errorf("%s to %s: %v", from, to, got)
+			}
 		}
 	}
 }

@@ -1,6 +1,7 @@
-package check
+package ledgercheck
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -10,13 +11,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"synod"
+	"synod/internal/store/check"
 	"synod/internal/store/ledger"
 	"synod/internal/store/tables"
 )
 
 // vectors is a ledger that CCF wrote: one service, two recoveries, 157
-// entries; its last file is open. See testdata/README.md.
-const vectors = "testdata/ledger"
+// entries; its last file is open. See the README.md beside it.
+const vectors = "../../store/check/testdata/ledger"
 
 // copyLedger copies the vectors to a directory that the test may change.
 func copyLedger(t *testing.T) string {
@@ -29,7 +31,7 @@ func copyLedger(t *testing.T) string {
 }
 
 func TestLedgerOfCCFVerifies(t *testing.T) {
-	r, err := Directory(t.Context(), vectors)
+	r, err := Inspect(t.Context(), Options{}, vectors)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +61,7 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 	if testing.Short() {
 		stride = 20011
 	}
-	chunks, _, err := List(vectors)
+	chunks, _, err := check.List(vectors)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,9 +80,9 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 				t.Fatal(err)
 			}
 			tried++
-			r, err := Directory(t.Context(), dir)
-			if sparse, sparseErr := Sparse(t.Context(), dir); (err == nil) != (sparseErr == nil) || sparse.Good != r.Good {
-				t.Errorf("%s: a flipped bit at %d: Sparse says %v, and Directory %v", filepath.Base(name), at, sparseErr, err)
+			r, err := Inspect(t.Context(), Options{}, dir)
+			if sparse, sparseErr := Inspect(t.Context(), Options{Sparse: true}, dir); (err == nil) != (sparseErr == nil) || sparse.Good != r.Good {
+				t.Errorf("%s: a flipped bit at %d: Sparse says %v, and a full run %v", filepath.Base(name), at, sparseErr, err)
 			}
 			// Nothing signs the last signature itself, which starts here.
 			unsigned := filepath.Base(name) == "ledger_156" && at >= 323
@@ -114,8 +116,8 @@ func TestChangedEntryIsLocated(t *testing.T) {
 	if err := os.WriteFile(name, b, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	r, err := Directory(t.Context(), dir)
-	var bad *Error
+	r, err := Inspect(t.Context(), Options{}, dir)
+	var bad *check.Error
 	if !errors.As(err, &bad) {
 		t.Fatalf("error is %v", err)
 	}
@@ -151,7 +153,7 @@ func TestOnlyTheOpenChunkMayBeTorn(t *testing.T) {
 			if err := os.Truncate(filepath.Join(dir, tt.file), tt.size); err != nil {
 				t.Fatal(err)
 			}
-			r, err := Directory(t.Context(), dir)
+			r, err := Inspect(t.Context(), Options{}, dir)
 			if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
 				t.Fatalf("error is %v", err)
 			}
@@ -176,7 +178,7 @@ func TestFilesMustFollowOneAnother(t *testing.T) {
 		if err := os.Remove(filepath.Join(dir, "ledger_60-61.committed")); err != nil {
 			t.Fatal(err)
 		}
-		r, err := Directory(t.Context(), dir)
+		r, err := Inspect(t.Context(), Options{}, dir)
 		if err == nil || !strings.Contains(err.Error(), "starts at entry 62, want 60") || r.Good.SeqNo != 59 {
 			t.Errorf("error is %v, good up to %s", err, r.Good)
 		}
@@ -186,7 +188,7 @@ func TestFilesMustFollowOneAnother(t *testing.T) {
 		if err := os.Rename(filepath.Join(dir, "ledger_60-61.committed"), filepath.Join(dir, "ledger_60-60.committed")); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Directory(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "its name says 60") {
+		if _, err := Inspect(t.Context(), Options{}, dir); err == nil || !strings.Contains(err.Error(), "its name says 60") {
 			t.Errorf("error is %v", err)
 		}
 	})
@@ -195,12 +197,12 @@ func TestFilesMustFollowOneAnother(t *testing.T) {
 		if err := os.Rename(filepath.Join(dir, "ledger_60-61.committed"), filepath.Join(dir, "ledger_60")); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Directory(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "the file before it is not") {
+		if _, err := Inspect(t.Context(), Options{}, dir); err == nil || !strings.Contains(err.Error(), "the file before it is not") {
 			t.Errorf("error is %v", err)
 		}
 	})
 	t.Run("no files", func(t *testing.T) {
-		if _, err := Directory(t.Context(), t.TempDir()); err == nil {
+		if _, err := Inspect(t.Context(), Options{}, t.TempDir()); err == nil {
 			t.Error("an empty directory passes")
 		}
 	})
@@ -212,35 +214,46 @@ func TestFilesMustFollowOneAnother(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "notes.txt"), nil, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		r, err := Directory(t.Context(), dir, other)
+		r, err := Inspect(t.Context(), Options{}, dir, other)
 		if err != nil || r.Entries != 157 || len(r.Skipped) != 1 {
 			t.Errorf("got %v, %+v, want no error, 157 entries and 1 skipped file", err, r)
 		}
 	})
 }
 
-func TestServiceStatusMayNotJump(t *testing.T) {
-	for from, allowed := range mayFollow {
-		for _, to := range []tables.ServiceStatus{tables.ServiceOpening, tables.ServiceOpen, tables.ServiceWaitingForRecoveryShares, tables.ServiceRecovering, "Closed"} {
-			want := to == from || to == tables.ServiceOpening
-			for _, a := range allowed {
-				want = want || a == to
-			}
-			if got := statusMayChange(from, to); got != want {
-				t.Errorf("%s to %s: %v", from, to, got)
-			}
-		}
-	}
-}
-
-func BenchmarkDirectory(b *testing.B) {
+func BenchmarkInspect(b *testing.B) {
 	var size int64
 	for b.Loop() {
-		r, err := Directory(b.Context(), vectors)
+		r, err := Inspect(b.Context(), Options{}, vectors)
 		if err != nil {
 			b.Fatal(err)
 		}
 		size = r.SizeBytes
 	}
 	b.SetBytes(size)
+}
+
+func TestCOSEOnlyLedgerVerifiesOnlyUnchanged(t *testing.T) {
+	const name = "ledger_1-9.committed"
+	r, err := Inspect(t.Context(), Options{}, "../../store/check/testdata/cose-only")
+	if err != nil || r.Good != (synod.TxID{View: 2, SeqNo: 9}) || r.Last != r.Good {
+		t.Fatalf("got %+v, %v, want a ledger that is good up to its end at 2.9", r, err)
+	}
+	file, err := os.ReadFile(filepath.Join("../../store/check/testdata/cose-only", name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, at := range map[string]int{
+		"an entry from 8 to 8 was changed":        bytes.LastIndex(file, []byte(tables.COSESignatures)) - 160,
+		"the service's signature does not verify": bytes.LastIndex(file, []byte(tables.Tree)) - 40,
+	} {
+		changed, dir := bytes.Clone(file), t.TempDir()
+		copy(changed[at:], "AAAA")
+		if err := os.WriteFile(filepath.Join(dir, name), changed, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if r, err := Inspect(t.Context(), Options{}, dir); err == nil || !strings.Contains(err.Error(), want) || r.Good.SeqNo != 7 {
+			t.Errorf("good up to %s: %v, want %q", r.Good, err, want)
+		}
+	}
 }

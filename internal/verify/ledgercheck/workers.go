@@ -1,11 +1,12 @@
-package check
+package ledgercheck
 
 import (
 	"errors"
 	"runtime"
+	"slices"
 	"sync"
 
-	"synod"
+	"synod/internal/store/check"
 )
 
 // signatures verifies a ledger's signatures on all CPUs, and takes the results in the ledger's order.
@@ -13,10 +14,10 @@ import (
 type signatures struct {
 	sparse bool // verify only the last signature of each identity
 
-	good     synod.TxID // the last vouched signature before the first failure
-	first    *Error     // the first failure
+	good     *job         // the last signature that an accepted key confirms, before the first failure
+	first    *check.Error // the first failure
 	verified int
-	doubt    bool // a verified signature is not vouched for
+	doubt    bool // a verified signature cannot end the ledger
 
 	held    *job   // if sparse: the newest signature
 	running []*job // oldest first
@@ -25,13 +26,28 @@ type signatures struct {
 }
 
 type job struct {
-	check  *Check
+	check  *check.Check
 	file   string
 	offset int64
+
+	accepted bool          // the service's key is trusted, or the run has no trusted keys
+	mayEnd   bool          // see reader.signature
+	seen     Signed        // the ledger up to here
+	service  check.Service // a copy of the last of seen.Services, which later entries change
 
 	done    chan struct{} // closed when the fields below are set
 	err     error
 	vouched bool
+}
+
+// signed returns the ledger as it was at this signature.
+func (j *job) signed() Signed {
+	s := j.seen
+	s.Services = slices.Clone(s.Services)
+	if n := len(s.Services); n > 0 {
+		s.Services[n-1] = j.service
+	}
+	return s
 }
 
 func (s *signatures) start() {
@@ -55,7 +71,7 @@ func (s *signatures) add(j *job) {
 		return
 	}
 	// Signatures before the first identity have no key of a service, and the next one covers them.
-	if s.held != nil && s.held.check.serviceKey != nil && !s.held.check.serviceKey.Equal(j.check.serviceKey) {
+	if s.held != nil && s.held.check.ServiceKey() != nil && !s.held.check.ServiceKey().Equal(j.check.ServiceKey()) {
 		s.queue(s.held)
 	}
 	s.held = j
@@ -75,20 +91,20 @@ func (s *signatures) takeOldest() {
 	s.running = s.running[1:]
 	<-j.done
 	s.verified++
-	switch bad, failed := errors.AsType[*Error](j.err); {
+	switch bad, failed := errors.AsType[*check.Error](j.err); {
 	case s.first != nil:
 	case failed:
 		bad.File, bad.Offset = j.file, j.offset
 		s.first = bad
-	case j.vouched:
-		s.good = j.check.TxID
-	default:
+	case !j.vouched || !j.mayEnd:
 		s.doubt = true
+	case j.accepted:
+		s.good = j
 	}
 }
 
 // finish waits for all results, and returns the first failure.
-func (s *signatures) finish() *Error {
+func (s *signatures) finish() *check.Error {
 	if s.held != nil {
 		s.queue(s.held)
 	}

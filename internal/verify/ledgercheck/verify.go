@@ -1,0 +1,168 @@
+package ledgercheck
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"synod"
+	"synod/internal/crypto/trusted"
+	"synod/internal/store/check"
+	"synod/internal/store/ledger"
+)
+
+// Options adapt a verification. The zero value verifies every signature from the first entry on.
+type Options struct {
+	// From is the checkpoint of an earlier run. The files that it covers are not read, and need not exist.
+	From *Checkpoint
+	// Contains is a transaction that must be among the signed entries, unless it is zero.
+	Contains synod.TxID
+	// Sparse compares every signed root with the entries, but verifies only the last signature of each identity,
+	// which covers the earlier ones. It is faster, and misses only an invalid signature that the service itself has
+	// signed over. If anything is wrong, the result is that of a full run.
+	Sparse bool
+
+	// Visit gets the signed entries in order, after the verification. Of a damaged ledger, it gets those that are
+	// signed before the fault. After a *Mismatch it gets none. Its error ends the call.
+	Visit func(Entry) error
+	// VisitUnsigned makes Visit get the unsigned entries too.
+	VisitUnsigned bool
+}
+
+// Verify verifies that one of the trusted identities has signed the ledger in the directories.
+//
+// The report shows how far the verification came, even with an error. It is nil if nothing could be read.
+// The error is a *check.Error for an entry that fails, a *ledger.CorruptError for missing entries and for bytes
+// that are not in the format, a *Mismatch, or a read error.
+func Verify(ctx context.Context, keys trusted.List, o Options, dirs ...string) (*Report, error) {
+	if len(keys) == 0 {
+		return nil, trusted.ErrEmpty
+	}
+	return run(ctx, keys, o, dirs)
+}
+
+// Inspect is like Verify, but takes the keys that the ledger itself names. The report's Trusted is nil.
+func Inspect(ctx context.Context, o Options, dirs ...string) (*Report, error) {
+	return run(ctx, nil, o, dirs)
+}
+
+// Checker is Inspect, or the result of Trusting. Code that works with either takes one, so that its caller must choose.
+type Checker func(ctx context.Context, o Options, dirs ...string) (*Report, error)
+
+// Trusting returns Verify for these identities.
+func Trusting(keys trusted.List) Checker {
+	return func(ctx context.Context, o Options, dirs ...string) (*Report, error) {
+		return Verify(ctx, keys, o, dirs...)
+	}
+}
+
+func run(ctx context.Context, keys trusted.List, o Options, dirs []string) (*Report, error) {
+	d, err := newReader(ctx, keys, o, dirs)
+	if err != nil {
+		return nil, err
+	}
+	err = d.read()
+	if o.Sparse && ctx.Err() == nil && (err != nil || d.signatures.doubt) {
+		o.Sparse = false
+		return run(ctx, keys, o, dirs)
+	}
+	if err == nil {
+		err = cmp.Or(d.reachesCheckpoint(), d.sameService(), d.committedIsSigned(), d.report.contains(o.Contains))
+	}
+	if o.Visit != nil && ctx.Err() == nil && !errors.As(err, new(*Mismatch)) {
+		visitErr := d.visit()
+		err = cmp.Or(err, visitErr)
+	}
+	d.report.Checkpoint = d.nextCheckpoint(err)
+	return d.report, err
+}
+
+// Mismatch is the error for a consistent ledger that is not the expected one.
+type Mismatch struct {
+	Text string
+	Hint string // the possible reason
+}
+
+// Error returns the text.
+func (m *Mismatch) Error() string { return m.Text }
+
+// sameService checks that a trusted key has signed, and that no other service follows it.
+func (d *reader) sameService() error {
+	if d.keys == nil {
+		return nil
+	}
+	good := d.report.Good
+	for _, s := range d.verifier.Services() {
+		switch isTrusted := d.trusts(s); {
+		case good.IsZero() && isTrusted: // anybody can write an entry that names a certificate
+			return &Mismatch{
+				fmt.Sprintf("the ledger names the certificate at %s, but has no signature of that service", s.Since),
+				"the files end too early, or are forged: try another copy of the ledger",
+			}
+		case !good.IsZero() && !isTrusted && s.Since.SeqNo > good.SeqNo:
+			return &Mismatch{
+				fmt.Sprintf("the certificate belongs to an earlier identity of this ledger: it has signed up to %s, and %s names another key", good, s.Since),
+				"if the service was recovered since then, use its present certificate. Otherwise the later entries are forged",
+			}
+		}
+	}
+	if good.IsZero() {
+		return &Mismatch{"the certificate does not belong to this ledger's service", "check that the ledger and the certificate are from the same service"}
+	}
+	return nil
+}
+
+// trusts reports whether the user trusts the key in a service's certificate.
+func (d *reader) trusts(s check.Service) bool {
+	cert, err := s.ParseCertificate()
+	if err != nil {
+		return false
+	}
+	_, ok := d.keys.Match(cert)
+	return ok
+}
+
+// committedIsSigned refuses unsigned entries in a committed file, as a recovery does. A node commits a file only
+// after the signature at its end, so somebody has rewritten such a file.
+func (d *reader) committedIsSigned() error {
+	r := d.report
+	for _, c := range r.Chunks {
+		if c.Committed && c.Last > r.Good.SeqNo {
+			return &ledger.CorruptError{
+				File:   c.File,
+				Reason: fmt.Sprintf("entries %d to %d are unsigned, but a committed file ends with a signature of the service", max(c.First, r.Good.SeqNo+1), c.Last),
+				Hint:   "the file was rewritten or renamed: restore it from a backup or another node",
+			}
+		}
+	}
+	return nil
+}
+
+// contains checks that the signed part of the ledger has a transaction. Otherwise the error is a
+// *Mismatch.
+func (r *Signed) contains(least synod.TxID) error {
+	if least == (synod.TxID{}) {
+		return nil
+	}
+	if r.Good.SeqNo < least.SeqNo {
+		return &Mismatch{
+			fmt.Sprintf("the ledger is signed only up to %s, but %s was expected", r.Good, least),
+			"entries at its end were removed, or this is an older copy. A download has only complete files: the action trigger_ledger_chunk completes one",
+		}
+	}
+	for _, first := range slices.Backward(r.Views) {
+		if first.SeqNo > least.SeqNo {
+			continue
+		}
+		if first.View == least.View {
+			return nil
+		}
+		return &Mismatch{
+			fmt.Sprintf("the ledger has transaction %d.%d in the place of %s", first.View, least.SeqNo, least),
+			"that transaction was never committed, or a recovery has lost it",
+		}
+	}
+	return &Mismatch{fmt.Sprintf("the checkpoint does not record the view of entry %d", least.SeqNo), "verify the whole ledger, with a new checkpoint file"}
+}

@@ -1,0 +1,117 @@
+package ledgercheck
+
+import (
+	"synod"
+	"synod/internal/base/progress"
+	"synod/internal/crypto/merkle"
+	"synod/internal/store/check"
+	"synod/internal/store/ledger"
+)
+
+// Entry is an entry that Options.Visit gets.
+type Entry struct {
+	*ledger.Entry
+	ledger.Place
+	// Signed is false for an entry after the report's Good.
+	Signed bool
+	// LastSignature marks the entry Good itself. Its signature is valid, but nothing covers its other bytes
+	// until the service signs again.
+	LastSignature bool
+
+	tree *merkle.Tree
+}
+
+// RootsKept is the number of earlier entries that RootAt knows.
+const RootsKept = 4096
+
+// RootAt returns the Merkle root over the entries up to a recent one. Call it only during the visit.
+func (e Entry) RootAt(seqno synod.SeqNo) ([32]byte, bool) {
+	root, err := e.tree.RootAt(uint64(seqno))
+	return root, err == nil
+}
+
+// batchBytes is the size at which a batch ends.
+const batchBytes = 256 << 10
+
+// batch is a run of entries that a visit holds in memory.
+//
+// After a recovery, the trusted key signs only the end of a ledger, so no entry is known to be signed before all
+// are read. A visit therefore reads the files a second time. Their host could change them in between, so each batch
+// must have the root that the verification has seen.
+type batch struct {
+	last synod.SeqNo
+	root merkle.Hash
+}
+
+// endBatch ends a batch with the last entry that the verifier has accepted.
+func (d *reader) endBatch() {
+	if d.options.Visit != nil && d.unbatched > 0 {
+		d.batches = append(d.batches, batch{d.verifier.Last().SeqNo, d.verifier.Root()})
+	}
+	d.unbatched = 0
+	d.verifier.Flush()
+}
+
+// visit reads the entries again, and passes them to Options.Visit.
+func (d *reader) visit() error {
+	tree, err := merkle.Deserialise(d.start.Tree)
+	if err != nil {
+		return err
+	}
+	d.meter = progress.Begin(d.ctx, "reading the entries", sizeOf(d.report.Chunks))
+	for _, c := range d.report.Chunks {
+		if len(d.batches) == 0 {
+			break
+		}
+		if err := d.visitChunk(c, tree); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *reader) visitChunk(c check.Chunk, tree *merkle.Tree) error {
+	f, s, err := openChunk(&c)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	good := d.report.Good.SeqNo
+	var held []Entry
+	for seqno := c.First; len(d.batches) > 0 && (c.Last == 0 || seqno <= c.Last); seqno++ {
+		at := ledger.Place{File: c.File, Offset: s.Offset()}
+		e, err := s.Next()
+		if err != nil {
+			return inFile(err, c.File)
+		}
+		tree.Append(e.Leaf())
+		d.meter.Add(int64(len(e.Raw)))
+		if seqno <= good || d.options.VisitUnsigned {
+			held = append(held, Entry{Entry: e, Place: at, Signed: seqno <= good, LastSignature: seqno == good, tree: tree})
+		}
+		if seqno < d.batches[0].last {
+			continue
+		}
+		if tree.Root() != d.batches[0].root {
+			return &ledger.CorruptError{
+				File: c.File, Offset: at.Offset, SeqNo: seqno, Reason: "the file has changed while it was read",
+				Hint: "copy the files, and verify the copy",
+			}
+		}
+		if err := d.visitBatch(held); err != nil {
+			return err
+		}
+		held, d.batches = held[:0], d.batches[1:]
+		tree.FlushTo(uint64(seqno - min(seqno, RootsKept)))
+	}
+	return nil
+}
+
+func (d *reader) visitBatch(entries []Entry) error {
+	for _, e := range entries {
+		if err := d.options.Visit(e); err != nil {
+			return err
+		}
+	}
+	return d.ctx.Err()
+}
