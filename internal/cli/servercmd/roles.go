@@ -4,7 +4,6 @@ package servercmd
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"os/user"
@@ -102,43 +101,4 @@ func newRolesAdd(env *command.Env) *cobra.Command {
 
 func newRolesRemove(env *command.Env) *cobra.Command {
 	return newRoleChange(env, "remove", "Remove a role", "is no longer", (*model.Store).RemoveRole)
-}
-
-func newServerAudit(env *command.Env) *cobra.Command {
-	c := &cobra.Command{
-		Use: "audit", Short: "Show and verify the audit log",
-		Long: `Verifies the hash chain of a managed service's audit log and shows the newest
-entries. Keep the last hash elsewhere: it later proves that no earlier entry was
-changed or removed.`,
-		Example: "  synod server audit --limit 20 --data managed", Args: command.Args(cobra.NoArgs),
-	}
-	p := command.NewPrinter(env, c)
-	data := addServerData(env, c)
-	limit := c.Flags().Int("limit", 50, "number of entries, up to 1000")
-	target := c.Flags().String("target", "", "only entries of this resource ID and the resources below it")
-	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withStore(cmd.Context(), *data, func(s *model.Store) error {
-			last, hash, err := s.VerifyAudit(cmd.Context())
-			if errors.Is(err, model.ErrAuditBroken) {
-				return command.Unverified(err)
-			}
-			if err != nil {
-				return err
-			}
-			all, err := s.Audit(cmd.Context(), model.AuditFilter{Limit: *limit, Target: *target})
-			if err != nil {
-				return err
-			}
-			rows := [][]string{}
-			for _, e := range all {
-				rows = append(rows, []string{fmt.Sprint(e.Seq), e.At.Format("2006-01-02 15:04:05"), e.Principal, e.Action, e.Target, e.Result})
-			}
-			if err := p.Table(all, []string{"seq", "at", "principal", "action", "target", "result"}, rows); err != nil || p.WantsJSON() {
-				return err
-			}
-			_, err = fmt.Fprintf(p.Out, "verified: %d entries, the last has hash %s\n", last, hex.EncodeToString(hash))
-			return err
-		})
-	}
-	return c
 }

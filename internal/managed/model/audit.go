@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 )
 
@@ -134,27 +135,30 @@ func scanAudit(row Scanner) (AuditEntry, error) {
 	return e, err
 }
 
-// VerifyAudit verifies the hashes of the whole audit log. It returns the Seq and Hash of the last
-// entry. Somebody who keeps these can later check that the log still contains them. If the log was
-// changed, the error wraps ErrAuditBroken and names the first wrong entry.
-func (s *Store) VerifyAudit(ctx context.Context) (int64, []byte, error) {
+// CheckAudit checks the hash chain of the whole audit log, and returns the Seq of the last entry that fits. It calls
+// visit, unless that is nil, for each such entry in order. The error wraps ErrAuditBroken and names the first wrong entry.
+//
+// The chain has no key, so whoever can write the database can compute a new one. Only a hash that was kept elsewhere
+// proves the entries up to it.
+func (s *Store) CheckAudit(ctx context.Context, visit func(AuditEntry)) (int64, error) {
 	var last AuditEntry
-	for {
-		page, err := s.audit(ctx, `WHERE seq > ? ORDER BY seq LIMIT ?`, last.Seq, auditMax)
-		if err != nil {
-			return last.Seq, last.Hash, err
+	// Not from 0: Audit would also return an entry that somebody has put before the first.
+	for from := int64(math.MinInt64); ; from = last.Seq + 1 {
+		page, err := s.audit(ctx, `WHERE seq >= ? ORDER BY seq LIMIT ?`, from, auditMax)
+		if err != nil || len(page) == 0 {
+			return last.Seq, err
 		}
 		for _, e := range page {
-			if e.Seq != last.Seq+1 {
-				return last.Seq, last.Hash, fmt.Errorf("%w: entry %d is missing", ErrAuditBroken, last.Seq+1)
+			if e.Seq > last.Seq+1 {
+				return last.Seq, fmt.Errorf("%w: entry %d is missing", ErrAuditBroken, last.Seq+1)
 			}
-			if string(e.hashAfter(last.Hash)) != string(e.Hash) {
-				return last.Seq, last.Hash, fmt.Errorf("%w: entry %d", ErrAuditBroken, e.Seq)
+			if e.Seq <= last.Seq || string(e.hashAfter(last.Hash)) != string(e.Hash) {
+				return last.Seq, fmt.Errorf("%w: entry %d", ErrAuditBroken, e.Seq)
+			}
+			if visit != nil {
+				visit(e)
 			}
 			last = e
-		}
-		if len(page) == 0 {
-			return last.Seq, last.Hash, nil
 		}
 	}
 }

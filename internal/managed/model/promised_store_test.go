@@ -77,7 +77,7 @@ func wantReleased(t *testing.T, name string) {
 		if err != nil || len(roles) != 1 || roles[0].Role != "reader" || roles[0].Scope != "/" {
 			t.Errorf("roles: %+v, %v", roles, err)
 		}
-		if last, _, err := s.VerifyAudit(t.Context()); err != nil || last < 2 {
+		if last, err := s.CheckAudit(t.Context(), nil); err != nil || last < 2 {
 			t.Errorf("the audit log has %d entries: %v", last, err)
 		}
 		if err := s.Close(); err != nil {

@@ -216,7 +216,8 @@ func TestAuditIsAChain(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	last, hash, err := s.VerifyAudit(t.Context())
+	var hash []byte
+	last, err := s.CheckAudit(t.Context(), func(e AuditEntry) { hash = e.Hash })
 	if err != nil || last != 3 || len(hash) != 32 {
 		t.Fatalf("got %+v, %+v, %v, want 3 and length 32", last, hash, err)
 	}
@@ -238,9 +239,27 @@ func TestAuditIsAChain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if last, _, err := s.VerifyAudit(t.Context()); !errors.Is(err, ErrAuditBroken) || last != 1 {
+		if last, err := s.CheckAudit(t.Context(), nil); !errors.Is(err, ErrAuditBroken) || last != 1 {
 			t.Errorf("%s: got %d, %v, want ErrAuditBroken after entry 1", tamper, last, err)
 		}
+	}
+}
+
+func TestAuditRefusesAnEntryBeforeTheFirst(t *testing.T) {
+	s := openTestStore(t, newClock())
+	if err := s.AppendAudit(t.Context(), AuditEntry{Principal: "ann"}); err != nil {
+		t.Fatal(err)
+	}
+	err := s.change(t.Context(), func(tx *sql.Tx) error {
+		_, err := tx.ExecContext(t.Context(), `INSERT INTO audit (seq, at, principal, action, target, result, request_id, hash)
+			SELECT 0, at, 'bob', action, target, result, request_id, hash FROM audit`)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.CheckAudit(t.Context(), nil); !errors.Is(err, ErrAuditBroken) {
+		t.Errorf("got %v, want ErrAuditBroken", err)
 	}
 }
 
@@ -288,7 +307,7 @@ func TestConcurrentWritersAllSucceed(t *testing.T) {
 		})
 	}
 	group.Wait()
-	if last, _, err := s.VerifyAudit(t.Context()); err != nil || last != 80 {
+	if last, err := s.CheckAudit(t.Context(), nil); err != nil || last != 80 {
 		t.Errorf("got %+v, %v, want 80", last, err)
 	}
 }

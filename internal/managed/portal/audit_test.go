@@ -47,7 +47,7 @@ func TestSignedMessagesAreAudited(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("the audit log has %q", got)
 	}
-	if _, _, err := s.store.VerifyAudit(t.Context()); err != nil {
+	if _, err := s.store.CheckAudit(t.Context(), nil); err != nil {
 		t.Error(err)
 	}
 }

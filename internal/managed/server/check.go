@@ -282,11 +282,11 @@ func (s *Server) checkStore(ctx context.Context) Finding {
 	if err != nil {
 		return failed("restore server.db and server.db.key from one backup", "%v", err)
 	}
-	last, _, err := store.VerifyAudit(ctx)
+	last, err := store.CheckAudit(ctx, nil)
 	if err != nil {
 		return failed("server.db was changed by another process: compare it with a backup", "%v", err)
 	}
-	return ok("%d networks; the audit log of %d entries verifies", len(all), last)
+	return ok("%d networks; the audit log of %d entries is consistent", len(all), last)
 }
 
 func (s *Server) checkIssuer(ctx context.Context) Finding {
