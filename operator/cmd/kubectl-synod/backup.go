@@ -2,11 +2,16 @@ package main
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
+	"reflect"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"synod/internal/managed/model"
 	"synod/operator/api/v1alpha1"
@@ -16,8 +21,9 @@ func newBackup(p *session) *cobra.Command {
 	c := &cobra.Command{
 		Use: "backup [NETWORK]", Short: "Back up a network now",
 		Long: `Makes a backup, and prints its name in the store, for spec.restoreFrom.share. Without
---to, it goes to the store in spec.backup of the network. With --no-wait, prints
-the Backup resource that will have the result.`,
+--to, it goes to the store in spec.backup of the network, or else to that of its
+ScheduledBackup. With --no-wait, prints the Backup resource that will have the
+result.`,
 		Example: "  kubectl synod backup bank\n  kubectl synod backup bank --to 's3://backups/bank?region=eu-central-1' --credentials backup-keys",
 		Args:    args(0, 1),
 	}
@@ -41,6 +47,15 @@ the Backup resource that will have the result.`,
 		} else if *credentials != "" {
 			return usageError{fmt.Errorf("--credentials needs --to")}
 		}
+		if *to == "" && (n.Spec.Backup == nil || n.Spec.Backup.URI == "") {
+			b.Spec.Target, err = scheduledTarget(cmd.Context(), cl, n)
+			// Neither is an error, because scripts for earlier releases rely on the default store.
+			if apierrors.IsForbidden(err) || errors.Is(err, errSeveralStores) {
+				fmt.Fprintf(p.errors, "warning: %v. The backup goes to the default store: pass --to for another one\n", err)
+			} else if err != nil {
+				return err
+			}
+		}
 		if err := cl.Create(cmd.Context(), b); err != nil {
 			return err
 		}
@@ -61,4 +76,25 @@ the Backup resource that will have the result.`,
 		return nil
 	}
 	return c
+}
+
+var errSeveralStores = errors.New("the network's ScheduledBackups name different stores")
+
+// scheduledTarget returns the store of a network's ScheduledBackups, or nil if they name none.
+func scheduledTarget(ctx context.Context, cl client.Reader, n *v1alpha1.Network) (*v1alpha1.BackupTarget, error) {
+	var schedules v1alpha1.ScheduledBackupList
+	if err := cl.List(ctx, &schedules, client.InNamespace(n.Namespace)); err != nil {
+		return nil, err
+	}
+	var target *v1alpha1.BackupTarget
+	for _, s := range schedules.Items {
+		if s.Spec.Network != n.Name || s.Spec.Target == nil {
+			continue
+		}
+		if target != nil && !reflect.DeepEqual(target, s.Spec.Target) {
+			return nil, errSeveralStores
+		}
+		target = s.Spec.Target
+	}
+	return target, nil
 }
