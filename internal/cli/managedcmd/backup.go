@@ -142,14 +142,18 @@ func describePolicy(b *api.BackupPolicy) string {
 	if b == nil {
 		return "no backups"
 	}
+	continuous := b.Continuous != nil && *b.Continuous
 	text := "no scheduled backups"
+	if continuous {
+		text = "a continuous backup"
+	}
 	if b.Every != nil && *b.Every != "" {
 		text = "a backup every " + *b.Every
 		if b.Keep != nil && *b.Keep > 0 {
 			text += fmt.Sprintf(", keeping the last %d", *b.Keep)
 		}
 	}
-	if b.Continuous != nil && *b.Continuous {
+	if continuous {
 		text += "; ledger files are copied when they are committed"
 	}
 	return text

@@ -54,6 +54,7 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 		}
 		defer done()
 		work := workSeen{}
+		told := ""
 		for asked := time.Now(); ; {
 			var net networkResource
 			_, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, &net)
@@ -70,6 +71,11 @@ func newNetworkWait(env *command.Env) *cobra.Command {
 				(*created || *updated) && (props.ProvisioningState == model.StateSucceeded || props.ProvisioningState == "") ||
 				*healthy && props.condition(model.ConditionAvailable).Status == "True" && props.healthyNodes() >= props.NodeCount && !props.lacksOperator()):
 				return p.Line(net, "%s: %s", net.Name, props.state())
+			}
+			// No wait ends this state, and the user may be the member who has to act.
+			if members := props.condition(model.ConditionWaitingForMembers); !*deleted && members.Status == "True" && members.Message != told {
+				told = members.Message
+				cmd.PrintErrln("waiting for members:", told)
 			}
 			if !gone && time.Since(asked) >= workEvery {
 				asked = time.Now()
