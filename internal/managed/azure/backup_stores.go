@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -125,7 +126,7 @@ func (s *Server) findBackup(c *call, from model.RestoreSource, asOf time.Time, n
 	}
 	var failed error
 	for i, address := range addresses {
-		found, err := s.FindBackup(c.r.Context(), address, from.Share)
+		found, err := s.findIn(c, address, from.Share)
 		switch {
 		case errors.Is(err, model.ErrNotFound):
 		case err != nil:
@@ -147,6 +148,37 @@ func (s *Server) findBackup(c *call, from model.RestoreSource, asOf time.Time, n
 		"Backup %q not found in %s. To list backups: synod backup list NETWORK, or synod backup list --in ADDRESS.", from.Share, strings.Join(addresses, " or "))
 }
 
+// findIn returns a backup of one store. Only a deletion can do without its manifest.
+func (s *Server) findIn(c *call, address, name string) (model.BackupRecord, error) {
+	found, err := s.FindBackup(c.r.Context(), address, name)
+	damaged, ok := errors.AsType[*model.ManifestError](err)
+	if ok && c.r.Method == http.MethodDelete {
+		return damaged.Backup, nil
+	}
+	return found, err
+}
+
+// checkInOwnStore returns an error if a request without a store has found a continuous backup outside its network's
+// store. Such a backup has the same name in each store that the network has used. A client that repeats a deletion
+// would otherwise delete one more of them each time.
+func (s *Server) checkInOwnStore(c *call, b model.BackupRecord) error {
+	if !b.Continual || c.query.Get("uri") != "" {
+		return nil
+	}
+	networks, err := s.networksNamed(c, path.Base(b.Network))
+	if err != nil {
+		return err
+	}
+	foundIn := cmp.Or(b.Target, "store:default")
+	for _, n := range networks {
+		if strings.EqualFold(n.ID.ResourceID(), b.Network) && cmp.Or(n.Desired.Backup.Target, "store:default") != foundIn {
+			return errorf(http.StatusNotFound, model.CodeBackupNotFound, "uri",
+				"The continuous backup %s was found in %s, which is not the network's store. To delete it there: synod backup delete %[2]s %[1]s.", b.Share, model.Redact(foundIn))
+		}
+	}
+	return nil
+}
+
 // checkUnique returns an error if one of the remaining stores has another network's backup with the name of
 // found. On Kubernetes, networks in several namespaces may have one name and one schedule. Taking the first match
 // would delete or restore the wrong network's backup. A store that cannot be read is no obstacle: it may be that of
@@ -160,7 +192,7 @@ func (s *Server) checkUnique(c *call, network string, found model.BackupRecord, 
 		return err
 	}
 	for _, address := range remaining {
-		other, err := s.FindBackup(c.r.Context(), address, found.Share)
+		other, err := s.findIn(c, address, found.Share)
 		if err == nil && !strings.EqualFold(other.Network, found.Network) {
 			return errorf(http.StatusBadRequest, model.CodeInvalidBackupStore, "uri",
 				"Several networks with the name %s have a backup %s. Name the address of the store that has the one you mean.", network, found.Share)

@@ -128,3 +128,38 @@ func TestDeleteDoesNotChooseBetweenNetworksWithOneName(t *testing.T) {
 		t.Errorf("got %q, want %q", files.calls, want)
 	}
 }
+
+func TestRepeatedDeleteKeepsTheContinuousBackupOfAnotherStore(t *testing.T) {
+	b, files := newRestoreBench(t), &recordedFiles{}
+	b.BackupFiles = files
+	b.manifest.Continual = true
+	b.FindBackup = func(_ context.Context, address, _ string) (model.BackupRecord, error) {
+		if slices.Contains(files.calls, "delete "+address) {
+			return model.BackupRecord{}, model.ErrNotFound
+		}
+		return b.manifest, nil
+	}
+	request := backupsPath + "/" + bankLive + ownQuery
+	b.want(t, 204, "DELETE", request, "")
+	b.want(t, 404, "DELETE", request, "")
+	b.want(t, 204, "DELETE", request+"&uri=store:default", "")
+	if want := []string{"delete " + bankStore, "delete store:default"}; !slices.Equal(files.calls, want) {
+		t.Errorf("got %q, want %q", files.calls, want)
+	}
+}
+
+func TestBackupWithADamagedManifestCanOnlyBeDeletedByAnOwner(t *testing.T) {
+	b, files := newRestoreBench(t), &recordedFiles{}
+	b.BackupFiles = files
+	b.FindBackup = func(context.Context, string, string) (model.BackupRecord, error) {
+		return model.BackupRecord{}, &model.ManifestError{Backup: b.manifest, Err: &model.Error{Code: model.CodeBackupDamaged}}
+	}
+	b.grant("otto", "operator", bankPath)
+	if a := b.as(t, "otto", "POST", backupsPath+"/"+bankLive+"/verify"+ownQuery, ""); !strings.Contains(a.body, model.CodeBackupDamaged) {
+		t.Errorf("verify: got %s, want the damage", a.body)
+	}
+	if a := b.as(t, "otto", "DELETE", backupsPath+"/"+bankLive+ownQuery, ""); a.status != 403 {
+		t.Errorf("delete by an operator: got %d, want 403", a.status)
+	}
+	b.want(t, 204, "DELETE", backupsPath+"/"+bankLive+ownQuery, "")
+}

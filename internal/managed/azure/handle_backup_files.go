@@ -66,6 +66,9 @@ func (s *Server) deleteBackup(c *call) error {
 	if err != nil {
 		return err
 	}
+	if err := s.checkInOwnStore(c, b); err != nil {
+		return err
+	}
 	// First, so that no backup is gone without its name in the audit log.
 	if err := s.Store.AppendAudit(model.WithoutAudit(c.r.Context()), c.audited.Entry); err != nil {
 		return err

@@ -42,7 +42,7 @@ type Manifest struct {
 
 	// LedgerType is Private or Public if the nodes run synod-ledger.
 	LedgerType string `json:"ledger_type,omitempty"`
-	// NoRecoveryShares: Create has found that the service was not open yet. Releases up to 0.3.0 do not record it.
+	// NoRecoveryShares: the ledger ends before the service has opened. Releases up to 0.3.0 do not record it.
 	NoRecoveryShares bool `json:"no_recovery_shares,omitempty"`
 
 	Series  string   `json:"series,omitempty"` // has the files; "" if they are beside the manifest

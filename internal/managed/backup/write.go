@@ -28,7 +28,10 @@ type About struct {
 	Scheduled  bool
 	Now        time.Time
 	// Through is an entry that must be in the backup, or Create fails. A source may fall back on a node that lags.
+	// For Append, it is an entry that the open service has committed, or 0 if none is known.
 	Through synod.SeqNo
+	// Opening tells Append that the service has never been open, so that its ledger has no recovery shares.
+	Opening bool
 }
 
 // ErrNothing means that a network has no committed ledger file yet. Append does not copy an
@@ -51,7 +54,11 @@ func Append(ctx context.Context, st Store, name string, src Source, about About)
 		return nil, fmt.Errorf("backup %s shares its files, and cannot be extended: delete it", name)
 	}
 	added, err := m.extend(ctx, st, src)
-	if err == nil && added > 0 {
+	// The entry that has opened the service may be in a file that is not complete yet.
+	hasOpening := about.Through > 0 && m.Last >= about.Through
+	noShares := about.Opening || (m.NoRecoveryShares && !hasOpening)
+	if err == nil && (added > 0 || noShares != m.NoRecoveryShares) {
+		m.NoRecoveryShares = noShares
 		err = m.write(ctx, st, about)
 	}
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"synod"
 	"synod/internal/base/progress"
 	"synod/internal/managed/backup"
 	"synod/internal/managed/model"
@@ -125,12 +126,15 @@ func (r *Runner) extendLive(ctx context.Context, n model.Network, st backup.Stor
 	}
 	about := r.describeBackup(n)
 	about.Continual = true
+	about.Opening = n.Status.ServiceStatus == string(tables.ServiceOpening)
+	if isOpen(n) {
+		about.Through = synod.SeqNo(commit.seqno)
+	}
 	m, err := backup.Append(ctx, st, name, src, about)
 	if err != nil {
 		return nil, err
 	}
 	record := recordOf(m, n.Desired.Backup.Target)
-	record.NoRecoveryShares = n.Status.ServiceStatus == string(tables.ServiceOpening)
 	r.changeState(n.ID, func(s *backupState) {
 		if was := s.live.record; was.Share != name || was.Target != record.Target {
 			// Nothing is known about this backup yet.

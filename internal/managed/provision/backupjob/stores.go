@@ -72,46 +72,62 @@ func (r *Runner) List(ctx context.Context, address string) ([]model.BackupRecord
 }
 
 // Find returns one backup of a store. The error wraps model.ErrNotFound if the store does not
-// have it.
+// have it, and is a *model.ManifestError if its manifest is damaged.
 func (r *Runner) Find(ctx context.Context, address, name string) (model.BackupRecord, error) {
-	_, found, err := r.locate(ctx, address, name)
+	st, e, err := r.locate(ctx, address, name)
 	if err != nil {
 		return model.BackupRecord{}, err
 	}
-	return recordOf(found, address), nil
+	if e.Manifest != nil {
+		return recordOf(e.Manifest, address), nil
+	}
+	record := recordOfEntry(e, address)
+	if err := r.attribute(ctx, e, &record); err != nil {
+		return model.BackupRecord{}, err
+	}
+	damage := fmt.Errorf("backup %s: %w: %s", name, backup.ErrDamaged, e.Damage)
+	return model.BackupRecord{}, &model.ManifestError{Backup: record, Err: storeError(backup.SuggestVersion(ctx, st, name, damage))}
 }
 
-// locate returns the directory of a store that has a backup, and its manifest.
-func (r *Runner) locate(ctx context.Context, address, name string) (in backup.Store, found *backup.Manifest, err error) {
+// locate returns the directory of a store that has a backup, and its entry.
+func (r *Runner) locate(ctx context.Context, address, name string) (in backup.Store, found backup.Entry, err error) {
 	partitions, err := r.partitions(ctx, address)
 	if err != nil {
-		return nil, nil, err
+		return nil, found, err
 	}
 	for _, st := range partitions {
-		manifest, err := backup.Read(ctx, st, name)
+		e, err := backup.Look(ctx, st, name)
 		switch {
 		case errors.Is(err, backup.ErrNotFound):
-		case err != nil:
-			return nil, nil, storeError(backup.SuggestVersion(ctx, st, name, err))
-		case found != nil:
-			return nil, nil, &model.Error{
+		case err != nil && e.Manifest == nil: // a mark that cannot be read must not prevent a restore
+			return nil, found, storeError(backup.SuggestVersion(ctx, st, name, err))
+		case in != nil:
+			return nil, found, &model.Error{
 				Code: model.CodeInvalidBackupStore, Target: model.TargetAddress,
-				Message: fmt.Sprintf("This store has a backup %s of %s and one of %s. Name the store as s3://BUCKET/PREFIX, with the directory of one of them.", name, found.Network, manifest.Network),
+				Message: fmt.Sprintf("This store has a backup %s of %s and one of %s. Name the store as s3://BUCKET/PREFIX, with the directory of one of them.", name, networkOf(found), networkOf(e)),
 			}
 		default:
-			in, found = st, manifest
+			in, found = st, e
 		}
 	}
-	if found != nil {
+	if in != nil {
 		return in, found, nil
 	}
 	for _, st := range partitions {
 		err := backup.SuggestVersion(ctx, st, name, fmt.Errorf("backup %s: %w", name, backup.ErrNotFound))
 		if errors.Is(err, backup.ErrHasVersion) {
-			return nil, nil, storeError(err)
+			return nil, found, storeError(err)
 		}
 	}
-	return nil, nil, fmt.Errorf("backup %s: %w", name, model.ErrNotFound)
+	return nil, found, fmt.Errorf("backup %s: %w", name, model.ErrNotFound)
+}
+
+// networkOf names the network of a backup, for messages.
+func networkOf(e backup.Entry) string {
+	if e.Manifest == nil {
+		return "an unknown network"
+	}
+	return e.Manifest.Network
 }
 
 // openStore opens a backup store. The error is a *model.Error for the client.
