@@ -16,6 +16,8 @@ export {
   SynodError,
 } from './errors.js'
 export type { FeedEvent, FollowOptions } from './feed.js'
+export type { Logger } from './log.js'
+export type { Params } from './query.js'
 export { type Receipt, type ReceiptOptions, verifyCoseReceipt } from './receipt.js'
 export { type JsonReceiptOptions, verifyJsonReceipt } from './receipt-json.js'
 export { type Fork, type SignedRoot, verifyConsistency, verifyFork, verifyRoot } from './root.js'

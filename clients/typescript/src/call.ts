@@ -1,6 +1,6 @@
-// One call: its retries, its commit and its receipt.
+// One call: its retries, its commit and its receipt. docs/reference/call-protocol.md has the rules.
 import { readBody } from './body.js'
-import { type Bytes, hex, randomHex, unbase64, utf8 } from './bytes.js'
+import { type Bytes, bytesOf, hex, randomHex, sha256, unbase64, utf8 } from './bytes.js'
 import { type CoseHeaders, coseSigner, type Sign, type Signer } from './cose.js'
 import {
   CommitError,
@@ -13,6 +13,7 @@ import {
 } from './errors.js'
 import { Deadline, isTransient, later, type Outgoing, Reply } from './http.js'
 import { tagOf } from './json-body.js'
+import { type Params, withParams } from './query.js'
 import {
   checkExpected,
   type ExpectedClaims,
@@ -27,6 +28,8 @@ import { type Attempt, type Hint, type Limits, type Session, unreachable } from 
 import { parseTxID } from './txid.js'
 
 export interface RequestOptions {
+  /** Added to the path's query. */
+  params?: Params
   headers?: Record<string, string>
   /** Signs this request, in place of the client's signer. */
   signer?: Signer
@@ -123,16 +126,26 @@ export async function authorization({ token }: Caller): Promise<Record<string, s
   return { authorization: `Bearer ${text}` }
 }
 
+/** Returns the idempotency key that the caller has chosen, if any. */
 function keyOf(c: Call, reads: boolean): string | undefined {
   if (!reads && /^\/(gov|node)\//.test(new URL(`https://node${c.path}`).pathname)) {
     throw new TypeError(`path ${c.path}: only writes to the application can be repeated safely`)
   }
-  const key = c.idempotencyKey ?? new Headers(c.headers).get('idempotency-key') ?? (reads ? undefined : randomHex(16))
+  const key = c.idempotencyKey ?? new Headers(c.headers).get('idempotency-key') ?? undefined
   if (key !== undefined && !/^[!-~]{1,255}$/.test(key))
     throw new TypeError('idempotencyKey: want 1 to 255 visible ASCII characters')
   if (c.retrySince !== undefined && !/^\d+$/.test(c.retrySince))
     throw new TypeError("retrySince: take it from an error's retry")
   return key
+}
+
+/** Refuses claims that no receipt can have, before anything is written. */
+function checkClaims({ claims, claimsDigest }: ExpectedClaims): void {
+  if (claimsDigest === undefined) return
+  if (!/^[0-9a-f]{64}$/i.test(claimsDigest)) throw new TypeError('claimsDigest: want 64 hex characters')
+  if (claims !== undefined && hex(sha256(bytesOf(claims))) !== claimsDigest.toLowerCase()) {
+    throw new TypeError('claimsDigest is not the SHA-256 of claims: pass one of them')
+  }
 }
 
 export async function call(caller: Caller, c: Call): Promise<Result> {
@@ -147,10 +160,14 @@ export async function call(caller: Caller, c: Call): Promise<Result> {
 
 async function callUntil(signal: AbortSignal, caller: Caller, c: Call): Promise<Result> {
   const { session } = caller
+  checkClaims(c)
   const request = await prepare(caller, c, signal)
+  const path = withParams(c.path, c.params)
   const reads = isRead(request.method)
-  const key = keyOf(c, reads)
-  request.headers['idempotency-key'] = key ?? randomHex(16) // also for a read, so that its response can name it
+  const chosen = keyOf(c, reads)
+  const key = chosen ?? randomHex(16) // also for a read: the endpoint decides whether a request writes
+  request.headers['idempotency-key'] = key
+  const meansWrite = !reads || chosen !== undefined
   let first = c.retrySince // the size of the newest root when the request may first have run
   let done: { reply: Reply; since: bigint } | undefined
 
@@ -159,14 +176,13 @@ async function callUntil(signal: AbortSignal, caller: Caller, c: Call): Promise<
     const headers: Record<string, string> = { ...(await authorization(caller)), ...request.headers }
     Object.assign(headers, { 'x-synod-wait': 'committed', 'x-synod-since': `${since}` })
     const before = first
-    if (key) {
-      first ??= `${since}`
-      // Also in the first attempt: the network could hold it back until the service has forgotten the key.
-      headers['x-synod-retry'] = first
-    }
+    first ??= `${since}`
+    // Also in the first attempt: the network could hold it back until the service has forgotten the key.
+    headers['x-synod-retry'] = first
     try {
-      const reply = await session.send(c.path, { ...request, headers }, attempt)
-      checkFinal(reply, reads, before !== undefined)
+      const reply = await session.send(path, { ...request, headers }, attempt)
+      checkFinal(reply, request.method, before !== undefined)
+      if (meansWrite && before !== undefined) checkSettled(reply)
       return { reply, since }
     } catch (error) {
       if (error instanceof Again && error.details.sent === false) first = before
@@ -177,7 +193,8 @@ async function callUntil(signal: AbortSignal, caller: Caller, c: Call): Promise<
     const options = { cause: last.cause }
     if (done)
       return new ReceiptError('unavailable', `the write is committed, but not verified: ${last.message}`, options)
-    if (first) return new CommitError('unknown', `the request may or may not be committed: ${last.message}`, options)
+    if (meansWrite && first)
+      return new CommitError('unknown', `the request may or may not be committed: ${last.message}`, options)
     return unreachable(last)
   }
 
@@ -188,15 +205,21 @@ async function callUntil(signal: AbortSignal, caller: Caller, c: Call): Promise<
       async attempt => {
         await session.ready(attempt.signal)
         done ??= await send(attempt)
-        return new Result(done.reply, await receiptOf(caller, c, done.reply, done.since, reads, attempt))
+        const proven = new Result(done.reply, await receiptOf(caller, c, done.reply, done.since, attempt))
+        // A key that the caller has chosen can have made its write at any time.
+        if (!proven.replayed) checkNewer(proven, done.since)
+        else if (chosen === undefined) checkNewer(proven, BigInt(first ?? 0))
+        return proven
       },
       giveUp,
     )
   } catch (cause) {
     // A connection error would say that nothing has run.
-    const error = first && cause instanceof ConnectionError ? giveUp(new Again(cause.message, { cause })) : cause
+    const error =
+      meansWrite && first && cause instanceof ConnectionError ? giveUp(new Again(cause.message, { cause })) : cause
+    const resumable = meansWrite || done !== undefined || error instanceof CommitError
     // A history error is shared by all calls.
-    if (error instanceof SynodError && !(error instanceof HistoryError) && key && first) {
+    if (error instanceof SynodError && !(error instanceof HistoryError) && resumable && first) {
       error.retry = { idempotencyKey: key, retrySince: first }
     }
     throw error
@@ -210,57 +233,83 @@ async function callUntil(signal: AbortSignal, caller: Caller, c: Call): Promise<
 
 const wrote = ({ headers }: Reply) => headers.has(header.status) && headers.get(header.wrote) !== 'nothing'
 
-/** Throws unless a response tells the outcome of the request. */
-function checkFinal(reply: Reply, reads: boolean, mayHaveRun: boolean): void {
+const transactionOf = ({ headers }: Reply) => parsing('the response', () => parseTxID(headers.get(header.transaction)))
+
+/** Throws unless a response tells the outcome of its attempt. */
+function checkFinal(reply: Reply, method: string, mayHaveRun: boolean): void {
   const status = reply.headers.get(header.status)
-  if (status === 'Committed' && wrote(reply)) return
-  if (isTransient(reply) || (reads && reply.status === 202)) {
-    const refused = reply.status === 503 && reply.headers.has('retry-after') && !wrote(reply)
-    throw later(reply, { sent: !refused && reply.headers.get(header.wrote) !== 'nothing' })
-  }
+  const transaction = reply.headers.get(header.transaction) ? transactionOf(reply) : undefined
+  const mayHaveWritten = reply.headers.get(header.wrote) !== 'nothing'
+  if (status === 'Committed' && mayHaveWritten) return
   if (status !== null && status !== 'Committed') {
-    throw new Again(`transaction ${reply.headers.get(header.transaction)} is ${status}`, {
-      answered: true,
-      sent: wrote(reply),
-    })
+    const sent = mayHaveWritten && status !== 'Invalid'
+    throw new Again(`transaction ${transaction?.text} is ${status.slice(0, 20)}`, { answered: true, sent })
   }
-  if (reply.status < 400) return
+  const postponed = [202, 503].includes(reply.status) && reply.headers.has('retry-after')
+  if (postponed || (isRead(method) && reply.status === 202)) throw later(reply, { sent: false })
+  if (reply.status < 400) {
+    const needsStatus = transaction !== undefined || (mayHaveWritten && !isRead(method) && method !== 'OPTIONS')
+    if (status === null && needsStatus) {
+      throw new ReceiptError('unavailable', 'the response does not say whether the request is committed')
+    }
+    return
+  }
   const cause = new RequestError(reply)
+  if (isTransient(reply) || cause.code === 'TransactionPendingOrUnknown') throw later(reply, { sent: mayHaveWritten })
   if (cause.code === 'IdempotencyKeyExpired') {
     if (!mayHaveRun) throw later(reply, { sent: false }) // the client's root was too old
     throw new CommitError('expired', 'the service no longer knows whether the request has run. Look at its state', {
       cause,
     })
   }
-  // The node has refused the repetition, perhaps for an expired token, before it looked for the first attempt.
-  if (mayHaveRun && (status === null || reply.status === 401)) {
-    throw new CommitError(
-      'unknown',
-      `the request may or may not be committed. Its retry was refused: ${cause.message}`,
-      { cause },
+}
+
+/** Throws if a node has refused a retry, perhaps for an expired token, without finding that its key is new. */
+function checkSettled(reply: Reply): void {
+  if (reply.status < 400 || wrote(reply)) return
+  const cause = new RequestError(reply)
+  const beforeHandler =
+    !reply.headers.get(header.status) ||
+    !reply.headers.get(header.transaction) ||
+    [401, 429].includes(reply.status) ||
+    ['IdempotencyKeyReused', 'IdempotencyKeyTooShort'].includes(cause.code)
+  if (beforeHandler) {
+    const message = `the request may or may not be committed. Its retry was refused: ${cause.message}`
+    throw new CommitError('unknown', message, { cause })
+  }
+}
+
+/** A true receipt of an older transaction proves nothing about a request that was sent at the size `since`. */
+function checkNewer(result: Result, since: bigint): void {
+  if (result.wrote && transactionOf(result).seqno <= since) {
+    throw new ReceiptError(
+      'transaction',
+      `transaction ${result.transactionId} was committed before the request was sent`,
     )
   }
 }
 
-async function receiptOf(caller: Caller, c: Call, reply: Reply, since: bigint, reads: boolean, attempt: Attempt) {
-  const { headers } = reply
-  const transaction = () => parsing('the response', () => parseTxID(headers.get(header.transaction)))
-  if (!wrote(reply)) {
-    if (!reads && reply.status < 400 && headers.get(header.wrote) !== 'nothing') {
-      throw new ReceiptError('unavailable', 'the response does not say whether the request has written anything')
-    }
-    if (headers.has(header.status) && headers.has(header.transaction)) caller.session.sawView(transaction().view)
+/** Returns the consistency proof in a response. One that cannot be read counts as missing, and is fetched. */
+function proofOf({ headers }: Reply): string[] | undefined {
+  try {
+    return parseProof(hex(unbase64(headers.get(header.proof))).match(/.{1,64}/g))
+  } catch {
     return undefined
   }
-  const [receipt, proof] = [header.receipt, header.proof].map(name =>
-    headers.has(name) ? parsing(name, () => unbase64(headers.get(name))) : undefined,
-  )
-  const hashes =
-    proof && Array.from({ length: Math.ceil(proof.length / 32) }, (_, i) => hex(proof.subarray(32 * i, 32 * i + 32)))
+}
+
+async function receiptOf(caller: Caller, c: Call, reply: Reply, since: bigint, attempt: Attempt) {
+  const { headers } = reply
+  if (!wrote(reply)) {
+    if (headers.has(header.status) && headers.get(header.transaction)) caller.session.sawView(transactionOf(reply).view)
+    return undefined
+  }
+  const encoded = headers.get(header.receipt)
+  const receipt = encoded ? parsing(header.receipt, () => unbase64(encoded)) : undefined
   // The proof belongs to the receipt in the header, not to one that is fetched.
-  const hint = { since, proof: receipt && hashes && parseProof(hashes) }
+  const hint = { since, proof: receipt && proofOf(reply) }
   try {
-    return await verifiedReceipt(caller, transaction().text, reply.status < 400 ? c : {}, attempt, receipt, hint)
+    return await verifiedReceipt(caller, transactionOf(reply).text, c, attempt, receipt, hint)
   } catch (cause) {
     if (!(cause instanceof RequestError)) throw cause
     throw new ReceiptError('unavailable', `the write has no receipt: ${cause.message}`, { cause })
@@ -284,7 +333,7 @@ export async function verifiedReceipt(
     const { body } = await session.fetch(`/node/receipt?transaction_id=${transactionId}`, attempt)
     const receipt = await verifyEarlier(body, options)
     // No trusted key has signed the old root. The proof that the current ledger extends it does as much.
-    await session.accept(channel, rootOf(bytes, receipt), hint, attempt)
+    await session.checkPrefix(rootOf(bytes, receipt), attempt)
     return receipt
   }
   const receipt = await verifyCoseReceipt(bytes, options)

@@ -4,6 +4,7 @@ import type { Caller } from './call.js'
 import { coseSigner, type Signer } from './cose.js'
 import { EvidenceError, IdentityError, messageOf } from './errors.js'
 import type { Probe, Transport } from './http.js'
+import { type Logger, OutageLog } from './log.js'
 import { checkOptions } from './options.js'
 import { verifyJsonReceipt } from './receipt-json.js'
 import { Service } from './service.js'
@@ -15,7 +16,7 @@ import { type Certificate, certificateOption, fingerprint } from './x509.js'
 export interface ConnectOptions extends Limits {
   /** The content of a policy file. This or `serviceCertificate` is required. */
   policy?: Content
-  /** PEM: pins the service's key. */
+  /** PEM: pins the service's key. Of several certificates, only the first counts. */
   serviceCertificate?: Content
   /** PEM, for TLS. Only in Node.js: a browser lets its user choose. */
   clientCertificate?: { certificate: Content; key: Content }
@@ -26,6 +27,8 @@ export interface ConnectOptions extends Limits {
   state?: string | StateStore
   /** Where verifier.wasm is, if not in this package; or its bytes. */
   verifier?: string | URL | Uint8Array
+  /** Is told why calls are being repeated. The default is `console`. */
+  logger?: Logger
 }
 
 export interface Platform {
@@ -53,6 +56,7 @@ export async function connectOn(
   const [store, name] =
     typeof o.state === 'string' ? [platform.store(o.state), `the state in ${o.state}`] : [o.state, 'the state']
   const state = store && (await loadState(store, name))
+  // This only finds a mix-up early. The trust check proves the way from the pin, whatever the state says.
   if (
     state &&
     pinned &&
@@ -68,6 +72,7 @@ export async function connectOn(
     state,
     timeout: o.timeout ?? defaultTimeout,
     save: store && saver(store, name, state),
+    log: new OutageLog(o.logger ?? console),
     dial: platform.dial,
     checkTrust(node, current, signal) {
       const probe = platform.probe()
@@ -85,6 +90,10 @@ function checkValues(o: ConnectOptions): void {
   if (o.policy?.length === 0) throw new TypeError('policy is empty: pass the content of the policy file')
   if (o.policy !== undefined && typeof o.policy !== 'string' && !(o.policy instanceof Uint8Array)) {
     throw new TypeError('policy: pass the content of the policy file, as text or bytes')
+  }
+  if (o.state === '') throw new TypeError('state is empty: pass a name, or leave the option out')
+  if (o.logger !== undefined && typeof o.logger?.warn !== 'function') {
+    throw new TypeError('logger: want an object with a method warn, such as console')
   }
   if ([o.clientCertificate, o.token, o.signer].filter(option => option !== undefined).length > 1) {
     throw new TypeError('pass only one of clientCertificate, token and signer')

@@ -1,6 +1,6 @@
 // One error for each stage of a call.
-import type { Reply } from './http.js'
-import type { Fork, SignedRoot } from './root.js'
+import type { Reply } from './reply.js'
+import type { Fork, SignedRoot } from './root-types.js'
 
 export type Stage = 'connection' | 'identity' | 'evidence' | 'request' | 'commit' | 'receipt' | 'history'
 
@@ -16,6 +16,11 @@ export abstract class SynodError<Kind extends string = string> extends Error {
     options?: ErrorOptions,
   ) {
     super(message, options)
+  }
+
+  /** For JSON.stringify, which would lose the message. */
+  toJSON(): Record<string, unknown> {
+    return { ...(this as object), message: this.message }
   }
 }
 

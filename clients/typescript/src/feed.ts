@@ -3,6 +3,7 @@ import { authorization, type Caller, prepare, type RequestOptions } from './call
 import { ConnectionError, RequestError } from './errors.js'
 import { bodyMax, collect, Deadline, isTransient, later, type Outgoing, redirectOf, type Stream } from './http.js'
 import { checkOptions } from './options.js'
+import { withParams } from './query.js'
 import { Again, backOff } from './retry.js'
 import { redirectsMax } from './session.js'
 import { parseTxID, type TxID } from './txid.js'
@@ -30,14 +31,15 @@ export async function* follow(caller: Caller, path: string, options: FollowOptio
   checkOptions('follow', options)
   const { session } = caller
   const request = await prepare(caller, { ...options, method: 'GET', path })
+  const target = withParams(path, options.params)
   let since = options.since === undefined ? undefined : parseTxID(options.since)
   let ahead: number | undefined // since when nodes have not known `since`
   for (let failures = 0; !options.signal?.aborted; failures++) {
     const node = session.node
     const silence = new Deadline(silenceMax, options.signal)
     try {
-      await session.ready(silence.signal, true)
-      const url = new URL(node.origin + path)
+      await session.watched(node, session.ready(silence.signal, true))
+      const url = new URL(node.origin + target)
       if (!since && options.fromStart) url.search += `${url.search && '&'}since=start`
       const headers = { ...(await authorization(caller)), ...request.headers, accept: 'text/event-stream' }
       const resumed = since ? { ...headers, 'last-event-id': since.text } : headers

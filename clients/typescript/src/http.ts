@@ -2,6 +2,9 @@
 import { type Bytes, concat } from './bytes.js'
 import { Again } from './retry.js'
 import { ConnectionError, RequestError } from './errors.js'
+import { Reply } from './reply.js'
+
+export { Reply }
 
 /** The largest body of a response, and the longest line of a feed, in bytes. */
 export const bodyMax = 64 << 20
@@ -44,23 +47,6 @@ export interface Probe extends Transport {
 export function checkRequestKey(sent: Outgoing['headers'], received: Headers): void {
   const named = received.get('x-synod-request-key')
   if (named && named !== sent?.['idempotency-key']) throw new Error('the response belongs to another request')
-}
-
-/** A response of the service. */
-export class Reply {
-  constructor(
-    readonly status: number,
-    readonly headers: Headers,
-    readonly body: Bytes,
-  ) {}
-
-  text(): string {
-    return new TextDecoder().decode(this.body)
-  }
-
-  json<T = unknown>(): T {
-    return JSON.parse(this.text())
-  }
 }
 
 export async function collect({ status, headers, chunks }: Stream): Promise<Reply> {
@@ -133,5 +119,6 @@ export function later(reply: Reply, options: { sent?: boolean } = {}): Again {
 
 export function isTransient(reply: Reply): boolean {
   if (reply.status === 500) return new RequestError(reply).code === 'SessionConsistencyLost'
-  return reply.status === 502 || reply.status === 503 || reply.status === 504
+  if (reply.status === 502) return reply.headers.get('x-synod-wrote') !== 'nothing' // else it is a handler's
+  return reply.status === 503 || reply.status === 504
 }

@@ -3,12 +3,22 @@ import { tagOf } from './json-body.js'
 
 const limits = ['timeout', 'signal']
 const claims = ['claims', 'claimsDigest']
-const request = ['headers', 'signer', 'coseHeaders']
+const request = ['params', 'headers', 'signer', 'coseHeaders']
 const retry = ['idempotencyKey', 'retrySince']
 const trust = ['serviceCertificate', 'endorsements']
 const receipt = [...trust, ...claims, 'transactionId']
 const call = [...request, ...claims, ...retry, ...limits]
-const connect = ['policy', 'serviceCertificate', 'clientCertificate', 'token', 'signer', 'state', 'verifier', ...limits]
+const connect = [
+  'policy',
+  'serviceCertificate',
+  'clientCertificate',
+  'token',
+  'signer',
+  'state',
+  'verifier',
+  'logger',
+  ...limits,
+]
 
 interface Names {
   used: string[]
@@ -47,7 +57,7 @@ export function checkOptions(of: keyof typeof functions, options: object | undef
     if (name === 'claims' && !['Undefined', 'String', 'Uint8Array', 'ArrayBuffer'].includes(tagOf(value))) {
       throw new TypeError(`claims is of the type ${tagOf(value)}: want text or a Uint8Array`)
     }
-    if (name === 'claimsDigest' && typeof (value ?? '') !== 'string') {
+    if (name === 'claimsDigest' && value !== undefined && typeof value !== 'string') {
       throw new TypeError(`claimsDigest is of the type ${tagOf(value)}: want 64 hex characters`)
     }
   }

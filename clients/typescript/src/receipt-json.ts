@@ -14,6 +14,7 @@ import {
   type Receipt,
   type ReceiptOptions,
   type Step,
+  serializable,
   stepsMax,
 } from './receipt.js'
 import { wrongService } from './signature.js'
@@ -49,7 +50,12 @@ export async function verifyJsonReceipt(content: Content, options: JsonReceiptOp
     if (!r.isSignature) checkEpoch(chain[i], r.leaf)
   }
   checkExpected([r.leaf], options)
-  return { format: 'json', bytes: bytesOf(content), transactionId: r.leaf?.id.text, claimsDigest: claimsOf(r.leaf) }
+  return serializable({
+    format: 'json',
+    bytes: bytesOf(content),
+    transactionId: r.leaf?.id.text,
+    claimsDigest: claimsOf(r.leaf),
+  })
 }
 
 // The root is signed as a digest. WebCrypto cannot verify that: it always hashes first.

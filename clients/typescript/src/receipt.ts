@@ -1,5 +1,5 @@
 // COSE receipts, and what both kinds of receipts have in common.
-import { type Bytes, base64, type Content, bytesOf, hex, sha256, utf8 } from './bytes.js'
+import { type Bytes, base64, type Content, bytesOf, hex, sha256, textOf, unbase64, utf8 } from './bytes.js'
 import { asBytes, asDigest, asList, asMap, asText, decode } from './cbor.js'
 import { encodeMessage, label } from './cose.js'
 import { parsing, ReceiptError } from './errors.js'
@@ -24,6 +24,13 @@ export interface Receipt {
   claimsDigest: string
   /** Only in COSE receipts. */
   root?: SignedRoot
+}
+
+/** Makes JSON.stringify write `bytes` as the text that the verifier of this format accepts. */
+export function serializable<R extends Receipt>(receipt: R): R {
+  const encode = receipt.format === 'cose' ? base64 : textOf
+  // Not enumerable, because structuredClone refuses functions.
+  return Object.defineProperty(receipt, 'toJSON', { value: () => ({ ...receipt, bytes: encode(receipt.bytes) }) })
 }
 
 export interface ExpectedClaims {
@@ -70,12 +77,13 @@ export function checkExpected(leaves: (Leaf | undefined)[], o: Omit<ReceiptOptio
   }
 }
 
-/** Verifies a COSE receipt, without a network. Throws a ReceiptError. */
+/** Verifies a COSE receipt, or its base64, without a network. Throws a ReceiptError. */
 export async function verifyCoseReceipt(
-  bytes: Uint8Array,
+  content: Uint8Array | string,
   options: ReceiptOptions,
 ): Promise<Receipt & { root: SignedRoot }> {
   checkOptions('verifyCoseReceipt', options)
+  const bytes = typeof content === 'string' ? parsing('the receipt', () => unbase64(content)) : content
   const { signature, leaves, roots, root } = parseCoseReceipt(bytes)
   await checkSignature(
     signature,
@@ -84,13 +92,13 @@ export async function verifyCoseReceipt(
     options,
   )
   checkExpected(leaves, options)
-  return {
+  return serializable({
     format: 'cose',
     bytes: bytesOf(bytes),
     transactionId: leaves[0].id.text,
     claimsDigest: claimsOf(leaves[0]),
     root,
-  }
+  })
 }
 
 /** Reads a COSE receipt. Nothing in the result is verified. */

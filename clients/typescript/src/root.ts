@@ -5,24 +5,9 @@ import { fieldsOf, listOf, parseJSON } from './json.js'
 import { checkOptions } from './options.js'
 import { checkSignature, parseLedgerSignature, type Trust } from './signature.js'
 import { parseTxID } from './txid.js'
+import type { Fork, SignedRoot } from './root-types.js'
 
-/** The service's signature over all transactions before `transaction_id`. Every client of Synod reads its JSON. */
-export interface SignedRoot {
-  version: 1
-  transaction_id: string
-  /** Hex. */
-  root: string
-  /** Base64 of a COSE_Sign1 message. */
-  signature: string
-}
-
-/** Two roots that cannot both be true, with the proof of that. */
-export interface Fork {
-  version: 1
-  older: SignedRoot
-  newer: SignedRoot
-  proof: string[]
-}
+export type { Fork, SignedRoot }
 
 const hashesMax = 65
 

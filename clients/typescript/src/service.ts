@@ -21,6 +21,11 @@ export class Service {
     return this.#caller.session.channel.certificate.key.fingerprint
   }
 
+  /** The fingerprint of your key that the service has, or has proven a recovery from. Null if a policy names only code. */
+  get trusted(): string | null {
+    return this.#caller.session.matched ?? null
+  }
+
   /** A copy of what the client remembers. */
   get state(): State {
     return structuredClone(this.#caller.session.state)

@@ -10,9 +10,10 @@ import {
   redirectOf,
   type Transport,
 } from './http.js'
+import type { OutageLog } from './log.js'
 import { parseProof, parseRoot, type SignedRoot, signerOf, sizeOf, verifyConsistency, verifyRoot } from './root.js'
 import { Again, backOff, join } from './retry.js'
-import type { Identity, State } from './state.js'
+import type { Identity, State, Accepted } from './state.js'
 import { parseTxID } from './txid.js'
 import { Certificate } from './x509.js'
 
@@ -27,8 +28,9 @@ export interface Setup {
   /** Milliseconds. */
   timeout: number
   state?: State
+  log?: OutageLog
   save?(state: State): Promise<void>
-  checkTrust(node: URL, state: State | undefined, signal: AbortSignal): Promise<Identity>
+  checkTrust(node: URL, state: State | undefined, signal: AbortSignal): Promise<Accepted>
   /** Returns a transport that accepts only nodes of this service. */
   dial(service: Certificate): Transport
 }
@@ -61,6 +63,7 @@ export class Session {
   // Both are set by the first refresh. Until then the session is not handed out.
   state!: State
   channel!: Channel
+  matched?: string
   readonly #closing = new AbortController()
   readonly #prefixes = new Set<string>() // recent roots that the newest is known to extend
   #ended?: Error
@@ -118,7 +121,7 @@ export class Session {
         this.check()
         const node = this.node
         try {
-          return await attempt({ node, signal })
+          return await this.watched(node, attempt({ node, signal }))
         } catch (error) {
           if (!(error instanceof Again)) throw error
           if (!signal.aborted || !last) last = error // the deadline is not the cause
@@ -132,8 +135,14 @@ export class Session {
     }
   }
 
+  watched<T>(node: URL, work: Promise<T>): Promise<T> {
+    this.setup.log?.watch(node, work)
+    return work
+  }
+
   /** After a failure, the next request may reach another service. So it has to sync first. */
   failed(node: URL, failure: Again): void {
+    if (!this.#ended) this.setup.log?.failed(node, failure)
     this.#failures++
     this.#syncedAt = undefined
     if (failure.details.untrusted) this.#trusted = undefined
@@ -190,6 +199,7 @@ export class Session {
       old?.certificate.pem === certificate.pem ? old : { certificate, transport: this.setup.dial(certificate) }
     try {
       const root = await this.#sync(channel, identity, attempt)
+      this.matched = identity.matched
       this.#trusted = { at: Date.now(), view: parseTxID(root.transaction_id).view }
     } finally {
       for (const unused of [old, channel]) if (unused !== this.channel || this.#ended) unused?.transport.close()
@@ -234,6 +244,20 @@ export class Session {
         await this.#sync(channel, this.state, attempt).catch(cause => this.#noted(cause))
       }
       throw this.#noted(error)
+    }
+  }
+
+  /**
+   * Checks that the newest root extends one that no trusted key has signed. Anybody can make up such a root, so a
+   * failure says nothing about the service's history.
+   */
+  async checkPrefix(root: SignedRoot, attempt: Attempt): Promise<void> {
+    const known = this.state.root
+    try {
+      verifyConsistency(known, root, await this.#proof(this.channel, known, root, { since: 0n }, attempt))
+    } catch (error) {
+      if (!(error instanceof HistoryError)) throw error
+      throw new ReceiptError('wrong_service', "the receipt has another key, and is not in the service's ledger")
     }
   }
 
@@ -284,7 +308,11 @@ export class Session {
     const [from, to] = a < b ? [a, b] : [b, a]
     const reply = await this.send(`/node/consistency?from=${from}&to=${to}`, {}, attempt, channel)
     if (reply.status !== 200) throw later(reply)
-    return parseProof(objectOf(reply).proof)
+    try {
+      return parseProof(objectOf(reply).proof)
+    } catch {
+      throw new HistoryError('bad_proof', known, seen)
+    }
   }
 
   /** The first history error is the answer to everything from then on. */

@@ -3,16 +3,22 @@ import { type Content, digestOf, hex } from './bytes.js'
 import { asText } from './cbor.js'
 import { IdentityError, messageOf } from './errors.js'
 import { fieldsOf, listOf, parseJSON } from './json.js'
-import { parseRoot, type SignedRoot, signerOf, verifyRoot } from './root.js'
+import { parseRoot, type SignedRoot, verifyRoot } from './root.js'
 import { Certificate } from './x509.js'
 
 export interface Identity {
   /** PEM. */
   service_certificate: string
-  /** The fingerprints of the service's earlier identities. */
+  /** The fingerprints of the service's earlier identities. They are refused from now on, and vouch for nothing. */
   previous: string[]
   /** Whether the service has shown hardware evidence. If so, a virtual one is refused from now on. */
   hardware: boolean
+}
+
+/** The identity that a trust check has accepted. */
+export interface Accepted extends Identity {
+  /** The fingerprint of the user's key that the service has, or has proven a recovery from. It is never saved. */
+  matched?: string
 }
 
 export interface State extends Identity {
@@ -47,7 +53,7 @@ async function parseState(content: Content): Promise<State> {
   const serviceCertificate = Certificate.fromPEM(asText(f.service_certificate, 'service_certificate'))
   const previous = listOf(f.previous ?? [], recoveriesMax).map(item => hex(digestOf(item)))
   const root = parseRoot(f.root)
-  if (!previous.includes(signerOf(root))) await verifyRoot(root, { serviceCertificate })
+  await verifyRoot(root, { serviceCertificate })
   return { version: 1, service_certificate: serviceCertificate.pem, previous, hardware, root }
 }
 

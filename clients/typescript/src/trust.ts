@@ -3,8 +3,8 @@ import { type Bytes, base64, randomHex } from './bytes.js'
 import { EvidenceError, IdentityError } from './errors.js'
 import { exchange, isTransient, later, type Probe, type Reply } from './http.js'
 import { Again, backOff } from './retry.js'
-import type { Identity, State } from './state.js'
-import { Certificate } from './x509.js'
+import type { Identity, State, Accepted } from './state.js'
+import { Certificate, fingerprint } from './x509.js'
 
 const roundsMax = 8
 const attemptsMax = 12
@@ -23,9 +23,10 @@ export async function checkTrust(
   node: URL,
   state: State | undefined,
   signal: AbortSignal,
-): Promise<Identity> {
+): Promise<Accepted> {
   const get = (path: string) => fetchPublic(probe, node, path, signal)
   const network = await get('/node/network')
+  refuseOtherKey(anchor, state, network)
   const virtual = await pinnedVirtual(anchor, state, network, probe, get)
   if (virtual) return virtual
 
@@ -55,6 +56,7 @@ export async function checkTrust(
         service_certificate: trusted.service_certificate,
         previous: trusted.previous ?? [],
         hardware: trusted.hardware === true,
+        matched: trusted.matched,
       }
     }
     for (const path of need ?? []) keep(path, await get(path))
@@ -71,6 +73,33 @@ async function fetchPublic(probe: Probe, node: URL, path: string, signal: AbortS
   }
 }
 
+/** Without a policy, no key but the pinned one can pass. The verifier would take seconds to say the same. */
+function refuseOtherKey({ policy, pinned }: Anchor, state: State | undefined, network: Reply): void {
+  if (policy || !pinned) return
+  const [pin, shown] = [pinned.key.fingerprint, keyOf(network)]
+  if (!shown || shown === pin) return
+  const advice =
+    'only a policy that names the code can verify a recovery. If members confirm the new fingerprint, pin the new certificate'
+  if (state && fingerprint(state.service_certificate) === shown) {
+    throw new IdentityError(
+      'other_service',
+      `the state is of the service ${shown}, but nothing proves that it follows from the trusted key ${pin}: ${advice}, and keep the state`,
+    )
+  }
+  throw new IdentityError(
+    'changed',
+    `the service at this address is ${shown}, not ${pin}: ${advice}, and move a state file on with synod monitor accept --state`,
+  )
+}
+
+function keyOf(network: Reply): string | undefined {
+  try {
+    return fingerprint(network.json<Identity>().service_certificate)
+  } catch {
+    return undefined // the verifier says what is wrong
+  }
+}
+
 /** The one case with nothing to verify: no policy, the pinned key, and no hardware now or before. */
 async function pinnedVirtual(
   { policy, pinned }: Anchor,
@@ -78,7 +107,7 @@ async function pinnedVirtual(
   network: Reply,
   probe: Probe,
   get: (path: string) => Promise<Reply>,
-): Promise<Identity | undefined> {
+): Promise<Accepted | undefined> {
   if (policy || !pinned || state?.hardware) return undefined
   try {
     const shown = Certificate.fromPEM(network.json<Identity>().service_certificate)
@@ -89,7 +118,12 @@ async function pinnedVirtual(
     if (peer && (peer.isCA || !(await peer.isSignedBy(pinned.key)))) return undefined
     if (!(await shown.isSignedBy(pinned.key))) return undefined
     if ((await get('/node/quotes/self')).json<{ format: string }>().format !== 'Insecure_Virtual') return undefined
-    return { service_certificate: shown.pem, previous: state?.previous ?? [], hardware: false }
+    return {
+      service_certificate: shown.pem,
+      previous: state?.previous ?? [],
+      hardware: false,
+      matched: pinned.key.fingerprint,
+    }
   } catch (error) {
     if (error instanceof Again) throw error
     return undefined // the verifier says what is wrong

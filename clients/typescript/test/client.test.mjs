@@ -1,4 +1,4 @@
-// The client against a service that fails and lies.
+// The client against a service that fails and lies. What all clients share is in e2e/clients/testdata/protocol.json.
 import assert from 'node:assert/strict'
 import { verify, X509Certificate } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ const utf16 = text => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf
 
 async function open(t, options, mock) {
   mock ??= await start(t)
-  const client = await connect(mock.url, { ...trust, ...options })
+  const client = await connect(mock.url, { ...trust, logger: { warn() {} }, ...options })
   t.after(() => client.close())
   return { mock, client }
 }
@@ -52,58 +52,8 @@ test('receipt and proof are fetched if the response lacks them', async t => {
 test('concurrent writes end at the newest root', async t => {
   const { mock, client } = await open(t, { state: stateFile() })
   await Promise.all(Array.from({ length: 30 }, () => client.write('/app/write')))
-  assert.equal(client.state.root.transaction_id, '2.35')
+  assert.equal(client.state.root.transaction_id, '2.65')
   assert.equal(mock.ledger.keys.size, 30)
-})
-
-test('a request that wrote nothing has no receipt, and waits for what it read', async t => {
-  const { mock, client } = await open(t)
-  mock.lies['/app/read'] = inTurn(withHeaders({ 'x-synod-status': 'Pending' }))
-  const result = await client.write('/app/read')
-  assert.deepEqual([result.wrote, result.receipt, mock.sent('/app/read').length], [false, undefined, 2])
-  await assert.rejects(client.write('/app/read', 'a', { claims: 'a' }), { stage: 'receipt', kind: 'claims' })
-})
-
-for (const [name, lie] of Object.entries({
-  'a lost response': drop,
-  503: () => failure(503, 'PrimaryNotFound', { 'retry-after': '1' }),
-  504: () => failure(504, 'GatewayTimeout'),
-  'a lost session': () => failure(500, 'SessionConsistencyLost'),
-  'a pending transaction': withHeaders({ 'x-synod-status': 'Pending' }),
-  'an invalid transaction': () => failure(503, 'TransactionReplicationFailed', { 'x-synod-status': 'Invalid' }),
-  'a root too old for the key': () => failure(410, 'IdempotencyKeyExpired'),
-})) {
-  test(`after ${name}, the client syncs and repeats the write with its key`, async t => {
-    const { mock, client } = await open(t)
-    mock.requests.length = 0
-    mock.lies['/app/write'] = inTurn(lie)
-    assert.deepEqual((await client.write('/app/write')).json(), { writes: 1 })
-    const [first, sync, second] = mock.requests
-    assert.equal(sync.path, '/node/root')
-    assert.match(first.headers['idempotency-key'], /^[0-9a-f]{32}$/)
-    assert.equal(second.headers['idempotency-key'], first.headers['idempotency-key'])
-    assert.equal(second.headers['x-synod-retry'], '5')
-  })
-}
-
-test('the response to another request counts as lost', async t => {
-  const { mock, client } = await open(t)
-  const named = (request, truth) =>
-    withHeaders({ 'x-synod-request-key': request.headers['idempotency-key'] })(request, truth)
-  const forAnother = (request, truth) => {
-    request.headers['idempotency-key'] = 'secret-of-another'
-    return named(request, truth)
-  }
-  mock.lies['/app/write'] = inTurn(forAnother, named)
-  const { transactionId } = await client.write('/app/write', 'a', { idempotencyKey: 'own' })
-  assert.equal(transactionId, mock.ledger.keys.get('own'))
-
-  mock.lies['/app/read'] = inTurn(forAnother, named)
-  assert.match((await client.read('/app/read')).headers.get('x-synod-request-key'), /^[0-9a-f]{32}$/)
-
-  const [limits, lie] = untilRetry(forAnother)
-  mock.lies['/app/write'] = lie
-  await assert.rejects(client.write('/app/write', 'a', limits), { stage: 'commit', message: /to another request$/ })
 })
 
 test('the client moves to the next node, and follows redirects only within the service', async t => {
@@ -117,16 +67,6 @@ test('the client moves to the next node, and follows redirects only within the s
   b.lies['/app/write'] = inTurn(to(wrong.url), to(c.url.replace('https', 'http')), to(c.url))
   await client.write('/app/write')
   assert.deepEqual([wrong.requests.length, c.sent('/app/write').length], [0, 1])
-})
-
-test('a redirect of a handler that has written is the result', async t => {
-  const { mock, client } = await open(t)
-  mock.lies['/app/write'] = (request, truth) => ({
-    ...withHeaders({ location: '/app/read' })(request, truth),
-    status: 307,
-  })
-  const { status } = await client.write('/app/write')
-  assert.deepEqual([status, mock.sent('/app/read').length], [307, 0])
 })
 
 test('an unknown outcome is a commit error, with which the write can be repeated', async t => {
@@ -188,7 +128,7 @@ test('a fork yields a file that anybody can verify, and ends the client', async 
   const other = mock.ledger.copy()
   await client.write('/app/write')
   const saved = readFileSync(state, 'utf8')
-  for (const length of [6, 9]) {
+  for (const length of [7, 9]) {
     while (other.size < length) other.append('')
     const error = await connect((await start(t, { ledger: other })).url, { ...trust, state }).catch(error => error)
     assert.equal(error.kind, 'fork')
@@ -300,6 +240,7 @@ test('a damaged or foreign state is never a fresh start', async t => {
     '{}',
     saved.slice(0, -9),
     saved.replace(root, '0'.repeat(64)),
+    saved.replace(root, '0'.repeat(64)).replace('[]', `["${service.fingerprint}"]`),
     saved.replace('"version":1', '"version":2'),
   ]) {
     writeFileSync(state, text)
@@ -311,7 +252,7 @@ test('a damaged or foreign state is never a fresh start', async t => {
   await assert.rejects(connect(mock.url, { ...trust, state: join(state, 'below') }), { kind: 'state' })
 })
 
-test('the verifier is loaded unless the pinned service is virtual and always was', async t => {
+test('the verifier is loaded unless the pinned service is virtual and always was, or the pin is wrong', async t => {
   const missing = { verifier: join(directory, 'missing.wasm') }
   const { mock, client } = await open(t, missing)
   const state = { load: () => JSON.stringify({ ...client.state, hardware: true }), save: assert.fail }
@@ -321,6 +262,7 @@ test('the verifier is loaded unless the pinned service is virtual and always was
       kind: 'verifier',
     })
   }
+  await assert.rejects(connect(mock.url, { serviceCertificate: stranger.cert, ...missing }), { kind: 'changed' })
   mock.lies['/node/quotes/self'] = () => ({ body: { format: 'AMD_SEV_SNP_v1' } })
   await assert.rejects(connect(mock.url, { ...trust, ...missing }), { stage: 'evidence', kind: 'verifier' })
 })
@@ -350,6 +292,8 @@ test('wrong options are refused before any request', async t => {
   for (const [options, message] of [
     [{}, /whom to trust/],
     [{ ...trust, polcy: '{}' }, /unknown option polcy/],
+    [{ ...trust, state: '' }, /state is empty/],
+    [{ policy: '{}', serviceCertificate: '' }, /not a PEM certificate/],
     [{ ...trust, policy: '' }, /policy is empty/],
     [{ serviceCertificate: 'service_cert.pem' }, /content of the PEM file/],
     [{ ...trust, signer: mismatched }, /does not match/],
@@ -386,4 +330,41 @@ test('a feed resumes at its position, and tells each event once', async t => {
     ['2.5', '2.8', '2.8', '2.8', '2.9'],
   )
   assert.equal(mock.sent('/node/root').length, 6)
+})
+
+test('params are added to the query, and what cannot be sent or proven is refused', async t => {
+  const { mock, client } = await open(t)
+  await client.read('/app/read?a=1', { params: { 'b&': ['x +#é', 0], c: false, d: undefined } })
+  await client.write('/app/write', '', { params: new URLSearchParams('e=1') })
+  await assert.rejects(client.follow('/app/feed', { params: { f: 2n } }).next(), { status: 404 })
+  const queries = () => mock.requests.filter(r => r.path.startsWith('/app/')).map(r => [...r.query].join(';'))
+  for (const options of [
+    ...[{ a: {} }, { a: null }, { a: NaN }, new Map(), 'a=1'].map(params => ({ params })),
+    ...['', null].map(claimsDigest => ({ claimsDigest })),
+    { claims: 'a', claimsDigest: '0'.repeat(64) },
+  ]) {
+    await assert.rejects(client.write('/app/write', '', options), TypeError)
+  }
+  assert.deepEqual(queries(), ['a,1;b&,x +#é;b&,0;c,false', 'e,1', 'f,2'])
+})
+
+test('results and errors survive JSON', async t => {
+  const { client } = await open(t)
+  const copy = value => JSON.parse(JSON.stringify(value))
+  const result = await client.write('/app/write', 'a')
+  const { body, headers, receipt, transactionId } = copy(result)
+  assert.deepEqual([atob(body), headers['x-synod-status']], [result.text(), 'Committed'])
+  const again = await verifyCoseReceipt(receipt.bytes, { ...trust, transactionId, claims: 'a' })
+  assert.deepEqual(again, structuredClone(result.receipt))
+  const { name, stage, message, response } = await client.write('/app/other').catch(copy)
+  assert.deepEqual([name, stage, message, response.status], ['RequestError', 'request', 'ResourceNotFound', 404])
+})
+
+test('the logger gets one warning for many failures, and cannot end a write', async t => {
+  const warn = t.mock.fn(assert.fail)
+  const { mock, client } = await open(t, { logger: { warn } })
+  t.mock.method(performance, 'now', () => 0)
+  mock.lies['/app/write'] = inTurn(drop, drop, drop)
+  await client.write('/app/write')
+  assert.equal(warn.mock.callCount(), 1)
 })

@@ -106,7 +106,10 @@ export const failure = (status, code, headers) => ({ status, headers, body: { er
 function write(ledger, { headers, body }) {
   const key = headers['idempotency-key']
   const replayed = ledger.keys.has(key)
-  if (!replayed) ledger.keys.set(key, ledger.append(body))
+  if (!replayed) {
+    ledger.append('') // the signature of the last root
+    ledger.keys.set(key, ledger.append(body))
+  }
   const [id, since] = [ledger.keys.get(key), Number(headers['x-synod-since'])]
   return {
     body: { writes: ledger.keys.size },
