@@ -3,7 +3,6 @@ package receipt
 import (
 	"crypto/ecdsa"
 	"crypto/sha256"
-	"crypto/x509"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -107,7 +106,7 @@ func (r *COSEReceipt) endorsed(o Options) (*ecdsa.PublicKey, error) {
 	if err != nil || epoch == nil {
 		return key, err
 	}
-	if !epoch.contains(r.SignatureTxID) {
+	if !epoch.Contains(r.SignatureTxID) {
 		return nil, fmt.Errorf("%w: signature %s is outside the range of the endorsed key", ErrWrongService, r.SignatureTxID)
 	}
 	for _, p := range r.Proofs {
@@ -115,7 +114,7 @@ func (r *COSEReceipt) endorsed(o Options) (*ecdsa.PublicKey, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !epoch.contains(id) {
+		if !epoch.Contains(id) {
 			return nil, fmt.Errorf("%w: %s is outside the range of the endorsed key", ErrWrongService, id)
 		}
 	}
@@ -126,65 +125,30 @@ func (r *COSEReceipt) root(i int) [32]byte {
 	return merkle.Path(r.Proofs[i].Path).Root(r.Proofs[i].Digest())
 }
 
-// epoch is the range of transactions of one service identity, including both ends.
-type epoch struct{ start, end synod.TxID }
-
-func (e *epoch) contains(id synod.TxID) bool {
-	return id.SeqNo >= e.start.SeqNo && id.SeqNo <= e.end.SeqNo &&
-		id.View >= e.start.View && id.View <= e.end.View
-}
-
 // signer follows the endorsements from the trusted key to the key that must have signed the
 // receipt. Without endorsements, the epoch is nil, and the current key must have signed.
-func (r *COSEReceipt) signer(o Options) (*ecdsa.PublicKey, *epoch, error) {
+func (r *COSEReceipt) signer(o Options) (*ecdsa.PublicKey, *cose.Epoch, error) {
 	cert, err := o.trusted()
 	if err != nil {
 		return nil, nil, err
 	}
 	key := cert.PublicKey.(*ecdsa.PublicKey) // trusted has checked
 	spki := cert.RawSubjectPublicKeyInfo
-	var last *epoch
-	for i, b := range o.Endorsements {
-		e, m, err := cose.ParseEndorsement(b)
-		if err != nil {
-			return nil, nil, malformed("endorsement %d: %w", i, err)
-		}
-		if err := m.Verify(key, nil); err != nil {
-			return nil, nil, fmt.Errorf("%w: endorsement %d: %w", ErrWrongService, i, err)
-		}
-		if e.EpochEnd.IsZero() {
-			return nil, nil, fmt.Errorf("%w: in endorsement %d the service endorses itself", ErrWrongService, i)
-		}
-		// A recovered service begins two views and one seqno after the end of the previous
-		// service.
-		if last != nil && (last.start.View-2 != e.EpochEnd.View || last.start.SeqNo-1 != e.EpochEnd.SeqNo) {
-			return nil, nil, fmt.Errorf("%w: transactions are missing before endorsement %d", ErrWrongService, i)
-		}
-		// Whoever has an old key can sign further endorsements. They must lead into the past.
-		if last != nil && (e.EpochEnd.SeqNo >= last.end.SeqNo || e.EpochEnd.View >= last.end.View) {
-			return nil, nil, fmt.Errorf("%w: endorsement %d ends at %s, not before the key that signed it", ErrWrongService, i, e.EpochEnd)
-		}
-		last = &epoch{e.EpochStart, e.EpochEnd}
-		spki = e.EndorsedKey
-		if key, err = parseKey(spki); err != nil {
-			return nil, nil, malformed("endorsement %d: %w", i, err)
-		}
+	epochs, err := cose.FollowEndorsements(key, o.Endorsements)
+	if errors.Is(err, cose.ErrNotEndorsed) {
+		return nil, nil, fmt.Errorf("%w: %w", ErrWrongService, err)
+	}
+	if err != nil {
+		return nil, nil, malformed("%w", err)
+	}
+	var last *cose.Epoch
+	if len(epochs) > 0 {
+		last = &epochs[len(epochs)-1]
+		key, spki = last.Key, last.KeyDER
 	}
 	kid := sha256.Sum256(spki)
 	if hex.EncodeToString(kid[:]) != r.KID {
 		return nil, nil, fmt.Errorf("%w: signed with key %.8q…, not %.4x…", ErrWrongService, r.KID, kid)
 	}
 	return key, last, nil
-}
-
-func parseKey(spki []byte) (*ecdsa.PublicKey, error) {
-	pub, err := x509.ParsePKIXPublicKey(spki)
-	if err != nil {
-		return nil, err
-	}
-	key, ok := pub.(*ecdsa.PublicKey)
-	if !ok {
-		return nil, errors.New("not an ECDSA key")
-	}
-	return key, nil
 }

@@ -20,6 +20,7 @@ var ErrEmpty = errors.New("nothing says which service to trust: pass its certifi
 type Identity struct {
 	fingerprint string
 	certificate *x509.Certificate // nil if the user gave only the fingerprint
+	earlier     []Earlier         // newest first
 }
 
 // Fingerprint returns the name of a service's key: the SHA-256 of the public key, in hex. A renewal
@@ -68,5 +69,6 @@ func (id Identity) Match(cert *x509.Certificate) (Identity, bool) {
 	if id.fingerprint != Fingerprint(cert) && id.fingerprint != sha256hex.Sum(cert.Raw) {
 		return Identity{}, false
 	}
-	return FromCertificate(cert), true
+	id.fingerprint, id.certificate = Fingerprint(cert), cert
+	return id, true
 }

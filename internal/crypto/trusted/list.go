@@ -15,23 +15,23 @@ import (
 type List []Identity
 
 // ParseList reads a user's file with one or more certificates. Of several with the same key, the last counts.
+// It verifies the endorsements that follow a certificate; see Identity.HistoryPEM.
 func ParseList(text []byte) (List, error) {
-	blocks, err := textfile.PEM(text)
+	sections, err := readSections(text)
 	if err != nil {
 		return nil, err
 	}
 	var list List
 	position := map[string]int{}
-	for block, rest := pem.Decode(blocks); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type != "CERTIFICATE" {
-			continue
-		}
-		cert, err := x509.ParseCertificate(block.Bytes)
+	for _, s := range sections {
+		id, err := FromCertificate(s.certificate).WithEarlier(s.endorsements, s.earlier)
 		if err != nil {
-			return nil, fmt.Errorf("certificate: %w", err)
+			return nil, err
 		}
-		id := FromCertificate(cert)
 		if at, seen := position[id.fingerprint]; seen {
+			if id.earlier == nil {
+				id.earlier = list[at].earlier // a renewed certificate was appended to a history
+			}
 			list[at] = id
 			continue
 		}
@@ -42,6 +42,42 @@ func ParseList(text []byte) (List, error) {
 		return nil, errors.New("not a PEM certificate")
 	}
 	return list, nil
+}
+
+// section is a certificate in a file, with the unchecked blocks that follow it.
+type section struct {
+	certificate  *x509.Certificate
+	endorsements [][]byte
+	earlier      []*x509.Certificate
+}
+
+func readSections(text []byte) ([]*section, error) {
+	blocks, err := textfile.PEM(text)
+	if err != nil {
+		return nil, err
+	}
+	var sections []*section
+	current := &section{} // blocks before the first certificate belong to no key
+	for block, rest := pem.Decode(blocks); block != nil; block, rest = pem.Decode(rest) {
+		switch block.Type {
+		case "CERTIFICATE":
+			cert, err := x509.ParseCertificate(block.Bytes)
+			if err != nil {
+				return nil, fmt.Errorf("certificate: %w", err)
+			}
+			current = &section{certificate: cert}
+			sections = append(sections, current)
+		case blockEarlier:
+			cert, err := x509.ParseCertificate(block.Bytes)
+			if err != nil {
+				return nil, fmt.Errorf("certificate of an earlier identity: %w", err)
+			}
+			current.earlier = append(current.earlier, cert)
+		case blockEndorsement:
+			current.endorsements = append(current.endorsements, block.Bytes)
+		}
+	}
+	return sections, nil
 }
 
 // Parse reads a text that must have exactly one key. Use it where a person compares one fingerprint:
