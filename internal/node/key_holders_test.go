@@ -11,6 +11,7 @@ import (
 	"synod/examples/logging/logapp"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/node/tee"
 	"synod/internal/store/founding"
 	"synod/internal/store/kv"
@@ -53,7 +54,9 @@ func verdictOn(t *testing.T, a *evidence.Answers, policy *evidence.Policy) *evid
 		policy, err = evidence.ParsePolicy(a.JoinPolicy)
 		succeeds(t, err)
 	}
-	return evidence.Service(a, evidence.Trusted{ServiceCertificate: []byte(a.ServiceCertificate)}, evidence.Options{Policy: policy, Roots: snpRoot()})
+	services, err := trusted.ParseList([]byte(a.ServiceCertificate))
+	succeeds(t, err)
+	return evidence.Service(a, evidence.Trusted{Services: services}, evidence.Options{Policy: policy, Roots: snpRoot()})
 }
 
 func wantUnprovenOrigin(t *testing.T, r *evidence.Result, reason string) {

@@ -14,8 +14,10 @@ import (
 
 	"synod/internal/base/reason"
 	"synod/internal/cli/command"
-	"synod/internal/cli/pemfile"
+	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/verify/audit"
+	"synod/internal/verify/evidence"
 )
 
 func newIdentityAudit(env *command.Env) *cobra.Command {
@@ -28,6 +30,9 @@ application, and the proposals and votes that introduced them. It uses what the
 node serves to everyone, and says what is missing or only the service's word.
 
 The node reads its whole ledger for this: a long one needs a higher --timeout.
+The service must match each of --fingerprint, --service-cert and the policy's
+service_keys that you pass. Without any, the audit shows only that the responses
+are consistent, and not whose they are.
 Without --policy, virtual nodes are accepted. Exit code 3: a check failed.`,
 		Example: `  synod identity audit https://127.0.0.1:8000
   synod identity audit https://127.0.0.1:8000 --receipt receipt.json --record audit.json`,
@@ -39,15 +44,15 @@ Without --policy, virtual nodes are accepted. Exit code 3: a check failed.`,
 	receipt := f.String("receipt", "", "receipt to verify, JSON or COSE, also from before a recovery")
 	record := f.String("record", "", "write the node's responses to this file, for the verifier page")
 	c.RunE = func(cmd *cobra.Command, a []string) (err error) {
-		o := audit.Options{Fingerprint: *fingerprint, Live: true, AllowExpired: n.AllowExpired}
+		o := audit.Options{Live: true, AllowExpired: n.AllowExpired}
 		o.Evidence.Roots = env.Roots
 		if o.Evidence.Policy, err = command.ReadPolicy(env, *policy); err != nil {
 			return err
 		}
-		if o.Fingerprint == "" && n.ServiceCert != "" {
-			if o.Fingerprint, err = pemfile.Read(n.ServiceCert, pemfile.Fingerprint); err != nil {
-				return err
-			}
+		o.Services, err = listedServices(n)
+		replaced := *fingerprint != "" && !f.Changed("service-cert")
+		if err != nil && !replaced {
+			return err
 		}
 		if *receipt != "" {
 			if o.Receipt, err = command.ReadInput(env, *receipt); err != nil {
@@ -58,9 +63,14 @@ Without --policy, virtual nodes are accepted. Exit code 3: a check failed.`,
 		if len(a) > 0 {
 			n.URL = a[0]
 		}
-		rec, err := collect(cmd.Context(), env, n, *record)
+		rec, err := Collect(cmd.Context(), env, n, *record)
 		if err != nil {
 			return err
+		}
+		if *fingerprint != "" {
+			if o.Services, err = withFingerprint(env, cmd, o.Services, *fingerprint, rec); err != nil {
+				return err
+			}
 		}
 		rep, err := audit.Check(rec, o)
 		if err != nil {
@@ -79,8 +89,28 @@ Without --policy, virtual nodes are accepted. Exit code 3: a check failed.`,
 	return c
 }
 
-// collect asks the node of n, and writes the record to a file if one is named.
-func collect(ctx context.Context, env *command.Env, n *command.Conn, file string) (*audit.Record, error) {
+// withFingerprint returns what an audit with --fingerprint trusts. The service must match an explicit
+// --service-cert too. SYNOD_SERVICE_CERT is only a default, which the flag replaces.
+func withFingerprint(env *command.Env, cmd *cobra.Command, listed trusted.List, fingerprint string, rec *audit.Record) (trusted.List, error) {
+	id, err := trusted.ParseFingerprint(fingerprint)
+	if err != nil {
+		return nil, command.Unverified(fmt.Errorf("--fingerprint: %w", err))
+	}
+	service, err := identity.ParseCertPEM([]byte(rec.Answers.ServiceCertificate))
+	if err != nil {
+		return nil, fmt.Errorf("the service's certificate: %w", err)
+	}
+	if _, ok := listed.Match(service); !ok && len(listed) > 0 {
+		if cmd.Flags().Changed("service-cert") {
+			return listed, nil // the audit refuses the service, and says why
+		}
+		command.Warn(env, "SYNOD_SERVICE_CERT names another service than this one; --fingerprint replaces it")
+	}
+	return trusted.List{id}, nil
+}
+
+// Collect asks the node of n, and writes the record to a file if one is named.
+func Collect(ctx context.Context, env *command.Env, n *command.Conn, file string) (*audit.Record, error) {
 	ctx, cancel := command.WithTimeout(ctx, n.Timeout)
 	defer cancel()
 	node, err := newPinnedNode(cmp.Or(n.URL, command.DefaultURL))
@@ -124,14 +154,16 @@ func printAudit(p *command.Printer, r *audit.Report) {
 	compared := "not compared"
 	if r.Compared {
 		compared = "as expected"
+	} else if r.Evidence.Steps[0].Result == evidence.Failed {
+		compared = "refused"
 	}
 	fmt.Fprintf(w, "service at %s (%s)\nfingerprint %s (%s)\n\nIdentities, oldest first\n", r.Address, r.Status, r.Fingerprint, compared)
 	for _, id := range r.Identities {
-		fmt.Fprintf(w, "%s  %s\n", id.Fingerprint, describeIdentity(id))
+		fmt.Fprintf(w, "%s  %s\n", id.Fingerprint, describeIdentity(id, r.Compared))
 	}
 	fmt.Fprintln(w, "\nEvidence")
 	printSteps(p, r.Evidence)
-	fmt.Fprintln(w, "\nCode")
+	fmt.Fprintln(w, "\nCode\nThis list and the proposals below are unsigned: they are the word of the node.")
 	for _, c := range r.Code {
 		fmt.Fprintf(w, "%-12s  %s\n", c.Kind, c.Value)
 		if c.Detail != "" {
@@ -147,7 +179,11 @@ func printAudit(p *command.Printer, r *audit.Report) {
 		if r.Receipt.TransactionID.IsZero() {
 			what = "a root of the ledger"
 		}
-		fmt.Fprintf(w, "\nReceipt\nverified: %s, by identity %s\n", what, r.ReceiptBy)
+		verdict := "consistent"
+		if r.Receipt.Trusted != nil {
+			verdict = "verified"
+		}
+		fmt.Fprintf(w, "\nReceipt\n%s: %s, by identity %s\n", verdict, what, r.ReceiptBy)
 	}
 	fmt.Fprintln(w)
 	for _, note := range r.Notes {
@@ -155,12 +191,14 @@ func printAudit(p *command.Printer, r *audit.Report) {
 	}
 }
 
-func describeIdentity(id audit.Identity) string {
+func describeIdentity(id audit.Identity, compared bool) string {
 	switch {
 	case id.Present && id.First.IsZero():
 		return "present"
 	case id.Present:
 		return fmt.Sprintf("present, since %s", id.First)
+	case id.Endorsed && !compared:
+		return fmt.Sprintf("%s to %s, endorsed by the present key", id.First, id.Last)
 	case id.Endorsed:
 		return fmt.Sprintf("%s to %s, endorsement verified", id.First, id.Last)
 	}
@@ -180,13 +218,6 @@ func printProposal(w io.Writer, p audit.Proposal) {
 		fmt.Fprintln(w, "the constitution accepted it without votes")
 	}
 	for _, v := range p.Votes {
-		side, proof := "against", "the service's word"
-		if v.For {
-			side = "for"
-		}
-		if v.Signed {
-			proof = "ballot's signature verified"
-		}
-		fmt.Fprintf(w, "%-12s  %s (%s)\n%s", side, who(v.Member), proof, reason.Quote("  ", v.Comment))
+		fmt.Fprintf(w, "%-12s  %s (%s)\n%s", v.Side, who(v.Member), v.Basis, reason.Quote("  ", v.Comment))
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/identity"
-	"synod/internal/verify/audit"
+	"synod/internal/crypto/trusted"
 	"synod/internal/verify/evidence"
 )
 
@@ -53,28 +53,34 @@ service's public key, and stays the same when the certificate is renewed.
 		if err != nil {
 			return err
 		}
-		cert, err := identity.ParseCertPEM(id.ServiceCertificate)
+		shown, err := trusted.Parse(id.ServiceCertificate)
 		if err != nil {
 			return err
 		}
-		fingerprint := sha256hex.Sum(cert.RawSubjectPublicKeyInfo)
-		if *want != "" && !audit.Names(*want, cert) {
-			return command.Unverified(fmt.Errorf("wrong service at %s: its fingerprint is %s, want %s", *address, fingerprint, *want))
+		cert, fingerprint := shown.Certificate(), shown.Fingerprint()
+		var matched *string
+		advice := "\nThe node's certificates are consistent, but it is not known whose they are: get the fingerprint from a member, and pass --fingerprint."
+		if f.Changed("fingerprint") {
+			wanted, _ := trusted.ParseFingerprint(*want) // a malformed one matches no key
+			if _, ok := wanted.Match(cert); !ok {
+				return command.Unverified(fmt.Errorf("wrong service at %s: its fingerprint is %s, want %s", *address, fingerprint, *want))
+			}
+			matched, advice = &fingerprint, ""
 		}
 		if *out == "" && !p.WantsJSON() {
 			fmt.Fprintf(env.Stderr, "fingerprint %s\n", fingerprint)
-			_, err := p.Out.Write(id.ServiceCertificate)
+			_, err := p.Out.Write(shown.PEM())
 			return err
 		}
 		if *out != "" {
-			if err := command.Save(env.Stderr, *out, id.ServiceCertificate); err != nil {
+			if err := command.Save(env.Stderr, *out, shown.PEM()); err != nil {
 				return err
 			}
 		}
 		return p.Line(map[string]any{
-			"fingerprint": sha256hex.Sum(cert.Raw), "key_fingerprint": fingerprint, "file": *out, "certificate": string(id.ServiceCertificate),
-			"service_status": id.ServiceStatus, "recovery_count": id.RecoveryCount,
-		}, "wrote %s: fingerprint %s (%s)", *out, fingerprint, id.ServiceStatus)
+			"fingerprint": sha256hex.Sum(cert.Raw), "key_fingerprint": fingerprint, "file": *out, "certificate": string(shown.PEM()),
+			"service_status": id.ServiceStatus, "recovery_count": id.RecoveryCount, "trusted": matched,
+		}, "wrote %s: fingerprint %s (%.30s)%s", *out, fingerprint, id.ServiceStatus, advice)
 	}
 	return c
 }
@@ -132,23 +138,20 @@ Each step is "ok", "failed", "not compared" (nothing to compare with) or
 			}
 			o.AllowVirtual = true
 		}
-		trusted := evidence.Trusted{AllowExpired: n.AllowExpired}
-		if n.ServiceCert != "" {
-			if trusted.ServiceCertificate, err = pemfile.ReadServiceCertificate(n.ServiceCert); err != nil {
-				return err
-			}
+		known := evidence.Trusted{AllowExpired: n.AllowExpired}
+		if known.Services, err = listedServices(n); err != nil {
+			return err
 		}
 		responses, network, err := Fetch(cmd.Context(), n, o.Nonce)
 		if err != nil {
 			return err
 		}
-		rep := &identityReport{ServiceStatus: network.ServiceStatus, RecoveryCount: network.RecoveryCount, Result: evidence.Service(responses, trusted, o)}
-		if rep.Fingerprint, err = pemfile.Fingerprint([]byte(network.ServiceCertificate)); err != nil {
+		rep := &identityReport{ServiceStatus: network.ServiceStatus, RecoveryCount: network.RecoveryCount, Result: evidence.Service(responses, known, o)}
+		shown, err := identity.ParseCertPEM([]byte(network.ServiceCertificate))
+		if err != nil {
 			return err
 		}
-		if rep.CertificateDigest, err = pemfile.CertificateDigest([]byte(network.ServiceCertificate)); err != nil {
-			return err
-		}
+		rep.Fingerprint, rep.CertificateDigest = trusted.Fingerprint(shown), sha256hex.Sum(shown.Raw)
 		return rep.print(p)
 	}
 	return c
@@ -161,10 +164,21 @@ func (rep *identityReport) print(p *command.Printer) error {
 		}
 		return refusal(rep.Result)
 	}
-	if first := rep.Steps[0]; first.Result == evidence.OK {
+	if rep.Trusted != nil {
 		fmt.Fprintf(p.Out, "node %s belongs to the service %s (%s, %s)\n",
 			command.ShortID(rep.NodeID), command.ShortID(rep.Fingerprint), rep.ServiceStatus, command.Counted(rep.RecoveryCount, "recovery"))
 	}
+	if rep.Accepted && rep.Trusted == nil {
+		fmt.Fprintln(p.Out, "the responses are consistent, but it is not known whose they are")
+	}
 	printSteps(p, rep.Result)
 	return refusal(rep.Result)
+}
+
+// listedServices returns the services of --service-cert, or none without that flag.
+func listedServices(n *command.Conn) (trusted.List, error) {
+	if n.ServiceCert == "" {
+		return nil, nil
+	}
+	return pemfile.ReadTrusted(n.ServiceCert)
 }

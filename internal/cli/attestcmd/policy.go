@@ -15,7 +15,6 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/cli/constitutioncmd"
-	"synod/internal/cli/pemfile"
 	"synod/internal/crypto/attest"
 	"synod/internal/script/bundle"
 	"synod/internal/store/founding"
@@ -110,14 +109,12 @@ func recordPolicy(ctx context.Context, n *command.Conn, env *command.Env) (*evid
 	if err != nil {
 		return nil, err
 	}
-	trusted := evidence.Trusted{}
-	if n.ServiceCert != "" {
-		if trusted.ServiceCertificate, err = pemfile.ReadServiceCertificate(n.ServiceCert); err != nil {
-			return nil, err
-		}
+	services, err := listedServices(n)
+	if err != nil {
+		return nil, err
 	}
 	options := evidence.Options{Roots: env.Roots, AllowVirtual: true}
-	if err := refusal(evidence.Service(responses, trusted, options)); err != nil {
+	if err := refusal(evidence.Service(responses, evidence.Trusted{Services: services}, options)); err != nil {
 		return nil, err
 	}
 	p, err := evidence.Record(responses, options)

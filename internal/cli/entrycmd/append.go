@@ -55,7 +55,8 @@ Nobody can change or delete an entry.`,
 		if err != nil {
 			return err
 		}
-		return p.Line(map[string]string{"transactionId": id, "collectionId": e.CollectionID}, "appended %s to %s: committed, receipt verified", id, e.CollectionID)
+		return p.Line(map[string]string{"transactionId": id, "collectionId": e.CollectionID, "trusted": l.services[0].Fingerprint()},
+			"appended %s to %s: committed, receipt verified", id, e.CollectionID)
 	}
 	return c
 }

@@ -46,7 +46,7 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 			return err
 		}
 		if *out == "" {
-			return p.Line(e, "%s", strings.TrimSuffix(e.Contents, "\n"))
+			return p.Line(e.Entry, "%s", strings.TrimSuffix(e.Contents, "\n"))
 		}
 		if err := command.KeepTrusted(env.Stderr, *out, []byte(e.Contents)); err != nil {
 			return err
@@ -54,22 +54,22 @@ are shown as \uXXXX; --out and -o json give the exact contents.`,
 		if err := wholefile.Write(*out, []byte(e.Contents), 0o600); err != nil {
 			return err
 		}
-		return p.Line(e, "wrote %s: the contents of %s, verified", *out, e.TransactionID)
+		return p.Line(e.Entry, "wrote %s: the contents of %s, verified\n%s", *out, e.TransactionID, e.signer.Describe())
 	}
 	return c
 }
 
 // get proves the entry of r's transaction, or else the newest one of its collection.
-func (n *access) get(cmd *cobra.Command, r *wire.Record) (wire.Entry, error) {
+func (n *access) get(cmd *cobra.Command, r *wire.Record) (proven, error) {
 	l, err := n.connect(cmd)
 	if err != nil {
-		return wire.Entry{}, err
+		return proven{}, err
 	}
 	defer l.Close()
 	if r.TransactionID == "" {
 		res, err := l.Read(cmd.Context(), path("transactions/current", url.Values{"collectionId": {*r.CollectionID}}), nil)
 		if err != nil {
-			return wire.Entry{}, err
+			return proven{}, err
 		}
 		r.TransactionID = res.Header.Get(wire.WrittenHeader)
 	}

@@ -17,6 +17,7 @@ import (
 	"synod/internal/base/ctxtime"
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
+	"synod/internal/crypto/trusted"
 	"synod/internal/ledgerapp/wire"
 )
 
@@ -48,7 +49,12 @@ func (n *access) connect(cmd *cobra.Command) (*ledger, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &ledger{Service: s, verifier: newVerifier(s.Client().ServiceCertificate()), timeout: n.Timeout}
+	services, err := trusted.ParseList(s.Client().ServiceCertificate())
+	if err != nil {
+		s.Close()
+		return nil, err
+	}
+	l := &ledger{Service: s, verifier: &verifier{services: services}, timeout: n.Timeout}
 	err = l.read(cmd.Context(), path("ledger", url.Values{}), &l.about)
 	switch status := refusal(err).Status; {
 	case err == nil && l.about.LedgerType != "":
@@ -108,7 +114,7 @@ func (l *ledger) read(ctx context.Context, path string, out any) error {
 }
 
 // prove fetches the receipt of r.TransactionID into r, verifies r, and returns its entry.
-func (l *ledger) prove(ctx context.Context, r *wire.Record) (wire.Entry, error) {
+func (l *ledger) prove(ctx context.Context, r *wire.Record) (proven, error) {
 	ctx, cancel := command.WithTimeout(ctx, l.timeout)
 	defer cancel()
 	id := r.TransactionID
@@ -118,11 +124,11 @@ func (l *ledger) prove(ctx context.Context, r *wire.Record) (wire.Entry, error) 
 			err = ctxtime.Sleep(ctx, loadingPause)
 		}
 		if err != nil {
-			return wire.Entry{}, fmt.Errorf("receipt of %s: %w", id, err)
+			return proven{}, fmt.Errorf("receipt of %s: %w", id, err)
 		}
 	}
 	if len(r.ApplicationClaims) == 0 {
-		return wire.Entry{}, hint.Add(fmt.Errorf("transaction %s %w", id, errNoEntry), "`synod entry list` shows the transaction of each entry")
+		return proven{}, hint.Add(fmt.Errorf("transaction %s %w", id, errNoEntry), "`synod entry list` shows the transaction of each entry")
 	}
 	r.TransactionID = id // not the one in the response
 	e, err := l.verify(*r)

@@ -1,41 +1,35 @@
 package entrycmd
 
 import (
-	"encoding/pem"
 	"errors"
 
 	"synod/internal/base/hint"
+	"synod/internal/crypto/trusted"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/verify/report"
 	"synod/receipt"
 )
 
 // verifier checks records. It is safe for concurrent use.
 type verifier struct {
-	trusted [][]byte // the service's certificates: each recovery adds one
-	cache   receipt.Cache
+	services trusted.List
+	cache    receipt.Cache
 }
 
-func newVerifier(certs []byte) *verifier {
-	v := &verifier{}
-	for block, rest := pem.Decode(certs); block != nil; block, rest = pem.Decode(rest) {
-		v.trusted = append(v.trusted, pem.EncodeToMemory(block))
-	}
-	return v
+// proven is an entry with the key that vouches for it.
+type proven struct {
+	wire.Entry
+	signer report.Signer
 }
 
-// verify returns the entry that a record proves.
-func (v *verifier) verify(r wire.Record) (e wire.Entry, err error) {
+// verify is report.VerifyRecord with advice for the user.
+func (v *verifier) verify(r wire.Record) (proven, error) {
 	if r.Receipt == nil {
-		return e, hint.Add(errors.New("it has no receipt"), "export with --receipts, or save the whole response to a request for a receipt, once its state is Ready")
+		return proven{}, hint.Add(errors.New("it has no receipt"), "export with --receipts, or save the whole response to a request for a receipt, once its state is Ready")
 	}
-	err = receipt.ErrTrust
-	for _, cert := range v.trusted {
-		if e, err = r.Verify(receipt.Options{ServiceCert: cert, Cache: &v.cache}); !errors.Is(err, receipt.ErrWrongService) {
-			break
-		}
-	}
+	e, signer, err := report.VerifyRecord(r, v.services, &v.cache)
 	if errors.Is(err, receipt.ErrWrongService) {
-		return e, hint.Add(err, "check --service-cert. A receipt that was saved before a recovery needs the certificate of that time; the file may have several")
+		err = hint.Add(err, "check --service-cert. A receipt that was saved before a recovery needs the certificate of that time; the file may have several")
 	}
-	return e, err
+	return proven{e, signer}, err
 }

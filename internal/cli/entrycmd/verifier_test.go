@@ -6,6 +6,7 @@ import (
 
 	"synod/app"
 	"synod/app/apptest"
+	"synod/internal/crypto/trusted"
 	"synod/internal/ledgerapp/wire"
 	"synod/internal/verify/report"
 	"synod/receipt"
@@ -21,6 +22,10 @@ func TestBothVerifiersGiveTheSameVerdict(t *testing.T) {
 	})
 	s := apptest.New(t, a, apptest.WithUser("user", nil))
 	res, cert := s.As("user").With("x-synod-wait", "receipt").Post("/claim", nil), []byte(s.Certificate())
+	services, err := trusted.ParseList(cert)
+	if err != nil {
+		t.Fatal(err)
+	}
 	good := `{"collectionId":"c","contents":"` + contents + `",` + string(jsonLine(wire.Proof{
 		ApplicationClaims: []wire.Claim{claim}, Receipt: wire.FromCCF([]byte(res.Header("x-synod-receipt"))), TransactionID: res.TxID().String(),
 	})[1:])
@@ -46,8 +51,8 @@ func TestBothVerifiersGiveTheSameVerdict(t *testing.T) {
 		{`"transactionId":"`, `"transactionId":"1`, "transaction ID differs"},
 	} {
 		text := strings.Replace(good, c.from, c.to, 1)
-		_, ofReport := report.VerifyReceipt([]byte(text), receipt.Options{ServiceCert: cert})
-		for name, err := range map[string]error{"receipt": ofReport, "entry": new(verified).stream(t.Context(), strings.NewReader(text), newVerifier(cert))} {
+		_, ofReport := report.VerifyReceipt([]byte(text), services, receipt.Options{})
+		for name, err := range map[string]error{"receipt": ofReport, "entry": new(verified).stream(t.Context(), strings.NewReader(text), &verifier{services: services})} {
 			if (err == nil) != (c.fault == "") || err != nil && !strings.Contains(err.Error(), c.fault) {
 				t.Errorf("%s verify, %q for %q: got %v, want %q", name, c.to, c.from, err, c.fault)
 			}

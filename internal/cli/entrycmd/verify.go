@@ -9,6 +9,7 @@ import (
 	"iter"
 	"os"
 	"runtime"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,6 +20,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
 	"synod/internal/ledgerapp/wire"
+	"synod/internal/verify/report"
 	"synod/receipt"
 )
 
@@ -29,10 +31,21 @@ type verified struct {
 	Last     synod.TxID  `json:"last"`
 	Entry    *wire.Entry `json:"entry,omitempty"` // if there is only one
 	Unproven []string    `json:"unproven"`
+	// Trusted is the key of the last entry. Signers has all: a file of certificates may list unrelated services.
+	Trusted *string     `json:"trusted"`
+	Signers []signedRun `json:"signers"`
+}
+
+// signedRun is a sequence of entries for which the same key vouches.
+type signedRun struct {
+	report.Signer
+	Entries int        `json:"entries"`
+	First   synod.TxID `json:"first"`
+	Last    synod.TxID `json:"last"`
 }
 
 // add demands the ledger's order, which finds duplicates without a list of all transactions.
-func (v *verified) add(e wire.Entry) error {
+func (v *verified) add(e proven) error {
 	id, err := synod.ParseTxID(e.TransactionID)
 	switch {
 	case err != nil:
@@ -43,10 +56,31 @@ func (v *verified) add(e wire.Entry) error {
 		return fmt.Errorf("transaction %s follows %s: it appears twice, or the order was changed", id, v.Last)
 	}
 	v.First, v.Last, v.Entry = cmp.Or(v.First, id), id, nil
-	if v.Entries++; v.Entries == 1 {
-		v.Entry = &e
+	v.Entries++
+	if v.Entries == 1 {
+		v.Entry = &e.Entry
 	}
+	v.Trusted = e.signer.Trusted
+	if len(v.Signers) == 0 || v.Signers[len(v.Signers)-1].Describe() != e.signer.Describe() {
+		v.Signers = append(v.Signers, signedRun{Signer: e.signer, First: id})
+	}
+	run := &v.Signers[len(v.Signers)-1]
+	run.Entries++
+	run.Last = id
 	return nil
+}
+
+// limits says what is not verified, and which keys vouch for the rest.
+func (v *verified) limits() string {
+	text := []string{"Receipts do not prove tags, or that no entry is missing."}
+	for _, run := range v.Signers {
+		key := run.Describe()
+		if len(v.Signers) > 1 {
+			key = fmt.Sprintf("%s to %s: %s", run.First, run.Last, key)
+		}
+		text = append(text, key)
+	}
+	return strings.Join(text, "\n")
 }
 
 func newVerify(env *command.Env) *cobra.Command {
@@ -72,11 +106,10 @@ Exit code 3: verification failed.`,
 		if err != nil {
 			return err
 		}
-		const unproven = "Receipts do not prove tags, or that no entry is missing."
 		if e := v.Entry; e != nil {
-			return p.Line(v, "verified: entry %s\n  collection  %s\n  contents    %s\n%s", v.First, oneLine(e.CollectionID, wire.CollectionIDMax), oneLine(e.Contents, 1000), unproven)
+			return p.Line(v, "verified: entry %s\n  collection  %s\n  contents    %s\n%s", v.First, oneLine(e.CollectionID, wire.CollectionIDMax), oneLine(e.Contents, 1000), v.limits())
 		}
-		return p.Line(v, "verified: %d entries, from %s to %s\n%s", v.Entries, v.First, v.Last, unproven)
+		return p.Line(v, "verified: %d entries, from %s to %s\n%s", v.Entries, v.First, v.Last, v.limits())
 	}
 	return c
 }
@@ -97,9 +130,9 @@ func (v *verified) file(ctx context.Context, env *command.Env, name, certFile st
 	if certFile == "" {
 		return client.ErrNoServiceCertificate
 	}
-	certs, err := pemfile.Read(certFile, pemfile.Certificates)
+	services, err := pemfile.ReadTrusted(certFile)
 	if err != nil {
-		return fmt.Errorf("read service certificate: %w", err)
+		return err
 	}
 	in, size := env.Stdin, int64(0)
 	if name != "-" {
@@ -113,7 +146,7 @@ func (v *verified) file(ctx context.Context, env *command.Env, name, certFile st
 		}
 		in = f
 	}
-	err = v.stream(ctx, progress.Begin(ctx, "verifying", size).Reader(in), newVerifier([]byte(certs)))
+	err = v.stream(ctx, progress.Begin(ctx, "verifying", size).Reader(in), &verifier{services: services})
 	if errors.As(err, new(lineError)) && !errors.Is(err, receipt.ErrTrust) {
 		return command.Unverified(fmt.Errorf("%s: %w", command.InputName(name), err))
 	}
@@ -122,7 +155,7 @@ func (v *verified) file(ctx context.Context, env *command.Env, name, certFile st
 
 func (v *verified) stream(ctx context.Context, in io.Reader, by *verifier) error {
 	return inBatches(joinIndented(lines(ctx, in)), func(batch []line) error {
-		entries := make([]wire.Entry, len(batch))
+		entries := make([]proven, len(batch))
 		good, err := inParallel(len(batch), runtime.GOMAXPROCS(0), func(i int) error {
 			r, err := wire.ParseRecord(batch[i].text)
 			if err == nil {

@@ -4,12 +4,10 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -20,6 +18,7 @@ import (
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
+	"synod/internal/crypto/trusted"
 	"synod/internal/verify/report"
 	"synod/receipt"
 )
@@ -74,7 +73,16 @@ against the service's certificate and prints it as JSON, or writes it to --out.`
 		if err := command.Save(env.Stderr, *out, body); err != nil {
 			return err
 		}
-		return p.Line(map[string]string{"transaction_id": id.String(), "file": *out}, "wrote %s: the receipt of %s, verified", *out, id)
+		service, err := trusted.Parse(cl.ServiceCertificate())
+		if err != nil {
+			return err
+		}
+		what := fmt.Sprintf("the receipt of %s, verified", id)
+		if v.Result.IsSignature {
+			what = fmt.Sprintf("a signed root, which proves no transaction: the node says that %s is a signature", id)
+		}
+		return p.Line(map[string]any{"transaction_id": id.String(), "file": *out, "is_signature": v.Result.IsSignature, "trusted": service.Fingerprint()},
+			"wrote %s: %s\ntrusted key %s", *out, what, service.Fingerprint())
 	}
 	return c
 }
@@ -91,8 +99,8 @@ certificate, without network access. --claim, --claim-file and --claim-digest
 also check the application's claim; --tx checks the transaction. Prints each
 step; "not reached": not checked, because an earlier step failed. The
 certificate file may contain several certificates, as written by "synod identity
-history"; the receipt must verify with one of them. Exit code 3: verification
-failed.`,
+history"; the receipt must verify with one of them, which the output names.
+Exit code 3: verification failed.`,
 		Example: "  synod receipt verify receipt.json --service-cert service_cert.pem --claim 'Hello'",
 		Args:    command.Args(cobra.ExactArgs(1)),
 	}
@@ -106,20 +114,20 @@ failed.`,
 	entry := f.String("entry", "", "file with the ledger entry that the receipt must prove")
 	endorsements := f.String("endorsements", "", "for COSE receipts from before a recovery: JSON with the service's endorsements")
 	c.RunE = func(cmd *cobra.Command, a []string) error {
-		if *cert == "" {
-			return client.ErrNoServiceCertificate
+		services, err := requiredServices(*cert)
+		if err != nil {
+			return err
 		}
 		opts := receipt.Options{}
-		var err error
-		if opts.ServiceCert, err = textfile.ReadPEM(*cert); err != nil {
-			return fmt.Errorf("read service certificate: %w", err)
-		}
 		if opts.Claims, err = claims(cmd, *claim, *claimFile, *claimDigest); err != nil {
 			return err
 		}
 		if *entry != "" {
 			if opts.Entry, err = textfile.ReadBytes(*entry, entryFileMax); err != nil {
 				return fmt.Errorf("read entry: %w", err)
+			}
+			if len(opts.Entry) == 0 {
+				return command.Unverified(fmt.Errorf("--entry: %s is empty, and no receipt proves an empty entry", *entry))
 			}
 		}
 		if *tx != "" {
@@ -136,7 +144,7 @@ failed.`,
 		if err != nil {
 			return fmt.Errorf("read receipt: %w", err)
 		}
-		v, err := verifyByAny(body, opts)
+		v, err := report.VerifyReceipt(body, services, opts)
 		if errors.Is(err, receipt.ErrTrust) {
 			return fmt.Errorf("%s: %w", *cert, err)
 		}
@@ -155,32 +163,12 @@ func serviceCertFlag(env *command.Env, c *cobra.Command) *string {
 	return c.Flags().String("service-cert", env.Getenv("SYNOD_SERVICE_CERT"), "the service's certificate, or all its certificates before and after recoveries, PEM (SYNOD_SERVICE_CERT)")
 }
 
-// certificatesIn splits PEM text into its blocks.
-func certificatesIn(text []byte) (certs [][]byte) {
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		certs = append(certs, pem.EncodeToMemory(block))
+// requiredServices reads the file of --service-cert, for a command that cannot work without it.
+func requiredServices(file string) (trusted.List, error) {
+	if file == "" {
+		return nil, client.ErrNoServiceCertificate
 	}
-	return certs
-}
-
-// verifyByAny verifies a receipt against each certificate of opts.ServiceCert, the
-// last one first, until one vouches for it. If none does, the verdict is of the last.
-func verifyByAny(body []byte, opts receipt.Options) (verified *report.Receipt, err error) {
-	certs := certificatesIn(opts.ServiceCert)
-	if len(certs) < 2 {
-		return report.VerifyReceipt(body, opts)
-	}
-	for _, cert := range slices.Backward(certs) {
-		opts.ServiceCert = cert
-		v, vErr := report.VerifyReceipt(body, opts)
-		if vErr == nil {
-			return v, nil
-		}
-		if verified == nil {
-			verified, err = v, vErr
-		}
-	}
-	return verified, err
+	return pemfile.ReadTrusted(file)
 }
 
 // claims is the digest that the flags ask for, or nil.
@@ -245,7 +233,7 @@ func printVerdict(p *command.Printer, v *report.Receipt) error {
 		return p.JSON(v)
 	}
 	if v.Verified {
-		fmt.Fprintf(p.Out, "verified: %s\n", receiptText(v))
+		fmt.Fprintf(p.Out, "verified: %s\n%s\n", receiptText(v), v.Describe())
 	} else {
 		fmt.Fprintln(p.Out, "NOT verified")
 	}
@@ -260,6 +248,9 @@ func printVerdict(p *command.Printer, v *report.Receipt) error {
 func receiptText(v *report.Receipt) string {
 	if v.IsSignature {
 		return fmt.Sprintf("%s receipt of a signature over root %s", v.Kind, v.Root)
+	}
+	if v.TransactionID.IsZero() {
+		return fmt.Sprintf("%s receipt of a hash under root %s. It proves no transaction ID and no claims", v.Kind, v.Root)
 	}
 	return fmt.Sprintf("%s receipt of transaction %s", v.Kind, v.TransactionID)
 }

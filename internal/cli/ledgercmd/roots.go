@@ -10,27 +10,29 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"synod/client"
 	"synod/internal/base/hint"
 	"synod/internal/base/textfile"
 	"synod/internal/cli/command"
+	"synod/internal/verify/report"
 	"synod/receipt"
 )
 
 // rootVerdict is the JSON of verify-root and verify-fork.
 type rootVerdict struct {
-	Verified bool         `json:"verified"`
-	Root     rootSummary  `json:"root"`
-	Older    *rootSummary `json:"older,omitempty"`
+	Verified      bool         `json:"verified"`
+	Root          rootSummary  `json:"root"`
+	Older         *rootSummary `json:"older,omitempty"`
+	report.Signer              // of Root
 }
 
 type rootSummary struct {
 	TransactionID string `json:"transaction_id"`
 	Root          string `json:"root"`
+	report.Signer
 }
 
-func shownRoot(r *receipt.SignedRoot) rootSummary {
-	return rootSummary{TransactionID: r.TxID.String(), Root: hex.EncodeToString(r.Root[:])}
+func shownRoot(r *receipt.SignedRoot, by report.Signer) rootSummary {
+	return rootSummary{TransactionID: r.TxID.String(), Root: hex.EncodeToString(r.Root[:]), Signer: by}
 }
 
 func newVerifyRoot(env *command.Env) *cobra.Command {
@@ -51,31 +53,45 @@ certificate file needs both certificates. Exit code 3: verification failed.`,
 		if *proofFile != "" && len(a) == 1 {
 			return command.Usagef(cmd, "--proof needs two roots")
 		}
+		services, err := requiredServices(*cert)
+		if err != nil {
+			return err
+		}
 		var roots []*rootFile
 		for _, name := range a {
 			r, err := readRoot(env, name)
 			if err != nil {
 				return err
 			}
-			if err := signedByAny(*cert, name, r.Root.Verify); err != nil {
-				return err
+			if r.signer, err = report.VerifyRoot(r.Root, services); err != nil {
+				return refusedRoot(*cert, name, err)
 			}
 			roots = append(roots, r)
 		}
 		slices.SortFunc(roots, func(a, b *rootFile) int { return cmp.Compare(a.Root.TxID.SeqNo, b.Root.TxID.SeqNo) })
 		older, newer := roots[0].Root, roots[len(roots)-1]
+		verdict := rootVerdict{Verified: true, Root: shownRoot(newer.Root, newer.signer), Signer: newer.signer}
+		signers := newer.signer.Describe()
 		if len(roots) == 1 {
-			return p.Line(rootVerdict{Verified: true, Root: shownRoot(older)}, "verified: root %x of %s", older.Root, older.TxID)
+			return p.Line(verdict, "verified: root %x of %s\n%s", older.Root, older.TxID, signers)
 		}
 		proof, err := proofBetween(env, *proofFile, older, newer)
 		if err != nil {
 			return err
 		}
-		if err := receipt.Consistent(older, newer.Root, proof); err != nil {
+		twoKeys := roots[0].signer.Describe() != signers
+		if twoKeys {
+			signers = fmt.Sprintf("%s: %s\n%s: %s", older.TxID, roots[0].signer.Describe(), newer.Root.TxID, signers)
+		}
+		err = receipt.Consistent(older, newer.Root, proof)
+		if twoKeys && errors.Is(err, receipt.ErrFork) {
+			return hint.Add(command.Unverified(err), "different keys signed these roots: they are of two services, or a recovery has lost transactions")
+		}
+		if err != nil {
 			return hint.Add(command.Unverified(err), consistencyHint(err, older, newer.Root))
 		}
-		return p.Line(rootVerdict{Verified: true, Root: shownRoot(newer.Root), Older: new(shownRoot(older))},
-			"verified: %s extends %s", newer.Root.TxID, older.TxID)
+		verdict.Older = new(shownRoot(older, roots[0].signer))
+		return p.Line(verdict, "verified: %s extends %s\n%s", newer.Root.TxID, older.TxID, signers)
 	}
 	return c
 }
@@ -101,12 +117,17 @@ does not.`,
 		if err != nil {
 			return unverifiedFile(a[0], err)
 		}
-		if err := signedByAny(*cert, a[0], fork.Verify); err != nil {
+		services, err := requiredServices(*cert)
+		if err != nil {
 			return err
 		}
-		return p.Line(rootVerdict{Verified: true, Root: shownRoot(fork.Newer), Older: new(shownRoot(fork.Older))},
-			"verified: the service has signed two histories\n%s has root %x\n%s has root %x, which does not extend it",
-			fork.Older.TxID, fork.Older.Root, fork.Newer.TxID, fork.Newer.Root)
+		signer, err := report.VerifyFork(fork, services)
+		if err != nil {
+			return refusedRoot(*cert, a[0], err)
+		}
+		return p.Line(rootVerdict{Verified: true, Root: shownRoot(fork.Newer, signer), Older: new(shownRoot(fork.Older, signer)), Signer: signer},
+			"verified: the service has signed two histories\n%s has root %x\n%s has root %x, which does not extend it\n%s",
+			fork.Older.TxID, fork.Older.Root, fork.Newer.TxID, fork.Newer.Root, signer.Describe())
 	}
 	return c
 }
@@ -115,24 +136,9 @@ func unverifiedFile(name string, err error) error {
 	return command.Unverified(fmt.Errorf("%s: %w", command.InputName(name), err))
 }
 
-// signedByAny verifies the content of the file name with each certificate of a file, until one has the signer's key.
-func signedByAny(certFile, name string, verify func(receipt.Options) error) error {
-	if certFile == "" {
-		return client.ErrNoServiceCertificate
-	}
-	text, err := textfile.ReadPEM(certFile)
-	if err != nil {
-		return fmt.Errorf("read service certificate: %w", err)
-	}
-	err = receipt.ErrTrust
-	for _, cert := range certificatesIn(text) {
-		if err = verify(receipt.Options{ServiceCert: cert}); !errors.Is(err, receipt.ErrWrongService) {
-			break
-		}
-	}
+// refusedRoot explains why the root or the fork in the file name does not verify.
+func refusedRoot(certFile, name string, err error) error {
 	switch {
-	case err == nil:
-		return nil
 	case errors.Is(err, receipt.ErrTrust):
 		return fmt.Errorf("%s: %w", certFile, err)
 	case errors.Is(err, receipt.ErrWrongService):
@@ -145,6 +151,8 @@ func signedByAny(certFile, name string, verify func(receipt.Options) error) erro
 type rootFile struct {
 	Root  *receipt.SignedRoot      `json:"root"`
 	Proof receipt.ConsistencyProof `json:"proof"`
+
+	signer report.Signer // set once Root is verified
 }
 
 func readRootFile(env *command.Env, name string) (*rootFile, error) {

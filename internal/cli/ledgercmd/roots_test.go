@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"synod/internal/cli/command"
+	"synod/internal/crypto/trusted"
 )
 
 type vector struct {
@@ -78,8 +79,12 @@ func TestVerifyRootReadsFilesAsPeopleHaveThem(t *testing.T) {
 	v := all["consistency: 3 to 7"]
 	state := saved(t, "\ufeff{\"version\":1,\"hardware\":false,\"root\":%s}\r\n", v.Older)
 	response := saved(t, `{"proof":%s,"root":%s}`, v.Proof, v.Newer)
+	service, err := trusted.Parse([]byte(v.Service))
+	if err != nil {
+		t.Fatal(err)
+	}
 	out, err := runReceipt(t, all["root: CCF"].Service+v.Service, "verify-root", response, state)
-	if want := "verified: 2.7 extends 2.3\n"; out != want || err != nil {
+	if want := "verified: 2.7 extends 2.3\ntrusted key " + service.Fingerprint() + "\n"; out != want || err != nil {
 		t.Errorf("got %q and %v, want %q", out, err, want)
 	}
 	if _, err := runReceipt(t, v.Service, "verify-root", saved(t, `{"error":{}}`)); err == nil || !strings.Contains(err.Error(), "no signed root") {

@@ -220,7 +220,7 @@ type networkProperties struct {
 	Nodes              []model.NodeStatus  `json:"nodes,omitempty"`
 	LastBackup         *model.BackupRecord `json:"lastBackup,omitempty"`
 	ConstitutionDigest string              `json:"constitutionDigest,omitempty"`
-	ServiceCertificate string              `json:"serviceCertificate,omitempty"`
+	ServiceCertificate serviceCertificate  `json:"serviceCertificate,omitempty"`
 }
 
 type deploymentType struct {

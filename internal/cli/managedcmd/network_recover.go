@@ -108,7 +108,7 @@ Without --yes, the network's name must be typed on standard input.`,
 		if _, err := cl.Do(ctx, armclient.Call{Method: http.MethodGet, Path: path}, &net); err != nil {
 			return err
 		}
-		if !already && sameService(before, net.Properties.ServiceCertificate) {
+		if !already && sameService(string(before), string(net.Properties.ServiceCertificate)) {
 			return p.Line(r, "%s: recovered at %s, with its previous identity", net.Name, r.Address)
 		}
 		return p.Line(r, "%s: recovered at %s\nClients need its new identity: synod identity get --url %s --out new_cert.pem", net.Name, r.Address, r.Address)

@@ -128,15 +128,6 @@ func ReadClientCertificate(name string) ([]client.Option, error) {
 	return []client.Option{client.WithClientCertificate(cert, key)}, nil
 }
 
-// Fingerprint returns the fingerprint of a service: the SHA-256 of its public key, in hex.
-func Fingerprint(certPEM []byte) (string, error) {
-	cert, err := identity.ParseCertPEM(certPEM)
-	if err != nil {
-		return "", err
-	}
-	return sha256hex.Sum(cert.RawSubjectPublicKeyInfo), nil
-}
-
 // CertificateDigest returns the SHA-256 of a certificate in hex: the ID of a member or a user.
 func CertificateDigest(certPEM []byte) (string, error) {
 	block, _ := pem.Decode(certPEM)

@@ -10,6 +10,7 @@ import (
 	"synod/internal/cli/command"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/trusted"
 	"synod/internal/verify/evidence"
 )
 
@@ -43,7 +44,7 @@ func (t *selftest) run(ctx context.Context, m machine, dir string) {
 		return
 	}
 	defer s.close()
-	t.inspect(ctx, s.node.url, s.certificate)
+	t.inspect(ctx, s.node.url, s.trusted)
 	if !t.step(stepWrite, "", s.open(ctx), sendReport) {
 		return
 	}
@@ -60,13 +61,13 @@ func (t *selftest) run(ctx context.Context, m machine, dir string) {
 }
 
 // inspect gets fresh evidence from a node, verifies it, and compares its values. service may be nil.
-func (t *selftest) inspect(ctx context.Context, url string, service []byte) {
+func (t *selftest) inspect(ctx context.Context, url string, service trusted.List) {
 	answers, _, err := attestcmd.Fetch(ctx, &command.Conn{URL: url, Timeout: command.DefaultTimeout}, nil)
 	if !t.step(stepEvidence, "", err, "the address must be that of one running node, whose log says why it has no evidence") {
 		return
 	}
 	// With Nonce, old evidence fails.
-	result := evidence.Service(answers, evidence.Trusted{ServiceCertificate: service}, evidence.Options{Roots: t.roots, AllowVirtual: true, Nonce: answers.Nonce})
+	result := evidence.Service(answers, evidence.Trusted{Services: service}, evidence.Options{Roots: t.roots, AllowVirtual: true, Nonce: answers.Nonce})
 	t.Platform, t.Warning = result.Claims.Platform, result.Warning
 	if result.Claims.SNP != nil {
 		t.chip = result.Claims.SNP.Chip()

@@ -17,6 +17,7 @@ import (
 	"synod/internal/base/hint"
 	"synod/internal/cli/command"
 	"synod/internal/cli/pemfile"
+	"synod/internal/crypto/trusted"
 	"synod/internal/image/vm"
 	"synod/internal/node/tee"
 )
@@ -134,9 +135,9 @@ func (o *options) run(ctx context.Context, t *selftest) (err error) {
 		t.compare = image.compare
 	}
 	if o.url != "" {
-		var service []byte
+		var service trusted.List
 		if o.serviceCert != "" {
-			if service, err = pemfile.ReadServiceCertificate(o.serviceCert); err != nil {
+			if service, err = pemfile.ReadTrusted(o.serviceCert); err != nil {
 				return err
 			}
 		}

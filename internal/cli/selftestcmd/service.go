@@ -12,6 +12,7 @@ import (
 	"synod/client"
 	"synod/constitutions"
 	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/image/launch"
 	"synod/internal/store/keyfile"
 )
@@ -88,6 +89,7 @@ type service struct {
 	machine     machine
 	dir         string
 	node        *running
+	trusted     trusted.List // the key of certificate
 	certificate []byte
 	client      *client.Client
 	signer      *client.KeySigner
@@ -138,6 +140,9 @@ func (s *service) boot(ctx context.Context, ready string, command object) (err e
 		if s.certificate, err = os.ReadFile(filepath.Join(s.dir, serviceFile)); err != nil {
 			return err
 		}
+	}
+	if s.trusted, err = trusted.ParseList(s.certificate); err != nil {
+		return err
 	}
 	if s.client, err = client.Dial(s.node.url, client.WithServiceCertificate(s.certificate), client.WithoutProxy()); err != nil {
 		return err

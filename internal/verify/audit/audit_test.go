@@ -60,7 +60,7 @@ func TestEndorsementsLeadIntoThePast(t *testing.T) {
 		"not opened yet":      {[]tables.COSEEndorsement{ba}, "false false", ""},
 		"one never opened":    {[]tables.COSEEndorsement{c.endorses(a, tx(2, 1), tx(4, 20))}, "true false", ""},
 		"signed by another":   {[]tables.COSEEndorsement{ba, forged}, "false false", "does not verify"},
-		"an old key goes on":  {[]tables.COSEEndorsement{b.endorses(a, tx(2, 1), tx(6, 30)), cb}, "false true", "not before its own time"},
+		"an old key goes on":  {[]tables.COSEEndorsement{b.endorses(a, tx(2, 1), tx(6, 30)), cb}, "false false", "not before the key that signed it"},
 		"a key from the side": {[]tables.COSEEndorsement{c.endorses(newParty(), tx(2, 1), tx(2, 10))}, "false false", "does not have"},
 	} {
 		r := &Report{}
@@ -70,18 +70,6 @@ func TestEndorsementsLeadIntoThePast(t *testing.T) {
 			!strings.Contains(problems, test.problem) || (problems == "") != (test.problem == "") {
 			t.Errorf("%s: got endorsed %s and %q, want %s and %q", name, got, problems, test.endorsed, test.problem)
 		}
-	}
-}
-
-func TestEarlierKeyCountsOnlyForItsTransactions(t *testing.T) {
-	id := Identity{Endorsed: true, First: tx(4, 11), Last: tx(5, 20)}
-	for at, want := range map[synod.TxID]bool{tx(4, 11): true, tx(5, 20): true, tx(5, 21): false, tx(4, 10): false, tx(7, 15): false, {}: false} {
-		if err := id.covers(at); (err == nil) != want {
-			t.Errorf("%s: got %v, want covered: %v", at, err, want)
-		}
-	}
-	if id.Endorsed = false; id.covers(tx(4, 11)) == nil {
-		t.Error("a key without endorsement covers a transaction")
 	}
 }
 

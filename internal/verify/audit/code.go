@@ -1,8 +1,6 @@
 package audit
 
 import (
-	"crypto/ecdsa"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,8 +10,6 @@ import (
 	"synod/internal/base/reason"
 	"synod/internal/base/sha256hex"
 	"synod/internal/crypto/attest"
-	"synod/internal/crypto/cose"
-	"synod/internal/crypto/identity"
 	"synod/internal/store/founding"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
@@ -44,16 +40,6 @@ type Proposal struct {
 type Member struct {
 	ID   string `json:"id"`
 	Name string `json:"name,omitempty"` // from its public data
-}
-
-// Vote is a member's ballot.
-type Vote struct {
-	Member
-	For bool `json:"for"`
-	// Signed reports whether the member's signature of a ballot for this proposal was verified.
-	Signed bool `json:"signed"`
-	// Comment is from the verified ballot.
-	Comment string `json:"comment,omitempty"`
 }
 
 // code lists what runs and what may run, each with its origin.
@@ -133,9 +119,8 @@ func (r *Report) withOrigin(c Code, by change, h *History) Code {
 }
 
 func (r *Report) proposal(id string, h *History) {
-	named := func(id synod.MemberID) Member { return Member{printable(string(id)), printable(h.Members[id].Name)} }
 	p := h.Proposals[id]
-	shown := Proposal{ID: printable(id), Proposer: named(p.Proposer), Actions: []string{}, Votes: []Vote{}}
+	shown := Proposal{ID: printable(id), Proposer: h.member(p.Proposer), Actions: []string{}, Votes: []Vote{}}
 	if p.Reason.Check() == nil { // a record can be from anybody
 		shown.Reason = p.Reason
 	}
@@ -143,40 +128,11 @@ func (r *Report) proposal(id string, h *History) {
 		shown.Actions = append(shown.Actions, printable(action))
 	}
 	for _, voter := range slices.Sorted(maps.Keys(p.Votes)) {
-		vote := Vote{Member: named(voter), For: p.Votes[voter]}
-		if ballot := p.Ballots[voter]; ballot != nil {
-			script, err := verifyBallot(ballot, id, voter, h.Members[voter].Certificate)
-			vote.Comment = reason.CommentOf(script)
-			if vote.Signed = err == nil; err != nil {
-				r.fail("the ballot of member %.12s for proposal %.12s does not verify: %v", voter, id, err)
-			}
-		}
-		shown.Votes = append(shown.Votes, vote)
+		shown.Votes = append(shown.Votes, r.vote(id, voter, h))
 	}
 	r.Proposals = append(r.Proposals, shown)
 }
 
-// verifyBallot checks that a member has signed a ballot for a proposal, and returns its script. The
-// member's ID is the hash of its certificate.
-func verifyBallot(ballot []byte, proposalID string, id synod.MemberID, certificate string) (string, error) {
-	cert, err := identity.ParseCertPEM([]byte(certificate))
-	if err != nil {
-		return "", err
-	}
-	key, ok := cert.PublicKey.(*ecdsa.PublicKey)
-	if !ok || identity.MemberIDOf(cert.Raw) != id {
-		return "", errors.New("the certificate is not that member's")
-	}
-	message, err := cose.ParseRecorded(ballot)
-	if err != nil {
-		return "", err
-	}
-	if header, err := message.Gov(); err != nil || header.MsgType != cose.MsgBallot || header.ProposalID != proposalID {
-		return "", errors.New("it is no ballot for this proposal")
-	}
-	if err := message.Verify(key, nil); err != nil {
-		return "", err
-	}
-	script, _ := reason.ScriptOf(message.Payload) // without one, there is no comment
-	return script, nil
+func (h *History) member(id synod.MemberID) Member {
+	return Member{printable(string(id)), printable(h.Members[id].Name)}
 }

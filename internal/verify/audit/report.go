@@ -4,22 +4,23 @@ import (
 	"cmp"
 	"crypto/x509"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
 
-	"synod/internal/base/sha256hex"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
+	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
 	"synod/internal/verify/report"
 )
 
 // Options are what an outsider knows, or wants to know.
 type Options struct {
-	// Fingerprint is the one that the service must have; "": it is not compared.
-	Fingerprint string
+	// Services has the keys of which the service must have one. If neither they nor the policy name
+	// a key, the report says only whether the record is consistent.
+	Services trusted.List
 	// Receipt is a JSON or COSE receipt to verify, of any of the service's identities.
 	Receipt []byte
 	// Live says that the caller has just collected the Record itself.
@@ -38,6 +39,13 @@ type Report struct {
 	Time     time.Time `json:"time"` // of the Record
 	// Fingerprint is the SHA-256 of the service's present public key, hex.
 	Fingerprint string `json:"fingerprint"`
+	// Trusted is Fingerprint if Compared is true.
+	Trusted *string `json:"trusted"`
+	// FromService reports whether a node of the trusted service has just sent the unsigned parts.
+	// Otherwise they can be from anybody.
+	FromService bool `json:"from_service"`
+	// Unsigned names the properties that the service's key has not signed.
+	Unsigned []string `json:"unsigned"`
 	// Compared reports whether the fingerprint is one that the caller or its policy has named.
 	Compared   bool             `json:"compared"`
 	Status     string           `json:"service_status"`
@@ -57,7 +65,7 @@ const listMax = 1000
 
 // Check verifies what can be verified of a Record. The error is for one that names no service, or is too large.
 func Check(rec *Record, o Options) (*Report, error) {
-	service, err := identity.ParseCertPEM([]byte(rec.Answers.ServiceCertificate))
+	service, err := trusted.Parse([]byte(rec.Answers.ServiceCertificate))
 	if err != nil {
 		return nil, fmt.Errorf("the service's certificate: %w", err)
 	}
@@ -66,24 +74,32 @@ func Check(rec *Record, o Options) (*Report, error) {
 		return nil, fmt.Errorf("the history has %d identities, votes or rows; an audit shows at most %d of each", n, listMax)
 	}
 	r := &Report{
-		Address: printable(rec.Address), Time: rec.Time, Fingerprint: fingerprint(service), Status: printable(rec.Status),
+		Address: printable(rec.Address), Time: rec.Time, Fingerprint: service.Fingerprint(), Status: printable(rec.Status),
 		Problems: []string{}, Code: []Code{}, Proposals: []Proposal{},
+		Unsigned: []string{"address", "time", "service_status", "code", "proposals"},
 	}
 	if rec.History == nil {
 		r.note("proposals, votes and endorsements are unknown: %s. Another node or interface may serve them; if none does, they are not public", rec.NoHistory)
 	}
-	r.identities(rec, h, service)
-	r.compare(o.Fingerprint, service)
+	h = r.ownHistory(rec, h)
+	service = r.identities(rec, h, service.Certificate())
+	named := len(o.Services) > 0 || o.Evidence.Policy.NamesService()
+	listed := r.compare(o.Services, service.Certificate())
 	r.evidence(rec, o)
 	r.code(rec, h, o)
-	if o.Receipt != nil {
-		r.receipt(o.Receipt)
+	switch {
+	case o.Receipt == nil:
+	case !listed || o.Evidence.Policy.ExcludesService(r.Fingerprint):
+		r.Receipt = &report.Receipt{Steps: []report.Step{}, Error: "the receipt was not checked, because this is not the trusted service"}
+	default:
+		r.receipt(o.Receipt, service, named)
 	}
-	if !r.Compared {
-		r.note("the fingerprint was not compared, and an impostor shows its own: get it from a member")
+	if !named {
+		r.note("the fingerprint was not compared, so the checks show only whether the responses are consistent. " +
+			"It is not known whose they are, and an impostor shows its own fingerprint: get it from a member")
 	}
 	if rec.History != nil {
-		r.note("members' names, what each proposal changed, and whether a ballot counted for or against are the service's word, up to transaction %s. "+
+		r.note("who is a member, members' names, what each proposal changed, and whether all votes are shown are unsigned, up to transaction %s. "+
 			"synod ledger verify --governance checks them in a copy of the ledger", h.UpTo)
 	}
 	if !o.Live {
@@ -112,48 +128,54 @@ func (r *Report) fail(format string, a ...any) {
 	r.Problems = append(r.Problems, cut(fmt.Sprintf(format, a...), textMax))
 }
 
-func fingerprint(c *x509.Certificate) string { return sha256hex.Sum(c.RawSubjectPublicKeyInfo) }
-
-// Names reports whether a text, as people type it, is the fingerprint of a service. It accepts the
-// SHA-256 of the certificate too, which 0.1.0 and 0.2.0 printed under that name.
-func Names(text string, service *x509.Certificate) bool {
-	digits := strings.ToLower(strings.Join(strings.Fields(strings.ReplaceAll(text, ":", " ")), ""))
-	return digits == fingerprint(service) || digits == sha256hex.Sum(service.Raw)
+// ownHistory returns h, or an empty history if h does not end with the present key. That is no
+// fault while a recovery has not committed its first transaction.
+func (r *Report) ownHistory(rec *Record, h *History) *History {
+	if len(h.Services) == 0 || identity.SameKey(h.Services[len(h.Services)-1].Certificate, rec.Answers.ServiceCertificate) {
+		return h
+	}
+	const problem = "the history ends with the key of another service, so it is not shown"
+	if rec.Status == string(tables.ServiceOpen) {
+		r.fail(problem)
+	} else {
+		r.note(problem)
+	}
+	return &History{}
 }
 
-// compare compares the service with the one that the caller wants.
-func (r *Report) compare(want string, service *x509.Certificate) {
-	switch {
-	case want == "":
-	case Names(want, service):
-		r.Compared = true
-	case slices.ContainsFunc(r.Identities, func(id Identity) bool { return Names(want, id.certificate) }):
-		r.fail("the service says that %s was its fingerprint before a recovery. Anybody can say so: ask a member whether the new one is %s", want, r.Fingerprint)
-	default:
-		r.fail("wrong service: its fingerprint is %s, want %s", r.Fingerprint, want)
+// compare reports whether the service is among those that the caller wants, if it wants any.
+func (r *Report) compare(want trusted.List, service *x509.Certificate) bool {
+	if _, ok := want.Match(service); ok || len(want) == 0 {
+		return true
 	}
+	for _, id := range r.Identities {
+		if _, ok := want.Match(id.certificate); ok {
+			r.fail("the service says that %s was its fingerprint before a recovery. Anybody can say so: ask a member whether the new one is %s", id.Fingerprint, r.Fingerprint)
+			return false
+		}
+	}
+	r.fail("wrong service: its fingerprint is %s, want %s", r.Fingerprint, want)
+	return false
 }
 
 func (r *Report) evidence(rec *Record, o Options) {
-	trusted := evidence.Trusted{AllowExpired: o.AllowExpired}
-	if r.Compared {
-		trusted.ServiceCertificate = []byte(rec.Answers.ServiceCertificate)
-	}
-	e := evidence.Service(&rec.Answers, trusted, o.Evidence)
+	known := evidence.Trusted{Services: o.Services, AllowExpired: o.AllowExpired}
+	e := evidence.Service(&rec.Answers, known, o.Evidence)
 	if o.Evidence.Policy == nil && e.Format == string(attest.FormatVirtual) {
 		o.Evidence.AllowVirtual = true
-		e = evidence.Service(&rec.Answers, trusted, o.Evidence)
+		e = evidence.Service(&rec.Answers, known, o.Evidence)
 		e.Verdict = strings.Replace(e.Verdict, "; accepted as requested", "", 1)
 	}
-	r.Compared = e.Steps[0].Result == evidence.OK // a policy can name the service too
+	r.Trusted, r.Compared = e.Trusted, e.Trusted != nil
+	r.FromService = r.Compared && o.Live
+	if !o.Live {
+		e.AsRecorded()
+	}
 	if e.Hint == e.Steps[0].Hint && e.Steps[0].Result == evidence.NotCompared {
 		e.Hint = "" // a note says it
 	}
 	for i := range e.Steps {
 		s := &e.Steps[i]
-		if s.Name == "fresh" && s.Result == evidence.OK && !o.Live {
-			s.Result, s.Text = evidence.NotCompared, "whoever made the record chose the nonce"
-		}
 		s.Value, s.Text = cut(s.Value, textMax), cut(s.Text, textMax)
 	}
 	e.Verdict, e.Warning, e.Format = cut(e.Verdict, textMax), cut(e.Warning, textMax), printable(e.Format)

@@ -11,9 +11,9 @@ import (
 	"slices"
 
 	"synod/internal/base/hint"
-	"synod/internal/base/sha256hex"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/attest/snp"
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
 )
 
@@ -30,7 +30,7 @@ func Record(a *Answers, o Options) (*Policy, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the service's certificate: %w", err)
 	}
-	p.Service = []Value{{sha256hex.Sum(service.RawSubjectPublicKeyInfo), "SHA-256 of the service's public key. A recovery changes it"}}
+	p.Service = []Value{{trusted.Fingerprint(service), "SHA-256 of the service's public key. A recovery changes it"}}
 	nodes, err := Read(a.Nodes)
 	if err != nil {
 		return nil, fmt.Errorf("read the evidence of the nodes: %w", err)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"synod/internal/crypto/attest"
@@ -38,6 +39,9 @@ type Result struct {
 	// Accepted reports whether no check failed. Virtual evidence is accepted only if the
 	// caller or the policy allows it.
 	Accepted bool `json:"accepted"`
+	// Trusted is the fingerprint of the service that has certified the node, if the caller or its
+	// policy names that key. Evidence alone is about no service.
+	Trusted *string `json:"trusted"`
 	// Hardware reports whether hardware proves the result. Without it, nothing is proven about
 	// the machine and the code, or others may have the service's key.
 	Hardware bool   `json:"hardware"`
@@ -106,6 +110,9 @@ func (r *Result) conclude(o *Options) {
 		r.Accepted, r.Verdict = true, "verified: the hardware proves code that the policy allows"
 	}
 	if first := r.Steps[0]; first.Name == stepCertificate && first.Result == NotCompared {
+		if rest, ok := strings.CutPrefix(r.Verdict, "verified: "); ok {
+			r.Verdict = "consistent: " + rest
+		}
 		r.Verdict += "; which service this is was not compared"
 		r.Hint = cmp.Or(r.Hint, first.Hint)
 	}

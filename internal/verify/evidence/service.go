@@ -5,17 +5,15 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"synod/internal/base/sha256hex"
-	"synod/internal/base/textfile"
 	"synod/internal/crypto/attest"
 	"synod/internal/crypto/identity"
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/founding"
 )
 
@@ -46,8 +44,8 @@ type Answers struct {
 
 // Trusted is what a caller knows about the service.
 type Trusted struct {
-	ServiceCertificate []byte // PEM; nil if unknown
-	AllowExpired       bool   // accept expired certificates
+	Services     trusted.List // without any, only a policy can name the service
+	AllowExpired bool         // accept expired certificates
 }
 
 // The steps that are about the service.
@@ -63,30 +61,26 @@ const (
 
 // Service checks the responses of a node, from its certificate to its application. What a node
 // says about its service is as good as the evidence about the node's own code.
-func Service(a *Answers, trusted Trusted, o Options) *Result {
+func Service(a *Answers, known Trusted, o Options) *Result {
 	r := &Result{}
 	o.ofNode = true
-	r.service(a, trusted, &o)
+	r.service(a, known, &o)
 	r.conclude(&o)
 	return r
 }
 
-func (r *Result) service(a *Answers, trusted Trusted, o *Options) {
+func (r *Result) service(a *Answers, known Trusted, o *Options) {
 	node, err := certificate([]byte(a.NodeCertificate))
 	if err != nil {
 		r.add(Step{Name: stepCertificate, Result: Failed, Text: "the node's certificate: " + err.Error()})
 		return
 	}
-	text := trusted.ServiceCertificate
-	if text == nil {
-		text = []byte(a.ServiceCertificate)
-	}
-	service, err := certificate(text)
+	service, err := certificate([]byte(a.ServiceCertificate))
 	if err != nil {
 		r.add(Step{Name: stepCertificate, Result: Failed, Text: "the service's certificate: " + err.Error()})
 		return
 	}
-	if !r.certificate(node, service, trusted, o) {
+	if !r.certificate(node, service, known, o) {
 		return
 	}
 	id, err := attest.ReportDataOf(node.PublicKey)
@@ -120,40 +114,72 @@ func (r *Result) service(a *Answers, trusted Trusted, o *Options) {
 	r.governed(a, o)
 }
 
+// certificate reads a certificate from a response. It refuses a second key behind the first.
 func certificate(text []byte) (*x509.Certificate, error) {
-	blocks, err := textfile.PEM(text)
-	if err != nil {
-		return nil, err
-	}
-	block, _ := pem.Decode(blocks)
-	if block == nil || block.Type != "CERTIFICATE" {
-		return nil, errors.New("not a PEM certificate")
-	}
-	return x509.ParseCertificate(block.Bytes)
+	id, err := trusted.Parse(text)
+	return id.Certificate(), err
 }
 
 // certificate checks that the trusted service issued the node's certificate.
-func (r *Result) certificate(node, service *x509.Certificate, trusted Trusted, o *Options) bool {
+func (r *Result) certificate(node, service *x509.Certificate, known Trusted, o *Options) bool {
 	const other = "check that the address and the certificate are of the same service; a recovery changes a service's certificate"
-	key := sha256hex.Sum(service.RawSubjectPublicKeyInfo)
+	key := trusted.Fingerprint(service)
+	_, listed := known.Services.Match(service)
 	s := Step{Name: stepCertificate, Value: "service key " + key, Result: OK}
 	at := o.Time
 	if at.IsZero() {
 		at = time.Now()
 	}
 	switch err := identity.EndorsedBy(node, service.PublicKey); {
+	case len(known.Services) > 0 && !listed:
+		s.Value, s.Result, s.Hint = "service key "+known.Services.String(), Failed, other
+		s.Text = "this key did not sign the node's certificate, or the node misreports its service: it names " + key
 	case err != nil:
 		s.Result, s.Text, s.Hint = Failed, "this key did not sign the node's certificate", other
-	case !trusted.AllowExpired && (outside(node, at) || outside(service, at)):
+	case !known.AllowExpired && (outside(node, at) || outside(service, at)):
 		s.Result, s.Hint = Failed, "members renew certificates with set_node_certificate_validity and set_service_certificate_validity; --allow-expired accepts them"
 		s.Text = fmt.Sprintf("the node's certificate ended or ends on %s, the service's on %s", node.NotAfter.UTC().Format(time.DateOnly), service.NotAfter.UTC().Format(time.DateOnly))
-	case o.Policy != nil && len(o.Policy.Service) > 0 && !slices.Contains(values(o.Policy.Service), key):
+	case o.Policy.ExcludesService(key):
 		s.Result, s.Text = Failed, "the policy names other keys in service_keys"
 		s.Hint = "check the address. A recovery changes the key: if you have checked the recovery, put the new key into service_keys"
-	case trusted.ServiceCertificate == nil && (o.Policy == nil || len(o.Policy.Service) == 0):
+	case !listed && !o.Policy.NamesService():
 		s.Result, s.Text, s.Hint = NotCompared, "the node itself reported this key, and an impostor reports its own", "pass the service's certificate with --service-cert"
+	default:
+		r.Trusted = &key
 	}
 	return r.add(s)
+}
+
+// NamesService reports whether the policy, which may be nil, lists service keys.
+func (p *Policy) NamesService() bool { return p != nil && len(p.Service) > 0 }
+
+// ExcludesService reports whether the policy lists service keys, but not the one with this fingerprint.
+func (p *Policy) ExcludesService(fingerprint string) bool {
+	return p.NamesService() && !slices.Contains(values(p.Service), fingerprint)
+}
+
+// AsRecorded corrects the result of Service for responses that somebody else has collected. Only
+// the connection to the node vouches for most of them, and a record does not preserve that.
+func (r *Result) AsRecorded() {
+	for i := range r.Steps {
+		s := &r.Steps[i]
+		if s.Result == Failed {
+			continue
+		}
+		switch s.Name {
+		case stepFresh:
+			if s.Result == OK {
+				s.Result, s.Text = NotCompared, "whoever made the record chose the nonce"
+			}
+		case stepJoinPolicy, stepNodes, stepConstitution, stepApplication:
+			if s.Value != "" {
+				s.Result, s.Text = Unproven, "unsigned: whoever passed the record on could have changed it"
+			}
+		}
+	}
+	if r.Accepted && r.Hardware {
+		r.Verdict += "; in a record, this covers neither the other nodes nor the join policy, constitution and application"
+	}
 }
 
 // outside reports whether a certificate is not valid at a time.

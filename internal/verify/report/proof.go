@@ -4,7 +4,9 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"synod"
 	"synod/internal/base/textfile"
+	"synod/internal/crypto/trusted"
 	"synod/internal/ledgerapp/wire"
 	"synod/receipt"
 )
@@ -23,16 +25,15 @@ func readProof(body []byte) (*wire.Record, error) {
 }
 
 // verifyProof checks the receipt against what opts expects, and then the entry against the receipt.
-func verifyProof(p *wire.Record, opts receipt.Options) (*Receipt, error) {
-	v, err := verifyBare(wire.ToCCF(p.Receipt), opts)
+func verifyProof(p *wire.Record, services trusted.List, opts receipt.Options) (*Receipt, error) {
+	v, err := verifyBare(wire.ToCCF(p.Receipt), services, opts)
 	if err != nil {
 		return v, err
 	}
-	opts.Checked = nil
-	e, err := p.Verify(opts)
+	e, _, err := VerifyRecord(*p, services, opts.Cache)
 	if err != nil {
 		v = &Receipt{
-			Kind: v.Kind, Steps: append(v.Steps, Step{stepEntry, v.ClaimsDigest, Failed, err.Error()}),
+			Kind: v.Kind, Steps: append(withoutUnchecked(v.Steps), Step{stepEntry, "", Failed, err.Error()}),
 			Error: "the receipt does not prove this entry", Hint: "the entry was changed, or the transaction wrote none",
 		}
 		return v, fmt.Errorf("%s: %w", v.Error, err)
@@ -41,16 +42,38 @@ func verifyProof(p *wire.Record, opts receipt.Options) (*Receipt, error) {
 	return v, nil
 }
 
-// WithoutEndorsements returns a JSON receipt as it was before any recovery. It does not change other input.
-func WithoutEndorsements(body []byte) []byte {
-	var changed any
-	if p, err := readProof(body); p != nil && err == nil {
-		p.Receipt, changed = WithoutEndorsements(wire.ToCCF(p.Receipt)), p
-	} else if r, err := receipt.Parse(body); err == nil {
-		r.ServiceEndorsements, changed = nil, r
+// VerifyRecord returns the entry of a ledger that a record proves. It has no tags, which no receipt
+// covers. cache may be nil.
+func VerifyRecord(record wire.Record, services trusted.List, cache *receipt.Cache) (wire.Entry, Signer, error) {
+	var entry wire.Entry
+	signer, err := findSigner(services, func(certificate []byte, directly bool) (_ []synod.TxID, err error) {
+		r := record
+		if directly {
+			r.Receipt = withoutEndorsements(wire.ToCCF(r.Receipt))
+		}
+		entry, err = r.Verify(receipt.Options{ServiceCert: certificate, Cache: cache})
+		if err != nil {
+			return nil, err
+		}
+		id, err := synod.ParseTxID(entry.TransactionID)
+		return []synod.TxID{id}, err
+	})
+	if err != nil {
+		return wire.Entry{}, Signer{}, err
 	}
-	if text, err := json.Marshal(changed); err == nil && changed != nil {
-		return text
+	return entry, signer, nil
+}
+
+// withoutEndorsements returns a JSON receipt as it was before any recovery. It does not change other input.
+func withoutEndorsements(body []byte) []byte {
+	r, err := receipt.Parse(body)
+	if err != nil || len(r.ServiceEndorsements) == 0 {
+		return body
 	}
-	return body
+	r.ServiceEndorsements = nil
+	text, err := json.Marshal(r)
+	if err != nil {
+		return nil // which is no receipt
+	}
+	return text
 }

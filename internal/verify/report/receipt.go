@@ -1,18 +1,17 @@
 package report
 
 import (
+	"cmp"
 	"crypto/sha256"
-	"crypto/x509"
 	"encoding/hex"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"synod"
-	"synod/internal/base/textfile"
 	"synod/internal/crypto/merkle"
+	"synod/internal/crypto/trusted"
 	"synod/internal/ledgerapp/wire"
 	"synod/receipt"
 )
@@ -35,11 +34,12 @@ type Step struct {
 	Text   string  `json:"text,omitempty"` // reason of the failure
 }
 
-// Receipt is the result of a receipt's verification.
+// Receipt is the result of a receipt's verification. After a refusal, it has no value from the receipt.
 type Receipt struct {
 	Verified    bool   `json:"verified"`
 	Kind        string `json:"kind"` // JSON or COSE
 	IsSignature bool   `json:"is_signature"`
+	Signer
 
 	TransactionID  synod.TxID `json:"transaction_id,omitzero"`
 	Root           string     `json:"root,omitempty"`
@@ -62,6 +62,7 @@ const (
 	stepSigned   = "signature over the root"
 	stepNode     = "node ID is the hash of the signing key"
 	stepService  = "the signer is endorsed by the service"
+	stepEarlier  = "the present identity endorses the earlier one"
 	stepExpected = "the receipt matches the expected content"
 )
 
@@ -70,42 +71,57 @@ var stepOf = map[receipt.Check]string{
 	receipt.CheckService: stepService, receipt.CheckExpected: stepExpected,
 }
 
-// VerifyReceipt verifies a receipt: JSON, COSE, or a wire.Record. The error is that of package receipt, and
-// the result describes it in words. If a certificate in opts cannot be used, the error
-// wraps receipt.ErrTrust, and there is no result about the receipt.
-func VerifyReceipt(body []byte, opts receipt.Options) (*Receipt, error) {
+// VerifyReceipt verifies a receipt of a trusted service: JSON, COSE, or a wire.Record. opts has what
+// the receipt must prove; its ServiceCert and Checked are not used. The error is that of package
+// receipt, and the result describes it in words. If services has no usable certificate, the error
+// wraps receipt.ErrTrust.
+func VerifyReceipt(body []byte, services trusted.List, opts receipt.Options) (*Receipt, error) {
 	switch p, err := readProof(body); {
 	case err != nil:
 		return &Receipt{Kind: "JSON", Steps: []Step{}, Error: "cannot read the receipt: " + err.Error()}, err
 	case p != nil:
-		return verifyProof(p, opts)
+		return verifyProof(p, services, opts)
 	}
-	return verifyBare(body, opts)
+	return verifyBare(body, services, opts)
 }
 
-func verifyBare(body []byte, opts receipt.Options) (*Receipt, error) {
+func verifyBare(body []byte, services trusted.List, opts receipt.Options) (*Receipt, error) {
 	v := &Receipt{Kind: "JSON"}
+	verify := (*checks).json
+	if isCOSE(body) {
+		v.Kind, verify = "COSE", (*checks).cose
+	}
 	c := &checks{}
-	tell := opts.Checked
-	opts.Checked = func(check receipt.Check, err error) {
-		c.made(stepOf[check], err)
-		if tell != nil {
-			tell(check, err)
+	var res receipt.Result
+	signer, err := findSigner(services, func(certificate []byte, directly bool) (_ []synod.TxID, err error) {
+		c = &checks{}
+		b, o := body, opts
+		o.ServiceCert = certificate
+		o.Checked = func(check receipt.Check, err error) { c.made(stepOf[check], err) }
+		if directly {
+			b, o.Endorsements = withoutEndorsements(body), nil
+		}
+		res, err = verify(c, b, o)
+		return []synod.TxID{res.TxID, cmp.Or(res.SignatureTxID, res.TxID)}, err
+	})
+	switch {
+	case errors.Is(err, receipt.ErrWrongService), errors.Is(err, receipt.ErrTrust):
+		c.overrule(stepService, "fingerprint "+services.String(), err)
+	case err == nil && res.TxID.IsZero():
+		err = checkBareLeaf(opts)
+		if err != nil {
+			c.overrule(stepExpected, "", err)
 		}
 	}
-	var res receipt.Result
-	var err error
-	if isCOSE(body) {
-		v.Kind = "COSE"
-		res, err = c.cose(body, opts)
-	} else {
-		res, err = c.json(body, opts)
-	}
-	v.Steps = c.steps()
 	if err != nil {
-		v.Error, v.Hint = err.Error(), Hint(err)
+		v.Steps, v.Error, v.Hint = withoutUnchecked(c.steps()), err.Error(), Hint(err)
 		return v, err
 	}
+	if signer.Earlier != "" {
+		c.plan(stepEarlier, "for transaction "+res.TxID.String())
+		c.made(stepEarlier, nil)
+	}
+	v.Steps, v.Signer = c.steps(), signer
 	v.Verified, v.IsSignature, v.TransactionID = true, res.IsSignature, res.TxID
 	v.Root, v.NodeID = hex.EncodeToString(res.Root[:]), string(res.NodeID)
 	if !res.TxID.IsZero() {
@@ -113,6 +129,29 @@ func verifyBare(body []byte, opts receipt.Options) (*Receipt, error) {
 		v.ClaimsDigest = hex.EncodeToString(res.ClaimsDigest[:])
 	}
 	return v, nil
+}
+
+// checkBareLeaf refuses what a receipt without leaf components only seems to prove. CCF before 2.0
+// made such receipts, but anybody can cut a receipt down to one. Its claims then read as zeros, and
+// the two or three hashes below its leaf pass for an entry.
+func checkBareLeaf(o receipt.Options) error {
+	switch {
+	case o.Claims != nil:
+		return fmt.Errorf("%w: it has none", receipt.ErrClaimsMismatch)
+	case len(o.Entry) == 2*sha256.Size, len(o.Entry) == 3*sha256.Size:
+		return fmt.Errorf("%w: the receipt names no transaction, and the entry can be a part of the Merkle tree", receipt.ErrWriteSetMismatch)
+	}
+	return nil
+}
+
+// withoutUnchecked removes the values that came from a refused receipt. The user's own values stay.
+func withoutUnchecked(steps []Step) []Step {
+	for i, s := range steps {
+		if s.Name != stepService && s.Name != stepExpected {
+			steps[i].Value = ""
+		}
+	}
+	return steps
 }
 
 // isCOSE reports whether b is a COSE_Sign1 message and not text. Such a message is an
@@ -134,6 +173,8 @@ func (c *checks) json(body []byte, opts receipt.Options) (receipt.Result, error)
 	if r.LeafComponents != nil {
 		d := r.LeafComponents.Digest()
 		leaf = hex.EncodeToString(d[:])
+	} else if !r.IsSignature() {
+		leaf = "the receipt has only a hash, and none of these"
 	}
 	c.computed(leaf, r.Root(), len(r.Proof))
 	c.plan(stepSigned, fmt.Sprintf("ECDSA, %d bytes", len(r.Signature)),
@@ -187,6 +228,17 @@ func (c *checks) made(name string, err error) {
 	c.done = append(c.done, s)
 }
 
+// overrule makes a step fail for a reason that package receipt cannot see. Later steps no longer count.
+func (c *checks) overrule(name, value string, err error) {
+	if i := slices.IndexFunc(c.done, func(s Step) bool { return s.Name == name }); i >= 0 {
+		for _, later := range c.done[i+1:] {
+			c.plan(later.Name, "")
+		}
+		c.done = c.done[:i]
+	}
+	c.done = append(c.done, Step{Name: name, Value: value, Result: Failed, Text: err.Error()})
+}
+
 // steps returns the completed steps, and then those that were not reached.
 func (c *checks) steps() []Step {
 	for i := range c.planned {
@@ -212,14 +264,8 @@ func (c *checks) expect(o receipt.Options) {
 
 // anchor describes the trusted key.
 func anchor(o receipt.Options, endorsements int) string {
-	key := "unusable"
-	text, _ := textfile.PEM(o.ServiceCert) // package receipt reports its faults
-	if block, _ := pem.Decode(text); block != nil {
-		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
-			key = fmt.Sprintf("%x", sha256.Sum256(cert.RawSubjectPublicKeyInfo))
-		}
-	}
-	s := "fingerprint " + key
+	id, _ := trusted.Parse(o.ServiceCert) // package receipt reports its faults
+	s := "fingerprint " + id.Fingerprint()
 	if endorsements > 0 {
 		s += fmt.Sprintf(", over %d recoveries", endorsements)
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"synod"
+	"synod/internal/crypto/trusted"
 	"synod/internal/verify/ledgercheck"
 	"synod/internal/verify/report"
 	"synod/receipt"
@@ -65,7 +66,8 @@ func TestTheStepThatFailed(t *testing.T) {
 		{"with a byte-order mark", append([]byte("\uFEFF"), body...), receipt.Options{ServiceCert: cert}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			v, err := report.VerifyReceipt(c.body, c.opts)
+			services, _ := trusted.ParseList(c.opts.ServiceCert) // one case has none
+			v, err := report.VerifyReceipt(c.body, services, c.opts)
 			if v.Verified != (c.step == "") || (err == nil) != v.Verified {
 				t.Fatalf("verified %v, error %v", v.Verified, err)
 			}
@@ -89,7 +91,7 @@ func TestTheStepThatFailed(t *testing.T) {
 // was not made is said to be well.
 func TestNothingIsAssumed(t *testing.T) {
 	body := read(t, "receipt-2.40.json")
-	v, err := report.VerifyReceipt(body, receipt.Options{ServiceCert: []byte("x")})
+	v, err := report.VerifyReceipt(body, trusted.List{{}}, receipt.Options{})
 	if err == nil {
 		t.Fatal("verified without a certificate")
 	}

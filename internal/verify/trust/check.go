@@ -12,6 +12,7 @@ import (
 
 	"synod"
 	"synod/internal/crypto/attest"
+	"synod/internal/crypto/trusted"
 	"synod/internal/store/tables"
 	"synod/internal/verify/evidence"
 )
@@ -151,7 +152,7 @@ func (c *check) evidence() (*evidence.Result, *Error) {
 	if err := c.validNow(a.NodeCertificate); err != nil {
 		return nil, err
 	}
-	r := evidence.Service(a, evidence.Trusted{ServiceCertificate: []byte(a.ServiceCertificate)}, c.options())
+	r := evidence.Service(a, evidence.Trusted{Services: trusted.List{trusted.FromCertificate(c.service)}}, c.options())
 	if !r.Accepted {
 		return nil, refusalOf(r)
 	}

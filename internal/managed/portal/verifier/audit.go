@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"syscall/js"
 
+	"synod/internal/crypto/trusted"
 	"synod/internal/verify/audit"
 )
 
@@ -30,7 +31,15 @@ func auditService(_ js.Value, args []js.Value) any {
 	if err != nil {
 		return advised(err)
 	}
-	report, err := audit.Check(record, audit.Options{Fingerprint: in.Fingerprint, Receipt: in.Receipt, Evidence: o})
+	var services trusted.List
+	if in.Fingerprint != "" {
+		id, err := trusted.ParseFingerprint(in.Fingerprint)
+		if err != nil {
+			return advised(err)
+		}
+		services = trusted.List{id}
+	}
+	report, err := audit.Check(record, audit.Options{Services: services, Receipt: in.Receipt, Evidence: o})
 	if err != nil {
 		return advised(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"syscall/js"
 
 	"synod/internal/base/hint"
+	"synod/internal/crypto/trusted"
 	"synod/internal/verify/evidence"
 )
 
@@ -83,5 +84,9 @@ func verifyService(_ js.Value, args []js.Value) any {
 	if err != nil {
 		return advised(err)
 	}
-	return encode(evidence.Service(&in.Answers, evidence.Trusted{ServiceCertificate: []byte(in.ServiceCert)}, o))
+	services, err := trusted.ParseList([]byte(in.ServiceCert))
+	if err != nil {
+		return failure(fmt.Errorf("the service's certificate: %w", err))
+	}
+	return encode(evidence.Service(&in.Answers, evidence.Trusted{Services: services}, o))
 }

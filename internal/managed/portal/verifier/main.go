@@ -56,7 +56,7 @@ type receiptOptions struct {
 }
 
 func (o *receiptOptions) options() (receipt.Options, error) {
-	out := receipt.Options{ServiceCert: []byte(o.ServiceCert), Endorsements: o.Endorsements, Entry: o.Entry}
+	out := receipt.Options{Endorsements: o.Endorsements, Entry: o.Entry}
 	if o.TxID != "" {
 		id, err := synod.ParseTxID(o.TxID)
 		if err != nil {
@@ -85,7 +85,11 @@ func verifyReceipt(_ js.Value, args []js.Value) any {
 	if err != nil {
 		return failure(err)
 	}
-	v, _ := report.VerifyReceipt(body, opts) // the verdict says it
+	services, err := trusted.ParseList([]byte(o.ServiceCert))
+	if err != nil {
+		return failure(fmt.Errorf("the service's certificate: %w", err))
+	}
+	v, _ := report.VerifyReceipt(body, services, opts) // the verdict says it
 	return encode(struct {
 		*report.Receipt
 		Entry *wire.Entry `json:"entry,omitempty"`
