@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, TypeVar
 
-from .errors import ReceiptError
+from ._base_errors import ReceiptError
 
 SIZE_MAX = 1 << 20
 

@@ -5,8 +5,8 @@ from dataclasses import dataclass
 from hashlib import sha256
 
 from . import _cose, _x509
+from ._base_errors import ReceiptError
 from ._parse import field, malformed
-from .errors import ReceiptError
 from .txid import TxID
 
 _CCF = "ccf.v1"

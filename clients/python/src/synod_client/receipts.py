@@ -13,9 +13,9 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, utils
 
 from . import _cose, _parse, _x509
+from ._base_errors import ReceiptError
 from ._process import in_openssl
 from ._signature import Signature
-from .errors import ReceiptError
 from .roots import SignedRoot
 from .txid import TxID
 

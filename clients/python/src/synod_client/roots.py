@@ -9,8 +9,8 @@ from hashlib import sha256
 from typing import Any
 
 from . import _parse
+from ._base_errors import ReceiptError
 from ._signature import Signature
-from .errors import ReceiptError
 from .txid import TxID
 
 _PROOF_MAX = 65
